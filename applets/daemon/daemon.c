@@ -41,6 +41,7 @@
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/daemon/working/working.h"
+#include "applets/store/assignment_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -233,6 +234,7 @@ static void daemon_left(void *context)
 {
 	struct daemon *d = context;
 
+	(void)assignment_file_wipe(&d->node.dir.folder, NULL);	/* disk_wipe reports a failure */
 	jobs_wipe(&d->jobs);
 	disk_wipe(&d->managing.disk);
 	task_files_remove_all(d->config->run_dir);
@@ -241,6 +243,14 @@ static void daemon_left(void *context)
 	api_server_hold(&d->server);
 	mem_wipe(d->config->unlock_key, sizeof(d->config->unlock_key));
 	d->process.left = 1;
+}
+
+static void check_own_node(struct daemon *d, const struct effect_check *x)
+{
+	if (x->is_metrics)
+		exporter_check(&d->exporter, x);
+	else
+		network_check(&d->network, x);
 }
 
 static void carry_out_effect(struct daemon *d, enum who who, const struct effect *x)
@@ -299,14 +309,10 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 		connections_search(&d->network.connections, &x->connections);
 		break;
 	case EFFECT_TUNNEL: network_tunnel(&d->network, x->tunnel.is_needed); break;
-	case EFFECT_CHECK:
-		if (x->check.is_metrics)
-			exporter_check(&d->exporter, &x->check);
-		else
-			network_check(&d->network, &x->check);
-		break;
+	case EFFECT_CHECK: check_own_node(d, &x->check); break;
 	case EFFECT_NODE: agent_session_node(&d->cluster.session, &x->node); break;
 	case EFFECT_UPGRADE: program_upgrade(&d->program, x->upgrade.binary); break;
+	case EFFECT_STORE: working_store(&d->working, x->store.text); break;
 	case EFFECT_WIPE: daemon_left(d); break;
 	case EFFECT_TRANSFER: jobs_transfer(&d->jobs, &x->transfer); break;
 	case EFFECT_TRANSFERS:
@@ -337,6 +343,8 @@ static void announce_if_ready(void *context)
 	    (d->node.is_manager ? managing_is_ready(&d->managing.machine) :
 				  d->cluster.session.welcome))
 		announce_ready(d);
+	if (worker_is_recalled(d->working.worker))	/* no proof for a binary on trial */
+		daemon_tell(&d->process, "ready\n");
 }
 
 /* ---- start and end ------------------------------------------------------------ */
@@ -546,7 +554,8 @@ static void wire_node_parts(struct daemon *d)
 	d->node = (struct own_node){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .queue = &d->queue };
 	d->ports = (struct ports){ .config = d->config, .problems = &d->problems };
-	d->working = (struct working){ .loop = &d->loop, .config = d->config, .queue = &d->queue };
+	d->working = (struct working){
+		.loop = &d->loop, .config = d->config, .queue = &d->queue, .dir = &d->node.dir };
 	d->jobs = (struct jobs){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .queue = &d->queue,
 		.node = &d->node, .working = &d->working };

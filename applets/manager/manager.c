@@ -488,6 +488,7 @@ static void dispatch_event(struct step *s)
 	case EVENT_CONNECTED:
 	case EVENT_TRANSFER_ASKED:
 	case EVENT_TRANSFER_DONE:
+	case EVENT_STORED:
 	case EVENT_CHECKED:
 		break;		/* the worker's */
 	}

@@ -25,7 +25,8 @@
  * goes last. A program that creates a file in the data folder must add its name here. */
 static const char *const ours[] = { "key", "key.tmp", "identity", "identity.tmp", "node.json",
 				    "node.json.tmp", "engine", "engine.tmp",
-				    "accept_ra", "accept_ra.tmp",
+				    "accept_ra", "accept_ra.tmp", "assignments", "assignments.new",
+				    "assignments.key", "assignments.key.new",
 				    "swarmbox.base", "swarmbox.base.tmp",
 				    "swarmbox", "swarmbox.new", "swarmbox.new.tmp",
 				    MARKER, MARKER ".tmp", "lock" };

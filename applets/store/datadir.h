@@ -10,6 +10,7 @@
  *	node.json	the node's id, role and addresses; the daemon writes it with file_write
  *	identity	its certificate and private key, sealed; likewise
  *	engine		the path of its engine's socket, unless that is Docker's; likewise
+ *	assignments	of an autonomous node, with assignments.key (assignment_file.h)
  *	accept_ra	the interfaces that take router advertisements (adverts.h); likewise
  */
 #ifndef SB_APPLETS_STORE_DATADIR_H

@@ -5,6 +5,7 @@
  * this list. Its own state follows. */
 #ifndef SB_APPLETS_WORKER_PRIVATE_H
 #define SB_APPLETS_WORKER_PRIVATE_H
+#include "applets/worker/autonomy/autonomy.h"
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "applets/worker/streams/streams.h"
 #include "applets/worker/worker.h"
@@ -33,6 +34,7 @@ struct worker {
 	struct log_streams logs;
 	struct task_commands commands;
 	struct binary_upgrade upgrade;
+	struct autonomy autonomy;
 	uint64_t timer_ms;	/* the last deadline set */
 };
 

@@ -66,6 +66,9 @@ static void connect_parts(struct worker *w)
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks };
 	w->upgrade = (struct binary_upgrade){ .step = &w->step, .session = &w->session };
+	w->autonomy = (struct autonomy){
+		.step = &w->step, .session = &w->session, .tasks = &w->tasks,
+		.payloads = &w->payloads, .bridges = &w->bridges, .duties = &w->duties };
 }
 
 struct worker *worker_new(const struct worker_config *config, uint64_t seed)
@@ -82,6 +85,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	buf_init(&w->kernel.firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
 	checks_recall_fences(&w->duties, config->fences);
+	autonomy_init(&w->autonomy);
 	return w;
 }
 
@@ -89,6 +93,7 @@ void worker_free(struct worker *w)
 {
 	if (!w)
 		return;
+	autonomy_done(&w->autonomy);
 	task_free_all(&w->tasks);
 	bridge_free_all(&w->bridges);
 	log_stream_free_all(&w->logs);
@@ -234,6 +239,7 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 static void leave_node(struct worker *w)
 {
 	w->session.leaving = 1;
+	autonomy_end(&w->autonomy);
 	effects_log(w->step.fx, LOG_INFO,
 		    "leaving: removing all containers and networks of the swarm");
 	for (struct map_entry *e = map_first(&w->tasks.all); e; e = map_next(e))
@@ -271,6 +277,34 @@ static void tell_node(struct worker *w, const struct session_node *node,
 	};
 }
 
+/* Takes the parts of an order that an autonomous node stores. */
+static void take_standing_order(struct worker *w, const struct session_order *order)
+{
+	if (order->node) {
+		w->session.lends_images = order->node->lends_images;
+		w->session.prunes_images = order->node->prunes_images;
+		w->session.stores_volumes = order->node->wants_holdings;
+	}
+	autonomy_note(&w->autonomy, order);
+	if (order->payload)
+		payloads_take(&w->payloads, order->payload);
+	if (order->assign)
+		take_assignment(w, order->assign);
+}
+
+/* Follows the stored assignments, if no leader has sent any in time. */
+static void work_alone(struct worker *w)
+{
+	const struct list orders = autonomy_recall(&w->autonomy);
+
+	for (uint32_t i = 0; i < orders.count; i++)
+		take_standing_order(w, LIST_AT(&orders, struct session_order, i));
+	if (!w->session.is_recalled)
+		return;
+	w->session.synced = 0;
+	take_netmap(w, &(struct session_assign){ .netmap = autonomy_netmap(&w->autonomy) });
+}
+
 static void session_message(struct worker *w, const struct event_session_message *ev)
 {
 	struct arena *a = w->step.arena;
@@ -293,17 +327,13 @@ static void session_message(struct worker *w, const struct event_session_message
 		leave_node(w);
 	if (order.node) {
 		tell_node(w, order.node, order.keyring);
-		w->session.lends_images = order.node->lends_images;
-		w->session.prunes_images = order.node->prunes_images;
-		w->session.stores_volumes = order.node->wants_holdings;
 		volume_report_want(&w->volumes,
-				   w->session.stores_volumes && w->step.config.transfer_port);
+				   order.node->wants_holdings && w->step.config.transfer_port);
 		volume_report_want_options(&w->volumes, order.node->wants_options);
 	}
-	if (order.payload)
-		payloads_take(&w->payloads, order.payload);
-	if (order.assign)
-		take_assignment(w, order.assign);
+	if (order.assign && order.assign->complete)
+		w->session.is_recalled = 0;
+	take_standing_order(w, &order);
 	if (order.logs)
 		log_stream_order(&w->logs, order.logs);
 	if (order.exec)
@@ -478,6 +508,7 @@ static void set_worker_timer(struct worker *w)
 
 static void stop_worker(struct worker *w)
 {
+	autonomy_save(&w->autonomy, true);
 	status_all(&w->status);
 	effects_add(w->step.fx, EFFECT_EXIT);
 }
@@ -485,6 +516,8 @@ static void stop_worker(struct worker *w)
 /* Makes the calls and sends the reports that an event has made possible. */
 static void continue_work(struct worker *w)
 {
+	work_alone(w);
+	autonomy_save(&w->autonomy, false);	/* before the engine stops or starts anything */
 	shutdown_run(&w->life);
 	bridge_pump(&w->bridges);
 	pulls_pump(&w->pulls);
@@ -501,6 +534,7 @@ static void continue_work(struct worker *w)
 		retained_report(&w->retained, duties_spares(&w->duties));
 	bridge_pump(&w->bridges);
 	engine_sync_settled(w);
+	autonomy_save(&w->autonomy, false);
 	payloads_sweep(&w->payloads);
 	drain_run(&w->drain);
 	kernel_run(&w->kernel, bridge_expected(&w->bridges));
@@ -572,9 +606,9 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_CHECKED: log_stream_checked(&w->logs, &ev->checked, w->plane.is_blocked); break;
 	case EVENT_TRANSFER_ASKED: duties_asked(&w->duties, &ev->transfer_asked); break;
 	case EVENT_TRANSFER_DONE: transfer_ended(w, &ev->transfer_done); break;
-	case EVENT_REQUEST:
-		take_client_request(w, &ev->request);
-		break;
+	case EVENT_REQUEST: take_client_request(w, &ev->request); break;
+	case EVENT_STORED: autonomy_stored(&w->autonomy, ev->stored.why); break;
+	case EVENT_REMOVED: autonomy_end(&w->autonomy); break;
 	default:		/* for the manager */
 		return;
 	}
@@ -603,6 +637,11 @@ int worker_is_settled(const struct worker *w)
 {
 	return w->session.settled && w->engine.state == ENGINE_UP && !w->engine.quick &&
 	       !w->tasks.quick_run.first;
+}
+
+int worker_is_recalled(const struct worker *w)
+{
+	return w->session.is_recalled;
 }
 
 const char *worker_engine_dir(const struct worker *w)

@@ -1,8 +1,8 @@
 /* worker.h - a node's agent: makes the engine run the tasks that the manager assigned. Pure.
  *
  * A step function (step/step.h): takes assignments and engine answers, returns engine calls and
- * status reports. It writes no state to disk: after a restart it reads the containers' labels, and
- * the manager sends the assignments again.
+ * status reports. After a restart it reads the containers' labels, and the manager sends the
+ * assignments again. Only an autonomous node stores them (autonomy/autonomy.h).
  */
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H
@@ -35,6 +35,8 @@ void worker_problems(const struct worker *w, struct buf *lines);
 int worker_knows_engine(const struct worker *w);
 /* Returns 1 if the worker has its tasks, and has looked at all their containers. */
 int worker_is_settled(const struct worker *w);
+/* Returns 1 while the worker follows its stored assignments. */
+int worker_is_recalled(const struct worker *w);
 enum shutdown_stage worker_shutdown_stage(const struct worker *w);
 /* Returns 1 if the swarm may need this node's copy in that folder: `slot` of struct transfer. */
 int worker_keeps_copy(const struct worker *w, const char *slot);
@@ -53,7 +55,7 @@ int worker_prunes(struct slice method, struct slice target);
  * ENGINE_CALL/CANCEL/VERSIONS, PROCESSES, TASK_FILES, PUBLISH ("netmap.json"), NETWORK, FIREWALL,
  * PROBE, CONNECTIONS, TUNNEL, NODE, UPGRADE, EXIT after STOP. A message that does not parse is
  * logged and the session is asked to start over (report `resync`). With a transfer_port, it also
- * takes and gives the kinds named TRANSFER.
+ * takes and gives the kinds named TRANSFER; on an autonomous node, STORE, STORED and REMOVED.
  */
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx);
 #endif

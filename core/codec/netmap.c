@@ -117,6 +117,8 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 	if (ip_is_set(port->address))
 		put_ip(w, "address", port->address);
 	json_put_str(w, "service", port->service);
+	if (port->target && !port->backend_count)
+		json_put_u64(w, "target", port->target);
 	json_write_key(w, "backends");
 	json_open_array(w);
 	for (uint32_t i = 0; i < port->backend_count; i++) {
@@ -450,6 +452,7 @@ static int parse_port(struct parse *p, const struct json *node, struct netmap_po
 		return fail_port(p, ERR_INVALID, "the published port is not in 1-65535");
 	if (parse_text(p, json_get(node, "service"), &port->service) < 0)
 		return fail_port(p, ERR_INVALID, "no service");
+	(void)parse_port_number(json_get(node, "target"), &port->target);	/* seldom present */
 	return parse_backends(p, json_get(node, "backends"), port);
 }
 

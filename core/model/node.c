@@ -29,6 +29,15 @@ int cluster_holds_level(const struct cluster_spec *spec)
 	return text && *text && strcmp(text, "false") != 0;
 }
 
+int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm)
+{
+	if (swarm->encryption.auto_lock_managers || node_level(n) < AUTONOMY_LEVEL)
+		return 0;
+	if (labels_get(&n->spec.labels, AUTONOMOUS_LABEL))
+		return settings_of_node(&n->spec).is_autonomous;
+	return settings_of_swarm(swarm).is_autonomous;
+}
+
 const char *node_version(const struct node *n)
 {
 	if (n->description.swarmbox_version)

@@ -56,6 +56,12 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING,
 		"$2 has changed, but a task of service $1 reads an older copy",
 		"Run 'swarmbox compose up -d' in the project's folder" },
+	[PROBLEM_UNSAVED] = { "assignments-unsaved", PROBLEM_WARNING,
+		"it cannot update its stored assignments: $2",
+		"Repair its disk, or make room there. Until then it needs a manager after a boot" },
+	[PROBLEM_UNRECALLED] = { "assignments-damaged", PROBLEM_CRITICAL,
+		"it cannot read its stored assignments, and waits for a manager: $2",
+		"Connect it to a manager, and check its disk" },
 	[PROBLEM_COMPOSE] = { "compose", PROBLEM_WARNING,
 		"Docker's Compose runs the container $1 beside the swarm's project $2",
 		"Both may write to the same data: run 'docker rm -f $1' there, and use 'swarmbox "

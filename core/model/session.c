@@ -177,6 +177,7 @@ static const struct field node_fields[] = {
 	ROW(session_node, manager_ids, "ManagerIDs", FIELD_STRINGS, OMIT),
 	ROW(session_node, trust, "Trust", FIELD_STRING, OMIT),
 	ROW(session_node, heartbeat_ms, "Heartbeat", FIELD_U64, SINCE(3)),
+	ROW(session_node, is_autonomous, "Autonomous", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, lends_images, "LendsImages", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, limits_logs, "LimitsLogs", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, prunes_images, "PrunesImages", FIELD_BOOL, SINCE(3)),

@@ -32,6 +32,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 	.name = (label), .places = SETTING_OF_##place, .level = (level_), .type = SETTING_##type_, \
 	.offset = offsetof(struct settings, member)
 #define SETTING_OF_EITHER (SETTING_OF_SERVICE | SETTING_OF_CONTAINER)
+#define SETTING_OF_NODES (SETTING_OF_NODE | SETTING_OF_SWARM)
 #define ROUTES(prefix, level_) \
 	.name = (prefix), .places = SETTING_OF_SERVICE | SETTING_OF_CONTAINER, .level = (level_), \
 	.type = SETTING_ROUTES
@@ -166,6 +167,9 @@ const struct setting settings_table[] = {
 	  .min = HEARTBEAT_USUAL_MS * MS_NS, .max = HEARTBEAT_MAX_MS * MS_NS,
 	  .refusal = HEARTBEAT_LABEL " must be a duration from 5s to 1h",
 	  .help = "How often the idle node speaks to the managers, instead of the swarm's period" },
+	{ SETTING(AUTONOMOUS_LABEL, NODES, 3, BOOL, is_autonomous),
+	  .refusal = AUTONOMOUS_LABEL ": must be true or false",
+	  .help = "A node keeps tasks and secrets on its disk, and boots without a manager" },
 	{ SETTING(TLS_LABEL, NODE, 1, BOOL, has_tls_keys),
 	  .help = "Gives a worker the load balancer's certificates and their keys" },
 	{ SETTING(ZONE_LABEL, NODE, 1, TEXT, zone),

@@ -56,6 +56,7 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 		break;
 	case EVENT_PORTS_STATUS: slices[n++] = &ev->ports_status.body; break;
 	case EVENT_PUBLISHED: slices[n++] = &ev->published.why; break;
+	case EVENT_STORED: slices[n++] = &ev->stored.why; break;
 	case EVENT_LINKS: slices[n++] = &ev->links.messages; break;
 	case EVENT_SILENT: slices[n++] = &ev->silent.peers; break;
 	case EVENT_FIREWALL:

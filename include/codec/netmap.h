@@ -68,6 +68,7 @@ struct netmap_port {
 	uint32_t backend_count;
 	struct ip address;	/* the only one at which the port is open; not set: all. No node can
 				 * reach such a port through another node */
+	uint16_t target;	/* the backends' port; encoded only without them. 0: not known */
 };
 
 /* What dns must know about a task. They are bits of one number, as a record has a size limit. */

@@ -230,6 +230,9 @@ struct network {
 int cluster_holds_level(const struct cluster_spec *spec);
 /* Returns the version of the node's binary, to show it; "" until the node has reported. */
 const char *node_version(const struct node *n);
+enum { AUTONOMY_LEVEL = 3 };
+/* Returns 1 if the node keeps its assignments on its disk. Its own label overrides the swarm's. */
+int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm);
 /* Returns the level of the node's binary (model/level.h). */
 uint32_t node_level(const struct node *n);
 

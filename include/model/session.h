@@ -287,6 +287,7 @@ struct session_node {
 	int lends_images;		/* the leader gives transfers a lent_key */
 	int limits_logs;		/* see LIMIT_LOGS_LABEL */
 	int prunes_images;		/* see PRUNE_IMAGES_LABEL */
+	int is_autonomous;		/* see node_is_autonomous */
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };
 

@@ -13,6 +13,7 @@
 #include "model/table.h"
 
 #define ALERT_AFTER_LABEL      "swarmbox.alert-after"
+#define AUTONOMOUS_LABEL       "swarmbox.autonomous"
 #define AUTOSCALE_LABEL	       "swarmbox.autoscale"
 #define BACKUP_LABEL	       "swarmbox.backup"
 #define BACKUP_DUMP_LABEL      "swarmbox.backup.dump"
@@ -150,6 +151,8 @@ struct settings {
 	int has_tls_keys;
 	int64_t heartbeat_ns; /* 0: the swarm's */
 	const char *zone;
+	/* of a node, or of the swarm */
+	int is_autonomous; /* see node_is_autonomous */
 	/* of the swarm */
 	int is_ipv6_open;
 	int holds_level;

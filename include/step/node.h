@@ -30,6 +30,19 @@ struct effect_node {
 	int has_keyring;	/* only the leader knows the next two; 0: they stay */
 	struct slice keyring;	/* these two as in struct session_keyring */
 	int acme;
+	int is_stored;		/* from the node's own disk: only the keyring counts */
+};
+
+enum { STORED_BYTES_MAX = 64 << 20 };	/* a small host must hold them in memory twice */
+
+/* Replace the node's stored assignments durably, before the next effect. After a failure, the old
+ * assignments must be gone, too. Answered by EVENT_STORED. */
+struct effect_store {
+	struct slice text;	/* has secrets: the driver wipes it. Empty: wipe the store */
+};
+
+struct event_stored {
+	struct slice why;	/* why it failed, or empty */
 };
 
 /* Restart with another swarmbox, or with this one if that fails. struct worker_program tells the

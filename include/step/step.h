@@ -74,6 +74,8 @@ enum event_kind {
 	/* worker: images and volumes between nodes */
 	EVENT_TRANSFER_ASKED,
 	EVENT_TRANSFER_DONE,
+	/* worker: an autonomous node's disk */
+	EVENT_STORED,
 };
 
 struct event_start {
@@ -120,6 +122,7 @@ struct event {
 		struct event_connected connected;
 		struct event_transfer_asked transfer_asked;
 		struct event_transfer_done transfer_done;
+		struct event_stored stored;
 	};
 };
 
@@ -173,6 +176,7 @@ enum effect_kind {
 	EFFECT_WIPE,		/* the node has left: remove the data folder's content */
 	EFFECT_TRANSFER,
 	EFFECT_TRANSFERS,
+	EFFECT_STORE,
 };
 
 struct effect_timer {		/* one timer for each step machine; replaces the previous
@@ -231,6 +235,7 @@ struct effect {
 		struct effect_upgrade upgrade;
 		struct effect_transfer transfer;
 		struct effect_transfers transfers;
+		struct effect_store store;
 	};
 };
 

@@ -9,6 +9,7 @@
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "raft/record.h"
+#include "autonomous.h"
 #include "check_restarts.h"
 #include "check_volumes.h"
 #include "scenario.h"
@@ -662,7 +663,11 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_TRANSFER: transfers_effect(host, &x->transfer); break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;
 	case EFFECT_CHECK: finish_check(host, &x->check); break;
-	case EFFECT_NODE: nodes_told(host, &x->node); break;
+	case EFFECT_NODE:
+		if (!x->node.is_stored)
+			nodes_told(host, &x->node);
+		break;
+	case EFFECT_STORE: autonomous_store(host, x->store.text); break;
 	case EFFECT_ASK_REMOVED: nodes_ask_removed(host, x->ask_removed.address); break;
 	case EFFECT_PEER_DROP: net_drop(host, x->peer_drop.id); break;
 	case EFFECT_WIPE: host->store.storage.failed = 1; break;
@@ -678,7 +683,7 @@ static void start_due(struct sim *sim, struct happening *h)
 		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 		.devices = &host->devices,
-		.fences = slice_of(host->fences),
+		.fences = slice_of(host->fences), .stored = host->identity.stored,
 		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
 						       (int64_t)host->engine.since_ns,
 	};

@@ -24,6 +24,8 @@ struct identity {
 	int64_t not_after_s, renew_at_s;
 	int due;		/* renew at once */
 	int removed;		/* the host knows that its node was removed */
+	struct slice stored;	/* the last EFFECT_STORE, in the run's arena */
+	unsigned store_count;	/* since a scenario has shown it */
 	/* before the host is enrolled: */
 	enum node_role wanted;	/* role that the token gives */
 	char token[TOKEN_TEXT_LEN + 1];

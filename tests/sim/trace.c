@@ -21,7 +21,7 @@ static const char *const event_names[] = {
 	[EVENT_LINKS] = "LINKS", [EVENT_NETWORK_DONE] = "NETWORK_DONE",
 	[EVENT_FIREWALL] = "FIREWALL", [EVENT_SILENT] = "SILENT", [EVENT_CONNECTED] = "CONNECTED",
 	[EVENT_CHECKED] = "CHECKED", [EVENT_TRANSFER_ASKED] = "TRANSFER_ASKED",
-	[EVENT_TRANSFER_DONE] = "TRANSFER_DONE",
+	[EVENT_TRANSFER_DONE] = "TRANSFER_DONE", [EVENT_STORED] = "STORED",
 };
 
 static const char *const effect_names[] = {
@@ -38,7 +38,7 @@ static const char *const effect_names[] = {
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
 	[EFFECT_RESOLVER] = "resolver", [EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
-	[EFFECT_TRANSFER] = "transfer", [EFFECT_TRANSFERS] = "transfers",
+	[EFFECT_TRANSFER] = "transfer", [EFFECT_TRANSFERS] = "transfers", [EFFECT_STORE] = "store",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",
 };

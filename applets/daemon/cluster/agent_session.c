@@ -211,6 +211,10 @@ void agent_session_fences(struct own_session *s, bool has_fences)
 
 void agent_session_node(struct own_session *s, const struct effect_node *x)
 {
+	if (x->is_stored) {
+		network_keyring(s->network, x);
+		return;
+	}
 	/* A manager knows the other managers from Raft's configuration. */
 	if (!s->node->is_manager || x->role == ROLE_WORKER)
 		contacts_keep_managers(s->contacts, x->managers, x->manager_count);

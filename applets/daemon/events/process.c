@@ -61,6 +61,7 @@ int daemon_inherit(const char *name)
 
 void daemon_removed(struct daemon_process *p)
 {
+	daemon_deliver(p->queue, WORKER, &(struct event){ .kind = EVENT_REMOVED });
 	if (p->config->node.error)
 		return;
 	p->config->node.error = "this node was removed from the swarm: its containers keep running "

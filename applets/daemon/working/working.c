@@ -6,6 +6,9 @@
 #include "applets/daemon/host/process.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/daemon/working/working.h"
+#include "applets/store/assignment_file.h"
+#include "applets/store/datadir.h"
+#include "base/mem.h"
 #include "io/entropy.h"
 #include "io/log.h"
 
@@ -42,9 +45,21 @@ void working_keep_fences(const struct working *w, struct slice text)
 		log_printf(LOG_WARNING, "fencing ends with this process: %s", why.text);
 }
 
+void working_store(const struct working *w, struct slice text)
+{
+	struct errmsg why = { "" };
+
+	if (assignment_file_write(&w->dir->folder, &w->dir->key, text, &why) < 0)
+		log_printf(LOG_ERROR, "cannot update the stored assignments: %s", why.text);
+	mem_wipe((char *)(uintptr_t)text.data, text.len);
+	daemon_deliver(w->queue, WORKER,
+		       &(struct event){ .kind = EVENT_STORED, .stored = { slice_of(why.text) } });
+}
+
 void working_create(struct working *w, struct worker_config *config)
 {
-	struct buf left_files, fences;
+	struct buf left_files, fences, stored;
+	struct errmsg why = { "" };
 	char path[FENCES_PATH_MAX];
 	uint64_t seed;
 
@@ -63,7 +78,13 @@ void working_create(struct working *w, struct worker_config *config)
 	buf_init(&fences, JSON_TEXT_MAX);
 	(void)file_read(path_of_fences(w, path), JSON_TEXT_MAX, &fences, NULL); /* else none */
 	config->fences = buf_slice(&fences);
+	buf_init(&stored, STORED_BYTES_MAX);
+	if (assignment_file_read(&w->dir->folder, &w->dir->key, &stored, &why) == 0)
+		config->stored = buf_slice(&stored);
+	else
+		config->stored_error = slice_of(why.text);
 	w->worker = worker_new(config, seed);
+	buf_wipe(&stored);
 	buf_done(&fences);
 	buf_done(&left_files);
 }

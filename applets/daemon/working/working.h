@@ -17,6 +17,7 @@ struct working {
 	struct loop *loop;
 	struct daemon_config *config;
 	struct event_queue *queue;
+	const struct datadir *dir;
 	struct worker *worker;
 	struct engine_client engine; /* for the worker */
 	char files_dir[FILE_PATH_MAX + 8]; /* task_files.h */
@@ -28,6 +29,8 @@ struct working {
 void working_create(struct working *w, struct worker_config *config);
 /* Stores the fences of EFFECT_TRANSFERS in the run folder. */
 void working_keep_fences(const struct working *w, struct slice text);
+/* Carries out EFFECT_STORE. */
+void working_store(const struct working *w, struct slice text);
 /* Returns this node's networks, until the worker's next step; without a worker, no networks. */
 struct netview engine_calls_view(const struct working *w, struct arena *a, int with_aliases);
 /* Prepares `engine`, which connects at the first call. */

@@ -199,6 +199,8 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 		port->protocol = p->protocol == PROTOCOL_UDP ? NETMAP_UDP : NETMAP_TCP;
 		port->published = (uint16_t)p->published_port;
 		port->service = service->spec.name;
+		if (state_level(d->state) >= AUTONOMY_LEVEL)
+			port->target = (uint16_t)p->target_port;
 		add_backends(port, d, service, p);
 		map->port_count++;
 	}

@@ -60,6 +60,8 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	if (state_level(state) >= HEARTBEAT_LEVEL && node_level(node) >= HEARTBEAT_LEVEL &&
 	    settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
+	told.is_autonomous = state_level(state) >= AUTONOMY_LEVEL &&
+			     node_is_autonomous(node, &cluster->spec);
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

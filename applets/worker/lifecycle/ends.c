@@ -35,6 +35,9 @@ static int was_interrupted(const struct lifecycle *life, const struct worker_tas
 		return 1;
 	if (t->kept.is_watched || c->out_of_memory)
 		return 0;
+	/* A host without a battery boots with its clock set back, and finds no time server. */
+	if (life->session->is_recalled && (is_killed || c->finished_at > life->step->wall_ns))
+		return 1;
 	/* Podman notes no end for a container that ran when the power failed. */
 	return c->exit_code == LOST_EXIT || c->state == CONTAINER_CREATED ||
 	       (c->started_at && c->started_at < since && (c->finished_at <= since || is_killed));

@@ -20,12 +20,18 @@ static int has_manager(const struct lifecycle *life)
 	return life->session->synced && life->session->settled;
 }
 
+/* A manager's own worker has a session even without a leader. */
+static int is_on_its_own(const struct lifecycle *life)
+{
+	return !life->session->is_up || life->session->is_recalled;
+}
+
 /* Returns 1 if no successor can be on its way to another node. */
 static int may_start_again(const struct lifecycle *life, const struct worker_task *t)
 {
 	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
 		return 0;
-	if (!life->session->is_up)
+	if (is_on_its_own(life))
 		return t->spec->may_restart_alone;
 	return t->kept.is_in_place && has_manager(life) && !t->spec->is_lost &&
 	       !life->engine->gave_up;
@@ -253,7 +259,7 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 	if (!t->ran)
 		return t->spec->is_lost;
 	return !may_start_again(life, t) || life->step->now_ms < t->kept.due_ms ||
-	       (t->kept.run.activity == ACTIVITY_HELD && t->spec->is_held && life->session->is_up);
+	       (t->kept.run.activity == ACTIVITY_HELD && t->spec->is_held && !is_on_its_own(life));
 }
 
 /* Applies the users' wishes to a container that does not run. */
@@ -291,6 +297,9 @@ static int is_left_to_managers(const struct lifecycle *life, const struct worker
 {
 	const struct task_run *stored = t->spec->status.run;
 
+	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
+	    kept_outlasts_boot(life->tasks, t))
+		return 0;
 	return !t->kept.is_in_place &&
 	       (!t->spec->may_restart_alone ||
 		(has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING));

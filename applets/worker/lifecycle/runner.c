@@ -72,6 +72,7 @@ static void name_networks(struct lifecycle *life, struct worker_task *t)
 {
 	const struct list *nets = &t->spec->networks_attachments;
 
+	t->given_networks = *nets;
 	host_networks_attach(t);
 	for (uint32_t i = 0; i < nets->count; i++) {
 		struct network_attachment *in = LIST_AT(nets, struct network_attachment, i);

@@ -48,7 +48,7 @@ void shutdown_run(struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (!may_write_shared(t))
+		if (!may_write_shared(t) || kept_outlasts_boot(life->tasks, t))
 			continue;
 		has_writer = true;
 		if (t->kept.is_in_place) {

@@ -23,6 +23,8 @@ struct worker_session {
 	int lends_images, prunes_images, limits_logs; /* as in the last struct session_node */
 	uint32_t heartbeat_ms; /* likewise; 0: none has come */
 	int stores_volumes; /* the last leader had wants_holdings */
+	int is_autonomous; /* as in the last struct session_node, also a stored one */
+	int is_recalled; /* the assignments are from the disk: no leader has sent any yet */
 	int leaving; /* the node leaves the swarm */
 	int news; /* the description or the engine's state must be sent */
 	int has_announced_exit; /* shutdown.c sets this and the next */

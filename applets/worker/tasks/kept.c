@@ -11,6 +11,12 @@ int kept_applies(const struct worker_task *t)
 	       (t->spec && t->spec->may_restart_alone && !t->kept.is_given_up);
 }
 
+int kept_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t)
+{
+	return tasks->session->is_autonomous && task_desired(t) == TASK_RUNNING &&
+	       t->spec->may_restart_alone && t->state >= TASK_STARTING && !task_has_failed(t);
+}
+
 const struct task_wish *kept_find_wish(const struct worker_task *t)
 {
 	const struct task_wish *wish = t->kept.is_in_place ? t->spec->wish : NULL;

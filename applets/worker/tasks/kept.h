@@ -73,6 +73,8 @@ struct worker_tasks;
 
 /* Returns 1 if the task may outlive its container's run. */
 int kept_applies(const struct worker_task *t);
+/* Returns 1 if the node starts the container after a boot, even without a manager. */
+int kept_outlasts_boot(const struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns the wish that the node has yet to carry out, or NULL. */
 const struct task_wish *kept_find_wish(const struct worker_task *t);
 /* Returns 1 if the container waits for its next start. */

@@ -48,6 +48,17 @@ void payloads_take(struct task_payloads *payloads, const struct session_payload 
 		free_payload(old);
 }
 
+struct session_payload payloads_encode(const struct task_payloads *payloads, const char *id,
+				       struct buf *text)
+{
+	const struct worker_payload *p = map_get(&payloads->all, slice_of(id));
+
+	if (!p)
+		return (struct session_payload){ 0 };
+	base64_encode(buf_slice(&p->data), text);
+	return (struct session_payload){ id, buf_str(text), p->is_template };
+}
+
 void payloads_assigned(struct task_payloads *payloads)
 {
 	for (struct map_entry *e = map_first(&payloads->all); e; e = map_next(e))

@@ -50,6 +50,7 @@ struct worker_task {
 	char id[WORKER_ID_MAX + 1];
 	struct arena arena; /* owns spec */
 	struct task *spec; /* the manager's last version; NULL: not assigned (yet) */
+	struct list given_networks; /* its networks_attachments, before the worker adapts them */
 	uint64_t generation; /* the last complete assignment that contained it */
 	int removed; /* remove the container, then forget the task */
 	enum phase phase;

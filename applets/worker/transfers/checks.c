@@ -24,7 +24,8 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 	/* The data may return; else the managers replace the task, without blaming it. */
-	int waits = d->what->level && (ev->err == ERR_NO_VOLUME || !duties->session->is_up);
+	int waits = d->what->level && (ev->err == ERR_NO_VOLUME || !duties->session->is_up ||
+				       duties->session->is_recalled);
 
 	d->is_over = ev->err == 0;
 	d->is_passed = 0;
@@ -44,6 +45,23 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 	if (!task_has_failed(t))
 		t->err_causes = ev->err == ERR_NO_VOLUME ? CAUSE_VOLUME_LOST : CAUSE_OTHER;
 	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
+}
+
+void checks_list(struct duties *duties, struct list *all)
+{
+	struct transfer *items =
+		arena_array(duties->step->arena, all->count + duties->all.count, sizeof(*items));
+
+	for (uint32_t i = 0; i < all->count; i++)
+		items[i] = *LIST_AT(all, struct transfer, i);
+	all->items = items;
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const struct transfer *x = ((struct duty *)e->value)->what;
+
+		if (x->action == TRANSFER_CHECK || x->action == TRANSFER_KEEP)
+			model_copy_to(duties->step->arena, &transfer_table, x,
+				      &items[all->count++]);
+	}
 }
 
 /* reverse_listen has written the lines: "TASK-ID FENCE-MS ALONE-MS". */

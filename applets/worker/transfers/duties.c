@@ -103,7 +103,8 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 		what->step = d->step;
 	/* Without managers, restarts on older data could catch up with the newest mark. */
 	if (what->action == TRANSFER_CHECK)
-		what->step = what->level && (duties->session->is_up || checks_is_first(duties, d));
+		what->step = what->level && !duties->session->is_recalled &&
+			     (duties->session->is_up || checks_is_first(duties, d));
 	if (what->action == TRANSFER_REMOVE)
 		what->kept = list_kept_slots(duties);
 	if (d->is_unpacking)
@@ -248,7 +249,8 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 	arena_done(&old);
 	volume_report_assign(duties->volumes, transfers);
 	retained_assign(duties->retained, transfers);
-	duties->alone_ms = 0;
+	if (!duties->session->is_recalled)
+		duties->alone_ms = 0;
 	reverse_listen(duties);
 }
 

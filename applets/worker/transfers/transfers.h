@@ -77,6 +77,8 @@ int duties_keep_copy(const struct duties *duties, const char *slot);
 /* Returns 1 while a job fetches an image. */
 int duties_is_fetching(const struct duties *duties);
 
+/* Appends the checks and the known marks to a list of struct transfer, for this step. */
+void checks_list(struct duties *duties, struct list *all);
 /* Takes over an earlier process's fences (checks.c), until the first duties_assign. */
 void checks_recall_fences(struct duties *duties, struct slice text);
 /* Reports a line of progress, and returns 1, if the data is from the job of a backup. */
