@@ -22,6 +22,8 @@
 /* Docker's table with --firewall-backend=nftables, and its chains for packets into our bridges. */
 #define FIREWALL_DOCKER_TABLE "docker-bridges"
 #define FIREWALL_DOCKER_CHAIN "filter-forward-in__sb-"
+/* In the table inet netavark. From Podman 6 on, it drops what passes between two bridges. */
+#define FIREWALL_PODMAN_CHAIN "NETAVARK-ISOLATION-1"
 
 enum firewall_kind { FIREWALL_NONE, FIREWALL_UFW, FIREWALL_FIREWALLD };
 

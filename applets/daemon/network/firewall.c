@@ -11,6 +11,7 @@
 #include "applets/daemon/host/capture.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/network/network.h"
+#include "applets/daemon/network/nft_scripts.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "net/device.h"
@@ -60,6 +61,7 @@ enum {
 	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
 
 static const char closing_script[] =
+	"(eval \"$4\"); "
 	"t() { $T -w 10 \"$@\" 2>/dev/null; }; for T in iptables ip6tables; do "
 	EACH_RULE "for chain in DOCKER-USER FORWARD; do "
 	"while t -D $chain $match -j ACCEPT; do :; done; done; done; "
@@ -70,7 +72,7 @@ static const char closing_script[] =
 	"firewall-cmd -q --zone=trusted --remove-interface=" TUNNEL_INTERFACE "; exit 0";
 
 /* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. $2: the
- * node's two interfaces. $3: not empty if a network has IPv6. */
+ * node's two interfaces. $3: not empty if a network has IPv6. $4: see nft_scripts.h. */
 static const char opening_script[] =
 	"T=iptables; t() { $T -w 10 \"$@\"; }; interfaces=$2; "
 	/* Adds a rule at the end of FORWARD, but before what logs or refuses all the rest. */
@@ -93,6 +95,8 @@ static const char opening_script[] =
 	"xml $part; echo; done; done; }; "
 	/* The module has bridged packets pass netfilter. */
 	"modprobe -q br_netfilter; "
+	/* A table may change between its listing and our rules. */
+	"(eval \"$4\") || (eval \"$4\") || exit 1; "
 	"command -v iptables >/dev/null || { firewalld; exit 3; }; "
 	EACH_OWN_RULE "t -C INPUT $match -j ACCEPT || t -I INPUT $match -j ACCEPT || exit 1; done; "
 	"forward() { chain=DOCKER-USER; j='FORWARD -j DOCKER-USER'; "
@@ -312,6 +316,7 @@ void firewall_set(struct daemon_firewall *f, int families)
 			       f->has_seen_docker ? "docker" : "",
 			       interfaces,
 			       families == IP_FAMILIES ? "ipv6" : "",
+			       families ? nft_scripts_open : nft_scripts_close,
 			       NULL };
 
 	f->has_ipv6 = families == IP_FAMILIES;

@@ -7,6 +7,7 @@
 #include "model/interface.h"
 
 enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
+enum { NET_FORWARDING_TRIES = 5 };	/* the firewall's script may be running */
 enum { NET_FORERUNNER_TRIES = 7 };	/* longer than the usual grace period of a stop */
 
 struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
@@ -100,13 +101,22 @@ static int is_due_for_mtu(const struct bridges *bridges, const struct task_bridg
 	return 1;
 }
 
+/* Docker with nftables starts without the bridge of an IPv6 network, unless the host forwards that
+ * family already. It then lists the network, but starts no container there. */
+static int is_due_for_renewal(const struct bridges *bridges, const struct task_bridge *n)
+{
+	return (n->is_unrestored && n->presence == NET_PRESENT && n->spec &&
+		n->spec->spec.enable_ipv6 && !interface_is_direct_driver(n->spec->spec.driver)) ||
+	       is_due_for_mtu(bridges, n);
+}
+
 int bridge_need(struct bridges *bridges, struct slice id)
 {
 	struct task_bridge *n = bridge_get(bridges, id);
 
 	if (!n || (!n->spec && n->presence != NET_PRESENT))
 		return ERR_NOT_FOUND;
-	if (n->presence == NET_PRESENT && !is_being_replaced(n) && !is_due_for_mtu(bridges, n))
+	if (n->presence == NET_PRESENT && !is_being_replaced(n) && !is_due_for_renewal(bridges, n))
 		return 1;
 	n->wanted = 1;
 	bridges->is_due = 1;
@@ -344,7 +354,8 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 		return ask_for_bridge(bridges, n, NET_INSPECT, bridge_inspect_request(a, n->name));
 	if (n->removed && is_bridge_in_use(bridges, n))
 		return 0;
-	if (n->removed || is_due_for_mtu(bridges, n)) {
+	if (n->removed || is_due_for_renewal(bridges, n)) {
+		n->is_unrestored = 0;
 		n->presence = NET_UNKNOWN;	/* a task that needs it now must wait until it is
 						 * removed */
 		return ask_for_bridge(bridges, n, NET_REMOVE, bridge_remove_request(a, n->name));
@@ -448,6 +459,15 @@ static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 	}
 }
 
+/* Other engines turn forwarding on themselves, and only then does Docker close FORWARD. So this
+ * must not precede the first attempt. */
+static void retry_with_forwarding(struct bridges *bridges, struct task_bridge *n)
+{
+	bridges->kernel->engine_needs_forwarding = 1;
+	kernel_netmap(bridges->kernel);
+	bridge_try_later(bridges, n);
+}
+
 void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		  const struct event_engine_reply *ev)
 {
@@ -463,6 +483,8 @@ void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		bridge_arrived(bridges, n, NULL);
 	else if (ev->status == 409)
 		n->checking = 1;
+	else if (n->spec->spec.enable_ipv6 && n->tries < NET_FORWARDING_TRIES)
+		retry_with_forwarding(bridges, n);
 	else
 		bridge_refused(bridges, n,
 			       docker_error(bridges->step->arena, ev->status, ev->body));
@@ -494,6 +516,8 @@ void bridge_adopt(struct bridges *bridges, const struct list *found)
 		if (!n)
 			continue;
 		n->presence = NET_PRESENT;
+		n->is_unrestored = !bridges->engine->versions.is_podman && !b->is_early &&
+				   data_plane_lacks_bridge(bridges->plane, n->id);
 		data_plane_note_mtu(bridges->plane, n->id, b->mtu);
 		if (b->is_early && !bridges->engine->versions.is_podman) {
 			n->is_early = 1;

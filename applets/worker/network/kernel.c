@@ -28,6 +28,10 @@ void kernel_netmap(struct worker_kernel *kernel)
 /* Returns 1 if the change may close the host's firewall for us, or changes what it allows. */
 static int concerns_firewall(const struct nft_change *c)
 {
+	if (slice_is(c->table, "fw4"))
+		return slice_is(c->chain, "forward") && (c->is_removal || !c->is_rule);
+	if (slice_is(c->table, "netavark"))
+		return slice_is(c->chain, FIREWALL_PODMAN_CHAIN);
 	if (c->is_inet)
 		return slice_is(c->table, "firewalld");
 	if (slice_is(c->table, FIREWALL_DOCKER_TABLE))
@@ -282,7 +286,9 @@ static void run_firewall(struct worker_kernel *kernel)
 {
 	enum firewall wanted = data_plane_is_needed(kernel->plane) ? FIREWALL_OPEN : FIREWALL_SHUT;
 
-	if (wanted == FIREWALL_OPEN && data_plane_has_ipv6_network(kernel->plane, 1))
+	if (kernel->engine_needs_forwarding ?
+		    data_plane_has_ipv6_network(kernel->plane, 0) :
+		    wanted == FIREWALL_OPEN && data_plane_has_ipv6_network(kernel->plane, 1))
 		wanted = FIREWALL_OPEN_IPV6;
 	if (kernel->firewall_asked != FIREWALL_UNKNOWN || kernel->firewall == wanted ||
 	    (wanted == FIREWALL_SHUT && kernel->firewall == FIREWALL_UNKNOWN &&

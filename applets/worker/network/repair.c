@@ -80,6 +80,14 @@ void repair_link_gone(struct data_plane *d, const struct link *link)
 	d->has_lost_bridge |= is_our_bridge(link);
 }
 
+int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id)
+{
+	char name[BRIDGE_INTERFACE_MAX + 1];
+
+	bridge_interface(network_id, name);
+	return d->links.count && !find_link(d, name);
+}
+
 int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out)
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
