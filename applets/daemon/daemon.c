@@ -205,7 +205,8 @@ static void on_turn_timer(struct loop_timer *t)
 static void meet_engine(struct daemon *d, const struct effect_engine_versions *x)
 {
 	clients_versions(&d->server, x);
-	dns_settings_store(d->config->run_dir, d->config->engine_path, x->is_podman);
+	d->working.engine_limits_logs =
+		dns_settings_store(d->config->run_dir, d->config->engine_path, x->is_podman);
 }
 
 static void write_task_files(struct daemon *d, const struct effect_task_files *x)

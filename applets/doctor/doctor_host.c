@@ -14,6 +14,7 @@
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/network/network.h"
+#include "docker/docker.h"
 #include "io/clock.h"
 #include "io/host_root.h"
 
@@ -117,12 +118,49 @@ static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
 	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
 }
 
-static int lacks_memory_limits(struct arena *a, struct slice info)
+/* Returns NULL after any failure. */
+static const struct json *ask_engine_for(struct arena *a, const char *path, const char *target)
 {
-	const struct json *root;
+	const struct json *root = NULL;
+	struct errmsg ignored = { "" };
+	struct slice body;
 
-	return json_parse(a, info, &root, NULL) == 0 && json_get(root, "MemoryLimit") &&
-	       !json_is_true(json_get(root, "MemoryLimit"));
+	if (daemon_get(path, a, target, &body, &ignored) == 200)
+		(void)json_parse(a, body, &root, NULL);
+	return root;
+}
+
+/* Only Podman's own route shows its limit, as a Size such as "30MB", "0B" or "-1B". */
+static int has_unlimited_log(struct arena *a, const char *path, const char *id)
+{
+	const char *target = arena_printf(a, "/v4.0.0/libpod/containers/%s/json", id);
+	const struct json *log = ask_engine_for(a, path, target);
+
+	if (!log)
+		log = ask_engine_for(a, path, strstr(target, "/containers/"));
+	log = json_get(json_get(log, "HostConfig"), "LogConfig");
+	return strstr(json_text(a, log, "Type"), "-file") && *json_text(a, log, "Size") <= '0' &&
+	       !json_get(json_get(log, "Config"), "max-size");
+}
+
+static void check_engine_settings(struct arena *a, const char *path, struct slice info,
+				  struct buf *found)
+{
+	const struct json *root = NULL, *all = ask_engine_for(a, path, "/containers/json");
+
+	(void)json_parse(a, info, &root, NULL);	/* or it says nothing */
+	if (json_get(root, "MemoryLimit") && !json_is_true(json_get(root, "MemoryLimit")))
+		buf_add_str(found, "memory_limit\n");
+	if (docker_has_security_option(root, "name=rootless"))
+		buf_add_str(found, "rootless\n");
+	for (const struct json *c = json_first(all); c; c = json_next(c)) {
+		const char *service = json_text(a, json_get(c, "Labels"), LABEL_SERVICE_NAME);
+		const char *line = arena_printf(a, "unlimited_log %s\n", docker_escape(a, service));
+
+		if (*service && !strstr(buf_str(found), line) &&
+		    has_unlimited_log(a, path, json_text(a, c, "Id")))
+			buf_add_str(found, line);
+	}
 }
 
 static int doctor_run(struct cli *cli)
@@ -148,8 +186,8 @@ static int doctor_run(struct cli *cli)
 		buf_printf(&found, "socket %s\n", engine);
 	else if (engine_socket_is_in_swarm(cli->arena, info))
 		buf_add_str(&found, "swarm\n");
-	else if (lacks_memory_limits(cli->arena, info))
-		buf_add_str(&found, "memory_limit\n");
+	else
+		check_engine_settings(cli->arena, engine + strlen("unix://"), info, &found);
 	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
 	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
 	(void)sysinfo(&host);	/* it fails only for a wrong pointer */

@@ -422,6 +422,8 @@ static void write_basics(const struct manager_config *config, const struct state
 		c.spec.labels = labels_with(arena, &c.spec.labels, SHORT_NAMES_LABEL, "forward");
 	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, IPV6_LABEL))
 		c.spec.labels = labels_with(arena, &c.spec.labels, IPV6_LABEL, "true");
+	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, LIMIT_LOGS_LABEL))
+		c.spec.labels = labels_with(arena, &c.spec.labels, LIMIT_LOGS_LABEL, "true");
 	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, PRUNE_IMAGES_LABEL))
 		c.spec.labels = labels_with(arena, &c.spec.labels, PRUNE_IMAGES_LABEL, "true");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&

@@ -35,6 +35,7 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
 			s->traefik_labels.value == TRAEFIK_LABELS_IGNORE ? "ignore" : "");
 	add_flag_label(a, &labels, IPV6_LABEL, s->is_ipv6_open);
+	add_flag_label(a, &labels, LIMIT_LOGS_LABEL, s->limits_logs);
 	add_flag_label(a, &labels, OPEN_INGRESS_LABEL, s->is_ingress_open);
 	add_flag_label(a, &labels, PRUNE_IMAGES_LABEL, s->prunes_images);
 	add_flag_label(a, &labels, ROUTABLE_LABEL, s->is_routable);

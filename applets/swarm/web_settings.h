@@ -4,11 +4,12 @@
 #include "applets/cli/option.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 15 };
+enum { WEB_SETTINGS_MAX = 16 };
 
 struct web_settings {
 	const char *texts[7];
 	int is_on, is_ipv6_open, is_ingress_open, is_routable, prunes_images;
+	int limits_logs;
 	struct option_number short_names;	/* enum short_names */
 	struct option_number traefik_labels;	/* enum traefik_labels */
 	struct option_number volumes;	/* enum volumes_mode */
@@ -22,6 +23,9 @@ extern const char *const web_settings_traefik_labels[];
 	{ "ipv6", 0, OPTION_FLAG, NULL, NULL, \
 	  "Ports answer at the nodes' IPv6 addresses, too; on in a new swarm", \
 	  offsetof(type, web.is_ipv6_open), NULL }, \
+	{ "limit-logs", 0, OPTION_FLAG, NULL, NULL, \
+	  "A new task's log keeps 30 MB, unless it has another limit; on in a new swarm", \
+	  offsetof(type, web.limits_logs), NULL }, \
 	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
 	  offsetof(type, web.texts[0]), NULL }, \
 	{ "open-ingress", 0, OPTION_FLAG, NULL, NULL, \

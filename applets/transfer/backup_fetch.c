@@ -105,6 +105,7 @@ static void stage_fetched_volumes(const char *const *roots, struct slice no_mani
 	outside_progress("the files are being stored");
 	if (outline_init(&base, no_manifest) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
+	job_state.owners = (struct owners){ 0 }; /* a backup has the manifest's ids */
 	scan_init(&s);
 	scan_run(&s);
 	outline_done(&base);

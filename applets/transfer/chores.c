@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/mirror.h"
 #include "docker/docker.h"
 #include "model/kept.h"
 #include "model/volume.h"
@@ -133,7 +134,7 @@ void chores_empty(const char *name, const char *root)
 
 	job_check(mkdir(fresh, 0700), fresh);
 	job_check(stat(arena_printf(&job_state.arena, "%s/..", fresh), &above), fresh);
-	job_check(lchown(fresh, above.st_uid, above.st_gid), fresh);
+	mirror_set_owner(fresh, above.st_uid, above.st_gid);
 	job_check(chmod(fresh, 0755), fresh);
 	job_check(fsync(job_check(open(fresh, O_RDONLY), fresh)), fresh);
 	job_state.note = arena_printf(&job_state.arena, "volume %s begins empty", name);

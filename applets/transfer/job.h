@@ -27,6 +27,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
+#include "applets/transfer/owners.h"
 #include "applets/transfer/stored.h"
 #include "base/ip.h"
 #include "step/step.h"
@@ -53,6 +54,7 @@ struct job {
 	const char *folder;		/* DATA/copies */
 	const char *frozen_link;	/* see freezer_freeze */
 	const char *engine_path;
+	struct owners owners;		/* of the files that the job reads or writes next */
 	struct tls_identity identity;	/* to dial; job_request wipes the key */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;

@@ -32,6 +32,7 @@ enum order_text {
 struct order_head {
 	uint32_t writer_count;
 	int is_ordered, measures, is_accepted;
+	struct owners owners;
 	int fd;
 	struct tls_moved connection; /* if it is accepted */
 	uint8_t key[TLS_KEY_LEN]; /* to dial, as are the following */
@@ -109,6 +110,7 @@ void launch_job(const struct launch *l)
 	struct errmsg msg = { { 0 } };
 	struct buf rest;
 
+	head.owners = owners_read(l->remapped_dir);
 	buf_init(&rest, ORDER_MAX);
 	add_order_texts(l, &rest);
 	add_order_keys(l, &head, &rest);
@@ -192,6 +194,7 @@ static int take_order(struct order_head *head, struct slice rest)
 	job->folder = texts[TEXT_FOLDER];
 	job->frozen_link = texts[TEXT_FROZEN_LINK];
 	job->engine_path = texts[TEXT_ENGINE_PATH];
+	job->owners = head->owners;
 	job->fd = head->fd;
 	while (own->chain_count < TLS_CHAIN_MAX && manifest_cut_string(&rest, &text))
 		own->chain[own->chain_count++] = text;

@@ -15,6 +15,7 @@ struct tls;
 struct launch {
 	const struct effect_transfer *order;
 	const char *folder, *frozen_link, *engine_path; /* as in struct job */
+	const char *remapped_dir; /* for owners_read; may be NULL */
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
 	int fd; /* as in struct job; else -1 */

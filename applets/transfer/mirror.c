@@ -192,20 +192,36 @@ static void set_capability(struct mirror *t, const struct manifest_entry *e, str
 				 strerror(errno));
 }
 
+void mirror_set_owner(const char *path, uint32_t uid, uint32_t gid)
+{
+	uid = owners_map(&job_state.owners, OWNERS_TO_HOST, OWNERS_USER, uid);
+	gid = owners_map(&job_state.owners, OWNERS_TO_HOST, OWNERS_GROUP, gid);
+	job_check(lchown(path, uid, gid), path);
+}
+
 /* Attributes follow the owner, because chown removes capabilities. */
 static void set_metadata(struct mirror *t, const struct tree_level *l)
 {
+	static char mapped[64 << 10]; /* the kernel refuses a longer value */
 	const uint64_t *n = l->entry.numbers;
 	const struct timespec time = { .tv_sec = (time_t)n[ENTRY_MTIME_S],
 				       .tv_nsec = (long)n[ENTRY_MTIME_NS] };
 	struct slice rest = l->entry.attributes, name, value;
 	const char *path = t->path;
 
-	job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
+	if (t->pool >= 0) /* a backup has the manifest's ids */
+		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
+	else
+		mirror_set_owner(path, (uint32_t)n[ENTRY_UID], (uint32_t)n[ENTRY_GID]);
 	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
 		char text[NAME_MAX + 2] = ""; /* the kernel refuses a text of that length */
 
 		memcpy(text, name.data, name.len <= NAME_MAX ? name.len : NAME_MAX + 1);
+		if (t->pool < 0 && value.len && value.len <= sizeof(mapped)) {
+			value.data = memcpy(mapped, value.data, value.len);
+			owners_map_attribute(&job_state.owners, OWNERS_TO_HOST, text, mapped,
+					     value.len);
+		}
 		if (strcmp(text, CAPTURE_CAPABILITY) == 0)
 			set_capability(t, &l->entry, value);
 		else if (capture_keeps(text))

@@ -11,4 +11,6 @@
  * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
  * Returns a warning, or NULL. */
 const char *mirror_write(const char *root, struct manifest_reader from, struct slice old);
+/* Gives a file the owner that has these ids in a manifest (owners.h). */
+void mirror_set_owner(const char *path, uint32_t uid, uint32_t gid);
 #endif

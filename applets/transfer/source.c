@@ -45,11 +45,14 @@ int64_t source_ctime_ns(const struct stat *st)
 struct manifest_entry source_describe(const struct source_file *f)
 {
 	const struct stat *st = &f->st;
+	const struct owners *owners = &job_state.owners;
 	int is_settled = imaxabs(clock_wall_ns() - source_ctime_ns(st)) > SETTLED_NS;
 
 	return (struct manifest_entry){
 		.name = slice_of(f->name),
-		.numbers = { f->depth, st->st_mode, st->st_uid, st->st_gid,
+		.numbers = { f->depth, st->st_mode,
+			     owners_map(owners, OWNERS_FROM_HOST, OWNERS_USER, st->st_uid),
+			     owners_map(owners, OWNERS_FROM_HOST, OWNERS_GROUP, st->st_gid),
 			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
 			     (uint64_t)st->st_size, st->st_nlink,
 			     manifest_inode(f->volume_device, st->st_dev, st->st_ino),
@@ -87,6 +90,7 @@ void source_complete(const struct source_file *f, struct manifest_entry *e)
 
 		if (n < 0)
 			continue;
+		owners_map_attribute(&job_state.owners, OWNERS_FROM_HOST, name, value, (size_t)n);
 		manifest_add_string(&attributes, slice_of(name));
 		manifest_add_string(&attributes, (struct slice){ value, (size_t)n });
 	}

@@ -192,8 +192,8 @@ static void take_present_owner(struct tar_tree_config *config)
 	if (!root || stat(root, &st) < 0)
 		return;
 	config->mode = st.st_mode & 07777;
-	config->uid = st.st_uid;
-	config->gid = st.st_gid;
+	config->uid = owners_map(&job_state.owners, OWNERS_FROM_HOST, OWNERS_USER, st.st_uid);
+	config->gid = owners_map(&job_state.owners, OWNERS_FROM_HOST, OWNERS_GROUP, st.st_gid);
 }
 
 static void send_remark(const char *text)

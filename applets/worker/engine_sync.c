@@ -112,6 +112,15 @@ static void got_info(struct worker *w, const struct event_engine_reply *ev)
 	if (json_parse(w->step.arena, ev->body, &info, NULL) == 0) {
 		snprintf(w->engine.dir, sizeof(w->engine.dir), "%s",
 			 json_text(w->step.arena, info, "DockerRootDir"));
+		snprintf(w->engine.log_driver, sizeof(w->engine.log_driver), "%s",
+			 json_text(w->step.arena, info, "LoggingDriver"));
+		w->engine.remaps_users = docker_has_security_option(info, "name=userns");
+		problems_clear(&w->step.problems, PROBLEM_ROOTLESS, NULL);
+		if (docker_has_security_option(info, "name=rootless")) {
+			problems_set(&w->step.problems, PROBLEM_ROOTLESS, NULL, NULL);
+			effects_log(w->step.fx, LOG_WARNING, "this node: %s",
+				    problem_kinds[PROBLEM_ROOTLESS].cause);
+		}
 		w->engine.keeps_containers = w->engine.versions.is_podman ||
 					     json_is_true(json_get(info, "LiveRestoreEnabled"));
 		w->engine.lacks_memory_limits = json_get(info, "MemoryLimit") &&

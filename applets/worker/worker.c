@@ -282,6 +282,7 @@ static void take_standing_order(struct worker *w, const struct session_order *or
 {
 	if (order->node) {
 		w->session.lends_images = order->node->lends_images;
+		w->session.limits_logs = order->node->limits_logs;
 		w->session.prunes_images = order->node->prunes_images;
 		w->session.stores_volumes = order->node->wants_holdings;
 	}
@@ -642,6 +643,11 @@ int worker_is_settled(const struct worker *w)
 int worker_is_recalled(const struct worker *w)
 {
 	return w->session.is_recalled;
+}
+
+const char *worker_remapped_dir(const struct worker *w)
+{
+	return w && w->engine.remaps_users ? w->engine.dir : NULL;
 }
 
 const char *worker_engine_dir(const struct worker *w)

@@ -27,6 +27,8 @@ struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t 
 			      int with_aliases);
 /* Returns the folder of the engine's data; "" if it is not known yet. Borrowed likewise. */
 const char *worker_engine_dir(const struct worker *w);
+/* Returns that folder if the engine has userns-remap, else NULL. w may be NULL. */
+const char *worker_remapped_dir(const struct worker *w);
 /* Returns the netmap and the kernel's interfaces. Borrowed likewise. */
 const struct data_plane *worker_plane(const struct worker *w);
 /* Appends the worker's and the driver's problems, as problems_write does. */

@@ -74,10 +74,19 @@ static int is_known_from(struct arena *a, const struct json *about, const char *
 	return 0;
 }
 
+enum image_store image_store_of(const struct docker_versions *engine)
+{
+	if (engine->is_podman)
+		return IMAGE_STORE_PODMAN;
+	return engine->highest >= 153 ? IMAGE_STORE_NAMING : IMAGE_STORE_DOCKER;
+}
+
 /* The classic store notes a digest only when it pulls or pushes. containerd's store shows the id as
  * the digest of each name. */
-struct image image_parse(struct arena *a, struct slice body, const char *name, int is_podman)
+struct image image_parse(struct arena *a, struct slice body, const char *name,
+			 enum image_store store)
 {
+	const int is_podman = store == IMAGE_STORE_PODMAN;
 	struct image found = { .id = "", .origin = IMAGE_FIXED };
 	const struct json *about;
 	const char *repository, *tag;
@@ -105,6 +114,8 @@ struct image image_parse(struct arena *a, struct slice body, const char *name, i
 	}
 	if (found.origin == IMAGE_UNSURE && is_known_from(a, about, repository))
 		found.origin = IMAGE_PULLED;
+	else if (found.origin == IMAGE_UNSURE && store == IMAGE_STORE_NAMING)
+		found.origin = IMAGE_FIXED;
 	return found;
 }
 

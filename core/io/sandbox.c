@@ -201,6 +201,7 @@ static const struct rule rules[] = {
 	CALL(fstat, ANY),
 	CALL(pread64, ANY),
 	CALL(pwrite64, SERVE),
+	CALL(pwritev2, SERVE), /* pwrite of musl 1.2.6 */
 	CALL(fcntl, FILES),
 	CALL(sendmsg, SERVE),
 	CALL(getsockname, SERVE),

@@ -120,6 +120,8 @@ static const struct field description_fields[] = {
 	ROW(node_description, level, "SwarmboxLevel", FIELD_U64, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, is_stopped, "SwarmboxStopped", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, is_on_trial, "SwarmboxTrial", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
+	ROW(node_description, has_unfit_disk, "SwarmboxUnfitDisk", FIELD_BOOL,
+	    SINCE(3) | FIELD_CARRIED),
 	ROW(node_description, has_openssl, "SwarmboxOpenSSL", FIELD_BOOL, SINCE(3) | FIELD_CARRIED),
 	ROW(node_description, installed_level, "SwarmboxInstalledLevel", FIELD_U64,
 	    SINCE(2) | FIELD_CARRIED),

@@ -19,6 +19,19 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"it has only $1",
 		"Make room: 'docker system prune'. On a full disk containers keep running, but "
 		"a manager stores no changes" },
+	[PROBLEM_UNFIT_DISK] = { "unfit_disk", PROBLEM_CRITICAL,
+		"its disk with $1 $2",
+		"New tasks avoid this node. Remove files from a full disk: 'docker system prune'. "
+		"Else see 'dmesg' there, and repair or replace the disk" },
+	[PROBLEM_UNLIMITED_LOG] = { "unlimited_log", PROBLEM_NOTICE,
+		"the log of service $1 has no size limit, and may fill the disk",
+		"Run 'swarmbox swarm update --limit-logs', then 'swarmbox service update --force "
+		"$1'" },
+	[PROBLEM_ROOTLESS] = { "rootless", PROBLEM_WARNING,
+		"its engine is rootless, which is unsupported: tasks get no working networks, "
+		"published ports or secrets",
+		"Leave the swarm, and name an engine that runs as root with --engine. Docker's "
+		"userns-remap keeps containers from being root, too" },
 	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE,
 		"its disk needs $1 ms for a sync",
 		"Use it as a worker, or a faster disk: each change waits for most managers' "

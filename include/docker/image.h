@@ -22,8 +22,13 @@ struct image {
 	const char *with_digest;	/* for IMAGE_UNSURE: "REPOSITORY@DIGEST" */
 };
 
+/* What an engine shows of an image's origin. From API 1.53 on, Docker names all its pulls. */
+enum image_store { IMAGE_STORE_DOCKER, IMAGE_STORE_PODMAN, IMAGE_STORE_NAMING };
+
+enum image_store image_store_of(const struct docker_versions *engine);
 /* Reads the answer with the status 200 to an inspection of that name. Texts are in a. */
-struct image image_parse(struct arena *a, struct slice body, const char *name, int is_podman);
+struct image image_parse(struct arena *a, struct slice body, const char *name,
+			 enum image_store store);
 /* Gives the image a further name, "REPOSITORY:TAG". Answered with 201, or 404. */
 struct docker_request image_tag_request(struct arena *a, const char *image, const char *name);
 /* Removes a name, and with the last name the image, but not its parents. Answered with 200, 404,

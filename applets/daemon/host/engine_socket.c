@@ -9,6 +9,8 @@
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/store/node_file.h"
 #include "codec/json.h"
+#include "docker/docker.h"
+#include "model/problem.h"
 #include "applets/store/datadir.h"
 
 #define ENGINE_FILE "engine"
@@ -181,6 +183,19 @@ bool engine_socket_is_in_swarm(struct arena *a, struct slice info)
 	return state.len && !slice_is(state, "inactive");
 }
 
+static void warn_of_rootless(const char *path, struct arena *a)
+{
+	const struct problem_words *words = &problem_kinds[PROBLEM_ROOTLESS];
+	struct errmsg ignored = { "" };
+	const struct json *info;
+	struct slice body;
+
+	if (daemon_get(path, a, "/info", &body, &ignored) == 200 &&
+	    json_parse(a, body, &info, NULL) == 0 &&
+	    docker_has_security_option(info, "name=rootless"))
+		(void)fprintf(stderr, "warning: this node: %s. %s\n", words->cause, words->remedy);
+}
+
 void engine_socket_tell(const struct daemon_config *c, struct arena *a)
 {
 	const char *path = engine_socket_of_daemon(c->api_path, a);
@@ -205,4 +220,6 @@ void engine_socket_tell(const struct daemon_config *c, struct arena *a)
 	else if (!is_named && strcmp(path, DAEMON_DOCKER_SOCKET) != 0 &&
 		 strcmp(path, DOCKER_SOCKET_MOVED) != 0)
 		printf("\nThis node uses the container engine at unix://%s.\n", path);
+	if (!why.text[0])
+		warn_of_rootless(path, a);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/device_list.h"
+#include "applets/daemon/host/disk_state.h"
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/managing/page.h"
@@ -149,6 +150,8 @@ static void measure_load(struct loop_timer *t)
 	load->cert_left_s = overdue_cert_s(x);
 	load->number++;
 	list_host_devices(x);
+	disk_state_review(x->config->data_dir, worker_engine_dir(x->working->worker),
+			  x->own_problems->problems);
 	ports_retry_twins(x->ports);
 	own_problems_gather(x->own_problems);
 	loop_timer_set(x->loop, t, loop_now_ms(x->loop) + SESSION_LOAD_MS);

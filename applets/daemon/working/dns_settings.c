@@ -1,5 +1,6 @@
 /* Implements dns_settings.h. Each file that is read here may be missing: it then says nothing. */
 #include "applets/daemon/working/dns_settings.h"
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -50,7 +51,37 @@ static uint64_t find_engine_process(const char *engine_path)
 	return pid;
 }
 
-static void read_engine_settings(const char *engine_path, struct buf *out)
+/* Reads containers.conf(5) and the files in containers.conf.d; the last value counts. */
+static int podman_limits_logs(void)
+{
+	static const char *const patterns[] = { "/usr/share/containers/containers.conf",
+						"/etc/containers/containers.conf",
+						"/etc/containers/containers.*conf.d/*.conf" };
+	char path[FILE_PATH_MAX];
+	glob_t files = { 0 };
+	int has_limit = 0;
+	struct buf text;
+
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
+		(void)snprintf(path, sizeof(path), "%s%s", host_root_path(), patterns[i]);
+		(void)glob(path, i ? GLOB_APPEND : 0, NULL, &files);
+	}
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		buf_init(&text, JSON_TEXT_MAX);
+		(void)file_read(files.gl_pathv[i], text.max, &text, NULL);
+		for (struct slice rest = buf_slice(&text); rest.len;) {
+			struct slice line = slice_cut(&rest, '\n');
+
+			if (slice_is(slice_trim(slice_cut(&line, '=')), "log_size_max"))
+				has_limit = !slice_has_prefix(slice_trim(line), "-");
+		}
+		buf_wipe(&text);
+	}
+	globfree(&files);
+	return has_limit;
+}
+
+static int read_engine_settings(const char *engine_path, struct buf *out)
 {
 	struct buf arguments, config;
 	char path[FILE_PATH_MAX];
@@ -62,23 +93,29 @@ static void read_engine_settings(const char *engine_path, struct buf *out)
 	(void)file_read(path, arguments.max, &arguments, NULL);
 	read_file_of_host(resolv_conf_engine_path(buf_slice(&arguments)), &config);
 	resolv_conf_of_engine(buf_slice(&arguments), buf_slice(&config), out);
+	const int limits_logs =
+		resolv_conf_engine_limits_logs(buf_slice(&arguments), buf_slice(&config));
+
 	buf_wipe(&arguments); /* both may have a proxy's password */
 	buf_wipe(&config);
+	return limits_logs;
 }
 
-void dns_settings_store(const char *run_dir, const char *engine_path, int is_podman)
+int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman)
 {
 	struct errmsg msg = { { 0 } };
 	char path[HELPER_PATH_MAX];
 	struct buf text;
 
 	buf_init(&text, RESOLV_CONF_MAX);
-	if (!is_podman)
-		read_engine_settings(engine_path, &text);
+	const int limits_logs =
+		is_podman ? podman_limits_logs() : read_engine_settings(engine_path, &text);
+
 	name_engine_settings(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_WARNING, "tasks lack the engine's DNS settings: %s", msg.text);
 	buf_done(&text);
+	return limits_logs;
 }
 
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)

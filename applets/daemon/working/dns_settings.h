@@ -9,8 +9,9 @@
 #include "base/slice.h"
 
 /* Stores the settings of the engine at that socket; an engine changes them only by a restart.
- * Podman has no daemon.json, so it gets an empty file. Logs a failure. */
-void dns_settings_store(const char *run_dir, const char *engine_path, int is_podman);
+ * Podman has no daemon.json, so it gets an empty file. Logs a failure. Returns 1 if the
+ * engine's settings also give logs a maximal size. */
+int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman);
 /* Appends a task's resolv.conf: its own settings, completed by the engine's and the host's. */
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out);
 #endif

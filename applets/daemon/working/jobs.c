@@ -164,6 +164,8 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 					     .folder = j->copies_dir,
 					     .frozen_link = p->frozen_link,
 					     .engine_path = j->config->engine_path,
+					     .remapped_dir =
+						     worker_remapped_dir(j->working->worker),
 					     .channels = &j->node->channels,
 					     .result_fd = p->result_fd,
 					     .fd = fd,

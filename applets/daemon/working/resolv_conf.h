@@ -8,6 +8,8 @@
 /* Appends the settings of Docker's engine. arguments: those of dockerd, each ended by a NUL.
  * config: the text of its daemon.json. Either may be empty or malformed, and then adds nothing. */
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out);
+/* Returns 1 if the same two texts give logs a maximal size. */
+int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
 /* Returns the path of the daemon.json that a dockerd with these arguments reads. */
 struct slice resolv_conf_engine_path(struct slice arguments);
 /*

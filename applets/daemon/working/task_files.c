@@ -111,7 +111,8 @@ static int write_file(const char *path, const struct task_file *file, const char
 	return err;
 }
 
-int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg)
+int task_files_apply(const char *run_dir, const struct effect_task_files *x,
+		     const struct owners *owners, struct errmsg *msg)
 {
 	char all[PATH_MAX_LEN], folder[PATH_MAX_LEN + 80], path[PATH_MAX_LEN + 96];
 	int has_secret = 0, err;
@@ -138,13 +139,15 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 			file.content = buf_slice(&text);
 		}
 		snprintf(path, sizeof(path), "%s/%u", folder, (unsigned)i);
+		file.uid = owners_map(owners, OWNERS_TO_HOST, OWNERS_USER, file.uid);
+		file.gid = owners_map(owners, OWNERS_TO_HOST, OWNERS_GROUP, file.gid);
 		err = write_file(path, &file, all, msg);
 		buf_done(&text);
 	}
 	for (uint32_t i = 0; i < x->count; i++)
 		mem_wipe((char *)(uintptr_t)x->files[i].content.data, x->files[i].content.len);
 	if (err == 0)
-		err = task_tree_build(folder, x, msg);
+		err = task_tree_build(folder, x, owners, msg);
 	if (err < 0)
 		remove_folder(folder);
 	return err;

@@ -6,13 +6,15 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
+#include "applets/transfer/owners.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "step/step.h"
 
 /* Carries out EFFECT_TASK_FILES: writes the files, or removes them if there are none. 0, or an
  * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */
-int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg);
+int task_files_apply(const char *run_dir, const struct effect_task_files *x,
+		     const struct owners *owners, struct errmsg *msg);
 /* Carries out EFFECT_RESOLVER, and logs a failure. */
 void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
 /* Keeps lb's secrets (applets/routes/keyring.h) beside those of the tasks. Returns 1 if they have

@@ -14,7 +14,7 @@ enum { TREE_DEPTH_MAX = FILE_PATH_MAX / 2 };
 
 /* Returns 0, or -1 with errno. */
 static int make_tree_entry(struct arena *a, const char *folder, const char *path,
-			   const struct sent_entry *e)
+			   const struct sent_entry *e, const struct owners *owners)
 {
 	static const char label[] = "system_u:object_r:container_file_t:s0";
 
@@ -30,10 +30,14 @@ static int make_tree_entry(struct arena *a, const char *folder, const char *path
 		return -1;
 	if (getxattr(folder, "security.selinux", NULL, 0) > 0) /* the files report a failure */
 		(void)setxattr(path, "security.selinux", label, sizeof(label), 0);
-	return chmod(path, e->mode) < 0 ? -1 : chown(path, e->uid, e->gid);
+	if (chmod(path, e->mode) < 0)
+		return -1;
+	return chown(path, owners_map(owners, OWNERS_TO_HOST, OWNERS_USER, e->uid),
+		     owners_map(owners, OWNERS_TO_HOST, OWNERS_GROUP, e->gid));
 }
 
-int task_tree_build(const char *folder, const struct effect_task_files *x, struct errmsg *msg)
+int task_tree_build(const char *folder, const struct effect_task_files *x,
+		    const struct owners *owners, struct errmsg *msg)
 {
 	struct arena a;
 	int err = 0;
@@ -45,7 +49,7 @@ int task_tree_build(const char *folder, const struct effect_task_files *x, struc
 
 		if (x->sent[i].kind == SENT_BIND)
 			err = file_mkdirs(arena_str(&a, above), 0700, msg);
-		if (err == 0 && make_tree_entry(&a, folder, path, &x->sent[i]) < 0)
+		if (err == 0 && make_tree_entry(&a, folder, path, &x->sent[i], owners) < 0)
 			err = errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
 	}
 	arena_done(&a);

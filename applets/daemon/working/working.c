@@ -73,6 +73,7 @@ void working_create(struct working *w, struct worker_config *config)
 	config->node_id = w->config->node.node_id;
 	config->hostname = w->config->node.hostname;
 	config->engine_since_ns = birth_of_socket(w->config->engine_path);
+	config->engine_limits_logs = &w->engine_limits_logs;
 	config->files_dir = w->files_dir;
 	config->left_files = buf_slice(&left_files);
 	buf_init(&fences, JSON_TEXT_MAX);
@@ -154,9 +155,11 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 void working_task_files(struct working *w, const struct effect_task_files *x)
 {
 	struct event ev = { .kind = EVENT_TASK_FILES, .task_files.task_id = x->task_id };
+	const struct owners owners =
+		owners_read(x->has_host_users ? NULL : worker_remapped_dir(w->worker));
 	struct errmsg msg = { { 0 } };
 
-	if (task_files_apply(w->config->run_dir, x, &msg) < 0)
+	if (task_files_apply(w->config->run_dir, x, &owners, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
 	ev.task_files.why = slice_of(msg.text);
 	if (x->count)

@@ -23,6 +23,7 @@ struct working {
 	char files_dir[FILE_PATH_MAX + 8]; /* task_files.h */
 	char reading_path[FILE_PATH_MAX + 32];
 	struct engine_client_handler engine_handler;
+	int engine_limits_logs; /* for worker_config */
 };
 
 /* Creates the worker. config: what other parts tell it; this adds the node's names and files. */

@@ -62,6 +62,7 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
 	told.is_autonomous = state_level(state) >= AUTONOMY_LEVEL &&
 			     node_is_autonomous(node, &cluster->spec);
+	told.limits_logs = told.lends_images && settings_of_swarm(&cluster->spec).limits_logs;
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

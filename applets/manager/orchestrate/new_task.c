@@ -2,6 +2,7 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/last_good.h"
+#include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/legacy.h"
 
 /* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
@@ -45,6 +46,8 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	t->node_id = slot->node_id;
 	t->home = home_of_slot(sc, slot);
 	t->move_to = slot->move_to;
+	if (slot->count)
+		t->failures = placing_pass_failures(sc->turn, slot->tasks[0], t);
 	t->copy = copies_inherit(sc, slot);
 	t->desired_state = desired;
 	id_new(sc->turn->rng, id);

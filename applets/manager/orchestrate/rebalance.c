@@ -51,7 +51,7 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 static void find_targets(struct service_pass *sc, const struct placing *p, struct branch *root)
 {
 	for (const struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
-		if (c->filter != FILTER_NONE || c->failures >= FAILURES_MAX) {
+		if (c->filter != FILTER_NONE || c->failures >= FAILURES_MAX || c->has_unfit_disk) {
 			/* Only time, or a change of another service, will let this node fit. */
 			if (c->filter != FILTER_CLOSED && c->unfit == FILTER_NONE)
 				service_pass_wake(sc, sc->turn->wall_ns + MINUTE_NS);

@@ -220,6 +220,8 @@ static enum filter run_filters(struct placing *p, struct candidate *c)
 
 int placing_is_better(const struct placing *p, const struct candidate *a, const struct candidate *b)
 {
+	if (a->has_unfit_disk != b->has_unfit_disk)
+		return b->has_unfit_disk;
 	for (uint32_t i = 0; i < p->spread.levels; i++) {
 		if (a->branches[i]->tasks != b->branches[i]->tasks)
 			return a->branches[i]->tasks < b->branches[i]->tasks;
@@ -287,6 +289,46 @@ static void find_branches(struct placing *p, struct candidate *c, struct map *al
 	}
 }
 
+static int is_recent_failure(const struct pass *turn, const struct task *o, uint64_t spec_version)
+{
+	return (o->status.state == TASK_FAILED || o->status.state == TASK_REJECTED) &&
+	       o->spec_version == spec_version &&
+	       o->status.timestamp > turn->wall_ns - FAILURES_WINDOW_NS;
+}
+
+struct list placing_pass_failures(struct pass *turn, const struct task *last, const struct task *t)
+{
+	const struct node_failures *old = last->failures.items;
+	struct node_failures *all;
+	uint32_t count = 1;
+
+	if (state_level(turn->state) < FAILURES_LEVEL || t->node_id || !last->node_id ||
+	    !is_recent_failure(turn, last, t->spec_version) ||
+	    turn->wall_ns - last->meta.created_at > FAILURES_WINDOW_NS / FAILURES_MAX)
+		return (struct list){ NULL, 0 };
+	all = arena_array(turn->arena, FAILED_NODES_MAX, sizeof(*all));
+	all[0] = (struct node_failures){ last->node_id, 1 };
+	for (uint32_t i = 0; i < last->failures.count; i++) {
+		if (slice_is(slice_of(old[i].node_id), last->node_id))
+			all[0].count += old[i].count;
+		else if (count < FAILED_NODES_MAX)
+			all[count++] = old[i];
+	}
+	return (struct list){ all, count };
+}
+
+/* The history may be too short to show these failures. */
+static void recall_failures(struct placing *p, const struct task *t)
+{
+	for (uint32_t i = 0; i < t->failures.count; i++) {
+		const struct node_failures *f = LIST_AT(&t->failures, struct node_failures, i);
+		struct candidate *c = placing_find(p, f->node_id);
+
+		if (c && c->failures < f->count)
+			c->failures = (uint32_t)f->count;
+	}
+}
+
 /* Counts the tasks and failures of t's service on each node. A task that a start-first update is
  * replacing does not count, or the update would leave the service uneven. */
 static void count_service(struct placing *p, const struct task *t)
@@ -314,9 +356,7 @@ static void count_service(struct placing *p, const struct task *t)
 			else
 				count_task(p, c);
 		}
-		if ((o->status.state == TASK_FAILED || o->status.state == TASK_REJECTED) &&
-		    o->spec_version == t->spec_version &&
-		    o->status.timestamp > p->turn->wall_ns - FAILURES_WINDOW_NS)
+		if (is_recent_failure(p->turn, o, t->spec_version))
 			c->failures++;
 	}
 }
@@ -348,6 +388,7 @@ void placing_group(struct placing *p, const struct task *t)
 	map_init(&branches);
 	for (struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
 		c->of_service = c->leaving = c->failures = 0;
+		c->has_unfit_disk = c->node->description.has_unfit_disk;
 		c->missing = needs_missing(&needs, c->node);
 		if (!c->missing)
 			c->missing = needs_missing_network(a, s, &t->spec, c->node);
@@ -364,6 +405,7 @@ void placing_group(struct placing *p, const struct task *t)
 	}
 	map_done(&branches);
 	count_service(p, t);
+	recall_failures(p, t);
 	for (uint32_t i = 0; i < p->node_count; i++)
 		rate_node(p, i);
 	play_tournament(p);

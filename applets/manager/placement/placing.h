@@ -12,9 +12,10 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/placement/constraint.h"
 
-/* A node where this many tasks of the group failed within the window is chosen last. Only
- * failures in the task history count. */
-enum { FAILURES_MAX = 5 };
+/* A node where this many tasks of the group failed within the window is chosen last, but before
+ * one with an unfit disk. */
+enum { FAILURES_MAX = 5, FAILURES_LEVEL = 3 };
+enum { FAILED_NODES_MAX = 16 };	/* a task remembers the last ones */
 #define FAILURES_WINDOW_NS (300 * SECOND_NS)
 
 /* Why a node cannot take a task, in the order of the checks. */
@@ -38,6 +39,7 @@ struct candidate {
 	uint32_t of_service;		/* active tasks of its service that stay */
 	uint32_t leaving;		/* those that run only until a new task has started */
 	uint32_t failures;
+	int has_unfit_disk;		/* as in its description */
 	enum filter unfit;		/* a reason that no placement changes */
 	const char *missing;		/* for FILTER_NEEDS: the device or runtime */
 	enum filter filter;		/* the first reason of any kind */
@@ -83,6 +85,8 @@ int placing_is_better(const struct placing *p, const struct candidate *a,
 		      const struct candidate *b);
 /* Counts a task of the group on this node, and sets its node_id and generic_resources. */
 void placing_assign(struct placing *p, struct candidate *c, struct task *t);
+/* Returns the `failures` of t, a new task that follows `last`; in the pass's arena. */
+struct list placing_pass_failures(struct pass *turn, const struct task *last, const struct task *t);
 /* Returns "no suitable node (...; ...)" with the reasons of count nodes, the most frequent reason
  * first; in the pass's arena. */
 const char *placing_explain(const struct placing *p, const struct candidate *nodes, uint32_t count);

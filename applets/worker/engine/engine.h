@@ -123,5 +123,7 @@ void engine_state_ask(struct worker_engine *engine, enum engine_state state,
 		      struct docker_request request);
 /* Stores a copy of the description. Returns 1 if that has changed. */
 int engine_state_describe(struct worker_engine *engine, const struct node_description *d);
+/* Gives the log of t, a shallow copy of a task, a size, unless something else limits it. */
+void engine_state_limit_log(const struct worker_engine *engine, struct task *t);
 void engine_state_done(struct worker_engine *engine);
 #endif

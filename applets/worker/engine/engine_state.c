@@ -69,6 +69,29 @@ int engine_state_describe(struct worker_engine *engine, const struct node_descri
 	return 1;
 }
 
+/* Other drivers have a limit of their own, or no file. Podman does not name its default, and its
+ * other drivers ignore the size. Docker's own options apply only to its default driver. */
+void engine_state_limit_log(const struct worker_engine *engine, struct task *t)
+{
+	const int *has_limit = engine->step->config.engine_limits_logs;
+	const int is_podman = engine->versions.is_podman;
+	struct arena *a = engine->step->arena;
+	struct driver_config *d = arena_new(a, sizeof(*d));
+
+	if (task_log_driver(t))
+		*d = *task_log_driver(t);
+	if (!slice_of(d->name).len)
+		d->name = engine->log_driver;
+	if (labels_get(&d->options, "max-size") ||
+	    (!is_podman && strcmp(d->name, "json-file") != 0) ||
+	    (has_limit && *has_limit && (is_podman || strcmp(d->name, engine->log_driver) == 0)))
+		return;
+	d->options = labels_with(a, &d->options, "max-size", is_podman ? "30m" : "10m");
+	if (!is_podman && !labels_get(&d->options, "max-file"))
+		d->options = labels_with(a, &d->options, "max-file", "3");
+	t->spec.log_driver = d;
+}
+
 void engine_state_done(struct worker_engine *engine)
 {
 	arena_done(&engine->description_arena);

@@ -268,7 +268,7 @@ static void looked_at_image(struct pulls *pulls, struct pull *p,
 
 	if (ev->status == 200)
 		found = image_parse(pulls->step->arena, ev->body, p->image,
-				    pulls->engine->versions.is_podman);
+				    image_store_of(&pulls->engine->versions));
 	if (found.origin == IMAGE_UNSURE && strcmp(found.id, p->pulled_id) == 0)
 		found.origin = IMAGE_PULLED;
 	p->origin = found.origin;

@@ -145,7 +145,7 @@ static void image_reply(struct lifecycle *life, struct worker_task *t,
 	if (ev->status == 200)
 		found = image_parse(life->step->arena, ev->body,
 				    t->spec->spec.container_spec->image,
-				    life->engine->versions.is_podman);
+				    image_store_of(&life->engine->versions));
 	if (ev->status != 200 && ev->status != 404)
 		task_fail(life->tasks, t, "%s", engine_error_text(life, ev));
 	else if (task_image_id(t->spec))
@@ -326,6 +326,8 @@ static void create_go(struct lifecycle *life, struct worker_task *t)
 	if (t->has_resolver)
 		resolver_mount(life->bridges, &task);
 	resolver_hide_names(life->bridges, &task);
+	if (life->session->limits_logs)
+		engine_state_limit_log(life->engine, &task);
 	t->is_new = 1;
 	if (api_mounts_exist(task.spec.container_spec) || t->image_id[0] ||
 	    life->engine->versions.is_podman)

@@ -142,6 +142,8 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 	}
 	if (status->step->config.devices)
 		now.devices = *status->step->config.devices;
+	now.has_unfit_disk = status->step->config.problems &&
+			     problems_find(status->step->config.problems, PROBLEM_UNFIT_DISK, NULL);
 	now.routes = status->kernel->routes;
 	now.interfaces = status->kernel->interfaces;
 	now.networks = status->bridges->host.drivers;

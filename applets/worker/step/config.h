@@ -71,6 +71,7 @@ struct worker_config {
 	const struct tls_info *tls;
 	const char *tunnel_key; /* public, in base64; "": none yet */
 	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
+	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
 	const struct session_load *load; /* reported when its number changes; may be NULL */
 	const struct problems *problems; /* of the driver, likewise; may be NULL */
 	const struct worker_program *program; /* NULL: no upgrades */

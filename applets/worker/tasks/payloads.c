@@ -9,6 +9,7 @@
 #include "codec/base64.h"
 #include "docker/template.h"
 #include "model/payload.h"
+#include "model/run.h"
 #include "model/sent.h"
 
 struct worker_payload {
@@ -232,6 +233,7 @@ int payloads_write(struct task_payloads *payloads, struct worker_task *t, const 
 	uint32_t count = c->secrets.count + c->configs.count;
 	struct task_file *files = arena_array(payloads->step->arena, count + 1, sizeof(*files));
 	const struct list sent = sent_list(payloads->step->arena, c);
+	const struct strings users = run_get(payloads->step->arena, &c->labels, RUN_USERNS);
 	int err = fill_files(payloads, t, &c->secrets, files, msg);
 
 	if (err == 0)
@@ -247,6 +249,7 @@ int payloads_write(struct task_payloads *payloads, struct worker_task *t, const 
 	effects_add(payloads->step->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
 		.task_id = arena_copy(payloads->step->arena, slice_of(t->id)), .files = files,
 		.count = count, .sent = sent.items, .sent_count = sent.count,
+		.has_host_users = strings_have(&users, "host"),
 		.service_id = arena_copy(payloads->step->arena, slice_of(t->spec->service_id)),
 	};
 	t->may_have_files = t->writing_files = 1;
