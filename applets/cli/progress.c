@@ -168,6 +168,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 	if (s->spec.mode.replicated)
 		out->desired = s->spec.mode.replicated->replicas ?
 			*s->spec.mode.replicated->replicas : 1;
+	out->desired -= out->deferred < out->desired ? out->deferred : out->desired;
 	if (job && job->total_completions)
 		out->desired = *job->total_completions;
 	if (out->started + completed > out->desired)
@@ -218,8 +219,12 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 	int err = model_decode(a, &service_table, MODEL_API, service, &s, msg);
 
 	memset(out, 0, sizeof(*out));
-	for (const struct json *e = json_first(tasks); err == 0 && e; e = json_next(e), n++)
-		err = model_decode(a, &task_table, MODEL_API, e, &all[n], msg);
+	for (const struct json *e = json_first(tasks); err == 0 && e; e = json_next(e)) {
+		if (json_get(e, "AwaitedNode"))
+			out->deferred++;
+		else
+			err = model_decode(a, &task_table, MODEL_API, e, &all[n++], msg);
+	}
 	if (err < 0)
 		return err;
 	for (size_t i = 0; i < n; i++)
@@ -235,7 +240,7 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 	find_error(all, n, since_ns, out);
 	/* The manager may not have created a global service's tasks yet. */
 	if ((s.spec.mode.global || s.spec.mode.global_job) && out->started == 0)
-		out->desired = 1;
+		out->desired = !out->deferred;
 	if (runs_later(&s, since_ns))
 		out->desired = out->running;
 	return 0;
@@ -445,6 +450,11 @@ static void show_reason(struct waits *w, struct wait *s, const struct progress *
 static void end_wait(struct waits *w, struct wait *s)
 {
 	s->is_over = 1;
+	if (s->last.deferred && !w->quiet) {
+		erase_lines(w);
+		cli_printf(w->cli, CLI_ERR, "%s: an autonomous node is absent, and follows when it "
+			   "returns\n", s->service);
+	}
 	if (w->quiet || !w->cli->err_is_tty || !s->shown)
 		return;
 	erase_lines(w);

@@ -32,6 +32,7 @@ struct progress {
 	uint64_t begun;			/* tasks that have started, and may have ended for good */
 	uint64_t unhealthy;		/* tasks that keep running although their check fails */
 	uint64_t working;		/* a job's tasks that run */
+	uint64_t deferred;		/* tasks for absent autonomous nodes; not in `desired` */
 	int is_unfinished;		/* its tasks run only once, and none has completed */
 	int update;			/* enum update_state */
 	uint64_t deadline_ms;		/* for progress; 0: none */

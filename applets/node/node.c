@@ -185,22 +185,28 @@ static struct node_volumes prepare_removal(struct cli *cli, const char *name)
 	return volumes;
 }
 
+static void print_node_warnings(struct cli *cli, struct slice body)
+{
+	const struct json *root;
+
+	if (cli_parse_shown(cli->arena, body, &root, NULL) < 0)
+		root = NULL;	/* without warnings, the answer has no body */
+	for (const struct json *w = json_first(json_get(root, "Warnings")); w; w = json_next(w))
+		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
+}
+
 static int remove_one_node(struct cli *cli, const char *name, int force)
 {
 	const struct node_volumes volumes = prepare_removal(cli, name);
 	struct cli_request r = { .method = "DELETE" };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
-	const struct json *root;
 
 	r.path = cli_path(cli->arena, force ? "/nodes/%s?force=1" : "/nodes/%s", name);
 	if (cli_call(cli, &r, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", name);
-	if (json_parse(cli->arena, answer.body, &root, NULL) < 0)
-		root = NULL;	/* without warnings, the answer has no body */
-	for (const struct json *w = json_first(json_get(root, "Warnings")); w; w = json_next(w))
-		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
+	print_node_warnings(cli, answer.body);
 	node_volumes_print_removed(cli, &volumes);
 	return 0;
 }
@@ -221,7 +227,7 @@ struct update_options {
 	struct option_number availability, role;
 	const char *heartbeat;
 	struct strings label_add, label_rm;
-	int wait, moves_volumes;
+	int autonomous, wait, moves_volumes;
 };
 
 static void apply_node_update(struct arena *a, const struct update_options *o,
@@ -233,6 +239,9 @@ static void apply_node_update(struct arena *a, const struct update_options *o,
 		spec->labels = labels_without(a, &spec->labels, HEARTBEAT_LABEL);
 	else if (o->heartbeat)
 		spec->labels = labels_with(a, &spec->labels, HEARTBEAT_LABEL, o->heartbeat);
+	if (o->autonomous)
+		spec->labels = labels_with(a, &spec->labels, AUTONOMOUS_LABEL,
+					   o->autonomous == OPTION_YES ? "true" : "false");
 	if (o->role.given)
 		spec->role = (int)o->role.value;
 	for (uint32_t i = 0; i < o->label_rm.count; i++)
@@ -247,6 +256,8 @@ static void apply_node_update(struct arena *a, const struct update_options *o,
 
 static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
 {
+	struct cli_request r = { .method = "POST" };
+	struct cli_answer answer;
 	struct json_writer w;
 	struct buf body;
 	int err;
@@ -254,8 +265,12 @@ static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	model_encode(&w, &node_spec_table, MODEL_API, &n->spec);
-	err = cli_send(cli, "POST", arena_printf(cli->arena, "/nodes/%s/update?version=%llu",
-		n->meta.id, (unsigned long long)n->meta.version), buf_slice(&body), msg);
+	r.path = arena_printf(cli->arena, "/nodes/%s/update?version=%llu", n->meta.id,
+			      (unsigned long long)n->meta.version);
+	r.body = buf_slice(&body);
+	err = cli_call(cli, &r, cli->arena, &answer, msg);
+	if (err == 0)
+		print_node_warnings(cli, answer.body);
 	buf_done(&body);
 	return err;
 }
@@ -264,7 +279,7 @@ static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
 static int has_role(const struct update_options *o, const struct node *n)
 {
 	return o->role.given && n->spec.role == o->role.value && !o->availability.given &&
-		!o->heartbeat && !o->label_add.count && !o->label_rm.count;
+		!o->heartbeat && !o->autonomous && !o->label_add.count && !o->label_rm.count;
 }
 
 /* Updates a node. Returns 1 if there was nothing to change, 0 after a change, or an error of
@@ -299,7 +314,7 @@ static int update_node(struct cli *cli)
 	if (o->moves_volumes == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
 		return cli_usage(cli, "--move-volumes needs --availability drain");
 	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count &&
-	    !o->heartbeat)
+	    !o->heartbeat && !o->autonomous)
 		return cli_usage(cli, "no change is given: use at least one option");
 	/* Before the drain, so that the tasks run while their volumes are copied. */
 	if (o->moves_volumes == OPTION_YES && (get_node(cli, cli->args[0], &n, &msg) < 0 ||
@@ -369,6 +384,8 @@ static const struct option remove_options[] = {
 	{ name_, 0, kind_, NULL, NULL, help_, offsetof(struct update_options, member), choices_ }
 
 static const struct option update_options[] = {
+	ROW("autonomous", OPTION_FLAG, autonomous,
+	    "The node keeps tasks and secrets on its disk, and boots without a manager", NULL),
 	ROW("availability", OPTION_CHOICE, availability, "Whether the node gets tasks",
 	    availabilities),
 	ROW("heartbeat", OPTION_STRING, heartbeat,

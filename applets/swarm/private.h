@@ -32,7 +32,7 @@ struct join_token_options {
 
 struct update_options {
 	struct web_settings web;
-	int autolock, hold_level;
+	int autonomous, autolock, hold_level;
 	struct option_number cert_expiry, dispatcher_heartbeat, max_snapshots, snapshot_interval,
 		task_history_limit;
 };

@@ -154,7 +154,7 @@ int swarm_hold_level(struct cli *cli, struct errmsg *msg)
 
 /* ---- swarm update ------------------------------------------------------------------ */
 
-enum { EDITS_MAX = 7 + WEB_SETTINGS_MAX };	/* one for each option */
+enum { EDITS_MAX = 8 + WEB_SETTINGS_MAX };	/* one for each option */
 
 static void add_number(struct swarm_edit **next, const char *section, const char *key,
 		       const struct option_number *n)
@@ -176,6 +176,9 @@ static size_t collect_edits(struct arena *a, const struct update_options *o,
 					       web.items[i].value };
 	if (o->hold_level)
 		*next++ = hold_edit(o->hold_level == OPTION_YES);
+	if (o->autonomous)
+		*next++ = (struct swarm_edit){ "Labels", AUTONOMOUS_LABEL, EDIT_TEXT, 0,
+					       o->autonomous == OPTION_YES ? "true" : "" };
 	if (o->autolock)
 		*next++ = (struct swarm_edit){ "EncryptionConfig", "AutoLockManagers", EDIT_BOOL,
 			o->autolock == OPTION_YES, NULL };
@@ -213,6 +216,8 @@ int swarm_run_update(struct cli *cli)
 const struct option swarm_update_options[] = {
 	ROW("autolock", OPTION_FLAG, autolock,
 	    "Whether managers need the unlock key after a restart"),
+	ROW("autonomous", OPTION_FLAG, autonomous,
+	    "Nodes keep tasks and secrets on their disks, and boot without a manager"),
 	ROW("cert-expiry", OPTION_DURATION, cert_expiry, "Lifetime of nodes' certificates"),
 	ROW("dispatcher-heartbeat", OPTION_DURATION, dispatcher_heartbeat,
 	    "How often a node reports to the managers"),

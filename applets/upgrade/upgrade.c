@@ -47,6 +47,8 @@ struct upgrade {
 	struct upgrade_file *binaries;	/* for each argument */
 	struct upgrade_target *targets;	/* the nodes that have another version */
 	uint32_t count;
+	struct cluster swarm;
+	struct strings absent;		/* ids of the autonomous workers that are left out */
 	int name_width;
 	struct errmsg msg;
 };
@@ -97,6 +99,22 @@ static struct slice find_build(const struct upgrade *u, struct slice processor, 
 	return found;
 }
 
+/* Returns 1 if the others need not wait for this node, which does not answer. */
+static int leave_behind(struct upgrade *u, const struct upgrade_target *t)
+{
+	struct arena *a = u->cli->arena;
+
+	if (t->node.manager_status || t->node.spec.role == ROLE_MANAGER ||
+	    ((const struct upgrade_options *)u->cli->options)->nodes.count ||
+	    !node_is_autonomous(&t->node, &u->swarm.spec))
+		return 0;
+	u->absent = strings_with(a, &u->absent, arena_str(a, slice_of(t->node.meta.id)));
+	if (!slice_is(slice_of(t->node.description.swarmbox_version), u->version))
+		cli_printf(u->cli, CLI_ERR, "%s is autonomous and absent: upgrade again when it is "
+			   "back.\n", t->name);
+	return 1;
+}
+
 static int add_upgrade_target(struct upgrade *u, const struct json *object)
 {
 	struct upgrade_target t = { 0 };
@@ -111,6 +129,9 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	t.binary = find_build(u, processor, 0);
 	if (d->has_openssl || !t.binary.len)
 		t.binary = t.with_openssl;
+	if (strings_have(&u->absent, t.node.meta.id) ||
+	    (t.node.status.state != NODE_READY && leave_behind(u, &t)))
+		return 0;
 	if (t.node.status.state != NODE_READY || (t.node.manager_status &&
 	    !slice_is(slice_of(t.node.manager_status->reachability), "reachable")))
 		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is not ready: see 'swarmbox node "
@@ -137,6 +158,15 @@ static int call_shown(struct upgrade *u, const struct cli_request *r, const stru
 	int err = cli_call(u->cli, r, u->arena, &answer, &u->msg);
 
 	return err < 0 ? err : cli_parse_shown(u->arena, answer.body, root, &u->msg);
+}
+
+static int read_upgraded_swarm(struct upgrade *u)
+{
+	const struct json *root;
+	int err = call_shown(u, &(struct cli_request){ .path = "/swarm" }, &root);
+
+	return err < 0 ? err : model_decode(u->arena, &cluster_table, MODEL_API, root, &u->swarm,
+					    &u->msg);
 }
 
 /* Checks the chosen nodes, and lists those that have another version. */
@@ -171,14 +201,9 @@ static int plan_level(struct upgrade *u)
 {
 	int holds = ((const struct upgrade_options *)u->cli->options)->hold_level == OPTION_YES;
 	const struct upgrade_target *manager = NULL;
-	const struct json *root;
-	struct cluster swarm;
-	uint32_t level;
+	const struct cluster swarm = u->swarm;
+	const uint32_t level = level_of_number(swarm.level);
 
-	if (call_shown(u, &(struct cli_request){ .path = "/swarm" }, &root) < 0 ||
-	    model_decode(u->arena, &cluster_table, MODEL_API, root, &swarm, &u->msg) < 0)
-		return ERR_UNAVAILABLE;
-	level = level_of_number(swarm.level);
 	for (const struct upgrade_target *t = u->targets; t < u->targets + u->count; t++) {
 		if (t->node.manager_status || t->node.spec.role == ROLE_MANAGER)
 			manager = t;
@@ -223,6 +248,7 @@ static int check_nodes_again(struct upgrade *u, uint32_t done)
 					 "old version, or has joined with another version");
 		arena_done(&a);
 		u->msg = now.msg;
+		u->absent = now.absent;
 		if (err == 0 || i == CHECKS_MAX || u->cli->wait(u->cli, AGAIN_MS))
 			return err;
 	}
@@ -305,14 +331,16 @@ static int upgrade_run(struct cli *cli)
 	struct upgrade u = { .cli = cli, .arena = cli->arena };
 	uint32_t done = 0;
 
-	if (read_binaries(&u) < 0 || plan_upgrade(&u) < 0 || plan_level(&u) < 0)
+	if (read_binaries(&u) < 0 || read_upgraded_swarm(&u) < 0 || plan_upgrade(&u) < 0 ||
+	    plan_level(&u) < 0)
 		return cli_failed(cli, &u.msg);
 	for (enum upgrade_turn turn = FOLLOWERS; turn < TURNS; turn++) {
 		for (const struct upgrade_target *t = u.targets; t < u.targets + u.count; t++) {
 			const struct manager_status *m = t->node.manager_status;
 			int err;
 
-			if (turn != (!m ? WORKERS : m->leader ? LEADER : FOLLOWERS))
+			if (turn != (!m ? WORKERS : m->leader ? LEADER : FOLLOWERS) ||
+			    strings_have(&u.absent, t->node.meta.id))
 				continue;
 			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s   ", u.name_width, t->name,
 				   m ? "manager" : "worker ", t->node.description.swarmbox_version,
@@ -321,13 +349,16 @@ static int upgrade_run(struct cli *cli)
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
 			done += err == 0;
+			if (err == ERR_TIMEOUT && leave_behind(&u, t))
+				continue;
 			if (err < 0 || check_nodes_again(&u, done) < 0)
 				return cli_fail(cli, "stopped after %u of %u nodes: %s", done,
 						u.count, u.msg.text);
 		}
 	}
 	if (!done)
-		cli_printf(cli, CLI_OUT, "The nodes run %s already.\n", u.version);
+		cli_printf(cli, CLI_OUT, "The %snodes run %s already.\n",
+			   u.absent.count ? "present " : "", u.version);
 	else
 		cli_printf(cli, CLI_OUT, "These daemons run %s; the installed commands keep "
 			   "their version.\n", u.version);

@@ -7,6 +7,9 @@
  *	! ORDER		instead: a message from the manager
  *	.		ten seconds pass
  *
+ * Lines at the start that begin with "{" are the stored assignments of an autonomous node, which
+ * then has no manager.
+ *
  * The worker must survive any input. Its requests to the engine must be valid HTTP, and its reports
  * to the manager valid JSON. */
 #include <stdint.h>
@@ -232,19 +235,23 @@ static void take_worker_line(struct world *w, struct slice line)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct worker_program program = { .version = "1" };
-	static const struct worker_config config = { .node_id = "n", .hostname = "h",
-						     .program = &program, .transfer_port = 2377 };
+	struct worker_config config = { .node_id = "n", .hostname = "h", .files_dir = "/run/tasks",
+					.program = &program, .transfer_port = 2377 };
 	struct slice rest = { (const char *)data, size };
 	struct world *w = mem_new(sizeof(*w));
 
 	effects_init(&w->fx);
 	w->now_ms = 1000;
+	while (slice_has_prefix(rest, "{"))
+		(void)slice_cut(&rest, '\n');
+	config.stored = (struct slice){ (const char *)data, size - rest.len };
 	w->worker = worker_new(&config, 1);
 	step_fuzz_worker(w, (struct event){ .kind = EVENT_START });
-	step_fuzz_worker(w,
-			 (struct event){ .kind = EVENT_SESSION_UP,
-					 .session_up = { 1, SLICE("n") } });
-	assign_two_tasks(w);
+	if (!config.stored.len) {
+		step_fuzz_worker(w, (struct event){ .kind = EVENT_SESSION_UP,
+						    .session_up = { 1, SLICE("n") } });
+		assign_two_tasks(w);
+	}
 	for (int i = 0; i < LINES_MAX && rest.len; i++)
 		take_worker_line(w, slice_cut(&rest, '\n'));
 	worker_free(w->worker);

@@ -5,4 +5,9 @@
 
 /* Carries out EFFECT_STORE. */
 void autonomous_store(struct host *host, struct slice text);
+/* Steps of scenarios. args: the host. The first tells its tasks, secrets and new writes. */
+void autonomous_show(struct scenario *s, char *const *args);
+void autonomous_damage(struct scenario *s, char *const *args);
+/* Shows the tasks to which the host's ports lead, and its problems. */
+void autonomous_show_ports(struct scenario *s, char *const *args);
 #endif

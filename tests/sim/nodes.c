@@ -476,6 +476,8 @@ void nodes_removed(struct host *host)
 		sim_fail(host->sim, "%s is told that it was removed, and it was not", host->name);
 	host->sim->marks[MARK_REMOVED_TOLD]++;
 	host->identity.removed = 1;
+	if (host->identity.stored.len)
+		host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_REMOVED });
 	host->config.error = "this node was removed from the swarm";
 	sim_trace(host->sim, "%s knows that it was removed", host->name);
 	scenario_event(host->sim, "%s learns that it was removed", host->name);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/manager/volumes/bound.h"
 #include "backups.h"
+#include "autonomous.h"
 #include "bucket.h"
 #include "contents.h"
 #include "images.h"
@@ -698,6 +699,9 @@ static const struct {
 	{ "* is plugged into *", device_is_plugged },
 	{ "* loses its devices", devices_are_unplugged },
 	{ "* has only the runtime *", host_gets_runtime },
+	{ "* shows its store", autonomous_show },
+	{ "the store of * is damaged", autonomous_damage },
+	{ "* shows its ports and problems", autonomous_show_ports },
 	{ "* crashes", container_steps_crash },
 	{ "* is * by hand", container_steps_act },
 	{ "* turns *", container_steps_act },

@@ -1,6 +1,7 @@
 /* /nodes. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/warnings.h"
 
@@ -207,7 +208,7 @@ enum api_outcome node_update(struct call *c)
 
 	if (!stored || check_version(c, "node", stored->meta.version) < 0 ||
 	    read_node_spec(c, &spec) < 0 || check_role_change(c, stored, &spec) < 0 ||
-	    check_promotion(c, stored, &spec) < 0)
+	    check_promotion(c, stored, &spec) < 0 || autonomous_check_node(c, stored, &spec) < 0)
 		return API_REPLIED;
 	if (slice_of(spec.name).len)
 		warnings_add(c, "Name has no effect: a node is known by its host's name");

@@ -1,6 +1,7 @@
 /* /_ping, /version, /info, /swarm. Implements private.h. */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/unapplied.h"
@@ -538,7 +539,8 @@ enum api_outcome swarm_update(struct call *c)
 	if (check_spec(c, &cluster.spec, &stored.labels) < 0)
 		return API_REPLIED;
 	keep_unnamed(&cluster.spec, &stored, root);
-	if (deployed_check_configs(c, &cluster.spec, NULL) < 0)
+	if (deployed_check_configs(c, &cluster.spec, NULL) < 0 ||
+	    autonomous_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;
 	set_unlock_key(c, &cluster, unlock_key);
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
@@ -567,6 +569,8 @@ static int check_wishes(struct call *c, struct swarm_entry *e)
 	else if (!allocate_pools_fit(&e->default_addr_pool, bits))
 		fail(c, 400, "invalid address pool: must be an IPv4 prefix such as 10.0.0.0/8, "
 		     "with room for a subnet of /%llu", (unsigned long long)bits);
+	else if (e->auto_lock_managers && settings_of_swarm(&e->spec).is_autonomous)
+		fail(c, 400, AUTONOMOUS_LOCKED ": choose one of them");
 	else if (check_spec(c, &e->spec, NULL) == 0)
 		return 0;
 	return -1;

@@ -1,5 +1,6 @@
 /* /tasks. Implements private.h. */
 #include <string.h>
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/placement/constraint.h"
@@ -58,7 +59,8 @@ static int is_task_listed(struct call *c, const struct task *t, const struct fil
 		filters_prefix(f, "name", task_name(c->turn->arena, t))) &&
 	       (!filters_have(f, "label") ||
 		(s && filters_labels(f, "label", &s->spec.labels))) &&
-	       (!filters_have(f, "_up-to-date") || is_task_up_to_date(c->turn->state, s, t));
+	       (!filters_have(f, "_up-to-date") || is_task_up_to_date(c->turn->state, s, t) ||
+		autonomous_awaited(c->turn, t));
 }
 
 static void write_task(struct call *c, struct body *b, const void *object, const struct filters *f)
@@ -74,7 +76,11 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	t.desired_state = task_shown_desire(&t);
 	t.status = volume_use_status(c->turn->arena, c->turn->state, object);
 	t.copy = bound_copy(c->turn->arena, c->turn->state, object);
-	body_object(b, &task_table, &t, (struct slice){ NULL, 0 });
+	const struct node *absent = autonomous_awaited(c->turn, object);
+	const char *more = !absent ? NULL :
+		arena_printf(c->turn->arena, "\"AwaitedNode\":\"%s\"", absent->meta.id);
+
+	body_object(b, &task_table, &t, slice_of(more));
 }
 
 enum api_outcome task_list(struct call *c)

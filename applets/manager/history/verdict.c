@@ -4,6 +4,7 @@
  * not undo a deploy. The updater judges updates; new services and jobs have none, so their tasks
  * decide. A failed revision may yet succeed, as when a node returns. A success is final. */
 #include "applets/manager/history/history.h"
+#include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "docker/project_labels.h"
 
@@ -124,6 +125,10 @@ static struct tally tally_tasks(struct trial *x, const struct service *s)
 	     t = state_tasks_next(&it)) {
 		const int is_active = task_is_active(t);
 
+		if (keeping_awaited_node(x->turn, s, t)) {
+			n.done++;
+			continue;
+		}
 		if (!task_is_of_run(s, t) || task_is_dirty(&sc, t)) {
 			/* A hasty trial may see the old task of start-first. */
 			n.unfinished +=

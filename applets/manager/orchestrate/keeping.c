@@ -142,6 +142,54 @@ int keeping_may_restart_alone(const struct service_pass *sc, const struct task *
 	return !t->slot || is_tied_by_service(sc->turn, sc->service, n, t);
 }
 
+int keeping_is_absent(const struct state *s, const struct node *n)
+{
+	return n && n->status.state == NODE_DOWN && n->spec.availability != AVAILABILITY_DRAIN &&
+	       state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
+}
+
+static int has_any_active_task(const struct state *s, const char *service_id)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(s, service_id, &it);
+
+	while (t && !task_is_active(t))
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
+const struct node *keeping_awaited_node(struct pass *turn, const struct service *s,
+					const struct task *t)
+{
+	const struct state *state = turn->state;
+	struct service_pass sc = { .turn = turn, .service = s };
+
+	if (!s || s->job_status || task_is_dead(t))
+		return NULL;
+	if (!t->slot) {
+		const struct node *n = state_node(state, t->node_id);
+
+		return keeping_is_absent(state, n) && !has_any_active_task(state, s->meta.id) &&
+				       constraints_match(state, s->spec.task_template.placement,
+							 n) ?
+			       n :
+			       NULL;
+	}
+	if (t->status.state > TASK_PENDING || !t->status.err || !task_is_active(t))
+		return NULL;
+	struct task there = *t;
+
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		if (!keeping_is_absent(state, state_entry(e)))
+			continue;
+		sc.group = sc.group ? sc.group : group_tasks_view(turn, s);
+		there.node_id = e->key.data;
+		if (keeping_may_restart_alone(&sc, &there))
+			return state_entry(e);
+	}
+	return NULL;
+}
+
 /* ---- all three ---- */
 
 static int must_be_held(struct service_pass *sc, const struct task *t)

@@ -2,6 +2,7 @@
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/dispatch/assignments.h"
+#include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/state/revisions.h"
 #include "docker/project_labels.h"
 #include "model/hooks.h"
@@ -133,6 +134,22 @@ static int has_failed_start(struct pass *turn, const struct service *service, en
 	return 0;
 }
 
+/* Returns 1 if the service is only on autonomous nodes that are absent. */
+static int is_only_far_away(struct pass *turn, const struct service *service)
+{
+	struct state_tasks it;
+	int has_any = 0;
+
+	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (keeping_awaited_node(turn, service, t))
+			has_any = 1;
+		else if (task_is_active(t))
+			return 0;
+	}
+	return has_any;
+}
+
 /* Returns what the service waits for, with the id of the other service; or NULL. */
 static const char *find_missing(struct pass *turn, const struct service *service, int is_again,
 				const char **id)
@@ -158,6 +175,8 @@ static const char *find_missing(struct pass *turn, const struct service *service
 			continue;
 		if (!is_again && project_labels_is_optional(&service->spec, name) &&
 		    has_failed_start(turn, other, awaited))
+			continue;
+		if (!is_again && awaited != AWAITS_COMPLETION && is_only_far_away(turn, other))
 			continue;
 		*id = other->meta.id;
 		return arena_printf(turn->arena, "service %s %s yet", name, lacks[awaited]);

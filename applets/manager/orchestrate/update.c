@@ -118,12 +118,14 @@ static const struct task *first_of_update(const struct update *u, const struct s
 	return NULL;
 }
 
-/* Returns 1 if the slot is on a node that takes no new task of a global service: the update neither
- * changes the slot nor waits for it. */
+/* Returns 1 if the slot is on a node that takes no new task of a global service, or waits for an
+ * autonomous node: the update neither changes the slot nor waits for it. */
 static int is_out_of_reach(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct node *n = state_node(sc->turn->state, slot->node_id);
 
+	if (!slot->node_id && keeping_awaited_node(sc->turn, sc->service, slot->tasks[0]))
+		return 1;
 	return slot->node_id && (!n || n->status.state != NODE_READY ||
 				 n->spec.availability != AVAILABILITY_ACTIVE);
 }

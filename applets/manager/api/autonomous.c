@@ -1,0 +1,139 @@
+/* Implements autonomous.h. */
+#include "applets/manager/api/autonomous.h"
+#include <string.h>
+#include "applets/manager/api/warnings.h"
+#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/loops.h"
+
+#define THEFT_WARNING \
+	"a thief of an autonomous node's disk can read its tasks' secrets, configs and " \
+	"registry logins, and its routes' keys: encrypt that disk"
+
+enum { MISSED_NAMES_MAX = 3 };
+
+static void warn_of_kept_store(struct call *c, const struct node *stored, const struct node *n,
+			       const struct cluster_spec *swarm)
+{
+	if (keeping_is_absent(c->turn->state, stored) && !node_is_autonomous(n, swarm))
+		warnings_add(c, "%s is down: its disk keeps the secrets until it returns",
+			     monitor_node_name(n));
+}
+
+static void warn_of_old_node(struct call *c, const struct node *n)
+{
+	if (*node_version(n) && node_level(n) < AUTONOMY_LEVEL)
+		warnings_add(c, "%s is too old to be autonomous: upgrade it", monitor_node_name(n));
+}
+
+int autonomous_check_node(struct call *c, const struct node *stored, const struct node_spec *spec)
+{
+	const struct cluster *cluster = state_cluster(c->turn->state);
+	struct node changed = *stored;
+
+	if (!cluster)
+		return 0;
+	changed.spec = *spec;
+	warn_of_kept_store(c, stored, &changed, &cluster->spec);
+	if (!settings_of_node(spec).is_autonomous || settings_of_node(&stored->spec).is_autonomous)
+		return 0;
+	if (cluster->spec.encryption.auto_lock_managers) {
+		fail(c, 400,
+		     AUTONOMOUS_LOCKED ": first run 'swarmbox swarm update --autolock=false'");
+		return -1;
+	}
+	warnings_add(c, THEFT_WARNING);
+	warn_of_old_node(c, stored);
+	return 0;
+}
+
+int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec)
+{
+	const struct state *s = c->turn->state;
+	const int is_on = settings_of_swarm(spec).is_autonomous;
+	const int begins = is_on && !settings_of_swarm(&state_cluster(s)->spec).is_autonomous;
+
+	if (is_on && spec->encryption.auto_lock_managers) {
+		fail(c, 400, AUTONOMOUS_LOCKED ": add --autonomous=false or --autolock=false");
+		return -1;
+	}
+	if (begins)
+		warnings_add(c, THEFT_WARNING);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (spec->encryption.auto_lock_managers &&
+		    settings_of_node(&n->spec).is_autonomous) {
+			fail(c, 400,
+			     AUTONOMOUS_LOCKED
+			     ": first run 'swarmbox node update --autonomous=false %s'",
+			     monitor_node_name(n));
+			return -1;
+		}
+		warn_of_kept_store(c, n, n, spec);
+		if (begins)
+			warn_of_old_node(c, n);
+	}
+	return 0;
+}
+
+const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t)
+{
+	struct pass look = { .state = turn->state, .arena = turn->arena };
+
+	return keeping_awaited_node(&look, state_service(turn->state, t->service_id), t);
+}
+
+/* Returns the names of the services whose tasks the node keeps, although they are outdated. */
+static struct strings list_missed_services(const struct api_context *turn, const struct node *n)
+{
+	struct pass look = { .state = turn->state, .arena = turn->arena };
+	struct strings names = { 0 };
+	struct state_tasks it;
+
+	for (const struct task *t = state_node_tasks(turn->state, n->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct service_pass sc = {
+			.turn = &look, .service = state_service(turn->state, t->service_id)
+		};
+
+		if (t->may_restart_alone && task_occupies_node(t) &&
+		    !strings_have(&names, t->service_name) &&
+		    (!sc.service || t->desired_state > TASK_RUNNING || in_place_is_pending(t) ||
+		     task_is_dirty(&sc, t)))
+			names = strings_with(turn->arena, &names, t->service_name);
+	}
+	strings_sort(&names);
+	return names;
+}
+
+/* Returns the leader's version, if the node has another; else NULL. */
+static const char *find_missed_version(const struct api_context *turn, const struct node *n)
+{
+	for (uint32_t i = 0; i < turn->manager_count; i++) {
+		const struct node *m = state_node(turn->state, turn->managers[i].node_id);
+
+		if (m && turn->managers[i].leader && strcmp(node_version(m), node_version(n)) != 0)
+			return node_version(m);
+	}
+	return NULL;
+}
+
+const char *autonomous_missed(const struct api_context *turn, const struct node *n)
+{
+	if (!keeping_is_absent(turn->state, n))
+		return NULL;
+	const struct strings names = list_missed_services(turn, n);
+	const char *version = find_missed_version(turn, n), *text = "";
+	struct arena *a = turn->arena;
+
+	for (uint32_t i = 0; i < names.count && i < MISSED_NAMES_MAX; i++)
+		text = arena_printf(a, "%s%s%s", text,
+				    i ? ", " : "on its return it takes the changes of ",
+				    names.items[i]);
+	if (names.count > MISSED_NAMES_MAX)
+		text = arena_printf(a, "%s and %u more", text, names.count - MISSED_NAMES_MAX);
+	if (version)
+		text = arena_printf(a, "%s%sit needs 'swarmbox upgrade' to %.48s", text,
+				    *text ? "; " : "", version);
+	return *text ? text : NULL;
+}
