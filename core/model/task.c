@@ -40,6 +40,7 @@ static const struct field task_status_fields[] = {
 		  &container_status_table),
 	ROW_TABLE(task_status, port_status, "PortStatus", FIELD_STRUCT, 0, &port_status_table),
 	ROW(task_status, causes, "SwarmboxCauses", FIELD_U64, SINCE(CAUSES_LEVEL)),
+	ROW(task_status, restarts_alone, "RestartsAlone", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW_TABLE(task_status, run, "SwarmboxRun", FIELD_POINTER, SINCE(3), &task_run_table),
 	{ 0 },
 };
@@ -137,6 +138,7 @@ static const struct field task_fields[] = {
 	ROW_TABLE(task, failures, "Failures", FIELD_LIST, SINCE(3) | FIELD_INTERNAL,
 		  &failures_table),
 	ROW(task, is_lost, "Lost", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
+	ROW(task, attempts_used, "AttemptsUsed", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(task, may_restart_alone, "RestartsAlone", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	ROW(task, is_held, "Held", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	{ 0 },

@@ -39,6 +39,8 @@ struct task_status {
 	struct port_status port_status;
 	uint64_t causes;	/* enum cause; read them with causes_of_status */
 	struct task_run *run;	/* NULL: its container starts only once, or does not exist yet */
+	uint64_t restarts_alone;	/* internal: the attempts that its node has used,
+					 * under Docker's rule. Only once the task has ended */
 };
 
 struct attached_network_spec {
@@ -124,6 +126,7 @@ struct task {
 	/* Internal: the managers cannot replace it elsewhere by themselves. While no manager
 	 * answers, its node restarts it in place, by its policy. */
 	int may_restart_alone;
+	uint64_t attempts_used;	/* internal: by its slot before it, if its policy has no window */
 	/* Internal: it starts after other services. If its container has stopped with its host or
 	 * engine, a node with a session reports ACTIVITY_HELD, and waits until this is 0. */
 	int is_held;

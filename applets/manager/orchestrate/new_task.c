@@ -32,6 +32,24 @@ static int stays_behind(struct service_pass *sc, const struct slot *slot)
 	return is_behind;
 }
 
+/* Returns the part of the policy's attempts that a node must not use again for t. */
+static uint64_t count_used_attempts(const struct slot *slot, const struct task *t)
+{
+	const struct restart_policy *p = t->spec.restart_policy;
+	uint64_t n = 0;
+
+	if (!p || !p->max_attempts || (p->window && *p->window) || t->job_iteration ||
+	    in_place_is_set(&t->spec))
+		return 0;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *old = slot->tasks[i];
+
+		if (old->spec_version == t->spec_version)
+			n += old->status.restarts_alone + (task_ended_by_itself(old) != 0);
+	}
+	return n;
+}
+
 /* Returns a new task for the slot, in the pass's arena. */
 static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
 {
@@ -55,6 +73,8 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	t->group_volumes = group_tasks_volumes(sc->group, t);
 	t->wish = in_place_is_set(&t->spec) ? keeping_wish(sc, slot) : NULL;
 	t->may_restart_alone = keeping_may_restart_alone(sc, t);
+	if (state_level(sc->turn->state) >= IN_PLACE_LEVEL)
+		t->attempts_used = count_used_attempts(slot, t);
 	t->is_held = sc->service->start_after.count && follows_outage(sc, slot);
 	return t;
 }

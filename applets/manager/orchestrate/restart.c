@@ -27,7 +27,7 @@ static int is_same_attempt(const struct task *a, const struct task *b)
 /* Counts the restarts of this version in the slot up to t, within the window before t ended. */
 static uint64_t restarts_until(const struct slot *slot, const struct task *t, int64_t window)
 {
-	uint64_t n = 0;
+	uint64_t n = window ? 0 : t->status.restarts_alone;
 	int seen = 0;
 
 	for (uint32_t i = 0; i + 1 < slot->count; i++) {
@@ -36,6 +36,8 @@ static uint64_t restarts_until(const struct slot *slot, const struct task *t, in
 		seen |= next == t;
 		n += seen && is_same_attempt(ended, t) && task_ended_by_itself(ended) &&
 		     (window == 0 || next->meta.created_at > t->status.timestamp - window);
+		if (seen && is_same_attempt(ended, t) && window == 0)
+			n += ended->status.restarts_alone;
 	}
 	return n;
 }

@@ -86,7 +86,7 @@ static uint64_t hash_task_fact(uint64_t hash, const struct worker_task *t, uint6
 	return (hash ^ fact) * prime;
 }
 
-/* Covers what decides whether a container starts after a boot. Restarts do not change it. */
+/* Covers what decides whether a container starts after a boot: restarts only if limited. */
 static uint64_t hash_lasting_tasks(const struct autonomy *a)
 {
 	uint64_t hash = 1;
@@ -96,6 +96,10 @@ static uint64_t hash_lasting_tasks(const struct autonomy *a)
 
 		if (!kept_outlasts_boot(a->tasks, t))
 			continue;
+		const struct restart_policy *p = t->spec->spec.restart_policy;
+
+		if (p && p->max_attempts && !(p->window && *p->window))
+			hash = hash_task_fact(hash, t, t->kept.run.restarts);
 		hash = hash_task_fact(hash, t, t->spec->wish ? t->spec->wish->serial : 0);
 		hash = hash_task_fact(hash, t,
 				      (kept_is_at_rest(t) ? 4U : 0U) |

@@ -140,7 +140,8 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 		k->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
 		k->forgiven = k->run.restarts;
 	}
-	return !p->max_attempts || k->run.restarts - k->forgiven < p->max_attempts;
+	return !p->max_attempts ||
+	       t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
 }
 
 /* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */

@@ -34,6 +34,7 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 			.timestamp = t->timestamp, .state = t->state, .message = t->message,
 			.err = err, .port_status = { t->ports }, .causes = causes,
 			.run = kept_tell(status->tasks, t),
+			.restarts_alone = kept_restarts_alone(t),
 		},
 	};
 	if (t->state == TASK_RUNNING &&

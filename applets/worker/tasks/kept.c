@@ -34,6 +34,16 @@ int kept_is_at_rest(const struct worker_task *t)
 	return t->kept.run.activity == ACTIVITY_ENDED || t->kept.run.activity == ACTIVITY_STOPPED;
 }
 
+uint64_t kept_restarts_alone(const struct worker_task *t)
+{
+	const struct kept *k = &t->kept;
+
+	if (k->is_in_place || !task_has_failed(t) || !k->run.restarts)
+		return 0;
+	/* The managers count the restart that is left to them. */
+	return k->run.restarts - (kept_is_waiting(t) && k->end != END_INTERRUPTED);
+}
+
 void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why)
 {
 	if (t->kept.halt)

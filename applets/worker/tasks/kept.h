@@ -81,6 +81,8 @@ const struct task_wish *kept_find_wish(const struct worker_task *t);
 int kept_is_waiting(const struct worker_task *t);
 /* Returns 1 if the container stays down until a user starts it. */
 int kept_is_at_rest(const struct worker_task *t);
+/* Returns task_status.restarts_alone. */
+uint64_t kept_restarts_alone(const struct worker_task *t);
 /* Stops a running container. It starts again, unless a wish says otherwise. */
 void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
 /* Returns the end of a command's output as one line, in the step's arena. */
