@@ -28,6 +28,9 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 		labels = labels_with(a, &labels, SHORT_NAMES_LABEL,
 				     s->short_names.value == SHORT_NAMES_FORWARD ? "forward" : "");
 	/* The default needs no label, so every level accepts it. */
+	if (s->notify_format.given)
+		labels = labels_with(a, &labels, NOTIFY_FORMAT_LABEL, !s->notify_format.value ? "" :
+				     settings_notify_formats[s->notify_format.value]);
 	if (s->volumes.given)
 		labels = labels_with(a, &labels, VOLUMES_LABEL,
 				     s->volumes.value == VOLUMES_LEAVE ? "leave" : "");

@@ -2,14 +2,16 @@
 #ifndef SB_APPLETS_SWARM_WEB_SETTINGS_H
 #define SB_APPLETS_SWARM_WEB_SETTINGS_H
 #include "applets/cli/option.h"
+#include "model/settings.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 16 };
+enum { WEB_SETTINGS_MAX = 17 };
 
 struct web_settings {
 	const char *texts[7];
 	int is_on, is_ipv6_open, is_ingress_open, is_routable, prunes_images;
 	int limits_logs;
+	struct option_number notify_format;	/* enum notify_format */
 	struct option_number short_names;	/* enum short_names */
 	struct option_number traefik_labels;	/* enum traefik_labels */
 	struct option_number volumes;	/* enum volumes_mode */
@@ -28,6 +30,8 @@ extern const char *const web_settings_traefik_labels[];
 	  offsetof(type, web.limits_logs), NULL }, \
 	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
 	  offsetof(type, web.texts[0]), NULL }, \
+	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The body that the web hook wants", \
+	  offsetof(type, web.notify_format), settings_notify_formats }, \
 	{ "open-ingress", 0, OPTION_FLAG, NULL, NULL, \
 	  "Tasks reach each other in the ingress network, at any port", \
 	  offsetof(type, web.is_ingress_open), NULL }, \

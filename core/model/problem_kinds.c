@@ -62,6 +62,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its process $1 keeps ending ($2)",
 		"That host's log has the reason: 'journalctl -u swarmbox', or "
 		"/run/swarmbox/swarmbox.log" },
+	[PROBLEM_ALERTS] = { "alerts", PROBLEM_WARNING,
+		"its alerts do not arrive: $2",
+		"Correct --notify or --notify-format of 'swarmbox swarm update', and run "
+		"'swarmbox health --test-alert'" },
 	[PROBLEM_IMAGE_OPTION] = { "container", PROBLEM_NOTICE,
 		"its container lacks '$1', which is needed for $2",
 		"Remove swarmbox's container, and run it again with that option and the same "

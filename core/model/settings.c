@@ -17,6 +17,9 @@ enum {
 	TYPOS_MAX = 2, /* between a wrong name and the name that is suggested for it */
 };
 
+const char *const settings_notify_formats[] = {
+	"auto", "json", "slack", "discord", "teams", "ntfy", NULL,
+};
 static const char *const backup_names[] = { "capture", "live", "off", NULL };
 static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
@@ -40,7 +43,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 const struct setting settings_table[] = {
 	{ SETTING(ALERT_AFTER_LABEL, SERVICE, 1, DURATION, alert_after_ns),
 	  .usual = 120 * SECOND_NS, .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
-	  .help = "How long the service may lack replicas without an alert" },
+	  .help = "How long the service may lack replicas, or be late, without an alert" },
 	{ SETTING(AUTOSCALE_LABEL, SERVICE, 1, SCALE, autoscale), .min = 1, .max = REPLICAS_MAX,
 	  .refusal = "autoscale: \"$\" is not MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to 10000 "
 		     "replicas; cpu=PERCENT, memory=PERCENT or requests=PER_SECOND)",
@@ -189,6 +192,10 @@ const struct setting settings_table[] = {
 	{ SETTING(NOTIFY_LABEL, SWARM, 1, URL, notify_url),
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },
+	{ SETTING(NOTIFY_FORMAT_LABEL, SWARM, 3, CHOICE, notify_format),
+	  .choices = settings_notify_formats,
+	  .refusal = "--notify-format: must be auto, json, slack, discord, teams or ntfy",
+	  .help = "The body that this hook wants; auto: its URL tells" },
 	{ SETTING(OPEN_INGRESS_LABEL, SWARM, 2, BOOL, is_ingress_open),
 	  .refusal = OPEN_INGRESS_LABEL ": must be true or false",
 	  .help = "Tasks reach each other in the ingress network, at any port" },

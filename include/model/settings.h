@@ -60,6 +60,7 @@
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
 #define LIMIT_LOGS_LABEL       "swarmbox.limit-logs"
 #define NOTIFY_LABEL	       "swarmbox.notify"
+#define NOTIFY_FORMAT_LABEL    "swarmbox.notify-format"
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
 #define PRUNE_IMAGES_LABEL     "swarmbox.prune-images"
 #define ROUTABLE_LABEL	       "swarmbox.routable"
@@ -103,6 +104,15 @@ struct schedule {
 };
 
 enum backup_mode { BACKUP_CAPTURE, BACKUP_LIVE, BACKUP_OFF };
+enum notify_format {
+	NOTIFY_AUTO,
+	NOTIFY_JSON,
+	NOTIFY_SLACK,
+	NOTIFY_DISCORD,
+	NOTIFY_TEAMS,
+	NOTIFY_NTFY,
+};
+extern const char *const settings_notify_formats[];
 enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
 enum traefik_labels { TRAEFIK_LABELS_FOLLOW, TRAEFIK_LABELS_IGNORE };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
@@ -158,6 +168,7 @@ struct settings {
 	int holds_level;
 	int limits_logs;
 	const char *notify_url;
+	int notify_format; /* enum notify_format */
 	int is_ingress_open, is_routable;
 	int prunes_images;
 	int has_exclusive_hosts;

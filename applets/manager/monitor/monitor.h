@@ -27,6 +27,7 @@ struct monitor {
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
 	struct map crashes;	/* see crashes.h */
+	struct map shortfalls;	/* since when services lack replicas */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
 	struct buf acts;	/* the last lines of recent_note_act, */
 	uint32_t act_count;	/* and their number */
