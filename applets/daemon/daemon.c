@@ -629,6 +629,8 @@ static void wire_large_parts(struct daemon *d)
 	d->managing.page.managing = &d->managing.machine;
 	d->managing.page.metrics = exporter_request;
 	d->managing.page.context = &d->exporter;
+	d->managing.page.alerter = (struct alerter){
+		.loop = &d->loop, .problems = &d->problems, .server = &d->server };
 }
 
 static void wire_cluster_parts(struct daemon *d)

@@ -8,6 +8,7 @@
  */
 #include "applets/cli/rows.h"
 #include "applets/web/commands.h"
+#include "applets/web/webhook.h"
 #include "base/timefmt.h"
 #include "model/node.h"
 #include "model/settings.h"
@@ -15,12 +16,16 @@
 enum {
 	EXIT_WARNING = 1, EXIT_CRITICAL, EXIT_UNKNOWN,	/* as for the plug-ins of Nagios */
 	NOTIFY_EVERY_MS = 5000,
+	PAUSE_ROUNDS_MAX = 5,		/* between two tries of a hook that keeps failing */
+	TRIAL_MS = 3 * REMOTE_TIMEOUT_MS,	/* another post may be under way */
 };
+
+#define TRIAL_TEXT "trial: the alerts of this swarm arrive here"
 
 struct health_options {
 	const char *notify;
-	struct option_number format;
-	int routes;
+	struct option_number format, notify_format;
+	int routes, is_trial;
 };
 
 struct health {
@@ -28,6 +33,7 @@ struct health {
 	struct slice text;
 	const struct json *root;	/* NULL: not asked yet */
 	int wants_routes;
+	int is_for_swarm;		/* its alerts go to the swarm's own hook */
 };
 
 static void copy_problems(struct json_writer *w, const struct json *root, int only_versions)
@@ -190,6 +196,8 @@ static enum news judge_news(const struct json *p, int is_posted, const struct he
 	const struct json *same = find_problem(is_posted ? now : told, p,
 					       json_string(json_get(p, "rule")));
 
+	if (now->is_for_swarm && slice_is(json_string(json_get(p, "rule")), "alerts"))
+		return NEWS;	/* it would be over when it arrives */
 	if (!is_posted)
 		return !is_alert(p) ? NEWS : is_same_member(p, same, "severity") &&
 		       is_same_member(told->root, now->root, "leader") ? OPEN : NEW;
@@ -224,33 +232,70 @@ static void put_alerts(struct json_writer *w, enum news kind, const struct healt
 	json_close_array(w);
 }
 
-/* Returns 0 if the hook has taken the body, or another manager posts it. */
-static int post_alerts(struct cli *cli, const char *url, struct health *now, struct slice body,
-		       struct errmsg *msg)
+/* Sets the swarm's hook. Returns 1 if another manager leads, 0, or an error with msg. */
+static int find_swarm_hook(struct cli *cli, struct health *now, struct hook_message *m,
+			   struct errmsg *msg)
 {
-	const struct web_edge *edge = cli->edge;
 	struct arena *a = &now->arena;
 	const char *leader = json_text(a, now->root, "leader");
 	const struct json *swarm;
 	struct cluster cluster;
+	int err = cli_get(cli, a, "/info?scope=swarm", &swarm, msg);
+
+	if (err < 0)
+		return err;
+	swarm = json_get(swarm, "Swarm");
+	err = model_decode(a, &cluster_table, MODEL_API, json_get(swarm, "Cluster"), &cluster, msg);
+	if (err < 0)
+		return err;
+	const struct settings set = settings_of_swarm(&cluster.spec);
+
+	m->url = set.notify_url ? set.notify_url : "";
+	m->format = set.notify_format;
+	return *leader && strcmp(leader, json_text(a, swarm, "NodeID")) != 0;
+}
+
+/* Returns 0 if the hook has taken the body, or another manager posts it. */
+static int post_alerts(struct cli *cli, enum alerts_order order, struct health *now,
+		       struct slice body, struct errmsg *msg)
+{
+	const struct health_options *o = cli->options;
+	struct hook_message m = { .url = o->notify, .format = (int)o->notify_format.value,
+				  .json = body };
+	const struct json *root;
+	int err = json_parse(&now->arena, body, &root, msg);
+
+	if (err == 0 && now->is_for_swarm)
+		err = find_swarm_hook(cli, now, &m, msg);
+	if (err < 0 || (err > 0 && order != ALERTS_TRIAL))
+		return err < 0 ? err : 0;
+	m.text = json_string(json_get(root, "text"));
+	for (const struct json *p = json_first(json_get(root, "new")); p; p = json_next(p))
+		m.is_critical |= slice_is(json_string(json_get(p, "severity")), "critical");
+	return webhook_post(cli->edge, &now->arena, &m, msg);
+}
+
+/* For programs, a trial leaves the open alerts as they were told. */
+static int post_trial(struct cli *cli, enum alerts_order order, const struct health *told,
+		      struct health *now, struct errmsg *msg)
+{
+	struct json_writer w;
+	struct buf body;
 	int err;
 
-	if (strcmp(url, "swarm") == 0) {
-		err = cli_get(cli, a, "/info?scope=swarm", &swarm, msg);
-		if (err < 0)
-			return err;
-		swarm = json_get(swarm, "Swarm");
-		if (*leader && strcmp(leader, json_text(a, swarm, "NodeID")) != 0)
-			return 0;
-		err = model_decode(a, &cluster_table, MODEL_API, json_get(swarm, "Cluster"),
-				   &cluster, msg);
-		if (err < 0)
-			return err;
-		url = settings_of_swarm(&cluster.spec).notify_url;
-		url = url ? url : "";
-	}
-	err = edge->post(url, body, msg);
-	return err < 0 ? errmsg_prefix(msg, err, "the web hook") : 0;
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&w, &body);
+	json_open_object(&w);
+	json_printf(&w, "'trial':true,'new':[],'resolved':[],'text':%s,'leader':%s", TRIAL_TEXT,
+		    json_text(&now->arena, now->root, "leader"));
+	json_write_key(&w, "problems");
+	json_open_array(&w);
+	copy_problems(&w, told->root, 0);
+	json_close_array(&w);
+	json_close_object(&w);
+	err = post_alerts(cli, order, now, buf_slice(&body), msg);
+	buf_done(&body);
+	return err;
 }
 
 /* Returns 1 if `now` differs from what the hook knows; then also writes the body for it. */
@@ -276,40 +321,101 @@ static int write_alert_changes(struct health *told, struct health *now, struct b
 	return differs;
 }
 
+struct notifier {
+	struct health told, now;
+	int rounds;		/* in a row in which the two have differed */
+	int is_unproven;	/* the hook is new, or has refused the last post */
+	int failures;		/* in a row */
+	int pause_rounds;
+};
+
 /* Posts a difference when it has lasted two rounds: a manager's restart is no news. After a
- * failure the difference remains, and so the next round posts it again. */
-static int notify_forever(struct cli *cli, const char *url)
+ * failure the difference remains, and so a later round posts it again. Returns 1 if nothing was
+ * due. */
+static int post_due_alerts(struct cli *cli, struct notifier *n, struct errmsg *msg)
 {
-	struct health both[2] = { { .root = NULL } }, *told = &both[0];
-	int rounds = 0, has_failed = 0;
 	struct buf body;
+	int err = 1;
 
 	buf_init(&body, CLI_TEXT_MAX);
+	n->rounds = write_alert_changes(&n->told, &n->now, &body) ? n->rounds + 1 : 0;
+	if (n->pause_rounds)
+		n->pause_rounds--;
+	else if (n->rounds > 1)
+		err = post_alerts(cli, ALERTS_WATCH, &n->now, buf_slice(&body), msg);
+	else if (n->is_unproven && !n->rounds)
+		err = post_trial(cli, ALERTS_PROVE, &n->told, &n->now, msg);
+	if (err == 0 && n->rounds > 1) {
+		/* The body has the form of a health, with the open alerts. */
+		arena_done(&n->told.arena);
+		n->told.root = NULL;
+		n->rounds = 0;
+		err = cli_parse_shown(&n->told.arena, buf_slice(&body), &n->told.root, msg);
+	}
+	buf_done(&body);
+	return err;
+}
+
+/* why: "" after a success. One failure is no problem yet, unless a user waits for the outcome. */
+static void note_post_outcome(struct cli *cli, struct notifier *n, enum alerts_order order,
+			      const char *why)
+{
+	const struct web_edge *edge = cli->edge;
+
+	n->pause_rounds = !*why ? 0 : n->failures < PAUSE_ROUNDS_MAX ? n->failures :
+								       PAUSE_ROUNDS_MAX;
+	n->failures = *why ? n->failures + 1 : 0;
+	n->is_unproven = *why && n->now.is_for_swarm;
+	if (n->now.is_for_swarm && (n->failures != 1 || order == ALERTS_TRIAL))
+		edge->report(order, why);
+}
+
+static int notify_forever(struct cli *cli, int is_for_swarm)
+{
+	const struct web_edge *edge = cli->edge;
+	struct notifier n = { .now.is_for_swarm = is_for_swarm };
+	int has_failed = 0;
+
 	do {
-		struct health *now = &both[told == both];
+		const enum alerts_order order = is_for_swarm ? edge->take_order() : ALERTS_WATCH;
 		struct errmsg msg = { "" };
 		int err;
 
-		arena_done(&now->arena);
-		buf_done(&body);
-		err = ask_health(cli, now, &msg);
-		if (err == 0)
-			rounds = write_alert_changes(told, now, &body) ? rounds + 1 : 0;
-		if (err == 0 && rounds > 1)
-			err = post_alerts(cli, url, now, buf_slice(&body), &msg);
-		if (err == 0 && rounds > 1) {
-			/* The body has the form of a health, with the open alerts. */
-			err = cli_parse_shown(&now->arena, buf_slice(&body), &now->root, &msg);
-			told = now;
-			rounds = 0;
-		}
+		n.is_unproven |= order == ALERTS_PROVE;
+		arena_done(&n.now.arena);
+		err = ask_health(cli, &n.now, &msg);
+		const int has_health = err == 0;
+
+		if (has_health && order == ALERTS_TRIAL)
+			err = post_trial(cli, order, &n.told, &n.now, &msg);
+		else if (has_health)
+			err = post_due_alerts(cli, &n, &msg);
+		if (err <= 0 && (has_health || order == ALERTS_TRIAL))
+			note_post_outcome(cli, &n, order, err < 0 ? msg.text : "");
 		if (err < 0 && !has_failed)
 			cli_fail(cli, "%s; retrying", msg.text);
-		has_failed = err < 0;
+		has_failed = err < 0 || n.failures;
 	} while (!cli->wait(cli, NOTIFY_EVERY_MS));
-	arena_done(&both[0].arena);
-	arena_done(&both[1].arena);
-	buf_done(&body);
+	arena_done(&n.told.arena);
+	arena_done(&n.now.arena);
+	return 0;
+}
+
+/* The swarm's hook gets the trial from the manager, by the way that real alerts take. */
+static int try_alert(struct cli *cli, int is_for_swarm)
+{
+	const struct cli_request ask = { .method = "POST", .path = ALERTS_TRIAL_PATH,
+					 .timeout_ms = TRIAL_MS };
+	struct health none = { .root = NULL };
+	struct errmsg msg = { "" };
+	struct cli_answer answer;
+	int err = is_for_swarm ? cli_call(cli, &ask, cli->arena, &answer, &msg) :
+				 post_trial(cli, ALERTS_TRIAL, &none, &none, &msg);
+
+	arena_done(&none.arena);
+	if (err < 0)
+		return cli_failed(cli, &msg);
+	cli_printf(cli, CLI_OUT, "The web hook has accepted a trial alert.\n");
 	return 0;
 }
 
@@ -318,12 +424,17 @@ static int run_health(struct cli *cli)
 	const struct health_options *o = cli->options;
 	struct health h = { .wants_routes = o->routes };
 	struct errmsg msg = { "" };
+	const int is_for_swarm = !o->notify || strcmp(o->notify, "swarm") == 0;
 	int status = EXIT_UNKNOWN;
 
-	if (o->notify && strcmp(o->notify, "swarm") != 0 && strncmp(o->notify, "http", 4) != 0)
+	if (!is_for_swarm && strncmp(o->notify, "http", 4) != 0)
 		return cli_usage(cli, "--notify: must begin with https:// or http://");
+	if (is_for_swarm && o->notify_format.given)
+		return cli_usage(cli, "--notify-format needs --notify URL");
+	if (o->is_trial)
+		return try_alert(cli, is_for_swarm);
 	if (o->notify)
-		return notify_forever(cli, o->notify);
+		return notify_forever(cli, is_for_swarm);
 	if (ask_health(cli, &h, &msg) < 0) {
 		cli_failed(cli, &msg);
 	} else {
@@ -342,8 +453,13 @@ static const struct option health_options[] = {
 	{ "notify", 0, OPTION_STRING, "URL", NULL,
 	  "Keep running, and post changes to this web hook",
 	  offsetof(struct health_options, notify), NULL },
+	{ "notify-format", 0, OPTION_CHOICE, NULL, "auto", "The body that this web hook wants",
+	  offsetof(struct health_options, notify_format), settings_notify_formats },
 	{ "routes", 0, OPTION_FLAG, NULL, NULL, "Also list routes, and when certificates expire",
 	  offsetof(struct health_options, routes), NULL },
+	{ "test-alert", 0, OPTION_FLAG, NULL, NULL,
+	  "Post a trial alert to the swarm's web hook, or to that of --notify",
+	  offsetof(struct health_options, is_trial), NULL },
 	{ .name = NULL },
 };
 

@@ -1,27 +1,38 @@
 /* Gives `web` and `health` their edge, see commands.h. */
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
 #include "applets/cli/terminal.h"
 #include "applets/web/commands.h"
 #include "io/entropy.h"
 #include "io/remote_client.h"
 
-static int post_to_hook(const char *url, struct slice body, struct errmsg *msg)
+static int post_to_hook(const struct remote_request *r, struct arena *a,
+			struct remote_answer *answer, struct errmsg *msg)
 {
-	const struct remote_request request = { .method = "POST", .url = url, .body = body };
-	struct remote_answer answer;
 	struct remote_client client;
-	struct arena a;
-	int err;
 
-	arena_init(&a);
-	remote_client_init(&client, &a);
-	err = remote_client_exchange(&client, &request, &a, &answer, msg);
-	arena_done(&a);
-	if (err == 0 && answer.status / 100 != 2)
-		return errmsg_set(msg, ERR_IO, "status %d", answer.status);
-	return err;
+	remote_client_init(&client, a);
+	return remote_client_exchange(&client, r, a, answer, msg);
 }
 
-static struct web_edge edge = { entropy_fill, post_to_hook };
+static enum alerts_order take_daemon_order(void)
+{
+	uint8_t order;
+
+	return recv(STDIN_FILENO, &order, 1, MSG_DONTWAIT) == 1 ? order : ALERTS_WATCH;
+}
+
+static void report_to_daemon(enum alerts_order order, const char *why)
+{
+	char packet[1 + ERRMSG_MAX];
+
+	snprintf(packet, sizeof(packet), "%c%s", (char)order, why);
+	/* Without a daemon, the input is no socket. */
+	(void)send(STDIN_FILENO, packet, 1 + strlen(packet + 1), MSG_NOSIGNAL);
+}
+
+static struct web_edge edge = { entropy_fill, post_to_hook, take_daemon_order, report_to_daemon };
 
 int web_main(int argc, char **argv)
 {

@@ -13,6 +13,7 @@
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
+#include "applets/web/commands.h"
 #include "codec/json.h"
 #include "applets/daemon/api/netview.h"
 #include "io/log.h"
@@ -103,6 +104,13 @@ static void send_page_status(struct local_api *l, uint64_t id, struct slice body
 	buf_done(&text);
 }
 
+static void send_trial_alert(struct local_api *l, uint64_t id, struct slice body)
+{
+	(void)body;
+	page_follow(l->page, 1);
+	alerter_try(&l->page->alerter, id);
+}
+
 static void send_problems(struct local_api *l, uint64_t id, struct slice body)
 {
 	struct buf text;
@@ -153,6 +161,7 @@ static const struct local_route {
 	{ "GET", "/metrics", send_own_metrics, 1 },
 	{ "GET", "/v1/problems", send_problems, 1 },
 	{ "GET", "/v1/web", send_page_status, 1 },
+	{ "POST", ALERTS_TRIAL_PATH, send_trial_alert, 1 },
 	{ "GET", "/v1/log", send_log, 0 },
 	{ "GET", "/v1/log/level", send_level, 0 },
 	{ "PUT", "/v1/log/level", set_level, 0 },

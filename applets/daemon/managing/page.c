@@ -1,8 +1,6 @@
 /* Implements page.h. The port has a server of its own, which knows no engine; applets/web/gate.h
  * decides about each request. */
-#include <signal.h>
 #include <stdio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/managing/managing.h"
@@ -17,9 +15,10 @@
 #include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
-#include "io/spawn.h"
 #include "model/payload.h"
 #include "model/settings.h"
+
+enum { INIT_S = 30 };
 
 /* Unanswered requests. The rest of the connections, views and log streams is for other people. */
 enum {
@@ -204,46 +203,6 @@ static void follow_port(struct page *p, const struct cluster *c, const char *add
 	arena_done(&a);
 }
 
-/* ---- alerts ---- */
-
-static void on_notifier_end(struct loop_child *c, int status)
-{
-	struct page *p = c->context;
-
-	(void)status;
-	p->is_notifying = 0;
-}
-
-/* The process reads the hook's URL from the API, because such a URL is a secret. */
-static void start_notifier(struct page *p)
-{
-	char host[FILE_PATH_MAX + 16];
-	const char *argv[] = { "swarmbox", "health", "--notify=swarm", host, NULL };
-	const struct spawn_program notifier = { .path = SPAWN_SELF, .argv = argv, .loop = p->loop,
-						.closes_others = true, .death_signal = SIGKILL };
-	struct errmsg msg = { { 0 } };
-	pid_t pid;
-
-	snprintf(host, sizeof(host), "--host=unix://%s", p->config->api_path);
-	pid = spawn_start(&notifier, &msg);
-	if (pid < 0)
-		log_printf(LOG_ERROR, "no alerts are sent: %s", msg.text);
-	p->notifier = (struct loop_child){ .call = on_notifier_end, .context = p };
-	p->is_notifying = pid > 0;
-	if (pid > 0)
-		loop_child(p->loop, &p->notifier, pid);
-}
-
-static void stop_notifier(struct page *p)
-{
-	if (!p->is_notifying)
-		return;
-	p->is_notifying = 0;
-	if (kill(p->notifier.pid, SIGKILL) == 0)
-		(void)waitpid(p->notifier.pid, NULL, 0);
-	loop_child_forget(p->loop, &p->notifier);
-}
-
 /* A manager that has not been ready yet, or was removed, may still know revoked logins. */
 void page_follow(struct page *p, int is_due)
 {
@@ -255,6 +214,10 @@ void page_follow(struct page *p, int is_due)
 		return;
 	if (!p->releases.managing)
 		releases_start(&p->releases, p->loop, p->managing);
+	/* At the daemon's start, only the settings of `init` are new. */
+	const bool is_news = p->version || c->meta.created_at / SECOND_NS + INIT_S >
+						   clock_wall_ns() / SECOND_NS;
+
 	p->version = c->meta.version;
 	set = settings_of_swarm(&c->spec);
 	follow_port(p, c, p->config->node.error || !set.has_web ? NULL : set.web_address);
@@ -263,10 +226,9 @@ void page_follow(struct page *p, int is_due)
 		if (!web_login_find(&c->logins, r->login, clock_wall_ns()))
 			api_server_break(&p->server, r->id);
 	}
-	if (p->config->node.error || !set.notify_url)
-		stop_notifier(p);
-	else if (!p->is_notifying)
-		start_notifier(p);
+	if (p->config->node.error)
+		set.notify_url = NULL;
+	alerter_follow(&p->alerter, &set, p->config->api_path, is_news);
 }
 
 void page_done(struct page *p)
@@ -275,5 +237,5 @@ void page_done(struct page *p)
 	close_page_port(p);
 	if (p->server.loop)
 		api_server_done(&p->server);
-	stop_notifier(p);
+	alerter_stop(&p->alerter);
 }

@@ -2,7 +2,7 @@
  * the process that posts alerts. I/O. */
 #ifndef SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #define SB_APPLETS_DAEMON_MANAGING_PAGE_H
-#include "crypt/sha256.h"
+#include "applets/daemon/managing/alerter.h"
 #include "applets/daemon/managing/releases.h"
 
 struct page {
@@ -15,12 +15,11 @@ struct page {
 	/* Answers GET /metrics, maybe later. */
 	void (*metrics)(void *context, struct api_server *server, uint64_t id);
 	void *context;
+	struct alerter alerter;
 	struct api_server server;	/* read: answers the ids from SERVER_PUBLIC_IDS on */
 	struct releases releases;	/* also for the clients of the API's socket */
 	struct errmsg why;		/* read: why the port or a new certificate fails, or "" */
 	struct api_server_handler handler;	/* private, as all below */
-	struct loop_child notifier;
-	int is_notifying;
 	uint64_t version;		/* of the cluster when the settings were last applied */
 	char address[64];		/* where the port listens; "": nowhere */
 	uint8_t cert_source[SHA256_LEN];	/* hash of what the certificate is made from */

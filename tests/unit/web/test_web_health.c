@@ -1,4 +1,5 @@
 /* The rules about a node's load, and what `health --notify` posts. */
+#include <stdio.h>
 #include "api_fake.h"
 #include "applets/web/commands.h"
 #include "applets/manager/monitor/monitor.h"
@@ -37,32 +38,56 @@ static struct cli_fake fake;
 static int hook_failures;
 
 /* Notes each text in the command's output. */
-static int note_post(const char *url, struct slice body, struct errmsg *msg)
+static int note_post(const struct remote_request *r, struct arena *a, struct remote_answer *answer,
+		     struct errmsg *msg)
 {
 	const struct json *root = NULL;
 
-	(void)json_parse(&fake.arena, body, &root, msg);
-	buf_printf(&fake.out, "%s %s; ", url, json_text(&fake.arena, root, "text"));
-	return hook_failures-- > 0 ? ERR_IO : 0;
+	(void)json_parse(a, r->body, &root, msg);
+	buf_printf(&fake.out, "%s %s; ", r->url + strlen("http://"), json_text(a, root, "text"));
+	*answer = (struct remote_answer){ .status = hook_failures-- > 0 ? 400 : 204 };
+	return 0;
+}
+
+static enum alerts_order next_order;
+static const char *reports;
+
+static enum alerts_order give_order(void)
+{
+	const enum alerts_order order = next_order;
+
+	next_order = ALERTS_WATCH;
+	return order;
+}
+
+static void note_report(enum alerts_order order, const char *why)
+{
+	static char all[512];
+	const size_t len = reports ? strlen(all) : 0;
+
+	snprintf(all + len, sizeof(all) - len, "%s%s; ", order == ALERTS_TRIAL ? "trial " : "",
+		 *why ? why : "ok");
+	reports = all;
 }
 
 #define DOWN(once) { "GET /swarm/health", 200, "{\"leader\":\"n1\",\"problems\":[{\"severity\":" \
 	"\"warning\",\"rule\":\"node\",\"object\":\"n2\",\"text\":\"down\"}]}", once, 0 }
 #define WELL { "GET /swarm/health", 200, "{\"leader\":\"n1\",\"problems\":[]}", 0, 0 }
 #define SELF(id) { "GET /info", 200, "{\"Swarm\":{\"NodeID\":\"" id "\",\"Cluster\":{\"Spec\":" \
-	"{\"Labels\":{\"swarmbox.notify\":\"URL\"}}}}}", 0, 0 }
+	"{\"Labels\":{\"swarmbox.notify\":\"http://URL\"}}}}}", 0, 0 }
 #define ANSWERS(...) (struct fake_answer[]){ __VA_ARGS__, { .request = NULL } }
 
 static void check_posts(const struct fake_answer *answers, int failures, const char *posts)
 {
 	struct command commands[] = { health_commands[0], { .name = NULL } };
-	struct web_edge edge = { .post = note_post };
+	struct web_edge edge = { NULL, note_post, give_order, note_report };
 
 	commands[0].name = "health";
 	cli_fake_init(&fake, answers);
 	fake.cli.edge = &edge;
 	fake.interrupt_at = 9;
 	hook_failures = failures;
+	reports = NULL;
 	cli_fake_run(&fake, commands, "health --notify swarm");
 	CHECK_STR(buf_str(&fake.out), posts);
 	cli_fake_done(&fake);
@@ -87,6 +112,31 @@ TEST(a_problem_of_a_moment_is_not_posted)
 TEST(a_failed_post_is_repeated)
 {
 	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 1, "URL warning: down; URL warning: down; ");
+	CHECK_STR(reports, "ok; ");
+}
+
+#define TRIAL "URL trial: the alerts of this swarm arrive here; "
+
+TEST(a_new_hook_is_a_problem_until_it_accepts_a_post)
+{
+	next_order = ALERTS_PROVE;
+	check_posts(ANSWERS(SELF("n1"), WELL), 2, TRIAL TRIAL TRIAL);
+	CHECK_STR(reports, "the web hook: status 400; ok; ");
+}
+
+TEST(a_hook_that_keeps_failing_is_tried_less_often)
+{
+	next_order = ALERTS_PROVE;
+	check_posts(ANSWERS(SELF("n1"), WELL), 99, TRIAL TRIAL TRIAL TRIAL);
+}
+
+TEST(a_follower_posts_a_trial_only_for_a_user)
+{
+	next_order = ALERTS_PROVE;
+	check_posts(ANSWERS(SELF("n3"), WELL), 0, "");
+	next_order = ALERTS_TRIAL;
+	check_posts(ANSWERS(SELF("n3"), WELL), 0, TRIAL);
+	CHECK_STR(reports, "trial ok; ");
 }
 
 #define ONLY(leader, problems) { "GET /swarm/health", 200, \

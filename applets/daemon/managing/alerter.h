@@ -1,0 +1,28 @@
+/* alerter.h - runs the process that posts the alerts, and learns whether they arrive. I/O. */
+#ifndef SB_APPLETS_DAEMON_MANAGING_ALERTER_H
+#define SB_APPLETS_DAEMON_MANAGING_ALERTER_H
+#include "applets/daemon/server/api_server.h"
+#include "crypt/sha256.h"
+#include "model/problem.h"
+#include "model/settings.h"
+
+struct alerter {
+	struct loop *loop;
+	struct problems *problems; /* gets a hook that fails */
+	struct api_server *server; /* of trials */
+	struct loop_child child; /* private, as all below */
+	struct loop_watch reports;
+	bool is_running;
+	uint8_t url_hash[SHA256_LEN];
+	int format;
+	uint64_t trial; /* the request that waits; 0: none */
+};
+
+/* Starts, replaces or stops the process, as the settings ask. is_news: they were made just now, so
+ * a changed hook gets a trial alert. */
+void alerter_follow(struct alerter *a, const struct settings *set, const char *api_path,
+		    bool is_news);
+/* Answers the request to ALERTS_TRIAL_PATH, maybe later. */
+void alerter_try(struct alerter *a, uint64_t id);
+void alerter_stop(struct alerter *a);
+#endif

@@ -1,0 +1,22 @@
+/* webhook.h - posts a message to a web hook, in the body that its service asks for. Pure.
+ *
+ * The services' manuals: Slack's incoming webhooks, Discord's "Execute Webhook", Teams' "When a
+ * Teams webhook request is received", and ntfy's "Publishing".
+ */
+#ifndef SB_APPLETS_WEB_WEBHOOK_H
+#define SB_APPLETS_WEB_WEBHOOK_H
+#include "applets/web/commands.h"
+
+struct hook_message {
+	const char *url; /* may have USER:PASSWORD@ */
+	int format; /* enum notify_format */
+	struct slice json; /* the body for programs */
+	struct slice text; /* lines for people; those beyond a service's limit are only counted */
+	int is_critical;
+};
+
+/* Returns 0 if the hook has accepted the message. Else an error with msg, which has the hook's
+ * reason, but no secret part of its URL. */
+int webhook_post(const struct web_edge *edge, struct arena *a, const struct hook_message *m,
+		 struct errmsg *msg);
+#endif
