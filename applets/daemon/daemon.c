@@ -222,6 +222,12 @@ static void set_managers(struct daemon *d, const struct effect *x)
 		(void)links_remember(&d->cluster.contacts, x->peers.managers, x->peers.count);
 }
 
+static void reach_silent_node(struct daemon *d, const struct effect *x)
+{
+	if (x->kind == EFFECT_ASK_REMOVED)
+		renewal_ask_removed(&d->cluster.renewal, x->ask_removed.address);
+}
+
 static void restart_from_disk(struct daemon *d, const struct effect_restart *x)
 {
 	if (!disk_restart(&d->managing.disk, x))
@@ -281,8 +287,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_PEER_DROP:
 	case EFFECT_PEER_SEND: links_effect(&d->managing.peers, x); break;
 	case EFFECT_ASK_REMOVED:
-		renewal_ask_removed(&d->cluster.renewal, x->ask_removed.address);
-		break;
+	case EFFECT_CALL_WORKER: reach_silent_node(d, x); break;
 	case EFFECT_REPLY: daemon_answer(&d->api.answers, &x->reply); break;
 	case EFFECT_REPLY_CHUNK: clients_piece(&d->api.answers, &x->reply_chunk); break;
 	case EFFECT_SESSION_SEND:

@@ -181,6 +181,7 @@ static const struct field node_fields[] = {
 	ROW(session_node, lends_images, "LendsImages", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, limits_logs, "LimitsLogs", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, prunes_images, "PrunesImages", FIELD_BOOL, SINCE(3)),
+	ROW(session_node, follows_manager, "FollowsManager", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, wants_options, "WantsOptions", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, wants_holdings, "WantsHoldings", FIELD_BOOL, SINCE(2)),
 	ROW(session_node, renew, "Renew", FIELD_BOOL, OMIT),
@@ -284,6 +285,7 @@ static const struct field order_fields[] = {
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
 	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, SINCE(2)),
+	ROW(session_order, is_clone, "Clone", FIELD_BOOL, SINCE(3)),
 	ROW(session_order, leave, "Leave", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -382,6 +384,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, SINCE(2), &problems_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),
+	ROW(session_report, clone_name, "Clone", FIELD_STRING, SINCE(3)),
 	ROW(session_report, resync, "Resync", FIELD_BOOL, OMIT),
 	ROW(session_report, left, "Left", FIELD_BOOL, OMIT),
 	{ 0 },

@@ -179,6 +179,9 @@ const struct setting settings_table[] = {
 	  .help = "The node's zone, for the load balancer and the catalog" },
 
 	/* Level 1 only stores it: such a leader never raises the level. */
+	{ SETTING(FOLLOW_MANAGER_LABEL, SWARM, 3, BOOL, follows_manager),
+	  .refusal = FOLLOW_MANAGER_LABEL ": must be true or false",
+	  .help = "A worker without a manager listens for the leader's call; 'init' sets it" },
 	{ SETTING(IPV6_LABEL, SWARM, 2, BOOL, is_ipv6_open),
 	  .refusal = IPV6_LABEL ": must be true or false",
 	  .help = "Ports answer at the nodes' IPv6 addresses, not only at ::1; 'init' sets it" },

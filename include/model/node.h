@@ -68,6 +68,8 @@ struct node_description {
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
 	int has_openssl;	/* that binary is the build with OpenSSL; 0.3 does not say */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */
+	int64_t cert_ends_s;	/* Unix time at which its certificate expires; 0: not known */
+	struct strings contacts;	/* of a worker: the managers' addresses that it has saved */
 	struct strings unit_lacks;	/* capabilities that the service's unit withholds */
 	struct strings devices;	/* of the host, see model/devices.h */
 	struct strings runtimes, engine_devices;	/* and CDI names that the engine lists */

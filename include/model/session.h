@@ -288,6 +288,7 @@ struct session_node {
 	int limits_logs;		/* see LIMIT_LOGS_LABEL */
 	int prunes_images;		/* see PRUNE_IMAGES_LABEL */
 	int is_autonomous;		/* see node_is_autonomous */
+	int follows_manager;		/* see FOLLOW_MANAGER_LABEL */
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };
 
@@ -321,6 +322,7 @@ struct session_order {
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int count_requests;	/* the manager wants `traffic` */
 	int measure_volumes;	/* the manager wants `holdings` with their sizes */
+	int is_clone;		/* another host runs this node: stop acting as it */
 	int leave;		/* remove every container and network of ours, then report `left` */
 };
 
@@ -376,6 +378,7 @@ struct session_report {
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
 				 * count */
+	const char *clone_name;	/* in every report of a host that has got `is_clone` */
 	int resync;
 	int left;
 };

@@ -62,6 +62,7 @@
 #define NOTIFY_LABEL	       "swarmbox.notify"
 #define NOTIFY_FORMAT_LABEL    "swarmbox.notify-format"
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
+#define FOLLOW_MANAGER_LABEL   "swarmbox.follow-manager"
 #define PRUNE_IMAGES_LABEL     "swarmbox.prune-images"
 #define ROUTABLE_LABEL	       "swarmbox.routable"
 #define ROUTE_DEFAULTS_LABEL   "swarmbox.route-defaults"
@@ -173,6 +174,7 @@ struct settings {
 	int prunes_images;
 	int has_exclusive_hosts;
 	const char *route_defaults;
+	int follows_manager;
 	int short_names; /* enum short_names */
 	const char *traefik_acme, *traefik_cert, *traefik_configs;
 	int traefik_labels; /* enum traefik_labels */

@@ -30,6 +30,8 @@ struct effect_node {
 	int has_keyring;	/* only the leader knows the next two; 0: they stay */
 	struct slice keyring;	/* these two as in struct session_keyring */
 	int acme;
+	int follows_manager;	/* as in struct session_node; only with has_keyring */
+	int is_clone;		/* save that, and restart; the other fields do not count */
 	int is_stored;		/* from the node's own disk: only the keyring counts */
 };
 

@@ -49,4 +49,11 @@ struct effect_peer_send {	/* discarded if there is no connection */
 struct effect_ask_removed {
 	struct slice address;	/* "ADDRESS:PORT" */
 };
+
+enum { WORKER_CALLS_MAX = 16 };	/* in one step, and under way: each may cost a handshake */
+
+/* Tell a worker this manager's address. No answer: the worker opens a session, if it has none. */
+struct effect_call_worker {
+	struct slice address;	/* "ADDRESS:PORT" of the worker */
+};
 #endif

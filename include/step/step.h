@@ -152,6 +152,7 @@ enum effect_kind {
 	EFFECT_PEER_DROP,
 	EFFECT_PEER_SEND,
 	EFFECT_ASK_REMOVED,
+	EFFECT_CALL_WORKER,
 	EFFECT_LOCK,
 	EFFECT_LEVEL,
 	EFFECT_RESTART,
@@ -214,6 +215,7 @@ struct effect {
 		struct effect_peer_drop peer_drop;
 		struct effect_peer_send peer_send;
 		struct effect_ask_removed ask_removed;
+		struct effect_call_worker call_worker;
 		struct effect_lock lock;
 		struct effect_level level;
 		struct effect_restart restart;

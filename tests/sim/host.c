@@ -669,6 +669,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 		break;
 	case EFFECT_STORE: autonomous_store(host, x->store.text); break;
 	case EFFECT_ASK_REMOVED: nodes_ask_removed(host, x->ask_removed.address); break;
+	case EFFECT_CALL_WORKER: break;
 	case EFFECT_PEER_DROP: net_drop(host, x->peer_drop.id); break;
 	case EFFECT_WIPE: host->store.storage.failed = 1; break;
 	}

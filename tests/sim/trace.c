@@ -30,7 +30,7 @@ static const char *const effect_names[] = {
 	[EFFECT_REPLY] = "reply", [EFFECT_REPLY_CHUNK] = "chunk",
 	[EFFECT_SESSION_SEND] = "send", [EFFECT_SESSION_DROP] = "drop", [EFFECT_PEERS] = "peers",
 	[EFFECT_PEER_DIAL] = "dial", [EFFECT_PEER_DROP] = "cut", [EFFECT_PEER_SEND] = "to",
-	[EFFECT_ASK_REMOVED] = "ask", [EFFECT_LEVEL] = "level",
+	[EFFECT_ASK_REMOVED] = "ask", [EFFECT_LEVEL] = "level", [EFFECT_CALL_WORKER] = "ring",
 	[EFFECT_RESTART] = "restart", [EFFECT_LOCK] = "lock", [EFFECT_ENGINE_CALL] = "call",
 	[EFFECT_ENGINE_CANCEL] = "cancel", [EFFECT_ENGINE_VERSIONS] = "versions",
 	[EFFECT_PROCESSES] = "processes", [EFFECT_PUBLISH] = "publish", [EFFECT_NODE] = "node",

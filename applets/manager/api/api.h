@@ -42,6 +42,7 @@ enum {
 	/* Like REPLY_BY_ENGINE, no client receives this status: the node restarts as its swarm's
 	 * only manager (ForceNewCluster). The body is the client's request, struct swarm_entry. */
 	API_START_ALONE = 422,
+	API_REPAIR = 424,	/* likewise: the node joins its own swarm again */
 	/* The client receives 200 in place of these. The body and its pieces are lines of events,
 	 * to which the driver adds the engine's for API_ALL_EVENTS. */
 	API_SWARM_EVENTS = 298, API_ALL_EVENTS = 299,

@@ -34,6 +34,13 @@ struct manager_config {		/* all borrowed for the manager's life */
 	 * set, a new swarm starts with autolock. Copied. */
 	const char *unlock_key;
 	const char *error;		/* for /info: why this node cannot work; NULL = it can */
+	/* On a worker, the driver keeps these current: since when no leader has spoken (monotonic;
+	 * 0: it has a leader); whether any has in this process; why not, or NULL. */
+	uint64_t lost_ms;
+	int had_leader;
+	const char *lost_why;
+	int follows_manager;		/* as in the last struct session_node */
+	int is_clone;			/* another host runs this node, so this host does not */
 	struct seal_key secrets;	/* random: source of the swarm's secrets */
 	const char *engine_socket;	/* for /info: the local engine's socket */
 	const char *data_dir;		/* for /info */

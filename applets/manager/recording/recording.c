@@ -107,6 +107,7 @@ static const struct member effect_fields[] = {
 	NUMBER(effect, EFFECT_PEER_SEND, peer_send.id),
 	TEXT(effect, EFFECT_PEER_SEND, peer_send.body),
 	TEXT(effect, EFFECT_ASK_REMOVED, ask_removed.address),
+	TEXT(effect, EFFECT_CALL_WORKER, call_worker.address),
 	TEXT(effect, EFFECT_LOCK, lock.unlock_key),
 	NUMBER(effect, EFFECT_LEVEL, level.level),
 	TEXT(effect, EFFECT_RESTART, restart.why),

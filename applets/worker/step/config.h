@@ -69,6 +69,9 @@ struct worker_config {
 	/* For the node's description. If it changes between two steps, the next step reports it (a
 	 * TIMER event suffices). NULL: not reported. */
 	const struct tls_info *tls;
+	const int64_t *cert_ends_s; /* likewise, as the next */
+	const struct strings *contacts;
+	int is_clone; /* another host runs this node: stop its containers, and take no tasks */
 	const char *tunnel_key; /* public, in base64; "": none yet */
 	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
 	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
