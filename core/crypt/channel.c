@@ -31,6 +31,11 @@ const char *channel_fault(const struct channel *c)
 	return c->fault ? c->fault->text : "";
 }
 
+int channel_error(const struct channel *c)
+{
+	return c->fault && !c->err ? ERR_CORRUPT : c->err;
+}
+
 enum site_protocol channel_protocol(const struct channel *c)
 {
 	return c->protocol;

@@ -21,13 +21,12 @@ enum {
 	ALERT_WARNING = 1,
 	ALERT_CLOSE_NOTIFY = 0,
 	SEAL_BYTES = 32, /* header, nonce and tag of our ciphers */
-	HOST_MAX = 255,
 };
 
 /* A client's engine. */
 struct calling {
 	struct web web;
-	char host[HOST_MAX + 1];
+	char host[CHANNEL_HOST_MAX + 1];
 	char buffer[TLS_BUFFER_FULL];
 };
 
@@ -124,6 +123,7 @@ static void advance_bear_handshake(struct bear *b, struct slice records, struct 
 		open_bear(b);
 	} else if ((h->calling ? web_error(&h->calling->web, &why) : tls_error(h->tls, &why)) < 0 ||
 		   tls_is_open(h->tls)) {
+		b->channel.err = h->calling ? web_error(&h->calling->web, NULL) : 0;
 		channel_fail(&b->channel, why.text);
 	} else {
 		h->has_answered |= out->len > before;
@@ -304,7 +304,7 @@ static struct bear *new_bear(void)
 	return b;
 }
 
-/* Weak like the next, so that channel_openssl.c can replace it. */
+/* Weak like the next two, so that channel_openssl.c can replace it. */
 __attribute__((weak)) int channel_has_openssl(void)
 {
 	return 0;
@@ -319,14 +319,14 @@ __attribute__((weak)) struct channel *channel_accept(const struct site_config *c
 	return &b->channel;
 }
 
-int channel_connect(const struct web_config *c, struct buf *out, struct channel **channel,
-		    struct errmsg *msg)
+__attribute__((weak)) int channel_connect(const struct web_config *c, struct buf *out,
+					  struct channel **channel, struct errmsg *msg)
 {
 	struct web_config own = *c;
 	struct calling *calling;
 	struct bear *b;
 
-	if (strlen(c->host) > HOST_MAX)
+	if (strlen(c->host) > CHANNEL_HOST_MAX)
 		return errmsg_set(msg, ERR_INVALID, "the server's name is too long");
 	calling = mem_new(sizeof(*calling));
 	own.host = memcpy(calling->host, c->host, strlen(c->host) + 1);

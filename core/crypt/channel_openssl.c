@@ -1,7 +1,7 @@
 /*
- * channel_accept with OpenSSL, for `make TLS=openssl`: TLS 1.3 and 1.2. It replaces the function of
- * channel_bearssl.c when it is linked. Unlike the rest of this layer, OpenSSL reads the clock and
- * gets its own randomness.
+ * channel.h with OpenSSL, for `make TLS=openssl`: TLS 1.3 and 1.2. It replaces the weak functions
+ * of channel_bearssl.c when it is linked. Unlike the rest of this layer, OpenSSL reads the clock
+ * and gets its own randomness.
  *
  * With an RSA key the handshake pauses when the certificate is chosen, and channel_sign runs its
  * next step, maybe in another thread.
@@ -11,7 +11,9 @@
 #include <openssl/ssl.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include "base/ip.h"
 #include "base/mem.h"
+#include "chain.h"
 #include "channel_private.h"
 #include "crypt/channel_build.h"
 #include "tls_private.h"
@@ -34,10 +36,17 @@ enum {
 #define NEW_AES	   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384"
 #define NEW_CHACHA "TLS_CHACHA20_POLY1305_SHA256"
 
+/* What a client keeps. */
+struct called {
+	struct web_config config; /* without our certificate and key */
+	char host[CHANNEL_HOST_MAX + 1];
+};
+
 struct served {
 	struct channel channel;
 	SSL *ssl;
 	struct site_config config;
+	struct called *called; /* NULL: we are the server */
 	struct slice in; /* during a call: the records to read, and where to write */
 	struct buf *out;
 	size_t greeted; /* bytes received during the handshake */
@@ -185,17 +194,11 @@ static void free_converted(void *data)
 }
 
 /* Leaves out an issuer that OpenSSL cannot read. */
-static const struct converted *convert_certificate(struct site_cert *cert)
+static struct converted *convert_identity(const struct web_identity *from)
 {
-	const struct web_identity *from = site_cert_identity(cert);
-	struct site_attachment *attached = site_cert_attachment(cert);
 	const unsigned char *der = (const unsigned char *)from->key_der.data;
-	struct converted *c;
+	struct converted *c = mem_new(sizeof(*c));
 
-	if (attached->data)
-		return attached->data;
-	c = mem_new(sizeof(*c));
-	*attached = (struct site_attachment){ c, free_converted };
 	c->key = d2i_AutoPrivateKey(NULL, &der, (long)from->key_der.len);
 	c->issuers = sk_X509_new_null();
 	for (size_t i = 0; i < from->count; i++) {
@@ -210,6 +213,16 @@ static const struct converted *convert_certificate(struct site_cert *cert)
 	}
 	ERR_clear_error();
 	return c;
+}
+
+static const struct converted *convert_certificate(struct site_cert *cert)
+{
+	struct site_attachment *attached = site_cert_attachment(cert);
+
+	if (!attached->data)
+		*attached = (struct site_attachment){ convert_identity(site_cert_identity(cert)),
+						      free_converted };
+	return attached->data;
 }
 
 /* In TLS 1.2 the cipher suite names the kind of key. */
@@ -296,6 +309,21 @@ static int choose_served_protocol(SSL *ssl, const unsigned char **chosen, unsign
 
 /* ---- a connection ---- */
 
+/* With TLS 1.3, a server refuses our certificate only after our part of the handshake. */
+static void explain_called_error(struct served *s)
+{
+	const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+	struct errmsg why = { "the other end does not use TLS 1.2 or 1.3: it has an older version, "
+			      "or this is a port for plain HTTP" };
+
+	if (alert >= 0 && alert <= UINT8_MAX)
+		s->channel.err =
+			web_explain_alert(alert, SSL_get_certificate(s->ssl) != NULL, &why);
+	else if (SSL_get_current_cipher(s->ssl) || SSL_get_pending_cipher(s->ssl))
+		errmsg_set(&why, 0, "a record was damaged or changed in transit");
+	channel_fail(&s->channel, why.text);
+}
+
 /* Sets the phase after a call of OpenSSL with that result. */
 static void judge_served(struct served *s, int result)
 {
@@ -314,6 +342,8 @@ static void judge_served(struct served *s, int result)
 	} else if (error == SSL_ERROR_ZERO_RETURN && s->channel.phase == CHANNEL_OPEN) {
 		s->channel.phase = CHANNEL_ENDED;
 	} else if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_NONE) {
+		if (s->called)
+			explain_called_error(s);
 		channel_fail(&s->channel,
 			     "the client's TLS is broken, or has nothing in common with ours");
 		ERR_clear_error();
@@ -356,7 +386,7 @@ static size_t decrypt_with_openssl(struct channel *c, char *records, size_t n, c
 	else
 		buf_done(&s->early);
 	s->greeted += c->phase < CHANNEL_OPEN ? n : 0;
-	if (s->greeted > CHANNEL_HELLO_MAX)
+	if (!s->called && s->greeted > CHANNEL_HELLO_MAX)
 		channel_fail(c, "the client's hello is too long");
 	return len;
 }
@@ -402,6 +432,7 @@ static void end_served(struct channel *c)
 	struct served *s = (struct served *)c;
 
 	SSL_free(s->ssl);
+	mem_free(s->called);
 	buf_done(&s->early);
 	buf_done(&s->flight);
 	mem_wipe(s, sizeof(*s));
@@ -421,19 +452,14 @@ static void free_served_context(void *context)
 	SSL_CTX_free(context);
 }
 
-/* The context has the keys of the session tickets: so it ends with the sessions. */
-static SSL_CTX *find_served_context(struct site_sessions *sessions)
+static SSL_CTX *new_openssl_context(const SSL_METHOD *method)
 {
-	struct site_attachment *attached = site_sessions_attachment(sessions);
 	const char *signatures = "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:"
 				 "RSA-PSS+SHA256:RSA-PSS+SHA384:RSA-PSS+SHA512:"
 				 "RSA+SHA256:RSA+SHA384:RSA+SHA512";
-	SSL_CTX *x = attached->data;
+	SSL_CTX *x = SSL_CTX_new(method);
 	int is_set;
 
-	if (x)
-		return x;
-	x = SSL_CTX_new(TLS_server_method());
 	assert(x);
 	/* Which certificates to show is the operator's choice; the lists below limit the rest. */
 	SSL_CTX_set_security_level(x, 0);
@@ -447,6 +473,18 @@ static SSL_CTX *find_served_context(struct site_sessions *sessions)
 	SSL_CTX_set_options(x, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_NO_RENEGOTIATION);
 	SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
+	return x;
+}
+
+/* The context has the keys of the session tickets: so it ends with the sessions. */
+static SSL_CTX *find_served_context(struct site_sessions *sessions)
+{
+	struct site_attachment *attached = site_sessions_attachment(sessions);
+
+	if (attached->data)
+		return attached->data;
+	SSL_CTX *x = new_openssl_context(TLS_server_method());
+
 	SSL_CTX_set_cert_cb(x, choose_served_certificate, NULL);
 	SSL_CTX_set_alpn_select_cb(x, choose_served_protocol, NULL);
 	*attached = (struct site_attachment){ x, free_served_context };
@@ -474,23 +512,129 @@ int channel_has_openssl(void)
 	return 1;
 }
 
-struct channel *channel_accept(const struct site_config *c)
+static struct served *new_served(const BIO_METHOD *method, SSL_CTX *context)
 {
 	static const struct channel_kind kind = { decrypt_with_openssl, encrypt_with_openssl,
 						  sign_with_openssl, count_served_bytes,
 						  end_served };
-	BIO *bio = BIO_new(start_openssl());
+	BIO *bio = BIO_new(method);
 	struct served *s = mem_new(sizeof(*s));
 
 	s->channel.kind = &kind;
-	s->config = *c;
-	s->ssl = SSL_new(find_served_context(c->sessions));
+	s->ssl = SSL_new(context);
 	assert(bio && s->ssl);
 	buf_init(&s->early, 2 * (size_t)CHANNEL_HELLO_MAX);
 	buf_init(&s->flight, FLIGHT_MAX);
 	BIO_set_data(bio, s);
 	BIO_set_init(bio, 1);
 	SSL_set_bio(s->ssl, bio, bio);
+	return s;
+}
+
+struct channel *channel_accept(const struct site_config *c)
+{
+	const BIO_METHOD *method = start_openssl();
+	struct served *s = new_served(method, find_served_context(c->sessions));
+
+	s->config = *c;
 	SSL_set_accept_state(s->ssl);
 	return &s->channel;
+}
+
+/* ---- a client ---- */
+
+/* Replaces OpenSSL's check, so that both binaries trust the same servers. */
+static int check_called_server(X509_STORE_CTX *store, void *unused)
+{
+	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+	const STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store); /* its own is first */
+	struct served *s = BIO_get_data(SSL_get_rbio(ssl));
+	struct errmsg why;
+	struct buf sent;
+
+	(void)unused;
+	if (!s->called->config.trust)
+		return 1;
+	buf_init(&sent, CHAIN_BYTES_MAX);
+	for (int i = 0; i < sk_X509_num(chain) && !sent.failed; i++) {
+		unsigned char *der = NULL;
+		const int len = i2d_X509(sk_X509_value(chain, i), &der);
+
+		if (len <= 0)
+			break;
+		buf_add(&sent, der, (size_t)len);
+		OPENSSL_free(der);
+	}
+	s->channel.err = web_check_sent(buf_slice(&sent), &s->called->config, &why);
+	buf_done(&sent);
+	if (s->channel.err == 0)
+		return 1;
+	channel_fail(&s->channel, why.text);
+	X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+	return 0;
+}
+
+static SSL_CTX *find_calling_context(void)
+{
+	static SSL_CTX *x;
+
+	if (x)
+		return x;
+	x = new_openssl_context(TLS_client_method());
+	/* BearSSL accepts servers without RFC 5746, too. */
+	SSL_CTX_set_options(x, SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_TICKET);
+	SSL_CTX_set_verify(x, SSL_VERIFY_PEER, NULL);
+	SSL_CTX_set_cert_verify_callback(x, check_called_server, NULL);
+	return x;
+}
+
+/* Returns 0 if the certificate or its key cannot be used. */
+static int show_own_identity(SSL *ssl, const struct web_config *config)
+{
+	struct web_identity own = { .count = 0 };
+	int is_set = web_read_identity(&own, config->cert, config->key, NULL) == 0;
+
+	if (is_set) {
+		struct converted *c = convert_identity(&own);
+
+		is_set = c->own && c->key &&
+			 SSL_use_cert_and_key(ssl, c->own, c->key, c->issuers, 1);
+		free_converted(c);
+	}
+	web_identity_done(&own);
+	mem_wipe(&own, sizeof(own));
+	ERR_clear_error();
+	return is_set;
+}
+
+int channel_connect(const struct web_config *c, struct buf *out, struct channel **channel,
+		    struct errmsg *msg)
+{
+	static const char *const offers[] = {
+		"", [SITE_HTTP1] = "\10http/1.1", [SITE_HTTP2] = "\2h2",
+		[SITE_HTTP1 | SITE_HTTP2] = "\2h2\10http/1.1"
+	};
+	const char *offer = offers[c->protocols];
+	struct ip address;
+
+	if (strlen(c->host) > CHANNEL_HOST_MAX)
+		return errmsg_set(msg, ERR_INVALID, "the server's name is too long");
+	const BIO_METHOD *method = start_openssl();
+	struct served *s = new_served(method, find_calling_context());
+
+	if (c->cert.len && !show_own_identity(s->ssl, c)) {
+		channel_free(&s->channel);
+		return errmsg_set(msg, ERR_INVALID,
+				  "our own certificate or its key cannot be read");
+	}
+	s->called = mem_new(sizeof(*s->called));
+	memcpy(s->called->host, c->host, strlen(c->host) + 1);
+	s->called->config = (struct web_config){ c->trust, s->called->host, .now_s = c->now_s };
+	if (*c->host && ip_parse(slice_of(c->host), &address) < 0)
+		SSL_set_tlsext_host_name(s->ssl, s->called->host);
+	SSL_set_alpn_protos(s->ssl, (const unsigned char *)offer, (unsigned)strlen(offer));
+	s->out = out;
+	judge_served(s, SSL_connect(s->ssl));
+	*channel = &s->channel;
+	return 0;
 }

@@ -3,12 +3,15 @@
 #define SB_CRYPT_CHANNEL_PRIVATE_H
 #include "crypt/channel.h"
 
+enum { CHANNEL_HOST_MAX = 255 }; /* RFC 1035, 2.3.4 */
+
 /* The first member of each library's struct. */
 struct channel {
 	const struct channel_kind *kind;
 	enum channel_phase phase;
 	enum site_protocol protocol;
 	int is_closed; /* our close_notify is written */
+	int err; /* of the fault; 0: ERR_CORRUPT */
 	struct errmsg *fault; /* on the heap, or NULL */
 };
 

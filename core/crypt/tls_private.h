@@ -67,6 +67,10 @@ int web_read_identity(struct web_identity *own, struct slice chain, struct slice
 void web_identity_done(struct web_identity *own);
 /* Returns the certificate's alternative names (RFC 5280, 4.2.1.6), or the empty slice. */
 struct slice web_find_names(struct slice der);
+/* As web_check, for the DER that a server has sent in a handshake; its key must be for signing. */
+int web_check_sent(struct slice sent, const struct web_config *c, struct errmsg *msg);
+/* Returns web_error's result for a server's alert. has_certificate: we have one to show. */
+int web_explain_alert(int alert, int has_certificate, struct errmsg *msg);
 /* Sets the version, the curves and the ciphers for connections with other people's programs.
  * protocols: a set of enum site_protocol. */
 void web_set_engine(struct state *s, unsigned protocols);

@@ -10,6 +10,7 @@
 #include "chain.h"
 #include "base/ip.h"
 #include "codec/netmap.h"
+#include "crypt/channel_build.h"
 #include "crypt/x509.h"
 #include "der.h"
 #include "tls_private.h"
@@ -604,17 +605,33 @@ int web_check(struct slice pem, const struct web_config *c, struct errmsg *msg)
 		errmsg_set(msg, ERR_INVALID, "the certificate cannot be read");
 }
 
+int web_check_sent(struct slice sent, const struct web_config *c, struct errmsg *msg)
+{
+	struct web w = { .words = { 0 } };
+	struct inside *in = inside_of(&w);
+	unsigned err;
+
+	expect_server(in, state_of(&w.tls), c);
+	err = chain_check(&in->tls->x509, c->trust, &in->host, sent);
+	if (err == 0 && !(in->tls->x509.key_usages & BR_KEYTYPE_SIGN))
+		err = BR_ERR_X509_FORBIDDEN_KEY_USAGE;
+	return err ? refuse_certificate(c->trust, err, msg) : 0;
+}
+
 /* RFC 5246, 7.2.2; RFC 6066, 3; RFC 8446, 6.2. */
-static int explain_alert(int alert, int has_certificate, struct errmsg *msg)
+int web_explain_alert(int alert, int has_certificate, struct errmsg *msg)
 {
 	switch (alert) {
 	case 70:
-		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses TLS 1.2, the only "
-			"version that swarmbox has: allow it there");
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses TLS 1.2%s",
+			channel_has_openssl() ? " and 1.3: allow one of them there" :
+			", the only version that this binary has: allow it there, or take the "
+			"binary with OpenSSL");
 	case 40:
 	case 71:
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses the handshake: it has "
-			"no cipher in common with swarmbox (TLS 1.2, ECDHE, AES-GCM or ChaCha20)%s",
+			"no cipher in common with swarmbox (TLS 1.2%s, ECDHE, AES-GCM or "
+			"ChaCha20)%s", channel_has_openssl() ? " or 1.3" : "",
 			has_certificate ? "" : ", or wants a client's certificate");
 	case 42: case 43: case 44: case 45: case 46: case 48: case 49: case 116:
 		return errmsg_set(msg, ERR_DENIED, !has_certificate ? "the server wants a client's "
@@ -636,7 +653,7 @@ int web_error(const struct web *w, struct errmsg *msg)
 	int err = br_ssl_engine_last_error(&state_in(&w->tls)->u.engine);
 
 	if (err >= BR_ERR_RECV_FATAL_ALERT && err < BR_ERR_SEND_FATAL_ALERT)
-		return explain_alert(err - BR_ERR_RECV_FATAL_ALERT, in->own.count > 0, msg);
+		return web_explain_alert(err - BR_ERR_RECV_FATAL_ALERT, in->own.count > 0, msg);
 	if (err > BR_ERR_X509_OK && err <= CHAIN_ERR_OUTSIDE)
 		return refuse_certificate(in->trust, (unsigned)err, msg);
 	if (err == BR_ERR_UNSUPPORTED_VERSION || err == BR_ERR_BAD_VERSION)

@@ -14,20 +14,21 @@
 
 #include "base/mem.h"
 #include "base/timefmt.h"
+#include "crypt/channel.h"
+#include "crypt/channel_build.h"
 #include "http/url.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/sock.h"
 
-enum { STATUS_UPGRADED = 101 };
+enum { STATUS_UPGRADED = 101, WIRE_BYTES = 16 << 10 };
 
 struct api_client_tls {
-	struct web web;
-	char buffer[TLS_BUFFER_FULL];
-	char wire[4096];		/* received bytes; the TLS end has not taken those from
-					 * wire_at on */
-	size_t wire_at, wire_len;
+	struct channel *channel;
+	struct buf out;		/* records to send */
+	struct slice unread;	/* in text */
+	char text[WIRE_BYTES + CHANNEL_RECORD_MAX];
 };
 
 void api_client_init(struct api_client *c, const char *host)
@@ -48,7 +49,9 @@ static void hang_up(struct api_client *c)
 	if (c->fd < 0)
 		return;
 	if (c->tls) {
-		web_done(&c->tls->web);
+		channel_free(c->tls->channel);
+		buf_done(&c->tls->out);
+		mem_wipe(c->tls, sizeof(*c->tls));
 		mem_free(c->tls);
 		c->tls = NULL;
 	}
@@ -166,7 +169,8 @@ static int start_tls(struct api_client *c, struct errmsg *msg)
 
 	c->tls = mem_new(sizeof(*c->tls));
 	entropy_fill(config.seed, sizeof(config.seed));
-	err = web_init(&c->tls->web, &config, c->tls->buffer, msg);
+	buf_init(&c->tls->out, 2 * WEB_DER_MAX);
+	err = channel_connect(&config, &c->tls->out, &c->tls->channel, msg);
 	mem_wipe(config.seed, sizeof(config.seed));
 	if (err < 0) {
 		mem_free(c->tls);
@@ -289,57 +293,64 @@ static int open_tunnel(struct api_client *c, uint64_t deadline_ms, struct errmsg
 	return proxy_explain(p, status, msg);
 }
 
-/* Makes progress on a TLS connection: sends what waits, or else receives. 0, or an error with msg;
+static int send_records(struct api_client *c, uint64_t deadline_ms)
+{
+	int n = 0;
+
+	for (struct slice rest = buf_slice(&c->tls->out); rest.len && n >= 0;) {
+		n = send_some(c, rest, deadline_ms);
+		rest = slice_skip(rest, n < 0 ? 0 : (size_t)n);
+	}
+	buf_reset(&c->tls->out);
+	return n < 0 ? n : 0;
+}
+
+/* Sends what waits, and receives once; no text may be unread. 0, or an error with msg;
  * ERR_UNAVAILABLE: the server closed the connection in good order. */
 static int move_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
 {
 	struct api_client_tls *s = c->tls;
-	struct slice out = tls_out(&s->web.tls);
-	int n;
+	char wire[WIRE_BYTES];
+	int n = send_records(c, deadline_ms);
 
-	if (out.len) {
-		n = send_some(c, out, deadline_ms);
-		/* A server that ends the handshake may have sent an alert that says why. */
-		if (n == ERR_IO && !tls_is_open(&s->web.tls))
-			n = (int)out.len;
-		if (n < 0)
-			return explain_broken(c, msg, n);
-		tls_sent(&s->web.tls, (size_t)n);
-	} else {
-		if (s->wire_at == s->wire_len) {
-			n = receive_some(c, s->wire, sizeof(s->wire), deadline_ms);
-			if ((n == 0 || n == ERR_IO) && !tls_is_open(&s->web.tls))
-				return errmsg_set(msg, ERR_IO, "%s: the connection broke during "
-					"the TLS handshake: the server may not accept TLS 1.2, or "
-					"a firewall interferes", c->host);
-			if (n <= 0)
-				return explain_broken(c, msg, n < 0 ? n : ERR_IO);
-			s->wire_at = 0;
-			s->wire_len = (size_t)n;
-		}
-		s->wire_at += tls_feed(&s->web.tls, (struct slice){ s->wire + s->wire_at,
-			s->wire_len - s->wire_at });
-	}
-	n = web_error(&s->web, msg);
-	return n < 0 ? errmsg_prefix(msg, n, "%s", c->host) : 0;
+	if (channel_phase(s->channel) == CHANNEL_FAILED)
+		return errmsg_set(msg, channel_error(s->channel), "%s: %s", c->host,
+				  channel_fault(s->channel));
+	if (channel_phase(s->channel) == CHANNEL_ENDED)
+		return explain_broken(c, msg, ERR_UNAVAILABLE);
+	/* A server that stops reading may have sent an alert that says why. */
+	if (n != ERR_TIMEOUT)
+		n = receive_some(c, wire, sizeof(wire), deadline_ms);
+	if ((n == 0 || n == ERR_IO) && channel_phase(s->channel) == CHANNEL_HANDSHAKE)
+		return errmsg_set(msg, ERR_IO, "%s: the connection broke during the TLS handshake: "
+			"the server may not accept TLS 1.2%s, or a firewall interferes", c->host,
+			channel_has_openssl() ? " or 1.3" : "");
+	if (n <= 0)
+		return explain_broken(c, msg, n < 0 ? n : ERR_IO);
+	s->unread = (struct slice){ s->text,
+		channel_decrypt(s->channel, wire, (size_t)n, s->text, &s->out) };
+	mem_wipe(wire, (size_t)n);
+	return 0;
 }
 
 static int send_tls(struct api_client *c, struct slice bytes, uint64_t deadline_ms,
 		    struct errmsg *msg)
 {
-	struct tls *t = &c->tls->web.tls;
+	struct api_client_tls *s = c->tls;
 	int err = 0;
 
-	while (err == 0 && bytes.len) {
-		size_t n = tls_write(t, bytes);
-
-		bytes = slice_skip(bytes, n);
-		if (n == 0)
-			err = move_tls(c, deadline_ms, msg);
-	}
-	tls_flush(t);
-	while (err == 0 && tls_out(t).len)
+	while (err == 0 && channel_phase(s->channel) != CHANNEL_OPEN)
 		err = move_tls(c, deadline_ms, msg);
+	while (err == 0 && bytes.len) {
+		size_t n = bytes.len < CHANNEL_TEXT_MAX ? bytes.len : CHANNEL_TEXT_MAX;
+
+		err = channel_encrypt(s->channel, (struct slice){ bytes.data, n }, 0, &s->out);
+		if (err == 0)
+			err = send_records(c, deadline_ms);
+		if (err < 0)
+			return explain_broken(c, msg, err);
+		bytes = slice_skip(bytes, n);
+	}
 	/* ERR_UNAVAILABLE must mean that the request has certainly not arrived. */
 	return err == ERR_UNAVAILABLE ? ERR_IO : err;
 }
@@ -402,13 +413,13 @@ static int receive_text(struct api_client *c, char *bytes, size_t size, uint64_t
 		return n < 0 ? explain_broken(c, msg, n) : n;
 	}
 	for (;;) {
-		struct slice text = tls_read(&c->tls->web.tls);
+		struct slice text = c->tls->unread;
 
 		if (text.len) {
 			size_t some = text.len < size ? text.len : size;
 
 			memcpy(bytes, text.data, some);
-			tls_taken(&c->tls->web.tls, some);
+			c->tls->unread = slice_skip(text, some);
 			return (int)some;
 		}
 		n = move_tls(c, deadline_ms, msg);
@@ -509,7 +520,8 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 	int err;
 
 	/* The server has closed an idle connection that is readable. */
-	if (c->fd >= 0 && poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, 0) > 0)
+	if (c->fd >= 0 && (poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, 0) > 0 ||
+			   (c->tls && channel_phase(c->tls->channel) != CHANNEL_OPEN)))
 		hang_up(c);
 	for (;;) {
 		int again = c->fd >= 0;

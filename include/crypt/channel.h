@@ -1,9 +1,9 @@
-/* channel.h - a TLS connection of lb, to a client or to a backend. Pure.
+/* channel.h - a TLS connection with a client of lb, or with another's server. Pure.
  *
  * Unlike tls.h, a channel takes and gives whole buffers, and owns no buffer once it is open: it
  * keeps only its keys, and the beginning of a record that is incomplete. The library behind it is
- * BearSSL with TLS 1.2, as site.h and web.h describe. After `make TLS=openssl` a server uses
- * OpenSSL instead, and also has TLS 1.3.
+ * BearSSL with TLS 1.2, as site.h and web.h describe. After `make TLS=openssl` both ends use
+ * OpenSSL instead, and also have TLS 1.3; web.h still checks a server's certificates.
  */
 #ifndef SB_CRYPT_CHANNEL_H
 #define SB_CRYPT_CHANNEL_H
@@ -40,6 +40,8 @@ void channel_free(struct channel *c);
 enum channel_phase channel_phase(const struct channel *c);
 /* Returns why the channel has failed, or "". */
 const char *channel_fault(const struct channel *c);
+/* Returns that failure as an error of web_error, or 0. */
+int channel_error(const struct channel *c);
 /* Returns the protocol that both ends agreed on, or 0: none, or the handshake has not ended. */
 enum site_protocol channel_protocol(const struct channel *c);
 /* Returns about how many bytes of the heap the channel has now. */

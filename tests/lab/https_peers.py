@@ -14,6 +14,7 @@ import threading
 from pathlib import Path
 
 FOLDER = Path(sys.argv[1])
+OLD = ssl.TLSVersion.TLSv1_2
 DROPLET = b'{"droplet": {"id": 7, "status": "active"}}'
 
 
@@ -96,9 +97,9 @@ def serve(port, handler, tls=None):
 
 
 serve(443, Logged, context("good", sni_callback=choose))
-serve(444, Logged, context("good", "ECDHE-ECDSA-AES256-GCM-SHA384"))
+serve(444, Logged, context("good", "ECDHE-ECDSA-AES256-GCM-SHA384", maximum_version=OLD))
 serve(445, Logged, context("good", minimum_version=ssl.TLSVersion.TLSv1_3))
-serve(446, Logged, context("good", "ECDHE-ECDSA-AES128-SHA256"))
+serve(446, Logged, context("good", "ECDHE-ECDSA-AES128-SHA256", maximum_version=OLD))
 serve(447, Logged, context("good", verify_mode=ssl.CERT_REQUIRED))
 serve(80, Logged)
 serve(3128, Proxy)

@@ -96,7 +96,11 @@ refused "an expired certificate" "has expired" https://expired.test
 refused "SHA-1" "such as SHA-1" https://old.test
 refused "another name" "for another name" https://wrong.test
 refused "another address" "for another name or address" https://127.0.0.2
-refused "only TLS 1.3" "refuses TLS 1.2" https://good.test:445
+if [ -n "${HAS_OPENSSL:-}" ]; then
+	accepted "only TLS 1.3" https://good.test:445
+else
+	refused "only TLS 1.3" "refuses TLS 1.2.*binary with OpenSSL" https://good.test:445
+fi
 refused "only CBC" "no cipher in common" https://good.test:446
 refused "a server that wants a certificate" "wants a client's certificate" https://good.test:447
 refused "plain HTTP" "plain HTTP" https://good.test:80
@@ -122,6 +126,10 @@ check "avoids the proxy" not test -e proxy.log
 accepted "plain HTTP through HTTP_PROXY" http://far.test HTTP_PROXY=$proxy
 check "names the whole URL" has '^GET http://far.test/v2/droplets/7 ' cat proxy.log
 check "an engine is asked directly" has "version 27" env HTTP_PROXY=127.0.0.1:1 "$SWARMBOX" machine adopt e tcp://good.test:80
+
+mkdir keys && cp root.crt keys/ca.pem && cp leaf.key keys/key.pem && sign keys/cert leaf other extendedKeyUsage=clientAuth
+mv keys/cert.crt keys/cert.pem
+check "an engine accepts our certificate" has "version 27" "$SWARMBOX" machine adopt --tls-certs keys f tcp://good.test:447
 
 # only_at FILE: a host that has nothing else in its /etc and /var/lib but empty usual places.
 only_at() {

@@ -22,6 +22,8 @@ for arch in amd64 arm64; do
 	check "it builds for $arch" "$LAB_TREE/tools/release/cross" $arch openssl/swarmbox || lab_end
 done
 check "TLS 1.3" alone openssl
+SWARMBOX=$built/amd64/openssl/swarmbox HAS_OPENSSL=1 check "as a client" bash "$here/test_https.sh"
+check "ACME" alone automatic
 check "ciphers and certificates" alone tls
 check "HTTP, PROXY headers, hostile clients" alone protocol
 check "HTTP/2" alone multiplex

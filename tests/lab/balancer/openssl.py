@@ -1,7 +1,7 @@
 """What only the binary of `make TLS=openssl` has. test_openssl.sh runs it."""
 import ssl
 
-from stage import Stage, certificate, dial, rest, sh
+from stage import Stage, certificate, dial, eventually, get, is_open, rest, sh
 from tls import REQUEST, context
 
 
@@ -54,6 +54,17 @@ class Newest(Stage):
         with dial(443) as s:
             s.sendall(hello_with_key_share(x25519_mlkem768, 1184 + 32))
             self.assertIn(x25519_mlkem768 + (1088 + 32).to_bytes(2, "big"), s.recv(200))
+
+    def test_a_backend_may_have_only_the_newest_version(self):
+        certificate("rsa", "DNS:a.test", "rsa:2048")
+        self.start("openssl s_server -accept 127.0.0.1:4 -tls1_3 -www -cert rsa.pem")
+        eventually(lambda: is_open(4))
+        self.lb(self.routes("\n".join(
+            f'{name}: {{ path: /{name}, backend: "@4", backend-protocol: https, '
+            f"backend-ca: rsa.crt, backend-name: {name}.test }}" for name in "ab")))
+        self.assertIn(b"New, TLSv1.3", get("/a").body)
+        self.assertEqual(get("/b").status, 502)
+        self.assertIn("for another name", sh("cat log"))
 
     def test_older_versions_and_ciphers_are_refused(self):
         certificate("rsa", "DNS:a.test", "rsa:2048")
