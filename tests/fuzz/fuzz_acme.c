@@ -1,6 +1,7 @@
 /* The ACME client gets the input as a stored renewal, and its lines as an authority's answers:
  * "STATUS|HEADER|HEADER|BODY". It must end, and what it leaves must be storable. */
 #include <string.h>
+#include "applets/lb/acme/lego.h"
 #include "applets/lb/acme/renewal.h"
 #include "fuzz.h"
 
@@ -40,6 +41,17 @@ static void fill_with_ones(void *out, size_t n)
 	memset(out, 1, n);
 }
 
+/* The input is the secret, and also the log. */
+static void fuzz_lego(struct acme acme, struct slice input)
+{
+	struct lego lego = { .hidden = { &(struct label){ "T", "a/b %41 token" }, 1 } };
+
+	acme.account = "";
+	(void)lego_prepare(&acme, &(struct lego_order){ "a", "p:s", input, "" }, &lego, NULL);
+	while (input.len)
+		lego_take_line(&lego, slice_cut(&input, '\n'));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct arena arena;
@@ -65,6 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buf_reset(&text);
 	renewal_build(&r, &text);
 	fuzz_require(!text.failed);
+	fuzz_lego(acme, (struct slice){ (const char *)data, size });
 	buf_done(&text);
 	arena_done(&arena);
 	return 0;

@@ -164,6 +164,38 @@ TEST(automatic_certificates_of_traefik_routes_follow_the_swarms_authority)
 	end_routing_swarm();
 }
 
+#define TLS(option, value) ",'traefik.http.routers.r.tls." option "':'" value "'"
+#define ANY_HOST(more) \
+	"'traefik.enable':'true','traefik.http.routers.r.rule':'Path(`/`)'" TLS("certresolver", \
+										"x") more
+
+TEST(tls_domains_count_with_a_dns_provider_and_are_named_without_one)
+{
+	begin_routing_swarm(3);
+	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(TLS("certresolver", "x") TLS(
+								"Domains[0].sans", "b, *.b")))),
+		     "tls.domains: *.b needs"));
+	CHECK(!do_nodes_get("acme-domain"));
+	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s'");
+	CHECK(do_nodes_get("acme-dns=p:s\\nacme-domain=b\\nacme-domain=*.b\\ncertificate=acme"));
+	CHECK(strstr(deploy_labelled("web", SPEC("web", ANY_HOST(""))), "not served"));
+	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s,domain=*.c'");
+	CHECK(do_nodes_get("acme-domain=*.c\\ncertificate=acme"));
+	end_routing_swarm();
+}
+
+TEST(a_service_can_give_its_routers_another_dns_provider)
+{
+	begin_routing_swarm(3);
+	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s'");
+	CHECK(!strstr(
+		deploy_labelled("web", SPEC("web", ROUTER(",'swarmbox.http.acme-dns':'q:t',"
+							  "'swarmbox.http.certificate':'acme'"))),
+		"label"));
+	CHECK(do_nodes_get("acme-dns=q:t\\ncertificate=acme"));
+	end_routing_swarm();
+}
+
 TEST(a_wrong_authority_for_traefik_routes_is_refused)
 {
 	static const char *const wrong[] = {

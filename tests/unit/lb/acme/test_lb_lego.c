@@ -1,0 +1,111 @@
+/* Tests of applets/lb/acme/lego.h and routes/subjects.h; lab/test_wildcards.sh runs lego. */
+#include <stdio.h>
+#include "applets/lb/acme/lego.h"
+#include "applets/routes/keyring.h"
+#include "unit.h"
+
+#define AT  "2026/01/02 03:04:05 "
+#define DNS "certificate=acme\nacme-dns=p:s\n"
+
+static struct errmsg result;
+
+/* Returns what remains of the log, or without one the image and the command; or the error. */
+static const char *try_lego(const char *secret, const char *log)
+{
+	const struct lego_order order = { "*.a", "acme-dns:s", slice_of(secret), "" };
+	struct arena a;
+	const struct acme acme = {
+		.arena = &a, .key = { 1 }, .url = "https://ca:4/d", .account = "", .profile = "p"
+	};
+	struct lego lego = { 0 };
+
+	arena_init(&a);
+	if (lego_prepare(&acme, &order, &lego, &result) == 0) {
+		const char *words = lego.image;
+
+		for (uint32_t i = 0; i < lego.command.count; i++)
+			words = arena_printf(&a, "%s|%s", words, lego.command.items[i]);
+		for (struct slice rest = slice_of(log); rest.len;)
+			lego_take_line(&lego, slice_cut(&rest, '\n'));
+		errmsg_set(&result, 0, "%s", log ? lego.said.text : words);
+	}
+	arena_done(&a);
+	return result.text;
+}
+
+TEST(the_secret_chooses_legos_image_and_options)
+{
+	CHECK_STR(try_lego("# a\r\nexport T='x'\r\nLEGO_IMAGE=i\nLEGO_OPTIONS=-a 'b c'", NULL),
+		  "i|sh|/tmp/lego.sh|ca_4|--server=https://ca:4/d|--dns=acme-dns|--domains=*.a|"
+		  "-a|b c|run|--profile=p");
+	CHECK(strstr(try_lego("LEGO_IMAGE=", NULL), LEGO_IMAGE "|"));
+	CHECK(strstr(try_lego("LEGO_OPTIONS=-a 'b", NULL), "close its quotes"));
+	CHECK_STR(try_lego("bare-token", NULL),
+		  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
+}
+
+TEST(legos_last_entry_has_the_cause)
+{
+	CHECK_STR(try_lego("", AT "[INFO] one\n" AT "two:\n\tthree\n\n"), "two: three");
+	CHECK_STR(try_lego("", AT "Could not:\n\terror:\n[*.a] [*.a] acme: 403 {\n}"),
+		  "acme: 403 { }");
+}
+
+TEST(legos_errors_lose_the_secrets_values_in_each_spelling)
+{
+	const char *secret =
+		"T=ab/cd+ef\"g h\nP=pw%41\nMANY=a.org:0123456789ab,b.org:short\nX_TTL=1";
+
+	CHECK_STR(try_lego(secret, "401: ab/cd+ef\"g h, pw%41!"), "401: $T, $P!");
+	CHECK_STR(try_lego(secret, "/ab%2Fcd%2bef%22g+h/pw%2541"), "/$T/$P");
+	CHECK_STR(try_lego(secret, "{\"t\":\"ab\\/cd+ef\\\"g h\"}"), "{\"t\":\"$T\"}");
+	CHECK_STR(try_lego(secret, "bad 0123456789ab for a.org"), "bad $MANY for a.org");
+	CHECK_STR(try_lego(secret, "Get \"https://p/u?t=short\": EOF"),
+		  "Get \"https://p/u?\": EOF");
+}
+
+TEST(a_token_at_the_end_of_a_long_error_is_not_cut_open)
+{
+	char line[2 * ERRMSG_MAX];
+
+	for (int width = ERRMSG_MAX - 20; width < ERRMSG_MAX + 2; width++) {
+		(void)snprintf(line, sizeof(line), "%0*dsecret-token", width, 0);
+		CHECK(!strchr(try_lego("T=secret-token", line), 's'));
+	}
+}
+
+/* Returns the secrets of the route's subjects and its number of ports, or the error. */
+static const char *list_subjects(const char *text)
+{
+	struct lb_route *r;
+	const char *all = "";
+
+	if (route_parse(text, &r, &result) < 0)
+		return result.text;
+	for (uint32_t i = 0; i < r->subjects.count; i++)
+		all = arena_printf(&r->arena, "%s%s ", all,
+				   keyring_acme_name(&r->arena, r->subjects.items[i]));
+	errmsg_set(&result, 0, "%s%u", all, r->listen_count);
+	route_free(r);
+	return result.text;
+}
+
+TEST(a_wildcard_replaces_the_hosts_one_label_below_it)
+{
+	CHECK_STR(list_subjects(DNS "acme-domain=*.A\nhost=b.a\nhost=c.b.a\nhost=a\nhost=ba"),
+		  "acme-_.a acme-c.b.a acme-a acme-ba 2");
+	CHECK_STR(list_subjects(DNS "host=b.a\nhost=*.a"), "acme-_.a 2");
+	CHECK_STR(list_subjects(DNS "acme-domain=*.a\nlisten-tls=443"), "acme-_.a 1");
+}
+
+TEST(settings_for_dns_that_cannot_work_are_refused)
+{
+	CHECK(strstr(list_subjects("certificate=acme\nhost=*.a"), "only with acme-dns"));
+	CHECK(strstr(list_subjects("certificate=acme\nacme-domain=a"), "needs acme-dns"));
+	CHECK(strstr(list_subjects("acme-dns=p:s\nhost=a"), "needs the certificate acme"));
+	CHECK(strstr(list_subjects(DNS), "needs a host"));
+	CHECK(strstr(list_subjects(DNS "acme-domain=*.*.a"), "is not a host's name"));
+	CHECK(strstr(list_subjects(DNS "acme-dns=p"), "PROVIDER:SECRET"));
+	CHECK(strstr(list_subjects(DNS "acme-dns=p:"), "PROVIDER:SECRET"));
+	CHECK(strstr(list_subjects(DNS "acme-dns=:s"), "PROVIDER:SECRET"));
+}
