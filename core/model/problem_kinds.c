@@ -211,7 +211,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"among its alternative names, or acme" },
 	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING,
 		"it gets no automatic certificate for $1: $2",
-		"The name must lead to this swarm, and its port 80 must be open to the internet. "
+		"With acme-dns, check the token in that secret. Otherwise the name must lead to "
+		"this swarm, and its port 80 must be open to the internet. "
 		"To try again at once, remove the secret whose name begins with acme_order-" },
 	[PROBLEM_PROTECTION] = { "protection", PROBLEM_WARNING,
 		"its route $1 refuses clients: $2",

@@ -218,8 +218,8 @@ const struct setting settings_table[] = {
 	  .help = "Whether unknown names without a dot go to outside DNS servers; 'init' sets "
 		  "forward" },
 	{ SETTING(TRAEFIK_ACME_LABEL, SWARM, 2, TEXT, traefik_acme),
-	  .help = "The authority of Traefik's routers: url=, email=, eab= and profile=, with "
-		  "commas" },
+	  .help = "The authority of Traefik's routers: url=, email=, eab=, profile=, dns= and "
+		  "domain=, with commas" },
 	{ SETTING(TRAEFIK_CERT_LABEL, SWARM, 2, TEXT, traefik_cert),
 	  .help = "The default certificate of Traefik's routers: a secret, or acme" },
 	{ SETTING(TRAEFIK_CONFIG_LABEL, SWARM, 2, TEXT, traefik_configs),

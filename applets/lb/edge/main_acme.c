@@ -35,6 +35,8 @@ enum {
 	STORE_TRIES = 10,	/* authorities give few certificates a week: do not lose one */
 };
 
+#define NO_SECRET "that secret does not exist, or has more than 24 KiB"
+
 struct keeper {
 	struct lb_app *app;
 	struct cli *cli;	/* NULL: no swarm */
@@ -59,6 +61,7 @@ struct kept_host {
 	struct acme_window window;
 	int64_t window_due_s;		/* when to ask again */
 	struct renewal renewal;
+	int lacks_secret;		/* of acme-dns: tell that before a renewal is due */
 	int has_record;			/* the renewal was read back from its secret or file */
 };
 
@@ -157,6 +160,15 @@ static int read_keeper_secret(struct keeper *k, const char *name, int is_acme, s
 			      name, is_acme, out, &k->why);
 }
 
+static int read_dns_secret(struct kept_host *h, struct buf *out)
+{
+	struct keeper *k = h->keeper;
+	int err = read_keeper_secret(k, subjects_dns_secret(h->set), 0, out);
+
+	h->lacks_secret = err < 0;
+	return err < 0 && k->cli ? errmsg_set(&k->why, err, NO_SECRET) : err;
+}
+
 /* ---- unfinished renewals ---- */
 
 static void store_renewal(void *context)
@@ -202,7 +214,7 @@ static void load_renewal(struct kept_host *h)
 
 	buf_init(&text, KEYRING_SECRET_MAX);
 	if (s->acme_dns) {
-		(void)read_keeper_secret(k, subjects_dns_secret(s), 0, &text);	/* or empty */
+		(void)read_dns_secret(h, &text);	/* or empty */
 		settings ^= route_hash(slice_of(s->acme_dns)) + route_hash(buf_slice(&text));
 		buf_wipe(&text);
 	}
@@ -238,10 +250,8 @@ static int order_by_lego(struct kept_host *h, struct acme *a)
 	int err;
 
 	buf_init(&secret, KEYRING_SECRET_MAX);
-	err = read_keeper_secret(k, subjects_dns_secret(h->set), 0, &secret);
+	err = read_dns_secret(h, &secret);
 	order.secret = buf_slice(&secret);
-	if (err < 0 && k->cli)
-		errmsg_set(&k->why, err, "that secret does not exist, or has more than 24 KiB");
 	if (err == 0)
 		err = acme_register(a, &k->why);
 	if (err == 0)
@@ -396,6 +406,11 @@ static int64_t look_after_host(struct kept_host *h)
 		if ((h->has_record || r->attempts) && is_on_leader(h->keeper))
 			remove_stored_renewal(h);
 		mem_wipe(r, sizeof(*r));
+		if (h->cert && h->set->acme_dns && h->lacks_secret && is_on_leader(h->keeper)) {
+			helper_problem_set(PROBLEM_RENEWAL, h->name, arena_printf(&h->keeper->arena,
+				"acme-dns %s: " NO_SECRET, h->set->acme_dns));
+			return now_s + LOOK_SOON_S;
+		}
 		helper_problem_clear(PROBLEM_RENEWAL, h->name);
 		return h->window_due_s > now_s && h->window_due_s < due_s ? h->window_due_s : due_s;
 	}

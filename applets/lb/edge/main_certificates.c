@@ -159,6 +159,16 @@ static int load_route_certificates(struct lb_app *app, struct map *old,
 						   keyring_acme_name(a, route->subjects.items[k]),
 						   1, msg) < 0;
 	}
+	/* A host's own certificate serves until its wildcard exists. */
+	for (uint32_t i = 0; route->subjects.count && i < s->host.count; i++) {
+		const char *host = s->host.items[i];
+		const struct lb_certificate *c =
+			map_get(&app->certificates, slice_of(keyring_host_name(a, route, host)));
+
+		if (!c->cert)
+			failed |= load_certificate(app, old, route, keyring_acme_name(a, host), 1,
+						   msg) < 0;
+	}
 	return failed;
 }
 
