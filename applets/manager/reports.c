@@ -11,6 +11,7 @@
 #include "applets/manager/config/init_options.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/transfers/pushed.h"
+#include "applets/manager/state/claims.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -426,6 +427,8 @@ static void write_basics(const struct manager_config *config, const struct state
 		c.spec.labels = labels_with(arena, &c.spec.labels, LIMIT_LOGS_LABEL, "true");
 	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, PRUNE_IMAGES_LABEL))
 		c.spec.labels = labels_with(arena, &c.spec.labels, PRUNE_IMAGES_LABEL, "true");
+	if (c.level >= CLAIMS_LEVEL && !labels_get(&c.spec.labels, EXCLUSIVE_HOSTS_LABEL))
+		c.spec.labels = labels_with(arena, &c.spec.labels, EXCLUSIVE_HOSTS_LABEL, "true");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

@@ -59,6 +59,8 @@ void keyring_names(struct lb_route *route, struct buf *out)
 		buf_printf(out, "%s\n", s->forward_auth_ca);
 	for (uint32_t i = 0; i < s->basic_auth.count; i++)
 		buf_printf(out, "%s\n", s->basic_auth.items[i]);
+	for (uint32_t i = 0; i < route->rules.header_secrets.count; i++)
+		buf_printf(out, "%s\n", route->rules.header_secrets.items[i]);
 	for (uint32_t i = 0; i < s->certificate.count; i++) {
 		struct slice rest = slice_of(s->certificate.items[i]);
 
@@ -83,6 +85,9 @@ int keyring_is_used(const struct strings *routes, const char *name)
 
 			if (slice_is(key, "acme-dns") && slice_cut(&value, ':').len &&
 			    slice_is_nocase(value, name))
+				return 1;
+			if (slice_is(key, "request-header-secret") && slice_cut(&value, ':').len &&
+			    slice_is_nocase(slice_trim(value), name))
 				return 1;
 			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab") ||
 			     slice_is(key, "backend-ca") || slice_is(key, "basic-auth") ||

@@ -145,19 +145,24 @@ static int has_traefik_option(const struct strings *words)
 	return 0;
 }
 
-int labelled_is_traefik(const struct service_spec *spec)
+int labelled_runs_traefik(const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
 	const char *slash = c && c->image ? strrchr(c->image, '/') : NULL;
 	const char *name = slash ? slash + 1 : c && c->image ? c->image : "";
 
+	if (c && (has_traefik_option(&c->command) || has_traefik_option(&c->args)))
+		return 1;
+	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
+}
+
+int labelled_is_traefik(const struct service_spec *spec)
+{
 	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
 		if (LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->published_port ==
 		    80)
 			return 1;
-	if (c && (has_traefik_option(&c->command) || has_traefik_option(&c->args)))
-		return 1;
-	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
+	return labelled_runs_traefik(spec);
 }
 
 static void convert_own_labels(struct conversion *c, const char *prefix)
@@ -318,6 +323,7 @@ void labelled_served(struct arena *a, const struct service *service,
 			labelled_routes(a, &service->spec, &(struct strings){ 0 }, NULL) == 0;
 	struct joining j = begin_joining(a, &service->spec, shared, is_joined);
 	struct strings groups = list_label_groups(&j);
+	struct traefik_shared for_service = *shared;
 	int is_marked = service->has_traefik_routes;
 
 	*out = (struct labelled){ 0 };
@@ -325,8 +331,9 @@ void labelled_served(struct arena *a, const struct service *service,
 	int err = list_spec_routes(&j, is_marked, &out->texts, &out->refusal);
 	struct errmsg first = out->refusal;
 
+	for_service.may_buffer = service->has_new_nodes;
 	if (is_marked)
-		add_traefik_routes(&j, &groups, shared);
+		add_traefik_routes(&j, &groups, &for_service);
 	else if (err == 0 && first.text[0])
 		errmsg_set(&out->refusal, 0, "%s; at level 2, deploy the service again: lb then "
 			   "reads more of Traefik's labels", first.text);

@@ -55,8 +55,9 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 /* Returns the highest level among the settings of the service's valid routes; 0 without a route.
  * a: scratch memory. */
 unsigned labelled_level(struct arena *a, const struct service_spec *spec);
-/* Returns 1 if the service may be Traefik, by its image, its options or its port 80. lb leaves its
- * labels to it, unless it is retired. */
+/* Returns 1 if the service has Traefik's image or options. */
+int labelled_runs_traefik(const struct service_spec *spec);
+/* Returns 1 if level 2 takes the service for Traefik: also for any port 80. */
 int labelled_is_traefik(const struct service_spec *spec);
 /* Returns 1 if the service was deployed without replicas and ports: a Traefik then only keeps its
  * middlewares. */

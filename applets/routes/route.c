@@ -126,12 +126,16 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW(2, "rate-limit", rate_limit, LIST, "limit", NULL, \
 	    "N[/PERIOD] [burst=N] [by=host or by=header:NAME]") \
 	ROW(2, "body-limit", body_limit, SIZE, "size", NULL, "Maximum size of a request's body") \
+	ROW(3, "buffer", buffer, FLAG, NULL, NULL, \
+	    "Read a body of up to 1 MiB first, and send it with a length") \
 	ROW(2, "redirect-scheme", redirect_scheme, STRING, "scheme", NULL, \
 	    "Redirect to SCHEME[:PORT] [permanent]") \
 	ROW(2, "redirect-regex", redirect_regex, LIST, "rule", NULL, \
 	    "Redirect by REGEX REPLACEMENT [permanent]") \
 	ROW(2, "request-header", request_header, LIST, "name:value", NULL, \
 	    "Set this header for backends, or remove it") \
+	ROW(3, "request-header-secret", request_header_secret, LIST, "name:file", NULL, \
+	    "Set this header for backends to the file's text") \
 	ROW(2, "response-header", response_header, LIST, "name:value", NULL, \
 	    "Set this header for clients, or remove it") \
 	ROW(2, "hsts", hsts, STRING, "max-age=N", NULL, \
@@ -205,6 +209,12 @@ int route_address(struct slice text, struct lb_listen *at)
 	return 0;
 }
 
+int route_is_same_socket(struct lb_listen a, struct lb_listen b)
+{
+	return a.port == b.port && (a.kind == LB_UDP) == (b.kind == LB_UDP) &&
+	       (!ip_is_set(a.address) || !ip_is_set(b.address) || ip_equal(a.address, b.address));
+}
+
 static const struct lb_network *smallest_network(const struct lb_networks *networks,
 						 struct ip address)
 {
@@ -266,7 +276,7 @@ static int names_ipv6(const struct lb_route *r)
 
 unsigned route_level(const struct lb_route *route)
 {
-	unsigned level = 1;
+	unsigned level = route->guest_rank ? ROUTE_GUEST_LEVEL : 1;
 
 	for (size_t i = 0; route_options[i].name; i++)
 		if (route_levels[i] > level && route_is_given(&route->set, &route_options[i]))
@@ -604,6 +614,9 @@ static int parse_route_text(struct lb_route *r, const char *text, struct errmsg 
 		uint64_t level;
 
 		if (slice_is(key, LEVEL_KEY) && slice_to_u64(value, LEVEL_OWN, &level) == 0)
+			continue;
+		if (slice_is(key, ROUTE_GUEST) &&
+		    slice_to_u64(value, UINT64_MAX, &r->guest_rank) == 0)
 			continue;
 		while (o->name && !slice_is(key, o->name))
 			o++;

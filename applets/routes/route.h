@@ -16,6 +16,8 @@ enum {
 	ROUTE_HOST_MAX = 253,		/* RFC 1035, 2.3.4 */
 	ROUTE_WEIGHT_MAX = 1000,
 	ROUTE_ZONES_MAX = 8,		/* zones that one client network ranks */
+	ROUTE_BUFFER_MAX = 1 << 20,	/* of a body: as much as Traefik keeps in memory */
+	ROUTE_GUEST_LEVEL = 3,
 	ROUTE_PROCESS_OPTIONS = 5,	/* rows of route_options that are not a route's settings */
 };
 
@@ -23,6 +25,8 @@ enum {
 #define ROUTE_ACME "acme"
 /* A manager appends this to a name in forward-auth that must lead to no service (RFC 6761). */
 #define ROUTE_NO_SERVER ".invalid"
+/* The key of a line that only a manager writes: see guest_rank. */
+#define ROUTE_GUEST "@guest"
 
 /* What a port speaks. The first three are the values of the setting "mode". */
 enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
@@ -53,12 +57,12 @@ struct lb_settings {
 	struct strings allow, rate_limit, redirect_regex, request_header, response_header;
 	struct strings basic_auth, basic_auth_users, strip_prefix, replace_path;
 	struct strings forward_auth_request_header, forward_auth_response_header;
-	struct strings forward_auth_cookie, compress_type, compress_except;
+	struct strings forward_auth_cookie, compress_type, compress_except, request_header_secret;
 	struct strings cors_origin, cors_origin_regex, cors_method, cors_header, cors_expose;
 	const char *redirect_scheme, *basic_auth_realm, *basic_auth_header, *hsts, *add_prefix;
 	const char *forward_auth, *forward_auth_response_regex, *forward_auth_ca;
 	struct option_number body_limit, cors_max_age, compress_min;
-	int basic_auth_remove, forward_auth_verify, cors_credentials, compress;
+	int basic_auth_remove, forward_auth_verify, cors_credentials, compress, buffer;
 };
 
 extern const struct option route_options[];
@@ -99,6 +103,7 @@ struct lb_route {
 	struct lb_target *targets;
 	uint32_t listen_count, target_count;
 	int is_router;		/* it comes from traefik/router.h */
+	uint64_t guest_rank;	/* 0: its stack had the host first; higher for each later stack */
 	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust, allow;
 	struct strings subjects;	/* see subjects.h */
@@ -132,6 +137,8 @@ unsigned route_level(const struct lb_route *route);
 /* Parses "80", ":80", "localhost:80", "192.0.2.1:80" or "[2001:db8::1]:80"; leaves the kind. 0 or
  * ERR_INVALID. */
 int route_address(struct slice text, struct lb_listen *at);
+/* Returns 1 if two programs cannot listen at both. */
+int route_is_same_socket(struct lb_listen a, struct lb_listen b);
 /* Returns a hash of a name, such as a zone's; 0 for the empty name. */
 uint32_t route_hash(struct slice name);
 /* Adds a network of one of r's settings. Returns NULL, or what the text should be. */

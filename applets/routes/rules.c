@@ -250,6 +250,18 @@ static const char *check_field_line(struct slice value)
 	return check_field_name(name);
 }
 
+static const char *take_header_secret(struct lb_route *r, struct slice file)
+{
+	struct slice name = slice_cut(&file, ':');
+
+	file = slice_trim(file);
+	if (!is_url_part(file, "") || slice_is_nocase(name, "host"))
+		return "'Name: SECRET' for another header than Host; in YAML, put it in quotes";
+	r->rules.header_secrets =
+		strings_with(&r->arena, &r->rules.header_secrets, arena_str(&r->arena, file));
+	return check_field_name(name);
+}
+
 static const char *check_hsts(struct slice text)
 {
 	struct slice age = slice_trim(slice_cut(&text, ';'));
@@ -315,6 +327,8 @@ const char *rules_take(struct lb_route *r, size_t offset, struct slice text)
 	case AT(request_header):
 	case AT(response_header):
 		return check_field_line(text);
+	case AT(request_header_secret):
+		return take_header_secret(r, text);
 	case AT(hsts):
 		return check_hsts(text);
 	case AT(cors_origin):
@@ -372,6 +386,15 @@ static void describe_setting(const struct lb_settings *s, const struct option *o
 	buf_add_char(out, '\n');
 }
 
+/* Hashes "SERVICE.ROUTER", with which the names of a router's routes begin. */
+static uint32_t hash_router_name(struct slice name)
+{
+	size_t start = slice_find(name, '.') + 1;
+
+	name.len = start + slice_find(slice_skip(name, start), '.');
+	return route_hash(name);
+}
+
 int rules_complete(struct lb_route *r, struct errmsg *msg)
 {
 	struct buf text;
@@ -391,6 +414,7 @@ int rules_complete(struct lb_route *r, struct errmsg *msg)
 		    slice_has_prefix(name, "forward-auth"))
 			describe_setting(&r->set, o, &text);
 	}
+	r->rules.router_hash = r->is_router ? hash_router_name(slice_of(r->set.name)) : 0;
 	r->rules.has_path_rules = r->is_router || r->set.forward_auth;
 	for (uint32_t i = 0; i < r->rules.condition_count; i++)
 		r->rules.has_path_rules |= r->rules.conditions[i].part == WHEN_PATH;

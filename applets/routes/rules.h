@@ -7,6 +7,7 @@
 #define SB_APPLETS_ROUTES_RULES_H
 #include "base/err.h"
 #include "applets/routes/pattern.h"
+#include "model/table.h"
 
 enum {
 	RULES_RATE_MAX = 1000000000, /* requests in a period, and in a burst */
@@ -52,6 +53,8 @@ struct lb_rules {
 	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
 	int has_path_rules; /* more than a prefix of the path matters to it */
 	const char *protection; /* equal for routes that admit the same clients; NULL: all */
+	struct strings header_secrets; /* the file of each line of request-header-secret */
+	uint32_t router_hash; /* equal for the routes of one router; 0: it is no router */
 	struct lb_limit *limits;
 	struct lb_condition *conditions;
 	uint32_t limit_count, condition_count;

@@ -5,13 +5,15 @@
 #include "model/settings.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 17 };
+enum { WEB_SETTINGS_MAX = 19 };
 
 struct web_settings {
 	const char *texts[7];
 	int is_on, is_ipv6_open, is_ingress_open, is_routable, prunes_images;
 	int limits_logs;
 	struct option_number notify_format;	/* enum notify_format */
+	const char *route_defaults;
+	int has_exclusive_hosts;
 	struct option_number short_names;	/* enum short_names */
 	struct option_number traefik_labels;	/* enum traefik_labels */
 	struct option_number volumes;	/* enum volumes_mode */
@@ -22,6 +24,9 @@ extern const char *const web_settings_traefik_labels[];
 
 /* Rows for a command whose struct has a struct web_settings named `web`. */
 #define WEB_SETTINGS_OPTIONS(type) \
+	{ "exclusive-hosts", 0, OPTION_FLAG, NULL, NULL, \
+	  "A stack gets no requests for another stack's host; on in a new swarm", \
+	  offsetof(type, web.has_exclusive_hosts), NULL }, \
 	{ "ipv6", 0, OPTION_FLAG, NULL, NULL, \
 	  "Ports answer at the nodes' IPv6 addresses, too; on in a new swarm", \
 	  offsetof(type, web.is_ipv6_open), NULL }, \
@@ -40,6 +45,9 @@ extern const char *const web_settings_traefik_labels[];
 	  offsetof(type, web.prunes_images), NULL }, \
 	{ "routable", 0, OPTION_FLAG, NULL, NULL, "Other hosts may route to tasks' addresses", \
 	  offsetof(type, web.is_routable), NULL }, \
+	{ "route-defaults", 0, OPTION_STRING, "KEY=VALUE,...", NULL, \
+	  "For all routes: trust, accept-proxy, send-proxy, access-log, *-timeout", \
+	  offsetof(type, web.route_defaults), NULL }, \
 	{ "short-names", 0, OPTION_CHOICE, NULL, "forward", \
 	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \
 	  offsetof(type, web.short_names), web_settings_short_names }, \

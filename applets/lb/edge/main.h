@@ -86,6 +86,7 @@ struct lb_app {
 	struct map sources;		/* port and address -> its connections, for client-limit */
 	struct lb_rates rates;		/* for client-rate and rate-limit */
 	struct lb_passwords passwords;
+	struct map header_values, header_faults;	/* file -> its text, or why not */
 	struct map user_files;		/* value of basic-auth -> struct errmsg, maybe empty */
 	struct map unprotected;		/* names of the routes with PROBLEM_PROTECTION */
 	struct lb_connection *spare;	/* freed connections for reuse: a list */

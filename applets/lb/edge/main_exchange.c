@@ -266,6 +266,7 @@ void relay_init_host(struct lb_app *app)
 		.rng = &app->rng,
 		.rates = &app->rates,
 		.passwords = &app->passwords,
+		.header_values = &app->header_values,
 		.held = &app->held,
 		.wake = wake_relay,
 		.connect = upstream_connect,

@@ -84,11 +84,47 @@ void lb_confine_checker(struct lb_app *app)
 
 /* ---- users and problems ---- */
 
-static void clear_texts(struct map *texts)
+static void load_header_file(struct lb_app *app, const char *name)
 {
-	for (struct map_entry *e = map_first(texts); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(texts);
+	struct errmsg why = { "" };
+	struct buf text;
+
+	buf_init(&text, LB_TEXT_MAX);
+	int err = lb_read_secret(app, name, 0, &text, &why);
+	size_t mark = slice_has_prefix(buf_slice(&text), "\xef\xbb\xbf") ? 3 : 0; /* of UTF-8 */
+	struct slice value = slice_trim(slice_skip(buf_slice(&text), mark));
+	int is_line = value.len > 0;
+
+	for (size_t i = 0; i < value.len; i++)
+		is_line &= (uint8_t)value.data[i] >= ' ' && value.data[i] != 0x7f;
+	if (err == 0 && !is_line)
+		err = errmsg_set(&why, ERR_INVALID, "%s: must be one line of text", name);
+	if (err < 0)
+		value = slice_of(why.text);
+	map_set(err < 0 ? &app->header_faults : &app->header_values, slice_of(name),
+		memcpy(mem_new(value.len + 1), value.data, value.len));
+	buf_wipe(&text);
+}
+
+static int load_header_files(struct lb_app *app, struct errmsg *msg)
+{
+	for (struct map_entry *e = map_first(&app->header_values); e; e = map_next(e))
+		mem_wipe(e->value, strlen(e->value));
+	map_done_with_values(&app->header_values);
+	map_done_with_values(&app->header_faults);
+	for (struct map_entry *e = map_first(&app->lb.router.members); e; e = map_next(e)) {
+		const struct strings *names =
+			&((struct lb_member *)e->value)->route->rules.header_secrets;
+
+		for (uint32_t i = 0; i < names->count; i++)
+			if (!map_find(&app->header_values, slice_of(names->items[i])) &&
+			    !map_find(&app->header_faults, slice_of(names->items[i])))
+				load_header_file(app, names->items[i]);
+	}
+	if (!app->header_faults.count)
+		return 0;
+	return errmsg_set(msg, ERR_INVALID, "request-header-secret: %s",
+			  (const char *)map_first(&app->header_faults)->value);
 }
 
 static void load_user_file(struct lb_app *app, const char *name)
@@ -109,10 +145,10 @@ static void load_user_file(struct lb_app *app, const char *name)
 
 int lb_load_users(struct lb_app *app, struct errmsg *msg)
 {
-	int err = 0;
+	int err = load_header_files(app, msg);
 
 	passwords_forget_files(&app->passwords);
-	clear_texts(&app->user_files);
+	map_done_with_values(&app->user_files);
 	for (struct map_entry *e = map_first(&app->lb.router.members); e; e = map_next(e)) {
 		const struct strings *names =
 			&((struct lb_member *)e->value)->route->set.basic_auth;
@@ -157,11 +193,29 @@ static void judge_protection(const struct lb_app *app, const struct lb_pool *p, 
 	}
 }
 
+/* Returns the name of a route that lacks a header's value, and sets `why`; or NULL. */
+static const char *judge_header_files(const struct lb_app *app, const struct lb_pool *p,
+				      struct errmsg *why)
+{
+	for (const struct lb_member *m = p->members; m; m = m->next)
+		for (uint32_t i = 0; i < m->route->rules.header_secrets.count; i++) {
+			const char *fault =
+				map_get(&app->header_faults,
+					slice_of(m->route->rules.header_secrets.items[i]));
+
+			if (!fault || is_only_redirected(app, p->route))
+				continue;
+			errmsg_set(why, 0, "request-header-secret: %s", fault);
+			return m->route->set.name;
+		}
+	return NULL;
+}
+
 void lb_judge_protection(struct lb_app *app)
 {
 	struct map old = app->unprotected;
 
-	if (!app->lb.router.has_guards && !old.count)
+	if (!app->lb.router.has_guards && !app->header_faults.count && !old.count)
 		return;
 	map_init(&app->unprotected);
 	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e)) {
@@ -171,6 +225,8 @@ void lb_judge_protection(struct lb_app *app)
 
 		if (name)
 			judge_protection(app, p, &why);
+		if (!why.text[0])
+			name = judge_header_files(app, p, &why);
 		if (!why.text[0])
 			continue;
 		map_set(&app->unprotected, slice_of(name), NULL);

@@ -5,6 +5,7 @@
  */
 #include "applets/lb/exchange/exchange.h"
 #include <stdio.h>
+#include "applets/lb/exchange/claimed.h"
 #include "applets/lb/exchange/hooks.h"
 #include "base/mem.h"
 #include "http/write.h"
@@ -36,7 +37,7 @@ void exchange_host_done(struct exchange_host *h)
 void exchange_init(struct lb_exchange *x)
 {
 	message_init(&x->request);
-	buf_init(&x->body, MESSAGE_BYTES_MAX);
+	buf_init(&x->body, SIZE_MAX / 2); /* at most a piece more than ROUTE_BUFFER_MAX */
 	buf_init(&x->logged, MESSAGE_BYTES_MAX);
 	x->phase = EXCHANGE_OVER;
 }
@@ -287,11 +288,17 @@ static int choose_backend(struct lb_exchange *x)
 		exchange_refuse(x, x->failure);
 		return 1;
 	}
+	struct http_message *head = &x->request;
+	enum lb_reason refusal = x->has_hooks ? hooks_attempt(x, &head) : LB_FINE;
+
+	if (refusal) {
+		exchange_refuse(x, refusal);
+		return 1;
+	}
 	err = x->caller.host->connect(x, x->tries ? 0 : age_ms, &x->upstream);
 	x->tries++;
 	if (err == 0) {
-		struct http_piece all = { &x->request, buf_slice(&x->body), x->is_up_done,
-					  x->trailers };
+		struct http_piece all = { head, buf_slice(&x->body), x->is_up_done, x->trailers };
 
 		own_stream(x, x->upstream);
 		x->was_down = x->backend->down;
@@ -341,7 +348,10 @@ static void fail_try(struct lb_exchange *x, enum lb_reason reason)
  * bring back a field that the route removes. */
 static void clean_request_trailers(const struct lb_exchange *x, struct http_message *trailers)
 {
-	if (x->pool->guard || x->pool->route->set.request_header.count)
+	const struct lb_settings *s = &x->pool->route->set;
+
+	if (x->pool->guard || x->pool->has_guests || s->request_header.count ||
+	    s->request_header_secret.count)
 		message_reset(trailers);
 	else
 		(void)rewrite_fields(trailers, 0);
@@ -374,14 +384,16 @@ static int pass_request_body(struct lb_exchange *x)
 	}
 	if (piece.trailers)
 		clean_request_trailers(x, piece.trailers);
-	x->has_all_sent &= (state & STREAM_SHARED) && !x->status && !piece.trailers &&
-			   x->body.len + piece.data.len <= EXCHANGE_REPLAY_MAX;
+	if (!x->is_buffering)
+		x->has_all_sent &= (state & STREAM_SHARED) && !x->status && !piece.trailers &&
+				   x->body.len + piece.data.len <= EXCHANGE_REPLAY_MAX;
 	if (x->has_all_sent) {
 		buf_add_slice(&x->body, piece.data);
 		count_exchange_bytes(x);
 	}
 	x->is_up_done = (uint8_t)piece.is_last;
-	x->upstream->kind->write(x->upstream, &piece);
+	if (!x->is_buffering)
+		x->upstream->kind->write(x->upstream, &piece);
 	x->written_ms = x->now_ms;
 	x->since_ms += piece.data.len * BYTE_MS;
 	if (x->since_ms > x->now_ms || x->is_up_done || x->is_tunnel)
@@ -431,12 +443,38 @@ static int pass_response(struct lb_exchange *x)
 	return 1;
 }
 
+static void begin_buffering(struct lb_exchange *x)
+{
+	struct http_message *request = &x->request;
+
+	x->is_buffering = request->has_body && !(x->seen & REWRITE_GRPC) &&
+			  (!request->has_length || request->length <= ROUTE_BUFFER_MAX);
+	if (!x->is_buffering || !slice_is_nocase(message_find(request, "expect"), "100-continue"))
+		return;
+	message_remove(request, SLICE("expect"));
+	x->caller.stream->kind->write(x->caller.stream,
+				      &(struct http_piece){ .head = exchange_new_answer(x, 100) });
+}
+
+/* Reads the body before a backend is chosen. The rest of a large body passes as it comes. */
+static int buffer_request_body(struct lb_exchange *x)
+{
+	if (!x->is_up_done && x->body.len <= ROUTE_BUFFER_MAX)
+		return pass_request_body(x);
+	if (x->is_up_done) {
+		x->request.has_length = 1;
+		x->request.length = x->body.len;
+	}
+	x->is_buffering = 0;
+	return 1;
+}
+
 static int step_forward(struct lb_exchange *x)
 {
 	int moved;
 
 	if (!x->upstream)
-		return choose_backend(x);
+		return x->is_buffering ? buffer_request_body(x) : choose_backend(x);
 	if (x->is_down_done && (x->status != 101 || (x->is_tunnel && x->is_up_done) ||
 				(state_of_stream(x->upstream) & STREAM_BROKEN))) {
 		close_exchange(x, LB_FINE, STREAM_DONE);
@@ -460,13 +498,14 @@ static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *re
 	int64_t idle_ms = may_rest && !s->idle_timeout.given ? ENDLESS_MS : s->idle_timeout.value;
 
 	*reason = LB_SLOW_CLIENT;
-	if (state_of_stream(x->caller.stream) & STREAM_BLOCKED)
+	if (x->is_buffering || (state_of_stream(x->caller.stream) & STREAM_BLOCKED))
 		return s->idle_timeout.value;
 	if ((state & STREAM_SENT) && !(state & STREAM_BLOCKED) && !x->is_up_done && !x->status)
 		return idle_ms;
 	*reason = x->upstream ? LB_SLOW_BACKEND : LB_BUSY;
 	if (x->upstream && !(state & STREAM_CONNECTED) && x->choice.others &&
-	    !s->connect_timeout.given)
+	    !s->connect_timeout.given &&
+	    s->connect_timeout.value == route_default.set.connect_timeout.value)
 		return LB_PASS_MS;
 	if (x->upstream && !(state & STREAM_SENT))
 		return s->connect_timeout.value;
@@ -499,6 +538,8 @@ static uint64_t watch_exchange(struct lb_exchange *x)
 	if (reason == LB_SLOW_BACKEND &&
 	    (is_late || (x->backend->down && !x->was_down && !x->status && is_repeatable(x) &&
 			 x->choice.others && !x->sends))) {
+		/* The backend may still work on a request that has timed out. */
+		x->has_all_sent &= !is_late || !(state_of_stream(x->upstream) & STREAM_SENT);
 		fail_try(x, reason);
 		return x->now_ms;
 	}
@@ -579,31 +620,6 @@ void exchange_add_authority(const struct lb_exchange *x, struct buf *out)
 	buf_add_slice(out, slice_skip(port, slice_find(port, ':')));
 }
 
-/* Leaves in the request only what is true, so that hooks can rely on it. */
-static void clean_request(struct lb_exchange *x)
-{
-	const struct lb_networks *trust = router_trusted(x->pool);
-
-	x->is_trusted = trust->count && origin_is_in(x->caller.from, trust);
-	/* 0.0.0.0/0 trusts every client, also of IPv6. */
-	for (uint32_t i = 0; i < trust->count; i++)
-		x->is_trusted |= trust->items[i].subnet.bits == 0 &&
-				 ip_family(trust->items[i].subnet.first) == IP_V4;
-	x->seen = rewrite_fields(&x->request, x->is_trusted) & ~(unsigned)REWRITE_EVENTS;
-	x->is_secure = x->caller.at.kind == LB_HTTPS;
-	if (x->is_trusted) {
-		struct slice schemes = message_find(&x->request, "x-forwarded-proto");
-		struct slice first = slice_trim(slice_cut(&schemes, ','));
-
-		x->is_secure |= slice_is_nocase(first, "https") || slice_is_nocase(first, "wss");
-	}
-	for (int i = 0; i < 16; i++)
-		x->id[i] = "0123456789abcdef"[x->choice.random >> 4 * i & 15];
-	x->id[16] = '\0';
-	rewrite_add_claims(&x->request, x->caller.from, x->is_secure, x->is_trusted, x->id,
-			   &x->caller.host->scratch);
-}
-
 void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 		    const struct http_piece *first, enum lb_reason fault, uint64_t now_ms)
 {
@@ -628,7 +644,7 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 		exchange_refuse(x, LB_NO_ROUTE);
 	if (x->phase == EXCHANGE_OVER)
 		return;
-	clean_request(x);
+	claimed_clean_request(x);
 	buf_add_slice(&x->body, first->data);
 	x->body_bytes = first->data.len;
 	x->is_up_done = (uint8_t)first->is_last;
@@ -683,6 +699,8 @@ static uint64_t run_request_hooks(struct lb_exchange *x)
 	x->choice.cookie = x->caller.host->find_login(x);
 	if (!x->choice.cookie)
 		x->choice.cookie = x->cookie;
+	if (x->pool->route->set.buffer > 0)
+		begin_buffering(x);
 	x->phase = EXCHANGE_FORWARD;
 	x->since_ms = x->now_ms;
 	return run_forward(x);

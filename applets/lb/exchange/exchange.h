@@ -37,13 +37,14 @@ struct lb_middleware;
 struct lb_passwords;
 struct lb_rates;
 
-/* What all exchanges share, and how they reach the edge. The edge sets the first eleven members. */
+/* What all exchanges share, and how they reach the edge. The edge sets the first twelve members. */
 struct exchange_host {
 	const struct lb_router *router;
 	const struct lb_middleware *middlewares;
 	struct rng *rng;
 	struct lb_rates *rates;
 	struct lb_passwords *passwords;
+	const struct map *header_values; /* file of request-header-secret -> its text */
 	size_t *held; /* counts the heap bytes of exchanges */
 	/* Asks for a call of exchange_run, later. */
 	void (*wake)(void *context);
@@ -83,7 +84,8 @@ struct exchange_answer {
 
 enum exchange_phase { EXCHANGE_OVER, EXCHANGE_HOOKS, EXCHANGE_FORWARD };
 
-/* Hooks may read all members before `phase`, and change `request`, `notes` and `body_max`. */
+/* Hooks may read all members before `phase`, and change `request`, `notes`, `body_max`,
+ * and the three about headers. */
 struct lb_exchange {
 	struct http_message request;
 	struct buf body, logged; /* private: the body so far, for each try; for the access log */
@@ -95,11 +97,14 @@ struct lb_exchange {
 	uint64_t now_ms;
 	uint64_t body_max; /* bytes of the request's body; 0: any number */
 	uint64_t cookie; /* id of the backend that the client's cookie names, or 0 */
+	uint64_t guest_rank; /* of the route whose headers the request has */
 	uint32_t source; /* origin_source of the client */
 	uint32_t prefix_len; /* how much of the path the route names */
 	int status; /* 0: the client has no response's head yet */
 	uint8_t is_trusted; /* the client is a proxy that the route trusts */
 	uint8_t is_secure; /* the client, or the client of a trusted proxy, uses TLS */
+	uint8_t has_route_headers; /* `request` has those of request-header */
+	uint8_t has_late_headers; /* they depend on the backend, so `attempt` sets them */
 	uint8_t host_len;
 	enum exchange_phase phase; /* private, as are the following but the last two */
 	const struct lb_middleware *hook;
@@ -115,7 +120,7 @@ struct lb_exchange {
 	int tries, sends;
 	unsigned seen; /* of rewrite_fields, in both heads */
 	uint8_t is_inner; /* of exchange_ask */
-	uint8_t has_hooks, is_waiting;
+	uint8_t has_hooks, is_waiting, is_buffering;
 	uint8_t is_up_done, is_down_done, is_tunnel;
 	uint8_t has_all_sent; /* `request` and `body` have all that a backend got */
 	uint8_t is_queued, was_down; /* was_down: the backend, when it was chosen */

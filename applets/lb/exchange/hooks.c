@@ -6,8 +6,9 @@ int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
 {
 	const struct lb_settings *s = &p->route->set;
 
-	return p->guard || p->route->rules.is_used || s->sticky || s->client_rate.given ||
-	       s->strip_path > 0 || (kind != LB_HTTPS && s->listen_tls.count);
+	return p->guard || p->has_guests || p->route->rules.is_used || s->sticky ||
+	       s->client_rate.given || s->strip_path > 0 ||
+	       (kind != LB_HTTPS && s->listen_tls.count);
 }
 
 /* Returns 1 if the normal form drops a segment of the path, or decodes a character. */
@@ -61,4 +62,27 @@ enum lb_reason hooks_normalise_path(struct lb_exchange *x)
 	}
 	arena_done(&a);
 	return x->request.bytes.failed || path.len > MESSAGE_HEAD_MAX ? LB_LARGE_HEAD : LB_FINE;
+}
+
+enum lb_reason hooks_attempt(struct lb_exchange *x, struct http_message **head)
+{
+	struct http_message *copy = &x->caller.host->answer;
+	enum lb_reason refusal = LB_FINE;
+
+	/* Another stack may have joined the pool while the request waited. */
+	if (x->has_route_headers)
+		return x->backend->member->route->guest_rank == x->guest_rank ? LB_FINE :
+										LB_NO_BACKEND;
+	if (!x->has_late_headers)
+		return LB_FINE;
+	struct buf bytes = copy->bytes;
+
+	buf_reset(&bytes);
+	buf_add_slice(&bytes, buf_slice(&x->request.bytes));
+	*copy = x->request;
+	copy->bytes = bytes;
+	for (const struct lb_middleware *m = x->caller.host->middlewares; m->name && !refusal; m++)
+		refusal = m->attempt ? m->attempt(x, copy) : LB_FINE;
+	*head = copy;
+	return copy->bytes.failed ? LB_LARGE_HEAD : refusal;
 }

@@ -13,6 +13,9 @@ struct lb_middleware {
 	/* Acts on x->request, which has no hop-by-hop fields, and whose X-Forwarded-* are true. May
 	 * change it, answer it (exchange_answer, exchange_refuse), or wait (exchange_ask). */
 	void (*request)(struct lb_exchange *x);
+	/* In a pool with guests: acts on the copy of the request that x->backend gets. Returns
+	 * LB_FINE, or why the request is refused. */
+	enum lb_reason (*attempt)(struct lb_exchange *x, struct http_message *copy);
 	/* Acts on the final head, also of lb's own answers, and also if `request` was not called.
 	 * To change the body's length, clear head->has_length. */
 	void (*response)(struct lb_exchange *x, struct http_message *head);
@@ -28,4 +31,7 @@ int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
 /* Gives a routed request its normal path if the client's spelling could get past a rule at the
  * backend. Returns LB_FINE, or why the request is refused. */
 enum lb_reason hooks_normalise_path(struct lb_exchange *x);
+/* Calls the hooks `attempt` if they are due, and then points *head to their copy, which lasts until
+ * exchange_new_answer. Returns LB_FINE, or why x->backend must not get the request. */
+enum lb_reason hooks_attempt(struct lb_exchange *x, struct http_message **head);
 #endif

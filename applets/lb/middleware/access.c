@@ -2,6 +2,7 @@
  * with the present settings. */
 #include "applets/lb/middleware/access.h"
 #include <stdio.h>
+#include "applets/lb/exchange/claimed.h"
 #include "applets/lb/middleware/notes.h"
 #include "applets/lb/middleware/rate.h"
 #include "applets/routes/labelled.h"
@@ -45,24 +46,6 @@ static const struct lb_route *find_protection(struct lb_exchange *x)
 	return NULL;
 }
 
-/* Returns the peer, or behind trusted proxies the last address in X-Forwarded-For that is not
- * theirs. Its size is 0 if that is not an address. */
-static struct origin find_real_client(const struct lb_exchange *x)
-{
-	struct slice list =
-		x->is_trusted ? message_find(&x->request, "x-forwarded-for") : SLICE("");
-	struct origin client = *x->caller.from;
-
-	while (list.len && client.size && origin_is_in(&client, router_trusted(x->pool))) {
-		const char *comma = memrchr(list.data, ',', list.len);
-		size_t start = comma ? (size_t)(comma + 1 - list.data) : 0;
-
-		origin_parse_client(slice_trim(slice_skip(list, start)), &client);
-		list.len = start - (start > 0);
-	}
-	return client;
-}
-
 void access_by_address(struct lb_exchange *x)
 {
 	const struct lb_route *route = find_protection(x);
@@ -70,7 +53,7 @@ void access_by_address(struct lb_exchange *x)
 
 	if (!route || !route->allow.count)
 		return;
-	client = find_real_client(x);
+	client = claimed_find_client(x);
 	if (!origin_is_in(&client, &route->allow))
 		exchange_refuse(x, LB_FORBIDDEN);
 }
@@ -82,7 +65,7 @@ static uint64_t key_of_limit(const struct lb_exchange *x, const struct lb_limit 
 	uint64_t key = 0;
 
 	if (l->by == LIMIT_BY_ADDRESS || !text.len) {
-		struct origin client = find_real_client(x);
+		struct origin client = claimed_find_client(x);
 
 		return client.size ? origin_source(client.address[0]) : x->source;
 	}
@@ -97,7 +80,10 @@ void access_by_rate(struct lb_exchange *x)
 
 	for (uint32_t i = 0; i < rules->limit_count; i++) {
 		const struct lb_limit *l = &rules->limits[i];
-		uint64_t key = pool_mix((uintptr_t)x->pool + 1 + i) + key_of_limit(x, l);
+		uint64_t owner = rules->router_hash ?
+					 rules->router_hash + pool_mix(l->interval_us) :
+					 (uintptr_t)x->pool;
+		uint64_t key = pool_mix(owner + 1 + i) + key_of_limit(x, l);
 		uint64_t wait_us = rate_count(x->caller.host->rates, key, l, x->now_ms);
 		char seconds[24];
 
@@ -154,7 +140,7 @@ static void read_credentials(const struct http_message *request, struct buf *out
 static void follow_login(struct lb_exchange *x, struct lb_login *login)
 {
 	struct lb_notes *n = notes_of(x);
-	struct origin client = find_real_client(x);
+	struct origin client = claimed_find_client(x);
 	int err = 0;
 
 	if (!n->login || !passwords_are_equal(n->login, login)) {

@@ -32,9 +32,41 @@ static void apply_field_lines(const struct strings *lines, struct http_message *
 	}
 }
 
+static enum lb_reason set_route_headers(const struct lb_exchange *x, const struct lb_route *route,
+					struct http_message *request)
+{
+	const struct strings *files = &route->rules.header_secrets;
+
+	apply_field_lines(&route->set.request_header, request);
+	for (uint32_t i = 0; i < files->count; i++) {
+		struct slice line = slice_of(route->set.request_header_secret.items[i]);
+		const char *value =
+			map_get(x->caller.host->header_values, slice_of(files->items[i]));
+
+		if (!value)
+			return LB_UNPROTECTED;
+		rewrite_set_field(request, slice_cut(&line, ':'), slice_of(value));
+	}
+	return LB_FINE;
+}
+
 void headers_request(struct lb_exchange *x)
 {
-	apply_field_lines(&x->pool->route->set.request_header, &x->request);
+	const struct lb_route *route = x->pool->route;
+
+	x->has_late_headers = (uint8_t)x->pool->has_guests;
+	x->has_route_headers = !x->has_late_headers && (route->set.request_header.count ||
+							route->rules.header_secrets.count);
+	x->guest_rank = route->guest_rank;
+	if (x->has_route_headers && set_route_headers(x, route, &x->request))
+		exchange_refuse(x, LB_UNPROTECTED);
+}
+
+enum lb_reason headers_attempt(struct lb_exchange *x, struct http_message *copy)
+{
+	const struct lb_route *own = x->backend->member->route, *first = x->pool->route;
+
+	return set_route_headers(x, own->guest_rank == first->guest_rank ? first : own, copy);
 }
 
 /* ---- CORS ---- */

@@ -48,8 +48,8 @@ const struct lb_middleware middleware_table[] = {
 	{ .name = "forward-auth", .request = access_by_forward_auth },
 	{ .name = "sticky", .request = read_sticky_cookie, .response = set_sticky_cookie },
 	{ .name = "headers",
-
 	  .request = headers_request,
+	  .attempt = headers_attempt,
 	  .response = headers_response },
 	{ .name = "path", .request = path_change },
 	{ .name = "compress", .body = headers_compress_body },

@@ -20,6 +20,7 @@ void lb_init(struct lb *lb)
 {
 	*lb = (struct lb){ 0 };
 	map_init(&lb->records);
+	map_init(&lb->held);
 	router_init(&lb->router);
 }
 
@@ -70,6 +71,7 @@ void lb_done(struct lb *lb)
 	while ((p = lb_next(lb, NULL)) != NULL)
 		free_port(lb, p);
 	lb->due = NULL;
+	map_done_with_values(&lb->held);
 	router_done(&lb->router);
 }
 
@@ -136,6 +138,7 @@ void lb_begin(struct lb *lb)
 		p->wanted = 0;
 		mark_port_due(lb, p);
 	}
+	map_done_with_values(&lb->held);
 	router_begin(&lb->router);
 }
 
@@ -172,6 +175,35 @@ static struct lb_port *ports_of_record(const struct lb *lb, struct slice id)
 	return r ? r->ports : NULL;
 }
 
+/* Keeps the record's held_ports of this node, as an array that ends with the port 0. */
+static void note_held_ports(struct lb *lb, const struct netmap *map)
+{
+	struct lb_listen *ports = map_remove(&lb->held, slice_of(map->id));
+
+	lb->router.has_changed |= ports || map->held_port_count;
+	mem_free(ports);
+	if (!map->held_port_count)
+		return;
+	ports = mem_new((map->held_port_count + 1) * sizeof(*ports));
+	map_set(&lb->held, slice_of(map->id), ports);
+	for (uint32_t i = 0; i < map->held_port_count; i++) {
+		struct slice rest = slice_of(map->held_ports[i]), node = slice_cut(&rest, ' ');
+
+		ports->kind = slice_is(slice_cut(&rest, ' '), "udp") ? LB_UDP : LB_TCP;
+		if (slice_equal(node, slice_of(map->node)) && route_address(rest, ports) == 0)
+			ports++;
+	}
+}
+
+static int is_held_port(const struct lb *lb, struct lb_listen at)
+{
+	for (struct map_entry *e = map_first(&lb->held); e; e = map_next(e))
+		for (const struct lb_listen *held = e->value; held->port; held++)
+			if (route_is_same_socket(*held, at))
+				return 1;
+	return 0;
+}
+
 void lb_update(struct lb *lb, const struct netmap *map)
 {
 	const struct netmap_node *own = netmap_find_node(map, map->node);
@@ -181,6 +213,7 @@ void lb_update(struct lb *lb, const struct netmap *map)
 	if (!id.len)
 		note_own_node(lb, map, own);
 	router_update(&lb->router, map);
+	note_held_ports(lb, map);
 	for (p = ports_of_record(lb, id); p; p = p->next)
 		p->wanted = 0;
 	for (uint32_t i = 0; i < map->port_count; i++) {
@@ -226,10 +259,7 @@ static void want_route_ports(struct lb *lb, struct lb_pool *pool)
 static struct lb_port *find_published_port(const struct lb *lb, struct lb_listen at)
 {
 	for (struct lb_port *p = NULL; (p = lb_next(lb, p)) != NULL;)
-		if (p->wanted && p->at.port == at.port &&
-		    (!ip_is_set(p->at.address) || !ip_is_set(at.address) ||
-		     ip_equal(p->at.address, at.address)) &&
-		    (p->at.kind == LB_UDP) == (at.kind == LB_UDP) && is_service_port(p))
+		if (p->wanted && route_is_same_socket(p->at, at) && is_service_port(p))
 			return p;
 	return NULL;
 }
@@ -241,6 +271,7 @@ static void yield_published_ports(struct lb *lb, struct errmsg *msg)
 	for (struct lb_port *p = ports_of_record(lb, ROUTES); p; p = p->next) {
 		struct lb_port *owner = p->wanted ? find_published_port(lb, p->at) : NULL;
 
+		p->wanted &= !is_held_port(lb, p->at);
 		if (!owner)
 			continue;
 		p->wanted = 0;

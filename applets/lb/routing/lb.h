@@ -44,6 +44,7 @@ struct lb_port {
 
 struct lb {
 	struct map records;	/* private: id in the netmap -> struct lb_record */
+	struct map held;	/* private: id in the netmap -> ports that its tasks need here */
 	struct lb_port *due;	/* private: ports whose listeners may need a change */
 	uint64_t round;		/* private: counts the times that routes got their ports */
 	struct netmap_node self;	/* private: this node's addresses */

@@ -8,6 +8,7 @@ enum { DECODINGS_MAX = 4 }; /* each proxy or framework on the way may decode onc
 enum { VALUES_MAX = 16 }; /* of one header or parameter: each may cost PATTERN_STEPS_MAX */
 enum { USUAL, EARLY_PARAMETERS, LATE_PARAMETERS, AS_URL, READINGS }; /* of lb_question.readings */
 enum { LITERAL = 1, ANY_CASE = 2, EXACT = 4, ENCODED = 8 }; /* how to compare paths */
+enum { WORDS = 16 }; /* in another case, a raw prefix does not end inside a word */
 
 /* Removes a path's next character. Returns '/' at the end. */
 static int cut_path_char(struct slice *path, unsigned how)
@@ -29,6 +30,7 @@ static int compare_route_path(struct slice own, struct slice path, unsigned how)
 {
 	int is_raw = own.data[own.len - 1] == '*', is_same = 1, own_len, n;
 	struct slice rest = path;
+	const char *start = own.data;
 
 	own.len -= is_raw || (own.data[own.len - 1] == '/' && (how & (EXACT | ANY_CASE)) != EXACT);
 	own_len = (int)own.len;
@@ -41,6 +43,10 @@ static int compare_route_path(struct slice own, struct slice path, unsigned how)
 		is_same &= !rest.len || ((how & ANY_CASE) && slice_is(rest, "/"));
 	else if (!is_raw)
 		is_same &= memchr("/;", cut_path_char(&rest, how), how & LITERAL ? 1 : 2) != NULL;
+	else if ((how & WORDS) && is_same && ascii_is_alnum(start[own_len - 1]) &&
+		 !strchr(start, '%') && ascii_is_alnum((char)cut_path_char(&rest, how)))
+		is_same =
+			path.len > (size_t)own_len && slice_same(path.data, start, (size_t)own_len);
 	return is_same ? n : -1;
 }
 
@@ -344,6 +350,7 @@ int64_t match_route(const struct lb_route *route, struct lb_question *q, enum ma
 	const struct lb_settings *s = &route->set;
 	const struct lb_rules *rules = &route->rules;
 	int prefix = 0, exact = -1, fits = !s->method.count;
+	int is_by_words = reading == MATCH_POSSIBLY && route->is_router;
 	uint32_t conditions = s->header.count + !!s->method.count + rules->condition_count;
 
 	if (s->passthrough > 0 || !match_port(route, q->at))
@@ -351,7 +358,7 @@ int64_t match_route(const struct lb_route *route, struct lb_question *q, enum ma
 	if (reading == MATCH_AS_TRAEFIK && !route->is_router)
 		reading = MATCH_USUALLY;
 	if (s->path.count || s->exact_path.count) {
-		prefix = match_paths(&s->path, 0, q, reading);
+		prefix = match_paths(&s->path, is_by_words ? WORDS : 0, q, reading);
 		exact = match_paths(&s->exact_path, EXACT, q, reading);
 	}
 	prefix = exact > prefix ? exact : prefix;

@@ -57,6 +57,7 @@ struct lb_pool {
 	struct lb_member *members;	/* router.h */
 	const struct lb_member *guard;	/* a member with protection, or NULL */
 	const struct lb_member *rival;	/* a member with another protection, or NULL */
+	int has_guests;			/* a member has a higher guest_rank than `route` */
 	struct lb_backend **backends;	/* read, as the next three */
 	uint32_t backend_count;
 	uint32_t elsewhere;		/* how many of them are on other nodes */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include "applets/lb/routing/normal_path.h"
 #include "applets/lb/routing/auth_servers.h"
+#include "applets/routes/defaults.h"
 #include "applets/routes/labelled.h"
 #include "base/mem.h"
 
@@ -72,14 +73,22 @@ static void refill_pool(const struct lb_router *r, struct lb_pool *p)
 
 	p->route = p->members ? p->members->route : &route_default;
 	p->guard = p->rival = NULL;
+	p->has_guests = 0;
+	for (struct lb_member *m = p->members; m; m = m->next) {
+		n += list_route_targets(r, m->route, NULL);
+		p->has_guests |= m->route->guest_rank != p->route->guest_rank;
+		if (m->route->guest_rank < p->route->guest_rank)
+			p->route = m->route;
+	}
 	for (struct lb_member *m = p->members; m; m = m->next) {
 		const char *protection = m->route->rules.protection;
 
+		if (m->route->guest_rank != p->route->guest_rank)
+			continue;
 		if (protection && !p->guard)
 			p->guard = m;
 		else if (protection && strcmp(protection, p->guard->route->rules.protection) != 0)
 			p->rival = m;
-		n += list_route_targets(r, m->route, NULL);
 		if (count_pool_settings(&m->route->set) > count_pool_settings(&p->route->set))
 			p->route = m->route;
 	}
@@ -340,7 +349,7 @@ void router_update(struct lb_router *r, const struct netmap *record)
 {
 	struct slice id = slice_of(record->id);
 	const struct lb_auth_server *peer;
-	struct lb_route *route;
+	struct lb_route *route, *defaults = NULL;
 	uint32_t missing;
 
 	for (uint32_t i = 0; !id.len && i < record->node_count; i++)
@@ -354,14 +363,19 @@ void router_update(struct lb_router *r, const struct netmap *record)
 	peer = auth_servers_update(&r->auth_servers, record);
 	r->have_servers_changed |= peer != NULL;
 	missing = mark_members_stale(r, record->id);
+	if (record->route_defaults)
+		(void)route_parse(record->route_defaults, &defaults, NULL);	/* or no defaults */
 	for (uint32_t i = 0; i < record->route_count; i++) {
 		if (route_parse(record->routes[i], &route, NULL) < 0)
 			continue;	/* from a newer manager, with a setting that we lack */
 		if (peer)
 			target_tasks(route, peer);
+		if (defaults)
+			defaults_apply(route, defaults);
 		router_add(r, record->id, route);
 		missing--;
 	}
+	route_free(defaults);
 	r->has_changed |= missing != 0;
 }
 
@@ -741,7 +755,7 @@ struct lb_pool *router_find_gate(const struct lb_router *r, const struct lb_memb
 
 const struct lb_networks *router_trusted(const struct lb_pool *p)
 {
-	return p->guard && p->guard->route->trust.count ? &p->guard->route->trust :
+	return p->guard && p->guard->route->set.trust.count ? &p->guard->route->trust :
 		&p->route->trust;
 }
 

@@ -2,6 +2,7 @@
  *
  * Routes that take the same requests share one pool, so weights, backups, cookies and retries work
  * across services. Of these routes, the route with the most settings gives the pool its settings.
+ * Only the routes with the lowest guest_rank count for that, and for its protection.
  *
  * The most specific route wins: a host before a wildcard before no host; then the longer path; then
  * more conditions on headers and methods. Among routes with a priority, that comes first.

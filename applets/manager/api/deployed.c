@@ -3,18 +3,27 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/state/auth_server.h"
-#include "applets/manager/state/routing.h"
+#include "applets/manager/state/claims.h"
+#include "applets/manager/state/draft.h"
 #include "applets/routes/route.h"
 #include "applets/routes/traefik/labels.h"
 #include "model/lineage.h"
 #include "model/payload.h"
 #include "model/settings.h"
+#include "model/version.h"
 
 const struct traefik_shared *deployed_shared(struct call *c)
 {
 	if (!c->shared)
 		c->shared = routing_shared(c->turn->arena, c->turn->state, NULL);
 	return c->shared;
+}
+
+const struct claims *deployed_claims(struct call *c)
+{
+	if (!c->claims)
+		c->claims = claims_settle(c->turn->arena, c->turn->state, deployed_shared(c), NULL);
+	return c->claims;
 }
 
 /* Returns why lb cannot read all of Traefik's labels in this spec, or NULL. */
@@ -99,6 +108,12 @@ static void warn_of_routes(struct call *c, const struct state *after, const stru
 	warn_of_joining(c, s, shared, &routes);
 	for (uint32_t i = 0; i < routes.own_notes.count; i++)
 		warnings_add(c, "service %s: %s", s->spec.name, routes.own_notes.items[i]);
+	if (!is_left && labelled_runs_traefik(&s->spec) && !labelled_is_retired(s))
+		warnings_add(c,
+			     "service %s: this Traefik has neither port 80 nor 443, "
+			     "so lb serves its routers there, too: to avoid that, "
+			     "run 'swarmbox swarm update --traefik-labels ignore'",
+			     s->spec.name);
 	if (is_left || !traefik_labels_has(&s->spec, "traefik.") ||
 	    (obstacle && !traefik_labels_need_ingress(&s->spec)))
 		return;
@@ -133,11 +148,94 @@ static void warn_of_lost_routes(struct call *c, const struct service *s,
 	arena_done(&scratch);
 }
 
+static void warn_of_held_ports(struct call *c, const struct claims_ports *ports,
+			       const struct service *holder)
+{
+	for (uint32_t i = 0; i < holder->endpoint.ports.count; i++) {
+		const struct port_config *p =
+			LIST_AT(&holder->endpoint.ports, struct port_config, i);
+
+		if (claims_has_port(ports, p))
+			warnings_add(c,
+				     "service %s publishes port %ju/%s, "
+				     "so lb serves no route at that port%s",
+				     holder->spec.name, p->published_port,
+				     p->protocol == PROTOCOL_UDP ? "udp" : "tcp",
+				     p->publish_mode == PUBLISH_HOST ?
+					     " on the nodes of its tasks" :
+					     "");
+	}
+}
+
+/* Says if Traefik's routers come or go for another service. */
+static void warn_of_traefik(struct call *c, const struct state *after,
+			    const struct service *changed)
+{
+	const struct service *old = routing_find_traefik(c->turn->state, NULL);
+	const struct service *new = routing_find_traefik(after, changed);
+
+	if (settings_of_swarm(&state_cluster(after)->spec).traefik_labels == TRAEFIK_LABELS_IGNORE)
+		return;
+	if (new && (!old || !labelled_runs_traefik(&new->spec)))
+		warnings_add(c, "%s", routing_explain_traefik(c->turn->arena, new));
+	else if (old && !new)
+		warnings_add(c, "lb now serves Traefik's routers, which it left to service %s",
+			     old->spec.name);
+}
+
+/* Names the routes that lose a host or a port by this deploy. */
+static const struct claims *warn_of_claims(struct call *c, const struct state *after,
+					   const struct traefik_shared *shared,
+					   const struct service *changed)
+{
+	const struct claims_deploy deploy = { c->turn->state, deployed_shared(c), changed };
+	const struct claims *all = claims_settle(c->turn->arena, after, shared, &deploy);
+
+	for (const struct claimant *by = all->items; all->count && by < all->items + all->count;
+	     by++)
+		for (const struct claims_finding *f = by->findings; f; f = f->next)
+			if (f->is_news)
+				warnings_add(c, "%s", f->text);
+	if (all->has_routers)
+		warn_of_traefik(c, after, changed);
+	if (changed)
+		warn_of_held_ports(c, &all->ports, changed);
+	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!changed || !slice_is(e->key, changed->meta.id))
+			warn_of_held_ports(c,
+					   s == state_service(c->turn->state, s->meta.id) ?
+						   &all->deployed_ports :
+						   &all->ports,
+					   s);
+	}
+	return all;
+}
+
+/* A deploy that changes nothing else takes no turn, so the service keeps its version. */
+static void take_settled_claims(const struct call *c, const struct claims *all, struct service *s)
+{
+	const struct service *stored = state_service(c->turn->state, s->meta.id);
+	const struct claimant *by = claims_find(all, s->meta.id);
+
+	if (!by->is_deployed)
+		return;
+	s->claims = by->claims;
+	struct service same = *s;
+
+	same.claim_turn = stored ? stored->claim_turn : 0;
+	if (same.claim_turn && model_equal(&service_table, stored, &same))
+		*s = same;
+}
+
 /* changed: the request's service, which `after` lacks; NULL for a batch. */
-static void warn_of_deploy(struct call *c, const struct state *after, const struct service *changed)
+static const struct claims *warn_of_deploy(struct call *c, const struct state *after,
+					   const struct service *changed)
 {
 	const struct traefik_shared *shared = routing_shared(c->turn->arena, after, changed);
-	int is_left = routing_is_left_to_traefik(after) || (changed && routing_is_traefik(changed));
+	const struct claims *all = warn_of_claims(c, after, shared, changed);
+	int is_left = routing_is_left_to_traefik(after, changed);
 	int affects_others = !is_left && !routing_is_same(shared, deployed_shared(c));
 	struct strings notes = { 0 };
 
@@ -153,6 +251,7 @@ static void warn_of_deploy(struct call *c, const struct state *after, const stru
 			warn_of_lost_routes(c, s, shared);
 	}
 	warnings_add_all(c, NULL, &notes);
+	return all;
 }
 
 int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
@@ -172,8 +271,8 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 		fail(c, 400, INVALID_ARGUMENT "%s", shared->fault.text);
 		return -1;
 	}
-	for (struct map_entry *e = routing_is_left_to_traefik(s) ? NULL :
-								   state_first(s, OBJECT_SERVICE);
+	for (struct map_entry *e =
+		     routing_is_left_to_traefik(s, NULL) ? NULL : state_first(s, OBJECT_SERVICE);
 	     e; e = map_next(e))
 		if (((const struct service *)state_entry(e))->has_traefik_routes)
 			warn_of_lost_routes(c, state_entry(e), shared);
@@ -190,6 +289,29 @@ int deployed_is_only_scaled(const struct service_spec *before, const struct serv
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
+/* An older Traefik keeps its routers: they may be private, as behind a tunnel. */
+static int may_mark_new_nodes(const struct state *s, const struct service *stored)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e))
+		if (*node_version(state_entry(e)) && node_level(state_entry(e)) < CLAIMS_LEVEL)
+			return 0;
+	return state_level(s) >= CLAIMS_LEVEL && !(stored && labelled_runs_traefik(&stored->spec));
+}
+
+static void claim_and_warn(struct call *c, struct service *service)
+{
+	if (state_level(c->turn->state) >= CLAIMS_LEVEL && labelled_has_routes(&service->spec))
+		service->claim_turn = claims_next_turn(c->before ? c->before : c->turn->state);
+	if (!c->before)
+		take_settled_claims(c, warn_of_deploy(c, c->turn->state, service), service);
+}
+
+void deployed_rollback(struct call *c, struct service *service)
+{
+	if (labelled_has_routes(&service->spec))
+		claim_and_warn(c, service);
+}
+
 void deployed_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
@@ -198,9 +320,13 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 
 	service->may_reverse_copies = state_level(state) >= LINEAGE_LEVEL &&
 				      settings_of_service(&service->spec).copy_every_ns;
-	if ((!has_traefik && !labelled_has_routes(&service->spec)) ||
+	int concerns_routers = has_traefik || labelled_is_traefik(&service->spec);
+
+	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
+	     !service->endpoint.ports.count) ||
 	    (stored && deployed_is_only_scaled(&stored->spec, &service->spec)))
 		return;
+	service->has_new_nodes |= concerns_routers && may_mark_new_nodes(state, stored);
 	if (state_level(state) >= LABELLED_JOINED_LEVEL) {
 		service->has_joined_labels |= labelled_needs_joining(&service->spec);
 		service->has_near_auth = auth_server_is_near(c->turn->arena, state, &service->spec);
@@ -210,11 +336,18 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 	else if (has_traefik && settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
 					TRAEFIK_LABELS_FOLLOW)
 		service->has_traefik_routes = 1;
-	if (!c->before)
-		warn_of_deploy(c, state, service);
+	claim_and_warn(c, service);
 }
 
-void deployed_batch(struct call *c, const struct state *after)
+void deployed_batch(struct call *c, struct draft *draft)
 {
-	warn_of_deploy(c, after, NULL);
+	const struct claims *all = warn_of_deploy(c, &draft->state, NULL);
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->items[i].is_deployed) {
+			struct service s = *state_service(&draft->state, all->items[i].id);
+
+			take_settled_claims(c, all, &s);
+			draft_put(draft, OBJECT_SERVICE, &s);
+		}
 }

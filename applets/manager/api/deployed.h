@@ -2,26 +2,31 @@
  *
  * Level 1 served only some of Traefik's labels, and an upgrade alone must not open a route. So lb
  * reads all of them only in a service with the mark has_traefik_routes, which a deploy sets. The
- * marks has_joined_labels and has_near_auth do the same for level 3, and may_reverse_copies for a
- * port.
+ * marks has_joined_labels, has_near_auth and has_new_nodes do the same for level 3, and
+ * may_reverse_copies for a port.
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H
 #include "applets/manager/api/private.h"
 
+struct draft;
 struct payload_spec;
 
 /* Marks a service that a request creates or updates, unless the request only scales it. Outside a
  * batch, adds the warnings. stored: the service before the request, or NULL. */
 void deployed_service(struct call *c, const struct service *stored, struct service *service);
-/* Adds the warnings for a batch. after: the state with its changes. */
-void deployed_batch(struct call *c, const struct state *after);
+/* Notes only the claims of a service that returns to its previous spec. */
+void deployed_rollback(struct call *c, struct service *service);
+/* Notes the claims of a batch's services in its draft, and adds the warnings. */
+void deployed_batch(struct call *c, struct draft *draft);
 /* Checks Traefik's files, before a request changes the swarm's spec or gives a config new data; the
  * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
 int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 			   const struct payload_spec *config);
 /* Returns routing_shared of the call's state, which the call keeps. */
 const struct traefik_shared *deployed_shared(struct call *c);
+/* Likewise claims_settle. */
+const struct claims *deployed_claims(struct call *c);
 /* Returns 1 if the specs differ, but only in their numbers of replicas. */
 int deployed_is_only_scaled(const struct service_spec *before, const struct service_spec *after);
 #endif

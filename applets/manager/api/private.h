@@ -41,6 +41,7 @@ struct call {
 	enum object_kind kind;	/* for payloads.c: secret or config, depending on the path */
 	struct strings warnings;	/* for the answer: warnings.h */
 	const struct traefik_shared *shared;	/* see deployed_shared */
+	const struct claims *claims;	/* see deployed_claims */
 	struct list covered;	/* cover_all, once a list of volumes has needed it */
 	/* For a part of a batch; else NULL: */
 	const struct state *before;	/* the state without the batch's changes */

@@ -511,7 +511,10 @@ enum api_outcome service_update(struct call *c)
 		return API_REPLIED;
 	if (http_query_bool(c->query, "rerun") && wishes_read(c, WISH_START, &service) < 0)
 		return API_REPLIED;
-	if (!rollback)
+	service.endpoint = endpoint;
+	if (rollback)
+		deployed_rollback(c, &service);
+	else
 		deployed_service(c, stored, &service);
 	spec = service.spec;
 	service.spec = stored->spec;

@@ -9,6 +9,7 @@
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/routes/redact.h"
+#include "applets/routes/defaults.h"
 #include "applets/routes/traefik/acme.h"
 #include "model/version.h"
 #include "base/mem.h"
@@ -477,7 +478,9 @@ static int check_spec(struct call *c, struct cluster_spec *spec, const struct la
 	}
 	const int level = traefik_acme_check(settings_of_swarm(spec).traefik_acme, &msg);
 
-	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 || level < 0) {
+	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 || level < 0 ||
+	    defaults_parse(c->turn->arena, settings_of_swarm(spec).route_defaults,
+			   &(const char *){ NULL }, &msg) < 0) {
 		fail_text(c, 400, "", &msg);
 		return -1;
 	}

@@ -352,16 +352,11 @@ static void add_service_networks(struct derivation *d, const struct service *ser
 /* ---- routes and their certificates ---- */
 
 static void add_service_routes(struct derivation *d, const struct service *service,
-			       const struct traefik_shared *shared)
+			       const struct route_records *routes)
 {
-	struct labelled routes;
-
 	if (share_network_owner(service->spec.task_template.container_spec))
 		return;		/* it has no address; the API has said so */
-	labelled_served(d->arena, service, shared, &routes);	/* health.c tells a refusal */
-	route_tie_levels(d->arena, &routes.texts);
-	d->map.routes = routes.texts.items;
-	d->map.route_count = routes.texts.count;
+	route_records_fill(routes, d->state, d->arena, &d->map);
 	/* A program that is not healthy need not listen. */
 	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed ||
 			     (d->best != FIT_NOT && d->best != FIT_WELL);
@@ -511,7 +506,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	if (service) {
 		add_published_ports(&d, service);
 		add_service_networks(&d, service);
-		add_service_routes(&d, service, f->shared);
+		add_service_routes(&d, service, &f->routes);
 		d.map.is_traefik |= d.map.route_count && f->traefik_labels == TRAEFIK_LABELS_IGNORE;
 	}
 	note_route_secrets(f, &d.map);
@@ -628,7 +623,7 @@ void netmap_init(struct netmap_feed *f)
 	map_init(&f->nodes);
 	map_init(&f->due);
 	map_init(&f->secrets);
-	arena_init(&f->shared_arena);
+	route_records_init(&f->routes);
 	map_init(&f->entries);
 }
 
@@ -643,7 +638,7 @@ void netmap_done(struct netmap_feed *f)
 	for (struct map_entry *e = map_first(&f->records); e; e = map_next(e))
 		free_netmap_record(e->value);
 	map_done_with_values(&f->secrets);
-	arena_done(&f->shared_arena);
+	route_records_done(&f->routes);
 	map_done(&f->entries);
 	map_done(&f->records);
 	map_done_with_values(&f->nodes);
@@ -655,7 +650,7 @@ static int may_change_record(const struct netmap_feed *f, const struct change *c
 {
 	const struct task *t = change->object;
 
-	return (t && (t->networks_attachments.count || t->owners.count)) ||
+	return (t && (t->networks_attachments.count || t->owners.count || t->ports.count)) ||
 	       map_find(&f->records, slice_of(change->service_id));
 }
 
@@ -664,8 +659,7 @@ void netmap_note(struct netmap_feed *f, const struct change *change)
 	const struct service *old = change->kind == OBJECT_SERVICE ? change->old : NULL;
 
 	f->all_due |= old && guest_names_has_left(old, change->object);
-	f->shared_due |= change->kind == OBJECT_SERVICE || change->kind == OBJECT_CLUSTER ||
-			 change->kind == OBJECT_CONFIG;
+	route_records_note(&f->routes, change);
 	if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER)
 		f->nodes_due = 1;
 	else if (change->kind == OBJECT_SERVICE)
@@ -677,29 +671,13 @@ void netmap_note(struct netmap_feed *f, const struct change *change)
 
 int netmap_is_due(const struct netmap_feed *f)
 {
-	return f->all_due || f->nodes_due || f->shared_due || f->due.count;
-}
-
-/* Routes depend on the middlewares of other services, and on the swarm's settings and configs. */
-static void renew_shared_routing(struct netmap_feed *f, const struct state *s)
-{
-	struct arena old_arena = f->shared_arena;
-	const struct traefik_shared *old = f->shared;
-
-	arena_init(&f->shared_arena);
-	f->shared = routing_shared(&f->shared_arena, s, NULL);
-	f->shared_due = 0;
-	if (old && !routing_is_same(old, f->shared))
-		for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
-			if (labelled_needs_ingress(state_entry(e)))
-				map_set(&f->due, e->key, NULL);
-	arena_done(&old_arena);
+	return f->all_due || f->nodes_due || f->routes.is_due || f->due.count;
 }
 
 void netmap_run(struct netmap_feed *f, const struct state *s)
 {
-	if (f->shared_due || f->all_due)
-		renew_shared_routing(f, s);
+	if (f->routes.is_due)
+		route_records_renew(&f->routes, s, &f->due);
 	if (f->nodes_due)
 		derive_nodes(f, s);
 	for (struct map_entry *e = f->all_due ? state_first(s, OBJECT_SERVICE) : NULL; e;

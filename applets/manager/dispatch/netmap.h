@@ -1,7 +1,7 @@
 /* netmap.h - what the nodes must know about the swarm's networks, as records. Pure. */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_NETMAP_H
 #define SB_APPLETS_MANAGER_DISPATCH_NETMAP_H
-#include "applets/manager/state/state.h"
+#include "applets/manager/dispatch/route_records.h"
 
 /* The netmap's records (codec/netmap.h): each service's ingress ports -> its tasks that run and
  * should run, and its tasks in each network; and the list of nodes. */
@@ -14,9 +14,7 @@ struct netmap_feed {
 	struct map due;		/* private: ids of services whose record may have changed */
 	int nodes_due, all_due;	/* private: the same for the nodes, and for all services */
 	int traefik_labels;	/* private: the swarm's setting, as the records have it */
-	const struct traefik_shared *shared;	/* private: routing_shared, likewise; or NULL */
-	struct arena shared_arena;	/* private: its memory */
-	int shared_due;		/* private: it may have changed */
+	struct route_records routes;	/* private */
 	uint64_t version;	/* read: of the newest record */
 	struct map secrets;	/* read: service id -> its routes' secrets, a name in each line */
 	uint64_t keyring_version;	/* read: counts the changes of these names */

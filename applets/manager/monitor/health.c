@@ -14,10 +14,9 @@
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/orchestrate/loops.h"
-#include "applets/routes/keyring.h"
 #include "model/doing.h"
 #include "model/payload.h"
-#include "applets/manager/state/routing.h"
+#include "applets/manager/monitor/route_rules.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
@@ -33,8 +32,6 @@ static const char *const severity_names[] = { "notice", "warning", "critical" };
 struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
-	int has_traefik;	/* Traefik serves its labels itself */
-	const struct traefik_shared *shared;
 	const char *object;	/* id of the object that the rules look at */
 	int counts[SEVERITIES];
 	struct volume_rules volumes;
@@ -408,74 +405,6 @@ static void judge_service(struct findings *f, const struct service *s)
 			    "a task of %s cannot start%s", s->spec.name, as_reason(f, r.error));
 }
 
-/* Sets `why` if the route lacks a secret or a port, or a node cannot serve it. */
-static void find_route_problem(const struct state *state, struct lb_route *route,
-			       struct errmsg *why)
-{
-	unsigned level = route_level(route);
-	struct buf names;
-
-	buf_init(&names, KEYRING_MAX);
-	keyring_names(route, &names);
-	for (struct slice rest = buf_slice(&names); rest.len && !why->text[0];) {
-		const char *name = arena_str(&route->arena, slice_cut(&rest, '\n'));
-		const struct payload *p = state_find_name(state, OBJECT_SECRET, name);
-		const char *what =
-			strings_have(&route->set.basic_auth, name) ? "users" : "certificate";
-
-		if (!p)
-			errmsg_set(why, 0, "no %s: secret %s does not exist", what, name);
-		else if (strlen(p->spec.data) > KEYRING_SECRET_MAX)
-			errmsg_set(why, 0, "no %s: secret %s has more than %d KiB", what, name,
-				   KEYRING_SECRET_MAX / 4 * 3 >> 10);
-	}
-	buf_done(&names);
-	for (struct map_entry *e = level > LEVEL_FIRST ? state_first(state, OBJECT_NODE) : NULL;
-	     e && !why->text[0]; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-
-		if (*node_version(n) && node_level(n) < level)
-			errmsg_set(why, 0, "node %s is too old for its settings: upgrade that node",
-				   monitor_node_name(n));
-	}
-	for (uint32_t i = 0; i < route->listen_count; i++) {
-		const struct lb_listen *at = &route->listens[i];
-		int protocol = at->kind == LB_UDP ? PROTOCOL_UDP : PROTOCOL_TCP;
-		const struct map_entry *e = state_port_from(state, protocol, at->port);
-
-		if (state_port_of(e, protocol) == at->port)
-			errmsg_set(why, 0, "service %s publishes port %u",
-				   ((const struct service *)state_entry(e))->spec.name, at->port);
-	}
-}
-
-static void judge_routes(struct findings *f, const struct service *s)
-{
-	struct errmsg why = { "" };
-	struct lb_route *route;
-	struct labelled routes;
-
-	labelled_served(f->turn->arena, s, f->shared, &routes);
-	if (!f->has_traefik)
-		why = routes.refusal;
-	for (uint32_t i = 0;
-	     i < routes.texts.count && route_parse(routes.texts.items[i], &route, NULL) == 0; i++) {
-		if (!f->has_traefik || !strstr(route->set.name, LABELLED_TRAEFIK))
-			find_route_problem(f->turn->state, route, &why);
-		route_free(route);
-	}
-	if (why.text[0])
-		add_problem(f, WARNING, "route", "a route of service %s does not work: %s",
-			    s->spec.name, why.text);
-	const char *idle = labelled_find_idle_guard(f->turn->arena, &s->spec,
-						    f->has_traefik ? NULL : f->shared, &routes);
-
-	/* A service without routes may keep middlewares for services to come. */
-	if (idle)
-		add_problem(f, routes.texts.count || routes.unguarded ? WARNING : NOTICE, "guard",
-			    "service %s: %s", s->spec.name, idle);
-}
-
 void health_write(struct call *c, struct json_writer *w)
 {
 	const struct api_manager *leader = monitor_leader(c->turn);
@@ -485,8 +414,6 @@ void health_write(struct call *c, struct json_writer *w)
 	struct findings f = { .turn = c->turn, .w = w };
 
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f };
-	f.has_traefik = routing_is_left_to_traefik(state);
-	f.shared = routing_shared(c->turn->arena, state, NULL);
 	json_open_object(w);
 	json_write_key(w, "problems");
 	json_open_array(w);
@@ -504,8 +431,8 @@ void health_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));
-		judge_routes(&f, state_entry(e));
 	}
+	route_rules_judge(c, &f.volumes, &f.object);
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		f.object = e->key.data;
 		volume_rules_volume(&f.volumes, state_entry(e));

@@ -1,6 +1,7 @@
 /* The routes in GET /swarm/health?routes=1, with the dates of their certificates. See private.h. */
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/state/claims.h"
 #include "applets/routes/keyring.h"
 #include "applets/routes/labelled.h"
 #include "applets/routes/subjects.h"
@@ -99,12 +100,11 @@ void routes_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
-		struct labelled routes;
+		struct strings texts = claims_find(deployed_claims(c), s->meta.id)->served;
 		struct lb_route *route;
 
-		labelled_served(c->turn->arena, s, deployed_shared(c), &routes);
-		for (uint32_t i = 0; i < routes.texts.count; i++) {
-			if (route_parse(routes.texts.items[i], &route, NULL) < 0)
+		for (uint32_t i = 0; i < texts.count; i++) {
+			if (route_parse(texts.items[i], &route, NULL) < 0)
 				continue;
 			for (uint32_t k = 0; k < route->set.host.count || k == 0; k++) {
 				json_open_object(w);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/state/claims.h"
 #include "applets/routes/redact.h"
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
@@ -123,16 +124,16 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 
 static void put_routes(struct call *c, struct json_writer *w, const struct service *s)
 {
-	struct labelled routes;
+	struct strings texts;
 	struct lb_route *route;
 
 	if (!labelled_needs_ingress(s))
 		return;
-	labelled_served(c->turn->arena, s, deployed_shared(c), &routes);
+	texts = claims_find(deployed_claims(c), s->meta.id)->routes.texts;
 	json_write_key(w, "routes");
 	json_open_array(w);
-	for (uint32_t i = 0; i < routes.texts.count; i++) {
-		if (route_parse(routes.texts.items[i], &route, NULL) < 0)
+	for (uint32_t i = 0; i < texts.count; i++) {
+		if (route_parse(texts.items[i], &route, NULL) < 0)
 			continue;
 		put_route_row(c->turn->state, w, route);
 		route_free(route);

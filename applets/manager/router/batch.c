@@ -118,7 +118,7 @@ static int check_groups(struct call *c, struct draft *draft)
 	return 0;
 }
 
-static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft,
+static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 				       const struct json *parts)
 {
 	struct arena *a = c->turn->arena;
@@ -134,7 +134,10 @@ static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft
 		return API_REPLIED;
 	logins_warn_of_tokens(c, &draft->state);
 	warnings_add_all(c, NULL, &sh.warnings);
-	deployed_batch(c, &draft->state);
+	deployed_batch(c, draft);
+	draft_write(draft, c->turn->txn);
+	if (txn_is_full(c->turn->txn))
+		return fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
 	body_begin(&b);
 	json_open_array(&b.w);
 	for (const struct json *part = json_first(parts); part; part = json_next(part))
@@ -202,10 +205,6 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 			       TXN_CHANGES_MAX);
 	if (outcome == API_PROPOSED && http_query_bool(c->query, "check"))
 		outcome = reply_to_check(c, draft);
-	if (outcome == API_PROPOSED)
-		draft_write(draft, c->turn->txn);
-	if (outcome == API_PROPOSED && txn_is_full(c->turn->txn))
-		outcome = fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
 	if (outcome == API_PROPOSED)
 		outcome = reply_to_batch(c, draft, requests);
 	return outcome;

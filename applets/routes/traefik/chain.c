@@ -22,6 +22,7 @@ struct chain_writer {
 	const char *name, *type; /* of the present middleware */
 	struct labels options; /* its options, without the type */
 	int is_response; /* the second pass */
+	int may_buffer;
 	enum path_stage path_stage;
 	struct labels owners; /* what lb has only once -> the middleware that has taken it */
 	struct strings request_headers; /* names that earlier middlewares set or remove */
@@ -331,6 +332,21 @@ static void write_forward_auth(struct chain_writer *w)
 				slice_trim(slice_of(sent)).len ? sent : "*"));
 }
 
+static void write_buffering(struct chain_writer *w)
+{
+	uint64_t max = 0;
+
+	(void)slice_to_u64(slice_of(option_text(w, "maxrequestbodybytes")), UINT64_MAX,
+			   &max); /* 0: no limit */
+	if (!w->may_buffer) {
+		note_middleware(w, "*", "buffers nothing: deploy again when all nodes run 0.4");
+		return;
+	}
+	add_chain_setting(w, "buffer", "true");
+	if (!max || max > ROUTE_BUFFER_MAX || *option_text(w, "memresponsebodybytes"))
+		note_middleware(w, "*", "buffers only requests of up to 1 MiB, and no responses");
+}
+
 static void write_compression(struct chain_writer *w)
 {
 	add_chain_setting(w, "compress", "true");
@@ -504,7 +520,7 @@ static const struct middleware_type {
 } middleware_types[] = {
 	{ "addprefix", "prefix", NULL, PATH_PREFIXED, 1, 0 },
 	{ "basicauth", NULL, write_basic_auth, PATH_KEPT, 1, 1 },
-	{ "buffering", NULL, NULL, PATH_KEPT, 1, 0 },
+	{ "buffering", NULL, write_buffering, PATH_KEPT, 1, 0 },
 	{ "circuitbreaker", NULL, NULL, PATH_KEPT, 0, 0 },
 	{ "compress", NULL, write_compression, PATH_KEPT, 0, 0 },
 	{ "contenttype", NULL, NULL, PATH_KEPT, 0, 0 },
@@ -602,7 +618,9 @@ int traefik_chain_convert(struct arena *a, const struct traefik_shared *shared, 
 			  struct traefik_chain *chain, struct errmsg *msg)
 {
 	const struct traefik_definition *list[TRAEFIK_CHAIN_MAX];
-	struct chain_writer w = { .arena = a, .login_headers = "" };
+	struct chain_writer w = { .arena = a,
+				  .login_headers = "",
+				  .may_buffer = shared->may_buffer };
 	uint32_t count = list_middlewares(&w, shared, names, list);
 
 	buf_init(&w.text, LABELLED_TEXT_MAX);

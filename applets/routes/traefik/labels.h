@@ -62,6 +62,7 @@ struct traefik_shared {
 		fault; /* why a file is unread; it may protect any router, so none is served */
 	struct traefik_definition *definitions;
 	uint32_t count;
+	int may_buffer; /* set for one service: all nodes know the setting "buffer" */
 	struct strings domains; /* the tls.domains of all routers */
 	struct strings used; /* the middlewares that routers name */
 	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */

@@ -507,6 +507,55 @@ class ByHttp1(Cases):
         for url in "a/x;y", "a/Administration", "c/Logins", "c/login;x":
             self.assertEqual(self.curl("http://" + url).status, 200, url)
 
+    def test_a_header_has_the_text_of_a_file(self):
+        Path("key").write_bytes(b"\xef\xbb\xbfBearer one\r\n")
+        lb = self.serve(a={"request_header_secret": "X-Key: key"})
+        self.assertEqual(self.curl("/", "X-Key: own").seen["x-key"], "Bearer one")
+        write("key", "Bearer two\nX-More: 1")
+        lb.send_signal(signal.SIGHUP)
+        eventually(lambda: self.curl("/").status == 503)
+        self.assertIn("key: must be one line", sh("cat log"))
+        self.assertNotIn("Bearer", sh("cat log"))
+
+    def test_a_buffered_body_gets_a_length_up_to_the_limit(self):
+        self.serve(a={"buffer": True}, b={"path": "/b", "buffer": True, "body_limit": "100k"})
+        upload = {"flags": "--data-binary @body"}
+        for size in 0, 5, 1 << 20, 3 << 20:
+            write("body", "x" * size)
+            seen = self.curl("/", "Transfer-Encoding: chunked", **upload).seen
+            self.assertEqual(seen["size"], str(size))
+            self.assertEqual(seen.get("content-length"), str(size) if size <= 1 << 20 else None)
+        write("body", "x" * 110000)
+        self.assertEqual(self.curl("/b", "Transfer-Encoding: chunked", **upload).status, 413)
+        with dial() as s:
+            s.sendall(b"PUT / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n")
+            s.sendall(b"Expect: 100-continue\r\n\r\n")
+            self.assertIn(b" 100 ", s.recv(999))
+            s.sendall(b"x")
+            self.assertIn(b" 200 ", s.recv(999))
+
+    def test_the_routes_of_one_router_share_its_rate_limit(self):
+        names = {"a": "s.r.traefik", "b": "s.r.2.traefik", "c": "s.other.traefik"}
+        limit = {"priority": 1, "rate_limit": "2/1h"}
+        self.serve(**{name: {"host": host, **limit} for host, name in names.items()})
+        statuses = [self.curl(f"http://{host}/").status for host in "ababc"]
+        self.assertEqual(statuses, [200, 200, 429, 429, 200])
+
+    def test_the_real_ip_is_that_of_a_trusted_proxys_client(self):
+        self.serve(a={"trust": "127.0.0.1,10.0.0.0/8"})
+        chain = "X-Forwarded-For: 192.0.2.1, 192.0.2.2, 10.0.0.1"
+        self.assertEqual(self.curl("/", chain).seen["x-real-ip"], "192.0.2.2")
+        self.assertEqual(self.curl("/", chain, "X-Real-IP: ::3").seen["x-real-ip"], "::3")
+        self.assertEqual(self.curl("/").seen["x-real-ip"], "127.0.0.1")
+
+    def test_a_routers_prefix_in_another_case_is_ambiguous_only_as_a_word(self):
+        closed = {"priority": 2, "path": "/admin*", "allow": "10.0.0.0/8"}
+        self.serve(**{"s.a.traefik": {"priority": 1}, "s.b.traefik": closed})
+        self.assertEqual(self.curl("/Administration").status, 200)
+        self.assertEqual(self.curl("/administration").status, 403)
+        for path in "/Admin", "/ADMIN/x", "/Admin.php", "/;x/administration", "/%2561dmins":
+            self.assertEqual(self.curl(path).status, 400, path)
+
     def test_no_spelling_of_a_path_passes_its_protection(self):
         self.serve(a={}, b={"path": "/admin", "allow": "10.0.0.0/8"}, c={"path": "/admin/open"})
         for path in "/admin", "//admin", "/./%61dmin/x", "/admin;x", "/%2e/admin", "/%2fadmin":

@@ -126,14 +126,30 @@ static void run_for(uint64_t ms)
 		;
 }
 
-static void begin_request(const struct lb_middleware *middlewares, unsigned state, const char *text)
+#define TWO_BACKENDS "backend=10.0.0.1:80\nbackend=10.0.0.2:80\n"
+
+/* texts: a '|' separates the routes. */
+static void add_exchange_routes(const char *texts)
+{
+	for (struct slice rest = slice_of(texts); rest.len;) {
+		struct lb_route *route;
+
+		CHECK_INT(route_parse(arena_str(&t.router.arena, slice_cut(&rest, '|')), &route,
+				      NULL),
+			  0);
+		router_add(&t.router, "", route);
+	}
+	router_settle(&t.router);
+}
+
+static void begin_routed(const char *routes, const struct lb_middleware *middlewares,
+			 unsigned state, const char *text)
 {
 	struct exchange_caller caller = { &t.host, NULL,	   &t.client.stream,
 					  &t.from, { .port = 80 }, 0 };
 	struct http_piece first = { .head = &t.scratch.head };
 	struct http1_reader reader = { 0 };
 	struct slice in = slice_of(text);
-	struct lb_route *route;
 
 	memset(&t, 0, sizeof(t));
 	t.host = (struct exchange_host){ .router = &t.router,
@@ -156,15 +172,16 @@ static void begin_request(const struct lb_middleware *middlewares, unsigned stat
 	router_init(&t.router);
 	open_fake(&t.client, 0);
 	unit_after_test(end_exchange_test);
-	CHECK_INT(route_parse("backend=10.0.0.1:80\nbackend=10.0.0.2:80\nbody-limit=1m\n", &route,
-			      NULL),
-		  0);
-	router_add(&t.router, "", route);
-	router_settle(&t.router);
+	add_exchange_routes(routes);
 	in = slice_skip(in, (size_t)http1_read_request(&reader, in, 0, &t.scratch));
 	CHECK_INT(http1_read_body(&reader, &in, &t.scratch, &first), 0);
 	exchange_begin(&t.x, &caller, &first, LB_FINE, t.now_ms);
 	run_for(0);
+}
+
+static void begin_request(const struct lb_middleware *middlewares, unsigned state, const char *text)
+{
+	begin_routed(TWO_BACKENDS "body-limit=1m\n", middlewares, state, text);
 }
 
 static void offer_piece(struct fake_stream *s, const char *head, const char *data, int is_last)
@@ -369,4 +386,60 @@ TEST(a_hook_changes_each_piece_of_a_body)
 	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a-", 0);
 	offer_piece(t.backends, NULL, "b-", 1);
 	CHECK_STR(buf_str(&t.client.got), "HTTP/1.1 200 OK\r\n\r\nab");
+}
+
+TEST(a_request_that_has_timed_out_goes_to_no_other_backend)
+{
+	begin_request(middleware_table, 0, GET);
+	run_for(60000);
+	CHECK(has_got(&t.client, "504 Gateway Timeout"));
+	CHECK_INT(t.connects, 1);
+}
+
+TEST(a_connection_that_has_timed_out_is_tried_at_another_backend)
+{
+	begin_request(middleware_table, 0, GET);
+	t.backends[0].state = 0;
+	run_for(2000);
+	CHECK(t.connects == 2 && has_got(&t.backends[1], "GET /"));
+}
+
+#define OWNER "name=z\nbackend=10.0.0.1:80\nrequest-header=X-Key: first\nbody-limit=1\n"
+#define GUEST \
+	"name=a\nbackend=10.0.0.2:80,backup\nrequest-header=X-Own: second\ncors-origin=*\n" \
+	"compress=true\nresponse-header=X-Guest: 1\n@guest=2\n"
+
+TEST(each_try_has_only_the_headers_of_its_backends_stack)
+{
+	begin_routed(OWNER "|" GUEST, middleware_table, 0, GET);
+	CHECK(has_got(t.backends, "X-Key: first") && !has_got(t.backends, "second"));
+	t.backends[0].next_result = ERR_UNAVAILABLE;
+	t.x.backend->down = 1;
+	run_for(0);
+	CHECK(has_got(&t.backends[1], "X-Own: second") && !has_got(&t.backends[1], "first"));
+	offer_piece(&t.backends[1], "HTTP/1.1 200 OK\r\n\r\n", "a", 1);
+	CHECK(has_got(&t.client, "200 OK") && !has_got(&t.client, "X-Guest"));
+}
+
+TEST(a_guest_with_more_settings_lifts_no_limit)
+{
+	begin_routed(OWNER "|" GUEST, middleware_table, 0, POST "\r\nabcd");
+	CHECK(has_got(&t.client, "413"));
+}
+
+TEST(a_guest_that_comes_during_a_request_gets_no_header_of_the_owner)
+{
+	begin_routed(OWNER, middleware_table, 0, GET);
+	add_exchange_routes(GUEST);
+	t.backends[0].next_result = ERR_UNAVAILABLE;
+	t.x.backend->down = 1;
+	run_for(0);
+	CHECK(t.connects == 1 && has_got(&t.client, "503"));
+}
+
+TEST(a_slow_client_holds_no_backend_of_a_route_that_buffers)
+{
+	begin_routed(TWO_BACKENDS "buffer=true\n", middleware_table, 0, POST "\r\nab");
+	run_for(60000);
+	CHECK(!t.connects && has_got(&t.client, "408"));
 }

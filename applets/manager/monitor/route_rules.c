@@ -1,0 +1,153 @@
+/* Implements route_rules.h. */
+#include "applets/manager/monitor/route_rules.h"
+#include "applets/manager/api/deployed.h"
+#include "applets/manager/state/claims.h"
+#include "applets/routes/defaults.h"
+#include "applets/routes/keyring.h"
+#include "model/payload.h"
+#include "model/settings.h"
+#include "model/version.h"
+
+/* Sets `why` if the route lacks a secret, or a node cannot serve it. */
+static void find_route_problem(const struct state *state, struct lb_route *route,
+			       struct errmsg *why)
+{
+	struct strings spare = routes_spare_secrets(state, route);
+	unsigned level = settings_of_swarm(&state_cluster(state)->spec).route_defaults ?
+				 DEFAULTS_LEVEL :
+				 route_level(route);
+	struct buf names;
+
+	buf_init(&names, KEYRING_MAX);
+	keyring_names(route, &names);
+	for (struct slice rest = buf_slice(&names); rest.len && !why->text[0];) {
+		const char *name = arena_str(&route->arena, slice_cut(&rest, '\n'));
+		const struct payload *p = state_find_name(state, OBJECT_SECRET, name);
+		const char *what =
+			strings_have(&route->set.basic_auth, name) ? "users" : "certificate";
+
+		if (strings_have(&route->rules.header_secrets, name))
+			what = "header";
+		if (!p && !strings_have(&spare, name))
+			errmsg_set(why, 0, "no %s: secret %s does not exist", what, name);
+		else if (p && strlen(p->spec.data) > KEYRING_SECRET_MAX)
+			errmsg_set(why, 0, "no %s: secret %s has more than %d KiB", what, name,
+				   KEYRING_SECRET_MAX / 4 * 3 >> 10);
+	}
+	buf_done(&names);
+	for (struct map_entry *e = level > LEVEL_FIRST ? state_first(state, OBJECT_NODE) : NULL;
+	     e && !why->text[0]; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (*node_version(n) && node_level(n) < level)
+			errmsg_set(why, 0, "node %s is too old for its settings: upgrade that node",
+				   monitor_node_name(n));
+	}
+}
+
+/* Sets `why` if a service publishes one of the ports on all nodes. */
+static void find_published_rival(const struct state *state, const struct claims_ports *ports,
+				 struct errmsg *why)
+{
+	for (uint32_t i = 0; i < ports->count; i++) {
+		struct lb_listen *at = &ports->items[i];
+		int protocol = at->kind == LB_UDP ? PROTOCOL_UDP : PROTOCOL_TCP;
+
+		for (const struct map_entry *e = state_port_from(state, protocol, at->port);
+		     state_port_of(e, protocol) == at->port; e = map_next(e)) {
+			const struct service *s = state_entry(e);
+			const struct port_config *p = s->endpoint.ports.items;
+
+			for (uint32_t k = 0; k < s->endpoint.ports.count; k++)
+				if (p[k].publish_mode == PUBLISH_INGRESS &&
+				    claims_has_port(&(struct claims_ports){ at, 1 }, &p[k]))
+					errmsg_set(why, 0, "service %s publishes port %u",
+						   s->spec.name, at->port);
+		}
+	}
+}
+
+/* Names the nodes on which the service's tasks take a port from routes. */
+static void judge_held_port(const struct volume_rules *r, const struct service *s,
+			    const struct port_config *p)
+{
+	const struct state *state = r->turn->state;
+	struct strings nodes = { 0 };
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		if (claims_is_holding(t) && state_node(state, t->node_id) &&
+		    !strings_have(&nodes, t->node_id))
+			nodes = strings_with(r->turn->arena, &nodes, t->node_id);
+	if (nodes.count)
+		r->found(r->context,
+			 nodes.count < state->objects[OBJECT_NODE].count ? HEALTH_NOTICE :
+									   HEALTH_WARNING,
+			 "route_port",
+			 arena_printf(r->turn->arena,
+				      "service %s publishes port %ju on %s%s, "
+				      "so lb serves no route at that port there",
+				      s->spec.name, p->published_port,
+				      monitor_node_name(state_node(state, nodes.items[0])),
+				      nodes.count > 1 ? " and further nodes" : ""));
+}
+
+/* shared: NULL while lb leaves Traefik's labels to Traefik. */
+static void judge_routes(const struct volume_rules *r, const struct service *s,
+			 const struct claimant *by, const struct traefik_shared *shared)
+{
+	struct errmsg why = shared ? by->routes.refusal : (struct errmsg){ "" };
+	struct arena *a = r->turn->arena;
+	struct lb_route *route;
+
+	for (uint32_t i = 0;
+	     i < by->served.count && route_parse(by->served.items[i], &route, NULL) == 0; i++) {
+		find_route_problem(r->turn->state, route, &why);
+		route_free(route);
+	}
+	find_published_rival(r->turn->state, &by->ports, &why);
+	if (why.text[0])
+		r->found(r->context, HEALTH_WARNING, "route",
+			 arena_printf(a, "a route of service %s does not work: %s", s->spec.name,
+				      why.text));
+	for (const struct claims_finding *f = by->findings; f; f = f->next)
+		if (f->weight != CLAIMS_NOTE)
+			r->found(r->context,
+				 f->weight == CLAIMS_NOTICE ? HEALTH_NOTICE : HEALTH_WARNING,
+				 "route_host", f->text);
+	const char *idle = labelled_find_idle_guard(a, &s->spec, shared, &by->routes);
+
+	/* A service without routes may keep middlewares for services to come. */
+	if (idle)
+		r->found(r->context,
+			 by->routes.texts.count || by->routes.unguarded ? HEALTH_WARNING :
+									  HEALTH_NOTICE,
+			 "guard", arena_printf(a, "service %s: %s", s->spec.name, idle));
+}
+
+void route_rules_judge(struct call *c, const struct volume_rules *r, const char **object)
+{
+	const struct state *state = c->turn->state;
+	const struct claims *all = deployed_claims(c);
+	const struct service *traefik = routing_find_traefik(state, NULL);
+	int is_ignoring = settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
+			  TRAEFIK_LABELS_IGNORE;
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct port_config *p = s->endpoint.ports.items;
+
+		*object = s->meta.id;
+		judge_routes(r, s, claims_find(all, s->meta.id),
+			     traefik || is_ignoring ? NULL : deployed_shared(c));
+		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+			if (p[i].publish_mode == PUBLISH_HOST &&
+			    claims_has_port(&all->ports, &p[i]))
+				judge_held_port(r, s, &p[i]);
+		if (s == traefik && all->has_routers && !is_ignoring &&
+		    !routing_is_front_traefik(&s->spec))
+			r->found(r->context, HEALTH_NOTICE, "traefik",
+				 routing_explain_traefik(c->turn->arena, s));
+	}
+}

@@ -1,0 +1,523 @@
+/* Implements claims.h. Routes first lose names, and then become guests: the loss of a host may give
+ * a route the conditions of another. */
+#include "applets/manager/state/claims.h"
+#include <stdlib.h>
+#include "applets/routes/guest.h"
+#include "applets/routes/traefik/labels.h"
+#include "applets/routes/traefik/rule.h"
+#include "http/parse.h"
+#include "model/settings.h"
+#include "model/volume.h"
+
+#define WAITING UINT64_MAX /* as a turn */
+#define NO_HOST "port " /* begins the names of a route without a host */
+
+/* One route at one name. */
+struct claim {
+	const char *name;
+	uint64_t turn;
+	struct claimant *by;
+	struct lb_route **route; /* *route is NULL once the route is withdrawn */
+	const struct claim *first; /* of this name */
+	int is_lost, is_left; /* is_left: to Traefik */
+	int is_reserved; /* it has no route, for a mistake in the labels */
+};
+
+struct settling {
+	struct arena *arena;
+	const struct traefik_shared *shared;
+	const struct claims_deploy *deploy;
+	uint64_t turn; /* of the deploy */
+	const char *stack; /* whose names `had` has; NULL at first */
+	struct map had; /* name -> its turn before the deploy */
+	int is_exclusive, is_left;
+	struct claim *claims; /* by name, then the earliest first */
+	uint32_t count;
+};
+
+/* ---- names and turns ---- */
+
+uint64_t claims_next_turn(const struct state *s)
+{
+	uint64_t last = 0;
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+
+		last = service->claim_turn > last ? service->claim_turn : last;
+	}
+	return last + 1;
+}
+
+static const char *stack_or_else(const struct service *s, const char *otherwise)
+{
+	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+
+	return stack ? stack : otherwise;
+}
+
+/* A name may come without a deploy, with a rollback or a middleware: the last deploy counts. */
+static uint64_t find_stored_turn(const struct service *s, const char *name)
+{
+	uint64_t turn;
+
+	return slice_to_u64(slice_of(labels_get(&s->claims, name)), WAITING, &turn) < 0 ?
+		       s->claim_turn :
+		       turn;
+}
+
+static struct strings list_route_names(struct arena *a, const struct lb_route *route)
+{
+	const struct lb_settings *s = &route->set;
+	const struct strings *paths = s->path.count ? &s->path : &s->exact_path;
+	struct strings names = { 0 };
+	const char *patterns = "";
+
+	if (s->host.count)
+		return s->host;
+	for (uint32_t i = 0; i < s->when.count; i++)
+		if (slice_has_prefix(slice_of(s->when.items[i]), "host ") ||
+		    slice_has_prefix(slice_of(s->when.items[i]), "path "))
+			patterns = arena_printf(a, "%.500s %.500s", patterns, s->when.items[i]);
+	for (uint32_t i = 0; i < paths->count + !paths->count; i++) {
+		struct slice path = slice_of(paths->count ? paths->items[i] : "");
+
+		while (path.len && strchr("/*", path.data[path.len - 1]))
+			path.len--;
+		for (const struct lb_listen *l = route->listens;
+		     l < route->listens + route->listen_count; l++) {
+			names.items = arena_grow(a, (void *)names.items, names.count,
+						 sizeof(*names.items));
+			names.items[names.count++] = arena_printf(a, NO_HOST "%u%s%.*s%s", l->port,
+								  l->kind == LB_UDP ? "/udp" : "",
+								  SLICE_ARGS(path), patterns);
+		}
+	}
+	return names;
+}
+
+static void note_former_name(struct settling *x, const struct service *s, const char *name)
+{
+	const uint64_t *known = map_get(&x->had, slice_of(name));
+	uint64_t *turn = arena_new(x->arena, sizeof(*turn));
+
+	*turn = find_stored_turn(s, name);
+	if (*turn < (known ? *known : WAITING))
+		map_set(&x->had, slice_of(name), turn);
+}
+
+static void note_former_names(struct settling *x, const struct service *s)
+{
+	struct lb_route *route;
+	struct labelled routes;
+
+	labelled_served(x->arena, s, x->deploy->shared, &routes);
+	for (uint32_t i = 0; routes.refusal.text[0] && i < s->claims.count; i++)
+		note_former_name(x, s, s->claims.items[i].key);
+	for (uint32_t i = 0;
+	     i < routes.texts.count && route_parse(routes.texts.items[i], &route, NULL) == 0; i++) {
+		struct strings names = list_route_names(x->arena, route);
+
+		for (uint32_t k = 0; k < names.count; k++)
+			note_former_name(x, s, names.items[k]);
+		route_free(route);
+	}
+}
+
+/* A deployed service gets the turns of its whole stack, in which a host may move. */
+static uint64_t find_deployed_turn(struct settling *x, const struct service *s, const char *name)
+{
+	const char *stack = stack_or_else(s, "");
+
+	if (!x->stack || strcmp(x->stack, stack) != 0) {
+		x->stack = stack;
+		map_done(&x->had);
+		for (struct map_entry *e = state_first(x->deploy->before, OBJECT_SERVICE); e;
+		     e = map_next(e))
+			if (strcmp(stack_or_else(state_entry(e), ""), stack) == 0)
+				note_former_names(x, state_entry(e));
+	}
+	const uint64_t *turn = map_get(&x->had, slice_of(name));
+
+	return turn && find_stored_turn(s, name) != WAITING ? *turn : x->turn;
+}
+
+static int is_from_traefik(const struct lb_route *route)
+{
+	return strstr(route->set.name, LABELLED_TRAEFIK) != NULL;
+}
+
+static void add_one_claim(struct settling *x, struct claim c)
+{
+	x->claims = arena_grow(x->arena, x->claims, x->count, sizeof(c));
+	x->claims[x->count++] = c;
+}
+
+static void add_service_claims(struct settling *x, struct claimant *by)
+{
+	const struct service *s = by->service;
+	uint32_t first = x->count;
+
+	by->is_deployed = x->deploy && s->claim_turn == x->turn;
+	labelled_served(x->arena, s, x->shared, &by->routes);
+	by->parsed = arena_array(x->arena, by->routes.texts.count + 1, sizeof(void *));
+	for (uint32_t i = 0; i < by->routes.texts.count; i++) {
+		if (route_parse(by->routes.texts.items[i], &by->parsed[i], NULL) < 0)
+			continue;
+		struct strings names = list_route_names(x->arena, by->parsed[i]);
+
+		for (uint32_t k = 0; k < names.count; k++) {
+			struct claim c = { .name = arena_str(x->arena, slice_of(names.items[k])),
+					   .by = by,
+					   .route = &by->parsed[i] };
+
+			c.turn = by->is_deployed ? find_deployed_turn(x, s, c.name) :
+						   find_stored_turn(s, c.name);
+			c.is_left = x->is_left && is_from_traefik(*c.route);
+			add_one_claim(x, c);
+		}
+	}
+	for (uint32_t i = 0; by->routes.refusal.text[0] && i < s->claims.count; i++) {
+		struct claim c = { .name = s->claims.items[i].key,
+				   .by = by,
+				   .is_left = x->is_left };
+
+		c.turn = find_stored_turn(s, c.name);
+		c.route = &by->parsed[by->routes.texts.count];
+		c.is_reserved = 1;
+		for (uint32_t k = first; k < x->count; k++)
+			c.is_reserved &= strcmp(x->claims[k].name, c.name) != 0;
+		if (c.is_reserved)
+			add_one_claim(x, c);
+	}
+}
+
+static int compare_seniority(const struct claim *a, const struct claim *b)
+{
+	int64_t first = a->by->service->meta.created_at, second = b->by->service->meta.created_at;
+
+	if (a->turn != b->turn)
+		return a->turn < b->turn ? -1 : 1;
+	if (first != second)
+		return first < second ? -1 : 1;
+	return a->by == b->by ? (int)(a->route - b->route) : strcmp(a->by->id, b->by->id);
+}
+
+static int compare_claims(const void *left, const void *right)
+{
+	const struct claim *a = left, *b = right;
+	int order = strcmp(a->name, b->name);
+
+	return order ? order : compare_seniority(a, b);
+}
+
+/* ---- two stacks ---- */
+
+static int is_named_for_sharing(const struct service *s, const struct service *other)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+	struct slice list = slice_of(settings_of_service(&s->spec).sharing_stacks);
+
+	if (!list.len && c)
+		list = slice_of(settings_of_container(c).sharing_stacks);
+	return http_list_has(list, "*") ||
+	       http_list_has(list, stack_or_else(other, other->spec.name));
+}
+
+static int are_sharing(const struct claim *a, const struct claim *b)
+{
+	return is_named_for_sharing(a->by->service, b->by->service) ||
+	       is_named_for_sharing(b->by->service, a->by->service);
+}
+
+static int are_rivals(const struct claim *a, const struct claim *b)
+{
+	return *a->route && *b->route && !a->is_lost && !b->is_lost && !a->is_left && !b->is_left &&
+	       strcmp(stack_or_else(a->by->service, ""), stack_or_else(b->by->service, "")) != 0 &&
+	       guest_overlaps(*a->route, *b->route);
+}
+
+/* The paths of a missing route are unknown, so it bars only those who ask for the name now. */
+static int is_reserved_against(const struct settling *x, const struct claim *c,
+			       const struct claim *owner)
+{
+	return owner->is_reserved && owner->turn != WAITING && !owner->is_left && *c->route &&
+	       (c->turn == WAITING || (c->by->is_deployed && c->turn == x->turn)) &&
+	       strcmp(stack_or_else(c->by->service, ""), stack_or_else(owner->by->service, "")) !=
+		       0;
+}
+
+static void add_claim_finding(struct settling *x, const struct claim *c, const struct claim *owner,
+			      enum claims_weight weight, const char *text)
+{
+	struct claims_finding **at = &c->by->findings;
+
+	text = arena_printf(x->arena, "service %s %s", c->by->service->spec.name, text);
+	for (; *at; at = &(*at)->next)
+		if (strcmp((*at)->text, text) == 0)
+			return;
+	*at = arena_new(x->arena, sizeof(**at));
+	**at = (struct claims_finding){ weight, text, c->by->is_deployed || owner->by->is_deployed,
+					NULL };
+}
+
+static const char *describe_owner(struct settling *x, const struct claim *owner)
+{
+	const struct service *s = owner->by->service;
+
+	return arena_printf(x->arena, "%.253s, which %s %.80s had first", owner->name,
+			    stack_or_else(s, NULL) ? "stack" : "service",
+			    stack_or_else(s, s->spec.name));
+}
+
+/* Names a claim that shares nothing with its owner. Returns 1 if it gets no requests. */
+static int judge_intruder(struct settling *x, const struct claim *c, const struct claim *owner)
+{
+	const struct service *s = owner->by->service;
+	int is_refused = x->is_exclusive && c->turn;
+
+	add_claim_finding(
+		x, c, owner, c->turn ? CLAIMS_WARNING : CLAIMS_NOTICE,
+		arena_printf(
+			x->arena,
+			"%s requests for %s: change its route, or add the label " ROUTES_SHARE_LABEL
+			"=%.80s",
+			is_refused ? "gets no" : "also claims", describe_owner(x, owner),
+			stack_or_else(s, s->spec.name)));
+	return is_refused;
+}
+
+/* text: NULL withdraws the route, as does an invalid one. */
+static void replace_route(struct lb_route **route, const char *text)
+{
+	route_free(*route);
+	if (!text || route_parse(text, route, NULL) < 0)
+		*route = NULL;
+}
+
+/* Judges the claims of one service to one name. It keeps all or none: an open route must not get
+ * the requests of a protected one. */
+static void judge_service_claims(struct settling *x, struct claim *begin, const struct claim *end)
+{
+	int is_lost = 0, has_owner = 0;
+
+	for (const struct claim *c = begin; c < end; c++)
+		for (const struct claim *owner = c->first; owner < begin && !is_lost; owner++)
+			if (are_rivals(c, owner) || is_reserved_against(x, c, owner)) {
+				has_owner = 1;
+				is_lost = !are_sharing(c, owner) && judge_intruder(x, c, owner);
+			}
+	if (x->is_exclusive && begin->turn == WAITING && !has_owner && *begin->route) {
+		is_lost = 1;
+		add_claim_finding(x, begin, begin, CLAIMS_WARNING,
+				  arena_printf(x->arena,
+					       "gets no requests for %.253s, which another "
+					       "stack had: to take them over, deploy it again",
+					       begin->name));
+	}
+	if (begin->by->is_deployed)
+		begin->by->claims = labels_with(
+			x->arena, &begin->by->claims, begin->name,
+			arena_printf(x->arena, "%ju",
+				     is_lost || (!*begin->route && !begin->is_reserved) ?
+					     WAITING :
+					     begin->turn));
+	for (struct claim *c = begin; c < end && is_lost; c++) {
+		c->is_lost = 1;
+		if (*c->route)
+			replace_route(c->route, guest_without_host(x->arena, *c->route, c->name));
+	}
+}
+
+static int is_plain_host(const char *name)
+{
+	return *name != '*' && !slice_has_prefix(slice_of(name), NO_HOST);
+}
+
+/* A route for many hosts leaves out those that it would take from earlier stacks. */
+static void spare_named_hosts(struct settling *x, const struct claim *c)
+{
+	for (const struct claim *owner = x->claims; owner < x->claims + x->count; owner++)
+		if (is_plain_host(owner->name) && compare_seniority(owner, c) < 0 &&
+		    are_rivals(c, owner) && guest_outranks(*c->route, *owner->route, owner->name) &&
+		    !are_sharing(c, owner) && judge_intruder(x, c, owner))
+			replace_route(
+				c->route,
+				arena_printf(x->arena, "%swhen=!host ^%s$\n", (*c->route)->text,
+					     traefik_rule_quote(x->arena, slice_of(owner->name))));
+}
+
+static void adapt_to_owner(struct settling *x, const struct claim *c, const struct claim *owner)
+{
+	struct strings lost = { 0 };
+	const char *text = guest_adapt(x->arena, *c->route, *owner->route, &lost), *names = "";
+	uint64_t rank = c->turn + (c->turn != WAITING);
+
+	replace_route(c->route,
+		      text ? arena_printf(x->arena, "%s" ROUTE_GUEST "=%ju\n", text, rank) : NULL);
+	if (!*c->route) {
+		for (uint32_t i = 0; i < c->by->routes.texts.count; i++)
+			replace_route(&c->by->parsed[i], NULL);
+		add_claim_finding(x, c, owner, CLAIMS_WARNING,
+				  arena_printf(x->arena,
+					       "gets no requests, as its protection or TLS "
+					       "differs at %s: give both the same",
+					       describe_owner(x, owner)));
+		return;
+	}
+	for (uint32_t i = 0; i < lost.count; i++)
+		names = arena_printf(x->arena, "%s%s%s", names, i ? ", " : "", lost.items[i]);
+	if (lost.count)
+		add_claim_finding(x, c, owner, are_sharing(c, owner) ? CLAIMS_NOTE : CLAIMS_NOTICE,
+				  arena_printf(x->arena, "cannot set %s at %s", names,
+					       describe_owner(x, owner)));
+}
+
+static int is_guest_claim(const struct claim *c, const struct claim *owner)
+{
+	return are_rivals(c, owner) && (c->turn || are_sharing(c, owner));
+}
+
+static void adapt_guest_claim(struct settling *x, const struct claim *c)
+{
+	for (const struct claim *owner = c->first; owner < c; owner++)
+		if (is_guest_claim(c, owner) &&
+		    strcmp((*c->route)->match, (*owner->route)->match) == 0) {
+			adapt_to_owner(x, c, owner);
+			return;
+		}
+	for (const struct claim *owner = c->first; owner < c; owner++)
+		if (is_guest_claim(c, owner) && guest_may_win(*c->route, *owner->route))
+			adapt_to_owner(x, c, owner);
+}
+
+static void judge_all_claims(struct settling *x)
+{
+	struct claim *end = x->claims + x->count, *begin = x->claims;
+
+	qsort(x->claims, x->count, sizeof(*end), compare_claims);
+	for (struct claim *c = x->claims; c < end; c++)
+		c->first = c > x->claims && strcmp(c->name, c[-1].name) == 0 ? c[-1].first : c;
+	for (struct claim *c = begin + 1; c <= end; c++)
+		if (c == end || c->first != begin->first || c->by != begin->by) {
+			judge_service_claims(x, begin, c);
+			begin = c;
+		}
+	for (const struct claim *c = x->claims; c < end; c++)
+		if (!is_plain_host(c->name) && *c->route && (*c->route)->set.priority.given)
+			spare_named_hosts(x, c);
+	for (const struct claim *c = x->claims; c < end; c++)
+		adapt_guest_claim(x, c);
+}
+
+/* ---- the result ---- */
+
+static void add_claimed_port(struct arena *a, struct claims_ports *ports, struct lb_listen at)
+{
+	for (uint32_t i = 0; i < ports->count; i++)
+		if (route_is_same_socket(ports->items[i], at) &&
+		    ip_equal(ports->items[i].address, at.address))
+			return;
+	ports->items = arena_grow(a, ports->items, ports->count, sizeof(at));
+	ports->items[ports->count++] = at;
+}
+
+int claims_has_port(const struct claims_ports *ports, const struct port_config *published)
+{
+	struct lb_listen at = { .port = (uint16_t)published->published_port,
+				.kind = published->protocol == PROTOCOL_UDP ? LB_UDP : LB_TCP };
+
+	(void)ip_parse(slice_of(published->host_ip), &at.address); /* or all addresses */
+	for (uint32_t i = 0; i < ports->count && published->protocol != PROTOCOL_SCTP; i++)
+		if (route_is_same_socket(ports->items[i], at))
+			return 1;
+	return 0;
+}
+
+int claims_is_holding(const struct task *t)
+{
+	return task_occupies_node(t) || (t->node_id && task_is_active(t));
+}
+
+static void finish_claimant(const struct settling *x, struct claims *all, struct claimant *by)
+{
+	struct strings texts = { 0 };
+
+	for (uint32_t i = 0; i < by->routes.texts.count; i++) {
+		struct lb_route *route = by->parsed[i];
+
+		if (!route)
+			continue;
+		const char *text = arena_str(x->arena, slice_of(route->text));
+		int is_served = !x->is_left || !is_from_traefik(route);
+
+		texts = strings_with(x->arena, &texts, text);
+		all->has_routers |= is_from_traefik(route);
+		if (is_served)
+			by->served = strings_with(x->arena, &by->served, text);
+		for (uint32_t k = 0; is_served && k < route->listen_count; k++) {
+			add_claimed_port(x->arena, &by->ports, route->listens[k]);
+			add_claimed_port(x->arena, &all->ports, route->listens[k]);
+			if (by->is_deployed)
+				add_claimed_port(x->arena, &all->deployed_ports, route->listens[k]);
+		}
+		route_free(route);
+	}
+	by->routes.texts = texts;
+}
+
+static void add_claimant(struct arena *a, struct claims *all, const struct service *s)
+{
+	if (!labelled_has_routes(&s->spec) && !traefik_labels_has(&s->spec, "traefik."))
+		return;
+	all->items = arena_grow(a, all->items, all->count, sizeof(*all->items));
+	all->items[all->count++] =
+		(struct claimant){ .id = arena_str(a, slice_of(s->meta.id)), .service = s };
+}
+
+static int compare_claimants(const void *a, const void *b)
+{
+	return strcmp(((const struct claimant *)a)->id, ((const struct claimant *)b)->id);
+}
+
+const struct claims *claims_settle(struct arena *a, const struct state *s,
+				   const struct traefik_shared *shared,
+				   const struct claims_deploy *deploy)
+{
+	const struct service *changed = deploy ? deploy->changed : NULL;
+	struct settling x = { .arena = a, .shared = shared, .deploy = deploy };
+	struct claims *all = arena_new(a, sizeof(*all));
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
+		if (!changed || !slice_is(e->key, changed->meta.id))
+			add_claimant(a, all, state_entry(e));
+	if (changed)
+		add_claimant(a, all, changed);
+	if (!all->count)
+		return all;
+	qsort(all->items, all->count, sizeof(*all->items), compare_claimants);
+	x.turn = deploy ? claims_next_turn(deploy->before) : 0;
+	x.is_exclusive =
+		state_cluster(s) && settings_of_swarm(&state_cluster(s)->spec).has_exclusive_hosts;
+	x.is_left = state_cluster(s) && routing_is_left_to_traefik(s, changed);
+	map_init(&x.had);
+	for (uint32_t i = 0; i < all->count; i++)
+		add_service_claims(&x, &all->items[i]);
+	map_done(&x.had);
+	if (x.count)
+		judge_all_claims(&x);
+	for (uint32_t i = 0; i < all->count; i++)
+		finish_claimant(&x, all, &all->items[i]);
+	return all;
+}
+
+const struct claimant *claims_find(const struct claims *all, const char *id)
+{
+	static const struct claimant none;
+	const struct claimant *found = NULL;
+
+	if (all->count)
+		found = bsearch(&(struct claimant){ .id = id }, all->items, all->count,
+				sizeof(none), compare_claimants);
+	return found ? found : &none;
+}

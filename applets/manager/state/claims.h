@@ -1,0 +1,71 @@
+/* claims.h - the routes of all services, as far as their stacks may have their hosts. Pure.
+ *
+ * A route claims its hosts; without a host, its ports and paths. Deploys are numbered in turns, and
+ * a service stores the turn in which its stack got each name. The services outside stacks count as
+ * one stack. Where routes of two stacks overlap at a name, the later one
+ *
+ *   - stays as it is, if both are older than level 3 (turn 0) and no label lets them share;
+ *   - else is a guest (applets/routes/guest.h), if they share or hosts are not exclusive;
+ *   - else loses the name. If that happens at its deploy, it waits for another deploy: while the
+ *     owner is taken down and up again, no other stack must get its requests.
+ */
+#ifndef SB_APPLETS_MANAGER_STATE_CLAIMS_H
+#define SB_APPLETS_MANAGER_STATE_CLAIMS_H
+#include "applets/manager/state/routing.h"
+#include "applets/routes/route.h"
+
+enum { CLAIMS_LEVEL = 3 };
+
+enum claims_weight { CLAIMS_NOTE, CLAIMS_NOTICE, CLAIMS_WARNING }; /* a note is only for a deploy */
+
+struct claims_finding {
+	enum claims_weight weight;
+	const char *text;
+	int is_news; /* the deploy concerns one of the two services */
+	struct claims_finding *next;
+};
+
+/* Ports of routes, each once. */
+struct claims_ports {
+	struct lb_listen *items;
+	uint32_t count;
+};
+
+struct claimant {
+	const char *id;
+	struct labelled routes; /* for the nodes, also those that lb leaves to Traefik */
+	struct strings served; /* the texts without those */
+	struct claims_ports ports; /* of `served` */
+	struct labels claims; /* for the service to store */
+	struct claims_finding *findings;
+	int is_deployed;
+	const struct service *service; /* private, as is the next */
+	struct lb_route **parsed;
+};
+
+struct claims {
+	struct claimant *items; /* by id */
+	uint32_t count;
+	struct claims_ports ports, deployed_ports; /* of all served routes, and of the deployed */
+	int has_routers; /* from Traefik's labels */
+};
+
+/* A request that deploys the services whose claim_turn is claims_next_turn(before). */
+struct claims_deploy {
+	const struct state *before;
+	const struct traefik_shared *shared; /* of `before` */
+	const struct service *changed; /* replaces or adds the service with its id; may be NULL */
+};
+
+uint64_t claims_next_turn(const struct state *s);
+/* Returns the routes, in a; they outlive the state. deploy: may be NULL. */
+const struct claims *claims_settle(struct arena *a, const struct state *s,
+				   const struct traefik_shared *shared,
+				   const struct claims_deploy *deploy);
+/* Returns a service's entry; an empty one if it has no labels for routes. */
+const struct claimant *claims_find(const struct claims *all, const char *id);
+/* Returns 1 if a program that publishes the port takes one of these. */
+int claims_has_port(const struct claims_ports *ports, const struct port_config *published);
+/* Returns 1 if lb leaves the task its ports in host mode: also between two of its starts. */
+int claims_is_holding(const struct task *t);
+#endif

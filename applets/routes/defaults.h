@@ -1,0 +1,17 @@
+/* defaults.h - the swarm's settings for all routes that lack them. Pure.
+ *
+ * They replace the values of route_default, and do not count as given. So they never outweigh the
+ * setting of another route in the same pool or at the same port.
+ */
+#ifndef SB_APPLETS_ROUTES_DEFAULTS_H
+#define SB_APPLETS_ROUTES_DEFAULTS_H
+#include "applets/routes/route.h"
+
+enum { DEFAULTS_LEVEL = 3, DEFAULTS_TEXT_MAX = 4096 }; /* each service's record has the text */
+
+/* Converts "KEY=VALUE,..." into a route's text, in a. An item without a key continues a list of
+ * networks. list may be NULL; without an item, the text is NULL. ERR_INVALID with msg. */
+int defaults_parse(struct arena *a, const char *list, const char **text, struct errmsg *msg);
+/* Gives a route the settings that it lacks. defaults: the route of such a text. */
+void defaults_apply(struct lb_route *route, const struct lb_route *defaults);
+#endif

@@ -1,0 +1,180 @@
+/* Implements guest.h. */
+#include "applets/routes/guest.h"
+#include "http/parse.h"
+
+#define PROTECTING "allow,basic-auth,forward-auth"
+#define BINDING	   PROTECTING ",rate-limit,client-rate,body-limit,hsts,cors,redirect"
+/* These concern the whole port, or would get past the guards. */
+#define OWNERS_ALONE "trust,accept-proxy,client-limit,header-timeout,http2"
+#define KEPT_IN_POOL \
+	"name,mode,host,port,weight,backup,backend-protocol,backend-ca,backend-name," \
+	"backend-verify,request-header,request-header-secret," ROUTE_GUEST
+
+static int is_below_prefix(const char *path, struct slice prefix)
+{
+	char last = prefix.data[prefix.len - 1];
+
+	prefix.len -= last == '*' || last == '/';
+	return strncmp(path, prefix.data, prefix.len) == 0 &&
+	       (last == '*' || strchr("/*", path[prefix.len]));
+}
+
+/* Returns 1 if `outer` takes one of the paths that `inner` names. */
+static int has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
+{
+	uint32_t count = inner->path.count + inner->exact_path.count;
+	int has = !outer->path.count && !outer->exact_path.count;
+
+	for (uint32_t i = 0; i < count + !count; i++) {
+		const char *path = i < inner->path.count ? inner->path.items[i] : "/";
+
+		if (count && i >= inner->path.count)
+			path = inner->exact_path.items[i - inner->path.count];
+		has |= strings_have(&outer->exact_path, path);
+		for (uint32_t k = 0; k < outer->path.count; k++)
+			has |= is_below_prefix(path, slice_of(outer->path.items[k]));
+	}
+	return has;
+}
+
+int guest_overlaps(const struct lb_route *a, const struct lb_route *b)
+{
+	for (uint32_t i = 0; i < a->listen_count; i++)
+		for (uint32_t k = 0; k < b->listen_count; k++)
+			if (route_is_same_socket(a->listens[i], b->listens[k]))
+				return has_path_within(&a->set, &b->set) ||
+				       has_path_within(&b->set, &a->set);
+	return 0;
+}
+
+int guest_may_win(const struct lb_route *guest, const struct lb_route *owner)
+{
+	struct option_number own = guest->set.priority, other = owner->set.priority;
+
+	if (own.given && other.given && own.value != other.value)
+		return own.value > other.value;
+	return guest->set.passthrough > 0 || has_path_within(&guest->set, &owner->set);
+}
+
+int guest_outranks(const struct lb_route *guest, const struct lb_route *owner, const char *host)
+{
+	const char *domain = host + strcspn(host, ".");
+	int takes = !guest->set.host.count;
+
+	if (!owner->set.priority.given || guest->set.priority.value <= owner->set.priority.value)
+		return 0;
+	for (uint32_t i = 0; i < guest->set.host.count; i++)
+		takes |= *guest->set.host.items[i] == '*' &&
+			 strcmp(guest->set.host.items[i] + 1, domain) == 0;
+	for (uint32_t i = 0; i < guest->rules.condition_count; i++) {
+		const struct lb_condition *c = &guest->rules.conditions[i];
+
+		if (c->part == WHEN_HOST)
+			takes &= (pattern_matches(c->pattern, slice_of(host)) > 0) != c->is_negated;
+	}
+	return takes && guest_overlaps(guest, owner);
+}
+
+const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host)
+{
+	const char *unwanted = arena_printf(a, "host=%s", host);
+	char *text = arena_new(a, strlen(route->text) + 2), *to = text;
+	int has_host = 0;
+
+	for (struct slice rest = slice_of(route->text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (slice_is_nocase(line, unwanted))
+			continue;
+		has_host |= slice_has_prefix(line, "host=");
+		to = mempcpy(to, line.data, line.len);
+		*to++ = '\n';
+	}
+	return has_host ? text : NULL;
+}
+
+/* Returns a route's lines, each under the name of the settings that go together with it. */
+static struct labels list_route_lines(struct arena *a, const struct lb_route *route)
+{
+	static const char *const families[] = { "basic-auth", "forward-auth", "cors", "acme" };
+	struct labels lines = { 0 };
+
+	for (struct slice rest = slice_of(route->text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n'), value = line,
+			     key = slice_cut(&value, '=');
+
+		for (size_t i = 0; i < sizeof(families) / sizeof(*families); i++)
+			key = slice_has_prefix(key, families[i]) ? slice_of(families[i]) : key;
+		lines.items = arena_grow(a, lines.items, lines.count, sizeof(*lines.items));
+		lines.items[lines.count++] =
+			(struct label){ arena_str(a, key), arena_str(a, line) };
+	}
+	return lines;
+}
+
+/* text: a whole line, or the name of its family. */
+static int has_route_line(const struct labels *lines, const char *text)
+{
+	for (uint32_t i = 0; i < lines->count; i++)
+		if (strcmp(lines->items[i].key, text) == 0 ||
+		    strcmp(lines->items[i].value, text) == 0)
+			return 1;
+	return 0;
+}
+
+/* Clients must not send the guest what the owner sets or removes. lb sees to X-Forwarded-*. */
+static void remove_owners_headers(const struct strings *lines, struct buf *out)
+{
+	for (uint32_t i = 0; i < lines->count; i++) {
+		struct slice value = slice_of(lines->items[i]), name = slice_cut(&value, ':');
+
+		if (!slice_is_nocase(name, "host") &&
+		    strncasecmp(name.data, "x-forwarded-", strlen("x-forwarded-")) != 0)
+			buf_printf(out, "request-header=%.*s:\n", SLICE_ARGS(name));
+	}
+}
+
+static int is_owners_setting(const char *family, const struct labels *owners)
+{
+	return http_list_has(SLICE(OWNERS_ALONE), family) ||
+	       (http_list_has(SLICE(BINDING), family) &&
+		has_route_line(owners, strcmp(family, "redirect") == 0 ? "certificate" : family));
+}
+
+const char *guest_adapt(struct arena *a, const struct lb_route *guest, const struct lb_route *owner,
+			struct strings *lost)
+{
+	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
+	int is_pooled = strcmp(guest->match, owner->match) == 0;
+	int fits = (guest->set.passthrough > 0) == (owner->set.passthrough > 0) &&
+		   guest->set.mode.value == owner->set.mode.value;
+	struct buf text;
+
+	buf_init(&text, ROUTE_TEXT_MAX);
+	remove_owners_headers(&owner->set.request_header, &text);
+	remove_owners_headers(&owner->set.request_header_secret, &text);
+	for (const struct label *l = own.items; l < own.items + own.count; l++) {
+		int yields = is_owners_setting(l->key, &owners);
+
+		if (!yields)
+			buf_printf(&text, "%s\n", l->value);
+		yields |= is_pooled && !http_list_has(SLICE(KEPT_IN_POOL), l->key);
+		if (!yields || has_route_line(&owners, l->value))
+			continue;
+		fits &= !http_list_has(SLICE(PROTECTING), l->key);
+		if (!strings_have(lost, l->key))
+			*lost = strings_with(a, lost, l->key);
+	}
+	for (const struct label *l = owners.items; l < owners.items + owners.count; l++) {
+		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&own, l->key))
+			fits &= has_route_line(&own, l->value);
+		if (is_owners_setting(l->key, &owners) || strcmp(l->key, "response-header") == 0 ||
+		    (!is_pooled && !guest->set.certificate.count &&
+		     http_list_has(SLICE("certificate,acme,listen-tls"), l->key)))
+			buf_printf(&text, "%s\n", l->value);
+	}
+	const char *result = fits && !text.failed ? arena_str(a, buf_slice(&text)) : NULL;
+
+	buf_done(&text);
+	return result;
+}

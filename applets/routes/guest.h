@@ -1,0 +1,23 @@
+/* guest.h - a route at a host that another stack had first. Pure.
+ *
+ * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
+ * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
+ * for browsers. applets/manager/state/claims.h decides who is a guest.
+ */
+#ifndef SB_APPLETS_ROUTES_GUEST_H
+#define SB_APPLETS_ROUTES_GUEST_H
+#include "applets/routes/route.h"
+
+/* Returns 1 if the routes have a port and a path in common. Further conditions do not count. */
+int guest_overlaps(const struct lb_route *a, const struct lb_route *b);
+/* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
+int guest_may_win(const struct lb_route *guest, const struct lb_route *owner);
+/* Returns 1 if a route that does not name the host takes the owner's requests by its priority. */
+int guest_outranks(const struct lb_route *guest, const struct lb_route *owner, const char *host);
+/* Returns the route's text without that host, in a; NULL if it has no other host. */
+const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host);
+/* Returns the guest's text beside the owner, in a, and adds the names of its settings that have no
+ * effect to *lost. NULL: one of the two would lose its protection. */
+const char *guest_adapt(struct arena *a, const struct lb_route *guest, const struct lb_route *owner,
+			struct strings *lost);
+#endif
