@@ -50,7 +50,7 @@ struct effect_ask_removed {
 	struct slice address;	/* "ADDRESS:PORT" */
 };
 
-enum { WORKER_CALLS_MAX = 16 };	/* in one step, and under way: each may cost a handshake */
+enum { LEADER_CALLS_MAX = 16 };	/* in one step: each may cost a handshake */
 
 /* Tell a worker this manager's address. No answer: the worker opens a session, if it has none. */
 struct effect_call_worker {
