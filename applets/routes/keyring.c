@@ -69,6 +69,10 @@ void keyring_names(struct lb_route *route, struct buf *out)
 			for (uint32_t k = 0; k < route->subjects.count; k++)
 				buf_printf(out, "%s\n", keyring_acme_name(&route->arena,
 					route->subjects.items[k]));
+			/* These serve until their wildcard exists. */
+			for (uint32_t k = 0; s->acme_dns && k < s->host.count; k++)
+				buf_printf(out, "%s\n",
+					   keyring_acme_name(&route->arena, s->host.items[k]));
 		}
 		while (rest.len) {
 			buf_add_slice(out, slice_cut(&rest, ':'));

@@ -28,6 +28,7 @@
 
 enum {
 	LOOK_SOON_S = 5,	/* while a renewal waits: its record may go, or the leader change */
+	LOOK_LATER_S = 60,	/* while another certificate stands in: it may be replaced */
 	LOOK_MAX_S = 3600,	/* the wall clock may jump */
 	WINDOW_S = 6 * 3600,	/* between two questions for it, unless the authority says */
 	WINDOW_MIN_S = 60,	/* RFC 9773, 4.3.2, as is RENEWAL_WAIT_MAX_S */
@@ -386,7 +387,7 @@ static int64_t find_due_time_s(struct kept_host *h)
 
 	load_host_certificate(h);
 	if (!h->cert)
-		return h->is_wanted ? 0 : now_s + LOOK_MAX_S;
+		return h->is_wanted ? 0 : now_s + LOOK_LATER_S;
 	if (h->window_due_s <= now_s && h->keeper->silent_s <= now_s &&
 	    now_s < site_cert_age_s(h->cert, 100) && is_on_leader(h->keeper))
 		ask_for_window(h);

@@ -47,6 +47,9 @@ struct strings routes_chains(const struct state *state, struct lb_route *route, 
 		const char *name = slice_is(rest, ROUTE_ACME) ? keyring_host_name(a, route, host) :
 								arena_str(a, slice_cut(&rest, ':'));
 
+		if (slice_is(rest, ROUTE_ACME) && !state_find_name(state, OBJECT_SECRET, name) &&
+		    state_find_name(state, OBJECT_SECRET, keyring_acme_name(a, host)))
+			name = keyring_acme_name(a, host);
 		if (stand_in && !state_find_name(state, OBJECT_SECRET, name) &&
 		    is_host_in_secret(state_find_name(state, OBJECT_SECRET, stand_in), host))
 			name = stand_in;
@@ -67,6 +70,9 @@ struct strings routes_spare_secrets(const struct state *state, struct lb_route *
 
 		for (uint32_t k = 0; k < chains.count; k++)
 			shown = strings_with(a, &shown, chains.items[k]);
+		if (!strings_have(&route->subjects, route->set.host.items[i]))
+			spare = strings_with(a, &spare,
+					     keyring_acme_name(a, route->set.host.items[i]));
 	}
 	for (uint32_t i = 0; shown.count && i < route->subjects.count; i++) {
 		const char *name = keyring_acme_name(a, route->subjects.items[i]);
