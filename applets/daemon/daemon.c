@@ -68,6 +68,7 @@ struct cluster_parts {
 	struct manager_contacts contacts;
 	struct links links;
 	struct renewal renewal;
+	struct repair repair;
 	struct own_session session;
 };
 
@@ -226,6 +227,8 @@ static void reach_silent_node(struct daemon *d, const struct effect *x)
 {
 	if (x->kind == EFFECT_ASK_REMOVED)
 		renewal_ask_removed(&d->cluster.renewal, x->ask_removed.address);
+	else
+		calls_start(&d->cluster.links, x->call_worker.address);
 }
 
 static void restart_from_disk(struct daemon *d, const struct effect_restart *x)
@@ -347,7 +350,7 @@ static void announce_if_ready(void *context)
 
 	if (!d->process.announced &&
 	    (d->node.is_manager ? managing_is_ready(&d->managing.machine) :
-				  d->cluster.session.welcome))
+				  d->config->node.had_leader))
 		announce_ready(d);
 	if (worker_is_recalled(d->working.worker))	/* no proof for a binary on trial */
 		daemon_tell(&d->process, "ready\n");
@@ -385,6 +388,10 @@ static int load_node(struct daemon *d, struct errmsg *msg)
 {
 	int err = own_node_load(&d->node, msg);
 
+	if (d->config->awaits_repair) {	/* the command sends it through the socket */
+		mem_wipe((char *)(uintptr_t)d->config->request.data, d->config->request.len);
+		d->config->request.len = 0;
+	}
 	if (err < 0)
 		return err;
 	lock_inherit(&d->node);
@@ -413,9 +420,13 @@ static int open_node(struct daemon *d, struct errmsg *msg)
 	address_watch_restore_routes(&d->address_watch);	/* also if the node stays locked */
 	jobs_init(&d->jobs);
 	err = d->config->create ? create_node(d, msg) : load_node(d, msg);
-	if (err == 0 && !d->queue.ended)
-		own_node_take_keys(&d->node);
-	return err;
+	if (err < 0 || d->queue.ended)
+		return err;
+	own_node_take_keys(&d->node);
+	if (d->config->create || d->config->node.begin == RAFT_FORCE || d->config->node.is_clone ||
+	    !identity_is_manager(d->node.trust))
+		return 0;
+	return calls_seek_original(&d->node, msg);
 }
 
 static void make_worker(struct daemon *d)
@@ -428,6 +439,8 @@ static void make_worker(struct daemon *d)
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
 		.api_is_new = d->helpers.api_is_new, .program = &d->program.told,
 		.transfer_port = port, .tls = &d->node.tls_info,
+		.cert_ends_s = &d->node.cert_ends_s, .is_clone = d->config->node.is_clone,
+		.contacts = d->node.is_manager ? NULL : &d->config->node.contacts,
 		.named_address = address_named(&d->config->node),
 		.tunnel_key = d->network.tunnel_key, .load = &d->exporter.load,
 		.devices = &d->exporter.devices, .problems = &d->own_problems.all });
@@ -438,6 +451,10 @@ static void begin_machines(struct daemon *d)
 	struct event start = { .kind = EVENT_START,
 			       .start = { d->managing.disk.storage.wal.last } };
 
+	if (d->managing.machine.local)
+		local_node_watch(d->managing.machine.local, d->working.worker);
+	if (d->config->awaits_repair)
+		daemon_tell(&d->process, "ready\n");
 	sources_start(&d->managing.sources);
 	managing_begin(&d->managing.machine, &start);
 	/* Deliver all four before their effects: both ends must know the session before the first
@@ -495,11 +512,11 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 		return err;
 	if (!d->config->create)
 		(void)address_watch_follow(&d->address_watch);
-	d->node.is_manager = identity_is_manager(d->node.trust);
+	d->node.is_manager = identity_is_manager(d->node.trust) && !d->config->node.is_clone;
 	if (!d->node.is_manager && d->config->node.begin == RAFT_FORCE)
 		return errmsg_set(msg, ERR_INVALID, "--force-new-cluster: this node is a worker: "
 				  "only a manager has the swarm's log");
-	if (!d->node.is_manager && d->config->node.unlock_key)
+	if (!identity_is_manager(d->node.trust) && d->config->node.unlock_key)
 		lock_open(&d->node);
 	make_worker(d);
 	err = disk_recover(&d->managing.disk, msg);
@@ -653,6 +670,7 @@ static void wire_cluster_parts(struct daemon *d)
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.process = &d->process, .node = &d->node, .starter = &d->cluster.starter,
 		.links = &d->cluster.links };
+	d->cluster.repair = (struct repair){ .process = &d->process, .links = &d->cluster.links };
 	d->cluster.session = (struct own_session){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
 		.node = &d->node, .peers = &d->managing.peers, .network = &d->network,
@@ -675,7 +693,7 @@ static void wire_api_parts(struct daemon *d)
 	d->api.answers = (struct answers){
 		.server = &d->server, .page = &d->managing.page, .starter = &d->cluster.starter,
 		.links = &d->cluster.links, .renewal = &d->cluster.renewal,
-		.events = &d->api.events, .calls = &d->api.calls };
+		.repair = &d->cluster.repair, .events = &d->api.events, .calls = &d->api.calls };
 	d->api.waiting = (struct waiting){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .server = &d->server,
 		.server_handler = &d->api.handler, .queue = &d->queue, .process = &d->process,

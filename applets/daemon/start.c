@@ -513,11 +513,11 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 static int request_node(const struct daemon_config *c, struct arena *a, struct errmsg *msg)
 {
 	const char *query = c->engine_origin != ORIGIN_OPTION ? "" :
-		cli_path(a, "?engine=%s", engine_socket_absolute(a, c->engine_path));
+		cli_path(a, "&engine=%s", engine_socket_absolute(a, c->engine_path));
 	const struct http_request request = {
 		.method = SLICE("POST"), .content_type = SLICE("application/json"),
-		.target = slice_of(arena_printf(a, "/swarm/%s%s", c->joins ? "join" : "init",
-						query)),
+		.target = slice_of(arena_printf(a, "/swarm/%s?repair=1%s",
+						c->joins ? "join" : "init", query)),
 		.body = c->request,
 	};
 	struct slice answer;
@@ -538,7 +538,7 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 {
 	struct manager_config advertised = { .listen_addr = "0.0.0.0:2377" };
 
-	if (!is_served && node_file_exists(c->data_dir))
+	if (!is_served && node_file_exists(c->data_dir) && (!*manager || o->foreground > 0))
 		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
 				  "with 'swarmbox manager', or leave the swarm with 'swarmbox "
 				  "leave --force'");
@@ -558,6 +558,23 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 	return *manager ? wait_manager(a, manager, msg) : 0;
 }
 
+/* Has an existing node join its own swarm again. */
+static int start_repair(struct daemon_config *c, const struct start_options *o, int is_served,
+			struct arena *a)
+{
+	struct errmsg msg = { { 0 } };
+
+	c->awaits_repair = 1;
+	if (!is_served && start_detached(c, "join") != 0)
+		return 1;
+	if (request_node(c, a, &msg) < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
+		return fail_start("join", &msg);
+	puts("This node is back in its swarm, with its id, role, containers and volumes.");
+	if (o->availability || o->data_path_addr)
+		puts("It keeps its availability and data path, too: see 'swarmbox node update'.");
+	return 0;
+}
+
 /* Creates a new node. manager: the one to join; NULL for a new swarm. */
 static int start_new(struct daemon_config *c, const struct start_options *o, const char *manager,
 		     struct arena *a)
@@ -571,11 +588,14 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 	struct list leftovers;
 	int status;
 
-	if (in_container && node_file_exists(c->data_dir))
+	if (in_container && !is_served && node_file_exists(c->data_dir))
 		return daemon_run(c);
 	if (check_new_node(c, o, &manager, is_served, a, &msg) < 0)
 		return fail_start(name, &msg);
 	write_first_request(c, o, manager, a);
+	if (manager &&
+	    (is_served ? daemon_has_node(c->api_path, a) : node_file_exists(c->data_dir)))
+		return start_repair(c, o, is_served, a);
 	if (!is_served && (in_container || o->foreground == OPTION_YES))
 		return daemon_run(c);
 	leftovers = find_leftovers(c->engine_path, a);
@@ -607,6 +627,7 @@ static int move_node(const struct daemon_config *c, const struct start_options *
 	if (err < 0)
 		return err;
 	err = node_file_load(a, c->data_dir, &node, &founder, msg);
+	node.is_clone = 0;
 	if (err == 0 && node.raft_id == 0) {	/* restored from a backup */
 		recover_draw_raft_id(&node);
 		err = engine_socket_save(c, &dir, msg);

@@ -16,6 +16,7 @@ static void begin_leadership(struct step *s)
 
 	m->lead = mem_new(sizeof(*m->lead));
 	m->lead->pass_due = 1;
+	m->lead->began_ms = s->ev->now_ms;
 	orchestrator_init(&m->lead->orchestrator);
 	orchestrator_all(&m->lead->orchestrator, &m->state);
 	assignments_init(&m->lead->assignments);

@@ -17,6 +17,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_PRIVATE_H
 #define SB_APPLETS_MANAGER_PRIVATE_H
+#include "applets/manager/dispatch/worker_calls.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/leaving.h"
 #include "applets/manager/monitor/monitor.h"
@@ -40,6 +41,7 @@ struct agent_session {
 	struct agent_session *next, *previous;	/* in the list of agents connected to us */
 	struct address at;
 	char node_id[ID_LEN + 1];
+	struct ip address;	/* at the leader: its agent connects from there */
 	struct recipient *to;	/* at the leader: what the agent knows (assignments.h) */
 	uint64_t leadership;	/* if the agent is connected to us: the leadership that was last
 				 * told about the session */
@@ -128,6 +130,8 @@ struct leadership {
 	struct offsite offsite;
 	struct autoscaler autoscaler;
 	struct reports reports;
+	struct worker_calls calls;
+	uint64_t began_ms;
 	uint64_t user_index;		/* index of a user's unfinished transaction; 0 = none */
 	uint64_t own_index;		/* index of our own unfinished transaction; 0 = none */
 	int users_first;		/* the last transaction was our own: users come first now */

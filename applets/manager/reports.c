@@ -429,6 +429,8 @@ static void write_basics(const struct manager_config *config, const struct state
 		c.spec.labels = labels_with(arena, &c.spec.labels, PRUNE_IMAGES_LABEL, "true");
 	if (c.level >= CLAIMS_LEVEL && !labels_get(&c.spec.labels, EXCLUSIVE_HOSTS_LABEL))
 		c.spec.labels = labels_with(arena, &c.spec.labels, EXCLUSIVE_HOSTS_LABEL, "true");
+	if (c.level >= FOLLOW_MANAGER_LEVEL && !labels_get(&c.spec.labels, FOLLOW_MANAGER_LABEL))
+		c.spec.labels = labels_with(arena, &c.spec.labels, FOLLOW_MANAGER_LABEL, "true");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

@@ -74,6 +74,8 @@ static void forget_session(struct manager *m, struct agent_session *r)
 {
 	if (r->to)
 		assignments_down(&m->lead->assignments, r->to);
+	if (m->lead)
+		rivals_forget(&m->lead->assignments.rivals, r->at);
 	(void)map_remove(&m->sessions.all, address_key(&r->at));
 	if (!r->at.manager)
 		unlink_local(m, r);
@@ -102,7 +104,7 @@ int sessions_is_own(const struct manager *m, uint64_t session)
 
 /* ---- at the leader ------------------------------------------------------------------- */
 
-static void serve_session(struct step *s, struct agent_session *r, struct ip address)
+static void serve_session(struct step *s, struct agent_session *r)
 {
 	struct leadership *lead = s->m->lead;
 
@@ -110,7 +112,7 @@ static void serve_session(struct step *s, struct agent_session *r, struct ip add
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
 	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
-	reports_session_begins(&lead->reports, r->node_id, address);
+	reports_session_begins(&lead->reports, r->node_id, r->address);
 	lead->pass_due = 1;
 }
 
@@ -128,6 +130,8 @@ static void stop_serving(struct step *s, struct agent_session *r)
 	struct manager *m = s->m;
 	struct api_context turn;
 
+	if (m->lead)
+		rivals_forget(&m->lead->assignments.rivals, r->at);
 	if (!r->to)
 		return;
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s ends",
@@ -145,8 +149,10 @@ static void stop_serving(struct step *s, struct agent_session *r)
 /* The agent's connection has ended. */
 static void lose_session(struct step *s, struct agent_session *r, int is_silent)
 {
+	bool was_served = r->to != NULL;
+
 	stop_serving(s, r);
-	if (is_silent && s->m->lead)
+	if (is_silent && was_served)
 		reports_silent(&s->m->lead->reports, r->node_id, s->ev->now_ms);
 	forget_session(s->m, r);
 }
@@ -158,31 +164,102 @@ static void drop_session(struct step *s, struct agent_session *r, enum session_e
 		(struct effect_session_drop){ r->at, end };
 }
 
-/* Ends the session and closes the connection with its agent, which may connect again. */
-static void end_session(struct step *s, struct agent_session *r)
+/* Ends the session and may free it. Its agent may open another one. */
+static void end_session(struct step *s, struct agent_session *r, enum session_end end)
 {
-	drop_session(s, r, SESSION_CLOSE);
+	drop_session(s, r, end);
 	if (r->at.manager)
 		lose_session(s, r, 0);
 	else
 		stop_serving(s, r);
 }
 
-/*
- * Before a node's new session: ends its old one, since a node has at most one. Usually only the
- * news of the old session's end is late. But if another machine uses the node's identity, the log
- * shows it, and the real node can connect again afterwards.
- */
-static void end_other(struct step *s, const char *node_id)
+/* Ends a node's old session, if it is still served: a node has at most one. */
+static void end_other(struct step *s, struct address old)
 {
-	struct agent_session *r = find_session_at(s->m,
-		assignments_session(&s->m->lead->assignments, node_id));
+	struct agent_session *r = find_session_at(s->m, old);
 
-	if (!r)
+	if (!r || !r->to)
 		return;
 	effects_log(s->fx, LOG_WARNING, "node %s opened a new session: ending the previous one",
-		    node_id);
-	end_session(s, r);
+		    r->node_id);
+	end_session(s, r, SESSION_CLOSE);
+}
+
+static void hold_rival(struct step *s, struct agent_session *r, struct address other,
+		       uint64_t until_ms)
+{
+	struct rival rival = { .at = r->at, .address = r->address, .probed = other,
+			       .until_ms = until_ms };
+
+	memcpy(rival.node_id, r->node_id, sizeof(rival.node_id));
+	if (rivals_add(&s->m->lead->assignments.rivals, &rival, s->fx) < 0)
+		end_session(s, r, SESSION_CLOSE);
+}
+
+/* Returns 1 if the agent has the node id of the manager to which it is connected. */
+static int is_managers_agent(const struct manager *m, const struct agent_session *r)
+{
+	const struct peer_up *peer = membership_peer(m, r->at.manager);
+
+	return strcmp(r->node_id, peer ? peer->node_id : m->config->node_id) == 0;
+}
+
+static int has_other_address(const struct state *state, const struct agent_session *r)
+{
+	const struct node *n = state_node(state, r->node_id);
+	struct ip known;
+
+	return n && n->status.state != NODE_DOWN &&
+	       ip_parse(slice_of(n->status.addr), &known) == 0 && !ip_equal(known, r->address);
+}
+
+/* Serves a new session, unless another host may be its node (dispatch/rivals.h). A new leader first
+ * gives the host at the node's known address the time to connect. */
+static void admit_session(struct step *s, struct agent_session *r, struct ip address)
+{
+	const struct leadership *lead = s->m->lead;
+	const struct address other = assignments_session(&lead->assignments, r->node_id);
+	const uint64_t settled_ms = lead->began_ms + RIVAL_WAIT_MS;
+
+	r->address = address;
+	if (is_managers_agent(s->m, r) && (!other.id || other.manager != r->at.manager)) {
+		end_other(s, other);
+		serve_session(s, r);
+	} else if (other.id) {
+		hold_rival(s, r, other, s->ev->now_ms + RIVAL_WAIT_MS);
+	} else if (s->ev->now_ms < settled_ms && has_other_address(&s->m->state, r)) {
+		hold_rival(s, r, other, settled_ms);
+	} else {
+		serve_session(s, r);
+	}
+}
+
+/* The winner's reports were ignored, so it must open a new session. */
+static void let_rival_win(struct step *s)
+{
+	const struct rival *winner = rivals_next(&s->m->lead->assignments.rivals);
+
+	if (!winner || winner->until_ms > s->ev->now_ms)
+		return;
+	end_other(s, winner->probed);
+	end_session(s, find_session_at(s->m, winner->at), SESSION_RESTART);
+}
+
+/* Returns 1 if the report is a rival's, which says nothing about the node; r may then be freed. */
+static int take_rivals_report(struct step *s, struct agent_session *r,
+			      const struct session_report *report)
+{
+	const struct address from = r->at;
+	const int is_rival = !r->to || report->clone_name;
+
+	if (r->to && report->clone_name) {
+		stop_serving(s, r);
+		hold_rival(s, r, address_here(0), 0);
+	}
+	rivals_report(&s->m->lead->assignments.rivals, from, report, state_level(&s->m->state),
+		      s->fx);
+	return is_rival;
 }
 
 /* Limits reported times to the swarm's: a node's clock may be hours ahead, and updates wait for
@@ -235,7 +312,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	struct errmsg msg = { "it has too many values" };
 	int err = ERR_LIMIT;
 
-	if (!r->to)
+	if (!r->to && !rivals_find(&m->lead->assignments.rivals, r->at))
 		return;
 	m->lead->has_report = 1;
 	/* Docker's client prints a node's texts as they are. Line breaks occur in certificates. */
@@ -245,9 +322,11 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (err < 0) {
 		effects_log(s->fx, LOG_ERROR, "node %s: invalid report, so its session ends: %s",
 			    r->node_id, msg.text);
-		end_session(s, r);
+		end_session(s, r, SESSION_CLOSE);
 		return;
 	}
+	if (take_rivals_report(s, r, &report))
+		return;
 	if (report.load) {
 		if (state_node(&m->state, r->node_id))
 			monitor_load(m->api.monitor, r->node_id, report.load);
@@ -342,15 +421,13 @@ static void announce_session(struct step *s, struct agent_session *r, struct ip 
 
 	message.target = slice_of(ip_format(address, text));
 
-	if (m->lead) {
-		end_other(s, r->node_id);
-		serve_session(s, r, address);
-	} else if (m->leader && m->leader != m->raft.id && membership_is_up(m, m->leader)) {
-		step_send(s, m->leader, &message);
-	} else {
-		return;
-	}
 	r->announced = 1;
+	if (m->lead)
+		admit_session(s, r, address);
+	else if (m->leader && m->leader != m->raft.id && membership_is_up(m, m->leader))
+		step_send(s, m->leader, &message);
+	else
+		r->announced = 0;
 }
 
 void sessions_up(struct step *s)
@@ -398,15 +475,12 @@ void sessions_message(struct step *s)
 static void peer_session_up(struct step *s, struct address at, const struct peer_message *message)
 {
 	struct slice body = message->body;
-	char node_id[ID_LEN + 1];
 	struct ip address = IP_ANY_V4;
 
 	if (!at.id || body.len > ID_LEN)
 		return;
-	snprintf(node_id, sizeof(node_id), "%.*s", SLICE_ARGS(body));
 	(void)ip_parse(message->target, &address);
-	end_other(s, node_id);
-	serve_session(s, add_session(s->m, at, body), address);
+	admit_session(s, add_session(s->m, at, body), address);
 }
 
 /* Handles the leader's message for an agent that is connected to us. */
@@ -520,7 +594,11 @@ static int is_stale(const struct manager *m)
 
 uint64_t sessions_deadline_ms(const struct manager *m)
 {
-	return step_sooner(is_stale(m) ? m->sessions.next_ms : 0, m->sessions.alone_ms);
+	const struct rival *next = m->lead ? rivals_next(&m->lead->assignments.rivals) : NULL;
+	uint64_t due_ms = step_sooner(is_stale(m) ? m->sessions.next_ms : 0, m->sessions.alone_ms);
+
+	due_ms = step_sooner(due_ms, next ? next->until_ms : 0);
+	return step_sooner(due_ms, m->lead ? m->lead->calls.due_ms : 0);
 }
 
 /* Without a leader this manager is useless to its agents, while another manager may have one: this
@@ -554,6 +632,11 @@ void sessions_run(struct step *s)
 	struct sessions *all = &s->m->sessions;
 
 	send_agents_away(s);
+	if (s->m->lead) {
+		let_rival_win(s);
+		worker_calls_run(&s->m->lead->calls, &s->m->lead->assignments, &s->m->state,
+				 s->ev->now_ms, s->fx);
+	}
 	if (!is_stale(s->m) || s->ev->now_ms < all->next_ms)
 		return;
 	for (int i = 0; i < RESTARTS_AT_ONCE && is_stale(s->m); i++) {

@@ -121,14 +121,37 @@ static void new_key(uint8_t key[X509_KEY_LEN])
 	mem_wipe(seed, sizeof(seed));
 }
 
+int identity_knows_token(const struct identity *t, const char *text)
+{
+	struct slice roots[TLS_ANCHORS_MAX];
+	struct arena a = { NULL, 0 };
+	uint8_t digest[TLS_PIN_LEN];
+	struct token token;
+	int knows = 0;
+
+	if (token_parse(slice_of(text), &token) < 0)
+		return 0;
+	for (int i = read_certs(&a, t->roots, roots, TLS_ANCHORS_MAX); i-- > 0;) {
+		token_digest(roots[i], digest);
+		knows |= memcmp(digest, token.digest, sizeof(digest)) == 0;
+	}
+	mem_wipe(&token, sizeof(token));
+	arena_done(&a);
+	return knows;
+}
+
 void identity_request(struct buf *key, const struct trust_joiner *joiner, struct buf *request)
 {
+	const struct identity *earlier = joiner ? joiner->earlier : NULL;
 	static const struct x509_name no_name;	/* empty: the swarm decides about the name */
 	uint8_t secret[X509_KEY_LEN];
 	struct json_writer w;
 	struct buf der, csr;
 
-	new_key(secret);
+	if (earlier)
+		memcpy(secret, earlier->identity.key, sizeof(secret));
+	else
+		new_key(secret);
 	buf_init(&der, X509_DER_MAX);
 	buf_init(&csr, X509_PEM_MAX);
 	(void)x509_request(secret, &no_name, &der);	/* cannot fail with this key */
@@ -138,7 +161,12 @@ void identity_request(struct buf *key, const struct trust_joiner *joiner, struct
 	json_begin(&w, request);
 	json_open_object(&w);
 	json_put_slice(&w, "CSR", buf_slice(&csr));
-	if (joiner) {
+	if (earlier) {
+		buf_reset(&csr);
+		pem_write(&csr, "CERTIFICATE", earlier->identity.chain[0]);
+		json_put_slice(&w, "Certificate", buf_slice(&csr));
+		json_put_str(&w, "RepairToken", joiner->token);
+	} else if (joiner) {
 		json_put_str(&w, "Token", joiner->token);
 		json_put_str(&w, "Hostname", joiner->hostname);
 		json_put_u64(&w, "Level", LEVEL_OWN);

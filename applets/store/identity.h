@@ -49,10 +49,15 @@ int identity_with_roots(struct identity *t, const struct identity *from, struct 
 /* Creates a new swarm's root, and a manager's certificate for this node. */
 int identity_found(struct identity *t, const char *node_id, const char *swarm_id, int64_t now_s,
 		   struct errmsg *msg);
+/* Returns 1 for a join token that names one of the trusted roots. text may be NULL. */
+int identity_knows_token(const struct identity *t, const char *text);
 /* What a joining node sends with its request; availability: NULL or a word. */
 struct trust_joiner {
 	const char *token, *availability, *hostname;
 	const char *data_path_addr;	/* NULL: not given */
+	/* Of a node that joins its own swarm again, else NULL. The request is then for this key,
+	 * and has {"RepairToken", "Certificate"}. */
+	const struct identity *earlier;
 };
 
 /* Creates a new private key, appended to key in PEM (the caller wipes it), and the request to

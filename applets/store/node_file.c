@@ -36,6 +36,8 @@ int node_file_parse(struct arena *a, struct slice text, struct manager_config *n
 	node->advertise_named =
 		json_get(root, "AdvertiseNamed") ? json_text(a, root, "AdvertiseNamed") : NULL;
 	node->data_path_named = json_text(a, root, "DataPathNamed");
+	node->follows_manager = json_is_true(json_get(root, "FollowsManager"));
+	node->is_clone = json_is_true(json_get(root, "Clone"));
 	node->wishes = json_text(a, root, "Wishes");
 	node->contacts = (struct strings){ 0 };
 	for (const struct json *e = json_first(json_get(root, "Managers")); e; e = json_next(e))
@@ -89,6 +91,10 @@ void node_file_build(const struct manager_config *node, int founder, struct buf 
 		json_put_str(&w, "DataPathNamed", node->data_path_named);
 	if (founder && node->wishes)
 		json_put_str(&w, "Wishes", node->wishes);
+	if (node->follows_manager)
+		json_put_bool(&w, "FollowsManager", 1);
+	if (node->is_clone)
+		json_put_bool(&w, "Clone", 1);
 	put_contacts(&w, &node->contacts);
 	json_close_object(&w);
 	buf_add_char(out, '\n');

@@ -40,6 +40,7 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->route_defaults)
 		labels = labels_with(a, &labels, ROUTE_DEFAULTS_LABEL, s->route_defaults);
 	add_flag_label(a, &labels, EXCLUSIVE_HOSTS_LABEL, s->has_exclusive_hosts);
+	add_flag_label(a, &labels, FOLLOW_MANAGER_LABEL, s->follows_manager);
 	add_flag_label(a, &labels, IPV6_LABEL, s->is_ipv6_open);
 	add_flag_label(a, &labels, LIMIT_LOGS_LABEL, s->limits_logs);
 	add_flag_label(a, &labels, OPEN_INGRESS_LABEL, s->is_ingress_open);

@@ -14,6 +14,7 @@ struct web_settings {
 	struct option_number notify_format;	/* enum notify_format */
 	const char *route_defaults;
 	int has_exclusive_hosts;
+	int follows_manager;
 	struct option_number short_names;	/* enum short_names */
 	struct option_number traefik_labels;	/* enum traefik_labels */
 	struct option_number volumes;	/* enum volumes_mode */
@@ -27,6 +28,9 @@ extern const char *const web_settings_traefik_labels[];
 	{ "exclusive-hosts", 0, OPTION_FLAG, NULL, NULL, \
 	  "A stack gets no requests for another stack's host; on in a new swarm", \
 	  offsetof(type, web.has_exclusive_hosts), NULL }, \
+	{ "follow-manager", 0, OPTION_FLAG, NULL, NULL, \
+	  "A worker without a manager listens for the leader's call; on in a new swarm", \
+	  offsetof(type, web.follows_manager), NULL }, \
 	{ "ipv6", 0, OPTION_FLAG, NULL, NULL, \
 	  "Ports answer at the nodes' IPv6 addresses, too; on in a new swarm", \
 	  offsetof(type, web.is_ipv6_open), NULL }, \

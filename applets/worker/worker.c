@@ -271,7 +271,7 @@ static void tell_node(struct worker *w, const struct session_node *node,
 		.role = node->role, .renew = node->renew, .heartbeat_ms = w->session.heartbeat_ms,
 		.trust = slice_of(node->trust),
 		.managers = list, .manager_count = managers->count,
-		.has_keyring = 1,
+		.has_keyring = 1, .follows_manager = node->follows_manager,
 		.keyring = slice_of(keyring ? keyring->data : NULL),
 		.acme = keyring && keyring->acme,
 	};
@@ -326,6 +326,10 @@ static void session_message(struct worker *w, const struct event_session_message
 	}
 	if (order.leave && !w->session.leaving)
 		leave_node(w);
+	if (w->step.config.is_clone)
+		return;
+	if (order.is_clone)
+		effects_add(w->step.fx, EFFECT_NODE)->node.is_clone = 1;
 	if (order.node) {
 		tell_node(w, order.node, order.keyring);
 		volume_report_want(&w->volumes,
@@ -663,6 +667,11 @@ const struct data_plane *worker_plane(const struct worker *w)
 void worker_problems(const struct worker *w, struct buf *lines)
 {
 	context_problems(&w->step, lines);
+}
+
+uint32_t worker_judge(const struct worker *w, const struct own_findings *f)
+{
+	return own_health_judge(&w->tasks, f);
 }
 
 int worker_keeps_copy(const struct worker *w, const char *slot)

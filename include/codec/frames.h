@@ -7,6 +7,7 @@
  *	enrol	"SWCR", the request	(the first frame of a node that needs a certificate)
  *	answer	status u16, the answer to that request
  *	transfer "SWTR", the request	(the first frame of a node that wants an image or a volume)
+ *	call	"SWCL", "ADDRESS:PORT"	(from a leader that looks for its worker; level 3)
  *
  * Little endian. A later version may append fields to a hello, which older versions ignore. If they
  * must not ignore a change, it needs a new version number.
@@ -19,6 +20,7 @@
 #include "base/slice.h"
 
 #define TRANSFER_GREETING "SWTR"
+#define CALL_GREETING "SWCL"
 
 enum {
 	FRAMES_HEAD = 4,

@@ -30,6 +30,8 @@ static void sim_worker_down(struct host *host)
 	if (!host->session)
 		return;
 	host->session = 0;
+	if (!host->config.lost_ms)
+		host->config.lost_ms = host_now_ms(host);
 	host_deliver(host, 0, WORKER, &down);
 }
 
@@ -99,6 +101,8 @@ static void sim_manager_hears(struct host *agent, int kind, struct slice body)
 static void agent_hears(struct host *agent, int kind, struct slice body)
 {
 	if (kind == 'M') {
+		agent->config.lost_ms = 0;
+		agent->config.had_leader = 1;
 		sim_worker_hears(agent, body);
 	} else if (kind == 'R') {
 		carry_agent_message(agent, TO_MANAGER, 'R', (struct slice){ NULL, 0 });
@@ -172,7 +176,8 @@ static void agent_dial_due(struct sim *sim, struct happening *h)
 	l->dialing = 0;
 	if (!host->up || l->epoch || host->identity.removed)
 		return;
-	l->at = draw_contact(host);
+	l->at = l->caller ? l->caller : draw_contact(host);
+	l->caller = NULL;
 	if (!l->at || host->stopped || !nodes_reach(host, l->at)) {
 		l->last = l->at;
 		l->wait_us = l->wait_us < RETRY_MOST_US / 2 ? 2 * l->wait_us : RETRY_MOST_US;
@@ -244,6 +249,7 @@ void agents_begin(struct host *host)
 			    .session_up = { ++host->sim->last_session, slice_of(host->node_id) } };
 
 	host->own = up.session_up.id;
+	local_node_watch(host->local, host->worker);
 	host->session = 0;
 	host->agent = (struct agent_link){ .wait_us = RETRY_LEAST_US };
 	host_deliver(host, 0, MANAGER, &up);
@@ -272,6 +278,17 @@ void agents_reset(struct host *agent)
 	uint64_t at = sim_between(agent->sim, 0, 30 * MS);
 
 	end_agent_link(agent, sim_between(agent->sim, 0, 30 * MS), at);
+}
+
+void agents_follow(struct host *agent, struct host *leader)
+{
+	if (agent->agent.epoch && agent->agent.at == leader)
+		return;
+	if (agent->agent.epoch)
+		gone_later(&agent->agent, MS);
+	agent->agent = (struct agent_link){ .caller = leader, .wait_us = RETRY_LEAST_US };
+	sim_worker_down(agent);
+	agent_dials_later(agent, MS);
 }
 
 void agents_cut(struct host *agent)

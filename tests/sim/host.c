@@ -12,6 +12,7 @@
 #include "autonomous.h"
 #include "check_restarts.h"
 #include "check_volumes.h"
+#include "homing.h"
 #include "scenario.h"
 #include "sim.h"
 #include "transfers.h"
@@ -669,7 +670,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 		break;
 	case EFFECT_STORE: autonomous_store(host, x->store.text); break;
 	case EFFECT_ASK_REMOVED: nodes_ask_removed(host, x->ask_removed.address); break;
-	case EFFECT_CALL_WORKER: break;
+	case EFFECT_CALL_WORKER: homing_call(host, x->call_worker.address); break;
 	case EFFECT_PEER_DROP: net_drop(host, x->peer_drop.id); break;
 	case EFFECT_WIPE: host->store.storage.failed = 1; break;
 	}
@@ -706,7 +707,7 @@ static void start_due(struct sim *sim, struct happening *h)
 				*host->version ? host->version : "1";
 	host->program.is_changing = 0;
 	host->program.exit_reason = EXIT_REASON_NONE;
-	host->worker = worker_new(&worker, rng_next(&sim->rng));
+	host->worker = homing_new_worker(host, worker);
 	host->is_worker = !nodes_is_manager(host);
 	if (host->is_worker) {
 		store_wipe(host);

@@ -309,6 +309,8 @@ static void host_joined(struct host *host, const struct json *root, enum node_ro
 
 	snprintf(host->node_id, sizeof(host->node_id), "%.*s",
 		 SLICE_ARGS(json_string(json_get(root, "NodeID"))));
+	snprintf(own->first_cert, sizeof(own->first_cert), "%.*s",
+		 SLICE_ARGS(json_string(json_get(root, "Certificate"))));
 	stored = state_node(&sim->checks.shadow, host->node_id);
 	if (!own->token_fits)
 		sim_fail(sim, "%s joins with a token that was old", host->name);
@@ -335,7 +337,7 @@ static void host_joined(struct host *host, const struct json *root, enum node_ro
 		admins_joined(host);
 }
 
-static void take_certificate(struct host *host, const struct json *root)
+void nodes_take_certificate(struct host *host, const struct json *root)
 {
 	struct identity *own = &host->identity;
 	struct x509_cert cert;
@@ -419,7 +421,7 @@ static void answer_due(struct sim *sim, struct happening *h)
 	host->identity.under_way = 0;
 	arena_init(&a);
 	if (h->status == 200 && json_parse(&a, h->ev.session_message.body, &root, NULL) == 0)
-		take_certificate(host, root);
+		nodes_take_certificate(host, root);
 	else
 		certificate_refused(host, h->status);
 	arena_done(&a);
@@ -500,8 +502,24 @@ static void note_managers(struct host *host, const struct effect_node *x)
 		nodes_set_contacts(host, list, n);
 }
 
+static void become_clone(struct host *host)
+{
+	if (!host->sim->scenario)
+		sim_fail(host->sim, "%s is taken for a clone, and is none", host->name);
+	scenario_event(host->sim, "%s learns that it is a clone", host->name);
+	host->config.is_clone = 1;
+	host->config.error = "this host is a clone";
+	host_restart(host);
+}
+
 void nodes_told(struct host *host, const struct effect_node *x)
 {
+	if (x->is_clone) {
+		become_clone(host);
+		return;
+	}
+	if (x->has_keyring)
+		host->config.follows_manager = x->follows_manager;
 	scenario_keyring(host, x);
 	if (!nodes_is_manager(host) || x->role == ROLE_WORKER)
 		note_managers(host, x);

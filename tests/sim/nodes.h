@@ -30,6 +30,7 @@ struct identity {
 	enum node_role wanted;	/* role that the token gives */
 	char token[TOKEN_TEXT_LEN + 1];
 	int request;		/* number of the certificate request; 0 = none yet */
+	char first_cert[X509_PEM_MAX];	/* begins with the certificate for that request */
 	/* during a request: */
 	uint64_t asking;	/* counts the attempts */
 	int under_way;
@@ -43,7 +44,7 @@ struct identity {
 /* The connection of a worker's agent to a manager. */
 struct agent_link {
 	uint64_t epoch;		/* 0 = not connected */
-	struct host *at, *last;
+	struct host *at, *last, *caller;
 	uint64_t id;		/* the manager's id of the session */
 	uint64_t last_us[2], held_us[2];	/* as in struct peer_end; [0] to the agent, [1] to
 						 * the manager */
@@ -103,6 +104,8 @@ void nodes_join(struct host *host);
 /* The host's process has started. */
 void nodes_begin(struct host *host);
 void nodes_answered(struct client_request *r, const struct effect_reply *x);
+/* Uses the certificate in a manager's answer. */
+void nodes_take_certificate(struct host *host, const struct json *root);
 /* No answer will come to this request. */
 void nodes_lost(struct client_request *r);
 /* The host has learned that its node was removed. */
@@ -119,6 +122,8 @@ void agents_begin(struct host *host);
 void agents_crash(struct host *host, int silent);
 /* Ends the agent's connection. */
 void agents_reset(struct host *agent);
+/* As agent_client_follow. */
+void agents_follow(struct host *agent, struct host *leader);
 /* No message passes: both ends notice it after CHANNEL_SILENT_MS. */
 void agents_cut(struct host *agent);
 /* On a worker: a message from its worker part; a message from its manager part. */

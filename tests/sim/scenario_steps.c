@@ -7,6 +7,7 @@
 #include "autonomous.h"
 #include "bucket.h"
 #include "contents.h"
+#include "homing.h"
 #include "images.h"
 #include "scenario.h"
 #include "transfers.h"
@@ -650,6 +651,10 @@ static const struct {
 	{ "* announces a stop", host_announces_stop },
 	{ "* announces its shutdown", host_announces_shutdown },
 	{ "* is replaced by a new machine", host_is_replaced },
+	{ "* gets the address *", homing_move },
+	{ "* is a clone of *", homing_clone },	/* it is switched off */
+	{ "* joins again with the * token", homing_repair },	/* worker, manager or wrong */
+	{ "* joins again with the * token and the key of *", homing_repair },
 	{ "* connects to *", agent_connects_to },
 	{ "* is cut off", host_is_cut_off },
 	{ "* and * cannot reach each other", hosts_are_separated },

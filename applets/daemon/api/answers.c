@@ -21,6 +21,8 @@ void daemon_answer(struct answers *a, const struct effect_reply *x)
 		engine_calls_pass(a->calls, x->to.id);
 	else if (x->status == API_START_ALONE)
 		waiting_alone(a->starter, x);
+	else if (x->status == API_REPAIR)
+		repair_request(a->repair, x);
 	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)
 		event_merge_open(a->events, x);
 	else if (x->to.id == a->renewal->id)

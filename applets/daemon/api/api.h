@@ -101,6 +101,7 @@ struct answers {
 	struct starter *starter;
 	struct links *links;
 	struct renewal *renewal;
+	struct repair *repair;
 	struct event_merge *events;
 	struct engine_calls *calls;
 };

@@ -54,21 +54,11 @@ static const char *text_given(const char *text)
 static int take_addresses(struct waiting *w, const struct swarm_entry *e, struct errmsg *msg)
 {
 	struct manager_config *node = &w->config->node;
-	enum { NAME_MS = 3000 };	/* for each address of a host name */
-	const char *manager;
 	char address[IP_TEXT_MAX];
-	int err;
+	int err = address_of_managers(w->arena, &e->remote_addrs, &node->contacts, msg);
 
-	node->contacts = (struct strings){ 0 };
-	for (uint32_t i = 0; i < e->remote_addrs.count; i++) {
-		err = address_of_manager(w->arena, e->remote_addrs.items[i], false, NAME_MS,
-					 &manager, msg);
-		if (err < 0)
-			return errmsg_prefix(msg, ERR_INVALID, err == ERR_INVALID ?
-					     "remote address" : "manager %s",
-					     e->remote_addrs.items[i]);
-		node->contacts = strings_with(w->arena, &node->contacts, manager);
-	}
+	if (err < 0)
+		return err;
 	ip_format(address_usual(node), address);
 	err = address_full(w->arena, "--listen-addr", text_given(e->listen_addr), "0.0.0.0",
 			   &node->listen_addr, msg);

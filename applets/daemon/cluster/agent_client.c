@@ -46,7 +46,8 @@ static struct channel *channel_new(struct loop *l, const struct channel_config *
 static void dial_later(struct agent_client *a, uint64_t wait_ms)
 {
 	if (!a->removed)
-		loop_timer_set(a->loop, &a->timer, loop_now_ms(a->loop) + wait_ms);
+		loop_timer_set(a->loop, &a->timer,
+			       loop_now_ms(a->loop) + (a->caller.port ? 0 : wait_ms));
 }
 
 static void redial_later(struct agent_client *a)
@@ -82,7 +83,8 @@ static void dial_manager(struct agent_client *a)
 		redial_later(a);
 		return;
 	}
-	a->last = draw_manager(a);
+	a->last = a->caller.port ? a->caller : draw_manager(a);
+	a->caller.port = 0;
 	a->frames = 0;
 	a->channel = channel_new(a->loop, a->channels, a);
 	a->channel->ready = await_manager;
@@ -135,6 +137,7 @@ static int open_session(struct agent_client *a, struct slice body)
 	a->wait_ms = AGENT_RETRY_MIN_MS;
 	a->is_up = 1;
 	a->logged = 0;
+	a->why.text[0] = '\0';
 	channel_keep(a->channel, AGENTS_MESSAGE_MAX);
 	a->relaxed_ms = 0;
 	plan_next_beat(a);
@@ -197,12 +200,12 @@ static void on_manager_end(struct channel *c, int err, const struct errmsg *why)
 	char at[IP_TEXT_MAX];
 
 	ip_format_port(a->last.address, a->last.port, at);
+	errmsg_set(&a->why, err, "%s: %s", at, why->text[0] ? why->text : err_text(err));
 	if (a->removed)
 		log_printf(LOG_WARNING, "agent: the swarm has removed this node");
 	else if (was_up || a->logged != err)
-		log_printf(LOG_INFO, "agent: %s manager %s: %s",
-			   was_up ? "connection ended with" : "no connection with", at,
-			   why->text[0] ? why->text : err_text(err));
+		log_printf(LOG_INFO, "agent: %s manager %s",
+			   was_up ? "connection ended with" : "no connection with", a->why.text);
 	if (!was_up)
 		a->logged = err;
 	mem_free(c);
@@ -278,6 +281,23 @@ void agent_client_managers(struct agent_client *a, const struct strings *address
 	}
 	/* From the loop, because connecting may fail at once. */
 	if (a->manager_count > 0 && !a->channel && !a->timer.place)
+		dial_later(a, 0);
+}
+
+void agent_client_follow(struct agent_client *a, const char *node_id, struct slice address)
+{
+	struct agent_manager m = { .port = 0 };
+
+	if (ip_parse_port(address, &m.address, &m.port) < 0)
+		return;
+	if (!is_known(a, node_id) && a->known_count < AGENT_MANAGERS_MAX)
+		snprintf(a->known[a->known_count++], sizeof(a->known[0]), "%s", node_id);
+	if (a->channel && ip_equal(m.address, a->last.address) && m.port == a->last.port)
+		return;
+	a->caller = m;
+	if (a->channel)
+		channel_limit(a->channel, 0);
+	else
 		dial_later(a, 0);
 }
 

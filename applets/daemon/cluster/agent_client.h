@@ -63,6 +63,8 @@ struct agent_client {		/* all private */
 	char known[AGENT_MANAGERS_MAX][TLS_NAME_MAX + 1];	/* the managers' node ids */
 	uint32_t known_count;
 	struct agent_manager last;	/* the manager of the last attempt */
+	struct agent_manager caller;	/* for the next attempt; port 0: none */
+	struct errmsg why;		/* read: why there is no connection, or "" */
 	struct channel *channel;	/* connecting or connected; NULL: waiting */
 	int is_up, removed, logged;
 	uint32_t frames;		/* number of frames received: the first two are special */
@@ -93,6 +95,9 @@ void agent_client_know(struct agent_client *a, const struct manager_address *man
 /* Gives this connection a longer period, and ends the kernels' probes. The manager must have
  * HEARTBEAT_LEVEL. 0 undoes it. */
 void agent_client_relax(struct agent_client *a, uint32_t period_ms);
+/* Gives up the present connection, and tries this manager at once, also if it was not known.
+ * Ignores a malformed address, and the manager to which the client is connecting already. */
+void agent_client_follow(struct agent_client *a, const char *node_id, struct slice address);
 /* Queues a message of at most SESSION_REPORT_MAX bytes; drops it if there is no session. */
 void agent_client_send(struct agent_client *a, struct slice body);
 /* Sends the queued messages: call it at the end of each iteration of the loop. */

@@ -17,6 +17,8 @@
 #include "io/log.h"
 #include "model/node.h"
 
+enum { LOST_MS = 3000 };	/* longer than an election, or the change to another manager */
+
 /* ---- the worker's session -------------------------------------------------------------- */
 
 static void worker_down(struct own_session *s)
@@ -62,8 +64,26 @@ static void on_session_up(void *context)
 	worker_up(context);
 }
 
+static void on_lost_time(struct loop_timer *t)
+{
+	struct own_session *s = t->context;
+
+	if (s->config->node.follows_manager && !s->config->node.error)
+		links_await_call(s->links, &s->agent);
+}
+
+/* A connection alone does not end this state: its manager may never have a leader again. */
+static void note_leader_lost(struct own_session *s)
+{
+	if (s->config->node.lost_ms)
+		return;
+	s->config->node.lost_ms = loop_now_ms(s->loop);
+	loop_timer_set(s->loop, &s->lost_timer, loop_now_ms(s->loop) + LOST_MS);
+}
+
 static void on_session_down(void *context)
 {
+	note_leader_lost(context);
 	worker_down(context);
 }
 
@@ -71,7 +91,12 @@ static void on_session_body(void *context, struct slice body)
 {
 	struct own_session *s = context;
 
-	s->welcome = 1;
+	s->config->node.had_leader = 1;
+	if (s->config->node.lost_ms) {
+		s->config->node.lost_ms = 0;
+		loop_timer_clear(s->loop, &s->lost_timer);
+		links_await_call(s->links, NULL);
+	}
 	worker_hears(s, body);
 }
 
@@ -88,6 +113,15 @@ static int lacks_named_address(void *context)
 	const struct own_session *s = context;
 
 	return address_is_missing(address_awaited(&s->config->node, (char[IP_TEXT_MAX]){ 0 }));
+}
+
+static void tell_clone(struct own_session *s)
+{
+	s->config->node.error = "this host is a clone: another host runs the same node, so this "
+		"one runs no task. To make it a new node, run 'swarmbox leave', then 'join'; to "
+		"replace a lost original, only 'join'";
+	log_printf(LOG_ERROR, "%s", s->config->node.error);
+	daemon_tell(s->process, s->config->node.error);
 }
 
 /* ---- functions of cluster.h -------------------------------------------------------------- */
@@ -109,7 +143,13 @@ void agent_session_begin(struct own_session *s)
 					       on_removed };
 	agent_client_init(&s->agent, s->loop, &s->agent_handler, &s->node->channels,
 			  identity_manager_unit);
-	agent_client_wait_while(&s->agent, lacks_named_address);
+	s->config->node.lost_why = s->agent.why.text;
+	s->lost_timer = (struct loop_timer){ .call = on_lost_time, .context = s };
+	note_leader_lost(s);
+	if (s->config->node.is_clone)
+		tell_clone(s);
+	else
+		agent_client_wait_while(&s->agent, lacks_named_address);
 	agent_client_managers(&s->agent, &s->config->node.contacts);
 }
 
@@ -145,6 +185,7 @@ static void agent_session_restart_own(struct own_session *s)
 
 void agent_session_end(struct own_session *s)
 {
+	loop_timer_clear(s->loop, &s->lost_timer);
 	if (!s->node->is_manager && s->agent.loop)
 		agent_client_done(&s->agent);
 }
@@ -209,8 +250,27 @@ void agent_session_fences(struct own_session *s, bool has_fences)
 	follow_heartbeat(s);
 }
 
+static void save_node_flag(struct own_session *s, int *flag, int value)
+{
+	struct errmsg msg = { { 0 } };
+
+	if (*flag == value)
+		return;
+	*flag = value;
+	if (own_node_save(s->node, &msg) < 0)
+		log_printf(LOG_ERROR, "%s", msg.text);
+}
+
 void agent_session_node(struct own_session *s, const struct effect_node *x)
 {
+	if (x->is_clone) {
+		save_node_flag(s, &s->config->node.is_clone, 1);
+		tell_clone(s);
+		daemon_restart(s->process);
+		return;
+	}
+	if (x->has_keyring && x->role == ROLE_WORKER)
+		save_node_flag(s, &s->config->node.follows_manager, x->follows_manager);
 	if (x->is_stored) {
 		network_keyring(s->network, x);
 		return;

@@ -17,6 +17,20 @@
  * id. Waits for at most 20 s. 0, or an error with msg. */
 int join_swarm(struct own_node *n, struct errmsg *msg);
 
+struct joining;
+struct join_wish {
+	const char *token;
+	struct manager_config *node; /* borrowed: its contacts are asked, and then extended */
+	void (*answered)(void *context); /* from the loop, within 20 s and one attempt */
+	void *context;
+};
+
+/* The two halves of join_swarm. A node with a certificate asks for its repair. join_finish frees j,
+ * and fills in t; ERR_DENIED: the managers refuse. */
+int join_begin(struct own_node *n, const struct join_wish *wish, struct joining **j,
+	       struct errmsg *msg);
+int join_finish(struct joining *j, struct identity *t, struct errmsg *msg);
+
 /* ---- starter.c ---- */
 
 /* The request that started this node: init, join or unlock. */
@@ -75,6 +89,9 @@ struct links {
 	struct agent_server_handler agents_handler;
 	struct cluster_port_handler port_handler;
 	uint64_t last_session;
+	uint32_t calls; /* under way */
+	int sends; /* of links_offer */
+	struct agent_client *seeker; /* of links_await_call */
 };
 
 /* Asks this node's own manager, and so the leader, for a certificate: renewal_answer follows
@@ -88,8 +105,33 @@ void links_agent_drop(struct links *l, const struct effect_session_drop *x);
 int links_start(struct links *l, struct errmsg *msg);
 /* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
 void links_offer(struct links *l, int sends);
+/* Opens a worker's cluster port, and passes the leader's calls to the client; NULL ends that. */
+void links_await_call(struct links *l, struct agent_client *seeker);
 /* Closes the port, and all connections with agents and managers. */
 void links_done(struct links *l);
+
+/* ---- calls.c ---- */
+
+enum { CALLS_OPEN_MAX = 4 * LEADER_CALLS_MAX }; /* a silent host takes the time of three steps */
+
+/* Carries out EFFECT_CALL_WORKER. The call ends by itself, or with the process. */
+void calls_start(struct links *l, struct slice address);
+/* Before a manager starts on a host that lacks its address: if this very node answers there, saves
+ * that this host is a clone. Waits for the attempt. Errors of loop_run and own_node_save. */
+int calls_seek_original(struct own_node *n, struct errmsg *msg);
+
+/* ---- repair.c ---- */
+
+struct repair {
+	struct daemon_process *process;
+	struct links *links;
+	struct joining *joining; /* NULL: no request waits */
+	uint64_t request;
+	struct manager_config wanted; /* the addresses that the request gives */
+};
+
+/* Carries out API_REPAIR, and answers the client. The daemon may then restart. */
+void repair_request(struct repair *r, const struct effect_reply *x);
 
 /* ---- renewal.c ---- */
 
@@ -147,7 +189,7 @@ struct own_session {
 	struct agent_client_handler agent_handler;
 	uint64_t own; /* the manager's id of our own agent's session */
 	uint64_t session; /* the worker's id of its session; 0: none */
-	int welcome; /* on a worker: a leader has sent it something */
+	struct loop_timer lost_timer;
 };
 
 /* Opens the sessions, after EVENT_START of manager and worker. */

@@ -19,13 +19,14 @@ enum {
 
 struct joining {
 	struct own_node *n;
+	struct join_wish wish;
 	struct enrol enrol;
 	struct channel_config channels;
 	struct tls_pin pin;	/* the authority that the token contains */
 	struct loop_timer again;
 	uint64_t end_ms;
 	int status;		/* from enrol's `done` */
-	struct buf answer;
+	struct buf request, key, answer;
 };
 
 /* Stores a manager's answer, even a refusal. Asks again if the manager is starting, overloaded, or
@@ -41,38 +42,65 @@ static void on_join_answer(void *context, int status, struct slice body)
 	}
 	j->status = status;
 	buf_add_slice(&j->answer, body);
-	loop_stop(j->n->loop);
+	j->wish.answered(j->wish.context);
 }
 
 static void on_again(struct loop_timer *t)
 {
 	struct joining *j = t->context;
 
-	(void)enrol_start(&j->enrol, &j->n->config->node.contacts, NULL);
+	(void)enrol_start(&j->enrol, &j->wish.node->contacts, NULL);
 }
 
-static int ask_to_join(struct joining *j, struct errmsg *msg)
+static void free_joining(struct joining *j)
 {
-	struct own_node *n = j->n;
-	int err;
+	loop_timer_clear(j->n->loop, &j->again);
+	enrol_done(&j->enrol);
+	buf_wipe(&j->key);
+	buf_wipe(&j->request);
+	buf_done(&j->answer);
+	mem_free(j);
+}
 
+int join_begin(struct own_node *n, const struct join_wish *wish, struct joining **out,
+	       struct errmsg *msg)
+{
+	const struct trust_joiner joiner = { wish->token, n->config->availability,
+					     wish->node->hostname, wish->node->data_path_addr,
+					     n->trust->anchor_count ? n->trust : NULL };
+	struct token token;
+	int err = token_parse(slice_of(wish->token), &token);
+
+	if (err < 0)
+		return errmsg_set(msg, err, "--token: not a join token: see 'swarmbox swarm "
+				  "join-token manager' on a manager");
+	struct joining *j = mem_new(sizeof(*j));
+
+	j->n = n;
+	j->wish = *wish;
+	memcpy(j->pin.digest, token.digest, sizeof(j->pin.digest));
+	buf_init(&j->request, GREETING_MAX);
+	buf_init(&j->answer, ENROL_ANSWER_MAX);
+	buf_init(&j->key, X509_PEM_MAX);
+	identity_request(&j->key, &joiner, &j->request);
 	j->channels = (struct channel_config){ .pin = &j->pin, .small = 1 };
 	j->again = (struct loop_timer){ .call = on_again, .context = j };
 	j->end_ms = clock_now_ms() + JOIN_MS;
-	j->enrol.context = j;
-	j->enrol.loop = n->loop;
-	j->enrol.channels = &j->channels;
-	j->enrol.manager_unit = identity_manager_unit;
-	j->enrol.done = on_join_answer;
-	err = enrol_start(&j->enrol, &n->config->node.contacts, msg);
-	if (err == 0)
-		err = loop_run(n->loop, msg);
-	loop_timer_clear(n->loop, &j->again);
-	enrol_done(&j->enrol);
-	if (err == 0 && n->queue->ended)
+	j->enrol = (struct enrol){ .context = j, .loop = n->loop, .channels = &j->channels,
+				   .manager_unit = identity_manager_unit, .done = on_join_answer,
+				   .request = buf_slice(&j->request) };
+	err = enrol_start(&j->enrol, &wish->node->contacts, msg);
+	if (err < 0)
+		free_joining(j);
+	else
+		*out = j;
+	return err;
+}
+
+static int explain_no_answer(struct joining *j, struct errmsg *msg)
+{
+	if (!j->status || j->n->queue->ended)
 		return errmsg_set(msg, ERR_UNAVAILABLE, "the daemon was stopped");
-	if (err < 0 || j->status >= 0)
-		return err;
 	errmsg_set(msg, j->status, "%s", buf_str(&j->answer));
 	return j->status == ERR_DENIED ?
 		errmsg_prefix(msg, j->status, "the manager does not belong to the token's swarm, "
@@ -80,26 +108,29 @@ static int ask_to_join(struct joining *j, struct errmsg *msg)
 }
 
 /* Makes this node the one in the answer. */
-static int take_join_answer(struct joining *j, struct slice key, struct errmsg *msg)
+static int take_join_answer(struct joining *j, struct identity *t, struct errmsg *msg)
 {
 	struct own_node *n = j->n;
-	struct manager_config *node = &n->config->node;
+	struct manager_config *node = j->wish.node;
 	const struct json *root;
 	int err = json_parse(n->arena, buf_slice(&j->answer), &root, msg);
 
 	if (err == 0 && j->status != 200)
-		return errmsg_set(msg, ERR_DENIED, "the manager at %s refuses: %.*s",
+		return errmsg_set(msg, ERR_DENIED, "the manager at %s refuses: %.*s%s",
 				  node->contacts.items[0],
-				  SLICE_ARGS(json_string(json_get(root, "message"))));
+				  SLICE_ARGS(json_string(json_get(root, "message"))),
+				  t != n->trust && j->status == 400 ?
+				  "; a leader before version 0.4 repairs no node" : "");
 	if (err == 0)
-		err = identity_take(n->trust, json_string(json_get(root, "Certificate")), key,
+		err = identity_take(t, json_string(json_get(root, "Certificate")),
+				    buf_slice(&j->key),
 				    json_string(json_get(root, "Trust")), (struct slice){ NULL, 0 },
 				    msg);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "the manager at %s sent an invalid answer",
 				     node->contacts.items[0]);
-	/* n->trust is freed when the certificate is renewed. */
-	node->node_id = arena_str(n->arena, slice_of(n->trust->cert.subject.common_name));
+	/* t is freed when the certificate is renewed. */
+	node->node_id = arena_str(n->arena, slice_of(t->cert.subject.common_name));
 	for (const struct json *m = json_first(json_get(root, "Managers")); m; m = json_next(m)) {
 		const char *manager = arena_str(n->arena, json_string(m));
 
@@ -111,35 +142,31 @@ static int take_join_answer(struct joining *j, struct slice key, struct errmsg *
 	return 0;
 }
 
+int join_finish(struct joining *j, struct identity *t, struct errmsg *msg)
+{
+	int err = j->status > 0 ? take_join_answer(j, t, msg) : explain_no_answer(j, msg);
+
+	free_joining(j);
+	return err;
+}
+
+static void end_join_wait(void *loop)
+{
+	loop_stop(loop);
+}
+
 int join_swarm(struct own_node *n, struct errmsg *msg)
 {
-	static struct joining j;
-	struct buf request, key;
-	struct token token;
-	int err = token_parse(slice_of(n->config->token), &token);
+	const struct join_wish wish = { n->config->token, &n->config->node, end_join_wait,
+					n->loop };
+	struct joining *j = NULL;
+	int err = join_begin(n, &wish, &j, msg);
 
-	if (err < 0)
-		return errmsg_set(msg, err, "--token: not a join token: see 'swarmbox swarm "
-				  "join-token manager' on a manager");
-	j.n = n;
-	memcpy(j.pin.digest, token.digest, sizeof(j.pin.digest));
-	buf_init(&request, GREETING_MAX);
-	buf_init(&j.answer, ENROL_ANSWER_MAX);
-	buf_init(&key, X509_PEM_MAX);
-	identity_request(&key,
-			 &(struct trust_joiner){ n->config->token, n->config->availability,
-						 n->config->node.hostname,
-						 n->config->node.data_path_addr },
-			 &request);
 	mem_wipe(n->config->token, sizeof(n->config->token));
-	j.enrol.request = buf_slice(&request);
-	err = ask_to_join(&j, msg);
-	if (err == 0)
-		err = take_join_answer(&j, buf_slice(&key), msg);
-	mem_wipe(key.data, key.len);
-	mem_wipe(request.data, request.len);
-	buf_done(&request);
-	buf_done(&j.answer);
-	buf_done(&key);
-	return err;
+	if (err < 0)
+		return err;
+	err = loop_run(n->loop, msg);
+	if (err < 0)
+		free_joining(j);
+	return err < 0 ? err : join_finish(j, n->trust, msg);
 }

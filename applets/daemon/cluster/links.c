@@ -172,25 +172,48 @@ int links_start(struct links *l, struct errmsg *msg)
 			  l->config->node.listen_addr);
 }
 
-void links_offer(struct links *l, int sends)
+static void on_leaders_call(void *context, const char *node_id, struct slice address)
 {
+	struct links *l = context;
+
+	if (l->seeker)
+		agent_client_follow(l->seeker, node_id, address);
+}
+
+static void follow_workers_port(struct links *l)
+{
+	const bool listens = l->sends || l->seeker;
 	struct errmsg msg;
 
-	if (l->node->is_manager || sends == (l->ports->cluster.listener.events != 0))
+	if (l->node->is_manager || listens == (l->ports->cluster.listener.events != 0))
 		return;
-	if (!sends) {
+	if (!listens) {
 		cluster_port_done(&l->ports->cluster);
 		return;
 	}
-	l->port_handler =
-		(struct cluster_port_handler){ l, on_hello, .transfer = on_transfer_request };
-	cluster_port_init(&l->ports->cluster, l->loop, &l->port_handler, &l->node->channels, NULL);
+	l->port_handler = (struct cluster_port_handler){
+		l, on_hello, .transfer = on_transfer_request, .call = on_leaders_call };
+	cluster_port_init(&l->ports->cluster, l->loop, &l->port_handler, &l->node->channels,
+			  identity_manager_unit);
 	if (listen_for_nodes(l, &msg) < 0)
 		log_printf(LOG_ERROR, "cluster port: %s", msg.text);
 }
 
+void links_offer(struct links *l, int sends)
+{
+	l->sends = sends;
+	follow_workers_port(l);
+}
+
+void links_await_call(struct links *l, struct agent_client *seeker)
+{
+	l->seeker = seeker;
+	follow_workers_port(l);
+}
+
 void links_done(struct links *l)
 {
+	l->seeker = NULL;
 	links_offer(l, 0);
 	if (l->node->is_manager) {
 		cluster_port_done(&l->ports->cluster);

@@ -68,7 +68,7 @@ static void on_renewal_timer(struct loop_timer *t)
 	struct renewal *r = t->context;
 	int64_t left = seconds_left(r);
 
-	if (r->asking)
+	if (r->asking || r->config->node.is_clone)
 		return;
 	if (left > 0 && !r->now)
 		look_after(r, left);
@@ -154,7 +154,8 @@ static void check_life(struct renewal *r)
 	    r->config->node.error)
 		return;
 	r->config->node.error = "this node's certificate has expired, or its clock is wrong. If "
-		"the clock is right, run 'swarmbox leave --force' and join again";
+		"the clock is right, run here what 'swarmbox swarm join-token' prints on a "
+		"manager: the node keeps its containers and volumes";
 	log_printf(LOG_ERROR, "%s", r->config->node.error);
 	daemon_tell(r->process, r->config->node.error);
 }

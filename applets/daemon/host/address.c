@@ -2,6 +2,7 @@
 #include "applets/daemon/host/address.h"
 #include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "docker/bridge.h"
@@ -395,6 +396,33 @@ int address_may_replace(uint32_t old, uint32_t own, uint32_t mask, int has_waite
 	return !is_lan_address(old) || (has_waited && is_lan_address(own));
 }
 
+const char *address_former(const struct manager_config *node)
+{
+	const char *told = getenv(ADDRESS_FORMER_NAME);
+	const char *last = told ? told : node->advertise_addr;
+
+	return node->advertise_fixed || !*last || sock_is_local(address_ip(last)) ? NULL : last;
+}
+
+int address_of_managers(struct arena *a, const struct strings *given, struct strings *out,
+			struct errmsg *msg)
+{
+	enum { NAME_MS = 3000 };	/* for each address of a host name */
+	struct strings all = { 0 };
+	const char *manager;
+
+	for (uint32_t i = 0; i < given->count; i++) {
+		int err = address_of_manager(a, given->items[i], false, NAME_MS, &manager, msg);
+
+		if (err < 0)
+			return errmsg_prefix(msg, ERR_INVALID, err == ERR_INVALID ?
+					     "remote address" : "manager %s", given->items[i]);
+		all = strings_with(a, &all, manager);
+	}
+	*out = all;
+	return 0;
+}
+
 int address_is_missing(const char *named)
 {
 	struct ip address;
@@ -464,7 +492,7 @@ int address_follow(struct arena *a, struct manager_config *node, int has_waited)
 	enum address_state state;
 	struct ip own;
 
-	if (node->advertise_fixed || !*node->advertise_addr)
+	if (node->advertise_fixed || !*node->advertise_addr || node->is_clone)
 		return 0;
 	state = state_of_address(old);
 	if (state == ADDRESS_USABLE && (named.len || !is_unique_local(old)))

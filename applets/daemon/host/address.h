@@ -18,6 +18,9 @@ int address_full(struct arena *a, const char *option, const char *given, const c
  * address has to accept one, too. ERR_INVALID, or an error of api_client_connect. */
 int address_of_manager(struct arena *a, const char *given, bool must_answer, uint64_t timeout_ms,
 		       const char **out, struct errmsg *msg);
+/* The same for the managers of a request to join, which need not answer. 0 or ERR_INVALID. */
+int address_of_managers(struct arena *a, const struct strings *given, struct strings *out,
+			struct errmsg *msg);
 /* Checks only the form of such a HOST[:PORT]. 0 or ERR_INVALID. */
 int address_check_manager(struct arena *a, const char *given, struct errmsg *msg);
 /* Returns the address that a new node advertises by default: its source for packets to the first
@@ -71,6 +74,10 @@ int address_settle(struct arena *a, struct manager_config *node);
 const char *address_awaited(const struct manager_config *node, char text[IP_TEXT_MAX]);
 /* Writes the interfaces of the node's address and of its data path, with a blank between. */
 void address_interfaces(const struct manager_config *node, char out[ADDRESS_INTERFACES_MAX]);
+/* Tells the next program the address that this one has given up. */
+#define ADDRESS_FORMER_NAME "SWARMBOX_FORMER_ADDRESS"
+/* Before address_follow: returns the node's last "ADDRESS:PORT" if the host lacks it; or NULL. */
+const char *address_former(const struct manager_config *node);
 /* Returns 1 if the host lacks the address or interface. named: may be NULL or "". */
 int address_is_missing(const char *named);
 /* Returns the address from which the node's networks send, if it was named; else not set. */

@@ -1,7 +1,9 @@
 /* Implements ask.h. */
 #include <unistd.h>
 #include "applets/daemon/host/ask.h"
+#include <poll.h>
 #include "applets/daemon/host/standby_link.h"
+#include "codec/json.h"
 #include "io/api_client.h"
 #include "io/sock.h"
 
@@ -23,6 +25,40 @@ int daemon_ask(const char *path, struct arena *a, const struct http_request *req
 	*answer = arena_copy(a, buf_slice(&body));
 	buf_done(&body);
 	return err < 0 ? err : x.status;
+}
+
+int daemon_has_node(const char *path, struct arena *a)
+{
+	const struct json *info;
+	struct errmsg ignored;
+	struct slice body;
+
+	return daemon_get(path, a, "/info?scope=swarm", &body, &ignored) == 200 &&
+	       json_parse(a, body, &info, NULL) == 0 &&
+	       json_string(json_get(json_get(info, "Swarm"), "NodeID")).len;
+}
+
+int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg)
+{
+	enum { TRIES = 240, AGAIN_MS = 250 };
+	const struct json *info;
+	struct slice body;
+
+	for (int i = 0; i < TRIES; i++) {
+		int err = daemon_get(path, a, "/info?scope=swarm", &body, msg);
+
+		if (err < 0 || json_parse(a, body, &info, msg) < 0)
+			return err < 0 ? err : ERR_UNAVAILABLE;
+		const struct json *swarm = json_get(info, "Swarm");
+
+		if (json_string(json_get(swarm, "Error")).len)
+			return errmsg_set(msg, ERR_UNAVAILABLE, "%s", json_text(a, swarm, "Error"));
+		if (slice_is(json_string(json_get(swarm, "LocalNodeState")), "active") &&
+		    !json_get(json_get(info, "Swarmbox"), "NoManagerSince"))
+			return 0;
+		(void)poll(NULL, 0, AGAIN_MS);
+	}
+	return errmsg_set(msg, ERR_TIMEOUT, "this node has no leader yet: see 'swarmbox health'");
 }
 
 int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,

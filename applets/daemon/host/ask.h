@@ -13,4 +13,9 @@ int daemon_ask(const char *path, struct arena *a, const struct http_request *req
 	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
 int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
 	       struct errmsg *msg);
+/* Returns 1 if the daemon answers, and is in a swarm. */
+int daemon_has_node(const char *path, struct arena *a);
+/* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
+ * or an error of daemon_get. */
+int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg);
 #endif

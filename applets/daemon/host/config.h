@@ -45,6 +45,7 @@ struct daemon_config {
 	 * without such a request, it waits for one while the data folder contains no node. */
 	struct slice request;
 	int joins;
+	int awaits_repair;	/* `join` has started an existing node: it is "ready" at once */
 	/* All below are set by the daemon. create: it creates a new node (as founder if node.begin
 	 * is RAFT_FOUND), and removes it again if it cannot start. */
 	int create;

@@ -162,7 +162,7 @@ int disk_recover(struct manager_disk *d, struct errmsg *msg)
 	if (!d->node->is_manager) {
 		d->managing->local = local_node_new(&d->config->node);
 		d->storage.failed = 1;	/* a worker has no log */
-		return datadir_wipe_log(&d->node->dir, msg);
+		return d->config->node.is_clone ? 0 : datadir_wipe_log(&d->node->dir, msg);
 	}
 	err = recorder_open(d->recorder, msg);
 	if (err < 0)

@@ -1,12 +1,13 @@
 /* Implements local_node.h. The API is the manager's, without a state (api_context). */
 #include "applets/daemon/managing/local_node.h"
-#include "applets/manager/api/api.h"
+#include "applets/manager/api/private.h"
 #include "applets/manager/leaving.h"
 #include "applets/manager/router/router.h"
 #include "base/mem.h"
 
 struct local_node {
 	struct api api;
+	const struct worker *worker;
 	uint64_t session;		/* of this node's agent; 0 = none */
 	struct leaving leaving;
 };
@@ -17,6 +18,11 @@ struct local_node *local_node_new(const struct manager_config *config)
 
 	api_init(&n->api, config);
 	return n;
+}
+
+void local_node_watch(struct local_node *n, const struct worker *w)
+{
+	n->worker = w;
 }
 
 void local_node_free(struct local_node *n)
@@ -36,9 +42,14 @@ static void answer_alone(struct local_node *n, const struct event *ev, struct ef
 {
 	struct api_context turn = { .arena = &fx->arena, .fx = fx, .now_ms = ev->now_ms,
 				    .wall_ns = ev->wall_ns, .clock_ns = ev->wall_ns };
+	struct slice query = ev->request.target, path = slice_cut(&query, '?');
 
-	if (api_request(&n->api, &turn, &ev->request) == API_LEAVE &&
-	    leaving_begin(&n->leaving, ev, LEAVE_MS, fx))
+	(void)http_path_version(&path);	/* only removes it */
+	if (n->worker && slice_is(ev->request.method, "GET") && slice_is(path, "/swarm/health"))
+		local_health_answer(&(struct call){ .api = &n->api, .turn = &turn,
+			.request = &ev->request, .from = address_here(ev->request.id) }, n->worker);
+	else if (api_request(&n->api, &turn, &ev->request) == API_LEAVE &&
+		 leaving_begin(&n->leaving, ev, LEAVE_MS, fx))
 		order_leave(n, fx);
 }
 

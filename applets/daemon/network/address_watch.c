@@ -1,4 +1,5 @@
 /* Follows the host's addresses while the node runs. See network.h. */
+#include <stdlib.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
@@ -37,10 +38,13 @@ int address_watch_follow(struct address_watch *a)
 	uint64_t now = loop_now_ms(a->loop), since = first_ms ? first_ms : (first_ms = now);
 	char text[IP_TEXT_MAX];
 	const char *awaited = address_awaited(&c->node, text);
+	const char *former = c->node.advertise_addr;
 	int has_moved = address_follow(a->arena, &c->node, now - since >= ADDRESS_WAIT_MS);
 
 	if (has_moved)
 		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
+	if (has_moved && a->queue->began)
+		(void)setenv(ADDRESS_FORMER_NAME, former, 1); /* else no clone is noticed */
 	/* A folder that the recovery refuses must stay as it is. */
 	if ((((a->queue->began || has_moved) && address_settle(a->arena, &c->node)) || has_moved) &&
 	    own_node_save(a->node, &msg) < 0)

@@ -125,6 +125,7 @@ int own_node_save_founded(struct own_node *n, struct errmsg *msg)
 
 static void show_identity(struct own_node *n)
 {
+	n->cert_ends_s = n->trust->cert.not_after_s;
 	n->channels.identity = &n->trust->identity;
 	n->channels.anchors = n->trust->anchors;
 	n->channels.anchor_count = n->trust->anchor_count;

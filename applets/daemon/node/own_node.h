@@ -21,6 +21,7 @@ struct own_node {
 	int is_manager; /* from the certificate's role */
 	struct identity *trust; /* our certificate, and the roots that we trust */
 	struct tls_info tls_info; /* for the worker's report */
+	int64_t cert_ends_s; /* likewise */
 	struct channel_config channels;
 };
 

@@ -94,6 +94,24 @@ static void log_refused(const char *why)
 
 /* ---- the first frame ---- */
 
+static int check_managers_unit(const struct cluster_port *p, struct channel *c)
+{
+	if (*channel_peer_name(c) &&
+	    (!p->manager_unit || strcmp(channel_peer_unit(c), p->manager_unit) == 0))
+		return 0;
+	return errmsg_set(&c->why, ERR_DENIED, "it claims to be a manager, but does not have a "
+			  "manager's certificate");
+}
+
+static int take_leaders_call(const struct cluster_port *p, struct channel *c, struct slice address)
+{
+	if (check_managers_unit(p, c) < 0)
+		return ERR_DENIED;
+	if (p->handler->call)
+		p->handler->call(p->handler->context, channel_peer_name(c), address);
+	return ERR_UNAVAILABLE;
+}
+
 static int take_manager(struct port_guest *g, const struct hello *h)
 {
 	struct cluster_port *p = g->port;
@@ -102,10 +120,8 @@ static int take_manager(struct port_guest *g, const struct hello *h)
 
 	if (!p->handler->manager)
 		return ERR_UNAVAILABLE;
-	if (channel_peer_name(c)[0] == '\0' ||
-	    (p->manager_unit && strcmp(channel_peer_unit(c), p->manager_unit) != 0))
-		return errmsg_set(&c->why, ERR_DENIED, "it claims to be a manager, but does not "
-				  "have a manager's certificate");
+	if (check_managers_unit(p, c) < 0)
+		return ERR_DENIED;
 	err = p->handler->manager(p->handler->context, c, h);
 	if (err == 0) {
 		channel_enter(c, LANE_NONE);
@@ -179,6 +195,8 @@ static int on_guest_frame(struct channel *c, struct slice body)
 					   slice_skip(body, strlen(TRANSFER_GREETING)));
 		return ERR_UNAVAILABLE;
 	}
+	if (slice_has_prefix(body, CALL_GREETING))
+		return take_leaders_call(g->port, c, slice_skip(body, strlen(CALL_GREETING)));
 	if (enrol_parse(body, &request))
 		return take_enrol(g, request);
 	err = agent_hello_parse(body, &version);

@@ -64,6 +64,8 @@ struct cluster_port_handler {
 	/* A node with a certificate requests an image or a volume. The connection is closed after
 	 * the call, unless the callee uses channel_detach. */
 	void (*transfer)(void *context, struct channel *c, struct slice request);
+	/* A node with a manager's certificate tells its address; valid during the call. */
+	void (*call)(void *context, const char *node_id, struct slice address);
 };
 
 struct port_guest;

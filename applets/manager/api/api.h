@@ -48,6 +48,9 @@ enum {
 	API_SWARM_EVENTS = 298, API_ALL_EVENTS = 299,
 };
 
+#define API_IN_A_SWARM "This node is already part of a swarm. Use \"docker swarm leave\" to " \
+	"leave this swarm and join another one."
+
 struct listing;
 
 /* Unfinished long lists, which are sent in pieces. */

@@ -8,6 +8,8 @@
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 
+#define STILL_A_MEMBER "the node was demoted, but is still a member of the managers: try again"
+
 enum {
 	CERTIFICATES_MAX = 16 << 10,
 	HOSTNAME_MAX = 253,	/* RFC 1035, 2.3.4 */
@@ -170,6 +172,41 @@ static int make_node(struct call *c, const struct json *body, enum node_role rol
 	return read_availability(c, body, &node->spec.availability);
 }
 
+/* Certifies an existing node's own key again. token_role limits the node's role, and never raises
+ * it. A manager that Raft lacks returns as a worker, and so drops its log, which may be of the
+ * time before --force-new-cluster; its session then promotes it. */
+static enum api_outcome repair_node(struct call *c, const struct json *body,
+				    enum node_role token_role)
+{
+	const struct state *state = c->turn->state;
+	const char *earlier = json_text(c->turn->arena, body, "Certificate");
+	const struct node *stored;
+	struct x509_cert cert;
+	struct body b;
+
+	if (authority_recognise(state_cluster(state), earlier, json_string(json_get(body, "CSR")),
+				&cert) < 0)
+		return fail(c, 403, "this node has no certificate and key of this swarm: run "
+			    "'swarmbox leave --force', and join as a new node");
+	stored = state_node(state, cert.subject.common_name);
+	if (!stored)
+		return fail(c, 403, "this node was removed from the swarm: run 'swarmbox leave "
+			    "--force', and join as a new node");
+	const int is_member = api_manager_find(c->turn, stored->meta.id) != NULL;
+	struct node node = *stored;
+
+	if (node.spec.role == ROLE_MANAGER && token_role != ROLE_MANAGER)
+		return fail(c, 403, "this node is a manager: use the token of 'swarmbox swarm "
+			    "join-token manager'");
+	if (node.spec.role == ROLE_WORKER && is_member)
+		return fail(c, 503, STILL_A_MEMBER);
+	node.spec.role = is_member ? ROLE_MANAGER : ROLE_WORKER;
+	if (certify_node(c, body, &node, c->turn->next_index, &b) < 0)
+		return API_REPLIED;
+	txn_put(c->turn->txn, OBJECT_NODE, stored);	/* proves that we still lead */
+	return body_later(c, 200, &b);
+}
+
 enum api_outcome swarm_enrol(struct call *c)
 {
 	const struct cluster *cluster = state_cluster(c->turn->state);
@@ -182,12 +219,17 @@ enum api_outcome swarm_enrol(struct call *c)
 
 	if (read_body(c, &root) < 0)
 		return API_REPLIED;
-	token = json_string(json_get(root, "Token"));
+	/* Under the usual name, an older leader would add a new node. */
+	const struct json *repair = json_get(root, "RepairToken");
+
+	token = json_string(repair ? repair : json_get(root, "Token"));
 	if (authority_token_fits(cluster->worker_token, token))
 		role = ROLE_WORKER;
 	else if (!authority_token_fits(cluster->manager_token, token))
 		return fail(c, 400, INVALID_ARGUMENT "A valid join token is necessary to join "
 			    "this cluster");
+	if (repair)
+		return repair_node(c, root, role);
 	too_old = level_rise_excludes(c->turn, level_of_number(read_level(root)));
 	if (role == ROLE_MANAGER && too_old)
 		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "
@@ -217,8 +259,7 @@ enum api_outcome swarm_renew(struct call *c)
 	 * it. */
 	if ((int)authority_role(node, api_manager_find(c->turn, c->ref) != NULL) !=
 	    node->spec.role)
-		return fail(c, 503, "the node was demoted, but is still a member of the managers: "
-			    "try again");
+		return fail(c, 503, STILL_A_MEMBER);
 	if (certify_node(c, root, node, state->applied, &b) < 0)
 		return API_REPLIED;
 	return body_send(c, 200, &b);

@@ -314,6 +314,8 @@ void exec_done(struct api *api);
 
 /* ---- handlers ---- */
 
+/* On a worker, returns since when no manager answers, and the remedy; NULL if it has a leader. */
+const char *api_without_leader(const struct call *c);
 enum api_outcome system_ping(struct call *c);
 enum api_outcome system_version(struct call *c);
 enum api_outcome system_info(struct call *c);

@@ -188,6 +188,28 @@ static void write_swarm_info(struct call *c, struct body *b)
 	json_close_object(w);
 }
 
+static const char *lost_since(const struct call *c)
+{
+	uint64_t ms = c->turn->now_ms - c->api->config->lost_ms;
+	char *text = arena_new(c->turn->arena, TIME_TEXT_MAX);
+
+	time_format((c->turn->clock_ns - (int64_t)ms * MS_NS) / SECOND_NS * SECOND_NS, text);
+	return text;
+}
+
+const char *api_without_leader(const struct call *c)
+{
+	const struct manager_config *config = c->api->config;
+
+	if (!config->lost_ms || config->error)
+		return NULL;
+	return arena_printf(c->turn->arena, "no manager has answered since %s%s (%s). If their "
+			    "addresses have changed, run here what 'swarmbox swarm join-token "
+			    "worker' prints on a manager",
+			    config->had_leader ? "" : "this daemon's start at ", lost_since(c),
+			    text_or(config->lost_why, "waiting for a leader"));
+}
+
 static void write_warnings(struct call *c, struct json_writer *w, const struct json *engine)
 {
 	const char *message = this_node(c)->status.message;
@@ -198,6 +220,9 @@ static void write_warnings(struct call *c, struct json_writer *w, const struct j
 	json_open_array(w);
 	if (message)
 		json_write_str(w, arena_printf(c->turn->arena, "WARNING: %s", message));
+	if (api_without_leader(c))
+		json_write_str(w, arena_printf(c->turn->arena, "WARNING: %s",
+					       api_without_leader(c)));
 	if (!api_has_majority(c->turn))
 		json_write_str(w, arena_printf(c->turn->arena, "WARNING: %d of %d managers do not "
 					       "answer (%s), so the swarm accepts no changes until "
@@ -259,6 +284,8 @@ enum api_outcome system_info(struct call *c)
 	json_put_str(w, "Version", version_text);
 	json_put_str(w, "DataDir", config->data_dir);
 	json_put_str(w, "Engine", config->engine_socket);
+	if (config->lost_ms)
+		json_put_str(w, "NoManagerSince", lost_since(c));
 	json_close_object(w);
 	write_swarm_info(c, &b);
 	write_warnings(c, w, engine);
@@ -579,18 +606,23 @@ static int check_wishes(struct call *c, struct swarm_entry *e)
 	return -1;
 }
 
-/* Has the driver restart the node. Outside a swarm, its folder may be restored from a backup. */
-static enum api_outcome start_alone(struct call *c)
+static enum api_outcome pass_to_driver(struct call *c, int status)
 {
 	effects_add(c->turn->fx, EFFECT_REPLY)->reply = (struct effect_reply){
-		.to = c->from, .status = API_START_ALONE, .body = c->request->body };
+		.to = c->from, .status = status, .body = c->request->body };
 	return API_REPLIED;
 }
 
 static enum api_outcome refuse_second(struct call *c)
 {
-	return fail(c, 503, "This node is already part of a swarm. Use \"docker swarm leave\" to "
-		    "leave this swarm and join another one.");
+	return fail(c, 503, API_IN_A_SWARM);
+}
+
+/* Docker's clients expect a refusal from a node that works. */
+static int wants_repair(struct call *c)
+{
+	return http_query_bool(c->query, "repair") || c->api->config->error ||
+	       c->api->config->lost_ms || (c->turn->state && !knows_leader(c->turn));
 }
 
 static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
@@ -598,6 +630,8 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 	struct errmsg msg = { "" };
 	const struct json *root;
 
+	if (!is_outside(c) && how == API_JOIN && wants_repair(c))
+		return pass_to_driver(c, API_REPAIR);
 	if (!is_outside(c) && (how == API_JOIN || !c->turn->state))
 		return refuse_second(c);
 	c->turn->swarm = arena_new(c->turn->arena, sizeof(*c->turn->swarm));
@@ -608,7 +642,7 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 		return fail_text(c, 400, "", &msg);
 	c->turn->swarm->auto_lock_managers |= c->turn->swarm->spec.encryption.auto_lock_managers;
 	if (c->turn->swarm->force_new_cluster && how == API_INIT)
-		return start_alone(c);
+		return pass_to_driver(c, API_START_ALONE);	/* also for a restored folder */
 	if (!is_outside(c))
 		return refuse_second(c);
 	if (how == API_INIT && check_wishes(c, c->turn->swarm) < 0)

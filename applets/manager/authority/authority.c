@@ -313,6 +313,34 @@ int authority_request_key(struct slice csr, struct buf *key, struct errmsg *msg)
 	return err;
 }
 
+static int is_issued_by(struct slice der, const char *root_pem)
+{
+	struct buf root;
+
+	buf_init(&root, X509_DER_MAX);
+	int is = read_first_cert(root_pem, &root) == 0 && x509_is_signed_by(der, buf_slice(&root));
+
+	buf_done(&root);
+	return is;
+}
+
+int authority_recognise(const struct cluster *c, const char *pem, struct slice csr,
+			struct x509_cert *cert)
+{
+	uint8_t point[X509_POINT_LEN];
+	struct buf der;
+
+	buf_init(&der, X509_DER_MAX);
+	int is_own = read_first_cert(pem, &der) == 0 && read_request(csr, point, NULL) == 0 &&
+		     x509_read(buf_slice(&der), cert, NULL) == 0 &&
+		     memcmp(point, cert->point, sizeof(point)) == 0 &&
+		     (is_issued_by(buf_slice(&der), c->root_cert) ||
+		      is_issued_by(buf_slice(&der), issuing_cert(c)));
+
+	buf_done(&der);
+	return is_own ? 0 : ERR_DENIED;
+}
+
 /* Also appends the roots, for nodes that know only the digest of one of them (from a join
  * token). */
 static void write_links(const struct cluster *c, struct buf *pem)

@@ -90,6 +90,11 @@ int64_t authority_renew_at(const struct x509_cert *cert);
  * that key and name no subject. ERR_INVALID with msg. */
 int authority_request_key(struct slice csr, struct buf *key, struct errmsg *msg);
 
+/* Reads a node's earlier certificate (PEM), of any age. ERR_DENIED: this swarm has not issued it,
+ * or the request is not signed with its key. */
+int authority_recognise(const struct cluster *c, const char *pem, struct slice csr,
+			struct x509_cert *cert);
+
 /* A request for a certificate, and what to put into it. */
 struct ca_request {
 	struct slice csr;		/* PEM, with an empty subject */

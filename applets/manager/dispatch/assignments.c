@@ -130,6 +130,8 @@ void assignments_done(struct assignments *d)
 		mem_free(e->value);
 	}
 	map_done(&d->nodes);
+	while (d->rivals.all.count)
+		mem_free(map_remove(&d->rivals.all, map_first(&d->rivals.all)->key));
 	arena_done(&d->managers_arena);
 	netmap_done(&d->netmap);
 	transfers_done(&d->transfers);

@@ -6,12 +6,15 @@
  *	recipient.c    its role and certificate
  *	netmap.c       published ports, routes and names; see netmap.h
  *	transfers.c    its images and copies to send or fetch
+ *	rivals.c       which of two hosts is the node
+ *	worker_calls.c where the leader is, if the node has no session
  *
  * This folder calls only volumes/, transfers/, network/, authority/, pass/ and state/.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H
 #define SB_APPLETS_MANAGER_DISPATCH_ASSIGNMENTS_H
 #include "applets/manager/dispatch/netmap.h"
+#include "applets/manager/dispatch/rivals.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "step/step.h"
 
@@ -21,6 +24,8 @@
  */
 struct recipient;
 
+enum { FOLLOW_MANAGER_LEVEL = 3 };
+
 struct assignments {
 	struct map nodes;	/* private: node id -> struct recipient */
 	struct recipient *first_due, *last_due;	/* private: may need a message */
@@ -28,6 +33,7 @@ struct assignments {
 	struct arena managers_arena;
 	struct netmap_feed netmap;	/* private */
 	struct transfer_plan transfers;
+	struct rivals rivals;
 	int doubts;		/* read: call assignments_prove */
 };
 

@@ -25,6 +25,12 @@ void recipient_send(const struct recipient *s, const struct session_order *order
 	buf_done(&text);
 }
 
+int recipient_follows(const struct state *state, const struct node *node)
+{
+	return node_level(node) >= FOLLOW_MANAGER_LEVEL && state_cluster(state) &&
+	       settings_of_swarm(&state_cluster(state)->spec).follows_manager;
+}
+
 int recipient_tell_role(struct assignments *d, struct recipient *s, const struct state *state,
 		    struct effects *fx)
 {
@@ -63,6 +69,7 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	told.is_autonomous = state_level(state) >= AUTONOMY_LEVEL &&
 			     node_is_autonomous(node, &cluster->spec);
 	told.limits_logs = told.lends_images && settings_of_swarm(&cluster->spec).limits_logs;
+	told.follows_manager = recipient_follows(state, node);
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

@@ -63,7 +63,7 @@ static void container_vanished(struct lifecycle *life, struct worker_task *t)
 static void held_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (!t->spec && !t->removed) {
-		if (t->kept.is_fenced && t->running)
+		if ((t->kept.is_fenced || life->step->config.is_clone) && t->running)
 			task_to(life->tasks, t, PHASE_STOP);
 		return;
 	}

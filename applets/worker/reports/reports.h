@@ -71,4 +71,9 @@ struct strays {
 void strays_pump(struct strays *strays, struct worker_engine *engine,
 		 const struct worker_tasks *tasks);
 void strays_reply(const struct worker_tasks *tasks, const struct event_engine_reply *ev);
+
+/* ---- own_health.c ---- */
+
+/* Implements worker_judge. */
+uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_findings *f);
 #endif

@@ -131,6 +131,10 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 
 	if (status->step->config.tls)
 		now.tls_info = *status->step->config.tls;
+	if (status->step->config.cert_ends_s)
+		now.cert_ends_s = *status->step->config.cert_ends_s;
+	if (status->step->config.contacts)
+		now.contacts = *status->step->config.contacts;
 	now.tunnel_key = status->step->config.tunnel_key;
 	now.level = context_level(status->step);
 	if (status->step->config.program) {

@@ -22,6 +22,8 @@ static int send_report(const struct worker_session *session, struct session_repo
 		report->node_message = session->engine->why.text;
 	if (session->has_early_leader && !session->engine->why.text[0])
 		report->node_message = WORKER_EARLY_LEADER;
+	if (session->step->config.is_clone)
+		report->clone_name = session->step->config.hostname;
 	report->gave_up = session->engine->gave_up;
 	add_exit_reason(session, report);
 	buf_init(&b, SESSION_REPORT_MAX);

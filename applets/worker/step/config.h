@@ -52,6 +52,14 @@ struct worker_program {
 	struct errmsg failure; /* of the last EFFECT_UPGRADE, or "" */
 };
 
+/* Takes what is wrong with this node. The texts are in the arena, or valid during the call. */
+struct own_findings {
+	struct arena *arena;
+	void (*add)(void *context, enum problem_severity severity, const char *rule,
+		    const char *subject, const char *text);
+	void *context;
+};
+
 struct worker_config {
 	const char *node_id; /* borrowed as long as the worker exists */
 	const char *hostname;

@@ -1,0 +1,92 @@
+/* Short connections that end with the other node's hello. See cluster.h. */
+#include <string.h>
+#include "applets/daemon/cluster/cluster.h"
+#include "applets/daemon/host/address.h"
+#include "base/mem.h"
+
+static void on_call_open(struct channel *c)
+{
+	(void)c; /* the other end speaks first */
+}
+
+static void dial_node(struct own_node *n, struct channel *c, struct slice address)
+{
+	struct ip host = IP_ANY_V4;
+	uint16_t port = 0;
+
+	(void)ip_parse_port(address, &host, &port); /* else the attempt fails */
+	c->ready = on_call_open;
+	channel_init(c, n->loop, &n->channels, HELLO_MAX);
+	channel_dial(c, host, port);
+}
+
+static int tell_own_address(struct channel *c, struct slice hello)
+{
+	const struct links *l = c->context;
+	struct buf call;
+
+	(void)hello;
+	buf_init(&call, GREETING_MAX);
+	buf_printf(&call, CALL_GREETING "%s", l->config->node.advertise_addr);
+	channel_send(c, buf_slice(&call));
+	channel_flush(c);
+	buf_done(&call);
+	return ERR_EXISTS; /* ends the channel */
+}
+
+static void on_call_end(struct channel *c, int err, const struct errmsg *why)
+{
+	struct links *l = c->context;
+
+	(void)err; /* the leader calls again */
+	(void)why;
+	l->calls--;
+	mem_free(c);
+}
+
+void calls_start(struct links *l, struct slice address)
+{
+	if (l->calls == CALLS_OPEN_MAX)
+		return;
+	struct channel *c = mem_new(sizeof(*c));
+
+	*c = (struct channel){ .context = l, .frame = tell_own_address, .ended = on_call_end };
+	l->calls++;
+	dial_node(l->node, c, address);
+}
+
+static int compare_node_ids(struct channel *c, struct slice hello)
+{
+	struct manager_config *node = &((struct own_node *)c->context)->config->node;
+
+	(void)hello;
+	node->is_clone = strcmp(channel_peer_name(c), node->node_id) == 0;
+	return ERR_EXISTS; /* ends the channel */
+}
+
+static void on_search_end(struct channel *c, int err, const struct errmsg *why)
+{
+	(void)err; /* usually no host has that address */
+	(void)why;
+	loop_stop(((struct own_node *)c->context)->loop);
+}
+
+int calls_seek_original(struct own_node *n, struct errmsg *msg)
+{
+	struct manager_config *node = &n->config->node;
+	const char *former = address_former(node);
+	struct channel c = { .context = n, .frame = compare_node_ids, .ended = on_search_end };
+
+	if (!former)
+		return 0;
+	own_node_begin_channels(n);
+	dial_node(n, &c, slice_of(former));
+	int err = loop_run(n->loop, msg);
+
+	channel_close(&c);
+	if (err < 0 || !node->is_clone)
+		return err;
+	node->advertise_addr = former;
+	node->contacts = strings_with(n->arena, &node->contacts, former);
+	return own_node_save(n, msg);
+}

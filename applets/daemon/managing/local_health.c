@@ -1,0 +1,73 @@
+/* GET /swarm/health on a worker, in the form of the managers' answer. See local_node.h. */
+#include "applets/daemon/managing/local_node.h"
+#include "applets/manager/monitor/private.h"
+#include "applets/worker/worker.h"
+#include "model/problem_causes.h"
+
+struct local_findings {
+	struct body body;
+	const char *node_id;
+	enum problem_severity worst;
+};
+
+static const char *const local_severities[] = { "notice", "warning", "critical" };
+
+static void add_local_problem(void *context, enum problem_severity severity, const char *rule,
+			      const char *subject, const char *text)
+{
+	struct local_findings *f = context;
+
+	f->worst = severity > f->worst ? severity : f->worst;
+	json_printf(&f->body.w, "{'severity':%s,'rule':%s,'object':%s,'subject':%s,'text':%s}",
+		    local_severities[severity], rule, f->node_id, subject, text);
+}
+
+static void add_reported_problems(struct local_findings *f, const struct worker *w, struct arena *a)
+{
+	struct problems all = { 0 };
+	struct buf lines;
+
+	buf_init(&lines, (size_t)2 * PROBLEMS_TEXT_MAX);
+	worker_problems(w, &lines);
+	problems_read(&all, buf_slice(&lines));
+	for (struct map_entry *e = map_first(&all.items); e; e = map_next(e)) {
+		const struct problem *p = e->value;
+		const struct problem_words *words = problem_words(p->kind);
+		const char *cause = problem_fill(a, words->cause, p->subject, p->detail);
+		const char *remedy = problem_fill(a, words->remedy, p->subject, p->detail);
+
+		if (!problem_causes_explain(p, &all, NULL))
+			add_local_problem(f, words->severity, p->kind, p->subject,
+					  arena_printf(a, "this node: %s. %s", cause, remedy));
+	}
+	problems_done(&all);
+	buf_done(&lines);
+}
+
+void local_health_answer(struct call *c, const struct worker *w)
+{
+	const struct manager_config *config = c->api->config;
+	const char *lost = api_without_leader(c);
+	struct local_findings f = { .node_id = config->node_id };
+	struct arena *a = c->turn->arena;
+
+	body_begin(&f.body);
+	json_open_object(&f.body.w);
+	json_write_key(&f.body.w, "problems");
+	json_open_array(&f.body.w);
+	if (config->error)
+		add_local_problem(&f, PROBLEM_CRITICAL, "node", "", config->error);
+	else if (lost)
+		add_local_problem(&f, PROBLEM_WARNING, "managers", "", lost);
+	add_reported_problems(&f, w, a);
+	uint32_t tasks = worker_judge(w, &(struct own_findings){ a, add_local_problem, &f });
+
+	json_close_array(&f.body.w);
+	json_put_u64(&f.body.w, "level", manager_level(config));
+	json_printf(&f.body.w, "'status':%s,'summary':%s,'leader':%s",
+		    f.worst == PROBLEM_NOTICE ? "ok" : local_severities[f.worst],
+		    arena_printf(a, "this worker, with %u task%s", tasks, tasks == 1 ? "" : "s"),
+		    config->node_id);
+	json_close_object(&f.body.w);
+	(void)body_send(c, 200, &f.body); /* it always replies */
+}

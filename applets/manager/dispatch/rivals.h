@@ -1,0 +1,56 @@
+/* rivals.h - decides between two sessions of one node. Pure.
+ *
+ * A second session comes from a host that has rebooted or changed its address, or from a clone.
+ * Hardware, names and addresses cannot tell these apart. But an agent has one session at a time: if
+ * the first session answers a probe that was sent after the second began, there are two agents.
+ * Until then the second waits, and gets nothing.
+ */
+#ifndef SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
+#define SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
+#include "base/id.h"
+#include "base/ip.h"
+#include "model/session.h"
+#include "step/step.h"
+
+enum {
+	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */
+	RIVAL_WAIT_MS = 10000,
+	RIVALS_MAX = 1000, /* each step looks at all; further agents must connect again */
+	RIVAL_NAME_MAX = 64, /* of a Linux host */
+};
+
+enum rival_stage {
+	RIVAL_WAITING,
+	RIVAL_REFUSED, /* the node has answered; but this session may have ended long ago */
+	RIVAL_CLONE, /* both have answered, or its agent knows that it is a clone */
+};
+
+/* A session that the leader does not serve. */
+struct rival {
+	struct address at;
+	char node_id[ID_LEN + 1];
+	struct ip address;
+	char hostname[RIVAL_NAME_MAX + 1]; /* "": not reported yet */
+	enum rival_stage stage;
+	struct address probed; /* the node's session; id 0: it had none */
+	uint64_t probe, until_ms;
+};
+
+/* Zeroed at first. */
+struct rivals {
+	struct map all; /* read: struct address -> struct rival */
+	uint64_t probes;
+};
+
+/* Adds a copy of the rival, and sends the probe. ERR_LIMIT: RIVALS_MAX. */
+int rivals_add(struct rivals *r, const struct rival *rival, struct effects *fx);
+/* Returns the rival, borrowed until rivals_forget; or NULL. */
+struct rival *rivals_find(const struct rivals *r, struct address at);
+/* To be called when a session, rival or not, ends or is no longer served. */
+void rivals_forget(struct rivals *r, struct address at);
+/* Takes the report of any session. level: the swarm's. */
+void rivals_report(struct rivals *r, struct address from, const struct session_report *report,
+		   uint32_t level, struct effects *fx);
+/* Returns the waiting rival with the earliest until_ms, at which it wins; or NULL. */
+const struct rival *rivals_next(const struct rivals *r);
+#endif

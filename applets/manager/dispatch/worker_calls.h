@@ -1,0 +1,17 @@
+/* worker_calls.h - the leader calls the workers that have no session, which may not know its
+ * address. Pure. */
+#ifndef SB_APPLETS_MANAGER_DISPATCH_WORKER_CALLS_H
+#define SB_APPLETS_MANAGER_DISPATCH_WORKER_CALLS_H
+#include "applets/manager/dispatch/assignments.h"
+
+/* Zeroed at the start of a leadership. */
+struct worker_calls {
+	uint64_t due_ms; /* read: of the next calls; 0: each node has a session */
+	uint64_t rounds; /* over all nodes */
+	char next[ID_LEN + 1]; /* the round continues with this node */
+};
+
+/* Gives the EFFECT_CALL_WORKER that are due. */
+void worker_calls_run(struct worker_calls *c, const struct assignments *d, const struct state *s,
+		      uint64_t now_ms, struct effects *fx);
+#endif

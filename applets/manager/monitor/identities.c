@@ -1,0 +1,97 @@
+/* Implements identities.h. */
+#include "applets/manager/monitor/identities.h"
+#include "applets/manager/dispatch/assignments.h"
+
+static int family_of_manager(const char *text)
+{
+	struct ip address = IP_ANY_V4;
+
+	(void)ip_parse_port(slice_of(text), &address, &(uint16_t){ 0 }); /* else IPv4 */
+	return (int)ip_family(address);
+}
+
+/* An address of another family may be a manager's second one. */
+static bool may_know_a_manager(const struct api_context *turn, const struct strings *contacts)
+{
+	for (uint32_t i = 0; i < turn->manager_count && contacts->count; i++) {
+		const char *address = turn->managers[i].addr;
+
+		if (strings_have(contacts, address) ||
+		    family_of_manager(address) != family_of_manager(contacts->items[0]))
+			return true;
+	}
+	return !contacts->count;
+}
+
+const char *identities_absence(const struct api_context *turn, const struct node *n)
+{
+	const struct node_description *d = &n->description;
+	const bool is_member = api_manager_find(turn, n->meta.id) != NULL;
+	char ended[TIME_TEXT_MAX];
+	const char *cause;
+
+	if (!turn->dispatch || assignments_session(turn->dispatch, n->meta.id).id)
+		return n->status.message;
+	if (d->cert_ends_s > 0 && d->cert_ends_s < turn->clock_ns / SECOND_NS) {
+		time_format(d->cert_ends_s * SECOND_NS, ended);
+		cause = arena_printf(turn->arena, "its certificate expired at %s", ended);
+	} else if (!is_member && !may_know_a_manager(turn, &d->contacts)) {
+		cause = "it knows only former addresses of managers";
+	} else {
+		return n->status.message;
+	}
+	return arena_printf(turn->arena,
+			    "%s. On that host, run what 'swarmbox swarm join-token %s' prints: the "
+			    "node keeps its containers and volumes",
+			    cause, role_names[n->spec.role]);
+}
+
+static struct node_finding word_clone(struct arena *a, const struct node *n,
+				      const struct rival *rival)
+{
+	const char *address = ip_format(rival->address, arena_new(a, IP_TEXT_MAX));
+	const char *text = arena_printf(
+		a,
+		"host %s at %s is a clone of node %s at %s, and is refused. On the clone, run "
+		"'swarmbox leave', then 'join'; to replace a lost original, only 'join'",
+		rival->hostname, address, monitor_node_name(n),
+		n->status.addr ? n->status.addr : "another address");
+
+	return (struct node_finding){ PROBLEM_WARNING, "clone", address, n->meta.id, text };
+}
+
+static struct node_finding word_namesake(struct arena *a, const struct node *old)
+{
+	const char *text = arena_printf(a,
+					"constraints on the name %s mean an older node, which is "
+					"down. If its host has joined again: 'swarmbox node rm %s'",
+					monitor_node_name(old), old->meta.id);
+
+	return (struct node_finding){ PROBLEM_NOTICE, "namesake", "", old->meta.id, text };
+}
+
+void identities_judge(const struct api_context *turn,
+		      void (*found)(void *context, const struct node_finding *f), void *context)
+{
+	struct map_entry *e = turn->dispatch ? map_first(&turn->dispatch->rivals.all) : NULL;
+	struct node_finding finding;
+
+	for (; e; e = map_next(e)) {
+		const struct rival *rival = e->value;
+		const struct node *n = state_node(turn->state, rival->node_id);
+
+		if (!n || rival->stage != RIVAL_CLONE)
+			continue;
+		finding = word_clone(turn->arena, n, rival);
+		found(context, &finding);
+	}
+	for (e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		const struct node *old = state_node_named(turn->state, monitor_node_name(n));
+
+		if (!old || old->status.state != NODE_DOWN || n->status.state != NODE_READY)
+			continue;
+		finding = word_namesake(turn->arena, old);
+		found(context, &finding);
+	}
+}
