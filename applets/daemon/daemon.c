@@ -239,6 +239,13 @@ static void restart_from_disk(struct daemon *d, const struct effect_restart *x)
 	daemon_restart(&d->process);
 }
 
+static void stop_serving_tasks(struct daemon *d)
+{
+	task_files_remove_all(d->config->run_dir);
+	network_wipe(&d->network);
+	helpers_end_all(&d->helpers);
+}
+
 /* Removes everything of a node that has left its swarm. New clients wait for the next program. */
 static void daemon_left(void *context)
 {
@@ -247,9 +254,7 @@ static void daemon_left(void *context)
 	(void)assignment_file_wipe(&d->node.dir.folder, NULL);	/* disk_wipe reports a failure */
 	jobs_wipe(&d->jobs);
 	disk_wipe(&d->managing.disk);
-	task_files_remove_all(d->config->run_dir);
-	network_wipe(&d->network);
-	helpers_end_all(&d->helpers);
+	stop_serving_tasks(d);
 	api_server_hold(&d->server);
 	mem_wipe(d->config->unlock_key, sizeof(d->config->unlock_key));
 	d->process.left = 1;
@@ -453,6 +458,8 @@ static void begin_machines(struct daemon *d)
 
 	if (d->managing.machine.local)
 		local_node_watch(d->managing.machine.local, d->working.worker);
+	if (d->config->node.is_clone)
+		stop_serving_tasks(d);
 	if (d->config->awaits_repair)
 		daemon_tell(&d->process, "ready\n");
 	sources_start(&d->managing.sources);

@@ -511,6 +511,16 @@ static void set_worker_timer(struct worker *w)
 	effects_add(w->step.fx, EFFECT_TIMER)->timer.deadline_ms = due;
 }
 
+static void start_worker(struct worker *w)
+{
+	engine_sync_probe(&w->engine);
+	if (!w->step.config.is_clone)
+		return;
+	autonomy_end(&w->autonomy);
+	data_plane_leave(&w->plane);
+	kernel_netmap(&w->kernel);
+}
+
 static void stop_worker(struct worker *w)
 {
 	autonomy_save(&w->autonomy, true);
@@ -555,9 +565,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	w->step.now_ms = ev->now_ms;
 	w->step.wall_ns = ev->wall_ns;
 	switch (ev->kind) {
-	case EVENT_START:
-		engine_sync_probe(&w->engine);
-		break;
+	case EVENT_START: start_worker(w); break;
 	case EVENT_TIMER:
 		timer_due(w);
 		break;
