@@ -6,6 +6,7 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/monitor/backup_status.h"
@@ -129,9 +130,13 @@ static void judge_binary(struct findings *f, const struct node *n)
 	/* A node that was promoted while it was down may be too old to become a member. */
 	uint32_t level = m ? m->level : n->spec.role == ROLE_MANAGER && *node_version(n) ?
 					node_level(n) : 0;
+	const char *missed = autonomous_missed(f->turn, n);
 	const char *too_old = level ? level_rise_excludes(f->turn, level) : NULL;
 	const char *lacks = n->status.state == NODE_DOWN ? NULL : versions_unit_lacks(f->turn, n);
 
+	if (missed)
+		add_problem(f, NOTICE, "behind", "node %s is behind: %s", monitor_node_name(n),
+			    missed);
 	if (too_old)
 		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
 			    "version there, or demote it", monitor_node_name(n), too_old);
