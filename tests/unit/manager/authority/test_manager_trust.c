@@ -94,7 +94,7 @@ static void check_request(const char *token)
 	buf_init(&pem, X509_PEM_MAX);
 	buf_init(&request, GREETING_MAX);
 	buf_init(&der, X509_DER_MAX);
-	identity_request(&pem, token ? &(struct trust_joiner){ token, NULL, "host1", NULL } : NULL,
+	identity_request(&pem, token ? &(struct trust_joiner){ token, .hostname = "host1" } : NULL,
 			 &request);
 	CHECK_INT(json_parse(&arena, buf_slice(&request), &root, NULL), 0);
 	CHECK(slice_is(json_string(json_get(root, "Token")), token ? token : ""));
