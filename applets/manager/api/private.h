@@ -225,6 +225,7 @@ struct slice containers_engines_query(struct arena *a, struct slice query);
 struct service_counts {
 	uint64_t running, desired, completed;	/* as in Docker's ServiceStatus */
 	uint64_t active, ended;		/* tasks that should run; that ended by themselves */
+	uint64_t well;		/* running tasks that are healthy, too */
 	uint64_t succeeded;	/* replicas of a one-off service that have exited with 0 */
 	uint64_t stopped;	/* other replicas that a user has stopped */
 	uint64_t due;		/* tasks that should run now, also those not created yet */

@@ -46,13 +46,18 @@ static void count_resting(const struct state *state, const struct service *s,
 	for (struct map_entry *e = map_first(&newest); e; e = map_next(e)) {
 		const struct task *t = e->value;
 		const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+		const struct node *node = t->slot ? NULL : state_node(state, t->node_id);
 
-		if (task_has_succeeded(t))
+		if (task_has_succeeded(t)) {
 			n->succeeded++;
-		else if (wish && wish->kind == WISH_STOP)
+		} else if (wish && wish->kind == WISH_STOP) {
 			n->stopped++;
-		else
+		} else {
+			/* A global service is due where its task has failed for good, too. */
+			n->due += node && node->spec.availability == AVAILABILITY_ACTIVE &&
+				  !task_is_active(t) && task_ended_by_itself(t);
 			continue;
+		}
 		n->due -= n->due && (t->slot || task_is_active(t));
 	}
 	map_done(&newest);
@@ -69,6 +74,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 		n.active += task_is_active(t) != 0;
 		n.running += t->status.state == TASK_RUNNING && task_is_active(t) &&
 			     (!t->status.run || t->status.run->activity == ACTIVITY_UP);
+		n.well += task_is_active(t) && in_place_is_well(t);
 		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
 			       task_is_of_run(s, t);
 		n.ended += task_ended_by_itself(t) != 0;
@@ -76,7 +82,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 	n.desired = m->replicated ? *m->replicated->replicas :
 		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
 	n.due = m->replicated ? n.desired : n.active;
-	if ((n.ended && !s->job_status && task_may_succeed(s)) ||
+	if ((n.ended && !s->job_status && (m->global || task_may_succeed(s))) ||
 	    in_place_is_set(&s->spec.task_template))
 		count_resting(state, s, &n);
 	return n;

@@ -1,60 +1,123 @@
 /* Implements crashes.h. A node's clock may differ from the swarm's, so only differences between its
  * times count. One report may stand for several restarts. */
 #include "applets/manager/monitor/crashes.h"
+#include <stdio.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "model/task.h"
+#include "model/doing.h"
+
+enum {
+	LOOP_ENDS = 3,
+	FAILURES_APART_S = 3600, /* at most, in a loop */
+	EXITS_APART_S = 300, /* with status 0: many programs renew themselves that way */
+	RECOVERED_S = 10, /* a program has recovered after twice its last life, and this time */
+	SLOT_KEY_MAX = 2 * ID_LEN + 24,
+};
 
 struct crash_series {
-	uint64_t count; /* each at most FAILURES_S after the one before */
-	int64_t counted_ns, started_ns; /* the swarm's time of the last restart, and start */
-	uint64_t life_s; /* of the last run that has ended */
+	char task_id[ID_LEN + 1]; /* the slot's newest */
+	uint64_t spec_version;
+	uint64_t count;
+	int64_t until_ns; /* the swarm's time when the series is over without a further end */
+	int64_t started_ns; /* of the last start */
+	int64_t life_s; /* of the last run that has ended */
 };
+
+static struct slice write_slot_key(const struct task *t, char key[SLOT_KEY_MAX])
+{
+	(void)snprintf(key, SLOT_KEY_MAX, "%s %ju %s", t->service_id, t->slot,
+		       t->slot || !t->node_id ? "" : t->node_id); /* it fits */
+	return slice_of(key);
+}
+
+static struct task_run run_or_none(const struct task *t)
+{
+	return t->status.run ? *t->status.run : (struct task_run){ 0 };
+}
+
+static uint64_t count_new_ends(const struct task *old, const struct task *t)
+{
+	const struct task_run was = run_or_none(old), run = run_or_none(t);
+	const uint64_t restarts = run.restarts > was.restarts ? run.restarts - was.restarts : 0;
+
+	/* The end of a container that waits for its restart has been counted. */
+	return restarts + (!task_is_dead(old) && task_is_active(old) && task_ended_badly(t) &&
+			   was.activity != ACTIVITY_RESTARTING && !in_place_has_ended(old));
+}
+
+static int64_t measure_last_life_s(const struct task *old, const struct task *t)
+{
+	const struct task_run run = run_or_none(t);
+	const int64_t begin =
+		run.started_at <= run.ended_at ? run.started_at : run_or_none(old).started_at;
+
+	if (!t->status.run)
+		return t->running_at ? (t->meta.updated_at - t->running_at) / SECOND_NS : 0;
+	return begin > 0 && run.ended_at > begin ? (run.ended_at - begin) / SECOND_NS : 0;
+}
+
+static int has_outlived_ends(const struct crash_series *s, int64_t life_s)
+{
+	return life_s > 2 * s->life_s + RECOVERED_S;
+}
+
+static void add_ends(struct crash_series *s, const struct change *change, uint64_t ends)
+{
+	const struct task *t = change->object;
+	const int64_t life_s = (int64_t)((uint64_t)measure_last_life_s(change->old, t) / ends);
+	const int has_failed = doing_last_exit(t) != 0 || t->status.state >= TASK_FAILED;
+
+	if (t->meta.updated_at > s->until_ns ||
+	    (life_s > EXITS_APART_S && has_outlived_ends(s, life_s)))
+		s->count = 0;
+	s->life_s = s->count || ends == 1 ? life_s : 0;
+	s->count += ends;
+	s->until_ns =
+		t->meta.updated_at + (has_failed ? FAILURES_APART_S : EXITS_APART_S) * SECOND_NS;
+}
 
 uint64_t crashes_note(struct map *all, const struct change *change)
 {
-	static const struct task_run never;
 	const struct task *old = change->old, *t = change->object;
-	struct crash_series *s = map_get(all, slice_of(change->id));
+	const uint64_t ends = old && t ? count_new_ends(old, t) : 0;
+	char text[SLOT_KEY_MAX];
 
-	if (!t)
-		mem_free(map_remove(all, slice_of(change->id)));
-	if (!t || !old || !t->status.run || !t->status.run->restarts)
+	if (!ends && !all->count)
 		return 0;
-	const struct task_run *was = old->status.run ? old->status.run : &never;
-	const struct task_run *run = t->status.run;
-	const uint64_t more = run->restarts > was->restarts ? run->restarts - was->restarts : 0;
+	const struct slice key = write_slot_key(t ? t : old, text);
+	struct crash_series *s = map_get(all, key);
+	const int is_first = !s && ends;
 
-	if (!s) {
+	if (is_first) {
 		s = mem_new(sizeof(*s));
-		map_set(all, slice_of(change->id), s);
+		s->spec_version = t->spec_version;
+		map_set(all, key, s);
 	}
-	if (run->started_at != was->started_at)
+	if (is_first || (s && !old))
+		(void)snprintf(s->task_id, sizeof(s->task_id), "%s", change->id); /* it fits */
+	if (!s || strcmp(s->task_id, change->id) != 0)
+		return ends;
+	if (!t || t->spec_version != s->spec_version) {
+		mem_free(map_remove(all, key));
+		return ends;
+	}
+	if (old && (t->status.run ? t->status.run->started_at != run_or_none(old).started_at :
+				    t->running_at != old->running_at))
 		s->started_ns = t->meta.updated_at;
-	if (!more)
-		return 0;
-	if (t->meta.updated_at - s->counted_ns > FAILURES_S * SECOND_NS)
-		s->count = 0;
-	s->count += more;
-	s->counted_ns = t->meta.updated_at;
-
-	const int64_t begin = run->started_at <= run->ended_at ? run->started_at : was->started_at;
-
-	s->life_s = begin > 0 && run->ended_at > begin && more < s->count ?
-			    (uint64_t)((run->ended_at - begin) / SECOND_NS) / more :
-			    0;
-	return more;
+	if (ends)
+		add_ends(s, change, ends);
+	return ends;
 }
 
-int crashes_is_loop(const struct map *all, const struct task *t, int64_t now_ns)
+enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, int64_t now_ns)
 {
-	const struct crash_series *s = map_get(all, slice_of(t->meta.id));
-	const struct task_run *run = t->status.run;
+	char text[SLOT_KEY_MAX];
+	const struct crash_series *s = all->count ? map_get(all, write_slot_key(t, text)) : NULL;
+	const int is_up = doing_is_up(t) || in_place_is_well(t);
 
-	if (!s || !run || s->count < FAILURES_MIN ||
-	    now_ns - s->counted_ns > FAILURES_S * SECOND_NS)
-		return 0;
-	return run->activity == ACTIVITY_RESTARTING ||
-	       (run->activity == ACTIVITY_UP &&
-		(now_ns - s->started_ns) / SECOND_NS <= (int64_t)(2 * s->life_s + RECOVERED_S));
+	if (!s || s->count < LOOP_ENDS || now_ns > s->until_ns ||
+	    strcmp(s->task_id, t->meta.id) != 0 || t->job_iteration || task_has_succeeded(t) ||
+	    (is_up && has_outlived_ends(s, (now_ns - s->started_ns) / SECOND_NS)))
+		return LOOP_NONE;
+	return s->life_s > EXITS_APART_S ? LOOP_SLOW : LOOP_QUICK;
 }

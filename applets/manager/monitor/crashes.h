@@ -1,20 +1,18 @@
-/* crashes.h - tells a crash loop of a container from its rare ends. Pure.
+/* crashes.h - tells a slot's crash loop from the rare ends of its program. Pure.
  *
- * The state has only the number of a task's restarts in place. Each manager notes when they came.
+ * The state has only a short history, and the number of a task's restarts in place. Each manager
+ * notes when the ends came, whether a new task or the same container followed them.
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_CRASHES_H
 #define SB_APPLETS_MANAGER_MONITOR_CRASHES_H
 #include "applets/manager/state/state.h"
 
-enum {
-	FAILURES_MIN = 3, /* a service keeps failing with so many ends */
-	FAILURES_S = 300, /* within this time */
-	RECOVERED_S = 10, /* a program has recovered after twice its last life, and this time */
-};
+enum crash_loop { LOOP_NONE, LOOP_QUICK, LOOP_SLOW /* the program runs for over five minutes */ };
 
-/* Observes a change of a task, and returns the number of its new restarts. all: by the tasks' ids;
- * free it with its values. */
+/* Observes a change of a task, and returns the number of its new ends without an order. all: by
+ * slots; free it with its values. */
 uint64_t crashes_note(struct map *all, const struct change *change);
-/* Returns 1 if the task keeps restarting. now_ns: the swarm's time. */
-int crashes_is_loop(const struct map *all, const struct task *t, int64_t now_ns);
+/* Returns LOOP_NONE, unless t is the newest task of a slot that keeps failing. now_ns: the swarm's
+ * time. */
+enum crash_loop crashes_find_loop(const struct map *all, const struct task *t, int64_t now_ns);
 #endif

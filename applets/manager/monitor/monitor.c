@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/backup_status.h"
+#include "applets/manager/monitor/shortfalls.h"
 #include "applets/manager/volumes/bound.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
@@ -16,6 +17,7 @@ void monitor_init(struct monitor *m)
 	map_init(&m->loads);
 	map_init(&m->restarts);
 	map_init(&m->crashes);
+	map_init(&m->shortfalls);
 	map_init(&m->usages);
 	buf_init(&m->acts, API_BODY_MAX);
 	map_init(&m->viewers);
@@ -33,12 +35,21 @@ void monitor_reset(struct monitor *m)
 	view_lose_all(m);
 }
 
+void monitor_restart(struct monitor *m, const struct state *state)
+{
+	monitor_reset(m);
+	map_done_with_values(&m->crashes);
+	map_init(&m->crashes);
+	shortfalls_restart(&m->shortfalls, state);
+}
+
 void monitor_done(struct monitor *m)
 {
 	monitor_reset(m);
 	view_free_all(m);
 	map_done(&m->restarts);
 	map_done_with_values(&m->crashes);
+	map_done_with_values(&m->shortfalls);
 	buf_done(&m->acts);
 	buf_done(&m->health);
 }
@@ -62,24 +73,14 @@ static uintptr_t restarts_of(const struct monitor *m, const char *service_id)
 	return (uintptr_t)map_get(&m->restarts, slice_of(service_id));
 }
 
-static int ends_unasked(const struct change *change)
-{
-	const struct task *old = change->old, *t = change->object;
-
-	/* crashes_note has counted the end of a container that waits for its restart. */
-	return change->action == CHANGE_UPDATE && !task_is_dead(old) && task_is_active(old) &&
-	       !(old->status.run && old->status.run->activity == ACTIVITY_RESTARTING) &&
-	       !in_place_has_ended(old) && task_ended_badly(t);
-}
-
 void monitor_note(struct api *api, const struct state *state, const struct change *change,
 		  int is_live)
 {
 	struct monitor *m = api->monitor;
 	const char *service_id = change->service_id;
-	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) +
-					   (uint64_t)ends_unasked(change) : 0;
+	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) : 0;
 
+	shortfalls_note(&m->shortfalls, state, change);
 	view_note(m, change->kind, change->id);
 	if (service_id)
 		view_note(m, OBJECT_SERVICE, service_id);

@@ -2,7 +2,7 @@
  *
  *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
  *	view.c		GET /swarm/view: a summary of everything, then the differences
- *	health.c	GET /swarm/health: what is wrong now; volume_rules.c: with volumes
+ *	health.c	GET /swarm/health: what is wrong now; with service_rules.c, volume_rules.c
  *	recent.c	the tasks' usage and the last changes, for the web page
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
@@ -42,8 +42,10 @@ void monitor_done(struct monitor *m);
 /* Observes a change of the state. is_live: 0 while a starting manager replays its log. */
 void monitor_note(struct api *api, const struct state *state, const struct change *change,
 		  int is_live);
-/* Forgets everything about an earlier state or leadership, and ends the views. */
+/* Forgets everything about an earlier leadership, and ends the views. */
 void monitor_reset(struct monitor *m);
+/* The same when a snapshot has replaced the state. */
+void monitor_restart(struct monitor *m, const struct state *state);
 /* Stores a report of a node that the state has. Ignores impossible numbers. */
 void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
 /* Stores what a task uses, if a page has asked for it. */

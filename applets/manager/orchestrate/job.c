@@ -74,12 +74,12 @@ static void begin_run(struct service_pass *sc)
 	txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
 }
 
-/* Returns the swarm's time of the next run, or 0. That time stays ahead when a wrong clock is set
- * back, but a schedule means the clock's hours. Whole minutes keep jitter from repeating a run. */
-static int64_t next_by_clock(const struct service_pass *sc, const struct cron *cron, int64_t since)
+/* The swarm's time stays ahead when a wrong clock is set back, but a schedule means the clock's
+ * hours. Whole minutes keep jitter from repeating a run. */
+int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t since)
 {
 	const int64_t minute = 60 * SECOND_NS;
-	int64_t ahead = (sc->turn->ahead_ns + minute / 2) / minute * minute, due;
+	int64_t ahead = (turn->ahead_ns + minute / 2) / minute * minute, due;
 
 	if (!time_is_set(since - ahead))
 		ahead = 0;
@@ -103,7 +103,7 @@ int job_schedule(struct service_pass *sc)
 		return 1;	/* its end causes the next check */
 	if (set->schedule_missed == MISSED_SKIP && since < now - MISSED_NS)
 		since = now - MISSED_NS;
-	due = next_by_clock(sc, &set->schedule.cron, since);
+	due = job_next_run(sc->turn, &set->schedule.cron, since);
 	if (due > now)
 		service_pass_wake(sc, due);
 	else if (due && service_pass_room(sc, 1) &&

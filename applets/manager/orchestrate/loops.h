@@ -30,6 +30,8 @@ void job_scale(struct service_pass *sc);
 /* For a job with a schedule: begins its next run when it is due. Returns 0 if the job has not run
  * yet: it must not start. */
 int job_schedule(struct service_pass *sc);
+/* Returns the swarm's time of the first run after `since`, or 0. */
+int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t since);
 void update_run(struct service_pass *sc);
 void rebalance_run(struct service_pass *sc);
 void reap_slot(struct service_pass *sc, struct slot *slot);

@@ -503,7 +503,7 @@ void api_watch(struct api *api, struct state *state)
 	state->kv.note_context = &api->watch;
 	kv_watch_all(&api->watch);
 	sizes_reset(&api->sizes);
-	monitor_reset(api->monitor);
+	monitor_restart(api->monitor, state);
 	events_skipped(&api->events);
 }
 

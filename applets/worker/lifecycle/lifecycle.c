@@ -451,7 +451,7 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 	else if (has_closed_socket)
 		ends_blameless(life, t,
 			       "swarmbox has restarted: the mounted docker.sock is closed");
-	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t) && !t->kept.is_in_place) {
+	if (t->kept.run.health == CHECKUP_UNHEALTHY && !task_must_stop(t) && !t->kept.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
 	} else if ((c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) &&

@@ -92,16 +92,19 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 		[HEALTH_UNHEALTHY] = CHECKUP_UNHEALTHY,
 	};
 	struct kept *k = &t->kept;
-	int activity = c->is_paused && k->is_in_place ? ACTIVITY_PAUSED : ACTIVITY_UP;
+	int activity = c->is_paused ? ACTIVITY_PAUSED : ACTIVITY_UP;
 	/* Docker calls a container unhealthy from a pause until its next check. */
-	int health = c->health == HEALTH_UNHEALTHY && !c->failed_checks ? k->run.health :
-									  checkups[c->health];
+	int health = c->health == HEALTH_UNHEALTHY && (c->is_paused || !c->failed_checks) ?
+			     k->run.health :
+			     checkups[c->health];
 
 	k->is_watched = 1;
 	k->is_paused = c->is_paused;
 	k->end = END_NONE;
 	if (activity == k->run.activity && health == k->run.health)
 		return;
+	if (!k->is_in_place && activity != k->run.activity)
+		task_changed(life->tasks, t); /* after a pause it may have no run to tell */
 	k->run.activity = activity;
 	k->run.health = health;
 	errmsg_set(&k->health_output, 0, "%s", kept_one_line(life->tasks, c->check_output));

@@ -115,10 +115,6 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 		if (!kept_applies(t) || (!t->ran && t->phase != PHASE_KEPT))
 			return;
 	}
-	/* Docker calls a paused container unhealthy, which would end any other task. */
-	if (!t->kept.is_in_place &&
-	    (slice_is(event->action, "pause") || slice_is(event->action, "unpause")))
-		return;
 	t->kept.has_died |= slice_is(event->action, "die");
 	if (slice_is(event->action, "kill")) {
 		note_signal(tasks, t, event->signal);

@@ -135,7 +135,8 @@ TEST(the_default_host_name_of_a_slot_never_changes)
 static int is_loop_after(int ends, int64_t life_s, int64_t later_s)
 {
 	struct task_run run = { .started_at = SECOND_NS }, was;
-	struct task t = { .meta.id = "t", .status.run = &run }, old = { .status.run = &was };
+	struct task t = { .meta.id = "t", .service_id = "s", .status.run = &run };
+	struct task old = { .status.run = &was };
 	struct map all;
 	int is_loop;
 
@@ -147,7 +148,7 @@ static int is_loop_after(int ends, int64_t life_s, int64_t later_s)
 		t.meta.updated_at = run.started_at = run.ended_at + MS_NS;
 		crashes_note(&all, &(struct change){ .id = "t", .old = &old, .object = &t });
 	}
-	is_loop = crashes_is_loop(&all, &t, run.started_at + later_s * SECOND_NS);
+	is_loop = crashes_find_loop(&all, &t, run.started_at + later_s * SECOND_NS);
 	map_done_with_values(&all);
 	return is_loop;
 }

@@ -1,0 +1,361 @@
+/* Implements service_rules.h. */
+#include "applets/manager/monitor/service_rules.h"
+#include "applets/manager/api/volume_use.h"
+#include "applets/manager/monitor/crashes.h"
+#include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/orchestrate/loops.h"
+#include "model/doing.h"
+
+enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
+
+enum ailment { AIL_LOOP, AIL_UNHEALTHY, AIL_PAUSED, AIL_STARTING, AIL_UNHEARD, AIL_NONE };
+
+/* A service, and what its tasks tell. Times are the swarm's; 0: there is no such task. */
+struct evidence {
+	const struct volume_rules *out;
+	const struct monitor *monitor;
+	const struct service *service;
+	const char *name;
+	struct pass look; /* changes nothing */
+	struct settings settings;
+	struct service_counts n;
+	const struct task *first[AIL_NONE];
+	uint64_t ailing[AIL_NONE];
+	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
+	int is_serving; /* a task works, and is in no quick crash loop */
+	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
+	int64_t advanced_ns; /* the last start of a task of the current spec */
+	int64_t changed_ns; /* the last change of a task */
+	const char *error; /* the newest one, or NULL */
+	int64_t error_ns;
+};
+
+/* reason may be NULL. */
+static void tell_finding(const struct evidence *e, enum health_severity severity, const char *rule,
+			 const char *text, const char *reason)
+{
+	if (reason && *reason)
+		text = arena_printf(e->look.arena, "%s: %.300s", text, reason);
+	e->out->found(e->out->context, severity, rule, text);
+}
+
+static int is_overdue_since(const struct evidence *e, int64_t since_ns)
+{
+	return e->look.wall_ns - since_ns >= e->settings.alert_after_ns;
+}
+
+static int64_t later_time(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* ---- the tasks ---- */
+
+/* Returns 1 if the stored status may be outdated, as after a power cut. Older nodes do not repeat
+ * it in each session. */
+static int is_task_unheard(const struct evidence *e, const struct task *t)
+{
+	const struct node *n = state_node(e->look.state, t->node_id);
+
+	if (!n || !e->look.sessions || !t->status.container_status)
+		return 0;
+	return n->status.state != NODE_READY ||
+	       !assignments_session(e->look.sessions, t->node_id).id ||
+	       (node_level(n) >= IN_PLACE_LEVEL && !assignments_is_confirmed(e->look.sessions, t));
+}
+
+static enum ailment ailment_of(const struct evidence *e, const struct task *t)
+{
+	if (in_place_is_well(t))
+		return is_task_unheard(e, t) ? AIL_UNHEARD : AIL_NONE;
+	if (!doing_is_up(t))
+		return AIL_NONE;
+	if (t->status.run->activity == ACTIVITY_PAUSED)
+		return AIL_PAUSED;
+	return t->status.run->health == CHECKUP_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
+}
+
+static void note_ailment(struct evidence *e, const struct task *t)
+{
+	const enum crash_loop loop = crashes_find_loop(&e->monitor->crashes, t, e->look.wall_ns);
+	const enum ailment ailment = loop ? AIL_LOOP : ailment_of(e, t);
+
+	e->is_serving |= loop ? loop == LOOP_SLOW : in_place_is_well(t);
+	if (ailment == AIL_NONE)
+		return;
+	if (!e->ailing[ailment]++)
+		e->first[ailment] = t;
+	e->explained += !in_place_is_well(t);
+}
+
+static void note_task_error(struct evidence *e, const struct task *t)
+{
+	const int activity =
+		t->status.run && task_is_active(t) ? t->status.run->activity : ACTIVITY_UP;
+
+	if (activity == ACTIVITY_HELD && e->error_ns < INT64_MAX) {
+		e->error = start_order_again(&e->look, e->service);
+		if (!e->error)
+			e->error = "a container waits for the services that it depends on";
+		e->error_ns = INT64_MAX;
+	} else if (slice_of(t->status.err).len && t->meta.updated_at >= e->error_ns) {
+		e->error = t->status.err;
+		e->error_ns = t->meta.updated_at;
+	} else if (!e->error && activity == ACTIVITY_STOPPED && !in_place_is_stopped(t) &&
+		   !in_place_is_pending(t)) {
+		e->error = "a container was stopped at its engine";
+	}
+}
+
+static void weigh_task(struct evidence *e, const struct task *t)
+{
+	const int64_t due_ns = later_time(t->meta.created_at, t->start_after);
+
+	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
+	if (t->spec_version == e->service->spec_version)
+		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
+	if (task_has_succeeded(t) || volume_use_is_awaited(t))
+		return;
+	note_task_error(e, t);
+	if (!in_place_is_stopped(t) &&
+	    (task_is_active(t) || (task_ended_badly(t) && t->desired_state != TASK_REMOVE)))
+		note_ailment(e, t);
+	if (task_is_active(t) && (!e->waiting_ns || due_ns < e->waiting_ns) &&
+	    (t->status.state <= TASK_PENDING ||
+	     (t->job_iteration && !task_has_begun(t) && is_overdue_since(e, due_ns))))
+		e->waiting_ns = due_ns;
+}
+
+/* ---- the roll-out ---- */
+
+/* Returns the rules of a roll-out that is under way, or NULL. */
+static const struct update_config *find_rollout(const struct service *s)
+{
+	static const struct update_config usual = { .parallelism = 1 };
+	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
+	const struct update_config *given =
+		state == UPDATE_UPDATING ? s->spec.update_config : s->spec.rollback_config;
+
+	if (state != UPDATE_UPDATING && state != UPDATE_ROLLBACK_STARTED)
+		return NULL;
+	return given ? given : &usual;
+}
+
+/* The updater waits for its delay after each task, and watches the last task once more. */
+static int has_rollout_stalled(const struct evidence *e, const struct update_config *c)
+{
+	const int64_t started_ns = e->service->update_status->started_at;
+	const int64_t watch_ns = later_time(time_after(c->delay, SECOND_NS),
+					    c->monitor ? c->monitor : UPDATE_MONITOR_DEFAULT);
+
+	if (e->advanced_ns < started_ns)
+		return is_overdue_since(e, started_ns);
+	return is_overdue_since(e, time_after(time_after(e->advanced_ns, c->delay), watch_ns));
+}
+
+/* Only the managers' own rollback leaves no previous spec. */
+static void judge_update(struct evidence *e, const struct update_status *u)
+{
+	const struct service *s = e->service;
+	const struct update_config *rollout = find_rollout(s);
+	struct service_pass sc = { .turn = &e->look, .service = s };
+	const char *awaited = u->state == UPDATE_UPDATING ? start_order_update(&sc) : NULL;
+	const int has_stalled = rollout && has_rollout_stalled(e, rollout);
+	struct arena *a = e->look.arena;
+
+	if (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED)
+		tell_finding(e, HEALTH_WARNING, "update",
+			     arena_printf(a, "the roll-out of service %s has stopped", e->name),
+			     u->message);
+	else if (u->state >= UPDATE_ROLLBACK_STARTED && !s->previous_spec &&
+		 e->look.wall_ns - s->meta.updated_at < ROLLBACK_S * SECOND_NS)
+		tell_finding(e, HEALTH_WARNING, "update",
+			     arena_printf(a, "service %s was rolled back", e->name),
+			     "its update failed");
+	else if (awaited)
+		tell_finding(e, has_stalled ? HEALTH_WARNING : HEALTH_NOTICE, "update",
+			     arena_printf(a, "the roll-out of service %s waits", e->name), awaited);
+	else if (has_stalled && !e->waiting_ns)
+		tell_finding(
+			e, HEALTH_WARNING, "update",
+			arena_printf(a, "the roll-out of service %s does not advance", e->name),
+			e->error_ns >= u->started_at ? e->error : "a new task is still starting");
+}
+
+/* ---- the replicas ---- */
+
+/* Returns how bad the missing replicas are. A roll-out that advances may always lack some. */
+static enum health_severity rate_shortfall(const struct evidence *e)
+{
+	const struct update_config *rollout = find_rollout(e->service);
+
+	if (e->n.well >= e->n.due ||
+	    !is_overdue_since(e, shortfalls_since(&e->monitor->shortfalls, e->service)))
+		return HEALTH_NOTICE;
+	if (!e->n.well)
+		return HEALTH_CRITICAL;
+	if (rollout && e->n.due - e->n.well <= rollout->parallelism &&
+	    !is_overdue_since(e, e->advanced_ns))
+		return HEALTH_NOTICE;
+	return HEALTH_WARNING;
+}
+
+static void tell_ailment(const struct evidence *e, enum ailment ailment)
+{
+	const enum health_severity severity =
+		e->is_serving && rate_shortfall(e) != HEALTH_CRITICAL ? HEALTH_WARNING :
+									HEALTH_CRITICAL;
+	const struct task *t = e->first[ailment];
+	const struct node *node = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
+	const uint64_t more = e->ailing[ailment] - 1;
+	struct arena *a = e->look.arena;
+	const char *who = arena_printf(a, "%s%s on %s%s", e->name,
+				       t->slot ? arena_printf(a, ".%ju", t->slot) : "",
+				       node ? monitor_node_name(node) : "a removed node",
+				       more ? arena_printf(a, " (and %ju more)", more) : "");
+
+	if (ailment == AIL_LOOP && t->status.run && in_place_is_set(&t->spec))
+		tell_finding(e, severity, "restarts",
+			     arena_printf(a, "%s keeps failing: %ju restarts, last exit status %jd",
+					  who, t->status.run->restarts, t->status.run->exit_code),
+			     t->status.err);
+	else if (ailment == AIL_LOOP)
+		tell_finding(e, severity, "replicas",
+			     arena_printf(a, "the tasks of service %s keep failing", e->name),
+			     e->error);
+	else if (ailment == AIL_UNHEALTHY)
+		tell_finding(e, severity, "unhealthy", arena_printf(a, "%s is unhealthy", who),
+			     t->status.run->health_output);
+	else if (ailment == AIL_PAUSED)
+		tell_finding(e, HEALTH_WARNING, "paused", arena_printf(a, "%s is paused", who),
+			     NULL);
+	else if (ailment == AIL_STARTING)
+		tell_finding(e, rate_shortfall(e), "starting",
+			     arena_printf(a, "%s waits for its health check", who), NULL);
+	else
+		tell_finding(e, HEALTH_NOTICE, "unheard",
+			     arena_printf(a, "%s may have stopped", who),
+			     "its node does not report it");
+}
+
+/* Returns 1 if it has named missing replicas. */
+static int judge_replicas(const struct evidence *e)
+{
+	const struct service_counts *n = &e->n;
+	struct arena *a = e->look.arena;
+
+	/* Alerts know one problem for each rule, and it must not change with each restart. */
+	if (e->first[AIL_LOOP] && !in_place_is_set(&e->first[AIL_LOOP]->spec))
+		return 1;
+	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped)
+		tell_finding(e, HEALTH_NOTICE, "replicas",
+			     arena_printf(a, "service %s runs nowhere", e->name),
+			     "no node suits it");
+	if (n->well + e->explained >= n->due)
+		return 0;
+	tell_finding(e, rate_shortfall(e), "replicas",
+		     arena_printf(a, "service %s runs %ju of %ju replicas", e->name, n->running,
+				  n->due > n->desired ? n->due : n->desired),
+		     e->error);
+	return 1;
+}
+
+/* ---- jobs ---- */
+
+/* Returns 1 if the task's end is a result of the job. While a scheduled job runs again, the run
+ * before counts, too: that one has also failed if the schedule had to replace it. */
+static int is_job_result(const struct evidence *e, const struct task *t)
+{
+	const struct service *s = e->service;
+
+	if (task_is_of_run(s, t))
+		return task_ended_by_itself(t);
+	return e->settings.schedule.is_set && e->n.active && t->spec_version == s->spec_version &&
+	       t->job_iteration && *t->job_iteration + 1 == s->job_status->iteration;
+}
+
+/* Returns 1 if the last result of a slot or node is a failure. */
+static int judge_job(const struct evidence *e)
+{
+	const struct task *failed = NULL;
+	struct state_tasks it;
+	struct map last; /* slot or node -> task */
+
+	map_init(&last);
+	for (const struct task *t = state_service_tasks(e->look.state, e->service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
+		const struct task *other = map_get(&last, place);
+
+		if (is_job_result(e, t) && (!other || other->meta.created_at < t->meta.created_at))
+			map_set(&last, place, (void *)(uintptr_t)t);
+	}
+	for (struct map_entry *entry = map_first(&last); entry; entry = map_next(entry)) {
+		if (!task_has_succeeded(entry->value))
+			failed = entry->value;
+	}
+	map_done(&last);
+	if (failed)
+		tell_finding(e, HEALTH_WARNING, "job",
+			     arena_printf(e->look.arena, "job %s has failed", e->name),
+			     task_ended_by_itself(failed) ?
+				     failed->status.err :
+				     "its last run was stopped before its end");
+	return failed != NULL;
+}
+
+/* An operator who lets the swarm skip missed runs gets no alert for them. */
+static void judge_schedule(const struct evidence *e)
+{
+	const struct service *s = e->service;
+	const int64_t since_ns = e->n.active ? s->job_status->last_execution :
+					       later_time(s->meta.updated_at, e->changed_ns);
+	const int64_t due_ns = job_next_run(&e->look, &e->settings.schedule.cron, since_ns);
+	const int is_skipped = !e->n.active && e->settings.schedule_missed == MISSED_SKIP;
+	char due[TIME_TEXT_MAX];
+
+	if (!due_ns || !is_overdue_since(e, due_ns))
+		return;
+	time_format(due_ns, due);
+	tell_finding(e, is_skipped ? HEALTH_NOTICE : HEALTH_WARNING, "schedule",
+		     arena_printf(e->look.arena, "job %s has missed its run of %s", e->name, due),
+		     e->n.active ? "the run before has not ended" : NULL);
+}
+
+void service_rules_judge(const struct volume_rules *out, const struct monitor *m,
+			 const struct service *s)
+{
+	const struct container_spec *container = s->spec.task_template.container_spec;
+	const struct api_context *turn = out->turn;
+	struct evidence e = { .out = out, .monitor = m, .service = s, .name = s->spec.name };
+	struct state_tasks it;
+
+	e.look = (struct pass){ .state = turn->state,
+				.arena = turn->arena,
+				.sessions = turn->dispatch,
+				.wall_ns = turn->wall_ns,
+				.ahead_ns = turn->wall_ns - turn->clock_ns };
+	e.settings = settings_of_service(&s->spec);
+	e.n = service_count(turn->state, s);
+	e.explained = volume_rules_service(out, s, e.n.running);
+	if (container && settings_of_container(container).is_one_off)
+		return; /* `compose run` tells its user */
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_of_run(s, t))
+			weigh_task(&e, t);
+	}
+	if (s->update_status)
+		judge_update(&e, s->update_status);
+	for (enum ailment i = 0; i < AIL_NONE; i++) {
+		if (e.first[i])
+			tell_ailment(&e, i);
+	}
+	if (s->job_status && e.settings.schedule.is_set)
+		judge_schedule(&e);
+	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)) && e.waiting_ns)
+		tell_finding(
+			&e, is_overdue_since(&e, e.waiting_ns) ? HEALTH_WARNING : HEALTH_NOTICE,
+			"waiting", arena_printf(turn->arena, "a task of %s cannot start", e.name),
+			e.error);
+}

@@ -1,0 +1,14 @@
+/* service_rules.h - the rules of `health` about a service. Pure.
+ *
+ * They ask for evidence of what should be true: each replica works and stays up, and its node says
+ * so; the roll-out advances; the job has run when it was due, and has completed. Whatever lacks
+ * that evidence is named. A known cause only improves the words, or brings the alert sooner.
+ */
+#ifndef SB_APPLETS_MANAGER_MONITOR_SERVICE_RULES_H
+#define SB_APPLETS_MANAGER_MONITOR_SERVICE_RULES_H
+#include "applets/manager/monitor/volume_rules.h"
+
+/* Passes the service's problems to out->found, also those of volume_rules_service. */
+void service_rules_judge(const struct volume_rules *out, const struct monitor *m,
+			 const struct service *s);
+#endif

@@ -1,0 +1,58 @@
+/* Implements shortfalls.h. A log entry may change hundreds of tasks, and counts them only once. */
+#include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/api/private.h"
+#include "base/mem.h"
+
+struct shortfall {
+	int64_t since_ns; /* 0: the service has its replicas */
+	uint64_t counted_index; /* of the log */
+};
+
+static void count_shortfall(struct map *all, const struct state *state, const struct service *s,
+			    int64_t now_ns)
+{
+	struct shortfall *known = map_get(all, slice_of(s->meta.id));
+
+	if (s->job_status || (known && known->counted_index == state->applied))
+		return;
+	const struct service_counts n = service_count(state, s);
+
+	if (!known) {
+		known = mem_new(sizeof(*known));
+		map_set(all, slice_of(s->meta.id), known);
+	}
+	known->counted_index = state->applied;
+	if (n.well >= n.due)
+		known->since_ns = 0;
+	else if (!known->since_ns)
+		known->since_ns = now_ns;
+}
+
+void shortfalls_note(struct map *all, const struct state *state, const struct change *change)
+{
+	const char *id = change->kind == OBJECT_SERVICE ? change->id : change->service_id;
+	const struct service *s = id ? state_service(state, id) : NULL;
+
+	if (s)
+		count_shortfall(all, state, s, change->time_ns);
+	else if (id)
+		mem_free(map_remove(all, slice_of(id)));
+}
+
+void shortfalls_restart(struct map *all, const struct state *state)
+{
+	map_done_with_values(all);
+	map_init(all);
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		count_shortfall(all, state, s, s->meta.created_at);
+	}
+}
+
+int64_t shortfalls_since(const struct map *all, const struct service *s)
+{
+	const struct shortfall *known = map_get(all, slice_of(s->meta.id));
+
+	return known && known->since_ns ? known->since_ns : s->meta.created_at;
+}
