@@ -170,7 +170,8 @@ static void manager_open(struct nodes *s, int i)
 	m->swarm = s;
 	m->port_handler =
 		(struct cluster_port_handler){ m, on_fixture_hello, on_fixture_manager,
-					       on_fixture_agent, on_draw, on_fixture_enrol, NULL };
+					       on_fixture_agent, on_draw,
+					       .enrol = on_fixture_enrol };
 	m->agents_handler = (struct agent_server_handler){ m, on_draw, on_fixture_up,
 							   on_fixture_down, on_fixture_message };
 	buf_init(&m->story, 1 << 16);
