@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "scenario.h"
+#include "check_health.h"
 #include "check_tasks.h"
 #include "model/settings.h"
 
@@ -131,14 +132,15 @@ static void add_mode(struct sim *sim, struct buf *b, int slot)
 			   "\"MaxConcurrent\":%u}}", count, (unsigned)sim_between(sim, 1, 3));
 	else
 		buf_printf(b, ",\"Mode\":{\"Replicated\":{\"Replicas\":%u}}", count);
+	buf_add_str(b, ",\"Labels\":{\"" ALERT_AFTER_LABEL "\":\"" CHECK_HEALTH_AFTER "\"");
 	if (slot == SERVICE_REBALANCED)
-		buf_add_str(b, ",\"Labels\":{\"" REBALANCE_LABEL "\":\"30\"}");
+		buf_add_str(b, ",\"" REBALANCE_LABEL "\":\"30\"");
 	if (slot == SERVICE_WITH_VOLUME && !strstr(buf_str(b), "Global") && count % 4)
-		buf_add_str(b, ",\"Labels\":{\"" COPY_LABEL "\":\"10s\",\"" COPY_WAIT_LABEL
-			    "\":\"1s\"}");
+		buf_add_str(b, ",\"" COPY_LABEL "\":\"10s\",\"" COPY_WAIT_LABEL "\":\"1s\"");
 	if (slot == SERVICE_SCALED && sim->plan.load)
-		buf_printf(b, ",\"Labels\":{\"" AUTOSCALE_LABEL "\":\"1-%d:cpu=%d\"}", SCALED_MAX,
+		buf_printf(b, ",\"" AUTOSCALE_LABEL "\":\"1-%d:cpu=%d\"", SCALED_MAX,
 			   SCALED_TARGET);
+	buf_add_char(b, '}');
 }
 
 /* Two of three specs that need not start limit their nodes. check_tasks.c checks each placement. */

@@ -15,6 +15,9 @@ static void act_on_container(struct host *host, struct container *c, const char 
 	} else if (strcmp(what, "started") == 0) {
 		engine_started(host, c);
 		engine_event(host, c, "start");
+	} else if (strcmp(what, "paused") == 0 || strcmp(what, "unpaused") == 0) {
+		c->is_paused = strcmp(what, "paused") == 0;
+		engine_event(host, c, c->is_paused ? "pause" : "unpause");
 	} else if (strcmp(what, "restarted") == 0) {
 		shares_restart(host, c);
 	} else {

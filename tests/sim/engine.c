@@ -657,6 +657,7 @@ void engine_started(struct host *host, struct container *c)
 void engine_ended(struct host *host, struct container *c, int code)
 {
 	c->state = EXITED;
+	c->is_paused = 0;
 	c->exit_code = code;
 	c->ended_us = host->sim->now_us;
 	c->ended_ns = (uint64_t)host_wall_ns(host);

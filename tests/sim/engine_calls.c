@@ -245,7 +245,8 @@ static int container_inspect(struct answer *r, struct container *c)
 	json_put_str(&w, "Name", c->name);
 	json_write_key(&w, "State");
 	json_open_object(&w);
-	json_put_str(&w, "Status", states[c->state]);
+	json_put_str(&w, "Status", c->is_paused ? "paused" : states[c->state]);
+	json_put_bool(&w, "Paused", c->is_paused);
 	json_put_i64(&w, "Pid", c->state == RUNNING ? (int64_t)shares_pid(c) : 0);
 	json_put_i64(&w, "ExitCode", c->exit_code);
 	put_engine_time(&w, "StartedAt", c->started_ns);
@@ -253,7 +254,7 @@ static int container_inspect(struct answer *r, struct container *c)
 	if (c->health != NO_CHECK) {
 		json_write_key(&w, "Health");
 		json_open_object(&w);
-		json_put_str(&w, "Status", healths[c->health]);
+		json_put_str(&w, "Status", healths[c->is_paused ? UNHEALTHY : c->health]);
 		json_put_i64(&w, "FailingStreak", c->health == UNHEALTHY ? 3 : 0);
 		json_write_key(&w, "Log");
 		json_write_raw(&w, slice_of(c->health == UNHEALTHY ?

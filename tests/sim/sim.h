@@ -93,7 +93,7 @@ struct container {
 	uint64_t mark;		/* the client's mark in the spec */
 	enum life state;
 	enum health health;
-	int exit_code, app, image_version;	/* the last two: see images.h */
+	int is_paused, exit_code, app, image_version;	/* the last two: see images.h */
 	uint64_t ended_us, started_ns, ended_ns;	/* the last two by its host's clock */
 	uint64_t measured_us;	/* when its usage was last asked for */
 	int64_t cpu_ns;		/* what it had used then */

@@ -117,7 +117,7 @@ static void weigh_task(struct evidence *e, const struct task *t)
 	if (task_has_succeeded(t) || volume_use_is_awaited(t))
 		return;
 	note_task_error(e, t);
-	if (!in_place_is_stopped(t) &&
+	if (!in_place_is_at_rest(t) &&
 	    (task_is_active(t) || (task_ended_badly(t) && t->desired_state != TASK_REMOVE)))
 		note_ailment(e, t);
 	if (task_is_active(t) && (!e->waiting_ns || due_ns < e->waiting_ns) &&

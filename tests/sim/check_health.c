@@ -1,0 +1,257 @@
+/* Implements check_health.h. */
+#include "check_health.h"
+#include <stdio.h>
+#include "applets/manager/monitor/private.h"
+#include "applets/manager/private.h"
+#include "check_tasks.h"
+#include "model/settings.h"
+
+enum {
+	NEWS_S = 10, /* the leader may need so long to learn of an end, or of a silent node */
+	PAUSE_EVERY_S = 17,
+	PAUSE_S = 35,
+	WATCHED_MAX = 32,
+	ANSWER_MAX = 1 << 20,
+};
+
+static struct watched_service {
+	char id[ID_LEN + 1];
+	int64_t lacking_s, calm_s; /* the second: of these, after the last fault */
+	int64_t unnamed_s;
+} watched[WATCHED_MAX];
+
+/* Returns the leader's list, or NULL without a leader that answers. */
+static const struct json *ask_leader_problems(struct sim *sim, struct arena *a)
+{
+	struct host *leader = seen_leader(sim);
+	const struct json *root = NULL;
+	struct api_context turn;
+	struct json_writer w;
+	struct buf out;
+
+	if (!leader || !leader->manager->lead || !manager_is_ready(leader->manager) ||
+	    leader->applied != sim->checks.committed_count)
+		return NULL;
+	struct manager *m = leader->manager;
+	const struct event now = { .now_ms = host_now_ms(leader),
+				   .wall_ns = host_wall_ns(leader) + m->ahead_ns };
+
+	step_api_turn(&(struct step){ .m = m, .ev = &now }, &turn, NULL);
+	turn.arena = a;
+	buf_init(&out, ANSWER_MAX);
+	json_begin(&w, &out);
+	health_write(&(struct call){ .api = &m->api, .turn = &turn }, &w);
+	if (json_parse(a, arena_copy(a, buf_slice(&out)), &root, NULL) < 0)
+		sim_fail(sim, "health is no JSON");
+	buf_done(&out);
+	return json_get(root, "problems");
+}
+
+static int problem_has(const struct json *p, const char *key, const char *value)
+{
+	return slice_is(json_string(json_get(p, key)), value);
+}
+
+/* Counts the containers that have worked since the last look. */
+static uint64_t count_working(struct sim *sim, const struct service *s)
+{
+	uint64_t count = 0;
+
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		for (const struct container *c = host->engine.containers; c && !host->exited;
+		     c = c->next)
+			count += strcmp(c->service, s->meta.id) == 0 && !c->is_paused &&
+				 (c->health == NO_CHECK || c->health == HEALTHY) &&
+				 (c->state == RUNNING ||
+				  (c->state == EXITED && c->ended_us + SECOND >= sim->now_us));
+	}
+	return count;
+}
+
+static int has_successor(const struct state *state, const struct task *t)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_service_tasks(state, t->service_id, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->slot == t->slot && o->meta.created_at > t->meta.created_at &&
+		    (t->slot || strcmp(o->node_id, t->node_id) == 0))
+			return 1;
+	}
+	return 0;
+}
+
+/* A program that has done its work, and is not to be restarted, needs no container. */
+static uint64_t count_wanted(const struct state *state, const struct service *s)
+{
+	uint64_t count = s->spec.mode.replicated ? *s->spec.mode.replicated->replicas : 0;
+	struct state_tasks it;
+
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e && s->spec.mode.global;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		count += n->spec.availability == AVAILABILITY_ACTIVE &&
+			 n->status.state == NODE_READY;
+	}
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t && count;
+	     t = state_tasks_next(&it))
+		count -= task_has_succeeded(t) && !has_successor(state, t);
+	return count;
+}
+
+static int is_rolling_out(const struct service *s)
+{
+	return s->update_status && (s->update_status->state == UPDATE_UPDATING ||
+				    s->update_status->state == UPDATE_ROLLBACK_STARTED);
+}
+
+static int64_t patience_s_of(const struct service *s)
+{
+	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
+}
+
+/* What `health` says about roll-outs or copies does not tell that replicas are missing. */
+static void demand_naming(struct sim *sim, struct watched_service *w, const struct service *s,
+			  const struct json *problems)
+{
+	int is_named = 0, has_alert = 0;
+
+	for (const struct json *p = json_first(problems); p; p = json_next(p)) {
+		if (!problem_has(p, "object", w->id) || problem_has(p, "rule", "update") ||
+		    problem_has(p, "rule", "copy"))
+			continue;
+		is_named = 1;
+		has_alert |= !problem_has(p, "severity", "notice");
+	}
+	w->unnamed_s = is_named ? 0 : w->unnamed_s + 1;
+	if (w->unnamed_s <= NEWS_S && (has_alert || w->calm_s <= patience_s_of(s) + NEWS_S))
+		return;
+	check_tasks_trace(sim);
+	sim_fail(sim, "%s has lacked working containers for %jd s, and health has %s", s->spec.name,
+		 w->lacking_s, is_named ? "only a notice" : "no word of it");
+}
+
+static void watch_services(struct sim *sim, struct arena *a)
+{
+	struct watched_service before[WATCHED_MAX], *w = watched;
+	const struct json *problems = NULL;
+
+	memcpy(before, watched, sizeof(watched));
+	memset(watched, 0, sizeof(watched));
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE);
+	     e && w < watched + WATCHED_MAX; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const uint64_t working = count_working(sim, s);
+
+		if (working >= count_wanted(&sim->checks.shadow, s))
+			continue;
+		(void)snprintf(w->id, sizeof(w->id), "%s", s->meta.id); /* it fits */
+		for (const struct watched_service *o = before; o < before + WATCHED_MAX; o++) {
+			if (strcmp(o->id, w->id) == 0)
+				*w = *o;
+		}
+		/* A roll-out may lack one replica after the other. */
+		w->calm_s = sim->faults || (working && is_rolling_out(s)) ? 0 : w->calm_s + 1;
+		if (++w->lacking_s > patience_s_of(s) - NEWS_S) {
+			problems = problems ? problems : ask_leader_problems(sim, a);
+			if (problems)
+				demand_naming(sim, w, s, problems);
+		}
+		w++;
+	}
+}
+
+static void unpause_container(struct sim *sim, struct happening *h)
+{
+	(void)sim;
+	for (struct container *c = h->host->engine.containers; c; c = c->next) {
+		if (c->serial == h->id && c->is_paused) {
+			c->is_paused = 0;
+			engine_event(h->host, c, "unpause");
+		}
+	}
+}
+
+static void pause_some_container(struct sim *sim)
+{
+	struct host *host = &sim->hosts[rng_below(&sim->rng, (uint64_t)sim->host_count)];
+	struct container *c = host->engine.containers;
+
+	while (c && (c->state != RUNNING || !*c->task))
+		c = c->next;
+	if (!c || host->engine.away)
+		return;
+	c->is_paused = 1;
+	engine_event(host, c, "pause");
+	sim_at_host(host, 1, (uint64_t)PAUSE_S * SECOND, unpause_container, NULL)->id = c->serial;
+}
+
+static void look_at_health(struct sim *sim, struct happening *h)
+{
+	struct arena a;
+
+	(void)h;
+	arena_init(&a);
+	watch_services(sim, &a);
+	arena_done(&a);
+	/* A swarm of an older level cannot store a pause. */
+	if (sim->faults && !sim->plan.is_mixed && sim->seed % 3 == 0 &&
+	    rng_chance(&sim->rng, 1, PAUSE_EVERY_S))
+		pause_some_container(sim);
+	sim_at(sim, SECOND, look_at_health, NULL);
+}
+
+void check_health_start(struct sim *sim)
+{
+	memset(watched, 0, sizeof(watched));
+	if (sim->plan.services && !sim->plan.has_volumes)
+		sim_at(sim, SECOND, look_at_health, NULL);
+}
+
+void check_health_linger(struct sim *sim)
+{
+	int64_t wait_s = 0;
+
+	for (const struct watched_service *w = watched; w < watched + WATCHED_MAX; w++) {
+		const struct service *s = state_service(&sim->checks.shadow, w->id);
+
+		if (s && patience_s_of(s) + NEWS_S + 1 - w->calm_s > wait_s)
+			wait_s = patience_s_of(s) + NEWS_S + 1 - w->calm_s;
+	}
+	sim_pass(sim, (uint64_t)wait_s * SECOND);
+}
+
+/* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */
+static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
+{
+	const struct state *state = &sim->checks.shadow;
+	const struct service *s = state_service(state, json_text(a, p, "object"));
+
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (problem_has(p, "object", host->node_id))
+			return host->exited;
+	}
+	if (problem_has(p, "rule", "update"))
+		return s->update_status->state == UPDATE_ROLLBACK_COMPLETED;
+	if (problem_has(p, "rule", "quorum"))
+		return sim->checks.config.count == 2;
+	return problem_has(p, "rule", "volume-loss");
+}
+
+int check_health_is_silent(struct sim *sim, char why[256])
+{
+	struct arena a;
+
+	arena_init(&a);
+	const struct json *problems = ask_leader_problems(sim, &a), *p = json_first(problems);
+
+	while (p && is_lasting_fact(sim, &a, p))
+		p = json_next(p);
+	check_explain(why, "all has healed, but health says: %.200s",
+		      p ? json_text(&a, p, "text") : "no leader");
+	const int is_silent = problems && !p;
+
+	arena_done(&a);
+	return is_silent;
+}

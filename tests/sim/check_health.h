@@ -1,0 +1,19 @@
+/* check_health.h - the invariant of `health`, in the runs with services. Pure.
+ *
+ * The engines say what works, not the managers. If a service has lacked working containers for
+ * longer than its alert-after, the leader names it; once no fault keeps news from the leader, with
+ * an alert. When all has healed, the leader is silent. These runs also pause containers.
+ */
+#ifndef SB_TESTS_SIM_CHECK_HEALTH_H
+#define SB_TESTS_SIM_CHECK_HEALTH_H
+#include "sim.h"
+
+#define CHECK_HEALTH_AFTER "10s" /* the alert-after of the users' services */
+
+/* Checks each second from now on. */
+void check_health_start(struct sim *sim);
+/* Lets so much time pass that each service that lacks containers must have its alert. */
+void check_health_linger(struct sim *sim);
+/* Returns 1 if the leader names nothing but lasting facts; else fills why. */
+int check_health_is_silent(struct sim *sim, char why[256]);
+#endif
