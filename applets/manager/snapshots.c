@@ -92,6 +92,8 @@ int manager_recovered(struct manager *m, struct errmsg *msg)
 	err = state_load_end(&m->loader, msg);
 	if (err == 0 && m->state.applied != m->raft.snapshot_index)
 		err = errmsg_set(msg, ERR_CORRUPT, "its state belongs to another log entry");
+	if (err == 0)
+		monitor_restart(m->api.monitor, &m->state);
 	if (err == ERR_UNSUPPORTED)
 		return err;
 	return err < 0 ? errmsg_prefix(msg, ERR_CORRUPT, "snapshot") : 0;

@@ -34,7 +34,8 @@ static const struct json *ask_leader_problems(struct sim *sim, struct arena *a)
 		return NULL;
 	struct manager *m = leader->manager;
 	const struct event now = { .now_ms = host_now_ms(leader),
-				   .wall_ns = host_wall_ns(leader) + m->ahead_ns };
+				   .wall_ns = m->time_ns +
+					      (int64_t)(host_now_ms(leader) - m->time_ms) * MS_NS };
 
 	step_api_turn(&(struct step){ .m = m, .ev = &now }, &turn, NULL);
 	turn.arena = a;
@@ -81,22 +82,34 @@ static int has_successor(const struct state *state, const struct task *t)
 	return 0;
 }
 
-/* A program that has done its work, and is not to be restarted, needs no container. */
-static uint64_t count_wanted(const struct state *state, const struct service *s)
+static uint64_t count_fit_nodes(const struct state *state)
 {
-	uint64_t count = s->spec.mode.replicated ? *s->spec.mode.replicated->replicas : 0;
-	struct state_tasks it;
+	uint64_t count = 0;
 
-	for (struct map_entry *e = state_first(state, OBJECT_NODE); e && s->spec.mode.global;
-	     e = map_next(e)) {
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
 		count += n->spec.availability == AVAILABILITY_ACTIVE &&
 			 n->status.state == NODE_READY;
 	}
+	return count;
+}
+
+/* A program that has done its work, or that its user has stopped, needs no container. */
+static uint64_t count_wanted(const struct state *state, const struct service *s)
+{
+	uint64_t count = s->spec.mode.replicated ? *s->spec.mode.replicated->replicas : 0;
+	struct state_tasks it;
+
+	if (s->spec.mode.global)
+		count = count_fit_nodes(state);
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t && count;
-	     t = state_tasks_next(&it))
-		count -= task_has_succeeded(t) && !has_successor(state, t);
+	     t = state_tasks_next(&it)) {
+		const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+
+		count -= (task_has_succeeded(t) || (wish && wish->kind == WISH_STOP)) &&
+			 !has_successor(state, t);
+	}
 	return count;
 }
 
@@ -128,6 +141,10 @@ static void demand_naming(struct sim *sim, struct watched_service *w, const stru
 	if (w->unnamed_s <= NEWS_S && (has_alert || w->calm_s <= patience_s_of(s) + NEWS_S))
 		return;
 	check_tasks_trace(sim);
+	for (const struct json *p = json_first(problems); p; p = json_next(p))
+		sim_trace(sim, "health: %.*s: %.*s",
+			  SLICE_ARGS(json_string(json_get(p, "severity"))),
+			  SLICE_ARGS(json_string(json_get(p, "text"))));
 	sim_fail(sim, "%s has lacked working containers for %jd s, and health has %s", s->spec.name,
 		 w->lacking_s, is_named ? "only a notice" : "no word of it");
 }
@@ -229,14 +246,17 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 	const struct service *s = state_service(state, json_text(a, p, "object"));
 
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		if (problem_has(p, "object", host->node_id))
+		if (*host->node_id && problem_has(p, "object", host->node_id))
 			return host->exited;
 	}
 	if (problem_has(p, "rule", "update"))
-		return s->update_status->state == UPDATE_ROLLBACK_COMPLETED;
+		return !is_rolling_out(s) && s->update_status->state != UPDATE_COMPLETED;
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
-	return problem_has(p, "rule", "volume-loss");
+	if (problem_has(p, "rule", "copy"))
+		return count_fit_nodes(state) < 2;
+	/* No host has such a node: the answer to its join was lost. */
+	return problem_has(p, "rule", "node") || problem_has(p, "rule", "volume-loss");
 }
 
 int check_health_is_silent(struct sim *sim, char why[256])

@@ -38,8 +38,10 @@ static void count_resting(const struct state *state, const struct service *s,
 		struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
 		const struct task *other = map_get(&newest, place);
 
+		/* With start-first, a task may outlast a newer one. */
 		if (t->desired_state == TASK_REMOVE ||
-		    (other && other->meta.created_at > t->meta.created_at))
+		    (other && (task_is_active(other) != task_is_active(t) ? task_is_active(other) :
+			       other->meta.created_at > t->meta.created_at)))
 			continue;
 		map_set(&newest, place, (void *)(uintptr_t)t);
 	}

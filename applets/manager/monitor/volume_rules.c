@@ -160,7 +160,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 				 "volume %s%s. 'swarmbox volume forget %s --warnings' ends this "
 				 "warning",
 				 v->name, give_reason(r, v->err), v->name));
-	if (v->copy && !v->copy->is_final && !v->move && !v->arrival)
+	if (v->copy && !v->copy->is_final && !v->move && !v->arrival && (!home || home->is_seen))
 		judge_last_copy(r, v);
 }
 
