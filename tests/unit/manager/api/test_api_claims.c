@@ -25,8 +25,17 @@ static const char *with_double_quotes(char *json)
 
 #define JSON(...) with_double_quotes(arena_printf(&fake.arena, __VA_ARGS__))
 
+static void set_claims_node(int level)
+{
+	api_fake_put(&fake, OBJECT_NODE,
+		     JSON("{'ID':'node1','Version':{'Index':%ju},'Description':{"
+			  "'Hostname':'host1','SwarmboxVersion':'v','SwarmboxLevel':%d}}",
+			  state_node(&fake.state, "node1")->meta.version, level));
+}
+
 static void set_claims_swarm(int level, const char *labels)
 {
+	set_claims_node(level);
 	api_fake_put(&fake, OBJECT_CLUSTER,
 		     JSON("{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
 			  "'Spec':{'Name':'default','Labels':{%s}}}",
@@ -437,7 +446,8 @@ TEST(buffering_works_or_the_deploy_names_its_limit)
 #define BUFFERING(max) \
 	RULE("Host(`a`)") \
 	USES("b") ",'traefik.http.middlewares.b.buffering.maxRequestBodyBytes':'" max "'"
-	begin_claims_swarm(2, "");
+	begin_claims_swarm(3, "");
+	set_claims_node(2);
 	CHECK(strstr(deploy_claiming("web", BUFFERING("1000")), "buffers nothing"));
 	set_claims_swarm(3, "");
 	CHECK(!find_claimed_pool("a", "/")->route->set.buffer);
