@@ -134,9 +134,20 @@ static void remove_owners_headers(const struct strings *lines, struct buf *out)
 	}
 }
 
-static int is_owners_setting(const char *family, const struct labels *owners)
+/* A port shows the best of its certificates for a name, also to the owner's clients. */
+static int needs_owners_certificate(const struct lb_settings *guest,
+				    const struct lb_settings *owner)
+{
+	for (uint32_t i = 0; i < guest->host.count && guest->certificate.count; i++)
+		if (!strings_have(&owner->host, guest->host.items[i]))
+			return 0;
+	return owner->certificate.count > 0;
+}
+
+static int is_owners_setting(const char *family, const struct labels *owners, int with_tls)
 {
 	return http_list_has(SLICE(OWNERS_ALONE), family) ||
+	       (with_tls && http_list_has(SLICE("certificate,acme"), family)) ||
 	       (http_list_has(SLICE(BINDING), family) &&
 		has_route_line(owners, strcmp(family, "redirect") == 0 ? "certificate" : family));
 }
@@ -146,6 +157,7 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 {
 	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
 	int is_pooled = strcmp(guest->match, owner->match) == 0;
+	int with_tls = !is_pooled && needs_owners_certificate(&guest->set, &owner->set);
 	int fits = (guest->set.passthrough > 0) == (owner->set.passthrough > 0) &&
 		   guest->set.mode.value == owner->set.mode.value;
 	struct buf text;
@@ -154,7 +166,7 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 	remove_owners_headers(&owner->set.request_header, &text);
 	remove_owners_headers(&owner->set.request_header_secret, &text);
 	for (const struct label *l = own.items; l < own.items + own.count; l++) {
-		int yields = is_owners_setting(l->key, &owners);
+		int yields = is_owners_setting(l->key, &owners, with_tls);
 
 		if (!yields)
 			buf_printf(&text, "%s\n", l->value);
@@ -168,9 +180,10 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 	for (const struct label *l = owners.items; l < owners.items + owners.count; l++) {
 		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&own, l->key))
 			fits &= has_route_line(&own, l->value);
-		if (is_owners_setting(l->key, &owners) || strcmp(l->key, "response-header") == 0 ||
-		    (!is_pooled && !guest->set.certificate.count &&
-		     http_list_has(SLICE("certificate,acme,listen-tls"), l->key)))
+		if (is_owners_setting(l->key, &owners, with_tls) ||
+		    strcmp(l->key, "response-header") == 0 ||
+		    (with_tls && !has_route_line(&own, "listen-tls") &&
+		     strcmp(l->key, "listen-tls") == 0))
 			buf_printf(&text, "%s\n", l->value);
 	}
 	const char *result = fits && !text.failed ? arena_str(a, buf_slice(&text)) : NULL;

@@ -331,6 +331,7 @@ void labelled_served(struct arena *a, const struct service *service,
 	int err = list_spec_routes(&j, is_marked, &out->texts, &out->refusal);
 	struct errmsg first = out->refusal;
 
+	for_service.user = traefik_labels_party(a, service);
 	for_service.may_buffer = service->has_new_nodes;
 	if (is_marked)
 		add_traefik_routes(&j, &groups, &for_service);

@@ -3,6 +3,7 @@
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
+#include "applets/routes/traefik/labels.h"
 #include "codec/netmap.h"
 #include "model/settings.h"
 
@@ -21,7 +22,8 @@ void route_records_done(struct route_records *r)
 
 static int is_apart_from_routes(const struct service *s)
 {
-	return !s || (!labelled_has_routes(&s->spec) && !labelled_is_traefik(&s->spec));
+	return !s || (!labelled_has_routes(&s->spec) && !labelled_is_traefik(&s->spec) &&
+		      !traefik_labels_has(&s->spec, "traefik."));
 }
 
 static int may_change_claims(const struct service *old, const struct service *new)
@@ -33,7 +35,7 @@ static int may_change_claims(const struct service *old, const struct service *ne
 	struct service_spec unscaled = new->spec;
 
 	unscaled.mode = old->spec.mode;
-	return old->claim_turn != new->claim_turn ||
+	return old->claim_turn != new->claim_turn || old->has_new_nodes != new->has_new_nodes ||
 	       old->has_traefik_routes != new->has_traefik_routes ||
 	       routing_is_traefik(old) != routing_is_traefik(new) ||
 	       !model_equal(&service_spec_table, &old->spec, &unscaled);

@@ -31,6 +31,8 @@ static void share_service(struct arena *a, const struct state *s, const struct s
 		addresses = auth_server_addresses(a, &service->spec);
 	traefik_labels_share(a, &service->spec, shared);
 	complete_definitions(a, s, service, shared, first);
+	for (uint32_t i = first; i < shared->count; i++)
+		shared->definitions[i].party = traefik_labels_party(a, service);
 	for (uint32_t i = 0; i < addresses.count; i++) {
 		const char *written = addresses.items[i];
 		const char *meant = auth_server_complete(a, s, service, written, 0);

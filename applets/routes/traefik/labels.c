@@ -249,6 +249,7 @@ void traefik_labels_define(struct arena *a, const struct labels *all, const char
 				kind,
 				arena_printf(a, "%.*s%s", SLICE_ARGS(name), is_file ? "@file" : ""),
 				origin,
+				{ NULL, 0 },
 				{ items, options.count },
 			};
 		}
@@ -321,17 +322,38 @@ const char *traefik_labels_find_unused(struct arena *a, const struct service_spe
 	return NULL;
 }
 
+struct traefik_party traefik_labels_party(struct arena *a, const struct service *service)
+{
+	const char *stack = labels_get(&service->spec.labels, "com.docker.stack.namespace");
+
+	return (struct traefik_party){ stack ? arena_str(a, slice_of(stack)) : NULL,
+				       service->has_new_nodes || service->claim_turn };
+}
+
+static int is_of_users_stack(const struct traefik_shared *shared,
+			     const struct traefik_definition *d)
+{
+	return shared->user.stack && slice_is(slice_of(d->party.stack), shared->user.stack);
+}
+
 int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
 			const char *name, const struct traefik_definition **found,
 			struct errmsg *msg)
 {
 	const struct traefik_definition *last = NULL;
 	const char *noun = definition_kinds[kind].noun;
+	int has_own = 0;
 
+	for (uint32_t i = 0; i < shared->count; i++)
+		has_own |= shared->definitions[i].kind == kind &&
+			   is_of_users_stack(shared, &shared->definitions[i]) &&
+			   slice_is_nocase(slice_of(name), shared->definitions[i].name);
 	for (uint32_t i = 0; i < shared->count; i++) {
 		const struct traefik_definition *d = &shared->definitions[i];
 
-		if (d->kind != kind || !slice_is_nocase(slice_of(name), d->name))
+		if (d->kind != kind || !slice_is_nocase(slice_of(name), d->name) ||
+		    (has_own && !is_of_users_stack(shared, d) &&
+		     (shared->user.is_new || d->party.is_new)))
 			continue;
 		if (last && !traefik_labels_equal(&last->options, &d->options))
 			return errmsg_set(msg, ERR_AMBIGUOUS,

@@ -47,10 +47,20 @@ enum traefik_kind {
 	TRAEFIK_KINDS,
 };
 
+/* A service that defines or uses a name. */
+struct traefik_party {
+	const char *stack; /* NULL: none */
+	int is_new; /* deployed at level 3 */
+};
+
+/* Returns a service's party, in a. */
+struct traefik_party traefik_labels_party(struct arena *a, const struct service *service);
+
 struct traefik_definition {
 	enum traefik_kind kind;
 	const char *name;
 	const char *origin; /* "service NAME" or "config NAME" */
+	struct traefik_party party;
 	struct labels options; /* as "basicauth.users" */
 };
 
@@ -63,6 +73,7 @@ struct traefik_shared {
 	struct traefik_definition *definitions;
 	uint32_t count;
 	int may_buffer; /* set for one service: all nodes know the setting "buffer" */
+	struct traefik_party user; /* likewise */
 	struct strings domains; /* the tls.domains of all routers */
 	struct strings used; /* the middlewares that routers name */
 	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */
@@ -79,8 +90,9 @@ void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared
 /* Returns a middleware of the service that turns requests away and is not used, in a; or NULL. */
 const char *traefik_labels_find_unused(struct arena *a, const struct service_spec *spec,
 				       const struct traefik_shared *shared);
-/* Finds the one definition of a name. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT,
- * with msg. */
+/* Finds the one definition of a name. One in the user's stack hides the others, unless only an
+ * upgrade has brought that rule. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT, with
+ * msg. */
 int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
 			const char *name, const struct traefik_definition **found,
 			struct errmsg *msg);

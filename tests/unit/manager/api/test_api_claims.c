@@ -256,6 +256,22 @@ TEST(a_mistake_in_the_owners_labels_costs_it_no_host)
 	CHECK_STR(list_takers("a", "/"), "prod");
 }
 
+TEST(a_copy_with_another_middleware_of_the_same_name_withdraws_no_route)
+{
+#define ALLOWING(host, net) \
+	RULE("Host(`" host "`)") \
+	USES("m") ",'traefik.http.middlewares.m.ipallowlist.sourcerange':'" net "'"
+	begin_claims_swarm(2, "");
+	deploy_claiming("prod", ALLOWING("a", "::1"));
+	deploy_claiming("copy", ALLOWING("b", "::/0"));
+	set_claims_swarm(3, "");
+	CHECK(!find_claimed_pool("a", "/"));
+	deploy_claiming("copy", ALLOWING("b", "::/0"));
+	CHECK(find_claimed_pool("a", "/") && find_claimed_pool("b", "/"));
+	CHECK_STR(find_claimed_pool("a", "/")->route->set.allow.items[0], "::1");
+	CHECK_STR(find_claimed_pool("b", "/")->route->set.allow.items[0], "::/0");
+}
+
 TEST(a_rollback_takes_no_host_back)
 {
 	begin_claims_swarm(3, EXCLUSIVE);
@@ -315,6 +331,10 @@ TEST(a_guest_below_the_owners_path_gets_its_guards_but_not_its_headers)
 	CHECK(s->body_limit.value == 1024 && s->allow.count && s->hsts && s->certificate.count);
 	CHECK(!s->trust.count && !s->redirect && s->sticky && s->request_header.count == 1);
 	CHECK_STR(s->request_header.items[0], "Key:");
+	CHECK(strstr(deploy_claiming("blog", HOST("a") OWN("path", "/blog") OWN("certificate", "x")
+						     SHARE("prod")),
+		     "cannot set certificate"));
+	CHECK(!strstr(find_claimed_pool("a", "/blog")->route->text, "certificate=x"));
 }
 
 TEST(a_guest_with_other_protection_or_tls_is_not_served)
