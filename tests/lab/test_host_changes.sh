@@ -62,7 +62,7 @@ for port in 8090 8091; do
 done
 
 x 2 nft list ruleset >"$LAB_TMP/ruleset"
-x 2 nft list table ip swarmbox >"$LAB_TMP/table"
+x 2 nft list table ip swarmbox | grep -v 'elements = .* expires ' >"$LAB_TMP/table"
 check "nft loads the ruleset that it prints" unshare -n nft -f "$LAB_TMP/ruleset"
 check "and our table is the same then" unshare -n sh -c 'nft -f $1 && nft list ruleset | diff $1 -' - "$LAB_TMP/table"
 check "a saved table is replaced" after "nft -f $LAB_TMP/table"

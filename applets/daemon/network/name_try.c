@@ -5,67 +5,91 @@
 #include <linux/filter.h>
 #include <linux/ip.h>
 #include <net/ethernet.h>
+#include <netinet/tcp.h>
 #include <netinet/udp.h>
 #include <netpacket/packet.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/daemon/host/check.h"
+#include "io/sock.h"
 
 enum {
 	AT_IP = ETH_HLEN,
-	AT_UDP = AT_IP + sizeof(struct iphdr),
-	AT_QUESTION = AT_UDP + sizeof(struct udphdr),
+	AT_ADDRESSES = AT_IP + offsetof(struct iphdr, saddr),
+	AT_PORTS = AT_IP + sizeof(struct iphdr),
+	AT_QUESTION = AT_PORTS + sizeof(struct udphdr),
 	QUESTION_FRAME_BYTES = AT_QUESTION + sizeof(CHECK_QUESTION) - 1,
+	SYN_FRAME_BYTES = AT_PORTS + sizeof(struct tcphdr),
+	SEEN_ANSWER = 1, /* the filter cuts a frame to one of these lengths */
+	SEEN_FRAME = 2,
 };
 
-/* RFC 1071. */
-static uint16_t sum_ip_header(const uint8_t *header)
+/* RFC 1071. sum: of further words. */
+static uint16_t sum_header_words(const uint8_t *header, size_t size, uint32_t sum)
 {
-	uint32_t sum = 0;
-
-	for (size_t i = 0; i < sizeof(struct iphdr); i += 2)
+	for (size_t i = 0; i < size; i += 2)
 		sum += (uint32_t)header[i] << 8 | header[i + 1];
 	sum = (sum & UINT16_MAX) + (sum >> 16);
 	return htons((uint16_t)~(sum + (sum >> 16)));
 }
 
-static void build_question_frame(const struct round_try *t, uint8_t *frame)
+/* Returns the frame's size. */
+static size_t build_try_frame(const struct round_try *t, uint8_t frame[QUESTION_FRAME_BYTES])
 {
+	const size_t size = t->kind == TRY_SYN ? SYN_FRAME_BYTES : QUESTION_FRAME_BYTES;
 	struct ether_header ethernet = { .ether_type = htons(ETH_P_IP) };
 	struct iphdr ip = { .version = IPVERSION,
 			    .ihl = sizeof(ip) / 4,
-			    .tot_len = htons(QUESTION_FRAME_BYTES - AT_IP),
+			    .tot_len = htons((uint16_t)(size - AT_IP)),
 			    .ttl = IPDEFTTL,
-			    .protocol = IPPROTO_UDP,
+			    .protocol = t->kind == TRY_SYN ? IPPROTO_TCP : IPPROTO_UDP,
 			    .saddr = htonl(t->from),
 			    .daddr = htonl(ip_v4(t->address)) };
 	const struct udphdr udp = { .source = htons(t->from_port),
 				    .dest = htons(t->port),
-				    .len = htons(QUESTION_FRAME_BYTES - AT_UDP) };
+				    .len = htons(QUESTION_FRAME_BYTES - AT_PORTS) };
+	struct tcphdr tcp = { .source = udp.source,
+			      .dest = udp.dest,
+			      .seq = udp.source,
+			      .doff = sizeof(tcp) / 4,
+			      .syn = 1,
+			      .window = UINT16_MAX };
 
 	memcpy(ethernet.ether_dhost, t->to_mac.bytes, ETH_ALEN);
 	memcpy(ethernet.ether_shost, t->from_mac.bytes, ETH_ALEN);
 	memcpy(frame, &ethernet, ETH_HLEN);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
-	ip.check = sum_ip_header(frame + AT_IP);
+	ip.check = sum_header_words(frame + AT_IP, sizeof(ip), 0);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
-	memcpy(frame + AT_UDP, &udp, sizeof(udp));
-	memcpy(frame + AT_QUESTION, CHECK_QUESTION, sizeof(CHECK_QUESTION) - 1);
+	if (t->kind == TRY_SYN) {
+		memcpy(frame + AT_PORTS, &tcp, sizeof(tcp));
+		tcp.check = sum_header_words(frame + AT_ADDRESSES, size - AT_ADDRESSES,
+					     IPPROTO_TCP + sizeof(tcp));
+		memcpy(frame + AT_PORTS, &tcp, sizeof(tcp));
+	} else {
+		memcpy(frame + AT_PORTS, &udp, sizeof(udp));
+		memcpy(frame + AT_QUESTION, CHECK_QUESTION, sizeof(CHECK_QUESTION) - 1);
+	}
+	return size;
 }
 
-/* Lets pass only what comes from that node's port 53 to the asking port. */
-static int filter_name_answers(int fd, const struct round_try *t)
+/* Lets pass the frame itself, and its answer: to the task, and for a name from that node. */
+static int filter_try_frames(int fd, const struct round_try *t)
 {
 	const uint8_t *mac = t->to_mac.bytes;
 	uint32_t mac_end =
 		(uint32_t)mac[2] << 24 | (uint32_t)mac[3] << 16 | (uint32_t)mac[4] << 8 | mac[5];
 	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, AT_UDP),
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, AT_PORTS),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)t->from_port << 16 | t->port, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SEEN_FRAME),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)t->port << 16 | t->from_port, 0, 3),
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, ETH_ALEN + 2),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, mac_end, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, 1),
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+			 t->kind == TRY_SYN ? AT_ADDRESSES + 4 : ETH_ALEN + 2),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, t->kind == TRY_SYN ? t->from : mac_end, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SEEN_ANSWER),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
 	const struct sock_fprog program = { sizeof(code) / sizeof(code[0]), code };
@@ -73,24 +97,55 @@ static int filter_name_answers(int fd, const struct round_try *t)
 	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
 }
 
+/* Without the right to enter a container, only the VXLAN device leads into a bridge (RFC 7348). */
+static bool send_to_own_vxlan(const struct round_try *t, const uint8_t *frame, size_t size)
+{
+	const union sock_address from = sock_address_of(ip_of_v4(INADDR_LOOPBACK), OWN_VXLAN_PORT);
+	const union sock_address to = sock_address_of(ip_of_v4(INADDR_LOOPBACK), t->vxlan_port);
+	const uint32_t header[] = { htonl(0x08000000), htonl(t->vxlan_id << 8) };
+	uint8_t packet[sizeof(header) + QUESTION_FRAME_BYTES];
+	const int fd = sock_open(IP_V4, SOCK_DGRAM);
+	bool is_sent;
+
+	if (fd < 0)
+		return false;
+	memcpy(packet, header, sizeof(header));
+	memcpy(packet + sizeof(header), frame, size);
+	is_sent = bind(fd, &from.any, sock_address_size(&from)) == 0 &&
+		  sendto(fd, packet, sizeof(header) + size, 0, &to.any, sock_address_size(&to)) > 0;
+	close(fd);
+	return is_sent;
+}
+
 int name_try_send(const struct round_try *t)
 {
-	/* The bridge takes the device's frames before sockets of a single protocol see them. */
+	/* The bridge takes the device's frames before sockets of a single protocol see them. An
+	 * answer within this node may pass only the task's interface. */
 	const struct sockaddr_ll device = { .sll_family = AF_PACKET,
 					    .sll_protocol = htons(ETH_P_ALL),
-					    .sll_ifindex = t->link };
+					    .sll_ifindex = t->vxlan_id ? 0 : t->link };
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	uint8_t frame[QUESTION_FRAME_BYTES] = { 0 };
+	const size_t size = build_try_frame(t, frame);
 
 	if (fd < 0)
 		return -1;
-	build_question_frame(t, frame);
-	if (filter_name_answers(fd, t) == 0 &&
+	if (filter_try_frames(fd, t) == 0 &&
 	    bind(fd, (const struct sockaddr *)&device, sizeof(device)) == 0 &&
-	    send(fd, frame, sizeof(frame), 0) == (ssize_t)sizeof(frame))
+	    (t->vxlan_id ? send_to_own_vxlan(t, frame, size) : send(fd, frame, size, 0) > 0))
 		return fd;
 	close(fd);
 	return -1;
+}
+
+enum try_outcome name_try_read(int fd)
+{
+	char seen[SEEN_FRAME];
+	const ssize_t n = recv(fd, seen, sizeof(seen), 0);
+
+	if (n < 0)
+		return TRY_SKIPPED; /* the device is gone */
+	return n == SEEN_ANSWER ? TRY_ACCEPTED : TRY_UNANSWERED;
 }
 
 static int close_spent_socket(void *context)

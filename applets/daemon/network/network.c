@@ -310,6 +310,7 @@ void network_probe(struct daemon_network *n, const struct effect_probe *x)
 
 	n->probe.call = on_silent_peers;
 	n->probe.context = n;
+	n->probe.plane = worker_plane(n->working->worker);
 	if (probe_set(&n->probe, n->loop, x->peers, x->count, &msg) < 0)
 		log_printf(LOG_WARNING, "silent nodes get connections until the managers notice "
 			   "them: %s", msg.text);

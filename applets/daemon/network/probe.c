@@ -1,6 +1,6 @@
 /* Implements probe.h. Sends the ARP request that hosts send before they use an address (RFC
  * 5227): it has no sender address, so it changes no ARP table, and the answer goes to our MAC
- * address. */
+ * address. An invitation is such an answer without any address. */
 #include "applets/daemon/network/probe.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -14,6 +14,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "io/netlink.h"
 
 enum { ARP_OPERATION = 6, ARP_TARGET = 24 };	/* offsets in struct ether_arp */
 
@@ -23,22 +24,21 @@ static void report_silent(struct probe *p)
 
 	buf_init(&silent, PROBE_PEERS_MAX * ETH_ALEN);
 	for (uint32_t i = 0; i < p->count; i++) {
-		if (p->peers[i].silent)
+		if (p->peers[i].pace.silent_ms)
 			buf_add(&silent, p->peers[i].peer.mac, ETH_ALEN);
 	}
 	p->call(p->context, buf_slice(&silent));
 	buf_done(&silent);
 }
 
-static void ask_by_arp(const struct probe *p, const struct probe_peer *peer)
+static void send_probe_arp(const struct probe *p, const struct probe_peer *peer, uint16_t operation)
 {
 	struct sockaddr_ll to = {
 		.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP),
 		.sll_ifindex = peer->link, .sll_halen = ETH_ALEN,
 	};
 	struct ether_arp question = {
-		.ea_hdr = { htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4,
-			    htons(ARPOP_REQUEST) },
+		.ea_hdr = { htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(operation) },
 	};
 	uint32_t address = htonl(peer->address);
 
@@ -49,26 +49,53 @@ static void ask_by_arp(const struct probe *p, const struct probe_peer *peer)
 		     (const struct sockaddr *)&to, sizeof(to));	/* a lost one is repeated */
 }
 
+void probe_invite(const struct probe *p, int link, struct mac gateway)
+{
+	struct probe_peer peer = { .link = link };
+
+	memcpy(peer.mac, gateway.bytes, ETH_ALEN);
+	if (p->watch.events)
+		send_probe_arp(p, &peer, ARPOP_REPLY);
+}
+
+/* If the kernel cannot tell, the path counts as used. */
+static bool is_path_used(struct probe *p, struct ip path)
+{
+	struct buf question;
+	int err;
+
+	if (p->plane->accepted_tables <= (int)ip_family(path))
+		return p->plane->accepted_tables > 0;	/* without rules, lb chooses the tasks */
+	buf_init(&question, 256);
+	data_plane_ask_used(path, &question);
+	err = netlink_send_kept(&p->rules_fd, NETLINK_RULES, buf_slice(&question), NULL);
+	buf_done(&question);
+	return err != ERR_NOT_FOUND;
+}
+
 static void on_probe_time(struct loop_timer *t)
 {
 	struct probe *p = t->context;
-	uint64_t now_ms = loop_now_ms(p->loop);
-	/* This process was stopped for a while, so the answers were not missing. */
-	int late = now_ms - p->asked_ms > 2 * PROBE_EVERY_MS;
+	struct pace_tick tick = { .now_ms = loop_now_ms(p->loop), .last_ms = p->tick_ms,
+				  .has_news = p->plane->changes != p->changes };
 	int changed = p->peers_changed;
 
 	p->peers_changed = 0;
 	for (uint32_t i = 0; i < p->count; i++) {
 		struct probe_state *s = &p->peers[i];
+		const uint64_t silent_ms = s->pace.silent_ms;
 
-		if (late && !s->silent)
-			s->heard_ms = now_ms;
-		if (!s->silent && now_ms - s->heard_ms > PROBE_SILENT_MS)
-			s->silent = changed = 1;
-		ask_by_arp(p, &s->peer);
+		tick.is_used = is_path_used(p, s->peer.path);
+		tick.is_doubted = s->is_new || p->plane->rules_change > p->changes;
+		s->is_new = false;
+		if (pace_asks(&s->pace, &s->peer, tick))
+			send_probe_arp(p, &s->peer, ARPOP_REQUEST);
+		changed |= s->pace.silent_ms != silent_ms;
 	}
-	p->asked_ms = now_ms;
-	loop_timer_set(p->loop, t, now_ms + PROBE_EVERY_MS);
+	p->tick_ms = tick.now_ms;
+	p->changes = p->plane->changes;
+	if (p->count)
+		loop_timer_set(p->loop, t, tick.now_ms + PACE_TICK_MS);
 	if (changed)
 		report_silent(p);
 }
@@ -81,14 +108,14 @@ static void on_probe_answer(struct loop_watch *w, uint32_t events)
 
 	(void)events;
 	while (recv(w->fd, &answer, sizeof(answer), MSG_DONTWAIT) == (ssize_t)sizeof(answer)) {
+		p->is_invited |= memcmp(answer.arp_sha, (char[ETH_ALEN]){ 0 }, ETH_ALEN) == 0;
 		for (uint32_t i = 0; i < p->count; i++) {
 			struct probe_state *s = &p->peers[i];
 
 			if (memcmp(s->peer.mac, answer.arp_sha, ETH_ALEN) != 0)
 				continue;
-			s->heard_ms = loop_now_ms(p->loop);
-			changed |= s->silent;
-			s->silent = 0;
+			changed |= s->pace.silent_ms != 0;
+			s->pace = (struct peer_pace){ 0 };
 		}
 	}
 	if (changed)
@@ -120,7 +147,7 @@ static int open_probe_socket(struct errmsg *msg)
 	return ERR_IO;
 }
 
-static int start_probe(struct probe *p, struct loop *l, struct errmsg *msg)
+int probe_listen(struct probe *p, struct loop *l, struct errmsg *msg)
 {
 	int fd;
 
@@ -143,12 +170,12 @@ static int start_probe(struct probe *p, struct loop *l, struct errmsg *msg)
 /* Keeps what is known of a peer that was asked before. */
 static void begin_peer(const struct probe *p, struct probe_state *s, const struct probe_peer *peer)
 {
-	*s = (struct probe_state){ *peer, loop_now_ms(p->loop), 0 };
+	*s = (struct probe_state){ .peer = *peer, .is_new = true };
 	for (uint32_t i = 0; i < p->count; i++) {
 		if (memcmp(p->peers[i].peer.mac, peer->mac, ETH_ALEN) != 0)
 			continue;
-		s->heard_ms = p->peers[i].heard_ms;
-		s->silent = p->peers[i].silent;
+		s->pace = p->peers[i].pace;
+		s->is_new = p->peers[i].is_new;
 	}
 }
 
@@ -156,13 +183,8 @@ int probe_set(struct probe *p, struct loop *l, const struct probe_peer *peers, u
 	      struct errmsg *msg)
 {
 	struct probe_state *states;
-	int err;
+	int err = probe_listen(p, l, msg);
 
-	if (count == 0) {
-		probe_stop(p);
-		return 0;
-	}
-	err = start_probe(p, l, msg);
 	if (err < 0)
 		return err;
 	count = count < PROBE_PEERS_MAX ? count : PROBE_PEERS_MAX;
@@ -172,11 +194,9 @@ int probe_set(struct probe *p, struct loop *l, const struct probe_peer *peers, u
 	mem_free(p->peers);
 	p->peers = states;
 	p->count = count;
-	p->peers_changed = 1;
-	if (!p->timer.place) {
-		p->asked_ms = loop_now_ms(l);
-		loop_timer_set(l, &p->timer, p->asked_ms);
-	}
+	p->peers_changed = 1;	/* also without peers: the last one may have been silent */
+	if (!p->timer.place)
+		loop_timer_set(l, &p->timer, loop_now_ms(l));
 	return 0;
 }
 
@@ -187,6 +207,9 @@ void probe_stop(struct probe *p)
 	loop_timer_clear(p->loop, &p->timer);
 	if (p->watch.events)
 		loop_close(p->loop, &p->watch);
+	if (p->rules_fd > 0)
+		close(p->rules_fd);
+	p->rules_fd = 0;
 	mem_free(p->peers);
 	p->peers = NULL;
 	p->count = 0;

@@ -21,7 +21,7 @@ static void close_open_try(struct open_try *o)
 {
 	int fd = o->watch.fd;
 
-	if (o->try->kind != TRY_NAME) {
+	if (o->try->kind < TRY_NAME) {
 		loop_close(o->all->loop, &o->watch);
 		return;
 	}
@@ -78,12 +78,25 @@ static bool send_try_datagram(int fd, enum try_kind kind)
 	return send(fd, zeros, mtu > UDP_HEADERS ? (size_t)(mtu - UDP_HEADERS) : 1, 0) >= 0;
 }
 
+static void on_frame_seen(struct loop_watch *w, uint32_t events)
+{
+	struct open_try *o = w->context;
+
+	(void)events;
+	o->try->outcome = name_try_read(w->fd);
+	if (o->try->outcome != TRY_UNANSWERED)
+		close_open_try(o);
+}
+
+/* A frame for this node counts only when it was seen in its network: a firewall may close the port
+ * of VXLAN, which a single node does not need. */
 static enum try_outcome begin_name_try(struct open_try *o)
 {
 	int fd = name_try_send(o->try);
 
+	o->watch.call = on_frame_seen;
 	if (fd >= 0 && loop_watch(o->all->loop, &o->watch, fd, EPOLLIN) == 0)
-		return TRY_UNANSWERED;
+		return o->try->vxlan_id ? TRY_SKIPPED : TRY_UNANSWERED;
 	if (fd >= 0)
 		close(fd);
 	return TRY_SKIPPED;
@@ -127,6 +140,10 @@ void tries_next_round(struct tries *t, struct loop *l, const struct data_plane *
 	t->loop = l;
 	end_open_tries(t);
 	rounds_judge(r);
+	if (d->nodes.node_count > 1 && data_plane_is_needed(d))
+		(void)probe_listen(t->probe, l, NULL); /* else only invitations are lost */
+	r->pace.is_invited |= t->probe->is_invited;
+	t->probe->is_invited = false;
 	rounds_plan(r, d);
 	if (r->try_count)
 		t->open = mem_new(r->try_count * sizeof(*t->open));
@@ -136,7 +153,12 @@ void tries_next_round(struct tries *t, struct loop *l, const struct data_plane *
 		*o = (struct open_try){ { .call = on_try_answered, .context = o },
 					t,
 					&r->tries[i] };
-		o->try->outcome = o->try->kind == TRY_NAME ? begin_name_try(o) : begin_one_try(o);
+		if (o->try->kind == TRY_INVITE)
+			probe_invite(t->probe, o->try->link, o->try->to_mac);
+		else if (o->try->kind >= TRY_NAME)
+			o->try->outcome = begin_name_try(o);
+		else
+			o->try->outcome = begin_one_try(o);
 	}
 }
 

@@ -263,11 +263,12 @@ static void count_member(struct data_plane *d, const struct member *m, int more)
 }
 
 static void add_record_use(struct data_plane *d, struct plane_record *r,
-			   struct plane_network *network, const struct netmap_node *node)
+			   struct plane_network *network, const struct netmap_task *task)
 {
 	struct member *m = &r->members[r->member_count++];
 
-	*m = (struct member){ network, node ? node->address : 0 };
+	*m = (struct member){ network, task && task->node ? task->node->address : 0,
+			      task && !task->closed ? task->address : 0 };
 	count_member(d, m, 1);
 }
 
@@ -302,7 +303,7 @@ static void set_members(struct data_plane *d, struct plane_record *r, const stru
 		add_record_use(d, r, network, NULL);
 		for (uint32_t k = 0; k < from->service_count; k++)
 			for (uint32_t n = 0; n < from->services[k].task_count; n++) {
-				add_record_use(d, r, network, from->services[k].tasks[n].node);
+				add_record_use(d, r, network, &from->services[k].tasks[n]);
 				note_open_task(r, &from->services[k].tasks[n]);
 			}
 	}
@@ -343,6 +344,7 @@ static void set_record_text(struct data_plane *d, struct plane_record *r, struct
 	if (text.len)
 		memcpy(r->text, text.data, text.len);
 	r->bytes = text.len;
+	r->change = ++d->changes;
 }
 
 static void add_record_line(const struct data_plane *d, const char *id, struct slice text,

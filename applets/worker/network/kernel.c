@@ -50,6 +50,8 @@ static void note_changed_rules(struct worker_kernel *kernel, const struct nft_ch
 {
 	int is_any = !c->table.len, is_firewall = concerns_firewall(c);
 
+	if (is_any || c->chain.len)	/* not for elements: block lists change all the time */
+		kernel->plane->rules_change = ++kernel->plane->changes;
 	if ((is_any || slice_is(c->table, DATA_PLANE_TABLE)) && kernel->plane->table == TABLE_MADE)
 		data_plane_repeat(kernel->plane, NETLINK_RULES);
 	if ((is_any || is_firewall) && data_plane_is_needed(kernel->plane))
@@ -253,6 +255,7 @@ void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *
 	struct slice why = ev->why;
 
 	if (ev->has_changed) {
+		kernel->plane->rules_change = ++kernel->plane->changes;
 		if (data_plane_is_needed(kernel->plane))
 			kernel_check_firewall(kernel);
 		return;

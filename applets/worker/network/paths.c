@@ -139,18 +139,6 @@ int paths_note_nodes(struct data_plane *d)
 	return has_moved;
 }
 
-int has_path_to(const struct data_plane *d, uint32_t node)
-{
-	/* Two nodes that both have IPv4 as their main family have a path. */
-	if (ip_family(netmap_main_address(&d->self)) == IP_V4 && !netmap_is_in_tunnel(node))
-		return 1;
-	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
-		if (d->nodes.nodes[i].address == node)
-			return ip_is_set(netmap_path(&d->self, &d->nodes.nodes[i]));
-	}
-	return 1;
-}
-
 /* The node without IPv4 reports the pair: the other one may be of a version that cannot. */
 static void name_lost_pairs(const struct data_plane *d, struct problems *problems)
 {

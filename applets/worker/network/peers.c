@@ -2,6 +2,7 @@
  * data_plane.h. */
 #include "applets/worker/network/private.h"
 #include <string.h>
+#include "applets/worker/network/pace.h"
 
 void data_plane_silent(struct data_plane *d, struct slice peers)
 {
@@ -30,18 +31,23 @@ int is_node_silent(const struct data_plane *d, const struct netmap_node *node, i
 static void add_network_peers(struct data_plane *d, const struct plane_network *network,
 			      struct map *seen, struct buf *out)
 {
+	const struct netmap_node *self = netmap_find_node(&d->nodes, d->nodes.node);
 	struct mac own = gateway_mac(d->own, network->is_encrypted);
 
-	for (struct map_entry *e = map_first(&network->peers); e; e = map_next(e)) {
-		struct probe_peer peer = { .link = network->bridge, .address = network->gateway };
-		uint32_t node;
-		struct mac mac;
+	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
+		const struct netmap_node *node = &d->nodes.nodes[i];
+		const struct slice key = { (const char *)&node->address, sizeof(node->address) };
+		const struct mac mac = gateway_mac(node->address, network->is_encrypted);
+		struct probe_peer peer = { .link = network->bridge, .address = network->gateway,
+					   .path = netmap_path(self, node) };
 
-		memcpy(&node, e->key.data, sizeof(node));
-		if (node == d->own || map_find(seen, e->key) || !has_path_to(d, node))
+		if (!is_elsewhere(d, node) || !map_find(&network->peers, key) ||
+		    map_find(seen, key) || !ip_is_set(peer.path))
 			continue;
-		(void)map_set(seen, e->key, NULL);
-		mac = gateway_mac(node, network->is_encrypted);
+		(void)map_set(seen, key, NULL);
+		if (network->is_encrypted)
+			peer.path = ip_of_v4(netmap_tunnel_address(node->id));
+		pace_set_rest(d, self, node, network->is_encrypted, &peer);
 		memcpy(peer.mac, mac.bytes, sizeof(peer.mac));
 		memcpy(peer.own_mac, own.bytes, sizeof(peer.own_mac));
 		buf_add(out, &peer, sizeof(peer));

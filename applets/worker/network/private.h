@@ -53,6 +53,7 @@ struct plane_record {
 	struct plane_record *next_due;
 	int is_due;
 	uint64_t round;			/* the last complete netmap that contained it */
+	uint64_t change;		/* data_plane.changes after its last change */
 	char *text;			/* "": removed */
 	size_t bytes;
 	char *names;			/* see known_names.h */
@@ -71,6 +72,7 @@ struct plane_record {
 struct member {
 	struct plane_network *network;
 	uint32_t node;		/* address of the task's node */
+	uint32_t open_address;	/* the task's; 0: it takes no connections */
 };
 
 /* ---- plane_state.c ---- */
@@ -128,8 +130,6 @@ int paths_note_nodes(struct data_plane *d);
 const struct link *link_with(const struct data_plane *d, struct ip address);
 /* Returns this node's address in that family; it may be not set. */
 struct ip own_address_in(const struct data_plane *d, enum ip_family family);
-/* Returns 0 if the node with that `address` has no family in common with this node. */
-int has_path_to(const struct data_plane *d, uint32_t node);
 /* Returns how many tables this node should have. */
 int tables_wanted(const struct data_plane *d);
 

@@ -15,6 +15,8 @@ enum {
 	 * firewalls let known connections pass. */
 	ASKING_PORT_FIRST = 225,
 	ASKING_PORTS = 17,
+	CALLING_PORT_FIRST = 61000, /* likewise for TCP; above those that Linux chooses */
+	CALLING_PORTS = 4096,
 	PORTS_OF_VISIT = 4, /* the service's first ones */
 	TASKS_OF_PORT = 8, /* with more tasks, a port gets one try */
 	VISIT_TRIES_MAX = 56,
@@ -22,7 +24,15 @@ enum {
 	SERVICES_OF_ROUND = 64, /* also those without anything to try cost their parsing */
 };
 
-enum check_kind { CHECK_SILENT, CHECK_PORT, CHECK_ROUTE, CHECK_BACKEND, CHECK_NETWORK, CHECK_NAME };
+enum check_kind {
+	CHECK_SILENT,
+	CHECK_PORT,
+	CHECK_ROUTE,
+	CHECK_BACKEND,
+	CHECK_NETWORK,
+	CHECK_NAME,
+	CHECK_CALL,
+};
 
 struct round_check {
 	struct round_check *next;
@@ -42,6 +52,7 @@ struct round_visit {
 struct round_suspect {
 	uint32_t rounds; /* in a row, with this kind */
 	uint64_t seen; /* the number of the last one */
+	uint64_t tried; /* the same without the rounds in which it has waited */
 	enum problem_kind kind;
 	char subject[PROBLEM_SUBJECT_MAX], detail[PROBLEM_DETAIL_MAX];
 };
@@ -54,6 +65,8 @@ struct round_planning {
 	const struct netmap_node *own, *node;
 	uint32_t tries_end;
 	bool has_traefik;
+	const struct plane_network *caller_network; /* NULL: no task here can call a port */
+	uint32_t caller;
 };
 
 void rounds_done(struct rounds *r)
@@ -61,8 +74,7 @@ void rounds_done(struct rounds *r)
 	map_done_with_values(&r->suspects);
 	problems_done(&r->problems);
 	arena_done(&r->arena);
-	r->visits = NULL;
-	r->try_count = 0;
+	memset(r, 0, sizeof(*r));
 }
 
 /* ---- planning ---- */
@@ -115,9 +127,27 @@ static struct ip find_round_address(const struct round_planning *p, struct ip bo
 	return IP_ANY_V4;
 }
 
-static void plan_port_check(struct round_planning *p, const struct netmap_port *port)
+/* Makes the last try a frame from a task here to the visited node. */
+static void send_try_as_task(struct round_planning *p, const struct plane_network *n, uint32_t from,
+			     uint64_t from_port)
 {
-	struct ip address = find_round_address(p, port->address);
+	struct round_try *t = &p->r->tries[p->r->try_count - 1];
+
+	t->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
+	t->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
+	t->vxlan_port = data_plane_port(p->d);
+	t->from = from;
+	t->from_port = (uint16_t)from_port;
+	t->from_mac = task_mac(from);
+	t->to_mac = gateway_mac(p->node->address, n->is_encrypted);
+}
+
+/* kind: CHECK_PORT, or CHECK_CALL for the connections of p->caller. */
+static void plan_port_check(struct round_planning *p, const struct netmap_port *port,
+			    enum check_kind kind)
+{
+	struct ip address = kind == CHECK_CALL ? ip_of_v4(p->caller_network->gateway) :
+						 find_round_address(p, port->address);
 	const struct netmap_backend *task = NULL;
 	struct round_check *c;
 	uint32_t tries = 0;
@@ -134,13 +164,20 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 	p->visit->leaves_ports |= !ip_is_set(address);
 	if (!task || !ip_is_set(address))
 		return;
-	c = add_round_check(p, CHECK_PORT, tries + 1,
+	c = add_round_check(p, kind, tries + 1,
 			    arena_printf(&p->r->arena, "port %u of service %s", port->published,
 					 port->service));
 	if (!c)
 		return;
-	while (c->count < tries)
-		add_round_try(p->r, c, TRY_CONNECT, address, port->published);
+	while (c->count < tries) {
+		const uint64_t number = p->r->number * ROUND_TRIES_MAX + p->r->try_count;
+
+		add_round_try(p->r, c, kind == CHECK_CALL ? TRY_SYN : TRY_CONNECT, address,
+			      port->published);
+		if (kind == CHECK_CALL)
+			send_try_as_task(p, p->caller_network, p->caller,
+					 CALLING_PORT_FIRST + number % CALLING_PORTS);
+	}
 	add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(task->address), task->port);
 }
 
@@ -243,15 +280,16 @@ static const struct netmap_node *find_round_node(const struct data_plane *d, con
 	return NULL;
 }
 
-/* The answer returns to a task, so the service needs a task on both nodes. */
+/* The answer returns to a task, so the service needs a task on both nodes. Only the tunnel may
+ * send frames into an encrypted network. */
 static void plan_name_check(struct round_planning *p, const struct netmap_network *network)
 {
-	const struct netmap_task *asker = p->own ? find_open_task_on(network, p->own) : NULL;
+	const struct netmap_task *asker = find_open_task_on(network, p->own);
 	const struct plane_network *overlay = find_overlay(p->d, network);
 	struct round_check *c;
-	struct round_try *t;
 
-	if (!asker || !overlay || network->ingress || !is_elsewhere(p->d, p->node) ||
+	if (!asker || !overlay || network->ingress ||
+	    (network->encrypted && !is_elsewhere(p->d, p->node)) ||
 	    !find_open_task_on(network, p->node) ||
 	    is_node_silent(p->d, p->node, network->encrypted) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "dns %s", p->node->id)))
@@ -260,12 +298,8 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	if (!c)
 		return;
 	add_round_try(p->r, c, TRY_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
-	t = &p->r->tries[c->first];
-	t->link = overlay->vxlan[network->encrypted ? IP_V4 : ip_family(path_of_visit(p))];
-	t->from = asker->address;
-	t->from_port = (uint16_t)(ASKING_PORT_FIRST + p->r->number % ASKING_PORTS);
-	t->from_mac = task_mac(asker->address);
-	t->to_mac = gateway_mac(p->node->address, network->encrypted);
+	send_try_as_task(p, overlay, asker->address,
+			 ASKING_PORT_FIRST + p->r->number % ASKING_PORTS);
 }
 
 static bool begin_round_visit(struct round_planning *p, const char *service_id,
@@ -296,30 +330,6 @@ static bool has_plain_path(const struct data_plane *d, const struct netmap_node 
 	       !(own && own->key && strchr(own->key, '@'));
 }
 
-static void plan_service_visit(struct round_planning *p, const struct netmap *map,
-			       const struct netmap_node *node)
-{
-	bool is_plain = has_plain_path(p->d, node);
-	/* A silent gateway is the better explanation. */
-	bool tries_ports = is_plain && !map->is_unprobed && !is_node_silent(p->d, node, 0);
-
-	if (p->r->try_count + VISIT_TRIES_MAX > ROUND_TRIES_MAX ||
-	    !begin_round_visit(p, map->id, node))
-		return;
-	for (uint32_t i = 0; i < map->network_count && !map->is_unprobed; i++) {
-		if (!is_plain && !map->networks[i].encrypted)
-			continue;
-		plan_network_check(p, &map->networks[i]);
-		plan_name_check(p, &map->networks[i]);
-	}
-	for (uint32_t i = 0; tries_ports && i < map->port_count && i < PORTS_OF_VISIT; i++) {
-		if (map->ports[i].protocol == NETMAP_TCP)
-			plan_port_check(p, &map->ports[i]);
-	}
-	for (uint32_t i = 0; tries_ports && i < map->route_count; i++)
-		plan_route_checks(p, map, map->routes[i]);
-}
-
 /* Returns true if the service has a port that only this node can try. */
 static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 {
@@ -334,6 +344,38 @@ static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 	return false;
 }
 
+static void plan_service_visit(struct round_planning *p, const struct netmap *map,
+			       const struct netmap_node *node)
+{
+	const bool is_own = node == p->own, is_plain = has_plain_path(p->d, node);
+	/* A silent gateway is the better explanation. A node leaves its ports to the others. */
+	const bool tries_ports =
+		is_plain && !is_node_silent(p->d, node, 0) &&
+		(!is_own || p->d->nodes.node_count == 1 || has_local_port(p->d, map));
+
+	if (map->is_unprobed || p->r->try_count + VISIT_TRIES_MAX > ROUND_TRIES_MAX ||
+	    !begin_round_visit(p, map->id, node))
+		return;
+	for (uint32_t i = 0; i < map->network_count; i++) {
+		if (!is_plain && !is_own && !map->networks[i].encrypted)
+			continue;
+		plan_network_check(p, &map->networks[i]);
+		plan_name_check(p, &map->networks[i]);
+	}
+	for (uint32_t i = 0; i < map->port_count && i < PORTS_OF_VISIT; i++) {
+		const struct netmap_port *port = &map->ports[i];
+
+		if (port->protocol != NETMAP_TCP)
+			continue;
+		if (tries_ports)
+			plan_port_check(p, port, CHECK_PORT);
+		if (is_own && p->caller_network && !ip_is_set(port->address))
+			plan_port_check(p, port, CHECK_CALL);
+	}
+	for (uint32_t i = 0; tries_ports && i < map->route_count; i++)
+		plan_route_checks(p, map, map->routes[i]);
+}
+
 static void plan_record_visits(struct round_planning *p, const struct plane_record *record,
 			       const struct netmap_node *const *nodes, uint32_t count)
 {
@@ -345,10 +387,60 @@ static void plan_record_visits(struct round_planning *p, const struct plane_reco
 	    netmap_parse(&a, (struct slice){ record->text, record->bytes }, &map, NULL) == 0) {
 		for (uint32_t i = 0; i < count; i++)
 			plan_service_visit(p, &map, nodes[i]);
-		if (p->own && has_local_port(p->d, &map))
-			plan_service_visit(p, &map, p->own);
 	}
 	arena_done(&a);
+}
+
+/* Chooses a task here in whose name the node calls its ports. A call from another network than
+ * ingress passes more rules. In ingress, it cannot leave by the device by which it has entered. */
+static void choose_round_caller(struct round_planning *p)
+{
+	for (struct map_entry *e = map_first(&p->d->records); e && !p->d->no_vips;
+	     e = map_next(e)) {
+		const struct plane_record *r = e->value;
+
+		for (uint32_t i = 0; i < r->member_count && !r->is_unprobed; i++) {
+			const struct member *m = &r->members[i];
+			const struct plane_network *n = m->network;
+
+			if (m->node != p->d->own || !m->open_address || !n->bridge ||
+			    n->is_internal || n->is_encrypted ||
+			    (n->is_ingress && p->d->nodes.node_count > 1))
+				continue;
+			p->caller_network = n;
+			p->caller = m->open_address;
+			if (!n->is_ingress)
+				return;
+		}
+	}
+}
+
+/* Only other nodes see what this host's rules do to their packets: asks the two that try it. */
+static void plan_invitations(struct round_planning *p)
+{
+	const struct netmap *all = &p->d->nodes;
+	const size_t at = (size_t)(p->own - all->nodes) + all->node_count;
+
+	for (struct map_entry *e = map_first(&p->d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (!n->bridge || (p->r->try_count >= ROUND_TRIES_FRESH && !n->is_ingress))
+			continue;
+		for (size_t i = 1;
+		     i <= 2 && i < all->node_count && p->r->try_count < VISIT_TRIES_MAX; i++) {
+			const uint32_t node = all->nodes[(at - i) % all->node_count].address;
+
+			p->r->tries[p->r->try_count++] =
+				(struct round_try){ .kind = TRY_INVITE,
+						    .link = n->bridge,
+						    .to_mac = gateway_mac(node, n->is_encrypted) };
+		}
+	}
+}
+
+static uint32_t rounds_to_report(const struct round_suspect *s)
+{
+	return s->kind == PROBLEM_NOT_LISTENING ? ROUNDS_TO_LISTEN : ROUNDS_TO_CONFIRM;
 }
 
 static void plan_silent_visits(struct round_planning *p)
@@ -371,49 +463,58 @@ static void plan_suspect_visits(struct round_planning *p)
 		const struct plane_record *record =
 			map_get(&p->d->records, slice_cut(&node_id, ' '));
 		const struct netmap_node *node = find_round_node(p->d, node_id.data);
+		struct round_suspect *s = e->value;
+		const bool rests =
+			!p->r->pace.is_passing && s->rounds > rounds_to_report(s) &&
+			p->r->number <=
+				s->tried + pace_fault_rest(p->d, s->rounds - rounds_to_report(s));
 
-		if (record && node && p->r->try_count < ROUND_TRIES_MAX - 2 * VISIT_TRIES_MAX)
+		if (record && node && !rests &&
+		    p->r->try_count < ROUND_TRIES_MAX - 2 * VISIT_TRIES_MAX)
 			plan_record_visits(p, record, &node, 1);
 		else if (record && node && *record->id)
-			((struct round_suspect *)e->value)->seen = p->r->number; /* it waits */
+			s->seen = p->r->number; /* it waits */
 	}
 }
 
-/* Returns how many peers it has chosen. A swarm's only node tries itself. */
+/* Returns how many nodes it has chosen: up to two peers, and this node. */
 static uint32_t choose_round_peers(const struct round_planning *p, const struct netmap_node **peers)
 {
 	const struct netmap *all = &p->d->nodes;
-	const struct netmap_node *own = p->own;
 	uint32_t count = 0, others = all->node_count - 1;
-	uint32_t at = own ? (uint32_t)(own - all->nodes) : 0;
+	uint32_t at = (uint32_t)(p->own - all->nodes);
 
-	if (!own)
-		return 0;
 	peers[0] = &all->nodes[(at + 1) % all->node_count];
-	count += !others || is_elsewhere(p->d, peers[0]);
+	count += is_elsewhere(p->d, peers[0]) != 0;
 	if (others > 1) {
 		peers[count] =
-			&all->nodes[(at + 2 + p->r->number % (others - 1)) % all->node_count];
+			&all->nodes[(at + 2 + p->r->pace.turn % (others - 1)) % all->node_count];
 		count += is_elsewhere(p->d, peers[count]) != 0;
 	}
-	return count;
+	peers[count] = p->own;
+	return count + 1;
 }
 
 static void plan_fresh_visits(struct round_planning *p)
 {
-	const struct map *records = &p->d->records;
-	struct map_entry *e = map_from(records, slice_of(p->r->next_service));
-	uint32_t end = p->r->try_count + ROUND_TRIES_FRESH;
-	const struct netmap_node *peers[2];
-	uint32_t count = choose_round_peers(p, peers);
+	struct rounds *r = p->r;
+	struct map_entry *e = map_from(&p->d->records, slice_of(r->next_service));
+	const uint32_t end = r->try_count + ROUND_TRIES_FRESH;
+	const struct netmap_node *peers[3];
+	const uint32_t count = choose_round_peers(p, peers);
 
-	for (size_t i = 0; i < records->count && i < SERVICES_OF_ROUND && p->r->try_count < end;
-	     i++) {
-		e = e ? e : map_first(records);
-		plan_record_visits(p, e->value, peers, count);
-		e = map_next(e);
+	for (size_t n = 0; e && n < SERVICES_OF_ROUND && r->try_count < end; e = map_next(e)) {
+		const struct plane_record *record = e->value;
+
+		if (record->change <= r->pace.since)
+			continue;
+		plan_record_visits(p, record, peers, count);
+		n++;
 	}
-	(void)snprintf(p->r->next_service, sizeof(p->r->next_service), "%s", e ? e->key.data : "");
+	(void)snprintf(r->next_service, sizeof(r->next_service), "%s", e ? e->key.data : "");
+	r->pace.tries += r->try_count;
+	if (!e)
+		pace_end_pass(&r->pace, p->d, p->own);
 }
 
 void rounds_plan(struct rounds *r, const struct data_plane *d)
@@ -424,13 +525,17 @@ void rounds_plan(struct rounds *r, const struct data_plane *d)
 	r->visits = NULL;
 	r->try_count = 0;
 	r->number++;
-	if (!d->known || d->leaving || !d->own)
-		return;
 	p.own = find_round_node(d, d->nodes.node);
+	if (!d->known || d->leaving || !p.own)
+		return;
+	if (pace_begin_round(&r->pace, d, p.own))
+		plan_invitations(&p);
+	choose_round_caller(&p);
 	p.has_traefik = has_traefik_record(d);
 	plan_silent_visits(&p);
 	plan_suspect_visits(&p);
-	plan_fresh_visits(&p);
+	if (r->pace.is_passing)
+		plan_fresh_visits(&p);
 	map_done(&p.done);
 }
 
@@ -500,6 +605,15 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 		if (has_failed_try(tries))
 			return (struct round_verdict){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
+	case CHECK_CALL: /* our rules drop a first refusal, so the task must be known to listen */
+		if (count_outcomes(tries, c->count, TRY_UNANSWERED) == c->count - 1 &&
+		    tries[c->count - 1].outcome == TRY_ACCEPTED)
+			return (struct round_verdict){
+				PROBLEM_PORT_UNREACHED,
+				arena_printf(&r->arena, "%s: its tasks' connections get no answer",
+					     c->what)
+			};
+		break;
 	case CHECK_NETWORK:
 		if (has_failed_try(&tries[0]) && has_failed_try(&tries[2]))
 			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
@@ -544,7 +658,7 @@ static void note_round_verdict(struct rounds *r, const struct round_visit *v,
 		return;
 	s->rounds = (s->kind == PROBLEM_NOT_LISTENING) == is_of_service ? s->rounds + 1 : 1;
 	s->kind = verdict.kind;
-	s->seen = r->number;
+	s->seen = s->tried = r->number;
 	(void)snprintf(s->subject, sizeof(s->subject), "%s",
 		       is_of_service ? v->service_id : v->node_id); /* an id fits */
 	(void)snprintf(s->detail, sizeof(s->detail), "%s", verdict.detail ? verdict.detail : "");
@@ -564,15 +678,13 @@ void rounds_judge(struct rounds *r)
 	for (e = map_first(&r->suspects); e;) {
 		const struct round_suspect *s = e->value;
 		struct slice key = slice_of(arena_str(&r->arena, e->key));
-		uint32_t needed =
-			s->kind == PROBLEM_NOT_LISTENING ? ROUNDS_TO_LISTEN : ROUNDS_TO_CONFIRM;
 
 		if (s->seen != r->number) {
 			mem_free(map_remove(&r->suspects, key));
 			e = map_from(&r->suspects, key);
 			continue;
 		}
-		if (s->rounds >= needed && !problems_find(&found, s->kind, s->subject))
+		if (s->rounds >= rounds_to_report(s) && !problems_find(&found, s->kind, s->subject))
 			problems_set(&found, s->kind, s->subject, s->detail);
 		e = map_next(e);
 	}

@@ -1,10 +1,12 @@
 /* rounds.h - a node tries the other nodes' ports, routes, tasks and dns, a few at a time. Pure.
  *
- * This finds faults whose cause no part of swarmbox knows. Each round takes two peers: the next
- * node in the netmap, so that every node is tried all the time, and one more in turn. For these it
- * takes services in turn, until ROUND_TRIES_FRESH tries are planned. What has failed is tried again
- * in each round. It becomes a problem when it has failed ROUNDS_TO_CONFIRM times in a row, and
- * stays until it works or has left the netmap.
+ * This finds faults whose cause no part of swarmbox knows. pace.h says when a pass over the
+ * services begins. A pass takes two peers: the next node in the netmap, so that every node is
+ * tried, and one more in turn. Each round continues it, until ROUND_TRIES_FRESH tries are planned.
+ * What has failed is tried again in the next round, and later less often. It becomes a problem when
+ * it has failed ROUNDS_TO_CONFIRM times in a row, and stays until it works or has left the netmap.
+ * A node tries its own dns and ports in the name of one of its tasks: the host's own packets are
+ * not forwarded, so they pass firewalls that stop all others.
  * A node itself tries the ports at its other addresses, such as 127.0.0.1. No UDP port is tried:
  * the program would get the datagram, and need not answer.
  *
@@ -13,7 +15,7 @@
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
 #define SB_APPLETS_WORKER_NETWORK_ROUNDS_H
-#include "applets/worker/network/data_plane.h"
+#include "applets/worker/network/pace.h"
 #include "model/problem.h"
 
 enum {
@@ -27,7 +29,10 @@ enum try_kind {
 	TRY_CONNECT,
 	TRY_SMALL, /* a datagram, which the task's kernel should refuse */
 	TRY_FULL, /* the same with the size of the path's MTU */
-	TRY_NAME, /* a question to another node's dns, as if a task here had asked it */
+	TRY_INVITE, /* has no outcome: asks a node to try this one */
+	/* These are frames, as if a task here had sent them: */
+	TRY_NAME, /* a question to a node's dns */
+	TRY_SYN, /* the first packet of a connection; any answer counts as accepted */
 };
 
 enum try_outcome {
@@ -35,7 +40,7 @@ enum try_outcome {
 	TRY_ACCEPTED,
 	TRY_REFUSED, /* by a reset; a datagram: by "port unreachable" */
 	TRY_REJECTED, /* by another ICMP error, or by this host's kernel */
-	TRY_SKIPPED, /* this process could open no socket */
+	TRY_SKIPPED, /* this process could not send it */
 };
 
 struct round_try {
@@ -43,8 +48,10 @@ struct round_try {
 	struct ip address;
 	uint16_t port;
 	enum try_outcome outcome; /* the driver sets it */
-	/* Of TRY_NAME. All nodes have the same gateway address, so only a frame can choose one: */
+	/* Of frames. All nodes have the same gateway address, so only a frame can choose one: */
 	int link; /* the network's VXLAN device */
+	uint32_t vxlan_id; /* not 0: the frame is for this node, and enters by that device */
+	uint16_t vxlan_port;
 	uint32_t from;
 	uint16_t from_port;
 	struct mac from_mac, to_mac;
@@ -55,6 +62,7 @@ struct rounds {
 	struct round_try tries[ROUND_TRIES_MAX]; /* read, after rounds_plan */
 	uint32_t try_count;
 	struct problems problems; /* read, after rounds_judge */
+	struct pass_pace pace;
 	/* private: */
 	struct arena arena; /* of this round */
 	struct round_visit *visits;

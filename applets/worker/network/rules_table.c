@@ -14,6 +14,7 @@
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
+#include "applets/worker/network/pace.h"
 
 enum {
 	ICMP_REDIRECT = 5,
@@ -23,12 +24,16 @@ enum {
 	MAC_TO = 0,
 	MAC_FROM = 6, /* offsets in an Ethernet header */
 	PORT_TO = 2,
+	VXLAN_FLAGS_AT = 8,
+	VXLAN_TYPE_AT = 8 + 8 + 12, /* of the frame in it */
 	VXLAN_ID_AT = 8 + 4, /* offsets from a UDP header */
+	VXLAN_HAS_ID = 0x08000000, /* RFC 7348, section 5 */
 	TCP_SEQUENCE = 4,
 	TCP_ACKNOWLEDGED = 8,
 	TCP_FLAGS = 13, /* offsets in a TCP header */
 	TCP_SYN = 0x02,
 	TCP_RESET_ACK = 0x14,
+	USED_MAX = 4096, /* all peers that are probed, and their expired elements */
 	REFUSED_MAX = 8192,
 	REFUSED_MS = 5000, /* clients repeat a SYN after 1 s, some after 3 */
 };
@@ -55,6 +60,8 @@ const struct nft_set plane_sets[PLANE_SETS] = {
 };
 /* Connections that a task has refused once, by the client's first sequence number. */
 static const struct nft_set refused = { "refused", 0, NFT_TYPE_ACKNOWLEDGED, 0, 4, 0 };
+/* The nodes to which this node has just sent packets of its networks. */
+static const struct nft_set used = { "used", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 
 /* Where the rules go. */
 struct target {
@@ -196,6 +203,16 @@ static void add_stranger_guard(struct target to, const char *chain, uint32_t hoo
 	nft_lookup(&rule, &plane_sets[SET_NODES], NFT_REG_1, 0);
 	nft_verdict(&rule, NF_ACCEPT);
 	nft_rule_next(&rule, chain);
+	if (hook == NF_INET_LOCAL_IN && to.table.family == IP_V4) {
+		match_loopback(&rule, NFT_SOURCE);
+		match_protocol(&rule, IPPROTO_UDP);
+		nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 2, NFT_REG_1);
+		nft_equal(&rule, NFT_REG_1, &(uint16_t){ htobe16(OWN_VXLAN_PORT) }, 2);
+		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
+		nft_equal(&rule, NFT_REG_1, (char[LINK_NAME_MAX + 1]){ "lo" }, LINK_NAME_MAX + 1);
+		nft_verdict(&rule, NF_ACCEPT);
+		nft_rule_next(&rule, chain);
+	}
 	match_overlay(&rule);
 	if (hook == NF_INET_FORWARD) { /* this host may be the router of another swarm */
 		nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
@@ -311,6 +328,31 @@ static void add_refusals(struct target to)
 	nft_rule_end(&rule);
 }
 
+/* Notes where VXLAN goes, at any port. ARP does not count: the nodes probe each other with it. */
+static void add_used_paths(struct target to)
+{
+	struct nft_rule rule;
+
+	nft_add_dynamic_set(to.out, to.table, &used, USED_MAX, PACE_USED_MS);
+	nft_rule_begin(&rule, to.out, to.table, "refuse_own");
+	match_protocol(&rule, IPPROTO_UDP);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, VXLAN_FLAGS_AT, 4, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint32_t){ htobe32(VXLAN_HAS_ID) }, 4);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, VXLAN_TYPE_AT, 2, NFT_REG_1);
+	nft_differs(&rule, NFT_REG_1, &(uint16_t){ htobe16(ETH_P_ARP) }, 2);
+	nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
+	nft_first_time(&rule, &used, NFT_REG_1);
+	nft_rule_end(&rule);
+}
+
+void data_plane_ask_used(struct ip path, struct buf *out)
+{
+	struct nft_value key = { .size = 0 };
+
+	nft_value_add_address(&key, path);
+	nft_ask_element(out, plane_table((int)ip_family(path)), &used, key.bytes);
+}
+
 /* Uses the chain that sees all packets to this node: each further chain costs time. */
 static void add_port_refusal(struct target to)
 {
@@ -360,6 +402,7 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	add_translation(to, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	add_masquerade(to);
 	add_refusals(to);
+	add_used_paths(to);
 	isolation_add(out, table, "refuse");
 	add_loopback_guard(to, NFT_SOURCE);
 	add_loopback_guard(to, NFT_DESTINATION);

@@ -24,6 +24,7 @@ struct station {
 	struct tunnel_endpoint at;	/* where the others see it */
 	int is_hidden;			/* behind NAT: hears only those that it has sent to */
 	int has_sent_to[NODES];
+	uint16_t heartbeat_s;
 	uint32_t got;			/* packets */
 	char last[PACKET];		/* the newest one's text */
 };
@@ -112,6 +113,7 @@ static void distribute_keys(int count)
 					      NOISE_KEY_LEN }, &keys[i]);
 		nodes[i] = (struct netmap_node){ .id = ids[i], .key = buf_str(&keys[i]),
 						 .address = ip_v4(stations[i].at.address) };
+		nodes[i].heartbeat_s = stations[i].heartbeat_s;
 		if (!nodes[i].address)
 			nodes[i].ipv6 = stations[i].at.address;
 		if (stations[i].is_hidden || !nodes[i].address)
@@ -362,6 +364,22 @@ TEST(a_node_behind_nat_gets_packets)
 		run_wire();
 		CHECK_STR(stations[2].last, "hello inside");
 		pass_time(3600000);
+	}
+	stop_stations();
+}
+
+TEST(keepalives_behind_nat_follow_the_nodes_heartbeat)
+{
+	start_stations();
+	stations[2].is_hidden = 1;
+	tunnel_behind_nat(&stations[2].tunnel, 1, now_ms);
+	for (int is_long = 1; is_long >= 0; is_long--) {
+		stations[2].heartbeat_s = is_long ? 100 : 0;
+		distribute_keys(NODES);
+		pass_time(1000);
+		sent_count = 0;
+		pass_time(90000);
+		CHECK(is_long ? sent_count == 0 : sent_count >= 6);
 	}
 	stop_stations();
 }

@@ -85,6 +85,31 @@ TEST(beats_keep_a_quiet_connection)
 	nodes_close(s);
 }
 
+TEST(a_relaxed_session_outlasts_the_managers_periods_until_that_is_undone)
+{
+	struct nodes *s = nodes_with_period(QUICK_PERIOD_MS);
+
+	agent_client_relax(&s->agent, HEARTBEAT_MAX_MS);
+	loop_timer_clear(&s->loop, &s->agent.timer);
+	turn_nodes_for(s, 5 * QUICK_PERIOD_MS);
+	CHECK_STR(STORY(s, 0), "+1:worker1 ");
+	agent_client_relax(&s->agent, 0);
+	loop_timer_clear(&s->loop, &s->agent.timer);
+	NODES_WAIT(s, s->managers[0].story.len > 12);
+	CHECK(strncmp(STORY(s, 0), "+1:worker1 -1 ", 14) == 0);
+	nodes_close(s);
+}
+
+TEST(an_agent_cannot_ask_for_more_than_the_longest_heartbeat)
+{
+	struct nodes *s = nodes_with_agent();
+
+	agent_client_relax(&s->agent, HEARTBEAT_MAX_MS + 1);
+	NODES_WAIT(s, s->managers[0].story.len > 12);
+	CHECK(strncmp(STORY(s, 0), "+1:worker1 -1 ", 14) == 0);
+	nodes_close(s);
+}
+
 TEST(a_silent_session_is_closed_after_three_periods)
 {
 	struct nodes *s = nodes_with_period(QUICK_PERIOD_MS);

@@ -270,3 +270,65 @@ TEST(rounds_stay_small_and_still_reach_each_service_of_a_large_swarm)
 		CHECK(*play_rounds(1));
 	end_rounds();
 }
+
+static uint32_t count_tries_in(int rounds)
+{
+	uint32_t count = 0;
+
+	while (rounds--) {
+		play_rounds(1);
+		count += tried.try_count;
+	}
+	return count;
+}
+
+enum { ROUNDS_OF_DAY = 24 * 720 };
+
+TEST(all_idle_nodes_together_make_a_try_in_about_25_seconds)
+{
+	answer_of = accept_each_try;
+	for (uint32_t nodes = 2; nodes <= 32; nodes *= 4) {
+		uint32_t count;
+
+		begin_rounds(nodes, nodes);
+		for (unsigned port = 8080; port < 8085; port++)
+			publish_tried_port(port, "");
+		CHECK(count_tries_in(2) >= 15);
+		count = nodes * count_tries_in(ROUNDS_OF_DAY);
+		CHECK(count > ROUNDS_OF_DAY / 7 && count <= ROUNDS_OF_DAY / 5);
+		end_rounds();
+	}
+}
+
+TEST(a_changed_service_is_tried_at_once_and_all_after_a_change_of_rules)
+{
+	begin_rounds(1, 2);
+	answer_of = accept_each_try;
+	publish_tried_port(8080, "");
+	CHECK_INT(count_tries_in(3), 3);
+	publish_tried_port(8081, "");
+	CHECK_INT(count_tries_in(1), 3);
+	CHECK_INT(tried.tries[0].port, 8081);
+	publish_tried_port(8081, "");
+	CHECK_INT(count_tries_in(3), 0);
+	tried_plane.rules_change = ++tried_plane.changes;
+	CHECK_INT(count_tries_in(3), 6);
+	tried.pace.is_invited = true;
+	CHECK_INT(count_tries_in(3), 6);
+	end_rounds();
+}
+
+TEST(a_lasting_fault_is_tried_rarely_and_stays_a_problem_meanwhile)
+{
+	begin_rounds(1, 3);
+	publish_tried_port(8080, "");
+	answer_of = drop_at_third_host;
+	play_rounds(1);
+	for (int i = 0; i < 720; i++)
+		CHECK(*play_rounds(1));
+	CHECK(count_tries_in(720) < 100);
+	answer_of = accept_each_try;
+	tried.pace.is_invited = true;
+	CHECK_STR(play_rounds(1), "");
+	end_rounds();
+}

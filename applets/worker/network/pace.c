@@ -1,0 +1,125 @@
+/* Implements pace.h. A gigabyte a month is 386 bytes a second, of which the session takes 280. A
+ * question and its answer have 184 bytes, and a try about 400. */
+#include "applets/worker/network/pace.h"
+#include "model/session.h"
+
+enum {
+	/* The rest between two questions to one peer, in heartbeats: */
+	BEATS_MIN = 7, /* with two rounds to confirm, a broken path is named within a minute */
+	BEATS_OF_PLAIN = 2, /* for each other node */
+	BEATS_OF_ENCRYPTED = 8, /* a rare question also costs a handshake */
+	REST_MAX_MS = 24 * 3600 * 1000,
+	SILENCE_PARTS = 8, /* a silent peer rests for this part of its silence */
+	BEATS_OF_TRY = 5, /* all nodes together make one try in this time */
+	FAULT_BEATS_MAX = 120,
+	ROUNDS_ALONE = 3, /* the tries of a swarm's only node do not leave its host */
+};
+
+/* Returns the heartbeat that the netmap states for a node, in ms. */
+static uint64_t listed_heartbeat(const struct data_plane *d, const struct netmap_node *node)
+{
+	const uint64_t ms =
+		(node->heartbeat_s ? node->heartbeat_s : d->nodes.heartbeat_s) * 1000ULL;
+
+	return ms > HEARTBEAT_USUAL_MS ? ms : HEARTBEAT_USUAL_MS;
+}
+
+void pace_set_rest(const struct data_plane *d, const struct netmap_node *own,
+		   const struct netmap_node *node, bool is_encrypted, struct probe_peer *peer)
+{
+	const uint64_t others = d->nodes.node_count - 1;
+	const uint64_t place = (uint64_t)(node - own) + (node < own ? others + 1 : 0);
+	const uint64_t beats = others * (is_encrypted ? BEATS_OF_ENCRYPTED : BEATS_OF_PLAIN);
+	const uint64_t ours = listed_heartbeat(d, own), theirs = listed_heartbeat(d, node);
+	const uint64_t ms =
+		(beats > BEATS_MIN ? beats : BEATS_MIN) * (ours > theirs ? ours : theirs);
+
+	peer->rest_ms = ms < REST_MAX_MS ? (uint32_t)ms : REST_MAX_MS;
+	peer->phase_ms = (uint32_t)(peer->rest_ms * place / others);
+}
+
+/* It counts ticks instead of time: while this process stood still, no answer was missing. */
+bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_tick tick)
+{
+	const bool has_turn = (tick.now_ms + peer->phase_ms) / peer->rest_ms !=
+			      (tick.last_ms + peer->phase_ms) / peer->rest_ms;
+	bool asks = has_turn || tick.is_used || tick.is_doubted;
+
+	if (!p->silent_ms && p->misses >= (tick.is_used ? PACE_MISSES_USED : PACE_MISSES_IDLE))
+		p->silent_ms = tick.now_ms;
+	if (!p->silent_ms) {
+		p->misses += asks || p->misses;
+		return p->misses > 0;
+	}
+	asks |= tick.has_news || tick.now_ms >= p->again_ms;
+	if (asks)
+		p->again_ms = tick.now_ms + (tick.now_ms - p->silent_ms) / SILENCE_PARTS;
+	return asks;
+}
+
+/* A try at a published port may end on any node, so the longest heartbeat counts. */
+static uint64_t rounds_of_heartbeat(const struct data_plane *d)
+{
+	uint64_t longest_ms = 0;
+
+	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
+		const uint64_t ms = listed_heartbeat(d, &d->nodes.nodes[i]);
+
+		longest_ms = ms > longest_ms ? ms : longest_ms;
+	}
+	return longest_ms / SESSION_LOAD_MS;
+}
+
+/* Returns a number that changes with what the tries depend on in the record of the nodes. That
+ * record also changes with each new key of a tunnel. */
+static uint64_t digest_neighbours(const struct data_plane *d, const struct netmap_node *own)
+{
+	const struct netmap *all = &d->nodes;
+	uint64_t digest = rounds_of_heartbeat(d) * 2 + all->is_ipv6_open;
+
+	for (size_t i = 0; i < 3; i++) {
+		const struct netmap_node *n =
+			&all->nodes[((size_t)(own - all->nodes) + i) % all->node_count];
+
+		digest = digest * 1000003 + n->address * 2ULL + n->has_tls_keys;
+	}
+	return digest;
+}
+
+bool pace_begin_round(struct pass_pace *p, const struct data_plane *d,
+		      const struct netmap_node *own)
+{
+	const uint64_t neighbours = digest_neighbours(d, own);
+	const bool has_new_rules = d->rules_change > p->until;
+	const bool doubts_all = has_new_rules || p->is_invited || neighbours != p->neighbours;
+
+	p->rest -= p->rest > 0;
+	if (p->is_passing || (!doubts_all && p->rest && d->changes == p->until))
+		return false;
+	*p = (struct pass_pace){ .is_passing = true,
+				 .since = doubts_all || !p->rest ? 0 : p->until,
+				 .turn = doubts_all ? 0 : p->turn + !p->rest,
+				 .until = d->changes,
+				 .neighbours = neighbours,
+				 .rest = p->rest };
+	return has_new_rules;
+}
+
+void pace_end_pass(struct pass_pace *p, const struct data_plane *d, const struct netmap_node *own)
+{
+	/* After a change all nodes have tried at once. From then on they take turns. */
+	const uint64_t nodes = p->turn ? d->nodes.node_count : (uint64_t)(own - d->nodes.nodes) + 1;
+	const uint64_t rest = p->tries * BEATS_OF_TRY * rounds_of_heartbeat(d) * nodes;
+
+	p->is_passing = false;
+	if (!p->since)
+		p->rest = ROUNDS_ALONE + (d->nodes.node_count > 1 ? rest : 0);
+}
+
+uint64_t pace_fault_rest(const struct data_plane *d, uint64_t repeats)
+{
+	const uint64_t longest = FAULT_BEATS_MAX * rounds_of_heartbeat(d);
+	const uint64_t rest = d->nodes.node_count > 1 ? repeats * repeats / 8 : 0;
+
+	return rest < longest ? rest : longest;
+}
