@@ -200,6 +200,23 @@ static int check_promotion(struct call *c, const struct node *stored, const stru
 	return -1;
 }
 
+static int check_node_labels(struct call *c, const struct node *stored,
+			     const struct node_spec *spec)
+{
+	const int64_t heartbeat_ns = settings_of_node(spec).heartbeat_ns;
+	struct errmsg msg = { "" };
+
+	if (settings_check(&spec->labels, SETTING_OF_NODE, &stored->spec.labels, &msg) < 0) {
+		fail_text(c, 400, "", &msg);
+		return -1;
+	}
+	if (heartbeat_ns && heartbeat_ns != settings_of_node(&stored->spec).heartbeat_ns &&
+	    (spec->role == ROLE_MANAGER || node_level(stored) < HEARTBEAT_LEVEL))
+		warnings_add(c, "the heartbeat delays this node's failover, but only a worker of "
+				"0.4 or later also becomes quiet");
+	return 0;
+}
+
 enum api_outcome node_update(struct call *c)
 {
 	const struct node *stored = find_object(c, OBJECT_NODE);
@@ -208,6 +225,7 @@ enum api_outcome node_update(struct call *c)
 
 	if (!stored || check_version(c, "node", stored->meta.version) < 0 ||
 	    read_node_spec(c, &spec) < 0 || check_role_change(c, stored, &spec) < 0 ||
+	    check_node_labels(c, stored, &spec) < 0 ||
 	    check_promotion(c, stored, &spec) < 0 || autonomous_check_node(c, stored, &spec) < 0)
 		return API_REPLIED;
 	if (slice_of(spec.name).len)
