@@ -14,7 +14,7 @@ named() {
 	check "  it is mended" x 1 nft delete table inet other
 	check "  the finding ends" eventually 15 is_well
 }
-port='at h1 it cannot reach port 8080 of service web'
+port="at h1 it cannot reach port (8080 of service web|8082 of service once): its tasks' connections"
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a service with a port" sb 1 service create -q --name web -p 8080:80 lab/box

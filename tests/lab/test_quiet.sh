@@ -9,6 +9,7 @@ is_well() { has '^All is well' sb 1 health; }
 packets() { x 2 nft list chain inet count "$1" | grep -oP 'packets \K\d+'; }
 # pauses CHAIN SECONDS: host 2 sends no such packet in that time.
 pauses() { always "$2" is "$(packets "$1")" packets "$1"; }
+silences() { sb 1 logs | awk '/a node does not answer/ { n++ } END { print n + 0 }'; }
 sessions() { sb 1 logs | grep -c 'is with node'; }
 
 check "counters" x 2 nft 'add table inet count
@@ -37,9 +38,11 @@ check "  all is well" eventually 10 is_well
 check "the usual heartbeat" sb 1 node update --heartbeat default h2
 check "  the probes are back" eventually 5 not pauses session 3
 
+check "the port answers" eventually 5 x 0 curl -sf -m 2 "http://$("$LAB" ip 1):8080/cgi-bin/who"
+before=$(silences)
 check "the worker loses power" "$LAB" crash 2
 check "  it is down" eventually 5 has Down sb 1 node ls
-check "  and silent" eventually 40 has 'a node does not answer' sb 1 logs
+check "  and silent" eventually 40 not is "$before" silences
 check "  its tasks are removed" sb 1 service scale -d web=0
 check "  it boots" "$LAB" boot 2
 check "  VXLAN stays closed until it has no task" x 2 "$WIRE_TABLES" -I INPUT -p udp --dport 4789 -j DROP

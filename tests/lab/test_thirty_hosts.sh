@@ -14,18 +14,18 @@ updates() { sb 1 service inspect --format '{{.UpdateStatus.State}}' all web | xa
 join_all() {
 	local i secret
 	secret=$(token 1 worker) || return
-	for i in $(seq 2 $HOSTS); do join "$i" --token "$secret" "$(address 1)" || return; done
+	for i in $(seq 2 "$HOSTS"); do join "$i" --token "$secret" "$(address 1)" || return; done
 }
 # containers: what the engines themselves run, counted by service and release.
 containers() {
 	local i
-	for i in $(seq $HOSTS); do
+	for i in $(seq "$HOSTS"); do
 		d "$i" ps --format '{{.Label "com.docker.swarm.service.name"}}:{{.Label "release"}}'
 	done | sort | uniq -c | xargs
 }
 all_answer() {
 	local i
-	for i in $(seq $HOSTS); do x 0 curl -sSf -m 5 "http://$("$LAB" ip "$i"):8080/cgi-bin/who" || return; done
+	for i in $(seq "$HOSTS"); do x 0 curl -sSf -m 5 "http://$("$LAB" ip "$i"):8080/cgi-bin/who" || return; done
 }
 # flap I: away for 2 to 12 s, so that the manager notices only some outages; then back for 10 to 25 s.
 flap() {
@@ -47,7 +47,7 @@ check "a replicated one with a port" create web --replicas $REPLICAS -p 8080:80
 check "the engines run the first release" eventually 10 is "$HOSTS all:1 $REPLICAS web:1" containers
 
 : >"$LAB_TMP/flapping"
-for i in $(seq 3 3 $HOSTS); do
+for i in $(seq 3 3 "$HOSTS"); do
 	flap "$i" &
 	flappers+=($!)
 done

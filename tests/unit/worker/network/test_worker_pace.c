@@ -52,7 +52,8 @@ TEST(an_idle_node_asks_every_peer_and_no_more_often_in_a_larger_swarm)
 		uint32_t sum = 0;
 
 		for (uint32_t i = 1; i < nodes; i++) {
-			const uint32_t count = count_hourly_questions(make_paced_peer(nodes, 0, i), true);
+			const uint32_t count =
+				count_hourly_questions(make_paced_peer(nodes, 0, i), true);
 
 			CHECK(count > 0);
 			sum += count;
