@@ -51,4 +51,13 @@ check "  it is ready" eventually 10 not has Down sb 1 node ls
 check "  its tasks are gone" eventually 10 is '' sb 1 service ps -q web
 check "  VXLAN is opened" x 2 "$WIRE_TABLES" -D INPUT -p udp --dport 4789 -j DROP
 check "  no warning about its silence stays" eventually 20 always 12 is_well
+
+check "a long heartbeat again" sb 1 node update --heartbeat 10m h2
+check "  the manager is paused" sb 1 node update --availability pause h1
+check "  a fenced task runs on the worker" sb 1 service create -q --name db --mount source=data,target=/data \
+	--label swarmbox.copy=1h --label swarmbox.copy.wait=4s --label swarmbox.copy.fence=true lab/box
+check "  the manager is active" sb 1 node update --availability active h1
+check "  the task keeps running" always 8 is 1 running 2
+check "  the link is lost" "$LAB" cut 2
+check "  the node stops the task long before its next heartbeat" eventually 10 is 0 running 2
 lab_end
