@@ -437,6 +437,18 @@ static void bridge_checked(struct bridges *bridges, struct task_bridge *n,
 	}
 }
 
+/* A stopped container names its networks by their ids. Before API 1.54, Docker drops the MAC
+ * address when it connects a container: legacy_task_check then fails the task. */
+static void note_stale_containers(struct bridges *bridges, const struct task_bridge *n)
+{
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->container[0] && t->spec && task_attaches(t->spec, n))
+			t->has_stale_network = t->may_lack_network = 1;
+	}
+}
+
 static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 			   const struct event_engine_reply *ev)
 {
@@ -449,6 +461,8 @@ static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 		n->has_interface = 0;
 		if (n->removed)
 			bridge_gone(bridges, n);
+		else
+			note_stale_containers(bridges, n);
 		return;
 	}
 	if (n->removed || is_due_for_mtu(bridges, n))

@@ -90,6 +90,7 @@ struct worker_task {
 	uint32_t mounts_ready; /* so many of its mounts have passed PHASE_VOLUMES */
 	uint32_t attached; /* number of connected networks, in the order of the spec */
 	int may_lack_network; /* it is or was in an early bridge (bridges/legacy.c) */
+	int has_stale_network; /* one was created again: connect it before its next start */
 	uint32_t rejoins; /* how often it was connected again */
 	enum image_origin origin; /* of the engine's image, */
 	uint64_t looked; /* at this tick of pulls.c */
