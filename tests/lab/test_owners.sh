@@ -61,5 +61,5 @@ check "a certificate" sb 1 secret create site "$LAB_TMP/site"
 check "  for routers" sb 1 swarm update --traefik-cert site
 check "port 80 of all nodes" has 'other publishes port 80/tcp' create_other -p 80:80
 check "  goes to the service" eventually 40 has '^other' ask 1 router.test
-check "  and HTTPS stays" has X-Name ask 1 https://router.test
+check "  and HTTPS stays" has "x-name: staging" ask 1 https://router.test
 lab_end
