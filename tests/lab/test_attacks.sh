@@ -8,7 +8,15 @@ LOG=/run/swarmbox/swarmbox.log
 token() { sb 1 swarm join-token -q "${@:2}" "$1"; }
 name() { sb "$1" info --format json | grep -oP '"NodeID": ?"\K[^"]*' | head -1; }
 # attack ARGUMENT...: on host 1, from a machine that is not one of the hosts.
-attack() { x 0 "$ATTACK" --to "$(address 1)" --ca "$LAB_TMP/root" "$@"; }
+# With $instead, that host's daemon is away meanwhile: a running node keeps its session.
+instead=
+attack() {
+	local status=0
+	[ -z "$instead" ] || sb_kill "$instead"
+	x 0 "$ATTACK" --to "$(address 1)" --ca "$LAB_TMP/root" "$@" || status=$?
+	[ -z "$instead" ] || start "$instead" >&2
+	return $status
+}
 # identity I NAME: makes a copy of host I's data folder, as if it was stolen.
 identity() { x "$1" sh -c "mkdir '$2' && cp -p /var/lib/swarmbox/* '$2' 2>/dev/null; rm '$2/lock'"; }
 get() { x "$1" curl -sS -m $((5 + PATIENCE_S)) --unix-socket /run/swarmbox/docker.sock "http://d$2"; }
@@ -105,12 +113,15 @@ check "which is removed" sb 1 node rm --force \
 	"$(sed -n 's/^certificate \([0-9a-z]*\) .*/\1/p' "$LAB_TMP/replay")"
 
 echo "-- a node's session"
+sb_kill 2
 attack --as "$LAB_TMP/id2" --for $((1000 * (1 + PATIENCE_S))) agent >"$LAB_TMP/told" &
 check "a node is told of its own tasks" eventually 1 grep -q "$own" "$LAB_TMP/told"
-wait $!                 # the true node returns, which ends this session
+check "the true node replaces a session that answers no probe" start 2
+wait $!
 check "and of no other's" not grep -qE "\"NodeID\":\"($n1|$n3|$n4)\"|$other" "$LAB_TMP/told"
 check "and of no secret" not grep -qE 'SWMTKN|SWMKEY|PRIVATE' "$LAB_TMP/told"
 check "it finds its way back" eventually 10 unchanged
+instead=2
 refused "a report on another's task" "^told P" "it is about another node's task" --as "$LAB_TMP/id2" agent \
 	"{\"Statuses\":[{\"TaskID\":\"$other\",\"Status\":{\"State\":\"failed\",\"Message\":\"evil\"}}]}"
 refused "a report that fits nowhere" "^told P" "too long" --as "$LAB_TMP/id2" long 200000
@@ -127,7 +138,12 @@ check "a node that claims this address" grep -q "^told P" "$LAB_TMP/claims"
 check "  gets neither its tasks nor its traffic" not grep -qE "lure|$claimed" "$LAB_TMP/claims"
 check "  and the service is removed" sb 1 service rm lure
 check "  and nothing has changed" eventually 10 unchanged
-refused "two in a node's name" "^told P" "opened a new session" --as "$LAB_TMP/id2" agent
+instead=
+attack --as "$LAB_TMP/id2" --for 3000 agent >"$LAB_TMP/second"
+check "two in a node's name: the second is a clone" grep -q '"Clone":true' "$LAB_TMP/second"
+check "  and is told of no task" not grep -q "$own" "$LAB_TMP/second"
+check "  and nothing has changed" eventually 10 unchanged
+instead=2
 x 1 timeout $((20 + PATIENCE_S)) "$SWARMBOX" service logs --follow web >"$LAB_TMP/logs" 2>&1 &
 follow=$!
 logs=()
@@ -135,10 +151,11 @@ for i in $(seq 1 40); do
 	logs+=("{\"Log\":{\"ID\":$i,\"Stream\":\"stdout\",\"Data\":\"ZXZpbAo=\"},\"NodeMessage\":\"\"}")
 done
 sleep 0.5
-check "a node sends lines for other nodes' tasks" has "^told P" attack --as "$LAB_TMP/id3" agent "${logs[@]}"
+check "a node sends lines for other nodes' tasks" has "^told P" attack --as "$LAB_TMP/id2" agent "${logs[@]}"
+instead=
 check "  while a client follows the log" kill $follow
 wait $follow 2>/dev/null
-check "lines for another node's log are not heard" not grep -q "h1.*evil\|h2.*evil" "$LAB_TMP/logs"
+check "lines for another node's log are not heard" not grep -q "h1.*evil\|h3.*evil" "$LAB_TMP/logs"
 check "it finds its way back" eventually 10 unchanged
 
 echo "-- bytes"

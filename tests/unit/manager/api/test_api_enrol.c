@@ -103,6 +103,42 @@ TEST(a_manager_is_certified_by_its_token)
 	api_fake_done(&fake);
 }
 
+static int repair_with(const struct cluster *issuer, const char *node_id)
+{
+	const struct ca_request what = { slice_of(request_pem("")), node_id, "swarm-worker", 0, 1 };
+	struct json_writer w;
+	struct buf pem, body;
+	int status;
+
+	buf_init(&pem, 1 << 16);
+	buf_init(&body, 1 << 16);
+	(void)authority_certify(issuer, &what, &fake.rng, &pem, NULL);	/* else: 403 */
+	json_begin(&w, &body);
+	json_printf(&w, "{'CSR':%s,'Certificate':%s,'RepairToken':%s}", request_pem(""),
+		    buf_str(&pem), state_cluster(&fake.state)->worker_token);
+	status = api_fake_call(&fake, "POST", "/swarm/enrol", buf_str(&body));
+	buf_done(&pem);
+	buf_done(&body);
+	return status;
+}
+
+TEST(a_repair_takes_only_a_certificate_of_this_swarm_however_old)
+{
+	struct cluster other;
+	const char *id;
+
+	begin_enrol();
+	other = *state_cluster(&fake.state);
+	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/enrol", ask_certificate(request_pem(""),
+				other.worker_token)), 200);
+	id = json_text(&fake.arena, api_fake_json(&fake), "NodeID");
+	CHECK_INT(repair_with(&other, id), 200);
+	CHECK_STR(json_text(&fake.arena, api_fake_json(&fake), "NodeID"), id);
+	CHECK_INT(authority_rotate(&other, &config, &fake.rng, 1, &fake.arena), 0);
+	CHECK_INT(repair_with(&other, id), 403);
+	api_fake_done(&fake);
+}
+
 TEST(only_members_can_renew)
 {
 	static const char refused[] = "rpc error: code = InvalidArgument desc = A valid join token "
