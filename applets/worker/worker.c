@@ -677,6 +677,11 @@ void worker_problems(const struct worker *w, struct buf *lines)
 	context_problems(&w->step, lines);
 }
 
+const struct session_load *worker_load(const struct worker *w)
+{
+	return w->step.config.load;
+}
+
 uint32_t worker_judge(const struct worker *w, const struct own_findings *f)
 {
 	return own_health_judge(&w->tasks, f);

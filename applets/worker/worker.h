@@ -33,8 +33,10 @@ const char *worker_remapped_dir(const struct worker *w);
 const struct data_plane *worker_plane(const struct worker *w);
 /* Appends the worker's and the driver's problems, as problems_write does. */
 void worker_problems(const struct worker *w, struct buf *lines);
-/* Finds what only the managers would derive from the reports: a silent engine, a full disk, tasks
- * that do not work. Returns how many tasks run. */
+/* Returns `load` of its config. */
+const struct session_load *worker_load(const struct worker *w);
+/* Finds what only the managers would derive from the reports: a silent engine, and tasks that do
+ * not work. Returns how many tasks run. */
 uint32_t worker_judge(const struct worker *w, const struct own_findings *f);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);

@@ -55,6 +55,9 @@ void local_health_answer(struct call *c, const struct worker *w)
 	json_open_object(&f.body.w);
 	json_write_key(&f.body.w, "problems");
 	json_open_array(&f.body.w);
+	if (worker_load(w))
+		f.worst =
+			(enum problem_severity)health_write_own_load(c, &f.body.w, worker_load(w));
 	if (config->error)
 		add_local_problem(&f, PROBLEM_CRITICAL, "node", "", config->error);
 	else if (lost)

@@ -293,11 +293,6 @@ int manager_links_take(struct manager_links *p, struct channel *c, const struct 
 	if ((peer->dial && peer->dial->stage == LINK_OFFERED && p->id > h->id) ||
 	    (peer->link && peer->link->boot == h->boot && peer->link->turn > h->turn))
 		return ERR_EXISTS;
-	/* That may be a clone. If the manager has moved, its old connection ends within seconds. */
-	if (peer->link && peer->link->boot != h->boot &&
-	    !ip_equal(channel_peer_address(peer->link->channel), channel_peer_address(c)))
-		return errmsg_set(&c->why, ERR_DENIED, "node %s is connected from another address",
-				  channel_peer_name(c));
 	link = link_new(p, c, 0);
 	link->peer = peer;
 	say_hello(link);

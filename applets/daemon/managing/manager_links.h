@@ -9,9 +9,9 @@
  * connection stays that the manager with the higher raft id dialed, and neither owner notices the
  * other one.
  *
- * A dead connection never keeps out a live one from the same address. Hellos carry a random number
- * that identifies the process, and count its decisions, so an end that still holds an older
- * connection recognises that the new one replaces it.
+ * A dead connection never keeps out a live one. Hellos carry a random number that identifies the
+ * process, and count its decisions, so an end that still holds an older connection recognises that
+ * the new one replaces it.
  *
  * Callbacks are called from the loop, or from inside manager_links_take, never from inside another
  * function of this module. A callback may call every function but manager_links_done.

@@ -9,6 +9,7 @@
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/monitor/backup_status.h"
+#include "applets/manager/monitor/identities.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/service_rules.h"
 #include "applets/manager/monitor/versions.h"
@@ -144,11 +145,9 @@ static void judge_binary(struct findings *f, const struct node *n)
 		add_problem(f, WARNING, "unit", "%s", lacks);
 }
 
-static void judge_node(struct findings *f, const struct node *n, const struct load_history *l)
+static void judge_node(struct findings *f, const struct node *n)
 {
-	const uint8_t *used = l ? l->percents[(l->count - 1) % LOAD_HISTORY] : NULL;
 	const char *name = monitor_node_name(n);
-	char left[TIME_TEXT_MAX];
 
 	judge_labels(f, &n->spec.labels, SETTING_OF_NODE, name);
 	/* Operators drain a node before they switch it off. */
@@ -156,9 +155,18 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
 			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
 			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :
-			    "is not ready", as_reason(f, n->status.message));
+			    "is not ready", as_reason(f, identities_absence(f->turn, n)));
 	else if (f->turn->dispatch && !assignments_session(f->turn->dispatch, n->meta.id).id)
 		add_problem(f, NOTICE, "node", "node %s is not connected to the leader", name);
+}
+
+static void judge_load(struct findings *f, const struct monitor *m, const struct node *n)
+{
+	const struct load_history *l = monitor_load_of(m, n);
+	const uint8_t *used = l ? l->percents[(l->count - 1) % LOAD_HISTORY] : NULL;
+	const char *name = monitor_node_name(n);
+	char left[TIME_TEXT_MAX];
+
 	if (!l)
 		return;
 	if (used[LOAD_DISK] >= DISK_WARNING)
@@ -174,6 +182,19 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 	duration_format((int64_t)l->last.cert_left_s * SECOND_NS, left);
 	add_problem(f, WARNING, "certificate", "a certificate of node %s expires in %s: see "
 		    "'swarmbox logs' there", name, left);
+}
+
+enum health_severity health_write_own_load(struct call *c, struct json_writer *w,
+					   const struct session_load *load)
+{
+	const struct node own = { .meta.id = c->api->config->node_id,
+				  .description.hostname = c->api->config->hostname };
+	struct findings f = { .turn = c->turn, .w = w, .object = own.meta.id };
+
+	monitor_load(c->api->monitor, own.meta.id, load);
+	judge_load(&f, c->api->monitor, &own);
+	return f.counts[CRITICAL] ? HEALTH_CRITICAL :
+	       f.counts[WARNING] ? HEALTH_WARNING : HEALTH_NOTICE;
 }
 
 static void judge_service(struct findings *f, const struct monitor *m, const struct service *s)
@@ -207,9 +228,11 @@ void health_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_binary(&f, state_entry(e));
-		judge_node(&f, state_entry(e), monitor_load_of(c->api->monitor, state_entry(e)));
+		judge_node(&f, state_entry(e));
+		judge_load(&f, c->api->monitor, state_entry(e));
 	}
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
+	identities_judge(c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_service(&f, c->api->monitor, state_entry(e));

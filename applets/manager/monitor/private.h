@@ -50,6 +50,9 @@ void view_free_all(struct monitor *m);
 enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 enum api_outcome health_read(struct call *c);
 void health_write(struct call *c, struct json_writer *w);
+/* On a worker: writes the problems of its own load, and returns their worst severity. */
+enum health_severity health_write_own_load(struct call *c, struct json_writer *w,
+					   const struct session_load *load);
 
 struct lb_route;
 struct payload;
