@@ -166,8 +166,10 @@ static void note_status(struct reports *t, const char *node_id, const struct ses
 	n->node_id = arena_str(&n->arena, slice_of(node_id));
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
 	n->status->causes = causes_to_store(in->status.causes, level);
-	if (level < IN_PLACE_LEVEL)
+	if (level < IN_PLACE_LEVEL) {
 		n->status->run = NULL;
+		n->status->restarts_alone = 0;
+	}
 	if (n->status->container_status && level < ATTACHED_LEVEL) {
 		n->status->container_status->mac = 0;
 		n->status->container_status->has_other_dns = 0;

@@ -80,7 +80,8 @@ void check_restarts_effects(struct host *host, const struct event *ev, const str
 			c && c->state == EXITED ? state_task(&sim->checks.shadow, c->task) : NULL;
 
 		if (t)
-			c->is_restarted_alone = !host->worker_session;
+			c->is_restarted_alone =
+				!host->worker_session || worker_is_recalled(host->worker);
 		if (t && c->is_restarted_alone &&
 		    (t->job_iteration ||
 		     (!check_was_tied_by_group(sim, t) && has_been_movable(sim, t))))

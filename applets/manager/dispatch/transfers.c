@@ -19,7 +19,7 @@ static int wants_image(const struct task *t)
 
 static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)
 {
-	if (t && task_is_active(t) &&
+	if (t && (task_is_active(t) || (t->is_lost && t->may_restart_alone && t->running_at)) &&
 	    (t->copy || wants_image(t) || mounted_has_any(t)))
 		map_set(&p->tasks, slice_of(id), p);
 	else if (!map_remove(&p->tasks, slice_of(id)) && !(t && t->copy))
@@ -42,6 +42,14 @@ void transfers_note(struct transfer_plan *p, const struct change *change)
 					task_is_dead(change->object));
 }
 
+/* A host that shuts down hears that its tasks are lost, but needs their checks after its boot. */
+static int is_planned_for(const struct state *s, const struct task *t)
+{
+	const struct node *n = t->is_lost ? state_node(s, t->node_id) : NULL;
+
+	return !t->is_lost || (n && node_is_autonomous(n, &state_cluster(s)->spec));
+}
+
 static void plan_transfers(struct transfer_plan *p, const struct state *s,
 			   const struct strings *managers)
 {
@@ -55,6 +63,8 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {
 		const struct task *t = state_task(s, e->key.data);
 
+		if (t && !is_planned_for(s, t))
+			continue;
 		if (t && t->copy && state_level(s) < VOLUMES_LEVEL)
 			legacy_plan_slot(p, s, t);
 		else if (t && (t->copy || t->awaits_check || t->running_at) && t->node_id)

@@ -2,6 +2,8 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "unit.h"
 
+static struct worker_session session;
+
 #define BEFORE "1970-01-01T00:00:20Z" /* the engine starts at second 30 */
 #define AFTER  "1970-01-01T00:00:40.5Z"
 #define NEVER  "0001-01-01T00:00:00Z"
@@ -10,7 +12,7 @@ static enum end_kind judge_end(struct kept kept, const char *finished, int code,
 {
 	static struct worker_engine engine = { .since_ns = INT64_C(30000000000) };
 	struct step_context step = { 0 };
-	const struct lifecycle life = { .step = &step, .engine = &engine };
+	const struct lifecycle life = { .step = &step, .engine = &engine, .session = &session };
 	const struct worker_task t = { .kept = kept };
 	enum end_kind end = END_NONE;
 	struct container c;
@@ -47,6 +49,13 @@ TEST(a_job_that_ends_while_only_the_daemon_is_away_has_ended_by_itself)
 	CHECK_INT(judge_end(unseen, AFTER, 0, ""), END_OWN);
 	CHECK_INT(judge_end(unseen, AFTER, 1, ""), END_OWN);
 	CHECK_INT(judge_end(unseen, AFTER, 137, "\"OOMKilled\":true,"), END_OWN);
+}
+
+TEST(after_a_boot_without_managers_an_end_in_the_future_is_an_interruption)
+{
+	session.is_recalled = 1;
+	CHECK_INT(judge_end((struct kept){ 0 }, AFTER, 0, ""), END_INTERRUPTED);
+	session.is_recalled = 0;
 }
 
 TEST(a_seen_end_is_the_programs_own_with_any_status)
