@@ -1,6 +1,14 @@
 /* Implements autonomous.h. */
 #include "autonomous.h"
 #include "codec/netmap.h"
+#include "volume_users.h"
+
+const char *autonomous_wishes(const struct sim *sim)
+{
+	if (sim->scenario || sim->plan.is_mixed || sim->seed >= VOLUME_SEEDS || sim->seed % 4 != 3)
+		return NULL;
+	return "{\"Spec\":{\"Labels\":{\"swarmbox.autonomous\":\"true\"}}}";
+}
 
 void autonomous_store(struct host *host, struct slice text)
 {

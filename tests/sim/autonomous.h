@@ -3,6 +3,8 @@
 #define SB_TESTS_SIM_AUTONOMOUS_H
 #include "scenario.h"
 
+/* Returns the founder's wishes: in some runs all nodes are autonomous. Else NULL. */
+const char *autonomous_wishes(const struct sim *sim);
 /* Carries out EFFECT_STORE. */
 void autonomous_store(struct host *host, struct slice text);
 /* Steps of scenarios. args: the host. The first tells its tasks, secrets and new writes. */

@@ -740,6 +740,7 @@ static void found_sim_swarm(struct host *host)
 	snprintf(host->node_id, sizeof(host->node_id), "node%021d", host->number);
 	host->config.root_cert = authority_cert();
 	host->config.root_key = authority_key();
+	host->config.wishes = autonomous_wishes(sim);
 	host->identity = (struct identity){ .enrolled = 1, .role = ROLE_MANAGER,
 		.not_after_s = WALL_BASE / SECOND_NS + life_s,
 		.renew_at_s = WALL_BASE / SECOND_NS + life_s / 2 };

@@ -76,6 +76,8 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 		ends_as_asked(life, t);
 	else if (is_attachment(t) && attach_is_wanted(life->attach, t->id))
 		task_to(life->tasks, t, PHASE_NETWORK);
+	else if (life->session->is_recalled)
+		return;		/* the engine may yet get its disk with the container */
 	else if (is_attachment(t) || t->state >= TASK_READY)
 		container_vanished(life, t);
 	else if (t->spec->level > context_level(life->step))

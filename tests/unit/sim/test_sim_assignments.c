@@ -1,6 +1,5 @@
 /* The text of an autonomous node's stored assignments, against its golden file. */
 #include <string.h>
-#include "applets/worker/autonomy/autonomy.h"
 #include "golden.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
@@ -21,16 +20,19 @@ TEST(the_golden_assignments_decode_and_encode_to_the_same_bytes)
 {
 	struct scenario *s = scenario_new(0);
 	const struct slice golden = keep_stored_text(s);
-	struct list orders = { 0 };
+	struct session_order order;
 	struct json_writer w;
 	struct buf again;
 
-	CHECK_INT(stored_orders_parse(&s->arena, golden, &orders, NULL), 0);
 	buf_init(&again, GOLDEN_MAX);
-	for (uint32_t i = 0; i < orders.count; i++) {
+	for (struct slice rest = golden; rest.len;) {
+		const struct slice line = slice_cut(&rest, '\n');
+
+		CHECK_INT(model_parse(&s->arena, &session_order_table, MODEL_STORE, line, &order,
+				      NULL),
+			  0);
 		json_begin(&w, &again);
-		model_encode(&w, &session_order_table, MODEL_BRIEF,
-			     LIST_AT(&orders, struct session_order, i));
+		model_encode(&w, &session_order_table, MODEL_BRIEF, &order);
 		buf_add_char(&again, '\n');
 	}
 	golden_compare("the stored assignments", golden, buf_slice(&again));

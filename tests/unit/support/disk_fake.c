@@ -165,6 +165,8 @@ static ssize_t disk_write(void *context, int fd, const void *bytes, size_t n, ui
 	struct disk_content *c = &d->inodes[fd].now;
 	int failed = fails_here(d);
 
+	if (failed < 0 && d->calls > d->fail_at + 1)
+		return -1;	/* the disk was dead before */
 	/* A failing call has done half of its work. */
 	n = failed < 0 ? n / 2 : shortened_size(n);
 	if (d->full && offset + n > c->size) {
