@@ -68,12 +68,15 @@ needed "all is well" eventually 30 sb 1 health
 needed "it loses link and power again" power_cycle
 data=$(d 2 volume inspect -f '{{.Mountpoint}}' data)
 needed "and its volume's disk" "$LAB" x 2 mount -t tmpfs none "${data%/*}"
+needed "and gets no address" "$LAB" x 2 ip address del "$("$LAB" ip 2)/24" dev eth0
 needed "its daemon starts again" start_daemon
 needed "the database waits" eventually 10 "$LAB" x 2 grep 'task db.* waits' /run/swarmbox/swarmbox.log
 check "only the till runs" eventually 10 is till services
+check "and answers on its host" eventually 10 is "v2 $SECRET" pages http://127.0.0.1:8080
 needed "the disk returns" "$LAB" x 2 umount "${data%/*}"
 check "the database starts" eventually 10 is "row row row" rows
 
+needed "the address returns" "$LAB" x 2 ip address add "$("$LAB" ip 2)/24" dev eth0
 needed "the link returns again" "$LAB" heal 2
 needed "the setting ends" sb 1 node update --autonomous=false h2
 check "the store is wiped" eventually 30 is "" files

@@ -42,6 +42,16 @@ static void settle_slot(struct service_pass *sc, struct slot *slot)
 		slot_drop(sc, slot);
 }
 
+/* Returns 1 if the slot's next task must wait until the last has stopped: that of a job's run
+ * before, or one whose order to stop has not reached its autonomous node. */
+static int must_await_stop(const struct service_pass *sc, const struct slot *slot,
+			   const struct node *n)
+{
+	const struct cluster *c = state_cluster(sc->turn->state);
+
+	return slot && (sc->service->job_status || (c && node_is_autonomous(n, &c->spec)));
+}
+
 void global_scale(struct service_pass *sc)
 {
 	for (uint32_t i = 0; i < sc->slot_count; i++)
@@ -56,9 +66,8 @@ void global_scale(struct service_pass *sc)
 			continue;
 		if (!service_pass_room(sc, 1))
 			return;
-		/* A job's task waits until the one of the run before has stopped. */
 		slot_add(sc, slot ? slot : &fresh,
-			 slot && sc->service->job_status ? TASK_READY : sc->run_state, 0);
+			 must_await_stop(sc, slot, n) ? TASK_READY : sc->run_state, 0);
 		if (slot)
 			slot->busy = 1;		/* so that the updater skips it */
 	}
