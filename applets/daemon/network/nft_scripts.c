@@ -15,6 +15,7 @@
 #define FUNCTIONS \
 	"command -v nft >/dev/null || exit 0; " \
 	"list() { nft -ast list \"$@\" 2>/dev/null; }; " \
+	"load() { rules=$(cat); [ -z \"$rules\" ] || printf '%s\\n' \"$rules\" | nft -f -; }; " \
 	"lacks() { case $(list chain inet $1) in *'" OURS "'*) false ;; *$2*) ;; *) false ;; " \
 	"esac; }; "
 
@@ -41,11 +42,11 @@ const char nft_scripts_open[] = FUNCTIONS
 	"put 'fw4 input' \"$last\" 'iifname " TUNNEL_INTERFACE " meta l4proto udp accept'; fi; "
 	"if lacks \"$podman\" iifname; then for way in i o; do "
 	"put \"$podman\" iifname \"$way$ours ct status dnat accept\"; done; fi; "
-	"} | nft -f -";
+	"} | load";
 
 const char nft_scripts_close[] = FUNCTIONS
 	"{ for c in 'fw4 input' 'fw4 forward' 'netavark " FIREWALL_PODMAN_CHAIN "'; do "
 	"list chain inet $c | sed -n 's/.*" OURS " #/'\"delete rule inet $c/p\"; done; "
 	"for verb in flush delete; do list table inet fw4 | "
-	"sed -n \"s/^.chain \\(swarmbox[^ ]*\\).*/$verb chain inet fw4 \\1/p\"; done; } | nft -f -";
+	"sed -n \"s/^.chain \\(swarmbox[^ ]*\\).*/$verb chain inet fw4 \\1/p\"; done; } | load";
 /* clang-format on */

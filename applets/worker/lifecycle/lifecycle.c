@@ -307,7 +307,8 @@ static void create_go(struct lifecycle *life, struct worker_task *t)
 	struct errmsg msg = { { 0 } };
 
 	if (t->container[0]) {	/* it was kept */
-		task_to(life->tasks, t, PHASE_READY);
+		t->attached = 0;
+		task_to(life->tasks, t, t->has_stale_network ? PHASE_CONNECT : PHASE_READY);
 		return;
 	}
 	if (!task_must_stop(t) &&
@@ -579,6 +580,7 @@ static void connect_go(struct lifecycle *life, struct worker_task *t)
 		ask_for_task(life, t,
 			     container_connect_request(life->step->arena, t->container, &n));
 	} else {
+		t->has_stale_network = 0;
 		task_to(life->tasks, t, t->kept.is_in_place ? PHASE_KEPT : PHASE_READY);
 	}
 }
