@@ -27,6 +27,8 @@ static void begin_leadership(struct step *s)
 	m->lead->offsite.node_id = m->config->node_id;
 	autoscaler_init(&m->lead->autoscaler);
 	reports_init(&m->lead->reports, &m->lead->assignments);
+	for (struct map_entry *e = state_first(&m->state, OBJECT_NODE); e; e = map_next(e))
+		monitor_absent(m->api.monitor, e->key.data, s->ev->wall_ns);
 	reports_lead(&m->lead->reports, &m->state, s->ev->now_ms);
 	for (uint32_t i = 0; i < m->members.up_count; i++)
 		step_send(s, m->members.up[i].id, &leading);

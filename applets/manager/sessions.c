@@ -112,6 +112,7 @@ static void serve_session(struct step *s, struct agent_session *r)
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
 	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
+	monitor_absent(s->m->api.monitor, r->node_id, 0);
 	reports_session_begins(&lead->reports, r->node_id, r->address);
 	lead->pass_due = 1;
 }
@@ -138,6 +139,8 @@ static void stop_serving(struct step *s, struct agent_session *r)
 		    (unsigned long long)r->at.id, r->node_id);
 	inventory_forget(&m->lead->orchestrator.volumes, r->node_id);
 	take_images(m, r->node_id, NULL);
+	if (state_node(&m->state, r->node_id))
+		monitor_absent(m->api.monitor, r->node_id, s->ev->wall_ns);
 	reports_session_ends(&m->lead->reports, &m->state, r->node_id, s->ev->now_ms);
 	step_api_turn(s, &turn, NULL);
 	api_session_down(&m->api, &turn, r->at);

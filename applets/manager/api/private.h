@@ -230,6 +230,8 @@ struct service_counts {
 	uint64_t stopped;	/* other replicas that a user has stopped */
 	uint64_t due;		/* tasks that should run now, also those not created yet */
 };
+/* Returns 1 for a global task whose node has joined, but never reported: it is not due yet. */
+int service_task_is_early(const struct state *state, const struct task *t);
 struct service_counts service_count(const struct state *state, const struct service *s);
 /* Returns "replicated", "global", "replicated-job" or "global-job". */
 const char *service_mode_name(const struct service *s);

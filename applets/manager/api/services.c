@@ -60,9 +60,18 @@ static void count_resting(const struct state *state, const struct service *s,
 				  !task_is_active(t) && task_ended_by_itself(t);
 			continue;
 		}
-		n->due -= n->due && (t->slot || task_is_active(t));
+		n->due -= n->due &&
+			  (t->slot || (task_is_active(t) && !service_task_is_early(state, t)));
 	}
 	map_done(&newest);
+}
+
+int service_task_is_early(const struct state *state, const struct task *t)
+{
+	const struct node *n =
+		!t->slot && t->status.state < TASK_ASSIGNED ? state_node(state, t->node_id) : NULL;
+
+	return n && n->status.state == NODE_UNKNOWN;
 }
 
 struct service_counts service_count(const struct state *state, const struct service *s)
@@ -76,6 +85,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 		n.active += task_is_active(t) != 0;
 		n.running += t->status.state == TASK_RUNNING && task_is_active(t) &&
 			     (!t->status.run || t->status.run->activity == ACTIVITY_UP);
+		n.due += task_is_active(t) && !service_task_is_early(state, t);
 		n.well += task_is_active(t) && in_place_is_well(t);
 		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
 			       task_is_of_run(s, t);
@@ -83,7 +93,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 	}
 	n.desired = m->replicated ? *m->replicated->replicas :
 		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
-	n.due = m->replicated ? n.desired : n.active;
+	n.due = m->replicated ? n.desired : n.due;
 	if ((n.ended && !s->job_status && (m->global || task_may_succeed(s))) ||
 	    in_place_is_set(&s->spec.task_template))
 		count_resting(state, s, &n);

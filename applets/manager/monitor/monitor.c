@@ -18,6 +18,7 @@ void monitor_init(struct monitor *m)
 	map_init(&m->restarts);
 	map_init(&m->crashes);
 	map_init(&m->shortfalls);
+	map_init(&m->absences);
 	map_init(&m->usages);
 	buf_init(&m->acts, API_BODY_MAX);
 	map_init(&m->viewers);
@@ -30,6 +31,8 @@ void monitor_reset(struct monitor *m)
 		mem_free(map_remove(&m->loads, map_first(&m->loads)->key));
 	while (m->usages.count)
 		mem_free(map_remove(&m->usages, map_first(&m->usages)->key));
+	while (m->absences.count)
+		mem_free(map_remove(&m->absences, map_first(&m->absences)->key));
 	node_problems_done(&m->problems);
 	m->catalog_index = 0;
 	view_lose_all(m);
@@ -80,7 +83,8 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	const char *service_id = change->service_id;
 	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) : 0;
 
-	shortfalls_note(&m->shortfalls, state, change);
+	shortfalls_note(&m->shortfalls, state, change,
+			map_get(&m->absences, slice_of(change->node_id)));
 	view_note(m, change->kind, change->id);
 	if (service_id)
 		view_note(m, OBJECT_SERVICE, service_id);
@@ -92,6 +96,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	if (change->action == CHANGE_REMOVE && !service_id) {
 		sizes_forget(&api->sizes, change->id);
 		node_problems_forget(&m->problems, change->id);
+		monitor_absent(m, change->id, 0);
 		map_remove(&m->restarts, slice_of(change->id));
 		mem_free(map_remove(&m->loads, slice_of(change->id)));
 	}
@@ -101,6 +106,14 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 		m->catalog_index = state->applied;
 		catalog_changed(api, service_id);
 	}
+}
+
+void monitor_absent(struct monitor *m, const char *node_id, int64_t since_ns)
+{
+	mem_free(map_remove(&m->absences, slice_of(node_id)));
+	if (since_ns)
+		map_set(&m->absences, slice_of(node_id),
+			memcpy(mem_new(sizeof(since_ns)), &since_ns, sizeof(since_ns)));
 }
 
 /* ---- load ---- */

@@ -27,7 +27,8 @@ struct monitor {
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
 	struct map crashes;	/* see crashes.h */
-	struct map shortfalls;	/* since when services lack replicas */
+	struct map shortfalls;	/* see shortfalls.h */
+	struct map absences;	/* node id -> int64_t of monitor_absent */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
 	struct buf acts;	/* the last lines of recent_note_act, */
 	uint32_t act_count;	/* and their number */
@@ -46,6 +47,8 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 void monitor_reset(struct monitor *m);
 /* The same when a snapshot has replaced the state. */
 void monitor_restart(struct monitor *m, const struct state *state);
+/* Notes since when this leader has no session with a node, in the swarm's ns; 0: it has one. */
+void monitor_absent(struct monitor *m, const char *node_id, int64_t since_ns);
 /* Stores a report of a node that the state has. Ignores impossible numbers. */
 void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
 /* Stores what a task uses, if a page has asked for it. */

@@ -23,6 +23,7 @@ struct evidence {
 	uint64_t ailing[AIL_NONE];
 	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
 	int is_serving; /* a task works, and is in no quick crash loop */
+	int is_long_unheard; /* of a task, for alert-after */
 	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
 	int64_t advanced_ns; /* the last start of a task of the current spec */
 	int64_t changed_ns; /* the last change of a task */
@@ -83,6 +84,10 @@ static void note_ailment(struct evidence *e, const struct task *t)
 	e->is_serving |= loop ? loop == LOOP_SLOW : in_place_is_well(t);
 	if (ailment == AIL_NONE)
 		return;
+	const int64_t *absent_ns = map_get(&e->monitor->absences, slice_of(t->node_id));
+
+	e->is_long_unheard |=
+		ailment == AIL_UNHEARD && absent_ns && is_overdue_since(e, *absent_ns);
 	if (!e->ailing[ailment]++)
 		e->first[ailment] = t;
 	e->explained += !in_place_is_well(t);
@@ -92,15 +97,18 @@ static void note_task_error(struct evidence *e, const struct task *t)
 {
 	const int activity =
 		t->status.run && task_is_active(t) ? t->status.run->activity : ACTIVITY_UP;
+	/* What keeps a task from starting now outweighs the ends of others. */
+	const int64_t rank_ns =
+		task_is_active(t) && !t->running_at ? INT64_MAX - 1 : t->meta.updated_at;
 
 	if (activity == ACTIVITY_HELD && e->error_ns < INT64_MAX) {
 		e->error = start_order_again(&e->look, e->service);
 		if (!e->error)
 			e->error = "a container waits for the services that it depends on";
 		e->error_ns = INT64_MAX;
-	} else if (slice_of(t->status.err).len && t->meta.updated_at >= e->error_ns) {
+	} else if (slice_of(t->status.err).len && rank_ns >= e->error_ns) {
 		e->error = t->status.err;
-		e->error_ns = t->meta.updated_at;
+		e->error_ns = rank_ns;
 	} else if (!e->error && activity == ACTIVITY_STOPPED && !in_place_is_stopped(t) &&
 		   !in_place_is_pending(t)) {
 		e->error = "a container was stopped at its engine";
@@ -114,7 +122,8 @@ static void weigh_task(struct evidence *e, const struct task *t)
 	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
 	if (t->spec_version == e->service->spec_version)
 		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
-	if (task_has_succeeded(t) || volume_use_is_awaited(t))
+	if (task_has_succeeded(t) || volume_use_is_awaited(t) ||
+	    service_task_is_early(e->look.state, t))
 		return;
 	note_task_error(e, t);
 	if (!in_place_is_at_rest(t) &&
@@ -233,7 +242,7 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 		tell_finding(e, rate_shortfall(e), "starting",
 			     arena_printf(a, "%s waits for its health check", who), NULL);
 	else
-		tell_finding(e, HEALTH_NOTICE, "unheard",
+		tell_finding(e, e->is_long_unheard ? HEALTH_WARNING : HEALTH_NOTICE, "unheard",
 			     arena_printf(a, "%s may have stopped", who),
 			     "its node does not report it");
 }

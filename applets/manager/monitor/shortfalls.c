@@ -28,7 +28,8 @@ static void count_shortfall(struct map *all, const struct state *state, const st
 		known->since_ns = now_ns;
 }
 
-void shortfalls_note(struct map *all, const struct state *state, const struct change *change)
+void shortfalls_note(struct map *all, const struct state *state, const struct change *change,
+		     const int64_t *absent_ns)
 {
 	const char *id = change->kind == OBJECT_SERVICE ? change->id : change->service_id;
 	const struct service *s = id ? state_service(state, id) : NULL;
@@ -37,6 +38,13 @@ void shortfalls_note(struct map *all, const struct state *state, const struct ch
 		count_shortfall(all, state, s, change->time_ns);
 	else if (id)
 		mem_free(map_remove(all, slice_of(id)));
+
+	/* A task that is given up with its node has been missing since that node fell silent. */
+	struct shortfall *known = absent_ns && change->old ? map_get(all, slice_of(id)) : NULL;
+
+	if (known && *absent_ns < known->since_ns && task_is_active(change->old) &&
+	    in_place_is_well(change->old))
+		known->since_ns = *absent_ns;
 }
 
 void shortfalls_restart(struct map *all, const struct state *state)

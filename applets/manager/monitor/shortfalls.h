@@ -7,8 +7,10 @@
 #define SB_APPLETS_MANAGER_MONITOR_SHORTFALLS_H
 #include "applets/manager/state/state.h"
 
-/* Observes a change. all: by the services' ids; free it with its values. */
-void shortfalls_note(struct map *all, const struct state *state, const struct change *change);
+/* Observes a change. all: by the services' ids; free it with its values. absent_ns: since
+ * when the node of a changed task has been silent, or NULL. */
+void shortfalls_note(struct map *all, const struct state *state, const struct change *change,
+		     const int64_t *absent_ns);
 /* Begins with the state of a snapshot. A service that lacks replicas there has always lacked them:
  * a manager's restart must not end an alert. */
 void shortfalls_restart(struct map *all, const struct state *state);
