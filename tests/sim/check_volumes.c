@@ -388,10 +388,11 @@ static void note_import(struct sim *sim, struct line *line, const struct volume 
 	line->excuse = (struct excuse){ 0 };
 }
 
-/* The leader renews a loss that expires before a task has run. */
-static int is_later_loss(const struct volume_loss *before, const struct volume_loss *loss)
+/* The leader renews a loss that expires before a task has run. That takes no home away. */
+static int is_later_loss(const struct volume *old, const struct volume *v)
 {
-	return loss->at != before->at && loss->at - before->at < VOLUME_LOSS_NS;
+	return v->loss->at != old->loss->at && (v->loss->at - old->loss->at < VOLUME_LOSS_NS ||
+						(volume_home(old) && !volume_home(v)));
 }
 
 /* An undone failover brings back the loss from before it. That was checked, and excuses no more. */
@@ -429,7 +430,7 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	    has_newest(check_volumes_host(sim, volume_home(v)->node_id), line))
 		line->is_restored = 0;
 	if (v->loss && !is_earlier_loss(old, v) &&
-	    (!before || is_later_loss(before, v->loss) || before->cause != v->loss->cause ||
+	    (!before || is_later_loss(old, v) || before->cause != v->loss->cause ||
 	     before->copied_at != v->loss->copied_at))
 		note_loss(sim, line, old, v);
 	if (old && v->generation < old->generation)
