@@ -150,6 +150,14 @@ void edits_arrive(struct pass *turn, struct volume *v, const char *folder, uint6
 	*v->arrival = (struct volume_arrival){ .folder = folder, .generation = generation };
 }
 
+void edits_end_past_arrival(struct volume *v)
+{
+	if (!v->arrival || volume_home(v)->generation < v->generation)
+		return;
+	v->arrival = NULL;
+	v->import = NULL;
+}
+
 void edits_note_loss(struct pass *turn, struct volume *v, int cause, int64_t copied_at)
 {
 	const struct volume_holder *home = volume_home(v);

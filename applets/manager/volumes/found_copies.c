@@ -167,8 +167,10 @@ void found_copies_run(struct volume_control *c, struct pass *turn, struct volume
 	}
 	const struct volume_holder *home = volume_home(v);
 
-	if (home && best && best->generation == home->generation)
+	if (home && best && best->generation == home->generation) {
 		edits_raise_mark(v, best->generation, best->step);
+		edits_end_past_arrival(v);
+	}
 	if (home && !volume_is_missing(home))
 		best = find_newest_copy(turn->state, v, home->node_id);
 	if (home && best && is_better_copy(turn->state, v, best))

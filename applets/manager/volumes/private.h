@@ -77,6 +77,9 @@ uint64_t edits_next_generation(const struct pass *turn, const struct volume *v, 
 void edits_begin(struct volume *v, uint64_t generation);
 /* Has the home unpack the copy in that folder before a task starts; NULL: it begins empty. */
 void edits_arrive(struct pass *turn, struct volume *v, const char *folder, uint64_t generation);
+/* A backup may be from before an arrival was over. With a new generation, the home would unpack the
+ * copy again, over all that tasks have written since. */
+void edits_end_past_arrival(struct volume *v);
 /* Notes that tasks will continue without the data of the present home, if there is one. */
 void edits_note_loss(struct pass *turn, struct volume *v, int cause, int64_t copied_at);
 

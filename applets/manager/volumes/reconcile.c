@@ -171,16 +171,6 @@ static int has_copy_of(const struct state *s, const struct volume *v, const stru
 	return strcmp(v->set.items[0], names->items[0]) == 0;
 }
 
-/* A backup may be from before an arrival was over. With a new generation, the home would unpack the
- * copy again, over all that tasks have written since. */
-static void end_past_arrival(struct volume *v)
-{
-	if (!v->arrival || volume_home(v)->generation < v->generation)
-		return;
-	v->arrival = NULL;
-	v->import = NULL;
-}
-
 /* Gives the members one generation, and the first of them the set's copy and move. */
 static void unite_set(struct volume_pass *k, struct volume_set *g)
 {
@@ -218,7 +208,7 @@ static void unite_set(struct volume_pass *k, struct volume_set *g)
 			first->copy->is_final = 0;
 		for (uint32_t i = 0; i < g->count; i++) {
 			if (is_behind)
-				end_past_arrival(g->members[i]);
+				edits_end_past_arrival(g->members[i]);
 			g->members[i]->since = is_behind ? next : g->members[i]->since;
 			g->members[i]->era = k->control->era;
 		}
