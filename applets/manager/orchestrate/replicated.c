@@ -13,6 +13,7 @@ struct candidate {
 	struct slot *slot;
 	int running;
 	int is_at_home;		/* its node has the data of the last replica's volume */
+	int may_have_written;	/* also to a volume that its node has last reported as empty */
 	const char *node_id;	/* NULL: no task, or more than one */
 	uint32_t copy;		/* number of this copy on its node; slots without a node come
 				 * last */
@@ -28,6 +29,8 @@ static int compare_candidates(const void *left, const void *right)
 		return a->copy < b->copy ? -1 : 1;
 	if (a->running != b->running)
 		return a->running ? -1 : 1;
+	if (!a->is_at_home && a->may_have_written != b->may_have_written)
+		return a->may_have_written ? -1 : 1;
 	return a->slot->number < b->slot->number ? -1 : 1;
 }
 
@@ -45,12 +48,15 @@ static void describe_candidate(struct service_pass *sc, struct candidate *c, str
 		active++;
 		c->running |= t->status.state == TASK_RUNNING;
 		c->is_at_home |= bound_is_at_home(sc->turn->arena, sc->turn->state, t);
+		c->may_have_written |= bound_has_started(t) &&
+				       bound_volumes(sc->turn->arena, sc->turn->state, t).count;
 		c->node_id = t->node_id;
 	}
 	if (active != 1)
 		c->node_id = NULL;
 	if (in_place_is_set(&sc->service->spec.task_template))	/* as in Compose */
-		*c = (struct candidate){ .slot = slot, .is_at_home = c->is_at_home };
+		*c = (struct candidate){ .slot = slot, .is_at_home = c->is_at_home,
+					 .may_have_written = c->may_have_written };
 }
 
 /* Numbers the copies on each node: running ones first, then by slot number. */
