@@ -9,6 +9,7 @@
 #include "applets/worker/transfers/duty.h"
 #include <stdio.h>
 #include "base/mem.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 enum {
@@ -611,6 +612,11 @@ static void fetching_ended(struct duties *duties, struct duty *d,
 {
 	const int is_quiet = reverse_ended(duties, d, ev->err);
 
+	/* The engine's events tell of a new volume, but not of a new folder. */
+	for (uint32_t i = 0; d->is_unpacking && !d->drafts && i < d->what->volumes.count; i++) {
+		if (kept_path(d->what->volumes.items[i]))
+			volume_report_changed(duties->volumes, 0);
+	}
 	d->is_unpacking = !d->is_unpacking && ev->err == 0 && is_draft_duty(d->what);
 	if (d->is_unpacking) {
 		begin_duty(duties, d, 0);
