@@ -48,6 +48,15 @@ int shares_create(struct host *host, struct container *c, const struct json *con
 	return 1;
 }
 
+/* A backup may be from before the task was assigned. Then only the owner's service is known. */
+static int is_right_owner(struct sim *sim, const struct task *t, const struct share *s,
+			  const struct container *owner)
+{
+	if (t->node_id || !sim->checks.restored_ns)
+		return strings_have(&t->owners, owner->task);
+	return slice_has_prefix(slice_of(owner->name), arena_printf(&sim->data, "%s.", s->owner));
+}
+
 int shares_start(struct host *host, struct container *c)
 {
 	struct sim *sim = host->sim;
@@ -67,7 +76,7 @@ int shares_start(struct host *host, struct container *c)
 			s->kind == SHARE_VOLUMES ? NULL :
 						   container_with_serial(host, c->owners[s->kind]);
 
-		if (s->kind != SHARE_VOLUMES && !(owner && strings_have(&t->owners, owner->task)))
+		if (s->kind != SHARE_VOLUMES && !(owner && is_right_owner(sim, t, s, owner)))
 			sim_fail(sim, "container %s starts outside the namespace of %s", c->name,
 				 s->owner);
 		sim->marks[MARK_GUEST]++;
