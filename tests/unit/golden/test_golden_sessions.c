@@ -168,6 +168,7 @@ TEST(each_order_has_its_golden_bytes)
 	ORDER("node-options", .node = &(struct session_node){
 		.wants_holdings = 1, .wants_options = 1 });
 	ORDER("measure-volumes", .measure_volumes = 1);
+	ORDER("clone", .is_clone = 1);
 	ORDER("leave", .leave = 1);
 	check_all_kinds_seen(&session_order_table);
 }
@@ -232,6 +233,7 @@ TEST(each_report_has_its_golden_bytes)
 		.progress = "100%", .snapshots = TEXTS("0123abcd"),
 		.times = TEXTS("2026-01-01T03:00:00Z"), .bytes = 2000, .added_bytes = 300 });
 	REPORT("resync", .resync = 1);
+	REPORT("clone", .clone_name = "host3");
 	REPORT("left", .left = 1);
 	check_all_kinds_seen(&session_report_table);
 }
