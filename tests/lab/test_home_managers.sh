@@ -24,6 +24,7 @@ sb_kill 1
 sb_kill 2
 check "both managers get new addresses" eval 'move 1 101 && move 2 102'
 start 1 >/dev/null 2>&1 &
+check "the token needs no leader" eventually 10 has "$manager" token 1 manager
 check "join brings them together" sb 2 join --token "$manager" "$(at 101)"
 check "  with the worker" eventually 30 has "$(at 102)" sb 3 info
 check "  and the first one is ready" wait $!
@@ -32,7 +33,6 @@ check "a worker's token does not repair a manager" fails "is a manager" sb 2 joi
 check "the first continues alone" sb 1 init --force-new-cluster
 check "the second joins again" sb 2 join --token "$manager" "$(at 101)"
 check "  as the same node" is "$second" node_id 2
-check "  it is promoted" sb 1 node promote h2
 check "  and votes" eventually 30 is "h1 Ready Leader h2 Ready Reachable h3 Ready" nodes 1
 
 container=$(d 3 ps -q)

@@ -312,6 +312,9 @@ static int answer_hello(struct peer_link *link, const struct hello *h)
 	if (peer->id != h->id)
 		return errmsg_set(&link->channel->why, ERR_NOT_FOUND,
 				  "manager %016" PRIx64 " answers there", h->id);
+	/* That attempt may go to an address that the manager has given up. */
+	if (peer->dial && peer->dial->channel->stage == CHANNEL_CONNECTING)
+		link_close(peer->dial);
 	if (peer->link || (peer->dial && peer->dial != link)) {
 		let_go(peer);
 		return ERR_EXISTS;
