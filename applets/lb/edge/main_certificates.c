@@ -2,6 +2,7 @@
 #include "applets/lb/tls/certificates.h"
 #include "applets/lb/edge/main.h"
 #include "applets/routes/keyring.h"
+#include "applets/routes/subjects.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -140,34 +141,38 @@ static int load_certificate(struct lb_app *app, struct map *old, const struct lb
 	return err;
 }
 
+static int has_loaded_certificate(const struct lb_app *app, const char *name)
+{
+	const struct lb_certificate *c = map_get(&app->certificates, slice_of(name));
+
+	return c && c->cert;
+}
+
+/* Until a subject has its certificate, its hosts keep their own, or else the stand-in. */
 static int load_route_certificates(struct lb_app *app, struct map *old,
 				   const struct lb_route *route, struct arena *a,
 				   struct errmsg *msg)
 {
 	const struct lb_settings *s = &route->set;
-	int failed = 0;
+	int failed = 0, needs_named = !subjects_stand_in(a, route);
 
-	for (uint32_t i = 0; i < s->certificate.count; i++) {
+	for (uint32_t i = 0; i < route->subjects.count; i++) {
+		char *name = keyring_acme_name(a, route->subjects.items[i]);
+
+		failed |= load_certificate(app, old, route, name, 1, msg) < 0;
+		needs_named |= !has_loaded_certificate(app, name);
+	}
+	for (uint32_t i = 0; route->subjects.count && i < s->host.count; i++) {
+		char *name = keyring_acme_name(a, s->host.items[i]);
+
+		if (!has_loaded_certificate(app, keyring_host_name(a, route, s->host.items[i])))
+			failed |= load_certificate(app, old, route, name, 1, msg) < 0;
+	}
+	for (uint32_t i = 0; needs_named && i < s->certificate.count; i++) {
 		char *name = arena_str(a, slice_of(s->certificate.items[i]));
 
-		if (strcmp(name, ROUTE_ACME) != 0) {
+		if (strcmp(name, ROUTE_ACME) != 0)
 			failed |= load_certificate(app, old, route, name, 0, msg) < 0;
-			continue;
-		}
-		for (uint32_t k = 0; k < route->subjects.count; k++)
-			failed |= load_certificate(app, old, route,
-						   keyring_acme_name(a, route->subjects.items[k]),
-						   1, msg) < 0;
-	}
-	/* A host's own certificate serves until its wildcard exists. */
-	for (uint32_t i = 0; route->subjects.count && i < s->host.count; i++) {
-		const char *host = s->host.items[i];
-		const struct lb_certificate *c =
-			map_get(&app->certificates, slice_of(keyring_host_name(a, route, host)));
-
-		if (!c->cert)
-			failed |= load_certificate(app, old, route, keyring_acme_name(a, host), 1,
-						   msg) < 0;
 	}
 	return failed;
 }

@@ -80,6 +80,8 @@ struct strings routes_spare_secrets(const struct state *state, struct lb_route *
 		if (!strings_have(&shown, name))
 			spare = strings_with(a, &spare, name);
 	}
+	if (subjects_stand_in(a, route))
+		spare = strings_with(a, &spare, subjects_stand_in(a, route));
 	spare = strings_with(a, &spare, KEYRING_ACCOUNT);
 	return strings_with(a, &spare, KEYRING_THUMBPRINT);
 }
