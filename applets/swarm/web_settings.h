@@ -56,7 +56,7 @@ extern const char *const web_settings_traefik_labels[];
 	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \
 	  offsetof(type, web.short_names), web_settings_short_names }, \
 	{ "traefik-acme", 0, OPTION_STRING, "KEY=VALUE,...", NULL, \
-	  "The authority of Traefik's routers: url, email, eab, profile", \
+	  "The authority of Traefik's routers: url, email, eab, profile, dns, domain", \
 	  offsetof(type, web.texts[6]), NULL }, \
 	{ "traefik-cert", 0, OPTION_STRING, "SECRET|acme", NULL, \
 	  "The default certificate of Traefik's routers", offsetof(type, web.texts[4]), NULL }, \
