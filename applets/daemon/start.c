@@ -697,10 +697,8 @@ static int start_forced(struct daemon_config *c, const struct start_options *o, 
 	if (status == 0)
 		printf("Swarm recovered: this node (%s) is now its only manager; everything that "
 		       "its log contained is kept.\n\n"
-		       "Former managers must leave the swarm. On each of them that still exists, "
-		       "run:\n\n"
-		       "    swarmbox leave --force\n\n"
-		       "and then the command that 'swarmbox swarm join-token manager' prints on "
+		       "Former managers must join again. On each of them that still exists, run "
+		       "the command that 'swarmbox swarm join-token manager' prints on "
 		       "this node.\n",
 		       c->node.node_id);
 	return status;

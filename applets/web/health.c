@@ -186,6 +186,14 @@ static const struct json *find_problem(const struct health *h, const struct json
 	return p;
 }
 
+/* A worker's health has no such member. */
+static int lacks_leader(const struct health *h)
+{
+	const struct json *leader = json_get(h->root, "leader");
+
+	return leader && !json_string(leader).len;
+}
+
 enum news { NEW, RESOLVED, OPEN, NEWS };
 
 /* Returns the news about a present problem, or about a posted one; NEWS: none. An alert remains
@@ -204,7 +212,7 @@ static enum news judge_news(const struct json *p, int is_posted, const struct he
 	if (same)
 		return is_alert(same) ? NEWS : OPEN;
 	return find_problem(now, p, SLICE("node")) ||
-	       !json_string(json_get(now->root, "leader")).len ? OPEN : RESOLVED;
+	       lacks_leader(now) ? OPEN : RESOLVED;
 }
 
 /* Writes the alerts of one kind as a member, and the changes also as lines of text. */

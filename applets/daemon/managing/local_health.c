@@ -67,10 +67,9 @@ void local_health_answer(struct call *c, const struct worker *w)
 
 	json_close_array(&f.body.w);
 	json_put_u64(&f.body.w, "level", manager_level(config));
-	json_printf(&f.body.w, "'status':%s,'summary':%s,'leader':%s",
+	json_printf(&f.body.w, "'status':%s,'summary':%s",
 		    f.worst == PROBLEM_NOTICE ? "ok" : local_severities[f.worst],
-		    arena_printf(a, "this worker, with %u task%s", tasks, tasks == 1 ? "" : "s"),
-		    config->node_id);
+		    arena_printf(a, "this worker, with %u task%s", tasks, tasks == 1 ? "" : "s"));
 	json_close_object(&f.body.w);
 	(void)body_send(c, 200, &f.body); /* it always replies */
 }

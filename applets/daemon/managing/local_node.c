@@ -45,7 +45,8 @@ static void answer_alone(struct local_node *n, const struct event *ev, struct ef
 	struct slice query = ev->request.target, path = slice_cut(&query, '?');
 
 	(void)http_path_version(&path);	/* only removes it */
-	if (n->worker && slice_is(ev->request.method, "GET") && slice_is(path, "/swarm/health"))
+	if (n->worker && slice_is(ev->request.method, "GET") && slice_is(path, "/swarm/health") &&
+	    !http_query_bool(query, "routes"))
 		local_health_answer(&(struct call){ .api = &n->api, .turn = &turn,
 			.request = &ev->request, .from = address_here(ev->request.id) }, n->worker);
 	else if (api_request(&n->api, &turn, &ev->request) == API_LEAVE &&
