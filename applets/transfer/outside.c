@@ -183,9 +183,8 @@ int outside_is_in_registry(const char *image)
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
 	json_write_node(&w, about);
-	const struct image found =
-		image_parse(&job_state.arena, buf_slice(&text), image,
-			    is_podman ? IMAGE_STORE_PODMAN : IMAGE_STORE_DOCKER);
+	const struct image found = image_parse(&job_state.arena, buf_slice(&text), image,
+					       is_podman ? IMAGE_STORE_PODMAN : IMAGE_STORE_DOCKER);
 
 	buf_done(&text);
 	return strchr(image, '@') || found.origin == IMAGE_PULLED ||

@@ -12,7 +12,7 @@ compare() { x 1 python3 "$LAB_TREE/tests/lab/compose_keys.py" "$SWARMBOX" "$thei
 
 check "an engine for GPUs" imitate_engine 1
 check "a GPU" imitate_gpu 1
-check "a swarm of one" sb 1 init
+check "a swarm of one, whose logs are as unlimited as Compose's" sb 1 init --limit-logs=false
 mkdir "$LAB_TMP/keys" && cd "$LAB_TMP/keys" || exit 1
 check "the containers are the same, or the key is named" compare
 grep -vE ': (the same container|both refuse the file)$' ../verdicts

@@ -12,9 +12,24 @@ create() {
 		--health-interval 1s --health-retries 2 --restart-delay 1s lab/box sh -c 'echo run $N; exec httpd -f -h /www'
 }
 processes() { for i in 1 2; do x $i pgrep -x httpd; done; sb 1 service ps -q old; }
+lives=0
+# twice SERVICE PORT: its task on host 1 asks that host, and so gets the tasks of both nodes.
+twice() {
+	local url=$("$LAB" ip 1):$2/cgi-bin/who
+	d 1 exec "$(d 1 ps -q --filter "name=$1")" timeout 5 wget -qO- "$url" "$url"
+}
 life() {
 	check "$1: a service becomes healthy" create web 8080
 	check "answers" eventually 20 x 2 curl -sf -m 2 localhost:8080/cgi-bin/who
+	check "its log has a limit" not has "log of service" eval 'sb 1 doctor; [ $? != 1 ]'
+	check "a network" sb 1 network create -d overlay "apart$((++lives))"
+	check "a task there, with an unlimited log" eval 'sb 1 swarm update --limit-logs=false &&
+		sb 1 service create -q --name apart --network apart$lives --constraint node.hostname==h1 \
+			-p mode=host,published=8082,target=80 lab/box && sb 1 swarm update --limit-logs'
+	check "which the doctor names" has "log of service apart" sb 1 doctor
+	check "it reaches its node's published port" eventually 20 twice apart 8080
+	check "and is reached at its own" eventually 20 twice web 8082
+	check "it is removed" sb 1 service rm apart
 	check "is updated" sb 1 service update -q --env-add N=2 web
 	check "has logs on both nodes" is 2 eval 'sb 1 service logs web | grep -c "run 2"'
 	check "exec with input" is typed eval 'echo typed | sb 1 service exec -i web cat'
@@ -30,7 +45,7 @@ life() {
 
 check "a swarm" eval 'new_swarm && create old 8081'
 life "this machine's Docker"
-for engine in ${ENGINES:-26 sid podman4 podman5}; do
+for engine in ${ENGINES:-26 sid podman4 podman5 podman6}; do
 	"$LAB_TREE/tools/engines" get "$engine" "$DIR/$engine" ||
 		{ unavailable "$engine" "cannot be downloaded"; continue; }
 	if [[ $engine == podman* ]]; then

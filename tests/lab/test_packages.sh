@@ -79,8 +79,7 @@ if [ -n "${APK:-}" ]; then
 else
 	skip apk 'only with $APK'
 fi
-if [ -n "${OPKG:-}" ]; then
-	cp "$OPKG" "$at/opkg"
+if [ -n "${OPKG:-}${APK:-}" ]; then
 	run 'ln -s /bin/true /sbin/procd; echo dest root / >/etc/opkg.conf; cat >/etc/rc.common' <<-'END'
 		procd_open_instance() { :; }
 		procd_close_instance() { :; }
@@ -93,6 +92,14 @@ if [ -n "${OPKG:-}" ]; then
 		*) "$2_service" ;;
 		esac
 	END
+fi
+if [ -n "${APK:-}" ]; then
+	run 'echo x86_64_model >/etc/apk/arch'          # as aarch64_cortex-a53
+	life "OpenWrt's apk" "/tmp/apk add --force-non-repository --allow-untrusted /tmp/\$v/$name.openwrt.apk" \
+		"/tmp/apk del swarmbox" "test -e /etc/S99swarmbox"
+fi
+if [ -n "${OPKG:-}" ]; then
+	cp "$OPKG" "$at/opkg"
 	life ipk "/tmp/opkg install /tmp/\$v/$name.ipk" "/tmp/opkg remove swarmbox" "test -e /etc/S99swarmbox"
 else
 	skip ipk 'only with $OPKG'

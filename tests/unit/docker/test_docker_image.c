@@ -66,6 +66,11 @@ TEST(an_images_identity_shows_that_its_registry_has_had_it)
 
 		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, 0).origin,
 			  cases[i].origin);
+		const enum image_store naming =
+			image_store_of(&(struct docker_versions){ .highest = 153 });
+
+		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, naming).origin,
+			  cases[i].origin == IMAGE_PULLED ? IMAGE_PULLED : IMAGE_FIXED);
 	}
 	arena_done(&a);
 }

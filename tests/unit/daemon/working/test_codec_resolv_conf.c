@@ -60,3 +60,15 @@ TEST(the_engines_dns_settings_are_in_its_file_or_its_arguments)
 		       "/x.json"));
 	CHECK(slice_is(resolv_conf_engine_path(SLICE("")), "/etc/docker/daemon.json"));
 }
+
+TEST(an_engine_limits_logs_by_a_flag_or_by_its_file)
+{
+	const struct slice plain = SLICE("dockerd\0--log-opt\0tag=max-size=\0");
+	const struct slice file = SLICE("{\"log-opts\":{\"max-size\":\"1g\"}}");
+
+	CHECK(!resolv_conf_engine_limits_logs(plain, SLICE("{\"log-opts\":{}}")));
+	CHECK(resolv_conf_engine_limits_logs(plain, file));
+	CHECK(resolv_conf_engine_limits_logs(SLICE("d\0--log-opt=max-size=1g\0"), SLICE("")));
+	CHECK(resolv_conf_engine_limits_logs(SLICE("d\0--log-opt=a=b\0--log-opt\0max-size=1g\0"),
+					     SLICE("{")));
+}

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include "control_fixture.h"
 #include "control_specs.h"
+#include "model/level.h"
 #include "unit.h"
 
 #define GLOBAL(image, task) \
@@ -395,6 +396,47 @@ TEST(nodes_on_which_a_service_fails_are_chosen_last)
 	/* After five failures there, both nodes are equal again. */
 	world_pass(w, 5);
 	CHECK_STR(world_task(w, 18)->node_id, "n2");
+	world_free(w);
+}
+
+TEST(a_failing_task_tries_each_node_however_short_the_history)
+{
+	for (int64_t limit = 0; limit <= 5; limit++) {
+		struct world *w = world_new(1);
+		struct cluster c = *state_cluster(&w->state);
+
+		c.level = LEVEL_OWN;
+		c.spec.orchestration.task_history_retention_limit = limit;
+		world_put(w, OBJECT_CLUSTER, &c);
+		world_create(w, "web", SERVICE(1, "crash", RESTART("\"Delay\":" SECONDS(1)), ""),
+			     NULL);
+		world_pass(w, 1);	/* or the first two tasks would have the same age */
+		world_node(w, "n1");
+		world_node(w, "n2");
+		world_node(w, "n3");
+		world_pass(w, 12);
+		const char *trace = world_trace(w);
+
+		CHECK(strstr(trace, " t5 web.1 n1 ") && strstr(trace, " t6 web.1 n2 "));
+		CHECK(strstr(trace, " t10 web.1 n2 ") && strstr(trace, " t11 web.1 n3 "));
+		world_free(w);
+	}
+}
+
+TEST(a_node_with_an_unfit_disk_gets_only_tasks_that_fit_nowhere_else)
+{
+	struct world *w = three_nodes();
+	struct node n = *state_node(&w->state, "n1");
+
+	n.description.has_unfit_disk = 1;
+	world_put_node(w, &n);
+	world_create(w, "web", SERVICE(6, "a", PLACEMENT("\"Preferences\":["
+		SPREAD("node.labels.room") "]"), ""), NULL);
+	CHECK_INT(running_on(w, "n1"), 0);
+	node_down(w, "n2");
+	node_down(w, "n3");
+	world_pass(w, 10);
+	CHECK_INT(running_on(w, "n1"), 6);
 	world_free(w);
 }
 
