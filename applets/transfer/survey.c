@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/disks.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/steps.h"
@@ -206,12 +207,23 @@ static int is_volume_listed(const char *name, const struct json *about)
 	return marks_read(json_text(&job_state.arena, about, "Mountpoint")) != 0;
 }
 
+/* Docker and Podman keep that folder when their last volume is removed. */
+static uint64_t identify_volume_store(void)
+{
+	const char *root = job_state.order.request;
+
+	if (!root || !*root)
+		return 0;
+	return disks_identify_folder(arena_printf(&job_state.arena, "%s/volumes", root));
+}
+
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
 	const struct json *answer = job_ask("/volumes%s", "", 0);
 	const struct json *list = json_get(answer, "Volumes");
 	const struct strings folders = folders_names();
+	const uint64_t store = identify_volume_store();
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *volumes = arena_array(a, most, sizeof(*volumes));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
@@ -248,6 +260,7 @@ void survey_volumes(void)
 	model_encode(&writer, &session_holdings_table, MODEL_STORE,
 		     &(struct session_holdings){ .items = { items, count },
 						 .copies = list_copies(),
+						 .store = store,
 						 .stored = measure_stored(volumes, items, count) });
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");

@@ -90,6 +90,7 @@ static const struct field holdings_fields[] = {
 	ROW_TABLE(session_holdings, copies, "Copies", FIELD_LIST, OMIT, &session_stored_table),
 	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
 	ROW_TABLE(session_holdings, stored, "Stored", FIELD_LIST, SINCE(3), &session_holding_table),
+	ROW(session_holdings, store, "Store", FIELD_U64, SINCE(3)),
 	ROW(session_holdings, more, "More", FIELD_BOOL, OMIT),
 	ROW(session_holdings, is_measured, "Measured", FIELD_BOOL, OMIT),
 	{ 0 },

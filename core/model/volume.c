@@ -19,6 +19,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_holder, step, "Step", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, identity, "Identity", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
+	ROW(volume_holder, store, "Store", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_shared, "Shared", FIELD_BOOL, OMIT),

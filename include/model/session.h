@@ -132,6 +132,9 @@ struct session_holdings {
 	struct list stored;
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
+	/* The identity (lineage.h) of the engine's folder of volumes; 0: not known. A volume that
+	 * vanishes together with that folder was not removed: its disk is missing. */
+	uint64_t store;
 };
 
 extern const struct table session_stored_table;

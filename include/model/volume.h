@@ -77,6 +77,7 @@ struct volume_holder {
 	/* Of data that counts: why the node lacks it now. Else why it could not be deleted. */
 	const char *err;
 	struct strings displaced; /* folders on that host with content that was replaced */
+	uint64_t store; /* of the last list that had the volume: see struct session_holdings */
 };
 
 /* The home must get its content before a task starts. */

@@ -28,7 +28,7 @@ struct volume_writer { /* a running container */
 struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
 	const struct transfer *what; /* model/session.h; NULL: cancel the job */
-	const char *request; /* for the sender */
+	const char *request; /* for the sender; of TRANSFER_LIST, the engine's root folder */
 	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;
 	int is_ordered; /* generations only grow: refuse data that is newer than the

@@ -37,10 +37,13 @@ check "  until the disk is back" eventually 30 holds bound h2 monday
 check "  and then it ends" sb 1 service rm bound
 for name in db plain; do check "$name gets another row" eventually 30 add_row $name tuesday; done
 check "  which reaches the peer" eventually 30 has_copied 3 tuesday
+check "a service is removed, and its volume stays" sb 1 service rm plain
+check "  unused" eventually 30 has '^plain unused' sb 1 volume ls --format '{{.Name}} {{.State}}'
 
 "$LAB" crash 2
 mv "$DISK/docker/volumes" "$LAB_TMP/volumes"
 check "the home boots without its volumes" boot 2
+check "  and that service is deployed again" create plain --mount source=plain,target=/data
 for name in db plain; do check "  $name waits" eventually 60 waits $name "no longer has the data"; done
 "$LAB" crash 2
 rm -r "$DISK/docker/volumes" && mv "$LAB_TMP/volumes" "$DISK/docker"

@@ -34,7 +34,8 @@ struct line {
 	uint64_t free_until; /* the last entry for which that was so */
 	int may_wait; /* as in struct uses, at the last change of a service */
 	int was_released; /* no service has used it at some time since the last start */
-	int has_vanished; /* the volume with `newest` was removed since the last start */
+	int has_vanished; /* the volume with `newest` has gone since the last start */
+	int was_removed; /* likewise, from a disk that has stayed */
 	int is_set_back; /* likewise, it has returned to an earlier state */
 	const struct host *lost_on; /* where and when either has happened */
 	uint64_t lost_us;
@@ -45,6 +46,8 @@ struct line {
 	const struct write *failed_over; /* the copy that the managers chose before their restore */
 	struct map apart; /* service id -> its last struct content, if that began while is_free */
 	int is_restored; /* restored managers have neither found `newest` nor started a task */
+	/* When managers were restored who know of data; 0: they have given it up since. */
+	uint64_t informed_us;
 };
 
 /* A task as it was assigned. */
@@ -222,6 +225,16 @@ static const struct write *least_content(struct sim *sim, const struct line *lin
 	return known;
 }
 
+/* A disk that was set back may have run a task before anyone knew of the later copy. */
+static int lacks_copied_writes(struct sim *sim, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct content *volume =
+		home ? contents_find(check_volumes_host(sim, home->node_id), v->name) : NULL;
+
+	return volume && !contents_include(volume->last, check_volumes_copied(sim, v));
+}
+
 /* Returns why the leader may not declare this loss, or NULL. */
 static const char *refute_loss(struct sim *sim, const struct line *line, const struct volume *old,
 			       enum volume_loss_cause cause)
@@ -246,11 +259,13 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 			       NULL :
 			       "nothing limits the wait";
 	case LOSS_FORGOTTEN:
-		return line->commanded_us ? NULL : "the operator has given no command";
+		if (old && old->loss && old->loss->cause == LOSS_FORGOTTEN)
+			return NULL; /* the leader carries that command out */
+		return was_commanded(sim, line) ? NULL : "the operator has given no command";
 	case LOSS_VANISHED:
 		if (!old || !(old->copy || old->finds.count))
 			return "it is not copied";
-		if (line->has_vanished || line->is_set_back || volume_is_missing(home))
+		if (line->has_vanished || line->is_set_back || lacks_copied_writes(sim, old))
 			return NULL;
 		return home && has_newest(check_volumes_host(sim, home->node_id), line) ?
 			       "its home has it" :
@@ -279,6 +294,7 @@ static void note_loss(struct sim *sim, struct line *line, const struct volume *o
 		return;
 	}
 	sim->marks[marks[cause]]++;
+	line->informed_us = 0;
 	line->excuse.is_chosen |= !has_copy;
 	/* The home's last capture may not have reached the peer. */
 	if (has_copy && v->arrival && volume_home(old) &&
@@ -340,7 +356,7 @@ static void check_copy_exists(struct sim *sim, const struct volume_copy *old,
 	if (!peer || !old || copy->copied_at <= old->copied_at || peer->exited)
 		return;
 	sim->marks[MARK_COPIED]++;
-	if (!contents_copy(peer, folder) && !peer->saved)
+	if (!contents_copy(peer, folder) && !peer->was_set_back)
 		sim_fail(sim, "the swarm counts on a copy that %s lacks", peer->name);
 }
 
@@ -384,7 +400,7 @@ static void note_import(struct sim *sim, struct line *line, const struct volume 
 	line->is_known = 1;
 	line->newest = line->imported;
 	line->imported = NULL;
-	line->has_vanished = line->is_set_back = 0;
+	line->has_vanished = line->was_removed = line->is_set_back = 0;
 	line->excuse = (struct excuse){ 0 };
 }
 
@@ -579,7 +595,10 @@ void check_volumes_restored(struct sim *sim)
 	map_done(&sim->checks.placed);
 	for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e)) {
 		struct line *line = e->value;
+		const struct volume *v = state_volume(&sim->checks.shadow, line->name);
 
+		line->informed_us =
+			volume_home(v) && volume_home(v)->generation && !v->loss ? sim->now_us : 0;
 		line->free_until = line->proof_us = 0;
 		line->is_restored = 1;
 		if (line->excuse.least)
@@ -625,7 +644,7 @@ static void check_excused(struct host *host, const struct container *c, const st
 	struct sim *sim = host->sim;
 	const struct host *better = line->is_restored ? find_better_copy(sim, line, volume) : NULL;
 
-	if (line->has_vanished && line->was_released) {
+	if (line->was_removed && line->was_released) {
 		sim->marks[MARK_AFRESH]++;
 		return;
 	}
@@ -635,6 +654,10 @@ static void check_excused(struct host *host, const struct container *c, const st
 	else if (!contents_include(volume->last, line->excuse.least))
 		sim_fail(sim, "%s starts on %s with older data than the copy of volume %s", c->name,
 			 host->name, line->name);
+	else if (line->is_restored && line->informed_us && !line->excuse.is_chosen &&
+		 !volume->last && volume->created_us > line->informed_us)
+		sim_fail(sim, "%s starts on a new volume %s, although the backup knows of data",
+			 c->name, line->name);
 	else if (better)
 		sim_fail(sim,
 			 "%s starts on %s after a restore, but %s has a newer copy of volume %s",
@@ -690,7 +713,7 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	line->is_known = 1;
 	line->newest = volume->last;
 	line->failed_from = NULL;
-	line->has_vanished = line->is_set_back = line->is_restored = 0;
+	line->has_vanished = line->was_removed = line->is_set_back = line->is_restored = 0;
 	line->was_released = !uses_of_name(&sim->checks.shadow, line->name).count;
 	if (placed && placed->at_us > line->proof_us)
 		line->proof_us = placed->at_us;
@@ -710,24 +733,28 @@ void check_volumes_imported(struct host *host, const struct content *volume)
 	line_of_name(host->sim, volume->name)->imported = volume->last;
 }
 
-void check_volumes_replaced(struct host *host, const struct content *old)
+void check_volumes_replaced(struct host *host, const struct content *old, int is_unmounted)
 {
 	struct line *line = line_of_name(host->sim, old->name);
 	const struct content *now = contents_find(host, old->name);
 	const struct volume_holder *home =
 		volume_home(state_volume(&host->sim->checks.shadow, old->name));
+	const int was_newest = line->is_known && contents_include(old->last, line->newest) &&
+			       !has_newest(host, line);
+	int vanishes = was_newest && (!now || !now->mark);
 
-	line->has_vanished |= !now && line->excuse.from && home && home->generation &&
-			      strcmp(home->node_id, host->node_id) == 0;
-	line->has_vanished |=
+	vanishes |= !now && line->excuse.from && home && home->generation &&
+		    strcmp(home->node_id, host->node_id) == 0;
+	vanishes |=
 		!now && (line->is_set_back || (line->imported && old->last == line->imported) ||
 			 (line->excuse.least && contents_include(old->last, line->excuse.least)));
-	if (!line->is_known || !contents_include(old->last, line->newest) || has_newest(host, line))
+	line->has_vanished |= vanishes;
+	line->was_removed |= vanishes && !is_unmounted;
+	if (!was_newest)
 		return;
 	line->is_set_back = 1;
 	line->lost_on = host;
 	line->lost_us = host->sim->now_us;
-	line->has_vanished |= !now || !now->mark;
 	/* As before a restore: the managers cannot learn that this data has existed. */
 	if (host->is_unheard && !line->excuse.from)
 		grant_excuse(host->sim, line, 0, NULL);
@@ -770,7 +797,7 @@ void check_volumes_stored(struct host *host, const struct content_copy *old,
 		if (old->generation == copy->generation ||
 		    (line->is_known && contents_include(line->newest, was->last) &&
 		     !line->excuse.from && !line->imported &&
-		     !(line->has_vanished && line->was_released)))
+		     !(line->was_removed && line->was_released)))
 			sim_fail(host->sim, "older data replaces the copy of volume %s on %s",
 				 line->name, host->name);
 	}

@@ -24,8 +24,8 @@ void check_volumes_start(struct host *host, const struct container *c,
 			 const struct content *volume);
 void check_volumes_written(struct host *host, const struct content *volume);
 void check_volumes_imported(struct host *host, const struct content *volume);
-/* The volume is gone, or has other content. */
-void check_volumes_replaced(struct host *host, const struct content *old);
+/* The volume is gone, or has other content. is_unmounted: its disk has given way to another. */
+void check_volumes_replaced(struct host *host, const struct content *old, int is_unmounted);
 /* After that: it has the state that it had at from_us. */
 void check_volumes_mounted(struct host *host, const struct content *volume, uint64_t from_us);
 /* The host's disk has returned to a state with this copy. */

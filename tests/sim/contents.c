@@ -78,6 +78,7 @@ struct content *contents_create(struct host *host, const char *name)
 	volume = arena_new(&host->sim->data, sizeof(*volume));
 	volume->name = arena_str(&host->sim->data, slice_of(name));
 	volume->identity = LINEAGE_NO_FOLDER + 1 + host->sim->now_us;
+	volume->created_us = host->sim->now_us;
 	volume->options = volume_digest(&(struct driver_config){ .name = "local" });
 	map_set(&host->volumes, slice_of(name), volume);
 	engine_volume_event(host, name, "create");
@@ -90,7 +91,7 @@ void contents_remove(struct host *host, const char *name)
 
 	if (!volume)
 		return;
-	check_volumes_replaced(host, volume);
+	check_volumes_replaced(host, volume, 0);
 	engine_volume_event(host, name, "destroy");
 }
 

@@ -22,6 +22,7 @@ struct content {
 	const struct write *last;
 	uint64_t mark, step; /* 0: it has none */
 	uint64_t identity; /* of its folder */
+	uint64_t created_us;
 	int is_shared;
 	uint64_t options; /* volume_digest */
 };

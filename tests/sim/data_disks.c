@@ -28,7 +28,7 @@ static struct data_image *take_data_image(const struct host *host)
 	return image;
 }
 
-static void mount_data_image(struct host *host, const struct data_image *image)
+static void mount_data_image(struct host *host, const struct data_image *image, int is_other_disk)
 {
 	struct map old = host->volumes;
 
@@ -45,7 +45,7 @@ static void mount_data_image(struct host *host, const struct data_image *image)
 		map_set(&host->volumes, slice_of(volume->name), volume);
 	}
 	for (struct map_entry *e = map_first(&old); e; e = map_next(e))
-		check_volumes_replaced(host, e->value);
+		check_volumes_replaced(host, e->value, is_other_disk);
 	for (size_t i = 0; i < image->volume_count; i++)
 		check_volumes_mounted(host, &image->volumes[i], image->at_us);
 	map_done(&old);
@@ -63,7 +63,8 @@ void data_disks_set_back(struct host *host)
 		return;
 	sim_trace(host->sim, "volumes: %s returns to its snapshot", host->name);
 	host->sim->marks[MARK_DATA_SET_BACK]++;
-	mount_data_image(host, host->saved);
+	host->was_set_back = 1;
+	mount_data_image(host, host->saved, 0);
 	map_done(&host->copies);
 	for (size_t i = 0; i < host->saved->copy_count; i++) {
 		contents_store(host, host->saved->folders[i], &host->saved->copies[i]);
@@ -78,5 +79,5 @@ void data_disks_toggle(struct host *host)
 	sim_trace(host->sim, "volumes: %s %s its disk", host->name, host->hidden ? "has" : "lacks");
 	host->sim->marks[MARK_DATA_HIDDEN]++;
 	host->hidden = host->hidden ? NULL : take_data_image(host);
-	mount_data_image(host, next);
+	mount_data_image(host, next, 1);
 }

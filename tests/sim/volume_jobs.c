@@ -153,7 +153,7 @@ static struct list list_stored(struct arena *a, const struct host *host)
 static void list_contents(const struct host *host, const struct effect_transfer *job,
 			  struct buf *out)
 {
-	struct session_holdings all = { 0 };
+	struct session_holdings all = { .store = LINEAGE_NO_FOLDER + 1 + (host->hidden != NULL) };
 	struct session_holding *items;
 	struct json_writer w;
 	struct arena a;

@@ -23,6 +23,7 @@ struct node_list {
 	struct map copies; /* name -> struct volume_find, the newest */
 	uint32_t copy_names; /* in copies_arena */
 	size_t displaced_bytes;
+	uint64_t store;
 	int is_whole;
 };
 
@@ -127,6 +128,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 			map_set(&l->holdings, slice_of(h.name),
 				model_copy(&l->arena, &session_holding_table, &h));
 	}
+	l->store = in->store < LINEAGE_NUMBER_MAX ? in->store : 0;
 	l->is_whole = !in->more;
 }
 
@@ -171,9 +173,10 @@ static int is_unmounted(const struct session_holding *in)
 /* Applies a node's report to a copy of its holder. in: NULL if the node has no such volume. Returns
  * 0 if the holder ends. */
 static int judge_holding(struct pass *turn, const struct volume *v, struct volume_holder *h,
-			 const struct session_holding *in)
+			 const struct session_holding *in, uint64_t store)
 {
-	const int may_begin_anew = v->is_released && !h->err && !(in && in->is_off_disk);
+	const int is_off_disk = (in && in->is_off_disk) || (h->store && store && h->store != store);
+	const int may_begin_anew = v->is_released && !h->err && !is_off_disk;
 
 	in = is_unmounted(in) ? NULL : in;
 	const struct volume_mark found = volume_mark_of_holding(in);
@@ -208,6 +211,7 @@ static int judge_holding(struct pass *turn, const struct volume *v, struct volum
 		h->err = NULL;
 	if (in) {
 		take_holding(v, h, in);
+		h->store = store;
 		return 1;
 	}
 	/* A task that is on its way creates the volume. */
@@ -220,6 +224,7 @@ static int judge_holding(struct pass *turn, const struct volume *v, struct volum
 struct inventory {
 	struct edits edits;
 	size_t looks, weight;
+	uint64_t store; /* of the present list */
 };
 
 /* Returns NULL if the volume must wait for the next pass. */
@@ -259,7 +264,7 @@ static int sort_holding(struct inventory *c, const struct volume *stored, const 
 	struct pass *turn = c->edits.turn;
 	const struct volume_holder *old = volume_holder(stored, node_id);
 	struct volume_holder h = old ? *old : (struct volume_holder){ .node_id = node_id };
-	int stays = judge_holding(turn, stored, &h, in);
+	int stays = judge_holding(turn, stored, &h, in, c->store);
 
 	if (old ? stays && model_equal(&volume_holder_table, old, &h) :
 		  stored->holders.count >= VOLUME_HOLDERS_MAX || is_unmounted(in))
@@ -300,6 +305,7 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 	const struct state *s = c->edits.turn->state;
 	int agrees = 1;
 
+	c->store = bound_level(s, node_id) ? l->store : 0;
 	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
 		const struct volume unknown = { .meta.id = "", .name = e->key.data };
 		const struct volume *v = state_volume(s, e->key.data);

@@ -190,12 +190,14 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 }
 
 /* Returns 1 if the list differs from the last list that was sent, and notes it as sent. */
-static int note_holdings(struct volume_report *volumes, const struct list *items)
+static int note_holdings(struct volume_report *volumes, const struct session_holdings *found)
 {
+	const struct list *items = &found->items;
 	uint8_t digest[SHA256_LEN];
 	struct buf text;
 
 	buf_init(&text, JSON_TEXT_MAX);
+	buf_printf(&text, "%ju\n", found->store);
 	for (uint32_t i = 0; i < items->count; i++) {
 		const struct session_holding *v = LIST_AT(items, struct session_holding, i);
 
@@ -272,6 +274,7 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 			names += 1 + all[at + n].displaced.count;
 		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
 						  .more = at + n < items->count,
+						  .store = found->store,
 						  .is_measured = volumes->sizing == SIZES_KNOWN };
 
 		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
@@ -312,6 +315,7 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		if (v->is_empty || kept_path(v->name)) /* no event tells of a folder */
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
+	found.store = volumes->wants_options ? found.store : 0;
 	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)
 		LIST_AT(&found.copies, struct session_stored, i)->step = 0;
 	for (struct map_entry *e = map_first(&volumes->expected); e; e = map_next(e)) {
@@ -321,7 +325,7 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 				      get_mark(&volumes->expected, e->key.data)))
 			list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);
 	}
-	if (note_holdings(volumes, &found.items) || volumes->sizing == SIZES_KNOWN)
+	if (note_holdings(volumes, &found) || volumes->sizing == SIZES_KNOWN)
 		send_holdings(volumes, &found);
 }
 
@@ -364,7 +368,10 @@ static uint64_t begin_list(struct volume_report *volumes, int measures)
 			put_mark(&volumes->expected, mark);
 	}
 	effects_add(volumes->step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
-		.id = ++volumes->step->last_id, .what = what, .request = "", .measures = measures
+		.id = ++volumes->step->last_id,
+		.what = what,
+		.request = arena_str(volumes->step->arena, slice_of(volumes->engine->dir)),
+		.measures = measures,
 	};
 	return volumes->step->last_id;
 }
