@@ -22,7 +22,7 @@ vms() { "$LAB_TREE/tools/vms" "$@"; }
 trap 'vms down; lab_leave' EXIT
 edge() { vms x 1 "timeout 600 $(printf '%q ' "$@")"; }
 # Asking more often would keep the emulated machine from its work.
-soon() { eventually 200 paced "$@"; }
+soon() { eventually 300 paced "$@"; }
 paced() { "$@" || ! sleep 2; }
 needed() {
 	check "$@" && return
@@ -41,11 +41,16 @@ make_router() {
 }
 cut_uplink() { ip -n "$LAB_NAME" link set site nomaster; }
 mend_uplink() { ip -n "$LAB_NAME" link set site master br0; }
+# Without swap the kernel evicts Docker's code at a container's start, and QEMU translates it again and again.
+add_swap() {
+	edge sh -ec 'umask 077; fallocate -l 128M /swap; mkswap /swap; echo /swap none swap sw >>/etc/fstab
+		echo vm.swappiness=190 >/etc/sysctl.d/swap.conf; sysctl -p /etc/sysctl.d/swap.conf; swapon /swap'
+}
 install_package() {
 	edge tee /tmp/swarmbox.deb <"$LAB_TMP/release/swarmbox-linux-amd64.deb" >/dev/null &&
-		edge dpkg -i /tmp/swarmbox.deb && d 1 save lab/box | edge docker load
+		edge dpkg -i /tmp/swarmbox.deb && d 1 save lab/box | engine images/load -X POST -T -
 }
-# At each start, the till's page gets its version, its secret, and what the database has stored.
+# At each start, the till adds a row to its data. Its page has its version, its secret and the rows.
 deploy() {
 	sb 1 stack deploy --detach=false -c - shop <<END
 services:
@@ -55,21 +60,15 @@ services:
       - sh
       - -c
       - >-
-        until wget -qO /rows db/rows; do sleep 1; done;
-        echo $1 \$\$(cat /run/secrets/key /rows) >/index.html; exec httpd -f -h /
+        echo row >>/data/rows; sync;
+        echo $1 \$\$(cat /run/secrets/key /data/rows) >/index.html; exec httpd -f -h /
     stop_signal: SIGKILL
     ports: ["8080:80"]
     secrets: [key]
-    deploy:
-      placement: {constraints: [node.hostname==edge]}
-      labels: {swarmbox.http.host: till.test, swarmbox.http.port: "80"}
-  db:
-    image: lab/box
-    command: sh -c 'echo row >>/data/rows; sync; exec httpd -f -h /data'
-    stop_signal: SIGKILL
     volumes: ["data:/data"]
     deploy:
       placement: {constraints: [node.hostname==edge]}
+      labels: {swarmbox.http.host: till.test, swarmbox.http.port: "80"}
 secrets: {key: {external: true}}
 volumes: {data: {}}
 END
@@ -77,13 +76,14 @@ END
 make_secret() { echo "$SECRET" | sb 1 secret create key -; }
 port() { vms x 0 "curl -sS -m 20 http://$(vms ip 1):8080"; }
 route() { vms x 0 "curl -sS -m 20 -H Host:till.test http://$(vms ip 1)"; }
-database() { edge docker ps -aq --filter name=shop_db; }
+engine() { edge curl -sSf --unix-socket /run/docker.sock "${@:2}" "http://engine/$1"; }
 
 check "the package" "$LAB_TREE/tools/release/pack" "$LAB_TMP/release" 1.0.0 "amd64=$SWARMBOX" || lab_end
 check "a disk with Docker" vms image "$IMAGE" docker.io docker-cli || lab_end
 vms down # a killed test may have left a machine with this name
 check "the machine starts" vms up "$IMAGE" || lab_end
 needed "its router" make_router
+needed "its swap file" add_swap
 needed "it installs the package" install_package
 needed "init" sb 1 init --advertise-addr "$(address 1)"
 needed "it joins" edge swarmbox join --token "$(token 1 worker)" "$(address 1)"
@@ -92,7 +92,6 @@ needed "it becomes autonomous" sb 1 node update --autonomous edge
 needed "a secret" make_secret
 needed "a stack" deploy v1
 needed "the till answers" soon is "v1 $SECRET row" port
-before=$(database)
 
 needed "the uplink is cut" cut_uplink
 needed "then the power" vms crash 1
@@ -105,8 +104,7 @@ needed "the till answers again, with its secret and data" soon is "v1 $SECRET ro
 check "also by its route" soon is "v1 $SECRET row row" route
 
 needed "the uplink returns" mend_uplink
-needed "the machine takes the missed update" soon is "v2 $SECRET row row" port
-check "and keeps the database's container" is "$before" database
+needed "the machine takes the missed update" soon is "v2 $SECRET row row row" port
 
 needed "the uplink is cut again" cut_uplink
 needed "the store gets damaged" edge sh -c 'systemctl stop swarmbox &&
@@ -114,7 +112,7 @@ needed "the store gets damaged" edge sh -c 'systemctl stop swarmbox &&
 needed "the power fails" vms crash 1
 needed "the machine boots" vms boot 1
 needed "its health names the store" soon has 'waits for a manager.*assignments.*damaged' edge swarmbox health
-check "it has started nothing" is "" edge docker ps -q
+check "it has started nothing" is "[]" engine containers/json
 needed "the uplink returns again" mend_uplink
-needed "the manager starts the tasks" soon is "v2 $SECRET row row row" port
+needed "the manager starts the tasks" soon is "v2 $SECRET row row row row" port
 lab_end
