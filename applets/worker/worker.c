@@ -300,10 +300,13 @@ static void work_alone(struct worker *w)
 
 	for (uint32_t i = 0; i < orders.count; i++)
 		take_standing_order(w, LIST_AT(&orders, struct session_order, i));
-	if (!w->session.is_recalled)
-		return;
-	w->session.synced = 0;
-	take_netmap(w, &(struct session_assign){ .netmap = autonomy_netmap(&w->autonomy) });
+	if (orders.count)
+		w->session.synced = 0;
+	const struct session_assign own = { .netmap = autonomy_netmap(&w->autonomy),
+					    .netmap_more = 1 };
+
+	if (own.netmap.count)
+		take_netmap(w, &own);
 }
 
 static void session_message(struct worker *w, const struct event_session_message *ev)

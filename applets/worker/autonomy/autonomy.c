@@ -68,6 +68,8 @@ void autonomy_note(struct autonomy *a, const struct session_order *order)
 		buf_add_slice(&a->keyring, slice_of(order->keyring ? order->keyring->data : NULL));
 	}
 	if (order->assign)
+		a->open_tasks = 0;
+	if (order->assign && !order->assign->more)
 		buf_wipe(&a->unread);
 	if (!a->session->is_autonomous || a->save_ms || !(order->node || order->assign))
 		return;
@@ -160,7 +162,7 @@ static void log_damaged_store(const struct autonomy *a)
 			    p->detail);
 }
 
-/* What this process knows already is newer: a leader's first word, fences, running containers. */
+/* What this process knows already is newer: a leader's first words, fences, running containers. */
 static void update_stored_order(struct autonomy *a, struct session_order *order)
 {
 	struct session_assign *m = order->assign;
@@ -172,6 +174,12 @@ static void update_stored_order(struct autonomy *a, struct session_order *order)
 			.is_stored = 1,
 			.keyring = slice_of(order->keyring->data),
 		};
+	if (m && m->tasks.count) {
+		const struct task *stored = m->tasks.items;
+		const struct worker_task *t = task_get(a->tasks, slice_of(stored->meta.id));
+
+		m->tasks.count = !t || !t->spec;
+	}
 	if (m && m->complete)
 		checks_list(a->duties, &m->transfers);
 	for (uint32_t i = 0; m && i < m->netmap.count; i++)
@@ -187,7 +195,7 @@ struct list autonomy_recall(struct autonomy *a)
 		a->recall_ms = a->step->now_ms + RECALL_MS;
 		log_damaged_store(a);
 	}
-	if (!a->unread.len || a->tasks->engine->state != ENGINE_UP)
+	if (!a->unread.len || a->session->synced || a->tasks->engine->state != ENGINE_UP)
 		return orders;
 	const uint64_t due_ms = a->recall_ms + (a->session->is_up ? ANSWER_MS : 0);
 
@@ -213,11 +221,13 @@ struct strings autonomy_netmap(struct autonomy *a)
 {
 	uint64_t hash = 1;
 
+	if (!a->session->is_recalled && (!a->session->is_autonomous || a->session->is_up))
+		return (struct strings){ 0 };
 	for (struct map_entry *e = map_first(&a->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (t->running)
-			hash = hash_task_fact(hash, t, own_records_is_open(t));
+			hash = hash_task_fact(hash, t, own_records_is_open(t, false));
 	}
 	if (hash == a->open_tasks)
 		return (struct strings){ 0 };

@@ -46,7 +46,7 @@ void autonomy_save(struct autonomy *a, bool is_last);
 void autonomy_stored(struct autonomy *a, struct slice why);
 /* Returns the stored orders for this step, once, if the leader's have not come in time. */
 struct list autonomy_recall(struct autonomy *a);
-/* Returns the records of the netmap for this step, if an own task has come or gone. */
+/* Returns the records of the netmap for this step, if own tasks change without a leader. */
 struct strings autonomy_netmap(struct autonomy *a);
 
 /* ---- stored_orders.c: the text ---- */
@@ -58,8 +58,8 @@ int stored_orders_parse(struct arena *arena, struct slice text, struct list *ord
 
 /* ---- own_records.c: without a leader, the node lists its own tasks in its netmap ---- */
 
-/* Returns true if the task should get connections. t: may be NULL. */
-bool own_records_is_open(const struct worker_task *t);
+/* Returns true if the task should get connections. t: may be NULL. is_last: of its service. */
+bool own_records_is_open(const struct worker_task *t, bool is_last);
 /* Returns a record, for this step, in which the node's tasks are open if they serve now.
  * is_blank: all are closed. */
 const char *own_records_amend(struct worker_tasks *tasks, const char *record, bool is_blank);

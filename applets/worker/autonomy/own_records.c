@@ -5,11 +5,15 @@
 #include "applets/worker/autonomy/autonomy.h"
 #include "applets/worker/network/private.h"
 
-bool own_records_is_open(const struct worker_task *t)
+bool own_records_is_open(const struct worker_task *t, bool is_last)
 {
 	if (!t || !t->running || task_must_halt(t))
 		return false;
-	return t->kept.is_in_place || t->kept.run.health != CHECKUP_STARTING;
+	const struct task_run *run = &t->kept.run;
+
+	return (t->kept.is_in_place && is_last) ||
+	       (run->activity == ACTIVITY_UP && !run->is_in_hook &&
+		(run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY));
 }
 
 /* entry: the service in the network to which its published ports lead. */
@@ -46,7 +50,7 @@ static void open_own_tasks(struct worker_tasks *tasks, const struct netmap *map,
 			continue;
 		const struct worker_task *t = is_blank ? NULL : task_get(tasks, slice_of(to->id));
 
-		to->closed = !own_records_is_open(t);
+		to->closed = !own_records_is_open(t, s->task_count == 1);
 		to->flags &= (uint8_t)~NETMAP_STARTING;
 		if (to->closed && t && (t->running || t->spec))
 			to->flags |= NETMAP_STARTING;
