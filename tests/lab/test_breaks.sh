@@ -75,7 +75,7 @@ all_readers_agree() {
 	check "  network doctor" eventually 10 has '^h1: at h2 it cannot reach port 8080' sb 1 network doctor
 	check "  and the doctor of one host" eventually 10 has 'cannot reach port 8080' sb 1 doctor
 }
-named "a firewall drops a published port" '.*: at h2 it cannot reach port 8080 of service web: .* get no answer' \
+named "a firewall drops a published port" '.*: at h2 it cannot reach port 8080 of service web: (its|some) connections get no answer' \
 	2 "$(filter prerouting 'tcp dport 8080 drop')" "$unfilter" all_readers_agree
 mended "lb is killed" helper 2 KILL lb
 mended "dns is killed" helper 2 KILL dns
