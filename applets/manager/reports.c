@@ -537,6 +537,10 @@ static void merge_news(const struct state *s, const struct node_news *news, stru
 		node->description = *news->description;
 		keep_name(s, node, name);
 	}
+	if (news->left || news->replaced) {	/* `health` must not advise a repair */
+		node->description.cert_ends_s = 0;
+		node->description.contacts.count = 0;
+	}
 	if (news->state == NODE_UNKNOWN)
 		return;
 	/* A node leaves NODE_DOWN only when its engine answers: its tasks run elsewhere by now. */
