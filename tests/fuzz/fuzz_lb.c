@@ -4,6 +4,8 @@
 #include "applets/lb/report/report.h"
 #include "applets/lb/exchange/rewrite.h"
 #include "applets/lb/float/vrrp.h"
+#include "applets/routes/defaults.h"
+#include "applets/routes/guest.h"
 #include "applets/routes/keyring.h"
 #include "applets/routes/labelled.h"
 #include "codec/json.h"
@@ -125,6 +127,31 @@ static void fuzz_route_settings(struct slice in, struct arena *a, struct lb_rout
 	router_settle(router);
 }
 
+/* Reads the input as the swarm's defaults, and makes each route a guest of the first. */
+static void fuzz_swarm_settings(struct slice in, struct arena *a, const struct lb_router *router)
+{
+	const struct lb_route *owner = NULL;
+	struct lb_route *route;
+	const char *text;
+
+	if (defaults_parse(a, arena_str(a, in), &text, NULL) == 0 && text) {
+		fuzz_require(route_parse(text, &route, NULL) == 0 && !route->rules.is_used);
+		route_free(route);
+	}
+	for (struct map_entry *e = map_first(&router->members); e; e = map_next(e)) {
+		const struct lb_route *guest = ((struct lb_member *)e->value)->route;
+
+		owner = owner ? owner : guest;
+		fuzz_require(guest_overlaps(guest, owner) == guest_overlaps(owner, guest));
+		text = guest_adapt(a, guest, owner, &(struct strings){ 0 });
+		if (!text || route_parse(text, &route, NULL) < 0)
+			continue;
+		fuzz_require(route->rules.protection ||
+			     (!owner->rules.protection && !guest->rules.protection));
+		route_free(route);
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -141,6 +168,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	router_init(&router);
 	buf_init(&out, 1 << 24);
 	fuzz_route_settings(in, &a, &router);
+	fuzz_swarm_settings(in, &a, &router);
 	report_stats(&router, &(struct lb_totals){ 0 }, &out);
 	for (struct slice rest = buf_slice(&out); rest.len;)
 		fuzz_require(json_parse(&a, slice_cut(&rest, '\n'), &line, NULL) == 0);
