@@ -87,7 +87,8 @@ const char *guest_without_host(struct arena *a, const struct lb_route *route, co
 		if (slice_is_nocase(line, unwanted))
 			continue;
 		has_host |= slice_has_prefix(line, "host=");
-		to = mempcpy(to, line.data, line.len);
+		memcpy(to, line.data, line.len);
+		to += line.len;
 		*to++ = '\n';
 	}
 	return has_host ? text : NULL;
