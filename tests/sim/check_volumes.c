@@ -11,6 +11,7 @@
 #include "health.h"
 #include "http/url.h"
 #include "model/settings.h"
+#include "volume_uses.h"
 
 enum {
 	COMMAND_US = 30 * SECOND, /* a request is carried out within this time, or never */
@@ -32,13 +33,14 @@ struct line {
 	const struct write *imported; /* it may take the place of `newest`; NULL: nothing may */
 	int is_free; /* a service has that volume on each of its nodes */
 	uint64_t free_until; /* the last entry for which that was so */
-	int may_wait; /* as in struct uses, at the last change of a service */
+	int may_wait; /* as in struct volume_uses, at the last change of a service */
 	int was_released; /* no service has used it at some time since the last start */
 	int has_vanished; /* the volume with `newest` has gone since the last start */
 	int was_removed; /* likewise, from a disk that has stayed */
 	int is_set_back; /* likewise, it has returned to an earlier state */
 	const struct host *lost_on; /* where and when either has happened */
 	uint64_t lost_us;
+	struct content replaced[HOSTS]; /* with the latest mark that each disk has lost */
 	uint64_t proof_us; /* the managers know of a start or a copy of `newest` from then */
 	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
 	struct excuse excuse;
@@ -71,62 +73,13 @@ void check_volumes_done(struct sim *sim)
 	map_done(&sim->checks.placed);
 }
 
-/* ---- which services use a name ---- */
-
-struct uses {
-	int count;
-	int is_free, may_wait, is_copied, is_fenced; /* for one of them */
-};
-
-static int leaves_volumes(const struct state *state)
-{
-	const struct cluster *c = state_cluster(state);
-
-	return c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
-}
-
-static struct uses uses_of_name(const struct state *state, const char *name)
-{
-	struct uses uses = { 0 };
-	struct state_tasks it;
-	char id[ID_LEN + 1];
-	struct arena a;
-
-	arena_init(&a);
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
-		int is_copied = labels_get(&s->spec.labels, COPY_LABEL) != NULL;
-		uint64_t slot = 0;
-
-		if (!mounted_by_service(&a, s, name, &slot))
-			continue;
-		uses.count++;
-		uses.is_copied |= is_copied;
-		uses.is_fenced |= labels_get(&s->spec.labels, COPY_FENCE_LABEL) != NULL;
-		uses.may_wait |= labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) != NULL;
-		uses.is_free |= !s->spec.mode.replicated ||
-				(!slot && !kept_has_folders(s->spec.task_template.container_spec) &&
-				 (*s->spec.mode.replicated->replicas > 1 ||
-				  (leaves_volumes(state) && !is_copied)));
-	}
-	/* An update may have added the label, and removed the mount. */
-	volume_id(name, id);
-	for (const struct task *t = state_volume_tasks(state, id, &it); t;
-	     t = state_tasks_next(&it)) {
-		const struct service *s = state_service(state, t->service_id);
-
-		uses.may_wait |=
-			s && task_is_active(t) && labels_get(&s->spec.labels, VOLUME_WAIT_LABEL);
-	}
-	arena_done(&a);
-	return uses;
-}
+/* ---- the history of a name ---- */
 
 /* A swarm of level 1 knows only where the tasks of one service have run. */
 static void review_line(struct sim *sim, struct line *line)
 {
 	const struct state *state = &sim->checks.shadow;
-	struct uses uses = uses_of_name(state, line->name);
+	struct volume_uses uses = volume_uses_find(state, line->name);
 	int is_free = uses.is_free || (uses.count != 1 && state_level(state) < VOLUMES_LEVEL);
 
 	if (is_free || line->is_free) {
@@ -164,7 +117,7 @@ int check_volumes_was_led(struct sim *sim, const char *name, const struct task *
 
 int check_volumes_is_free(struct sim *sim, const char *name)
 {
-	return uses_of_name(&sim->checks.shadow, name).is_free;
+	return volume_uses_find(&sim->checks.shadow, name).is_free;
 }
 
 struct host *check_volumes_host(struct sim *sim, const char *node_id)
@@ -181,6 +134,11 @@ static int has_newest(const struct host *host, const struct line *line)
 	const struct content *volume = contents_find(host, line->name);
 
 	return line->is_known && volume && contents_include(volume->last, line->newest);
+}
+
+static int has_later_mark(const struct content *a, const struct content *b)
+{
+	return a->mark != b->mark ? a->mark > b->mark : a->step > b->step;
 }
 
 /* ---- excuses ---- */
@@ -225,14 +183,14 @@ static const struct write *least_content(struct sim *sim, const struct line *lin
 	return known;
 }
 
-/* A disk that was set back may have run a task before anyone knew of the later copy. */
-static int lacks_copied_writes(struct sim *sim, const struct volume *v)
+/* Returns 1 if the home's disk has had a later mark, though perhaps no later write. */
+static int is_home_rewound(struct sim *sim, const struct line *line, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	const struct content *volume =
-		home ? contents_find(check_volumes_host(sim, home->node_id), v->name) : NULL;
+	const struct host *host = home ? check_volumes_host(sim, home->node_id) : NULL;
+	const struct content *volume = contents_find(host, v->name);
 
-	return volume && !contents_include(volume->last, check_volumes_copied(sim, v));
+	return volume && has_later_mark(&line->replaced[host - sim->hosts], volume);
 }
 
 /* Returns why the leader may not declare this loss, or NULL. */
@@ -242,7 +200,7 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	const struct state *state = &sim->checks.shadow;
 	const struct volume_holder *home = volume_home(old);
 	const struct node *n = home ? state_node(state, home->node_id) : NULL;
-	struct uses uses = uses_of_name(state, line->name);
+	struct volume_uses uses = volume_uses_find(state, line->name);
 
 	switch (cause) {
 	case LOSS_FAILOVER:
@@ -255,7 +213,7 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 			       NULL :
 			       "it is not copied";
 	case LOSS_WAITED:
-		return uses.may_wait || line->may_wait || leaves_volumes(state) ?
+		return uses.may_wait || line->may_wait || volume_uses_may_leave(state) ?
 			       NULL :
 			       "nothing limits the wait";
 	case LOSS_FORGOTTEN:
@@ -265,7 +223,7 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_VANISHED:
 		if (!old || !(old->copy || old->finds.count))
 			return "it is not copied";
-		if (line->has_vanished || line->is_set_back || lacks_copied_writes(sim, old))
+		if (line->has_vanished || line->is_set_back || is_home_rewound(sim, line, old))
 			return NULL;
 		return home && has_newest(check_volumes_host(sim, home->node_id), line) ?
 			       "its home has it" :
@@ -356,7 +314,7 @@ static void check_copy_exists(struct sim *sim, const struct volume_copy *old,
 	if (!peer || !old || copy->copied_at <= old->copied_at || peer->exited)
 		return;
 	sim->marks[MARK_COPIED]++;
-	if (!contents_copy(peer, folder) && !peer->was_set_back)
+	if (!contents_copy(peer, folder) && !peer->restored)
 		sim_fail(sim, "the swarm counts on a copy that %s lacks", peer->name);
 }
 
@@ -714,7 +672,7 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	line->newest = volume->last;
 	line->failed_from = NULL;
 	line->has_vanished = line->was_removed = line->is_set_back = line->is_restored = 0;
-	line->was_released = !uses_of_name(&sim->checks.shadow, line->name).count;
+	line->was_released = !volume_uses_find(&sim->checks.shadow, line->name).count;
 	if (placed && placed->at_us > line->proof_us)
 		line->proof_us = placed->at_us;
 }
@@ -748,6 +706,8 @@ void check_volumes_replaced(struct host *host, const struct content *old, int is
 	vanishes |=
 		!now && (line->is_set_back || (line->imported && old->last == line->imported) ||
 			 (line->excuse.least && contents_include(old->last, line->excuse.least)));
+	if (has_later_mark(old, &line->replaced[host - host->sim->hosts]))
+		line->replaced[host - host->sim->hosts] = *old;
 	line->has_vanished |= vanishes;
 	line->was_removed |= vanishes && !is_unmounted;
 	if (!was_newest)

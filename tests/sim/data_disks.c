@@ -63,7 +63,7 @@ void data_disks_set_back(struct host *host)
 		return;
 	sim_trace(host->sim, "volumes: %s returns to its snapshot", host->name);
 	host->sim->marks[MARK_DATA_SET_BACK]++;
-	host->was_set_back = 1;
+	host->restored = host->saved;
 	mount_data_image(host, host->saved, 0);
 	map_done(&host->copies);
 	for (size_t i = 0; i < host->saved->copy_count; i++) {

@@ -288,8 +288,7 @@ struct host {
 	struct copy copy;
 	struct engine engine;
 	struct map volumes, copies;	/* contents.h: by name, and by folder */
-	const struct data_image *saved, *hidden;	/* data_disks.h; NULL: none */
-	int was_set_back;	/* to `saved` */
+	const struct data_image *saved, *restored, *hidden;	/* data_disks.h; NULL: none */
 	int is_unheard;		/* since a restore, the swarm has not learned its volumes */
 	int has_rejoined;	/* the machine is another host now */
 	struct peer_end peers[HOSTS];
