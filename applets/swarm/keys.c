@@ -39,7 +39,7 @@ static int print_token(struct cli *cli, int is_manager, int quiet, struct errmsg
 		return err;
 	token = json_string(json_get(json_get(swarm, "JoinTokens"),
 		is_manager ? "Manager" : "Worker"));
-	if (quiet) {
+	if (quiet || cli->no_leader) {	/* then the stored address may be a former one */
 		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(token));
 		return 0;
 	}

@@ -176,21 +176,21 @@ static const struct option info_options[] = {
 	{ .name = name_, .summary = "Leave the swarm", .arguments = "", .options = leave_options, \
 	  .size = sizeof(struct leave_options), .run = leave_swarm }
 
-#define TOKEN(name_, summary_, arguments_, run_, args_) \
+#define TOKEN(name_, summary_, arguments_, run_, args_, shows_) \
 	{ .name = name_, .summary = summary_, .arguments = arguments_, \
 	  .options = swarm_token_options, .size = sizeof(struct join_token_options), \
-	  .run = run_, .args_min = args_, .args_max = args_ }
+	  .run = run_, .args_min = args_, .args_max = args_, .shows = shows_ }
 
 const struct command swarm_commands[] = {
 	{ .name = "ca", .summary = "Print the swarm's root certificate, or replace it",
 	  .arguments = "", .options = swarm_ca_options, .size = sizeof(struct ca_options),
 	  .run = swarm_run_ca },
 	TOKEN("join-token", "Print the command that joins a node to the swarm", "worker|manager",
-	      swarm_run_join_token, 1),
+	      swarm_run_join_token, 1, 1),
 	LEAVE("leave"),
 	{ .name = "unlock", .summary = "Unlock a manager with the unlock key from standard input",
 	  .arguments = "", .run = swarm_run_unlock },
-	TOKEN("unlock-key", "Print the key that unlocks a manager", "", swarm_run_unlock_key, 0),
+	TOKEN("unlock-key", "Print the key that unlocks a manager", "", swarm_run_unlock_key, 0, 0),
 	{ .name = "update", .summary = "Change the swarm's settings", .arguments = "",
 	  .example = "--autolock=true",
 	  .options = swarm_update_options, .size = sizeof(struct update_options),
