@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "backups.h"
+#include "check_health.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "transfers.h"
@@ -399,6 +400,7 @@ static void phase_two(struct sim *sim)
 	/* Rebalancing avoids a node with many failures for up to six minutes. */
 	static const struct goal rest = { is_resting, 7 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 	static const struct goal all = { has_converged, 4 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
+	static const struct goal silent = { check_health_is_silent, 2 * MINUTE, SECOND, 0 };
 	static const struct goal gone = { has_left, 2 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 
 	sim->faults = 0;
@@ -418,10 +420,12 @@ static void phase_two(struct sim *sim)
 	if (sim->failed || !sim->plan.services)
 		return;
 	converge_to(sim, &rest);
+	check_health_linger(sim);
 	if (sim->failed)
 		return;
 	sim_trace(sim, "==== what rests is pushed");
 	converge_to(sim, &all);
+	converge_to(sim, &silent);
 	if (!sim->failed && sim->checks.scaled_to) {
 		sim_pass(sim, 8 * (uint64_t)MINUTE);
 		check_tasks_scaled(sim);
@@ -464,6 +468,7 @@ void sim_run(struct sim *sim)
 	kv_users_start(sim);
 	admins_start(sim);
 	faults_start(sim);
+	check_health_start(sim);
 	run_until(sim, sim->plan.faults_us);
 	if (!sim->failed)
 		phase_two(sim);
