@@ -42,7 +42,8 @@ int fake_inspect(const struct fake_container *c, char *out, size_t size)
 		snprintf(network, sizeof(network), "'name-n1':{'MacAddress':'%s'}",
 			 c->mac ? c->mac : "");
 	if (c->health)
-		snprintf(health, sizeof(health), ",'Health':{'Status':'%s'}", c->health);
+		snprintf(health, sizeof(health), ",'Health':{'Status':'%s','FailingStreak':%d}",
+			 c->health, strcmp(c->health, "unhealthy") == 0 ? 3 : 0);
 	snprintf(out, size,
 		 "{'Id':'%s','State':{'Status':'%s','Pid':%d,'ExitCode':%d%s%s},"
 		 "'Config':{'Labels':{'" LABEL_TASK_ID "':'%s'}},'NetworkSettings':{"
