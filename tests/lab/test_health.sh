@@ -6,12 +6,15 @@ only_slow "the evidence for health"
 lab_begin 2
 discord=http://127.0.0.1:8099/api/webhooks/1/sesame
 health() { eventually "$1" has "$2" sb 1 health; }
+chats() {
+	x 1 python3 "$LAB_TREE/tests/lab/web/chats.py" 8099 >"$LAB_TMP/chats" 2>&1 &
+	disown
+}
 create() { sb 1 service create --constraint node.hostname==h1 --stop-grace-period 1s -l swarmbox.alert-after=5s "$@"; }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
-x 1 python3 "$LAB_TREE/tests/lab/web/chats.py" 8099 >"$LAB_TMP/chats" 2>&1 &
-disown
+chats
 check "a trial needs a hook" fails "swarm update --notify URL" sb 1 health --test-alert
 check "  and a manager" fails "only managers" sb 2 health --test-alert
 check "a hook that refuses the body" sb 1 swarm update --notify $discord --notify-format json
@@ -52,6 +55,7 @@ check "  is well" health 30 '^All is well'
 "$LAB" crash 1
 "$LAB" crash 2
 "$LAB" boot 1
+chats
 check "after a power cut only the manager returns" start 1
 check "  health names the other node at once" has 'node h2 is (not connected|down)' sb 1 health
 check "  and what the dependent waits for" health 30 'shop_app runs 0 of 3 replicas: service shop_db is not healthy'

@@ -209,6 +209,11 @@ static enum health_severity rate_shortfall(const struct evidence *e)
 	return HEALTH_WARNING;
 }
 
+static int has_restarted_in_place(const struct task *t)
+{
+	return t->status.run && t->status.run->restarts && in_place_is_set(&t->spec);
+}
+
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
 {
 	const enum health_severity severity =
@@ -223,7 +228,7 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 				       node ? monitor_node_name(node) : "a removed node",
 				       more ? arena_printf(a, " (and %ju more)", more) : "");
 
-	if (ailment == AIL_LOOP && t->status.run && in_place_is_set(&t->spec))
+	if (ailment == AIL_LOOP && has_restarted_in_place(t))
 		tell_finding(e, severity, "restarts",
 			     arena_printf(a, "%s keeps failing: %ju restarts, last exit status %jd",
 					  who, t->status.run->restarts, t->status.run->exit_code),
@@ -254,7 +259,7 @@ static int judge_replicas(const struct evidence *e)
 	struct arena *a = e->look.arena;
 
 	/* Alerts know one problem for each rule, and it must not change with each restart. */
-	if (e->first[AIL_LOOP] && !in_place_is_set(&e->first[AIL_LOOP]->spec))
+	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return 1;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped)
 		tell_finding(e, HEALTH_NOTICE, "replicas",
