@@ -59,5 +59,10 @@ for engine in ${ENGINES:-26 sid podman4 podman5 podman6}; do
 		check "the same processes run in the same tasks" always 5 is "$before" processes
 	fi
 	life "$engine"
+	[[ $engine == podman* ]] || continue
+	# The lab's Podman has another /etc, so it does not apply this limit.
+	x 1 sh -c 'mkdir -p /etc/containers; printf "[containers]\nlog_size_max = 5000\n" >/etc/containers/containers.conf'
+	check "the host's settings limit logs" eval 'sb_kill 1 TERM && start 1 && create own 8080'
+	check "so swarmbox sets no limit" has "log of service own" sb 1 doctor
 done
 lab_end
