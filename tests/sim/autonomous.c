@@ -5,7 +5,8 @@
 
 const char *autonomous_wishes(const struct sim *sim)
 {
-	if (sim->scenario || sim->plan.is_mixed || sim->seed >= VOLUME_SEEDS || sim->seed % 4 != 3)
+	/* Not in the runs of versions_start: an older level lacks the setting. */
+	if (sim->scenario || sim->seed >= VOLUME_SEEDS || sim->seed % 4 != 1)
 		return NULL;
 	return "{\"Spec\":{\"Labels\":{\"swarmbox.autonomous\":\"true\"}}}";
 }
