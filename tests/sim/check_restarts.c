@@ -24,6 +24,27 @@ void check_restarts_entry(struct sim *sim, const struct change *change,
 		sim_fail(sim, "the restarts of task %s flood the log", t->meta.id);
 }
 
+/* Returns 1 if the constraint demands a site that only the task's autonomous node has. */
+static int is_label_of_one_node(const struct state *state, const char *constraint,
+				const struct task *t)
+{
+	const char *const prefix = "node.labels.site==";
+
+	if (!slice_has_prefix(slice_of(constraint), prefix))
+		return 0;
+	const char *value = constraint + strlen(prefix);
+
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (slice_is(slice_of(labels_get(&n->spec.labels, "site")), value) !=
+		    (slice_is(e->key, t->node_id) &&
+		     node_is_autonomous(n, &state_cluster(state)->spec)))
+			return 0;
+	}
+	return 1;
+}
+
 /* Returns 1 if the managers have always been free to replace the task elsewhere. After a user's
  * change, its node may not have heard of that. */
 static int has_been_movable(struct sim *sim, const struct task *t)
@@ -37,7 +58,8 @@ static int has_been_movable(struct sim *sim, const struct task *t)
 		return 0;
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		if (strstr(p->constraints.items[i], "node.hostname==") ||
-		    strstr(p->constraints.items[i], "node.id=="))
+		    strstr(p->constraints.items[i], "node.id==") ||
+		    is_label_of_one_node(state, p->constraints.items[i], t))
 			return 0;
 	}
 	return !mounted_has_any(t) || labels_get(&s->spec.labels, COPY_LABEL) ||

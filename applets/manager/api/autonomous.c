@@ -9,7 +9,7 @@
 	"a thief of an autonomous node's disk can read its tasks' secrets, configs and " \
 	"registry logins, and its routes' keys: encrypt that disk"
 
-enum { MISSED_NAMES_MAX = 3 };
+enum { SHOWN_NAMES_MAX = 3 };
 
 static void warn_of_kept_store(struct call *c, const struct node *stored, const struct node *n,
 			       const struct cluster_spec *swarm)
@@ -83,6 +83,56 @@ const struct node *autonomous_awaited(const struct api_context *turn, const stru
 	return keeping_awaited_node(&look, state_service(turn->state, t->service_id), t);
 }
 
+/* names: at least one. */
+static const char *join_first_names(struct arena *a, struct strings names)
+{
+	strings_sort(&names);
+	const char *text = names.items[0];
+
+	for (uint32_t i = 1; i < names.count && i < SHOWN_NAMES_MAX; i++)
+		text = arena_printf(a, "%s, %s", text, names.items[i]);
+	if (names.count > SHOWN_NAMES_MAX)
+		text = arena_printf(a, "%s and %u more", text, names.count - SHOWN_NAMES_MAX);
+	return text;
+}
+
+/* Returns the stack of a working replica, else NULL. */
+static const char *stack_of_replica(const struct state *s, const struct task *t)
+{
+	const struct service *service = state_service(s, t->service_id);
+
+	if (!service || !service->spec.mode.replicated || !task_is_active(t) ||
+	    !in_place_is_well(t))
+		return NULL;
+	return labels_get(&service->spec.labels, "com.docker.stack.namespace");
+}
+
+const char *autonomous_left_out(const struct api_context *turn, const struct node *n)
+{
+	const struct state *s = turn->state;
+	struct strings names = { 0 }, tied = { 0 };
+	struct state_tasks it;
+
+	if (n->spec.role == ROLE_MANAGER || !keeping_is_autonomous(s, n))
+		return NULL;
+	for (const struct task *t = state_node_tasks(s, n->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const char *stack = stack_of_replica(s, t);
+
+		if (stack && t->may_restart_alone && !strings_have(&tied, stack))
+			tied = strings_with(turn->arena, &tied, stack);
+	}
+	for (const struct task *t = state_node_tasks(s, n->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const char *stack = stack_of_replica(s, t);
+
+		if (stack && !t->may_restart_alone && strings_have(&tied, stack) &&
+		    !strings_have(&names, t->service_name))
+			names = strings_with(turn->arena, &names, t->service_name);
+	}
+	return names.count ? join_first_names(turn->arena, names) : NULL;
+}
+
 /* Returns the names of the services whose tasks the node keeps, although they are outdated. */
 static struct strings list_missed_services(const struct api_context *turn, const struct node *n)
 {
@@ -102,7 +152,6 @@ static struct strings list_missed_services(const struct api_context *turn, const
 		     task_is_dirty(&sc, t)))
 			names = strings_with(turn->arena, &names, t->service_name);
 	}
-	strings_sort(&names);
 	return names;
 }
 
@@ -126,12 +175,9 @@ const char *autonomous_missed(const struct api_context *turn, const struct node 
 	const char *version = find_missed_version(turn, n), *text = "";
 	struct arena *a = turn->arena;
 
-	for (uint32_t i = 0; i < names.count && i < MISSED_NAMES_MAX; i++)
-		text = arena_printf(a, "%s%s%s", text,
-				    i ? ", " : "on its return it takes the changes of ",
-				    names.items[i]);
-	if (names.count > MISSED_NAMES_MAX)
-		text = arena_printf(a, "%s and %u more", text, names.count - MISSED_NAMES_MAX);
+	if (names.count)
+		text = arena_printf(a, "on its return it takes the changes of %s",
+				    join_first_names(a, names));
 	if (version)
 		text = arena_printf(a, "%s%sit needs 'swarmbox upgrade' to %.48s", text,
 				    *text ? "; " : "", version);

@@ -12,4 +12,7 @@ int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec);
 const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t);
 /* Returns what an absent autonomous node has missed, in the turn's arena; or NULL. */
 const char *autonomous_missed(const struct api_context *turn, const struct node *n);
+/* Returns the services that an autonomous worker would not start by itself, although it starts
+ * others of their stacks; or NULL. */
+const char *autonomous_left_out(const struct api_context *turn, const struct node *n);
 #endif

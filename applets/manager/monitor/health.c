@@ -147,9 +147,13 @@ static void judge_binary(struct findings *f, const struct node *n)
 
 static void judge_node(struct findings *f, const struct node *n)
 {
-	const char *name = monitor_node_name(n);
+	const char *name = monitor_node_name(n), *left_out = autonomous_left_out(f->turn, n);
 
 	judge_labels(f, &n->spec.labels, SETTING_OF_NODE, name);
+	if (left_out)
+		add_problem(f, NOTICE, "movable", "without a manager, node %s starts only a part "
+			    "of a stack: to start %s, too, add the constraint "
+			    "node.hostname==%s", name, left_out, name);
 	/* Operators drain a node before they switch it off. */
 	if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||

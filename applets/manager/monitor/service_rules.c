@@ -3,6 +3,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/shortfalls.h"
+#include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "model/doing.h"
 
@@ -22,6 +23,7 @@ struct evidence {
 	const struct task *first[AIL_NONE];
 	uint64_t ailing[AIL_NONE];
 	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
+	const struct node *absent; /* an autonomous node that a task waits for, or NULL */
 	int is_serving; /* a task works, and is in no quick crash loop */
 	int is_long_unheard; /* of a task, for alert-after */
 	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
@@ -118,10 +120,16 @@ static void note_task_error(struct evidence *e, const struct task *t)
 static void weigh_task(struct evidence *e, const struct task *t)
 {
 	const int64_t due_ns = later_time(t->meta.created_at, t->start_after);
+	const struct node *absent = keeping_awaited_node(&e->look, e->service, t);
 
 	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
 	if (t->spec_version == e->service->spec_version)
 		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
+	if (absent && !in_place_is_at_rest(t)) {
+		e->absent = absent;
+		e->explained += t->slot != 0;
+		return;
+	}
 	if (task_has_succeeded(t) || volume_use_is_awaited(t) ||
 	    service_task_is_early(e->look.state, t))
 		return;
@@ -252,6 +260,18 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 			     "its node does not report it");
 }
 
+/* The managers cannot tell a lost link, which such a node is made for, from a dead host. */
+static void tell_absence(const struct evidence *e)
+{
+	const int is_late = rate_shortfall(e) != HEALTH_NOTICE ||
+			    is_overdue_since(e, e->absent->meta.updated_at);
+
+	tell_finding(e, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "absent",
+		     arena_printf(e->look.arena, "service %s is out of reach on autonomous node %s",
+				  e->name, monitor_node_name(e->absent)),
+		     "if only the link has failed, the node runs the tasks that it has");
+}
+
 /* Returns 1 if it has named missing replicas. */
 static int judge_replicas(const struct evidence *e)
 {
@@ -261,7 +281,7 @@ static int judge_replicas(const struct evidence *e)
 	/* Alerts know one problem for each rule, and it must not change with each restart. */
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return 1;
-	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped)
+	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
 		tell_finding(e, HEALTH_NOTICE, "replicas",
 			     arena_printf(a, "service %s runs nowhere", e->name),
 			     "no node suits it");
@@ -365,6 +385,8 @@ void service_rules_judge(const struct volume_rules *out, const struct monitor *m
 		if (e.first[i])
 			tell_ailment(&e, i);
 	}
+	if (e.absent)
+		tell_absence(&e);
 	if (s->job_status && e.settings.schedule.is_set)
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)) && e.waiting_ns)

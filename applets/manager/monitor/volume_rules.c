@@ -1,6 +1,7 @@
 /* Implements volume_rules.h. A task that waits for its data may wait forever, so it counts at
  * once, unless the data is on its way. Data that a move has left behind is no problem. */
 #include "applets/manager/monitor/volume_rules.h"
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
@@ -90,7 +91,7 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 
 		if (settings.copy_every_ns && task_is_active(t) && t->running_at)
 			judge_task_copy(r, s, t, settings.copy_every_ns);
-		if (!volume_use_is_awaited(t))
+		if (!volume_use_is_awaited(t) || autonomous_awaited(r->turn, t))
 			continue;
 		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
 		    is_data_coming(r, t))

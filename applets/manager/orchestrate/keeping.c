@@ -107,11 +107,21 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
 }
 
+int keeping_is_autonomous(const struct state *s, const struct node *n)
+{
+	return n && state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
+}
+
 /* t: the task whose volumes count, or NULL. */
 static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, const struct node *n,
 			   const struct task *t)
 {
-	return constraint_names_node(turn->state, spec->task_template.placement, n) ||
+	const struct placement *placement = spec->task_template.placement;
+
+	return constraint_names_node(turn->state, placement, n) ||
+	       (placement && placement->constraints.count &&
+		keeping_is_autonomous(turn->state, n) &&
+		constraint_labels_single_out(turn->state, placement, n)) ||
 	       (t && is_held_by_data(turn, spec, t));
 }
 
@@ -145,7 +155,7 @@ int keeping_may_restart_alone(const struct service_pass *sc, const struct task *
 int keeping_is_absent(const struct state *s, const struct node *n)
 {
 	return n && n->status.state == NODE_DOWN && n->spec.availability != AVAILABILITY_DRAIN &&
-	       state_cluster(s) && node_is_autonomous(n, &state_cluster(s)->spec);
+	       keeping_is_autonomous(s, n);
 }
 
 static int has_any_active_task(const struct state *s, const char *service_id)

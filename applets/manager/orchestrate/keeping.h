@@ -16,7 +16,8 @@ int keeping_is_at_rest(const struct slot *slot);
 int keeping_needs_task(struct service_pass *sc, const struct slot *slot);
 /* Returns task.may_restart_alone for a task of the service. */
 int keeping_may_restart_alone(const struct service_pass *sc, const struct task *t);
-/* Returns 1 for an autonomous node that is down. n: may be NULL. */
+/* Return 1 for an autonomous node, and for such a node while it is down. n: may be NULL. */
+int keeping_is_autonomous(const struct state *s, const struct node *n);
 int keeping_is_absent(const struct state *s, const struct node *n);
 /* Returns the absent node for which a task of the service waits, or NULL. The task has no node
  * yet, and can get no other; or it is global, and no node runs its service. Roll-outs skip it. */

@@ -30,6 +30,7 @@ struct update {
 	int64_t started_at;	/* now, if it is just starting */
 	uint32_t dirty, in_flight;
 	int is_changing;	/* this pass has changed a slot, so another pass follows */
+	int has_latecomer;	/* a slot catches up, and its task has yet to start */
 	uint32_t stranded;	/* slots that wait for a lost node: the others need not wait */
 	uint32_t failed;	/* slots whose first task of this update failed */
 	uint32_t total;		/* slots that were replaced or will be */
@@ -97,10 +98,27 @@ static int is_failure(const struct update *u, const struct slot *slot, const str
 		t->status.timestamp < time_after(t->running_at, u->config.monitor));
 }
 
-static int is_of_update(const struct update *u, const struct task *t)
+/* Returns 1 if the slot's autonomous node had not tried the current spec at the update's start. An
+ * earlier update may have created its task, and completed when the node turned out to be absent. */
+static int is_catching_up(const struct update *u, const struct slot *slot)
+{
+	const struct state *s = u->scene->turn->state;
+
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->running_at ? t->running_at < u->started_at :
+				    has_broken_down(t) && t->meta.updated_at < u->started_at)
+			return t->may_restart_alone && task_is_dirty(u->scene, t) &&
+			       keeping_is_autonomous(s, state_node(s, t->node_id));
+	}
+	return 0;
+}
+
+static int is_of_update(const struct update *u, const struct slot *slot, const struct task *t)
 {
 	return t->spec_version == u->scene->service->spec_version &&
-	       t->meta.created_at >= u->started_at;
+	       (t->meta.created_at >= u->started_at || is_catching_up(u, slot));
 }
 
 /* Returns the first task that the update created in the slot, or NULL. Ignores a task that had to
@@ -110,7 +128,7 @@ static const struct task *first_of_update(const struct update *u, const struct s
 	for (uint32_t i = slot->count; i-- > 0;) {
 		const struct task *t = slot->tasks[i];
 
-		if (is_of_update(u, t) &&
+		if (is_of_update(u, slot, t) &&
 		    (t->running_at || has_broken_down(t) ||
 		     (task_is_active(t) && !task_is_dead(t))))
 			return t;
@@ -218,6 +236,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 	u->total += slot->busy || is_dirty || first;
 	if (is_out_of_reach(u->scene, slot))
 		return;
+	u->has_latecomer |= first && !slot->busy && !first->running_at && !has_broken_down(first) &&
+			    !in_place_is_stopped(first) && is_catching_up(u, slot);
 	if (slot->busy)
 		u->in_flight++;
 	else if (is_dirty)
@@ -481,6 +501,8 @@ void update_run(struct service_pass *sc)
 		return;
 	if (u.dirty == 0 && u.in_flight == 0 && u.stranded == 0 && under_way)
 		end_when_due(&u);
+	if (u.dirty == 0 && u.has_latecomer && state == UPDATE_COMPLETED)
+		put_begin(&u);
 	if (u.dirty == 0 || must_update_later(&u))
 		return;
 	if (!under_way)

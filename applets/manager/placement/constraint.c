@@ -225,6 +225,35 @@ int constraint_names_node(const struct state *s, const struct placement *placeme
 	return 0;
 }
 
+/* Returns 1 if the placement demands a node label, and all the node's labels suit it. */
+static int has_demanded_labels(const struct state *s, const struct placement *placement,
+			       const struct node *node)
+{
+	int is_demanded = 0;
+	struct constraint c;
+
+	for (uint32_t i = 0; placement && i < placement->constraints.count; i++) {
+		if (parse_constraint(placement->constraints.items[i], &c, NULL) < 0 ||
+		    !label_value(c.key, "node.labels.", &node->spec.labels))
+			continue;
+		if (!matches_node(s, &c, node))
+			return 0;
+		is_demanded |= !c.negated;
+	}
+	return is_demanded;
+}
+
+int constraint_labels_single_out(const struct state *s, const struct placement *placement,
+				 const struct node *node)
+{
+	int is_single = has_demanded_labels(s, placement, node);
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && is_single; e = map_next(e))
+		is_single = slice_is(e->key, node->meta.id) ||
+			    !has_demanded_labels(s, placement, state_entry(e));
+	return is_single;
+}
+
 int platforms_match(const struct placement *placement, const struct node *node)
 {
 	const struct platform *have = &node->description.platform;

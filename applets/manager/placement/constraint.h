@@ -16,6 +16,9 @@ int constraints_match(const struct state *s, const struct placement *placement,
 /* Returns 1 if a constraint admits only this node, by its id or its hostname. */
 int constraint_names_node(const struct state *s, const struct placement *placement,
 			  const struct node *node);
+/* Returns 1 if the constraints on node labels admit this node, and no other of the swarm. */
+int constraint_labels_single_out(const struct state *s, const struct placement *placement,
+				 const struct node *node);
 /* Returns 1 if the node has one of the placement's platforms. */
 int platforms_match(const struct placement *placement, const struct node *node);
 
