@@ -1,5 +1,29 @@
 /* What is wrong with this node's engine and tasks, by its own knowledge. See reports.h. */
 #include "applets/worker/reports/reports.h"
+#include "base/timefmt.h"
+
+enum { REPEATED_FAILURES = 3, RECENT_FAILURE_S = 60 };
+
+/* Returns true if the slot has just failed, and several times before: in place, or in its tasks. */
+static bool keeps_failing_here(const struct worker_tasks *tasks, const struct worker_task *t)
+{
+	const int64_t recent_ns = tasks->step->wall_ns - RECENT_FAILURE_S * SECOND_NS;
+	const struct task_run *run = &t->kept.run;
+	bool is_recent = run->ended_at > recent_ns;
+	uint64_t failures = run->restarts;
+
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		const struct worker_task *old = e->value;
+
+		if (old->state < TASK_FAILED || !old->spec || old->spec->slot != t->spec->slot ||
+		    old->spec->spec_version != t->spec->spec_version ||
+		    !slice_is(slice_of(old->spec->service_id), t->spec->service_id))
+			continue;
+		failures++;
+		is_recent |= old->timestamp > recent_ns;
+	}
+	return is_recent && failures >= REPEATED_FAILURES;
+}
 
 /* Returns NULL if the task is as it should be. */
 static const char *trouble_of_task(const struct worker_task *t)
@@ -27,8 +51,10 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 
 		if (!t->spec || task_is_attachment(t->spec))
 			continue;
-		const char *trouble = trouble_of_task(t);
-		const bool is_starting = t->state < TASK_RUNNING && !t->err.text[0];
+		const bool is_looping = task_desired(t) <= TASK_RUNNING && !kept_is_at_rest(t) &&
+					keeps_failing_here(tasks, t);
+		const char *trouble = is_looping ? "keeps failing" : trouble_of_task(t);
+		const bool is_starting = t->state < TASK_RUNNING && !t->err.text[0] && !is_looping;
 
 		running += t->running != 0;
 		if (trouble)
