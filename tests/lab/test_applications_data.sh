@@ -3,27 +3,12 @@
 # The post is in a named volume, the upload in the image's anonymous one.
 . "$(dirname "$0")/lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
+. "$LAB_TREE/tests/lab/applications/visits.sh"
 only_slow "WordPress on disks and hosts that are lost"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 lab_begin 3
 apps=(blog) ENTRY=1
 VOLUMES=$("$LAB" dir 2)/docker/volumes
-
-# A visitor asks once a second, while the file "visiting" exists.
-visit() {
-	while [ -e "$LAB_TMP/visiting" ]; do
-		blog_request / -m 5 -o /dev/null -w '%{http_code} %{redirect_url}\n' 2>/dev/null
-		sleep 1
-	done >"$LAB_TMP/visits"
-}
-
-boot() { "$LAB" boot "$1" && sb "$1" worker --foreground=false; }
-both_wait() {
-	local service
-	for service in db wordpress; do
-		must "  $service waits" eventually 60 has "blog_$service.*$1" sb 1 health
-	done
-}
 
 import_all() {
 	local name
@@ -42,9 +27,7 @@ must "  and answers" awaits blog_is_ready
 must "its host boots after a snapshot" boot 2
 must "  it answers" awaits blog_is_ready
 must "  and stores data" blog_fill
-touch "$LAB_TMP/visiting"
-visit &
-visitor=$!
+begin_visits
 mapfile -t volumes < <(sb 1 volume ls -q)
 for name in "${volumes[@]}"; do must "$name is exported" sb 1 volume export -q "$name" "$LAB_TMP/$name.tar"; done
 must "a host with room joins" join 3 --token "$(token 1 worker)" "$(address 1)"
@@ -90,7 +73,5 @@ both_wait "no longer has the data"
 import_all
 all_is_kept
 
-rm "$LAB_TMP/visiting" && wait $visitor
-check "the visitor saw the blog" grep -q ^200 "$LAB_TMP/visits"
-check "  and never the installer" not grep -E 'install|setup-config' "$LAB_TMP/visits"
+end_visits
 lab_end
