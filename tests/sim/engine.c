@@ -8,6 +8,7 @@
 #include "check_tasks.h"
 #include "contents.h"
 #include "shares.h"
+#include "volume_users.h"
 
 /* A call that is not finished. */
 struct ecall {
@@ -18,6 +19,7 @@ struct ecall {
 	int cancelled;		/* the caller no longer waits */
 	int hangs;		/* carried out or not, but never answered */
 	int streaming;		/* events, or a log that is followed */
+	uint64_t asked_us;	/* when the call arrived */
 	uint64_t last_us;	/* keeps the pieces in order */
 	struct call_seen request;	/* on the heap */
 };
@@ -296,6 +298,21 @@ static void answer_call(struct host *host, struct ecall *c)
 	buf_done(&out);
 }
 
+/* Returns 1 if the call is a stop, and its container has ended and started since. Docker sends the
+ * signal at once, and waits only for that run's end. The volume seeds keep their runs unchanged. */
+static int is_stop_of_past_run(struct host *host, const struct ecall *c)
+{
+	struct sim *sim = host->sim;
+
+	for (const struct container *o = host->engine.containers; o; o = o->next) {
+		if (o->state == RUNNING && o->ended_us > c->asked_us &&
+		    slice_has_prefix(c->request.target,
+				     arena_printf(&sim->data, "/containers/%s/stop", o->id)))
+			return sim->seed <= VOLUME_SEEDS;
+	}
+	return 0;
+}
+
 static void call_due(struct sim *sim, struct happening *h)
 {
 	struct host *host = h->host;
@@ -314,7 +331,7 @@ static void call_due(struct sim *sim, struct happening *h)
 		return;
 	}
 	sim->marks[MARK_LATE] += c->life != host->life;
-	if (c->cancelled && rng_chance(&sim->rng, 1, 2)) {
+	if (c->cancelled && (rng_chance(&sim->rng, 1, 2) || is_stop_of_past_run(host, c))) {
 		call_free(host, c);
 	} else if (is_events(c)) {
 		open_events(host, c);
@@ -351,6 +368,7 @@ void engine_call_sim(struct host *host, const struct effect_engine_call *x)
 	char key[8];
 
 	c->id = x->id;
+	c->asked_us = sim->now_us;
 	c->life = host->life;
 	c->key = (uint64_t)host->life << 32 | x->id;
 	c->pieces = x->pieces;
