@@ -30,6 +30,14 @@ static int is_usable_node(const struct sim *sim, const char *id)
 	       n->spec.availability != AVAILABILITY_DRAIN;
 }
 
+/* Returns 1 if the task has failed without an end, and the user wants the update to go on. */
+static int is_tolerated_in_place(const struct update_config *config, const struct task *t)
+{
+	return config && config->failure_action == FAILURE_CONTINUE && task_is_active(t) &&
+	       in_place_is_set(&t->spec) && t->status.run &&
+	       t->status.run->health == CHECKUP_UNHEALTHY;
+}
+
 /* An update has stopped a running task: no more slots may be missing than its parallelism, apart
  * from slots whose task fails or fits nowhere. Without an update, no slot may be missing for it. */
 static void check_parallelism(struct sim *sim, const struct service *s, const struct task *stopped)
@@ -47,7 +55,7 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 		if (task_is_active(t) && (t->start_after || t->status.state > TASK_NEW))
 			wanted |= bit;
 		if (is_up_and_wanted(t) || task_ended_by_itself(t) || t->status.err ||
-		    in_place_is_stopped(t))
+		    in_place_is_stopped(t) || is_tolerated_in_place(config, t))
 			excused |= bit;
 	}
 	if (!((wanted & ~excused) >> stopped->slot % SLOTS & 1))
