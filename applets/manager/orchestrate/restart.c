@@ -90,6 +90,21 @@ static int is_overtaken(const struct service_pass *sc, const struct slot *slot,
 	return task_is_dirty(sc, t) && has_better(sc, slot, t);
 }
 
+/* Returns 1 if the slot goes on with another task when t ends. After a change of the spec, an older
+ * task will do: a successor of t would update the slot out of turn, and beside that task. */
+static int has_stand_in(const struct service_pass *sc, const struct slot *slot,
+			const struct task *t)
+{
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *other = slot->tasks[i];
+
+		if (other != t && task_is_active(other) && !task_has_ended(sc->turn, other) &&
+		    t == slot_active(slot) && t->spec_version != sc->service->spec_version)
+			return 1;
+	}
+	return has_better(sc, slot, t);
+}
+
 /* Returns when the successor of t may start. If t was on a lost node and never started, its own
  * delay counts. The default delay slows down a program that keeps failing, so unlike in Docker it
  * does not apply after the loss of a node. */
@@ -130,9 +145,9 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 	}
 	if (!service_pass_room(sc, 2))
 		return;
-	if (has_better(sc, slot, t) || !lost_tasks_mark(sc, slot, t))
+	if (has_stand_in(sc, slot, t) || !lost_tasks_mark(sc, slot, t))
 		slot_desire(sc, slot, t, TASK_SHUTDOWN);
-	if (t != slot_active(slot) || has_better(sc, slot, t) || keeping_is_at_rest(slot) ||
+	if (t != slot_active(slot) || has_stand_in(sc, slot, t) || keeping_is_at_rest(slot) ||
 	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
