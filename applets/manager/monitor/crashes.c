@@ -1,6 +1,7 @@
 /* Implements crashes.h. A node's clock may differ from the swarm's, so only differences between its
  * times count. One report may stand for several restarts. */
 #include "applets/manager/monitor/crashes.h"
+#include <assert.h>
 #include <stdio.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -82,6 +83,7 @@ uint64_t crashes_note(struct map *all, const struct change *change)
 	const uint64_t ends = old && t ? count_new_ends(old, t) : 0;
 	char text[SLOT_KEY_MAX];
 
+	assert(old || t);
 	if (!ends && !all->count)
 		return 0;
 	const struct slice key = write_slot_key(t ? t : old, text);

@@ -148,7 +148,7 @@ static int is_loop_after(int ends, int64_t life_s, int64_t later_s)
 		t.meta.updated_at = run.started_at = run.ended_at + MS_NS;
 		crashes_note(&all, &(struct change){ .id = "t", .old = &old, .object = &t });
 	}
-	is_loop = crashes_find_loop(&all, &t, run.started_at + later_s * SECOND_NS);
+	is_loop = crashes_find_loop(&all, &t, run.started_at + later_s * SECOND_NS) != LOOP_NONE;
 	map_done_with_values(&all);
 	return is_loop;
 }
