@@ -270,8 +270,7 @@ static int has_other_user(const struct state *s, const struct volume *v, const s
 	return 0;
 }
 
-/* Returns 1 if a service keeps its own data of that name on each node. No choice would last. */
-static int is_used_on_each_node(const struct state *s, const struct volume *v)
+int bound_is_used_on_each_node(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 	struct arena a;
@@ -285,7 +284,17 @@ static int is_used_on_each_node(const struct state *s, const struct volume *v)
 	return t != NULL;
 }
 
-/* Returns 1 if t's service has run on the holder's data, or another user could not move there. */
+static int may_meet_on_node(const struct state *s, const struct task *a, const struct task *b)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		if (bound_fits(s, &a->spec, state_entry(e)) &&
+		    bound_fits(s, &b->spec, state_entry(e)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if t's service has run on the holder's data, or can share no node with a user. */
 static int is_its_own_data(const struct state *s, const struct volume *v, const struct task *t,
 			   const struct volume_holder *h)
 {
@@ -295,7 +304,7 @@ static int is_its_own_data(const struct state *s, const struct volume *v, const 
 	     o = state_tasks_next(&it)) {
 		if (strcmp(o->service_id, t->service_id) == 0 ?
 			    slice_is(slice_of(o->node_id), h->node_id) :
-			    task_is_active(o) && !may_run_at(s, o, h))
+			    task_is_active(o) && !may_run_at(s, o, h) && !may_meet_on_node(s, t, o))
 			return 1;
 	}
 	return 0;
@@ -348,7 +357,7 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 		fit = 0;
 	}
 	if (count <= 1 || bound_minds_no_data(s, t) ||
-	    (t && !(home && rivals) && is_used_on_each_node(s, v)))
+	    (t && !(home && rivals) && bound_is_used_on_each_node(s, v))) /* no choice would last */
 		return home ? home : fitting ? fitting : any;
 	if (fit == 1 && is_chosen_by_constraints(s, v, t, fitting))
 		return fitting;

@@ -50,6 +50,8 @@ int bound_has_started(const struct task *t);
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
 /* Returns 1 if such a task, on any node, should keep running. */
 int bound_is_in_use(const struct state *s, const struct volume *v);
+/* Returns 1 if a service keeps its own data of that name on each node. */
+int bound_is_used_on_each_node(const struct state *s, const struct volume *v);
 /* Returns 1 if the task's user would rather lose the data than be asked. t may be NULL. */
 int bound_minds_no_data(const struct state *s, const struct task *t);
 /* Returns the spec that says which nodes may get the task's data. A task keeps running, with its

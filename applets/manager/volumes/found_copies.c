@@ -65,19 +65,6 @@ static const struct volume_find *find_newest_copy(const struct state *s, const s
 	return best;
 }
 
-static int has_unbound_user(struct pass *turn, const struct volume *v)
-{
-	struct state_tasks it;
-
-	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (task_is_active(t) && state_service(turn->state, t->service_id) &&
-		    !bound_to(turn->arena, turn->state, t, v->meta.id))
-			return 1;
-	}
-	return 0;
-}
-
 /* Returns 1 if the copy is the newest data that the swarm can have. */
 static int is_newest_data(const struct volume_control *c, struct pass *turn, const struct volume *v,
 			  const struct volume_find *find)
@@ -88,7 +75,7 @@ static int is_newest_data(const struct volume_control *c, struct pass *turn, con
 	/* A node of level 1 reports nothing, and may have the volume. */
 	if ((n && n->status.state != NODE_DOWN && n->counted_era != c->era) ||
 	    (n && node_level(n) < VOLUMES_LEVEL) || volume_is_shared(v) ||
-	    has_unbound_user(turn, v))
+	    bound_is_used_on_each_node(turn->state, v))
 		return 0;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation >= find->generation)
