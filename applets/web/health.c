@@ -17,6 +17,7 @@ enum {
 	EXIT_WARNING = 1, EXIT_CRITICAL, EXIT_UNKNOWN,	/* as for the plug-ins of Nagios */
 	NOTIFY_EVERY_MS = 5000,
 	PAUSE_ROUNDS_MAX = 5,		/* between two tries of a hook that keeps failing */
+	RETRY_MAX_S = 3600,		/* the same, if the hook asks for a longer pause */
 	TRIAL_MS = 3 * REMOTE_TIMEOUT_MS,	/* another post may be under way */
 };
 
@@ -34,6 +35,7 @@ struct health {
 	const struct json *root;	/* NULL: not asked yet */
 	int wants_routes;
 	int is_for_swarm;		/* its alerts go to the swarm's own hook */
+	uint32_t retry_after_s;		/* as the hook has asked at the last post */
 };
 
 static void copy_problems(struct json_writer *w, const struct json *root, int only_versions)
@@ -280,7 +282,9 @@ static int post_alerts(struct cli *cli, enum alerts_order order, struct health *
 	m.text = json_string(json_get(root, "text"));
 	for (const struct json *p = json_first(json_get(root, "new")); p; p = json_next(p))
 		m.is_critical |= slice_is(json_string(json_get(p, "severity")), "critical");
-	return webhook_post(cli->edge, &now->arena, &m, msg);
+	err = webhook_post(cli->edge, &now->arena, &m, msg);
+	now->retry_after_s = m.retry_after_s < RETRY_MAX_S ? m.retry_after_s : RETRY_MAX_S;
+	return err;
 }
 
 /* For programs, a trial leaves the open alerts as they were told. */
@@ -364,17 +368,22 @@ static int post_due_alerts(struct cli *cli, struct notifier *n, struct errmsg *m
 	return err;
 }
 
-/* why: "" after a success. One failure is no problem yet, unless a user waits for the outcome. */
+/* why: "" after a success. One failure is no problem yet, unless a user waits for the outcome, or
+ * the hook delays the next try. */
 static void note_post_outcome(struct cli *cli, struct notifier *n, enum alerts_order order,
 			      const char *why)
 {
 	const struct web_edge *edge = cli->edge;
+	const int asked_rounds = (int)(n->now.retry_after_s * 1000 / NOTIFY_EVERY_MS);
 
 	n->pause_rounds = !*why ? 0 : n->failures < PAUSE_ROUNDS_MAX ? n->failures :
 								       PAUSE_ROUNDS_MAX;
+	if (asked_rounds > n->pause_rounds)
+		n->pause_rounds = asked_rounds;
+	n->now.retry_after_s = 0;
 	n->failures = *why ? n->failures + 1 : 0;
 	n->is_unproven = *why && n->now.is_for_swarm;
-	if (n->now.is_for_swarm && (n->failures != 1 || order == ALERTS_TRIAL))
+	if (n->now.is_for_swarm && (n->failures != 1 || asked_rounds || order == ALERTS_TRIAL))
 		edge->report(order, why);
 }
 

@@ -1,12 +1,16 @@
 /* Implements webhook.h. Errors reach `health` and the log, whose readers may not know the URL. */
 #include "applets/web/webhook.h"
+#include <stdbool.h>
 #include "codec/base64.h"
 #include "http/proxy.h"
 #include "http/url.h"
 #include "model/settings.h"
 
+#define AZURE_FLOW "/triggers/manual/paths/invoke"
+
 enum {
 	CHAT_TEXT_MAX = 1900, /* bytes; Discord takes 2000 characters, the others more */
+	FLOW_JSON_MAX = 20000, /* with the card, that is within the 28 KB of Teams */
 	REASON_MAX = 160,
 	SECRET_MIN = 4, /* shorter words of a URL are not hidden */
 };
@@ -46,34 +50,60 @@ static enum notify_format guess_hook_format(const char *host, const char *target
 	if (strcmp(host, "hooks.slack.com") == 0 ||
 	    slice_has_prefix(slice_of(target), "/services/T"))
 		return NOTIFY_SLACK;
-	if (strstr(target, "/triggers/manual/paths/invoke") || strstr(target, "/webhookb2/"))
+	if (strstr(target, AZURE_FLOW) || strstr(target, "/webhookb2/"))
 		return NOTIFY_TEAMS;
 	if (strstr(host, "ntfy") && !strstr(target, "tpl=") && !strstr(target, "template="))
 		return NOTIFY_NTFY;
 	return NOTIFY_JSON;
 }
 
+/* Escapes the markup of the chat. Discord leaves an underscore within a word alone. */
+static struct slice escape_chat_text(struct arena *a, enum notify_format format, struct slice text)
+{
+	struct buf out;
+
+	buf_init(&out, CLI_TEXT_MAX);
+	for (size_t i = 0; i < text.len; i++) {
+		const char c = text.data[i];
+
+		if (format == NOTIFY_SLACK && strchr("&<>", c))
+			buf_add_str(&out, c == '&' ? "&amp;" : c == '<' ? "&lt;" : "&gt;");
+		else if (format == NOTIFY_DISCORD && strchr("\\*~|`", c))
+			buf_printf(&out, "\\%c", c);
+		else
+			buf_add_char(&out, c);
+	}
+	text = arena_copy(a, buf_slice(&out));
+	buf_done(&out);
+	return text;
+}
+
+/* Cuts after a line; only the first line may be cut between two characters. */
 static const char *fit_chat_text(struct arena *a, struct slice text)
 {
 	size_t len = CHAT_TEXT_MAX, more = 0;
 
 	if (text.len <= len)
 		return arena_str(a, text);
-	while (len && text.data[len] != '\n')
+	const bool has_line = slice_find(text, '\n') <= len;
+
+	while (len && (has_line ? text.data[len] != '\n' : (text.data[len] & 0xc0) == 0x80))
 		len--;
 	for (size_t i = len; i < text.len; i++)
 		more += text.data[i] == '\n';
+	if (!more)
+		return arena_printf(a, "%.*s...", (int)len, text.data);
 	return arena_printf(a, "%.*s\nand %zu more: see 'swarmbox health'", (int)len, text.data,
 			    more);
 }
 
-/* A text block of Teams ignores single line breaks. */
+/* Completes an open object. A text block of Teams ignores single line breaks. */
 static void write_teams_card(struct buf *body, struct arena *a, struct slice text)
 {
 	struct json_writer w;
 
 	buf_add_str(body,
-		    "{\"type\":\"message\",\"attachments\":[{\"contentUrl\":null,"
+		    "\"type\":\"message\",\"attachments\":[{\"contentUrl\":null,"
 		    "\"contentType\":\"application/vnd.microsoft.card.adaptive\",\"content\":{"
 		    "\"$schema\":\"http://adaptivecards.io/schemas/adaptive-card.json\","
 		    "\"type\":\"AdaptiveCard\",\"version\":\"1.2\",\"body\":");
@@ -86,10 +116,23 @@ static void write_teams_card(struct buf *body, struct arena *a, struct slice tex
 	buf_add_str(body, "}}]}");
 }
 
+/* names: a parameter's spellings, with blanks. */
+static bool has_url_parameter(struct arena *a, const char *url, struct slice names)
+{
+	while (names.len) {
+		const char *name = arena_str(a, slice_cut(&names, ' '));
+
+		if (strstr(url, arena_printf(a, "?%s=", name)) ||
+		    strstr(url, arena_printf(a, "&%s=", name)))
+			return true;
+	}
+	return false;
+}
+
 static void fill_hook_request(struct arena *a, enum notify_format format,
 			      const struct hook_message *m, struct remote_request *r)
 {
-	const char *text = fit_chat_text(a, m->text);
+	const char *text = fit_chat_text(a, escape_chat_text(a, format, m->text));
 	struct json_writer w;
 	struct buf body;
 
@@ -111,17 +154,23 @@ static void fill_hook_request(struct arena *a, enum notify_format format,
 					      strchr(r->url, '?') ? '&' : '?');
 		break;
 	case NOTIFY_TEAMS:
+		/* The user's own flow has such a URL, too, and reads the members for programs. */
+		if (m->format == NOTIFY_AUTO && strstr(r->url, AZURE_FLOW) &&
+		    m->json.len <= FLOW_JSON_MAX)
+			buf_printf(&body, "%.*s,", (int)m->json.len - 1, m->json.data);
+		else
+			buf_add_char(&body, '{');
 		write_teams_card(&body, a, slice_of(text));
 		break;
 	case NOTIFY_NTFY:
 		buf_add_str(&body, text);
 		r->content_type = "text/plain; charset=utf-8";
 		/* A header would override the user's own parameter. */
-		r->headers = arena_printf(a, "%s%s%s", r->headers,
-					  strstr(r->url, "title=") ? "" : "X-Title: swarmbox\r\n",
-					  m->is_critical && !strstr(r->url, "priority=") ?
-						  "X-Priority: high\r\n" :
-						  "");
+		if (!has_url_parameter(a, r->url, SLICE("x-title title t")))
+			r->headers = arena_printf(a, "%sX-Title: swarmbox\r\n", r->headers);
+		if (m->is_critical &&
+		    !has_url_parameter(a, r->url, SLICE("x-priority priority prio p")))
+			r->headers = arena_printf(a, "%sX-Priority: high\r\n", r->headers);
 		break;
 	}
 	r->body = arena_copy(a, buf_slice(&body));
@@ -148,7 +197,7 @@ static const char *show_hook_reason(struct arena *a, struct slice body, const ch
 	return arena_printf(a, "%s%.*s", *reason ? ": " : "", REASON_MAX, reason);
 }
 
-int webhook_post(const struct web_edge *edge, struct arena *a, const struct hook_message *m,
+int webhook_post(const struct web_edge *edge, struct arena *a, struct hook_message *m,
 		 struct errmsg *msg)
 {
 	struct remote_request request = { .method = "POST", .url = m->url, .headers = "" };
@@ -167,8 +216,10 @@ int webhook_post(const struct web_edge *edge, struct arena *a, const struct hook
 		m, &request);
 	int err = edge->exchange(&request, a, &answer, msg);
 
-	if (err == 0 && answer.status / 100 != 2)
+	if (err == 0 && answer.status / 100 != 2) {
+		m->retry_after_s = answer.retry_after_s;
 		err = errmsg_set(msg, ERR_IO, "status %d%s", answer.status,
 				 show_hook_reason(a, answer.body, target));
+	}
 	return err < 0 ? errmsg_prefix(msg, err, "the web hook") : 0;
 }

@@ -10,13 +10,14 @@
 struct hook_message {
 	const char *url; /* may have USER:PASSWORD@ */
 	int format; /* enum notify_format */
-	struct slice json; /* the body for programs */
+	struct slice json; /* the body for programs: an object with members */
 	struct slice text; /* lines for people; those beyond a service's limit are only counted */
 	int is_critical;
+	uint32_t retry_after_s; /* a result: the pause that a refusing hook asks for, or 0 */
 };
 
 /* Returns 0 if the hook has accepted the message. Else an error with msg, which has the hook's
  * reason, but no secret part of its URL. */
-int webhook_post(const struct web_edge *edge, struct arena *a, const struct hook_message *m,
+int webhook_post(const struct web_edge *edge, struct arena *a, struct hook_message *m,
 		 struct errmsg *msg);
 #endif

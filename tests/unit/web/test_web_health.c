@@ -36,6 +36,7 @@ TEST(an_impossible_load_is_ignored)
 
 static struct cli_fake fake;
 static int hook_failures;
+static uint32_t hook_pause_s;
 
 /* Notes each text in the command's output. */
 static int note_post(const struct remote_request *r, struct arena *a, struct remote_answer *answer,
@@ -46,6 +47,9 @@ static int note_post(const struct remote_request *r, struct arena *a, struct rem
 	(void)json_parse(a, r->body, &root, msg);
 	buf_printf(&fake.out, "%s %s; ", r->url + strlen("http://"), json_text(a, root, "text"));
 	*answer = (struct remote_answer){ .status = hook_failures-- > 0 ? 400 : 204 };
+	if (hook_pause_s)
+		*answer = (struct remote_answer){ .status = 429, .retry_after_s = hook_pause_s };
+	hook_pause_s = 0;
 	return 0;
 }
 
@@ -113,6 +117,16 @@ TEST(a_failed_post_is_repeated)
 {
 	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 1, "URL warning: down; URL warning: down; ");
 	CHECK_STR(reports, "ok; ");
+}
+
+TEST(a_hook_gets_the_pause_that_it_asks_for_and_is_a_problem_meanwhile)
+{
+	hook_pause_s = 60;
+	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 0, "URL warning: down; ");
+	CHECK_STR(reports, "the web hook: status 429; ");
+	hook_pause_s = 12;
+	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 0, "URL warning: down; URL warning: down; ");
+	CHECK_STR(reports, "the web hook: status 429; ok; ");
 }
 
 #define TRIAL "URL trial: the alerts of this swarm arrive here; "
