@@ -283,7 +283,8 @@ static int send_binary_piece(struct upgrade *u, const struct upgrade_target *t, 
 }
 
 /* Sends what the node asks for until it runs the new version. Requests fail while the node, the
- * leader or our own manager restarts. ERR_DENIED: the node keeps its version. */
+ * leader or our own manager restarts. ERR_DENIED: the node keeps its version. ERR_TIMEOUT: it fell
+ * silent before it had the binary, which therefore is not the cause. */
 static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 {
 	struct cli *cli = u->cli;
@@ -291,6 +292,7 @@ static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 	size_t offset = 0, furthest = 0;
 	uint8_t hash[SHA256_LEN];
 	char sum[SHA256_HEX];
+	bool has_binary = false;
 
 	sha256(t->binary, hash);
 	sha256_hex(hash, sum);
@@ -305,12 +307,14 @@ static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 		if (cli->wait(cli, answer.offset > offset ? 0 : AGAIN_MS))
 			return errmsg_set(&u->msg, ERR_UNAVAILABLE, "interrupted");
 		offset = answer.offset <= t->binary.len ? (size_t)answer.offset : 0;
+		has_binary |= offset == t->binary.len;
 		if (offset >= furthest + PIECE_BYTES) {
 			furthest = offset;
 			progress_ms = cli->now_ms(cli);
 		}
 	}
-	return errmsg_set(&u->msg, ERR_TIMEOUT, "no answer for a minute: see 'swarmbox node ls'");
+	return errmsg_set(&u->msg, has_binary ? ERR_UNAVAILABLE : ERR_TIMEOUT,
+			  "no answer for a minute: see 'swarmbox node ls'");
 }
 
 /* A node of 0.3 does not report that it has OpenSSL: the trial finds that out. */

@@ -314,6 +314,8 @@ static void try_version(struct host *host, struct slice binary)
 	scenario_event(host->sim, "%s tries version %s%s", host->name, version,
 		       version_has_openssl(binary) ? " with OpenSSL" : "");
 	for (struct host *other = host->sim->hosts; other < host->sim->hosts + HOSTS; other++) {
+		if (host > other && strcmp(version, "mute") == 0)	/* cuts off all but host1 */
+			host->sim->cut[host->number][other->number] = 1;
 		if (strcmp(other->version, "brittle") != 0)
 			continue;
 		snprintf(other->version, sizeof(other->version), "1");
