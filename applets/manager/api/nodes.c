@@ -203,6 +203,7 @@ static int check_promotion(struct call *c, const struct node *stored, const stru
 static int check_node_labels(struct call *c, const struct node *stored,
 			     const struct node_spec *spec)
 {
+	enum { NAT_IDLE_S = 240 };	/* as in Azure; AWS has 350 */
 	const int64_t heartbeat_ns = settings_of_node(spec).heartbeat_ns;
 	struct errmsg msg = { "" };
 
@@ -210,10 +211,14 @@ static int check_node_labels(struct call *c, const struct node *stored,
 		fail_text(c, 400, "", &msg);
 		return -1;
 	}
-	if (heartbeat_ns && heartbeat_ns != settings_of_node(&stored->spec).heartbeat_ns &&
-	    (spec->role == ROLE_MANAGER || node_level(stored) < HEARTBEAT_LEVEL))
+	if (!heartbeat_ns || heartbeat_ns == settings_of_node(&stored->spec).heartbeat_ns)
+		return 0;
+	if (spec->role == ROLE_MANAGER || node_level(stored) < HEARTBEAT_LEVEL)
 		warnings_add(c, "the heartbeat delays this node's failover, but only a worker of "
 				"0.4 or later also becomes quiet");
+	else if (heartbeat_ns >= NAT_IDLE_S * SECOND_NS)
+		warnings_add(c, "a NAT may forget an idle connection after 4 minutes: orders then "
+				"wait for the node's next heartbeat");
 	return 0;
 }
 
