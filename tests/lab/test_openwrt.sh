@@ -10,6 +10,7 @@ fw4() {
 		table inet fw4
 		flush table inet fw4
 		table inet fw4 {
+			set guests { type ipv4_addr . inet_service; }
 			chain input {
 				type filter hook input priority filter; policy drop;
 				iif lo accept comment "!fw4: loopback"
@@ -72,6 +73,12 @@ check "  which answers" eventually 10 client 1 8080
 check "  unlike the next" exits 7 client 1 8081
 check "the user opens it for another client" reload br-lan eth0 'ip saddr 192.0.2.1 tcp dport 8080 accept'
 check "  this one is refused" exits 7 client 1 8080
+check "the user opens it by a set of addresses and ports" reload br-lan eth0 'ip daddr . tcp dport @guests accept'
+x 1 nft add element inet fw4 guests "{ $("$LAB" ip 1) . 8080 }"
+check "  it answers" eventually 10 client 1 8080
+check "  and no other does" exits 7 client 1 8081
+check "the user opens the next for TCP and UDP" reload br-lan eth0 'meta l4proto { tcp, udp } th dport 8081 accept'
+check "  that answers" eventually 10 client 1 8081
 
 x 1 nft delete table inet fw4
 check "the firewall restarts" reload eth0 wan

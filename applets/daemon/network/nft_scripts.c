@@ -12,6 +12,7 @@
 
 /* clang-format off */
 #define OURS "comment \"swarmbox\""
+#define PORT "(tcp|udp|sctp|\\{ tcp, udp \\}) dport"
 #define FUNCTIONS \
 	"command -v nft >/dev/null || exit 0; " \
 	"list() { nft -ast list \"$@\" 2>/dev/null; }; " \
@@ -29,7 +30,8 @@ const char nft_scripts_open[] = FUNCTIONS
 	"/^..(type |ct status dnat|jump (handle_reject|reject_from|drop_from))|syn_flood/d; "
 	"s/chain input/chain swarmbox/; s/jump input_/goto swarmbox_/; "
 	"s/([[:space:]])th dport/\\1{ tcp, udp } dport/; s/ip6? daddr/ct original &/g; "
-	"s/(tcp|udp|sctp|\\{ tcp, udp \\}) dport/meta l4proto \\1 ct original proto-dst/g; p'; "
+	/* The protocol goes first, because the port may be a part of a set's key. */
+	"s/.*" PORT "/meta l4proto \\1 &/; s/" PORT "/ct original proto-dst/g; p'; "
 	"echo '}'; list chain inet fw4 input | grep -q 'policy accept' && "
 	"echo 'add rule inet fw4 swarmbox accept'; }; "
 	"ours='ifname \"sb-*\"' last='^..jump handle_reject' "
