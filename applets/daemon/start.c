@@ -497,6 +497,8 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 	struct json_writer w;
 	struct buf body;
 
+	if (slice_is(slice_of(e.listen_addr), ADDRESS_UNSAID))
+		e.listen_addr = "0.0.0.0";	/* the same, but a repair applies it */
 	if (manager)
 		e.remote_addrs = strings_with(a, &e.remote_addrs, manager);
 	buf_init(&body, JSON_TEXT_MAX);

@@ -166,6 +166,7 @@ void identity_request(struct buf *key, const struct trust_joiner *joiner, struct
 		pem_write(&csr, "CERTIFICATE", earlier->identity.chain[0]);
 		json_put_slice(&w, "Certificate", buf_slice(&csr));
 		json_put_str(&w, "RepairToken", joiner->token);
+		json_put_bool(&w, "Clone", joiner->is_clone);
 	} else if (joiner) {
 		json_put_str(&w, "Token", joiner->token);
 		json_put_str(&w, "Hostname", joiner->hostname);

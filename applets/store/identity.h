@@ -56,8 +56,9 @@ struct trust_joiner {
 	const char *token, *availability, *hostname;
 	const char *data_path_addr;	/* NULL: not given */
 	/* Of a node that joins its own swarm again, else NULL. The request is then for this key,
-	 * and has {"RepairToken", "Certificate"}. */
+	 * and has {"RepairToken", "Certificate", "Clone"}. */
 	const struct identity *earlier;
+	int is_clone;
 };
 
 /* Creates a new private key, appended to key in PEM (the caller wipes it), and the request to

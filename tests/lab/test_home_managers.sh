@@ -14,9 +14,11 @@ check "a service" sb 1 service create -q --name web --mode global lab/box
 check "a copy of the only manager" copy_node 1 3
 check "  is refused" fails "is a clone" start 3
 check "  and named" eventually 10 has "host h3 at $(at 13) is a clone of node h1" sb 1 health
+check "  join does not make it a second leader" fails "is a clone of a manager" \
+	sb 3 join --advertise-addr eth0 --token "$manager" "$(address 1)"
 check "  it runs nothing" is 0 running 3
 check "  it leaves" sb 3 leave
-check "  and joins as a new node" sb 3 join --token "$worker" "$(address 1)"
+check "  and joins as a new node" sb 3 join --listen-addr "$(at 13)" --token "$worker" "$(address 1)"
 check "a second manager" sb 2 join --advertise-addr eth0 --token "$manager" "$(address 1)"
 second=$(node_id 2)
 
@@ -45,4 +47,15 @@ check "the copy is restored" x 1 sh -c 'rm -r /var/lib/swarmbox/* && cp -a /run/
 check "  as the only manager" sb 1 init --force-new-cluster
 check "the worker follows" eventually 20 has "$(at 101)" sb 3 info
 check "  with its container" is "$container" d 3 ps -q
+
+check "a swarm without calls" sb 1 swarm update --follow-manager=false
+check "  as the worker knows" eventually 5 not x 3 grep -q Follows /var/lib/swarmbox/node.json
+check "the manager moves again" move 1 111
+check "  and leads there" eventually 20 has "$(at 111)" sb 1 node inspect -f '{{.ManagerStatus.Addr}}' self
+check "  without the worker" eventually 10 has "no manager has answered" sb 3 info
+check "Docker's join repairs it" api 3 swarm join --token "$worker" "$(at 111):2377"
+check "  it is back" eventually 20 has "$(at 111)" sb 3 info
+check "  and listens at no further address" not x 3 grep -F 0.0.0.0 /var/lib/swarmbox/node.json
+check "until the user says so" sb 3 join --listen-addr 0.0.0.0:2377 --token "$worker" "$(at 111)"
+check "  as it has noted" x 3 grep -F 0.0.0.0:2377 /var/lib/swarmbox/node.json
 lab_end

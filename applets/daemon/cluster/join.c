@@ -67,7 +67,8 @@ int join_begin(struct own_node *n, const struct join_wish *wish, struct joining 
 {
 	const struct trust_joiner joiner = { wish->token, n->config->availability,
 					     wish->node->hostname, wish->node->data_path_addr,
-					     n->trust->anchor_count ? n->trust : NULL };
+					     n->trust->anchor_count ? n->trust : NULL,
+					     wish->node->is_clone };
 	struct token token;
 	int err = token_parse(slice_of(wish->token), &token);
 

@@ -63,7 +63,7 @@ static int begin_repair(struct repair *r, const struct swarm_entry *e, struct er
 	*wanted = n->config->node;
 	int err = address_of_managers(n->arena, &e->remote_addrs, &wanted->contacts, msg);
 
-	if (err == 0 && slice_of(e->listen_addr).len)
+	if (err == 0 && slice_of(e->listen_addr).len && strcmp(e->listen_addr, ADDRESS_UNSAID) != 0)
 		err = address_full(n->arena, "--listen-addr", e->listen_addr, NULL,
 				   &wanted->listen_addr, msg);
 	if (err == 0 && slice_of(e->advertise_addr).len)

@@ -36,6 +36,9 @@ int address_advertise(struct arena *a, const char *given, const char *fallback,
 struct ip address_ip(const char *text);
 uint16_t address_port(const char *text);
 
+/* Docker's clients send this ListenAddr if their user has named none. */
+#define ADDRESS_UNSAID "0.0.0.0:2377"
+
 enum address_state {
 	ADDRESS_USABLE,
 	ADDRESS_TENTATIVE,	/* the kernel still checks that no other host has it */

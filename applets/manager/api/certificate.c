@@ -192,15 +192,19 @@ static enum api_outcome repair_node(struct call *c, const struct json *body,
 	if (!stored)
 		return fail(c, 403, "this node was removed from the swarm: run 'swarmbox leave "
 			    "--force', and join as a new node");
-	const int is_member = api_manager_find(c->turn, stored->meta.id) != NULL;
+	const struct api_manager *member = api_manager_find(c->turn, stored->meta.id);
 	struct node node = *stored;
 
+	/* It would start from its copy of the log, and vote or lead beside its original. */
+	if (member && member->reachable && json_is_true(json_get(body, "Clone")))
+		return fail(c, 403, "this host is a clone of a manager that runs: run 'swarmbox "
+			    "leave', and join as a new node");
 	if (node.spec.role == ROLE_MANAGER && token_role != ROLE_MANAGER)
 		return fail(c, 403, "this node is a manager: use the token of 'swarmbox swarm "
 			    "join-token manager'");
-	if (node.spec.role == ROLE_WORKER && is_member)
+	if (node.spec.role == ROLE_WORKER && member)
 		return fail(c, 503, STILL_A_MEMBER);
-	node.spec.role = is_member ? ROLE_MANAGER : ROLE_WORKER;
+	node.spec.role = member ? ROLE_MANAGER : ROLE_WORKER;
 	if (certify_node(c, body, &node, c->turn->next_index, &b) < 0)
 		return API_REPLIED;
 	txn_put(c->turn->txn, OBJECT_NODE, stored);	/* proves that we still lead */
