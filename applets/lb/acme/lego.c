@@ -86,7 +86,9 @@ int lego_prepare(const struct acme *a, const struct lego_order *order, struct le
 	struct restic_credentials c;
 	struct strings options;
 
-	if (restic_read_lines(a->arena, order->secret, &c, NULL) < 0 || *c.known_hosts)
+	if (restic_read_lines(a->arena, order->secret, &c, msg) < 0)
+		return ERR_INVALID;
+	if (*c.known_hosts)
 		return errmsg_set(msg, ERR_INVALID,
 				  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
 	if (words_split(a->arena, slice_of(labels_get(&c.variables, "LEGO_OPTIONS")), &options,

@@ -40,7 +40,10 @@ TEST(the_secret_chooses_legos_image_and_options)
 		  "-a|b c|run|--profile=p");
 	CHECK(strstr(try_lego("LEGO_IMAGE=", NULL), LEGO_IMAGE "|"));
 	CHECK(strstr(try_lego("LEGO_OPTIONS=-a 'b", NULL), "close its quotes"));
-	CHECK_STR(try_lego("bare-token", NULL),
+	CHECK(strstr(try_lego("A=1\nbare-token", NULL),
+		     "line 2 of the credentials: must be NAME="));
+	CHECK(!strstr(result.text, "bare"));
+	CHECK_STR(try_lego("host ssh-rsa AAAA", NULL),
 		  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
 }
 
