@@ -3,12 +3,15 @@
 #include "http/parse.h"
 
 #define PROTECTING "allow,basic-auth,forward-auth"
-#define BINDING	   PROTECTING ",rate-limit,client-rate,body-limit,hsts,cors,redirect"
+#define GUARDING   PROTECTING ",client-rate,body-limit,hsts,cors"
+#define BINDING	   GUARDING ",redirect,redirect-scheme"
+#define ADDING	   "rate-limit,response-header" /* the owner's lines follow the guest's */
+#define AUTHORITY  "acme-url,acme-eab,acme-profile"
 /* These concern the whole port, or would get past the guards. */
 #define OWNERS_ALONE "trust,accept-proxy,client-limit,header-timeout,http2"
 #define KEPT_IN_POOL \
 	"name,mode,host,port,weight,backup,backend-protocol,backend-ca,backend-name," \
-	"backend-verify,request-header,request-header-secret," ROUTE_GUEST
+	"backend-verify,request-header,request-header-secret," ROUTE_GUEST "," ROUTE_ASKER
 
 static int is_below_prefix(const char *path, struct slice prefix)
 {
@@ -56,42 +59,48 @@ int guest_may_win(const struct lb_route *guest, const struct lb_route *owner)
 	return guest->set.passthrough > 0 || has_path_within(&guest->set, &owner->set);
 }
 
-int guest_outranks(const struct lb_route *guest, const struct lb_route *owner, const char *host)
+int guest_takes_host(const struct lb_route *route, const char *host)
 {
 	const char *domain = host + strcspn(host, ".");
-	int takes = !guest->set.host.count;
+	int takes = !route->set.host.count;
 
-	if (!owner->set.priority.given || guest->set.priority.value <= owner->set.priority.value)
-		return 0;
-	for (uint32_t i = 0; i < guest->set.host.count; i++)
-		takes |= *guest->set.host.items[i] == '*' &&
-			 strcmp(guest->set.host.items[i] + 1, domain) == 0;
-	for (uint32_t i = 0; i < guest->rules.condition_count; i++) {
-		const struct lb_condition *c = &guest->rules.conditions[i];
+	for (uint32_t i = 0; i < route->set.host.count; i++)
+		takes |= *route->set.host.items[i] == '*' &&
+			 strcmp(route->set.host.items[i] + 1, domain) == 0;
+	for (uint32_t i = 0; i < route->rules.condition_count; i++) {
+		const struct lb_condition *c = &route->rules.conditions[i];
 
 		if (c->part == WHEN_HOST)
 			takes &= (pattern_matches(c->pattern, slice_of(host)) > 0) != c->is_negated;
 	}
-	return takes && guest_overlaps(guest, owner);
+	return takes;
 }
 
-const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host)
+/* Returns the route's lines with one of the keys, or else all others. keys: or a whole line. */
+static const char *select_route_lines(struct arena *a, const struct lb_route *route,
+				      const char *keys, int are_wanted)
 {
-	const char *unwanted = arena_printf(a, "host=%s", host);
 	char *text = arena_new(a, strlen(route->text) + 2), *to = text;
-	int has_host = 0;
 
 	for (struct slice rest = slice_of(route->text); rest.len;) {
-		struct slice line = slice_cut(&rest, '\n');
+		struct slice line = slice_cut(&rest, '\n'), value = line;
+		const char *key = arena_str(a, slice_cut(&value, '='));
 
-		if (slice_is_nocase(line, unwanted))
+		if ((slice_is_nocase(line, keys) || http_list_has(slice_of(keys), key)) !=
+		    are_wanted)
 			continue;
-		has_host |= slice_has_prefix(line, "host=");
 		memcpy(to, line.data, line.len);
 		to += line.len;
 		*to++ = '\n';
 	}
-	return has_host ? text : NULL;
+	return text;
+}
+
+const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host)
+{
+	const char *text = select_route_lines(a, route, arena_printf(a, "host=%s", host), 0);
+
+	return slice_has_prefix(slice_of(text), "host=") || strstr(text, "\nhost=") ? text : NULL;
 }
 
 /* Returns a route's lines, each under the name of the settings that go together with it. */
@@ -121,6 +130,47 @@ static int has_route_line(const struct labels *lines, const char *text)
 		    strcmp(lines->items[i].value, text) == 0)
 			return 1;
 	return 0;
+}
+
+int guest_lacks_guards(struct arena *a, const struct lb_route *guest, const struct lb_route *owner)
+{
+	struct labels own = list_route_lines(a, guest), owners = list_route_lines(a, owner);
+	/* Outside routers, the same address may mean another server. */
+	int lacks = owner->set.forward_auth && !(owner->is_router && guest->is_router);
+
+	if (slice_has_prefix(slice_of(guest->set.redirect_scheme), "https") &&
+	    !guest->set.listen_tls.count)
+		return 0;
+	for (const struct label *l = owners.items; l < owners.items + owners.count; l++)
+		lacks |= http_list_has(SLICE(GUARDING "," ADDING), l->key) &&
+			 !has_route_line(&own, l->value);
+	return lacks || (owner->rules.protection &&
+			 (!slice_is(slice_of(guest->rules.protection), owner->rules.protection) ||
+			  !strings_equal(&guest->set.trust, &owner->set.trust)));
+}
+
+const char *guest_adapt_orders(struct arena *a, const struct lb_route *guest,
+			       const struct lb_route *owner)
+{
+	const char *keys = owner->set.acme_dns ? AUTHORITY ",acme-dns" : AUTHORITY;
+	const char *owners = select_route_lines(a, owner, keys, 1);
+
+	/* The route with a DNS provider orders. */
+	if ((owner->set.acme_dns && !guest->set.acme_dns) ||
+	    strcmp(owners, select_route_lines(a, guest, keys, 1)) == 0)
+		return NULL;
+	return arena_printf(a, "%s%s", select_route_lines(a, guest, keys, 0), owners);
+}
+
+/* The guest may have its lower limit from another of the owner's routes. */
+static int has_lower_limit(const char *key, const struct lb_settings *guest,
+			   const struct lb_settings *owner)
+{
+	if (strcmp(key, "body-limit") == 0)
+		return guest->body_limit.value > 0 &&
+		       guest->body_limit.value < owner->body_limit.value;
+	return strcmp(key, "client-rate") == 0 && guest->client_rate.value > 0 &&
+	       guest->client_rate.value < owner->client_rate.value;
 }
 
 /* Clients must not send the guest what the owner sets or removes. lb sees to X-Forwarded-*. */
@@ -167,8 +217,10 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 	remove_owners_headers(&owner->set.request_header, &text);
 	remove_owners_headers(&owner->set.request_header_secret, &text);
 	for (const struct label *l = own.items; l < own.items + own.count; l++) {
-		int yields = is_owners_setting(l->key, &owners, with_tls);
+		int yields = is_owners_setting(l->key, &owners, with_tls) &&
+			     !has_lower_limit(l->key, &guest->set, &owner->set);
 
+		yields |= http_list_has(SLICE(ADDING), l->key) && has_route_line(&owners, l->value);
 		if (!yields)
 			buf_printf(&text, "%s\n", l->value);
 		yields |= is_pooled && !http_list_has(SLICE(KEPT_IN_POOL), l->key);
@@ -181,8 +233,9 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 	for (const struct label *l = owners.items; l < owners.items + owners.count; l++) {
 		if (http_list_has(SLICE(PROTECTING), l->key) && has_route_line(&own, l->key))
 			fits &= has_route_line(&own, l->value);
-		if (is_owners_setting(l->key, &owners, with_tls) ||
-		    strcmp(l->key, "response-header") == 0 ||
+		if ((is_owners_setting(l->key, &owners, with_tls) &&
+		     !has_lower_limit(l->key, &guest->set, &owner->set)) ||
+		    http_list_has(SLICE(ADDING), l->key) ||
 		    (with_tls && !has_route_line(&own, "listen-tls") &&
 		     strcmp(l->key, "listen-tls") == 0))
 			buf_printf(&text, "%s\n", l->value);

@@ -12,8 +12,14 @@
 int guest_overlaps(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
 int guest_may_win(const struct lb_route *guest, const struct lb_route *owner);
-/* Returns 1 if a route that does not name the host takes the owner's requests by its priority. */
-int guest_outranks(const struct lb_route *guest, const struct lb_route *owner, const char *host);
+/* Returns 1 if the route takes a host that it does not name, as by a wildcard or a pattern. */
+int guest_takes_host(const struct lb_route *route, const char *host);
+/* Returns 1 if the guest would serve the owner's requests without one of the owner's guards. */
+int guest_lacks_guards(struct arena *a, const struct lb_route *guest, const struct lb_route *owner);
+/* For two routes that order the same certificate: returns the guest's text with the owner's
+ * authority and DNS provider, in a; NULL if that makes no difference. */
+const char *guest_adapt_orders(struct arena *a, const struct lb_route *guest,
+			       const struct lb_route *owner);
 /* Returns the route's text without that host, in a; NULL if it has no other host. */
 const char *guest_without_host(struct arena *a, const struct lb_route *route, const char *host);
 /* Returns the guest's text beside the owner, in a, and adds the names of its settings that have no

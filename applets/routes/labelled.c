@@ -213,6 +213,18 @@ static void convert_route(struct conversion *c, const char *prefix)
 	route_free(route);
 }
 
+/* Writes the settings that a group for routers may leave to these, or to the swarm. */
+static void stand_in_for_routers(struct conversion *c, const char *prefix)
+{
+	buf_add_str(&c->text, "host=invalid\nport=1\n");
+	if (!labels_get(c->labels, arena_printf(c->arena, "%sacme-dns", prefix)) &&
+	    !labels_get(c->labels, arena_printf(c->arena, "%sacme-domain", prefix)))
+		return;
+	buf_add_str(&c->text, "acme-dns=invalid:invalid\n");
+	if (!labels_get(c->labels, arena_printf(c->arena, "%scertificate", prefix)))
+		buf_add_str(&c->text, "certificate=" ROUTE_ACME "\n");
+}
+
 static int list_spec_routes(const struct joining *j, int is_own_only, struct strings *texts,
 			    struct errmsg *msg)
 {
@@ -234,7 +246,7 @@ static int list_spec_routes(const struct joining *j, int is_own_only, struct str
 		buf_init(&c.text, LABELLED_TEXT_MAX);
 		/* Such a group is only checked here: joined_apply removes its route. */
 		if (j->is_joined && joined_is_for_routers(j, prefix))
-			buf_add_str(&c.text, "host=invalid\nport=1\n");
+			stand_in_for_routers(&c, prefix);
 		convert_route(&c, prefix);
 		if (seen.count > LABELLED_ROUTES_MAX)
 			errmsg_set(&c.why, 0, "*: more than %d routes", LABELLED_ROUTES_MAX);

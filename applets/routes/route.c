@@ -618,6 +618,10 @@ static int parse_route_text(struct lb_route *r, const char *text, struct errmsg 
 		if (slice_is(key, ROUTE_GUEST) &&
 		    slice_to_u64(value, UINT64_MAX, &r->guest_rank) == 0)
 			continue;
+		if (slice_is(key, ROUTE_ASKER)) {
+			r->asker = arena_str(&r->arena, value);
+			continue;
+		}
 		while (o->name && !slice_is(key, o->name))
 			o++;
 		if (!o->name)

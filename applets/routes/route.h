@@ -25,8 +25,9 @@ enum {
 #define ROUTE_ACME "acme"
 /* A manager appends this to a name in forward-auth that must lead to no service (RFC 6761). */
 #define ROUTE_NO_SERVER ".invalid"
-/* The key of a line that only a manager writes: see guest_rank. */
+/* The keys of lines that only a manager writes: see guest_rank and asker. */
 #define ROUTE_GUEST "@guest"
+#define ROUTE_ASKER "@asker"
 
 /* What a port speaks. The first three are the values of the setting "mode". */
 enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
@@ -104,6 +105,7 @@ struct lb_route {
 	uint32_t listen_count, target_count;
 	int is_router;		/* it comes from traefik/router.h */
 	uint64_t guest_rank;	/* 0: its stack had the host first; higher for each later stack */
+	const char *asker;	/* id of the service that has lent its forward-auth, or NULL */
 	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust, allow;
 	struct strings subjects;	/* see subjects.h */

@@ -326,8 +326,8 @@ static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
 	m->gate_kind = route ? GATE_POOL : GATE_MISSING;
 	if (route && m->service[0] &&
 	    (!ip_is_set(route->targets->address) || is_only_for_node(route->targets->address))) {
-		const struct lb_auth_server *peer =
-			auth_servers_find(&r->auth_servers, m->service, host);
+		const struct lb_auth_server *peer = auth_servers_find(
+			&r->auth_servers, m->route->asker ? m->route->asker : m->service, host);
 
 		target_tasks(route, peer);
 		if (!peer)

@@ -9,8 +9,10 @@
 #include "model/settings.h"
 #include "model/volume.h"
 
-#define WAITING UINT64_MAX /* as a turn */
-#define NO_HOST "port " /* begins the names of a route without a host */
+#define WAITING	 UINT64_MAX /* as a turn */
+#define NO_HOST	 "port " /* begins the names of a route without a host */
+#define PATTERN	 "host " /* begins a condition on the host, which is a name, too */
+#define ANY_HOST "any.invalid" /* a pattern that takes it is meant for all hosts */
 
 /* One route at one name. */
 struct claim {
@@ -30,6 +32,7 @@ struct settling {
 	uint64_t turn; /* of the deploy */
 	const char *stack; /* whose names `had` has; NULL at first */
 	struct map had; /* name -> its turn before the deploy */
+	struct map ordering; /* subject of a certificate -> its earliest claim */
 	int is_exclusive, is_left;
 	struct claim *claims; /* by name, then the earliest first */
 	uint32_t count;
@@ -76,7 +79,11 @@ static struct strings list_route_names(struct arena *a, const struct lb_route *r
 	if (s->host.count)
 		return s->host;
 	for (uint32_t i = 0; i < s->when.count; i++)
-		if (slice_has_prefix(slice_of(s->when.items[i]), "host ") ||
+		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) &&
+		    !guest_takes_host(route, ANY_HOST))
+			return strings_with(a, &names, s->when.items[i]);
+	for (uint32_t i = 0; i < s->when.count; i++)
+		if (slice_has_prefix(slice_of(s->when.items[i]), PATTERN) ||
 		    slice_has_prefix(slice_of(s->when.items[i]), "path "))
 			patterns = arena_printf(a, "%.500s %.500s", patterns, s->when.items[i]);
 	for (uint32_t i = 0; i < paths->count + !paths->count; i++) {
@@ -192,8 +199,9 @@ static void add_service_claims(struct settling *x, struct claimant *by)
 	}
 }
 
-static int compare_seniority(const struct claim *a, const struct claim *b)
+static int compare_seniority(const void *left, const void *right)
 {
+	const struct claim *a = left, *b = right;
 	int64_t first = a->by->service->meta.created_at, second = b->by->service->meta.created_at;
 
 	if (a->turn != b->turn)
@@ -230,11 +238,15 @@ static int are_sharing(const struct claim *a, const struct claim *b)
 	       is_named_for_sharing(b->by->service, a->by->service);
 }
 
+static int are_of_one_stack(const struct claim *a, const struct claim *b)
+{
+	return strcmp(stack_or_else(a->by->service, ""), stack_or_else(b->by->service, "")) == 0;
+}
+
 static int are_rivals(const struct claim *a, const struct claim *b)
 {
 	return *a->route && *b->route && !a->is_lost && !b->is_lost && !a->is_left && !b->is_left &&
-	       strcmp(stack_or_else(a->by->service, ""), stack_or_else(b->by->service, "")) != 0 &&
-	       guest_overlaps(*a->route, *b->route);
+	       !are_of_one_stack(a, b) && guest_overlaps(*a->route, *b->route);
 }
 
 /* The paths of a missing route are unknown, so it bars only those who ask for the name now. */
@@ -243,8 +255,7 @@ static int is_reserved_against(const struct settling *x, const struct claim *c,
 {
 	return owner->is_reserved && owner->turn != WAITING && !owner->is_left && *c->route &&
 	       (c->turn == WAITING || (c->by->is_deployed && c->turn == x->turn)) &&
-	       strcmp(stack_or_else(c->by->service, ""), stack_or_else(owner->by->service, "")) !=
-		       0;
+	       !are_of_one_stack(c, owner);
 }
 
 static void add_claim_finding(struct settling *x, const struct claim *c, const struct claim *owner,
@@ -329,22 +340,50 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 	}
 }
 
-static int is_plain_host(const char *name)
+static int is_guest_claim(const struct claim *c, const struct claim *owner)
 {
-	return *name != '*' && !slice_has_prefix(slice_of(name), NO_HOST);
+	return are_rivals(c, owner) && (c->turn || are_sharing(c, owner));
 }
 
-/* A route for many hosts leaves out those that it would take from earlier stacks. */
+/* Returns a condition for the owner's hosts if c takes them without naming them; else NULL. */
+static const char *describe_taken_hosts(struct arena *a, const struct claim *c, const char *name)
+{
+	int is_wildcard = *name == '*';
+
+	if (slice_has_prefix(slice_of(name), NO_HOST) || strings_have(&(*c->route)->set.host, name))
+		return NULL;
+	if (slice_has_prefix(slice_of(name), PATTERN))
+		return guest_takes_host(*c->route, ANY_HOST) ? name : NULL;
+	if (!guest_takes_host(*c->route, is_wildcard ? arena_printf(a, "any%s", name + 1) : name))
+		return NULL;
+	return arena_printf(a, PATTERN "^%s%s$", is_wildcard ? "[^.]*" : "",
+			    traefik_rule_quote(a, slice_of(name + is_wildcard)));
+}
+
+/* A route for many hosts leaves out those that it would take from earlier stacks by its priority.
+ * Unlike a guest, it cannot get one host's guards. */
 static void spare_named_hosts(struct settling *x, const struct claim *c)
 {
-	for (const struct claim *owner = x->claims; owner < x->claims + x->count; owner++)
-		if (is_plain_host(owner->name) && compare_seniority(owner, c) < 0 &&
-		    are_rivals(c, owner) && guest_outranks(*c->route, *owner->route, owner->name) &&
-		    !are_sharing(c, owner) && judge_intruder(x, c, owner))
-			replace_route(
-				c->route,
-				arena_printf(x->arena, "%swhen=!host ^%s$\n", (*c->route)->text,
-					     traefik_rule_quote(x->arena, slice_of(owner->name))));
+	for (const struct claim *owner = x->claims; owner < x->claims + x->count; owner++) {
+		if (compare_seniority(owner, c) >= 0 || !are_rivals(c, owner) ||
+		    !(*owner->route)->set.priority.given ||
+		    (*c->route)->set.priority.value <= (*owner->route)->set.priority.value)
+			continue;
+		const char *hosts = describe_taken_hosts(x->arena, c, owner->name);
+		int is_weaker = hosts && is_guest_claim(c, owner) &&
+				guest_lacks_guards(x->arena, *c->route, *owner->route);
+
+		if (is_weaker)
+			add_claim_finding(
+				x, c, owner, CLAIMS_WARNING,
+				arena_printf(x->arena,
+					     "gets no requests for %s: to get that host's guards, "
+					     "name it in the route, and share it",
+					     describe_owner(x, owner)));
+		if (is_weaker || (hosts && !are_sharing(c, owner) && judge_intruder(x, c, owner)))
+			replace_route(c->route, arena_printf(x->arena, "%swhen=!%s\n",
+							     (*c->route)->text, hosts));
+	}
 }
 
 static void adapt_to_owner(struct settling *x, const struct claim *c, const struct claim *owner)
@@ -353,6 +392,10 @@ static void adapt_to_owner(struct settling *x, const struct claim *c, const stru
 	const char *text = guest_adapt(x->arena, *c->route, *owner->route, &lost), *names = "";
 	uint64_t rank = c->turn + (c->turn != WAITING);
 
+	if (text && (*owner->route)->set.forward_auth)
+		text = arena_printf(x->arena, "%s" ROUTE_ASKER "=%s\n", text,
+				    (*owner->route)->asker ? (*owner->route)->asker :
+							     owner->by->id);
 	replace_route(c->route,
 		      text ? arena_printf(x->arena, "%s" ROUTE_GUEST "=%ju\n", text, rank) : NULL);
 	if (!*c->route) {
@@ -373,11 +416,6 @@ static void adapt_to_owner(struct settling *x, const struct claim *c, const stru
 					       describe_owner(x, owner)));
 }
 
-static int is_guest_claim(const struct claim *c, const struct claim *owner)
-{
-	return are_rivals(c, owner) && (c->turn || are_sharing(c, owner));
-}
-
 static void adapt_guest_claim(struct settling *x, const struct claim *c)
 {
 	for (const struct claim *owner = c->first; owner < c; owner++)
@@ -389,6 +427,28 @@ static void adapt_guest_claim(struct settling *x, const struct claim *c)
 	for (const struct claim *owner = c->first; owner < c; owner++)
 		if (is_guest_claim(c, owner) && guest_may_win(*c->route, *owner->route))
 			adapt_to_owner(x, c, owner);
+}
+
+/* Routes with different hosts may share a certificate, such as a wildcard. */
+static void adapt_claims_orders(struct settling *x, struct claim *c)
+{
+	for (uint32_t i = 0; !c->is_left && *c->route && i < (*c->route)->subjects.count; i++) {
+		const char *subject = (*c->route)->subjects.items[i], *text = NULL;
+		const struct claim *first = map_get(&x->ordering, slice_of(subject));
+
+		if (!first)
+			map_set(&x->ordering, slice_of(subject), c);
+		else if (c->turn && *first->route && !are_of_one_stack(c, first))
+			text = guest_adapt_orders(x->arena, *c->route, *first->route);
+		if (!text)
+			continue;
+		const struct claim owner = { .name = subject, .by = first->by };
+
+		add_claim_finding(x, c, first, CLAIMS_NOTICE,
+				  arena_printf(x->arena, "cannot set authority or provider for %s",
+					       describe_owner(x, &owner)));
+		replace_route(c->route, text);
+	}
 }
 
 static void judge_all_claims(struct settling *x)
@@ -404,10 +464,16 @@ static void judge_all_claims(struct settling *x)
 			begin = c;
 		}
 	for (const struct claim *c = x->claims; c < end; c++)
-		if (!is_plain_host(c->name) && *c->route && (*c->route)->set.priority.given)
+		if ((*c->name == '*' || strchr(c->name, ' ')) && *c->route &&
+		    (*c->route)->set.priority.given)
 			spare_named_hosts(x, c);
 	for (const struct claim *c = x->claims; c < end; c++)
 		adapt_guest_claim(x, c);
+	qsort(x->claims, x->count, sizeof(*end), compare_seniority);
+	map_init(&x->ordering);
+	for (struct claim *c = x->claims; c < end; c++)
+		adapt_claims_orders(x, c);
+	map_done(&x->ordering);
 }
 
 /* ---- the result ---- */

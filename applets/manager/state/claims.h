@@ -1,8 +1,8 @@
 /* claims.h - the routes of all services, as far as their stacks may have their hosts. Pure.
  *
- * A route claims its hosts; without a host, its ports and paths. Deploys are numbered in turns, and
- * a service stores the turn in which its stack got each name. The services outside stacks count as
- * one stack. Where routes of two stacks overlap at a name, the later one
+ * A route claims its hosts or their pattern; else its ports and paths. Deploys are numbered in
+ * turns, and a service stores the turn in which its stack got each name. Services outside stacks
+ * count as one stack. Where routes of two stacks overlap at a name, the later one
  *
  *   - stays as it is, if both are older than level 3 (turn 0) and no label lets them share;
  *   - else is a guest (applets/routes/guest.h), if they share or hosts are not exclusive;

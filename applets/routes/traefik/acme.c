@@ -12,7 +12,7 @@ static int is_acme_key(struct slice key)
 	       slice_is(key, "profile") || slice_is(key, "dns") || slice_is(key, "domain");
 }
 
-int traefik_acme_add(const char *list, struct buf *text, struct errmsg *msg)
+int traefik_acme_add(const char *list, int with_domains, struct buf *text, struct errmsg *msg)
 {
 	for (struct slice rest = slice_trim(slice_of(list)); rest.len;) {
 		struct slice value = slice_cut(&rest, ',');
@@ -24,6 +24,8 @@ int traefik_acme_add(const char *list, struct buf *text, struct errmsg *msg)
 					  "\"%.*s\" is not url=URL, email=ADDRESS, eab=SECRET, "
 					  "profile=NAME, dns=PROVIDER:SECRET or domain=NAME",
 					  SLICE_SHOWN(key));
+		if (!with_domains && slice_is(key, "domain"))
+			continue;
 		(void)snprintf(name, sizeof(name), "acme-%.*s", SLICE_ARGS(key)); /* it fits */
 		if (route_add(text, slice_of(name), slice_trim(value), msg) < 0)
 			return ERR_INVALID;
@@ -38,7 +40,7 @@ int traefik_acme_check(const char *list, struct errmsg *msg)
 
 	buf_init(&text, LIST_MAX);
 	buf_add_str(&text, "host=example.org\ncertificate=" ROUTE_ACME "\n");
-	int err = traefik_acme_add(list, &text, msg);
+	int err = traefik_acme_add(list, 1, &text, msg);
 
 	if (err == 0)
 		err = route_parse(buf_str(&text), &route, msg);

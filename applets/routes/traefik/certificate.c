@@ -44,7 +44,8 @@ static const char *name_unordered_domain(struct arena *a, const struct strings *
 static int write_acme_settings(const struct traefik_certificate *c, const struct strings *domains,
 			       struct buf *text, struct errmsg *msg)
 {
-	int err = traefik_acme_add(c->shared->acme, text, msg);
+	/* Another provider cannot prove the swarm's domains. */
+	int err = traefik_acme_add(c->shared->acme, !c->own_dns, text, msg);
 
 	if (err == 0 && c->own_dns) /* the later line counts */
 		err = route_add(text, SLICE("acme-dns"), slice_of(c->own_dns), msg);
@@ -68,8 +69,8 @@ int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, st
 	traefik_acme_domains(a, c->options, &domains);
 	if (has_dns)
 		borrow_shared_domains(a, c, &domains);
-	if (c->own)
-		orders = !secret;
+	if (c->own || c->own_dns || c->own_domain)
+		orders = !c->own || !secret;
 	else if (has_dns)
 		orders = domains.count || (orders && (c->hosts->count ||
 						      traefik_acme_has(c->shared->acme, "domain")));

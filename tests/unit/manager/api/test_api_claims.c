@@ -1,6 +1,7 @@
 /* Which stack gets a host's requests, and which service a port: what deploys and health say, and
  * what lb makes of the records. */
 #include "api_fake.h"
+#include "applets/lb/routing/auth_servers.h"
 #include "applets/lb/routing/lb.h"
 #include "applets/routes/defaults.h"
 #include "unit.h"
@@ -351,6 +352,126 @@ TEST(a_guest_with_other_protection_or_tls_is_not_served)
 		CHECK_STR(list_takers("a", "/x"), "prod");
 		CHECK_INT((int)lb.router.members.count, 1);
 	}
+}
+
+#define FIRST ",'traefik.http.routers.r.priority':'999'"
+
+TEST(a_route_for_all_hosts_takes_none_whose_guards_it_lacks)
+{
+	begin_claims_swarm(3, "");
+	deploy_claiming("prod", ALLOWING("a", "::1"));
+	deploy_claiming("open", RULE("Host(`b`)"));
+	for (int shares = 0; shares < 2; shares++) {
+		CHECK(strstr(deploy_claiming("all", JSON(RULE("PathPrefix(`/`)") FIRST "%s",
+							 shares ? SHARE("*") : "")),
+			     "that host's guards"));
+		CHECK_STR(list_takers("a", "/"), "prod");
+		CHECK_STR(list_takers("b", "/"), "all");
+	}
+	deploy_claiming("all", RULE("PathPrefix(`/`)") FIRST USES("m"));
+	CHECK_STR(list_takers("a", "/"), "all");
+	deploy_claiming("all",
+			RULE("PathPrefix(`/`)") FIRST USES(
+				"s") ",'traefik.http.middlewares.s.redirectscheme.scheme':'https'");
+	CHECK_STR(list_takers("a", "/"), "all");
+}
+
+TEST(a_wildcard_and_a_pattern_belong_to_their_stack)
+{
+	static const char *const rules[] = { "Host(`*.test`)", "HostRegexp(`^.+[.]test$`)" };
+
+	begin_claims_swarm(3, EXCLUSIVE);
+	deploy_claiming("rest", RULE("HostRegexp(`.+`)"));
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+		deploy_claiming("prod", JSON(RULE("%s && PathPrefix(`/`)"), rules[i]));
+		CHECK(strstr(
+			deploy_claiming("copy", JSON(RULE("%s && PathPrefix(`/api`)"), rules[i])),
+			"prod had first"));
+		CHECK_STR(list_takers("a.test", "/api"), "prod");
+		CHECK(strstr(deploy_claiming("copy", RULE("PathPrefix(`/api`)") FIRST),
+			     "prod had first"));
+		CHECK_STR(list_takers("a.test", "/api"), "prod");
+		CHECK_STR(list_takers("other", "/api"), "copy");
+		remove_claiming("copy");
+	}
+}
+
+TEST(a_guest_gets_the_strictest_limits_of_the_owners_routes)
+{
+#define LIMITS(n) OWN("body-limit", n) OWN("client-rate", n) OWN("rate-limit", n)
+	begin_claims_swarm(3, EXCLUSIVE);
+	deploy_claiming("prod_1", HOST("a") OWN("path", "/up") LIMITS("5"));
+	deploy_claiming("prod_2", HOST("a") LIMITS("900") OWN("redirect-scheme", "https"));
+	deploy_claiming("b", HOST("a") OWN("path", "/up/b") LIMITS("900") SHARE("prod"));
+	const struct lb_settings *s = &find_claimed_pool("a", "/up/b")->route->set;
+
+	CHECK_STR(s->name, "b");
+	CHECK(s->body_limit.value == 5 && s->client_rate.value == 5 && s->redirect_scheme);
+	CHECK(strings_have(&s->rate_limit, "5") && s->rate_limit.count == 2);
+}
+
+/* Puts a service into lb's view of a network, with one task that has the service's id. */
+static void add_network_peer(const char *id, const char *network, const char *alias)
+{
+	struct netmap_task task = { .id = id, .address = 1 };
+	struct netmap_service service = {
+		.name = id, .tasks = &task, .task_count = 1, .aliases = &alias, .alias_count = 1
+	};
+	struct netmap_network networks[] = {
+		{ .id = "ingress", .ingress = 1, .services = &service, .service_count = 1 },
+		{ .id = network, .services = &service, .service_count = 1 },
+	};
+
+	auth_servers_update(&lb.router.auth_servers,
+			    &(struct netmap){ .id = id, .networks = networks, .network_count = 2 });
+	lb.router.have_servers_changed = 1;
+}
+
+TEST(a_guest_asks_the_owners_server_and_not_its_own_of_that_name)
+{
+	begin_claims_swarm(3, EXCLUSIVE);
+	deploy_claiming("prod", HOST("a") OWN("forward-auth", "http://auth/v"));
+	deploy_claiming("b", HOST("a") OWN("path", "/b") SHARE("prod"));
+	const struct lb_pool *p = find_claimed_pool("a", "/b");
+
+	add_network_peer(find_claiming("prod")->meta.id, "first", "app");
+	add_network_peer("strict", "first", "auth");
+	add_network_peer(find_claiming("b")->meta.id, "second", "app");
+	add_network_peer("lax", "second", "auth");
+	router_settle(&lb.router);
+	CHECK_STR(p->route->set.name, "b");
+	CHECK_STR(p->guard->gate->route->targets->task, "strict");
+}
+
+TEST(a_shared_wildcard_comes_from_the_first_stacks_authority)
+{
+#define WILDCARD(dns) OWN("certificate", "acme") OWN("acme-domain", "*.test") OWN("acme-dns", dns)
+	begin_claims_swarm(3, EXCLUSIVE);
+	deploy_claiming("prod", HOST("z.test") WILDCARD("p:good"));
+	CHECK(!strstr(deploy_claiming("copy", HOST("a.test") WILDCARD("p:good")), "cannot set"));
+	CHECK(strstr(deploy_claiming("copy", HOST("a.test") WILDCARD("p:bad")
+						     OWN("acme-url", "https://staging/")),
+		     "provider for *.test, which stack prod had first"));
+	const struct lb_settings *s = &find_claimed_pool("a.test", "/")->route->set;
+
+	CHECK_STR(s->acme_dns, "p:good");
+	CHECK(!s->acme_url);
+}
+
+TEST(a_router_with_its_own_provider_orders_none_of_the_swarms_domains)
+{
+	begin_claims_swarm(3, "'swarmbox.traefik-cert':'acme',"
+			      "'swarmbox.traefik-acme':'dns=p:s,domain=*.test'");
+	deploy_claiming("web", RULE("Host(`a.test`)"));
+	deploy_claiming("own", RULE("Host(`b.example`)") OWN("acme-dns", "q:t"));
+	const struct lb_route *r = find_claimed_pool("b.example", "/")->route;
+
+	CHECK_STR(r->set.acme_dns, "q:t");
+	CHECK(r->subjects.count == 1 && strings_have(&r->subjects, "b.example"));
+	deploy_claiming("own", RULE("Host(`b.example`)") OWN("acme-domain", "*.example"));
+	r = find_claimed_pool("b.example", "/")->route;
+	CHECK_STR(r->set.acme_dns, "p:s");
+	CHECK(strings_have(&r->subjects, "*.example"));
 }
 
 TEST(stacks_that_share_a_host_at_the_upgrade_stay_as_they_are)
