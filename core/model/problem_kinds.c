@@ -144,8 +144,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"port" },
 	[PROBLEM_ADDRESS] = { "address", PROBLEM_WARNING,
 		"it lacks its address ($1), and waits for it",
-		"Start the VPN, or give the host that address again. For another address, let "
-		"the node leave and join again; but the only manager needs 'swarmbox init "
+		"Start the VPN, or give the host that address again. For another address, run "
+		"'swarmbox join --advertise-addr' there, or leave first for another data path; "
+		"the only manager needs 'swarmbox init "
 		"--force-new-cluster --advertise-addr ADDRESS'" },
 
 	/* Names and the tunnel */

@@ -58,4 +58,11 @@ check "  it is back" eventually 20 has "$(at 111)" sb 3 info
 check "  and listens at no further address" not x 3 grep -F 0.0.0.0 /var/lib/swarmbox/node.json
 check "until the user says so" sb 3 join --listen-addr 0.0.0.0:2377 --token "$worker" "$(at 111)"
 check "  as it has noted" x 3 grep -F 0.0.0.0:2377 /var/lib/swarmbox/node.json
+
+check "the worker names its address" sb 3 join --advertise-addr "$(at 13)" --token "$worker" "$(at 111)"
+check "  and loses it" move 3 113
+check "  health advises a repair" eventually 20 has "lacks its address.*join --advertise-addr" sb 3 health
+check "  which works" sb 3 join --advertise-addr eth0 --token "$worker" "$(at 111)"
+check "  at the new address" eventually 10 is "$(at 113)" sb 1 node inspect -f '{{.Status.Addr}}' h3
+check "  with its container" is "$container" d 3 ps -q
 lab_end

@@ -17,6 +17,16 @@ static struct pinning keep_waiting(const char *why)
 	return (struct pinning){ NULL, why, CAUSE_HOME_AWAITED };
 }
 
+static const char *advise_return(const struct pass *turn, const char *node_id)
+{
+	const struct node *n = state_node(turn->state, node_id);
+	const int64_t ends_s = n ? n->description.cert_ends_s : 0;
+
+	if (ends_s > 0 && ends_s < (turn->wall_ns - turn->ahead_ns) / SECOND_NS)
+		return "run 'swarmbox join' there, as its certificate has expired";
+	return "start it";
+}
+
 static const char *explain_lost(struct placing *all, const struct task *t, const struct volume *v,
 				const struct volume_holder *h, int is_removed)
 {
@@ -38,10 +48,11 @@ static const char *explain_lost(struct placing *all, const struct task *t, const
 		return arena_printf(turn->arena, "that node %s%s%s; %s", h->err,
 				    more ? ", and " : "", more ? more : "",
 				    bound_ways_out(turn->arena, turn->state, v, h));
-	return arena_printf(turn->arena, "that node %s%s%s; %s, or %s",
-			    is_removed ? "was removed" : "is down", more ? ", and " : "",
-			    more ? more : "", is_removed ? "let its host join again" : "start it",
-			    bound_last_resort(turn->arena, turn->state, v, h));
+	return arena_printf(
+		turn->arena, "that node %s%s%s; %s, or %s", is_removed ? "was removed" : "is down",
+		more ? ", and " : "", more ? more : "",
+		is_removed ? "let its host join again" : advise_return(turn, h->node_id),
+		bound_last_resort(turn->arena, turn->state, v, h));
 }
 
 /* The holder's node cannot take the task. c: that node; NULL if it was removed. */
