@@ -183,13 +183,22 @@ static const struct write *least_content(struct sim *sim, const struct line *lin
 	return known;
 }
 
-/* Returns 1 if the home's disk has had a later mark, though perhaps no later write. */
+/* Returns 1 if the home's disk has had a later mark, or restored managers have found a copy of a
+ * later generation. Neither need have a later write. */
 static int is_home_rewound(struct sim *sim, const struct line *line, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 	const struct host *host = home ? check_volumes_host(sim, home->node_id) : NULL;
 	const struct content *volume = contents_find(host, v->name);
 
+	for (const struct host *peer = sim->hosts; volume && peer < sim->hosts + HOSTS; peer++) {
+		for (struct map_entry *e = map_first(&peer->copies); e; e = map_next(e)) {
+			const struct content *copied = contents_in_copy(e->value, v->name);
+
+			if (line->is_restored && copied && copied->mark > volume->mark)
+				return 1;
+		}
+	}
 	return volume && has_later_mark(&line->replaced[host - sim->hosts], volume);
 }
 
