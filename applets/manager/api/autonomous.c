@@ -83,6 +83,13 @@ const struct node *autonomous_awaited(const struct api_context *turn, const stru
 	return keeping_awaited_node(&look, state_service(turn->state, t->service_id), t);
 }
 
+const struct node *autonomous_unreached(const struct api_context *turn, const struct task *t)
+{
+	const struct node *n = autonomous_awaited(turn, t);
+
+	return n && turn->dispatch && assignments_session(turn->dispatch, n->meta.id).id ? NULL : n;
+}
+
 /* names: at least one. */
 static const char *join_first_names(struct arena *a, struct strings names)
 {
@@ -101,8 +108,7 @@ static const char *stack_of_replica(const struct state *s, const struct task *t)
 {
 	const struct service *service = state_service(s, t->service_id);
 
-	if (!service || !service->spec.mode.replicated || !task_is_active(t) ||
-	    !in_place_is_well(t))
+	if (!service || !t->slot || t->job_iteration || !task_is_active(t) || !in_place_is_well(t))
 		return NULL;
 	return labels_get(&service->spec.labels, "com.docker.stack.namespace");
 }

@@ -10,6 +10,8 @@ int autonomous_check_node(struct call *c, const struct node *stored, const struc
 int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec);
 /* Returns keeping_awaited_node. */
 const struct node *autonomous_awaited(const struct api_context *turn, const struct task *t);
+/* The same, unless the node is connected, and so known not to work. */
+const struct node *autonomous_unreached(const struct api_context *turn, const struct task *t);
 /* Returns what an absent autonomous node has missed, in the turn's arena; or NULL. */
 const char *autonomous_missed(const struct api_context *turn, const struct node *n);
 /* Returns the services that an autonomous worker would not start by itself, although it starts

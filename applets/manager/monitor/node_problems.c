@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "codec/metrics.h"
 #include "model/problem_causes.h"
+#include "model/settings.h"
 
 enum {
 	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
@@ -124,15 +125,22 @@ static struct node_finding word_finding(const struct api_context *turn,
 	const char *reporters = problem_causes_need_all(problem->kind) ?
 					"" :
 					arena_printf(a, "%s: ", name_reporters(a, s));
+	const struct node *peer = state_node(turn->state, problem->subject);
+	const bool may_be_away = peer && settings_heartbeat_ms(state_cluster(turn->state), peer) >
+						 HEARTBEAT_USUAL_MS;
 
 	return (struct node_finding){
 		.severity = words->severity,
 		.kind = problem->kind,
 		.subject = problem->subject,
 		.node_id = s->nodes[0]->meta.id,
-		.text = arena_printf(a, "%s%s. %s", reporters,
-				     problem_fill(a, words->cause, subject, problem->detail),
-				     problem_fill(a, words->remedy, subject, problem->detail)),
+		.text = arena_printf(
+			a, "%s%s. %s%s", reporters,
+			problem_fill(a, words->cause, subject, problem->detail),
+			may_be_away ?
+				"First check if that node is offline: its heartbeat is long. " :
+				"",
+			problem_fill(a, words->remedy, subject, problem->detail)),
 	};
 }
 

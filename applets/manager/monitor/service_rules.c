@@ -1,9 +1,9 @@
 /* Implements service_rules.h. */
 #include "applets/manager/monitor/service_rules.h"
+#include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/shortfalls.h"
-#include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "model/doing.h"
 
@@ -120,7 +120,7 @@ static void note_task_error(struct evidence *e, const struct task *t)
 static void weigh_task(struct evidence *e, const struct task *t)
 {
 	const int64_t due_ns = later_time(t->meta.created_at, t->start_after);
-	const struct node *absent = keeping_awaited_node(&e->look, e->service, t);
+	const struct node *absent = autonomous_unreached(e->out->turn, t);
 
 	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
 	if (t->spec_version == e->service->spec_version)

@@ -91,7 +91,7 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 
 		if (settings.copy_every_ns && task_is_active(t) && t->running_at)
 			judge_task_copy(r, s, t, settings.copy_every_ns);
-		if (!volume_use_is_awaited(t) || autonomous_awaited(r->turn, t))
+		if (!volume_use_is_awaited(t) || autonomous_unreached(r->turn, t))
 			continue;
 		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
 		    is_data_coming(r, t))

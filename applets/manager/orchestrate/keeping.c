@@ -119,8 +119,7 @@ static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, c
 	const struct placement *placement = spec->task_template.placement;
 
 	return constraint_names_node(turn->state, placement, n) ||
-	       (placement && placement->constraints.count &&
-		keeping_is_autonomous(turn->state, n) &&
+	       (placement && keeping_is_autonomous(turn->state, n) &&
 		constraint_labels_single_out(turn->state, placement, n)) ||
 	       (t && is_held_by_data(turn, spec, t));
 }

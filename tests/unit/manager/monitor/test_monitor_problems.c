@@ -72,6 +72,22 @@ TEST(only_the_tried_node_explains_a_port_that_is_not_reached)
 	problems_done(&causes);
 }
 
+TEST(a_silent_peer_with_a_long_heartbeat_may_be_offline)
+{
+	struct problem silent = { "udp", "node2", NULL };
+	struct api_fake f;
+
+	api_fake_init(&f);
+	api_fake_put(&f, OBJECT_NODE,
+		     "{\"ID\":\"node2\",\"Status\":{\"State\":\"ready\"},"
+		     "\"Spec\":{\"Labels\":{\"swarmbox.heartbeat\":\"2m\"}}}");
+	node_problems_take(&f.api.monitor->problems, "node1", &(struct list){ &silent, 1 });
+	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
+	CHECK(strstr(f.body, "is offline"));
+	api_fake_done(&f);
+	CHECK(!health_shows("is offline", &(struct problem){ "udp", "node1", NULL }, 1));
+}
+
 TEST(health_names_an_address_only_if_no_running_node_has_it)
 {
 	struct problem lacking = { "port_address", "198.51.100.1", "port 80 of service web" };
