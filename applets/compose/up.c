@@ -545,6 +545,10 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 	const struct task *old = project_find_task(&u->before, t->meta.id);
 	int had_slot = 0;
 
+	if (t->status.state < TASK_ASSIGNED && u->o.no_start <= 0) {
+		project_tell_task(p, m->stored, t, "Waiting");
+		return;
+	}
 	for (const struct task *o = NULL; project_next_task(&u->before, m->stored, &o);)
 		had_slot |= o->slot == t->slot && o->desired_state != TASK_REMOVE;
 	if (!old && had_slot)

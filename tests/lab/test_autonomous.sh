@@ -26,6 +26,11 @@ start_of() { d 2 inspect -f '{{.Id}} {{.State.StartedAt}}' "$(container "$1")"; 
 rows() { d 2 exec "$(container till)" timeout 5 wget -qO- db/rows | xargs; }
 files() { "$LAB" x 2 find /var/lib/swarmbox -name 'assignments*' -printf '%f\n' | sort | xargs; }
 power_cycle() { "$LAB" crash 2 && "$LAB" boot 2 && "$LAB" cut 2; }
+late() {
+	echo 'services: {app: {image: lab/box, deploy: {placement: {constraints: [node.hostname==h2]}}}}' >"$LAB_TMP/late.yaml"
+	sb 1 compose -p late -f "$LAB_TMP/late.yaml" "$@"
+}
+own_rules() { sb 2 health --format json | grep -oP '"rule": ?"\K[^"]+' | xargs; }
 start_daemon() { sb 2 worker --foreground=false; }
 
 LAB_DISK_MB=64 lab_begin 2
@@ -59,11 +64,15 @@ check "a name leads to the data" eventually 10 is "row row" rows
 before=$(start_of db) written=$("$LAB" x 2 stat -c %y $STORE)
 check "a roll-out does not wait" sb 1 service update -q --env-add V=v2 till
 check "health says what the node lacks" has 'node h2 is behind.*till' sb 1 health
+check "compose claims no start there" has 'late-app-1 Waiting' late up -d
+needed "  and removes that project" late down
+check "the worker blames no firewall for its lost link" always 20 is managers own_rules
 check "it has written nothing meanwhile" is "$written" "$LAB" x 2 stat -c %y $STORE
 needed "the link returns" "$LAB" heal 2
 needed "it takes the update" eventually 30 is "v2 $SECRET" pages "$PORT"
 check "and replaces nothing else" is "$before" start_of db
 needed "all is well" eventually 30 sb 1 health
+check "a mistyped token is named" fails 'check the token' sb 2 join --token SWMTKN-1-x "$(address 1)"
 
 needed "it loses link and power again" power_cycle
 data=$(d 2 volume inspect -f '{{.Mountpoint}}' data)

@@ -59,7 +59,10 @@ static int begin_repair(struct repair *r, const struct swarm_entry *e, struct er
 	struct manager_config *wanted = &r->wanted;
 
 	if (!identity_knows_token(n->trust, e->join_token))
-		return errmsg_set(msg, ERR_EXISTS, "%s", API_IN_A_SWARM);
+		return errmsg_set(
+			msg, ERR_EXISTS,
+			"%s To repair it instead, check the token: it is not of this swarm.",
+			API_IN_A_SWARM);
 	*wanted = n->config->node;
 	int err = address_of_managers(n->arena, &e->remote_addrs, &wanted->contacts, msg);
 

@@ -153,7 +153,7 @@ static void measure_load(struct loop_timer *t)
 	disk_state_review(x->config->data_dir, worker_engine_dir(x->working->worker),
 			  x->own_problems->problems);
 	ports_retry_twins(x->ports);
-	own_problems_gather(x->own_problems);
+	own_problems_gather(x->own_problems, x->config->node.lost_ms != 0);
 	loop_timer_set(x->loop, t, loop_now_ms(x->loop) + SESSION_LOAD_MS);
 	daemon_deliver(x->queue, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }

@@ -26,7 +26,7 @@ static void read_helper_problems(struct own_problems *own, const struct helper_p
 	}
 }
 
-void own_problems_gather(struct own_problems *own)
+void own_problems_gather(struct own_problems *own, bool is_alone)
 {
 	const struct helper_process *helpers[WATCHED_HELPERS] = {
 		&own->helpers->lb, &own->helpers->acme, &own->helpers->dns, &own->helpers->tunnel
@@ -36,7 +36,10 @@ void own_problems_gather(struct own_problems *own)
 	buf_init(&lines, (size_t)(WATCHED_HELPERS + 2) * PROBLEMS_TEXT_MAX);
 	for (size_t i = 0; i < WATCHED_HELPERS; i++)
 		read_helper_problems(own, helpers[i], &own->pulses[i], &lines);
-	tries_next_round(&own->tries, own->loop, worker_plane(own->working->worker));
+	if (is_alone)
+		tries_done(&own->tries);
+	else
+		tries_next_round(&own->tries, own->loop, worker_plane(own->working->worker));
 	problems_write(own->problems, &lines);
 	problems_write(&own->tries.rounds.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));

@@ -19,7 +19,8 @@ struct own_problems {
 	} pulses[WATCHED_HELPERS];
 };
 
-/* Call it every SESSION_LOAD_MS. */
-void own_problems_gather(struct own_problems *own);
+/* Call it every SESSION_LOAD_MS. is_alone: no leader answers, so failed tries would only blame a
+ * firewall for the lost link, or for an outdated netmap. */
+void own_problems_gather(struct own_problems *own, bool is_alone);
 void own_problems_done(struct own_problems *own);
 #endif
