@@ -195,7 +195,7 @@ static int is_home_rewound(struct sim *sim, const struct line *line, const struc
 		for (struct map_entry *e = map_first(&peer->copies); e; e = map_next(e)) {
 			const struct content *copied = contents_in_copy(e->value, v->name);
 
-			if (line->is_restored && copied && copied->mark > volume->mark)
+			if (sim->checks.restored_ns && copied && copied->mark > volume->mark)
 				return 1;
 		}
 	}

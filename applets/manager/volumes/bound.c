@@ -1,6 +1,7 @@
 /* Which tasks are bound to a volume, and what follows for users. Implements bound.h. */
 #include "applets/manager/volumes/private.h"
 #include <string.h>
+#include "applets/manager/state/group.h"
 
 /* The replicas of a new spec are no reason to leave a home that only the old spec mounts. */
 static int is_dropped_mount(struct arena *a, const struct state *s, const struct service *service,
@@ -188,6 +189,7 @@ static int is_unwritten(const struct state *s, const struct volume *v)
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
 
 	while (t && !((t->running_at || task_has_begun(t) || task_has_succeeded(t)) &&
+		      !group_has_volume(&t->group_volumes, v->name) &&
 		      slice_is(slice_of(t->node_id), home->node_id)))
 		t = state_tasks_next(&it);
 	return !t; /* the node's last list may be older than a task's writes */
