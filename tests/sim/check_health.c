@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/private.h"
 #include "check_tasks.h"
+#include "check_volumes.h"
 #include "model/settings.h"
 
 enum {
@@ -239,6 +240,16 @@ void check_health_linger(struct sim *sim)
 	sim_pass(sim, (uint64_t)wait_s * SECOND);
 }
 
+/* Returns 1 if the id is a volume's, and its home has left the swarm: nobody can copy it. */
+static int has_home_left(struct sim *sim, const char *id)
+{
+	const struct volume_holder *home =
+		volume_home(state_find(&sim->checks.shadow, OBJECT_VOLUME, id));
+	const struct host *host = home ? check_volumes_host(sim, home->node_id) : NULL;
+
+	return host && host->exited;
+}
+
 /* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */
 static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
 {
@@ -254,7 +265,7 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
 	if (problem_has(p, "rule", "copy"))
-		return count_fit_nodes(state) < 2;
+		return count_fit_nodes(state) < 2 || has_home_left(sim, json_text(a, p, "object"));
 	/* No host has such a node: the answer to its join was lost. */
 	return problem_has(p, "rule", "node") || problem_has(p, "rule", "volume-loss");
 }
