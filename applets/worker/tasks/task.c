@@ -147,6 +147,11 @@ int64_t task_grace_ns(const struct worker_task *t)
 
 void task_to(struct worker_tasks *tasks, struct worker_task *t, enum phase phase)
 {
+	/* A task that ends before it finds its container must remove it all the same. */
+	if (phase == PHASE_DEAD && !t->container[0])
+		memcpy(t->container, t->announced, sizeof(t->container));
+	if (t->container[0])
+		t->announced[0] = '\0';
 	t->phase = phase;
 	task_run(tasks, t);
 }

@@ -59,12 +59,13 @@ static void created_late(struct worker_tasks *tasks, const struct docker_event *
 
 	if (is_new)
 		t = task_add(tasks, event->task);
-	/* A living task repeats its create, and so finds this container. */
-	if (!t || (!is_new && t->phase != PHASE_DEAD) || t->call || t->container[0] ||
-	    event->container.len > WORKER_ID_MAX)
+	if (!t || t->container[0] || event->container.len > WORKER_ID_MAX)
 		return;
-	memcpy(t->container, event->container.data, event->container.len);
-	t->container[event->container.len] = '\0';
+	/* A living task repeats its create, and so finds this container. */
+	char *id = (is_new || t->phase == PHASE_DEAD) && !t->call ? t->container : t->announced;
+
+	memcpy(id, event->container.data, event->container.len);
+	id[event->container.len] = '\0';
 	if (is_new) {
 		t->removed = tasks->session->settled;
 		task_hold(tasks, t);

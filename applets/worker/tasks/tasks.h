@@ -61,6 +61,7 @@ struct worker_task {
 	unsigned tries; /* number of consecutive failures of the last call */
 	/* the container: */
 	char container[WORKER_ID_MAX + 1]; /* the engine's id, or "" */
+	char announced[WORKER_ID_MAX + 1]; /* likewise, while only an event has named it */
 	int running; /* at the last inspection */
 	int lives; /* the engine does not answer, but the task's process runs */
 	int ran; /* it was running at some time: only then it is kept as history */

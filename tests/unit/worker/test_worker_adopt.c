@@ -674,6 +674,26 @@ TEST(a_create_that_comes_late_is_undone)
 	fake_done(&f);
 }
 
+TEST(a_late_create_is_undone_if_its_task_ends_before_its_own_create)
+{
+	struct fake_status *t;
+
+	fake_init(&f);
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 5000);
+	t = fake_task(&f, "t1", TASK_RUNNING);
+	fake_tell(&f, t);
+	f.containers[3] = (struct fake_container){ .id = "c9", .name = "y", .task = "t1",
+						   .state = "created" };
+	fake_event(&f, "create", &f.containers[3]);
+	fake_forget(&f, t);
+	fake_run(&f, 5000);
+	CHECK_INT(f.created, 0);
+	CHECK_INT(fake_count(&f, NULL), 0);
+	fake_done(&f);
+}
+
 TEST(a_start_that_comes_late_is_undone)
 {
 	struct fake_container *c;
