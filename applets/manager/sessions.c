@@ -343,7 +343,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	}
 	limit_times(&report, s->ev->wall_ns);
 	check_agent_version(s, r, body, &report);
-	assignments_confirm(r->to, &report.statuses);
+	assignments_confirm(r->to, &m->state, &report.statuses);
 	err = reports_report(&m->lead->reports, &m->state, r->node_id, &report);
 	if (err < 0)
 		effects_log(s->fx, LOG_WARNING, "node %s: ignoring a part of its report: %s",

@@ -41,7 +41,6 @@ enum {
  * task is assigned. */
 struct told {
 	uint32_t orders;	/* see flags_to_tell */
-	uint32_t pid;		/* as the agent has last reported it; 0: not yet, or none */
 	uint64_t wish;		/* its serial, or 0 */
 	struct strings networks, payloads;	/* ids, in arena */
 	struct arena arena;
@@ -100,6 +99,13 @@ static void forget_all(struct recipient *s)
 	map_done(&s->payloads);
 }
 
+static void free_recipient(struct recipient *s)
+{
+	forget_all(s);
+	map_done(&s->pids);
+	mem_free(s);
+}
+
 static void forget_sent(struct recipient *s)
 {
 	map_init(&s->tasks);
@@ -125,10 +131,8 @@ void assignments_init(struct assignments *d)
 
 void assignments_done(struct assignments *d)
 {
-	for (struct map_entry *e = map_first(&d->nodes); e; e = map_next(e)) {
-		forget_all(e->value);
-		mem_free(e->value);
-	}
+	for (struct map_entry *e = map_first(&d->nodes); e; e = map_next(e))
+		free_recipient(e->value);
 	map_done(&d->nodes);
 	while (d->rivals.all.count)
 		mem_free(map_remove(&d->rivals.all, map_first(&d->rivals.all)->key));
@@ -157,6 +161,7 @@ struct recipient *assignments_up(struct assignments *d, struct address session,
 	s->session = session;
 	memcpy(s->node_id, node_id, strlen(node_id));
 	forget_sent(s);
+	map_init(&s->pids);
 	s->node_due = 1;
 	map_set(&d->nodes, slice_of(node_id), s);
 	mark_due(d, s);
@@ -166,8 +171,7 @@ struct recipient *assignments_up(struct assignments *d, struct address session,
 void assignments_down(struct assignments *d, struct recipient *s)
 {
 	leave_out(d, s);
-	forget_all(s);
-	mem_free(s);
+	free_recipient(s);
 }
 
 struct address assignments_session(const struct assignments *d, const char *node_id)
@@ -189,23 +193,25 @@ static uint32_t pid_of_status(const struct task_status *status)
 	return status->container_status ? (uint32_t)status->container_status->pid : 0;
 }
 
-void assignments_confirm(struct recipient *s, const struct list *statuses)
+void assignments_confirm(struct recipient *s, const struct state *state,
+			 const struct list *statuses)
 {
 	for (uint32_t i = 0; i < statuses->count; i++) {
 		const struct session_status *in = LIST_AT(statuses, struct session_status, i);
-		struct told *told = map_get(&s->tasks, slice_of(in->task_id));
+		const struct task *t = state_task(state, in->task_id);
 
-		if (told)
-			told->pid = pid_of_status(&in->status);
+		if (t && slice_is(slice_of(t->node_id), s->node_id))
+			map_set(&s->pids, slice_of(in->task_id),
+				(void *)(uintptr_t)pid_of_status(&in->status));
 	}
 }
 
 int assignments_is_confirmed(const struct assignments *d, const struct task *t)
 {
 	const struct recipient *s = d ? map_get(&d->nodes, slice_of(t->node_id)) : NULL;
-	const struct told *told = s ? map_get(&s->tasks, slice_of(t->meta.id)) : NULL;
+	uintptr_t pid = s ? (uintptr_t)map_get(&s->pids, slice_of(t->meta.id)) : 0;
 
-	return told && told->pid && told->pid == pid_of_status(&t->status);
+	return pid && pid == pid_of_status(&t->status);
 }
 
 void assignments_resync(struct assignments *d, struct recipient *s)
@@ -267,6 +273,8 @@ static void note_task(struct assignments *d, const struct change *change)
 
 	if (!s)
 		return;
+	if (change->action == CHANGE_REMOVE)
+		map_remove(&s->pids, slice_of(change->id));
 	if (!s->complete_due)
 		map_set(&s->dirty, slice_of(change->id), NULL);
 	mark_due(d, s);

@@ -56,7 +56,8 @@ struct address assignments_session(const struct assignments *d, const char *node
  * before. An early agent (legacy.h) gets no netmap, and no task that it has yet to accept. */
 void assignments_described(struct assignments *d, struct recipient *s, int is_early);
 /* Notes which processes the agent reports: a list of struct session_status. */
-void assignments_confirm(struct recipient *s, const struct list *statuses);
+void assignments_confirm(struct recipient *s, const struct state *state,
+			 const struct list *statuses);
 /* Returns 1 if the task's node has reported the stored process in its current session. d may be
  * NULL. */
 int assignments_is_confirmed(const struct assignments *d, const struct task *t);
