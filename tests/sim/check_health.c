@@ -5,6 +5,7 @@
 #include "applets/manager/private.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
+#include "contents.h"
 #include "model/settings.h"
 
 enum {
@@ -240,7 +241,7 @@ void check_health_linger(struct sim *sim)
 	sim_pass(sim, (uint64_t)wait_s * SECOND);
 }
 
-/* Returns 1 if the id is a volume's, and its home has left the swarm: nobody can copy it. */
+/* Returns 1 if the id is a volume's, and its home has left the swarm: no node can copy it. */
 static int has_home_left(struct sim *sim, const char *id)
 {
 	const struct volume_holder *home =
@@ -248,6 +249,20 @@ static int has_home_left(struct sim *sim, const char *id)
 	const struct host *host = home ? check_volumes_host(sim, home->node_id) : NULL;
 
 	return host && host->exited;
+}
+
+/* Returns 1 if containers have written to a volume of this name on several hosts. */
+static int has_rival_data(const struct sim *sim, const char *id)
+{
+	const struct volume *v = state_find(&sim->checks.shadow, OBJECT_VOLUME, id);
+	int count = 0;
+
+	for (const struct host *host = sim->hosts; v && host < sim->hosts + HOSTS; host++) {
+		const struct content *c = contents_find(host, v->name);
+
+		count += c && c->last;
+	}
+	return count > 1;
 }
 
 /* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */
@@ -266,6 +281,9 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return sim->checks.config.count == 2;
 	if (problem_has(p, "rule", "copy"))
 		return count_fit_nodes(state) < 2 || has_home_left(sim, json_text(a, p, "object"));
+	/* Before the swarm's level rose, the managers did not note which data is newer. */
+	if (problem_has(p, "rule", "volume-choice"))
+		return sim->plan.is_mixed && has_rival_data(sim, json_text(a, p, "object"));
 	/* No host has such a node: the answer to its join was lost. */
 	return problem_has(p, "rule", "node") || problem_has(p, "rule", "volume-loss");
 }
