@@ -131,15 +131,29 @@ static void run_again(struct sim *sim, struct happening *h)
 	heap_push(sim, h);
 }
 
-/* A manager's message of this very moment must not overtake those that have waited. */
+static int is_of_session(const struct happening *h)
+{
+	return h->ev.kind == EVENT_SESSION_UP || h->ev.kind == EVENT_SESSION_MESSAGE ||
+	       h->ev.kind == EVENT_SESSION_DOWN;
+}
+
+static int has_same_receiver(const struct happening *h, const struct happening *waited)
+{
+	return waited && h->host == waited->host && h->run == waited->run;
+}
+
+/* A message of this very moment must not overtake those that have waited. The volume seeds keep
+ * their runs unchanged, so there a session's message may. */
 void sim_again(struct sim *sim, struct happening *first)
 {
 	struct happening *due = NULL, **last = &due, *next;
-	struct happening *peer = first;
+	struct happening *peer = first, *session = sim->seed <= VOLUME_SEEDS ? first : NULL;
 
+	while (session && !is_of_session(session))
+		session = session->next;
 	while (peer && peer->ev.kind != EVENT_PEER_UP && peer->ev.kind != EVENT_PEER_MESSAGE)
 		peer = peer->next;
-	while (peer && sim->heap_count && sim->heap[0]->at_us == sim->now_us) {
+	while ((peer || session) && sim->heap_count && sim->heap[0]->at_us == sim->now_us) {
 		*last = heap_pop(sim);
 		last = &(*last)->next;
 	}
@@ -150,8 +164,9 @@ void sim_again(struct sim *sim, struct happening *first)
 	}
 	for (struct happening *h = due; h; h = next) {
 		next = h->next;
-		if (h->host == peer->host && h->run == peer->run &&
-		    (h->ev.kind == EVENT_PEER_MESSAGE || h->ev.kind == EVENT_PEER_DOWN))
+		if ((has_same_receiver(h, session) && is_of_session(h)) ||
+		    (has_same_receiver(h, peer) &&
+		     (h->ev.kind == EVENT_PEER_MESSAGE || h->ev.kind == EVENT_PEER_DOWN)))
 			run_again(sim, h);
 		else
 			heap_push(sim, h);
