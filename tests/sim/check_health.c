@@ -6,6 +6,7 @@
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "contents.h"
+#include "engine.h"
 #include "model/settings.h"
 
 enum {
@@ -126,6 +127,19 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
+/* Returns 1 if an engine keeps the end of a container of the service from its worker. */
+static int is_end_withheld(const struct sim *sim, const struct service *s)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		for (const struct container *c = host->engine.containers; c; c = c->next) {
+			if (c->state == EXITED && strcmp(c->service, s->meta.id) == 0 &&
+			    engine_withholds(host, c))
+				return 1;
+		}
+	}
+	return 0;
+}
+
 /* What `health` says about roll-outs or copies does not tell that replicas are missing. */
 static void demand_naming(struct sim *sim, struct watched_service *w, const struct service *s,
 			  const struct json *problems)
@@ -139,7 +153,7 @@ static void demand_naming(struct sim *sim, struct watched_service *w, const stru
 		is_named = 1;
 		has_alert |= !problem_has(p, "severity", "notice");
 	}
-	w->unnamed_s = is_named ? 0 : w->unnamed_s + 1;
+	w->unnamed_s = is_named ? 0 : w->unnamed_s + !is_end_withheld(sim, s);
 	if (w->unnamed_s <= NEWS_S && (has_alert || w->calm_s <= patience_s_of(s) + NEWS_S))
 		return;
 	check_tasks_trace(sim);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "engine.h"
 #include "images.h"
 #include "scenario.h"
 #include "check_tasks.h"
@@ -551,6 +552,18 @@ void engine_processes(struct host *host, struct slice lines)
 	ev.processes.living = buf_slice(&living);
 	host_deliver(host, 0, WORKER, &ev);
 	buf_done(&living);
+}
+
+int engine_withholds(const struct host *host, const struct container *c)
+{
+	for (struct map_entry *m = map_first(&host->engine.calls); m; m = map_next(m)) {
+		const struct ecall *call = m->value;
+
+		if (call->hangs && !call->cancelled &&
+		    strstr(arena_str(&host->sim->data, call->request.target), c->id))
+			return 1;
+	}
+	return 0;
 }
 
 int engine_quiet(const struct host *host)
