@@ -83,6 +83,14 @@ static void hurt_disk(struct sim *sim, const char *(*how)(struct disk *d, uint64
 	name = how(&host->store.disk, &offset);
 	if (!name)
 		return;
+	struct disk *d = &host->store.disk;
+
+	/* During a sync, only its own records have that proof. A second scar in the file may hit
+	 * them all, and the damage then equals a torn write. */
+	if (host->store.syncing && d->scar_count == 2 && d->scars[0].inode == d->scars[1].inode) {
+		disk_heal(d);
+		return;
+	}
 	sim->marks[mark]++;
 	sim_trace(sim, "%s: %s of %s at %llu %s", host->name, what, name,
 		  (unsigned long long)offset, mark == MARK_ROT ? "flips" : "is elsewhere");
