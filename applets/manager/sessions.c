@@ -13,6 +13,7 @@
 #include "applets/manager/legacy.h"
 #include "applets/manager/private.h"
 #include "base/mem.h"
+#include "codec/frames.h"
 #include "codec/json.h"
 #include "codec/netmap.h"
 
@@ -224,12 +225,14 @@ static void admit_session(struct step *s, struct agent_session *r, struct ip add
 	const struct leadership *lead = s->m->lead;
 	const struct address other = assignments_session(&lead->assignments, r->node_id);
 	const uint64_t settled_ms = lead->began_ms + RIVAL_WAIT_MS;
+	const bool is_waiting = ip_equal(address, WAITING_ADDRESS);
 
 	r->address = address;
-	if (is_managers_agent(s->m, r) && (!other.id || other.manager != r->at.manager)) {
+	if (!is_waiting && is_managers_agent(s->m, r) &&
+	    (!other.id || other.manager != r->at.manager)) {
 		end_other(s, other);
 		serve_session(s, r);
-	} else if (other.id) {
+	} else if (other.id || is_waiting) {
 		hold_rival(s, r, other, s->ev->now_ms + RIVAL_WAIT_MS);
 	} else if (s->ev->now_ms < settled_ms && has_other_address(&s->m->state, r)) {
 		hold_rival(s, r, other, settled_ms);
@@ -245,7 +248,8 @@ static void let_rival_win(struct step *s)
 
 	if (!winner || winner->until_ms > s->ev->now_ms)
 		return;
-	end_other(s, winner->probed);
+	if (!ip_equal(winner->address, WAITING_ADDRESS))
+		end_other(s, winner->probed);
 	end_session(s, find_session_at(s->m, winner->at), SESSION_RESTART);
 }
 
@@ -423,7 +427,8 @@ static void announce_session(struct step *s, struct agent_session *r, struct ip 
 	char text[IP_TEXT_MAX];
 
 	message.target = slice_of(ip_format(address, text));
-
+	if (ip_equal(address, WAITING_ADDRESS) && state_level(&m->state) < CLONES_LEVEL)
+		return;		/* an older leader would serve it */
 	r->announced = 1;
 	if (m->lead)
 		admit_session(s, r, address);

@@ -17,10 +17,15 @@
 #include <stdint.h>
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/ip.h"
 #include "base/slice.h"
 
 #define TRANSFER_GREETING "SWTR"
 #define CALL_GREETING "SWCL"
+/* Replaces the hello of an agent whose host lacks the node's address; 0.3 refuses it. Its sessions
+ * have WAITING_ADDRESS, from which no host connects. They only learn whether they are a clone's. */
+#define WAITING_GREETING "SWWT"
+#define WAITING_ADDRESS ip_of_v4(UINT32_MAX)
 
 enum {
 	FRAMES_HEAD = 4,

@@ -16,6 +16,16 @@ check "a new worker" sb 2 join --token "$worker" "$(address 1)"
 nodes=$(sb 1 node ls -q)
 check "the old leader refuses a repair" fails "before version 0.4" sb 2 join --token "$worker" "$(address 1)"
 check "  and adds no node" is "$nodes" sb 1 node ls -q
+check "a worker with a named address" sb 3 join --advertise-addr "$(at 13)" --token "$worker" "$(address 1)"
+sb_kill 3
+check "  loses it" move 3 113
+x 3 setsid -f "$SWARMBOX" manager >"$LAB_TMP/log" 2>&1
+check "  and waits" eventually 15 has 'waiting for it' cat "$LAB_TMP/log"
+check "  unserved" always 3 is "$(at 13)" sb 1 node inspect -f '{{.Status.Addr}}' h3
+check "  until it is back" move 3 13
+check "  and works" eventually 15 not has "no manager has answered" sb 3 info
+check "  it leaves" eval 'sb 3 leave && sb 1 node rm --force h3'
+sb_kill 3
 sb_kill 1
 sb_kill 2
 check "the manager is upgraded" start 1

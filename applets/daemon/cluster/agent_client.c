@@ -79,10 +79,11 @@ static void dial_manager(struct agent_client *a)
 {
 	if (a->manager_count == 0)
 		return;
-	if (a->must_wait && a->must_wait(a->handler->context)) {
-		redial_later(a);
-		return;
-	}
+	a->is_waiting = a->must_wait && a->must_wait(a->handler->context);
+	if (a->is_waiting)
+		loop_timer_set(a->loop, &a->wait_timer, loop_now_ms(a->loop) + AGENT_LOOK_MS);
+	else
+		loop_timer_clear(a->loop, &a->wait_timer);
 	a->last = a->caller.port ? a->caller : draw_manager(a);
 	a->caller.port = 0;
 	a->frames = 0;
@@ -91,6 +92,18 @@ static void dial_manager(struct agent_client *a)
 	a->channel->frame = on_manager_frame;
 	a->channel->ended = on_manager_end;
 	channel_dial(a->channel, a->last.address, a->last.port);
+}
+
+static void on_wait_timer(struct loop_timer *t)
+{
+	struct agent_client *a = t->context;
+
+	if (a->must_wait(a->handler->context)) {
+		loop_timer_set(a->loop, t, loop_now_ms(a->loop) + AGENT_LOOK_MS);
+		return;
+	}
+	agent_client_done(a);
+	dial_later(a, 0);
 }
 
 /* The worker reports its load once in each period. The beat waits a little for that report. */
@@ -166,7 +179,8 @@ static int greet_manager(struct agent_client *a, struct slice body)
 				  "managers; if it became one while this node was disconnected, "
 				  "restart this node", channel_peer_name(a->channel));
 	agent_hello_build(hello);
-	channel_send(a->channel, (struct slice){ (char *)hello, AGENT_LEN });
+	channel_send(a->channel, a->is_waiting ? SLICE(WAITING_GREETING) :
+						 (struct slice){ (char *)hello, AGENT_LEN });
 	return 0;
 }
 
@@ -240,11 +254,13 @@ void agent_client_init(struct agent_client *a, struct loop *l,
 void agent_client_wait_while(struct agent_client *a, int (*must_wait)(void *context))
 {
 	a->must_wait = must_wait;
+	a->wait_timer = (struct loop_timer){ .call = on_wait_timer, .context = a };
 }
 
 void agent_client_done(struct agent_client *a)
 {
 	agent_client_flush(a);
+	loop_timer_clear(a->loop, &a->wait_timer);
 	loop_timer_clear(a->loop, &a->timer);
 	if (a->channel)
 		channel_close(a->channel);
@@ -304,7 +320,7 @@ void agent_client_follow(struct agent_client *a, const char *node_id, struct sli
 void agent_client_send(struct agent_client *a, struct slice body)
 {
 	assert(body.len <= SESSION_REPORT_MAX);
-	if (!a->is_up)
+	if (!a->is_up || a->is_waiting)
 		return;
 	channel_send_kind(a->channel, 'M', body);
 	plan_next_beat(a);

@@ -25,6 +25,7 @@ enum {
 	AGENT_MANAGERS_MAX = 32,	/* as PEERS_SET_MAX */
 	AGENT_RETRY_MIN_MS = 100,
 	AGENT_RETRY_MAX_MS = 8000,
+	AGENT_LOOK_MS = 500,		/* between two calls of must_wait */
 	AGENT_PERIOD_MIN_MS = 10,	/* a manager's period and window are limited to these
 					 * values */
 	AGENT_PERIOD_MAX_MS = 60000,
@@ -57,6 +58,8 @@ struct agent_client {		/* all private */
 	const struct channel_config *channels;
 	const char *manager_unit;
 	int (*must_wait)(void *context);	/* of agent_client_wait_while */
+	bool is_waiting;		/* read: its result at the last attempt */
+	struct loop_timer wait_timer;
 	struct rng rng;
 	struct agent_manager managers[AGENT_MANAGERS_MAX];
 	uint32_t manager_count;
@@ -79,7 +82,8 @@ struct agent_client {		/* all private */
 void agent_client_init(struct agent_client *a, struct loop *l,
 		       const struct agent_client_handler *handler,
 		       const struct channel_config *channels, const char *manager_unit);
-/* Makes no attempt while the function returns 1. It gets the handler's context. */
+/* While the function returns 1, connects with WAITING_GREETING and sends no message. Afterwards
+ * replaces that connection, without `down`. The function gets the handler's context. */
 void agent_client_wait_while(struct agent_client *a, int (*must_wait)(void *context));
 /* Sends the queued messages as far as possible without waiting, and closes; no callback. */
 void agent_client_done(struct agent_client *a);

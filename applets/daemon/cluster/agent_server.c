@@ -13,6 +13,7 @@ struct agent_session_end {
 	struct agent_server *agents;
 	struct channel *channel;	/* owned by this struct */
 	uint64_t id;
+	struct ip address;
 	uint32_t period_ms;		/* of the last 'H' */
 	int closing;			/* we are closing it: ignore everything that it sends */
 	int restarting;			/* ignore everything that it sends before it repeats 'R' */
@@ -74,7 +75,7 @@ static void tell_up(const struct agent_session_end *e)
 {
 	const struct agent_server_handler *to = e->agents->handler;
 
-	to->up(to->context, e->id, channel_peer_name(e->channel), channel_peer_address(e->channel));
+	to->up(to->context, e->id, channel_peer_name(e->channel), e->address);
 }
 
 /* Begins the new session: the agent has repeated 'R', so all its earlier messages have arrived. */
@@ -131,7 +132,7 @@ static void on_agent_end(struct channel *c, int err, const struct errmsg *why)
 	a->handler->down(a->handler->context, id, is_silent);
 }
 
-int agent_server_take(struct agent_server *a, struct channel *c)
+int agent_server_take(struct agent_server *a, struct channel *c, struct ip address)
 {
 	char parameters[AGENTS_PARAMETERS];
 	struct agent_session_end *e;
@@ -141,6 +142,7 @@ int agent_server_take(struct agent_server *a, struct channel *c)
 	e = mem_new(sizeof(*e));
 	e->agents = a;
 	e->channel = c;
+	e->address = address;
 	e->id = a->handler->draw(a->handler->context);
 	assert(!find_session_end(a, e->id));
 	(void)map_set(&a->ends, map_id_key(&e->id), e);

@@ -83,7 +83,7 @@ void agent_server_init(struct agent_server *a, struct loop *l,
 void agent_server_done(struct agent_server *a);
 /* Takes over an agent's connection (port_handler.agent). 0: a owns c now. ERR_LIMIT with c->why:
  * AGENTS_MAX are connected, and the caller still owns c. */
-int agent_server_take(struct agent_server *a, struct channel *c);
+int agent_server_take(struct agent_server *a, struct channel *c, struct ip address);
 /* The functions below do nothing if the id is unknown. */
 /* Queues a message of at most AGENTS_MESSAGE_MAX - 1 bytes. If more than CHANNEL_OUT_MAX wait,
  * closes the connection: `down` follows. */

@@ -61,7 +61,10 @@ static void manager_hears(struct own_session *s, struct slice body)
 
 static void on_session_up(void *context)
 {
-	worker_up(context);
+	struct own_session *s = context;
+
+	if (!s->agent.is_waiting)
+		worker_up(s);
 }
 
 static void on_lost_time(struct loop_timer *t)
@@ -83,14 +86,19 @@ static void note_leader_lost(struct own_session *s)
 
 static void on_session_down(void *context)
 {
-	note_leader_lost(context);
-	worker_down(context);
+	struct own_session *s = context;
+
+	note_leader_lost(s);
+	if (!s->agent.is_waiting)
+		worker_down(s);
 }
 
 static void on_session_body(void *context, struct slice body)
 {
 	struct own_session *s = context;
 
+	if (s->agent.is_waiting)
+		worker_up(s);	/* to hear that it is a clone */
 	s->config->node.had_leader = 1;
 	if (s->config->node.lost_ms) {
 		s->config->node.lost_ms = 0;
@@ -107,7 +115,7 @@ static void on_removed(void *context)
 	daemon_removed(s->process);
 }
 
-/* A worker has the address from which it connects, so it must not connect from another one. */
+/* A worker has the address from which it connects, so it must not be served at another one. */
 static int lacks_named_address(void *context)
 {
 	const struct own_session *s = context;

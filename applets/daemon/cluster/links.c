@@ -74,11 +74,11 @@ static int on_manager(void *context, struct channel *c, const struct hello *h)
 
 /* ---- agents on other nodes ---- */
 
-static int on_agent(void *context, struct channel *c)
+static int on_agent(void *context, struct channel *c, struct ip address)
 {
 	struct links *l = context;
 
-	return agent_server_take(&l->agents, c);
+	return agent_server_take(&l->agents, c, address);
 }
 
 static uint64_t draw_session(void *context)

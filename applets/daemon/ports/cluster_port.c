@@ -130,7 +130,7 @@ static int take_manager(struct port_guest *g, const struct hello *h)
 	return err;
 }
 
-static int take_agent(struct port_guest *g)
+static int take_agent(struct port_guest *g, struct ip address)
 {
 	struct cluster_port *p = g->port;
 	struct channel *c = g->channel;
@@ -141,7 +141,7 @@ static int take_agent(struct port_guest *g)
 	if (channel_peer_name(c)[0] == '\0')
 		return errmsg_set(&c->why, ERR_DENIED, "it claims to be a node's agent, but has no "
 				  "certificate");
-	err = p->handler->agent(p->handler->context, c);
+	err = p->handler->agent(p->handler->context, c, address);
 	if (err == 0)
 		guest_free(g);
 	return err;
@@ -199,9 +199,11 @@ static int on_guest_frame(struct channel *c, struct slice body)
 		return take_leaders_call(g->port, c, slice_skip(body, strlen(CALL_GREETING)));
 	if (enrol_parse(body, &request))
 		return take_enrol(g, request);
+	if (slice_is(body, WAITING_GREETING))
+		return take_agent(g, WAITING_ADDRESS);
 	err = agent_hello_parse(body, &version);
 	if (err == 0)
-		return take_agent(g);
+		return take_agent(g, channel_peer_address(c));
 	if (err == ERR_UNSUPPORTED)
 		return hello_refuse(&c->why, "agents", version, AGENT_VERSION);
 	err = hello_parse(body, &h);

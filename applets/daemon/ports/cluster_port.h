@@ -55,7 +55,7 @@ struct cluster_port_handler {
 	 * c->why: the connection is closed and logged, but ERR_EXISTS is not logged.
 	 */
 	int (*manager)(void *context, struct channel *c, const struct hello *h);
-	int (*agent)(void *context, struct channel *c);
+	int (*agent)(void *context, struct channel *c, struct ip address);
 	/* Returns a number for a new request, which no other has or had. */
 	uint64_t (*draw)(void *context);
 	/* A node requests a certificate; answer with cluster_port_enrolled. name: the common name

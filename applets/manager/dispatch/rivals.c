@@ -6,7 +6,6 @@
 #include "base/mem.h"
 
 #define FIRST_PROBE (UINT64_C(1) << 48) /* no user's request for a log gets so high an id */
-enum { CLONES_LEVEL = 3 };
 
 static void probe_session(struct address to, uint64_t id, bool is_clone, struct effects *fx)
 {

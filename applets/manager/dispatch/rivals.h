@@ -3,7 +3,7 @@
  * A second session comes from a host that has rebooted or changed its address, or from a clone.
  * Hardware, names and addresses cannot tell these apart. But an agent has one session at a time: if
  * the first session answers a probe that was sent after the second began, there are two agents.
- * Until then the second waits, and gets nothing.
+ * Until then the second waits, and gets nothing. A session with WAITING_ADDRESS never wins.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
 #define SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
@@ -13,6 +13,7 @@
 #include "step/step.h"
 
 enum {
+	CLONES_LEVEL = 3,
 	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */
 	RIVAL_WAIT_MS = 10000,
 	RIVALS_MAX = 1000, /* each step looks at all; further agents must connect again */

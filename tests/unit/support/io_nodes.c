@@ -62,9 +62,9 @@ static int on_fixture_manager(void *context, struct channel *c, const struct hel
 	return 0;
 }
 
-static int on_fixture_agent(void *context, struct channel *c)
+static int on_fixture_agent(void *context, struct channel *c, struct ip address)
 {
-	return agent_server_take(&((struct manager_end *)context)->agents, c);
+	return agent_server_take(&((struct manager_end *)context)->agents, c, address);
 }
 
 static uint64_t on_draw(void *context)
