@@ -35,7 +35,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 	.name = (label), .places = SETTING_OF_##place, .level = (level_), .type = SETTING_##type_, \
 	.offset = offsetof(struct settings, member)
 #define SETTING_OF_EITHER (SETTING_OF_SERVICE | SETTING_OF_CONTAINER)
-#define SETTING_OF_NODES (SETTING_OF_NODE | SETTING_OF_SWARM)
+#define SETTING_OF_NODES  (SETTING_OF_NODE | SETTING_OF_SWARM)
 #define ROUTES(prefix, level_) \
 	.name = (prefix), .places = SETTING_OF_SERVICE | SETTING_OF_CONTAINER, .level = (level_), \
 	.type = SETTING_ROUTES

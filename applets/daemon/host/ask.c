@@ -14,7 +14,8 @@ int daemon_ask(const char *path, struct arena *a, const struct http_request *req
 {
 	struct api_client client;
 	struct buf body;
-	struct api_client_exchange x = { .request = request, .timeout_ms = timeout_ms,
+	struct api_client_exchange x = { .request = request,
+					 .timeout_ms = timeout_ms,
 					 .body = &body };
 	int err;
 

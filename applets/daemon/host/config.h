@@ -8,10 +8,10 @@
 #include "io/file.h"
 
 /* Defaults of the options. */
-#define DAEMON_DATA_DIR "/var/lib/swarmbox"
-#define DAEMON_RUN_DIR "/run/swarmbox"
-#define DAEMON_DOCKER_SOCKET "/var/run/docker.sock"
-#define DAEMON_READING_SOCKET "/read-only/api.sock"	/* in the runtime folder */
+#define DAEMON_DATA_DIR	      "/var/lib/swarmbox"
+#define DAEMON_RUN_DIR	      "/run/swarmbox"
+#define DAEMON_DOCKER_SOCKET  "/var/run/docker.sock"
+#define DAEMON_READING_SOCKET "/read-only/api.sock" /* in the runtime folder */
 #define DAEMON_ENGINE_HELP \
 	"The container engine's socket, as unix:///PATH; without it, the node's own or the " \
 	"first of Docker, Podman and balenaEngine"
@@ -20,23 +20,23 @@ enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
 
 /* Where the engine's socket comes from (engine_socket.h). */
 enum engine_origin {
-	ORIGIN_NONE,	/* no engine was found yet */
-	ORIGIN_FOUND,	/* the search among the usual sockets */
-	ORIGIN_NODE,	/* the data folder, or the request that creates the node */
-	ORIGIN_OPTION,	/* this process's --engine */
+	ORIGIN_NONE, /* no engine was found yet */
+	ORIGIN_FOUND, /* the search among the usual sockets */
+	ORIGIN_NODE, /* the data folder, or the request that creates the node */
+	ORIGIN_OPTION, /* this process's --engine */
 };
 
 struct daemon_config {
 	char data_dir[FILE_PATH_MAX];
 	char run_dir[FILE_PATH_MAX];
-	char engine_path[FILE_PATH_MAX];	/* the engine's socket */
+	char engine_path[FILE_PATH_MAX]; /* the engine's socket */
 	enum engine_origin engine_origin;
-	char api_path[FILE_PATH_MAX];		/* our own */
+	char api_path[FILE_PATH_MAX]; /* our own */
 	/* "127.0.0.1:2375": an address where the API is also served; "": none. */
 	char api_tcp[IP_TEXT_MAX];
-	const char *tls_files[TLS_FILES];	/* for api_tcp; all NULL: no TLS, only loopback */
-	char record[FILE_PATH_MAX];	/* file for a recording of the manager's input; "": none */
-	int core_dumps;		/* allow core dumps, also after a restart */
+	const char *tls_files[TLS_FILES]; /* for api_tcp; all NULL: no TLS, only loopback */
+	char record[FILE_PATH_MAX]; /* file for a recording of the manager's input; "": none */
+	int core_dumps; /* allow core dumps, also after a restart */
 	/* Receives "ready\n" (also outside a swarm), "locked\n" (the node waits for its unlock key)
 	 * or one line with an error; -1: none. */
 	int ready_fd;
@@ -45,7 +45,7 @@ struct daemon_config {
 	 * without such a request, it waits for one while the data folder contains no node. */
 	struct slice request;
 	int joins;
-	int awaits_repair;	/* `join` has started an existing node: it is "ready" at once */
+	int awaits_repair; /* `join` has started an existing node: it is "ready" at once */
 	/* All below are set by the daemon. create: it creates a new node (as founder if node.begin
 	 * is RAFT_FOUND), and removes it again if it cannot start. */
 	int create;

@@ -9,7 +9,7 @@
 enum { ORDER_TEXT_MAX = JSON_TEXT_MAX };
 
 void recipient_send(const struct recipient *s, const struct session_order *order,
-		       struct effects *fx)
+		    struct effects *fx)
 {
 	struct json_writer w;
 	struct buf text;
@@ -32,7 +32,7 @@ int recipient_follows(const struct state *state, const struct node *node)
 }
 
 int recipient_tell_role(struct assignments *d, struct recipient *s, const struct state *state,
-		    struct effects *fx)
+			struct effects *fx)
 {
 	const struct node *node = state_node(state, s->node_id);
 	const struct cluster *cluster = state_cluster(state);
@@ -56,9 +56,9 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 		return -1;
 	}
 	if (!node || !cluster || !cluster->root_cert)
-		return 0;	/* not written yet: a later change triggers this again */
-	told.wants_holdings = state_level(state) >= VOLUMES_LEVEL &&
-			      node_level(node) >= VOLUMES_LEVEL;
+		return 0; /* not written yet: a later change triggers this again */
+	told.wants_holdings =
+		state_level(state) >= VOLUMES_LEVEL && node_level(node) >= VOLUMES_LEVEL;
 	told.wants_options = state_level(state) >= VOLUME_OPTIONS_LEVEL &&
 			     node_level(node) >= VOLUME_OPTIONS_LEVEL;
 	told.lends_images = state_level(state) >= LENT_LEVEL && node_level(node) >= LENT_LEVEL;
@@ -66,15 +66,18 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	if (state_level(state) >= HEARTBEAT_LEVEL && node_level(node) >= HEARTBEAT_LEVEL &&
 	    settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
-	told.is_autonomous = state_level(state) >= AUTONOMY_LEVEL &&
-			     node_is_autonomous(node, &cluster->spec);
+	told.is_autonomous =
+		state_level(state) >= AUTONOMY_LEVEL && node_is_autonomous(node, &cluster->spec);
 	told.limits_logs = told.lends_images && settings_of_swarm(&cluster->spec).limits_logs;
 	told.follows_manager = recipient_follows(state, node);
-	told.role = authority_role(node, member);
+	told.role = (int)authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&
 		     authority_must_renew(&wanted, node);
-	recipient_send(s, &(struct session_order){ .node = &told,
-		.keyring = netmap_keyring(&d->netmap, state, node, &fx->arena) }, fx);
+	recipient_send(s,
+		       &(struct session_order){
+			       .node = &told,
+			       .keyring = netmap_keyring(&d->netmap, state, node, &fx->arena) },
+		       fx);
 	return 0;
 }
