@@ -10,19 +10,23 @@ TEST(an_images_digests_and_tags_show_its_origin)
 {
 	static const struct {
 		const char *name, *digest;
-		int is_podman;
+		enum image_store store;
 		enum image_origin origin;
 	} cases[] = {
-		{ "shop", "", 0, IMAGE_FIXED },
-		{ "shop", "nginx@sha256:" HEX_B, 0, IMAGE_FIXED },
-		{ "shop@sha256:" HEX_B, "shop@sha256:" HEX_B, 0, IMAGE_FIXED },
-		{ "sha256:" HEX_A, "shop@sha256:" HEX_A, 0, IMAGE_FIXED },
-		{ "docker.io/library/shop:1", "shop@sha256:" HEX_B, 0, IMAGE_PULLED },
-		{ "r.io:5000/shop", "r.io:5000/shop@sha256:" HEX_B, 0, IMAGE_PULLED },
-		{ "shop", "shop@sha256:" HEX_A, 0, IMAGE_UNSURE },
-		{ "shop", "docker.io/library/shop@sha256:" HEX_B, 1, IMAGE_UNSURE },
-		{ "shop", "localhost/shop@sha256:" HEX_B, 1, IMAGE_FIXED },
-		{ "docker.io/library/given", "given@sha256:" HEX_A, 0, IMAGE_FETCHED },
+		{ "shop", "", IMAGE_STORE_DOCKER, IMAGE_FIXED },
+		{ "shop", "nginx@sha256:" HEX_B, IMAGE_STORE_DOCKER, IMAGE_FIXED },
+		{ "shop@sha256:" HEX_B, "shop@sha256:" HEX_B, IMAGE_STORE_DOCKER, IMAGE_FIXED },
+		{ "sha256:" HEX_A, "shop@sha256:" HEX_A, IMAGE_STORE_DOCKER, IMAGE_FIXED },
+		{ "docker.io/library/shop:1", "shop@sha256:" HEX_B, IMAGE_STORE_DOCKER,
+		  IMAGE_PULLED },
+		{ "r.io:5000/shop", "r.io:5000/shop@sha256:" HEX_B, IMAGE_STORE_DOCKER,
+		  IMAGE_PULLED },
+		{ "shop", "shop@sha256:" HEX_A, IMAGE_STORE_DOCKER, IMAGE_UNSURE },
+		{ "shop", "docker.io/library/shop@sha256:" HEX_B, IMAGE_STORE_PODMAN,
+		  IMAGE_UNSURE },
+		{ "shop", "localhost/shop@sha256:" HEX_B, IMAGE_STORE_PODMAN, IMAGE_FIXED },
+		{ "docker.io/library/given", "given@sha256:" HEX_A, IMAGE_STORE_DOCKER,
+		  IMAGE_FETCHED },
 	};
 	struct arena a;
 
@@ -35,9 +39,8 @@ TEST(an_images_digests_and_tags_show_its_origin)
 				     own_tags_reference(&a, own_tags_of_name(&a, "given:latest")),
 				     cases[i].digest);
 
-		CHECK_INT(
-			image_parse(&a, slice_of(about), cases[i].name, cases[i].is_podman).origin,
-			cases[i].origin);
+		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, cases[i].store).origin,
+			  cases[i].origin);
 	}
 	arena_done(&a);
 }
