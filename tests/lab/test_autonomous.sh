@@ -46,7 +46,7 @@ needed "a global service" create till --mode global --network shop -p 8080:80 --
 needed "the manager is paused" sb 1 node update --availability pause h1
 needed "one with a volume" create db --network shop --mount source=data,target=/data \
 	lab/box sh -c 'echo row >>/data/rows; exec httpd -f -h /data'
-needed "one that can move" create free lab/box sleep 9999
+needed "a service that can move" create free lab/box sleep 9999
 needed "the manager is active" sb 1 node update --availability active h1
 check "an ordinary worker stores nothing" is "" files
 needed "the command names the risk" has 'thief.*secrets' \

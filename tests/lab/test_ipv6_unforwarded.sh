@@ -26,7 +26,7 @@ check "  refuses an IPv6 network" fails forwarding d 1 network create --ipv6 own
 check "init" sb 1 init
 check "a network" sb 1 network create -d overlay --ipv6 c
 check "a service" sb 1 service create -d --no-resolve-image --name web --network c lab/box
-check "one that restarts in place" sb 1 service create -d --no-resolve-image --stop-grace-period 0s --name kept --network c \
+check "a task that restarts in place" sb 1 service create -d --no-resolve-image --stop-grace-period 0s --name kept --network c \
 	--container-label swarmbox.restart=in-place lab/box
 for name in web kept; do check "  $name has IPv6" eventually 30 answers $name; done
 check "  no task has failed" not has 'Rejected|Failed' sb 1 service ps web kept

@@ -38,7 +38,7 @@ void autonomous_show(struct scenario *s, char *const *args)
 	}
 	scenario_event(s->sim, "%s has %s, secrets %u, %s", host->name,
 		       host->identity.stored.len ? "a store" : "no store", secrets,
-		       host->identity.store_count ? "written anew" : "untouched");
+		       host->identity.store_count ? "rewritten" : "untouched");
 	host->identity.store_count = 0;
 }
 

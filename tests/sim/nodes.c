@@ -505,7 +505,7 @@ static void note_managers(struct host *host, const struct effect_node *x)
 static void become_clone(struct host *host)
 {
 	if (!host->sim->scenario)
-		sim_fail(host->sim, "%s is taken for a clone, and is none", host->name);
+		sim_fail(host->sim, "%s is wrongly taken for a clone", host->name);
 	scenario_event(host->sim, "%s learns that it is a clone", host->name);
 	host->config.is_clone = 1;
 	host->config.error = "this host is a clone";
