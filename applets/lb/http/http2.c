@@ -436,35 +436,11 @@ static const struct http_stream_kind http2_kind = {
 
 /* ---- connections ---- */
 
-static void *allocate_for_h2(size_t n, void *context)
-{
-	(void)context;
-	return mem_resize(NULL, n);
-}
-
-static void free_for_h2(void *p, void *context)
-{
-	(void)context;
-	mem_free(p);
-}
-
-static void *allocate_zeros_for_h2(size_t count, size_t n, void *context)
-{
-	(void)context;
-	return mem_new(count * n);
-}
-
-static void *resize_for_h2(void *p, size_t n, void *context)
-{
-	(void)context;
-	return mem_resize(p, n);
-}
-
 /* The results of nghttp2 here can only say that it has no memory, and mem.h always has some. */
 static void open_h2_session(struct http2 *h)
 {
-	nghttp2_mem heap = { NULL, allocate_for_h2, free_for_h2, allocate_zeros_for_h2,
-			     resize_for_h2 };
+	nghttp2_mem heap = { &h->config.shared->heap, http2_heap_malloc, http2_heap_free,
+			     http2_heap_calloc, http2_heap_realloc };
 	nghttp2_settings_entry setting = { NGHTTP2_SETTINGS_ENABLE_PUSH, 0 };
 	nghttp2_session_callbacks *calls;
 	nghttp2_option *options;
@@ -539,6 +515,7 @@ void http2_shared_done(struct http2_shared *shared)
 	}
 	shared->spare_count = 0;
 	buf_done(&shared->fields);
+	http2_heap_done(&shared->heap);
 }
 
 int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms)

@@ -12,6 +12,7 @@
  */
 #ifndef SB_APPLETS_LB_HTTP_HTTP2_H
 #define SB_APPLETS_LB_HTTP_HTTP2_H
+#include "applets/lb/http/http2_heap.h"
 #include "applets/lb/http/stream.h"
 
 /* What a client with prior knowledge sends first, as far as it looks like a head of HTTP/1. */
@@ -34,6 +35,7 @@ struct http2_shared {
 	struct http2_stream *spares; /* private, as are the following */
 	uint32_t spare_count;
 	struct buf fields;
+	struct http2_heap heap;
 };
 
 struct http2_config {
