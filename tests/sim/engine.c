@@ -300,7 +300,7 @@ static void answer_call(struct host *host, struct ecall *c)
 }
 
 /* Returns 1 if the call is a stop, and its container has ended and started since. Docker sends the
- * signal at once, and waits only for that run's end. The volume seeds keep their runs unchanged. */
+ * signal at once, and waits only for that run's end. */
 static int is_stop_of_past_run(struct host *host, const struct ecall *c)
 {
 	struct sim *sim = host->sim;
@@ -309,7 +309,7 @@ static int is_stop_of_past_run(struct host *host, const struct ecall *c)
 		if (o->state == RUNNING && o->ended_us > c->asked_us &&
 		    slice_has_prefix(c->request.target,
 				     arena_printf(&sim->data, "/containers/%s/stop", o->id)))
-			return sim->seed <= VOLUME_SEEDS;
+			return 1;
 	}
 	return 0;
 }

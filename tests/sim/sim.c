@@ -142,12 +142,11 @@ static int has_same_receiver(const struct happening *h, const struct happening *
 	return waited && h->host == waited->host && h->run == waited->run;
 }
 
-/* A message of this very moment must not overtake those that have waited. The volume seeds keep
- * their runs unchanged, so there a session's message may. */
+/* A message of this very moment must not overtake those that have waited. */
 void sim_again(struct sim *sim, struct happening *first)
 {
 	struct happening *due = NULL, **last = &due, *next;
-	struct happening *peer = first, *session = sim->seed <= VOLUME_SEEDS ? first : NULL;
+	struct happening *peer = first, *session = first;
 
 	while (session && !is_of_session(session))
 		session = session->next;
