@@ -101,7 +101,7 @@ def print_writes(found, clients, field, what, goals, form="%.0f"):
 def part_writes(systems):
     found = measure_writes(systems, ROUNDS)
     print_writes(found, CLIENTS, "rate", "writes/s, %d clients",
-                 {1: "goal 2.1 x", 16: "goal 3 x", 64: "goal 4.2 x", 256: "goal 3.7 x"})
+                 {1: "goal 2.1 x", 16: "goal 3 x", 64: "goal 8 x", 256: "goal 3.7 x"})
     print_writes(found, CLIENTS, "p50", "  p50 at %d (ms)", {64: "goal 2.5"}, "%.2f")
     print_writes(found, CLIENTS, "p99", "  p99 at %d (ms)", dict.fromkeys(CLIENTS, "goal below etcd's"), "%.2f")
     print_writes(found, CLIENTS, "max", "  longest at %d (ms)", {}, "%.2f")

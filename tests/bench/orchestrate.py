@@ -78,14 +78,14 @@ def service(engine, api, count):
     return took
 
 
-def rss(names):
+def pss(names):
     total = 0
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
             exe = os.readlink("/proc/%s/exe" % pid).rsplit("/", 1)[-1]
             if exe in names:
                 for line in open("/proc/%s/smaps_rollup" % pid):
-                    if line.startswith("Rss:"):
+                    if line.startswith("Pss:"):
                         total += int(line.split()[1])
         except OSError:
             pass
@@ -114,6 +114,8 @@ def main():
     binary, rounds = sys.argv[1], int(sys.argv[2])
     engine = Unix(ENGINE)
     times = {"init": [], "swarm init": []}
+    memory = {"ours": [], "docker": []}
+    before = pss({"dockerd"})
     for _ in range(rounds):
         times["init"].append(init_swarmbox(binary))
         leave_swarmbox(binary)
@@ -121,28 +123,27 @@ def main():
         call(engine, "POST", "/v1.41/swarm/init", {
             "ListenAddr": "127.0.0.1:2399", "AdvertiseAddr": "127.0.0.1"})
         times["swarm init"].append(time.time() - start)
+        memory["docker"].append(pss({"dockerd"}) - before)
         call(engine, "POST", "/v1.41/swarm/leave?force=1")
-    before = rss({"dockerd"})
-    init_swarmbox(binary)
-    time.sleep(1)
-    idle = rss({"swarmbox"})
-    api = Unix(SWARMBOX)
     for count in (1, 20):
         for name in ("direct", "ours", "docker"):
             times[name, count] = []
     for _ in range(rounds):
+        init_swarmbox(binary)
+        time.sleep(1)
+        memory["ours"].append(pss({"swarmbox"}))
+        api = Unix(SWARMBOX)
         for count in (1, 20):
             times["direct", count].append(direct(engine, count))
             times["ours", count].append(service(engine, api, count))
-    leave_swarmbox(binary)
-    call(engine, "POST", "/v1.41/swarm/init", {
-        "ListenAddr": "127.0.0.1:2399", "AdvertiseAddr": "127.0.0.1"})
-    time.sleep(1)
-    swarm = rss({"dockerd"}) - before
-    for _ in range(rounds):
+        leave_swarmbox(binary)
+        call(engine, "POST", "/v1.41/swarm/init", {
+            "ListenAddr": "127.0.0.1:2399", "AdvertiseAddr": "127.0.0.1"})
+        time.sleep(1)
         for count in (1, 20):
             times["docker", count].append(service(engine, engine, count))
-    call(engine, "POST", "/v1.41/swarm/leave?force=1")
+        call(engine, "POST", "/v1.41/swarm/leave?force=1")
+    idle, swarm = median(memory["ours"]), median(memory["docker"])
 
     ms = {k: 1000 * median(v) for k, v in times.items()}
     row("init to ready (ms)", "%.0f" % ms["init"],
@@ -156,7 +157,7 @@ def main():
             ("%.0f" % ms["direct", count], ms["ours", count] / ms["direct", count]),
             "engine's API, one by one", "goal 1.20")
         row("", "", ("%.0f" % ms["docker", count], ms["ours", count] / ms["docker", count]),
-            "docker's swarm mode", "")
+            "docker's swarm mode", "goal 0.80" if count == 20 else "")
 
 
 main()
