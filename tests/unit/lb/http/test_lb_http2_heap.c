@@ -1,4 +1,5 @@
 /* Tests of applets/lb/http/http2_heap.h. */
+#include <string.h>
 #include "applets/lb/http/http2_heap.h"
 #include "base/rng.h"
 #include "unit.h"
