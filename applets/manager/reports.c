@@ -522,9 +522,10 @@ static const char *address_news(struct arena *a, const struct api_manager *manag
 static void keep_name(const struct state *s, struct node *node, const char *name)
 {
 	const char *wanted = node->description.hostname;
-	const struct node *holder = wanted ? state_node_named(s, wanted) : NULL;
+	int is_renamed = name && wanted && strcmp(name, wanted) != 0;
+	const struct node *holder = is_renamed ? state_node_named(s, wanted) : NULL;
 
-	if ((name && holder && strcmp(holder->meta.id, node->meta.id) != 0) ||
+	if ((holder && strcmp(holder->meta.id, node->meta.id) != 0) ||
 	    (wanted && strchr(wanted, '\n')))
 		node->description.hostname = name;
 }

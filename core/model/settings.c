@@ -383,7 +383,8 @@ static struct settings read_all_settings(const struct labels *labels, enum setti
 {
 	struct settings out = { 0 };
 
-	for (const struct setting *s = settings_table; s->name; s++) {
+	/* A node's settings have no defaults, and some loops read those of every node. */
+	for (const struct setting *s = settings_table; place != SETTING_OF_NODE && s->name; s++) {
 		if (s->usual)
 			memcpy((char *)&out + s->offset, &s->usual, sizeof(s->usual));
 		else if (s->usual_text)

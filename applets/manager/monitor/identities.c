@@ -1,6 +1,7 @@
 /* Implements identities.h. */
 #include "applets/manager/monitor/identities.h"
 #include "applets/manager/dispatch/assignments.h"
+#include "base/ascii.h"
 
 static int family_of_manager(const char *text)
 {
@@ -70,6 +71,44 @@ static struct node_finding word_namesake(struct arena *a, const struct node *old
 	return (struct node_finding){ PROBLEM_NOTICE, "namesake", "", old->meta.id, text };
 }
 
+static struct slice folded_node_name(struct arena *a, const struct node *n)
+{
+	char *name = arena_str(a, slice_of(monitor_node_name(n)));
+
+	for (char *c = name; *c; c++)
+		*c = ascii_lower(*c);
+	return slice_of(name);
+}
+
+/* A search by name reads all nodes, so only the names of those that are down are searched for. */
+static void judge_namesakes(const struct api_context *turn,
+			    void (*found)(void *context, const struct node_finding *f),
+			    void *context)
+{
+	const struct state *s = turn->state;
+	struct map down;
+
+	map_init(&down);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e))
+		if (((const struct node *)state_entry(e))->status.state == NODE_DOWN)
+			map_set(&down, folded_node_name(turn->arena, state_entry(e)), e);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && down.count; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (n->status.state != NODE_READY ||
+		    !map_get(&down, folded_node_name(turn->arena, n)))
+			continue;
+		const struct node *old = state_node_named(s, monitor_node_name(n));
+
+		if (!old || old->status.state != NODE_DOWN)
+			continue;
+		const struct node_finding finding = word_namesake(turn->arena, old);
+
+		found(context, &finding);
+	}
+	map_done(&down);
+}
+
 void identities_judge(const struct api_context *turn,
 		      void (*found)(void *context, const struct node_finding *f), void *context)
 {
@@ -85,13 +124,5 @@ void identities_judge(const struct api_context *turn,
 		finding = word_clone(turn->arena, n, rival);
 		found(context, &finding);
 	}
-	for (e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-		const struct node *old = state_node_named(turn->state, monitor_node_name(n));
-
-		if (!old || old->status.state != NODE_DOWN || n->status.state != NODE_READY)
-			continue;
-		finding = word_namesake(turn->arena, old);
-		found(context, &finding);
-	}
+	judge_namesakes(turn, found, context);
 }
