@@ -11,6 +11,7 @@
 #include <time.h>
 #include "applets/manager/private.h"
 #include "base/mem.h"
+#include "model/level.h"
 
 enum {
 	MANAGERS = 3, HOST = 1,		/* the manager that the agents are connected to */
@@ -49,7 +50,10 @@ struct agent_client {
 static struct host hosts[MANAGERS];
 static struct agent_client *agents;
 static uint32_t agent_count = 10000, ready;
-static struct item *first, **last = &first;
+/* As in the daemon's loop, the managers' messages do not wait behind those of the agents. */
+static struct lane_queue {
+	struct item *first, *last;
+} of_agents, of_managers;
 static uint64_t sessions, touched;
 static int watching;
 
@@ -72,11 +76,14 @@ static uint64_t now_us(void)
 static void post_event(uint32_t to, struct event ev)
 {
 	struct item *i = mem_new(sizeof(*i) + event_bytes(&ev));
+	int is_session = ev.kind == EVENT_SESSION_UP || ev.kind == EVENT_SESSION_MESSAGE ||
+			 ev.kind == EVENT_SESSION_DOWN;
+	struct lane_queue *q = is_session ? &of_agents : &of_managers;
 
 	i->to = to;
 	event_copy(&i->ev, &ev, i + 1);
-	*last = i;
-	last = &i->next;
+	*(q->first ? &q->last->next : &q->first) = i;
+	q->last = i;
 }
 
 /* ---- agents ------------------------------------------------------------------- */
@@ -88,7 +95,8 @@ static void report_host(uint32_t host, uint64_t session, const char *name)
 	snprintf(text, sizeof(text), "{\"Description\":{\"Hostname\":\"%s\",\"Platform\":{"
 		 "\"Architecture\":\"x86_64\",\"OS\":\"linux\"},\"Resources\":{\"NanoCPUs\":"
 		 "4000000000,\"MemoryBytes\":8000000000},\"Engine\":{\"EngineVersion\":\"20.10.24"
-		 "\"}},\"Addr\":\"192.0.2.1:2377\",\"NodeMessage\":\"\"}", name);
+		 "\"},\"SwarmboxVersion\":\"bench\",\"SwarmboxLevel\":%d},\"NodeMessage\":\"\"}",
+		 name, LEVEL_OWN);
 	post_event(host, (struct event){ .kind = EVENT_SESSION_MESSAGE,
 					 .session_message = { session, slice_of(text) } });
 }
@@ -292,12 +300,11 @@ static void end_host_turn(uint32_t h)
 
 static void turn_queue(void)
 {
-	for (int n = 0; n < 64 && first; n++) {
-		struct item *i = first;
+	for (int n = 0; n < 64 && (of_managers.first || of_agents.first); n++) {
+		struct lane_queue *q = of_managers.first ? &of_managers : &of_agents;
+		struct item *i = q->first;
 
-		first = i->next;
-		if (!first)
-			last = &first;
+		q->first = i->next;
 		if (!hosts[i->to].dead)
 			step_agent_host(i->to, &i->ev);
 		mem_free(i);
@@ -434,6 +441,7 @@ int main(int argc, char **argv)
 	uint64_t begun, number = agent_count;
 	uint32_t leader;
 
+	setvbuf(stdout, NULL, _IOLBF, 0);
 	check_that(argc < 2 ||
 		   (slice_to_u64(slice_of(argv[1]), AGENTS_MAX, &number) == 0 && number > 0),
 		   "how many agents?");
