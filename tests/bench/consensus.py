@@ -173,7 +173,12 @@ def part_failover(systems):
 
                 undo = system.start
             settle = 0.5 if system.name == "swarmbox" and sig != signal.SIGSTOP else 3
-            found[system.name] = measure_failover(system, rounds, act, undo, settle)
+            if sig == signal.SIGSTOP:
+                # Managers that have seen a pause wait longer the next time, so each round has new ones.
+                found[system.name] = [measure_failover(system, 1, act, undo, settle)[0][0]
+                                      for _ in range(rounds)], None
+            else:
+                found[system.name] = measure_failover(system, rounds, act, undo, settle)
         values = [found.get(n, ((), None)) for n in ("swarmbox", PEER)]
         which = 1 if sig == signal.SIGTERM else 0
         row("leader %s to a write (ms)" % name, *(middle([p[which] for p in v[0]]) for v in values), goal,
