@@ -27,11 +27,11 @@ static int is_reachable_address(const struct node *node, struct ip address)
 
 /* Returns the address at which other nodes reach the node: its agent connects from there, unless an
  * operator has set another address. Not set: not known yet. */
-static struct ip address_of_node(const struct node *node)
+static struct ip address_of_node(const struct node *node, const struct settings *set)
 {
 	struct ip address = IP_ANY_V4;
 
-	if (ip_parse(slice_of(settings_of_node(&node->spec).address), &address) < 0)
+	if (ip_parse(slice_of(set->address), &address) < 0)
 		(void)ip_parse(slice_of(node->status.addr), &address);
 	return address;
 }
@@ -85,7 +85,7 @@ void netmap_list_nodes(const struct state *s, struct netmap *map)
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e), to++) {
 		const struct node *node = state_entry(e);
 		const struct settings set = settings_of_node(&node->spec);
-		const struct ip address = address_of_node(node);
+		const struct ip address = address_of_node(node, &set);
 		struct netmap_node *holder = map_get(&holders, ip_packed(&address));
 
 		to->id = node->meta.id;
