@@ -342,7 +342,7 @@ static void start_agent_host(uint32_t h)
 	WAIT(manager_is_ready(host->manager), "a manager does not get ready");
 }
 
-/* Adds the nodes as if they had enrolled, a hundred in each entry. */
+/* Adds the nodes as if they had joined and then gone down, a hundred in each entry. */
 static void put_nodes(void)
 {
 	for (uint32_t i = 0; i < agent_count;) {
@@ -354,7 +354,8 @@ static void put_nodes(void)
 
 		txn_init(&txn, ev.wall_ns);
 		for (uint32_t n = 0; n < 100 && i < agent_count; n++, i++) {
-			struct node node = { .meta.id = agents[i].node_id };
+			struct node node = { .meta.id = agents[i].node_id,
+					     .status.state = NODE_DOWN };
 
 			txn_put(&txn, OBJECT_NODE, &node);
 		}
