@@ -98,6 +98,26 @@ struct slice slice_trim(struct slice s)
 	return s;
 }
 
+struct slice slice_trim_pasted(struct slice s)
+{
+	static const char *const unseen[] = { "\xef\xbb\xbf", "\xc2\xa0", "\xe2\x80\xaf",
+					      "\xe2\x80\x8b" };
+
+	for (size_t before = 0; before != s.len;) {
+		before = s.len;
+		s = slice_trim(s);
+		for (size_t i = 0; i < sizeof(unseen) / sizeof(*unseen); i++) {
+			size_t n = strlen(unseen[i]);
+
+			if (slice_has_prefix(s, unseen[i]))
+				s = slice_skip(s, n);
+			if (s.len >= n && slice_is(slice_skip(s, s.len - n), unseen[i]))
+				s.len -= n;
+		}
+	}
+	return s;
+}
+
 struct slice slice_word(struct slice *rest)
 {
 	struct slice word = slice_trim(*rest);

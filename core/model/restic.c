@@ -3,7 +3,7 @@
 #include "codec/base64.h"
 #include "model_private.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 static const char *const restic_verbs[] = {
 	"init", "save", "list", "fetch", "prune", "check", NULL
@@ -65,13 +65,14 @@ const char *restic_path(struct arena *a, const struct restic_part *part)
 /* Returns the value without its quotes, and without a comment after a blank. */
 static struct slice bare_restic_value(const char *text)
 {
-	const char *begin = text + strspn(text, " \t");
+	const char *begin = slice_trim_pasted(slice_of(text)).data;
 	const char *quote = *begin == '"' || *begin == '\'' ? strchr(begin + 1, *begin) : NULL;
 	const char *end = quote ? quote : text;
 
-	while (*end && !(strchr(" \t", *end) && end[1] == '#'))
+	while (*end && !(strchr(" \t", *end) && end[1] == '#') &&
+	       !slice_has_prefix(slice_of(end), NO_BREAK_SPACE "#"))
 		end++;
-	const struct slice value = slice_trim((struct slice){ text, (size_t)(end - text) });
+	const struct slice value = slice_trim_pasted((struct slice){ text, (size_t)(end - text) });
 
 	return quote && value.data[value.len - 1] == *quote ?
 		       (struct slice){ value.data + 1, value.len - 2 } :
@@ -81,11 +82,12 @@ static struct slice bare_restic_value(const char *text)
 /* Takes NAME=VALUE, also as a shell or an env file has it. Returns 0 for another line. */
 static int read_restic_variable(struct arena *a, const char *line, struct labels *variables)
 {
-	line += slice_has_prefix(slice_of(line), "export ") ? strlen("export ") : 0;
+	if (slice_has_prefix(slice_of(line), "export"))
+		line = slice_trim_pasted(slice_after(slice_of(line), "export")).data;
 	const struct slice name = { line, strspn(line, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789") };
-	const char *sign = line + name.len + strspn(line + name.len, " \t");
+	const char *sign = slice_trim_pasted(slice_of(line + name.len)).data;
 
-	if (*line < 'A' || *sign != '=')
+	if (!name.len || *line < 'A' || *sign != '=')
 		return 0;
 	*variables = labels_with(a, variables, arena_str(a, name),
 				 arena_str(a, bare_restic_value(sign + 1)));
@@ -101,10 +103,9 @@ int restic_read_lines(struct arena *a, struct slice rest, struct restic_credenti
 	if (slice_find(rest, '\0') < rest.len)
 		return errmsg_set(msg, ERR_INVALID,
 				  "the credentials have a NUL byte: save the file as UTF-8");
-	if (slice_has_prefix(rest, BYTE_ORDER_MARK))
-		rest = slice_after(rest, BYTE_ORDER_MARK);
 	for (int number = 1; rest.len; number++) {
-		const struct slice whole = slice_trim(slice_cut(&rest, '\n'));
+		const char end = slice_find(rest, '\r') + 1 < slice_find(rest, '\n') ? '\r' : '\n';
+		const struct slice whole = slice_trim_pasted(slice_cut(&rest, end));
 		const char *line = arena_str(a, whole);
 
 		if (slice_has_prefix(whole, "-----BEGIN "))
@@ -121,8 +122,8 @@ int restic_read_lines(struct arena *a, struct slice rest, struct restic_credenti
 		if (!block && !strstr(line, " AAAA"))
 			return errmsg_set(msg, ERR_INVALID,
 					  "line %d of the credentials: must be NAME=VALUE with "
-					  "NAME in capitals, a private key, a certificate, or a "
-					  "line of ssh-keyscan",
+					  "NAME in capitals, a private key, a certificate, or for "
+					  "SFTP a line of ssh-keyscan",
 					  number);
 		const char **to = block ? block : &c->known_hosts;
 

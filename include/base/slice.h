@@ -87,6 +87,9 @@ size_t slice_control(struct slice s);
 char slice_cut_shown(struct slice *text);
 /* Removes leading and trailing blanks (space, tab, CR, LF). */
 struct slice slice_trim(struct slice s);
+/* Also removes what editors and web pages add unseen: byte order marks, no-break and zero-width
+ * spaces, in UTF-8. */
+struct slice slice_trim_pasted(struct slice s);
 /*
  * Returns what precedes the first c in *rest, and sets *rest to what follows it. Without a c,
  * returns all of *rest and sets it to {NULL, 0}.

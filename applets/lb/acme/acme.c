@@ -238,12 +238,12 @@ static void read_directory(struct acme *a)
 /* Returns the member "externalAccountBinding" with its comma (RFC 8555 7.3.4), or fails. */
 static const char *bind_external_account(struct acme *a, const char *url)
 {
-	struct slice key = slice_trim(a->binding), id = slice_trim(slice_cut(&key, ':'));
+	struct slice key = a->binding, id = slice_trim_pasted(slice_cut(&key, ':'));
 	const char *name = arena_str(a->arena, id), *head, *payload = public_jwk(a);
 	uint8_t mac[SHA256_LEN];
 	struct buf text, bytes;
 
-	key = slice_trim(key);
+	key = slice_trim_pasted(key);
 	buf_init(&text, REMOTE_BODY_MAX);
 	buf_init(&bytes, REMOTE_BODY_MAX);
 	for (size_t i = 0; i < key.len || i % 4; i++)

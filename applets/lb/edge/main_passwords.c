@@ -91,8 +91,7 @@ static void load_header_file(struct lb_app *app, const char *name)
 
 	buf_init(&text, LB_TEXT_MAX);
 	int err = lb_read_secret(app, name, 0, &text, &why);
-	size_t mark = slice_has_prefix(buf_slice(&text), "\xef\xbb\xbf") ? 3 : 0; /* of UTF-8 */
-	struct slice value = slice_trim(slice_skip(buf_slice(&text), mark));
+	struct slice value = slice_trim_pasted(buf_slice(&text));
 	int is_line = value.len > 0;
 
 	for (size_t i = 0; i < value.len; i++)

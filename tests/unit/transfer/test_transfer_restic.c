@@ -45,6 +45,12 @@ TEST(credentials_are_read_as_people_write_an_env_file)
 	static const char *const cases[][2] = {
 		{ "\xef\xbb\xbfK=v\r\n", "v" },
 		{ "K = v", "v" },
+		{ "# old Mac\rA=1\rK=v\rB=2\n", "v" },
+		{ "A=1\n\ufeffK=v\u200b \u00a0\r", "v" },
+		{ "\u00a0export\u00a0K\u202f=\u00a0'v'\u00a0# pasted", "v" },
+		{ "K='\u00a0v'", "\u00a0v" },
+		{ "K=voil\u00e0", "voil\u00e0" },
+		{ "K=\u00a0", "" },
 		{ "K=v  # old", "v" },
 		{ "K=#v#w", "#v#w" },
 		{ "K='v #w'\t# it's old", "v #w" },
@@ -82,6 +88,8 @@ TEST(a_wrong_destination_or_secret_is_explained_but_not_quoted)
 		{ "s3:https://host:9000/", "", "a host and a bucket" },
 		{ "s3:", "", "a host and a bucket" },
 		{ "/b", "A=1\ns3same", "line 2" },
+		{ "/b", "A=1\r\nB=2\rs3same", "line 3" },
+		{ "/b", "export", "line 1" },
 		{ "/b", "A;B=s3same", "line 1" },
 		{ "/b", "export RESTIC_PASSWORD=s3same", "remove that line" },
 	};
