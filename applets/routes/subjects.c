@@ -22,6 +22,12 @@ int subjects_need_http(const struct lb_settings *s)
 	return strings_have(&s->certificate, ROUTE_ACME) && !s->acme_dns;
 }
 
+int subjects_spare_port(const struct lb_route *r, const struct lb_listen *at)
+{
+	return at->kind == LB_HTTP && r->subjects.count && r->set.acme_dns &&
+	       r->set.redirect != OPTION_NO;
+}
+
 const char *subjects_dns_secret(const struct lb_settings *s)
 {
 	if (!s->acme_dns)

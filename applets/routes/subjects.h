@@ -13,6 +13,8 @@ int subjects_complete(struct lb_route *r, struct errmsg *msg);
 const char *subjects_find(const struct strings *names, const char *host);
 /* Returns 1 if an authority must reach the route at port 80. */
 int subjects_need_http(const struct lb_settings *s);
+/* Returns 1 if the route's port may stay closed: it only redirects, and DNS proves the names. */
+int subjects_spare_port(const struct lb_route *r, const struct lb_listen *at);
 /* Returns the secret or file that acme-dns names, or NULL. */
 const char *subjects_dns_secret(const struct lb_settings *s);
 /* Returns the secret with the default chain of a Traefik router that has subjects, in a; or NULL.

@@ -145,6 +145,11 @@ check "a route with swarmbox's labels" sb 1 service create -d --name shop --repl
 	--label=swarmbox.http.{port=80,host=a.shop.test,certificate=acme,acme-dns=rfc2136:typo} \
 	--label "swarmbox.http.acme-url=https://$ip:14000/dir" lab/box
 check "  names its missing secret early" eventually 15 has 'a.shop.test: acme-dns rfc2136:typo: that secret' health
+check "  until that comes" sb 1 secret create typo "$LAB_TMP/variables"
+check "  and is well-formed" eventually 15 not has typo health
+echo "bare-token" >bare
+check "  a bare token, weeks before the renewal" sb 1 secret rotate typo "$LAB_TMP/bare"
+check "  is named" eventually 70 has 'rfc2136:typo: line 1 of' health
 check "  and changes to a wildcard" sb 1 service update -d \
 	--label-add=swarmbox.http.acme-{dns=rfc2136:knot,domain='*.shop.test'} shop
 check "lego waits" eventually 15 has 'shop.test.*TXT' x 1 knotc -c "$LAB_TMP/knot.conf" zone-read test

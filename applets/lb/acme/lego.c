@@ -80,20 +80,33 @@ static struct labels write_lego_files(const struct acme *a, const struct lego_or
 	return all;
 }
 
+static int read_lego_secret(struct arena *a, struct slice secret, struct restic_credentials *c,
+			    struct strings *options, struct errmsg *msg)
+{
+	if (restic_read_lines(a, secret, c, msg) < 0)
+		return ERR_INVALID;
+	if (*c->known_hosts)
+		return errmsg_set(msg, ERR_INVALID,
+				  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
+	if (words_split(a, slice_of(labels_get(&c->variables, "LEGO_OPTIONS")), options, NULL) < 0)
+		return errmsg_set(msg, ERR_INVALID, "LEGO_OPTIONS: close its quotes");
+	return 0;
+}
+
+int lego_check_secret(struct arena *a, struct slice secret, struct errmsg *msg)
+{
+	return read_lego_secret(a, secret, &(struct restic_credentials){ 0 },
+				&(struct strings){ 0 }, msg);
+}
+
 int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
 		 struct errmsg *msg)
 {
 	struct restic_credentials c;
-	struct strings options;
+	struct strings options = { 0 };
 
-	if (restic_read_lines(a->arena, order->secret, &c, msg) < 0)
+	if (read_lego_secret(a->arena, order->secret, &c, &options, msg) < 0)
 		return ERR_INVALID;
-	if (*c.known_hosts)
-		return errmsg_set(msg, ERR_INVALID,
-				  "the secret must have lines NAME=VALUE: see 'lego dnshelp'");
-	if (words_split(a->arena, slice_of(labels_get(&c.variables, "LEGO_OPTIONS")), &options,
-			NULL) < 0)
-		return errmsg_set(msg, ERR_INVALID, "LEGO_OPTIONS: close its quotes");
 	const char *image = labels_get(&c.variables, "LEGO_IMAGE");
 
 	*lego = (struct lego){

@@ -30,6 +30,8 @@ struct lego_order {
  * quote the secret. */
 int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
 		 struct errmsg *msg);
+/* Returns 0, or the error that lego_prepare would give for this secret. */
+int lego_check_secret(struct arena *a, struct slice secret, struct errmsg *msg);
 /* Takes a line of lego's log. In lego->said, $NAME replaces each hidden value and each longer part
  * of one, and URLs lose their queries. */
 void lego_take_line(struct lego *lego, struct slice line);

@@ -28,7 +28,7 @@
 
 enum {
 	LOOK_SOON_S = 5,	/* while a renewal waits: its record may go, or the leader change */
-	LOOK_LATER_S = 60,	/* while another certificate stands in: it may be replaced */
+	LOOK_LATER_S = 60,	/* a stand-in certificate or a provider's secret may change */
 	LOOK_MAX_S = 3600,	/* the wall clock may jump */
 	WINDOW_S = 6 * 3600,	/* between two questions for it, unless the authority says */
 	WINDOW_MIN_S = 60,	/* RFC 9773, 4.3.2, as is RENEWAL_WAIT_MAX_S */
@@ -62,7 +62,7 @@ struct kept_host {
 	struct acme_window window;
 	int64_t window_due_s;		/* when to ask again */
 	struct renewal renewal;
-	int lacks_secret;		/* of acme-dns: tell that before a renewal is due */
+	struct errmsg secret_fault;	/* of acme-dns: tell that before a renewal is due */
 	int has_record;			/* the renewal was read back from its secret or file */
 };
 
@@ -166,8 +166,12 @@ static int read_dns_secret(struct kept_host *h, struct buf *out)
 	struct keeper *k = h->keeper;
 	int err = read_keeper_secret(k, subjects_dns_secret(h->set), 0, out);
 
-	h->lacks_secret = err < 0;
-	return err < 0 && k->cli ? errmsg_set(&k->why, err, NO_SECRET) : err;
+	if (err == 0)
+		err = lego_check_secret(&k->arena, buf_slice(out), &k->why);
+	else if (k->cli)
+		errmsg_set(&k->why, err, NO_SECRET);
+	h->secret_fault = err < 0 ? k->why : (struct errmsg){ "" };
+	return err;
 }
 
 /* ---- unfinished renewals ---- */
@@ -407,12 +411,15 @@ static int64_t look_after_host(struct kept_host *h)
 		if ((h->has_record || r->attempts) && is_on_leader(h->keeper))
 			remove_stored_renewal(h);
 		mem_wipe(r, sizeof(*r));
-		if (h->cert && h->set->acme_dns && h->lacks_secret && is_on_leader(h->keeper)) {
+		if (h->cert && h->set->acme_dns && h->secret_fault.text[0] &&
+		    is_on_leader(h->keeper)) {
 			helper_problem_set(PROBLEM_RENEWAL, h->name, arena_printf(&h->keeper->arena,
-				"acme-dns %s: " NO_SECRET, h->set->acme_dns));
+				"acme-dns %s: %s", h->set->acme_dns, h->secret_fault.text));
 			return now_s + LOOK_SOON_S;
 		}
 		helper_problem_clear(PROBLEM_RENEWAL, h->name);
+		if (h->set->acme_dns && due_s > now_s + LOOK_LATER_S)
+			due_s = now_s + LOOK_LATER_S;
 		return h->window_due_s > now_s && h->window_due_s < due_s ? h->window_due_s : due_s;
 	}
 	if (h->keeper->ordered == h ||

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
+#include "applets/routes/subjects.h"
 #include "base/mem.h"
 #include "net/firewall.h"
 
@@ -50,7 +50,8 @@ static void add_route_listens(struct plane_record *r, const struct lb_route *rou
 			.is_traefiks = strstr(route->set.name, LABELLED_TRAEFIK) != NULL,
 		};
 
-		add_plane_listen(r, listen, route->set.name);
+		if (!subjects_spare_port(route, at))
+			add_plane_listen(r, listen, route->set.name);
 	}
 }
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
+#include "applets/routes/subjects.h"
 #include "applets/worker/network/host.h"
 #include "base/mem.h"
 
@@ -231,7 +231,8 @@ static void plan_route_checks(struct round_planning *p, const struct netmap *map
 	if (!route_port(route, LB_UDP) &&
 	    !(p->has_traefik && strstr(route->set.name, LABELLED_TRAEFIK))) {
 		for (uint32_t i = 0; i < route->listen_count; i++)
-			plan_listen_check(p, route, &route->listens[i]);
+			if (!subjects_spare_port(route, &route->listens[i]))
+				plan_listen_check(p, route, &route->listens[i]);
 		plan_backend_check(p, map, (uint16_t)route->set.port.value);
 	}
 	route_free(route);

@@ -240,6 +240,20 @@ TEST(a_closed_port_is_named_only_if_this_nodes_lb_should_serve_it)
 	end_rounds();
 }
 
+#define BY_DNS "name=r\\nhost=a.test\\ncertificate=acme\\nacme-dns=p:s"
+
+TEST(a_route_that_proves_its_names_by_dns_needs_no_port_80)
+{
+	begin_rounds(1, 3);
+	answer_of = drop_each_try;
+	data_plane_record(&tried_plane, ROUTE(BY_DNS));
+	CHECK_STR(play_rounds(2), "route_unreached N2\t443\n");
+	CHECK(!strstr(review_ports(UFW_CLOSES_ALL), "80/tcp"));
+	data_plane_record(&tried_plane, ROUTE(BY_DNS "\\nredirect=false"));
+	CHECK(strstr(review_ports(UFW_CLOSES_ALL), "80/tcp"));
+	end_rounds();
+}
+
 TEST(a_silent_node_is_named_instead_of_its_ports)
 {
 	struct mac mac = gateway_mac(HOST(3), 0);
