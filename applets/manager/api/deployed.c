@@ -5,7 +5,8 @@
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
-#include "applets/routes/route.h"
+#include "applets/routes/keyring.h"
+#include "applets/routes/subjects.h"
 #include "applets/routes/traefik/labels.h"
 #include "model/lineage.h"
 #include "model/payload.h"
@@ -213,6 +214,42 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 	return all;
 }
 
+static void warn_of_missing_secret(struct call *c, const struct state *after,
+				   const struct service *s, const char *name)
+{
+	if (name && !state_find_name(after, OBJECT_SECRET, name))
+		warnings_add(c,
+			     "service %s: a route needs the secret %s: "
+			     "create it, or use its full name from 'swarmbox secret ls'",
+			     s->spec.name, name);
+}
+
+/* Names the secrets that a served route lacks, and the hosts that no request can match. */
+static void warn_of_dead_route(struct call *c, const struct state *after, const struct service *s,
+			       const char *text)
+{
+	struct lb_route *r;
+	struct buf names;
+
+	if (route_parse(text, &r, NULL) < 0)
+		return;
+	for (uint32_t i = 0; i < r->set.host.count; i++)
+		if (slice_is(slice_of(strrchr(r->set.host.items[i], '.')), "."))
+			warnings_add(c,
+				     "service %s: no request matches \"%s\": remove its last dot",
+				     s->spec.name, r->set.host.items[i]);
+	if (r->subjects.count) {
+		warn_of_missing_secret(c, after, s, subjects_dns_secret(&r->set));
+		r->set.certificate.count = 0; /* the leader will create those secrets */
+	}
+	buf_init(&names, KEYRING_MAX);
+	keyring_names(r, &names);
+	for (struct slice rest = buf_slice(&names); rest.len;)
+		warn_of_missing_secret(c, after, s, arena_str(&r->arena, slice_cut(&rest, '\n')));
+	buf_done(&names);
+	route_free(r);
+}
+
 /* A deploy that changes nothing else takes no turn, so the service keeps its version. */
 static void take_settled_claims(const struct call *c, const struct claims *all, struct service *s)
 {
@@ -249,6 +286,12 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 		else if (affects_others && s->has_traefik_routes &&
 			 !(changed && slice_is(e->key, changed->meta.id)))
 			warn_of_lost_routes(c, s, shared);
+	}
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct claimant *by = &all->items[i];
+
+		for (uint32_t k = 0; by->is_deployed && k < by->served.count; k++)
+			warn_of_dead_route(c, after, by->service, by->served.items[k]);
 	}
 	warnings_add_all(c, NULL, &notes);
 	return all;

@@ -326,6 +326,13 @@ static void judge_service_claims(struct settling *x, struct claim *begin, const 
 					       "stack had: to take them over, deploy it again",
 					       begin->name));
 	}
+	if (x->is_exclusive && begin->by->is_deployed && !has_owner && *begin->route &&
+	    !begin->is_left && find_stored_turn(begin->by->service, begin->name) == WAITING)
+		add_claim_finding(x, begin, begin, CLAIMS_NOTE,
+				  arena_printf(x->arena,
+					       "takes over %.253s from another stack, "
+					       "which cannot take it back by a deploy",
+					       begin->name));
 	if (begin->by->is_deployed)
 		begin->by->claims = labels_with(
 			x->arena, &begin->by->claims, begin->name,

@@ -596,3 +596,32 @@ TEST(buffering_works_or_the_deploy_names_its_limit)
 	CHECK(find_claimed_pool("a", "/")->route->set.buffer);
 	CHECK(strstr(deploy_claiming("web", BUFFERING("2000000")), "up to 1 MiB"));
 }
+
+TEST(the_deploy_that_takes_a_host_over_says_so)
+{
+	begin_claims_swarm(3, EXCLUSIVE);
+	CHECK(!strstr(deploy_claiming("prod", HOST("shop.test")), "takes over"));
+	deploy_claiming("copy", HOST("shop.test"));
+	CHECK(!strstr(deploy_claiming("copy", HOST("shop.test")), "takes over"));
+	remove_claiming("prod");
+	CHECK(strstr(deploy_claiming("copy", HOST("shop.test")), "copy takes over shop.test"));
+	CHECK(!strstr(deploy_claiming("copy", HOST("shop.test")), "takes over"));
+}
+
+TEST(a_deploy_names_what_keeps_its_route_from_working)
+{
+	static const char *const routes[] = {
+		HOST("a.test") OWN("request-header-secret", "X-Key: key"),
+		HOST("a.test") OWN("basic-auth", "key"),
+		HOST("a.test") OWN("certificate", "key"),
+		HOST("a.test") OWN("certificate", "acme") OWN("acme-dns", "p:key"),
+	};
+
+	begin_claims_swarm(3, EXCLUSIVE);
+	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
+		CHECK(strstr(deploy_claiming("prod", routes[i]), "needs the secret key:"));
+	api_fake_call(&fake, "POST", "/secrets/create", JSON("{'Name':'key','Data':'eA=='}"));
+	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
+		CHECK(!strstr(deploy_claiming("prod", routes[i]), "needs the secret"));
+	CHECK(strstr(deploy_claiming("prod", RULE("Host(`a.test.`)")), "remove its last dot"));
+}
