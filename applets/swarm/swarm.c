@@ -5,6 +5,7 @@
 #include "applets/swarm/swarm.h"
 #include "model/level.h"
 #include "model/node.h"
+#include "model/settings.h"
 
 /* Longer than a node waits for other managers and for its engine (manager/leaving.h). */
 enum { LEAVE_ANSWER_MS = 90000 };
@@ -70,6 +71,17 @@ static void print_level(struct buf *out, const struct json *cluster)
 	arena_done(&a);
 }
 
+/* An update replaces such a list as a whole, so its user needs the present one. */
+static void print_list_setting(struct buf *out, const struct json *swarm, const char *title,
+			       const char *key)
+{
+	const struct json *spec = json_get(json_get(swarm, "Cluster"), "Spec");
+	struct slice list = member_text(json_get(spec, "Labels"), key);
+
+	if (list.len)
+		buf_printf(out, "  %s: %.*s\n", title, SLICE_ARGS(list));
+}
+
 static void put_swarm(struct buf *out, const struct json *swarm)
 {
 	int is_manager = json_is_true(json_get(swarm, "ControlAvailable"));
@@ -91,6 +103,9 @@ static void put_swarm(struct buf *out, const struct json *swarm)
 			member_number(swarm, "Managers"), member_number(swarm, "Nodes"));
 	if (is_manager)
 		print_level(out, json_get(swarm, "Cluster"));
+	print_list_setting(out, swarm, "Route Defaults", ROUTE_DEFAULTS_LABEL);
+	print_list_setting(out, swarm, "Traefik Configs", TRAEFIK_CONFIG_LABEL);
+	print_list_setting(out, swarm, "Traefik ACME", TRAEFIK_ACME_LABEL);
 	buf_printf(out, "  Node Address: %.*s\n", SLICE_ARGS(member_text(swarm, "NodeAddr")));
 	print_managers(out, json_get(swarm, "RemoteManagers"));
 }

@@ -13,11 +13,22 @@ static void add_flag_label(struct arena *a, struct labels *labels, const char *k
 		*labels = labels_with(a, labels, key, given == OPTION_YES ? "true" : "");
 }
 
+/* Joins the values of a repeated option with commas. */
+static void add_list_label(struct arena *a, struct labels *labels, const char *key,
+			   const struct strings *given)
+{
+	const char *all = "";
+
+	for (uint32_t i = 0; i < given->count; i++)
+		all = arena_printf(a, "%s%s%s", all, *all ? "," : "", given->items[i]);
+	if (given->count)
+		*labels = labels_with(a, labels, key, all);
+}
+
 struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 {
 	static const char *const keys[] = { NOTIFY_LABEL, WEB_ADDRESS_LABEL, WEB_CERT_LABEL,
-					    WEB_NAME_LABEL, TRAEFIK_CERT_LABEL,
-					    TRAEFIK_CONFIG_LABEL, TRAEFIK_ACME_LABEL };
+					    WEB_NAME_LABEL, TRAEFIK_CERT_LABEL };
 	struct labels labels = { NULL, 0 };
 
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
@@ -37,8 +48,9 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->traefik_labels.given)
 		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
 			s->traefik_labels.value == TRAEFIK_LABELS_IGNORE ? "ignore" : "");
-	if (s->route_defaults)
-		labels = labels_with(a, &labels, ROUTE_DEFAULTS_LABEL, s->route_defaults);
+	add_list_label(a, &labels, ROUTE_DEFAULTS_LABEL, &s->route_defaults);
+	add_list_label(a, &labels, TRAEFIK_CONFIG_LABEL, &s->traefik_configs);
+	add_list_label(a, &labels, TRAEFIK_ACME_LABEL, &s->traefik_acme);
 	add_flag_label(a, &labels, EXCLUSIVE_HOSTS_LABEL, s->has_exclusive_hosts);
 	add_flag_label(a, &labels, FOLLOW_MANAGER_LABEL, s->follows_manager);
 	add_flag_label(a, &labels, IPV6_LABEL, s->is_ipv6_open);

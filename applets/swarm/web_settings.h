@@ -8,11 +8,11 @@
 enum { WEB_SETTINGS_MAX = 19 };
 
 struct web_settings {
-	const char *texts[7];
+	const char *texts[5];
 	int is_on, is_ipv6_open, is_ingress_open, is_routable, prunes_images;
 	int limits_logs;
 	struct option_number notify_format;	/* enum notify_format */
-	const char *route_defaults;
+	struct strings route_defaults, traefik_configs, traefik_acme;
 	int has_exclusive_hosts;
 	int follows_manager;
 	struct option_number short_names;	/* enum short_names */
@@ -49,19 +49,20 @@ extern const char *const web_settings_traefik_labels[];
 	  offsetof(type, web.prunes_images), NULL }, \
 	{ "routable", 0, OPTION_FLAG, NULL, NULL, "Other hosts may route to tasks' addresses", \
 	  offsetof(type, web.is_routable), NULL }, \
-	{ "route-defaults", 0, OPTION_STRING, "KEY=VALUE,...", NULL, \
+	{ "route-defaults", 0, OPTION_LIST, "KEY=VALUE,...", NULL, \
 	  "For all routes: trust, accept-proxy, send-proxy, access-log, *-timeout", \
 	  offsetof(type, web.route_defaults), NULL }, \
 	{ "short-names", 0, OPTION_CHOICE, NULL, "forward", \
 	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \
 	  offsetof(type, web.short_names), web_settings_short_names }, \
-	{ "traefik-acme", 0, OPTION_STRING, "KEY=VALUE,...", NULL, \
+	{ "traefik-acme", 0, OPTION_LIST, "KEY=VALUE,...", NULL, \
 	  "The authority of Traefik's routers: url, email, eab, profile, dns, domain", \
-	  offsetof(type, web.texts[6]), NULL }, \
+	  offsetof(type, web.traefik_acme), NULL }, \
 	{ "traefik-cert", 0, OPTION_STRING, "SECRET|acme", NULL, \
 	  "The default certificate of Traefik's routers", offsetof(type, web.texts[4]), NULL }, \
-	{ "traefik-config", 0, OPTION_STRING, "CONFIG,...", NULL, \
-	  "Traefik's files with the middlewares NAME@file", offsetof(type, web.texts[5]), NULL }, \
+	{ "traefik-config", 0, OPTION_LIST, "CONFIG,...", NULL, \
+	  "Traefik's files with the middlewares NAME@file", \
+	  offsetof(type, web.traefik_configs), NULL }, \
 	{ "traefik-labels", 0, OPTION_CHOICE, NULL, "follow", \
 	  "Whether lb serves Traefik's labels, unless Traefik itself runs as a service", \
 	  offsetof(type, web.traefik_labels), web_settings_traefik_labels }, \

@@ -32,6 +32,7 @@ check "  again" eventually 20 is staging takers 1 router.test
 
 check "buffering adds a length" has '^Content-Length: 5.$' ask 1 router.test -H 'Transfer-Encoding: chunked' -d hello
 check "defaults" sb 1 swarm update --route-defaults trust=0.0.0.0/0,::/0,response-timeout=5s,access-log=json
+check "  which info shows" has 'Route Defaults: trust=.*,access-log=json$' sb 1 info
 check "  let a router trust a proxy" eventually 10 has 'X-Real-IP: 203.0.113.9' ask 2 router.test -H 'X-Forwarded-For: 203.0.113.9'
 check "  limit its time" has backend_timeout ask 2 'router.test/sleep?50'
 check "  and log" eventually 10 has backend_timeout x 2 cat /run/swarmbox/netmap.json.access
@@ -43,7 +44,7 @@ check "a router's header from a secret" label staging_web 'swarmbox.http.request
 check "  closes it while that is missing" eventually 10 has no_protection ask 1 router.test
 check "  which health says" has 'no header: secret token does not exist' health
 for verb in create rotate; do
-	echo "by-$verb" >"$LAB_TMP/token"
+	printf '\xef\xbb\xbf\xc2\xa0%s\r\n' "by-$verb" >"$LAB_TMP/token"
 	check "  secret $verb" sb 1 secret $verb token "$LAB_TMP/token"
 	check "  sets it" eventually 20 has "^X-Token: by-$verb" ask 1 router.test
 done

@@ -91,6 +91,19 @@ TEST(an_update_of_the_swarm_changes_what_is_given_and_nothing_else)
 	cli_fake_done(&f);
 }
 
+TEST(a_repeated_list_of_settings_adds_up)
+{
+	struct cli_fake f;
+
+	run_with_secret(&f, swarm_commands, "update --route-defaults a=1 --route-defaults b=2 "
+		"--traefik-acme c=3 --traefik-acme d=4 --traefik-config e --traefik-config f",
+		swarm, NULL);
+	CHECK(strstr(buf_str(&f.log), "route-defaults\":\"a=1,b=2\""));
+	CHECK(strstr(buf_str(&f.log), "traefik-acme\":\"c=3,d=4\""));
+	CHECK(strstr(buf_str(&f.log), "traefik-config\":\"e,f\""));
+	cli_fake_done(&f);
+}
+
 TEST(autolock_tells_the_key_when_it_is_switched_on)
 {
 	struct cli_fake f;
