@@ -49,7 +49,7 @@ struct agent_client {
 
 static struct host hosts[MANAGERS];
 static struct agent_client *agents;
-static uint32_t agent_count = 10000, ready;
+static uint32_t agent_count = 1000, ready;
 /* As in the daemon's loop, the managers' messages do not wait behind those of the agents. */
 static struct lane_queue {
 	struct item *first, *last;
