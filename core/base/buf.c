@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/word.h"
 
-enum { BUF_FIRST = 256, BUF_PRINTF_MAX = 4096 };
+enum { BUF_FIRST = 256, BUF_PRINTF_USUAL = 512 };
 
 void buf_init(struct buf *b, size_t max)
 {
@@ -116,7 +116,7 @@ void buf_add_uint(struct buf *b, unsigned n, uint64_t value)
 
 void buf_printf(struct buf *b, const char *format, ...)
 {
-	char text[BUF_PRINTF_MAX];
+	char text[BUF_PRINTF_USUAL], *all;
 	va_list args;
 	int n;
 
@@ -124,7 +124,18 @@ void buf_printf(struct buf *b, const char *format, ...)
 	n = vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	assert(n >= 0);
-	buf_add(b, text, (size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1);
+	if ((size_t)n < sizeof(text)) {
+		buf_add(b, text, (size_t)n);
+		return;
+	}
+	/* Not straight into the buffer: it may move, and an argument may point into it. */
+	all = mem_new((size_t)n + 1);
+	va_start(args, format);
+	vsnprintf(all, (size_t)n + 1, format, args);
+	va_end(args);
+	buf_add(b, all, (size_t)n);
+	mem_wipe(all, (size_t)n);
+	mem_free(all);
 }
 
 char *buf_reserve(struct buf *b, size_t n)

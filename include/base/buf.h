@@ -31,7 +31,7 @@ void buf_add_char(struct buf *b, char c);
 void buf_add_u64(struct buf *b, uint64_t value);	/* in decimal */
 void buf_add_i64(struct buf *b, int64_t value);		/* in decimal */
 void buf_add_uint(struct buf *b, unsigned n, uint64_t value);	/* n <= 8 bytes, little endian */
-/* Appends text (printf rules). Cuts it at 4096 bytes. */
+/* Appends text (printf rules). */
 void buf_printf(struct buf *b, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Makes room for n more bytes and returns data + len, or NULL if max forbids it (`failed` is

@@ -29,6 +29,7 @@ for i in 1 2; do
 	[[ ${LAB_ENGINE:-} = *podman* ]] || check "and so are events" is "$id overlay" events $i
 done
 check "events can be a JSON sequence" has $'^\x1e\\{' ask 2 "/events?since=1&until=$(date +%s.%N)" -H 'Accept: application/jsonl;q=0.5, application/json-seq'
+check "the end of a long query counts" has '"ServiceStatus"' ask 1 "/services?a=$(printf %070000d 0)&status=true"
 check "a network counts its addresses" has '"10.*/24":\{"IPsInUse":6,"DynamicIPsAvailable":250\}' ask 1 /v1.52/networks/an
 check "a local network keeps its name" eval 'api 1 network create dup && fails "already exists" api 1 network create -d overlay dup'
 

@@ -145,7 +145,12 @@ TEST(buf_fails_once_and_keeps_its_content)
 	buf_done(&b);
 	buf_init(&b, 10000);
 	buf_printf(&b, "%*s", 5000, "x");
-	CHECK_INT(b.len, 4095);
+	CHECK_INT(b.len, 5000);
+	buf_printf(&b, "%s", buf_str(&b));
+	CHECK(b.len == 10000 && b.data[4999] == 'x' && b.data[9999] == 'x');
+	buf_reset(&b);
+	buf_printf(&b, "%*s", 10001, "x");
+	CHECK_INT(b.failed, ERR_LIMIT);
 	buf_done(&b);
 }
 
