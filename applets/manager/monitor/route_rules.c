@@ -126,6 +126,17 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 			 "guard", arena_printf(a, "service %s: %s", s->spec.name, idle));
 }
 
+static int has_live_traefik(const struct state *state)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (labelled_runs_traefik(&s->spec) && !labelled_is_retired(s))
+			return 1;
+	}
+	return 0;
+}
+
 void route_rules_judge(struct call *c, const struct volume_rules *r, const char **object)
 {
 	const struct state *state = c->turn->state;
@@ -133,14 +144,17 @@ void route_rules_judge(struct call *c, const struct volume_rules *r, const char 
 	const struct service *traefik = routing_find_traefik(state, NULL);
 	int is_ignoring = settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
 			  TRAEFIK_LABELS_IGNORE;
+	int has_traefik = has_live_traefik(state);
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const struct port_config *p = s->endpoint.ports.items;
+		/* A Traefik at other ports also serves the routers that lb does not take. */
+		int is_left = traefik || is_ignoring ||
+			      (has_traefik && !traefik_labels_need_ingress(&s->spec));
 
 		*object = s->meta.id;
-		judge_routes(r, s, claims_find(all, s->meta.id),
-			     traefik || is_ignoring ? NULL : deployed_shared(c));
+		judge_routes(r, s, claims_find(all, s->meta.id), is_left ? NULL : deployed_shared(c));
 		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 			if (p[i].publish_mode == PUBLISH_HOST &&
 			    claims_has_port(&all->ports, &p[i]))
