@@ -4,6 +4,7 @@
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
 #include "applets/routes/keyring.h"
+#include "applets/routes/traefik/labels.h"
 #include "model/payload.h"
 #include "model/settings.h"
 #include "model/version.h"
