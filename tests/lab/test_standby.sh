@@ -46,6 +46,26 @@ check "  keeps lb" route
 check "  and the others" eval 'start 1 && is "$before" pids lb dns standby'
 
 before=$(pids dns standby)
+# As Traefik does: the services, and then the tasks of each.
+ask_through_stop() {
+	x 1 python3 - "$(daemon 1)" <<-END
+		import http.client, os, signal, socket, sys
+		api = http.client.HTTPConnection("d")
+		api.auto_open, api.sock = False, socket.socket(socket.AF_UNIX)
+		api.sock.connect("/run/swarmbox/docker.sock")
+		for path in ["/services"] + ["/tasks"] * 20:
+		    api.request("GET", path)
+		    answer = api.getresponse()
+		    assert answer.read() and answer.status == 200
+		    if path == "/services":
+		        os.kill(int(sys.argv[1]), signal.SIGTERM)
+	END
+}
+if [ -n "${SLOW:-}" ]; then
+	check "a stop lets a client finish its questions" ask_through_stop
+	check "  and ends the daemon" eventually 10 has_no_daemon
+	check "  which starts again" start 1
+fi
 check "an explicit stop" end_daemon TERM
 check "  closes lb's port" eventually 5 exits 7 route
 check "  commands say so" fails "cannot reach the manager" sb 1 service ls

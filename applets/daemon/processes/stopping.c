@@ -24,6 +24,8 @@ enum {
 	DISMISSED_MS = 5000,
 	VACATED_MS = 30000,
 	SHUTDOWN_LOOK_MS = 20,
+	LULL_MS = 200, /* without a request: no client is within a series of them */
+	LULL_WAIT_MS = 1000,
 };
 
 static void finish_stopping(struct stopping *s)
@@ -32,6 +34,35 @@ static void finish_stopping(struct stopping *s)
 	s->phase = STOPPING_DONE;
 	s->process->restart = 0;
 	daemon_stop(s->process);
+}
+
+static void on_lull_time(struct loop_timer *t)
+{
+	struct stopping *s = t->context;
+	uint64_t now_ms = clock_now_ms();
+	uint64_t lull_ms = api_server_asked_ms(s->process->server) + LULL_MS;
+
+	if (now_ms < lull_ms && now_ms < s->until_ms) {
+		loop_timer_set(s->loop, t, lull_ms);
+		return;
+	}
+	if (now_ms >= lull_ms)
+		api_server_hold(s->process->server); /* or an idle client would begin a series */
+	finish_stopping(s);
+}
+
+/* Traefik drops its routes if it gets the list of services, but then no tasks. So a daemon that
+ * leaves its clients to the standby stops between their series of requests. */
+static void finish_in_lull(struct stopping *s)
+{
+	if (s->reason != STOP_ASKED || !s->queue->began || !s->node->is_manager) {
+		finish_stopping(s);
+		return;
+	}
+	s->phase = STOPPING_TELLS;
+	s->until_ms = clock_now_ms() + LULL_WAIT_MS;
+	s->timer.call = on_lull_time;
+	on_lull_time(&s->timer);
 }
 
 static bool is_stop_noted(const struct stopping *s)
@@ -67,7 +98,7 @@ static void on_shutdown_time(struct loop_timer *t)
 
 	if (now_ms >= s->began_ms + (is_shutdown ? VACATED_MS : NOTED_MS) ||
 	    (is_shutdown ? is_host_vacated(s, now_ms) : is_stop_noted(s)))
-		finish_stopping(s);
+		finish_in_lull(s);
 	else
 		loop_timer_set(s->loop, t, now_ms + SHUTDOWN_LOOK_MS);
 }
@@ -94,7 +125,7 @@ static void tell_exit_reason(struct stopping *s)
 {
 	s->program->told.exit_reason = choose_exit_reason(s);
 	if (s->program->told.exit_reason == EXIT_REASON_NONE) {
-		finish_stopping(s);
+		finish_in_lull(s);
 		return;
 	}
 	if (s->reason == STOP_SHUTDOWN)

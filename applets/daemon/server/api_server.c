@@ -252,12 +252,18 @@ uint64_t api_server_draw(struct api_server *s)
 	return ++s->last_id;
 }
 
+uint64_t api_server_asked_ms(const struct api_server *s)
+{
+	return s->asked_ms;
+}
+
 static void hand_over_request(struct server_connection *c, struct http_serve_event *ev)
 {
 	struct api_server *s = c->server;
 
 	if (c->origin == SERVER_READING)
 		ev->head.target = reading_target(ev->head.target);
+	s->asked_ms = loop_now_ms(s->loop);
 	c->id = api_server_draw(s);
 	map_set(&s->requests, map_id_key(&c->id), c);
 	s->handler->request(s->handler->context, c->id, &ev->head, ev->body);
