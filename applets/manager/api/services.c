@@ -57,7 +57,8 @@ static void count_resting(const struct state *state, const struct service *s,
 		} else {
 			/* A global service is due where its task has failed for good, too. */
 			n->due += node && node->spec.availability == AVAILABILITY_ACTIVE &&
-				  !task_is_active(t) && task_ended_by_itself(t);
+				  node->status.state != NODE_DOWN && !task_is_active(t) &&
+				  task_ended_by_itself(t);
 			continue;
 		}
 		n->due -= n->due &&
