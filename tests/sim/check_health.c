@@ -127,13 +127,13 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
-/* Returns 1 if an engine keeps the end of a container of the service from its worker. */
+/* Returns 1 if an engine keeps the end or pause of a service's container from its worker. */
 static int is_end_withheld(const struct sim *sim, const struct service *s)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->engine.containers; c; c = c->next) {
-			if (c->state == EXITED && strcmp(c->service, s->meta.id) == 0 &&
-			    engine_withholds(host, c))
+			if ((c->state == EXITED || c->is_paused) &&
+			    strcmp(c->service, s->meta.id) == 0 && engine_withholds(host, c))
 				return 1;
 		}
 	}

@@ -651,6 +651,12 @@ const char *disk_misdirect(struct disk *d, uint64_t *offset)
 	return from->name;
 }
 
+void disk_settle_damaged(struct disk *d)
+{
+	for (int i = 0; i < d->scar_count; i++)
+		settle_inode(d->scars[i].inode);
+}
+
 void disk_heal(struct disk *d)
 {
 	for (int i = d->scar_count; i-- > 0;) {

@@ -93,6 +93,8 @@ void disk_copy(const struct disk *d, struct disk_image *image);
 /* Restores the disk from the copy. The process has ended. */
 void disk_set_back(struct disk *d, const struct disk_image *image);
 void disk_image_done(struct disk_image *image);
+/* Writes back the cache of the files with the last damage. */
+void disk_settle_damaged(struct disk *d);
 /* Repairs the last damage, like restoring the folder from an earlier copy. */
 void disk_heal(struct disk *d);
 #endif

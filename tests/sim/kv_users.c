@@ -239,11 +239,13 @@ static void kv_user_acts(struct sim *sim, struct happening *h)
 {
 	uint64_t what = rng_below(&sim->rng, 20);
 	int key = (int)rng_below(&sim->rng, KV_KEYS);
+	/* A host may stay switched off for a minute; haste for so long would use up the steps. */
+	uint64_t calm_us = sim->now_us < sim->kv.whole_us + 20 * SECOND ? 10 * MS : 100 * MS;
 
 	(void)h;
 	if (sim->kv.over)
 		return;
-	sim_at(sim, sim_between(sim, 200, 2 * (sim->faults ? sim->plan.kv_us : 10 * MS)),
+	sim_at(sim, sim_between(sim, 200, 2 * (sim->faults ? sim->plan.kv_us : calm_us)),
 	       kv_user_acts, NULL);
 	if (what < 10)
 		put_key(sim, key);

@@ -163,6 +163,9 @@ static void end_sim_sync(struct host *host)
 	struct storage *s = &host->store.storage;
 
 	storage_sync_end(s, wal_flush(&s->wal));
+	/* As for damage after a sync: without that sync's mark, it would equal a torn write. */
+	if (host->damaged == ROTTEN)
+		disk_settle_damaged(&host->store.disk);
 	if (!host_died(host) && host->busy)
 		host_idle(host);
 }
