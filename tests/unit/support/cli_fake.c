@@ -109,7 +109,7 @@ void cli_fake_init(struct cli_fake *f, const struct fake_answer *answers)
 	arena_init(&f->arena);
 	buf_init(&f->out, 1 << 20);
 	buf_init(&f->err, 1 << 20);
-	buf_init(&f->log, 1 << 20);
+	buf_init(&f->log, 8 << 20);
 	f->answers = answers;
 	f->cli = (struct cli){ .arena = &f->arena, .host = "unix:///x.sock", .world = f,
 		.exchange = fake_exchange, .write = fake_write, .now_ms = fake_now_ms,
