@@ -12,17 +12,15 @@ enum { LINE_MAX_BYTES = 4096 };
 
 void cli_printf(struct cli *cli, int to, const char *format, ...)
 {
-	char text[LINE_MAX_BYTES];
+	struct buf text;
 	va_list args;
-	int n;
 
+	buf_init(&text, SIZE_MAX / 2);
 	va_start(args, format);
-	n = vsnprintf(text, sizeof(text), format, args);
+	buf_vprintf(&text, format, args);
 	va_end(args);
-	if (n < 0)
-		return;
-	cli->write(cli, to, (struct slice){ text,
-		(size_t)n < sizeof(text) ? (size_t)n : sizeof(text) - 1 });
+	cli->write(cli, to, (struct slice){ buf_str(&text), text.len });
+	buf_wipe(&text);
 }
 
 void cli_write(struct cli *cli, int to, struct buf *text)

@@ -118,7 +118,7 @@ struct cli {
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 };
 
-/* Prints text (printf rules), at most 4096 bytes. */
+/* Prints text (printf rules). */
 void cli_printf(struct cli *cli, int to, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void cli_write(struct cli *cli, int to, struct buf *text);

@@ -114,15 +114,15 @@ void buf_add_uint(struct buf *b, unsigned n, uint64_t value)
 	buf_add(b, bytes, n);
 }
 
-void buf_printf(struct buf *b, const char *format, ...)
+void buf_vprintf(struct buf *b, const char *format, va_list args)
 {
 	char text[BUF_PRINTF_USUAL], *all;
-	va_list args;
+	va_list first;
 	int n;
 
-	va_start(args, format);
-	n = vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
+	va_copy(first, args);
+	n = vsnprintf(text, sizeof(text), format, first);
+	va_end(first);
 	assert(n >= 0);
 	if ((size_t)n < sizeof(text)) {
 		buf_add(b, text, (size_t)n);
@@ -130,12 +130,19 @@ void buf_printf(struct buf *b, const char *format, ...)
 	}
 	/* Not straight into the buffer: it may move, and an argument may point into it. */
 	all = mem_new((size_t)n + 1);
-	va_start(args, format);
 	vsnprintf(all, (size_t)n + 1, format, args);
-	va_end(args);
 	buf_add(b, all, (size_t)n);
 	mem_wipe(all, (size_t)n);
 	mem_free(all);
+}
+
+void buf_printf(struct buf *b, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	buf_vprintf(b, format, args);
+	va_end(args);
 }
 
 char *buf_reserve(struct buf *b, size_t n)

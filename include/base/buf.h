@@ -1,6 +1,7 @@
 /* buf.h - a growing byte buffer with a maximum size. Pure. */
 #ifndef SB_BASE_BUF_H
 #define SB_BASE_BUF_H
+#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "base/slice.h"
@@ -34,6 +35,8 @@ void buf_add_uint(struct buf *b, unsigned n, uint64_t value);	/* n <= 8 bytes, l
 /* Appends text (printf rules). */
 void buf_printf(struct buf *b, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+void buf_vprintf(struct buf *b, const char *format, va_list args)
+	__attribute__((format(printf, 2, 0)));
 /* Makes room for n more bytes and returns data + len, or NULL if max forbids it (`failed` is
  * set). The caller writes there and then increases len. */
 char *buf_reserve(struct buf *b, size_t n);

@@ -786,3 +786,14 @@ TEST(after_a_failure_the_tasks_must_run_for_a_while)
 	CHECK(f.now_ms >= PROGRESS_STABLE_MS);
 	cli_fake_done(&f);
 }
+
+TEST(a_long_text_is_printed_whole)
+{
+	static struct cli_fake f;
+
+	cli_fake_init(&f, NULL);
+	cli_printf(&f.cli, CLI_OUT, "%s", "");
+	cli_printf(&f.cli, CLI_OUT, "%*s\n", 9000, "x");
+	CHECK_INT(f.out.len, 9001);
+	cli_fake_done(&f);
+}
