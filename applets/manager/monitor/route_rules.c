@@ -155,7 +155,8 @@ void route_rules_judge(struct call *c, const struct volume_rules *r, const char 
 			      (has_traefik && !traefik_labels_need_ingress(&s->spec));
 
 		*object = s->meta.id;
-		judge_routes(r, s, claims_find(all, s->meta.id), is_left ? NULL : deployed_shared(c));
+		judge_routes(r, s, claims_find(all, s->meta.id),
+			     is_left ? NULL : deployed_shared(c));
 		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 			if (p[i].publish_mode == PUBLISH_HOST &&
 			    claims_has_port(&all->ports, &p[i]))
