@@ -373,6 +373,15 @@ void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms)
 	n->is_silent = 1;
 }
 
+void reports_heard(struct reports *t, const char *node_id)
+{
+	struct node_news *n = map_get(&t->nodes, slice_of(node_id));
+
+	if (n && n->is_silent)
+		set_deadline(t, slice_of(node_id), n,
+			     n->deadline_ms + n->grace_ms - NODE_SILENT_GRACE_MS);
+}
+
 void reports_left(struct reports *t, const char *node_id, uint64_t now_ms)
 {
 	struct node_news *n = node_news(t, node_id);

@@ -70,6 +70,8 @@ void reports_session_ends(struct reports *t, const struct state *s, const char *
  * if most nodes are
  * missing: then the fault is more likely in the managers' network. */
 void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms);
+/* The node's agent has connected, but must wait for its session: undoes reports_silent. */
+void reports_heard(struct reports *t, const char *node_id);
 /* The node leaves the swarm: it counts as down when its session ends. */
 void reports_left(struct reports *t, const char *node_id, uint64_t now_ms);
 /* When a node without a session will count as down if reports_write is called then; 0 = none. */

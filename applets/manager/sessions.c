@@ -235,6 +235,7 @@ static void admit_session(struct step *s, struct agent_session *r, struct ip add
 	} else if (other.id || is_waiting) {
 		hold_rival(s, r, other, s->ev->now_ms + RIVAL_WAIT_MS);
 	} else if (s->ev->now_ms < settled_ms && has_other_address(&s->m->state, r)) {
+		reports_heard(&s->m->lead->reports, r->node_id);
 		hold_rival(s, r, other, settled_ms);
 	} else {
 		serve_session(s, r);
