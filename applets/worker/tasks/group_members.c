@@ -78,6 +78,8 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		const struct worker_task *o = find_owner_named(tasks, t->spec, share->owner);
 		const char *step = find_awaited_step(t, o, share);
 
+		if (!step && o->phase == PHASE_INSPECT)
+			return 1; /* if it turns out to have restarted, its guests are stopped */
 		if (!step)
 			continue;
 		if (o && o->phase == PHASE_DEAD && !o->container[0] && o->state != TASK_REJECTED &&
