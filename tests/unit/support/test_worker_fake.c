@@ -116,6 +116,7 @@ static struct task make_task(struct arena *a, const struct fake_status *s)
 	*t.spec.container_spec = s->container_spec ? *s->container_spec :
 		(struct container_spec){ .image = "app:1" };
 	t.spec.resources = s->resources;
+	t.owners = s->owners;
 	t.slot = (uint64_t)s->slot;
 	t.node_id = "node1";
 	t.desired_state = s->desired;

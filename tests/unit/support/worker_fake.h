@@ -43,6 +43,7 @@ struct fake_status {	/* what the manager knows about a task */
 	int64_t exit_code;
 	const struct container_spec *container_spec;	/* or NULL */
 	struct resources *resources;	/* or NULL */
+	struct strings owners;
 };
 
 /* A prepared answer to the next call whose "METHOD target" begins with match. */

@@ -39,6 +39,34 @@ TEST(restart_touches_nothing)
 	fake_done(&f);
 }
 
+TEST(a_guest_waits_for_the_inspection_of_its_owner)
+{
+	struct label share = { "swarmbox.share.network", "web" };
+	const struct container_spec spec = { .image = "app:1", .labels = { &share, 1 } };
+	const char *owner = "t1";
+	struct fake_call slow;
+	struct fake_status *t;
+
+	fake_init(&f);
+	fake_task(&f, owner, TASK_RUNNING);
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 500);
+	fake_event(&f, "die", fake_container(&f, owner));	/* of `docker restart` */
+	CHECK_INT(f.call_count, 1);
+	slow = f.calls[--f.call_count];
+	t = fake_task(&f, "t2", TASK_RUNNING);
+	t->container_spec = &spec;
+	t->owners = (struct strings){ &owner, 1 };
+	fake_tell(&f, t);
+	fake_run(&f, 500);
+	CHECK_INT(fake_count(&f, "running"), 1);
+	f.calls[f.call_count++] = slow;
+	fake_run(&f, 500);
+	CHECK_INT(t->state, TASK_RUNNING);
+	fake_done(&f);
+}
+
 /* The process ended between writing a task's secrets and creating its container. */
 TEST(secrets_of_a_task_that_was_removed_meanwhile_go)
 {
