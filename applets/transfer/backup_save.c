@@ -12,6 +12,8 @@
 #include "applets/transfer/job.h"
 #include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
+#include "applets/transfer/restic_output.h"
+#include "base/timefmt.h"
 #include "docker/own_tags.h"
 #include "docker/reference.h"
 #include "io/spawn.h"
@@ -215,6 +217,7 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 	struct restic_report report = { 0 };
 	struct labels mounts = { 0 };
 	struct strings paths = { 0 };
+	char began[TIME_TEXT_MAX];
 
 	job_state.volumes = arena_array(a, parts->count, sizeof(*job_state.volumes));
 	for (uint32_t i = 0; i < parts->count; i++) {
@@ -233,7 +236,9 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 		shadow_volumes(shadows,
 			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
 							CAPTURE_RECENT_MAX });
-	report = repository_run("backup --json", paths, mounts);
+	time_format(x->backup->run_at, began);
+	report = repository_run(arena_printf(a, "backup --json --tag " RESTIC_RUN_TAG "%s", began),
+				paths, mounts);
 	if (report.snapshots.count != 1)
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
 	return report;

@@ -35,6 +35,16 @@ static void note_restic_error(struct restic_output *o, struct slice text)
 			   line.data + line.len - TAIL_LEN);
 }
 
+/* Returns the snapshot's own, later time if it lacks the tag. */
+static struct slice time_of_snapshot(const struct json *snapshot)
+{
+	for (const struct json *t = json_first(json_get(snapshot, "tags")); t; t = json_next(t)) {
+		if (slice_has_prefix(json_string(t), RESTIC_RUN_TAG))
+			return slice_after(json_string(t), RESTIC_RUN_TAG);
+	}
+	return json_string(json_get(snapshot, "time"));
+}
+
 /* Each of these two returns 1 for progress. */
 static int take_restic_message(struct restic_output *o, const struct json *m)
 {
@@ -48,7 +58,7 @@ static int take_restic_message(struct restic_output *o, const struct json *m)
 	for (const struct json *s = json_first(m); s && json_type(m) == JSON_ARRAY;
 	     s = json_next(s)) {
 		append_restic_text(o->arena, &o->report.snapshots, json_string(json_get(s, "id")));
-		append_restic_text(o->arena, &o->report.times, json_string(json_get(s, "time")));
+		append_restic_text(o->arena, &o->report.times, time_of_snapshot(s));
 	}
 	if (id.len) {
 		append_restic_text(o->arena, &o->report.snapshots, id);

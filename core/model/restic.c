@@ -33,6 +33,7 @@ static const struct field restic_order_fields[] = {
 	ROW_TABLE(restic_order, parts, "Parts", FIELD_LIST, OMIT, &restic_part_table),
 	ROW(restic_order, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
 	ROW(restic_order, share, "Share", FIELD_STRING, OMIT),
+	ROW(restic_order, run_at, "RunAt", FIELD_TIME, OMIT),
 	{ 0 },
 };
 const struct table restic_order_table = { "ResticOrder", sizeof(struct restic_order),

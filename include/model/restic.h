@@ -53,6 +53,7 @@ struct restic_order {
 	struct list parts; /* struct restic_part */
 	struct strings snapshots; /* ids: one to fetch from, or those to forget if they exist */
 	const char *share; /* RESTIC_CHECK: "3/30" or "5%"; NULL: all data */
+	int64_t run_at; /* RESTIC_SAVE: when its run began; the snapshot gets that as a tag */
 };
 
 /* A node repeats a job's last report in each session, until the leader withdraws the duty. */
@@ -65,7 +66,7 @@ struct restic_report {
 	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST and
 	 * RESTIC_CHECK: all. */
 	struct strings snapshots;
-	struct strings times; /* RESTIC_LIST: of each, as in RFC 3339 */
+	struct strings times; /* RESTIC_LIST: when the run of each began, as in RFC 3339 */
 	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
 };
 

@@ -52,6 +52,7 @@ must "  all is well" has '^All is well' sb 1 health
 check "  volume ls has the age" has '^notes_named .* ago$' sb 1 volume ls
 check "  and so have the metrics" has '^swarm_backup_timestamp_seconds.*"notes_named"} [1-9]' \
 	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/metrics
+listed=$(sb 1 offsite ls | awk '$3 == "state" { print $2 }')
 
 cd "$LAB_TMP" && rm -r notes
 [ -z "${SLOW:-}" ] || "$LAB" crash 2
@@ -61,6 +62,7 @@ if [ -n "${SLOW:-}" ]; then
 	(umask 077 && printf 'SWMKEY-1-%043d\n' 0 >wrong)
 	check "a wrong key is named" fails 'key' recover --key-file wrong
 	check "  like a time without a backup" fails 'no backup up to then' recover --key-file key --at 2020-01-01
+	check "  but a time of offsite ls finds its run" is "${listed:?}" recover --key-file key --list --at "$listed"
 	must "the recovery waits for the other host" has 'swarmbox join --token' recover --key-file key
 	"$LAB" crash 1 && "$LAB" boot 1
 	must "  also after a power cut" start 1

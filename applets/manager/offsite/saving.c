@@ -133,7 +133,7 @@ static void begin_save(struct offsite_pass *k, struct repository *r, const struc
 {
 	const struct volume *v =
 		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
-	struct restic_order order = { .verb = RESTIC_SAVE };
+	struct restic_order order = { .verb = RESTIC_SAVE, .run_at = k->plan->run_at };
 	struct restic_part *part = records_add(k->arena, &order.parts, sizeof(*part));
 
 	*part = c->part;
