@@ -184,6 +184,12 @@ static void warn_of_traefik(struct call *c, const struct state *after,
 			     old->spec.name);
 }
 
+/* Returns 1 if a batch has written s, a service of `after`. */
+static int is_of_batch(const struct call *c, const struct state *after, const struct service *s)
+{
+	return after != c->turn->state && s != state_service(c->turn->state, s->meta.id);
+}
+
 /* Names the routes that lose a host or a port by this deploy. */
 static const struct claims *warn_of_claims(struct call *c, const struct state *after,
 					   const struct traefik_shared *shared,
@@ -205,11 +211,9 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 		const struct service *s = state_entry(e);
 
 		if (!changed || !slice_is(e->key, changed->meta.id))
-			warn_of_held_ports(c,
-					   s == state_service(c->turn->state, s->meta.id) ?
-						   &all->deployed_ports :
-						   &all->ports,
-					   s);
+			warn_of_held_ports(
+				c, is_of_batch(c, after, s) ? &all->ports : &all->deployed_ports,
+				s);
 	}
 	return all;
 }
@@ -281,7 +285,7 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (s != state_service(c->turn->state, s->meta.id))
+		if (is_of_batch(c, after, s))
 			warn_of_routes(c, after, s, shared, is_left, &notes);
 		else if (affects_others && s->has_traefik_routes &&
 			 !(changed && slice_is(e->key, changed->meta.id)))
