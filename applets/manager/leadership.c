@@ -26,6 +26,7 @@ static void begin_leadership(struct step *s)
 	m->lead->offsite.era = m->lead->orchestrator.volumes.era;
 	m->lead->offsite.node_id = m->config->node_id;
 	autoscaler_init(&m->lead->autoscaler);
+	map_init(&m->lead->returning);
 	reports_init(&m->lead->reports, &m->lead->assignments);
 	for (struct map_entry *e = state_first(&m->state, OBJECT_NODE); e; e = map_next(e))
 		monitor_absent(m->api.monitor, e->key.data, s->ev->wall_ns);
@@ -43,6 +44,7 @@ void leadership_free(struct manager *m)
 	m->lead = NULL;
 	if (!lead)
 		return;
+	map_done(&lead->returning);
 	reports_done(&lead->reports);
 	assignments_done(&lead->assignments);
 	offsite_done(&lead->offsite);

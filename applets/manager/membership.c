@@ -506,6 +506,8 @@ static int fulfil_wish(struct step *s, const struct wish *w)
 	struct manager *m = s->m;
 	const struct raft_member *member = raft_member(&m->raft, w->raft_id);
 
+	if (!member && map_find(&m->lead->returning, about_word(w->about, 0)))
+		return 0;
 	if (!w->leaves && !member)
 		return add_learner(s, w);
 	if (!w->leaves && strcmp(member->about, w->about) != 0)

@@ -143,6 +143,9 @@ struct leadership {
 	uint64_t proof;			/* read ticket for assignments_proved; 0 = none */
 	struct wish wishes[WISHES_MAX];
 	uint32_t wish_count;
+	/* Node ids of former managers that a repair has made workers, until their next session.
+	 * Their logs are about to be dropped, so a vote for one of them could cost the quorum. */
+	struct map returning;
 	uint64_t away_id, away_ms;	/* a disconnected learner, and when to remove it */
 };
 

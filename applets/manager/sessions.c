@@ -114,6 +114,7 @@ static void serve_session(struct step *s, struct agent_session *r)
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
 	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
 	monitor_absent(s->m->api.monitor, r->node_id, 0);
+	(void)map_remove(&lead->returning, slice_of(r->node_id));
 	reports_session_begins(&lead->reports, r->node_id, r->address);
 	lead->pass_due = 1;
 }

@@ -177,7 +177,7 @@ static void take_answer(struct renewal *r, struct slice body)
 void renewal_answer(struct renewal *r, int status, struct slice body)
 {
 	r->id = 0;
-	if (!r->asking)
+	if (!r->asking || r->process->restart)	/* a repair's certificate must stay */
 		return;
 	if ((status < 0 || status >= 500) && r->node->is_manager && !r->own) {
 		r->own = 1;

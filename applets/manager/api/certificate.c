@@ -207,6 +207,8 @@ static enum api_outcome repair_node(struct call *c, const struct json *body,
 	node.spec.role = member ? ROLE_MANAGER : ROLE_WORKER;
 	if (certify_node(c, body, &node, c->turn->next_index, &b) < 0)
 		return API_REPLIED;
+	if (node.spec.role != stored->spec.role)
+		(void)map_set(c->turn->returning, slice_of(node.meta.id), NULL);
 	txn_put(c->turn->txn, OBJECT_NODE, stored);	/* proves that we still lead */
 	return body_later(c, 200, &b);
 }
