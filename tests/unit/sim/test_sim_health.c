@@ -10,8 +10,10 @@ TEST(a_volume_whose_home_has_left_keeps_the_warning_about_its_last_copy)
 	char why[256];
 
 	scenario_do(s, "a swarm of 1 manager and 2 workers");
+	scenario_do(s, "host1$ swarmbox node update --availability pause host3");
 	scenario_do(s, "host1$ swarmbox service create -q --name db --copy-every 10s "
 		       "--constraint node.role==worker --mount source=data,target=/data app0");
+	scenario_do(s, "host1$ swarmbox node update --availability active host3");
 	scenario_do(s, "after 20 s");
 	scenario_do(s, "host2 loses power");
 	scenario_do(s, "host1$ swarmbox service rm db");

@@ -52,6 +52,7 @@ void api_fake_init(struct api_fake *f)
 	*f = (struct api_fake){ .ready = 1 };
 	state_init(&f->state);
 	assignments_init(&f->dispatch);
+	map_init(&f->returning);
 	rng_init(&f->rng, 7);
 	arena_init(&f->arena);
 	effects_init(&f->fx);
@@ -82,6 +83,7 @@ void api_fake_done(struct api_fake *f)
 	effects_done(&f->fx);
 	arena_done(&f->arena);
 	assignments_done(&f->dispatch);
+	map_done(&f->returning);
 	state_done(&f->state);
 }
 
@@ -91,6 +93,7 @@ struct api_context api_fake_turn(struct api_fake *f)
 	return (struct api_context){
 		.state = f->locked || f->alone ? NULL : &f->state,
 		.dispatch = &f->dispatch,
+		.returning = &f->returning,
 		.rng = &f->rng,
 		.arena = &f->arena,
 		.fx = &f->fx,

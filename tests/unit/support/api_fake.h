@@ -9,6 +9,7 @@ struct api_fake {
 	struct api api;
 	struct state state;
 	struct assignments dispatch;
+	struct map returning;
 	struct rng rng;
 	struct arena arena;
 	struct effects fx;

@@ -103,7 +103,7 @@ TEST(a_manager_is_certified_by_its_token)
 	api_fake_done(&fake);
 }
 
-static int repair_with(const struct cluster *issuer, const char *node_id)
+static int repair_with(const struct cluster *issuer, const char *node_id, const char *token)
 {
 	const struct ca_request what = { slice_of(request_pem("")), node_id, "swarm-worker", 0, 1 };
 	struct json_writer w;
@@ -115,7 +115,7 @@ static int repair_with(const struct cluster *issuer, const char *node_id)
 	(void)authority_certify(issuer, &what, &fake.rng, &pem, NULL);	/* else: 403 */
 	json_begin(&w, &body);
 	json_printf(&w, "{'CSR':%s,'Certificate':%s,'RepairToken':%s}", request_pem(""),
-		    buf_str(&pem), state_cluster(&fake.state)->worker_token);
+		    buf_str(&pem), token);
 	status = api_fake_call(&fake, "POST", "/swarm/enrol", buf_str(&body));
 	buf_done(&pem);
 	buf_done(&body);
@@ -132,10 +132,26 @@ TEST(a_repair_takes_only_a_certificate_of_this_swarm_however_old)
 	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/enrol", ask_certificate(request_pem(""),
 				other.worker_token)), 200);
 	id = json_text(&fake.arena, api_fake_json(&fake), "NodeID");
-	CHECK_INT(repair_with(&other, id), 200);
+	CHECK_INT(repair_with(&other, id, other.worker_token), 200);
+	CHECK_INT(fake.returning.count, 0);
 	CHECK_STR(json_text(&fake.arena, api_fake_json(&fake), "NodeID"), id);
 	CHECK_INT(authority_rotate(&other, &config, &fake.rng, 1, &fake.arena), 0);
-	CHECK_INT(repair_with(&other, id), 403);
+	CHECK_INT(repair_with(&other, id, state_cluster(&fake.state)->worker_token), 403);
+	api_fake_done(&fake);
+}
+
+TEST(a_manager_that_returns_as_a_worker_is_kept_out_of_raft)
+{
+	const struct cluster *cluster;
+	const char *id;
+
+	begin_enrol();
+	cluster = state_cluster(&fake.state);
+	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/enrol", ask_certificate(request_pem(""),
+				cluster->manager_token)), 200);
+	id = json_text(&fake.arena, api_fake_json(&fake), "NodeID");
+	CHECK_INT(repair_with(cluster, id, cluster->manager_token), 200);
+	CHECK(map_find(&fake.returning, slice_of(id)));
 	api_fake_done(&fake);
 }
 
