@@ -53,10 +53,10 @@ copy() { sb 1 service ps -f desired-state=running --no-trunc --format '{{.Volume
 fresh() { sleep 3; eventually 30 has "^on h$1, ([Ll]ess than a|1) second ago$" copy; }
 # Stops all of swarmbox on host I while the task is frozen.
 catch_frozen() {
-	x "$1" timeout 30 bash -c 'while :; do
-			until [ -L /run/swarmbox/frozen.* ]; do :; done; sleep 0.005
-			pids=$(pidof swarmbox); kill -STOP $pids
-			[ -L /run/swarmbox/frozen.* ] && break
+	x "$1" timeout $((30 + PATIENCE_S)) bash -c 'while :; do
+			until [ -L /run/swarmbox/frozen.* ]; do :; done
+			pids=$(pidof swarmbox); kill -STOP $pids; sleep 0.1
+			grep -qsxE "1|FROZEN" /run/swarmbox/frozen.* && break
 			kill -CONT $pids	# that freeze has ended meanwhile
 		done'
 }
@@ -82,7 +82,7 @@ check "the metrics have the copy's time" has 'copy_timestamp_seconds.service="db
 
 x "$A" sh -c "cd $(volume "$A"); truncate -s 200M hot; while [ -e hot ]; do touch -c hot; sleep 0.5; done" &
 check "in the middle of a capture" fresh $B
-catch_frozen "$A"
+check "  the task is frozen" catch_frozen "$A"
 sb_kill "$A"
 check "a killed daemon leaves the task frozen" not writes "$A"
 check "the next daemon" start "$A"
