@@ -8,10 +8,9 @@
 #include <string.h>
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/replaced.h"
-#include "applets/manager/config/init_options.h"
+#include "applets/manager/new_swarm.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/transfers/pushed.h"
-#include "applets/manager/state/claims.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -391,69 +390,6 @@ void reports_left(struct reports *t, const char *node_id, uint64_t now_ms)
 		set_deadline(t, slice_of(node_id), n, now_ms);
 }
 
-/* Creates the network for published ports. Only once in a swarm's life: a user who removes it wants
- * another one, or none. */
-static void write_ingress(const struct state *s, const struct cluster *c, struct rng *rng,
-			  struct arena *arena, struct txn *txn)
-{
-	struct network n = { .spec = { .name = "ingress", .driver = "overlay", .ingress = 1 } };
-	char id[ID_LEN + 1];
-
-	if (allocate_subnet(s, c, arena, &n.spec, NULL) < 0)
-		return;		/* the pool is too small for a subnet */
-	id_new(rng, id);
-	n.meta.id = id;
-	txn_put(txn, OBJECT_NETWORK, &n);
-}
-
-/* Writes the first objects of a new swarm. */
-static void write_basics(const struct manager_config *config, const struct state *s,
-			 struct rng *rng, struct arena *arena, struct txn *txn)
-{
-	struct cluster c = { .subnet_size = 24, .spec = {	/* docker's defaults */
-		.name = "default",
-		.orchestration.task_history_retention_limit = 5,
-		.raft = RAFT_SETTINGS_DEFAULT,
-		.dispatcher.heartbeat_period = 5 * SECOND_NS,
-		.ca.node_cert_expiry = CA_NODE_S * SECOND_NS,
-		.encryption.auto_lock_managers = config->unlock_key != NULL,
-	} };
-	struct strings pool = { 0 };
-	char id[ID_LEN + 1], worker[TOKEN_TEXT_LEN + 1], manager[TOKEN_TEXT_LEN + 1];
-
-	id_new(rng, id);
-	c.meta.id = config->swarm_id ? config->swarm_id : id;
-	c.default_addr_pool = strings_with(arena, &pool, config->default_pool ?
-					   config->default_pool : "10.0.0.0/8");
-	if (config->wishes)
-		init_options_take(&c, config->wishes, arena);
-	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
-		c.level = manager_level(config);
-	/* Without the label, the swarms of earlier releases keep their behaviour. */
-	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, SHORT_NAMES_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, SHORT_NAMES_LABEL, "forward");
-	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, IPV6_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, IPV6_LABEL, "true");
-	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, LIMIT_LOGS_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, LIMIT_LOGS_LABEL, "true");
-	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, PRUNE_IMAGES_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, PRUNE_IMAGES_LABEL, "true");
-	if (c.level >= CLAIMS_LEVEL && !labels_get(&c.spec.labels, EXCLUSIVE_HOSTS_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, EXCLUSIVE_HOSTS_LABEL, "true");
-	if (c.level >= FOLLOW_MANAGER_LEVEL && !labels_get(&c.spec.labels, FOLLOW_MANAGER_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, FOLLOW_MANAGER_LABEL, "true");
-	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
-	    authority_token(config, rng, config->root_cert, manager) == 0) {
-		c.root_cert = config->root_cert;
-		c.root_key = config->root_key;
-		c.worker_token = worker;
-		c.manager_token = manager;
-	}
-	c.unlock_key = config->unlock_key;
-	txn_put(txn, OBJECT_CLUSTER, &c);
-	write_ingress(s, &c, rng, arena, txn);
-}
-
 /* Returns 1 if some node does not have the new root yet. Checks first the node that it found the
  * last time: a rotation may wait for days, and a swarm may have many nodes. */
 static int rotation_waits(struct reports *t, const struct api_context *view,
@@ -734,7 +670,7 @@ void reports_write(struct reports *t, const struct api_context *view,
 	expire_nodes(t, view->state, now_ms);
 	look_at_managers(t, view);
 	if (!state_cluster(view->state))
-		write_basics(config, view->state, view->rng, view->arena, view->txn);
+		new_swarm_write(config, view->state, view->rng, view->arena, view->txn);
 	end_root_rotation(t, view, config);
 	write_nodes(t, view, config, now_ms);
 	replaced_retire(view);
