@@ -60,6 +60,7 @@ struct job_volume folders_find(const char *name)
 	if (lstat(place, &st) < 0 && (kept_is_tie(name) || stat(name, &st) == 0))
 		(void)write_folder_record(name, place); /* another job may be faster */
 	marks_follow_link(place);
+	v.generation = marks_read(place);
 	v.identity = kept_is_tie(name) ? 0 : marks_identify(place);
 	if (stat(place, &st) < 0)
 		return marks_is_replacing(place) ? v : (struct job_volume){ 0 };

@@ -408,6 +408,8 @@ struct job_volume job_read_volume(const struct json *about)
 	v.root = v.is_foreign ? NULL : folder;
 	if (v.root)
 		marks_follow_link(v.root);
+	if (v.root && marks_link_target(v.root))
+		v.generation = marks_read(v.root);
 	if (v.place)
 		v.identity = marks_identify(
 			v.root ? v.root : arena_str(&job_state.arena, json_string(device)));

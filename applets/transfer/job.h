@@ -42,6 +42,7 @@ struct job_volume {
 	const char *place;		/* where it has its mark: also the folder on which its
 					 * device is mounted; NULL: its data is not on this host */
 	uint64_t identity;		/* of the folder that has its data */
+	uint64_t generation;		/* of a link: that of its mark before identity was read */
 	int exists;
 	int is_foreign;			/* it has a device or a driver */
 	const char *user;		/* name of a running container that mounts it; known only
@@ -239,6 +240,9 @@ int marks_store(const char *path, uint64_t step, struct errmsg *msg);
 uint64_t marks_identify(const char *folder);
 /* Returns the volume's mark, without its name. */
 struct volume_mark marks_of_volume(const struct job_volume *v);
+/* Returns 1 if another job may have replaced v's folder, so that this result of marks_of_volume has
+ * the new generation with the old identity. The managers would refuse the new folder for good. */
+int marks_is_torn(const struct job_volume *v, struct volume_mark mark);
 /* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows). */
 void marks_require(const char *name, const struct job_volume *v);
 

@@ -157,6 +157,11 @@ struct volume_mark marks_of_volume(const struct job_volume *v)
 	return mark;
 }
 
+int marks_is_torn(const struct job_volume *v, struct volume_mark mark)
+{
+	return v->root && marks_link_target(v->root) && mark.generation != v->generation;
+}
+
 void marks_require(const char *name, const struct job_volume *v)
 {
 	struct volume_mark found = marks_of_volume(v);

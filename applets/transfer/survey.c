@@ -116,6 +116,8 @@ static void look_at_volume(const struct job_volume *v, struct session_holding *h
 {
 	const struct volume_mark mark = marks_of_volume(v);
 
+	if (!job_state.order.measures && marks_is_torn(v, mark))
+		job_fail(ERR_UNAVAILABLE, "%s has changed meanwhile", h->name);
 	h->is_shared = !v->place;
 	h->generation = mark.generation;
 	h->step = mark.step;
