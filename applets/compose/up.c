@@ -509,7 +509,7 @@ int up_deploy(struct up *u)
 					  .rolls_back = u->o.rolls_back > 0,
 					  .login = u->o.with_logins < 0 ? NULL : images_login };
 	struct stack stack;
-	struct plan plan;
+	struct plan plan = { 0 };
 
 	if (prepare_project(u) < 0 || stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
@@ -520,7 +520,7 @@ int up_deploy(struct up *u)
 	if ((p->is_dry ? print_dry_deploy(u, &stack, how.prunes) :
 			 stack_deploy(p->cli, &stack, &how, &plan)) != 0)
 		return CLI_FAILED;
-	u->revision = p->is_dry ? 0 : plan.revision;
+	u->revision = plan.revision;
 	travel_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
 	return choose_starts(u) < 0 ? cli_failed(p->cli, &u->msg) : 0;

@@ -174,14 +174,14 @@ int restic_read_credentials(struct arena *a, const char *destination, const char
 	struct buf text;
 
 	buf_init(&text, RESTIC_CREDENTIALS_MAX);
-	int err = base64_decode(slice_of(base64), &text);
+	if (base64_decode(slice_of(base64), &text) < 0) {
+		buf_wipe(&text);
+		return errmsg_set(msg, ERR_INVALID,
+				  "the credentials must be a text of at most %d KB",
+				  RESTIC_CREDENTIALS_MAX >> 10);
+	}
+	const int err = restic_read_lines(a, buf_slice(&text), &c, msg);
 
-	if (err < 0)
-		err = errmsg_set(msg, ERR_INVALID,
-				 "the credentials must be a text of at most %d KB",
-				 RESTIC_CREDENTIALS_MAX >> 10);
-	else
-		err = restic_read_lines(a, buf_slice(&text), &c, msg);
 	buf_wipe(&text);
 	if (err < 0)
 		return err;

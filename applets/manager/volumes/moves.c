@@ -207,7 +207,7 @@ static void fail_arrival(struct volume_set *g, struct volume *v, const struct pr
 		v->import = NULL;
 		v->arrival = NULL;
 		note_failure(g, arena_printf(g->turn->arena, "the import has failed: %s", p->err));
-	} else if (state_node(s, v->arrival->from) || (is_hopeless && v->arrival->from)) {
+	} else if (v->arrival->from && (is_hopeless || state_node(s, v->arrival->from))) {
 		undo_arrivals(g, v->arrival->from, p);
 	} else if (is_hopeless) {
 		edits_raise_mark(v, v->generation, 0);
