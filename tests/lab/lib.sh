@@ -242,8 +242,10 @@ start() { sb "$1" manager --foreground=false; }
 daemon() {
 	x "$1" sh -c 'for p in /proc/[0-9]*; do
 			case $(readlink $p/exe) in */swarmbox*) ;; *) continue ;; esac
-			tr "\0" " " <$p/cmdline | grep -qE " (lb|dns|tunnel|standby) " || echo ${p#/proc/}
-		done'
+			tr "\0" " " <$p/cmdline | grep -qE " (lb|dns|tunnel|standby) " ||
+				sed -n "s/^PPid:/${p#/proc/}/p" $p/status
+		done 2>/dev/null' |
+		awk '{ parent[$1] = $2 } END { for (p in parent) if (!(parent[p] in parent)) print p }'
 }
 
 # sb_kill I [SIGNAL]: each swarmbox process of host I gets SIGNAL (KILL); returns when all are gone.
