@@ -51,6 +51,7 @@ check "an exchange is interrupted" x 1 sh -ec "cd $DISK; mv db db.swarmbox-old; 
 check "  and undone before a task starts" serve db
 check "  which sees the data" is b sb 1 service exec db cat /v/b/two
 check "the volume moves away" sb 1 volume move db h3
+check "  with its task" eventually 10 is b sb 1 service exec db cat /v/b/two
 check "  changes" sb 1 service exec db sh -c 'echo later >/v/f'
 check "  and returns" sb 1 volume move db h1
 check "  to that disk" is later x 1 cat $DISK/db/f
