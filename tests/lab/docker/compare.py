@@ -46,7 +46,10 @@ made() {
     create --name m "$@" && container m && shown m
     removed m
 }
-remade() { old=$(newest r); d service update -d --no-resolve-image "$@" r >/dev/null && container r "$old" && shown r; }
+# The end of an update raises the service's version, so it would put the next update out of sequence.
+update_state() { d service inspect -f '{{if .JobStatus}}job{{else}}{{.UpdateStatus.State}}{{end}}' r; }
+updated() { soon '^job$\|completed$' update_state && container r "$1" && shown r; }
+remade() { old=$(newest r); d service update -d --no-resolve-image "$@" r >/dev/null && updated "$old"; }
 '''
 VARYING = [
     (r"(?s)-----BEGIN.*?END CERTIFICATE-----", "CERTIFICATE"), (r"SWM(TKN|KEY)-\S+", "TOKEN"),
@@ -125,7 +128,7 @@ def compare(theirs, ours):
         if " ==> " in command:
             lacks = [text for text in command.split(" ==> ")[1:] if text not in comparable(b)]
             new = [f"lacks {text}" for text in lacks] + (comparable(b) if lacks else [])
-        if re.search(r"\b(made|remade|container) ", command) and '"HostConfig"' not in b:
+        if re.search(r"\b(made|remade|updated|container) ", command) and '"HostConfig"' not in b:
             new = ["no container was made:", b]
         counts[bool(changed or new) + bool(new)] += 1
         if new:
