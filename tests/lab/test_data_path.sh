@@ -33,9 +33,12 @@ both() {
 }
 port=$("$LAB" ip 1):8080
 check "both tasks answer by the service's name" eventually 10 both 1 web
-check "400 connections" is 400 x 0 sh -c "curl -s -I 'http://$port/?[1-400]' | grep -c ^HTTP"
-# The list may repeat an entry while the kernel's table changes. Fields 6 to 8: addresses and source port.
-check "add few outer ones to conntrack" x 1 awk '/dport=7789/ && !seen[$6, $7, $8]++ { n++ }
+# So many connections use every source port.
+check "2000 connections" is 2000 x 0 sh -c "curl -s -I 'http://$port/?[1-2000]' | grep -c ^HTTP"
+# The list may repeat an entry while the kernel's table changes. Fields 6 to 9: addresses and ports.
+# The node's tries of its own ports (rounds.h) have one entry, which no client causes.
+check "add few outer ones to conntrack" x 1 awk '/src=127.0.0.1 dst=127.0.0.1 sport=252 / { next }
+	$9 == "dport=7789" && !seen[$6, $7, $8]++ { n++ }
 	END { print n; exit n < 2 || n > 128 }' /proc/net/nf_conntrack
 check "since each host sends from 64 ports at most" has "srcport 61000 61063 " x 1 ip -d link
 in_task 2 sh -c 'mkdir /big; head -c 300000 /dev/zero >/big/file; httpd -p 81 -h /big'
