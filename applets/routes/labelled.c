@@ -121,6 +121,12 @@ int labelled_has_routes(const struct service_spec *spec)
 	return has_first_routes(spec) || traefik_labels_need_ingress(spec);
 }
 
+int labelled_affects_routes(const struct service_spec *spec)
+{
+	return labelled_has_routes(spec) || labelled_is_traefik(spec) ||
+	       traefik_labels_has(spec, "traefik.");
+}
+
 int labelled_needs_ingress(const struct service *service)
 {
 	return service->has_traefik_routes ? labelled_has_routes(&service->spec) :

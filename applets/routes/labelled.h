@@ -59,6 +59,8 @@ unsigned labelled_level(struct arena *a, const struct service_spec *spec);
 int labelled_runs_traefik(const struct service_spec *spec);
 /* Returns 1 if level 2 takes the service for Traefik: also for any port 80. */
 int labelled_is_traefik(const struct service_spec *spec);
+/* Returns 1 if the service can affect any route: by its labels, or as a Traefik. */
+int labelled_affects_routes(const struct service_spec *spec);
 /* Returns 1 if the service was deployed without replicas and ports: a Traefik then only keeps its
  * middlewares. */
 int labelled_is_retired(const struct service *service);

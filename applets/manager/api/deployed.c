@@ -207,6 +207,8 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 		warn_of_traefik(c, after, changed);
 	if (changed)
 		warn_of_held_ports(c, &all->ports, changed);
+	if (changed && !all->deployed_ports.count)
+		return all;
 	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
@@ -282,7 +284,7 @@ static const struct claims *warn_of_deploy(struct call *c, const struct state *a
 
 	if (changed)
 		warn_of_routes(c, after, changed, shared, is_left, &notes);
-	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
+	for (struct map_entry *e = state_first_routed(after); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
 		if (is_of_batch(c, after, s))

@@ -1,9 +1,8 @@
 /* Implements route_records.h. Routes depend on other services, and on the swarm's settings and
- * configs. Settling them reads the labels of all services, so scaling and roll-outs avoid it. */
+ * configs. Settling them reads the labels of all routes, so scaling and roll-outs avoid it. */
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
-#include "applets/routes/traefik/labels.h"
 #include "codec/netmap.h"
 #include "model/settings.h"
 
@@ -22,8 +21,7 @@ void route_records_done(struct route_records *r)
 
 static int is_apart_from_routes(const struct service *s)
 {
-	return !s || (!labelled_has_routes(&s->spec) && !labelled_is_traefik(&s->spec) &&
-		      !traefik_labels_has(&s->spec, "traefik."));
+	return !s || !labelled_affects_routes(&s->spec);
 }
 
 static int may_change_claims(const struct service *old, const struct service *new)

@@ -561,7 +561,7 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 	struct settling x = { .arena = a, .shared = shared, .deploy = deploy };
 	struct claims *all = arena_new(a, sizeof(*all));
 
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
+	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e))
 		if (!changed || !slice_is(e->key, changed->meta.id))
 			add_claimant(a, all, state_entry(e));
 	if (changed)

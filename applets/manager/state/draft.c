@@ -28,6 +28,7 @@ void draft_begin(struct draft *d, const struct state *base)
 	map_init(&d->changed);
 	copy_map(&d->state.ports, &base->ports);
 	copy_map(&d->state.guests, &base->guests);
+	copy_map(&d->state.routed, &base->routed);
 	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
 		if (!draft_has(kind))
 			continue;
@@ -46,6 +47,7 @@ void draft_done(struct draft *d)
 	}
 	map_done(&d->state.ports);
 	map_done(&d->state.guests);
+	map_done(&d->state.routed);
 	map_done(&d->changed);
 	arena_done(&d->arena);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/netmap.h"
 #include "model/offsite.h"
@@ -180,6 +181,7 @@ void state_init(struct state *s)
 	recent_init(&s->recent);
 	map_init(&s->ports);
 	map_init(&s->guests);
+	map_init(&s->routed);
 	map_init(&s->service_tasks);
 	map_init(&s->volume_tasks);
 	map_init(&s->node_tasks);
@@ -207,6 +209,7 @@ void state_done(struct state *s)
 	}
 	map_done(&s->ports);
 	map_done(&s->guests);
+	map_done(&s->routed);
 	free_task_groups(&s->service_tasks);
 	free_task_groups(&s->volume_tasks);
 	free_task_groups(&s->node_tasks);
@@ -378,6 +381,21 @@ static void index_ports(struct state *s, struct object *o, int add)
 	}
 }
 
+static void index_routed(struct state *s, struct object *o, int add)
+{
+	const struct service *service = (void *)o->data;
+
+	if (!add)
+		map_remove(&s->routed, slice_of(service->meta.id));
+	else if (labelled_affects_routes(&service->spec))
+		map_set(&s->routed, slice_of(service->meta.id), o);
+}
+
+struct map_entry *state_first_routed(const struct state *s)
+{
+	return map_first(&s->routed);
+}
+
 /* A key is the owner's name, a NUL, and the guest's id. */
 static void index_guest(struct state *s, struct object *o, int add)
 {
@@ -435,6 +453,7 @@ static void index_object(struct state *s, struct object *o, int add)
 	if (o->kind == OBJECT_SERVICE) {
 		index_ports(s, o, add);
 		index_guest(s, o, add);
+		index_routed(s, o, add);
 	}
 	if (o->kind == OBJECT_TASK) {
 		const struct task *t = (void *)o->data;

@@ -64,6 +64,7 @@ struct state {
 	struct map names[OBJECT_KINDS];		/* private: lower-case name -> id */
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map guests;	/* read only its count: see state_guests */
+	struct map routed;	/* private: see state_first_routed */
 	struct map service_tasks;	/* read: service id -> struct task_group */
 	struct map node_tasks;		/* read: node id -> struct task_group */
 	struct map volume_tasks;	/* read: volume id -> struct task_group (mounted.h) */
@@ -123,6 +124,8 @@ int state_lookup(const struct state *s, enum object_kind kind, const char *ref,
  */
 struct map_entry *state_first(const struct state *s, enum object_kind kind);
 const void *state_entry(const struct map_entry *e);
+/* Like state_first, for the services of labelled_affects_routes (applets/routes/labelled.h). */
+struct map_entry *state_first_routed(const struct state *s);
 
 /* Visits the tasks of one service or node, or those that mount a volume, sorted by task id. */
 struct state_tasks {

@@ -508,6 +508,39 @@ TEST(routers_step_aside_only_at_the_port_that_a_service_takes)
 	CHECK(!find_port_route("node1", LB_HTTPS) && !does_health_say("web.r.traefik"));
 }
 
+/* Returns -1 if the index has an outdated object. */
+static int count_routed_services(void)
+{
+	int count = 0;
+
+	for (struct map_entry *e = state_first_routed(&fake.state); e; e = map_next(e), count++)
+		if (state_entry(e) != state_service(&fake.state, e->key.data))
+			return -1;
+	return count;
+}
+
+TEST(routes_are_settled_without_reading_plain_services)
+{
+	const char *port = "{'TargetPort':1,'PublishedPort':443}";
+
+	begin_claims_swarm(3, "'swarmbox.traefik-cert':'site'");
+	deploy_with_ports("db", "", "i", port);
+	CHECK_INT(count_routed_services(), 0);
+	for (int i = 0; i < 2; i++) { /* each request once alone, and once in a batch */
+		CHECK(strstr(deploy_claiming("web", RULE("Host(`a`)")), "db publishes port 443"));
+		CHECK(strstr(deploy_with_ports("db", "", "i", port), "db publishes port 443"));
+		CHECK_INT(count_routed_services(), 1);
+		deploy_claiming("web", "");
+		CHECK_INT(count_routed_services(), 0);
+	}
+	deploy_claiming("web", HOST("a"));
+	deploy_claiming("guard", ",'traefik.http.middlewares.m.stripprefix.prefixes':'/a'");
+	deploy_with_ports("proxy", "", "traefik", "");
+	CHECK_INT(count_routed_services(), 3);
+	remove_claiming("web");
+	CHECK_INT(count_routed_services(), 2);
+}
+
 TEST(a_port_in_host_mode_costs_routes_only_its_node)
 {
 #define AT_HOST PORT(",'PublishMode':'host'")
