@@ -55,11 +55,55 @@ static void add_route_listens(struct plane_record *r, const struct lb_route *rou
 	}
 }
 
+/* Returns 1 if the host has an address that a public AAAA record can name. */
+static int has_public_ipv6(const struct data_plane *d)
+{
+	const struct ip_subnet global = { .first.bytes = { 0x20 }, .bits = 3 };
+
+	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
+		const struct link_address *a = e->value;
+		const struct link *link = link_at(d, (uintptr_t)a->index);
+
+		if (a->is_lasting && ip_in_subnet(a->address, &global) && link &&
+		    may_be_parent(link) && strcmp(link->name, "docker0") != 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* A published port meets the firewall only in IPv6. A route's port counts in the node's main
+ * family: if that is open and the other is not, the rule names its clients on purpose. */
+static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l,
+					int is_public)
+{
+	if (ip_is_set(l->address))
+		return ip_family(l->address);
+	if (!d->nodes.is_ipv6_open)
+		return IP_V4;
+	return l->is_published && is_public ? IP_V6 : ip_family(netmap_main_address(&d->self));
+}
+
+/* Returns 1 if a problem may name one of the record's ports. */
+static int has_listen_to_review(const struct data_plane *d, const struct plane_record *r)
+{
+	int is_public = r->listen_count && has_public_ipv6(d);
+
+	for (uint32_t i = 0; i < r->listen_count; i++) {
+		const struct plane_listen *l = &r->listens[i];
+
+		if (!l->is_published || ip_is_set(l->address) ||
+		    family_of_clients(d, l, is_public) == IP_V6)
+			return 1;
+	}
+	return 0;
+}
+
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map)
 {
 	struct lb_route *route;
 
-	d->ports_due |= r->listen_count || r->is_traefik != map->is_traefik || !*map->id;
+	d->ports_due = d->ports_due || r->is_traefik != map->is_traefik || !*map->id ||
+		       has_listen_to_review(d, r);
 	r->is_traefik = map->is_traefik;
 	r->is_unprobed = map->is_unprobed;
 	r->listen_count = 0;
@@ -82,7 +126,7 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 		    (ip_is_set(p->address) && (!i || !ip_equal(p->address, p[-1].address))))
 			add_plane_listen(r, listen, p->service);
 	}
-	d->ports_due |= r->listen_count > 0;
+	d->ports_due = d->ports_due || has_listen_to_review(d, r);
 }
 
 static void name_closed_port(struct slice rules, const struct firewall_port *port,
@@ -128,34 +172,6 @@ static int has_own_tls_keys(const struct data_plane *d)
 			return d->nodes.nodes[i].has_tls_keys;
 	}
 	return 0;
-}
-
-/* Returns 1 if the host has an address that a public AAAA record can name. */
-static int has_public_ipv6(const struct data_plane *d)
-{
-	const struct ip_subnet global = { .first.bytes = { 0x20 }, .bits = 3 };
-
-	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
-		const struct link_address *a = e->value;
-		const struct link *link = link_at(d, (uintptr_t)a->index);
-
-		if (a->is_lasting && ip_in_subnet(a->address, &global) && link &&
-		    may_be_parent(link) && strcmp(link->name, "docker0") != 0)
-			return 1;
-	}
-	return 0;
-}
-
-/* A published port meets the firewall only in IPv6. A route's port counts in the node's main
- * family: if that is open and the other is not, the rule names its clients on purpose. */
-static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l,
-					int is_public)
-{
-	if (ip_is_set(l->address))
-		return ip_family(l->address);
-	if (!d->nodes.is_ipv6_open)
-		return IP_V4;
-	return l->is_published && is_public ? IP_V6 : ip_family(netmap_main_address(&d->self));
 }
 
 static void name_closed_routes(const struct data_plane *d, struct slice rules,

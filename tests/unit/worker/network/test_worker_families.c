@@ -134,6 +134,34 @@ TEST(a_host_with_a_public_ipv6_address_has_clients_in_both_families)
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
 }
 
+/* Adds and removes the service S. Returns how often all ports became due for a review. */
+static int count_port_reviews(const char *record)
+{
+	const char *records[] = { record, "{\"id\":\"S\"}" };
+	int count = 0;
+
+	for (int i = 0; i < 2; i++) {
+		data_plane_closed_ports(&family_plane, SLICE(""), &family_problems);
+		data_plane_record(&family_plane, slice_of(records[i]));
+		count += family_plane.ports_due;
+	}
+	return count;
+}
+
+TEST(only_a_port_that_can_be_a_problem_causes_a_review)
+{
+	const char *bound = "{\"id\":\"S\",\"bound_ports\":[{\"protocol\":\"udp\",\"published\":53,"
+			    "\"address\":\"192.0.2.9\",\"service\":\"dns\",\"backends\":[]}]}";
+
+	begin_family_test("A", ONLY_IPV4);
+	CHECK_INT(count_port_reviews(SERVICE_IN("")), 0);
+	CHECK_INT(count_port_reviews(bound), 2);
+	CHECK_INT(count_port_reviews("{\"id\":\"S\",\"routes\":[\"name=r\\nport=80\\n\"]}"), 2);
+	report_family_link(2, "eth0", AF_INET6);
+	give_host_address(2, "2001:db8::1", 1);
+	CHECK_INT(count_port_reviews(SERVICE_IN("")), 2);
+}
+
 TEST(a_route_that_is_open_only_to_an_ipv4_network_is_no_problem)
 {
 	begin_family_test("A", ONLY_IPV4);
