@@ -109,6 +109,7 @@ static void link_due(struct data_plane *d, const struct link *link, int lost)
 		if (lost && is_own && n->bridge) {
 			n->bridge = n->vxlan[IP_V4] = n->vxlan[IP_V6] = 0;
 			d->peers_due = 1;	/* the probes need another bridge */
+			d->ports_due = 1;
 			network_records_due(d, n);
 		}
 	}
@@ -205,6 +206,8 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 			repair_link(d, known, &link);
 		if (known && known->is_up && !link.is_up)
 			routes_forget_link(d, link.index);
+		if (known && strcmp(known->name, link.name) != 0)
+			d->ports_due = 1;	/* the name tells whether clients reach it */
 		if (!known) {
 			d->routes_due = 1;	/* the news of a route may come first */
 			known = mem_new(sizeof(*known));

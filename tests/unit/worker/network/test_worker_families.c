@@ -162,6 +162,35 @@ TEST(only_a_port_that_can_be_a_problem_causes_a_review)
 	CHECK_INT(count_port_reviews(SERVICE_IN("")), 2);
 }
 
+static int is_reviewed_after_link(int index, const char *name)
+{
+	data_plane_closed_ports(&family_plane, SLICE(""), &family_problems);
+	report_family_link(index, name, AF_INET6);
+	return family_plane.ports_due;
+}
+
+TEST(ports_are_reviewed_when_an_interface_is_renamed)
+{
+	begin_family_test("A", ONLY_IPV4);
+	report_family_link(2, "eth1", AF_INET6);
+	CHECK(!is_reviewed_after_link(2, "eth1"));
+	CHECK(!is_reviewed_after_link(3, "veth3"));
+	CHECK(is_reviewed_after_link(2, "veth2"));
+}
+
+TEST(ports_are_reviewed_when_a_bridge_goes_down)
+{
+	struct plane_network *network;
+
+	begin_family_test("A", ONLY_IPV4);
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
+	network = map_get(&family_plane.networks, SLICE("N"));
+	network->bridge = 5;
+	CHECK(!is_reviewed_after_link(5, network->bridge_name));
+	((struct link *)map_get(&family_plane.links, SLICE("00000005")))->is_up = 1;
+	CHECK(is_reviewed_after_link(5, network->bridge_name));
+}
+
 TEST(a_route_that_is_open_only_to_an_ipv4_network_is_no_problem)
 {
 	begin_family_test("A", ONLY_IPV4);
