@@ -79,6 +79,7 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	int is_move = copy != v->copy;
 	const char *home = volume_home(v)->node_id;
 	const struct users u = find_set_users(&p->arena, s, v);
+	const uint32_t home_level = bound_level(s, home), peer_level = bound_level(s, copy->peer);
 	struct transfer x = {
 		.task_id = u.runner ? u.runner->meta.id : moves_ticket(&p->arena, v),
 		.slot = v->folder,
@@ -86,7 +87,7 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 		.generation = v->generation,
 		.is_copied = copy->copied_at != 0,
 		.is_final = !u.has_writer,
-		.level = bound_level(s, copy->peer) ? bound_level(s, home) : 0,
+		.level = peer_level < home_level ? peer_level : home_level,
 		.every_ms = is_move || !u.runner ? MOVE_EVERY_MS : (uint64_t)(u.every_ns / MS_NS),
 	};
 
