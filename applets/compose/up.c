@@ -224,8 +224,8 @@ static void label_kept_member(struct cli *cli, const struct member *m)
 			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
 	else if (m->is_chosen)
 		cli_printf(cli, CLI_ERR,
-			   "warning: %s: hooks are ignored: they need managers of version 0.4, "
-			   "and a service that restarts in place\n",
+			   "warning: %s: hooks are ignored: they need managers of version 0.4 or "
+			   "later, and a service that restarts in place\n",
 			   m->details->place);
 }
 

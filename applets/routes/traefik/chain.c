@@ -339,7 +339,8 @@ static void write_buffering(struct chain_writer *w)
 	(void)slice_to_u64(slice_of(option_text(w, "maxrequestbodybytes")), UINT64_MAX,
 			   &max); /* 0: no limit */
 	if (!w->may_buffer) {
-		note_middleware(w, "*", "buffers nothing: deploy again when all nodes run 0.4");
+		note_middleware(w, "*",
+				"buffers nothing: deploy again when all nodes run 0.4 or later");
 		return;
 	}
 	add_chain_setting(w, "buffer", "true");
