@@ -1,5 +1,6 @@
 /* What a swarm of level 2 stores: the entry that raises it, the saved state, and the data folder's
  * marker. */
+#include <stdio.h>
 #include "applets/manager/state/state.h"
 #include "golden.h"
 #include "place.h"
@@ -116,15 +117,17 @@ TEST(a_folder_has_the_marker_of_its_level_until_its_log_is_removed)
 
 	place_copy(&node, "7f8de1ea/manager");
 	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
-	CHECK_INT(datadir_mark(&node.dir, 2, NULL), 0);
-	datadir_close(&node.dir);
-	golden_compare("the marker", golden_read("level-2/manager/swarmbox.json"),
-		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
-	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
-	CHECK_INT(node.dir.level, 2);
-	CHECK_INT(datadir_mark(&node.dir, 3, NULL), 0);
-	golden_compare("the next marker", golden_read("level-3/manager/swarmbox.json"),
-		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
+	for (uint32_t level = 2; level <= LEVEL_OWN; level++) {
+		char name[SCRATCH_PATH];
+
+		snprintf(name, sizeof(name), "level-%u/manager/swarmbox.json", level);
+		CHECK_INT(datadir_mark(&node.dir, level, NULL), 0);
+		datadir_close(&node.dir);
+		(void)golden_check(name,
+				   golden_read_path(scratch_file(node.path, "swarmbox.json")));
+		CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
+		CHECK_INT(node.dir.level, level);
+	}
 	CHECK_INT(datadir_wipe_log(&node.dir, NULL), 0);
 	golden_compare("a worker's marker", golden_read("7f8de1ea/worker/swarmbox.json"),
 		       golden_read_path(scratch_file(node.path, "swarmbox.json")));

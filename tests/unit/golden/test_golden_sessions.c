@@ -296,6 +296,12 @@ static const char *describe_certificate(struct slice answer)
 		cert.issuer.common_name, (intmax_t)(cert.not_after_s - cert.not_before_s));
 }
 
+/* From level 2 on, a joining node names its level. */
+static const char *name_join(int level)
+{
+	return level == LEVEL_FIRST ? "join" : arena_printf(&arena, "join-level-%d", level);
+}
+
 /* Sends a release's request to today's manager, which runs on the data folder of 0.2. */
 static void check_enrolment(const char *name, const struct trust_joiner *joiner, const char *target)
 {
@@ -311,8 +317,7 @@ static void check_enrolment(const char *name, const struct trust_joiner *joiner,
 	enrol_build(&frame, buf_slice(&text));
 	buf_done(&key);
 	buf_done(&text);
-	/* From level 2 on, a joining node names its level. */
-	(void)check_but_random(joiner ? "join-level-3" : name, &frame);
+	(void)check_but_random(joiner ? name_join(LEVEL_OWN) : name, &frame);
 	CHECK_INT(enrol_parse(golden_read(golden_of_agents(name)), &request), 1);
 
 	place_copy(&n, "7f8de1ea/manager");
@@ -335,9 +340,9 @@ TEST(a_join_and_its_answer_have_their_golden_bytes)
 {
 	begin_session_test();
 	CHECK(!unit_failed());
-	for (int level = 1; level <= 2; level++)
+	for (int level = 1; level <= LEVEL_OWN; level++)
 		check_enrolment(
-			level == 1 ? "join" : "join-level-2",
+			name_join(level),
 			&(struct trust_joiner){ .token = state_cluster(&state)->manager_token,
 						.availability = "pause",
 						.hostname = "h3",
