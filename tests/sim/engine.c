@@ -20,6 +20,7 @@ struct ecall {
 	int cancelled;		/* the caller no longer waits */
 	int hangs;		/* carried out or not, but never answered */
 	int streaming;		/* events, or a log that is followed */
+	uint64_t awaited;	/* serial number of the container whose end it waits for */
 	uint64_t asked_us;	/* when the call arrived */
 	uint64_t last_us;	/* keeps the pieces in order */
 	struct call_seen request;	/* on the heap */
@@ -269,6 +270,8 @@ static void carry_out_alone(struct host *host, const struct ecall *c, struct buf
 	host->engine.alone = 0;
 }
 
+static void stop_waiting_call(struct sim *sim, struct happening *h);
+
 static void answer_call(struct host *host, struct ecall *c)
 {
 	struct sim *sim = host->sim;
@@ -277,13 +280,17 @@ static void answer_call(struct host *host, struct ecall *c)
 
 	buf_init(&out, (size_t)4 << 20);
 	host->engine.alone = c->cancelled;
+	host->engine.awaited = 0;
 	status = c->request.method.len ? engine_carry_out(host, &c->request, &out) : 101;
 	host->engine.alone = 0;
 	if (c->pieces && status < 300) {
 		say_pieces(host, c, buf_slice(&out));
 		buf_reset(&out);
 	}
-	if (c->hijacks && status == 101) {
+	if (host->engine.awaited && !c->awaited) {
+		c->awaited = host->engine.awaited;
+		sim_at_host(host, 1, host->engine.await_us, stop_waiting_call, NULL)->id = c->key;
+	} else if (c->hijacks && status == 101) {
 		c->streaming = 1;
 	} else if (is_log(c) && status == 200 &&
 		   (!sim->scenario ||
@@ -293,10 +300,20 @@ static void answer_call(struct host *host, struct ecall *c)
 				    NULL)->id = c->key;
 		c->streaming = 1;
 	} else {
-		say_end(host, c, status, buf_slice(&out), NULL);
+		say_end(host, c, c->awaited && status == 304 ? 204 : status, buf_slice(&out), NULL);
 		call_free(host, c);
 	}
 	buf_done(&out);
+}
+
+static void stop_waiting_call(struct sim *sim, struct happening *h)
+{
+	char key[8];
+	struct ecall *c = map_get(&h->host->engine.calls, sim_key(h->id, key));
+
+	(void)sim;
+	if (c)
+		answer_call(h->host, c);
 }
 
 /* Returns 1 if the call is a stop, and its container has ended and started since. Docker sends the
@@ -663,6 +680,7 @@ void engine_started(struct host *host, struct container *c)
 	c->state = RUNNING;
 	c->restarts += c->starts > 0;
 	c->starts++;
+	c->told_us = 0;
 	c->exit_code = 0;
 	c->started_ns = (uint64_t)host_wall_ns(host);
 	if (sim_fault(sim, OPT_DEATH, 10000))
@@ -693,6 +711,12 @@ void engine_ended(struct host *host, struct container *c, int code)
 	c->ended_us = host->sim->now_us;
 	c->ended_ns = (uint64_t)host_wall_ns(host);
 	engine_event(host, c, "die");
+	for (struct map_entry *m = map_first(&host->engine.calls); m; m = map_next(m)) {
+		const struct ecall *call = m->value;
+
+		if (call->awaited == c->serial)
+			sim_at_host(host, 1, 0, stop_waiting_call, NULL)->id = call->key;
+	}
 }
 
 void engine_free(struct host *host, struct container *c)

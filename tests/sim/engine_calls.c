@@ -9,6 +9,9 @@
 #include "contents.h"
 #include "images.h"
 #include "shares.h"
+#include "stops.h"
+
+enum { DEFAULT_GRACE_S = 10 };
 
 struct answer {
 	struct sim *sim;
@@ -62,6 +65,27 @@ static void put_engine_labels(struct json_writer *w, const struct host *host,
 	json_close_object(w);
 }
 
+static void put_engine_mounts(struct answer *r, struct json_writer *w, const struct container *c)
+{
+	json_write_key(w, "Mounts");
+	json_open_array(w);
+	for (int i = 0; i < c->volume_count; i++) {
+		const char *source = c->volumes[i];
+
+		json_open_object(w);
+		json_put_str(w, "Type", *source == '/' ? "bind" : "volume");
+		if (*source != '/') {
+			json_put_str(w, "Name", source);
+			source = arena_printf(r->a, "/var/lib/docker/volumes/%s/_data", source);
+		}
+		json_put_str(w, "Source", source);
+		json_put_str(w, "Destination", c->targets[i]);
+		json_put_bool(w, "RW", !c->is_read_only[i]);
+		json_close_object(w);
+	}
+	json_close_array(w);
+}
+
 static int container_list(struct answer *r)
 {
 	struct json_writer w;
@@ -76,7 +100,10 @@ static int container_list(struct answer *r)
 		json_open_object(&w);
 		json_put_str(&w, "Id", c->id);
 		json_put_str(&w, "State", states[c->state]);
+		json_write_key(&w, "Names");
+		json_write_raw(&w, slice_of(arena_printf(r->a, "[\"/%s\"]", c->name)));
 		put_engine_labels(&w, r->host, c);
+		put_engine_mounts(r, &w, c);
 		json_close_object(&w);
 	}
 	json_close_array(&w);
@@ -101,7 +128,10 @@ static void read_container_spec(struct answer *r, struct container *c)
 	const struct json *labels = json_get(r->body, "Labels");
 	const struct json *nets = json_get(json_get(r->body, "NetworkingConfig"),
 					   "EndpointsConfig");
+	int64_t grace_s = DEFAULT_GRACE_S;
 
+	(void)json_to_i64(json_get(r->body, "StopTimeout"), &grace_s);	/* else the default */
+	c->grace_us = (uint64_t)grace_s * SECOND;
 	COPY(c->image, json_string(json_get(r->body, "Image")));
 	COPY(c->task, json_string(json_get(labels, "com.docker.swarm.task.id")));
 	COPY(c->service, json_string(json_get(labels, "com.docker.swarm.service.id")));
@@ -147,7 +177,8 @@ static void mount_volumes(struct answer *r, struct container *c)
 		if (!slice_is(json_string(json_get(m, "Type")), "volume") || !source.len)
 			continue;
 		COPY(c->volumes[c->volume_count], source);
-		c->volume_count++;
+		COPY(c->targets[c->volume_count], json_string(json_get(m, "Target")));
+		c->is_read_only[c->volume_count++] = json_is_true(json_get(m, "ReadOnly"));
 		if (contents_find(r->host, name))
 			continue;
 		contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
@@ -156,8 +187,11 @@ static void mount_volumes(struct answer *r, struct container *c)
 	m = json_first(json_get(json_get(r->body, "HostConfig"), "Binds"));
 	for (; m && c->volume_count < CONTAINER_VOLUMES; m = json_next(m)) {
 		struct slice rest = json_string(m), source = slice_cut(&rest, ':');
+		struct slice target = slice_cut(&rest, ':');
 
 		COPY(c->volumes[c->volume_count], source);
+		COPY(c->targets[c->volume_count], target);
+		c->is_read_only[c->volume_count] = slice_has_prefix(rest, "ro");
 		contents_create(r->host, c->volumes[c->volume_count++]);
 	}
 }
@@ -262,6 +296,7 @@ static int container_inspect(struct answer *r, struct container *c)
 		json_close_object(&w);
 	}
 	json_close_object(&w);
+	put_engine_mounts(r, &w, c);
 	json_write_key(&w, "Config");
 	json_open_object(&w);
 	put_engine_labels(&w, r->host, c);
@@ -321,12 +356,26 @@ static int container_start(struct answer *r, struct container *c)
 	return reply_message(r, 500, "the engine stumbled over", slice_of(c->name));
 }
 
+/* Writes the answer for the case that the container does not end in time. */
+static int await_container(struct answer *r, const struct container *c, uint64_t grace_us)
+{
+	r->host->engine.awaited = c->serial;
+	r->host->engine.await_us = grace_us + STOPS_KILL_WAIT_US;
+	return reply_message(r, 500, "tried to kill container, but did not receive an exit event:",
+			     slice_of(c->name));
+}
+
 static int container_stop(struct answer *r, struct container *c)
 {
+	uint64_t grace_s = c->grace_us / SECOND;
+	struct slice given = { NULL, 0 };
+
 	if (c->state != RUNNING)
 		return 304;
-	check_stop(r->host, c);
-	engine_ended(r->host, c, rng_chance(&r->sim->rng, 1, 2) ? 143 : 0);
+	(void)http_query_find(r->query, "t", r->a, &given);
+	(void)slice_to_u64(given, UINT32_MAX, &grace_s);	/* else the container's own */
+	if (!stops_signal(r->host, c, grace_s * SECOND))
+		return await_container(r, c, grace_s * SECOND);
 	return 204;
 }
 
@@ -334,10 +383,8 @@ static int container_delete(struct answer *r, struct container *c)
 {
 	if (sim_fault(r->sim, OPT_ERROR, 5000))
 		return reply_message(r, 409, "removal is already in progress:", slice_of(c->name));
-	if (c->state == RUNNING) {
-		check_stop(r->host, c);
-		engine_ended(r->host, c, 137);
-	}
+	if (c->state == RUNNING && !stops_signal(r->host, c, 0))
+		return await_container(r, c, 0);
 	engine_event(r->host, c, "destroy");
 	engine_free(r->host, c);
 	return 204;

@@ -15,6 +15,7 @@
 #include "container_steps.h"
 #include "volume_steps.h"
 #include "shares.h"
+#include "stops.h"
 
 enum { READY_WITHIN_US = 20 * SECOND, LOOK_US = 10 * MS };
 
@@ -718,6 +719,9 @@ static const struct {
 	{ "containers of * fail", containers_fail },
 	{ "containers of * need * percent of a CPU", containers_need },
 	{ "containers of * complete after * *", containers_complete },
+	{ "running containers of * need * s to stop", stops_make_slow },
+	{ "running containers of * hang in their stop", stops_make_hang },
+	{ "the hung containers of * end", stops_end_hung },
 	{ "container * of * starts", container_starts },
 	{ "container * of * is removed", container_is_removed },
 };

@@ -42,8 +42,11 @@ int shares_create(struct host *host, struct container *c, const struct json *con
 			return 0;
 		for (int i = 0; i < owner->volume_count && c->volume_count < CONTAINER_VOLUMES &&
 				!slice_is(mode, "ro");
-		     i++)
+		     i++) {
+			c->is_read_only[c->volume_count] = owner->is_read_only[i];
+			memcpy(c->targets[c->volume_count], owner->targets[i], TEXT);
 			memcpy(c->volumes[c->volume_count++], owner->volumes[i], TEXT);
+		}
 	}
 	return 1;
 }

@@ -17,6 +17,7 @@
  *	log_observer.c  records the hosts' logs and checks Raft's guarantees
  *	durability.c    checks messages against what is on disk
  *	engine.c        containers, networks and their faults; engine_calls.c: the engine's API
+ *	stops.c         containers that stop slowly, or hang (stops.h)
  *	contents.c      what volumes and copies contain (contents.h)
  *	transfers.c     jobs (transfers.h); volume_jobs.c: those with volumes
  *	backups.c       a backup and its restore; machines that join again (backups.h)
@@ -43,6 +44,7 @@
 #include "base/rng.h"
 #include "codec/json.h"
 #include "committed.h"
+#include "container.h"
 #include "crypt/token.h"
 #include "disk.h"
 #include "coverage.h"
@@ -76,39 +78,6 @@ struct happening {
 	struct event ev;	/* its bytes follow this struct */
 };
 
-enum life { CREATED, RUNNING, EXITED };
-enum health { NO_CHECK, STARTING, HEALTHY, UNHEALTHY };
-
-enum { CONTAINER_NETWORKS = 4, CONTAINER_VOLUMES = 4, TEXT = 64, CONTAINER_PID = 1000 };
-
-struct attachment {
-	char network[TEXT];	/* name of its network */
-	char address[24];
-};
-
-struct container {
-	struct container *next;
-	char id[65], name[160], task[32], service[32];
-	char image[TEXT];
-	uint64_t mark;		/* the client's mark in the spec */
-	enum life state;
-	enum health health;
-	int is_paused, exit_code, app, image_version;	/* the last two: see images.h */
-	uint64_t ended_us, started_ns, ended_ns;	/* the last two by its host's clock */
-	uint64_t measured_us;	/* when its usage was last asked for */
-	int64_t cpu_ns;		/* what it had used then */
-	unsigned starts, is_restarted_alone;	/* its worker had no session */
-	unsigned life;		/* life of the process that started it */
-	int unasked;		/* the process that started it had already ended */
-	int disowned;		/* the start succeeded, but the engine reported an error */
-	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt;	/* see shares.c */
-	struct attachment networks[CONTAINER_NETWORKS];
-	int network_count;
-	char volumes[CONTAINER_VOLUMES][TEXT];	/* names */
-	int volume_count;
-	int runs_cat;		/* the last command that a user ran in it */
-};
-
 struct bridge_net {
 	struct bridge_net *next;
 	char name[TEXT], id[32];	/* id: the swarm's id of the network */
@@ -128,6 +97,7 @@ struct engine {
 	uint64_t told_us;	/* when a worker first learned that the engine is away */
 	unsigned told_life;	/* life of that worker's process */
 	int alone;		/* no caller waits for what is carried out now */
+	uint64_t awaited, await_us;	/* that call waits so long for this container's end */
 	uint64_t serial, since_ns;	/* since_ns: when it last came back from that */
 	struct image_store *store;	/* images.c */
 	uint64_t events_call;	/* 0 = none */

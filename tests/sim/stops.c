@@ -1,0 +1,87 @@
+/* Implements stops.h. */
+#include "stops.h"
+#include <string.h>
+
+enum { KILLED_EXIT = 137, TERMINATED_EXIT = 143, STOP_MAX_S = 100000 };
+
+static void end_slow_stop(struct sim *sim, struct happening *h)
+{
+	for (struct container *c = h->host->engine.containers; c; c = c->next) {
+		if (c->serial == h->id && c->starts == h->more && c->state == RUNNING)
+			engine_ended(h->host, c,
+				     sim->now_us < c->told_us + c->stop_us ? KILLED_EXIT : 0);
+	}
+}
+
+int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
+{
+	struct sim *sim = host->sim;
+	struct happening *end;
+
+	if (!c->told_us) {
+		check_stop(host, c);
+		c->told_us = sim->now_us;
+	}
+	if (!c->hangs && (!grace_us || !c->stop_us)) {
+		const int code = grace_us && rng_chance(&sim->rng, 1, 2) ? TERMINATED_EXIT : 0;
+
+		engine_ended(host, c, grace_us ? code : KILLED_EXIT);
+		return 1;
+	}
+	engine_event(host, c, "kill");
+	if (c->hangs)
+		return 0;
+	end = sim_at_host(host, 1, c->stop_us < grace_us ? c->stop_us : grace_us, end_slow_stop,
+			  NULL);
+	end->id = c->serial;
+	end->more = c->starts;
+	return 0;
+}
+
+void stops_release(struct host *host)
+{
+	for (struct container *c = host->engine.containers; c; c = c->next) {
+		if (c->hangs && c->told_us && c->state == RUNNING)
+			engine_ended(host, c, KILLED_EXIT);
+		c->hangs = 0;
+	}
+}
+
+static void set_stop_manner(struct scenario *s, const char *image, uint64_t stop_us, int hangs)
+{
+	int count = 0;
+
+	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (struct container *c = host->engine.containers; c; c = c->next) {
+			if (c->state != RUNNING || strcmp(c->image, image) != 0)
+				continue;
+			c->stop_us = stop_us;
+			c->hangs = hangs;
+			count++;
+		}
+	}
+	if (!count)
+		errmsg_set(&s->error, 0, "no container of %s runs", image);
+}
+
+void stops_make_slow(struct scenario *s, char *const *args)
+{
+	uint64_t seconds = 0;
+
+	if (slice_to_u64(slice_of(args[1]), STOP_MAX_S, &seconds) < 0)
+		errmsg_set(&s->error, 0, "%s is no number of seconds", args[1]);
+	set_stop_manner(s, args[0], seconds * SECOND, 0);
+}
+
+void stops_make_hang(struct scenario *s, char *const *args)
+{
+	set_stop_manner(s, args[0], 0, 1);
+}
+
+void stops_end_hung(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		stops_release(host);
+}

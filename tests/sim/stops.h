@@ -1,0 +1,22 @@
+/* stops.h - containers that take their time to stop, or hang in their stop. Pure.
+ *
+ * As in Docker, a stop sends the signal, and kills at the end of the grace period, also if its
+ * caller has gone. A container that hangs, as on a dead disk, survives the kill: the call fails.
+ */
+#ifndef SB_TESTS_SIM_STOPS_H
+#define SB_TESTS_SIM_STOPS_H
+#include "scenario.h"
+
+enum { STOPS_KILL_WAIT_US = 12 * SECOND }; /* so long Docker waits for the effect of its kill */
+
+/* Tells a running container to end, and kills it after grace_us. Returns 1 if it has ended. */
+int stops_signal(struct host *host, struct container *c, uint64_t grace_us);
+/* The host's containers hang no longer: those that were told to end do so. */
+void stops_release(struct host *host);
+
+/* Steps. The first two concern the containers that run now. args: an image, and seconds; an image;
+ * a host. */
+void stops_make_slow(struct scenario *s, char *const *args);
+void stops_make_hang(struct scenario *s, char *const *args);
+void stops_end_hung(struct scenario *s, char *const *args);
+#endif
