@@ -17,6 +17,7 @@ static const struct field settings_fields[] = {
 	ROW(offsite_settings, keep, "Keep", FIELD_STRING, OMIT),
 	ROW(offsite_settings, deadline_ns, "Deadline", FIELD_I64, OMIT),
 	ROW(offsite_settings, is_append_only, "AppendOnly", FIELD_BOOL_OPT, OMIT),
+	ROW(offsite_settings, takes_over, "TakeOver", FIELD_BOOL, SINCE(4)),
 	{ 0 },
 };
 const struct table offsite_settings_table = { "OffsiteSettings", sizeof(struct offsite_settings),
@@ -59,6 +60,9 @@ static const struct field plan_fields[] = {
 	ROW(offsite_plan, reads_all, "ReadsAll", FIELD_BOOL, OMIT),
 	ROW(offsite_plan, is_recovered, "Recovered", FIELD_BOOL, OMIT),
 	ROW_TABLE(offsite_plan, recovery, "Recovery", FIELD_POINTER, OMIT, &offsite_recovery_table),
+	ROW(offsite_plan, writer, "Writer", FIELD_STRING, SINCE(4)),
+	ROW(offsite_plan, accepted, "Accepted", FIELD_LABELS, SINCE(4) | FIELD_INTERNAL),
+	ROW(offsite_plan, rival, "Rival", FIELD_STRING, SINCE(4)),
 	{ 0 },
 };
 const struct table offsite_plan_table = { "OffsitePlan", sizeof(struct offsite_plan),

@@ -34,10 +34,20 @@ static const struct field restic_order_fields[] = {
 	ROW(restic_order, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
 	ROW(restic_order, share, "Share", FIELD_STRING, OMIT),
 	ROW(restic_order, run_at, "RunAt", FIELD_TIME, OMIT),
+	ROW(restic_order, tags, "Tags", FIELD_STRINGS, SINCE(4)),
 	{ 0 },
 };
 const struct table restic_order_table = { "ResticOrder", sizeof(struct restic_order),
 					  TABLE_NO_EXTRA, restic_order_fields };
+
+static const struct field restic_origin_fields[] = {
+	ROW(restic_origin, writer, "Writer", FIELD_STRING, OMIT),
+	ROW(restic_origin, run_at, "RunAt", FIELD_TIME, OMIT),
+	ROW(restic_origin, accepted, "Accepted", FIELD_LABELS, OMIT),
+	{ 0 },
+};
+static const struct table restic_origin_table = { "ResticOrigin", sizeof(struct restic_origin),
+						  TABLE_NO_EXTRA, restic_origin_fields };
 
 static const struct field restic_report_fields[] = {
 	ROW(restic_report, id, "ID", FIELD_STRING, 0),
@@ -47,6 +57,7 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, progress, "Progress", FIELD_STRING, OMIT),
 	ROW(restic_report, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
 	ROW(restic_report, times, "Times", FIELD_STRINGS, OMIT),
+	ROW_TABLE(restic_report, origins, "Origins", FIELD_LIST, SINCE(4), &restic_origin_table),
 	ROW(restic_report, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(restic_report, added_bytes, "Added", FIELD_U64, OMIT),
 	{ 0 },

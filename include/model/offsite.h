@@ -24,6 +24,7 @@ struct offsite_settings {
 	const char *keep; /* like OFFSITE_KEEP */
 	int64_t deadline_ns; /* of each job */
 	int *is_append_only; /* the swarm deletes nothing there */
+	int takes_over; /* only in a trial: the swarm accepts all backups that it finds */
 };
 
 /* A node of the swarm that was lost. */
@@ -55,6 +56,9 @@ struct offsite_plan {
 	int is_wanted, wants_all_read, reads_all; /* a user asks for a run, or to read all data */
 	struct offsite_recovery *recovery;
 	int is_recovered; /* the swarm has come from a backup, and has had no run since */
+	const char *writer; /* the swarm's name at the destination (model/origin.h), or NULL */
+	struct labels accepted; /* as in struct restic_origin */
+	const char *rival; /* a writer with a backup that is not accepted; NULL: none was found */
 };
 
 /* How the last run has gone for a volume, a dump, an image or the state. */
@@ -103,7 +107,9 @@ struct repository {
 	struct list snapshots; /* struct offsite_snapshot, the oldest first */
 	struct strings expired; /* ids of snapshots that are yet to be deleted */
 	struct offsite_job *job;
-	int64_t checked_at, pruned_at; /* run_at of the last attempts */
+	/* run_at of the last attempts. The state's checked_at counts only a check that has found
+	 * no rival: the backups up to then are the swarm's own, or were taken over. */
+	int64_t checked_at, pruned_at;
 	uint64_t checks; /* that have succeeded */
 	int reads_all; /* until a check succeeds */
 	const char *err; /* of that check or pruning */

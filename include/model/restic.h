@@ -42,6 +42,13 @@ struct restic_part {
 	const char *task_id, *command; /* of a dump: `sh -c` runs it in the task's container */
 };
 
+/* Which swarm has made a snapshot of the state: see model/origin.h. */
+struct restic_origin {
+	const char *writer; /* NULL: it had no name */
+	int64_t run_at;
+	struct labels accepted; /* a writer -> run_at of its last accepted backup, in RFC 3339 */
+};
+
 struct restic_order {
 	int verb; /* enum restic_verb */
 	const char *image; /* NULL: RESTIC_IMAGE */
@@ -54,6 +61,7 @@ struct restic_order {
 	struct strings snapshots; /* ids: one to fetch from, or those to forget if they exist */
 	const char *share; /* RESTIC_CHECK: "3/30" or "5%"; NULL: all data */
 	int64_t run_at; /* RESTIC_SAVE: when its run began; the snapshot gets that as a tag */
+	struct strings tags; /* RESTIC_SAVE: further ones */
 };
 
 /* A node repeats a job's last report in each session, until the leader withdraws the duty. */
@@ -66,7 +74,10 @@ struct restic_report {
 	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST and
 	 * RESTIC_CHECK: all. */
 	struct strings snapshots;
-	struct strings times; /* RESTIC_LIST: when the run of each began, as in RFC 3339 */
+	struct strings times; /* only at level 3: the origins' run_at */
+	/* struct restic_origin. RESTIC_LIST: of each snapshot. RESTIC_INIT and RESTIC_CHECK of the
+	 * state: of each writer's last ones. */
+	struct list origins;
 	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
 };
 

@@ -6,6 +6,7 @@
  *	records.c    questions to the repositories' objects
  *	cover.c      what is saved, and why the rest is not
  *	retention.c  which snapshots stay
+ *	ownership.c  whether this swarm may write and prune
  *	errands.c    begins jobs, and gives them to the nodes
  *	saving.c     a run's steps in one repository; restoring.c: those of a restore
  *	recovery.c   the return of a swarm on blank hosts
@@ -47,6 +48,7 @@ struct recovery_request {
 	int is_drill; /* backups stay off */
 	uint64_t nodes; /* 0: as many as before */
 	int64_t wall_ns;
+	struct list origins; /* struct restic_origin, of all states at the destination */
 };
 
 /* Changes a saved state, before a manager starts from it: all hosts are lost, and all data is
