@@ -28,13 +28,32 @@ static void count_shortfall(struct map *all, const struct state *state, const st
 		known->since_ns = now_ns;
 }
 
+/* A global service is due on the nodes that take tasks, also where none of its tasks changes. */
+static void count_global_shortfalls(struct map *all, const struct state *state,
+				    const struct change *change)
+{
+	const struct node *old = change->old, *n = change->object;
+
+	if (old && n && old->spec.availability == n->spec.availability &&
+	    old->status.state == n->status.state)
+		return;
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (s->spec.mode.global)
+			count_shortfall(all, state, s, change->time_ns);
+	}
+}
+
 void shortfalls_note(struct map *all, const struct state *state, const struct change *change,
 		     const int64_t *absent_ns)
 {
 	const char *id = change->kind == OBJECT_SERVICE ? change->id : change->service_id;
 	const struct service *s = id ? state_service(state, id) : NULL;
 
-	if (s)
+	if (change->kind == OBJECT_NODE)
+		count_global_shortfalls(all, state, change);
+	else if (s)
 		count_shortfall(all, state, s, change->time_ns);
 	else if (id)
 		mem_free(map_remove(all, slice_of(id)));
