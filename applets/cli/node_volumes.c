@@ -1,6 +1,7 @@
 /* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/progress.h"
+#include "base/path.h"
 #include "model/kept.h"
 #include "model/task.h"
 
@@ -144,19 +145,8 @@ const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
 		return "''";
 	if (*name != '.' && name[strcspn(name, "/:")] != '/')
 		return kept_path(name) ? cli_path(a, "%s", name) : name;
-	const char *path = *name == '/' ? "" : cli->folder(cli);
-
-	for (struct slice rest = slice_of(name); rest.data;) {
-		const struct slice part = slice_cut(&rest, '/');
-		const char *last = strrchr(path, '/');
-
-		if (slice_is(part, ".."))
-			path = arena_printf(a, "%.*s", last ? (int)(last - path) : 0, path);
-		else if (part.len && !slice_is(part, "."))
-			path = arena_printf(a, "%s/%.*s", strcmp(path, "/") == 0 ? "" : path,
-					    SLICE_ARGS(part));
-	}
-	return cli_path(a, "%s", *path ? path : "/");
+	return cli_path(a, "%s",
+			path_clean(a, *name == '/' ? "" : cli->folder(cli), slice_of(name)));
 }
 
 /* ---- moving all ---- */

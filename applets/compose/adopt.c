@@ -7,6 +7,7 @@
 
 #include "applets/cli/image_volumes.h"
 #include "applets/compose/groups.h"
+#include "base/path.h"
 #include "docker/docker.h"
 #include "model/settings.h"
 
@@ -38,7 +39,7 @@ static const char *volume_of_container(struct arena *a, const struct json *c, co
 	for (const struct json *e = json_first(json_get(c, "Mounts")); e; e = json_next(e)) {
 		if (volume_name_is_anonymous(json_text(a, e, "Name")) &&
 		    slice_is(json_string(json_get(e, "Destination")),
-			     stack_path(a, "/", slice_of(target))))
+			     path_clean(a, "/", slice_of(target))))
 			return json_text(a, e, "Name");
 	}
 	return NULL;
@@ -122,7 +123,7 @@ static void name_one_volume(struct adoption *t, struct member *m, struct mount *
 
 static void add_images_volume(const struct project *p, struct member *m, struct slice path)
 {
-	const char *target = stack_path(p->cli->arena, "/", path);
+	const char *target = path_clean(p->cli->arena, "/", path);
 
 	if (!groups_inherits(p, m, target))
 		image_volumes_add(p->cli->arena, m->container, target);

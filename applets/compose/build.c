@@ -6,6 +6,7 @@
 #include "applets/cli/words.h"
 #include "applets/compose/private.h"
 #include "applets/spec/environment.h"
+#include "base/path.h"
 #include "http/url.h"
 
 /* Runs docker with these words, and returns its output; NULL if it fails or is missing. */
@@ -58,7 +59,7 @@ static const char *const *docker_build_words(struct arena *a, const struct stack
 	const char *file = b->dockerfile;
 
 	if (file && !b->is_remote)
-		file = stack_path(a, b->context, slice_of(file));
+		file = path_clean(a, b->context, slice_of(file));
 	add_docker_flags(a, &argv, "tag", &b->tags);
 	add_docker_flag(a, &argv, "file", b->dockerfile_text ? "-" : file);
 	add_docker_flag(a, &argv, "target", b->target);

@@ -6,6 +6,7 @@
 #include "applets/cli/stream.h"
 #include "applets/compose/ignore.h"
 #include "applets/compose/context.h"
+#include "base/path.h"
 #include "codec/base64.h"
 
 #define DOCKERFILE_NAME ".dockerfile.swarmbox"
@@ -134,7 +135,7 @@ static int read_build_files(struct packer *x, const struct stack_build *b, struc
 	struct cli *cli = x->project->cli;
 	struct arena *a = cli->arena;
 	const char *path =
-		stack_path(a, x->folder, slice_of(b->dockerfile ? b->dockerfile : "Dockerfile"));
+		path_clean(a, x->folder, slice_of(b->dockerfile ? b->dockerfile : "Dockerfile"));
 	struct slice text;
 	int err = 0;
 

@@ -2,6 +2,7 @@
 #include "applets/compose/groups.h"
 #include <string.h>
 #include "applets/compose/wishes.h"
+#include "base/path.h"
 #include "model/share.h"
 
 static int is_stopped_member(const struct member *m)
@@ -141,7 +142,7 @@ static int has_mount_at(struct arena *a, const struct container_spec *c, const c
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const char *own = LIST_AT(&c->mounts, struct mount, i)->target;
 
-		if (strcmp(stack_path(a, "/", slice_of(own)), target) == 0)
+		if (strcmp(path_clean(a, "/", slice_of(own)), target) == 0)
 			return 1;
 	}
 	return 0;
@@ -152,7 +153,7 @@ static int declares_volume_at(struct arena *a, const struct member *m, const cha
 	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
 
 	for (const struct json *e = json_first(declared); e; e = json_next(e)) {
-		if (strcmp(stack_path(a, "/", json_key(e)), target) == 0)
+		if (strcmp(path_clean(a, "/", json_key(e)), target) == 0)
 			return 1;
 	}
 	return !m->image && m->stored &&

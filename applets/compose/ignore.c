@@ -3,6 +3,7 @@
 #include "applets/compose/ignore.h"
 #include <string.h>
 #include "applets/stack/load.h"
+#include "base/path.h"
 
 struct ignore ignore_parse(struct arena *a, struct slice text)
 {
@@ -18,7 +19,7 @@ struct ignore ignore_parse(struct arena *a, struct slice text)
 
 		if (!line.len || raw.data[0] == '#')
 			continue;
-		path = stack_path(a, "/", slice_trim(slice_skip(line, (size_t)is_exception)));
+		path = path_clean(a, "/", slice_trim(slice_skip(line, (size_t)is_exception)));
 		if (!path[1])
 			continue;
 		all->items = arena_grow(a, all->items, all->count, sizeof(char *));

@@ -6,6 +6,7 @@
 #include "applets/stack/dotenv.h"
 #include "base/ascii.h"
 #include "base/id.h"
+#include "base/path.h"
 #include "codec/yaml.h"
 #include "model/kept.h"
 
@@ -92,7 +93,7 @@ static int read_default_env(struct search *s, const char *folder)
 {
 	struct cli *cli = s->project->cli;
 	struct slice off = slice_of(cli->env(cli, "COMPOSE_DISABLE_ENV_FILE"));
-	const char *path = stack_path(cli->arena, folder, SLICE(".env"));
+	const char *path = path_clean(cli->arena, folder, SLICE(".env"));
 
 	if (slice_is(off, "1") || slice_is_nocase(off, "true") || !is_plain_file(s->project, path))
 		return 0;
@@ -117,7 +118,7 @@ static int add_first_file(struct search *s, const char *folder, const char *cons
 	const char *first = NULL;
 
 	for (int i = 0; i < 4; i++) {
-		const char *path = stack_path(a, folder, slice_of(names[i]));
+		const char *path = path_clean(a, folder, slice_of(names[i]));
 
 		if (!is_plain_file(s->project, path))
 			continue;
@@ -143,7 +144,7 @@ static void search_upwards(struct search *s, const char *folder)
 	while (!add_first_file(s, folder, names)) {
 		if (!folder[1])
 			return;
-		folder = stack_path(s->project->cli->arena, folder, SLICE(".."));
+		folder = path_clean(s->project->cli->arena, folder, SLICE(".."));
 	}
 	(void)add_first_file(s, folder, overrides); /* it is optional */
 }
@@ -155,10 +156,10 @@ static const char *working_folder(const struct search *s)
 	const char *here = p->cli->folder(p->cli);
 
 	if (p->edge->globals.folder)
-		return stack_path(a, here, slice_of(p->edge->globals.folder));
+		return path_clean(a, here, slice_of(p->edge->globals.folder));
 	if (!s->files.count || strcmp(s->files.items[0], "-") == 0)
 		return here;
-	return stack_path(a, stack_path(a, here, slice_of(s->files.items[0])), SLICE(".."));
+	return path_clean(a, path_clean(a, here, slice_of(s->files.items[0])), SLICE(".."));
 }
 
 /* The .env of the working directory may name the files, and their folder may have another. */
@@ -323,7 +324,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	for (uint32_t i = 0; i < s->files.count; i++)
 		p->files = arena_printf(
 			a, "%s%s%s", i ? p->files : "", i ? "," : "",
-			stack_path(a, p->cli->folder(p->cli), slice_of(s->files.items[i])));
+			path_clean(a, p->cli->folder(p->cli), slice_of(s->files.items[i])));
 	err = stack_load(a, p->name, source, &p->stack, s->msg);
 	if (err == 0)
 		list_members(p);

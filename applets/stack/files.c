@@ -4,35 +4,9 @@
 #include "applets/spec/environment.h"
 #include "applets/stack/dotenv.h"
 #include "applets/stack/private.h"
+#include "base/path.h"
 
 /* ---- paths --------------------------------------------------------------------- */
-
-const char *stack_path(struct arena *a, const char *folder, struct slice path)
-{
-	struct slice rest = slice_has_prefix(path, "/") ? path :
-		slice_of(arena_printf(a, "%s/%.*s", folder, SLICE_ARGS(path)));
-	char *out = arena_new(a, rest.len + 2);
-	size_t n = 0;
-
-	while (rest.data) {
-		struct slice part = slice_cut(&rest, '/');
-
-		if (part.len == 0 || slice_is(part, "."))
-			continue;
-		if (slice_is(part, "..")) {
-			while (n > 0 && out[--n] != '/')
-				;
-			continue;
-		}
-		out[n++] = '/';
-		memcpy(out + n, part.data, part.len);
-		n += part.len;
-	}
-	if (n == 0)
-		out[n++] = '/';
-	out[n] = '\0';
-	return out;
-}
 
 const char *files_path(struct loader *l, const char *folder, struct slice path)
 {
@@ -42,7 +16,7 @@ const char *files_path(struct loader *l, const char *folder, struct slice path)
 	if (home && *home == '/')
 		path = slice_of(arena_printf(l->arena, "%s%.*s", home,
 					     SLICE_ARGS(slice_skip(path, 1))));
-	return stack_path(l->arena, folder, path);
+	return path_clean(l->arena, folder, path);
 }
 
 int files_is_remote(struct slice context)

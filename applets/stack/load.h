@@ -150,8 +150,6 @@ int stack_check_name(const char *name, struct errmsg *msg);
 /* Returns a valid name of a service or network for any text, in a. A dot becomes a dash, and a name
  * that is too long ends with a hash. */
 const char *stack_fit_name(struct arena *a, const char *text);
-/* Returns path as an absolute path without "." and "..", in a. A relative path begins in folder. */
-const char *stack_path(struct arena *a, const char *folder, struct slice path);
 /* Returns 1 if a build's context is a URL. */
 int files_is_remote(struct slice context);
 #endif

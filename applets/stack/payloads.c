@@ -6,6 +6,7 @@
 #include "applets/spec/payloads.h"
 #include "applets/stack/private.h"
 #include "base/mem.h"
+#include "base/path.h"
 #include "codec/base64.h"
 
 static const char *const nouns[PAYLOAD_KINDS] = { "secret", "config" };
@@ -224,7 +225,7 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 		return err;
 	if (is_folder_payload(entry))
 		return mounts_add_folder(l, item, entry->path,
-			stack_path(l->arena, kind == PAYLOAD_SECRET ? "/run/secrets" : "/",
+			path_clean(l->arena, kind == PAYLOAD_SECRET ? "/run/secrets" : "/",
 				   slice_of(d.target ? d.target : d.source)), &c->mounts);
 	/* Compose mounts the file itself. */
 	if (entry->path && d.mode < 0 && !d.uid && !d.gid) {

@@ -17,6 +17,7 @@
 #include "applets/stack/stack.h"
 #include "applets/cli/task_table.h"
 #include "base/map.h"
+#include "base/path.h"
 #include "codec/yaml.h"
 #include "docker/docker.h"
 #include "model/service.h"
@@ -175,7 +176,7 @@ static void keep_stored_data(struct cli *cli, const struct plan_state *state,
 			     struct service_spec *s)
 {
 	const char *file = ((const struct deploy_options *)cli->options)->files.items[0];
-	const char *checkout = stack_path(cli->arena, "/", slice_of(folder_of(cli, file)));
+	const char *checkout = path_clean(cli->arena, "/", slice_of(folder_of(cli, file)));
 	struct errmsg ignored = { { 0 } };
 	struct service_spec stored;
 

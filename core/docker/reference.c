@@ -210,3 +210,18 @@ const char *reference_familiar(struct arena *a, const char *text)
 		return text;
 	return arena_printf(a, "%s:latest", text);
 }
+
+struct slice reference_repository(const char *image)
+{
+	const char *slash = strrchr(image, '/'), *last = slash ? slash : image;
+
+	return (struct slice){ image, (size_t)(last - image) + strcspn(last, ":@") };
+}
+
+int reference_is_same_repository(struct arena *a, const char *one, const char *other)
+{
+	/* An id looks like a tag of "sha256", and another id is any image of the engine. */
+	return !slice_has_prefix(slice_of(other), "sha256:") &&
+	       slice_equal(reference_repository(reference_familiar(a, one)),
+			   reference_repository(reference_familiar(a, other)));
+}

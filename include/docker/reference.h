@@ -16,4 +16,8 @@ int reference_is_valid(struct slice text);
  * it is not valid.
  */
 const char *reference_familiar(struct arena *a, const char *text);
+/* Returns the part of an image's name before its tag and digest. */
+struct slice reference_repository(const char *image);
+/* Returns 1 if both names are of one repository, in any spelling; 0 for ids. a: scratch memory. */
+int reference_is_same_repository(struct arena *a, const char *one, const char *other);
 #endif

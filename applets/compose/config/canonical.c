@@ -6,6 +6,7 @@
 #include "applets/compose/config/config.h"
 #include "applets/spec/mounts.h"
 #include "applets/spec/ports.h"
+#include "base/path.h"
 
 struct rewriter {
 	const struct project *project;
@@ -122,7 +123,7 @@ static void resolve_node_path(const struct rewriter *r, struct yaml *node)
 {
 	if (r->o->keeps_paths > 0 || !is_final_text(r, node) || slice_has_prefix(node->text, "~"))
 		return;
-	node->text = slice_of(stack_path(r->arena, r->project->folder, node->text));
+	node->text = slice_of(path_clean(r->arena, r->project->folder, node->text));
 	node->plain = 0;
 }
 

@@ -4,6 +4,7 @@
 #include "applets/cli/stream.h"
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/context.h"
+#include "base/path.h"
 
 enum { LINKS_MAX = 40 }; /* as in Linux */
 
@@ -120,7 +121,7 @@ static int look_at_copy_end(struct copy *x, struct copy_end *end, int follows)
 	struct arena *a = x->cli->arena;
 	struct tar_entry e = { .kind = TAR_FILE };
 
-	end->path = stack_path(a, end->in ? "/" : x->cli->folder(x->cli), slice_of(end->typed));
+	end->path = path_clean(a, end->in ? "/" : x->cli->folder(x->cli), slice_of(end->typed));
 	end->name = last_path_part(end->path);
 	for (int i = 0; i < LINKS_MAX; i++) {
 		int err = end->in ? look_in_container(x, end, &e) :
@@ -130,7 +131,7 @@ static int look_at_copy_end(struct copy *x, struct copy_end *end, int follows)
 		end->kind = end->exists ? e.kind : TAR_FILE;
 		if (end->kind != TAR_SYMLINK || !follows)
 			return err;
-		end->path = stack_path(a, stack_path(a, end->path, SLICE("..")), e.link);
+		end->path = path_clean(a, path_clean(a, end->path, SLICE("..")), e.link);
 	}
 	return errmsg_set(&x->c.msg, ERR_LIMIT, "%s: too many symbolic links", end->typed);
 }
@@ -153,7 +154,7 @@ static int place_copy(struct copy *x)
 				  "%s must be a directory or a regular file", to->typed);
 	if (is_standard_stream(from) || (from->kind == TAR_FOLDER ? to->exists : means_folder(to)))
 		return errmsg_set(&x->c.msg, ERR_INVALID, "%s: no such directory", to->typed);
-	x->folder = stack_path(x->cli->arena, to->path, SLICE(".."));
+	x->folder = path_clean(x->cli->arena, to->path, SLICE(".."));
 	x->name = last_path_part(to->path);
 	struct copy_end parent = { .typed = x->folder, .in = to->in };
 

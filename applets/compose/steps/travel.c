@@ -6,6 +6,7 @@
 #include "applets/compose/steps/steps.h"
 #include "applets/spec/mounts.h"
 #include "applets/spec/payloads.h"
+#include "base/path.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 #include "model/kept.h"
@@ -146,7 +147,7 @@ static int is_hidden_piece(struct arena *a, const struct member *m, const char *
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const char *target = LIST_AT(&m->container->mounts, struct mount, i)->target;
 
-		target = stack_path(a, "/", slice_of(target));
+		target = path_clean(a, "/", slice_of(target));
 		if (strlen(target) > strlen(top) && kept_is_within(path, target))
 			return 1;
 	}
@@ -224,7 +225,7 @@ static int lacks_mount_point(struct travel *t, const struct mount *bind, const c
 			     const char *name)
 {
 	struct arena *a = t->project->cli->arena;
-	const char *path = stack_path(a, folder, slice_of(name));
+	const char *path = path_clean(a, folder, slice_of(name));
 	struct tar_entry found;
 
 	return kept_is_within(path, bind->target) &&
@@ -261,7 +262,7 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 {
 	struct arena *a = t->project->cli->arena;
 	const struct mount plain = { .source = bind->source,
-				     .target = stack_path(a, "/", slice_of(bind->target)) };
+				     .target = path_clean(a, "/", slice_of(bind->target)) };
 	const char *why = NULL;
 	struct list pieces = { NULL, 0 };
 

@@ -15,21 +15,11 @@ struct image_wish {
 };
 
 /* Returns the part of an image's name before its tag and digest. */
-static struct slice repository_in_name(const char *image)
-{
-	const char *slash = strrchr(image, '/'), *last = slash ? slash : image;
-
-	return (struct slice){ image, (size_t)(last - image) + strcspn(last, ":@") };
-}
-
 int stack_images_has_repository(struct arena *a, const struct service *s, const char *image)
 {
 	const char *own = s->spec.task_template.container_spec->image;
 
-	/* An id looks like a tag of "sha256", and another id is any image of the engine. */
-	return !slice_has_prefix(slice_of(image), "sha256:") &&
-	       slice_equal(repository_in_name(reference_familiar(a, own)),
-			   repository_in_name(reference_familiar(a, image)));
+	return reference_is_same_repository(a, own, image);
 }
 
 const char *stack_images_find_login(struct arena *a, const struct state *state, const char *stack,
@@ -79,7 +69,7 @@ static int add_wished_services(struct arena *a, const struct state *state,
 			  "stack %s has no service %s%sthat runs %.*s: only an image's tag or "
 			  "digest can change",
 			  w->stack, w->service ? w->service : "", w->service ? " " : "",
-			  SLICE_ARGS(repository_in_name(w->image)));
+			  SLICE_ARGS(reference_repository(w->image)));
 }
 
 int stack_images_choose(struct arena *a, const struct state *state, const char *stack,
@@ -96,7 +86,7 @@ int stack_images_choose(struct arena *a, const struct state *state, const char *
 		if (memchr(value.data, '=', value.len))
 			w.service = arena_str(a, slice_cut(&value, '='));
 		w.image = arena_str(a, value);
-		if (!reference_is_valid(value) || repository_in_name(w.image).len == value.len)
+		if (!reference_is_valid(value) || reference_repository(w.image).len == value.len)
 			return errmsg_set(msg, 400,
 					  "image \"%.*s\": must be NAME:TAG or NAME@DIGEST",
 					  SLICE_SHOWN(value));
@@ -136,7 +126,7 @@ static void write_image_update(struct call *c, struct json_writer *w, const stru
 	const struct service *s = state_find_name(c->turn->state, OBJECT_SERVICE, chosen->key);
 	struct service_spec *spec = model_copy(a, &service_spec_table, &s->spec);
 	struct slice rest = slice_of(chosen->value), tagged = slice_cut(&rest, '@');
-	int has_tag = tagged.len > repository_in_name(chosen->value).len;
+	int has_tag = tagged.len > reference_repository(chosen->value).len;
 
 	if (!rest.len)
 		warnings_add(c,

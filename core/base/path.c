@@ -1,0 +1,30 @@
+/* Implements path.h. */
+#include "base/path.h"
+#include <string.h>
+
+const char *path_clean(struct arena *a, const char *folder, struct slice path)
+{
+	struct slice rest = slice_has_prefix(path, "/") ? path :
+		slice_of(arena_printf(a, "%s/%.*s", folder, SLICE_ARGS(path)));
+	char *out = arena_new(a, rest.len + 2);
+	size_t n = 0;
+
+	while (rest.data) {
+		struct slice part = slice_cut(&rest, '/');
+
+		if (part.len == 0 || slice_is(part, "."))
+			continue;
+		if (slice_is(part, "..")) {
+			while (n > 0 && out[--n] != '/')
+				;
+			continue;
+		}
+		out[n++] = '/';
+		memcpy(out + n, part.data, part.len);
+		n += part.len;
+	}
+	if (n == 0)
+		out[n++] = '/';
+	out[n] = '\0';
+	return out;
+}

@@ -1,0 +1,9 @@
+/* path.h - paths of files, as texts. Pure. */
+#ifndef SB_BASE_PATH_H
+#define SB_BASE_PATH_H
+#include "base/arena.h"
+#include "base/slice.h"
+
+/* Returns path as an absolute path without "." and "..", in a. A relative path begins in folder. */
+const char *path_clean(struct arena *a, const char *folder, struct slice path);
+#endif
