@@ -211,6 +211,7 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 		w->session.has_early_leader = 0;
 	}
 	w->session.version = m->results_in;
+	w->session.is_partial = m->more && !w->session.is_recalled;
 	if (m->complete || m->has_transfers)
 		duties_assign(&w->duties, &m->transfers, m->complete);
 	/* Before stopping tasks of the same message, so that they get no new connections. */
@@ -234,6 +235,7 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 	payloads_assigned(&w->payloads);
 	if (!w->session.settled && !m->more)
 		remove_unassigned(w);
+	one_writer_reassigned(&w->tasks);
 }
 
 static void leave_node(struct worker *w)

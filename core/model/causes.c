@@ -33,10 +33,15 @@ uint64_t causes_of_copy(const struct session_copied *copied)
 	return copied->causes ? copied->causes : derive_causes(NULL, copied->err);
 }
 
+int causes_await_timely_stop(uint64_t causes)
+{
+	return (causes & CAUSE_WRITER_AWAITED) && !(causes & CAUSE_STOP_HANGS);
+}
+
 uint64_t causes_to_store(uint64_t causes, uint32_t level)
 {
 	if (level < CAUSES_LEVEL || !causes)
 		return 0;
-	causes &= level == CAUSES_LEVEL ? CAUSES_OF_LEVEL_2 : CAUSES_KNOWN;
+	causes &= level == 2 ? CAUSES_OF_LEVEL_2 : level == 3 ? CAUSES_OF_LEVEL_3 : CAUSES_KNOWN;
 	return causes ? causes : CAUSE_OTHER;
 }

@@ -83,6 +83,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Docker's Compose runs the container $1 beside the swarm's project $2",
 		"Both may write to the same data: run 'docker rm -f $1' there, and use 'swarmbox "
 		"compose' for this project" },
+	[PROBLEM_STOP_HANGS] = { "stop_hangs", PROBLEM_WARNING,
+		"the container $1 does not stop",
+		"Tasks that need its volumes wait. Look there for a disk or mount that hangs, and "
+		"try 'docker kill'; if that fails, reboot the host" },
 
 	/* The kernel and the firewall */
 	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,

@@ -31,7 +31,11 @@ enum cause {
 	CAUSES_OF_LEVEL_2 = (1 << 11) - 1,
 	/* A task has failed because its host or engine stopped. That uses up no attempt. */
 	CAUSE_INTERRUPTED = 1 << 11,
-	CAUSES_KNOWN = (1 << 12) - 1,
+	CAUSES_OF_LEVEL_3 = (1 << 12) - 1,
+	/* A task waits for the end of a container that may write to its volume or folder. */
+	CAUSE_WRITER_AWAITED = 1 << 12,
+	CAUSE_STOP_HANGS = 1 << 13, /* that container, or else the task's own, does not stop */
+	CAUSES_KNOWN = (1 << 14) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */
@@ -54,6 +58,8 @@ struct session_copied;
 /* These return the causes of a status, or of a copy's error, that was written at any level. */
 uint64_t causes_of_status(const struct task_status *status);
 uint64_t causes_of_copy(const struct session_copied *copied);
+/* Returns 1 if a task waits for a stop that is still within its grace period. That is no stall. */
+int causes_await_timely_stop(uint64_t causes);
 /* Returns what a swarm of this level stores of these causes: none that this binary lacks. */
 uint64_t causes_to_store(uint64_t causes, uint32_t level);
 #endif

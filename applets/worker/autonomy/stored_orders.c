@@ -112,8 +112,9 @@ void stored_orders_build(struct autonomy *a, struct buf *out)
 	for (struct map_entry *e = map_first(&a->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
+		/* Without managers, the next daemon would not know whose end a task awaits. */
 		if (!kept_outlasts_boot(a->tasks, t) || strings_have(&fenced, t->id) ||
-		    !t->spec->spec.container_spec)
+		    !t->spec->spec.container_spec || t->writes.awaited[0])
 			continue;
 		add_payload_lines(a, &t->spec->spec.container_spec->secrets, &payloads, out);
 		add_payload_lines(a, &t->spec->spec.container_spec->configs, &payloads, out);

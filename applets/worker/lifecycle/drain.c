@@ -1,8 +1,9 @@
 /* Gives the clients of a healthy task time to leave before the task is stopped. See lifecycle.h.
  *
  * Each report of an open connection postpones the stop, and so does a search that has not ended: a
- * busy host needs long for it. Neither keeps a task running for more than DRAIN_MAX_MS. */
+ * busy host needs long for it. Neither keeps a task running for more than STOP_TIME_DRAIN_MS. */
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "model/stop_time.h"
 
 enum {
 	/* All nodes learn at the same moment that a task will stop. Within this time they stop
@@ -10,7 +11,6 @@ enum {
 	DRAIN_MS = 500,
 	DRAIN_CHECK_MS = DRAIN_MS / 2,
 	DRAIN_LATE_MS = 50,	/* between two looks while the search is late */
-	DRAIN_MAX_MS = 5000,	/* a client may keep an idle connection forever */
 };
 
 /* Returns the task's address in its network number i, or 0. */
@@ -39,7 +39,7 @@ int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 		t->stop_ms = drain->step->now_ms + DRAIN_MS;
 		/* Without another task, waiting would only make the service's outage longer. */
 		if (data_plane_has_open_task(drain->plane, at->service_id))
-			t->drain_end_ms = drain->step->now_ms + DRAIN_MAX_MS;
+			t->drain_end_ms = drain->step->now_ms + STOP_TIME_DRAIN_MS;
 	}
 	if (drain->step->now_ms >= t->stop_ms &&
 	    (!t->may_be_connected || drain->step->now_ms >= t->drain_end_ms))

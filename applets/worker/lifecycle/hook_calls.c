@@ -6,16 +6,14 @@
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "docker/project_labels.h"
-#include "base/timefmt.h"
 #include "model/run.h"
 #include "model/settings.h"
 #include "model/share.h"
+#include "model/stop_time.h"
 
 enum {
 	ANSWER_MS = 30000,
 	LOOK_AGAIN_MS = 50, /* the engine notes a command's end after its output has ended */
-	/* A pre_stop that hangs must not block a drain. A longer grace period extends this. */
-	PRE_STOP_MAX_MS = 60000,
 	CANNOT_RUN_EXIT = 125, /* as from `docker run` */
 };
 
@@ -71,11 +69,8 @@ int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_st
 	if (!t->kept.is_in_place || !is_stage_wanted(t, stage))
 		return 0;
 	if (p->stage != stage) {
-		int64_t grace_ms = task_grace_ns(t) / MS_NS;
-
 		*p = (struct hook_progress){ .stage = stage };
-		p->end_ms = life->step->now_ms +
-			    (uint64_t)(grace_ms > PRE_STOP_MAX_MS ? grace_ms : PRE_STOP_MAX_MS);
+		p->end_ms = life->step->now_ms + stop_time_hooks_ms(task_grace_ns(t));
 	}
 	return begin_hook(life, t);
 }

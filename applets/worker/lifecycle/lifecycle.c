@@ -87,108 +87,6 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 		task_to(life->tasks, t, PHASE_IMAGE);
 }
 
-/* Returns the name under which the engine may have the task's image. A pushed image has our tag,
- * unless a client or a node of level 1 has brought it. */
-static const char *image_to_inspect(struct lifecycle *life, const struct worker_task *t)
-{
-	const char *id = task_image_id(t->spec);
-	const char *key = own_tags_of_id(life->step->arena, OWN_TAG_PUSHED, id);
-
-	if (t->looks_for_loan)
-		key = own_tags_of_loan(life->step->arena, t->spec->service_id, &t->spec->spec);
-	if (key && !t->looks_for_id)
-		return own_tags_reference(life->step->arena, key);
-	return id ? id : t->spec->spec.container_spec->image;
-}
-
-static void image_go(struct lifecycle *life, struct worker_task *t)
-{
-	const char *image = image_to_inspect(life, t);
-
-	if (task_must_stop(t)) {
-		ends_as_asked(life, t);
-		return;
-	}
-	task_observe(life->tasks, t, TASK_PREPARING);
-	if (!image || !*image)
-		task_fail(life->tasks, t, "the service names no image");
-	else
-		ask_for_task(life, t, image_inspect_request(life->step->arena, image));
-}
-
-static void saw_pushed_image(struct lifecycle *life, struct worker_task *t,
-			     const struct image *found)
-{
-	int was_id = t->looks_for_id;
-
-	t->origin = found->origin;
-	t->looks_for_id = t->origin == IMAGE_MISSING && !was_id;
-	errmsg_set(&t->why, 0, "no node has the pushed version");
-	if (t->looks_for_id) {
-		task_to(life->tasks, t, PHASE_IMAGE);
-	} else if (t->origin == IMAGE_MISSING && t->has_fetched) {
-		pulls_reject(life->pulls, t, "it was removed at once");
-	} else if (t->origin == IMAGE_MISSING) {
-		task_to(life->tasks, t, PHASE_FETCH);
-	} else {
-		if (was_id)
-			retained_hold(life->retained, task_image_id(t->spec));
-		snprintf(t->image_id, sizeof(t->image_id), "%s",
-			 *found->id ? found->id : task_image_id(t->spec));
-		pulls_accept(life->pulls, t);
-	}
-}
-
-static void image_reply(struct lifecycle *life, struct worker_task *t,
-			const struct event_engine_reply *ev)
-{
-	struct image found = { .origin = IMAGE_MISSING };
-
-	if (ev->status == 200)
-		found = image_parse(life->step->arena, ev->body,
-				    t->spec->spec.container_spec->image,
-				    image_store_of(&life->engine->versions));
-	if (ev->status != 200 && ev->status != 404)
-		task_fail(life->tasks, t, "%s", engine_error_text(life, ev));
-	else if (task_image_id(t->spec))
-		saw_pushed_image(life, t, &found);
-	else if (t->has_fetched)
-		pulls_after_fetch(life->pulls, t, &found);
-	else if (pulls_is_current(life->pulls, t, found.origin))
-		pulls_accept(life->pulls, t);
-	else
-		task_to(life->tasks, t, PHASE_PULL);
-}
-
-static void pull_go(struct lifecycle *life, struct worker_task *t)
-{
-	const char *image = t->spec->spec.container_spec->image;
-	enum pull_outcome outcome;
-
-	if (task_must_stop(t)) {
-		ends_as_asked(life, t);
-		return;
-	}
-	outcome = pulls_ask(life->pulls, t);
-	if (outcome == PULL_WAIT)
-		return;
-	if (outcome == PULL_FETCH && life->step->config.transfer_port &&
-	    (life->session->lends_images || !strchr(image, '@')))
-		task_to(life->tasks, t, PHASE_FETCH);
-	else if (outcome == PULL_FETCH && t->origin == IMAGE_MISSING)
-		pulls_reject(life->pulls, t, t->why.text);
-	else
-		pulls_accept(life->pulls, t);
-}
-
-static void fetch_go(struct lifecycle *life, struct worker_task *t)
-{
-	if (task_must_stop(t))
-		ends_as_asked(life, t);
-	else
-		duties_fetch(life->duties, t);
-}
-
 /* Continues when all networks exist; bridges.c runs the waiting tasks when one was created. */
 static void network_go(struct lifecycle *life, struct worker_task *t)
 {
@@ -607,6 +505,8 @@ static int cancel_start(struct lifecycle *life, struct worker_task *t)
 		ends_as_asked(life, t);
 	else if (restarts_hold_start(life, t))
 		task_to(life->tasks, t, PHASE_KEPT);
+	else if (t->phase == PHASE_START && one_writer_hold_task(life->tasks, t))
+		task_to(life->tasks, t, PHASE_READY);
 	else
 		return 0;
 	return 1;
@@ -616,12 +516,15 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (cancel_start(life, t))
 		return;
+	const int awaits_writer = one_writer_hold_task(life->tasks, t);
+
 	if (t->spec && !t->spec->awaits_check && t->spec->copy && !t->is_restored)
 		return;		/* duties.c first restores volumes that are outdated or lost */
 	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
 		return;
 	task_observe(life->tasks, t, TASK_READY);
-	if (task_desired(t) >= TASK_RUNNING && !hook_calls_begin(life, t, HOOK_PRE_START))
+	if (!awaits_writer && task_desired(t) >= TASK_RUNNING &&
+	    !hook_calls_begin(life, t, HOOK_PRE_START))
 		task_to(life->tasks, t, PHASE_START);
 }
 
@@ -774,9 +677,9 @@ static void no_reply(struct lifecycle *life, struct worker_task *t,
 
 const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_HELD] = { held_go, no_reply },
-	[PHASE_IMAGE] = { image_go, image_reply },
-	[PHASE_PULL] = { pull_go, no_reply },
-	[PHASE_FETCH] = { fetch_go, no_reply },
+	[PHASE_IMAGE] = { task_image_go, task_image_reply },
+	[PHASE_PULL] = { task_image_pull_go, no_reply },
+	[PHASE_FETCH] = { task_image_fetch_go, no_reply },
 	[PHASE_NETWORK] = { network_go, no_reply },
 	[PHASE_FILES] = { files_go, no_reply },
 	[PHASE_VOLUMES] = { volumes_go, volumes_reply },

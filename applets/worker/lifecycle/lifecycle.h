@@ -6,6 +6,7 @@
 #define SB_APPLETS_WORKER_LIFECYCLE_H
 #include "applets/worker/clients/clients.h"
 #include "applets/worker/tasks/group_members.h"
+#include "applets/worker/tasks/one_writer.h"
 #include "applets/worker/tasks/payloads.h"
 
 struct task_drain {
@@ -51,6 +52,14 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 /* Runs queued tasks as long as there is room. */
 void task_pump(struct lifecycle *life);
 void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev);
+
+/* ---- task_image.c: PHASE_IMAGE, PHASE_PULL and PHASE_FETCH ---- */
+
+void task_image_go(struct lifecycle *life, struct worker_task *t);
+void task_image_reply(struct lifecycle *life, struct worker_task *t,
+		      const struct event_engine_reply *ev);
+void task_image_pull_go(struct lifecycle *life, struct worker_task *t);
+void task_image_fetch_go(struct lifecycle *life, struct worker_task *t);
 
 /* ---- ends.c: why a container has ended, and the end of its task ---- */
 

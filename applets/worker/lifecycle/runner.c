@@ -59,6 +59,8 @@ void task_pump(struct lifecycle *life)
 	group_members_run(life->tasks);
 	review_waiting_tasks(life);
 	pump_both_queues(life);
+	one_writer_run(life->tasks);
+	pump_both_queues(life);
 }
 
 void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev)

@@ -3,6 +3,7 @@
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
 #include "applets/worker/reports/reports.h"
+#include "applets/worker/tasks/one_writer.h"
 
 enum {
 	REPORT_QUIET_MS = 20,		/* after a pause of this length, a status is sent at
@@ -17,9 +18,12 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 	struct arena *a = status->step->arena;
 	const char *err = t->err.text[0] ? t->err.text : NULL;
 	uint64_t causes = t->err_causes;
+	const char *stop = one_writer_explain(status->tasks, t, &causes);
 
 	if (status->engine->why.text[0] && t->state < TASK_COMPLETE)
 		err = status->engine->why.text;
+	else if (stop)
+		err = stop;
 	else if (!err && t->state == TASK_RUNNING)
 		err = port_errors_error(status->ports, t, &causes);
 	if (!err && t->kept.hook_error.text[0])

@@ -18,6 +18,7 @@ struct worker_session {
 	int is_up, synced; /* synced: changes apply to the assignment with `version` */
 	uint64_t id, version, generation; /* generation: counts the complete assignments */
 	int settled; /* the complete first assignment has arrived */
+	int is_partial; /* the leader has announced more changes than have arrived */
 	int netmap_settled; /* the complete first netmap of the session has arrived */
 	int has_early_leader; /* its assignments are refused */
 	int lends_images, prunes_images, limits_logs; /* as in the last struct session_node */

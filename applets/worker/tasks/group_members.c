@@ -12,19 +12,6 @@ static int is_guest_task(const struct worker_task *t)
 	return t->spec && t->spec->owners.count;
 }
 
-/* Returns NULL if the node does not know that task yet, or no longer. */
-static struct worker_task *find_owner_named(struct worker_tasks *tasks, const struct task *t,
-					    const char *service)
-{
-	for (uint32_t i = 0; service && i < t->owners.count; i++) {
-		struct worker_task *o = task_get(tasks, slice_of(t->owners.items[i]));
-
-		if (o && o->spec && slice_is_nocase(slice_of(o->spec->service_name), service))
-			return o;
-	}
-	return NULL;
-}
-
 static int is_in_namespace_of(struct worker_tasks *tasks, const struct worker_task *t,
 			      const struct worker_task *owner)
 {
@@ -75,7 +62,7 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 	shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 	for (uint32_t i = 0; i < shares.count; i++) {
 		const struct share *share = LIST_AT(&shares, struct share, i);
-		const struct worker_task *o = find_owner_named(tasks, t->spec, share->owner);
+		const struct worker_task *o = task_find_owner(tasks, t->spec, share->owner);
 		const char *step = find_awaited_step(t, o, share);
 
 		if (!step && o->phase == PHASE_INSPECT)
@@ -108,7 +95,7 @@ void group_members_fill_request(struct worker_tasks *tasks, struct task *t)
 	for (uint32_t i = 0; i < t->shares.count; i++) {
 		struct share *share = LIST_AT(&t->shares, struct share, i);
 
-		share->owner = find_owner_named(tasks, t, share->owner)->container;
+		share->owner = task_find_owner(tasks, t, share->owner)->container;
 	}
 }
 
@@ -116,7 +103,7 @@ const struct task *group_members_addressee(struct worker_tasks *tasks, const str
 {
 	for (int depth = 0; depth < SHARE_GROUP_MAX && t->owners.count; depth++) {
 		const struct worker_task *o =
-			find_owner_named(tasks, t, share_network_owner(t->spec.container_spec));
+			task_find_owner(tasks, t, share_network_owner(t->spec.container_spec));
 
 		if (!o)
 			break;

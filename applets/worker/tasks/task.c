@@ -5,6 +5,7 @@
 #include <string.h>
 #include <stdarg.h>
 #include "base/mem.h"
+#include "model/stop_time.h"
 
 /* By enum task_state, as in Docker's swarm. FAILED and REJECTED keep the previous message. */
 static const char *const messages[] = {
@@ -17,6 +18,18 @@ static const char *const messages[] = {
 struct worker_task *task_get(struct worker_tasks *tasks, struct slice id)
 {
 	return map_get(&tasks->all, id);
+}
+
+struct worker_task *task_find_owner(struct worker_tasks *tasks, const struct task *t,
+				    const char *service)
+{
+	for (uint32_t i = 0; service && i < t->owners.count; i++) {
+		struct worker_task *o = task_get(tasks, slice_of(t->owners.items[i]));
+
+		if (o && o->spec && slice_is_nocase(slice_of(o->spec->service_name), service))
+			return o;
+	}
+	return NULL;
 }
 
 struct worker_task *task_add(struct worker_tasks *tasks, struct slice id)
@@ -43,6 +56,7 @@ static void task_free(struct worker_task *t)
 {
 	arena_done(&t->arena);
 	arena_done(&t->seen);
+	arena_done(&t->writes.arena);
 	mem_free(t);
 }
 
@@ -136,7 +150,7 @@ int64_t task_grace_ns(const struct worker_task *t)
 {
 	const struct container_spec *s = t->spec ? t->spec->spec.container_spec : NULL;
 	const struct task_wish *wish = kept_find_wish(t);
-	int64_t ns = !s ? -1 : s->stop_grace_period ? *s->stop_grace_period : STOP_GRACE_DEFAULT;
+	int64_t ns = s ? stop_time_grace_ns(&t->spec->spec) : -1;
 
 	if (wish && wish->timeout)
 		ns = *wish->timeout;

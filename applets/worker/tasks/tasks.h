@@ -45,6 +45,20 @@ enum phase {
 	PHASE_COUNT,
 };
 
+/* How long a container that was told to end has needed so far. */
+enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS };
+
+/* Only one_writer.c changes this. */
+struct task_writes {
+	struct arena arena; /* owns places */
+	struct strings places; /* where its container may write (docker/writable.h) */
+	int knows_places;
+	enum stop_pace pace; /* of its own stop */
+	uint64_t slow_ms, hang_ms; /* when that pace changes; slow_ms 0: it is not stopping */
+	char awaited[WORKER_ID_MAX + 1]; /* the task whose container must end first, or "" */
+	enum stop_pace awaited_pace;
+};
+
 struct worker_task {
 	/* The task's id; for a container without that label, the container's id. */
 	char id[WORKER_ID_MAX + 1];
@@ -68,6 +82,7 @@ struct worker_task {
 	int is_new; /* this process has created or started it */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
 	struct kept kept;
+	struct task_writes writes;
 	int listed; /* the engine's list contains it (while adopting containers) */
 	int again; /* an event arrived during the inspection: inspect again */
 	int unhealthy; /* it is being stopped for being unhealthy */
@@ -132,11 +147,16 @@ struct worker_tasks {
 	struct run_queue quick_run, slow_run;
 	unsigned dirty; /* how many statuses must be sent */
 	int is_awaited; /* a user's command waits for one of them: it is not delayed */
+	unsigned hanging; /* how many containers do not stop */
 };
 
 /* ---- task.c: the table and the queues ---- */
 
 struct worker_task *task_get(struct worker_tasks *tasks, struct slice id);
+/* Returns t's owner of that service (model/share.h); NULL if the node does not know that task yet,
+ * or no longer. service may be NULL. */
+struct worker_task *task_find_owner(struct worker_tasks *tasks, const struct task *t,
+				    const char *service);
 /* Returns the task with that id, and creates it if needed; NULL if there are too many. */
 struct worker_task *task_add(struct worker_tasks *tasks, struct slice id);
 void task_remove(struct worker_tasks *tasks, struct worker_task *t);

@@ -1,0 +1,293 @@
+/* Implements one_writer.h.
+ *
+ * Easy to get wrong: `running` is only the result of the last inspection. A start that the engine
+ * has not answered may yet be carried out, and a pre_start runs in a container of its own. */
+#include "applets/worker/tasks/one_writer.h"
+#include <assert.h>
+#include <string.h>
+#include "docker/writable.h"
+#include "model/share.h"
+#include "model/stop_time.h"
+#include "model/volume.h"
+
+enum {
+	STOP_SLOW_MS = 2000, /* a shorter stop is not worth a message */
+	STOP_UNASSIGNED_MS = 60000, /* stands for a grace period that only the engine knows */
+};
+
+/* ---- what a container may write to ---- */
+
+/* Adds the places of t and of the tasks whose volumes it shares. Returns false if the node does
+ * not know all these tasks. */
+static bool collect_places(struct worker_tasks *tasks, const struct worker_task *t,
+			   struct strings *places)
+{
+	const struct template_node node = task_template_node(tasks->engine);
+	struct arena *a = tasks->step->arena;
+	struct strings ids = strings_with(a, &(struct strings){ 0 }, t->id);
+
+	for (uint32_t i = 0; i < ids.count; i++) {
+		const struct task *spec = task_get(tasks, slice_of(ids.items[i]))->spec;
+		const struct strings own = writable_of_task(a, spec, &node);
+		const struct list shares = share_list(a, spec->spec.container_spec);
+
+		for (uint32_t k = 0; k < own.count; k++)
+			*places = strings_with(a, places, own.items[k]);
+		for (uint32_t k = 0; k < shares.count; k++) {
+			const struct share *s = LIST_AT(&shares, struct share, k);
+			const struct worker_task *owner = task_find_owner(tasks, spec, s->owner);
+
+			if (s->kind != SHARE_VOLUMES || s->is_read_only)
+				continue;
+			if (!owner)
+				return false;
+			if (!strings_have(&ids, owner->id))
+				ids = strings_with(a, &ids, owner->id);
+		}
+	}
+	return true;
+}
+
+/* Returns the task's places; NULL if they are not known, so that it may write anywhere. They are
+ * kept, because a guest's container may outlive its owner's task. */
+static const struct strings *find_places(struct worker_tasks *tasks, struct worker_task *t)
+{
+	enum { PLACE_BYTES = 96 }; /* an arena's usual first block is larger than a task */
+	struct task_writes *w = &t->writes;
+	struct strings found = { 0 };
+
+	if (w->knows_places)
+		return &w->places;
+	if (!t->spec || !collect_places(tasks, t, &found))
+		return NULL;
+	if (found.count)
+		arena_init_sized(&w->arena, (size_t)found.count * PLACE_BYTES);
+	for (uint32_t i = 0; i < found.count; i++)
+		w->places = strings_with(&w->arena, &w->places,
+					 arena_str(&w->arena, slice_of(found.items[i])));
+	w->knows_places = 1;
+	return &w->places;
+}
+
+static bool may_be_running(const struct worker_task *t)
+{
+	if (!t->container[0] || (t->spec && task_is_attachment(t->spec)))
+		return false;
+	if (t->running || !t->spec)
+		return t->running;
+	if (!t->ran)
+		return true; /* until it is removed */
+	return t->phase != PHASE_KEPT && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
+}
+
+/* Returns true if the task's container was told to end, for good or for a while, and has not. */
+static bool is_ending(const struct worker_task *t)
+{
+	return may_be_running(t) && (task_must_stop(t) || (t->kept.halt && t->running));
+}
+
+/* ---- the rule ---- */
+
+static struct slice stack_of_task(const struct task *t)
+{
+	return slice_of(labels_get(&t->spec.container_spec->labels, VOLUME_STACK_LABEL));
+}
+
+/* Returns true if the operator wants `other` to exist beside the starting task. A project that is
+ * stopped may be making way for another. */
+static bool stays_beside(const struct worker_task *other, const struct worker_task *starting)
+{
+	if (other == starting || task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
+		return false;
+	return !in_place_is_stopped(other->spec) ||
+	       slice_equal(stack_of_task(other->spec), stack_of_task(starting->spec));
+}
+
+static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_task *starting,
+			     const struct worker_task *ending, const char *place)
+{
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *other = e->value;
+
+		if (!other->spec ||
+		    strcmp(other->spec->service_id, ending->spec->service_id) != 0 ||
+		    !stays_beside(other, starting))
+			continue;
+		const struct strings *places = find_places(tasks, other);
+
+		if (places && writable_find_common(places, &(struct strings){ &place, 1 }))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the place for which the starting task must wait for the ending one, or NULL. */
+static const char *find_contested_place(struct worker_tasks *tasks,
+					const struct worker_task *starting,
+					struct worker_task *ending)
+{
+	const struct strings *wanted = &starting->writes.places, *held = find_places(tasks, ending);
+
+	assert(wanted->count > 0);
+	if (!held)
+		return wanted->items[0];
+	for (uint32_t i = 0; i < wanted->count; i++) {
+		for (uint32_t k = 0; k < held->count; k++) {
+			const char *common = writable_overlap(wanted->items[i], held->items[k]);
+
+			if (common && !is_shared_anyway(tasks, starting, ending, common))
+				return common;
+		}
+	}
+	return NULL;
+}
+
+/* ending: NULL if t waits for no container. */
+static void set_awaited(struct worker_tasks *tasks, struct worker_task *t,
+			const struct worker_task *ending)
+{
+	struct task_writes *w = &t->writes;
+	const enum stop_pace pace = ending ? ending->writes.pace : PACE_USUAL;
+
+	assert(ending != t);
+	if (pace != w->awaited_pace || (pace != PACE_USUAL && strcmp(w->awaited, ending->id) != 0))
+		task_changed(tasks, t);
+	w->awaited_pace = pace;
+	if (ending)
+		memcpy(w->awaited, ending->id, sizeof(w->awaited));
+	else
+		w->awaited[0] = '\0';
+}
+
+bool one_writer_hold_task(struct worker_tasks *tasks, struct worker_task *t)
+{
+	const struct strings *places = find_places(tasks, t);
+
+	if (!places || !places->count)
+		return !places;
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *other = e->value;
+
+		if (other != t && is_ending(other) && find_contested_place(tasks, t, other)) {
+			set_awaited(tasks, t, other);
+			return true;
+		}
+	}
+	set_awaited(tasks, t, NULL);
+	/* The order that ends its predecessor may be in the next message. */
+	return tasks->session->is_partial && !t->ran;
+}
+
+void one_writer_reassigned(struct worker_tasks *tasks)
+{
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_READY && t->writes.places.count)
+			task_run(tasks, t);
+	}
+}
+
+/* ---- slow and hanging stops ---- */
+
+static const char *name_container(struct arena *a, const struct worker_task *t)
+{
+	return t->spec ? task_name(a, t->spec) : arena_printf(a, "%.12s", t->container);
+}
+
+static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *t)
+{
+	const uint64_t now_ms = tasks->step->now_ms;
+	struct task_writes *w = &t->writes;
+
+	if (!is_ending(t)) {
+		w->slow_ms = 0;
+		return PACE_USUAL;
+	}
+	/* Its time begins when its guests have ended, and the engine has room for the call. */
+	if (!w->slow_ms || t->awaits_guests || (t->phase == PHASE_STOP && t->queued))
+		w->hang_ms =
+			now_ms + (t->spec ? stop_time_whole_ms(tasks->step->arena, &t->spec->spec,
+							       task_grace_ns(t)) :
+					    STOP_UNASSIGNED_MS);
+	if (!w->slow_ms)
+		w->slow_ms = now_ms + STOP_SLOW_MS;
+	if (now_ms >= w->hang_ms)
+		return PACE_HANGS;
+	worker_retry_at(tasks->step, now_ms < w->slow_ms ? w->slow_ms : w->hang_ms);
+	return now_ms < w->slow_ms ? PACE_USUAL : PACE_SLOW;
+}
+
+static void list_hanging_stops(struct worker_tasks *tasks)
+{
+	problems_clear(&tasks->step->problems, PROBLEM_STOP_HANGS, NULL);
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t->writes.pace == PACE_HANGS)
+			problems_set(&tasks->step->problems, PROBLEM_STOP_HANGS,
+				     name_container(tasks->step->arena, t), NULL);
+	}
+}
+
+static void review_wait(struct worker_tasks *tasks, struct worker_task *t)
+{
+	const struct worker_task *ending = task_get(tasks, slice_of(t->writes.awaited));
+
+	if (t->phase != PHASE_READY)
+		set_awaited(tasks, t, NULL);
+	else if (!ending || !is_ending(ending))
+		task_run(tasks, t);
+	else
+		set_awaited(tasks, t, ending);
+}
+
+void one_writer_run(struct worker_tasks *tasks)
+{
+	unsigned hanging = 0, waiting = 0;
+	bool has_news = false;
+
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+		const enum stop_pace pace = time_stop(tasks, t);
+
+		if ((pace == PACE_HANGS) != (t->writes.pace == PACE_HANGS)) {
+			task_changed(tasks, t);
+			has_news = true;
+		}
+		t->writes.pace = pace;
+		hanging += pace == PACE_HANGS;
+		waiting += t->writes.awaited[0] != '\0';
+	}
+	if (has_news || hanging != tasks->hanging)
+		list_hanging_stops(tasks);
+	tasks->hanging = hanging;
+	for (struct map_entry *e = map_first(&tasks->all); e && waiting; e = map_next(e)) {
+		if (((struct worker_task *)e->value)->writes.awaited[0])
+			review_wait(tasks, e->value);
+	}
+}
+
+const char *one_writer_explain(struct worker_tasks *tasks, struct worker_task *t, uint64_t *causes)
+{
+	struct arena *a = tasks->step->arena;
+
+	if (task_has_failed(t))
+		return NULL;
+	if (t->writes.pace == PACE_HANGS) {
+		*causes |= CAUSE_STOP_HANGS;
+		return arena_printf(a, "container %s does not stop", name_container(a, t));
+	}
+	if (t->writes.awaited_pace == PACE_USUAL)
+		return NULL;
+	struct worker_task *ending = task_get(tasks, slice_of(t->writes.awaited));
+	const char *place = ending ? find_contested_place(tasks, t, ending) : NULL;
+	const bool hangs = t->writes.awaited_pace == PACE_HANGS;
+
+	if (!place)
+		return NULL;
+	*causes |= CAUSE_WRITER_AWAITED | (hangs ? CAUSE_STOP_HANGS : 0);
+	return arena_printf(a, "container %s %s, and may still write to %.255s",
+			    name_container(a, ending), hangs ? "does not stop" : "is stopping",
+			    writable_describe(a, place));
+}

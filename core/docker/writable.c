@@ -1,0 +1,118 @@
+/* Implements writable.h.
+ *
+ * Easy to get wrong: a renamed project has new names for its volumes, but a volume with the option
+ * `device` still leads to the same files. */
+#include "docker/writable.h"
+#include <string.h>
+#include "base/path.h"
+#include "docker/reference.h"
+#include "model/kept.h"
+
+/* Adds the place that a source names. source may be NULL. */
+static void add_writable_place(struct arena *a, const struct template_values *values,
+			       const char *source, struct strings *places)
+{
+	const char *text = source ? template_expand(a, values, source, NULL) : NULL;
+
+	if (!text || !*text)
+		return;
+	const char *path = path_clean(a, "", slice_of(text));
+
+	if (*text != '/')
+		*places = strings_with(a, places, path + 1);
+	else if (!kept_is_of_system(path))
+		*places = strings_with(a, places, path);
+}
+
+struct strings writable_of_task(struct arena *a, const struct task *t,
+				const struct template_node *node)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	struct strings places = { 0 };
+
+	if (!c || !c->mounts.count)
+		return places;
+	const struct template_values values = { .task = t,
+						.task_name = task_name(a, t),
+						.node = node };
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const struct volume_options *o = m->volume_options;
+		const char *device =
+			o && o->driver ? labels_get(&o->driver->options, "device") : NULL;
+
+		if (m->read_only || slice_is(slice_of(m->type), "tmpfs"))
+			continue;
+		add_writable_place(a, &values, m->source, &places);
+		if (device && strchr(device, '/'))
+			add_writable_place(a, &values, device, &places);
+	}
+	return places;
+}
+
+struct strings writable_of_service(struct arena *a, const struct service_spec *spec)
+{
+	static const struct template_node any = { "NODE", "HOST", "OS", "ARCHITECTURE" };
+	const struct task first = {
+		.meta.id = spec->name, /* ids differ between services, as names do */
+		.service_id = spec->name,
+		.service_name = spec->name,
+		.service_labels = spec->labels,
+		.spec = spec->task_template,
+		.slot = 1,
+	};
+
+	return writable_of_task(a, &first, &any);
+}
+
+const char *writable_overlap(const char *a, const char *b)
+{
+	size_t n = 0;
+
+	while (a[n] && a[n] == b[n])
+		n++;
+	if (!a[n] && (!b[n] || b[n] == '/'))
+		return b;
+	return !b[n] && a[n] == '/' ? a : NULL;
+}
+
+const char *writable_find_common(const struct strings *a, const struct strings *b)
+{
+	const char *common = NULL;
+
+	for (uint32_t i = 0; i < a->count && !common; i++) {
+		for (uint32_t k = 0; k < b->count && !common; k++)
+			common = writable_overlap(a->items[i], b->items[k]);
+	}
+	return common;
+}
+
+const char *writable_find_shared(struct arena *a, const struct service_spec *one,
+				 const struct service_spec *other)
+{
+	const struct strings ones = writable_of_service(a, one);
+	const struct strings others = writable_of_service(a, other);
+
+	return writable_find_common(&ones, &others);
+}
+
+const char *writable_describe(struct arena *a, const char *place)
+{
+	return *place == '/' ? place : arena_printf(a, "volume %s", place);
+}
+
+bool writable_is_same_program(struct arena *a, const struct service_spec *one,
+			      const struct service_spec *other)
+{
+	const struct container_spec *x = one->task_template.container_spec;
+	const struct container_spec *y = other->task_template.container_spec;
+
+	if (!x || !y || !x->image || !y->image || !strings_equal(&x->command, &y->command) ||
+	    !strings_equal(&x->args, &y->args))
+		return false;
+	const char *id = task_image_id_of(x);
+
+	return (id && slice_is(slice_of(task_image_id_of(y)), id)) ||
+	       reference_is_same_repository(a, x->image, y->image);
+}

@@ -1,0 +1,36 @@
+/* writable.h - the volumes and folders that a container may write to. Pure.
+ *
+ * Two containers can damage each other's data if they have such a place in common. Each place is
+ * a text that does not depend on the service, the project or the mount's target:
+ *
+ *	shop_db			a volume; as a whole, because older engines ignore a subpath
+ *	/srv/shop/data		the source of a bind, or the device of a volume
+ *	:/export/db		the device of a volume on NFS
+ *
+ * The host's own paths, such as /dev and the engine's socket, do not count (kept_is_of_system).
+ * Symbolic links are not followed. All results are in `a`, or borrowed from the arguments.
+ */
+#ifndef SB_DOCKER_WRITABLE_H
+#define SB_DOCKER_WRITABLE_H
+#include <stdbool.h>
+#include "docker/template.h"
+
+/* Returns the places in a task's own mounts, with their templates evaluated for that node. */
+struct strings writable_of_task(struct arena *a, const struct task *t,
+				const struct template_node *node);
+/* Returns the places of a service's first slot. */
+struct strings writable_of_service(struct arena *a, const struct service_spec *spec);
+/* Returns the inner place if both are the same, or if one lies within the other; else NULL. */
+const char *writable_overlap(const char *a, const char *b);
+/* Returns the first place that two lists have in common, or NULL. */
+const char *writable_find_common(const struct strings *a, const struct strings *b);
+/* Returns the first place that two services have in common, or NULL. */
+const char *writable_find_shared(struct arena *a, const struct service_spec *one,
+				 const struct service_spec *other);
+/* Returns "volume shop_db" or "/srv/shop/data", for messages. */
+const char *writable_describe(struct arena *a, const char *place);
+/* Returns true if two services run the same command from the same image, in any version or under
+ * any pushed name. On a common place, they are most likely one service under two names. */
+bool writable_is_same_program(struct arena *a, const struct service_spec *one,
+			      const struct service_spec *other);
+#endif
