@@ -3,8 +3,10 @@
 #include "applets/manager/api/sharing.h"
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
+#include "docker/writable.h"
 #include "model/settings.h"
 
 enum {
@@ -278,12 +280,81 @@ static void warn_of_losses(struct sharing *sh, const struct service *s)
 				     s->spec.name, labels_get(&old->spec.labels, COPY_LABEL)));
 }
 
+static const char *warn_of_start_first(struct sharing *sh, const struct service *s,
+				       const char *place)
+{
+	const struct update_config *update = s->spec.update_config, *back = s->spec.rollback_config;
+	const int is_update = update && update->order == ORDER_START_FIRST;
+
+	if (!(is_update || (back && back->order == ORDER_START_FIRST)) ||
+	    !s->spec.mode.replicated || group_replicas(s) != 1)
+		return NULL;
+	const struct group group = group_find(sh->arena, sh->after, s);
+
+	if (!update_may_start_first(s, &group))
+		return NULL;
+	return arena_printf(sh->arena,
+			    "with start-first, two containers of %s write to %s during %s: "
+			    "use stop-first unless the program allows that",
+			    s->spec.name, writable_describe(sh->arena, place),
+			    is_update ? "an update" : "a rollback");
+}
+
+/* Our deploys refuse a rename within a stack. This covers other clients and renamed stacks. */
+static const char *warn_of_twin(struct sharing *sh, const struct service *s,
+				const struct strings *places)
+{
+	const char *text = NULL;
+	struct arena scratch;
+
+	if (state_service(sh->before, s->meta.id) ||
+	    !labels_get(&s->spec.labels, VOLUME_STACK_LABEL) ||
+	    settings_of_container(s->spec.task_template.container_spec).is_one_off)
+		return NULL;
+	arena_init(&scratch);
+	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e && !text;
+	     e = map_next(e)) {
+		const struct service *o = state_entry(e);
+		const struct strings theirs = writable_of_service(&scratch, &o->spec);
+		const char *place = writable_find_common(places, &theirs);
+
+		if (place && state_service(sh->before, o->meta.id) && !o->job_status &&
+		    writable_is_same_program(&scratch, &s->spec, &o->spec))
+			text = arena_printf(
+				sh->arena,
+				"service %s has the image and command of %s, and both may "
+				"write to %s: if it replaces that service, run "
+				"'swarmbox service rm %s'",
+				s->spec.name, o->spec.name, writable_describe(&scratch, place),
+				o->spec.name);
+		arena_reset(&scratch);
+	}
+	arena_done(&scratch);
+	return text;
+}
+
+static void warn_of_two_writers(struct sharing *sh, const struct service *s)
+{
+	const struct strings places = writable_of_service(sh->arena, &s->spec);
+
+	if (!places.count || sh->warnings.count >= WARNINGS_MAX)
+		return;
+	const char *texts[] = { warn_of_start_first(sh, s, places.items[0]),
+				warn_of_twin(sh, s, &places) };
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		if (texts[i])
+			sh->warnings = strings_with(sh->arena, &sh->warnings, texts[i]);
+	}
+}
+
 void sharing_warn(struct sharing *sh, const struct service *s)
 {
 	const struct placement *p = s->spec.task_template.placement;
 	uint64_t slots = p && p->constraints.count ? count_slots(s) : 1;
 
 	warn_of_losses(sh, s);
+	warn_of_two_writers(sh, s);
 	for (uint64_t slot = 1; slot <= slots && slot <= SLOTS_CHECKED; slot++) {
 		const struct list mounts = mounted_by_slot(sh->arena, s, slot);
 

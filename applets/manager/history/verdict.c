@@ -147,6 +147,7 @@ static struct tally tally_tasks(struct trial *x, const struct service *s)
 		n.unfinished += is_active && t->desired_state != TASK_READY;
 		x->is_working |= is_active && t->status.state >= TASK_PREPARING &&
 				 !task_is_dead(t) && t->status.state != TASK_READY;
+		x->is_working |= is_active && causes_await_timely_stop(t->status.causes);
 		if (is_active || t->spec_version == s->spec_version)
 			tally_failures(x->turn->arena, t, &n);
 	}

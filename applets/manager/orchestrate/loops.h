@@ -33,6 +33,10 @@ int job_schedule(struct service_pass *sc);
 /* Returns the swarm's time of the first run after `since`, or 0. */
 int64_t job_next_run(const struct pass *turn, const struct cron *cron, int64_t since);
 void update_run(struct service_pass *sc);
+struct group;
+/* Returns 0 if the service's updates ignore start-first: two tasks must not use a slot's volume, a
+ * copied one, a fixed address or a group's namespaces at once. group: its own, or NULL. */
+int update_may_start_first(const struct service *s, const struct group *group);
 void rebalance_run(struct service_pass *sc);
 void reap_slot(struct service_pass *sc, struct slot *slot);
 

@@ -371,18 +371,26 @@ static int stop_on_failure(struct update *u)
 	return 1;
 }
 
+int update_may_start_first(const struct service *s, const struct group *group)
+{
+	const struct task_spec *spec = &s->spec.task_template;
+
+	for (uint32_t i = 0; group && i < group->count; i++) {
+		if (mounted_data(&group->members[i].service->spec.task_template) == DATA_OF_SLOT)
+			return 0;
+	}
+	if (mounted_data(spec) == DATA_OF_SLOT && kept_has_slot_volume(spec->container_spec))
+		return 0;
+	return !settings_of_service(&s->spec).copy_every_ns && !interface_is_fixed(spec) &&
+	       !(group && group->count && group_tasks_stop_first(group->members));
+}
+
 static void replace_slot(struct update *u, struct slot *slot)
 {
 	struct service_pass *sc = u->scene;
-	/* Two tasks must not use a slot's volume, a copied one or a fixed address at once. */
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
 			  (is_serving(slot) || !keeping_is_at_rest(slot)) &&
-			  (sc->data != DATA_OF_SLOT ||
-			   !(sc->group || kept_has_slot_volume(
-					  sc->service->spec.task_template.container_spec))) &&
-			  !sc->settings.copy_every_ns &&
-			  !interface_is_fixed(&sc->service->spec.task_template) &&
-			  !(sc->group && group_tasks_stop_first(sc->group->group.members));
+			  update_may_start_first(sc->service, sc->group ? &sc->group->group : NULL);
 
 	slot->busy = 1;
 	for (uint32_t i = 0; i < slot->count && !start_first; i++) {
