@@ -154,6 +154,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 				out->delay_ns = *tasks[i].spec.restart_policy->delay;
 			}
 			out->started++;
+			out->blocked += (tasks[i].status.causes & CAUSE_STOP_HANGS) != 0;
 			out->running += state == TASK_RUNNING && !s->job_status;
 			out->working += state == TASK_RUNNING && s->job_status;
 			out->starting += state >= TASK_PREPARING && state < TASK_RUNNING;
@@ -188,7 +189,9 @@ static void show_kept_task(struct arena *a, const struct service *s, struct task
 		t->status.state = TASK_RUNNING;
 	if (!run || task_is_dead(t) || !task_is_active(t))
 		return;
-	if (run->activity == ACTIVITY_STOPPED || in_place_is_stopped(t)) {
+	if (t->status.causes & CAUSE_WRITER_AWAITED) {
+		t->status.state = TASK_READY;
+	} else if (run->activity == ACTIVITY_STOPPED || in_place_is_stopped(t)) {
 		t->status.state = in_place_is_stopped(t) ? TASK_RUNNING : TASK_STARTING;
 	} else if (in_place_has_ended(t) || run->activity == ACTIVITY_RESTARTING) {
 		t->status.state = run->exit_code || !run->started_at ? TASK_FAILED :
@@ -509,7 +512,7 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
 
 	if (memcmp(now, &s->last, sizeof(*now)) != 0)
 		s->changed_ms = w->moved_ms = w->cli->now_ms(w->cli);
-	if (now->starting || now->working || is_watched(now))
+	if (now->starting > now->blocked || now->working || is_watched(now))
 		w->moved_ms = w->cli->now_ms(w->cli);
 	if (is_new)
 		s->advanced_ms = w->cli->now_ms(w->cli);

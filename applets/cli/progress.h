@@ -24,6 +24,7 @@ struct progress {
 					 * only once and have completed */
 	uint64_t started;		/* those that exist and should run */
 	uint64_t starting;		/* those whose image is pulled, or whose container starts */
+	uint64_t blocked;		/* those that wait for a container that does not stop */
 	uint64_t given_up;		/* those that failed and are not started again */
 	uint64_t put_off;		/* successors of failed tasks that wait for a long delay */
 	uint64_t resting;		/* such successors of completed tasks */

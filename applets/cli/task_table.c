@@ -241,8 +241,10 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 static void note_waiting_tasks(const struct line *lines, size_t n, struct buf *notes)
 {
 	for (const struct line *l = lines; l < lines + n; l++) {
+		const uint64_t causes = causes_of_status(&l->task.status);
+
 		if (!task_is_active(&l->task) || !l->task.status.err ||
-		    !(causes_of_status(&l->task.status) & CAUSE_HOME_AWAITED))
+		    !(causes & (CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED)))
 			continue;
 		rows_add_text(notes, l->name);
 		buf_add_str(notes, " waits: ");

@@ -112,7 +112,8 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 		f.has_begun |= task_has_begun(t);
 		f.is_pending |= task_is_active(t) && t->status.state <= TASK_PENDING;
 		note_task_end(x, a, m, t);
-		if (t->status.state == TASK_PENDING && t->status.err) {
+		if (t->status.err && (t->status.state == TASK_PENDING ||
+				      (t->status.causes & CAUSE_WRITER_AWAITED))) {
 			const char *line =
 				arena_printf(a, "%s: waiting: %s", m->details->key, t->status.err);
 

@@ -95,8 +95,11 @@ static const char *status_text_of(struct cli *cli, const struct listed *l, int64
 	if (task_is_dead(t) && why && !task_has_begun(t))
 		return arena_printf(cli->arena, "%s %s: %s",
 				    l->ended ? "Restarting, failed" : "Failed", ago, why);
-	if (why && (l->state == PS_CREATED || (t->status.causes & CAUSE_HOME_AWAITED)))
+	if (why && (l->state == PS_CREATED ||
+		    (t->status.causes & (CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED))))
 		return arena_printf(cli->arena, "Waiting: %s", why);
+	if (why && (t->status.causes & CAUSE_STOP_HANGS))
+		return arena_printf(cli->arena, "Stopping: %s", why);
 	if (l->state == PS_RESTARTING && t->status.run && t->status.run->activity == ACTIVITY_HELD)
 		return "Waiting: a dependency is not up again yet";
 	if (l->state == PS_EXITED || l->state == PS_RESTARTING)
@@ -209,12 +212,16 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 	cells[PROJECT] = p->name;
 }
 
-/* Sorts by name. In a slot the task that runs comes first, then the newest. */
+/* Sorts by name. In a slot, a task that waits for a container comes first, as its status names
+ * that container. Then comes the task that runs, then the newest. */
 static int compare_listed(const void *a, const void *b)
 {
 	const struct listed *x = a, *y = b;
 	int order = rows_compare_names(x->name, y->name);
 
+	if (!order)
+		order = !(x->task->status.causes & CAUSE_WRITER_AWAITED) -
+			!(y->task->status.causes & CAUSE_WRITER_AWAITED);
 	if (!order)
 		order = (y->state == PS_RUNNING && y->task->status.state == TASK_RUNNING) -
 			(x->state == PS_RUNNING && x->task->status.state == TASK_RUNNING);

@@ -9,6 +9,7 @@
 #include "applets/stack/changes.h"
 #include "applets/stack/externals.h"
 #include "applets/stack/history.h"
+#include "applets/stack/renames.h"
 #include "applets/stack/send.h"
 #include "crypt/sha256.h"
 #include "model/settings.h"
@@ -511,7 +512,12 @@ int up_deploy(struct up *u)
 	struct stack stack;
 	struct plan plan = { 0 };
 
-	if (prepare_project(u) < 0 || stop_changed_members(u) < 0)
+	if (prepare_project(u) < 0)
+		return cli_failed(p->cli, &u->msg);
+	stack = project_chosen_stack(p);
+	if ((!how.prunes &&
+	     renames_check(p->cli, &stack, &p->state, "--remove-orphans", &u->msg) < 0) ||
+	    stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how.prunes) != 0 ||
 	    (!u->one_off && u->o.no_start <= 0 && rewire_networks(p, &u->changed_networks) != 0))

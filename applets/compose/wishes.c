@@ -5,6 +5,9 @@
 
 enum { PAUSE_MIN_MS = 5, PAUSE_SHARE = 25 }; /* a pause is that part of the time so far */
 
+/* With these causes, a task's error says what it waits for. */
+enum { CAUSES_OF_WAIT = CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS };
+
 struct wish_entry {
 	const struct service *service;
 	enum { ENTRY_WAITS, ENTRY_SENT, ENTRY_DONE } state;
@@ -143,7 +146,7 @@ static int fail_with_task(const struct wishes *w, const struct service *s, const
 	const char *name = project_container_name(w->project, s, t);
 
 	if (t->status.err && *t->status.err &&
-	    (!task_has_begun(t) || (t->status.causes & CAUSE_HOME_AWAITED)))
+	    (!task_has_begun(t) || (t->status.causes & CAUSES_OF_WAIT)))
 		return errmsg_set(msg, ERR_IO, "container %s: %s", name, t->status.err);
 	if (wishes_is_resting(t))
 		return errmsg_set(msg, ERR_IO, "container %s exited (%d): see its logs", name,
@@ -290,6 +293,8 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 			return ERR_IO;
 		if (w->kind == WISH_STOP) {
 			is_done &= !is_still_stopping(w, e, t);
+			if (is_still_stopping(w, e, t) && (t->status.causes & CAUSE_STOP_HANGS))
+				stuck = t;
 			continue;
 		}
 		if (t->status.state >= TASK_FAILED && task_ended_badly(t) && !task_has_begun(t) &&
@@ -302,12 +307,12 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 		if (t->status.err || wishes_is_resting(t))
 			stuck = t;
 	}
-	if (!stuck)
+	if (!stuck || causes_await_timely_stop(stuck->status.causes))
 		e->moved_ms = now_ms;
 	else if (now_ms >= e->moved_ms + PROGRESS_STALL_MS ||
 		 (stuck->status.err && has_fulfilled_wish(e, stuck)))
 		return fail_with_task(w, s, stuck, msg);
-	if (stuck && stuck->status.err && (stuck->status.causes & CAUSE_HOME_AWAITED) &&
+	if (stuck && stuck->status.err && (stuck->status.causes & CAUSES_OF_WAIT) &&
 	    !e->has_told_wait) {
 		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", s->spec.name,
 			   stuck->status.err);

@@ -117,6 +117,11 @@ static const struct service_spec *find_wanted(const struct stack *stack, const c
 	return NULL;
 }
 
+int plan_is_orphan(const struct stack *stack, const char *service)
+{
+	return !find_wanted(stack, service) && !strings_have(&stack->spared, service);
+}
+
 static int check_externals(struct planner *p, const struct stack *stack,
 			   const struct json *networks)
 {
@@ -418,8 +423,7 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 	/* Before others are created, which may take their ports. */
 	for (size_t i = 0; i < p.count && prune; i++)
 		if (is_ours(&p, &p.services[i].spec.labels) &&
-		    !find_wanted(stack, p.services[i].spec.name) &&
-		    !strings_have(&stack->spared, p.services[i].spec.name))
+		    plan_is_orphan(stack, p.services[i].spec.name))
 			remove_service(&p, &p.services[i]);
 	create_networks(&p, stack, state->networks);
 	for (uint32_t i = 0; i < stack->services.count; i++) {

@@ -1,8 +1,8 @@
 /* stack.h - the commands of `swarmbox stack`. Pure.
  *
  *	stack.c		deploy rm ls ps services: tables and requests
- *	plan.c		computes the requests to the API
- *	send.c		sends them as one change
+ *	plan.c		computes the requests to the API; renames.c: refuses a second writer
+ *	send.c		sends them as one change; remains.c: waits for removed tasks
  *	changes.c	what `diff` prints; config.c: what `config` prints
  *	history.c	history, rollback, --rollback-on-failure
  *	merge.c		makes one tree of several files; extend.c: include, extends

@@ -9,7 +9,7 @@ enum health { NO_CHECK, STARTING, HEALTHY, UNHEALTHY };
 enum { CONTAINER_NETWORKS = 4, CONTAINER_VOLUMES = 4, TEXT = 64, CONTAINER_PID = 1000 };
 
 struct attachment {
-	char network[TEXT];	/* name of its network */
+	char network[TEXT]; /* name of its network */
 	char address[24];
 };
 
@@ -17,28 +17,28 @@ struct container {
 	struct container *next;
 	char id[65], name[160], task[32], service[32];
 	char image[TEXT];
-	uint64_t mark;		/* the client's mark in the spec */
+	uint64_t mark; /* the client's mark in the spec */
 	enum life state;
 	enum health health;
-	int is_paused, exit_code, app, image_version;	/* the last two: see images.h */
-	uint64_t ended_us, started_ns, ended_ns;	/* the last two by its host's clock */
-	uint64_t measured_us;	/* when its usage was last asked for */
-	int64_t cpu_ns;		/* what it had used then */
-	unsigned starts, is_restarted_alone;	/* its worker had no session */
-	unsigned life;		/* life of the process that started it */
-	int unasked;		/* the process that started it had already ended */
-	int disowned;		/* the start succeeded, but the engine reported an error */
-	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt;	/* see shares.c */
+	int is_paused, exit_code, app, image_version; /* the last two: see images.h */
+	uint64_t ended_us, started_ns, ended_ns; /* the last two by its host's clock */
+	uint64_t measured_us; /* when its usage was last asked for */
+	int64_t cpu_ns; /* what it had used then */
+	unsigned starts, is_restarted_alone; /* its worker had no session */
+	unsigned life; /* life of the process that started it */
+	int unasked; /* the process that started it had already ended */
+	int disowned; /* the start succeeded, but the engine reported an error */
+	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt; /* see shares.c */
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
-	char volumes[CONTAINER_VOLUMES][TEXT];	/* names */
-	char targets[CONTAINER_VOLUMES][TEXT];	/* where they are mounted */
+	char volumes[CONTAINER_VOLUMES][TEXT]; /* names */
+	char targets[CONTAINER_VOLUMES][TEXT]; /* where they are mounted */
 	int is_read_only[CONTAINER_VOLUMES];
 	int volume_count;
-	uint64_t grace_us;	/* of a stop that names no time */
-	uint64_t stop_us;	/* from the signal to its end; see stops.h */
-	int hangs;		/* no signal ends it */
-	uint64_t told_us;	/* when this run was told to end; 0 = never */
-	int runs_cat;		/* the last command that a user ran in it */
+	uint64_t grace_us; /* of a stop that names no time */
+	uint64_t stop_us; /* from the signal to its end; see stops.h */
+	int hangs; /* no signal ends it */
+	uint64_t told_us; /* when this run was told to end; 0 = never */
+	int runs_cat; /* the last command that a user ran in it */
 };
 #endif

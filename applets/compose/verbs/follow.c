@@ -105,7 +105,8 @@ static int await_one_off(struct follower *f, enum stage stage)
 			result = check_one_off_node(f);
 		if (result != 0)
 			return result < 0 ? result : 0;
-		if (why && waited_ms >= PROGRESS_STALL_MS)
+		if (why && waited_ms >= PROGRESS_STALL_MS &&
+		    !causes_await_timely_stop(f->task.status.causes))
 			return errmsg_set(&f->msg, ERR_TIMEOUT,
 					  "the task has not started for a minute: %s", why);
 		if (stage == STAGE_ENDED && waited_ms >= END_REPORT_MS)

@@ -1,0 +1,144 @@
+/* Waits until the tasks of removed services are gone. Implements a part of stack.h. */
+#include <string.h>
+
+#include "applets/stack/stack.h"
+#include "docker/docker.h"
+
+static int is_service_in(const struct strings *services, const struct json *task)
+{
+	struct slice id = json_string(json_get(task, "ServiceID"));
+
+	for (uint32_t i = 0; i < services->count; i++)
+		if (slice_is(id, services->items[i]))
+			return 1;
+	return 0;
+}
+
+static size_t count_tasks(const struct json *tasks, const struct strings *services,
+			  struct slice node)
+{
+	size_t n = 0;
+
+	for (const struct json *e = json_first(tasks); e; e = json_next(e))
+		n += is_service_in(services, e) &&
+			(!node.data || slice_equal(json_string(json_get(e, "NodeID")), node));
+	return n;
+}
+
+/* Returns the number of the services' containers on this host, including ended ones; 0 if the
+ * engine does not answer. */
+static size_t count_containers(struct cli *cli, struct arena *a, const char *stack,
+			       const struct strings *services)
+{
+	const char *filters = arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", stack);
+	const struct json *list = NULL;
+	struct errmsg ignored = { { 0 } };
+	size_t n = 0;
+
+	if (cli_get(cli, a, cli_path(a, "/containers/json?all=1&filters=%s", filters), &list,
+		    &ignored) < 0)
+		return 0;
+	for (const struct json *e = json_first(list); e; e = json_next(e)) {
+		const char *id = json_text(a, json_get(e, "Labels"), LABEL_SERVICE_ID);
+
+		n += !*id || strings_have(services, id);
+	}
+	return n;
+}
+
+/* What `rm` waits for. */
+struct remains {
+	size_t tasks, containers;	/* containers: on this host */
+	size_t lost;			/* tasks on hosts that are down */
+	const char *hosts;		/* "h1, h3 (down)"; "" without an answer */
+};
+
+struct wait_for_end {
+	uint64_t begin_ms;
+	struct errmsg told;	/* the hosts named last */
+};
+
+static void find_hosts(struct cli *cli, struct arena *a, const struct json *tasks,
+		       const struct strings *services, struct remains *r)
+{
+	struct errmsg ignored = { { 0 } };
+	const struct json *nodes = NULL;
+
+	r->hosts = "";
+	if (cli_get(cli, a, "/nodes", &nodes, &ignored) < 0)
+		return;
+	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
+		size_t count = count_tasks(tasks, services, json_string(json_get(n, "ID")));
+		int is_down = slice_is(json_string(json_get(json_get(n, "Status"), "State")),
+				       "down");
+
+		if (!count)
+			continue;
+		r->lost += is_down ? count : 0;
+		r->hosts = arena_printf(a, "%s%s%.*s%s", r->hosts, *r->hosts ? ", " : "",
+			SLICE_ARGS(json_string(json_get(json_get(n, "Description"), "Hostname"))),
+			is_down ? " (down)" : "");
+	}
+}
+
+static int find_remains(struct cli *cli, struct arena *a, const char *stack,
+			const struct strings *services, struct remains *r, struct errmsg *msg)
+{
+	const struct json *tasks;
+	int err = cli_get(cli, a, "/tasks", &tasks, msg);
+
+	*r = (struct remains){ .hosts = "" };
+	if (err < 0)
+		return err;
+	r->tasks = count_tasks(tasks, services, (struct slice){ NULL, 0 });
+	if (r->tasks)
+		find_hosts(cli, a, tasks, services, r);
+	else
+		r->containers = count_containers(cli, a, stack, services);
+	return 0;
+}
+
+/* Looks once at what remains. Returns 1 with *status when the waiting is over. */
+static int look_at_remains(struct cli *cli, struct arena *a, const char *stack,
+			   const struct strings *services, struct wait_for_end *w, int *status)
+{
+	uint64_t waited_ms = cli->now_ms(cli) - w->begin_ms;
+	struct errmsg msg = { { 0 } };
+	struct remains r;
+
+	*status = 0;
+	if (find_remains(cli, a, stack, services, &r, &msg) < 0) {
+		*status = cli_failed(cli, &msg);
+		return 1;
+	}
+	if (r.tasks + r.containers == 0)
+		return 1;
+	if (r.tasks && r.tasks == r.lost) {
+		cli_printf(cli, CLI_ERR, "Tasks remain on %s: they end when the host returns, or "
+			   "after 'swarmbox node rm'\n", r.hosts);
+		return 1;
+	}
+	if (waited_ms >= STACK_SILENT_MS && strcmp(w->told.text, r.hosts) != 0) {
+		errmsg_set(&w->told, 0, "%s", r.hosts);
+		cli_printf(cli, CLI_ERR, "waiting for tasks to end on %s\n", r.hosts);
+	}
+	if (waited_ms < STACK_GONE_MS)
+		return 0;
+	*status = cli_fail(cli, "%s: its tasks have not ended after %d s%s%s", stack,
+		STACK_GONE_MS / 1000, *r.hosts ? " on " : "", r.hosts);
+	return 1;
+}
+
+int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)
+{
+	struct wait_for_end w = { .begin_ms = cli->now_ms(cli) };
+	struct arena look;
+	int status;
+
+	arena_init(&look);
+	while (!look_at_remains(cli, &look, stack, services, &w, &status) &&
+	       !cli->wait(cli, STACK_POLL_MS))
+		arena_reset(&look);
+	arena_done(&look);
+	return status;
+}
