@@ -105,6 +105,7 @@ static int run_offsite_enable(struct cli *cli)
 	if (read_offsite_settings(cli, &set, &msg) < 0)
 		return cli_failed(cli, &msg);
 	set.is_append_only = o->append_only ? &is_append_only : NULL;
+	set.takes_over = o->take_over == OPTION_YES;
 	buf_init(&body, CLI_FILE_MAX);
 	json_begin(&w, &body);
 	model_encode(&w, &offsite_settings_table, MODEL_STORE, &set);
@@ -210,6 +211,8 @@ static int run_offsite_recover(struct cli *cli)
 	struct offsite_settings set;
 	int64_t at_ns = 0;
 
+	if (o->rows.format && o->list != OPTION_YES)
+		return cli_usage(cli, "--format needs --list");
 	if (read_option_at(cli, &at_ns, &msg) < 0 || read_offsite_settings(cli, &set, &msg) < 0)
 		return cli_failed(cli, &msg);
 	const int is_blank =
@@ -233,6 +236,9 @@ static int run_offsite_recover(struct cli *cli)
 	if (!is_blank && (s.plan.run_at > at_ns || (o->drill == OPTION_YES && s.plan.is_on)))
 		return cli_fail(cli, "this swarm has returned without that --at or --drill: use a "
 				     "blank host, or 'swarmbox offsite restore --at' or 'disable'");
+	if (!is_blank && o->writer)
+		return cli_fail(cli, "this swarm has returned already: omit --writer to see its "
+				     "progress, or use a blank host");
 	if (!is_blank && s.plan.recovery &&
 	    post_offsite(
 		    cli,
@@ -242,6 +248,8 @@ static int run_offsite_recover(struct cli *cli)
 		return CLI_FAILED;
 	if (follow_unless_detached(cli, GOAL_RESTORE, NULL))
 		return CLI_FAILED;
+	if (json_get(s.json, "Drill"))
+		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
 	for (const struct json *p = json_first(json_get(s.json, "Parts")); p; p = json_next(p)) {
 		if (!*json_text(cli->arena, p, "SavedAt") || *json_text(cli->arena, p, "Err"))
 			cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n",
@@ -284,6 +292,7 @@ static const struct option enable_options[] = {
 	TEXT("schedule", settings.schedule, "CRON", OFFSITE_SCHEDULE, "When, as in crontab(5)"),
 	TEXT("schedule-zone", settings.zone, "TZ", "UTC", "The time zone, such as Europe/Paris"),
 	TEXT("secret", settings.secret, "NAME", NULL, "Take the credentials from this secret"),
+	FLAG("take-over", 0, take_over, "Own the destination, although another swarm has used it"),
 	{ .name = NULL },
 };
 
@@ -294,6 +303,7 @@ static const struct option recover_options[] = {
 	TEXT("data-dir", data_dir, "DIR", NULL, "As for 'swarmbox init'"),
 	FLAG("drill", 0, drill, "Leave backups off, because the original swarm still runs"),
 	TEXT("engine", engine, "ADDRESS", NULL, "As for 'swarmbox init'"),
+	ROWS_FORMAT,
 	IMAGE,
 	TEXT("key-file", key_file, "FILE", NULL, "Read the recovery key instead of asking for it"),
 	FLAG("list", 0, list, "Only print the times of the backups"),
@@ -301,6 +311,7 @@ static const struct option recover_options[] = {
 	       "Wait for so many hosts, instead of as many as before"),
 	QUIET,
 	TEXT("run-dir", run_dir, "DIR", NULL, "As for 'swarmbox init'"),
+	TEXT("writer", writer, "NAME", NULL, "Use only the backups of this swarm: see --list"),
 	{ .name = NULL },
 };
 

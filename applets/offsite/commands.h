@@ -10,10 +10,10 @@
 struct offsite_options {
 	struct rows_options rows;
 	struct offsite_settings settings;
-	const char *credentials, *key_file, *at, *as, *stack;
+	const char *credentials, *key_file, *at, *as, *stack, *writer;
 	const char *advertise_addr, *data_dir, *engine, *run_dir;
 	struct option_number deadline, nodes;
-	int append_only, detach, read_all, drill, list;
+	int append_only, detach, read_all, drill, list, take_over;
 };
 
 /* cli->edge. */

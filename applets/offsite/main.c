@@ -14,6 +14,7 @@
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/offsite/commands.h"
+#include "applets/offsite/states.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/offsite_call.h"
 #include "base/mem.h"
@@ -37,30 +38,35 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 {
 	struct restic_report all = { 0 };
 	int err = offsite_call(&r->call, r->cli->arena, &all, msg);
-	char time[TIME_TEXT_MAX] = "";
+	const struct states_query query = { all.origins, at_ns, r->options->writer };
+	char time[TIME_TEXT_MAX];
+	uint32_t index = 0;
 
-	for (uint32_t i = 0; err == 0 && i < all.snapshots.count && i < all.times.count; i++) {
-		int64_t ns = 0;
-
-		if (time_parse(slice_of(all.times.items[i]), &ns) < 0 || ns > at_ns)
-			continue;
-		r->request.snapshot = all.snapshots.items[i];
-		time_format(ns, time);
-		if (r->options->list == OPTION_YES)
-			cli_printf(r->cli, CLI_OUT, "%.19sZ\n", time);
-	}
+	if (err < 0)
+		return err;
+	if (all.origins.count != all.snapshots.count)
+		return errmsg_set(msg, ERR_CORRUPT,
+				  "restic's list cannot be read: use version 0.18 or later");
 	if (all.err && !r->options->at && r->options->list != OPTION_YES)
 		return errmsg_set(msg, ERR_CORRUPT,
 				  "%s, perhaps the last: try again, or choose with --list and --at",
 				  all.err);
 	if (all.err)
 		cli_printf(r->cli, CLI_ERR, "warning: %s\n", all.err);
-	if (err == 0 && !*time)
-		return errmsg_set(msg, ERR_NOT_FOUND, "the destination has no backup%s",
-				  r->options->at ? " up to then: see --list" : "");
-	if (err == 0 && r->options->list != OPTION_YES)
-		cli_printf(r->cli, CLI_OUT, "The swarm returns as of %.19sZ.\n", time);
-	return err;
+	if (r->options->list == OPTION_YES)
+		return states_print(r->cli, &query, msg);
+	err = states_choose(&query, &index, msg);
+	if (err < 0)
+		return err;
+	const struct restic_origin *chosen = LIST_AT(&all.origins, struct restic_origin, index);
+
+	r->request.snapshot = all.snapshots.items[index];
+	r->request.origins = all.origins;
+	time_format(chosen->run_at, time);
+	cli_printf(r->cli, CLI_OUT, "The swarm returns as of %.19sZ.\n", time);
+	if (chosen->writer)
+		cli_printf(r->cli, CLI_ERR, "The writer of that backup is %s.\n", chosen->writer);
+	return 0;
 }
 
 /* The node keeps its port, and its address if this host has that one. */

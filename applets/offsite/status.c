@@ -160,6 +160,26 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 	return 0;
 }
 
+static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
+{
+	const struct offsite_settings *set = &s->plan.settings;
+	const char *drill = json_text(cli->arena, s->json, "Drill");
+
+	if (*drill)
+		cli_printf(cli, CLI_OUT, "Backups are off: %s.\n", drill);
+	else if (!s->plan.is_on)
+		cli_printf(cli, CLI_OUT,
+			   "Backups are off: see 'swarmbox offsite enable --help'.\n");
+	else
+		cli_printf(cli, CLI_OUT,
+			   "Destination: %s\nSchedule:    %s, next at %s\nKeep:        %s\n",
+			   set->destination, set->schedule,
+			   json_text(cli->arena, s->json, "NextRun"), set->keep);
+	if (s->plan.is_on && s->plan.writer)
+		cli_printf(cli, CLI_OUT, "Writer:      %s\n", s->plan.writer);
+	cli_printf(cli, CLI_OUT, "\n");
+}
+
 int status_show(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
@@ -169,14 +189,8 @@ int status_show(struct cli *cli)
 
 	if (status_fetch(cli, cli->arena, &s, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (!o->rows.format && s.plan.is_on)
-		cli_printf(cli, CLI_OUT,
-			   "Destination: %s\nSchedule:    %s, next at %s\nKeep:        %s\n\n",
-			   s.plan.settings.destination, s.plan.settings.schedule,
-			   json_text(cli->arena, s.json, "NextRun"), s.plan.settings.keep);
-	else if (!o->rows.format)
-		cli_printf(cli, CLI_OUT,
-			   "Backups are off: see 'swarmbox offsite enable --help'.\n\n");
+	if (!o->rows.format)
+		print_offsite_plan(cli, &s);
 	int status = cli_list(cli, "/swarm/offsite", NULL, write_backup_parts);
 
 	tell_backup_jobs(cli, cli->arena, &s, &told, 1);

@@ -4,8 +4,11 @@
 #include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
 #include "applets/transfer/spill.h"
+#include "model/offsite.h"
+#include "model/origin.h"
 
 #define LIST_IDS "list snapshots --no-lock"
+#define LIST_ALL "snapshots --json --no-lock"
 
 enum { DAY_MS = 86400000 };
 
@@ -34,11 +37,17 @@ static void prune_repository(const struct strings *doomed)
 static struct restic_report list_repository(void)
 {
 	const uint32_t count = run_restic_words(LIST_IDS).snapshots.count;
-	struct restic_report report = run_restic_words("snapshots --json --no-lock");
+	struct restic_report report = run_restic_words(LIST_ALL);
 
 	if (report.snapshots.count < count)
 		report.err = arena_printf(&job_state.arena, "%u of %u backups cannot be read",
 					  count - report.snapshots.count, count);
+	return report;
+}
+
+static struct restic_report with_recent_origins(struct restic_report report)
+{
+	report.origins = origin_recent(&job_state.arena, &report.origins);
 	return report;
 }
 
@@ -48,7 +57,8 @@ static struct restic_report run_restic_verb(struct transfer *x, const char *fold
 
 	switch ((enum restic_verb)x->backup->verb) {
 	case RESTIC_INIT: /* its lock is a write */
-		return run_restic_words("cat config --json");
+		run_restic_words("cat config --json");
+		return with_recent_origins(run_restic_words(LIST_ALL));
 	case RESTIC_SAVE:
 		return backup_save(x, folder);
 	case RESTIC_LIST:
@@ -62,6 +72,8 @@ static struct restic_report run_restic_verb(struct transfer *x, const char *fold
 	case RESTIC_CHECK:
 		repository_run("check --read-data-subset", (struct strings){ &share, 1 },
 			       (struct labels){ 0 });
+		if (slice_is(slice_of(x->backup->repository), OFFSITE_STATE))
+			return with_recent_origins(list_repository());
 		return run_restic_words(LIST_IDS);
 	}
 	return (struct restic_report){ 0 };

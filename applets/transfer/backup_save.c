@@ -12,12 +12,12 @@
 #include "applets/transfer/job.h"
 #include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
-#include "applets/transfer/restic_output.h"
 #include "base/timefmt.h"
 #include "docker/own_tags.h"
 #include "docker/reference.h"
 #include "io/spawn.h"
 #include "model/kept.h"
+#include "model/origin.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
 enum { TAR_END_BYTES = 1024 };
@@ -216,7 +216,7 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 	const char **shadows = (const char **)arena_array(a, parts->count, sizeof(*shadows));
 	struct restic_report report = { 0 };
 	struct labels mounts = { 0 };
-	struct strings paths = { 0 };
+	struct strings words = { 0 };
 	char began[TIME_TEXT_MAX];
 
 	job_state.volumes = arena_array(a, parts->count, sizeof(*job_state.volumes));
@@ -226,8 +226,8 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 
 		if (part->kind != RESTIC_VOLUME && !write_saved_file(part, file, &report))
 			return report;
-		paths = strings_with(a, &paths, restic_path(a, part));
-		mounts = labels_with(a, &mounts, paths.items[i],
+		words = strings_with(a, &words, restic_path(a, part));
+		mounts = labels_with(a, &mounts, words.items[i],
 				     part->kind == RESTIC_VOLUME ?
 					     plan_saved_volume(x, part, shadows, file) :
 					     outside_path(file));
@@ -236,9 +236,12 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 		shadow_volumes(shadows,
 			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
 							CAPTURE_RECENT_MAX });
+	for (uint32_t i = 0; i < x->backup->tags.count; i++)
+		words = strings_with(a, &words,
+				     arena_printf(a, "--tag=%s", x->backup->tags.items[i]));
 	time_format(x->backup->run_at, began);
-	report = repository_run(arena_printf(a, "backup --json --tag " RESTIC_RUN_TAG "%s", began),
-				paths, mounts);
+	report = repository_run(arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
+				words, mounts);
 	if (report.snapshots.count != 1)
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
 	return report;

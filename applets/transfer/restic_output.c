@@ -1,5 +1,7 @@
 /* Implements restic_output.h. */
 #include "applets/transfer/restic_output.h"
+#include "base/timefmt.h"
+#include "model/origin.h"
 
 enum { SNAPSHOT_ID_LEN = 64, MEGABYTE = 1000000, SHOWN_MAX = 200, HEAD_LEN = 60, TAIL_LEN = 137 };
 
@@ -35,14 +37,16 @@ static void note_restic_error(struct restic_output *o, struct slice text)
 			   line.data + line.len - TAIL_LEN);
 }
 
-/* Returns the snapshot's own, later time if it lacks the tag. */
-static struct slice time_of_snapshot(const struct json *snapshot)
+static void append_restic_origin(struct arena *a, struct list *all, const struct json *snapshot)
 {
-	for (const struct json *t = json_first(json_get(snapshot, "tags")); t; t = json_next(t)) {
-		if (slice_has_prefix(json_string(t), RESTIC_RUN_TAG))
-			return slice_after(json_string(t), RESTIC_RUN_TAG);
-	}
-	return json_string(json_get(snapshot, "time"));
+	struct restic_origin o = { 0 };
+
+	/* The snapshot's own, later time counts only if it lacks the run's tag. */
+	(void)time_parse(json_string(json_get(snapshot, "time")), &o.run_at);
+	for (const struct json *t = json_first(json_get(snapshot, "tags")); t; t = json_next(t))
+		origin_parse_tag(a, json_string(t), &o);
+	all->items = arena_grow(a, all->items, all->count, sizeof(o));
+	*LIST_AT(all, struct restic_origin, all->count++) = o;
 }
 
 /* Each of these two returns 1 for progress. */
@@ -58,7 +62,7 @@ static int take_restic_message(struct restic_output *o, const struct json *m)
 	for (const struct json *s = json_first(m); s && json_type(m) == JSON_ARRAY;
 	     s = json_next(s)) {
 		append_restic_text(o->arena, &o->report.snapshots, json_string(json_get(s, "id")));
-		append_restic_text(o->arena, &o->report.times, time_of_snapshot(s));
+		append_restic_origin(o->arena, &o->report.origins, s);
 	}
 	if (id.len) {
 		append_restic_text(o->arena, &o->report.snapshots, id);

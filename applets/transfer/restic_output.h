@@ -7,8 +7,6 @@
 #define SB_APPLETS_TRANSFER_RESTIC_OUTPUT_H
 #include "model/restic.h"
 
-#define RESTIC_RUN_TAG "run=" /* and the run_at of struct restic_order */
-
 enum { RESTIC_FAILING_MS = 30000, RESTIC_COMPLAINTS_MAX = 4 };
 
 /* The caller zeroes it, and sets the first two. */

@@ -2,8 +2,10 @@
  * goes into a shell's script without quotes. */
 #include "applets/manager/offsite/retention.h"
 #include "applets/transfer/restic_output.h"
+#include "base/id.h"
 #include "codec/base64.h"
 #include "fuzz.h"
+#include "model/origin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -14,6 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct arena a;
 	struct restic_output output = { .arena = &a };
 	uint64_t counts[RETENTION_RULES], sum = 0;
+	struct restic_origin origin = { 0 };
 	struct buf text;
 
 	arena_init(&a);
@@ -35,6 +38,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	while (rest.len) {
 		const struct slice line = slice_cut(&rest, '\n');
 
+		origin_parse_tag(&a, line, &origin);
+		fuzz_require(name_is_valid(slice_of(origin_name(&origin))));
 		restic_output_take(&output, 0, line, 1);
 		restic_output_take(&output, 1, line, 1);
 		fuzz_require(!strchr(output.last.text, '\n'));

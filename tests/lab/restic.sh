@@ -70,11 +70,12 @@ folder_start() {
 	mkdir -p "$DESTINATION"
 }
 
-# On host 1: a command of `offsite`; backups to the last destination; whether their run has ended.
+# On host 1: a command of `offsite`; backups to the last destination; whether their run has ended, there
+# or on the given host.
 offsite() { sb 1 offsite "$1" -q "${@:2}"; }
 offsite_enable() { offsite enable ${CREDENTIALS:+--credentials "$CREDENTIALS"} "$@" "$DESTINATION"; }
 offsite_is_idle() {
-	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/offsite |
+	x "${1:-1}" curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/offsite |
 		grep '"EndedAt"' | grep -v '"Wanted"'
 }
 

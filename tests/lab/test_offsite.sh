@@ -15,6 +15,10 @@ must() {
 }
 in_task() { sb 1 service exec "$1" sh -c "$2"; }
 recover() { sb 1 offsite recover --credentials "$CREDENTIALS" --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
+is_only_a_drill() {
+	has '^notice .*is a drill' sb 2 health && is 1 eval 'sb 2 health | wc -l' &&
+		is '1/1 1/1 1/1 1/1' eval 'sb 2 service ls --format "{{.Replicas}}" | xargs'
+}
 turn_on() { (umask 077 && offsite_enable --schedule @yearly >"$LAB_TMP/key"); }
 
 mkdir -p "$LAB_TMP/notes/data" && cd "$LAB_TMP/notes" || exit
@@ -109,6 +113,6 @@ must "a blank host with another name and address" host_clean 2
 restic_image 2 >/dev/null
 must "  takes over in a drill" sb 2 offsite recover --drill --key-file key --credentials "$CREDENTIALS" "$DESTINATION"
 check "  with the folder" eventually 30 is "$sum" sb 2 service exec site_web sh -c 'md5sum </pages/large'
-check "  and all services" eventually 30 has '^All is well: 1 node, 4 services' sb 2 health
+check "  and all services" eventually 30 is_only_a_drill
 check "  but makes no backup" fails 'backups are off' sb 2 offsite run
 lab_end

@@ -3,6 +3,8 @@
 #include <string.h>
 #include "applets/manager/offsite/cover.h"
 #include "check_volumes.h"
+#include "base/timefmt.h"
+#include "model/origin.h"
 
 enum { SAVES_MAX = 1000 };
 
@@ -151,13 +153,39 @@ static void prune_save(struct sim *sim, struct bucket *b, struct save *n)
 	n->is_gone = 1;
 }
 
+/* A last slash is another spelling of the same folder. */
+static struct slice folder_of_order(const struct restic_order *order)
+{
+	struct slice folder = slice_of(order->destination);
+
+	folder.len -= folder.len && folder.data[folder.len - 1] == '/';
+	return folder;
+}
+
+static void list_bucket(struct arena *a, const struct bucket *b, const struct restic_order *order,
+			struct restic_report *report)
+{
+	struct list origins = { 0 };
+
+	for (const struct save *n = b->saves; n < b->saves + b->count; n++) {
+		if (n->is_gone || strcmp(n->order->repository, order->repository) != 0 ||
+		    !slice_equal(folder_of_order(n->order), folder_of_order(order)))
+			continue;
+		struct restic_origin *o = records_add(a, &origins, sizeof(*o));
+
+		report->snapshots = strings_with(a, &report->snapshots, n->id);
+		o->run_at = n->order->run_at;
+		for (uint32_t i = 0; i < n->order->tags.count; i++)
+			origin_parse_tag(a, slice_of(n->order->tags.items[i]), o);
+	}
+	if (strcmp(order->repository, OFFSITE_STATE) == 0)
+		report->origins = origin_recent(a, &origins);
+}
+
 static int check_bucket(struct arena *a, struct bucket *b, const struct restic_order *order,
 			struct restic_report *report)
 {
-	for (const struct save *n = b->saves; n < b->saves + b->count; n++) {
-		if (!n->is_gone && strcmp(n->order->repository, order->repository) == 0)
-			report->snapshots = strings_with(a, &report->snapshots, n->id);
-	}
+	list_bucket(a, b, order, report);
 	if (strcmp(order->repository, OFFSITE_STATE) == 0)
 		b->share = order->share;
 	b->failed_checks =
@@ -178,6 +206,8 @@ int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
 		err = save_in_bucket(host, b, x, &report);
 	else if (order->verb == RESTIC_FETCH)
 		err = fetch_from_bucket(host, b, x);
+	else if (order->verb == RESTIC_INIT)
+		list_bucket(&host->sim->data, b, order, &report);
 	else if (order->verb == RESTIC_CHECK)
 		err = check_bucket(&host->sim->data, b, order, &report);
 	for (uint32_t i = 0; !err && order->verb == RESTIC_PRUNE && i < order->snapshots.count;
@@ -195,14 +225,41 @@ void bucket_change(struct scenario *s, char *const *args)
 {
 	struct bucket *b = need_bucket(s);
 	int is_emptied = strcmp(args[0], "emptied") == 0;
+	int is_pruned = strcmp(args[0], "pruned") == 0;
 
 	b->is_full = strcmp(args[0], "full") == 0;
 	b->is_damaged = strcmp(args[0], "damaged") == 0;
-	b->was_emptied |= is_emptied;
+	b->was_emptied |= is_emptied || is_pruned;
+	for (uint32_t i = 0; is_pruned && i + 1 < b->count; i++)
+		b->saves[i].is_gone |= strcmp(b->saves[i].order->repository, OFFSITE_STATE) == 0;
 	for (uint32_t i = 0; i < b->count; i++)
 		b->saves[i].is_gone |= is_emptied;
-	if (!b->is_full && !b->is_damaged && !is_emptied && strcmp(args[0], "working") != 0)
+	if (!b->is_full && !b->is_damaged && !is_emptied && !is_pruned &&
+	    strcmp(args[0], "working") != 0)
 		errmsg_set(&s->error, 0, "the bucket cannot be %s", args[0]);
+}
+
+void bucket_save_other(struct scenario *s, char *const *args)
+{
+	struct bucket *b = need_bucket(s);
+	struct arena *a = &s->sim->data;
+	int64_t hours = 0;
+
+	if (!b->count || b->count == SAVES_MAX || slice_to_i64(slice_of(args[1]), &hours) < 0) {
+		errmsg_set(&s->error, 0, "that needs a number of hours, and an earlier run");
+		return;
+	}
+	const struct save *last = &b->saves[b->count - 1];
+	struct restic_order *order = model_copy(a, &restic_order_table, last->order);
+
+	order->run_at = s->sim->checks.shadow.time_ns + hours * 3600 * SECOND_NS;
+	if (strcmp(args[0], ORIGIN_UNNAMED) == 0)
+		order->tags.count = 0;
+	else if (strcmp(args[0], "twin") != 0)
+		order->tags = origin_build_tags(a, args[0], &(struct labels){ 0 });
+	b->saves[b->count] =
+		(struct save){ arena_printf(a, "%012x%052d", b->count, 0), .order = order };
+	b->count++;
 }
 
 void bucket_show(struct scenario *s, char *const *args)

@@ -10,8 +10,11 @@
 
 /* Runs TRANSFER_BACKUP. Returns its error, or writes its report. */
 int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
-/* The steps "the bucket is working, full, damaged or emptied", and
- * "the bucket shows its snapshots". */
+/* The steps "the bucket is working, full, damaged, emptied or pruned" (of all states but the
+ * last), and "the bucket shows its snapshots". */
 void bucket_change(struct scenario *s, char *const *args);
 void bucket_show(struct scenario *s, char *const *args);
+/* "the swarm NAME saves with its clock N hours off": another swarm's state appears beside the last
+ * one. "unnamed" is a swarm of level 3, and "twin" a copy of this swarm's disks. */
+void bucket_save_other(struct scenario *s, char *const *args);
 #endif

@@ -76,6 +76,11 @@ const char *scenario_readable(struct scenario *s, const char *text)
 		} else if (strncmp(text, "I/O error", strlen("I/O error")) == 0) {
 			buf_add_str(&out, "Input/output");	/* musl's words, as glibc's */
 			n = strlen("I/O");
+		} else if (slice_has_prefix(slice_of(text), "host") && n == strlen("host1") &&
+			   text[n] == '-' && strspn(text + n + 1, marks) == strlen("RANDOM")) {
+			buf_add(&out, text, n);	/* a writer of backups */
+			buf_add_str(&out, "-RANDOM");
+			n += strlen("-RANDOM");
 		} else if (n == ID_LEN) {
 			buf_add_str(&out, readable_name(s, arena_printf(&s->arena, "%.*s", ID_LEN,
 									text)));

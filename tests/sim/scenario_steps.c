@@ -687,6 +687,7 @@ static const struct {
 	{ "the machines show their volumes", volume_steps_show },
 	{ "the bucket is *", bucket_change },
 	{ "the bucket shows its snapshots", bucket_show },
+	{ "the swarm * saves with its clock * hours off", bucket_save_other },
 	{ "a backup is made", backup_is_made },
 	{ "the backup is restored", backup_is_restored },
 	{ "* leaves and joins again", host_joins_again },

@@ -4,6 +4,7 @@
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
+#include "applets/manager/offsite/ownership.h"
 #include "applets/manager/offsite/retention.h"
 #include "model/kept.h"
 
@@ -124,6 +125,9 @@ enum api_outcome backups_enable(struct call *c)
 	inherit_offsite_settings(&set, &r->plan->settings);
 	if (check_offsite_settings(c, &set, &msg) < 0)
 		return fail_text(c, 400, "", &msg);
+	if (ownership_judge(r) == OWNERSHIP_DRILL && !set.takes_over &&
+	    slice_is(slice_of(r->plan->settings.destination), set.destination))
+		return fail(c, 409, "%s", ownership_drill_text);
 	r->plan->is_wanted |= !r->plan->ended_at;
 	r->plan->trial = &set;
 	cancel_backup_jobs(c, r, 0);
@@ -134,6 +138,8 @@ enum api_outcome backups_run(struct call *c)
 {
 	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 
+	if (ownership_judge(r) == OWNERSHIP_DRILL)
+		return fail(c, 409, "backups are off: %s", ownership_drill_text);
 	if (!r->plan || !r->plan->is_on)
 		return refuse_while_off(c);
 	if (r->plan->recovery)

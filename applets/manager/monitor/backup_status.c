@@ -3,6 +3,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
+#include "applets/manager/offsite/ownership.h"
 #include "codec/metrics.h"
 
 #define HOUR_NS (3600 * SECOND_NS) /* a backup may be so late; a failed restore shows so long */
@@ -39,6 +40,8 @@ enum api_outcome backup_status_read(struct call *c)
 	model_encode(&b.w, &offsite_plan_table, MODEL_API, plan);
 	time_format(records_next_run(&plan->settings, c->turn->clock_ns), next);
 	json_put_str(&b.w, "NextRun", plan->is_on ? next : NULL);
+	if (ownership_judge(records_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
+		json_put_str(&b.w, "Drill", ownership_drill_text);
 	json_write_key(&b.w, "Parts");
 	json_open_array(&b.w);
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -135,6 +138,9 @@ void backup_status_judge(const struct volume_rules *rules, const char **object)
 			rules->found(rules->context, HEALTH_WARNING, "recovery",
 				     "the swarm is returning from its backup, and makes no new "
 				     "one: see 'swarmbox offsite status'");
+		if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
+			rules->found(rules->context, HEALTH_NOTICE, "backup-drill",
+				     ownership_drill_text);
 		if (r->err && plan->is_on)
 			rules->found(rules->context, HEALTH_WARNING, "backup-check",
 				     arena_printf(a, "repository %s: %s", r->name, r->err));

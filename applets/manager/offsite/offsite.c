@@ -65,14 +65,21 @@ const struct restic_report *offsite_news(const struct offsite *c, const struct r
 	return n && strcmp(n->report.id, r->job->id) == 0 ? &n->report : NULL;
 }
 
-static void end_settings_trial(struct offsite_pass *k, struct offsite_plan *plan, const char *err)
+/* A takeover saves all parts again, because the other swarm may have pruned them. */
+static void end_settings_trial(struct offsite_pass *k, struct repository *r,
+			       const struct restic_report *in)
 {
-	if (!err && !slice_is(slice_of(plan->settings.destination), plan->trial->destination))
+	struct offsite_plan *plan = r->plan;
+	const char *err = in->err ? in->err : ownership_tried(k, r, &in->origins);
+
+	if (!err && (plan->trial->takes_over ||
+		     !slice_is(slice_of(plan->settings.destination), plan->trial->destination)))
 		plan->since = k->turn->wall_ns;
 	if (!err) {
 		plan->is_wanted |= !plan->is_on || plan->since == k->turn->wall_ns;
 		plan->is_on = 1;
 		plan->settings = *plan->trial;
+		plan->settings.takes_over = 0;
 		records_store_credentials(k->state, k->turn->txn, &plan->settings);
 	}
 	plan->trial_err = err;
@@ -92,7 +99,7 @@ static void follow_job(struct offsite_pass *k, struct repository *r)
 	if (!in->is_over && !in->err)
 		return;
 	if (r->job->order.verb == RESTIC_INIT)
-		end_settings_trial(k, r->plan, in->err);
+		end_settings_trial(k, r, in);
 	else if (r->job->order.verb == RESTIC_FETCH)
 		restoring_ended(k, r, in);
 	else
@@ -143,6 +150,7 @@ static void advance_plan(struct offsite_pass *k, struct repository *r)
 	} else if (!plan->ended_at) {
 		plan->ended_at = k->is_running ? 0 : k->turn->wall_ns;
 	} else if (find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns) {
+		ownership_close_run(r);
 		plan->run_at = k->turn->wall_ns;
 		plan->ended_at = 0;
 		plan->is_retry = is_retry;
@@ -160,8 +168,10 @@ static void enter_era(struct offsite_pass *k, struct repository *r)
 		r->restore_err = "a restore was ended, because the managers were restored";
 		r->restore_at = k->turn->wall_ns;
 	}
-	if (r->plan)
+	if (r->plan) {
 		r->plan->era = k->control->era;
+		ownership_drop_name(k->arena, r->plan);
+	}
 }
 
 /* Returns 0 if the transaction is full. */

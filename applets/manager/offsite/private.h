@@ -3,6 +3,7 @@
 #define SB_APPLETS_MANAGER_OFFSITE_PRIVATE_H
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
+#include "applets/manager/offsite/ownership.h"
 #include "applets/manager/volumes/bound.h"
 
 #define MINUTE_NS (60 * SECOND_NS)

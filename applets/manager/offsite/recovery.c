@@ -157,6 +157,9 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 				       .key = plan->key,       .since = plan->run_at + 1,
 				       .run_at = plan->run_at, .ended_at = w->request->wall_ns,
 				       .recovery = recovery,   .is_recovered = 1 };
+	r->checked_at = 0;
+	if (!w->request->is_drill)
+		ownership_take_over(&w->arena, w->state, r, &w->request->origins);
 	plan->settings.destination = given->destination;
 	plan->settings.credentials = given->credentials;
 	plan->settings.image = given->image;

@@ -137,6 +137,8 @@ static void begin_save(struct offsite_pass *k, struct repository *r, const struc
 	struct restic_part *part = records_add(k->arena, &order.parts, sizeof(*part));
 
 	*part = c->part;
+	if (part->kind == RESTIC_STATE)
+		order.tags = ownership_sign(k, r);
 	if (part->kind == RESTIC_DUMP)
 		part->task_id = cover_task(k->state, c->service, 1)->meta.id;
 	for (uint32_t i = 0; v && i < v->set.count; i++) {
@@ -236,7 +238,6 @@ static void take_check(struct offsite_pass *k, struct repository *r, const struc
 	struct offsite_snapshot *all = r->snapshots.items;
 	uint32_t count = 0;
 
-	r->checked_at = k->plan->run_at;
 	r->err = in->err ? arena_printf(k->arena, "its check has failed: %s", in->err) : NULL;
 	if (in->err)
 		return;
@@ -250,6 +251,18 @@ static void take_check(struct offsite_pass *k, struct repository *r, const struc
 				 "share the destination";
 	}
 	r->snapshots.count = count;
+}
+
+static void end_repository_check(struct offsite_pass *k, struct repository *r,
+				 const struct restic_report *in)
+{
+	take_check(k, r, in);
+	if (!r->plan)
+		r->checked_at = k->plan->run_at;
+	else if (!in->err)
+		ownership_checked(k, r, &in->origins);
+	if (r->checked_at != k->plan->run_at) /* the run does not repeat the check */
+		r->pruned_at = k->plan->run_at;
 }
 
 static void drop_former_parts(const struct offsite_pass *k, struct repository *r)
@@ -283,6 +296,7 @@ static void tend_repository(struct offsite_pass *k, struct repository *r,
 		return;
 	}
 	is_good &= !r->err && (!records_has_failure(r, run_at) || !has_room_for_record(r));
+	is_good &= ownership_judge(state) == OWNERSHIP_PROVEN;
 	is_good &= r->plan || !state->expired.count; /* a recovery may still choose those states */
 	if (is_good && r->checked_at == run_at)
 		retention_apply(k->arena, r, state);
@@ -323,7 +337,7 @@ void saving_ended(struct offsite_pass *k, struct repository *r, const struct res
 	if (r->job->order.verb == RESTIC_SAVE) {
 		take_save(k, r, in);
 	} else if (r->job->order.verb == RESTIC_CHECK) {
-		take_check(k, r, in);
+		end_repository_check(k, r, in);
 	} else {
 		r->pruned_at = k->plan->run_at;
 		r->err = in->err ? arena_printf(k->arena, "its pruning has failed: %s", in->err) :

@@ -1,0 +1,202 @@
+/* Implements ownership.h.
+ *
+ * Easy to get wrong: the managers do not list all of their own snapshots. A job's result may be
+ * lost, and an append-only server keeps those that have expired. */
+#include "applets/manager/offsite/ownership.h"
+#include <assert.h>
+#include "applets/manager/offsite/private.h"
+#include "model/origin.h"
+
+#define TAKE_OVER "'swarmbox offsite enable --take-over'"
+
+enum { NAME_HOST_MAX = 30, NAME_RANDOM_LEN = 6 };
+
+const char ownership_drill_text[] =
+	"this swarm is a drill, and saves nothing at the original swarm's destination; "
+	"enable an empty one, or if the original is gone for good, run " TAKE_OVER;
+
+enum ownership ownership_judge(const struct repository *r)
+{
+	if (!r || !r->plan)
+		return OWNERSHIP_UNPROVEN;
+	const struct offsite_plan *plan = r->plan;
+
+	/* A drill has not even taken over the backup that it has come from. */
+	if (plan->is_recovered && !plan->is_on && r->checked_at < plan->run_at)
+		return OWNERSHIP_DRILL;
+	return !plan->rival && r->checked_at == plan->run_at ? OWNERSHIP_PROVEN :
+							       OWNERSHIP_UNPROVEN;
+}
+
+/* ---- whose a backup is ---- */
+
+static int has_own_name(const struct offsite_plan *plan, const struct restic_origin *o)
+{
+	return plan->writer && slice_is(slice_of(o->writer), plan->writer);
+}
+
+static int is_listed_run(const struct repository *r, const struct restic_origin *o)
+{
+	const struct offsite_snapshot *n =
+		records_newest(r, RESTIC_STATE, OFFSITE_SWARM, o->run_at);
+
+	return n && n->run_at == o->run_at;
+}
+
+/* Returns the writer of a backup that is not accepted, or NULL. A swarm that was copied with its
+ * disks has this one's name. */
+static const char *find_rival_writer(const struct repository *r, const struct list *origins)
+{
+	const struct offsite_plan *plan = r->plan;
+
+	for (uint32_t i = origins->count; i-- > 0;) {
+		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
+		const int may_be_own = has_own_name(plan, o) || !plan->accepted.count;
+
+		if (slice_is(slice_of(plan->rival), origin_name(o)))
+			return plan->rival;
+		if (may_be_own && (o->run_at <= r->checked_at || o->run_at == plan->run_at ||
+				   is_listed_run(r, o)))
+			continue;
+		if (!origin_is_accepted(&plan->accepted, o))
+			return origin_name(o);
+	}
+	return NULL;
+}
+
+/* Returns 1 if this swarm has saved there, or if that is its present destination at another
+ * address. A recovery's `since` follows right after the backup that it has come from. */
+static int is_familiar_destination(const struct repository *r, const struct list *origins)
+{
+	for (uint32_t i = 0; i < origins->count; i++) {
+		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
+
+		if (has_own_name(r->plan, o) ||
+		    (o->run_at >= r->plan->since - 1 && is_listed_run(r, o)))
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- changes ---- */
+
+static void accept_all_origins(struct arena *a, const struct state *s, struct offsite_plan *plan,
+			       const struct list *origins)
+{
+	for (uint32_t i = 0; i < origins->count && state_level(s) >= ORIGIN_LEVEL; i++)
+		origin_accept(a, &plan->accepted, LIST_AT(origins, struct restic_origin, i));
+}
+
+static void accept_runs_until(struct repository *r, int64_t at_ns)
+{
+	if (r->checked_at < at_ns)
+		r->checked_at = at_ns;
+}
+
+void ownership_take_over(struct arena *a, const struct state *s, struct repository *r,
+			 const struct list *origins)
+{
+	assert(r->plan->ended_at);
+	accept_all_origins(a, s, r->plan, origins);
+	accept_runs_until(r, r->plan->run_at);
+	for (uint32_t i = 0; i < origins->count; i++)
+		accept_runs_until(r, LIST_AT(origins, struct restic_origin, i)->run_at);
+	r->plan->rival = r->err = NULL;
+	assert(ownership_judge(r) != OWNERSHIP_DRILL);
+}
+
+void ownership_drop_name(struct arena *a, struct offsite_plan *plan)
+{
+	if (plan->writer)
+		origin_accept(a, &plan->accepted,
+			      &(struct restic_origin){ plan->writer, .run_at = plan->run_at });
+	plan->writer = NULL;
+}
+
+void ownership_close_run(struct repository *r)
+{
+	const struct offsite_plan *plan = r->plan;
+
+	assert(plan->ended_at && ownership_judge(r) != OWNERSHIP_DRILL);
+	/* A recovery by 0.4 has taken over without a note of what it found. */
+	if (plan->is_recovered && r->checked_at < plan->run_at)
+		accept_runs_until(r, plan->ended_at);
+	/* Below ORIGIN_LEVEL no rival is stored, so each check must find it again. */
+	if (plan->writer || !r->err)
+		accept_runs_until(r, plan->run_at);
+}
+
+/* The leader's host name tells the operator which swarm is meant. */
+static const char *draw_writer_name(const struct offsite_pass *k)
+{
+	struct slice domain = slice_of(
+		bound_host(k->state, &(struct volume_holder){ .node_id = k->control->node_id }));
+	const struct slice host = slice_cut(&domain, '.');
+	char id[ID_LEN + 1];
+
+	id_new(k->turn->rng, id);
+	return arena_printf(k->arena, "%.*s-%s", NAME_HOST_MAX,
+			    name_is_valid(host) ? arena_str(k->arena, host) : "swarm",
+			    id + ID_LEN - NAME_RANDOM_LEN);
+}
+
+struct strings ownership_sign(const struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_plan *plan = r->plan;
+
+	if (state_level(k->state) < ORIGIN_LEVEL)
+		return (struct strings){ 0 };
+	if (!plan->writer && !plan->accepted.count && r->checked_at)
+		origin_accept(k->arena, &plan->accepted,
+			      &(struct restic_origin){ .run_at = r->checked_at });
+	if (!plan->writer)
+		plan->writer = draw_writer_name(k);
+	assert(name_is_valid(slice_of(plan->writer)));
+	return origin_build_tags(k->arena, plan->writer, &plan->accepted);
+}
+
+void ownership_checked(const struct offsite_pass *k, struct repository *r,
+		       const struct list *origins)
+{
+	struct offsite_plan *plan = r->plan;
+	const char *rival = plan->rival ? plan->rival : find_rival_writer(r, origins);
+
+	if (rival) {
+		r->err = arena_printf(
+			k->arena,
+			"another swarm (%s) has made newer backups there, so this one saves, but "
+			"prunes nothing: run 'swarmbox offsite disable' in the swarm that should "
+			"stop, if it still exists, and " TAKE_OVER " in the other",
+			rival);
+		plan->rival = state_level(k->state) >= ORIGIN_LEVEL ? rival : NULL;
+		if (slice_is(slice_of(plan->writer), rival))
+			ownership_drop_name(k->arena, plan);
+	} else if (origins->count) { /* a node of 0.4 reports none */
+		accept_all_origins(k->arena, k->state, plan, origins);
+		r->checked_at = plan->run_at;
+		assert(ownership_judge(r) == OWNERSHIP_PROVEN);
+	}
+}
+
+const char *ownership_tried(const struct offsite_pass *k, struct repository *r,
+			    const struct list *origins)
+{
+	struct offsite_plan *plan = r->plan;
+	const int may_be_copy = k->control->era > 1;
+
+	if (plan->trial->takes_over) {
+		ownership_take_over(k->arena, k->state, r, origins);
+		return NULL;
+	}
+	if (origins->count && ownership_judge(r) == OWNERSHIP_DRILL)
+		return ownership_drill_text;
+	if (slice_is(slice_of(plan->settings.destination), plan->trial->destination))
+		return NULL;
+	if (origins->count && (find_rival_writer(r, origins) ||
+			       (may_be_copy && !is_familiar_destination(r, origins))))
+		return "that destination has backups of another swarm: choose an empty one, or add "
+		       "--take-over if that swarm saves there no more";
+	if (plan->rival || !origins->count)
+		plan->rival = r->err = NULL;
+	return NULL;
+}

@@ -1,0 +1,42 @@
+/* ownership.h - whether this swarm may write to its destination, and prune there. Pure.
+ *
+ * The snapshots of the state tell who saves at a destination, however it is spelled
+ * (model/origin.h). A run lists them after it has saved its own. So of two swarms that run at the
+ * same time, at least one sees the other before it prunes.
+ *
+ * `r` is always the state's repository, and `origins` are its struct restic_origin. Below
+ * ORIGIN_LEVEL, r->checked_at alone says which backups are accepted.
+ */
+#ifndef SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
+#define SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
+#include "applets/manager/offsite/records.h"
+
+enum ownership {
+	OWNERSHIP_DRILL, /* the swarm may only read */
+	OWNERSHIP_UNPROVEN, /* it may save; the present run has found a rival, or has not looked */
+	OWNERSHIP_PROVEN, /* that run may also prune, in all repositories */
+};
+
+/* What a drill says of itself, with the ways out. */
+extern const char ownership_drill_text[];
+
+/* Returns the swarm's rights. r may be NULL. */
+enum ownership ownership_judge(const struct repository *r);
+/* Accepts all those backups. New texts are in a. */
+void ownership_take_over(struct arena *a, const struct state *s, struct repository *r,
+			 const struct list *origins);
+/* Gives up the writer's name, because another swarm may have it, too. */
+void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
+/* Accepts the last run's state, which a failed job may have saved. Call it before the next run. */
+void ownership_close_run(struct repository *r);
+
+struct offsite_pass;
+/* Returns the tags for a snapshot of the state, and first draws a name if the swarm has none. */
+struct strings ownership_sign(const struct offsite_pass *k, struct repository *r);
+/* Takes the result of a successful check. Sets r->err if there is a rival. */
+void ownership_checked(const struct offsite_pass *k, struct repository *r,
+		       const struct list *origins);
+/* Takes the result of a successful trial. Returns why its settings are refused, or NULL. */
+const char *ownership_tried(const struct offsite_pass *k, struct repository *r,
+			    const struct list *origins);
+#endif

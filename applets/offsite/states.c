@@ -1,0 +1,141 @@
+/* Implements states.h. Easy to get wrong: the latest time may be that of a wrong clock. */
+#include "applets/offsite/states.h"
+#include "base/timefmt.h"
+#include "model/origin.h"
+
+static int is_queried_state(const struct states_query *q, const struct restic_origin *o)
+{
+	return o->run_at <= q->at_ns && (!q->writer || strcmp(q->writer, origin_name(o)) == 0);
+}
+
+static int has_same_writer(const struct restic_origin *a, const struct restic_origin *b)
+{
+	return strcmp(origin_name(a), origin_name(b)) == 0;
+}
+
+/* Returns 1 if the state matches, and no later one of its writer does. */
+static int is_last_of_writer(const struct states_query *q, uint32_t index)
+{
+	const struct restic_origin *all = q->origins.items, *o = &all[index];
+
+	for (uint32_t i = q->origins.count; i-- > 0;) {
+		const int is_later =
+			all[i].run_at > o->run_at || (all[i].run_at == o->run_at && i > index);
+
+		if (is_later && has_same_writer(&all[i], o) && is_queried_state(q, &all[i]))
+			return 0;
+	}
+	return is_queried_state(q, o);
+}
+
+static int is_state_taken_over(const struct states_query *q, const struct restic_origin *o)
+{
+	const struct restic_origin *all = q->origins.items;
+
+	for (uint32_t i = 0; i < q->origins.count; i++) {
+		if (!has_same_writer(&all[i], o) && is_queried_state(q, &all[i]) &&
+		    origin_is_accepted(&all[i].accepted, o))
+			return 1;
+	}
+	return 0;
+}
+
+int states_choose(const struct states_query *q, uint32_t *index, struct errmsg *msg)
+{
+	const struct restic_origin *all = q->origins.items;
+	uint32_t writers = 0, owners = 0, owner_index = 0, exact = 0, exact_index = 0;
+
+	for (uint32_t i = 0; i < q->origins.count; i++) {
+		if (!is_last_of_writer(q, i))
+			continue;
+		writers++;
+		if (!is_state_taken_over(q, &all[i])) {
+			owners++;
+			owner_index = i;
+		}
+		if (all[i].run_at / SECOND_NS == q->at_ns / SECOND_NS) { /* a time of the list */
+			exact++;
+			exact_index = i;
+		}
+	}
+	if (!writers)
+		return errmsg_set(msg, ERR_NOT_FOUND, "the destination has no backup%s%s%s",
+				  q->writer ? " of that writer" : "",
+				  q->at_ns < INT64_MAX ? " up to then" : "",
+				  q->origins.count ? ": see --list" : "");
+	if (exact != 1 && owners != 1)
+		return errmsg_set(msg, ERR_INVALID,
+				  "several swarms have saved there side by side: see --list, and "
+				  "choose one with --writer");
+	*index = exact == 1 ? exact_index : owner_index;
+	return 0;
+}
+
+static int print_state_rows(struct cli *cli, const struct states_query *q, struct errmsg *msg)
+{
+	enum { TIME, WRITER, COLUMNS };
+	static const struct column columns[COLUMNS] = { { "TIME", "Time" },
+							{ "WRITER", "Writer" } };
+	const struct offsite_options *options = cli->options;
+	enum rows_form form = ROWS_TABLE;
+	char time[TIME_TEXT_MAX];
+	struct rows rows;
+	struct buf out;
+
+	if (rows_form(&options->rows, &form, msg) < 0)
+		return ERR_INVALID;
+	rows_init(&rows, cli->arena, columns, COLUMNS);
+	for (uint32_t i = 0; i < q->origins.count; i++) {
+		const struct restic_origin *o = LIST_AT(&q->origins, struct restic_origin, i);
+
+		if (!is_queried_state(q, o))
+			continue;
+		const char **row = rows_add(&rows);
+
+		time_format(o->run_at, time);
+		row[TIME] = arena_printf(cli->arena, "%.19sZ", time);
+		row[WRITER] = origin_name(o);
+	}
+	buf_init(&out, CLI_TEXT_MAX);
+	rows_write(&rows, form, &out);
+	const int err = rows_finish(&options->rows, cli->arena, &out, msg);
+
+	cli_write(cli, CLI_OUT, &out);
+	buf_done(&out);
+	return err;
+}
+
+/* Scripts read bare times, so a change of the writer goes to standard error. */
+static void print_state_times(struct cli *cli, const struct states_query *q)
+{
+	const struct restic_origin *before = NULL;
+	char time[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < q->origins.count; i++) {
+		const struct restic_origin *o = LIST_AT(&q->origins, struct restic_origin, i);
+
+		if (!is_queried_state(q, o))
+			continue;
+		time_format(o->run_at, time);
+		if (before && !has_same_writer(before, o))
+			cli_printf(cli, CLI_ERR,
+				   "From %.19sZ on, the writer is %s instead of %s.\n", time,
+				   origin_name(o), origin_name(before));
+		cli_printf(cli, CLI_OUT, "%.19sZ\n", time);
+		before = o;
+	}
+}
+
+int states_print(struct cli *cli, const struct states_query *q, struct errmsg *msg)
+{
+	const struct offsite_options *options = cli->options;
+	uint32_t index = 0;
+	const int err = states_choose(q, &index, msg);
+
+	if (err == ERR_NOT_FOUND)
+		return err;
+	if (err < 0 || options->rows.format)
+		return print_state_rows(cli, q, msg);
+	print_state_times(cli, q);
+	return 0;
+}

@@ -1,0 +1,22 @@
+/* states.h - lists a destination's saved states, and chooses one for `offsite recover`. Pure.
+ *
+ * The choice is the last backup of the writer that has accepted those of all others
+ * (model/origin.h). If there is no such writer, only the operator knows which swarm was the real
+ * one.
+ */
+#ifndef SB_APPLETS_OFFSITE_STATES_H
+#define SB_APPLETS_OFFSITE_STATES_H
+#include "applets/offsite/commands.h"
+
+struct states_query {
+	struct list origins; /* struct restic_origin, of all states */
+	int64_t at_ns; /* only the runs that began up to then */
+	const char *writer; /* only its runs; NULL: those of all */
+};
+
+/* Sets *index to that of the chosen origin. 0, or with msg: ERR_NOT_FOUND if no state matches,
+ * and ERR_INVALID if the operator must choose a writer. */
+int states_choose(const struct states_query *q, uint32_t *index, struct errmsg *msg);
+/* Prints the matching states. 0, or with msg: ERR_NOT_FOUND, or the error of a wrong --format. */
+int states_print(struct cli *cli, const struct states_query *q, struct errmsg *msg);
+#endif

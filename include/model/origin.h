@@ -1,0 +1,39 @@
+/* origin.h - tells apart the swarms that save their state at one destination. Pure.
+ *
+ * A copy of a swarm has the original's id and key. So a swarm draws a name as a *writer*, and a
+ * new one when it returns from a backup. Each snapshot of its state has these tags:
+ *
+ *	run=TIME		when the run began
+ *	writer=NAME		absent below ORIGIN_LEVEL
+ *	after=NAME@TIME		the swarm has accepted that writer's backups up to that run
+ *
+ * A swarm's time never goes back, and each time is compared only with those of the same writer.
+ * So wrong clocks do not matter, once the writers have names.
+ */
+#ifndef SB_MODEL_ORIGIN_H
+#define SB_MODEL_ORIGIN_H
+#include "model/restic.h"
+
+#define ORIGIN_RUN_TAG "run="
+#define ORIGIN_UNNAMED "unnamed" /* stands for all writers without a name */
+
+enum {
+	ORIGIN_LEVEL = 4,
+	ORIGIN_WRITERS_MAX = 200, /* each is a tag of every state; a recovery adds one */
+	ORIGIN_RECENT_MAX = 20, /* of one writer in a report, which must stay small */
+};
+
+/* Returns the writer, or ORIGIN_UNNAMED. */
+const char *origin_name(const struct restic_origin *o);
+/* Returns 1 if `accepted`, as in struct restic_origin, includes that backup. */
+int origin_is_accepted(const struct labels *accepted, const struct restic_origin *o);
+/* Adds that backup and its writer's earlier ones, unless the writers would be too many. */
+void origin_accept(struct arena *a, struct labels *accepted, const struct restic_origin *o);
+/* Returns each writer's last ORIGIN_RECENT_MAX origins, without `accepted`, in a. */
+struct list origin_recent(struct arena *a, const struct list *origins);
+/* Returns the tags for a named writer's state, except that of the run, in a. */
+struct strings origin_build_tags(struct arena *a, const char *writer,
+				 const struct labels *accepted);
+/* Adds one tag's meaning to *o. Ignores unknown and malformed tags: restic lets users add any. */
+void origin_parse_tag(struct arena *a, struct slice tag, struct restic_origin *o);
+#endif

@@ -1,0 +1,204 @@
+/* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenarios
+ * offsite_owner and offsite_owner_levels have the swarm that finds a rival. */
+#include "applets/manager/offsite/private.h"
+#include "applets/manager/private.h"
+#include "applets/offsite/states.h"
+#include "model/origin.h"
+#include "tests/sim/scenario.h"
+#include "unit.h"
+
+#define OFFSITE "host1$ swarmbox offsite "
+#define BUCKET	"the bucket shows its snapshots"
+
+/* Returns a swarm with one backup, whose manager has come from a file. Its level is held. */
+static struct scenario *new_returned_swarm(int level)
+{
+	struct scenario *s = scenario_new(0);
+
+	scenario_do(s, arena_printf(&s->arena, "all hosts have level %d", level));
+	scenario_do(s, "a swarm of 1 manager");
+	scenario_do(s, "host1$ swarmbox swarm update --hold-level");
+	scenario_do(s, "host1 is installed with level 4");
+	scenario_do(s, "after 20 s");
+	scenario_do(s, OFFSITE "enable -q --keep last=1 /mnt/backups");
+	scenario_do(s, "after 10 s");
+	scenario_do(s, "a backup is made");
+	scenario_do(s, "the backup is restored");
+	scenario_do(s, "after 30 s");
+	return s;
+}
+
+/* Stores what each drill leaves, and a real recovery by 0.4. */
+static void mark_as_recovered(struct scenario *s, int is_drill)
+{
+	const struct state *both[] = { &scenario_host(s, "host1")->manager->state,
+				       &s->sim->checks.shadow };
+
+	for (int i = 0; i < 2; i++) {
+		struct repository *r = (struct repository *)records_find(both[i], OFFSITE_STATE);
+
+		r->checked_at = 0;
+		r->plan->accepted.count = 0;
+		r->plan->since = r->plan->run_at + 1;
+		r->plan->ended_at = both[0]->time_ns;
+		r->plan->is_recovered = 1;
+		r->plan->is_on = !is_drill;
+	}
+}
+
+TEST(a_drill_says_so_and_saves_only_after_a_takeover)
+{
+	static const char *const commands[] = { "offsite status", "offsite run", "offsite enable",
+						"offsite enable /mnt/backups/", "health" };
+
+	for (int level = 3; level <= 4; level++) {
+		struct scenario *s = new_returned_swarm(level);
+
+		CHECK_STR(s->error.text, "");
+		mark_as_recovered(s, 1);
+		for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+			const char *step =
+				arena_printf(&s->arena, "host1$ swarmbox %s", commands[i]);
+
+			CHECK(strstr(scenario_do(s, step), "is a drill"));
+		}
+		scenario_do(s, "host1$ swarmbox swarm update --hold-level=false");
+		scenario_do(s, "after 20 s");
+		scenario_do(s, "the bucket is full");
+		CHECK(strstr(scenario_do(s, OFFSITE "enable --take-over"), "nothing has changed"));
+		scenario_do(s, "the bucket is working");
+		CHECK(strstr(scenario_do(s, OFFSITE "run"), "is a drill"));
+		CHECK(strstr(scenario_do(s, BUCKET), "state has 0\n"));
+		scenario_do(s, OFFSITE "enable --take-over");
+		scenario_do(s, "after 10 s");
+		CHECK(strstr(scenario_do(s, BUCKET), "state has 1\n"));
+		CHECK(strstr(scenario_do(s, "host1$ swarmbox health"), "All is well"));
+		scenario_free(s);
+	}
+}
+
+TEST(a_drill_cannot_return_by_way_of_another_destination)
+{
+	for (int level = 3; level <= 4; level++) {
+		struct scenario *s = new_returned_swarm(level);
+
+		mark_as_recovered(s, 1);
+		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own"), "Backups are on"));
+		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
+		CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
+		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
+		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own/"), "Backups are on"));
+		CHECK(strstr(scenario_do(s, BUCKET), "state has 0 "));
+		scenario_free(s);
+	}
+}
+
+TEST(an_upgrade_after_a_recovery_from_an_older_run_gives_no_warning)
+{
+	struct scenario *s = new_returned_swarm(3);
+
+	scenario_do(s, "the swarm unnamed saves with its clock 0 hours off");
+	mark_as_recovered(s, 0);
+	scenario_do(s, "host1$ swarmbox swarm update --hold-level=false");
+	scenario_do(s, "after 20 s");
+	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
+	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
+	CHECK(strstr(scenario_do(s, BUCKET), "state has 1 3\n"));
+	scenario_free(s);
+}
+
+TEST(only_a_recovery_with_drill_is_one_when_backups_are_off)
+{
+	for (int i = 0; i < 4; i++) {
+		struct scenario *s = new_returned_swarm(3 + i / 2);
+		struct state *state = &s->sim->checks.shadow;
+		struct restic_origin later = { "h1-a", .run_at = state->time_ns };
+		const struct recovery_request request = { { .destination = "/mnt/backups" },
+							  scenario_host(s, "host1")->node_id,
+							  "00",
+							  .is_drill = i % 2,
+							  .wall_ns = state->time_ns,
+							  .origins = { &later, 1 } };
+
+		CHECK_INT(recovery_begin(state, &request, NULL), 0);
+		struct repository *r = records_edit(&s->arena, state, OFFSITE_STATE);
+
+		r->plan->is_on = 0;
+		CHECK_INT(ownership_judge(r) == OWNERSHIP_DRILL, request.is_drill);
+		CHECK(level_needed(&repository_table, r).level <= state_level(state));
+		scenario_free(s);
+	}
+}
+
+/* ---- the choice of a recovery ---- */
+
+#define DAY(n)	   "2026-01-0" #n "T03:00:00Z"
+#define OLD(n)	   "run=" DAY(n) ";"
+#define A(n)	   "writer=a run=" DAY(n) ";"
+#define B(n, of_a) "writer=b after=a@" DAY(of_a) " run=" DAY(n) ";"
+
+TEST(a_recovery_chooses_the_owners_last_backup_or_asks)
+{
+	static const struct {
+		const char *tags, *at, *writer;
+		int chosen; /* an index, or an error */
+	} cases[] = {
+		{ "", NULL, NULL, ERR_NOT_FOUND },
+		{ OLD(1) OLD(2), NULL, NULL, 1 },
+		{ OLD(1) "after=unnamed@" DAY(1) " " A(2), NULL, NULL, 1 },
+		{ OLD(1) "after=unnamed@" DAY(1) " " A(2) OLD(3), NULL, NULL, ERR_INVALID },
+		{ A(1) A(2) B(3, 2), NULL, NULL, 2 },
+		{ A(1) A(2) B(3, 2), NULL, "a", 1 },
+		{ A(1) A(2) B(3, 2), NULL, "c", ERR_NOT_FOUND },
+		{ A(1) B(2, 9) A(9), NULL, NULL, 1 }, /* a's clock was ahead */
+		{ A(1) B(2, 9) A(9), DAY(9), NULL, 2 },
+		{ A(1) A(2) B(3, 1), NULL, NULL, ERR_INVALID },
+		{ A(1) B(2, 1) A(3), DAY(4), NULL, ERR_INVALID },
+		{ A(1) B(2, 1) A(3), DAY(3), NULL, 2 },
+		{ A(1) B(2, 1) A(2), DAY(2), NULL, ERR_INVALID },
+		{ A(1) B(2, 1) A(2), DAY(2), "b", 1 },
+		{ A(1) B(2, 1) A(3) "after=b@" DAY(2) " " A(4), NULL, NULL, 3 },
+		{ OLD(1) "mine writer=a,b after=@ after=a run=soon " OLD(2), NULL, NULL, 1 },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct states_query q = { .at_ns = INT64_MAX, .writer = cases[i].writer };
+		uint32_t index = 0;
+
+		for (struct slice rest = slice_of(cases[i].tags); rest.len;) {
+			struct restic_origin *o = records_add(&a, &q.origins, sizeof(*o));
+
+			for (struct slice tags = slice_cut(&rest, ';'); tags.len;)
+				origin_parse_tag(&a, slice_word(&tags), o);
+		}
+		CHECK(!cases[i].at || time_parse(slice_of(cases[i].at), &q.at_ns) == 0);
+		const int err = states_choose(&q, &index, NULL);
+
+		CHECK_INT(err < 0 ? err : (int)index, cases[i].chosen);
+	}
+	arena_done(&a);
+}
+
+TEST(the_limits_of_origins_hide_no_writer)
+{
+	struct restic_origin all[ORIGIN_WRITERS_MAX + 1];
+	struct labels accepted = { 0 };
+	struct arena a;
+
+	arena_init(&a);
+	for (int i = 0; i <= ORIGIN_WRITERS_MAX; i++) {
+		all[i] = (struct restic_origin){ arena_printf(&a, "w%d", i), .run_at = i + 1 };
+		origin_accept(&a, &accepted, &all[i]);
+		CHECK_INT(origin_is_accepted(&accepted, &all[i]), i < ORIGIN_WRITERS_MAX);
+		all[i].writer = i ? "busy" : "rare";
+	}
+	const struct list recent = origin_recent(&a, &(struct list){ all, ORIGIN_WRITERS_MAX + 1 });
+	const struct restic_origin *kept = recent.items;
+
+	CHECK_INT(recent.count, ORIGIN_RECENT_MAX + 1);
+	CHECK_STR(kept[0].writer, "rare");
+	CHECK_INT(kept[ORIGIN_RECENT_MAX].run_at, ORIGIN_WRITERS_MAX + 1);
+	arena_done(&a);
+}
