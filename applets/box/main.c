@@ -13,13 +13,14 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
+#include "io/output.h"
 #include "model/version.h"
 
 enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20, TLS_FILES = 3 };
 
 static int print_text(struct buf *text)
 {
-	int ok = fwrite(text->data, 1, text->len, stdout) == text->len && fflush(stdout) == 0;
+	int ok = output_write(OUTPUT_OUT, buf_slice(text)) == 0;
 
 	buf_done(text);
 	return !ok;
@@ -69,7 +70,7 @@ static int run_applet(const struct applet *applet, int argc, char **argv)
 static int list_applets(void)
 {
 	for (const struct applet *a = applets; a->name; a++)
-		puts(a->name);
+		output_printf(OUTPUT_OUT, "%s\n", a->name);
 	return fflush(stdout) != 0;
 }
 
@@ -104,7 +105,7 @@ static int put_link(const char *self, const char *folder, const char *name, int 
 		if ((symbolic ? symlink(self, path) : link(self, path)) == 0)
 			return 0;
 	}
-	fprintf(stderr, "swarmbox: --install: %s: %s\n", path, strerror(errno));
+	output_printf(OUTPUT_ERR, "swarmbox: --install: %s: %s\n", path, strerror(errno));
 	return 1;
 }
 
@@ -115,11 +116,13 @@ static int install_links(int argc, char **argv)
 	int symbolic = argc > 0 && strcmp(argv[0], "-s") == 0;
 
 	if (argc != 1 + symbolic || argv[symbolic][0] == '-') {
-		fputs("swarmbox: --install: a folder is needed: see 'swarmbox --help'\n", stderr);
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: --install: a folder is needed: see 'swarmbox --help'\n");
 		return USAGE;
 	}
 	if (n < 0) {
-		fprintf(stderr, "swarmbox: --install: /proc/self/exe: %s\n", strerror(errno));
+		output_printf(OUTPUT_ERR, "swarmbox: --install: /proc/self/exe: %s\n",
+			      strerror(errno));
 		return 1;
 	}
 	self[n] = '\0';
@@ -135,9 +138,9 @@ static int refuse_unknown(const char *name)
 
 	buf_init(&meant, CLI_TEXT_MAX);
 	applet_suggest(applets, name, &meant);
-	fprintf(stderr, "swarmbox: \"%s\": there is no such command: %s %s\n", name,
-		meant.len ? "did you mean" : "see",
-		meant.len ? buf_str(&meant) : "'swarmbox --help'");
+	output_printf(OUTPUT_ERR, "swarmbox: \"%s\": there is no such command: %s %s\n", name,
+		      meant.len ? "did you mean" : "see",
+		      meant.len ? buf_str(&meant) : "'swarmbox --help'");
 	buf_done(&meant);
 	return UNKNOWN;
 }
@@ -242,12 +245,15 @@ static int is_for_this_host(char **words)
 static int follow_context(const struct box_options *o, char **words)
 {
 	if (o->host) {
-		fputs("swarmbox: --context and --host both name an address: give one\n", stderr);
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: --context and --host both name an address: give one\n");
 		return USAGE;
 	}
 	if (is_for_this_host(words)) {
-		fprintf(stderr, "swarmbox: %s: it works on this host, and takes no --context: "
-			"for another host, run it with ssh\n", words[0]);
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: %s: it works on this host, and takes no --context: "
+			      "for another host, run it with ssh\n",
+			      words[0]);
 		return USAGE;
 	}
 	return terminal_context_use(o->context, false);
@@ -281,7 +287,8 @@ static int run_box(int argc, char **argv)
 	if (strcmp(argv[1], "--install") == 0)
 		return install_links(argc - 2, argv + 2);
 	if (strcmp(argv[1], "--version") == 0)
-		return printf("swarmbox %s\n", version_text) < 0 || fflush(stdout) != 0;
+		return output_printf(OUTPUT_OUT, "swarmbox %s\n", version_text) < 0 ||
+		       fflush(stdout) != 0;
 	applet = applet_find(applets, slice_of(argv[1]));
 	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1]);
 }
@@ -306,9 +313,10 @@ static int follow_tls_options(struct arena *a, const struct box_options *o)
 		own = slash ? arena_printf(a, "%.*s", (int)(slash + 1 - path), path) : "./";
 		if (strcmp(slash ? slash + 1 : path, docker_tls_files[i].file) != 0 ||
 		    (folder && strcmp(folder, own) != 0)) {
-			fprintf(stderr, "swarmbox: %s: it reads ca.pem, cert.pem and key.pem from "
-				"one folder: put the files there, or use a context\n",
-				docker_tls_files[i].option);
+			output_printf(OUTPUT_ERR,
+				      "swarmbox: %s: it reads ca.pem, cert.pem and key.pem from "
+				      "one folder: put the files there, or use a context\n",
+				      docker_tls_files[i].option);
 			return USAGE;
 		}
 		folder = own;
@@ -358,8 +366,10 @@ static int follow_docker(const struct box_options *o, char **words)
 
 static int print_plugin_metadata(const char *summary)
 {
-	return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
-		      "\"%s\",\"ShortDescription\":\"%s\"}\n", version_text, summary) < 0;
+	return output_printf(OUTPUT_OUT,
+			     "{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
+			     "\"%s\",\"ShortDescription\":\"%s\"}\n",
+			     version_text, summary) < 0;
 }
 
 /* As docker-compose, it takes docker's options. As docker's plug-in, "compose" follows them. */
@@ -390,23 +400,24 @@ static int run_plugin(int argc, char **argv)
 		return print_help_of(argv + 3);
 	at = read_box_options(argc, argv, true, &o);
 	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
-		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS | --context NAME] swarmbox "
-		      "COMMAND\n", stderr);
+		output_printf(OUTPUT_ERR, "swarmbox: usage as a plug-in: docker [-H ADDRESS | "
+			      "--context NAME] swarmbox COMMAND\n");
 		return USAGE;
 	}
 	status = follow_docker(&o, argv + at + 1);
 	return status ? status : run_box(argc - at, argv + at);
 }
 
-int main(int argc, char **argv)
+static int run_by_name(int argc, char **argv)
 {
 	int is_link;
 	struct slice name = applet_called(argc > 0 ? argv[0] : NULL, &is_link);
 	const struct applet *applet = applet_find(applets, name);
 
 	if (start_protect() < 0) {
-		fprintf(stderr, "swarmbox: cannot protect its constants: %s: allow mprotect\n",
-			strerror(errno));
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: cannot protect its constants: %s: allow mprotect\n",
+			      strerror(errno));
 		return 1;
 	}
 	cli_suggest_from(applets);
@@ -419,4 +430,14 @@ int main(int argc, char **argv)
 	/* A release names its binaries swarmbox-linux-ARCH. */
 	is_link &= !slice_has_prefix(name, "linux-");
 	return is_link ? refuse_unknown(argv[0]) : run_box(argc, argv);
+}
+
+int main(int argc, char **argv)
+{
+	int status;
+
+	output_init();
+	status = run_by_name(argc, argv);
+	output_done();
+	return status;
 }

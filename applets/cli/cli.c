@@ -29,6 +29,11 @@ void cli_write(struct cli *cli, int to, struct buf *text)
 	buf_reset(text);
 }
 
+void cli_relay(struct cli *cli, int is_stderr, int has_tty, struct slice bytes)
+{
+	cli->write(cli, (is_stderr ? CLI_ERR : CLI_OUT) | (has_tty ? CLI_RAW : 0), bytes);
+}
+
 /* Returns "service create" for "swarmbox service create". */
 static const char *command_name(const struct cli *cli)
 {

@@ -12,7 +12,9 @@
 #include "codec/json.h"
 
 enum { CLI_FAILED = 1, CLI_USAGE = 125 };
-enum { CLI_OUT = 1, CLI_ERR = 2 };
+/* Where text goes. A terminal gets no control sequences but colours (io/output.h), unless CLI_RAW
+ * is added: only for our own sequences, and for the stream of a container's terminal. */
+enum { CLI_OUT = 1, CLI_ERR = 2, CLI_RAW = 4 };
 enum {
 	CLI_TIMEOUT_MS = 60000,		/* for one request: a write waits for a majority of the
 					 * managers */
@@ -122,6 +124,9 @@ struct cli {
 void cli_printf(struct cli *cli, int to, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void cli_write(struct cli *cli, int to, struct buf *text);
+/* Prints a piece of a container's output. has_tty: the container has a terminal, so its program
+ * may control the user's. */
+void cli_relay(struct cli *cli, int is_stderr, int has_tty, struct slice bytes);
 /* Prints "swarmbox: service create: text" on stderr. Returns CLI_FAILED. */
 int cli_fail(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The same with the message of an error. */
@@ -152,8 +157,8 @@ int cli_get(struct cli *cli, struct arena *a, const char *path, const struct jso
 	    struct errmsg *msg);
 /*
  * Parses like json_parse, but replaces each control character (slice_control, base/slice.h) in
- * strings by '?': for answers that are printed and not sent back. Tables do not need it, because
- * rows.h does the same.
+ * strings by '?', so that no value forges a line or a column, also in a pipe: for answers that are
+ * printed and not sent back. Tables do not need it, because rows.h does the same.
  */
 int cli_parse_shown(struct arena *a, struct slice body, const struct json **root,
 		    struct errmsg *msg);

@@ -1,6 +1,5 @@
 #include <string.h>
 
-#include "applets/cli/escapes.h"
 #include "applets/cli/format.h"
 #include "applets/cli/inspect.h"
 #include "codec/indent.h"
@@ -71,7 +70,7 @@ int inspect_run(struct cli *cli, const char *(*path)(struct cli *cli, const char
 	if (v.out.failed)
 		cli_write(cli, CLI_OUT, &v.out);
 	else
-		escapes_write(cli, CLI_OUT, buf_slice(&v.out));	/* a config's data */
+		cli_write(cli, CLI_OUT, &v.out);
 	buf_done(&v.out);
 	return status ? cli_failed(cli, &msg) : 0;
 }

@@ -1,6 +1,5 @@
 /* Implements last_words.h. The text is a program's, so it passes the filter for terminals. */
 #include "applets/cli/last_words.h"
-#include "applets/cli/escapes.h"
 #include "docker/logmux.h"
 #include "model/task.h"
 
@@ -36,9 +35,7 @@ static void print_quoted_lines(struct cli *cli, const char *who, struct slice te
 		struct slice line = slice_cut(&text, '\n');
 
 		line.len = line.len < LAST_LINE_MAX ? line.len : LAST_LINE_MAX;
-		escapes_write(
-			cli, CLI_ERR,
-			slice_of(arena_printf(cli->arena, "%s | %.*s\n", who, SLICE_ARGS(line))));
+		cli_printf(cli, CLI_ERR, "%s | %.*s\n", who, SLICE_ARGS(line));
 	}
 }
 

@@ -8,10 +8,9 @@ struct held_line {
 	int to;
 };
 
-void log_order_init(struct log_order *o, struct cli *cli,
-		    void (*write)(struct cli *cli, int to, struct slice text))
+void log_order_init(struct log_order *o, struct cli *cli)
 {
-	*o = (struct log_order){ .cli = cli, .write = write };
+	*o = (struct log_order){ .cli = cli };
 	buf_init(&o->text, 2 * (size_t)LOG_ORDER_BYTES_MAX);
 	buf_init(&o->lines, 2 * (size_t)LOG_ORDER_BYTES_MAX);
 }
@@ -33,8 +32,8 @@ static void print_held_lines(struct log_order *o)
 	if (count)
 		qsort(all, count, sizeof(*all), compare_held_lines);
 	for (size_t i = 0; i < count; i++)
-		o->write(o->cli, all[i].to,
-			 (struct slice){ o->text.data + all[i].offset, all[i].len });
+		o->cli->write(o->cli, all[i].to,
+			      (struct slice){ o->text.data + all[i].offset, all[i].len });
 	buf_done(&o->text);
 	buf_done(&o->lines);
 }
@@ -44,7 +43,7 @@ void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice te
 	const struct held_line line = { time_ns, (uint32_t)o->text.len, (uint32_t)text.len, to };
 
 	if (o->is_live || !text.len) {
-		o->write(o->cli, to, text);
+		o->cli->write(o->cli, to, text);
 		return;
 	}
 	o->last_ms = o->cli->now_ms(o->cli);

@@ -15,15 +15,13 @@ enum {
 
 struct log_order {
 	struct cli *cli; /* private, as all fields */
-	void (*write)(struct cli *cli, int to, struct slice text);
 	struct buf text, lines;
 	uint64_t first_ms, last_ms;
 	int is_live;
 };
 
-/* write: prints a line. */
-void log_order_init(struct log_order *o, struct cli *cli,
-		    void (*write)(struct cli *cli, int to, struct slice text));
+/* Borrows cli, which prints the lines. */
+void log_order_init(struct log_order *o, struct cli *cli);
 /* Copies a line for CLI_OUT or CLI_ERR. Lines with the same time keep their order. */
 void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice text);
 /* Prints the held lines if the stream has caught up. Call it after each piece of a followed stream,

@@ -398,9 +398,9 @@ static void count_failures(struct wait *s, struct progress *now)
 static void erase_lines(struct waits *w)
 {
 	if (w->lines > 1)
-		cli_printf(w->cli, CLI_ERR, "\033[%uA", w->lines - 1);
+		cli_printf(w->cli, CLI_ERR | CLI_RAW, "\033[%uA", w->lines - 1);
 	if (w->lines)
-		cli_printf(w->cli, CLI_ERR, "\r\033[J");
+		cli_printf(w->cli, CLI_ERR | CLI_RAW, "\r\033[J");
 	w->lines = 0;
 	w->changed = 1;
 }
@@ -420,7 +420,7 @@ static void draw_lines(struct waits *w)
 		return;
 	erase_lines(w);
 	/* Without automatic wrapping, so that each service has one line. */
-	cli_printf(w->cli, CLI_ERR, "\033[?7l");
+	cli_printf(w->cli, CLI_ERR | CLI_RAW, "\033[?7l");
 	for (uint32_t i = 0; i < w->count; i++) {
 		if (w->all[i].is_over || ++left > PROGRESS_LINES)
 			continue;
@@ -429,7 +429,7 @@ static void draw_lines(struct waits *w)
 	}
 	if (left > PROGRESS_LINES)
 		cli_printf(w->cli, CLI_ERR, " (and %u more services)", left - PROGRESS_LINES);
-	cli_printf(w->cli, CLI_ERR, "\033[?7h");
+	cli_printf(w->cli, CLI_ERR | CLI_RAW, "\033[?7h");
 	w->changed = 0;
 }
 

@@ -19,6 +19,7 @@
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/output.h"
 #include "io/remote_client.h"
 
 enum { SILENT_S = 3 };		/* without an answer, before the command says that it waits */
@@ -35,16 +36,11 @@ static void on_interrupt(int signal)
 static void write_terminal(struct cli *cli, int to, struct slice text)
 {
 	(void)cli;
-	while (text.len > 0) {
-		ssize_t n = write(to, text.data, text.len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return;
-		text.data += n;
-		text.len -= (size_t)n;
-	}
+	/* A command has no other place to report that its output has failed. */
+	if (to & CLI_RAW)
+		(void)output_write_raw(to & ~CLI_RAW, text);
+	else
+		(void)output_write(to, text);
 }
 
 struct world {
@@ -412,13 +408,13 @@ static int refuse_command(const struct applet *applet, const char *name)
 	/* Under its own name an applet may be installed without the others. */
 	if (suggestions && (!applet_title || strncmp(applet_title, "swarmbox ", 9) == 0))
 		applet_suggest(suggestions, name, &meant);
-	fprintf(stderr, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
+	output_printf(OUTPUT_ERR, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
 	if (meant.len)
-		fprintf(stderr, "did you mean %s\n", buf_str(&meant));
+		output_printf(OUTPUT_ERR, "did you mean %s\n", buf_str(&meant));
 	else if (applet_typed)
-		fprintf(stderr, "see '%s --help'\n", applet_typed);
+		output_printf(OUTPUT_ERR, "see '%s --help'\n", applet_typed);
 	else
-		fprintf(stderr, "see 'swarmbox %s --help'\n", applet->name);
+		output_printf(OUTPUT_ERR, "see 'swarmbox %s --help'\n", applet->name);
 	buf_done(&meant);
 	return CLI_USAGE;
 }

@@ -1,11 +1,11 @@
 /* Implements terminal_context.h. */
 #include "applets/cli/terminal_context.h"
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
 #include "applets/cli/docker_context.h"
 #include "io/file.h"
+#include "io/output.h"
 
 static void set_api_variables(const char *host, const char *certificates)
 {
@@ -60,6 +60,6 @@ int terminal_context_use(const char *name, bool only_remote)
 	if (err == 0)
 		return 0;
 	errmsg_prefix(&msg, err, "context \"%.80s\"", name);
-	fprintf(stderr, "swarmbox: %s\n", msg.text);
+	output_printf(OUTPUT_ERR, "swarmbox: %s\n", msg.text);
 	return CLI_FAILED;
 }

@@ -123,7 +123,7 @@ int terminal_input_key(struct cli *cli, uint64_t ms)
 	if (!has_screen && tcgetattr(STDIN_FILENO, &cooked) == 0) {
 		make_terminal_raw();
 		has_screen = 1;
-		cli->write(cli, CLI_OUT, SLICE(SCREEN_ON));
+		cli->write(cli, CLI_OUT | CLI_RAW, SLICE(SCREEN_ON));
 	}
 	key = read_key_byte(ms);
 	if (key != '\033' || read_key_byte(SEQUENCE_MS) <= 0)

@@ -161,7 +161,7 @@ static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
 	logmux_init(&x->mux, 0);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&x->lines[i], 2 * (size_t)LINE_MAX_BYTES);
-	log_order_init(&x->order, x->project->cli, x->project->cli->write);
+	log_order_init(&x->order, x->project->cli);
 	err = cli_call(x->project->cli, &r, x->project->cli->arena, &answer, msg);
 	log_order_done(&x->order);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)

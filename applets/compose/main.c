@@ -17,6 +17,7 @@
 #include "applets/cli/terminal_ssh.h"
 #include "applets/compose/compose.h"
 #include "io/file.h"
+#include "io/output.h"
 #include "io/sock.h"
 #include "io/spawn.h"
 
@@ -166,7 +167,7 @@ static int confirm_at_terminal(void)
 {
 	char line[64] = "";
 
-	fputs("Are you sure? [y/N] ", stderr);
+	output_printf(OUTPUT_ERR, "Are you sure? [y/N] ");
 	return fgets(line, sizeof(line), stdin) && (*line == 'y' || *line == 'Y');
 }
 
@@ -244,7 +245,8 @@ static void print_compose_help(const struct applet *applet)
 	applet_help(applet, "swarmbox compose", &commands);
 	option_help(&compose_front, "swarmbox compose", &options);
 	list = strstr(buf_str(&options), ":\n");
-	printf("%s\n%s%s", buf_str(&commands), compose_front.summary, list ? list : "\n");
+	output_printf(OUTPUT_OUT, "%s\n%s%s", buf_str(&commands), compose_front.summary,
+		      list ? list : "\n");
 	buf_done(&commands);
 	buf_done(&options);
 }
@@ -361,20 +363,21 @@ int compose_main(int argc, char **argv)
 	if (argc == 2 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0))
 		argv[1] = arena_str(&a, SLICE("version"));
 	if (parse_front_options(&applet, &a, argc, argv, &words, &msg) < 0) {
-		fprintf(stderr, "swarmbox: compose: %s: see 'swarmbox compose --help'\n", msg.text);
+		output_printf(OUTPUT_ERR, "swarmbox: compose: %s: see 'swarmbox compose --help'\n",
+			      msg.text);
 	} else if (!words.arg_count) {
 		print_compose_help(&applet);
 		status = words.help ? 0 : CLI_USAGE;
 	} else if (find_command_advice(words.args[0])) {
-		fprintf(stderr, "swarmbox: compose: there is no command \"%s\": %s\n",
-			words.args[0], find_command_advice(words.args[0]));
+		output_printf(OUTPUT_ERR, "swarmbox: compose: there is no command \"%s\": %s\n",
+			      words.args[0], find_command_advice(words.args[0]));
 	} else if (find_late_option(&applet, &words)) {
 		const char *name = find_late_option(&applet, &words)->name;
 
-		fprintf(stderr,
-			"swarmbox: compose: --%s stands before the command: "
-			"'swarmbox compose --%s ... %s'\n",
-			name, name, words.args[0]);
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: compose: --%s stands before the command: "
+			      "'swarmbox compose --%s ... %s'\n",
+			      name, name, words.args[0]);
 	} else {
 		if (words.host)
 			setenv("SWARMBOX_HOST", words.host, 1);

@@ -363,7 +363,7 @@ static void apply_global_options(struct cli *cli)
 
 static void write_errors_only(struct cli *cli, int to, struct slice text)
 {
-	if (to == CLI_ERR)
+	if (to & CLI_ERR)
 		((struct compose_edge *)cli->edge)->plain.write(cli, to, text);
 }
 

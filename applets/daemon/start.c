@@ -41,6 +41,7 @@
 #include "applets/store/datadir.h"
 #include "io/host_root.h"
 #include "io/log.h"
+#include "io/output.h"
 #include "io/sock.h"
 #include "io/spawn.h"
 #include "model/node.h"
@@ -177,7 +178,7 @@ const struct command worker_commands[] = {
 
 static int fail_start(const char *what, const struct errmsg *msg)
 {
-	fprintf(stderr, "swarmbox: %s: %s\n", what, msg->text);
+	output_printf(OUTPUT_ERR, "swarmbox: %s: %s\n", what, msg->text);
 	return 1;
 }
 
@@ -280,12 +281,13 @@ static void tell_leftovers(const struct list *found)
 {
 	if (!found->count)
 		return;
-	printf("\nThis host has %u containers of an earlier node, which the swarm does not know. "
-	       "Their networks can keep new tasks from starting. To remove them:\n\n"
-	       "    docker rm -f", (unsigned)found->count);
+	output_printf(OUTPUT_OUT,
+		"\nThis host has %u containers of an earlier node, which the swarm does not know. "
+		"Their networks can keep new tasks from starting. To remove them:\n\n"
+		"    docker rm -f", (unsigned)found->count);
 	for (uint32_t i = 0; i < found->count; i++)
-		printf(" %.12s", LIST_AT(found, struct container, i)->id);
-	putchar('\n');
+		output_printf(OUTPUT_OUT, " %.12s", LIST_AT(found, struct container, i)->id);
+	output_printf(OUTPUT_OUT, "\n");
 }
 
 /* Tests the manager's address before anything is created, because a wrong address is the most
@@ -308,8 +310,8 @@ static int wait_manager(struct arena *a, const char **manager, struct errmsg *ms
 		if (err == 0 || clock_now_ms() >= end)
 			break;
 		if (is_first)
-			fprintf(stderr, "waiting up to %d s for a manager at %s (%s)\n",
-				ANSWER_MS / 1000, given, why.text);
+			output_printf(OUTPUT_ERR, "waiting up to %d s for a manager at %s (%s)\n",
+				      ANSWER_MS / 1000, given, why.text);
 		(void)poll(NULL, 0, ANSWER_AGAIN_MS);
 	}
 	if (err < 0)
@@ -401,8 +403,8 @@ static int start_detached(struct daemon_config *c, const char *what)
 		return fail_start(what, &msg);
 	if (said == 0)
 		return 0;
-	fprintf(stderr, "swarmbox: %s: this node is locked: unlock it with 'swarmbox swarm "
-		"unlock'\n", what);
+	output_printf(OUTPUT_ERR, "swarmbox: %s: this node is locked: unlock it with 'swarmbox "
+		      "swarm unlock'\n", what);
 	return -1;
 }
 
@@ -413,31 +415,34 @@ static int parse_start_options(const struct command *command, const char *path, 
 	struct buf help;
 
 	if (option_parse(command, a, argc, argv, r, &msg) < 0) {
-		fprintf(stderr, "swarmbox: %s: %s: see '%s --help'\n", argv[0], msg.text, path);
+		output_printf(OUTPUT_ERR, "swarmbox: %s: %s: see '%s --help'\n", argv[0], msg.text,
+			      path);
 		return 125;
 	}
 	if (!r->help)
 		return 0;
 	buf_init(&help, 65536);
 	option_help(command, path, &help);
-	fputs(buf_str(&help), stdout);
+	output_printf(OUTPUT_OUT, "%s", buf_str(&help));
 	return -1;
 }
 
 static void say_welcome(const struct daemon_config *c, struct slice node_id)
 {
-	printf("Swarm initialized: current node (%.*s) is now a manager.\n\n"
-	       "To run something on it:\n\n"
-	       "    swarmbox service create --name web --replicas 2 --publish 8080:80 IMAGE\n"
-	       "    swarmbox stack deploy -c FILE NAME\n\n"
-	       "To add a worker or a manager, run one of these here, and then run what it prints "
-	       "on the new node:\n\n"
-	       "    swarmbox swarm join-token worker\n"
-	       "    swarmbox swarm join-token manager\n\n"
-	       "To use the docker command with this swarm, set DOCKER_HOST=unix://%s\n",
-	       SLICE_ARGS(node_id), c->api_path);
+	output_printf(OUTPUT_OUT,
+		"Swarm initialized: current node (%.*s) is now a manager.\n\n"
+		"To run something on it:\n\n"
+		"    swarmbox service create --name web --replicas 2 --publish 8080:80 IMAGE\n"
+		"    swarmbox stack deploy -c FILE NAME\n\n"
+		"To add a worker or a manager, run one of these here, and then run what it prints "
+		"on the new node:\n\n"
+		"    swarmbox swarm join-token worker\n"
+		"    swarmbox swarm join-token manager\n\n"
+		"To use the docker command with this swarm, set DOCKER_HOST=unix://%s\n",
+		SLICE_ARGS(node_id), c->api_path);
 	if (!docker_socket_is_ours(c))
-		puts("For all of Docker's tools at once, run 'swarmbox docker-socket on'.");
+		output_printf(OUTPUT_OUT,
+			"For all of Docker's tools at once, run 'swarmbox docker-socket on'.\n");
 }
 
 /* Asks the daemon what this node is now, and tells the user. */
@@ -452,8 +457,9 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 		return err;
 	info = json_get(info, "Swarm");
 	if (c->joins) {
-		printf("This node joined a swarm as a %s.\n",
-		       json_is_true(json_get(info, "ControlAvailable")) ? "manager" : "worker");
+		output_printf(OUTPUT_OUT, "This node joined a swarm as a %s.\n",
+			      json_is_true(json_get(info, "ControlAvailable")) ? "manager" :
+										 "worker");
 		return 0;
 	}
 	say_welcome(c, json_string(json_get(info, "NodeID")));
@@ -462,7 +468,7 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 		return ERR_UNAVAILABLE;
 	key = json_string(json_get(keys, "UnlockKey"));
 	if (key.len)
-		printf("\n" SWARM_UNLOCK_HELP, SLICE_ARGS(key));
+		output_printf(OUTPUT_OUT, "\n" SWARM_UNLOCK_HELP, SLICE_ARGS(key));
 	return 0;
 }
 
@@ -571,9 +577,11 @@ static int start_repair(struct daemon_config *c, const struct start_options *o, 
 		return 1;
 	if (request_node(c, a, &msg) < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
 		return fail_start("join", &msg);
-	puts("This node is back in its swarm, with its id, role, containers and volumes.");
+	output_printf(OUTPUT_OUT,
+		"This node is back in its swarm, with its id, role, containers and volumes.\n");
 	if (o->availability || o->data_path_addr)
-		puts("It keeps its availability and data path, too: see 'swarmbox node update'.");
+		output_printf(OUTPUT_OUT, "It keeps its availability and data path, too: see "
+			      "'swarmbox node update'.\n");
 	return 0;
 }
 
@@ -607,8 +615,9 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 	if ((is_served && request_node(c, a, &msg) < 0) || tell_new_node(c, a, &msg) < 0)
 		return fail_start(name, &msg);
 	if (!is_served)
-		puts("\nAfter a reboot, start this node again with 'swarmbox manager "
-		     "--foreground=false', or enable the service swarmbox.");
+		output_printf(OUTPUT_OUT,
+			      "\nAfter a reboot, start this node again with 'swarmbox manager "
+			      "--foreground=false', or enable the service swarmbox.\n");
 	engine_socket_tell(c, a);
 	tell_leftovers(&leftovers);
 	return 0;
@@ -697,12 +706,13 @@ static int start_forced(struct daemon_config *c, const struct start_options *o, 
 		return daemon_run(c);
 	status = is_served ? request_forced(c, o, a) : start_detached(c, "init");
 	if (status == 0)
-		printf("Swarm recovered: this node (%s) is now its only manager; everything that "
-		       "its log contained is kept.\n\n"
-		       "Former managers must join again. On each of them that still exists, run "
-		       "the command that 'swarmbox swarm join-token manager' prints on "
-		       "this node.\n",
-		       c->node.node_id);
+		output_printf(OUTPUT_OUT,
+			"Swarm recovered: this node (%s) is now its only manager; everything that "
+			"its log contained is kept.\n\n"
+			"Former managers must join again. On each of them that still exists, run "
+			"the command that 'swarmbox swarm join-token manager' prints on "
+			"this node.\n",
+			c->node.node_id);
 	return status;
 }
 
@@ -735,8 +745,10 @@ static int start_with(const struct command *command, const struct option_result 
 	if (o->foreground == OPTION_NO)
 		return start_detached(c, name);
 	if (isatty(STDERR_FILENO))
-		fprintf(stderr, "This node runs until you press Ctrl-C; its containers keep "
-			"running. In the background: 'swarmbox %s --foreground=false'\n", name);
+		output_printf(OUTPUT_ERR,
+			      "This node runs until you press Ctrl-C; its containers keep "
+			      "running. In the background: 'swarmbox %s --foreground=false'\n",
+			      name);
 	return daemon_run(c);
 }
 

@@ -13,6 +13,7 @@
 #include "io/entropy.h"
 #include "io/helper.h"
 #include "io/log.h"
+#include "io/output.h"
 #include "io/sock.h"
 #include "io/spawn.h"
 
@@ -345,7 +346,7 @@ static int serve_dns(struct dns_app *app)
 		err = loop_run(&app->loop, &msg);
 	}
 	if (err < 0)
-		fprintf(stderr, "swarmbox: dns: %s\n", msg.text);
+		output_printf(OUTPUT_ERR, "swarmbox: dns: %s\n", msg.text);
 	/* The end of the process closes everything that is still open. */
 	return err < 0;
 }
@@ -364,7 +365,7 @@ int dns_main(int argc, char **argv)
 	if (err == 0 && r.help) {
 		buf_init(&help, 4096);
 		option_help(dns_commands, "swarmbox dns", &help);
-		err = fputs(buf_str(&help), stdout) < 0;
+		err = output_printf(OUTPUT_OUT, "%s", buf_str(&help)) < 0;
 		buf_done(&help);
 		arena_done(&arena);
 		return err;
@@ -375,7 +376,7 @@ int dns_main(int argc, char **argv)
 		err = errmsg_set(&msg, ERR_INVALID, "\"%s\": only 'query NAME' is possible here",
 				 r.args[0]);
 	if (err < 0) {
-		fprintf(stderr, "swarmbox: dns: %s\n", msg.text);
+		output_printf(OUTPUT_ERR, "swarmbox: dns: %s\n", msg.text);
 		arena_done(&arena);
 		return 125;
 	}

@@ -6,6 +6,7 @@
 
 #include "applets/dns/main.h"
 #include "io/entropy.h"
+#include "io/output.h"
 #include "io/sock.h"
 
 enum { ANSWER_MS = 6000 };	/* dns itself waits 4.5 s for other servers */
@@ -118,14 +119,15 @@ static int print_record(const uint8_t *answer, size_t len, const struct dns_reco
 	char text[DNS_NAME_MAX + 1];
 
 	if ((r->type == DNS_A && r->len == 4) || (r->type == DNS_AAAA && r->len == 16)) {
-		printf("%s\n", ip_format(ip_unpack((struct slice){ (const char *)r->data, r->len }),
-					 text));
+		output_printf(OUTPUT_OUT, "%s\n",
+			      ip_format(ip_unpack((struct slice){ (const char *)r->data, r->len }),
+					text));
 	} else if (r->type == DNS_PTR && dns_read_name(answer, len, at, name)) {
 		dns_name_text(name, text);
-		printf("%s\n", text);
+		output_printf(OUTPUT_OUT, "%s\n", text);
 	} else if (r->type == DNS_SRV && r->len > 6 && dns_read_name(answer, len, at + 6, name)) {
 		dns_name_text(name, text);
-		printf("%s:%u\n", text, r->data[4] << 8 | r->data[5]);
+		output_printf(OUTPUT_OUT, "%s:%u\n", text, r->data[4] << 8 | r->data[5]);
 	} else {
 		return 0;
 	}
@@ -168,7 +170,7 @@ int dns_query(const char *name, const char *netmap, uint32_t server, uint16_t po
 	if (result == 0)
 		result = ask_and_print(&q, server, port, is_own, &msg);
 	if (result < 0) {
-		fprintf(stderr, "swarmbox: dns: query %s: %s\n", name, msg.text);
+		output_printf(OUTPUT_ERR, "swarmbox: dns: query %s: %s\n", name, msg.text);
 		return 1;
 	}
 	/* Scripts expect one line for each task, so IPv6 only stands in for IPv4. */

@@ -21,6 +21,7 @@
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/netlink.h"
+#include "io/output.h"
 #include "io/sock.h"
 #include "net/nft.h"
 
@@ -437,9 +438,9 @@ static void report_problems(const struct doctor *d, int device)
 		const struct peer *p = &d->peers[i];
 
 		if (!ip_is_set(p->path) && ip_is_set(d->plane.self.ipv6))
-			printf("family %s\n", p->id);
+			output_printf(OUTPUT_OUT, "family %s\n", p->id);
 		else if (ip_is_set(p->path) && !p->heard_large)
-			printf("%s %s\n", p->heard_small ? "mtu" : "udp", p->id);
+			output_printf(OUTPUT_OUT, "%s %s\n", p->heard_small ? "mtu" : "udp", p->id);
 	}
 	for (uint32_t i = 0; i < d->try_count; i++) {
 		const struct try *t = &d->tries[i];
@@ -453,13 +454,14 @@ static void report_problems(const struct doctor *d, int device)
 			lacks_tunnel = 1;	/* the cause is here, not in a firewall */
 			continue;
 		}
-		printf("%s %s", t->check, t->where);
+		output_printf(OUTPUT_OUT, "%s %s", t->check, t->where);
 		if (t->is_manager)
-			printf(": %s", t->fd >= 0 ? "no answer" : strerror(t->error));
-		puts("");
+			output_printf(OUTPUT_OUT, ": %s",
+				      t->fd >= 0 ? "no answer" : strerror(t->error));
+		output_printf(OUTPUT_OUT, "\n");
 	}
 	if (lacks_tunnel)
-		puts("tun");
+		output_printf(OUTPUT_OUT, "tun\n");
 }
 
 static void read_netmap(struct doctor *d, const char *path)
@@ -494,7 +496,7 @@ int doctor_main(int argc, char **argv)
 	d.tasks = argv[3];
 	find_peers(&d);
 	device = examine_kernel(data_plane_port(&d.plane), d.plane.has_ipv6_peers, &found);
-	fputs(buf_str(&found), stdout);
+	output_printf(OUTPUT_OUT, "%s", buf_str(&found));
 	buf_done(&found);
 	try_managers(&d, argv + 4);
 	try_containers(&d);

@@ -1,6 +1,5 @@
 /* Implements logs.h. */
 #include "applets/logs/logs.h"
-#include "applets/cli/escapes.h"
 
 #define WHERE_ELSE \
 	"the log of a daemon that has ended is in /run/swarmbox/swarmbox.log, or in the " \
@@ -17,7 +16,7 @@ static int print_log(struct cli *cli)
 		return cli_fail(cli, "%s; " WHERE_ELSE, msg.text);
 	if (err < 0)
 		return cli_failed(cli, &msg);
-	escapes_write(cli, CLI_OUT, answer.body);
+	cli->write(cli, CLI_OUT, answer.body);
 	return 0;
 }
 

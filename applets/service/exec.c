@@ -95,8 +95,8 @@ static int take_exec_line(struct exec_run *x, struct arena *a, struct slice line
 	}
 	buf_init(&bytes, CLI_TEXT_MAX);
 	err = base64_decode(slice_of(output.data), &bytes);
-	x->cli->write(x->cli, slice_is(slice_of(output.stream), "stderr") ? CLI_ERR : CLI_OUT,
-		      buf_slice(&bytes));
+	cli_relay(x->cli, slice_is(slice_of(output.stream), "stderr"), x->input.is_raw,
+		  buf_slice(&bytes));
 	buf_done(&bytes);
 	return err;
 }

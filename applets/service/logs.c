@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "applets/cli/absent_logs.h"
-#include "applets/cli/escapes.h"
 #include "applets/cli/log_order.h"
 #include "applets/cli/rows.h"
 #include "applets/service/service.h"
@@ -274,7 +273,7 @@ static int stream_logs(struct cli *cli, struct logs *l, const char *path, struct
 	int err;
 
 	map_init(&l->heads);
-	log_order_init(&l->order, cli, escapes_write);
+	log_order_init(&l->order, cli);
 	buf_init(&l->frame, CLI_TEXT_MAX);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&l->lines[i], LINE_BYTES_MAX);

@@ -139,8 +139,8 @@ static void show_rotation(struct wait *w, const struct rotation *r)
 	}
 	w->moved_ms = w->answered_ms;
 	w->named = 0;
-	cli_printf(w->cli, CLI_ERR, "%srotated TLS certificates: %zu/%zu nodes, rotated CA "
-		   "certificates: %zu/%zu nodes%s", w->cli->err_is_tty && w->shown ? "\r" : "",
+	cli_printf(w->cli, CLI_ERR | CLI_RAW, "%srotated TLS certificates: %zu/%zu nodes, rotated "
+		   "CA certificates: %zu/%zu nodes%s", w->cli->err_is_tty && w->shown ? "\r" : "",
 		   r->certs, r->nodes, r->roots, r->nodes, w->cli->err_is_tty ? "\033[K" : "\n");
 	w->shown = 1;
 }

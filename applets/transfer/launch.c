@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "base/mem.h"
+#include "io/output.h"
 #include "io/spawn.h"
 
 enum {
@@ -221,9 +222,10 @@ int launch_main(int argc, char **argv)
 	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
 	arena_init(&job_state.arena);
 	if (argc != 1 || !take_order(&head, read_job_order(&head))) {
-		fputs("swarmbox: transfer: only the daemon starts this command: see 'swarmbox "
-		      "image push --help'\n",
-		      stderr);
+		output_printf(
+			OUTPUT_ERR,
+			"swarmbox: transfer: only the daemon starts this command: see 'swarmbox "
+			"image push --help'\n");
 		return USAGE_STATUS;
 	}
 	mem_wipe(&head, sizeof(head));

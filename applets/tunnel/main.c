@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include "applets/cli/helper_options.h"
+#include "io/output.h"
 #include "net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
 #include "applets/tunnel/main_packets.h"
@@ -313,14 +314,15 @@ static const char *parse_netmap_option(struct arena *a, int argc, char **argv, i
 	if (err == 0 && r.help) {
 		buf_init(&help, 4096);
 		option_help(tunnel_commands, "swarmbox tunnel", &help);
-		*status = fputs(buf_str(&help), stdout) < 0;
+		*status = output_printf(OUTPUT_OUT, "%s", buf_str(&help)) < 0;
 		buf_done(&help);
 		return NULL;
 	}
 	given = r.values;
 	if (err == 0 && given->netmap)
 		return given->netmap;
-	fprintf(stderr, "swarmbox: tunnel: %s\n", err < 0 ? msg.text : "--netmap FILE is needed");
+	output_printf(OUTPUT_ERR, "swarmbox: tunnel: %s\n",
+		      err < 0 ? msg.text : "--netmap FILE is needed");
 	*status = 125;
 	return NULL;
 }
@@ -344,7 +346,7 @@ int tunnel_main(int argc, char **argv)
 	if (err == 0)
 		err = app.err;
 	if (err < 0)
-		fprintf(stderr, "swarmbox: tunnel: %s\n", app.why.text);
+		output_printf(OUTPUT_ERR, "swarmbox: tunnel: %s\n", app.why.text);
 	/* The interface must be gone before the next process gets the lock. */
 	packets_close(&app.packets);
 	kernel_tunnel_close(&app.kernel);

@@ -70,7 +70,7 @@ struct archive_run {
 static void erase_progress(struct archive_run *x)
 {
 	if (x->is_drawn)
-		x->cli->write(x->cli, CLI_ERR, SLICE("\r\033[K"));
+		x->cli->write(x->cli, CLI_ERR | CLI_RAW, SLICE("\r\033[K"));
 	x->is_drawn = 0;
 }
 

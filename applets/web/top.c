@@ -220,7 +220,7 @@ static void write_top_row(const struct top *t, const struct top_row *row, const 
 			  int is_inverse, struct buf *out)
 {
 	if (t->page)
-		buf_printf(out, "\033[K\033[%d%sm", row->look, is_inverse ? ";7" : "");
+		buf_printf(out, "\033[%d%sm", row->look, is_inverse ? ";7" : "");
 	for (int i = 0; i < TOP_COLUMNS; i++)
 		buf_printf(out, "%-*.*s", widths[i] + 3, i < TOP_COLUMNS - 1 ?
 			   widths[i] : ERRMSG_MAX,
@@ -264,6 +264,20 @@ static void write_top_table(struct top *t, struct buf *out)
 	}
 }
 
+/* Prints the lines over the former ones, empties `lines`, and goes to the screen's last line. */
+static void replace_screen(struct cli *cli, struct buf *lines)
+{
+	cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H");
+	for (struct slice rest = buf_slice(lines); rest.len;) {
+		const struct slice line = slice_cut(&rest, '\n');
+
+		cli_printf(cli, CLI_OUT | CLI_RAW, "\033[K");
+		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(line));
+	}
+	cli_printf(cli, CLI_OUT | CLI_RAW, "\033[J\033[999H");
+	buf_reset(lines);
+}
+
 static void draw_top(struct top *t, struct buf *out)
 {
 	uint64_t height = 0, width;
@@ -271,13 +285,14 @@ static void draw_top(struct top *t, struct buf *out)
 	(void)t->cli->window(t->cli, &height, &width);	/* else the usual height */
 	t->page = (height > TOP_MARGIN ? (int)height : 24) - TOP_MARGIN;
 	buf_reset(out);
-	buf_printf(out, "\033[H\033[K\033[1mswarmbox  \033[0;%dm 1 Nodes \033[0;%dm 2 Services "
-		   "\033[0;%dm 3 Tasks \033[m %s\r\n\033[K\033[%dm%s\033[m\r\n\033[K\r\n",
+	buf_printf(out, "\033[1mswarmbox  \033[0;%dm 1 Nodes \033[0;%dm 2 Services "
+		   "\033[0;%dm 3 Tasks \033[m %s\r\n\033[%dm%s\033[m\r\n\r\n",
 		   t->tab == NODES ? INVERSE : PLAIN, t->tab == SERVICES ? INVERSE : PLAIN,
 		   t->tab == TASKS ? INVERSE : PLAIN, t->parent ? t->parent : "", t->status_look,
 		   t->status);
 	write_top_table(t, out);
-	buf_printf(out, "\033[J\033[999H%s%s%s", t->is_typing || t->filter.len ? "Filter: " :
+	replace_screen(t->cli, out);
+	buf_printf(out, "%s%s%s", t->is_typing || t->filter.len ? "Filter: " :
 		   "\033[2mEnter tasks   Esc back   / filter   Left Right sort   r reverse   q quit"
 		   "\033[m", buf_str(&t->filter), t->is_typing ? "_" : "");
 	cli_write(t->cli, CLI_OUT, out);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "io/clock.h"
+#include "io/output.h"
 
 #define LEVEL_NAME "SWARMBOX_LOG_LEVEL"
 
@@ -170,7 +171,7 @@ static void write_line(enum log_level level, struct slice text)
 	keep_recent((struct slice){ line, n });
 	/* A single write, so that lines of two processes do not mix. If the disk is full, the line
 	 * is lost. */
-	if (write(STDERR_FILENO, line, n) < 0)
+	if (output_write(OUTPUT_ERR, (struct slice){ line, n }) < 0)
 		return;
 	shorten_if_long();
 }

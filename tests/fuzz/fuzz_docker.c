@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include "applets/cli/docker_context.h"
-#include "applets/cli/escapes.h"
+#include "codec/escapes.h"
 #include "docker/bridge.h"
 #include "docker/container.h"
 #include "docker/image.h"
@@ -55,6 +55,14 @@ static void read_in_two(struct slice all, size_t cut, struct buf *out)
 		read_logs(&m, rest, out);
 }
 
+static void filter_whole(struct slice text, struct buf *out)
+{
+	struct escapes filter = { .held_len = 0 };
+
+	escapes_feed(&filter, text, out);
+	escapes_end(&filter, out);
+}
+
 /* What a terminal gets of a log has nothing left to filter. */
 static void filter_twice(struct slice text)
 {
@@ -62,8 +70,8 @@ static void filter_twice(struct slice text)
 
 	buf_init(&once, OUT_MAX);
 	buf_init(&twice, OUT_MAX);
-	escapes_filter(text, &once);
-	escapes_filter(buf_slice(&once), &twice);
+	filter_whole(text, &once);
+	filter_whole(buf_slice(&once), &twice);
 	if (!once.failed && !slice_equal(buf_slice(&once), buf_slice(&twice)))
 		abort();
 	buf_done(&once);

@@ -48,7 +48,7 @@ CLEAN = {
     "applets/machine/world.h": header("WORLD"),
     "applets/lb/lb.h": header("LB", "struct lb {\n\tint all, (*all_run)(void);\n};\n"),
     "applets/lb/lb.c": '#include <stdio.h>\n#include "lb.h"\n#include "applets/spec/spec.h"\n'
-    + function("lb_run", '\tint all = lb->fork + lb.all_run();\t/* fork() */\n\tputs("fork()");\n'),
+    + function("lb_run", '\tint all = lb->fork + lb.all_run();\t/* fork() */\n\tsay("fork()");\n'),
 }
 WRONG_DIRECTION = [
     ("applets/lb/x.c", '#include "applets/box/all.h"'),
@@ -187,3 +187,7 @@ class Tidy(unittest.TestCase):
         for text in STARTS:
             self.assert_refused("applets/daemon/x.c", function("x_run", f"\t{text};\n"), "spawn")
         self.assert_refused("core/io/x.c", "#define START fork", "spawn")
+
+    def test_only_one_file_prints(self):
+        for text in ("printf(s)", "fprintf(stderr, s)", "puts(s)", "fwrite(s, 1, 1, stdout)"):
+            self.assert_refused("applets/daemon/x.c", function("x_run", f"\t{text};\n"), "output")

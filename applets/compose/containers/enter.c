@@ -13,6 +13,7 @@ struct entered {
 	const char *path; /* "/exec/ID" or "/containers/ID" */
 	void (*pass_signals)(void); /* or NULL */
 	struct logmux mux;
+	int has_tty; /* the output comes from a terminal, also if the user types nothing */
 	int is_attached, err;
 	struct errmsg msg;
 };
@@ -56,7 +57,7 @@ static int take_entered_output(void *context, struct slice bytes)
 			x->pass_signals();
 	}
 	while ((more = logmux_next(&x->mux, &bytes, &stream, &part)) > 0)
-		x->cli->write(x->cli, stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT, part);
+		cli_relay(x->cli, stream == LOGMUX_STDERR, x->has_tty, part);
 	if (more < 0)
 		x->err = errmsg_set(&x->msg, ERR_IO, "%s",
 				    logmux_error(&x->mux, "the API's answer is not a stream"));
@@ -150,7 +151,7 @@ int enter_run(struct cli *cli)
 		project_tell(&c.project, "Container", c.items->name, "Executed");
 		return 0;
 	}
-	struct entered x = { .cli = cli, .command = order.command };
+	struct entered x = { .cli = cli, .command = order.command, .has_tty = order.command.tty };
 
 	x.command.attach_stdout = x.command.attach_stderr = !x.command.detach;
 	if (create_entered(&x, c.items, &answer) == 0)
@@ -193,6 +194,7 @@ int enter_attach(struct cli *cli)
 	struct entered x = {
 		.cli = cli,
 		.path = c.items->path,
+		.has_tty = spec->tty,
 		.command = { .attach_stdin = reads,
 			     .tty = reads && spec->tty && cli->window(cli, &size, &size) },
 		.pass_signals = o->passes_signals >= 0 && !spec->tty ? edge->pass_signals : NULL

@@ -100,7 +100,7 @@ static int sample_containers(struct containers *c, struct cpu_sample *last, enum
 			status = cli_fail(&round, "%s: %s", c->items[i].name, c->msg.text);
 	}
 	if (prints && status == 0 && round.out_is_tty && o->no_stream <= 0)
-		cli_printf(&round, CLI_OUT, "\033[H\033[J");
+		cli_printf(&round, CLI_OUT | CLI_RAW, "\033[H\033[J");
 	if (prints)
 		status |= overview_print(&round, &rows, form, 0);
 	arena_done(&a);

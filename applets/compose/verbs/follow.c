@@ -181,7 +181,7 @@ static int take_one_off_output(void *context, struct slice bytes)
 				&f->msg, ERR_IO, "%s",
 				logmux_error(&f->mux, "the API's answer is not a stream"));
 		else if (more)
-			f->cli->write(f->cli, stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT, part);
+			cli_relay(f->cli, stream == LOGMUX_STDERR, f->member->container->tty, part);
 	}
 	return f->err < 0;
 }

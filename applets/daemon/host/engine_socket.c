@@ -10,6 +10,7 @@
 #include "applets/store/node_file.h"
 #include "codec/json.h"
 #include "docker/docker.h"
+#include "io/output.h"
 #include "model/problem.h"
 #include "applets/store/datadir.h"
 
@@ -193,7 +194,8 @@ static void warn_of_rootless(const char *path, struct arena *a)
 	if (daemon_get(path, a, "/info", &body, &ignored) == 200 &&
 	    json_parse(a, body, &info, NULL) == 0 &&
 	    docker_has_security_option(info, "name=rootless"))
-		(void)fprintf(stderr, "warning: this node: %s. %s\n", words->cause, words->remedy);
+		(void)output_printf(OUTPUT_ERR, "warning: this node: %s. %s\n", words->cause,
+				    words->remedy);
 }
 
 void engine_socket_tell(const struct daemon_config *c, struct arena *a)
@@ -207,19 +209,21 @@ void engine_socket_tell(const struct daemon_config *c, struct arena *a)
 	if (is_named && strcmp(path, c->engine_path) != 0 &&
 	    strcmp(path, engine_socket_absolute(a, c->engine_path)) != 0 &&
 	    !engine_socket_is_same(path, c->engine_path))
-		(void)fprintf(stderr,
-			      "warning: the running daemon ignored --engine, and uses unix://%s: "
-			      "restart it with that option\n",
-			      path);
+		(void)output_printf(
+			OUTPUT_ERR,
+			"warning: the running daemon ignored --engine, and uses unix://%s: "
+			"restart it with that option\n",
+			path);
 	else if (engine_socket_ping(path, a, &why) < 0)
-		(void)fprintf(
-			stderr,
+		(void)output_printf(
+			OUTPUT_ERR,
 			"warning: no container engine at %s: this node runs no tasks until "
 			"you start %s. For another socket, leave the swarm and use --engine\n",
 			why.text, is_named ? "it" : "Docker, podman.socket or balenaEngine");
 	else if (!is_named && strcmp(path, DAEMON_DOCKER_SOCKET) != 0 &&
 		 strcmp(path, DOCKER_SOCKET_MOVED) != 0)
-		printf("\nThis node uses the container engine at unix://%s.\n", path);
+		output_printf(OUTPUT_OUT, "\nThis node uses the container engine at unix://%s.\n",
+			      path);
 	if (!why.text[0])
 		warn_of_rootless(path, a);
 }

@@ -148,8 +148,9 @@ int traffic_show(struct cli *cli, int (*ask)(struct buf *out))
 		is_shown = answers && (last_ms || as_json);
 		s.elapsed_ms = (cli->now_ms(cli) - last_ms) | 1;
 		last_ms += s.elapsed_ms;
-		buf_add_str(&s.text, streams ? "\033[H\033[J" : "");
 		draw_traffic(&s, buf_slice(&lines), as_json);
+		if (is_shown && streams)
+			cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H\033[J");
 		if (is_shown)
 			cli_write(cli, CLI_OUT, &s.text);
 		buf_done(&s.text);

@@ -4,7 +4,6 @@
  * to call plug-ins.
  */
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "applets/machine/commands.h"
 #include "applets/machine/edge/edge.h"
 #include "io/file.h"
+#include "io/output.h"
 
 enum { COMMAND_LINE_MAX = 1 << 20 };
 
@@ -200,7 +200,7 @@ int machine_main(int argc, char **argv)
 	int status, taken;
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
-		return puts(metadata) < 0;
+		return output_printf(OUTPUT_OUT, "%s\n", metadata) < 0;
 	edge_init(&edge);
 	edge.world.program_folder = find_program_folder(&edge.arena);
 	taken = name_program(&edge, argc, argv);

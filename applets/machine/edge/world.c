@@ -14,6 +14,7 @@
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/file.h"
+#include "io/output.h"
 
 enum { REMOVE_TRIES = 3, TREE_DEPTH = 16 };
 
@@ -69,16 +70,7 @@ static const char *read_variable(struct world *w, const char *name)
 static void write_world_text(struct world *w, int to, struct slice text)
 {
 	(void)w;
-	while (text.len) {
-		ssize_t n = write(to, text.data, text.len);
-
-		if (n < 0 && errno != EINTR)
-			return;
-		if (n > 0) {
-			text.data += n;
-			text.len -= (size_t)n;
-		}
-	}
+	(void)output_write(to, text);	/* there is no other place to report that */
 }
 
 static void ask_user(struct world *w, const char *question, char *answer, size_t size)

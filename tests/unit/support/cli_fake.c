@@ -44,7 +44,7 @@ static void fake_write(struct cli *cli, int to, struct slice text)
 {
 	struct cli_fake *f = cli->world;
 
-	buf_add_slice(to == CLI_OUT ? &f->out : &f->err, text);
+	buf_add_slice(to & CLI_OUT ? &f->out : &f->err, text);
 }
 
 static uint64_t fake_now_ms(struct cli *cli)

@@ -1,0 +1,130 @@
+/* Implements escapes.h. The output must not form a sequence from bytes that a dropped sequence has
+ * separated, so only whole characters pass. */
+#include "codec/escapes.h"
+#include <assert.h>
+#include <string.h>
+
+#define COLOURS_OFF "\033[0m"
+
+enum token_kind {
+	TOKEN_TEXT,
+	TOKEN_LINE_END,
+	TOKEN_COLOUR,
+	TOKEN_SEQUENCE,
+	TOKEN_UNSAFE,
+	TOKEN_UNFINISHED, /* the next bytes decide; without them, the first byte is unsafe */
+};
+
+struct token {
+	enum token_kind kind;
+	size_t len;
+};
+
+static const struct token unsafe_byte = { TOKEN_UNSAFE, 1 }, unfinished = { TOKEN_UNFINISHED, 1 };
+
+/* Reads a control sequence (ECMA-48, 5.4). The text begins with ESC. */
+static struct token measure_sequence(struct slice text)
+{
+	bool is_numeric = true;
+
+	if (text.len > 1 && text.data[1] != '[')
+		return unsafe_byte;
+	for (size_t n = 2; n < ESCAPES_SEQUENCE_MAX; n++) {
+		if (n >= text.len)
+			return unfinished;
+		const char c = text.data[n];
+
+		if (c < ' ' || c > '~')
+			break;
+		if (c == 'm' && is_numeric)
+			return (struct token){ TOKEN_COLOUR, n + 1 };
+		if (c >= '@')
+			return (struct token){ TOKEN_SEQUENCE, n + 1 };
+		is_numeric = is_numeric && c >= '0' && c <= ';';
+	}
+	return unsafe_byte;
+}
+
+/* A terminal may take a stray byte, or an overlong form (RFC 3629, 3), for a C1 control. */
+static struct token measure_character(struct slice text)
+{
+	const uint8_t *c = (const uint8_t *)text.data;
+	const size_t n = c[0] < 0x80 ? 1 : c[0] < 0xe0 ? 2 : c[0] < 0xf0 ? 3 : 4;
+
+	if (n > 1 && (c[0] < 0xc2 || c[0] > 0xf4))
+		return unsafe_byte;
+	for (size_t i = 1; i < n; i++) {
+		if (i == text.len)
+			return unfinished;
+		if ((c[i] & 0xc0) != 0x80)
+			return unsafe_byte;
+	}
+	const bool is_overlong = (c[0] == 0xe0 && c[1] < 0xa0) || (c[0] == 0xf0 && c[1] < 0x90);
+	const bool is_no_character = (c[0] == 0xed && c[1] > 0x9f) || (c[0] == 0xf4 && c[1] > 0x8f);
+
+	if (is_overlong || is_no_character || slice_control(text))
+		return (struct token){ TOKEN_UNSAFE, n };
+	return (struct token){ TOKEN_TEXT, n };
+}
+
+static struct token measure_token(struct slice text)
+{
+	switch (text.data[0]) {
+	case '\033':
+		return measure_sequence(text);
+	case '\t':
+		return (struct token){ TOKEN_TEXT, 1 };
+	case '\n':
+		return (struct token){ TOKEN_LINE_END, 1 };
+	case '\r':
+		if (text.len == 1)
+			return unfinished;
+		return text.data[1] == '\n' ? (struct token){ TOKEN_LINE_END, 2 } : unsafe_byte;
+	default:
+		return measure_character(text);
+	}
+}
+
+static void end_colours(struct escapes *e, struct buf *out)
+{
+	if (e->is_coloured)
+		buf_add_str(out, COLOURS_OFF);
+	e->is_coloured = false;
+}
+
+static void release_held(struct escapes *e, bool is_end, struct buf *out)
+{
+	while (e->held_len) {
+		const struct token t = measure_token((struct slice){ e->held, e->held_len });
+		const struct slice bytes = { e->held, t.len };
+
+		if (t.kind == TOKEN_UNFINISHED && !is_end)
+			return;
+		if (t.kind == TOKEN_LINE_END)
+			end_colours(e, out);
+		if (t.kind == TOKEN_COLOUR)
+			e->is_coloured =
+				!slice_is(bytes, COLOURS_OFF) && !slice_is(bytes, "\033[m");
+		if (t.kind == TOKEN_UNSAFE || t.kind == TOKEN_UNFINISHED)
+			buf_add_char(out, '?');
+		else if (t.kind != TOKEN_SEQUENCE)
+			buf_add_slice(out, bytes);
+		e->held_len -= t.len;
+		memmove(e->held, e->held + t.len, e->held_len);
+	}
+}
+
+void escapes_feed(struct escapes *e, struct slice text, struct buf *out)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		assert(e->held_len < sizeof(e->held));
+		e->held[e->held_len++] = text.data[i];
+		release_held(e, false, out);
+	}
+}
+
+void escapes_end(struct escapes *e, struct buf *out)
+{
+	release_held(e, true, out);
+	end_colours(e, out);
+}
