@@ -132,8 +132,7 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 	return err;
 }
 
-/* Compose's networks have any name, and admit every container. Without IPv6, the engine skips
- * their IPv6 subnets. */
+/* Compose's networks have any name. Without IPv6, the engine skips their IPv6 subnets. */
 static void adapt_to_compose(struct loader *l, struct slice key, struct network_entry *entry)
 {
 	struct labels *labels = &entry->spec.labels;
@@ -143,7 +142,6 @@ static void adapt_to_compose(struct loader *l, struct slice key, struct network_
 	if (!load_is_compose(l) || entry->external)
 		return;
 	entry->spec.name = stack_fit_name(l->arena, entry->spec.name);
-	entry->spec.attachable = 1;
 	*labels = labels_with(l->arena, labels, PROJECT_NAME_LABEL, l->stack->name);
 	*labels = labels_with(l->arena, labels, PROJECT_NETWORK_LABEL, arena_str(l->arena, key));
 	*labels = labels_with(l->arena, labels, PROJECT_VERSION_LABEL, PROJECT_VERSION);
@@ -157,7 +155,7 @@ static void adapt_to_compose(struct loader *l, struct slice key, struct network_
 static int load_network(struct loader *l, const struct yaml *node)
 {
 	struct network_entry *entry = arena_new(l->arena, sizeof(*entry));
-	struct draft d = { .name = NULL };
+	struct draft d = { .attachable = load_is_compose(l) };
 	int err = load_map(l, node, network_keys, &d);
 
 	if (err == 0)
@@ -210,7 +208,7 @@ static struct network_entry *add_plain_network(struct loader *l, struct slice ke
 
 	entry->spec = (struct network_spec){
 		.name = load_scoped(l, key), .driver = "overlay",
-		.labels = load_stack_labels(l, &none),
+		.labels = load_stack_labels(l, &none), .attachable = load_is_compose(l),
 	};
 	adapt_to_compose(l, key, entry);
 	map_set(&l->network_specs, key, entry);
