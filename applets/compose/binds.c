@@ -226,6 +226,18 @@ static int is_other_folder(const struct keeping *t, const struct member *m, cons
 	       strcmp(json_text(a, v, "NodeID"), t->tied_to ? t->tied_to : t->host->node_id) != 0;
 }
 
+/* Returns 1 if only the mark of another host speaks for its folder, against the files here. That
+ * host may have brought it from another swarm. If this host has a mark, too, the newer one wins. */
+static int is_folder_in_doubt(const struct keeping *t, const struct json *v, const char *path)
+{
+	if (!v || json_string(json_get(v, "Key")).len || json_count(json_get(v, "Users")))
+		return 0;
+	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h))
+		if (slice_is(json_string(json_get(h, "NodeID")), t->host->node_id))
+			return 0;
+	return t->host->is_here && look_at_source(t, path) == PATH_FILLED;
+}
+
 /* Returns 1 if only a constraint can keep the member with this bind, else 0 or an error. */
 static int keep_bind(struct keeping *t, struct member *m, const struct stack_bind *b)
 {
@@ -245,6 +257,13 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 	if (t->host->level < KEPT_LEVEL || m->spec->mode.global || m->spec->mode.global_job ||
 	    !kept_path(name) || is_other_folder(t, m, v))
 		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
+	if (*key && is_folder_in_doubt(t, v, path))
+		return errmsg_set(t->msg, ERR_EXISTS,
+				  "%s: %s has files here, but %s has used that path before: to use "
+				  "these files, run 'swarmbox volume forget %s --node %s'; to use "
+				  "those, move these away",
+				  b->place, path, json_text(a, v, "Host"), name,
+				  json_text(a, v, "Host"));
 	if (!v && inner && !is_this_host(t, json_text(a, inner, "NodeID")))
 		return errmsg_set(
 			t->msg, ERR_EXISTS,

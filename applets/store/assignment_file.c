@@ -1,12 +1,13 @@
 /* Implements assignment_file.h. The salt is durable before the file that needs it. */
 #include "applets/store/assignment_file.h"
 #include <errno.h>
+#include "applets/store/datadir.h"
 #include "base/mem.h"
 #include "io/entropy.h"
 #include "step/node.h"
 
-#define TEXT_FILE "assignments"
-#define SALT_FILE "assignments.key"
+#define TEXT_FILE DATADIR_ASSIGNMENTS
+#define SALT_FILE DATADIR_ASSIGNMENTS_KEY
 
 static const struct sealed_kind assignments_kind = {
 	.magic = { 'S', 'W', 'B', 'X', 'A', 'S', 'G', 'N' },

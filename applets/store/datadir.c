@@ -21,20 +21,43 @@
 #define LOCKED "SWBXLOCK"
 #define LOCKED_PURPOSE "swarmbox data folder key"
 
-/* Our files, in the order of their removal: without the key, nothing else can be read. The lock
- * goes last. A program that creates a file in the data folder must add its name here. */
-static const char *const ours[] = { "key", "key.tmp", "identity", "identity.tmp", "node.json",
-				    "node.json.tmp", "engine", "engine.tmp",
-				    "accept_ra", "accept_ra.tmp", "assignments", "assignments.new",
-				    "assignments.key", "assignments.key.new",
-				    "swarmbox.base", "swarmbox.base.tmp",
-				    "swarmbox", "swarmbox.new", "swarmbox.new.tmp",
-				    MARKER, MARKER ".tmp", "lock" };
-/* What an interrupted creation can leave behind. */
-static const char *const unfinished[] = { "key", "key.tmp", MARKER ".tmp", "lock" };
+enum entry_life {
+	LIFE_NODE,	/* datadir_wipe removes it; no new node begins beside it */
+	LIFE_CREATION,	/* datadir_wipe removes it; an interrupted creation may leave it behind */
+	LIFE_HOST,	/* it may outlive the node, and the next node begins beside it */
+};
+
+/* All entries but raft/, in the order of their removal: without the key, nothing else can be read.
+ * The lock goes last. */
+static const struct {
+	const char *name;
+	enum entry_life life;
+} entries[] = {
+	{ "key", LIFE_CREATION },
+	{ DATADIR_IDENTITY, LIFE_NODE },
+	{ DATADIR_NODE, LIFE_NODE },
+	{ DATADIR_ENGINE, LIFE_NODE },
+	{ DATADIR_ADVERTS, LIFE_NODE },
+	{ DATADIR_ASSIGNMENTS, LIFE_NODE },
+	{ DATADIR_ASSIGNMENTS_KEY, LIFE_NODE },
+	{ DATADIR_PROGRAM ".base", LIFE_NODE },
+	{ DATADIR_PROGRAM, LIFE_NODE },
+	{ DATADIR_PROGRAM ".new", LIFE_NODE },
+	{ MARKER, LIFE_CREATION },
+	{ "lock", LIFE_CREATION },
+	{ DATADIR_DOCKER_SOCKET, LIFE_HOST },
+	{ DATADIR_RECOVERY, LIFE_HOST },
+	{ DATADIR_FOLDERS, LIFE_HOST },	/* marks stay with their data, as those of volumes do */
+	{ DATADIR_COPIES, LIFE_HOST },	/* `leave` empties it, but it may be a mount point */
+	{ "lost+found", LIFE_HOST },	/* in the root of every ext file system */
+};
+/* An entry also stands for the temporary files of file_write and folder_create. */
+static const char *const endings[] = { ".tmp", ".new", "" };
 
 enum {
 	PID_TEXT_MAX = 24, MARKER_MAX = 4096, PATH_SIZE = FILE_PATH_MAX + 32,
+	ENTRIES = sizeof(entries) / sizeof(entries[0]),
+	ENDINGS = sizeof(endings) / sizeof(endings[0]),
 	LOCKED_HEAD = 8 + SEAL_SALT_LEN,
 	LOCKED_LEN = LOCKED_HEAD + SEAL_KEY_LEN + SEAL_TAG_LEN,
 };
@@ -47,20 +70,26 @@ struct look {
 				 * none */
 };
 
+static int is_name_of_entry(const char *name, const char *entry)
+{
+	if (!slice_has_prefix(slice_of(name), entry))
+		return 0;
+	for (size_t i = 0; i < ENDINGS; i++)
+		if (strcmp(name + strlen(entry), endings[i]) == 0)
+			return 1;
+	return 0;
+}
+
 static int look_at(void *arg, const char *name)
 {
 	struct look *l = arg;
-	int known = 0;
 
 	if (strcmp(name, MARKER) == 0)
 		l->marker = 1;
-	for (size_t i = 0; i < sizeof(unfinished) / sizeof(unfinished[0]); i++)
-		known |= strcmp(name, unfinished[i]) == 0;
-	known |= strcmp(name, DATADIR_RECOVERY) == 0;
-	/* Present in the root of every ext file system. */
-	known |= strcmp(name, "lost+found") == 0;
-	if (!known && strcmp(name, DATADIR_DOCKER_SOCKET) != 0)
-		snprintf(l->foreign, sizeof(l->foreign), "%s", name);
+	for (size_t i = 0; i < ENTRIES; i++)
+		if (entries[i].life != LIFE_NODE && is_name_of_entry(name, entries[i].name))
+			return 0;
+	snprintf(l->foreign, sizeof(l->foreign), "%s", name);
 	return 0;
 }
 
@@ -440,16 +469,29 @@ int datadir_wipe_log(struct datadir *d, struct errmsg *msg)
 	return err < 0 ? err : datadir_mark(d, LEVEL_FIRST, msg);
 }
 
+static int remove_data_entry(const struct datadir *d, const char *entry, struct errmsg *msg)
+{
+	char name[PATH_SIZE];
+	int err = 0;
+
+	for (size_t i = 0; err == 0 && i < ENDINGS; i++) {
+		snprintf(name, sizeof(name), "%s%s", entry, endings[i]);
+		err = folder_remove(&d->folder, name, msg);
+	}
+	return err;
+}
+
 int datadir_wipe(struct datadir *d, struct errmsg *msg)
 {
-	int err = folder_remove(&d->folder, ours[0], msg);
+	int err = folder_remove(&d->folder, entries[0].name, msg);
 
 	if (err == 0)
 		err = datadir_wipe_log(d, msg);
 	/* ENOTEMPTY: the folder contains files that are not ours. */
 	if (err == 0 && unlinkat(d->folder.fd, "raft", AT_REMOVEDIR) < 0 && errno != ENOTEMPTY)
 		err = folder_error(&d->folder, "raft", msg);
-	for (size_t i = 1; err == 0 && i < sizeof(ours) / sizeof(ours[0]); i++)
-		err = folder_remove(&d->folder, ours[i], msg);
+	for (size_t i = 0; err == 0 && i < ENTRIES; i++)
+		if (entries[i].life != LIFE_HOST)
+			err = remove_data_entry(d, entries[i].name, msg);
 	return err < 0 ? err : folder_sync(&d->folder, msg);
 }

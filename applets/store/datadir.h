@@ -12,6 +12,13 @@
  *	engine		the path of its engine's socket, unless that is Docker's; likewise
  *	assignments	of an autonomous node, with assignments.key (assignment_file.h)
  *	accept_ra	the interfaces that take router advertisements (adverts.h); likewise
+ *	swarmbox	the binary of an upgrade, with swarmbox.base (daemon/processes/program.c)
+ *	docker-socket	says that the host answers at Docker's socket (docker_socket.h)
+ *	copies/		copies of volumes, and the work of transfers
+ *	folders/	the marks of users' folders (transfer/folders.h)
+ *	offsite-recovery/	the state that `offsite recover` is fetching
+ *
+ * Each entry needs a name here and a row in datadir.c, which says whether it outlives the node.
  */
 #ifndef SB_APPLETS_STORE_DATADIR_H
 #define SB_APPLETS_STORE_DATADIR_H
@@ -19,9 +26,16 @@
 #include "crypt/seal.h"
 #include "applets/store/folder.h"
 
-/* A setting of the host, not of its node: a folder with only this file counts as empty. */
+#define DATADIR_NODE "node.json"
+#define DATADIR_IDENTITY "identity"
+#define DATADIR_ENGINE "engine"
+#define DATADIR_ASSIGNMENTS "assignments"
+#define DATADIR_ASSIGNMENTS_KEY "assignments.key"
+#define DATADIR_ADVERTS "accept_ra"
+#define DATADIR_PROGRAM "swarmbox"
 #define DATADIR_DOCKER_SOCKET "docker-socket"
-/* A folder in which `offsite recover` fetches the state. */
+#define DATADIR_COPIES "copies"
+#define DATADIR_FOLDERS "folders"
 #define DATADIR_RECOVERY "offsite-recovery"
 
 struct datadir {
@@ -72,7 +86,7 @@ void datadir_close(struct datadir *d);
 /* Removes the log and the snapshots of a node that is no longer a manager, and with them the
  * need for a level. */
 int datadir_wipe_log(struct datadir *d, struct errmsg *msg);
-/* Removes our own files by name, the key first and the lock last. Keeps other files and the folder
- * itself, which may be a mount. Afterwards only datadir_close may be called. */
+/* Removes the node's files by name, the key first and the lock last. Keeps other files and the
+ * folder itself, which may be a mount. Afterwards only datadir_close may be called. */
 int datadir_wipe(struct datadir *d, struct errmsg *msg);
 #endif

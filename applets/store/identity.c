@@ -265,7 +265,7 @@ int identity_with_roots(struct identity *t, const struct identity *from, struct 
 
 static int identity_path(const struct datadir *dir, char path[FILE_PATH_MAX], struct errmsg *msg)
 {
-	int n = snprintf(path, FILE_PATH_MAX, "%s/identity", dir->folder.path);
+	int n = snprintf(path, FILE_PATH_MAX, "%s/" DATADIR_IDENTITY, dir->folder.path);
 
 	return n < FILE_PATH_MAX ? 0 : errmsg_set(msg, ERR_INVALID, "path too long");
 }

@@ -1,6 +1,7 @@
 /* Implements node_file.h. */
 #include "applets/store/node_file.h"
 #include <stdio.h>
+#include "applets/store/datadir.h"
 #include "codec/json.h"
 #include "io/file.h"
 
@@ -8,7 +9,7 @@ enum { NODE_FILE_MAX = 65536 };
 
 static int node_path(const char *data_dir, char path[FILE_PATH_MAX], struct errmsg *msg)
 {
-	int n = snprintf(path, FILE_PATH_MAX, "%s/node.json", data_dir);
+	int n = snprintf(path, FILE_PATH_MAX, "%s/" DATADIR_NODE, data_dir);
 
 	if (n < 0 || n >= FILE_PATH_MAX)
 		return errmsg_set(msg, ERR_INVALID, "%s: path too long", data_dir);

@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/store/datadir.h"
 #include "applets/transfer/disks.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
@@ -205,7 +206,7 @@ void folders_begin(void)
 			      !slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER) :
 			      x->action == TRANSFER_FETCH;
 
-	records = arena_printf(&job_state.arena, "%.*sfolders",
+	records = arena_printf(&job_state.arena, "%.*s" DATADIR_FOLDERS,
 			       slash ? (int)(slash + 1 - copies) : 0, copies);
 	if (*records != '/' && getcwd(here, sizeof(here)))
 		records = arena_printf(&job_state.arena, "%s/%s", here, records);

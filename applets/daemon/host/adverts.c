@@ -4,12 +4,13 @@
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <unistd.h>
+#include "applets/store/datadir.h"
 #include "docker/bridge.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "io/sock.h"
 
-#define ADVERTS_FILE "%s/accept_ra"
+#define ADVERTS_FILE "%s/" DATADIR_ADVERTS
 #define IPV6_SETTING "%s/ipv6/conf/%s/%s"
 
 enum { NAMES_BYTES_MAX = 1 << 20 }; /* 65,000 interfaces */

@@ -14,7 +14,7 @@
 #include "model/problem.h"
 #include "applets/store/datadir.h"
 
-#define ENGINE_FILE "engine"
+#define ENGINE_FILE DATADIR_ENGINE
 
 static const char *const usual_sockets[] = {
 	DAEMON_DOCKER_SOCKET,

@@ -14,6 +14,7 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/program.h"
 #include "applets/daemon/working/working.h"
+#include "applets/store/datadir.h"
 #include "crypt/channel_build.h"
 #include "model/level.h"
 #include "model/version.h"
@@ -37,7 +38,7 @@ enum {
 
 static const char *stored_path(struct program *p, const char *suffix)
 {
-	return arena_printf(p->arena, "%s/swarmbox%s", p->config->data_dir, suffix);
+	return arena_printf(p->arena, "%s/" DATADIR_PROGRAM "%s", p->config->data_dir, suffix);
 }
 
 static int has_installed_version(const char *base_path)
@@ -109,7 +110,7 @@ int program_is_first_installed(void)
 void program_choose(const struct daemon_config *c, const char *command, char **args,
 		    struct arena *a)
 {
-	const char *stored = arena_printf(a, "%s/swarmbox", c->data_dir), **argv;
+	const char *stored = arena_printf(a, "%s/" DATADIR_PROGRAM, c->data_dir), **argv;
 	size_t count = 0;
 
 	if (getenv(INSTALLED_PATH))

@@ -12,6 +12,7 @@
 #include "applets/daemon/host/capture.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/working/working.h"
+#include "applets/store/datadir.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/launch.h"
 #include "base/mem.h"
@@ -343,7 +344,7 @@ static int thaw_left(const struct jobs *j, const char *path)
 void jobs_init(struct jobs *j)
 {
 	map_init(&j->running);
-	j->copies_dir = arena_printf(j->arena, "%s/copies", j->config->data_dir);
+	j->copies_dir = arena_printf(j->arena, "%s/" DATADIR_COPIES, j->config->data_dir);
 	j->sweep_timer = (struct loop_timer){ .call = on_sweep_timer, .context = j };
 	loop_timer_set(j->loop, &j->sweep_timer, loop_now_ms(j->loop) + SWEEP_MS);
 	j->archive_timer = (struct loop_timer){ .call = on_archive_timer, .context = j };
@@ -365,5 +366,5 @@ void jobs_done(struct jobs *j)
 
 void jobs_wipe(struct jobs *j)
 {
-	job_remove_tree(arena_printf(j->arena, "%s/copies", j->config->data_dir));
+	job_remove_tree(arena_printf(j->arena, "%s/" DATADIR_COPIES, j->config->data_dir));
 }

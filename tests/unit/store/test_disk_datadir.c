@@ -155,6 +155,36 @@ TEST(a_wipe_takes_our_files_and_leaves_others)
 	scratch_remove(path);
 }
 
+TEST(a_new_node_begins_beside_what_outlives_the_last_one)
+{
+	static const char *const staying[] = { "folders", "copies", "offsite-recovery",
+					       "lost+found", "docker-socket", "docker-socket.tmp" };
+	static const char *const going[] = { "identity.tmp", "engine", "accept_ra", "swarmbox",
+					     "assignments.key.new", "swarmbox.new.tmp" };
+	static struct datadir d;
+	char path[SCRATCH_PATH];
+	struct errmsg msg = { { 0 } };
+
+	scratch_make(path);
+	CHECK_INT(datadir_open(&d, path, &msg), 0);
+	for (size_t i = 0; i < sizeof(staying) / sizeof(*staying); i++)
+		CHECK_INT(mkdir(scratch_file(path, staying[i]), 0700), 0);
+	for (size_t i = 0; i < sizeof(going) / sizeof(*going); i++)
+		scratch_write(scratch_file(path, going[i]), "x", 1);
+	CHECK_INT(datadir_wipe(&d, &msg), 0);
+	datadir_close(&d);
+	CHECK_INT(datadir_begin(&d, path, &msg), 0);
+	CHECK_INT(datadir_wipe(&d, &msg), 0);
+	datadir_close(&d);
+	CHECK_INT(datadir_open(&d, path, &msg), 0);
+	CHECK_INT(datadir_wipe(&d, &msg), 0);
+	datadir_close(&d);
+	CHECK_INT(scratch_count(path, "", NULL), 2 + sizeof(staying) / sizeof(*staying));
+	scratch_write(scratch_file(path, "folders.txt"), "x", 1);
+	CHECK_INT(datadir_open(&d, path, &msg), ERR_INVALID);
+	scratch_remove(path);
+}
+
 TEST(a_locked_folder_opens_with_its_unlock_key_alone)
 {
 	static const struct seal_key none;
