@@ -111,7 +111,7 @@ static void tell_restored(struct cli *cli, const struct backup *b, const char *d
 		   "    swarmbox init --force-new-cluster%s%s\n\n",
 		   is_default ? "" : " --data-dir ", is_default ? "" : data_dir);
 	cli_printf(cli, CLI_OUT, "with --advertise-addr if this host's address is no longer %s.\n"
-		   "If others are running, remove the folder again, and run the command that\n"
+		   "If others are running, move the folder away, and run the command that\n"
 		   "'swarmbox swarm join-token manager' prints there.\n", b->node.advertise_addr);
 	cli_printf(cli, CLI_OUT, "\nThe backup has no data of volumes. Tasks with volumes wait "
 		   "until each node has\nreturned or was removed, and then use the newest data: "

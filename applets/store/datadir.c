@@ -106,7 +106,7 @@ static int examine_folder(const struct datadir *d, struct errmsg *msg)
 		return 1;
 	if (l.foreign[0])
 		return errmsg_set(msg, ERR_INVALID, "%s: not a swarmbox data folder (it contains "
-				  "'%s'); empty it, or choose another with --data-dir",
+				  "'%s'); move that away, or choose another folder with --data-dir",
 				  d->folder.path, l.foreign);
 	return 0;
 }
@@ -258,8 +258,7 @@ static int key_file(const struct datadir *d, uint8_t bytes[LOCKED_LEN], size_t *
 	buf_done(&b);
 	if (err == ERR_CORRUPT || err == ERR_NOT_FOUND)
 		return errmsg_set(msg, ERR_CORRUPT, "%s/key: missing or damaged, so nothing here "
-				  "can be read; restore the folder from a copy, or remove it and "
-				  "run 'swarmbox init' to start again", d->folder.path);
+				  "can be read; " DATADIR_REMEDY, d->folder.path);
 	return err;
 }
 
@@ -387,8 +386,7 @@ int datadir_begin(struct datadir *d, const char *path, struct errmsg *msg)
 
 	if (err > 0)
 		err = errmsg_set(msg, ERR_EXISTS, "%s: already contains a node: choose another "
-				 "folder with --data-dir, or remove that node with 'swarmbox leave "
-				 "--force'",
+				 "folder with --data-dir, or stop its daemon and move it away",
 				 path);
 	if (err == 0)
 		err = open_raft(d, msg);

@@ -38,6 +38,10 @@
 #define DATADIR_FOLDERS "folders"
 #define DATADIR_RECOVERY "offsite-recovery"
 
+/* The advice for a damaged data folder. Deleting it would also delete the copies of volumes. */
+#define DATADIR_REMEDY "restore the data folder from a copy; or move it away, and then use " \
+	"'swarmbox join' if another manager is left, else 'restore' or 'offsite recover'"
+
 struct datadir {
 	struct folder folder;		/* read */
 	struct folder raft;		/* read */

@@ -386,8 +386,7 @@ int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *
 			   path);
 	else if (err < 0)
 		err = errmsg_set(msg, ERR_CORRUPT, "%s: damaged, or from another data folder: "
-				 "restore it from a backup, or leave the swarm and join again",
-				 path);
+				 DATADIR_REMEDY, path);
 	buf_wipe(&file);
 	return err;
 }

@@ -3,14 +3,14 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/store/datadir.h"
 
 enum { NAME_SIZE = 32 };
 
 static const struct sealed_kind kind = {
 	.magic = { 'S', 'W', 'B', 'X', 'S', 'N', 'P', '\n' }, .version = SNAPSHOT_VERSION,
 	.purpose = "swarmbox snapshot 1", .length_max = SNAPSHOT_BODY_MAX, .what = "snapshot",
-	.remedy = "; restore the data folder from a copy, or remove it and run 'swarmbox init' to "
-		  "start again",
+	.remedy = "; " DATADIR_REMEDY,
 };
 
 static void write_snapshot_name(char out[NAME_SIZE], uint64_t index)

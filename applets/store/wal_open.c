@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include "applets/store/datadir.h"
 #include "io/entropy.h"
 #include "applets/store/wal.h"
 #include "wal_private.h"
@@ -38,9 +39,7 @@ static int refuse_or_cut(struct recovery *r, uint64_t sequence, uint64_t offset,
 	errmsg_set(&w->cut_why, ERR_CORRUPT, "%.200s/wal-%016llx: offset %llu: %s",
 		   w->folder->path, (unsigned long long)sequence, (unsigned long long)offset, what);
 	if (!r->config->cut_damage)
-		return errmsg_set(r->msg, ERR_CORRUPT, "%s; restore the data folder from a copy, "
-				  "or remove it and run 'swarmbox init' to start again",
-				  w->cut_why.text);
+		return errmsg_set(r->msg, ERR_CORRUPT, "%s; " DATADIR_REMEDY, w->cut_why.text);
 	w->cut_record = w->last + 1;
 	return 0;
 }

@@ -4,6 +4,7 @@
  * the swarm is lost.
  */
 #include "applets/daemon/managing/recover.h"
+#include "applets/store/datadir.h"
 #include "io/entropy.h"
 #include "applets/store/snapshot.h"
 
@@ -136,8 +137,7 @@ static int recover_lost(struct recovery *r, struct errmsg *msg)
 	int err;
 
 	if (!r->config->contacts.count)
-		err = errmsg_set(msg, ERR_CORRUPT, "%s: the log is gone; restore the data folder "
-				 "from a copy, or remove it and run 'swarmbox init' to start again",
+		err = errmsg_set(msg, ERR_CORRUPT, "%s: the log is gone; " DATADIR_REMEDY,
 				 r->folder->path);
 	else
 		err = take_new_raft_id(r, msg);

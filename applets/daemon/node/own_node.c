@@ -60,7 +60,7 @@ int own_node_load(struct own_node *n, struct errmsg *msg)
 		return errmsg_set(msg, ERR_INVALID,
 				  "%s: restored from a backup: run 'swarmbox "
 				  "init --force-new-cluster' to make it the swarm's only manager; "
-				  "if others still run, remove the folder and join them instead",
+				  "if others still run, move the folder away and join them instead",
 				  c->data_dir);
 	if (n->founder && c->node.begin == RAFT_JOIN)
 		c->node.begin = RAFT_FOUND;
@@ -75,8 +75,7 @@ int own_node_load_identity(struct own_node *n, struct errmsg *msg)
 	if (err == ERR_NOT_FOUND)
 		return errmsg_set(msg, ERR_CORRUPT,
 				  "%s/identity: missing, so this node has no "
-				  "certificate: restore the folder from a copy, or leave the swarm "
-				  "with 'swarmbox leave --force' and join again",
+				  "certificate: " DATADIR_REMEDY,
 				  c->data_dir);
 	if (err == 0 && strcmp(c->node.node_id, n->trust->cert.subject.common_name) != 0)
 		return errmsg_set(msg, ERR_CORRUPT, "%s/identity: it belongs to another node",
