@@ -2,47 +2,79 @@
 #include <string.h>
 
 #include "applets/compose/steps/steps.h"
+#include "applets/compose/wishes.h"
 #include "applets/spec/ports.h"
 #include "model/session.h"
 #include "model/settings.h"
 
 enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
 
-/* Adds the network's services. Returns 0 if the command is not about one of them. */
-static int add_network_users(const struct project *p, const char *id, struct list *users)
+/* Returns the service of a `run` that has ended, or NULL. */
+static const struct service *find_ended_one_off(const struct project *p, const struct list *tasks,
+						const char *name)
+{
+	for (uint32_t i = 0; i < p->one_offs.count; i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+
+		if (strcmp(s->spec.name, name) == 0 && wishes_all_rest(s, tasks))
+			return s;
+	}
+	return NULL;
+}
+
+/* Adds the network's services. Returns NULL, or the name of one that this command may not stop. */
+static const char *add_network_users(const struct project *p, const struct list *tasks,
+				     const char *id, struct list *users)
 {
 	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
 		const struct json *spec = json_get(e, "Spec");
 		const struct json *n =
 			json_first(json_get(json_get(spec, "TaskTemplate"), "Networks"));
-		const struct member *m = project_find(p, json_text(p->cli->arena, spec, "Name"));
+		const char *name = json_text(p->cli->arena, spec, "Name");
+		const struct member *m = project_find(p, name);
+		const struct service *ended = find_ended_one_off(p, tasks, name);
 
 		while (n && !slice_is(json_string(json_get(n, "Target")), id))
 			n = json_next(n);
 		if (!n)
 			continue;
+		if (ended) {
+			project_add_service(p, users, ended);
+			continue;
+		}
 		if (!m || !m->is_chosen || !m->stored)
-			return 0;
+			return name;
 		/* Until this deploy, only the tasks of a stack tell where its data is. */
 		if (!labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL) &&
 		    settings_of_service(m->spec).origin)
-			return 0;
+			return name;
 		project_add_service(p, users, m->stored);
 	}
-	return 1;
+	return NULL;
 }
 
 static int remove_changed_network(struct project *p, const struct network_spec *want,
 				  const struct json *have)
 {
 	const char *id = json_text(p->cli->arena, have, "Id");
-	struct list users = { NULL, 0 };
+	struct list users = { NULL, 0 }, tasks;
 	struct errmsg msg = { "" };
 
 	/* The manager may store a setting in another form than the file has. */
 	if (slice_is(json_string(json_get(json_get(have, "Labels"), PROJECT_HASH_LABEL)),
-		     labels_get(&want->labels, PROJECT_HASH_LABEL)) ||
-	    !add_network_users(p, id, &users))
+		     labels_get(&want->labels, PROJECT_HASH_LABEL)))
+		return 0;
+	/* --remove-orphans may have just removed some users. */
+	if (project_read_swarm(p, &msg) < 0 || project_tasks(p, p->cli->arena, 0, &tasks, &msg) < 0)
+		return cli_failed(p->cli, &msg);
+	const char *other = add_network_users(p, &tasks, id, &users);
+
+	if (other && !want->attachable && json_is_true(json_get(have, "Attachable")))
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: network %s stays attachable, because %s uses it: run 'up' for "
+			   "all of its services, or remove that one\n",
+			   want->name, other);
+	if (other)
 		return 0;
 	cli_printf(p->cli, CLI_ERR,
 		   "Network %s has new settings: replacing it and its containers\n", want->name);
