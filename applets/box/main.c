@@ -13,6 +13,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
+#include "applets/compose/compose.h"
 #include "io/output.h"
 #include "model/version.h"
 
@@ -350,16 +351,19 @@ static int follow_docker(const struct box_options *o, char **words)
 {
 	const char *host = o->host ? o->host : getenv("DOCKER_HOST");
 	const char *certificates = getenv("DOCKER_CERT_PATH"), *context = getenv("DOCKER_CONTEXT");
+	bool has_own_host = slice_of(getenv("SWARMBOX_HOST")).len > 0;
 
 	if (o->context)
 		return words[0] ? follow_context(o, words) : 0;
+	/* `machine env` leaves both of our variables empty. */
 	if (certificates && slice_of(getenv("DOCKER_TLS_VERIFY")).len)
-		setenv("SWARMBOX_CERT_PATH", certificates, 0);
+		setenv("SWARMBOX_CERT_PATH", certificates,
+		       !has_own_host && !slice_of(getenv("SWARMBOX_CERT_PATH")).len);
 	if (!words[0] || is_for_this_host(words))
 		return 0;
 	if (slice_of(host).len)
-		setenv("SWARMBOX_HOST", host, o->host != NULL);
-	else if (slice_of(context).len && !slice_of(getenv("SWARMBOX_HOST")).len)
+		setenv("SWARMBOX_HOST", host, o->host || !has_own_host);
+	else if (slice_of(context).len && !has_own_host)
 		return terminal_context_use(context, true);
 	return follow_tls(o);
 }
@@ -377,6 +381,7 @@ static int run_as_compose(const struct applet *applet, int argc, char **argv)
 {
 	static char name[] = "compose";
 	struct box_options o = { NULL };
+	const char *overriding;
 	int at, status;
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
@@ -384,8 +389,9 @@ static int run_as_compose(const struct applet *applet, int argc, char **argv)
 	at = read_box_options(argc, argv, true, &o);
 	if (at == argc || strcmp(argv[at], name) != 0)
 		argv[--at] = name;
+	overriding = o.host || o.context ? NULL : getenv("SWARMBOX_HOST");
 	status = follow_docker(&o, argv + at);
-	return status ? status : run_applet(applet, argc - at, argv + at);
+	return status ? status : compose_main_over(overriding, argc - at, argv + at);
 }
 
 /* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". */

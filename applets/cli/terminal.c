@@ -282,12 +282,11 @@ static int print_and_free(struct buf *text)
 	return 0;
 }
 
-/* Prepares the connections. A TCP address gets TLS if $SWARMBOX_CERT_PATH names a folder like
- * docker's $DOCKER_CERT_PATH. */
-static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
+/* Prepares the connections. A TCP address gets TLS if there is a folder like docker's
+ * $DOCKER_CERT_PATH; it may be NULL. */
+static int prepare_clients(struct cli *cli, struct world *w, const char *folder, struct errmsg *msg)
 {
 	static const char *const names[] = { "ca", "cert", "key" };
-	const char *folder = getenv("SWARMBOX_CERT_PATH");
 	struct arena *a = cli->arena;
 	struct http_address to;
 	struct slice pem[3];
@@ -315,6 +314,21 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 	w->web = (struct api_client_web){ .name = arena_str(a, to.host), .port = to.port,
 					  .trust = &w->trust, .cert = pem[1], .key = pem[2] };
 	api_client_init_web(&w->client, cli->host, &w->web);
+	return err;
+}
+
+int cli_exchange_at(const struct cli *cli, const struct cli_endpoint *to,
+		    const struct cli_request *r, struct cli_answer *answer, struct errmsg *msg)
+{
+	struct world world = { .busy = 0 };
+	struct cli other = { .command = cli->command, .arena = cli->arena, .host = to->host,
+			     .world = &world };
+	int err = prepare_clients(&other, &world, to->certificates, msg);
+
+	if (err == 0)	/* not other.exchange: a deploy token is only for its own address */
+		err = exchange_request(&other, r, cli->arena, answer, msg);
+	api_client_done(&world.client);
+	terminal_ssh_close(&world.ssh);
 	return err;
 }
 
@@ -348,7 +362,7 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 	cli->host = words.host ? words.host : getenv("SWARMBOX_HOST");
 	if (!cli->host || !*cli->host)
 		cli->host = CLI_HOST_DEFAULT;
-	if (prepare_clients(cli, &world, &msg) < 0)
+	if (prepare_clients(cli, &world, getenv("SWARMBOX_CERT_PATH"), &msg) < 0)
 		return cli_failed(cli, &msg);
 	world.other = world.client;
 	cli->world = &world;

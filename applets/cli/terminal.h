@@ -5,6 +5,17 @@
 
 #define CLI_HOST_DEFAULT "unix:///run/swarmbox/docker.sock"
 
+struct cli_request;
+struct cli_answer;
+
+struct cli_endpoint {
+	const char *host;
+	const char *certificates;	/* a folder as in $SWARMBOX_CERT_PATH; "": no TLS */
+};
+
+/* As cli->exchange, but with another address than the command's, and in the command's arena. */
+int cli_exchange_at(const struct cli *cli, const struct cli_endpoint *to,
+		    const struct cli_request *r, struct cli_answer *answer, struct errmsg *msg);
 /* Names the applets among which cli_main looks for an unknown command; borrows the table. */
 void cli_suggest_from(const struct applet *table);
 /*

@@ -24,7 +24,7 @@ enum { LOOK_AGAIN_MS = 10, HOST_MAX = 512 };
 #define SCHEME "ssh://"
 #define UNIX_SCHEME "unix://"
 
-static struct terminal_ssh *last_opened;
+static struct terminal_ssh *first_open;	/* the command's own: another is open only briefly */
 
 int terminal_ssh_wants(const char *host)
 {
@@ -134,14 +134,15 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	*address = t->address;
 	t->host = host;
-	last_opened = is_open ? t : NULL;
+	if (is_open && !first_open)
+		first_open = t;
 	return is_open ? 0 : errmsg_set(msg, ERR_IO, "%s: %s", host, why.text);
 }
 
 void terminal_ssh_renew(void)
 {
 	static struct terminal_ssh own;
-	const struct terminal_ssh *old = last_opened;
+	const struct terminal_ssh *old = first_open;
 	struct errmsg ignored = { "" };
 	const char *address;
 
@@ -151,7 +152,8 @@ void terminal_ssh_renew(void)
 
 void terminal_ssh_close(struct terminal_ssh *t)
 {
-	last_opened = NULL;
+	if (first_open == t)
+		first_open = NULL;
 	if (t->pid > 0) {
 		kill(t->pid, SIGTERM);
 		waitpid(t->pid, NULL, 0);

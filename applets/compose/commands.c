@@ -1,5 +1,6 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
 #include "applets/compose/containers/containers.h"
+#include "applets/compose/removal/removal.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/stack/history.h"
 
@@ -389,7 +390,8 @@ static int roll_project_back(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct project p;
 
-	if (project_load(cli, PROJECT_NAME, &(struct strings){ 0 }, &p, &msg) < 0)
+	if (removal_check(cli, &msg) < 0 ||
+	    project_load(cli, PROJECT_NAME, &(struct strings){ 0 }, &p, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (p.is_dry)
 		project_tell(&p, "Project", p.name, "Unchanged");

@@ -1,4 +1,4 @@
-/* compose.h - `swarmbox compose`: a Compose project as a stack. Pure, except for compose_main.
+/* compose.h - `swarmbox compose`: a Compose project as a stack. Pure, except for compose_main*.
  *
  *	commands.c	the tables of commands and options
  *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
@@ -7,6 +7,7 @@
  *	binds.c		keeps services with their folders
  *	adopt.c		keeps volumes without a name
  *	steps/		sends files; takes over from Docker's Compose; replaces networks
+ *	removal/	checks the host before `docker-compose` removes anything
  *	wishes.c	stops and starts services in their order
  *	attach.c	`up` in the foreground
  *	containers/	the commands that work on containers
@@ -49,6 +50,12 @@ extern const struct compose_extract extract_to_disk; /* of the edge */
 struct compose_edge {
 	struct compose_globals globals;
 	int is_stand_in; /* the program runs under the name docker-compose */
+	/* The user's $SWARMBOX_HOST, if it has overridden docker's variables; else NULL or "". */
+	const char *overriding;
+	/* Sends a request to where one of docker's contexts leads; "default" is $DOCKER_HOST.
+	 * Returns that address, "" for an unknown context. Without an answer, the status stays. */
+	const char *(*ask_context)(struct cli *cli, const char *name, const struct cli_request *r,
+				   struct cli_answer *answer);
 	/* Fills in kind, link, mode, owner, size and time. A socket is a TAR_FIFO. follows: a link
 	 * stands for its target. 0, ERR_NOT_FOUND, ERR_DENIED or ERR_IO. */
 	int (*look)(struct arena *a, const char *path, int follows, struct tar_entry *out,
@@ -83,4 +90,6 @@ extern const struct command compose_commands[];
 extern const struct command compose_front;
 
 int compose_main(int argc, char **argv);
+/* The same under docker's name. overriding: see struct compose_edge. */
+int compose_main_over(const char *overriding, int argc, char **argv);
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/cli/applet.h"
+#include "applets/compose/removal/removal.h"
 #include "applets/compose/wishes.h"
 #include "applets/volume/volume.h"
 #include "base/ascii.h"
@@ -346,7 +347,7 @@ int down_run(struct cli *cli)
 	struct list named;
 	struct project p;
 
-	if (project_open(cli, &keys, &p, &named, &msg) < 0)
+	if (removal_check(cli, &msg) < 0 || project_open(cli, &keys, &p, &named, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!p.service_count && !p.one_offs.count && o->volumes <= 0 && !o->images.given)
 		cli_printf(cli, CLI_ERR, "warning: the swarm has no service of the project %s\n",

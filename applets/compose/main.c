@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "applets/cli/terminal.h"
+#include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
 #include "applets/compose/compose.h"
 #include "io/file.h"
@@ -332,7 +333,26 @@ static int parse_front_options(const struct applet *applet, struct arena *a, int
 	return option_parse(&compose_front, a, argc, argv, words, msg);
 }
 
+static const char *ask_docker_context(struct cli *cli, const char *name,
+				      const struct cli_request *r, struct cli_answer *answer)
+{
+	struct errmsg ignored = { "" };
+	struct cli_endpoint to;
+
+	if (terminal_context_find(cli->arena, name, &to, &ignored) < 0)
+		return "";
+	if (!*to.host)
+		to.host = CLI_HOST_DEFAULT;
+	(void)cli_exchange_at(cli, &to, r, answer, &ignored); /* the status tells */
+	return to.host;
+}
+
 int compose_main(int argc, char **argv)
+{
+	return compose_main_over(NULL, argc, argv);
+}
+
+int compose_main_over(const char *overriding, int argc, char **argv)
 {
 	static const struct applet applet = {
 		.name = "compose",
@@ -341,6 +361,7 @@ int compose_main(int argc, char **argv)
 	};
 	struct compose_edge edge = {
 		.is_stand_in = strstr(program_invocation_short_name, "docker-compose") != NULL,
+		.ask_context = ask_docker_context,
 		.look = look_at_path,
 		.list = list_folder_names,
 		.make_folder = make_bind_folder,
@@ -381,6 +402,8 @@ int compose_main(int argc, char **argv)
 	} else {
 		if (words.host)
 			setenv("SWARMBOX_HOST", words.host, 1);
+		else
+			edge.overriding = overriding;
 		edge.globals = *(const struct compose_globals *)words.values;
 		/* The arguments are the end of argv. */
 		status = cli_main_edge(&applet, &edge, words.arg_count + 1,

@@ -72,6 +72,8 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 int project_is_set(const struct project *p, const char *name);
 /* Returns 1 if the flag --remove-orphans says so, or without it the variable. */
 int project_removes_orphans(const struct project *p, int flag);
+/* Returns 1 if a chosen member has fewer replicas than its service. */
+int project_scales_down(const struct project *p);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
 /* Chooses the members with these keys, or all without keys. */

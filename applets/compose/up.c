@@ -4,6 +4,7 @@
 
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
+#include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/up.h"
 #include "applets/stack/changes.h"
@@ -512,6 +513,9 @@ int up_deploy(struct up *u)
 	struct stack stack;
 	struct plan plan = { 0 };
 
+	if ((how.prunes || u->o.renews_volumes > 0 || project_scales_down(p)) &&
+	    removal_check(p->cli, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
 	if (prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	stack = project_chosen_stack(p);

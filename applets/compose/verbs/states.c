@@ -2,6 +2,7 @@
  * services, so they need no files. */
 #include <string.h>
 
+#include "applets/compose/removal/removal.h"
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
 #include "model/doing.h"
@@ -152,7 +153,8 @@ int states_wait(struct cli *cli)
 	struct arena a;
 	int status, err;
 
-	if (project_open(cli, &keys, &p, &services, &msg) < 0)
+	if ((o->downs > 0 && removal_check(cli, &msg) < 0) ||
+	    project_open(cli, &keys, &p, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (!services.count)
 		return cli_fail(cli, "no containers for project \"%s\": use 'up -d'", p.name);
@@ -184,7 +186,7 @@ int states_remove(struct cli *cli)
 	struct project p;
 	struct wishes stop = { .project = &p, .kind = WISH_STOP };
 
-	if (project_open(cli, &keys, &p, &services, &msg) < 0 ||
+	if (removal_check(cli, &msg) < 0 || project_open(cli, &keys, &p, &services, &msg) < 0 ||
 	    (o->stops > 0 && o->force <= 0 &&
 	     wish_for_services(&stop, &services, &stopped, &msg) < 0) ||
 	    project_tasks(&p, cli->arena, 0, &tasks, &msg) < 0)
