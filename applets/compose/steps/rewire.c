@@ -22,7 +22,7 @@ static const struct service *find_ended_one_off(const struct project *p, const s
 	return NULL;
 }
 
-/* Adds the network's services. Returns NULL, or the name of one that this command may not stop. */
+/* Adds the network's services. Returns NULL, or a service that this command may not stop. */
 static const char *add_network_users(const struct project *p, const struct list *tasks,
 				     const char *id, struct list *users)
 {
