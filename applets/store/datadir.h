@@ -40,7 +40,8 @@
 
 /* The advice for a damaged data folder. Deleting it would also delete the copies of volumes. */
 #define DATADIR_REMEDY "restore the data folder from a copy; or move it away, and then use " \
-	"'swarmbox join' if another manager is left, else 'restore' or 'offsite recover'"
+	"'swarmbox join' if another manager is left, else your backup, or 'swarmbox init' for an " \
+	"empty swarm"
 
 struct datadir {
 	struct folder folder;		/* read */

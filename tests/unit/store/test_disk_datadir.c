@@ -127,6 +127,7 @@ TEST(marker_and_key_are_checked)
 	scratch_write(scratch_file(path, "swarmbox.json"), "{\"DataFormat\":1}\n", 17);
 	CHECK_INT(datadir_open(&d, path, &msg), ERR_CORRUPT);
 	CHECK(strstr(msg.text, "key") && strstr(msg.text, "swarmbox init"));
+	CHECK(strstr(msg.text, "move it away") && strstr(msg.text, "swarmbox join"));
 	scratch_remove(path);
 }
 
