@@ -3,6 +3,7 @@
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 
@@ -63,6 +64,20 @@ static int is_task_listed(struct call *c, const struct task *t, const struct fil
 		autonomous_awaited(c->turn, t));
 }
 
+static struct task_status show_task_status(const struct call *c, const struct task *t)
+{
+	const struct pass look = { .state = c->turn->state, .arena = c->turn->arena,
+				   .wall_ns = c->turn->wall_ns };
+	struct task_status status = volume_use_status(look.arena, look.state, t);
+	const char *wait = predecessors_explain(&look, t);
+
+	if (wait) {
+		status.err = wait;
+		status.causes = CAUSE_WRITER_AWAITED;
+	}
+	return status;
+}
+
 static void write_task(struct call *c, struct body *b, const void *object, const struct filters *f)
 {
 	struct task t = *(const struct task *)object;
@@ -74,7 +89,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	if (t.job_iteration && t.slot && filters_have(f, "_up-to-date"))
 		t.slot--;
 	t.desired_state = task_shown_desire(&t);
-	t.status = volume_use_status(c->turn->arena, c->turn->state, object);
+	t.status = show_task_status(c, object);
 	t.copy = bound_copy(c->turn->arena, c->turn->state, object);
 	const struct node *absent = autonomous_awaited(c->turn, object);
 	const char *more = !absent ? NULL :
@@ -109,7 +124,7 @@ enum api_outcome task_inspect(struct call *c)
 		return API_REPLIED;
 	shown = *t;
 	shown.desired_state = task_shown_desire(t);
-	shown.status = volume_use_status(c->turn->arena, c->turn->state, t);
+	shown.status = show_task_status(c, t);
 	shown.copy = bound_copy(c->turn->arena, c->turn->state, t);
 	body_begin(&b);
 	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });

@@ -5,6 +5,7 @@
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/shortfalls.h"
 #include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/pass/predecessors.h"
 #include "model/doing.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
@@ -102,14 +103,15 @@ static void note_task_error(struct evidence *e, const struct task *t)
 	/* What keeps a task from starting now outweighs the ends of others. */
 	const int64_t rank_ns =
 		task_is_active(t) && !t->running_at ? INT64_MAX - 1 : t->meta.updated_at;
+	const char *err = t->status.err ? t->status.err : predecessors_explain(&e->look, t);
 
 	if (activity == ACTIVITY_HELD && e->error_ns < INT64_MAX) {
 		e->error = start_order_again(&e->look, e->service);
 		if (!e->error)
 			e->error = "a container waits for the services that it depends on";
 		e->error_ns = INT64_MAX;
-	} else if (slice_of(t->status.err).len && rank_ns >= e->error_ns) {
-		e->error = t->status.err;
+	} else if (slice_of(err).len && rank_ns >= e->error_ns) {
+		e->error = err;
 		e->error_ns = rank_ns;
 	} else if (!e->error && activity == ACTIVITY_STOPPED && !in_place_is_stopped(t) &&
 		   !in_place_is_pending(t)) {

@@ -10,13 +10,10 @@
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
+#include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
-#include "model/stop_time.h"
 #include <assert.h>
-
-/* On one node, a late predecessor may still have its successor's ports and names. */
-enum { SAME_NODE_WAIT_MIN_MS = 60000 };
 
 /* Returns 1 if one of the tasks may be a restart of the other. */
 static int is_same_attempt(const struct task *a, const struct task *b)
@@ -163,55 +160,15 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 	slot->move_to = NULL;
 }
 
-static uint64_t time_to_stop_ms(const struct service_pass *sc, const struct task_spec *spec)
-{
-	return stop_time_whole_ms(sc->turn->arena, spec, stop_time_grace_ns(spec));
-}
-
-/* Returns how long t waits for the slot's older tasks that should have stopped but still run; 0 if
- * there are none. For a volume, its node waits without a limit (worker/tasks/one_writer.h). */
-static int64_t wait_for_predecessors_ns(const struct service_pass *sc, const struct slot *slot,
-					const struct task *t)
-{
-	uint64_t longest_ms = 0;
-
-	for (uint32_t i = 0; i < slot->count; i++) {
-		const struct task *other = slot->tasks[i];
-
-		if (task_is_active(other) || task_has_ended(sc->turn, other))
-			continue;
-		uint64_t ms = time_to_stop_ms(sc, &other->spec);
-
-		for (uint32_t k = 1; sc->group && k < sc->group->group.count; k++) {
-			const struct group_member *m = &sc->group->group.members[k];
-
-			if (m->needs & 1)	/* its guests stop before it */
-				ms += time_to_stop_ms(sc, &m->service->spec.task_template);
-		}
-		if (ms < SAME_NODE_WAIT_MIN_MS && slice_is(slice_of(t->node_id), other->node_id))
-			ms = SAME_NODE_WAIT_MIN_MS;
-		longest_ms = ms > longest_ms ? ms : longest_ms;
-	}
-	return (int64_t)longest_ms * MS_NS;
-}
-
-/* A lost node may return with the older task still running, and the successor may be placed there.
- * So this decides only when the successor has a node, and gives the older task its time to stop
- * from then on. */
 static void promote_successor(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	int64_t now = sc->turn->wall_ns, placed_at = t->meta.updated_at;
-	int64_t wait_ns = wait_for_predecessors_ns(sc, slot, t);
-	int64_t at_last = time_after(placed_at > t->start_after ? placed_at : t->start_after,
-				     wait_ns);
+	int64_t now = sc->turn->wall_ns;
 
 	if (t->status.state < TASK_ASSIGNED)
 		return;
 	if (now < t->start_after)
 		service_pass_wake(sc, t->start_after);
-	else if (wait_ns && now < at_last)
-		service_pass_wake(sc, at_last);
-	else if (service_pass_room(sc, 1))
+	else if (now >= predecessors_await(sc, slot, t) && service_pass_room(sc, 1))
 		slot_desire(sc, slot, t, sc->run_state);
 }
 

@@ -20,6 +20,7 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "model/interface.h"
+#include "model/stop_time.h"
 
 enum { CRASH_LOOP_RESTARTS = 3 };	/* fail an update even after its monitor period */
 
@@ -217,6 +218,22 @@ static void count_done(struct update *u, const struct slot *slot, const struct t
 	}
 }
 
+/* A predecessor may use up its grace period: the deadline is for what follows. */
+static void note_stops(struct update *u, const struct slot *slot, const struct task *first)
+{
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->meta.created_at >= first->meta.created_at || task_is_active(t))
+			continue;
+		if (t->status.state == TASK_SHUTDOWN)
+			note_update_moved(u, t->meta.updated_at);
+		else if (!task_has_ended(u->scene->turn, t))
+			note_update_moved(u, time_after(first->meta.created_at,
+							stop_time_grace_ns(&t->spec)));
+	}
+}
+
 static void count_slot(struct update *u, const struct slot *slot)
 {
 	const struct task *first = first_of_update(u, slot);
@@ -227,6 +244,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 					"failure or early termination of task %s", first->meta.id);
 	if (first)
 		note_update_moved(u, first->meta.created_at);
+	if (first && !first->running_at)
+		note_stops(u, slot, first);
 	if (first && (first->running_at || task_is_dead(first)))
 		note_update_moved(u, time_after(first->running_at ? first->running_at :
 						first->status.timestamp, u->config.delay));

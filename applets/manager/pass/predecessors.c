@@ -1,0 +1,127 @@
+/* Implements predecessors.h.
+ *
+ * Easy to get wrong: a lost node may return with the older task still running, and the successor
+ * may be placed there. So the time counts from when the successor has a node. */
+#include "applets/manager/pass/predecessors.h"
+#include "applets/manager/state/group.h"
+#include "docker/writable.h"
+#include "model/stop_time.h"
+
+/* On one node, a late predecessor may still have its successor's ports and names. */
+#define SAME_NODE_MIN_NS (60 * SECOND_NS)
+#define USUAL_STOP_NS	 (STOP_GRACE_DEFAULT + STOP_TIME_DRAIN_MS * MS_NS)
+#define REMOVED_POLL_NS	 (200 * MS_NS) /* the end of another service's task starts no pass */
+
+static int64_t time_to_stop_ns(struct arena *a, const struct task_spec *spec)
+{
+	return (int64_t)stop_time_whole_ms(a, spec, stop_time_grace_ns(spec)) * MS_NS;
+}
+
+static int is_yet_to_end(const struct pass *turn, const struct task *t)
+{
+	return !task_is_active(t) && !task_has_ended(turn, t);
+}
+
+const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s)
+{
+	static const struct template_node any = { "", "", "", "" };
+	const struct task *slowest = NULL;
+
+	if (!s->spec.mode.replicated || group_replicas(s) != 1 ||
+	    settings_of_container(s->spec.task_template.container_spec).is_one_off)
+		return NULL;
+	const struct strings wanted = writable_of_service(turn->arena, &s->spec);
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;
+	     e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (!t->spec.container_spec || !t->spec.container_spec->mounts.count ||
+		    task_is_dead(t))
+			continue;
+		const struct service *own = state_service(turn->state, t->service_id);
+
+		if ((own && (own != s || t->desired_state != TASK_REMOVE)) ||
+		    task_has_ended(turn, t))
+			continue;
+		const struct strings held = writable_of_task(turn->arena, t, &any);
+
+		if (writable_find_common(&wanted, &held) &&
+		    (!slowest || stop_time_grace_ns(&t->spec) > stop_time_grace_ns(&slowest->spec)))
+			slowest = t;
+	}
+	return slowest;
+}
+
+static int64_t time_for_older_task_ns(const struct service_pass *sc, const struct task *t,
+				      const struct task *older)
+{
+	struct arena *a = sc->turn->arena;
+	const struct group group = group_find(a, sc->turn->state, sc->service);
+	int64_t ns = time_to_stop_ns(a, &older->spec);
+
+	for (uint32_t i = 1; i < group.count; i++) {
+		if (group.members[i].needs & 1) /* its guests stop before it */
+			ns += time_to_stop_ns(a, &group.members[i].service->spec.task_template);
+	}
+	if (ns < SAME_NODE_MIN_NS && slice_is(slice_of(t->node_id), older->node_id))
+		return SAME_NODE_MIN_NS;
+	return ns;
+}
+
+static int64_t waiting_since(const struct task *t)
+{
+	return t->meta.updated_at > t->start_after ? t->meta.updated_at : t->start_after;
+}
+
+static int has_slot_begun(const struct slot *slot)
+{
+	for (uint32_t i = 0; i < slot->count; i++) {
+		if (slot->tasks[i]->running_at || task_ended_by_itself(slot->tasks[i]))
+			return 1;
+	}
+	return 0;
+}
+
+int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t)
+{
+	const struct task *removed =
+		has_slot_begun(slot) ? NULL : predecessors_find_removed(sc->turn, sc->service);
+	int64_t longest_ns = removed ? time_to_stop_ns(sc->turn->arena, &removed->spec) : 0;
+
+	for (uint32_t i = 0; i < slot->count; i++) {
+		if (!is_yet_to_end(sc->turn, slot->tasks[i]))
+			continue;
+		const int64_t ns = time_for_older_task_ns(sc, t, slot->tasks[i]);
+
+		longest_ns = ns > longest_ns ? ns : longest_ns;
+	}
+	const int64_t end_ns = longest_ns ? time_after(waiting_since(t), longest_ns) : 0;
+
+	if (sc->turn->wall_ns < end_ns)
+		service_pass_wake(sc, removed ? sc->turn->wall_ns + REMOVED_POLL_NS : end_ns);
+	return end_ns;
+}
+
+const char *predecessors_explain(const struct pass *turn, const struct task *t)
+{
+	struct state_tasks it;
+
+	if (t->desired_state != TASK_READY || t->status.state != TASK_READY || t->status.err ||
+	    turn->wall_ns - waiting_since(t) < USUAL_STOP_NS)
+		return NULL;
+	const struct service *s = state_service(turn->state, t->service_id);
+	const struct task *older = state_service_tasks(turn->state, t->service_id, &it);
+
+	while (older && !(older->slot == t->slot && is_yet_to_end(turn, older) &&
+			  (t->slot || slice_is(slice_of(t->node_id), older->node_id))))
+		older = state_tasks_next(&it);
+	if (!older && s)
+		older = predecessors_find_removed(turn, s);
+	if (!older)
+		return NULL;
+	const char *host = state_node(turn->state, older->node_id)->description.hostname;
+
+	return arena_printf(turn->arena, "container %s on %s has yet to stop",
+			    task_name(turn->arena, older), host ? host : older->node_id);
+}

@@ -1,0 +1,20 @@
+/* predecessors.h - the ending tasks that a stop-first task waits for, on any node. Pure.
+ *
+ * These are the older tasks of its slot. A single replica also succeeds the removed tasks that
+ * write where it does, as after a rename: on NFS, its own node would not see them.
+ *
+ * This wait ends with the predecessor's time to stop (model/stop_time.h), so that one hanging
+ * container does not keep a service down. The wait without a limit is the node's own
+ * (worker/tasks/one_writer.h). */
+#ifndef SB_APPLETS_MANAGER_PASS_PREDECESSORS_H
+#define SB_APPLETS_MANAGER_PASS_PREDECESSORS_H
+#include "applets/manager/pass/service_pass.h"
+
+/* Returns the removed task that a single replica must wait for longest, or NULL. */
+const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s);
+/* Returns until when the slot's task t waits at most, which may be past; 0 if it has no
+ * predecessor. Makes the pass check the service again in time. */
+int64_t predecessors_await(struct service_pass *sc, const struct slot *slot, const struct task *t);
+/* Returns a status text for a task that has waited longer than a usual stop takes; else NULL. */
+const char *predecessors_explain(const struct pass *turn, const struct task *t);
+#endif
