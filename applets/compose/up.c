@@ -519,8 +519,8 @@ int up_deploy(struct up *u)
 	if (prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	stack = project_chosen_stack(p);
-	if ((!how.prunes &&
-	     renames_check(p->cli, &stack, &p->state, "--remove-orphans", &u->msg) < 0) ||
+	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",
+			  &u->msg) < 0 ||
 	    stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how.prunes) != 0 ||

@@ -1,87 +1,161 @@
 /* Implements renames.h.
  *
- * Easy to get wrong: after a rename back, the service exists already, but is stopped. */
+ * Easy to get wrong: after a rename back, the service exists already, but is stopped. And a
+ * stopped container with `restart: always` returns at the next boot. */
 #include "applets/stack/renames.h"
+#include <string.h>
 #include "applets/cli/progress.h"
 #include "docker/writable.h"
 #include "model/doing.h"
 
-struct rename_check {
+enum writing { WRITES_NOT, WRITES_AFTER_BOOT, WRITES_NOW };
+
+/* A stored service whose containers may outlast the deploy on a place that they should give up. */
+struct former_writer {
 	struct cli *cli;
-	const char *flag;
-	struct errmsg *msg;
+	struct service_spec spec;
+	struct strings kept; /* the places that the files still give it */
+	const char *remedy;
 };
 
-/* Returns 1 if a task of the service runs or is about to, and may write to that place; else 0, or
- * an error. */
-static int has_writing_task(const struct rename_check *c, const char *service, const char *place)
+static enum writing rate_writing(const struct task *t)
 {
-	struct arena *a = c->cli->arena;
-	const struct json *tasks = NULL;
-	int err = cli_get(c->cli, a, progress_tasks_path(c->cli, service, 0), &tasks, c->msg);
+	const struct task_run *run = t->status.run;
 
+	if (!task_is_active(t) || task_has_succeeded(t))
+		return WRITES_NOT;
+	if (doing_is_up(t) || !in_place_is_at_rest(t))
+		return WRITES_NOW;
+	return run && run->activity == ACTIVITY_STOPPED && run->started_at && !run->stays_stopped &&
+			       doing_returns_with_engine(&t->spec, run) ?
+		       WRITES_AFTER_BOOT :
+		       WRITES_NOT;
+}
+
+/* Finds out whether the service's tasks write to that place. A missing service has none. */
+static int ask_for_writing(struct cli *cli, const char *service, const char *place,
+			   enum writing *out, struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	const struct json *tasks = NULL;
+	int err = cli_get(cli, a, progress_tasks_path(cli, service, 0), &tasks, msg);
+
+	*out = WRITES_NOT;
 	if (err < 0)
 		return err == ERR_NOT_FOUND ? 0 : err;
 	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
 		struct task t;
 
-		err = model_decode(a, &task_table, MODEL_API, e, &t, c->msg);
+		err = model_decode(a, &task_table, MODEL_API, e, &t, msg);
 		if (err < 0)
 			return err;
 		const struct strings places = writable_of_service(
 			a, &(struct service_spec){ .name = service, .task_template = t.spec });
 
-		if (task_is_active(&t) && !task_has_succeeded(&t) &&
-		    (doing_is_up(&t) || !in_place_is_at_rest(&t)) &&
-		    writable_find_common(&places, &(struct strings){ &place, 1 }))
-			return 1;
+		if (writable_has(&places, place) && rate_writing(&t) > *out)
+			*out = rate_writing(&t);
 	}
 	return 0;
 }
 
-static int check_beside_orphan(const struct rename_check *c, const struct service_spec *want,
-			       const struct service_spec *orphan)
+/* Returns 1 if Compose has named the image after the service, which builds it. */
+static int has_image_of_its_name(struct arena *a, const struct service_spec *s)
 {
-	struct arena *a = c->cli->arena;
-	const char *place = writable_find_shared(a, want, orphan);
-	int writes = place ? has_writing_task(c, orphan->name, place) : 0;
+	const char *key = labels_get(&s->labels, STACK_SERVICE_LABEL);
 
-	if (writes <= 0)
-		return writes;
-	writes = has_writing_task(c, want->name, place);
-	if (writes != 0)
-		return writes < 0 ? writes : 0; /* they run side by side already */
-	if (writable_is_same_program(a, want, orphan))
-		return errmsg_set(
-			c->msg, ERR_IN_USE,
-			"service %s seems to be %s under a new name, and both would "
-			"write to %.200s: add %s to replace it, or keep both in the files",
-			want->name, orphan->name, writable_describe(a, place), c->flag);
-	cli_printf(c->cli, CLI_ERR,
-		   "warning: service %s writes to %s beside %s, which the files no longer have: "
-		   "%s removes it\n",
-		   want->name, writable_describe(a, place), orphan->name, c->flag);
+	return key &&
+	       slice_is_nocase(slice_of(labels_get(&s->labels, STACK_IMAGE_LABEL)),
+			       arena_printf(a, "%s-%s", labels_get(&s->labels, STACK_LABEL), key));
+}
+
+/* A rename gives a built image another name, and another id if the context has the compose file. */
+static int is_renamed(struct arena *a, const struct service_spec *want,
+		      const struct service_spec *former)
+{
+	const struct container_spec *x = want->task_template.container_spec;
+	const struct container_spec *y = former->task_template.container_spec;
+
+	return writable_is_same_program(a, want, former) ||
+	       (has_image_of_its_name(a, want) && has_image_of_its_name(a, former) &&
+		strings_equal(&x->command, &y->command) && strings_equal(&x->args, &y->args));
+}
+
+static int check_next_writer(const struct former_writer *f, const struct service_spec *want,
+			     struct errmsg *msg)
+{
+	struct arena *a = f->cli->arena;
+	const struct strings held = writable_of_service(a, &f->spec);
+	const struct strings wanted = writable_of_service(a, want);
+
+	for (uint32_t i = 0; i < held.count; i++) {
+		const char *place = held.items[i];
+		enum writing former, next;
+
+		if (!writable_has(&wanted, place) || writable_has(&f->kept, place))
+			continue;
+		if (ask_for_writing(f->cli, f->spec.name, place, &former, msg) < 0 ||
+		    ask_for_writing(f->cli, want->name, place, &next, msg) < 0)
+			return ERR_IO;
+		if (former == WRITES_NOT || next == WRITES_NOW)
+			continue;
+		if (is_renamed(a, want, &f->spec))
+			return errmsg_set(msg, ERR_IN_USE,
+					  "service %s seems to be %s under a new name, and both "
+					  "would write to %.200s%s: %s",
+					  want->name, f->spec.name, writable_describe(a, place),
+					  former == WRITES_NOW ? "" : " after a reboot", f->remedy);
+		cli_printf(f->cli, CLI_ERR,
+			   "warning: service %s may write to %s beside %s; to avoid that, %s\n",
+			   want->name, writable_describe(a, place), f->spec.name, f->remedy);
+	}
 	return 0;
+}
+
+/* Returns the files' version of a service, if the deploy may not end its old container at once and
+ * for good; else NULL. */
+static const struct service_spec *find_late_update(const struct stack *stack, const char *name)
+{
+	for (uint32_t i = 0; i < stack->services.count; i++) {
+		const struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
+		const struct update_config *u = s->update_config;
+
+		if (strcmp(s->name, name) == 0 &&
+		    (LIST_AT(&stack->after, struct strings, i)->count ||
+		     (u &&
+		      (u->order == ORDER_START_FIRST || u->failure_action == FAILURE_ROLLBACK))))
+			return s;
+	}
+	return NULL;
 }
 
 int renames_check(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 		  const char *flag, struct errmsg *msg)
 {
-	const struct rename_check c = { cli, flag, msg };
 	const struct service_spec *wanted = stack->services.items;
+	struct arena *a = cli->arena;
 	int err = 0;
 
 	for (const struct json *e = json_first(state->services); e && err == 0; e = json_next(e)) {
 		const struct json *spec = json_get(e, "Spec");
-		struct service_spec orphan;
+		struct former_writer f = { .cli = cli };
 
 		if (!slice_is(json_string(json_get(json_get(spec, "Labels"), STACK_LABEL)),
-			      stack->name) ||
-		    !plan_is_orphan(stack, json_text(cli->arena, spec, "Name")))
+			      stack->name))
 			continue;
-		err = model_decode(cli->arena, &service_spec_table, MODEL_API, spec, &orphan, msg);
+		const char *name = json_text(a, spec, "Name");
+		const struct service_spec *updated = find_late_update(stack, name);
+
+		if (updated) {
+			f.kept = writable_of_service(a, updated);
+			f.remedy = arena_printf(a, "first deploy only the change of %s", name);
+		} else if (flag && plan_is_orphan(stack, name)) {
+			f.remedy = arena_printf(a, "add %s, which removes %s", flag, name);
+		} else {
+			continue;
+		}
+		err = model_decode(a, &service_spec_table, MODEL_API, spec, &f.spec, msg);
 		for (uint32_t i = 0; i < stack->services.count && err == 0; i++)
-			err = check_beside_orphan(&c, &wanted[i], &orphan);
+			err = check_next_writer(&f, &wanted[i], msg);
 	}
 	return err;
 }

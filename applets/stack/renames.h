@@ -2,15 +2,17 @@
  *
  * A deploy that does not prune leaves the services that its files no longer have: the orphans.
  * After a rename, the orphan and the new service would write to one volume for good. Their node
- * cannot object, because neither container is told to end. */
+ * cannot object, because neither container is told to end. The same holds for a service that hands
+ * its volume to another, if its own update may come late or be undone. */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H
 #include "applets/cli/cli.h"
 #include "applets/stack/plan.h"
 
-/* Looks for a service that the deploy would start on a running orphan's writable volume or folder.
- * If it has the orphan's image and command, returns ERR_IN_USE; otherwise prints a warning.
- * flag: the command's option that removes orphans. 0, or also an error of cli_get; with msg. */
+/* Looks for a service that the deploy would start on the writable volume or folder of such a
+ * service. If it has that service's image and command, returns ERR_IN_USE; otherwise prints a
+ * warning. flag: the command's option that removes orphans; NULL if the user has given it.
+ * 0, or also an error of cli_get; with msg. */
 int renames_check(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 		  const char *flag, struct errmsg *msg);
 #endif

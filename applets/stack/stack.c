@@ -213,7 +213,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))
 			tasks[n++] = &s->task_template;
 	}
-	if (o->prune != OPTION_YES && renames_check(cli, stack, state, "--prune", msg) < 0)
+	if (renames_check(cli, stack, state, o->prune == OPTION_YES ? NULL : "--prune", msg) < 0)
 		return ERR_INVALID;
 	return o->resolve_image.value == RESOLVE_NEVER ? 0 :
 		resolve_images(cli, tasks, n, o->with_registry_auth == OPTION_YES, msg);

@@ -8,19 +8,33 @@
 #include "docker/reference.h"
 #include "model/kept.h"
 
-/* Adds the place that a source names. source may be NULL. */
+/* Returns the volume's name for a path in an engine's .../volumes/NAME/_data; else NULL. */
+static const char *find_volume_in_path(struct arena *a, const char *path)
+{
+	for (const char *at = strstr(path, "/volumes/"); at; at = strstr(at + 1, "/volumes/")) {
+		struct slice rest = slice_of(at + strlen("/volumes/"));
+		const struct slice name = slice_cut(&rest, '/');
+
+		if (slice_is(slice_cut(&rest, '/'), "_data"))
+			return arena_str(a, name);
+	}
+	return NULL;
+}
+
+/* Adds the place that a mount's source or a volume's device names. source may be NULL. */
 static void add_writable_place(struct arena *a, const struct template_values *values,
-			       const char *source, struct strings *places)
+			       const char *source, bool is_device, struct strings *places)
 {
 	const char *text = source ? template_expand(a, values, source, NULL) : NULL;
 
 	if (!text || !*text)
 		return;
 	const char *path = path_clean(a, "", slice_of(text));
+	const char *volume = *text == '/' ? find_volume_in_path(a, path) : path + 1;
 
-	if (*text != '/')
-		*places = strings_with(a, places, path + 1);
-	else if (!kept_is_of_system(path))
+	if (volume)
+		*places = strings_with(a, places, volume);
+	else if (is_device || !kept_is_of_system(path))
 		*places = strings_with(a, places, path);
 }
 
@@ -44,9 +58,9 @@ struct strings writable_of_task(struct arena *a, const struct task *t,
 
 		if (m->read_only || slice_is(slice_of(m->type), "tmpfs"))
 			continue;
-		add_writable_place(a, &values, m->source, &places);
+		add_writable_place(a, &values, m->source, false, &places);
 		if (device && strchr(device, '/'))
-			add_writable_place(a, &values, device, &places);
+			add_writable_place(a, &values, device, true, &places);
 	}
 	return places;
 }
@@ -88,13 +102,9 @@ const char *writable_find_common(const struct strings *a, const struct strings *
 	return common;
 }
 
-const char *writable_find_shared(struct arena *a, const struct service_spec *one,
-				 const struct service_spec *other)
+bool writable_has(const struct strings *places, const char *place)
 {
-	const struct strings ones = writable_of_service(a, one);
-	const struct strings others = writable_of_service(a, other);
-
-	return writable_find_common(&ones, &others);
+	return writable_find_common(places, &(struct strings){ &place, 1 }) != NULL;
 }
 
 const char *writable_describe(struct arena *a, const char *place)

@@ -1,5 +1,6 @@
 /* Implements doing.h. */
 #include "model/doing.h"
+#include "model/settings.h"
 
 int doing_is_up(const struct task *t)
 {
@@ -57,4 +58,17 @@ const char *doing_complaint(const struct task *t)
 	if (t->status.err && *t->status.err)
 		return t->status.err;
 	return doing_is_up(t) ? t->status.run->health_output : NULL;
+}
+
+/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
+int doing_returns_with_engine(const struct task_spec *spec, const struct task_run *run)
+{
+	const struct restart_policy *p = spec->restart_policy;
+	const struct settings settings = settings_of_container(spec->container_spec);
+
+	if (settings.is_one_off)
+		return 0;
+	if (p && p->condition == RESTART_ON_FAILURE)
+		return run->exit_code && (!p->max_attempts || run->restarts < p->max_attempts);
+	return settings.restarts_always;
 }

@@ -7,7 +7,7 @@
  *	/srv/shop/data		the source of a bind, or the device of a volume
  *	:/export/db		the device of a volume on NFS
  *
- * The host's own paths, such as /dev and the engine's socket, do not count (kept_is_of_system).
+ * A bind of the host's own paths, such as the engine's socket, does not count (kept_is_of_system).
  * Symbolic links are not followed. All results are in `a`, or borrowed from the arguments.
  */
 #ifndef SB_DOCKER_WRITABLE_H
@@ -24,9 +24,8 @@ struct strings writable_of_service(struct arena *a, const struct service_spec *s
 const char *writable_overlap(const char *a, const char *b);
 /* Returns the first place that two lists have in common, or NULL. */
 const char *writable_find_common(const struct strings *a, const struct strings *b);
-/* Returns the first place that two services have in common, or NULL. */
-const char *writable_find_shared(struct arena *a, const struct service_spec *one,
-				 const struct service_spec *other);
+/* Returns true if one of the places overlaps with that place. */
+bool writable_has(const struct strings *places, const char *place);
 /* Returns "volume shop_db" or "/srv/shop/data", for messages. */
 const char *writable_describe(struct arena *a, const char *place);
 /* Returns true if two services run the same command from the same image, in any version or under

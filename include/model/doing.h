@@ -14,4 +14,6 @@ int64_t doing_since(const struct task *t);
 int64_t doing_last_exit(const struct task *t);
 /* Returns the task's error, or else the output of its failing check; NULL without either. */
 const char *doing_complaint(const struct task *t);
+/* Returns 1 if a container that a user has stopped starts again with its engine. */
+int doing_returns_with_engine(const struct task_spec *spec, const struct task_run *run);
 #endif

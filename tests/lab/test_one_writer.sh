@@ -116,5 +116,13 @@ check "the next one starts" start 1
 check "hung: it starts no second server" always 5 is 1 servers hung
 check "hung: the shim continues" x 1 kill -CONT "$shim"
 finish hung
+
+# The rename changes the build's context, and so the image's id.
+mkdir "$LAB_TMP/built" && printf 'FROM lab/box\nCOPY . /app\n' >"$LAB_TMP/built/Dockerfile"
+echo 'services: {app: {build: ., volumes: ["./data:/d"]}}' >"$LAB_TMP/built/compose.yml"
+check "built: up" compose built up -d
+sed -i s/app/shop/ "$LAB_TMP/built/compose.yml"
+check "built: a rename is refused" has 'built_shop seems to be built_app' compose built up -d
+check "built: one container runs" is 1 servers built
 check "all is well" eventually 30 has '^All is well' sb 1 health
 lab_end

@@ -5,6 +5,7 @@
  * report of its container's end. */
 #include "applets/worker/lifecycle/lifecycle.h"
 #include "base/timefmt.h"
+#include "model/doing.h"
 #include "model/settings.h"
 
 /* Docker's back-off: it doubles, and begins again after a run of STEADY_MS. */
@@ -147,19 +148,6 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 	       t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
 }
 
-/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
-static int returns_with_engine(const struct worker_task *t)
-{
-	const struct restart_policy *p = t->spec->spec.restart_policy;
-	const struct task_run *run = &t->kept.run;
-
-	if (settings_of_kept(t).is_one_off)
-		return 0;
-	if (p && p->condition == RESTART_ON_FAILURE)
-		return run->exit_code && (!p->max_attempts || run->restarts < p->max_attempts);
-	return settings_of_kept(t).restarts_always;
-}
-
 static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
 {
 	t->kept.due_ms = 0;
@@ -170,7 +158,8 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
 	switch (t->kept.end) {
 	case END_BY_HAND:
-		t->kept.run.stays_stopped = !returns_with_engine(t);
+		t->kept.run.stays_stopped =
+			!doing_returns_with_engine(&t->spec->spec, &t->kept.run);
 		return ACTIVITY_STOPPED;
 	case END_INTERRUPTED:
 		return t->spec->is_held && t->kept.is_in_place ? ACTIVITY_HELD :
@@ -273,7 +262,8 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 
 	if (!kept_find_wish(t)) {
 		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped || !t->ran ||
-		    run->ended_at >= life->engine->since_ns || !returns_with_engine(t))
+		    run->ended_at >= life->engine->since_ns ||
+		    !doing_returns_with_engine(&t->spec->spec, &t->kept.run))
 			return;
 		run->activity = ACTIVITY_HELD;
 		task_changed(life->tasks, t);

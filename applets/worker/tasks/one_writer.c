@@ -88,9 +88,14 @@ static bool is_ending(const struct worker_task *t)
 
 /* ---- the rule ---- */
 
-static struct slice stack_of_task(const struct task *t)
+static bool is_of_same_project(const struct task *a, const struct task *b)
 {
-	return slice_of(labels_get(&t->spec.container_spec->labels, VOLUME_STACK_LABEL));
+	const char *stack = labels_get(&a->spec.container_spec->labels, VOLUME_STACK_LABEL);
+
+	return strcmp(a->service_id, b->service_id) == 0 ||
+	       (stack &&
+		slice_is(slice_of(labels_get(&b->spec.container_spec->labels, VOLUME_STACK_LABEL)),
+			 stack));
 }
 
 /* Returns true if the operator wants `other` to exist beside the starting task. A project that is
@@ -99,8 +104,7 @@ static bool stays_beside(const struct worker_task *other, const struct worker_ta
 {
 	if (other == starting || task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
 		return false;
-	return !in_place_is_stopped(other->spec) ||
-	       slice_equal(stack_of_task(other->spec), stack_of_task(starting->spec));
+	return !in_place_is_stopped(other->spec) || is_of_same_project(other->spec, starting->spec);
 }
 
 static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_task *starting,
@@ -115,7 +119,7 @@ static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_tas
 			continue;
 		const struct strings *places = find_places(tasks, other);
 
-		if (places && writable_find_common(places, &(struct strings){ &place, 1 }))
+		if (places && writable_has(places, place))
 			return true;
 	}
 	return false;
