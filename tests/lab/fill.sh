@@ -109,7 +109,12 @@ fill_project() {
 		cat >compose.yaml' <<-'YAML' && sb 1 compose -f /root/project/compose.yaml up -d --wait
 			x-quick: &quick {image: lab/box, stop_grace_period: 10ms, deploy: {update_config: {monitor: 1ms}}}
 			services:
-			  migrate: {<<: *quick, command: "sh -c 'echo run >>/state/runs'", volumes: ["state:/state"]}
+			  migrate:
+			    <<: *quick
+			    command: sh -c 'echo run >>/state/runs'
+			    volumes: ["state:/state"]
+			    # Otherwise 0.4 may create the volume away from app's folder.
+			    deploy: {update_config: {monitor: 1ms}, placement: {constraints: [node.hostname==h1]}}
 			  app:
 			    <<: *quick
 			    command: httpd -f -h /www
@@ -127,6 +132,40 @@ fill_project() {
 			  sidecar: {<<: *quick, command: sleep 100000, restart: always, network_mode: "service:app"}
 			volumes: {state: {labels: {owner: shop}}}
 		YAML
+}
+
+# fill_notes RELEASE: deploys the project `notes`, with what 0.4 has added, from host 1. Each start of its
+# container adds a line to a folder, an anonymous volume and the container's own files.
+fill_notes() {
+	x 1 sh -c 'mkdir -p /root/notes && cat >/root/notes/compose.yaml' <<-YAML &&
+		services:
+		  app:
+		    image: lab/box
+		    command: sh -c 'echo $1 | tee -a /folder/starts /anonymous/starts /starts;
+		      until rm /crash 2>/dev/null; do sleep 1; done; exit 3'
+		    restart: always
+		    stop_grace_period: 10ms
+		    volumes: ["./data:/folder", /anonymous]
+		    post_start: [{command: touch /hooked}]
+		    labels: [swarmbox.backup=live]
+		    deploy: {update_config: {monitor: 1ms}}
+	YAML
+		sb 1 compose -f /root/notes/compose.yaml up -d --wait
+}
+notes_starts() { sb 1 service exec notes_app sh -c "xargs <${1:-}/starts"; }
+# notes_crash STARTS: the container ends, and restarts in place.
+notes_crash() { d 1 exec "$(d 1 ps -qf name=notes)" touch /crash && eventually 20 is "$1" notes_starts; }
+
+# fill_level_3 HOST: what 0.4 has added, as checks. That host becomes autonomous.
+fill_level_3() {
+	check "an autonomous node" sb 1 node update --autonomous --heartbeat 10s "h$1"
+	check "  stores its assignments" eventually 10 x "$1" test -s /var/lib/swarmbox/assignments
+	check "defaults for routes" sb 1 swarm update --route-defaults response-timeout=10m
+	check "a project with a folder" fill_notes one
+	check "  a second release" fill_notes two
+	check "  which succeeds" eventually 20 has '^2 .*succeeded' sb 1 stack history notes
+	check "  a restart in place" notes_crash "two two"
+	check "  and a deploy token" sb 1 web token --stack notes ci
 }
 
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.

@@ -20,8 +20,6 @@
 #include "unit.h"
 #include "unit_text.h"
 
-#define COPY "7f8de1ea/copy"
-
 static struct relay relay;
 
 TEST(an_agents_connection_has_its_golden_bytes)
@@ -78,6 +76,11 @@ static void write_engine_answer(struct slice request, struct buf *body)
 {
 	if (slice_has_prefix(request, "GET /volumes/data.1 ")) {
 		buf_printf(body, "{\"Driver\":\"local\",\"Mountpoint\":\"%s\"}",
+			   bench_path("_data"));
+	} else if (slice_has_prefix(request, "GET /volumes ")) {
+		buf_printf(body,
+			   "{\"Volumes\":[{\"Name\":\"data.1\",\"Driver\":\"local\","
+			   "\"Mountpoint\":\"%s\"}]}",
 			   bench_path("_data"));
 	} else if (slice_has_prefix(request, "GET /images/shop/json")) {
 		buf_add_str(body, "{\"Id\":\"shop\",\"RootFS\":{\"Layers\":[\"sha256:01\"]}}");
@@ -203,7 +206,8 @@ static pid_t fork_test_job(const struct transfer *x, const char *folder, struct 
 static void on_transfer_asked(void *context, struct channel *c, struct slice request)
 {
 	(void)context;
-	CHECK_MEM(request.data, request.len, "task1 7 1");
+	CHECK_STR(arena_str(&bench.arena, request),
+		  bench.sending.level ? "task1 7 1+0" : "task1 7 1");
 	bench.sender = fork_test_job(&bench.sending, "sender", c);
 }
 
@@ -267,29 +271,50 @@ TEST(a_senders_refusal_has_its_golden_bytes)
 
 /* ---- a volume's copy ---- */
 
+static const struct copy_case {
+	const char *folder, *mark, *frames;
+	uint64_t level;
+	const char *zeros, *rows; /* how the digests of these two blocks begin */
+} copies[] = {
+	{ "7f8de1ea/copy", "7f8de1ea/volume.generation", "copy", 0, "fa43239bcee7b97c",
+	  "b640e840b19d3786" },
+	{ "04788534/copy", "04788534/volume.generation", "copy-level-3", 3, "f7fbb04b4603fb2e",
+	  "8354c5282f88ca54" },
+};
+static const struct copy_case *copy;
+
+static void for_each_copy(void (*test)(void))
+{
+	for (copy = copies; copy < copies + sizeof(copies) / sizeof(*copies); copy++)
+		with_bench(test);
+}
+
 static struct transfer order_for_copy(void)
 {
 	static const char *volume = "data.1";
-	struct slice mark = golden_read("7f8de1ea/volume.generation");
+	struct slice mark = golden_read(copy->mark);
 
 	return (struct transfer){ .slot = "slot.1",
 				  .volumes = { &volume, 1 },
-				  .generation = mark.len == 8 ? bytes_get_u64(mark.data) : 0,
+				  .generation = mark.len >= 8 ? bytes_get_u64(mark.data) : 0,
+				  .level = copy->level,
 				  .is_final = 1 };
 }
 
 /* The engine's volume is empty, so the sender sends the copy that it has stored. */
 static void transfer_copy(void)
 {
-	golden_copy(COPY, bench_path("sender/slot.1"));
-	CHECK_INT(run_transfer(order_for_copy(), "copy"), 0);
-	golden_compare(COPY, slice_of(golden_sums(&bench.arena, GOLDEN COPY)),
+	const char *golden = arena_printf(&bench.arena, GOLDEN "%s", copy->folder);
+
+	golden_copy(copy->folder, bench_path("sender/slot.1"));
+	CHECK_INT(run_transfer(order_for_copy(), copy->frames), 0);
+	golden_compare(copy->folder, slice_of(golden_sums(&bench.arena, golden)),
 		       slice_of(golden_sums(&bench.arena, bench_path("receiver/slot.1"))));
 }
 
 TEST(a_copys_transfer_and_its_folder_have_their_golden_bytes)
 {
-	with_bench(transfer_copy);
+	for_each_copy(transfer_copy);
 }
 
 /* Returns a sorted line for each entry, without what depends on the file system. */
@@ -333,31 +358,35 @@ static void check_restored_files(void)
 	CHECK_INT(getxattr(bench_path("_data/rows"), "user.a", value, sizeof(value)), 1);
 	CHECK_INT(lstat(bench_path("_data/long"), &st), 0);
 	CHECK(st.st_mode == (S_IFREG | 04640) && st.st_uid == 1 && st.st_gid == 2);
-	golden_compare("a volume's generation", golden_read("7f8de1ea/volume.generation"),
+	golden_compare("a volume's generation", (struct slice){ golden_read(copy->mark).data, 8 },
 		       golden_read_path(bench_path("_data.generation")));
 }
 
 /* Today's copy of the restored volume must describe the same files. */
 static void restore_copy(void)
 {
-	const char *listed = list_manifest(golden_read(COPY "/manifest"));
+	const char *listed =
+		list_manifest(golden_read(arena_printf(&bench.arena, "%s/manifest", copy->folder)));
 	struct transfer x = order_for_copy();
 	int status = -1;
+	const char *wanted =
+		arena_printf(&bench.arena,
+			     "0 data.1 40755 0:0 1580702706.0 0 0 [] \n"
+			     "1 empty 100644 0:0 1580702706.0 0 1 [] \n"
+			     "1 folder 40750 0:0 1580702706.0 0 0 [] \n"
+			     "1 long 104640 1:2 1580702706.0 131076 1 [] %s\n"
+			     "1 pipe 10644 0:0 1580702706.0 0 0 [] \n"
+			     "1 rows 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n"
+			     "2 link 120777 0:0 1580702706.0 0 0 [] 2e2e2f726f7773\n"
+			     "2 same 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n",
+			     copy->zeros, copy->rows, copy->rows);
 
-	CHECK_STR(listed,
-		  "0 data.1 40755 0:0 1580702706.0 0 0 [] \n"
-		  "1 empty 100644 0:0 1580702706.0 0 1 [] \n"
-		  "1 folder 40750 0:0 1580702706.0 0 0 [] \n"
-		  "1 long 104640 1:2 1580702706.0 131076 1 [] fa43239bcee7b97c\n"
-		  "1 pipe 10644 0:0 1580702706.0 0 0 [] \n"
-		  "1 rows 100644 0:0 1580702706.0 6 2 [06757365722e610162] b640e840b19d3786\n"
-		  "2 link 120777 0:0 1580702706.0 0 0 [] 2e2e2f726f7773\n"
-		  "2 same 100644 0:0 1580702706.0 6 2 [06757365722e610162] b640e840b19d3786\n");
+	CHECK_STR(listed, wanted);
 	/* Only root restores owners, and not every file system has attributes. */
 	if (lchown(bench_path("_data"), 1, 2) < 0 ||
 	    setxattr(bench.folder, "user.a", "b", 1, 0) < 0)
 		return;
-	golden_copy(COPY, bench_path("sender/slot.1"));
+	golden_copy(copy->folder, bench_path("sender/slot.1"));
 	x.action = TRANSFER_RESTORE;
 	CHECK(waitpid(fork_test_job(&x, "sender", NULL), &status, 0) > 0);
 	CHECK_INT(status, 0);
@@ -365,9 +394,58 @@ static void restore_copy(void)
 	scratch_remove(bench_path("sender"));
 	CHECK_INT(run_transfer(x, NULL), 0);
 	CHECK_STR(list_manifest(golden_read_path(bench_path("receiver/slot.1/manifest"))), listed);
+	golden_compare("the mark after a copy", golden_read(copy->mark),
+		       golden_read_path(bench_path("_data.generation")));
 }
 
 TEST(a_released_copy_restores_every_file)
 {
-	with_bench(restore_copy);
+	for_each_copy(restore_copy);
+}
+
+/* ---- marks ---- */
+
+static void check_holding(const struct list *items, const char *name, uint64_t generation,
+			  uint64_t step)
+{
+	const struct session_holding *found = &(struct session_holding){ 0 };
+
+	for (uint32_t i = 0; i < items->count; i++) {
+		if (strcmp(LIST_AT(items, struct session_holding, i)->name, name) == 0)
+			found = LIST_AT(items, struct session_holding, i);
+	}
+	CHECK_STR(found->name, name);
+	CHECK_INT(found->generation, generation);
+	CHECK_INT(found->step, step);
+	CHECK_INT(found->is_off_disk, *name == '/'); /* a folder's record names a lab's disk */
+}
+
+static void list_marked_data(void)
+{
+	const struct transfer x = { .action = TRANSFER_LIST, .is_copied = 1 };
+	const struct slice mark = golden_read("04788534/volume.generation");
+	struct session_holdings got;
+	int status = -1;
+
+	scratch_write(bench_path("_data.generation"), mark.data, mark.len);
+	golden_copy("04788534/manager", bench.folder);
+	golden_copy("04788534/copy", bench_path("sender/slot.1"));
+	CHECK_INT(
+		symlink(bench_path("raft"), bench_path("folders/p06mtbaftl6jbmugvcp2e1fkv/_data")),
+		0);
+	CHECK(waitpid(fork_test_job(&x, "sender", NULL), &status, 0) > 0);
+	CHECK_INT(status, 0);
+	CHECK_INT(model_parse(&bench.arena, &session_holdings_table, MODEL_STORE,
+			      golden_read_path(bench_path("said")), &got, NULL),
+		  0);
+	check_holding(&got.items, "data.1", 0x1a2c400899d, 65536);
+	check_holding(&got.items, "/root/notes/data", 0x1a2c4025332, 5);
+	CHECK_INT(got.copies.count, 1);
+	CHECK_INT(LIST_AT(&got.copies, struct session_stored, 0)->generation, 0x1a2c400899d);
+	CHECK_INT(LIST_AT(&got.copies, struct session_stored, 0)->step, 65536);
+}
+
+TEST(a_node_reports_the_released_marks_of_a_volume_a_folder_and_a_copy)
+{
+	with_bench(list_marked_data);
 }

@@ -256,15 +256,21 @@ TEST(the_version_in_a_released_binary_is_found)
 	CHECK_INT(v->agents_protocol, 1);
 }
 
-TEST(the_level_is_where_the_last_release_reads_it)
+static void check_released_level(const char *file, const char *text, uint32_t level)
 {
-	struct slice golden = golden_read("47c62312/version");
+	struct slice golden = golden_read(file);
 	const struct version *v = version_find(golden);
 
 	CHECK(v != NULL);
-	CHECK_STR(v->text, "47c62312");
-	CHECK_INT(version_level(v), 2);
+	CHECK_STR(v->text, text);
+	CHECK_INT(version_level(v), level);
 	CHECK_INT(((const char *)&version_own)[golden.len - 1], version_level(&version_own));
+}
+
+TEST(the_level_is_where_the_releases_read_it)
+{
+	check_released_level("47c62312/version", "47c62312", 2);
+	check_released_level("04788534/version", "04788534", 3);
 }
 
 /* The release takes no binary with other protocol numbers. */

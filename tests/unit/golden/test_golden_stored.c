@@ -36,10 +36,8 @@ static const struct folder_case {
 	/* 44a9554 also wrote a transaction's zeros, and a founder's address pool in node.json. */
 	int writes_more;
 } folders[] = {
-	{ "44a9554/manager", 0, 1 },
-	{ "44a9554/locked", 1, 1 },
-	{ "7f8de1ea/manager", 0, 0 },
-	{ "47c62312/manager", 0, 0 },
+	{ "44a9554/manager", 0, 1 },  { "44a9554/locked", 1, 1 },   { "7f8de1ea/manager", 0, 0 },
+	{ "47c62312/manager", 0, 0 }, { "04788534/manager", 0, 0 },
 };
 
 static struct arena arena;
@@ -188,6 +186,7 @@ TEST(a_saved_state_of_every_kind_of_object_is_saved_again_unchanged)
 	begin_stored_test();
 	check_saved_state("7f8de1ea/manager.state", 0);
 	check_saved_state("47c62312/manager.state", 3);
+	check_saved_state("04788534/manager.state", 6);
 }
 
 /* ---- snapshots ---- */
@@ -365,7 +364,7 @@ static void check_segment(const struct folder_case *c)
 TEST(a_log_is_written_as_the_releases_wrote_it)
 {
 	for_each_folder(check_segment);
-	CHECK_INT(kinds_put, (2U << OBJECT_VOLUME) - 1);
+	CHECK_INT(kinds_put, (2U << OBJECT_REPOSITORY) - 1);
 	CHECK_INT(verbs_seen, (2U << KV_DELETE_TREE) - (1U << KV_PUT));
 }
 
@@ -422,14 +421,20 @@ TEST(a_managers_small_files_are_written_as_the_releases_wrote_them)
 	for_each_folder(check_small_files);
 }
 
+static void check_worker_folder(const char *name)
+{
+	place_copy(&node, name);
+	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
+	check_node_and_identity(&(struct folder_case){ .name = name }, "swarm-worker");
+	datadir_close(&node.dir);
+	place_end(&node);
+}
+
 TEST(a_workers_folder_is_written_as_the_release_wrote_it)
 {
 	begin_stored_test();
-	place_copy(&node, "7f8de1ea/worker");
-	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
-	check_node_and_identity(&(struct folder_case){ .name = "7f8de1ea/worker" }, "swarm-worker");
-	datadir_close(&node.dir);
-	place_end(&node);
+	check_worker_folder("7f8de1ea/worker");
+	check_worker_folder("04788534/worker");
 }
 
 /* ---- backups ---- */
@@ -480,6 +485,7 @@ TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
 	begin_stored_test();
 	check_backup_text("7f8de1ea/manager");
 	check_backup_text("47c62312/manager");
+	check_backup_text("04788534/manager");
 }
 
 /* ---- files that helpers read ---- */
@@ -516,6 +522,7 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 	begin_stored_test();
 	check_netmap_records("7f8de1ea/netmap.json");
 	check_netmap_records("47c62312/netmap.json");
+	check_netmap_records("04788534/netmap.json");
 }
 
 static struct slice find_in_keyring(const char *name)

@@ -1,0 +1,67 @@
+#!/bin/bash
+# A swarm returns from the destination that 0.4 has written (tests/golden/record_offsite), although its
+# certificate has expired. In the slow run, its backups then continue; so do those of an upgraded swarm.
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/restic.sh
+. "$LAB_TREE/tests/lab/restic.sh"
+restic_find
+lab_begin 1
+golden=$LAB_TREE/tests/golden/04788534/offsite
+
+must() {
+	check "$@" && return
+	{ sb 1 health; sb 1 offsite status; sb 1 stack ps --no-trunc notes; } 2>&1 | sed 's/^/      /'
+	lab_end
+}
+in_task() { sb 1 service exec "notes_$1" sh -c "$2"; }
+has_data() {
+	eventually 30 is "$1-named $1-folder $1-anonymous" in_task app 'cat /named/text /folder/text /anonymous/text | xargs'
+}
+fill_bucket() {
+	rm -rf "$LAB_TMP/offsite/s3/bucket" && mkdir -p "$LAB_TMP/offsite/s3" && cp -r "$golden" "$LAB_TMP/offsite/s3/bucket"
+}
+recover() {
+	x 1 timeout $((120 + PATIENCE_S)) "$SWARMBOX" offsite recover --credentials "$CREDENTIALS" \
+		--key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$DESTINATION"
+}
+saves() {
+	must "  a backup succeeds" offsite run --read-all
+	must "  without a warning" eventually 30 sb 1 health
+}
+
+install -m 600 "$golden.key" "$LAB_TMP/key"
+must "restic's image" restic_image 1
+must "the backups of 0.4" fill_bucket
+must "  in a bucket" s3_start 0
+must "the swarm returns" recover
+must "  with its volumes and its folder" has_data second
+check "  a file's owner and mode" is '1:2 640' in_task app 'stat -c "%u:%g %a" /named/text'
+check "  the secret" is sesame in_task app 'cat /run/secrets/word'
+check "  the dump" is rows in_task db 'cat /db/loaded'
+check "  the image" is tiny in_task app 'cat /file'
+check "  and the history" has '^1 .*succeeded' sb 1 stack history notes
+
+only_slow "further backups at a destination of 0.4"
+first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
+must "the project returns as of the first run" offsite restore --stack notes --at "$first"
+must "  with that data" has_data first
+saves
+
+OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox")
+[ -x "$OLD" ] || must "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534
+must "a blank host, and the first bucket" eval 'host_clean 1 && restic_image 1 && fill_bucket'
+SWARMBOX=$OLD must "0.4 runs that swarm" recover
+SWARMBOX=$OLD saves
+must "an upgrade that holds the level" sb 1 upgrade --hold-level "$SWARMBOX"
+saves
+must "the way back" sb 1 upgrade "$OLD"
+SWARMBOX=$OLD saves
+must "an upgrade for good" sb 1 upgrade "$SWARMBOX"
+must "  without the hold" sb 1 swarm update --hold-level=false
+must "  raises the level" eventually 20 has 'Level: [4-9]' sb 1 info
+saves
+must "the data is lost" in_task app 'rm /named/text /folder/text /anonymous/text'
+must "  and returns from the last run" offsite restore --stack notes
+must "  whole" has_data second
+lab_end
