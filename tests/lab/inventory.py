@@ -1,7 +1,8 @@
-"""inventory.py SOCKET: prints what a manager stores, from its own state, for test_levels.sh.
+"""inventory.py SOCKET LEVEL: prints what a manager stores, from its own state, for test_levels.sh.
 
 Each value of each object is one line, "KIND ID PATH VALUE", and the lines are sorted by bytes. What
-changes while a swarm only runs, or with a node's version, is left out.
+changes while a swarm only runs, or with a node's version, is left out. LEVEL is that of the
+release that has filled the swarm.
 """
 import json
 import re
@@ -15,10 +16,13 @@ SOURCES = {
     "networks": "/networks?scope=swarm", "nodes": "/nodes", "secrets": "/secrets",
     "services": "/services", "swarm": "/swarm", "tasks": "/tasks",
 }
+if int(sys.argv[2]) >= 3:
+    SOURCES |= {"revisions": "/swarm/stacks/notes/history", "volumes": "/swarm/volumes"}
 CHANGING = re.compile(
-    r"(nodes|swarm|tasks) \S+ \.(Version|UpdatedAt)"
+    r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"
     r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
     r"|swarm \S+ \.(Spec\.EncryptionConfig|SwarmboxLevel)"   # the test changes and checks both
+    r"|volumes \S+ \.(Copy\.CopiedAt|Measuring|.*Bytes)"
     r"|tasks \S+ \.(VolumeCopy\.CopiedAt|Status\.Timestamp)")
 
 
@@ -39,7 +43,10 @@ for kind, target in SOURCES.items():
     for item in answer if isinstance(answer, list) else [answer]:
         if kind == "tasks" and not item.get("NodeID"):  # from level 2 on, it holds no address
             item.pop("NetworksAttachments", None)
+        if kind == "tasks" and item["Status"]["State"] == "shutdown":
+            # Compose removes a replaced container, and its node may later report none.
+            item["Status"].get("ContainerStatus", {}).pop("ContainerID", None)
         if not item.get("Link"):    # a link to log in expires
-            name = next(item[key] for key in ("ID", "Id", "Key", "Name") if key in item)
+            name = next(item[key] for key in ("ID", "Id", "Key", "Name", "Revision") if key in item)
             lines += flatten(item, f"{kind} {name} ")
 print(*sorted(line for line in lines if not CHANGING.match(line)), sep="\n")

@@ -19,7 +19,7 @@ LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
-RELEASE=${PREVIOUS_COMMIT:-47c62312}    # from which the tests upgrade: the last one, 0.3
+RELEASE=${PREVIOUS_COMMIT:-04788534}    # from which the tests upgrade: the last one, 0.4
 PATIENCE_S=${LAB_PATIENCE_S:-60}
 # With LAB_IP=6 the wire has no IPv4: WIRE is the version of IP there, and WIRE_TABLES filters it.
 WIRE=4 WIRE_TABLES=iptables

@@ -10,9 +10,10 @@ here=$(cd "$(dirname "$0")" && pwd)
 only_slow "levels"
 case $RELEASE in
 7f8de1ea) OLD_LEVEL=1 ;;
-*) OLD_LEVEL=2 ;;
+47c62312) OLD_LEVEL=2 ;;
+*) OLD_LEVEL=3 ;;
 esac
-NEW_LEVEL=3
+NEW_LEVEL=4
 unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
@@ -36,7 +37,7 @@ containers() {
 	for i in 1 2 3 4; do d $i ps -q | sort | x $i xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'; done
 }
 files() { x "$1" sh -c "cd $data && find . -type f ! -name lock -exec sha256sum {} + | sort"; }
-inventory() { python3 "$here/inventory.py" "/proc/$("$LAB" pid "$1")/root/run/swarmbox/docker.sock"; }
+inventory() { python3 "$here/inventory.py" "/proc/$("$LAB" pid "$1")/root/run/swarmbox/docker.sock" "$OLD_LEVEL"; }
 
 # works NAME: all nodes serve the published port, and run a task with a new secret.
 works() {
@@ -45,12 +46,17 @@ works() {
 		sb 2 service create --name "$1" --mode global-job --restart-condition none --secret "$1" lab/box \
 			grep "$1" "/run/secrets/$1" && sb 3 service rm "$1" && eventually 10 sb 1 secret rm "$1"
 }
+# copies WORD: what db writes on the worker reaches the copy on host 3.
+copies() {
+	sb 1 service exec db sh -c "echo written-$1 >/data/last" && eventually 30 x 3 grep -rqs "written-$1" "$data/copies"
+}
 # Each manager answers from its own state. Newer versions may add members.
 has_all() { for i in "$@"; do inventory "$i" | LC_ALL=C comm -23 "$LAB_TMP/inventory" -; done; }
 is_whole() {
 	check "  the swarm works" works "$1"
 	check "  no manager has lost anything" eventually 10 is "" has_all 1 2 3
 	check "  no container was replaced" eventually 10 is "$before" containers
+	check "  copies continue" copies "$1"
 }
 
 # handover I [LINE]: host I's daemon gives a binary on trial what the release gives, and LINE. This binary
@@ -88,12 +94,17 @@ fill_swarm 4 3
 [ $OLD_LEVEL = 1 ] || check "a project" fill_project
 [ $OLD_LEVEL = 1 ] || check "the route under load has a value that only lb may read" \
 	sb 1 service update -q --label-add 'swarmbox.http.request-header=X-Key: k3y' web
+kinds="configs keys logins networks nodes secrets services swarm tasks"
+if [ $OLD_LEVEL -ge 3 ]; then
+	fill_level_3 4
+	kinds="${kinds/nodes/nodes revisions} volumes"
+fi
 inventory 1 >"$LAB_TMP/inventory"
-check "the inventory has each kind" is "configs keys logins networks nodes secrets services swarm tasks" \
-	sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
+check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
 check "a backup" eval 'old 1 backup -q /root/backup | put 4 /dev/stdin /root/key &&
 	x 1 cat /root/backup | put 4 /dev/stdin /root/backup'
-check "managers lock their data" sb 1 swarm update --autolock=true
+# Autolock excludes autonomous nodes, so from level 3 on it comes only before the second upgrade.
+[ $OLD_LEVEL -ge 3 ] || check "managers lock their data" sb 1 swarm update --autolock=true
 before=$(containers)
 
 web=$(d 4 ps -q --filter name=web)
@@ -111,7 +122,6 @@ trap 'touch "$LAB_TMP/stop"; wait "${clients[@]}"; lab_leave' EXIT
 
 # followers: the managers that do not lead.
 followers() { seq 3 | grep -vx "$(leader)"; }
-check "the release hands over what the golden file says" handover 2
 for i in $(followers); do
 	check "follower h$i is upgraded" new 1 upgrade --hold-level --node "h$i" /root/new
 done
@@ -119,7 +129,6 @@ check "  the release leads" is "$RELEASE" leaders_version
 is_whole led-by-old
 check "the others are upgraded" new 1 upgrade --hold-level /root/new
 check "  all run this version" is "new new new new" versions
-check "  which hands over the same, and the read-only socket" handover 2 "SWARMBOX_API_READING_FD: a socket"
 check "  health names the hold" eventually 10 has "stays at level $OLD_LEVEL; the level is held" new 1 health
 check "  the level stays" always 8 is $OLD_LEVEL level
 for i in $(followers); do check "follower h$i goes back" new 1 upgrade --node "h$i" /root/old; done
@@ -131,12 +140,19 @@ is_whole back
 
 # ---- the managers go up for good ----
 
+[ $OLD_LEVEL -lt 3 ] ||
+	check "managers lock their data" eval 'sb 1 node update --autonomous=false h4 && sb 1 swarm update --autolock=true'
+check "the release hands over what the golden file says" handover 2
 for i in 1 2; do check "the release's command upgrades h$i" old 1 upgrade --node h$i /root/new; done
+added=
+[ $OLD_LEVEL -ge 3 ] || added="SWARMBOX_API_READING_FD: a socket"
+check "  which hands over the same, with the read-only socket" handover 2 "$added"
 put 3 "$NEW" /usr/local/bin/swarmbox
 check "a package upgrades h3" x 3 systemctl reload swarmbox
 check "  only the worker has the release" eventually 20 is "new new new old" versions
 check "  the level is still held" is $OLD_LEVEL level
 check "the hold ends" new 1 swarm update --hold-level=false --autolock=false
+[ $OLD_LEVEL -lt 3 ] || check "  the worker is autonomous again" new 1 node update --autonomous h4
 check "  and the level rises" eventually 20 is $NEW_LEVEL level
 check "  as info says" has "Level: $NEW_LEVEL" new 2 info
 check "  health names a manager whose installed command is old" eventually 10 \
@@ -177,6 +193,14 @@ if [ $OLD_LEVEL != 1 ]; then
 	done
 fi
 
+if [ $OLD_LEVEL -ge 3 ]; then
+	check "the release's container still restarts in place" notes_crash "two two two"
+	check "its project returns to the first release" new 1 stack rollback notes
+	for place in folder anonymous; do
+		check "  with all data in /$place" eventually 10 is "one two two two one" notes_starts /$place
+	done
+fi
+
 for name in $(new 1 service ls --format '{{.Name}}'); do
 	case $name in
 	options | yearly) detach=--detach ;; # their tasks do not start
@@ -201,6 +225,19 @@ check "that host reboots" eval 'x 2 systemctl reboot; eventually 30 not is "$pid
 check "  the installed release starts the stored binary" eventually 60 is new version_running 2
 check "  and the swarm works" works rebooted
 
+if [ $OLD_LEVEL -ge 3 ]; then
+	"$LAB" cut 4
+	x 4 sh -c 'systemctl stop swarmbox; docker ps -q | xargs docker kill >/dev/null'
+	sb_kill 4 && x 4 rm -rf /run/swarmbox && put 4 "$NEW" /usr/local/bin/swarmbox
+	check "the autonomous worker starts this version without managers" x 4 systemctl start --no-block swarmbox
+	check "  and serves what the release has stored" eventually 30 is ok x 4 curl -sSf -m 2 http://127.0.0.1:8080/
+	check "  as this version" is new version_running 4
+	"$LAB" heal 4
+	put 4 "$OLD" /usr/local/bin/swarmbox
+	check "  it goes back to the release" x 4 systemctl reload swarmbox
+	check "  which runs" eventually 30 is "$RELEASE" version_running 4
+fi
+
 check "the old worker leaves" eval 'sb 4 leave && eventually 20 has inactive sb 4 info'
 x 4 rm -rf $data/copies # the release leaves them on an overlay file system
 check "  and cannot join as a manager" fails "has level $OLD_LEVEL.*need level $NEW_LEVEL" join 4 --token "$(token 1 manager)" "$(address 1)"
@@ -213,5 +250,6 @@ check "  with SSH" is h4 new 1 machine ssh edge hostname
 x 4 systemctl stop swarmbox
 check "the old backup restores" new 4 restore --key-file /root/key /root/backup
 check "  as a swarm" new 4 init --force-new-cluster --advertise-addr "$(address 4)"
-check "  with all its objects" is "" eval 'has_all 4 | sed "/^tasks /d; /^nodes /d"'
+# This host has other data than host 1, which made the backup.
+check "  with all its objects" is "" eval 'has_all 4 | sed -E "/^(tasks|nodes) /d; /^volumes \S+ .(Holders|State)/d"'
 lab_end

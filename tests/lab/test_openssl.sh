@@ -35,8 +35,9 @@ check "and so do its licences" has 'OpenSSL Project' cat "$release/LICENSES"
 
 # ---- an upgrade keeps it ----
 
+RELEASE=47c62312 # 0.3, whose nodes do not report their build
 old=${BUILD:-$LAB_TREE/build}/$RELEASE
-check "the last release builds" "$here/previous" "$RELEASE" || lab_end
+check "0.3 builds" "$here/previous" "$RELEASE" || lab_end
 check "  also with OpenSSL" "$here/previous" "$RELEASE" openssl/swarmbox || lab_end
 # both VERSION: makes a folder with both builds of that version.
 both() {
