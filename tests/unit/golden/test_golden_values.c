@@ -2,6 +2,7 @@
  * it. Equal bytes alone would not show a field that today's code only carries along. */
 #include <string.h>
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/orders.h"
 #include "applets/store/assignment_file.h"
 #include "golden.h"
 #include "model/offsite.h"
@@ -130,4 +131,28 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	CHECK(strings_have(&assigned, "web"));
 	CHECK(strings_have(&assigned, "shop"));
 	CHECK(strings_have(&assigned, "bm90IGEgcmVhbCBwYXNzd29yZA==")); /* not a real password */
+}
+
+TEST(a_copy_to_a_released_worker_is_ordered_at_that_workers_level)
+{
+	struct transfer_plan plan;
+	uint64_t level = 0;
+
+	begin_values_test();
+	CHECK(!unit_failed());
+	((struct cluster *)(uintptr_t)state_cluster(&state))->level = 4;
+	((struct node *)(uintptr_t)state_node_named(&state, "h1"))->description.level = 4;
+	transfers_init(&plan);
+	plan.state = &state;
+	plan.era = ((const struct volume *)find_by_hashed_name(OBJECT_VOLUME, "data.1"))->era;
+	orders_of_volumes(&plan, &state);
+	const struct list *orders =
+		map_get(&plan.nodes, slice_of(state_node_named(&state, "h2")->meta.id));
+
+	for (uint32_t i = 0; orders && i < orders->count; i++) {
+		if (LIST_AT(orders, struct transfer, i)->action == TRANSFER_FETCH)
+			level = LIST_AT(orders, struct transfer, i)->level;
+	}
+	transfers_done(&plan);
+	CHECK_INT(level, 3);
 }

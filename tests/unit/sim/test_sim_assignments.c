@@ -76,22 +76,3 @@ TEST(a_link_that_breaks_within_the_assignments_leaves_the_node_serving)
 	}
 	scenario_free(s);
 }
-
-TEST(the_order_for_a_copy_has_the_level_of_the_older_node)
-{
-	struct scenario *s = scenario_new(0);
-
-	scenario_do(s, "all hosts have level 3");
-	scenario_do(s, "a swarm of 1 manager and 1 worker");
-	scenario_do(s, "host1 is installed with level 4");
-	CHECK(strstr(scenario_do(s, "after 30 s"), "rises to level 4"));
-	scenario_do(s, "host1$ swarmbox swarm update --autonomous");
-	scenario_do(s, "host1$ swarmbox service create -q --name db --replicas 2 --copy-every 10s "
-		       "--mount source=data,target=/d,volume-slot app0");
-	scenario_do(s, "after 90 s");
-	const char *orders = arena_str(&s->arena, s->sim->hosts[1].identity.stored);
-
-	CHECK(strstr(orders, "\"data.1\"") && strstr(orders, "\"data.2\""));
-	CHECK(strstr(orders, "\"Level\":3") && !strstr(orders, "\"Level\":4"));
-	scenario_free(s);
-}
