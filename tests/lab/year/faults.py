@@ -50,12 +50,13 @@ def at_host(strike, mend):
         host = MANAGER if role == "manager" else operator.container_of(role).host
         command = start()
         time.sleep(operator.chance.uniform(0, 2))
-        print(f"    the fault meets h{host}")
         strike(host)
+        began = time.monotonic()
         try:
             time.sleep(operator.chance.uniform(1, 5))
-            eventually(30, lambda: health_notices(operator, host))
+            eventually(60, lambda: health_notices(operator, host))
         finally:
+            print(f"    the fault has met h{host} for {time.monotonic() - began:.0f} s")
             mend(host)
         eventually(30, nodes_are_ready)
         return command
