@@ -14,7 +14,7 @@ enum writing { WRITES_NOT, WRITES_AFTER_BOOT, WRITES_NOW };
 struct former_writer {
 	struct cli *cli;
 	struct service_spec spec;
-	struct strings kept; /* the places that the files still give it */
+	const struct service_spec *updated; /* the files' version; NULL for an orphan */
 	const char *remedy;
 };
 
@@ -75,9 +75,24 @@ static int is_renamed(struct arena *a, const struct service_spec *want,
 	const struct container_spec *x = want->task_template.container_spec;
 	const struct container_spec *y = former->task_template.container_spec;
 
-	return writable_is_same_program(a, want, former) ||
+	return writable_is_same_program(a, &want->task_template, &former->task_template) ||
 	       (has_image_of_its_name(a, want) && has_image_of_its_name(a, former) &&
 		strings_equal(&x->command, &y->command) && strings_equal(&x->args, &y->args));
+}
+
+/* Returns 1 if the files let both services use the place, and `want` does not take over the other's
+ * program. */
+static int is_shared_by_files(const struct former_writer *f, const struct service_spec *want,
+			      const char *place)
+{
+	struct arena *a = f->cli->arena;
+
+	if (!f->updated)
+		return 0;
+	const struct strings kept = writable_of_service(a, f->updated);
+
+	return writable_has(&kept, place) &&
+	       (is_renamed(a, f->updated, &f->spec) || !is_renamed(a, want, &f->spec));
 }
 
 static int check_next_writer(const struct former_writer *f, const struct service_spec *want,
@@ -91,7 +106,7 @@ static int check_next_writer(const struct former_writer *f, const struct service
 		const char *place = held.items[i];
 		enum writing former, next;
 
-		if (!writable_has(&wanted, place) || writable_has(&f->kept, place))
+		if (!writable_has(&wanted, place) || is_shared_by_files(f, want, place))
 			continue;
 		if (ask_for_writing(f->cli, f->spec.name, place, &former, msg) < 0 ||
 		    ask_for_writing(f->cli, want->name, place, &next, msg) < 0)
@@ -105,7 +120,8 @@ static int check_next_writer(const struct former_writer *f, const struct service
 					  want->name, f->spec.name, writable_describe(a, place),
 					  former == WRITES_NOW ? "" : " after a reboot", f->remedy);
 		cli_printf(f->cli, CLI_ERR,
-			   "warning: service %s may write to %s beside %s; to avoid that, %s\n",
+			   "warning: service %s may write to %s beside %s; if that can damage "
+			   "its data, %s\n",
 			   want->name, writable_describe(a, place), f->spec.name, f->remedy);
 	}
 	return 0;
@@ -143,16 +159,14 @@ int renames_check(struct cli *cli, const struct stack *stack, const struct plan_
 			      stack->name))
 			continue;
 		const char *name = json_text(a, spec, "Name");
-		const struct service_spec *updated = find_late_update(stack, name);
 
-		if (updated) {
-			f.kept = writable_of_service(a, updated);
-			f.remedy = arena_printf(a, "first deploy only the change of %s", name);
-		} else if (flag && plan_is_orphan(stack, name)) {
+		f.updated = find_late_update(stack, name);
+		if (f.updated)
+			f.remedy = arena_printf(a, "first run 'swarmbox service rm %s'", name);
+		else if (flag && plan_is_orphan(stack, name))
 			f.remedy = arena_printf(a, "add %s, which removes %s", flag, name);
-		} else {
+		else
 			continue;
-		}
 		err = model_decode(a, &service_spec_table, MODEL_API, spec, &f.spec, msg);
 		for (uint32_t i = 0; i < stack->services.count && err == 0; i++)
 			err = check_next_writer(&f, &wanted[i], msg);

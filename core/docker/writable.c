@@ -80,7 +80,8 @@ struct strings writable_of_service(struct arena *a, const struct service_spec *s
 	return writable_of_task(a, &first, &any);
 }
 
-const char *writable_overlap(const char *a, const char *b)
+/* Returns the inner place if both are the same, or if one lies within the other; else NULL. */
+static const char *find_inner_place(const char *a, const char *b)
 {
 	size_t n = 0;
 
@@ -97,7 +98,7 @@ const char *writable_find_common(const struct strings *a, const struct strings *
 
 	for (uint32_t i = 0; i < a->count && !common; i++) {
 		for (uint32_t k = 0; k < b->count && !common; k++)
-			common = writable_overlap(a->items[i], b->items[k]);
+			common = find_inner_place(a->items[i], b->items[k]);
 	}
 	return common;
 }
@@ -112,11 +113,10 @@ const char *writable_describe(struct arena *a, const char *place)
 	return *place == '/' ? place : arena_printf(a, "volume %s", place);
 }
 
-bool writable_is_same_program(struct arena *a, const struct service_spec *one,
-			      const struct service_spec *other)
+bool writable_is_same_program(struct arena *a, const struct task_spec *one,
+			      const struct task_spec *other)
 {
-	const struct container_spec *x = one->task_template.container_spec;
-	const struct container_spec *y = other->task_template.container_spec;
+	const struct container_spec *x = one->container_spec, *y = other->container_spec;
 
 	if (!x || !y || !x->image || !y->image || !strings_equal(&x->command, &y->command) ||
 	    !strings_equal(&x->args, &y->args))

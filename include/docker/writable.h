@@ -20,9 +20,8 @@ struct strings writable_of_task(struct arena *a, const struct task *t,
 				const struct template_node *node);
 /* Returns the places of a service's first slot. */
 struct strings writable_of_service(struct arena *a, const struct service_spec *spec);
-/* Returns the inner place if both are the same, or if one lies within the other; else NULL. */
-const char *writable_overlap(const char *a, const char *b);
-/* Returns the first place that two lists have in common, or NULL. */
+/* Returns the first place that two lists have in common, or NULL. If one place lies within
+ * another, that is the inner one. */
 const char *writable_find_common(const struct strings *a, const struct strings *b);
 /* Returns true if one of the places overlaps with that place. */
 bool writable_has(const struct strings *places, const char *place);
@@ -30,6 +29,6 @@ bool writable_has(const struct strings *places, const char *place);
 const char *writable_describe(struct arena *a, const char *place);
 /* Returns true if two services run the same command from the same image, in any version or under
  * any pushed name. On a common place, they are most likely one service under two names. */
-bool writable_is_same_program(struct arena *a, const struct service_spec *one,
-			      const struct service_spec *other);
+bool writable_is_same_program(struct arena *a, const struct task_spec *one,
+			      const struct task_spec *other);
 #endif

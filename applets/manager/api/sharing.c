@@ -319,7 +319,8 @@ static const char *warn_of_twin(struct sharing *sh, const struct service *s,
 		const char *place = writable_find_common(places, &theirs);
 
 		if (place && state_service(sh->before, o->meta.id) && !o->job_status &&
-		    writable_is_same_program(&scratch, &s->spec, &o->spec))
+		    writable_is_same_program(&scratch, &s->spec.task_template,
+					     &o->spec.task_template))
 			text = arena_printf(
 				sh->arena,
 				"service %s has the image and command of %s, and both may "

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 #include "docker/writable.h"
+#include "model/settings.h"
 #include "model/share.h"
 #include "model/stop_time.h"
 #include "model/volume.h"
@@ -98,11 +99,23 @@ static bool is_of_same_project(const struct task *a, const struct task *b)
 			 stack));
 }
 
+static bool is_one_off_task(const struct worker_task *t)
+{
+	return settings_of_container(t->spec->spec.container_spec).is_one_off;
+}
+
+static bool runs_same_program(struct worker_tasks *tasks, const struct worker_task *a,
+			      const struct worker_task *b)
+{
+	return writable_is_same_program(tasks->step->arena, &a->spec->spec, &b->spec->spec);
+}
+
 /* Returns true if the operator wants `other` to exist beside the starting task. A project that is
  * stopped may be making way for another. */
 static bool stays_beside(const struct worker_task *other, const struct worker_task *starting)
 {
-	if (other == starting || task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other))
+	if (other == starting || task_desired(other) >= TASK_SHUTDOWN || task_has_failed(other) ||
+	    is_one_off_task(other) || is_one_off_task(starting))
 		return false;
 	return !in_place_is_stopped(other->spec) || is_of_same_project(other->spec, starting->spec);
 }
@@ -110,16 +123,30 @@ static bool stays_beside(const struct worker_task *other, const struct worker_ta
 static bool is_shared_anyway(struct worker_tasks *tasks, const struct worker_task *starting,
 			     const struct worker_task *ending, const char *place)
 {
+	/* A service whose name has gone to another program does not speak for its former one. */
+	const bool is_heir = strcmp(starting->spec->service_id, ending->spec->service_id) != 0 &&
+			     runs_same_program(tasks, starting, ending);
+
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *other = e->value;
 
 		if (!other->spec ||
 		    strcmp(other->spec->service_id, ending->spec->service_id) != 0 ||
-		    !stays_beside(other, starting))
+		    !stays_beside(other, starting) ||
+		    (is_heir && !runs_same_program(tasks, other, ending)))
 			continue;
 		const struct strings *places = find_places(tasks, other);
 
 		if (places && writable_has(places, place))
+			return true;
+	}
+	return false;
+}
+
+static bool has_any_folder(const struct strings *places)
+{
+	for (uint32_t i = 0; i < places->count; i++) {
+		if (*places->items[i] == '/')
 			return true;
 	}
 	return false;
@@ -135,13 +162,19 @@ static const char *find_contested_place(struct worker_tasks *tasks,
 	assert(wanted->count > 0);
 	if (!held)
 		return wanted->items[0];
-	for (uint32_t i = 0; i < wanted->count; i++) {
-		for (uint32_t k = 0; k < held->count; k++) {
-			const char *common = writable_overlap(wanted->items[i], held->items[k]);
+	/* Two paths may lead to one folder, by a link or after `mv`. */
+	const bool may_have_moved = !starting->ran && has_any_folder(wanted) &&
+				    is_of_same_project(starting->spec, ending->spec) &&
+				    runs_same_program(tasks, starting, ending);
 
-			if (common && !is_shared_anyway(tasks, starting, ending, common))
-				return common;
-		}
+	for (uint32_t k = 0; k < held->count; k++) {
+		const char *place =
+			writable_find_common(wanted, &(struct strings){ &held->items[k], 1 });
+
+		if (!place && may_have_moved && *held->items[k] == '/')
+			place = held->items[k];
+		if (place && !is_shared_anyway(tasks, starting, ending, place))
+			return place;
 	}
 	return NULL;
 }

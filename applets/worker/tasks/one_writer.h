@@ -9,7 +9,7 @@
  *
  * There is one exemption: the ending container's service has another task on this node that uses
  * the place and should stay. Then the two run side by side anyway, as replicas do, services that
- * share a volume, and the tasks of a start-first update.
+ * share a volume, and the tasks of a start-first update. A `compose run` is never exempt.
  *
  * No timer ends the wait. Timers only decide when the node reports a slow or hanging stop.
  */
