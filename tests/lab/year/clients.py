@@ -62,7 +62,7 @@ def database(host=MANAGER, timeout_s=TIMEOUT_S):
 
 def fetch(role, path, body=None, host=MANAGER, timeout_s=TIMEOUT_S):
     try:
-        with closing(http.client.HTTPConnection(address(host), PORTS[role], TIMEOUT_S)) as server:
+        with closing(http.client.HTTPConnection(address(host), PORTS[role], timeout_s)) as server:
             server.request("POST" if body else "GET", path, body)
             response = server.getresponse()
             text = response.read().decode().strip()

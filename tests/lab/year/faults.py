@@ -54,7 +54,7 @@ def at_host(strike, mend):
         began = time.monotonic()
         try:
             time.sleep(operator.chance.uniform(1, 5))
-            eventually(60, lambda: health_notices(operator, host))
+            eventually(30, lambda: health_notices(operator, host))
         finally:
             print(f"    the fault has met h{host} for {time.monotonic() - began:.0f} s")
             mend(host)

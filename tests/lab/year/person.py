@@ -34,7 +34,7 @@ class Operator:
     def attempt(self, line, status=0, host=MANAGER):
         """Runs the step's main command under the week's fault, and again if that has spoilt it."""
         command = self.fault.meet(self, self.target, lambda: Command(line, host)).wait()
-        if command.status != status and self.fault.fails_command:
+        if command.status not in (0, status) and self.fault.fails_command:
             print(f"    again, after status {command.status}: {command.text.splitlines()[-1:]}")
             command = Command(line, host).wait()
         return command
