@@ -103,8 +103,6 @@ inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
 check "a backup" eval 'old 1 backup -q /root/backup | put 4 /dev/stdin /root/key &&
 	x 1 cat /root/backup | put 4 /dev/stdin /root/backup'
-# Autolock excludes autonomous nodes, so from level 3 on it comes only before the second upgrade.
-[ $OLD_LEVEL -ge 3 ] || check "managers lock their data" sb 1 swarm update --autolock=true
 before=$(containers)
 
 web=$(d 4 ps -q --filter name=web)
@@ -122,6 +120,12 @@ trap 'touch "$LAB_TMP/stop"; wait "${clients[@]}"; lab_leave' EXIT
 
 # followers: the managers that do not lead.
 followers() { seq 3 | grep -vx "$(leader)"; }
+lock_managers() {
+	check "managers lock their data" sb 1 swarm update --autolock=true
+	check "the release hands over what the golden file says" handover 2
+}
+# Autolock excludes autonomous nodes, so from level 3 on it comes only before the second upgrade.
+[ $OLD_LEVEL -ge 3 ] || lock_managers
 for i in $(followers); do
 	check "follower h$i is upgraded" new 1 upgrade --hold-level --node "h$i" /root/new
 done
@@ -140,9 +144,10 @@ is_whole back
 
 # ---- the managers go up for good ----
 
-[ $OLD_LEVEL -lt 3 ] ||
-	check "managers lock their data" eval 'sb 1 node update --autonomous=false h4 && sb 1 swarm update --autolock=true'
-check "the release hands over what the golden file says" handover 2
+if [ $OLD_LEVEL -ge 3 ]; then
+	check "the worker is no longer autonomous" sb 1 node update --autonomous=false h4
+	lock_managers
+fi
 for i in 1 2; do check "the release's command upgrades h$i" old 1 upgrade --node h$i /root/new; done
 added=
 [ $OLD_LEVEL -ge 3 ] || added="SWARMBOX_API_READING_FD: a socket"
