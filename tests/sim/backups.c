@@ -3,8 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "check_volumes.h"
+#include "contents.h"
 #include "scenario.h"
+#include "witness.h"
 
 static int is_anyone_joining(const struct sim *sim)
 {
@@ -39,6 +40,7 @@ int backups_take(struct sim *sim)
 	disk_copy(&host->store.disk, &b->disk);
 	b->host = host;
 	b->entries = count;
+	b->at_us = sim->now_us;
 	b->level = host->store.level;
 	return 1;
 }
@@ -143,7 +145,7 @@ int backups_restore(struct sim *sim)
 		host->damaged = WHOLE;
 		host->dead = 0;
 	}
-	check_volumes_restored(sim);
+	witness_restored(sim, b->at_us);
 	return 1;
 }
 

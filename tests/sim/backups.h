@@ -6,7 +6,7 @@
 struct backup {
 	struct host *host;
 	struct disk_image disk;
-	uint64_t entries;
+	uint64_t entries, at_us;
 	uint32_t level;
 };
 

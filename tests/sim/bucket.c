@@ -2,9 +2,9 @@
 #include "bucket.h"
 #include <string.h>
 #include "applets/manager/offsite/cover.h"
-#include "check_volumes.h"
 #include "base/timefmt.h"
 #include "model/origin.h"
+#include "contents.h"
 
 enum { SAVES_MAX = 1000 };
 
@@ -108,7 +108,7 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 		scenario_event(host->sim, "%s gets its dump by: %s", part->name, part->command);
 	if (part->kind != RESTIC_VOLUME)
 		return 0;
-	const struct write *saved = contents_in_copy(&n->content, part->name)->last;
+	const struct write *saved = content_in_copy(&n->content, part->name)->last;
 	struct write *w = arena_new(&host->sim->data, sizeof(*w));
 	struct content_copy staged = n->content;
 
@@ -116,12 +116,6 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 	staged.count = 1;
 	staged.volumes[0] = (struct content){ .name = part->target, .last = w };
 	contents_store(host, x->slot, &staged);
-	/* For the invariant of volumes, a restore is the operator's import. */
-	const char *route =
-		arena_printf(&host->sim->data, "/swarm/volumes/%s/import", part->target);
-
-	check_volumes_request(host->sim, &(struct event_request){ .method = SLICE("POST"),
-								  .target = slice_of(route) });
 	return 0;
 }
 
@@ -144,7 +138,7 @@ static void prune_save(struct sim *sim, struct bucket *b, struct save *n)
 		const char *name = n->content.volumes[i].name;
 		const struct save *next = n + 1, *end = b->saves + b->count;
 
-		while (next < end && !contents_in_copy(&next->content, name) &&
+		while (next < end && !content_in_copy(&next->content, name) &&
 		       !is_listed_state(sim, next))
 			next++;
 		if (next == end || is_listed_state(sim, next))

@@ -11,6 +11,7 @@
 #include "check_rollbacks.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
+#include "witness.h"
 
 enum { HASH_EVERY = 40 };	/* entries */
 #define STOP_WAIT_NS (INT64_C(60) * 1000000000)
@@ -204,6 +205,7 @@ static void note_state_change(void *context, const struct change *change)
 	check_nodes_note(sim, change);
 	check_rollbacks_note(sim, change);
 	scenario_changed(sim, change);
+	witness_changed(sim, change);
 	check_volumes_changed(sim, change);
 	if (change->kind == OBJECT_TASK)
 		check_task_change(sim, change);

@@ -7,8 +7,10 @@
 #include "model/settings.h"
 #include "sim.h"
 #include "shares.h"
+#include "witness.h"
 
 enum {
+	FENCE_CALL_US = 10 * SECOND,	/* from a fence to its stop's effect */
 	HEARD_US = 5 * SECOND,		/* from the worker's knowledge to the manager's state */
 	RETRY_US = ENGINE_RETRY_MAX_MS * MS,
 };
@@ -94,10 +96,7 @@ void check_stop(struct host *host, const struct container *c)
 	    !host->sim->clients.leaving && !host->to_leave && !host->removed_index &&
 	    !labels_get(&t->spec.container_spec->labels, RESTART_HEALTH_LABEL))
 		sim_fail(host->sim, "container %s is stopped for its health", c->name);
-	const struct service *s =
-		t ? state_service(&host->sim->checks.shadow, t->service_id) : NULL;
-
-	if (s && !host->session && labels_get(&s->spec.labels, COPY_FENCE_LABEL))
+	if (strstr(host->fences, c->task) && witness_was_troubled(host, FENCE_CALL_US))
 		return;
 	/* The order may be that of a wish that a later one has replaced. */
 	if (t && (in_place_is_pending(t) || in_place_is_stopped(t)))

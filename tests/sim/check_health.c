@@ -1,13 +1,16 @@
 /* Implements check_health.h. */
 #include "check_health.h"
 #include <stdio.h>
-#include "applets/manager/monitor/private.h"
-#include "applets/manager/private.h"
+#include <string.h>
+#include "base/timefmt.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "contents.h"
 #include "engine.h"
+#include "health.h"
 #include "model/settings.h"
+#include "stops.h"
+#include "witness.h"
 
 enum {
 	NEWS_S = 10, /* the leader may need so long to learn of an end, or of a silent node */
@@ -21,31 +24,19 @@ static struct watched_service {
 	char id[ID_LEN + 1];
 	int64_t lacking_s, calm_s; /* the second: of these, after the last fault */
 	int64_t unnamed_s;
+	int64_t noticed_s; /* with no container at all, and only a notice of this leader: */
+	uint64_t term;
 } watched[WATCHED_MAX];
 
 /* Returns the leader's list, or NULL without a leader that answers. */
 static const struct json *ask_leader_problems(struct sim *sim, struct arena *a)
 {
-	struct host *leader = seen_leader(sim);
 	const struct json *root = NULL;
-	struct api_context turn;
-	struct json_writer w;
 	struct buf out;
 
-	if (!leader || !leader->manager->lead || !manager_is_ready(leader->manager) ||
-	    leader->applied != sim->checks.committed_count)
-		return NULL;
-	struct manager *m = leader->manager;
-	const struct event now = { .now_ms = host_now_ms(leader),
-				   .wall_ns = m->time_ns +
-					      (int64_t)(host_now_ms(leader) - m->time_ms) * MS_NS };
-
-	step_api_turn(&(struct step){ .m = m, .ev = &now }, &turn, NULL);
-	turn.arena = a;
 	buf_init(&out, ANSWER_MAX);
-	json_begin(&w, &out);
-	health_write(&(struct call){ .api = &m->api, .turn = &turn }, &w);
-	if (json_parse(a, arena_copy(a, buf_slice(&out)), &root, NULL) < 0)
+	if (health_of_leader(sim, &out) &&
+	    json_parse(a, arena_copy(a, buf_slice(&out)), &root, NULL) < 0)
 		sim_fail(sim, "health is no JSON");
 	buf_done(&out);
 	return json_get(root, "problems");
@@ -127,34 +118,62 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
-/* Returns 1 if an engine keeps the end or pause of a service's container from its worker. */
-static int is_end_withheld(const struct sim *sim, const struct service *s)
+/* Returns 1 if an engine keeps the end or pause of a service's container from its worker, or
+ * if one of its nodes leaves: that reports no task until all of its containers have stopped. */
+static int is_end_withheld(struct sim *sim, const struct service *s)
 {
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(&sim->checks.shadow, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		struct host *host = check_volumes_host(sim, t->node_id);
+		const char *id = t->status.container_status ?
+					 t->status.container_status->container_id :
+					 NULL;
+
+		if (host && task_is_active(t) &&
+		    (stops_hold_up_leave(host) ||
+		     (id && !engine_find(host, slice_of(id)) && engine_withholds(host, id))))
+			return 1;
+	}
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->engine.containers; c; c = c->next) {
 			if ((c->state == EXITED || c->is_paused) &&
-			    strcmp(c->service, s->meta.id) == 0 && engine_withholds(host, c))
+			    strcmp(c->service, s->meta.id) == 0 && engine_withholds(host, c->id))
 				return 1;
 		}
 	}
 	return 0;
 }
 
+/* Runs about volumes part managers for long, and replace them. The leader then first waits for the
+ * other managers, and after that for the nodes whose news those have relayed. */
+static int64_t news_s_of(const struct sim *sim)
+{
+	return sim->plan.has_volumes && sim->plan.hosts > 1 ? 2 * NEWS_S : NEWS_S;
+}
+
 /* What `health` says about roll-outs or copies does not tell that replicas are missing. */
 static void demand_naming(struct sim *sim, struct watched_service *w, const struct service *s,
 			  const struct json *problems)
 {
-	int is_named = 0, has_alert = 0;
+	int is_named = 0, has_alert = 0, is_unheard = 0;
 
 	for (const struct json *p = json_first(problems); p; p = json_next(p)) {
 		if (!problem_has(p, "object", w->id) || problem_has(p, "rule", "update") ||
 		    problem_has(p, "rule", "copy"))
 			continue;
 		is_named = 1;
+		is_unheard |= problem_has(p, "rule", "unheard");
 		has_alert |= !problem_has(p, "severity", "notice");
 	}
 	w->unnamed_s = is_named ? 0 : w->unnamed_s + !is_end_withheld(sim, s);
-	if (w->unnamed_s <= NEWS_S && (has_alert || w->calm_s <= patience_s_of(s) + NEWS_S))
+	if (!is_named || has_alert || is_unheard || count_working(sim, s) ||
+	    w->term != seen_leader(sim)->led_term)
+		w->noticed_s = 0;
+	w->term = seen_leader(sim)->led_term;
+	if (w->unnamed_s <= news_s_of(sim) && w->noticed_s++ <= patience_s_of(s) + NEWS_S &&
+	    (has_alert || w->calm_s <= patience_s_of(s) + news_s_of(sim)))
 		return;
 	check_tasks_trace(sim);
 	for (const struct json *p = json_first(problems); p; p = json_next(p))
@@ -185,7 +204,10 @@ static void watch_services(struct sim *sim, struct arena *a)
 				*w = *o;
 		}
 		/* A roll-out may lack one replica after the other. */
-		w->calm_s = sim->faults || (working && is_rolling_out(s)) ? 0 : w->calm_s + 1;
+		w->calm_s =
+			sim->faults || is_end_withheld(sim, s) || (working && is_rolling_out(s)) ?
+				0 :
+				w->calm_s + 1;
 		if (++w->lacking_s > patience_s_of(s) - NEWS_S) {
 			problems = problems ? problems : ask_leader_problems(sim, a);
 			if (problems)
@@ -211,7 +233,7 @@ static void pause_some_container(struct sim *sim)
 	struct host *host = &sim->hosts[rng_below(&sim->rng, (uint64_t)sim->host_count)];
 	struct container *c = host->engine.containers;
 
-	while (c && (c->state != RUNNING || !*c->task))
+	while (c && (c->state != RUNNING || c->told_us || !*c->task))
 		c = c->next;
 	if (!c || host->engine.away)
 		return;
@@ -238,7 +260,7 @@ static void look_at_health(struct sim *sim, struct happening *h)
 void check_health_start(struct sim *sim)
 {
 	memset(watched, 0, sizeof(watched));
-	if (sim->plan.services && !sim->plan.has_volumes)
+	if (sim->plan.services || sim->plan.has_volumes)
 		sim_at(sim, SECOND, look_at_health, NULL);
 }
 
@@ -279,11 +301,22 @@ static int has_rival_data(const struct sim *sim, const char *id)
 	return count > 1;
 }
 
+/* Returns 1 if a stopped volume cannot get a last copy: the swarm chooses peers only for tasks, and
+ * data that has gone or was set back is not copied. */
+static int lacks_last_copy(struct sim *sim, const struct volume *v)
+{
+	const struct host *peer = check_volumes_host(sim, v->copy->peer);
+
+	return !peer || peer->exited || has_home_left(sim, v->meta.id) ||
+	       check_volumes_is_behind(sim, v);
+}
+
 /* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */
 static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *p)
 {
 	const struct state *state = &sim->checks.shadow;
 	const struct service *s = state_service(state, json_text(a, p, "object"));
+	const struct volume *v = state_find(state, OBJECT_VOLUME, json_text(a, p, "object"));
 
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (*host->node_id && problem_has(p, "object", host->node_id))
@@ -293,11 +326,22 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return !is_rolling_out(s) && s->update_status->state != UPDATE_COMPLETED;
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
+	/* The judge demands a copy if any other node meets the constraints. */
+	if (problem_has(p, "rule", "copy") && strstr(json_text(a, p, "text"), "no other node") &&
+	    sim->plan.has_volumes)
+		return !judge_find_unsettled(witness_look(sim));
+	if (problem_has(p, "rule", "copy") && v && sim->plan.has_volumes)
+		return lacks_last_copy(sim, v);
 	if (problem_has(p, "rule", "copy"))
 		return count_fit_nodes(state) < 2 || has_home_left(sim, json_text(a, p, "object"));
-	/* Before the swarm's level rose, the managers did not note which data is newer. */
+	/* The managers note which data is newer only from level 2 on, and if tasks follow it. */
 	if (problem_has(p, "rule", "volume-choice"))
-		return sim->plan.is_mixed && has_rival_data(sim, json_text(a, p, "object"));
+		return (sim->plan.is_mixed || sim->plan.has_volumes) &&
+		       has_rival_data(sim, json_text(a, p, "object"));
+	if (problem_has(p, "rule", "volume-missing"))
+		return check_volumes_is_behind(sim, v);
+	if (problem_has(p, "rule", "volume-move"))
+		return sim->plan.has_volumes && !v->move;
 	/* No host has such a node: the answer to its join was lost. */
 	return problem_has(p, "rule", "node") || problem_has(p, "rule", "volume-loss");
 }

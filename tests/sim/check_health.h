@@ -1,8 +1,9 @@
-/* check_health.h - the invariant of `health`, in the runs with services. Pure.
+/* check_health.h - the invariant of `health`, in the runs with services or volumes. Pure.
  *
  * The engines say what works, not the managers. If a service has lacked working containers for
- * longer than its alert-after, the leader names it; once no fault keeps news from the leader, with
- * an alert. When all has healed, the leader is silent. These runs also pause containers.
+ * longer than its alert-after, the leader names it; with an alert if the service is dead, or once
+ * no fault keeps news from the leader. When all has healed, the leader is silent. These runs also
+ * pause containers.
  */
 #ifndef SB_TESTS_SIM_CHECK_HEALTH_H
 #define SB_TESTS_SIM_CHECK_HEALTH_H

@@ -3,6 +3,7 @@
 #include "check_tasks.h"
 #include "check_restarts.h"
 #include "check_volumes.h"
+#include "witness.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/mounted.h"
@@ -173,7 +174,7 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 		    !is_used_in_group(sim, t, v->name))
 			return 1;
 		if (v && (!h || h->standing != HOLDER_HOME) &&
-		    check_volumes_was_led(sim, v->name, t))
+		    judge_was_commanded(witness_judge(sim), v->name, t->meta.id))
 			return 1;
 	}
 	return !mounts.count && check_was_tied_by_group(sim, t);

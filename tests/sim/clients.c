@@ -6,6 +6,7 @@
 #include "check_health.h"
 #include "check_tasks.h"
 #include "model/settings.h"
+#include "witness.h"
 
 enum {
 	BODY_MAX = 8192,
@@ -678,6 +679,7 @@ void clients_reply(struct host *host, const struct effect_reply *x)
 	struct sim *sim = host->sim;
 	struct client_request *r = find_request(&sim->clients, x->to.id);
 
+	judge_answered(witness_judge(sim), x->to.id, x->status);
 	if (sim->scenario)
 		scenario_answered(host, x->to.id, x->status, x->body, x->more);
 	if (!r)

@@ -21,6 +21,7 @@ struct container {
 	enum life state;
 	enum health health;
 	int is_paused, exit_code, app, image_version; /* the last two: see images.h */
+	uint64_t started_us;
 	uint64_t ended_us, started_ns, ended_ns; /* the last two by its host's clock */
 	uint64_t measured_us; /* when its usage was last asked for */
 	int64_t cpu_ns; /* what it had used then */
@@ -37,7 +38,7 @@ struct container {
 	int volume_count;
 	uint64_t grace_us; /* of a stop that names no time */
 	uint64_t stop_us; /* from the signal to its end; see stops.h */
-	int hangs; /* no signal ends it */
+	int hangs; /* no signal ends it before stop_us, or ever if that is 0 */
 	uint64_t told_us; /* when this run was told to end; 0 = never */
 	int runs_cat; /* the last command that a user ran in it */
 };

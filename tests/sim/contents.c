@@ -2,7 +2,7 @@
 #include "contents.h"
 #include <assert.h>
 #include <string.h>
-#include "check_volumes.h"
+#include "witness.h"
 
 /* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
 #define UNUSED_US (10 * (uint64_t)MINUTE)
@@ -25,13 +25,6 @@ void contents_done(struct sim *sim)
 	arena_done(&sim->data);
 }
 
-int contents_include(const struct write *content, const struct write *wanted)
-{
-	while (content && content != wanted)
-		content = content->before;
-	return content == wanted;
-}
-
 struct content *contents_find(const struct host *host, const char *name)
 {
 	return host ? map_get(&host->volumes, slice_of(name)) : NULL;
@@ -40,15 +33,6 @@ struct content *contents_find(const struct host *host, const char *name)
 struct content_copy *contents_copy(const struct host *host, const char *folder)
 {
 	return host && folder ? map_get(&host->copies, slice_of(folder)) : NULL;
-}
-
-const struct content *contents_in_copy(const struct content_copy *copy, const char *name)
-{
-	for (uint32_t i = 0; copy && i < copy->count; i++) {
-		if (strcmp(copy->volumes[i].name, name) == 0)
-			return &copy->volumes[i];
-	}
-	return NULL;
 }
 
 static int mounts_content(const struct container *c, const char *name)
@@ -87,27 +71,29 @@ struct content *contents_create(struct host *host, const char *name)
 
 void contents_remove(struct host *host, const char *name)
 {
-	const struct content *volume = map_remove(&host->volumes, slice_of(name));
-
-	if (!volume)
+	witness_look(host->sim);
+	if (!map_remove(&host->volumes, slice_of(name)))
 		return;
-	check_volumes_replaced(host, volume, 0);
+	witness_look(host->sim);
 	engine_volume_event(host, name, "destroy");
 }
 
-static void add_write(struct host *host, struct content *volume, int is_start)
+static void add_write(struct host *host, const struct container *c, struct content *volume,
+		      int is_start)
 {
 	struct write *w = arena_new(&host->sim->data, sizeof(*w));
 
 	w->before = volume->last;
+	w->at_us = host->sim->now_us;
+	w->is_start = is_start;
 	w->runs = (w->before ? w->before->runs : 0) + (uint64_t)is_start;
 	volume->last = w;
-	check_volumes_written(host, volume);
+	judge_written(witness_judge(host->sim), host->number, c, volume);
 }
 
 void contents_fill(struct host *host, const char *name)
 {
-	add_write(host, contents_create(host, name), 1);
+	add_write(host, NULL, contents_create(host, name), 1);
 }
 
 int contents_prune(struct host *host, const char *name)
@@ -125,13 +111,34 @@ int contents_prune(struct host *host, const char *name)
 	return 1;
 }
 
+int contents_delete(struct host *host, const char *name)
+{
+	if (!contents_prune(host, name))
+		return 0;
+	judge_deleted(witness_look(host->sim), host->number, name);
+	return 1;
+}
+
 void contents_started(struct host *host, const struct container *c)
 {
 	for (int i = 0; i < c->volume_count; i++) {
-		struct content *volume = contents_create(host, c->volumes[i]);
+		const struct write *last = contents_create(host, c->volumes[i])->last;
 
-		check_volumes_start(host, c, volume);
-		add_write(host, volume, 1);
+		sim_trace(host->sim, "volumes: %s starts on %s of %s, last written at %ju ms",
+			  c->name, c->volumes[i], host->name, last ? last->at_us / MS : 0);
+	}
+	judge_start(witness_look(host->sim), host->number, c);
+	for (int i = 0; i < c->volume_count; i++)
+		add_write(host, c, contents_find(host, c->volumes[i]), 1);
+}
+
+void contents_write(struct host *host, const struct container *c)
+{
+	for (int i = 0; i < c->volume_count && !c->is_paused; i++) {
+		struct content *volume = contents_find(host, c->volumes[i]);
+
+		if (volume && content_is_written_by(c, volume->name))
+			add_write(host, c, volume, 0);
 	}
 }
 
@@ -139,8 +146,10 @@ void contents_capture(struct host *host, struct content *volume, struct content_
 {
 	assert(copy->count < COPY_VOLUMES);
 	copy->volumes[copy->count++] = *volume;
-	if (contents_are_used(host, volume->name, 1))
-		add_write(host, volume, 0);
+	for (const struct container *c = host->engine.containers; c; c = c->next) {
+		if (content_is_written_by(c, volume->name))
+			add_write(host, c, volume, 0);
+	}
 }
 
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy)
@@ -185,5 +194,4 @@ void contents_inherit(struct host *to, struct host *from)
 		map_set(&to->volumes, e->key, e->value);
 	map_done(&from->volumes);
 	map_done(&from->copies);
-	to->is_unheard = from->is_unheard;
 }

@@ -1,49 +1,19 @@
 /* contents.h - what the simulated machines have in their volumes and copies. Pure.
  *
  * Content is a history of writes, which knows nothing of the product's generations. A container
- * writes when it starts, and again after each capture. So no copy has everything while it runs.
+ * writes when it starts, each second, and after each capture. So no copy has all while it runs.
  */
 #ifndef SB_TESTS_SIM_CONTENTS_H
 #define SB_TESTS_SIM_CONTENTS_H
+#include "content.h"
 #include "sim.h"
-
-enum { COPY_VOLUMES = 8 }; /* of one group */
-
-/* The last write stands for the whole content; NULL: it is empty. */
-struct write {
-	const struct write *before;
-	uint64_t runs; /* containers that have started on this content */
-	int is_imported; /* it is an archive's whole content */
-};
-
-/* A named volume of an engine. Like all structs here, it lives until the run ends. */
-struct content {
-	const char *name;
-	const struct write *last;
-	uint64_t mark, step; /* 0: it has none */
-	uint64_t identity; /* of its folder */
-	uint64_t created_us;
-	int is_shared;
-	uint64_t options; /* volume_digest */
-};
-
-/* A folder of DATA/copies. */
-struct content_copy {
-	uint64_t generation, step, at_us;
-	uint64_t needed_us; /* when the node last had a use for it */
-	struct content volumes[COPY_VOLUMES];
-	uint32_t count;
-};
 
 void contents_init(struct sim *sim);
 void contents_done(struct sim *sim);
 
-/* Returns 1 if `content` has the write `wanted`, which may be NULL. */
-int contents_include(const struct write *content, const struct write *wanted);
-/* Return NULL if it is absent. host, folder and copy may be NULL. */
+/* Return NULL if it is absent. host and folder may be NULL. */
 struct content *contents_find(const struct host *host, const char *name);
 struct content_copy *contents_copy(const struct host *host, const char *folder);
-const struct content *contents_in_copy(const struct content_copy *copy, const char *name);
 /* Returns 1 if a container of the host mounts the volume. runs: only running containers count. */
 int contents_are_used(const struct host *host, const char *name, int runs);
 
@@ -54,8 +24,12 @@ void contents_remove(struct host *host, const char *name);
 void contents_fill(struct host *host, const char *name);
 /* As `docker system prune --volumes`, for one volume. Returns 0 if a container runs on it. */
 int contents_prune(struct host *host, const char *name);
+/* The same, by the operator. */
+int contents_delete(struct host *host, const char *name);
 /* A container starts. */
 void contents_started(struct host *host, const struct container *c);
+/* The container acknowledges a write to each of its volumes, if it can. */
+void contents_write(struct host *host, const struct container *c);
 /* Adds a volume to a copy. */
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy);
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy);

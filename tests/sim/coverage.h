@@ -113,10 +113,10 @@
 	X(MARK_READ_HELD, "read sent to a former leader") \
 	X(MARK_TWICE, "request asked again, applied once") \
 	/* volumes */ \
-	X(MARK_AT_HOME, "task started on the newest data") \
-	X(MARK_FOUND, "task started on data that was found") \
-	X(MARK_DATA_LEFT, "task allowed to start without the newest data") \
-	X(MARK_AFRESH, "new service started afresh") \
+	X(MARK_RENAMED, "service renamed") \
+	X(MARK_SLOW_STOP, "stop of more than a minute") \
+	X(MARK_HUNG_STOP, "stop that hangs") \
+	X(MARK_DRILL, "home lost for good while all was well") \
 	X(MARK_DATA_SET_BACK, "disk with volumes set back") \
 	X(MARK_DATA_HIDDEN, "disk with volumes hidden") \
 	X(MARK_COPIED, "volume copied") \

@@ -1,6 +1,6 @@
 /* Implements data_disks.h. */
 #include "data_disks.h"
-#include "check_volumes.h"
+#include "witness.h"
 
 struct data_image {
 	struct content *volumes;
@@ -44,10 +44,11 @@ static void mount_data_image(struct host *host, const struct data_image *image, 
 		*volume = image->volumes[i];
 		map_set(&host->volumes, slice_of(volume->name), volume);
 	}
-	for (struct map_entry *e = map_first(&old); e; e = map_next(e))
-		check_volumes_replaced(host, e->value, is_other_disk);
-	for (size_t i = 0; i < image->volume_count; i++)
-		check_volumes_mounted(host, &image->volumes[i], image->at_us);
+	judge_set_back(witness_look(host->sim), host->number, image->at_us);
+	for (struct map_entry *e = map_first(&old); e && !is_other_disk; e = map_next(e)) {
+		if (!contents_find(host, e->key.data))
+			judge_deleted(witness_judge(host->sim), host->number, e->key.data);
+	}
 	map_done(&old);
 }
 
@@ -66,10 +67,8 @@ void data_disks_set_back(struct host *host)
 	host->restored = host->saved;
 	mount_data_image(host, host->saved, 0);
 	map_done(&host->copies);
-	for (size_t i = 0; i < host->saved->copy_count; i++) {
+	for (size_t i = 0; i < host->saved->copy_count; i++)
 		contents_store(host, host->saved->folders[i], &host->saved->copies[i]);
-		check_volumes_reverted(host, &host->saved->copies[i]);
-	}
 }
 
 void data_disks_toggle(struct host *host)

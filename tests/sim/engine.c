@@ -10,6 +10,7 @@
 #include "contents.h"
 #include "shares.h"
 #include "volume_users.h"
+#include "witness.h"
 
 /* A call that is not finished. */
 struct ecall {
@@ -360,6 +361,7 @@ static void call_due(struct sim *sim, struct happening *h)
 				&sim->data, "/containers/%s/start", o->id));
 		}
 		sim->marks[MARK_ERROR]++;
+		witness_mishap(host);
 		say_end(host, c, 500, SLICE("{\"message\":\"the engine stumbled\"}"), NULL);
 		call_free(host, c);
 	} else {
@@ -528,6 +530,7 @@ void engine_leave(struct host *host, uint64_t for_us, int cold)
 
 	sim_trace(sim, "engine: goes away, %s", cold ? "cold" : "containers live");
 	sim->marks[MARK_AWAY]++;
+	witness_mishap(host);
 	sim->marks[cold ? MARK_COLD : MARK_LIVE]++;
 	e->was_cold = cold || (e->away && e->was_cold);
 	e->away = 1;
@@ -571,13 +574,13 @@ void engine_processes(struct host *host, struct slice lines)
 	buf_done(&living);
 }
 
-int engine_withholds(const struct host *host, const struct container *c)
+int engine_withholds(const struct host *host, const char *id)
 {
 	for (struct map_entry *m = map_first(&host->engine.calls); m; m = map_next(m)) {
 		const struct ecall *call = m->value;
 
 		if (call->hangs && !call->cancelled &&
-		    strstr(arena_str(&host->sim->data, call->request.target), c->id))
+		    strstr(arena_str(&host->sim->data, call->request.target), id))
 			return 1;
 	}
 	return 0;
@@ -681,6 +684,8 @@ void engine_started(struct host *host, struct container *c)
 	c->restarts += c->starts > 0;
 	c->starts++;
 	c->told_us = 0;
+	volume_users_slow_down(sim, c);
+	c->started_us = sim->now_us;
 	c->exit_code = 0;
 	c->started_ns = (uint64_t)host_wall_ns(host);
 	if (sim_fault(sim, OPT_DEATH, 10000))

@@ -3,6 +3,7 @@
 #define SB_TESTS_SIM_ENGINE_H
 #include "sim.h"
 
-/* Returns 1 if the worker waits for a call about this container that will get no answer. */
-int engine_withholds(const struct host *host, const struct container *c);
+/* Returns 1 if the worker waits for a call about this container that will get no answer.
+ * id "": about anything. */
+int engine_withholds(const struct host *host, const char *id);
 #endif

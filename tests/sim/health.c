@@ -1,47 +1,50 @@
 /* Implements health.h. */
 #include "health.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/private.h"
 #include "applets/manager/router/router.h"
 
-enum { HEALTH_MAX = 1 << 20 };
-
-static const char *health_of_swarm(struct sim *sim, struct arena *a)
+void health_of_committed(struct sim *sim, struct buf *out)
 {
 	static const struct api_manager leader = { .leader = 1, .node_id = "" };
+	struct arena a;
+
+	arena_init(&a);
 	struct api_context turn = { .state = &sim->checks.shadow,
 				    .managers = &leader,
-				    .arena = a,
+				    .arena = &a,
 				    .wall_ns = sim->checks.shadow.time_ns,
 				    .ready = 1 };
-	struct api *api = arena_new(a, sizeof(*api));
+	struct api *api = arena_new(&a, sizeof(*api));
 	struct json_writer w;
-	const char *text;
-	struct buf out;
 
 	api_init(api, &sim->hosts[0].config);
-	buf_init(&out, HEALTH_MAX);
-	json_begin(&w, &out);
+	json_begin(&w, out);
 	health_write(&(struct call){ .api = api, .turn = &turn }, &w);
-	text = arena_str(a, buf_slice(&out));
-	buf_done(&out);
 	api_done(api);
-	return text;
+	arena_done(&a);
 }
 
-int health_tells_loss(struct sim *sim, const char *name)
+int health_of_leader(struct sim *sim, struct buf *out)
 {
-	const struct json *root = NULL, *problem;
-	char id[ID_LEN + 1];
+	struct host *leader = seen_leader(sim);
+	struct api_context turn;
+	struct json_writer w;
 	struct arena a;
-	int tells = 0;
 
-	volume_id(name, id);
+	if (!leader || !leader->manager->lead || !manager_is_ready(leader->manager) ||
+	    leader->applied != sim->checks.committed_count)
+		return 0;
+	struct manager *m = leader->manager;
+	const struct event now = { .now_ms = host_now_ms(leader),
+				   .wall_ns = m->time_ns +
+					      (int64_t)(host_now_ms(leader) - m->time_ms) * MS_NS };
+
 	arena_init(&a);
-	(void)json_parse(&a, slice_of(health_of_swarm(sim, &a)), &root, NULL); /* else none */
-	for (problem = json_first(json_get(root, "problems")); problem;
-	     problem = json_next(problem))
-		tells |= slice_is(json_string(json_get(problem, "rule")), "volume-loss") &&
-			 slice_is(json_string(json_get(problem, "object")), id);
+	step_api_turn(&(struct step){ .m = m, .ev = &now }, &turn, NULL);
+	turn.arena = &a;
+	json_begin(&w, out);
+	health_write(&(struct call){ .api = &m->api, .turn = &turn }, &w);
 	arena_done(&a);
-	return tells;
+	return 1;
 }

@@ -1,8 +1,10 @@
-/* health.h - what `health` would say about the simulator's committed state. Pure. */
+/* health.h - what `health` says, without a request and its delays. Pure. */
 #ifndef SB_TESTS_SIM_HEALTH_H
 #define SB_TESTS_SIM_HEALTH_H
 #include "contents.h"
 
-/* Returns 1 if GET /swarm/health says that the volume has lost data. */
-int health_tells_loss(struct sim *sim, const char *name);
+/* Appends the answer to GET /swarm/health. Returns 0 if no leader answers. */
+int health_of_leader(struct sim *sim, struct buf *out);
+/* The same for a manager that knows only the committed state. */
+void health_of_committed(struct sim *sim, struct buf *out);
 #endif

@@ -11,7 +11,7 @@
 #include "raft/record.h"
 #include "autonomous.h"
 #include "check_restarts.h"
-#include "check_volumes.h"
+#include "witness.h"
 #include "homing.h"
 #include "scenario.h"
 #include "sim.h"
@@ -382,7 +382,8 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 		seen_receive(host, &ev->peer_message);
 	}
 	if (ev->kind == EVENT_REQUEST)
-		check_volumes_request(sim, &ev->request);
+		judge_asked(witness_judge(sim), ev->request.id, ev->request.method,
+			    ev->request.target);
 	if (ev->kind == EVENT_PEER_DOWN)
 		seen_down(host, ev->peer_down.id);
 	versions_enter(host);

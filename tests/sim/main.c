@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "witness.h"
 
 enum { COVERED_FROM = 1000 };	/* from this number of seeds on, every event of coverage.h must have
 				 * occurred */
@@ -77,7 +78,7 @@ static void on_abort(int signal)
 
 struct totals {
 	uint64_t passed, failed, simulated_us, steps;
-	uint64_t marks[MARKS];
+	uint64_t marks[MARKS], excused[EXCUSES];
 };
 
 enum lines { LINES_NONE, LINES_LAST, LINES_ALL };
@@ -128,6 +129,8 @@ static void run_seed(struct totals *t, uint64_t seed, enum lines lines)
 	t->steps += sim->steps;
 	for (int i = 0; i < MARKS; i++)
 		t->marks[i] += sim->marks[i];
+	for (int i = 0; i < EXCUSES; i++)
+		t->excused[i] += sim->excused[i];
 	free_sim(sim);
 }
 
@@ -140,6 +143,17 @@ static void print_marks(struct totals *t, uint64_t count)
 			printf("  \"%s\" never came up\n", mark_names[i]);
 			t->failed++;
 		}
+	}
+}
+
+static void print_excuses(const struct totals *t)
+{
+	for (enum excuse i = EXCUSE_NONE; i < EXCUSES; i++) {
+		if (i == EXCUSE_NONE || i == EXCUSE_FAULTS)
+			printf("the judge has excused %s:\n",
+			       i == EXCUSE_NONE ? "what cannot be known" : "known faults");
+		else
+			printf("  %10ju %s\n", t->excused[i], witness_excuse_text(i));
 	}
 }
 
@@ -216,6 +230,7 @@ static void run_seeds(struct totals *t, const struct arguments *o)
 		run_seed(t, seed, o->lines);
 	if (o->last > o->first)
 		print_marks(t, o->first > ORCHESTRATION_SEEDS ? 0 : o->last - o->first + 1);
+	print_excuses(t);
 	cpu = cpu_seconds();
 	printf("%.1f simulated hours, %llu steps, %.0f seeds a second\n",
 	       (double)t->simulated_us / 3600e6, (unsigned long long)t->steps,

@@ -684,6 +684,7 @@ static const struct {
 	{ "volume * of * is pruned", volume_steps_prune },
 	{ "the data disk of * is *", volume_steps_change_disk },
 	{ "* is behind NAT", volume_steps_hide_host },
+	{ "the judge expects all to work", volume_steps_judge },
 	{ "the machines show their volumes", volume_steps_show },
 	{ "the bucket is *", bucket_change },
 	{ "the bucket shows its snapshots", bucket_show },

@@ -11,6 +11,7 @@
 #include "versions.h"
 #include "volume_users.h"
 #include "shares.h"
+#include "witness.h"
 
 enum {
 	STEPS_MAX = 200000,	/* in one run: more steps mean an endless loop */
@@ -371,8 +372,8 @@ static int has_converged(struct sim *sim, char why[256])
 	if (clients_quiet(sim))
 		clients_push(sim);
 	volume_users_follow(sim);
-	return check_converged(sim, 1, why) && check_volumes_settled(sim, why) &&
-	       shares_have_settled(sim, why);
+	return witness_is_settled(sim, why) && check_converged(sim, 1, why) &&
+	       check_volumes_settled(sim, why) && shares_have_settled(sim, why);
 }
 
 static int has_left(struct sim *sim, char why[256])
@@ -415,6 +416,8 @@ static void phase_two(struct sim *sim)
 	static const struct goal rest = { is_resting, 7 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 	static const struct goal all = { has_converged, 4 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 	static const struct goal silent = { check_health_is_silent, 2 * MINUTE, SECOND, 0 };
+	/* A program counts as failing until it has run twice as long as before. */
+	static const struct goal well = { check_health_is_silent, 10 * MINUTE, SECOND, 0 };
 	static const struct goal gone = { has_left, 2 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 
 	sim->faults = 0;
@@ -427,6 +430,9 @@ static void phase_two(struct sim *sim)
 	converge_to(sim, &agree);
 	if (sim->plan.has_volumes) {
 		converge_to(sim, &all);
+		converge_to(sim, &well);
+		if (!sim->failed)
+			volume_users_drill(sim);
 		return;
 	}
 	if (!sim->failed && !sim->plan.services && sim->plan.hosts > 1 && sim->seed % 4 == 0)
@@ -464,7 +470,6 @@ void sim_run(struct sim *sim)
 	seen_init(sim);
 	map_init(&sim->jobs);
 	contents_init(sim);
-	check_volumes_init(sim);
 	sim->faults = 1;
 	sim->host_count = sim->plan.hosts + sim->plan.workers;
 	for (int i = 0; i < HOSTS; i++) {
@@ -476,6 +481,7 @@ void sim_run(struct sim *sim)
 			nodes_set_contacts(&sim->hosts[i], &first, 1);
 		host_start(&sim->hosts[i], i ? sim_between(sim, 0, 200 * MS) : 0);
 	}
+	witness_init(sim);
 	versions_start(sim);
 	clients_start(sim);
 	volume_users_start(sim);
@@ -498,11 +504,11 @@ void sim_begin(struct sim *sim)
 	seen_init(sim);
 	map_init(&sim->jobs);
 	contents_init(sim);
-	check_volumes_init(sim);
 	for (int i = 0; i < HOSTS; i++) {
 		sim->hosts[i].sim = sim;
 		host_init(&sim->hosts[i], i);
 	}
+	witness_init(sim);
 }
 
 void sim_pass(struct sim *sim, uint64_t us)
@@ -518,7 +524,7 @@ void sim_done(struct sim *sim)
 		mem_free(sim->heap[i]);
 	mem_free(sim->heap);
 	transfers_free(sim);
-	check_volumes_done(sim);
+	witness_done(sim);
 	contents_done(sim);
 	backups_done(sim);
 	kv_users_done(sim);

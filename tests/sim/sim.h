@@ -27,7 +27,8 @@
  *	check.c         invariants of the state, and conditions at the end
  *	check_nodes.c   invariants about nodes and their roles
  *	check_tasks.c   invariants of updates, jobs, placement and scaling (check_tasks.h)
- *	check_volumes.c the invariant of volumes (check_volumes.h)
+ *	judge/          the promises about data (judge.h); witness.c shows it the run
+ *	check_volumes.c the managers' records of volumes against the disks (check_volumes.h)
  *	check_engine.c  invariants while an engine does not answer
  *	scenario.c      plays files of tests/sim/scenario; scenario_steps.c, scenario_command.c and
  *	                scenario_events.c are its parts (scenario.h)
@@ -48,6 +49,7 @@
 #include "crypt/token.h"
 #include "disk.h"
 #include "coverage.h"
+#include "judge/excuses.h"
 #include "nodes.h"
 #include "raft/raft.h"
 
@@ -259,7 +261,6 @@ struct host {
 	struct engine engine;
 	struct map volumes, copies;	/* contents.h: by name, and by folder */
 	const struct data_image *saved, *restored, *hidden;	/* data_disks.h; NULL: none */
-	int is_unheard;		/* since a restore, the swarm has not learned its volumes */
 	int has_rejoined;	/* the machine is another host now */
 	struct peer_end peers[HOSTS];
 	struct log_seen log, log_before;	/* log_before: the log before an unfinished
@@ -384,7 +385,6 @@ struct checks {
 	struct map tasks;	/* id -> struct seen_task */
 	struct map services;	/* ids of services that ever used start-first */
 	struct map removed;	/* ids of removed nodes */
-	struct map lines, placed;	/* check_volumes.c: by a volume's name; by a task's id */
 	struct map out;		/* raft ids of former members */
 	struct raft_config config;	/* the newest committed configuration */
 	struct map leaders;	/* term -> host and raft id of its leader */
@@ -429,7 +429,8 @@ struct plan {
 struct sim {
 	struct map jobs;	/* transfers.c, as the next */
 	uint64_t accepted_job;
-	struct arena data;	/* for contents.c and check_volumes.c */
+	struct arena data;	/* for contents.c and the checks */
+	struct witness *witness;
 	struct backup *backup;	/* NULL: no backup was made */
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */
@@ -465,7 +466,7 @@ struct sim {
 	/* result: */
 	int failed;
 	char why[1024];
-	uint64_t marks[MARKS];
+	uint64_t marks[MARKS], excused[EXCUSES];
 	char lines[SIM_TRACE_LINES][SIM_TRACE_WIDTH];
 	uint64_t line_count;
 };

@@ -21,6 +21,8 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 	if (!c->told_us) {
 		check_stop(host, c);
 		c->told_us = sim->now_us;
+		sim->marks[MARK_SLOW_STOP] += c->stop_us > MINUTE && grace_us > MINUTE;
+		sim->marks[MARK_HUNG_STOP] += c->hangs != 0;
 	}
 	if (!c->hangs && (!grace_us || !c->stop_us)) {
 		const int code = grace_us && rng_chance(&sim->rng, 1, 2) ? TERMINATED_EXIT : 0;
@@ -29,10 +31,13 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 		return 1;
 	}
 	engine_event(host, c, "kill");
-	if (c->hangs)
+	if (c->is_paused)
+		engine_event(host, c, "unpause");
+	c->is_paused = 0;
+	if (c->hangs && !c->stop_us)
 		return 0;
-	end = sim_at_host(host, 1, c->stop_us < grace_us ? c->stop_us : grace_us, end_slow_stop,
-			  NULL);
+	end = sim_at_host(host, 1, c->hangs || c->stop_us < grace_us ? c->stop_us : grace_us,
+			  end_slow_stop, NULL);
 	end->id = c->serial;
 	end->more = c->starts;
 	return 0;
@@ -45,6 +50,15 @@ void stops_release(struct host *host)
 			engine_ended(host, c, KILLED_EXIT);
 		c->hangs = 0;
 	}
+}
+
+int stops_hold_up_leave(const struct host *host)
+{
+	for (const struct container *c = host->engine.containers; c; c = c->next) {
+		if (c->state == RUNNING && c->told_us)
+			return host->to_leave && !host->exited;
+	}
+	return 0;
 }
 
 static void set_stop_manner(struct scenario *s, const char *image, uint64_t stop_us, int hangs)

@@ -6,6 +6,7 @@
 #include "images.h"
 #include "scenario.h"
 #include "volume_jobs.h"
+#include "witness.h"
 
 enum { RESULT_MAX = 1 << 20 };
 
@@ -56,6 +57,7 @@ static int fault_of_job(const struct sim_job *job)
 	if (!sim_fault(sim, OPT_ERROR, 5000))
 		return 0;
 	sim->marks[MARK_JOB_FAILED]++;
+	witness_mishap(job->host);
 	return rng_chance(&sim->rng, 1, 2) ? ERR_IO : ERR_FULL;
 }
 

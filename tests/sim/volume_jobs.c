@@ -1,9 +1,9 @@
 /* Implements volume_jobs.h. */
 #include "volume_jobs.h"
 #include <string.h>
-#include "check_volumes.h"
 #include "model/volume.h"
 #include "scenario.h"
+#include "witness.h"
 
 enum { BYTES_PER_RUN = 1000000 };
 
@@ -71,7 +71,7 @@ static int has_lost_content(const struct host *host, const struct transfer *x)
 		const char *name = x->volumes.items[i];
 
 		if (!mark_of_content(host, name) &&
-		    (is_current ? contents_in_copy(own, name) != NULL : x->is_copied))
+		    (is_current ? content_in_copy(own, name) != NULL : x->is_copied))
 			return 1;
 	}
 	return 0;
@@ -124,7 +124,8 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 		return ERR_FULL;
 	if (job->what->is_move && !job->what->is_final)
 		return 0; /* a draft */
-	check_volumes_stored(host, contents_copy(host, job->what->slot), copy);
+	judge_received(witness_look(host->sim), host->number, contents_copy(host, job->what->slot),
+		       copy);
 	contents_store(host, job->what->slot, copy);
 	return 0;
 }
@@ -202,7 +203,7 @@ static int check_marks(struct host *host, const struct transfer *x)
 static int replace_content(struct host *host, const struct transfer *x, const char *name,
 			   const struct content_copy *copy)
 {
-	const struct content *copied = contents_in_copy(copy, name);
+	const struct content *copied = content_in_copy(copy, name);
 	struct content *volume;
 
 	if (contents_are_used(host, name, 1))
@@ -211,8 +212,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	volume->last = copied ? copied->last : NULL;
 	volume->mark = x->generation;
 	volume->step = 0;
-	if (volume->last && volume->last->is_imported && copy->generation == ARCHIVE_GENERATION)
-		check_volumes_imported(host, volume);
+	witness_look(host->sim);
 	if (volume->last)
 		scenario_event(host->sim,
 			       "%s is restored on %s: the copy is %ju s old, from run %ju", name,
@@ -235,7 +235,7 @@ static int restore_for_task(struct host *host, const struct transfer *x)
 		const char *name = x->volumes.items[i];
 		uint64_t mark = mark_of_content(host, name);
 
-		if (contents_in_copy(copy, name) && (x->restores ? mark != x->generation : !mark))
+		if (content_in_copy(copy, name) && (x->restores ? mark != x->generation : !mark))
 			err = replace_content(host, x, name, copy);
 	}
 	return err;
@@ -247,7 +247,7 @@ static void free_copies(struct host *host, const struct transfer *x)
 		const struct content_copy *copy = e->value;
 
 		next = map_next(e);
-		if (!contents_in_copy(copy, x->volumes.items[0]) ||
+		if (!content_in_copy(copy, x->volumes.items[0]) ||
 		    copy->generation > x->generation || strings_have(&x->kept, e->key.data) ||
 		    slice_has_prefix(e->key, ARCHIVE_FOLDER))
 			continue;
@@ -274,7 +274,7 @@ static int change_content(struct host *host, const struct transfer *x)
 	}
 	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < x->restores))
 		return ERR_NO_COPY;
-	if (x->step && (!contents_in_copy(copy, name) ||
+	if (x->step && (!content_in_copy(copy, name) ||
 			(copy->generation == x->restores && copy->step < x->step)))
 		return ERR_NO_COPY;
 	return mark_of_content(host, name) == x->generation ? 0 :

@@ -2,6 +2,7 @@
 #include "volume_steps.h"
 #include <string.h>
 #include "data_disks.h"
+#include "witness.h"
 
 void volume_steps_fill(struct scenario *s, char *const *args)
 {
@@ -23,7 +24,7 @@ void volume_steps_prune(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[1]);
 
-	if (host && !contents_prune(host, args[0]))
+	if (host && !contents_delete(host, args[0]))
 		errmsg_set(&s->error, 0, "volume %s is in use, or does not exist", args[0]);
 }
 
@@ -64,4 +65,13 @@ void volume_steps_hide_host(struct scenario *s, char *const *args)
 
 	if (host)
 		host->is_behind_nat = 1;
+}
+
+void volume_steps_judge(struct scenario *s, char *const *args)
+{
+	char why[256];
+
+	(void)args;
+	if (!witness_is_settled(s->sim, why))
+		sim_fail(s->sim, "%s", why);
 }

@@ -2,12 +2,14 @@
  * Implements volume_users.h. Each request describes a whole spec, so a lost answer needs no care.
  *
  * The services: `single` has a volume of its own, `slots` one for each slot, and `front` and `back`
- * share one. In some runs they also form groups, also with `vpn`, which has no volume.
+ * share one. In some runs they also form groups, also with `vpn`, which has no volume. Each has
+ * a second name, to which users rename it.
  */
 #include "volume_users.h"
 #include <stdio.h>
 #include <string.h>
 #include "backups.h"
+#include "check_health.h"
 #include "check_volumes.h"
 #include "data_disks.h"
 #include "model/causes.h"
@@ -19,13 +21,20 @@
 enum {
 	SPEC_MAX = 4096,
 	TARGET_MAX = 200,
+	COPY_EVERY_MAX_S = 12,
+	COPY_WAIT_MAX_S = 30,
+	DRILL_S = 90, /* a node is down, its wait has ended, and so has the judge's patience */
+	GRACE_S = 90,
+	STOP_MAX_S = 100,
+	HANG_MAX_S = 120,
 	PATIENCE_S = 20, /* of the operator, who reads a message only if a task waits so long */
 	LAST_RESORT_S = 90, /* then the operator also changes services that run */
 };
 
-enum { SINGLE, SLOTS, FRONT, BACK, VPN, KEEPERS };
+enum { SINGLE, SLOTS, FRONT, BACK, VPN, KINDS, KEEPERS = KINDS + VPN };
 
-static const char *const keeper_names[KEEPERS] = { "single", "slots", "front", "back", "vpn" };
+static const char *const keeper_names[KEEPERS] = { "single",  "slots",	"front",  "back", "vpn",
+						   "single2", "slots2", "front2", "back2" };
 static const char *const content_names[] = { "own", "part.1", "part.2", "common", "extra" };
 enum { NAMES = sizeof(content_names) / sizeof(*content_names) };
 
@@ -70,6 +79,10 @@ enum habit {
 	HABIT_HIDE,
 	HABIT_IN_PLACE,
 	HABIT_FOLDER, /* `single` keeps a folder instead of its volume */
+	HABIT_RENAME,
+	HABIT_SLOW_STOPS,
+	HABIT_HUNG_STOPS, /* in half of those */
+	HABIT_LIMITS, /* of copies and failovers */
 };
 
 static int has_habit(const struct sim *sim, enum habit habit)
@@ -99,7 +112,7 @@ static const char *content_name(const struct sim *sim, uint64_t index)
 
 static uint64_t count_keepers(const struct sim *sim)
 {
-	return has_groups(sim) ? KEEPERS : VPN;
+	return has_groups(sim) ? KINDS : VPN;
 }
 
 static void send_wish(struct sim *sim, const char *method, const char *target, const char *body)
@@ -126,8 +139,8 @@ static const char *draw_content_name(struct sim *sim)
 
 static void add_keeper_mounts(struct sim *sim, struct buf *b, int keeper)
 {
-	static const char *const sources[KEEPERS] = { "own", "part.{{.Task.Slot}}", "common",
-						      "common" };
+	static const char *const sources[KINDS] = { "own", "part.{{.Task.Slot}}", "common",
+						    "common" };
 	static const char mount[] = "{\"Type\":\"volume\",\"Source\":\"%s\",\"Target\":\"/%s\"}";
 
 	buf_add_str(b, ",\"Mounts\":[");
@@ -154,15 +167,31 @@ static void add_keeper_shares(struct sim *sim, struct buf *b, int keeper)
 		buf_add_str(b, ",\"" SHARE_VOLUMES_LABEL "\":\"single:ro\"");
 }
 
-static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
+/* A fence needs some seconds to stop a task. */
+static void add_copy_labels(struct sim *sim, struct buf *b)
+{
+	const int is_varied = has_habit(sim, HABIT_LIMITS);
+	const uint64_t every_s = is_varied ? sim_between(sim, 3, COPY_EVERY_MAX_S) : 5;
+	const uint64_t wait_s = is_varied ? sim_between(sim, 1, COPY_WAIT_MAX_S) : 3;
+
+	buf_printf(b, ",\"" COPY_LABEL "\":\"%jus\",\"" COPY_WAIT_LABEL "\":\"%jus\"", every_s,
+		   wait_s);
+	if (is_varied && rng_chance(&sim->rng, 1, 3))
+		buf_printf(b, ",\"" COPY_AGE_LABEL "\":\"%jus\"", every_s * sim_between(sim, 1, 8));
+	if (wait_s > COPY_WAIT_MAX_S / 2 && !sim->plan.is_mixed && rng_chance(&sim->rng, 1, 2))
+		buf_add_str(b, ",\"" COPY_FENCE_LABEL "\":\"true\"");
+}
+
+static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper, const char *name)
 {
 	uint64_t replicas = keeper == SLOTS ? sim_between(sim, 1, 2) : 1;
 
 	if (sim->faults && rng_chance(&sim->rng, 1, 6))
 		replicas = does_sometimes(sim, HABIT_REPLICAS, 2) ? 2 : 0;
-	buf_printf(b, "{\"Name\":\"%s\",\"Labels\":{\"kind\":\"keeper\"", keeper_names[keeper]);
+	buf_printf(b, "{\"Name\":\"%s\",\"Labels\":{\"" ALERT_AFTER_LABEL "\":\"%s\"", name,
+		   CHECK_HEALTH_AFTER);
 	if (has_habit(sim, HABIT_COPIES) && keeper != VPN && rng_chance(&sim->rng, 3, 4))
-		buf_add_str(b, ",\"" COPY_LABEL "\":\"5s\",\"" COPY_WAIT_LABEL "\":\"3s\"");
+		add_copy_labels(sim, b);
 	if (does_sometimes(sim, HABIT_WAIT_LABEL, 4))
 		buf_add_str(b, ",\"" VOLUME_WAIT_LABEL "\":\"5s\"");
 	buf_printf(b, "},\"Mode\":{\"Replicated\":{\"Replicas\":%ju}},", replicas);
@@ -175,6 +204,9 @@ static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
 			   draw_machine(sim)->name);
 	buf_printf(b, "\"ContainerSpec\":{\"Image\":\"app0\",\"Env\":[\"SIM_MARK=%ju\"]",
 		   ++sim->clients.last_mark);
+	if (has_habit(sim, HABIT_SLOW_STOPS) &&
+	    (!has_habit(sim, HABIT_HUNG_STOPS) || rng_chance(&sim->rng, 1, 4)))
+		buf_printf(b, ",\"StopGracePeriod\":%d000000000", GRACE_S);
 	if (keeper != VPN)
 		add_keeper_mounts(sim, b, keeper);
 	buf_add_str(b, ",\"Labels\":{\"kind\":\"member\"");
@@ -202,14 +234,36 @@ static void deploy_keeper(struct sim *sim, int keeper, const char *query)
 		snprintf(target, sizeof(target), "/services/%s/update?version=%ju%s", s->meta.id,
 			 s->meta.version, query);
 	buf_init(&b, SPEC_MAX);
-	write_keeper_spec(sim, &b, keeper);
+	write_keeper_spec(sim, &b, keeper % KINDS, keeper_names[keeper]);
 	send_wish(sim, "POST", target, buf_str(&b));
 	buf_done(&b);
 }
 
+static void deploy_later(struct sim *sim, struct happening *h)
+{
+	deploy_keeper(sim, (int)h->id, "");
+}
+
+static int draw_keeper(struct sim *sim)
+{
+	const int kind = (int)rng_below(&sim->rng, count_keepers(sim));
+
+	return kind != VPN && find_keeper(sim, KINDS + kind) ? KINDS + kind : kind;
+}
+
+/* As `up --remove-orphans` does it. */
+static void rename_keeper(struct sim *sim, int keeper)
+{
+	sim->marks[MARK_RENAMED]++;
+	send_wish(sim, "DELETE", arena_printf(&sim->data, "/services/%s", keeper_names[keeper]),
+		  "");
+	sim_at(sim, sim_between(sim, 1, 500) * MS, deploy_later, NULL)->id =
+		(uint64_t)(keeper < KINDS ? keeper + KINDS : keeper - KINDS);
+}
+
 static void change_keeper(struct sim *sim)
 {
-	int keeper = (int)rng_below(&sim->rng, count_keepers(sim));
+	int keeper = draw_keeper(sim);
 	uint64_t what = rng_below(&sim->rng, 6);
 	char target[TARGET_MAX];
 
@@ -240,6 +294,56 @@ static void toggle_drain(struct sim *sim)
 	if (n)
 		set_availability(sim, n, n->spec.role,
 				 n->spec.availability == AVAILABILITY_ACTIVE ? "drain" : "active");
+}
+
+/* Returns a container that runs and was not told to end, and its host; or NULL. */
+static struct container *draw_container(struct sim *sim, struct host **host)
+{
+	struct container *drawn = NULL;
+	uint64_t count = 0;
+
+	for (struct host *at = sim->hosts; at < sim->hosts + HOSTS; at++) {
+		for (struct container *c = at->engine.containers; c && !at->exited; c = c->next) {
+			if (c->state != RUNNING || c->told_us || !rng_chance(&sim->rng, 1, ++count))
+				continue;
+			drawn = c;
+			*host = at;
+		}
+	}
+	return drawn;
+}
+
+/* Returns KEEPERS if the container's service is gone. */
+static int keeper_of_container(const struct sim *sim, const struct container *c)
+{
+	int keeper = 0;
+
+	while (keeper < KEEPERS && !(find_keeper(sim, keeper) &&
+				     strcmp(find_keeper(sim, keeper)->meta.id, c->service) == 0))
+		keeper++;
+	return keeper;
+}
+
+/* Ends a container, which may take more than a minute, by a rename, a drain or an update. */
+static void replace_some_task(struct sim *sim)
+{
+	struct host *host = NULL;
+	struct container *c = draw_container(sim, &host);
+	const struct node *n = c ? state_node(&sim->checks.shadow, host->node_id) : NULL;
+	const int keeper = n ? keeper_of_container(sim, c) : KEEPERS;
+
+	if (keeper == KEEPERS)
+		return;
+	if (has_habit(sim, HABIT_SLOW_STOPS)) {
+		c->hangs = has_habit(sim, HABIT_HUNG_STOPS);
+		c->stop_us = sim_between(sim, 65, c->hangs ? HANG_MAX_S : STOP_MAX_S) * SECOND;
+	}
+	if (keeper != VPN && has_habit(sim, HABIT_RENAME) && rng_chance(&sim->rng, 2, 3))
+		rename_keeper(sim, keeper);
+	else if (rng_chance(&sim->rng, 1, 3))
+		set_availability(sim, n, n->spec.role, "drain");
+	else
+		deploy_keeper(sim, keeper, "");
 }
 
 /* Removes the node of a machine that has left; a manager's needs two calls. */
@@ -362,7 +466,7 @@ static void prune_machine(struct host *host)
 	const struct sim *sim = host->sim;
 
 	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE) && !sim->plan.is_mixed; i++)
-		(void)contents_prune(host, content_name(sim, (uint64_t)i));
+		(void)contents_delete(host, content_name(sim, (uint64_t)i));
 }
 
 static void prune_some_machine(struct sim *sim)
@@ -383,7 +487,7 @@ static void prune_and_deploy(struct sim *sim, struct happening *h)
 /* As `stack rm`, `docker volume rm` and a new deploy. */
 static void start_afresh(struct sim *sim)
 {
-	uint64_t keeper = rng_below(&sim->rng, count_keepers(sim));
+	uint64_t keeper = (uint64_t)draw_keeper(sim);
 
 	send_wish(sim, "DELETE", arena_printf(&sim->data, "/services/%s", keeper_names[keeper]),
 		  "");
@@ -445,6 +549,7 @@ static void volume_user_acts(struct sim *sim, struct happening *h)
 		use_backup,	    move_some_volume,	move_some_volume,    give_up_some_data,
 		prune_some_machine, switch_machine_off, switch_machine_off,  cut_for_long,
 		crash_some_task,    crash_some_task,	import_some_archive, start_afresh,
+		replace_some_task,
 	};
 
 	(void)h;
@@ -457,9 +562,14 @@ static void volume_user_acts(struct sim *sim, struct happening *h)
 	acts[rng_below(&sim->rng, sizeof(acts) / sizeof(*acts))](sim);
 }
 
-static void deploy_first(struct sim *sim, struct happening *h)
+void volume_users_slow_down(struct sim *sim, struct container *c)
 {
-	deploy_keeper(sim, (int)h->id, "");
+	if (!sim->plan.has_volumes)
+		return;
+	c->stop_us = does_sometimes(sim, HABIT_SLOW_STOPS, 3) ?
+			     sim_between(sim, 1, STOP_MAX_S) * SECOND :
+			     0;
+	c->hangs = c->stop_us && does_sometimes(sim, HABIT_HUNG_STOPS, 3);
 }
 
 void volume_users_start(struct sim *sim)
@@ -472,7 +582,7 @@ void volume_users_start(struct sim *sim)
 	}
 	for (uint64_t keeper = 0; keeper < count_keepers(sim); keeper++) {
 		if (rng_chance(&sim->rng, 2, 3))
-			sim_at(sim, sim_between(sim, 1000, 3000) * MS, deploy_first, NULL)->id =
+			sim_at(sim, sim_between(sim, 1000, 3000) * MS, deploy_later, NULL)->id =
 				keeper;
 	}
 	sim_at(sim, 3 * SECOND, volume_user_acts, NULL);
@@ -486,6 +596,10 @@ void volume_users_end(struct sim *sim)
 	     host++) {
 		if (host->identity.enrolled)
 			host_start(host, 0);
+		for (struct container *c = host->engine.containers; c; c = c->next) {
+			if (!c->told_us)
+				volume_users_slow_down(sim, c); /* now to nothing */
+		}
 	}
 }
 
@@ -508,16 +622,6 @@ static int has_living_machine(const struct sim *sim, const struct volume_holder 
 			return 1;
 	}
 	return 0;
-}
-
-static int is_really_missing(struct sim *sim, const struct volume *v)
-{
-	const struct volume_holder *home = volume_home(v);
-	const struct content *c = contents_find(check_volumes_host(sim, home->node_id), v->name);
-
-	return volume_is_missing(home) &&
-	       (!c || c->mark < home->generation || c->step < home->step ||
-		(!c->mark && c->identity != home->identity));
 }
 
 /* The operator gives up data only if it is gone, or if the swarm asks for a choice. */
@@ -551,7 +655,8 @@ static int follow_advice(struct sim *sim, const char *text)
 		send_volume_command(sim, forgotten->name,
 				    "/forget?keep=", arena_str(&sim->data, slice_cut(&host, ' ')));
 	} else if (forgotten && (!has_living_machine(sim, volume_home(forgotten)) ||
-				 is_really_missing(sim, forgotten))) {
+				 (volume_is_missing(volume_home(forgotten)) &&
+				  check_volumes_is_behind(sim, forgotten)))) {
 		send_volume_command(sim, forgotten->name, "/forget", "");
 	} else if (moved && strstr(text, ", but its volume ")) {
 		struct slice host = slice_of(strstr(text, MOUNTS_AWAITED) + strlen(MOUNTS_AWAITED));
@@ -591,7 +696,8 @@ static int lift_constraint(struct sim *sim)
 		if ((p && p->constraints.count && (is_stuck || !check_service(sim, s, why))) ||
 		    (is_stuck && s && s->update_status &&
 		     s->update_status->state == UPDATE_ROLLBACK_PAUSED) ||
-		    (is_stuck && s && keeper != SLOTS && *s->spec.mode.replicated->replicas > 1)) {
+		    (is_stuck && s && keeper % KINDS != SLOTS &&
+		     *s->spec.mode.replicated->replicas > 1)) {
 			deploy_keeper(sim, keeper, "");
 			return 1;
 		}
@@ -646,4 +752,49 @@ void volume_users_follow(struct sim *sim)
 			return;
 	}
 	(void)lift_constraint(sim);
+}
+
+/* ---- the drill ---- */
+
+static void isolate_machine(struct host *host)
+{
+	for (int i = 0; i < HOSTS; i++)
+		host->sim->cut[host->number][i] = host->sim->cut[i][host->number] =
+			i != host->number;
+	agents_cut(host);
+}
+
+/* Before that, its copies may fail for a while, and its service may change. */
+static void lose_home_for_good(struct sim *sim, struct host *host, int keeper)
+{
+	const int has_no_transfers = rng_chance(&sim->rng, 1, 2);
+
+	sim->marks[MARK_DRILL]++;
+	for (struct host *other = sim->hosts; other < sim->hosts + HOSTS; other++)
+		other->is_behind_nat = has_no_transfers;
+	if (rng_chance(&sim->rng, 1, 2))
+		deploy_keeper(sim, rng_chance(&sim->rng, 1, 2) ? keeper : draw_keeper(sim), "");
+	sim_pass(sim, sim_between(sim, 1, has_no_transfers ? 40000 : 5000) * MS);
+	sim_trace(sim, "---- %s is lost", host->name);
+	if (rng_chance(&sim->rng, 1, 2)) {
+		isolate_machine(host);
+	} else {
+		host_crash_for(host, 1, NEVER_US);
+		engine_leave(host, NEVER_US, 1);
+	}
+}
+
+void volume_users_drill(struct sim *sim)
+{
+	struct host *host = NULL;
+	const struct container *c = draw_container(sim, &host);
+
+	sim_trace(sim, "==== the drill");
+	if (c && has_habit(sim, HABIT_COPIES) && !nodes_is_manager(host))
+		lose_home_for_good(sim, host, keeper_of_container(sim, c) % KEEPERS);
+	else if (c && has_habit(sim, HABIT_SLOW_STOPS))
+		replace_some_task(sim);
+	else
+		return;
+	sim_pass(sim, (uint64_t)DRILL_S * SECOND);
 }

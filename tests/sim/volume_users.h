@@ -9,9 +9,14 @@ enum { VOLUME_SEEDS = 2000000 }; /* all higher seeds are such runs */
 /* Makes this such a run. */
 void volume_users_plan(struct sim *sim);
 void volume_users_start(struct sim *sim);
+/* Draws how a container that starts will stop (stops.h). */
+void volume_users_slow_down(struct sim *sim, struct container *c);
 /* Phase 2: starts the machines that are off. */
 void volume_users_end(struct sim *sim);
 /* Phase 2, each second and in any run: answers one question of `service ps` or `health` that has
  * been open for a while. */
 void volume_users_follow(struct sim *sim);
+/* Ends some runs: a swarm in which all is well loses a worker for good, or replaces a container
+ * that stops slowly. No other fault excuses the swarm then. */
+void volume_users_drill(struct sim *sim);
 #endif

@@ -116,6 +116,17 @@ class Tidy(unittest.TestCase):
         self.assertRegex(done.stdout, rf"(?m)^{name}:\d+: .* \[{rule}\]$", text + done.stderr)
         self.assertEqual(done.returncode, 1)
 
+    def test_the_judge_includes_nothing_of_the_product_but_its_lowest_layers(self):
+        self.write("tests/sim/judge/rule.c", '#include "../disk.h"\n')
+        self.write("tests/sim/disk.h", header("DISK", '#include "base/buf.h"\n'))
+        self.assertEqual(self.tidy().returncode, 0)
+        for name in ("applets/manager/state.h", "applets/worker/state.h"):
+            self.write(name, header("STATE"))
+            self.write("tests/sim/disk.h", header("DISK", f'#include "{name}"\n'))
+            done = self.tidy()
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f"the judge includes {name}, by way of tests/sim/disk.h", done.stdout)
+
     def test_the_allowed_direction_passes(self):
         done = self.tidy()
         self.assertEqual(done.stdout, f"{len(CLEAN) + len(TOOLS)} passed, 0 failed\n")

@@ -1,0 +1,42 @@
+/* content.h - the content of a volume: a history of writes. Pure. */
+#ifndef SB_TESTS_SIM_CONTENT_H
+#define SB_TESTS_SIM_CONTENT_H
+#include "container.h"
+
+enum { COPY_VOLUMES = 8 }; /* of one group */
+
+/* The last write stands for the whole content; NULL: it is empty. */
+struct write {
+	const struct write *before;
+	uint64_t at_us; /* when it was acknowledged */
+	int is_start; /* the first of a container's run */
+	uint64_t runs; /* containers that have started on this content */
+	int is_imported; /* it is an archive's whole content */
+};
+
+/* A named volume of an engine. Like all structs here, it lives until the run ends. */
+struct content {
+	const char *name;
+	const struct write *last;
+	uint64_t mark, step; /* 0: it has none */
+	uint64_t identity; /* of its folder */
+	uint64_t created_us;
+	int is_shared;
+	uint64_t options; /* volume_digest */
+};
+
+/* A folder of DATA/copies. */
+struct content_copy {
+	uint64_t generation, step, at_us;
+	uint64_t needed_us; /* when the node last had a use for it */
+	struct content volumes[COPY_VOLUMES];
+	uint32_t count;
+};
+
+/* Returns 1 if `content` has the write `wanted`. Both may be NULL. */
+int content_includes(const struct write *content, const struct write *wanted);
+/* Returns the copy's volume of that name, or NULL. copy may be NULL. */
+const struct content *content_in_copy(const struct content_copy *copy, const char *name);
+/* Returns 1 if the container runs, and may write to that volume. */
+int content_is_written_by(const struct container *c, const char *name);
+#endif

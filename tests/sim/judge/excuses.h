@@ -1,0 +1,28 @@
+/* excuses.h - the only reasons for which a broken rule does not fail a run. Pure. */
+#ifndef SB_TESTS_SIM_JUDGE_EXCUSES_H
+#define SB_TESTS_SIM_JUDGE_EXCUSES_H
+
+/* What cannot be known. */
+#define JUDGE_UNKNOWABLE(X) \
+	X(EXCUSE_UNANSWERED, "a command that gives data up got no answer") \
+	X(EXCUSE_SET_BACK, "a disk returned to a moment after the last start and reported copy") \
+	X(EXCUSE_CUT_OFF, "a node that was out of touch started a task that had moved") \
+	X(EXCUSE_RESTORED, "neither restored managers nor their nodes had a trace of the loss") \
+	X(EXCUSE_CLOCK, "the leader's clock jumped while a home was lost")
+
+/* Faults of the product. Each is an excuse only while tests/known-faults.txt has its name. */
+#define JUDGE_KNOWN_FAULTS(X) \
+	X(FAULT_SHARED_LIMITS, "shared-volume-limits") \
+	X(FAULT_NEW_MOUNT, "new-mount-forgets-copy") \
+	X(FAULT_NEW_PEER, "new-peer-forgets-copy")
+
+#define JUDGE_EXCUSE_NAME(name, text) name,
+
+enum excuse {
+	EXCUSE_NONE,
+	JUDGE_UNKNOWABLE(JUDGE_EXCUSE_NAME) /* then, after this border: */
+	EXCUSE_FAULTS,
+	JUDGE_KNOWN_FAULTS(JUDGE_EXCUSE_NAME) /* and their number: */
+	EXCUSES,
+};
+#endif

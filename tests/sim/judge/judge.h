@@ -1,0 +1,102 @@
+/* judge.h - decides whether the swarm has kept its promises about data. Pure.
+ *
+ * A check that asks the product where the newest data is shares the product's mistakes. So this
+ * folder includes nothing of the product but base, codec and http, which tools/tidy checks. The
+ * judge knows docs/volumes.md, and sees what an operator could see: acknowledged writes with their
+ * times, disks, engines, outages, commands with their results, and the text of `health`. It reads
+ * no mark of a volume. ../witness.c shows it all that.
+ *
+ * The rules:
+ *	losses.c	A container starts on all acknowledged writes, unless a command or a label
+ *			permits the loss. Under a label it gets the best copy, and `health` warns.
+ *	spares.c	Copies stay fresh, older data replaces none, and tasks fail over to them.
+ *	overlaps.c	No container starts beside a writer that should have ended, and `health`
+ *			names a container that does not stop.
+ * What they use:
+ *	specs.c		what the operator has asked of each service
+ *	consent.c	which losses the commands and the labels permit
+ *	excuses.h	what cannot be known, and the known faults
+ *
+ * To add a rule, call it from an event in judge.c, let it end in judge_rule(), and plant a fault
+ * with the mark "judge" in ../mutations.
+ */
+#ifndef SB_TESTS_SIM_JUDGE_JUDGE_H
+#define SB_TESTS_SIM_JUDGE_JUDGE_H
+#include "../container.h"
+#include "../content.h"
+#include "base/map.h"
+#include "excuses.h"
+
+enum { JUDGE_MACHINES = 9 };
+
+/* A machine that joins again is a new one, with the old one's volumes. */
+struct judge_machine {
+	const char *name, *node_id, *role;
+	const struct container *containers;
+	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
+	int is_member, is_ready, is_down, is_active; /* as in `node ls` */
+	int is_full; /* its disk takes or unpacks no copy */
+	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
+	uint64_t absent_us; /* when its daemon was last out of touch with a leader that works */
+	uint64_t troubled_us; /* the later of both */
+};
+
+/* The caller keeps this current for each call. */
+struct judge_world {
+	uint64_t now_us;
+	struct judge_machine machines[JUDGE_MACHINES];
+	int is_first_level, lets_tasks_leave; /* as in `info`; the second: `--volumes leave` */
+	uint64_t clock_jump_us; /* when the leader's clock last jumped; 0: never */
+	void *context;
+	/* Returns the answer to GET /swarm/health, which lives until the next call. */
+	const char *(*ask_health)(void *context);
+	/* Gets each broken rule. */
+	void (*hear)(void *context, enum excuse excuse, const char *text);
+};
+
+struct judge;
+
+/* The world must outlive the judge. `machine` below is an index of its machines. */
+struct judge *judge_new(const struct judge_world *world);
+void judge_free(struct judge *j);
+
+/* To be called each second, and before and after a change of the nodes or the services. */
+void judge_look(struct judge *j);
+/* To be called each second, after that. */
+void judge_read_health(struct judge *j);
+/* Returns NULL if each service with volumes runs, with copies of at most one interval's age; else
+ * what is amiss. */
+const char *judge_find_unsettled(struct judge *j);
+
+/* ---- commands ---- */
+
+/* A manager gets a request; it answers. Some requests get no answer. */
+void judge_asked(struct judge *j, uint64_t id, struct slice method, struct slice target);
+void judge_answered(struct judge *j, uint64_t id, int status);
+/* `service inspect` shows this spec now, in JSON. An empty spec: the service is removed. */
+void judge_service(struct judge *j, const char *id, struct slice spec);
+/* `service ps` shows a node for this task now. */
+void judge_placed(struct judge *j, const char *task, uint64_t slot);
+/* `volume ls` shows a new copy on the machine. The judge checks that, and relies on nothing. */
+void judge_copy_shown(struct judge *j, const char *volume, int machine);
+/* The managers return to a backup of that time. Calls of judge_service follow. */
+void judge_restored(struct judge *j, uint64_t backup_us);
+/* Returns 1 if a command about the volume, or a restore, may have taken effect since the task was
+ * placed. */
+int judge_was_commanded(struct judge *j, const char *volume, const char *task);
+
+/* ---- engines and disks ---- */
+
+/* A container is about to start; its volumes exist. */
+void judge_start(struct judge *j, int machine, const struct container *c);
+/* The volume has a new last write. c NULL: somebody outside the swarm has written it. */
+void judge_written(struct judge *j, int machine, const struct container *c,
+		   const struct content *volume);
+/* A copy from another machine is about to replace `old`, which may be NULL. */
+void judge_received(struct judge *j, int machine, const struct content_copy *old,
+		    const struct content_copy *copy);
+/* The operator has deleted the volume, on a disk that stays. */
+void judge_deleted(struct judge *j, int machine, const char *name);
+/* The machine's volumes have returned to their state of that time. */
+void judge_set_back(struct judge *j, int machine, uint64_t to_us);
+#endif

@@ -1,0 +1,262 @@
+/* A container must find all acknowledged writes. Implements the losses part of private.h. */
+#include "private.h"
+
+/* A container that starts on a volume. */
+struct start {
+	struct history *volume;
+	const struct container *container;
+	int machine;
+	const struct write *found;
+	uint64_t placed_us;
+};
+
+static void rule_on_start(struct judge *j, const struct start *s, enum excuse excuse,
+			  const char *how)
+{
+	judge_rule(j, excuse, "%s starts on volume %s of %s %s", specs_of(j, s->container)->name,
+		   s->volume->name, j->world->machines[s->machine].name, how);
+}
+
+static void continue_history(struct judge *j, const struct start *s)
+{
+	struct history *h = s->volume;
+
+	if (!h->is_followed || (!content_includes(s->found, h->newest) && h->bypassed != h->newest))
+		h->forked_us = j->world->now_us;
+	if (!h->is_followed || h->home != s->machine)
+		h->moved_us = s->placed_us;
+	if (h->home != s->machine)
+		h->lost_us = 0;
+	h->is_followed = 1;
+	h->newest = s->found;
+	h->home = s->machine;
+	h->holders = 1U << s->machine;
+	h->offers = 0;
+	h->is_rewound = h->was_deleted = h->was_unused = 0;
+	h->forgotten_us = 0;
+	h->placed_us = s->placed_us > h->placed_us ? s->placed_us : h->placed_us;
+	consent_expire(h, s->placed_us);
+}
+
+/* ---- a loss ---- */
+
+/* Returns 1 if the container has found a copy, and the grant covers the writes that this lacks. */
+static int is_failover_within(const struct start *s, enum permit permit)
+{
+	const struct grant *g = &s->volume->grants[permit];
+	const struct write *first_lost = s->volume->newest;
+	const struct spare *p = s->volume->spares;
+
+	while (p && p->last != s->found)
+		p = p->before;
+	while (first_lost && first_lost->before != s->found)
+		first_lost = first_lost->before;
+	return g->at_us && p && first_lost && first_lost->at_us >= g->oldest_us;
+}
+
+static void demand_warning(struct judge *j, const struct start *s)
+{
+	const struct history *h = s->volume;
+
+	if (h->hushed_us > h->placed_us ||
+	    judge_health_says(j, "volume-loss", arena_printf(&j->arena, "volume %s:", h->name)))
+		return;
+	rule_on_start(j, s, h->forgotten_us ? EXCUSE_RESTORED : EXCUSE_NONE,
+		      "without the newest writes, and health hides it");
+}
+
+static void demand_best_copy(struct judge *j, const struct start *s)
+{
+	const struct spare *best = spares_best(j, s->volume);
+
+	if (best && !content_includes(s->found, best->last))
+		rule_on_start(j, s, spares_excuse(best),
+			      arena_printf(&j->arena, "with less than the copy on %s",
+					   j->world->machines[best->machine].name));
+}
+
+/* Restored managers still know what had been written before their backup. */
+static int is_beyond_backup(const struct start *s)
+{
+	const struct write *w = s->volume->newest;
+
+	while (w && !(w->is_start && w->at_us + NEWS_US < s->volume->forgotten_us))
+		w = w->before;
+	return s->volume->forgotten_us && content_includes(s->found, w);
+}
+
+/* When a peer tells at last of a copy from before the set-back, the swarm returns to that. */
+static int is_due_to_set_back(const struct start *s)
+{
+	const struct history *h = s->volume;
+
+	return (h->is_rewound && content_includes(s->found, h->rewound)) ||
+	       (content_includes(h->bypassed, s->found) && !content_includes(h->newest, s->found));
+}
+
+static void rule_on_loss(struct judge *j, const struct start *s)
+{
+	struct history *h = s->volume;
+
+	if (h->grants[PERMIT_COMMAND].at_us || h->grants[PERMIT_AFRESH].at_us)
+		return;
+	if (h->grants[PERMIT_UNANSWERED].at_us) {
+		rule_on_start(j, s, EXCUSE_UNANSWERED, "without the newest writes");
+		return;
+	}
+	if (is_due_to_set_back(s)) {
+		h->bypassed = h->newest;
+		rule_on_start(j, s, EXCUSE_SET_BACK, "without the newest writes");
+		return;
+	}
+	if (is_failover_within(s, PERMIT_FAILOVER)) {
+		overlaps_check_fence(j, h, s->container);
+	} else if (is_failover_within(s, PERMIT_HASTY)) {
+		rule_on_start(j, s, FAULT_SHARED_LIMITS, "after a failover that a label forbids");
+	} else if (is_failover_within(s, PERMIT_CLOCK)) {
+		rule_on_start(j, s, EXCUSE_CLOCK, "after a failover that a label forbids");
+	} else if (!h->grants[PERMIT_WAITED].at_us) {
+		rule_on_start(j, s, is_beyond_backup(s) ? EXCUSE_RESTORED : EXCUSE_NONE,
+			      "without the newest writes, which no command or label permits");
+		demand_best_copy(j, s);
+		return;
+	}
+	demand_best_copy(j, s);
+	demand_warning(j, s);
+}
+
+/* ---- a start ---- */
+
+/* The first task must take the data that was there before, and not guess among several. */
+static void rule_on_first_start(struct judge *j, const struct start *s)
+{
+	const struct history *h = s->volume;
+
+	for (int m = 0; m < JUDGE_MACHINES && !consent_is_given(h); m++) {
+		const struct write *other = judge_data(j, m, h);
+
+		if (!(h->offers >> m & 1) || h->filled_us[m] > s->placed_us ||
+		    content_includes(s->found, other))
+			continue;
+		if (!s->found || specs_admit(j, h, m))
+			rule_on_start(j, s, EXCUSE_NONE,
+				      arena_printf(&j->arena, "although %s has other data",
+						   j->world->machines[m].name));
+	}
+}
+
+static int is_imported_anew(const struct start *s)
+{
+	const struct write *first = s->found;
+
+	while (first && first->before)
+		first = first->before;
+	return s->volume->may_import && first && first->is_imported &&
+	       !content_includes(s->volume->newest, first);
+}
+
+void losses_start(struct judge *j, struct history *h, int machine, const struct container *c)
+{
+	const struct start s = { h, c, machine, judge_data(j, machine, h),
+				 judge_placement(j, c).at_us };
+	struct use *use = specs_use(specs_of(j, c), h);
+
+	/* For the first level, see adopt_first_writer. */
+	if ((h->free_us && s.placed_us <= h->free_us) ||
+	    (!h->is_followed && j->world->is_first_level)) {
+		if (use)
+			use->apart |= 1U << machine;
+		return;
+	}
+	/* Until the operator chooses, each of two services may continue its own data. */
+	if (use && (use->apart >> machine & 1) && s.found && specs_are_apart(j, h, use, machine))
+		return;
+	if (use)
+		use->apart = 0;
+	if (h->is_followed && machine != h->home && s.placed_us < h->moved_us) {
+		rule_on_start(j, &s,
+			      judge_is_steady(j, machine, ACTION_US) ? EXCUSE_NONE : EXCUSE_CUT_OFF,
+			      "after that has moved");
+		return;
+	}
+	if (!h->is_followed && !is_imported_anew(&s))
+		rule_on_first_start(j, &s);
+	else if (!content_includes(s.found, h->newest) && !is_imported_anew(&s))
+		rule_on_loss(j, &s);
+	continue_history(j, &s);
+}
+
+/* ---- between the starts ---- */
+
+/* Nodes of the first level report no volumes, only the tasks that run. */
+static void adopt_first_writer(struct judge *j, struct history *h, int machine)
+{
+	const struct container *c = judge_writer(j, machine, h);
+
+	if (c && !c->told_us && c->health != STARTING && c->health != UNHEALTHY &&
+	    c->started_us + NEWS_US < j->world->now_us &&
+	    judge_placement(j, c).at_us > h->free_us && judge_is_steady(j, machine, NEWS_US))
+		continue_history(j, &(struct start){ h, c, machine, judge_data(j, machine, h),
+						     judge_placement(j, c).at_us });
+}
+
+/* Data from before the first task counts from the moment that its node can have reported it. */
+static void watch_earlier_data(struct judge *j, struct history *h, int machine)
+{
+	const uint64_t now_us = j->world->now_us, filled_us = h->filled_us[machine];
+	const unsigned bit = 1U << machine;
+
+	if (h->free_us || j->restored_us == now_us || !judge_data(j, machine, h)) {
+		h->offers &= ~bit;
+	} else if (filled_us && filled_us + SECOND_US < now_us && !(h->offers & bit) &&
+		   judge_is_steady(j, machine, SECOND_US)) {
+		h->offers |= bit;
+		h->filled_us[machine] = now_us;
+	}
+}
+
+/* Returns 1 if restored managers have heard of the newest data, or still can. */
+static int can_learn_newest(const struct judge *j, const struct history *h)
+{
+	for (int m = 0; m < JUDGE_MACHINES; m++) {
+		if ((h->holders >> m & 1) && (j->unheard >> m & 1) &&
+		    (!j->world->machines[m].is_member ||
+		     !content_includes(judge_data(j, m, h), h->newest)))
+			return 0;
+	}
+	return 1;
+}
+
+void losses_look(struct judge *j, struct history *h)
+{
+	const uint64_t now_us = j->world->now_us;
+
+	if (specs_leave_free(j, h)) {
+		h->free_us = now_us;
+		h->is_followed = 0;
+		h->newest = NULL;
+		h->holders = 0;
+	}
+	for (int m = 0; m < JUDGE_MACHINES && !h->is_followed; m++) {
+		if (j->world->is_first_level)
+			adopt_first_writer(j, h, m);
+		watch_earlier_data(j, h, m);
+	}
+	if (!can_learn_newest(j, h) || (j->restored_us == now_us && consent_is_given(h)))
+		h->forgotten_us = h->forgotten_us ? h->forgotten_us : j->backup_us;
+}
+
+/* Nothing outside a disk can know of its writes since the last start or copy. */
+void losses_set_back(struct judge *j, struct history *h, int machine, uint64_t to_us)
+{
+	const struct write *now = judge_data(j, machine, h);
+	const struct spare *p = h->spares;
+
+	while (p && !p->is_reported)
+		p = p->before;
+	if ((h->holders >> machine & 1) && to_us >= h->placed_us && (!p || to_us >= p->taken_us) &&
+	    content_includes(h->newest, now)) {
+		h->rewound = now;
+		h->is_rewound = 1;
+	}
+}

@@ -1,0 +1,201 @@
+/* private.h - what the judge remembers, and what its files ask each other. Pure.
+ *
+ * All times are the simulator's, and 0 means never. All structs live in the judge's arena.
+ */
+#ifndef SB_TESTS_SIM_JUDGE_PRIVATE_H
+#define SB_TESTS_SIM_JUDGE_PRIVATE_H
+#include "codec/json.h"
+#include "judge.h"
+
+#define SECOND_US UINT64_C(1000000)
+#define NEWS_US	  (3 * SECOND_US) /* without trouble, news passes between node and leader so fast */
+#define ACTION_US (30 * SECOND_US) /* and the swarm acts on it so fast, with all its pauses */
+
+/* Clocks differ in speed by up to a twentieth, so a duration may be off by this part of it. */
+enum { DRIFT_PART = 16 };
+
+/* A volume that a service mounts, or has mounted. */
+struct use {
+	struct use *next;
+	struct history *volume;
+	uint64_t slot; /* 0: all replicas have this name */
+	uint64_t dropped_us; /* when the spec has lost the mount */
+	int is_over; /* since then, the service's tasks have all been replaced */
+	unsigned apart; /* a bit for each machine on which it has had data of its own */
+};
+
+/* A service as the operator wants it. */
+struct spec {
+	struct spec *next;
+	const char *id, *name;
+	uint64_t replicas, removed_us, idle_us; /* the last: since when it has no replicas */
+	int is_global, is_job, keeps_folders, starts_first;
+	uint64_t started_first_us; /* when it last had that order */
+	const struct json *constraints;
+	const char *owners; /* the services with which it runs, between commas */
+	struct use *uses;
+	int party; /* equal for services that a volume or a group ties together */
+	uint64_t regrouped_us; /* when its volumes, owners or replicas last changed */
+	/* Its labels swarmbox.copy*, and swarmbox.volume.wait: */
+	uint64_t every_us, wait_us, age_max_us;
+	int is_fenced, gives_up_waiting;
+};
+
+struct placement {
+	uint64_t at_us, slot;
+};
+
+/* A copy that has reached another machine. */
+struct spare {
+	struct spare *before;
+	const struct write *last;
+	int machine;
+	uint64_t taken_us, stored_us;
+	int is_reported; /* its machine has had the time to tell the leader */
+	/* At some time since then: */
+	int was_unfit; /* its machine could not take the tasks, or has become the home */
+	int was_unwanted; /* no service asked for a copy */
+	int was_regrouped; /* other volumes were used together, while the home was there */
+};
+
+/* Why a task may start without the newest writes. */
+enum permit {
+	PERMIT_COMMAND, /* `volume forget` or `volume rm` has succeeded */
+	PERMIT_AFRESH, /* the operator has removed the services, and deleted the volume */
+	PERMIT_FAILOVER, /* the home has been lost for as long as each service demands */
+	PERMIT_WAITED, /* the home is unfit, and a setting ends the wait */
+	/* These need an excuse: */
+	PERMIT_UNANSWERED,
+	PERMIT_CLOCK,
+	PERMIT_HASTY, /* as a failover, but only by the labels of the most frequent copier */
+	PERMITS,
+};
+
+/* The swarm decides some time before a container starts, so a permit outlasts its cause. */
+struct grant {
+	uint64_t at_us; /* when its cause last held */
+	uint64_t oldest_us; /* a failover must keep the writes before this time */
+};
+
+/* The writes to one volume's name that count. */
+struct history {
+	const char *name;
+	int is_followed; /* 0: the next task that must follow the volume begins them */
+	const struct write *newest;
+	int home; /* the machine on which they were written */
+	unsigned holders; /* a bit for each machine that has had `newest` */
+	uint64_t placed_us, moved_us; /* when the last task was placed; the first on this home */
+	uint64_t free_us; /* when tasks last did not have to follow the volume */
+	uint64_t changed_us, regrouped_us; /* when a service of its party last did so */
+	uint64_t filled_us[JUDGE_MACHINES]; /* when it got data there, before any task */
+	unsigned offers; /* a bit for each of these that has had the time to report it */
+	struct spare *spares; /* the newest first */
+	uint64_t lost_us; /* since when a holder is down, or lacks `newest` */
+	uint64_t stranded_us; /* since when nothing hinders a failover */
+	const struct spare *unused; /* the last copy with a verdict that it was not used */
+	struct grant grants[PERMITS];
+	uint64_t forked_us; /* when a task last started on other data than `newest` */
+	uint64_t asked_us; /* when any command last tried to change it */
+	uint64_t hushed_us; /* when a command last may have ended a warning of `health` */
+	const struct write *bypassed; /* `newest` when a task started on a disk that was set back */
+	int may_import;
+	/* Since the last start: */
+	int was_unused, was_deleted;
+	int is_rewound; /* a disk was set back without any trace, to this write: */
+	const struct write *rewound;
+	uint64_t forgotten_us; /* managers from a backup of this time could not learn of `newest` */
+};
+
+/* A request that may give data up. */
+struct command {
+	struct history *volume; /* NULL: any */
+	uint64_t asked_us;
+	int imports, gives_up;
+};
+
+struct judge {
+	const struct judge_world *world;
+	struct arena arena;
+	struct spec *specs;
+	struct map spec_ids, histories, placements; /* by service id, name, task id */
+	struct map commands; /* by id, until their answer */
+	uint64_t backup_us, restored_us; /* of the managers' last restore */
+	unsigned unheard; /* a bit for each machine that has not been in touch since then */
+	uint64_t unready_us[JUDGE_MACHINES]; /* when `node ls` last showed it so */
+	uint64_t steady_us[JUDGE_MACHINES]; /* when it last had all news */
+};
+
+/* ---- judge.c ---- */
+
+/* Reports a broken rule. */
+void judge_rule(struct judge *j, enum excuse excuse, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Returns the name's history, which may be new. */
+struct history *judge_history(struct judge *j, const char *name);
+/* Returns the placement of the container's task; all 0 if it has none. */
+struct placement judge_placement(const struct judge *j, const struct container *c);
+/* Returns 1 if the machine has been ready and without trouble for so long. */
+int judge_is_steady(const struct judge *j, int machine, uint64_t for_us);
+/* Returns the last write of the machine's volume; NULL: it is empty or absent. */
+const struct write *judge_data(const struct judge *j, int machine, const struct history *h);
+/* Returns a running container of the machine that writes to the volume, or NULL. */
+const struct container *judge_writer(const struct judge *j, int machine, const struct history *h);
+/* Returns 1 if `health` has a problem with these words. rule NULL: of any rule. */
+int judge_health_says(struct judge *j, const char *rule, const char *words);
+
+/* ---- specs.c ---- */
+
+void specs_read(struct judge *j, const char *id, struct slice text);
+/* Notes which former mounts are over. */
+void specs_look(struct judge *j);
+/* Returns the container's service, also a removed one; NULL: it has none. */
+struct spec *specs_of(const struct judge *j, const struct container *c);
+/* Returns the service's present or former use of the volume, or NULL. */
+struct use *specs_use(const struct spec *s, const struct history *h);
+/* Returns 1 if the service should run a task on the volume. */
+int specs_need(const struct spec *s, const struct history *h);
+/* Returns the party of the services that may use the volume; 0: none may. */
+int specs_party(const struct judge *j, const struct history *h);
+/* Returns 1 if a service has the volume on each of its nodes. */
+int specs_leave_free(const struct judge *j, const struct history *h);
+/* Returns 1 if another service than that of `own` has its data of that name on another machine. */
+int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
+		    int machine);
+/* Returns 1 if the machine is ready and active, and surely meets the party's constraints. */
+int specs_admit(const struct judge *j, const struct history *h, int machine);
+/* Returns the shortest interval of the services that need the volume; 0: none copies it. */
+uint64_t specs_interval_us(const struct judge *j, const struct history *h);
+
+/* ---- consent.c ---- */
+
+void consent_asked(struct judge *j, uint64_t id, struct slice method, struct slice target);
+void consent_answered(struct judge *j, uint64_t id, int status);
+/* Grants what the labels permit now. */
+void consent_look(struct judge *j, struct history *h);
+/* Returns 1 if any loss is permitted. */
+int consent_is_given(const struct history *h);
+/* Ends the grants whose causes have ended before that time. */
+void consent_expire(struct history *h, uint64_t before_us);
+
+/* ---- the rules ---- */
+
+void losses_look(struct judge *j, struct history *h);
+void losses_start(struct judge *j, struct history *h, int machine, const struct container *c);
+void losses_set_back(struct judge *j, struct history *h, int machine, uint64_t to_us);
+
+void spares_look(struct judge *j, struct history *h);
+void spares_received(struct judge *j, int machine, const struct content_copy *old,
+		     const struct content_copy *copy);
+void spares_claimed(struct judge *j, const struct history *h, int machine);
+/* Returns the newest reported copy of the history that a member still has, or NULL. */
+const struct spare *spares_best(const struct judge *j, const struct history *h);
+/* Returns the known fault by which the swarm has forgotten that copy, or EXCUSE_NONE. */
+enum excuse spares_excuse(const struct spare *p);
+/* Returns 1 if the volume should have a newer copy than it has. */
+int spares_are_stale(const struct judge *j, const struct history *h);
+
+void overlaps_start(struct judge *j, int machine, const struct container *c);
+void overlaps_demand_naming(struct judge *j, int machine);
+/* c starts after a failover. */
+void overlaps_check_fence(struct judge *j, const struct history *h, const struct container *c);
+#endif

@@ -1,0 +1,209 @@
+/* The rules about copies on other machines. Implements the spares part of private.h. */
+#include "private.h"
+
+#define FAILOVER_US (15 * SECOND_US) /* the swarm rests for 10 s after a failure */
+
+static int is_spare_on_disk(const struct judge *j, const struct history *h, const struct spare *p)
+{
+	const struct judge_machine *m = &j->world->machines[p->machine];
+
+	for (struct map_entry *e = map_first(m->copies); e; e = map_next(e)) {
+		const struct content *copied = content_in_copy(e->value, h->name);
+
+		if (copied && copied->last == p->last)
+			return m->is_member && !m->is_full;
+	}
+	return 0;
+}
+
+const struct spare *spares_best(const struct judge *j, const struct history *h)
+{
+	const struct spare *p = h->spares;
+
+	while (p && !p->is_reported)
+		p = p->before;
+	if (!p || p->was_unwanted || p->machine == h->home || !content_includes(h->newest, p->last))
+		return NULL;
+	return is_spare_on_disk(j, h, p) ? p : NULL;
+}
+
+enum excuse spares_excuse(const struct spare *p)
+{
+	if (p->was_regrouped)
+		return FAULT_NEW_MOUNT;
+	return p->was_unfit ? FAULT_NEW_PEER : EXCUSE_NONE;
+}
+
+/* The manual promises one interval if a copy takes less than a quarter of it. */
+int spares_are_stale(const struct judge *j, const struct history *h)
+{
+	const uint64_t every_us = specs_interval_us(j, h);
+	const struct spare *p = h->spares;
+	int has_peer = 0;
+
+	if (!every_us || !h->is_followed || !judge_writer(j, h->home, h))
+		return 0;
+	for (int m = 0; m < JUDGE_MACHINES; m++)
+		has_peer |= m != h->home && specs_admit(j, h, m) && !j->world->machines[m].is_full;
+	return has_peer && !(p && p->taken_us + every_us + every_us / 4 >= j->world->now_us &&
+			     content_includes(h->newest, p->last) && is_spare_on_disk(j, h, p));
+}
+
+static void add_spare(struct judge *j, struct history *h, int machine,
+		      const struct content_copy *copy)
+{
+	const struct content *copied = content_in_copy(copy, h->name);
+	struct spare *p = arena_new(&j->arena, sizeof(*p));
+
+	*p = (struct spare){ h->spares, copied ? copied->last : NULL, machine, copy->at_us,
+			     .stored_us = j->world->now_us };
+	h->spares = p;
+}
+
+/* A copy also stands for the party's volumes that had no data yet. */
+static void add_empty_spares(struct judge *j, int machine, const struct content_copy *copy)
+{
+	const int party = specs_party(j, judge_history(j, copy->volumes[0].name));
+
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		struct history *h = e->value;
+
+		if (!content_in_copy(copy, h->name) && specs_party(j, h) == party &&
+		    (!h->is_followed || h->grants[PERMIT_AFRESH].at_us ||
+		     h->forked_us >= copy->at_us))
+			add_spare(j, h, machine, copy);
+	}
+}
+
+/* Returns 1 if the machine has received that copy, and its data was not given up since. */
+static int must_keep_copy(const struct history *h, int machine, const struct write *last)
+{
+	const struct spare *p = h->spares;
+
+	while (p && (p->last != last || p->machine != machine))
+		p = p->before;
+	return p && h->is_followed && h->forked_us < p->taken_us && h->hushed_us < h->placed_us &&
+	       !h->grants[PERMIT_AFRESH].at_us && !h->grants[PERMIT_WAITED].at_us;
+}
+
+void spares_claimed(struct judge *j, const struct history *h, int machine)
+{
+	const struct spare *p = h->spares;
+
+	while (p && p->machine != machine)
+		p = p->before;
+	if (!p && h->is_followed && !h->lost_us && machine != h->home && !j->restored_us)
+		judge_rule(j, EXCUSE_NONE,
+			   "the swarm shows a copy of volume %s that %s has never got", h->name,
+			   j->world->machines[machine].name);
+}
+
+void spares_received(struct judge *j, int machine, const struct content_copy *old,
+		     const struct content_copy *copy)
+{
+	add_empty_spares(j, machine, copy);
+	for (uint32_t i = 0; i < copy->count; i++) {
+		struct history *h = judge_history(j, copy->volumes[i].name);
+		const struct content *replaced = content_in_copy(old, h->name);
+
+		add_spare(j, h, machine, copy);
+		if (replaced && !content_includes(copy->volumes[i].last, replaced->last) &&
+		    must_keep_copy(h, machine, replaced->last))
+			judge_rule(j, EXCUSE_NONE,
+				   "older data replaces the copy of volume %s on %s", h->name,
+				   j->world->machines[machine].name);
+	}
+}
+
+/* Returns 1 if the copy may have been too old for a service at that time. */
+static int may_be_too_old(const struct judge *j, const struct history *h, const struct spare *p,
+			  uint64_t at_us)
+{
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (s->party == specs_party(j, h) && s->age_max_us &&
+		    p->taken_us + s->age_max_us - s->age_max_us / DRIFT_PART < at_us + NEWS_US)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if a node has as much as the copy, or if the leader cannot know yet that none has. */
+static int may_have_data_in_reach(const struct judge *j, const struct history *h,
+				  const struct spare *p)
+{
+	for (int m = 0; m < JUDGE_MACHINES; m++) {
+		const struct judge_machine *node = &j->world->machines[m];
+		const int is_in_touch = node->is_ready || (node->absent_us < j->world->now_us &&
+							   judge_writer(j, m, h));
+
+		if (!node->is_member)
+			continue;
+		if (is_in_touch && content_includes(judge_data(j, m, h), p->last))
+			return 1;
+		if ((j->unheard >> m & 1) ||
+		    ((h->holders >> m & 1) && !node->is_down && !judge_is_steady(j, m, NEWS_US)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if only the wait for the home hinders a failover to that copy. */
+static int is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
+{
+	const uint64_t since_us = h->stranded_us ? h->stranded_us : j->world->now_us;
+	const int is_wanted = specs_interval_us(j, h) && !j->world->is_first_level &&
+			      h->changed_us <= since_us && h->hushed_us <= h->placed_us;
+	const int is_peer_fit = specs_admit(j, h, p->machine) &&
+				judge_is_steady(j, p->machine, NEWS_US) &&
+				!judge_writer(j, p->machine, h);
+
+	return is_wanted && is_peer_fit && j->world->clock_jump_us <= p->taken_us &&
+	       !may_be_too_old(j, h, p, since_us) && !may_have_data_in_reach(j, h, p);
+}
+
+static uint64_t longest_wait_us(const struct judge *j, const struct history *h)
+{
+	uint64_t wait_us = 0;
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (s->party == specs_party(j, h) && s->every_us && s->wait_us > wait_us)
+			wait_us = s->wait_us;
+	}
+	return wait_us + wait_us / DRIFT_PART;
+}
+
+static void demand_failover(struct judge *j, struct history *h)
+{
+	const struct spare *p = h->lost_us ? spares_best(j, h) : NULL;
+
+	if (!p || !is_failover_due(j, h, p)) {
+		h->stranded_us = 0;
+	} else if (!h->stranded_us) {
+		h->stranded_us = j->world->now_us;
+	} else if (h->unused != p &&
+		   h->stranded_us + longest_wait_us(j, h) + FAILOVER_US < j->world->now_us) {
+		h->unused = p;
+		judge_rule(j, spares_excuse(p), "volume %s does not fail over to its copy on %s",
+			   h->name, j->world->machines[p->machine].name);
+	}
+}
+
+void spares_look(struct judge *j, struct history *h)
+{
+	for (struct spare *p = h->spares; p; p = p->is_reported ? NULL : p->before) {
+		p->is_reported |= p->stored_us + SECOND_US <= j->world->now_us &&
+				  j->world->machines[p->machine].troubled_us < p->taken_us;
+		/* Restored managers ask the nodes for their copies. */
+		if (j->restored_us > p->stored_us && h->lost_us &&
+		    p->stored_us + ACTION_US > h->lost_us) {
+			p->was_unfit = p->was_regrouped = 0;
+			continue;
+		}
+		p->was_unfit |= !specs_admit(j, h, p->machine) ||
+				(p->last && judge_data(j, p->machine, h) == p->last);
+		p->was_unwanted |= !specs_interval_us(j, h) && !h->lost_us;
+		p->was_regrouped |= h->regrouped_us + SECOND_US / 2 >= p->taken_us &&
+				    j->world->machines[h->home].is_ready;
+	}
+	demand_failover(j, h);
+}

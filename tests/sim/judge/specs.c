@@ -1,0 +1,339 @@
+/* Reads the services' specs as the manual explains them. Implements the specs part of private.h. */
+#include <string.h>
+#include "base/timefmt.h"
+#include "private.h"
+
+#define DEFAULT_WAIT_US (120 * SECOND_US)
+#define SLOT_TEMPLATE	"{{.Task.Slot}}"
+
+/* ---- reading ---- */
+
+static uint64_t read_label_us(const struct json *labels, const char *key, uint64_t default_us)
+{
+	int64_t ns = 0;
+
+	return duration_parse(json_string(json_get(labels, key)), &ns) < 0 ? default_us :
+									     (uint64_t)ns / 1000;
+}
+
+static void read_spec_labels(struct spec *s, const struct json *labels)
+{
+	s->every_us = read_label_us(labels, "swarmbox.copy", 0);
+	s->wait_us = read_label_us(labels, "swarmbox.copy.wait", DEFAULT_WAIT_US);
+	s->age_max_us = read_label_us(labels, "swarmbox.copy.max-age", 0);
+	s->is_fenced = slice_is(json_string(json_get(labels, "swarmbox.copy.fence")), "true");
+	s->gives_up_waiting = json_get(labels, "swarmbox.volume.wait") != NULL;
+}
+
+static void read_spec_mode(struct spec *s, const struct json *mode)
+{
+	const struct json *job = json_get(mode, "ReplicatedJob");
+	const struct json *count = job ? json_get(job, "MaxConcurrent") :
+					 json_get(json_get(mode, "Replicated"), "Replicas");
+
+	s->is_global = json_get(mode, "Global") || json_get(mode, "GlobalJob");
+	s->is_job = job || json_get(mode, "GlobalJob");
+	if (json_to_u64(count, &s->replicas) < 0)
+		s->replicas = 1;
+}
+
+static const char *read_spec_owners(struct arena *a, const struct json *labels)
+{
+	const char *owners = ",";
+
+	for (const struct json *l = json_first(labels); l; l = json_next(l)) {
+		struct slice rest = json_string(l);
+
+		while (slice_has_prefix(json_key(l), "swarmbox.share.") && rest.len) {
+			struct slice entry = slice_cut(&rest, ',');
+			const struct slice name = slice_cut(&entry, ':');
+
+			owners = arena_printf(a, "%s%.*s,", owners, SLICE_ARGS(name));
+		}
+	}
+	return owners;
+}
+
+static void add_spec_use(struct judge *j, struct spec *s, const char *name, uint64_t slot)
+{
+	struct history *h = judge_history(j, name);
+	struct use *u = specs_use(s, h);
+
+	if (!u || (u->dropped_us && u->dropped_us < j->world->now_us))
+		s->regrouped_us = j->world->now_us;
+	if (!u) {
+		u = arena_new(&j->arena, sizeof(*u));
+		*u = (struct use){ .next = s->uses, .volume = h, .slot = slot };
+		s->uses = u;
+	}
+	u->dropped_us = 0;
+	u->is_over = 0;
+}
+
+/* The volume of a slot stays the service's when that is scaled down. */
+static void read_spec_mounts(struct judge *j, struct spec *s, const struct json *mounts)
+{
+	uint64_t slots = s->replicas;
+
+	for (struct use *u = s->uses; u; u = u->next) {
+		u->dropped_us = u->dropped_us ? u->dropped_us : j->world->now_us;
+		slots = u->slot > slots ? u->slot : slots;
+	}
+	for (const struct json *m = json_first(mounts); m; m = json_next(m)) {
+		const char *source = arena_str(&j->arena, json_string(json_get(m, "Source")));
+		const char *place = strstr(source, SLOT_TEMPLATE);
+
+		if (*source && !place)
+			add_spec_use(j, s, source, 0);
+		for (uint64_t slot = 1; place && slot <= slots; slot++)
+			add_spec_use(j, s,
+				     arena_printf(&j->arena, "%.*s%ju%s", (int)(place - source),
+						  source, slot, place + strlen(SLOT_TEMPLATE)),
+				     slot);
+	}
+	for (const struct use *u = s->uses; u; u = u->next) {
+		if (u->dropped_us == j->world->now_us)
+			s->regrouped_us = u->dropped_us;
+	}
+}
+
+static int has_start_first(const struct json *spec, const char *config)
+{
+	return slice_is(json_string(json_get(json_get(spec, config), "Order")), "start-first");
+}
+
+static void read_whole_spec(struct judge *j, struct spec *s, const struct json *spec)
+{
+	const struct json *task = json_get(spec, "TaskTemplate");
+	const struct json *container = json_get(task, "ContainerSpec");
+	const struct json *labels = json_get(container, "Labels");
+	const struct spec old = *s;
+
+	s->name = json_text(&j->arena, spec, "Name");
+	s->constraints = json_get(json_get(task, "Placement"), "Constraints");
+	s->keeps_folders = json_get(labels, "swarmbox.folders") != NULL;
+	s->owners = read_spec_owners(&j->arena, labels);
+	s->starts_first =
+		has_start_first(spec, "UpdateConfig") || has_start_first(spec, "RollbackConfig");
+	read_spec_labels(s, json_get(spec, "Labels"));
+	read_spec_mode(s, json_get(spec, "Mode"));
+	read_spec_mounts(j, s, json_get(container, "Mounts"));
+	if (s->replicas != old.replicas || !slice_is(slice_of(old.owners), s->owners))
+		s->regrouped_us = j->world->now_us;
+	if (s->replicas || !s->idle_us)
+		s->idle_us = s->replicas ? 0 : j->world->now_us;
+}
+
+/* ---- parties ---- */
+
+static int may_use_volume(const struct spec *s, const struct history *h)
+{
+	const struct use *u = specs_use(s, h);
+
+	return u && !u->is_over && !s->removed_us;
+}
+
+static int is_tied_to(const struct spec *s, const struct spec *other)
+{
+	for (struct slice rest = slice_of(s->owners); rest.len;) {
+		if (slice_is(slice_cut(&rest, ','), other->name))
+			return 1;
+	}
+	for (const struct use *u = s->uses; u; u = u->next) {
+		if (!u->is_over && may_use_volume(other, u->volume))
+			return 1;
+	}
+	return 0;
+}
+
+static void merge_parties(struct judge *j, int from, int to)
+{
+	for (struct spec *s = j->specs; s; s = s->next)
+		s->party = s->party == from ? to : s->party;
+}
+
+static void form_parties(struct judge *j)
+{
+	int count = 0;
+
+	for (struct spec *s = j->specs; s; s = s->next)
+		s->party = s->removed_us ? -1 : ++count;
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (s->removed_us || (!s->uses && !s->owners[1]))
+			continue;
+		for (const struct spec *other = j->specs; other; other = other->next) {
+			if (!other->removed_us && s->party != other->party && is_tied_to(s, other))
+				merge_parties(j, other->party, s->party);
+		}
+	}
+}
+
+static void note_regrouping(struct judge *j, const struct spec *s)
+{
+	for (struct spec *other = j->specs; other; other = other->next) {
+		if (other->party != s->party)
+			continue;
+		for (const struct use *u = other->uses; u; u = u->next) {
+			u->volume->changed_us = j->world->now_us;
+			if (s->regrouped_us == j->world->now_us)
+				u->volume->regrouped_us = j->world->now_us;
+		}
+	}
+}
+
+void specs_read(struct judge *j, const char *id, struct slice text)
+{
+	struct spec *s = map_get(&j->spec_ids, slice_of(id));
+	const struct json *spec = NULL;
+
+	if (!s) {
+		s = arena_new(&j->arena, sizeof(*s));
+		*s = (struct spec){ .next = j->specs, .id = arena_str(&j->arena, slice_of(id)) };
+		j->specs = s;
+		map_set(&j->spec_ids, slice_of(id), s);
+	}
+	if (s->starts_first)
+		s->started_first_us = j->world->now_us;
+	s->removed_us = text.len ? 0 : j->world->now_us;
+	if (!text.len)
+		s->regrouped_us = j->world->now_us;
+	else if (json_parse(&j->arena, arena_copy(&j->arena, text), &spec, NULL) < 0)
+		judge_rule(j, EXCUSE_NONE, "the spec of service %s is no JSON", id);
+	else
+		read_whole_spec(j, s, spec);
+	note_regrouping(j, s); /* in its former party, and in its new one */
+	form_parties(j);
+	note_regrouping(j, s);
+}
+
+/* Returns 1 if the service runs, and only with tasks that were placed after that time. */
+static int is_replaced_since(const struct judge *j, const struct spec *s, const struct use *u)
+{
+	uint64_t count = 0;
+
+	for (int m = 0; m < JUDGE_MACHINES; m++) {
+		for (const struct container *c = j->world->machines[m].containers; c; c = c->next) {
+			if (c->state != RUNNING || specs_of(j, c) != s)
+				continue;
+			if (judge_placement(j, c).at_us < u->dropped_us ||
+			    content_is_written_by(c, u->volume->name))
+				return 0;
+			count++;
+		}
+	}
+	return count >= s->replicas;
+}
+
+void specs_look(struct judge *j)
+{
+	for (struct spec *s = j->specs; s; s = s->next) {
+		for (struct use *u = s->uses; u && !s->removed_us; u = u->next) {
+			if (!u->dropped_us || u->is_over || !is_replaced_since(j, s, u))
+				continue;
+			u->is_over = 1;
+			s->regrouped_us = j->world->now_us;
+			note_regrouping(j, s);
+			form_parties(j);
+		}
+	}
+}
+
+/* ---- questions ---- */
+
+struct spec *specs_of(const struct judge *j, const struct container *c)
+{
+	return map_get(&j->spec_ids, slice_of(c->service));
+}
+
+struct use *specs_use(const struct spec *s, const struct history *h)
+{
+	struct use *u = s->uses;
+
+	while (u && u->volume != h)
+		u = u->next;
+	return u;
+}
+
+int specs_need(const struct spec *s, const struct history *h)
+{
+	const struct use *u = specs_use(s, h);
+
+	return u && !u->dropped_us && !s->removed_us && s->replicas && u->slot <= s->replicas;
+}
+
+int specs_party(const struct judge *j, const struct history *h)
+{
+	const struct spec *s = j->specs;
+
+	while (s && !may_use_volume(s, h))
+		s = s->next;
+	return s ? s->party : 0;
+}
+
+/* A swarm of the first level knows only where the tasks of one service have run. */
+int specs_leave_free(const struct judge *j, const struct history *h)
+{
+	int users = 0;
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (!may_use_volume(s, h))
+			continue;
+		users++;
+		if (s->is_global)
+			return 1;
+		if (!specs_use(s, h)->slot && !s->keeps_folders &&
+		    (s->replicas > 1 || (j->world->lets_tasks_leave && !s->every_us)))
+			return 1;
+	}
+	return j->world->is_first_level && users != 1;
+}
+
+int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,
+		    int machine)
+{
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		const struct use *u = specs_use(s, h);
+
+		if (u && u != own &&
+		    (h->is_followed ? h->home != machine : (u->apart & ~(1U << machine)) != 0))
+			return 1;
+	}
+	return 0;
+}
+
+static int surely_meets(struct slice constraint, const struct judge_machine *m)
+{
+	const struct slice key = slice_cut(&constraint, '=');
+	const char *value = slice_has_prefix(key, "node.hostname") ? m->name :
+			    slice_has_prefix(key, "node.role")	   ? m->role :
+								     NULL;
+
+	if (slice_has_prefix(constraint, "="))
+		return value && slice_is(slice_skip(constraint, 1), value);
+	return value && !slice_is(constraint, value);
+}
+
+int specs_admit(const struct judge *j, const struct history *h, int machine)
+{
+	const struct judge_machine *m = &j->world->machines[machine];
+	const int party = specs_party(j, h);
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		for (const struct json *c = json_first(s->constraints); c; c = json_next(c)) {
+			if (s->party == party && !surely_meets(json_string(c), m))
+				return 0;
+		}
+	}
+	return m->is_ready && m->is_active;
+}
+
+uint64_t specs_interval_us(const struct judge *j, const struct history *h)
+{
+	uint64_t every_us = 0;
+
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (s->every_us && specs_need(s, h) && (!every_us || s->every_us < every_us))
+			every_us = s->every_us;
+	}
+	return every_us;
+}
