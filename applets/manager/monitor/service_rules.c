@@ -373,14 +373,15 @@ void service_rules_judge(const struct volume_rules *out, const struct monitor *m
 				.ahead_ns = turn->wall_ns - turn->clock_ns };
 	e.settings = settings_of_service(&s->spec);
 	e.n = service_count(turn->state, s);
-	e.explained = volume_rules_service(out, s, e.n.running);
-	if (container && settings_of_container(container).is_one_off)
-		return; /* `compose run` tells its user */
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (task_is_of_run(s, t))
 			weigh_task(&e, t);
 	}
+	e.explained += volume_rules_service(out, s, e.n.running,
+					    !s->job_status && rate_shortfall(&e) != HEALTH_NOTICE);
+	if (container && settings_of_container(container).is_one_off)
+		return; /* `compose run` tells its user */
 	if (s->update_status)
 		judge_update(&e, s->update_status);
 	for (enum ailment i = 0; i < AIL_NONE; i++) {

@@ -72,7 +72,7 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 }
 
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
-			      uint64_t running)
+			      uint64_t running, int is_overdue)
 {
 	const char *other = volume_options_of_tasks(r->turn->arena, r->turn->state, s);
 	struct settings settings;
@@ -94,7 +94,7 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 		if (!volume_use_is_awaited(t) || autonomous_unreached(r->turn, t))
 			continue;
 		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
-		    is_data_coming(r, t))
+		    !is_overdue && is_data_coming(r, t))
 			severity = HEALTH_NOTICE;
 		r->found(r->context, severity, "volume",
 			 arena_printf(r->turn->arena, "%s.%ju waits: %s", s->spec.name, t->slot,

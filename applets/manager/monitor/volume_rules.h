@@ -12,9 +12,10 @@ struct volume_rules {
 };
 
 /* Finds the service's tasks that wait for their data, and their late copies. Returns how many such
- * tasks wait: no other rule needs to name them. running: its tasks that run. */
+ * tasks wait: no other rule needs to name them. running: its tasks that run. is_overdue: it has
+ * lacked replicas for too long, whatever the age of the tasks that wait now. */
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
-			      uint64_t running);
+			      uint64_t running, int is_overdue);
 /* Finds open questions, losses, failed moves, and missing last copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
 /* Says what waits if the swarm's level is too low for volumes. */
