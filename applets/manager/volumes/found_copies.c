@@ -95,7 +95,8 @@ static void take_as_copy(struct pass *turn, struct volume *v, const struct volum
 				      .peer = find->node_id,
 				      .copied_at = find->copied_at,
 				      .lost_at = v->copy ? v->copy->lost_at : 0 };
-	if (strcmp(volume_home(v)->node_id, find->node_id) == 0)
+	if (strcmp(volume_home(v)->node_id, find->node_id) == 0 &&
+	    !volume_home(state_volume(turn->state, v->name)))
 		copy->lost_at = find->copied_at; /* no known host has had the data since */
 	v->copy = copy;
 	v->folder = find->folder;
