@@ -224,6 +224,16 @@ static int is_scaling_down(struct volume_pass *k, const struct volume *v)
 	return is_shared;
 }
 
+/* Returns 1 if the node is gone, and its host has joined again as the volume's home. */
+static int is_former_self_of_home(const struct state *s, const struct volume *v, const char *id)
+{
+	const struct node *was = state_node(s, id), *is = state_node(s, volume_home(v)->node_id);
+
+	return is && !bound_is_up(s, id) && was->meta.created_at < is->meta.created_at &&
+	       slice_is(slice_of(was->description.hostname), bound_host(s, volume_home(v))) &&
+	       slice_equal(slice_of(was->status.addr), slice_of(is->status.addr));
+}
+
 /* A task that runs stays. If it is not on the home, its data is of unknown order. */
 static void follow_task(struct volume_pass *k, struct volume *v, const struct task *t)
 {
@@ -234,6 +244,8 @@ static void follow_task(struct volume_pass *k, struct volume *v, const struct ta
 		return;
 	if (!task_occupies_node(t) || !state_node(k->turn->state, t->node_id) ||
 	    (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN))
+		return;
+	if (!h && volume_home(v) && is_former_self_of_home(k->turn->state, v, t->node_id))
 		return;
 	/* The task has waited in place, and the operator has chosen the data there. */
 	if (!volume_home(v) && h && h->standing == HOLDER_UNSORTED && v->loss &&
