@@ -101,6 +101,7 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	int is_new = !t->spec;
 	/* The managers were restored. */
 	int is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
+	int was_ending = t->phase == PHASE_STOP && task_must_stop(t);
 
 	t->generation = life->session->generation;
 	t->removed = life->session->leaving;
@@ -121,6 +122,9 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	t->end_known = task_is_dead(t->spec);
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD; /* it was considered a container without a task */
+	/* Restored managers want the task again. Its end must not pass for a `docker stop`. */
+	if (was_ending && t->kept.is_in_place && !task_must_stop(t))
+		kept_halt(life->tasks, t, END_ORDERED);
 	task_observe(life->tasks, t, TASK_ACCEPTED);
 	/* The manager's last status may be outdated: an error of an engine that is back, say. */
 	if (is_new || is_forgotten)
