@@ -2,6 +2,7 @@
  * another host. So both ends are asked who they are; spelling counts only if one is silent. */
 #include "applets/compose/removal/removal.h"
 #include <string.h>
+#include "applets/cli/registry_auth.h"
 #include "applets/compose/compose.h"
 #include "base/ip.h"
 
@@ -81,23 +82,47 @@ static bool leads_to_swarm_host(struct cli *cli, const char *context)
 	return again && !has_same_text(ours, again, "ID");
 }
 
+/* Returns the choice of `docker context use`, or "". Docker, too, ignores an unreadable file. */
+static const char *read_current_context(struct cli *cli)
+{
+	struct errmsg ignored = { "" };
+	const struct json *config;
+	const char *path;
+
+	if (docker_config_read(cli, &config, &path, &ignored) < 0)
+		return "";
+	const char *name = json_text(cli->arena, config, "currentContext");
+
+	return strcmp(name, "default") == 0 ? "" : name;
+}
+
+/* Follows docker's order: DOCKER_HOST, DOCKER_CONTEXT, the current context. */
+static int check_docker_address(struct cli *cli, struct errmsg *msg)
+{
+	const bool has_host = slice_of(cli->env(cli, "DOCKER_HOST")).len > 0;
+	const char *variable = has_host ? "DOCKER_HOST" : "DOCKER_CONTEXT";
+	const bool is_set = slice_of(cli->env(cli, variable)).len > 0;
+	const char *value = is_set ? cli->env(cli, variable) : read_current_context(cli);
+
+	if (!*value || strcmp(value, cli->host) == 0 ||
+	    leads_to_swarm_host(cli, has_host ? "default" : value))
+		return 0;
+	return errmsg_set(msg, ERR_DENIED,
+			  "nothing was removed, because %s%c%.150s and SWARMBOX_HOST=%.150s "
+			  "do not lead to the same host: %s",
+			  is_set ? variable : "docker's current context", is_set ? '=' : ' ', value,
+			  cli->host,
+			  is_set ? "unset one of them" : "choose one with --context or --host");
+}
+
 int removal_check(struct cli *cli, struct errmsg *msg)
 {
 	const struct compose_edge *edge = cli->edge;
 
 	if (!edge->is_stand_in)
 		return 0;
-	const bool has_host = slice_of(cli->env(cli, "DOCKER_HOST")).len > 0;
-	const char *variable = has_host ? "DOCKER_HOST" : "DOCKER_CONTEXT";
-	const char *value = cli->env(cli, variable);
-	const bool is_overridden = value && *value && strcmp(value, cli->host) != 0 &&
-				   slice_is(slice_of(edge->overriding), cli->host);
-
-	if (is_overridden && !leads_to_swarm_host(cli, has_host ? "default" : value))
-		return errmsg_set(msg, ERR_DENIED,
-				  "nothing was removed, because %s=%.150s and SWARMBOX_HOST=%.150s "
-				  "do not lead to the same host: unset one of them",
-				  variable, value, cli->host);
+	if (slice_is(slice_of(edge->overriding), cli->host) && check_docker_address(cli, msg) < 0)
+		return ERR_DENIED;
 	if (!is_local_socket(cli->host))
 		cli_printf(cli, CLI_ERR, "Using the swarm at %s\n", cli->host);
 	return 0;
