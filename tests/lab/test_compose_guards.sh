@@ -50,6 +50,10 @@ check "  is named, as it keeps that open" has 'in use by container guest on node
 check "  until it goes" api 2 rm -f guest
 check "a network closes with --remove-orphans, too" eval 'c run -T app true && c up -d --remove-orphans &&
 	has "not manually attachable" enter 2 open'
+check "a deploy opens it again" eval 'mv compose.override.yaml closed.yaml && c up -d'
+check "  a rollback says that it stays so" has 'p_open keeps .* stays attachable.*compose up' c rollback
+check "  and its advice closes it" eval 'mv closed.yaml compose.override.yaml && c up -d &&
+	has "not manually attachable" enter 2 open'
 
 shown() { x 1 python3 "$LAB_TREE/tests/lab/on_terminal.py" "$SWARMBOX" "$@" | cat -v; }
 check "logs on a terminal keep only colours" has '\^\[\[31ma\?]0;T\?b\^\[\[0m$' shown compose logs app

@@ -15,6 +15,7 @@
 #include "applets/manager/state/draft.h"
 #include "applets/manager/transfers/pushed.h"
 #include "docker/image_version.h"
+#include "docker/project_labels.h"
 #include "model/kept.h"
 #include "model/payload.h"
 
@@ -172,6 +173,25 @@ static int renew_rotated_secrets(struct rollback *x, const struct service *now,
 	return 0;
 }
 
+/* Settings change only with a new network, which would stop all of its services. */
+static void warn_of_network_settings(struct rollback *x, const struct network_spec *then,
+				     struct network_spec now)
+{
+	const int is_composed =
+		labels_get(&now.labels, PROJECT_HASH_LABEL) && belongs_to_target(x, &now.labels);
+
+	if (is_composed) /* the hash covers a chosen subnet, and any other is no setting */
+		now.ipam.config = then->ipam.config;
+	if (model_equal(&network_spec_table, then, &now))
+		return;
+	warnings_add(x->call,
+		     "network %s keeps its present settings%s: for those of revision %ju, %s",
+		     now.name, now.attachable && !then->attachable ? ", and stays attachable" : "",
+		     x->target->number,
+		     is_composed ? "run 'swarmbox compose up' with that revision's files" :
+				   "remove it and its services, and create them as they were");
+}
+
 /* Finds a removed network again by its name, or creates it if it was the stack's. */
 static int restore_network(struct rollback *x, struct network_target *t)
 {
@@ -186,6 +206,8 @@ static int restore_network(struct rollback *x, struct network_target *t)
 	const struct network *now = state_find_name(&x->draft.state, OBJECT_NETWORK, spec->name);
 
 	t->target = now ? now->meta.id : spec->name;
+	if (now)
+		warn_of_network_settings(x, spec, now->spec);
 	if (now || strings_have(&x->networks, spec->name))
 		return 0;
 	if (!belongs_to_target(x, &spec->labels))
