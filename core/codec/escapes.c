@@ -22,6 +22,28 @@ struct token {
 
 static const struct token unsafe_byte = { TOKEN_UNSAFE, 1 }, unfinished = { TOKEN_UNFINISHED, 1 };
 
+/* Finds "concealed" among the parameters of SGR. After 38, 48 or 58, an 8 may be part of a colour:
+ * 5;INDEX or 2;RED;GREEN;BLUE. */
+static bool has_concealment(struct slice parameters)
+{
+	bool is_colour_next = false;
+
+	while (parameters.len) {
+		struct slice parts = slice_cut(&parameters, ';');
+		const bool has_parts = slice_find(parts, ':') < parts.len;
+		const struct slice digits = slice_cut(&parts, ':');
+		uint64_t n = 0;
+
+		/* A terminal may wrap a huge number around. */
+		if (digits.len && (slice_to_u64(digits, UINT8_MAX, &n) < 0 || n == 8))
+			return true;
+		for (int i = n == 5 ? 1 : n == 2 ? 3 : 0; is_colour_next && i > 0; i--)
+			slice_cut(&parameters, ';');
+		is_colour_next = !is_colour_next && !has_parts && (n == 38 || n == 48 || n == 58);
+	}
+	return false;
+}
+
 /* Reads a control sequence (ECMA-48, 5.4). The text begins with ESC. */
 static struct token measure_sequence(struct slice text)
 {
@@ -36,7 +58,8 @@ static struct token measure_sequence(struct slice text)
 
 		if (c < ' ' || c > '~')
 			break;
-		if (c == 'm' && is_numeric)
+		if (c == 'm' && is_numeric &&
+		    !has_concealment((struct slice){ text.data + 2, n - 2 }))
 			return (struct token){ TOKEN_COLOUR, n + 1 };
 		if (c >= '@')
 			return (struct token){ TOKEN_SEQUENCE, n + 1 };

@@ -2,8 +2,9 @@
  *
  * Tabs, line ends and SGR, the sequence for colours (ECMA-48, 8.3.117), pass. Colours end with
  * their line, so that no text can hide the next one. All other sequences that begin with ESC [ are
- * dropped. Any other control character (slice_control in base/slice.h), and each byte that is not
- * UTF-8, becomes '?'. The result does not depend on how the stream is split.
+ * dropped, as is an SGR that conceals text. Any other control character (slice_control in
+ * base/slice.h), and each byte that is not UTF-8, becomes '?'. The result does not depend on how
+ * the stream is split.
  */
 #ifndef SB_CODEC_ESCAPES_H
 #define SB_CODEC_ESCAPES_H
