@@ -114,6 +114,10 @@ static int run_offsite_enable(struct cli *cli)
 	buf_wipe(&body);
 	if (status || status_follow(cli, GOAL_TRIAL, NULL))
 		return CLI_FAILED;
+	if (set.takes_over && o->rows.quiet != OPTION_YES)
+		cli_printf(cli, CLI_OUT,
+			   "This swarm has taken the destination over. In any other that saves "
+			   "there, run 'swarmbox offsite disable'.\n");
 	return print_offsite_key(cli, OFFSITE_STATE, o->rows.quiet == OPTION_YES ? "" : done);
 }
 
@@ -301,7 +305,7 @@ static const struct option recover_options[] = {
 	AT,
 	CREDENTIALS,
 	TEXT("data-dir", data_dir, "DIR", NULL, "As for 'swarmbox init'"),
-	FLAG("drill", 0, drill, "Leave backups off, because the original swarm still runs"),
+	FLAG("drill", 0, drill, "Do not take the destination over: the original swarm still runs"),
 	TEXT("engine", engine, "ADDRESS", NULL, "As for 'swarmbox init'"),
 	ROWS_FORMAT,
 	IMAGE,

@@ -66,6 +66,11 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 	cli_printf(r->cli, CLI_OUT, "The swarm returns as of %.19sZ.\n", time);
 	if (chosen->writer)
 		cli_printf(r->cli, CLI_ERR, "The writer of that backup is %s.\n", chosen->writer);
+	if (!r->request.is_drill)
+		cli_printf(r->cli, CLI_ERR,
+			   "This swarm takes the destination over: it will save there, and prune "
+			   "the original's backups.\nIf the original still runs, run 'swarmbox "
+			   "offsite disable' here afterwards. To practise, use --drill.\n");
 	return 0;
 }
 

@@ -155,6 +155,8 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 		row[REPOSITORY] = json_text(a, p, "Repository");
 		row[BACKUP] = show_backup(cli, p);
 		row[REASON] = json_text(a, p, *json_text(a, p, "Err") ? "Err" : "Omitted");
+		if (!*row[REASON] && *json_text(a, p, "RepositoryErr"))
+			row[REASON] = "its repository has a warning: see below";
 	}
 	rows_write(&rows, form, out);
 	return 0;

@@ -37,7 +37,7 @@ bucket >before
 
 check "a drill" recover --drill || lab_end
 check "  has the data" holds 2 first
-check "  status names it" has 'is a drill' sb 2 offsite status
+check "  status names it" has 'is a drill.*offsite enable NEW-DESTINATION' sb 2 offsite status
 check "  and health" has 'is a drill' sb 2 health
 check "  run refuses" fails 'is a drill' sb 2 offsite run
 check "  and enable" fails 'is a drill' sb 2 offsite enable
@@ -66,9 +66,12 @@ check "the original takes the bucket back" take_over 1
 check "  is well" has '^All is well' sb 1 health
 check "  and prunes again" has /state/snapshots/ deleted
 
-check "a recovery from an older run, without --drill" recover --writer "$(writer 1)" --at "$second"
+check "a recovery from an older run, without --drill" has 'takes the destination over' \
+	recover --writer "$(writer 1)" --at "$second"
 check "  has the original's data and image" holds 2 second
 check "  and has taken over" sb 2 offsite run -q
+check "  a run that keeps only itself" eval 'sb 2 offsite enable --keep last=1 && sb 2 offsite run -q'
+check "  spares the one that the swarm has come from" has "${second:?}" recover --list
 bucket >before
 check "the original notices that" fails "another swarm .$(writer 2)" offsite run
 check "  deletes nothing" is "" deleted

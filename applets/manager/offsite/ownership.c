@@ -12,8 +12,9 @@
 enum { NAME_HOST_MAX = 30, NAME_RANDOM_LEN = 6 };
 
 const char ownership_drill_text[] =
-	"this swarm is a drill, and saves nothing at the original swarm's destination; "
-	"enable an empty one, or if the original is gone for good, run " TAKE_OVER;
+	"this swarm is a drill, and leaves the original swarm's backups alone. "
+	"For backups of its own, run 'swarmbox offsite enable NEW-DESTINATION'. "
+	"Only if the original is gone for good, run " TAKE_OVER;
 
 enum ownership ownership_judge(const struct repository *r)
 {

@@ -3,6 +3,8 @@
 #include <string.h>
 #include "base/timefmt.h"
 
+#define WEEK_NS (SECOND_NS * 3600 * 24 * 7)
+
 static const char *const rule_names[RETENTION_RULES] = { "last",   "hourly",  "daily",
 							 "weekly", "monthly", "yearly" };
 
@@ -64,6 +66,19 @@ static void keep_by_rules(const struct repository *r, int only_whole, int *stays
 	}
 }
 
+/* Keeps the run that a recovery has come from until it is a week old: the original may still live,
+ * and have no other. A recovery's `since` follows right after that run. */
+static void keep_recovered_run(const struct repository *r, int *stays)
+{
+	const struct offsite_snapshot *all = r->snapshots.items;
+	const struct offsite_plan *plan = r->plan;
+
+	if (plan->run_at - plan->since >= WEEK_NS)
+		return;
+	for (uint32_t i = 0; i < r->snapshots.count; i++)
+		stays[i] |= all[i].run_at == plan->since - 1;
+}
+
 /* next: the part's next snapshot, or NULL. An image serves only the states that name it. */
 static int is_snapshot_needed(const struct offsite_snapshot *n, const struct offsite_snapshot *next,
 			      const struct repository *r, const struct repository *state)
@@ -89,6 +104,7 @@ void retention_apply(struct arena *a, struct repository *r, const struct reposit
 	if (r->plan) {
 		keep_by_rules(r, 0, stays);
 		keep_by_rules(r, 1, stays);
+		keep_recovered_run(r, stays);
 	}
 	for (uint32_t i = r->snapshots.count; !r->plan && i-- > 0;) {
 		for (uint32_t n = 0; n < all[i].names.count; n++) {

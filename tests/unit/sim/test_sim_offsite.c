@@ -96,6 +96,25 @@ TEST(a_year_of_daily_runs_keeps_the_ends_of_days_weeks_and_months)
 	arena_done(&a);
 }
 
+TEST(the_run_that_a_recovery_has_come_from_stays_for_a_week)
+{
+	struct offsite_plan plan = { .settings.keep = "last=1", .since = DAY_NS + 1 };
+	struct repository r = { .plan = &plan };
+	struct arena a;
+
+	arena_init(&a);
+	for (int64_t day = 0; day < 10; day++) {
+		struct offsite_snapshot *n = records_add(&a, &r.snapshots, sizeof(*n));
+
+		n->run_at = plan.run_at = (1 + day) * DAY_NS;
+		n->id = day ? "own" : "inherited";
+		retention_apply(&a, &r, &r);
+		CHECK_INT(strings_have(&r.expired, "inherited"), day > 7);
+		CHECK(r.snapshots.count <= 2);
+	}
+	arena_done(&a);
+}
+
 TEST(a_retention_that_keeps_nothing_or_too_much_is_refused)
 {
 	static const char *const wrong[] = { "",	 "7",	     "daily",	  "daily=",

@@ -103,7 +103,7 @@ TEST(an_upgrade_after_a_recovery_from_an_older_run_gives_no_warning)
 	scenario_do(s, "after 20 s");
 	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
 	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
-	CHECK(strstr(scenario_do(s, BUCKET), "state has 1 3\n"));
+	CHECK(strstr(scenario_do(s, BUCKET), "state has 0 1 3\n"));
 	scenario_free(s);
 }
 
