@@ -309,13 +309,14 @@ static size_t begin_neighbour(struct buf *out, unsigned type, struct ndmsg neigh
 }
 
 /* Returns an entry for two tables: the bridge's (NTF_MASTER) and the VXLAN device's own
- * (NTF_SELF). */
+ * (NTF_SELF). Without NTF_STICKY, the bridge moves even a static entry to any port that sends from
+ * that address, such as the port of a dead container that a killed engine has left. */
 static struct ndmsg forwarding_entry(int vxlan, int is_remote)
 {
 	return (struct ndmsg){
 		.ndm_family = AF_BRIDGE, .ndm_ifindex = vxlan,
 		.ndm_state = NUD_NOARP | NUD_REACHABLE,
-		.ndm_flags = (uint8_t)(is_remote ? NTF_MASTER | NTF_SELF : NTF_MASTER),
+		.ndm_flags = (uint8_t)(NTF_MASTER | NTF_STICKY | (is_remote ? NTF_SELF : 0)),
 	};
 }
 

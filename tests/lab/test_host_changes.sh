@@ -91,6 +91,12 @@ check "a bridge's route" after "$(deletion route "$gate" 1)"
 check "neighbours" after "$(deletion neigh "$bridge" 1 nud permanent)"
 check "forwarding entries" after "bridge fdb show dev $vxlan | awk '/ dst / { print \$1 }' |
 	xargs -I % bridge fdb del % dev $vxlan self"
+# A killed engine leaves a dead container's port, whose address may pass to a task elsewhere.
+mac=$(x 2 ip neigh show "$task" dev "$gate" | awk '{ print $3 }')
+check "a leftover port that sends from a task's address" after "
+	ip link add left up master $gate type veth peer name dead address $mac
+	ip link set dead up; busybox arping -U -c 2 -I dead -s $two $two"
+x 2 ip link del left
 check "a smaller MTU of the host" after 'ip link set eth0 mtu 1400; ip link set eth0 mtu 1500'
 check "the engine's masquerading" after 'iptables -t nat -F POSTROUTING'
 check "the engine's FORWARD rules" after 'iptables -F FORWARD'
