@@ -180,6 +180,16 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 	return !mounts.count && check_was_tied_by_group(sim, t);
 }
 
+/* A user who scales a group changes no spec's version in the other members. */
+static int was_freed_by_scaling(struct sim *sim, const struct service *s, const struct task *t)
+{
+	const struct list mounts = mounted_by_task(&sim->data, t);
+
+	return sim->plan.has_volumes && mounts.count &&
+	       !LIST_AT(&mounts, struct mounted, 0)->is_of_slot && group_replicas(s) > 1 &&
+	       s->meta.updated_at > t->meta.created_at;
+}
+
 /* A lost task stays when its node returns. If that node may restart it alone, only a user's change
  * gives it a successor elsewhere. */
 static void check_lost_predecessor(struct sim *sim, const struct service *s, const struct task *t)
@@ -198,7 +208,8 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 		if (!is_beside && t->slot && old->may_restart_alone &&
 		    old->spec_version == s->spec_version && state_node(state, old->node_id) &&
 		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
-		    host && !host->exited && !has_forgotten_data(sim, old))
+		    host && !host->exited && !has_forgotten_data(sim, old) &&
+		    !was_freed_by_scaling(sim, s, old))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);
 	}

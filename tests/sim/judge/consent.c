@@ -190,6 +190,21 @@ static int is_wait_limited(const struct judge *j, const struct history *h)
 	return 0;
 }
 
+/* A home that lacks one volume counts as down for those that it loses later, too. */
+static uint64_t find_loss_begin_us(const struct judge *j, const struct history *h)
+{
+	uint64_t begin_us = j->world->now_us;
+
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		const struct history *other = e->value;
+
+		if (other->lost_us && other->lost_us < begin_us && other->home == h->home &&
+		    specs_party(j, h) && specs_party(j, other) == specs_party(j, h))
+			begin_us = other->lost_us;
+	}
+	return begin_us;
+}
+
 /* A holder that is back counts as lost until the leader can have heard of its data. A disk that
  * was set back may have lost a mark, although it has all writes. */
 static void watch_holders(struct judge *j, struct history *h)
@@ -210,7 +225,7 @@ static void watch_holders(struct judge *j, struct history *h)
 			grant_permit(j, h, PERMIT_FAILOVER, 0);
 	}
 	if (!is_lost || !h->lost_us)
-		h->lost_us = is_lost ? j->world->now_us : 0;
+		h->lost_us = is_lost ? find_loss_begin_us(j, h) : 0;
 	/* After another loss, the home may be any machine. */
 	is_unfit |= consent_is_given(h) && !judge_writer(j, h->home, h);
 	if ((is_lost || is_unfit) && is_wait_limited(j, h))

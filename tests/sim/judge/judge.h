@@ -36,6 +36,7 @@ struct judge_machine {
 	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
 	int is_member, is_ready, is_down, is_active; /* as in `node ls` */
 	int is_full; /* its disk takes or unpacks no copy */
+	uint64_t refused_us; /* when a job last found no room on it */
 	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
 	uint64_t absent_us; /* when its daemon was last out of touch with a leader that works */
 	uint64_t troubled_us; /* the later of both */

@@ -40,18 +40,32 @@ static void continue_history(struct judge *j, const struct start *s)
 
 /* ---- a loss ---- */
 
+/* A home also keeps the last copy that it has made, whether or not that has reached the peer. */
+static int has_found_copy(const struct judge *j, const struct start *s)
+{
+	const struct spare *p = s->volume->spares;
+
+	for (struct map_entry *e = map_first(j->world->machines[s->volume->home].copies); e;
+	     e = map_next(e)) {
+		const struct content *kept = content_in_copy(e->value, s->volume->name);
+
+		if (kept && kept->last && kept->last == s->found)
+			return 1;
+	}
+	while (p && p->last != s->found)
+		p = p->before;
+	return p != NULL;
+}
+
 /* Returns 1 if the container has found a copy, and the grant covers the writes that this lacks. */
-static int is_failover_within(const struct start *s, enum permit permit)
+static int is_failover_within(const struct judge *j, const struct start *s, enum permit permit)
 {
 	const struct grant *g = &s->volume->grants[permit];
 	const struct write *first_lost = s->volume->newest;
-	const struct spare *p = s->volume->spares;
 
-	while (p && p->last != s->found)
-		p = p->before;
 	while (first_lost && first_lost->before != s->found)
 		first_lost = first_lost->before;
-	return g->at_us && p && first_lost && first_lost->at_us >= g->oldest_us;
+	return g->at_us && has_found_copy(j, s) && first_lost && first_lost->at_us >= g->oldest_us;
 }
 
 static void demand_warning(struct judge *j, const struct start *s)
@@ -109,11 +123,11 @@ static void rule_on_loss(struct judge *j, const struct start *s)
 		rule_on_start(j, s, EXCUSE_SET_BACK, "without the newest writes");
 		return;
 	}
-	if (is_failover_within(s, PERMIT_FAILOVER)) {
+	if (is_failover_within(j, s, PERMIT_FAILOVER)) {
 		overlaps_check_fence(j, h, s->container);
-	} else if (is_failover_within(s, PERMIT_HASTY)) {
+	} else if (is_failover_within(j, s, PERMIT_HASTY)) {
 		rule_on_start(j, s, FAULT_SHARED_LIMITS, "after a failover that a label forbids");
-	} else if (is_failover_within(s, PERMIT_CLOCK)) {
+	} else if (is_failover_within(j, s, PERMIT_CLOCK)) {
 		rule_on_start(j, s, EXCUSE_CLOCK, "after a failover that a label forbids");
 	} else if (!h->grants[PERMIT_WAITED].at_us) {
 		rule_on_start(j, s, is_beyond_backup(s) ? EXCUSE_RESTORED : EXCUSE_NONE,

@@ -53,7 +53,8 @@ struct spare {
 	uint64_t taken_us, stored_us;
 	int is_reported; /* its machine has had the time to tell the leader */
 	/* At some time since then: */
-	int was_unfit; /* its machine could not take the tasks, or has become the home */
+	int was_unfit; /* its machine could not take the tasks or a copy, or has become the home */
+	int was_passed_over; /* for a copy on the home, which has lost that since */
 	int was_unwanted; /* no service asked for a copy */
 	int was_regrouped; /* other volumes were used together, while the home was there */
 };
@@ -186,6 +187,7 @@ void losses_set_back(struct judge *j, struct history *h, int machine, uint64_t t
 void spares_look(struct judge *j, struct history *h);
 void spares_received(struct judge *j, int machine, const struct content_copy *old,
 		     const struct content_copy *copy);
+void spares_set_back(struct judge *j, struct history *h, int machine);
 void spares_claimed(struct judge *j, const struct history *h, int machine);
 /* Returns the newest reported copy of the history that a member still has, or NULL. */
 const struct spare *spares_best(const struct judge *j, const struct history *h);

@@ -31,7 +31,7 @@ enum excuse spares_excuse(const struct spare *p)
 {
 	if (p->was_regrouped)
 		return FAULT_NEW_MOUNT;
-	return p->was_unfit ? FAULT_NEW_PEER : EXCUSE_NONE;
+	return p->was_unfit || p->was_passed_over ? FAULT_NEW_PEER : EXCUSE_NONE;
 }
 
 /* The manual promises one interval if a copy takes less than a quarter of it. */
@@ -147,6 +147,17 @@ static int may_have_data_in_reach(const struct judge *j, const struct history *h
 	return 0;
 }
 
+/* A copy cannot be unpacked under a task that has its own volume of one of its names. */
+static int is_used_on_peer(const struct judge *j, const struct history *h, const struct spare *p)
+{
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		if (specs_party(j, e->value) == specs_party(j, h) &&
+		    judge_writer(j, p->machine, e->value))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if only the wait for the home hinders a failover to that copy. */
 static int is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
 {
@@ -155,7 +166,7 @@ static int is_failover_due(const struct judge *j, const struct history *h, const
 			      h->changed_us <= since_us && h->hushed_us <= h->placed_us;
 	const int is_peer_fit = specs_admit(j, h, p->machine) &&
 				judge_is_steady(j, p->machine, NEWS_US) &&
-				!judge_writer(j, p->machine, h);
+				!is_used_on_peer(j, h, p);
 
 	return is_wanted && is_peer_fit && j->world->clock_jump_us <= p->taken_us &&
 	       !may_be_too_old(j, h, p, since_us) && !may_have_data_in_reach(j, h, p);
@@ -188,6 +199,14 @@ static void demand_failover(struct judge *j, struct history *h)
 	}
 }
 
+/* Restored managers prefer the copy that the home has kept for itself to the peer's. */
+void spares_set_back(struct judge *j, struct history *h, int machine)
+{
+	if (h->spares && machine == h->home && j->restored_us > h->placed_us &&
+	    !(j->unheard >> machine & 1))
+		h->spares->was_passed_over = 1;
+}
+
 void spares_look(struct judge *j, struct history *h)
 {
 	for (struct spare *p = h->spares; p; p = p->is_reported ? NULL : p->before) {
@@ -200,6 +219,7 @@ void spares_look(struct judge *j, struct history *h)
 			continue;
 		}
 		p->was_unfit |= !specs_admit(j, h, p->machine) ||
+				j->world->machines[p->machine].refused_us > p->stored_us ||
 				(p->last && judge_data(j, p->machine, h) == p->last);
 		p->was_unwanted |= !specs_interval_us(j, h) && !h->lost_us;
 		p->was_regrouped |= h->regrouped_us + SECOND_US / 2 >= p->taken_us &&
