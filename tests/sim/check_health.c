@@ -339,7 +339,7 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return (sim->plan.is_mixed || sim->plan.has_volumes) &&
 		       has_rival_data(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "volume-missing"))
-		return check_volumes_is_behind(sim, v);
+		return check_volumes_is_behind(sim, v) || has_home_left(sim, v->meta.id);
 	if (problem_has(p, "rule", "volume-move"))
 		return sim->plan.has_volumes && !v->move;
 	/* No host has such a node: the answer to its join was lost. */

@@ -195,6 +195,8 @@ static uint64_t find_loss_begin_us(const struct judge *j, const struct history *
 {
 	uint64_t begin_us = j->world->now_us;
 
+	if (judge_data(j, h->home, h) && judge_is_steady(j, h->home, SECOND_US))
+		return begin_us; /* no fault has replaced that data, but the swarm itself */
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
 		const struct history *other = e->value;
 
