@@ -234,6 +234,17 @@ static void watch_holders(struct judge *j, struct history *h)
 		grant_permit(j, h, PERMIT_WAITED, 0);
 }
 
+static int is_in_any_spec(const struct judge *j, const struct history *h)
+{
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		const struct use *u = specs_use(s, h);
+
+		if (u && !u->dropped_us && !s->removed_us)
+			return 1;
+	}
+	return 0;
+}
+
 void consent_look(struct judge *j, struct history *h)
 {
 	const struct container *writer = judge_writer(j, h->home, h);
@@ -245,7 +256,7 @@ void consent_look(struct judge *j, struct history *h)
 	watch_holders(j, h);
 	if (h->lost_us && !is_home_alive(j, h))
 		grant_failover(j, h);
-	h->was_unused |= !specs_party(j, h);
+	h->was_unused |= !is_in_any_spec(j, h);
 	if (h->was_unused && h->was_deleted)
 		grant_permit(j, h, PERMIT_AFRESH, 0);
 }
