@@ -86,6 +86,13 @@ static int gets_connections(const char *text, const char *task)
 	return open;
 }
 
+/* A stop may take effect after a power cut has taken the stored fence. */
+void check_engine_fences(struct host *host)
+{
+	for (struct container *c = host->engine.containers; c; c = c->next)
+		c->was_fenced |= *c->task && strstr(host->fences, c->task);
+}
+
 void check_stop(struct host *host, const struct container *c)
 {
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
@@ -96,7 +103,8 @@ void check_stop(struct host *host, const struct container *c)
 	    !host->sim->clients.leaving && !host->to_leave && !host->removed_index &&
 	    !labels_get(&t->spec.container_spec->labels, RESTART_HEALTH_LABEL))
 		sim_fail(host->sim, "container %s is stopped for its health", c->name);
-	if (strstr(host->fences, c->task) && witness_was_troubled(host, FENCE_CALL_US))
+	if ((c->was_fenced || strstr(host->fences, c->task)) &&
+	    witness_was_troubled(host, FENCE_CALL_US))
 		return;
 	/* The order may be that of a wish that a later one has replaced. */
 	if (t && (in_place_is_pending(t) || in_place_is_stopped(t)))

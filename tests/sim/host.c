@@ -661,6 +661,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 		host->listens = x->transfers.sends;
 		snprintf(host->fences, sizeof(host->fences), "%.*s",
 			 SLICE_ARGS(x->transfers.fences));
+		check_engine_fences(host);
 		break;
 	case EFFECT_RESOLVER:
 	case EFFECT_TUNNEL: break;

@@ -766,6 +766,8 @@ int replay_main(const char *path, uint64_t stop_at, int trace);
 
 /* The scheduler has just assigned the task. */
 void check_engine_placed(struct sim *sim, const struct task *t);
+/* The worker has stored other fences. */
+void check_engine_fences(struct host *host);
 /* To be called before the engine answers again. */
 void check_engine_back(struct host *host);
 #endif
