@@ -334,6 +334,9 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 		return lacks_last_copy(sim, v);
 	if (problem_has(p, "rule", "copy"))
 		return count_fit_nodes(state) < 2 || has_home_left(sim, json_text(a, p, "object"));
+	if (problem_has(p, "rule", "volume-choice") && sim->plan.has_volumes &&
+	    check_volumes_is_behind(sim, v))
+		return 1; /* the choice is between data and a disk that may return */
 	/* The managers note which data is newer only from level 2 on, and if tasks follow it. */
 	if (problem_has(p, "rule", "volume-choice"))
 		return (sim->plan.is_mixed || sim->plan.has_volumes) &&

@@ -14,6 +14,7 @@
 #define JUDGE_KNOWN_FAULTS(X) \
 	X(FAULT_SHARED_LIMITS, "shared-volume-limits") \
 	X(FAULT_NEW_MOUNT, "new-mount-forgets-copy") \
+	X(FAULT_FORGET_OTHER, "forget-drops-other-copy") \
 	X(FAULT_NEW_PEER, "new-peer-forgets-copy")
 
 #define JUDGE_EXCUSE_NAME(name, text) name,

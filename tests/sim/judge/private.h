@@ -55,6 +55,7 @@ struct spare {
 	/* At some time since then: */
 	int was_unfit; /* its machine could not take the tasks or a copy, or has become the home */
 	int was_passed_over; /* for a copy on the home, which has lost that since */
+	int was_other_given_up; /* a command has given up another volume of its party */
 	int was_unwanted; /* no service asked for a copy */
 	int was_regrouped; /* other volumes were used together, while the home was there */
 };

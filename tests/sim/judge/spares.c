@@ -29,6 +29,8 @@ const struct spare *spares_best(const struct judge *j, const struct history *h)
 
 enum excuse spares_excuse(const struct spare *p)
 {
+	if (p->was_other_given_up)
+		return FAULT_FORGET_OTHER;
 	if (p->was_regrouped)
 		return FAULT_NEW_MOUNT;
 	return p->was_unfit || p->was_passed_over ? FAULT_NEW_PEER : EXCUSE_NONE;
@@ -207,6 +209,18 @@ void spares_set_back(struct judge *j, struct history *h, int machine)
 		h->spares->was_passed_over = 1;
 }
 
+static int is_other_given_up(const struct judge *j, const struct history *h, const struct spare *p)
+{
+	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
+		const struct history *other = e->value;
+
+		if (other != h && other->grants[PERMIT_COMMAND].at_us > p->stored_us &&
+		    specs_party(j, other) == specs_party(j, h))
+			return 1;
+	}
+	return 0;
+}
+
 void spares_look(struct judge *j, struct history *h)
 {
 	for (struct spare *p = h->spares; p; p = p->is_reported ? NULL : p->before) {
@@ -221,6 +235,7 @@ void spares_look(struct judge *j, struct history *h)
 		p->was_unfit |= !specs_admit(j, h, p->machine) ||
 				j->world->machines[p->machine].refused_us > p->stored_us ||
 				(p->last && judge_data(j, p->machine, h) == p->last);
+		p->was_other_given_up |= h->lost_us && is_other_given_up(j, h, p);
 		p->was_unwanted |= !specs_interval_us(j, h) && !h->lost_us;
 		p->was_regrouped |= h->regrouped_us + SECOND_US / 2 >= p->taken_us &&
 				    j->world->machines[h->home].is_ready;
