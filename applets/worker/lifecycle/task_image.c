@@ -61,7 +61,7 @@ static void saw_pushed_image(struct lifecycle *life, struct worker_task *t,
 void task_image_reply(struct lifecycle *life, struct worker_task *t,
 		      const struct event_engine_reply *ev)
 {
-	struct image found = { .origin = IMAGE_MISSING };
+	struct image found = { .origin = IMAGE_MISSING, .id = "" };
 
 	if (ev->status == 200)
 		found = image_parse(life->step->arena, ev->body,
