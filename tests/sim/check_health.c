@@ -132,7 +132,8 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 					 NULL;
 
 		if (host && task_is_active(t) &&
-		    (stops_hold_up_leave(host) ||
+		    ((stops_hold_up_leave(host) &&
+		      witness_excuse_fault(sim, FAULT_LEAVE_HIDES_ENDS)) ||
 		     (id && !engine_find(host, slice_of(id)) && engine_withholds(host, id))))
 			return 1;
 	}
@@ -307,8 +308,8 @@ static int lacks_last_copy(struct sim *sim, const struct volume *v)
 {
 	const struct host *peer = check_volumes_host(sim, v->copy->peer);
 
-	return !peer || peer->exited || has_home_left(sim, v->meta.id) ||
-	       check_volumes_is_behind(sim, v);
+	return has_home_left(sim, v->meta.id) || check_volumes_is_behind(sim, v) ||
+	       ((!peer || peer->exited) && witness_excuse_fault(sim, FAULT_NO_LAST_COPY));
 }
 
 /* Returns 1 for what no healing undoes, and the users of these runs leave as it is. */

@@ -15,7 +15,9 @@
 	X(FAULT_SHARED_LIMITS, "shared-volume-limits") \
 	X(FAULT_NEW_MOUNT, "new-mount-forgets-copy") \
 	X(FAULT_FORGET_OTHER, "forget-drops-other-copy") \
-	X(FAULT_NEW_PEER, "new-peer-forgets-copy")
+	X(FAULT_NEW_PEER, "new-peer-forgets-copy") \
+	X(FAULT_LEAVE_HIDES_ENDS, "leave-hides-ends") \
+	X(FAULT_NO_LAST_COPY, "stopped-without-peer")
 
 #define JUDGE_EXCUSE_NAME(name, text) name,
 
