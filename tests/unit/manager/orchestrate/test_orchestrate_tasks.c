@@ -189,7 +189,7 @@ TEST(removed)
 	world_free(w);
 }
 
-TEST(replacement_waits_for_the_stop_a_minute_at_most)
+TEST(replacement_waits_for_the_grace_period_at_most)
 {
 	struct world *w = world_new(1);
 
@@ -203,7 +203,7 @@ TEST(replacement_waits_for_the_stop_a_minute_at_most)
 		"0 t1 web.1 n1 running want running\n"
 		"0 t1 web.1 n1 running want shutdown\n"
 		"0 t2 web.1 n2 ready want ready\n"
-		"60 t2 web.1 n2 running want running\n");
+		"20 t2 web.1 n2 running want running\n");
 	world_free(w);
 }
 
