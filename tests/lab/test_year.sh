@@ -10,10 +10,10 @@ only_slow "an operator's year"
 [ -x "$PG_BIN/postgres" ] || { unavailable "an operator's year" "PostgreSQL is missing"; lab_end; }
 export REGISTRY=${LAB_NET:-10.77.0}.1:5000 DOCKER_BUILDKIT=0
 lab_begin 3 --insecure-registry "$REGISTRY"
-export LAB SWARMBOX PATIENCE_S PG_BIN
+export TEST_PID=$$ LAB SWARMBOX PATIENCE_S PG_BIN
 
 # The shop's clients are on the wire.
-year=(nsenter --net="/run/netns/$LAB_NAME" python3 -BSu "$LAB_TREE/tests/lab/year/year.py"
+year=(x 0 python3 -BSu "$LAB_TREE/tests/lab/year/year.py"
 	--seed "${YEAR_SEED:-34918}" --weeks "${YEAR_WEEKS:-7}" --steps "${YEAR_STEPS:-}")
 
 # publish BASE NAME: pushes two editions of an image, which differ in a variable.

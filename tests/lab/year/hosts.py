@@ -16,6 +16,8 @@ HOSTS = (1, 2, 3)
 MANAGER = 1
 CHECKOUT = "/srv/shop"
 PATIENCE_S = int(os.environ.get("PATIENCE_S", "60"))
+# This program has the wire's view of the files. Hosts must boot from the test's own view.
+LAB = ("nsenter", "-t", os.environ.get("TEST_PID", ""), "-m", "-w", "--", os.environ.get("LAB", ""))
 
 Container = namedtuple("Container", "host id name service")
 
@@ -43,7 +45,7 @@ def eventually(seconds, check):
 
 def lab(*words):
     """Runs tools/lab, which must succeed, and returns its output."""
-    done = subprocess.run([os.environ["LAB"], *map(str, words)], stdin=subprocess.DEVNULL,
+    done = subprocess.run([*LAB, *map(str, words)], stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, check=False)
     require(done.returncode == 0, f"{' '.join(done.args)}: {done.stdout}{done.stderr}")
     return done.stdout.strip()
@@ -108,7 +110,7 @@ class Command:
         self.line, self.status, self.text = line, None, ""
         script = f'swarmbox() {{ "$SWARMBOX" "$@"; }}; cd {CHECKOUT} && {line}'
         self.process = subprocess.Popen(
-            [os.environ["LAB"], "x", str(host), "sh", "-c", script], stdin=subprocess.DEVNULL,
+            [*LAB, "x", str(host), "sh", "-c", script], stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
 
     def __str__(self):
