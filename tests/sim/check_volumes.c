@@ -1,7 +1,7 @@
 /* Implements check_volumes.h. */
 #include "check_volumes.h"
 #include <string.h>
-#include "applets/manager/volumes/bound.h"
+#include "model/volume.h"
 
 struct host *check_volumes_host(struct sim *sim, const char *node_id)
 {
@@ -84,29 +84,11 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	sim->marks[MARK_IMPORTED] += old->import && old->arrival && !v->import && !v->err;
 }
 
-/* The entry that assigns a task must end a final copy. The volume's next check is too late: among
- * many volumes, a short task may have ended by then. */
-static void check_copy_is_open(struct sim *sim, const struct task *t)
-{
-	const struct list bound = bound_volumes(&sim->data, &sim->checks.shadow, t);
-
-	for (uint32_t i = 0; i < bound.count; i++) {
-		const char *name = LIST_AT(&bound, struct mounted, i)->name;
-		const struct volume *v = state_volume(&sim->checks.shadow, name);
-
-		if (v && v->copy && v->copy->is_final && volume_home(v) &&
-		    strcmp(volume_home(v)->node_id, t->node_id) == 0)
-			sim_fail(sim, "a task gets volume %s, and its copy stays final", name);
-	}
-}
-
 static void note_task_of_volume(struct sim *sim, const struct task *old, const struct task *t)
 {
 	if (t->node_id && !(old && old->node_id))
 		sim_trace(sim, "volumes: task %s.%ju.%s is assigned to %s", t->service_name,
 			  t->slot, t->meta.id, t->node_id);
-	if (t->node_id && t->awaits_check && !(old && old->awaits_check))
-		check_copy_is_open(sim, t);
 	if (old && old->copy && t->copy && t->copy->copied_at > old->copy->copied_at)
 		check_copy_exists(sim, old->copy, t->copy,
 				  arena_printf(&sim->data, "%s.%ju", t->service_id, t->slot));

@@ -5,7 +5,7 @@
  *	sim --seeds 1-300	runs these seeds; prints failures, then statistics
  *	sim --seeds 7 --trace	runs one seed and prints every step
  *	sim --scenario FILE...	plays files of tests/sim/scenario (scenario.h); with --write, it
- *				updates what they expect
+ *				updates what they expect; with --only-judge, no other check counts
  *	sim --replay FILE	replays a recording of a real manager (replay.c)
  *
  * With the same code, a seed always gives the same run. Phase 1 injects faults (the seed determines
@@ -203,6 +203,8 @@ static int read_arguments(int argc, char **argv, struct arguments *out)
 			out->lines = LINES_LAST;
 		} else if (strcmp(argv[i], "--write") == 0) {
 			out->write = 1;
+		} else if (strcmp(argv[i], "--only-judge") == 0) {
+			sim_hears_only_judge = 1;
 		} else if (i + 1 == argc) {
 			err = -1;
 		} else if (strcmp(argv[i], "--seeds") == 0) {

@@ -44,16 +44,25 @@ void sim_trace(struct sim *sim, const char *format, ...)
 	va_end(args);
 }
 
+int sim_hears_only_judge;
+
 void sim_fail(struct sim *sim, const char *format, ...)
 {
 	va_list args;
 
-	if (sim->failed)
+	if (sim->failed || sim_hears_only_judge)
 		return;
 	sim->failed = 1;
 	va_start(args, format);
 	vsnprintf(sim->why, sizeof(sim->why), format, args);
 	va_end(args);
+}
+
+void sim_convict(struct sim *sim, const char *verdict)
+{
+	if (!sim->failed)
+		snprintf(sim->why, sizeof(sim->why), "%s", verdict);
+	sim->failed = 1;
 }
 
 /* ---- time ---------------------------------------------------------------------- */

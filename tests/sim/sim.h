@@ -476,6 +476,10 @@ struct sim {
 void sim_trace(struct sim *sim, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Reports a failure; only the first one of a run counts. */
 void sim_fail(struct sim *sim, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a verdict of the judge. */
+void sim_convict(struct sim *sim, const char *verdict);
+/* 1: sim_fail does nothing, so that no other check ends a scenario before the judge has seen it. */
+extern int sim_hears_only_judge;
 
 /* Runs both phases. sim->failed is the result. */
 void sim_run(struct sim *sim);

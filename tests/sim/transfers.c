@@ -76,6 +76,14 @@ static int can_transfer(const struct host *a, const struct host *b)
 	       !a->sim->cut[b->number][a->number];
 }
 
+static void show_sending(const struct sim_job *job, const struct host *to)
+{
+	const struct transfer *x = job->what;
+
+	for (uint32_t i = 0; x->action == TRANSFER_SEND && i < x->volumes.count; i++)
+		judge_sent(witness_look(to->sim), to->number, x->volumes.items[i]);
+}
+
 uint64_t transfers_ask(struct host *from, const struct host *to, const char *request)
 {
 	struct event ev = { .kind = EVENT_TRANSFER_ASKED,
@@ -83,7 +91,10 @@ uint64_t transfers_ask(struct host *from, const struct host *to, const char *req
 
 	from->sim->accepted_job = 0;
 	host_step_worker(from, &ev);
-	return from->up ? from->sim->accepted_job : 0;
+	if (!from->up || !from->sim->accepted_job)
+		return 0;
+	show_sending(job_of_host(from, from->sim->accepted_job), to);
+	return from->sim->accepted_job;
 }
 
 static void fetch_ends(struct sim *sim, struct happening *h)
@@ -187,6 +198,7 @@ static void call_begins(struct sim *sim, struct happening *h)
 		return;
 	x->step = step_of_copy(fetching->host, x);
 	job->order.what = x;
+	show_sending(job, fetching->host);
 	begin_sending(sim, job);
 	begin_fetching(sim, fetching, job);
 }

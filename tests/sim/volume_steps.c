@@ -73,5 +73,5 @@ void volume_steps_judge(struct scenario *s, char *const *args)
 
 	(void)args;
 	if (!witness_is_settled(s->sim, why))
-		sim_fail(s->sim, "%s", why);
+		sim_convict(s->sim, why);
 }

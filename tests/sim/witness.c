@@ -69,7 +69,7 @@ static void hear_verdict(void *context, enum excuse excuse, const char *text)
 
 	if (excuse == EXCUSE_NONE || (excuse > EXCUSE_FAULTS && !is_known_fault(sim, reason))) {
 		check_tasks_trace(sim);
-		sim_fail(sim, "judge: %s", text);
+		sim_convict(sim, arena_printf(&sim->data, "judge: %s", text));
 		return;
 	}
 	sim->excused[excuse]++;
@@ -219,7 +219,10 @@ static void show_service_spec(struct sim *sim, const char *id, const struct serv
 static void show_new_copy(struct sim *sim, const struct volume *old, const struct volume *v)
 {
 	const struct host *peer = v->copy ? check_volumes_host(sim, v->copy->peer) : NULL;
+	const int is_final = v->copy && v->copy->is_final;
 
+	if (is_final != (old->copy && old->copy->is_final))
+		judge_copy_called_final(witness_judge(sim), v->name, is_final);
 	if (peer && old->copy && v->copy->copied_at > old->copy->copied_at)
 		judge_copy_shown(witness_judge(sim), v->name, peer->number);
 }
@@ -234,6 +237,9 @@ void witness_changed(struct sim *sim, const struct change *change)
 			judge_placed(witness_judge(sim), t->meta.id, t->slot);
 	} else if (change->kind == OBJECT_VOLUME && change->old && change->object) {
 		show_new_copy(sim, change->old, change->object);
+	} else if (change->kind == OBJECT_VOLUME && change->old) {
+		judge_copy_called_final(witness_judge(sim),
+					((const struct volume *)change->old)->name, 0);
 	} else if (change->kind == OBJECT_SERVICE) {
 		const struct service *old = change->old, *s = change->object;
 

@@ -191,6 +191,15 @@ void judge_copy_shown(struct judge *j, const char *volume, int machine)
 	spares_claimed(j, judge_history(j, volume), machine);
 }
 
+void judge_copy_called_final(struct judge *j, const char *volume, int is_final)
+{
+	struct history *h = judge_history(j, volume);
+
+	if (is_final)
+		h->final_us = j->world->now_us;
+	h->reopened_us = is_final ? UINT64_MAX : j->world->now_us;
+}
+
 void judge_restored(struct judge *j, uint64_t backup_us)
 {
 	j->backup_us = backup_us;
@@ -221,8 +230,10 @@ void judge_start(struct judge *j, int machine, const struct container *c)
 		const struct content *volume =
 			map_get(j->world->machines[machine].volumes, slice_of(c->volumes[i]));
 
-		if (!volume->is_shared)
-			losses_start(j, judge_history(j, volume->name), machine, c);
+		if (volume->is_shared)
+			continue;
+		spares_start(j, judge_history(j, volume->name), machine, c);
+		losses_start(j, judge_history(j, volume->name), machine, c);
 	}
 }
 
@@ -237,6 +248,11 @@ void judge_written(struct judge *j, int machine, const struct container *c,
 		h->newest = volume->last;
 		h->holders = 1U << machine;
 	}
+}
+
+void judge_sent(struct judge *j, int machine, const char *volume)
+{
+	spares_sent(j, judge_history(j, volume), machine);
 }
 
 void judge_received(struct judge *j, int machine, const struct content_copy *old,

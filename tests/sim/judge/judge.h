@@ -10,6 +10,7 @@
  *	losses.c	A container starts on all acknowledged writes, unless a command or a label
  *			permits the loss. Under a label it gets the best copy, and `health` warns.
  *	spares.c	Copies stay fresh, older data replaces none, and tasks fail over to them.
+ *			They go only to nodes that the services admit.
  *	overlaps.c	No container starts beside a writer that should have ended, and `health`
  *			names a container that does not stop.
  * What they use:
@@ -80,6 +81,8 @@ void judge_service(struct judge *j, const char *id, struct slice spec);
 void judge_placed(struct judge *j, const char *task, uint64_t slot);
 /* `volume ls` shows a new copy on the machine. The judge checks that, and relies on nothing. */
 void judge_copy_shown(struct judge *j, const char *volume, int machine);
+/* `volume ls` begins or ceases to call the volume's copy "up to date". */
+void judge_copy_called_final(struct judge *j, const char *volume, int is_final);
 /* The managers return to a backup of that time. Calls of judge_service follow. */
 void judge_restored(struct judge *j, uint64_t backup_us);
 /* Returns 1 if a command about the volume, or a restore, may have taken effect since the task was
@@ -93,6 +96,8 @@ void judge_start(struct judge *j, int machine, const struct container *c);
 /* The volume has a new last write. c NULL: somebody outside the swarm has written it. */
 void judge_written(struct judge *j, int machine, const struct container *c,
 		   const struct content *volume);
+/* Another machine has agreed to send the volume's data to this one. */
+void judge_sent(struct judge *j, int machine, const char *volume);
 /* A copy from another machine is about to replace `old`, which may be NULL. */
 void judge_received(struct judge *j, int machine, const struct content_copy *old,
 		    const struct content_copy *copy);

@@ -169,6 +169,20 @@ static int is_imported_anew(const struct start *s)
 	       !content_includes(s->volume->newest, first);
 }
 
+/* A node that is out of touch may still carry out an order, or restart what could run nowhere
+ * else. It must know that a volume with a limited wait lets its task leave. */
+static int could_not_know_of_move(const struct judge *j, const struct start *s)
+{
+	const uint64_t steady_us = j->steady_us[s->machine];
+	const int restarts_alone = s->container->starts > 0 &&
+				   j->world->machines[s->machine].broken_us < steady_us &&
+				   steady_us + ACTION_US < j->world->now_us;
+
+	return !judge_is_steady(j, s->machine, ACTION_US) &&
+	       !(restarts_alone && specs_of(j, s->container)->gives_up_waiting &&
+		 s->volume->changed_us + NEWS_US < steady_us);
+}
+
 void losses_start(struct judge *j, struct history *h, int machine, const struct container *c)
 {
 	const struct start s = { h, c, machine, judge_data(j, machine, h),
@@ -188,8 +202,7 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 	if (use)
 		use->apart = 0;
 	if (h->is_followed && machine != h->home && s.placed_us < h->moved_us) {
-		rule_on_start(j, &s,
-			      judge_is_steady(j, machine, ACTION_US) ? EXCUSE_NONE : EXCUSE_CUT_OFF,
+		rule_on_start(j, &s, could_not_know_of_move(j, &s) ? EXCUSE_CUT_OFF : EXCUSE_NONE,
 			      "after that has moved");
 		return;
 	}

@@ -92,6 +92,8 @@ struct history {
 	uint64_t filled_us[JUDGE_MACHINES]; /* when it got data there, before any task */
 	unsigned offers; /* a bit for each of these that has had the time to report it */
 	struct spare *spares; /* the newest first */
+	unsigned admitted; /* a bit for each machine that its services have not always excluded */
+	uint64_t final_us, reopened_us; /* when its copy was last called up to date; until when */
 	uint64_t lost_us; /* since when a holder is down, or lacks `newest` */
 	uint64_t stranded_us; /* since when nothing hinders a failover */
 	const struct spare *unused; /* the last copy with a verdict that it was not used */
@@ -165,6 +167,8 @@ int specs_are_apart(const struct judge *j, const struct history *h, const struct
 		    int machine);
 /* Returns 1 if the machine is ready and active, and surely meets the party's constraints. */
 int specs_admit(const struct judge *j, const struct history *h, int machine);
+/* Returns 1 if services use the volume, and the machine fails a constraint of each. */
+int specs_exclude(const struct judge *j, const struct history *h, int machine);
 /* Returns the shortest interval of the services that need the volume; 0: none copies it. */
 uint64_t specs_interval_us(const struct judge *j, const struct history *h);
 
@@ -190,6 +194,8 @@ void spares_received(struct judge *j, int machine, const struct content_copy *ol
 		     const struct content_copy *copy);
 void spares_set_back(struct judge *j, struct history *h, int machine);
 void spares_claimed(struct judge *j, const struct history *h, int machine);
+void spares_sent(struct judge *j, const struct history *h, int machine);
+void spares_start(struct judge *j, const struct history *h, int machine, const struct container *c);
 /* Returns the newest reported copy of the history that a member still has, or NULL. */
 const struct spare *spares_best(const struct judge *j, const struct history *h);
 /* Returns the known fault by which the swarm has forgotten that copy, or EXCUSE_NONE. */

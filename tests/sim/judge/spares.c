@@ -100,6 +100,26 @@ void spares_claimed(struct judge *j, const struct history *h, int machine)
 			   j->world->machines[machine].name);
 }
 
+void spares_sent(struct judge *j, const struct history *h, int machine)
+{
+	if (!(h->admitted >> machine & 1))
+		judge_rule(j, EXCUSE_NONE, "volume %s is sent to %s, which its services exclude",
+			   h->name, j->world->machines[machine].name);
+}
+
+/* A placed task may write and end before the managers hear of it. A move would then trust the
+ * copy. */
+void spares_start(struct judge *j, const struct history *h, int machine, const struct container *c)
+{
+	const uint64_t placed_us = judge_placement(j, c).at_us;
+
+	if (h->is_followed && machine == h->home && placed_us > h->free_us &&
+	    j->restored_us < h->final_us && h->final_us < placed_us && placed_us < h->reopened_us)
+		judge_rule(j, EXCUSE_NONE,
+			   "%s was placed on volume %s, and the copy still counted as up to date",
+			   c->name, h->name);
+}
+
 void spares_received(struct judge *j, int machine, const struct content_copy *old,
 		     const struct content_copy *copy)
 {
@@ -223,6 +243,8 @@ static int is_other_given_up(const struct judge *j, const struct history *h, con
 
 void spares_look(struct judge *j, struct history *h)
 {
+	for (int m = 0; m < JUDGE_MACHINES; m++)
+		h->admitted |= (unsigned)!specs_exclude(j, h, m) << m;
 	for (struct spare *p = h->spares; p; p = p->is_reported ? NULL : p->before) {
 		p->is_reported |= p->stored_us + SECOND_US <= j->world->now_us &&
 				  j->world->machines[p->machine].troubled_us < p->taken_us;

@@ -301,16 +301,20 @@ int specs_are_apart(const struct judge *j, const struct history *h, const struct
 	return 0;
 }
 
-static int surely_meets(struct slice constraint, const struct judge_machine *m)
+enum match { MATCH_UNKNOWN, MATCH_YES, MATCH_NO };
+
+static enum match match_constraint(struct slice constraint, const struct judge_machine *m)
 {
 	const struct slice key = slice_cut(&constraint, '=');
 	const char *value = slice_has_prefix(key, "node.hostname") ? m->name :
 			    slice_has_prefix(key, "node.role")	   ? m->role :
 								     NULL;
 
+	if (!value)
+		return MATCH_UNKNOWN;
 	if (slice_has_prefix(constraint, "="))
-		return value && slice_is(slice_skip(constraint, 1), value);
-	return value && !slice_is(constraint, value);
+		return slice_is(slice_skip(constraint, 1), value) ? MATCH_YES : MATCH_NO;
+	return slice_is(constraint, value) ? MATCH_NO : MATCH_YES;
 }
 
 int specs_admit(const struct judge *j, const struct history *h, int machine)
@@ -320,11 +324,29 @@ int specs_admit(const struct judge *j, const struct history *h, int machine)
 
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		for (const struct json *c = json_first(s->constraints); c; c = json_next(c)) {
-			if (s->party == party && !surely_meets(json_string(c), m))
+			if (s->party == party && match_constraint(json_string(c), m) != MATCH_YES)
 				return 0;
 		}
 	}
 	return m->is_ready && m->is_active;
+}
+
+static int fails_constraint(const struct spec *s, const struct judge_machine *m)
+{
+	const struct json *c = json_first(s->constraints);
+
+	while (c && match_constraint(json_string(c), m) != MATCH_NO)
+		c = json_next(c);
+	return c != NULL;
+}
+
+int specs_exclude(const struct judge *j, const struct history *h, int machine)
+{
+	for (const struct spec *s = j->specs; s; s = s->next) {
+		if (may_use_volume(s, h) && !fails_constraint(s, &j->world->machines[machine]))
+			return 0;
+	}
+	return specs_party(j, h) != 0;
 }
 
 uint64_t specs_interval_us(const struct judge *j, const struct history *h)
