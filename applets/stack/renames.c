@@ -32,9 +32,10 @@ static enum writing rate_writing(const struct task *t)
 		       WRITES_NOT;
 }
 
-/* Finds out whether the service's tasks write to that place. A missing service has none. */
+/* Finds out whether the service's tasks write to that place. A missing service has none.
+ * node_id NULL: on any node. */
 static int ask_for_writing(struct cli *cli, const char *service, const char *place,
-			   enum writing *out, struct errmsg *msg)
+			   const char *node_id, enum writing *out, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const struct json *tasks = NULL;
@@ -52,9 +53,25 @@ static int ask_for_writing(struct cli *cli, const char *service, const char *pla
 		const struct strings places = writable_of_service(
 			a, &(struct service_spec){ .name = service, .task_template = t.spec });
 
-		if (writable_has(&places, place) && rate_writing(&t) > *out)
+		if (writable_has(&places, place) && rate_writing(&t) > *out &&
+		    (!node_id || slice_is(slice_of(t.node_id), node_id)))
 			*out = rate_writing(&t);
 	}
+	return 0;
+}
+
+/* Finds out whether the former service writes beside the next one, which does not write yet. */
+static int ask_for_overlap(struct cli *cli, const struct renames_pair *pair, enum writing *out,
+			   struct errmsg *msg)
+{
+	enum writing next;
+
+	if (ask_for_writing(cli, pair->former->name, pair->former_place, pair->node_id, out, msg) <
+		    0 ||
+	    ask_for_writing(cli, pair->next->name, pair->next_place, NULL, &next, msg) < 0)
+		return ERR_IO;
+	if (next == WRITES_NOW)
+		*out = WRITES_NOT;
 	return 0;
 }
 
@@ -78,6 +95,18 @@ static int is_renamed(struct arena *a, const struct service_spec *want,
 	return writable_is_same_program(a, &want->task_template, &former->task_template) ||
 	       (has_image_of_its_name(a, want) && has_image_of_its_name(a, former) &&
 		strings_equal(&x->command, &y->command) && strings_equal(&x->args, &y->args));
+}
+
+int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int *collides,
+			   struct errmsg *msg)
+{
+	enum writing former = WRITES_NOT;
+
+	if (is_renamed(cli->arena, pair->next, pair->former) &&
+	    ask_for_overlap(cli, pair, &former, msg) < 0)
+		return ERR_IO;
+	*collides = former != WRITES_NOT;
+	return 0;
 }
 
 /* Returns 1 if the files let both services use the place, and `want` does not take over the other's
@@ -104,14 +133,14 @@ static int check_next_writer(const struct former_writer *f, const struct service
 
 	for (uint32_t i = 0; i < held.count; i++) {
 		const char *place = held.items[i];
-		enum writing former, next;
+		const struct renames_pair pair = { &f->spec, want, place, place, NULL };
+		enum writing former;
 
 		if (!writable_has(&wanted, place) || is_shared_by_files(f, want, place))
 			continue;
-		if (ask_for_writing(f->cli, f->spec.name, place, &former, msg) < 0 ||
-		    ask_for_writing(f->cli, want->name, place, &next, msg) < 0)
+		if (ask_for_overlap(f->cli, &pair, &former, msg) < 0)
 			return ERR_IO;
-		if (former == WRITES_NOT || next == WRITES_NOW)
+		if (former == WRITES_NOT)
 			continue;
 		if (is_renamed(a, want, &f->spec))
 			return errmsg_set(msg, ERR_IN_USE,

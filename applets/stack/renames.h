@@ -15,4 +15,16 @@
  * 0, or also an error of cli_get; with msg. */
 int renames_check(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 		  const char *flag, struct errmsg *msg);
+
+/* A stored service and one that a deploy would start, with their names for one volume or folder. */
+struct renames_pair {
+	const struct service_spec *former, *next;
+	const char *former_place, *next_place;
+	const char *node_id; /* on which the former service's tasks count; NULL: any */
+};
+
+/* Finds out whether the next service has the former's image and command, and would begin to write
+ * beside it. 0, or an error of cli_get with msg. */
+int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int *collides,
+			   struct errmsg *msg);
 #endif

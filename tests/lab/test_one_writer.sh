@@ -7,7 +7,7 @@
 only_slow "one writer for each volume"
 . "$(dirname "$0")/postgres.sh"
 lab_begin 1
-declare -A PORT=([renamed]=5001 [slow]=5002 [hung]=5003)
+declare -A PORT=([renamed]=5001 [slow]=5002 [hung]=5003 [moved]=5004)
 
 # write_project PROJECT SERVICE SOURCE GRACE RELEASE
 write_project() {
@@ -124,5 +124,24 @@ check "built: up" compose built up -d
 sed -i s/app/shop/ "$LAB_TMP/built/compose.yml"
 check "built: a rename is refused" has 'built_shop seems to be built_app' compose built up -d
 check "built: one container runs" is 1 servers built
+
+# Another name makes a second project, which ends no container of the first.
+echo 'name: other' >>"$LAB_TMP/slow/compose.yml"
+check "project: another name is refused" fails "project other seems to be slow .*/slow/data: .* -p slow down" \
+	compose slow up -d
+check "project: nothing starts" is 0 servers other
+sed -i '$d' "$LAB_TMP/slow/compose.yml"
+mv "$LAB_TMP/slow" "$LAB_TMP/moved"
+sed -i "s/${PORT[slow]}/${PORT[moved]}/" "$LAB_TMP/moved/compose.yml"
+check "project: so is a moved folder" fails 'project moved seems to be slow .*/moved/data' compose moved up -d
+check "project: the named way out" sb 1 compose -p slow down
+check "project: then up works" compose moved up -d
+check "project: its server answers" eventually 30 sql moved 'select 1'
+check "project: with all rows" is 0 lost_rows moved
+mkdir "$LAB_TMP/blue"
+echo 'services: {app: {image: lab/box, volumes: ["./logs:/d"]}}' >"$LAB_TMP/blue/compose.yml"
+check "twice: up" compose blue up -d
+check "twice: with -p, up only warns" has 'warning: .*both may write' compose blue -p green up -d
+check "twice: and starts" is 1 servers green
 check "all is well" eventually 30 has '^All is well' sb 1 health
 lab_end
