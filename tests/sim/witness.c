@@ -104,6 +104,16 @@ static int reaches_leader(const struct host *host, const struct host *leader)
 	       !relay->busy && !is_way_cut(host, relay) && !is_way_cut(relay, leader);
 }
 
+/* Returns the simulator's time of a stamp that the leader has made. */
+static uint64_t time_of_stamp(struct sim *sim, int64_t stamp_ns)
+{
+	const struct host *leader = seen_leader(sim);
+	const int64_t age_us = leader ? (host_wall_ns(leader) - stamp_ns) / 1000 : 0;
+
+	return age_us > 0 && (uint64_t)age_us < sim->now_us ? sim->now_us - (uint64_t)age_us :
+							      sim->now_us;
+}
+
 /* leader NULL: none works. */
 static void show_machine(struct witness *w, const struct host *host, const struct host *leader)
 {
@@ -117,6 +127,8 @@ static void show_machine(struct witness *w, const struct host *host, const struc
 	m->copies = &host->copies;
 	m->is_member = n != NULL;
 	m->is_ready = n && n->status.state == NODE_READY;
+	if (n && n->status.state == NODE_DOWN && !m->is_down)
+		m->down_us = time_of_stamp(host->sim, n->meta.updated_at);
 	m->is_down = n && n->status.state == NODE_DOWN;
 	m->is_active = n && n->spec.availability == AVAILABILITY_ACTIVE;
 	m->role = n && n->spec.role == ROLE_MANAGER ? "manager" : "worker";

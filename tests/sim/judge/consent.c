@@ -193,8 +193,12 @@ static int is_wait_limited(const struct judge *j, const struct history *h)
 /* A home that lacks one volume counts as down for those that it loses later, too. */
 static uint64_t find_loss_begin_us(const struct judge *j, const struct history *h)
 {
+	const struct judge_machine *home = &j->world->machines[h->home];
 	uint64_t begin_us = j->world->now_us;
 
+	if (home->is_down && home->down_us > j->steady_us[h->home] &&
+	    home->down_us + ACTION_US > begin_us)
+		begin_us = home->down_us;
 	if (judge_data(j, h->home, h) && judge_is_steady(j, h->home, SECOND_US))
 		return begin_us; /* no fault has replaced that data, but the swarm itself */
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {

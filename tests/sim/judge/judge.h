@@ -36,6 +36,7 @@ struct judge_machine {
 	const struct container *containers;
 	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
 	int is_member, is_ready, is_down, is_active; /* as in `node ls` */
+	uint64_t down_us; /* its UpdatedAt when it was shown as down; a slow log shows that late */
 	int is_full; /* its disk takes or unpacks no copy */
 	uint64_t refused_us; /* when a job last found no room on it */
 	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
