@@ -8,15 +8,19 @@
 #	make deps | clean | help	only the libraries; removes all but those; this text
 #
 # While you work
+#	make dev			build/dev/swarmbox: the same program, which links in a moment
+#	make quick SINCE=HEAD		the tests that the files edited since that commit affect
 #	make ONLY="base http" unit	the unit tests of these layers; compiles only what they need
 #	make unit TESTS=word		those with the word in their name; without TESTS, all
+#	make unit-plain | scenarios	the unit tests without sanitizers; the simulator's scenarios
 #	make sim SEED=7 | SEEDS=1-1000	the simulator; without SEED also its scenarios
 #	make tidy | lint | purity	tools/STYLE; the linters; no system call in pure code
 #	make size | cov			the binary's size by parts; the unit tests' line coverage
 #	make asan			build/asan/swarmbox and build/asan/unit, with sanitizers
 #
 # Before you submit (docs/testing.md)
-#	make check STAGES=		all quick tests, or these stages of `tools/check --list`
+#	make check STAGES=		unit tests, scenarios and real engines; or these stages
+#	make check-more STAGES=		sanitizers, linters, fuzzers, planted faults, the other labs
 #	make check-slow STAGES=		takes hours; run it again to resume
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
 #	make mutate			plants faults, one by one: the simulator must find each
@@ -30,7 +34,7 @@
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
 # CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
 # HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
-# ones. WERROR=1 makes warnings errors, as `make check` does. LTO= links in a moment.
+# ones. WERROR=1 makes warnings errors, as CI does. LTO= turns link-time optimisation off.
 # TLS=openssl gives lb's ports TLS 1.3; build/openssl/swarmbox is always such a binary.
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
@@ -105,7 +109,7 @@ BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-com
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 # musl has crypt_r itself; glibc, which the tests use, has it in libcrypt.
-$(BUILD)/asan/% $(BUILD)/cov/% $(BUILD)/fuzz/%: LIBS += -lcrypt
+$(BUILD)/asan/% $(BUILD)/cov/% $(BUILD)/fuzz/% $(BUILD)/host/%: LIBS += -lcrypt
 ifdef SYSTEM_LIBS
 LIBS += -lcrypt
 LIBS_READY :=
@@ -140,9 +144,13 @@ LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nost
 	2>/dev/null && echo -flto=auto; rm -f $$t)
 endif
 # The build id is a hash of the debugging information, too: that must not name this folder.
-flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
-	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
+flags_product := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
+	$(shell CC=$(call quote,$(CC)) tools/flags)
+flags_release := $(flags_product) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
+cc_dev = $(CC)
+flags_dev := $(flags_product) -Og
+last_dev = $(last_release)
 $(foreach f,release host,$(patsubst %.c,$(BUILD)/obj/$f/%.o,$(call with,fast))): speed := -O2
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
@@ -156,6 +164,8 @@ cc_cov = $(HOSTCC)
 flags_cov := $(BASE) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
 cc_host = $(HOSTCC)
 flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
+$(BUILD)/obj/host/tests/unit/%.o: speed := -O0
+$(BUILD)/obj/host/tests/unit/io/test_io_splice.o: speed := -O1
 cc_fuzz = $(FUZZCC)
 # A fixed number of RUNS takes less time than optimising.
 flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) $(DEBUG) -fno-omit-frame-pointer $(SAN) \
@@ -202,7 +212,7 @@ $(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a:
 	@mkdir -p $$(@D)
 	$$Qrm -f $$@ && $$$$($$(cc_$(1)) -print-prog-name=ar) qcs $$@ $$(filter %.o,$$^)
 endef
-flavours := release asan cov host fuzz
+flavours := release dev asan cov host fuzz
 $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 
 # What no file's time tells: these change when their text does. A file that was removed, or another
@@ -232,14 +242,16 @@ $(DEPS)/openssl/stamp: tools/openssl tools/openssl.pins $(DEPS)/stamp
 
 # ---- the release ---------------------------------------------------------------
 
-WITH_OPENSSL := $(BUILD)/openssl/swarmbox.debug $(if $(filter openssl,$(TLS)),$(BUILD)/swarmbox.debug)
+WITH_OPENSSL := $(BUILD)/openssl/swarmbox.debug \
+	$(if $(filter openssl,$(TLS)),$(BUILD)/swarmbox.debug $(BUILD)/dev/swarmbox)
 define_$(OPENSSL) = $(if $(SYSTEM_LIBS),,-isystem $(DEPS)/openssl/include)
 $(call obj,release,$(OPENSSL)): $(OPENSSL_READY)
 $(WITH_OPENSSL): $(call obj,release,$(OPENSSL))
 $(WITH_OPENSSL): LIBS += $(if $(SYSTEM_LIBS),,-L$(DEPS)/openssl/lib) -lssl -lcrypto
 
 # Across files, gcc's flow warnings are guesses.
-link_release = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
+link_release = $(call link_product,release)
+link_product = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_$(1))) $(CFLAGS) \
 	-Wl,--gc-sections,--build-id=sha1,-z,relro,-z,now,-z,noexecstack $(LIBC_HEAD) $(LDFLAGS) \
 	-o $@ $(filter %.o %.a,$^) $(LIBS) $(LIBC_TAIL)
 # Without an archive: not every ar can index what LTO has compiled.
@@ -254,6 +266,10 @@ $(BUILD)/openssl/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)
 $(BUILD)/swarmbox $(BUILD)/openssl/swarmbox: %: %.debug
 	$(call say,STRIP,$@)
 	$Q$(or $(STRIP),$$($(CC) -print-prog-name=strip)) -o $@ $<
+$(BUILD)/dev/swarmbox: $(call obj,dev,$(CORE) $(APPLETS)) $(BUILD)/obj/members $(BUILD)/obj/flags_link
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	$Q$(call link_product,dev)
 
 dist:
 	$Qtools/download $(DEPS)/src
@@ -289,6 +305,14 @@ $(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)
+
+# Without sanitizers: the simulator's objects, and the other parts.
+$(BUILD)/host/unit: $(call obj,host,$(UNIT) $(filter-out $(MAIN),$(CORE) $(APPLETS)))
+$(BUILD)/host/swarmbox: $(call obj,host,$(CORE) $(APPLETS))
+$(BUILD)/host/unit $(BUILD)/host/swarmbox: $(BUILD)/obj/members
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	$Q$(HOSTCC) -o $@ $(filter %.o,$^) $(LIBS)
 
 # For other processors, which have no sanitizers here: the tests with the release's objects.
 $(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
@@ -343,13 +367,17 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	@mkdir -p $(@D)
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
-.PHONY: FORCE all help asan unit purity-bin cov fuzz fuzz-bin sim sim-bin mutate tidy lint purity size check check-slow \
+.PHONY: FORCE all help dev asan unit unit-plain tests-bin objects-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
+	scenarios mutate tidy lint purity size quick check check-more check-slow \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
 help:
 	@sed -n '/^$$/q; s/^$(hash) \{0,1\}//p' Makefile
 deps: $(LIBS_READY)
+dev: $(BUILD)/dev/swarmbox
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
+objects-bin: $(call obj,host,$(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)))
+tests-bin: $(BUILD)/host/unit $(BUILD)/sim
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
 sim-bin: $(BUILD)/sim
 # The release's objects hold no machine code yet, and list only some of their calls.
@@ -358,6 +386,9 @@ lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
 bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake
 
 unit: $(BUILD)/asan/$(UNIT_PROGRAM)
+	$Q$< $(TESTS)
+
+unit-plain: $(BUILD)/host/unit
 	$Q$< $(TESTS)
 
 cov: $(BUILD)/cov/$(UNIT_PROGRAM)
@@ -370,6 +401,9 @@ fuzz: fuzz-bin
 
 sim: sim-bin
 	$Q$(BUILD)/sim $(if $(SEED),,--scenario $(SCENARIOS)) --seeds $(SEEDS)
+
+scenarios: sim-bin
+	$Q$(BUILD)/sim --scenario $(SCENARIOS)
 
 mutate: $(call obj,host,$(SIM)) $(BUILD)/obj/host/libswarmbox.a
 	$QBUILD='$(BUILD)' MUTATE_SIM='$(call obj,host,$(SIM))' \
@@ -391,8 +425,8 @@ size: $(BUILD)/swarmbox
 # tools/check runs the stages side by side, and adds their numbers up.
 check:
 	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check $(STAGES)
-check-slow:
-	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --slow $(STAGES)
+quick check-more check-slow:
+	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --$(@:check-%=%) $(STAGES)
 soak: $(BUILD)/clock/swarmbox
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $<)' tests/lab/soak
 bench: all $(BUILD)/kvload bench-bin
@@ -447,8 +481,9 @@ uninstall:
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
-	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* $(BUILD)/lint \
-		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
+	rm -rf $(BUILD)/obj $(BUILD)/dev $(BUILD)/host $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim \
+		$(BUILD)/check* $(BUILD)/lint $(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock \
+		$(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
 	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))

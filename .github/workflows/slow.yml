@@ -23,11 +23,11 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with:
       name: soak
-      command: tools/packages; make -j4 lab-bin; make soak SOAK_S=14400
+      command: SLOW=1 tools/packages; make -j4 lab-bin; make soak SOAK_S=14400
       minutes: 300
   soak-consensus:
     uses: ./.github/workflows/debian.yml
     with:
       name: soak-consensus
-      command: tools/packages; make -j4 lab-bin; SOAK_S=3600 tests/lab/soak_consensus
+      command: MORE=1 tools/packages; make -j4 lab-bin; SOAK_S=3600 tests/lab/soak_consensus
       minutes: 120
