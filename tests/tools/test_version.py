@@ -15,7 +15,8 @@ class Version(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory())) / "tree"
         (self.top / "tools/release").mkdir(parents=True)
-        for name in ["Makefile", "tools/release/version-text"]:
+        for name in ["Makefile", "tools/release/version-text", "tools/release/ARCHIVED",
+                     "tools/release/.gitattributes"]:
             shutil.copy(TREE / name, self.top / name)
         (self.top / "tools/release/VERSION").write_text("7.1\n")
         (self.top / "source").write_text("first")
@@ -54,6 +55,22 @@ class Version(unittest.TestCase):
     def test_a_tree_without_git_knows_its_number_even_inside_another_repository(self):
         (self.top / ".git").rename(self.top.parent / ".git")
         self.assertEqual(self.built(), "7.1")
+
+    def archived(self):
+        tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.output(f"git archive -o {tree}/all.tar HEAD")
+        self.output(f"tar -xf {tree}/all.tar -C {tree}")
+        return self.output(f"{tree}/tools/release/version-text")
+
+    def test_a_git_archive_is_the_release_only_with_the_numbers_tag(self):
+        self.output("git add tools")
+        for tag in ["7.1", "v7.1"]:
+            commit = self.commit()
+            self.assertEqual(self.archived(), f"7.1-dev.{commit}")
+            self.output(f"git tag {tag}-rc1")
+            self.assertEqual(self.archived(), f"7.1-dev.{commit}")
+            self.output(f"git tag {tag}")
+            self.assertEqual(self.archived(), "7.1")
 
     def test_a_release_has_the_bare_number_or_the_given_text(self):
         for goal in ["dist", "release"]:
