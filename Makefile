@@ -472,10 +472,12 @@ install: $(BUILD)/native/runs
 	$(if $(filter openrc procd,$(INIT)),install -D -m 755 $(SHARE)/$(INIT)/swarmbox \
 		$(DESTDIR)/etc/init.d/swarmbox)
 
-# The nodes' data in /var/lib/swarmbox stays: "swarmbox leave --force" removes that.
+# The nodes' data in /var/lib/swarmbox stays: "swarmbox leave --force" removes that. So do the
+# binaries for other processors, which "swarmbox machine" looks for beside the program.
 uninstall:
 	$(if $(DESTDIR),,-$(BIN)/swarmbox docker-socket off && $(BIN)/swarmbox standby end)
-	rm -f $(BIN)/swarmbox $(BIN)/swarmbox-* $(DESTDIR)/etc/init.d/swarmbox \
+	$Qfor f in $(BIN)/swarmbox-*; do case $$f in */swarmbox-linux-*) ;; *) rm -f $$f ;; esac; done
+	rm -f $(BIN)/swarmbox $(DESTDIR)/etc/init.d/swarmbox \
 		$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	rm -rf $(SHARE) $(DOC) $(PLUGIN) $(MAN)/swarmbox*.1
 

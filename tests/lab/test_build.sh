@@ -48,4 +48,7 @@ check "make install remembers that" build arm install DESTDIR="$tree/root"
 check "it installs the other processor's binary" has AArch64 readelf -h "$tree/root/usr/local/bin/swarmbox"
 check "its links" is swarmbox readlink "$tree/root/usr/local/bin/swarmbox-machine"
 check "and the manual" test -s "$tree/root/usr/local/share/man/man1/swarmbox-service-create.1"
+touch "$tree/root/usr/local/bin/swarmbox-linux-amd64"
+check "make uninstall" build arm uninstall DESTDIR="$tree/root"
+check "removes the links, and no other binary" is swarmbox-linux-amd64 ls "$tree/root/usr/local/bin"
 lab_end

@@ -29,7 +29,8 @@ life() {
 	check "$1: installs" run "v=1; $2"
 	check "$1: starts" eventually 10 has "Swarm: inactive" run swarmbox info || lab_end
 	check "$1: also after a reboot" run "$4"
-	check "$1: a swarm" run "swarmbox init && swarmbox service create --name web -p 8080:80 lab/box"
+	check "$1: has the links" run 'for c in $(swarmbox --list); do swarmbox-$c --help || exit; done'
+	check "$1: a swarm" run "swarmbox-init && swarmbox-service create --name web -p 8080:80 lab/box"
 	before=$(started)
 	check "$1: upgrades" run "v=2; $2"
 	check "$1: the new version runs" runs "$new"
@@ -56,7 +57,7 @@ check "skopeo reads it" skopeo --insecure-policy copy --all "oci-archive:$LAB_TM
 
 life deb "apt-get install -y /tmp/\$v/$name.deb" "apt-get remove -y swarmbox" "systemctl is-enabled swarmbox"
 life install.sh 'curl -sf http://127.0.0.1:8000/$v/install.sh | sh' \
-	"systemctl disable --now swarmbox && rm /usr/local/bin/swarmbox /usr/local/lib/systemd/system/swarmbox.service" \
+	"systemctl disable --now swarmbox && rm /usr/local/bin/swarmbox* /usr/local/lib/systemd/system/swarmbox.service" \
 	"systemctl is-enabled swarmbox"
 
 check "a daemon without the service" run /tmp/1/$name init
@@ -70,7 +71,7 @@ run 'for p in /opt/*.deb; do dpkg-deb --fsys-tarfile $p | tar -x --keep-director
 	cd /run/openrc; mkdir starting started stopping inactive wasinactive failed daemons options exclusive scheduled tmp
 	echo "rc_need=\"!net\" rc_cgroup_mode=none" >>/etc/rc.conf; echo default >/run/openrc/softlevel'
 life "install.sh, OpenRC" 'busybox sh /tmp/$v/install.sh /tmp/$v' \
-	"rc-service swarmbox stop && rc-update del swarmbox default && rm /usr/local/bin/swarmbox /etc/init.d/swarmbox" \
+	"rc-service swarmbox stop && rc-update del swarmbox default && rm /usr/local/bin/swarmbox* /etc/init.d/swarmbox" \
 	"rc-update show default | grep swarmbox"
 if [ -n "${APK:-}" ]; then
 	cp "$APK" "$at/apk"

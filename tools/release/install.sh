@@ -48,6 +48,7 @@ main() {
 	. ./service.sh
 	if [ -e $bin/swarmbox ]; then finish=service_upgrade; else finish=service_enable; fi
 	put 755 $file $bin/swarmbox
+	$bin/swarmbox --install -s $bin
 	case $unit in
 	*.service) put 644 $unit /usr/local/lib/systemd/system/$unit ;;
 	?*) put 755 $unit /etc/init.d/swarmbox ;;
