@@ -22,7 +22,8 @@ struct machine_options {
 	int quiet, yes, force, unset, no_proxy, client_certs, recursive, delta, swarm;
 };
 
-/* The options of `create` that do not depend on the driver; tls_certs belongs to `adopt`. */
+/* The options of `create` that do not depend on the driver; tls_certs belongs to `adopt`.
+ * `join` takes those about the swarm. */
 struct create_options {
 	const char *driver;
 	int context, keep, resume, save_secrets;
@@ -32,12 +33,13 @@ struct create_options {
 	struct option_number swarm_join;
 };
 
-/* Their table, for help and completion. */
-extern const struct option create_options[];
+/* Their tables, for help and completion. */
+extern const struct option create_options[], create_join_options[];
 /* Returns `create` with all its flags, in a; driver NULL: without those of a driver. */
 const struct command *create_command(struct arena *a, const struct driver *driver);
 int create_run(struct cli *cli);	/* create.c */
 int create_adopt(struct cli *cli);
+int create_join(struct cli *cli);
 int create_remove(struct cli *cli);
 int show_config(struct cli *cli);	/* show.c */
 int show_env(struct cli *cli);

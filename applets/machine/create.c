@@ -1,4 +1,4 @@
-/* `create` and `rm`. A failed `create` removes everything that it created at the provider. */
+/* `create`, `join` and `rm`. A failed `create` removes all that it created at the provider. */
 #include <string.h>
 
 #include "applets/machine/cloud.h"
@@ -129,7 +129,7 @@ static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 	else if (err == 0)
 		err = provision_run(m, m->driver->existing ? 0 : PROVISION_NEW, &msg);
 	if (err == 0 && o->swarm)
-		err = swarm_install(m, o->binaries, &msg);
+		err = swarm_prepare(m, o->swarm, o->binaries, &msg);
 	if (err == 0 && !m->driver->engine_only && !o->swarm)
 		say_how_to_connect(cli, m);
 	if (err == 0)
@@ -142,6 +142,17 @@ static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 		cli_printf(cli, CLI_ERR, "%s is kept, and may cost money: repeat the command with "
 			"--resume, or run '%s rm %s'\n", m->name, m->world->program, m->name);
 	return CLI_FAILED;
+}
+
+static int refuse_taken_name(struct cli *cli, const struct machine *m, const struct driver *driver)
+{
+	const struct create_options *o = cli->options;
+	const char *join = !o->swarm ? "" : arena_printf(cli->arena, ". To make it a node, run "
+		"'%s join --swarm %s %s'", m->world->program, o->swarm, m->name);
+
+	return cli_fail(cli, "Docker machine \"%s\" already exists%s%s", m->name, join,
+		m->driver != driver || driver->engine_only ? "" :
+		". If its create has not finished, repeat that with --resume");
 }
 
 /* Makes the machine in memory, or with --resume reads it. Prints its error itself. */
@@ -157,9 +168,7 @@ static int begin_machine(struct cli *cli, const struct driver *driver, const cha
 			"are: 0-9a-zA-Z . -", name);
 	err = machine_load(commands_world(cli), cli->arena, commands_store(cli), name, m, &msg);
 	if (err == 0 && o->resume <= 0)
-		return cli_fail(cli, "Docker machine \"%s\" already exists%s", name,
-			m->driver != driver || driver->engine_only ? "" :
-			". If its create has not finished, repeat that with --resume");
+		return refuse_taken_name(cli, m, driver);
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return cli_failed(cli, &msg);
 	/* The flags are those of this driver. */
@@ -310,62 +319,151 @@ static struct members find_members(struct cli *cli, const char *name, int others
 	return found;
 }
 
-static int check_swarm(struct cli *cli, const struct creation *c)
+/* Returns why the driver's machines cannot be nodes, or NULL. */
+static const char *why_no_nodes(const struct driver *driver)
+{
+	if (!driver || driver->engine_only)
+		return "this driver has no access to the host";
+	return driver->secluded ? "the machines of this driver cannot reach each other" : NULL;
+}
+
+static int check_swarm_options(struct cli *cli)
 {
 	const struct create_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
-	struct members found;
 
-	if (!o->swarm)
-		return o->swarm_init > 0 || o->swarm_join.given || o->binaries.count ?
-			cli_usage(cli, "--swarm NAME is needed, too") : 0;
 	if (release_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (c->driver->secluded)
-		return cli_usage(cli, "--swarm: the machines of this driver cannot reach each "
-			"other");
-	if (c->driver->engine_only || !machine_name_is_valid(o->swarm))
-		return cli_usage(cli, "--swarm: %s", c->driver->engine_only ?
-			"this driver has no access to the host" : "such a name is not allowed");
-	found = find_members(cli, o->swarm, 0);
+	return machine_name_is_valid(o->swarm) ? 0 :
+		cli_usage(cli, "--swarm: such a name is not allowed");
+}
+
+/* role_option: the name under which the command takes the role. */
+static int check_managers(struct cli *cli, const char *role_option)
+{
+	const struct create_options *o = cli->options;
+	struct members found = find_members(cli, o->swarm, 0);
+
 	if (found.managers && o->swarm_init > 0)
 		return cli_fail(cli, "the swarm \"%s\" exists: %s is a manager", o->swarm,
 				found.manager.name);
 	return found.managers || !o->swarm_join.given ? 0 : cli_fail(cli, "the swarm \"%s\" has no "
-		"manager in this store: omit --swarm-join to create it", o->swarm);
+		"manager in this store: omit %s to create it", o->swarm, role_option);
 }
 
-/* The machines join one after the other: a manager that joins changes the majority. */
-static int form_swarm(struct cli *cli)
+static int check_swarm(struct cli *cli, const struct creation *c)
+{
+	const struct create_options *o = cli->options;
+	int status;
+
+	if (!o->swarm)
+		return o->swarm_init > 0 || o->swarm_join.given || o->binaries.count ?
+			cli_usage(cli, "--swarm NAME is needed, too") : 0;
+	if (why_no_nodes(c->driver))
+		return cli_usage(cli, "--swarm: %s", why_no_nodes(c->driver));
+	status = check_swarm_options(cli);
+	return status ? status : check_managers(cli, "--swarm-join");
+}
+
+/* Loads the machines that the command names, into its arena. Prints its error itself. */
+static int open_all(struct cli *cli, struct machine **out)
+{
+	struct machine *all = arena_array(cli->arena, (size_t)cli->arg_count, sizeof(*all));
+	int status = 0;
+
+	for (int i = 0; i < cli->arg_count && status == 0; i++)
+		status = commands_open(cli, i, &all[i]);
+	*out = all;
+	return status;
+}
+
+/* The machines join one after the other: a manager that joins changes the majority. again: tells
+ * the user how to continue after an error. */
+static int form_swarm(struct cli *cli, const char *again)
 {
 	const struct create_options *o = cli->options;
 	struct members found = find_members(cli, o->swarm, 0);
 	struct errmsg msg = { { 0 } };
+	struct machine *all;
+	uint32_t newcomers = 0;
+	int status = open_all(cli, &all);
 
-	for (int i = 0; i < cli->arg_count; i++) {
-		uint32_t rest = (uint32_t)(cli->arg_count - i);
-		int as_manager = o->swarm_join.given ? o->swarm_join.value == 1 :
+	if (status)
+		return status;
+	for (struct machine *m = all; m < all + cli->arg_count; m++)
+		newcomers += !*swarm_name(m);
+	for (struct machine *m = all; m < all + cli->arg_count; m++) {
+		int err, is_new = !*swarm_name(m);
+		int as_manager = !is_new ? swarm_is_manager(m) :
+			o->swarm_join.given ? o->swarm_join.value == 1 :
 			found.managers < SWARM_MANAGERS &&
-			found.managers + rest >= SWARM_MANAGERS;
-		struct machine m;
-		int err, status = commands_open(cli, i, &m);
+			found.managers + newcomers >= SWARM_MANAGERS;
 
-		if (status)
-			return status;
-		if (strcmp(swarm_name(&m), o->swarm) == 0)
+		if (!is_new && o->resume > 0)
 			continue;
-		err = found.managers ? swarm_join(&m, &found.manager, as_manager, &msg) :
-			swarm_init(&m, o->swarm, &msg);
+		err = found.managers ? swarm_join(m, &found.manager, as_manager, &msg) :
+			swarm_init(m, o->swarm, &msg);
 		if (err < 0)
-			return cli_fail(cli, "%s: %s. Repeat the command with --resume", m.name,
-					msg.text);
+			return cli_fail(cli, "%s: %s. %s", m->name, msg.text, again);
 		if (found.managers == 0)
-			found.manager = m;
-		found.managers += found.managers == 0 || as_manager;
+			found.manager = *m;
+		found.managers += found.managers == 0 || (is_new && swarm_is_manager(m));
+		newcomers -= (uint32_t)is_new;
 	}
 	if (found.managers)
 		say_how_to_connect(cli, &found.manager);
 	return 0;
+}
+
+/* A node serves its API with the engine's certificate, so the engine must be set up. */
+static int prepare_to_join(struct cli *cli, struct machine *m)
+{
+	const struct create_options *o = cli->options;
+	enum machine_state state = MACHINE_NONE;
+	struct errmsg msg = { { 0 } };
+	struct certificates c;
+	const char *version;
+
+	if (commands_state(m, &state, &msg) < 0)
+		return commands_failed(cli, m, &msg);
+	if (state != MACHINE_RUNNING && m->driver->existing)
+		return cli_fail(cli, "%s: its host does not answer: switch it on", m->name);
+	if (state != MACHINE_RUNNING)
+		return cli_fail(cli, "%s: it does not run: first run '%s start %s'", m->name,
+			m->world->program, m->name);
+	if (certificates_client(m, &c, &msg) < 0 || certificates_ask(m, &c, &version, &msg) < 0)
+		return cli_fail(cli, "%s: its engine is not ready: %s. First run '%s provision %s'",
+			m->name, msg.text, m->world->program, m->name);
+	return swarm_prepare(m, o->swarm, o->binaries, &msg) < 0 ?
+		commands_failed(cli, m, &msg) : 0;
+}
+
+/* `join` is the second half of `create --swarm`. */
+int create_join(struct cli *cli)
+{
+	const struct create_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
+	struct machine *all;
+	int status;
+
+	if (!o->swarm)
+		return cli_usage(cli, "--swarm NAME is needed");
+	status = open_all(cli, &all);
+	if (status)
+		return status;
+	for (struct machine *m = all; m < all + cli->arg_count; m++)
+		if (why_no_nodes(m->driver))
+			return cli_fail(cli, "%s cannot be a node: %s. Make a machine with another "
+				"driver, such as generic", m->name, why_no_nodes(m->driver));
+	if (host_values_check(all, (uint32_t)cli->arg_count, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
+	status = check_swarm_options(cli);
+	if (status == 0)
+		status = commands_each(cli, prepare_to_join);
+	/* Only now does the store know which managers have left. */
+	if (status == 0)
+		status = check_managers(cli, "--role");
+	return status ? status : form_swarm(cli, "Repeat the command to continue");
 }
 
 static int refuse_driver(struct cli *cli, const char *name)
@@ -405,7 +503,7 @@ int create_run(struct cli *cli)
 	if (status && o->swarm && cli->arg_count > 1)
 		cli_fail(cli, "none of these machines has joined the swarm yet: correct the error, "
 			"and repeat the command with --resume");
-	return status || !o->swarm ? status : form_swarm(cli);
+	return status || !o->swarm ? status : form_swarm(cli, "Repeat the command with --resume");
 }
 
 /* ---- rm --------------------------------------------------------------------------------- */

@@ -33,6 +33,18 @@ const struct option create_options[] = {
 	{ .name = NULL },
 };
 
+const struct option create_join_options[] = {
+	{ "role", 0, OPTION_CHOICE, NULL, NULL,
+	  "Role in the swarm: by default, three or more machines at once give three managers",
+	  offsetof(struct create_options, swarm_join), roles },
+	ROW("swarm", 0, OPTION_STRING, swarm,
+	    "The swarm's name (required); if no machine belongs to it yet, create it on the first "
+	    "one"),
+	ROW("swarm-binary", 0, OPTION_LIST, binaries,
+	    "swarmbox for hosts with another processor, or a release's folder"),
+	{ .name = NULL },
+};
+
 enum { OWN_OPTIONS = sizeof(create_options) / sizeof(*create_options) - 1 };
 
 #define ENGINE "HostOptions.EngineOptions."

@@ -140,7 +140,8 @@ static int open_connected(struct cli *cli, struct machine *m, int *has_certifica
 	if (status)
 		return status;
 	if (((const struct machine_options *)cli->options)->swarm > 0 && !*swarm_name(m))
-		return cli_fail(cli, "%s is in no swarm", m->name);
+		return cli_fail(cli, "%s is in no swarm: '%s join --swarm NAME %s' joins or "
+			"creates one", m->name, m->world->program, m->name);
 	if (!m->driver)
 		return check_running(cli, m);
 	err = certificates_client(m, &c, &msg);

@@ -1,9 +1,9 @@
 /* swarm.h - makes machines the nodes of a swarm. Pure.
  *
- * Copies this program to the host, lets it create or join the swarm, and runs it as a service. The
- * config remembers the swarm: SwarmOptions.Discovery is "swarmbox://NAME", Node is the node's id,
- * and Master tells whether the machine is a manager. Each step can be repeated, and then changes
- * nothing.
+ * Copies this program to the host, makes its links, lets it create or join the swarm, and runs it
+ * as a service. The config remembers the swarm: SwarmOptions.Discovery is "swarmbox://NAME", Node
+ * is the node's id, and Master tells whether the machine is a manager. Each step can be repeated,
+ * and then changes nothing.
  */
 #ifndef SB_MACHINE_SWARM_H
 #define SB_MACHINE_SWARM_H
@@ -19,9 +19,14 @@ enum {
  * its processor, a host may keep its own of this version. binaries and errors: as release_read.
  * Errors of ssh_run. */
 int swarm_install(struct machine *m, struct strings binaries, struct errmsg *msg);
-/* Creates the swarm on this machine. */
+/* Does the same for a machine that will be a node of this swarm, and forgets a swarm that its host
+ * has left. ERR_EXISTS with msg, and no change, if the store has it in another swarm. */
+int swarm_prepare(struct machine *m, const char *name, struct strings binaries, struct errmsg *msg);
+/* Creates the swarm on this machine. If the host manages one already, that gets the name.
+ * ERR_EXISTS with msg if it is a worker. Errors of ssh_run. */
 int swarm_init(struct machine *m, const char *name, struct errmsg *msg);
-/* Lets the machine join the swarm of another one, which is a manager. */
+/* Lets the machine join the swarm of another one, which is a manager. A node of that swarm keeps
+ * its role. ERR_EXISTS with msg for a node of another swarm. Errors of ssh_run. */
 int swarm_join(struct machine *m, struct machine *manager, int as_manager, struct errmsg *msg);
 /* Lets a manager remove the machine's node, so that its tasks start elsewhere. The machine itself
  * is not asked: it may be dead. */
