@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "applets/cli/advice.h"
 #include "applets/cli/cli.h"
 #include "base/timefmt.h"
 #include "http/url.h"
@@ -240,19 +241,24 @@ static int error_of_status(int status, enum refusal refusal)
 	}
 }
 
-static int explain_unreachable(int err, struct errmsg *msg)
+static int explain_unreachable(struct cli *cli, int err, struct errmsg *msg)
 {
 	struct errmsg why = *msg;
-	const char *advice = "";
+	const char *advice;
 
 	if (err == ERR_INVALID || err == ERR_UNSUPPORTED)
 		return errmsg_prefix(msg, err, "the manager's address");
-	if (err == ERR_NOT_FOUND || err == ERR_UNAVAILABLE)
-		advice = ": start it with 'swarmbox init' or 'swarmbox manager'";
-	else if (err == ERR_DENIED)
-		advice = ": this needs root";
-	return errmsg_set(msg, ERR_UNAVAILABLE, "cannot reach the manager at %s%s", why.text,
-		advice);
+	advice = advice_unreachable(cli, err);
+	return errmsg_set(msg, ERR_UNAVAILABLE, "cannot reach the manager at %s%s%s", why.text,
+		advice ? ": " : "", advice ? advice : "");
+}
+
+/* The API's advice, which follows its first sentence, is for a reader at that node. */
+static const char *explain_no_swarm(struct cli *cli, struct arena *a, const char *text)
+{
+	const char *advice = advice_no_swarm(cli);
+
+	return advice ? arena_printf(a, "%.*s: %s", (int)strcspn(text, "."), text, advice) : text;
 }
 
 /* Asks a manager that has no leader for what it knows. */
@@ -273,14 +279,18 @@ int cli_call(struct cli *cli, const struct cli_request *r, struct arena *a,
 	int err = cli->no_leader ? exchange_old(cli, r, a, answer, msg) :
 		cli->exchange(cli, r, a, answer, msg);
 
-	answer->is_outside = err == ERR_NOT_FOUND || err == ERR_UNAVAILABLE;
+	/* With ssh, ERR_NOT_FOUND is about that program. */
+	answer->is_outside = err == ERR_UNAVAILABLE ||
+		(err == ERR_NOT_FOUND && !slice_has_prefix(slice_of(cli->host), "ssh://"));
 	if (err < 0)
-		return explain_unreachable(err, msg);
+		return explain_unreachable(cli, err, msg);
 	if (answer->status / 100 == 2)
 		return 0;
 	text = cli_error_text(a, answer->status, answer->body);
 	refusal = read_refusal(answer->status, text);
 	answer->is_outside = refusal == REFUSAL_NO_SWARM;
+	if (refusal == REFUSAL_NO_SWARM && answer->status == 503)
+		text = explain_no_swarm(cli, a, text);
 	if (cli->command->shows && !cli->no_leader && refusal == REFUSAL_NO_LEADER) {
 		cli_printf(cli, CLI_ERR, "WARNING: %s\nThis is what the manager here knows. It may "
 			   "be old:\n", text);

@@ -116,7 +116,7 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 {
 	struct errmsg why = { "ssh has failed" };
 	sigset_t held, before;
-	int is_open;
+	int is_open, err;
 
 	snprintf(t->folder, sizeof(t->folder), "%s/swarmbox-ssh-XXXXXX",
 		 access("/tmp", W_OK) == 0 ? "/tmp" : "/run");
@@ -125,6 +125,7 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 	snprintf(t->address, sizeof(t->address), UNIX_SCHEME "%s/api", t->folder);
 	t->socket_fd = -1;
 	t->pid = start_ssh(t, host, &why);	/* first, as it would inherit the mask */
+	err = t->pid == ERR_NOT_FOUND ? ERR_NOT_FOUND : ERR_IO;
 	hold_ending_signals(&held, &before);
 	is_open = t->pid > 0 && await_login(t, &held);
 	if (is_open)
@@ -136,7 +137,7 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 	t->host = host;
 	if (is_open && !first_open)
 		first_open = t;
-	return is_open ? 0 : errmsg_set(msg, ERR_IO, "%s: %s", host, why.text);
+	return is_open ? 0 : errmsg_set(msg, err, "%s: %s", host, why.text);
 }
 
 void terminal_ssh_renew(void)

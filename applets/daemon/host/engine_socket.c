@@ -10,17 +10,14 @@
 #include "applets/store/node_file.h"
 #include "codec/json.h"
 #include "docker/docker.h"
+#include "docker/sockets.h"
 #include "io/output.h"
 #include "model/problem.h"
 #include "applets/store/datadir.h"
 
 #define ENGINE_FILE DATADIR_ENGINE
 
-static const char *const usual_sockets[] = {
-	DAEMON_DOCKER_SOCKET,
-	"/run/podman/podman.sock",
-	"/var/run/balena-engine.sock",
-};
+static const char *const usual_sockets[] = { SOCKETS_OF_ENGINES };
 
 enum { USUAL_SOCKETS = sizeof(usual_sockets) / sizeof(usual_sockets[0]) };
 

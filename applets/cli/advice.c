@@ -1,0 +1,143 @@
+/* Implements advice.h. `machine env` sets docker's variables, and only with --swarm also ours. */
+#include "applets/cli/advice.h"
+#include <stdbool.h>
+#include <string.h>
+#include "applets/cli/cli.h"
+#include "base/ip.h"
+#include "docker/sockets.h"
+#include "http/url.h"
+
+enum api_place { PLACE_HERE, PLACE_TCP, PLACE_SSH, PLACE_PAGE };
+
+static enum api_place place_of_address(const char *address)
+{
+	const struct slice text = slice_of(address);
+	struct http_address to;
+	struct ip ip;
+
+	if (slice_has_prefix(text, "ssh://"))
+		return PLACE_SSH;
+	if (slice_has_prefix(text, "https://"))
+		return PLACE_PAGE;
+	if (http_address_parse(text, &to, NULL) < 0 || to.kind != HTTP_ADDRESS_TCP ||
+	    slice_is(to.host, "localhost"))
+		return PLACE_HERE;
+	return ip_parse(to.host, &ip) == 0 && ip_is_loopback(ip) ? PLACE_HERE : PLACE_TCP;
+}
+
+static bool has_default_address(const struct cli *cli)
+{
+	return strcmp(cli->host, CLI_HOST_DEFAULT) == 0;
+}
+
+/* Returns the machine that `machine env` has chosen, unless the user has named another address for
+ * this command; else NULL. */
+static const char *find_shells_machine(struct cli *cli)
+{
+	const char *name = cli->env(cli, "DOCKER_MACHINE_NAME");
+	const struct slice docker = slice_of(cli->env(cli, "DOCKER_HOST"));
+
+	if (!slice_of(name).len || !docker.len)
+		return NULL;
+	return has_default_address(cli) || slice_is(docker, cli->host) ? name : NULL;
+}
+
+/* Returns the advice for a reader whose docker uses another host, and whose swarmbox does not. */
+static const char *advise_following_docker(struct cli *cli)
+{
+	const char *machine = find_shells_machine(cli);
+
+	if (!has_default_address(cli))
+		return NULL;
+	if (machine)
+		return arena_printf(cli->arena,
+				    "only docker uses the machine %s: for its swarm, run "
+				    "'eval $(swarmbox machine env --swarm %s)'",
+				    machine, machine);
+	if (place_of_address(cli->env(cli, "DOCKER_HOST")) == PLACE_HERE)
+		return NULL;
+	return "only docker follows $DOCKER_HOST: name the manager with -H or $SWARMBOX_HOST";
+}
+
+/* A socket cannot be read, but the error tells whether it exists. */
+static bool has_usual_engine(struct cli *cli)
+{
+	static const char *const sockets[] = { SOCKETS_OF_ENGINES };
+	bool is_found = false;
+	struct buf nothing;
+
+	buf_init(&nothing, 1);
+	for (size_t i = 0; i < sizeof(sockets) / sizeof(*sockets) && !is_found; i++)
+		is_found = cli->read_file(cli, sockets[i], 0, &nothing, NULL) != ERR_NOT_FOUND;
+	buf_done(&nothing);
+	return is_found;
+}
+
+static const char *advise_at_this_host(struct cli *cli, int err)
+{
+	const char *elsewhere = advise_following_docker(cli);
+
+	if (err != ERR_NOT_FOUND && err != ERR_UNAVAILABLE && err != ERR_DENIED)
+		return NULL;
+	if (elsewhere)
+		return elsewhere;
+	if (err == ERR_DENIED)
+		return "this needs root";
+	if (has_default_address(cli) && !has_usual_engine(cli))
+		return "name a manager with -H ssh://USER@HOST. To be a node, this computer needs "
+		       "a running Docker or Podman, and then 'swarmbox init' or 'swarmbox manager'";
+	return "start it with 'swarmbox init' or 'swarmbox manager'";
+}
+
+static const char *advise_about_port(struct cli *cli, int err)
+{
+	const char *machine = find_shells_machine(cli);
+
+	if (err == ERR_DENIED)
+		return "check the certificates in $SWARMBOX_CERT_PATH";
+	if (err != ERR_NOT_FOUND && err != ERR_UNAVAILABLE && err != ERR_TIMEOUT)
+		return NULL;
+	return arena_printf(cli->arena,
+			    "check that %s is up, that its service swarmbox runs, and that no "
+			    "firewall blocks the port",
+			    machine ? arena_printf(cli->arena, "the machine %s", machine) :
+				      "the host");
+}
+
+const char *advice_unreachable(struct cli *cli, int err)
+{
+	switch (place_of_address(cli->host)) {
+	case PLACE_HERE:
+		return advise_at_this_host(cli, err);
+	case PLACE_TCP:
+		return advise_about_port(cli, err);
+	case PLACE_SSH:
+		/* ssh does not tell us why it has closed a connection. */
+		if (err != ERR_IO && err != ERR_UNAVAILABLE)
+			break;
+		return "check that ssh can log in there, that the service swarmbox runs there, and "
+		       "that the user may use its socket";
+	case PLACE_PAGE:
+		break;
+	}
+	return NULL;
+}
+
+const char *advice_no_swarm(struct cli *cli)
+{
+	const char *machine = find_shells_machine(cli);
+
+	if (has_default_address(cli))
+		return advise_following_docker(cli);
+	if (machine)
+		return arena_printf(cli->arena,
+				    "run 'swarmbox machine join --swarm NAME %s' if that machine "
+				    "is in no swarm, and 'eval $(swarmbox machine env --swarm %s)'",
+				    machine, machine);
+	if (place_of_address(cli->host) == PLACE_HERE)
+		return NULL;
+	return arena_printf(cli->arena,
+			    "name a manager instead of %s, or run 'swarmbox init' or "
+			    "'swarmbox join' on that host",
+			    cli->host);
+}
