@@ -138,7 +138,7 @@ static int refuse_unknown(const char *name)
 	struct buf meant;
 
 	buf_init(&meant, CLI_TEXT_MAX);
-	applet_suggest(applets, name, &meant);
+	applet_suggest(applets, "", name, &meant);
 	output_printf(OUTPUT_ERR, "swarmbox: \"%s\": there is no such command: %s %s\n", name,
 		      meant.len ? "did you mean" : "see",
 		      meant.len ? buf_str(&meant) : "'swarmbox --help'");

@@ -41,28 +41,65 @@ const struct command *applet_command(const struct applet *applet, const char *na
 	return NULL;
 }
 
-static void add_suggestion(struct buf *out, const char *applet, const char *command)
+/* Docker's commands for one engine, which swarmbox leaves to docker. */
+static const struct {
+	const char *parent, *names;
+} docker_commands[] = {
+	{ "", "attach build builder buildx commit container context cp create diff exec export "
+	      "history images import inspect kill load login logout manifest pause plugin port ps "
+	      "pull push rename restart rm rmi run save search start stats stop system tag unpause "
+	      "update version wait" },
+	{ "image", "build history import inspect list load ls prune pull remove rm save tag" },
+	{ "volume", "create prune update" },
+};
+
+static int is_dockers_command(const char *parent, const char *name)
 {
-	buf_printf(out, "%s'swarmbox %s%s%s'", out->len ? " or " : "", applet,
-		command ? " " : "", command ? command : "");
+	for (size_t i = 0; i < sizeof(docker_commands) / sizeof(*docker_commands); i++) {
+		struct slice rest = slice_of(docker_commands[i].names);
+
+		while (rest.len && strcmp(parent, docker_commands[i].parent) == 0)
+			if (slice_is(slice_cut(&rest, ' '), name))
+				return 1;
+	}
+	return 0;
 }
 
-void applet_suggest(const struct applet *table, const char *name, struct buf *out)
+static void add_suggestion(struct buf *out, const char *program, const char *parent,
+			   const char *name)
 {
-	const struct applet *same = applet_find(table, slice_of(name));
+	buf_printf(out, "%s'%s %s%s%s'", out->len ? " or " : "", program, parent,
+		*parent ? " " : "", name);
+}
+
+/* Who types docker's "run" does not mean the "run" of one of the daemon's helpers. */
+static int may_be_meant(const struct applet *applet, const char *name)
+{
+	return !applet_is_single(applet) && applet_command(applet, name) &&
+	       !((applet->flags & APPLET_HELPER) && is_dockers_command("", name));
+}
+
+void applet_suggest(const struct applet *table, const char *parent, const char *name,
+		    struct buf *out)
+{
 	int found = 0;
 
-	if (same) {
-		add_suggestion(out, name, NULL);
+	if (is_dockers_command(parent, name)) {
+		add_suggestion(out, "docker", parent, name);
+		if (*parent)	/* the user has named the kind of object */
+			return;
+	}
+	if (applet_find(table, slice_of(name))) {
+		add_suggestion(out, "swarmbox", "", name);
 		return;
 	}
 	for (const struct applet *a = table; a->name; a++)
-		found += !applet_is_single(a) && applet_command(a, name);
+		found += may_be_meant(a, name);
 	if (found > APPLET_SUGGESTIONS_MAX)
 		return;
 	for (const struct applet *a = table; a->name; a++)
-		if (!applet_is_single(a) && applet_command(a, name))
-			add_suggestion(out, a->name, name);
+		if (may_be_meant(a, name))
+			add_suggestion(out, "swarmbox", a->name, name);
 }
 
 struct slice applet_called(const char *argv0, int *is_link)

@@ -51,9 +51,11 @@ int applet_is_single(const struct applet *applet);
 enum { APPLET_SUGGESTIONS_MAX = 4 };	/* more would be no help */
 
 /* Writes the commands that a user who typed `name` may mean, because it belongs elsewhere:
- * "'swarmbox swarm join-token'" for "join-token", "'swarmbox init'" for the "init" of "swarm init".
- * Nothing if there is none, or if there are too many. */
-void applet_suggest(const struct applet *table, const char *name, struct buf *out);
+ * "'swarmbox swarm join-token'" for "join-token", "'swarmbox init'" for the "init" of "swarm init",
+ * "'docker run'" for "run". Omits our own if there are too many. parent: the applet that
+ * the user has typed before the name, or "". */
+void applet_suggest(const struct applet *table, const char *parent, const char *name,
+		    struct buf *out);
 
 /*
  * Finds the applet's name in the name or path by which the program was started: "swarmbox-service",

@@ -421,7 +421,7 @@ static int refuse_command(const struct applet *applet, const char *name)
 	buf_init(&meant, CLI_TEXT_MAX);
 	/* Under its own name an applet may be installed without the others. */
 	if (suggestions && (!applet_title || strncmp(applet_title, "swarmbox ", 9) == 0))
-		applet_suggest(suggestions, name, &meant);
+		applet_suggest(suggestions, applet->name, name, &meant);
 	output_printf(OUTPUT_ERR, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
 	if (meant.len)
 		output_printf(OUTPUT_ERR, "did you mean %s\n", buf_str(&meant));

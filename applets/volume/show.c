@@ -280,6 +280,26 @@ static int compare_volumes(const void *left, const void *right)
 	return rows_compare_names(a->v.name ? a->v.name : "", b->v.name ? b->v.name : "");
 }
 
+/* Prints the table and below it what its words mean, for a person at a terminal. */
+static void explain_volume_table(struct cli *cli, const struct json *array, struct buf *table)
+{
+	int has_extra = 0, has_displaced = 0;
+
+	for (const struct json *e = json_first(array); e; e = json_next(e)) {
+		has_extra |= json_get(e, "ExtraBytes") != NULL;
+		for (const struct json *h = json_first(json_get(e, "Holders")); h; h = json_next(h))
+			has_displaced |= json_count(json_get(h, "Displaced")) > 0;
+	}
+	cli_write(cli, CLI_OUT, table);
+	if (has_extra)
+		cli_printf(cli, CLI_ERR,
+			   "EXTRA: the room that copies and displaced data take on all hosts\n");
+	if (has_displaced)
+		cli_printf(cli, CLI_ERR,
+			   "(displaced): that host keeps older content, which a move or restore "
+			   "has replaced; 'swarmbox volume inspect --pretty' names its folder\n");
+}
+
 static int write_volume_list(struct cli *cli, const struct json *array, enum rows_form form,
 			     struct buf *out, struct errmsg *msg)
 {
@@ -308,6 +328,8 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 			row[k] = whole[k];
 	}
 	rows_write(&rows, form, out);
+	if (form == ROWS_TABLE && cli->out_is_tty)
+		explain_volume_table(cli, array, out);
 	return 0;
 }
 

@@ -32,7 +32,7 @@ mkdir -p "my certs/private" folder
 echo old | tee "my certs/c.pem" "my certs/private/k" folder/f >key
 printf '#!/bin/sh\necho ran\n' >script
 chmod 755 script && chmod 600 key && chmod 700 "my certs/private" && chown 999 "my certs/private" key
-check "up says what is a copy" has 'far gets a copy of .*/my certs, except on h1' c up -d
+check "up says what is a copy" has 'far gets a copy of .*/my certs, except on h1: tasks there read the original' c up -d
 check "modes and owners travel" is $'700 999\n600 999' c exec -T far stat -c '%a %u' /certs/private /run/secrets/key
 check "  so a script runs" is ran c exec -T far /script
 check "a secret may be a folder" is old c exec -T far cat /run/secrets/folder/f

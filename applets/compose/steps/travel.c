@@ -353,7 +353,8 @@ void travel_tell(const struct project *p, const struct host *host)
 				   m->details->key, m->copied_sources.items[i]);
 		for (uint32_t i = 0; i < m->live_sources.count && !host->is_alone; i++)
 			cli_printf(p->cli, CLI_ERR,
-				   "%s gets a copy of %s, except on %s: run 'up' after a change\n",
+				   "%s gets a copy of %s, except on %s: tasks there read the "
+				   "original. For tasks elsewhere, run 'up' after a change\n",
 				   m->details->key, m->live_sources.items[i], host->name);
 	}
 }

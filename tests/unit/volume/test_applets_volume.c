@@ -121,6 +121,25 @@ TEST(the_list_has_the_column_extra_if_one_volume_has_copies_or_displaced_content
 	expect_end(0, "a=2.5MB\nb=\n", "");
 }
 
+TEST(only_a_terminal_gets_the_meaning_of_extra_and_displaced)
+{
+	static const struct fake_answer answers[] = {
+		ALWAYS("GET /swarm/volumes", "[{\"Name\":\"a\",\"ExtraBytes\":1,\"Holders\":"
+					     "[{\"Host\":\"h1\",\"Displaced\":[\"/old\"]}]}]"),
+		{ .request = NULL },
+	};
+
+	for (int is_tty = 0; is_tty <= 1; is_tty++) {
+		cli_fake_init(&f, answers);
+		f.cli.out_is_tty = is_tty;
+		cli_fake_run(&f, volume_commands, "ls");
+		CHECK(strstr(buf_str(&f.out), "h1 (displaced)"));
+		CHECK_INT(strstr(buf_str(&f.err), "EXTRA: the room") != NULL, is_tty);
+		CHECK_INT(strstr(buf_str(&f.err), "\n(displaced): that host") != NULL, is_tty);
+		cli_fake_done(&f);
+	}
+}
+
 TEST(the_list_waits_for_sizes_but_not_for_long)
 {
 	run_fake(volume_commands, "ls --format {{.Size}}",
