@@ -26,7 +26,7 @@ available() { sb 1 node update --availability "$2" "$1"; }
 add_row() { compose exec -T db sh -c "echo $1 >>/data/rows && sync"; }
 rows() { compose exec -T db sh -c 'xargs </data/rows'; }
 page() { x 0 curl -sSf -m 2 "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
-release() { compose exec -T web printenv RELEASE; }
+release() { compose exec -T web env | grep RELEASE; }
 container() { d "$1" ps -q --filter "name=shop_$2"; }
 containers() { d 1 ps -q && d 2 ps -q; }
 
@@ -41,7 +41,7 @@ check "the manager takes tasks again" available h1 active
 # ---- 2. A setting is applied, or named.
 check "the engine has the limit" is 67108864 d 2 inspect -f '{{.HostConfig.Memory}}' "$(container 2 web)"
 edit s/mem_limit/mem_limt/
-check "a misspelt key is named" fails 'compose.yml:9.*mem_limt' compose up -d
+check "a misspelt key is named" fails 'compose.yml:10:.*mem_limt' compose up -d
 edit s/mem_limt/mem_limit/
 
 # ---- 1. Data is never left behind.  3. "All is well" is true.
@@ -61,7 +61,7 @@ check "a release without its image fails" exits 1 compose up -d
 check "  and touches no container" is "$before" containers
 edit 's,lab/nowhere,lab/box,; s/RELEASE=1/RELEASE=2/'
 check "a good release" compose up -d
-check "  runs when up returns" is 2 release
+check "  runs when up returns" is RELEASE=2 release
 check "  and serves" eventually 5 page
 
 # ---- 5. A swarm is never less reliable than one host.
@@ -82,8 +82,9 @@ check "  and replaces no container" is "$before" containers
 golden=$LAB_TREE/tests/golden/04788534
 check "the worker leaves" sb 2 leave
 check "  and stops" sb_kill 2 TERM
-check "a backup of 0.4 is restored there" sb 2 restore --advertise-addr "$(address 2)" \
+check "a backup of 0.4 is restored there" sb 2 restore \
 	--key-file "$golden/manager.backup.key" "$golden/manager.backup"
+check "  and starts" sb 2 manager --foreground=false --advertise-addr "$(address 2)"
 check "  with all its services" is "$(grep -c '^{"Kind":"service"' "$golden/manager.state")" \
 	eval 'sb 2 service ls -q | wc -l'
 lab_end
