@@ -207,7 +207,7 @@ $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%),
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members
 $(BUILD)/obj/$(1)/libchosen.a: $(call obj,$(1),$(CHOSEN_PARTS)) $(BUILD)/obj/chosen
-$(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a:
+$(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a $(BUILD)/obj/$(1)/liball.a:
 	$$(call say,AR,$(1))
 	@mkdir -p $$(@D)
 	$$Qrm -f $$@ && $$$$($$(cc_$(1)) -print-prog-name=ar) qcs $$@ $$(filter %.o,$$^)
@@ -307,12 +307,13 @@ $(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox:
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)
 
 # Without sanitizers: the simulator's objects, and the other parts.
-$(BUILD)/host/unit: $(call obj,host,$(UNIT) $(filter-out $(MAIN),$(CORE) $(APPLETS)))
-$(BUILD)/host/swarmbox: $(call obj,host,$(CORE) $(APPLETS))
-$(BUILD)/host/unit $(BUILD)/host/swarmbox: $(BUILD)/obj/members
+$(BUILD)/obj/host/liball.a: $(call obj,host,$(filter-out $(MAIN),$(CORE) $(APPLETS))) $(BUILD)/obj/members
+$(BUILD)/host/unit: $(call obj,host,$(UNIT)) $(BUILD)/obj/host/liball.a
+$(BUILD)/host/swarmbox: $(call obj,host,$(MAIN)) $(BUILD)/obj/host/liball.a
+$(BUILD)/host/unit $(BUILD)/host/swarmbox:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
-	$Q$(HOSTCC) -o $@ $(filter %.o,$^) $(LIBS)
+	$Q$(HOSTCC) -o $@ $^ $(LIBS)
 
 # For other processors, which have no sanitizers here: the tests with the release's objects.
 $(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
