@@ -1,6 +1,7 @@
 /* Implements stops.h. */
 #include "stops.h"
 #include <string.h>
+#include "engine.h"
 
 enum { KILLED_EXIT = 137, TERMINATED_EXIT = 143, STOP_MAX_S = 100000 };
 
@@ -55,7 +56,7 @@ void stops_release(struct host *host)
 int stops_hold_up_leave(const struct host *host)
 {
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
-		if (c->state == RUNNING && c->told_us)
+		if (c->state == RUNNING && (c->told_us || engine_withholds(host, c->id)))
 			return host->to_leave && !host->exited;
 	}
 	return 0;
