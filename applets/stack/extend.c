@@ -341,9 +341,10 @@ static int include_below(struct loader *l, struct including *in, struct yaml **r
 		else
 			err = end_including_file(l, in);
 	}
-	for (; in->top; in->top = in->top->parent)
-		if (in->top->folder)
-			restore_variables(l, in->top);
+	for (struct includer *f = in->top; f; f = f->parent)
+		if (f->folder)
+			restore_variables(l, f);
+	in->top = NULL;
 	if (err == 0)
 		*root = first.all;
 	return err;

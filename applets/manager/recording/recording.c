@@ -387,7 +387,7 @@ static int take_config(struct slice from, struct arena *a, struct manager_config
 
 static int take_event(struct slice from, struct event *ev)
 {
-	uint64_t kind, now_ms, wall_ns, number;
+	uint64_t kind, now_ms, wall_ns, number = 0;
 
 	if (cut_number(&from, &kind) < 0 || cut_number(&from, &now_ms) < 0 ||
 	    cut_number(&from, &wall_ns) < 0 || kind > EVENT_SESSION_MESSAGE)
