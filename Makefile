@@ -181,12 +181,12 @@ parts_host := $(call with,sim)
 parts_fuzz := $(call with,fuzz)
 
 # What a few files get from here.
-# A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.
-unit_text = "$(shell sed -n 's/"/\\"/g; s,@BIN@,/usr/local/bin,; /^[^$(hash)]/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
+# A service file's lines without comments, as a C string.
+unit_text = "$(shell sed -En 's/"/\\"/g; /^([^$(hash)]|$(hash)!)/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
 define_core/model/version.c = -DSB_VERSION='"$(VERSION)"'
 define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
-define_applets/machine/swarm.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
-	-DSB_OPENRC='$(call unit_text,openrc)'
+define_applets/cli/service_file.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
+	-DSB_OPENRC='$(call unit_text,openrc)' -DSB_PROCD='$(call unit_text,procd)'
 
 obj = $(patsubst %.c,$(BUILD)/obj/$(1)/%.o,$(2))
 
@@ -202,7 +202,7 @@ $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 		-MMD -MP -c $$< -o $$@
 $(BUILD)/obj/$(1)/core/model/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
-$(BUILD)/obj/$(1)/applets/machine/swarm.o: tools/units/swarmbox.service tools/units/openrc
+$(BUILD)/obj/$(1)/applets/cli/service_file.o: $(wildcard tools/units/*)
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members
@@ -289,7 +289,7 @@ release:
 # ---- editors -------------------------------------------------------------------
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
-compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC) $(LIBS_INCLUDE)
+compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC PROCD) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
 	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \

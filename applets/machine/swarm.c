@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/version.h"
+#include "applets/cli/service_file.h"
 #include "applets/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/release.h"
@@ -18,8 +19,8 @@
 
 enum { STEP_MS = 180000, LINE_BYTES = 3072, SCRIPT_MAX = 2 * BINARY_MAX };
 
-/* The service manager starts and stops the daemon, with the files that `make install` installs,
- * too: the Makefile passes their text. */
+/* The service manager starts and stops the daemon, with the files of service_file.h: run_step
+ * puts them into $systemd_file and $openrc_file. */
 static const char functions[] =
 "program=/usr/local/bin/swarmbox\n"
 /* Flatcar's /usr is read-only. */
@@ -44,10 +45,10 @@ static const char functions[] =
 "}\n"
 "service() {\n"
 "	if has systemctl; then\n"
-"		put /etc/systemd/system/swarmbox.service 644 \"$(adapt '" SB_SYSTEMD "')\"\n"
+"		put /etc/systemd/system/swarmbox.service 644 \"$(adapt \"$systemd_file\")\"\n"
 "		systemctl -q enable swarmbox\n"
 "	else\n"
-"		put /etc/init.d/swarmbox 755 \"$(adapt '#!/sbin/openrc-run\n" SB_OPENRC "')\"\n"
+"		put /etc/init.d/swarmbox 755 \"$(adapt \"$openrc_file\")\"\n"
 "		rc-update -q add swarmbox default\n"
 "	fi\n"
 "	start swarmbox\n"
@@ -130,6 +131,11 @@ static void take_report_line(void *context, struct slice line)
 			*known[i].value = arena_str(r->machine->arena, line);
 }
 
+static const char *quote_service_file(struct arena *a, enum init_system system)
+{
+	return words_quote(a, service_file_text(a, system, "/usr/local/bin"));
+}
+
 /* Runs our functions and then `end`, the last lines of the script. */
 static int run_step(struct machine *m, const char *end, struct report *report, struct errmsg *msg)
 {
@@ -141,6 +147,8 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 	*report = (struct report){ m, "", "", "", "", "", "", "", "", "", "" };
 	buf_init(&text, SCRIPT_MAX);
 	buf_printf(&text, "addresses=%s\n", script_addresses(m));
+	buf_printf(&text, "systemd_file=%s\n", quote_service_file(m->arena, INIT_SYSTEMD));
+	buf_printf(&text, "openrc_file=%s\n", quote_service_file(m->arena, INIT_OPENRC));
 	buf_add_str(&text, script_engine);
 	buf_add_str(&text, script_setup);
 	buf_add_str(&text, functions);

@@ -1,0 +1,19 @@
+/* Implements service_file.h. The Makefile passes the texts. */
+#include "applets/cli/service_file.h"
+
+#define FOLDER_MARK "@BIN@"
+
+const char *service_file_text(struct arena *a, enum init_system system, const char *folder)
+{
+	static const char *const texts[INIT_SYSTEMS] = { SB_SYSTEMD, SB_OPENRC, SB_PROCD };
+	const char *done = "";
+
+	for (const char *rest = texts[system];;) {
+		const char *mark = strstr(rest, FOLDER_MARK);
+
+		if (!mark)
+			return arena_printf(a, "%s%s", done, rest);
+		done = arena_printf(a, "%s%.*s%s", done, (int)(mark - rest), rest, folder);
+		rest = mark + strlen(FOLDER_MARK);
+	}
+}
