@@ -1,0 +1,23 @@
+/* start_options.h - the options of the commands that start a daemon. I/O. */
+#ifndef SB_APPLETS_DAEMON_START_OPTIONS_H
+#define SB_APPLETS_DAEMON_START_OPTIONS_H
+#include "applets/cli/option.h"
+#include "applets/daemon/host/config.h"
+#include "applets/swarm/web_settings.h"
+
+struct start_options {
+	const char *data_dir, *run_dir, *engine, *host;
+	const char *listen_addr, *advertise_addr, *data_path_addr, *token, *availability;
+	const char *record;
+	const char *tls_files[TLS_FILES];
+	struct strings default_addr_pool;
+	struct web_settings web;
+	struct option_number subnet_size, data_path_port;
+	struct option_number cert_expiry, heartbeat, snapshots, snapshot_interval, task_history;
+	int foreground, force_new_cluster, autolock, core_dumps;
+};
+
+/* Sets the folders, the sockets and the files in c; $SWARMBOX_HOST stands in for --host. c borrows
+ * from o. ERR_INVALID with msg. */
+int start_options_take(const struct start_options *o, struct daemon_config *c, struct errmsg *msg);
+#endif
