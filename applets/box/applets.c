@@ -76,6 +76,8 @@ const struct applet applets[] = {
 	  compose_main, compose_commands, APPLET_EVERYDAY, APPLET_OWN_HELP },
 	{ "config", "Configuration files for services",
 	  NULL, config_commands, APPLET_RESOURCES, 0 },
+	{ "daemon", "Start swarmbox at each boot, as a service of this host",
+	  NULL, daemon_commands, APPLET_HOST, APPLET_LOCAL },
 	{ "demote", "Make managers workers",
 	  NULL, node_demote_commands, APPLET_CLUSTER, 0 },
 	{ "dns", "Resolve the names of services and tasks",

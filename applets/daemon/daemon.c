@@ -26,6 +26,7 @@
 #include "applets/daemon/daemon.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
+#include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/process.h"
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
@@ -370,7 +371,10 @@ static int listen_for_clients(struct daemon *d, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	working_init(&d->working);
-	return daemon_listen(&d->api.clients, msg);
+	err = daemon_listen(&d->api.clients, msg);
+	if (err == 0)
+		detached_mark(d->config);
+	return err;
 }
 
 static int create_node(struct daemon *d, struct errmsg *msg)

@@ -8,6 +8,7 @@
 #include "applets/cli/cli.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/standby.h"
@@ -103,6 +104,9 @@ static int wait_for_daemon(struct cli *cli)
 		if (daemon && kill((pid_t)daemon, 0) < 0)
 			return cli_fail(cli, "the daemon has ended: see its log");
 		is_known = is_known || read_daemon_places(cli, (pid_t)daemon, c);
+		/* Until the service has taken over, the answer would be another daemon's. */
+		if (daemon && detached_find(cli->arena, c->run_dir).pid)
+			continue;
 		if (daemon_is_served(c->api_path) &&
 		    daemon_get(c->api_path, cli->arena, "/v1/log/level", &answer, &ignored) > 0)
 			return 0;

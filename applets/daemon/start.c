@@ -18,9 +18,11 @@
 #include <unistd.h>
 #include <netinet/in.h>
 #include "applets/cli/cli.h"
+#include "applets/cli/words.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/node/own_node.h"
@@ -188,12 +190,13 @@ static int wait_ready(int fd, const struct daemon_config *c, struct errmsg *msg)
 
 /* Starts the daemon in the background. Returns the exit status, or < 0: it waits for its unlock
  * key, and the user was told so. */
-static int start_detached(struct daemon_config *c, const char *what)
+static int start_detached(struct daemon_config *c, const char *what, struct arena *a)
 {
 	struct errmsg msg = { { 0 } };
 	int fds[2], said;
 	pid_t pid;
 
+	c->background_options = start_options_text(a, c);
 	if (pipe2(fds, O_CLOEXEC) < 0) {
 		errmsg_set(&msg, ERR_IO, "%s", strerror(errno));
 		return fail_start(what, &msg);
@@ -242,8 +245,8 @@ static void say_welcome(const struct daemon_config *c, struct slice node_id)
 	output_printf(OUTPUT_OUT,
 		"Swarm initialized: current node (%.*s) is now a manager.\n\n"
 		"To run something on it:\n\n"
-		"    swarmbox service create --name web --replicas 2 --publish 8080:80 IMAGE\n"
-		"    swarmbox stack deploy -c FILE NAME\n\n"
+		"    swarmbox compose up -d    # in the folder of a compose file\n"
+		"    swarmbox service create --name web --replicas 2 --publish 8080:80 IMAGE\n\n"
 		"To add a worker or a manager, run one of these here, and then run what it prints "
 		"on the new node:\n\n"
 		"    swarmbox swarm join-token worker\n"
@@ -253,6 +256,37 @@ static void say_welcome(const struct daemon_config *c, struct slice node_id)
 	if (!docker_socket_is_ours(c))
 		output_printf(OUTPUT_OUT,
 			"For all of Docker's tools at once, run 'swarmbox docker-socket on'.\n");
+}
+
+/* Returns the word that starts this binary in the user's shell. */
+static const char *name_own_program(struct arena *a)
+{
+	const char *path = program_installed_path();
+
+	for (struct slice rest = slice_of(getenv("PATH")); rest.len;) {
+		struct slice folder = slice_cut(&rest, ':');
+		const char *found = arena_printf(a, "%.*s/swarmbox", SLICE_ARGS(folder));
+
+		if (engine_socket_is_same(found, path))
+			return "swarmbox";
+	}
+	return words_quote(a, path);
+}
+
+/* Tells how the node returns after a reboot, if this command has started its daemon. */
+static void tell_reboot(const struct daemon_config *c, struct arena *a)
+{
+	const char *options = c->background_options;
+
+	if (!options)
+		return;
+	const char *program = name_own_program(a), *blank = *options ? " " : "";
+
+	output_printf(OUTPUT_OUT,
+		"\nAfter a reboot, start this node again with 'swarmbox manager "
+		"--foreground=false'%s. Or let a service do that at each boot:\n\n"
+		"    %s daemon install%s%s\n",
+		*options ? " and the options below" : "", program, blank, options);
 }
 
 /* Asks the daemon what this node is now, and tells the user. */
@@ -383,7 +417,7 @@ static int start_repair(struct daemon_config *c, const struct start_options *o, 
 	struct errmsg msg = { { 0 } };
 
 	c->awaits_repair = 1;
-	if (!is_served && start_detached(c, "join") != 0)
+	if (!is_served && start_detached(c, "join", a) != 0)
 		return 1;
 	if (request_node(c, a, &msg) < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
 		return fail_start("join", &msg);
@@ -392,6 +426,7 @@ static int start_repair(struct daemon_config *c, const struct start_options *o, 
 	if (o->availability || o->data_path_addr)
 		output_printf(OUTPUT_OUT, "It keeps its availability and data path, too: see "
 			      "'swarmbox node update'.\n");
+	tell_reboot(c, a);
 	return 0;
 }
 
@@ -419,15 +454,12 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 	if (!is_served && (in_container || o->foreground == OPTION_YES))
 		return daemon_run(c);
 	leftovers = find_leftovers(c->engine_path, a);
-	status = is_served ? 0 : start_detached(c, name);
+	status = is_served ? 0 : start_detached(c, name, a);
 	if (status != 0)
 		return status;
 	if ((is_served && request_node(c, a, &msg) < 0) || tell_new_node(c, a, &msg) < 0)
 		return fail_start(name, &msg);
-	if (!is_served)
-		output_printf(OUTPUT_OUT,
-			      "\nAfter a reboot, start this node again with 'swarmbox manager "
-			      "--foreground=false', or enable the service swarmbox.\n");
+	tell_reboot(c, a);
 	engine_socket_tell(c, a);
 	tell_leftovers(&leftovers);
 	return 0;
@@ -514,7 +546,7 @@ static int start_forced(struct daemon_config *c, const struct start_options *o, 
 	c->node.begin = RAFT_FORCE;
 	if (stay)
 		return daemon_run(c);
-	status = is_served ? request_forced(c, o, a) : start_detached(c, "init");
+	status = is_served ? request_forced(c, o, a) : start_detached(c, "init", a);
 	if (status == 0)
 		output_printf(OUTPUT_OUT,
 			"Swarm recovered: this node (%s) is now its only manager; everything that "
@@ -523,6 +555,8 @@ static int start_forced(struct daemon_config *c, const struct start_options *o, 
 			"the command that 'swarmbox swarm join-token manager' prints on "
 			"this node.\n",
 			c->node.node_id);
+	if (status == 0)
+		tell_reboot(c, a);
 	return status;
 }
 
@@ -553,7 +587,9 @@ static int start_with(const struct command *command, const struct option_result 
 	if (command != manager_commands && command != worker_commands)
 		return start_new(c, o, manager, a);
 	if (o->foreground == OPTION_NO)
-		return start_detached(c, name);
+		return start_detached(c, name, a);
+	if (detached_take_over(c, a, &msg) < 0)
+		return fail_start(name, &msg);
 	if (isatty(STDERR_FILENO))
 		output_printf(OUTPUT_ERR,
 			      "This node runs until you press Ctrl-C; its containers keep "

@@ -2,7 +2,11 @@
 #include "applets/daemon/start_options.h"
 #include <stdio.h>
 #include <stdlib.h>
+#include "applets/cli/service_file.h"
+#include "applets/cli/words.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/processes/program.h"
 #include "http/url.h"
 
 #define OPTION(member, name_, kind_, placeholder_, default_, help_) \
@@ -86,6 +90,18 @@ static const struct option manager_options[] = {
 	WHERE,
 	{ 0 },
 };
+
+static const char *const init_system_names[INIT_SYSTEMS + 1] = {
+	[INIT_SYSTEMD] = "systemd", [INIT_OPENRC] = "openrc", [INIT_PROCD] = "procd",
+};
+#define INIT_SYSTEM \
+	{ .name = "init", .kind = OPTION_CHOICE, .choices = init_system_names, \
+	  .placeholder = "systemd|openrc|procd", \
+	  .help = "The init system, if not the running one", \
+	  .offset = offsetof(struct start_options, init_system) }
+
+const struct option start_options_install[] = { INIT_SYSTEM, WHERE, { 0 } };
+const struct option start_options_uninstall[] = { INIT_SYSTEM, { 0 } };
 
 const struct command init_commands[] = {
 	{ .name = "", .summary = "Create a swarm with this node as its manager", .arguments = "",
@@ -180,4 +196,49 @@ int start_options_take(const struct start_options *o, struct daemon_config *c, s
 	    FILE_PATH_MAX)
 		err = errmsg_set(msg, ERR_INVALID, "path too long");
 	return err == 0 && host && *host ? take_host(host, c, msg) : err;
+}
+
+/* Returns the text with one more option, whose value is scheme and then path. */
+static const char *with_path_option(struct arena *a, const char *text, const char *name,
+				    const char *scheme, const char *path)
+{
+	const char *value = arena_printf(a, "%s%s", scheme, engine_socket_absolute(a, path));
+
+	return arena_printf(a, "%s %s %s", text, name, words_quote(a, value));
+}
+
+const char *start_options_text(struct arena *a, const struct daemon_config *c)
+{
+	const char *text = "";
+
+	if (strcmp(c->data_dir, DAEMON_DATA_DIR) != 0)
+		text = with_path_option(a, text, "--data-dir", "", c->data_dir);
+	if (strcmp(c->run_dir, DAEMON_RUN_DIR) != 0)
+		text = with_path_option(a, text, "--run-dir", "", c->run_dir);
+	if (c->engine_origin == ORIGIN_OPTION && !c->request.data)
+		text = with_path_option(a, text, "--engine", "unix://", c->engine_path);
+	if (c->api_tcp[0])
+		text = arena_printf(a, "%s --host 'tcp://%s'", text, c->api_tcp);
+	else if (strcmp(c->api_path, arena_printf(a, "%s/docker.sock", c->run_dir)) != 0)
+		text = with_path_option(a, text, "--host", "unix://", c->api_path);
+	for (int i = 0; i < TLS_FILES && c->tls_files[i]; i++)
+		text = with_path_option(a, text, api_tls_options[i], "", c->tls_files[i]);
+	return *text ? text + 1 : text;
+}
+
+int start_options_parse(struct arena *a, const char *text, struct daemon_config *c,
+			struct errmsg *msg)
+{
+	struct option_result r;
+	struct strings words;
+
+	if (words_split(a, slice_of(arena_printf(a, "manager %s", text)), &words, msg) < 0)
+		return ERR_INVALID;
+	char **argv = arena_array(a, words.count + 1, sizeof(*argv));
+
+	memcpy(argv, words.items, words.count * sizeof(*argv));
+	if (option_parse(manager_commands, a, (int)words.count, argv, &r, msg) < 0)
+		return ERR_INVALID;
+	memset(c, 0, sizeof(*c));
+	return start_options_take(r.values, c, msg) < 0 ? ERR_INVALID : 0;
 }

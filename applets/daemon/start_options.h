@@ -14,10 +14,21 @@ struct start_options {
 	struct web_settings web;
 	struct option_number subnet_size, data_path_port;
 	struct option_number cert_expiry, heartbeat, snapshots, snapshot_interval, task_history;
+	struct option_number init_system; /* of enum init_system */
 	int foreground, force_new_cluster, autolock, core_dumps;
 };
 
 /* Sets the folders, the sockets and the files in c; $SWARMBOX_HOST stands in for --host. c borrows
  * from o. ERR_INVALID with msg. */
 int start_options_take(const struct start_options *o, struct daemon_config *c, struct errmsg *msg);
+/* Returns the options with which a service runs the same daemon as c: the folders, the sockets and
+ * the files for TLS, unless they are the defaults. They are words of a shell, with absolute paths,
+ * in a. A new node's engine is left out, because the node stores it. */
+const char *start_options_text(struct arena *a, const struct daemon_config *c);
+/* Replaces c by what such a text says; c borrows from a. ERR_INVALID with msg. */
+int start_options_parse(struct arena *a, const char *text, struct daemon_config *c,
+			struct errmsg *msg);
+
+/* The options of `swarmbox daemon install` and `uninstall`. */
+extern const struct option start_options_install[], start_options_uninstall[];
 #endif

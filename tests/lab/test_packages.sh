@@ -60,7 +60,15 @@ life install.sh 'curl -sf http://127.0.0.1:8000/$v/install.sh | sh' \
 	"systemctl disable --now swarmbox && rm /usr/local/bin/swarmbox* /usr/local/lib/systemd/system/swarmbox.service" \
 	"systemctl is-enabled swarmbox"
 
-check "a daemon without the service" run /tmp/1/$name init
+check "a daemon that init has started" run "/tmp/1/$name init && /tmp/1/$name service create --name web lab/box"
+before=$(started)
+check "yields to the package's service" run dpkg -i /tmp/2/$name.deb
+check "whose version runs" runs "$new"
+check "with the same container" always 2 is "$before" started
+run 'swarmbox leave --force; dpkg -r swarmbox' >/dev/null
+sb_kill 1 TERM
+
+check "a daemon in the foreground" run "setsid -f /tmp/1/$name manager >/dev/null 2>&1 && /tmp/1/$name standby wait"
 check "is reported" has "the daemon still runs $old" run dpkg -i /tmp/2/$name.deb
 run 'swarmbox leave --force; dpkg -r swarmbox' >/dev/null
 sb_kill 1 TERM

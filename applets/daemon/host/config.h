@@ -46,6 +46,9 @@ struct daemon_config {
 	struct slice request;
 	int joins;
 	int awaits_repair; /* `join` has started an existing node: it is "ready" at once */
+	/* For a daemon that goes to the background: its options (detached.h). Else NULL. */
+	const char *background_options;
+	int has_taken_over; /* this service has ended such a daemon */
 	/* All below are set by the daemon. create: it creates a new node (as founder if node.begin
 	 * is RAFT_FOUND), and removes it again if it cannot start. */
 	int create;

@@ -152,6 +152,15 @@ enum stop_reason service_manager_take_note(const char *run_dir)
 	return strcmp(word, "shutdown\n") == 0 ? STOP_SHUTDOWN : STOP_ASKED;
 }
 
+void service_manager_note_restart(const char *run_dir)
+{
+	char path[FILE_PATH_MAX + 16];
+
+	(void)snprintf(path, sizeof(path), "%s/stopping", run_dir);
+	/* Else lb ends with the daemon, and the next one starts it again. */
+	(void)file_write(path, SLICE("restart\n"), 0644, FILE_VOLATILE, NULL);
+}
+
 /* Returns false if the hierarchy exists, and refuses. */
 static bool move_to_own_group(const char *hierarchy, pid_t pid)
 {

@@ -40,6 +40,8 @@ pid_t service_manager_list_jobs(const struct loop *l, int output);
 enum stop_reason service_manager_parse_jobs(struct slice jobs, const char *unit);
 /* Returns what the file `stopping` says, and removes it; STOP_ASKED without the file. */
 enum stop_reason service_manager_take_note(const char *run_dir);
+/* Writes that file: the next SIGTERM is for a restart. */
+void service_manager_note_restart(const char *run_dir);
 /* Moves a helper out of our control group if the unit is of the first release: at each end of the
  * daemon, that unit kills all processes of the group. */
 void service_manager_shelter(pid_t helper);

@@ -66,6 +66,9 @@ static bool take_kept_listener(struct helpers *h)
 
 int helpers_listen(struct helpers *h, struct errmsg *msg)
 {
+	/* A background daemon's helpers belong to a login, and lack the unit's limits. */
+	h->lb.is_outdated = h->acme.is_outdated = h->dns.is_outdated = h->tunnel.is_outdated =
+		h->standby.is_outdated = h->config->has_taken_over;
 	if (may_have_standby(h) && take_kept_listener(h))
 		return 0;
 	int err = api_server_listen(h->server, h->config->api_path, 0660, msg);
@@ -84,7 +87,7 @@ void helpers_listen_reading(struct helpers *h)
 		(void)standby_ask(h->config->api_path, STANDBY_READING, &fd); /* else fd stays */
 	if (fd < 0) {
 		fd = standby_listen_reading(h->config->run_dir, &msg);
-		h->standby.is_outdated = fd >= 0;
+		h->standby.is_outdated |= fd >= 0;
 	}
 	if (fd < 0 || api_server_adopt(h->server, SERVER_READING, fd, &msg) < 0)
 		log_printf(LOG_WARNING, "tasks cannot get the read-only socket: %s", msg.text);
@@ -179,7 +182,7 @@ void helpers_begin(struct helpers *h)
 	helpers_keep_api(h);
 	/* The tunnel's address comes from its node's id. And a first report without its key would
 	 * make the other nodes drop this peer. */
-	h->tunnel.is_outdated = !claim_helpers(h);
+	h->tunnel.is_outdated |= !claim_helpers(h);
 	helper_process_adopt(&h->tunnel);
 }
 

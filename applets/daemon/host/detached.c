@@ -1,0 +1,132 @@
+/* Implements detached.h. */
+#include "applets/daemon/host/detached.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/service_manager.h"
+#include "io/clock.h"
+#include "io/log.h"
+
+#define MARK_PATH "%s/background"
+/* The scripts of OpenRC and procd set it to "service". */
+#define STARTED_BY "SWARMBOX_STARTED_BY"
+
+enum {
+	MARK_MAX = 64 << 10, /* room for seven paths */
+	YIELD_MS = 30000, /* a stop takes a few seconds, and a slow disk adds to them */
+	YIELD_LOOK_MS = 10,
+};
+
+void detached_mark(const struct daemon_config *c)
+{
+	struct errmsg msg = { "" };
+	struct arena a;
+	struct buf text;
+
+	if (!c->background_options)
+		return;
+	/* For the next programs of this process, which may have inherited a service's variables. */
+	(void)setenv(STARTED_BY, "background", 1);
+	arena_init(&a);
+	buf_init(&text, MARK_MAX);
+	buf_add_str(&text, engine_socket_absolute(&a, c->data_dir));
+	buf_add_char(&text, '\0');
+	buf_add_str(&text, c->background_options);
+	const char *path = arena_printf(&a, MARK_PATH, c->run_dir);
+	int err = file_write(path, buf_slice(&text), 0600, FILE_VOLATILE, &msg);
+
+	/* The descriptor stays open, also for the next program. */
+	if (err == 0 &&
+	    fcntl(open(path, O_RDONLY), F_SETLK, &(struct flock){ .l_type = F_RDLCK }) < 0)
+		err = errmsg_set(&msg, ERR_IO, "%s: %s", path, strerror(errno));
+	if (err < 0)
+		log_printf(LOG_WARNING, "no service can take over from this daemon: %s", msg.text);
+	buf_done(&text);
+	arena_done(&a);
+}
+
+/* Returns 0 also for a process in another pid namespace. */
+static pid_t find_mark_holder(const char *path)
+{
+	struct flock lock = { .l_type = F_WRLCK };
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+
+	if (fd < 0)
+		return 0;
+	bool is_held = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+	close(fd);
+	return is_held && lock.l_pid > 0 ? lock.l_pid : 0;
+}
+
+struct detached detached_find(struct arena *a, const char *run_dir)
+{
+	const char *path = arena_printf(a, MARK_PATH, run_dir);
+	struct detached found = { 0 };
+	pid_t pid = find_mark_holder(path);
+	struct buf text;
+
+	buf_init(&text, MARK_MAX);
+	if (pid && file_read(path, MARK_MAX, &text, NULL) == 0) {
+		struct slice rest = buf_slice(&text);
+
+		found.pid = pid;
+		found.data_dir = arena_str(a, slice_cut(&rest, '\0'));
+		found.options = arena_str(a, slice_cut(&rest, '\0'));
+	}
+	buf_done(&text);
+	return found;
+}
+
+static bool is_started_as_service(void)
+{
+	const char *starter = getenv(STARTED_BY);
+
+	return starter ? strcmp(starter, "service") == 0 : service_manager_is_parent();
+}
+
+static int end_background_daemon(struct arena *a, const char *run_dir, pid_t pid,
+				 struct errmsg *msg)
+{
+	const char *path = arena_printf(a, MARK_PATH, run_dir);
+	uint64_t end_ms = clock_now_ms() + YIELD_MS;
+
+	service_manager_note_restart(run_dir);
+	if (kill(pid, SIGTERM) < 0 && errno != ESRCH)
+		return errmsg_set(msg, ERR_DENIED,
+				  "cannot stop the daemon with pid %d: %s: stop it", (int)pid,
+				  strerror(errno));
+	while (find_mark_holder(path) == pid) {
+		if (clock_now_ms() >= end_ms)
+			return errmsg_set(
+				msg, ERR_TIMEOUT,
+				"the daemon with pid %d does not end: see %s/swarmbox.log",
+				(int)pid, run_dir);
+		(void)poll(NULL, 0, YIELD_LOOK_MS);
+	}
+	return 0;
+}
+
+int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg)
+{
+	if (!is_started_as_service())
+		return 0;
+	struct detached other = detached_find(a, c->run_dir);
+
+	if (!other.pid)
+		return 0;
+	if (strcmp(other.data_dir, c->data_dir) != 0 &&
+	    !engine_socket_is_same(other.data_dir, c->data_dir))
+		return errmsg_set(msg, ERR_IN_USE,
+				  "the daemon with pid %d has another data folder, %s: to let the "
+				  "service take over, run 'swarmbox daemon install'",
+				  (int)other.pid, other.data_dir);
+	log_printf(LOG_INFO, "taking over from the daemon with pid %d", (int)other.pid);
+	c->has_taken_over = 1;
+	return end_background_daemon(a, c->run_dir, other.pid, msg);
+}

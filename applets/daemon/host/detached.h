@@ -1,0 +1,30 @@
+/* detached.h - lets a service take over from a daemon that runs in the background. I/O.
+ *
+ * `init`, `join` and `manager --foreground=false` start such a daemon. It holds a read lock
+ * (fcntl) on the file `background` in the runtime folder, which has its data folder, a NUL, and its
+ * options. The lock names the process, stays through an exec, and does not pass to children.
+ *
+ * Only a service takes over, and only from such a daemon. So no two daemons end each other in turn.
+ * Two versions share the file and the variable SWARMBOX_STARTED_BY: keep them.
+ */
+#ifndef SB_APPLETS_DAEMON_HOST_DETACHED_H
+#define SB_APPLETS_DAEMON_HOST_DETACHED_H
+#include <sys/types.h>
+#include "applets/daemon/host/config.h"
+
+struct detached {
+	pid_t pid; /* 0: no such daemon runs, and the texts are NULL */
+	const char *data_dir; /* absolute */
+	const char *options; /* as of start_options_text */
+};
+
+/* Marks this process, if c->background_options is set. Call it once the API's socket is ours. Only
+ * logs an error: the node works without the mark. */
+void detached_mark(const struct daemon_config *c);
+/* Returns the daemon that has this runtime folder, in a. That daemon itself must not call this
+ * function, which would release its lock. */
+struct detached detached_find(struct arena *a, const char *run_dir);
+/* If this process is a service, stops that daemon as for a restart, waits for its end, and sets
+ * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder), ERR_DENIED, ERR_TIMEOUT. */
+int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
+#endif

@@ -1,0 +1,57 @@
+/* setup.h - the decisions of `swarmbox daemon install` and `uninstall`. Pure.
+ *
+ * The service's file is the same on all hosts, except for the binary's folder. The daemon's options
+ * stand in SETUP_DEFAULTS, which a package's service reads, too. Whatever runs keeps its options,
+ * and a file that somebody else has written or edited stays.
+ */
+#ifndef SB_APPLETS_DAEMON_INSTALL_SETUP_H
+#define SB_APPLETS_DAEMON_INSTALL_SETUP_H
+#include <stdbool.h>
+#include "applets/cli/service_file.h"
+#include "base/err.h"
+
+#define SETUP_DEFAULTS "/etc/default/swarmbox"
+
+enum { SETUP_PLACES_MAX = 5 }; /* systemd's four folders, and NULL */
+
+/* The lists end with NULL. The commands are words with one blank between them. */
+struct setup_system {
+	const char *files[SETUP_PLACES_MAX]; /* of the service, by precedence; we write the first */
+	const char *folders[SETUP_PLACES_MAX]; /* for the binary, by preference */
+	const char *enable, *disable, *start, *restart, *stop;
+	const char *status; /* succeeds while the service runs */
+	const char *reload; /* makes the init system read the file again; NULL: not needed */
+	const char *log; /* shows why the daemon fails */
+};
+
+extern const struct setup_system setup_systems[INIT_SYSTEMS];
+
+/* All options are texts as of start_options_text. */
+struct setup_facts {
+	enum init_system system;
+	const char *given; /* the command's options; NULL: it has none */
+	const char *background; /* those of a daemon in the background; NULL: none runs */
+	const char *stored; /* those in SETUP_DEFAULTS, or "" */
+	bool is_running; /* the service */
+	const char *path; /* of the service's file; NULL: there is none */
+	const char *file; /* its text, if there is a path */
+};
+
+/* Chooses the service's options, borrowed from f. With msg: ERR_IN_USE (a daemon runs with others
+ * than the given ones), ERR_UNSUPPORTED (the service's file or SETUP_DEFAULTS cannot pass them). */
+int setup_choose_options(const struct setup_facts *f, const char **options, struct errmsg *msg);
+/* Checks that this system's service can use the absolute folders. ERR_UNSUPPORTED with
+ * msg. */
+int setup_check_folders(enum init_system system, const char *data_dir, const char *run_dir,
+			struct errmsg *msg);
+
+/* Returns the service's file, in a. Its last line has the checksum of the others. */
+const char *setup_build_file(struct arena *a, enum init_system system, const char *folder);
+/* Returns true if the text is such a file, of any version, without an edit. */
+bool setup_is_own_file(struct arena *a, const char *text);
+
+/* Returns the options in a text of SETUP_DEFAULTS, or "", in a. */
+const char *setup_parse_defaults(struct arena *a, const char *text);
+/* Returns that text with other options, in a. Its other lines stay. */
+const char *setup_build_defaults(struct arena *a, const char *text, const char *options);
+#endif
