@@ -82,7 +82,7 @@ static const char *advise_at_this_host(struct cli *cli, int err)
 	if (elsewhere)
 		return elsewhere;
 	if (err == ERR_DENIED)
-		return "this needs root";
+		return "this needs root, or the group of the engine's socket, such as docker";
 	if (has_default_address(cli) && !has_usual_engine(cli))
 		return "name a manager with -H ssh://USER@HOST. To be a node, this computer needs "
 		       "a running Docker or Podman, and then 'swarmbox init' or 'swarmbox manager'";

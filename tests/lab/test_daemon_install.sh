@@ -42,6 +42,9 @@ check "init names the command" has '^    swarmbox daemon install$' run swarmbox 
 check "a project" shop_up swarmbox
 check "  writes" order first
 check "  and serves" eventually 10 serves first
+check "a user is told of the engine's group" fails "needs root, or the group .* docker" \
+	x 1 setpriv --reuid 65534 --regid 65534 --clear-groups swarmbox node ls
+check "  which suffices" has Leader x 1 setpriv --reuid 65534 --regid 65534 --groups docker swarmbox node ls
 check "a daemon by hand does not take over" fails "in use by another" sb 1 manager
 check "systemctl takes over under requests" under_requests run systemctl enable --now swarmbox
 lives_on first
