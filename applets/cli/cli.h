@@ -118,6 +118,8 @@ struct cli {
 			   struct buf *out, struct errmsg *msg);
 	const struct cli_stream *stream;	/* applets/cli/stream.h */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
+	/* As host_root_check of io/host_root.h. NULL: each path is the host's. */
+	int (*check_path)(const char *path, struct errmsg *msg);
 };
 
 /* Prints text (printf rules). */

@@ -19,6 +19,7 @@
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/host_root.h"
 #include "io/output.h"
 #include "io/remote_client.h"
 
@@ -218,8 +219,12 @@ static int wait_ms(struct cli *cli, uint64_t ms)
 static int read_whole(struct cli *cli, const char *path, size_t max, struct buf *out,
 		      struct errmsg *msg)
 {
+	const int err = file_read(path, max, out, msg);
+
 	(void)cli;
-	return file_read(path, max, out, msg);
+	if (err == ERR_NOT_FOUND && *path == '/' && host_root_find(path, NULL) == 0)
+		(void)host_root_check(path, msg);	/* only improves the message */
+	return err;
 }
 
 /* Reads one line byte by byte: the input after it belongs to other programs. */
@@ -385,7 +390,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.exchange = exchange_request, .write = write_terminal, .now_ms = now_ms,
 			.wall_ns = wall_ns,
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
-		.env = get_environment, .folder = current_folder,
+		.env = get_environment, .folder = current_folder, .check_path = host_root_check,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
 		.send = send_hijacked,
 		.read_key = terminal_input_key, .stream = &terminal_stream,

@@ -13,6 +13,7 @@ struct keeping {
 	struct strings written; /* sources of the project's binds with data */
 	struct strings *missing;
 	struct errmsg *msg;
+	struct errmsg unseen; /* about the first path that is not the host's; it ends the command */
 	/* For the present member: the node of its constraint so far, of a folder that the managers
 	 * know, and of a folder that is new to them. Each may be NULL. */
 	const char *tied_to, *home, *origin;
@@ -58,12 +59,16 @@ void binds_tie(struct cli *cli, struct member *m, const struct host *host)
 
 enum presence { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
 
-static enum presence look_at_source(const struct keeping *t, const char *path)
+static enum presence look_at_source(struct keeping *t, const char *path)
 {
-	struct arena *a = t->project->cli->arena;
+	const struct cli *cli = t->project->cli;
+	struct arena *a = cli->arena;
 	struct strings names = { 0 };
 	struct tar_entry found;
 
+	if (*t->unseen.text ||
+	    (t->host->is_here && cli->check_path && cli->check_path(path, &t->unseen) < 0))
+		return PATH_EMPTY; /* for which nothing is printed or created */
 	if (t->project->edge->look(a, path, 1, &found, NULL) == ERR_NOT_FOUND)
 		return PATH_MISSING;
 	if (t->project->edge->list(a, path, &names, NULL) < 0)
@@ -85,17 +90,17 @@ static int check_bind_source(struct keeping *t, const struct stack_bind *b,
 			     const struct mount *bind)
 {
 	const char *source = bind->source;
+	/* The engine creates such a folder, as after each boot. */
+	const int is_engines = b->may_create && !b->is_users && !bind->bind_options &&
+			       kept_is_volatile(source) && t->host->level >= KEPT_LEVEL;
 
-	if (look_at_source(t, source) != PATH_MISSING)
+	if (is_engines || look_at_source(t, source) != PATH_MISSING)
 		return 0;
 	if (!b->may_create)
 		return errmsg_set(t->msg, ERR_NOT_FOUND,
 				  "%s: %s does not exist: create it, or set bind.create_host_path",
 				  b->place, source);
-	/* Else the engine creates it, as after each boot. */
-	if (b->is_users || bind->bind_options || !kept_is_volatile(source) ||
-	    t->host->level < KEPT_LEVEL)
-		*t->missing = strings_with(t->project->cli->arena, t->missing, source);
+	*t->missing = strings_with(t->project->cli->arena, t->missing, source);
 	return 0;
 }
 
@@ -124,11 +129,13 @@ static int check_new_bind(struct keeping *t, const struct member *m, const struc
 				  "%s: the node that had %s has left: run this command on a host "
 				  "that has it, or run 'swarmbox compose down %s' to start afresh",
 				  b->place, bind->source, m->details->key);
-	if (b->is_users && bind->read_only)
+	const int err = is_this_host(t, t->tied_to) ? check_bind_source(t, b, bind) : 0;
+
+	if (b->is_users && bind->read_only && !*t->unseen.text)
 		cli_printf(t->project->cli, CLI_ERR,
 			   "%s runs on %s, because %s does not travel: %s\n", m->details->key,
 			   t->host->name, bind->source, b->why_kept);
-	return is_this_host(t, t->tied_to) ? check_bind_source(t, b, bind) : 0;
+	return err;
 }
 
 const struct json *binds_find_volume(const struct project *p, const char *member, const char *text)
@@ -167,8 +174,7 @@ static int is_folder_missed(const struct json *v)
 
 /* Returns the volume that the project has used for this folder, or NULL. A user who has moved the
  * project on its host, with its data, means the new path. */
-static const struct json *find_known_folder(const struct keeping *t, const char *name,
-					    const char *key)
+static const struct json *find_known_folder(struct keeping *t, const char *name, const char *key)
 {
 	struct arena *a = t->project->cli->arena;
 	const struct json *v = *key ? binds_find_volume(t->project, "Key", key) : NULL;
@@ -228,7 +234,7 @@ static int is_other_folder(const struct keeping *t, const struct member *m, cons
 
 /* Returns 1 if only the mark of another host speaks for its folder, against the files here. That
  * host may have brought it from another swarm. If this host has a mark, too, the newer one wins. */
-static int is_folder_in_doubt(const struct keeping *t, const struct json *v, const char *path)
+static int is_folder_in_doubt(struct keeping *t, const struct json *v, const char *path)
 {
 	if (!v || json_string(json_get(v, "Key")).len || json_count(json_get(v, "Users")))
 		return 0;
@@ -254,6 +260,8 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 		key = arena_printf(a, "%s:%s", p->name, path);
 	const struct json *v = find_known_folder(t, name, key);
 
+	if (*t->unseen.text)
+		return ERR_UNSUPPORTED;
 	if (t->host->level < KEPT_LEVEL || m->spec->mode.global || m->spec->mode.global_job ||
 	    !kept_path(name) || is_other_folder(t, m, v))
 		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
@@ -324,6 +332,8 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
 		int result = is_of_each_node(t, m, b) ? 0 : keep_bind(t, m, b);
 
+		if (*t->unseen.text)
+			return errmsg_set(t->msg, ERR_INVALID, "%s: %s", b->place, t->unseen.text);
 		if (result < 0)
 			return ERR_INVALID;
 		needs_tie |= result;

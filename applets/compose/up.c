@@ -352,7 +352,9 @@ int up_check(struct up *u, const struct strings *keys)
 	    choose_stopped_members(u) < 0)
 		return ERR_INVALID;
 	travel_prepare(p, &u->host);
-	if (binds_prepare(p, &u->host, &u->folders, &u->msg) < 0 ||
+	stack = project_chosen_stack(p);
+	if ((u->host.is_here && externals_check_paths(p->cli, &stack, p->folder, &u->msg) < 0) ||
+	    binds_prepare(p, &u->host, &u->folders, &u->msg) < 0 ||
 	    lans_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
 	stack = project_chosen_stack(p);

@@ -2,6 +2,8 @@
  * the node some time to report that. */
 #include "applets/stack/externals.h"
 #include <string.h>
+#include "model/kept.h"
+#include "model/same_path.h"
 #include "model/volume.h"
 
 #define SLOT_ENDING "{{" SLOT_TEMPLATE "}}"
@@ -94,6 +96,43 @@ int externals_check(struct cli *cli, const struct stack *stack, enum dialect dia
 						     "any node, so tasks get");
 		else if (err < 0)
 			return err;
+	}
+	return 0;
+}
+
+/* Returns the path that the engine mounts, or NULL. */
+static const char *host_path_of_mount(const struct mount *m)
+{
+	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
+
+	if (slice_is(slice_of(m->type), "bind"))
+		return m->source;
+	return driver ? labels_get(&driver->options, "device") : NULL;
+}
+
+/* Any other path is meant as the nodes' own, so this container need not see it. */
+static int is_project_path(const char *path, const char *folder)
+{
+	return path && *path == '/' &&
+	       ((folder[1] && kept_is_within(path, folder)) ||
+		(kept_is_within(folder, SAME_PATH_HOST) && kept_is_within(path, SAME_PATH_HOST)));
+}
+
+int externals_check_paths(struct cli *cli, const struct stack *stack, const char *folder,
+			  struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < stack->services.count && cli->check_path; i++) {
+		const struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
+		const struct list *mounts = &s->task_template.container_spec->mounts;
+
+		for (uint32_t k = 0; k < mounts->count; k++) {
+			const char *path = host_path_of_mount(LIST_AT(mounts, struct mount, k));
+
+			if (is_project_path(path, folder) &&
+			    cli->check_path(path, NULL) == ERR_UNSUPPORTED)
+				return errmsg_prefix(msg, cli->check_path(path, msg), "%s",
+						     s->name);
+		}
 	}
 	return 0;
 }

@@ -1,4 +1,4 @@
-/* externals.h - checks before a deploy that a stack's external volumes exist. Pure. */
+/* externals.h - checks before a deploy what a stack needs from outside its files. Pure. */
 #ifndef SB_APPLETS_STACK_EXTERNALS_H
 #define SB_APPLETS_STACK_EXTERNALS_H
 #include "applets/cli/cli.h"
@@ -9,4 +9,8 @@
  * with msg. */
 int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
 		    struct errmsg *msg);
+/* Refuses the binds and devices that lie in the project's folder, or below /host, if the command
+ * runs in a container where they are not the host's. 0, or ERR_UNSUPPORTED with msg. */
+int externals_check_paths(struct cli *cli, const struct stack *stack, const char *folder,
+			  struct errmsg *msg);
 #endif

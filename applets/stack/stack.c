@@ -172,12 +172,18 @@ static int load_stack(struct cli *cli, const char *name, struct stack *stack, in
 	return -1;
 }
 
+static const char *folder_of_checkout(struct cli *cli)
+{
+	const char *file = ((const struct deploy_options *)cli->options)->files.items[0];
+
+	return path_clean(cli->arena, "/", slice_of(folder_of(cli, file)));
+}
+
 /* The managers do the same for any client; here it keeps the plan free of false changes. */
 static void keep_stored_data(struct cli *cli, const struct plan_state *state,
 			     struct service_spec *s)
 {
-	const char *file = ((const struct deploy_options *)cli->options)->files.items[0];
-	const char *checkout = path_clean(cli->arena, "/", slice_of(folder_of(cli, file)));
+	const char *checkout = folder_of_checkout(cli);
 	struct errmsg ignored = { { 0 } };
 	struct service_spec stored;
 
@@ -213,6 +219,9 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))
 			tasks[n++] = &s->task_template;
 	}
+	if (slice_has_prefix(slice_of(cli->host), "unix:") &&
+	    externals_check_paths(cli, stack, folder_of_checkout(cli), msg) < 0)
+		return ERR_UNSUPPORTED;
 	if (renames_check(cli, stack, state, o->prune == OPTION_YES ? NULL : "--prune", msg) < 0)
 		return ERR_INVALID;
 	return o->resolve_image.value == RESOLVE_NEVER ? 0 :

@@ -129,6 +129,14 @@ static void use_fetched_file(const struct restic_part *part, const char *path)
 			path, part->kind == RESTIC_VOLUME ? name_of_staged_file(name) : name);
 }
 
+static void refuse_unseen_target(const struct restic_part *part)
+{
+	const char *name = part->target ? part->target : part->name;
+
+	if (*name == '/' && !part->command)
+		job_refuse_unseen(folders_check_target(name));
+}
+
 void backup_fetch(struct transfer *x, const char *folder)
 {
 	const struct list *parts = &x->backup->parts;
@@ -137,6 +145,8 @@ void backup_fetch(struct transfer *x, const char *folder)
 	struct strings words = x->backup->snapshots;
 	struct stat st;
 
+	for (uint32_t i = 0; i < parts->count; i++)
+		refuse_unseen_target(LIST_AT(parts, struct restic_part, i));
 	if (x->slot) { /* the daemon removes that folder, also after a power cut */
 		job_enter_copies();
 		job_remove_tree(x->slot);

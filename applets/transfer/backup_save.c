@@ -46,9 +46,9 @@ static void thaw_same_writers(void)
 }
 
 /* Returns the volume's folder, if it has the newest data. NULL: only the engine can mount it. */
-static const char *find_saved_root(const struct transfer *x, const char *name)
+static const char *find_saved_root(const struct transfer *x, const struct restic_part *part)
 {
-	const char *path = kept_path(name);
+	const char *name = part->name, *path = kept_path(name);
 	int is_followed = 0;
 
 	for (uint32_t i = 0; i < x->marks.count; i++) {
@@ -56,8 +56,10 @@ static const char *find_saved_root(const struct transfer *x, const char *name)
 
 		is_followed |= m->generation && slice_is(slice_of(m->name), name);
 	}
-	if (path)
+	if (path) {
+		job_refuse_unseen(job_check_path(path));
 		job_check(access(path, F_OK), path);
+	}
 	if (path && !is_followed)
 		return path;
 	const struct json *about = path ? NULL : job_ask("/volumes/%s", name, 0);
@@ -65,13 +67,17 @@ static const char *find_saved_root(const struct transfer *x, const char *name)
 
 	if (!v.exists)
 		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+	const char *device = json_text(&job_state.arena, json_get(about, "Options"), "device");
+
+	if (!part->is_live) /* else only the engine reads it */
+		job_refuse_unseen(v.place && *device == '/' ? job_check_path(device) : v.unseen);
 	if (v.place && marks_is_replacing(v.place))
 		job_fail(ERR_IN_USE, "%s is getting new content: try again", name);
 	if (v.place)
 		marks_require(name, &v);
 	if (path || v.root)
 		return path ? path : v.root;
-	return v.place ? json_text(&job_state.arena, json_get(about, "Options"), "device") : NULL;
+	return v.place ? device : NULL;
 }
 
 /* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
@@ -110,8 +116,7 @@ static void capture_single_file(struct transfer *x, const char *path, const char
 static const char *plan_saved_volume(struct transfer *x, const struct restic_part *part,
 				     const char **shadows, const char *file)
 {
-	const char *root = find_saved_root(x, part->name),
-		   *shadow = choose_shadow_folder(part->name);
+	const char *root = find_saved_root(x, part), *shadow = choose_shadow_folder(part->name);
 	struct stat st = { 0 };
 
 	if (root && !part->is_live)

@@ -126,6 +126,7 @@ const char **capture_roots(void)
 	int has_any = 0;
 
 	for (uint32_t i = 0; i < names->count; i++) {
+		job_refuse_unseen(job_volume(names->items[i])->unseen);
 		roots[i] = job_volume(names->items[i])->root;
 		has_any |= roots[i] != NULL;
 		if (roots[i])

@@ -9,6 +9,7 @@
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/mirror.h"
+#include "applets/transfer/outside.h"
 #include "docker/docker.h"
 #include "model/kept.h"
 #include "model/volume.h"
@@ -112,6 +113,7 @@ const char *chores_outdated(const char *name)
 	const struct job_volume *v = job_volume(name);
 	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
 
+	job_refuse_unseen(v->unseen);
 	if (!slash)
 		job_fail(ERR_IO, "the volume does not exist");
 	if (access(arena_str(&job_state.arena,
@@ -182,6 +184,8 @@ void chores_remove(void)
 		folders_forget(name);
 		return;
 	}
+	if (slice_is(slice_of(outside_own_volume()), name))
+		job_fail(ERR_IN_USE, "%s has this node's own state: it must stay", name);
 	job_find_volumes();
 	if (job_state.volumes->place)
 		marks_refuse_newer(job_state.volumes->place);

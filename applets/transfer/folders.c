@@ -13,9 +13,11 @@
 #include "applets/store/datadir.h"
 #include "applets/transfer/disks.h"
 #include "base/bytes.h"
+#include "base/path.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/host_root.h"
 #include "model/kept.h"
 
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
@@ -52,12 +54,36 @@ static int write_folder_record(const char *name, const char *place)
 	return err;
 }
 
+/* A container that merely cannot check a folder must still start its tasks. */
+static int is_folder_hidden(const char *path)
+{
+	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
+}
+
+/* The managers would count a folder that the node has once reported as lost. So its mark alone
+ * speaks for it, or without a mark the folder in the host's root. */
+static struct job_volume find_hidden_folder(const char *name, struct job_volume v)
+{
+	const char *of_host = arena_printf(&job_state.arena, "%s%s", host_root_path(), name);
+
+	v.root = NULL;
+	v.generation = marks_read(v.place);
+	v.identity = v.generation ? 0 : disks_identify_folder(of_host);
+	if (lstat(v.place, &(struct stat){ 0 }) < 0 || host_root_find(name, NULL) == ERR_NOT_FOUND)
+		return (struct job_volume){ .unseen = v.unseen };
+	marks_follow_link(v.place);
+	return v;
+}
+
 struct job_volume folders_find(const char *name)
 {
 	const char *place = path_in_record(name, "_data");
 	struct job_volume v = { .place = place, .root = place, .exists = 1 };
 	struct stat st;
 
+	v.unseen = kept_is_tie(name) ? NULL : job_check_path(name);
+	if (v.unseen && is_folder_hidden(name))
+		return find_hidden_folder(name, v);
 	if (lstat(place, &st) < 0 && (kept_is_tie(name) || stat(name, &st) == 0))
 		(void)write_folder_record(name, place); /* another job may be faster */
 	marks_follow_link(place);
@@ -110,14 +136,19 @@ void folders_note_disk(const char *name)
 	char bytes[sizeof(disk)];
 
 	bytes_put(bytes, sizeof(bytes), disk);
-	if (disk != read_noted_disk(name)) /* a full disk must not prevent the start */
+	/* A full disk must not prevent the start. */
+	if (disk != read_noted_disk(name) && !is_folder_hidden(name))
 		(void)file_write(path_in_record(name, "disk"),
 				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
 }
 
 int folders_is_off_disk(const char *name)
 {
-	return read_noted_disk(name) && read_noted_disk(name) != disks_identify(name);
+	if (!read_noted_disk(name))
+		return 0;
+	if (is_folder_hidden(name))
+		return host_root_find(name, NULL) == ERR_NOT_FOUND;
+	return read_noted_disk(name) != disks_identify(name);
 }
 
 static int is_users_file(const char *path, const struct stat *st, int kind, struct FTW *at)
@@ -160,9 +191,11 @@ int folders_is_user(const struct json *container, const char *name)
 
 void folders_create(const char *name)
 {
+	const struct job_volume v = folders_find(name);
 	struct errmsg why;
 
-	if (!folders_find(name).exists && file_mkdirs(kept_path(name), 0755, &why) < 0)
+	job_refuse_unseen(v.unseen);
+	if (!v.exists && file_mkdirs(kept_path(name), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 }
 
@@ -176,19 +209,45 @@ void folders_forget(const char *name)
 	job_remove_tree(path_in_record(name, ""));
 }
 
+/* New content is built beside the folder, so the folder above must be the host's, too. */
+const char *folders_check_target(const char *path)
+{
+	const char *above = path_clean(&job_state.arena, path, SLICE(".."));
+	const char *unseen = job_check_path(path);
+
+	return unseen || !above[1] ? unseen : job_check_path(above);
+}
+
+static const char *find_tie_obstacle(const char *path)
+{
+	struct errmsg why;
+
+	if (kept_is_volatile(path) && !kept_is_within(path, "/tmp"))
+		return NULL;
+	const int err = host_root_find(path, &why);
+
+	if (err == ERR_NOT_FOUND)
+		return arena_printf(&job_state.arena,
+				    "its tasks use %s, which the target lacks: copy it there",
+				    path);
+	return err < 0 ? arena_str(&job_state.arena, slice_of(why.text)) : NULL;
+}
+
 /* Returns why the folder cannot come to this node, or NULL. */
 static const char *find_folder_obstacle(const char *name)
 {
 	const char *path = kept_path(name), *place = path_in_record(name, "_data");
 	const struct transfer *x = job_state.order.what;
 
-	if (kept_is_tie(name) && (!kept_is_volatile(path) || kept_is_within(path, "/tmp")) &&
-	    access(path, F_OK) < 0)
-		return arena_printf(&job_state.arena,
-				    "its tasks use %s, which the target lacks: copy it there",
-				    path);
-	if (kept_is_tie(name) || access(path, F_OK) < 0 || survey_is_empty(path))
-		return NULL;
+	if (kept_is_tie(name))
+		return find_tie_obstacle(path);
+	/* A restore may only confirm, before a task's start, that the data is here. */
+	const int may_be_start = x->action == TRANSFER_RESTORE && !x->is_move;
+	const char *unseen =
+		may_be_start && !is_folder_hidden(path) ? NULL : folders_check_target(path);
+
+	if (unseen || access(path, F_OK) < 0 || survey_is_empty(path))
+		return unseen;
 	marks_follow_link(place);
 	if (x->action != TRANSFER_RESTORE ||
 	    (marks_read(place) != x->generation && !marks_is_replacing(place)))

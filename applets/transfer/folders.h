@@ -16,10 +16,14 @@
 void folders_begin(void);
 /* Returns the names that this node has seen or that the order asks for. */
 struct strings folders_names(void);
+/* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
+ * the node has seen it before. */
 struct job_volume folders_find(const char *name);
+/* As job_check_path, for a folder or file that the job will replace. */
+const char *folders_check_target(const char *path);
 /* Notes the folder's disk, at a start. */
 void folders_note_disk(const char *name);
-/* Returns 1 if the path leads to another disk now. */
+/* Returns 1 if the path leads to another disk now, or may: the host lacks a hidden folder. */
 int folders_is_off_disk(const char *name);
 /* Returns 1 if the managers know another folder, and this one may follow it: it has files, they
  * have stopped changing, and no container runs on the former folder. */

@@ -16,12 +16,14 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/mem_spill.h"
+#include "base/path.h"
 #include "crypt/seal.h"
 #include "docker/docker.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/file.h"
+#include "io/host_root.h"
 #include "io/sandbox.h"
 #include "io/sock.h"
 #include "io/spawn.h"
@@ -394,6 +396,31 @@ void job_tell(const char *method, const char *target, struct slice body)
 		.content_type = slice_of(body.len ? "application/json" : "") }, 0);
 }
 
+const char *job_check_path(const char *path)
+{
+	struct errmsg why;
+
+	return host_root_check(path, &why) < 0 ? arena_str(&job_state.arena, slice_of(why.text)) :
+						 NULL;
+}
+
+void job_refuse_unseen(const char *refusal)
+{
+	if (refusal)
+		job_fail(ERR_UNSUPPORTED, "%s", refusal);
+}
+
+/* Only the engine's own volumes can be at such a path, so it needs no proof. The folder of all
+ * volumes comes first, because one mount then mends them all. */
+static const char *check_volume_root(const char *root)
+{
+	const char *all = path_clean(&job_state.arena, root, SLICE("../.."));
+
+	if (host_root_check(root, NULL) != ERR_UNSUPPORTED)
+		return NULL;
+	return job_check_path(host_root_check(all, NULL) == ERR_UNSUPPORTED ? all : root);
+}
+
 struct job_volume job_read_volume(const struct json *about)
 {
 	struct slice driver = json_string(json_get(about, "Driver"));
@@ -406,6 +433,8 @@ struct job_volume job_read_volume(const struct json *about)
 	v.is_foreign = device || !slice_is(driver, "local");
 	v.place = volume_is_local(driver, json_string(device)) ? folder : NULL;
 	v.root = v.is_foreign ? NULL : folder;
+	if (v.root && job_state.order.what->action != TRANSFER_LIST)
+		v.unseen = check_volume_root(v.root);
 	if (v.root)
 		marks_follow_link(v.root);
 	if (v.root && marks_link_target(v.root))

@@ -43,6 +43,8 @@ struct job_volume {
 					 * device is mounted; NULL: its data is not on this host */
 	uint64_t identity;		/* of the folder that has its data */
 	uint64_t generation;		/* of a link: that of its mark before identity was read */
+	const char *unseen;		/* why the job must not touch its data (job_check_path), or
+					 * NULL. Only a check or a list goes on without the data */
 	int exists;
 	int is_foreign;			/* it has a device or a driver */
 	const char *user;		/* name of a running container that mounts it; known only
@@ -108,6 +110,11 @@ size_t job_get(int fd, char *bytes, size_t size);
 const struct json *job_ask(const char *format, const char *name, int to_fd);
 /* Sends a request that changes something. Fails unless the status is 2xx or 404. */
 void job_tell(const char *method, const char *target, struct slice body);
+/* Returns the refusal if the path may mean another file to the engine (io/host_root.h), else NULL.
+ * Call it before the job is confined. */
+const char *job_check_path(const char *path);
+/* Fails with that refusal, unless it is NULL. */
+void job_refuse_unseen(const char *refusal);
 /* Reads the engine's description of a volume; about may be NULL. */
 struct job_volume job_read_volume(const struct json *about);
 /* Returns the containers that mount the volume, all or the running ones, and then NULL. */
@@ -243,7 +250,8 @@ struct volume_mark marks_of_volume(const struct job_volume *v);
 /* Returns 1 if another job may have replaced v's folder, so that this result of marks_of_volume has
  * the new generation with the old identity. The managers would refuse the new folder for good. */
 int marks_is_torn(const struct job_volume *v, struct volume_mark mark);
-/* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows). */
+/* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows); if the volume is
+ * unseen, with that refusal instead. */
 void marks_require(const char *name, const struct job_volume *v);
 
 /* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
@@ -281,7 +289,8 @@ void chores_empty(const char *name, const char *root);
 void chores_check(void);
 void chores_clear(void);
 void chores_remove(void);
-/* Carries out TRANSFER_LIST. */
+/* Carries out TRANSFER_LIST. Its result is a line of JSON, struct session_holdings. The problems
+ * of the node's container follow, as problems_write writes them. */
 void survey_volumes(void);
 /* Returns 1 for a folder that can be read, and has nothing in it. */
 int survey_is_empty(const char *path);

@@ -7,12 +7,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "base/mem.h"
+#include "io/host_root.h"
 #include "io/output.h"
 #include "io/spawn.h"
 
@@ -100,11 +102,12 @@ void launch_job(const struct launch *l)
 				   .is_ordered = l->order->is_ordered,
 				   .measures = l->order->measures,
 				   .fd = l->fd };
+	const char *in_image = getenv(HOST_ROOT_IN_IMAGE) ? HOST_ROOT_IN_IMAGE "=1" : NULL;
 	int fd = memfd_create("order", MFD_CLOEXEC);
 	const struct spawn_program job = {
 		.path = SPAWN_SELF,
 		.argv = (const char *[]){ "swarmbox", "transfer", NULL },
-		.environment = (const char *[]){ NULL },
+		.environment = (const char *[]){ in_image, NULL },
 		/* The job's output replaces the node's log, which the job could otherwise read. */
 		.streams = (const int[]){ fd, l->result_fd, l->result_fd },
 	};

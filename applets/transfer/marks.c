@@ -167,9 +167,11 @@ void marks_require(const char *name, const struct job_volume *v)
 	struct volume_mark found = marks_of_volume(v);
 
 	found.name = name;
-	if (!lineage_allows(job_state.order.what, found))
-		job_fail(ERR_NO_VOLUME, "the engine has lost the %svolume %s",
-			 found.generation ? "newest data of the " : "", name);
+	if (lineage_allows(job_state.order.what, found))
+		return;
+	job_refuse_unseen(v->unseen);
+	job_fail(ERR_NO_VOLUME, "the engine has lost the %svolume %s",
+		 found.generation ? "newest data of the " : "", name);
 }
 
 struct strings marks_displaced(const char *place)

@@ -9,11 +9,11 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "applets/cli/words.h"
 #include "applets/transfer/job.h"
+#include "base/path.h"
 #include "base/timefmt.h"
 #include "docker/image.h"
 #include "io/api_client.h"
@@ -76,23 +76,18 @@ void outside_progress(const char *text)
 	(void)dprintf(job_state.fd, "%s\n", text); /* it may have no reader */
 }
 
-static int is_same_inode(const char *a, const char *b)
-{
-	struct stat of_a, of_b;
-
-	return stat(a, &of_a) == 0 && stat(b, &of_b) == 0 && of_a.st_dev == of_b.st_dev &&
-	       of_a.st_ino == of_b.st_ino;
-}
-
-const char *outside_path(const char *path)
+/* Returns the engine's mount through which this process has a path of the data folder, or NULL.
+ * *source becomes its path on the host. */
+static const struct json *find_own_mount(const char *path, const char **source)
 {
 	struct arena *a = &job_state.arena;
+	const char *data = path_clean(a, job_state.folder, SLICE(".."));
+	const int is_blind = host_root_is_apart() && !*host_root_path();
 
-	if (!kept_is_within(path, job_state.folder) ||
-	    (access("/.dockerenv", F_OK) < 0 && access("/run/.containerenv", F_OK) < 0))
-		return path;
 	for (const struct json *c = json_first(job_ask("/containers/%s", "json", 0)); c;
 	     c = json_next(c)) {
+		const int is_task = json_get(json_get(c, "Labels"), LABEL_TASK_ID) != NULL;
+
 		for (const struct json *m = json_first(json_get(c, "Mounts")); m;
 		     m = json_next(m)) {
 			const char *inside = json_text(a, m, "Destination"),
@@ -100,16 +95,39 @@ const char *outside_path(const char *path)
 
 			if (!kept_is_within(path, inside))
 				continue;
-			const char *source = *name ? json_text(a, job_ask("/volumes/%s", name, 0),
-							       "Mountpoint") :
-						     json_text(a, m, "Source");
-
-			if (is_same_inode(inside,
-					  arena_printf(a, "%s%s", host_root_path(), source)))
-				return arena_printf(a, "%s%s", source, path + strlen(inside));
+			*source = *name ? json_text(a, job_ask("/volumes/%s", name, 0),
+						    "Mountpoint") :
+					  json_text(a, m, "Source");
+			/* Without a view of the host, only the place tells. */
+			if (host_root_is_file(inside, *source) ||
+			    (is_blind && !is_task && strcmp(inside, data) == 0))
+				return m;
 		}
 	}
-	return path;
+	return NULL;
+}
+
+const char *outside_path(const char *path)
+{
+	struct arena *a = &job_state.arena;
+	const char *source = NULL;
+
+	if (!kept_is_within(path, job_state.folder) ||
+	    (access("/.dockerenv", F_OK) < 0 && access("/run/.containerenv", F_OK) < 0))
+		return path;
+	const struct json *m = find_own_mount(path, &source);
+
+	return m ? arena_printf(a, "%s%s", source, path + strlen(json_text(a, m, "Destination"))) :
+		   path;
+}
+
+const char *outside_own_volume(void)
+{
+	const char *source = NULL;
+
+	if (!host_root_is_apart())
+		return "";
+	return json_text(&job_state.arena, find_own_mount(job_state.folder, &source), "Name");
 }
 
 /* ---- the engine ---- */

@@ -31,6 +31,8 @@ void outside_deadline(uint64_t ms);
 void outside_progress(const char *text);
 /* Returns the host's path of something in the data folder: swarmbox may run in a container. */
 const char *outside_path(const char *path);
+/* Returns the name of the volume in which the node's container has the data folder, or "". */
+const char *outside_own_volume(void);
 /* Returns the program's exit status. */
 int outside_run(const struct outside_program *p);
 /* Runs a shell's command in the task's container; it must succeed. Either file may be -1. */

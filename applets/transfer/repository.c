@@ -91,9 +91,15 @@ static void describe_destination(const struct restic_order *order)
 		/* A mount point exists also while nothing is mounted on it. */
 		const char *proof = order->verb == RESTIC_INIT ? "" : "/" OFFSITE_STATE;
 
-		if (!*proof)
-			(void)mkdir(place, 0700); /* it may exist */
-		if (access(arena_printf(a, "%s%s%s", host_root_path(), place, proof), F_OK) < 0)
+		if (!*proof && host_root_find(place, NULL) < 0) {
+			job_refuse_unseen(job_check_path(place));
+			(void)mkdir(place, 0700); /* the next check tells */
+		}
+		const int err = host_root_find(arena_printf(a, "%s%s", place, proof), &why);
+
+		if (err < 0 && err != ERR_NOT_FOUND)
+			job_fail(err, "%s", why.text);
+		if (err < 0)
 			job_fail(ERR_NOT_FOUND,
 				 "this host lacks the folder %s%s: mount the destination there",
 				 place, proof);

@@ -11,11 +11,14 @@
 #include "applets/transfer/disks.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/outside.h"
 #include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "io/host_root.h"
 #include "model/kept.h"
+#include "model/problem.h"
 #include "model/volume.h"
 
 enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512, NICEST = 19 };
@@ -195,12 +198,13 @@ static uint64_t digest_of_volume(const struct json *about)
 	return volume_digest(&driver);
 }
 
-/* An engine may have thousands of anonymous volumes that no service needs. */
-static int is_volume_listed(const char *name, const struct json *about)
+/* An engine may have thousands of anonymous volumes that no service needs. And the swarm would
+ * offer to remove the node's own volume. */
+static int is_volume_listed(const char *name, const struct json *about, const char *own)
 {
 	const struct list *marks = &job_state.order.what->marks;
 
-	if (!volume_name_is_anonymous(name))
+	if (!volume_name_is_anonymous(name) && strcmp(name, own) != 0)
 		return volume_name_is_valid(name);
 	for (uint32_t i = 0; i < marks->count; i++) {
 		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
@@ -219,6 +223,33 @@ static uint64_t identify_volume_store(void)
 	return disks_identify_folder(arena_printf(&job_state.arena, "%s/volumes", root));
 }
 
+/* Returns the lines of problems_write for the mounts that the node's container lacks. */
+static const char *list_missing_mounts(const struct strings *folders)
+{
+	struct arena *a = &job_state.arena;
+	const char *root = job_state.order.request, *option = NULL;
+	struct problems found = { 0 };
+	struct buf lines;
+
+	if (root && *root &&
+	    host_root_compare(a, arena_printf(a, "%s/volumes", root), &option) == ERR_UNSUPPORTED)
+		problems_set(&found, PROBLEM_IMAGE_OPTION, option,
+			     "moves, copies and backups of volumes");
+	for (uint32_t i = 0; i < folders->count; i++) {
+		const char *name = folders->items[i];
+
+		if (!kept_is_tie(name) && host_root_compare(a, name, &option) < 0)
+			problems_set(&found, PROBLEM_UNSEEN_FOLDER, name, option);
+	}
+	buf_init(&lines, PROBLEMS_TEXT_MAX);
+	problems_write(&found, &lines);
+	const char *text = arena_str(a, buf_slice(&lines));
+
+	buf_done(&lines);
+	problems_done(&found);
+	return text;
+}
+
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
@@ -226,6 +257,7 @@ void survey_volumes(void)
 	const struct json *list = json_get(answer, "Volumes");
 	const struct strings folders = folders_names();
 	const uint64_t store = identify_volume_store();
+	const char *own = outside_own_volume(), *unseen = list_missing_mounts(&folders);
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *volumes = arena_array(a, most, sizeof(*volumes));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
@@ -238,7 +270,7 @@ void survey_volumes(void)
 	for (const struct json *about = json_first(list); about; about = json_next(about)) {
 		items[count].name = json_text(a, about, "Name");
 		items[count].options = digest_of_volume(about);
-		if (is_volume_listed(items[count].name, about))
+		if (is_volume_listed(items[count].name, about, own))
 			volumes[count++] = job_read_volume(about);
 	}
 	for (uint32_t i = 0; i < folders.count; i++) {
@@ -264,6 +296,7 @@ void survey_volumes(void)
 						 .copies = list_copies(),
 						 .store = store,
 						 .stored = measure_stored(volumes, items, count) });
+	buf_printf(&text, "\n%s", unseen);
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");
 	job_state.note = buf_str(&text);

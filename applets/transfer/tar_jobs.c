@@ -15,6 +15,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 #include "applets/transfer/capture.h"
+#include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/source.h"
 #include "applets/transfer/tar_tree.h"
@@ -256,6 +257,8 @@ void tar_jobs_stage(void)
 	limit_stalls();
 	blocks_enter();
 	job_find_volumes();
+	job_refuse_unseen(*config.volume == '/' ? folders_check_target(config.volume) :
+						  job_state.volumes->unseen);
 	take_present_owner(&config);
 	rights_move_blocks();
 	(void)blocks_open(); /* the folder is new */

@@ -1,13 +1,98 @@
 /* Implements host_root.h. */
 #include "io/host_root.h"
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
+#include "io/file.h"
+#include "model/same_path.h"
 
-#define HOST_MOUNT "/host"
+bool host_root_is_apart(void)
+{
+	return getenv(HOST_ROOT_IN_IMAGE) && access("/bin/sh", F_OK) < 0;
+}
 
 const char *host_root_path(void)
 {
-	return getenv(HOST_ROOT_IN_IMAGE) && access(HOST_MOUNT "/etc", F_OK) == 0 ? HOST_MOUNT : "";
+	return getenv(HOST_ROOT_IN_IMAGE) && access(SAME_PATH_HOST "/etc", F_OK) == 0 ?
+		       SAME_PATH_HOST : "";
+}
+
+static bool look_at_own_file(struct arena *a, const char *path, struct same_path_file *out)
+{
+	char target[FILE_PATH_MAX];
+	struct stat st;
+
+	if (lstat(path, &st) < 0)
+		return false;
+	const ssize_t n = S_ISLNK(st.st_mode) ? readlink(path, target, sizeof(target)) : 0;
+
+	if (n < 0)
+		return false;
+	*out = (struct same_path_file){
+		st.st_dev, st.st_ino, n ? arena_str(a, (struct slice){ target, (size_t)n }) : NULL
+	};
+	return true;
+}
+
+int host_root_compare(struct arena *a, const char *path, const char **option)
+{
+	const struct same_path_views views = { a, look_at_own_file, *host_root_path() != '\0' };
+
+	if (!views.has_host && !host_root_is_apart())
+		return 0;
+	return same_path_compare(&views, path, option);
+}
+
+int host_root_check(const char *path, struct errmsg *msg)
+{
+	const char *option = NULL;
+	struct arena a;
+
+	arena_init(&a);
+	const int err = host_root_compare(&a, path, &option);
+
+	if (err < 0)
+		same_path_explain(err, path, option, msg);
+	arena_done(&a);
+	return err;
+}
+
+/* Without the host's root, this process's own view is all there is. */
+static bool look_at_host_file(const char *path, struct same_path_file *out)
+{
+	struct stat st;
+	struct arena a;
+
+	if (!*host_root_path()) {
+		if (stat(path, &st) < 0)
+			return false;
+		*out = (struct same_path_file){ st.st_dev, st.st_ino, NULL };
+		return true;
+	}
+	arena_init(&a);
+	const bool exists = same_path_find_on_host(
+		&(struct same_path_views){ &a, look_at_own_file, true }, path, out);
+
+	arena_done(&a);
+	return exists;
+}
+
+int host_root_find(const char *path, struct errmsg *msg)
+{
+	if (look_at_host_file(path, &(struct same_path_file){ 0 }))
+		return 0;
+	if (*host_root_path() || host_root_check(path, NULL) != ERR_UNSUPPORTED)
+		return ERR_NOT_FOUND;
+	return host_root_check(path, msg);
+}
+
+bool host_root_is_file(const char *own_path, const char *host_path)
+{
+	struct same_path_file of_host;
+	struct stat own;
+
+	return stat(own_path, &own) == 0 && look_at_host_file(host_path, &of_host) &&
+	       own.st_dev == of_host.device && own.st_ino == of_host.inode;
 }
 
 pid_t host_root_spawn(const struct spawn_program *p, struct errmsg *msg)

@@ -70,6 +70,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its container lacks '$1', which is needed for $2",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
+	[PROBLEM_UNSEEN_FOLDER] = { "unseen-folder", PROBLEM_WARNING,
+		"its container lacks '$2', so the folder $1 can neither move nor be saved",
+		"Remove swarmbox's container, and run it again with that option and the same "
+		"volume" },
 	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING,
 		"$2 has changed, but a task of service $1 reads an older copy",
 		"Run 'swarmbox compose up -d' in the project's folder" },

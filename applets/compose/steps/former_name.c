@@ -39,6 +39,8 @@ static const char *find_moved_place(const struct namesake *n, const char *place,
 	if (strncmp(place, n->folder, len) != 0 || (place[len] && place[len] != '/') ||
 	    p->edge->look(a, place, 1, &found, NULL) != ERR_NOT_FOUND)
 		return NULL;
+	if (p->cli->check_path && p->cli->check_path(place, NULL) == ERR_UNSUPPORTED)
+		return NULL; /* it is only hidden from the node's container */
 	const char *moved = arena_printf(a, "%s%s", p->folder, place + len);
 
 	return strings_have(created, moved) ? NULL : moved;

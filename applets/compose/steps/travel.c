@@ -193,6 +193,14 @@ static void add_label_line(struct arena *a, struct labels *all, const char *key,
 	*all = labels_with(a, all, key, before ? arena_printf(a, "%s\n%s", before, line) : line);
 }
 
+/* Returns 1 if the manager's engine can mount the source that this command reads. */
+static int is_source_live(const struct travel *t, const char *source)
+{
+	const struct cli *cli = t->project->cli;
+
+	return t->host->is_here && (!cli->check_path || cli->check_path(source, NULL) == 0);
+}
+
 static void add_pieces_to_tree(struct travel *t, struct member *m, const struct mount *bind,
 			       const struct list *pieces)
 {
@@ -212,9 +220,9 @@ static void add_pieces_to_tree(struct travel *t, struct member *m, const struct 
 				       arena_printf(a, "%s%s\t%u %u %u", top, piece->below, e->uid,
 						    e->gid, e->mode & 0777));
 	}
-	if (!t->host->is_here)
+	if (!is_source_live(t, bind->source))
 		return;
-	if (t->binds == 1)
+	if (!m->live_sources.count)
 		m->spec->labels = labels_with(a, &m->spec->labels, SOURCES_LABEL, t->host->node_id);
 	add_label_line(a, &m->spec->labels, SOURCES_LABEL,
 		       arena_printf(a, "%s\t%s", bind->target, bind->source));
@@ -285,7 +293,8 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	if (why)
 		return why;
 	const int fits = fits_in_tree(t, m, &plain, &pieces);
-	struct strings *told = fits && t->host->is_here ? &m->live_sources : &m->copied_sources;
+	struct strings *told =
+		fits && is_source_live(t, bind->source) ? &m->live_sources : &m->copied_sources;
 
 	if (fits)
 		add_pieces_to_tree(t, m, &plain, &pieces);

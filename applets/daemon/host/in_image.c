@@ -2,16 +2,16 @@
 #include "applets/daemon/host/in_image.h"
 #include <errno.h>
 #include <linux/capability.h>
+#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 #include "applets/daemon/host/unit.h"
 #include "io/host_root.h"
+#include "model/same_path.h"
 
-#define HOST_OPTION "-v /:/host:ro"
-#define TUN_OPTION  "--device /dev/net/tun"
+#define TUN_OPTION "--device /dev/net/tun"
 /* Engines mount a container's /proc/sys read-only. */
 #define NET_SETTINGS "/proc/sys/net"
 #define NET_MOUNT    "/host-net"
@@ -23,7 +23,7 @@ static bool lacks_capability(int number)
 
 bool in_image(void)
 {
-	return getenv(HOST_ROOT_IN_IMAGE) && access("/bin/sh", F_OK) < 0;
+	return host_root_is_apart();
 }
 
 const char *in_image_net_settings(void)
@@ -50,7 +50,8 @@ void in_image_check(struct problems *found)
 	if (!doctor_can_encrypt())
 		problems_set(found, PROBLEM_IMAGE_OPTION, TUN_OPTION, "encrypted networks");
 	if (!*host_root_path())
-		problems_set(found, PROBLEM_IMAGE_OPTION, HOST_OPTION, "virtual IPs and ACME");
+		problems_set(found, PROBLEM_IMAGE_OPTION, SAME_PATH_HOST_OPTION,
+			     "virtual IPs, ACME and the folders of projects");
 	if (access(NET_MOUNT "/ipv4/ip_forward", W_OK) < 0 &&
 	    access(NET_SETTINGS "/ipv4/ip_forward", W_OK) < 0 && errno == EROFS)
 		problems_set(found, PROBLEM_IMAGE_OPTION, "-v " NET_SETTINGS ":" NET_MOUNT,
@@ -77,4 +78,22 @@ void in_image_explain(struct buf *found)
 	buf_reset(found);
 	problems_write(&all, found);
 	problems_done(&all);
+}
+
+pid_t in_image_list_jobs(const struct loop *l, int output)
+{
+	const struct spawn_program systemctl = {
+		.path = "/bin/systemctl",
+		.root = SAME_PATH_HOST,
+		.argv = (const char *[]){ "systemctl", "list-jobs", "--no-legend", "--full", NULL },
+		.environment = (const char *[]){ "SYSTEMD_IGNORE_CHROOT=1", NULL },
+		.streams = (const int[]){ SPAWN_NULL, output, SPAWN_NULL },
+		.closes_others = true,
+		.loop = l,
+		.ignored_signal = SIGTERM,
+	};
+
+	if (!*host_root_path() || host_root_find("/run/systemd/system", NULL) < 0)
+		return ERR_NOT_FOUND;
+	return spawn_start(&systemctl, NULL);
 }

@@ -2,7 +2,10 @@
 #ifndef SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
 #define SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
 #include <stdbool.h>
+#include <sys/types.h>
 #include "model/problem.h"
+
+struct loop;
 
 /* Returns true in that container. */
 bool in_image(void);
@@ -15,4 +18,7 @@ void in_image_check(struct problems *found);
 /* Adds them to a doctor's findings (problems_write), and removes the findings that follow from
  * them: these would advise to change the host. */
 void in_image_explain(struct buf *found);
+/* As service_manager_list_jobs, with the host's systemctl. ERR_NOT_FOUND: the container sees no
+ * systemd. */
+pid_t in_image_list_jobs(const struct loop *l, int output);
 #endif

@@ -13,6 +13,7 @@
 #include "applets/manager/manager.h"
 #include "codec/base64.h"
 #include "io/file.h"
+#include "io/host_root.h"
 #include "io/log.h"
 #include "model/payload.h"
 #include "model/sent.h"
@@ -114,8 +115,8 @@ static int is_source_usable(const struct watched *w, const char *copy)
 	struct stat source, sent;
 	char label[256] = "";
 
-	if (stat(w->source, &source) < 0 || stat(copy, &sent) < 0 ||
-	    (source.st_mode & S_IFMT) != (sent.st_mode & S_IFMT))
+	if (host_root_check(w->source, NULL) < 0 || stat(w->source, &source) < 0 ||
+	    stat(copy, &sent) < 0 || (source.st_mode & S_IFMT) != (sent.st_mode & S_IFMT))
 		return 0;
 	if (getxattr(w->source, "security.selinux", label, sizeof(label) - 1) > 0 &&
 	    !strstr(label, ":container_file_t:"))

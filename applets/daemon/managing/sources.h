@@ -1,8 +1,9 @@
 /* sources.h - the sources of sent files (model/sent.h) that this manager's host has. I/O.
  *
- * A task of this node starts with the source itself, unless that is gone, or has changed and the
- * service was rolled back. A task whose folder is deleted restarts in place. A task on any node
- * that reads a copy of a changed source is a problem of this node.
+ * A task of this node starts with the source itself, unless that is gone, is hidden from the
+ * node's container, or has changed and the service was rolled back. A task whose folder is deleted
+ * restarts in place. A task on any node that reads a copy of a changed source is a problem of this
+ * node.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_SOURCES_H
 #define SB_APPLETS_DAEMON_MANAGING_SOURCES_H

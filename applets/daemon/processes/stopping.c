@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/in_image.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
@@ -149,8 +150,11 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	buf_init(&jobs, JOBS_TEXT_MAX);
 	(void)capture_end(s->jobs, &jobs); /* a part of the list may be enough */
 	service_manager_unit_of(getpid(), unit);
-	if (status == 0 && jobs.len)
-		s->reason = service_manager_parse_jobs(buf_slice(&jobs), unit);
+	const enum stop_reason told = service_manager_parse_jobs(buf_slice(&jobs), unit);
+
+	/* The end of a container is neither a restart nor a stop that the helpers outlive. */
+	if (status == 0 && (s->reason != STOP_ALL || told == STOP_SHUTDOWN))
+		s->reason = told;
 	buf_done(&jobs);
 	tell_exit_reason(s);
 }
@@ -162,13 +166,18 @@ static void on_jobs_late(struct loop_timer *t)
 
 static bool ask_for_jobs(struct stopping *s)
 {
-	if (s->reason != STOP_ASKED || !service_manager_is_systemd())
+	if (!in_image() && (s->reason != STOP_ASKED || !service_manager_is_systemd()))
 		return false;
 	s->jobs = capture_open();
-	pid_t pid = s->jobs < 0 ? -1 : service_manager_list_jobs(s->loop, s->jobs);
-
-	if (pid < 0)
+	if (s->jobs < 0)
 		return false;
+	const pid_t pid = in_image() ? in_image_list_jobs(s->loop, s->jobs) :
+				       service_manager_list_jobs(s->loop, s->jobs);
+
+	if (pid < 0) {
+		close(s->jobs);
+		return false;
+	}
 	s->child = (struct loop_child){ .call = on_jobs_listed, .context = s };
 	loop_child(s->loop, &s->child, pid);
 	loop_timer_set(s->loop, &s->timer, clock_now_ms() + JOBS_MS);
@@ -190,6 +199,6 @@ void stopping_begin(struct stopping *s, int signal)
 	s->reason = signal == SIGINT || getenv(HOST_ROOT_IN_IMAGE) ?
 			    STOP_ALL :
 			    service_manager_take_note(s->config->run_dir);
-	if (!ask_for_jobs(s))
+	if (signal == SIGINT || !ask_for_jobs(s))
 		tell_exit_reason(s);
 }

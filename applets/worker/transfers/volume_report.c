@@ -171,7 +171,9 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 
 	if (ev->err < 0)
 		return errmsg_set(msg, ev->err, "%.*s", SLICE_ARGS(ev->why));
-	int err = model_parse(a, &session_holdings_table, MODEL_STORE, ev->result, &found, msg);
+	struct slice rest = ev->result;
+	int err = model_parse(a, &session_holdings_table, MODEL_STORE, slice_cut(&rest, '\n'),
+			      &found, msg);
 
 	if (err < 0)
 		return err;
@@ -284,6 +286,20 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 		forget_sizes(volumes);
 }
 
+/* Makes the lines after a list the worker's problems of these two kinds. */
+static void note_missing_mounts(struct volume_report *volumes, struct slice result)
+{
+	struct problems *all = &volumes->step->problems, found = { 0 };
+
+	(void)slice_cut(&result, '\n'); /* the list */
+	problems_read(&found, result);
+	problems_clear(all, PROBLEM_IMAGE_OPTION, NULL);
+	problems_clear(all, PROBLEM_UNSEEN_FOLDER, NULL);
+	for (struct map_entry *e = map_first(&found.items); e; e = map_next(e))
+		problems_add(all, e->value);
+	problems_done(&found);
+}
+
 static void list_ended(struct volume_report *volumes, const struct event_transfer_done *ev)
 {
 	struct errmsg msg = { { 0 } };
@@ -301,6 +317,7 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 							      FAILED_FIRST_MS, EMPTY_AGAIN_MS));
 		return;
 	}
+	note_missing_mounts(volumes, ev->result);
 	volumes->tries = 0;
 	volumes->listed_id = ev->id;
 	map_done_with_values(&volumes->listed);

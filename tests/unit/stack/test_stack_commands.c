@@ -4,6 +4,7 @@
 
 #include "applets/cli/progress.h"
 #include "applets/cli/registry_auth.h"
+#include "applets/stack/externals.h"
 #include "applets/stack/stack.h"
 #include "cli_fake.h"
 #include "unit.h"
@@ -563,4 +564,40 @@ TEST(a_failed_release_shows_its_last_lines_and_the_way_back)
 	check_release("rollback s", "failed", history, "s_web | oops\n");
 	check_release("deploy --resolve-image never -c x.yml s", "failed", history,
 		      "swarmbox stack rollback s\n");
+}
+
+static int refuse_any_path(const char *path, struct errmsg *msg)
+{
+	return errmsg_set(msg, ERR_UNSUPPORTED, "%s is hidden", path);
+}
+
+static struct mount bind_of_source(const char *source)
+{
+	return (struct mount){ .type = "bind", .source = source };
+}
+
+static void check_mounted_path(const char *folder, struct mount m, const char *refusal)
+{
+	struct container_spec c = { .mounts = { &m, 1 } };
+	struct service_spec spec = { .name = "s_web", .task_template.container_spec = &c };
+	struct cli cli = { .check_path = refuse_any_path };
+	struct errmsg msg = { "" };
+
+	CHECK_INT(externals_check_paths(&cli, &(struct stack){ .services = { &spec, 1 } }, folder,
+					&msg), *refusal ? ERR_UNSUPPORTED : 0);
+	CHECK_STR(msg.text, refusal);
+}
+
+TEST(a_container_must_see_the_paths_of_its_project_but_not_those_of_the_nodes)
+{
+	struct driver_config driver = { .options = { &(struct label){ "device", "/w/d" }, 1 } };
+	const struct volume_options options = { .driver = &driver };
+
+	check_mounted_path("/w", bind_of_source("/w/a"), "s_web: /w/a is hidden");
+	check_mounted_path("/w", (struct mount){ "volume", "v", .volume_options = &options },
+			   "s_web: /w/d is hidden");
+	check_mounted_path("/host/w", bind_of_source("/host/a"),
+			   "s_web: /host/a is hidden");
+	check_mounted_path("/w", bind_of_source("/srv/a"), "");
+	check_mounted_path("/", bind_of_source("/srv/a"), "");
 }
