@@ -26,6 +26,7 @@ static struct watched_service {
 	int64_t unnamed_s;
 	int64_t noticed_s; /* with no container at all, and only a notice of this leader: */
 	uint64_t term;
+	uint64_t working; /* containers, at the last look */
 } watched[WATCHED_MAX];
 
 /* Returns the leader's list, or NULL without a leader that answers. */
@@ -196,14 +197,17 @@ static void watch_services(struct sim *sim, struct arena *a)
 	     e && w < watched + WATCHED_MAX; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const uint64_t working = count_working(sim, s);
+		const uint64_t wanted = count_wanted(&sim->checks.shadow, s);
 
-		if (working >= count_wanted(&sim->checks.shadow, s))
+		if (working >= wanted)
 			continue;
 		(void)snprintf(w->id, sizeof(w->id), "%s", s->meta.id); /* it fits */
+		/* A service that was scaled down to its containers was whole between two looks. */
 		for (const struct watched_service *o = before; o < before + WATCHED_MAX; o++) {
-			if (strcmp(o->id, w->id) == 0)
+			if (strcmp(o->id, w->id) == 0 && o->working < wanted)
 				*w = *o;
 		}
+		w->working = working;
 		/* A roll-out may lack one replica after the other. */
 		w->calm_s =
 			sim->faults || is_end_withheld(sim, s) || (working && is_rolling_out(s)) ?
