@@ -16,7 +16,7 @@
 int renames_check(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 		  const char *flag, struct errmsg *msg);
 
-/* A stored service and one that a deploy would start, with their names for one volume or folder. */
+/* A stored service and a service of the deploy, with their names for one volume or folder. */
 struct renames_pair {
 	const struct service_spec *former, *next;
 	const char *former_place, *next_place;

@@ -54,7 +54,7 @@ check "  the way out works" sb 1 volume move shop_rows h1
 check "  with the row" eventually 10 is one rows
 check "  and all is well again" eventually 10 has '^All is well' sb 1 health
 
-# ---- 6. A change that cannot work does no harm, and one that reports success has worked.
+# ---- 6. A change that cannot work does no harm, and a reported success is true.
 before=$(containers)
 edit 's,image: lab/box,image: lab/nowhere,'
 check "a release without its image fails" exits 1 compose up -d
@@ -84,7 +84,7 @@ check "the worker leaves" sb 2 leave
 check "  and stops" sb_kill 2 TERM
 check "a backup of 0.4 is restored there" sb 2 restore \
 	--key-file "$golden/manager.backup.key" "$golden/manager.backup"
-check "  and starts" sb 2 manager --foreground=false --advertise-addr "$(address 2)"
+check "  and starts" start 2
 check "  with all its services" is "$(grep -c '^{"Kind":"service"' "$golden/manager.state")" \
 	eval 'sb 2 service ls -q | wc -l'
 lab_end
