@@ -181,8 +181,8 @@ parts_host := $(call with,sim)
 parts_fuzz := $(call with,fuzz)
 
 # What a few files get from here.
-# A service file's lines without comments, as a C string.
-unit_text = "$(shell sed -En 's/"/\\"/g; /^([^$(hash)]|$(hash)!)/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
+# A service file's lines without comments, as a C string. An installed file has no @BIN@.
+unit_text = "$(shell sed -En 's/"/\\"/g; s/@BIN@/@FOLDER@/; /^([^$(hash)]|$(hash)!)/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
 define_core/model/version.c = -DSB_VERSION='"$(VERSION)"'
 define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
 define_applets/cli/service_file.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \

@@ -1,7 +1,7 @@
-/* Implements service_file.h. The Makefile passes the texts. */
+/* Implements service_file.h. The Makefile passes the texts, with FOLDER_MARK. */
 #include "applets/cli/service_file.h"
 
-#define FOLDER_MARK "@BIN@"
+#define FOLDER_MARK "@FOLDER@"
 
 const char *service_file_text(struct arena *a, enum init_system system, const char *folder)
 {
