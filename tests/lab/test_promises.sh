@@ -84,7 +84,7 @@ check "the worker leaves" sb 2 leave
 check "  and stops" sb_kill 2 TERM
 check "a backup of 0.4 is restored there" sb 2 restore \
 	--key-file "$golden/manager.backup.key" "$golden/manager.backup"
-check "  and starts" start 2
+check "  and starts" sb 2 init --force-new-cluster --advertise-addr "$(address 2)"
 check "  with all its services" is "$(grep -c '^{"Kind":"service"' "$golden/manager.state")" \
 	eval 'sb 2 service ls -q | wc -l'
 lab_end
