@@ -101,7 +101,8 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	int is_new = !t->spec;
 	/* The managers were restored. */
 	int is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
-	int was_ending = t->phase == PHASE_STOP && task_must_stop(t);
+	int was_ending = (t->phase == PHASE_STOP || (t->running && t->kept.is_signalled)) &&
+			 task_must_stop(t);
 
 	t->generation = life->session->generation;
 	t->removed = life->session->leaving;

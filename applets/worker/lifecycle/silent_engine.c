@@ -14,6 +14,18 @@ static int is_wanted(const struct worker_task *t)
 	       !task_is_attachment(t->spec);
 }
 
+static int is_bound_to_volumes(const struct lifecycle *life, const struct worker_task *t)
+{
+	return t->spec->awaits_check || t->spec->copy || duties_copy_task(life->duties, t->spec);
+}
+
+/* Returns 1 if it matters whether the task's process runs. No stop reaches a silent engine, so a
+ * task that was told to end still writes to its volumes. */
+static int is_watched(const struct lifecycle *life, const struct worker_task *t)
+{
+	return is_wanted(t) || (t->spec && t->running && is_bound_to_volumes(life, t));
+}
+
 void silent_engine_ask_processes(struct lifecycle *life)
 {
 	struct buf lines;
@@ -22,7 +34,7 @@ void silent_engine_ask_processes(struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (is_wanted(t) && t->pid > 0 && t->container[0])
+		if (is_watched(life, t) && t->pid > 0 && t->container[0])
 			buf_printf(&lines, "%s %lld %s\n", t->id, (long long)t->pid, t->container);
 	}
 	effects_add(life->step->fx, EFFECT_PROCESSES)->processes.lines =
@@ -42,11 +54,10 @@ static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is
 		struct slice line = slice_cut(&living, '\n');
 		struct worker_task *t = task_get(life->tasks, slice_cut(&line, ' '));
 
-		if (!t || !is_wanted(t))
+		if (!t || !is_watched(life, t))
 			continue;
 		t->lives = 1;
-		*is_bound |= t->spec->awaits_check || t->spec->copy ||
-			     duties_copy_task(life->duties, t->spec);
+		*is_bound |= is_bound_to_volumes(life, t);
 		count++;
 	}
 	return count;
