@@ -16,6 +16,7 @@
 	X(FAULT_NEW_MOUNT, "new-mount-forgets-copy") \
 	X(FAULT_FORGET_OTHER, "forget-drops-other-copy") \
 	X(FAULT_NEW_PEER, "new-peer-forgets-copy") \
+	X(FAULT_OWN_COPY, "restore-prefers-own-copy") \
 	X(FAULT_LEAVE_HIDES_ENDS, "leave-hides-ends") \
 	X(FAULT_NO_LAST_COPY, "stopped-without-peer")
 

@@ -33,7 +33,9 @@ enum excuse spares_excuse(const struct spare *p)
 		return FAULT_FORGET_OTHER;
 	if (p->was_regrouped)
 		return FAULT_NEW_MOUNT;
-	return p->was_unfit || p->was_passed_over ? FAULT_NEW_PEER : EXCUSE_NONE;
+	if (p->was_unfit)
+		return FAULT_NEW_PEER;
+	return p->was_passed_over ? FAULT_OWN_COPY : EXCUSE_NONE;
 }
 
 /* The manual promises one interval if a copy takes less than a quarter of it. */
