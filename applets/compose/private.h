@@ -40,6 +40,7 @@ struct project {
 	const char *files; /* their absolute paths, with commas */
 	int is_dry; /* requests that would change something succeed, and are not sent */
 	int is_quiet; /* no progress */
+	int is_named_by_command; /* by -p, the environment or --env-file: not by its own files */
 	int has_files; /* 0: only -p or a variable has named the project */
 	struct labels variables; /* from env files and options */
 	struct stack stack;

@@ -399,6 +399,9 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 		return choose_project_name(&s, NULL);
 	map_init(&s.values);
 	err = find_project_files(&s);
+	p->is_named_by_command =
+		slice_of(p->name).len || slice_of(cli->env(cli, NAME_VARIABLE)).len ||
+		(globals->env_files.count && map_find(&s.values, SLICE(NAME_VARIABLE)));
 	if (!p->name || !*p->name)
 		p->name = arena_str(cli->arena, slice_of(find_project_variable(&s, NAME_VARIABLE)));
 	if (err == 0 && s.files.count)

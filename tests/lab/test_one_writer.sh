@@ -143,5 +143,16 @@ echo 'services: {app: {image: lab/box, volumes: ["./logs:/d"]}}' >"$LAB_TMP/blue
 check "twice: up" compose blue up -d
 check "twice: with -p, up only warns" has 'warning: .*both may write' compose blue -p green up -d
 check "twice: and starts" is 1 servers green
+check "twice: down" compose blue down
+check "twice: up beside the twin names the way" fails 'to run both, add -p blue$' compose blue up -d
+check "twice: which works" compose blue -p blue up -d
+
+mkdir "$LAB_TMP/first"
+echo 'services: {db: {image: lab/box, volumes: ["v:/d"]}}
+volumes: {v: {name: outside}}' >"$LAB_TMP/first/compose.yml"
+check "outside: up" compose first up -d
+mv "$LAB_TMP/first" "$LAB_TMP/second" && echo A=1 >"$LAB_TMP/second/values"
+check "outside: a moved project is refused, also with an env file" fails 'second seems to be first .*volume outside' \
+	compose second --env-file "$LAB_TMP/second/values" up -d
 check "all is well" eventually 30 has '^All is well' sb 1 health
 lab_end

@@ -19,29 +19,27 @@ struct namesake {
 	const char *stack, *folder; /* of its project */
 };
 
-static int is_named_by_command(const struct project *p)
+/* A path may also be merely hidden from the node's container. */
+static int is_gone(const struct project *p, const struct host *host, const char *path)
 {
-	const struct compose_globals *given = &p->edge->globals;
+	struct tar_entry found;
 
-	return slice_of(given->name).len || given->env_files.count ||
-	       slice_of(p->cli->env(p->cli, "COMPOSE_PROJECT_NAME")).len;
+	return host->is_here &&
+	       p->edge->look(p->cli->arena, path, 1, &found, NULL) == ERR_NOT_FOUND &&
+	       !(p->cli->check_path && p->cli->check_path(path, NULL) == ERR_UNSUPPORTED);
 }
 
-/* Returns where the namesake's folder is now, if it has moved along with the project's; or NULL. */
-static const char *find_moved_place(const struct namesake *n, const char *place,
-				    const struct strings *created)
+/* Returns where a folder of the namesake is now, if it has moved with the project's; or NULL. */
+static const char *find_moved_place(const struct namesake *n, const struct host *host,
+				    const char *place, const struct strings *created)
 {
 	const struct project *p = n->project;
 	const size_t len = strlen(n->folder);
-	struct arena *a = p->cli->arena;
-	struct tar_entry found;
 
 	if (strncmp(place, n->folder, len) != 0 || (place[len] && place[len] != '/') ||
-	    p->edge->look(a, place, 1, &found, NULL) != ERR_NOT_FOUND)
+	    !is_gone(p, host, place))
 		return NULL;
-	if (p->cli->check_path && p->cli->check_path(place, NULL) == ERR_UNSUPPORTED)
-		return NULL; /* it is only hidden from the node's container */
-	const char *moved = arena_printf(a, "%s%s", p->folder, place + len);
+	const char *moved = arena_printf(p->cli->arena, "%s%s", p->folder, place + len);
 
 	return strings_have(created, moved) ? NULL : moved;
 }
@@ -53,13 +51,11 @@ static int check_namesake(const struct namesake *n, const struct host *host,
 	struct arena *a = p->cli->arena;
 	const struct strings held = writable_of_service(a, &n->spec);
 	const struct strings wanted = writable_of_service(a, n->member->spec);
-	const int is_renamed = !is_named_by_command(p) &&
-			       slice_is(slice_of(labels_get(&n->spec.labels, PROJECT_FILES_LABEL)),
-					p->files);
+	const int is_renamed = !p->is_named_by_command &&
+			       (strcmp(n->folder, p->folder) == 0 || is_gone(p, host, n->folder));
 
 	for (uint32_t i = 0; i < held.count; i++) {
-		const char *moved =
-			host->is_here ? find_moved_place(n, held.items[i], created) : NULL;
+		const char *moved = find_moved_place(n, host, held.items[i], created);
 		const struct renames_pair pair = { .former = &n->spec,
 						   .next = n->member->spec,
 						   .former_place = held.items[i],
@@ -75,10 +71,11 @@ static int check_namesake(const struct namesake *n, const struct host *host,
 			return errmsg_set(
 				msg, ERR_IN_USE,
 				"project %s seems to be %s under a new name, and both would write "
-				"to %.200s: first run 'swarmbox compose -p %s down', or keep the "
-				"name with -p %s",
+				"to %.200s: keep the name with -p %s, or first run 'swarmbox "
+				"compose -p %s down'%s",
 				p->name, n->stack, writable_describe(a, pair.next_place), n->stack,
-				n->stack);
+				n->stack,
+				moved ? "" : arena_printf(a, "; to run both, add -p %s", p->name));
 	}
 	return 0;
 }
