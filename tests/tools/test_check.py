@@ -142,13 +142,14 @@ class Check(unittest.TestCase):
 
     def test_make_check_builds_the_product_and_one_more_flavour(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
-        self.assertCountEqual(self.targets(), ["tools/tidy", "all", "size", "tests/cli/run",
-                                               "test_promises.sh", "tests-bin", "TESTS=", "scenarios"])
+        self.assertCountEqual(self.targets(), ["tests-bin", "size", "tests/cli/run", "test_promises.sh",
+                                               "TESTS=", "scenarios"])
+        self.assertRegex(self.calls[0], r" -j\d+ all tests-bin$")
 
     def test_make_check_takes_the_stages_of_the_second_target_by_their_names(self):
         self.run_in_tree("tools/check --more --list")
         names = self.lines
-        self.assertLessEqual({"lab", "lint", "fuzz", "mutate", "sim", "unit", "tools"}, set(names))
+        self.assertLessEqual({"lab", "lint", "fuzz", "mutate", "sim", "unit", "tidy"}, set(names))
         for name in names:
             self.assertEqual(self.run_in_tree(f"tools/check {name}"), 0)
             self.assertIn(f"-- {name} begins", self.lines)
@@ -192,7 +193,7 @@ class Check(unittest.TestCase):
         for command, wanted in [(".ci/run", " WERROR=1 "), ("tools/check", " WERROR= ")]:
             self.run_in_tree(command)
             makes = [call for call in self.calls if call.startswith("bin/make")]
-            self.assertGreater(len(makes), 4)
+            self.assertGreaterEqual(len(makes), 4)
             self.assertEqual([call for call in makes if wanted not in call], [])
 
     def test_a_stage_that_crashes_or_counts_nothing_fails(self):
