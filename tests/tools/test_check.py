@@ -142,8 +142,8 @@ class Check(unittest.TestCase):
 
     def test_make_check_builds_the_product_and_one_more_flavour(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
-        self.assertCountEqual(self.targets(), ["tests-bin", "size", "tests/cli/run", "test_promises.sh",
-                                               "TESTS=", "scenarios"])
+        self.assertCountEqual(self.targets(), ["tests-bin", "size", "tests/cli/run", "TESTS=",
+                                               "test_promises.sh", "scenarios"])
         self.assertRegex(self.calls[0], r" -j\d+ all tests-bin$")
 
     def test_make_check_takes_the_stages_of_the_second_target_by_their_names(self):
@@ -210,8 +210,8 @@ class Check(unittest.TestCase):
         self.assertEqual(self.run_in_tree(".ci/run"), 0)
         for name in ["upgrade", "database", "browser", "service_life"]:
             self.assertIn(f"tests/lab/run test_{name}.sh", self.calls)
-        self.assertLessEqual({"tools/debian13-gcc", "tools/release/rebuild", "lint", "unit", "RUNS=3000"},
-                             set(self.targets()))
+        self.assertLessEqual({"tools/debian13-gcc", "tools/release/rebuild", "lint", "unit",
+                              "RUNS=3000"}, set(self.targets()))
         tests = [call for call in self.calls if not call.startswith("tools/engines get")]
         self.assertEqual(self.lines[-1], f"{len(tests)} passed, 0 failed")
 
