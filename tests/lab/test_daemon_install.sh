@@ -64,6 +64,11 @@ check "  fails the plain service" has "Job for swarmbox.service failed" run syst
 check "  and keeps its daemon" is "$pid" daemon 1
 check "  until daemon install passes that folder" has "has taken over" sb 1 daemon install
 check "  to the same unit" has Leader sb 1 node ls
+run 'swarmbox leave --force && swarmbox daemon uninstall; rm /etc/default/swarmbox' >/dev/null
+check "a node with a port" sb 1 init --host tcp://127.0.0.1:2375
+check "  fails the plain service, too" has "Job for swarmbox.service failed" run systemctl start swarmbox
+check "  and daemon install" has "has taken over" sb 1 daemon install
+check "  keeps the port" has Leader sb 1 -H tcp://127.0.0.1:2375 node ls
 run 'swarmbox leave --force && swarmbox daemon uninstall' >/dev/null
 check "make uninstall" make_it uninstall
 run 'systemctl daemon-reload; rm -r /srv/shop /srv/other /etc/default/swarmbox'

@@ -13,8 +13,6 @@
 #include "io/log.h"
 
 #define MARK_PATH "%s/background"
-/* The scripts of OpenRC and procd set it to "service". */
-#define STARTED_BY "SWARMBOX_STARTED_BY"
 
 enum {
 	MARK_MAX = 64 << 10, /* room for seven paths */
@@ -31,7 +29,7 @@ void detached_mark(const struct daemon_config *c)
 	if (!c->background_options)
 		return;
 	/* For the next programs of this process, which may have inherited a service's variables. */
-	(void)setenv(STARTED_BY, "background", 1);
+	(void)setenv(DETACHED_STARTED_BY, "background", 1);
 	arena_init(&a);
 	buf_init(&text, MARK_MAX);
 	buf_add_str(&text, engine_socket_absolute(&a, c->data_dir));
@@ -85,7 +83,7 @@ struct detached detached_find(struct arena *a, const char *run_dir)
 
 static bool is_started_as_service(void)
 {
-	const char *starter = getenv(STARTED_BY);
+	const char *starter = getenv(DETACHED_STARTED_BY);
 
 	return starter ? strcmp(starter, "service") == 0 : service_manager_is_parent();
 }
@@ -112,6 +110,16 @@ static int end_background_daemon(struct arena *a, const char *run_dir, pid_t pid
 	return 0;
 }
 
+/* Returns true if the other daemon's clients would lose their address. */
+static bool drops_api_address(struct arena *a, const struct daemon_config *c,
+			      const struct detached *other)
+{
+	const char *own = c->api_tcp[0] ? arena_printf(a, "--host 'tcp://%s'", c->api_tcp) :
+					  arena_printf(a, "--host 'unix://%s'", c->api_path);
+
+	return strstr(other->options, "--host '") && !strstr(other->options, own);
+}
+
 int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg)
 {
 	if (!is_started_as_service())
@@ -126,6 +134,11 @@ int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *
 				  "the daemon with pid %d has another data folder, %s: to let the "
 				  "service take over, run 'swarmbox daemon install'",
 				  (int)other.pid, other.data_dir);
+	if (drops_api_address(a, c, &other))
+		return errmsg_set(msg, ERR_IN_USE,
+				  "the daemon with pid %d has options that the service lacks (%s): "
+				  "to let the service take over, run 'swarmbox daemon install'",
+				  (int)other.pid, other.options);
 	log_printf(LOG_INFO, "taking over from the daemon with pid %d", (int)other.pid);
 	c->has_taken_over = 1;
 	return end_background_daemon(a, c->run_dir, other.pid, msg);

@@ -12,6 +12,9 @@
 #include <sys/types.h>
 #include "applets/daemon/host/config.h"
 
+/* The scripts of OpenRC and procd set this variable to "service". */
+#define DETACHED_STARTED_BY "SWARMBOX_STARTED_BY"
+
 struct detached {
 	pid_t pid; /* 0: no such daemon runs, and the texts are NULL */
 	const char *data_dir; /* absolute */
@@ -25,6 +28,7 @@ void detached_mark(const struct daemon_config *c);
  * function, which would release its lock. */
 struct detached detached_find(struct arena *a, const char *run_dir);
 /* If this process is a service, stops that daemon as for a restart, waits for its end, and sets
- * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder), ERR_DENIED, ERR_TIMEOUT. */
+ * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder, or serves an address that
+ * this process lacks), ERR_DENIED, ERR_TIMEOUT. */
 int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg);
 #endif

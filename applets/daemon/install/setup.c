@@ -1,7 +1,7 @@
 /* Implements setup.h. Both systemd and a shell read SETUP_DEFAULTS, and then split the value into
  * words. They agree about single quotes within double quotes, but not about escapes. */
 #include "applets/daemon/install/setup.h"
-#include "applets/daemon/host/config.h"
+#include "applets/daemon/host/detached.h"
 #include "crypt/sha256.h"
 
 #define VARIABLE "SWARMBOX_OPTIONS"
@@ -91,6 +91,12 @@ int setup_choose_options(const struct setup_facts *f, const char **options, stru
 				  ": remove or upgrade that file, "
 				  "or add %s to its command and start it yourself",
 				  f->path, chosen);
+	if (f->background && f->path && f->system != INIT_SYSTEMD &&
+	    !strstr(f->file, DETACHED_STARTED_BY))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "%s is too old to take over from the running daemon: remove or "
+				  "upgrade that file, or stop the daemon first",
+				  f->path);
 	*options = chosen;
 	return 0;
 }

@@ -38,7 +38,8 @@ struct setup_facts {
 };
 
 /* Chooses the service's options, borrowed from f. With msg: ERR_IN_USE (a daemon runs with others
- * than the given ones), ERR_UNSUPPORTED (the service's file or SETUP_DEFAULTS cannot pass them). */
+ * than the given ones), ERR_UNSUPPORTED (the service's file or SETUP_DEFAULTS cannot pass them, or
+ * that file cannot take over). */
 int setup_choose_options(const struct setup_facts *f, const char **options, struct errmsg *msg);
 /* Checks that this system's service can use the absolute folders. ERR_UNSUPPORTED with
  * msg. */

@@ -65,6 +65,17 @@ TEST(setup_refuses_options_that_a_shell_or_systemd_would_interpret)
 		CHECK_STR(CHOICE(.given = odd[i]), err_text(ERR_UNSUPPORTED));
 }
 
+TEST(setup_refuses_a_script_that_cannot_take_over)
+{
+	const char *now = setup_build_file(begin_setup_arena(), INIT_OPENRC, "/usr/bin");
+
+	CHECK_STR(CHOICE(.system = INIT_OPENRC, .background = "", .path = "f", .file = "old"),
+		  err_text(ERR_UNSUPPORTED));
+	CHECK_STR(CHOICE(.system = INIT_OPENRC, .path = "f", .file = "old"), "");
+	CHECK_STR(CHOICE(.system = INIT_OPENRC, .background = "", .path = "f", .file = now), "");
+	CHECK_STR(CHOICE(.system = INIT_SYSTEMD, .background = "", .path = "f", .file = "old"), "");
+}
+
 TEST(setup_refuses_options_that_the_present_file_would_ignore)
 {
 	struct arena *a = begin_setup_arena();
