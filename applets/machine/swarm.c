@@ -67,9 +67,11 @@ static const char functions[] =
 "	is_node || $program \"$@\"\n"
 "	echo \"@node $($program info --format '{{.Swarm.NodeID}}')\"\n"
 "}\n"
-/* Prints the id and the role of the node that the host already is. It may be restarting. */
+/* Prints the id and the role of the node that the host already is. It may be restarting. A stopped
+ * node starts without the service, which opens a port, and later takes over. */
 "standing() {\n"
 "	is_node || return 0\n"
+"	$program info >/dev/null 2>&1 || $program manager --foreground=false >/dev/null 2>&1 || :\n"
 "	for n in $(seq 100); do\n"
 "		set -- $($program info --format '{{.Swarm.LocalNodeState}} {{.Swarm.NodeID}} "
 "{{if .Swarm.Cluster}}manager{{else}}worker{{end}}' 2>/dev/null)\n"

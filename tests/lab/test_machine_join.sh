@@ -66,4 +66,7 @@ check "  as the swarm says" eventually 10 is "m1:Leader m2:Reachable" roles m2
 x 2 systemctl stop swarmbox
 check "a stopped manager gets advice about its machine" fails "refused: check that the machine m2 is up" \
 	in_swarm m2 swarmbox node ls
+check "  and join starts it" m join --swarm shop --role manager m2
+check "  as its service" eventually 10 x 2 systemctl is-active swarmbox
+check "  with its port" eventually 10 has Leader in_swarm m2 swarmbox node ls
 lab_end
