@@ -71,7 +71,7 @@ class Affected(Scratch):
 class Packages(Scratch):
     def without_root(self, missing):
         self.write("bin/id", "#!/bin/sh\necho 1000")
-        self.write("bin/dpkg-query", '#!/bin/sh\n[ "$4" = "$MISSING" ] || echo ii')
+        self.write("bin/dpkg-query", '#!/bin/sh\n[ "$4" = "$MISSING" ] || echo hi')  # held
         return self.shell("tools/packages", MISSING=missing)
 
     def test_without_python_it_stops_with_the_command_that_installs_it(self):
