@@ -46,7 +46,10 @@ static void mount_data_image(struct host *host, const struct data_image *image, 
 	}
 	judge_set_back(witness_look(host->sim), host->number, image->at_us);
 	for (struct map_entry *e = map_first(&old); e && !is_other_disk; e = map_next(e)) {
-		if (!contents_find(host, e->key.data))
+		const struct content *before = e->value, *now = contents_find(host, e->key.data);
+
+		/* As if the operator had deleted it, and perhaps created it again. */
+		if (!now || (before->mark && !now->mark))
 			judge_deleted(witness_judge(host->sim), host->number, e->key.data);
 	}
 	map_done(&old);
