@@ -62,6 +62,8 @@ struct compose_edge {
 		    struct errmsg *msg);
 	/* Gives the names in a folder, sorted. Errors as above. */
 	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
+	/* Returns the path without symbolic links; if that fails, the path itself. */
+	const char *(*resolve)(struct arena *a, const char *path);
 	/* Creates a folder and those above it. Errors as above. */
 	int (*make_folder)(const char *path, struct errmsg *msg);
 	/* Starts a program, one at a time. Errors of spawn_start. */

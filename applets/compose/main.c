@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -75,6 +76,13 @@ static int list_folder_names(struct arena *a, const char *path, struct strings *
 	closedir(dir);
 	strings_sort(names);
 	return 0;
+}
+
+static const char *resolve_path_links(struct arena *a, const char *path)
+{
+	char resolved[PATH_MAX];
+
+	return realpath(path, resolved) ? arena_str(a, slice_of(resolved)) : path;
 }
 
 static int make_bind_folder(const char *path, struct errmsg *msg)
@@ -364,6 +372,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
 		.list = list_folder_names,
+		.resolve = resolve_path_links,
 		.make_folder = make_bind_folder,
 		.start = start_helper_program,
 		.read = read_helper_program,

@@ -100,9 +100,13 @@ static int is_renamed(struct arena *a, const struct service_spec *want,
 int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int *collides,
 			   struct errmsg *msg)
 {
+	const struct container_spec *next = pair->next->task_template.container_spec;
+	struct service_spec *edited = model_copy(cli->arena, &service_spec_table, pair->former);
 	enum writing former = WRITES_NOT;
 
-	if (is_renamed(cli->arena, pair->next, pair->former) &&
+	edited->task_template.container_spec->command = next->command;
+	edited->task_template.container_spec->args = next->args;
+	if (is_renamed(cli->arena, pair->next, edited) &&
 	    ask_for_overlap(cli, pair, &former, msg) < 0)
 		return ERR_IO;
 	*collides = former != WRITES_NOT;

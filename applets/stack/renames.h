@@ -23,8 +23,8 @@ struct renames_pair {
 	const char *node_id; /* on which the former service's tasks count; NULL: any */
 };
 
-/* Finds out whether the next service has the former's image and command, and would begin to write
- * beside it. 0, or an error of cli_get with msg. */
+/* Finds out whether the next service has the former's image, with any command, and would begin to
+ * write beside it. Both must have a container. 0, or an error of cli_get with msg. */
 int renames_find_collision(struct cli *cli, const struct renames_pair *pair, int *collides,
 			   struct errmsg *msg);
 #endif

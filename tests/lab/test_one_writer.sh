@@ -130,7 +130,11 @@ echo 'name: other' >>"$LAB_TMP/slow/compose.yml"
 check "project: another name is refused" fails "project other seems to be slow .*/slow/data: .* -p slow down" \
 	compose slow up -d
 check "project: nothing starts" is 0 servers other
+sed -i "s/-k ''/& -c work_mem=8MB/" "$LAB_TMP/slow/compose.yml"
+check "project: also with another command" fails "project other seems to be slow" compose slow up -d
 sed -i '$d' "$LAB_TMP/slow/compose.yml"
+ln -s slow "$LAB_TMP/current"
+check "project: and through a link" fails "project current seems to be slow" compose current up -d
 mv "$LAB_TMP/slow" "$LAB_TMP/moved"
 sed -i "s/${PORT[slow]}/${PORT[moved]}/" "$LAB_TMP/moved/compose.yml"
 check "project: so is a moved folder" fails 'project moved seems to be slow .*/moved/data' compose moved up -d
@@ -144,7 +148,7 @@ check "twice: up" compose blue up -d
 check "twice: with -p, up only warns" has 'warning: .*both may write' compose blue -p green up -d
 check "twice: and starts" is 1 servers green
 check "twice: down" compose blue down
-check "twice: up beside the twin names the way" fails 'to run both, add -p blue$' compose blue up -d
+check "twice: up beside the twin names the way" fails 'may share it, add -p blue$' compose blue up -d
 check "twice: which works" compose blue -p blue up -d
 
 mkdir "$LAB_TMP/first"

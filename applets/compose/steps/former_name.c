@@ -1,6 +1,6 @@
 /* A project that gets another name is a second project: `up` ends none of the first one's
- * containers, so their node lets both write. The name changes with `name:`, with .env, or with the
- * name of the project's folder.
+ * containers, so their node lets both write. The name changes with `name:`, with .env, with the
+ * name of the project's folder, or with a link to it.
  *
  * Easy to get wrong: one folder may run twice on purpose, as "blue" and "green". The command then
  * names the project, and the managers only warn. */
@@ -14,6 +14,8 @@
 /* A stored service of another project, and the member that has its key. */
 struct namesake {
 	struct project *project;
+	const struct host *host;
+	const struct strings *created; /* the folders that this `up` makes */
 	const struct member *member;
 	struct service_spec spec;
 	const char *stack, *folder; /* of its project */
@@ -29,53 +31,84 @@ static int is_gone(const struct project *p, const struct host *host, const char 
 	       !(p->cli->check_path && p->cli->check_path(path, NULL) == ERR_UNSUPPORTED);
 }
 
+static int is_same_path(const struct project *p, const struct host *host, const char *one,
+			const char *other)
+{
+	struct arena *a = p->cli->arena;
+
+	if (!host->is_here || *one != '/' || *other != '/')
+		return strcmp(one, other) == 0;
+	return strcmp(p->edge->resolve(a, one), p->edge->resolve(a, other)) == 0;
+}
+
 /* Returns where a folder of the namesake is now, if it has moved with the project's; or NULL. */
-static const char *find_moved_place(const struct namesake *n, const struct host *host,
-				    const char *place, const struct strings *created)
+static const char *find_moved_place(const struct namesake *n, const char *place)
 {
 	const struct project *p = n->project;
 	const size_t len = strlen(n->folder);
 
 	if (strncmp(place, n->folder, len) != 0 || (place[len] && place[len] != '/') ||
-	    !is_gone(p, host, place))
+	    !is_gone(p, n->host, place))
 		return NULL;
 	const char *moved = arena_printf(p->cli->arena, "%s%s", p->folder, place + len);
 
-	return strings_have(created, moved) ? NULL : moved;
+	return strings_have(n->created, moved) ? NULL : moved;
 }
 
-static int check_namesake(const struct namesake *n, const struct host *host,
-			  const struct strings *created, struct errmsg *msg)
+/* Returns the member's name for that volume or folder, or NULL if it does not write there. */
+static const char *find_wanted_place(const struct namesake *n, const char *place)
+{
+	const struct strings wanted = writable_of_service(n->project->cli->arena, n->member->spec);
+
+	for (uint32_t i = 0; i < wanted.count; i++) {
+		if (is_same_path(n->project, n->host, wanted.items[i], place))
+			return wanted.items[i];
+	}
+	return writable_has(&wanted, place) ? place : NULL;
+}
+
+static int refuse_new_name(const struct namesake *n, const char *place, int may_run_both,
+			   struct errmsg *msg)
 {
 	const struct project *p = n->project;
 	struct arena *a = p->cli->arena;
-	const struct strings held = writable_of_service(a, &n->spec);
-	const struct strings wanted = writable_of_service(a, n->member->spec);
-	const int is_renamed = !p->is_named_by_command &&
-			       (strcmp(n->folder, p->folder) == 0 || is_gone(p, host, n->folder));
+	const char *both =
+		arena_printf(a, "; only if two containers may share it, add -p %s", p->name);
+
+	return errmsg_set(
+		msg, ERR_IN_USE,
+		"project %s seems to be %s under a new name, and both would write to "
+		"%.200s, which destroys a database: keep the name with -p %s, or first run "
+		"'swarmbox compose -p %s down'%s",
+		p->name, n->stack, writable_describe(a, place), n->stack, n->stack,
+		may_run_both ? both : "");
+}
+
+static int check_namesake(const struct namesake *n, struct errmsg *msg)
+{
+	const struct project *p = n->project;
+	const struct strings held = writable_of_service(p->cli->arena, &n->spec);
+	const int is_renamed =
+		!p->is_named_by_command &&
+		(is_same_path(p, n->host, n->folder, p->folder) || is_gone(p, n->host, n->folder));
 
 	for (uint32_t i = 0; i < held.count; i++) {
-		const char *moved = find_moved_place(n, host, held.items[i], created);
-		const struct renames_pair pair = { .former = &n->spec,
-						   .next = n->member->spec,
-						   .former_place = held.items[i],
-						   .next_place = moved ? moved : held.items[i],
-						   .node_id = moved ? host->node_id : NULL };
+		const char *moved = find_moved_place(n, held.items[i]);
+		const struct renames_pair pair = {
+			.former = &n->spec,
+			.next = n->member->spec,
+			.former_place = held.items[i],
+			.next_place = find_wanted_place(n, moved ? moved : held.items[i]),
+			.node_id = moved ? n->host->node_id : NULL,
+		};
 		int collides = 0;
 
-		if (!(moved || is_renamed) || !writable_has(&wanted, pair.next_place))
+		if (!(moved || is_renamed) || !pair.next_place)
 			continue;
 		if (renames_find_collision(p->cli, &pair, &collides, msg) < 0)
 			return ERR_IO;
 		if (collides)
-			return errmsg_set(
-				msg, ERR_IN_USE,
-				"project %s seems to be %s under a new name, and both would write "
-				"to %.200s: keep the name with -p %s, or first run 'swarmbox "
-				"compose -p %s down'%s",
-				p->name, n->stack, writable_describe(a, pair.next_place), n->stack,
-				n->stack,
-				moved ? "" : arena_printf(a, "; to run both, add -p %s", p->name));
+			return refuse_new_name(n, pair.next_place, !moved, msg);
 	}
 	return 0;
 }
@@ -89,7 +122,7 @@ int former_name_check(struct project *p, const struct host *host, const struct s
 	for (const struct json *e = json_first(p->state.services); e && !err; e = json_next(e)) {
 		const struct json *spec = json_get(e, "Spec"), *labels = json_get(spec, "Labels");
 		const struct slice key = json_string(json_get(labels, STACK_SERVICE_LABEL));
-		struct namesake n = { .project = p, .member = project_member(p, key) };
+		struct namesake n = { p, host, created, .member = project_member(p, key) };
 
 		if (!n.member || !n.member->is_chosen)
 			continue;
@@ -98,8 +131,8 @@ int former_name_check(struct project *p, const struct host *host, const struct s
 		if (!*n.folder || strcmp(n.stack, p->name) == 0)
 			continue;
 		err = model_decode(a, &service_spec_table, MODEL_API, spec, &n.spec, msg);
-		if (err == 0)
-			err = check_namesake(&n, host, created, msg);
+		if (err == 0 && n.spec.task_template.container_spec)
+			err = check_namesake(&n, msg);
 	}
 	return err;
 }
