@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 #include "applets/cli/cli.h"
+#include "applets/cli/service_file.h"
 #include "base/ip.h"
 #include "docker/sockets.h"
 #include "http/url.h"
@@ -73,6 +74,41 @@ static bool has_usual_engine(struct cli *cli)
 	return is_found;
 }
 
+/* Returns "" for a file that cannot be read. */
+static const char *read_host_settings(struct cli *cli, const char *path)
+{
+	struct buf text;
+
+	buf_init(&text, SERVICE_FILE_MAX);
+	const int err = cli->read_file(cli, path, SERVICE_FILE_MAX, &text, NULL);
+	const char *kept = err < 0 ? "" : arena_str(cli->arena, buf_slice(&text));
+
+	buf_done(&text);
+	return kept;
+}
+
+/* Returns NULL if this host has no service. A daemon beside it would keep it from starting. */
+static const char *advise_about_service(struct cli *cli)
+{
+	const char *const *unit = service_file_paths(INIT_SYSTEMD);
+	const char *start = NULL;
+
+	while (*unit && !*read_host_settings(cli, *unit))
+		unit++;
+	if (*unit && slice_has_prefix(slice_of(read_host_settings(cli, "/proc/1/comm")), "systemd"))
+		start = "systemctl start swarmbox";
+	else if (*read_host_settings(cli, SERVICE_FILE_SCRIPT))
+		start = SERVICE_FILE_SCRIPT " start";
+	if (!start)
+		return NULL;
+	const char *options = read_host_settings(cli, SERVICE_FILE_DEFAULTS);
+
+	if (strstr(options, "--run-dir") || strstr(options, "--host 'unix://"))
+		return "name the service's socket with -H: " SERVICE_FILE_DEFAULTS
+		       " has its options";
+	return arena_printf(cli->arena, "start its service with '%s'", start);
+}
+
 static const char *advise_at_this_host(struct cli *cli, int err)
 {
 	const char *elsewhere = advise_following_docker(cli);
@@ -83,6 +119,10 @@ static const char *advise_at_this_host(struct cli *cli, int err)
 		return elsewhere;
 	if (err == ERR_DENIED)
 		return "this needs root, or the group of the engine's socket, such as docker";
+	const char *of_service = has_default_address(cli) ? advise_about_service(cli) : NULL;
+
+	if (of_service)
+		return of_service;
 	if (has_default_address(cli) && !has_usual_engine(cli))
 		return "name a manager with -H ssh://USER@HOST. To be a node, this computer needs "
 		       "a running Docker or Podman, and then 'swarmbox init' or 'swarmbox manager'";

@@ -2,6 +2,16 @@
 #include "applets/cli/service_file.h"
 
 #define FOLDER_MARK "@FOLDER@"
+#define UNIT	    "/systemd/system/swarmbox.service"
+
+const char *const *service_file_paths(enum init_system system)
+{
+	static const char *const units[] = { "/etc" UNIT, "/usr/local/lib" UNIT, "/usr/lib" UNIT,
+					     "/lib" UNIT, NULL };
+	static const char *const scripts[] = { SERVICE_FILE_SCRIPT, NULL };
+
+	return system == INIT_SYSTEMD ? units : scripts;
+}
 
 const char *service_file_text(struct arena *a, enum init_system system, const char *folder)
 {

@@ -8,6 +8,13 @@
 
 enum init_system { INIT_SYSTEMD, INIT_OPENRC, INIT_PROCD, INIT_SYSTEMS };
 
+#define SERVICE_FILE_DEFAULTS "/etc/default/swarmbox" /* has the service's options */
+#define SERVICE_FILE_SCRIPT   "/etc/init.d/swarmbox" /* of OpenRC and procd */
+
+enum { SERVICE_FILE_MAX = 64 << 10 }; /* of such a file, or of the options: far more than ours */
+
+/* Returns the places of the service's file by precedence, and then NULL. */
+const char *const *service_file_paths(enum init_system system);
 /* Returns the file's text without comments, in a. folder: of the binary; it must need no quotes. */
 const char *service_file_text(struct arena *a, enum init_system system, const char *folder);
 #endif

@@ -7,6 +7,7 @@
 #include <sys/statfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/cli/advice.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/words.h"
 #include "applets/daemon/commands.h"
@@ -25,7 +26,6 @@
 #define OPENRC_LINK "/etc/runlevels/default/swarmbox"
 
 enum {
-	SETTINGS_MAX = 64 << 10, /* a service's file, or SETUP_DEFAULTS: far more than ours */
 	SERVED_MS = 80000, /* as `standby wait` */
 	SERVED_LOOK_MS = 100,
 };
@@ -72,8 +72,8 @@ static int read_settings(struct installation *in, const char *path, const char *
 {
 	struct buf content;
 
-	buf_init(&content, SETTINGS_MAX);
-	int err = file_read(path, SETTINGS_MAX, &content, &in->msg);
+	buf_init(&content, SERVICE_FILE_MAX);
+	int err = file_read(path, SERVICE_FILE_MAX, &content, &in->msg);
 
 	*text = arena_str(in->arena, buf_slice(&content));
 	buf_done(&content);
@@ -123,7 +123,7 @@ static int look_at_service(struct installation *in, const struct start_options *
 
 	if (err < 0)
 		return err;
-	for (const char *const *path = in->system->files; *path && !f->path; path++)
+	for (const char *const *path = service_file_paths(f->system); *path && !f->path; path++)
 		f->path = access(*path, F_OK) == 0 ? *path : NULL;
 	err = f->path ? read_settings(in, f->path, &f->file) : 0;
 	if (err < 0)
@@ -169,14 +169,29 @@ static bool is_data_folder_used(const char *path)
 	return is_used;
 }
 
+/* systemd calls the service active while it only waits for another daemon's data folder. */
+static bool is_data_folder_foreign(struct installation *in)
+{
+	const char *pid = "", *cgroups = "";
+
+	if (in->facts.system != INIT_SYSTEMD || !is_data_folder_used(in->config.data_dir) ||
+	    read_settings(in, arena_printf(in->arena, "%s/lock", in->config.data_dir), &pid) < 0 ||
+	    !*pid ||
+	    read_settings(in, arena_printf(in->arena, "/proc/%s/cgroup", pid), &cgroups) < 0)
+		return false;
+	return *cgroups && !strstr(cgroups, "/swarmbox.service");
+}
+
 /* Finds what would keep the service from running this host's node. */
 static int check_present_node(struct installation *in)
 {
 	const struct daemon_config *c = &in->config;
 	struct statfs disk;
 
-	if (in->is_booted && !in->facts.background && !in->facts.is_running &&
-	    (daemon_is_served(c->api_path) || is_data_folder_used(c->data_dir)))
+	if (in->is_booted && !in->facts.background &&
+	    (in->facts.is_running ?
+		     is_data_folder_foreign(in) :
+		     daemon_is_served(c->api_path) || is_data_folder_used(c->data_dir)))
 		return errmsg_set(&in->msg, ERR_IN_USE,
 				  "a daemon runs in the foreground, in another version or with "
 				  "another --run-dir: stop it first (its containers keep running)");
@@ -265,7 +280,7 @@ static int write_service_files(struct installation *in)
 	buf_done(&own);
 	if (err < 0)
 		return err;
-	in->facts.path = in->system->files[0];
+	in->facts.path = service_file_paths(in->facts.system)[0];
 	return write_host_file(in, in->facts.path,
 			       slice_of(setup_build_file(in->arena, in->facts.system, in->folder)),
 			       in->facts.system == INIT_SYSTEMD ? 0644 : 0755);
@@ -326,6 +341,10 @@ static int start_own_service(struct cli *cli, struct installation *in)
 	if (in->facts.background)
 		cli_printf(cli, CLI_OUT,
 			   "It has taken over from the running daemon; containers keep running.\n");
+	if (strcmp(arena_printf(in->arena, "unix://%s", in->config.api_path), CLI_HOST_DEFAULT) !=
+	    0)
+		cli_printf(cli, CLI_OUT, "Commands reach it with SWARMBOX_HOST=unix://%s.\n",
+			   in->config.api_path);
 	if (strcmp(state, "inactive") == 0)
 		cli_printf(cli, CLI_OUT, "It waits for 'swarmbox init' or 'swarmbox join'.\n");
 	if (strcmp(state, "locked") == 0)

@@ -390,10 +390,14 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 {
 	struct manager_config advertised = { .listen_addr = "0.0.0.0:2377" };
 
+	if (!is_served && access(c->data_dir, X_OK) < 0 && errno == EACCES)
+		return errmsg_set(msg, ERR_DENIED, "%s: permission denied: run this as root",
+				  c->data_dir);
 	if (!is_served && node_file_exists(c->data_dir) && (!*manager || o->foreground > 0))
 		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
-				  "with 'swarmbox manager'. Then 'swarmbox join' repairs it, or "
-				  "'swarmbox leave' removes it with its containers");
+				  "with 'swarmbox manager', or start its service. Then "
+				  "'swarmbox join' repairs it, or 'swarmbox leave' removes it with "
+				  "its containers");
 	if (is_served && (o->data_dir || *c->tls_files || o->foreground > 0))
 		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
 				  "it first, or omit --data-dir, --tls... and --foreground",

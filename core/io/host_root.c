@@ -2,6 +2,7 @@
 #include "io/host_root.h"
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 #include "io/file.h"
 #include "model/same_path.h"
@@ -50,9 +51,12 @@ int host_root_check(const char *path, struct errmsg *msg)
 
 	arena_init(&a);
 	const int err = host_root_compare(&a, path, &option);
+	struct utsname host;
 
 	if (err < 0)
 		same_path_explain(err, path, option, msg);
+	if (err < 0 && msg && uname(&host) == 0) /* the reader may sit at another node */
+		errmsg_prefix(msg, err, "on %s", host.nodename);
 	arena_done(&a);
 	return err;
 }

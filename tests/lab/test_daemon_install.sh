@@ -38,6 +38,8 @@ lives_on() {
 }
 
 check "make install" make_it install
+run install -dm 700 /var/lib/swarmbox
+check "init without root says so" fails "run this as root" x 1 setpriv --reuid 65534 swarmbox init
 check "init names the command" has '^    swarmbox daemon install$' run swarmbox init
 check "a project" shop_up swarmbox
 check "  writes" order first
@@ -54,6 +56,12 @@ check "a daemon for the background, too" fails "in use by another" sb 1 manager 
 check "  and the first stays" in_unit
 check "systemctl stop" run systemctl stop swarmbox
 check "  ends the daemon" is "" daemon 1
+check "  and commands name the service" fails "start its service with 'systemctl start swarmbox'" sb 1 node ls
+check "a daemon in the foreground" run systemd-run --unit front /usr/local/bin/swarmbox manager
+check "  answers" eventually 10 sb 1 node ls
+run systemctl start swarmbox
+check "  and is not taken for the service" fails "runs in the foreground" sb 1 daemon install
+run systemctl stop swarmbox front
 check "daemon install keeps that unit" has "^Kept /usr/local/lib/" sb 1 daemon install
 check "  and starts it" in_unit
 check "leave" sb 1 leave --force
@@ -113,4 +121,5 @@ check "a locked swarm with its own runtime folder" has "daemon install --run-dir
 check "  is not overlooked" fails "another --run-dir" sb 1 daemon install
 check "  and needs its key after the takeover" has "is locked" sb 1 daemon install --run-dir /run/other
 check "  in the service" in_unit
+check "  whose socket the advice is about" fails "name the service's socket with -H" sb 1 node ls
 lab_end

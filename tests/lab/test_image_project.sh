@@ -93,7 +93,7 @@ check "  its task has kept its data" is old in_task wiki_app 'cat /data/*'
 if [ -n "${SLOW:-}" ]; then
 	must "with that mount" node_again 1 "${line/-v /-v /opt/wiki:/opt/wiki -v }"
 	check "  the folder is exported" eventually 20 is old eval 'sb 1 volume export -q /opt/wiki/data | tar -xO'
-	check "  but does not move to a node without it" has "$WIKI" sb 1 volume move /opt/wiki/data h2
+	check "  but does not move to a node without it" has "on h2: .*$WIKI" sb 1 volume move /opt/wiki/data h2
 	must "the mount is forgotten again" node_again 1 "$line"
 	check "  health names it" eventually 10 has "lacks '-v /opt/wiki:/opt/wiki'" sb 1 health
 	check "  and the task goes on" always 2 is old in_task wiki_app 'cat /data/*'

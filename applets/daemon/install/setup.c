@@ -5,8 +5,7 @@
 #include "crypt/sha256.h"
 
 #define VARIABLE "SWARMBOX_OPTIONS"
-#define SCRIPT	 "/etc/init.d/swarmbox"
-#define UNIT	 "/systemd/system/swarmbox.service"
+#define SCRIPT	 SERVICE_FILE_SCRIPT
 #define SEAL	 "# 'swarmbox daemon' replaces or removes this file, unless you edit it: "
 
 enum { SEAL_DIGITS = 16 };
@@ -14,7 +13,6 @@ enum { SEAL_DIGITS = 16 };
 /* /opt/bin is for hosts whose /usr is read-only, such as Flatcar. */
 const struct setup_system setup_systems[INIT_SYSTEMS] = {
 	[INIT_SYSTEMD] = {
-		.files = { "/etc" UNIT, "/usr/local/lib" UNIT, "/usr/lib" UNIT, "/lib" UNIT },
 		.folders = { "/usr/local/bin", "/opt/bin", "/usr/bin" },
 		.enable = "systemctl enable swarmbox",
 		.disable = "systemctl disable swarmbox",
@@ -26,7 +24,6 @@ const struct setup_system setup_systems[INIT_SYSTEMS] = {
 		.log = "journalctl -u swarmbox",
 	},
 	[INIT_OPENRC] = {
-		.files = { SCRIPT },
 		.folders = { "/usr/local/bin", "/opt/bin", "/usr/bin" },
 		.enable = "/sbin/rc-update add swarmbox default",
 		.disable = "/sbin/rc-update del swarmbox default",
@@ -37,7 +34,6 @@ const struct setup_system setup_systems[INIT_SYSTEMS] = {
 		.log = "swarmbox manager",
 	},
 	[INIT_PROCD] = {
-		.files = { SCRIPT },
 		.folders = { "/usr/bin", "/opt/bin" },
 		.enable = SCRIPT " enable",
 		.disable = SCRIPT " disable",

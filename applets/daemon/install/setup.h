@@ -10,13 +10,12 @@
 #include "applets/cli/service_file.h"
 #include "base/err.h"
 
-#define SETUP_DEFAULTS "/etc/default/swarmbox"
+#define SETUP_DEFAULTS SERVICE_FILE_DEFAULTS
 
-enum { SETUP_PLACES_MAX = 5 }; /* systemd's four folders, and NULL */
+enum { SETUP_PLACES_MAX = 4 }; /* three folders, and NULL */
 
-/* The lists end with NULL. The commands are words with one blank between them. */
+/* The list ends with NULL. The commands are words with one blank between them. */
 struct setup_system {
-	const char *files[SETUP_PLACES_MAX]; /* of the service, by precedence; we write the first */
 	const char *folders[SETUP_PLACES_MAX]; /* for the binary, by preference */
 	const char *enable, *disable, *start, *restart, *stop;
 	const char *status; /* succeeds while the service runs */
