@@ -56,10 +56,10 @@ void stops_release(struct host *host)
 int stops_hold_up_leave(const struct host *host)
 {
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
-		if (c->state == RUNNING && (c->told_us || engine_withholds(host, c->id)))
+		if (c->state == RUNNING && c->told_us)
 			return host->to_leave && !host->exited;
 	}
-	return 0;
+	return host->to_leave && !host->exited && engine_withholds(host, "/containers/");
 }
 
 static void set_stop_manner(struct scenario *s, const char *image, uint64_t stop_us, int hangs)

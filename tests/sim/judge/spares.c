@@ -74,7 +74,7 @@ static void add_empty_spares(struct judge *j, int machine, const struct content_
 
 		if (!content_in_copy(copy, h->name) && specs_party(j, h) == party &&
 		    (!h->is_followed || h->grants[PERMIT_AFRESH].at_us ||
-		     h->forked_us >= copy->at_us))
+		     h->grants[PERMIT_COMMAND].at_us || h->forked_us >= copy->at_us))
 			add_spare(j, h, machine, copy);
 	}
 }
