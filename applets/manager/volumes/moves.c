@@ -713,7 +713,8 @@ void moves_run(struct volume_set *g)
 	enum volume_state state = VOLUME_HOMELESS;
 
 	/* After a restore, a volume is left alone until all nodes have said what they hold. */
-	if (first->era && first->era != g->control->era && inventory_awaited(g->control, g->turn))
+	if ((first->era || g->control->era > 1) && first->era != g->control->era &&
+	    inventory_awaited(g->control, g->turn))
 		return;
 	for (uint32_t i = 0; i < g->count; i++) {
 		if (bound_state(g->turn->state, g->members[i]) > state)
