@@ -187,6 +187,17 @@ class Tidy(unittest.TestCase):
         self.assertEqual(self.tidy().returncode, 0)
         self.assert_refused("applets/cli/new/x.c", "", "folder")
 
+    def test_a_static_name_has_two_words_and_may_be_in_several_files(self):
+        for name in ("applets/lb/one.c", "applets/lb/two.c"):
+            self.write(name, "static " + function("send_answer"))
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused("applets/lb/x.c", "static " + function("answer").rstrip(), "name")
+
+    def test_a_static_function_is_not_taken_for_a_global_of_its_name(self):
+        self.write("applets/lb/one.c", "static " + function("manager_step")
+                   + function("one_run", "\tmanager_step();\n"))
+        self.assertEqual(self.tidy().returncode, 0)
+
     def test_a_library_needs_its_word_in_the_table(self):
         self.assert_refused("applets/lb/x.c", "#include <zlib.h>", "library")
 
