@@ -8,15 +8,21 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/backup_job.h"
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/capture.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/outside.h"
+#include "applets/transfer/own_mount.h"
+#include "applets/transfer/owners.h"
 #include "applets/transfer/repository.h"
 #include "applets/transfer/scan.h"
+#include "applets/transfer/single_file.h"
+#include "applets/transfer/stored.h"
 #include "io/file.h"
 #include "model/kept.h"
 
@@ -45,64 +51,12 @@ static const char *find_fetched_part(const char *folder, const struct restic_par
 	return path;
 }
 
-void backup_fetch_copy_file(const char *from, const char *to)
-{
-	const int in = job_check(open(from, O_RDONLY), from);
-	struct stat st;
-
-	(void)unlink(to); /* it seldom exists */
-	const int out = job_check(open(to, O_WRONLY | O_CREAT | O_EXCL, 0600), to);
-
-	job_check(fstat(in, &st), from);
-	while (job_check(sendfile(out, in, NULL, MANIFEST_BLOCK), to))
-		job_check_room(out);
-	job_check(fchown(out, st.st_uid, st.st_gid), to);
-	job_check(fchmod(out, st.st_mode & 07777), to);
-	job_check(futimens(out, (struct timespec[]){ st.st_mtim, st.st_mtim }), to);
-	job_check(fsync(out), to);
-	close(in);
-	close(out);
-}
-
-static const char *name_of_staged_file(const char *volume)
-{
-	char id[ID_LEN + 1];
-
-	volume_id(volume, id);
-	return arena_printf(&job_state.arena, "file.%s", id);
-}
-
-int backup_fetch_place_file(const char *name)
-{
-	struct errmsg why;
-
-	if (*name != '/' || access(name_of_staged_file(name), F_OK) < 0)
-		return 0;
-	if (file_mkdirs(arena_printf(&job_state.arena, "%.*s/.", (int)(strrchr(name, '/') - name),
-				     name),
-			0755, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
-	if (!folders_find(name).exists)
-		job_check(mkdir(name, 0700), name); /* the exchange removes an empty folder */
-	job_find_volumes();
-	struct job_volume *v = job_state.volumes;
-
-	*v = (struct job_volume){ .root = v->place, .place = v->place, .user = v->user };
-	if (v->root && marks_settle(v->root))
-		marks_refuse_newer(v->root);
-	if (chores_outdated(name)) {
-		backup_fetch_copy_file(name_of_staged_file(name), marks_fresh(v->root));
-		marks_replace(v->root);
-	}
-	return 1;
-}
-
 static void stage_fetched_volumes(const char *const *roots, struct slice no_manifest)
 {
 	struct outline base;
 	struct scan s = { .kind = SCAN_FIRST, .roots = roots, .base = &base };
 
-	outside_progress("the files are being stored");
+	job_progress("the files are being stored");
 	if (outline_init(&base, no_manifest) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	job_state.owners = (struct owners){ 0 }; /* a backup has the manifest's ids */
@@ -125,8 +79,7 @@ static void use_fetched_file(const struct restic_part *part, const char *path)
 	else if (*name != '/')
 		job_fail(ERR_INVALID, "%s is a single file: restore it to a path", part->name);
 	else
-		backup_fetch_copy_file(
-			path, part->kind == RESTIC_VOLUME ? name_of_staged_file(name) : name);
+		single_file_copy(path, part->kind == RESTIC_VOLUME ? single_file_name(name) : name);
 }
 
 static void refuse_unseen_target(const struct restic_part *part)
@@ -162,7 +115,7 @@ void backup_fetch(struct transfer *x, const char *folder)
 	repository_run("restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
 		       "--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
 		       words,
-		       (struct labels){ &(struct label){ "/fetched", outside_path(folder) }, 1 });
+		       (struct labels){ &(struct label){ "/fetched", own_mount_path(folder) }, 1 });
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 

@@ -1,6 +1,7 @@
 /* Implements backup_job_run of backup_job.h. */
 #include "applets/transfer/backup_job.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
 #include "applets/transfer/spill.h"

@@ -7,11 +7,21 @@
 #include <time.h>
 #include <unistd.h>
 #include "applets/transfer/backup_job.h"
+#include "applets/transfer/capture.h"
+#include "applets/transfer/freezer.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/own_mount.h"
+#include "applets/transfer/runner.h"
 #include "applets/transfer/shadow.h"
+#include "applets/transfer/single_file.h"
+#include "applets/transfer/source.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
+#include "applets/transfer/stored.h"
 #include "base/timefmt.h"
 #include "docker/own_tags.h"
 #include "docker/reference.h"
@@ -62,8 +72,8 @@ static const char *find_saved_root(const struct transfer *x, const struct restic
 	}
 	if (path && !is_followed)
 		return path;
-	const struct json *about = path ? NULL : job_ask("/volumes/%s", name, 0);
-	const struct job_volume v = path ? folders_find(name) : job_read_volume(about);
+	const struct json *about = path ? NULL : runner_ask("/volumes/%s", name, 0);
+	const struct job_volume v = path ? folders_find(name) : job_volumes_read(about);
 
 	if (!v.exists)
 		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
@@ -86,7 +96,7 @@ static const char *choose_shadow_folder(const char *name)
 	struct arena *a = &job_state.arena;
 	const char *kept = shadow_keep("shadow", name);
 	const char *root =
-		kept_path(name) ? NULL : job_read_volume(job_ask("/volumes/%s", name, 0)).root;
+		kept_path(name) ? NULL : job_volumes_read(runner_ask("/volumes/%s", name, 0)).root;
 	const char *folder = arena_printf(a, root ? "%s.backup" : "%s/own", root ? root : kept);
 
 	if (root && symlink(folder, arena_printf(a, "%s/link", kept)) == 0)
@@ -101,13 +111,13 @@ static void capture_single_file(struct transfer *x, const char *path, const char
 	const time_t began = time(NULL);
 	struct stat st;
 
-	backup_fetch_copy_file(path, to);
+	single_file_copy(path, to);
 	job_check(stat(path, &st), path);
 	if (st.st_ctime < began - WRITEBACK_S)
 		return;
 	x->volumes = (struct strings){ &path, 1 };
 	freeze_present_writers();
-	backup_fetch_copy_file(path, to);
+	single_file_copy(path, to);
 	thaw_same_writers();
 	x->volumes = others;
 }
@@ -123,7 +133,7 @@ static const char *plan_saved_volume(struct transfer *x, const struct restic_par
 		job_check(stat(root, &st), root);
 	if (S_ISREG(st.st_mode)) {
 		capture_single_file(x, root, file);
-		return outside_path(file);
+		return own_mount_path(file);
 	}
 	if (!S_ISDIR(st.st_mode)) {
 		(void)unlink(arena_printf(&job_state.arena, "%s/" STORED_COPY, shadow)); /* first */
@@ -133,7 +143,7 @@ static const char *plan_saved_volume(struct transfer *x, const struct restic_par
 	shadows[x->volumes.count] = shadow;
 	job_state.volumes[x->volumes.count].root = root;
 	x->volumes = strings_with(&job_state.arena, &x->volumes, part->name);
-	return outside_path(arena_printf(&job_state.arena, "%s/tree", shadow));
+	return own_mount_path(arena_printf(&job_state.arena, "%s/tree", shadow));
 }
 
 /* ---- the other parts ---- */
@@ -178,7 +188,7 @@ static void save_engine_image(const char *image, int to_fd)
 {
 	char end[TAR_END_BYTES];
 
-	job_ask("/images/%s/get", image, to_fd);
+	runner_ask("/images/%s/get", image, to_fd);
 	if (pread(to_fd, end, sizeof(end), lseek(to_fd, 0, SEEK_END) - TAR_END_BYTES) !=
 		    TAR_END_BYTES ||
 	    !slice_same(end, source_zeros().data, sizeof(end)))
@@ -195,13 +205,13 @@ static int write_saved_file(const struct restic_part *part, const char *path,
 	if (part->kind == RESTIC_STATE) {
 		save_swarm_state(job_state.order.what->backup->password, fd);
 	} else if (part->kind == RESTIC_DUMP) {
-		outside_progress("the dump runs");
+		job_progress("the dump runs");
 		outside_exec(part->task_id, part->command, -1, fd);
 	} else {
 		const char *image = part->target ? reference_familiar(a, part->target) :
 						   own_tags_reference(a, part->name);
 
-		report->is_absent = !job_ask("/images/%s/json", image, 0);
+		report->is_absent = !runner_ask("/images/%s/json", image, 0);
 		report->err = report->is_absent ? "the engine lacks the image" : NULL;
 		if (report->is_absent || (part->target && outside_is_in_registry(image)))
 			return 0;
@@ -235,7 +245,7 @@ struct restic_report backup_save(struct transfer *x, const char *folder)
 		mounts = labels_with(a, &mounts, words.items[i],
 				     part->kind == RESTIC_VOLUME ?
 					     plan_saved_volume(x, part, shadows, file) :
-					     outside_path(file));
+					     own_mount_path(file));
 	}
 	if (x->volumes.count)
 		shadow_volumes(shadows,

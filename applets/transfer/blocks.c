@@ -1,10 +1,9 @@
 /*
  * A slot's folder has the file "manifest", and one file for each block, named by its digest; or,
  * for many blocks, packs (packs.h). A file gets its name only when it is durable, and the
- * manifest is replaced last. So the folder has a whole copy at every moment. Implements the blocks
- * part of job.h.
+ * manifest is replaced last. So the folder has a whole copy at every moment. Implements blocks.h.
  */
-#include "applets/transfer/job.h"
+#include "applets/transfer/blocks.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,11 +11,14 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/ledger.h"
 #include "applets/transfer/packs.h"
+#include "applets/transfer/peer.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/spill.h"
-#include "applets/transfer/steps.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/mem_spill.h"
 #include "io/clock.h"
@@ -261,7 +263,7 @@ struct slice blocks_add(struct slice bytes)
 void blocks_receive(struct slice hashes)
 {
 	for (; hashes.len; hashes = slice_skip(hashes, SHA256_LEN)) {
-		struct slice bytes = job_receive(MANIFEST_BLOCK);
+		struct slice bytes = peer_receive(MANIFEST_BLOCK);
 
 		if (!manifest_match(bytes, hashes.data))
 			job_fail(ERR_CORRUPT, "a block has the wrong digest");
@@ -400,15 +402,4 @@ void blocks_commit_draft(struct slice manifest)
 	blocks_sync();
 	room_require(folder_fd, manifest.len);
 	stored_write(folder_fd, STORED_DRAFT, (struct stored){ manifest, blocks_digest() });
-}
-
-struct slice blocks_begin_fetch(void)
-{
-	blocks_enter();
-	job_connect();
-	rights_move_blocks();
-	steps_meet();
-	blocks_open();
-	blocks_refuse_older(job_state.order.what->generation);
-	return last.manifest;
 }

@@ -1,5 +1,5 @@
 /*
- * Stores the volumes as they are at one moment. Implements capture.h, and capture_volumes of job.h.
+ * Stores the volumes as they are at one moment. Implements capture.h.
  *
  * 1. While the containers run, passes read all that has changed (scan.h).
  * 2. While they are frozen, a pass looks only at the entries that have changed most recently.
@@ -13,7 +13,13 @@
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/freezer.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/runner.h"
 #include "applets/transfer/scan.h"
 #include "io/clock.h"
 
@@ -119,6 +125,20 @@ static int catch_up(struct capture *c, enum scan_kind kind)
 	return 0;
 }
 
+/* Notes beside the volume's folder that its content is of the order's generation. Fails if it is
+ * newer. An export leaves the mark as it is. */
+static void mark_captured_root(const char *root)
+{
+	struct errmsg why;
+
+	if (marks_is_replacing(root))
+		(void)marks_settle(root);
+	if (job_state.order.what->action == TRANSFER_EXPORT)
+		return;
+	if (marks_write(root, 0, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
 const char **capture_roots(void)
 {
 	const struct strings *names = &job_state.order.what->volumes;
@@ -126,11 +146,11 @@ const char **capture_roots(void)
 	int has_any = 0;
 
 	for (uint32_t i = 0; i < names->count; i++) {
-		job_refuse_unseen(job_volume(names->items[i])->unseen);
-		roots[i] = job_volume(names->items[i])->root;
+		job_refuse_unseen(job_volumes_get(names->items[i])->unseen);
+		roots[i] = job_volumes_get(names->items[i])->root;
 		has_any |= roots[i] != NULL;
 		if (roots[i])
-			unpack_mark(roots[i]);
+			mark_captured_root(roots[i]);
 	}
 	if (!has_any)	/* the last copy is better than that */
 		job_fail(ERR_IO, "the volume does not exist");
@@ -187,10 +207,10 @@ int capture_find_writers(void)
 
 	order->writer_count = 0;
 	for (uint32_t i = 0; i < names->count; i++) {
-		for (const struct json **c = job_volume_users(names->items[i], 0); *c; c++) {
+		for (const struct json **c = job_volumes_users(names->items[i], 0); *c; c++) {
 			struct volume_writer w = { .container = json_text(a, *c, "Id") };
-			const struct json *state =
-				json_get(job_ask("/containers/%s/json", w.container, 0), "State");
+			const struct json *state = json_get(
+				runner_ask("/containers/%s/json", w.container, 0), "State");
 
 			is_used = 1;
 			if (json_to_i64(json_get(state, "Pid"), &w.pid) < 0 || w.pid <= 0 ||

@@ -1,4 +1,4 @@
-/* capture.h - capture_volumes of job.h, with another way to stop the writers. I/O. */
+/* capture.h - stores volumes as they are at one moment. I/O. */
 #ifndef SB_APPLETS_TRANSFER_CAPTURE_H
 #define SB_APPLETS_TRANSFER_CAPTURE_H
 #include <stdint.h>
@@ -14,10 +14,17 @@ struct capture_pause {
 	uint32_t recent_max; /* files, and folders, that a short freeze looks at on suspicion */
 };
 
-/* Returns the manifest, which is valid until the next call. */
+/* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */
+const char **capture_roots(void);
+/* Stores the volumes as they are at one moment, and returns their manifest. */
+struct slice capture_volumes(struct slice old_manifest);
+/* Likewise, with another way to stop the writers. The manifest is valid until the next call. */
 struct slice capture_with(struct slice old_manifest, const struct capture_pause *pause);
 /* Asks the engine for the order's writers: containers outside the swarm write to volumes, too. A
  * paused container needs no freezing. Returns 0 if no container has a volume open. */
 int capture_find_writers(void);
 int capture_is_writer(const struct effect_transfer *order, int64_t pid);
+#define CAPTURE_CAPABILITY "security.capability"
+/* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
+int capture_keeps(const char *attribute);
 #endif

@@ -1,5 +1,5 @@
 /* The jobs that move no data: they check, clear and remove volumes. Implements the chores part of
- * job.h.
+ * restore.h.
  *
  * Easy to get wrong: swarmbox may run in a container that does not see the engine's folders. A
  * check must then let the task start, and nothing may count as lost. */
@@ -8,8 +8,15 @@
 #include <unistd.h>
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
 #include "applets/transfer/mirror.h"
-#include "applets/transfer/outside.h"
+#include "applets/transfer/own_mount.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/runner.h"
+#include "applets/transfer/shelf.h"
 #include "docker/docker.h"
 #include "model/kept.h"
 #include "model/volume.h"
@@ -31,7 +38,7 @@ static struct slice label_of_container(const struct json *container, const char 
  * node. No worker stops that container, and two databases on one folder destroy it. */
 static void refuse_earlier_tasks(const char *name)
 {
-	const struct json **users = job_volume_users(name, 1);
+	const struct json **users = job_volumes_users(name, 1);
 	struct slice own = { NULL, 0 };
 
 	for (const struct json **c = users; *c; c++) {
@@ -47,7 +54,7 @@ static void refuse_earlier_tasks(const char *name)
 			job_fail(ERR_IN_USE,
 				 "a task of this host's earlier node still uses %s: there, run "
 				 "'docker stop %s'",
-				 name, job_user_name(*c));
+				 name, job_volumes_user_name(*c));
 	}
 }
 
@@ -56,7 +63,7 @@ void chores_check(void)
 	const struct transfer *x = job_state.order.what;
 	struct errmsg why;
 
-	job_find_volumes();
+	job_volumes_find();
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		if (job_state.volumes[i].exists)
 			refuse_earlier_tasks(x->volumes.items[i]);
@@ -96,7 +103,7 @@ void chores_create(const char *name, const struct labels *labels)
 
 	if (kept_path(name))
 		folders_create(name);
-	if (kept_path(name) || job_ask("/volumes/%s", check_chore_name(name), 0))
+	if (kept_path(name) || runner_ask("/volumes/%s", check_chore_name(name), 0))
 		return;
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&writer, &body);
@@ -104,13 +111,13 @@ void chores_create(const char *name, const struct labels *labels)
 	json_put_str(&writer, "Name", name);
 	model_write_labels(&writer, "Labels", labels);
 	json_close_object(&writer);
-	job_tell("POST", "/volumes/create", buf_slice(&body));
+	runner_tell("POST", "/volumes/create", buf_slice(&body));
 	buf_done(&body);
 }
 
 const char *chores_outdated(const char *name)
 {
-	const struct job_volume *v = job_volume(name);
+	const struct job_volume *v = job_volumes_get(name);
 	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
 
 	job_refuse_unseen(v->unseen);
@@ -149,7 +156,7 @@ void chores_clear(void)
 	struct errmsg why;
 
 	chores_create(name, &job_state.order.what->labels);
-	job_find_volumes();
+	job_volumes_find();
 	rights_restore();
 	const struct job_volume *v = job_state.volumes;
 	int is_seen = v->place && marks_settle(v->place);
@@ -184,18 +191,18 @@ void chores_remove(void)
 		folders_forget(name);
 		return;
 	}
-	if (slice_is(slice_of(outside_own_volume()), name))
+	if (slice_is(slice_of(own_mount_volume()), name))
 		job_fail(ERR_IN_USE, "%s has this node's own state: it must stay", name);
-	job_find_volumes();
+	job_volumes_find();
 	if (job_state.volumes->place)
 		marks_refuse_newer(job_state.volumes->place);
 	rights_remove();
-	const struct json **users = job_volume_users(name, 1);
+	const struct json **users = job_volumes_users(name, 1);
 
 	for (const struct json **c = users; *c && job_state.volumes->exists; c++) {
 		if (!is_ended_task(*c))
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
-				 job_user_name(*c));
+				 job_volumes_user_name(*c));
 	}
 	shelf_free(name); /* first: the order ends when the engine lacks the volume */
 	if (!job_state.volumes->exists)
@@ -203,8 +210,8 @@ void chores_remove(void)
 	for (const struct json **c = users; *c; c++) {
 		const char *id = docker_escape(a, json_text(a, *c, "Id"));
 
-		job_tell("DELETE", arena_printf(a, "/containers/%s?v=1", id), SLICE(""));
+		runner_tell("DELETE", arena_printf(a, "/containers/%s?v=1", id), SLICE(""));
 	}
-	job_tell("DELETE", arena_printf(a, "/volumes/%s", name), SLICE(""));
+	runner_tell("DELETE", arena_printf(a, "/volumes/%s", name), SLICE(""));
 	job_state.note = arena_printf(a, "volume %s is removed", name);
 }

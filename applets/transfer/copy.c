@@ -1,15 +1,23 @@
 /*
- * Sends a copy from a slot's folder to that of another node. Implements the copy part of job.h.
+ * Sends a copy from a slot's folder to that of another node. Implements the copy part of copy.h.
  *
  *	receiver	the hash of its manifest
  *	sender		the new manifest; empty if it is the same, or the sender has lost a volume
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
+#include "applets/transfer/copy.h"
 #include <stdlib.h>
 #include <sys/stat.h>
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/capture.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/ledger.h"
+#include "applets/transfer/peer.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
 #include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "io/entropy.h"
@@ -30,10 +38,10 @@ void copy_send(void)
 	struct slice manifest, known, wanted;
 	int is_lost;
 
-	job_connect_apart();
+	peer_connect_apart();
 	blocks_enter();
 	manifest = blocks_open();
-	job_find_volumes();
+	job_volumes_find();
 	rights_capture();
 	steps_meet();
 	blocks_refuse_older(x->generation);
@@ -53,14 +61,14 @@ void copy_send(void)
 	steps_advance();
 	blocks_commit(manifest);
 	rights_move_blocks();
-	known = job_receive(SHA256_LEN);
+	known = peer_receive(SHA256_LEN);
 	steps_send();
-	job_send((is_lost && x->is_copied) || slice_equal(known, hash_of_manifest(manifest)) ?
-			 SLICE("") :
-			 manifest);
-	wanted = job_receive(manifest.len);
+	peer_send((is_lost && x->is_copied) || slice_equal(known, hash_of_manifest(manifest)) ?
+			  SLICE("") :
+			  manifest);
+	wanted = peer_receive(manifest.len);
 	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
-		(wanted.len / SHA256_LEN > 1 ? job_queue : job_send)(blocks_read(wanted.data));
+		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(blocks_read(wanted.data));
 }
 
 /* Lists the blocks that are not stored, and returns the room that they need. */
@@ -111,15 +119,27 @@ static int compare_hashes(const void *a, const void *b)
 	return memcmp(a, b, SHA256_LEN);
 }
 
+struct slice copy_begin_fetch(void)
+{
+	blocks_enter();
+	peer_connect();
+	rights_move_blocks();
+	steps_meet();
+	const struct slice manifest = blocks_open();
+
+	blocks_refuse_older(job_state.order.what->generation);
+	return manifest;
+}
+
 void copy_fetch(void)
 {
-	const struct slice old = blocks_begin_fetch();
+	const struct slice old = copy_begin_fetch();
 	struct buf wanted;
 	size_t from;
 
-	job_send(hash_of_manifest(old));
+	peer_send(hash_of_manifest(old));
 	steps_receive();
-	struct slice manifest = job_receive(blocks_manifest_max());
+	struct slice manifest = peer_receive(blocks_manifest_max());
 	struct buf message = job_state.message;
 
 	buf_init(&job_state.message, message.max);
@@ -135,7 +155,7 @@ void copy_fetch(void)
 	blocks_require_room(manifest, list_wanted(manifest, &wanted));
 	if (wanted.len && !job_state.order.what->level) /* else packs keep the files' order */
 		qsort(wanted.data, wanted.len / SHA256_LEN, SHA256_LEN, compare_hashes);
-	job_send(buf_slice(&wanted));
+	peer_send(buf_slice(&wanted));
 	blocks_receive(buf_slice(&wanted));
 	buf_done(&wanted);
 	steps_commit();

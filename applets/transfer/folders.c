@@ -12,6 +12,11 @@
 #include <unistd.h>
 #include "applets/store/datadir.h"
 #include "applets/transfer/disks.h"
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/measure.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -173,7 +178,7 @@ int folders_is_refilled(const char *name, const struct job_volume *v)
 		return 0;
 	found.identity = 0;
 	if (!lineage_allows(job_state.order.what, found) ||
-	    read_noted_disk(name) != disks_identify(name) || *job_volume_users(name, 0) ||
+	    read_noted_disk(name) != disks_identify(name) || *job_volumes_users(name, 0) ||
 	    nftw(top, is_users_file, MANIFEST_DEPTH_MAX, FTW_PHYS) != 1)
 		return 0;
 	quiet_ns = clock_wall_ns() - QUIET_MS * MS_NS;
@@ -246,7 +251,7 @@ static const char *find_folder_obstacle(const char *name)
 	const char *unseen =
 		may_be_start && !is_folder_hidden(path) ? NULL : folders_check_target(path);
 
-	if (unseen || access(path, F_OK) < 0 || survey_is_empty(path))
+	if (unseen || access(path, F_OK) < 0 || measure_is_empty(path))
 		return unseen;
 	marks_follow_link(place);
 	if (x->action != TRANSFER_RESTORE ||

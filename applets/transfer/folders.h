@@ -9,7 +9,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
 #define SB_APPLETS_TRANSFER_FOLDERS_H
-#include "applets/transfer/job.h"
+#include "applets/transfer/job_volumes.h"
 
 /* Comes first in each job. Fails if the order would bring a folder to where it cannot go. For
  * a copy, that is only the job's `obstacle`. */

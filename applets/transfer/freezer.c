@@ -1,12 +1,12 @@
 /*
- * Freezes containers through their cgroups (cgroups(7)). Implements the freezer part of job.h.
+ * Freezes containers through their cgroups (cgroups(7)). Implements freezer.h.
  *
  * The engine's own pause is slower, and Docker calls a paused container unhealthy.
  *
  * Easy to get wrong: a copy and an export may want the same container, and one must not thaw it
  * while the other reads. So each locks the control files, all in the same order.
  */
-#include "applets/transfer/job.h"
+#include "applets/transfer/freezer.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -16,6 +16,8 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "io/file.h"
 
 enum { FROZEN_MAX_S = 20 };	/* then the task matters more than its copy */

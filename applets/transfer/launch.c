@@ -13,6 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_run.h"
+#include "applets/transfer/owners.h"
 #include "base/mem.h"
 #include "io/host_root.h"
 #include "io/output.h"

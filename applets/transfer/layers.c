@@ -1,5 +1,5 @@
 /*
- * Moves an image from one engine to another. Implements the layers part of job.h.
+ * Moves an image from one engine to another. Implements layers.h.
  *
  *	sender		the image's configuration
  *	receiver	the number of the first layer that it needs, u64
@@ -13,9 +13,14 @@
  * which has the digest of each layer; the engine checks those. containerd's store keeps an image
  * whose check has failed, so an image gets its lasting tags only after the load.
  */
-#include "applets/transfer/job.h"
+#include "applets/transfer/layers.h"
 #include <fcntl.h>
 #include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/peer.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/runner.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
 #include "docker/image.h"
@@ -92,7 +97,7 @@ static struct slice read_spool(int fd, char *bytes, uint64_t left, size_t max)
 
 static uint64_t receive_number(void)
 {
-	struct slice bytes = job_receive(8);
+	struct slice bytes = peer_receive(8);
 
 	return bytes.len == 8 ? bytes_get_u64(bytes.data) : UINT64_MAX;
 }
@@ -102,7 +107,7 @@ static void send_number(uint64_t n)
 	char bytes[8];
 
 	bytes_put(bytes, 8, n);
-	job_send((struct slice){ bytes, 8 });
+	peer_send((struct slice){ bytes, 8 });
 }
 
 /* Returns "sha256:HEX". */
@@ -128,15 +133,15 @@ static const char *own_name(enum own_tag_kind kind, const char *id)
 static const char *find_engine_image(enum own_tag_kind kind, const char *id)
 {
 	const char *name = own_name(kind, id);
-	const struct json *about = name ? job_ask("/images/%s/json", name, 0) : NULL;
+	const struct json *about = name ? runner_ask("/images/%s/json", name, 0) : NULL;
 
-	about = about ? about : job_ask("/images/%s/json", id, 0);
+	about = about ? about : runner_ask("/images/%s/json", id, 0);
 	return about ? json_text(&job_state.arena, about, "Id") : NULL;
 }
 
 static void tell_engine(struct docker_request request)
 {
-	job_tell(request.method, request.target, request.body);
+	runner_tell(request.method, request.target, request.body);
 }
 
 static void tag_image(const char *image, const char *name)
@@ -164,7 +169,7 @@ void layers_send(void)
 
 	/* An image that was built here is not the registry's. */
 	if (x->lent_key &&
-	    (!id || !json_count(json_get(job_ask("/images/%s/json", id, 0), "RepoDigests"))))
+	    (!id || !json_count(json_get(runner_ask("/images/%s/json", id, 0), "RepoDigests"))))
 		id = find_borrowed_image(x);
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
@@ -174,7 +179,7 @@ void layers_send(void)
 	alarm(IMAGE_MAX_S);
 	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job_state.folder);
 	rights_save_image();
-	job_ask("/images/%s/get", id, fd);
+	runner_ask("/images/%s/get", id, fd);
 	if (json_parse(a, arena_copy(a, read_spool(fd, bytes, seek_member(fd, "manifest.json"),
 						   CONFIG_MAX)), &about, NULL) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
@@ -184,7 +189,7 @@ void layers_send(void)
 	if (strcmp(digest_of_config(config), id) != 0)
 		tag_image(id, own_name(OWN_TAG_CONFIG, digest_of_config(config)));
 	rights_send_image();
-	job_send(config);
+	peer_send(config);
 	for (int round = 0; round < 2; round++) {
 		uint64_t first = receive_number(), i = 0;
 
@@ -198,7 +203,7 @@ void layers_send(void)
 			while (left) {
 				struct slice piece = read_spool(fd, bytes, left, MANIFEST_BLOCK);
 
-				job_send(piece);
+				peer_send(piece);
 				left -= piece.len;
 			}
 		}
@@ -208,12 +213,12 @@ void layers_send(void)
 /* Returns how many of the first layers some image of the engine has, too. */
 static unsigned count_present(const struct json *layers)
 {
-	const struct json *image = json_first(job_ask("/images/%s", "json", 0));
+	const struct json *image = json_first(runner_ask("/images/%s", "json", 0));
 	unsigned most = 0;
 
 	for (int i = 0; image && i < IMAGES_MAX; image = json_next(image), i++) {
-		const struct json *about = job_ask("/images/%s/json",
-						   json_text(&job_state.arena, image, "Id"), 0);
+		const struct json *about =
+			runner_ask("/images/%s/json", json_text(&job_state.arena, image, "Id"), 0);
 		const struct json *a = json_first(json_get(json_get(about, "RootFS"), "Layers"));
 		const struct json *b = json_first(layers);
 		unsigned n = 0;
@@ -246,7 +251,7 @@ static void begin_image_load(struct image_load *l)
 	buf_init(&l->chunks, CHUNK_MAX);
 	http_fetch_init(&l->fetch, ANSWER_MAX);
 	http_fetch_start(&l->fetch, &request, HTTP_FETCH_WHOLE);
-	(void)job_put(l->fd, http_fetch_out(&l->fetch));
+	(void)peer_put(l->fd, http_fetch_out(&l->fetch));
 	http_fetch_sent(&l->fetch, http_fetch_out(&l->fetch).len);
 }
 
@@ -255,7 +260,7 @@ static void put_member_piece(struct image_load *l, struct slice piece)
 {
 	http_chunk_add(&l->chunks, buf_slice(&l->tar));
 	http_chunk_add(&l->chunks, piece);
-	(void)job_put(l->fd, buf_slice(&l->chunks));
+	(void)peer_put(l->fd, buf_slice(&l->chunks));
 	buf_reset(&l->tar);
 	buf_reset(&l->chunks);
 }
@@ -296,7 +301,7 @@ static void pass_layer(struct image_load *l, int disk_fd, uint64_t size)
 			limit_worker(WORKER_MB_S);
 			due = done + (1 << 20);
 		}
-		piece = job_receive(size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
+		piece = peer_receive(size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
 		job_check_room(disk_fd);
 		put_member_piece(l, piece);
 		done += piece.len;
@@ -311,14 +316,14 @@ static const char *read_load_answer(struct image_load *l)
 
 	http_chunk_add(&l->chunks, buf_slice(&l->tar));
 	http_chunk_end(&l->chunks);
-	(void)job_put(l->fd, buf_slice(&l->chunks));
+	(void)peer_put(l->fd, buf_slice(&l->chunks));
 	while (ev.kind != HTTP_FETCH_DONE && ev.kind != HTTP_FETCH_ERROR) {
 		char bytes[4096];
 		size_t n;
 
 		if (http_fetch_next(&l->fetch, &ev) != HTTP_FETCH_NONE)
 			continue;
-		n = job_get(l->fd, bytes, sizeof(bytes));
+		n = peer_get(l->fd, bytes, sizeof(bytes));
 		if (n)
 			http_fetch_feed(&l->fetch, (struct slice){ bytes, n });
 		else
@@ -380,7 +385,7 @@ static int takes_part_of_image(const struct json *info, const struct json *versi
 static void fetch_layers(struct slice config, const struct json *info, int disk_fd)
 {
 	const struct transfer *x = job_state.order.what;
-	const struct json *about, *layers, *version = job_ask("/%s", "version", 0);
+	const struct json *about, *layers, *version = runner_ask("/%s", "version", 0);
 	const char *error, *made_for, *digest = digest_of_config(config);
 	struct arena *a = &job_state.arena;
 	unsigned first, count;
@@ -413,7 +418,7 @@ void layers_fetch(void)
 {
 	const struct transfer *x = job_state.order.what;
 	const char *pushed = own_name(OWN_TAG_PUSHED, x->image_id), *digest, *id;
-	const struct json *info = job_ask("/%s", "info", 0);
+	const struct json *info = runner_ask("/%s", "info", 0);
 	struct arena *a = &job_state.arena;
 	int disk_fd = open(json_text(a, info, "DockerRootDir"), O_PATH);
 	struct slice config;
@@ -424,11 +429,11 @@ void layers_fetch(void)
 	if (x->lent_key)
 		pushed = own_tags_reference(a, x->lent_key);
 	if (!id) {
-		job_connect();
+		peer_connect();
 		rights_load_image();
-		job_request();
+		peer_request();
 		limit_worker(WORKER_START_S);
-		config = arena_copy(a, job_receive(CONFIG_MAX));
+		config = arena_copy(a, peer_receive(CONFIG_MAX));
 		digest = digest_of_config(config);
 		if (!x->is_trusted && !x->lent_key &&
 		    !slice_is(slice_of(x->config ? x->config : x->image_id), digest))

@@ -1,5 +1,5 @@
 /*
- * Keeps a volume's mark, and replaces its content. Implements the marks part of job.h.
+ * Keeps a volume's mark, and replaces its content. Implements marks.h.
  *
  * The files are beside the volume's folder, so the engine removes them with the volume:
  *
@@ -15,6 +15,7 @@
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
+#include "applets/transfer/marks.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,6 +25,9 @@
 #include <unistd.h>
 #include "applets/transfer/disks.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/map.h"
 #include "io/file.h"
@@ -136,6 +140,14 @@ struct volume_mark marks_load(const char *path)
 uint64_t marks_read(const char *place)
 {
 	return marks_load(path_beside(place, "generation")).generation;
+}
+
+uint64_t marks_step_of_copy(const char *folder, uint64_t generation)
+{
+	const struct volume_mark mark =
+		marks_load(arena_printf(&job_state.arena, "%s/" STORED_STEP, folder));
+
+	return mark.generation == generation ? mark.step : 0;
 }
 
 uint64_t marks_identify(const char *folder)
@@ -290,12 +302,21 @@ int marks_settle(const char *place)
 	return 1;
 }
 
+int marks_is_at_top(const char *path)
+{
+	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
+	struct stat above, root;
+
+	return stat(arena_str(&job_state.arena, folder), &above) == 0 && stat("/", &root) == 0 &&
+	       above.st_dev == root.st_dev && above.st_ino == root.st_ino;
+}
+
 const char *marks_fresh(const char *place)
 {
 	const char *content = content_folder(place);
 	const char *fresh = exchange_folder(place, "new");
 
-	if (marks_link_target(place) && rights_is_at_top(content))
+	if (marks_link_target(place) && marks_is_at_top(content))
 		job_fail(ERR_UNSUPPORTED,
 			 "%s is in the root directory, where no folder is replaced: make the "
 			 "volume's folder a link to a folder below it",

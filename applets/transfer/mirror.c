@@ -8,10 +8,14 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/shadow.h"
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/capture.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/owners.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/ledger.h"
 #include "applets/transfer/outline.h"
+#include "applets/transfer/shadow_pool.h"
 #include "base/mem_spill.h"
 
 /* The current entry, or a folder above it. */
@@ -166,7 +170,7 @@ static void create_tree_entry(struct mirror *t, const struct tree_level *l)
 	} else if (S_ISFIFO(mode)) {
 		job_check(mkfifo(t->path, 0600), t->path);
 	} else if (t->pool >= 0) {
-		shadow_link(t->pool, &l->entry, t->path);
+		shadow_pool_link(t->pool, &l->entry, t->path);
 	} else {
 		write_tree_file(t, l);
 	}
@@ -234,7 +238,7 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 }
 
 /* Attributes are set again, so that the last job has the warning. In a shadow, restic would then
- * read the file, and only a stamp proves that shadow_file has left it alone. */
+ * read the file, and only a stamp proves that shadow_pool_file has left it alone. */
 static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
 {
 	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
@@ -291,9 +295,9 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 	close(fd);
 }
 
-const char *mirror_write(const char *root, struct manifest_reader from, struct slice old)
+const char *mirror_write(const char *root, struct manifest_reader from, struct slice old, int pool)
 {
-	struct mirror t = { .levels[0].path_length = strlen(root) };
+	struct mirror t = { .pool = pool, .levels[0].path_length = strlen(root) };
 	struct manifest_reader first = from;
 	struct manifest_entry volume;
 
@@ -301,7 +305,6 @@ const char *mirror_write(const char *root, struct manifest_reader from, struct s
 		job_fail(ERR_LIMIT, "a path is too long");
 	if (!blocks_next(&first, &volume) || outline_init(&t.old, old) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	t.pool = shadow_pool(volume.name);
 	t.volume = outline_volume(&t.old, arena_str(&job_state.arena, volume.name));
 	if (t.volume != LOOKUP_NONE)
 		remove_outdated(&t, from);

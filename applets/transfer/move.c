@@ -1,5 +1,5 @@
 /*
- * Streams volumes to their next home (offer.h). Implements the move part of job.h.
+ * Streams volumes to their next home (offer.h). Implements the move part of copy.h.
  *
  * Easy to get wrong: while the tasks run, nothing freezes them, so the files are of different
  * moments. The target keeps that as a draft, which never replaces its copy. The final pass reads
@@ -7,10 +7,19 @@
  */
 #include <sys/resource.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/capture.h"
+#include "applets/transfer/copy.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/offer.h"
+#include "applets/transfer/peer.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
 #include "applets/transfer/source.h"
 #include "applets/transfer/steps.h"
+#include "applets/transfer/stored.h"
 #include "base/mem.h"
 
 enum {
@@ -42,14 +51,14 @@ static const char *exchange_offer(struct mover *m, uint32_t questions)
 		job_fail(ERR_LIMIT, "a file has too many attributes");
 	if (!m->offer.len)
 		return "";
-	job_send(buf_slice(&m->offer));
-	const struct slice answer = job_receive(count + questions);
+	peer_send(buf_slice(&m->offer));
+	const struct slice answer = peer_receive(count + questions);
 
 	if (answer.len != count + questions)
 		job_fail(ERR_CORRUPT, "invalid message");
 	for (uint32_t i = 0; i < count; i++) {
 		if (answer.data[i])
-			job_queue(m->blocks[i]);
+			peer_queue(m->blocks[i]);
 	}
 	buf_reset(&m->offer);
 	m->window_used = m->block_count = 0;
@@ -152,8 +161,8 @@ void move_send(void)
 	m->files_max = widest_batch();
 	buf_init(&m->offer, OFFER_MAX);
 	manifest_hash(DIGEST_BLAKE2B, source_zeros(), m->zeros_hash);
-	job_connect_apart();
-	job_find_volumes();
+	peer_connect_apart();
+	job_volumes_find();
 	rights_capture();
 	steps_meet();
 	steps_check();
@@ -169,25 +178,25 @@ void move_send(void)
 	}
 	offer_batch(m);
 	exchange_offer(m, 0);
-	job_send(SLICE(""));
-	job_receive(0); /* the target has read all: an earlier close might reset the connection */
+	peer_send(SLICE(""));
+	peer_receive(0); /* the target has read all: an earlier close might reset the connection */
 	buf_done(&m->offer);
 	mem_free(m);
 }
 
 static void receive_offers(struct offer_reader *r)
 {
-	for (struct slice in = job_receive(OFFER_MAX); in.len; in = job_receive(OFFER_MAX)) {
+	for (struct slice in = peer_receive(OFFER_MAX); in.len; in = peer_receive(OFFER_MAX)) {
 		int err = offer_take(r, in);
 
 		if (err < 0)
 			job_fail(err, err == ERR_LIMIT ? MANIFEST_TOO_LARGE : "invalid manifest");
-		job_send(buf_slice(&r->answer));
+		peer_send(buf_slice(&r->answer));
 		blocks_receive(buf_slice(&r->wanted));
 	}
 	if (!offer_is_whole(r))
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	job_send(SLICE(""));
+	peer_send(SLICE(""));
 }
 
 /* If the move breaks, shelf.c must know whose blocks these are. */
@@ -212,7 +221,7 @@ void move_fetch(void)
 	struct offer_reader r = { .base = &base, .has_blocks = blocks_have };
 
 	ready_note_move();
-	const struct slice copy = blocks_begin_fetch();
+	const struct slice copy = copy_begin_fetch();
 	struct stored draft = stored_read(STORED_DRAFT);
 
 	if (outline_init(&base, draft.digest ? draft.manifest : copy) < 0)

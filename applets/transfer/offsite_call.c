@@ -5,10 +5,11 @@
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
 #include "applets/transfer/launch.h"
 #include "io/file.h"
 #include "io/spawn.h"
+#include "model/session.h"
+#include "step/step.h"
 
 static _Noreturn void become_called_job(const struct offsite_call *call, struct arena *a,
 					int result_fd)

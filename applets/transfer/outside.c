@@ -8,23 +8,21 @@
 #include "applets/transfer/outside.h"
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <time.h>
 #include <unistd.h>
 #include "applets/cli/words.h"
 #include "applets/transfer/job.h"
-#include "base/path.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/runner.h"
 #include "base/timefmt.h"
 #include "docker/image.h"
 #include "io/api_client.h"
-#include "io/clock.h"
-#include "io/host_root.h"
 #include "io/spawn.h"
-#include "model/kept.h"
 
 #define STATUS_LINE "swarmbox: status "
 
-enum { TICK_MS = 1000, PROGRESS_MS = 2000, EXIT_TRIES = 600, EXIT_PAUSE_MS = 50, STATUS_MAX = 255 };
+enum { TICK_MS = 1000, EXIT_TRIES = 600, EXIT_PAUSE_MS = 50, STATUS_MAX = 255 };
+enum { PIECE_BYTES = 128 << 10 };
 
 /* The connection to a container's or a command's streams. */
 struct attached {
@@ -64,70 +62,6 @@ void outside_deadline(uint64_t ms)
 	signal(SIGVTALRM, end_late_job);
 	job_check(timer_create(CLOCK_MONOTONIC, &event, &timer), "timer");
 	job_check(timer_settime(timer, 0, &when, NULL), "timer");
-}
-
-void outside_progress(const char *text)
-{
-	static uint64_t due_ms;
-
-	if (clock_now_ms() < due_ms)
-		return;
-	due_ms = clock_now_ms() + PROGRESS_MS;
-	(void)dprintf(job_state.fd, "%s\n", text); /* it may have no reader */
-}
-
-/* Returns the engine's mount through which this process has a path of the data folder, or NULL.
- * *source becomes its path on the host. */
-static const struct json *find_own_mount(const char *path, const char **source)
-{
-	struct arena *a = &job_state.arena;
-	const char *data = path_clean(a, job_state.folder, SLICE(".."));
-	const int is_blind = host_root_is_apart() && !*host_root_path();
-
-	for (const struct json *c = json_first(job_ask("/containers/%s", "json", 0)); c;
-	     c = json_next(c)) {
-		const int is_task = json_get(json_get(c, "Labels"), LABEL_TASK_ID) != NULL;
-
-		for (const struct json *m = json_first(json_get(c, "Mounts")); m;
-		     m = json_next(m)) {
-			const char *inside = json_text(a, m, "Destination"),
-				   *name = json_text(a, m, "Name");
-
-			if (!kept_is_within(path, inside))
-				continue;
-			*source = *name ? json_text(a, job_ask("/volumes/%s", name, 0),
-						    "Mountpoint") :
-					  json_text(a, m, "Source");
-			/* Without a view of the host, only the place tells. */
-			if (host_root_is_file(inside, *source) ||
-			    (is_blind && !is_task && strcmp(inside, data) == 0))
-				return m;
-		}
-	}
-	return NULL;
-}
-
-const char *outside_path(const char *path)
-{
-	struct arena *a = &job_state.arena;
-	const char *source = NULL;
-
-	if (!kept_is_within(path, job_state.folder) ||
-	    (access("/.dockerenv", F_OK) < 0 && access("/run/.containerenv", F_OK) < 0))
-		return path;
-	const struct json *m = find_own_mount(path, &source);
-
-	return m ? arena_printf(a, "%s%s", source, path + strlen(json_text(a, m, "Destination"))) :
-		   path;
-}
-
-const char *outside_own_volume(void)
-{
-	const char *source = NULL;
-
-	if (!host_root_is_apart())
-		return "";
-	return json_text(&job_state.arena, find_own_mount(job_state.folder, &source), "Name");
 }
 
 /* ---- the engine ---- */
@@ -189,10 +123,10 @@ static const char *pull_outside_image(const char *image)
 
 int outside_is_in_registry(const char *image)
 {
-	const struct json *parts = json_get(job_ask("/%s", "version", 0), "Components");
+	const struct json *parts = json_get(runner_ask("/%s", "version", 0), "Components");
 	const int is_podman =
 		slice_is(json_string(json_get(json_first(parts), "Name")), "Podman Engine");
-	const struct json *about = job_ask("/images/%s/json", image, 0);
+	const struct json *about = runner_ask("/images/%s/json", image, 0);
 	struct json_writer w;
 	struct buf text;
 
@@ -211,8 +145,8 @@ int outside_is_in_registry(const char *image)
 
 static int read_input_piece(void *fd, struct buf *out, struct errmsg *msg)
 {
-	const int n = job_check(read(*(int *)fd, buf_reserve(out, MANIFEST_BLOCK), MANIFEST_BLOCK),
-				"read");
+	const int n =
+		job_check(read(*(int *)fd, buf_reserve(out, PIECE_BYTES), PIECE_BYTES), "read");
 
 	(void)msg;
 	out->len += (size_t)n;
@@ -345,7 +279,7 @@ static void start_outside_program(struct attached *s)
 			      "(cat <&3; kill $program; sleep 10; kill -9 $program) >/dev/null &\n"
 			      "wait $program; printf '\\n" STATUS_LINE "%%s\\n' $?; exit; }\n",
 			      script);
-	job_tell("POST", arena_printf(a, "/containers/%s/start", s->id), SLICE(""));
+	runner_tell("POST", arena_printf(a, "/containers/%s/start", s->id), SLICE(""));
 	(void)api_client_send(&s->engine, slice_of(script)); /* then no status comes */
 }
 
@@ -376,7 +310,7 @@ int outside_run(const struct outside_program *p)
 			      .take = take_program_output,
 			      .program = p };
 	const char *error =
-		job_ask("/images/%s/json", p->image, 0) ? NULL : pull_outside_image(p->image);
+		runner_ask("/images/%s/json", p->image, 0) ? NULL : pull_outside_image(p->image);
 
 	if (error)
 		job_fail(ERR_UNAVAILABLE,
@@ -430,7 +364,7 @@ void outside_exec(const char *task_id, const char *command, int input_fd, int ou
 			      .take = take_command_output,
 			      .input_fd = input_fd,
 			      .output_fd = output_fd };
-	const struct json *task = json_first(job_ask(
+	const struct json *task = json_first(runner_ask(
 		"/containers/json?filters=%s", docker_label_filter(a, LABEL_TASK_ID, task_id), 0));
 	struct json_writer w;
 	struct buf body;
@@ -451,7 +385,7 @@ void outside_exec(const char *task_id, const char *command, int input_fd, int ou
 				&body);
 	follow_attached(&s, "/exec/%s/start", SLICE("{}"));
 	for (int i = 0; i < EXIT_TRIES && s.status < 0 && !s.frames.left; i++) {
-		const struct json *about = job_ask("/exec/%s/json", s.id, 0);
+		const struct json *about = runner_ask("/exec/%s/json", s.id, 0);
 
 		if (json_is_true(json_get(about, "Running")) ||
 		    json_to_i64(json_get(about, "ExitCode"), &s.status) < 0)

@@ -1,5 +1,5 @@
 /* outside.h - runs another maker's program from its image, or a command in a task. I/O; an error
- * ends the job (job.h).
+ * ends the job (job_fail.h).
  *
  * The program's container has a read-only root, and ends with the job, however that ends. Its
  * variables and files reach neither a disk nor `docker inspect`. The image needs sh, cat and sleep.
@@ -27,12 +27,6 @@ struct outside_program {
 
 /* Ends the job with ERR_TIMEOUT after that time, whatever it does then. */
 void outside_deadline(uint64_t ms);
-/* Sends a line of progress to the job's descriptor, unless the last one is recent. */
-void outside_progress(const char *text);
-/* Returns the host's path of something in the data folder: swarmbox may run in a container. */
-const char *outside_path(const char *path);
-/* Returns the name of the volume in which the node's container has the data folder, or "". */
-const char *outside_own_volume(void);
 /* Returns the program's exit status. */
 int outside_run(const struct outside_program *p);
 /* Runs a shell's command in the task's container; it must succeed. Either file may be -1. */

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/lookup.h"
 #include "applets/transfer/pack.h"
 #include "applets/transfer/room.h"

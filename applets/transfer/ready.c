@@ -1,5 +1,5 @@
 /*
- * Unpacks a move's draft while the task still runs. Implements the ready part of job.h.
+ * Unpacks a move's draft while the task still runs. Implements the ready part of restore.h.
  *
  *	_data.ready/tree	beside each volume's folder: its files so far
  *	_data.ready/manifest	describes that tree; it is missing while the tree changes
@@ -12,9 +12,16 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/mirror.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "io/file.h"
 
@@ -61,7 +68,7 @@ static const char *update_ready_tree(int fd, const char *folder, struct manifest
 	job_state.unfinished = folder;
 	if (!old.digest)
 		job_remove_tree(tree);
-	const char *warning = mirror_write(tree, from, old.manifest);
+	const char *warning = mirror_write(tree, from, old.manifest, -1);
 
 	stored_done(&old);
 	return warning;
@@ -73,7 +80,7 @@ const char *ready_finish(const char *root, struct manifest_reader from)
 	int fd = open_ready_folder(folder);
 
 	if (fd < 0)
-		return mirror_write(fresh, from, stored_read("").manifest);
+		return mirror_write(fresh, from, stored_read("").manifest, -1);
 	const char *warning = update_ready_tree(fd, folder, from);
 
 	job_check(renameat(fd, "tree", AT_FDCWD, fresh), fresh);
@@ -86,7 +93,7 @@ const char *ready_finish(const char *root, struct manifest_reader from)
 
 static void prepare_volume(const char *name, struct manifest_reader from, struct stored draft)
 {
-	const char *root = job_volume(name)->root;
+	const char *root = job_volumes_get(name)->root;
 
 	if (root)
 		(void)marks_settle(root); /* chores_outdated has the error */
@@ -118,7 +125,7 @@ static void create_moving_volumes(void)
 
 		chores_create(m->name, &m->labels);
 	}
-	job_find_volumes();
+	job_volumes_find();
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *root = job_state.volumes[i].root;
 

@@ -12,6 +12,9 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/own_mount.h"
 #include "applets/transfer/shadow.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/outside.h"
@@ -73,7 +76,7 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 			 *output.first.text ? "keeps failing: " : "does not answer",
 			 *output.last.text ? output.last.text : output.first.text);
 	if (*output.progress.text)
-		outside_progress(output.progress.text);
+		job_progress(output.progress.text);
 }
 
 static void describe_destination(const struct restic_order *order)
@@ -152,7 +155,7 @@ const char *repository_open(void)
 	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++)
 		set_restic_pair(&restic.variables, defaults[i].key, defaults[i].value);
 	set_restic_pair(&restic.writable, "/cache",
-			outside_path(arena_printf(a, "%s/own/cache", folder)));
+			own_mount_path(arena_printf(a, "%s/own/cache", folder)));
 	return arena_printf(a, "%s/own/job", folder);
 }
 

@@ -1,14 +1,18 @@
 /*
- * Confines each kind of job (io/sandbox.h). Implements the rights part of job.h.
+ * Confines each kind of job (io/sandbox.h). Implements rights.h.
  *
  * A job keeps the daemon's user, who owns the copies and may use the engine. Easy to get wrong: no
  * job may read from its connection before the last of these calls. A sender that dials must: after
  * rights_capture, it learns the step of the copy from the authenticated receiver.
  */
-#include "applets/transfer/job.h"
+#include "applets/transfer/rights.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 
@@ -27,15 +31,6 @@ static const char *folder_above(const char *path)
 
 	return arena_str(&job_state.arena,
 			 (struct slice){ path, slash ? (size_t)(slash - path) : 0 });
-}
-
-int rights_is_at_top(const char *path)
-{
-	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
-	struct stat above, root;
-
-	return stat(arena_str(&job_state.arena, folder), &above) == 0 && stat("/", &root) == 0 &&
-	       above.st_dev == root.st_dev && above.st_ino == root.st_ino;
 }
 
 /* The socket of a rootless engine, and the folders above it, belong to another user. */
@@ -93,7 +88,7 @@ static void limit_to_volumes(int captures)
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
-		if (target && (!captures || marks_is_replacing(root)) && !rights_is_at_top(target))
+		if (target && (!captures || marks_is_replacing(root)) && !marks_is_at_top(target))
 			folders[n++] = (struct sandbox_folder){ folder_above(target), SANDBOX_ALL };
 	}
 	if (captures) {

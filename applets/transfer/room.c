@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include "applets/transfer/job.h"
 #include "applets/store/wal.h"
+#include "applets/transfer/job_fail.h"
 
 enum {
 	MB = 1 << 20,

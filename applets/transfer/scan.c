@@ -7,10 +7,12 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/shadow.h"
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/links.h"
+#include "applets/transfer/shadow_pool.h"
 #include "applets/transfer/source.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -131,7 +133,7 @@ static void capture_file(struct walk *w, const struct source_file *f,
 	w->scan->work++;
 	buf_reset(&w->data);
 	if (w->pool >= 0) {
-		shadow_file(w->pool, &r, e, &w->data);
+		shadow_pool_file(w->pool, &r, e, &w->data);
 	} else {
 		for (struct slice b = source_next(&r); b.len && !w->data.failed;
 		     b = source_next(&r))

@@ -11,19 +11,10 @@
 #ifndef SB_APPLETS_TRANSFER_SHADOW_H
 #define SB_APPLETS_TRANSFER_SHADOW_H
 #include "applets/transfer/capture.h"
-#include "applets/transfer/source.h"
 
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
 const char *shadow_keep(const char *kind, const char *name);
 /* Makes the shadows of the order's volumes. folders: one for each, which may be missing. */
 void shadow_volumes(const char *const *folders, const struct capture_pause *pause);
-
-/* For scan.c and mirror.c. Returns the descriptor of the volume's pool; -1: it has blocks. */
-int shadow_pool(struct slice volume);
-/* Puts the file into the pool, and into `data` what stands for this content in place of hashes.
- * Leaves the reader at its end. */
-void shadow_file(int pool, struct source_reader *r, const struct manifest_entry *e,
-		 struct buf *data);
-void shadow_link(int pool, const struct manifest_entry *e, const char *path);
 #endif

@@ -1,11 +1,15 @@
-/* Finds a volume in all of the node's copies. Implements the shelf part of job.h.
+/* Finds a volume in all of the node's copies. Implements shelf.h.
  *
  * Easy to get wrong: one copy may have several volumes, which share its blocks. */
+#include "applets/transfer/shelf.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/measure.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 
 enum { WEIGHT_BYTES = 4096 };
@@ -77,12 +81,12 @@ void shelf_measure(struct list *sizes)
 	if (!folders)
 		return;
 	while (next_shelved(folders, &s)) {
-		const uint64_t bytes = s.count ? survey_bytes(s.path) : 0;
+		const uint64_t bytes = s.count ? measure_bytes(s.path) : 0;
 
 		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
-			survey_add(sizes, v->name,
-				   bytes / s.weight * v->weight +
-					   bytes % s.weight * v->weight / s.weight);
+			measure_add(sizes, v->name,
+				    bytes / s.weight * v->weight +
+					    bytes % s.weight * v->weight / s.weight);
 	}
 	closedir(folders);
 }

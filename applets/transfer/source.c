@@ -1,4 +1,4 @@
-/* Implements source.h, and capture_keeps of job.h. */
+/* Implements source.h, and capture_keeps of capture.h. */
 #include "applets/transfer/source.h"
 #include <dirent.h>
 #include <errno.h>
@@ -9,7 +9,10 @@
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/capture.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/owners.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 

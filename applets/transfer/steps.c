@@ -1,20 +1,14 @@
 /* Implements steps.h. */
 #include "applets/transfer/steps.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/peer.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
-
-#define STEP_FILE "./step"
 
 /* Of this job's copy. 0 if that lacks a volume, whose first mark would then seem too old. */
 static uint64_t copy_step;
-
-uint64_t steps_read(const char *folder, uint64_t generation)
-{
-	const struct volume_mark mark =
-		marks_load(arena_printf(&job_state.arena, "%s/" STEP_FILE, folder));
-
-	return mark.generation == generation ? mark.step : 0;
-}
 
 void steps_check(void)
 {
@@ -54,12 +48,12 @@ void steps_send(void)
 
 	bytes_put(bytes, sizeof(bytes), copy_step);
 	if (job_state.order.what->level)
-		job_queue((struct slice){ bytes, sizeof(bytes) });
+		peer_queue((struct slice){ bytes, sizeof(bytes) });
 }
 
 static uint64_t receive_step(void)
 {
-	const struct slice bytes = job_receive(sizeof(uint64_t));
+	const struct slice bytes = peer_receive(sizeof(uint64_t));
 
 	if (bytes.len != sizeof(uint64_t))
 		job_fail(ERR_CORRUPT, "invalid message");
@@ -70,19 +64,20 @@ void steps_meet(void)
 {
 	struct effect_transfer *order = &job_state.order;
 	struct transfer *x = model_copy(&job_state.arena, &transfer_table, order->what);
-	const uint64_t step = x->action == TRANSFER_FETCH ? steps_read(".", x->generation) : 0;
+	const uint64_t step =
+		x->action == TRANSFER_FETCH ? marks_step_of_copy(".", x->generation) : 0;
 	char bytes[sizeof(step)];
 
 	if (x->action == TRANSFER_FETCH && job_state.is_accepted) {
 		bytes_put(bytes, sizeof(bytes), step);
-		job_send((struct slice){ bytes, sizeof(bytes) });
+		peer_send((struct slice){ bytes, sizeof(bytes) });
 	} else if (x->action == TRANSFER_FETCH) {
 		if (x->level)
 			order->request =
 				arena_printf(&job_state.arena, "%s+%ju", order->request, step);
-		job_request();
+		peer_request();
 	} else if (!job_state.is_accepted) {
-		job_request();
+		peer_request();
 		x->step = receive_step();
 		order->what = x;
 	}
@@ -101,15 +96,6 @@ void steps_commit(void)
 {
 	struct errmsg why;
 
-	if (copy_step && marks_store(STEP_FILE, copy_step, &why) < 0)
+	if (copy_step && marks_store(STORED_STEP, copy_step, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-}
-
-void steps_require(void)
-{
-	const struct transfer *x = job_state.order.what;
-	const struct volume_mark wanted = { .generation = x->restores, .step = x->step };
-
-	if (x->step && !lineage_descends(marks_load(STEP_FILE), wanted))
-		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 }

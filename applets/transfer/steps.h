@@ -6,10 +6,7 @@
 #define SB_APPLETS_TRANSFER_STEPS_H
 #include <stdint.h>
 
-/* Returns the step of the copy of this generation in that folder; 0: it has none. */
-uint64_t steps_read(const char *folder, uint64_t generation);
-
-/* First, at each end. Calls job_request if this end has dialled. The sender learns the step of the
+/* First, at each end. Calls peer_request if this end has dialled. The sender learns the step of the
  * receiver's copy: from the request, or if the sender dials, from the first message. */
 void steps_meet(void);
 
@@ -24,7 +21,4 @@ void steps_send(void);
 void steps_receive(void);
 /* Stores that step. Call it just before the manifest is stored. */
 void steps_commit(void);
-
-/* For TRANSFER_RESTORE: fails with ERR_NO_COPY if the copy is older than the order's step. */
-void steps_require(void);
 #endif

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/spill.h"
 #include "base/mem_spill.h"
 

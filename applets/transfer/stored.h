@@ -12,6 +12,7 @@
 #define STORED_COPY  "manifest" /* the last whole copy */
 #define STORED_DRAFT "draft" /* what a move has read while its task ran; blocks may be missing */
 #define STORED_FULL  "full" /* an empty file: a move has not fitted, so its blocks need not stay */
+#define STORED_STEP  "./step" /* the copy's generation and step, in the format of a mark */
 
 struct stored {
 	struct slice manifest; /* at least its head */

@@ -1,18 +1,26 @@
-/* Lists the engine's named volumes and the node's copies. Implements survey_volumes of job.h.
+/* Lists the engine's named volumes and the node's copies. Implements survey.h.
  *
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
- * not empty. Containers change their files during a walk, and may replace any name by a link. */
+ * not empty. */
+#include "applets/transfer/survey.h"
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/disks.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
-#include "applets/transfer/outside.h"
-#include "applets/transfer/steps.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/measure.h"
+#include "applets/transfer/own_mount.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/runner.h"
+#include "applets/transfer/shelf.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -21,81 +29,7 @@
 #include "model/problem.h"
 #include "model/volume.h"
 
-enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512, NICEST = 19 };
-
-/* Returns the next name but "." and "..". NULL: the end, or an error with errno. */
-static const char *next_name(DIR *folder)
-{
-	const struct dirent *e;
-
-	do {
-		errno = 0;
-		e = readdir(folder);
-	} while (e && (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0));
-	return e ? e->d_name : NULL;
-}
-
-int survey_is_empty(const char *path)
-{
-	DIR *folder = opendir(path);
-
-	if (!folder)
-		return 0;
-	int is_empty = !next_name(folder) && errno == 0;
-
-	closedir(folder);
-	return is_empty;
-}
-
-/* Returns the bytes on the disk, or NULL. Each name of a file counts its share. */
-static uint64_t *measure_folder(const char *path)
-{
-	DIR *folders[WALK_DEPTH_MAX] = { opendir(path) };
-	uint64_t *bytes = arena_new(&job_state.arena, sizeof(*bytes));
-	int is_whole = folders[0] != NULL;
-
-	for (int depth = is_whole; depth;) {
-		int fd = dirfd(folders[depth - 1]);
-		const char *name = next_name(folders[depth - 1]);
-		struct stat st;
-
-		if (!name || fd < 0) {
-			closedir(folders[--depth]);
-			continue;
-		}
-		if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-			continue;
-		*bytes += (uint64_t)st.st_blocks * STAT_BLOCK /
-			  (S_ISDIR(st.st_mode) || !st.st_nlink ? 1 : st.st_nlink);
-		if (!S_ISDIR(st.st_mode))
-			continue;
-		is_whole &= depth < WALK_DEPTH_MAX;
-		if (depth == WALK_DEPTH_MAX)
-			continue;
-		fd = openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-		folders[depth] = fd < 0 ? NULL : fdopendir(fd);
-		depth += folders[depth] != NULL;
-	}
-	return is_whole ? bytes : NULL;
-}
-
-uint64_t survey_bytes(const char *path)
-{
-	const uint64_t *bytes = measure_folder(path);
-
-	return bytes ? *bytes : 0;
-}
-
-void survey_add(struct list *sizes, const char *name, uint64_t bytes)
-{
-	struct session_holding h = { .name = name };
-
-	if (!bytes || sizes->count == VOLUMES_OF_NODE_MAX)
-		return;
-	h.bytes = memcpy(arena_new(&job_state.arena, sizeof(bytes)), &bytes, sizeof(bytes));
-	sizes->items = arena_grow(&job_state.arena, sizes->items, sizes->count, sizeof(h));
-	*LIST_AT(sizes, struct session_holding, sizes->count++) = h;
-}
+enum { NICEST = 19 };
 
 static struct list measure_stored(const struct job_volume *volumes,
 				  const struct session_holding *items, uint32_t count)
@@ -105,11 +39,11 @@ static struct list measure_stored(const struct job_volume *volumes,
 	if (!job_state.order.measures)
 		return sizes;
 	for (uint32_t i = 0; i < count; i++) {
-		uint64_t bytes = volumes[i].root ? survey_bytes(ready_folder(volumes[i].root)) : 0;
+		uint64_t bytes = volumes[i].root ? measure_bytes(ready_folder(volumes[i].root)) : 0;
 
 		for (uint32_t n = 0; n < items[i].displaced.count; n++)
-			bytes += survey_bytes(items[i].displaced.items[n]);
-		survey_add(&sizes, items[i].name, bytes);
+			bytes += measure_bytes(items[i].displaced.items[n]);
+		measure_add(&sizes, items[i].name, bytes);
 	}
 	shelf_measure(&sizes);
 	return sizes;
@@ -127,7 +61,7 @@ static void look_at_volume(const struct job_volume *v, struct session_holding *h
 	h->identity = mark.identity;
 	if (!v->root)
 		return;
-	h->is_empty = survey_is_empty(v->root) && !marks_is_replacing(v->root);
+	h->is_empty = measure_is_empty(v->root) && !marks_is_replacing(v->root);
 	if (job_state.order.measures)
 		h->bytes = measure_folder(v->root);
 }
@@ -151,8 +85,8 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 					 .age_ms = age_ns > 0 ? (uint64_t)(age_ns / MS_NS) : 0 };
 	if (got > 0) {
 		copy->generation = bytes_get_u64(file.manifest.data);
-		copy->step = steps_read(arena_printf(a, "%s/%s", job_state.folder, name),
-					copy->generation);
+		copy->step = marks_step_of_copy(arena_printf(a, "%s/%s", job_state.folder, name),
+						copy->generation);
 		r = blocks_reader(file.manifest);
 		got = manifest_next(&r, &e);
 	}
@@ -174,8 +108,8 @@ static struct list list_copies(void)
 
 	if (!folder)
 		return (struct list){ 0 };
-	for (const char *name = next_name(folder); name && count < VOLUMES_OF_NODE_MAX;
-	     name = next_name(folder)) {
+	for (const char *name = measure_next_name(folder); name && count < VOLUMES_OF_NODE_MAX;
+	     name = measure_next_name(folder)) {
 		struct session_stored copy;
 
 		if (!look_at_copy(name, &copy))
@@ -253,11 +187,11 @@ static const char *list_missing_mounts(const struct strings *folders)
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
-	const struct json *answer = job_ask("/volumes%s", "", 0);
+	const struct json *answer = runner_ask("/volumes%s", "", 0);
 	const struct json *list = json_get(answer, "Volumes");
 	const struct strings folders = folders_names();
 	const uint64_t store = identify_volume_store();
-	const char *own = outside_own_volume(), *unseen = list_missing_mounts(&folders);
+	const char *own = own_mount_volume(), *unseen = list_missing_mounts(&folders);
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *volumes = arena_array(a, most, sizeof(*volumes));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
@@ -271,7 +205,7 @@ void survey_volumes(void)
 		items[count].name = json_text(a, about, "Name");
 		items[count].options = digest_of_volume(about);
 		if (is_volume_listed(items[count].name, about, own))
-			volumes[count++] = job_read_volume(about);
+			volumes[count++] = job_volumes_read(about);
 	}
 	for (uint32_t i = 0; i < folders.count; i++) {
 		items[count] = (struct session_holding){ .name = folders.items[i] };

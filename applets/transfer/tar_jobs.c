@@ -1,5 +1,5 @@
 /*
- * Exports a volume, or stages an archive as a copy. Implements the tar part of job.h.
+ * Exports a volume, or stages an archive as a copy. Implements tar_jobs.h.
  *
  * Both jobs use a folder of their own, which the daemon removes (jobs.c). Their
  * connection leads to the daemon, and looks like that of a command in a container: plain input, and
@@ -8,15 +8,22 @@
  * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture. An
  * idle volume needs neither a capture nor that folder.
  */
+#include "applets/transfer/tar_jobs.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
 #include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/owners.h"
+#include "applets/transfer/peer.h"
+#include "applets/transfer/rights.h"
 #include "applets/transfer/source.h"
 #include "applets/transfer/tar_tree.h"
 #include "applets/transfer/tar_walk.h"
@@ -54,8 +61,8 @@ static void send_tar_frame(enum frame_stream stream, struct slice bytes)
 
 	for (int i = 0; i < 4; i++)
 		head[7 - i] = (unsigned char)(bytes.len >> 8 * i);
-	if (job_put(job_state.fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
-	    job_put(job_state.fd, bytes) < 0)
+	if (peer_put(job_state.fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
+	    peer_put(job_state.fd, bytes) < 0)
 		lose_client();
 }
 
@@ -167,7 +174,7 @@ void tar_jobs_export(void)
 	const char *name = job_state.order.what->volumes.items[0];
 
 	limit_stalls();
-	job_find_volumes();
+	job_volumes_find();
 	if (!capture_find_writers()) {
 		send_idle_volume(name);
 		return;
@@ -187,7 +194,7 @@ void tar_jobs_export(void)
 /* An archive without the volume's own folder must not lock the task out of it. */
 static void take_present_owner(struct tar_tree_config *config)
 {
-	const char *root = job_volume(config->volume)->root;
+	const char *root = job_volumes_get(config->volume)->root;
 	struct stat st;
 
 	if (!root || stat(root, &st) < 0)
@@ -256,7 +263,7 @@ void tar_jobs_stage(void)
 
 	limit_stalls();
 	blocks_enter();
-	job_find_volumes();
+	job_volumes_find();
 	job_refuse_unseen(*config.volume == '/' ? folders_check_target(config.volume) :
 						  job_state.volumes->unseen);
 	take_present_owner(&config);

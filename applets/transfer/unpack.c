@@ -1,20 +1,14 @@
-/* Writes the last whole copy into the volumes. Implements the unpack part of job.h. */
-#include "applets/transfer/backup_job.h"
+/* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/job.h"
-#include "applets/transfer/steps.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/restore.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/single_file.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
-
-void unpack_mark(const char *root)
-{
-	struct errmsg why;
-
-	if (marks_is_replacing(root))
-		(void)marks_settle(root);
-	if (job_state.order.what->action == TRANSFER_EXPORT)
-		return;
-	if (marks_write(root, 0, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
-}
 
 const char *unpack_volume_of(const struct manifest_entry *e)
 {
@@ -25,7 +19,7 @@ const char *unpack_volume_of(const struct manifest_entry *e)
 
 static int is_marked(const char *volume)
 {
-	const char *root = job_volume(volume)->root;
+	const char *root = job_volumes_get(volume)->root;
 
 	return root && marks_read(root);
 }
@@ -62,6 +56,16 @@ static void restore_volume(struct manifest_reader from, const char *name, const 
 		job_state.note = arena_printf(&job_state.arena, "%s; %s", job_state.note, warning);
 }
 
+/* Fails with ERR_NO_COPY if the copy is older than the order's step. */
+static void require_copy_step(void)
+{
+	const struct transfer *x = job_state.order.what;
+	const struct volume_mark wanted = { .generation = x->restores, .step = x->step };
+
+	if (x->step && !lineage_descends(marks_load(STORED_STEP), wanted))
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
+}
+
 /* Returns 1 if the order can use this copy. */
 static int is_wanted_copy(struct slice manifest)
 {
@@ -70,7 +74,7 @@ static int is_wanted_copy(struct slice manifest)
 
 	if (job_state.order.is_ordered && generation > x->generation)
 		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
-	steps_require();
+	require_copy_step();
 	if (x->restores ? generation >= x->restores : generation == x->generation)
 		return 1;
 	if (x->restores || session_is_volume_duty(x))
@@ -88,11 +92,11 @@ void unpack_volumes(void)
 
 	blocks_enter();
 	manifest = blocks_open();
-	if (is_alone && backup_fetch_place_file(x->volumes.items[0]))
+	if (is_alone && single_file_place(x->volumes.items[0]))
 		return;
 	if (is_alone && is_wanted_copy(manifest))
 		chores_create(x->volumes.items[0], &x->labels);
-	job_find_volumes();
+	job_volumes_find();
 	rights_restore();
 	r = blocks_reader(manifest);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {

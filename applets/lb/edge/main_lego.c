@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/outside.h"
 #include "crypt/site.h"
 #include "io/clock.h"

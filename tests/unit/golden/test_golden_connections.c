@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_run.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
 #include "golden.h"

@@ -6,9 +6,12 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
 #include "applets/transfer/outline.h"
 #include "applets/transfer/pack.h"
+#include "applets/transfer/stored.h"
 #include "golden.h"
 #include "io/entropy.h"
 #include "io_clock.h"

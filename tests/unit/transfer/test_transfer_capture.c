@@ -17,9 +17,12 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/shadow.h"
+#include "applets/transfer/source.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "scratch.h"

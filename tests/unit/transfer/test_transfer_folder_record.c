@@ -3,6 +3,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/transfer/folders.h"
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
 #include "scratch.h"
 #include "unit.h"
 

@@ -6,6 +6,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/transfer/folders.h"
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/shelf.h"
+#include "applets/transfer/stored.h"
 #include "quotes.h"
 #include "scratch.h"
 #include "unit.h"

@@ -10,10 +10,16 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/marks.h"
+#include "applets/transfer/restore.h"
 #include "applets/transfer/spill.h"
 #include "applets/transfer/mirror.h"
+#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "scratch.h"
@@ -161,7 +167,7 @@ static void follow_random_changes(struct slice old)
 			change_at_random();
 		const struct slice next = capture_after(old);
 
-		mirror_write("tree", blocks_reader(next), old);
+		mirror_write("tree", blocks_reader(next), old, -1);
 		REQUIRE(sum_of_folder("tree") == sum_of_folder("v"));
 		old = next;
 	}
@@ -184,10 +190,10 @@ static void change_one_block(struct slice none)
 	write_byte_at("v/file", MANIFEST_BLOCK, 'b');
 	const struct slice old = capture_after(none);
 
-	mirror_write("tree", blocks_reader(old), none);
+	mirror_write("tree", blocks_reader(old), none, -1);
 	write_byte_at("tree/file", 0, '!');
 	write_byte_at("v/file", MANIFEST_BLOCK, 'c');
-	mirror_write("tree", blocks_reader(capture_after(old)), old);
+	mirror_write("tree", blocks_reader(capture_after(old)), old, -1);
 	int fd = open("tree/file", O_RDONLY);
 
 	REQUIRE(fd >= 0 && pread(fd, &byte, 1, 0) == 1 && byte == '!');
@@ -235,8 +241,8 @@ static void kill_at_each_call(struct slice none)
 		REQUIRE(mkdir("t", 0700) == 0 && mkdir("t/_data.ready", 0700) == 0);
 		int fd = job_check(open("t/_data.ready", O_RDONLY), "ready");
 
-		mirror_write("t/_data", blocks_reader(draft), none);
-		mirror_write("t/_data.ready/tree", blocks_reader(draft), none);
+		mirror_write("t/_data", blocks_reader(draft), none, -1);
+		mirror_write("t/_data.ready/tree", blocks_reader(draft), none, -1);
 		stored_write(fd, STORED_COPY, (struct stored){ draft, DIGEST_BLAKE2B });
 		close(fd);
 		is_killed = restore_until_killed(final, calls);
@@ -268,7 +274,7 @@ static void copy_huge_hole(struct slice none)
 	const struct stored copy = stored_read(STORED_COPY);
 
 	REQUIRE(copy.manifest.len > MANIFEST_SHA256_MAX);
-	mirror_write("tree", blocks_reader(copy.manifest), none);
+	mirror_write("tree", blocks_reader(copy.manifest), none, -1);
 	int fd = open("tree/sparse", O_RDONLY);
 
 	REQUIRE(fd >= 0 && pread(fd, &byte, 1, (off_t)size) == 1 && byte == 'z');

@@ -1,0 +1,10 @@
+/* shelf.h - measures and frees the copies of a volume. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_SHELF_H
+#define SB_APPLETS_TRANSFER_SHELF_H
+#include "model/table.h"
+
+/* Adds to `sizes`, by measure_add, the room that the node's copies take for each volume. */
+void shelf_measure(struct list *sizes);
+/* Removes the copies that have the volume, unless they are newer or the order keeps them. */
+void shelf_free(const char *name);
+#endif
