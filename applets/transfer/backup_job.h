@@ -6,9 +6,14 @@
 #define SB_APPLETS_TRANSFER_BACKUP_JOB_H
 #include "model/session.h"
 
-void backup_job_run(void);
+struct capture;
+struct repository_client;
+
+void backup_job_run(struct capture *capture);
 
 /* For that function. x: the job's own order, which these adapt. folder: of repository_open. */
-struct restic_report backup_save(struct transfer *x, const char *folder);
-void backup_fetch(struct transfer *x, const char *folder);
+struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+				 struct transfer *x, const char *folder);
+void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
+		  const char *folder);
 #endif

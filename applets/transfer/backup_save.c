@@ -7,21 +7,14 @@
 #include <time.h>
 #include <unistd.h>
 #include "applets/transfer/backup_job.h"
-#include "applets/transfer/capture.h"
 #include "applets/transfer/freezer.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/marks.h"
 #include "applets/transfer/own_mount.h"
-#include "applets/transfer/runner.h"
 #include "applets/transfer/shadow.h"
 #include "applets/transfer/single_file.h"
 #include "applets/transfer/source.h"
 #include "applets/transfer/folders.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/outside.h"
 #include "applets/transfer/repository.h"
-#include "applets/transfer/stored.h"
 #include "base/timefmt.h"
 #include "docker/own_tags.h"
 #include "docker/reference.h"
@@ -34,30 +27,33 @@ enum { TAR_END_BYTES = 1024 };
 
 /* ---- volumes ---- */
 
-static void freeze_present_writers(void)
+static void freeze_present_writers(struct capture *capture)
 {
-	capture_find_writers();
-	freezer_freeze();
+	capture_find_writers(capture);
+	freezer_freeze(capture);
 }
 
-static void thaw_same_writers(void)
+static void thaw_same_writers(struct capture *capture)
 {
-	const struct effect_transfer frozen = job_state.order;
+	struct job *job = capture->job;
+	const struct effect_transfer frozen = job->order;
 
-	freezer_thaw(job_state.frozen_link);
+	freezer_release(capture);
 	alarm(0);
-	job_state.is_frozen = 0;
-	capture_find_writers();
-	for (uint32_t i = 0; i < job_state.order.writer_count; i++) {
-		if (!capture_is_writer(&frozen, job_state.order.writers[i].pid))
+	job->is_frozen = 0;
+	capture_find_writers(capture);
+	for (uint32_t i = 0; i < job->order.writer_count; i++) {
+		if (!capture_is_writer(&frozen, job->order.writers[i].pid))
 			job_fail(ERR_STALE,
 				 "a container has started during the capture: try again");
 	}
 }
 
 /* Returns the volume's folder, if it has the newest data. NULL: only the engine can mount it. */
-static const char *find_saved_root(const struct transfer *x, const struct restic_part *part)
+static const char *find_saved_root(struct job_volumes *volumes, const struct transfer *x,
+				   const struct restic_part *part)
 {
+	struct job *job = volumes->job;
 	const char *name = part->name, *path = kept_path(name);
 	int is_followed = 0;
 
@@ -67,104 +63,114 @@ static const char *find_saved_root(const struct transfer *x, const struct restic
 		is_followed |= m->generation && slice_is(slice_of(m->name), name);
 	}
 	if (path) {
-		job_refuse_unseen(job_check_path(path));
+		job_refuse_unseen(job_check_path(job, path));
 		job_check(access(path, F_OK), path);
 	}
 	if (path && !is_followed)
 		return path;
-	const struct json *about = path ? NULL : runner_ask("/volumes/%s", name, 0);
-	const struct job_volume v = path ? folders_find(name) : job_volumes_read(about);
+	const struct json *about = path ? NULL : runner_ask(&job->runner, "/volumes/%s", name, 0);
+	const struct job_volume v =
+		path ? folders_find(volumes, name) : job_volumes_read(volumes, about);
 
 	if (!v.exists)
 		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
-	const char *device = json_text(&job_state.arena, json_get(about, "Options"), "device");
+	const char *device = json_text(&job->arena, json_get(about, "Options"), "device");
 
 	if (!part->is_live) /* else only the engine reads it */
-		job_refuse_unseen(v.place && *device == '/' ? job_check_path(device) : v.unseen);
-	if (v.place && marks_is_replacing(v.place))
+		job_refuse_unseen(v.place && *device == '/' ? job_check_path(job, device) :
+							      v.unseen);
+	if (v.place && marks_is_replacing(volumes, v.place))
 		job_fail(ERR_IN_USE, "%s is getting new content: try again", name);
 	if (v.place)
-		marks_require(name, &v);
+		marks_require(volumes, name, &v);
 	if (path || v.root)
 		return path ? path : v.root;
 	return v.place ? device : NULL;
 }
 
 /* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
-static const char *choose_shadow_folder(const char *name)
+static const char *choose_shadow_folder(struct job_volumes *volumes, const char *name)
 {
-	struct arena *a = &job_state.arena;
-	const char *kept = shadow_keep("shadow", name);
+	struct job *job = volumes->job;
+	struct arena *a = &job->arena;
+	const char *kept = shadow_keep(job, "shadow", name);
 	const char *root =
-		kept_path(name) ? NULL : job_volumes_read(runner_ask("/volumes/%s", name, 0)).root;
+		kept_path(name) ?
+			NULL :
+			job_volumes_read(volumes, runner_ask(&job->runner, "/volumes/%s", name, 0))
+				.root;
 	const char *folder = arena_printf(a, root ? "%s.backup" : "%s/own", root ? root : kept);
 
 	if (root && symlink(folder, arena_printf(a, "%s/link", kept)) == 0)
-		shadow_keep("shadow", name);
+		shadow_keep(job, "shadow", name);
 	return folder;
 }
 
 /* A single file has a moment of its own. Its writers are frozen only if it changes meanwhile. */
-static void capture_single_file(struct transfer *x, const char *path, const char *to)
+static void capture_single_file(struct capture *capture, struct transfer *x, const char *path,
+				const char *to)
 {
 	const struct strings others = x->volumes;
 	const time_t began = time(NULL);
 	struct stat st;
 
-	single_file_copy(path, to);
+	single_file_copy(capture->job, path, to);
 	job_check(stat(path, &st), path);
 	if (st.st_ctime < began - WRITEBACK_S)
 		return;
 	x->volumes = (struct strings){ &path, 1 };
-	freeze_present_writers();
-	single_file_copy(path, to);
-	thaw_same_writers();
+	freeze_present_writers(capture);
+	single_file_copy(capture->job, path, to);
+	thaw_same_writers(capture);
 	x->volumes = others;
 }
 
 /* Returns what restic must mount. Adds the volume to those of the capture, unless it is live. */
-static const char *plan_saved_volume(struct transfer *x, const struct restic_part *part,
-				     const char **shadows, const char *file)
+static const char *plan_saved_volume(struct capture *capture, struct transfer *x,
+				     const struct restic_part *part, const char **shadows,
+				     const char *file)
 {
-	const char *root = find_saved_root(x, part), *shadow = choose_shadow_folder(part->name);
+	struct job *job = capture->job;
+	const char *root = find_saved_root(capture->volumes, x, part),
+		   *shadow = choose_shadow_folder(capture->volumes, part->name);
 	struct stat st = { 0 };
 
 	if (root && !part->is_live)
 		job_check(stat(root, &st), root);
 	if (S_ISREG(st.st_mode)) {
-		capture_single_file(x, root, file);
-		return own_mount_path(file);
+		capture_single_file(capture, x, root, file);
+		return own_mount_path(job, file);
 	}
 	if (!S_ISDIR(st.st_mode)) {
-		(void)unlink(arena_printf(&job_state.arena, "%s/" STORED_COPY, shadow)); /* first */
+		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, shadow)); /* first */
 		job_remove_tree(shadow);
 		return kept_path(part->name) ? kept_path(part->name) : part->name;
 	}
 	shadows[x->volumes.count] = shadow;
-	job_state.volumes[x->volumes.count].root = root;
-	x->volumes = strings_with(&job_state.arena, &x->volumes, part->name);
-	return own_mount_path(arena_printf(&job_state.arena, "%s/tree", shadow));
+	capture->volumes->items[x->volumes.count].root = root;
+	x->volumes = strings_with(&job->arena, &x->volumes, part->name);
+	return own_mount_path(job, arena_printf(&job->arena, "%s/tree", shadow));
 }
 
 /* ---- the other parts ---- */
 
-static const char *beside_path(const char *path, const char *name)
+static const char *beside_path(struct job *job, const char *path, const char *name)
 {
-	return arena_printf(&job_state.arena, "%.*s%s", (int)(strrchr(path, '/') + 1 - path), path,
+	return arena_printf(&job->arena, "%.*s%s", (int)(strrchr(path, '/') + 1 - path), path,
 			    name);
 }
 
-static void save_swarm_state(const char *key, int to_fd)
+static void save_swarm_state(struct job *job, const char *key, int to_fd)
 {
 	const int key_fd = job_check(memfd_create("key", MFD_CLOEXEC), "memfd");
 	const int error_fd = job_check(memfd_create("error", MFD_CLOEXEC), "memfd");
-	const char *host = arena_printf(&job_state.arena, "SWARMBOX_HOST=unix://%s",
-					beside_path(job_state.frozen_link, "docker.sock"));
+	const char *host = arena_printf(&job->arena, "SWARMBOX_HOST=unix://%s",
+					beside_path(job, job->frozen_link, "docker.sock"));
 	const struct spawn_program command = {
 		.path = SPAWN_SELF,
 		.argv = (const char *[]){ "swarmbox", "backup", "--quiet",
 					  "--key-file=/proc/self/fd/0", "--data-dir",
-					  beside_path(job_state.folder, "."), "-", NULL },
+					  beside_path(job, job->folder, "."), "-", NULL },
 		.environment = (const char *[]){ host, NULL },
 		.streams = (const int[]){ key_fd, to_fd, error_fd },
 		.death_signal = SIGKILL,
@@ -172,8 +178,8 @@ static void save_swarm_state(const char *key, int to_fd)
 	struct errmsg why = { "" };
 	int status;
 
-	job_check_room(to_fd);
-	job_write(key_fd, slice_of(key));
+	job_check_room(job, to_fd);
+	job_write(job, key_fd, slice_of(key));
 	const pid_t pid = spawn_start(&command, &why);
 
 	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
@@ -184,11 +190,11 @@ static void save_swarm_state(const char *key, int to_fd)
 }
 
 /* An engine that fails after its first byte appends its error to an answer with the status 200. */
-static void save_engine_image(const char *image, int to_fd)
+static void save_engine_image(const struct runner *runner, const char *image, int to_fd)
 {
 	char end[TAR_END_BYTES];
 
-	runner_ask("/images/%s/get", image, to_fd);
+	runner_ask(runner, "/images/%s/get", image, to_fd);
 	if (pread(to_fd, end, sizeof(end), lseek(to_fd, 0, SEEK_END) - TAR_END_BYTES) !=
 		    TAR_END_BYTES ||
 	    !slice_same(end, source_zeros().data, sizeof(end)))
@@ -196,26 +202,27 @@ static void save_engine_image(const char *image, int to_fd)
 }
 
 /* Returns 0 if there is nothing to save; the report then says why. */
-static int write_saved_file(const struct restic_part *part, const char *path,
+static int write_saved_file(struct job *job, const struct restic_part *part, const char *path,
 			    struct restic_report *report)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 	const int fd = job_check(open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), path);
 
 	if (part->kind == RESTIC_STATE) {
-		save_swarm_state(job_state.order.what->backup->password, fd);
+		save_swarm_state(job, job->order.what->backup->password, fd);
 	} else if (part->kind == RESTIC_DUMP) {
-		job_progress("the dump runs");
-		outside_exec(part->task_id, part->command, -1, fd);
+		job_progress(job, "the dump runs");
+		outside_exec(&job->runner, part->task_id, part->command, -1, fd);
 	} else {
 		const char *image = part->target ? reference_familiar(a, part->target) :
 						   own_tags_reference(a, part->name);
 
-		report->is_absent = !runner_ask("/images/%s/json", image, 0);
+		report->is_absent = !runner_ask(&job->runner, "/images/%s/json", image, 0);
 		report->err = report->is_absent ? "the engine lacks the image" : NULL;
-		if (report->is_absent || (part->target && outside_is_in_registry(image)))
+		if (report->is_absent ||
+		    (part->target && outside_is_in_registry(&job->runner, image)))
 			return 0;
-		save_engine_image(image, fd);
+		save_engine_image(&job->runner, image, fd);
 	}
 	if (lseek(fd, 0, SEEK_END) <= 0)
 		job_fail(ERR_IO, "the %s is empty: it must go to standard output",
@@ -224,38 +231,41 @@ static int write_saved_file(const struct restic_part *part, const char *path,
 	return 1;
 }
 
-struct restic_report backup_save(struct transfer *x, const char *folder)
+struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+				 struct transfer *x, const char *folder)
 {
+	struct job *job = capture->job;
 	const struct list *parts = &x->backup->parts;
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 	const char **shadows = (const char **)arena_array(a, parts->count, sizeof(*shadows));
 	struct restic_report report = { 0 };
 	struct labels mounts = { 0 };
 	struct strings words = { 0 };
 	char began[TIME_TEXT_MAX];
 
-	job_state.volumes = arena_array(a, parts->count, sizeof(*job_state.volumes));
+	capture->volumes->items = arena_array(a, parts->count, sizeof(*capture->volumes->items));
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 		const char *file = arena_printf(a, "%s/%u", folder, i);
 
-		if (part->kind != RESTIC_VOLUME && !write_saved_file(part, file, &report))
+		if (part->kind != RESTIC_VOLUME && !write_saved_file(job, part, file, &report))
 			return report;
 		words = strings_with(a, &words, restic_path(a, part));
 		mounts = labels_with(a, &mounts, words.items[i],
 				     part->kind == RESTIC_VOLUME ?
-					     plan_saved_volume(x, part, shadows, file) :
-					     own_mount_path(file));
+					     plan_saved_volume(capture, x, part, shadows, file) :
+					     own_mount_path(job, file));
 	}
 	if (x->volumes.count)
-		shadow_volumes(shadows,
+		shadow_volumes(capture, shadows,
 			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
 							CAPTURE_RECENT_MAX });
 	for (uint32_t i = 0; i < x->backup->tags.count; i++)
 		words = strings_with(a, &words,
 				     arena_printf(a, "--tag=%s", x->backup->tags.items[i]));
 	time_format(x->backup->run_at, began);
-	report = repository_run(arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
+	report = repository_run(repository,
+				arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
 				words, mounts);
 	if (report.snapshots.count != 1)
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");

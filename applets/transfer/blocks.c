@@ -11,14 +11,9 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/ledger.h"
-#include "applets/transfer/packs.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/spill.h"
-#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/mem_spill.h"
 #include "io/clock.h"
@@ -33,12 +28,10 @@ enum {
 	FUSE_TYPE = 0x65735546,	/* statfs(2); the headers have it only since Linux 5.17 */
 };
 
-static struct stored last;
-static struct ledger loose;	/* the blocks that have a file: hash -> enum block_flag */
-static struct buf unsynced;
-static int folder_fd = -1;
-static uint64_t synced_ms, short_count, whole_count;
-static int has_spare_blocks;	/* it may have some that the last manifest does not use */
+void blocks_init(struct blocks *blocks, struct job *job)
+{
+	*blocks = (struct blocks){ .job = job, .packs.job = job, .folder_fd = -1 };
+}
 
 /* Returns the block's name until it is durable: "+", then its final name. */
 static const char *block_name(const char *hash)
@@ -51,17 +44,17 @@ static const char *block_name(const char *hash)
 }
 
 /* An archive's folder is read only by this node. */
-enum manifest_digest blocks_digest(void)
+enum manifest_digest blocks_digest(struct blocks *blocks)
 {
-	const struct transfer *x = job_state.order.what;
+	const struct transfer *x = blocks->job->order.what;
 
 	return x->level || x->action == TRANSFER_EXPORT || x->action == TRANSFER_STAGE ?
 	       DIGEST_BLAKE2B : DIGEST_SHA256;
 }
 
-size_t blocks_manifest_max(void)
+size_t blocks_manifest_max(struct blocks *blocks)
 {
-	return blocks_digest() == DIGEST_SHA256 ? MANIFEST_SHA256_MAX : MANIFEST_MAX;
+	return blocks_digest(blocks) == DIGEST_SHA256 ? MANIFEST_SHA256_MAX : MANIFEST_MAX;
 }
 
 struct manifest_reader blocks_reader(struct slice manifest)
@@ -78,14 +71,15 @@ int blocks_next(struct manifest_reader *r, struct manifest_entry *e)
 	return got;
 }
 
-void blocks_enter(void)
+void blocks_enter(struct blocks *blocks)
 {
-	const char *slot = job_state.order.what->slot;
+	struct job *job = blocks->job;
+	const char *slot = job->order.what->slot;
 
 	(void)mkdir(slot, 0700);	/* it may exist */
 	job_check(chdir(slot), slot);
-	job_state.is_in_slot = 1;
-	spill_init();
+	job->is_in_slot = 1;
+	spill_init(job);
 	if (access(STORED_COPY, F_OK) == 0)
 		return;
 	for (int i = 0; i < 2; i++) {	/* both folders may be new */
@@ -108,57 +102,59 @@ static int parse_block_name(const char *name, char hash[SHA256_LEN])
 	return strcmp(name, block_name(hash) + 1) == 0;
 }
 
-static size_t *loose_flags(const char *hash)
+static size_t *loose_flags(struct blocks *blocks, const char *hash)
 {
-	return &ledger_add(&loose, (struct slice){ hash, SHA256_LEN })->number;
+	return &ledger_add(&blocks->loose, (struct slice){ hash, SHA256_LEN })->number;
 }
 
 /* Removes the files that are unfinished, or of an unknown format. */
-static void list_stored_blocks(void)
+static void list_stored_blocks(struct blocks *blocks)
 {
 	DIR *folder = opendir(".");
 	char hash[SHA256_LEN];
 
-	job_check(folder ? 0 : -1, job_state.folder);
-	ledger_done(&loose);
+	job_check(folder ? 0 : -1, blocks->job->folder);
+	ledger_done(&blocks->loose);
 	for (const struct dirent *e = readdir(folder); e; e = readdir(folder)) {
 		if (strlen(e->d_name) < 2 * SHA256_LEN || packs_is_name(e->d_name))
 			continue;
 		if (parse_block_name(e->d_name, hash))
-			*loose_flags(hash) = BLOCK_STORED;
+			*loose_flags(blocks, hash) = BLOCK_STORED;
 		else
 			(void)unlink(e->d_name);
 	}
 	closedir(folder);
-	packs_open(folder_fd);
+	packs_open(&blocks->packs, blocks->folder_fd);
 }
 
 /* A damaged manifest counts as none. */
-struct slice blocks_open(void)
+struct slice blocks_open(struct blocks *blocks)
 {
-	if (folder_fd >= 0)
-		close(folder_fd);
-	folder_fd = job_check(open(".", O_RDONLY), job_state.folder);
-	job_check(flock(folder_fd, LOCK_EX), job_state.folder);
-	list_stored_blocks();
-	synced_ms = clock_now_ms();
-	buf_init(&unsynced, MANIFEST_MAX);
-	stored_done(&last);
-	last = stored_read(STORED_COPY);
-	return last.manifest;
+	struct job *job = blocks->job;
+
+	if (blocks->folder_fd >= 0)
+		close(blocks->folder_fd);
+	blocks->folder_fd = job_check(open(".", O_RDONLY), job->folder);
+	job_check(flock(blocks->folder_fd, LOCK_EX), job->folder);
+	list_stored_blocks(blocks);
+	blocks->synced_ms = clock_now_ms();
+	buf_init(&blocks->unsynced, MANIFEST_MAX);
+	stored_done(&blocks->last);
+	blocks->last = stored_read(job, STORED_COPY);
+	return blocks->last.manifest;
 }
 
-int blocks_are_newer(void)
+int blocks_are_newer(struct blocks *blocks)
 {
-	return last.digest > blocks_digest();
+	return blocks->last.digest > blocks_digest(blocks);
 }
 
 /* As packs_flag, for any block. */
-static unsigned flag_block(const char *hash, unsigned flags)
+static unsigned flag_block(struct blocks *blocks, const char *hash, unsigned flags)
 {
-	unsigned found = packs_flag(hash, flags);
+	unsigned found = packs_flag(&blocks->packs, hash, flags);
 	struct ledger_entry *e = found ? NULL :
-				 ledger_find(&loose, (struct slice){ hash, SHA256_LEN });
+				 ledger_find(&blocks->loose, (struct slice){ hash, SHA256_LEN });
 
 	if (!e || !e->number)
 		return found;
@@ -177,118 +173,121 @@ const char *blocks_next_hash(struct slice *hashes)
 	return hash;
 }
 
-int blocks_have(struct slice hashes)
+int blocks_have(struct blocks *blocks, struct slice hashes)
 {
 	while (hashes.len) {
-		if (!flag_block(blocks_next_hash(&hashes), 0))
+		if (!flag_block(blocks, blocks_next_hash(&hashes), 0))
 			return 0;
 	}
 	return 1;
 }
 
-struct slice blocks_peek(const char *hash)
+struct slice blocks_peek(struct blocks *blocks, const char *hash)
 {
 	static char bytes[MANIFEST_BLOCK];
 	ssize_t n;
 	int fd;
 
-	if (packs_flag(hash, 0))
-		return packs_read(hash, bytes);
-	fd = open(block_name(hash) + !(flag_block(hash, 0) & BLOCK_UNSYNCED), O_RDONLY);
+	if (packs_flag(&blocks->packs, hash, 0))
+		return packs_read(&blocks->packs, hash, bytes);
+	fd = open(block_name(hash) + !(flag_block(blocks, hash, 0) & BLOCK_UNSYNCED), O_RDONLY);
 	n = read(fd, bytes, sizeof(bytes));
 	close(fd);
 	return (struct slice){ bytes, n < 0 ? 0 : (size_t)n };
 }
 
-struct slice blocks_read(const char *hash)
+struct slice blocks_read(struct blocks *blocks, const char *hash)
 {
-	struct slice bytes = blocks_peek(hash);
+	struct slice bytes = blocks_peek(blocks, hash);
 
-	if ((bytes.len && (flag_block(hash, 0) & BLOCK_NEW)) || manifest_match(bytes, hash))
+	if ((bytes.len && (flag_block(blocks, hash, 0) & BLOCK_NEW)) || manifest_match(bytes, hash))
 		return bytes;
-	if (packs_flag(hash, 0))	/* the next copy stores it again */
-		packs_drop(hash);
+	if (packs_flag(&blocks->packs, hash, 0))	/* the next copy stores it again */
+		packs_drop(&blocks->packs, hash);
 	else
 		(void)unlink(block_name(hash) + 1);
 	job_fail(ERR_CORRUPT, "block %.12s is damaged", block_name(hash) + 1);
 }
 
 /* Returns 0 if the block needs a file of its own. */
-static int add_to_pack(const char *hash, struct slice bytes)
+static int add_to_pack(struct blocks *blocks, const char *hash, struct slice bytes)
 {
-	const enum manifest_digest format = blocks_digest();
+	const enum manifest_digest format = blocks_digest(blocks);
 	int is_whole = bytes.len == MANIFEST_BLOCK;
-	int is_early = is_whole ? ++whole_count <= LOOSE_WHOLE_BLOCKS :
-				  ++short_count <= LOOSE_BLOCKS;
+	int is_early = is_whole ? ++blocks->whole_count <= LOOSE_WHOLE_BLOCKS :
+				  ++blocks->short_count <= LOOSE_BLOCKS;
 
-	if ((is_whole && format == DIGEST_SHA256) || (is_early && loose.count < LOOSE_MAX))
+	if ((is_whole && format == DIGEST_SHA256) || (is_early && blocks->loose.count < LOOSE_MAX))
 		return 0;
-	if (packs_add(format, hash, bytes))
+	if (packs_add(&blocks->packs, format, hash, bytes))
 		return 1;
-	if (job_state.is_frozen)
+	if (blocks->job->is_frozen)
 		return 0;
-	packs_sync();
-	return packs_add(format, hash, bytes);
+	packs_sync(&blocks->packs);
+	return packs_add(&blocks->packs, format, hash, bytes);
 }
 
-static void store_block(const char *hash, struct slice bytes)
+static void store_block(struct blocks *blocks, const char *hash, struct slice bytes)
 {
-	if (flag_block(hash, 0))
-		return;
-	has_spare_blocks = 1;
-	if (!add_to_pack(hash, bytes)) {
-		int fd = job_check(open(block_name(hash), O_WRONLY | O_CREAT | O_TRUNC, 0600),
-				   job_state.folder);
+	struct job *job = blocks->job;
 
-		job_write(fd, bytes);
-		if (!job_state.is_frozen)	/* the disk works while the next block is hashed */
+	if (flag_block(blocks, hash, 0))
+		return;
+	blocks->has_spare_blocks = 1;
+	if (!add_to_pack(blocks, hash, bytes)) {
+		int fd = job_check(open(block_name(hash), O_WRONLY | O_CREAT | O_TRUNC, 0600),
+				   job->folder);
+
+		job_write(job, fd, bytes);
+		if (!job->is_frozen)	/* the disk works while the next block is hashed */
 			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 		close(fd);
-		buf_add(&unsynced, hash, SHA256_LEN);
-		*loose_flags(hash) = BLOCK_STORED | BLOCK_NEW | BLOCK_UNSYNCED;
+		buf_add(&blocks->unsynced, hash, SHA256_LEN);
+		*loose_flags(blocks, hash) = BLOCK_STORED | BLOCK_NEW | BLOCK_UNSYNCED;
 	}
-	if (!job_state.is_frozen && clock_now_ms() - synced_ms > SYNC_MS)
-		blocks_sync();
+	if (!job->is_frozen && clock_now_ms() - blocks->synced_ms > SYNC_MS)
+		blocks_sync(blocks);
 }
 
-struct slice blocks_add(struct slice bytes)
+struct slice blocks_add(struct blocks *blocks, struct slice bytes)
 {
 	static char hash[SHA256_LEN];
 
-	manifest_hash(blocks_digest(), bytes, hash);
-	store_block(hash, bytes);
+	manifest_hash(blocks_digest(blocks), bytes, hash);
+	store_block(blocks, hash, bytes);
 	return (struct slice){ hash, SHA256_LEN };
 }
 
-void blocks_receive(struct slice hashes)
+void blocks_receive(struct peer *peer, struct blocks *blocks, struct slice hashes)
 {
 	for (; hashes.len; hashes = slice_skip(hashes, SHA256_LEN)) {
-		struct slice bytes = peer_receive(MANIFEST_BLOCK);
+		struct slice bytes = peer_receive(peer, MANIFEST_BLOCK);
 
 		if (!manifest_match(bytes, hashes.data))
 			job_fail(ERR_CORRUPT, "a block has the wrong digest");
-		store_block(hashes.data, bytes);
+		store_block(blocks, hashes.data, bytes);
 	}
 }
 
 /* Returns 1 if it has synced the whole file system. FUSE does not pass that on to its server. */
-static int sync_at_once(void)
+static int sync_at_once(struct blocks *blocks)
 {
 	struct statfs disk;
 
-	return unsynced.len > SINGLE_SYNCS_MAX * SHA256_LEN && fstatfs(folder_fd, &disk) == 0 &&
-	       disk.f_type != FUSE_TYPE && syncfs(folder_fd) == 0;
+	return blocks->unsynced.len > SINGLE_SYNCS_MAX * SHA256_LEN &&
+	       fstatfs(blocks->folder_fd, &disk) == 0 && disk.f_type != FUSE_TYPE &&
+	       syncfs(blocks->folder_fd) == 0;
 }
 
 /* Three rounds, so that all blocks share one commit of the file system's journal. Before Linux 5.8,
  * syncfs reports no error; waiting for each file does, and does not flush the disk's cache. */
-void blocks_sync(void)
+void blocks_sync(struct blocks *blocks)
 {
-	int is_synced = sync_at_once();
+	int is_synced = sync_at_once(blocks);
 
 	for (int round = is_synced; round < 3; round++) {
-		for (size_t at = 0; at < unsynced.len; at += SHA256_LEN) {
-			const char *name = block_name(unsynced.data + at);
+		for (size_t at = 0; at < blocks->unsynced.len; at += SHA256_LEN) {
+			const char *name = block_name(blocks->unsynced.data + at);
 			int fd = round < 2 ? open(name, O_WRONLY) : -1;
 
 			if (round == 0)		/* only starts the write */
@@ -296,110 +295,116 @@ void blocks_sync(void)
 			else if (round == 1)
 				job_check(!is_synced ? fdatasync(fd) :
 					  sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER),
-					  job_state.folder);
+					  blocks->job->folder);
 			else
-				job_check(rename(name, name + 1), job_state.folder);
+				job_check(rename(name, name + 1), blocks->job->folder);
 			if (fd >= 0)
 				close(fd);
 		}
 	}
-	for (size_t at = 0; at < unsynced.len; at += SHA256_LEN)
-		*loose_flags(unsynced.data + at) &= ~(size_t)BLOCK_UNSYNCED;
-	buf_reset(&unsynced);
-	packs_sync();
-	synced_ms = clock_now_ms();
+	for (size_t at = 0; at < blocks->unsynced.len; at += SHA256_LEN)
+		*loose_flags(blocks, blocks->unsynced.data + at) &= ~(size_t)BLOCK_UNSYNCED;
+	buf_reset(&blocks->unsynced);
+	packs_sync(&blocks->packs);
+	blocks->synced_ms = clock_now_ms();
 }
 
-static void flag_used_blocks(struct slice manifest)
+static void flag_used_blocks(struct blocks *blocks, struct slice manifest)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
 
 	while (blocks_next(&r, &e)) {
 		while (S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len)
-			flag_block(blocks_next_hash(&e.data), BLOCK_USED);
+			flag_block(blocks, blocks_next_hash(&e.data), BLOCK_USED);
 	}
 }
 
-void blocks_sweep(struct slice coming)
+void blocks_sweep(struct blocks *blocks, struct slice coming)
 {
-	has_spare_blocks = 0;
+	blocks->has_spare_blocks = 0;
 	(void)unlink(STORED_DRAFT);	/* it seldom exists */
-	flag_used_blocks(last.manifest);
-	if (coming.data != last.manifest.data)
-		flag_used_blocks(coming);
-	for (uint32_t i = 0; i < loose.count; i++) {
-		struct ledger_entry *e = &loose.entries[i];
+	flag_used_blocks(blocks, blocks->last.manifest);
+	if (coming.data != blocks->last.manifest.data)
+		flag_used_blocks(blocks, coming);
+	for (uint32_t i = 0; i < blocks->loose.count; i++) {
+		struct ledger_entry *e = &blocks->loose.entries[i];
 
 		if (e->number && !(e->number & BLOCK_USED))
 			(void)unlink(block_name(e->key.data) + 1);
 		e->number = e->number & BLOCK_USED ? e->number ^ BLOCK_USED : 0;
 	}
-	packs_sweep();
-	has_spare_blocks = coming.data != last.manifest.data;
+	packs_sweep(&blocks->packs);
+	blocks->has_spare_blocks = coming.data != blocks->last.manifest.data;
 }
 
-void blocks_abandon(int err)
+void blocks_abandon(struct blocks *blocks, int err)
 {
-	int may_resume = job_state.order.what->action == TRANSFER_FETCH && err != ERR_FULL;
+	struct job *job = blocks->job;
+	int may_resume = job->order.what->action == TRANSFER_FETCH && err != ERR_FULL;
 
-	if (err == ERR_FULL && job_state.is_in_slot && job_state.order.what->is_move)
+	if (err == ERR_FULL && job->is_in_slot && job->order.what->is_move)
 		close(open(STORED_FULL, O_WRONLY | O_CREAT, 0600));
 	/* ERR_TIMEOUT comes from a signal handler. */
-	if (!has_spare_blocks || may_resume || err == ERR_TIMEOUT)
+	if (!blocks->has_spare_blocks || may_resume || err == ERR_TIMEOUT)
 		return;
-	has_spare_blocks = 0;
-	list_stored_blocks();
-	blocks_sweep(last.manifest);
+	blocks->has_spare_blocks = 0;
+	list_stored_blocks(blocks);
+	blocks_sweep(blocks, blocks->last.manifest);
 }
 
-uint64_t blocks_room(void)
+uint64_t blocks_room(struct blocks *blocks)
 {
-	return room_left(folder_fd);
+	return room_left(blocks->job, blocks->folder_fd);
 }
 
 /* A manifest that does not grow always fits: it may free the disk. */
-void blocks_require_room(struct slice manifest, uint64_t bytes)
+void blocks_require_room(struct blocks *blocks, struct slice manifest, uint64_t bytes)
 {
-	if (manifest.len > last.manifest.len)
-		bytes += manifest.len - last.manifest.len;
-	room_require(folder_fd, bytes);
+	if (manifest.len > blocks->last.manifest.len)
+		bytes += manifest.len - blocks->last.manifest.len;
+	room_require(blocks->job, blocks->folder_fd, bytes);
 }
 
 /* The folder's copy must never go back in time. */
-void blocks_refuse_older(uint64_t generation)
+void blocks_refuse_older(struct blocks *blocks, uint64_t generation)
 {
-	uint64_t stored = bytes_get_u64(last.manifest.data);
+	uint64_t stored = bytes_get_u64(blocks->last.manifest.data);
 
-	if (job_state.order.is_ordered && generation < stored)
-		job_fail(ERR_STALE, "the %s has a copy of generation %ju, which is newer than the "
-			 "managers' generation %ju", job_state.order.what->action == TRANSFER_SEND ?
-			 "sender" : "receiver", stored, generation);
+	if (blocks->job->order.is_ordered && generation < stored)
+		job_fail(ERR_STALE,
+			 "the %s has a copy of generation %ju, which is newer than the "
+			 "managers' generation %ju",
+			 blocks->job->order.what->action == TRANSFER_SEND ? "sender" : "receiver",
+			 stored, generation);
 }
 
-void blocks_commit(struct slice manifest)
+void blocks_commit(struct blocks *blocks, struct slice manifest)
 {
-	const int is_same = manifest_equal(manifest, last.manifest);
+	struct job *job = blocks->job;
+	const int is_same = manifest_equal(manifest, blocks->last.manifest);
 
-	blocks_refuse_older(bytes_get_u64(manifest.data));
-	blocks_sync();
-	if (has_spare_blocks || !is_same)
-		job_check(fsync(folder_fd), job_state.folder);
+	blocks_refuse_older(blocks, bytes_get_u64(manifest.data));
+	blocks_sync(blocks);
+	if (blocks->has_spare_blocks || !is_same)
+		job_check(fsync(blocks->folder_fd), job->folder);
 	if (is_same)
 		return;
-	blocks_require_room(manifest, 0);
-	has_spare_blocks = 0;	/* after an error, the folder may have either manifest */
-	stored_write(folder_fd, STORED_COPY, (struct stored){ manifest, blocks_digest() });
-	stored_done(&last);
-	last = stored_read(STORED_COPY);
-	if (!last.digest)
-		job_fail(ERR_IO, "the disk of %s has not kept the manifest", job_state.folder);
-	blocks_sweep(last.manifest);
+	blocks_require_room(blocks, manifest, 0);
+	blocks->has_spare_blocks = 0;	/* after an error, the folder may have either manifest */
+	stored_write(blocks->folder_fd, STORED_COPY,
+		     (struct stored){ manifest, blocks_digest(blocks) });
+	stored_done(&blocks->last);
+	blocks->last = stored_read(job, STORED_COPY);
+	if (!blocks->last.digest)
+		job_fail(ERR_IO, "the disk of %s has not kept the manifest", job->folder);
+	blocks_sweep(blocks, blocks->last.manifest);
 }
 
-void blocks_commit_draft(struct slice manifest)
+void blocks_commit_draft(struct blocks *blocks, struct slice manifest)
 {
-	blocks_sync();
-	room_require(folder_fd, manifest.len);
-	stored_write(folder_fd, STORED_DRAFT, (struct stored){ manifest, blocks_digest() });
+	blocks_sync(blocks);
+	room_require(blocks->job, blocks->folder_fd, manifest.len);
+	stored_write(blocks->folder_fd, STORED_DRAFT,
+		     (struct stored){ manifest, blocks_digest(blocks) });
 }

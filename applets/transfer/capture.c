@@ -13,13 +13,8 @@
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
 #include "applets/transfer/freezer.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/marks.h"
-#include "applets/transfer/runner.h"
 #include "applets/transfer/scan.h"
 #include "io/clock.h"
 
@@ -30,7 +25,8 @@ enum {
 	FEW_DOUBTS = 8,		/* after more, another short freeze is unlikely to succeed */
 };
 
-struct capture {
+struct passes {
+	struct capture *capture;
 	const struct capture_pause *pause;
 	const char **roots;
 	struct slice last;	/* the newest manifest: the old one, or `newest` */
@@ -38,15 +34,13 @@ struct capture {
 	int is_same;		/* as the manifest before it */
 };
 
-static struct buf newest;
-
-static void outline_last(const struct capture *c, struct outline *base)
+static void outline_last(const struct passes *c, struct outline *base)
 {
 	if (outline_init(base, c->last) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 }
 
-static void capture_pass(struct capture *c, enum scan_kind kind, int freezes)
+static void capture_pass(struct passes *c, enum scan_kind kind, int freezes)
 {
 	struct outline base;
 
@@ -54,28 +48,28 @@ static void capture_pass(struct capture *c, enum scan_kind kind, int freezes)
 	if (kind == SCAN_CHOSEN)
 		outline_choose(&base, clock_wall_ns(), c->pause->recent_max);
 	c->scan = (struct scan){ .kind = kind, .roots = c->roots, .base = &base };
-	scan_init(&c->scan);
+	scan_init(c->capture->blocks, &c->scan);
 	if (freezes)
-		c->pause->freeze();
-	job_state.is_frozen = freezes;
-	scan_run(&c->scan);
-	job_state.is_frozen = 0;
+		c->pause->freeze(c->capture);
+	c->capture->job->is_frozen = freezes;
+	scan_run(c->capture, &c->scan);
+	c->capture->job->is_frozen = 0;
 	if (freezes)
-		c->pause->thaw();
+		c->pause->thaw(c->capture);
 	c->is_same = manifest_equal(c->last, buf_slice(&c->scan.out));
 	outline_done(&base);
 	c->scan.base = NULL;
-	buf_done(&newest);
-	newest = c->scan.out;
-	c->last = buf_slice(&newest);
+	buf_done(&c->capture->newest);
+	c->capture->newest = c->scan.out;
+	c->last = buf_slice(&c->capture->newest);
 }
 
 /* Returns 1 if the volumes' file systems hold more than that. */
-static int may_exceed_room(const struct capture *c, uint64_t room_bytes)
+static int may_exceed_room(const struct passes *c, uint64_t room_bytes)
 {
 	uint64_t used_bytes = 0;
 
-	for (uint32_t i = 0; i < job_state.order.what->volumes.count; i++) {
+	for (uint32_t i = 0; i < c->capture->job->order.what->volumes.count; i++) {
 		int fd = c->roots[i] ? open(c->roots[i], O_PATH | O_CLOEXEC) : -1;
 		struct statvfs disk;
 
@@ -88,9 +82,9 @@ static int may_exceed_room(const struct capture *c, uint64_t room_bytes)
 
 /* Fails before the first write if the new blocks cannot fit. Equal blocks are stored once, so the
  * files' sizes alone are no reason to refuse. */
-static void refuse_without_room(const struct capture *c)
+static void refuse_without_room(const struct passes *c)
 {
-	uint64_t room_bytes = blocks_room();
+	uint64_t room_bytes = blocks_room(c->capture->blocks);
 	struct outline base;
 
 	if (!may_exceed_room(c, room_bytes))
@@ -99,8 +93,8 @@ static void refuse_without_room(const struct capture *c)
 	for (enum scan_kind kind = SCAN_MEASURE; kind <= SCAN_COUNT; kind++) {
 		struct scan s = { kind, c->roots, &base, .room_bytes = room_bytes };
 
-		scan_init(&s);
-		scan_run(&s);
+		scan_init(c->capture->blocks, &s);
+		scan_run(c->capture, &s);
 		buf_done(&s.out);
 		if (s.needed_bytes <= room_bytes)
 			break;
@@ -109,13 +103,13 @@ static void refuse_without_room(const struct capture *c)
 }
 
 /* Reads while the containers run, until little is left. Returns 1 if no freeze is needed. */
-static int catch_up(struct capture *c, enum scan_kind kind)
+static int catch_up(struct passes *c, enum scan_kind kind)
 {
 	uint64_t work_before = UINT64_MAX;
 
 	for (int i = 0; i < RUNNING_PASSES_MAX; i++) {
 		capture_pass(c, i ? SCAN_ALL : kind, 0);
-		blocks_sync();
+		blocks_sync(c->capture->blocks);
 		if (!c->pause->freeze || (c->is_same && !c->scan.is_unsettled))
 			return 1;
 		if (c->scan.work <= SMALL_WORK || c->scan.work > work_before / 2)
@@ -127,39 +121,43 @@ static int catch_up(struct capture *c, enum scan_kind kind)
 
 /* Notes beside the volume's folder that its content is of the order's generation. Fails if it is
  * newer. An export leaves the mark as it is. */
-static void mark_captured_root(const char *root)
+static void mark_captured_root(struct capture *capture, const char *root)
 {
 	struct errmsg why;
 
-	if (marks_is_replacing(root))
-		(void)marks_settle(root);
-	if (job_state.order.what->action == TRANSFER_EXPORT)
+	if (marks_is_replacing(capture->volumes, root))
+		(void)marks_settle(capture->volumes, root);
+	if (capture->job->order.what->action == TRANSFER_EXPORT)
 		return;
-	if (marks_write(root, 0, &why) < 0)
+	if (marks_write(capture->volumes, root, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 }
 
-const char **capture_roots(void)
+const char **capture_roots(struct capture *capture)
 {
-	const struct strings *names = &job_state.order.what->volumes;
-	const char **roots = arena_array(&job_state.arena, names->count, sizeof(*roots));
+	const struct strings *names = &capture->job->order.what->volumes;
+	const char **roots = arena_array(&capture->job->arena, names->count, sizeof(*roots));
 	int has_any = 0;
 
 	for (uint32_t i = 0; i < names->count; i++) {
-		job_refuse_unseen(job_volumes_get(names->items[i])->unseen);
-		roots[i] = job_volumes_get(names->items[i])->root;
+		job_refuse_unseen(job_volumes_get(capture->volumes, names->items[i])->unseen);
+		roots[i] = job_volumes_get(capture->volumes, names->items[i])->root;
 		has_any |= roots[i] != NULL;
 		if (roots[i])
-			mark_captured_root(roots[i]);
+			mark_captured_root(capture, roots[i]);
 	}
 	if (!has_any)	/* the last copy is better than that */
 		job_fail(ERR_IO, "the volume does not exist");
 	return roots;
 }
 
-struct slice capture_with(struct slice old_manifest, const struct capture_pause *pause)
+struct slice capture_with(struct capture *capture, struct slice old_manifest,
+			  const struct capture_pause *pause)
 {
-	struct capture c = { .pause = pause, .roots = capture_roots(), .last = old_manifest };
+	struct passes c = { .capture = capture,
+			    .pause = pause,
+			    .roots = capture_roots(capture),
+			    .last = old_manifest };
 	uint32_t doubts = 0;
 
 	refuse_without_room(&c);
@@ -167,24 +165,24 @@ struct slice capture_with(struct slice old_manifest, const struct capture_pause 
 		int is_short = i < SHORT_FREEZES_MAX && doubts <= FEW_DOUBTS;
 
 		capture_pass(&c, is_short ? SCAN_CHOSEN : SCAN_ALL, 1);
-		doubts = scan_doubts(&c.scan);
-		blocks_sync();
+		doubts = scan_doubts(capture->job, &c.scan);
+		blocks_sync(capture->blocks);
 		if (!doubts)
 			break;
 	}
 	return c.last;
 }
 
-static void thaw_containers(void)
+static void thaw_containers(struct capture *capture)
 {
-	freezer_thaw(job_state.frozen_link);
+	freezer_release(capture);
 	alarm(0);
 }
 
-struct slice capture_volumes(struct slice old_manifest)
+struct slice capture_volumes(struct capture *capture, struct slice old_manifest)
 {
-	return capture_with(old_manifest, &(struct capture_pause){
-		job_state.order.writer_count ? freezer_freeze : NULL, thaw_containers,
+	return capture_with(capture, old_manifest, &(struct capture_pause){
+		capture->job->order.writer_count ? freezer_freeze : NULL, thaw_containers,
 		CAPTURE_RECENT_MAX });
 }
 
@@ -197,20 +195,24 @@ int capture_is_writer(const struct effect_transfer *order, int64_t pid)
 	return 0;
 }
 
-int capture_find_writers(void)
+int capture_find_writers(struct capture *capture)
 {
-	struct effect_transfer *order = &job_state.order;
+	struct job *job = capture->job;
+	struct effect_transfer *order = &job->order;
 	const struct strings *names = &order->what->volumes;
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 	struct volume_writer *all = NULL;
 	int is_used = 0;
 
 	order->writer_count = 0;
 	for (uint32_t i = 0; i < names->count; i++) {
-		for (const struct json **c = job_volumes_users(names->items[i], 0); *c; c++) {
+		for (const struct json **c =
+			     job_volumes_users(capture->volumes, names->items[i], 0);
+		     *c; c++) {
 			struct volume_writer w = { .container = json_text(a, *c, "Id") };
 			const struct json *state = json_get(
-				runner_ask("/containers/%s/json", w.container, 0), "State");
+				runner_ask(&job->runner, "/containers/%s/json", w.container, 0),
+				"State");
 
 			is_used = 1;
 			if (json_to_i64(json_get(state, "Pid"), &w.pid) < 0 || w.pid <= 0 ||

@@ -1,5 +1,5 @@
 /*
- * Sends a copy from a slot's folder to that of another node. Implements the copy part of copy.h.
+ * Sends a copy from a slot's folder to that of another node. Implements copy.h, but for moves.
  *
  *	receiver	the hash of its manifest
  *	sender		the new manifest; empty if it is the same, or the sender has lost a volume
@@ -9,11 +9,7 @@
 #include "applets/transfer/copy.h"
 #include <stdlib.h>
 #include <sys/stat.h>
-#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/ledger.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/restore.h"
@@ -24,55 +20,59 @@
 
 enum { SCRUB_BLOCKS = 8 }; /* stored blocks that each fetch checks, from a random place on */
 
-static struct slice hash_of_manifest(struct slice manifest)
+static struct slice hash_of_manifest(struct copy_job *copy, struct slice manifest)
 {
 	static char hash[SHA256_LEN];
 
-	manifest_hash(blocks_digest(), manifest, hash);
+	manifest_hash(blocks_digest(copy->blocks), manifest, hash);
 	return (struct slice){ hash, SHA256_LEN };
 }
 
-void copy_send(void)
+void copy_send(struct copy_job *copy)
 {
-	const struct transfer *x = job_state.order.what;
+	struct job *job = copy->job;
+	const struct transfer *x = job->order.what;
 	struct slice manifest, known, wanted;
 	int is_lost;
 
-	peer_connect_apart();
-	blocks_enter();
-	manifest = blocks_open();
-	job_volumes_find();
-	rights_capture();
-	steps_meet();
-	blocks_refuse_older(x->generation);
-	steps_check();
+	peer_connect_apart(copy->peer);
+	blocks_enter(copy->blocks);
+	manifest = blocks_open(copy->blocks);
+	job_volumes_find(copy->volumes);
+	rights_capture(copy->volumes);
+	steps_meet(copy);
+	blocks_refuse_older(copy->blocks, x->generation);
+	steps_check(copy);
 	/* Then the engine has an empty volume in its place, which must not replace the copies. */
-	is_lost = (x->is_final || job_state.order.is_ordered) && unpack_is_needed(manifest);
+	is_lost =
+		(x->is_final || job->order.is_ordered) && unpack_is_needed(copy->volumes, manifest);
 	/* The leader will restore that volume. An older copy must not pass for the final one. */
-	if (is_lost && job_state.order.is_ordered)
+	if (is_lost && job->order.is_ordered)
 		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
-	blocks_sweep(manifest); /* of a capture that was killed */
-	if (blocks_are_newer() && !is_lost)
+	blocks_sweep(copy->blocks, manifest); /* of a capture that was killed */
+	if (blocks_are_newer(copy->blocks) && !is_lost)
 		manifest.len = MANIFEST_HEAD;
 	if (is_lost)
-		job_state.note = "the engine has lost a volume: the slot moves with its last copy";
+		job->note = "the engine has lost a volume: the slot moves with its last copy";
 	else
-		manifest = capture_volumes(manifest);
-	steps_advance();
-	blocks_commit(manifest);
-	rights_move_blocks();
-	known = peer_receive(SHA256_LEN);
-	steps_send();
-	peer_send((is_lost && x->is_copied) || slice_equal(known, hash_of_manifest(manifest)) ?
-			  SLICE("") :
-			  manifest);
-	wanted = peer_receive(manifest.len);
+		manifest = capture_volumes(copy->capture, manifest);
+	steps_advance(copy);
+	blocks_commit(copy->blocks, manifest);
+	rights_move_blocks(job);
+	known = peer_receive(copy->peer, SHA256_LEN);
+	steps_send(copy);
+	peer_send(copy->peer, (is_lost && x->is_copied) ||
+					      slice_equal(known, hash_of_manifest(copy, manifest)) ?
+				      SLICE("") :
+				      manifest);
+	wanted = peer_receive(copy->peer, manifest.len);
 	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
-		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(blocks_read(wanted.data));
+		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(
+			copy->peer, blocks_read(copy->blocks, wanted.data));
 }
 
 /* Lists the blocks that are not stored, and returns the room that they need. */
-static uint64_t list_wanted(struct slice manifest, struct buf *wanted)
+static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct buf *wanted)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct ledger listed = { 0 };
@@ -85,7 +85,7 @@ static uint64_t list_wanted(struct slice manifest, struct buf *wanted)
 		while (S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
 			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
 
-			if (blocks_have(hash) || ledger_add(&listed, hash)->number++)
+			if (blocks_have(copy->blocks, hash) || ledger_add(&listed, hash)->number++)
 				continue;
 			buf_add_slice(wanted, hash);
 			bytes += !e.data.len && tail_bytes ? tail_bytes : MANIFEST_BLOCK;
@@ -96,7 +96,8 @@ static uint64_t list_wanted(struct slice manifest, struct buf *wanted)
 }
 
 /* Checks so many stored blocks, from that byte of the manifest on. Returns how many are left. */
-static unsigned scrub_blocks(struct slice manifest, size_t from, unsigned count)
+static unsigned scrub_blocks(struct copy_job *copy, struct slice manifest, size_t from,
+			     unsigned count)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
@@ -105,9 +106,9 @@ static unsigned scrub_blocks(struct slice manifest, size_t from, unsigned count)
 		while (count && S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
 			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
 
-			if (hash.data < manifest.data + from || !blocks_have(hash))
+			if (hash.data < manifest.data + from || !blocks_have(copy->blocks, hash))
 				continue;
-			blocks_read(hash.data);
+			blocks_read(copy->blocks, hash.data);
 			count--;
 		}
 	}
@@ -119,46 +120,47 @@ static int compare_hashes(const void *a, const void *b)
 	return memcmp(a, b, SHA256_LEN);
 }
 
-struct slice copy_begin_fetch(void)
+struct slice copy_begin_fetch(struct copy_job *copy)
 {
-	blocks_enter();
-	peer_connect();
-	rights_move_blocks();
-	steps_meet();
-	const struct slice manifest = blocks_open();
+	blocks_enter(copy->blocks);
+	peer_connect(copy->peer);
+	rights_move_blocks(copy->job);
+	steps_meet(copy);
+	const struct slice manifest = blocks_open(copy->blocks);
 
-	blocks_refuse_older(job_state.order.what->generation);
+	blocks_refuse_older(copy->blocks, copy->job->order.what->generation);
 	return manifest;
 }
 
-void copy_fetch(void)
+void copy_fetch(struct copy_job *copy)
 {
-	const struct slice old = copy_begin_fetch();
+	const struct slice old = copy_begin_fetch(copy);
 	struct buf wanted;
 	size_t from;
 
-	peer_send(hash_of_manifest(old));
-	steps_receive();
-	struct slice manifest = peer_receive(blocks_manifest_max());
-	struct buf message = job_state.message;
+	peer_send(copy->peer, hash_of_manifest(copy, old));
+	steps_receive(copy);
+	struct slice manifest = peer_receive(copy->peer, blocks_manifest_max(copy->blocks));
+	struct buf message = copy->peer->message;
 
-	buf_init(&job_state.message, message.max);
+	buf_init(&copy->peer->message, message.max);
 	manifest = manifest.len ? manifest : old;
 	if (manifest.len < MANIFEST_HEAD ||
-	    bytes_get_u64(manifest.data) != job_state.order.what->generation)
+	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
 		job_fail(manifest.data == old.data ? ERR_NO_COPY : ERR_CORRUPT,
 			 manifest.data == old.data ? SESSION_COPY_LOST : "invalid manifest");
 	entropy_fill(&from, sizeof(from));
-	scrub_blocks(manifest, 0, scrub_blocks(manifest, from % manifest.len, SCRUB_BLOCKS));
-	blocks_sweep(manifest); /* of a transfer that broke */
+	scrub_blocks(copy, manifest, 0,
+		     scrub_blocks(copy, manifest, from % manifest.len, SCRUB_BLOCKS));
+	blocks_sweep(copy->blocks, manifest); /* of a transfer that broke */
 	buf_init(&wanted, MANIFEST_MAX);
-	blocks_require_room(manifest, list_wanted(manifest, &wanted));
-	if (wanted.len && !job_state.order.what->level) /* else packs keep the files' order */
+	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));
+	if (wanted.len && !copy->job->order.what->level) /* else packs keep the files' order */
 		qsort(wanted.data, wanted.len / SHA256_LEN, SHA256_LEN, compare_hashes);
-	peer_send(buf_slice(&wanted));
-	blocks_receive(buf_slice(&wanted));
+	peer_send(copy->peer, buf_slice(&wanted));
+	blocks_receive(copy->peer, copy->blocks, buf_slice(&wanted));
 	buf_done(&wanted);
-	steps_commit();
-	blocks_commit(manifest);
+	steps_commit(copy);
+	blocks_commit(copy->blocks, manifest);
 	buf_done(&message);
 }

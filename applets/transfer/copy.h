@@ -1,14 +1,32 @@
 /* copy.h - sends and fetches volumes. I/O; an error ends the job. */
 #ifndef SB_APPLETS_TRANSFER_COPY_H
 #define SB_APPLETS_TRANSFER_COPY_H
+#include <stdint.h>
 #include "base/slice.h"
 
+struct blocks;
+struct capture;
+struct job;
+struct job_volumes;
+struct peer;
+
+/* The caller zeroes it, and sets the pointers. */
+struct copy_job {
+	struct job *job;
+	struct peer *peer;
+	struct job_volumes *volumes;
+	struct blocks *blocks;
+	struct capture *capture;
+	/* Of this copy. 0 if that lacks a volume, whose first mark would then seem too old. */
+	uint64_t step;
+};
+
 /* Carry out TRANSFER_SEND and TRANSFER_FETCH of volumes, without and with is_move. */
-void copy_send(void);
-void copy_fetch(void);
-void move_send(void);
-void move_fetch(void);
+void copy_send(struct copy_job *copy);
+void copy_fetch(struct copy_job *copy);
+void move_send(struct copy_job *copy);
+void move_fetch(struct copy_job *copy);
 
 /* For a receiver: blocks_enter and blocks_open, with its connection and its rights. */
-struct slice copy_begin_fetch(void);
+struct slice copy_begin_fetch(struct copy_job *copy);
 #endif

@@ -11,6 +11,7 @@
 #include "applets/transfer/job.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
+#include "crypt/sha256.h"
 #include "io/file.h"
 
 enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
@@ -27,9 +28,9 @@ static int cut_last_name(char *path)
 	return 1;
 }
 
-static const char *find_mount_point(const char *path)
+static const char *find_mount_point(struct job *job, const char *path)
 {
-	char *existing = arena_str(&job_state.arena, slice_of(path)), real[FILE_PATH_MAX];
+	char *existing = arena_str(&job->arena, slice_of(path)), real[FILE_PATH_MAX];
 	struct statx below = { 0 }, above = { 0 };
 
 	while (!realpath(existing, real)) {
@@ -39,7 +40,7 @@ static const char *find_mount_point(const char *path)
 	(void)statx(AT_FDCWD, real, 0, 0, &above); /* else the next device differs */
 	do {
 		below = above;
-		path = arena_str(&job_state.arena, slice_of(real));
+		path = arena_str(&job->arena, slice_of(real));
 	} while (!(below.stx_attributes & MOUNT_ROOT) && cut_last_name(real) &&
 		 statx(AT_FDCWD, real, 0, 0, &above) == 0 &&
 		 above.stx_dev_major == below.stx_dev_major &&
@@ -57,7 +58,7 @@ static uint64_t read_birth(const char *path)
 	return (uint64_t)st.stx_btime.tv_sec * SECOND_NS + st.stx_btime.tv_nsec;
 }
 
-uint64_t disks_identify_folder(const char *folder)
+uint64_t disks_identify_folder(struct job *job, const char *folder)
 {
 	static const uint32_t lasting[] = { EXT4_SUPER_MAGIC, XFS_TYPE, BTRFS_SUPER_MAGIC,
 					    F2FS_SUPER_MAGIC, ZFS_TYPE };
@@ -75,16 +76,16 @@ uint64_t disks_identify_folder(const char *folder)
 	/* An overlay creates a lower layer's folder again at its first change. Until then, that
 	 * folder is older than the overlay; afterwards it has one link. */
 	if (facts[1] || (facts[0] == OVERLAYFS_SUPER_MAGIC && st.st_nlink > 1 &&
-			 read_birth(folder) > read_birth(find_mount_point(folder))))
+			 read_birth(folder) > read_birth(find_mount_point(job, folder))))
 		facts[2] = read_birth(folder);
 	sha256((struct slice){ (const char *)facts, sizeof(facts) }, hash);
 	return bytes_get_u64((const char *)hash) % (LINEAGE_NUMBER_MAX / 2) + LINEAGE_NO_FOLDER + 1;
 }
 
 /* The length tells a mount from the one above it, where folders have only their type. */
-uint64_t disks_identify(const char *path)
+uint64_t disks_identify(struct job *job, const char *path)
 {
-	const char *top = find_mount_point(path);
+	const char *top = find_mount_point(job, path);
 
-	return disks_identify_folder(top) + strlen(top);
+	return disks_identify_folder(job, top) + strlen(top);
 }

@@ -5,7 +5,9 @@
 #define SB_APPLETS_TRANSFER_DISKS_H
 #include <stdint.h>
 
-uint64_t disks_identify_folder(const char *folder);
+struct job;
+
+uint64_t disks_identify_folder(struct job *job, const char *folder);
 /* Identifies the mount on which the absolute path lies, or would lie if it were created. */
-uint64_t disks_identify(const char *path);
+uint64_t disks_identify(struct job *job, const char *path);
 #endif

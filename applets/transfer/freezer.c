@@ -16,8 +16,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
+#include "applets/transfer/capture.h"
 #include "io/file.h"
 
 enum { FROZEN_MAX_S = 20 };	/* then the task matters more than its copy */
@@ -32,12 +31,11 @@ static const struct freezer {
 	{ ":freezer:", "/freezer", "freezer.state", "FROZEN", "freezer.state", "FROZEN" },
 };
 
-static struct frozen {
+struct frozen {
 	const struct freezer *kind;
 	const char *control, *status;
 	int locked_fd;
-} *frozen;
-static uint32_t locked_count;
+};
 
 static long write_control(const char *path, const char *text)
 {
@@ -73,15 +71,22 @@ void freezer_thaw(const char *link)
 			(void)write_control(name, "THAWED");	/* the container may be gone */
 		(void)unlink(name);
 	}
-	while (locked_count)
-		close(frozen[--locked_count].locked_fd);
 }
+
+void freezer_release(struct capture *capture)
+{
+	freezer_thaw(capture->job->frozen_link);
+	while (capture->locked_count)
+		close(capture->frozen[--capture->locked_count].locked_fd);
+}
+
+static const char *late_advice;	/* for on_freeze_end */
 
 static void on_freeze_end(int signal)
 {
 	(void)signal;
 	job_fail(ERR_TIMEOUT, "the changed files cannot be read within %d s%s", FROZEN_MAX_S,
-		 job_state.order.what->backup ? ": use the label swarmbox.backup.dump" : "");
+		 late_advice);
 }
 
 /* Returns where a file has this text, or NULL. Valid until the next call. */
@@ -111,9 +116,9 @@ static const char *find_cgroup(struct arena *a, const struct freezer *f,
 	return arena_printf(a, "/sys/fs/cgroup%s%s", f->root, path + strlen(f->line));
 }
 
-static struct frozen find_freezer(const struct volume_writer *w)
+static struct frozen find_freezer(struct capture *capture, const struct volume_writer *w)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &capture->job->arena;
 
 	for (const struct freezer *f = freezers; f < freezers + 3; f++) {
 		const char *cgroup = find_cgroup(a, f, w);
@@ -133,13 +138,14 @@ static int compare_controls(const void *a, const void *b)
 	return strcmp(((const struct frozen *)a)->control, ((const struct frozen *)b)->control);
 }
 
-static void lock_controls(uint32_t count)
+static void lock_controls(struct capture *capture, uint32_t count)
 {
-	frozen = arena_array(&job_state.arena, count, sizeof(*frozen));
+	capture->frozen = arena_array(&capture->job->arena, count, sizeof(*capture->frozen));
 	for (uint32_t i = 0; i < count; i++)
-		frozen[i] = find_freezer(&job_state.order.writers[i]);
-	qsort(frozen, count, sizeof(*frozen), compare_controls);
-	for (struct frozen *f = frozen; f < frozen + count; f++, locked_count++) {
+		capture->frozen[i] = find_freezer(capture, &capture->job->order.writers[i]);
+	qsort(capture->frozen, count, sizeof(*capture->frozen), compare_controls);
+	for (struct frozen *f = capture->frozen; f < capture->frozen + count;
+	     f++, capture->locked_count++) {
 		f->locked_fd = job_check(open(f->control, O_RDONLY | O_CLOEXEC), f->control);
 		job_check(flock(f->locked_fd, LOCK_EX), f->control);
 		if (find_in_file(f->status, f->kind->frozen))
@@ -147,21 +153,23 @@ static void lock_controls(uint32_t count)
 	}
 }
 
-void freezer_freeze(void)
+void freezer_freeze(struct capture *capture)
 {
-	uint32_t count = job_state.order.writer_count;
+	struct job *job = capture->job;
+	uint32_t count = job->order.writer_count;
 
+	late_advice = job->order.what->backup ? ": use the label swarmbox.backup.dump" : "";
 	signal(SIGALRM, on_freeze_end);
 	(void)prctl(PR_SET_PDEATHSIG, SIGALRM);
 	alarm(2 * FROZEN_MAX_S);	/* another job holds a lock only while it freezes */
-	lock_controls(count);
+	lock_controls(capture, count);
 	alarm(FROZEN_MAX_S);
-	job_state.is_frozen = 1;
+	job->is_frozen = 1;
 	for (uint32_t i = 0; i < count; i++) {
-		const struct frozen *f = &frozen[i];
+		const struct frozen *f = &capture->frozen[i];
 
-		job_check(symlink(f->control, numbered_link(job_state.frozen_link, i)),
-			  job_state.frozen_link);
+		job_check(symlink(f->control, numbered_link(job->frozen_link, i)),
+			  job->frozen_link);
 		do		/* version 1 may need the order again */
 			job_check(write_control(f->control, f->kind->order), f->control);
 		while (!find_in_file(f->status, f->kind->frozen) && poll(NULL, 0, 1) == 0);

@@ -5,18 +5,15 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job_fail.h"
 #include "applets/transfer/manifest.h"
 #include "io/clock.h"
 #include "io/host_root.h"
 
 enum { PROGRESS_MS = 2000 };
 
-struct job job_state;
-
-void job_write(int fd, struct slice bytes)
+void job_write(struct job *job, int fd, struct slice bytes)
 {
-	job_check_room(fd);
+	job_check_room(job, fd);
 	while (bytes.len)
 		bytes = slice_skip(bytes, (size_t)job_check(write(fd, bytes.data, bytes.len),
 							    "write"));
@@ -43,12 +40,11 @@ void job_remove_tree(const char *path)
 	(void)nftw(path, remove_visited, MANIFEST_DEPTH_MAX + 1, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
-const char *job_check_path(const char *path)
+const char *job_check_path(struct job *job, const char *path)
 {
 	struct errmsg why;
 
-	return host_root_check(path, &why) < 0 ? arena_str(&job_state.arena, slice_of(why.text)) :
-						 NULL;
+	return host_root_check(path, &why) < 0 ? arena_str(&job->arena, slice_of(why.text)) : NULL;
 }
 
 void job_refuse_unseen(const char *refusal)
@@ -57,18 +53,18 @@ void job_refuse_unseen(const char *refusal)
 		job_fail(ERR_UNSUPPORTED, "%s", refusal);
 }
 
-void job_enter_copies(void)
+void job_enter_copies(struct job *job)
 {
-	(void)mkdir(job_state.folder, 0700);	/* it may exist */
-	job_check(chdir(job_state.folder), job_state.folder);
+	(void)mkdir(job->folder, 0700);	/* it may exist */
+	job_check(chdir(job->folder), job->folder);
 }
 
-void job_progress(const char *text)
+void job_progress(struct job *job, const char *text)
 {
 	static uint64_t due_ms;
 
 	if (clock_now_ms() < due_ms)
 		return;
 	due_ms = clock_now_ms() + PROGRESS_MS;
-	(void)dprintf(job_state.fd, "%s\n", text); /* it may have no reader */
+	(void)dprintf(job->progress_fd, "%s\n", text); /* it may have no reader */
 }

@@ -5,31 +5,39 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/freezer.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/peer.h"
+
+/* For the whole process, because signal handlers fail, too. */
+static void (*end_job)(void *context, int err, const char *text);
+static void *end_context;
+
+void job_fail_through(void (*end)(void *context, int err, const char *text), void *context)
+{
+	end_job = end;
+	end_context = context;
+}
+
+void job_fail_print(const char *text, const char *address)
+{
+	struct errmsg why;
+
+	errmsg_set(&why, 0, "%s", text);
+	if (address)
+		errmsg_prefix(&why, 0, "from %s", address);
+	(void)!write(STDOUT_FILENO, why.text, strlen(why.text));
+}
 
 void job_fail(int err, const char *format, ...)
 {
-	const struct transfer *x = job_state.order.what;
 	char text[ERRMSG_MAX], code = (char)-err;
-	struct errmsg why;
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	(void)vsnprintf(text, sizeof(text), format, args); /* a longer text is cut */
 	va_end(args);
-	if (job_state.frozen_link)
-		freezer_thaw(job_state.frozen_link);
-	if (job_state.unfinished)
-		job_remove_tree(job_state.unfinished);
-	blocks_abandon(err);
-	errmsg_set(&why, 0, "%s", text);
-	if (x->address)
-		errmsg_prefix(&why, 0, "from %s", x->address);
-	(void)!write(STDOUT_FILENO, why.text, strlen(why.text));
-	peer_give_up(err, text);
+	if (end_job)
+		end_job(end_context, err, text);
+	else
+		job_fail_print(text, NULL);
 	_exit(code);
 }
 

@@ -3,7 +3,12 @@
 #define SB_APPLETS_TRANSFER_JOB_FAIL_H
 #include "base/err.h"
 
+/* Prints the text, and exits with the negated error. */
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns the result of a system call on that file; fails if the result is negative. */
 int job_check(long result, const char *name);
+/* Makes job_fail call `end` instead of printing. That cleans up, and calls job_fail_print. */
+void job_fail_through(void (*end)(void *context, int err, const char *text), void *context);
+/* Writes to the standard output. address: of the node that the job has dialled, or NULL. */
+void job_fail_print(const char *text, const char *address);
 #endif

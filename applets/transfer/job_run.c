@@ -2,12 +2,10 @@
 #include "applets/transfer/job_run.h"
 #include <unistd.h>
 #include "applets/transfer/backup_job.h"
-#include "applets/transfer/copy.h"
 #include "applets/transfer/folders.h"
-#include "applets/transfer/job.h"
+#include "applets/transfer/freezer.h"
 #include "applets/transfer/layers.h"
 #include "applets/transfer/lookup.h"
-#include "applets/transfer/peer.h"
 #include "applets/transfer/restore.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/survey.h"
@@ -16,53 +14,109 @@
 #include "io/entropy.h"
 #include "io/file.h"
 
+static void end_failed_job(void *context, int err, const char *text)
+{
+	struct job_run *run = context;
+
+	if (run->job.frozen_link)
+		freezer_release(&run->capture);
+	if (run->job.unfinished)
+		job_remove_tree(run->job.unfinished);
+	blocks_abandon(&run->blocks, err);
+	job_fail_print(text, run->job.order.what->address);
+	peer_give_up(&run->peer, err, text);
+}
+
+static void write_for_runner(void *context, int fd, struct slice bytes)
+{
+	struct job *job = context;
+
+	job_write(job, fd, bytes);
+}
+
+void job_run_init(struct job_run *run)
+{
+	struct job *job = &run->job;
+
+	arena_init(&job->arena);
+	job->runner.arena = &job->arena;
+	job->runner.write = write_for_runner;
+	job->runner.context = job;
+	run->peer.job = job;
+	run->volumes.job = job;
+	run->volumes.locked_fd = -1;
+	blocks_init(&run->blocks, job);
+	run->capture.job = job;
+	run->capture.volumes = &run->volumes;
+	run->capture.blocks = &run->blocks;
+	run->copy = (struct copy_job){ job, &run->peer, &run->volumes, &run->blocks,
+				       .capture = &run->capture };
+	job_fail_through(end_failed_job, run);
+}
+
 /* A job changes its working directory. '@': see io/sock.h. */
-static void make_absolute(const char **path)
+static void make_absolute(struct job *job, const char **path)
 {
 	char folder[FILE_PATH_MAX];
 
 	if (**path != '/' && **path != '@' && getcwd(folder, sizeof(folder)))
-		*path = arena_printf(&job_state.arena, "%s/%s", folder, *path);
+		*path = arena_printf(&job->arena, "%s/%s", folder, *path);
 }
 
-static void move_data(void)
+static void move_data(struct job_run *run)
 {
-	const struct transfer *x = job_state.order.what;
+	const struct transfer *x = run->job.order.what;
 
 	if (x->action != TRANSFER_SEND || !x->is_move)
-		job_enter_copies();
+		job_enter_copies(&run->job);
 	if (x->action == TRANSFER_RESTORE)
-		(x->is_move ? ready_prepare : unpack_volumes)();
+		(x->is_move ? ready_prepare : unpack_volumes)(&run->volumes, &run->blocks);
 	else if (x->action == TRANSFER_STAGE)
-		tar_jobs_stage();
+		tar_jobs_stage(&run->peer, &run->volumes, &run->blocks);
 	else if (x->image)
-		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)();
+		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)(&run->peer);
 	else if (x->is_move)
-		(x->action == TRANSFER_SEND ? move_send : move_fetch)();
+		(x->action == TRANSFER_SEND ? move_send : move_fetch)(&run->copy);
 	else
-		(x->action == TRANSFER_SEND ? copy_send : copy_fetch)();
+		(x->action == TRANSFER_SEND ? copy_send : copy_fetch)(&run->copy);
 }
 
-void job_run(void)
+static void run_action(struct job_run *run)
 {
-	static void (*const actions[TRANSFER_ACTIONS])(void) = {
-		[TRANSFER_CLEAR] = chores_clear,     [TRANSFER_CHECK] = chores_check,
-		[TRANSFER_REMOVE] = chores_remove,   [TRANSFER_LIST] = survey_volumes,
-		[TRANSFER_EXPORT] = tar_jobs_export, [TRANSFER_BACKUP] = backup_job_run,
-	};
-	const struct transfer *x = job_state.order.what;
+	const struct transfer *x = run->job.order.what;
+
+	if (x->action == TRANSFER_CLEAR)
+		chores_clear(&run->volumes);
+	else if (x->action == TRANSFER_CHECK)
+		chores_check(&run->volumes);
+	else if (x->action == TRANSFER_REMOVE)
+		chores_remove(&run->volumes);
+	else if (x->action == TRANSFER_LIST)
+		survey_volumes(&run->volumes);
+	else if (x->action == TRANSFER_EXPORT)
+		tar_jobs_export(&run->capture, &run->peer);
+	else if (x->action == TRANSFER_BACKUP)
+		backup_job_run(&run->capture);
+	else
+		move_data(run);
+}
+
+void job_run(struct job_run *run)
+{
+	const struct transfer *x = run->job.order.what;
 	uint64_t seed;
 
-	make_absolute(&job_state.folder);
-	make_absolute(&job_state.frozen_link);
-	make_absolute(&job_state.engine_path);
+	run->job.runner.is_prompt = x->action == TRANSFER_LIST || x->action == TRANSFER_CHECK;
+	make_absolute(&run->job, &run->job.folder);
+	make_absolute(&run->job, &run->job.frozen_link);
+	make_absolute(&run->job, &run->job.runner.engine_path);
 	seal_init();
 	entropy_fill(&seed, sizeof(seed));
 	lookup_seed(seed);
-	folders_begin();
-	room_init(job_state.folder);
-	peer_begin();
-	(actions[x->action] ? actions[x->action] : move_data)();
-	(void)!write(STDOUT_FILENO, job_state.note, slice_of(job_state.note).len);
+	folders_begin(&run->volumes);
+	room_init(&run->job);
+	peer_begin(&run->peer);
+	run_action(run);
+	(void)!write(STDOUT_FILENO, run->job.note, slice_of(run->job.note).len);
 	_exit(0);
 }

@@ -1,8 +1,27 @@
 /* job_run.h - carries out the order of a job. I/O. */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H
+#include "applets/transfer/blocks.h"
+#include "applets/transfer/capture.h"
+#include "applets/transfer/copy.h"
+#include "applets/transfer/job.h"
+#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/peer.h"
+
+struct job_run {
+	struct job job;
+	struct peer peer;
+	struct job_volumes volumes;
+	struct blocks blocks;
+	struct capture capture;
+	struct copy_job copy;
+};
+
+/* Joins the subjects of a zeroed struct, and makes job_fail clean up after them. The caller sets
+ * its fields of `job` and `peer`, before or afterwards. The struct must last until the exit. */
+void job_run_init(struct job_run *run);
 
 /* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. The
  * standard output gets the text of an error, or `note`, or the result of TRANSFER_LIST. */
-_Noreturn void job_run(void);
+_Noreturn void job_run(struct job_run *run);
 #endif

@@ -12,10 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
 #include "applets/transfer/job_run.h"
-#include "applets/transfer/owners.h"
 #include "base/mem.h"
 #include "io/host_root.h"
 #include "io/output.h"
@@ -134,7 +131,7 @@ void launch_job(const struct launch *l)
 /* ---- in the new program ---- */
 
 /* Returns what follows the head, in the job's arena; empty if the input is no order. */
-static struct slice read_job_order(struct order_head *head)
+static struct slice read_job_order(struct job *job, struct order_head *head)
 {
 	struct stat st;
 	size_t len;
@@ -144,7 +141,7 @@ static struct slice read_job_order(struct order_head *head)
 	    st.st_size <= (off_t)sizeof(*head))
 		return SLICE("");
 	len = (size_t)st.st_size - sizeof(*head);
-	rest = arena_new(&job_state.arena, len);
+	rest = arena_new(&job->arena, len);
 	if (pread(STDIN_FILENO, head, sizeof(*head), 0) != (ssize_t)sizeof(*head) ||
 	    pread(STDIN_FILENO, rest, len, sizeof(*head)) != (ssize_t)len)
 		return SLICE("");
@@ -152,9 +149,9 @@ static struct slice read_job_order(struct order_head *head)
 }
 
 /* Returns 0 if *rest has fewer. */
-static int take_writers(uint32_t count, struct slice *rest)
+static int take_writers(struct job *job, uint32_t count, struct slice *rest)
 {
-	struct effect_transfer *order = &job_state.order;
+	struct effect_transfer *order = &job->order;
 	struct volume_writer *all = NULL;
 	struct slice id;
 	struct slice pid;
@@ -163,8 +160,8 @@ static int take_writers(uint32_t count, struct slice *rest)
 		if (!manifest_cut_string(rest, &id) || !manifest_cut_string(rest, &pid) ||
 		    pid.len != sizeof(all->pid))
 			return 0;
-		all = arena_grow(&job_state.arena, all, i, sizeof(*all));
-		all[i].container = arena_str(&job_state.arena, id);
+		all = arena_grow(&job->arena, all, i, sizeof(*all));
+		all[i].container = arena_str(&job->arena, id);
 		memcpy(&all[i].pid, pid.data, pid.len);
 	}
 	order->writers = all;
@@ -172,13 +169,14 @@ static int take_writers(uint32_t count, struct slice *rest)
 	return 1;
 }
 
-/* Fills job_state. Returns 0 if the order is invalid. */
-static int take_order(struct order_head *head, struct slice rest)
+/* Fills the job and its peer. Returns 0 if the order is invalid. */
+static int take_order(struct job_run *run, struct order_head *head, struct slice rest)
 {
-	struct job *job = &job_state;
+	struct job *job = &run->job;
+	struct peer *peer = &run->peer;
 	struct arena *a = &job->arena;
 	struct transfer *what = arena_new(a, sizeof(*what));
-	struct tls_identity *own = &job->identity;
+	struct tls_identity *own = &peer->identity;
 	const char *texts[TEXTS];
 	struct slice text;
 
@@ -196,21 +194,21 @@ static int take_order(struct order_head *head, struct slice rest)
 		.is_ordered = head->is_ordered,
 		.measures = head->measures,
 	};
-	if (!take_writers(head->writer_count, &rest))
+	if (!take_writers(&run->job, head->writer_count, &rest))
 		return 0;
 	job->folder = texts[TEXT_FOLDER];
 	job->frozen_link = texts[TEXT_FROZEN_LINK];
-	job->engine_path = texts[TEXT_ENGINE_PATH];
+	job->runner.engine_path = texts[TEXT_ENGINE_PATH];
 	job->owners = head->owners;
-	job->fd = head->fd;
+	job->progress_fd = peer->fd = head->fd;
 	while (own->chain_count < TLS_CHAIN_MAX && manifest_cut_string(&rest, &text))
 		own->chain[own->chain_count++] = text;
 	memcpy(own->key, head->key, sizeof(own->key));
-	memcpy(job->anchors, head->anchors, sizeof(job->anchors));
-	job->anchor_count = head->anchor_count;
+	memcpy(peer->anchors, head->anchors, sizeof(peer->anchors));
+	peer->anchor_count = head->anchor_count;
 	if (head->is_accepted) {
-		job->tls = arena_new(a, sizeof(*job->tls));
-		tls_move_in(job->tls, &head->connection, arena_new(a, TLS_BUFFER_FULL));
+		peer->tls = arena_new(a, sizeof(*peer->tls));
+		tls_move_in(peer->tls, &head->connection, arena_new(a, TLS_BUFFER_FULL));
 	}
 	return 1;
 }
@@ -223,11 +221,12 @@ const struct command launch_commands[] = {
 int launch_main(int argc, char **argv)
 {
 	struct order_head head = { 0 };
+	struct job_run run = { 0 };
 
 	(void)argv;
 	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
-	arena_init(&job_state.arena);
-	if (argc != 1 || !take_order(&head, read_job_order(&head))) {
+	job_run_init(&run);
+	if (argc != 1 || !take_order(&run, &head, read_job_order(&run.job, &head))) {
 		output_printf(
 			OUTPUT_ERR,
 			"swarmbox: transfer: only the daemon starts this command: see 'swarmbox "
@@ -237,5 +236,5 @@ int launch_main(int argc, char **argv)
 	mem_wipe(&head, sizeof(head));
 	/* This closes the order, and so frees it. No later file may get the number 0. */
 	job_check(dup2(STDOUT_FILENO, STDIN_FILENO), "dup2");
-	job_run();
+	job_run(&run);
 }

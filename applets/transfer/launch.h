@@ -14,11 +14,11 @@ struct tls;
 
 struct launch {
 	const struct effect_transfer *order;
-	const char *folder, *frozen_link, *engine_path; /* as in struct job */
+	const char *folder, *frozen_link, *engine_path; /* as in struct job and its runner */
 	const char *remapped_dir; /* for owners_read; may be NULL */
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
-	int fd; /* as in struct job; else -1 */
+	int fd; /* as in struct peer; else -1 */
 	struct tls *tls; /* its state, in which the request is still unread; else NULL */
 };
 

@@ -16,11 +16,9 @@
 #include "applets/transfer/layers.h"
 #include <fcntl.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
+#include "applets/transfer/manifest.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/rights.h"
-#include "applets/transfer/runner.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
 #include "docker/image.h"
@@ -56,7 +54,7 @@ static int read_member_head(int fd, off_t at, struct tar_reader *r)
 
 /* Moves to the content of a file in the engine's archive, and returns its size. A layer that occurs
  * twice is a link, "../NAME". */
-static uint64_t seek_member(int fd, const char *name)
+static uint64_t seek_member(struct job *job, int fd, const char *name)
 {
 	uint64_t size = 0;
 	off_t at = 0;
@@ -75,7 +73,7 @@ static uint64_t seek_member(int fd, const char *name)
 			at += (off_t)(size + -size % TAR_BLOCK);
 		} else if (r.entry.kind == TAR_SYMLINK) {
 			(void)slice_cut(&r.entry.link, '/');
-			name = arena_str(&job_state.arena, r.entry.link);
+			name = arena_str(&job->arena, r.entry.link);
 			at = 0;
 			links++;
 		} else {
@@ -87,81 +85,85 @@ static uint64_t seek_member(int fd, const char *name)
 	return size;
 }
 
-static struct slice read_spool(int fd, char *bytes, uint64_t left, size_t max)
+static struct slice read_spool(struct job *job, int fd, char *bytes, uint64_t left, size_t max)
 {
 	size_t n = left < max ? (size_t)left : max;
 
-	job_check(read(fd, bytes, n) == (ssize_t)n ? 0 : -1, job_state.folder);
+	job_check(read(fd, bytes, n) == (ssize_t)n ? 0 : -1, job->folder);
 	return (struct slice){ bytes, n };
 }
 
-static uint64_t receive_number(void)
+static uint64_t receive_number(struct peer *peer)
 {
-	struct slice bytes = peer_receive(8);
+	struct slice bytes = peer_receive(peer, 8);
 
 	return bytes.len == 8 ? bytes_get_u64(bytes.data) : UINT64_MAX;
 }
 
-static void send_number(uint64_t n)
+static void send_number(struct peer *peer, uint64_t n)
 {
 	char bytes[8];
 
 	bytes_put(bytes, 8, n);
-	peer_send((struct slice){ bytes, 8 });
+	peer_send(peer, (struct slice){ bytes, 8 });
 }
 
 /* Returns "sha256:HEX". */
-static const char *digest_of_config(struct slice config)
+static const char *digest_of_config(struct job *job, struct slice config)
 {
 	uint8_t hash[SHA256_LEN];
 	char hex[SHA256_HEX];
 
 	sha256(config, hash);
 	sha256_hex(hash, hex);
-	return arena_printf(&job_state.arena, "sha256:%s", hex);
+	return arena_printf(&job->arena, "sha256:%s", hex);
 }
 
 /* Returns our tag of that kind, or NULL if the id is invalid. */
-static const char *own_name(enum own_tag_kind kind, const char *id)
+static const char *own_name(struct job *job, enum own_tag_kind kind, const char *id)
 {
-	const char *key = own_tags_of_id(&job_state.arena, kind, id);
+	const char *key = own_tags_of_id(&job->arena, kind, id);
 
-	return key ? own_tags_reference(&job_state.arena, key) : NULL;
+	return key ? own_tags_reference(&job->arena, key) : NULL;
 }
 
 /* Returns the engine's id of the image that has our tag of that kind, or the id itself; or NULL. */
-static const char *find_engine_image(enum own_tag_kind kind, const char *id)
+static const char *find_engine_image(struct job *job, enum own_tag_kind kind, const char *id)
 {
-	const char *name = own_name(kind, id);
-	const struct json *about = name ? runner_ask("/images/%s/json", name, 0) : NULL;
+	const char *name = own_name(job, kind, id);
+	const struct json *about =
+		name ? runner_ask(&job->runner, "/images/%s/json", name, 0) : NULL;
 
-	about = about ? about : runner_ask("/images/%s/json", id, 0);
-	return about ? json_text(&job_state.arena, about, "Id") : NULL;
+	about = about ? about : runner_ask(&job->runner, "/images/%s/json", id, 0);
+	return about ? json_text(&job->arena, about, "Id") : NULL;
 }
 
-static void tell_engine(struct docker_request request)
+static void tell_engine(const struct runner *runner, struct docker_request request)
 {
-	runner_tell(request.method, request.target, request.body);
+	runner_tell(runner, request.method, request.target, request.body);
 }
 
-static void tag_image(const char *image, const char *name)
+static void tag_image(struct job *job, const char *image, const char *name)
 {
-	tell_engine(image_tag_request(&job_state.arena, image, name));
+	tell_engine(&job->runner, image_tag_request(&job->arena, image, name));
 }
 
 /* Returns the engine's id of the image that it has borrowed, or NULL. */
-static const char *find_borrowed_image(const struct transfer *x)
+static const char *find_borrowed_image(struct job *job, const struct transfer *x)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 
-	return x->lent_key ? find_engine_image(OWN_TAG_LENT, own_tags_id(a, x->lent_key)) : NULL;
+	return x->lent_key ? find_engine_image(job, OWN_TAG_LENT, own_tags_id(a, x->lent_key)) :
+			     NULL;
 }
 
-void layers_send(void)
+void layers_send(struct peer *peer)
 {
-	const struct transfer *x = job_state.order.what;
-	const char *id = find_engine_image(OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
-	struct arena *a = &job_state.arena;
+	struct job *job = peer->job;
+	const struct transfer *x = job->order.what;
+	const char *id =
+		find_engine_image(job, OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
+	struct arena *a = &job->arena;
 	char *bytes = arena_new(a, CONFIG_MAX);
 	const struct json *about;
 	struct slice config;
@@ -169,41 +171,46 @@ void layers_send(void)
 
 	/* An image that was built here is not the registry's. */
 	if (x->lent_key &&
-	    (!id || !json_count(json_get(runner_ask("/images/%s/json", id, 0), "RepoDigests"))))
-		id = find_borrowed_image(x);
+	    (!id || !json_count(json_get(runner_ask(&job->runner, "/images/%s/json", id, 0),
+					 "RepoDigests"))))
+		id = find_borrowed_image(job, x);
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
 	if (!x->image_id && x->config &&
-	    slice_is(slice_of(find_engine_image(OWN_TAG_CONFIG, x->config)), id))
+	    slice_is(slice_of(find_engine_image(job, OWN_TAG_CONFIG, x->config)), id))
 		job_fail(ERR_NOT_FOUND, "no other version of the image");
 	alarm(IMAGE_MAX_S);
-	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job_state.folder);
-	rights_save_image();
-	runner_ask("/images/%s/get", id, fd);
-	if (json_parse(a, arena_copy(a, read_spool(fd, bytes, seek_member(fd, "manifest.json"),
-						   CONFIG_MAX)), &about, NULL) < 0)
+	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job->folder);
+	rights_save_image(job);
+	runner_ask(&job->runner, "/images/%s/get", id, fd);
+	if (json_parse(a,
+		       arena_copy(a, read_spool(job, fd, bytes,
+						seek_member(job, fd, "manifest.json"), CONFIG_MAX)),
+		       &about, NULL) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	about = json_first(about);
-	config = read_spool(fd, bytes, seek_member(fd, json_text(a, about, "Config")), CONFIG_MAX);
+	config = read_spool(job, fd, bytes, seek_member(job, fd, json_text(a, about, "Config")),
+			    CONFIG_MAX);
 	/* From this tag the leader learns how nodes can check the image. */
-	if (strcmp(digest_of_config(config), id) != 0)
-		tag_image(id, own_name(OWN_TAG_CONFIG, digest_of_config(config)));
+	if (strcmp(digest_of_config(job, config), id) != 0)
+		tag_image(job, id, own_name(job, OWN_TAG_CONFIG, digest_of_config(job, config)));
 	rights_send_image();
-	peer_send(config);
+	peer_send(peer, config);
 	for (int round = 0; round < 2; round++) {
-		uint64_t first = receive_number(), i = 0;
+		uint64_t first = receive_number(peer), i = 0;
 
 		for (const struct json *l = json_first(json_get(about, "Layers")); l;
 		     l = json_next(l)) {
-			uint64_t left = seek_member(fd, arena_str(a, json_string(l)));
+			uint64_t left = seek_member(job, fd, arena_str(a, json_string(l)));
 
 			if (i++ < first)
 				continue;
-			send_number(left);
+			send_number(peer, left);
 			while (left) {
-				struct slice piece = read_spool(fd, bytes, left, MANIFEST_BLOCK);
+				struct slice piece =
+					read_spool(job, fd, bytes, left, MANIFEST_BLOCK);
 
-				peer_send(piece);
+				peer_send(peer, piece);
 				left -= piece.len;
 			}
 		}
@@ -211,14 +218,14 @@ void layers_send(void)
 }
 
 /* Returns how many of the first layers some image of the engine has, too. */
-static unsigned count_present(const struct json *layers)
+static unsigned count_present(struct job *job, const struct json *layers)
 {
-	const struct json *image = json_first(runner_ask("/images/%s", "json", 0));
+	const struct json *image = json_first(runner_ask(&job->runner, "/images/%s", "json", 0));
 	unsigned most = 0;
 
 	for (int i = 0; image && i < IMAGES_MAX; image = json_next(image), i++) {
-		const struct json *about =
-			runner_ask("/images/%s/json", json_text(&job_state.arena, image, "Id"), 0);
+		const struct json *about = runner_ask(&job->runner, "/images/%s/json",
+						      json_text(&job->arena, image, "Id"), 0);
 		const struct json *a = json_first(json_get(json_get(about, "RootFS"), "Layers"));
 		const struct json *b = json_first(layers);
 		unsigned n = 0;
@@ -234,6 +241,7 @@ static unsigned count_present(const struct json *layers)
 
 /* The request that gives the engine an archive. Its answer says why a write has failed. */
 struct image_load {
+	struct peer *peer;
 	int fd;
 	struct http_fetch fetch;
 	struct buf tar, chunks;		/* not yet sent: heads and padding; the body's next bytes */
@@ -246,12 +254,13 @@ static void begin_image_load(struct image_load *l)
 		.headers = SLICE("Connection: close\r\n"), .is_chunked = 1,
 	};
 
-	l->fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
+	l->fd = job_check(sock_connect_unix(l->peer->job->runner.engine_path, NULL),
+			  l->peer->job->runner.engine_path);
 	buf_init(&l->tar, CHUNK_MAX);
 	buf_init(&l->chunks, CHUNK_MAX);
 	http_fetch_init(&l->fetch, ANSWER_MAX);
 	http_fetch_start(&l->fetch, &request, HTTP_FETCH_WHOLE);
-	(void)peer_put(l->fd, http_fetch_out(&l->fetch));
+	(void)peer_put(l->peer, l->fd, http_fetch_out(&l->fetch));
 	http_fetch_sent(&l->fetch, http_fetch_out(&l->fetch).len);
 }
 
@@ -260,7 +269,7 @@ static void put_member_piece(struct image_load *l, struct slice piece)
 {
 	http_chunk_add(&l->chunks, buf_slice(&l->tar));
 	http_chunk_add(&l->chunks, piece);
-	(void)peer_put(l->fd, buf_slice(&l->chunks));
+	(void)peer_put(l->peer, l->fd, buf_slice(&l->chunks));
 	buf_reset(&l->tar);
 	buf_reset(&l->chunks);
 }
@@ -279,7 +288,7 @@ static void put_whole_member(struct image_load *l, const char *name, struct slic
 }
 
 /* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
-static void limit_worker(unsigned seconds)
+static void limit_worker(struct job *job, unsigned seconds)
 {
 	static uint64_t end_s;
 	uint64_t now_s = clock_now_ms() / 1000;
@@ -287,7 +296,7 @@ static void limit_worker(unsigned seconds)
 	end_s = end_s ? end_s : now_s + IMAGE_MAX_S;
 	if (now_s >= end_s)
 		job_fail(ERR_TIMEOUT, "the image takes too long");
-	alarm(job_state.order.what->is_trusted ? (unsigned)(end_s - now_s) : seconds);
+	alarm(job->order.what->is_trusted ? (unsigned)(end_s - now_s) : seconds);
 }
 
 /* Passes a layer on to the engine, which checks it only at its end. So a worker might send junk:
@@ -298,11 +307,12 @@ static void pass_layer(struct image_load *l, int disk_fd, uint64_t size)
 		struct slice piece;
 
 		if (done >= due) {
-			limit_worker(WORKER_MB_S);
+			limit_worker(l->peer->job, WORKER_MB_S);
 			due = done + (1 << 20);
 		}
-		piece = peer_receive(size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
-		job_check_room(disk_fd);
+		piece = peer_receive(l->peer,
+				     size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
+		job_check_room(l->peer->job, disk_fd);
 		put_member_piece(l, piece);
 		done += piece.len;
 	}
@@ -316,21 +326,21 @@ static const char *read_load_answer(struct image_load *l)
 
 	http_chunk_add(&l->chunks, buf_slice(&l->tar));
 	http_chunk_end(&l->chunks);
-	(void)peer_put(l->fd, buf_slice(&l->chunks));
+	(void)peer_put(l->peer, l->fd, buf_slice(&l->chunks));
 	while (ev.kind != HTTP_FETCH_DONE && ev.kind != HTTP_FETCH_ERROR) {
 		char bytes[4096];
 		size_t n;
 
 		if (http_fetch_next(&l->fetch, &ev) != HTTP_FETCH_NONE)
 			continue;
-		n = peer_get(l->fd, bytes, sizeof(bytes));
+		n = peer_get(l->peer, l->fd, bytes, sizeof(bytes));
 		if (n)
 			http_fetch_feed(&l->fetch, (struct slice){ bytes, n });
 		else
 			http_fetch_eof(&l->fetch);
 	}
 	error = ev.kind == HTTP_FETCH_ERROR ? ev.why :
-		image_load_error(&job_state.arena, ev.head.status, ev.body);
+		image_load_error(&l->peer->job->arena, ev.head.status, ev.body);
 	http_fetch_done(&l->fetch);
 	buf_done(&l->tar);
 	buf_done(&l->chunks);
@@ -340,17 +350,19 @@ static const char *read_load_answer(struct image_load *l)
 
 /* Passes the layers from `first` on to the engine. disk_fd: a file on the engine's disk, or -1.
  * Returns the engine's error, or NULL. */
-static const char *load_image(struct slice config, unsigned first, unsigned count, int disk_fd)
+static const char *load_image(struct peer *peer, struct slice config, unsigned first,
+			      unsigned count, int disk_fd)
 {
-	struct arena *a = &job_state.arena;
+	struct job *job = peer->job;
+	struct arena *a = &job->arena;
 	const char *names = "";
-	struct image_load l;
+	struct image_load l = { .peer = peer };
 
 	begin_image_load(&l);
-	limit_worker(WORKER_MB_S);
-	send_number(first);
+	limit_worker(job, WORKER_MB_S);
+	send_number(peer, first);
 	for (unsigned i = 0; i < count; i++) {
-		uint64_t size = i < first ? 0 : receive_number();
+		uint64_t size = i < first ? 0 : receive_number(peer);
 
 		names = arena_printf(a, "%s,\"%u\"", names, i);
 		if (i < first)
@@ -365,7 +377,8 @@ static const char *load_image(struct slice config, unsigned first, unsigned coun
 	put_whole_member(&l, "config", config);
 	put_whole_member(&l, "manifest.json", slice_of(arena_printf(a,
 		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
-		own_name(OWN_TAG_LOADING, digest_of_config(config)), names + (count > 0))));
+		own_name(job, OWN_TAG_LOADING, digest_of_config(job, config)),
+		names + (count > 0))));
 	return read_load_answer(&l);
 }
 
@@ -382,12 +395,14 @@ static int takes_part_of_image(const struct json *info, const struct json *versi
 }
 
 /* Gets the layers of that configuration, and gives the image the tag of its digest. */
-static void fetch_layers(struct slice config, const struct json *info, int disk_fd)
+static void fetch_layers(struct peer *peer, struct slice config, const struct json *info,
+			 int disk_fd)
 {
-	const struct transfer *x = job_state.order.what;
-	const struct json *about, *layers, *version = runner_ask("/%s", "version", 0);
-	const char *error, *made_for, *digest = digest_of_config(config);
-	struct arena *a = &job_state.arena;
+	struct job *job = peer->job;
+	const struct transfer *x = job->order.what;
+	const struct json *about, *layers, *version = runner_ask(&job->runner, "/%s", "version", 0);
+	const char *error, *made_for, *digest = digest_of_config(job, config);
+	struct arena *a = &job->arena;
 	unsigned first, count;
 
 	if (json_parse(a, config, &about, NULL) < 0)
@@ -399,53 +414,56 @@ static void fetch_layers(struct slice config, const struct json *info, int disk_
 	count = (unsigned)json_count(layers);
 	if (count > LAYERS_MAX)
 		job_fail(ERR_LIMIT, "invalid manifest");
-	first = takes_part_of_image(info, version) ? count_present(layers) : 0;
-	error = load_image(config, first, count, disk_fd);
+	first = takes_part_of_image(info, version) ? count_present(job, layers) : 0;
+	error = load_image(peer, config, first, count, disk_fd);
 	if (error && first) {		/* a prune may have taken the other layers */
 		first = 0;
-		error = load_image(config, first, count, disk_fd);
+		error = load_image(peer, config, first, count, disk_fd);
 	}
 	if (error)
 		job_fail(ERR_IO, "the engine says: %s", error);
-	tag_image(own_name(OWN_TAG_LOADING, digest), own_name(OWN_TAG_CONFIG, digest));
-	tell_engine(image_remove_request(a, own_name(OWN_TAG_LOADING, digest)));
-	job_state.note = arena_printf(a, "image %s: fetched %u of %u layers from %s", x->image,
-				      count - first, count, x->address);
+	tag_image(job, own_name(job, OWN_TAG_LOADING, digest),
+		  own_name(job, OWN_TAG_CONFIG, digest));
+	tell_engine(&job->runner, image_remove_request(a, own_name(job, OWN_TAG_LOADING, digest)));
+	job->note = arena_printf(a, "image %s: fetched %u of %u layers from %s", x->image,
+				 count - first, count, x->address);
 }
 
 /* A pushed or lent image does not take the name: this host may have built one with that name. */
-void layers_fetch(void)
+void layers_fetch(struct peer *peer)
 {
-	const struct transfer *x = job_state.order.what;
-	const char *pushed = own_name(OWN_TAG_PUSHED, x->image_id), *digest, *id;
-	const struct json *info = runner_ask("/%s", "info", 0);
-	struct arena *a = &job_state.arena;
+	struct job *job = peer->job;
+	const struct transfer *x = job->order.what;
+	const char *pushed = own_name(job, OWN_TAG_PUSHED, x->image_id), *digest, *id;
+	const struct json *info = runner_ask(&job->runner, "/%s", "info", 0);
+	struct arena *a = &job->arena;
 	int disk_fd = open(json_text(a, info, "DockerRootDir"), O_PATH);
 	struct slice config;
 
 	if (x->image_id && !pushed)
 		job_fail(ERR_INVALID, "its pushed id is not sha256:HEX: push the image again");
-	id = pushed ? find_engine_image(OWN_TAG_PUSHED, x->image_id) : find_borrowed_image(x);
+	id = pushed ? find_engine_image(job, OWN_TAG_PUSHED, x->image_id) :
+		      find_borrowed_image(job, x);
 	if (x->lent_key)
 		pushed = own_tags_reference(a, x->lent_key);
 	if (!id) {
-		peer_connect();
-		rights_load_image();
-		peer_request();
-		limit_worker(WORKER_START_S);
-		config = arena_copy(a, peer_receive(CONFIG_MAX));
-		digest = digest_of_config(config);
+		peer_connect(peer);
+		rights_load_image(job);
+		peer_request(peer);
+		limit_worker(job, WORKER_START_S);
+		config = arena_copy(a, peer_receive(peer, CONFIG_MAX));
+		digest = digest_of_config(job, config);
 		if (!x->is_trusted && !x->lent_key &&
 		    !slice_is(slice_of(x->config ? x->config : x->image_id), digest))
 			job_fail(ERR_CORRUPT, "the image has the wrong digest");
-		id = find_engine_image(OWN_TAG_CONFIG, digest);
+		id = find_engine_image(job, OWN_TAG_CONFIG, digest);
 		if (id)
-			tag_image(id, own_name(OWN_TAG_CONFIG, digest));
+			tag_image(job, id, own_name(job, OWN_TAG_CONFIG, digest));
 		else
-			fetch_layers(config, info, disk_fd);
-		id = own_name(OWN_TAG_CONFIG, digest);
+			fetch_layers(peer, config, info, disk_fd);
+		id = own_name(job, OWN_TAG_CONFIG, digest);
 	}
-	tag_image(id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
+	tag_image(job, id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
 	if (!pushed)
-		tag_image(id, reference_familiar(a, x->image));
+		tag_image(job, id, reference_familiar(a, x->image));
 }

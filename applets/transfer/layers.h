@@ -2,6 +2,8 @@
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H
 
-void layers_send(void);
-void layers_fetch(void);
+struct peer;
+
+void layers_send(struct peer *peer);
+void layers_fetch(struct peer *peer);
 #endif

@@ -32,10 +32,10 @@ int measure_is_empty(const char *path)
 	return is_empty;
 }
 
-uint64_t *measure_folder(const char *path)
+uint64_t *measure_folder(struct job *job, const char *path)
 {
 	DIR *folders[WALK_DEPTH_MAX] = { opendir(path) };
-	uint64_t *bytes = arena_new(&job_state.arena, sizeof(*bytes));
+	uint64_t *bytes = arena_new(&job->arena, sizeof(*bytes));
 	int is_whole = folders[0] != NULL;
 
 	for (int depth = is_whole; depth;) {
@@ -63,20 +63,20 @@ uint64_t *measure_folder(const char *path)
 	return is_whole ? bytes : NULL;
 }
 
-uint64_t measure_bytes(const char *path)
+uint64_t measure_bytes(struct job *job, const char *path)
 {
-	const uint64_t *bytes = measure_folder(path);
+	const uint64_t *bytes = measure_folder(job, path);
 
 	return bytes ? *bytes : 0;
 }
 
-void measure_add(struct list *sizes, const char *name, uint64_t bytes)
+void measure_add(struct job *job, struct list *sizes, const char *name, uint64_t bytes)
 {
 	struct session_holding h = { .name = name };
 
 	if (!bytes || sizes->count == VOLUMES_OF_NODE_MAX)
 		return;
-	h.bytes = memcpy(arena_new(&job_state.arena, sizeof(bytes)), &bytes, sizeof(bytes));
-	sizes->items = arena_grow(&job_state.arena, sizes->items, sizes->count, sizeof(h));
+	h.bytes = memcpy(arena_new(&job->arena, sizeof(bytes)), &bytes, sizeof(bytes));
+	sizes->items = arena_grow(&job->arena, sizes->items, sizes->count, sizeof(h));
 	*LIST_AT(sizes, struct session_holding, sizes->count++) = h;
 }

@@ -8,11 +8,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/owners.h"
-#include "applets/transfer/job.h"
 #include "applets/transfer/ledger.h"
 #include "applets/transfer/outline.h"
 #include "applets/transfer/shadow_pool.h"
@@ -26,6 +22,7 @@ struct tree_level {
 };
 
 struct mirror {
+	struct blocks *blocks;
 	struct outline old; /* is_chosen: the entry stays */
 	uint32_t volume;
 	int pool; /* see shadow_pool */
@@ -118,7 +115,7 @@ static void write_tree_file(struct mirror *t, const struct tree_level *l)
 		mem_passed(SHA256_LEN);
 		if (present && memcmp(present, hashes.data + at, SHA256_LEN) == 0)
 			continue;
-		const struct slice block = blocks_read(hashes.data + at);
+		const struct slice block = blocks_read(t->blocks, hashes.data + at);
 
 		if (at >= old.len && block.len && !*block.data &&
 		    memcmp(block.data, block.data + 1, block.len - 1) == 0) {
@@ -127,7 +124,7 @@ static void write_tree_file(struct mirror *t, const struct tree_level *l)
 		}
 		if (position != offset && lseek(fd, offset, SEEK_SET) < 0)
 			job_check(-1, t->path);
-		job_write(fd, block);
+		job_write(t->blocks->job, fd, block);
 		position = offset + (off_t)block.len;
 	}
 	if (old.len || (uint64_t)position != l->entry.numbers[ENTRY_SIZE])
@@ -188,7 +185,7 @@ static void set_capability(struct mirror *t, const struct manifest_entry *e, str
 	if (lsetxattr(t->path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0 || t->warning)
 		return;
 	t->warning = arena_printf(
-		&job_state.arena,
+		&t->blocks->job->arena,
 		"files such as %.*s have lost their capabilities: %s; set them with setcap",
 		e->name.len < 64 ? (int)e->name.len : 64, e->name.data,
 		errno == EPERM ? "swarmbox lacks CAP_SETFCAP, which this version's "
@@ -196,10 +193,10 @@ static void set_capability(struct mirror *t, const struct manifest_entry *e, str
 				 strerror(errno));
 }
 
-void mirror_set_owner(const char *path, uint32_t uid, uint32_t gid)
+void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t gid)
 {
-	uid = owners_map(&job_state.owners, OWNERS_TO_HOST, OWNERS_USER, uid);
-	gid = owners_map(&job_state.owners, OWNERS_TO_HOST, OWNERS_GROUP, gid);
+	uid = owners_map(&job->owners, OWNERS_TO_HOST, OWNERS_USER, uid);
+	gid = owners_map(&job->owners, OWNERS_TO_HOST, OWNERS_GROUP, gid);
 	job_check(lchown(path, uid, gid), path);
 }
 
@@ -216,14 +213,15 @@ static void set_metadata(struct mirror *t, const struct tree_level *l)
 	if (t->pool >= 0) /* a backup has the manifest's ids */
 		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
 	else
-		mirror_set_owner(path, (uint32_t)n[ENTRY_UID], (uint32_t)n[ENTRY_GID]);
+		mirror_set_owner(t->blocks->job, path, (uint32_t)n[ENTRY_UID],
+				 (uint32_t)n[ENTRY_GID]);
 	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
 		char text[NAME_MAX + 2] = ""; /* the kernel refuses a text of that length */
 
 		memcpy(text, name.data, name.len <= NAME_MAX ? name.len : NAME_MAX + 1);
 		if (t->pool < 0 && value.len && value.len <= sizeof(mapped)) {
 			value.data = memcpy(mapped, value.data, value.len);
-			owners_map_attribute(&job_state.owners, OWNERS_TO_HOST, text, mapped,
+			owners_map_attribute(&t->blocks->job->owners, OWNERS_TO_HOST, text, mapped,
 					     value.len);
 		}
 		if (strcmp(text, CAPTURE_CAPABILITY) == 0)
@@ -281,7 +279,7 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 			write_tree_file(t, l);
 		if (fd < 0)
 			fd = job_check(open(t->path, O_RDONLY), t->path);
-		job_check_room(fd); /* an empty file takes an inode */
+		job_check_room(t->blocks->job, fd); /* an empty file takes an inode */
 		if (is_folder)
 			open_count++;
 		else
@@ -295,9 +293,10 @@ static void write_tree_entries(struct mirror *t, struct manifest_reader r)
 	close(fd);
 }
 
-const char *mirror_write(const char *root, struct manifest_reader from, struct slice old, int pool)
+const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
+			 struct slice old, int pool)
 {
-	struct mirror t = { .pool = pool, .levels[0].path_length = strlen(root) };
+	struct mirror t = { .blocks = blocks, .pool = pool, .levels[0].path_length = strlen(root) };
 	struct manifest_reader first = from;
 	struct manifest_entry volume;
 
@@ -305,7 +304,7 @@ const char *mirror_write(const char *root, struct manifest_reader from, struct s
 		job_fail(ERR_LIMIT, "a path is too long");
 	if (!blocks_next(&first, &volume) || outline_init(&t.old, old) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	t.volume = outline_volume(&t.old, arena_str(&job_state.arena, volume.name));
+	t.volume = outline_volume(&t.old, arena_str(&blocks->job->arena, volume.name));
 	if (t.volume != LOOKUP_NONE)
 		remove_outdated(&t, from);
 	write_tree_entries(&t, from);

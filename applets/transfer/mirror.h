@@ -7,10 +7,14 @@
 #define SB_APPLETS_TRANSFER_MIRROR_H
 #include "applets/transfer/manifest.h"
 
+struct blocks;
+struct job;
+
 /* Writes, durably, only what differs from `old`: the manifest from which the folder was last
  * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
  * pool: as from shadow_pool. Returns a warning, or NULL. */
-const char *mirror_write(const char *root, struct manifest_reader from, struct slice old, int pool);
+const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
+			 struct slice old, int pool);
 /* Gives a file the owner that has these ids in a manifest (owners.h). */
-void mirror_set_owner(const char *path, uint32_t uid, uint32_t gid);
+void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t gid);
 #endif

@@ -7,19 +7,13 @@
  */
 #include <sys/resource.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
-#include "applets/transfer/copy.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/offer.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/restore.h"
 #include "applets/transfer/rights.h"
 #include "applets/transfer/source.h"
 #include "applets/transfer/steps.h"
-#include "applets/transfer/stored.h"
 #include "base/mem.h"
 
 enum {
@@ -31,6 +25,7 @@ enum {
 };
 
 struct mover {
+	struct copy_job *copy;
 	struct buf offer;
 	struct source_file files[BATCH_MAX];
 	struct manifest_entry entries[BATCH_MAX];
@@ -51,14 +46,14 @@ static const char *exchange_offer(struct mover *m, uint32_t questions)
 		job_fail(ERR_LIMIT, "a file has too many attributes");
 	if (!m->offer.len)
 		return "";
-	peer_send(buf_slice(&m->offer));
-	const struct slice answer = peer_receive(count + questions);
+	peer_send(m->copy->peer, buf_slice(&m->offer));
+	const struct slice answer = peer_receive(m->copy->peer, count + questions);
 
 	if (answer.len != count + questions)
 		job_fail(ERR_CORRUPT, "invalid message");
 	for (uint32_t i = 0; i < count; i++) {
 		if (answer.data[i])
-			peer_queue(m->blocks[i]);
+			peer_queue(m->copy->peer, m->blocks[i]);
 	}
 	buf_reset(&m->offer);
 	m->window_used = m->block_count = 0;
@@ -96,16 +91,18 @@ static void add_offered_block(struct mover *m, struct slice block)
 
 static void add_offered_file(struct mover *m, const struct source_file *f, struct manifest_entry e)
 {
+	struct job *job = m->copy->job;
+
 	if (S_ISREG(f->st.st_mode)) {
-		if (job_state.order.what->is_final) /* a stamp would cost a sync */
+		if (job->order.what->is_final) /* a stamp would cost a sync */
 			e.numbers[ENTRY_STAMP] = 0;
-		struct source_reader r = source_open(f, &e.numbers[ENTRY_STAMP]);
+		struct source_reader r = source_open(job, f, &e.numbers[ENTRY_STAMP]);
 
 		for (struct slice block = source_next(&r); block.len; block = source_next(&r))
 			add_offered_block(m, block);
 		e.numbers[ENTRY_SIZE] = r.done;
 	}
-	source_complete(f, &e);
+	source_complete(job, f, &e);
 	add_offered_entry(m, OFFER_ENTRY, &e);
 }
 
@@ -135,7 +132,7 @@ static void add_to_batch(void *context, const struct source_file *f)
 	struct mover *m = context;
 
 	m->files[m->file_count] = *f;
-	m->entries[m->file_count] = source_describe(&m->files[m->file_count]);
+	m->entries[m->file_count] = source_describe(m->copy->job, &m->files[m->file_count]);
 	if (++m->file_count >= m->files_max || !f->depth)
 		offer_batch(m);
 }
@@ -153,54 +150,57 @@ static uint32_t widest_batch(void)
 						    1;
 }
 
-void move_send(void)
+void move_send(struct copy_job *copy)
 {
-	const struct strings names = job_state.order.what->volumes;
+	const struct strings names = copy->job->order.what->volumes;
 	struct mover *m = mem_new(sizeof(*m));
 
+	m->copy = copy;
 	m->files_max = widest_batch();
 	buf_init(&m->offer, OFFER_MAX);
 	manifest_hash(DIGEST_BLAKE2B, source_zeros(), m->zeros_hash);
-	peer_connect_apart();
-	job_volumes_find();
-	rights_capture();
-	steps_meet();
-	steps_check();
-	const char **roots = capture_roots();
+	peer_connect_apart(copy->peer);
+	job_volumes_find(copy->volumes);
+	rights_capture(copy->volumes);
+	steps_meet(copy);
+	steps_check(copy);
+	const char **roots = capture_roots(copy->capture);
 
-	if (job_state.order.what->is_final)
-		steps_advance();
-	rights_stream();
-	steps_send();
+	if (copy->job->order.what->is_final)
+		steps_advance(copy);
+	rights_stream(copy->volumes);
+	steps_send(copy);
 	for (uint32_t i = 0; i < names.count; i++) {
 		if (roots[i])
 			source_walk(names.items[i], roots[i], add_to_batch, m);
 	}
 	offer_batch(m);
 	exchange_offer(m, 0);
-	peer_send(SLICE(""));
-	peer_receive(0); /* the target has read all: an earlier close might reset the connection */
+	peer_send(copy->peer, SLICE(""));
+	peer_receive(copy->peer,
+		     0); /* the target has read all: an earlier close might reset the connection */
 	buf_done(&m->offer);
 	mem_free(m);
 }
 
-static void receive_offers(struct offer_reader *r)
+static void receive_offers(struct copy_job *copy, struct offer_reader *r)
 {
-	for (struct slice in = peer_receive(OFFER_MAX); in.len; in = peer_receive(OFFER_MAX)) {
+	for (struct slice in = peer_receive(copy->peer, OFFER_MAX); in.len;
+	     in = peer_receive(copy->peer, OFFER_MAX)) {
 		int err = offer_take(r, in);
 
 		if (err < 0)
 			job_fail(err, err == ERR_LIMIT ? MANIFEST_TOO_LARGE : "invalid manifest");
-		peer_send(buf_slice(&r->answer));
-		blocks_receive(buf_slice(&r->wanted));
+		peer_send(copy->peer, buf_slice(&r->answer));
+		blocks_receive(copy->peer, copy->blocks, buf_slice(&r->wanted));
 	}
 	if (!offer_is_whole(r))
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	peer_send(SLICE(""));
+	peer_send(copy->peer, SLICE(""));
 }
 
 /* If the move breaks, shelf.c must know whose blocks these are. */
-static void store_empty_draft(const struct transfer *x)
+static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
 {
 	struct buf names;
 
@@ -210,30 +210,40 @@ static void store_empty_draft(const struct transfer *x)
 		manifest_add(&names,
 			     &(struct manifest_entry){ { 0, S_IFDIR },
 						       .name = slice_of(x->volumes.items[i]) });
-	blocks_commit_draft(buf_slice(&names));
+	blocks_commit_draft(copy->blocks, buf_slice(&names));
 	buf_done(&names);
 }
 
-void move_fetch(void)
+static int has_stored_blocks(void *context, struct slice hashes)
 {
-	const struct transfer *x = job_state.order.what;
+	struct blocks *blocks = context;
+
+	return blocks_have(blocks, hashes);
+}
+
+void move_fetch(struct copy_job *copy)
+{
+	struct job *job = copy->job;
+	const struct transfer *x = job->order.what;
 	struct outline base;
-	struct offer_reader r = { .base = &base, .has_blocks = blocks_have };
+	struct offer_reader r = { .base = &base,
+				  .has_blocks = has_stored_blocks,
+				  .context = copy->blocks };
 
-	ready_note_move();
-	const struct slice copy = copy_begin_fetch();
-	struct stored draft = stored_read(STORED_DRAFT);
+	ready_note_move(job);
+	const struct slice last = copy_begin_fetch(copy);
+	struct stored draft = stored_read(job, STORED_DRAFT);
 
-	if (outline_init(&base, draft.digest ? draft.manifest : copy) < 0)
+	if (outline_init(&base, draft.digest ? draft.manifest : last) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
-	steps_receive();
-	if (!draft.digest && copy.len == MANIFEST_HEAD)
-		store_empty_draft(x);
+	steps_receive(copy);
+	if (!draft.digest && last.len == MANIFEST_HEAD)
+		store_empty_draft(copy, x);
 	offer_init(&r, x->generation, MANIFEST_MAX);
-	receive_offers(&r);
+	receive_offers(copy, &r);
 	outline_done(&base);
 	stored_done(&draft);
-	steps_commit();
-	(x->is_final ? blocks_commit : blocks_commit_draft)(buf_slice(&r.manifest));
+	steps_commit(copy);
+	(x->is_final ? blocks_commit : blocks_commit_draft)(copy->blocks, buf_slice(&r.manifest));
 	offer_done(&r);
 }

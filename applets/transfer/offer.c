@@ -32,7 +32,8 @@ static int complete_from_base(const struct offer_reader *r, struct manifest_entr
 	    outline_find(r->base, r->volume, e->numbers[ENTRY_INODE], &old) == LOOKUP_NONE)
 		return 0;
 	old.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
-	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 || !r->has_blocks(old.data))
+	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 ||
+	    !r->has_blocks(r->context, old.data))
 		return 0;
 	e->attributes = old.attributes;
 	e->data = old.data;
@@ -49,7 +50,7 @@ static int take_offered_block(struct offer_reader *r, struct slice *rest)
 	*rest = slice_skip(*rest, SHA256_LEN);
 	int is_repeated = r->hashes.len && memcmp(r->hashes.data + r->hashes.len - SHA256_LEN,
 						  hash.data, SHA256_LEN) == 0;
-	int is_wanted = !is_repeated && !r->has_blocks(hash);
+	int is_wanted = !is_repeated && !r->has_blocks(r->context, hash);
 
 	buf_add_char(&r->answer, (char)is_wanted);
 	if (is_wanted)

@@ -24,7 +24,8 @@ enum offer_kind {
 
 struct offer_reader {
 	const struct outline *base; /* set: the target's earlier manifest */
-	int (*has_blocks)(struct slice hashes); /* set */
+	int (*has_blocks)(void *context, struct slice hashes); /* set, as is the next */
+	void *context;
 	struct buf manifest; /* read: valid, and whole after offer_is_whole */
 	struct buf answer, wanted; /* read: for the last offer; the digests of the lacking blocks */
 	struct buf hashes; /* private, as are the following */

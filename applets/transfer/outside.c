@@ -11,9 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "applets/cli/words.h"
-#include "applets/transfer/job.h"
 #include "applets/transfer/job_fail.h"
-#include "applets/transfer/runner.h"
 #include "base/timefmt.h"
 #include "docker/image.h"
 #include "io/api_client.h"
@@ -26,6 +24,7 @@ enum { PIECE_BYTES = 128 << 10 };
 
 /* The connection to a container's or a command's streams. */
 struct attached {
+	const struct runner *runner;
 	struct api_client engine;
 	struct logmux frames;
 	int has_begun;
@@ -67,10 +66,10 @@ void outside_deadline(uint64_t ms)
 /* ---- the engine ---- */
 
 /* Returns the answer's body, whatever its status. */
-static struct slice post_to_engine(struct api_client *engine, struct http_request *request,
-				   struct api_client_exchange *x)
+static struct slice post_to_engine(const struct runner *runner, struct api_client *engine,
+				   struct http_request *request, struct api_client_exchange *x)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = runner->arena;
 	struct api_client_exchange call = *x;
 	struct errmsg why;
 	struct buf body;
@@ -80,7 +79,7 @@ static struct slice post_to_engine(struct api_client *engine, struct http_reques
 	call.request = request;
 	call.body = &body;
 	buf_init(&body, CLIENT_BODY_MAX);
-	api_client_init(engine, arena_printf(a, "unix://%s", job_state.engine_path));
+	api_client_init(engine, arena_printf(a, "unix://%s", runner->engine_path));
 	if (api_client_exchange(engine, &call, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	const struct slice answer = arena_copy(a, buf_slice(&body));
@@ -92,12 +91,13 @@ static struct slice post_to_engine(struct api_client *engine, struct http_reques
 }
 
 /* Frees the body, and returns the new id. */
-static const char *create_in_engine(const char *target, struct buf *body)
+static const char *create_in_engine(const struct runner *runner, const char *target,
+				    struct buf *body)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = runner->arena;
 	struct http_request request = { .target = slice_of(target), .body = buf_slice(body) };
 	struct api_client_exchange x = { 0 };
-	const struct slice text = post_to_engine(&(struct api_client){ 0 }, &request, &x);
+	const struct slice text = post_to_engine(runner, &(struct api_client){ 0 }, &request, &x);
 	const struct json *answer;
 
 	if (x.status / 100 != 2 || json_parse(a, text, &answer, NULL) < 0)
@@ -107,13 +107,13 @@ static const char *create_in_engine(const char *target, struct buf *body)
 }
 
 /* Returns the error, or NULL. */
-static const char *pull_outside_image(const char *image)
+static const char *pull_outside_image(const struct runner *runner, const char *image)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = runner->arena;
 	struct http_request request = { .target = slice_of(
 						image_pull_request(a, image, NULL).target) };
 	struct api_client_exchange x = { 0 };
-	struct slice text = post_to_engine(&(struct api_client){ 0 }, &request, &x);
+	struct slice text = post_to_engine(runner, &(struct api_client){ 0 }, &request, &x);
 	const char *error = x.status == 200 ? NULL : docker_error(a, x.status, text);
 
 	while (text.len && !error)
@@ -121,12 +121,12 @@ static const char *pull_outside_image(const char *image)
 	return error;
 }
 
-int outside_is_in_registry(const char *image)
+int outside_is_in_registry(const struct runner *runner, const char *image)
 {
-	const struct json *parts = json_get(runner_ask("/%s", "version", 0), "Components");
+	const struct json *parts = json_get(runner_ask(runner, "/%s", "version", 0), "Components");
 	const int is_podman =
 		slice_is(json_string(json_get(json_first(parts), "Name")), "Podman Engine");
-	const struct json *about = runner_ask("/images/%s/json", image, 0);
+	const struct json *about = runner_ask(runner, "/images/%s/json", image, 0);
 	struct json_writer w;
 	struct buf text;
 
@@ -135,12 +135,12 @@ int outside_is_in_registry(const char *image)
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
 	json_write_node(&w, about);
-	const struct image found = image_parse(&job_state.arena, buf_slice(&text), image,
+	const struct image found = image_parse(runner->arena, buf_slice(&text), image,
 					       is_podman ? IMAGE_STORE_PODMAN : IMAGE_STORE_DOCKER);
 
 	buf_done(&text);
 	return strchr(image, '@') || found.origin == IMAGE_PULLED ||
-	       (found.origin == IMAGE_UNSURE && !pull_outside_image(found.with_digest));
+	       (found.origin == IMAGE_UNSURE && !pull_outside_image(runner, found.with_digest));
 }
 
 static int read_input_piece(void *fd, struct buf *out, struct errmsg *msg)
@@ -153,12 +153,12 @@ static int read_input_piece(void *fd, struct buf *out, struct errmsg *msg)
 	return n > 0;
 }
 
-void outside_load(int fd)
+void outside_load(const struct runner *runner, int fd)
 {
 	struct http_request request = { .target = SLICE("/images/load?quiet=1"), .is_chunked = 1 };
 	struct api_client_exchange x = { .upload = read_input_piece, .context = &fd };
-	const struct slice text = post_to_engine(&(struct api_client){ 0 }, &request, &x);
-	const char *error = image_load_error(&job_state.arena, x.status, text);
+	const struct slice text = post_to_engine(runner, &(struct api_client){ 0 }, &request, &x);
+	const char *error = image_load_error(runner->arena, x.status, text);
 
 	if (error)
 		job_fail(ERR_IO, "the engine says: %s", error);
@@ -189,7 +189,7 @@ static int take_attached_piece(void *context, struct slice bytes)
 
 static void follow_attached(struct attached *s, const char *format, struct slice body)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = s->runner->arena;
 	struct http_request request = { .target = slice_of(arena_printf(a, format, s->id)),
 					.body = body,
 					.upgrade = SLICE("tcp") };
@@ -201,7 +201,7 @@ static void follow_attached(struct attached *s, const char *format, struct slice
 	logmux_init(&s->frames, 0);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&s->texts[i], JSON_TEXT_MAX);
-	const struct slice text = post_to_engine(&s->engine, &request, &x);
+	const struct slice text = post_to_engine(s->runner, &s->engine, &request, &x);
 
 	if (!s->has_begun)
 		job_fail(ERR_IO, "the engine says: %s", docker_error(a, x.status, text));
@@ -223,7 +223,8 @@ static void write_outside_mounts(struct json_writer *w, const struct labels *mou
 	}
 }
 
-static const char *create_outside_container(const struct outside_program *p)
+static const char *create_outside_container(const struct runner *runner,
+					    const struct outside_program *p)
 {
 	struct json_writer w;
 	struct buf body;
@@ -255,14 +256,14 @@ static const char *create_outside_container(const struct outside_program *p)
 	json_close_array(&w);
 	json_close_object(&w);
 	json_close_object(&w);
-	return create_in_engine("/containers/create", &body);
+	return create_in_engine(runner, "/containers/create", &body);
 }
 
 /* The braces make the shell read the whole script first. */
 static void start_outside_program(struct attached *s)
 {
 	const struct labels *variables = &s->program->variables, *files = &s->program->files;
-	struct arena *a = &job_state.arena;
+	struct arena *a = s->runner->arena;
 	const char *script = "{ umask 077; exec 3<&0\n";
 
 	for (uint32_t i = 0; i < variables->count; i++)
@@ -279,7 +280,7 @@ static void start_outside_program(struct attached *s)
 			      "(cat <&3; kill $program; sleep 10; kill -9 $program) >/dev/null &\n"
 			      "wait $program; printf '\\n" STATUS_LINE "%%s\\n' $?; exit; }\n",
 			      script);
-	runner_tell("POST", arena_printf(a, "/containers/%s/start", s->id), SLICE(""));
+	runner_tell(s->runner, "POST", arena_printf(a, "/containers/%s/start", s->id), SLICE(""));
 	(void)api_client_send(&s->engine, slice_of(script)); /* then no status comes */
 }
 
@@ -304,19 +305,21 @@ static void take_program_output(struct attached *s, enum logmux_stream stream, s
 	}
 }
 
-int outside_run(const struct outside_program *p)
+int outside_run(const struct runner *runner, const struct outside_program *p)
 {
-	struct attached s = { .begin = start_outside_program,
+	struct attached s = { .runner = runner,
+			      .begin = start_outside_program,
 			      .take = take_program_output,
 			      .program = p };
-	const char *error =
-		runner_ask("/images/%s/json", p->image, 0) ? NULL : pull_outside_image(p->image);
+	const char *error = runner_ask(runner, "/images/%s/json", p->image, 0) ?
+				    NULL :
+				    pull_outside_image(runner, p->image);
 
 	if (error)
 		job_fail(ERR_UNAVAILABLE,
 			 "%s cannot be pulled: %s: load it on this host, or name another image",
 			 p->image, error);
-	s.id = create_outside_container(p);
+	s.id = create_outside_container(runner, p);
 	follow_attached(&s, "/containers/%s/attach?stream=1&stdin=1&stdout=1&stderr=1", SLICE(""));
 	if (s.status < 0 || s.status > STATUS_MAX)
 		job_fail(ERR_IO, "the container of %s was stopped, or has lost its engine",
@@ -350,22 +353,25 @@ static void take_command_output(struct attached *s, enum logmux_stream stream, s
 	struct buf *errors = &s->texts[LOGMUX_STDERR];
 
 	if (stream == LOGMUX_STDOUT && s->output_fd >= 0)
-		job_write(s->output_fd, bytes);
+		s->runner->write(s->runner->context, s->output_fd, bytes);
 	if (stream == LOGMUX_STDERR)
 		buf_add_slice(errors, bytes);
 	if (errors->len > ERRMSG_MAX / 2)
 		buf_consume(errors, errors->len - ERRMSG_MAX / 2);
 }
 
-void outside_exec(const char *task_id, const char *command, int input_fd, int output_fd)
+void outside_exec(const struct runner *runner, const char *task_id, const char *command,
+		  int input_fd, int output_fd)
 {
-	struct arena *a = &job_state.arena;
-	struct attached s = { .begin = feed_task_command,
+	struct arena *a = runner->arena;
+	struct attached s = { .runner = runner,
+			      .begin = feed_task_command,
 			      .take = take_command_output,
 			      .input_fd = input_fd,
 			      .output_fd = output_fd };
-	const struct json *task = json_first(runner_ask(
-		"/containers/json?filters=%s", docker_label_filter(a, LABEL_TASK_ID, task_id), 0));
+	const struct json *task =
+		json_first(runner_ask(runner, "/containers/json?filters=%s",
+				      docker_label_filter(a, LABEL_TASK_ID, task_id), 0));
 	struct json_writer w;
 	struct buf body;
 
@@ -381,11 +387,11 @@ void outside_exec(const char *task_id, const char *command, int input_fd, int ou
 		    command);
 	json_put_bool(&w, "AttachStdin", input_fd >= 0);
 	json_close_object(&w);
-	s.id = create_in_engine(arena_printf(a, "/containers/%s/exec", json_text(a, task, "Id")),
-				&body);
+	s.id = create_in_engine(
+		runner, arena_printf(a, "/containers/%s/exec", json_text(a, task, "Id")), &body);
 	follow_attached(&s, "/exec/%s/start", SLICE("{}"));
 	for (int i = 0; i < EXIT_TRIES && s.status < 0 && !s.frames.left; i++) {
-		const struct json *about = runner_ask("/exec/%s/json", s.id, 0);
+		const struct json *about = runner_ask(runner, "/exec/%s/json", s.id, 0);
 
 		if (json_is_true(json_get(about, "Running")) ||
 		    json_to_i64(json_get(about, "ExitCode"), &s.status) < 0)

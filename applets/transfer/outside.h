@@ -6,6 +6,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_OUTSIDE_H
 #define SB_APPLETS_TRANSFER_OUTSIDE_H
+#include "applets/transfer/runner.h"
 #include "docker/logmux.h"
 #include "model/table.h"
 
@@ -28,10 +29,11 @@ struct outside_program {
 /* Ends the job with ERR_TIMEOUT after that time, whatever it does then. */
 void outside_deadline(uint64_t ms);
 /* Returns the program's exit status. */
-int outside_run(const struct outside_program *p);
+int outside_run(const struct runner *runner, const struct outside_program *p);
 /* Runs a shell's command in the task's container; it must succeed. Either file may be -1. */
-void outside_exec(const char *task_id, const char *command, int input_fd, int output_fd);
+void outside_exec(const struct runner *runner, const char *task_id, const char *command,
+		  int input_fd, int output_fd);
 /* Give the engine an archive of images, and return 1 if a registry has an image. */
-void outside_load(int fd);
-int outside_is_in_registry(const char *image);
+void outside_load(const struct runner *runner, int fd);
+int outside_is_in_registry(const struct runner *runner, const char *image);
 #endif

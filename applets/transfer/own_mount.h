@@ -2,8 +2,10 @@
 #ifndef SB_APPLETS_TRANSFER_OWN_MOUNT_H
 #define SB_APPLETS_TRANSFER_OWN_MOUNT_H
 
+struct job;
+
 /* Returns the host's path of something in the data folder. */
-const char *own_mount_path(const char *path);
+const char *own_mount_path(struct job *job, const char *path);
 /* Returns the name of the volume in which the node's container has the data folder, or "". */
-const char *own_mount_volume(void);
+const char *own_mount_volume(struct job *job);
 #endif

@@ -13,30 +13,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/blocks.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/marks.h"
 #include "applets/transfer/restore.h"
 #include "applets/transfer/rights.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/mirror.h"
-#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "io/file.h"
 
-const char *ready_folder(const char *root)
+const char *ready_folder(struct job_volumes *volumes, const char *root)
 {
-	const char *target = marks_link_target(root);
+	const char *target = marks_link_target(volumes, root);
 
-	return arena_printf(&job_state.arena, "%s.%sready", target ? target : root,
+	return arena_printf(&volumes->job->arena, "%s.%sready", target ? target : root,
 			    target ? "swarmbox-" : "");
 }
 
-void ready_note_move(void)
+void ready_note_move(struct job *job)
 {
-	const char *name =
-		arena_printf(&job_state.arena, MOVE_FOLDER "%s", job_state.order.what->slot);
+	const char *name = arena_printf(&job->arena, MOVE_FOLDER "%s", job->order.what->slot);
 
 	(void)mkdir(name, 0700); /* it may exist */
 }
@@ -57,104 +52,110 @@ static int open_ready_folder(const char *path)
 	return fd;
 }
 
-static const char *update_ready_tree(int fd, const char *folder, struct manifest_reader from)
+static const char *update_ready_tree(struct blocks *blocks, int fd, const char *folder,
+				     struct manifest_reader from)
 {
-	const char *tree = arena_printf(&job_state.arena, "%s/tree", folder);
-	struct stored old = stored_read(arena_printf(&job_state.arena, "%s/" STORED_COPY, folder));
+	struct job *job = blocks->job;
+	const char *tree = arena_printf(&job->arena, "%s/tree", folder);
+	struct stored old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
 
 	if (unlinkat(fd, STORED_COPY, 0) < 0 && old.digest)
 		job_check(-1, folder);
 	job_check(fsync(fd), folder);
-	job_state.unfinished = folder;
+	job->unfinished = folder;
 	if (!old.digest)
 		job_remove_tree(tree);
-	const char *warning = mirror_write(tree, from, old.manifest, -1);
+	const char *warning = mirror_write(blocks, tree, from, old.manifest, -1);
 
 	stored_done(&old);
 	return warning;
 }
 
-const char *ready_finish(const char *root, struct manifest_reader from)
+const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			 struct manifest_reader from)
 {
-	const char *fresh = marks_fresh(root), *folder = ready_folder(root);
+	const char *fresh = marks_fresh(volumes, root), *folder = ready_folder(volumes, root);
 	int fd = open_ready_folder(folder);
 
 	if (fd < 0)
-		return mirror_write(fresh, from, stored_read("").manifest, -1);
-	const char *warning = update_ready_tree(fd, folder, from);
+		return mirror_write(blocks, fresh, from, stored_read(volumes->job, "").manifest,
+				    -1);
+	const char *warning = update_ready_tree(blocks, fd, folder, from);
 
 	job_check(renameat(fd, "tree", AT_FDCWD, fresh), fresh);
 	job_check(fsync(fd), folder);
-	job_state.unfinished = fresh;
+	volumes->job->unfinished = fresh;
 	close(fd);
 	job_remove_tree(folder);
 	return warning;
 }
 
-static void prepare_volume(const char *name, struct manifest_reader from, struct stored draft)
+static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, const char *name,
+			   struct manifest_reader from, struct stored draft)
 {
-	const char *root = job_volumes_get(name)->root;
+	const char *root = job_volumes_get(volumes, name)->root;
 
 	if (root)
-		(void)marks_settle(root); /* chores_outdated has the error */
-	if (!chores_outdated(name))
+		(void)marks_settle(volumes, root); /* chores_outdated has the error */
+	if (!chores_outdated(volumes, name))
 		return;
-	const char *folder = ready_folder(root);
+	const char *folder = ready_folder(volumes, root);
 
-	(void)marks_fresh(root); /* refuses now what it would refuse after the stop */
+	(void)marks_fresh(volumes, root); /* refuses now what it would refuse after the stop */
 	if (access(folder, F_OK) < 0)
 		job_check(mkdir(folder, 0700), folder);
 	int fd = open_ready_folder(folder);
 
 	if (fd < 0)
 		job_fail(ERR_IO, "%s is in the way: remove it", folder);
-	(void)update_ready_tree(fd, folder, from); /* ready_finish warns again */
-	room_require(fd, draft.manifest.len);
+	(void)update_ready_tree(blocks, fd, folder, from); /* ready_finish warns again */
+	room_require(volumes->job, fd, draft.manifest.len);
 	stored_write(fd, STORED_COPY, draft);
-	job_state.unfinished = NULL;
+	volumes->job->unfinished = NULL;
 	close(fd);
 }
 
-static void create_moving_volumes(void)
+static void create_moving_volumes(struct job_volumes *volumes)
 {
-	const struct transfer *x = job_state.order.what;
-	struct arena *a = &job_state.arena;
+	const struct transfer *x = volumes->job->order.what;
+	struct arena *a = &volumes->job->arena;
 
 	for (uint32_t i = 0; i < x->members.count; i++) {
 		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
 
-		chores_create(m->name, &m->labels);
+		chores_create(volumes, m->name, &m->labels);
 	}
-	job_volumes_find();
+	job_volumes_find(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		const char *root = job_state.volumes[i].root;
+		const char *root = volumes->items[i].root;
 
 		if (root) /* the link may exist */
-			(void)!symlink(ready_folder(root),
+			(void)!symlink(ready_folder(volumes, root),
 				       arena_printf(a, "../" MOVE_FOLDER "%s/%u", x->slot, i));
 	}
 }
 
-void ready_prepare(void)
+void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
 {
-	const struct transfer *x = job_state.order.what;
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
 	struct manifest_entry e;
 
-	ready_note_move();
-	blocks_enter();
-	(void)blocks_open(); /* the draft is newer */
-	create_moving_volumes();
-	rights_restore();
-	const struct stored draft = stored_read(STORED_DRAFT);
+	ready_note_move(job);
+	blocks_enter(blocks);
+	(void)blocks_open(blocks); /* the draft is newer */
+	create_moving_volumes(volumes);
+	rights_restore(volumes);
+	const struct stored draft = stored_read(job, STORED_DRAFT);
 	struct manifest_reader r = blocks_reader(draft.manifest);
 
 	if (bytes_get_u64(draft.manifest.data) != x->generation)
 		job_fail(ERR_IO, "the files that were fetched are gone");
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
-		const char *name = unpack_volume_of(&e);
+		const char *name = unpack_volume_of(job, &e);
 
 		if (name)
-			prepare_volume(name, at, draft);
+			prepare_volume(volumes, blocks, name, at, draft);
 	}
 }
 

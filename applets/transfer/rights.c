@@ -9,9 +9,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
@@ -25,41 +22,40 @@ static unsigned right_for_owner(const char *path)
 }
 
 /* Returns "" for a name in the root directory. */
-static const char *folder_above(const char *path)
+static const char *folder_above(struct job *job, const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
-	return arena_str(&job_state.arena,
-			 (struct slice){ path, slash ? (size_t)(slash - path) : 0 });
+	return arena_str(&job->arena, (struct slice){ path, slash ? (size_t)(slash - path) : 0 });
 }
 
 /* The socket of a rootless engine, and the folders above it, belong to another user. */
-static unsigned rights_to_reach_engine(void)
+static unsigned rights_to_reach_engine(struct job *job)
 {
 	char real[FILE_PATH_MAX];
 	unsigned rights = SANDBOX_ENGINE;
 
-	if (!realpath(job_state.engine_path, real))
+	if (!realpath(job->runner.engine_path, real))
 		return rights;
-	for (const char *path = real; *path; path = folder_above(path))
+	for (const char *path = real; *path; path = folder_above(job, path))
 		rights |= right_for_owner(path);
 	return rights;
 }
 
-void rights_load_image(void)
+void rights_load_image(struct job *job)
 {
-	sandbox_confine(rights_to_reach_engine());
+	sandbox_confine(rights_to_reach_engine(job));
 }
 
-void rights_save_image(void)
+void rights_save_image(struct job *job)
 {
-	const char *name = arena_printf(&job_state.arena, ".empty.%d", (int)getpid());
+	const char *name = arena_printf(&job->arena, ".empty.%d", (int)getpid());
 
 	/* No file can be created in a removed folder. */
 	(void)mkdir(name, 0700); /* a killed job may have left it */
-	job_check(chdir(name), job_state.folder);
-	job_check(rmdir(arena_printf(&job_state.arena, "../%s", name)), job_state.folder);
-	sandbox_confine(rights_to_reach_engine() | SANDBOX_NARROW);
+	job_check(chdir(name), job->folder);
+	job_check(rmdir(arena_printf(&job->arena, "../%s", name)), job->folder);
+	sandbox_confine(rights_to_reach_engine(job) | SANDBOX_NARROW);
 }
 
 void rights_send_image(void)
@@ -69,50 +65,53 @@ void rights_send_image(void)
 }
 
 /* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs. */
-static void limit_to_volumes(int captures)
+static void limit_to_volumes(struct job_volumes *volumes, int captures)
 {
+	struct job *job = volumes->job;
 	enum { OTHER_FOLDERS = 4 };
-	uint32_t count = job_state.order.what->volumes.count;
+	uint32_t count = job->order.what->volumes.count;
 	struct sandbox_folder *folders =
-		arena_array(&job_state.arena, 3 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
+		arena_array(&job->arena, 3 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
-	if (job_state.is_in_slot)
+	if (job->is_in_slot)
 		folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
 	for (uint32_t i = 0; i < count; i++) {
-		const char *root = job_state.volumes[i].place;
-		const char *target = root ? marks_link_target(root) : NULL;
+		const char *root = volumes->items[i].place;
+		const char *target = root ? marks_link_target(volumes, root) : NULL;
 
 		if (!root)
 			continue;
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
-		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
+		folders[n++] = (struct sandbox_folder){ folder_above(job, root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
-		if (target && (!captures || marks_is_replacing(root)) && !marks_is_at_top(target))
-			folders[n++] = (struct sandbox_folder){ folder_above(target), SANDBOX_ALL };
+		if (target && (!captures || marks_is_replacing(volumes, root)) &&
+		    !marks_is_at_top(volumes, target))
+			folders[n++] =
+				(struct sandbox_folder){ folder_above(job, target), SANDBOX_ALL };
 	}
 	if (captures) {
 		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };
 		folders[n++] = (struct sandbox_folder){ "/sys/fs/cgroup", SANDBOX_WRITE };
-		folders[n++] = (struct sandbox_folder){ folder_above(job_state.frozen_link),
+		folders[n++] = (struct sandbox_folder){ folder_above(job, job->frozen_link),
 							SANDBOX_LINK };
 	}
 	sandbox_limit_files(folders, n);
 }
 
-void rights_capture(void)
+void rights_capture(struct job_volumes *volumes)
 {
-	limit_to_volumes(1);
+	limit_to_volumes(volumes, 1);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_NARROW);
 }
 
-void rights_stream(void)
+void rights_stream(struct job_volumes *volumes)
 {
-	uint32_t count = job_state.order.what->volumes.count;
-	struct sandbox_folder *folders = arena_array(&job_state.arena, count, sizeof(*folders));
+	uint32_t count = volumes->job->order.what->volumes.count;
+	struct sandbox_folder *folders = arena_array(&volumes->job->arena, count, sizeof(*folders));
 	size_t n = 0;
 
-	for (const struct job_volume *v = job_state.volumes; v < job_state.volumes + count; v++) {
+	for (const struct job_volume *v = volumes->items; v < volumes->items + count; v++) {
 		if (v->root)
 			folders[n++] = (struct sandbox_folder){ v->root, SANDBOX_READ };
 	}
@@ -120,55 +119,55 @@ void rights_stream(void)
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
 }
 
-void rights_remove(void)
+void rights_remove(struct job *job)
 {
-	unsigned rights = rights_to_reach_engine() | right_for_owner(job_state.folder);
+	unsigned rights = rights_to_reach_engine(job) | right_for_owner(job->folder);
 
-	sandbox_limit_files(&(struct sandbox_folder){ job_state.folder, SANDBOX_ALL }, 1);
+	sandbox_limit_files(&(struct sandbox_folder){ job->folder, SANDBOX_ALL }, 1);
 	sandbox_confine(rights | SANDBOX_STORE | SANDBOX_NARROW);
 }
 
-void rights_restore(void)
+void rights_restore(struct job_volumes *volumes)
 {
-	limit_to_volumes(0);
+	limit_to_volumes(volumes, 0);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_RESTORE);
 }
 
-void rights_mark(void)
+void rights_mark(struct job_volumes *volumes)
 {
-	limit_to_volumes(0);
+	limit_to_volumes(volumes, 0);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);
 }
 
-void rights_survey(const struct job_volume *volumes, size_t count)
+void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count)
 {
-	struct sandbox_folder *folders =
-		arena_array(&job_state.arena, 3 * count + 1, sizeof(*folders));
+	struct job *job = volumes->job;
+	struct sandbox_folder *folders = arena_array(&job->arena, 3 * count + 1, sizeof(*folders));
 	size_t n = 0;
 
-	if (job_state.order.what->is_copied || job_state.order.measures)
-		folders[n++] = (struct sandbox_folder){ job_state.folder, SANDBOX_READ };
-	for (const struct job_volume *v = volumes; v < volumes + count; v++) {
+	if (job->order.what->is_copied || job->order.measures)
+		folders[n++] = (struct sandbox_folder){ job->folder, SANDBOX_READ };
+	for (const struct job_volume *v = listed; v < listed + count; v++) {
 		if (!v->place)
 			continue;
-		folders[n++] = (struct sandbox_folder){ folder_above(v->place), SANDBOX_READ };
+		folders[n++] = (struct sandbox_folder){ folder_above(job, v->place), SANDBOX_READ };
 		folders[n++] = (struct sandbox_folder){ v->place, SANDBOX_READ };
-		if (job_state.order.measures && marks_link_target(v->place))
-			folders[n++] =
-				(struct sandbox_folder){ folder_above(marks_link_target(v->place)),
-							 SANDBOX_READ };
+		if (job->order.measures && marks_link_target(volumes, v->place))
+			folders[n++] = (struct sandbox_folder){
+				folder_above(job, marks_link_target(volumes, v->place)),
+				SANDBOX_READ
+			};
 	}
 	sandbox_limit_files(folders, n);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);
 }
 
-void rights_move_blocks(void)
+void rights_move_blocks(struct job *job)
 {
 	unsigned rights = SANDBOX_STORE | right_for_owner(".");
 
 	/* This holds also where the root directory cannot change. A sender has such a limit. */
-	if (job_state.order.what->action == TRANSFER_FETCH ||
-	    job_state.order.what->action == TRANSFER_STAGE)
+	if (job->order.what->action == TRANSFER_FETCH || job->order.what->action == TRANSFER_STAGE)
 		sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
 	sandbox_enter();
 	sandbox_confine(rights);

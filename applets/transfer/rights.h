@@ -5,24 +5,24 @@
 
 /* Each of these leaves the job only what its next step needs. */
 /* The engine's socket, and no files but the open ones. */
-void rights_load_image(void);
+void rights_load_image(struct job *job);
 /* The same, until rights_send_image. The working directory must be the job's folder. */
-void rights_save_image(void);
+void rights_save_image(struct job *job);
 /* Only the open descriptors, in an empty root directory. */
 void rights_send_image(void);
 /* The slot's folder, the volumes and the freezer, until rights_move_blocks. No new sockets. Call
  * blocks_enter and job_volumes_find first. */
-void rights_capture(void);
+void rights_capture(struct job_volumes *volumes);
 /* After that, for a job without a folder: only reads the volumes. */
-void rights_stream(void);
+void rights_stream(struct job_volumes *volumes);
 /* The engine's socket and all copies. */
-void rights_remove(void);
+void rights_remove(struct job *job);
 /* The slot's folder and the volumes, with files of any owner; likewise. */
-void rights_restore(void);
+void rights_restore(struct job_volumes *volumes);
 /* Only the folders of the order's volumes, with files of any owner. */
-void rights_mark(void);
+void rights_mark(struct job_volumes *volumes);
 /* Reads these volumes' folders, and the copies if the order lists them; nothing else. */
-void rights_survey(const struct job_volume *volumes, size_t count);
+void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
-void rights_move_blocks(void);
+void rights_move_blocks(struct job *job);
 #endif

@@ -6,7 +6,6 @@
 #include <sys/statvfs.h>
 #include "applets/transfer/job.h"
 #include "applets/store/wal.h"
-#include "applets/transfer/job_fail.h"
 
 enum {
 	MB = 1 << 20,
@@ -19,18 +18,16 @@ enum {
 	LOG_GROWTH_MIN = 2 * WAL_SEGMENT_BYTES,
 };
 
-/* A disk is known by its size, because the subvolumes of btrfs have their own ids. */
-static uint64_t manager_disk_bytes, manager_reserve_bytes;
-
 static uint64_t smaller_of(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
 }
 
-void room_init(const char *copies)
+void room_init(struct job *job)
 {
+	const char *copies = job->folder;
 	const char *slash = strrchr(copies, '/');
-	DIR *names = opendir(arena_printf(&job_state.arena, "%.*sraft",
+	DIR *names = opendir(arena_printf(&job->arena, "%.*sraft",
 					  slash ? (int)(slash + 1 - copies) : 0, copies));
 	uint64_t log_bytes = 0;
 	uint64_t snapshot_bytes = 0;
@@ -52,14 +49,14 @@ void room_init(const char *copies)
 	if (log_bytes + snapshot_bytes > 0 && fstatvfs(fd, &disk) == 0) {
 		uint64_t growth = LOG_BYTES - smaller_of(log_bytes, LOG_BYTES - LOG_GROWTH_MIN);
 
-		manager_disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
-		manager_reserve_bytes =
-			smaller_of(growth, manager_disk_bytes / LOG_PART) + 2 * snapshot_bytes;
+		job->manager_disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
+		job->manager_reserve_bytes =
+			smaller_of(growth, job->manager_disk_bytes / LOG_PART) + 2 * snapshot_bytes;
 	}
 	closedir(names);
 }
 
-uint64_t room_left(int fd)
+uint64_t room_left(struct job *job, int fd)
 {
 	struct statvfs disk;
 	uint64_t size;
@@ -73,43 +70,43 @@ uint64_t room_left(int fd)
 	size = (uint64_t)disk.f_blocks * disk.f_frsize;
 	free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
 	reserve = smaller_of(size / RESERVE_PART, RESERVE_MAX);
-	if (size == manager_disk_bytes)
-		reserve += manager_reserve_bytes;
+	if (size == job->manager_disk_bytes)
+		reserve += job->manager_reserve_bytes;
 	return free_bytes - smaller_of(reserve, free_bytes);
 }
 
-static const char *whose_disk(void)
+static const char *whose_disk(struct job *job)
 {
-	int action = job_state.order.what->action;
+	int action = job->order.what->action;
 
 	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE)
 		return "node's";
 	return action == TRANSFER_SEND ? "sender's" : "receiver's";
 }
 
-void room_refuse(uint64_t needed_bytes, uint64_t left_bytes)
+void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes)
 {
 	if (!needed_bytes)
 		job_fail(ERR_FULL,
 			 "the %s disk is almost full: the copy needs more than the %ju MB that "
 			 "it may take; make room on the disk of %s",
-			 whose_disk(), left_bytes / MB, job_state.folder);
+			 whose_disk(job), left_bytes / MB, job->folder);
 	job_fail(ERR_FULL,
 		 "the %s disk is almost full: the copy needs %ju MB and may take %ju MB; make "
 		 "room on the disk of %s",
-		 whose_disk(), (needed_bytes + MB - 1) / MB, left_bytes / MB, job_state.folder);
+		 whose_disk(job), (needed_bytes + MB - 1) / MB, left_bytes / MB, job->folder);
 }
 
-void room_require(int fd, uint64_t bytes)
+void room_require(struct job *job, int fd, uint64_t bytes)
 {
-	uint64_t left_bytes = room_left(fd);
+	uint64_t left_bytes = room_left(job, fd);
 
 	if (bytes > left_bytes)
-		room_refuse(bytes, left_bytes);
+		room_refuse(job, bytes, left_bytes);
 }
 
-void job_check_room(int fd)
+void job_check_room(struct job *job, int fd)
 {
-	if (!room_left(fd))
-		job_fail(ERR_FULL, "the %s disk is almost full", whose_disk());
+	if (!room_left(job, fd))
+		job_fail(ERR_FULL, "the %s disk is almost full", whose_disk(job));
 }

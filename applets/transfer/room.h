@@ -8,12 +8,14 @@
 #define SB_APPLETS_TRANSFER_ROOM_H
 #include <stdint.h>
 
-/* Looks at the manager's files, while the job may still do so. copies: DATA/copies. */
-void room_init(const char *copies);
+struct job;
+
+/* Looks at the manager's files, while the job may still do so. */
+void room_init(struct job *job);
 /* Returns how many bytes the job may still write to fd's disk; UINT64_MAX if that is unknown. */
-uint64_t room_left(int fd);
+uint64_t room_left(struct job *job, int fd);
 /* Fails with ERR_FULL. needed_bytes: 0 if only known to be more than left_bytes. */
-_Noreturn void room_refuse(uint64_t needed_bytes, uint64_t left_bytes);
+_Noreturn void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes);
 /* Fails unless so many bytes fit. */
-void room_require(int fd, uint64_t bytes);
+void room_require(struct job *job, int fd, uint64_t bytes);
 #endif

@@ -7,9 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job.h"
+#include "applets/transfer/capture.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/links.h"
 #include "applets/transfer/shadow_pool.h"
@@ -35,6 +33,7 @@ struct level {
 };
 
 struct walk {
+	struct capture *capture;
 	struct scan *scan;
 	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
 	dev_t device; /* of its folder */
@@ -68,9 +67,9 @@ static int is_entry_current(const struct walk *w, const struct manifest_entry *o
 {
 	if (!matches_stamp(old, st, w->device))
 		return 0;
-	return !S_ISREG(st->st_mode) ||
-	       (!w->levels[w->depth - 1].is_in_memory &&
-		(w->scan->kind != SCAN_FIRST || w->pool >= 0 || blocks_have(old->data)));
+	return !S_ISREG(st->st_mode) || (!w->levels[w->depth - 1].is_in_memory &&
+					 (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
+					  blocks_have(w->capture->blocks, old->data)));
 }
 
 /* ---- a file's content ---- */
@@ -79,13 +78,14 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 {
 	uint32_t probes = 0;
 
-	manifest_hash(blocks_digest(), block, hash);
+	manifest_hash(blocks_digest(w->capture->blocks), block, hash);
 	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
 		return;
 	lookup_add(&w->counted, bytes_get_u64(hash), 0);
-	w->scan->needed_bytes += blocks_have((struct slice){ hash, SHA256_LEN }) ? 0 : block.len;
+	w->scan->needed_bytes +=
+		blocks_have(w->capture->blocks, (struct slice){ hash, SHA256_LEN }) ? 0 : block.len;
 	if (w->scan->needed_bytes > w->scan->room_bytes)
-		room_refuse(0, w->scan->room_bytes);
+		room_refuse(w->capture->job, 0, w->scan->room_bytes);
 }
 
 /* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
@@ -97,12 +97,13 @@ static void capture_block(struct walk *w, struct slice block, struct slice old_h
 	if (is_zeros && w->has_zeros) {
 		memcpy(hash, w->zeros_hash, SHA256_LEN);
 	} else if (w->data.len < old_hashes.len &&
-		   slice_equal(block, blocks_peek(old_hashes.data + w->data.len))) {
+		   slice_equal(block,
+			       blocks_peek(w->capture->blocks, old_hashes.data + w->data.len))) {
 		memcpy(hash, old_hashes.data + w->data.len, SHA256_LEN);
 	} else if (w->scan->kind == SCAN_COUNT) {
 		count_block(w, block, hash);
 	} else {
-		memcpy(hash, blocks_add(block).data, SHA256_LEN);
+		memcpy(hash, blocks_add(w->capture->blocks, block).data, SHA256_LEN);
 		w->scan->work++;
 	}
 	if (is_zeros)
@@ -128,18 +129,18 @@ static void capture_file(struct walk *w, const struct source_file *f,
 	}
 	if (w->scan->kind == SCAN_COUNT) /* a stamp would cost a sync */
 		e->numbers[ENTRY_STAMP] = 0;
-	struct source_reader r = source_open(f, &e->numbers[ENTRY_STAMP]);
+	struct source_reader r = source_open(w->capture->job, f, &e->numbers[ENTRY_STAMP]);
 
 	w->scan->work++;
 	buf_reset(&w->data);
 	if (w->pool >= 0) {
-		shadow_pool_file(w->pool, &r, e, &w->data);
+		shadow_pool_file(w->capture, w->pool, &r, e, &w->data);
 	} else {
 		for (struct slice b = source_next(&r); b.len && !w->data.failed;
 		     b = source_next(&r))
 			capture_block(w, b, old_hashes);
 	}
-	if (r.done != *size && job_state.is_frozen)
+	if (r.done != *size && w->capture->job->is_frozen)
 		job_fail(ERR_IO, "%s: changes outside the task, or cannot be read", e->name.data);
 	*size = r.done;
 	e->data = buf_slice(&w->data);
@@ -151,8 +152,9 @@ static void check_manifest_limits(const struct walk *w)
 {
 	if (w->scan->out.failed || w->data.failed || w->scan->assumed.failed)
 		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE "%s",
-			 blocks_digest() == DIGEST_SHA256 ? " below level 3: upgrade all nodes" :
-							    "");
+			 blocks_digest(w->capture->blocks) == DIGEST_SHA256 ?
+				 " below level 3: upgrade all nodes" :
+				 "");
 }
 
 /* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
@@ -207,7 +209,7 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	f.volume_device = w->device;
 	f.is_in_memory = w->depth && w->levels[w->depth - 1].is_in_memory;
 	(void)snprintf(f.name, sizeof(f.name), "%s", name);
-	struct manifest_entry e = source_describe(&f);
+	struct manifest_entry e = source_describe(w->capture->job, &f);
 	uint32_t known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
 	int is_current = is_entry_current(w, &old, &f.st);
 
@@ -215,7 +217,7 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	if (is_current && s->kind != SCAN_FIRST)
 		e.attributes = old.attributes;
 	else if (s->kind != SCAN_MEASURE)
-		source_complete(&f, &e);
+		source_complete(w->capture->job, &f, &e);
 	if (is_current)
 		e.data = old.data;
 	else if (S_ISREG(f.st.st_mode))
@@ -321,7 +323,7 @@ static void step_by_listing(struct walk *w, const struct dirent *found)
 
 static void capture_tree(struct walk *w, const char *name, const char *root)
 {
-	w->pool = shadow_pool(slice_of(name));
+	w->pool = shadow_pool(w->capture, slice_of(name));
 	w->volume = outline_volume(w->scan->base, name);
 	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
 	while (w->depth) {
@@ -340,22 +342,23 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 	}
 }
 
-void scan_init(struct scan *s)
+void scan_init(struct blocks *blocks, struct scan *s)
 {
 	size_t likely = s->base->manifest.len;
 
 	buf_init(&s->assumed, MANIFEST_MAX);
-	buf_init(&s->out, blocks_manifest_max());
+	buf_init(&s->out, blocks_manifest_max(blocks));
 	if (s->kind == SCAN_CHOSEN && buf_reserve(&s->out, likely))
 		memset(s->out.data, 0, likely < TOUCHED_MAX ? likely : TOUCHED_MAX);
-	buf_add_uint(&s->out, MANIFEST_HEAD, job_state.order.what->generation);
+	buf_add_uint(&s->out, MANIFEST_HEAD, blocks->job->order.what->generation);
 }
 
-void scan_run(struct scan *s)
+void scan_run(struct capture *capture, struct scan *s)
 {
-	const struct strings *names = &job_state.order.what->volumes;
+	const struct strings *names = &capture->job->order.what->volumes;
 	struct walk *w = mem_new(sizeof(*w));
 
+	w->capture = capture;
 	w->scan = s;
 	buf_init(&w->data, MANIFEST_MAX);
 	for (uint32_t i = 0; i < names->count; i++) {
@@ -369,9 +372,9 @@ void scan_run(struct scan *s)
 
 /* ---- after the thaw ---- */
 
-static int open_volume_root(const struct scan *s, const char *name)
+static int open_volume_root(struct job *job, const struct scan *s, const char *name)
 {
-	const struct strings *names = &job_state.order.what->volumes;
+	const struct strings *names = &job->order.what->volumes;
 
 	for (uint32_t i = 0; i < names->count; i++) {
 		if (s->roots[i] && strcmp(names->items[i], name) == 0)
@@ -381,7 +384,7 @@ static int open_volume_root(const struct scan *s, const char *name)
 }
 
 /* Each assumed entry in a folder that cannot be opened is a doubt. */
-uint32_t scan_doubts(struct scan *s)
+uint32_t scan_doubts(struct job *job, struct scan *s)
 {
 	struct manifest_reader r = blocks_reader(buf_slice(&s->out));
 	struct slice spans = buf_slice(&s->assumed);
@@ -408,7 +411,7 @@ uint32_t scan_doubts(struct scan *s)
 		while (depth > e.numbers[ENTRY_DEPTH])
 			close(folders[--depth]);
 		if (!depth) {
-			folders[depth++] = open_volume_root(s, name);
+			folders[depth++] = open_volume_root(job, s, name);
 			device = folders[0] >= 0 && fstat(folders[0], &st) == 0 ? st.st_dev : 0;
 			continue;
 		}

@@ -8,6 +8,10 @@
 #define SB_APPLETS_TRANSFER_SCAN_H
 #include "applets/transfer/outline.h"
 
+struct blocks;
+struct capture;
+struct job;
+
 enum scan_kind {
 	SCAN_MEASURE, /* reads no file: adds up by how much the files have grown */
 	SCAN_COUNT, /* stores no block: fails if the new blocks exceed `room_bytes` */
@@ -30,10 +34,10 @@ struct scan {
 };
 
 /* Takes the memory that the pass needs, so that a freeze can begin after that. */
-void scan_init(struct scan *s);
+void scan_init(struct blocks *blocks, struct scan *s);
 /* Makes the pass. While the job is frozen, it never waits for a sync. */
-void scan_run(struct scan *s);
+void scan_run(struct capture *capture, struct scan *s);
 /* Looks at the entries that SCAN_CHOSEN has assumed, and returns how many of them have changed by
  * now. If none has, none had changed during that pass. Call it once after such a pass. */
-uint32_t scan_doubts(struct scan *s);
+uint32_t scan_doubts(struct job *job, struct scan *s);
 #endif

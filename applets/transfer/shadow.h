@@ -14,7 +14,8 @@
 
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
-const char *shadow_keep(const char *kind, const char *name);
+const char *shadow_keep(struct job *job, const char *kind, const char *name);
 /* Makes the shadows of the order's volumes. folders: one for each, which may be missing. */
-void shadow_volumes(const char *const *folders, const struct capture_pause *pause);
+void shadow_volumes(struct capture *capture, const char *const *folders,
+		    const struct capture_pause *pause);
 #endif

@@ -7,8 +7,6 @@
 #include <unistd.h>
 #include "applets/transfer/capture.h"
 #include "applets/transfer/freezer.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
 #include "applets/transfer/room.h"
 #include "base/bytes.h"
 #include "io/clock.h"
@@ -17,14 +15,11 @@
 
 enum { MEGABYTE = 1000000, XATTR_NAMES_MAX = 64 << 10 };
 
-struct shadow *shadows;
-uint32_t shadow_count;
-
-int shadow_pool(struct slice volume)
+int shadow_pool(struct capture *capture, struct slice volume)
 {
-	for (uint32_t i = 0; i < shadow_count; i++) {
-		if (slice_is(volume, job_state.order.what->volumes.items[i]))
-			return shadows[i].pool;
+	for (uint32_t i = 0; i < capture->shadow_count; i++) {
+		if (slice_is(volume, capture->job->order.what->volumes.items[i]))
+			return capture->shadows[i].pool;
 	}
 	return -1;
 }
@@ -37,20 +32,21 @@ static const char *name_in_pool(const struct manifest_entry *e)
 	return name;
 }
 
-static void require_shadow_room(int fd)
+static void require_shadow_room(struct capture *capture, int fd)
 {
-	if (room_left(fd))
+	if (room_left(capture->job, fd))
 		return;
-	freezer_thaw(job_state.frozen_link);
+	freezer_release(capture);
 	alarm(0);
-	for (uint32_t i = 0; i < shadow_count; i++)
-		job_remove_tree(shadows[i].folder);
+	for (uint32_t i = 0; i < capture->shadow_count; i++)
+		job_remove_tree(capture->shadows[i].folder);
 	job_fail(ERR_FULL, "the node's disk is too full for the files of one moment: make room, or "
 			   "give the service the label swarmbox.backup=live");
 }
 
 /* Writes only the blocks that differ: the task may be frozen. */
-static void update_pool_file(int fd, struct source_reader *r, uint64_t had_bytes)
+static void update_pool_file(struct capture *capture, int fd, struct source_reader *r,
+			     uint64_t had_bytes)
 {
 	static char present[MANIFEST_BLOCK];
 	static uint64_t read_bytes;
@@ -61,13 +57,13 @@ static void update_pool_file(int fd, struct source_reader *r, uint64_t had_bytes
 
 		read_bytes += b.len;
 		errmsg_set(&progress, 0, "%ju MB captured", read_bytes / MEGABYTE);
-		job_progress(progress.text);
+		job_progress(capture->job, progress.text);
 		if ((uint64_t)at >= had_bytes ? b.data == source_zeros().data :
 						pread(fd, present, b.len, at) == (ssize_t)b.len &&
 							slice_same(present, b.data, b.len))
 			continue;
 		if (at)
-			require_shadow_room(fd);
+			require_shadow_room(capture, fd);
 		for (int n; b.len; b = slice_skip(b, (size_t)n), at += n)
 			n = job_check(pwrite(fd, b.data, b.len, at), "write");
 	}
@@ -75,14 +71,14 @@ static void update_pool_file(int fd, struct source_reader *r, uint64_t had_bytes
 		job_check(ftruncate(fd, (off_t)r->done), "write");
 }
 
-void shadow_pool_file(int pool, struct source_reader *r, const struct manifest_entry *e,
-		      struct buf *data)
+void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r,
+		      const struct manifest_entry *e, struct buf *data)
 {
 	static char names[XATTR_NAMES_MAX];
 	const struct source_file *f = r->file;
 	char version[SHA256_LEN] = "";
 
-	require_shadow_room(pool);
+	require_shadow_room(capture, pool);
 	const int fd = job_check(openat(pool, name_in_pool(e), O_RDWR | O_CREAT, 0600), f->name);
 	const ssize_t length =
 		flistxattr(fd, NULL, 0) > 0 ? flistxattr(fd, names, sizeof(names)) : 0;
@@ -96,7 +92,7 @@ void shadow_pool_file(int pool, struct source_reader *r, const struct manifest_e
 	if (ioctl(fd, REFLINK, r->fd) == 0)
 		close(r->fd);
 	else
-		update_pool_file(fd, r, (uint64_t)lseek(fd, 0, SEEK_END));
+		update_pool_file(capture, fd, r, (uint64_t)lseek(fd, 0, SEEK_END));
 	r->done = (uint64_t)lseek(fd, 0, SEEK_END);
 	job_check(close(fd), f->name);
 	bytes_put(version, sizeof(uint64_t), (uint64_t)clock_wall_ns());

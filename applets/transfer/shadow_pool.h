@@ -5,20 +5,19 @@
 #include "applets/transfer/source.h"
 #include "applets/transfer/stored.h"
 
+struct capture;
+
 struct shadow {
 	const char *folder;
 	int fd, pool;
 	struct stored old;
 };
 
-extern struct shadow *shadows;
-extern uint32_t shadow_count;
-
 /* Returns the descriptor of the volume's pool; -1: it has blocks. */
-int shadow_pool(struct slice volume);
+int shadow_pool(struct capture *capture, struct slice volume);
 /* Puts the file into the pool, and into `data` what stands for this content in place of hashes.
  * Leaves the reader at its end. */
-void shadow_pool_file(int pool, struct source_reader *r, const struct manifest_entry *e,
-		      struct buf *data);
+void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r,
+		      const struct manifest_entry *e, struct buf *data);
 void shadow_pool_link(int pool, const struct manifest_entry *e, const char *path);
 #endif

@@ -7,9 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 #include "applets/transfer/blocks.h"
-#include "applets/transfer/job.h"
 #include "applets/transfer/measure.h"
-#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 
 enum { WEIGHT_BYTES = 4096 };
@@ -27,7 +25,7 @@ struct shelved {
 	uint64_t weight;
 };
 
-static void list_shelved_volumes(struct shelved *s, struct slice manifest)
+static void list_shelved_volumes(struct job *job, struct shelved *s, struct slice manifest)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct shelved_volume *v = s->volumes;
@@ -42,7 +40,7 @@ static void list_shelved_volumes(struct shelved *s, struct slice manifest)
 		}
 		if (!e.numbers[ENTRY_DEPTH]) {
 			v = &s->volumes[s->count++];
-			*v = (struct shelved_volume){ arena_str(&job_state.arena, e.name), 0 };
+			*v = (struct shelved_volume){ arena_str(&job->arena, e.name), 0 };
 		}
 		const uint64_t weight =
 			1 + (uint64_t)(uint32_t)(e.numbers[ENTRY_SIZE] / WEIGHT_BYTES);
@@ -53,9 +51,9 @@ static void list_shelved_volumes(struct shelved *s, struct slice manifest)
 }
 
 /* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
-static int next_shelved(DIR *folders, struct shelved *s)
+static int next_shelved(struct job *job, DIR *folders, struct shelved *s)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 	const struct dirent *e;
 
 	stored_done(&s->file);
@@ -65,26 +63,26 @@ static int next_shelved(DIR *folders, struct shelved *s)
 	if (!e)
 		return 0;
 	s->slot = e->d_name;
-	s->path = arena_printf(a, "%s/%s", job_state.folder, e->d_name);
-	s->file = stored_read(arena_printf(a, "%s/" STORED_COPY, s->path));
+	s->path = arena_printf(a, "%s/%s", job->folder, e->d_name);
+	s->file = stored_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
 	if (!s->file.digest)
-		s->file = stored_read(arena_printf(a, "%s/" STORED_DRAFT, s->path));
-	list_shelved_volumes(s, s->file.manifest);
+		s->file = stored_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
+	list_shelved_volumes(job, s, s->file.manifest);
 	return 1;
 }
 
-void shelf_measure(struct list *sizes)
+void shelf_measure(struct job *job, struct list *sizes)
 {
-	DIR *folders = opendir(job_state.folder);
+	DIR *folders = opendir(job->folder);
 	struct shelved s = { 0 };
 
 	if (!folders)
 		return;
-	while (next_shelved(folders, &s)) {
-		const uint64_t bytes = s.count ? measure_bytes(s.path) : 0;
+	while (next_shelved(job, folders, &s)) {
+		const uint64_t bytes = s.count ? measure_bytes(job, s.path) : 0;
 
 		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
-			measure_add(sizes, v->name,
+			measure_add(job, sizes, v->name,
 				    bytes / s.weight * v->weight +
 					    bytes % s.weight * v->weight / s.weight);
 	}
@@ -112,15 +110,15 @@ static void remove_shelved(const char *path)
 	close(fd);
 }
 
-void shelf_free(const char *name)
+void shelf_free(struct job *job, const char *name)
 {
-	const struct transfer *x = job_state.order.what;
-	DIR *folders = opendir(job_state.folder);
+	const struct transfer *x = job->order.what;
+	DIR *folders = opendir(job->folder);
 	struct shelved s = { 0 };
 
 	if (!folders)
 		return;
-	while (next_shelved(folders, &s)) {
+	while (next_shelved(job, folders, &s)) {
 		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
 		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
 		    bytes_get_u64(s.file.manifest.data) <= x->generation)

@@ -3,8 +3,10 @@
 #define SB_APPLETS_TRANSFER_SHELF_H
 #include "model/table.h"
 
+struct job;
+
 /* Adds to `sizes`, by measure_add, the room that the node's copies take for each volume. */
-void shelf_measure(struct list *sizes);
+void shelf_measure(struct job *job, struct list *sizes);
 /* Removes the copies that have the volume, unless they are newer or the order keeps them. */
-void shelf_free(const char *name);
+void shelf_free(struct job *job, const char *name);
 #endif

@@ -10,9 +10,6 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/transfer/capture.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/owners.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 
@@ -45,10 +42,10 @@ int64_t source_ctime_ns(const struct stat *st)
 	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
 }
 
-struct manifest_entry source_describe(const struct source_file *f)
+struct manifest_entry source_describe(struct job *job, const struct source_file *f)
 {
 	const struct stat *st = &f->st;
-	const struct owners *owners = &job_state.owners;
+	const struct owners *owners = &job->owners;
 	int is_settled = imaxabs(clock_wall_ns() - source_ctime_ns(st)) > SETTLED_NS;
 
 	return (struct manifest_entry){
@@ -71,7 +68,7 @@ static const char *path_of_source(const struct source_file *f)
 	return path;
 }
 
-void source_complete(const struct source_file *f, struct manifest_entry *e)
+void source_complete(struct job *job, const struct source_file *f, struct manifest_entry *e)
 {
 	static char names[ATTRIBUTE_MAX], value[ATTRIBUTE_MAX];
 	static struct buf attributes;
@@ -93,7 +90,7 @@ void source_complete(const struct source_file *f, struct manifest_entry *e)
 
 		if (n < 0)
 			continue;
-		owners_map_attribute(&job_state.owners, OWNERS_FROM_HOST, name, value, (size_t)n);
+		owners_map_attribute(&job->owners, OWNERS_FROM_HOST, name, value, (size_t)n);
 		manifest_add_string(&attributes, slice_of(name));
 		manifest_add_string(&attributes, (struct slice){ value, (size_t)n });
 	}
@@ -108,13 +105,13 @@ void source_complete(const struct source_file *f, struct manifest_entry *e)
  * A write through mmap alters it only if the page was clean, so the pages are written back first.
  * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
  */
-static int earn_stamp(int fd, const struct source_file *f)
+static int earn_stamp(struct job *job, int fd, const struct source_file *f)
 {
 	static int64_t synced_ns; /* when the last sync of that file system began; 0: never */
 	static dev_t synced_device;
 	static uint32_t sync_count;
 
-	if (job_state.is_frozen || f->is_in_memory)
+	if (job->is_frozen || f->is_in_memory)
 		return 0;
 	if (!f->st.st_size)
 		return 1;
@@ -131,11 +128,11 @@ static int earn_stamp(int fd, const struct source_file *f)
 	return fdatasync(fd) == 0;
 }
 
-struct source_reader source_open(const struct source_file *f, uint64_t *stamp)
+struct source_reader source_open(struct job *job, const struct source_file *f, uint64_t *stamp)
 {
 	int fd = job_check(open(path_of_source(f), O_RDONLY | O_NONBLOCK | O_CLOEXEC), f->name);
 
-	if (*stamp && !earn_stamp(fd, f))
+	if (*stamp && !earn_stamp(job, fd, f))
 		*stamp = 0;
 	return (struct source_reader){ .file = f, .fd = fd };
 }

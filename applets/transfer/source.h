@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include "applets/transfer/manifest.h"
 
+struct job;
+
 enum { SOURCE_PATH_MAX = 3500 }; /* mirror.c uses whole paths, and Linux allows 4096 bytes */
 
 struct source_file {
@@ -28,9 +30,9 @@ void source_walk(const char *volume, const char *root,
 int source_is_in_memory(int fd);
 int64_t source_ctime_ns(const struct stat *st);
 /* Returns the file's name and numbers. It has no stamp if it has changed very recently. */
-struct manifest_entry source_describe(const struct source_file *f);
+struct manifest_entry source_describe(struct job *job, const struct source_file *f);
 /* Adds the attributes, or a symbolic link's target; valid until the next call. */
-void source_complete(const struct source_file *f, struct manifest_entry *e);
+void source_complete(struct job *job, const struct source_file *f, struct manifest_entry *e);
 
 struct source_reader {
 	uint64_t done; /* read: bytes so far */
@@ -41,7 +43,7 @@ struct source_reader {
 };
 
 /* Opens a regular file. Clears *stamp unless each write that the reader misses alters the ctime. */
-struct source_reader source_open(const struct source_file *f, uint64_t *stamp);
+struct source_reader source_open(struct job *job, const struct source_file *f, uint64_t *stamp);
 /* Returns the next block, valid until the next call; a whole block of zeros is source_zeros. At the
  * end it returns nothing, and closes the file. */
 struct slice source_next(struct source_reader *r);

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
+#include "applets/transfer/manifest.h"
 #include "applets/transfer/room.h"
 #include "base/mem.h"
 #include "base/mem_spill.h"
@@ -28,6 +28,7 @@ static struct region {
 	int is_array; /* its pages leave the process as the job goes on */
 } regions[REGIONS_MAX];
 static size_t region_count, passed_bytes;
+static struct job *spilling; /* the allocator, and so this file, serves the whole process */
 
 static struct region *find_region(const void *p)
 {
@@ -54,7 +55,7 @@ static void *add_region(struct region r)
 /* Returns 0 without room. Some file systems cannot promise it. */
 static int extend_spill_file(int fd, size_t from, size_t to)
 {
-	if (to - from > room_left(fd))
+	if (to - from > room_left(spilling, fd))
 		return 0;
 	return fallocate(fd, 0, (off_t)from, (off_t)(to - from)) == 0 ||
 	       (lseek(fd, (off_t)to - 1, SEEK_SET) >= 0 && write(fd, "", 1) == 1);
@@ -70,7 +71,7 @@ static void *new_region(size_t n, int is_array)
 	if (extend_spill_file(fd, 0, n))
 		at = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	else if (n > FULL_HEAP_MAX)
-		room_refuse(0, room_left(fd));
+		room_refuse(spilling, 0, room_left(spilling, fd));
 	if (at != MAP_FAILED || n > FULL_HEAP_MAX)
 		return add_region((struct region){ at, n, fd, is_array });
 	close(fd);
@@ -85,7 +86,7 @@ static void *create_spilled(size_t n)
 static void *grow_region(struct region *r, size_t n)
 {
 	if (!extend_spill_file(r->fd, r->size, n))
-		room_refuse(0, room_left(r->fd));
+		room_refuse(spilling, 0, room_left(spilling, r->fd));
 	void *at = mremap(r->at, r->size, n, MREMAP_MAYMOVE);
 
 	if (at == MAP_FAILED)
@@ -126,7 +127,7 @@ static int release_spilled(void *p)
 static void trim_regions(size_t n)
 {
 	passed_bytes += n;
-	if (passed_bytes < (job_state.is_frozen ? FROZEN_TRIM_BYTES : TRIM_BYTES))
+	if (passed_bytes < (spilling->is_frozen ? FROZEN_TRIM_BYTES : TRIM_BYTES))
 		return;
 	passed_bytes = 0;
 	for (size_t i = 0; i < region_count; i++) {
@@ -135,15 +136,16 @@ static void trim_regions(size_t n)
 	}
 }
 
-void spill_init(void)
+void spill_init(struct job *job)
 {
 	static const struct mem_spill calls = { create_spilled, resize_spilled, release_spilled,
 						trim_regions };
 
+	spilling = job;
 	mem_spill_to(&calls);
 }
 
-struct slice spill_load(const char *path)
+struct slice spill_load(struct job *job, const char *path)
 {
 	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
@@ -157,7 +159,7 @@ struct slice spill_load(const char *path)
 	if (n > ARRAY_HEAP_MAX) {
 		void *at = mmap(NULL, n, PROT_READ, MAP_PRIVATE, fd, 0);
 
-		spill_init();
+		spill_init(job);
 		return (struct slice){ add_region((struct region){ at, n, fd, 1 }), n };
 	}
 	char *bytes = mem_new(n);

@@ -4,9 +4,11 @@
 #define SB_APPLETS_TRANSFER_SPILL_H
 #include "base/slice.h"
 
+struct job;
+
 /* Takes over base/mem.h. Further calls do nothing. */
-void spill_init(void);
+void spill_init(struct job *job);
 /* Returns the content of a file that never changes, for spill_unload. Empty: it is unreadable. */
-struct slice spill_load(const char *path);
+struct slice spill_load(struct job *job, const char *path);
 void spill_unload(struct slice content);
 #endif

@@ -1,101 +1,100 @@
 /* Implements steps.h. */
 #include "applets/transfer/steps.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
 #include "applets/transfer/marks.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/stored.h"
 #include "base/bytes.h"
 
-/* Of this job's copy. 0 if that lacks a volume, whose first mark would then seem too old. */
-static uint64_t copy_step;
-
-void steps_check(void)
+void steps_check(struct copy_job *copy)
 {
-	for (uint32_t i = 0; i < job_state.order.what->volumes.count; i++)
-		marks_require(job_state.order.what->volumes.items[i], &job_state.volumes[i]);
+	for (uint32_t i = 0; i < copy->job->order.what->volumes.count; i++)
+		marks_require(copy->volumes, copy->job->order.what->volumes.items[i],
+			      &copy->volumes->items[i]);
 }
 
-void steps_advance(void)
+void steps_advance(struct copy_job *copy)
 {
-	const struct transfer *x = job_state.order.what;
+	const struct transfer *x = copy->job->order.what;
 	uint64_t highest = 0;
 	struct errmsg why;
 
 	if (!x->level)
 		return;
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		uint64_t step = marks_of_volume(&job_state.volumes[i]).step;
+		uint64_t step = marks_of_volume(copy->volumes, &copy->volumes->items[i]).step;
 
 		highest = step > highest ? step : highest;
 	}
-	copy_step = lineage_copy_step(highest);
+	copy->step = lineage_copy_step(highest);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		const char *place = job_state.volumes[i].place;
+		const char *place = copy->volumes->items[i].place;
 
 		if (!place)
-			copy_step = 0;
-		else if (marks_write(place, lineage_copy_step(highest), &why) < 0)
+			copy->step = 0;
+		else if (marks_write(copy->volumes, place, lineage_copy_step(highest), &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 	}
 	if (!x->is_move) /* whose source stores no copy */
-		steps_commit();
+		steps_commit(copy);
 }
 
-void steps_send(void)
+void steps_send(struct copy_job *copy)
 {
-	char bytes[sizeof(copy_step)];
+	char bytes[sizeof(copy->step)];
 
-	bytes_put(bytes, sizeof(bytes), copy_step);
-	if (job_state.order.what->level)
-		peer_queue((struct slice){ bytes, sizeof(bytes) });
+	bytes_put(bytes, sizeof(bytes), copy->step);
+	if (copy->job->order.what->level)
+		peer_queue(copy->peer, (struct slice){ bytes, sizeof(bytes) });
 }
 
-static uint64_t receive_step(void)
+static uint64_t receive_step(struct copy_job *copy)
 {
-	const struct slice bytes = peer_receive(sizeof(uint64_t));
+	const struct slice bytes = peer_receive(copy->peer, sizeof(uint64_t));
 
 	if (bytes.len != sizeof(uint64_t))
 		job_fail(ERR_CORRUPT, "invalid message");
 	return bytes_get_u64(bytes.data);
 }
 
-void steps_meet(void)
+void steps_meet(struct copy_job *copy)
 {
-	struct effect_transfer *order = &job_state.order;
-	struct transfer *x = model_copy(&job_state.arena, &transfer_table, order->what);
-	const uint64_t step =
-		x->action == TRANSFER_FETCH ? marks_step_of_copy(".", x->generation) : 0;
+	struct job *job = copy->job;
+	struct effect_transfer *order = &job->order;
+	struct transfer *x = model_copy(&job->arena, &transfer_table, order->what);
+	const uint64_t step = x->action == TRANSFER_FETCH ?
+				      marks_step_of_copy(copy->volumes, ".", x->generation) :
+				      0;
 	char bytes[sizeof(step)];
 
-	if (x->action == TRANSFER_FETCH && job_state.is_accepted) {
+	if (x->action == TRANSFER_FETCH && copy->peer->is_accepted) {
 		bytes_put(bytes, sizeof(bytes), step);
-		peer_send((struct slice){ bytes, sizeof(bytes) });
+		peer_send(copy->peer, (struct slice){ bytes, sizeof(bytes) });
 	} else if (x->action == TRANSFER_FETCH) {
 		if (x->level)
-			order->request =
-				arena_printf(&job_state.arena, "%s+%ju", order->request, step);
-		peer_request();
-	} else if (!job_state.is_accepted) {
-		peer_request();
-		x->step = receive_step();
+			order->request = arena_printf(&job->arena, "%s+%ju", order->request, step);
+		peer_request(copy->peer);
+	} else if (!copy->peer->is_accepted) {
+		peer_request(copy->peer);
+		x->step = receive_step(copy);
 		order->what = x;
 	}
 }
 
-void steps_receive(void)
+void steps_receive(struct copy_job *copy)
 {
-	if (!job_state.order.what->level)
+	struct job *job = copy->job;
+
+	if (!job->order.what->level)
 		return;
-	copy_step = receive_step();
-	job_state.note = arena_printf(&job_state.arena, "%ju %s", copy_step,
-				      job_state.obstacle ? job_state.obstacle : "");
+	copy->step = receive_step(copy);
+	job->note = arena_printf(&job->arena, "%ju %s", copy->step,
+				 copy->volumes->obstacle ? copy->volumes->obstacle : "");
 }
 
-void steps_commit(void)
+void steps_commit(struct copy_job *copy)
 {
 	struct errmsg why;
 
-	if (copy_step && marks_store(STORED_STEP, copy_step, &why) < 0)
+	if (copy->step && marks_store(copy->volumes, STORED_STEP, copy->step, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 }

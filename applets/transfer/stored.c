@@ -4,16 +4,16 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
-#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job.h"
 #include "applets/transfer/spill.h"
 #include "base/mem_spill.h"
 
 #define UNFINISHED "manifest.tmp"
 
-struct stored stored_read(const char *path)
+struct stored stored_read(struct job *job, const char *path)
 {
 	static const char no_generation[MANIFEST_HEAD];
-	struct stored s = { .manifest = spill_load(path) };
+	struct stored s = { .manifest = spill_load(job, path) };
 
 	if (s.manifest.len >= MANIFEST_HEAD + SHA256_LEN) {
 		s.manifest.len -= SHA256_LEN;

@@ -8,6 +8,8 @@
 #define SB_APPLETS_TRANSFER_STORED_H
 #include "applets/transfer/manifest.h"
 
+struct job;
+
 /* In a slot's folder: */
 #define STORED_COPY  "manifest" /* the last whole copy */
 #define STORED_DRAFT "draft" /* what a move has read while its task ran; blocks may be missing */
@@ -19,7 +21,7 @@ struct stored {
 	enum manifest_digest digest; /* DIGEST_NONE: the file is missing or damaged */
 };
 
-struct stored stored_read(const char *path);
+struct stored stored_read(struct job *job, const char *path);
 /* Takes a zeroed struct, too. */
 void stored_done(struct stored *s);
 /* Replaces a file in that folder in one step, durably. */

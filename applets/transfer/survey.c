@@ -10,17 +10,12 @@
 #include "applets/transfer/blocks.h"
 #include "applets/transfer/disks.h"
 #include "applets/transfer/folders.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
 #include "applets/transfer/marks.h"
 #include "applets/transfer/measure.h"
 #include "applets/transfer/own_mount.h"
 #include "applets/transfer/restore.h"
 #include "applets/transfer/rights.h"
-#include "applets/transfer/runner.h"
 #include "applets/transfer/shelf.h"
-#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -31,29 +26,34 @@
 
 enum { NICEST = 19 };
 
-static struct list measure_stored(const struct job_volume *volumes,
+static struct list measure_stored(struct job_volumes *volumes, const struct job_volume *listed,
 				  const struct session_holding *items, uint32_t count)
 {
+	struct job *job = volumes->job;
 	struct list sizes = { 0 };
 
-	if (!job_state.order.measures)
+	if (!job->order.measures)
 		return sizes;
 	for (uint32_t i = 0; i < count; i++) {
-		uint64_t bytes = volumes[i].root ? measure_bytes(ready_folder(volumes[i].root)) : 0;
+		uint64_t bytes = listed[i].root ?
+					 measure_bytes(job, ready_folder(volumes, listed[i].root)) :
+					 0;
 
 		for (uint32_t n = 0; n < items[i].displaced.count; n++)
-			bytes += measure_bytes(items[i].displaced.items[n]);
-		measure_add(&sizes, items[i].name, bytes);
+			bytes += measure_bytes(job, items[i].displaced.items[n]);
+		measure_add(job, &sizes, items[i].name, bytes);
 	}
-	shelf_measure(&sizes);
+	shelf_measure(job, &sizes);
 	return sizes;
 }
 
-static void look_at_volume(const struct job_volume *v, struct session_holding *h)
+static void look_at_volume(struct job_volumes *volumes, const struct job_volume *v,
+			   struct session_holding *h)
 {
-	const struct volume_mark mark = marks_of_volume(v);
+	struct job *job = volumes->job;
+	const struct volume_mark mark = marks_of_volume(volumes, v);
 
-	if (!job_state.order.measures && marks_is_torn(v, mark))
+	if (!job->order.measures && marks_is_torn(volumes, v, mark))
 		job_fail(ERR_UNAVAILABLE, "%s has changed meanwhile", h->name);
 	h->is_shared = !v->place;
 	h->generation = mark.generation;
@@ -61,23 +61,24 @@ static void look_at_volume(const struct job_volume *v, struct session_holding *h
 	h->identity = mark.identity;
 	if (!v->root)
 		return;
-	h->is_empty = measure_is_empty(v->root) && !marks_is_replacing(v->root);
-	if (job_state.order.measures)
-		h->bytes = measure_folder(v->root);
+	h->is_empty = measure_is_empty(v->root) && !marks_is_replacing(volumes, v->root);
+	if (job->order.measures)
+		h->bytes = measure_folder(job, v->root);
 }
 
 /* Returns 0 unless the folder has a whole copy. Other jobs replace a manifest in one step. */
-static int look_at_copy(const char *name, struct session_stored *copy)
+static int look_at_copy(struct job_volumes *volumes, const char *name, struct session_stored *copy)
 {
-	struct arena *a = &job_state.arena;
-	const char *path = arena_printf(a, "%s/%s/manifest", job_state.folder, name);
+	struct job *job = volumes->job;
+	struct arena *a = &job->arena;
+	const char *path = arena_printf(a, "%s/%s/manifest", job->folder, name);
 	struct manifest_entry e;
 	struct stat st;
 
 	if (slice_has_prefix(slice_of(name), ARCHIVE_FOLDER) || stat(path, &st) < 0)
 		return 0;
 	int64_t age_ns = clock_wall_ns() - (st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec);
-	struct stored file = stored_read(path);
+	struct stored file = stored_read(job, path);
 	int got = file.digest ? 1 : ERR_CORRUPT;
 	struct manifest_reader r = { 0 };
 
@@ -85,8 +86,8 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 					 .age_ms = age_ns > 0 ? (uint64_t)(age_ns / MS_NS) : 0 };
 	if (got > 0) {
 		copy->generation = bytes_get_u64(file.manifest.data);
-		copy->step = marks_step_of_copy(arena_printf(a, "%s/%s", job_state.folder, name),
-						copy->generation);
+		copy->step = marks_step_of_copy(
+			volumes, arena_printf(a, "%s/%s", job->folder, name), copy->generation);
 		r = blocks_reader(file.manifest);
 		got = manifest_next(&r, &e);
 	}
@@ -100,9 +101,10 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 	return got == 0 && copy->volumes.count;
 }
 
-static struct list list_copies(void)
+static struct list list_copies(struct job_volumes *volumes)
 {
-	DIR *folder = job_state.order.what->is_copied ? opendir(job_state.folder) : NULL;
+	struct job *job = volumes->job;
+	DIR *folder = job->order.what->is_copied ? opendir(job->folder) : NULL;
 	struct session_stored *all = NULL;
 	uint32_t count = 0;
 
@@ -112,18 +114,18 @@ static struct list list_copies(void)
 	     name = measure_next_name(folder)) {
 		struct session_stored copy;
 
-		if (!look_at_copy(name, &copy))
+		if (!look_at_copy(volumes, name, &copy))
 			continue;
-		all = arena_grow(&job_state.arena, all, count, sizeof(*all));
+		all = arena_grow(&job->arena, all, count, sizeof(*all));
 		all[count++] = copy;
 	}
 	closedir(folder);
 	return (struct list){ all, count };
 }
 
-static uint64_t digest_of_volume(const struct json *about)
+static uint64_t digest_of_volume(struct job *job, const struct json *about)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &job->arena;
 	struct driver_config driver = { .name = json_text(a, about, "Driver") };
 
 	for (const struct json *e = json_first(json_get(about, "Options")); e; e = json_next(e))
@@ -134,9 +136,10 @@ static uint64_t digest_of_volume(const struct json *about)
 
 /* An engine may have thousands of anonymous volumes that no service needs. And the swarm would
  * offer to remove the node's own volume. */
-static int is_volume_listed(const char *name, const struct json *about, const char *own)
+static int is_volume_listed(struct job_volumes *volumes, const char *name, const struct json *about,
+			    const char *own)
 {
-	const struct list *marks = &job_state.order.what->marks;
+	const struct list *marks = &volumes->job->order.what->marks;
 
 	if (!volume_name_is_anonymous(name) && strcmp(name, own) != 0)
 		return volume_name_is_valid(name);
@@ -144,24 +147,24 @@ static int is_volume_listed(const char *name, const struct json *about, const ch
 		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
 			return 1;
 	}
-	return marks_read(json_text(&job_state.arena, about, "Mountpoint")) != 0;
+	return marks_read(volumes, json_text(&volumes->job->arena, about, "Mountpoint")) != 0;
 }
 
 /* Docker and Podman keep that folder when their last volume is removed. */
-static uint64_t identify_volume_store(void)
+static uint64_t identify_volume_store(struct job *job)
 {
-	const char *root = job_state.order.request;
+	const char *root = job->order.request;
 
 	if (!root || !*root)
 		return 0;
-	return disks_identify_folder(arena_printf(&job_state.arena, "%s/volumes", root));
+	return disks_identify_folder(job, arena_printf(&job->arena, "%s/volumes", root));
 }
 
 /* Returns the lines of problems_write for the mounts that the node's container lacks. */
-static const char *list_missing_mounts(const struct strings *folders)
+static const char *list_missing_mounts(struct job *job, const struct strings *folders)
 {
-	struct arena *a = &job_state.arena;
-	const char *root = job_state.order.request, *option = NULL;
+	struct arena *a = &job->arena;
+	const char *root = job->order.request, *option = NULL;
 	struct problems found = { 0 };
 	struct buf lines;
 
@@ -184,16 +187,17 @@ static const char *list_missing_mounts(const struct strings *folders)
 	return text;
 }
 
-void survey_volumes(void)
+void survey_volumes(struct job_volumes *volumes)
 {
-	struct arena *a = &job_state.arena;
-	const struct json *answer = runner_ask("/volumes%s", "", 0);
+	struct job *job = volumes->job;
+	struct arena *a = &job->arena;
+	const struct json *answer = runner_ask(&job->runner, "/volumes%s", "", 0);
 	const struct json *list = json_get(answer, "Volumes");
-	const struct strings folders = folders_names();
-	const uint64_t store = identify_volume_store();
-	const char *own = own_mount_volume(), *unseen = list_missing_mounts(&folders);
+	const struct strings folders = folders_names(volumes);
+	const uint64_t store = identify_volume_store(job);
+	const char *own = own_mount_volume(job), *unseen = list_missing_mounts(job, &folders);
 	const size_t most = json_count(list) + folders.count;
-	struct job_volume *volumes = arena_array(a, most, sizeof(*volumes));
+	struct job_volume *listed = arena_array(a, most, sizeof(*listed));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
 	struct json_writer writer;
 	struct buf text;
@@ -203,35 +207,37 @@ void survey_volumes(void)
 		job_fail(ERR_UNSUPPORTED, "the engine does not know that request");
 	for (const struct json *about = json_first(list); about; about = json_next(about)) {
 		items[count].name = json_text(a, about, "Name");
-		items[count].options = digest_of_volume(about);
-		if (is_volume_listed(items[count].name, about, own))
-			volumes[count++] = job_volumes_read(about);
+		items[count].options = digest_of_volume(job, about);
+		if (is_volume_listed(volumes, items[count].name, about, own))
+			listed[count++] = job_volumes_read(volumes, about);
 	}
 	for (uint32_t i = 0; i < folders.count; i++) {
 		items[count] = (struct session_holding){ .name = folders.items[i] };
-		volumes[count] = folders_find(folders.items[i]);
-		items[count].is_off_disk = folders_is_off_disk(folders.items[i]);
-		items[count].is_refilled = folders_is_refilled(folders.items[i], &volumes[count]);
-		count += volumes[count].exists || items[count].is_off_disk;
+		listed[count] = folders_find(volumes, folders.items[i]);
+		items[count].is_off_disk = folders_is_off_disk(volumes, folders.items[i]);
+		items[count].is_refilled =
+			folders_is_refilled(volumes, folders.items[i], &listed[count]);
+		count += listed[count].exists || items[count].is_off_disk;
 	}
 	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
-		if (volumes[i].root)
-			items[i].displaced = marks_displaced(volumes[i].root);
+		if (listed[i].root)
+			items[i].displaced = marks_displaced(volumes, listed[i].root);
 	}
-	if (job_state.order.measures)
+	if (job->order.measures)
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */
-	rights_survey(volumes, count);
+	rights_survey(volumes, listed, count);
 	for (uint32_t i = 0; i < count; i++)
-		look_at_volume(&volumes[i], &items[i]);
+		look_at_volume(volumes, &listed[i], &items[i]);
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
 	model_encode(&writer, &session_holdings_table, MODEL_STORE,
-		     &(struct session_holdings){ .items = { items, count },
-						 .copies = list_copies(),
-						 .store = store,
-						 .stored = measure_stored(volumes, items, count) });
+		     &(struct session_holdings){
+			     .items = { items, count },
+			     .copies = list_copies(volumes),
+			     .store = store,
+			     .stored = measure_stored(volumes, listed, items, count) });
 	buf_printf(&text, "\n%s", unseen);
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");
-	job_state.note = buf_str(&text);
+	job->note = buf_str(&text);
 }

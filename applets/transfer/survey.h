@@ -2,7 +2,9 @@
 #ifndef SB_APPLETS_TRANSFER_SURVEY_H
 #define SB_APPLETS_TRANSFER_SURVEY_H
 
+struct job_volumes;
+
 /* Carries out TRANSFER_LIST. Its result is a line of JSON, struct session_holdings. The problems
  * of the node's container follow, as problems_write writes them. */
-void survey_volumes(void);
+void survey_volumes(struct job_volumes *volumes);
 #endif

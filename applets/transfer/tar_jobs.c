@@ -15,13 +15,8 @@
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
 #include "applets/transfer/capture.h"
 #include "applets/transfer/folders.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
-#include "applets/transfer/owners.h"
 #include "applets/transfer/peer.h"
 #include "applets/transfer/rights.h"
 #include "applets/transfer/source.h"
@@ -38,14 +33,12 @@ enum {
 
 enum frame_stream { FRAME_ARCHIVE = 1, FRAME_REMARK = 2 };
 
-static void limit_stalls(void)
+static void limit_stalls(struct peer *peer)
 {
 	const struct timeval limit = { .tv_sec = STALLED_S };
 
-	job_check(setsockopt(job_state.fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)),
-		  "socket");
-	job_check(setsockopt(job_state.fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)),
-		  "socket");
+	job_check(setsockopt(peer->fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)), "socket");
+	job_check(setsockopt(peer->fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)), "socket");
 }
 
 static _Noreturn void lose_client(void)
@@ -55,30 +48,30 @@ static _Noreturn void lose_client(void)
 	job_fail(ERR_IO, "the connection broke");
 }
 
-static void send_tar_frame(enum frame_stream stream, struct slice bytes)
+static void send_tar_frame(struct peer *peer, enum frame_stream stream, struct slice bytes)
 {
 	unsigned char head[8] = { (unsigned char)stream };
 
 	for (int i = 0; i < 4; i++)
 		head[7 - i] = (unsigned char)(bytes.len >> 8 * i);
-	if (peer_put(job_state.fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
-	    peer_put(job_state.fd, bytes) < 0)
+	if (peer_put(peer, peer->fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
+	    peer_put(peer, peer->fd, bytes) < 0)
 		lose_client();
 }
 
 /* ---- export ---- */
 
-static void send_when_full(struct buf *out, size_t bytes_min)
+static void send_when_full(struct peer *peer, struct buf *out, size_t bytes_min)
 {
 	if (out->failed)
 		job_fail(ERR_LIMIT, "a file has too many attributes");
 	if (out->len < bytes_min)
 		return;
-	send_tar_frame(FRAME_ARCHIVE, buf_slice(out));
+	send_tar_frame(peer, FRAME_ARCHIVE, buf_slice(out));
 	buf_reset(out);
 }
 
-static void send_tar_archive(struct slice manifest)
+static void send_tar_archive(struct peer *peer, struct blocks *blocks, struct slice manifest)
 {
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
@@ -90,23 +83,29 @@ static void send_tar_archive(struct slice manifest)
 	while (blocks_next(&r, &e)) {
 		if (tar_walk_next(&walk, &e, &out)) {
 			for (size_t at = 0; at < e.data.len; at += SHA256_LEN) {
-				buf_add_slice(&out, blocks_read(e.data.data + at));
-				send_when_full(&out, PIECE_BYTES);
+				buf_add_slice(&out, blocks_read(blocks, e.data.data + at));
+				send_when_full(peer, &out, PIECE_BYTES);
 			}
 			tar_write_padding(&out, e.numbers[ENTRY_SIZE]);
 		}
-		send_when_full(&out, PIECE_BYTES);
+		send_when_full(peer, &out, PIECE_BYTES);
 	}
 	tar_write_end(&out);
-	send_when_full(&out, 0);
+	send_when_full(peer, &out, 0);
 	buf_done(&out);
 	tar_walk_done(&walk);
 }
 
+struct fingerprints {
+	struct job *job;
+	uint64_t sum;
+};
+
 struct idle_export {
+	struct peer *peer;
 	struct tar_walk walk;
 	struct buf out;
-	uint64_t sum; /* of all entries' fingerprints */
+	struct fingerprints sent; /* of all entries */
 };
 
 static _Noreturn void refuse_changed_volume(void)
@@ -114,123 +113,127 @@ static _Noreturn void refuse_changed_volume(void)
 	job_fail(ERR_IO, "the volume has changed during the export: try again");
 }
 
-static void add_fingerprint(void *sum, const struct source_file *f)
+static void add_fingerprint(void *context, const struct source_file *f)
 {
-	struct manifest_entry e = source_describe(f);
+	struct fingerprints *all = context;
+	struct manifest_entry e = source_describe(all->job, f);
 	char hash[SHA256_LEN];
 
 	e.numbers[ENTRY_STAMP] = (uint64_t)source_ctime_ns(&f->st);
 	manifest_hash(DIGEST_BLAKE2B, (struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
-	*(uint64_t *)sum += bytes_get_u64(hash);
+	all->sum += bytes_get_u64(hash);
 	close(f->fd);
 }
 
 static void send_idle_entry(void *context, const struct source_file *f)
 {
-	struct manifest_entry e = source_describe(f);
 	struct idle_export *x = context;
+	struct manifest_entry e = source_describe(x->peer->job, f);
 
-	source_complete(f, &e);
+	source_complete(x->peer->job, f, &e);
 	if (tar_walk_next(&x->walk, &e, &x->out)) {
-		struct source_reader r = source_open(f, &(uint64_t){ 0 });
+		struct source_reader r = source_open(x->peer->job, f, &(uint64_t){ 0 });
 
 		for (struct slice b = source_next(&r); b.len && r.done <= e.numbers[ENTRY_SIZE];
 		     b = source_next(&r)) {
 			buf_add_slice(&x->out, b);
-			send_when_full(&x->out, PIECE_BYTES);
+			send_when_full(x->peer, &x->out, PIECE_BYTES);
 		}
 		if (r.done != e.numbers[ENTRY_SIZE])
 			refuse_changed_volume();
 		tar_write_padding(&x->out, r.done);
 	}
-	send_when_full(&x->out, PIECE_BYTES);
-	add_fingerprint(&x->sum, f);
+	send_when_full(x->peer, &x->out, PIECE_BYTES);
+	add_fingerprint(&x->sent, f);
 }
 
 /* A container may start meanwhile. The archive gets its end only if nothing has changed. */
-static void send_idle_volume(const char *name)
+static void send_idle_volume(struct capture *capture, struct peer *peer, const char *name)
 {
-	struct idle_export x = { .sum = 0 };
-	uint64_t sum_after = 0;
+	struct idle_export x = { .peer = peer, .sent.job = capture->job };
+	struct fingerprints after = { .job = capture->job };
 
-	rights_capture();
-	const char *root = capture_roots()[0];
+	rights_capture(capture->volumes);
+	const char *root = capture_roots(capture)[0];
 
-	rights_stream();
+	rights_stream(capture->volumes);
 	tar_walk_init(&x.walk);
 	buf_init(&x.out, OUTPUT_MAX);
 	source_walk(name, root, send_idle_entry, &x);
-	source_walk(name, root, add_fingerprint, &sum_after);
-	if (sum_after != x.sum)
+	source_walk(name, root, add_fingerprint, &after);
+	if (after.sum != x.sent.sum)
 		refuse_changed_volume();
 	tar_write_end(&x.out);
-	send_when_full(&x.out, 0);
+	send_when_full(peer, &x.out, 0);
 	buf_done(&x.out);
 	tar_walk_done(&x.walk);
 }
 
-void tar_jobs_export(void)
+void tar_jobs_export(struct capture *capture, struct peer *peer)
 {
-	const char *name = job_state.order.what->volumes.items[0];
+	struct job *job = capture->job;
+	const char *name = job->order.what->volumes.items[0];
 
-	limit_stalls();
-	job_volumes_find();
-	if (!capture_find_writers()) {
-		send_idle_volume(name);
+	limit_stalls(peer);
+	job_volumes_find(capture->volumes);
+	if (!capture_find_writers(capture)) {
+		send_idle_volume(capture, peer, name);
 		return;
 	}
-	job_enter_copies();
-	blocks_enter();
-	struct slice manifest = blocks_open();
+	job_enter_copies(job);
+	blocks_enter(capture->blocks);
+	struct slice manifest = blocks_open(capture->blocks);
 
-	rights_capture();
-	manifest = capture_volumes(manifest);
-	rights_move_blocks();
-	send_tar_archive(manifest);
+	rights_capture(capture->volumes);
+	manifest = capture_volumes(capture, manifest);
+	rights_move_blocks(job);
+	send_tar_archive(peer, capture->blocks, manifest);
 }
 
 /* ---- import ---- */
 
 /* An archive without the volume's own folder must not lock the task out of it. */
-static void take_present_owner(struct tar_tree_config *config)
+static void take_present_owner(struct job_volumes *volumes, struct tar_tree_config *config)
 {
-	const char *root = job_volumes_get(config->volume)->root;
+	const char *root = job_volumes_get(volumes, config->volume)->root;
 	struct stat st;
 
 	if (!root || stat(root, &st) < 0)
 		return;
 	config->mode = st.st_mode & 07777;
-	config->uid = owners_map(&job_state.owners, OWNERS_FROM_HOST, OWNERS_USER, st.st_uid);
-	config->gid = owners_map(&job_state.owners, OWNERS_FROM_HOST, OWNERS_GROUP, st.st_gid);
+	config->uid = owners_map(&volumes->job->owners, OWNERS_FROM_HOST, OWNERS_USER, st.st_uid);
+	config->gid = owners_map(&volumes->job->owners, OWNERS_FROM_HOST, OWNERS_GROUP, st.st_gid);
 }
 
-static void send_remark(const char *text)
+static void send_remark(struct peer *peer, const char *text)
 {
-	send_tar_frame(FRAME_REMARK, slice_of(text));
+	send_tar_frame(peer, FRAME_REMARK, slice_of(text));
 }
 
-static void tell_omissions(const struct tar_tree *t)
+static void tell_omissions(struct peer *peer, const struct tar_tree *t)
 {
 	struct slice wrapper = tar_tree_wrapper(t);
-	struct arena *a = &job_state.arena;
+	struct arena *a = &peer->job->arena;
 
 	if (t->devices)
-		send_remark(arena_printf(a, "device files are not imported: %" PRIu64 " skipped\n",
+		send_remark(peer,
+			    arena_printf(a, "device files are not imported: %" PRIu64 " skipped\n",
 					 t->devices));
 	if (t->attributes)
-		send_remark(arena_printf(a,
-					 "extended attributes that belong to a host are not "
-					 "imported: %" PRIu64 " skipped\n",
-					 t->attributes));
+		send_remark(peer, arena_printf(a,
+					       "extended attributes that belong to a host are not "
+					       "imported: %" PRIu64 " skipped\n",
+					       t->attributes));
 	if (wrapper.len)
-		send_remark(arena_printf(a,
+		send_remark(peer,
+			    arena_printf(a,
 					 "everything is in the folder %.*s: if that is the volume "
 					 "itself, import again with --strip-components %" PRIu64
 					 "\n",
-					 SLICE_SHOWN(wrapper), job_state.order.what->strip + 1));
+					 SLICE_SHOWN(wrapper), peer->job->order.what->strip + 1));
 }
 
-static void receive_tar_archive(struct tar_tree *t, struct buf *manifest)
+static void receive_tar_archive(struct peer *peer, struct tar_tree *t, struct buf *manifest)
 {
 	static char bytes[PIECE_BYTES];
 	struct errmsg why = { "" };
@@ -238,7 +241,7 @@ static void receive_tar_archive(struct tar_tree *t, struct buf *manifest)
 	int err;
 
 	do {
-		n = read(job_state.fd, bytes, sizeof(bytes));
+		n = read(peer->fd, bytes, sizeof(bytes));
 		if (n < 0)
 			lose_client();
 		err = n ? tar_tree_feed(t, (struct slice){ bytes, (size_t)n }, &why) :
@@ -248,32 +251,41 @@ static void receive_tar_archive(struct tar_tree *t, struct buf *manifest)
 		job_fail(err, "%s", why.text);
 }
 
-void tar_jobs_stage(void)
+static struct slice store_tar_block(void *context, struct slice block)
 {
-	const struct transfer *x = job_state.order.what;
-	struct tar_tree *t = arena_new(&job_state.arena, sizeof(*t));
+	struct blocks *blocks = context;
+
+	return blocks_add(blocks, block);
+}
+
+void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct blocks *blocks)
+{
+	struct job *job = peer->job;
+	const struct transfer *x = job->order.what;
+	struct tar_tree *t = arena_new(&job->arena, sizeof(*t));
 	struct tar_tree_config config = { .volume = x->volumes.items[0],
 					  .generation = ARCHIVE_GENERATION,
 					  .manifest_max = MANIFEST_MAX,
 					  .strip = x->strip,
 					  .mode = NEW_VOLUME_MODE,
-					  .store = blocks_add,
-					  .keeps = capture_keeps };
+					  .store = store_tar_block,
+					  .keeps = capture_keeps,
+					  .context = blocks };
 	struct buf manifest;
 
-	limit_stalls();
-	blocks_enter();
-	job_volumes_find();
-	job_refuse_unseen(*config.volume == '/' ? folders_check_target(config.volume) :
-						  job_state.volumes->unseen);
-	take_present_owner(&config);
-	rights_move_blocks();
-	(void)blocks_open(); /* the folder is new */
+	limit_stalls(peer);
+	blocks_enter(blocks);
+	job_volumes_find(volumes);
+	job_refuse_unseen(*config.volume == '/' ? folders_check_target(volumes, config.volume) :
+						  volumes->items->unseen);
+	take_present_owner(volumes, &config);
+	rights_move_blocks(job);
+	(void)blocks_open(blocks); /* the folder is new */
 	tar_tree_init(t, &config);
 	buf_init(&manifest, MANIFEST_MAX);
-	receive_tar_archive(t, &manifest);
-	tell_omissions(t);
+	receive_tar_archive(peer, t, &manifest);
+	tell_omissions(peer, t);
 	tar_tree_done(t);
-	blocks_commit(buf_slice(&manifest));
+	blocks_commit(blocks, buf_slice(&manifest));
 	buf_done(&manifest);
 }

@@ -2,7 +2,12 @@
 #ifndef SB_APPLETS_TRANSFER_TAR_JOBS_H
 #define SB_APPLETS_TRANSFER_TAR_JOBS_H
 
+struct blocks;
+struct capture;
+struct job_volumes;
+struct peer;
+
 /* Carry out TRANSFER_EXPORT and TRANSFER_STAGE. */
-void tar_jobs_export(void);
-void tar_jobs_stage(void);
+void tar_jobs_export(struct capture *capture, struct peer *peer);
+void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct blocks *blocks);
 #endif

@@ -70,7 +70,8 @@ static void fill_open_file(struct tar_tree *t, const char *bytes, uint64_t n)
 		}
 		if (at + part < MANIFEST_BLOCK && t->filled < t->open->size)
 			return;
-		hash = t->config.store((struct slice){ t->block, at + part }).data;
+		hash = t->config.store(t->config.context, (struct slice){ t->block, at + part })
+			       .data;
 		put_block_hash(t, hash);
 		if (is_hole)
 			memcpy(t->zero_hash, hash, SHA256_LEN);

@@ -24,8 +24,9 @@ struct tar_tree_config {
 	/* For the volume's own folder if the archive lacks it; implied folders get its owner. */
 	uint32_t mode, uid, gid;
 	/* Stores a block, and returns its hash, which must be valid until the next call. */
-	struct slice (*store)(struct slice block);
+	struct slice (*store)(void *context, struct slice block);
 	int (*keeps)(const char *attribute);
+	void *context; /* for `store` */
 };
 
 struct tar_tree {

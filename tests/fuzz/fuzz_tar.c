@@ -9,10 +9,11 @@ enum { CHECKSUM_AT = 148, CHECKSUM_LEN = 8, MAGIC_AT = 257, EXPORTED_MAX = 4 << 
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct slice store_nothing(struct slice block)
+static struct slice store_nothing(void *context, struct slice block)
 {
 	static const char hash[SHA256_LEN];
 
+	(void)context;
 	fuzz_require(block.len > 0 && block.len <= MANIFEST_BLOCK);
 	return (struct slice){ hash, sizeof(hash) };
 }

@@ -7,7 +7,6 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
 #include "applets/transfer/job_fail.h"
 #include "applets/transfer/outside.h"
 #include "crypt/site.h"
@@ -57,19 +56,21 @@ static struct lego describe_lego_run(const struct acme *a, struct lego_order ord
 	return lego;
 }
 
-static _Noreturn void run_lego_job(const struct acme *a, struct lego_order order)
+static _Noreturn void run_lego_job(const struct runner *runner, const struct acme *a,
+				   struct lego_order order)
 {
 	struct lego lego = describe_lego_run(a, order);
 	struct site_cert *cert;
 
 	buf_init(&printed, PEM_MAX);
-	const int status = outside_run(&(struct outside_program){ .image = lego.image,
-								  .hostname = "lego",
-								  .command = lego.command,
-								  .variables = lego.variables,
-								  .files = lego.files,
-								  .line = take_lego_output,
-								  .context = &lego });
+	const int status =
+		outside_run(runner, &(struct outside_program){ .image = lego.image,
+							       .hostname = "lego",
+							       .command = lego.command,
+							       .variables = lego.variables,
+							       .files = lego.files,
+							       .line = take_lego_output,
+							       .context = &lego });
 
 	if (status)
 		job_fail(ERR_IO, "lego has failed with status %d: %s", status, lego.said.text);
@@ -85,8 +86,6 @@ static _Noreturn void run_lego_job(const struct acme *a, struct lego_order order
 int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order order,
 		  const char *engine, struct errmsg *msg)
 {
-	static const struct transfer no_transfer = { .action = TRANSFER_BACKUP };
-
 	engine = engine && *engine ? engine : "unix:///var/run/docker.sock";
 	if (!slice_has_prefix(slice_of(engine), "unix://"))
 		return errmsg_set(msg, ERR_UNSUPPORTED, "lego needs $DOCKER_HOST with unix://");
@@ -100,12 +99,12 @@ int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order 
 				     msg);
 
 	if (pid == 0) {
-		job_state = (struct job){ .order.what = &no_transfer,
-					  .engine_path = engine + strlen("unix://"),
-					  .fd = -1 };
-		arena_init(&job_state.arena);
+		struct arena arena;
+		const struct runner runner = { &arena, .engine_path = engine + strlen("unix://") };
+
+		arena_init(&arena);
 		job_check(dup2(fd, STDOUT_FILENO), "dup2");
-		run_lego_job(a, order);
+		run_lego_job(&runner, a, order);
 	}
 	if (pid < 0) {
 		close(fd);

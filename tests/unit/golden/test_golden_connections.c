@@ -10,7 +10,6 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/job.h"
 #include "applets/transfer/job_run.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
@@ -174,6 +173,8 @@ static void begin_bench(void)
 
 /* ---- jobs ---- */
 
+static struct job_run tested; /* in the process of a job */
+
 /* A sender gets the connection. The job's last words go to the file "said". */
 static pid_t fork_test_job(const struct transfer *x, const char *folder, struct channel *c)
 {
@@ -185,23 +186,24 @@ static pid_t fork_test_job(const struct transfer *x, const char *folder, struct 
 		close(fd);
 		return pid;
 	}
-	job_state = (struct job){ .order = { .what = x, .request = "task1 7 1" },
-				  .folder = bench_path(folder),
-				  .frozen_link = bench_path("frozen"),
-				  .engine_path = bench_path("engine"),
-				  .fd = fd,
-				  .tls = tls };
-	arena_init(&job_state.arena);
+	tested.job = (struct job){ .order = { .what = x, .request = "task1 7 1" },
+				   .folder = bench_path(folder),
+				   .frozen_link = bench_path("frozen"),
+				   .runner.engine_path = bench_path("engine"),
+				   .progress_fd = fd };
+	tested.peer.fd = fd;
+	tested.peer.tls = tls;
+	job_run_init(&tested);
 	fd = open(bench_path("said"), O_WRONLY | O_CREAT | O_APPEND, 0600);
 	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0)
 		abort();
 	if (tls)
 		tls_taken(tls, tls_read(tls).len);
 	if (x->action == TRANSFER_FETCH) {
-		job_state.identity = relay.nodes->worker.identity;
-		job_state.anchors[job_state.anchor_count++] = relay.nodes->anchor;
+		tested.peer.identity = relay.nodes->worker.identity;
+		tested.peer.anchors[tested.peer.anchor_count++] = relay.nodes->anchor;
 	}
-	job_run();
+	job_run(&tested);
 }
 
 static void on_transfer_asked(void *context, struct channel *c, struct slice request)

@@ -6,10 +6,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/transfer/backup_job.h"
-#include "applets/transfer/job.h"
+#include "applets/transfer/job_run.h"
+#include "applets/transfer/repository.h"
 #include "io/sock.h"
 #include "scratch.h"
 #include "unit.h"
+
+static struct job_run tested; /* in the process of a job */
 
 static _Noreturn void save_test_image(char *folder, int said_fd)
 {
@@ -17,12 +20,14 @@ static _Noreturn void save_test_image(char *folder, int said_fd)
 	struct transfer x = { TRANSFER_EXPORT, .backup = &(struct restic_order){
 						       RESTIC_SAVE, .parts = { &part, 1 } } };
 
-	job_state = (struct job){ .order.what = &x, .folder = folder, .fd = -1 };
-	arena_init(&job_state.arena);
-	job_state.frozen_link = arena_printf(&job_state.arena, "%s/frozen", folder);
-	job_state.engine_path = arena_printf(&job_state.arena, "%s/engine", folder);
+	tested.job = (struct job){ .order.what = &x, .folder = folder, .progress_fd = -1 };
+	job_run_init(&tested);
+	tested.job.frozen_link = arena_printf(&tested.job.arena, "%s/frozen", folder);
+	tested.job.runner.engine_path = arena_printf(&tested.job.arena, "%s/engine", folder);
 	dup2(said_fd, STDOUT_FILENO);
-	backup_save(&x, folder);
+	struct repository_client repository = { .job = &tested.job };
+
+	backup_save(&tested.capture, &repository, &x, folder);
 	_exit(0);
 }
 

@@ -6,12 +6,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
+#include "applets/transfer/job_run.h"
 #include "applets/transfer/outline.h"
 #include "applets/transfer/pack.h"
-#include "applets/transfer/stored.h"
 #include "golden.h"
 #include "io/entropy.h"
 #include "io_clock.h"
@@ -20,13 +17,14 @@
 
 enum { LOOSE = 64, MANY = 100, FAILED_CHECK = 100 };
 
+static struct job_run tested; /* in the process of a job */
 static char folder[SCRATCH_PATH];
 static struct transfer order;
 static int first_block, end_block; /* the numbers of the blocks that a job takes */
 
 static struct slice numbered_block(int number)
 {
-	return slice_of(arena_printf(&job_state.arena, "block %d", number));
+	return slice_of(arena_printf(&tested.job.arena, "block %d", number));
 }
 
 /* Stores the blocks, and returns a manifest with a file for each. */
@@ -42,7 +40,7 @@ static struct slice add_numbered_blocks(void)
 		struct manifest_entry e = { { 1, S_IFREG, [ENTRY_SIZE] = block.len },
 					    .name = block };
 
-		e.data = blocks_add(block);
+		e.data = blocks_add(&tested.blocks, block);
 		manifest_add(&out, &e);
 	}
 	return buf_slice(&out);
@@ -50,13 +48,13 @@ static struct slice add_numbered_blocks(void)
 
 static void job_stores(void)
 {
-	blocks_commit(add_numbered_blocks());
+	blocks_commit(&tested.blocks, add_numbered_blocks());
 }
 
 static void job_gives_up(void)
 {
 	add_numbered_blocks();
-	blocks_sync();
+	blocks_sync(&tested.blocks);
 	job_fail(ERR_LIMIT, "too large");
 }
 
@@ -65,10 +63,10 @@ static void job_reads(void)
 	for (int i = first_block; i < end_block; i++) {
 		char hash[SHA256_LEN];
 
-		manifest_hash(blocks_digest(), numbered_block(i), hash);
-		if (!blocks_have((struct slice){ hash, SHA256_LEN }))
+		manifest_hash(blocks_digest(&tested.blocks), numbered_block(i), hash);
+		if (!blocks_have(&tested.blocks, (struct slice){ hash, SHA256_LEN }))
 			job_fail(ERR_NOT_FOUND, "missing");
-		if (!slice_equal(blocks_read(hash), numbered_block(i)))
+		if (!slice_equal(blocks_read(&tested.blocks, hash), numbered_block(i)))
 			_exit(FAILED_CHECK);
 	}
 }
@@ -85,16 +83,16 @@ static int run_on_blocks(void (*job)(void), int first, int end)
 		entropy_fill(drawn, sizeof(drawn));
 	if (pid != 0)
 		return waitpid(pid, &status, 0) > 0 && WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
-	job_state = (struct job){ .order = { .what = &order, .is_ordered = 1 },
-				  .folder = folder,
-				  .frozen_link = "frozen" };
-	arena_init(&job_state.arena);
+	tested.job = (struct job){ .order = { .what = &order, .is_ordered = 1 },
+				   .folder = folder,
+				   .frozen_link = "frozen" };
+	job_run_init(&tested);
 	fd = open("/dev/null", O_WRONLY);
 	if (fd < 0 || chdir(folder) < 0 || dup2(fd, STDOUT_FILENO) < 0)
 		abort();
 	first_block = first;
 	end_block = end;
-	blocks_open();
+	blocks_open(&tested.blocks);
 	job();
 	_exit(0);
 }
@@ -190,12 +188,13 @@ TEST(a_pack_has_its_golden_bytes)
 
 static void job_reads_manifest(void)
 {
-	struct manifest_reader r = blocks_reader(blocks_open());
+	struct manifest_reader r = blocks_reader(blocks_open(&tested.blocks));
 	struct manifest_entry e;
 	int count = 0;
 
 	while (blocks_next(&r, &e))
-		count += e.data.len && slice_equal(blocks_read(e.data.data), e.name);
+		count +=
+			e.data.len && slice_equal(blocks_read(&tested.blocks, e.data.data), e.name);
 	if (count != end_block - first_block)
 		_exit(FAILED_CHECK);
 }

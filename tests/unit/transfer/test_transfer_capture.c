@@ -17,10 +17,7 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/capture.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/job_run.h"
 #include "applets/transfer/shadow.h"
 #include "applets/transfer/source.h"
 #include "base/timefmt.h"
@@ -46,6 +43,7 @@ struct way {
 	void (*write)(void);
 };
 
+static struct job_run tested; /* in the process of a job */
 static struct {
 	const struct way *way;
 	enum moment moment;
@@ -223,7 +221,7 @@ static const struct way ways[] = {
 static void add_description(const char *path, const struct stat *st, struct slice attribute,
 			    struct slice content)
 {
-	struct arena *a = &job_state.arena;
+	struct arena *a = &tested.job.arena;
 	uint8_t hash[SHA256_LEN];
 
 	sha256(content, hash);
@@ -291,14 +289,15 @@ static const char *describe_stored(struct slice manifest)
 		struct slice value = SLICE("");
 		struct slice name;
 
-		paths[depth] = depth ? arena_printf(&job_state.arena, "%s/%.*s", paths[depth - 1],
+		paths[depth] = depth ? arena_printf(&tested.job.arena, "%s/%.*s", paths[depth - 1],
 						    SLICE_ARGS(e.name)) :
 				       "v";
 		if (manifest_cut_string(&e.attributes, &name))
 			REQUIRE(manifest_cut_string(&e.attributes, &value));
 		add_description(paths[depth], &st, value,
-				S_ISREG(st.st_mode) && e.data.len ? blocks_read(e.data.data) :
-								    e.data);
+				S_ISREG(st.st_mode) && e.data.len ?
+					blocks_read(&tested.blocks, e.data.data) :
+					e.data);
 	}
 	return end_description();
 }
@@ -342,10 +341,10 @@ static void begin_case(const char *folder)
 	static struct job_volume volume = { .root = "./v" };
 
 	order.volumes = (struct strings){ &name, 1 };
-	job_state = (struct job){
-		.order.what = &order, .folder = folder, .frozen_link = "frozen", .volumes = &volume
-	};
-	arena_init(&job_state.arena);
+	tested.job =
+		(struct job){ .order.what = &order, .folder = folder, .frozen_link = "frozen" };
+	job_run_init(&tested);
+	tested.volumes.items = &volume;
 	REQUIRE(mkdir(folder, 0700) == 0 && chdir(folder) == 0);
 	REQUIRE(!mkdir("v", 0755) && !mkdir("v/a", 0755) && !mkdir("v/a/b", 0755) &&
 		!mkdir("v/c", 0755) && !symlink("one", "v/c/link"));
@@ -360,41 +359,46 @@ static void begin_case(const char *folder)
 	by_dirty_page();
 }
 
-static void on_freeze(void)
+static void on_freeze(struct capture *unused)
 {
+	(void)unused;
 	if (!now.freezes++ && (now.moment == BEFORE_FREEZE || now.moment == EXPECTED))
 		now.way->write();
 	now.frozen = describe_folder();
 }
 
-static void on_thaw(void)
+static void on_thaw(struct capture *unused)
 {
+	(void)unused;
 	if (now.freezes == 1 && now.moment == AFTER_THAW)
 		now.way->write();
 	if (now.moment == EXPECTED)
 		write_into("v/busy", "3");
 }
 
-static struct slice copy_and_compare(struct slice old, void (*thaw)(void), uint32_t recent_max)
+static struct slice copy_and_compare(struct slice old, void (*thaw)(struct capture *capture),
+				     uint32_t recent_max)
 {
 	struct slice manifest;
 	const char *copy;
 
 	now.frozen = describe_folder();
 	now.freezes = 0;
-	manifest = capture_with(old, &(struct capture_pause){ on_freeze, thaw, recent_max });
+	manifest = capture_with(&tested.capture, old,
+				&(struct capture_pause){ on_freeze, thaw, recent_max });
 	copy = describe_stored(manifest);
 	if (strcmp(copy, now.frozen) != 0) {
 		dprintf(STDOUT_FILENO, "the copy has\n%sthe volume had\n%s", copy, now.frozen);
 		end_case("they differ");
 	}
-	return arena_copy(&job_state.arena, manifest);
+	return arena_copy(&tested.job.arena, manifest);
 }
 
 static struct slice make_first_copy(void)
 {
 	wait_until_settled();
-	return capture_with(blocks_open(), &(struct capture_pause){ 0 });
+	return capture_with(&tested.capture, blocks_open(&tested.blocks),
+			    &(struct capture_pause){ 0 });
 }
 
 static void write_and_copy(void)
@@ -430,16 +434,17 @@ static pid_t fork_case(const char *parent, int number, void (*run)(void))
 
 /* ---- cases of their own ---- */
 
-static void write_to_next_file(void)
+static void write_to_next_file(struct capture *unused)
 {
-	write_into(arena_printf(&job_state.arena, "v/a/%d", now.freezes), "after the thaw");
+	(void)unused;
+	write_into(arena_printf(&tested.job.arena, "v/a/%d", now.freezes), "after the thaw");
 }
 
 static void make_crowd(void)
 {
 	for (int i = 0; i < CROWD; i++)
-		write_into(arena_printf(&job_state.arena, "v/a/%d", i),
-			   arena_printf(&job_state.arena, "file %d", i));
+		write_into(arena_printf(&tested.job.arena, "v/a/%d", i),
+			   arena_printf(&tested.job.arena, "file %d", i));
 }
 
 static void copy_amid_surprises(void)
@@ -462,7 +467,7 @@ static void copy_many_mappings(void)
 
 	make_crowd();
 	for (int i = 0; i < CROWD; i++) {
-		int fd = open(arena_printf(&job_state.arena, "v/a/%d", i), O_RDWR);
+		int fd = open(arena_printf(&tested.job.arena, "v/a/%d", i), O_RDWR);
 
 		pages[i] = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 		REQUIRE(pages[i] != MAP_FAILED);
@@ -480,9 +485,9 @@ static void copy_lost_blocks(void)
 	struct slice old = make_first_copy();
 	char name[SHA256_HEX];
 
-	sha256_hex((const uint8_t *)blocks_add(SLICE("other")).data, name);
+	sha256_hex((const uint8_t *)blocks_add(&tested.blocks, SLICE("other")).data, name);
 	REQUIRE(unlink(name) == 0);
-	blocks_open(); /* as the next job does */
+	blocks_open(&tested.blocks); /* as the next job does */
 	copy_and_compare(old, on_thaw, 0);
 }
 
@@ -529,8 +534,8 @@ TEST(a_copy_has_each_write_until_its_last_freeze_and_none_after_it)
 
 static void make_shadow(const struct capture_pause *pause)
 {
-	job_state.fd = -1;
-	shadow_volumes((const char *[]){ "shadow" }, pause);
+	tested.job.progress_fd = -1;
+	shadow_volumes(&tested.capture, (const char *[]){ "shadow" }, pause);
 }
 
 /* The first shadow comes from another process, whose lock ends with it. */
@@ -560,7 +565,7 @@ static void write_and_shadow(void)
 	}
 	REQUIRE(chdir("shadow") == 0 && rename("tree", "v") == 0);
 	if (strcmp(describe_folder(), now.frozen) != 0)
-		end_case(arena_printf(&job_state.arena, "the shadow has\n%sthe volume had\n%s",
+		end_case(arena_printf(&tested.job.arena, "the shadow has\n%sthe volume had\n%s",
 				      describe_folder(), now.frozen));
 }
 

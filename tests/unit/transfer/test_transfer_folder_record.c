@@ -3,14 +3,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/transfer/folders.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/job_run.h"
 #include "applets/transfer/marks.h"
 #include "scratch.h"
 #include "unit.h"
 
 enum { JOBS = 4, ROUNDS = 10 };
+
+static struct job_run tested; /* in the process of a job */
 
 /* Begins when the pipe closes. */
 static _Noreturn void find_folder_as_job(const char *folder, const int gate[2])
@@ -18,11 +18,11 @@ static _Noreturn void find_folder_as_job(const char *folder, const int gate[2])
 	struct transfer x = { .action = TRANSFER_EXPORT };
 	char byte = 0;
 
-	job_state = (struct job){ .order.what = &x, .folder = scratch_file(folder, "copies") };
-	arena_init(&job_state.arena);
-	folders_begin();
+	tested.job = (struct job){ .order.what = &x, .folder = scratch_file(folder, "copies") };
+	job_run_init(&tested);
+	folders_begin(&tested.volumes);
 	close(gate[1]);
-	_exit(read(gate[0], &byte, 1) != 0 || !folders_find(folder).exists);
+	_exit(read(gate[0], &byte, 1) != 0 || !folders_find(&tested.volumes, folder).exists);
 }
 
 TEST(all_jobs_find_a_new_folder_at_the_same_time)
@@ -57,21 +57,23 @@ TEST(a_mark_that_is_read_across_an_exchange_is_torn)
 	const pid_t job = fork();
 
 	if (job == 0) {
-		job_state = (struct job){ .order.what = &x };
-		arena_init(&job_state.arena);
-		job_state.folder = arena_printf(&job_state.arena, "%s/copies", folder);
-		const char *name = arena_printf(&job_state.arena, "%s/data", folder);
+		tested.job = (struct job){ .order.what = &x };
+		job_run_init(&tested);
+		tested.job.folder = arena_printf(&tested.job.arena, "%s/copies", folder);
+		const char *name = arena_printf(&tested.job.arena, "%s/data", folder);
 
-		folders_begin();
-		folders_create(name);
-		const struct job_volume before = folders_find(name);
+		folders_begin(&tested.volumes);
+		folders_create(&tested.volumes, name);
+		const struct job_volume before = folders_find(&tested.volumes, name);
 
-		job_check(mkdir(marks_fresh(before.root), 0700), name);
-		marks_replace(before.root);
-		const struct job_volume after = folders_find(name);
+		job_check(mkdir(marks_fresh(&tested.volumes, before.root), 0700), name);
+		marks_replace(&tested.volumes, before.root);
+		const struct job_volume after = folders_find(&tested.volumes, name);
 
-		_exit(!marks_is_torn(&before, marks_of_volume(&before)) ||
-		      marks_is_torn(&after, marks_of_volume(&after)));
+		_exit(!marks_is_torn(&tested.volumes, &before,
+				     marks_of_volume(&tested.volumes, &before)) ||
+		      marks_is_torn(&tested.volumes, &after,
+				    marks_of_volume(&tested.volumes, &after)));
 	}
 	CHECK(waitpid(job, &status, 0) == job && status == 0);
 	scratch_remove(folder);

@@ -1,6 +1,5 @@
 /* The manifest of a volume's copy, which a compromised node may have written. */
 #include <sys/stat.h>
-#include "applets/transfer/job.h"
 #include "applets/transfer/marks.h"
 #include "base/err.h"
 #include "applets/transfer/links.h"
@@ -114,8 +113,11 @@ TEST(a_file_that_changes_between_its_names_stays_one_file)
 
 TEST(a_name_in_the_root_directory_is_known_in_each_spelling)
 {
-	arena_init(&job_state.arena);
-	CHECK(marks_is_at_top("/data") && marks_is_at_top("/dev/..//data"));
-	CHECK(!marks_is_at_top("/dev/data"));
-	arena_done(&job_state.arena);
+	struct job job = { 0 };
+	struct job_volumes volumes = { .job = &job };
+
+	arena_init(&job.arena);
+	CHECK(marks_is_at_top(&volumes, "/data") && marks_is_at_top(&volumes, "/dev/..//data"));
+	CHECK(!marks_is_at_top(&volumes, "/dev/data"));
+	arena_done(&job.arena);
 }

@@ -10,16 +10,11 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/capture.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/job_volumes.h"
+#include "applets/transfer/job_run.h"
 #include "applets/transfer/marks.h"
 #include "applets/transfer/restore.h"
 #include "applets/transfer/spill.h"
 #include "applets/transfer/mirror.h"
-#include "applets/transfer/stored.h"
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "scratch.h"
@@ -29,6 +24,7 @@
 
 enum { ROUNDS = 60, CHANGES = 12, FILE_MAX = 4 * MANIFEST_BLOCK, NO_PTRACE = 77 };
 
+static struct job_run tested; /* in the process of a job */
 static struct transfer order = { .action = TRANSFER_SEND, .generation = 7, .level = 3 };
 static struct rng dice;
 static uint64_t folder_sum;
@@ -79,7 +75,7 @@ static const char *random_tree_path(void)
 	const char *path = "v";
 
 	do
-		path = arena_printf(&job_state.arena, "%s/%d", path, (int)rng_below(&dice, 4));
+		path = arena_printf(&tested.job.arena, "%s/%d", path, (int)rng_below(&dice, 4));
 	while (rng_chance(&dice, 1, 2));
 	return path;
 }
@@ -129,7 +125,8 @@ static void change_at_random(void)
 
 static struct slice capture_after(struct slice old)
 {
-	return arena_copy(&job_state.arena, capture_with(old, &(struct capture_pause){ 0 }));
+	return arena_copy(&tested.job.arena,
+			  capture_with(&tested.capture, old, &(struct capture_pause){ 0 }));
 }
 
 /* Returns the job's error code. In memory, the many syncs cost nothing. */
@@ -146,13 +143,13 @@ static int run_tree_case(void (*run)(struct slice none))
 
 	if (pid == 0) {
 		order.volumes = (struct strings){ &name, 1 };
-		job_state = (struct job){ .order.what = &order,
-					  .folder = ".",
-					  .frozen_link = "frozen",
-					  .volumes = &volume };
-		arena_init(&job_state.arena);
+		tested.job = (struct job){ .order.what = &order,
+					   .folder = ".",
+					   .frozen_link = "frozen" };
+		job_run_init(&tested);
+		tested.volumes.items = &volume;
 		REQUIRE(chdir(folder) == 0 && mkdir("v", 0755) == 0);
-		run(blocks_open());
+		run(blocks_open(&tested.blocks));
 		_exit(0);
 	}
 	(void)waitpid(pid, &status, 0);
@@ -167,7 +164,7 @@ static void follow_random_changes(struct slice old)
 			change_at_random();
 		const struct slice next = capture_after(old);
 
-		mirror_write("tree", blocks_reader(next), old, -1);
+		mirror_write(&tested.blocks, "tree", blocks_reader(next), old, -1);
 		REQUIRE(sum_of_folder("tree") == sum_of_folder("v"));
 		old = next;
 	}
@@ -190,10 +187,10 @@ static void change_one_block(struct slice none)
 	write_byte_at("v/file", MANIFEST_BLOCK, 'b');
 	const struct slice old = capture_after(none);
 
-	mirror_write("tree", blocks_reader(old), none, -1);
+	mirror_write(&tested.blocks, "tree", blocks_reader(old), none, -1);
 	write_byte_at("tree/file", 0, '!');
 	write_byte_at("v/file", MANIFEST_BLOCK, 'c');
-	mirror_write("tree", blocks_reader(capture_after(old)), old, -1);
+	mirror_write(&tested.blocks, "tree", blocks_reader(capture_after(old)), old, -1);
 	int fd = open("tree/file", O_RDONLY);
 
 	REQUIRE(fd >= 0 && pread(fd, &byte, 1, 0) == 1 && byte == '!');
@@ -214,8 +211,8 @@ static int restore_until_killed(struct slice manifest, int calls)
 	if (pid == 0) {
 		if (calls && (ptrace(PTRACE_TRACEME, 0, NULL, NULL) < 0 || raise(SIGSTOP) != 0))
 			_exit(NO_PTRACE);
-		ready_finish("t/_data", blocks_reader(manifest));
-		marks_replace("t/_data");
+		ready_finish(&tested.volumes, &tested.blocks, "t/_data", blocks_reader(manifest));
+		marks_replace(&tested.volumes, "t/_data");
 		_exit(0);
 	}
 	for (int stops = 0; waitpid(pid, &status, 0) == pid && WIFSTOPPED(status); stops++)
@@ -241,13 +238,13 @@ static void kill_at_each_call(struct slice none)
 		REQUIRE(mkdir("t", 0700) == 0 && mkdir("t/_data.ready", 0700) == 0);
 		int fd = job_check(open("t/_data.ready", O_RDONLY), "ready");
 
-		mirror_write("t/_data", blocks_reader(draft), none, -1);
-		mirror_write("t/_data.ready/tree", blocks_reader(draft), none, -1);
+		mirror_write(&tested.blocks, "t/_data", blocks_reader(draft), none, -1);
+		mirror_write(&tested.blocks, "t/_data.ready/tree", blocks_reader(draft), none, -1);
 		stored_write(fd, STORED_COPY, (struct stored){ draft, DIGEST_BLAKE2B });
 		close(fd);
 		is_killed = restore_until_killed(final, calls);
-		REQUIRE(marks_settle("t/_data"));
-		if (!marks_read("t/_data")) {
+		REQUIRE(marks_settle(&tested.volumes, "t/_data"));
+		if (!marks_read(&tested.volumes, "t/_data")) {
 			REQUIRE(sum_of_folder("t/_data") == old_sum);
 			restore_until_killed(final, 0);
 		}
@@ -268,13 +265,14 @@ static void copy_huge_hole(struct slice none)
 	const uint64_t size = UINT64_C(160) << 30;
 	char byte = 0;
 
-	spill_init();
+	spill_init(&tested.job);
 	write_byte_at("v/sparse", size, 'z');
-	blocks_commit(capture_with(none, &(struct capture_pause){ 0 }));
-	const struct stored copy = stored_read(STORED_COPY);
+	blocks_commit(&tested.blocks,
+		      capture_with(&tested.capture, none, &(struct capture_pause){ 0 }));
+	const struct stored copy = stored_read(&tested.job, STORED_COPY);
 
 	REQUIRE(copy.manifest.len > MANIFEST_SHA256_MAX);
-	mirror_write("tree", blocks_reader(copy.manifest), none, -1);
+	mirror_write(&tested.blocks, "tree", blocks_reader(copy.manifest), none, -1);
 	int fd = open("tree/sparse", O_RDONLY);
 
 	REQUIRE(fd >= 0 && pread(fd, &byte, 1, (off_t)size) == 1 && byte == 'z');

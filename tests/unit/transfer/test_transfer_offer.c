@@ -15,8 +15,9 @@ static struct buf offer, earlier;
 static struct outline base;
 static struct offer_reader reader;
 
-static int has_stored_hash(struct slice hashes)
+static int has_stored_hash(void *context, struct slice hashes)
 {
+	(void)context;
 	return memcmp(hashes.data, stored_hash, SHA256_LEN) == 0;
 }
 

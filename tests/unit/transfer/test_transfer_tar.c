@@ -36,11 +36,12 @@ static void begin_tar_test(void)
 	unit_after_test(end_tar_test);
 }
 
-static struct slice store_in_map(struct slice block)
+static struct slice store_in_map(void *context, struct slice block)
 {
 	static uint8_t hash[SHA256_LEN];
 	struct slice *kept = arena_new(&arena, sizeof(*kept)), key = { (char *)hash, SHA256_LEN };
 
+	(void)context;
 	sha256(block, hash);
 	*kept = arena_copy(&arena, block);
 	map_set(&blocks, key, kept);
@@ -103,9 +104,16 @@ static void add_records(const char *records)
 /* Feeds the archive's first bytes in two parts. */
 static int import_split(size_t len, size_t split)
 {
-	const struct tar_tree_config config = {
-		"v", 1, MANIFEST_SHA256_MAX, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels
-	};
+	const struct tar_tree_config config = { "v",
+						1,
+						MANIFEST_SHA256_MAX,
+						strip,
+						0750,
+						70,
+						71,
+						store_in_map,
+						keeps_all_but_labels,
+						NULL };
 	int err;
 
 	why.text[0] = '\0';
