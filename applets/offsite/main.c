@@ -15,7 +15,7 @@
 #include "applets/manager/offsite/offsite.h"
 #include "applets/offsite/commands.h"
 #include "applets/offsite/states.h"
-#include "applets/transfer/job.h"
+#include "applets/transfer/job/job.h"
 #include "applets/transfer/offsite_call.h"
 #include "base/mem.h"
 #include "crypt/token.h"

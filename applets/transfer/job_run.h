@@ -1,12 +1,12 @@
 /* job_run.h - carries out the order of a job. I/O. */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H
-#include "applets/transfer/blocks.h"
-#include "applets/transfer/capture.h"
-#include "applets/transfer/copy.h"
-#include "applets/transfer/job.h"
-#include "applets/transfer/job_volumes.h"
-#include "applets/transfer/peer.h"
+#include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/copies/copy.h"
+#include "applets/transfer/job/job.h"
+#include "applets/transfer/peer/peer.h"
+#include "applets/transfer/volumes/job_volumes.h"
 
 struct job_run {
 	struct job job;

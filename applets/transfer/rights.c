@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/marks.h"
+#include "applets/transfer/volumes/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 

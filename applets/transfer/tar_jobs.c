@@ -15,13 +15,13 @@
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
-#include "applets/transfer/capture.h"
-#include "applets/transfer/folders.h"
-#include "applets/transfer/peer.h"
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/capture/source.h"
+#include "applets/transfer/format/tar_tree.h"
+#include "applets/transfer/format/tar_walk.h"
+#include "applets/transfer/peer/peer.h"
 #include "applets/transfer/rights.h"
-#include "applets/transfer/source.h"
-#include "applets/transfer/tar_tree.h"
-#include "applets/transfer/tar_walk.h"
+#include "applets/transfer/volumes/folders.h"
 #include "base/bytes.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* The input as a destination's credentials, a retention, and restic's output. A variable's name
  * goes into a shell's script without quotes. */
 #include "applets/manager/offsite/retention.h"
-#include "applets/transfer/restic_output.h"
+#include "applets/transfer/backup/restic_output.h"
 #include "base/id.h"
 #include "codec/base64.h"
 #include "fuzz.h"

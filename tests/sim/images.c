@@ -355,7 +355,7 @@ int images_call(struct host *host, const struct call_seen *request, struct buf *
 	return status;
 }
 
-/* ---- transfers, as in applets/transfer/layers.c ---- */
+/* ---- transfers, as in applets/transfer/images/layers.c ---- */
 
 static const char *own_sim_name(struct arena *a, enum own_tag_kind kind, const char *id)
 {

@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
-#include "applets/transfer/owners.h"
+#include "applets/transfer/job/owners.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "step/step.h"

@@ -1,7 +1,7 @@
 /* task_tree.h - the tree and the links of a task's sent files (model/sent.h). I/O. */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_TREE_H
-#include "applets/transfer/owners.h"
+#include "applets/transfer/job/owners.h"
 #include "base/err.h"
 #include "step/step.h"
 

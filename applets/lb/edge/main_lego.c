@@ -7,8 +7,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job_fail.h"
-#include "applets/transfer/outside.h"
+#include "applets/runner/job_fail.h"
+#include "applets/runner/outside.h"
 #include "crypt/site.h"
 #include "io/clock.h"
 #include "io/spawn.h"

@@ -1,0 +1,39 @@
+/* outside.h - runs another maker's program from its image, or a command in a task. I/O; an error
+ * ends the job (job_fail.h).
+ *
+ * The program's container has a read-only root, and ends with the job, however that ends. Its
+ * variables and files reach neither a disk nor `docker inspect`. The image needs sh, cat and sleep.
+ */
+#ifndef SB_APPLETS_TRANSFER_OUTSIDE_H
+#define SB_APPLETS_TRANSFER_OUTSIDE_H
+#include "applets/runner/runner.h"
+#include "docker/logmux.h"
+#include "model/table.h"
+
+struct outside_program {
+	const char *image; /* pulled if the engine lacks it */
+	const char *hostname;
+	struct strings command;
+	struct labels variables; /* their names must suit a shell */
+	struct labels files; /* name in /tmp, which is in memory -> content */
+	struct labels readable,
+		writable; /* path in the container -> the host's path, or a volume */
+	struct strings capabilities;
+	int is_offline; /* else it uses the host's network */
+	int has_other_ids; /* no process there has the id that a program usually gets */
+	/* Gets each line of output, and an empty one at the start and after each silent second. */
+	void (*line)(void *context, enum logmux_stream stream, struct slice line);
+	void *context;
+};
+
+/* Ends the job with ERR_TIMEOUT after that time, whatever it does then. */
+void outside_deadline(uint64_t ms);
+/* Returns the program's exit status. */
+int outside_run(const struct runner *runner, const struct outside_program *p);
+/* Runs a shell's command in the task's container; it must succeed. Either file may be -1. */
+void outside_exec(const struct runner *runner, const char *task_id, const char *command,
+		  int input_fd, int output_fd);
+/* Give the engine an archive of images, and return 1 if a registry has an image. */
+void outside_load(const struct runner *runner, int fd);
+int outside_is_in_registry(const struct runner *runner, const char *image);
+#endif

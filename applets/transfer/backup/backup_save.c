@@ -1,0 +1,273 @@
+/* Implements backup_save of backup_job.h. Each part is whole on this host's disk before restic
+ * starts: restic would save a pipe that breaks as if it had ended. */
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include "applets/transfer/backup/backup_job.h"
+#include "applets/transfer/backup/repository.h"
+#include "applets/transfer/backup/shadow.h"
+#include "applets/transfer/capture/freezer.h"
+#include "applets/transfer/capture/source.h"
+#include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/restore/single_file.h"
+#include "applets/transfer/volumes/folders.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/timefmt.h"
+#include "docker/own_tags.h"
+#include "docker/reference.h"
+#include "io/spawn.h"
+#include "model/kept.h"
+#include "model/origin.h"
+
+enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
+enum { TAR_END_BYTES = 1024 };
+
+/* ---- volumes ---- */
+
+static void freeze_present_writers(struct capture *capture)
+{
+	capture_find_writers(capture);
+	freezer_freeze(capture);
+}
+
+static void thaw_same_writers(struct capture *capture)
+{
+	struct job *job = capture->job;
+	const struct effect_transfer frozen = job->order;
+
+	freezer_release(capture);
+	alarm(0);
+	job->is_frozen = 0;
+	capture_find_writers(capture);
+	for (uint32_t i = 0; i < job->order.writer_count; i++) {
+		if (!capture_is_writer(&frozen, job->order.writers[i].pid))
+			job_fail(ERR_STALE,
+				 "a container has started during the capture: try again");
+	}
+}
+
+/* Returns the volume's folder, if it has the newest data. NULL: only the engine can mount it. */
+static const char *find_saved_root(struct job_volumes *volumes, const struct transfer *x,
+				   const struct restic_part *part)
+{
+	struct job *job = volumes->job;
+	const char *name = part->name, *path = kept_path(name);
+	int is_followed = 0;
+
+	for (uint32_t i = 0; i < x->marks.count; i++) {
+		const struct volume_mark *m = LIST_AT(&x->marks, struct volume_mark, i);
+
+		is_followed |= m->generation && slice_is(slice_of(m->name), name);
+	}
+	if (path) {
+		job_refuse_unseen(job_check_path(job, path));
+		job_check(access(path, F_OK), path);
+	}
+	if (path && !is_followed)
+		return path;
+	const struct json *about = path ? NULL : runner_ask(&job->runner, "/volumes/%s", name, 0);
+	const struct job_volume v =
+		path ? folders_find(volumes, name) : job_volumes_read(volumes, about);
+
+	if (!v.exists)
+		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+	const char *device = json_text(&job->arena, json_get(about, "Options"), "device");
+
+	if (!part->is_live) /* else only the engine reads it */
+		job_refuse_unseen(v.place && *device == '/' ? job_check_path(job, device) :
+							      v.unseen);
+	if (v.place && marks_is_replacing(volumes, v.place))
+		job_fail(ERR_IN_USE, "%s is getting new content: try again", name);
+	if (v.place)
+		marks_require(volumes, name, &v);
+	if (path || v.root)
+		return path ? path : v.root;
+	return v.place ? device : NULL;
+}
+
+/* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
+static const char *choose_shadow_folder(struct job_volumes *volumes, const char *name)
+{
+	struct job *job = volumes->job;
+	struct arena *a = &job->arena;
+	const char *kept = shadow_keep(job, "shadow", name);
+	const char *root =
+		kept_path(name) ?
+			NULL :
+			job_volumes_read(volumes, runner_ask(&job->runner, "/volumes/%s", name, 0))
+				.root;
+	const char *folder = arena_printf(a, root ? "%s.backup" : "%s/own", root ? root : kept);
+
+	if (root && symlink(folder, arena_printf(a, "%s/link", kept)) == 0)
+		shadow_keep(job, "shadow", name);
+	return folder;
+}
+
+/* A single file has a moment of its own. Its writers are frozen only if it changes meanwhile. */
+static void capture_single_file(struct capture *capture, struct transfer *x, const char *path,
+				const char *to)
+{
+	const struct strings others = x->volumes;
+	const time_t began = time(NULL);
+	struct stat st;
+
+	single_file_copy(capture->job, path, to);
+	job_check(stat(path, &st), path);
+	if (st.st_ctime < began - WRITEBACK_S)
+		return;
+	x->volumes = (struct strings){ &path, 1 };
+	freeze_present_writers(capture);
+	single_file_copy(capture->job, path, to);
+	thaw_same_writers(capture);
+	x->volumes = others;
+}
+
+/* Returns what restic must mount. Adds the volume to those of the capture, unless it is live. */
+static const char *plan_saved_volume(struct capture *capture, struct transfer *x,
+				     const struct restic_part *part, const char **shadows,
+				     const char *file)
+{
+	struct job *job = capture->job;
+	const char *root = find_saved_root(capture->volumes, x, part),
+		   *shadow = choose_shadow_folder(capture->volumes, part->name);
+	struct stat st = { 0 };
+
+	if (root && !part->is_live)
+		job_check(stat(root, &st), root);
+	if (S_ISREG(st.st_mode)) {
+		capture_single_file(capture, x, root, file);
+		return own_mount_path(job, file);
+	}
+	if (!S_ISDIR(st.st_mode)) {
+		(void)unlink(arena_printf(&job->arena, "%s/" STORED_COPY, shadow)); /* first */
+		job_remove_tree(shadow);
+		return kept_path(part->name) ? kept_path(part->name) : part->name;
+	}
+	shadows[x->volumes.count] = shadow;
+	capture->volumes->items[x->volumes.count].root = root;
+	x->volumes = strings_with(&job->arena, &x->volumes, part->name);
+	return own_mount_path(job, arena_printf(&job->arena, "%s/tree", shadow));
+}
+
+/* ---- the other parts ---- */
+
+static const char *beside_path(struct job *job, const char *path, const char *name)
+{
+	return arena_printf(&job->arena, "%.*s%s", (int)(strrchr(path, '/') + 1 - path), path,
+			    name);
+}
+
+static void save_swarm_state(struct job *job, const char *key, int to_fd)
+{
+	const int key_fd = job_check(memfd_create("key", MFD_CLOEXEC), "memfd");
+	const int error_fd = job_check(memfd_create("error", MFD_CLOEXEC), "memfd");
+	const char *host = arena_printf(&job->arena, "SWARMBOX_HOST=unix://%s",
+					beside_path(job, job->frozen_link, "docker.sock"));
+	const struct spawn_program command = {
+		.path = SPAWN_SELF,
+		.argv = (const char *[]){ "swarmbox", "backup", "--quiet",
+					  "--key-file=/proc/self/fd/0", "--data-dir",
+					  beside_path(job, job->folder, "."), "-", NULL },
+		.environment = (const char *[]){ host, NULL },
+		.streams = (const int[]){ key_fd, to_fd, error_fd },
+		.death_signal = SIGKILL,
+	};
+	struct errmsg why = { "" };
+	int status;
+
+	job_check_room(job, to_fd);
+	job_write(job, key_fd, slice_of(key));
+	const pid_t pid = spawn_start(&command, &why);
+
+	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+		return;
+	(void)!pread(error_fd, why.text, sizeof(why.text) - 1, 0);
+	job_fail(ERR_IO, "the state cannot be read: %.*s",
+		 SLICE_ARGS(slice_trim(slice_of(why.text))));
+}
+
+/* An engine that fails after its first byte appends its error to an answer with the status 200. */
+static void save_engine_image(const struct runner *runner, const char *image, int to_fd)
+{
+	char end[TAR_END_BYTES];
+
+	runner_ask(runner, "/images/%s/get", image, to_fd);
+	if (pread(to_fd, end, sizeof(end), lseek(to_fd, 0, SEEK_END) - TAR_END_BYTES) !=
+		    TAR_END_BYTES ||
+	    !slice_same(end, source_zeros().data, sizeof(end)))
+		job_fail(ERR_IO, "the engine has sent only a part of the image: see its log");
+}
+
+/* Returns 0 if there is nothing to save; the report then says why. */
+static int write_saved_file(struct job *job, const struct restic_part *part, const char *path,
+			    struct restic_report *report)
+{
+	struct arena *a = &job->arena;
+	const int fd = job_check(open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), path);
+
+	if (part->kind == RESTIC_STATE) {
+		save_swarm_state(job, job->order.what->backup->password, fd);
+	} else if (part->kind == RESTIC_DUMP) {
+		job_progress(job, "the dump runs");
+		outside_exec(&job->runner, part->task_id, part->command, -1, fd);
+	} else {
+		const char *image = part->target ? reference_familiar(a, part->target) :
+						   own_tags_reference(a, part->name);
+
+		report->is_absent = !runner_ask(&job->runner, "/images/%s/json", image, 0);
+		report->err = report->is_absent ? "the engine lacks the image" : NULL;
+		if (report->is_absent ||
+		    (part->target && outside_is_in_registry(&job->runner, image)))
+			return 0;
+		save_engine_image(&job->runner, image, fd);
+	}
+	if (lseek(fd, 0, SEEK_END) <= 0)
+		job_fail(ERR_IO, "the %s is empty: it must go to standard output",
+			 restic_kind_names[part->kind]);
+	job_check(close(fd), path);
+	return 1;
+}
+
+struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+				 struct transfer *x, const char *folder)
+{
+	struct job *job = capture->job;
+	const struct list *parts = &x->backup->parts;
+	struct arena *a = &job->arena;
+	const char **shadows = (const char **)arena_array(a, parts->count, sizeof(*shadows));
+	struct restic_report report = { 0 };
+	struct labels mounts = { 0 };
+	struct strings words = { 0 };
+	char began[TIME_TEXT_MAX];
+
+	capture->volumes->items = arena_array(a, parts->count, sizeof(*capture->volumes->items));
+	for (uint32_t i = 0; i < parts->count; i++) {
+		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
+		const char *file = arena_printf(a, "%s/%u", folder, i);
+
+		if (part->kind != RESTIC_VOLUME && !write_saved_file(job, part, file, &report))
+			return report;
+		words = strings_with(a, &words, restic_path(a, part));
+		mounts = labels_with(a, &mounts, words.items[i],
+				     part->kind == RESTIC_VOLUME ?
+					     plan_saved_volume(capture, x, part, shadows, file) :
+					     own_mount_path(job, file));
+	}
+	if (x->volumes.count)
+		shadow_volumes(capture, shadows,
+			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
+							CAPTURE_RECENT_MAX });
+	for (uint32_t i = 0; i < x->backup->tags.count; i++)
+		words = strings_with(a, &words,
+				     arena_printf(a, "--tag=%s", x->backup->tags.items[i]));
+	time_format(x->backup->run_at, began);
+	report = repository_run(repository,
+				arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
+				words, mounts);
+	if (report.snapshots.count != 1)
+		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
+	return report;
+}

@@ -1,0 +1,271 @@
+/*
+ * Implements repository.h. DATA/copies/restic.ID has restic's cache, the job's folder, and the file
+ * `busy`, which tells that the last run was cut short.
+ *
+ * Easy to get wrong: each run spends half a second on the password, so `init` and `unlock` run only
+ * when they are needed.
+ */
+#include "applets/transfer/backup/repository.h"
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/backup/shadow.h"
+#include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/job/room.h"
+#include "applets/transfer/volumes/marks.h"
+#include "io/clock.h"
+#include "io/host_root.h"
+#include "model/offsite.h"
+
+enum { TRY_QUIET_MS = 30000, QUIET_MS = 900000 };
+enum restic_status { EXIT_ABSENT = 10, EXIT_LOCKED, EXIT_WRONG_KEY, EXIT_KILLED = 128 + SIGKILL };
+
+/* With these and the variables below, restic needs half of its usual memory. */
+#define RESTIC_WORDS "restic -o s3.connections=2 -o sftp.connections=2 -o rest.connections=2"
+/* restic may end before it has passed on ssh's error, so that goes to the container's output. */
+#define SSH_OPTIONS \
+	"sftp.args=-i /tmp/key -o UserKnownHostsFile=/tmp/hosts -o StrictHostKeyChecking=yes " \
+	"-o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 " \
+	"-o LogLevel=ERROR -E /proc/1/fd/2"
+
+static struct strings with_blank_separated(struct repository_client *repository, struct strings all,
+					   const char *words)
+{
+	for (struct slice rest = slice_of(words); rest.len;)
+		all = strings_with(&repository->job->arena, &all,
+				   arena_str(&repository->job->arena, slice_word(&rest)));
+	return all;
+}
+
+static void set_restic_pair(struct repository_client *repository, struct labels *all,
+			    const char *key, const char *value)
+{
+	if (!labels_get(all, key))
+		*all = labels_with(&repository->job->arena, all, key, value);
+}
+
+static _Noreturn void fail_with_output(struct repository_client *repository, int err,
+				       const char *what)
+{
+	job_fail(err, "%s%s%s%s%s", what, *repository->output.first.text ? ": " : "",
+		 repository->output.first.text, *repository->output.last.text ? "; " : "",
+		 repository->output.last.text);
+}
+
+static void take_restic_line(void *context, enum logmux_stream stream, struct slice line)
+{
+	struct repository_client *repository = context;
+	const uint64_t now_ms = clock_now_ms();
+
+	restic_output_take(&repository->output, stream == LOGMUX_STDERR, line, now_ms);
+	if (repository->job->order.what->backup->verb == RESTIC_FETCH &&
+	    !room_left(repository->job, repository->own_folder_fd))
+		job_fail(ERR_FULL,
+			 "the node's disk is almost full: make room for the data twice "
+			 "in %s",
+			 repository->job->folder);
+	if (restic_output_is_stuck(&repository->output, now_ms))
+		job_fail(ERR_TIMEOUT,
+			 "the destination %s%s; check its address, credentials and room",
+			 *repository->output.first.text ? "keeps failing: " : "does not answer",
+			 *repository->output.last.text ? repository->output.last.text :
+							 repository->output.first.text);
+	if (*repository->output.progress.text)
+		job_progress(repository->job, repository->output.progress.text);
+}
+
+static void describe_destination(struct repository_client *repository,
+				 const struct restic_order *order)
+{
+	struct arena *a = &repository->job->arena;
+	const char *place = order->destination;
+	struct restic_credentials c;
+	struct errmsg why;
+
+	if (restic_read_credentials(a, place, order->credentials, &c, &why) < 0)
+		job_fail(ERR_INVALID, "%s", why.text);
+	repository->restic.variables = c.variables;
+	repository->restic.is_offline = *place == '/';
+	if (repository->restic.is_offline) {
+		/* A mount point exists also while nothing is mounted on it. */
+		const char *proof = order->verb == RESTIC_INIT ? "" : "/" OFFSITE_STATE;
+
+		if (!*proof && host_root_find(place, NULL) < 0) {
+			job_refuse_unseen(job_check_path(repository->job, place));
+			(void)mkdir(place, 0700); /* the next check tells */
+		}
+		const int err = host_root_find(arena_printf(a, "%s%s", place, proof), &why);
+
+		if (err < 0 && err != ERR_NOT_FOUND)
+			job_fail(err, "%s", why.text);
+		if (err < 0)
+			job_fail(ERR_NOT_FOUND,
+				 "this host lacks the folder %s%s: mount the destination there",
+				 place, proof);
+		set_restic_pair(repository, &repository->restic.writable, "/destination", place);
+		place = "/destination";
+	}
+	set_restic_pair(repository, &repository->restic.variables, "RESTIC_REPOSITORY",
+			arena_printf(a, "%s%s%s", place,
+				     strchr("/:", place[strlen(place) - 1]) ? "" : "/",
+				     order->repository));
+	set_restic_pair(repository, &repository->restic.variables, "RESTIC_PASSWORD",
+			order->password);
+	if (*c.authorities)
+		set_restic_pair(repository, &repository->restic.variables, "RESTIC_CACERT",
+				"/tmp/authorities");
+	set_restic_pair(repository, &repository->restic.files, "authorities", c.authorities);
+	set_restic_pair(repository, &repository->restic.files, "key", c.ssh_key);
+	set_restic_pair(repository, &repository->restic.files, "hosts", c.known_hosts);
+}
+
+const char *repository_open(struct repository_client *repository, struct job_volumes *volumes)
+{
+	struct job *job = repository->job;
+	static const struct label defaults[] = {
+		{ "GOMAXPROCS", "1" },	       { "GOGC", "20" },
+		{ "RESTIC_PACK_SIZE", "8" },   { "RESTIC_PROGRESS_FPS", "1" },
+		{ "RESTIC_HOST", "swarmbox" }, { "RESTIC_CACHE_DIR", "/cache" },
+	};
+	const struct restic_order *order = job->order.what->backup;
+	struct arena *a = &job->arena;
+	const char *folder = shadow_keep(
+		job, "restic", arena_printf(a, "%s/%s", order->destination, order->repository));
+	char host[HOST_NAME_MAX + 1] = "";
+
+	repository->own_folder_fd = job_check(open(folder, O_RDONLY | O_CLOEXEC), folder);
+	job_check(flock(repository->own_folder_fd, LOCK_EX), folder);
+	job_check(fchdir(repository->own_folder_fd), folder);
+	job_remove_tree("own/job");
+	job_check(mkdir("own/job", 0700), folder);
+	(void)mkdir("own/cache", 0700); /* it may exist */
+	(void)gethostname(host, HOST_NAME_MAX); /* the folder's identity tells hosts apart, too */
+	repository->restic = (struct outside_program){
+		.image = order->image ? order->image : RESTIC_IMAGE,
+		.hostname = arena_printf(a, "%jx-%.40s", marks_identify(volumes, folder), host),
+		.capabilities = with_blank_separated(
+			repository, (struct strings){ 0 },
+			order->verb == RESTIC_FETCH ?
+				"DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
+				"DAC_OVERRIDE"),
+		.line = take_restic_line,
+		.context = repository,
+	};
+	describe_destination(repository, order);
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++)
+		set_restic_pair(repository, &repository->restic.variables, defaults[i].key,
+				defaults[i].value);
+	set_restic_pair(repository, &repository->restic.writable, "/cache",
+			own_mount_path(job, arena_printf(a, "%s/own/cache", folder)));
+	return arena_printf(a, "%s/own/job", folder);
+}
+
+static int run_restic_once(struct repository_client *repository, struct outside_program p,
+			   const char *words, struct strings more)
+{
+	struct job *job = repository->job;
+	struct arena *a = &job->arena;
+	const int is_try = job->order.what->backup->verb == RESTIC_INIT;
+
+	p.command = with_blank_separated(repository, p.command,
+					 RESTIC_WORDS " --stuck-request-timeout=1m -o");
+	p.command =
+		with_blank_separated(repository, strings_with(a, &p.command, SSH_OPTIONS), words);
+	if (!room_left(job, repository->own_folder_fd))
+		p.command = strings_with(a, &p.command, "--no-cache");
+	for (uint32_t i = 0; i < more.count; i++)
+		p.command = strings_with(a, &p.command, more.items[i]);
+	repository->output =
+		(struct restic_output){ .arena = a,
+					.quiet_max_ms = is_try ? TRY_QUIET_MS : QUIET_MS };
+	return outside_run(&job->runner, &p);
+}
+
+/* A lock of this host is stale if no process has its id, and each container has the same ids. */
+static void remove_stale_locks(struct repository_client *repository)
+{
+	struct outside_program p = repository->restic;
+
+	p.has_other_ids = 1;
+	(void)run_restic_once(repository, p, "unlock --json",
+			      (struct strings){ 0 }); /* the next run tells */
+}
+
+static void begin_locking_run(struct repository_client *repository)
+{
+	if (faccessat(repository->own_folder_fd, "own/busy", F_OK, 0) == 0)
+		remove_stale_locks(repository);
+	const int busy_fd =
+		job_check(openat(repository->own_folder_fd, "own/busy", O_WRONLY | O_CREAT, 0600),
+			  repository->job->folder);
+
+	(void)fsync(busy_fd); /* or the lock heals later */
+	close(busy_fd);
+}
+
+static _Noreturn void explain_restic_status(struct repository_client *repository, int status)
+{
+	const struct restic_order *order = repository->job->order.what->backup;
+	const struct restic_output failed = repository->output;
+
+	if (order->verb == RESTIC_SAVE && failed.report.snapshots.count) /* it lacks some files */
+		(void)run_restic_once(repository, repository->restic, "forget",
+				      failed.report.snapshots);
+	repository->output = failed;
+	if (status == EXIT_ABSENT)
+		job_fail(ERR_NOT_FOUND, "%s has no repository %s: check the destination",
+			 order->destination, order->repository);
+	if (status == EXIT_WRONG_KEY)
+		job_fail(ERR_DENIED,
+			 "the key does not open the repository %s in %s: give its recovery key, "
+			 "or another destination",
+			 order->repository, order->destination);
+	if (status == EXIT_LOCKED)
+		fail_with_output(repository, ERR_LOCKED,
+				 "another restic uses the repository, or has within 30 minutes");
+	if (status == EXIT_KILLED)
+		job_fail(ERR_LIMIT, "restic was killed: the host may lack memory");
+	fail_with_output(
+		repository, ERR_IO,
+		arena_printf(&repository->job->arena, "restic has failed with status %d", status));
+}
+
+struct restic_report repository_run(struct repository_client *repository, const char *words,
+				    struct strings more, struct labels mounts)
+{
+	const int verb = repository->job->order.what->backup->verb;
+	const int takes_lock = verb != RESTIC_FETCH && verb != RESTIC_LIST;
+	/* Only `enable` begins a destination: an empty one may be a server without its disk. */
+	const int may_create =
+		verb == RESTIC_INIT ||
+		(verb == RESTIC_SAVE &&
+		 strcmp(repository->job->order.what->backup->repository, OFFSITE_STATE) != 0);
+	struct outside_program p = repository->restic;
+
+	for (uint32_t i = 0; i < mounts.count; i++)
+		set_restic_pair(repository, verb == RESTIC_FETCH ? &p.writable : &p.readable,
+				mounts.items[i].key, mounts.items[i].value);
+	if (takes_lock)
+		begin_locking_run(repository);
+	int status = run_restic_once(repository, p, words, more);
+
+	if (status == EXIT_LOCKED) {
+		remove_stale_locks(repository);
+		status = run_restic_once(repository, p, words, more);
+	} else if (status == EXIT_ABSENT && may_create) {
+		status = run_restic_once(repository, repository->restic, "init --json",
+					 (struct strings){ 0 });
+		status = status || verb == RESTIC_INIT ?
+				 status :
+				 run_restic_once(repository, p, words, more);
+	}
+	if (status)
+		explain_restic_status(repository, status);
+	if (takes_lock)
+		(void)unlinkat(repository->own_folder_fd, "own/busy",
+			       0); /* or it costs an unlock */
+	return repository->output.report;
+}

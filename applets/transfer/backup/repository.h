@@ -1,0 +1,26 @@
+/* repository.h - runs restic on the repository of the job's order. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_REPOSITORY_H
+#define SB_APPLETS_TRANSFER_REPOSITORY_H
+#include "applets/runner/outside.h"
+#include "applets/transfer/backup/restic_output.h"
+#include "applets/transfer/job/job.h"
+#include "model/restic.h"
+
+struct job_volumes;
+
+/* The caller zeroes it, and sets `job`. */
+struct repository_client {
+	struct job *job;
+	struct outside_program restic; /* what all runs share */
+	struct restic_output output; /* of the last run */
+	int own_folder_fd;
+};
+
+/* Waits for this host's other jobs with that repository. Returns an empty folder for the job. */
+const char *repository_open(struct repository_client *repository, struct job_volumes *volumes);
+/* Runs a command, whose fixed words precede `more`; it must succeed. mounts: as in struct
+ * outside_program; only a fetch may write to them. Removes stale locks, and creates a missing
+ * repository as enum restic_verb says. */
+struct restic_report repository_run(struct repository_client *repository, const char *words,
+				    struct strings more, struct labels mounts);
+#endif

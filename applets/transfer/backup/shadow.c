@@ -1,0 +1,114 @@
+/* Implements shadow.h. */
+#include "applets/transfer/backup/shadow.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+#include "applets/transfer/capture/shadow_pool.h"
+#include "applets/transfer/format/outline.h"
+#include "applets/transfer/restore/mirror.h"
+#include "base/bytes.h"
+#include "io/file.h"
+#include "model/volume.h"
+
+enum { KEPT_S = 7 * 86400 };
+
+const char *shadow_keep(struct job *job, const char *kind, const char *name)
+{
+	const struct timespec until = { .tv_sec = time(NULL) + KEPT_S };
+	char id[ID_LEN + 1];
+	struct errmsg why;
+
+	volume_id(name, id);
+	const char *folder = arena_printf(&job->arena, "%s/%s.%s", job->folder, kind, id);
+	const int err = file_mkdirs(arena_printf(&job->arena, "%s/own", folder), 0700, &why);
+
+	if (err < 0)
+		job_fail(err, "%s", why.text);
+	job_check(utimensat(AT_FDCWD, folder, (struct timespec[]){ until, until }, 0), folder);
+	return folder;
+}
+
+/* The lock lasts until the job ends. */
+static void open_volume_shadow(struct job *job, struct shadow *c, const char *folder)
+{
+	c->folder = folder;
+	(void)mkdir(folder, 0700); /* it may exist, as may the pool */
+	c->fd = job_check(open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW), folder);
+	job_check(flock(c->fd, LOCK_EX), folder);
+	(void)mkdirat(c->fd, "pool", 0700);
+	c->pool = job_check(openat(c->fd, "pool", O_RDONLY), folder);
+	c->old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
+	if (c->old.digest)
+		job_check(unlinkat(c->fd, STORED_COPY, 0), folder);
+	else
+		job_remove_tree(arena_printf(&job->arena, "%s/tree", folder));
+	job_check(fsync(c->fd), folder);
+}
+
+static void sweep_shadow_pool(const struct shadow *c, const struct outline *all, uint32_t volume)
+{
+	DIR *names = fdopendir(c->pool);
+	struct manifest_entry e;
+	uint64_t inode;
+
+	if (!names)
+		job_fail(ERR_IO, "%s cannot be listed", c->folder);
+	for (const struct dirent *d = readdir(names); d; d = readdir(names)) {
+		if (slice_to_u64(slice_of(d->d_name), UINT64_MAX, &inode) == 0 &&
+		    (outline_find(all, volume, inode, &e) == LOOKUP_NONE ||
+		     !S_ISREG(e.numbers[ENTRY_MODE])))
+			job_check(unlinkat(c->pool, d->d_name, 0), c->folder);
+	}
+	closedir(names);
+}
+
+static void finish_volume_shadow(struct blocks *blocks, struct shadow *c, const struct outline *all,
+				 uint32_t volume)
+{
+	struct buf own;
+
+	buf_init(&own, MANIFEST_MAX);
+	buf_add_uint(&own, MANIFEST_HEAD, 0);
+	manifest_append(&own, outline_tree(all, volume));
+	const char *tree = arena_printf(&blocks->job->arena, "%s/tree", c->folder);
+	const char *warning = mirror_write(blocks, tree, blocks_reader(buf_slice(&own)),
+					   c->old.manifest, c->pool);
+
+	if (warning)
+		job_fail(ERR_IO, "in the backup, %s", warning);
+	sweep_shadow_pool(c, all, volume);
+	stored_write(c->fd, STORED_COPY, (struct stored){ buf_slice(&own), DIGEST_BLAKE2B });
+	stored_done(&c->old);
+	buf_done(&own);
+}
+
+void shadow_volumes(struct capture *capture, const char *const *folders,
+		    const struct capture_pause *pause)
+{
+	struct job *job = capture->job;
+	const struct strings *names = &job->order.what->volumes;
+	struct outline all;
+	struct buf old;
+
+	buf_init(&old, MANIFEST_MAX);
+	buf_add_uint(&old, MANIFEST_HEAD, 0);
+	capture->shadows = arena_array(&job->arena, names->count, sizeof(*capture->shadows));
+	for (capture->shadow_count = 0; capture->shadow_count < names->count;
+	     capture->shadow_count++) {
+		open_volume_shadow(job, &capture->shadows[capture->shadow_count],
+				   folders[capture->shadow_count]);
+		manifest_append(&old,
+				slice_skip(capture->shadows[capture->shadow_count].old.manifest,
+					   MANIFEST_HEAD));
+	}
+	if (outline_init(&all, capture_with(capture, buf_slice(&old), pause)) < 0)
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	for (uint32_t i = 0; i < names->count; i++)
+		finish_volume_shadow(capture->blocks, &capture->shadows[i], &all,
+				     outline_volume(&all, names->items[i]));
+	outline_done(&all);
+	buf_done(&old);
+}

@@ -1,0 +1,66 @@
+/* blocks.h - a slot's folder in DATA/copies. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_BLOCKS_H
+#define SB_APPLETS_TRANSFER_BLOCKS_H
+#include "applets/transfer/blocks/packs.h"
+#include "applets/transfer/format/ledger.h"
+#include "applets/transfer/job/job.h"
+#include "applets/transfer/job/stored.h"
+
+struct peer;
+
+struct blocks {
+	struct job *job;
+	struct stored last; /* private, as are the following */
+	struct ledger loose; /* the blocks that have a file: hash -> enum block_flag */
+	struct packs packs;
+	struct buf unsynced;
+	int folder_fd;
+	uint64_t synced_ms, short_count, whole_count;
+	int has_spare_blocks; /* it may have some that the last manifest does not use */
+};
+
+/* Sets the fields. It opens nothing, and the memory lasts until the job ends. */
+void blocks_init(struct blocks *blocks, struct job *job);
+
+/* Makes the slot's folder the working directory. */
+void blocks_enter(struct blocks *blocks);
+/* Then locks that folder. Returns the last whole manifest; at least its head. It is valid
+ * until blocks_commit stores another. */
+struct slice blocks_open(struct blocks *blocks);
+/* Return the format that both ends of the order can read, and its limit. */
+enum manifest_digest blocks_digest(struct blocks *blocks);
+size_t blocks_manifest_max(struct blocks *blocks);
+/* Returns 1 if the last manifest has a newer format than that. */
+int blocks_are_newer(struct blocks *blocks);
+/* Return a reader of the manifest's entries, and like manifest_next the next entry. */
+struct manifest_reader blocks_reader(struct slice manifest);
+int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Takes the first of a file's hashes, with its repetitions. */
+const char *blocks_next_hash(struct slice *hashes);
+/* Returns 1 if all these blocks are stored. */
+int blocks_have(struct blocks *blocks, struct slice hashes);
+/* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_read
+ * checks the digest. */
+struct slice blocks_peek(struct blocks *blocks, const char *hash);
+struct slice blocks_read(struct blocks *blocks, const char *hash);
+/* Adds a block, which is durable after blocks_sync. Returns its hash, until the next call. */
+struct slice blocks_add(struct blocks *blocks, struct slice bytes);
+/* Adds these blocks from the next messages. */
+void blocks_receive(struct peer *peer, struct blocks *blocks, struct slice hashes);
+void blocks_sync(struct blocks *blocks);
+/* Removes the draft, and the blocks that are neither in the last manifest nor in this one. */
+void blocks_sweep(struct blocks *blocks, struct slice coming);
+/* Fails with ERR_STALE if the last manifest has a newer generation, and the order is_ordered. */
+void blocks_refuse_older(struct blocks *blocks, uint64_t generation);
+/* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
+ * Calls blocks_refuse_older. */
+void blocks_commit(struct blocks *blocks, struct slice manifest);
+/* Stores a draft (stored.h), and removes nothing. */
+void blocks_commit_draft(struct blocks *blocks, struct slice manifest);
+/* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
+void blocks_abandon(struct blocks *blocks, int err);
+/* Returns how many bytes the folder may still take (room.h). */
+uint64_t blocks_room(struct blocks *blocks);
+/* Fails unless that manifest and so many bytes of blocks fit. */
+void blocks_require_room(struct blocks *blocks, struct slice manifest, uint64_t bytes);
+#endif

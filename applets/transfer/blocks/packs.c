@@ -1,0 +1,310 @@
+/* Implements packs.h. Easy to get wrong: after a crash in a rewrite, two packs have one block.
+ * Only the first that was read counts, so a sweep removes the other. */
+#include "applets/transfer/blocks/packs.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/format/pack.h"
+#include "applets/transfer/job/room.h"
+#include "base/bytes.h"
+#include "base/mem.h"
+#include "base/mem_spill.h"
+#include "io/entropy.h"
+
+#define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
+
+enum { NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1 };
+
+struct packed {
+	char hash[SHA256_LEN];
+	uint32_t pack, offset, length;
+	unsigned flags; /* enum block_flag */
+};
+
+struct pack {
+	char name[1 + NAME_LENGTH + 1]; /* "+", then its final name */
+	uint32_t first, count; /* its blocks */
+	uint32_t size_bytes; /* of these */
+};
+
+static uint32_t count_packs(struct packs *packs)
+{
+	return (uint32_t)(packs->packs.len / sizeof(struct pack));
+}
+
+static struct pack *pack_at(struct packs *packs, uint32_t number)
+{
+	return (struct pack *)packs->packs.data + number;
+}
+
+static struct packed *packed_at(struct packs *packs, uint32_t position)
+{
+	mem_passed(sizeof(struct packed));
+	return (struct packed *)packs->blocks.data + position;
+}
+
+static uint32_t find_packed(struct packs *packs, const char *hash)
+{
+	uint32_t probes = 0;
+	uint32_t at;
+
+	do
+		at = lookup_next(&packs->hashes, bytes_get_u64(hash), &probes);
+	while (at != LOOKUP_NONE && memcmp(packed_at(packs, at)->hash, hash, SHA256_LEN) != 0);
+	return at;
+}
+
+static void add_to_index(struct packs *packs, struct buf *array, const void *item, size_t size)
+{
+	manifest_append(array, (struct slice){ item, size });
+	if (array->failed)
+		job_fail(ERR_LIMIT, "%s has too many blocks", packs->job->folder);
+}
+
+static void note_pack(struct packs *packs, const char *name)
+{
+	struct pack p = { .name = "+",
+			  .first = (uint32_t)(packs->blocks.len / sizeof(struct packed)) };
+
+	memcpy(p.name + 1, name, NAME_LENGTH);
+	add_to_index(packs, &packs->packs, &p, sizeof(p));
+}
+
+/* The block is the next of the last pack. */
+static void note_packed(struct packs *packs, const char *hash, uint32_t length, unsigned flags)
+{
+	struct pack *p = pack_at(packs, count_packs(packs) - 1);
+	struct packed b = { .pack = count_packs(packs) - 1,
+			    .offset = p->size_bytes,
+			    .length = length };
+
+	b.flags = flags | BLOCK_STORED;
+	memcpy(b.hash, hash, SHA256_LEN);
+	add_to_index(packs, &packs->blocks, &b, sizeof(b));
+	if (find_packed(packs, b.hash) == LOOKUP_NONE)
+		lookup_add(&packs->hashes, bytes_get_u64(b.hash), p->first + p->count);
+	p->count++;
+	p->size_bytes += length;
+}
+
+/* tail: room for PACK_TAIL_MAX bytes. */
+static void read_pack_table(struct packs *packs, const char *name, char *tail)
+{
+	int fd = job_check(open(name, O_RDONLY | O_CLOEXEC), packs->job->folder);
+	struct slice rows;
+	struct stat st;
+	size_t n = 0;
+
+	job_check(fstat(fd, &st), packs->job->folder);
+	if (pread(fd, tail, PACK_END, st.st_size - PACK_END) == PACK_END &&
+	    bytes_get_u32(tail) <= PACK_BLOCKS_MAX)
+		n = (size_t)bytes_get_u32(tail) * PACK_ROW + PACK_END;
+	if (pread(fd, tail, n, st.st_size - (off_t)n) == (ssize_t)n &&
+	    pack_parse((struct slice){ tail, n }, (uint64_t)st.st_size, &rows) == 0) {
+		note_pack(packs, name);
+		for (; rows.len; rows = slice_skip(rows, PACK_ROW))
+			note_packed(packs, rows.data, bytes_get_u32(rows.data + SHA256_LEN), 0);
+	} else {
+		(void)unlink(name); /* the next copy stores its blocks again */
+	}
+	close(fd);
+}
+
+int packs_is_name(const char *name)
+{
+	return strlen(name) == NAME_LENGTH &&
+	       (strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0 ||
+		strcmp(name + 2 * (size_t)SHA256_LEN, ".pack2") == 0);
+}
+
+void packs_open(struct packs *packs, int folder_fd)
+{
+	DIR *names = opendir(".");
+	char *tail;
+
+	if (!names)
+		job_fail(ERR_IO, "%s cannot be listed", packs->job->folder);
+	if (packs->reading)
+		close(packs->reading_fd);
+	if (packs->table.len)
+		close(packs->writing_fd);
+	packs->folder_fd = folder_fd;
+	packs->reading = 0;
+	buf_done(&packs->packs);
+	buf_done(&packs->blocks);
+	buf_done(&packs->table);
+	lookup_done(&packs->hashes);
+	buf_init(&packs->packs, INDEX_MAX);
+	buf_init(&packs->blocks, INDEX_MAX);
+	buf_init(&packs->table, PACK_TAIL_MAX);
+	tail = mem_new(PACK_TAIL_MAX);
+	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
+		if (packs_is_name(e->d_name))
+			read_pack_table(packs, e->d_name, tail);
+	}
+	mem_free(tail);
+	closedir(names);
+}
+
+unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags)
+{
+	uint32_t at = find_packed(packs, hash);
+
+	if (at == LOOKUP_NONE)
+		return 0;
+	if (flags) /* a write makes the kernel store that page again */
+		packed_at(packs, at)->flags |= flags;
+	return packed_at(packs, at)->flags;
+}
+
+static struct slice read_packed(struct packs *packs, const struct packed *b, char *bytes)
+{
+	if (packs->reading != b->pack + 1) {
+		int is_finished = !packs->table.len || b->pack + 1 < count_packs(packs);
+
+		if (packs->reading)
+			close(packs->reading_fd);
+		packs->reading_fd =
+			open(pack_at(packs, b->pack)->name + is_finished, O_RDONLY | O_CLOEXEC);
+		packs->reading = b->pack + 1;
+	}
+	if (pread(packs->reading_fd, bytes, b->length, b->offset) != (ssize_t)b->length)
+		return SLICE("");
+	return (struct slice){ bytes, b->length };
+}
+
+struct slice packs_read(struct packs *packs, const char *hash, char *bytes)
+{
+	return read_packed(packs, packed_at(packs, find_packed(packs, hash)), bytes);
+}
+
+static enum manifest_digest format_of_pack(const struct pack *p)
+{
+	return (enum manifest_digest)(p->name[NAME_LENGTH] - '0');
+}
+
+static void begin_pack(struct packs *packs, enum manifest_digest format)
+{
+	uint8_t random[SHA256_LEN];
+	char name[NAME_LENGTH + 1];
+
+	entropy_fill(random, sizeof(random));
+	sha256_hex(random, name);
+	memcpy(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX, sizeof(PACK_SUFFIX));
+	name[NAME_LENGTH - 1] = (char)('0' + format);
+	note_pack(packs, name);
+	packs->writing_fd = job_check(open(pack_at(packs, count_packs(packs) - 1)->name,
+					   O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
+				      packs->job->folder);
+}
+
+int packs_add(struct packs *packs, enum manifest_digest format, const char *hash,
+	      struct slice bytes)
+{
+	if (!packs->table.len)
+		begin_pack(packs, format);
+	if (pack_at(packs, count_packs(packs) - 1)->count == PACK_BLOCKS_MAX ||
+	    pack_at(packs, count_packs(packs) - 1)->size_bytes + bytes.len > PACK_BYTES_MAX)
+		return 0;
+	pack_add_row(&packs->table, hash, (uint32_t)bytes.len);
+	job_write(packs->job, packs->writing_fd, bytes);
+	if (!packs->job->is_frozen && bytes.len == MANIFEST_BLOCK &&
+	    pack_at(packs, count_packs(packs) - 1)->count % 16 ==
+		    0) /* the disk works while others are hashed */
+		(void)sync_file_range(packs->writing_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	note_packed(packs, hash, (uint32_t)bytes.len, BLOCK_NEW);
+	return 1;
+}
+
+void packs_sync(struct packs *packs)
+{
+	struct job *job = packs->job;
+	const char *name;
+
+	if (!packs->table.len)
+		return;
+	name = pack_at(packs, count_packs(packs) - 1)->name;
+	pack_end_table(&packs->table, format_of_pack(pack_at(packs, count_packs(packs) - 1)));
+	job_write(job, packs->writing_fd, buf_slice(&packs->table));
+	job_check(fdatasync(packs->writing_fd), job->folder);
+	job_check(rename(name, name + 1), job->folder);
+	close(packs->writing_fd);
+	buf_reset(&packs->table);
+}
+
+/* ---- removing blocks ---- */
+
+/* Returns the size of a pack of only the kept blocks, without its end. */
+static uint64_t measure_kept(struct packs *packs, const struct pack *p)
+{
+	uint64_t bytes = 0;
+
+	for (uint32_t i = p->first; i < p->first + p->count; i++)
+		bytes += packed_at(packs, i)->flags & BLOCK_USED ?
+				 packed_at(packs, i)->length + PACK_ROW :
+				 0;
+	return bytes;
+}
+
+static int has_room_to_rewrite(struct packs *packs)
+{
+	return room_left(packs->job, packs->folder_fd) > PACK_BYTES_MAX + PACK_TAIL_MAX;
+}
+
+/* Writes a new pack with the kept blocks. The index is outdated afterwards. */
+static void copy_kept(struct packs *packs, const struct pack *p)
+{
+	static char bytes[MANIFEST_BLOCK];
+
+	for (uint32_t i = p->first; i < p->first + p->count; i++) {
+		struct packed b = *packed_at(packs, i);
+		struct slice block =
+			b.flags & BLOCK_USED ? read_packed(packs, &b, bytes) : SLICE("");
+
+		if (block.len)
+			(void)packs_add(packs, format_of_pack(p), b.hash,
+					block); /* they all fitted */
+	}
+	packs_sync(packs);
+	job_check(fsync(packs->folder_fd), packs->job->folder);
+}
+
+void packs_sweep(struct packs *packs)
+{
+	uint32_t count = count_packs(packs);
+	int has_changed = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct pack p = *pack_at(packs, i);
+		uint64_t kept = measure_kept(packs, &p);
+		uint64_t all = p.size_bytes + (uint64_t)p.count * PACK_ROW;
+
+		if (kept && (4 * kept >= 3 * all || !has_room_to_rewrite(packs)))
+			continue;
+		if (kept)
+			copy_kept(packs, &p);
+		(void)unlink(p.name + 1); /* or the next sweep removes it */
+		has_changed = 1;
+	}
+	if (has_changed)
+		packs_open(packs, packs->folder_fd);
+	for (uint32_t i = 0; !has_changed && i < packs->blocks.len / sizeof(struct packed); i++)
+		packed_at(packs, i)->flags &= ~(unsigned)BLOCK_USED;
+}
+
+void packs_drop(struct packs *packs, const char *hash)
+{
+	struct pack p;
+
+	packs_sync(packs);
+	p = *pack_at(packs, packed_at(packs, find_packed(packs, hash))->pack);
+	for (uint32_t i = p.first; i < p.first + p.count; i++)
+		packed_at(packs, i)->flags =
+			memcmp(packed_at(packs, i)->hash, hash, SHA256_LEN) != 0 ? BLOCK_USED : 0;
+	if (has_room_to_rewrite(packs))
+		copy_kept(packs, &p);
+	(void)unlink(p.name + 1); /* or the next read finds the damage again */
+	packs_open(packs, packs->folder_fd);
+}

@@ -1,0 +1,48 @@
+/* packs.h - the packs (pack.h) in the working directory, for blocks.c. I/O; an error ends the job.
+ *
+ * A pack's name begins with "+" until the pack is whole and durable. After that it never changes.
+ */
+#ifndef SB_APPLETS_TRANSFER_PACKS_H
+#define SB_APPLETS_TRANSFER_PACKS_H
+#include "applets/transfer/format/lookup.h"
+#include "applets/transfer/format/manifest.h"
+#include "applets/transfer/job/job.h"
+
+enum block_flag {
+	BLOCK_STORED = 1,
+	BLOCK_NEW = 2, /* this job has checked its digest */
+	BLOCK_USED = 4, /* the next sweep spares it */
+};
+
+/* The caller zeroes it, and sets `job`. */
+struct packs {
+	struct job *job;
+	int folder_fd;
+	struct buf packs, blocks; /* arrays of struct pack and struct packed */
+	struct lookup hashes; /* positions in `blocks` */
+	struct buf table; /* of the unfinished pack, which is the last one; else empty */
+	int writing_fd; /* that pack */
+	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */
+	int reading_fd;
+};
+
+/* Reads the packs' tables, and removes packs with a damaged table. Forgets an unfinished pack.
+ * folder_fd: the working directory, which must stay open. */
+void packs_open(struct packs *packs, int folder_fd);
+/* Returns 1 for the name of a finished pack. */
+int packs_is_name(const char *name);
+/* Adds flags to a block, also in an unfinished pack, and returns all of them; 0: no pack has it. */
+unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags);
+/* Reads such a block into MANIFEST_BLOCK bytes. Returns it; empty if it cannot be read. */
+struct slice packs_read(struct packs *packs, const char *hash, char *bytes);
+/* Adds a block. Returns 0 if the pack is full: call packs_sync first. */
+int packs_add(struct packs *packs, enum manifest_digest format, const char *hash,
+	      struct slice bytes);
+/* Finishes the pack. Its name is durable after a sync of the folder. */
+void packs_sync(struct packs *packs);
+/* Removes the packs without a used block. If there is room, rewrites those of which more than a
+ * quarter is unused. No pack may be unfinished. */
+void packs_sweep(struct packs *packs);
+/* Removes one block, and keeps the others of its pack if there is room to rewrite that. */
+void packs_drop(struct packs *packs, const char *hash);
+#endif

@@ -1,0 +1,128 @@
+/* Finds a volume in all of the node's copies. Implements shelf.h.
+ *
+ * Easy to get wrong: one copy may have several volumes, which share its blocks. */
+#include "applets/transfer/blocks/shelf.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+#include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/job/measure.h"
+#include "base/bytes.h"
+
+enum { WEIGHT_BYTES = 4096 };
+
+struct shelved_volume {
+	const char *name;
+	uint64_t weight; /* its files' sizes, in WEIGHT_BYTES */
+};
+
+struct shelved {
+	const char *slot, *path;
+	struct stored file;
+	struct shelved_volume volumes[SESSION_STORED_VOLUMES_MAX];
+	uint32_t count; /* 0: the folder has no valid copy or draft */
+	uint64_t weight;
+};
+
+static void list_shelved_volumes(struct job *job, struct shelved *s, struct slice manifest)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct shelved_volume *v = s->volumes;
+	struct manifest_entry e;
+
+	s->weight = s->count = 0;
+	while (r.rest.len) {
+		if (manifest_next(&r, &e) < 0 ||
+		    (!e.numbers[ENTRY_DEPTH] && s->count == SESSION_STORED_VOLUMES_MAX)) {
+			s->count = 0;
+			return;
+		}
+		if (!e.numbers[ENTRY_DEPTH]) {
+			v = &s->volumes[s->count++];
+			*v = (struct shelved_volume){ arena_str(&job->arena, e.name), 0 };
+		}
+		const uint64_t weight =
+			1 + (uint64_t)(uint32_t)(e.numbers[ENTRY_SIZE] / WEIGHT_BYTES);
+
+		v->weight += weight;
+		s->weight += weight;
+	}
+}
+
+/* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
+static int next_shelved(struct job *job, DIR *folders, struct shelved *s)
+{
+	struct arena *a = &job->arena;
+	const struct dirent *e;
+
+	stored_done(&s->file);
+	do
+		e = readdir(folders);
+	while (e && *e->d_name == '.');
+	if (!e)
+		return 0;
+	s->slot = e->d_name;
+	s->path = arena_printf(a, "%s/%s", job->folder, e->d_name);
+	s->file = stored_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
+	if (!s->file.digest)
+		s->file = stored_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
+	list_shelved_volumes(job, s, s->file.manifest);
+	return 1;
+}
+
+void shelf_measure(struct job *job, struct list *sizes)
+{
+	DIR *folders = opendir(job->folder);
+	struct shelved s = { 0 };
+
+	if (!folders)
+		return;
+	while (next_shelved(job, folders, &s)) {
+		const uint64_t bytes = s.count ? measure_bytes(job, s.path) : 0;
+
+		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
+			measure_add(job, sizes, v->name,
+				    bytes / s.weight * v->weight +
+					    bytes % s.weight * v->weight / s.weight);
+	}
+	closedir(folders);
+}
+
+static int has_shelved_volume(const struct shelved *s, const char *name)
+{
+	for (uint32_t i = 0; i < s->count; i++) {
+		if (strcmp(s->volumes[i].name, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static void remove_shelved(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY);
+
+	if (fd < 0)
+		return;
+	(void)flock(fd, LOCK_EX); /* a cancelled job may still write */
+	(void)unlinkat(fd, STORED_COPY, 0); /* first, so that no half passes for a copy */
+	job_remove_tree(path);
+	close(fd);
+}
+
+void shelf_free(struct job *job, const char *name)
+{
+	const struct transfer *x = job->order.what;
+	DIR *folders = opendir(job->folder);
+	struct shelved s = { 0 };
+
+	if (!folders)
+		return;
+	while (next_shelved(job, folders, &s)) {
+		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
+		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
+		    bytes_get_u64(s.file.manifest.data) <= x->generation)
+			remove_shelved(s.path);
+	}
+	closedir(folders);
+}

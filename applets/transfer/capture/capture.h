@@ -1,0 +1,41 @@
+/* capture.h - stores volumes as they are at one moment. I/O. */
+#ifndef SB_APPLETS_TRANSFER_CAPTURE_H
+#define SB_APPLETS_TRANSFER_CAPTURE_H
+#include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/volumes/job_volumes.h"
+
+enum { CAPTURE_RECENT_MAX = 4096 }; /* takes about 10 ms */
+
+/* The caller zeroes it, and sets the first three fields. */
+struct capture {
+	struct job *job;
+	struct job_volumes *volumes;
+	struct blocks *blocks;
+	struct buf newest; /* the manifest of the last pass */
+	struct frozen *frozen; /* for freezer.c: the writers' cgroups */
+	uint32_t locked_count; /* of these */
+	struct shadow *shadows; /* for a backup (shadow_pool.h): one for each volume */
+	uint32_t shadow_count;
+};
+
+struct capture_pause {
+	void (*freeze)(struct capture *capture); /* NULL: nothing writes to the volumes */
+	void (*thaw)(struct capture *capture);
+	uint32_t recent_max; /* files, and folders, that a short freeze looks at on suspicion */
+};
+
+/* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */
+const char **capture_roots(struct capture *capture);
+/* Stores the volumes as they are at one moment, and returns their manifest. */
+struct slice capture_volumes(struct capture *capture, struct slice old_manifest);
+/* Likewise, with another way to stop the writers. The manifest is valid until the next call. */
+struct slice capture_with(struct capture *capture, struct slice old_manifest,
+			  const struct capture_pause *pause);
+/* Asks the engine for the order's writers: containers outside the swarm write to volumes, too. A
+ * paused container needs no freezing. Returns 0 if no container has a volume open. */
+int capture_find_writers(struct capture *capture);
+int capture_is_writer(const struct effect_transfer *order, int64_t pid);
+#define CAPTURE_CAPABILITY "security.capability"
+/* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
+int capture_keeps(const char *attribute);
+#endif

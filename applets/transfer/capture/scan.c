@@ -1,0 +1,432 @@
+/* Implements scan.h. A name that has changed is opened only once, as source.h demands. */
+#include "applets/transfer/capture/scan.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/capture/shadow_pool.h"
+#include "applets/transfer/capture/source.h"
+#include "applets/transfer/format/links.h"
+#include "applets/transfer/job/room.h"
+#include "base/bytes.h"
+#include "base/mem.h"
+
+enum {
+	STAT_BLOCK = 512, /* the unit of st_blocks */
+	TOUCHED_MAX =
+		16 << 20, /* bytes of the next manifest that get their pages before a freeze */
+};
+
+/* A folder that the pass is in. */
+struct level {
+	int fd;
+	DIR *names; /* NULL: the folder is unchanged, so the base has its names */
+	uint32_t next, end; /* those entries of the base */
+	int has_moved; /* they have another depth there */
+	size_t path_length;
+	dev_t device;
+	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
+};
+
+struct walk {
+	struct capture *capture;
+	struct scan *scan;
+	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
+	dev_t device; /* of its folder */
+	int pool; /* see shadow_pool */
+	uint32_t depth; /* the number of open levels */
+	struct level levels[MANIFEST_DEPTH_MAX + 1];
+	struct buf data;
+	struct ledger firsts; /* see links_add_entry */
+	struct lookup counted; /* the blocks that SCAN_COUNT has seen */
+	int has_zeros;
+	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
+};
+
+struct span {
+	size_t from, to;
+};
+
+static int matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
+{
+	const uint64_t *n = e->numbers;
+
+	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)source_ctime_ns(st) &&
+	       n[ENTRY_INODE] == manifest_inode(of_volume, st->st_dev, st->st_ino) &&
+	       n[ENTRY_MODE] == st->st_mode && n[ENTRY_SIZE] == (uint64_t)st->st_size &&
+	       n[ENTRY_LINKS] == st->st_nlink;
+}
+
+/* Returns 1 if the base's entry still describes the file. */
+static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
+			    const struct stat *st)
+{
+	if (!matches_stamp(old, st, w->device))
+		return 0;
+	return !S_ISREG(st->st_mode) || (!w->levels[w->depth - 1].is_in_memory &&
+					 (w->scan->kind != SCAN_FIRST || w->pool >= 0 ||
+					  blocks_have(w->capture->blocks, old->data)));
+}
+
+/* ---- a file's content ---- */
+
+static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN])
+{
+	uint32_t probes = 0;
+
+	manifest_hash(blocks_digest(w->capture->blocks), block, hash);
+	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
+		return;
+	lookup_add(&w->counted, bytes_get_u64(hash), 0);
+	w->scan->needed_bytes +=
+		blocks_have(w->capture->blocks, (struct slice){ hash, SHA256_LEN }) ? 0 : block.len;
+	if (w->scan->needed_bytes > w->scan->room_bytes)
+		room_refuse(w->capture->job, 0, w->scan->room_bytes);
+}
+
+/* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
+static void capture_block(struct walk *w, struct slice block, struct slice old_hashes)
+{
+	int is_zeros = block.data == source_zeros().data;
+	char hash[SHA256_LEN];
+
+	if (is_zeros && w->has_zeros) {
+		memcpy(hash, w->zeros_hash, SHA256_LEN);
+	} else if (w->data.len < old_hashes.len &&
+		   slice_equal(block,
+			       blocks_peek(w->capture->blocks, old_hashes.data + w->data.len))) {
+		memcpy(hash, old_hashes.data + w->data.len, SHA256_LEN);
+	} else if (w->scan->kind == SCAN_COUNT) {
+		count_block(w, block, hash);
+	} else {
+		memcpy(hash, blocks_add(w->capture->blocks, block).data, SHA256_LEN);
+		w->scan->work++;
+	}
+	if (is_zeros)
+		memcpy(w->zeros_hash, hash, SHA256_LEN);
+	w->has_zeros |= is_zeros;
+	manifest_append(&w->data, (struct slice){ hash, SHA256_LEN });
+}
+
+/* Puts the file's hashes into w->data. old: the base's entry of that inode, or zeroed. */
+static void capture_file(struct walk *w, const struct source_file *f,
+			 const struct manifest_entry *old, struct manifest_entry *e)
+{
+	struct slice old_hashes = S_ISREG(old->numbers[ENTRY_MODE]) ? old->data : SLICE("");
+	uint64_t *size = &e->numbers[ENTRY_SIZE];
+
+	if (w->scan->kind == SCAN_MEASURE) {
+		uint64_t bytes = (uint64_t)f->st.st_blocks * STAT_BLOCK;
+
+		bytes = bytes < *size ? bytes : *size;
+		if (bytes > old->numbers[ENTRY_SIZE])
+			w->scan->needed_bytes += bytes - old->numbers[ENTRY_SIZE];
+		return;
+	}
+	if (w->scan->kind == SCAN_COUNT) /* a stamp would cost a sync */
+		e->numbers[ENTRY_STAMP] = 0;
+	struct source_reader r = source_open(w->capture->job, f, &e->numbers[ENTRY_STAMP]);
+
+	w->scan->work++;
+	buf_reset(&w->data);
+	if (w->pool >= 0) {
+		shadow_pool_file(w->capture, w->pool, &r, e, &w->data);
+	} else {
+		for (struct slice b = source_next(&r); b.len && !w->data.failed;
+		     b = source_next(&r))
+			capture_block(w, b, old_hashes);
+	}
+	if (r.done != *size && w->capture->job->is_frozen)
+		job_fail(ERR_IO, "%s: changes outside the task, or cannot be read", e->name.data);
+	*size = r.done;
+	e->data = buf_slice(&w->data);
+}
+
+/* ---- entries ---- */
+
+static void check_manifest_limits(const struct walk *w)
+{
+	if (w->scan->out.failed || w->data.failed || w->scan->assumed.failed)
+		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE "%s",
+			 blocks_digest(w->capture->blocks) == DIGEST_SHA256 ?
+				 " below level 3: upgrade all nodes" :
+				 "");
+}
+
+/* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
+static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
+{
+	struct level *l = &w->levels[w->depth];
+
+	if (w->depth == MANIFEST_DEPTH_MAX)
+		job_fail(ERR_LIMIT, "%s: the folders are too deep", name);
+	*l = (struct level){
+		.fd = fd,
+		.device = device,
+		.path_length = w->depth ? l[-1].path_length + 1 + strlen(name) : 0,
+		.is_in_memory = source_is_in_memory(fd),
+	};
+	w->depth++;
+	if (known != LOOKUP_NONE) {
+		l->next = known + 1;
+		l->end = w->scan->base->nodes[known].end;
+		l->has_moved =
+			outline_entry(w->scan->base, known).numbers[ENTRY_DEPTH] + 1 != w->depth;
+		return;
+	}
+	l->fd = job_check(openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), name);
+	close(fd);
+	l->names = fdopendir(l->fd);
+	job_check(l->names ? 0 : -1, name);
+}
+
+static void leave_folder(struct walk *w)
+{
+	const struct level *l = &w->levels[--w->depth];
+
+	if (l->names)
+		closedir(l->names);
+	else
+		close(l->fd);
+	if (!w->depth)
+		ledger_done(&w->firsts);
+}
+
+/* Adds the file at fd, and takes fd. Enters it if it is a folder. */
+static void capture_entry(struct walk *w, int fd, const char *name)
+{
+	struct scan *s = w->scan;
+	struct manifest_entry old = { 0 };
+	struct source_file f = { .fd = fd, .depth = w->depth };
+
+	job_check(fstat(fd, &f.st), name);
+	if (!w->depth)
+		w->device = f.st.st_dev;
+	f.volume_device = w->device;
+	f.is_in_memory = w->depth && w->levels[w->depth - 1].is_in_memory;
+	(void)snprintf(f.name, sizeof(f.name), "%s", name);
+	struct manifest_entry e = source_describe(w->capture->job, &f);
+	uint32_t known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
+	int is_current = is_entry_current(w, &old, &f.st);
+
+	s->is_unsettled |= !e.numbers[ENTRY_STAMP];
+	if (is_current && s->kind != SCAN_FIRST)
+		e.attributes = old.attributes;
+	else if (s->kind != SCAN_MEASURE)
+		source_complete(w->capture->job, &f, &e);
+	if (is_current)
+		e.data = old.data;
+	else if (S_ISREG(f.st.st_mode))
+		capture_file(w, &f, &old, &e);
+	if (manifest_keeps(f.st.st_mode))
+		links_add_entry(&s->out, &w->firsts, &e);
+	check_manifest_limits(w);
+	if (S_ISDIR(f.st.st_mode))
+		enter_folder(w, fd, f.st.st_dev, name,
+			     is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
+	else
+		close(fd);
+}
+
+static void assume_tree(struct walk *w, uint32_t known)
+{
+	struct scan *s = w->scan;
+	struct span span = { .from = s->out.len };
+	struct span last = { 0 };
+
+	manifest_append(&s->out, outline_tree(s->base, known));
+	span.to = s->out.len;
+	if (s->assumed.len)
+		memcpy(&last, s->assumed.data + s->assumed.len - sizeof(last), sizeof(last));
+	if (last.to == span.from) {
+		s->assumed.len -= sizeof(last);
+		span.from = last.from;
+	}
+	buf_add(&s->assumed, &span, sizeof(span));
+	check_manifest_limits(w);
+}
+
+static int is_assumed_entry(const struct walk *w, uint32_t known)
+{
+	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
+}
+
+/* Adds a name of the open folder. old: what the base probably has for it, or NULL. */
+static void visit_name(struct walk *w, const char *name, struct manifest_entry *old)
+{
+	const struct level *l = &w->levels[w->depth - 1];
+	uint64_t mode = old ? old->numbers[ENTRY_MODE] : 0;
+	/* 7f8de1ea has left out the capabilities of programs. */
+	int may_lack_attributes = w->scan->kind == SCAN_FIRST && S_ISREG(mode) && (mode & 0111);
+	struct stat st;
+	int fd;
+
+	if (l->path_length + 1 + strlen(name) > SOURCE_PATH_MAX)
+		job_fail(ERR_LIMIT, "a path is too long");
+	if (old && !S_ISDIR(mode) && !may_lack_attributes &&
+	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
+		old->name = slice_of(name);
+		old->numbers[ENTRY_DEPTH] = w->depth;
+		links_add_entry(&w->scan->out, &w->firsts, old);
+		check_manifest_limits(w);
+		return;
+	}
+	fd = openat(l->fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0 || errno != ENOENT)
+		capture_entry(w, job_check(fd, name), name);
+}
+
+static void copy_entry_name(const struct manifest_entry *e, char name[NAME_MAX + 1])
+{
+	memcpy(name, e->name.data, e->name.len);
+	name[e->name.len] = '\0';
+}
+
+/* Takes the next name of an unchanged folder. */
+static void step_by_base(struct walk *w, struct level *l)
+{
+	uint32_t known = l->next;
+	struct manifest_entry old;
+	char name[NAME_MAX + 1];
+
+	l->next = w->scan->base->nodes[known].end;
+	if (!l->has_moved && is_assumed_entry(w, known)) {
+		assume_tree(w, known);
+		return;
+	}
+	old = outline_entry(w->scan->base, known);
+	copy_entry_name(&old, name);
+	visit_name(w, name, &old);
+}
+
+static void step_by_listing(struct walk *w, const struct dirent *found)
+{
+	uint64_t inode = manifest_inode(w->device, w->levels[w->depth - 1].device, found->d_ino);
+	struct manifest_entry old;
+	uint32_t known;
+
+	if (strcmp(found->d_name, ".") == 0 || strcmp(found->d_name, "..") == 0)
+		return;
+	known = outline_find(w->scan->base, w->volume, inode, &old);
+	if (known == LOOKUP_NONE)
+		visit_name(w, found->d_name, NULL);
+	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
+		 slice_is(old.name, found->d_name))
+		assume_tree(w, known);
+	else
+		visit_name(w, found->d_name, &old);
+}
+
+static void capture_tree(struct walk *w, const char *name, const char *root)
+{
+	w->pool = shadow_pool(w->capture, slice_of(name));
+	w->volume = outline_volume(w->scan->base, name);
+	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
+	while (w->depth) {
+		struct level *l = &w->levels[w->depth - 1];
+		const struct dirent *found;
+
+		errno = 0;
+		found = l->names ? readdir(l->names) : NULL;
+		job_check(found ? 0 : -errno, root);
+		if (found)
+			step_by_listing(w, found);
+		else if (l->next < l->end)
+			step_by_base(w, l);
+		else
+			leave_folder(w);
+	}
+}
+
+void scan_init(struct blocks *blocks, struct scan *s)
+{
+	size_t likely = s->base->manifest.len;
+
+	buf_init(&s->assumed, MANIFEST_MAX);
+	buf_init(&s->out, blocks_manifest_max(blocks));
+	if (s->kind == SCAN_CHOSEN && buf_reserve(&s->out, likely))
+		memset(s->out.data, 0, likely < TOUCHED_MAX ? likely : TOUCHED_MAX);
+	buf_add_uint(&s->out, MANIFEST_HEAD, blocks->job->order.what->generation);
+}
+
+void scan_run(struct capture *capture, struct scan *s)
+{
+	const struct strings *names = &capture->job->order.what->volumes;
+	struct walk *w = mem_new(sizeof(*w));
+
+	w->capture = capture;
+	w->scan = s;
+	buf_init(&w->data, MANIFEST_MAX);
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (s->roots[i])
+			capture_tree(w, names->items[i], s->roots[i]);
+	}
+	buf_done(&w->data);
+	lookup_done(&w->counted);
+	mem_free(w);
+}
+
+/* ---- after the thaw ---- */
+
+static int open_volume_root(struct job *job, const struct scan *s, const char *name)
+{
+	const struct strings *names = &job->order.what->volumes;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (s->roots[i] && strcmp(names->items[i], name) == 0)
+			return open(s->roots[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
+	}
+	return -1;
+}
+
+/* Each assumed entry in a folder that cannot be opened is a doubt. */
+uint32_t scan_doubts(struct job *job, struct scan *s)
+{
+	struct manifest_reader r = blocks_reader(buf_slice(&s->out));
+	struct slice spans = buf_slice(&s->assumed);
+	int folders[MANIFEST_DEPTH_MAX + 1];
+	uint64_t depth = 0;
+	uint32_t doubts = 0;
+	dev_t device = 0;
+
+	while (spans.len) {
+		size_t at = s->out.len - r.rest.len;
+		struct manifest_entry e;
+		char name[NAME_MAX + 1];
+		struct span span;
+		struct stat st;
+		int fd;
+
+		memcpy(&span, spans.data, sizeof(span));
+		if (at >= span.to) {
+			spans = slice_skip(spans, sizeof(span));
+			continue;
+		}
+		blocks_next(&r, &e);
+		copy_entry_name(&e, name);
+		while (depth > e.numbers[ENTRY_DEPTH])
+			close(folders[--depth]);
+		if (!depth) {
+			folders[depth++] = open_volume_root(job, s, name);
+			device = folders[0] >= 0 && fstat(folders[0], &st) == 0 ? st.st_dev : 0;
+			continue;
+		}
+		fd = folders[depth - 1];
+		if (at >= span.from)
+			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+				  !matches_stamp(&e, &st, device);
+		if (S_ISDIR(e.numbers[ENTRY_MODE]))
+			folders[depth++] =
+				fd < 0 ? -1 :
+					 openat(fd, name,
+						O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	}
+	while (depth)
+		close(folders[--depth]);
+	buf_done(&s->assumed);
+	return doubts;
+}

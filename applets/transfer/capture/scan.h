@@ -1,0 +1,43 @@
+/* scan.h - one pass over the order's volumes, which reads what differs from an earlier manifest.
+ * For capture.c. I/O; an error ends the job (job.h).
+ *
+ * A stamp (manifest.h) is the proof that an entry is unchanged: each later write, new name, link or
+ * attribute alters that ctime, from any process, and whether or not swarmbox runs.
+ */
+#ifndef SB_APPLETS_TRANSFER_SCAN_H
+#define SB_APPLETS_TRANSFER_SCAN_H
+#include "applets/transfer/format/outline.h"
+
+struct blocks;
+struct capture;
+struct job;
+
+enum scan_kind {
+	SCAN_MEASURE, /* reads no file: adds up by how much the files have grown */
+	SCAN_COUNT, /* stores no block: fails if the new blocks exceed `room_bytes` */
+	SCAN_FIRST, /* also lists each folder, and stores again the blocks that are lost */
+	SCAN_ALL, /* looks at each entry */
+	SCAN_CHOSEN, /* assumes that the entries are unchanged which the outline has not chosen */
+};
+
+/* The caller zeroes it, and sets the fields up to `room_bytes`. */
+struct scan {
+	enum scan_kind kind;
+	const char *const *roots; /* of the order's volumes; NULL: the engine lacks that one */
+	const struct outline *base; /* the earlier manifest */
+	uint64_t room_bytes;
+	struct buf out; /* the new manifest, which the caller frees */
+	uint64_t needed_bytes; /* the result of SCAN_MEASURE */
+	uint64_t work; /* files that were read, and blocks that differed */
+	int is_unsettled; /* an entry has changed so recently that it has no stamp */
+	struct buf assumed; /* private: the parts of `out` that were not looked at */
+};
+
+/* Takes the memory that the pass needs, so that a freeze can begin after that. */
+void scan_init(struct blocks *blocks, struct scan *s);
+/* Makes the pass. While the job is frozen, it never waits for a sync. */
+void scan_run(struct capture *capture, struct scan *s);
+/* Looks at the entries that SCAN_CHOSEN has assumed, and returns how many of them have changed by
+ * now. If none has, none had changed during that pass. Call it once after such a pass. */
+uint32_t scan_doubts(struct job *job, struct scan *s);
+#endif

@@ -1,0 +1,247 @@
+/* Implements source.h, and capture_keeps of capture.h. */
+#include "applets/transfer/capture/source.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/transfer/capture/capture.h"
+#include "base/timefmt.h"
+#include "io/clock.h"
+
+/* Two changes within this time may have the same ctime. */
+#define SETTLED_NS (2 * SECOND_NS)
+
+enum {
+	SINGLE_SYNCS = 64, /* after so many files, a sync of their file system is faster */
+	ATTRIBUTE_MAX = 64 << 10, /* Linux's, for a value and for the list of names */
+};
+
+/* ---- entries ---- */
+
+int capture_keeps(const char *attribute)
+{
+	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0 ||
+	       strcmp(attribute, CAPTURE_CAPABILITY) == 0;
+}
+
+int source_is_in_memory(int fd)
+{
+	struct statfs disk;
+
+	job_check(fstatfs(fd, &disk), "statfs");
+	return (uint32_t)disk.f_type == TMPFS_MAGIC || (uint32_t)disk.f_type == RAMFS_MAGIC;
+}
+
+int64_t source_ctime_ns(const struct stat *st)
+{
+	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
+}
+
+struct manifest_entry source_describe(struct job *job, const struct source_file *f)
+{
+	const struct stat *st = &f->st;
+	const struct owners *owners = &job->owners;
+	int is_settled = imaxabs(clock_wall_ns() - source_ctime_ns(st)) > SETTLED_NS;
+
+	return (struct manifest_entry){
+		.name = slice_of(f->name),
+		.numbers = { f->depth, st->st_mode,
+			     owners_map(owners, OWNERS_FROM_HOST, OWNERS_USER, st->st_uid),
+			     owners_map(owners, OWNERS_FROM_HOST, OWNERS_GROUP, st->st_gid),
+			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
+			     (uint64_t)st->st_size, st->st_nlink,
+			     manifest_inode(f->volume_device, st->st_dev, st->st_ino),
+			     is_settled ? (uint64_t)source_ctime_ns(st) : 0 },
+	};
+}
+
+static const char *path_of_source(const struct source_file *f)
+{
+	static char path[32];
+
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", f->fd);
+	return path;
+}
+
+void source_complete(struct job *job, const struct source_file *f, struct manifest_entry *e)
+{
+	static char names[ATTRIBUTE_MAX], value[ATTRIBUTE_MAX];
+	static struct buf attributes;
+
+	if (S_ISLNK(f->st.st_mode)) {
+		int n = job_check(readlinkat(f->fd, "", value, sizeof(value)), f->name);
+
+		e->data = (struct slice){ value, (size_t)n };
+		return;
+	}
+	const char *path = path_of_source(f);
+	/* The kernel allocates the whole buffer, and most files have no attributes. */
+	ssize_t size = listxattr(path, NULL, 0) > 0 ? listxattr(path, names, sizeof(names)) : 0;
+
+	buf_done(&attributes);
+	buf_init(&attributes, MANIFEST_MAX);
+	for (const char *name = names; name - names < size; name += strlen(name) + 1) {
+		ssize_t n = capture_keeps(name) ? getxattr(path, name, value, sizeof(value)) : -1;
+
+		if (n < 0)
+			continue;
+		owners_map_attribute(&job->owners, OWNERS_FROM_HOST, name, value, (size_t)n);
+		manifest_add_string(&attributes, slice_of(name));
+		manifest_add_string(&attributes, (struct slice){ value, (size_t)n });
+	}
+	e->attributes = buf_slice(&attributes);
+}
+
+/* ---- a file's content ---- */
+
+/*
+ * Returns 1 if each write that the next read misses will alter the file's ctime.
+ *
+ * A write through mmap alters it only if the page was clean, so the pages are written back first.
+ * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
+ */
+static int earn_stamp(struct job *job, int fd, const struct source_file *f)
+{
+	static int64_t synced_ns; /* when the last sync of that file system began; 0: never */
+	static dev_t synced_device;
+	static uint32_t sync_count;
+
+	if (job->is_frozen || f->is_in_memory)
+		return 0;
+	if (!f->st.st_size)
+		return 1;
+	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
+	if (synced_ns && synced_device == f->st.st_dev &&
+	    source_ctime_ns(&f->st) < synced_ns - SETTLED_NS)
+		return 1;
+	if (++sync_count % SINGLE_SYNCS == 0) {
+		int64_t began_ns = clock_wall_ns();
+
+		synced_ns = syncfs(fd) == 0 ? began_ns : 0;
+		synced_device = f->st.st_dev;
+	}
+	return fdatasync(fd) == 0;
+}
+
+struct source_reader source_open(struct job *job, const struct source_file *f, uint64_t *stamp)
+{
+	int fd = job_check(open(path_of_source(f), O_RDONLY | O_NONBLOCK | O_CLOEXEC), f->name);
+
+	if (*stamp && !earn_stamp(job, fd, f))
+		*stamp = 0;
+	return (struct source_reader){ .file = f, .fd = fd };
+}
+
+struct slice source_zeros(void)
+{
+	static char zeros[MANIFEST_BLOCK]; /* as a constant, it would take room in the binary */
+
+	return (struct slice){ zeros, MANIFEST_BLOCK };
+}
+
+static int is_in_hole(struct source_reader *r)
+{
+	if (r->is_after_zeros && r->hole_end <= r->done) {
+		off_t data = lseek(r->fd, (off_t)r->done, SEEK_DATA);
+
+		if (data < 0 && errno == ENXIO)
+			data = r->file->st.st_size;
+		r->hole_end = data < 0 ? 0 : (uint64_t)data;
+	}
+	return r->done + MANIFEST_BLOCK <= r->hole_end;
+}
+
+struct slice source_next(struct source_reader *r)
+{
+	static char bytes[MANIFEST_BLOCK];
+	struct slice block = { bytes, 0 };
+	int has_more = r->done < (uint64_t)r->file->st.st_size && r->done % MANIFEST_BLOCK == 0;
+
+	if (has_more && is_in_hole(r)) {
+		block = source_zeros();
+	} else if (has_more) {
+		block.len = (size_t)job_check(pread(r->fd, bytes, sizeof(bytes), (off_t)r->done),
+					      r->file->name);
+		r->is_after_zeros = slice_equal(block, source_zeros());
+		block = r->is_after_zeros ? source_zeros() : block;
+	}
+	if (!block.len)
+		close(r->fd);
+	r->done += block.len;
+	return block;
+}
+
+/* ---- the walk ---- */
+
+struct source_folder {
+	DIR *names;
+	int fd;
+	size_t path_length;
+	int is_in_memory;
+};
+
+static void open_source_folder(struct source_folder *d, const struct source_file *f)
+{
+	if (f->depth == MANIFEST_DEPTH_MAX)
+		job_fail(ERR_LIMIT, "%s: the folders are too deep", f->name);
+	d->fd = job_check(openat(f->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), f->name);
+	d->names = fdopendir(d->fd);
+	if (!d->names)
+		job_fail(ERR_IO, "%s cannot be listed", f->name);
+	d->path_length = f->depth ? d[-1].path_length + 1 + strlen(f->name) : 0;
+	d->is_in_memory = source_is_in_memory(d->fd);
+}
+
+/* Returns 0 at the folder's end. */
+static int open_next_source(const struct source_folder *d, struct source_file *f)
+{
+	for (;;) {
+		errno = 0;
+		const struct dirent *e = readdir(d->names);
+
+		job_check(e ? 0 : -errno, "readdir");
+		if (!e)
+			return 0;
+		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
+			continue;
+		if (d->path_length + 1 + strlen(e->d_name) > SOURCE_PATH_MAX)
+			job_fail(ERR_LIMIT, "a path is too long");
+		f->fd = openat(d->fd, e->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+		if (f->fd < 0 && errno == ENOENT)
+			continue;
+		if (f->fd < 0 || fstat(f->fd, &f->st) < 0)
+			job_fail(ERR_IO, "%s: %s", e->d_name, strerror(errno));
+		(void)snprintf(f->name, sizeof(f->name), "%s", e->d_name);
+		f->is_in_memory = d->is_in_memory;
+		if (manifest_keeps(f->st.st_mode))
+			return 1;
+		close(f->fd);
+	}
+}
+
+void source_walk(const char *volume, const char *root,
+		 void (*visit)(void *context, const struct source_file *f), void *context)
+{
+	struct source_folder folders[MANIFEST_DEPTH_MAX] = { 0 };
+	struct source_file f = { .fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC) };
+
+	if (f.fd < 0 || fstat(f.fd, &f.st) < 0)
+		job_fail(ERR_IO, "%s: %s", root, strerror(errno));
+	f.volume_device = f.st.st_dev;
+	(void)snprintf(f.name, sizeof(f.name), "%s", volume);
+	size_t depth = 0;
+
+	do {
+		f.depth = depth;
+		if (S_ISDIR(f.st.st_mode))
+			open_source_folder(&folders[depth++], &f);
+		visit(context, &f);
+		while (depth && !open_next_source(&folders[depth - 1], &f))
+			closedir(folders[--depth].names);
+	} while (depth);
+}

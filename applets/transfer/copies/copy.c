@@ -1,0 +1,166 @@
+/*
+ * Sends a copy from a slot's folder to that of another node. Implements copy.h, but for moves.
+ *
+ *	receiver	the hash of its manifest
+ *	sender		the new manifest; empty if it is the same, or the sender has lost a volume
+ *	receiver	the hashes of the blocks that it lacks
+ *	sender		each of these blocks
+ */
+#include "applets/transfer/copies/copy.h"
+#include <stdlib.h>
+#include <sys/stat.h>
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/copies/steps.h"
+#include "applets/transfer/format/ledger.h"
+#include "applets/transfer/peer/peer.h"
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/rights.h"
+#include "base/bytes.h"
+#include "io/entropy.h"
+
+enum { SCRUB_BLOCKS = 8 }; /* stored blocks that each fetch checks, from a random place on */
+
+static struct slice hash_of_manifest(struct copy_job *copy, struct slice manifest)
+{
+	static char hash[SHA256_LEN];
+
+	manifest_hash(blocks_digest(copy->blocks), manifest, hash);
+	return (struct slice){ hash, SHA256_LEN };
+}
+
+void copy_send(struct copy_job *copy)
+{
+	struct job *job = copy->job;
+	const struct transfer *x = job->order.what;
+	struct slice manifest, known, wanted;
+	int is_lost;
+
+	peer_connect_apart(copy->peer);
+	blocks_enter(copy->blocks);
+	manifest = blocks_open(copy->blocks);
+	job_volumes_find(copy->volumes);
+	rights_capture(copy->volumes);
+	steps_meet(copy);
+	blocks_refuse_older(copy->blocks, x->generation);
+	steps_check(copy);
+	/* Then the engine has an empty volume in its place, which must not replace the copies. */
+	is_lost =
+		(x->is_final || job->order.is_ordered) && unpack_is_needed(copy->volumes, manifest);
+	/* The leader will restore that volume. An older copy must not pass for the final one. */
+	if (is_lost && job->order.is_ordered)
+		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
+	blocks_sweep(copy->blocks, manifest); /* of a capture that was killed */
+	if (blocks_are_newer(copy->blocks) && !is_lost)
+		manifest.len = MANIFEST_HEAD;
+	if (is_lost)
+		job->note = "the engine has lost a volume: the slot moves with its last copy";
+	else
+		manifest = capture_volumes(copy->capture, manifest);
+	steps_advance(copy);
+	blocks_commit(copy->blocks, manifest);
+	rights_move_blocks(job);
+	known = peer_receive(copy->peer, SHA256_LEN);
+	steps_send(copy);
+	peer_send(copy->peer, (is_lost && x->is_copied) ||
+					      slice_equal(known, hash_of_manifest(copy, manifest)) ?
+				      SLICE("") :
+				      manifest);
+	wanted = peer_receive(copy->peer, manifest.len);
+	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
+		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(
+			copy->peer, blocks_read(copy->blocks, wanted.data));
+}
+
+/* Lists the blocks that are not stored, and returns the room that they need. */
+static uint64_t list_wanted(struct copy_job *copy, struct slice manifest, struct buf *wanted)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct ledger listed = { 0 };
+	struct manifest_entry e;
+	uint64_t bytes = 0;
+
+	while (blocks_next(&r, &e)) {
+		const uint64_t tail_bytes = e.numbers[ENTRY_SIZE] % MANIFEST_BLOCK;
+
+		while (S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
+			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
+
+			if (blocks_have(copy->blocks, hash) || ledger_add(&listed, hash)->number++)
+				continue;
+			buf_add_slice(wanted, hash);
+			bytes += !e.data.len && tail_bytes ? tail_bytes : MANIFEST_BLOCK;
+		}
+	}
+	ledger_done(&listed);
+	return bytes;
+}
+
+/* Checks so many stored blocks, from that byte of the manifest on. Returns how many are left. */
+static unsigned scrub_blocks(struct copy_job *copy, struct slice manifest, size_t from,
+			     unsigned count)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+
+	while (count && blocks_next(&r, &e)) {
+		while (count && S_ISREG(e.numbers[ENTRY_MODE]) && e.data.len) {
+			const struct slice hash = { blocks_next_hash(&e.data), SHA256_LEN };
+
+			if (hash.data < manifest.data + from || !blocks_have(copy->blocks, hash))
+				continue;
+			blocks_read(copy->blocks, hash.data);
+			count--;
+		}
+	}
+	return count;
+}
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, SHA256_LEN);
+}
+
+struct slice copy_begin_fetch(struct copy_job *copy)
+{
+	blocks_enter(copy->blocks);
+	peer_connect(copy->peer);
+	rights_move_blocks(copy->job);
+	steps_meet(copy);
+	const struct slice manifest = blocks_open(copy->blocks);
+
+	blocks_refuse_older(copy->blocks, copy->job->order.what->generation);
+	return manifest;
+}
+
+void copy_fetch(struct copy_job *copy)
+{
+	const struct slice old = copy_begin_fetch(copy);
+	struct buf wanted;
+	size_t from;
+
+	peer_send(copy->peer, hash_of_manifest(copy, old));
+	steps_receive(copy);
+	struct slice manifest = peer_receive(copy->peer, blocks_manifest_max(copy->blocks));
+	struct buf message = copy->peer->message;
+
+	buf_init(&copy->peer->message, message.max);
+	manifest = manifest.len ? manifest : old;
+	if (manifest.len < MANIFEST_HEAD ||
+	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
+		job_fail(manifest.data == old.data ? ERR_NO_COPY : ERR_CORRUPT,
+			 manifest.data == old.data ? SESSION_COPY_LOST : "invalid manifest");
+	entropy_fill(&from, sizeof(from));
+	scrub_blocks(copy, manifest, 0,
+		     scrub_blocks(copy, manifest, from % manifest.len, SCRUB_BLOCKS));
+	blocks_sweep(copy->blocks, manifest); /* of a transfer that broke */
+	buf_init(&wanted, MANIFEST_MAX);
+	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));
+	if (wanted.len && !copy->job->order.what->level) /* else packs keep the files' order */
+		qsort(wanted.data, wanted.len / SHA256_LEN, SHA256_LEN, compare_hashes);
+	peer_send(copy->peer, buf_slice(&wanted));
+	blocks_receive(copy->peer, copy->blocks, buf_slice(&wanted));
+	buf_done(&wanted);
+	steps_commit(copy);
+	blocks_commit(copy->blocks, manifest);
+	buf_done(&message);
+}

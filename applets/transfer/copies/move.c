@@ -1,0 +1,249 @@
+/*
+ * Streams volumes to their next home (offer.h). Implements the move part of copy.h.
+ *
+ * Easy to get wrong: while the tasks run, nothing freezes them, so the files are of different
+ * moments. The target keeps that as a draft, which never replaces its copy. The final pass reads
+ * only the files whose stamps differ from the draft's.
+ */
+#include <sys/resource.h>
+#include <unistd.h>
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/capture/source.h"
+#include "applets/transfer/copies/steps.h"
+#include "applets/transfer/format/offer.h"
+#include "applets/transfer/peer/peer.h"
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/rights.h"
+#include "base/mem.h"
+
+enum {
+	/* Each of the first three ends an offer, which costs a round trip. */
+	BATCH_MAX = 2048, /* files in question, with a descriptor each */
+	WINDOW_BYTES = 8 << 20,
+	WINDOW_BLOCKS = 8192,
+	OTHER_DESCRIPTORS = MANIFEST_DEPTH_MAX + 32,
+};
+
+struct mover {
+	struct copy_job *copy;
+	struct buf offer;
+	struct source_file files[BATCH_MAX];
+	struct manifest_entry entries[BATCH_MAX];
+	uint32_t file_count, files_max;
+	struct slice blocks[WINDOW_BLOCKS]; /* of the offer: in `window`, or zeros */
+	uint32_t block_count;
+	size_t window_used;
+	char window[WINDOW_BYTES + MANIFEST_BLOCK];
+	char zeros_hash[SHA256_LEN];
+};
+
+/* Returns the answers to the questions at the offer's end, valid until the next call. */
+static const char *exchange_offer(struct mover *m, uint32_t questions)
+{
+	const uint32_t count = m->block_count;
+
+	if (m->offer.failed)
+		job_fail(ERR_LIMIT, "a file has too many attributes");
+	if (!m->offer.len)
+		return "";
+	peer_send(m->copy->peer, buf_slice(&m->offer));
+	const struct slice answer = peer_receive(m->copy->peer, count + questions);
+
+	if (answer.len != count + questions)
+		job_fail(ERR_CORRUPT, "invalid message");
+	for (uint32_t i = 0; i < count; i++) {
+		if (answer.data[i])
+			peer_queue(m->copy->peer, m->blocks[i]);
+	}
+	buf_reset(&m->offer);
+	m->window_used = m->block_count = 0;
+	return answer.data + count;
+}
+
+static void exchange_when_full(struct mover *m)
+{
+	if (m->window_used >= WINDOW_BYTES || m->block_count == WINDOW_BLOCKS ||
+	    m->offer.len > OFFER_MAX / 2)
+		exchange_offer(m, 0);
+}
+
+static void add_offered_entry(struct mover *m, enum offer_kind kind, const struct manifest_entry *e)
+{
+	buf_add_char(&m->offer, (char)kind);
+	manifest_add(&m->offer, e);
+}
+
+static void add_offered_block(struct mover *m, struct slice block)
+{
+	const int is_zeros = block.data == source_zeros().data;
+	char hash[SHA256_LEN];
+
+	if (!is_zeros) {
+		manifest_hash(DIGEST_BLAKE2B, block, hash);
+		block.data = memcpy(m->window + m->window_used, block.data, block.len);
+		m->window_used += block.len;
+	}
+	m->blocks[m->block_count++] = block;
+	buf_add_char(&m->offer, OFFER_BLOCK);
+	buf_add(&m->offer, is_zeros ? m->zeros_hash : hash, SHA256_LEN);
+	exchange_when_full(m);
+}
+
+static void add_offered_file(struct mover *m, const struct source_file *f, struct manifest_entry e)
+{
+	struct job *job = m->copy->job;
+
+	if (S_ISREG(f->st.st_mode)) {
+		if (job->order.what->is_final) /* a stamp would cost a sync */
+			e.numbers[ENTRY_STAMP] = 0;
+		struct source_reader r = source_open(job, f, &e.numbers[ENTRY_STAMP]);
+
+		for (struct slice block = source_next(&r); block.len; block = source_next(&r))
+			add_offered_block(m, block);
+		e.numbers[ENTRY_SIZE] = r.done;
+	}
+	source_complete(job, f, &e);
+	add_offered_entry(m, OFFER_ENTRY, &e);
+}
+
+static void offer_batch(struct mover *m)
+{
+	const struct manifest_entry *entries = m->entries;
+	const uint32_t count = m->file_count;
+	char lacks[BATCH_MAX];
+
+	for (uint32_t i = 0; i < count; i++)
+		add_offered_entry(m, OFFER_QUESTION, &entries[i]);
+	memcpy(lacks, exchange_offer(m, count), count);
+	for (uint32_t i = 0; i < count; i++) {
+		if (lacks[i])
+			add_offered_file(m, &m->files[i], entries[i]);
+		else
+			add_offered_entry(m, OFFER_SAME, &entries[i]);
+		close(m->files[i].fd);
+		exchange_when_full(m);
+	}
+	m->file_count = 0;
+}
+
+/* A volume's own entry must precede the questions about its files. */
+static void add_to_batch(void *context, const struct source_file *f)
+{
+	struct mover *m = context;
+
+	m->files[m->file_count] = *f;
+	m->entries[m->file_count] = source_describe(m->copy->job, &m->files[m->file_count]);
+	if (++m->file_count >= m->files_max || !f->depth)
+		offer_batch(m);
+}
+
+static uint32_t widest_batch(void)
+{
+	struct rlimit files;
+
+	job_check(getrlimit(RLIMIT_NOFILE, &files), "getrlimit");
+	if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max }) == 0)
+		files.rlim_cur = files.rlim_max;
+	if (files.rlim_cur > BATCH_MAX + OTHER_DESCRIPTORS)
+		return BATCH_MAX;
+	return files.rlim_cur > OTHER_DESCRIPTORS ? (uint32_t)files.rlim_cur - OTHER_DESCRIPTORS :
+						    1;
+}
+
+void move_send(struct copy_job *copy)
+{
+	const struct strings names = copy->job->order.what->volumes;
+	struct mover *m = mem_new(sizeof(*m));
+
+	m->copy = copy;
+	m->files_max = widest_batch();
+	buf_init(&m->offer, OFFER_MAX);
+	manifest_hash(DIGEST_BLAKE2B, source_zeros(), m->zeros_hash);
+	peer_connect_apart(copy->peer);
+	job_volumes_find(copy->volumes);
+	rights_capture(copy->volumes);
+	steps_meet(copy);
+	steps_check(copy);
+	const char **roots = capture_roots(copy->capture);
+
+	if (copy->job->order.what->is_final)
+		steps_advance(copy);
+	rights_stream(copy->volumes);
+	steps_send(copy);
+	for (uint32_t i = 0; i < names.count; i++) {
+		if (roots[i])
+			source_walk(names.items[i], roots[i], add_to_batch, m);
+	}
+	offer_batch(m);
+	exchange_offer(m, 0);
+	peer_send(copy->peer, SLICE(""));
+	peer_receive(copy->peer,
+		     0); /* the target has read all: an earlier close might reset the connection */
+	buf_done(&m->offer);
+	mem_free(m);
+}
+
+static void receive_offers(struct copy_job *copy, struct offer_reader *r)
+{
+	for (struct slice in = peer_receive(copy->peer, OFFER_MAX); in.len;
+	     in = peer_receive(copy->peer, OFFER_MAX)) {
+		int err = offer_take(r, in);
+
+		if (err < 0)
+			job_fail(err, err == ERR_LIMIT ? MANIFEST_TOO_LARGE : "invalid manifest");
+		peer_send(copy->peer, buf_slice(&r->answer));
+		blocks_receive(copy->peer, copy->blocks, buf_slice(&r->wanted));
+	}
+	if (!offer_is_whole(r))
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	peer_send(copy->peer, SLICE(""));
+}
+
+/* If the move breaks, shelf.c must know whose blocks these are. */
+static void store_empty_draft(struct copy_job *copy, const struct transfer *x)
+{
+	struct buf names;
+
+	buf_init(&names, MANIFEST_MAX);
+	buf_add_uint(&names, MANIFEST_HEAD, 0);
+	for (uint32_t i = 0; i < x->volumes.count; i++)
+		manifest_add(&names,
+			     &(struct manifest_entry){ { 0, S_IFDIR },
+						       .name = slice_of(x->volumes.items[i]) });
+	blocks_commit_draft(copy->blocks, buf_slice(&names));
+	buf_done(&names);
+}
+
+static int has_stored_blocks(void *context, struct slice hashes)
+{
+	struct blocks *blocks = context;
+
+	return blocks_have(blocks, hashes);
+}
+
+void move_fetch(struct copy_job *copy)
+{
+	struct job *job = copy->job;
+	const struct transfer *x = job->order.what;
+	struct outline base;
+	struct offer_reader r = { .base = &base,
+				  .has_blocks = has_stored_blocks,
+				  .context = copy->blocks };
+
+	ready_note_move(job);
+	const struct slice last = copy_begin_fetch(copy);
+	struct stored draft = stored_read(job, STORED_DRAFT);
+
+	if (outline_init(&base, draft.digest ? draft.manifest : last) < 0)
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	steps_receive(copy);
+	if (!draft.digest && last.len == MANIFEST_HEAD)
+		store_empty_draft(copy, x);
+	offer_init(&r, x->generation, MANIFEST_MAX);
+	receive_offers(copy, &r);
+	outline_done(&base);
+	stored_done(&draft);
+	steps_commit(copy);
+	(x->is_final ? blocks_commit : blocks_commit_draft)(copy->blocks, buf_slice(&r.manifest));
+	offer_done(&r);
+}

@@ -1,0 +1,100 @@
+/* Implements steps.h. */
+#include "applets/transfer/copies/steps.h"
+#include "applets/transfer/job/stored.h"
+#include "applets/transfer/peer/peer.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/bytes.h"
+
+void steps_check(struct copy_job *copy)
+{
+	for (uint32_t i = 0; i < copy->job->order.what->volumes.count; i++)
+		marks_require(copy->volumes, copy->job->order.what->volumes.items[i],
+			      &copy->volumes->items[i]);
+}
+
+void steps_advance(struct copy_job *copy)
+{
+	const struct transfer *x = copy->job->order.what;
+	uint64_t highest = 0;
+	struct errmsg why;
+
+	if (!x->level)
+		return;
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		uint64_t step = marks_of_volume(copy->volumes, &copy->volumes->items[i]).step;
+
+		highest = step > highest ? step : highest;
+	}
+	copy->step = lineage_copy_step(highest);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *place = copy->volumes->items[i].place;
+
+		if (!place)
+			copy->step = 0;
+		else if (marks_write(copy->volumes, place, lineage_copy_step(highest), &why) < 0)
+			job_fail(ERR_IO, "%s", why.text);
+	}
+	if (!x->is_move) /* whose source stores no copy */
+		steps_commit(copy);
+}
+
+void steps_send(struct copy_job *copy)
+{
+	char bytes[sizeof(copy->step)];
+
+	bytes_put(bytes, sizeof(bytes), copy->step);
+	if (copy->job->order.what->level)
+		peer_queue(copy->peer, (struct slice){ bytes, sizeof(bytes) });
+}
+
+static uint64_t receive_step(struct copy_job *copy)
+{
+	const struct slice bytes = peer_receive(copy->peer, sizeof(uint64_t));
+
+	if (bytes.len != sizeof(uint64_t))
+		job_fail(ERR_CORRUPT, "invalid message");
+	return bytes_get_u64(bytes.data);
+}
+
+void steps_meet(struct copy_job *copy)
+{
+	struct job *job = copy->job;
+	struct effect_transfer *order = &job->order;
+	struct transfer *x = model_copy(&job->arena, &transfer_table, order->what);
+	const uint64_t step = x->action == TRANSFER_FETCH ?
+				      marks_step_of_copy(copy->volumes, ".", x->generation) :
+				      0;
+	char bytes[sizeof(step)];
+
+	if (x->action == TRANSFER_FETCH && copy->peer->is_accepted) {
+		bytes_put(bytes, sizeof(bytes), step);
+		peer_send(copy->peer, (struct slice){ bytes, sizeof(bytes) });
+	} else if (x->action == TRANSFER_FETCH) {
+		if (x->level)
+			order->request = arena_printf(&job->arena, "%s+%ju", order->request, step);
+		peer_request(copy->peer);
+	} else if (!copy->peer->is_accepted) {
+		peer_request(copy->peer);
+		x->step = receive_step(copy);
+		order->what = x;
+	}
+}
+
+void steps_receive(struct copy_job *copy)
+{
+	struct job *job = copy->job;
+
+	if (!job->order.what->level)
+		return;
+	copy->step = receive_step(copy);
+	job->note = arena_printf(&job->arena, "%ju %s", copy->step,
+				 copy->volumes->obstacle ? copy->volumes->obstacle : "");
+}
+
+void steps_commit(struct copy_job *copy)
+{
+	struct errmsg why;
+
+	if (copy->step && marks_store(copy->volumes, STORED_STEP, copy->step, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}

@@ -1,0 +1,39 @@
+/* Implements links.h. `firsts` maps a file's number to its entry's offset in the manifest. */
+#include "applets/transfer/format/links.h"
+#include <string.h>
+#include <sys/stat.h>
+
+/* Returns 0 if the first entry has no hashes, as in a pass that only measures. */
+static int repeat_entry(struct buf *out, size_t offset, const struct manifest_entry *e)
+{
+	struct manifest_reader r = { .rest = { out->data + offset, out->len - offset },
+				     .depth_max = MANIFEST_DEPTH_MAX };
+	struct manifest_entry first;
+	struct buf copy; /* `out` may move as it grows */
+
+	if (manifest_next(&r, &first) <= 0)
+		return 0;
+	first.name = e->name;
+	first.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
+	buf_init(&copy, out->len + e->name.len + sizeof(e->numbers));
+	manifest_add(&copy, &first);
+	manifest_append(out, buf_slice(&copy));
+	out->failed |= copy.failed;
+	buf_done(&copy);
+	return 1;
+}
+
+void links_add_entry(struct buf *out, struct ledger *firsts, const struct manifest_entry *e)
+{
+	const struct slice key = { (const char *)&e->numbers[ENTRY_INODE], sizeof(uint64_t) };
+
+	if (S_ISREG(e->numbers[ENTRY_MODE]) && e->numbers[ENTRY_LINKS] > 1) {
+		const struct ledger_entry *first = ledger_find(firsts, key);
+
+		if (!first)
+			ledger_add(firsts, key)->number = out->len;
+		else if (repeat_entry(out, first->number, e))
+			return;
+	}
+	manifest_add(out, e);
+}

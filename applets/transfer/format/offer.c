@@ -1,0 +1,108 @@
+/* Implements offer.h. */
+#include "applets/transfer/format/offer.h"
+#include <sys/stat.h>
+#include "applets/transfer/format/links.h"
+#include "base/err.h"
+
+void offer_init(struct offer_reader *r, uint64_t generation, size_t max)
+{
+	r->volume = LOOKUP_NONE;
+	buf_init(&r->manifest, max);
+	buf_init(&r->hashes, max);
+	buf_init(&r->answer, OFFER_MAX);
+	buf_init(&r->wanted, OFFER_MAX);
+	buf_add_uint(&r->manifest, MANIFEST_HEAD, generation);
+}
+
+void offer_done(struct offer_reader *r)
+{
+	buf_done(&r->manifest);
+	buf_done(&r->hashes);
+	buf_done(&r->answer);
+	buf_done(&r->wanted);
+	ledger_done(&r->firsts);
+}
+
+/* Returns 1 if the base has the file as it is, and then completes the entry. */
+static int complete_from_base(const struct offer_reader *r, struct manifest_entry *e)
+{
+	struct manifest_entry old;
+
+	if (!S_ISREG(e->numbers[ENTRY_MODE]) || !e->numbers[ENTRY_STAMP] ||
+	    outline_find(r->base, r->volume, e->numbers[ENTRY_INODE], &old) == LOOKUP_NONE)
+		return 0;
+	old.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
+	if (memcmp(old.numbers, e->numbers, sizeof(old.numbers)) != 0 ||
+	    !r->has_blocks(r->context, old.data))
+		return 0;
+	e->attributes = old.attributes;
+	e->data = old.data;
+	return 1;
+}
+
+/* A run of equal blocks, as in a hole, travels once. */
+static int take_offered_block(struct offer_reader *r, struct slice *rest)
+{
+	const struct slice hash = { rest->data, SHA256_LEN };
+
+	if (rest->len < SHA256_LEN)
+		return ERR_CORRUPT;
+	*rest = slice_skip(*rest, SHA256_LEN);
+	int is_repeated = r->hashes.len && memcmp(r->hashes.data + r->hashes.len - SHA256_LEN,
+						  hash.data, SHA256_LEN) == 0;
+	int is_wanted = !is_repeated && !r->has_blocks(r->context, hash);
+
+	buf_add_char(&r->answer, (char)is_wanted);
+	if (is_wanted)
+		buf_add_slice(&r->wanted, hash);
+	manifest_append(&r->hashes, hash);
+	return r->hashes.failed;
+}
+
+static int take_offered_entry(struct offer_reader *r, int kind, struct slice *rest)
+{
+	struct manifest_entry e;
+
+	if (!manifest_cut(rest, &e))
+		return ERR_CORRUPT;
+	if (kind == OFFER_QUESTION) {
+		buf_add_char(&r->answer, (char)!complete_from_base(r, &e));
+		return 0;
+	}
+	if (kind == OFFER_ENTRY && S_ISREG(e.numbers[ENTRY_MODE]))
+		e.data = buf_slice(&r->hashes);
+	else if (r->hashes.len || (kind == OFFER_SAME && !complete_from_base(r, &e)))
+		return ERR_CORRUPT;
+	if (!manifest_may_follow(&r->depth_max, &e))
+		return ERR_CORRUPT;
+	if (!e.numbers[ENTRY_DEPTH]) {
+		ledger_done(&r->firsts);
+		r->volume = outline_volume(r->base, ledger_copy(&r->firsts, e.name));
+	}
+	links_add_entry(&r->manifest, &r->firsts, &e);
+	buf_reset(&r->hashes);
+	return r->manifest.failed;
+}
+
+int offer_take(struct offer_reader *r, struct slice offer)
+{
+	int err = offer.len > OFFER_MAX ? ERR_CORRUPT : 0;
+
+	buf_reset(&r->answer);
+	buf_reset(&r->wanted);
+	while (offer.len && err == 0) {
+		int kind = (unsigned char)*offer.data;
+
+		offer = slice_skip(offer, 1);
+		if (kind < OFFER_QUESTION || kind > OFFER_ENTRY)
+			return ERR_CORRUPT;
+		err = kind == OFFER_BLOCK ? take_offered_block(r, &offer) :
+					    take_offered_entry(r, kind, &offer);
+	}
+	return err;
+}
+
+int offer_is_whole(const struct offer_reader *r)
+{
+	return r->manifest.len > MANIFEST_HEAD && !r->hashes.len;
+}

@@ -1,0 +1,141 @@
+/* Implements outline.h. */
+#include "applets/transfer/format/outline.h"
+#include <assert.h>
+#include <sys/stat.h>
+#include "base/mem.h"
+
+enum { AGES = 65, FIRST_NODES = 256 };
+
+/* The entries of two volumes may have the same inode numbers. */
+static uint64_t key_of_inode(uint32_t volume, uint64_t inode)
+{
+	return inode ^ (uint64_t)volume << 40;
+}
+
+int outline_init(struct outline *o, struct slice manifest)
+{
+	struct manifest_reader r = { slice_skip(manifest, MANIFEST_HEAD), 0 };
+	uint32_t above[MANIFEST_DEPTH_MAX + 1];
+	uint32_t depth = 0;
+	size_t capacity = 0;
+
+	*o = (struct outline){ .manifest = manifest };
+	for (;; o->count++) {
+		uint32_t offset = (uint32_t)(manifest.len - r.rest.len);
+		struct manifest_entry e;
+		int got = manifest_next(&r, &e);
+		uint64_t inode;
+
+		if (o->count == capacity) {
+			capacity = capacity ? 2 * capacity : FIRST_NODES;
+			o->nodes = mem_resize(o->nodes, capacity * sizeof(*o->nodes));
+		}
+		o->nodes[o->count] = (struct outline_node){ .offset = offset };
+		while (depth > (got > 0 ? e.numbers[ENTRY_DEPTH] : 0))
+			o->nodes[above[--depth]].end = o->count;
+		if (got <= 0)
+			return got;
+		above[depth++] = o->count;
+		inode = e.numbers[ENTRY_INODE];
+		if (outline_find(o, above[0], inode, &e) == LOOKUP_NONE)
+			lookup_add(&o->inodes, key_of_inode(above[0], inode), o->count);
+	}
+}
+
+void outline_done(struct outline *o)
+{
+	mem_free(o->nodes);
+	lookup_done(&o->inodes);
+	*o = (struct outline){ 0 };
+}
+
+struct manifest_entry outline_entry(const struct outline *o, uint32_t number)
+{
+	struct manifest_reader r = { slice_skip(o->manifest, o->nodes[number].offset),
+				     MANIFEST_DEPTH_MAX };
+	struct manifest_entry e;
+	int got = manifest_next(&r, &e);
+
+	assert(got > 0); /* outline_init has read it */
+	return e;
+}
+
+struct slice outline_tree(const struct outline *o, uint32_t number)
+{
+	const struct outline_node *n = &o->nodes[number];
+
+	return (struct slice){ o->manifest.data + n->offset, o->nodes[n->end].offset - n->offset };
+}
+
+uint32_t outline_volume(const struct outline *o, const char *name)
+{
+	for (uint32_t i = 0; i < o->count; i = o->nodes[i].end) {
+		if (slice_is(outline_entry(o, i).name, name))
+			return i;
+	}
+	return LOOKUP_NONE;
+}
+
+uint32_t outline_find(const struct outline *o, uint32_t volume, uint64_t inode,
+		      struct manifest_entry *e)
+{
+	uint64_t key = key_of_inode(volume, inode);
+	uint32_t probes = 0;
+
+	while (volume != LOOKUP_NONE) {
+		uint32_t i = lookup_next(&o->inodes, key, &probes);
+		uint32_t end = o->nodes[volume].end; /* 0 during outline_init */
+		struct manifest_entry found;
+
+		if (i == LOOKUP_NONE)
+			break;
+		found = outline_entry(o, i);
+		if (found.numbers[ENTRY_INODE] == inode && i >= volume && (!end || i < end)) {
+			*e = found;
+			return i;
+		}
+	}
+	return LOOKUP_NONE;
+}
+
+/* Returns the number of bits in the time since the entry's last change. */
+static unsigned age_of_entry(const struct manifest_entry *e, uint64_t now_ns)
+{
+	uint64_t stamp = e->numbers[ENTRY_STAMP];
+	uint64_t ns = stamp < now_ns ? now_ns - stamp : stamp - now_ns;
+
+	return ns ? 64 - (unsigned)__builtin_clzll(ns) : 0;
+}
+
+void outline_choose(struct outline *o, int64_t now_ns, uint32_t most)
+{
+	uint32_t counts[2][AGES] = { { 0 } }; /* of files, and of folders */
+	uint32_t above[MANIFEST_DEPTH_MAX + 1] = { 0 };
+	unsigned too_old[2] = { 0 };
+
+	for (uint32_t i = 0; i < o->count; i++) {
+		struct manifest_entry e = outline_entry(o, i);
+
+		if (e.numbers[ENTRY_STAMP])
+			counts[S_ISDIR(e.numbers[ENTRY_MODE])]
+			      [age_of_entry(&e, (uint64_t)now_ns)]++;
+	}
+	for (int kind = 0; kind < 2; kind++) {
+		for (uint32_t sum = 0; too_old[kind] < AGES; too_old[kind]++) {
+			sum += counts[kind][too_old[kind]];
+			if (sum > most)
+				break;
+		}
+	}
+	for (uint32_t i = 0; i < o->count; i++) {
+		struct manifest_entry e = outline_entry(o, i);
+		uint64_t depth = e.numbers[ENTRY_DEPTH];
+
+		above[depth] = i;
+		if (e.numbers[ENTRY_STAMP] &&
+		    age_of_entry(&e, (uint64_t)now_ns) >= too_old[S_ISDIR(e.numbers[ENTRY_MODE])])
+			continue;
+		for (uint64_t n = 0; n <= depth; n++)
+			o->nodes[above[n]].is_chosen = 1;
+	}
+}

@@ -1,0 +1,415 @@
+/* Implements tar_tree.h. A NUL sorts before every other byte, so the sorted names have each folder
+ * directly before its content, as the manifest needs it. */
+#include "applets/transfer/format/tar_tree.h"
+#include <sys/stat.h>
+#include "base/mem_spill.h"
+
+enum {
+	NAME_BYTES_MAX = 255,
+	TARGET_MAX = 4095, /* of a symbolic link in Linux */
+	LINK_HOPS_MAX = 8, /* through hard links that precede their targets */
+	ENTRY_BYTES_MIN = 16, /* in the manifest, without the three strings */
+	IMPLIED_MODE = 0755,
+};
+
+/* What one or more names stand for. */
+struct tar_node {
+	uint32_t mode, uid, gid, mtime_ns; /* mode 0: a hard link whose target is still unknown */
+	int64_t mtime_s;
+	uint64_t size, links, inode;
+	struct slice attributes;
+	struct slice data; /* as in the manifest; for the mode 0, the target's key */
+	char *hashes; /* a file's data */
+};
+
+void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config)
+{
+	memset(t, 0, sizeof(*t));
+	t->config = *config;
+	tar_read_init(&t->reader);
+	buf_init(&t->key, TAR_TREE_PATH_MAX);
+	buf_init(&t->scratch, t->config.manifest_max);
+}
+
+void tar_tree_done(struct tar_tree *t)
+{
+	tar_read_done(&t->reader);
+	ledger_done(&t->names);
+	buf_done(&t->key);
+	buf_done(&t->scratch);
+}
+
+/* ---- the data of a file ---- */
+
+static void put_block_hash(struct tar_tree *t, const char *hash)
+{
+	memcpy(t->open->hashes + (t->filled - 1) / MANIFEST_BLOCK * SHA256_LEN, hash, SHA256_LEN);
+	mem_passed(SHA256_LEN);
+}
+
+/* Appends n bytes to the open file; zeros for bytes = NULL. */
+static void fill_open_file(struct tar_tree *t, const char *bytes, uint64_t n)
+{
+	while (n) {
+		size_t at = t->filled % MANIFEST_BLOCK;
+		size_t part = n < MANIFEST_BLOCK - at ? (size_t)n : MANIFEST_BLOCK - at;
+		int is_hole = !bytes && part == MANIFEST_BLOCK;
+		const char *hash;
+
+		t->filled += part;
+		n -= part;
+		if (is_hole && t->has_zero_hash) {
+			put_block_hash(t, t->zero_hash);
+			continue;
+		}
+		if (bytes) {
+			memcpy(t->block + at, bytes, part);
+			bytes += part;
+		} else {
+			memset(t->block + at, 0, part);
+		}
+		if (at + part < MANIFEST_BLOCK && t->filled < t->open->size)
+			return;
+		hash = t->config.store(t->config.context, (struct slice){ t->block, at + part })
+			       .data;
+		put_block_hash(t, hash);
+		if (is_hole)
+			memcpy(t->zero_hash, hash, SHA256_LEN);
+		t->has_zero_hash |= is_hole;
+	}
+}
+
+static void close_open_file(struct tar_tree *t)
+{
+	if (t->open)
+		fill_open_file(t, NULL, t->open->size - t->filled);
+	t->open = NULL;
+	t->filled = 0;
+}
+
+/* ---- names ---- */
+
+static struct tar_node *find_tar_node(const struct tar_tree *t, struct slice key)
+{
+	const struct ledger_entry *e = ledger_find(&t->names, key);
+
+	return e ? e->value : NULL;
+}
+
+static struct slice keep_tar_bytes(struct tar_tree *t, struct slice bytes)
+{
+	return (struct slice){ ledger_copy(&t->names, bytes), bytes.len };
+}
+
+static struct slice parent_of_key(struct slice key)
+{
+	while (key.data[--key.len])
+		;
+	return key;
+}
+
+static struct slice name_of_key(struct slice key)
+{
+	return slice_skip(key, parent_of_key(key).len + 1);
+}
+
+static uint64_t depth_of_key(struct slice key)
+{
+	uint64_t depth = 0;
+
+	for (size_t i = 0; i < key.len; i++)
+		depth += !key.data[i];
+	return depth;
+}
+
+static int refuse_tar_name(struct slice path, const char *why, struct errmsg *msg)
+{
+	return errmsg_set(msg, ERR_INVALID, "%.*s in the archive: %s", SLICE_SHOWN(path), why);
+}
+
+/* Makes t->key from a path. Returns 1, or 0 if `strip` removes more parts than the path has. */
+static int make_tar_key(struct tar_tree *t, struct slice path, struct errmsg *msg)
+{
+	uint64_t strip = t->config.strip;
+
+	buf_reset(&t->key);
+	if (!strip && slice_has_prefix(path, "/"))
+		return refuse_tar_name(
+			path,
+			"the name is absolute: create the archive with 'tar -C FOLDER "
+			"-cf FILE .', or use --strip-components",
+			msg);
+	for (struct slice rest = path; rest.len;) {
+		struct slice part = slice_cut(&rest, '/');
+
+		if (slice_is(part, ".."))
+			return refuse_tar_name(path, "a name with '..' may leave the volume", msg);
+		if (part.len > NAME_BYTES_MAX)
+			return refuse_tar_name(path, "the name is too long", msg);
+		if (part.len && strip) {
+			strip--;
+		} else if (part.len && !slice_is(part, ".")) {
+			buf_add_char(&t->key, '\0');
+			buf_add_slice(&t->key, part);
+		}
+	}
+	if (t->key.failed || depth_of_key(buf_slice(&t->key)) > MANIFEST_DEPTH_MAX)
+		return refuse_tar_name(path, "the path is too long or too deep", msg);
+	return !strip;
+}
+
+static int refuse_large_archive(struct errmsg *msg)
+{
+	return errmsg_set(msg, ERR_LIMIT,
+			  "the archive has more files or data than the copy of a volume can hold");
+}
+
+/* Counts the memory for a name, and for so many more bytes of the manifest. */
+static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes, struct errmsg *msg)
+{
+	if (bytes > t->config.manifest_max)
+		return refuse_large_archive(msg);
+	t->manifest_bytes += (size_t)bytes + ENTRY_BYTES_MIN + (key.len ? name_of_key(key).len : 0);
+	t->memory_bytes +=
+		(size_t)bytes + key.len + sizeof(struct tar_node) + sizeof(struct ledger_entry);
+	if (t->manifest_bytes > t->config.manifest_max ||
+	    t->memory_bytes > TAR_TREE_MEMORY_FACTOR * t->config.manifest_max)
+		return refuse_large_archive(msg);
+	return 0;
+}
+
+static struct tar_node *new_tar_node(struct tar_tree *t, uint32_t mode)
+{
+	const struct tar_entry *e = &t->reader.entry;
+	struct tar_node *n = ledger_reserve(&t->names, sizeof(*n));
+
+	*n = (struct tar_node){ .mode = mode,
+				.uid = e->uid,
+				.gid = e->gid,
+				.mtime_s = e->mtime_s,
+				.mtime_ns = e->mtime_ns,
+				.inode = ++t->nodes };
+	return n;
+}
+
+/* Adds the missing folders above the key. */
+static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *msg)
+{
+	while (key.len) {
+		struct tar_node *n;
+		int err;
+
+		key = parent_of_key(key);
+		n = find_tar_node(t, key);
+		if (n && !S_ISDIR(n->mode))
+			return refuse_tar_name(t->reader.entry.path,
+					       "it lies below a link or a file, not in a folder",
+					       msg);
+		if (n)
+			return 0;
+		err = charge_tar_name(t, key, 0, msg);
+		if (err < 0)
+			return err;
+		n = new_tar_node(t, S_IFDIR | (key.len ? IMPLIED_MODE : t->config.mode));
+		n->uid = t->config.uid;
+		n->gid = t->config.gid;
+		ledger_add(&t->names, key)->value = n;
+	}
+	return 0;
+}
+
+/* ---- entries ---- */
+
+/* Returns the target's node, or a placeholder for it; NULL after an error. Changes t->key. */
+static struct tar_node *node_for_hard_link(struct tar_tree *t, struct errmsg *msg)
+{
+	const struct tar_entry *e = &t->reader.entry;
+	struct tar_node *n;
+
+	if (make_tar_key(t, e->link, msg) < 0)
+		return NULL;
+	n = find_tar_node(t, buf_slice(&t->key));
+	if (n && S_ISDIR(n->mode)) {
+		refuse_tar_name(e->path, "a hard link cannot point to a folder", msg);
+		return NULL;
+	}
+	if (n)
+		return n;
+	n = new_tar_node(t, 0);
+	n->data = keep_tar_bytes(t, buf_slice(&t->key));
+	return n;
+}
+
+static struct slice keep_tar_attributes(struct tar_tree *t)
+{
+	buf_reset(&t->scratch);
+	for (struct map_entry *x = map_first(&t->reader.entry.attributes); x; x = map_next(x)) {
+		if (!t->config.keeps(x->key.data)) {
+			t->attributes++;
+			continue;
+		}
+		manifest_add_string(&t->scratch, x->key);
+		manifest_add_string(&t->scratch, *(const struct slice *)x->value);
+	}
+	return t->scratch.len ? keep_tar_bytes(t, buf_slice(&t->scratch)) : SLICE("");
+}
+
+/* Returns the node of any other entry; NULL after an error. */
+static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
+{
+	static const uint32_t types[] = { [TAR_FILE] = S_IFREG,
+					  [TAR_SYMLINK] = S_IFLNK,
+					  [TAR_DEVICE] = S_IFCHR,
+					  [TAR_FOLDER] = S_IFDIR,
+					  [TAR_FIFO] = S_IFIFO };
+	const struct tar_entry *e = &t->reader.entry;
+	struct tar_node *n = new_tar_node(t, types[e->kind] | e->mode);
+	uint64_t blocks = e->size / MANIFEST_BLOCK + (e->size % MANIFEST_BLOCK != 0);
+
+	if (blocks > t->config.manifest_max / SHA256_LEN) {
+		refuse_large_archive(msg);
+		return NULL;
+	}
+	if (e->kind == TAR_SYMLINK && (!e->link.len || e->link.len > TARGET_MAX)) {
+		refuse_tar_name(e->path, "the link's target is empty or too long", msg);
+		return NULL;
+	}
+	n->attributes = keep_tar_attributes(t);
+	n->size = e->size;
+	if (e->kind == TAR_SYMLINK) {
+		n->data = keep_tar_bytes(t, e->link);
+		n->size = e->link.len;
+	} else if (blocks) {
+		n->hashes = ledger_reserve(&t->names, (size_t)blocks * SHA256_LEN);
+		n->data = (struct slice){ n->hashes, (size_t)blocks * SHA256_LEN };
+		t->open = n;
+	}
+	return n;
+}
+
+static int take_tar_entry(struct tar_tree *t, struct errmsg *msg)
+{
+	const struct tar_entry *e = &t->reader.entry;
+	struct tar_node *n =
+		(e->kind == TAR_HARD_LINK ? node_for_hard_link : node_for_entry)(t, msg);
+	const struct tar_node *old;
+	struct slice key;
+	int got = n ? make_tar_key(t, e->path, msg) : ERR_INVALID;
+
+	if (got < 0 || (!got && e->kind == TAR_FOLDER))
+		return got;
+	key = buf_slice(&t->key);
+	if (!key.len && e->kind != TAR_FOLDER)
+		return refuse_tar_name(e->path,
+				       t->config.strip ? "--strip-components leaves it no name" :
+							 "the volume itself must be a folder",
+				       msg);
+	if (e->kind == TAR_FOLDER && depth_of_key(key) == MANIFEST_DEPTH_MAX)
+		return refuse_tar_name(e->path, "the path is too long or too deep", msg);
+	old = find_tar_node(t, key);
+	if (old && S_ISDIR(old->mode) && e->kind != TAR_FOLDER)
+		return refuse_tar_name(e->path, "the name is also that of a folder", msg);
+	got = imply_folders(t, key, msg);
+	if (got == 0)
+		got = charge_tar_name(t, key, n->attributes.len + n->data.len, msg);
+	ledger_add(&t->names, key)->value = n;
+	t->has_root |= !key.len;
+	return got;
+}
+
+int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg)
+{
+	struct tar_reader *r = &t->reader;
+	int got = 0;
+
+	while (bytes.len && got >= 0) {
+		got = tar_read_next(r, &bytes, msg);
+		if (got == TAR_DATA) {
+			fill_open_file(t, NULL, r->data_at - t->filled);
+			fill_open_file(t, r->data.data, r->data.len);
+		} else if (got == TAR_ENTRY) {
+			close_open_file(t);
+			got = take_tar_entry(t, msg);
+		}
+	}
+	return got < 0 ? got : 0;
+}
+
+/* ---- the manifest ---- */
+
+/* Gives each hard link its target, and counts each node's names. */
+static int resolve_hard_links(struct tar_tree *t, struct errmsg *msg)
+{
+	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count;
+	     x++) {
+		struct tar_node *n = x->value;
+
+		for (int hops = 0; n && !n->mode && hops < LINK_HOPS_MAX; hops++)
+			n = find_tar_node(t, n->data);
+		if (n != x->value && n && S_ISDIR(n->mode))
+			return refuse_tar_name(name_of_key(x->key),
+					       "a hard link cannot point to a folder", msg);
+		if (!n || !n->mode)
+			return refuse_tar_name(name_of_key(x->key),
+					       "the hard link's target is missing", msg);
+		x->value = n;
+		n->links++;
+	}
+	return 0;
+}
+
+static void add_tar_node(struct tar_tree *t, struct slice key, const struct tar_node *n,
+			 struct buf *manifest)
+{
+	const struct manifest_entry e = {
+		.name = key.len ? name_of_key(key) : slice_of(t->config.volume),
+		.attributes = n->attributes,
+		.data = n->data,
+		.numbers = { [ENTRY_DEPTH] = depth_of_key(key),
+			     [ENTRY_MODE] = n->mode,
+			     [ENTRY_UID] = n->uid,
+			     [ENTRY_GID] = n->gid,
+			     [ENTRY_MTIME_S] = (uint64_t)n->mtime_s,
+			     [ENTRY_MTIME_NS] = n->mtime_ns,
+			     [ENTRY_SIZE] = n->size,
+			     [ENTRY_LINKS] = n->links,
+			     [ENTRY_INODE] = n->inode },
+	};
+
+	if (S_ISCHR(n->mode))
+		t->devices++;
+	else
+		manifest_add(manifest, &e);
+}
+
+int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg)
+{
+	int err = tar_read_end(&t->reader, msg);
+
+	if (err == 0 && !t->names.count)
+		err = errmsg_set(msg, ERR_INVALID,
+				 "--strip-components leaves nothing of the archive");
+	if (err == 0)
+		err = resolve_hard_links(t, msg);
+	if (err < 0)
+		return err;
+	close_open_file(t);
+	ledger_sort(&t->names);
+	buf_add_uint(manifest, MANIFEST_HEAD, t->config.generation);
+	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count; x++)
+		add_tar_node(t, x->key, x->value, manifest);
+	return manifest->failed ? refuse_large_archive(msg) : 0;
+}
+
+struct slice tar_tree_wrapper(const struct tar_tree *t)
+{
+	const struct ledger_entry *first = t->names.count > 1 ? &t->names.entries[1] : NULL;
+
+	if (t->has_root || !first || !S_ISDIR(((const struct tar_node *)first->value)->mode))
+		return SLICE("");
+	for (const struct ledger_entry *x = first + 1; x < t->names.entries + t->names.count; x++) {
+		if (depth_of_key(x->key) == 1)
+			return SLICE("");
+	}
+	return name_of_key(first->key);
+}

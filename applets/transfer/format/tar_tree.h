@@ -1,0 +1,59 @@
+/* tar_tree.h - turns a tar archive into a volume's manifest and blocks. Pure.
+ *
+ * Nothing in the archive is trusted. No name leaves the volume, and nothing lies below a symbolic
+ * link; such a link's own target may be anything, because no job follows it. Entries may come in
+ * any order, a missing folder is implied, and the last entry of a name counts.
+ */
+#ifndef SB_APPLETS_TRANSFER_TAR_TREE_H
+#define SB_APPLETS_TRANSFER_TAR_TREE_H
+#include "applets/transfer/format/ledger.h"
+#include "applets/transfer/format/manifest.h"
+#include "codec/tar.h"
+
+enum {
+	TAR_TREE_PATH_MAX =
+		3500, /* as in a copy: Linux allows 4096 bytes with the volume's folder */
+	TAR_TREE_MEMORY_FACTOR = 4, /* it keeps whole paths, and the manifest only names */
+};
+
+struct tar_tree_config {
+	const char *volume;
+	uint64_t generation; /* of the manifest */
+	size_t manifest_max; /* bytes */
+	uint64_t strip; /* how many parts to remove from the start of each path */
+	/* For the volume's own folder if the archive lacks it; implied folders get its owner. */
+	uint32_t mode, uid, gid;
+	/* Stores a block, and returns its hash, which must be valid until the next call. */
+	struct slice (*store)(void *context, struct slice block);
+	int (*keeps)(const char *attribute);
+	void *context; /* for `store` */
+};
+
+struct tar_tree {
+	uint64_t devices, attributes; /* read: how many of them were omitted */
+	/* private: */
+	struct tar_tree_config config;
+	struct tar_reader reader;
+	struct ledger names; /* path, with a NUL before each part -> struct tar_node */
+	struct buf key, scratch;
+	struct tar_node *open; /* the file whose data is arriving, or NULL */
+	uint64_t filled; /* bytes of that file, so far */
+	uint64_t nodes;
+	size_t manifest_bytes, memory_bytes; /* estimates */
+	int has_root, has_zero_hash;
+	char zero_hash[SHA256_LEN];
+	char block[MANIFEST_BLOCK];
+};
+
+/* Copies *config, but borrows its name. */
+void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config);
+void tar_tree_done(struct tar_tree *t);
+/* Takes the archive's next bytes. 0; ERR_INVALID (a name or link), ERR_LIMIT or an error of
+ * tar_read_next, with msg. After an error, only tar_tree_done works. */
+int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg);
+/* At the archive's end: appends the manifest. Errors likewise. */
+int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg);
+/* Then returns the name of the folder that has all else in it, if the archive does not have the
+ * volume's own folder; else empty. Its author has probably meant that folder's content. */
+struct slice tar_tree_wrapper(const struct tar_tree *t);
+#endif

@@ -1,0 +1,47 @@
+/* job.h - carries out one transfer, in a process of its own (launch.h). I/O.
+ *
+ * A job blocks, and its first error ends its process (job_fail): so the functions below return no
+ * errors, and the process has one struct job. It may be killed at any moment.
+ */
+#ifndef SB_APPLETS_TRANSFER_JOB_H
+#define SB_APPLETS_TRANSFER_JOB_H
+#include "applets/runner/job_fail.h"
+#include "applets/runner/runner.h"
+#include "applets/transfer/job/owners.h"
+#include "model/lineage.h"
+#include "model/session.h"
+#include "step/step.h"
+
+/* launch.c sets the fields up to `progress_fd`, and the runner's engine_path. */
+struct job {
+	struct effect_transfer order;
+	const char *folder;		/* DATA/copies */
+	const char *frozen_link;	/* see freezer_freeze */
+	struct owners owners;		/* of the files that the job reads or writes next */
+	int progress_fd;		/* a backup's socket to the daemon, or -1 */
+	struct arena arena;
+	struct runner runner;
+	const char *unfinished;		/* a folder to remove after a failure, or NULL */
+	const char *note;		/* for the node's log after a success, or NULL */
+	int is_frozen, is_in_slot;
+	/* For room.c. A disk is known by its size: the subvolumes of btrfs have their own ids. */
+	uint64_t manager_disk_bytes, manager_reserve_bytes;
+};
+
+/* Fails if fd's disk is almost full, because the node's log needs room, too. fd may be -1. */
+void job_check_room(struct job *job, int fd);
+/* Writes to a file, after job_check_room. */
+void job_write(struct job *job, int fd, struct slice bytes);
+/* Removes a folder with its content, as far as possible. Works outside a job, too. */
+void job_remove_tree(const char *path);
+
+/* Makes DATA/copies the working directory. */
+void job_enter_copies(struct job *job);
+/* Returns the refusal if the path may mean another file to the engine (io/host_root.h), else NULL.
+ * Call it before the job is confined. */
+const char *job_check_path(struct job *job, const char *path);
+/* Fails with that refusal, unless it is NULL. */
+void job_refuse_unseen(const char *refusal);
+/* Sends a line of progress to progress_fd, unless the last one is recent. */
+void job_progress(struct job *job, const char *text);
+#endif

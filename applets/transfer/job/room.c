@@ -1,0 +1,112 @@
+/* Implements room.h. */
+#include "applets/transfer/job/room.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include "applets/store/wal.h"
+#include "applets/transfer/job/job.h"
+
+enum {
+	MB = 1 << 20,
+	RESERVE_PART = 20,
+	RESERVE_MAX = 256 * MB,
+	/* The log grows to about this size between two snapshots, but is no reason to leave more
+	 * than a quarter of a disk. A log of any size may begin a segment and prepare the next. */
+	LOG_BYTES = 5 * WAL_SEGMENT_BYTES,
+	LOG_PART = 4,
+	LOG_GROWTH_MIN = 2 * WAL_SEGMENT_BYTES,
+};
+
+static uint64_t smaller_of(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+void room_init(struct job *job)
+{
+	const char *copies = job->folder;
+	const char *slash = strrchr(copies, '/');
+	DIR *names = opendir(arena_printf(&job->arena, "%.*sraft",
+					  slash ? (int)(slash + 1 - copies) : 0, copies));
+	uint64_t log_bytes = 0;
+	uint64_t snapshot_bytes = 0;
+	int fd = names ? dirfd(names) : -1;
+	struct statvfs disk;
+
+	if (!names)
+		return;
+	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
+		struct stat st;
+
+		if (fd < 0 || fstatat(fd, e->d_name, &st, 0) < 0)
+			continue;
+		if (slice_has_prefix(slice_of(e->d_name), "wal-"))
+			log_bytes += (uint64_t)st.st_size;
+		else if (slice_has_prefix(slice_of(e->d_name), "snapshot-"))
+			snapshot_bytes += (uint64_t)st.st_size;
+	}
+	if (log_bytes + snapshot_bytes > 0 && fstatvfs(fd, &disk) == 0) {
+		uint64_t growth = LOG_BYTES - smaller_of(log_bytes, LOG_BYTES - LOG_GROWTH_MIN);
+
+		job->manager_disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
+		job->manager_reserve_bytes =
+			smaller_of(growth, job->manager_disk_bytes / LOG_PART) + 2 * snapshot_bytes;
+	}
+	closedir(names);
+}
+
+uint64_t room_left(struct job *job, int fd)
+{
+	struct statvfs disk;
+	uint64_t size;
+	uint64_t free_bytes;
+	uint64_t reserve;
+
+	if (fstatvfs(fd, &disk) < 0 || !disk.f_blocks)
+		return UINT64_MAX;
+	if (disk.f_favail < disk.f_files / RESERVE_PART)
+		return 0;
+	size = (uint64_t)disk.f_blocks * disk.f_frsize;
+	free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+	reserve = smaller_of(size / RESERVE_PART, RESERVE_MAX);
+	if (size == job->manager_disk_bytes)
+		reserve += job->manager_reserve_bytes;
+	return free_bytes - smaller_of(reserve, free_bytes);
+}
+
+static const char *whose_disk(struct job *job)
+{
+	int action = job->order.what->action;
+
+	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE)
+		return "node's";
+	return action == TRANSFER_SEND ? "sender's" : "receiver's";
+}
+
+void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes)
+{
+	if (!needed_bytes)
+		job_fail(ERR_FULL,
+			 "the %s disk is almost full: the copy needs more than the %ju MB that "
+			 "it may take; make room on the disk of %s",
+			 whose_disk(job), left_bytes / MB, job->folder);
+	job_fail(ERR_FULL,
+		 "the %s disk is almost full: the copy needs %ju MB and may take %ju MB; make "
+		 "room on the disk of %s",
+		 whose_disk(job), (needed_bytes + MB - 1) / MB, left_bytes / MB, job->folder);
+}
+
+void room_require(struct job *job, int fd, uint64_t bytes)
+{
+	uint64_t left_bytes = room_left(job, fd);
+
+	if (bytes > left_bytes)
+		room_refuse(job, bytes, left_bytes);
+}
+
+void job_check_room(struct job *job, int fd)
+{
+	if (!room_left(job, fd))
+		job_fail(ERR_FULL, "the %s disk is almost full", whose_disk(job));
+}

@@ -1,0 +1,67 @@
+/* Implements stored.h. */
+#include "applets/transfer/job/stored.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+#include "applets/transfer/job/job.h"
+#include "applets/transfer/job/spill.h"
+#include "base/mem_spill.h"
+
+#define UNFINISHED "manifest.tmp"
+
+struct stored stored_read(struct job *job, const char *path)
+{
+	static const char no_generation[MANIFEST_HEAD];
+	struct stored s = { .manifest = spill_load(job, path) };
+
+	if (s.manifest.len >= MANIFEST_HEAD + SHA256_LEN) {
+		s.manifest.len -= SHA256_LEN;
+		s.digest = manifest_match(s.manifest, s.manifest.data + s.manifest.len);
+	}
+	if (s.digest)
+		return s;
+	spill_unload(s.manifest);
+	return (struct stored){ .manifest = { no_generation, MANIFEST_HEAD } };
+}
+
+void stored_done(struct stored *s)
+{
+	if (s->digest)
+		spill_unload(s->manifest);
+	*s = (struct stored){ 0 };
+}
+
+/* Unlike job_write, it may take the disk's reserve. Returns 0 after an error. */
+static int write_in_pieces(int fd, struct slice bytes)
+{
+	while (bytes.len) {
+		ssize_t n = write(fd, bytes.data,
+				  bytes.len < MEM_PASS_BYTES ? bytes.len : MEM_PASS_BYTES);
+
+		if (n < 0)
+			return 0;
+		bytes = slice_skip(bytes, (size_t)n);
+		mem_passed((size_t)n);
+	}
+	return 1;
+}
+
+void stored_write(int folder_fd, const char *name, struct stored s)
+{
+	int fd = job_check(openat(folder_fd, UNFINISHED, O_WRONLY | O_CREAT | O_TRUNC, 0600), name);
+	char hash[SHA256_LEN];
+
+	manifest_hash(s.digest, s.manifest, hash);
+	if (!write_in_pieces(fd, s.manifest) ||
+	    !write_in_pieces(fd, (struct slice){ hash, SHA256_LEN }) || fsync(fd) < 0) {
+		int why = errno;
+
+		(void)unlinkat(folder_fd, UNFINISHED, 0); /* or the next write replaces it */
+		errno = why;
+		job_check(-1, name);
+	}
+	close(fd);
+	job_check(renameat(folder_fd, UNFINISHED, folder_fd, name), name);
+	job_check(fsync(folder_fd), name);
+}

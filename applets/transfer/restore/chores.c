@@ -1,0 +1,220 @@
+/* The jobs that move no data: they check, clear and remove volumes. Implements the chores part of
+ * restore.h.
+ *
+ * Easy to get wrong: swarmbox may run in a container that does not see the engine's folders. A
+ * check must then let the task start, and nothing may count as lost. */
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/blocks/shelf.h"
+#include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/restore/mirror.h"
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/volumes/folders.h"
+#include "applets/transfer/volumes/marks.h"
+#include "docker/docker.h"
+#include "model/kept.h"
+#include "model/volume.h"
+
+/* The name becomes a part of a request's path. */
+static const char *check_chore_name(const char *name)
+{
+	if (!kept_name_is_valid(name))
+		job_fail(ERR_INVALID, "%s: invalid name", name);
+	return name;
+}
+
+static struct slice label_of_container(const struct json *container, const char *key)
+{
+	return json_string(json_get(json_get(container, "Labels"), key));
+}
+
+/* A host that has joined again, or comes from Docker's swarm, may still run a task of its earlier
+ * node. No worker stops that container, and two databases on one folder destroy it. */
+static void refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
+{
+	const struct json **users = job_volumes_users(volumes, name, 1);
+	struct slice own = { NULL, 0 };
+
+	for (const struct json **c = users; *c; c++) {
+		if (slice_is(label_of_container(*c, LABEL_TASK_ID),
+			     volumes->job->order.what->task_id))
+			own = label_of_container(*c, LABEL_NODE_ID);
+	}
+	for (const struct json **c = users; *c && own.len; c++) {
+		struct slice node = label_of_container(*c, LABEL_NODE_ID);
+		struct slice state = json_string(json_get(*c, "State"));
+
+		if (node.len && !slice_equal(node, own) &&
+		    (slice_is(state, "running") || slice_is(state, "paused")))
+			job_fail(ERR_IN_USE,
+				 "a task of this host's earlier node still uses %s: there, run "
+				 "'docker stop %s'",
+				 name, job_volumes_user_name(volumes, *c));
+	}
+}
+
+void chores_check(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+	struct errmsg why;
+
+	job_volumes_find(volumes);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (volumes->items[i].exists)
+			refuse_earlier_tasks(volumes, x->volumes.items[i]);
+		if (*x->volumes.items[i] == '/' && volumes->items[i].exists) {
+			marks_require(volumes, x->volumes.items[i], &volumes->items[i]);
+			folders_note_disk(volumes, x->volumes.items[i]);
+		}
+	}
+	rights_mark(volumes);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		struct job_volume *v = &volumes->items[i];
+		const char *name = x->volumes.items[i];
+
+		if (v->place && !marks_settle(volumes, v->place))
+			v->place = NULL;
+		if (v->place)
+			marks_refuse_newer(volumes, v->place);
+		if (v->place || !v->exists)
+			marks_require(volumes, name, v);
+	}
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *place = volumes->items[i].place;
+
+		if (place &&
+		    marks_write(volumes, place,
+				marks_of_volume(volumes, &volumes->items[i]).step + x->step,
+				&why) < 0)
+			job->note = arena_printf(&job->arena, "cannot mark the volume %s: %s",
+						 x->volumes.items[i], why.text);
+	}
+}
+
+void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels)
+{
+	struct json_writer writer;
+	struct buf body;
+
+	if (kept_path(name))
+		folders_create(volumes, name);
+	if (kept_path(name) ||
+	    runner_ask(&volumes->job->runner, "/volumes/%s", check_chore_name(name), 0))
+		return;
+	buf_init(&body, DOCKER_BODY_MAX);
+	json_begin(&writer, &body);
+	json_open_object(&writer);
+	json_put_str(&writer, "Name", name);
+	model_write_labels(&writer, "Labels", labels);
+	json_close_object(&writer);
+	runner_tell(&volumes->job->runner, "POST", "/volumes/create", buf_slice(&body));
+	buf_done(&body);
+}
+
+const char *chores_outdated(struct job_volumes *volumes, const char *name)
+{
+	const struct job_volume *v = job_volumes_get(volumes, name);
+	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
+
+	job_refuse_unseen(v->unseen);
+	if (!slash)
+		job_fail(ERR_IO, "the volume does not exist");
+	if (access(arena_str(&volumes->job->arena,
+			     (struct slice){ v->root, (size_t)(slash - v->root) }),
+		   F_OK) < 0)
+		job_fail(ERR_UNSUPPORTED,
+			 "swarmbox cannot see %s: mount the engine's volumes there", v->root);
+	if (marks_read(volumes, v->root) == volumes->job->order.what->generation)
+		return NULL;
+	if (v->user)
+		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
+	return v->root;
+}
+
+/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above. */
+void chores_empty(struct job_volumes *volumes, const char *name, const char *root)
+{
+	struct job *job = volumes->job;
+	const char *fresh = marks_fresh(volumes, root);
+	struct stat above;
+
+	job_check(mkdir(fresh, 0700), fresh);
+	job_check(stat(arena_printf(&job->arena, "%s/..", fresh), &above), fresh);
+	mirror_set_owner(job, fresh, above.st_uid, above.st_gid);
+	job_check(chmod(fresh, 0755), fresh);
+	job_check(fsync(job_check(open(fresh, O_RDONLY), fresh)), fresh);
+	job->note = arena_printf(&job->arena, "volume %s begins empty", name);
+	marks_replace(volumes, root);
+}
+
+void chores_clear(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const char *name = check_chore_name(job->order.what->volumes.items[0]);
+	struct errmsg why;
+
+	chores_create(volumes, name, &job->order.what->labels);
+	job_volumes_find(volumes);
+	rights_restore(volumes);
+	const struct job_volume *v = volumes->items;
+	int is_seen = v->place && marks_settle(volumes, v->place);
+
+	if (is_seen)
+		marks_refuse_newer(volumes, v->place);
+	if (is_seen && v->is_foreign) { /* its device is the user's */
+		if (marks_write(volumes, v->place, 0, &why) < 0)
+			job_fail(ERR_IO, "%s", why.text);
+		job->note = arena_printf(&job->arena,
+					 "volume %s has a device, so it keeps its content", name);
+	} else if (chores_outdated(volumes, name)) {
+		chores_empty(volumes, name, v->root);
+	}
+}
+
+static int is_ended_task(const struct json *container)
+{
+	struct slice state = json_string(json_get(container, "State"));
+
+	return json_get(json_get(container, "Labels"), LABEL_TASK_ID) &&
+	       (slice_is(state, "exited") || slice_is(state, "dead") || slice_is(state, "stopped"));
+}
+
+void chores_remove(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const char *name = check_chore_name(job->order.what->volumes.items[0]);
+	struct arena *a = &job->arena;
+
+	if (kept_path(name)) {
+		shelf_free(job, name);
+		folders_forget(volumes, name);
+		return;
+	}
+	if (slice_is(slice_of(own_mount_volume(job)), name))
+		job_fail(ERR_IN_USE, "%s has this node's own state: it must stay", name);
+	job_volumes_find(volumes);
+	if (volumes->items->place)
+		marks_refuse_newer(volumes, volumes->items->place);
+	rights_remove(job);
+	const struct json **users = job_volumes_users(volumes, name, 1);
+
+	for (const struct json **c = users; *c && volumes->items->exists; c++) {
+		if (!is_ended_task(*c))
+			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
+				 job_volumes_user_name(volumes, *c));
+	}
+	shelf_free(job, name); /* first: the order ends when the engine lacks the volume */
+	if (!volumes->items->exists)
+		return;
+	for (const struct json **c = users; *c; c++) {
+		const char *id = docker_escape(a, json_text(a, *c, "Id"));
+
+		runner_tell(&job->runner, "DELETE", arena_printf(a, "/containers/%s?v=1", id),
+			    SLICE(""));
+	}
+	runner_tell(&job->runner, "DELETE", arena_printf(a, "/volumes/%s", name), SLICE(""));
+	job->note = arena_printf(a, "volume %s is removed", name);
+}

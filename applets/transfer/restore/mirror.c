@@ -1,0 +1,312 @@
+/* Implements mirror.h. An entry stays if it still has its path, inode, kind and attributes.
+ * Of a file's names only the first can stay, so a changed block reaches no other file. */
+#include "applets/transfer/restore/mirror.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/transfer/capture/capture.h"
+#include "applets/transfer/capture/shadow_pool.h"
+#include "applets/transfer/format/ledger.h"
+#include "applets/transfer/format/outline.h"
+#include "base/mem_spill.h"
+
+/* The current entry, or a folder above it. */
+struct tree_level {
+	struct manifest_entry entry, old;
+	uint32_t kept; /* the number of `old`, or LOOKUP_NONE */
+	size_t path_length;
+};
+
+struct mirror {
+	struct blocks *blocks;
+	struct outline old; /* is_chosen: the entry stays */
+	uint32_t volume;
+	int pool; /* see shadow_pool */
+	struct tree_level levels[MANIFEST_DEPTH_MAX + 1];
+	char path[PATH_MAX];
+	struct ledger links; /* manifest_link_key -> the file's first path */
+	const char *zeros_hash; /* of the last block of zeros, or NULL */
+	const char *warning;
+};
+
+/* Makes the entry the current one. */
+static struct tree_level *enter_tree_level(struct mirror *t, const struct manifest_entry *e)
+{
+	struct tree_level *l = &t->levels[e->numbers[ENTRY_DEPTH]];
+
+	l->entry = *e;
+	if (l > t->levels) {
+		l->path_length = l[-1].path_length + 1 + e->name.len;
+		if (l->path_length >= sizeof(t->path))
+			job_fail(ERR_LIMIT, "a path is too long");
+		t->path[l[-1].path_length] = '/';
+		memcpy(t->path + l[-1].path_length + 1, e->name.data, e->name.len);
+	}
+	t->path[l->path_length] = '\0';
+	return l;
+}
+
+/* ---- what stays ---- */
+
+static void find_kept_entry(const struct mirror *t, struct tree_level *l)
+{
+	const struct manifest_entry *e = &l->entry;
+	const uint64_t mode = e->numbers[ENTRY_MODE];
+	struct manifest_entry old;
+	uint32_t n = outline_find(&t->old, t->volume, e->numbers[ENTRY_INODE], &old);
+
+	l->kept = LOOKUP_NONE;
+	l->old = (struct manifest_entry){ 0 };
+	if (n == LOOKUP_NONE || old.numbers[ENTRY_DEPTH] != e->numbers[ENTRY_DEPTH] ||
+	    (l > t->levels && (n <= l[-1].kept || n >= t->old.nodes[l[-1].kept].end)))
+		return;
+	if (!slice_equal(old.name, e->name) || ((old.numbers[ENTRY_MODE] ^ mode) & S_IFMT) ||
+	    !slice_equal(old.attributes, e->attributes) ||
+	    (S_ISLNK(mode) && !slice_equal(old.data, e->data)))
+		return;
+	l->kept = n;
+	l->old = old;
+}
+
+static void remove_outdated(struct mirror *t, struct manifest_reader r)
+{
+	struct manifest_entry e;
+	struct stat st;
+
+	for (int n = 0; blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !n); n = 1) {
+		struct tree_level *l = enter_tree_level(t, &e);
+
+		find_kept_entry(t, l);
+		if (l->kept != LOOKUP_NONE && t->old.nodes[l->kept].is_chosen++)
+			job_fail(ERR_CORRUPT, "invalid manifest");
+	}
+	for (uint32_t i = t->volume; i < t->old.nodes[t->volume].end;) {
+		const struct outline_node *node = &t->old.nodes[i];
+
+		e = outline_entry(&t->old, i);
+		enter_tree_level(t, &e);
+		i = node->is_chosen ? i + 1 : node->end;
+		if (node->is_chosen || unlink(t->path) == 0)
+			continue;
+		job_remove_tree(t->path);
+		if (lstat(t->path, &st) == 0)
+			job_fail(ERR_IO, "%s cannot be removed", t->path);
+	}
+}
+
+/* ---- content ---- */
+
+/* Leaves holes for new blocks of zeros. */
+static void write_tree_file(struct mirror *t, const struct tree_level *l)
+{
+	const struct slice hashes = l->entry.data, old = l->old.data;
+	const int flags = l->kept == LOOKUP_NONE ? O_CREAT | O_EXCL : O_NOFOLLOW;
+	const int fd = job_check(open(t->path, O_WRONLY | flags, 0600), t->path);
+	off_t position = 0;
+
+	for (size_t at = 0; at < hashes.len; at += SHA256_LEN) {
+		const char *present = at < old.len ? old.data + at : t->zeros_hash;
+		const off_t offset = (off_t)(at / SHA256_LEN) * MANIFEST_BLOCK;
+
+		mem_passed(SHA256_LEN);
+		if (present && memcmp(present, hashes.data + at, SHA256_LEN) == 0)
+			continue;
+		const struct slice block = blocks_read(t->blocks, hashes.data + at);
+
+		if (at >= old.len && block.len && !*block.data &&
+		    memcmp(block.data, block.data + 1, block.len - 1) == 0) {
+			t->zeros_hash = hashes.data + at;
+			continue;
+		}
+		if (position != offset && lseek(fd, offset, SEEK_SET) < 0)
+			job_check(-1, t->path);
+		job_write(t->blocks->job, fd, block);
+		position = offset + (off_t)block.len;
+	}
+	if (old.len || (uint64_t)position != l->entry.numbers[ENTRY_SIZE])
+		job_check(ftruncate(fd, (off_t)l->entry.numbers[ENTRY_SIZE]), t->path);
+	close(fd);
+}
+
+/* Returns 1 if the entry has become a further name of a file. */
+static int link_tree_file(struct mirror *t, const struct tree_level *l)
+{
+	uint8_t key[SHA256_LEN];
+	const struct slice file = manifest_link_key(&l->entry, key);
+
+	if (!file.len || t->pool >= 0)
+		return 0;
+	struct ledger_entry *first = ledger_add(&t->links, file);
+
+	if (!first->value) {
+		first->value = ledger_copy(&t->links, slice_of(t->path));
+		return 0;
+	}
+	if (l->kept != LOOKUP_NONE)
+		job_check(unlink(t->path), t->path);
+	job_check(link(first->value, t->path), t->path);
+	return 1;
+}
+
+static void create_tree_entry(struct mirror *t, const struct tree_level *l)
+{
+	const uint64_t mode = l->entry.numbers[ENTRY_MODE];
+	char target[PATH_MAX + 1]; /* the kernel refuses a text of that length */
+
+	if (S_ISDIR(mode)) {
+		job_check(mkdir(t->path, 0700), t->path);
+	} else if (S_ISLNK(mode)) {
+		(void)snprintf(target, sizeof(target), "%.*s",
+			       l->entry.data.len < PATH_MAX ? (int)l->entry.data.len : PATH_MAX,
+			       l->entry.data.data);
+		job_check(symlink(target, t->path), t->path);
+	} else if (S_ISFIFO(mode)) {
+		job_check(mkfifo(t->path, 0600), t->path);
+	} else if (t->pool >= 0) {
+		shadow_pool_link(t->pool, &l->entry, t->path);
+	} else {
+		write_tree_file(t, l);
+	}
+	if (l == t->levels || l[-1].old.attributes.len) { /* it may have inherited these */
+		(void)lremovexattr(t->path, "system.posix_acl_access");
+		(void)lremovexattr(t->path, "system.posix_acl_default");
+	}
+}
+
+/* ---- metadata ---- */
+
+/* Data matters more than these. A unit of 7f8de1ea withholds the right to set them. */
+static void set_capability(struct mirror *t, const struct manifest_entry *e, struct slice value)
+{
+	if (lsetxattr(t->path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0 || t->warning)
+		return;
+	t->warning = arena_printf(
+		&t->blocks->job->arena,
+		"files such as %.*s have lost their capabilities: %s; set them with setcap",
+		e->name.len < 64 ? (int)e->name.len : 64, e->name.data,
+		errno == EPERM ? "swarmbox lacks CAP_SETFCAP, which this version's "
+				 "swarmbox.service grants" :
+				 strerror(errno));
+}
+
+void mirror_set_owner(struct job *job, const char *path, uint32_t uid, uint32_t gid)
+{
+	uid = owners_map(&job->owners, OWNERS_TO_HOST, OWNERS_USER, uid);
+	gid = owners_map(&job->owners, OWNERS_TO_HOST, OWNERS_GROUP, gid);
+	job_check(lchown(path, uid, gid), path);
+}
+
+/* Attributes follow the owner, because chown removes capabilities. */
+static void set_metadata(struct mirror *t, const struct tree_level *l)
+{
+	static char mapped[64 << 10]; /* the kernel refuses a longer value */
+	const uint64_t *n = l->entry.numbers;
+	const struct timespec time = { .tv_sec = (time_t)n[ENTRY_MTIME_S],
+				       .tv_nsec = (long)n[ENTRY_MTIME_NS] };
+	struct slice rest = l->entry.attributes, name, value;
+	const char *path = t->path;
+
+	if (t->pool >= 0) /* a backup has the manifest's ids */
+		job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
+	else
+		mirror_set_owner(t->blocks->job, path, (uint32_t)n[ENTRY_UID],
+				 (uint32_t)n[ENTRY_GID]);
+	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
+		char text[NAME_MAX + 2] = ""; /* the kernel refuses a text of that length */
+
+		memcpy(text, name.data, name.len <= NAME_MAX ? name.len : NAME_MAX + 1);
+		if (t->pool < 0 && value.len && value.len <= sizeof(mapped)) {
+			value.data = memcpy(mapped, value.data, value.len);
+			owners_map_attribute(&t->blocks->job->owners, OWNERS_TO_HOST, text, mapped,
+					     value.len);
+		}
+		if (strcmp(text, CAPTURE_CAPABILITY) == 0)
+			set_capability(t, &l->entry, value);
+		else if (capture_keeps(text))
+			job_check(lsetxattr(path, text, value.data, value.len, 0), path);
+	}
+	if (!S_ISLNK(n[ENTRY_MODE]))
+		job_check(chmod(path, n[ENTRY_MODE] & 07777), path);
+	job_check(utimensat(AT_FDCWD, path, (struct timespec[]){ time, time }, AT_SYMLINK_NOFOLLOW),
+		  path);
+}
+
+/* Attributes are set again, so that the last job has the warning. In a shadow, restic would then
+ * read the file, and only a stamp proves that shadow_pool_file has left it alone. */
+static int is_entry_unchanged(const struct mirror *t, const struct tree_level *l)
+{
+	const uint64_t stamp = l->entry.numbers[ENTRY_STAMP];
+
+	return memcmp(l->entry.numbers, l->old.numbers, ENTRY_LINKS * sizeof(uint64_t)) == 0 &&
+	       manifest_equal(l->entry.data, l->old.data) &&
+	       (t->pool < 0 ? !l->entry.attributes.len :
+			      stamp && stamp == l->old.numbers[ENTRY_STAMP]);
+}
+
+static void finish_tree_folder(struct mirror *t, const struct tree_level *l)
+{
+	struct stat st;
+
+	t->path[l->path_length] = '\0';
+	if (t->pool < 0 || !is_entry_unchanged(t, l) || lstat(t->path, &st) < 0 ||
+	    (uint64_t)st.st_mtim.tv_sec != l->entry.numbers[ENTRY_MTIME_S])
+		set_metadata(t, l);
+}
+
+/* A folder gets its metadata after its content, which would change or inherit it. */
+static void write_tree_entries(struct mirror *t, struct manifest_reader r)
+{
+	struct manifest_entry e;
+	uint64_t open_count = 0;
+	int fd = -1;
+
+	while (blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !open_count)) {
+		while (open_count > e.numbers[ENTRY_DEPTH])
+			finish_tree_folder(t, &t->levels[--open_count]);
+		struct tree_level *l = enter_tree_level(t, &e);
+		const int is_folder = S_ISDIR(e.numbers[ENTRY_MODE]);
+
+		find_kept_entry(t, l);
+		if (!is_folder && (link_tree_file(t, l) || is_entry_unchanged(t, l)))
+			continue;
+		if (l->kept == LOOKUP_NONE)
+			create_tree_entry(t, l);
+		else if (S_ISREG(e.numbers[ENTRY_MODE]) && t->pool < 0)
+			write_tree_file(t, l);
+		if (fd < 0)
+			fd = job_check(open(t->path, O_RDONLY), t->path);
+		job_check_room(t->blocks->job, fd); /* an empty file takes an inode */
+		if (is_folder)
+			open_count++;
+		else
+			set_metadata(t, l);
+	}
+	while (open_count)
+		finish_tree_folder(t, &t->levels[--open_count]);
+	outline_done(&t->old); /* or the sync would write its memory to the disk */
+	ledger_done(&t->links);
+	job_check(syncfs(fd), t->path);
+	close(fd);
+}
+
+const char *mirror_write(struct blocks *blocks, const char *root, struct manifest_reader from,
+			 struct slice old, int pool)
+{
+	struct mirror t = { .blocks = blocks, .pool = pool, .levels[0].path_length = strlen(root) };
+	struct manifest_reader first = from;
+	struct manifest_entry volume;
+
+	if (snprintf(t.path, sizeof(t.path), "%s", root) >= PATH_MAX)
+		job_fail(ERR_LIMIT, "a path is too long");
+	if (!blocks_next(&first, &volume) || outline_init(&t.old, old) < 0)
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	t.volume = outline_volume(&t.old, arena_str(&blocks->job->arena, volume.name));
+	if (t.volume != LOOKUP_NONE)
+		remove_outdated(&t, from);
+	write_tree_entries(&t, from);
+	return t.warning;
+}

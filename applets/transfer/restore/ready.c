@@ -1,0 +1,198 @@
+/*
+ * Unpacks a move's draft while the task still runs. Implements the ready part of restore.h.
+ *
+ *	_data.ready/tree	beside each volume's folder: its files so far
+ *	_data.ready/manifest	describes that tree; it is missing while the tree changes
+ *	DATA/copies/move.SLOT/	links to these folders, so that the daemon finds what is left
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/job/room.h"
+#include "applets/transfer/restore/mirror.h"
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/bytes.h"
+#include "io/file.h"
+
+const char *ready_folder(struct job_volumes *volumes, const char *root)
+{
+	const char *target = marks_link_target(volumes, root);
+
+	return arena_printf(&volumes->job->arena, "%s.%sready", target ? target : root,
+			    target ? "swarmbox-" : "");
+}
+
+void ready_note_move(struct job *job)
+{
+	const char *name = arena_printf(&job->arena, MOVE_FOLDER "%s", job->order.what->slot);
+
+	(void)mkdir(name, 0700); /* it may exist */
+}
+
+/* Locks the folder. Returns -1 if it is missing, or another user's, as beside a link's target. */
+static int open_ready_folder(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+	struct stat st;
+
+	if (fd < 0)
+		return -1;
+	if (fstat(fd, &st) < 0 || st.st_uid != geteuid() || (st.st_mode & 077)) {
+		close(fd);
+		return -1;
+	}
+	(void)flock(fd, LOCK_EX); /* NFS may refuse */
+	return fd;
+}
+
+static const char *update_ready_tree(struct blocks *blocks, int fd, const char *folder,
+				     struct manifest_reader from)
+{
+	struct job *job = blocks->job;
+	const char *tree = arena_printf(&job->arena, "%s/tree", folder);
+	struct stored old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
+
+	if (unlinkat(fd, STORED_COPY, 0) < 0 && old.digest)
+		job_check(-1, folder);
+	job_check(fsync(fd), folder);
+	job->unfinished = folder;
+	if (!old.digest)
+		job_remove_tree(tree);
+	const char *warning = mirror_write(blocks, tree, from, old.manifest, -1);
+
+	stored_done(&old);
+	return warning;
+}
+
+const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			 struct manifest_reader from)
+{
+	const char *fresh = marks_fresh(volumes, root), *folder = ready_folder(volumes, root);
+	int fd = open_ready_folder(folder);
+
+	if (fd < 0)
+		return mirror_write(blocks, fresh, from, stored_read(volumes->job, "").manifest,
+				    -1);
+	const char *warning = update_ready_tree(blocks, fd, folder, from);
+
+	job_check(renameat(fd, "tree", AT_FDCWD, fresh), fresh);
+	job_check(fsync(fd), folder);
+	volumes->job->unfinished = fresh;
+	close(fd);
+	job_remove_tree(folder);
+	return warning;
+}
+
+static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, const char *name,
+			   struct manifest_reader from, struct stored draft)
+{
+	const char *root = job_volumes_get(volumes, name)->root;
+
+	if (root)
+		(void)marks_settle(volumes, root); /* chores_outdated has the error */
+	if (!chores_outdated(volumes, name))
+		return;
+	const char *folder = ready_folder(volumes, root);
+
+	(void)marks_fresh(volumes, root); /* refuses now what it would refuse after the stop */
+	if (access(folder, F_OK) < 0)
+		job_check(mkdir(folder, 0700), folder);
+	int fd = open_ready_folder(folder);
+
+	if (fd < 0)
+		job_fail(ERR_IO, "%s is in the way: remove it", folder);
+	(void)update_ready_tree(blocks, fd, folder, from); /* ready_finish warns again */
+	room_require(volumes->job, fd, draft.manifest.len);
+	stored_write(fd, STORED_COPY, draft);
+	volumes->job->unfinished = NULL;
+	close(fd);
+}
+
+static void create_moving_volumes(struct job_volumes *volumes)
+{
+	const struct transfer *x = volumes->job->order.what;
+	struct arena *a = &volumes->job->arena;
+
+	for (uint32_t i = 0; i < x->members.count; i++) {
+		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
+
+		chores_create(volumes, m->name, &m->labels);
+	}
+	job_volumes_find(volumes);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *root = volumes->items[i].root;
+
+		if (root) /* the link may exist */
+			(void)!symlink(ready_folder(volumes, root),
+				       arena_printf(a, "../" MOVE_FOLDER "%s/%u", x->slot, i));
+	}
+}
+
+void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+	struct manifest_entry e;
+
+	ready_note_move(job);
+	blocks_enter(blocks);
+	(void)blocks_open(blocks); /* the draft is newer */
+	create_moving_volumes(volumes);
+	rights_restore(volumes);
+	const struct stored draft = stored_read(job, STORED_DRAFT);
+	struct manifest_reader r = blocks_reader(draft.manifest);
+
+	if (bytes_get_u64(draft.manifest.data) != x->generation)
+		job_fail(ERR_IO, "the files that were fetched are gone");
+	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
+		const char *name = unpack_volume_of(job, &e);
+
+		if (name)
+			prepare_volume(volumes, blocks, name, at, draft);
+	}
+}
+
+/* The manifest goes first: a later move must not trust half a tree. */
+static void remove_ready_folders(const char *note)
+{
+	DIR *links = opendir(note);
+
+	if (!links)
+		return;
+	for (const struct dirent *e = readdir(links); e; e = readdir(links)) {
+		char name[2 * FILE_PATH_MAX], path[FILE_PATH_MAX + 1] = "";
+
+		(void)snprintf(name, sizeof(name), "%s/%s", note, e->d_name);
+		int fd = readlink(name, path, FILE_PATH_MAX) > 0 ? open_ready_folder(path) : -1;
+
+		if (fd < 0)
+			continue;
+		(void)unlinkat(fd, STORED_COPY, 0); /* it may be missing */
+		if (fsync(fd) == 0)
+			job_remove_tree(path);
+		close(fd);
+	}
+	closedir(links);
+}
+
+void ready_sweep(const char *note, const char *slot_folder)
+{
+	int fd = open(slot_folder, O_RDONLY | O_DIRECTORY);
+
+	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0) {
+		remove_ready_folders(note);
+		if (fd >= 0 && unlinkat(fd, STORED_FULL, 0) == 0 &&
+		    faccessat(fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT)
+			job_remove_tree(slot_folder);
+		job_remove_tree(note);
+	}
+	if (fd >= 0)
+		close(fd);
+}

@@ -1,0 +1,42 @@
+/* restore.h - gives volumes their content. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_RESTORE_H
+#define SB_APPLETS_TRANSFER_RESTORE_H
+#include "applets/transfer/format/manifest.h"
+#include "model/table.h"
+
+struct blocks;
+struct job;
+struct job_volumes;
+
+/* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
+int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
+/* Returns the volume's name if the entry is the root of one of the order's volumes, else NULL. */
+const char *unpack_volume_of(struct job *job, const struct manifest_entry *e);
+/* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
+void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
+
+/* Notes in DATA/copies, the working directory, that the slot may need ready_sweep. */
+void ready_note_move(struct job *job);
+/* Returns the folder in which a move prepares the content of a volume's root. */
+const char *ready_folder(struct job_volumes *volumes, const char *root);
+/* Carries out TRANSFER_RESTORE with is_move: unpacks the draft into those folders. */
+void ready_prepare(struct job_volumes *volumes, struct blocks *blocks);
+/* Fills the folder of marks_fresh, from what is ready if possible. Returns a warning, or NULL. */
+const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, const char *root,
+			 struct manifest_reader from);
+/* Outside a job: removes what a move has unpacked, unless a job has the slot's folder. The blocks
+ * stay for the next attempt, if they have fitted. */
+void ready_sweep(const char *note, const char *slot_folder);
+
+/* Creates a volume in the engine, unless it exists. */
+void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels);
+/* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
+ * Fails if the content cannot be replaced. Call marks_settle first. */
+const char *chores_outdated(struct job_volumes *volumes, const char *name);
+/* Replaces the content by an empty folder. */
+void chores_empty(struct job_volumes *volumes, const char *name, const char *root);
+/* Each carries out the action of its name. */
+void chores_check(struct job_volumes *volumes);
+void chores_clear(struct job_volumes *volumes);
+void chores_remove(struct job_volumes *volumes);
+#endif

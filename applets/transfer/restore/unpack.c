@@ -1,0 +1,124 @@
+/* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
+#include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/restore/single_file.h"
+#include "applets/transfer/rights.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/bytes.h"
+
+const char *unpack_volume_of(struct job *job, const struct manifest_entry *e)
+{
+	const char *name = e->numbers[ENTRY_DEPTH] ? NULL : arena_str(&job->arena, e->name);
+
+	return name && strings_have(&job->order.what->volumes, name) ? name : NULL;
+}
+
+static int is_marked(struct job_volumes *volumes, const char *volume)
+{
+	const char *root = job_volumes_get(volumes, volume)->root;
+
+	return root && marks_read(volumes, root);
+}
+
+int unpack_is_needed(struct job_volumes *volumes, struct slice manifest)
+{
+	const struct transfer *x = volumes->job->order.what;
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+
+	if (bytes_get_u64(manifest.data) != x->generation) {
+		for (uint32_t i = 0; i < x->volumes.count; i++) {
+			if (!is_marked(volumes, x->volumes.items[i]))
+				return x->is_copied;
+		}
+		return 0;
+	}
+	while (blocks_next(&r, &e)) {
+		const char *name = unpack_volume_of(volumes->job, &e);
+
+		if (name && !is_marked(volumes, name))
+			return 1;
+	}
+	return 0;
+}
+
+static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
+			   struct manifest_reader from, const char *name, const char *root)
+{
+	struct job *job = volumes->job;
+	const char *warning = ready_finish(volumes, blocks, root, from);
+
+	job->note = arena_printf(&job->arena, "volume %s is restored", name);
+	marks_replace(volumes, root);
+	if (warning)
+		job->note = arena_printf(&job->arena, "%s; %s", job->note, warning);
+}
+
+/* Fails with ERR_NO_COPY if the copy is older than the order's step. */
+static void require_copy_step(struct job_volumes *volumes)
+{
+	const struct transfer *x = volumes->job->order.what;
+	const struct volume_mark wanted = { .generation = x->restores, .step = x->step };
+
+	if (x->step && !lineage_descends(marks_load(volumes, STORED_STEP), wanted))
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
+}
+
+/* Returns 1 if the order can use this copy. */
+static int is_wanted_copy(struct job_volumes *volumes, struct slice manifest)
+{
+	const struct transfer *x = volumes->job->order.what;
+	uint64_t generation = bytes_get_u64(manifest.data);
+
+	if (volumes->job->order.is_ordered && generation > x->generation)
+		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
+	require_copy_step(volumes);
+	if (x->restores ? generation >= x->restores : generation == x->generation)
+		return 1;
+	if (x->restores || session_is_volume_duty(x))
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
+	return 0;
+}
+
+void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
+{
+	const struct transfer *x = volumes->job->order.what;
+	int is_alone = session_is_volume_duty(x), is_in_copy = 0;
+	struct manifest_reader r;
+	struct manifest_entry e;
+	struct slice manifest;
+
+	blocks_enter(blocks);
+	manifest = blocks_open(blocks);
+	if (is_alone && single_file_place(volumes, x->volumes.items[0]))
+		return;
+	if (is_alone && is_wanted_copy(volumes, manifest))
+		chores_create(volumes, x->volumes.items[0], &x->labels);
+	job_volumes_find(volumes);
+	rights_restore(volumes);
+	r = blocks_reader(manifest);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (volumes->items[i].root && marks_settle(volumes, volumes->items[i].root))
+			marks_refuse_newer(volumes, volumes->items[i].root);
+	}
+	if (!is_wanted_copy(volumes, manifest)) {
+		if (unpack_is_needed(volumes, manifest))
+			job_fail(ERR_NO_VOLUME, SESSION_VOLUME_LOST);
+		return;
+	}
+	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
+		const char *name = unpack_volume_of(volumes->job, &e), *root;
+
+		if (!name || (!x->restores && !is_alone && is_marked(volumes, name)))
+			continue;
+		is_in_copy = 1;
+		root = chores_outdated(volumes, name);
+		if (root)
+			restore_volume(volumes, blocks, at, name, root);
+	}
+	if (!is_in_copy && x->step)
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
+	/* The volume has joined its group after this copy, or its last home never created it. */
+	if (is_alone && !is_in_copy && chores_outdated(volumes, x->volumes.items[0]))
+		chores_empty(volumes, x->volumes.items[0], volumes->items[0].root);
+}

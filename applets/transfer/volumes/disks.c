@@ -1,0 +1,91 @@
+/* Implements disks.h.
+ *
+ * Easy to get wrong: devices get other numbers at a boot, and so do the inodes of some file
+ * systems. In tmpfs, each boot makes a new folder, and no wait brings the old one back. */
+#include "applets/transfer/volumes/disks.h"
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include "applets/transfer/job/job.h"
+#include "base/bytes.h"
+#include "base/timefmt.h"
+#include "crypt/sha256.h"
+#include "io/file.h"
+
+enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
+enum { MOUNT_ROOT = 0x2000 }; /* statx(2), since Linux 5.8 */
+
+/* Removes the last name of an absolute path. Returns 0 if it has none. */
+static int cut_last_name(char *path)
+{
+	char *slash = strrchr(path, '/');
+
+	if (!slash || !path[1])
+		return 0;
+	slash[slash == path] = '\0';
+	return 1;
+}
+
+static const char *find_mount_point(struct job *job, const char *path)
+{
+	char *existing = arena_str(&job->arena, slice_of(path)), real[FILE_PATH_MAX];
+	struct statx below = { 0 }, above = { 0 };
+
+	while (!realpath(existing, real)) {
+		if (!cut_last_name(existing))
+			return "/";
+	}
+	(void)statx(AT_FDCWD, real, 0, 0, &above); /* else the next device differs */
+	do {
+		below = above;
+		path = arena_str(&job->arena, slice_of(real));
+	} while (!(below.stx_attributes & MOUNT_ROOT) && cut_last_name(real) &&
+		 statx(AT_FDCWD, real, 0, 0, &above) == 0 &&
+		 above.stx_dev_major == below.stx_dev_major &&
+		 above.stx_dev_minor == below.stx_dev_minor);
+	return path;
+}
+
+/* Returns Unix ns, or 0. */
+static uint64_t read_birth(const char *path)
+{
+	struct statx st = { 0 };
+
+	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &st) < 0 || !(st.stx_mask & STATX_BTIME))
+		return 0;
+	return (uint64_t)st.stx_btime.tv_sec * SECOND_NS + st.stx_btime.tv_nsec;
+}
+
+uint64_t disks_identify_folder(struct job *job, const char *folder)
+{
+	static const uint32_t lasting[] = { EXT4_SUPER_MAGIC, XFS_TYPE, BTRFS_SUPER_MAGIC,
+					    F2FS_SUPER_MAGIC, ZFS_TYPE };
+	uint64_t facts[3] = { 0 };
+	uint8_t hash[SHA256_LEN];
+	struct statfs disk;
+	struct stat st;
+
+	/* statfs comes first: it triggers an automount, which stat does not. */
+	if (statfs(folder, &disk) < 0 || stat(folder, &st) < 0 || !S_ISDIR(st.st_mode))
+		return LINEAGE_NO_FOLDER;
+	facts[0] = (uint32_t)disk.f_type;
+	for (size_t i = 0; i < sizeof(lasting) / sizeof(*lasting); i++)
+		facts[1] |= facts[0] == lasting[i] ? st.st_ino : 0;
+	/* An overlay creates a lower layer's folder again at its first change. Until then, that
+	 * folder is older than the overlay; afterwards it has one link. */
+	if (facts[1] || (facts[0] == OVERLAYFS_SUPER_MAGIC && st.st_nlink > 1 &&
+			 read_birth(folder) > read_birth(find_mount_point(job, folder))))
+		facts[2] = read_birth(folder);
+	sha256((struct slice){ (const char *)facts, sizeof(facts) }, hash);
+	return bytes_get_u64((const char *)hash) % (LINEAGE_NUMBER_MAX / 2) + LINEAGE_NO_FOLDER + 1;
+}
+
+/* The length tells a mount from the one above it, where folders have only their type. */
+uint64_t disks_identify(struct job *job, const char *path)
+{
+	const char *top = find_mount_point(job, path);
+
+	return disks_identify_folder(job, top) + strlen(top);
+}

@@ -1,0 +1,287 @@
+/* Implements folders.h.
+ *
+ * Easy to get wrong: only new content creates a folder. A node in a container may not see the
+ * host's, and an empty one of its own would pass for the data. */
+#include "applets/transfer/volumes/folders.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/store/datadir.h"
+#include "applets/transfer/format/manifest.h"
+#include "applets/transfer/job/measure.h"
+#include "applets/transfer/volumes/disks.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/bytes.h"
+#include "base/path.h"
+#include "base/timefmt.h"
+#include "io/clock.h"
+#include "io/file.h"
+#include "io/host_root.h"
+#include "model/kept.h"
+
+enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
+
+static int64_t quiet_ns; /* for has_just_changed */
+
+static const char *path_in_record(struct job_volumes *volumes, const char *name, const char *file)
+{
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	return arena_printf(&volumes->job->arena, "%s/%s/%s", volumes->records, id, file);
+}
+
+/* `_data` comes last, so a record that has it is whole. Jobs take turns, because they share
+ * file_write's temporary file. */
+static int write_folder_record(struct job_volumes *volumes, const char *name, const char *place)
+{
+	const char *record = path_in_record(volumes, name, ".");
+	struct errmsg ignored;
+	const int fd = file_mkdirs(record, 0700, &ignored) < 0 ?
+			       -1 :
+			       open(volumes->records, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -1;
+	(void)flock(fd, LOCK_EX); /* NFS may refuse */
+	int err = file_write(path_in_record(volumes, name, "name"), slice_of(name), 0600,
+			     FILE_DURABLE, &ignored);
+
+	if (err == 0)
+		err = kept_is_tie(name) ? mkdir(place, 0700) : symlink(name, place);
+	close(fd);
+	return err;
+}
+
+/* A container that merely cannot check a folder must still start its tasks. */
+static int is_folder_hidden(const char *path)
+{
+	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
+}
+
+/* The managers would count a folder that the node has once reported as lost. So its mark alone
+ * speaks for it, or without a mark the folder in the host's root. */
+static struct job_volume find_hidden_folder(struct job_volumes *volumes, const char *name,
+					    struct job_volume v)
+{
+	const char *of_host = arena_printf(&volumes->job->arena, "%s%s", host_root_path(), name);
+
+	v.root = NULL;
+	v.generation = marks_read(volumes, v.place);
+	v.identity = v.generation ? 0 : disks_identify_folder(volumes->job, of_host);
+	if (lstat(v.place, &(struct stat){ 0 }) < 0 || host_root_find(name, NULL) == ERR_NOT_FOUND)
+		return (struct job_volume){ .unseen = v.unseen };
+	marks_follow_link(volumes, v.place);
+	return v;
+}
+
+struct job_volume folders_find(struct job_volumes *volumes, const char *name)
+{
+	const char *place = path_in_record(volumes, name, "_data");
+	struct job_volume v = { .place = place, .root = place, .exists = 1 };
+	struct stat st;
+
+	v.unseen = kept_is_tie(name) ? NULL : job_check_path(volumes->job, name);
+	if (v.unseen && is_folder_hidden(name))
+		return find_hidden_folder(volumes, name, v);
+	if (lstat(place, &st) < 0 && (kept_is_tie(name) || stat(name, &st) == 0))
+		(void)write_folder_record(volumes, name, place); /* another job may be faster */
+	marks_follow_link(volumes, place);
+	v.generation = marks_read(volumes, place);
+	v.identity = kept_is_tie(name) ? 0 : marks_identify(volumes, place);
+	if (stat(place, &st) < 0)
+		return marks_is_replacing(volumes, place) ? v : (struct job_volume){ 0 };
+	v.is_foreign = !S_ISDIR(st.st_mode);
+	v.root = v.is_foreign ? NULL : place;
+	return v;
+}
+
+struct strings folders_names(struct job_volumes *volumes)
+{
+	struct arena *a = &volumes->job->arena;
+	const struct list *marks = &volumes->job->order.what->marks;
+	struct strings all = { 0 };
+	DIR *folder = opendir(volumes->records);
+	struct errmsg ignored;
+
+	for (uint32_t i = 0; i < marks->count; i++) {
+		if (kept_path(LIST_AT(marks, struct volume_mark, i)->name))
+			all = strings_with(a, &all, LIST_AT(marks, struct volume_mark, i)->name);
+	}
+	if (!folder)
+		return all;
+	for (const struct dirent *e = readdir(folder); e; e = readdir(folder)) {
+		struct buf name;
+
+		buf_init(&name, FILE_PATH_MAX);
+		if (file_read(arena_printf(a, "%s/%s/name", volumes->records, e->d_name),
+			      FILE_PATH_MAX - 1, &name, &ignored) == 0 &&
+		    kept_path(buf_str(&name)) && !strings_have(&all, buf_str(&name)))
+			all = strings_with(a, &all, arena_str(a, buf_slice(&name)));
+		buf_done(&name);
+	}
+	closedir(folder);
+	return all;
+}
+
+/* The file has the format of a mark. Returns 0 if it is missing. */
+static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
+{
+	return marks_load(volumes, path_in_record(volumes, name, "disk")).generation;
+}
+
+void folders_note_disk(struct job_volumes *volumes, const char *name)
+{
+	const uint64_t disk = disks_identify(volumes->job, name);
+	char bytes[sizeof(disk)];
+
+	bytes_put(bytes, sizeof(bytes), disk);
+	/* A full disk must not prevent the start. */
+	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(name))
+		(void)file_write(path_in_record(volumes, name, "disk"),
+				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
+}
+
+int folders_is_off_disk(struct job_volumes *volumes, const char *name)
+{
+	if (!read_noted_disk(volumes, name))
+		return 0;
+	if (is_folder_hidden(name))
+		return host_root_find(name, NULL) == ERR_NOT_FOUND;
+	return read_noted_disk(volumes, name) != disks_identify(volumes->job, name);
+}
+
+static int is_users_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)st;
+	return kind == FTW_F && !kept_is_placeholder(path + at->base);
+}
+
+static int has_just_changed(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)path, (void)at;
+	return kind == FTW_NS || st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec > quiet_ns;
+}
+
+int folders_is_refilled(struct job_volumes *volumes, const char *name, const struct job_volume *v)
+{
+	struct job *job = volumes->job;
+	const char *top = arena_printf(&job->arena, "%s/.", name);
+	struct volume_mark found = marks_of_volume(volumes, v);
+
+	found.name = name;
+	if (!v->root || lineage_allows(job->order.what, found))
+		return 0;
+	found.identity = 0;
+	if (!lineage_allows(job->order.what, found) ||
+	    read_noted_disk(volumes, name) != disks_identify(job, name) ||
+	    *job_volumes_users(volumes, name, 0) ||
+	    nftw(top, is_users_file, MANIFEST_DEPTH_MAX, FTW_PHYS) != 1)
+		return 0;
+	quiet_ns = clock_wall_ns() - QUIET_MS * MS_NS;
+	return nftw(top, has_just_changed, MANIFEST_DEPTH_MAX, FTW_PHYS) == 0;
+}
+
+int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name)
+{
+	const struct json *m = json_first(json_get(container, "Mounts"));
+
+	while (m && !kept_is_within(json_text(&volumes->job->arena, m, "Source"), name))
+		m = json_next(m);
+	return m != NULL;
+}
+
+void folders_create(struct job_volumes *volumes, const char *name)
+{
+	const struct job_volume v = folders_find(volumes, name);
+	struct errmsg why;
+
+	job_refuse_unseen(v.unseen);
+	if (!v.exists && file_mkdirs(kept_path(name), 0755, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
+void folders_forget(struct job_volumes *volumes, const char *name)
+{
+	const char *place = path_in_record(volumes, name, "_data");
+
+	marks_refuse_newer(volumes, place);
+	if (!kept_is_tie(name) && unlink(place) < 0 && errno != ENOENT)
+		job_check(-1, place);
+	job_remove_tree(path_in_record(volumes, name, ""));
+}
+
+/* New content is built beside the folder, so the folder above must be the host's, too. */
+const char *folders_check_target(struct job_volumes *volumes, const char *path)
+{
+	struct job *job = volumes->job;
+	const char *above = path_clean(&job->arena, path, SLICE(".."));
+	const char *unseen = job_check_path(job, path);
+
+	return unseen || !above[1] ? unseen : job_check_path(job, above);
+}
+
+static const char *find_tie_obstacle(struct job_volumes *volumes, const char *path)
+{
+	struct errmsg why;
+
+	if (kept_is_volatile(path) && !kept_is_within(path, "/tmp"))
+		return NULL;
+	const int err = host_root_find(path, &why);
+
+	if (err == ERR_NOT_FOUND)
+		return arena_printf(&volumes->job->arena,
+				    "its tasks use %s, which the target lacks: copy it there",
+				    path);
+	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
+}
+
+/* Returns why the folder cannot come to this node, or NULL. */
+static const char *find_folder_obstacle(struct job_volumes *volumes, const char *name)
+{
+	const char *path = kept_path(name), *place = path_in_record(volumes, name, "_data");
+	const struct transfer *x = volumes->job->order.what;
+
+	if (kept_is_tie(name))
+		return find_tie_obstacle(volumes, path);
+	/* A restore may only confirm, before a task's start, that the data is here. */
+	const int may_be_start = x->action == TRANSFER_RESTORE && !x->is_move;
+	const char *unseen = may_be_start && !is_folder_hidden(path) ?
+				     NULL :
+				     folders_check_target(volumes, path);
+
+	if (unseen || access(path, F_OK) < 0 || measure_is_empty(path))
+		return unseen;
+	marks_follow_link(volumes, place);
+	if (x->action != TRANSFER_RESTORE ||
+	    (marks_read(volumes, place) != x->generation && !marks_is_replacing(volumes, place)))
+		return arena_printf(&volumes->job->arena,
+				    "%s has files on the target: rename or remove it there", path);
+	return NULL;
+}
+
+void folders_begin(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+	const char *copies = job->folder, *slash = strrchr(copies, '/');
+	char here[FILE_PATH_MAX];
+	int arrives = x->action == TRANSFER_RESTORE ?
+			      !slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER) :
+			      x->action == TRANSFER_FETCH;
+
+	volumes->records = arena_printf(&job->arena, "%.*s" DATADIR_FOLDERS,
+					slash ? (int)(slash + 1 - copies) : 0, copies);
+	if (*volumes->records != '/' && getcwd(here, sizeof(here)))
+		volumes->records = arena_printf(&job->arena, "%s/%s", here, volumes->records);
+	for (uint32_t i = 0; i < x->volumes.count && arrives; i++) {
+		if (kept_path(x->volumes.items[i]) && !volumes->obstacle)
+			volumes->obstacle = find_folder_obstacle(volumes, x->volumes.items[i]);
+	}
+	if (volumes->obstacle && (x->action == TRANSFER_RESTORE || x->is_move))
+		job_fail(ERR_EXISTS, "%s", volumes->obstacle);
+}

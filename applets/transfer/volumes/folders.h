@@ -1,0 +1,37 @@
+/* folders.h - gives the jobs a user's folder (model/kept.h) in the shape of a volume. I/O.
+ *
+ * DATA/folders/ID has the files `name` and `disk`, the mark, and `_data`: a symbolic link to the
+ * folder. A tie has an empty directory instead, so that it moves without content. Nothing here
+ * deletes a user's file, or writes into the folder. Errors end the job.
+ *
+ * On the disk of its last start, only the user can have replaced a folder. On any other disk, the
+ * data may merely be unmounted.
+ */
+#ifndef SB_APPLETS_TRANSFER_FOLDERS_H
+#define SB_APPLETS_TRANSFER_FOLDERS_H
+#include "applets/transfer/volumes/job_volumes.h"
+
+/* Comes first in each job. Fails if the order would bring a folder to where it cannot go. For
+ * a copy, that is only the job's `obstacle`. */
+void folders_begin(struct job_volumes *volumes);
+/* Returns the names that this node has seen or that the order asks for. */
+struct strings folders_names(struct job_volumes *volumes);
+/* A folder that is hidden from the node's container is `unseen`, and has no root. It exists only if
+ * the node has seen it before. */
+struct job_volume folders_find(struct job_volumes *volumes, const char *name);
+/* As job_check_path, for a folder or file that the job will replace. */
+const char *folders_check_target(struct job_volumes *volumes, const char *path);
+/* Notes the folder's disk, at a start. */
+void folders_note_disk(struct job_volumes *volumes, const char *name);
+/* Returns 1 if the path leads to another disk now, or may: the host lacks a hidden folder. */
+int folders_is_off_disk(struct job_volumes *volumes, const char *name);
+/* Returns 1 if the managers know another folder, and this one may follow it: it has files, they
+ * have stopped changing, and no container runs on the former folder. */
+int folders_is_refilled(struct job_volumes *volumes, const char *name, const struct job_volume *v);
+/* Returns 1 if a container of the engine's list binds the folder, or something below it. */
+int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name);
+/* Creates the folder if it is missing. */
+void folders_create(struct job_volumes *volumes, const char *name);
+/* Removes the mark, so that the node no longer reports the folder. */
+void folders_forget(struct job_volumes *volumes, const char *name);
+#endif

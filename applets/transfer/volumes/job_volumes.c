@@ -1,0 +1,112 @@
+/* Implements job_volumes.h. */
+#include "applets/transfer/volumes/job_volumes.h"
+#include <assert.h>
+#include "applets/transfer/volumes/folders.h"
+#include "applets/transfer/volumes/marks.h"
+#include "base/path.h"
+#include "docker/docker.h"
+#include "io/host_root.h"
+#include "model/kept.h"
+#include "model/volume.h"
+
+/* Only the engine's own volumes can be at such a path, so it needs no proof. The folder of all
+ * volumes comes first, because one mount then mends them all. */
+static const char *check_volume_root(struct job_volumes *volumes, const char *root)
+{
+	const char *all = path_clean(&volumes->job->arena, root, SLICE("../.."));
+
+	if (host_root_check(root, NULL) != ERR_UNSUPPORTED)
+		return NULL;
+	return job_check_path(volumes->job,
+			      host_root_check(all, NULL) == ERR_UNSUPPORTED ? all : root);
+}
+
+struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)
+{
+	struct job *job = volumes->job;
+	struct slice driver = json_string(json_get(about, "Driver"));
+	const struct json *device = json_get(json_get(about, "Options"), "device");
+	const char *folder = json_text(&job->arena, about, "Mountpoint");
+	struct job_volume v = { .exists = about != NULL };
+
+	if (!about)
+		return v;
+	v.is_foreign = device || !slice_is(driver, "local");
+	v.place = volume_is_local(driver, json_string(device)) ? folder : NULL;
+	v.root = v.is_foreign ? NULL : folder;
+	if (v.root && job->order.what->action != TRANSFER_LIST)
+		v.unseen = check_volume_root(volumes, v.root);
+	if (v.root)
+		marks_follow_link(volumes, v.root);
+	if (v.root && marks_link_target(volumes, v.root))
+		v.generation = marks_read(volumes, v.root);
+	if (v.place)
+		v.identity = marks_identify(
+			volumes, v.root ? v.root : arena_str(&job->arena, json_string(device)));
+	return v;
+}
+
+/* For a path, the engine's filter misses binds below it, and matches mounts' targets. */
+const struct json **job_volumes_users(struct job_volumes *volumes, const char *name, int all)
+{
+	struct arena *a = &volumes->job->arena;
+	const char *filter =
+		kept_path(name) ? "{}" :
+				  arena_printf(a, "{\"volume\":[\"%s\"]}", docker_escape(a, name));
+	const struct json *list = runner_ask(&volumes->job->runner,
+					     all ? "/containers/json?all=1&filters=%s" :
+						   "/containers/json?filters=%s",
+					     filter, 0);
+	const struct json **users = arena_array(a, json_count(list) + 1, sizeof(*users));
+	size_t count = 0;
+
+	for (const struct json *c = json_first(list); c; c = json_next(c)) {
+		if (!kept_path(name) || folders_is_user(volumes, c, name))
+			users[count++] = c;
+	}
+	return users;
+}
+
+const char *job_volumes_user_name(struct job_volumes *volumes, const struct json *container)
+{
+	struct slice name = json_string(json_first(json_get(container, "Names")));
+
+	return arena_str(&volumes->job->arena,
+			 slice_skip(name, slice_has_prefix(name, "/") ? 1 : 0));
+}
+
+void job_volumes_find(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+
+	volumes->items = arena_array(&job->arena, x->volumes.count, sizeof(*volumes->items));
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *name = x->volumes.items[i];
+		struct job_volume *v = &volumes->items[i];
+		const struct json *user = NULL;
+
+		if (strstr(name, "{{"))
+			continue; /* the leader cannot evaluate what depends on the node */
+		*v = kept_path(name) ?
+			     folders_find(volumes, name) :
+			     job_volumes_read(volumes,
+					      runner_ask(&job->runner, "/volumes/%s", name, 0));
+		if (v->place && (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR))
+			user = *job_volumes_users(volumes, name, 0);
+		v->user = user ? job_volumes_user_name(volumes, user) : NULL;
+	}
+}
+
+const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char *name)
+{
+	const struct strings *names = &volumes->job->order.what->volumes;
+	uint32_t i = 0;
+
+	while (i < names->count && strcmp(names->items[i], name) != 0)
+		i++;
+	assert(i < names->count);
+	if (volumes->items[i].is_foreign)
+		job_fail(ERR_UNSUPPORTED, "volume %s has a device or a driver", name);
+	return &volumes->items[i];
+}

@@ -1,0 +1,43 @@
+/* job_volumes.h - the order's volumes, as the engine describes them. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_JOB_VOLUMES_H
+#define SB_APPLETS_TRANSFER_JOB_VOLUMES_H
+#include "applets/transfer/job/job.h"
+#include "base/map.h"
+
+/* What the engine says about one of the order's volumes. */
+struct job_volume {
+	const char *root; /* its folder; NULL: it has none that we can copy */
+	/* Where it has its mark: also the folder on which its device is mounted. NULL: its data is
+	 * not on this host. */
+	const char *place;
+	uint64_t identity; /* of the folder that has its data */
+	uint64_t generation; /* of a link: that of its mark before identity was read */
+	/* Why the job must not touch its data (job_check_path), or NULL. Only a check or a list
+	 * goes on without the data. */
+	const char *unseen;
+	int exists;
+	int is_foreign; /* it has a device or a driver */
+	/* A running container that mounts it; only for TRANSFER_RESTORE and TRANSFER_CLEAR. */
+	const char *user;
+};
+
+struct job_volumes {
+	struct job *job;
+	struct job_volume *items; /* one for each of the order's volumes; see job_volumes_find */
+	struct map link_targets; /* place -> the folder to which it is a link */
+	int locked_fd; /* see marks_settle; -1: none */
+	const char *records; /* DATA/folders, as an absolute path */
+	const char *obstacle; /* as in struct volume_copy */
+};
+
+/* Reads the engine's description of a volume; about may be NULL. */
+struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about);
+/* Returns the containers that mount the volume, all or the running ones, and then NULL. */
+const struct json **job_volumes_users(struct job_volumes *volumes, const char *name, int all);
+/* Returns the name of a container in that list. */
+const char *job_volumes_user_name(struct job_volumes *volumes, const struct json *container);
+/* Asks the engine about all of the order's volumes, while the job may still do so. */
+void job_volumes_find(struct job_volumes *volumes);
+/* Returns one of them. Fails if it has a device or a driver. */
+const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char *name);
+#endif

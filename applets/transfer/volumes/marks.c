@@ -1,0 +1,353 @@
+/*
+ * Keeps a volume's mark, and replaces its content. Implements marks.h.
+ *
+ * The files are beside the volume's folder, so the engine removes them with the volume:
+ *
+ *	_data.generation	the mark: generation and step, 8 bytes each; a step of 0 is omitted
+ *	_data.new		the next content, until it is whole
+ *	_data.next		the next mark
+ *	_data.old		the last content, during the exchange
+ *	_data.before-NUMBER	the last content, after the exchange
+ *
+ * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
+ * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old.
+ *
+ * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
+ * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
+ */
+#include "applets/transfer/volumes/marks.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/job/stored.h"
+#include "applets/transfer/volumes/disks.h"
+#include "base/bytes.h"
+#include "io/file.h"
+#include "model/volume.h"
+
+enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
+
+static const char *path_beside(struct job_volumes *volumes, const char *place, const char *suffix)
+{
+	return arena_printf(&volumes->job->arena, "%s.%s", place, suffix);
+}
+
+/* Not by realpath: after an interrupted exchange, the target is missing. */
+void marks_follow_link(struct job_volumes *volumes, const char *place)
+{
+	const char *path = place;
+	char target[FILE_PATH_MAX];
+
+	for (int i = 0; i < LINKS_MAX && *path == '/'; i++) {
+		ssize_t n = readlink(path, target, sizeof(target));
+
+		if (n <= 0)
+			return;
+		while (n > 1 && (target[n - 1] == '/' || memcmp(target + n - 2, "/.", 2) == 0))
+			n--;
+		int front = *target == '/' ? 0 : (int)(strrchr(path, '/') + 1 - path);
+
+		path = arena_printf(&volumes->job->arena, "%.*s%.*s", front, path, (int)n, target);
+		map_set(&volumes->link_targets, slice_of(place),
+			arena_str(&volumes->job->arena, slice_of(path)));
+	}
+}
+
+const char *marks_link_target(struct job_volumes *volumes, const char *place)
+{
+	return map_get(&volumes->link_targets, slice_of(place));
+}
+
+static const char *content_folder(struct job_volumes *volumes, const char *place)
+{
+	return marks_link_target(volumes, place) ? marks_link_target(volumes, place) : place;
+}
+
+/* age: "new" or "old". */
+static const char *exchange_folder(struct job_volumes *volumes, const char *place, const char *age)
+{
+	return arena_printf(&volumes->job->arena, "%s.%s%s", content_folder(volumes, place),
+			    marks_link_target(volumes, place) ? "swarmbox-" : "", age);
+}
+
+static int has_name(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0;
+}
+
+/* Returns the descriptor of the folder that has these files, or -1. */
+static int open_parent(struct job_volumes *volumes, const char *place)
+{
+	const char *slash = strrchr(place, '/');
+
+	if (!slash)
+		return -1;
+	return open(arena_str(&volumes->job->arena,
+			      (struct slice){ place, (size_t)(slash + 1 - place) }),
+		    O_RDONLY | O_DIRECTORY);
+}
+
+/* Locks the volume until the next call. Returns 0 if its folders cannot be opened. */
+static int lock_place(struct job_volumes *volumes, const char *place)
+{
+	if (volumes->locked_fd >= 0) /* with two locks, two jobs could wait for each other */
+		close(volumes->locked_fd);
+	volumes->locked_fd = open_parent(volumes, place);
+	if (volumes->locked_fd < 0)
+		return 0;
+	(void)flock(volumes->locked_fd, LOCK_EX); /* NFS may refuse */
+	return 1;
+}
+
+static void sync_parent(struct job_volumes *volumes, const char *place)
+{
+	int fd = job_check(open_parent(volumes, place), place);
+
+	job_check(fsync(fd), place);
+	close(fd);
+}
+
+struct volume_mark marks_load(struct job_volumes *volumes, const char *path)
+{
+	/* All starts wait for the list, so one odd file must not block it. */
+	int is_list = volumes->job->order.what->action == TRANSFER_LIST;
+	int fd = open(path, is_list ? O_RDONLY | O_NONBLOCK : O_RDONLY);
+	char bytes[2 * NUMBER_BYTES] = "";
+
+	if (fd >= 0) {
+		job_check(read(fd, bytes, sizeof(bytes)), path);
+		close(fd);
+	}
+	return (struct volume_mark){ .generation = bytes_get_u64(bytes),
+				     .step = bytes_get_u64(bytes + NUMBER_BYTES) };
+}
+
+uint64_t marks_read(struct job_volumes *volumes, const char *place)
+{
+	return marks_load(volumes, path_beside(volumes, place, "generation")).generation;
+}
+
+uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uint64_t generation)
+{
+	const struct volume_mark mark =
+		marks_load(volumes, arena_printf(&volumes->job->arena, "%s/" STORED_STEP, folder));
+
+	return mark.generation == generation ? mark.step : 0;
+}
+
+uint64_t marks_identify(struct job_volumes *volumes, const char *folder)
+{
+	if (marks_link_target(volumes, folder) && marks_is_replacing(volumes, folder) &&
+	    has_name(path_beside(volumes, folder,
+				 "next"))) /* marks_settle will bring that folder back */
+		folder = exchange_folder(volumes, folder, "old");
+	return disks_identify_folder(volumes->job, folder);
+}
+
+struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v)
+{
+	if (!v->place)
+		return (struct volume_mark){ 0 };
+	struct volume_mark mark = marks_load(volumes, path_beside(volumes, v->place, "generation"));
+
+	if (!mark.generation || v->is_foreign || marks_link_target(volumes, v->place))
+		mark.identity = v->identity;
+	return mark;
+}
+
+int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark)
+{
+	return v->root && marks_link_target(volumes, v->root) && mark.generation != v->generation;
+}
+
+void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v)
+{
+	struct volume_mark found = marks_of_volume(volumes, v);
+
+	found.name = name;
+	if (lineage_allows(volumes->job->order.what, found))
+		return;
+	job_refuse_unseen(v->unseen);
+	job_fail(ERR_NO_VOLUME, "the engine has lost the %svolume %s",
+		 found.generation ? "newest data of the " : "", name);
+}
+
+struct strings marks_displaced(struct job_volumes *volumes, const char *place)
+{
+	struct strings all = { 0 };
+	const char *content = content_folder(volumes, place), *name = strrchr(content, '/');
+	int fd = open_parent(volumes, content);
+	DIR *folder = fd < 0 || !name ? NULL : fdopendir(fd);
+
+	if (!folder)
+		return all;
+	for (const struct dirent *e = readdir(folder); e && all.count < VOLUME_DISPLACED_MAX;
+	     e = readdir(folder)) {
+		if (!slice_has_prefix(slice_of(e->d_name), name + 1))
+			continue;
+		const struct slice end = slice_of(e->d_name + strlen(name + 1));
+
+		/* The user may have a folder such as data.before-upgrade. */
+		if ((slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-")) &&
+		    strspn(end.data + strlen(".before-"), "0123456789.") ==
+			    end.len - strlen(".before-"))
+			all = strings_with(&volumes->job->arena, &all,
+					   path_beside(volumes, content, end.data + 1));
+	}
+	closedir(folder);
+	strings_sort(&all);
+	return all;
+}
+
+void marks_refuse_newer(struct job_volumes *volumes, const char *place)
+{
+	if (volumes->job->order.is_ordered &&
+	    marks_read(volumes, place) > volumes->job->order.what->generation)
+		job_fail(ERR_STALE, "this node has newer data than the managers know: %s", place);
+}
+
+int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg)
+{
+	char bytes[2 * NUMBER_BYTES];
+	int fd = step ? open(path, O_WRONLY) : -1;
+
+	bytes_put(bytes, NUMBER_BYTES, volumes->job->order.what->generation);
+	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, step);
+	if (fd >= 0) { /* a write within one sector is atomic, and needs no room */
+		int is_written = write(fd, bytes, sizeof(bytes)) == sizeof(bytes) && fsync(fd) == 0;
+
+		close(fd);
+		if (is_written)
+			return 0;
+	}
+	return file_write(path, (struct slice){ bytes, step ? sizeof(bytes) : NUMBER_BYTES }, 0600,
+			  FILE_DURABLE, msg);
+}
+
+int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
+		struct errmsg *msg)
+{
+	const char *path = path_beside(volumes, place, "generation");
+	int lock_fd = open(path, O_RDONLY);
+
+	if (lock_fd >= 0) /* a start and a copy may both raise the step */
+		(void)flock(lock_fd, LOCK_EX);
+	const struct volume_mark old = marks_load(volumes, path);
+	int err = 0;
+
+	marks_refuse_newer(volumes, place);
+	if (old.generation != volumes->job->order.what->generation || old.step < least_step)
+		err = marks_store(volumes, path, old.step > least_step ? old.step : least_step,
+				  msg);
+	if (lock_fd >= 0)
+		close(lock_fd);
+	return err;
+}
+
+int marks_is_replacing(struct job_volumes *volumes, const char *place)
+{
+	return has_name(exchange_folder(volumes, place, "old"));
+}
+
+/* Gives a folder its lasting name, or removes it if it is empty. kind: a part of that name. */
+static void keep_aside(struct job_volumes *volumes, const char *place, const char *folder,
+		       const char *kind)
+{
+	struct job *job = volumes->job;
+	const char *first = arena_printf(&job->arena, "%s.%s-%ju", content_folder(volumes, place),
+					 kind, marks_read(volumes, place));
+	const char *aside = first;
+
+	if (rmdir(folder) == 0 || errno == ENOENT)
+		return;
+	for (int i = 2; i < ASIDE_TRIES && has_name(aside); i++)
+		aside = arena_printf(&job->arena, "%s.%d", first, i);
+	job_check(rename(folder, aside), aside);
+	job->note = arena_printf(&job->arena, "the volume's earlier content is kept in %s", aside);
+}
+
+int marks_settle(struct job_volumes *volumes, const char *place)
+{
+	const char *content = content_folder(volumes, place);
+	const char *old = exchange_folder(volumes, place, "old");
+	const char *next = path_beside(volumes, place, "next");
+
+	if (!lock_place(volumes, place))
+		return 0;
+	if (has_name(old) && has_name(next)) {
+		/* Another program's container may have written to the new content since. */
+		keep_aside(volumes, place, content, "undone");
+		job_check(rename(old, content), content);
+		volumes->job->note =
+			arena_printf(&volumes->job->arena,
+				     "%s has its earlier content again: replacing it was "
+				     "interrupted",
+				     place);
+		sync_parent(volumes, content);
+	} else if (has_name(old)) {
+		keep_aside(volumes, place, old, "before");
+	}
+	if (has_name(content)) /* else a disk with an unfinished exchange may be unmounted */
+		(void)unlink(next); /* it seldom exists */
+	job_remove_tree(exchange_folder(volumes, place, "new"));
+	return 1;
+}
+
+int marks_is_at_top(struct job_volumes *volumes, const char *path)
+{
+	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
+	struct stat above, root;
+
+	return stat(arena_str(&volumes->job->arena, folder), &above) == 0 &&
+	       stat("/", &root) == 0 && above.st_dev == root.st_dev && above.st_ino == root.st_ino;
+}
+
+const char *marks_fresh(struct job_volumes *volumes, const char *place)
+{
+	const char *content = content_folder(volumes, place);
+	const char *fresh = exchange_folder(volumes, place, "new");
+
+	if (marks_link_target(volumes, place) && marks_is_at_top(volumes, content))
+		job_fail(ERR_UNSUPPORTED,
+			 "%s is in the root directory, where no folder is replaced: make the "
+			 "volume's folder a link to a folder below it",
+			 content);
+	if (marks_link_target(volumes, place) && !has_name(content))
+		job_fail(ERR_IO,
+			 "the volume's folder is a link to %s, which is missing: mount its disk",
+			 content);
+	/* Renaming "." always fails; the error tells a mount point from a btrfs subvolume. */
+	if (rename(arena_printf(&volumes->job->arena, "%s/.", content), fresh) < 0 &&
+	    errno == EXDEV)
+		job_fail(ERR_UNSUPPORTED,
+			 "%s is a mount point, which cannot be replaced: make the "
+			 "volume's folder a link to a folder on that disk",
+			 content);
+	volumes->job->unfinished = fresh;
+	return fresh;
+}
+
+void marks_replace(struct job_volumes *volumes, const char *place)
+{
+	const char *content = content_folder(volumes, place);
+	const char *old = exchange_folder(volumes, place, "old");
+	const char *next = path_beside(volumes, place, "next");
+	struct errmsg why;
+
+	if (marks_store(volumes, next, 0, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	if (rename(content, old) < 0 && errno != ENOENT)
+		job_check(-1, content);
+	job_check(rename(exchange_folder(volumes, place, "new"), content), content);
+	sync_parent(volumes, content);
+	job_check(rename(next, path_beside(volumes, place, "generation")), place);
+	sync_parent(volumes, place);
+	keep_aside(volumes, place, old, "before");
+	sync_parent(volumes, content);
+}

@@ -1,0 +1,50 @@
+/* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job. */
+#ifndef SB_APPLETS_TRANSFER_MARKS_H
+#define SB_APPLETS_TRANSFER_MARKS_H
+#include "applets/transfer/volumes/job_volumes.h"
+
+/* Reads a file with a mark; zeros if it is missing. */
+struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
+/* Returns the step of the copy of this generation in that folder; 0: it has none. */
+uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uint64_t generation);
+/* Writes the order's generation and this step, durably. 0, or an error of file_write with msg. */
+int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg);
+/* Returns a folder's identity (model/lineage.h). Call it before the job is confined. */
+uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
+/* Returns the volume's mark, without its name. */
+struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v);
+/* Returns 1 if another job may have replaced v's folder, so that this result of marks_of_volume has
+ * the new generation with the old identity. The managers would refuse the new folder for good. */
+int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark);
+/* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows); if the volume is
+ * unseen, with that refusal instead. */
+void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v);
+/* Returns 1 if this absolute path, which may be missing, is a name in the root directory. To
+ * replace it, a job would need the right to change every file. */
+int marks_is_at_top(struct job_volumes *volumes, const char *path);
+
+/* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
+uint64_t marks_read(struct job_volumes *volumes, const char *place);
+/* Notes where the place leads if it is a symbolic link, while the job may still read links. */
+void marks_follow_link(struct job_volumes *volumes, const char *place);
+/* Returns that folder, which may be missing; NULL: the place is no link. */
+const char *marks_link_target(struct job_volumes *volumes, const char *place);
+/* Fails with ERR_STALE if that generation is newer than the order's. */
+void marks_refuse_newer(struct job_volumes *volumes, const char *place);
+/* Raises the mark as marks_store does, unless marks_refuse_newer fails. */
+int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
+		struct errmsg *msg);
+/* Returns the paths of the folders with content that was replaced. */
+struct strings marks_displaced(struct job_volumes *volumes, const char *place);
+/* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
+int marks_is_replacing(struct job_volumes *volumes, const char *place);
+/* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
+ * Returns 0 if this process cannot see the volume's folders. */
+int marks_settle(struct job_volumes *volumes, const char *place);
+/* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
+ * no folder could replace the present one. */
+const char *marks_fresh(struct job_volumes *volumes, const char *place);
+/* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
+ * the earlier content beside it. */
+void marks_replace(struct job_volumes *volumes, const char *place);
+#endif

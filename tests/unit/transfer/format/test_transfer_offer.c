@@ -1,0 +1,118 @@
+/* What the target of a move makes of offers. */
+#include <sys/stat.h>
+#include "applets/transfer/format/offer.h"
+#include "base/err.h"
+#include "golden.h"
+#include "unit.h"
+
+static const char stored_hash[SHA256_LEN] = "stored", new_hash[SHA256_LEN] = "new";
+static const struct manifest_entry root = { { 0, S_IFDIR }, .name = { "data", 4 } };
+static const struct manifest_entry idle = {
+	{ 1, S_IFREG, [ENTRY_SIZE] = 5, [ENTRY_INODE] = 2, [ENTRY_STAMP] = 9 },
+	.name = { "idle", 4 }
+};
+static struct buf offer, earlier;
+static struct outline base;
+static struct offer_reader reader;
+
+static int has_stored_hash(void *context, struct slice hashes)
+{
+	(void)context;
+	return memcmp(hashes.data, stored_hash, SHA256_LEN) == 0;
+}
+
+static void end_offers(void)
+{
+	offer_done(&reader);
+	outline_done(&base);
+	buf_done(&offer);
+	buf_done(&earlier);
+}
+
+static void put_record(enum offer_kind kind, struct manifest_entry e)
+{
+	buf_add_char(&offer, (char)kind);
+	manifest_add(&offer, &e);
+}
+
+static void put_block_record(const char *hash)
+{
+	buf_add_char(&offer, OFFER_BLOCK);
+	buf_add(&offer, hash, SHA256_LEN);
+}
+
+/* The base has the file `idle` with this block, and the offer begins with the volume. */
+static void begin_offers(const char *hash)
+{
+	struct manifest_entry e = idle;
+
+	e.data = (struct slice){ hash, SHA256_LEN };
+	buf_init(&offer, OFFER_MAX);
+	buf_init(&earlier, OFFER_MAX);
+	buf_add_uint(&earlier, MANIFEST_HEAD, 1);
+	manifest_add(&earlier, &root);
+	manifest_add(&earlier, &e);
+	put_record(OFFER_ENTRY, root);
+	unit_after_test(end_offers);
+	CHECK_INT(outline_init(&base, buf_slice(&earlier)), 0);
+}
+
+static int read_offer(struct slice bytes, size_t max)
+{
+	offer_done(&reader);
+	reader = (struct offer_reader){ .base = &base, .has_blocks = has_stored_hash };
+	offer_init(&reader, 1, max);
+	return offer_take(&reader, (struct slice){ unit_guard(bytes.data, bytes.len), bytes.len });
+}
+
+TEST(an_offer_has_its_golden_bytes_and_asks_only_for_new_blocks)
+{
+	struct manifest_entry busy = idle;
+
+	busy.name = SLICE("busy");
+	busy.numbers[ENTRY_INODE] = 3;
+	busy.numbers[ENTRY_SIZE] = (uint64_t)3 * MANIFEST_BLOCK;
+	begin_offers(stored_hash);
+	put_record(OFFER_QUESTION, idle);
+	put_record(OFFER_QUESTION, busy);
+	put_block_record(stored_hash);
+	put_block_record(new_hash);
+	put_block_record(new_hash);
+	put_record(OFFER_ENTRY, busy);
+	put_record(OFFER_SAME, idle);
+	const struct slice golden = golden_check("level-3/move.offer", buf_slice(&offer));
+	int whole_count = 0;
+
+	CHECK_INT(read_offer(golden, OFFER_MAX), 0);
+	CHECK(slice_equal(buf_slice(&reader.answer), SLICE("\0\1\0\1\0")));
+	CHECK(slice_equal(buf_slice(&reader.wanted), (struct slice){ new_hash, SHA256_LEN }));
+	CHECK_STR(reader.manifest.data + reader.manifest.len - SHA256_LEN, "stored");
+	CHECK_INT(read_offer(golden, reader.manifest.len - 1), ERR_LIMIT);
+	for (size_t n = 0; n <= golden.len; n++)
+		whole_count += read_offer((struct slice){ golden.data, n }, OFFER_MAX) == 0 &&
+			       offer_is_whole(&reader);
+	CHECK_INT(whole_count, 5); /* after each record but a block */
+}
+
+TEST(a_file_with_any_other_number_is_not_the_same)
+{
+	begin_offers(stored_hash);
+	const size_t start = offer.len;
+
+	for (int i = 0; i < ENTRY_NUMBERS; i++) {
+		struct manifest_entry e = idle;
+
+		e.numbers[i]++;
+		offer.len = start;
+		put_record(OFFER_SAME, e);
+		CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), ERR_CORRUPT);
+	}
+}
+
+TEST(a_file_whose_block_is_lost_is_read_again)
+{
+	begin_offers(new_hash);
+	put_record(OFFER_QUESTION, idle);
+	CHECK_INT(read_offer(buf_slice(&offer), OFFER_MAX), 0);
+	CHECK(slice_is(buf_slice(&reader.answer), "\1"));
+}
