@@ -1,6 +1,10 @@
-/* job_fail.h - ends a job at its first error. I/O. */
-#ifndef SB_APPLETS_TRANSFER_JOB_FAIL_H
-#define SB_APPLETS_TRANSFER_JOB_FAIL_H
+/* job_fail.h - ends a job at its first error. I/O.
+ *
+ * A job's parent needs only an error code and a text. So a job's functions return no errors: the
+ * process prints the text, and exits with the code.
+ */
+#ifndef SB_APPLETS_RUNNER_JOB_FAIL_H
+#define SB_APPLETS_RUNNER_JOB_FAIL_H
 #include "base/err.h"
 
 /* Prints the text, and exits with the negated error. */

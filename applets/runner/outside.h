@@ -4,8 +4,8 @@
  * The program's container has a read-only root, and ends with the job, however that ends. Its
  * variables and files reach neither a disk nor `docker inspect`. The image needs sh, cat and sleep.
  */
-#ifndef SB_APPLETS_TRANSFER_OUTSIDE_H
-#define SB_APPLETS_TRANSFER_OUTSIDE_H
+#ifndef SB_APPLETS_RUNNER_OUTSIDE_H
+#define SB_APPLETS_RUNNER_OUTSIDE_H
 #include "applets/runner/runner.h"
 #include "docker/logmux.h"
 #include "model/table.h"

@@ -1,6 +1,10 @@
-/* runner.h - blocking requests to the engine. I/O; an error ends the job. */
-#ifndef SB_APPLETS_TRANSFER_RUNNER_H
-#define SB_APPLETS_TRANSFER_RUNNER_H
+/* runner.h - blocking requests to the engine. I/O; an error ends the job (job_fail.h).
+ *
+ * restic and lego run for minutes, for which no event loop can wait. So each runs in a container
+ * (outside.h), which a job follows: a process that may block. This part calls only core and cli.
+ */
+#ifndef SB_APPLETS_RUNNER_RUNNER_H
+#define SB_APPLETS_RUNNER_RUNNER_H
 #include "base/arena.h"
 #include "codec/json.h"
 

@@ -1,4 +1,9 @@
-/* job_run.h - carries out the order of a job. I/O. */
+/* job_run.h - carries out one transfer, in a process of its own (launch.h). I/O.
+ *
+ * Disks and encryption must not delay the daemon's loop, and another node's bytes must not reach
+ * its memory. So each order gets a job: a process that blocks, gives up rights as it goes on
+ * (rights.h), and ends at its first error. Only this file joins the subjects of the folders.
+ */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H
 #include "applets/transfer/blocks/blocks.h"

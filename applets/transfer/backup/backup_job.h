@@ -1,5 +1,8 @@
 /* backup_job.h - carries out TRANSFER_BACKUP (model/restic.h). I/O; an error ends the job (job.h).
  *
+ * A backup must open without swarmbox, so restic writes it (repository.h), from plain files of one
+ * moment (shadow.h). Calls restore/ and the folders below it.
+ *
  * The job starts containers, so no sandbox could limit it. Its note is a struct restic_report.
  */
 #ifndef SB_APPLETS_TRANSFER_BACKUP_JOB_H

@@ -1,4 +1,9 @@
-/* blocks.h - a slot's folder in DATA/copies. I/O; an error ends the job. */
+/* blocks.h - the block store of one slot, a folder in DATA/copies. I/O; an error ends the job.
+ *
+ * A copy must be whole after any crash, and the next one should write only what has changed. So a
+ * copy is a manifest that names blocks by their digests. The blocks become durable first, and then
+ * the manifest is replaced. Calls peer/, job/ and format/.
+ */
 #ifndef SB_APPLETS_TRANSFER_BLOCKS_H
 #define SB_APPLETS_TRANSFER_BLOCKS_H
 #include "applets/transfer/blocks/packs.h"

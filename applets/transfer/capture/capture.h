@@ -1,4 +1,9 @@
-/* capture.h - stores volumes as they are at one moment. I/O. */
+/* capture.h - stores volumes as they are at one moment. I/O; an error ends the job.
+ *
+ * A database's files are only usable if all are of one moment, but its container may stand still
+ * only briefly. So a capture reads while the writers run, and freezes them for the last changes.
+ * Calls blocks/, volumes/, job/, format/ and applets/runner.
+ */
 #ifndef SB_APPLETS_TRANSFER_CAPTURE_H
 #define SB_APPLETS_TRANSFER_CAPTURE_H
 #include "applets/transfer/blocks/blocks.h"

@@ -1,4 +1,9 @@
-/* copy.h - sends and fetches volumes. I/O; an error ends the job. */
+/* copy.h - sends a slot's volumes to another node's block store. I/O; an error ends the job.
+ *
+ * The receiver may have most of the data, so it names the blocks that it lacks. A copy is captured
+ * first, and then sent; a move streams from the volumes, so its source needs no room. Calls
+ * restore/, rights.c and the folders below these.
+ */
 #ifndef SB_APPLETS_TRANSFER_COPY_H
 #define SB_APPLETS_TRANSFER_COPY_H
 #include <stdint.h>

@@ -4,7 +4,8 @@
  *	entry		ENTRY_NUMBERS varints; then name, attributes and data, each after its length
  *
  * A file's data is the digest of each of its blocks, a symbolic link's data is its target. Another
- * node has written the manifest, so the reader trusts nothing in it.
+ * node has written the manifest, so the reader trusts nothing in it. This folder has all such
+ * formats and their indexes, so that fuzzers reach them. It calls only core.
  */
 #ifndef SB_APPLETS_TRANSFER_MANIFEST_H
 #define SB_APPLETS_TRANSFER_MANIFEST_H

@@ -1,4 +1,8 @@
-/* layers.h - moves an image from one engine to another. I/O; an error ends the job. */
+/* layers.h - moves an image from one engine to another. I/O; an error ends the job.
+ *
+ * An image may be in no registry. So a node exports it from its engine, and sends the layers that
+ * the receiver needs. Calls rights.c, peer/, job/, format/ and applets/runner.
+ */
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H
 

@@ -1,7 +1,8 @@
-/* job.h - carries out one transfer, in a process of its own (launch.h). I/O.
+/* job.h - what all subjects of a job share: the order, the memory, the engine and the disk. I/O.
  *
- * A job blocks, and its first error ends its process (job_fail): so the functions below return no
- * errors, and the process has one struct job. It may be killed at any moment.
+ * A job may be killed at any moment, and its data may be larger than the node's memory or disk. So
+ * it replaces a file in one step (stored.h), keeps large arrays in files (spill.h), and leaves room
+ * on each disk (room.h). An error ends it (job_fail.h). Calls format/ and applets/runner.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H

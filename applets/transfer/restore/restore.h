@@ -1,4 +1,9 @@
-/* restore.h - gives volumes their content. I/O; an error ends the job. */
+/* restore.h - checks, fills, clears and removes volumes. I/O; an error ends the job.
+ *
+ * A task must never start on half of a copy. So new content is written beside the volume
+ * (mirror.h), and then takes its place (marks_replace). The state is that of the volumes and the
+ * blocks. Calls rights.c, capture/ and the folders below these.
+ */
 #ifndef SB_APPLETS_TRANSFER_RESTORE_H
 #define SB_APPLETS_TRANSFER_RESTORE_H
 #include "applets/transfer/format/manifest.h"

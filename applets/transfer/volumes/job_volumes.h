@@ -1,4 +1,9 @@
-/* job_volumes.h - the order's volumes, as the engine describes them. I/O; an error ends the job. */
+/* job_volumes.h - finds the order's volumes on this host. I/O; an error ends the job.
+ *
+ * A confined job cannot ask the engine, and the engine may have lost or replaced a volume. So a job
+ * finds all folders first, and trusts only the mark beside each (marks.h). A user's folder gets the
+ * same shape (folders.h). Calls job/, format/ and applets/runner.
+ */
 #ifndef SB_APPLETS_TRANSFER_JOB_VOLUMES_H
 #define SB_APPLETS_TRANSFER_JOB_VOLUMES_H
 #include "applets/transfer/job/job.h"
