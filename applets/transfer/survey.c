@@ -174,8 +174,12 @@ static const char *list_missing_mounts(struct job *job, const struct strings *fo
 			     "moves, copies and backups of volumes");
 	for (uint32_t i = 0; i < folders->count; i++) {
 		const char *name = folders->items[i];
+		const int err = kept_is_tie(name) ? 0 : host_root_compare(a, name, &option);
 
-		if (!kept_is_tie(name) && host_root_compare(a, name, &option) < 0)
+		if (err == ERR_AMBIGUOUS)
+			problems_set(&found, PROBLEM_IMAGE_OPTION, option,
+				     "checking that its projects' folders are the host's");
+		else if (err < 0)
 			problems_set(&found, PROBLEM_UNSEEN_FOLDER, name, option);
 	}
 	buf_init(&lines, PROBLEMS_TEXT_MAX);

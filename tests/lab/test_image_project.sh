@@ -102,6 +102,10 @@ if [ -n "${SLOW:-}" ]; then
 	check "  health names it" eventually 10 has "lacks '-v /srv/shop:/srv/shop'" sb 1 health
 	check "  its next task starts" eval 'sb 1 service update -q --force shop_app && is new in_task shop_app "cat /data/new"'
 	check "no data counts as lost" not has 'no longer has|^critical' health
+	must "a container without the host's root" node_again 1 "${line/-v \/:\/host:ro/}"
+	check "  health names that" eventually 10 has "lacks '-v /:/host:ro'.*projects' folders" sb 1 health
+	check "  its folder can still be read" eventually 20 has '^new$' eval 'sb 1 volume export -q /srv/shop/data | tar -xO'
+	check "  but a deploy asks for that mount" fails "'-v /:/host:ro'" sb_in /srv/shop compose up -d
 	must "the documented command again" node_again 1 "$line"
 	x 1 mkdir -p /host/srv && project /host/srv/old ./data:/data && project /srv/old ./data:/data
 	must "a project below /host, as 0.4 has made it" x 1 /root/build/swarmbox compose -f /host/srv/old/compose.yml up -d

@@ -44,7 +44,9 @@ const char *job_check_path(struct job *job, const char *path)
 {
 	struct errmsg why;
 
-	return host_root_check(path, &why) < 0 ? arena_str(&job->arena, slice_of(why.text)) : NULL;
+	if (host_root_check(path, &why) != ERR_UNSUPPORTED)
+		return NULL;
+	return arena_str(&job->arena, slice_of(why.text));
 }
 
 void job_refuse_unseen(const char *refusal)

@@ -38,8 +38,9 @@ void job_remove_tree(const char *path);
 
 /* Makes DATA/copies the working directory. */
 void job_enter_copies(struct job *job);
-/* Returns the refusal if the path may mean another file to the engine (io/host_root.h), else NULL.
- * Call it before the job is confined. */
+/* Returns the refusal if the path means another file to the engine (io/host_root.h), else NULL. A
+ * container that merely cannot check it keeps its copies and backups, and `health` says so. Call it
+ * before the job is confined. */
 const char *job_check_path(struct job *job, const char *path);
 /* Fails with that refusal, unless it is NULL. */
 void job_refuse_unseen(const char *refusal);

@@ -57,7 +57,6 @@ static int write_folder_record(struct job_volumes *volumes, const char *name, co
 	return err;
 }
 
-/* A container that merely cannot check a folder must still start its tasks. */
 static int is_folder_hidden(const char *path)
 {
 	return host_root_check(path, NULL) == ERR_UNSUPPORTED;
@@ -86,7 +85,7 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 	struct stat st;
 
 	v.unseen = kept_is_tie(name) ? NULL : job_check_path(volumes->job, name);
-	if (v.unseen && is_folder_hidden(name))
+	if (v.unseen)
 		return find_hidden_folder(volumes, name, v);
 	if (lstat(place, &st) < 0 && (kept_is_tie(name) || stat(name, &st) == 0))
 		(void)write_folder_record(volumes, name, place); /* another job may be faster */

@@ -14,11 +14,10 @@
 static const char *check_volume_root(struct job_volumes *volumes, const char *root)
 {
 	const char *all = path_clean(&volumes->job->arena, root, SLICE("../.."));
+	const char *of_root = job_check_path(volumes->job, root);
+	const char *of_all = of_root ? job_check_path(volumes->job, all) : NULL;
 
-	if (host_root_check(root, NULL) != ERR_UNSUPPORTED)
-		return NULL;
-	return job_check_path(volumes->job,
-			      host_root_check(all, NULL) == ERR_UNSUPPORTED ? all : root);
+	return of_all ? of_all : of_root;
 }
 
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)
