@@ -15,7 +15,8 @@ bool host_root_is_apart(void)
 const char *host_root_path(void)
 {
 	return getenv(HOST_ROOT_IN_IMAGE) && access(SAME_PATH_HOST "/etc", F_OK) == 0 ?
-		       SAME_PATH_HOST : "";
+		       SAME_PATH_HOST :
+		       "";
 }
 
 static bool look_at_own_file(struct arena *a, const char *path, struct same_path_file *out)
@@ -29,9 +30,9 @@ static bool look_at_own_file(struct arena *a, const char *path, struct same_path
 
 	if (n < 0)
 		return false;
-	*out = (struct same_path_file){
-		st.st_dev, st.st_ino, n ? arena_str(a, (struct slice){ target, (size_t)n }) : NULL
-	};
+	*out = (struct same_path_file){ st.st_dev, st.st_ino,
+					n ? arena_str(a, (struct slice){ target, (size_t)n }) :
+					    NULL };
 	return true;
 }
 
