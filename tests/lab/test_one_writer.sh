@@ -127,7 +127,7 @@ check "built: one container runs" is 1 servers built
 
 # Another name makes a second project, which ends no container of the first.
 echo 'name: other' >>"$LAB_TMP/slow/compose.yml"
-check "project: another name is refused" fails "project other seems to be slow .*/slow/data: .* -p slow down" \
+check "project: another name is refused" fails "project other seems to be slow .*/slow/data, .* -p slow down" \
 	compose slow up -d
 check "project: nothing starts" is 0 servers other
 sed -i "s/-k ''/& -c work_mem=8MB/" "$LAB_TMP/slow/compose.yml"

@@ -1,5 +1,6 @@
 /* An agent's connection and the transfers have their released bytes, and a released copy of a
  * volume is restored: tests/golden/README.md. Both ends are today's code, around a relay. */
+#include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -408,6 +410,14 @@ TEST(a_released_copy_restores_every_file)
 
 /* ---- marks ---- */
 
+/* The folders' records name a lab's disk: an overlay at /. Containers have such a root, too. */
+static int has_disk_of_lab(void)
+{
+	struct statfs disk;
+
+	return statfs("/root", &disk) == 0 && disk.f_type == OVERLAYFS_SUPER_MAGIC;
+}
+
 static void check_holding(const struct list *items, const char *name, uint64_t generation,
 			  uint64_t step)
 {
@@ -420,7 +430,7 @@ static void check_holding(const struct list *items, const char *name, uint64_t g
 	CHECK_STR(found->name, name);
 	CHECK_INT(found->generation, generation);
 	CHECK_INT(found->step, step);
-	CHECK_INT(found->is_off_disk, *name == '/'); /* a folder's record names a lab's disk */
+	CHECK_INT(found->is_off_disk, *name == '/' && !has_disk_of_lab());
 }
 
 static void list_marked_data(void)
