@@ -114,12 +114,14 @@ run_stage() {
 
 # Prints the time, and each running stage with its last line.
 progress() {
-	local file name
+	local file name line
 	printf '   %d:%02d' $((SECONDS / 60)) $((SECONDS % 60))
 	for file in "$sums"/*.runs; do
 		[ -e "$file" ] || continue
 		name=$(basename "$file" .runs)
-		printf '  %s [%.44s]' "$name" "$(tail -n 1 "$logs/$name" | tr -cs '[:graph:]' ' ' | sed 's/ $//')"
+		# Tests of daemons print logs, which would look like faults here.
+		line=$(grep -avE '^[0-9]{4}-' "$logs/$name" | tail -n 1 | tr -cs '[:graph:]' ' ' | cut -c 1-44)
+		printf '  %s' "$name${line:+ [${line% }]}"
 	done
 }
 
