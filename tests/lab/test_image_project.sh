@@ -22,7 +22,7 @@ must() {
 # These hosts have their own files.
 load_image() {
 	x "$1" sh -c 'mkdir -p /root/tools /root/build && cat >/root/build/swarmbox && chmod +x /root/build/*' <"$SWARMBOX" &&
-		x "$1" sh -c 'cat >/root/tools/image && sh /root/tools/image' <"$LAB_TREE/tools/image"
+		x "$1" sh -c 'cat >/root/tools/image && BUILD=build sh /root/tools/image' <"$LAB_TREE/tools/image"
 }
 # In a container, as here, systemd leaves the mounts private.
 share_mounts() {
