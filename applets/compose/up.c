@@ -523,8 +523,7 @@ int up_deploy(struct up *u)
 	stack = project_chosen_stack(p);
 	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",
 			  &u->msg) < 0 ||
-	    former_name_check(p, &u->host, &u->folders, &u->msg) < 0 ||
-	    stop_changed_members(u) < 0)
+	    former_name_check(p, &u->host, &u->folders, &u->msg) < 0 || stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how.prunes) != 0 ||
 	    (!u->one_off && u->o.no_start <= 0 && rewire_networks(p, &u->changed_networks) != 0))

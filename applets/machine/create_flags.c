@@ -60,8 +60,8 @@ static const struct setting common_settings[] = {
 	{ "engine-label", NULL, ENGINE "Labels", SETTING_LIST, 0, NULL, "Label of the engine" },
 	{ "engine-opt", NULL, ENGINE "ArbitraryFlags", SETTING_LIST, 0, NULL,
 	  "Option of dockerd, NAME=VALUE" },
-	{ "engine-registry-mirror", "ENGINE_REGISTRY_MIRROR", ENGINE "RegistryMirror",
-	  SETTING_LIST, 0, NULL, "Registry mirror of the engine" },
+	{ "engine-registry-mirror", "ENGINE_REGISTRY_MIRROR", ENGINE "RegistryMirror", SETTING_LIST,
+	  0, NULL, "Registry mirror of the engine" },
 	{ "engine-storage-driver", NULL, ENGINE "StorageDriver", SETTING_TEXT, 0, NULL,
 	  "Storage driver of the engine" },
 	{ "tls-san", NULL, "HostOptions.AuthOptions.ServerCertSANs", SETTING_LIST, 0, NULL,
@@ -100,7 +100,7 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 {
 	static const enum option_kind kinds[] = {
 		[SETTING_TEXT] = OPTION_STRING, [SETTING_NUMBER] = OPTION_COUNT,
-		[SETTING_FLAG] = OPTION_FLAG, [SETTING_LIST] = OPTION_LIST,
+		[SETTING_FLAG] = OPTION_FLAG,	[SETTING_LIST] = OPTION_LIST,
 		[SETTING_WORDS] = OPTION_LIST,
 	};
 	struct command *c = arena_new(a, sizeof(*c));
@@ -115,11 +115,16 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 		const struct setting *s = setting_at(driver, i);
 
 		o[OWN_OPTIONS + i] = (struct option){
-			s->flag, 0, s->flags & SETTING_EACH ? OPTION_LIST :
-			s->flags & SETTING_SIGNED ? OPTION_INT : kinds[s->kind], NULL,
-			s->preset, s->variable ?
-			arena_printf(a, "%s [$%s]", s->help, s->variable) : s->help,
-			offset_of(i), NULL,
+			s->flag,
+			0,
+			s->flags & SETTING_EACH	  ? OPTION_LIST :
+			s->flags & SETTING_SIGNED ? OPTION_INT :
+						    kinds[s->kind],
+			NULL,
+			s->preset,
+			s->variable ? arena_printf(a, "%s [$%s]", s->help, s->variable) : s->help,
+			offset_of(i),
+			NULL,
 		};
 	}
 	for (const struct command *from = machine_commands; from->name; from++)
@@ -173,8 +178,9 @@ static struct strings gather_items(struct arena *a, struct strings flags, const 
 	struct strings all = { arena_array(a, flags.count + rest.len + 1, sizeof(*all.items)), 0 };
 
 	for (uint32_t i = 0; i < flags.count || rest.len; i++) {
-		all.items[all.count] = flags.count ? flags.items[i] :
-			arena_str(a, slice_trim(slice_cut(&rest, ',')));
+		all.items[all.count] = flags.count ?
+					       flags.items[i] :
+					       arena_str(a, slice_trim(slice_cut(&rest, ',')));
 		all.count += *all.items[all.count] != 0;
 	}
 	return all;
@@ -192,8 +198,8 @@ static int read_switch(const union value *v, const char *variable)
 static void take_setting(struct cli *cli, struct machine *m, const struct setting *s,
 			 const union value *v)
 {
-	const char *path = strchr(s->key, '.') ? s->key :
-		arena_printf(m->arena, "Driver.%s", s->key);
+	const char *path =
+		strchr(s->key, '.') ? s->key : arena_printf(m->arena, "Driver.%s", s->key);
 	const char *text = variable_for(cli, m, s);
 	struct strings items;
 	int64_t number;
@@ -206,7 +212,7 @@ static void take_setting(struct cli *cli, struct machine *m, const struct settin
 		else if (text)
 			tree_set_text(m->arena, m->config, path, text);
 		else if ((s->flags & SETTING_SECRET) && m->secrets->first)
-			driver_set_text(m, s->key, "");	/* it belonged to the earlier secret */
+			driver_set_text(m, s->key, ""); /* it belonged to the earlier secret */
 		break;
 	case SETTING_WORDS:
 		items = gather_items(m->arena, v->list, NULL);
@@ -249,7 +255,8 @@ int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index, st
 		const union value *v = value_at(cli, i);
 
 		if (setting_at(m->driver, i)->flags & SETTING_EACH)
-			err = host_values_take(m, setting_at(m->driver, i), v->list,
+			err = host_values_take(
+				m, setting_at(m->driver, i), v->list,
 				(struct host_values_place){ index, (uint32_t)cli->arg_count }, msg);
 	}
 	return err;
@@ -277,11 +284,14 @@ int create_flags_check_fixed(struct cli *cli, struct machine *m)
 	for (size_t i = 0; setting_at(m->driver, i)->flag; i++) {
 		const struct setting *s = setting_at(m->driver, i);
 		const char *stored = s->flags & SETTING_FIXED ?
-			find_changed_value(cli, m, s, value_at(cli, i)) : NULL;
+					     find_changed_value(cli, m, s, value_at(cli, i)) :
+					     NULL;
 
 		if (stored)
-			return cli_fail(cli, "%s: it was begun with --%s \"%s\", which --resume "
-				"cannot change", m->name, s->flag, stored);
+			return cli_fail(cli,
+					"%s: it was begun with --%s \"%s\", which --resume "
+					"cannot change",
+					m->name, s->flag, stored);
 	}
 	return 0;
 }
