@@ -5,19 +5,16 @@
 #include "unit.h"
 
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 enum {
 	SHOWN_BYTES = 400,	/* of a string in a failure message */
-	JOBS_MAX = 16,		/* more would find no folder that takes long */
 	GUARDS_MAX = 20000,	/* per test: three mappings each, the kernel allows 65530 */
 };
 
@@ -216,76 +213,12 @@ static bool run_one_test(struct unit_test *t)
 	return !running_failed;
 }
 
-/* Shared by the processes of a run. */
-struct unit_tally {
-	atomic_uint passed, failed, folders_taken;
-};
-
-/* Returns the length of "tests/unit/NAME". */
-static size_t measure_top_folder(const char *file)
-{
-	const size_t top = strlen("tests/unit/");
-
-	return strlen(file) > top ? top + strcspn(file + top, "/") : 0;
-}
-
-/* Takes one folder after the other, so tests that share ports or files never run side by side. */
-static void run_free_folders(struct unit_test **sorted, size_t count, struct unit_tally *tally,
-			     int argc, char **argv)
-{
-	unsigned folder = 0, taken = tally->folders_taken++;
-
-	for (size_t i = 0; i < count; i++) {
-		const size_t len = measure_top_folder(sorted[i]->file);
-
-		folder += i && strncmp(sorted[i]->file, sorted[i - 1]->file, len + 1) != 0;
-		if (folder > taken)
-			taken = tally->folders_taken++;
-		if (folder != taken || !matches_arguments(sorted[i], argc, argv))
-			continue;
-		if (run_one_test(sorted[i]))
-			tally->passed++;
-		else
-			tally->failed++;
-	}
-}
-
-static unsigned count_unit_jobs(void)
-{
-	unsigned jobs = 0;
-
-	for (const char *at = getenv("UNIT_JOBS"); at && *at >= '0' && *at <= '9'; at++)
-		jobs = jobs * 10 + (unsigned)(*at - '0');
-	return jobs < JOBS_MAX ? jobs : JOBS_MAX;
-}
-
-/* Returns true in each of `jobs` children, and false when all have ended. A crash is a failure. */
-static bool become_unit_job(struct unit_tally *tally, unsigned jobs)
-{
-	int status;
-
-	for (unsigned n = 0; n < jobs; n++) {
-		const pid_t pid = fork();
-
-		if (pid < 0)
-			die_with_errno("unit");
-		if (pid == 0)
-			return true;
-	}
-	while (wait(&status) > 0)
-		tally->failed += status != 0;
-	return false;
-}
-
 int main(int argc, char **argv)
 {
-	struct unit_tally *tally = mmap(NULL, sizeof(*tally), PROT_READ | PROT_WRITE,
-					MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	const unsigned jobs = count_unit_jobs();
 	size_t count = 0;
+	unsigned passed = 0;
+	unsigned failed = 0;
 
-	if (tally == MAP_FAILED)
-		die_with_errno("unit");
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	signal(SIGABRT, on_crash);
 #ifndef __SANITIZE_ADDRESS__
@@ -301,14 +234,16 @@ int main(int argc, char **argv)
 	for (struct unit_test *t = tests; t != NULL; t = t->next)
 		sorted[count++] = t;
 	qsort(sorted, count, sizeof(struct unit_test *), by_file_and_name);
-	const bool is_job = jobs && become_unit_job(tally, jobs);
-
-	if (is_job || !jobs)
-		run_free_folders(sorted, count, tally, argc, argv);
+	for (size_t i = 0; i < count; i++) {
+		if (!matches_arguments(sorted[i], argc, argv))
+			continue;
+		if (run_one_test(sorted[i]))
+			passed++;
+		else
+			failed++;
+	}
 	free(sorted);
 	free(guards);
-	if (is_job)
-		return 0;
-	printf("%u passed, %u failed\n", tally->passed, tally->failed);
-	return tally->failed > 0;
+	printf("%u passed, %u failed\n", passed, failed);
+	return failed > 0;
 }

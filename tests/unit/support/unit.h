@@ -7,7 +7,6 @@
  *	build/unit		runs every test, sorted by file and name
  *	build/unit http chunk	runs the tests whose "file:name" contains one of the words
  *
- * With UNIT_JOBS=N, N processes share the folders of tests/unit.
  * The last line is "N passed, N failed"; the exit status is 1 if any test failed.
  *
  * A failed check prints file:line, marks the test as failed and returns from the current function.
