@@ -6,7 +6,7 @@
 
 enum { IMAGE = 1, DISK, OTHER_DISK };
 
-/* Most folders of the host are mounted at their own path; /work is the host's /opt/wiki. */
+/* Most folders of the host are mounted at their own path; /tank is the host's /opt/wiki. */
 static const struct {
 	const char *path;
 	struct same_path_file file;
@@ -16,7 +16,7 @@ static const struct {
 	{ "/host/", { DISK, 1, NULL } },
 	{ "/host/opt", { DISK, 2, NULL } },
 	{ "/host/opt/wiki", { DISK, 3, NULL } },
-	{ "/work", { DISK, 3, NULL } },
+	{ "/tank", { DISK, 3, NULL } },
 	{ "/host/srv", { DISK, 4, NULL } },
 	{ "/srv", { DISK, 4, NULL } },
 	{ "/host/srv/shop", { DISK, 5, NULL } },
@@ -79,7 +79,7 @@ TEST(a_folder_without_a_mount_asks_for_the_folder_above)
 
 TEST(a_folder_at_another_path_is_not_the_hosts)
 {
-	check_path_verdict(true, "/work/data", ERR_UNSUPPORTED, "-v /work:/work");
+	check_path_verdict(true, "/tank/data", ERR_UNSUPPORTED, "-v /tank:/tank");
 	check_path_verdict(true, "/host/srv/shop/data", ERR_UNSUPPORTED, "-v /srv/shop:/srv/shop");
 }
 
@@ -103,7 +103,7 @@ TEST(a_loop_of_links_is_missing_in_both_views)
 TEST(without_the_hosts_root_only_a_path_without_a_mount_is_certain)
 {
 	check_path_verdict(false, "/srv/shop", ERR_AMBIGUOUS, "-v /:/host:ro");
-	check_path_verdict(false, "/work/data", ERR_AMBIGUOUS, "-v /:/host:ro");
+	check_path_verdict(false, "/tank/data", ERR_AMBIGUOUS, "-v /:/host:ro");
 	check_path_verdict(false, "/opt/wiki/data", ERR_UNSUPPORTED, "-v /opt/wiki:/opt/wiki");
 }
 
@@ -117,7 +117,7 @@ TEST(the_hosts_file_is_found_behind_an_absolute_link)
 
 	CHECK(same_path_find_on_host(&views, "/srv/away", &file));
 	CHECK_INT(file.inode, 3);
-	CHECK(!same_path_find_on_host(&views, "/work", &file));
+	CHECK(!same_path_find_on_host(&views, "/tank", &file));
 	arena_done(&a);
 }
 
