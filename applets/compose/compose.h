@@ -17,6 +17,7 @@
 #ifndef SB_COMPOSE_COMPOSE_H
 #define SB_COMPOSE_COMPOSE_H
 #include "applets/cli/cli.h"
+#include "applets/cli/extract.h"
 #include "codec/tar.h"
 #include "model/service.h"
 
@@ -35,17 +36,6 @@ struct compose_program {
 	int is_read; /* `read` gets its output, which else goes to our standard error */
 	int is_silent; /* discards its standard error */
 };
-
-/* Writes an archive's entries into one folder at a time, and nothing outside of it. It skips
- * devices. Each function returns 0, or ERR_IO with msg. */
-struct compose_extract {
-	int (*open)(const char *folder, struct errmsg *msg);
-	int (*add)(const struct tar_entry *e, struct errmsg *msg);
-	int (*write)(struct slice bytes, uint64_t at, struct errmsg *msg); /* to the last entry */
-	int (*close)(int is_whole, struct errmsg *msg); /* unless is_whole, drops the last entry */
-};
-
-extern const struct compose_extract extract_to_disk; /* of the edge */
 
 /* What the commands find in cli->edge. A msg names the path or the program. */
 struct compose_edge {
@@ -84,7 +74,7 @@ struct compose_edge {
 	int (*guard)(void (*take)(void *context, int signal), void *context, struct errmsg *msg);
 	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
 	void (*pass_signals)(void);
-	const struct compose_extract *extract;
+	const struct extractor *extract;
 	struct cli plain; /* private to project.c: the functions that it has replaced */
 };
 

@@ -42,6 +42,8 @@ struct project {
 	int is_quiet; /* no progress */
 	int is_named_by_command; /* by -p, the environment or --env-file: not by its own files */
 	int has_files; /* 0: only -p or a variable has named the project */
+	struct labels
+		sources; /* the compose and env files: absolute path -> its content in base64 */
 	struct labels variables; /* from env files and options */
 	struct stack stack;
 	struct member *members; /* one for each of stack.services */

@@ -9,6 +9,7 @@
 #include "base/path.h"
 #include "codec/yaml.h"
 #include "model/kept.h"
+#include "codec/base64.h"
 
 #define NAME_VARIABLE "COMPOSE_PROJECT_NAME"
 
@@ -37,9 +38,20 @@ static const char *find_project_variable(void *context, const char *name)
 
 static int read_project_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
-	struct cli *cli = ((struct search *)context)->project->cli;
+	struct project *p = ((struct search *)context)->project;
+	struct arena *a = p->cli->arena;
+	const int err = p->cli->read_file(p->cli, path, out->max, out, msg);
+	struct buf text;
 
-	return cli->read_file(cli, path, out->max, out, msg);
+	if (err < 0 || out->max != YAML_TEXT_MAX) /* secrets and configs have other limits */
+		return err;
+	buf_init(&text, 2 * (size_t)YAML_TEXT_MAX);
+	base64_encode(buf_slice(out), &text);
+	p->sources =
+		labels_with(a, &p->sources, path_clean(a, p->cli->folder(p->cli), slice_of(path)),
+			    arena_str(a, buf_slice(&text)));
+	buf_wipe(&text);
+	return 0;
 }
 
 static int look_at_project_file(void *context, const char *path, struct tar_entry *out)

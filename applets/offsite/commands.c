@@ -2,6 +2,7 @@
 #include "applets/offsite/commands.h"
 #include <string.h>
 #include "applets/cli/resolve.h"
+#include "applets/offsite/restore.h"
 #include "applets/offsite/status.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -29,27 +30,6 @@ static int read_offsite_settings(struct cli *cli, struct offsite_settings *set, 
 	buf_wipe(&text);
 	buf_wipe(&encoded);
 	return err;
-}
-
-/* Lists show whole seconds, so a time means the end of its second, and a day its end. */
-static int read_option_at(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
-{
-	const char *text = ((const struct offsite_options *)cli->options)->at;
-
-	*at_ns = INT64_MAX;
-	if (!text)
-		return 0;
-	if (duration_parse(slice_of(text), at_ns) == 0)
-		*at_ns = cli->wall_ns(cli) - *at_ns;
-	else if (time_parse(slice_of(text), at_ns) < 0 &&
-		 time_parse(slice_of(arena_printf(cli->arena, "%sT23:59:59Z", text)), at_ns) < 0)
-		return errmsg_set(msg, ERR_INVALID,
-				  "--at: \"%.80s\" is not a time such as 2026-01-02T13:23:37Z, "
-				  "2026-01-02 or 36h",
-				  text);
-	if (*at_ns % SECOND_NS == 0 && *at_ns < INT64_MAX - SECOND_NS)
-		*at_ns += SECOND_NS - 1;
-	return 0;
 }
 
 /* Returns the exit status. */
@@ -87,6 +67,20 @@ static int run_offsite_key(struct cli *cli)
 	return print_offsite_key(cli, name.data, "");
 }
 
+/* Managers of 0.4 would ignore the settings that they do not know. They lack the projects, too. */
+static int require_new_managers(struct cli *cli, struct errmsg *msg)
+{
+	struct errmsg why = { "" };
+	const struct json *projects = NULL;
+	const int err = cli_get(cli, cli->arena, "/swarm/projects", &projects, &why);
+
+	if (err == ERR_NOT_FOUND)
+		return errmsg_set(
+			msg, err,
+			"the managers are too old for that option: run 'swarmbox upgrade'");
+	return err < 0 ? errmsg_set(msg, err, "%s", why.text) : 0;
+}
+
 static int run_offsite_enable(struct cli *cli)
 {
 	static const char done[] =
@@ -95,6 +89,7 @@ static int run_offsite_enable(struct cli *cli)
 		"outside the swarm:\n\n    ";
 	const struct offsite_options *o = cli->options;
 	int is_append_only = o->append_only == OPTION_YES;
+	uint64_t upload_rate = (uint64_t)o->upload_rate.value;
 	struct errmsg msg = { "" };
 	struct offsite_settings set;
 	struct json_writer w;
@@ -106,6 +101,11 @@ static int run_offsite_enable(struct cli *cli)
 		return cli_failed(cli, &msg);
 	set.is_append_only = o->append_only ? &is_append_only : NULL;
 	set.takes_over = o->take_over == OPTION_YES;
+	set.wants_new_key = o->new_key == OPTION_YES;
+	set.upload_rate = o->upload_rate.given ? &upload_rate : NULL;
+	if ((set.wants_new_key || set.upload_rate || set.read_share || set.verify_schedule) &&
+	    require_new_managers(cli, &msg) < 0)
+		return cli_failed(cli, &msg);
 	buf_init(&body, CLI_FILE_MAX);
 	json_begin(&w, &body);
 	model_encode(&w, &offsite_settings_table, MODEL_STORE, &set);
@@ -131,55 +131,44 @@ static int run_offsite_cancel(struct cli *cli)
 	return post_offsite(cli, "/swarm/offsite/cancel", SLICE(""));
 }
 
-static int follow_unless_detached(struct cli *cli, enum offsite_goal goal, const char *repository)
-{
-	const struct offsite_options *o = cli->options;
-
-	if (o->detach == OPTION_YES)
-		return 0;
-	if (status_follow(cli, goal, repository))
-		return CLI_FAILED;
-	if (o->rows.quiet != OPTION_YES)
-		cli_printf(cli, CLI_OUT, "%s\n",
-			   goal == GOAL_RUN ? "The backup is complete." : "The data is back.");
-	return 0;
-}
-
 static int run_offsite_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 	const char *path =
 		o->read_all == OPTION_YES ? "/swarm/offsite/run?all=1" : "/swarm/offsite/run";
 
-	return post_offsite(cli, path, SLICE("")) || follow_unless_detached(cli, GOAL_RUN, NULL);
+	return post_offsite(cli, path, SLICE("")) || status_await(cli, GOAL_RUN, NULL);
 }
 
-static int run_offsite_restore(struct cli *cli)
+static int run_offsite_verify(struct cli *cli)
 {
-	const struct offsite_options *o = cli->options;
-	struct cli_request request = { .method = "POST" };
+	const struct cli_request request = { .method = "POST",
+					     .path = cli_path(cli->arena,
+							      "/swarm/offsite/verify?name=%s",
+							      cli->arg_count ? cli->args[0] : "") };
 	const struct json *root = NULL;
-	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
-	char time[TIME_TEXT_MAX];
-	int64_t at_ns = 0;
 
-	if (!o->stack == !cli->arg_count || (o->as && (o->stack || !*o->as)))
-		return cli_usage(cli, "give either a NAME, perhaps with --as NEW, or --stack");
-	if (read_option_at(cli, &at_ns, &msg) < 0)
-		return cli_usage(cli, "%s", msg.text);
-	time_format(at_ns, time);
-	request.path =
-		cli_path(a, "/swarm/offsite/restore?%s=%s&as=%s&at=%s", o->stack ? "stack" : "name",
-			 o->stack ? o->stack : status_volume_name(cli, cli->args[0]),
-			 o->as ? status_volume_name(cli, o->as) : "", o->at ? time : "");
-	if (cli_call(cli, &request, a, &answer, &msg) < 0 ||
-	    cli_parse_shown(a, answer.body, &root, &msg) < 0)
+	if (cli_call(cli, &request, cli->arena, &answer, &msg) < 0 ||
+	    cli_parse_shown(cli->arena, answer.body, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (const struct json *e = json_first(json_get(root, "Notes")); e; e = json_next(e))
-		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(json_string(e)));
-	return follow_unless_detached(cli, GOAL_RESTORE, json_text(a, root, "Repository"));
+	return status_await(cli, GOAL_VERIFY,
+			    cli->arg_count ? json_text(cli->arena, root, "Repository") : NULL);
+}
+
+static int run_offsite_forget(struct cli *cli)
+{
+	if (!cli->arg_count)
+		return cli_usage(cli, "name a removed stack or service");
+	if (post_offsite(cli, cli_path(cli->arena, "/swarm/offsite/forget?name=%s", cli->args[0]),
+			 SLICE("")))
+		return CLI_FAILED;
+	cli_printf(cli, CLI_OUT,
+		   "The backups of %s are given up. The next run deletes them, unless the "
+		   "destination is append-only.\n",
+		   cli->args[0]);
+	return 0;
 }
 
 static int tell_recovery_joins(struct cli *cli, const struct offsite_recovery *recovery)
@@ -217,7 +206,7 @@ static int run_offsite_recover(struct cli *cli)
 
 	if (o->rows.format && o->list != OPTION_YES)
 		return cli_usage(cli, "--format needs --list");
-	if (read_option_at(cli, &at_ns, &msg) < 0 || read_offsite_settings(cli, &set, &msg) < 0)
+	if (restore_read_time(cli, &at_ns, &msg) < 0 || read_offsite_settings(cli, &set, &msg) < 0)
 		return cli_failed(cli, &msg);
 	const int is_blank =
 		o->list == OPTION_YES || status_fetch(cli, cli->arena, &s, &outside) < 0;
@@ -233,7 +222,7 @@ static int run_offsite_recover(struct cli *cli)
 		if (s.plan.recovery && s.plan.recovery->nodes > 1)
 			return tell_recovery_joins(cli, s.plan.recovery);
 	}
-	if (!s.plan.is_recovered)
+	if (!s.plan.is_recovered && !s.plan.recovery)
 		return cli_fail(
 			cli,
 			"this host is in a swarm: use a blank host, or 'swarmbox offsite restore'");
@@ -250,12 +239,13 @@ static int run_offsite_recover(struct cli *cli)
 				 o->nodes.given ? o->nodes.value : (int64_t)s.plan.recovery->nodes),
 		    SLICE("")))
 		return CLI_FAILED;
-	if (follow_unless_detached(cli, GOAL_RESTORE, NULL))
+	if (status_await(cli, GOAL_RESTORE, NULL))
 		return CLI_FAILED;
 	if (json_get(s.json, "Drill"))
 		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
 	for (const struct json *p = json_first(json_get(s.json, "Parts")); p; p = json_next(p)) {
-		if (!*json_text(cli->arena, p, "SavedAt") || *json_text(cli->arena, p, "Err"))
+		if ((!*json_text(cli->arena, p, "SavedAt") && !json_get(p, "Dumped")) ||
+		    *json_text(cli->arena, p, "Err"))
 			cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n",
 				   json_text(cli->arena, p, "Title"),
 				   json_text(cli->arena, p, "Omitted"),
@@ -283,6 +273,7 @@ static int run_offsite_recover(struct cli *cli)
 	TEXT("credentials", credentials, "FILE", NULL, \
 	     "Lines NAME=VALUE for restic, or a key and known hosts for SSH")
 #define IMAGE  TEXT("image", settings.image, "IMAGE", RESTIC_IMAGE, "Image with restic")
+#define RUN    OPTION("run", 0, COUNT, run, "N", NULL, "Use that run's backup: see 'offsite ls'")
 #define DETACH FLAG("detach", 'd', detach, "Do not wait for the end")
 #define QUIET  FLAG("quiet", 'q', rows.quiet, "Do not show the progress")
 
@@ -292,11 +283,18 @@ static const struct option enable_options[] = {
 	OPTION("deadline", 0, DURATION, deadline, NULL, "12h", "How long each step may take"),
 	IMAGE,
 	TEXT("keep", settings.keep, "RULES", OFFSITE_KEEP, "Which backups stay"),
+	FLAG("new-key", 0, new_key, "Give a new destination a new recovery key"),
 	FLAG("quiet", 'q', rows.quiet, "Only print the key"),
+	TEXT("read-share", settings.read_share, "PERCENT", NULL,
+	     "How much data each run reads back (default: all within 30 days)"),
 	TEXT("schedule", settings.schedule, "CRON", OFFSITE_SCHEDULE, "When, as in crontab(5)"),
 	TEXT("schedule-zone", settings.zone, "TZ", "UTC", "The time zone, such as Europe/Paris"),
 	TEXT("secret", settings.secret, "NAME", NULL, "Take the credentials from this secret"),
 	FLAG("take-over", 0, take_over, "Own the destination, although another swarm has used it"),
+	OPTION("upload-rate", 0, SIZE, upload_rate, "BYTES", NULL,
+	       "Upload at most so much a second from each node, such as 500k; 0: no limit"),
+	TEXT("verify-schedule", settings.verify_schedule, "CRON", NULL,
+	     "When to run 'offsite verify'; \"\": never"),
 	{ .name = NULL },
 };
 
@@ -320,13 +318,26 @@ static const struct option recover_options[] = {
 };
 
 static const struct option restore_options[] = {
-	TEXT("as", as, "NEW", NULL, "Create this volume, and leave the original alone"),
+	TEXT("as", as, "NEW", NULL, "Restore into this new volume, or this other service or stack"),
 	AT,
 	DETACH,
+	FLAG("no-services", 0, no_services, "Bring back only the data of a removed stack"),
 	QUIET,
+	RUN,
 	TEXT("stack", stack, "STACK", NULL, "Restore all data of this stack or project"),
 	{ .name = NULL },
 };
+
+static const struct option get_options[] = {
+	AT,
+	QUIET,
+	RUN,
+	TEXT("stack", stack, "STACK", NULL,
+	     "Write this project's compose and env files into a folder"),
+	{ .name = NULL },
+};
+
+static const struct option verify_options[] = { DETACH, QUIET, { .name = NULL } };
 
 static const struct option run_options[] = {
 	DETACH,
@@ -343,12 +354,23 @@ static const struct option list_options[] = { ROWS_FORMAT, { .name = NULL } };
 
 const struct command offsite_commands[] = {
 	{ COMMAND("cancel", "", NULL, run_offsite_cancel),
-	  .summary = "End the present backup, restores or recovery" },
+	  .summary = "End the present backup, restores, verification or recovery" },
 	{ COMMAND("disable", "", NULL, run_offsite_disable),
 	  .summary = "Make no more backups; the key and the existing ones stay" },
 	{ COMMAND("enable", "[DESTINATION]", enable_options, run_offsite_enable),
 	  .summary = "Turn backups on or change their settings, and print the recovery key",
 	  .example = "--credentials s3.env s3:s3.example.org/backups" },
+	{ COMMAND("forget", "STACK", NULL, run_offsite_forget),
+	  .summary = "Give up all backups of a removed stack or service", .example = "preview-42" },
+	{ .name = "get",
+	  .arguments = "[NAME[:/PATH]] TO",
+	  .args_min = 1,
+	  .args_max = 2,
+	  .options = get_options,
+	  .size = sizeof(struct offsite_options),
+	  .run = restore_get,
+	  .summary = "Bring a file, a folder or a dump from the backups to this computer",
+	  .example = "shop_uploads:/2026/logo.png ." },
 	{ COMMAND("key", "[REPOSITORY]", NULL, run_offsite_key),
 	  .summary = "Print the recovery key, or a repository's password for restic" },
 	{ COMMAND("ls", "[NAME]", list_options, status_list), .shows = 1,
@@ -356,11 +378,13 @@ const struct command offsite_commands[] = {
 	{ COMMAND("recover", "[DESTINATION]", recover_options, run_offsite_recover),
 	  .summary = "Bring the whole swarm back, with this blank host as its first manager",
 	  .example = "--credentials s3.env s3:s3.example.org/backups" },
-	{ COMMAND("restore", "[NAME]", restore_options, run_offsite_restore),
-	  .summary = "Bring back a volume, a folder, a service's dump or a stack's data",
+	{ COMMAND("restore", "[NAME]", restore_options, restore_run),
+	  .summary = "Bring back a volume, a folder, a service's dump or a whole stack",
 	  .example = "--stack shop --at 36h" },
 	{ COMMAND("run", "", run_options, run_offsite_run), .summary = "Make a backup now" },
 	{ COMMAND("status", "", list_options, status_show), .shows = 1,
 	  .summary = "Show each backup's age, and what is not covered" },
+	{ COMMAND("verify", "[STACK]", verify_options, run_offsite_verify),
+	  .summary = "Restore the last backup into scratch volumes, and start its services there" },
 	{ .name = NULL },
 };

@@ -5,6 +5,7 @@
 #ifndef SB_APPLETS_OFFSITE_COMMANDS_H
 #define SB_APPLETS_OFFSITE_COMMANDS_H
 #include "applets/cli/cli.h"
+#include "applets/cli/extract.h"
 #include "model/offsite.h"
 
 struct offsite_options {
@@ -12,9 +13,11 @@ struct offsite_options {
 	struct offsite_settings settings;
 	const char *credentials, *key_file, *at, *as, *stack, *writer;
 	const char *advertise_addr, *data_dir, *engine, *run_dir;
-	struct option_number deadline, nodes;
-	int append_only, detach, read_all, drill, list, take_over;
+	struct option_number deadline, nodes, run, upload_rate;
+	int append_only, detach, read_all, drill, list, take_over, new_key, no_services;
 };
+
+enum offsite_path { PATH_FREE, PATH_FOLDER, PATH_TAKEN };
 
 /* cli->edge. */
 struct offsite_edge {
@@ -22,6 +25,13 @@ struct offsite_edge {
 	 * --list. 0, or an error with msg. */
 	int (*recover)(struct cli *cli, const struct offsite_settings *settings, int64_t at_ns,
 		       struct errmsg *msg);
+	/* Fetches the state that the query of POST /swarm/offsite/get chooses, and gives its
+	 * stack of that name, in cli->arena. The same results, as in make_folder. */
+	int (*read_stack)(struct cli *cli, const char *query, const char *name,
+			  struct offsite_stack *out, struct errmsg *msg);
+	enum offsite_path (*look)(const char *path);
+	int (*make_folder)(const char *path, struct errmsg *msg); /* it may exist */
+	const struct extractor *extract;
 };
 
 extern const struct command offsite_commands[];

@@ -1,4 +1,4 @@
-/* The edge of `offsite recover`, see commands.h.
+/* The edge of `offsite`, see commands.h.
  *
  * The data folder gets the state only after recovery_begin. So no power cut can leave a manager
  * that starts tasks without their data. */
@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "applets/backup/backup.h"
 #include "applets/cli/terminal.h"
@@ -14,14 +15,17 @@
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/offsite/commands.h"
+#include "applets/offsite/download.h"
 #include "applets/offsite/states.h"
 #include "applets/transfer/job/job.h"
 #include "applets/transfer/offsite_call.h"
 #include "base/mem.h"
+#include "base/timefmt.h"
 #include "crypt/token.h"
 #include "io/sock.h"
 
 enum { LIST_MS = 120 * 1000, FETCH_MS = 3600 * 1000 };
+#define CLOCKS_APART_NS (600 * SECOND_NS) /* less than that is no jump */
 
 struct returning {
 	struct cli *cli;
@@ -33,6 +37,21 @@ struct returning {
 	char password[UNLOCK_TEXT_LEN + 1];
 	struct recovery_request request;
 };
+
+/* A swarm's time stays ahead after its clock has been. */
+static int is_age_misleading(const struct returning *r, const struct list *origins)
+{
+	int64_t age_ns = 0;
+
+	if (!r->options->at || duration_parse(slice_of(r->options->at), &age_ns) < 0)
+		return 0;
+	for (uint32_t i = 0; i < origins->count; i++) {
+		if (LIST_AT(origins, struct restic_origin, i)->run_at >
+		    r->cli->wall_ns(r->cli) + CLOCKS_APART_NS)
+			return 1;
+	}
+	return 0;
+}
 
 static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg *msg)
 {
@@ -53,6 +72,11 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 				  all.err);
 	if (all.err)
 		cli_printf(r->cli, CLI_ERR, "warning: %s\n", all.err);
+	if (is_age_misleading(r, &all.origins))
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"some backups are from this clock's future, so their age is unknown: "
+			"choose a time with --list and --at");
 	if (r->options->list == OPTION_YES)
 		return states_print(r->cli, &query, msg);
 	err = states_choose(&query, &index, msg);
@@ -215,6 +239,65 @@ static int recover_this_host(struct cli *cli, const struct offsite_settings *set
 	return err < 0 || o->list == OPTION_YES ? err : start_recovered_node(&r, msg);
 }
 
+static int open_saved_stack(struct cli *cli, const char *path, const char *name,
+			    struct offsite_stack *out, struct errmsg *msg)
+{
+	static struct backup b;
+	const struct json *answer = NULL;
+	struct folder folder;
+	struct seal_key key;
+	int err = cli_get(cli, cli->arena, "/swarm/offsite/key", &answer, msg);
+
+	if (err == 0 && unlock_parse(json_string(json_get(answer, "Key")), &key) < 0)
+		err = errmsg_set(msg, ERR_CORRUPT, "the managers have sent no recovery key");
+	if (err == 0)
+		err = backup_open_path(&b, path, &key, cli->arena, &folder, msg);
+	mem_wipe(&key, sizeof(key));
+	if (err < 0)
+		return err;
+	struct manager *m = manager_new(&b.node, 1);
+
+	err = backup_load(&b, m, msg);
+	if (err == 0)
+		*out = saved_stack_read(cli->arena, manager_state(m), name);
+	manager_free(m);
+	backup_close_path(&b, &folder);
+	return err;
+}
+
+/* The state's file stays encrypted on this computer's disk. */
+static int read_saved_stack(struct cli *cli, const char *query, const char *name,
+			    struct offsite_stack *out, struct errmsg *msg)
+{
+	const char *temporary = cli->env(cli, "TMPDIR");
+	char *folder = arena_printf(cli->arena, "%s/swarmbox-XXXXXX",
+				    temporary && *temporary ? temporary : "/tmp");
+
+	if (!mkdtemp(folder))
+		return errmsg_set(msg, ERR_IO, "%s: %s: set TMPDIR", folder, strerror(errno));
+	const char *path = arena_printf(cli->arena, "%s/" OFFSITE_SWARM, folder);
+	int err = download_part(cli, "the swarm's state", query, path, msg);
+
+	if (err == 0)
+		err = open_saved_stack(cli, path, name, out, msg);
+	job_remove_tree(folder);
+	return err;
+}
+
+static enum offsite_path look_at_path(const char *path)
+{
+	struct stat st;
+
+	if (lstat(path, &st) < 0)
+		return PATH_FREE;
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? PATH_FOLDER : PATH_TAKEN;
+}
+
+static int make_private_folder(const char *path, struct errmsg *msg)
+{
+	return file_mkdirs(path, 0700, msg);
+}
+
 int offsite_main(int argc, char **argv)
 {
 	static const struct applet applet = {
@@ -222,7 +305,8 @@ int offsite_main(int argc, char **argv)
 		.summary = "Backups of the whole swarm, in a bucket or on a server",
 		.commands = offsite_commands
 	};
-	static struct offsite_edge edge = { recover_this_host };
+	static struct offsite_edge edge = { recover_this_host, read_saved_stack, look_at_path,
+					    make_private_folder, &extract_to_disk };
 
 	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
 	return cli_main_edge(&applet, &edge, argc, argv);

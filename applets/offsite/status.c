@@ -48,33 +48,96 @@ static int tell_each_text(struct cli *cli, const struct json *list, const char *
 	return has_any;
 }
 
+/* Returns the exit status. */
+static int tell_run_result(struct cli *cli, const struct offsite_status *s)
+{
+	const struct json *parts = json_get(s->json, "Parts");
+
+	if (s->plan.outage)
+		return cli_fail(cli, "the destination does not work: %s", s->plan.outage);
+	for (const struct json *p = json_first(parts); p; p = json_next(p)) {
+		if (json_get(p, "Obstacle"))
+			cli_printf(cli, CLI_ERR,
+				   "warning: %s is saved, but could not be restored in place: %s\n",
+				   json_text(cli->arena, p, "Title"),
+				   json_text(cli->arena, p, "Obstacle"));
+	}
+	const int status = tell_each_text(cli, parts, "Title", "Err");
+
+	return tell_each_text(cli, json_get(s->json, "Repositories"), "Name", "Err") || status;
+}
+
+/* Prints the results of the verification that has just ended. Returns the exit status. */
+static int tell_verdicts(struct cli *cli, const struct offsite_plan *plan, const char *repository)
+{
+	int status = 0, has_any = 0;
+	char time[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
+		const struct offsite_verdict *v =
+			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+
+		if (v->ended_at < plan->verify_from ||
+		    (repository && strcmp(repository, v->repository) != 0))
+			continue;
+		has_any = 1;
+		time_format(v->run_at, time);
+		for (uint32_t n = 0; n < v->untried.count; n++)
+			cli_printf(cli, CLI_ERR, "warning: %s: %s\n", v->repository,
+				   v->untried.items[n]);
+		if (v->err)
+			status = cli_fail(cli, "%s: %s", v->repository, v->err);
+		else if (v->run_at)
+			cli_printf(cli, CLI_OUT, "%s: the backup of %.19sZ has passed%s\n",
+				   v->repository, time,
+				   v->untried.count ? ", as far as it could be tried" : "");
+		else
+			cli_printf(cli, CLI_OUT, "%s: its images are whole\n", v->repository);
+	}
+	if (!has_any || plan->is_verify_cancelled)
+		return cli_fail(cli, "the verification was cancelled");
+	return status;
+}
+
 /* Returns the exit status, or -1 while the work goes on. */
 static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 			      enum offsite_goal goal, const char *repository)
 {
 	const struct json *all = json_get(s->json, "Repositories");
-	int is_restoring = !repository && s->plan.recovery;
+	const struct json *failed =
+		NULL; /* the others' restores go on, so the command waits for them */
+	int is_restoring = 0;
 
 	if (goal == GOAL_TRIAL && !s->plan.trial)
 		return s->plan.trial_err ?
 			       cli_fail(cli, "%s; nothing has changed", s->plan.trial_err) :
 			       0;
-	if (goal == GOAL_RUN && !s->plan.is_wanted && s->plan.ended_at) {
-		int status = tell_each_text(cli, json_get(s->json, "Parts"), "Title", "Err");
-
-		return tell_each_text(cli, all, "Name", "Err") || status;
-	}
+	if (goal == GOAL_RUN && !s->plan.is_wanted && s->plan.ended_at)
+		return tell_run_result(cli, s);
+	if (goal == GOAL_VERIFY && !s->plan.verification)
+		return tell_verdicts(cli, &s->plan, repository);
 	for (const struct json *r = json_first(all); r && goal == GOAL_RESTORE; r = json_next(r)) {
 		uint64_t wishes = 0;
 
 		if (repository && !slice_is(json_string(json_get(r, "Name")), repository))
 			continue;
-		if (json_string(json_get(r, "RestoreErr")).len)
-			return cli_fail(cli, "%s%s", json_text(cli->arena, r, "RestoreErr"),
-					s->plan.recovery ? "; the swarm keeps trying" : "");
-		is_restoring |= json_to_u64(json_get(r, "Restoring"), &wishes) == 0 && wishes;
+		if (json_string(json_get(r, "RestoreErr")).len && !json_get(r, "Reverting"))
+			failed = r;
+		else
+			is_restoring |=
+				json_to_u64(json_get(r, "Restoring"), &wishes) == 0 && wishes;
 	}
-	return goal != GOAL_RESTORE || is_restoring ? -1 : 0;
+	if (goal != GOAL_RESTORE || is_restoring)
+		return -1;
+	if (!failed)
+		return !repository && s->plan.recovery ? -1 : 0;
+	for (const struct json *r = json_first(all); r; r = json_next(r)) {
+		if (r == failed || (!repository && json_string(json_get(r, "RestoreErr")).len))
+			(void)cli_fail(
+				cli, "%s%s", json_text(cli->arena, r, "RestoreErr"),
+				!repository && s->plan.recovery ? "; the swarm keeps trying" : "");
+	}
+	return CLI_FAILED;
 }
 
 /* told: the lines so far, which are not repeated. */
@@ -91,6 +154,11 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 			   "The data returns when the swarm has %ju nodes, or else at %.19sZ.\n",
 			   recovery->nodes, time);
 	}
+	const struct offsite_verification *v = s->plan.verification;
+
+	if (v && v->step == VERIFY_SERVICE && v->services.count &&
+	    !map_set(told, slice_of(v->services.items[0]), cli))
+		cli_printf(cli, CLI_ERR, "trying service %s\n", v->services.items[0]);
 	for (const struct json *r = json_first(json_get(s->json, "Repositories")); r;
 	     r = json_next(r)) {
 		const char *progress = with_progress ? json_text(a, r, "Progress") : "";
@@ -133,16 +201,49 @@ int status_follow(struct cli *cli, enum offsite_goal goal, const char *repositor
 	return status;
 }
 
+int status_await(struct cli *cli, enum offsite_goal goal, const char *repository)
+{
+	const struct offsite_options *o = cli->options;
+
+	if (o->detach == OPTION_YES)
+		return 0;
+	if (status_follow(cli, goal, repository))
+		return CLI_FAILED;
+	if (o->rows.quiet != OPTION_YES && goal != GOAL_VERIFY)
+		cli_printf(cli, CLI_OUT, "%s\n",
+			   goal == GOAL_RUN ? "The backup is complete." : "The data is back.");
+	return 0;
+}
+
 /* ---- lists ---- */
+
+/* Returns when the repository has last passed `verify`, and whether it has failed since. */
+static const char *show_verified(struct cli *cli, const struct json *plan, const char *repository)
+{
+	struct arena *a = cli->arena;
+	const struct json *v = json_first(json_get(plan, "Verdicts"));
+	int64_t at_ns = 0;
+
+	while (v && !slice_is(json_string(json_get(v, "Repository")), repository))
+		v = json_next(v);
+	if (!v)
+		return "";
+	(void)time_parse(json_string(json_get(v, "SucceededAt")), &at_ns); /* none: 0 */
+	return arena_printf(a, "%s%s", at_ns ? rows_ago(a, at_ns, cli->wall_ns(cli)) : "never",
+			    json_get(v, "Err")	   ? " (failing)" :
+			    json_get(v, "Untried") ? " (partly)" :
+						     "");
+}
 
 static int write_backup_parts(struct cli *cli, const struct json *answer, enum rows_form form,
 			      struct buf *out, struct errmsg *msg)
 {
-	enum { WHAT, REPOSITORY, BACKUP, REASON, COLUMNS };
+	enum { WHAT, REPOSITORY, BACKUP, REASON, VERIFIED, COLUMNS };
 	static const struct column columns[COLUMNS] = { { "WHAT", "What" },
 							{ "REPOSITORY", "Repository" },
 							{ "BACKUP", "Backup" },
-							{ "REASON", "Reason" } };
+							{ "REASON", "Reason" },
+							{ "VERIFIED", "Verified" } };
 	struct arena *a = cli->arena;
 	struct rows rows;
 
@@ -157,6 +258,11 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 		row[REASON] = json_text(a, p, *json_text(a, p, "Err") ? "Err" : "Omitted");
 		if (!*row[REASON] && *json_text(a, p, "RepositoryErr"))
 			row[REASON] = "its repository has a warning: see below";
+		if (!*row[REASON])
+			row[REASON] = json_text(a, p, "Obstacle");
+		if (!*json_text(a, p, "Omitted"))
+			row[VERIFIED] =
+				show_verified(cli, json_get(answer, "Plan"), row[REPOSITORY]);
 	}
 	rows_write(&rows, form, out);
 	return 0;
@@ -177,6 +283,13 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 			   "Destination: %s\nSchedule:    %s, next at %s\nKeep:        %s\n",
 			   set->destination, set->schedule,
 			   json_text(cli->arena, s->json, "NextRun"), set->keep);
+	if (s->plan.is_on && set->verify_schedule)
+		cli_printf(cli, CLI_OUT, "Verify:      %s\n", set->verify_schedule);
+	if (s->plan.is_on && set->upload_rate)
+		cli_printf(cli, CLI_OUT, "Upload rate: %s a second\n",
+			   show_size(cli->arena, *set->upload_rate));
+	if (s->plan.is_on && set->read_share)
+		cli_printf(cli, CLI_OUT, "Read share:  %s\n", set->read_share);
 	if (s->plan.is_on && s->plan.writer)
 		cli_printf(cli, CLI_OUT, "Writer:      %s\n", s->plan.writer);
 	cli_printf(cli, CLI_OUT, "\n");
@@ -200,17 +313,19 @@ int status_show(struct cli *cli)
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name",
 			     "Err"); /* `health` judges */
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name", "RestoreErr");
+	(void)tell_each_text(cli, json_get(json_get(s.json, "Plan"), "Verdicts"), "Repository",
+			     "Err");
 	return status;
 }
 
 static int write_backup_list(struct cli *cli, const struct json *array, enum rows_form form,
 			     struct buf *out, struct errmsg *msg)
 {
-	enum { ID, TIME, REPOSITORY, KIND, NAMES, SIZE, ADDED, COLUMNS };
+	enum { ID, TIME, REPOSITORY, KIND, NAMES, SIZE, ADDED, RUN, COLUMNS };
 	static const struct column columns[COLUMNS] = {
 		{ "SNAPSHOT", "ID" }, { "TIME", "Time" },   { "REPOSITORY", "Repository" },
 		{ "KIND", "Kind" },   { "NAMES", "Names" }, { "SIZE", "Size" },
-		{ "ADDED", "Added" }
+		{ "ADDED", "Added" }, { "RUN", "Run" }
 	};
 	struct arena *a = cli->arena;
 	const char *name = cli->arg_count ? status_volume_name(cli, cli->args[0]) : NULL;
@@ -244,6 +359,7 @@ static int write_backup_list(struct cli *cli, const struct json *array, enum row
 							  n->names.items[k]);
 			row[SIZE] = show_size(a, n->bytes);
 			row[ADDED] = show_size(a, n->added_bytes);
+			row[RUN] = n->serial ? arena_printf(a, "%ju", n->serial) : "";
 		}
 	}
 	rows_write(&rows, form, out);

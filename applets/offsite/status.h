@@ -9,15 +9,17 @@ struct offsite_status {
 	const struct json *json;
 };
 
-enum offsite_goal { GOAL_TRIAL, GOAL_RUN, GOAL_RESTORE };
+enum offsite_goal { GOAL_TRIAL, GOAL_RUN, GOAL_RESTORE, GOAL_VERIFY };
 
 /* Returns the volume that the user means: "./data" is a path. */
 const char *status_volume_name(struct cli *cli, const char *typed);
 /* Errors as cli_get. */
 int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, struct errmsg *msg);
-/* Shows the progress until that work has ended, and then its failures. repository: of a restore;
- * NULL: all. Returns the exit status, like the commands `status` and `ls` below. */
+/* Shows the progress until that work has ended, and then its failures. repository: of a restore or
+ * a verification; NULL: all. Returns the exit status, like `status` and `ls` below. */
 int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository);
+/* Likewise unless --detach is given, with a line after a success. */
+int status_await(struct cli *cli, enum offsite_goal goal, const char *repository);
 int status_show(struct cli *cli);
 int status_list(struct cli *cli);
 #endif

@@ -87,12 +87,17 @@ static void run_action(struct job_run *run)
 
 	if (x->action == TRANSFER_CLEAR)
 		chores_clear(&run->volumes);
+	else if (x->action == TRANSFER_RESTORE &&
+		 slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))
+		former_bring_back(&run->volumes);
 	else if (x->action == TRANSFER_CHECK)
 		chores_check(&run->volumes);
 	else if (x->action == TRANSFER_REMOVE)
 		chores_remove(&run->volumes);
 	else if (x->action == TRANSFER_LIST)
 		survey_volumes(&run->volumes);
+	else if (x->action == TRANSFER_EXPORT && x->backup)
+		tar_jobs_send_folder(&run->peer, backup_job_fetch_for_client(&run->capture));
 	else if (x->action == TRANSFER_EXPORT)
 		tar_jobs_export(&run->capture, &run->peer);
 	else if (x->action == TRANSFER_RELEASE)

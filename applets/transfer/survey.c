@@ -224,7 +224,8 @@ void survey_volumes(struct job_volumes *volumes)
 	}
 	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
 		if (listed[i].root)
-			items[i].displaced = marks_displaced(volumes, listed[i].root);
+			items[i].displaced =
+				marks_displaced(volumes, listed[i].root, VOLUME_DISPLACED_MAX);
 	}
 	if (job->order.measures)
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */

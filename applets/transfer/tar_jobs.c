@@ -192,6 +192,12 @@ static void send_idle_volume(struct capture *capture, struct peer *peer, const c
 	pass_idle_folder(peer, NULL, name, root);
 }
 
+void tar_jobs_send_folder(struct peer *peer, const char *folder)
+{
+	limit_stalls(peer);
+	pass_idle_folder(peer, NULL, ".", folder);
+}
+
 void tar_jobs_export(struct capture *capture, struct peer *peer)
 {
 	struct job *job = capture->job;

@@ -10,6 +10,8 @@ struct peer;
 /* Carry out TRANSFER_EXPORT and TRANSFER_STAGE. */
 void tar_jobs_export(struct capture *capture, struct peer *peer);
 void tar_jobs_stage(struct peer *peer, struct job_volumes *volumes, struct blocks *blocks);
+/* Exports a folder that nothing writes to. */
+void tar_jobs_send_folder(struct peer *peer, const char *folder);
 /* Gives TRANSFER_RELEASE the same connection. */
 void tar_jobs_release(struct peer *peer);
 #endif

@@ -112,6 +112,10 @@ static int write_archive_piece(struct archive_run *x, struct slice bytes)
 {
 	int err = 0;
 
+	if (x->exchange) {
+		count_archive_bytes(x, bytes.len);
+		return x->exchange->write(x->exchange->context, bytes, &x->why);
+	}
 	for (struct slice rest = bytes; rest.len && err >= 0;)
 		err = tar_read_next(&x->reader, &rest, &x->why);
 	if (err >= 0)
@@ -199,7 +203,11 @@ static int take_first_line(struct archive_run *x, struct slice line)
 	x->id = json_text(a, first, "ID");
 	x->node_id = json_text(a, first, "NodeID");
 	x->host = json_text(a, first, "Host");
-	tell_stage(x, arena_printf(a, x->imports ? "sending to %s" : "capturing on %s", x->host));
+	tell_stage(x, arena_printf(a, "%s %s",
+				   x->imports  ? "sending to" :
+				   x->exchange ? "fetching on" :
+						 "capturing on",
+				   x->host));
 	return x->imports && !x->is_copy ? send_whole_input(x, line) : 0;
 }
 
@@ -423,7 +431,9 @@ int archive_import_run(struct cli *cli)
 int archive_exchange(struct cli *cli, struct archive_exchange *e, struct errmsg *msg)
 {
 	const struct archive_options o = { .quiet = e->is_quiet };
-	struct archive_run x = { cli, &o, e->title, .imports = 1, .exchange = e, .size = e->size };
+	struct archive_run x = { cli,		&o,
+				 e->title,	.imports = !e->write,
+				 .exchange = e, .size = e->size };
 	const int err = run_archive_job(&x, e->path);
 
 	e->node_id = x.node_id;

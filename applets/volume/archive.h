@@ -14,7 +14,7 @@ extern const struct option archive_export_options[], archive_import_options[];
 int archive_export_run(struct cli *cli);
 int archive_import_run(struct cli *cli);
 
-/* A node's job that takes an input like an import. */
+/* A node's job that takes an input like an import, or has an output like an export. */
 struct archive_exchange {
 	const char *title; /* of the lines of progress */
 	const char *path; /* of the request */
@@ -25,6 +25,8 @@ struct archive_exchange {
 	uint64_t size; /* about so many bytes; 0: not known */
 	int is_quiet;
 	struct buf *output; /* gets the job's */
+	/* In place of `read` and `output`: the job has no input, and this takes its output. */
+	int (*write)(void *context, struct slice bytes, struct errmsg *msg);
 	const char *node_id; /* result: where it has run */
 };
 

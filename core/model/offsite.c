@@ -5,7 +5,11 @@
 #include "crypt/token.h"
 #include "model_private.h"
 
-static const char *const stage_names[] = { "wanted", "staged", "importing", "restored", NULL };
+static const char *const stage_names[] = { "wanted",	"staged",   "importing", "restored",
+					   "reverting", "reverted", NULL };
+static const uint8_t stage_levels[] = { 3, 3, 3, 3, 4, 4 };
+static const char *const phase_names[] = { "fetching", "switching", "reverting", "stuck", NULL };
+static const char *const step_names[] = { "begin", "parts", "service", "clean", NULL };
 
 static const struct field settings_fields[] = {
 	ROW(offsite_settings, destination, "Destination", FIELD_STRING, OMIT),
@@ -18,6 +22,11 @@ static const struct field settings_fields[] = {
 	ROW(offsite_settings, deadline_ns, "Deadline", FIELD_I64, OMIT),
 	ROW(offsite_settings, is_append_only, "AppendOnly", FIELD_BOOL_OPT, OMIT),
 	ROW(offsite_settings, takes_over, "TakeOver", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_settings, wants_new_key, "NewKey", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_settings, new_key, "Key", FIELD_STRING, SINCE(4) | FIELD_INTERNAL),
+	ROW(offsite_settings, upload_rate, "UploadRate", FIELD_U64_OPT, SINCE(4)),
+	ROW(offsite_settings, read_share, "ReadShare", FIELD_STRING, SINCE(4)),
+	ROW(offsite_settings, verify_schedule, "VerifySchedule", FIELD_STRING, SINCE(4)),
 	{ 0 },
 };
 const struct table offsite_settings_table = { "OffsiteSettings", sizeof(struct offsite_settings),
@@ -44,6 +53,31 @@ static const struct table offsite_recovery_table = { "OffsiteRecovery",
 						     sizeof(struct offsite_recovery),
 						     TABLE_NO_EXTRA, recovery_fields };
 
+static const struct field verdict_fields[] = {
+	ROW(offsite_verdict, repository, "Repository", FIELD_STRING, OMIT),
+	ROW(offsite_verdict, ended_at, "EndedAt", FIELD_TIME, OMIT),
+	ROW(offsite_verdict, run_at, "RunAt", FIELD_TIME, OMIT),
+	ROW(offsite_verdict, err, "Err", FIELD_STRING, OMIT),
+	ROW(offsite_verdict, untried, "Untried", FIELD_STRINGS, OMIT),
+	ROW(offsite_verdict, succeeded_at, "SucceededAt", FIELD_TIME, OMIT),
+	{ 0 },
+};
+static const struct table verdict_table = { "OffsiteVerdict", sizeof(struct offsite_verdict),
+					    TABLE_NO_EXTRA, verdict_fields };
+
+static const struct field verification_fields[] = {
+	ROW(offsite_verification, repositories, "Repositories", FIELD_STRINGS, OMIT),
+	ROW(offsite_verification, services, "Services", FIELD_STRINGS, OMIT),
+	ROW_ENUM(offsite_verification, step, "Step", step_names, 0),
+	ROW(offsite_verification, step_at, "StepAt", FIELD_TIME, OMIT),
+	ROW(offsite_verification, service_id, "ServiceID", FIELD_STRING, OMIT),
+	ROW_TABLE(offsite_verification, verdict, "Verdict", FIELD_STRUCT, 0, &verdict_table),
+	{ 0 },
+};
+static const struct table verification_table = { "OffsiteVerification",
+						 sizeof(struct offsite_verification),
+						 TABLE_NO_EXTRA, verification_fields };
+
 static const struct field plan_fields[] = {
 	ROW(offsite_plan, is_on, "On", FIELD_BOOL, OMIT),
 	ROW_TABLE(offsite_plan, settings, "Settings", FIELD_STRUCT, 0, &offsite_settings_table),
@@ -63,6 +97,14 @@ static const struct field plan_fields[] = {
 	ROW(offsite_plan, writer, "Writer", FIELD_STRING, SINCE(4)),
 	ROW(offsite_plan, accepted, "Accepted", FIELD_LABELS, SINCE(4) | FIELD_INTERNAL),
 	ROW(offsite_plan, rival, "Rival", FIELD_STRING, SINCE(4)),
+	ROW(offsite_plan, serial, "Serial", FIELD_U64, SINCE(4)),
+	ROW(offsite_plan, is_probed, "Probed", FIELD_BOOL, SINCE(4) | FIELD_INTERNAL),
+	ROW(offsite_plan, outage, "Outage", FIELD_STRING, SINCE(4)),
+	ROW_TABLE(offsite_plan, verification, "Verification", FIELD_POINTER, SINCE(4),
+		  &verification_table),
+	ROW(offsite_plan, verify_from, "VerifyFrom", FIELD_TIME, SINCE(4)),
+	ROW(offsite_plan, is_verify_cancelled, "VerifyCancelled", FIELD_BOOL, SINCE(4)),
+	ROW_TABLE(offsite_plan, verdicts, "Verdicts", FIELD_LIST, SINCE(4), &verdict_table),
 	{ 0 },
 };
 const struct table offsite_plan_table = { "OffsitePlan", sizeof(struct offsite_plan),
@@ -75,6 +117,9 @@ static const struct field part_fields[] = {
 	ROW(offsite_part, err, "Err", FIELD_STRING, OMIT),
 	ROW(offsite_part, is_needless, "Needless", FIELD_BOOL, OMIT),
 	ROW(offsite_part, asked, "Asked", FIELD_STRINGS, OMIT),
+	ROW(offsite_part, captured_on, "CapturedOn", FIELD_STRING, SINCE(4)),
+	ROW(offsite_part, doubt, "Doubt", FIELD_STRING, SINCE(4)),
+	ROW(offsite_part, replaces, "Replaces", FIELD_STRINGS, SINCE(4)),
 	{ 0 },
 };
 static const struct table offsite_part_table = { "OffsitePart", sizeof(struct offsite_part),
@@ -89,11 +134,31 @@ static const struct field snapshot_fields[] = {
 	ROW(offsite_snapshot, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(offsite_snapshot, added_bytes, "AddedBytes", FIELD_U64, OMIT),
 	ROW(offsite_snapshot, is_partial, "Partial", FIELD_BOOL, OMIT),
+	ROW(offsite_snapshot, serial, "Serial", FIELD_U64, SINCE(4)),
 	{ 0 },
 };
 static const struct table offsite_snapshot_table = { "OffsiteSnapshot",
 						     sizeof(struct offsite_snapshot),
 						     TABLE_NO_EXTRA, snapshot_fields };
+
+static const struct field run_part_fields[] = {
+	ROW_ENUM(offsite_run_part, kind, "Kind", restic_kind_names, OMIT),
+	ROW(offsite_run_part, name, "Name", FIELD_STRING, OMIT),
+	ROW(offsite_run_part, key, "Key", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table run_part_table = { "OffsiteRunPart", sizeof(struct offsite_run_part),
+					     TABLE_NO_EXTRA, run_part_fields };
+
+static const struct field run_fields[] = {
+	ROW(offsite_run, serial, "Serial", FIELD_U64, OMIT),
+	ROW(offsite_run, run_at, "RunAt", FIELD_TIME, OMIT),
+	ROW_TABLE(offsite_run, parts, "Parts", FIELD_LIST, OMIT, &run_part_table),
+	ROW(offsite_run, has_services, "Services", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+static const struct table run_table = { "OffsiteRun", sizeof(struct offsite_run), TABLE_NO_EXTRA,
+					run_fields };
 
 static const struct field job_fields[] = {
 	ROW(offsite_job, id, "ID", FIELD_STRING, OMIT),
@@ -108,14 +173,31 @@ static const struct table offsite_job_table = { "OffsiteJob", sizeof(struct offs
 static const struct field wish_fields[] = {
 	ROW_TABLE(offsite_wish, part, "Part", FIELD_STRUCT, 0, &restic_part_table),
 	ROW(offsite_wish, snapshot, "Snapshot", FIELD_STRING, OMIT),
-	ROW_ENUM(offsite_wish, stage, "Stage", stage_names, 0),
+	{ "Stage", FIELD_ENUM, .offset = offsetof(struct offsite_wish, stage), .names = stage_names,
+	  .levels = stage_levels },
 	ROW(offsite_wish, node_id, "NodeID", FIELD_STRING, OMIT),
 	ROW(offsite_wish, folder, "Folder", FIELD_STRING, OMIT),
 	ROW(offsite_wish, generation, "Generation", FIELD_U64, OMIT),
+	ROW(offsite_wish, is_emptied, "Emptied", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_wish, had_data, "HadData", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_wish, lost_home, "LostHome", FIELD_STRING, SINCE(4)),
+	ROW(offsite_wish, err, "Err", FIELD_STRING, SINCE(4)),
 	{ 0 },
 };
 static const struct table offsite_wish_table = { "OffsiteWish", sizeof(struct offsite_wish),
 						 TABLE_NO_EXTRA, wish_fields };
+
+static const struct field restore_fields[] = {
+	ROW_ENUM(offsite_restore, phase, "Phase", phase_names, SINCE(4)),
+	ROW(offsite_restore, source, "Source", FIELD_STRING, SINCE(4)),
+	ROW(offsite_restore, is_requested, "Requested", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_restore, is_blank, "Blank", FIELD_BOOL, SINCE(4)),
+	ROW(offsite_restore, awaits_services, "Awaits", FIELD_TIME, SINCE(4)),
+	ROW(offsite_restore, failures, "Failures", FIELD_U64, SINCE(4)),
+	{ 0 },
+};
+static const struct table restore_table = { "OffsiteRestore", sizeof(struct offsite_restore),
+					    TABLE_NO_EXTRA, restore_fields };
 
 static const struct field repository_fields[] = {
 	ROW_TABLE(repository, meta, NULL, FIELD_FLAT, 0, &meta_table),
@@ -133,10 +215,27 @@ static const struct field repository_fields[] = {
 	ROW_TABLE(repository, wishes, "Wishes", FIELD_LIST, OMIT, &offsite_wish_table),
 	ROW(repository, restore_err, "RestoreErr", FIELD_STRING, OMIT),
 	ROW(repository, restore_at, "RestoreAt", FIELD_TIME, OMIT),
+	ROW_TABLE(repository, restore, "Restore", FIELD_STRUCT, SINCE(4), &restore_table),
+	ROW_TABLE(repository, runs, "Runs", FIELD_LIST, SINCE(4), &run_table),
+	ROW_TABLE(repository, elsewhere, "Elsewhere", FIELD_LIST, SINCE(4),
+		  &offsite_snapshot_table),
 	{ 0 },
 };
 const struct table repository_table = { "Repository", sizeof(struct repository), TABLE_NO_EXTRA,
 					repository_fields };
+
+const char *offsite_target(const struct offsite_wish *w)
+{
+	return w->part.target ? w->part.target : w->part.name;
+}
+
+int offsite_is_trial(const char *name)
+{
+	const struct slice text = slice_of(name);
+
+	return slice_is(text, OFFSITE_TRIAL) || slice_is(text, OFFSITE_TRIAL_REPOSITORY) ||
+	       slice_has_prefix(text, OFFSITE_TRIAL ".");
+}
 
 const char *offsite_password(struct arena *a, const char *key, const char *repository)
 {

@@ -16,6 +16,8 @@ static const struct field record_fields[] = {
 	ROW(project_record, listed, "Listed", FIELD_STRINGS, OMIT),
 	ROW(project_record, unsure, "Unsure", FIELD_STRINGS, OMIT),
 	ROW(project_record, files, "Files", FIELD_LABELS, OMIT),
+	ROW(project_record, sources, "Data", FIELD_STRING, OMIT | FIELD_HIDDEN),
+	ROW(project_record, sources_digest, "SourcesDigest", FIELD_STRING, OMIT),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),

@@ -5,9 +5,9 @@
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-static const char *const restic_verbs[] = {
-	"init", "save", "list", "fetch", "prune", "check", NULL
-};
+static const char *const restic_verbs[] = { "init",  "save",	"list", "fetch", "prune",
+					    "check", "capture", "load", "probe", NULL };
+static const uint8_t restic_verb_levels[] = { 3, 3, 3, 3, 3, 3, 4, 4, 4 };
 const char *const restic_kind_names[] = { "volume", "dump", "image", "state", NULL };
 
 static const struct field restic_part_fields[] = {
@@ -17,13 +17,17 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, is_live, "Live", FIELD_BOOL, OMIT),
 	ROW(restic_part, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(restic_part, command, "Command", FIELD_STRING, OMIT),
+	ROW(restic_part, probe, "Probe", FIELD_STRING, SINCE(4)),
+	ROW(restic_part, alias, "Alias", FIELD_STRING, SINCE(4)),
+	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, SINCE(4)),
 	{ 0 },
 };
 const struct table restic_part_table = { "ResticPart", sizeof(struct restic_part), TABLE_NO_EXTRA,
 					 restic_part_fields };
 
 static const struct field restic_order_fields[] = {
-	ROW_ENUM(restic_order, verb, "Verb", restic_verbs, 0),
+	{ "Verb", FIELD_ENUM, .offset = offsetof(struct restic_order, verb), .names = restic_verbs,
+	  .levels = restic_verb_levels },
 	ROW(restic_order, image, "Image", FIELD_STRING, OMIT),
 	ROW(restic_order, destination, "Destination", FIELD_STRING, 0),
 	ROW(restic_order, repository, "Repository", FIELD_STRING, 0),
@@ -35,6 +39,9 @@ static const struct field restic_order_fields[] = {
 	ROW(restic_order, share, "Share", FIELD_STRING, OMIT),
 	ROW(restic_order, run_at, "RunAt", FIELD_TIME, OMIT),
 	ROW(restic_order, tags, "Tags", FIELD_STRINGS, SINCE(4)),
+	ROW(restic_order, is_captured, "Captured", FIELD_BOOL, SINCE(4)),
+	ROW(restic_order, upload_rate, "UploadRate", FIELD_U64, SINCE(4)),
+	ROW(restic_order, inside, "Inside", FIELD_STRING, SINCE(4)),
 	{ 0 },
 };
 const struct table restic_order_table = { "ResticOrder", sizeof(struct restic_order),
@@ -60,6 +67,7 @@ static const struct field restic_report_fields[] = {
 	ROW_TABLE(restic_report, origins, "Origins", FIELD_LIST, SINCE(4), &restic_origin_table),
 	ROW(restic_report, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(restic_report, added_bytes, "Added", FIELD_U64, OMIT),
+	ROW(restic_report, doubts, "Doubts", FIELD_LABELS, SINCE(4)),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),

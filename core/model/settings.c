@@ -54,7 +54,8 @@ const struct setting settings_table[] = {
 	{ SETTING(BACKUP_DUMP_LABEL, EITHER, 3, TEXT, backup_dump),
 	  .help = "A shell command whose output backups save instead of the volumes" },
 	{ SETTING(BACKUP_EXCLUDE_LABEL, EITHER, 3, TEXT, backup_exclude),
-	  .help = "The mounts that backups omit, by target or source and with commas; or image" },
+	  .help = "The mounts that backups omit, by target or source and with commas; "
+		  "or image, compose" },
 	{ SETTING(BACKUP_INCLUDE_LABEL, EITHER, 3, TEXT, backup_include),
 	  .help = "Further mounts to save, such as folders outside the project" },
 	{ SETTING(BACKUP_LOAD_LABEL, EITHER, 3, TEXT, backup_load),

@@ -14,7 +14,15 @@
 #define OFFSITE_SCHEDULE "0 3 * * *"
 #define OFFSITE_KEEP	 "last=3,daily=7,weekly=4,monthly=6"
 
-enum { OFFSITE_LEVEL = 3, OFFSITE_DEADLINE_S = 12 * 3600 };
+/* The service that `verify` starts. The names of its volumes begin with that and a dot. */
+#define OFFSITE_TRIAL		 "swarmbox-trial"
+#define OFFSITE_TRIAL_REPOSITORY "service-" OFFSITE_TRIAL /* has its wishes */
+
+enum {
+	OFFSITE_LEVEL = 3,
+	OFFSITE_RUNS_LEVEL = 4, /* runs have records, and a restore can hold services and go back */
+	OFFSITE_DEADLINE_S = 12 * 3600,
+};
 
 struct offsite_settings {
 	const char *destination, *image; /* as in struct restic_order */
@@ -25,6 +33,12 @@ struct offsite_settings {
 	int64_t deadline_ns; /* of each job */
 	int *is_append_only; /* the swarm deletes nothing there */
 	int takes_over; /* only in a trial: the swarm accepts all backups that it finds */
+	int wants_new_key; /* likewise: the destination gets a key of its own, */
+	const char *new_key; /* which is this one */
+	uint64_t *upload_rate; /* of each job, in bytes a second; NULL or 0: unlimited */
+	const char
+		*read_share; /* of the data that a run reads back, as "5%"; NULL: all in 30 days */
+	const char *verify_schedule; /* like `schedule`; NULL: only on request */
 };
 
 /* A node of the swarm that was lost. */
@@ -42,6 +56,31 @@ struct offsite_recovery {
 	int is_placed; /* the heirs have taken over, so the data may come */
 };
 
+/* How `verify` has last gone for one repository. */
+struct offsite_verdict {
+	const char *repository;
+	int64_t ended_at, run_at; /* the second: of the backup that it has tried */
+	const char *err; /* NULL: success */
+	struct strings untried; /* sentences: what it could not try, and why */
+	int64_t succeeded_at; /* the last time; 0: never */
+};
+
+enum verify_step {
+	VERIFY_BEGIN,
+	VERIFY_PARTS, /* fetches the images, and the data that no service will get */
+	VERIFY_SERVICE, /* runs OFFSITE_TRIAL for one service */
+	VERIFY_CLEAN, /* removes that service and its volumes */
+};
+
+/* `verify` tries one service at a time. */
+struct offsite_verification {
+	struct strings repositories, services; /* names; the first of each is the present one */
+	int step; /* enum verify_step */
+	int64_t step_at;
+	const char *service_id; /* of OFFSITE_TRIAL, or NULL */
+	struct offsite_verdict verdict; /* of the present repository, so far */
+};
+
 /* All times are Unix ns. */
 struct offsite_plan {
 	int is_on;
@@ -52,13 +91,20 @@ struct offsite_plan {
 	uint64_t era; /* see struct node; the jobs and wishes of another era are void */
 	int64_t since; /* older snapshots may have gone to another destination */
 	int64_t run_at, ended_at; /* of the last run; ended_at 0: it goes on */
-	int is_retry; /* that run saves only what has failed */
+	uint64_t serial; /* of that run, from 1; 0 below OFFSITE_RUNS_LEVEL */
+	int is_retry; /* that run follows a failure, so no further one does */
+	int is_probed; /* after a failure, that run has asked whether the destination works */
+	const char *outage; /* why it does not; the run then tries no other part */
 	int is_wanted, wants_all_read, reads_all; /* a user asks for a run, or to read all data */
 	struct offsite_recovery *recovery;
 	int is_recovered; /* the swarm has come from a backup, and has had no run since */
 	const char *writer; /* the swarm's name at the destination (model/origin.h), or NULL */
 	struct labels accepted; /* as in struct restic_origin */
 	const char *rival; /* a writer with a backup that is not accepted; NULL: none was found */
+	struct offsite_verification *verification; /* NULL: none goes on */
+	int64_t verify_from; /* when the last one began; the next scheduled one follows that */
+	int is_verify_cancelled; /* the last one */
+	struct list verdicts; /* struct offsite_verdict */
 };
 
 /* How the last run has gone for a volume, a dump, an image or the state. */
@@ -69,6 +115,9 @@ struct offsite_part {
 	const char *err;
 	int is_needless; /* a registry has the image, or the volume has had no task yet */
 	struct strings asked; /* ids of the nodes that lack the image, in this run */
+	const char *captured_on; /* id of the node that has it for this run's upload, or NULL */
+	const char *doubt; /* why no restore could replace the folder, or NULL */
+	struct strings replaces; /* of a dump: the volumes that it stands for */
 };
 
 struct offsite_snapshot {
@@ -79,6 +128,22 @@ struct offsite_snapshot {
 	const char *node_id; /* that has made it */
 	uint64_t bytes, added_bytes;
 	int is_partial; /* of the state: some part of its run has failed */
+	uint64_t serial; /* of its run; 0 also if its node was below OFFSITE_RUNS_LEVEL */
+};
+
+struct offsite_run_part {
+	int kind; /* RESTIC_VOLUME or RESTIC_DUMP */
+	const char *name;
+	const char *key; /* as in struct volume */
+};
+
+/* What belongs to one run in one repository. The run is whole if each part has a snapshot with its
+ * time. The run's snapshot of the state brings this record to the destination. */
+struct offsite_run {
+	uint64_t serial;
+	int64_t run_at;
+	struct list parts; /* struct offsite_run_part */
+	int has_services; /* 0: they were removed, and have left volumes */
 };
 
 struct offsite_job {
@@ -87,7 +152,14 @@ struct offsite_job {
 	struct restic_order order; /* without what the plan says */
 };
 
-enum offsite_stage { OFFSITE_WANTED, OFFSITE_STAGED, OFFSITE_IMPORTING, OFFSITE_RESTORED };
+enum offsite_stage {
+	OFFSITE_WANTED,
+	OFFSITE_STAGED,
+	OFFSITE_IMPORTING,
+	OFFSITE_RESTORED,
+	OFFSITE_REVERTING, /* this and the next: of level 4 */
+	OFFSITE_REVERTED,
+};
 
 /* A part that must come back. A volume's part has a target. */
 struct offsite_wish {
@@ -97,6 +169,27 @@ struct offsite_wish {
 	const char *node_id; /* where the data was; once it is staged, where it is */
 	const char *folder; /* in that node's DATA/copies */
 	uint64_t generation; /* the volume's before the import */
+	int is_emptied; /* the volume begins empty, for the dump in that folder */
+	int had_data; /* on that node, before the import */
+	const char *lost_home; /* id of the node that had the data instead, or NULL */
+	const char *err; /* of an image, which holds up no data */
+};
+
+enum restore_phase {
+	RESTORE_FETCHING, /* nothing has changed yet */
+	RESTORE_SWITCHING, /* services are held, volumes replaced, and dumps loaded */
+	RESTORE_REVERTING, /* that has failed, and the former content returns */
+	RESTORE_STUCK, /* there was none, so the services stay held */
+};
+
+/* What a repository's wishes share. All zero below OFFSITE_RUNS_LEVEL. */
+struct offsite_restore {
+	int phase; /* enum restore_phase */
+	const char *source; /* the repository that has the snapshots; NULL: this one */
+	int is_requested; /* by a user or a verification, and so no part of a recovery */
+	int is_blank; /* the services have no data yet, so they are held from the start */
+	int64_t awaits_services; /* run_at of the backup whose services the client creates; or 0 */
+	uint64_t failures; /* in a recovery, which tries again */
 };
 
 struct repository {
@@ -105,6 +198,9 @@ struct repository {
 	struct offsite_plan *plan;
 	struct list parts; /* struct offsite_part */
 	struct list snapshots; /* struct offsite_snapshot, the oldest first */
+	struct list runs; /* struct offsite_run, likewise */
+	struct list
+		elsewhere; /* snapshots of an earlier destination, to which the swarm may return */
 	struct strings expired; /* ids of snapshots that are yet to be deleted */
 	struct offsite_job *job;
 	/* run_at of the last attempts. The state's checked_at counts only a check that has found
@@ -114,12 +210,24 @@ struct repository {
 	int reads_all; /* until a check succeeds */
 	const char *err; /* of that check or pruning */
 	struct list wishes; /* struct offsite_wish */
+	struct offsite_restore restore;
 	const char *restore_err;
 	int64_t restore_at; /* of the last step of a restore, or of its failure */
 };
 
+/* What a saved state has of one stack. */
+struct offsite_stack {
+	struct list services, networks; /* struct service, struct network */
+	struct list secrets, configs; /* struct payload */
+	struct project_record *project; /* may be NULL */
+};
+
 extern const struct table repository_table, offsite_settings_table, offsite_plan_table;
 
+/* Returns the volume or the service that a wish is for. */
+const char *offsite_target(const struct offsite_wish *w);
+/* Returns 1 for the name of OFFSITE_TRIAL, of one of its volumes, or of its repository. */
+int offsite_is_trial(const char *name);
 /* Returns a repository's password, in a. The state's is the key; no other reveals the key. */
 const char *offsite_password(struct arena *a, const char *key, const char *repository);
 #endif

@@ -14,8 +14,9 @@
 #define SB_MODEL_ORIGIN_H
 #include "model/restic.h"
 
-#define ORIGIN_RUN_TAG "run="
-#define ORIGIN_UNNAMED "unnamed" /* stands for all writers without a name */
+#define ORIGIN_RUN_TAG	  "run="
+#define ORIGIN_SERIAL_TAG "serial=" /* on each snapshot of a run that has a number */
+#define ORIGIN_UNNAMED	  "unnamed" /* stands for all writers without a name */
 
 enum {
 	ORIGIN_LEVEL = 4,

@@ -21,7 +21,7 @@
 /* On a container: "./conf=VERSION,..." for its writable folders that have files of a release. */
 #define PROJECTS_FILES_LABEL "com.docker.compose.files"
 
-enum { PROJECTS_LEVEL = 4, PROJECTS_VERSION_LEN = 16 };
+enum { PROJECTS_LEVEL = 4, PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */
@@ -38,6 +38,10 @@ struct project_record {
 	 * have never come there. */
 	struct strings unsure;
 	struct labels files; /* "./path" -> its digest (release.h) */
+	/* For backups, the compose and env files of the last `up`: base64 of a JSON object with
+	 * each path and its content in base64. Like a secret's data, no answer has it. */
+	const char *sources;
+	const char *sources_digest; /* a request with the same one need not repeat them */
 };
 
 extern const struct table project_record_table;

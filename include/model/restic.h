@@ -12,9 +12,11 @@
 #define SB_MODEL_RESTIC_H
 #include "model/table.h"
 
-#define RESTIC_IMAGE "docker.io/restic/restic:0.18.1"
+#define RESTIC_NO_SHARE "none" /* a check reads no data */
+#define RESTIC_IMAGE	"docker.io/restic/restic:0.18.1"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
+enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
 
 enum restic_verb {
 	RESTIC_INIT, /* opens the repository, or creates it */
@@ -23,11 +25,17 @@ enum restic_verb {
 	RESTIC_FETCH, /* brings parts of a snapshot back: see enum restic_kind */
 	RESTIC_PRUNE, /* forgets snapshots, and frees their room */
 	RESTIC_CHECK, /* checks the structure, and reads a share of the data */
+	/* Of level 4: */
+	RESTIC_CAPTURE, /* keeps the parts as they are now, for a RESTIC_SAVE with is_captured */
+	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
+	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
 };
 
 enum restic_kind {
 	RESTIC_VOLUME, /* or a folder. A fetch stages it in the job's slot, like an archive */
-	RESTIC_DUMP, /* a fetch gives it to the command as its input */
+	/* A fetch stages it in the job's slot, as an archive without files. For a leader of 0.4,
+	 * which names a command, the fetch loads it at once. */
+	RESTIC_DUMP,
 	RESTIC_OWN_IMAGE, /* a fetch loads it, with its tags */
 	RESTIC_STATE,
 };
@@ -35,11 +43,17 @@ enum restic_kind {
 struct restic_part {
 	int kind; /* enum restic_kind */
 	const char *name; /* of the volume (kept.h) or service; the image's key; "swarm" */
-	/* NULL, or for a volume the name that a fetch gives it; for an image its name in the spec,
-	 * unless it is pushed; for the state or a dump the file that a fetch writes. */
+	/* NULL, or for a volume the name that a fetch gives it; for a dump the service that gets
+	 * it; for an image its name in the spec, unless it is pushed; for the state the file that a
+	 * fetch writes. */
 	const char *target;
 	int is_live; /* restic reads the volume itself, while its tasks write */
 	const char *task_id, *command; /* of a dump: `sh -c` runs it in the task's container */
+	/* RESTIC_LOAD: the dump's own command. If the container has no health check, its success
+	 * shows that the server has started. */
+	const char *probe;
+	const char *alias; /* of an image: a fetch gives it this name, unless another has that */
+	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
 };
 
 /* Which swarm has made a snapshot of the state: see model/origin.h. */
@@ -58,10 +72,14 @@ struct restic_order {
 	const char *credentials; /* see restic_read_credentials; may be NULL */
 	uint64_t deadline_ms; /* how long the job may take; 0: a day */
 	struct list parts; /* struct restic_part */
-	struct strings snapshots; /* ids: one to fetch from, or those to forget if they exist */
-	const char *share; /* RESTIC_CHECK: "3/30" or "5%"; NULL: all data */
+	/* Ids: one to fetch from, those to forget if they exist, or those that a check seeks. */
+	struct strings snapshots;
+	const char *share; /* RESTIC_CHECK: "3/30" or RESTIC_NO_SHARE; NULL: all data */
 	int64_t run_at; /* RESTIC_SAVE: when its run began; the snapshot gets that as a tag */
 	struct strings tags; /* RESTIC_SAVE: further ones */
+	int is_captured; /* RESTIC_SAVE: a RESTIC_CAPTURE of the same run has read the parts */
+	uint64_t upload_rate; /* bytes a second; 0: unlimited */
+	const char *inside; /* a fetch for a client: the path within its part, "" or "/a/b" */
 };
 
 /* A node repeats a job's last report in each session, until the leader withdraws the duty. */
@@ -69,16 +87,18 @@ struct restic_report {
 	const char *id; /* the transfer's task_id */
 	int is_over;
 	const char *err; /* NULL: success */
-	int is_absent; /* with err: the engine lacks the image that it should save */
+	/* With err: the engine lacks the image to save, or the destination lacks the repository. */
+	int is_absent;
 	const char *progress;
-	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST and
-	 * RESTIC_CHECK: all. */
+	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST: all.
+	 * RESTIC_CHECK: those of the order that exist; all, if the order has none. */
 	struct strings snapshots;
 	struct strings times; /* only at level 3: the origins' run_at */
 	/* struct restic_origin. RESTIC_LIST: of each snapshot. RESTIC_INIT and RESTIC_CHECK of the
 	 * state: of each writer's last ones. */
 	struct list origins;
 	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
+	struct labels doubts; /* RESTIC_SAVE: a folder -> why no restore could replace it */
 };
 
 /* Returns the part's path in a snapshot. */

@@ -238,6 +238,9 @@ enum {
 
 /* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
+/* Of level 4, and followed by a generation. This name is no folder: its import brings back what the
+ * first import after that generation has displaced, and deletes the present content. */
+#define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
 #define MOVE_FOLDER "move."	/* before a slot, in DATA/copies: a move to this node has begun */
 enum {
 	ARCHIVE_GENERATION = 1,		/* of a staged copy */

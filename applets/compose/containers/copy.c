@@ -269,7 +269,7 @@ static int read_whole_archive(struct copy *x, const char *path, int (*take)(void
 
 static int copy_out_of_container(struct copy *x)
 {
-	const struct compose_extract *extract = x->c.project.edge->extract;
+	const struct extractor *extract = x->c.project.edge->extract;
 
 	if (x->folder && extract->open(x->folder, &x->c.msg) < 0)
 		return ERR_IO;

@@ -5,7 +5,10 @@
 #include "applets/compose/record/record.h"
 #include <string.h>
 #include "applets/stack/checkout.h"
+#include "codec/base64.h"
+#include "crypt/sha256.h"
 #include "docker/reference.h"
+#include "model/settings.h"
 
 const char *record_key(const struct project *p, const char *path)
 {
@@ -380,6 +383,85 @@ static void drop_unbound_files(const struct record *r, struct project_record *to
 	}
 }
 
+static int has_sources_excluded(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		const char *const lists[] = { labels_get(&m->spec->labels, BACKUP_EXCLUDE_LABEL),
+					      labels_get(&m->container->labels,
+							 BACKUP_EXCLUDE_LABEL) };
+
+		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+			for (struct slice rest = slice_of(lists[i]); rest.len;) {
+				if (slice_is(slice_trim(slice_cut(&rest, ',')), "compose"))
+					return 1;
+			}
+		}
+	}
+	return 0;
+}
+
+/* Returns the name under which a backup has that file. */
+static const char *name_of_source(const struct project *p, const char *path)
+{
+	if (strcmp(path, "/dev/stdin") == 0)
+		return "stdin.yaml";
+	if (p->folder[1] && kept_is_within(path, p->folder))
+		return path + strlen(p->folder) + 1;
+	return arena_printf(p->cli->arena, "outside%s", path);
+}
+
+/* The files travel only if they have changed. */
+static void note_sources(const struct record *r, struct project_record *to)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	char digest[SHA256_HEX];
+	uint8_t hash[SHA256_LEN];
+	struct buf json, text;
+	struct json_writer w;
+
+	to->sources_digest = NULL;
+	if (has_sources_excluded(p) || !p->sources.count)
+		return;
+	buf_init(&json, PROJECTS_SOURCES_MAX);
+	buf_init(&text, 2 * (size_t)PROJECTS_SOURCES_MAX);
+	json_begin(&w, &json);
+	json_open_object(&w);
+	for (uint32_t i = 0; i < p->sources.count; i++)
+		json_put_str(&w, name_of_source(p, p->sources.items[i].key),
+			     p->sources.items[i].value);
+	json_close_object(&w);
+	base64_encode(buf_slice(&json), &text);
+	sha256(buf_slice(&text), hash);
+	sha256_hex(hash, digest);
+	if (json.failed)
+		cli_printf(
+			p->cli, CLI_ERR,
+			"warning: the compose and env files are too large for backups: save them "
+			"yourself, and add the label " BACKUP_EXCLUDE_LABEL "=compose\n");
+	else
+		to->sources_digest = arena_str(a, slice_of(digest));
+	if (!json.failed && !slice_is(slice_of(r->stored.sources_digest), digest))
+		to->sources = arena_str(a, buf_slice(&text));
+	buf_wipe(&json);
+	buf_wipe(&text);
+}
+
+/* Unlike the API's form, this one has the sources. */
+static struct slice encode_record(struct arena *a, const struct project_record *record)
+{
+	struct json_writer w;
+	struct buf out;
+
+	buf_init(&out, JSON_TEXT_MAX);
+	json_begin(&w, &out);
+	model_encode(&w, &project_record_table, MODEL_STORE, record);
+	const struct slice text = arena_copy(a, buf_slice(&out));
+
+	buf_wipe(&out);
+	return text;
+}
+
 int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -402,13 +484,15 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 			note_files(a, x, &next);
 	}
 	drop_unbound_files(r, &next);
+	if (is_deployed && !r->is_one_off && r->host->level >= PROJECTS_LEVEL)
+		note_sources(r, &next);
 	next.meta = r->stored.meta;
 	if (r->host->level < PROJECTS_LEVEL ||
 	    model_equal(&project_record_table, &next, &r->stored))
 		return 0;
 	int err = cli_send(p->cli, "POST",
 			   arena_printf(a, "%s?version=%ju", path_of_record(p), next.meta.version),
-			   plan_encode(a, &project_record_table, &next), msg);
+			   encode_record(a, &next), msg);
 
 	if (err == ERR_STALE && !r->places.count) /* the other command's origin will do */
 		return 0;

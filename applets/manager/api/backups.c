@@ -2,14 +2,16 @@
 #include "applets/manager/api/backups.h"
 #include <string.h>
 #include "applets/manager/authority/authority.h"
+#include "applets/manager/offsite/choice.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/offsite/ownership.h"
 #include "applets/manager/offsite/retention.h"
-#include "model/kept.h"
+#include "applets/manager/offsite/runs.h"
+#include "base/path.h"
 
-enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30 };
-enum { NOTES_MAX = 20 }; /* so many fit into ENTRY_BODY_MAX */
+enum { SETTINGS_MAX = 2 * RESTIC_CREDENTIALS_MAX, DEADLINE_DAYS_MAX = 30, UPLOAD_RATE_MIN = 1024 };
+enum { NOTES_BYTES_MAX = ENTRY_BODY_MAX / 2 }; /* with room for JSON's escapes */
 
 static enum api_outcome refuse_while_off(struct call *c)
 {
@@ -23,37 +25,59 @@ static enum api_outcome store_repository(struct call *c, const struct repository
 	return reply_later(c, 202, NULL);
 }
 
-/* Changes `state`, and stores the other repositories. */
-static void cancel_backup_jobs(struct call *c, struct repository *state, int with_restores)
+/* Returns why a restore cannot be cancelled, or NULL. */
+static const char *cancel_other_jobs(struct call *c, int with_restores)
+{
+	const struct state *s = c->turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *stored = state_entry(e);
+		struct repository *r = records_edit(c->turn->arena, s, stored->name);
+		const int verb = r->job ? r->job->order.verb : RESTIC_FETCH;
+		const char *refusal = NULL;
+
+		if (r->plan || offsite_is_trial(r->name))
+			continue;
+		if (verb != RESTIC_FETCH && verb != RESTIC_LOAD)
+			r->job = NULL;
+		if (with_restores && (r->wishes.count || r->restore.awaits_services)) {
+			refusal = restoring_cancel(c->turn->arena, s, r);
+			r->restore_at = c->turn->wall_ns;
+		} else if (with_restores) {
+			r->restore_err = NULL; /* the user has seen it */
+		}
+		if (refusal)
+			return refusal;
+		if (!model_equal(&repository_table, stored, r))
+			txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
+	}
+	return NULL;
+}
+
+static void cancel_run(struct call *c, struct repository *state)
 {
 	struct offsite_plan *plan = state->plan;
 	const struct offsite_part cut = { RESTIC_STATE, OFFSITE_SWARM, plan->run_at,
 					  .err = "the run was cancelled" };
 
-	for (struct map_entry *e = state_first(c->turn->state, OBJECT_REPOSITORY); e;
-	     e = map_next(e)) {
-		struct repository r = *(const struct repository *)state_entry(e);
-		int ends_restore = with_restores && r.wishes.count;
-
-		if (r.plan || !(ends_restore || (r.job && r.job->order.verb != RESTIC_FETCH)))
-			continue;
-		r.job = NULL;
-		if (ends_restore) {
-			r.wishes.count = 0;
-			r.restore_err = "a restore was cancelled";
-			r.restore_at = c->turn->wall_ns;
-		}
-		txn_put(c->turn->txn, OBJECT_REPOSITORY, &r);
-	}
 	state->job = NULL;
 	if (plan->ended_at && !plan->is_wanted)
 		return;
 	plan->ended_at = c->turn->wall_ns;
+	plan->outage = NULL;
 	if (plan->trial) /* no failure: the run begins again with the new settings */
 		return;
 	state->parts.count = 0;
 	*(struct offsite_part *)records_add(c->turn->arena, &state->parts, sizeof(cut)) = cut;
 	plan->is_retry = 1; /* so that none follows */
+}
+
+/* Returns the text that is given, or else the old one. An empty text removes the setting. */
+static const char *inherit_text(const char *given, const char *old)
+{
+	if (!given)
+		return old;
+	return *given ? given : NULL;
 }
 
 /* Credentials never go to another destination unasked. */
@@ -64,7 +88,12 @@ static void inherit_offsite_settings(struct offsite_settings *set,
 	if (!set->secret && !set->credentials &&
 	    slice_equal(slice_of(set->destination), slice_of(old->destination)))
 		set->secret = old->secret;
-	set->image = !set->image ? old->image : *set->image ? set->image : NULL;
+	set->image = inherit_text(set->image, old->image);
+	set->read_share = inherit_text(set->read_share, old->read_share);
+	set->verify_schedule = inherit_text(set->verify_schedule, old->verify_schedule);
+	set->upload_rate = set->upload_rate ? set->upload_rate : old->upload_rate;
+	if (set->upload_rate && !*set->upload_rate)
+		set->upload_rate = NULL;
 	set->schedule = set->schedule ? set->schedule : old->schedule;
 	set->zone = set->zone ? set->zone : old->zone;
 	set->keep = set->keep ? set->keep : old->keep;
@@ -72,13 +101,24 @@ static void inherit_offsite_settings(struct offsite_settings *set,
 	set->is_append_only = set->is_append_only ? set->is_append_only : old->is_append_only;
 }
 
+static int check_schedule(struct call *c, const char *what, const char *schedule, const char *zone,
+			  struct errmsg *msg)
+{
+	struct cron cron;
+
+	if (cron_parse(slice_of(schedule), slice_of(zone), &cron, msg) < 0)
+		return errmsg_prefix(msg, ERR_INVALID, "%s", what);
+	if (!cron_next(&cron, c->turn->wall_ns))
+		return errmsg_set(msg, ERR_INVALID, "%s: that day never comes", what);
+	return 0;
+}
+
 static int check_offsite_settings(struct call *c, const struct offsite_settings *set,
 				  struct errmsg *msg)
 {
 	const char *credentials = records_credentials(c->turn->state, set);
 	struct restic_credentials read;
-	uint64_t counts[RETENTION_RULES];
-	struct cron cron;
+	uint64_t counts[RETENTION_RULES], percent;
 
 	if (!set->destination)
 		return errmsg_set(msg, ERR_INVALID,
@@ -86,10 +126,15 @@ static int check_offsite_settings(struct call *c, const struct offsite_settings 
 	if (set->secret && !credentials)
 		return errmsg_set(msg, ERR_INVALID,
 				  "secret %.80s not found: see 'swarmbox secret ls'", set->secret);
-	if (cron_parse(slice_of(set->schedule), slice_of(set->zone), &cron, msg) < 0)
-		return errmsg_prefix(msg, ERR_INVALID, "schedule");
-	if (!cron_next(&cron, c->turn->wall_ns))
-		return errmsg_set(msg, ERR_INVALID, "schedule: that day never comes");
+	if (check_schedule(c, "schedule", set->schedule, set->zone, msg) < 0 ||
+	    (set->verify_schedule &&
+	     check_schedule(c, "verify schedule", set->verify_schedule, set->zone, msg) < 0) ||
+	    (set->read_share && retention_parse_share(set->read_share, &percent, msg) < 0))
+		return ERR_INVALID;
+	if (set->upload_rate && *set->upload_rate < UPLOAD_RATE_MIN)
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"upload rate: must be at least 1k bytes a second, or 0 for no limit");
 	if (set->deadline_ns < SECOND_NS ||
 	    set->deadline_ns > SECOND_NS * 86400 * DEADLINE_DAYS_MAX)
 		return errmsg_set(msg, ERR_INVALID, "deadline: must be from a second to %d days",
@@ -118,20 +163,36 @@ enum api_outcome backups_enable(struct call *c)
 	if (model_parse(c->turn->arena, &offsite_settings_table, MODEL_API, c->request->body, &set,
 			&msg) < 0)
 		return fail_text(c, 400, "", &msg);
-	if (!r->plan) {
+	if (!r->plan || set.wants_new_key)
 		authority_unlock_key(c->api->config, c->turn->rng, key);
+	if (!r->plan)
 		r->plan = &first;
-	}
+	set.new_key = set.wants_new_key ? key : NULL;
 	inherit_offsite_settings(&set, &r->plan->settings);
 	if (check_offsite_settings(c, &set, &msg) < 0)
 		return fail_text(c, 400, "", &msg);
+	if (set.wants_new_key && slice_is(slice_of(r->plan->settings.destination), set.destination))
+		return fail(c, 409,
+			    "the present backups open only with the present key: give a new, empty "
+			    "destination with the new key");
 	if (ownership_judge(r) == OWNERSHIP_DRILL && !set.takes_over &&
 	    slice_is(slice_of(r->plan->settings.destination), set.destination))
 		return fail(c, 409, "%s", ownership_drill_text);
 	r->plan->is_wanted |= !r->plan->ended_at;
 	r->plan->trial = &set;
-	cancel_backup_jobs(c, r, 0);
+	(void)cancel_other_jobs(c, 0); /* only restores can refuse */
+	cancel_run(c, r);
 	return store_repository(c, r);
+}
+
+static int is_recovery_advancing(const struct state *s)
+{
+	const struct offsite_plan *plan = records_plan(s);
+	int is_advancing = plan->recovery && !plan->recovery->is_placed;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
+		is_advancing |= records_is_advancing(plan, state_entry(e));
+	return is_advancing;
 }
 
 enum api_outcome backups_run(struct call *c)
@@ -142,7 +203,7 @@ enum api_outcome backups_run(struct call *c)
 		return fail(c, 409, "backups are off: %s", ownership_drill_text);
 	if (!r->plan || !r->plan->is_on)
 		return refuse_while_off(c);
-	if (r->plan->recovery)
+	if (is_recovery_advancing(c->turn->state))
 		return fail(c, 409,
 			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
 	r->plan->is_wanted = 1;
@@ -165,9 +226,14 @@ enum api_outcome backups_cancel(struct call *c)
 			    "offsite restore --at', or first remove the service or its label "
 			    "swarmbox.backup.load",
 			    empty);
+	const char *refusal = cancel_other_jobs(c, !disables);
+
+	if (refusal)
+		return fail(c, 409, "%s", refusal);
 	r->plan->trial_err = r->plan->trial ? "the attempt was cancelled" : NULL;
 	r->plan->trial = NULL;
-	cancel_backup_jobs(c, r, !disables);
+	cancel_run(c, r);
+	verifying_cancel(r->plan, c->turn->wall_ns);
 	r->plan->is_wanted = 0;
 	r->plan->is_on &= !disables;
 	r->plan->recovery = disables ? r->plan->recovery : NULL;
@@ -186,200 +252,214 @@ enum api_outcome backups_key(struct call *c)
 	return body_send(c, 200, &b);
 }
 
+/* Returns the repository's name for a stack or a service, or for such a name itself. */
+static const char *name_repository(struct call *c, const char *name)
+{
+	const char *stack = arena_printf(c->turn->arena, "stack-%s", name);
+	const char *service = arena_printf(c->turn->arena, "service-%s", name);
+
+	if (records_find(c->turn->state, stack) ||
+	    cover_services(c->turn->arena, c->turn->state, stack).count)
+		return stack;
+	return records_find(c->turn->state, name) ? name : service;
+}
+
+/* Returns 0, or -1 after replying with an error. */
+static int check_runs_level(struct call *c, const char *what)
+{
+	if (!records_plan(c->turn->state))
+		refuse_while_off(c);
+	else if (state_level(c->turn->state) < OFFSITE_RUNS_LEVEL)
+		fail(c, 501, "%s needs level %d: run 'swarmbox upgrade'", what, OFFSITE_RUNS_LEVEL);
+	else
+		return 0;
+	return -1;
+}
+
+enum api_outcome backups_verify(struct call *c)
+{
+	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	const char *name = query_text(c, "name");
+	struct body b;
+
+	if (check_runs_level(c, "a verification") < 0)
+		return API_REPLIED;
+	const struct strings names = verifying_choose(c->turn->arena, c->turn->state,
+						      *name ? name_repository(c, name) : NULL);
+
+	if (!names.count)
+		return fail(c, 404,
+			    "no %s%.255s has data or images in the backups: see 'swarmbox "
+			    "offsite status'",
+			    *name ? "deployed stack named " : "stack", name);
+	if (r->plan->recovery || (r->plan->verification && r->plan->is_verify_cancelled))
+		return fail(c, 409, "%s: try again afterwards",
+			    r->plan->recovery ? "the swarm's data has yet to return" :
+						"the last verification is being cleaned up");
+	verifying_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
+	txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
+	body_begin(&b);
+	json_printf(&b.w, "{'Repository':%s}", *name ? names.items[0] : "");
+	return body_later(c, 202, &b);
+}
+
+enum api_outcome backups_forget(struct call *c)
+{
+	struct arena *a = c->turn->arena;
+	const char *typed = query_text(c, "name"), *name = name_repository(c, typed);
+	struct repository *r = records_edit(a, c->turn->state, name);
+
+	if (!r->meta.version || r->plan ||
+	    !(r->snapshots.count || r->elsewhere.count || r->runs.count))
+		return fail(
+			c, 404,
+			"no stack or service named %.255s has a backup: see 'swarmbox offsite ls'",
+			typed);
+	if (cover_services(a, c->turn->state, name).count)
+		return fail(c, 409, "%s is deployed, so its backups stay: remove it first", typed);
+	if (r->wishes.count || r->restore.awaits_services ||
+	    (r->job && r->job->order.verb != RESTIC_PRUNE))
+		return fail(c, 409, "a run or a restore is at work on %s: try again afterwards",
+			    name);
+	for (uint32_t i = 0; i < r->snapshots.count; i++)
+		r->expired = strings_with(a, &r->expired,
+					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
+	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
+	return store_repository(c, r);
+}
+
 /* ---- restores ---- */
-
-struct restore {
-	struct arena *arena;
-	const struct state *state;
-	struct list covered;
-	int64_t at_ns;
-	struct repository *repository; /* a copy, with the wishes */
-	int is_new; /* some wish is not stored yet */
-	struct strings notes;
-	struct errmsg msg;
-};
-
-static int is_wished_already(const struct repository *r, const struct restic_part *part,
-			     const char *snapshot)
-{
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
-
-		if (strcmp(w->snapshot, snapshot) == 0 &&
-		    model_equal(&restic_part_table, &w->part, part))
-			return 1;
-	}
-	return 0;
-}
-
-static int wish_part_back(struct restore *x, struct restic_part part,
-			  const struct offsite_snapshot *from)
-{
-	const struct service *s = state_find_name(x->state, OBJECT_SERVICE, part.name);
-	const struct covered *c =
-		part.target ? cover_find(&x->covered, part.kind, part.target) : NULL;
-	const char *title = cover_title(x->arena, &part, c);
-	char time[TIME_TEXT_MAX];
-
-	part.command = part.kind == RESTIC_DUMP && s ? cover_settings(s).backup_load : NULL;
-	if (part.kind == RESTIC_DUMP && !part.command)
-		return errmsg_set(
-			&x->msg, ERR_INVALID,
-			"%s needs that service, with a command in its label " BACKUP_LOAD_LABEL,
-			title);
-	if (c && (c->is_loose || c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE))
-		return errmsg_set(
-			&x->msg, ERR_INVALID,
-			"%s would not stop for %s: remove that service first, or use --as",
-			c->service->spec.name, title);
-	time_format(from->run_at, time);
-	x->notes = strings_with(x->arena, &x->notes,
-				arena_printf(x->arena, "%s returns as of %.19sZ", title, time));
-	if (is_wished_already(x->repository, &part, from->id))
-		return 0;
-	if (part.target && strcmp(part.target, part.name) != 0 &&
-	    state_volume(x->state, part.target))
-		return errmsg_set(&x->msg, ERR_EXISTS, "volume %s exists: choose a new name",
-				  part.target);
-	records_wish(x->arena, x->repository, &part, from);
-	x->is_new = 1;
-	return 0;
-}
-
-static int wish_name_back(struct restore *x, const char *name, const char *as)
-{
-	struct restic_part part = { RESTIC_VOLUME, name, .target = *as ? as : name };
-	const struct repository *in = NULL;
-	const struct offsite_snapshot *from = records_search(x->state, &part, x->at_ns, &in);
-
-	if (*as && (!kept_name_is_valid(as) || kept_is_tie(as)))
-		return errmsg_set(
-			&x->msg, ERR_INVALID,
-			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
-			as);
-	if (!*as && (!from || cover_find(&x->covered, RESTIC_DUMP, name))) {
-		part = (struct restic_part){ RESTIC_DUMP, .name = name };
-		from = records_search(x->state, &part, x->at_ns, &in);
-	}
-	if (!from)
-		return 0;
-	x->repository = records_edit(x->arena, x->state, in->name);
-	return wish_part_back(x, part, from);
-}
-
-/* A stack that is deployed gets back only what it uses today. */
-static int wish_stack_back(struct restore *x, const char *stack)
-{
-	struct repository *r =
-		records_edit(x->arena, x->state, arena_printf(x->arena, "stack-%s", stack));
-	int err = 0, is_deployed = 0;
-
-	x->repository = r;
-	for (uint32_t i = 0; i < x->covered.count && err == 0; i++) {
-		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
-		const struct restic_part part = { c->part.kind, c->part.name,
-						  .target = c->part.kind == RESTIC_VOLUME ?
-								    c->part.name :
-								    NULL };
-
-		if (!c->service || c->omission || part.kind > RESTIC_DUMP ||
-		    strcmp(c->repository, r->name) != 0)
-			continue;
-		const struct offsite_snapshot *from =
-			records_newest(r, part.kind, part.name, x->at_ns);
-
-		is_deployed = 1;
-		if (from && !c->is_loose)
-			err = wish_part_back(x, part, from);
-		else
-			x->notes =
-				strings_with(x->arena, &x->notes,
-					     arena_printf(x->arena, "%s stays as it is: %s",
-							  cover_title(x->arena, &part, c),
-							  from ? "its tasks would not stop for it" :
-								 "it has no backup up to then"));
-	}
-	for (uint32_t i = 0; i < r->snapshots.count && !is_deployed; i++) {
-		const struct offsite_snapshot *from =
-			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
-
-		for (uint32_t n = 0; n < from->names.count && err == 0; n++) {
-			const char *name = from->names.items[n];
-			const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
-
-			if (from == records_newest(r, RESTIC_VOLUME, name, x->at_ns) &&
-			    !(c && c->service))
-				err = wish_part_back(
-					x,
-					(struct restic_part){ RESTIC_VOLUME, name, .target = name },
-					from);
-		}
-	}
-	return err;
-}
 
 /* Failed steps are tried again at once: the operator may have removed their cause. */
 static enum api_outcome resume_recovery(struct call *c, const char *text)
 {
-	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
+	const struct state *s = c->turn->state;
+	struct repository *r = records_edit(c->turn->arena, s, OFFSITE_STATE);
 
 	if (!r->plan || !r->plan->recovery)
 		return fail(c, 409, "no recovery waits for nodes");
 	if (slice_to_u64(slice_of(text), UINT32_MAX, &r->plan->recovery->nodes) < 0)
 		return fail(c, 400, "nodes: must be a number");
-	for (struct map_entry *e = state_first(c->turn->state, OBJECT_REPOSITORY);
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY);
 	     e && txn_has_room(c->turn->txn, 2); e = map_next(e)) {
-		struct repository other = *(const struct repository *)state_entry(e);
+		struct repository *other =
+			model_copy(c->turn->arena, &repository_table, state_entry(e));
 
-		if (!other.wishes.count || !other.restore_err)
-			continue;
-		other.restore_err = NULL;
-		txn_put(c->turn->txn, OBJECT_REPOSITORY, &other);
+		if (records_is_recovering(r->plan, other) && other->restore_err &&
+		    restoring_reopen(s, other))
+			txn_put(c->turn->txn, OBJECT_REPOSITORY, other);
 	}
 	return store_repository(c, r);
 }
 
+/* An age counts from the swarm's time, which may be ahead of all clocks. Returns 0, or -1 after
+ * replying with an error. */
+static int read_choice_query(struct call *c, struct choice_query *q)
+{
+	const char *at = query_text(c, "at"), *ago = query_text(c, "ago"),
+		   *run = query_text(c, "run");
+	uint64_t serial = 0;
+	int64_t ago_ns = 0;
+
+	*q = (struct choice_query){ query_text(c, "name"), query_text(c, "stack"),
+				    query_text(c, "as"), INT64_MAX,
+				    http_query_bool(c->query, "services") };
+	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)
+		q->at_ns = runs_time_of_serial(c->turn->state, serial);
+	if (*run && (!serial || !q->at_ns))
+		fail(c, 404, "no backup is of run %.20s: see 'swarmbox offsite ls'", run);
+	else if (*at && !*run && time_parse(slice_of(at), &q->at_ns) < 0)
+		fail(c, 400, "at: must be a time such as 2026-01-02T13:23:37Z");
+	else if (*ago && duration_parse(slice_of(ago), &ago_ns) < 0)
+		fail(c, 400, "ago: must be a duration such as 36h");
+	else {
+		q->at_ns = *ago ? c->turn->wall_ns - ago_ns : q->at_ns;
+		return 0;
+	}
+	return -1;
+}
+
+/* Returns 0, or -1 after replying with an error. */
+static int choose_restore(struct call *c, struct choice *out)
+{
+	struct errmsg msg = { "" };
+	struct choice_query q;
+
+	if (read_choice_query(c, &q) < 0)
+		return -1;
+	const int err = choice_restore(c->turn->arena, c->turn->state, &q, out, &msg);
+
+	if (err < 0)
+		fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
+	return err < 0 ? -1 : 0;
+}
+
+static void write_choice(struct body *b, const struct choice *chosen)
+{
+	size_t bytes = 0;
+
+	body_begin(b);
+	json_open_object(&b->w);
+	json_put_str(&b->w, "Repository", chosen->repository->name);
+	if (chosen->state)
+		json_put_str(&b->w, "State", chosen->state);
+	json_write_key(&b->w, "Notes");
+	json_open_array(&b->w);
+	for (uint32_t i = 0; i < chosen->notes.count && bytes < NOTES_BYTES_MAX; i++) {
+		bytes += strlen(chosen->notes.items[i]) + sizeof("\"\",");
+		json_write_str(&b->w,
+			       bytes < NOTES_BYTES_MAX ? chosen->notes.items[i] : "and more");
+	}
+	json_close_array(&b->w);
+	json_close_object(&b->w);
+}
+
+enum api_outcome backups_preview(struct call *c)
+{
+	struct choice chosen;
+	struct body b;
+
+	if (choose_restore(c, &chosen) < 0)
+		return API_REPLIED;
+	write_choice(&b, &chosen);
+	return body_send(c, 200, &b);
+}
+
 enum api_outcome backups_bring_back(struct call *c)
 {
-	const char *at = query_text(c, "at"), *stack = query_text(c, "stack"),
-		   *name = query_text(c, "name");
-	struct restore x = { c->turn->arena, c->turn->state, .at_ns = INT64_MAX };
+	struct choice chosen;
 	struct body b;
 
 	if (*query_text(c, "nodes"))
 		return resume_recovery(c, query_text(c, "nodes"));
-	if (*at && time_parse(slice_of(at), &x.at_ns) < 0)
-		return fail(c, 400, "at: must be a time such as 2026-01-02T13:23:37Z");
-	x.covered = cover_all(x.arena, x.state);
-	if ((*stack ? wish_stack_back(&x, stack) : wish_name_back(&x, name, query_text(c, "as"))) <
-	    0)
-		return fail_text(c, 409, "", &x.msg);
-	struct repository *r = x.repository;
-
-	if (!r || !r->wishes.count)
-		return fail(c, 404,
-			    "no %s named %.255s has a backup%s: see 'swarmbox offsite ls'%s",
-			    *stack ? "stack" : "volume, folder or dump", *stack ? stack : name,
-			    *at ? " up to then" : "",
-			    records_find(x.state, arena_printf(x.arena, "stack-%s", name)) ?
-				    ", or add --stack" :
-				    "");
-	if (x.is_new && records_find(x.state, r->name)->wishes.count &&
-	    !records_plan(x.state)->recovery)
-		return fail(
-			c, 409,
-			"another restore from %s goes on: wait, or run 'swarmbox offsite cancel'",
-			r->name);
-	if (x.is_new && r->job && r->job->order.verb == RESTIC_FETCH)
-		r->job = NULL;
-	r->restore_at = c->turn->wall_ns;
-	txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
-	body_begin(&b);
-	json_open_object(&b.w);
-	json_put_str(&b.w, "Repository", r->name);
-	json_write_key(&b.w, "Notes");
-	json_write_strings(&b.w, x.notes.items,
-			   x.notes.count < NOTES_MAX ? x.notes.count : NOTES_MAX);
-	json_close_object(&b.w);
+	if (choose_restore(c, &chosen) < 0)
+		return API_REPLIED;
+	chosen.repository->restore_at = c->turn->wall_ns;
+	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);
+	write_choice(&b, &chosen);
 	return body_later(c, 202, &b);
+}
+
+enum api_outcome backups_get(struct call *c)
+{
+	struct arena *a = c->turn->arena;
+	const struct node *own = state_node(c->turn->state, c->api->config->node_id);
+	const char *path = query_text(c, "path");
+	struct errmsg msg = { "" };
+	struct restic_order order;
+	struct choice_query q;
+
+	if (check_runs_level(c, "a download from the backups") < 0 || read_choice_query(c, &q) < 0)
+		return API_REPLIED;
+	const int err = choice_fetch(a, c->turn->state, &q, &order, &msg);
+
+	if (err < 0)
+		return fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
+	if (!own || !assignments_session(c->turn->dispatch, own->meta.id).id)
+		return fail(c, 503, "the leader's own node is not ready: see 'swarmbox health'");
+	order.inside = path_clean(a, "/", slice_of(arena_printf(a, "%s/%s", order.inside, path)));
+	order.inside = order.inside[1] ? order.inside : "";
+	order.deadline_ms = (uint64_t)(records_plan(c->turn->state)->settings.deadline_ns / MS_NS);
+	errands_complete(a, c->turn->state, &order);
+	return exec_archive(c, own, &(struct transfer){ TRANSFER_EXPORT, .backup = &order });
 }

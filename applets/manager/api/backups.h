@@ -10,11 +10,23 @@
 enum api_outcome backups_enable(struct call *c);
 /* POST /swarm/offsite/run[?all=1] */
 enum api_outcome backups_run(struct call *c);
-/* POST /swarm/offsite/cancel[?disable=1]: ends the run, the restores and a recovery. */
+/* POST /swarm/offsite/cancel[?disable=1]: ends the run, the restores, a verification and a
+ * recovery. */
 enum api_outcome backups_cancel(struct call *c);
-/* POST /swarm/offsite/restore?name=NAME[&as=NEW] or ?stack=NAME, with [&at=TIME]:
- * {"Repository", "Notes": [TEXT]}. With ?nodes=N instead, a recovery waits only for so many. */
+/* POST /swarm/offsite/verify[?name=STACK]: {"Repository"}, which is empty for all. */
+enum api_outcome backups_verify(struct call *c);
+/* POST /swarm/offsite/forget?name=STACK */
+enum api_outcome backups_forget(struct call *c);
+/* POST /swarm/offsite/restore, with the members of struct choice_query: ?name or ?stack, ?as,
+ * ?services, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers {"Repository", "Notes":
+ * [TEXT]}, with "State" if the client must now create the services from that snapshot.
+ * With ?nodes=N instead, a recovery waits only for so many. */
 enum api_outcome backups_bring_back(struct call *c);
+/* GET of the same: only the answer. */
+enum api_outcome backups_preview(struct call *c);
+/* POST /swarm/offsite/get, with ?name and perhaps ?path, or ?stack, and the time as above. Answers
+ * like the export of a volume. The archive has a folder with that one file or folder. */
+enum api_outcome backups_get(struct call *c);
 /* GET /swarm/offsite/key: {"Key"} */
 enum api_outcome backups_key(struct call *c);
 #endif

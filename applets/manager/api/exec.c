@@ -264,10 +264,11 @@ enum api_outcome exec_archive(struct call *c, const struct node *node, struct tr
 	x->is_archive = 1;
 	order_exec(c->turn->fx, x, &(struct session_exec){ .archive = job });
 	effects_log(c->turn->fx, LOG_INFO, "a client %s %s on node %s",
+		    job->backup ? "fetches a backup from" :
 		    job->action == TRANSFER_EXPORT ? "exports volume" :
 		    job->action == TRANSFER_STAGE ? "stages an archive for volume" :
 						    "sends files for",
-		    job->volumes.items[0], node->meta.id);
+		    job->backup ? job->backup->repository : job->volumes.items[0], node->meta.id);
 	body_begin(&b);
 	json_printf(&b.w, "%s", host);
 	reply_first_line(c, x, arena_printf(c->turn->arena, ",\"NodeID\":\"%s\",\"Host\":%s",

@@ -74,6 +74,11 @@ enum api_outcome projects_store(struct call *c)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
 	r.meta = old ? old->meta : (struct meta){ .id = id_of_project(c) };
 	r.name = c->ref;
+	if (old && !r.sources && r.sources_digest &&
+	    slice_is(slice_of(old->sources_digest), r.sources_digest))
+		r.sources = old->sources;
+	if (!r.sources)
+		r.sources_digest = NULL;
 	txn_put(c->turn->txn, OBJECT_PROJECT, &r);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the record is larger than %d bytes", TXN_TEXT_MAX);

@@ -6,24 +6,89 @@
 #include "applets/manager/offsite/ownership.h"
 #include "codec/metrics.h"
 
-#define HOUR_NS (3600 * SECOND_NS) /* a backup may be so late; a failed restore shows so long */
+#define HOUR_NS (3600 * SECOND_NS) /* a backup may be so late */
 
 static const char *describe_backup_job(const struct api_context *turn, const struct repository *r,
 				       const struct list *all)
 {
 	static const char *const verbs[] = {
-		[RESTIC_INIT] = "opening",   [RESTIC_SAVE] = "saving",	 [RESTIC_LIST] = "listing",
-		[RESTIC_FETCH] = "fetching", [RESTIC_PRUNE] = "pruning", [RESTIC_CHECK] = "checking"
+		[RESTIC_INIT] = "opening",	[RESTIC_SAVE] = "saving",
+		[RESTIC_LIST] = "listing",	[RESTIC_FETCH] = "fetching",
+		[RESTIC_PRUNE] = "pruning",	[RESTIC_CHECK] = "checking",
+		[RESTIC_CAPTURE] = "capturing", [RESTIC_LOAD] = "loading",
+		[RESTIC_PROBE] = "opening",
 	};
 	const struct restic_order *order = &r->job->order;
 	const struct restic_part *p = order->parts.items;
 
-	return arena_printf(turn->arena, "%s %s%s on %s", verbs[order->verb],
-			    order->parts.count ? "" : "repository ",
-			    order->parts.count ?
-				    cover_title(turn->arena, p, cover_find(all, p->kind, p->name)) :
-				    r->name,
+	const char *what = order->parts.count ?
+				   cover_title(turn->arena, p, cover_find(all, p->kind, p->name)) :
+				   arena_printf(turn->arena, "repository %s", r->name);
+
+	if (order->parts.count > 1)
+		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
+	return arena_printf(turn->arena, "%s %s on %s", verbs[order->verb], what,
 			    volume_use_host(turn->state, NULL, r->job->node_id));
+}
+
+/* Returns what a restore waits for between its jobs, or "". */
+static const char *describe_restore(const struct api_context *turn, const struct repository *r)
+{
+	const char *database = NULL;
+
+	if (r->restore.awaits_services)
+		return arena_printf(turn->arena, "waiting for the services of %s", r->name);
+	if (r->restore.phase == RESTORE_REVERTING)
+		return arena_printf(turn->arena, "bringing the former data of %s back", r->name);
+	for (uint32_t i = 0; i < r->wishes.count && r->restore.phase == RESTORE_SWITCHING; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (w->stage == OFFSITE_RESTORED || w->part.kind == RESTIC_OWN_IMAGE)
+			continue;
+		if (w->part.kind == RESTIC_VOLUME)
+			return offsite_is_trial(r->name) ?
+				       "" :
+				       "putting the data in place, while its services are held";
+		database = database ? database : w->part.name;
+	}
+	return database ?
+		       arena_printf(turn->arena, "waiting until %s can take its dump", database) :
+		       "";
+}
+
+/* Returns the restore's failure with what has come of it, or "". */
+static const char *explain_failed_restore(const struct api_context *turn,
+					  const struct repository *r)
+{
+	const struct offsite_plan *plan = records_plan(turn->state);
+
+	if (!r->restore_err || offsite_is_trial(r->name) ||
+	    (!r->wishes.count && turn->wall_ns >= r->restore_at + OFFSITE_SHOWN_NS))
+		return "";
+	if (r->restore.phase != RESTORE_STUCK || records_is_recovering(plan, r))
+		return r->restore_err;
+	return arena_printf(turn->arena,
+			    "%s; the services wait, as they have no data to go back to: restore "
+			    "again, perhaps with --at, or start them as they are with 'swarmbox "
+			    "offsite cancel'",
+			    r->restore_err);
+}
+
+static void write_repository_status(struct call *c, struct json_writer *w,
+				    const struct repository *r, const struct list *all)
+{
+	const struct restic_report *news = offsite_news(c->turn->offsite, r);
+
+	json_open_object(w);
+	json_printf(w, "'Name':%s,'Doing':%s,'Progress':%s,'Restoring':%d,'RestoreErr':%s,'Err':%s",
+		    r->name,
+		    r->job ? describe_backup_job(c->turn, r, all) : describe_restore(c->turn, r),
+		    news ? news->progress : "",
+		    (int)r->wishes.count + (r->restore.awaits_services != 0),
+		    explain_failed_restore(c->turn, r), r->err);
+	if (r->restore.phase == RESTORE_REVERTING)
+		json_put_bool(w, "Reverting", 1);
+	json_close_object(w);
 }
 
 enum api_outcome backup_status_read(struct call *c)
@@ -53,20 +118,8 @@ enum api_outcome backup_status_read(struct call *c)
 	json_close_array(&b.w);
 	json_write_key(&b.w, "Repositories");
 	json_open_array(&b.w);
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
-		const struct repository *r = state_entry(e);
-		const struct restic_report *news = offsite_news(c->turn->offsite, r);
-
-		json_printf(&b.w,
-			    "{'Name':%s,'Doing':%s,'Progress':%s,'Restoring':%d,"
-			    "'RestoreErr':%s,'Err':%s}",
-			    r->name, r->job ? describe_backup_job(c->turn, r, &all) : "",
-			    news ? news->progress : "", (int)r->wishes.count,
-			    r->wishes.count || c->turn->wall_ns < r->restore_at + HOUR_NS ?
-				    r->restore_err :
-				    "",
-			    r->err);
-	}
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
+		write_repository_status(c, &b.w, state_entry(e), &all);
 	json_close_array(&b.w);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);
@@ -85,41 +138,124 @@ enum api_outcome backup_status_list(struct call *c)
 	return listing_of(c, OBJECT_REPOSITORY, &(struct filters){ 0 }, write_listed_repository);
 }
 
-/* A backup is old when two times of the schedule have passed. */
+/* Returns 1 if two times of the schedule have passed since the part's last backup. */
+static int is_backup_old(const struct offsite_plan *plan, const struct backup_standing *is,
+			 int64_t now)
+{
+	const int64_t last = is->saved_at ? is->saved_at : plan->run_at;
+
+	return last && records_next_run(&plan->settings, records_next_run(&plan->settings, last)) <
+			       now - HOUR_NS;
+}
+
+/* The parts or repositories that have failed for one reason. */
+struct shared_cause {
+	const char *object, *title; /* of the first */
+	int64_t saved_at; /* the oldest */
+	uint32_t others;
+};
+
+static void add_cause(struct arena *a, struct map *causes, const char *reason,
+		      struct shared_cause one)
+{
+	struct shared_cause *known = map_get(causes, slice_of(reason));
+
+	if (known) {
+		known->others++;
+		known->saved_at = one.saved_at < known->saved_at ? one.saved_at : known->saved_at;
+		return;
+	}
+	known = arena_new(a, sizeof(*known));
+	*known = one;
+	map_set(causes, slice_of(reason), known);
+}
+
 static void judge_backup_part(const struct volume_rules *rules, const struct offsite_plan *plan,
-			      const struct covered *c)
+			      const struct covered *c, struct map *causes)
 {
 	struct arena *a = rules->turn->arena;
 	const struct backup_standing is = cover_standing(rules->turn->state, c);
-	const int64_t now = rules->turn->wall_ns, last = is.saved_at ? is.saved_at : plan->run_at;
-	const char *title = cover_title(a, &c->part, c), *age = "has no backup yet", *text = NULL,
-		   *rule = "backup";
-	enum health_severity severity = HEALTH_NOTICE;
-	char words[TIME_TEXT_MAX];
+	const char *title = cover_title(a, &c->part, c);
 
-	time_format(is.saved_at, words);
-	if (is.saved_at)
-		age = arena_printf(a, "was last saved at %.19sZ", words);
-	if (c->omission > OMITS_UNUSED) {
-		rule = "backup-cover";
-		text = arena_printf(a, "%s of %s is not in the backups: %s", title,
-				    c->service->spec.name, cover_reasons[c->omission]);
-	} else if (c->omission || is.is_needless) {
+	if (c->omission > OMITS_UNUSED)
+		rules->found(rules->context,
+			     c->omission == OMITS_OTHER_HOST ? HEALTH_WARNING : HEALTH_NOTICE,
+			     "backup-cover",
+			     arena_printf(a, "%s of %s is not in the backups: %s", title,
+					  c->service->spec.name, cover_reasons[c->omission]));
+	else if (c->omission || is.is_needless)
 		return;
-	} else if (is.err || (last && records_next_run(&plan->settings,
-						       records_next_run(&plan->settings, last)) <
-					      now - HOUR_NS)) {
-		severity = HEALTH_WARNING;
-		text = arena_printf(a, "%s %s: %s", title, age,
-				    is.err ? is.err : "see 'swarmbox offsite status'");
-	} else if (!is.saved_at && !c->part.target && !c->earlier) {
-		text = arena_printf(a, "%s %s: the next run saves it", title, age);
-	} else if (c->part.kind == RESTIC_DUMP && !cover_settings(c->service).backup_load) {
-		text = arena_printf(a, "%s returns only by hand: add the label " BACKUP_LOAD_LABEL,
-				    title);
+	else if (is.err || is_backup_old(plan, &is, rules->turn->wall_ns))
+		add_cause(a, causes, is.err ? is.err : "see 'swarmbox offsite status'",
+			  (struct shared_cause){ c->part.name, title, .saved_at = is.saved_at });
+	else if (is.obstacle)
+		rules->found(rules->context, HEALTH_WARNING, "backup",
+			     arena_printf(a, "%s is saved, but could not be restored in place: %s",
+					  title, is.obstacle));
+	else if (!is.saved_at && !c->part.target && !c->earlier)
+		rules->found(rules->context, HEALTH_NOTICE, "backup",
+			     arena_printf(a, "%s has no backup yet: the next run saves it", title));
+	else if (c->part.kind == RESTIC_DUMP && !cover_settings(c->service).backup_load)
+		rules->found(
+			rules->context, HEALTH_NOTICE, "backup",
+			arena_printf(a, "%s returns only by hand: add the label " BACKUP_LOAD_LABEL,
+				     title));
+}
+
+static void judge_backup_parts(const struct volume_rules *rules, const struct offsite_plan *plan,
+			       const char **object)
+{
+	struct arena *a = rules->turn->arena;
+	const struct list all = cover_all(a, rules->turn->state);
+	struct map causes = { 0 };
+	char time[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct covered *c = LIST_AT(&all, struct covered, i);
+		const struct repository *r = records_find(rules->turn->state, c->repository);
+
+		*object = c->part.name;
+		if (!r || !r->wishes.count || !r->restore_err) /* else the restore is the cause */
+			judge_backup_part(rules, plan, c, &causes);
 	}
-	if (text)
-		rules->found(rules->context, severity, rule, text);
+	for (struct map_entry *e = map_first(&causes); e; e = map_next(e)) {
+		const struct shared_cause *c = e->value;
+		const char *age = c->others ? "were not saved" : "has no backup yet";
+
+		time_format(c->saved_at, time);
+		if (c->saved_at)
+			age = arena_printf(a, "%s last saved at %.19sZ", c->others ? "were" : "was",
+					   time);
+		*object = c->object;
+		rules->found(
+			rules->context, HEALTH_WARNING, "backup",
+			arena_printf(a, "%s%s %s: %s", c->title,
+				     c->others ? arena_printf(a, " and %u more", c->others) : "",
+				     age, e->key.data));
+	}
+	map_done(&causes);
+}
+
+static void judge_repository(const struct volume_rules *rules, const struct offsite_plan *plan,
+			     const struct repository *r)
+{
+	const struct offsite_verdict *verdict = records_verdict(plan, r->name);
+	const char *restore = explain_failed_restore(rules->turn, r);
+	struct arena *a = rules->turn->arena;
+
+	if (r->plan && plan->recovery)
+		rules->found(
+			rules->context, HEALTH_WARNING, "recovery",
+			"the swarm is returning from its backup: see 'swarmbox offsite status'");
+	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
+		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
+	if (*restore)
+		rules->found(rules->context, HEALTH_WARNING, "restore", restore);
+	if (verdict && verdict->err && plan->is_on &&
+	    cover_services(a, rules->turn->state, r->name).count)
+		rules->found(rules->context, HEALTH_WARNING, "backup-verify",
+			     arena_printf(a, "the verification of %s has failed: %s", r->name,
+					  verdict->err));
 }
 
 void backup_status_judge(const struct volume_rules *rules, const char **object)
@@ -127,29 +263,50 @@ void backup_status_judge(const struct volume_rules *rules, const char **object)
 	const struct state *s = rules->turn->state;
 	const struct offsite_plan *plan = records_plan(s);
 	struct arena *a = rules->turn->arena;
-	const struct list all =
-		plan && plan->is_on && !plan->recovery ? cover_all(a, s) : (struct list){ 0 };
+	struct map causes = { 0 };
 
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); plan && e; e = map_next(e)) {
+	if (!plan)
+		return;
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
 		*object = r->meta.id;
-		if (r->plan && plan->recovery)
-			rules->found(rules->context, HEALTH_WARNING, "recovery",
-				     "the swarm is returning from its backup, and makes no new "
-				     "one: see 'swarmbox offsite status'");
-		if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
-			rules->found(rules->context, HEALTH_NOTICE, "backup-drill",
-				     ownership_drill_text);
-		if (r->err && plan->is_on)
-			rules->found(rules->context, HEALTH_WARNING, "backup-check",
-				     arena_printf(a, "repository %s: %s", r->name, r->err));
-		if (r->restore_err && rules->turn->wall_ns < r->restore_at + HOUR_NS)
-			rules->found(rules->context, HEALTH_WARNING, "restore", r->restore_err);
+		judge_repository(rules, plan, r);
+		if (r->err && plan->is_on && !plan->outage)
+			add_cause(a, &causes, r->err,
+				  (struct shared_cause){ r->meta.id, .title = r->name });
 	}
-	for (uint32_t i = 0; i < all.count; i++) {
-		*object = LIST_AT(&all, struct covered, i)->part.name;
-		judge_backup_part(rules, plan, LIST_AT(&all, struct covered, i));
+	for (struct map_entry *e = map_first(&causes); e; e = map_next(e)) {
+		const struct shared_cause *c = e->value;
+
+		*object = c->object;
+		rules->found(
+			rules->context, HEALTH_WARNING, "backup-check",
+			arena_printf(a, "repository %s%s: %s", c->title,
+				     c->others ? arena_printf(a, " and %u more", c->others) : "",
+				     e->key.data));
+	}
+	map_done(&causes);
+	if (plan->is_on && !(plan->recovery && plan->is_recovered))
+		judge_backup_parts(rules, plan, object);
+}
+
+static void write_verification_metrics(const struct offsite_plan *plan, struct metrics *out)
+{
+	static const char *const families[] = {
+		"swarm_backup_verified_timestamp_seconds gauge Of the last that passed; 0: none.",
+		"swarm_backup_verification_failed gauge 1: the last verification has failed.",
+	};
+
+	for (int family = 0; family < 2 && plan->verdicts.count; family++) {
+		metrics_family(out, families[family]);
+		for (uint32_t i = 0; i < plan->verdicts.count; i++) {
+			const struct offsite_verdict *v =
+				LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+
+			metrics_sample(out, family ? v->err != NULL : v->succeeded_at / 1000,
+				       "repository", v->repository);
+		}
 	}
 }
 
@@ -183,4 +340,5 @@ void backup_status_metrics(const struct state *s, struct metrics *out)
 		}
 	}
 	arena_done(&a);
+	write_verification_metrics(records_plan(s), out);
 }

@@ -7,6 +7,7 @@ struct metrics;
 
 /* GET /swarm/offsite: {"Plan": struct offsite_plan, "NextRun", "Parts": [as cover_write],
  * "Repositories": [{"Name", "Doing", "Progress", "Restoring", "RestoreErr", "Err"}]}.
+ * A repository has "Reverting" while a failed restore brings the former data back.
  * No answer has a key or credentials. */
 enum api_outcome backup_status_read(struct call *c);
 /* GET /swarm/offsite/repositories: [struct repository] */

@@ -20,6 +20,7 @@
 #include "model/payload.h"
 #include "model/settings.h"
 #include "applets/manager/monitor/route_rules.h"
+#include "model/offsite.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
@@ -230,6 +231,8 @@ static void judge_service(struct findings *f, const struct monitor *m, const str
 {
 	const struct container_spec *container = s->spec.task_template.container_spec;
 
+	if (offsite_is_trial(s->spec.name))
+		return; /* its verification tells */
 	if (m->stopped.count && !monitor_leader(f->turn))
 		judge_stopped(f, m, s);
 	service_rules_judge(&f->volumes, m, s);

@@ -5,7 +5,9 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
+#include "base/ascii.h"
 
 #define GRACE_NS	 (60 * SECOND_NS) /* for a copy that is due */
 #define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
@@ -72,6 +74,27 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      give_reason(r, c->obstacle)));
 }
 
+/* A task's reason is stored, so it has only the time of the backup that it offers. */
+static const char *describe_backup_age(const struct volume_rules *r, const struct task *t)
+{
+	const struct state *s = r->turn->state;
+	const struct list all = bound_volumes(r->turn->arena, s, t);
+	char age[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+
+		if (!v || v->import || v->arrival || !bound_is_lost(s, volume_home(v)))
+			continue;
+		if (!saved_find(s, v).run_at)
+			break;
+		duration_words(r->turn->wall_ns - saved_find(s, v).run_at, age);
+		age[0] = ascii_lower(age[0]);
+		return arena_printf(r->turn->arena, ". Its last backup is %s old", age);
+	}
+	return "";
+}
+
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running, int is_overdue)
 {
@@ -98,8 +121,9 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 		    !is_overdue && is_data_coming(r, t))
 			severity = HEALTH_NOTICE;
 		r->found(r->context, severity, "volume",
-			 arena_printf(r->turn->arena, "%s.%ju waits: %s", s->spec.name, t->slot,
-				      t->status.err ? t->status.err : "its volume is elsewhere"));
+			 arena_printf(r->turn->arena, "%s.%ju waits: %s%s", s->spec.name, t->slot,
+				      t->status.err ? t->status.err : "its volume is elsewhere",
+				      describe_backup_age(r, t)));
 		waiting++;
 	}
 	return waiting;

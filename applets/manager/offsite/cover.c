@@ -2,6 +2,7 @@
 #include "applets/manager/offsite/cover.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "docker/own_tags.h"
@@ -13,8 +14,10 @@ const char *const cover_reasons[] = {
 	[OMITS_UNFOLLOWED] = "each node has its own",
 	[OMITS_FOLDER] = "a folder outside a project needs the label " BACKUP_INCLUDE_LABEL,
 	[OMITS_NAMELESS] = "it ends with its task, without the label " KEEP_LABEL,
+	[OMITS_OF_TASK] = "each task has its own",
 	[OMITS_REMOTE] = "its data is on other storage",
 	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
+	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
 };
 
 struct survey {
@@ -48,6 +51,22 @@ struct settings cover_settings(const struct service *s)
 	return set;
 }
 
+struct list cover_services(struct arena *a, const struct state *state, const char *repository)
+{
+	struct list all = { 0 };
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (s->spec.task_template.container_spec &&
+		    strcmp(cover_repository(a, s), repository) == 0 &&
+		    !cover_settings(s).is_one_off)
+			*(const struct service **)records_add(a, &all,
+							      sizeof(const struct service *)) = s;
+	}
+	return all;
+}
+
 const struct task *cover_task(const struct state *state, const struct service *s, int must_run)
 {
 	const struct task *last = NULL;
@@ -63,6 +82,25 @@ const struct task *cover_task(const struct state *state, const struct service *s
 	return last;
 }
 
+struct strings cover_dependencies(struct arena *a, const struct state *state,
+				  const struct service *s)
+{
+	struct strings all = strings_with(a, &(struct strings){ 0 }, s->spec.name);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct service *next = state_find_name(state, OBJECT_SERVICE, all.items[i]);
+
+		for (uint32_t n = 0; next && n < next->start_after.count; n++) {
+			struct slice entry = slice_of(next->start_after.items[n]);
+			const char *before = arena_str(a, slice_cut(&entry, ':'));
+
+			if (!strings_have(&all, before))
+				all = strings_with(a, &all, before);
+		}
+	}
+	return all;
+}
+
 const char *cover_title(struct arena *a, const struct restic_part *part, const struct covered *c)
 {
 	if (part->kind == RESTIC_STATE)
@@ -72,10 +110,50 @@ const char *cover_title(struct arena *a, const struct restic_part *part, const s
 	if (part->kind == RESTIC_OWN_IMAGE)
 		return arena_printf(a, "image %.*s", VOLUME_NAME_MAX,
 				    c ? c->service->spec.task_template.container_spec->image :
-					part->name);
+				    part->alias ? part->alias :
+						  part->name);
 	return arena_printf(a, "%s %s",
 			    *part->name == '/' ? "folder" : restic_kind_names[part->kind],
 			    part->name);
+}
+
+/* The lowest counts. A dump stands for a volume that other services only read. */
+static int rank_of_covered(const struct covered *c)
+{
+	return !c->omission && c->is_only_read ? 2 * OMITS_DUMPED + 1 : 2 * (int)c->omission;
+}
+
+/* Returns the id of the node with a folder, or NULL. */
+static const char *find_folder_node(const struct survey *y, const struct covered *c)
+{
+	const struct volume_holder *home = volume_home(state_volume(y->state, c->part.name));
+	const struct task *t = c->is_loose ? cover_task(y->state, c->service, 0) : NULL;
+
+	if (c->is_loose)
+		return t ? t->node_id : NULL;
+	return home ? home->node_id : NULL;
+}
+
+/* A part is known by its path alone. Returns 1 after it has noted a second host's folder as
+ * omitted; that is never one which tasks follow. */
+static int omit_second_host(struct survey *y, struct covered *known, struct covered c)
+{
+	if (!(known->is_loose || c.is_loose) || known->omission || c.omission || !c.service)
+		return 0;
+	const char *first = find_folder_node(y, known), *second = find_folder_node(y, &c);
+
+	if (!first || !second || strcmp(first, second) == 0)
+		return 0;
+	struct covered *other = arena_new(y->arena, sizeof(c));
+
+	*other = c.is_loose ? c : *known;
+	*known = c.is_loose ? *known : c;
+	other->omission = OMITS_OTHER_HOST;
+	map_set(&y->found,
+		slice_of(arena_printf(y->arena, "%d%s\1%s", c.part.kind, c.part.name,
+				      other->service->spec.name)),
+		other);
+	return 1;
 }
 
 /* A volume belongs to one repository, an image to that of each user. */
@@ -93,10 +171,12 @@ static void add_covered(struct survey *y, struct covered c)
 		map_set(&y->found, key, known);
 		*known = c;
 	}
+	if (omit_second_host(y, known, c))
+		return;
+	const int order = rank_of_covered(&c) - rank_of_covered(known);
+
 	c.part.is_live = known->part.is_live |= c.part.is_live;
-	if (c.service &&
-	    (c.omission != known->omission ? c.omission < known->omission :
-					     strcmp(c.repository, known->repository) < 0))
+	if (c.service && (order ? order : strcmp(c.repository, known->repository)) < 0)
 		*known = c;
 }
 
@@ -123,6 +203,28 @@ static int has_several_shards(const struct service *s)
 	       *s->spec.mode.replicated->replicas > 1;
 }
 
+/* Returns 1 if the service's dump can stand for all of a volume or folder. Of a folder, the service
+ * must bind exactly the whole: anything else in it may be another program's, or have a label. */
+static int is_within_dump(const struct survey *y, const struct covered *c)
+{
+	const struct list *mounts = &y->service->spec.task_template.container_spec->mounts;
+	const struct volume *v = state_volume(y->state, c->part.name);
+	int is_bound_whole = *c->part.name != '/';
+
+	if (!y->set.backup_dump || has_several_shards(y->service) || c->is_loose ||
+	    c->is_only_read || (v && volume_is_file(v)))
+		return 0;
+	for (uint32_t i = 0; i < mounts->count && *c->part.name == '/'; i++) {
+		const char *path = kept_bind_name(y->arena, LIST_AT(mounts, struct mount, i));
+
+		if (path && strcmp(path, c->part.name) == 0)
+			is_bound_whole = 1;
+		else if (path && kept_is_within(path, c->part.name))
+			return 0;
+	}
+	return is_bound_whole;
+}
+
 /* Adds a volume or folder; c.omission is what holds without labels. */
 static void add_labelled(struct survey *y, struct covered c, const char *source)
 {
@@ -133,9 +235,9 @@ static void add_labelled(struct survey *y, struct covered c, const char *source)
 		c.omission = OMITS_EXCLUDED;
 	else if (is_included && c.omission == OMITS_FOLDER)
 		c.omission = OMITS_NOTHING;
-	else if (!is_included && !c.omission && !c.is_loose && y->set.backup_dump &&
-		 !has_several_shards(y->service))
+	else if (!is_included && !c.omission && is_within_dump(y, &c))
 		c.omission = OMITS_DUMPED;
+	c.is_only_read &= !is_included;
 	c.part.is_live = y->set.backup_mode == BACKUP_LIVE;
 	add_covered(y, c);
 }
@@ -144,7 +246,8 @@ static void cover_mounted(struct survey *y, const struct mounted *m, const struc
 {
 	const char *key = labels_get(folders, m->name);
 	struct covered c = { .part.name = key ? kept_path(m->name) : m->name,
-			     .is_loose = kept_is_tie(m->name) };
+			     .is_loose = kept_is_tie(m->name),
+			     .is_only_read = m->mount->read_only };
 
 	if (volume_is_shared(state_volume(y->state, m->name)))
 		c.omission = OMITS_REMOTE;
@@ -154,6 +257,15 @@ static void cover_mounted(struct survey *y, const struct mounted *m, const struc
 		c.omission = OMITS_FOLDER;
 	if (c.part.name && !(c.is_loose && c.omission))
 		add_labelled(y, c, key ? c.part.name : m->mount->source);
+}
+
+/* A bind within a kept folder is saved with that, unless a label excludes only the outer one. */
+static void cover_inner_bind(struct survey *y, const struct mount *m, const char *outer)
+{
+	const char *path = kept_bind_name(y->arena, m);
+
+	if (path && strcmp(path, outer) != 0 && is_in_label(y, y->set.backup_exclude, outer, outer))
+		add_labelled(y, (struct covered){ .part.name = path, .is_loose = 1 }, m->source);
 }
 
 /* For a mount that the swarm does not keep. */
@@ -172,14 +284,19 @@ static void cover_other_mount(struct survey *y, const struct mount *m, const str
 	} else if (kept_path(m->source)) {
 		for (uint32_t i = 0; i < folders->count; i++) {
 			if (*folders->items[i].key == '/' &&
-			    kept_is_within(m->source, folders->items[i].key))
+			    kept_is_within(m->source, folders->items[i].key)) {
+				cover_inner_bind(y, m, folders->items[i].key);
 				return;
+			}
 		}
 		if (!kept_bind_name(y->arena, m) &&
 		    !is_in_label(y, y->set.backup_include, m->source, m->source))
 			return;
 		c.omission = is_single || folders->count ? OMITS_FOLDER : OMITS_UNFOLLOWED;
 		c.is_loose = 1;
+	} else if (m->source && !m->read_only &&
+		   (strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))) {
+		c.omission = OMITS_OF_TASK;
 	} else if (!volume_name_is_valid(m->source) || !m->volume_options ||
 		   !m->volume_options->driver) {
 		return;
@@ -264,7 +381,7 @@ struct list cover_all(struct arena *a, const struct state *s)
 			continue;
 		y.set = cover_settings(y.service);
 		y.repository = cover_repository(a, y.service);
-		if (!y.set.is_one_off)
+		if (!y.set.is_one_off && !offsite_is_trial(y.service->spec.name))
 			cover_service(&y, y.service);
 	}
 	y.service = NULL;
@@ -274,7 +391,7 @@ struct list cover_all(struct arena *a, const struct state *s)
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (volume_home(v) && !kept_is_tie(v->name))
+		if (volume_home(v) && !kept_is_tie(v->name) && !offsite_is_trial(v->name))
 			add_covered(&y, (struct covered){ .part.name = v->name,
 							  .omission = OMITS_UNUSED });
 	}
@@ -283,6 +400,54 @@ struct list cover_all(struct arena *a, const struct state *s)
 		*LIST_AT(&all, struct covered, all.count++) = *(struct covered *)e->value;
 	map_done(&y.found);
 	return all;
+}
+
+static int has_other_writer(struct arena *a, const struct state *state, const struct service *s,
+			    const char *name)
+{
+	struct state_guests guests;
+
+	for (const struct service *g = state_guests(state, s->spec.name, &guests); g;
+	     g = state_guests_next(&guests)) {
+		if (labels_get(&g->spec.task_template.container_spec->labels, SHARE_VOLUMES_LABEL))
+			return 1;
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *other = state_entry(e);
+		uint64_t slot = 0;
+
+		if (other == s || !other->spec.task_template.container_spec ||
+		    cover_settings(other).is_one_off || !mounted_by_service(a, other, name, &slot))
+			continue;
+		const struct list all = mounted_by_slot(a, other, slot ? slot : 1);
+		const struct mounted *m = mounted_find(&all, name);
+
+		if (!m || !m->mount->read_only)
+			return 1;
+	}
+	return 0;
+}
+
+struct strings cover_emptied(struct arena *a, const struct state *state, const struct service *s)
+{
+	const struct task *t = cover_task(state, s, 0);
+	const struct list all = mounted_by_slot(a, s, t && t->slot ? t->slot : 1);
+	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
+	struct survey y = { a, state, .service = s, .set = cover_settings(s), .repository = "" };
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++)
+		cover_mounted(&y, LIST_AT(&all, struct mounted, i), &folders);
+	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e)) {
+		const struct covered *c = e->value;
+		const struct volume *v = state_volume(state, c->part.name);
+
+		if (c->omission == OMITS_DUMPED && !(v && volume_fixed_kind(v)) &&
+		    !has_other_writer(a, state, s, c->part.name))
+			names = strings_with(a, &names, c->part.name);
+	}
+	map_done(&y.found);
+	return names;
 }
 
 static int compare_covered(const void *left, const void *right)
@@ -295,8 +460,12 @@ static int compare_covered(const void *left, const void *right)
 const struct covered *cover_find(const struct list *all, int kind, const char *name)
 {
 	const struct restic_part part = { .kind = kind, .name = name };
+	const struct covered *c =
+		bsearch(&part, all->items, all->count, sizeof(*c), compare_covered);
 
-	return bsearch(&part, all->items, all->count, sizeof(struct covered), compare_covered);
+	while (c && c != all->items && compare_covered(c - 1, &part) == 0)
+		c--;
+	return c;
 }
 
 struct backup_standing cover_standing(const struct state *s, const struct covered *c)
@@ -307,8 +476,11 @@ struct backup_standing cover_standing(const struct state *s, const struct covere
 		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
 	struct backup_standing is = { .err = p ? p->err : NULL,
 				      .doubt = r ? r->err : NULL,
+				      .obstacle = p ? p->doubt : NULL,
 				      .is_needless = p && p->is_needless };
 
+	if (is.err && records_plan(s)->outage)
+		is.err = records_plan(s)->outage;
 	if (last) {
 		is.saved_at =
 			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;
@@ -324,9 +496,15 @@ void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
 	char time[TIME_TEXT_MAX];
 
 	time_format(is.saved_at, time);
+	json_open_object(w);
 	json_printf(w,
-		    "{'Title':%s,'Repository':%s,'SavedAt':%s,'Bytes':%ju,"
-		    "'Omitted':%s,'Err':%s,'RepositoryErr':%s}",
+		    "'Title':%s,'Repository':%s,'SavedAt':%s,'Bytes':%ju,"
+		    "'Omitted':%s,'Err':%s,'RepositoryErr':%s",
 		    cover_title(a, &c->part, c), c->repository, is.saved_at ? time : "", is.bytes,
 		    cover_reasons[c->omission], is.err, is.doubt);
+	if (c->omission == OMITS_DUMPED)
+		json_put_bool(w, "Dumped", 1);
+	if (is.obstacle)
+		json_put_str(w, "Obstacle", is.obstacle);
+	json_close_object(w);
 }

@@ -17,8 +17,10 @@ enum omission {
 	OMITS_UNFOLLOWED,
 	OMITS_FOLDER,
 	OMITS_NAMELESS,
+	OMITS_OF_TASK,
 	OMITS_REMOTE,
 	OMITS_SHARDS, /* of a dump */
+	OMITS_OTHER_HOST,
 };
 
 extern const char *const cover_reasons[]; /* for each omission */
@@ -29,6 +31,7 @@ struct covered {
 	const struct service *service; /* NULL for the state, and for a volume without a user */
 	enum omission omission;
 	int is_loose; /* a folder that is no volume: it is where the service's task runs */
+	int is_only_read; /* by that service, which has not asked for it by a label */
 	const char *earlier; /* the name of an image that only a rollback needs, or NULL */
 };
 
@@ -36,8 +39,15 @@ struct covered {
 struct list cover_all(struct arena *a, const struct state *s);
 /* Returns one of them, or NULL. */
 const struct covered *cover_find(const struct list *all, int kind, const char *name);
+/* Returns the volumes that begin empty for the service's dump. */
+struct strings cover_emptied(struct arena *a, const struct state *state, const struct service *s);
+/* Returns the names of the service and of all that it starts after, also by way of others. */
+struct strings cover_dependencies(struct arena *a, const struct state *state,
+				  const struct service *s);
 /* Returns the name of the service's repository. */
 const char *cover_repository(struct arena *a, const struct service *s);
+/* Returns the services of the repository with that name: const struct service *. */
+struct list cover_services(struct arena *a, const struct state *state, const char *repository);
 /* Returns the service's labels about backups; those of its container count, too. */
 struct settings cover_settings(const struct service *s);
 /* Returns the service's last task that has run, or NULL.
@@ -50,12 +60,13 @@ struct backup_standing {
 	int64_t saved_at; /* of the last run in which the part was whole; 0: never */
 	uint64_t bytes;
 	const char *err, *doubt; /* of its last attempt, and of its repository; or NULL */
+	const char *obstacle; /* to a restore, or NULL */
 	int is_needless; /* as in struct offsite_part */
 };
 
 struct backup_standing cover_standing(const struct state *s, const struct covered *c);
 /* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
- * that does not apply is empty. */
+ * that does not apply is empty. "Dumped" and "Obstacle" are there only if they apply. */
 void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
 		 const struct covered *c);
 #endif

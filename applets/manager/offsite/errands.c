@@ -1,4 +1,5 @@
 /* The repositories' jobs. Implements the errands parts of private.h and offsite.h. */
+#include <assert.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
 #include "model/session.h"
@@ -47,13 +48,13 @@ const char *errands_distrust(const struct offsite_pass *k, const struct reposito
 			    volume_fixed_kind(v) ? "" : ", or use 'swarmbox volume move'");
 }
 
-void errands_begin(struct offsite_pass *k, struct repository *r, const char *node_id,
-		   struct restic_order order)
+void errands_begin_now(struct offsite_pass *k, struct repository *r, const char *node_id,
+		       struct restic_order order)
 {
-	if (r->job || map_set(&k->busy, slice_of(node_id), k))
-		return;
 	char *id = arena_new(k->arena, ID_LEN + 1);
 
+	assert(!r->job);
+	map_set(&k->busy, slice_of(node_id), k);
 	id_new(k->turn->rng, id);
 	if (!order.deadline_ms)
 		order.deadline_ms = (uint64_t)(k->plan->settings.deadline_ns / MS_NS);
@@ -62,29 +63,64 @@ void errands_begin(struct offsite_pass *k, struct repository *r, const char *nod
 	model_copy_to(k->arena, &restic_order_table, &order, &r->job->order);
 }
 
-static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
+void errands_begin(struct offsite_pass *k, struct repository *r, const char *node_id,
+		   struct restic_order order)
+{
+	if (!r->job && !map_find(&k->busy, slice_of(node_id)))
+		errands_begin_now(k, r, node_id, order);
+}
+
+void errands_complete(struct arena *a, const struct state *s, struct restic_order *order)
 {
 	const struct offsite_plan *plan = records_plan(s);
-	struct restic_order order = r->job->order;
 	const struct offsite_settings *set =
-		order.verb == RESTIC_INIT && plan->trial ? plan->trial : &plan->settings;
+		order->verb == RESTIC_INIT && plan->trial ? plan->trial : &plan->settings;
+
+	order->image = set->image;
+	order->destination = set->destination;
+	order->credentials = records_credentials(s, set);
+	order->password =
+		offsite_password(a, set->new_key ? set->new_key : plan->key, order->repository);
+	order->upload_rate = set->upload_rate ? *set->upload_rate : 0;
+}
+
+static void add_snapshot_ids(struct arena *a, const struct list *snapshots, struct strings *ids)
+{
+	for (uint32_t i = 0; i < snapshots->count; i++) {
+		ids->items = (const char **)arena_grow(a, (void *)ids->items, ids->count,
+						       sizeof(*ids->items));
+		ids->items[ids->count++] = LIST_AT(snapshots, struct offsite_snapshot, i)->id;
+	}
+}
+
+static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
+{
+	struct restic_order order = r->job->order;
 	struct transfer x = { TRANSFER_BACKUP, r->job->id, .backup = &order,
 			      .level = OFFSITE_LEVEL };
+	const int is_new_verb = order.verb > RESTIC_CHECK;
 
-	order.image = set->image;
-	order.destination = set->destination;
-	order.credentials = records_credentials(s, set);
-	order.repository = r->name;
-	order.password = offsite_password(&p->arena, plan->key, r->name);
+	order.repository =
+		order.verb == RESTIC_FETCH && r->restore.source ? r->restore.source : r->name;
+	errands_complete(&p->arena, s, &order);
+	if (order.verb == RESTIC_CHECK) {
+		add_snapshot_ids(&p->arena, &r->snapshots, &order.snapshots);
+		add_snapshot_ids(&p->arena, &r->elsewhere, &order.snapshots);
+	}
 	for (uint32_t i = 0; i < order.parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order.parts, struct restic_part, i);
+		const struct offsite_wish *dump =
+			order.verb == RESTIC_LOAD ? records_find_wish(r, part->kind, part->target) :
+						    NULL;
 
-		if (part->kind == RESTIC_VOLUME && order.verb == RESTIC_FETCH)
+		if (dump)
+			x.slot = dump->folder;
+		else if (order.verb == RESTIC_FETCH && part->kind <= RESTIC_DUMP && !part->command)
 			x.slot = arena_printf(&p->arena, ARCHIVE_FOLDER "%s", r->job->id);
 		else if (part->kind == RESTIC_VOLUME)
 			x.volumes = strings_with(&p->arena, &x.volumes, part->name);
 	}
-	if (bound_level(s, r->job->node_id))
+	if (bound_level(s, r->job->node_id) >= (is_new_verb ? OFFSITE_RUNS_LEVEL : OFFSITE_LEVEL))
 		transfers_add(p, r->job->node_id, &x);
 }
 
@@ -100,7 +136,8 @@ void errands_plan(struct transfer_plan *p, const struct state *s)
 		for (uint32_t i = 0; i < r->wishes.count; i++) {
 			const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
 
-			if (w->stage == OFFSITE_STAGED || w->stage == OFFSITE_IMPORTING)
+			if ((w->stage == OFFSITE_STAGED || w->stage == OFFSITE_IMPORTING) &&
+			    !w->is_emptied)
 				transfers_add(p, w->node_id,
 					      &(struct transfer){ .task_id = w->folder,
 								  .slot = w->folder });

@@ -71,6 +71,7 @@ static void end_settings_trial(struct offsite_pass *k, struct repository *r,
 {
 	struct offsite_plan *plan = r->plan;
 	const char *err = in->err ? in->err : ownership_tried(k, r, &in->origins);
+	const char *verify = plan->settings.verify_schedule;
 
 	if (!err && (plan->trial->takes_over ||
 		     !slice_is(slice_of(plan->settings.destination), plan->trial->destination)))
@@ -79,7 +80,12 @@ static void end_settings_trial(struct offsite_pass *k, struct repository *r,
 		plan->is_wanted |= !plan->is_on || plan->since == k->turn->wall_ns;
 		plan->is_on = 1;
 		plan->settings = *plan->trial;
-		plan->settings.takes_over = 0;
+		plan->key = plan->trial->new_key ? plan->trial->new_key : plan->key;
+		plan->settings.takes_over = plan->settings.wants_new_key = 0;
+		plan->settings.new_key = NULL;
+		if (!plan->verification &&
+		    !slice_equal(slice_of(verify), slice_of(plan->settings.verify_schedule)))
+			plan->verify_from = k->turn->wall_ns;
 		records_store_credentials(k->state, k->turn->txn, &plan->settings);
 	}
 	plan->trial_err = err;
@@ -98,12 +104,26 @@ static void follow_job(struct offsite_pass *k, struct repository *r)
 	in = in && in->is_over ? in : &silent;
 	if (!in->is_over && !in->err)
 		return;
-	if (r->job->order.verb == RESTIC_INIT)
+	switch ((enum restic_verb)r->job->order.verb) {
+	case RESTIC_INIT:
 		end_settings_trial(k, r, in);
-	else if (r->job->order.verb == RESTIC_FETCH)
+		break;
+	case RESTIC_FETCH:
+	case RESTIC_LOAD:
 		restoring_ended(k, r, in);
-	else
+		break;
+	case RESTIC_CHECK:
+	case RESTIC_PRUNE:
+		tending_ended(k, r, in);
+		break;
+	case RESTIC_SAVE:
+	case RESTIC_CAPTURE:
+	case RESTIC_PROBE:
 		saving_ended(k, r, in);
+		break;
+	case RESTIC_LIST: /* only `offsite recover` lists, without a leader */
+		break;
+	}
 	r->job = NULL;
 }
 
@@ -128,7 +148,22 @@ static int64_t find_next_run(const struct pass *turn, const struct offsite_plan 
 	return *is_retry ? plan->ended_at + RETRY_NS : next + ahead;
 }
 
-/* r: the state's repository, without a job. */
+static void begin_run(struct offsite_pass *k, struct repository *r, int is_retry)
+{
+	struct offsite_plan *plan = r->plan;
+
+	ownership_close_run(r);
+	plan->run_at = k->turn->wall_ns;
+	plan->serial += (uint64_t)k->has_runs;
+	plan->ended_at = 0;
+	plan->is_retry = is_retry;
+	plan->reads_all = plan->wants_all_read;
+	plan->is_wanted = plan->wants_all_read = plan->is_recovered = plan->is_probed = 0;
+	plan->outage = NULL;
+}
+
+/* r: the state's repository, without a job. A recovery holds up the runs only while it advances:
+ * one stack that cannot return must not leave all others without backups. */
 static void advance_plan(struct offsite_pass *k, struct repository *r)
 {
 	struct offsite_plan *plan = r->plan;
@@ -143,20 +178,19 @@ static void advance_plan(struct offsite_pass *k, struct repository *r)
 								   plan->trial->deadline_ns :
 								   TRIAL_NS) /
 							  MS_NS) });
-	} else if (plan->recovery && (!plan->recovery->is_placed || k->is_restoring)) {
-		recovery_place(k, plan->recovery);
-	} else if (plan->recovery) {
-		plan->recovery = NULL;
-	} else if (!plan->ended_at) {
-		plan->ended_at = k->is_running ? 0 : k->turn->wall_ns;
-	} else if (find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns) {
-		ownership_close_run(r);
-		plan->run_at = k->turn->wall_ns;
-		plan->ended_at = 0;
-		plan->is_retry = is_retry;
-		plan->reads_all = plan->wants_all_read;
-		plan->is_wanted = plan->wants_all_read = plan->is_recovered = 0;
+		return;
 	}
+	const int was_placed = !plan->recovery || plan->recovery->is_placed;
+
+	if (plan->recovery && (!was_placed || k->is_restoring))
+		recovery_place(k, plan->recovery);
+	else
+		plan->recovery = NULL;
+	if (!plan->ended_at)
+		plan->ended_at = k->is_running ? 0 : k->turn->wall_ns;
+	else if (was_placed && !k->is_advancing &&
+		 find_next_run(k->turn, plan, &is_retry) <= k->turn->wall_ns)
+		begin_run(k, r, is_retry);
 }
 
 /* Managers that have returned to an older state must not repeat a restore. */
@@ -164,14 +198,23 @@ static void enter_era(struct offsite_pass *k, struct repository *r)
 {
 	r->job = NULL;
 	if (r->wishes.count && !k->plan->recovery) {
-		r->wishes.count = 0;
+		restoring_abandon(r);
 		r->restore_err = "a restore was ended, because the managers were restored";
 		r->restore_at = k->turn->wall_ns;
 	}
 	if (r->plan) {
+		verifying_cancel(r->plan, k->turn->wall_ns);
 		r->plan->era = k->control->era;
 		ownership_drop_name(k->arena, r->plan);
 	}
+}
+
+static int is_repository_spent(const struct offsite_pass *k, const struct repository *r)
+{
+	return !r->plan && !r->parts.count && !r->snapshots.count && !r->elsewhere.count &&
+	       !r->runs.count && !r->expired.count && !r->wishes.count && !r->job &&
+	       !r->restore.awaits_services &&
+	       !(r->restore_err && k->turn->wall_ns < r->restore_at + OFFSITE_SHOWN_NS);
 }
 
 /* Returns 0 if the transaction is full. */
@@ -185,9 +228,11 @@ static int run_repository(struct offsite_pass *k, const char *name)
 	if (k->plan->era != k->control->era) {
 		enter_era(k, r);
 	} else {
-		if (r->wishes.count && (!k->plan->recovery || k->plan->recovery->is_placed))
+		if ((r->wishes.count || r->restore.awaits_services) &&
+		    (!k->plan->recovery || k->plan->recovery->is_placed))
 			restoring_run(k, r);
-		k->is_restoring |= r->wishes.count > 0;
+		k->is_restoring |= records_is_recovering(k->plan, r);
+		k->is_advancing |= records_is_advancing(k->plan, r);
 		if (!k->plan->ended_at)
 			saving_run(k, r);
 		if (r->job)
@@ -195,7 +240,7 @@ static int run_repository(struct offsite_pass *k, const char *name)
 		else if (r->plan)
 			advance_plan(k, r);
 	}
-	if (!r->plan && !r->parts.count && !r->snapshots.count && !r->expired.count) {
+	if (is_repository_spent(k, r)) {
 		if (stored)
 			txn_remove(k->turn->txn, OBJECT_REPOSITORY, r->meta.id, r->meta.version);
 	} else if (!stored || !model_equal(&repository_table, stored, r)) {
@@ -204,43 +249,81 @@ static int run_repository(struct offsite_pass *k, const char *name)
 	return 1;
 }
 
-/* Returns when to look again. */
-static int64_t run_repositories(struct offsite_pass *k)
+/* Returns when the next run or verification begins; 0: there is work now. */
+static int64_t find_next_work(const struct offsite_pass *k)
 {
 	const struct offsite_plan *plan = k->plan;
-	int is_retry = 0, is_busy = !plan->ended_at || plan->trial || plan->recovery ||
-				    plan->era != k->control->era;
-	const int64_t next = is_busy ? 0 : find_next_run(k->turn, plan, &is_retry);
-	struct map names = { 0 };
-	struct map_entry *e;
+	int is_retry = 0;
 
-	for (e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e))
-		is_busy |= ((const struct repository *)state_entry(e))->wishes.count > 0;
-	if (!is_busy && next > k->turn->wall_ns)
-		return next < k->turn->wall_ns + MINUTE_NS ? next : k->turn->wall_ns + MINUTE_NS;
-	for (e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+	if (!plan->ended_at || plan->trial || plan->recovery || plan->verification ||
+	    plan->era != k->control->era)
+		return 0;
+	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		map_set(&names, slice_of(r->name), NULL);
+		if (r->wishes.count || r->restore.awaits_services)
+			return 0;
+	}
+	const int64_t run = find_next_run(k->turn, plan, &is_retry), verify = verifying_next(k);
+
+	return run < verify ? run : verify;
+}
+
+/* Fills in what the pass knows of all repositories, and adds their names. */
+static void survey_repositories(struct offsite_pass *k, struct map *names)
+{
+	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		map_set(names, slice_of(r->name), NULL);
 		if (r->job)
 			map_set(&k->busy, slice_of(r->job->node_id), k);
 	}
+	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!s->spec.task_template.container_spec || cover_settings(s).is_one_off)
+			continue;
+		const struct slice name = slice_of(cover_repository(k->arena, s));
+
+		map_set(&k->deployed, name, NULL);
+		if (slice_has_prefix(name, "stack-")) /* also without data, it can return */
+			map_set(names, name, NULL);
+	}
 	k->covered = cover_all(k->arena, k->state);
 	for (uint32_t i = 0; i < k->covered.count; i++)
-		map_set(&names, slice_of(LIST_AT(&k->covered, struct covered, i)->repository),
-			NULL);
-	/* The state's name sorts last. */
-	for (e = map_first(&names); e && run_repository(k, e->key.data);)
+		map_set(names, slice_of(LIST_AT(&k->covered, struct covered, i)->repository), NULL);
+}
+
+/* Returns when to look again. */
+static int64_t run_repositories(struct offsite_pass *k)
+{
+	const int64_t next = find_next_work(k), now = k->turn->wall_ns;
+	struct map names = { 0 };
+
+	if (next > now)
+		return next < now + MINUTE_NS ? next : now + MINUTE_NS;
+	survey_repositories(k, &names);
+	/* The verification's change begins the next pass. The state's name sorts last. */
+	struct map_entry *e =
+		k->plan->era == k->control->era && verifying_run(k) ? NULL : map_first(&names);
+
+	while (e && run_repository(k, e->key.data))
 		e = map_next(e);
 	map_done(&names);
 	map_done(&k->busy);
-	return k->turn->wall_ns + SECOND_NS;
+	map_done(&k->deployed);
+	return now + SECOND_NS;
 }
 
 void offsite_run(struct offsite *c, struct pass *turn)
 {
-	struct offsite_pass k = { c, turn, turn->state, turn->arena,
-				  .plan = records_plan(turn->state) };
+	struct offsite_pass k = { c,
+				  turn,
+				  turn->state,
+				  turn->arena,
+				  .plan = records_plan(turn->state),
+				  .has_runs = state_level(turn->state) >= OFFSITE_RUNS_LEVEL };
 
 	if (!k.plan)
 		return;

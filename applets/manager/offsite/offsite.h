@@ -1,15 +1,19 @@
 /* offsite.h - the leader's control loop for backups off site (model/offsite.h). Pure.
  *
  * A run saves each part, and then the state, which so lists them. Then it checks each repository,
- * and prunes it if nothing in it has failed. Each node and each repository has one job at a time.
+ * and prunes it if nothing in it has failed. Each repository has one job at a time, and each node
+ * runs restic for one of them.
  *
- *	records.c    questions to the repositories' objects
+ *	records.c    questions to the repositories' objects; runs.c: to their runs
  *	cover.c      what is saved, and why the rest is not
  *	retention.c  which snapshots stay
  *	ownership.c  whether this swarm may write and prune
  *	errands.c    begins jobs, and gives them to the nodes
- *	saving.c     a run's steps in one repository; restoring.c: those of a restore
- *	recovery.c   the return of a swarm on blank hosts
+ *	saving.c     a run's saves in one repository; moment.c: their order; tending.c: what follows
+ *	choice.c     what a user's restore brings back
+ *	restoring.c  the steps of a restore; switching.c: those with volumes; holds.c: who must wait
+ *	verifying.c  tries the way back; trial.c: the service for that
+ *	recovery.c   the return of a swarm on blank hosts; saved_stack.c: of one stack's services
  *	offsite.c    the schedule, and the jobs' results
  *
  * This folder calls only volumes/, transfers/, pass/ and state/.
@@ -18,6 +22,8 @@
 #define SB_APPLETS_MANAGER_OFFSITE_OFFSITE_H
 #include "applets/manager/pass/pass.h"
 #include "model/offsite.h"
+
+#define OFFSITE_SHOWN_NS (3600 * SECOND_NS) /* a restore that has failed shows so long */
 
 /* Zeroed at first. */
 struct offsite {
@@ -40,6 +46,31 @@ void offsite_run(struct offsite *c, struct pass *turn);
 struct transfer_plan;
 /* Adds the nodes' jobs. No other code gives a node a password. */
 void errands_plan(struct transfer_plan *p, const struct state *s);
+/* Adds the destination, and the password of order->repository. New texts are in a. */
+void errands_complete(struct arena *a, const struct state *s, struct restic_order *order);
+
+/* Ends the repository's restore for a user; what it has replaced returns first. r: a copy. Returns
+ * why that is refused, or NULL. */
+const char *restoring_cancel(struct arena *a, const struct state *s, struct repository *r);
+/* Makes a failed restore ready for further wishes. Returns 0 if it is still at work. */
+int restoring_reopen(const struct state *s, struct repository *r);
+/* Returns the repositories that `verify` tries, in a: that one, or with NULL all. */
+struct strings verifying_choose(struct arena *a, const struct state *s, const char *repository);
+/* Begins a verification of these, or adds them to the present one. */
+void verifying_begin(struct arena *a, struct offsite_plan *plan, struct strings repositories,
+		     int64_t wall_ns);
+/* Makes the verification clean up and end, if there is one. */
+void verifying_cancel(struct offsite_plan *plan, int64_t wall_ns);
+/* Copies a stack's objects from a saved state into a. */
+struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack);
+
+struct hold {
+	const char *why; /* the task must not get a node yet; NULL: it may */
+	int must_stop; /* it must also end if it runs */
+};
+
+/* Returns what restores and a recovery mean for the task. */
+struct hold holds_find(const struct pass *turn, const struct task *t);
 
 struct recovery_request {
 	struct offsite_settings settings; /* the destination, credentials and image from now on */
@@ -56,6 +87,4 @@ struct recovery_request {
 int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg);
 /* Returns the name of a service that would be empty if the recovery ended now, or NULL. */
 const char *recovery_awaited_dump(struct arena *a, const struct state *state);
-/* Returns why the task must not get a node yet, or NULL. */
-const char *recovery_holds(const struct pass *turn, const struct task *t);
 #endif

@@ -7,6 +7,8 @@
 #include "applets/manager/volumes/facts/bound.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
+/* For a task to stop or to become healthy, or for a volume to settle. */
+#define PATIENCE_NS (10 * MINUTE_NS)
 
 /* The functions below change a copy of one repository; offsite.c writes it. */
 struct offsite_pass {
@@ -17,8 +19,11 @@ struct offsite_pass {
 	const struct offsite_plan *plan; /* as stored */
 	struct list covered;
 	struct map busy; /* ids of the nodes that have a job */
+	struct map deployed; /* names of the repositories that have services */
+	int has_runs; /* the swarm has OFFSITE_RUNS_LEVEL */
 	/* Of the repositories that the pass has seen; the state's is the last: */
 	int is_saving, is_running, is_restoring, is_partial;
+	int is_advancing; /* a recovery's restore goes on, and has not failed */
 };
 
 /* Returns why the node can run no job, or NULL. */
@@ -29,15 +34,72 @@ const char *errands_distrust(const struct offsite_pass *k, const struct reposito
 /* Gives r a job, unless r or the node has one. Copies the order. */
 void errands_begin(struct offsite_pass *k, struct repository *r, const char *node_id,
 		   struct restic_order order);
+/* Likewise for a job that must not wait for the node's others. */
+void errands_begin_now(struct offsite_pass *k, struct repository *r, const char *node_id,
+		       struct restic_order order);
 
 /* Takes the present run's next step. */
 void saving_run(struct offsite_pass *k, struct repository *r);
-/* Takes the result of r's job: a save, a check or a pruning. */
+/* Takes the result of r's job: a capture, a save or a probe. */
 void saving_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+
+/* A part that the run has yet to save. */
+struct pending {
+	const struct covered *covered;
+	const char *node_id;
+	int is_captured;
+};
+
+/* Begins the next job for a repository's volumes and dumps. all: struct pending, at least one. */
+void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *all);
+/* Returns an order of the present run, without parts. */
+struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb);
+
+/* Checks and prunes, once the run has saved the state. state: its repository, or r itself. */
+void tending_run(struct offsite_pass *k, struct repository *r, const struct repository *state);
+void tending_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+/* Returns 1 if the repository's object can list one more run. */
+int tending_has_room(const struct repository *r);
 
 /* The same for r's wishes. */
 void restoring_run(struct offsite_pass *k, struct repository *r);
 void restoring_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
+/* Ends the restore, although nothing is known of its volumes. If it may have changed them, their
+ * services stay held. */
+void restoring_abandon(struct repository *r);
+
+/* What a step with volumes has come to. */
+struct switched {
+	struct offsite_wish *wish; /* that has failed, or must wait; NULL: none */
+	const char *why;
+	int may_pass; /* waiting may help */
+};
+
+/* Follows the imports of r's volumes, and begins those that are staged if none goes on. */
+struct switched switching_import(struct offsite_pass *k, struct repository *r);
+/* Brings the former content of r's volumes back. Returns 1 when that is done. */
+int switching_revert(struct offsite_pass *k, struct repository *r);
+/* Returns 1 if that waits for a node that is down. */
+int switching_is_blocked(const struct state *s, const struct repository *r);
+
+/* Returns a task that r's restore holds, and that has yet to end; or NULL. */
+const struct task *holds_find_running(const struct pass *turn, const struct repository *r);
+
+/* Returns when the next scheduled verification begins; INT64_MAX: never. */
+int64_t verifying_next(const struct offsite_pass *k);
+/* Takes the verification's next step, or begins it by its schedule. Returns 1 if that has changed
+ * the state's repository or the trial's. */
+int verifying_run(struct offsite_pass *k);
+
+/* A service's stand-in, which can reach neither live data nor anything outside its container. */
+struct trial {
+	struct service service;
+	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
+	const char *lacks; /* what the original has and may need, as in "service db"; or NULL */
+};
+
+/* id: of the new service. All is in the pass's arena, or borrowed from s. */
+struct trial trial_build(const struct offsite_pass *k, const struct service *s, const char *id);
 
 /* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
  * data is back: a service's constraints may fit a node only later. */

@@ -63,6 +63,17 @@ const struct offsite_snapshot *records_search(const struct state *s, const struc
 	return best;
 }
 
+struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name)
+{
+	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
+		struct offsite_verdict *v = LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+
+		if (strcmp(v->repository, name) == 0)
+			return v;
+	}
+	return NULL;
+}
+
 struct repository *records_edit(struct arena *a, const struct state *s, const char *name)
 {
 	char id[ID_LEN + 1];
@@ -83,20 +94,40 @@ void *records_add(struct arena *a, struct list *list, size_t size)
 	return all + size * list->count++;
 }
 
+struct offsite_wish *records_find_wish(const struct repository *r, int kind, const char *target)
+{
+	for (uint32_t i = 0; r && i < r->wishes.count; i++) {
+		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == kind &&
+		    strcmp(kind == RESTIC_OWN_IMAGE ? w->part.name : offsite_target(w), target) ==
+			    0)
+			return w;
+	}
+	return NULL;
+}
+
 void records_wish(struct arena *a, struct repository *r, const struct restic_part *part,
 		  const struct offsite_snapshot *from)
 {
-	struct offsite_wish *all = r->wishes.items, *w = NULL;
+	const char *target =
+		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name;
+	struct offsite_wish *w = records_find_wish(r, part->kind, target);
 
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		if (all[i].part.kind == part->kind && strcmp(all[i].part.name, part->name) == 0)
-			w = &all[i];
-	}
 	w = w ? w : records_add(a, &r->wishes, sizeof(*w));
 	*w = (struct offsite_wish){ *part, from->id, .node_id = from->node_id };
-	if (part->kind == RESTIC_VOLUME && !part->target)
-		w->part.target = part->name;
-	r->restore_err = NULL;
+	if (part->kind == RESTIC_VOLUME)
+		w->part.target = target;
+}
+
+int records_is_recovering(const struct offsite_plan *plan, const struct repository *r)
+{
+	return plan->recovery && r->wishes.count && !r->restore.is_requested;
+}
+
+int records_is_advancing(const struct offsite_plan *plan, const struct repository *r)
+{
+	return records_is_recovering(plan, r) && !r->restore_err && !r->restore.failures;
 }
 
 int records_has_failure(const struct repository *r, int64_t run_at)
@@ -119,6 +150,13 @@ int64_t records_next_run(const struct offsite_settings *set, int64_t after_ns)
 	    cron_parse(slice_of(set->schedule), slice_of(set->zone), &cron, NULL) == 0)
 		next = cron_next(&cron, after_ns);
 	return next ? next : INT64_MAX;
+}
+
+int64_t records_next_verification(const struct offsite_settings *set, int64_t after_ns)
+{
+	const struct offsite_settings own = { .schedule = set->verify_schedule, .zone = set->zone };
+
+	return set->verify_schedule ? records_next_run(&own, after_ns) : INT64_MAX;
 }
 
 const char *records_credentials(const struct state *s, const struct offsite_settings *set)

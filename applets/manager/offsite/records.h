@@ -18,6 +18,9 @@ const struct offsite_snapshot *records_newest(const struct repository *r, int ki
 const struct offsite_snapshot *records_search(const struct state *s, const struct restic_part *part,
 					      int64_t at_ns, const struct repository **in);
 
+/* Returns the last result of `verify` for the repository of that name, or NULL. */
+struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name);
+
 /* Returns a copy to change, which is new if the state lacks that repository. */
 struct repository *records_edit(struct arena *a, const struct state *s, const char *name);
 /* Moves the list to `a`, and returns a new, zeroed last element. */
@@ -25,9 +28,16 @@ void *records_add(struct arena *a, struct list *list, size_t size);
 /* Adds the wish for a part of that snapshot, in the place of an earlier one. */
 void records_wish(struct arena *a, struct repository *r, const struct restic_part *part,
 		  const struct offsite_snapshot *from);
+/* Returns the wish for that volume, service or image, or NULL. */
+struct offsite_wish *records_find_wish(const struct repository *r, int kind, const char *target);
+/* Returns 1 if the repository's wishes are those of a recovery. */
+int records_is_recovering(const struct offsite_plan *plan, const struct repository *r);
+/* Returns 1 if they are, and have not failed so far. */
+int records_is_advancing(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if a part has failed in the run of that time. */
 int records_has_failure(const struct repository *r, int64_t run_at);
-/* Returns the first time of the schedule after that one; INT64_MAX: never. */
+/* Return the first time of the schedule after that one; INT64_MAX: never. */
+int64_t records_next_verification(const struct offsite_settings *set, int64_t after_ns);
 int64_t records_next_run(const struct offsite_settings *set, int64_t after_ns);
 /* Returns the credentials in base64, or NULL. */
 const char *records_credentials(const struct state *s, const struct offsite_settings *set);

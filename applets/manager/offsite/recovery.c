@@ -4,6 +4,8 @@
  * was on that node gets another id, as if it had been removed like the rest. */
 #include <string.h>
 #include "applets/manager/offsite/private.h"
+#include "applets/manager/offsite/retention.h"
+#include "applets/manager/offsite/runs.h"
 #include "applets/manager/volumes/set_store.h"
 
 #define LOST_MANAGER  "lostmanager00000000000000" /* that id */
@@ -78,6 +80,7 @@ static void wish_all_back(struct rewriting *w, struct repository *r, const struc
 {
 	r->job = NULL;
 	r->wishes.count = 0;
+	r->restore = (struct offsite_restore){ 0 };
 	r->err = r->restore_err = NULL;
 	r->restore_at = w->request->wall_ns;
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {
@@ -87,16 +90,13 @@ static void wish_all_back(struct rewriting *w, struct repository *r, const struc
 	}
 	for (uint32_t i = 0; i < covered->count && !r->plan; i++) {
 		const struct covered *c = LIST_AT(covered, struct covered, i);
-		struct restic_part part = c->part;
 		const struct offsite_snapshot *last =
-			records_newest(r, part.kind, part.name, INT64_MAX);
+			records_newest(r, c->part.kind, c->part.name, INT64_MAX);
 
-		if (part.kind == RESTIC_DUMP)
-			part.command = find_load_command(c->service);
 		if (last && !c->omission && !cover_standing(w->state, c).is_needless &&
 		    strcmp(c->repository, r->name) == 0 &&
-		    (part.kind != RESTIC_DUMP || part.command))
-			records_wish(&w->arena, r, &part, last);
+		    (c->part.kind != RESTIC_DUMP || find_load_command(c->service)))
+			records_wish(&w->arena, r, &c->part, last);
 	}
 }
 
@@ -134,15 +134,52 @@ static void rewrite_objects(struct rewriting *w, enum object_kind kind,
 	arena_done(&scratch);
 }
 
+/* The saved state is from before its own run's pruning. */
+static void drop_pruned_states(const struct rewriting *w, struct repository *r)
+{
+	const struct list *found = &w->request->origins;
+	struct offsite_snapshot *all = r->snapshots.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		int exists = !found->count;
+
+		for (uint32_t n = 0; n < found->count; n++)
+			exists |= LIST_AT(found, struct restic_origin, n)->run_at == all[i].run_at;
+		if (exists)
+			all[count++] = all[i];
+	}
+	r->snapshots.count = count;
+}
+
+static void drop_pruned_parts(struct rewriting *w)
+{
+	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY), *next; e; e = next) {
+		const struct repository *state = records_find(w->state, OFFSITE_STATE);
+		struct repository *r = model_copy(&w->arena, &repository_table, state_entry(e));
+
+		next = map_next(e);
+		if (r->plan)
+			continue;
+		retention_apply(&w->arena, r, state, (struct list){ 0 });
+		runs_drop_spent(r, state);
+		txn_put(&w->txn, OBJECT_REPOSITORY, r);
+		apply_rewrite(w);
+	}
+}
+
 static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 {
 	const struct offsite_settings *given = &w->request->settings;
 	struct repository *r = records_edit(&w->arena, w->state, OFFSITE_STATE);
-	struct offsite_snapshot *own = records_add(&w->arena, &r->snapshots, sizeof(*own));
 	struct offsite_plan *plan = r->plan;
+	struct offsite_verification *verification = plan->verification;
+
+	drop_pruned_states(w, r);
+	struct offsite_snapshot *own = records_add(&w->arena, &r->snapshots, sizeof(*own));
 
 	*own = (struct offsite_snapshot){ w->request->snapshot, RESTIC_STATE,
-					  .run_at = plan->run_at };
+					  .run_at = plan->run_at, .serial = plan->serial };
 	own->names = strings_with(&w->arena, &own->names, OFFSITE_SWARM);
 	for (struct map_entry *e = state_first(w->state, OBJECT_REPOSITORY); e; e = map_next(e))
 		own->is_partial |= records_has_failure(state_entry(e), plan->run_at);
@@ -150,7 +187,9 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	*plan = (struct offsite_plan){ !w->request->is_drill,  plan->settings,
 				       .key = plan->key,       .since = plan->run_at + 1,
 				       .run_at = plan->run_at, .ended_at = w->request->wall_ns,
-				       .recovery = recovery,   .is_recovered = 1 };
+				       .recovery = recovery,   .is_recovered = 1,
+				       .serial = plan->serial, .verification = verification };
+	plan->verify_from = plan->settings.verify_schedule ? w->request->wall_ns : 0;
 	r->checked_at = 0;
 	if (!w->request->is_drill)
 		ownership_take_over(&w->arena, w->state, r, &w->request->origins);
@@ -179,6 +218,7 @@ int recovery_begin(struct state *s, const struct recovery_request *request, stru
 	rewrite_objects(&w, OBJECT_VOLUME, &recovery);
 	rewrite_objects(&w, OBJECT_NODE, &recovery);
 	rewrite_plan(&w, &recovery);
+	drop_pruned_parts(&w);
 	txn_done(&w.txn);
 	arena_done(&w.arena);
 	return w.err < 0 ? errmsg_prefix(msg, ERR_INVALID, "the saved state cannot be changed") : 0;
@@ -217,12 +257,28 @@ const char *recovery_choose_node(const struct offsite_pass *k, const char *forme
 	return best;
 }
 
+/* Returns 1 if projects were deployed on that host. Their folders belong on a manager, where the
+ * next `compose up` runs. */
+static int was_deploying_host(const struct offsite_pass *k, const struct offsite_host *h)
+{
+	int was = strcmp(h->id, LOST_MANAGER) == 0;
+
+	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e && !was;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		was = slice_is(slice_of(settings_of_service(&s->spec).origin), h->id);
+	}
+	return was;
+}
+
 /* Returns the node of the host's name, else one with the fewest places. *places: how many it has,
  * by its name or as an heir. */
 static const struct node *choose_heir(const struct offsite_pass *k, const struct list *hosts,
 				      const struct offsite_host *h, uint32_t *places)
 {
 	const struct offsite_host *all = hosts->items;
+	const int wants_leader = was_deploying_host(k, h);
 	const struct node *best = NULL;
 
 	for (struct map_entry *e = state_first(k->state, OBJECT_NODE); e; e = map_next(e)) {
@@ -239,7 +295,11 @@ static const struct node *choose_heir(const struct offsite_pass *k, const struct
 		for (uint32_t i = 0; i < hosts->count; i++)
 			count += slice_equal(name, slice_of(all[i].name)) ||
 				 slice_equal(e->key, slice_of(all[i].heir));
-		if (!best || count < *places) {
+		const int is_first = wants_leader && slice_is(e->key, k->control->node_id);
+		const int has_first =
+			wants_leader && best && strcmp(best->meta.id, k->control->node_id) == 0;
+
+		if (!best || is_first || (count < *places && !has_first)) {
 			best = n;
 			*places = count;
 		}
@@ -297,52 +357,51 @@ static int pass_on_constraint(struct offsite_pass *k, const struct service *stor
 	return 0;
 }
 
-/* Returns the unfulfilled wish for the dump of that service, or NULL. */
-static const struct offsite_wish *find_dump_wish(const struct repository *r, const char *service)
-{
-	for (uint32_t i = 0; r && i < r->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
-
-		if (w->part.kind == RESTIC_DUMP && w->stage != OFFSITE_RESTORED &&
-		    strcmp(w->part.name, service) == 0)
-			return w;
-	}
-	return NULL;
-}
-
 const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
+		const struct repository *r = records_find(state, cover_repository(a, s));
+		const struct offsite_wish *w = records_find_wish(r, RESTIC_DUMP, s->spec.name);
 
-		if (find_dump_wish(records_find(state, cover_repository(a, s)), s->spec.name) &&
-		    cover_settings(s).backup_load)
+		if (w && w->stage != OFFSITE_RESTORED &&
+		    records_is_recovering(records_plan(state), r) && cover_settings(s).backup_load)
 			return s->spec.name;
 	}
 	return NULL;
 }
 
-/* Returns 1 if the volume needs a new home, but no files: it is a tie, or a dump will fill it. */
-static int pass_on_empty_volume(struct offsite_pass *k, const struct volume *stored)
+/* Returns 1 if the volume is a tie that needs a new home. It has no files to wait for. */
+static int pass_on_tie(struct offsite_pass *k, const struct volume *stored)
 {
-	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, stored->name);
 	const struct volume_holder *home = volume_home(stored);
-	int is_dumped =
-		c && c->omission == OMITS_DUMPED &&
-		find_dump_wish(records_find(k->state, c->repository), c->service->spec.name);
 
-	if (!home || state_node(k->state, home->node_id) ||
-	    !(is_dumped || kept_is_tie(stored->name)))
+	if (!home || state_node(k->state, home->node_id) || !kept_is_tie(stored->name))
 		return 0;
-	const char *heir = recovery_choose_node(k, home->node_id, c ? c->service : NULL);
+	const char *heir = recovery_choose_node(k, home->node_id, NULL);
 
 	if (!heir)
 		return 0;
 	if (txn_has_room(k->turn->txn, SET_MEMBERS_MAX)) /* else in the next pass */
-		(void)set_store_command(k->turn,
-					(struct set_event){ SET_INHERIT, .volume = stored->name,
-							    heir, .is_emptied = is_dumped });
+		(void)set_store_command(
+			k->turn, (struct set_event){ SET_INHERIT, .volume = stored->name, heir });
 	return 1;
+}
+
+/* Returns a host without an heir, or NULL. Those that have a right to the manager come first. */
+static struct offsite_host *find_host_without_heir(const struct offsite_pass *k,
+						   const struct list *hosts)
+{
+	struct offsite_host *any = NULL;
+
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		struct offsite_host *h = LIST_AT(hosts, struct offsite_host, i);
+
+		if (!h->heir && was_deploying_host(k, h))
+			return h;
+		any = any || h->heir ? any : h;
+	}
+	return any;
 }
 
 void recovery_place(struct offsite_pass *k, struct offsite_recovery *recovery)
@@ -354,81 +413,19 @@ void recovery_place(struct offsite_pass *k, struct offsite_recovery *recovery)
 		nodes += ((const struct node *)state_entry(e))->counted_era == k->control->era;
 	if (!nodes || (nodes < recovery->nodes && k->turn->wall_ns < recovery->until))
 		return;
-	for (uint32_t i = 0; i < recovery->hosts.count; i++) {
-		struct offsite_host *h = LIST_AT(&recovery->hosts, struct offsite_host, i);
+	struct offsite_host *h = find_host_without_heir(k, &recovery->hosts);
 
-		if (!h->heir) {
-			appoint_heir(k, &recovery->hosts, h);
-			return;
-		}
+	if (h) {
+		appoint_heir(k, &recovery->hosts, h);
+		return;
 	}
 	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e; e = map_next(e))
 		is_open |= pass_on_constraint(k, state_entry(e));
 	for (struct map_entry *e = is_open ? NULL : state_first(k->state, OBJECT_VOLUME); e;
 	     e = map_next(e))
-		is_open |= pass_on_empty_volume(k, state_entry(e));
+		is_open |= pass_on_tie(k, state_entry(e));
 	if (recovery->is_placed)
 		return;
 	recovery->is_placed = !is_open;
 	recovery->until = k->turn->wall_ns;
-}
-
-/* ---- tasks ---- */
-
-/* Returns 1 if `last` is that service, or starts after it, also by way of others. */
-static int starts_not_before(const struct pass *turn, const struct service *last, const char *name)
-{
-	struct strings all = strings_with(turn->arena, &(struct strings){ 0 }, last->spec.name);
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct service *s =
-			state_find_name(turn->state, OBJECT_SERVICE, all.items[i]);
-
-		for (uint32_t n = 0; s && n < s->start_after.count; n++) {
-			struct slice entry = slice_of(s->start_after.items[n]);
-			const char *before = arena_str(turn->arena, slice_cut(&entry, ':'));
-
-			if (!strings_have(&all, before))
-				all = strings_with(turn->arena, &all, before);
-		}
-	}
-	return strings_have(&all, name);
-}
-
-/* Any service may be a client of a database that is still empty. Only the databases start, and
- * the services that they start after. */
-const char *recovery_holds(const struct pass *turn, const struct task *t)
-{
-	const struct offsite_plan *plan = records_plan(turn->state);
-	const struct service *s =
-		plan && plan->recovery ? state_service(turn->state, t->service_id) : NULL;
-	int awaits_files = 0, awaits_dump = 0, takes_dump = 0;
-
-	if (!s)
-		return NULL;
-	const struct list mounted = mounted_by_task(turn->arena, t);
-	const char *own = cover_repository(turn->arena, s);
-
-	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
-	     e = map_next(e)) {
-		const struct repository *r = state_entry(e);
-
-		for (uint32_t i = 0; i < r->wishes.count; i++) {
-			const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
-			const struct service *db =
-				w->part.kind == RESTIC_DUMP ?
-					state_find_name(turn->state, OBJECT_SERVICE, w->part.name) :
-					NULL;
-
-			if (w->stage == OFFSITE_RESTORED)
-				continue;
-			awaits_dump |= db != NULL;
-			takes_dump |= db && starts_not_before(turn, db, s->spec.name);
-			awaits_files |= !db && (strcmp(r->name, own) == 0 ||
-						mounted_find(&mounted, w->part.name));
-		}
-	}
-	if (plan->recovery->is_placed && !awaits_files && (takes_dump || !awaits_dump))
-		return NULL;
-	return "its data has yet to return from the backup: see 'swarmbox offsite status'";
 }

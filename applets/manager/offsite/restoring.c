@@ -1,38 +1,141 @@
-/* Fulfils a repository's wishes. Implements the restoring part of private.h.
+/* Fulfils a repository's wishes. Implements the restoring parts of private.h and offsite.h.
  *
- * All volumes are fetched before the first is replaced, and then imported in one transaction. So a
- * damaged backup changes nothing. Dumps come last, because they need their tasks. */
+ *	FETCHING ---> SWITCHING ---> the end
+ *	   |              |
+ *	   |              v
+ *	   |          REVERTING ---> the end, with the former data
+ *	   v              |
+ *	 STUCK <----------+          there is no former data
+ *
+ * All parts are fetched while the services run, so a damaged backup changes nothing. Then the
+ * services are held (holds.c), the volumes are replaced, and each dump is loaded into volumes that
+ * begin empty. Any failure after that, also a power cut, brings the former content back.
+ * A recovery is never stuck: it fetches again, after ever longer pauses. */
+#include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/private.h"
-#include "applets/manager/volumes/set_store.h"
+#include "model/condition.h"
 #include "model/session.h"
 
-#define PATIENCE_NS (10 * MINUTE_NS) /* for a task to become healthy, or a volume to settle */
+#define RETRY_NS (MINUTE_NS / 2)
 
-static int is_only_for_rollback(const struct offsite_pass *k, const struct restic_part *part)
+enum { DOUBLINGS_MAX = 7 }; /* of that time: about an hour */
+
+static void enter_phase(struct repository *r, enum restore_phase next)
 {
-	for (uint32_t i = 0; i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+	static const unsigned allowed[] = {
+		[RESTORE_FETCHING] = 1U << RESTORE_SWITCHING | 1U << RESTORE_STUCK,
+		[RESTORE_SWITCHING] = 1U << RESTORE_REVERTING,
+		[RESTORE_REVERTING] = 1U << RESTORE_STUCK,
+		[RESTORE_STUCK] = 1U << RESTORE_FETCHING,
+	};
 
-		if (!c->earlier && strcmp(c->part.name, part->name) == 0)
-			return 0;
-	}
-	return part->kind == RESTIC_OWN_IMAGE;
+	assert(allowed[r->restore.phase] >> next & 1);
+	r->restore.phase = (int)next;
 }
 
-/* A recovery tries again if its tasks need the data. */
+static void end_restore(struct repository *r)
+{
+	r->wishes.count = 0;
+	r->restore = (struct offsite_restore){ 0 };
+}
+
+/* Returns the first wish of that kind and stage, or NULL. An image that has failed is no longer
+ * one. */
+static struct offsite_wish *find_wish_at(const struct repository *r, int kind, int stage)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == kind && w->stage == stage && !w->err)
+			return w;
+	}
+	return NULL;
+}
+
+static const struct service *find_database(const struct offsite_pass *k,
+					   const struct offsite_wish *w)
+{
+	return state_find_name(k->state, OBJECT_SERVICE, offsite_target(w));
+}
+
+/* ---- failures ---- */
+
+/* Wants again all that a further attempt must repeat. */
+static void enter_stuck(struct repository *r)
+{
+	struct offsite_wish *all = r->wishes.items;
+	const int has_switched = r->restore.phase != RESTORE_FETCHING;
+	uint32_t count = 0;
+
+	enter_phase(r, RESTORE_STUCK);
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const int is_kept = all[i].stage == OFFSITE_RESTORED &&
+				    all[i].part.kind != RESTIC_DUMP && !all[i].had_data &&
+				    !all[i].lost_home;
+
+		if (has_switched && !is_kept)
+			all[i] = (struct offsite_wish){ all[i].part, all[i].snapshot,
+							.node_id = all[i].node_id,
+							.is_emptied = all[i].is_emptied };
+		if (!all[i].is_emptied)
+			all[count++] = all[i];
+	}
+	r->wishes.count = count;
+}
+
+/* Returns 1 if the services would start on volumes that are empty, or that have only a part of the
+ * backup. */
+static int lacks_former_data(const struct repository *r)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked &&
+		    w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home)
+			return 1;
+	}
+	return r->restore.is_blank;
+}
+
+/* For a restore that has failed, and has nothing left to undo. */
+static void settle_failure(struct offsite_pass *k, struct repository *r)
+{
+	const int is_recovering = records_is_recovering(k->plan, r);
+
+	r->restore_at = k->turn->wall_ns;
+	if (is_recovering && !k->has_runs)
+		return;
+	r->restore.failures += (uint64_t)is_recovering;
+	if (is_recovering || (k->has_runs && lacks_former_data(r)))
+		enter_stuck(r);
+	else
+		end_restore(r);
+}
+
 static void fail_restore(struct offsite_pass *k, struct repository *r, struct offsite_wish *w,
 			 const char *err)
 {
-	r->restore_err =
-		arena_printf(k->arena, "%s was not restored: %s",
-			     cover_title(k->arena, &w->part,
-					 cover_find(&k->covered, w->part.kind, w->part.name)),
-			     err);
+	struct restic_part shown = w->part;
+
+	if (shown.kind != RESTIC_OWN_IMAGE && !offsite_is_trial(offsite_target(w)))
+		shown.name = offsite_target(w);
+	const char *text = arena_printf(
+		k->arena, "%s %s: %s",
+		cover_title(k->arena, &shown, cover_find(&k->covered, shown.kind, shown.name)),
+		offsite_is_trial(r->name) ? "cannot be restored" : "was not restored", err);
+
+	w->stage = OFFSITE_WANTED;
 	r->restore_at = k->turn->wall_ns;
-	w->stage = is_only_for_rollback(k, &w->part) ? OFFSITE_RESTORED : OFFSITE_WANTED;
-	if (!k->plan->recovery)
-		r->wishes.count = 0;
+	if (shown.kind == RESTIC_OWN_IMAGE && k->has_runs) {
+		w->err = text;
+		return;
+	}
+	r->restore_err = text;
+	if (r->restore.phase == RESTORE_SWITCHING)
+		enter_phase(r, RESTORE_REVERTING);
+	else
+		settle_failure(k, r);
 }
 
 static void wait_or_fail(struct offsite_pass *k, struct repository *r, struct offsite_wish *w,
@@ -44,60 +147,93 @@ static void wait_or_fail(struct offsite_pass *k, struct repository *r, struct of
 		fail_restore(k, r, w, err);
 }
 
-static struct offsite_wish *find_wish_at(const struct repository *r, int stage, int is_dump)
-{
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+/* ---- fetching ---- */
 
-		if (w->stage == stage && (w->part.kind == RESTIC_DUMP) == is_dump)
-			return w;
-	}
-	return NULL;
-}
-
-static const char *choose_wish_node(const struct offsite_pass *k, const struct offsite_wish *w)
+/* Returns the node for a volume's new content. former: where its backup was made. s may be NULL. */
+static const char *choose_volume_node(const struct offsite_pass *k, const char *name,
+				      const char *former, const struct service *s)
 {
-	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
-	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, w->part.target);
+	const struct volume_holder *home = volume_home(state_volume(k->state, name));
 
 	if (home && bound_is_up(k->state, home->node_id))
 		return home->node_id;
-	return recovery_choose_node(k, home ? home->node_id : w->node_id, c ? c->service : NULL);
+	return recovery_choose_node(k, home ? home->node_id : former, s);
+}
+
+/* Returns the service whose constraints count for the wish, or NULL. */
+static const struct service *find_wish_user(const struct offsite_pass *k,
+					    const struct offsite_wish *w)
+{
+	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, offsite_target(w));
+
+	if (offsite_is_trial(offsite_target(w)))
+		return state_find_name(k->state, OBJECT_SERVICE, OFFSITE_TRIAL);
+	if (w->part.kind == RESTIC_DUMP)
+		return find_database(k, w);
+	return c ? c->service : NULL;
+}
+
+/* Returns NULL if no node fits. */
+static const char *choose_wish_node(const struct offsite_pass *k, const struct offsite_wish *w)
+{
+	if (w->part.kind == RESTIC_OWN_IMAGE || w->part.is_only_checked)
+		return k->control->node_id;
+	const struct service *s = find_wish_user(k, w);
+	const struct covered *c = cover_find(&k->covered, w->part.kind, offsite_target(w));
+	const struct strings emptied = w->part.kind == RESTIC_DUMP && s ?
+					       cover_emptied(k->arena, k->state, s) :
+					       (struct strings){ 0 };
+	const struct task *t = cover_task(k->state, s, 0);
+
+	if (emptied.count)
+		return choose_volume_node(k, emptied.items[0], w->node_id, s);
+	if (w->part.kind == RESTIC_VOLUME && !(c && c->is_loose && t))
+		return choose_volume_node(k, w->part.target, w->node_id, s);
+	return t && bound_is_up(k->state, t->node_id) ? t->node_id :
+							recovery_choose_node(k, w->node_id, s);
 }
 
 static const char *explain_no_node(const struct offsite_pass *k, const struct offsite_wish *w)
 {
-	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, w->part.target);
+	const struct service *s = find_wish_user(k, w);
 
-	if (!c || !c->service)
+	if (!s)
 		return "no manager is ready for it";
 	return arena_printf(k->arena,
 			    "no node meets the constraints of %s: change them, label a node, "
 			    "or add one",
-			    c->service->spec.name);
+			    s->spec.name);
+}
+
+/* Returns why the dump cannot be loaded on that node, or NULL. */
+static const char *find_dump_obstacle(const struct offsite_pass *k, const struct offsite_wish *w,
+				      const char *node_id)
+{
+	const struct service *db = find_database(k, w);
+
+	if (!db || !cover_settings(db).backup_load)
+		return "it needs its service, with a command in the label " BACKUP_LOAD_LABEL;
+	if (bound_level(k->state, node_id) < OFFSITE_RUNS_LEVEL)
+		return arena_printf(
+			k->arena, "the swarm and %s need level %d for that: run 'swarmbox upgrade'",
+			bound_node_name(k->state, node_id), OFFSITE_RUNS_LEVEL);
+	return NULL;
 }
 
 static void begin_fetch(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
 {
-	struct restic_part part = w->part;
-	const char *node_id =
-		part.kind == RESTIC_VOLUME ? choose_wish_node(k, w) : k->control->node_id;
-
-	if (part.kind == RESTIC_DUMP) {
-		const struct task *t = cover_task(
-			k->state, state_find_name(k->state, OBJECT_SERVICE, part.name), 1);
-
-		if (!t) {
-			wait_or_fail(k, r, w, "its service has no healthy task");
-			return;
-		}
-		part.task_id = t->meta.id;
-		node_id = t->node_id;
-	}
+	const char *node_id = choose_wish_node(k, w);
 	const char *err = node_id ? errands_obstacle(k, node_id) : explain_no_node(k, w);
+	const struct covered *c = cover_find(&k->covered, w->part.kind, w->part.name);
+	struct restic_part part = w->part;
 
-	if (!err && part.kind == RESTIC_VOLUME)
+	if (!err && part.kind == RESTIC_VOLUME && !part.is_only_checked)
 		err = errands_distrust(k, r, state_volume(k->state, part.target));
+	if (!err && part.kind == RESTIC_DUMP && !part.is_only_checked)
+		err = find_dump_obstacle(k, w, node_id);
+	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier && k->has_runs)
+		part.alias = c->service->spec.task_template.container_spec->image;
+	part.command = NULL; /* a wish of 0.4 has it */
 	if (err)
 		fail_restore(k, r, w, err);
 	else
@@ -106,10 +242,311 @@ static void begin_fetch(struct offsite_pass *k, struct repository *r, struct off
 						     .snapshots = { &w->snapshot, 1 } });
 }
 
+/* A stack that returns also needs the images of the services that the client has created. */
+static void await_services(struct offsite_pass *k, struct repository *r)
+{
+	if (!map_find(&k->deployed, slice_of(r->name))) {
+		if (r->restore_at > k->turn->wall_ns - PATIENCE_NS)
+			return;
+		r->restore_err =
+			"a restore was ended, because its stack's services were not created";
+		r->restore_at = k->turn->wall_ns;
+		end_restore(r);
+		return;
+	}
+	for (uint32_t i = 0; i < k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+		const struct offsite_snapshot *n = records_newest(r, RESTIC_OWN_IMAGE, c->part.name,
+								  r->restore.awaits_services);
+
+		/* A pushed image may have been saved again since. */
+		if (!n && !c->part.target)
+			n = records_newest(r, RESTIC_OWN_IMAGE, c->part.name, INT64_MAX);
+		if (n && c->part.kind == RESTIC_OWN_IMAGE && strcmp(c->repository, r->name) == 0)
+			records_wish(k->arena, r, &c->part, n);
+	}
+	r->restore.awaits_services = 0;
+	r->restore_at = k->turn->wall_ns;
+	if (!r->wishes.count)
+		end_restore(r);
+}
+
+/* ---- switching ---- */
+
+/* Returns a staged wish whose volume has moved to another node meanwhile, or NULL. */
+static struct offsite_wish *find_moved_wish(const struct offsite_pass *k,
+					    const struct repository *r)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const char *node_id = w->stage == OFFSITE_STAGED ? choose_wish_node(k, w) : NULL;
+
+		if (node_id && strcmp(node_id, w->node_id) != 0)
+			return w;
+	}
+	return NULL;
+}
+
+/* An import of the dump's folder, which has no files of any volume, empties one. */
+static void wish_volumes_empty(struct offsite_pass *k, struct repository *r, uint32_t index)
+{
+	const struct offsite_wish dump = *LIST_AT(&r->wishes, struct offsite_wish, index);
+	const struct service *db = find_database(k, &dump);
+	const struct strings names =
+		db ? cover_emptied(k->arena, k->state, db) : (struct strings){ 0 };
+
+	for (uint32_t i = 0; i < names.count; i++) {
+		const struct offsite_wish w = { { RESTIC_VOLUME, names.items[i],
+						  .target = names.items[i] },
+						dump.snapshot,
+						OFFSITE_STAGED,
+						dump.node_id,
+						dump.folder,
+						.is_emptied = 1 };
+
+		if (!records_find_wish(r, RESTIC_VOLUME, names.items[i]))
+			*(struct offsite_wish *)records_add(k->arena, &r->wishes, sizeof(w)) = w;
+	}
+}
+
+static void begin_switch(struct offsite_pass *k, struct repository *r)
+{
+	for (uint32_t i = 0, count = r->wishes.count; i < count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == RESTIC_DUMP && w->stage == OFFSITE_STAGED)
+			wish_volumes_empty(k, r, i);
+	}
+	enter_phase(r, RESTORE_SWITCHING);
+	r->restore_at = k->turn->wall_ns;
+}
+
+static const struct task *find_newest_task(const struct state *state, const struct service *s)
+{
+	const struct task *newest = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!newest || t->meta.created_at > newest->meta.created_at)
+			newest = t;
+	}
+	return newest;
+}
+
+/* A database that was stopped, or has crashed for good, would get no task for its next content.
+ * Call this only while it is held. Returns 1 until each has a task. */
+static int wake_databases(struct offsite_pass *k, const struct repository *r)
+{
+	int is_waking = 0;
+
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const struct service *db = w->part.kind == RESTIC_DUMP ? find_database(k, w) : NULL;
+		const struct task *t = db ? find_newest_task(k->state, db) : NULL;
+		const struct task_wish start = { .serial = (uint64_t)(k->turn->wall_ns / MS_NS) };
+
+		if (!t || !in_place_is_set(&db->spec.task_template) || !in_place_is_at_rest(t) ||
+		    !holds_find(k->turn, t).why)
+			continue;
+		struct service woken = *db;
+
+		is_waking = 1;
+		woken.wish = &start;
+		if (in_place_newer_wish(t->wish, db->wish) == t->wish &&
+		    txn_has_room(k->turn->txn, 2) &&
+		    !txn_touches(k->turn->txn, OBJECT_SERVICE, db->meta.id))
+			txn_put(k->turn->txn, OBJECT_SERVICE, &woken);
+	}
+	return is_waking;
+}
+
+static void load_dump(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
+{
+	const struct service *db = find_database(k, w);
+	const struct task *t = cover_task(k->state, db, 1);
+	const struct task *last = db ? find_newest_task(k->state, db) : NULL;
+	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
+	const char *err = errands_obstacle(k, w->node_id);
+
+	err = err ? err : find_dump_obstacle(k, w, w->node_id);
+	if (err) {
+		fail_restore(k, r, w, err);
+	} else if (!t) {
+		err = arena_printf(k->arena, "its service has no healthy task%s%s",
+				   reason ? ": " : "", reason ? reason : "");
+		if (last && condition_of_task(last) >= SLOT_STOPPED)
+			fail_restore(k, r, w, err);
+		else
+			wait_or_fail(k, r, w, err);
+	} else if (strcmp(t->node_id, w->node_id) != 0) {
+		w->stage = OFFSITE_WANTED; /* without a volume, its task may start anywhere */
+	} else {
+		struct restic_part part = { RESTIC_DUMP,
+					    w->part.name,
+					    offsite_target(w),
+					    .task_id = t->meta.id,
+					    .command = cover_settings(db).backup_load,
+					    .probe = cover_settings(db).backup_dump };
+
+		errands_begin_now(k, r, w->node_id,
+				  (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
+	}
+}
+
+static int is_only_for_rollback(const struct offsite_pass *k, const struct restic_part *part)
+{
+	for (uint32_t i = 0; i < k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+
+		if (!c->earlier && strcmp(c->part.name, part->name) == 0)
+			return 0;
+	}
+	return 1;
+}
+
+/* The data is back. A recovery keeps trying the images that its tasks need. */
+static void finish_restore(struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_wish *all = r->wishes.items;
+	const uint64_t failures = r->restore.failures + 1;
+	const int is_recovering = records_is_recovering(k->plan, r);
+	uint32_t count = 0;
+
+	r->restore_err = NULL;
+	r->restore_at = k->turn->wall_ns;
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		r->restore_err = all[i].err ? all[i].err : r->restore_err;
+		if (all[i].err && is_recovering && !is_only_for_rollback(k, &all[i].part))
+			all[count++] = all[i];
+	}
+	end_restore(r);
+	r->wishes.count = count;
+	r->restore.failures = count ? failures : 0;
+}
+
+static void run_switch(struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_wish *next = find_wish_at(r, RESTIC_VOLUME, OFFSITE_STAGED);
+	const struct task *running = next ? holds_find_running(k->turn, r) : NULL;
+
+	if (running) {
+		wait_or_fail(k, r, next,
+			     arena_printf(k->arena, "%s has not stopped", running->service_name));
+		return;
+	}
+	if (next && wake_databases(k, r)) {
+		wait_or_fail(k, r, next, "its database cannot be started");
+		return;
+	}
+	const struct switched result = switching_import(k, r);
+
+	if (result.wish)
+		(result.may_pass ? wait_or_fail : fail_restore)(k, r, result.wish, result.why);
+	if (result.wish || next || find_wish_at(r, RESTIC_VOLUME, OFFSITE_IMPORTING))
+		return;
+	if (find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED))
+		begin_fetch(k, r, find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED));
+	else if (find_wish_at(r, RESTIC_DUMP, OFFSITE_STAGED))
+		load_dump(k, r, find_wish_at(r, RESTIC_DUMP, OFFSITE_STAGED));
+	else
+		finish_restore(k, r);
+}
+
+static void run_fetch(struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_wish *w = find_wish_at(r, RESTIC_VOLUME, OFFSITE_WANTED);
+
+	w = w ? w : find_wish_at(r, RESTIC_DUMP, OFFSITE_WANTED);
+	w = w ? w : find_wish_at(r, RESTIC_OWN_IMAGE, OFFSITE_WANTED);
+	if (w)
+		begin_fetch(k, r, w);
+	else if (find_moved_wish(k, r))
+		find_moved_wish(k, r)->stage = OFFSITE_WANTED;
+	else if (k->has_runs)
+		begin_switch(k, r);
+	else
+		run_switch(k, r); /* without holds, and without a way back */
+}
+
+static void run_revert(struct offsite_pass *k, struct repository *r)
+{
+	const int is_waking = wake_databases(k, r) && r->restore_at > k->turn->wall_ns - MINUTE_NS;
+
+	if (!switching_revert(k, r) || is_waking)
+		return;
+	if (!lacks_former_data(r) && !records_is_recovering(k->plan, r))
+		r->restore_err =
+			arena_printf(k->arena, "%s; all data is as before", r->restore_err);
+	settle_failure(k, r);
+}
+
+/* ---- the steps ---- */
+
+int restoring_reopen(const struct state *s, struct repository *r)
+{
+	if (r->restore.phase == RESTORE_REVERTING && switching_is_blocked(s, r))
+		enter_stuck(r);
+	if (r->restore.phase == RESTORE_STUCK) {
+		enter_phase(r, RESTORE_FETCHING);
+		r->restore.is_blank = 1;
+	}
+	if (r->restore.phase != RESTORE_FETCHING)
+		return 0;
+	for (uint32_t i = 0; i < r->wishes.count; i++)
+		LIST_AT(&r->wishes, struct offsite_wish, i)->err = NULL;
+	r->restore_err = NULL;
+	return 1;
+}
+
+/* Returns 1 while a recovery rests after a failure. */
+static int rest_or_reopen(struct offsite_pass *k, struct repository *r)
+{
+	const uint64_t failures = r->restore.failures ? r->restore.failures - 1 : 0;
+	const int64_t pause_ns = RETRY_NS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
+	const char *err = r->restore_err;
+
+	if (!records_is_recovering(k->plan, r) || !err || r->restore.phase == RESTORE_SWITCHING ||
+	    r->restore.phase == RESTORE_REVERTING)
+		return 0;
+	if (k->turn->wall_ns < r->restore_at + pause_ns)
+		return 1;
+	(void)restoring_reopen(k->state, r); /* it can, in these phases */
+	r->restore_err = err; /* until a step succeeds */
+	return 0;
+}
+
+void restoring_run(struct offsite_pass *k, struct repository *r)
+{
+	if (r->job || rest_or_reopen(k, r))
+		return;
+	switch ((enum restore_phase)r->restore.phase) {
+	case RESTORE_FETCHING:
+		if (r->restore.awaits_services)
+			await_services(k, r);
+		else
+			run_fetch(k, r);
+		break;
+	case RESTORE_SWITCHING:
+		run_switch(k, r);
+		break;
+	case RESTORE_REVERTING:
+		run_revert(k, r);
+		break;
+	case RESTORE_STUCK:
+		if (!map_find(&k->deployed, slice_of(r->name)))
+			end_restore(r); /* it holds nothing */
+		break;
+	}
+}
+
 void restoring_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
 {
 	const struct restic_part *part = r->job->order.parts.items;
-	struct offsite_wish *w = find_wish_at(r, OFFSITE_WANTED, part->kind == RESTIC_DUMP);
+	const int is_load = r->job->order.verb == RESTIC_LOAD || part->command;
+	struct offsite_wish *w = records_find_wish(
+		r, part->kind,
+		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name);
 
 	if (!w)
 		return;
@@ -117,107 +554,44 @@ void restoring_ended(struct offsite_pass *k, struct repository *r, const struct 
 		fail_restore(k, r, w, in->err);
 		return;
 	}
-	w->stage = part->kind == RESTIC_VOLUME ? OFFSITE_STAGED : OFFSITE_RESTORED;
+	const int is_staged = !is_load && part->kind <= RESTIC_DUMP && !part->is_only_checked;
+
+	w->stage = is_staged ? OFFSITE_STAGED : OFFSITE_RESTORED;
 	w->node_id = r->job->node_id;
-	w->folder = arena_printf(k->arena, ARCHIVE_FOLDER "%s", r->job->id);
+	w->folder = is_staged ? arena_printf(k->arena, ARCHIVE_FOLDER "%s", r->job->id) : NULL;
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
 }
 
-static int may_import_now(struct offsite_pass *k, struct set_store *sets, struct repository *r,
-			  struct offsite_wish *w)
+void restoring_abandon(struct repository *r)
 {
-	const struct volume *v = state_volume(k->state, w->part.target);
-	const struct volume_holder *home = volume_home(v);
-	const struct set_event event = { SET_IMPORT, .volume = w->part.target, w->node_id,
-					 .folder = w->folder };
-	const char *refusal = set_store_ask(k->turn, event).refusal;
+	if (r->restore.phase == RESTORE_SWITCHING)
+		enter_phase(r, RESTORE_REVERTING);
+	if (r->restore.phase == RESTORE_FETCHING && !r->restore.is_blank)
+		end_restore(r);
+	else if (r->restore.phase != RESTORE_STUCK)
+		enter_stuck(r);
+}
 
-	if (errands_obstacle(k, w->node_id))
-		fail_restore(k, r, w, errands_obstacle(k, w->node_id));
-	else if (home && !v->move && !v->import && !v->arrival &&
-		 bound_is_up(k->state, home->node_id) && strcmp(home->node_id, w->node_id) != 0)
-		w->stage = OFFSITE_WANTED; /* the volume has moved meanwhile */
-	else if (refusal)
-		wait_or_fail(k, r, w, refusal);
+const char *restoring_cancel(struct arena *a, const struct state *s, struct repository *r)
+{
+	if (r->restore.phase == RESTORE_REVERTING)
+		return switching_is_blocked(s, r) ?
+			       arena_printf(
+				       a,
+				       "the former data of %s is on a node that is down: start "
+				       "that node, or run the restore again",
+				       r->name) :
+			       NULL;
+	if (r->job && (r->job->order.verb == RESTIC_FETCH || r->job->order.verb == RESTIC_LOAD))
+		r->job = NULL;
+	r->restore_err = r->restore.phase == RESTORE_STUCK ? NULL : "a restore was cancelled";
+	if (r->restore.phase == RESTORE_SWITCHING)
+		enter_phase(r, RESTORE_REVERTING);
+	else if (r->restore.phase == RESTORE_FETCHING && r->restore.is_blank &&
+		 !records_is_recovering(records_plan(s), r))
+		enter_stuck(r);
 	else
-		return set_store_find(sets, &event) != NULL;
-	return 0;
-}
-
-/* The import of an outer folder would displace the inner one, so it comes first. */
-static int awaits_outer_folder(const struct repository *r, const struct offsite_wish *w)
-{
-	for (uint32_t i = 0; i < r->wishes.count && *w->part.target == '/'; i++) {
-		const struct offsite_wish *outer = LIST_AT(&r->wishes, struct offsite_wish, i);
-
-		if (outer != w && outer->stage != OFFSITE_RESTORED &&
-		    kept_path(outer->part.target) &&
-		    kept_is_within(w->part.target, outer->part.target))
-			return 1;
-	}
-	return 0;
-}
-
-/* All begin in one transaction, so that no task starts on a part of them. */
-static void begin_imports(struct offsite_pass *k, struct repository *r)
-{
-	struct offsite_wish *all = r->wishes.items;
-	struct set_store sets = { .turn = k->turn };
-	int is_ready = 1;
-
-	for (uint32_t i = 0; i < r->wishes.count && is_ready; i++)
-		is_ready = all[i].stage != OFFSITE_STAGED || may_import_now(k, &sets, r, &all[i]);
-	for (uint32_t i = 0;
-	     i < r->wishes.count && is_ready &&
-	     txn_has_room(k->turn->txn, (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1);
-	     i++) {
-		struct offsite_wish *w = &all[i];
-
-		if (w->stage != OFFSITE_STAGED || awaits_outer_folder(r, w))
-			continue;
-		const struct set_result result = set_store_submit(
-			&sets, (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
-						   .folder = w->folder });
-
-		w->generation = result.member->generation;
-		w->stage = OFFSITE_IMPORTING;
-	}
-	(void)set_store_write(&sets); /* follow_import reads the outcome */
-}
-
-static void follow_import(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
-{
-	const struct volume *v = state_volume(k->state, w->part.target);
-	const struct volume_holder *home = volume_home(v);
-
-	if (v && v->import)
-		return;
-	r->restore_at = k->turn->wall_ns;
-	if (v && home && !v->err && home->generation > w->generation &&
-	    strcmp(home->node_id, w->node_id) == 0)
-		w->stage = OFFSITE_RESTORED;
-	else
-		fail_restore(k, r, w, v && v->err ? v->err : "its import was ended");
-}
-
-void restoring_run(struct offsite_pass *k, struct repository *r)
-{
-	struct offsite_wish *all = r->wishes.items;
-
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		if (all[i].stage == OFFSITE_IMPORTING)
-			follow_import(k, r, &all[i]);
-	}
-	if (r->job || find_wish_at(r, OFFSITE_IMPORTING, 0) ||
-	    (r->restore_err && k->turn->wall_ns < r->restore_at + MINUTE_NS / 2))
-		return;
-	if (find_wish_at(r, OFFSITE_WANTED, 0))
-		begin_fetch(k, r, find_wish_at(r, OFFSITE_WANTED, 0));
-	else if (find_wish_at(r, OFFSITE_STAGED, 0))
-		begin_imports(k, r);
-	else if (find_wish_at(r, OFFSITE_WANTED, 1))
-		begin_fetch(k, r, find_wish_at(r, OFFSITE_WANTED, 1));
-	else
-		r->wishes.count = 0;
+		end_restore(r);
+	return NULL;
 }

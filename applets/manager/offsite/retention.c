@@ -1,6 +1,9 @@
 /* Implements retention.h. Periods are those of UTC, and weeks begin on Monday. */
 #include "applets/manager/offsite/retention.h"
+#include <stdlib.h>
 #include <string.h>
+#include "applets/manager/offsite/cover.h"
+#include "applets/manager/offsite/runs.h"
 #include "base/timefmt.h"
 
 #define WEEK_NS (SECOND_NS * 3600 * 24 * 7)
@@ -31,6 +34,17 @@ int retention_parse(const char *text, uint64_t counts[RETENTION_RULES], struct e
 		return errmsg_set(msg, ERR_INVALID,
 				  "keep: the counts must add up to between 1 and %d",
 				  RETENTION_MAX);
+	return 0;
+}
+
+int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg)
+{
+	struct slice rest = slice_of(text);
+	const struct slice number = slice_trim(slice_cut(&rest, '%'));
+
+	if (rest.len || slice_to_u64(number, 100, percent) < 0)
+		return errmsg_set(msg, ERR_INVALID,
+				  "read share: must be a whole percentage, such as 5%% or 0%%");
 	return 0;
 }
 
@@ -79,6 +93,64 @@ static void keep_recovered_run(const struct repository *r, int *stays)
 		stays[i] |= all[i].run_at == plan->since - 1;
 }
 
+static int compare_newest_first(const void *left, const void *right)
+{
+	const int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
+
+	return (a < b) - (a > b);
+}
+
+struct list retention_pin_removed(struct arena *a, const struct state *s)
+{
+	struct list times = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+		const struct offsite_run *last = slice_has_prefix(slice_of(r->name), "stack-") ?
+							 runs_choose(a, s, r, INT64_MAX) :
+							 NULL;
+
+		if (last && last->has_services && last->run_at != records_plan(s)->run_at &&
+		    !cover_services(a, s, r->name).count)
+			*(int64_t *)records_add(a, &times, sizeof(int64_t)) = last->run_at;
+	}
+	if (times.count > RETENTION_REMOVED_MAX) {
+		qsort(times.items, times.count, sizeof(int64_t), compare_newest_first);
+		times.count = RETENTION_REMOVED_MAX;
+	}
+	return times;
+}
+
+static void keep_pinned_runs(const struct repository *r, struct list pinned, int *stays)
+{
+	const struct offsite_snapshot *all = r->snapshots.items;
+
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		for (uint32_t n = 0; n < pinned.count; n++)
+			stays[i] |= all[i].run_at == *LIST_AT(&pinned, int64_t, n);
+	}
+}
+
+/* Returns the first snapshot after n of a dump that stands for that volume, or NULL. */
+static const struct offsite_snapshot *find_replacing_dump(const struct repository *r,
+							  const struct offsite_snapshot *n,
+							  const char *volume)
+{
+	const struct offsite_snapshot *end =
+		LIST_AT(&r->snapshots, struct offsite_snapshot, 0) + r->snapshots.count;
+
+	for (const struct offsite_snapshot *later = n; later < end; later++) {
+		const struct offsite_part *dump =
+			later->kind == RESTIC_DUMP && later->run_at > n->run_at ?
+				records_part(r, RESTIC_DUMP, later->names.items[0]) :
+				NULL;
+
+		if (dump && strings_have(&dump->replaces, volume))
+			return later;
+	}
+	return NULL;
+}
+
 /* next: the part's next snapshot, or NULL. An image serves only the states that name it. */
 static int is_snapshot_needed(const struct offsite_snapshot *n, const struct offsite_snapshot *next,
 			      const struct repository *r, const struct repository *state)
@@ -94,7 +166,8 @@ static int is_snapshot_needed(const struct offsite_snapshot *n, const struct off
 	return user && user->run_at >= n->run_at;
 }
 
-void retention_apply(struct arena *a, struct repository *r, const struct repository *state)
+void retention_apply(struct arena *a, struct repository *r, const struct repository *state,
+		     struct list pinned)
 {
 	struct offsite_snapshot *all = r->snapshots.items;
 	int *stays = arena_array(a, r->snapshots.count + 1, sizeof(*stays));
@@ -105,14 +178,18 @@ void retention_apply(struct arena *a, struct repository *r, const struct reposit
 		keep_by_rules(r, 0, stays);
 		keep_by_rules(r, 1, stays);
 		keep_recovered_run(r, stays);
+		keep_pinned_runs(r, pinned, stays);
 	}
 	for (uint32_t i = r->snapshots.count; !r->plan && i-- > 0;) {
 		for (uint32_t n = 0; n < all[i].names.count; n++) {
 			const char *key =
 				arena_printf(a, "%d%s", all[i].kind, all[i].names.items[n]);
+			const struct offsite_snapshot *later =
+				map_set(&next, slice_of(key), &all[i]);
 
-			stays[i] |= is_snapshot_needed(
-				&all[i], map_set(&next, slice_of(key), &all[i]), r, state);
+			if (!later && all[i].kind == RESTIC_VOLUME)
+				later = find_replacing_dump(r, &all[i], all[i].names.items[n]);
+			stays[i] |= is_snapshot_needed(&all[i], later, r, state);
 		}
 	}
 	map_done(&next);

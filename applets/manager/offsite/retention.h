@@ -2,7 +2,8 @@
  *
  * The user's rules choose among the snapshots of the state. Each of these keeps what a recovery
  * from it needs: the last snapshot of each part up to its run. The last snapshot of a volume or a
- * dump always stays, and runs with a failure never push out a whole one.
+ * dump stays until `offsite forget`, unless a dump has taken the volume's place. Runs with a
+ * failure never push out a whole one.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_RETENTION_H
 #define SB_APPLETS_MANAGER_OFFSITE_RETENTION_H
@@ -10,11 +11,18 @@
 
 enum {
 	RETENTION_RULES = 6,
-	RETENTION_MAX = 400
-}; /* of all counts: the state lists each snapshot */
+	RETENTION_MAX = 400, /* of all counts: the state lists each snapshot */
+	RETENTION_REMOVED_MAX = 20, /* runs that stay only for the services of removed stacks */
+};
 
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
 int retention_parse(const char *text, uint64_t counts[RETENTION_RULES], struct errmsg *msg);
-/* Moves what need not stay from r->snapshots to r->expired. state: the state's repository. */
-void retention_apply(struct arena *a, struct repository *r, const struct repository *state);
+/* Reads the share of the data that a check reads, as in "5%". The same results. */
+int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
+/* Returns the times, as int64_t in a, of the last runs that have found the stacks removed last. */
+struct list retention_pin_removed(struct arena *a, const struct state *s);
+/* Moves what need not stay from r->snapshots to r->expired. state: the state's repository. pinned:
+ * the times of runs that stay in that repository, whatever the rules say. */
+void retention_apply(struct arena *a, struct repository *r, const struct repository *state,
+		     struct list pinned);
 #endif

@@ -1,19 +1,12 @@
-/* A run's steps in one repository. Implements the saving part of private.h.
+/* A run's saves in one repository. Implements the saving part of private.h.
  *
  * Easy to get wrong: the node of a job learns the repository's password. So it is a manager, or the
  * managers have given it the stack's data or task. */
 #include <string.h>
 #include "applets/manager/offsite/private.h"
-#include "applets/manager/offsite/retention.h"
 #include "docker/own_tags.h"
 
-enum {
-	SNAPSHOT_ID_LEN = 64,
-	RECORD_BYTES = 256, /* of a snapshot's record, without its names */
-	RECORDS_BYTES_MAX = 640 << 10, /* of a repository, which must fit into half a transaction */
-	SHARES_MAX = 256, /* restic's limit */
-};
-#define READ_ALL_NS (MINUTE_NS * 60 * 24 * 30) /* the checks of this time read all data */
+enum { PROBE_MS = 120000 };
 
 static struct offsite_part *need_part(struct offsite_pass *k, struct repository *r,
 				      const struct restic_part *part)
@@ -30,11 +23,15 @@ static struct offsite_part *need_part(struct offsite_pass *k, struct repository 
 static void close_part(struct offsite_pass *k, struct offsite_part *p, const char *err,
 		       int is_needless)
 {
-	*p = (struct offsite_part){ p->kind, p->name, k->plan->run_at, err,
-				    .is_needless = is_needless };
+	*p = (struct offsite_part){ p->kind,
+				    p->name,
+				    k->plan->run_at,
+				    err,
+				    .is_needless = is_needless,
+				    .replaces = p->replaces };
 }
 
-/* ---- saves ---- */
+/* ---- sources ---- */
 
 /* Where a part can be saved. Neither: there is nothing to save. */
 struct source {
@@ -99,90 +96,148 @@ static struct source find_part_source(const struct offsite_pass *k, const struct
 				t ? NULL : "its service has no task that runs" };
 }
 
-/* Returns 1 if the part's last snapshot does for this run, too. A pushed image never changes. */
+/* Returns 1 if the part is a pushed image, which never changes, and has a snapshot. One without a
+ * serial number was saved without a look at its layers. */
 static int is_saved_already(const struct offsite_pass *k, const struct repository *r,
-			    const struct covered *c)
+			    const struct covered *c, const struct offsite_part *p)
 {
-	const struct offsite_snapshot *last =
-		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
+	const struct offsite_snapshot *last = records_newest(r, p->kind, p->name, INT64_MAX);
 
-	if (!last || last->run_at < k->plan->since || r->err || r->plan ||
-	    records_part(r, c->part.kind, c->part.name)->err)
-		return 0;
-	return k->plan->is_retry || (c->part.kind == RESTIC_OWN_IMAGE && !c->part.target);
+	return p->kind == RESTIC_OWN_IMAGE && !c->part.target && last &&
+	       last->run_at >= k->plan->since && !r->err && !p->err &&
+	       (last->serial || !k->plan->serial);
 }
 
-static int has_room_for_record(const struct repository *r)
+static struct source check_part_source(const struct offsite_pass *k, const struct repository *r,
+				       const struct covered *c, const struct offsite_part *p)
 {
-	size_t bytes = (size_t)r->expired.count * SNAPSHOT_ID_LEN;
+	struct source from = p->captured_on ? (struct source){ .node_id = p->captured_on } :
+					      find_part_source(k, c, p);
 
-	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		const struct strings *names =
-			&LIST_AT(&r->snapshots, struct offsite_snapshot, i)->names;
-
-		bytes += RECORD_BYTES;
-		for (uint32_t n = 0; n < names->count; n++)
-			bytes += strlen(names->items[n]);
-	}
-	return bytes < RECORDS_BYTES_MAX;
+	if (!from.node_id)
+		return from;
+	if (k->plan->outage)
+		from.err = k->plan->outage;
+	else if (!tending_has_room(r))
+		from.err = "its repository has too many backups: choose a shorter --keep";
+	else
+		from.err = errands_obstacle(k, from.node_id);
+	if (!from.err && p->kind == RESTIC_VOLUME && !c->is_loose && !p->captured_on)
+		from.err = errands_distrust(k, r, state_volume(k->state, p->name));
+	return from;
 }
 
-/* Volumes that are used together get one snapshot, and so one moment. */
-static void begin_save(struct offsite_pass *k, struct repository *r, const struct covered *c,
-		       const char *node_id)
+/* ---- saves ---- */
+
+static int is_to_be_saved(const struct repository *r, const struct covered *c)
 {
-	const struct volume *v =
-		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
-	struct restic_order order = { .verb = RESTIC_SAVE, .run_at = k->plan->run_at };
-	struct restic_part *part = records_add(k->arena, &order.parts, sizeof(*part));
+	return !c->omission && strcmp(c->repository, r->name) == 0;
+}
 
-	*part = c->part;
-	if (part->kind == RESTIC_STATE)
-		order.tags = ownership_sign(k, r);
-	if (part->kind == RESTIC_DUMP)
-		part->task_id = cover_task(k->state, c->service, 1)->meta.id;
-	for (uint32_t i = 0; v && i < v->set.count; i++) {
-		const struct covered *other =
-			cover_find(&k->covered, RESTIC_VOLUME, v->set.items[i]);
-		const struct source from =
-			find_volume_source(k, state_volume(k->state, v->set.items[i]));
+/* Keeps the record of the present run up to date. */
+static void note_run(struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_run run = { k->plan->serial, k->plan->run_at,
+				   .has_services =
+					   map_find(&k->deployed, slice_of(r->name)) != NULL };
+	const int is_first =
+		!r->runs.count ||
+		LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1)->run_at != run.run_at;
 
-		if (!other || other == c || other->omission ||
-		    strcmp(other->repository, r->name) != 0 ||
-		    !slice_is(slice_of(from.node_id), node_id))
+	for (uint32_t i = 0; i < k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+
+		if (!is_to_be_saved(r, c) || c->part.kind > RESTIC_DUMP)
 			continue;
-		part = records_add(k->arena, &order.parts, sizeof(*part));
-		*part = other->part;
+		struct offsite_part *p = need_part(k, r, &c->part);
+		const struct volume *v =
+			p->kind == RESTIC_VOLUME ? state_volume(k->state, p->name) : NULL;
+
+		if (is_first)
+			p->captured_on = NULL; /* by a run that was cancelled */
+		if (is_first && p->kind == RESTIC_DUMP)
+			p->replaces = cover_emptied(k->arena, k->state, c->service);
+		if (p->run_at != run.run_at || !p->is_needless)
+			*(struct offsite_run_part *)records_add(k->arena, &run.parts,
+								sizeof(struct offsite_run_part)) =
+				(struct offsite_run_part){ p->kind, p->name, v ? v->key : NULL };
 	}
-	errands_begin(k, r, node_id, order);
+	r->runs.count -= !is_first;
+	if (run.parts.count || (run.has_services && slice_has_prefix(slice_of(r->name), "stack-")))
+		*(struct offsite_run *)records_add(k->arena, &r->runs, sizeof(run)) = run;
 }
 
-/* Returns 1 if the run has yet to save the part. */
-static int save_part(struct offsite_pass *k, struct repository *r, const struct covered *c)
+/* Returns why a restore keeps the run from reading the stack's data, or NULL. */
+static const char *find_restore_obstacle(const struct offsite_pass *k, const struct repository *r)
+{
+	if (!r->wishes.count)
+		return NULL;
+	if (r->restore_err)
+		return "its data has yet to return: see 'swarmbox offsite status'";
+	for (uint32_t i = 0; i < r->parts.count; i++) {
+		const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
+
+		if (p->kind <= RESTIC_DUMP && (p->captured_on || p->run_at == k->plan->run_at))
+			return "a restore began while its stack was being saved";
+	}
+	return NULL;
+}
+
+/* Ends the part if it needs no job. Else adds it to `pending`. */
+static void sort_part(struct offsite_pass *k, struct repository *r, const struct covered *c,
+		      struct list *pending)
 {
 	struct offsite_part *p = need_part(k, r, &c->part);
+	const struct source from = check_part_source(k, r, c, p);
 
-	if (p->run_at == k->plan->run_at)
-		return 0;
-	if (r->job || r->wishes.count)
-		return 1;
-	if (is_saved_already(k, r, c)) {
+	if (is_saved_already(k, r, c, p))
 		close_part(k, p, NULL, p->is_needless);
-		return 1;
-	}
-	struct source from = find_part_source(k, c, p);
-
-	if (from.node_id)
-		from.err = has_room_for_record(r) ?
-				   errands_obstacle(k, from.node_id) :
-				   "its repository has too many backups: choose a shorter --keep";
-	if (from.node_id && !from.err && p->kind == RESTIC_VOLUME && !c->is_loose)
-		from.err = errands_distrust(k, r, state_volume(k->state, p->name));
-	if (from.err || !from.node_id)
+	else if (from.err || !from.node_id)
 		close_part(k, p, from.err, !from.err);
 	else
-		begin_save(k, r, c, from.node_id);
-	return 1;
+		*(struct pending *)records_add(k->arena, pending, sizeof(struct pending)) =
+			(struct pending){ c, from.node_id, p->captured_on != NULL };
+}
+
+static void begin_single_save(struct offsite_pass *k, struct repository *r,
+			      const struct pending *next)
+{
+	struct restic_order order = moment_order(k, RESTIC_SAVE);
+	struct restic_part part = next->covered->part;
+	const struct strings own = r->plan ? ownership_sign(k, r) : (struct strings){ 0 };
+
+	for (uint32_t i = 0; i < own.count; i++)
+		order.tags = strings_with(k->arena, &order.tags, own.items[i]);
+	order.parts = (struct list){ &part, 1 };
+	errands_begin(k, r, next->node_id, order);
+}
+
+/* Returns 1 if the run has yet to save a part of the repository. Images come after the data. */
+static int save_repository(struct offsite_pass *k, struct repository *r)
+{
+	const char *restore = find_restore_obstacle(k, r);
+	struct list data = { 0 }, rest = { 0 };
+	int is_open = 0;
+
+	for (uint32_t i = 0; i < k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
+		struct offsite_part *p = is_to_be_saved(r, c) ? need_part(k, r, &c->part) : NULL;
+
+		if (!p || p->run_at == k->plan->run_at)
+			continue;
+		is_open = 1;
+		if (r->job && !r->restore_err)
+			continue;
+		if (restore && (r->restore_err || (p->kind <= RESTIC_DUMP && !p->captured_on)))
+			close_part(k, p, restore, 0);
+		else if (!r->wishes.count && !r->job && (p->kind <= RESTIC_DUMP || !data.count))
+			sort_part(k, r, c, p->kind <= RESTIC_DUMP ? &data : &rest);
+	}
+	if (data.count)
+		moment_begin_next(k, r, &data);
+	else if (rest.count)
+		begin_single_save(k, r, rest.items);
+	return is_open;
 }
 
 static void take_save(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
@@ -198,115 +253,56 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 					 .is_partial = r->plan && k->is_partial };
 	int is_image = parts->kind == RESTIC_OWN_IMAGE;
 
-	if (!err && (id ? strspn(id, "0123456789abcdef") != SNAPSHOT_ID_LEN || id[SNAPSHOT_ID_LEN] :
-			  !is_image))
+	if (!is_image || bound_level(k->state, r->job->node_id) >= OFFSITE_RUNS_LEVEL)
+		made.serial = k->plan->serial;
+	if (!err &&
+	    (id ? strspn(id, "0123456789abcdef") != RESTIC_ID_LEN || id[RESTIC_ID_LEN] : !is_image))
 		err = "its node has named no snapshot";
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
 		struct offsite_part *p = need_part(k, r, &parts[i]);
+		const char *doubt = k->has_runs ? labels_get(&in->doubts, p->name) : NULL;
 
 		made.names = strings_with(k->arena, &made.names, p->name);
 		if (is_image && in->is_absent)
 			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
 		else
 			close_part(k, p, err, !err && !id);
+		p->doubt = doubt ? arena_printf(k->arena, "%.300s", doubt) : NULL;
 	}
 	if (id && !err)
 		*(struct offsite_snapshot *)records_add(k->arena, &r->snapshots, sizeof(made)) =
 			made;
 }
 
-/* ---- checks and pruning ---- */
-
-/* A check that fails is repeated with the same share, so that the damage stays in sight. */
-static void begin_check(struct offsite_pass *k, struct repository *r)
+static void take_capture(struct offsite_pass *k, struct repository *r)
 {
-	const int64_t first = records_next_run(&k->plan->settings, k->plan->since);
-	int64_t shares =
-		READ_ALL_NS / (records_next_run(&k->plan->settings, first) - first + 1) + 1;
-	struct restic_order order = { .verb = RESTIC_CHECK };
+	const struct list *parts = &r->job->order.parts;
 
-	shares = shares < SHARES_MAX ? shares : SHARES_MAX;
-	r->reads_all |= k->plan->reads_all;
-	if (!r->reads_all)
-		order.share =
-			arena_printf(k->arena, "%ju/%jd", r->checks % (uint64_t)shares + 1, shares);
-	errands_begin(k, r, k->control->node_id, order);
+	for (uint32_t i = 0; i < parts->count; i++)
+		need_part(k, r, LIST_AT(parts, struct restic_part, i))->captured_on =
+			r->job->node_id;
 }
 
-static void take_check(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+void saving_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
 {
-	struct offsite_snapshot *all = r->snapshots.items;
-	uint32_t count = 0;
-
-	r->err = in->err ? arena_printf(k->arena, "its check has failed: %s", in->err) : NULL;
-	if (in->err)
-		return;
-	r->checks++;
-	r->reads_all = 0;
-	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		if (strings_have(&in->snapshots, all[i].id))
-			all[count++] = all[i];
-		else if (all[i].run_at >= k->plan->since)
-			r->err = "backups are missing: they were deleted, or the nodes do not "
-				 "share the destination";
-	}
-	r->snapshots.count = count;
-}
-
-static void end_repository_check(struct offsite_pass *k, struct repository *r,
-				 const struct restic_report *in)
-{
-	take_check(k, r, in);
-	if (!r->plan)
-		r->checked_at = k->plan->run_at;
-	else if (!in->err)
-		ownership_checked(k, r, &in->origins);
-	if (r->checked_at != k->plan->run_at) /* the run does not repeat the check */
-		r->pruned_at = k->plan->run_at;
-}
-
-static void drop_former_parts(const struct offsite_pass *k, struct repository *r)
-{
-	struct offsite_part *all = r->parts.items;
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < r->parts.count; i++) {
-		if (all[i].run_at == k->plan->run_at ||
-		    (all[i].kind == RESTIC_OWN_IMAGE &&
-		     records_newest(r, all[i].kind, all[i].name, INT64_MAX)))
-			all[count++] = all[i];
-	}
-	r->parts.count = count;
-}
-
-/* state: the state's repository, or r itself. */
-static void tend_repository(struct offsite_pass *k, struct repository *r,
-			    const struct repository *state)
-{
-	const struct offsite_snapshot *all = r->snapshots.items;
-	const int64_t run_at = k->plan->run_at;
-	const int *is_append_only = k->plan->settings.is_append_only;
-	int is_good = !records_has_failure(state, run_at);
-
-	drop_former_parts(k, r);
-	if (!r->snapshots.count || all[r->snapshots.count - 1].run_at < k->plan->since) {
-		r->err = NULL;
-	} else if (is_good && r->checked_at != run_at) {
-		begin_check(k, r);
-		return;
-	}
-	is_good &= !r->err && (!records_has_failure(r, run_at) || !has_room_for_record(r));
-	is_good &= ownership_judge(state) == OWNERSHIP_PROVEN;
-	is_good &= r->plan || !state->expired.count; /* a recovery may still choose those states */
-	if (is_good && r->checked_at == run_at)
-		retention_apply(k->arena, r, state);
-	if (is_append_only && *is_append_only)
-		r->expired.count = 0;
-	if (is_good && r->expired.count)
-		errands_begin(k, r, k->control->node_id,
-			      (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
+	if (r->job->order.verb == RESTIC_PROBE)
+		r->plan->outage = in->err;
+	else if (r->job->order.verb == RESTIC_CAPTURE && !in->err)
+		take_capture(k, r);
 	else
-		r->pruned_at = run_at;
+		take_save(k, r, in);
+}
+
+/* If the destination itself fails, each further part would only wait for the same error. */
+static void probe_destination(struct offsite_pass *k, struct repository *r)
+{
+	const uint64_t deadline_ms = (uint64_t)(k->plan->settings.deadline_ns / MS_NS);
+
+	r->plan->is_probed = 1;
+	errands_begin_now(k, r, k->control->node_id,
+			  (struct restic_order){
+				  RESTIC_PROBE,
+				  .deadline_ms = deadline_ms < PROBE_MS ? deadline_ms : PROBE_MS });
 }
 
 void saving_run(struct offsite_pass *k, struct repository *r)
@@ -316,32 +312,20 @@ void saving_run(struct offsite_pass *k, struct repository *r)
 	int has_state = last && last->run_at == k->plan->run_at;
 	int may_save = !has_state && (r->plan ? !k->is_saving : !state->job);
 
-	for (uint32_t i = 0; may_save && i < k->covered.count; i++) {
-		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
-
-		if (!c->omission && strcmp(c->repository, r->name) == 0)
-			k->is_saving |= save_part(k, r, c);
-	}
+	if (may_save && !r->plan && k->plan->serial)
+		note_run(k, r);
+	if (may_save)
+		k->is_saving |= save_repository(k, r);
 	k->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
 	k->is_partial |= records_has_failure(r, k->plan->run_at);
+	if (r->plan && k->plan->serial && k->is_partial && !has_state && !r->plan->is_probed &&
+	    !r->job)
+		probe_destination(k, r);
 	if (r->pruned_at == k->plan->run_at || (!r->meta.version && !r->parts.count))
 		return;
 	k->is_running = 1;
-	if (has_state && !r->job && !r->wishes.count &&
-	    (r->plan || state->pruned_at == k->plan->run_at))
-		tend_repository(k, r, state);
-}
-
-void saving_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
-{
-	if (r->job->order.verb == RESTIC_SAVE) {
-		take_save(k, r, in);
-	} else if (r->job->order.verb == RESTIC_CHECK) {
-		end_repository_check(k, r, in);
-	} else {
-		r->pruned_at = k->plan->run_at;
-		r->err = in->err ? arena_printf(k->arena, "its pruning has failed: %s", in->err) :
-				   NULL;
-		r->expired.count = in->err ? r->expired.count : 0;
-	}
+	if (has_state && r->wishes.count)
+		r->pruned_at = k->plan->run_at; /* the next run checks it */
+	else if (has_state && !r->job && (r->plan || state->pruned_at == k->plan->run_at))
+		tending_run(k, r, state);
 }

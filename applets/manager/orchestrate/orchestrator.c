@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "model/offsite.h"
 
 /* Tasks checked in one pass, about 10 ms of work; but a service is always checked as a whole. */
 enum { TASKS_PER_TURN = 4000 };
@@ -97,6 +98,12 @@ static int is_mobile_volume(const struct volume *v)
 	return v && (v->copy || v->former || v->move || v->arrival);
 }
 
+/* A new phase may stop any service. r may be NULL. */
+static int phase_of_restore(const struct repository *r)
+{
+	return r ? r->restore.phase : RESTORE_FETCHING;
+}
+
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	reconcile_note(&c->volumes, change, c->groups.has_groups);
@@ -141,6 +148,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		c->queue.placeable = 1;
 		break;
 	case OBJECT_REPOSITORY:
+		c->nodes_changed |=
+			phase_of_restore(change->old) != phase_of_restore(change->object);
 		c->queue.placeable = 1;
 		break;
 	case OBJECT_PROJECT:

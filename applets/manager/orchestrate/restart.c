@@ -6,6 +6,7 @@
  * counted from the slot's stored tasks that did so. The reaper keeps MaxAttempts + 1 of them, so
  * the count stays correct.
  */
+#include "applets/manager/offsite/offsite.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/last_good.h"
@@ -119,14 +120,16 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 	return fitness == NODE_FITS ? time_after(now, RESTART_DELAY_DEFAULT) : now;
 }
 
-/* Returns 1 if the task has to end for its volume or its group. Its successor needs no delay. */
+/* Returns 1 if the task has to end for its volume, its group or a restore. Its successor needs no
+ * delay. */
 static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 {
 	if (task_is_dead(t))
 		return t->status.state == TASK_SHUTDOWN &&
 		       (causes_of_status(&t->status) & CAUSE_OWNER_ENDED);
 	return bound_must_stop(sc->turn->arena, sc->turn->state, t) ||
-	       group_tasks_must_stop(sc->turn, sc->group, t);
+	       group_tasks_must_stop(sc->turn, sc->group, t) ||
+	       (t->status.state >= TASK_ASSIGNED && holds_find(sc->turn, t).must_stop);
 }
 
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)

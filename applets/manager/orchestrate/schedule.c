@@ -191,7 +191,7 @@ static int give_virtual_ips(struct scheduler *p, const char *service_id)
 /* Returns what the task must wait for before it gets any node, or NULL. */
 static const char *find_hindrance(struct scheduler *p, const struct task *t)
 {
-	const char *why = recovery_holds(p->turn, t);
+	const char *why = holds_find(p->turn, t).why;
 
 	if (!why && !in_place_is_stopped(t))
 		why = t->is_held && !p->too_early ? p->not_back : p->too_early;

@@ -14,9 +14,14 @@
 #include "applets/transfer/backup/repository.h"
 #include "applets/transfer/capture/capture.h"
 #include "applets/transfer/capture/scan.h"
+#include "applets/transfer/images/image_archive.h"
+#include "applets/transfer/job/measure.h"
 #include "applets/transfer/job/own_mount.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/volumes/folders.h"
+#include "docker/image.h"
+#include "docker/own_tags.h"
+#include "docker/reference.h"
 #include "io/file.h"
 #include "model/kept.h"
 
@@ -62,15 +67,46 @@ static void stage_fetched_volumes(struct capture *capture, const char *const *ro
 	buf_done(&s.out);
 }
 
+/* A pushed image was saved under our tag alone, so `compose up` would build it again. */
+static void load_fetched_image(struct job *job, const struct restic_part *part, const char *path)
+{
+	struct arena *a = &job->arena;
+	const int fd = job_check(open(path, O_RDONLY), path);
+
+	image_archive_require_whole(job, fd);
+	if (part->is_only_checked)
+		return;
+	outside_load(&job->runner, fd);
+	if (!part->alias || part->target || strchr(part->alias, '@') ||
+	    runner_ask(&job->runner, "/images/%s/json", reference_familiar(a, part->alias), 0))
+		return;
+	const struct docker_request tag =
+		image_tag_request(a, own_tags_reference(a, part->name), part->alias);
+
+	runner_tell(&job->runner, "POST", tag.target, SLICE(""));
+}
+
+static void stage_fetched_dump(const char *path)
+{
+	const int fd = job_check(open(path, O_RDONLY), path);
+
+	job_check(fsync(fd) | close(fd), path);
+	job_check(rename(path, BACKUP_STAGED_DUMP), path);
+}
+
 static void use_fetched_file(struct job *job, const struct restic_part *part, const char *path)
 {
 	const char *name = part->target ? part->target : part->name;
 
 	if (part->kind == RESTIC_OWN_IMAGE)
-		outside_load(&job->runner, job_check(open(path, O_RDONLY), path));
+		load_fetched_image(job, part, path);
+	else if (part->is_only_checked)
+		return;
 	else if (part->command)
 		outside_exec(&job->runner, part->task_id, part->command,
 			     job_check(open(path, O_RDONLY), path), -1);
+	else if (part->kind == RESTIC_DUMP)
+		stage_fetched_dump(path);
 	else if (*name != '/')
 		job_fail(ERR_INVALID, "%s is a single file: restore it to a path", part->name);
 	else
@@ -78,14 +114,64 @@ static void use_fetched_file(struct job *job, const struct restic_part *part, co
 				 part->kind == RESTIC_VOLUME ? single_file_name(job, name) : name);
 }
 
-static void refuse_unseen_target(struct job_volumes *volumes, const struct restic_part *part)
+static int is_followed_volume(const struct transfer *x, const char *name)
+{
+	for (uint32_t i = 0; i < x->marks.count; i++) {
+		if (slice_is(slice_of(LIST_AT(&x->marks, struct volume_mark, i)->name), name))
+			return 1;
+	}
+	return 0;
+}
+
+/* Fails before any task stops for a volume that cannot be replaced. */
+static void check_fetch_target(struct job_volumes *volumes, const struct restic_part *part)
 {
 	const char *name = part->target ? part->target : part->name;
 
-	if (*name == '/' && !part->command)
+	if (part->kind == RESTIC_STATE)
 		job_refuse_unseen(folders_check_target(volumes, name));
-	if (part->kind == RESTIC_VOLUME && !part->command)
-		job_volumes_check_mounts(volumes, name);
+	if (part->kind != RESTIC_VOLUME || part->is_only_checked)
+		return;
+	if (*name == '/') {
+		job_refuse_unseen(folders_check_target(volumes, name));
+		if (folders_find_fixture(volumes, name))
+			job_fail(ERR_UNSUPPORTED, "%s", folders_find_fixture(volumes, name));
+	}
+	if (*name == '/' && strcmp(name, part->name) != 0 && access(name, F_OK) == 0 &&
+	    !measure_is_empty(name) && !is_followed_volume(volumes->job->order.what, name))
+		job_fail(ERR_EXISTS, "%s has files: choose a new or empty folder", name);
+	job_volumes_check_mounts(volumes, name);
+}
+
+/* Returns a new folder in the job's slot, which the daemon removes, also after a power cut. */
+static const char *enter_fetch_slot(struct capture *capture, const char *slot)
+{
+	struct job *job = capture->job;
+	const char *folder = arena_printf(&job->arena, "%s/%s/files", job->folder, slot);
+
+	job_enter_copies(job);
+	job_remove_tree(slot);
+	blocks_enter(capture->blocks);
+	(void)blocks_open(capture->blocks); /* the folder is new */
+	job_check(mkdir(folder, 0700), folder);
+	return folder;
+}
+
+/* paths: in the order's snapshot. */
+static void fetch_paths(struct repository_client *repository, const struct strings *paths,
+			const char *folder)
+{
+	struct job *job = repository->job;
+	struct strings words = job->order.what->backup->snapshots;
+
+	for (uint32_t i = 0; i < paths->count; i++)
+		words = strings_with(&job->arena, &words, pattern_of_path(job, paths->items[i]));
+	repository_run(
+		repository,
+		"restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
+		"--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
+		words,
+		(struct labels){ &(struct label){ "/fetched", own_mount_path(job, folder) }, 1 });
 }
 
 void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
@@ -95,30 +181,20 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 	const struct list *parts = &x->backup->parts;
 	struct arena *a = &job->arena;
 	const char **roots = (const char **)arena_array(a, parts->count, sizeof(*roots));
-	struct strings words = x->backup->snapshots;
+	struct strings paths = { 0 };
+	int is_kept = 0;
 	struct stat st;
 
-	for (uint32_t i = 0; i < parts->count; i++)
-		refuse_unseen_target(capture->volumes, LIST_AT(parts, struct restic_part, i));
-	if (x->slot) { /* the daemon removes that folder, also after a power cut */
-		job_enter_copies(job);
-		job_remove_tree(x->slot);
-		blocks_enter(capture->blocks);
-		(void)blocks_open(capture->blocks); /* the folder is new */
-		folder = arena_printf(a, "%s/%s/files", job->folder, x->slot);
-		job_check(mkdir(folder, 0700), folder);
+	for (uint32_t i = 0; i < parts->count; i++) {
+		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
+
+		check_fetch_target(capture->volumes, part);
+		paths = strings_with(a, &paths, restic_path(a, part));
+		is_kept |= !part->is_only_checked;
 	}
-	for (uint32_t i = 0; i < parts->count; i++)
-		words = strings_with(
-			a, &words,
-			pattern_of_path(job,
-					restic_path(a, LIST_AT(parts, struct restic_part, i))));
-	repository_run(
-		repository,
-		"restore --json --no-lock --sparse --target=/fetched --include-xattr=user.* "
-		"--include-xattr=system.posix* --include-xattr=" CAPTURE_CAPABILITY,
-		words,
-		(struct labels){ &(struct label){ "/fetched", own_mount_path(job, folder) }, 1 });
+	if (x->slot)
+		folder = enter_fetch_slot(capture, x->slot);
+	fetch_paths(repository, &paths, folder);
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 
@@ -130,7 +206,30 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 			use_fetched_file(job, part, roots[x->volumes.count]);
 	}
 	x->generation = ARCHIVE_GENERATION;
-	if (x->slot)
+	if (x->slot && is_kept)
 		stage_fetched_volumes(capture, roots, stored_read(job, "").manifest);
 	job_remove_tree(folder);
+}
+
+const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
+				const struct transfer *x)
+{
+	struct job *job = capture->job;
+	struct arena *a = &job->arena;
+	const struct restic_part *part = x->backup->parts.items;
+	const char *inside = x->backup->inside ? x->backup->inside : "";
+	const char *wanted = arena_printf(a, "%s%s", restic_path(a, part), inside);
+	const char *folder = enter_fetch_slot(capture, x->slot);
+	char real[FILE_PATH_MAX];
+	struct stat st;
+
+	fetch_paths(repository, &(struct strings){ &wanted, 1 }, folder);
+	const char *path = arena_printf(a, "%s%s", realpath(folder, real) ? real : folder, wanted);
+	const char *above = arena_printf(a, "%.*s", (int)(strrchr(path, '/') - path), path);
+
+	if (!realpath(above, real) || strcmp(real, above) != 0 || lstat(path, &st) < 0)
+		job_fail(ERR_NOT_FOUND, "that backup of %s has no %s: check the path, or add --at",
+			 part->name, *inside ? inside : "content");
+	capture->job->owners = (struct owners){ 0 };
+	return above;
 }

@@ -1,5 +1,6 @@
 /* Implements backup_job_run of backup_job.h. */
 #include "applets/transfer/backup/backup_job.h"
+#include <assert.h>
 #include "applets/transfer/backup/repository.h"
 #include "applets/transfer/capture/capture.h"
 #include "applets/transfer/job/spill.h"
@@ -9,7 +10,10 @@
 #define LIST_IDS "list snapshots --no-lock"
 #define LIST_ALL "snapshots --json --no-lock"
 
-enum { DAY_MS = 86400000 };
+enum {
+	DAY_MS = 86400000,
+	LISTED_MAX = 5000, /* the newest snapshots whose description fits one line of output */
+};
 
 static struct restic_report run_restic_words(struct repository_client *repository,
 					     const char *words)
@@ -33,17 +37,25 @@ static void prune_repository(struct repository_client *repository, const struct 
 	run_restic_words(repository, "prune");
 }
 
-/* `snapshots` omits what it cannot read, and succeeds. */
+/* `snapshots` omits what it cannot read, and succeeds. count: of those that exist. */
+static struct restic_report list_snapshots(struct repository_client *repository, uint32_t count)
+{
+	struct arena *a = &repository->job->arena;
+	struct restic_report report = run_restic_words(
+		repository, count > LISTED_MAX ?
+				    arena_printf(a, LIST_ALL " --latest=%d", LISTED_MAX) :
+				    LIST_ALL);
+
+	count = count < LISTED_MAX ? count : LISTED_MAX;
+	if (report.snapshots.count < count)
+		report.err = arena_printf(a, "%u of %u backups cannot be read",
+					  count - report.snapshots.count, count);
+	return report;
+}
+
 static struct restic_report list_repository(struct repository_client *repository)
 {
-	const uint32_t count = run_restic_words(repository, LIST_IDS).snapshots.count;
-	struct restic_report report = run_restic_words(repository, LIST_ALL);
-
-	if (report.snapshots.count < count)
-		report.err =
-			arena_printf(&repository->job->arena, "%u of %u backups cannot be read",
-				     count - report.snapshots.count, count);
-	return report;
+	return list_snapshots(repository, run_restic_words(repository, LIST_IDS).snapshots.count);
 }
 
 static struct restic_report with_recent_origins(struct job *job, struct restic_report report)
@@ -52,12 +64,54 @@ static struct restic_report with_recent_origins(struct job *job, struct restic_r
 	return report;
 }
 
+/* An append-only repository keeps more ids than a report can hold. */
+static struct restic_report with_wanted_ids(struct job *job, struct restic_report report,
+					    const struct strings *wanted)
+{
+	struct map found = { 0 };
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < report.snapshots.count; i++)
+		map_set(&found, slice_of(report.snapshots.items[i]), NULL);
+	if (wanted->count)
+		report.snapshots.items =
+			(const char **)arena_array(&job->arena, wanted->count, sizeof(char *));
+	for (uint32_t i = 0; i < wanted->count; i++) {
+		if (map_find(&found, slice_of(wanted->items[i])))
+			report.snapshots.items[count++] = wanted->items[i];
+	}
+	report.snapshots.count = wanted->count ? count : report.snapshots.count;
+	map_done(&found);
+	return report;
+}
+
+static struct restic_report check_repository(struct repository_client *repository,
+					     const struct restic_order *order)
+{
+	struct job *job = repository->job;
+	const char *share = order->share ? order->share : "1/1";
+
+	if (strcmp(share, RESTIC_NO_SHARE) == 0)
+		run_restic_words(repository, "check");
+	else
+		repository_run(repository, "check --read-data-subset",
+			       (struct strings){ &share, 1 }, (struct labels){ 0 });
+	struct restic_report report = run_restic_words(repository, LIST_IDS);
+
+	if (strcmp(order->repository, OFFSITE_STATE) == 0) {
+		const struct restic_report states =
+			list_snapshots(repository, report.snapshots.count);
+
+		report.err = states.err;
+		report.origins = origin_recent(&job->arena, &states.origins);
+	}
+	return with_wanted_ids(job, report, &order->snapshots);
+}
+
 static struct restic_report run_restic_verb(struct capture *capture,
 					    struct repository_client *repository,
 					    struct transfer *x, const char *folder)
 {
-	const char *share = x->backup->share ? x->backup->share : "1/1";
-
 	switch ((enum restic_verb)x->backup->verb) {
 	case RESTIC_INIT: /* its lock is a write */
 		run_restic_words(repository, "cat config --json");
@@ -73,23 +127,22 @@ static struct restic_report run_restic_verb(struct capture *capture,
 		prune_repository(repository, &x->backup->snapshots);
 		break;
 	case RESTIC_CHECK:
-		repository_run(repository, "check --read-data-subset",
-			       (struct strings){ &share, 1 }, (struct labels){ 0 });
-		if (slice_is(slice_of(x->backup->repository), OFFSITE_STATE))
-			return with_recent_origins(capture->job, list_repository(repository));
-		return run_restic_words(repository, LIST_IDS);
+		return check_repository(repository, x->backup);
+	case RESTIC_PROBE:
+		run_restic_words(repository, "cat config --json --no-lock");
+		break;
+	case RESTIC_CAPTURE:
+	case RESTIC_LOAD:
+		assert(!"these run without a repository");
 	}
 	return (struct restic_report){ 0 };
 }
 
-void backup_job_run(struct capture *capture)
+/* Returns the job's own copy of its order. */
+static struct transfer *begin_backup_job(struct job *job)
 {
-	struct job *job = capture->job;
 	struct transfer *x = model_copy(&job->arena, &transfer_table, job->order.what);
 	const struct restic_order *order = x->backup;
-	struct repository_client repository = { .job = job };
-	struct json_writer w;
-	static struct buf text;
 
 	if (!order->destination || !order->repository || !order->password)
 		job_fail(ERR_INVALID, "the order names no repository");
@@ -98,15 +151,49 @@ void backup_job_run(struct capture *capture)
 	x->volumes = (struct strings){ 0 };
 	job->order.what = x;
 	outside_deadline(order->deadline_ms ? order->deadline_ms : DAY_MS);
+	return x;
+}
+
+static struct restic_report run_with_repository(struct capture *capture, struct transfer *x)
+{
+	struct repository_client repository = { .job = capture->job };
 	const char *folder = repository_open(&repository, capture->volumes);
 
-	job->unfinished = folder;
-	spill_init(job);
+	capture->job->unfinished = folder;
+	spill_init(capture->job);
 	const struct restic_report report = run_restic_verb(capture, &repository, x, folder);
 
 	job_remove_tree(folder);
+	return report;
+}
+
+void backup_job_run(struct capture *capture)
+{
+	struct job *job = capture->job;
+	struct transfer *x = begin_backup_job(job);
+	struct restic_report report = { 0 };
+	struct json_writer w;
+	static struct buf text;
+
+	if (x->backup->verb == RESTIC_CAPTURE)
+		backup_save_capture(capture, x);
+	else if (x->backup->verb == RESTIC_LOAD)
+		backup_load_dump(job, x);
+	else
+		report = run_with_repository(capture, x);
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
 	model_encode(&w, &restic_report_table, MODEL_STORE, &report);
 	job->note = buf_str(&text);
+}
+
+const char *backup_job_fetch_for_client(struct capture *capture)
+{
+	struct repository_client repository = { .job = capture->job };
+	const struct transfer *x = begin_backup_job(capture->job);
+
+	capture->job->progress_fd = -1; /* that connection is for the archive */
+	(void)repository_open(&repository,
+			      capture->volumes); /* the slot's folder takes the files */
+	return backup_fetch_inside(capture, &repository, x);
 }

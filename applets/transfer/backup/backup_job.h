@@ -1,7 +1,7 @@
 /* backup_job.h - carries out TRANSFER_BACKUP (model/restic.h). I/O; an error ends the job (job.h).
  *
  * A backup must open without swarmbox, so restic writes it (repository.h), from plain files of one
- * moment (shadow.h). Calls restore/ and the folders below it.
+ * moment (shadow.h). Calls restore/, images/ and the folders below it.
  *
  * The job starts containers, so no sandbox could limit it. Its note is a struct restic_report.
  */
@@ -10,13 +10,24 @@
 #include "model/session.h"
 
 struct capture;
+struct job;
 struct repository_client;
 
 void backup_job_run(struct capture *capture);
+/* Carries out the fetch of a TRANSFER_EXPORT. Returns a folder that has only the file or folder
+ * that the client wants; the daemon removes it. */
+const char *backup_job_fetch_for_client(struct capture *capture);
 
-/* For that function. x: the job's own order, which these adapt. folder: of repository_open. */
+/* For those functions. x: the job's own order, which these adapt. folder: of repository_open. */
 struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
 				 struct transfer *x, const char *folder);
 void backup_fetch(struct capture *capture, struct repository_client *repository, struct transfer *x,
 		  const char *folder);
+const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
+				const struct transfer *x);
+/* These two need no repository. */
+void backup_save_capture(struct capture *capture, struct transfer *x);
+void backup_load_dump(struct job *job, const struct transfer *x);
+
+#define BACKUP_STAGED_DUMP "dump" /* the file in a slot's folder */
 #endif

@@ -11,7 +11,9 @@
 #include "applets/transfer/backup/shadow.h"
 #include "applets/transfer/capture/freezer.h"
 #include "applets/transfer/capture/source.h"
+#include "applets/transfer/images/image_archive.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/job/spill.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
@@ -138,7 +140,8 @@ static const char *plan_saved_volume(struct capture *capture, struct transfer *x
 	if (root && !part->is_live)
 		job_check(stat(root, &st), root);
 	if (S_ISREG(st.st_mode)) {
-		capture_single_file(capture, x, root, file);
+		if (!x->backup->is_captured)
+			capture_single_file(capture, x, root, file);
 		return own_mount_path(job, file);
 	}
 	if (!S_ISDIR(st.st_mode)) {
@@ -190,15 +193,16 @@ static void save_swarm_state(struct job *job, const char *key, int to_fd)
 }
 
 /* An engine that fails after its first byte appends its error to an answer with the status 200. */
-static void save_engine_image(const struct runner *runner, const char *image, int to_fd)
+static void save_engine_image(struct job *job, const char *image, int to_fd)
 {
 	char end[TAR_END_BYTES];
 
-	runner_ask(runner, "/images/%s/get", image, to_fd);
+	runner_ask(&job->runner, "/images/%s/get", image, to_fd);
 	if (pread(to_fd, end, sizeof(end), lseek(to_fd, 0, SEEK_END) - TAR_END_BYTES) !=
 		    TAR_END_BYTES ||
 	    !slice_same(end, source_zeros().data, sizeof(end)))
 		job_fail(ERR_IO, "the engine has sent only a part of the image: see its log");
+	image_archive_require_whole(job, to_fd);
 }
 
 /* Returns 0 if there is nothing to save; the report then says why. */
@@ -206,7 +210,7 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 			    struct restic_report *report)
 {
 	struct arena *a = &job->arena;
-	const int fd = job_check(open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), path);
+	const int fd = job_check(open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600), path);
 
 	if (part->kind == RESTIC_STATE) {
 		save_swarm_state(job, job->order.what->backup->password, fd);
@@ -222,7 +226,7 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 		if (report->is_absent ||
 		    (part->target && outside_is_in_registry(&job->runner, image)))
 			return 0;
-		save_engine_image(&job->runner, image, fd);
+		save_engine_image(job, image, fd);
 	}
 	if (lseek(fd, 0, SEEK_END) <= 0)
 		job_fail(ERR_IO, "the %s is empty: it must go to standard output",
@@ -231,43 +235,123 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 	return 1;
 }
 
-struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
-				 struct transfer *x, const char *folder)
+/* ---- captures and uploads ---- */
+
+/* Returns the folder in which a part waits between its capture and its upload. It has `run.TIME`,
+ * which tells the capture's run, and for a dump or a single file `file`. */
+static const char *folder_of_capture(struct job *job, const struct restic_part *part)
+{
+	return arena_printf(&job->arena, "%s/own",
+			    shadow_keep(job, "capture", restic_path(&job->arena, part)));
+}
+
+static const char *stamp_of_capture(struct job *job, const struct restic_part *part)
+{
+	return arena_printf(&job->arena, "%s/run.%jd", folder_of_capture(job, part),
+			    job->order.what->backup->run_at);
+}
+
+/* Reads the parts, unless a capture has. Returns restic's mounts; none if there is nothing to save.
+ * folder: for files that are uploaded at once; NULL for a capture and its upload. */
+static struct labels read_parts(struct capture *capture, struct transfer *x, const char *folder,
+				struct restic_report *report)
 {
 	struct job *job = capture->job;
 	const struct list *parts = &x->backup->parts;
 	struct arena *a = &job->arena;
 	const char **shadows = (const char **)arena_array(a, parts->count, sizeof(*shadows));
-	struct restic_report report = { 0 };
+	const int is_captured = x->backup->is_captured;
 	struct labels mounts = { 0 };
-	struct strings words = { 0 };
-	char began[TIME_TEXT_MAX];
 
 	capture->volumes->items = arena_array(a, parts->count, sizeof(*capture->volumes->items));
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
-		const char *file = arena_printf(a, "%s/%u", folder, i);
+		const char *file = folder ?
+					   arena_printf(a, "%s/%u", folder, i) :
+					   arena_printf(a, "%s/file", folder_of_capture(job, part));
 
-		if (part->kind != RESTIC_VOLUME && !write_saved_file(job, part, file, &report))
-			return report;
-		words = strings_with(a, &words, restic_path(a, part));
-		mounts = labels_with(a, &mounts, words.items[i],
+		if (is_captured && access(stamp_of_capture(job, part), F_OK) < 0)
+			job_fail(ERR_STALE, "the capture of %s is gone: try again", part->name);
+		if (part->kind != RESTIC_VOLUME && !is_captured &&
+		    !write_saved_file(job, part, file, report))
+			return (struct labels){ 0 };
+		mounts = labels_with(a, &mounts, restic_path(a, part),
 				     part->kind == RESTIC_VOLUME ?
 					     plan_saved_volume(capture, x, part, shadows, file) :
 					     own_mount_path(job, file));
 	}
-	if (x->volumes.count)
+	if (x->volumes.count && !is_captured)
 		shadow_volumes(capture, shadows,
 			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
 							CAPTURE_RECENT_MAX });
-	for (uint32_t i = 0; i < x->backup->tags.count; i++)
-		words = strings_with(a, &words,
-				     arena_printf(a, "--tag=%s", x->backup->tags.items[i]));
-	time_format(x->backup->run_at, began);
+	return mounts;
+}
+
+static void remove_captures(struct job *job, const struct list *parts)
+{
+	for (uint32_t i = 0; i < parts->count; i++)
+		job_remove_tree(folder_of_capture(job, LIST_AT(parts, struct restic_part, i)));
+}
+
+void backup_save_capture(struct capture *capture, struct transfer *x)
+{
+	struct job *job = capture->job;
+	const struct list *parts = &x->backup->parts;
+
+	remove_captures(job, parts);
+	job->unfinished = folder_of_capture(job, parts->items);
+	job_check(chdir(job->unfinished), job->unfinished);
+	spill_init(job);
+	(void)read_parts(capture, x, NULL,
+			 &(struct restic_report){ 0 }); /* the upload mounts them */
+	for (uint32_t i = 0; i < parts->count; i++) {
+		const char *stamp = stamp_of_capture(job, LIST_AT(parts, struct restic_part, i));
+		const char *file = beside_path(job, stamp, "file");
+		const int fd = open(file, O_RDONLY | O_CLOEXEC);
+
+		if (fd >= 0) /* a power cut must not leave a stamp beside half a dump */
+			job_check(fsync(fd) | close(fd), file);
+		job_check(close(job_check(open(stamp, O_WRONLY | O_CREAT, 0600), stamp)), stamp);
+	}
+}
+
+struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
+				 struct transfer *x, const char *folder)
+{
+	struct job *job = capture->job;
+	const struct restic_order *order = x->backup;
+	struct arena *a = &job->arena;
+	struct restic_report report = { 0 };
+	const struct labels mounts =
+		read_parts(capture, x, order->is_captured ? NULL : folder, &report);
+	struct strings words = { 0 };
+	char began[TIME_TEXT_MAX];
+
+	if (!mounts.count)
+		return report;
+	for (uint32_t i = 0; i < mounts.count; i++)
+		words = strings_with(a, &words, mounts.items[i].key);
+	for (uint32_t i = 0; i < order->tags.count; i++)
+		words = strings_with(a, &words, arena_printf(a, "--tag=%s", order->tags.items[i]));
+	if (order->upload_rate)
+		words = strings_with(
+			a, &words, arena_printf(a, "--limit-upload=%ju", order->upload_rate >> 10));
+	time_format(order->run_at, began);
 	report = repository_run(repository,
 				arena_printf(a, "backup --json --tag " ORIGIN_RUN_TAG "%s", began),
 				words, mounts);
 	if (report.snapshots.count != 1)
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
+	if (order->is_captured)
+		remove_captures(job, &order->parts);
+	for (uint32_t i = 0; i < order->parts.count; i++) {
+		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);
+		const char *why = *part->name == '/' ?
+					  folders_find_fixture(capture->volumes, part->name) :
+					  NULL;
+
+		if (why)
+			report.doubts = labels_with(a, &report.doubts, part->name, why);
+	}
 	return report;
 }

@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 #include "applets/transfer/format/manifest.h"
+#include "applets/transfer/images/image_archive.h"
 #include "applets/transfer/peer/peer.h"
 #include "applets/transfer/rights.h"
 #include "base/bytes.h"
@@ -40,48 +41,12 @@ enum {
 };
 #define LAYER_MAX (UINT64_C(1) << 33)	/* receivers up to 0.3 take no more */
 
-/* Reads the head of the entry that begins at `at`. Returns 0 if there is none. */
-static int read_member_head(int fd, off_t at, struct tar_reader *r)
-{
-	char block[TAR_BLOCK];
-	int event = TAR_HUNGRY;
-
-	while (event == TAR_HUNGRY &&
-	       pread(fd, block, TAR_BLOCK, at + (off_t)r->offset) == TAR_BLOCK)
-		event = tar_read_next(r, &(struct slice){ block, TAR_BLOCK }, NULL);
-	return event == TAR_ENTRY;
-}
-
-/* Moves to the content of a file in the engine's archive, and returns its size. A layer that occurs
- * twice is a link, "../NAME". */
 static uint64_t seek_member(struct job *job, int fd, const char *name)
 {
-	uint64_t size = 0;
-	off_t at = 0;
+	const uint64_t size = image_archive_seek(job, fd, name);
 
-	for (int links = 0, is_found = 0; !is_found;) {
-		struct tar_reader r;	/* one for each entry, so that no layer is read */
-
-		tar_read_init(&r);
-		if (links == 2 || !read_member_head(fd, at, &r))
-			job_fail(ERR_CORRUPT, "the engine's archive lacks %s", name);
-		size = r.entry.size;
-		if (size >= LAYER_MAX)
-			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
-		at += (off_t)r.offset;
-		if (!slice_is(r.entry.path, name)) {
-			at += (off_t)(size + -size % TAR_BLOCK);
-		} else if (r.entry.kind == TAR_SYMLINK) {
-			(void)slice_cut(&r.entry.link, '/');
-			name = arena_str(&job->arena, r.entry.link);
-			at = 0;
-			links++;
-		} else {
-			is_found = 1;
-		}
-		tar_read_done(&r);
-	}
-	(void)lseek(fd, at, SEEK_SET);
+	if (size >= LAYER_MAX)
+		job_fail(ERR_LIMIT, "a layer has more than 8 GB");
 	return size;
 }
 
@@ -183,12 +148,7 @@ void layers_send(struct peer *peer)
 	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job->folder);
 	rights_save_image(job);
 	runner_ask(&job->runner, "/images/%s/get", id, fd);
-	if (json_parse(a,
-		       arena_copy(a, read_spool(job, fd, bytes,
-						seek_member(job, fd, "manifest.json"), CONFIG_MAX)),
-		       &about, NULL) < 0)
-		job_fail(ERR_CORRUPT, "invalid manifest");
-	about = json_first(about);
+	about = image_archive_describe(job, fd);
 	config = read_spool(job, fd, bytes, seek_member(job, fd, json_text(a, about, "Config")),
 			    CONFIG_MAX);
 	/* From this tag the leader learns how nodes can check the image. */

@@ -135,19 +135,30 @@ const char *chores_outdated(struct job_volumes *volumes, const char *name)
 	return v->root;
 }
 
-/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above. */
-void chores_empty(struct job_volumes *volumes, const char *name, const char *root)
+/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above.
+ * For a dump, the folder stays as its database has needed it. */
+const char *chores_make_empty(struct job_volumes *volumes, const char *root)
 {
 	struct job *job = volumes->job;
 	const char *fresh = marks_fresh(volumes, root);
-	struct stat above;
+	const int is_for_dump = slice_has_prefix(slice_of(job->order.what->slot), ARCHIVE_FOLDER);
+	struct stat model;
 
 	job_check(mkdir(fresh, 0700), fresh);
-	job_check(stat(arena_printf(&job->arena, "%s/..", fresh), &above), fresh);
-	mirror_set_owner(job, fresh, above.st_uid, above.st_gid);
-	job_check(chmod(fresh, 0755), fresh);
+	if (!is_for_dump || stat(root, &model) < 0) {
+		job_check(stat(arena_printf(&job->arena, "%s/..", fresh), &model), fresh);
+		model.st_mode = 0755;
+	}
+	mirror_set_owner(job, fresh, model.st_uid, model.st_gid);
+	job_check(chmod(fresh, model.st_mode & 07777), fresh);
 	job_check(fsync(job_check(open(fresh, O_RDONLY), fresh)), fresh);
-	job->note = arena_printf(&job->arena, "volume %s begins empty", name);
+	return fresh;
+}
+
+void chores_empty(struct job_volumes *volumes, const char *name, const char *root)
+{
+	(void)chores_make_empty(volumes, root); /* marks_replace knows its name */
+	volumes->job->note = arena_printf(&volumes->job->arena, "volume %s begins empty", name);
 	marks_replace(volumes, root);
 }
 

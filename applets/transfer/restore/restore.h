@@ -20,6 +20,9 @@ const char *unpack_volume_of(struct job *job, const struct manifest_entry *e);
 /* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
 
+/* Carries out a TRANSFER_RESTORE whose slot is ARCHIVE_FORMER. */
+void former_bring_back(struct job_volumes *volumes);
+
 /* Notes in DATA/copies, the working directory, that the slot may need ready_sweep. */
 void ready_note_move(struct job *job);
 /* Returns the folder in which a move prepares the content of a volume's root. */
@@ -38,6 +41,8 @@ void chores_create(struct job_volumes *volumes, const char *name, const struct l
 /* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
  * Fails if the content cannot be replaced. Call marks_settle first. */
 const char *chores_outdated(struct job_volumes *volumes, const char *name);
+/* Creates the empty folder of marks_fresh, and returns it. */
+const char *chores_make_empty(struct job_volumes *volumes, const char *root);
 /* Replaces the content by an empty folder. */
 void chores_empty(struct job_volumes *volumes, const char *name, const char *root);
 /* Each carries out the action of its name. */

@@ -7,6 +7,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -235,6 +237,29 @@ const char *folders_check_target(struct job_volumes *volumes, const char *path)
 	const char *unseen = job_check_path(job, path);
 
 	return unseen || !above[1] ? unseen : job_check_path(job, above);
+}
+
+const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
+{
+	struct arena *a = &volumes->job->arena;
+	char real[FILE_PATH_MAX];
+	const char *own = realpath(path, real) ? arena_str(a, slice_of(real)) : path;
+	const char *above = path_clean(a, own, SLICE(".."));
+
+	while (access(above, F_OK) < 0 && above[1])
+		above = path_clean(a, above, SLICE(".."));
+	if (access(above, W_OK) < 0 && errno == EROFS)
+		return arena_printf(a,
+				    "%s is read-only for swarmbox: under systemd, add "
+				    "ReadWritePaths=%s with 'systemctl edit swarmbox'",
+				    above, above);
+	if (marks_is_at_top(volumes, own))
+		return "it lies directly in the root directory: use a folder below it";
+	/* Renaming "." always fails; the error tells a mount point from a btrfs subvolume. */
+	if (rename(arena_printf(a, "%s/.", own), arena_printf(a, "%s.swarmbox-new", own)) < 0 &&
+	    errno == EXDEV)
+		return "it is a mount point: use a folder below it";
+	return NULL;
 }
 
 static const char *find_tie_obstacle(struct job_volumes *volumes, const char *path)

@@ -8,6 +8,7 @@
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
  *	_data.before-NUMBER	the last content, after the exchange
+ *	_data.return-NUMBER	which content a failed restore has returned to (../restore/former.c)
  *
  * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
  * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old.
@@ -178,7 +179,7 @@ void marks_require(struct job_volumes *volumes, const char *name, const struct j
 		 found.generation ? "newest data of the " : "", name);
 }
 
-struct strings marks_displaced(struct job_volumes *volumes, const char *place)
+struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max)
 {
 	struct strings all = { 0 };
 	const char *content = content_folder(volumes, place), *name = strrchr(content, '/');
@@ -187,8 +188,7 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place)
 
 	if (!folder)
 		return all;
-	for (const struct dirent *e = readdir(folder); e && all.count < VOLUME_DISPLACED_MAX;
-	     e = readdir(folder)) {
+	for (const struct dirent *e = readdir(folder); e && all.count < max; e = readdir(folder)) {
 		if (!slice_has_prefix(slice_of(e->d_name), name + 1))
 			continue;
 		const struct slice end = slice_of(e->d_name + strlen(name + 1));
@@ -333,7 +333,9 @@ const char *marks_fresh(struct job_volumes *volumes, const char *place)
 	return fresh;
 }
 
-void marks_replace(struct job_volumes *volumes, const char *place)
+/* Returns the folder that has the last content afterwards. */
+static const char *exchange_content(struct job_volumes *volumes, const char *place,
+				    const char *from)
 {
 	const char *content = content_folder(volumes, place);
 	const char *old = exchange_folder(volumes, place, "old");
@@ -344,10 +346,23 @@ void marks_replace(struct job_volumes *volumes, const char *place)
 		job_fail(ERR_IO, "%s", why.text);
 	if (rename(content, old) < 0 && errno != ENOENT)
 		job_check(-1, content);
-	job_check(rename(exchange_folder(volumes, place, "new"), content), content);
+	job_check(rename(from, content), content);
 	sync_parent(volumes, content);
 	job_check(rename(next, path_beside(volumes, place, "generation")), place);
 	sync_parent(volumes, place);
+	return old;
+}
+
+void marks_replace(struct job_volumes *volumes, const char *place)
+{
+	const char *old = exchange_content(volumes, place, exchange_folder(volumes, place, "new"));
+
 	keep_aside(volumes, place, old, "before");
-	sync_parent(volumes, content);
+	sync_parent(volumes, content_folder(volumes, place));
+}
+
+void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *former)
+{
+	job_remove_tree(exchange_content(volumes, place, former));
+	sync_parent(volumes, content_folder(volumes, place));
 }

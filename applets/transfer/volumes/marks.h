@@ -34,8 +34,8 @@ void marks_refuse_newer(struct job_volumes *volumes, const char *place);
 /* Raises the mark as marks_store does, unless marks_refuse_newer fails. */
 int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
 		struct errmsg *msg);
-/* Returns the paths of the folders with content that was replaced. */
-struct strings marks_displaced(struct job_volumes *volumes, const char *place);
+/* Returns at most so many paths of the folders with content that was replaced, sorted. */
+struct strings marks_displaced(struct job_volumes *volumes, const char *place, uint32_t max);
 /* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
 int marks_is_replacing(struct job_volumes *volumes, const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
@@ -47,4 +47,6 @@ const char *marks_fresh(struct job_volumes *volumes, const char *place);
 /* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
  * the earlier content beside it. */
 void marks_replace(struct job_volumes *volumes, const char *place);
+/* Likewise, but the content comes from `former`, beside the present one, which is deleted. */
+void marks_replace_and_delete(struct job_volumes *volumes, const char *place, const char *former);
 #endif

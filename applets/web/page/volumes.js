@@ -66,12 +66,22 @@ function backupOf(backup) {
 	];
 }
 
+function verificationOf(plan, repository) {
+	const verdict = plan.Verdicts?.find(v => v.Repository === repository);
+	if (!verdict) return repository !== "state" && h("small", "never");
+	return [
+		verdict.SucceededAt ? ago(Date.parse(verdict.SucceededAt)) : h("small", "never"),
+		verdict.Err && h("span.error.tone.bad", verdict.Err)
+	];
+}
+
 function backupSection() {
 	const {poller, value} = polled("swarm/offsite");
 	const columns = {
 		What: part => h("span.name", part.Title),
 		Repository: part => part.Repository,
 		Backup: backupOf,
+		Verified: part => !part.Omitted && verificationOf(value.Plan, part.Repository),
 		Size: part => part.Bytes > 0 && diskSize(part.Bytes)
 	};
 	const parts = value?.Plan.On && value.Parts.filter(p => matches(p.Title, p.Repository));

@@ -24,8 +24,10 @@ struct archive_job *archives_new(const struct session_exec *order)
 
 	if ((x->action != TRANSFER_EXPORT && x->action != TRANSFER_STAGE &&
 	     x->action != TRANSFER_RELEASE) ||
-	    x->volumes.count != 1 || !kept_name_is_valid(x->volumes.items[0]) ||
 	    !name_is_valid(slice_of(order->id)))
+		return NULL;
+	if (x->backup ? x->action != TRANSFER_EXPORT || x->volumes.count :
+			x->volumes.count != 1 || !kept_name_is_valid(x->volumes.items[0]))
 		return NULL;
 	j = mem_new(sizeof(*j));
 	arena_init(&j->arena);
@@ -37,7 +39,8 @@ struct archive_job *archives_new(const struct session_exec *order)
 				   .volumes = x->volumes,
 				   .sources = x->sources,
 				   .kept = x->kept,
-				   .strip = x->strip };
+				   .strip = x->strip,
+				   .backup = x->backup };
 	return j;
 }
 

@@ -3,6 +3,8 @@
  * Easy to get wrong: the job runs once, but a leader may lose its result. */
 #include "applets/worker/transfers/duty.h"
 
+enum { REPORT_REST_BYTES = 4096 }; /* for what a session's report has beside the result */
+
 void backup_duty_repeat(struct duties *duties, struct duty *d, int is_new_session)
 {
 	d->result = model_copy(&duties->arena, &restic_report_table, d->result);
@@ -14,11 +16,15 @@ void backup_duty_ended(struct duties *duties, struct duty *d, const struct event
 {
 	struct arena *a = duties->step->arena;
 	struct restic_report *r = arena_new(a, sizeof(*r));
+	const int verb = d->what->backup->verb;
 
 	if (ev->err < 0 ||
 	    model_parse(a, &restic_report_table, MODEL_STORE, ev->result, r, NULL) < 0)
 		*r = (struct restic_report){ .err = ev->why.len ? arena_str(a, ev->why) :
 								  "the job has no result" };
+	else if (ev->result.len > SESSION_REPORT_MAX - REPORT_REST_BYTES)
+		*r = (struct restic_report){ .err = "the job's result is too large to report" };
+	r->is_absent |= ev->err == ERR_NOT_FOUND && (verb == RESTIC_CHECK || verb == RESTIC_PRUNE);
 	r->id = d->what->task_id;
 	r->is_over = d->is_over = 1;
 	d->result = r;

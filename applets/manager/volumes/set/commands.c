@@ -144,6 +144,21 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	return NULL;
 }
 
+/* The present home and its copies have only what the import has brought. */
+static const char *return_to_holder(struct set_step *x, struct volume *v)
+{
+	assert(volume_holder(v, x->event->node_id));
+	if (x->set->operation.kind != OPERATION_NONE)
+		return arena_printf(x->arena, "volume %s is moving or getting new content",
+				    v->name);
+	copies_drop(x, v);
+	members_set_home(x, v, x->event->node_id);
+	members_begin_generation(x, v);
+	v->line = v->generation;
+	v->loss = NULL;
+	return NULL;
+}
+
 /* Only the home's name remains, for the restore that follows. */
 static void lose_all_hosts(struct set_step *x, struct volume *v)
 {
@@ -165,8 +180,6 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 	v->holders.count = 0;
 	v->generation = 0;
 	members_set_home(x, v, x->event->node_id);
-	if (x->event->is_emptied)
-		operation_unpack(x, v, (struct volume_arrival){ .folder = NULL });
 }
 
 /* ---- giving data up ---- */
@@ -275,9 +288,12 @@ void commands_run(struct set_step *x, struct volume *v)
 		x->result.refusal = cancel_move(x, v);
 	} else if (kind == SET_IMPORT) {
 		x->result.refusal = begin_import(x, v);
-	} else if ((kind == SET_FORGET || (kind == SET_KEEP && !volume_fixed_kind(v))) && !h) {
+	} else if (!h && (kind == SET_FORGET || kind == SET_RETURN ||
+			  (kind == SET_KEEP && !volume_fixed_kind(v)))) {
 		x->result.refusal =
 			"that node has no volume of this name: see 'swarmbox volume ls'";
+	} else if (kind == SET_RETURN) {
+		x->result.refusal = return_to_holder(x, v);
 	} else if (kind == SET_FORGET) {
 		give_up_holder(x, v, h);
 	} else if (kind == SET_KEEP) { /* no node lists what the operator has copied by hand */

@@ -92,12 +92,13 @@ enum set_event_kind {
 	SET_MOVE, /* to the node */
 	SET_CANCEL, /* ends a move */
 	SET_IMPORT, /* the node has new content in `folder` */
+	SET_RETURN, /* undoes an import that has replaced the node as the home */
 	SET_FORGET, /* gives up the node's data */
 	SET_KEEP, /* gives up the data of all other nodes */
 	SET_END_WARNINGS,
 	SET_REMOVE, /* deletes the node's data; without a node, the volume */
 	SET_RECOVER, /* all hosts are gone; the node's id stands for the former home */
-	SET_INHERIT, /* after that, the node is the home without an import; see `is_emptied` */
+	SET_INHERIT, /* after that, the node is the home without an import */
 };
 
 struct set_event {
@@ -107,7 +108,6 @@ struct set_event {
 	const char *node_id;
 	const struct task *task;
 	const char *folder;
-	int is_emptied;
 	const struct session_holding *holding;
 	uint64_t store; /* of the list with that holding */
 	const struct volume_find *find;

@@ -1,5 +1,6 @@
 /* Why a task must wait for a volume, and what the operator can do. Implements the waits part of
  * private.h. A text names only commands that work for that kind of volume. */
+#include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
 
@@ -51,6 +52,22 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 			    bound_node_name(x->state, f->copy->peer), names);
 }
 
+/* Returns the ways out so far, followed by the backup if that is newer than the copy. */
+static const char *add_backup_advice(const struct set_step *x, const struct volume *v,
+				     const struct failover *f, const char *ways)
+{
+	const struct saved_volume saved = saved_find(x->state, v);
+	char time[TIME_TEXT_MAX];
+
+	if (!saved.run_at || v->arrival || labels_get(&v->options, "device") ||
+	    (f->copy && !f->lacking && f->copy->copied_at >= saved.run_at))
+		return ways;
+	time_format(saved.run_at, time);
+	return arena_printf(
+		x->arena, "%s, bring back its backup of %.19sZ with 'swarmbox offsite restore %s'",
+		ways, time, volume_argument(x->arena, saved.name));
+}
+
 /* Returns what keeps the swarm from continuing by itself, or NULL. */
 static const char *explain_delay(const struct set_step *x, const struct volume *v,
 				 const struct volume_holder *h, const struct failover *f)
@@ -84,6 +101,8 @@ const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
 	if (is_up && !volume_fixed_kind(v))
 		first = arena_printf(a, "%s, run 'swarmbox volume import %s'", first,
 				     volume_argument(a, v->name));
+	if (is_home)
+		first = add_backup_advice(x, v, &f, first);
 	if (is_up && h->is_seen && !(f.copy && count_lost(x) > 1))
 		last = arena_printf(a, "%s (--keep %s uses what is there)", last, host);
 	if (!t)

@@ -607,8 +607,7 @@ static int run_command(struct play *p, struct small_move m)
 {
 	struct small_swarm *w = p->w;
 	struct set_event event = { m.command,
-				   .node_id = m.host < 0 ? NULL : small_host_names[m.host],
-				   .is_emptied = 1 };
+				   .node_id = m.host < 0 ? NULL : small_host_names[m.host] };
 	struct task slot = { .meta.id = "" };
 
 	if (!may_submit(w, m))

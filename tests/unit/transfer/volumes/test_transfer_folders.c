@@ -11,6 +11,7 @@
 #include "applets/transfer/volumes/marks.h"
 #include "quotes.h"
 #include "scratch.h"
+#include "model/volume.h"
 #include "unit.h"
 
 #define REQUIRE(expr) ((expr) ? (void)0 : job_fail(ERR_INVALID, "line %d: " #expr, __LINE__))
@@ -80,9 +81,9 @@ TEST(a_folder_in_memory_may_be_made_again_as_at_a_boot)
 static void list_neighbours(const char *place)
 {
 	REQUIRE(mkdir("v.before-upgrade", 0755) == 0 && mkdir("v.before-2026-01-01", 0755) == 0);
-	REQUIRE(marks_displaced(&tested.volumes, place).count == 0);
+	REQUIRE(marks_displaced(&tested.volumes, place, VOLUME_DISPLACED_MAX).count == 0);
 	REQUIRE(mkdir("v.before-7", 0755) == 0 && mkdir("v.undone-7.2", 0755) == 0);
-	REQUIRE(marks_displaced(&tested.volumes, place).count == 2);
+	REQUIRE(marks_displaced(&tested.volumes, place, VOLUME_DISPLACED_MAX).count == 2);
 }
 
 TEST(the_users_own_backups_are_not_listed_as_displaced)

@@ -1,4 +1,4 @@
-/* Implements struct compose_extract. Each path is opened part by part, so no link leads out of the
+/* Implements struct extractor. Each path is opened part by part, so no link leads out of the
  * folder, be it from the archive or older. A new file replaces an old one only when it is whole. */
 #include <errno.h>
 #include <fcntl.h>
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "applets/compose/compose.h"
+#include "applets/cli/extract.h"
 
 enum { KEPT_MODE = 01777 }; /* the files become the user's, so they must not be set-user-ID */
 
@@ -158,5 +158,5 @@ static int close_extraction(int is_whole, struct errmsg *msg)
 	return finish_extracted(is_whole, msg);
 }
 
-const struct compose_extract extract_to_disk = { open_extraction, add_extracted, write_extracted,
-						 close_extraction };
+const struct extractor extract_to_disk = { open_extraction, add_extracted, write_extracted,
+					   close_extraction };

@@ -1,0 +1,583 @@
+/* Implements choice.h. */
+#include "applets/manager/offsite/choice.h"
+#include <string.h>
+#include "applets/manager/offsite/cover.h"
+#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/offsite/runs.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/saved.h"
+
+#define SEE_LIST ": see 'swarmbox offsite ls'"
+
+struct chooser {
+	struct arena *arena;
+	const struct state *state;
+	const struct choice_query *query;
+	struct list covered;
+	struct errmsg *msg;
+	const struct repository *source; /* that has the snapshots */
+	struct list wishes; /* struct offsite_wish, of which only `part` and `snapshot` count */
+	struct strings notes;
+	const struct offsite_run *revived; /* the run whose services the client creates, or NULL */
+};
+
+/* A part with its snapshot. */
+struct found {
+	struct restic_part part;
+	const struct offsite_snapshot *snapshot; /* NULL: it has no backup */
+	const struct repository *repository;
+};
+
+static const char *time_as_text(struct arena *a, int64_t at_ns)
+{
+	char time[TIME_TEXT_MAX];
+
+	time_format(at_ns, time);
+	return arena_printf(a, "%.19sZ", time);
+}
+
+static const char *title_of(const struct chooser *x, int kind, const char *name)
+{
+	return cover_title(x->arena, &(struct restic_part){ kind, .name = name }, NULL);
+}
+
+static void add_note(struct chooser *x, const char *text)
+{
+	x->notes = strings_with(x->arena, &x->notes, text);
+}
+
+static const char *up_to_then(const struct chooser *x)
+{
+	return x->query->at_ns < INT64_MAX ? " up to then" : "";
+}
+
+/* ---- one part ---- */
+
+static int check_dump_target(struct chooser *x, const char *name)
+{
+	const struct service *s = state_find_name(x->state, OBJECT_SERVICE, name);
+	const struct replicated_mode *mode = s ? s->spec.mode.replicated : NULL;
+	const struct covered *c = cover_find(&x->covered, RESTIC_DUMP, name);
+
+	if (state_level(x->state) < OFFSITE_RUNS_LEVEL)
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "dump %s could damage its database below level %d: run 'swarmbox "
+				  "upgrade'",
+				  name, OFFSITE_RUNS_LEVEL);
+	if (x->revived)
+		return 0;
+	if (!s || !cover_settings(s).backup_load || (mode && !*mode->replicas) ||
+	    (c && c->omission == OMITS_SHARDS))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"dump %s needs that service, with one replica and a command in its "
+			"label " BACKUP_LOAD_LABEL ": deploy it so, or fetch the dump with "
+			"'swarmbox offsite get'",
+			name);
+	const struct strings emptied = cover_emptied(x->arena, x->state, s);
+
+	for (uint32_t i = 0; i < emptied.count; i++)
+		add_note(x,
+			 arena_printf(x->arena,
+				      "%s begins empty for it; its present content stays beside it",
+				      title_of(x, RESTIC_VOLUME, emptied.items[i])));
+	if (!emptied.count)
+		add_note(x, arena_printf(
+				    x->arena,
+				    "%s has no volume that may begin empty, so the dump goes into "
+				    "its present data, and cannot be undone",
+				    name));
+	return 0;
+}
+
+static int check_volume_target(struct chooser *x, const char *name)
+{
+	const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
+	const int can_hold = state_level(x->state) >= OFFSITE_RUNS_LEVEL;
+
+	if (c && c->service &&
+	    ((c->is_loose && !can_hold) || c->omission == OMITS_UNFOLLOWED ||
+	     c->omission == OMITS_REMOTE))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"%s would not stop for %s: remove that service first, or use --as",
+			c->service->spec.name, title_of(x, RESTIC_VOLUME, name));
+	return 0;
+}
+
+static int wish_part(struct chooser *x, int kind, const char *name, const char *target,
+		     const struct offsite_snapshot *from)
+{
+	const struct offsite_wish w = { { kind, name, .target = target },
+					from->id,
+					.node_id = from->node_id };
+
+	add_note(x, arena_printf(x->arena, "%s returns as of %s%s%s", title_of(x, kind, name),
+				 time_as_text(x->arena, from->run_at),
+				 strcmp(name, target) != 0 ? " into " : "",
+				 strcmp(name, target) != 0 ? target : ""));
+	*(struct offsite_wish *)records_add(x->arena, &x->wishes, sizeof(w)) = w;
+	return kind == RESTIC_DUMP ? check_dump_target(x, target) : check_volume_target(x, target);
+}
+
+static struct found find_of_kind(const struct chooser *x, int kind, const char *name)
+{
+	struct found f = { .part = { kind, .name = name } };
+
+	f.snapshot = records_search(x->state, &f.part, x->query->at_ns, &f.repository);
+	return f;
+}
+
+static int is_saved_today(const struct chooser *x, const struct found *f)
+{
+	const struct covered *c = cover_find(&x->covered, f->part.kind, f->part.name);
+
+	return c && !c->omission;
+}
+
+/* Returns the folder with a backup in which the path lies, the innermost if there are several. */
+static struct found find_outer_folder(const struct chooser *x, const char *path)
+{
+	struct found f = { 0 };
+
+	for (size_t n = *path == '/' ? strlen(path) : 0; n > 1 && !f.snapshot; n--) {
+		if (path[n - 1] == '/')
+			f = find_of_kind(x, RESTIC_VOLUME,
+					 arena_str(x->arena, (struct slice){ path, n - 1 }));
+	}
+	return f;
+}
+
+static int refuse_unsaved_name(const struct chooser *x, const char *name)
+{
+	const struct found outer = find_outer_folder(x, name);
+
+	if (outer.snapshot)
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"%s is saved within %s: restore that folder, or fetch this one with "
+			"'swarmbox offsite get'",
+			name, outer.part.name);
+	return errmsg_set(x->msg, ERR_NOT_FOUND,
+			  "no volume, folder or dump named %.255s has a backup%s" SEE_LIST "%s",
+			  name, up_to_then(x),
+			  records_find(x->state, arena_printf(x->arena, "stack-%s", name)) ?
+				  ", or add --stack" :
+				  "");
+}
+
+/* A volume often has the name of its service. Of the two, the part that is no longer saved is
+ * obsolete. */
+static int find_named_part(const struct chooser *x, struct found *out)
+{
+	const struct slice typed = slice_of(x->query->name);
+	const int is_dump = slice_has_prefix(typed, "dump:");
+	const int is_volume = slice_has_prefix(typed, "volume:");
+	const char *name = is_dump || is_volume ? strchr(typed.data, ':') + 1 : typed.data;
+	const struct found none = { 0 };
+	const struct found dump = is_volume ? none : find_of_kind(x, RESTIC_DUMP, name);
+	const struct found volume = is_dump ? none : find_of_kind(x, RESTIC_VOLUME, name);
+	const struct volume *v = state_volume(x->state, name);
+	const struct saved_volume saved = v ? saved_find(x->state, v) : (struct saved_volume){ 0 };
+
+	if (!dump.snapshot && !is_volume && saved.run_at && saved.run_at <= x->query->at_ns &&
+	    strcmp(saved.name, name) != 0)
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"the dump of %s has taken the place of %s: name that service%s", saved.name,
+			name,
+			volume.snapshot ?
+				", or put \"volume:\" before the name for its older files" :
+				"");
+	if (!dump.snapshot || !volume.snapshot) {
+		*out = dump.snapshot ? dump : volume;
+		return out->snapshot ? 0 : refuse_unsaved_name(x, name);
+	}
+	if (dump.snapshot->run_at == volume.snapshot->run_at ||
+	    (is_saved_today(x, &dump) && is_saved_today(x, &volume)))
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "%s is both a volume and a dump: write volume:%s or dump:%s",
+				  name, name, name);
+	*out = dump.snapshot->run_at > volume.snapshot->run_at ? dump : volume;
+	return 0;
+}
+
+static int is_wished(const struct chooser *x, int kind, const char *target)
+{
+	return records_find_wish(&(struct repository){ .wishes = x->wishes }, kind, target) != NULL;
+}
+
+/* Without the other volumes that it has lost, the task would still wait. */
+static int wish_lost_companions(struct chooser *x, const struct found *f)
+{
+	const struct service *db = f->part.kind == RESTIC_DUMP ?
+					   state_find_name(x->state, OBJECT_SERVICE, f->part.name) :
+					   NULL;
+	const struct list mounted = db ? mounted_by_slot(x->arena, db, 1) : (struct list){ 0 };
+	const struct volume *v = db ? NULL : state_volume(x->state, f->part.name);
+	struct strings names = v ? v->set : (struct strings){ 0 };
+	int err = 0;
+
+	for (uint32_t i = 0; i < mounted.count; i++)
+		names = strings_with(x->arena, &names, LIST_AT(&mounted, struct mounted, i)->name);
+	for (uint32_t i = 0; i < names.count && err == 0; i++) {
+		const struct volume *lost = state_volume(x->state, names.items[i]);
+
+		if (!lost || !bound_is_lost(x->state, volume_home(lost)))
+			continue;
+		const struct saved_volume saved = saved_find(x->state, lost);
+		const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, lost->name);
+		const int kind = c && c->omission == OMITS_DUMPED ? RESTIC_DUMP : RESTIC_VOLUME;
+		const struct offsite_snapshot *from =
+			saved.run_at ?
+				records_newest(x->source, kind, saved.name, x->query->at_ns) :
+				NULL;
+
+		if (from && !is_wished(x, kind, saved.name))
+			err = wish_part(x, kind, saved.name, saved.name, from);
+	}
+	return err;
+}
+
+/* Sets *target to the name of the repository whose services get the data. */
+static int wish_name(struct chooser *x, const char **target)
+{
+	const char *as = x->query->as;
+	const struct service *into = *as ? state_find_name(x->state, OBJECT_SERVICE, as) : NULL;
+	struct found f = { 0 };
+	int err = find_named_part(x, &f);
+
+	if (err < 0)
+		return err;
+	/* A dump needs a service, so any other new name is for the volume's files. */
+	if (*as && !into && find_of_kind(x, RESTIC_VOLUME, x->query->name).snapshot)
+		f = find_of_kind(x, RESTIC_VOLUME, x->query->name);
+	x->source = f.repository;
+	*target = into && f.part.kind == RESTIC_DUMP ? cover_repository(x->arena, into) :
+						       f.repository->name;
+	if (*as && f.part.kind == RESTIC_VOLUME && (!kept_name_is_valid(as) || kept_is_tie(as)))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
+			as);
+	if (*as && f.part.kind == RESTIC_VOLUME && strcmp(as, f.part.name) != 0 &&
+	    state_volume(x->state, as) && !records_find_wish(f.repository, RESTIC_VOLUME, as))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"volume %s exists: choose a new name, or refresh a whole stack with "
+			"--stack and --as",
+			as);
+	err = wish_part(x, f.part.kind, f.part.name, *as ? as : f.part.name, f.snapshot);
+	return err < 0 || *as ? err : wish_lost_companions(x, &f);
+}
+
+/* ---- a stack ---- */
+
+static int choose_stack_run(struct chooser *x, const struct offsite_run **out)
+{
+	const char *stack = x->query->stack;
+
+	x->source = records_find(x->state, arena_printf(x->arena, "stack-%s", stack));
+	*out = runs_choose(x->arena, x->state, x->source, x->query->at_ns);
+	if (!*out)
+		return errmsg_set(x->msg, ERR_NOT_FOUND,
+				  "no stack named %.255s has a backup%s" SEE_LIST, stack,
+				  up_to_then(x));
+	return 0;
+}
+
+static int refuse_partial_run(const struct chooser *x, const struct offsite_run *run,
+			      const struct offsite_run_part *missing)
+{
+	const struct offsite_run *whole = run;
+
+	while (whole && runs_find_missing(x->source, whole))
+		whole = runs_choose(x->arena, x->state, x->source, whole->run_at - 1);
+	return errmsg_set(
+		x->msg, ERR_INVALID, "the backup of %s lacks %s: %s%s%srestore its parts by name",
+		time_as_text(x->arena, run->run_at), title_of(x, missing->kind, missing->name),
+		whole ? "take the last whole one with --at " : "",
+		whole ? time_as_text(x->arena, whole->run_at) : "", whole ? ", or " : "");
+}
+
+/* Returns a name or key of the stack as the other stack would have it; NULL if it is not the
+ * stack's own. text may be NULL. */
+static const char *rename_for_target(const struct chooser *x, const char *text)
+{
+	const size_t n = strlen(x->query->stack);
+
+	if (!text || strncmp(text, x->query->stack, n) != 0 || (text[n] != '_' && text[n] != ':'))
+		return NULL;
+	return arena_printf(x->arena, "%s%s", x->query->as, text + n);
+}
+
+/* Returns what stands for the part in the other stack, and only in that; or NULL. */
+static const char *find_counterpart(const struct chooser *x, const struct offsite_run_part *part,
+				    const char *repository)
+{
+	const char *name = rename_for_target(x, part->name), *key = rename_for_target(x, part->key);
+
+	if (part->kind == RESTIC_DUMP)
+		return name;
+	for (uint32_t i = 0; i < x->covered.count; i++) {
+		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
+		const struct volume *v = state_volume(x->state, c->part.name);
+
+		if (c->part.kind == RESTIC_VOLUME && c->service &&
+		    strcmp(c->repository, repository) == 0 &&
+		    strcmp(c->part.name, part->name) != 0 &&
+		    ((name && strcmp(name, c->part.name) == 0) ||
+		     (key && v && slice_is(slice_of(v->key), key))))
+			return c->part.name;
+	}
+	return NULL;
+}
+
+static int wish_run_part(struct chooser *x, const struct offsite_run *run,
+			 const struct offsite_run_part *part, const char *repository)
+{
+	const struct covered *c = cover_find(&x->covered, part->kind, part->name);
+	const char *title = title_of(x, part->kind, part->name);
+	const char *target = *x->query->as ? find_counterpart(x, part, repository) : part->name;
+
+	if (!target && *x->query->as && part->kind == RESTIC_VOLUME && c && !c->service) {
+		add_note(x, arena_printf(x->arena, "%s is left out: no service uses it", title));
+		return 0;
+	}
+	if (!target)
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"stack %s has nothing of its own in the place of %s: deploy it from "
+			"the same files, or restore the other parts by name",
+			x->query->as, title);
+	if (!*x->query->as && c && c->service && strcmp(c->repository, repository) != 0)
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "%s belongs to service %s by now: restore the parts by name",
+				  title, c->service->spec.name);
+	return wish_part(x, part->kind, part->name, target, runs_snapshot(x->source, run, part));
+}
+
+/* Names what the stack uses today, and the run lacks. Of 0.4, it takes the last backup before. */
+static int wish_present_parts(struct chooser *x, const struct offsite_run *run)
+{
+	int err = 0;
+
+	for (uint32_t i = 0; i < x->covered.count && err == 0; i++) {
+		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
+		const struct restic_part *part = &c->part;
+
+		if (!c->service || c->omission || part->kind > RESTIC_DUMP ||
+		    strcmp(c->repository, x->source->name) != 0 ||
+		    is_wished(x, part->kind, part->name))
+			continue;
+		const struct offsite_snapshot *from =
+			run->serial ?
+				NULL :
+				records_newest(x->source, part->kind, part->name, run->run_at);
+
+		if (from)
+			err = wish_part(x, part->kind, part->name, part->name, from);
+		else if (part->kind == RESTIC_VOLUME)
+			add_note(x, arena_printf(x->arena,
+						 "%s stays as it is: that backup does not have it",
+						 title_of(x, part->kind, part->name)));
+	}
+	return err;
+}
+
+/* A removed stack's volumes are still saved, and may have changed after its last whole run. */
+static void note_newer_backups(struct chooser *x, const struct offsite_run *run)
+{
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+
+		if (records_newest(x->source, p->kind, p->name, x->query->at_ns)->run_at >
+		    run->run_at)
+			add_note(x,
+				 arena_printf(x->arena,
+					      "%s was saved again after the stack's removal: for "
+					      "that backup, restore it by name",
+					      title_of(x, p->kind, p->name)));
+	}
+}
+
+static int wish_stack(struct chooser *x, const char **target)
+{
+	const char *as = x->query->as;
+	const struct offsite_run *run = NULL;
+	int err = choose_stack_run(x, &run);
+
+	if (err < 0)
+		return err;
+	if (runs_find_missing(x->source, run))
+		return refuse_partial_run(x, run, runs_find_missing(x->source, run));
+	*target = *as ? arena_printf(x->arena, "stack-%s", as) : x->source->name;
+	const int is_deployed = cover_services(x->arena, x->state, *target).count > 0;
+
+	if (*as && (!is_deployed || strcmp(as, x->query->stack) == 0))
+		return errmsg_set(x->msg, ERR_INVALID,
+				  "%.255s is no other stack: deploy it first, from the same files",
+				  as);
+	if (!is_deployed && x->query->brings_services && run->has_services &&
+	    state_level(x->state) >= OFFSITE_RUNS_LEVEL && runs_find_state(x->state, run))
+		x->revived = run;
+	else if (!is_deployed && x->query->brings_services)
+		add_note(x, "that backup has no services: deploy the stack afterwards");
+	for (uint32_t i = 0; i < run->parts.count && err == 0; i++)
+		err = wish_run_part(x, run, LIST_AT(&run->parts, struct offsite_run_part, i),
+				    *target);
+	if (err == 0 && !*as)
+		err = wish_present_parts(x, run);
+	if (err == 0 && !is_deployed)
+		note_newer_backups(x, run);
+	if (err == 0 && !x->wishes.count && !x->revived)
+		return errmsg_set(x->msg, ERR_NOT_FOUND,
+				  "stack %s has no data in its backup%s" SEE_LIST, x->query->stack,
+				  up_to_then(x));
+	return err;
+}
+
+/* ---- the requests ---- */
+
+/* A database that cannot start would hold its stack until the restore gives up. */
+static int check_databases_can_start(const struct chooser *x)
+{
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+		const struct service *db =
+			state_find_name(x->state, OBJECT_SERVICE, w->part.target);
+
+		if (w->part.kind != RESTIC_DUMP || !db)
+			continue;
+		const struct list mounted = mounted_by_slot(x->arena, db, 1);
+		const struct strings emptied = cover_emptied(x->arena, x->state, db);
+
+		for (uint32_t n = 0; n < mounted.count; n++) {
+			const char *name = LIST_AT(&mounted, struct mounted, n)->name;
+			const struct volume *v = state_volume(x->state, name);
+
+			if (v && bound_is_lost(x->state, volume_home(v)) &&
+			    !strings_have(&emptied, name) && !is_wished(x, RESTIC_VOLUME, name))
+				return errmsg_set(x->msg, ERR_INVALID,
+						  "%s also needs %s, which is lost and not in this "
+						  "backup: start its node, or give it up with "
+						  "'swarmbox volume forget %s'",
+						  db->spec.name, title_of(x, RESTIC_VOLUME, name),
+						  name);
+		}
+	}
+	return 0;
+}
+
+/* A repeated command only shows the progress. */
+static int is_wished_already(const struct chooser *x, const struct repository *r)
+{
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+		const struct offsite_wish *had = records_find_wish(r, w->part.kind, w->part.target);
+
+		if (!had || strcmp(had->snapshot, w->snapshot) != 0)
+			return 0;
+	}
+	return r->wishes.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
+}
+
+static int store_wishes(struct chooser *x, struct repository *r)
+{
+	const int has_runs = state_level(x->state) >= OFFSITE_RUNS_LEVEL;
+	const char *source = strcmp(x->source->name, r->name) != 0 ? x->source->name : NULL;
+	const int has_failed = r->restore_err != NULL;
+
+	if (is_wished_already(x, r) && !(has_failed && restoring_reopen(x->state, r)))
+		return 0;
+	if (r->wishes.count && (!(has_failed || records_is_recovering(records_plan(x->state), r)) ||
+				!slice_equal(slice_of(source), slice_of(r->restore.source)) ||
+				!restoring_reopen(x->state, r)))
+		return errmsg_set(
+			x->msg, ERR_INVALID,
+			"another restore of %s goes on: wait, or run 'swarmbox offsite cancel'",
+			r->name);
+	if (r->job && r->job->order.verb == RESTIC_FETCH)
+		r->job = NULL;
+	if (!r->wishes.count && has_runs)
+		r->restore = (struct offsite_restore){ .source = source, .is_requested = 1 };
+	if (x->revived) {
+		r->restore.awaits_services = x->revived->run_at;
+		r->restore.is_blank = 1;
+	}
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+
+		records_wish(x->arena, r, &w->part,
+			     &(struct offsite_snapshot){ w->snapshot, .node_id = w->node_id });
+	}
+	r->restore_err = NULL;
+	return 0;
+}
+
+int choice_restore(struct arena *a, const struct state *s, const struct choice_query *q,
+		   struct choice *out, struct errmsg *msg)
+{
+	struct chooser x = { a, s, q, cover_all(a, s), .msg = msg };
+	const char *target = NULL;
+	int err = *q->stack ? wish_stack(&x, &target) : wish_name(&x, &target);
+
+	err = err < 0 ? err : check_databases_can_start(&x);
+	if (err < 0)
+		return err;
+	if (strcmp(target, x.source->name) != 0 && state_level(s) < OFFSITE_RUNS_LEVEL)
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"a restore into another stack needs level %d: run 'swarmbox upgrade'",
+			OFFSITE_RUNS_LEVEL);
+	struct repository *r = records_edit(a, s, target);
+
+	err = store_wishes(&x, r);
+	if (err == 0)
+		*out = (struct choice){ r, x.notes,
+					x.revived ? runs_find_state(s, x.revived)->id : NULL };
+	return err;
+}
+
+static int find_state_of_stack(struct chooser *x, struct found *out)
+{
+	const struct offsite_run *run = NULL;
+	const int err = choose_stack_run(x, &run);
+
+	if (err < 0)
+		return err;
+	*out = (struct found){ { RESTIC_STATE, .name = OFFSITE_SWARM },
+			       runs_find_state(x->state, run),
+			       records_find(x->state, OFFSITE_STATE) };
+	if (!out->snapshot || !run->has_services)
+		return errmsg_set(x->msg, ERR_NOT_FOUND,
+				  "the backup of %s no longer has the services of stack %s",
+				  time_as_text(x->arena, run->run_at), x->query->stack);
+	return 0;
+}
+
+int choice_fetch(struct arena *a, const struct state *s, const struct choice_query *q,
+		 struct restic_order *out, struct errmsg *msg)
+{
+	struct chooser x = { a, s, q, cover_all(a, s), .msg = msg };
+	struct found f = find_of_kind(&x, RESTIC_VOLUME, q->name).snapshot ?
+				 (struct found){ 0 } :
+				 find_outer_folder(&x, q->name);
+	const char *inside = f.snapshot ? q->name + strlen(f.part.name) : "";
+	struct restic_part *part = arena_new(a, sizeof(*part));
+	int err = 0;
+
+	if (!f.snapshot)
+		err = *q->stack ? find_state_of_stack(&x, &f) : find_named_part(&x, &f);
+	if (err < 0)
+		return err;
+	*part = f.part;
+	*out = (struct restic_order){ RESTIC_FETCH,
+				      .repository = f.repository->name,
+				      .parts = { part, 1 },
+				      .snapshots = strings_with(a, &(struct strings){ 0 },
+								f.snapshot->id),
+				      .run_at = f.snapshot->run_at,
+				      .inside = inside };
+	return 0;
+}

@@ -1,0 +1,32 @@
+/* choice.h - what a user's request brings back from the backups, and where to. Pure.
+ *
+ * A stack gets exactly the parts of one run (runs.h). If one of them cannot return, the request is
+ * refused before anything changes. Results are in `a`, or borrowed from the state.
+ */
+#ifndef SB_APPLETS_MANAGER_OFFSITE_CHOICE_H
+#define SB_APPLETS_MANAGER_OFFSITE_CHOICE_H
+#include "applets/manager/offsite/records.h"
+
+/* A text that is not given is "". */
+struct choice_query {
+	const char *name; /* of a volume, folder or dump; "volume:" or "dump:" may precede it */
+	const char *stack; /* in place of a name */
+	const char *as; /* the volume, service or stack that gets the data */
+	int64_t at_ns; /* the last backup up to then counts */
+	int brings_services; /* the client will create a removed stack's services */
+};
+
+struct choice {
+	struct repository *repository; /* a copy of the target's, with the new wishes */
+	struct strings notes; /* for the user */
+	const char *state; /* id of the snapshot with the services to create, or NULL */
+};
+
+/* Each returns 0, or with msg: ERR_NOT_FOUND if there is no such backup, else ERR_INVALID. */
+int choice_restore(struct arena *a, const struct state *s, const struct choice_query *q,
+		   struct choice *out, struct errmsg *msg);
+/* Gives the fetch of one part for a client; for a stack, of the state that has its services. A
+ * folder's name may go on with a path inside it. out->run_at is that of the backup. */
+int choice_fetch(struct arena *a, const struct state *s, const struct choice_query *q,
+		 struct restic_order *out, struct errmsg *msg);
+#endif

@@ -1,0 +1,148 @@
+/* Which tasks a restore keeps from running. Implements the holds parts of offsite.h and private.h.
+ *
+ * No task may see a part of the old data beside a part of the new. So the users of the volumes wait
+ * until all are replaced. While a dump is loaded, any service of the stack may be a client of the
+ * database: only that runs, with its dependencies and its group. */
+#include <string.h>
+#include "applets/manager/offsite/private.h"
+#include "applets/manager/state/group.h"
+
+#define SEE_STATUS ": see 'swarmbox offsite status'"
+
+/* What one repository's wishes mean for one task. */
+struct stake {
+	int is_own; /* the task's service belongs to the repository */
+	int mounts_target;
+	int serves_dump; /* it is a database that gets a dump, or such a database needs it */
+	int has_dump, awaits_dump;
+	int awaits_volume, awaits_fetch;
+};
+
+static int is_needed_by(const struct pass *turn, const struct service *db, const struct service *s)
+{
+	const struct strings before = cover_dependencies(turn->arena, turn->state, db);
+	const struct group group = group_find(turn->arena, turn->state, db);
+
+	if (strings_have(&before, s->spec.name))
+		return 1;
+	for (uint32_t i = 0; i < group.count; i++) {
+		const struct strings of_member =
+			cover_dependencies(turn->arena, turn->state, group.members[i].service);
+
+		/* A member that starts after the database is its client, and needs none for it. */
+		if (group.members[i].service == s || (strings_have(&of_member, s->spec.name) &&
+						      !strings_have(&of_member, db->spec.name)))
+			return 1;
+	}
+	return 0;
+}
+
+static struct stake find_stake(const struct pass *turn, const struct repository *r,
+			       const struct service *s, const struct task *t)
+{
+	const struct list mounted = mounted_by_task(turn->arena, t);
+	struct stake is = { .is_own = strcmp(cover_repository(turn->arena, s), r->name) == 0 };
+
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const char *target = offsite_target(w);
+		const int is_open = w->stage != OFFSITE_RESTORED;
+		const struct service *db =
+			w->part.kind == RESTIC_DUMP ?
+				state_find_name(turn->state, OBJECT_SERVICE, target) :
+				NULL;
+
+		if (w->part.is_only_checked)
+			continue;
+		is.awaits_fetch |= w->stage == OFFSITE_WANTED && !w->err;
+		is.has_dump |= db != NULL;
+		is.awaits_dump |= db && is_open;
+		is.serves_dump |= db && is_needed_by(turn, db, s);
+		if (w->part.kind != RESTIC_VOLUME)
+			continue;
+		is.awaits_volume |= is_open;
+		is.mounts_target |= mounted_find(&mounted, target) != NULL ||
+				    (is.is_own && *target == '/' &&
+				     kept_has_bind(t->spec.container_spec, target));
+	}
+	return is;
+}
+
+static int is_held_by(const struct repository *r, const struct stake *is, int is_blank)
+{
+	const int phase = r->restore.phase;
+	const int is_unsettled = is->awaits_volume || phase >= RESTORE_REVERTING;
+
+	if (phase == RESTORE_FETCHING && !is_blank)
+		return 0;
+	if (is->is_own && is_blank &&
+	    (is_unsettled || r->restore.awaits_services ||
+	     (phase == RESTORE_FETCHING && (is->awaits_fetch || is->awaits_dump))))
+		return 1;
+	if (is->mounts_target && is_unsettled)
+		return 1;
+	return (is->is_own || is->mounts_target) && is->has_dump && !is->serves_dump;
+}
+
+static const struct service *find_held_service(const struct state *state, const struct task *t)
+{
+	const struct service *s = state_service(state, t->service_id);
+
+	/* The container of a `compose run` is its user's business. */
+	return s && t->spec.container_spec && !cover_settings(s).is_one_off ? s : NULL;
+}
+
+struct hold holds_find(const struct pass *turn, const struct task *t)
+{
+	const struct offsite_plan *plan = records_plan(turn->state);
+	int awaits_dump = 0, serves_dump = 0;
+
+	if (!plan)
+		return (struct hold){ 0 };
+	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e;
+	     e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+		const struct service *s = r->wishes.count || r->restore.awaits_services ?
+						  find_held_service(turn->state, t) :
+						  NULL;
+
+		if (!s)
+			continue;
+		const struct stake is = find_stake(turn, r, s, t);
+		const int is_blank = records_is_recovering(plan, r) || r->restore.is_blank;
+
+		if (is_held_by(r, &is, is_blank))
+			return (struct hold){
+				is_blank || r->restore.phase == RESTORE_STUCK ?
+					"its data has yet to return from the backup" SEE_STATUS :
+					"its stack's data is being restored" SEE_STATUS,
+				r->restore.phase != RESTORE_FETCHING && !in_place_is_at_rest(t)
+			};
+		awaits_dump |= is.awaits_dump && records_is_advancing(plan, r);
+		serves_dump |= is.serves_dump;
+	}
+	/* In a recovery, other stacks may be clients, too. But a failure holds none of them. */
+	if (plan->recovery && state_service(turn->state, t->service_id) &&
+	    (!plan->recovery->is_placed || (awaits_dump && !serves_dump)))
+		return (struct hold){
+			.why = "its data has yet to return from the backup" SEE_STATUS
+		};
+	return (struct hold){ 0 };
+}
+
+const struct task *holds_find_running(const struct pass *turn, const struct repository *r)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct service *s = find_held_service(turn->state, t);
+
+		if (!s || !task_occupies_node(t) || !bound_is_up(turn->state, t->node_id) ||
+		    in_place_is_at_rest(t))
+			continue;
+		const struct stake is = find_stake(turn, r, s, t);
+
+		if (is_held_by(r, &is, r->restore.is_blank))
+			return t;
+	}
+	return NULL;
+}

@@ -1,0 +1,104 @@
+/* The order in which a run reads a repository's volumes and dumps. Implements the moment part of
+ * private.h.
+ *
+ * An application writes a file, and then the row that names it. If the file is read first, a
+ * restore has the row without the file. So one step captures all volumes of a host together,
+ * dependencies come before the services that need them, and uploads wait for the last capture. */
+#include <assert.h>
+#include <string.h>
+#include "applets/manager/offsite/private.h"
+#include "model/origin.h"
+#include "model/session.h"
+
+struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb)
+{
+	struct restic_order order = { .verb = (int)verb, .run_at = k->plan->run_at };
+
+	if (k->plan->serial && verb == RESTIC_SAVE)
+		order.tags = strings_with(
+			k->arena, &order.tags,
+			arena_printf(k->arena, ORIGIN_SERIAL_TAG "%ju", k->plan->serial));
+	return order;
+}
+
+static int is_same_step(const struct pending *a, const struct pending *b)
+{
+	return a == b ||
+	       (a->covered->part.kind == RESTIC_VOLUME && b->covered->part.kind == RESTIC_VOLUME &&
+		a->is_captured == b->is_captured && strcmp(a->node_id, b->node_id) == 0);
+}
+
+/* Returns a number that is higher for a service than for each of its dependencies; of a volume, the
+ * highest of its users. */
+static uint32_t depth_of_part(const struct offsite_pass *k, const struct covered *c)
+{
+	const struct volume *v =
+		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
+	uint32_t depth = c->service ? cover_dependencies(k->arena, k->state, c->service).count : 0;
+	struct state_tasks it;
+
+	for (const struct task *t = v ? state_volume_tasks(k->state, v->meta.id, &it) : NULL; t;
+	     t = state_tasks_next(&it)) {
+		const struct service *user = state_service(k->state, t->service_id);
+		const uint32_t own = user ? cover_dependencies(k->arena, k->state, user).count : 0;
+
+		depth = own > depth ? own : depth;
+	}
+	return depth;
+}
+
+/* Returns a part of the step to capture next, or NULL. Among equals, dumps come first. */
+static const struct pending *choose_capture(const struct offsite_pass *k, const struct list *list)
+{
+	const struct pending *all = list->items, *best = NULL;
+	uint32_t *depths = arena_array(k->arena, list->count, sizeof(*depths));
+	uint32_t best_rank = 0;
+
+	for (uint32_t i = 0; i < list->count; i++)
+		depths[i] = depth_of_part(k, all[i].covered);
+	for (uint32_t i = 0; i < list->count; i++) {
+		uint32_t depth = 0;
+
+		for (uint32_t n = 0; n < list->count; n++)
+			depth = is_same_step(&all[i], &all[n]) && depths[n] > depth ? depths[n] :
+										      depth;
+		const uint32_t rank = 2 * depth + (all[i].covered->part.kind == RESTIC_VOLUME);
+
+		if (!all[i].is_captured && (!best || rank < best_rank)) {
+			best = &all[i];
+			best_rank = rank;
+		}
+	}
+	return best;
+}
+
+void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *list)
+{
+	const struct pending *all = list->items, *next = choose_capture(k, list);
+	struct list parts = { 0 };
+	int has_captured = 0;
+
+	assert(list->count && !r->job);
+	next = next ? next : all;
+	for (uint32_t i = 0; i < list->count; i++) {
+		has_captured |= all[i].is_captured;
+		if (!is_same_step(next, &all[i]) || parts.count == SESSION_STORED_VOLUMES_MAX)
+			continue;
+		struct restic_part *part = records_add(k->arena, &parts, sizeof(*part));
+
+		*part = all[i].covered->part;
+		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
+			part->task_id = cover_task(k->state, all[i].covered->service, 1)->meta.id;
+	}
+	const int can_capture =
+		k->plan->serial && bound_level(k->state, next->node_id) >= OFFSITE_RUNS_LEVEL;
+	const int only_captures = can_capture && !next->is_captured && parts.count < list->count;
+	struct restic_order order = moment_order(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
+
+	order.parts = parts;
+	order.is_captured = next->is_captured;
+	if (only_captures && has_captured) /* another stack's upload must not come between */
+		errands_begin_now(k, r, next->node_id, order);
+	else
+		errands_begin(k, r, next->node_id, order);
+}

@@ -1,0 +1,182 @@
+/* Implements runs.h. */
+#include "applets/manager/offsite/runs.h"
+#include <string.h>
+
+static int has_data_of_run(const struct list *snapshots, int64_t run_at)
+{
+	for (uint32_t i = 0; i < snapshots->count; i++) {
+		const struct offsite_snapshot *n = LIST_AT(snapshots, struct offsite_snapshot, i);
+
+		if (n->run_at == run_at && n->kind != RESTIC_OWN_IMAGE)
+			return 1;
+	}
+	return 0;
+}
+
+const struct offsite_run_part *runs_find_part(const struct offsite_run *run, int kind,
+					      const char *name)
+{
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+
+		if (p->kind == kind && strcmp(p->name, name) == 0)
+			return p;
+	}
+	return NULL;
+}
+
+const struct offsite_snapshot *runs_snapshot(const struct repository *r,
+					     const struct offsite_run *run,
+					     const struct offsite_run_part *part)
+{
+	const struct offsite_snapshot *n = records_newest(r, part->kind, part->name, run->run_at);
+
+	return n && (n->run_at == run->run_at || !run->serial) ? n : NULL;
+}
+
+const struct offsite_run_part *runs_find_missing(const struct repository *r,
+						 const struct offsite_run *run)
+{
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+
+		if (!runs_snapshot(r, run, p))
+			return p;
+	}
+	return NULL;
+}
+
+/* ---- runs of 0.4 ---- */
+
+/* Returns the time from which snapshots belong to the run. A run that followed a failure saved only
+ * what had failed, and a failed run lacks parts that the last whole one has. */
+static int64_t find_legacy_start(const struct repository *state, int64_t run_at)
+{
+	const struct offsite_snapshot *n =
+		records_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at);
+	const int has_failed = n && n->run_at == run_at && n->is_partial;
+	int64_t start = run_at;
+
+	for (n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1); n && n->is_partial;
+	     n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
+		start = n->run_at;
+	return has_failed && n ? n->run_at : start;
+}
+
+static const struct offsite_run *derive_legacy_run(struct arena *a, const struct state *s,
+						   const struct repository *r, int64_t run_at)
+{
+	const int64_t start = find_legacy_start(records_find(s, OFFSITE_STATE), run_at);
+	struct offsite_run *run = arena_new(a, sizeof(*run));
+
+	*run = (struct offsite_run){ .run_at = run_at, .has_services = 1 };
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+
+		if (n->kind == RESTIC_OWN_IMAGE || n->run_at < start || n->run_at > run_at)
+			continue;
+		for (uint32_t k = 0; k < n->names.count; k++) {
+			const struct volume *v = state_volume(s, n->names.items[k]);
+			const struct offsite_run_part part = { n->kind, n->names.items[k],
+							       v && n->kind == RESTIC_VOLUME ?
+								       v->key :
+								       NULL };
+
+			if (!runs_find_part(run, part.kind, part.name))
+				*(struct offsite_run_part *)records_add(a, &run->parts,
+									sizeof(part)) = part;
+		}
+	}
+	return run;
+}
+
+/* Returns the last run up to then that is older than all records, or NULL. */
+static const struct offsite_run *find_legacy_run(struct arena *a, const struct state *s,
+						 const struct repository *r, int64_t at_ns)
+{
+	const struct offsite_run *first = r->runs.count ? r->runs.items : NULL;
+
+	for (uint32_t i = r->snapshots.count; i-- > 0;) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+
+		if (n->kind != RESTIC_OWN_IMAGE && n->run_at <= at_ns &&
+		    (!first || n->run_at < first->run_at))
+			return derive_legacy_run(a, s, r, n->run_at);
+	}
+	return NULL;
+}
+
+/* ---- choices ---- */
+
+/* A run counts once it has saved something, and no longer saves here. */
+static int is_run_usable(const struct state *s, const struct repository *r,
+			 const struct offsite_run *run)
+{
+	const struct offsite_plan *plan = records_plan(s);
+
+	if (!run->parts.count)
+		return runs_find_state(s, run) != NULL;
+	if (run->run_at == plan->run_at && !plan->ended_at)
+		return !runs_find_missing(r, run);
+	return has_data_of_run(&r->snapshots, run->run_at);
+}
+
+const struct offsite_run *runs_choose(struct arena *a, const struct state *s,
+				      const struct repository *r, int64_t at_ns)
+{
+	const struct offsite_run *without_services = NULL;
+
+	if (!r || r->plan)
+		return NULL;
+	for (uint32_t i = r->runs.count; i-- > 0;) {
+		const struct offsite_run *run = LIST_AT(&r->runs, struct offsite_run, i);
+
+		if (run->run_at > at_ns || !is_run_usable(s, r, run))
+			continue;
+		if (run->has_services)
+			return run;
+		without_services = without_services ? without_services : run;
+	}
+	const struct offsite_run *legacy = find_legacy_run(a, s, r, at_ns);
+
+	return legacy ? legacy : without_services;
+}
+
+const struct offsite_snapshot *runs_find_state(const struct state *s, const struct offsite_run *run)
+{
+	const struct offsite_snapshot *n = records_newest(records_find(s, OFFSITE_STATE),
+							  RESTIC_STATE, OFFSITE_SWARM, run->run_at);
+
+	return n && n->run_at == run->run_at ? n : NULL;
+}
+
+int64_t runs_time_of_serial(const struct state *s, uint64_t serial)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct list *all = &((const struct repository *)state_entry(e))->snapshots;
+
+		for (uint32_t i = all->count; serial && i-- > 0;) {
+			if (LIST_AT(all, struct offsite_snapshot, i)->serial == serial)
+				return LIST_AT(all, struct offsite_snapshot, i)->run_at;
+		}
+	}
+	return 0;
+}
+
+void runs_drop_spent(struct repository *r, const struct repository *state)
+{
+	struct offsite_run *all = r->runs.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->runs.count; i++) {
+		const int64_t run_at = all[i].run_at;
+
+		if (all[i].parts.count ? has_data_of_run(&r->snapshots, run_at) ||
+						 has_data_of_run(&r->elsewhere, run_at) :
+					 has_data_of_run(&state->snapshots, run_at))
+			all[count++] = all[i];
+	}
+	r->runs.count = count;
+}

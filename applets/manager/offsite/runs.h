@@ -1,0 +1,33 @@
+/* runs.h - the runs that a repository has backups of, each with its parts. Pure.
+ *
+ * A project's data fits together only within one run. So code that wants several parts chooses
+ * a run here, and takes exactly its parts. Runs of 0.4 have no record; this file derives one.
+ *
+ * Results are in `a`, or borrowed from the arguments.
+ */
+#ifndef SB_APPLETS_MANAGER_OFFSITE_RUNS_H
+#define SB_APPLETS_MANAGER_OFFSITE_RUNS_H
+#include "applets/manager/offsite/records.h"
+
+/* Returns the last run that began up to at_ns, or NULL. A run that has found services comes before
+ * later ones, which have only the volumes that these have left. r may be NULL. */
+const struct offsite_run *runs_choose(struct arena *a, const struct state *s,
+				      const struct repository *r, int64_t at_ns);
+/* Returns the run's snapshot of one of its parts, or NULL. */
+const struct offsite_snapshot *runs_snapshot(const struct repository *r,
+					     const struct offsite_run *run,
+					     const struct offsite_run_part *part);
+/* Returns a part without a snapshot; NULL: the run is whole. */
+const struct offsite_run_part *runs_find_missing(const struct repository *r,
+						 const struct offsite_run *run);
+/* Returns the run's part of that name, or NULL. */
+const struct offsite_run_part *runs_find_part(const struct offsite_run *run, int kind,
+					      const char *name);
+/* Returns the snapshot of the state with the run's services, or NULL. */
+const struct offsite_snapshot *runs_find_state(const struct state *s,
+					       const struct offsite_run *run);
+/* Returns when the run with that serial number began; 0: none has it. */
+int64_t runs_time_of_serial(const struct state *s, uint64_t serial);
+/* Removes the records of runs that nothing is left of. state: the state's repository. */
+void runs_drop_spent(struct repository *r, const struct repository *state);
+#endif

@@ -1,0 +1,54 @@
+/* Reads one stack from a saved state. Implements saved_stack_read of offsite.h. */
+#include <string.h>
+#include "applets/manager/offsite/private.h"
+#include "model/payload.h"
+#include "model/project.h"
+
+/* Adds a copy, unless the list has that object. Each object begins with its struct meta. */
+static void add_object(struct arena *a, const struct state *s, enum object_kind kind,
+		       const char *id, struct list *all)
+{
+	const struct table *table = object_table(kind);
+	const void *object = id ? state_find(s, kind, id) : NULL;
+
+	for (uint32_t i = 0; object && i < all->count; i++) {
+		const struct meta *known = (const void *)((char *)all->items + i * table->size);
+
+		if (strcmp(known->id, id) == 0)
+			return;
+	}
+	if (object)
+		model_copy_to(a, table, object, records_add(a, all, table->size));
+}
+
+static void add_payloads(struct arena *a, const struct state *s, enum object_kind kind,
+			 const struct list *references, struct list *all)
+{
+	for (uint32_t i = 0; i < references->count; i++)
+		add_object(a, s, kind, LIST_AT(references, struct payload_reference, i)->id, all);
+}
+
+struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack)
+{
+	const struct list services = cover_services(a, s, arena_printf(a, "stack-%s", stack));
+	struct offsite_stack out = { 0 };
+	char id[ID_LEN + 1];
+
+	for (uint32_t i = 0; i < services.count; i++) {
+		const struct service *service = *LIST_AT(&services, const struct service *, i);
+		const struct task_spec *task = &service->spec.task_template;
+
+		add_object(a, s, OBJECT_SERVICE, service->meta.id, &out.services);
+		add_payloads(a, s, OBJECT_SECRET, &task->container_spec->secrets, &out.secrets);
+		add_payloads(a, s, OBJECT_CONFIG, &task->container_spec->configs, &out.configs);
+		for (uint32_t n = 0; n < task->networks.count; n++)
+			add_object(a, s, OBJECT_NETWORK,
+				   LIST_AT(&task->networks, struct network_target, n)->target,
+				   &out.networks);
+	}
+	volume_id(stack, id);
+	if (state_find(s, OBJECT_PROJECT, id))
+		out.project =
+			model_copy(a, &project_record_table, state_find(s, OBJECT_PROJECT, id));
+	return out;
+}

@@ -1,0 +1,236 @@
+/* Replaces a restore's volumes, and brings their former content back. Implements the switching part
+ * of private.h. The volumes' one function does both, as imports. */
+#include <assert.h>
+#include <string.h>
+#include "applets/manager/offsite/private.h"
+#include "applets/manager/volumes/set_store.h"
+#include "model/session.h"
+
+#define REVERT_PAUSE_NS (10 * SECOND_NS) /* after an attempt that has failed */
+
+static struct set_event import_of_wish(const struct offsite_wish *w)
+{
+	return (struct set_event){ SET_IMPORT, .volume = w->part.target, w->node_id,
+				   .folder = w->folder };
+}
+
+static int is_volume_at(const struct offsite_wish *w, int stage)
+{
+	return w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked && w->stage == stage;
+}
+
+/* Returns 1 if the import that began after w->generation has given the volume new content. */
+static int has_new_content(const struct offsite_pass *k, const struct offsite_wish *w)
+{
+	const struct volume *v = state_volume(k->state, w->part.target);
+	const struct volume_holder *home = volume_home(v);
+
+	if (!v || !home || strcmp(home->node_id, w->node_id) != 0)
+		return 0;
+	return v->line ? v->line > w->generation : !v->err && home->generation > w->generation;
+}
+
+/* ---- new content ---- */
+
+/* A failed import has changed nothing, so its wish is wanted again. */
+static struct switched follow_imports(struct offsite_pass *k, struct repository *r)
+{
+	struct switched failed = { 0 };
+
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const struct volume *v = is_volume_at(w, OFFSITE_IMPORTING) ?
+						 state_volume(k->state, w->part.target) :
+						 NULL;
+
+		if (!is_volume_at(w, OFFSITE_IMPORTING) || (v && v->import))
+			continue;
+		r->restore_at = k->turn->wall_ns;
+		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
+		if (w->stage == OFFSITE_WANTED && !failed.wish)
+			failed =
+				(struct switched){ w, v && v->err ? v->err : "its import was ended",
+						   0 };
+	}
+	return failed;
+}
+
+/* The import of an outer folder would displace the inner one, so it comes first. */
+static int awaits_outer_folder(const struct repository *r, const struct offsite_wish *w, int done)
+{
+	for (uint32_t i = 0; i < r->wishes.count && *w->part.target == '/'; i++) {
+		const struct offsite_wish *outer = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (outer != w && outer->part.kind == RESTIC_VOLUME && outer->stage != done &&
+		    kept_path(outer->part.target) &&
+		    kept_is_within(w->part.target, outer->part.target))
+			return 1;
+	}
+	return 0;
+}
+
+static struct switched check_import(struct offsite_pass *k, struct offsite_wish *w)
+{
+	const char *refusal = set_store_ask(k->turn, import_of_wish(w)).refusal;
+
+	if (errands_obstacle(k, w->node_id))
+		return (struct switched){ w, errands_obstacle(k, w->node_id), 0 };
+	return (struct switched){ refusal ? w : NULL, refusal, 1 };
+}
+
+static void note_former_content(const struct offsite_pass *k, const struct repository *r,
+				struct offsite_wish *w)
+{
+	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
+	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, w->part.target);
+
+	if (!k->has_runs || records_is_recovering(k->plan, r))
+		return;
+	if (home && strcmp(home->node_id, w->node_id) != 0)
+		w->lost_home = home->node_id;
+	else
+		w->had_data = home ? !volume_is_missing(home) : c && c->is_loose;
+}
+
+/* All begin in one transaction, so that no task starts on a part of them. */
+static struct switched begin_imports(struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_wish *all = r->wishes.items;
+	struct set_store sets = { .turn = k->turn };
+	struct switched result = { 0 };
+	int is_ready = 1;
+
+	for (uint32_t i = 0; i < r->wishes.count && is_ready; i++) {
+		if (!is_volume_at(&all[i], OFFSITE_STAGED))
+			continue;
+		const struct set_event event = import_of_wish(&all[i]);
+
+		result = check_import(k, &all[i]);
+		is_ready = !result.wish && set_store_find(&sets, &event);
+	}
+	for (uint32_t i = 0;
+	     i < r->wishes.count && is_ready &&
+	     txn_has_room(k->turn->txn, (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1);
+	     i++) {
+		struct offsite_wish *w = &all[i];
+
+		if (!is_volume_at(w, OFFSITE_STAGED) || awaits_outer_folder(r, w, OFFSITE_RESTORED))
+			continue;
+		note_former_content(k, r, w);
+		w->generation = set_store_submit(&sets, import_of_wish(w)).member->generation;
+		w->stage = OFFSITE_IMPORTING;
+	}
+	(void)set_store_write(&sets); /* follow_imports reads the outcome */
+	return result;
+}
+
+static int has_volume_at(const struct repository *r, int stage)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		if (is_volume_at(LIST_AT(&r->wishes, struct offsite_wish, i), stage))
+			return 1;
+	}
+	return 0;
+}
+
+struct switched switching_import(struct offsite_pass *k, struct repository *r)
+{
+	const struct switched failed = follow_imports(k, r);
+
+	if (failed.wish || has_volume_at(r, OFFSITE_IMPORTING))
+		return failed;
+	return begin_imports(k, r);
+}
+
+/* ---- the way back ---- */
+
+/* Without former content, restored files may stay. But a half-loaded database must go. */
+static int must_revert(const struct offsite_wish *w)
+{
+	return is_volume_at(w, OFFSITE_RESTORED) && (w->is_emptied || w->had_data || w->lost_home);
+}
+
+/* Returns 1 if the volumes' function has taken the event. */
+static int submit_if_free(struct offsite_pass *k, struct set_event event)
+{
+	if (!txn_has_room(k->turn->txn, SET_MEMBERS_MAX + 1))
+		return 0;
+	const struct set_result result = set_store_command(k->turn, event);
+
+	return result.next && !result.refusal;
+}
+
+static void begin_revert(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
+{
+	const struct volume *v = state_volume(k->state, w->part.target);
+	const struct volume_holder *home = volume_home(v);
+	const char *former = w->lost_home ? w->lost_home : w->node_id;
+	const int can_revert = w->lost_home || bound_level(k->state, former) >= OFFSITE_RUNS_LEVEL;
+
+	if (!v || !home || !volume_holder(v, former) || !can_revert) {
+		w->stage = OFFSITE_REVERTED;
+		w->had_data = 0; /* so the services stay held */
+		w->lost_home = NULL;
+	} else if (strcmp(home->node_id, former) != 0) { /* also after a failover in between */
+		const struct set_event event = { SET_RETURN, .volume = v->name, former };
+
+		if (submit_if_free(k, event) && w->lost_home)
+			w->stage = OFFSITE_REVERTED;
+	} else if (w->lost_home) {
+		w->stage = OFFSITE_REVERTED;
+	} else if (bound_is_up(k->state, former) &&
+		   (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER) ||
+		    k->turn->wall_ns >= r->restore_at + REVERT_PAUSE_NS)) {
+		struct offsite_wish next = *w;
+
+		if (!slice_has_prefix(slice_of(w->folder), ARCHIVE_FORMER))
+			next.folder = arena_printf(k->arena, ARCHIVE_FORMER "%ju", w->generation);
+		next.generation = v->generation;
+		next.stage = OFFSITE_REVERTING;
+		if (submit_if_free(k, import_of_wish(&next)))
+			*w = next;
+	}
+}
+
+/* An outer folder's former content has that of the inner one. */
+static int is_reverted_with_outer(const struct repository *r, const struct offsite_wish *w)
+{
+	return awaits_outer_folder(r, w, -1);
+}
+
+int switching_revert(struct offsite_pass *k, struct repository *r)
+{
+	int is_done = 1;
+
+	assert(r->restore.phase == RESTORE_REVERTING);
+	(void)follow_imports(k, r); /* the restore has its error already */
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const struct volume *v = w->part.kind == RESTIC_VOLUME ?
+						 state_volume(k->state, w->part.target) :
+						 NULL;
+
+		if (is_volume_at(w, OFFSITE_REVERTING) && !(v && v->import)) {
+			w->stage = has_new_content(k, w) ? OFFSITE_REVERTED : OFFSITE_RESTORED;
+			r->restore_at = k->turn->wall_ns;
+		} else if (must_revert(w) && is_reverted_with_outer(r, w)) {
+			w->stage = OFFSITE_REVERTED;
+		} else if (must_revert(w)) {
+			begin_revert(k, r, w);
+		}
+		is_done &= !must_revert(w) && !is_volume_at(w, OFFSITE_IMPORTING) &&
+			   !is_volume_at(w, OFFSITE_REVERTING);
+	}
+	return is_done;
+}
+
+int switching_is_blocked(const struct state *s, const struct repository *r)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+
+		if (must_revert(w) && !w->lost_home && !bound_is_up(s, w->node_id))
+			return 1;
+	}
+	return 0;
+}

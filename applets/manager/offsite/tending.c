@@ -1,0 +1,245 @@
+/* Checks and prunes one repository at the end of a run. Implements the tending part of private.h.
+ *
+ * Easy to get wrong: a snapshot that a check misses may be at an earlier destination, or on a disk
+ * that is not mounted. So its record only leaves the list, until a later check finds it. */
+#include <string.h>
+#include "applets/manager/offsite/private.h"
+#include "applets/manager/offsite/retention.h"
+#include "applets/manager/offsite/runs.h"
+
+enum {
+	RECORD_BYTES = 256, /* of a snapshot's record, without its names */
+	RUN_BYTES = 80, /* of a run's record, and of each of its parts */
+	RECORDS_BYTES_MAX = 640 << 10, /* of a repository, which must fit into half a transaction */
+	SHARES_MAX = 256, /* restic's limit */
+	PERCENT = 100,
+};
+#define READ_ALL_NS (MINUTE_NS * 60 * 24 * 30) /* by default, its checks read all data */
+
+static size_t measure_snapshots(const struct list *all)
+{
+	size_t bytes = (size_t)all->count * RECORD_BYTES;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct strings *names = &LIST_AT(all, struct offsite_snapshot, i)->names;
+
+		for (uint32_t n = 0; n < names->count; n++)
+			bytes += strlen(names->items[n]);
+	}
+	return bytes;
+}
+
+int tending_has_room(const struct repository *r)
+{
+	size_t bytes = (size_t)r->expired.count * RESTIC_ID_LEN + measure_snapshots(&r->snapshots) +
+		       measure_snapshots(&r->elsewhere);
+
+	for (uint32_t i = 0; i < r->runs.count; i++) {
+		const struct list *parts = &LIST_AT(&r->runs, struct offsite_run, i)->parts;
+
+		bytes += RUN_BYTES;
+		for (uint32_t n = 0; n < parts->count; n++) {
+			const struct offsite_run_part *p =
+				LIST_AT(parts, struct offsite_run_part, n);
+
+			bytes += RUN_BYTES / 2 + strlen(p->name) + slice_of(p->key).len;
+		}
+	}
+	return bytes < RECORDS_BYTES_MAX;
+}
+
+/* ---- checks ---- */
+
+/* Returns the number of the data's shares, of which a check reads one; 0: it reads none. */
+static int64_t count_shares(const struct offsite_plan *plan)
+{
+	const int64_t first = records_next_run(&plan->settings, plan->since);
+	const int64_t shares =
+		READ_ALL_NS / (records_next_run(&plan->settings, first) - first + 1) + 1;
+	uint64_t percent = 0;
+
+	if (plan->settings.read_share &&
+	    retention_parse_share(plan->settings.read_share, &percent, NULL) == 0)
+		return percent ? (int64_t)(PERCENT / percent) : 0;
+	return shares < SHARES_MAX ? shares : SHARES_MAX;
+}
+
+static int has_new_snapshot(const struct offsite_pass *k, const struct repository *r)
+{
+	return r->snapshots.count &&
+	       LIST_AT(&r->snapshots, struct offsite_snapshot, r->snapshots.count - 1)->run_at ==
+		       k->plan->run_at;
+}
+
+/* A check that fails is repeated with the same share, so that the damage stays in sight. */
+static void begin_check(struct offsite_pass *k, struct repository *r)
+{
+	const int64_t shares = count_shares(k->plan);
+	struct restic_order order = { .verb = RESTIC_CHECK };
+
+	r->reads_all |= k->plan->reads_all;
+	/* Without new snapshots, this is its only check in all that time. */
+	r->reads_all |= !k->plan->settings.read_share && !has_new_snapshot(k, r) && r->checked_at &&
+			k->plan->run_at - r->checked_at >= READ_ALL_NS;
+	if (!r->reads_all)
+		order.share = shares ? arena_printf(k->arena, "%ju/%jd",
+						    r->checks % (uint64_t)shares + 1, shares) :
+				       RESTIC_NO_SHARE;
+	errands_begin(k, r, k->control->node_id, order);
+}
+
+static void insert_by_time(struct arena *a, struct list *list, const struct offsite_snapshot *n)
+{
+	struct offsite_snapshot *at = records_add(a, list, sizeof(*n));
+
+	for (; at != list->items && at[-1].run_at > n->run_at; at--)
+		*at = at[-1];
+	*at = *n;
+}
+
+/* Moves the snapshots that the check has found, or those that it has missed, to the other list. */
+static void move_snapshots(struct arena *a, struct list *from, struct list *to,
+			   const struct strings *found, int if_found)
+{
+	struct offsite_snapshot *all = from->items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < from->count; i++) {
+		if (strings_have(found, all[i].id) == if_found)
+			insert_by_time(a, to, &all[i]);
+		else
+			all[count++] = all[i];
+	}
+	from->count = count;
+}
+
+static void sort_snapshots(struct offsite_pass *k, struct repository *r,
+			   const struct strings *found)
+{
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+
+		if (n->run_at >= k->plan->since && !strings_have(found, n->id))
+			r->err = "backups are missing: they were deleted, or the nodes do not "
+				 "share the destination";
+	}
+	move_snapshots(k->arena, &r->elsewhere, &r->snapshots, found, 1);
+	move_snapshots(k->arena, &r->snapshots, &r->elsewhere, found, 0);
+	if (!k->has_runs || measure_snapshots(&r->elsewhere) > RECORDS_BYTES_MAX / 4)
+		r->elsewhere.count = 0;
+}
+
+static void take_check(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+{
+	const char *err = in->is_absent && !r->plan ? NULL : in->err;
+
+	r->err = err ? arena_printf(k->arena, "its check has failed: %s", err) : NULL;
+	if (!err) {
+		r->checks++;
+		r->reads_all = 0;
+		sort_snapshots(k, r, &in->snapshots);
+	}
+	if (!r->plan)
+		r->checked_at = k->plan->run_at;
+	else if (!err)
+		ownership_checked(k, r, &in->origins);
+	if (r->checked_at != k->plan->run_at) /* the run does not repeat the check */
+		r->pruned_at = k->plan->run_at;
+}
+
+void tending_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
+{
+	const char *err = in->is_absent ? NULL : in->err;
+
+	if (r->job->order.verb == RESTIC_CHECK) {
+		take_check(k, r, in);
+		return;
+	}
+	r->pruned_at = k->plan->run_at;
+	r->err = err ? arena_printf(k->arena, "its pruning has failed: %s", err) : NULL;
+	/* `offsite forget` may have added to them meanwhile. */
+	if (!err && r->expired.count == r->job->order.snapshots.count)
+		r->expired.count = 0;
+}
+
+/* ---- pruning ---- */
+
+static void drop_former_parts(const struct offsite_pass *k, struct repository *r)
+{
+	struct offsite_part *all = r->parts.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->parts.count; i++) {
+		if (all[i].run_at == k->plan->run_at ||
+		    (all[i].kind == RESTIC_OWN_IMAGE &&
+		     records_newest(r, all[i].kind, all[i].name, INT64_MAX)))
+			all[count++] = all[i];
+	}
+	r->parts.count = count;
+}
+
+static void expire_snapshots(struct offsite_pass *k, struct repository *r,
+			     const struct repository *state)
+{
+	retention_apply(k->arena, r, state,
+			r->plan ? retention_pin_removed(k->arena, k->state) : (struct list){ 0 });
+}
+
+/* A repository that has got nothing, such as a removed stack's, would else lengthen every run. */
+static int needs_check(struct offsite_pass *k, const struct repository *r,
+		       const struct repository *state)
+{
+	if (has_new_snapshot(k, r) || r->err || k->plan->reads_all ||
+	    r->checked_at < k->plan->since || k->plan->run_at - r->checked_at >= READ_ALL_NS)
+		return 1;
+	struct repository *pruned = model_copy(k->arena, &repository_table, r);
+
+	expire_snapshots(k, pruned, state);
+	return pruned->expired.count > r->expired.count;
+}
+
+/* Returns 1 if a verification or another stack's restore reads from the repository. */
+static int is_being_read(const struct offsite_pass *k, const struct repository *r)
+{
+	const struct offsite_verification *v = k->plan->verification;
+
+	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *other = state_entry(e);
+
+		if (other->wishes.count && !other->restore_err &&
+		    slice_is(slice_of(other->restore.source), r->name))
+			return 1;
+	}
+	return v && v->repositories.count && strcmp(v->repositories.items[0], r->name) == 0;
+}
+
+void tending_run(struct offsite_pass *k, struct repository *r, const struct repository *state)
+{
+	const int64_t run_at = k->plan->run_at;
+	const int *is_append_only = k->plan->settings.is_append_only;
+	int is_good = !records_has_failure(state, run_at);
+
+	drop_former_parts(k, r);
+	if (!r->snapshots.count && r->checked_at != run_at)
+		r->err = NULL;
+	if (is_good && r->checked_at != run_at && (r->snapshots.count || r->elsewhere.count) &&
+	    needs_check(k, r, state)) {
+		begin_check(k, r);
+		return;
+	}
+	is_good &= !r->err && (!records_has_failure(r, run_at) || !tending_has_room(r));
+	is_good &= ownership_judge(state) == OWNERSHIP_PROVEN;
+	is_good &= r->plan || !state->expired.count; /* a recovery may still choose those states */
+	is_good &= !is_being_read(k, r);
+	if (is_good && r->checked_at == run_at)
+		expire_snapshots(k, r, state);
+	runs_drop_spent(r, state);
+	if (is_append_only && *is_append_only)
+		r->expired.count = 0;
+	if (is_good && r->expired.count)
+		errands_begin(k, r, k->control->node_id,
+			      (struct restic_order){ RESTIC_PRUNE, .snapshots = r->expired });
+	else
+		r->pruned_at = run_at;
+}

@@ -1,0 +1,13 @@
+/* saved.h - the backup off site from which a lost volume can return. Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_H
+#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SAVED_H
+#include "applets/manager/state/state.h"
+
+struct saved_volume {
+	const char *name; /* for `offsite restore`: the volume, or the service with its dump */
+	int64_t run_at; /* 0: it has no backup */
+};
+
+/* Returns the volume's newest backup; the name is borrowed from the state. */
+struct saved_volume saved_find(const struct state *s, const struct volume *v);
+#endif

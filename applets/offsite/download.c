@@ -1,0 +1,199 @@
+/* Implements download.h. */
+#include "applets/offsite/download.h"
+#include <string.h>
+#include "applets/cli/stream.h"
+#include "applets/volume/archive.h"
+#include "base/path.h"
+#include "base/timefmt.h"
+#include "codec/base64.h"
+#include "codec/tar.h"
+#include "model/project.h"
+
+enum { PRIVATE_FILE = 0600, PRIVATE_FOLDER = 0700 };
+
+struct download {
+	struct cli *cli;
+	const struct offsite_edge *edge;
+	const char *to; /* absolute; NULL: standard output */
+	const char *name; /* that the file or folder gets; NULL before its entry */
+	struct tar_reader reader;
+	int is_open; /* edge->extract, or the stream */
+};
+
+/* Opens the folder that gets the first entry, and chooses its name there. */
+static int open_target(struct download *x, const struct tar_entry *e, struct slice own_name,
+		       struct errmsg *msg)
+{
+	struct arena *a = x->cli->arena;
+	uint64_t size = 0;
+
+	x->name = "";
+	if (!x->to && e->kind != TAR_FILE)
+		return errmsg_set(msg, ERR_INVALID,
+				  "only a file can go to standard output: give a path");
+	if (!x->to)
+		return x->cli->stream->open("-", CLI_STREAM_CREATE, &size, msg);
+	const char *path =
+		x->edge->look(x->to) == PATH_FOLDER ? path_clean(a, x->to, own_name) : x->to;
+
+	if (x->edge->look(path) != PATH_FREE)
+		return errmsg_set(msg, ERR_EXISTS, "%s exists: choose another path, or remove it",
+				  path);
+	x->name = strrchr(path, '/') + 1;
+	return x->edge->extract->open(path_clean(a, path, SLICE("..")), msg);
+}
+
+/* The archive's paths are "./", and then "./NAME" with all below it. */
+static struct slice path_below_name(struct slice path, struct slice *name)
+{
+	(void)slice_cut(&path, '/');
+	*name = slice_cut(&path, '/');
+	return path;
+}
+
+static int take_entry(struct download *x, struct errmsg *msg)
+{
+	struct tar_entry e = x->reader.entry;
+	struct slice name;
+	const struct slice below = path_below_name(e.path, &name);
+	struct arena a;
+	int err = 0;
+
+	if (!name.len)
+		return 0;
+	if (!x->name) {
+		err = open_target(x, &e, name, msg);
+		x->is_open = err == 0;
+	}
+	if (err < 0 || !x->to)
+		return err;
+	arena_init(&a);
+	e.path = slice_of(arena_printf(&a, "%s/%.*s", x->name, SLICE_ARGS(below)));
+	if (e.kind == TAR_HARD_LINK)
+		e.link = slice_of(arena_printf(&a, "%s/%s", x->name,
+					       arena_str(&a, path_below_name(e.link, &name))));
+	err = x->edge->extract->add(&e, msg);
+	arena_done(&a);
+	return err;
+}
+
+static int take_archive_bytes(void *context, struct slice bytes, struct errmsg *msg)
+{
+	struct download *x = context;
+	int event, err = 0;
+
+	do {
+		event = tar_read_next(&x->reader, &bytes, msg);
+		if (event < 0)
+			err = event;
+		else if (event == TAR_ENTRY)
+			err = take_entry(x, msg);
+		else if (event == TAR_DATA && x->is_open && x->to)
+			err = x->edge->extract->write(x->reader.data, x->reader.data_at, msg);
+		else if (event == TAR_DATA && x->is_open)
+			err = x->cli->stream->write(x->reader.data, msg);
+	} while (err == 0 && event != TAR_HUNGRY);
+	return err;
+}
+
+int download_part(struct cli *cli, const char *title, const char *query, const char *to,
+		  struct errmsg *msg)
+{
+	const struct offsite_options *o = cli->options;
+	struct download x = { cli, .edge = cli->edge };
+	struct archive_exchange job = { title,
+					arena_printf(cli->arena, "/swarm/offsite/get?%s", query),
+					.context = &x, .is_quiet = o->rows.quiet == OPTION_YES,
+					.write = take_archive_bytes };
+	struct errmsg ignored = { "" }; /* the first error counts */
+
+	if (strcmp(to, "-") != 0)
+		x.to = path_clean(cli->arena, cli->folder(cli), slice_of(to));
+	if (x.to && x.edge->look(x.to) == PATH_TAKEN)
+		return errmsg_set(msg, ERR_EXISTS, "%s exists: choose another path, or remove it",
+				  x.to);
+	tar_read_init(&x.reader);
+	int err = archive_exchange(cli, &job, msg);
+
+	if (err == 0)
+		err = tar_read_end(&x.reader, msg);
+	tar_read_done(&x.reader);
+	if (!x.is_open)
+		return err;
+	const int closed = (x.to ? x.edge->extract->close :
+				   cli->stream->close)(err == 0, err == 0 ? msg : &ignored);
+
+	return err < 0 ? err : closed;
+}
+
+/* ---- a project's files ---- */
+
+static int write_source(const struct offsite_edge *edge, struct slice path, struct slice base64,
+			int64_t now_s, struct errmsg *msg)
+{
+	struct buf bytes;
+	int err = 0;
+
+	for (size_t n = 1; n < path.len && err == 0; n++) {
+		if (path.data[n] == '/')
+			err = edge->extract->add(&(struct tar_entry){ TAR_FOLDER,
+								      { path.data, n },
+								      .mode = PRIVATE_FOLDER },
+						 msg);
+	}
+	buf_init(&bytes, PROJECTS_SOURCES_MAX);
+	if (err == 0 && base64_decode(base64, &bytes) < 0)
+		err = errmsg_set(msg, ERR_CORRUPT, "the saved %.*s is damaged", SLICE_SHOWN(path));
+	if (err == 0)
+		err = edge->extract->add(&(struct tar_entry){ TAR_FILE, path, .mode = PRIVATE_FILE,
+							      .size = bytes.len, .mtime_s = now_s },
+					 msg);
+	if (err == 0)
+		err = edge->extract->write(buf_slice(&bytes), 0, msg);
+	buf_wipe(&bytes);
+	return err;
+}
+
+/* Returns NULL if the project has none. */
+static const struct json *parse_sources(struct arena *a, const struct project_record *project)
+{
+	const struct json *files = NULL;
+	struct buf text;
+
+	buf_init(&text, PROJECTS_SOURCES_MAX);
+	if (project && base64_decode(slice_of(project->sources), &text) == 0)
+		(void)json_parse(a, arena_copy(a, buf_slice(&text)), &files, NULL); /* or NULL */
+	buf_wipe(&text);
+	return files;
+}
+
+int download_sources(struct cli *cli, const struct offsite_stack *stack, const char *folder,
+		     struct errmsg *msg)
+{
+	const struct offsite_edge *edge = cli->edge;
+	struct arena *a = cli->arena;
+	const struct json *files = parse_sources(a, stack->project);
+	const char *to = path_clean(a, cli->folder(cli), slice_of(folder));
+
+	if (!json_first(files))
+		return errmsg_set(
+			msg, ERR_NOT_FOUND,
+			"that backup has no files of the stack: only 'swarmbox compose up' "
+			"of 0.5 or later stores them, unless a label excludes them");
+	for (const struct json *f = json_first(files); f; f = json_next(f)) {
+		if (edge->look(path_clean(a, to, json_key(f))) != PATH_FREE)
+			return errmsg_set(msg, ERR_EXISTS, "%s exists: choose another folder",
+					  path_clean(a, to, json_key(f)));
+	}
+	int err = edge->make_folder(to, msg);
+
+	if (err < 0 || edge->extract->open(to, msg) < 0)
+		return ERR_IO;
+	for (const struct json *f = json_first(files); f && err == 0; f = json_next(f)) {
+		err = write_source(edge, json_key(f), json_string(f), cli->wall_ns(cli) / SECOND_NS,
+				   msg);
+		if (err == 0)
+			cli_printf(cli, CLI_OUT, "%s\n", path_clean(a, to, json_key(f)));
+	}
+	return edge->extract->close(err == 0, msg) < 0 ? ERR_IO : err;
+}

@@ -1,0 +1,194 @@
+/* Implements revival.h. */
+#include "applets/offsite/revival.h"
+#include <string.h>
+#include "model/node.h"
+#include "model/payload.h"
+#include "model/project.h"
+
+struct revival {
+	struct cli *cli;
+	struct json_writer w;
+	struct strings created; /* paths and names, so that each object comes once */
+};
+
+static void add_request(struct revival *x, const char *name, const char *path,
+			const struct table *table, const void *body)
+{
+	json_open_object(&x->w);
+	json_printf(&x->w, "'About':%s,'Method':'POST','Path':%s", name, path);
+	json_write_key(&x->w, "Body");
+	model_encode(&x->w, table, MODEL_STORE, body);
+	json_close_object(&x->w);
+}
+
+/* all: the answer with the swarm's objects of that kind. Returns 1 only once for each name. */
+static int must_create(struct revival *x, const struct json *all, const char *path,
+		       const char *name)
+{
+	const char *key = arena_printf(x->cli->arena, "%s %s", path, name);
+
+	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+		const struct json *spec = json_get(e, "Spec") ? json_get(e, "Spec") : e;
+
+		if (slice_is_nocase(json_string(json_get(spec, "Name")), name))
+			return 0;
+	}
+	if (strings_have(&x->created, key))
+		return 0;
+	x->created = strings_with(x->cli->arena, &x->created, key);
+	return 1;
+}
+
+static int add_payloads(struct revival *x, const char *path, const struct table *table,
+			const struct list *payloads, struct errmsg *msg)
+{
+	const char *create = arena_printf(x->cli->arena, "%s/create", path);
+	const struct json *present = NULL;
+	const int err = cli_get(x->cli, x->cli->arena, path, &present, msg);
+
+	for (uint32_t i = 0; i < payloads->count && err == 0; i++) {
+		const struct payload_spec *spec = &LIST_AT(payloads, struct payload, i)->spec;
+
+		if (must_create(x, present, path, spec->name))
+			add_request(x, spec->name, create, table, spec);
+	}
+	return err;
+}
+
+static int is_subnet_taken(const struct json *networks, const struct network_spec *spec)
+{
+	for (const struct json *n = json_first(networks); n; n = json_next(n)) {
+		const struct json *ranges = json_get(json_get(n, "IPAM"), "Config");
+
+		for (uint32_t i = 0; i < spec->ipam.config.count; i++) {
+			const char *subnet =
+				LIST_AT(&spec->ipam.config, struct ipam_config, i)->subnet;
+
+			if (subnet &&
+			    slice_is(json_string(json_get(json_first(ranges), "Subnet")), subnet))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+static int add_networks(struct revival *x, const struct list *networks, struct errmsg *msg)
+{
+	struct arena *a = x->cli->arena;
+	const struct json *present = NULL;
+	const int err =
+		cli_get(x->cli, a, cli_path(a, "/networks?filters=%s", "{\"scope\":[\"swarm\"]}"),
+			&present, msg);
+
+	for (uint32_t i = 0; i < networks->count && err == 0; i++) {
+		struct network_spec spec = LIST_AT(networks, struct network, i)->spec;
+
+		if (!must_create(x, present, "/networks", spec.name))
+			continue;
+		if (is_subnet_taken(present, &spec))
+			spec.ipam.config.count = 0;
+		add_request(x, spec.name, "/networks/create", &network_spec_table, &spec);
+	}
+	return err;
+}
+
+static void refer_by_name(const struct list *references)
+{
+	for (uint32_t i = 0; i < references->count; i++)
+		LIST_AT(references, struct payload_reference, i)->id = NULL;
+}
+
+static const char *join_names(struct arena *a, const struct strings *names)
+{
+	const char *text = "";
+
+	for (uint32_t i = 0; i < names->count; i++)
+		text = arena_printf(a, "%s%s%s", text, i ? "," : "", names->items[i]);
+	return text;
+}
+
+static void add_service(struct revival *x, const struct list *networks, struct service *s)
+{
+	struct task_spec *task = &s->spec.task_template;
+	struct arena *a = x->cli->arena;
+
+	refer_by_name(&task->container_spec->secrets);
+	refer_by_name(&task->container_spec->configs);
+	for (uint32_t i = 0; i < task->networks.count * networks->count; i++) {
+		struct network_target *t =
+			LIST_AT(&task->networks, struct network_target, i / networks->count);
+		const struct network *n = LIST_AT(networks, struct network, i % networks->count);
+
+		if (strcmp(t->target, n->meta.id) == 0)
+			t->target = n->spec.name;
+	}
+	s->spec.networks.count = 0; /* the task's template has them, too */
+	add_request(x, s->spec.name,
+		    cli_path(a, "/services/create?after=%s&started=%s&registryAuth=%s",
+			     join_names(a, &s->start_after), join_names(a, &s->start_only),
+			     s->registry_auth ? s->registry_auth : ""),
+		    &service_spec_table, &s->spec);
+}
+
+int revival_prepare(struct cli *cli, struct offsite_stack *stack, struct slice *batch,
+		    struct errmsg *msg)
+{
+	struct revival x = { .cli = cli };
+	struct buf body;
+
+	if (!stack->services.count)
+		return errmsg_set(msg, ERR_NOT_FOUND,
+				  "that backup has no services of the stack: choose an earlier one "
+				  "with --at, or add --no-services");
+	buf_init(&body, JSON_TEXT_MAX);
+	json_begin(&x.w, &body);
+	json_open_object(&x.w);
+	json_write_key(&x.w, "Requests");
+	json_open_array(&x.w);
+	int err = add_networks(&x, &stack->networks, msg);
+
+	if (err == 0)
+		err = add_payloads(&x, "/secrets", &secret_spec_table, &stack->secrets, msg);
+	if (err == 0)
+		err = add_payloads(&x, "/configs", &config_spec_table, &stack->configs, msg);
+	for (uint32_t i = 0; i < stack->services.count; i++)
+		add_service(&x, &stack->networks, LIST_AT(&stack->services, struct service, i));
+	json_close_array(&x.w);
+	json_close_object(&x.w);
+	if (err == 0)
+		err = cli_send(cli, "POST", "/swarm/batch?check=1", buf_slice(&body), msg);
+	if (err == 0)
+		*batch = arena_copy(cli->arena, buf_slice(&body));
+	buf_wipe(&body);
+	return err;
+}
+
+/* A project that has left folders still has its record, which is the newer one. */
+static int restore_record(struct cli *cli, const struct project_record *record, struct errmsg *msg)
+{
+	const char *path = cli_path(cli->arena, "/swarm/projects/%s?version=0", record->name);
+	struct errmsg why = { "" };
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, JSON_TEXT_MAX);
+	json_begin(&w, &body);
+	model_encode(&w, &project_record_table, MODEL_STORE, record);
+	const int err = cli_send(cli, "POST", path, buf_slice(&body), &why);
+
+	buf_wipe(&body);
+	return err < 0 && err != ERR_STALE ? errmsg_set(msg, err, "%s", why.text) : 0;
+}
+
+int revival_run(struct cli *cli, const char *name, const struct offsite_stack *stack,
+		struct slice batch, struct errmsg *msg)
+{
+	const int err = stack->project ? restore_record(cli, stack->project, msg) : 0;
+
+	if (err < 0)
+		return err;
+	return cli_send(
+		cli, "POST",
+		cli_path(cli->arena, "/swarm/batch?stack=%s&by=%s", name, "offsite restore"), batch,
+		msg);
+}

@@ -1,0 +1,121 @@
+/* Gives a staged dump to its database. Implements backup_load_dump of backup_job.h.
+ *
+ * Easy to get wrong: a node repeats a duty after a restart. A second load would meet the rows of
+ * the first, and many programs then succeed with each row twice. */
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "applets/runner/outside.h"
+#include "applets/transfer/backup/backup_job.h"
+#include "applets/transfer/job/job.h"
+#include "applets/transfer/job/room.h"
+#include "docker/docker.h"
+#include "io/clock.h"
+#include "io/spawn.h"
+#include "model/restic.h"
+
+#define STARTED_FILE "loading"
+
+enum {
+	START_MS = 30000, /* for a server without a health check */
+	PROBE_PAUSE_MS = 500,
+};
+
+/* For the alarm's handler. */
+static struct job *loading_job;
+static int watched_fd;
+
+static const struct json *inspect_task_container(struct job *job, const char *task_id)
+{
+	struct arena *a = &job->arena;
+	const struct json *listed =
+		json_first(runner_ask(&job->runner, "/containers/json?filters=%s",
+				      docker_label_filter(a, LABEL_TASK_ID, task_id), 0));
+
+	return listed ? runner_ask(&job->runner, "/containers/%s/json", json_text(a, listed, "Id"),
+				   0) :
+			NULL;
+}
+
+static void end_probe(void *context, int err, const char *text)
+{
+	(void)context, (void)err, (void)text; /* only its status counts */
+}
+
+/* Returns 1 if the command succeeds. A failure ends the process that runs it. */
+static int passes_probe(struct job *job, const struct restic_part *part)
+{
+	struct errmsg why;
+	const int pid = job_check(spawn_fork(&(struct spawn_copy){ .death_signal = SIGKILL }, &why),
+				  "fork");
+	int status = 1;
+
+	if (pid == 0) {
+		job_fail_through(end_probe, NULL);
+		outside_exec(&job->runner, part->task_id, part->probe, -1, -1);
+		_exit(0);
+	}
+	return waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* The dump's command may fail on an empty database, too. So the load follows in any case. */
+static void await_server(struct job *job, const struct restic_part *part,
+			 const struct json *container)
+{
+	const struct json *health = json_get(json_get(container, "State"), "Health");
+	const uint64_t until_ms = clock_now_ms() + START_MS;
+
+	if (!part->probe || json_string(json_get(health, "Status")).len)
+		return;
+	job_progress(job, "waiting for a server without a health check");
+	while (!passes_probe(job, part) && clock_now_ms() < until_ms)
+		poll(NULL, 0, PROBE_PAUSE_MS);
+}
+
+static void watch_room(int signal)
+{
+	(void)signal;
+	if (!room_left(loading_job, watched_fd))
+		job_fail(ERR_FULL,
+			 "the database's disk is almost full: make room for its data twice");
+	alarm(1);
+}
+
+/* The former data, and other services, need room on that disk, too. */
+static void begin_watching_room(struct job *job, const struct json *container, int dump_fd)
+{
+	const struct sigaction action = { .sa_handler = watch_room, .sa_flags = SA_RESTART };
+	const struct json *m = json_first(json_get(container, "Mounts"));
+
+	while (m && !json_is_true(json_get(m, "RW")))
+		m = json_next(m);
+	loading_job = job;
+	watched_fd = m ? open(json_text(&job->arena, m, "Source"), O_PATH | O_CLOEXEC) : -1;
+	watched_fd = watched_fd < 0 ? dump_fd : watched_fd;
+	job_check(sigaction(SIGALRM, &action, NULL), "signal");
+	watch_room(SIGALRM);
+}
+
+void backup_load_dump(struct job *job, const struct transfer *x)
+{
+	const struct restic_part *part = x->backup->parts.items;
+
+	job_enter_copies(job);
+	if (!x->slot || chdir(x->slot) < 0 || access(BACKUP_STAGED_DUMP, F_OK) < 0)
+		job_fail(ERR_NOT_FOUND, "the node has lost the fetched dump: try again");
+	if (access(STARTED_FILE, F_OK) == 0)
+		job_fail(ERR_STALE, "its load was interrupted: try again");
+	const int dump_fd = job_check(open(BACKUP_STAGED_DUMP, O_RDONLY | O_CLOEXEC), "the dump");
+	const struct json *container = inspect_task_container(job, part->task_id);
+
+	await_server(job, part, container);
+	job_check(fsync(job_check(open(STARTED_FILE, O_WRONLY | O_CREAT, 0600), x->slot)), x->slot);
+	job_check(fsync(job_check(open(".", O_RDONLY), x->slot)), x->slot);
+	begin_watching_room(job, container, dump_fd);
+	job_progress(job, "the load runs");
+	outside_exec(&job->runner, part->task_id, part->command, dump_fd, -1);
+	alarm(0);
+	sync(); /* the load's program may leave that to the kernel */
+}

@@ -1,0 +1,88 @@
+/* Undoes an import: carries out ARCHIVE_FORMER (model/session.h). Implements the former part of
+ * restore.h.
+ *
+ * Easy to get wrong: this job deletes the present content, and may be repeated after it has
+ * succeeded, even with another generation. So it first notes the inode of the content to return
+ * to, and does nothing once the volume has that. The inode also finds the content again after an
+ * interrupted exchange has given it another name. */
+#include <sys/stat.h>
+#include "applets/transfer/restore/restore.h"
+#include "applets/transfer/volumes/marks.h"
+
+enum { DISPLACED_MAX = 10000 };
+
+/* Returns 0 if nothing has that path. */
+static uint64_t inode_of(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 ? st.st_ino : 0;
+}
+
+/* Returns what the first import after that generation has displaced; NULL: the volume was empty. */
+static const char *find_first_displaced(const struct strings *all, uint64_t since)
+{
+	const char *first = NULL;
+	uint64_t least = UINT64_MAX;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct slice rest = slice_of(strrchr(all->items[i], '-') + 1);
+		const char *kind = rest.data - strlen("before-");
+		uint64_t generation = 0;
+
+		if (slice_has_prefix(slice_of(kind), "before-") &&
+		    slice_to_u64(slice_cut(&rest, '.'), UINT64_MAX, &generation) == 0 &&
+		    generation > since && generation < least) {
+			first = all->items[i];
+			least = generation;
+		}
+	}
+	return first;
+}
+
+static const char *find_by_inode(const struct strings *all, uint64_t inode)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (inode_of(all->items[i]) == inode)
+			return all->items[i];
+	}
+	return NULL;
+}
+
+void former_bring_back(struct job_volumes *volumes)
+{
+	struct job *job = volumes->job;
+	const struct transfer *x = job->order.what;
+	const char *name = x->volumes.items[0];
+	uint64_t since = 0;
+	struct errmsg why;
+
+	job_volumes_find(volumes);
+	const struct job_volume *v = volumes->items;
+
+	job_refuse_unseen(v->unseen);
+	if (slice_to_u64(slice_after(slice_of(x->slot), ARCHIVE_FORMER), UINT64_MAX, &since) < 0 ||
+	    !v->place || !marks_settle(volumes, v->place))
+		job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+	marks_refuse_newer(volumes, v->place);
+	const char *note = arena_printf(&job->arena, "%s.return-%ju", v->place, since);
+	const uint64_t noted = marks_load(volumes, note).step;
+	const struct strings all = marks_displaced(volumes, v->place, DISPLACED_MAX);
+
+	if (noted && noted == inode_of(v->place)) {
+		if (marks_write(volumes, v->place, 0, &why) < 0)
+			job_fail(ERR_IO, "%s", why.text);
+		return;
+	}
+	if (v->user)
+		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
+	job_volumes_refuse_mount(v);
+	const char *former = noted ? find_by_inode(&all, noted) : NULL;
+
+	former = former ? former : find_first_displaced(&all, since);
+	former = former ? former : chores_make_empty(volumes, v->place);
+	if (marks_store(volumes, note, inode_of(former), &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	marks_replace_and_delete(volumes, v->place, former);
+	job->note = arena_printf(&job->arena, "volume %s has its former content again", name);
+}
