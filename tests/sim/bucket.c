@@ -6,20 +6,24 @@
 #include "model/origin.h"
 #include "contents.h"
 
-enum { SAVES_MAX = 1000 };
+enum {
+	INDEX_DIGITS = 12, /* at the beginning of an id */
+	LISTED_MAX = 200, /* the newest states, for a check */
+};
 
 struct save {
 	const char *id;
 	const struct restic_order *order;
-	struct content_copy content;
+	struct content_copy *content;
 	int is_gone;
 };
 
 struct bucket {
-	struct save saves[SAVES_MAX];
+	struct save *saves;
 	uint32_t count;
-	int is_full, is_damaged, was_emptied;
+	int is_full, is_damaged, was_emptied, has_truncated_dumps;
 	struct labels failed_checks; /* repository -> "" or "failed" */
+	struct strings given_up; /* repositories */
 	const char *share; /* of the state's last check */
 };
 
@@ -32,26 +36,52 @@ static struct bucket *need_bucket(struct scenario *s)
 
 static struct save *find_save(struct bucket *b, const char *id)
 {
-	for (struct save *n = b->saves; n < b->saves + b->count; n++) {
-		if (!n->is_gone && strcmp(n->id, id) == 0)
-			return n;
-	}
-	return NULL;
+	uint32_t index = 0;
+
+	for (int i = 0; i < INDEX_DIGITS && id[i]; i++)
+		index = 16 * index + (uint32_t)(id[i] <= '9' ? id[i] - '0' : id[i] - 'a' + 10);
+	return index < b->count && !b->saves[index].is_gone && strcmp(b->saves[index].id, id) == 0 ?
+		       &b->saves[index] :
+		       NULL;
+}
+
+static struct save *add_save(struct sim *sim, struct bucket *b, const struct restic_order *order,
+			     const struct content_copy *content)
+{
+	struct arena *a = &sim->data;
+
+	b->saves = arena_grow(a, b->saves, b->count, sizeof(*b->saves));
+	b->saves[b->count] = (struct save){ arena_printf(a, "%012x%052d", b->count, 0),
+					    model_copy(a, &restic_order_table, order),
+					    .content = arena_new(a, sizeof(*content)) };
+	*b->saves[b->count].content = *content;
+	return &b->saves[b->count++];
+}
+
+/* A dump is fetched before its service has a task on that node. */
+static int is_dump_for_service(struct host *host, const struct restic_order *order)
+{
+	const struct restic_part *part = order->parts.items;
+
+	return order->verb == RESTIC_FETCH && part->kind == RESTIC_DUMP && part->target &&
+	       state_find_name(&host->sim->checks.shadow, OBJECT_SERVICE, part->target);
 }
 
 static void check_password_holder(struct host *host, const struct restic_order *order)
 {
 	const struct state *s = &host->sim->checks.shadow;
-	int is_own = 0;
+	int is_own = is_dump_for_service(host, order);
 	struct state_tasks it;
+	struct arena scratch;
 
+	arena_init(&scratch);
 	for (const struct task *t = state_node_tasks(s, host->node_id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const struct service *user = state_service(s, t->service_id);
 
-		is_own |= user &&
-			  strcmp(cover_repository(&host->sim->data, user), order->repository) == 0;
+		is_own |= user && strcmp(cover_repository(&scratch, user), order->repository) == 0;
 	}
+	arena_done(&scratch);
 	for (uint32_t i = 0; i < order->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);
 
@@ -75,28 +105,79 @@ static void check_listed_saves(struct sim *sim, struct bucket *b, const char *re
 	}
 }
 
+static const struct container *find_running(const struct host *host, const char *task_id)
+{
+	const struct container *c = host->engine.containers;
+
+	while (c && (c->state != RUNNING || strcmp(c->task, task_id) != 0))
+		c = c->next;
+	return c;
+}
+
+/* A dump has all volumes of its container. */
+static int read_parts(struct host *host, const struct transfer *x, struct content_copy *copy)
+{
+	const struct restic_part *part = x->backup->parts.items;
+	const struct container *c =
+		part->kind == RESTIC_DUMP ? find_running(host, part->task_id) : NULL;
+
+	*copy = (struct content_copy){ ARCHIVE_GENERATION, .at_us = host->sim->now_us };
+	if (part->kind == RESTIC_DUMP && !c)
+		return ERR_NOT_FOUND;
+	for (int i = 0; c && i < c->volume_count; i++)
+		contents_capture(host, contents_find(host, c->volumes[i]), copy);
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (!contents_find(host, x->volumes.items[i]))
+			return ERR_NO_VOLUME;
+		contents_capture(host, contents_find(host, x->volumes.items[i]), copy);
+	}
+	return 0;
+}
+
+static const char *folder_of_capture(struct host *host, const struct restic_order *order)
+{
+	const struct restic_part *part = order->parts.items;
+
+	return arena_printf(&host->sim->data, ARCHIVE_FOLDER "%jd.%d.%s", order->run_at, part->kind,
+			    part->name);
+}
+
+static int capture_parts(struct host *host, const struct transfer *x)
+{
+	struct content_copy copy;
+	const int err = host->is_full ? ERR_FULL : read_parts(host, x, &copy);
+
+	if (err == 0)
+		contents_store(host, folder_of_capture(host, x->backup), &copy);
+	return err;
+}
+
 static int save_in_bucket(struct host *host, struct bucket *b, const struct transfer *x,
 			  struct restic_report *report)
 {
 	const struct restic_part *parts = x->backup->parts.items;
-	struct save *n = &b->saves[b->count];
+	const char *folder = x->backup->is_captured ? folder_of_capture(host, x->backup) : NULL;
+	struct content_copy copy;
 
 	if (parts->kind == RESTIC_OWN_IMAGE && parts->target)
 		return 0; /* the registry has it */
-	if (b->is_full || host->is_full || b->count == SAVES_MAX)
+	if (b->is_full || host->is_full)
 		return ERR_FULL;
-	*n = (struct save){ arena_printf(&host->sim->data, "%012x%052d", b->count, 0), x->backup,
-			    .content = { ARCHIVE_GENERATION, .at_us = host->sim->now_us } };
-	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		if (!contents_find(host, x->volumes.items[i]))
-			return ERR_NO_VOLUME;
-		contents_capture(host, contents_find(host, x->volumes.items[i]), &n->content);
-	}
-	b->count++;
+	if (folder && !contents_copy(host, folder))
+		return ERR_NO_COPY;
+	const int err = folder ? 0 : read_parts(host, x, &copy);
+
+	if (err < 0)
+		return err;
+	struct save *n = add_save(host->sim, b, x->backup,
+				  folder ? map_remove(&host->copies, slice_of(folder)) : &copy);
+
 	report->snapshots = (struct strings){ &n->id, 1 };
 	return 0;
 }
 
+/* A staged dump has no files of any volume. Its step is 1 plus the runs of its data, and 0 once its
+ * load has begun. */
 static int fetch_from_bucket(struct host *host, struct bucket *b, const struct transfer *x)
 {
 	const struct save *n = find_save(b, x->backup->snapshots.items[0]);
@@ -104,19 +185,44 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 
 	if (!n || b->is_damaged || host->is_full)
 		return host->is_full ? ERR_FULL : ERR_CORRUPT;
-	if (part->kind == RESTIC_DUMP)
-		scenario_event(host->sim, "%s gets its dump by: %s", part->name, part->command);
-	if (part->kind != RESTIC_VOLUME)
+	if (part->kind > RESTIC_DUMP || part->is_only_checked)
 		return 0;
-	const struct write *saved = content_in_copy(&n->content, part->name)->last;
-	struct write *w = arena_new(&host->sim->data, sizeof(*w));
-	struct content_copy staged = n->content;
+	const struct content *saved = part->kind == RESTIC_DUMP ?
+					      n->content->volumes :
+					      content_in_copy(n->content, part->name);
+	const uint64_t runs = saved->last ? saved->last->runs : 0;
+	struct content_copy staged = { ARCHIVE_GENERATION, .at_us = n->content->at_us };
 
-	*w = (struct write){ .runs = saved ? saved->runs : 0, .is_imported = 1 };
-	staged.count = 1;
-	staged.volumes[0] = (struct content){ .name = part->target, .last = w };
+	if (part->command) {
+		scenario_event(host->sim, "%s gets its dump by: %s", part->name, part->command);
+		return 0;
+	}
+	if (part->kind == RESTIC_DUMP)
+		staged.step = 1 + runs;
+	else
+		staged.volumes[staged.count++] =
+			(struct content){ .name = part->target,
+					  .last = contents_import(host, runs) };
 	contents_store(host, x->slot, &staged);
 	return 0;
+}
+
+static int load_staged_dump(struct host *host, const struct bucket *b, const struct transfer *x)
+{
+	const struct restic_part *part = x->backup->parts.items;
+	const struct container *c = find_running(host, part->task_id);
+	struct content_copy *staged = contents_copy(host, x->slot);
+
+	if (!staged || !c)
+		return ERR_NOT_FOUND;
+	if (!staged->step)
+		return ERR_STALE;
+	scenario_event(host->sim, "%s gets %s dump from run %ju by: %s", part->target,
+		       b->has_truncated_dumps ? "half of a" : "the", staged->step - 1,
+		       part->command);
+	contents_load(host, c, staged->step - 1, b->has_truncated_dumps);
+	staged->step = 0;
+	return b->has_truncated_dumps ? ERR_CORRUPT : 0;
 }
 
 static int is_listed_state(const struct sim *sim, const struct save *n)
@@ -134,11 +240,13 @@ static void prune_save(struct sim *sim, struct bucket *b, struct save *n)
 {
 	if (slice_is(slice_of(labels_get(&b->failed_checks, n->order->repository)), "failed"))
 		sim_fail(sim, "%s is pruned after a failed check", n->order->repository);
-	for (uint32_t i = 0; i < n->content.count; i++) {
-		const char *name = n->content.volumes[i].name;
+	const int is_given_up = strings_have(&b->given_up, n->order->repository);
+
+	for (uint32_t i = 0; i < n->content->count && !is_given_up; i++) {
+		const char *name = n->content->volumes[i].name;
 		const struct save *next = n + 1, *end = b->saves + b->count;
 
-		while (next < end && !content_in_copy(&next->content, name) &&
+		while (next < end && !content_in_copy(next->content, name) &&
 		       !is_listed_state(sim, next))
 			next++;
 		if (next == end || is_listed_state(sim, next))
@@ -156,34 +264,50 @@ static struct slice folder_of_order(const struct restic_order *order)
 	return folder;
 }
 
-static void list_bucket(struct arena *a, const struct bucket *b, const struct restic_order *order,
-			struct restic_report *report)
+static int is_in_repository(const struct save *n, const struct restic_order *order)
 {
-	struct list origins = { 0 };
-
-	for (const struct save *n = b->saves; n < b->saves + b->count; n++) {
-		if (n->is_gone || strcmp(n->order->repository, order->repository) != 0 ||
-		    !slice_equal(folder_of_order(n->order), folder_of_order(order)))
-			continue;
-		struct restic_origin *o = records_add(a, &origins, sizeof(*o));
-
-		report->snapshots = strings_with(a, &report->snapshots, n->id);
-		o->run_at = n->order->run_at;
-		for (uint32_t i = 0; i < n->order->tags.count; i++)
-			origin_parse_tag(a, slice_of(n->order->tags.items[i]), o);
-	}
-	if (strcmp(order->repository, OFFSITE_STATE) == 0)
-		report->origins = origin_recent(a, &origins);
+	return n && !n->is_gone && strcmp(n->order->repository, order->repository) == 0 &&
+	       slice_equal(folder_of_order(n->order), folder_of_order(order));
 }
 
-static int check_bucket(struct arena *a, struct bucket *b, const struct restic_order *order,
+static struct list list_origins(struct arena *a, const struct bucket *b,
+				const struct restic_order *order)
+{
+	struct restic_origin *all = arena_array(a, LISTED_MAX, sizeof(*all));
+	uint32_t room = LISTED_MAX;
+
+	for (uint32_t i = b->count; i-- > 0 && room;) {
+		const struct restic_order *saved = b->saves[i].order;
+
+		if (!is_in_repository(&b->saves[i], order))
+			continue;
+		all[--room].run_at = saved->run_at;
+		for (uint32_t n = 0; n < saved->tags.count; n++)
+			origin_parse_tag(a, slice_of(saved->tags.items[n]), &all[room]);
+	}
+	return origin_recent(a, &(struct list){ all + room, LISTED_MAX - room });
+}
+
+static int check_bucket(struct arena *a, struct sim *sim, const struct restic_order *order,
 			struct restic_report *report)
 {
-	list_bucket(a, b, order, report);
-	if (strcmp(order->repository, OFFSITE_STATE) == 0)
-		b->share = order->share;
-	b->failed_checks =
-		labels_with(a, &b->failed_checks, order->repository, b->is_damaged ? "failed" : "");
+	struct bucket *b = need_bucket(sim->scenario);
+	const char *result = b->is_damaged ? "failed" : "";
+
+	for (uint32_t i = 0; i < order->snapshots.count; i++) {
+		const char *id = order->snapshots.items[i];
+
+		if (is_in_repository(find_save(b, id), order))
+			report->snapshots = strings_with(a, &report->snapshots, id);
+	}
+	if (strcmp(order->repository, OFFSITE_STATE) == 0) {
+		report->origins = list_origins(a, b, order);
+		b->share = order->share ? arena_str(&sim->data, slice_of(order->share)) : NULL;
+	}
+	if (!slice_is(slice_of(labels_get(&b->failed_checks, order->repository)), result))
+		b->failed_checks =
+			labels_with(&sim->data, &b->failed_checks,
+				    arena_str(&sim->data, slice_of(order->repository)), result);
 	return b->is_damaged ? ERR_CORRUPT : 0;
 }
 
@@ -194,16 +318,22 @@ int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
 	struct restic_report report = { 0 };
 	int err = b->is_full ? ERR_FULL : 0;
 	struct json_writer w;
+	struct arena a;
 
+	arena_init(&a);
 	check_password_holder(host, order);
 	if (order->verb == RESTIC_SAVE)
 		err = save_in_bucket(host, b, x, &report);
 	else if (order->verb == RESTIC_FETCH)
 		err = fetch_from_bucket(host, b, x);
+	else if (order->verb == RESTIC_CAPTURE)
+		err = capture_parts(host, x);
+	else if (order->verb == RESTIC_LOAD)
+		err = load_staged_dump(host, b, x);
 	else if (order->verb == RESTIC_INIT)
-		list_bucket(&host->sim->data, b, order, &report);
+		report.origins = list_origins(&a, b, order);
 	else if (order->verb == RESTIC_CHECK)
-		err = check_bucket(&host->sim->data, b, order, &report);
+		err = check_bucket(&a, host->sim, order, &report);
 	for (uint32_t i = 0; !err && order->verb == RESTIC_PRUNE && i < order->snapshots.count;
 	     i++) {
 		if (find_save(b, order->snapshots.items[i]))
@@ -212,7 +342,46 @@ int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
 	check_listed_saves(host->sim, b, order->repository);
 	json_begin(&w, out);
 	model_encode(&w, &restic_report_table, MODEL_STORE, &report);
+	arena_done(&a);
 	return err;
+}
+
+void bucket_change_dumps(struct scenario *s, char *const *args)
+{
+	need_bucket(s)->has_truncated_dumps = strcmp(args[0], "truncated") == 0;
+	if (!s->bucket->has_truncated_dumps && strcmp(args[0], "whole") != 0)
+		errmsg_set(&s->error, 0, "dumps cannot be %s", args[0]);
+}
+
+void bucket_permit_deletion(struct scenario *s, const char *name)
+{
+	struct strings *all = &need_bucket(s)->given_up;
+
+	*all = strings_with(&s->arena, all, arena_printf(&s->arena, "stack-%s", name));
+	*all = strings_with(&s->arena, all, arena_printf(&s->arena, "service-%s", name));
+}
+
+int bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part)
+{
+	const struct save *n = find_save(need_bucket(s), id);
+
+	for (uint32_t i = 0; n && i < n->order->parts.count; i++) {
+		const struct restic_part *saved = LIST_AT(&n->order->parts, struct restic_part, i);
+
+		if (saved->kind == part->kind && strcmp(saved->name, part->name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+uint32_t bucket_count(struct scenario *s)
+{
+	const struct bucket *b = need_bucket(s);
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < b->count; i++)
+		count += !b->saves[i].is_gone;
+	return count;
 }
 
 void bucket_change(struct scenario *s, char *const *args)
@@ -239,7 +408,7 @@ void bucket_save_other(struct scenario *s, char *const *args)
 	struct arena *a = &s->sim->data;
 	int64_t hours = 0;
 
-	if (!b->count || b->count == SAVES_MAX || slice_to_i64(slice_of(args[1]), &hours) < 0) {
+	if (!b->count || slice_to_i64(slice_of(args[1]), &hours) < 0) {
 		errmsg_set(&s->error, 0, "that needs a number of hours, and an earlier run");
 		return;
 	}
@@ -251,9 +420,7 @@ void bucket_save_other(struct scenario *s, char *const *args)
 		order->tags.count = 0;
 	else if (strcmp(args[0], "twin") != 0)
 		order->tags = origin_build_tags(a, args[0], &(struct labels){ 0 });
-	b->saves[b->count] =
-		(struct save){ arena_printf(a, "%012x%052d", b->count, 0), .order = order };
-	b->count++;
+	(void)add_save(s->sim, b, order, &(struct content_copy){ 0 });
 }
 
 void bucket_show(struct scenario *s, char *const *args)

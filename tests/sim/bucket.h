@@ -2,7 +2,7 @@
  *
  * A worker gets only the passwords of its own services. The managers list only snapshots that
  * were saved whole. No pruning follows a failure, or takes a volume's last snapshot, or data that
- * a remaining state needs.
+ * a remaining state needs, unless the operator has given it up.
  */
 #ifndef SB_TESTS_SIM_BUCKET_H
 #define SB_TESTS_SIM_BUCKET_H
@@ -10,6 +10,14 @@
 
 /* Runs TRANSFER_BACKUP. Returns its error, or writes its report. */
 int bucket_run(struct host *host, const struct transfer *x, struct buf *out);
+/* The step "dumps are whole or truncated": a load then fails after it has written a part. */
+void bucket_change_dumps(struct scenario *s, char *const *args);
+/* The operator gives up the backups of that stack or service. */
+void bucket_permit_deletion(struct scenario *s, const char *name);
+/* Returns 1 if the snapshot with that id exists, and has the part. */
+int bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part);
+/* Returns how many snapshots exist. */
+uint32_t bucket_count(struct scenario *s);
 /* The steps "the bucket is working, full, damaged, emptied or pruned" (of all states but the
  * last), and "the bucket shows its snapshots". */
 void bucket_change(struct scenario *s, char *const *args);

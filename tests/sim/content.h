@@ -13,6 +13,14 @@ struct write {
 	int is_outside; /* no task has made it */
 	uint64_t runs; /* containers that have started on this content */
 	int is_imported; /* it is an archive's whole content */
+	int is_torn; /* a part of a dump, whose load has not succeeded */
+};
+
+/* What an import has put beside a volume. */
+struct displaced {
+	const struct displaced *earlier;
+	uint64_t generation; /* of the import */
+	const struct write *last;
 };
 
 /* A named volume of an engine. Like all structs here, it lives until the run ends. */
@@ -24,6 +32,8 @@ struct content {
 	uint64_t created_us;
 	int is_shared;
 	uint64_t options; /* volume_digest */
+	const struct displaced *displaced;
+	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
 };
 
 /* A folder of DATA/copies. */

@@ -78,8 +78,8 @@ void contents_remove(struct host *host, const char *name)
 	engine_volume_event(host, name, "destroy");
 }
 
-static void add_write(struct host *host, const struct container *c, struct content *volume,
-		      int is_start)
+static struct write *add_write(struct host *host, const struct container *c, struct content *volume,
+			       int is_start)
 {
 	struct write *w = arena_new(&host->sim->data, sizeof(*w));
 
@@ -90,6 +90,7 @@ static void add_write(struct host *host, const struct container *c, struct conte
 	w->runs = (w->before ? w->before->runs : 0) + (uint64_t)is_start;
 	volume->last = w;
 	judge_written(witness_judge(host->sim), host->number, c, volume);
+	return w;
 }
 
 void contents_fill(struct host *host, const char *name)
@@ -143,6 +144,20 @@ void contents_write(struct host *host, const struct container *c)
 	}
 }
 
+void contents_load(struct host *host, const struct container *c, uint64_t runs, int is_torn)
+{
+	for (int i = 0; i < c->volume_count; i++) {
+		struct content *volume = contents_find(host, c->volumes[i]);
+
+		if (!volume || !content_is_written_by(c, volume->name))
+			continue;
+		struct write *w = add_write(host, c, volume, 0);
+
+		w->runs += runs;
+		w->is_torn = is_torn;
+	}
+}
+
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy)
 {
 	assert(copy->count < COPY_VOLUMES);
@@ -165,13 +180,20 @@ void contents_store(struct host *host, const char *folder, const struct content_
 	stored->needed_us = host->sim->now_us;
 }
 
+struct write *contents_import(struct host *host, uint64_t runs)
+{
+	struct write *w = arena_new(&host->sim->data, sizeof(*w));
+
+	*w = (struct write){ .runs = runs, .is_imported = 1 };
+	return w;
+}
+
 void contents_stage(struct host *host, const char *name, const char *id)
 {
 	struct arena *a = &host->sim->data;
-	struct write *w = arena_new(a, sizeof(*w));
+	const struct write *w = contents_import(host, 0);
 	struct content_copy copy = { ARCHIVE_GENERATION, .at_us = host->sim->now_us, .count = 1 };
 
-	w->is_imported = 1;
 	copy.volumes[0] = (struct content){ .name = arena_str(a, slice_of(name)), .last = w };
 	contents_store(host, arena_printf(a, ARCHIVE_FOLDER "%s", id), &copy);
 }

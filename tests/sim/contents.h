@@ -30,9 +30,13 @@ int contents_delete(struct host *host, const char *name);
 void contents_started(struct host *host, const struct container *c);
 /* The container acknowledges a write to each of its volumes, if it can. */
 void contents_write(struct host *host, const struct container *c);
+/* The same for a dump, on whose data so many containers had started. */
+void contents_load(struct host *host, const struct container *c, uint64_t runs, int is_torn);
 /* Adds a volume to a copy. */
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy);
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy);
+/* Returns an archive's whole content, on which so many containers had started. */
+struct write *contents_import(struct host *host, uint64_t runs);
 /* As TRANSFER_STAGE: stores an archive's content in the folder of that id. */
 void contents_stage(struct host *host, const char *name, const char *id);
 /* To be called each second: as the daemon, removes the copies that the worker has long not kept. */

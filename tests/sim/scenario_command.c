@@ -24,6 +24,7 @@
 #include "applets/volume/volume.h"
 #include "applets/web/commands.h"
 #include "base/mem.h"
+#include "bucket.h"
 #include "scenario.h"
 
 enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8 };
@@ -437,6 +438,8 @@ void scenario_command(struct scenario *s, struct host *host, char **words, int c
 	struct shell shell = { s, host, strcmp(words[count ? count - 1 : 0], "^C") == 0 };
 
 	count -= shell.is_stopped;
+	if (count == 4 && strcmp(words[1], "offsite") == 0 && strcmp(words[2], "forget") == 0)
+		bucket_permit_deletion(s, words[3]);
 
 	if (count < 2)
 		errmsg_set(&s->error, 0, "no command");

@@ -209,17 +209,46 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	if (contents_are_used(host, name, 1))
 		return ERR_IN_USE;
 	volume = contents_create(host, name);
+	struct displaced *former = arena_new(&host->sim->data, sizeof(*former));
+
+	*former = (struct displaced){ volume->displaced, x->generation, volume->last };
+	volume->displaced = former;
 	volume->last = copied ? copied->last : NULL;
+	if (!copied && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER))
+		volume->last = contents_import(host, 0);
 	volume->mark = x->generation;
 	volume->step = 0;
 	witness_look(host->sim);
-	if (volume->last)
+	if (copied && volume->last)
 		scenario_event(host->sim,
 			       "%s is restored on %s: the copy is %ju s old, from run %ju", name,
 			       host->name, (host->sim->now_us - copy->at_us) / SECOND,
 			       volume->last->runs);
 	else
 		scenario_event(host->sim, "%s begins empty on %s", name, host->name);
+	return 0;
+}
+
+static int return_to_former(struct host *host, const struct transfer *x, const char *name)
+{
+	struct content *volume = contents_find(host, name);
+	uint64_t since = 0;
+
+	if (!volume ||
+	    slice_to_u64(slice_after(slice_of(x->slot), ARCHIVE_FORMER), UINT64_MAX, &since) < 0)
+		return ERR_NO_VOLUME;
+	if (volume->returned_to != since + 1 && contents_are_used(host, name, 1))
+		return ERR_IN_USE;
+	for (; volume->displaced && volume->displaced->generation > since;
+	     volume->displaced = volume->displaced->earlier)
+		volume->last = volume->displaced->last;
+	if (volume->returned_to != since + 1)
+		scenario_event(host->sim, "%s has its former content again on %s", name,
+			       host->name);
+	volume->returned_to = since + 1;
+	volume->mark = x->generation;
+	volume->step = 0;
+	witness_look(host->sim);
 	return 0;
 }
 
@@ -272,6 +301,8 @@ static int change_content(struct host *host, const struct transfer *x)
 		scenario_event(host->sim, "%s is removed on %s", name, host->name);
 		return 0;
 	}
+	if (slice_has_prefix(slice_of(x->slot), ARCHIVE_FORMER))
+		return return_to_former(host, x, name);
 	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < x->restores))
 		return ERR_NO_COPY;
 	if (x->step && (!content_in_copy(copy, name) ||

@@ -36,8 +36,8 @@ void volume_steps_change_disk(struct scenario *s, char *const *args)
 		return;
 	if (strcmp(args[1], "saved") == 0)
 		data_disks_save(host);
-	else if (strcmp(args[1], "full") == 0)
-		host->is_full = 1;
+	else if (strcmp(args[1], "full") == 0 || strcmp(args[1], "freed") == 0)
+		host->is_full = strcmp(args[1], "full") == 0;
 	else if (strcmp(args[1], "reverted") == 0)
 		data_disks_set_back(host);
 	else if (strcmp(args[1], host->hidden ? "mounted" : "unmounted") == 0)

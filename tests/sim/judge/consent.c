@@ -83,7 +83,7 @@ void consent_asked(struct judge *j, uint64_t id, struct slice method, struct sli
 		if (!command.imports && !slice_is(path, "forget") && !slice_is(method, "DELETE"))
 			return;
 		command.gives_up = !command.imports && gives_newest_up(j, command.volume, target);
-	} else if (slice_is(path, "/swarm/offsite/restore")) {
+	} else if (slice_is(path, "/swarm/offsite/restore") && !slice_is(method, "GET")) {
 		command.imports = 1;
 	} else {
 		return;
@@ -101,6 +101,8 @@ static void accept_command(struct judge *j, const struct command *c, struct hist
 		return;
 	h->asked_us = h->hushed_us = j->world->now_us;
 	h->may_import |= c->imports;
+	if (c->imports)
+		h->may_return = !c->volume;
 	if (c->imports && permit == PERMIT_COMMAND)
 		h->imported_us = j->world->now_us;
 	if (c->gives_up)

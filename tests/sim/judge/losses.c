@@ -171,6 +171,14 @@ static int is_imported_anew(const struct start *s)
 	       !content_includes(s->volume->newest, first);
 }
 
+/* A restore that fails undoes its import: then each write from before it must be there. */
+static int has_returned_to_former(const struct start *s)
+{
+	const struct history *h = s->volume;
+
+	return h->displaced && content_includes(s->found, h->displaced);
+}
+
 /* A node that is out of touch may still carry out an order, or restart what could run nowhere
  * else. It must know that a volume with a limited wait lets its task leave. */
 static int could_not_know_of_move(const struct judge *j, const struct start *s)
@@ -208,9 +216,13 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 			      "after that has moved");
 		return;
 	}
-	if (!h->is_followed && !is_imported_anew(&s))
+	if (is_imported_anew(&s))
+		h->displaced = h->may_return ? h->newest : NULL;
+	else if (!h->is_followed)
 		rule_on_first_start(j, &s);
-	else if (!content_includes(s.found, h->newest) && !is_imported_anew(&s))
+	else if (has_returned_to_former(&s))
+		h->displaced = NULL;
+	else if (!content_includes(s.found, h->newest))
 		rule_on_loss(j, &s);
 	continue_history(j, &s);
 }

@@ -107,6 +107,9 @@ struct history {
 	uint64_t hushed_us; /* when a command last may have ended a warning of `health` */
 	const struct write *bypassed; /* `newest` when a task started on a disk that was set back */
 	int may_import;
+	int may_return; /* the last import that was asked for is a restore from a backup */
+	const struct write
+		*displaced; /* `newest` before that restore, until a task finds it again */
 	uint64_t imported_us; /* when an import last was accepted */
 	/* Since the last start: */
 	int was_unused, was_deleted;

@@ -32,8 +32,8 @@ static struct scenario *new_saved_swarm(void)
 TEST(backups_and_restores_survive_random_faults)
 {
 	static const char *const wishes[] = {
-		"run -d",	   "run -d",	       "run -d --read-all",
-		"restore -d data", "restore -d pages", "cancel"
+		"run -d",	    "run -d", "run -d --read-all", "restore -d data",
+		"restore -d pages", "cancel", "verify -d"
 	};
 	static const char *const faults[][2] = { { "is killed", "starts" },
 						 { "loses power", "starts" },
@@ -53,7 +53,7 @@ TEST(backups_and_restores_survive_random_faults)
 			scenario_do(s, arena_printf(a, "the bucket is %s",
 						    buckets[rng_below(&rng, 5)]));
 			scenario_do(s, arena_printf(a, "host1$ swarmbox offsite %s",
-						    wishes[rng_below(&rng, 6)]));
+						    wishes[rng_below(&rng, 7)]));
 			scenario_do(s,
 				    arena_printf(a, "after %d ms", 1 + (int)rng_below(&rng, 3000)));
 			scenario_do(s, arena_printf(a, "host%d %s", host, fault[0]));
@@ -86,7 +86,7 @@ TEST(a_year_of_daily_runs_keeps_the_ends_of_days_weeks_and_months)
 		n->run_at = (date_to_days((struct date){ 2026, 1, 1 }) + day) * DAY_NS;
 		time_format(n->run_at, time);
 		n->id = arena_printf(&a, "%.5s", time + strlen("2026-"));
-		retention_apply(&a, &r, &r);
+		retention_apply(&a, &r, &r, (struct list){ 0 });
 	}
 	for (uint32_t i = 0; i < r.snapshots.count; i++)
 		kept = arena_printf(&a, "%s %s", kept,
@@ -108,7 +108,7 @@ TEST(the_run_that_a_recovery_has_come_from_stays_for_a_week)
 
 		n->run_at = plan.run_at = (1 + day) * DAY_NS;
 		n->id = day ? "own" : "inherited";
-		retention_apply(&a, &r, &r);
+		retention_apply(&a, &r, &r, (struct list){ 0 });
 		CHECK_INT(strings_have(&r.expired, "inherited"), day > 7);
 		CHECK(r.snapshots.count <= 2);
 	}
@@ -172,7 +172,7 @@ TEST(a_recovery_begins_without_hosts_and_holds_each_task)
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
-		CHECK(!state_node(state, t->node_id) && recovery_holds(&turn, t));
+		CHECK(!state_node(state, t->node_id) && holds_find(&turn, t).why);
 	}
 	scenario_free(s);
 }
@@ -240,12 +240,17 @@ TEST(a_dumped_database_returns_on_a_node_that_fits_only_later)
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
 	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
 	CHECK(records_plan(state)->recovery->is_placed);
-	CHECK(!state_node(state, volume_home(state_volume(state, "data"))->node_id));
+	CHECK(strstr(records_find(state, "service-db")->restore_err, "constraints of db:"));
 	struct node *n = model_copy(&s->arena, &node_table, state_node(state, id));
 
 	n->spec.labels = labels_with(&s->arena, &n->spec.labels, "disk", "fast");
+	state->time_ns += 60 * SECOND_NS;
+	records_find(state, "service-wiki")->job->node_id = "another"; /* a node has one job */
 	settle_offsite_loop(s, n);
-	CHECK_STR(volume_home(state_volume(state, "data"))->node_id, id);
+	const struct offsite_job *job = records_find(state, "service-db")->job;
+
+	CHECK(job && job->order.verb == RESTIC_FETCH);
+	CHECK_STR(job->node_id, id);
 	scenario_free(s);
 }
 
@@ -269,10 +274,15 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 
 	CHECK_INT(recovery_begin(state, &request, NULL), 0);
 	struct repository *r = records_edit(&s->arena, state, "service-built");
-	struct offsite_pass k = { .turn = &(struct pass){ 0 },
+	struct txn txn;
+
+	txn_init(&txn, state->time_ns);
+	struct offsite_pass k = { .turn = &(struct pass){ state, .arena = &s->arena, .txn = &txn },
+				  .state = state,
 				  .arena = &s->arena,
 				  .plan = records_plan(state),
-				  .covered = cover_all(&s->arena, state) };
+				  .covered = cover_all(&s->arena, state),
+				  .has_runs = 1 };
 	const struct list wishes = r->wishes;
 
 	CHECK_INT(wishes.count, 2);
@@ -280,11 +290,14 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 		struct offsite_wish *w = LIST_AT(&wishes, struct offsite_wish, i);
 
 		r->wishes = (struct list){ w, 1 };
+		r->restore = (struct offsite_restore){ .phase = RESTORE_SWITCHING };
 		r->job = &(struct offsite_job){ .order.parts = { &w->part, 1 } };
 		restoring_ended(&k, r, &(struct restic_report){ .err = "damaged" });
-		CHECK_INT(w->stage, strstr(r->restore_err, "earlier image") ? OFFSITE_RESTORED :
-									      OFFSITE_WANTED);
+		r->job = NULL;
+		restoring_run(&k, r);
+		CHECK_INT(r->wishes.count, strstr(r->restore_err, "earlier image") ? 0 : 1);
 	}
+	txn_done(&txn);
 	settle_offsite_loop(s, model_copy(&s->arena, &node_table, state_node(state, id)));
 	CHECK(strstr(records_find(state, "service-db")->restore_err, "constraints of db:"));
 	scenario_free(s);
@@ -308,12 +321,16 @@ TEST(a_dump_holds_all_services_but_those_that_its_database_starts_after)
 			(struct strings){ &after[i], 1 };
 	records_find(state, OFFSITE_STATE)->plan->recovery =
 		&(struct offsite_recovery){ .is_placed = 1 };
-	((struct repository *)records_find(state, "service-db"))->wishes =
-		(struct list){ &(struct offsite_wish){ .part = { RESTIC_DUMP, .name = "db" } }, 1 };
+	struct repository *r = (struct repository *)records_find(state, "service-db");
+
+	r->wishes = (struct list){
+		&(struct offsite_wish){ { RESTIC_DUMP, .name = "db" }, .stage = OFFSITE_STAGED }, 1
+	};
+	r->restore.phase = RESTORE_SWITCHING;
 	for (int i = 0; i < 4; i++) {
 		const struct service *each = state_find_name(state, OBJECT_SERVICE, order[i]);
 
-		CHECK_INT(recovery_holds(&turn, state_service_tasks(state, each->meta.id, &it)) !=
+		CHECK_INT(holds_find(&turn, state_service_tasks(state, each->meta.id, &it)).why !=
 				  NULL,
 			  i == 3);
 	}
@@ -360,6 +377,9 @@ TEST(a_recovery_cannot_be_cancelled_until_its_dump_is_given_up)
 
 	records_find(state, OFFSITE_STATE)->plan->recovery = &recovery;
 	records_find(&s->sim->checks.shadow, OFFSITE_STATE)->plan->recovery = &recovery;
+	((struct repository *)records_find(state, "service-db"))->restore.is_requested = 0;
+	((struct repository *)records_find(&s->sim->checks.shadow, "service-db"))
+		->restore.is_requested = 0;
 	CHECK(strstr(scenario_do(s, "host1$ swarmbox offsite cancel"), "db would run without"));
 	scenario_do(s, "host1$ swarmbox service update -q --label-rm swarmbox.backup.load db");
 	CHECK(records_plan(state)->recovery);

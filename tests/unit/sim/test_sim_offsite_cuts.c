@@ -1,0 +1,96 @@
+/* A power cut at each step of a stack's restore: all volumes have the old data, or all the new. */
+#include <string.h>
+#include "tests/sim/contents.h"
+#include "tests/sim/scenario.h"
+#include "unit.h"
+
+enum { STEP_MS = 450, LAST_MS = 9000 };
+enum cut_outcome { HAS_OLD, HAS_NEW, IS_BROKEN };
+
+static struct scenario *new_saved_shop(void)
+{
+	struct scenario *s = scenario_new(0);
+
+	scenario_do(s, "a swarm of 1 manager and 2 workers");
+	scenario_do(s, "host1$ swarmbox service create -q --name db --constraint "
+		       "node.hostname==host2 --label com.docker.stack.namespace=shop --label "
+		       "swarmbox.backup.dump=a --label swarmbox.backup.load=b --mount "
+		       "source=rows,target=/a app0");
+	scenario_do(s, "host1$ swarmbox service create -q --name app --constraint "
+		       "node.hostname==host3 --label com.docker.stack.namespace=shop --mount "
+		       "source=files,target=/a app0");
+	scenario_do(s, "host1$ swarmbox offsite enable -q /mnt/backups");
+	scenario_do(s, "after 15 s");
+	return s;
+}
+
+static const struct write *last_write_on(struct scenario *s, const char *host, const char *volume)
+{
+	return contents_find(scenario_host(s, host), volume)->last;
+}
+
+/* The backup has one run of each volume, and so has each start after its return. */
+static enum cut_outcome judge_outcome(const struct write *now, const struct write *old, int is_dump)
+{
+	int is_loaded = !is_dump;
+
+	if (content_includes(now, old))
+		return HAS_OLD;
+	for (; now && now->before; now = now->before) {
+		if (now->is_torn)
+			return IS_BROKEN;
+		is_loaded |= !now->is_start && now->runs > now->before->runs;
+	}
+	return now && now->is_imported && is_loaded ? HAS_NEW : IS_BROKEN;
+}
+
+static void cut_power_in_restore(int host, int after_ms, int is_truncated, int counts[2])
+{
+	struct scenario *s = new_saved_shop();
+	struct arena *a = &s->arena;
+	const struct write *rows = last_write_on(s, "host2", "rows");
+	const struct write *files = last_write_on(s, "host3", "files");
+
+	scenario_do(s, is_truncated ? "dumps are truncated" : "dumps are whole");
+	scenario_do(s, "host1$ swarmbox offsite restore -d --stack shop");
+	scenario_do(s, arena_printf(a, "after %d ms", after_ms));
+	scenario_do(s, arena_printf(a, "host%d loses power", host));
+	scenario_do(s, after_ms / STEP_MS % 2 ? "after 30 s" : "after 2 s");
+	scenario_do(s, arena_printf(a, "host%d starts", host));
+	scenario_do(s, "after 70 s");
+	const enum cut_outcome is = judge_outcome(last_write_on(s, "host2", "rows"), rows, 1);
+	const char *health = scenario_do(s, "host1$ swarmbox health");
+	const char *seen =
+		arena_printf(a, "host%d after %d ms: %d %d %d %d", host, after_ms, (int)is,
+			     (int)judge_outcome(last_write_on(s, "host3", "files"), files, 0),
+			     strstr(health, "was not restored") != NULL,
+			     strstr(scenario_do(s, "host1$ swarmbox service ls"), "0/1") != NULL);
+	const int is_new = is == HAS_NEW && !is_truncated;
+
+	CHECK_STR(s->error.text, "");
+	CHECK(!s->sim->failed);
+	CHECK_STR(seen, arena_printf(a, "host%d after %d ms: %d %d %d 0", host, after_ms, is_new,
+				     is_new, !is_new));
+	counts[is_new]++;
+	scenario_free(s);
+}
+
+TEST(a_power_cut_in_a_restore_leaves_the_old_data_or_the_new)
+{
+	int counts[2] = { 0 };
+
+	for (int ms = 1; ms < LAST_MS && !unit_failed(); ms += STEP_MS) {
+		for (int host = 1; host <= 3 && !unit_failed(); host++)
+			cut_power_in_restore(host, ms, 0, counts);
+	}
+	CHECK(counts[HAS_OLD] && counts[HAS_NEW]);
+}
+
+TEST(a_power_cut_on_the_way_back_from_a_truncated_dump_leaves_the_old_data)
+{
+	int counts[2] = { 0 };
+
+	for (int ms = LAST_MS / 3; ms < 3 * LAST_MS / 2 && !unit_failed(); ms += STEP_MS)
+		cut_power_in_restore(1 + ms / STEP_MS % 3, ms, 1, counts);
+	CHECK(counts[HAS_OLD]);
+}
