@@ -244,12 +244,18 @@ static int run_offsite_recover(struct cli *cli)
 	if (json_get(s.json, "Drill"))
 		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
 	for (const struct json *p = json_first(json_get(s.json, "Parts")); p; p = json_next(p)) {
-		if ((!*json_text(cli->arena, p, "SavedAt") && !json_get(p, "Dumped")) ||
-		    *json_text(cli->arena, p, "Err"))
-			cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n",
-				   json_text(cli->arena, p, "Title"),
-				   json_text(cli->arena, p, "Omitted"),
-				   json_text(cli->arena, p, "Err"));
+		const char *saved_at = json_text(cli->arena, p, "SavedAt");
+
+		if ((*saved_at || json_get(p, "Dumped")) && !*json_text(cli->arena, p, "Err"))
+			continue;
+		cli_printf(cli, CLI_ERR, "warning: the last run has not saved %s: %s%s\n",
+			   json_text(cli->arena, p, "Title"), json_text(cli->arena, p, "Omitted"),
+			   json_text(cli->arena, p, "Err"));
+		if (*saved_at)
+			cli_printf(cli, CLI_ERR,
+				   "note: it is as of %.19sZ; 'swarmbox offsite restore --stack' "
+				   "with that --at makes its stack's other data fit\n",
+				   saved_at);
 	}
 	return 0;
 }

@@ -170,7 +170,7 @@ struct offsite_wish {
 	const char *folder; /* in that node's DATA/copies */
 	uint64_t generation; /* the volume's before the import */
 	int is_emptied; /* the volume begins empty, for the dump in that folder */
-	int had_data; /* on that node, before the import */
+	int had_data; /* on that node, before the import; or a dump goes into the present data */
 	const char *lost_home; /* id of the node that had the data instead, or NULL */
 	const char *err; /* of an image, which holds up no data */
 };

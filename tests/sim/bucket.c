@@ -134,9 +134,10 @@ static int read_parts(struct host *host, const struct transfer *x, struct conten
 	return 0;
 }
 
-static const char *folder_of_capture(struct host *host, const struct restic_order *order)
+static const char *folder_of_capture(struct host *host, const struct restic_order *order,
+				     uint32_t index)
 {
-	const struct restic_part *part = order->parts.items;
+	const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, index);
 
 	return arena_printf(&host->sim->data, ARCHIVE_FOLDER "%jd.%d.%s", order->run_at, part->kind,
 			    part->name);
@@ -147,30 +148,46 @@ static int capture_parts(struct host *host, const struct transfer *x)
 	struct content_copy copy;
 	const int err = host->is_full ? ERR_FULL : read_parts(host, x, &copy);
 
-	if (err == 0)
-		contents_store(host, folder_of_capture(host, x->backup), &copy);
+	for (uint32_t i = 0; i < x->backup->parts.count && err == 0; i++)
+		contents_store(host, folder_of_capture(host, x->backup, i), &copy);
 	return err;
+}
+
+/* One upload may have the volumes of several captures. */
+static int take_captures(struct host *host, const struct restic_order *order,
+			 struct content_copy *copy)
+{
+	for (uint32_t i = 0; i < order->parts.count; i++) {
+		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);
+		const struct content_copy *captured =
+			map_remove(&host->copies, slice_of(folder_of_capture(host, order, i)));
+
+		if (!captured)
+			return ERR_NO_COPY;
+		if (i == 0)
+			*copy = *captured;
+		else if (!content_in_copy(copy, part->name))
+			copy->volumes[copy->count++] = *content_in_copy(captured, part->name);
+	}
+	return 0;
 }
 
 static int save_in_bucket(struct host *host, struct bucket *b, const struct transfer *x,
 			  struct restic_report *report)
 {
 	const struct restic_part *parts = x->backup->parts.items;
-	const char *folder = x->backup->is_captured ? folder_of_capture(host, x->backup) : NULL;
-	struct content_copy copy;
+	struct content_copy copy = { 0 };
 
 	if (parts->kind == RESTIC_OWN_IMAGE && parts->target)
 		return 0; /* the registry has it */
 	if (b->is_full || host->is_full)
 		return ERR_FULL;
-	if (folder && !contents_copy(host, folder))
-		return ERR_NO_COPY;
-	const int err = folder ? 0 : read_parts(host, x, &copy);
+	const int err = x->backup->is_captured ? take_captures(host, x->backup, &copy) :
+						 read_parts(host, x, &copy);
 
 	if (err < 0)
 		return err;
-	struct save *n = add_save(host->sim, b, x->backup,
-				  folder ? map_remove(&host->copies, slice_of(folder)) : &copy);
+	struct save *n = add_save(host->sim, b, x->backup, &copy);
 
 	report->snapshots = (struct strings){ &n->id, 1 };
 	return 0;

@@ -361,9 +361,12 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 	uint64_t serial = 0;
 	int64_t ago_ns = 0;
 
-	*q = (struct choice_query){ query_text(c, "name"), query_text(c, "stack"),
-				    query_text(c, "as"), INT64_MAX,
-				    http_query_bool(c->query, "services") };
+	*q = (struct choice_query){ query_text(c, "name"),
+				    query_text(c, "stack"),
+				    query_text(c, "as"),
+				    INT64_MAX,
+				    http_query_bool(c->query, "services"),
+				    *run != '\0' };
 	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)
 		q->at_ns = runs_time_of_serial(c->turn->state, serial);
 	if (*run && (!serial || !q->at_ns))

@@ -48,6 +48,8 @@ static void add_note(struct chooser *x, const char *text)
 
 static const char *up_to_then(const struct chooser *x)
 {
+	if (x->query->is_exact)
+		return " of that run";
 	return x->query->at_ns < INT64_MAX ? " up to then" : "";
 }
 
@@ -125,6 +127,8 @@ static struct found find_of_kind(const struct chooser *x, int kind, const char *
 	struct found f = { .part = { kind, .name = name } };
 
 	f.snapshot = records_search(x->state, &f.part, x->query->at_ns, &f.repository);
+	if (f.snapshot && x->query->is_exact && f.snapshot->run_at != x->query->at_ns)
+		f.snapshot = NULL;
 	return f;
 }
 
@@ -207,7 +211,8 @@ static int is_wished(const struct chooser *x, int kind, const char *target)
 	return records_find_wish(&(struct repository){ .wishes = x->wishes }, kind, target) != NULL;
 }
 
-/* Without the other volumes that it has lost, the task would still wait. */
+/* Without the other volumes that it has lost, the task would still wait. A volume's copy is newer
+ * than its backup, so that choice stays with the operator. */
 static int wish_lost_companions(struct chooser *x, const struct found *f)
 {
 	const struct service *db = f->part.kind == RESTIC_DUMP ?
@@ -223,7 +228,7 @@ static int wish_lost_companions(struct chooser *x, const struct found *f)
 	for (uint32_t i = 0; i < names.count && err == 0; i++) {
 		const struct volume *lost = state_volume(x->state, names.items[i]);
 
-		if (!lost || !bound_is_lost(x->state, volume_home(lost)))
+		if (!lost || lost->copy || !bound_is_lost(x->state, volume_home(lost)))
 			continue;
 		const struct saved_volume saved = saved_find(x->state, lost);
 		const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, lost->name);
@@ -283,6 +288,9 @@ static int choose_stack_run(struct chooser *x, const struct offsite_run **out)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
 				  "no stack named %.255s has a backup%s" SEE_LIST, stack,
 				  up_to_then(x));
+	if (x->query->is_exact && (*out)->run_at != x->query->at_ns)
+		return errmsg_set(x->msg, ERR_NOT_FOUND,
+				  "that run has no backup of stack %.255s" SEE_LIST, stack);
 	return 0;
 }
 
@@ -333,12 +341,31 @@ static const char *find_counterpart(const struct chooser *x, const struct offsit
 	return NULL;
 }
 
+/* Returns the volume that the stack mounts in the part's place. An anonymous one may have got
+ * another name since. */
+static const char *find_successor(const struct chooser *x, const struct offsite_run_part *part)
+{
+	const struct covered *own = cover_find(&x->covered, part->kind, part->name);
+
+	for (uint32_t i = 0; i < x->covered.count && part->key && !(own && own->service); i++) {
+		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
+		const struct volume *v = state_volume(x->state, c->part.name);
+
+		if (c->part.kind == RESTIC_VOLUME && c->service && v &&
+		    strcmp(c->repository, x->source->name) == 0 &&
+		    slice_is(slice_of(v->key), part->key))
+			return c->part.name;
+	}
+	return part->name;
+}
+
 static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 			 const struct offsite_run_part *part, const char *repository)
 {
 	const struct covered *c = cover_find(&x->covered, part->kind, part->name);
 	const char *title = title_of(x, part->kind, part->name);
-	const char *target = *x->query->as ? find_counterpart(x, part, repository) : part->name;
+	const char *target =
+		*x->query->as ? find_counterpart(x, part, repository) : find_successor(x, part);
 
 	if (!target && *x->query->as && part->kind == RESTIC_VOLUME && c && !c->service) {
 		add_note(x, arena_printf(x->arena, "%s is left out: no service uses it", title));
@@ -354,6 +381,8 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "%s belongs to service %s by now: restore the parts by name",
 				  title, c->service->spec.name);
+	if (strcmp(target, part->name) != 0 && runs_find_part(run, part->kind, target))
+		target = part->name; /* the run has the successor, too */
 	return wish_part(x, part->kind, part->name, target, runs_snapshot(x->source, run, part));
 }
 
@@ -482,6 +511,24 @@ static int is_wished_already(const struct chooser *x, const struct repository *r
 	return r->wishes.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
 }
 
+/* An earlier attempt may have chosen another run. In a recovery, a task would wait for a volume
+ * that nothing brings back. */
+static void drop_wishes_of_other_run(const struct chooser *x, struct repository *r)
+{
+	const int is_recovering = records_is_recovering(records_plan(x->state), r);
+	struct offsite_wish *all = r->wishes.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const int kind = all[i].part.kind;
+
+		if (kind == RESTIC_OWN_IMAGE || (kind == RESTIC_VOLUME && is_recovering) ||
+		    is_wished(x, kind, offsite_target(&all[i])))
+			all[count++] = all[i];
+	}
+	r->wishes.count = count;
+}
+
 static int store_wishes(struct chooser *x, struct repository *r)
 {
 	const int has_runs = state_level(x->state) >= OFFSITE_RUNS_LEVEL;
@@ -511,6 +558,8 @@ static int store_wishes(struct chooser *x, struct repository *r)
 		records_wish(x->arena, r, &w->part,
 			     &(struct offsite_snapshot){ w->snapshot, .node_id = w->node_id });
 	}
+	if (*x->query->stack)
+		drop_wishes_of_other_run(x, r);
 	r->restore_err = NULL;
 	return 0;
 }

@@ -14,6 +14,7 @@ struct choice_query {
 	const char *as; /* the volume, service or stack that gets the data */
 	int64_t at_ns; /* the last backup up to then counts */
 	int brings_services; /* the client will create a removed stack's services */
+	int is_exact; /* only the run that began at at_ns counts */
 };
 
 struct choice {

@@ -28,41 +28,77 @@ static int is_same_step(const struct pending *a, const struct pending *b)
 		a->is_captured == b->is_captured && strcmp(a->node_id, b->node_id) == 0);
 }
 
-/* Returns a number that is higher for a service than for each of its dependencies; of a volume, the
- * highest of its users. */
-static uint32_t depth_of_part(const struct offsite_pass *k, const struct covered *c)
+/* The services that use a part, and those that these start after. */
+struct place {
+	struct strings users, needs;
+};
+
+static void add_part_user(const struct offsite_pass *k, const struct service *s, struct place *p)
+{
+	if (!s || strings_have(&p->users, s->spec.name))
+		return;
+	const struct strings all = cover_dependencies(k->arena, k->state, s);
+
+	p->users = strings_with(k->arena, &p->users, s->spec.name);
+	for (uint32_t i = 1; i < all.count; i++)
+		p->needs = strings_with(k->arena, &p->needs, all.items[i]);
+}
+
+static struct place find_place(const struct offsite_pass *k, const struct covered *c)
 {
 	const struct volume *v =
 		c->part.kind == RESTIC_VOLUME ? state_volume(k->state, c->part.name) : NULL;
-	uint32_t depth = c->service ? cover_dependencies(k->arena, k->state, c->service).count : 0;
+	struct place p = { 0 };
 	struct state_tasks it;
 
+	add_part_user(k, c->service, &p);
 	for (const struct task *t = v ? state_volume_tasks(k->state, v->meta.id, &it) : NULL; t;
-	     t = state_tasks_next(&it)) {
-		const struct service *user = state_service(k->state, t->service_id);
-		const uint32_t own = user ? cover_dependencies(k->arena, k->state, user).count : 0;
-
-		depth = own > depth ? own : depth;
-	}
-	return depth;
+	     t = state_tasks_next(&it))
+		add_part_user(k, state_service(k->state, t->service_id), &p);
+	return p;
 }
 
-/* Returns a part of the step to capture next, or NULL. Among equals, dumps come first. */
-static const struct pending *choose_capture(const struct offsite_pass *k, const struct list *list)
+static int is_dependent(const struct place *p, const struct place *on)
 {
-	const struct pending *all = list->items, *best = NULL;
-	uint32_t *depths = arena_array(k->arena, list->count, sizeof(*depths));
-	uint32_t best_rank = 0;
+	for (uint32_t i = 0; i < on->users.count; i++) {
+		if (strings_have(&p->needs, on->users.items[i]))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns, for each part, 1 if another step has yet to capture a part that it depends on. */
+static int *find_waiting_parts(const struct offsite_pass *k, const struct list *list)
+{
+	const struct pending *all = list->items;
+	struct place *places = arena_array(k->arena, list->count, sizeof(*places));
+	int *waits = arena_array(k->arena, list->count, sizeof(*waits));
 
 	for (uint32_t i = 0; i < list->count; i++)
-		depths[i] = depth_of_part(k, all[i].covered);
+		places[i] = find_place(k, all[i].covered);
 	for (uint32_t i = 0; i < list->count; i++) {
-		uint32_t depth = 0;
+		for (uint32_t n = 0; n < list->count && !all[i].is_captured; n++)
+			waits[i] |= !all[n].is_captured && !is_same_step(&all[i], &all[n]) &&
+				    is_dependent(&places[i], &places[n]);
+	}
+	return waits;
+}
+
+/* Returns a part of the step to capture next, or NULL. A step in which no part waits is best, and
+ * of those a dump. Else the dependencies lead from a host to another and back, and that host's
+ * parts are divided. If each part waits, they share volumes in a circle. */
+static const struct pending *choose_capture(const struct list *list, const int *waits)
+{
+	const struct pending *all = list->items, *best = NULL;
+	int best_rank = 0;
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		int is_divided = 0;
 
 		for (uint32_t n = 0; n < list->count; n++)
-			depth = is_same_step(&all[i], &all[n]) && depths[n] > depth ? depths[n] :
-										      depth;
-		const uint32_t rank = 2 * depth + (all[i].covered->part.kind == RESTIC_VOLUME);
+			is_divided |= waits[n] && is_same_step(&all[i], &all[n]);
+		const int rank = 4 * waits[i] + 2 * is_divided +
+				 (all[i].covered->part.kind == RESTIC_VOLUME);
 
 		if (!all[i].is_captured && (!best || rank < best_rank)) {
 			best = &all[i];
@@ -74,7 +110,8 @@ static const struct pending *choose_capture(const struct offsite_pass *k, const 
 
 void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *list)
 {
-	const struct pending *all = list->items, *next = choose_capture(k, list);
+	const int *waits = find_waiting_parts(k, list);
+	const struct pending *all = list->items, *next = choose_capture(list, waits);
 	struct list parts = { 0 };
 	int has_captured = 0;
 
@@ -82,7 +119,8 @@ void moment_begin_next(struct offsite_pass *k, struct repository *r, const struc
 	next = next ? next : all;
 	for (uint32_t i = 0; i < list->count; i++) {
 		has_captured |= all[i].is_captured;
-		if (!is_same_step(next, &all[i]) || parts.count == SESSION_STORED_VOLUMES_MAX)
+		if (!is_same_step(next, &all[i]) || waits[i] > waits[next - all] ||
+		    parts.count == SESSION_STORED_VOLUMES_MAX)
 			continue;
 		struct restic_part *part = records_add(k->arena, &parts, sizeof(*part));
 

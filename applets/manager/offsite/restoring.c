@@ -85,7 +85,7 @@ static void enter_stuck(struct repository *r)
 }
 
 /* Returns 1 if the services would start on volumes that are empty, or that have only a part of the
- * backup. */
+ * backup; or on data into which a dump has gone. */
 static int lacks_former_data(const struct repository *r)
 {
 	for (uint32_t i = 0; i < r->wishes.count; i++) {
@@ -93,6 +93,8 @@ static int lacks_former_data(const struct repository *r)
 
 		if (w->part.kind == RESTIC_VOLUME && !w->part.is_only_checked &&
 		    w->stage >= OFFSITE_RESTORED && !w->had_data && !w->lost_home)
+			return 1;
+		if (w->part.kind == RESTIC_DUMP && w->had_data)
 			return 1;
 	}
 	return r->restore.is_blank;
@@ -389,6 +391,7 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 					    .command = cover_settings(db).backup_load,
 					    .probe = cover_settings(db).backup_dump };
 
+		w->had_data = k->has_runs && !cover_emptied(k->arena, k->state, db).count;
 		errands_begin_now(k, r, w->node_id,
 				  (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
 	}

@@ -5,6 +5,9 @@
 #include <string.h>
 #include "applets/manager/offsite/private.h"
 #include "docker/own_tags.h"
+#include "model/condition.h"
+
+#define SETTLING_NS (10 * SECOND_NS) /* for a task that has waited to get its node */
 
 enum { PROBE_MS = 120000 };
 
@@ -212,12 +215,31 @@ static void begin_single_save(struct offsite_pass *k, struct repository *r,
 	errands_begin(k, r, next->node_id, order);
 }
 
+/* A database that is starting, as after a deploy or a restore, can give its dump soon. */
+static int awaits_database(const struct offsite_pass *k, const struct covered *c)
+{
+	struct state_tasks it;
+
+	if (c->part.kind != RESTIC_DUMP || k->turn->wall_ns > k->plan->run_at + PATIENCE_NS ||
+	    cover_task(k->state, c->service, 1))
+		return 0;
+	for (const struct task *t = state_service_tasks(k->state, c->service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const enum condition_kind is = condition_of_task(t);
+
+		if (is == SLOT_PREPARED || is == SLOT_STARTING ||
+		    (is == SLOT_WAITING && k->turn->wall_ns < t->meta.updated_at + SETTLING_NS))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if the run has yet to save a part of the repository. Images come after the data. */
 static int save_repository(struct offsite_pass *k, struct repository *r)
 {
 	const char *restore = find_restore_obstacle(k, r);
 	struct list data = { 0 }, rest = { 0 };
-	int is_open = 0;
+	int is_open = 0, must_wait = 0;
 
 	for (uint32_t i = 0; i < k->covered.count; i++) {
 		const struct covered *c = LIST_AT(&k->covered, struct covered, i);
@@ -230,9 +252,13 @@ static int save_repository(struct offsite_pass *k, struct repository *r)
 			continue;
 		if (restore && (r->restore_err || (p->kind <= RESTIC_DUMP && !p->captured_on)))
 			close_part(k, p, restore, 0);
+		else if (!p->captured_on && awaits_database(k, c))
+			must_wait = 1;
 		else if (!r->wishes.count && !r->job && (p->kind <= RESTIC_DUMP || !data.count))
 			sort_part(k, r, c, p->kind <= RESTIC_DUMP ? &data : &rest);
 	}
+	if (must_wait)
+		return 1;
 	if (data.count)
 		moment_begin_next(k, r, &data);
 	else if (rest.count)

@@ -191,6 +191,19 @@ static void wish_images_checked(struct verifier *x)
 
 /* ---- the steps ---- */
 
+static int has_data_to_save(const struct verifier *x)
+{
+	for (uint32_t i = 0; i < x->k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&x->k->covered, struct covered, i);
+
+		if (c->part.kind <= RESTIC_DUMP && !c->omission &&
+		    strcmp(c->repository, x->source->name) == 0 &&
+		    !cover_standing(x->k->state, c).is_needless)
+			return 1;
+	}
+	return 0;
+}
+
 static void begin_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
@@ -204,7 +217,8 @@ static void begin_repository(struct verifier *x)
 	const struct offsite_run_part *missing =
 		x->run ? runs_find_missing(x->source, x->run) : NULL;
 
-	if (!x->source || !x->source->snapshots.count) {
+	if (!x->source || !x->source->snapshots.count ||
+	    (!(x->run && x->run->parts.count) && has_data_to_save(x))) {
 		end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
 	} else if (missing) {
 		end_step(x,
