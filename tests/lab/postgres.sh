@@ -4,7 +4,7 @@ PG_BIN=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/pgbench | tail -n1)"
 
 # postgres_image I...: gives these hosts the image lab/postgres.
 postgres_image() {
-	local i files libraries programs=("$PG_BIN"/{postgres,initdb} /bin/sh
+	local i files libraries programs=("$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready} /bin/sh
 		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball,amcheck}.so)
 	mapfile -t libraries < <(ldd "${programs[@]}" | grep -o '/[^ ]* ' | tr -d ' ' | sort -u)
 	files=(/etc/passwd /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data}

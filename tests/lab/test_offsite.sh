@@ -19,6 +19,9 @@ is_only_a_drill() {
 	has '^notice .*is a drill' sb 2 health && is 1 eval 'sb 2 health | wc -l' &&
 		is '1/1 1/1 1/1 1/1' eval 'sb 2 service ls --format "{{.Replicas}}" | xargs'
 }
+names_of_unplaced() {
+	! recover -q --nodes 1 2>"$LAB_TMP/unplaced" && sed 's/.*constraints of \([a-z_]*\):.*/\1/' "$LAB_TMP/unplaced" | xargs
+}
 turn_on() { (umask 077 && offsite_enable --schedule @yearly >"$LAB_TMP/key"); }
 
 mkdir -p "$LAB_TMP/notes/data" && cd "$LAB_TMP/notes" || exit
@@ -72,7 +75,7 @@ if [ -n "${SLOW:-}" ]; then
 	must "  also after a power cut" start 1
 	check "  and so do the tasks" eventually 30 has 'yet to return' sb 1 stack ps --no-trunc notes
 	must "a node that takes no tasks" sb 1 node update --availability pause h1
-	check "  gets no data" fails 'constraints of notes_app' recover -q --nodes 1
+	check "  gets no data" is "notes_app db" names_of_unplaced
 	must "  until that changes" sb 1 node update --availability active h1
 fi
 must "one command brings the swarm back" recover --key-file key --nodes 1

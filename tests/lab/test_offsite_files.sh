@@ -99,7 +99,9 @@ label '.dump=(echo half; echo no such table >&2; exit 3) | gzip' >/dev/null
 check "a dump that breaks off is a failure" fails "status 3: no such table" offsite run
 label '.dump=true' >/dev/null
 check "as is an empty one" fails "dump is empty" offsite run
+dumped=$(inside db 'md5sum <odd/empty/large')
 check "the good one is loaded" offsite restore db
-check "  whole" inside db 'cmp loaded odd/empty/large'
+check "  whole" is "$dumped" inside db 'md5sum <loaded'
+check "  into a volume that began empty" is "count loaded" inside db 'ls | xargs'
 check "no container is left" eventually 20 is "" d 1 ps -aq --filter label=swarmbox.job
 lab_end

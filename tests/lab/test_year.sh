@@ -8,14 +8,17 @@ only_slow "an operator's year"
 # shellcheck source=tests/lab/postgres.sh
 . "$LAB_TREE/tests/lab/postgres.sh"
 [ -x "$PG_BIN/postgres" ] || { unavailable "an operator's year" "PostgreSQL is missing"; lab_end; }
+# shellcheck source=tests/lab/restic.sh
+. "$LAB_TREE/tests/lab/restic.sh"
+restic_find
 export REGISTRY=${LAB_NET:-10.77.0}.1:5000 DOCKER_BUILDKIT=0
 lab_begin 3 --insecure-registry "$REGISTRY"
 export TEST_PID=$$ WEBSITE=$LAB_TMP/website LAB SWARMBOX PATIENCE_S PG_BIN
 
-# Without a choice, these seven short weeks run. A new step or fault changes every seed's year.
+# Without a choice, these short weeks run. A new step or fault changes every seed's year.
 [ -n "${YEAR_SEED:-}${YEAR_WEEKS:-}${YEAR_STEPS:-}" ] ||
-	YEAR_STEPS='rename db / slow-stop db; mounts files; image files; rollback; release web;
-		retire files; prune swarmbox / killed-engine db'
+	YEAR_STEPS='rename db / slow-stop db; mounts files; image files; backup; rollback; release web;
+		retire files; restore; prune swarmbox / killed-engine db'
 # The shop's clients are on the wire.
 year=(x 0 python3 -BSu "$LAB_TREE/tests/lab/year/year.py"
 	--seed "${YEAR_SEED:-34918}" --weeks "${YEAR_WEEKS:-7}" --steps "${YEAR_STEPS:-}")
@@ -42,6 +45,9 @@ check "PostgreSQL's image" postgres_image 1
 check "a registry" eventually 5 x 0 curl -sSf "http://$REGISTRY/v2/"
 check "  has PostgreSQL" publish lab/postgres postgres
 check "  and a web server" publish lab/box box
+check "  and restic" eval 'restic_image 1 && publish $RESTIC_IMAGE restic'
+check "a bucket" s3_start 0
+export OFFSITE="--image $REGISTRY/restic:1 --credentials $CREDENTIALS $DESTINATION"
 [ "$lab_failed" = 0 ] || lab_end
 
 "${year[@]}" 2>&1 | sed -u 's/^/      /'

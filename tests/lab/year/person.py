@@ -25,6 +25,7 @@ class Operator:
         self.shop = FIRST  # what should run
         self.released = {}  # the shop of each revision that a command has reported as done
         self.pruned = set()  # the revisions that had been replaced before an engine's own prune
+        self.backups = []
         self.customers = None
         self.begin_week(0, 0, NO_FAULT, "")
 

@@ -4,6 +4,7 @@ import re
 import time
 from collections import namedtuple
 
+import backups
 import judge
 import registry
 import website
@@ -266,4 +267,6 @@ STEPS = {
     "patch": Step(patch, ("",), meets_faults=False),
     "prune": Step(prune, ("engine", "swarmbox")),
     "stopped-prune": Step(stopped_prune, ("",), meets_faults=False),
+    "backup": Step(backups.back_up, ("",), meets_faults=False),
+    "restore": Step(backups.restore, ("",)),
 }

@@ -4,6 +4,7 @@ Each week has a step of steps.py, and every other one a fault of faults.py: "ima
 web" changes the database's image while a host of web loses its power. After each week:
 
   - Every acknowledged row and file is there, and no two servers have written side by side.
+    After a restore, the rows and files are those of the chosen backup.
   - Each command that exited with 0 did what it said, and no command failed without a reason.
   - `health` has named each lasting outage, and is calm now that the clients are served.
   - No visit to web has failed, unless the fault, a rename, a stop or a crash of web explains that.

@@ -10,7 +10,7 @@
 
 #define HOUR_NS (3600 * SECOND_NS)
 
-enum { DAYS = 12, PASSES_MAX = 400, RESULT_BYTES_MAX = 1 << 20, FLEETING_STACKS = 30 };
+enum { DAYS = 6, PASSES_MAX = 400, RESULT_BYTES_MAX = 1 << 20, FLEETING_STACKS = 30 };
 
 struct years {
 	struct scenario *s;

@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# Databases with the labels of docs/backups.md, on images like the official ones. Sourced after lib.sh.
+# shellcheck source=tests/lab/postgres.sh
+. "$LAB_TREE/tests/lab/postgres.sh"
+
+# manual_labels postgres|mariadb: the manual's two lines, indented for a service's `labels`.
+manual_labels() {
+	sed -n "/^      $1:/,/backup.load/s/^ *swarmbox/      swarmbox/p" "$LAB_TREE/docs/backups.md"
+}
+
+# pack_programs PROGRAM...: makes $LAB_TMP/root, with busybox's commands, these, and their libraries.
+pack_programs() {
+	local root=$LAB_TMP/root libraries
+	rm -rf "$root" && mkdir -p "$root"/{bin,etc,usr/local/bin} && install -d -m 1777 "$root/tmp" &&
+		install -d -o nobody -m 700 "$root/data" || return
+	mapfile -t libraries < <(ldd "$@" 2>/dev/null | grep -o '/[^ ]* ' | tr -d ' ' | sort -u)
+	cp -L --parents "$@" "${libraries[@]}" /etc/passwd /etc/group "$root" &&
+		cp "$(command -v busybox)" "$root/bin" && chroot "$root" /bin/busybox --install -s /bin
+}
+
+# import_root NAME I...: gives these hosts that folder as the image lab/NAME. Its program is on stdin.
+import_root() {
+	local i
+	install -m 755 /dev/stdin "$LAB_TMP/root/start" || return
+	for i in "${@:2}"; do
+		tar -C "$LAB_TMP/root" -c . | d "$i" import -c 'CMD ["/start"]' -c 'USER nobody' \
+			-c "ENV PATH=/usr/local/bin:$PG_BIN:/usr/sbin:/usr/bin:/bin" - "lab/$1" || return
+	done
+}
+
+# The first start creates the database, with a server that has no port.
+dumps_postgres_image() {
+	pack_programs "$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready,psql} \
+		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball}.so &&
+		cp -rL --parents /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
+			/usr/share/zoneinfo/UTC "$LAB_TMP/root" || return
+	import_root postgres "$@" <<-'END'
+		#!/bin/sh -e
+		if [ ! -e /data/PG_VERSION ]; then
+			initdb -N -E UTF8 -U $POSTGRES_USER /data && echo host all all all trust >>/data/pg_hba.conf
+			echo "create database ${POSTGRES_DB:-$POSTGRES_USER}" | postgres --single -D /data postgres
+		fi
+		exec postgres -D /data -h '*' -k /tmp
+	END
+}
+
+dumps_mariadb_image() {
+	pack_programs /usr/sbin/mariadbd /usr/bin/{mariadb,mariadb-dump,mariadb-install-db,my_print_defaults,resolveip} &&
+		cp -r --parents /usr/share/m{ysql,ariadb} "$LAB_TMP/root" 2>/dev/null
+	import_root mariadb "$@" <<-'END'
+		#!/bin/sh -e
+		options="--datadir=/data --socket=/tmp/socket --innodb-log-file-size=8M --skip-name-resolve"
+		[ -e /data/mysql ] || sh /usr/bin/mariadb-install-db --force --auth-root-authentication-method=normal $options
+		echo "create database if not exists $MARIADB_DATABASE;
+			alter user root@'127.0.0.1' identified by '$MARIADB_ROOT_PASSWORD';" >/tmp/init
+		exec mariadbd $options --init-file=/tmp/init
+	END
+}
