@@ -32,13 +32,13 @@ jobs:
       # Virtual IPs need this module. The runner has not loaded it, and no kernel loads it on demand.
       - run: modprobe br_netfilter
       # tools/lint and the upgrade test need the history.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       # For tools/pinned.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -48,7 +48,7 @@ jobs:
         env:
           COMMAND: ${{ inputs.command }}
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: ${{ inputs.name }}
           path: |
