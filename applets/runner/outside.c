@@ -12,12 +12,19 @@
 #include <unistd.h>
 #include "applets/cli/words.h"
 #include "applets/runner/job_fail.h"
+#include "applets/runner/outside_policy.h"
 #include "base/timefmt.h"
 #include "docker/image.h"
 #include "io/api_client.h"
 #include "io/spawn.h"
 
-#define STATUS_LINE "swarmbox: status "
+#define STATUS_LINE  "swarmbox: status "
+#define TRAFFIC_LINE "swarmbox: traffic "
+/* The counters rchar and wchar of proc(5). On the standard output, this line could land within a
+ * long one of the program. */
+#define TRAFFIC_SCRIPT \
+	"while sleep 10 && { read -r _ in; read -r _ out; } 2>/dev/null </proc/$program/io; do\n" \
+	"echo \"" TRAFFIC_LINE "$in $out\" >&2; done &\n"
 
 enum { TICK_MS = 1000, EXIT_TRIES = 600, EXIT_PAUSE_MS = 50, STATUS_MAX = 255 };
 enum { PIECE_BYTES = 128 << 10 };
@@ -106,12 +113,13 @@ static const char *create_in_engine(const struct runner *runner, const char *tar
 	return json_text(a, answer, "Id");
 }
 
-/* Returns the error, or NULL. */
-static const char *pull_outside_image(const struct runner *runner, const char *image)
+/* login: as in the header X-Registry-Auth, or NULL. Returns the error, or NULL. */
+static const char *pull_outside_image(const struct runner *runner, const char *image,
+				      const char *login)
 {
 	struct arena *a = runner->arena;
-	struct http_request request = { .target = slice_of(
-						image_pull_request(a, image, NULL).target) };
+	const struct docker_request pull = image_pull_request(a, image, login);
+	struct http_request request = { .target = slice_of(pull.target), .headers = pull.headers };
 	struct api_client_exchange x = { 0 };
 	struct slice text = post_to_engine(runner, &(struct api_client){ 0 }, &request, &x);
 	const char *error = x.status == 200 ? NULL : docker_error(a, x.status, text);
@@ -121,6 +129,25 @@ static const char *pull_outside_image(const struct runner *runner, const char *i
 	return error;
 }
 
+/* A registry refuses an expired login also for a public image. */
+static void provide_outside_image(const struct runner *runner, const char *image)
+{
+	struct errmsg unusable = { "" };
+
+	if (runner_ask(runner, "/images/%s/json", image, 0))
+		return;
+	const char *login = outside_policy_login(runner->arena, image, &unusable);
+	const char *error = pull_outside_image(runner, image, login);
+
+	if (!error || (login && !pull_outside_image(runner, image, NULL)))
+		return;
+	job_fail(ERR_UNAVAILABLE,
+		 "%s cannot be pulled: %s: load it on this host, run 'docker login' there as root, "
+		 "or name another image%s%s",
+		 image, error, *unusable.text ? "; " : "", unusable.text);
+}
+
+/* Asks without a login, which the hosts of a recovery may lack. */
 int outside_is_in_registry(const struct runner *runner, const char *image)
 {
 	const struct json *parts = json_get(runner_ask(runner, "/%s", "version", 0), "Components");
@@ -140,7 +167,8 @@ int outside_is_in_registry(const struct runner *runner, const char *image)
 
 	buf_done(&text);
 	return strchr(image, '@') || found.origin == IMAGE_PULLED ||
-	       (found.origin == IMAGE_UNSURE && !pull_outside_image(runner, found.with_digest));
+	       (found.origin == IMAGE_UNSURE &&
+		!pull_outside_image(runner, found.with_digest, NULL));
 }
 
 static int read_input_piece(void *fd, struct buf *out, struct errmsg *msg)
@@ -260,10 +288,9 @@ static const char *create_outside_container(const struct runner *runner,
 }
 
 /* The braces make the shell read the whole script first. */
-static void start_outside_program(struct attached *s)
+static const char *write_outside_script(struct arena *a, const struct outside_program *p)
 {
-	const struct labels *variables = &s->program->variables, *files = &s->program->files;
-	struct arena *a = s->runner->arena;
+	const struct labels *variables = &p->variables, *files = &p->files;
 	const char *script = "{ umask 077; exec 3<&0\n";
 
 	for (uint32_t i = 0; i < variables->count; i++)
@@ -272,16 +299,38 @@ static void start_outside_program(struct attached *s)
 	for (uint32_t i = 0; i < files->count; i++)
 		script = arena_printf(a, "%sprintf %%s %s >/tmp/%s\n", script,
 				      words_quote(a, files->items[i].value), files->items[i].key);
-	if (s->program->has_other_ids)
+	if (p->has_other_ids)
 		script = arena_printf(
 			a, "%si=0; while [ $i -lt 32 ]; do i=$((i + 1)); : & wait; done\n", script);
-	script = arena_printf(a,
-			      "%s\"$@\" & program=$!\n"
-			      "(cat <&3; kill $program; sleep 10; kill -9 $program) >/dev/null &\n"
-			      "wait $program; printf '\\n" STATUS_LINE "%%s\\n' $?; exit; }\n",
-			      script);
-	runner_tell(s->runner, "POST", arena_printf(a, "/containers/%s/start", s->id), SLICE(""));
+	return arena_printf(a,
+			    "%s\"$@\" & program=$!\n%s"
+			    "(cat <&3; kill $program; sleep 10; kill -9 $program) >/dev/null &\n"
+			    "wait $program; printf '\\n" STATUS_LINE "%%s\\n' $?; exit; }\n",
+			    script, p->traffic ? TRAFFIC_SCRIPT : "");
+}
+
+/* The authorities make the script large, and a job may run many programs. */
+static void start_outside_program(struct attached *s)
+{
+	struct outside_program p = *s->program;
+	struct arena a;
+
+	arena_init(&a);
+	outside_policy_apply(&a, &p);
+	const char *script = write_outside_script(&a, &p);
+
+	runner_tell(s->runner, "POST", arena_printf(&a, "/containers/%s/start", s->id), SLICE(""));
 	(void)api_client_send(&s->engine, slice_of(script)); /* then no status comes */
+	arena_done(&a);
+}
+
+static void report_program_traffic(const struct outside_program *p, struct slice counters)
+{
+	uint64_t in, out;
+
+	if (slice_to_u64(slice_word(&counters), INT64_MAX, &in) == 0 &&
+	    slice_to_u64(slice_word(&counters), INT64_MAX, &out) == 0)
+		p->traffic(p->context, in + out);
 }
 
 static void take_program_output(struct attached *s, enum logmux_stream stream, struct slice bytes)
@@ -299,6 +348,8 @@ static void take_program_output(struct attached *s, enum logmux_stream stream, s
 
 		if (stream == LOGMUX_STDOUT && slice_has_prefix(line, STATUS_LINE))
 			(void)slice_to_i64(slice_after(line, STATUS_LINE), &s->status); /* or -1 */
+		else if (s->program->traffic && slice_has_prefix(line, TRAFFIC_LINE))
+			report_program_traffic(s->program, slice_after(line, TRAFFIC_LINE));
 		else
 			s->program->line(s->program->context, stream, line);
 		buf_reset(text);
@@ -311,14 +362,8 @@ int outside_run(const struct runner *runner, const struct outside_program *p)
 			      .begin = start_outside_program,
 			      .take = take_program_output,
 			      .program = p };
-	const char *error = runner_ask(runner, "/images/%s/json", p->image, 0) ?
-				    NULL :
-				    pull_outside_image(runner, p->image);
 
-	if (error)
-		job_fail(ERR_UNAVAILABLE,
-			 "%s cannot be pulled: %s: load it on this host, or name another image",
-			 p->image, error);
+	provide_outside_image(runner, p->image);
 	s.id = create_outside_container(runner, p);
 	follow_attached(&s, "/containers/%s/attach?stream=1&stdin=1&stdout=1&stderr=1", SLICE(""));
 	if (s.status < 0 || s.status > STATUS_MAX)

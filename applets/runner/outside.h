@@ -3,6 +3,7 @@
  *
  * The program's container has a read-only root, and ends with the job, however that ends. Its
  * variables and files reach neither a disk nor `docker inspect`. The image needs sh, cat and sleep.
+ * outside_policy.h says what the host adds.
  */
 #ifndef SB_APPLETS_RUNNER_OUTSIDE_H
 #define SB_APPLETS_RUNNER_OUTSIDE_H
@@ -16,6 +17,7 @@ struct outside_program {
 	struct strings command;
 	struct labels variables; /* their names must suit a shell */
 	struct labels files; /* name in /tmp, which is in memory -> content */
+	const char *authorities; /* in PEM, besides the host's; may be NULL */
 	struct labels readable,
 		writable; /* path in the container -> the host's path, or a volume */
 	struct strings capabilities;
@@ -23,6 +25,9 @@ struct outside_program {
 	int has_other_ids; /* no process there has the id that a program usually gets */
 	/* Gets each line of output, and an empty one at the start and after each silent second. */
 	void (*line)(void *context, enum logmux_stream stream, struct slice line);
+	/* Gets all bytes that the program has read and written so far, also on its connections:
+	 * every 10 seconds, if the kernel counts them. May be NULL. */
+	void (*traffic)(void *context, uint64_t bytes);
 	void *context;
 };
 

@@ -12,6 +12,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/runner/outside_policy.h"
 #include "applets/transfer/job_run.h"
 #include "base/mem.h"
 #include "io/host_root.h"
@@ -96,18 +97,36 @@ static void add_order_keys(const struct launch *l, struct order_head *head, stru
 	}
 }
 
+/* Only restic's job, which talks to no node, gets what may have a proxy's password. */
+static const char *const *make_job_environment(struct arena *a, const struct transfer *x)
+{
+	struct strings all = { 0 };
+
+	if (x->action == TRANSFER_BACKUP)
+		all = outside_policy_environment(a);
+	if (getenv(HOST_ROOT_IN_IMAGE))
+		all = strings_with(a, &all, HOST_ROOT_IN_IMAGE "=1");
+	const char **ended = arena_array(a, all.count + 1, sizeof(*ended));
+
+	for (uint32_t i = 0; i < all.count; i++)
+		ended[i] = all.items[i];
+	return ended;
+}
+
 void launch_job(const struct launch *l)
 {
 	struct order_head head = { .writer_count = l->order->writer_count,
 				   .is_ordered = l->order->is_ordered,
 				   .measures = l->order->measures,
 				   .fd = l->fd };
-	const char *in_image = getenv(HOST_ROOT_IN_IMAGE) ? HOST_ROOT_IN_IMAGE "=1" : NULL;
+	struct arena a;
+
+	arena_init(&a);
 	int fd = memfd_create("order", MFD_CLOEXEC);
 	const struct spawn_program job = {
 		.path = SPAWN_SELF,
 		.argv = (const char *[]){ "swarmbox", "transfer", NULL },
-		.environment = (const char *[]){ in_image, NULL },
+		.environment = make_job_environment(&a, l->order->what),
 		/* The job's output replaces the node's log, which the job could otherwise read. */
 		.streams = (const int[]){ fd, l->result_fd, l->result_fd },
 	};

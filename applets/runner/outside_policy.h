@@ -1,0 +1,21 @@
+/* outside_policy.h - what restic and lego get from their host. I/O.
+ *
+ * Both reach the world as the daemon does: through its proxy, and with its trusted authorities.
+ * Their images are pulled with the login of the host's root, if `docker login` has stored one.
+ */
+#ifndef SB_APPLETS_RUNNER_OUTSIDE_POLICY_H
+#define SB_APPLETS_RUNNER_OUTSIDE_POLICY_H
+#include "model/table.h"
+
+struct outside_program;
+
+/* Returns the variables of this process that the policy reads, each as NAME=VALUE, in `a`. A job
+ * that starts as a new program needs them. */
+struct strings outside_policy_environment(struct arena *a);
+/* Adds the proxy and the authorities to the program's variables and files, in `a`. The program's
+ * own variables win. An offline program gets nothing. */
+void outside_policy_apply(struct arena *a, struct outside_program *p);
+/* Returns the header X-Registry-Auth for an image, in `a`. NULL: the host has no login there, or
+ * none that a job can use; in that second case, msg says why. */
+const char *outside_policy_login(struct arena *a, const char *image, struct errmsg *msg);
+#endif
