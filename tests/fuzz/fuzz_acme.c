@@ -47,7 +47,7 @@ static void fuzz_lego(struct acme acme, struct slice input)
 	struct lego lego = { .hidden = { &(struct label){ "T", "a/b %41 token" }, 1 } };
 
 	acme.account = "";
-	(void)lego_prepare(&acme, &(struct lego_order){ "a", "p:s", input, "" }, &lego, NULL);
+	(void)lego_prepare(&acme, &(struct lego_order){ "a", "p:s", input }, &lego, NULL);
 	while (input.len)
 		lego_take_line(&lego, slice_cut(&input, '\n'));
 }

@@ -120,6 +120,15 @@ only_slow() {
 	lab_end
 }
 
+# pinned_find VARIABLE NAME: sets the variable to that program of tools/pinned, or ends the test. Comes
+# before lab_begin.
+pinned_find() {
+	local found
+	found=$("$LAB_TREE/tools/pinned" "$2" 2>&1) && printf -v "$1" %s "$found" && return
+	unavailable "$2" "$found"
+	lab_end
+}
+
 # A pause without a process: nothing ever comes out of this pipe.
 exec {lab_silence}<> <(:)
 lab_pause() { ! read -rt 0.1 -u "$lab_silence"; }

@@ -1,12 +1,13 @@
 #!/bin/bash
-# DNS-01 with Debian's lego, Pebble and Knot, in a swarm whose port 80 is closed. lego gets Knot as its
+# DNS-01 with the pinned lego, Pebble and Knot, in a swarm whose port 80 is closed. lego gets Knot as its
 # only resolver, and the lab's wire has no way out. LEGO names another binary of lego.
 # shellcheck disable=SC2016 # rules have backticks
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/lib.sh"
 only_slow "wildcards"
-for program in "${LEGO:=lego}" pebble knotd; do
+[ -n "${LEGO:-}" ] || pinned_find LEGO lego
+for program in "$LEGO" pebble knotd; do
 	command -v "$program" >/dev/null || { unavailable "wildcards" "$program is missing"; lab_end; }
 done
 lab_begin 2
@@ -25,7 +26,7 @@ load_lego() {
 	for i in 1 2; do tar -C image -c . | d "$i" import -c 'ENTRYPOINT ["/lego"]' - "$name" || return; done
 }
 start_servers() {
-	printf '%s\n' '@ 1 SOA ns admin 1 60 60 60 1' '@ 1 NS ns' "ns 1 A $ip" >test.zone
+	printf '%s\n' '@ 1 SOA ns admin 1 60 60 60 1' '@ 1 NS ns' "ns 1 A $ip" '*.dyn 1 CNAME me.dyndns.example.' >test.zone
 	cat >knot.conf <<-END
 		server:
 		  listen: $ip@53
@@ -138,6 +139,31 @@ check "renews the wildcard" eventually 15 not is "$first" serial vault.home.test
 check "and the problem ends" eventually 15 not has 'certificate' health
 check "no record stays in the zone" not has TXT x 1 knotc -c "$LAB_TMP/knot.conf" zone-read test
 check "the routers go" sb 1 service rm vault wiki
+
+# site NAME DOMAIN PORT: a route with its own order, at the authority with that port.
+site() {
+	sb 1 service create -d --name "$1" --replicas 0 --no-resolve-image \
+		--label=swarmbox.http.{port=80,host="${2/\*/a}",certificate=acme,acme-dns=rfc2136:knot,acme-domain="$2"} \
+		--label "swarmbox.http.acme-url=https://$ip:$3/dir" lab/box
+}
+x 1 python3 "$here/limited_authority.py" 14001 14000 "$LAB_TMP/pebble" >limited.log 2>limited.errors &
+disown
+check "an authority with a rate limit" eventually 10 has ':14001 ' x 1 ss -Hltn
+check "  and a name that has reached it" site limited limited.test 14001
+check "  health has the reason" eventually 20 has 'limited.test: .*asks to wait: .*rateLimited.*too many' health
+check "  and the log its Retry-After" has 'limited.test, .*too many.*in (9999.|10000.) s' \
+	x 1 cat /run/swarmbox/swarmbox.log
+check "  lego has ended" eventually 15 is "" lego_containers
+check "  another name" site other other.test 14001
+check "  gets its certificate" eventually 20 serial other.test
+check "  and the first is not ordered again" always 20 is refused cat limited.log
+check "  both go" sb 1 service rm limited other
+
+check "a wildcard whose zone has a wildcard CNAME" site dyn '*.dyn.test' 14000
+check "  health names that" eventually 20 has 'CNAME to "me.dyndns.example.".*LEGO_DISABLE_CNAME_SUPPORT=true' health
+check "  the advised line" provider rotate "$right" LEGO_DISABLE_CNAME_SUPPORT=true
+check "  gets the certificate" eventually 20 serial a.dyn.test
+check "  it goes" sb 1 service rm dyn
 
 check "a provider that takes long" provider rotate "$right" RFC2136_POLLING_INTERVAL=900
 check "a host's earlier certificate" sb 1 secret create acme-a.shop.test "$LAB_TMP/earlier"

@@ -3,12 +3,21 @@
 #include <stdio.h>
 #include "applets/cli/words.h"
 #include "base/ascii.h"
+#include "base/timefmt.h"
 #include "http/parse.h"
 #include "model/restic.h"
 
 enum { PART_MIN = 10 }; /* shorter parts of a value, such as "https://", are common text */
 
-#define LOG_TIME "0000/00/00 00:00:00 "
+enum { SLEEP_MAX_S = 60 }; /* without a Retry-After, lego sleeps for 30 s at most */
+
+/* lego 4 has no other output than its log. Only the type of the error is a code (RFC 8555, 6.7). */
+#define LOG_TIME    "0000/00/00 00:00:00 "
+#define LOG_REFUSAL "[WARN] retry: "
+#define LOG_REQUEST "[DEBUG] "
+#define LOG_SLEEP   ": retrying in "
+#define LOG_CNAME   "[INFO] Found CNAME entry for "
+#define LOG_LIMITED " :: urn:ietf:params:acme:error:rateLimited :: "
 
 /* The maker's image has /lego. As the account exists, --email only names its folder, and --eab only
  * satisfies lego's own check. */
@@ -53,8 +62,7 @@ static struct strings write_lego_command(const struct acme *a, const struct lego
 }
 
 /* Each variable is a file, too: some providers take only a path. */
-static struct labels write_lego_files(const struct acme *a, const struct lego_order *order,
-				      const struct restic_credentials *c)
+static struct labels write_lego_files(const struct acme *a, const struct restic_credentials *c)
 {
 	struct labels all = c->variables;
 	struct buf key;
@@ -64,8 +72,6 @@ static struct labels write_lego_files(const struct acme *a, const struct lego_or
 	const struct label own[] = {
 		{ "lego.sh", lego_script },
 		{ "key", c->ssh_key },
-		{ "authorities",
-		  arena_printf(a->arena, "%s%s", c->authorities, order->authorities) },
 		{ "account.key", arena_str(a->arena, buf_slice(&key)) },
 		{ "account.json",
 		  arena_printf(
@@ -108,13 +114,16 @@ int lego_prepare(const struct acme *a, const struct lego_order *order, struct le
 	if (read_lego_secret(a->arena, order->secret, &c, &options, msg) < 0)
 		return ERR_INVALID;
 	const char *image = labels_get(&c.variables, "LEGO_IMAGE");
+	/* A path from the user's own computer would displace the host's authorities. */
+	const struct labels variables = labels_without(a->arena, &c.variables, "SSL_CERT_FILE");
 
 	*lego = (struct lego){
 		.image = image && *image ? image : LEGO_IMAGE,
 		.command = write_lego_command(a, order, &options),
-		.variables =
-			labels_with(a->arena, &c.variables, "SSL_CERT_FILE", "/tmp/authorities"),
-		.files = write_lego_files(a, order, &c),
+		/* Only with this variable does lego tell how long it sleeps. */
+		.variables = labels_with(a->arena, &variables, "LEGO_DEBUG_ACME_HTTP_CLIENT", "1"),
+		.files = write_lego_files(a, &c),
+		.authorities = c.authorities,
 		.hidden = labels_with(a->arena, &(struct labels){ 0 }, "key", c.ssh_key),
 	};
 	for (uint32_t i = 0; i < c.variables.count; i++) {
@@ -189,23 +198,87 @@ static int has_log_time(struct slice line)
 	return 1;
 }
 
-/* An entry has several lines. The line that begins with "[NAME] " has the cause. */
-void lego_take_line(struct lego *lego, struct slice line)
+/* Appends a line to the text that msg has. */
+static void show_lego_line(const struct lego *lego, struct slice line, struct errmsg *msg)
 {
 	struct buf text;
 
-	line = slice_trim(line);
-	if (!line.len)
-		return;
 	buf_init(&text, 2 * (size_t)ERRMSG_MAX);
-	if (has_log_time(line))
-		line = slice_after(line, LOG_TIME);
-	else if (*line.data != '[' && *lego->said.text)
-		buf_printf(&text, "%s ", lego->said.text);
+	if (*msg->text)
+		buf_printf(&text, "%s ", msg->text);
 	while (slice_has_prefix(line, "[") && slice_find(line, ']') + 1 == slice_find(line, ' '))
 		slice_cut(&line, ' ');
 	while (line.len && text.len < ERRMSG_MAX && !text.failed)
 		line = slice_skip(line, show_lego_piece(lego, line, &text));
-	errmsg_set(&lego->said, 0, "%s", buf_str(&text));
+	errmsg_set(msg, 0, "%s", buf_str(&text));
 	buf_done(&text);
+}
+
+/* Returns what follows the mark in the line; its data is NULL if the line lacks the mark. */
+static struct slice find_after_mark(struct slice line, const char *mark)
+{
+	for (; line.len; line = slice_skip(line, 1))
+		if (slice_has_prefix(line, mark))
+			return slice_after(line, mark);
+	return (struct slice){ NULL, 0 };
+}
+
+/* Such a line looks like "POST URL (status: 429): retrying in 27h46m40s (5 left)". */
+static void take_lego_request(struct lego *lego, struct slice line)
+{
+	struct slice rest = find_after_mark(line, LOG_SLEEP);
+	int64_t ns;
+
+	if (!rest.len || duration_parse(slice_word(&rest), &ns) < 0)
+		return;
+	const int64_t sleep_s = ((ns - 1) / SECOND_NS) + 1; /* rounded up, and at least 1 */
+
+	if (!lego->is_limited && sleep_s <= SLEEP_MAX_S)
+		return;
+	lego->told_s = sleep_s < UINT32_MAX ? (uint32_t)sleep_s : UINT32_MAX;
+	if (!lego->is_limited) {
+		*lego->said.text = '\0';
+		show_lego_line(lego, line, &lego->said);
+	}
+}
+
+/* An entry has several lines. The line that begins with "[NAME] " has the cause. */
+void lego_take_line(struct lego *lego, struct slice line)
+{
+	line = slice_trim(line);
+	const int begins_entry = has_log_time(line);
+
+	if (begins_entry)
+		line = slice_after(line, LOG_TIME);
+	if (slice_has_prefix(line, LOG_REQUEST)) {
+		take_lego_request(lego, line);
+		return;
+	}
+	if (!line.len || (lego->is_limited && begins_entry))
+		return;
+	if (slice_has_prefix(line, LOG_CNAME)) {
+		*lego->alias.text = '\0';
+		show_lego_line(lego, find_after_mark(line, "\": "), &lego->alias);
+	}
+	if (begins_entry || *line.data == '[')
+		*lego->said.text = '\0';
+	if (slice_has_prefix(line, LOG_REFUSAL)) {
+		line = slice_after(line, LOG_REFUSAL);
+		lego->is_limited = find_after_mark(line, LOG_LIMITED).data != NULL;
+	}
+	show_lego_line(lego, line, &lego->said);
+}
+
+/* Advice comes first, because `health` cuts a long text. */
+void lego_explain(const struct lego *lego, int status, struct errmsg *msg)
+{
+	if (lego->is_limited || lego->told_s)
+		errmsg_set(msg, 0, "the authority asks to wait: %s", lego->said.text);
+	else if (*lego->alias.text)
+		errmsg_set(msg, 0,
+			   "lego has followed a CNAME to %s, which the secret's line "
+			   "LEGO_DISABLE_CNAME_SUPPORT=true prevents, and has failed: %s",
+			   lego->alias.text, lego->said.text);
+	else
+		errmsg_set(msg, 0, "lego has failed with status %d: %s", status, lego->said.text);
 }

@@ -10,20 +10,23 @@
 
 #define LEGO_IMAGE "docker.io/goacme/lego:v4.35.2"
 
-/* The first four members are as in struct outside_program. */
+/* The first five members are as in struct outside_program. */
 struct lego {
 	const char *image;
 	struct strings command;
 	struct labels variables, files;
+	const char *authorities;
 	struct labels hidden; /* the secret's values, by their names */
 	struct errmsg said; /* the last entry of lego's log */
+	struct errmsg alias; /* the last name to which lego has followed a CNAME, or "" */
+	int is_limited; /* the authority has answered with the error rateLimited */
+	uint32_t told_s; /* lego has begun to sleep so long, and should be ended; or 0 */
 };
 
 struct lego_order {
 	const char *name; /* a host or a wildcard */
 	const char *dns; /* the setting acme-dns */
 	struct slice secret; /* lines NAME=VALUE, a private key, certificates */
-	const char *authorities; /* that this host trusts, in PEM */
 };
 
 /* Describes a run, in a->arena; call acme_register first. ERR_INVALID with msg, which does not
@@ -35,4 +38,6 @@ int lego_check_secret(struct arena *a, struct slice secret, struct errmsg *msg);
 /* Takes a line of lego's log. In lego->said, $NAME replaces each hidden value and each longer part
  * of one, and URLs lose their queries. */
 void lego_take_line(struct lego *lego, struct slice line);
+/* Says why lego has ended with that status; or, for the status 0, why it is ended early. */
+void lego_explain(const struct lego *lego, int status, struct errmsg *msg);
 #endif

@@ -336,6 +336,7 @@ static void order_for_host(struct kept_host *h)
 	buf_init(&binding, KEYRING_SECRET_MAX);
 	if (k->ordered == h) {
 		err = lb_poll_lego(&k->lego, &pem, &k->why);
+		a.told_s = k->lego.told_s;
 	} else {
 		/* For a successor, if this process ends now. */
 		renewal_count(&h->renewal, a.now_s, 0, h->cert ? site_cert_age_s(h->cert, 100) : 0);

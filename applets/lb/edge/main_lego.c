@@ -1,9 +1,8 @@
-/* Implements main_lego.h. The job's output is a file in memory: the certificate, or why it has
- * failed. */
+/* Implements main_lego.h. The job's output is a file in memory: struct lego_news, and then the
+ * certificate, or why the job has failed. */
 #include "applets/lb/edge/main_lego.h"
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,56 +11,56 @@
 #include "crypt/site.h"
 #include "io/clock.h"
 #include "io/spawn.h"
-#include "io/trust_store.h"
 
 enum {
 	DEADLINE_MINUTES = 90, /* lego waits up to an hour for the slowest providers */
 	PEM_MAX = 24 << 10, /* in base64, it fits the keyring */
-	AUTHORITIES_MAX = 8 << 20, /* Mozilla's list has 220 KB */
+};
+
+/* The job keeps this up to date, so the parent has it also if it kills the job. */
+struct lego_news {
+	uint32_t told_s;
+	struct errmsg said;
 };
 
 static struct buf printed;
 
-static void take_lego_output(void *lego, enum logmux_stream stream, struct slice line)
+static _Noreturn void fail_lego_job(const struct lego *lego, int status)
 {
-	if (stream == LOGMUX_STDERR)
-		lego_take_line(lego, line);
-	else if (line.len)
-		buf_printf(&printed, "%.*s\n", SLICE_ARGS(line));
+	struct errmsg why;
+
+	lego_explain(lego, status, &why);
+	job_fail(ERR_IO, "%s", why.text);
 }
 
-/* lego reaches the authority as this process does: with its trust, and through its proxy. */
-static struct lego describe_lego_run(const struct acme *a, struct lego_order order)
+/* lego would sleep through a rate limit, and hold up all other names. It tells the length of its
+ * sleep right after its warning; a silent second means that this version does not. */
+static void take_lego_output(void *context, enum logmux_stream stream, struct slice line)
 {
-	static const char *const proxies[] = { "HTTPS_PROXY", "HTTP_PROXY", "NO_PROXY",
-					       "https_proxy", "http_proxy", "no_proxy" };
-	struct web_trust trust;
-	struct errmsg why;
-	struct lego lego;
-	struct buf pem;
+	struct lego *lego = context;
 
-	buf_init(&pem, AUTHORITIES_MAX);
-	web_trust_init(&trust, a->arena);
-	trust.copy = &pem;
-	const int err = trust_store_load(&trust, &why);
+	if (stream == LOGMUX_STDERR) {
+		lego_take_line(lego, line);
+		const struct lego_news news = { lego->told_s, lego->said };
 
-	order.authorities = buf_str(&pem);
-	if (err < 0 || lego_prepare(a, &order, &lego, &why) < 0)
-		job_fail(ERR_INVALID, "%s", why.text);
-	for (size_t i = 0; i < sizeof(proxies) / sizeof(*proxies); i++)
-		if (getenv(proxies[i]) && !labels_get(&lego.variables, proxies[i]))
-			lego.variables = labels_with(a->arena, &lego.variables, proxies[i],
-						     getenv(proxies[i]));
-	buf_done(&pem);
-	return lego;
+		job_check(pwrite(STDOUT_FILENO, &news, sizeof(news), 0), "write");
+	} else if (line.len) {
+		buf_printf(&printed, "%.*s\n", SLICE_ARGS(line));
+	}
+	if (lego->told_s || (lego->is_limited && !line.len))
+		fail_lego_job(lego, 0);
 }
 
 static _Noreturn void run_lego_job(const struct runner *runner, const struct acme *a,
 				   struct lego_order order)
 {
-	struct lego lego = describe_lego_run(a, order);
 	struct site_cert *cert;
+	struct errmsg why;
+	struct lego lego;
 
+	job_check(lseek(STDOUT_FILENO, sizeof(struct lego_news), SEEK_SET), "lseek");
+	if (lego_prepare(a, &order, &lego, &why) < 0)
+		job_fail(ERR_INVALID, "%s", why.text);
 	buf_init(&printed, PEM_MAX);
 	const int status =
 		outside_run(runner, &(struct outside_program){ .image = lego.image,
@@ -69,11 +68,12 @@ static _Noreturn void run_lego_job(const struct runner *runner, const struct acm
 							       .command = lego.command,
 							       .variables = lego.variables,
 							       .files = lego.files,
+							       .authorities = lego.authorities,
 							       .line = take_lego_output,
 							       .context = &lego });
 
 	if (status)
-		job_fail(ERR_IO, "lego has failed with status %d: %s", status, lego.said.text);
+		fail_lego_job(&lego, status);
 	if (printed.failed ||
 	    site_cert_new(buf_slice(&printed), buf_slice(&printed), &cert, NULL) < 0 ||
 	    !site_cert_covers(cert, slice_of(order.name)))
@@ -110,23 +110,32 @@ int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order 
 		close(fd);
 		return pid;
 	}
-	*job = (struct lego_job){ pid, fd, clock_now_ms() + DEADLINE_MINUTES * UINT64_C(60000) };
+	*job = (struct lego_job){
+		.pid = pid,
+		.result_fd = fd,
+		.deadline_ms = clock_now_ms() + DEADLINE_MINUTES * UINT64_C(60000),
+	};
 	return 0;
 }
 
 int lb_poll_lego(struct lego_job *job, struct buf *pem, struct errmsg *msg)
 {
+	struct lego_news news = { 0 };
 	int status = SIGKILL;
+	const int is_running = waitpid(job->pid, &status, WNOHANG) == 0;
 
-	if (waitpid(job->pid, &status, WNOHANG) == 0) {
-		if (clock_now_ms() < job->deadline_ms)
-			return ERR_MORE;
+	if (is_running && clock_now_ms() < job->deadline_ms)
+		return ERR_MORE;
+	(void)!pread(job->result_fd, &news, sizeof(news), 0); /* or lego has said nothing */
+	job->told_s = news.told_s;
+	if (is_running) {
 		lb_stop_lego(job);
-		return errmsg_set(msg, ERR_TIMEOUT, "lego is not done after %d minutes",
-				  DEADLINE_MINUTES);
+		return errmsg_set(msg, ERR_TIMEOUT, "lego is not done after %d minutes%s%.*s",
+				  DEADLINE_MINUTES, *news.said.text ? ": " : "", ERRMSG_MAX,
+				  news.said.text);
 	}
 	char *result = buf_reserve(pem, PEM_MAX);
-	const ssize_t n = result ? pread(job->result_fd, result, PEM_MAX, 0) : 0;
+	const ssize_t n = result ? pread(job->result_fd, result, PEM_MAX, sizeof(news)) : 0;
 
 	close(job->result_fd);
 	job->pid = 0;

@@ -8,10 +8,11 @@ struct lego_job {
 	pid_t pid; /* 0: no job runs */
 	int result_fd;
 	uint64_t deadline_ms;
+	uint32_t told_s; /* read after its end: the authority's Retry-After, or 0 */
 };
 
-/* Starts the job, which ends with this process. It finds order.authorities itself. engine: as in
- * $DOCKER_HOST, or NULL. ERR_UNSUPPORTED, ERR_IO or ERR_LIMIT, with msg. */
+/* Starts the job, which ends with this process. engine: as in $DOCKER_HOST, or NULL.
+ * ERR_UNSUPPORTED, ERR_IO or ERR_LIMIT, with msg. */
 int lb_start_lego(struct lego_job *job, const struct acme *a, struct lego_order order,
 		  const char *engine, struct errmsg *msg);
 /* ERR_MORE: the job still runs. Else it has ended: 0, and appends chain and key; or an error with

@@ -12,7 +12,7 @@ static struct errmsg result;
 /* Returns what remains of the log, or without one the image and the command; or the error. */
 static const char *try_lego(const char *secret, const char *log)
 {
-	const struct lego_order order = { "*.a", "acme-dns:s", slice_of(secret), "" };
+	const struct lego_order order = { "*.a", "acme-dns:s", slice_of(secret) };
 	struct arena a;
 	const struct acme acme = {
 		.arena = &a, .key = { 1 }, .url = "https://ca:4/d", .account = "", .profile = "p"
@@ -75,6 +75,50 @@ TEST(a_token_at_the_end_of_a_long_error_is_not_cut_open)
 		(void)snprintf(line, sizeof(line), "%0*dsecret-token", width, 0);
 		CHECK(!strchr(try_lego("T=secret-token", line), 's'));
 	}
+}
+
+#define LIMIT "acme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: too many"
+#define SLEEP(status, time) \
+	AT "[DEBUG] POST https://ca/o (status: " #status "): retrying in " time " (5 left)\n"
+
+/* Leaves the explanation in `result`. */
+static struct lego read_lego_log(const char *log)
+{
+	struct lego lego = { 0 };
+
+	for (struct slice rest = slice_of(log); rest.len;)
+		lego_take_line(&lego, slice_cut(&rest, '\n'));
+	lego_explain(&lego, 1, &result);
+	return lego;
+}
+
+TEST(a_rate_limit_keeps_its_reason_and_its_time)
+{
+	CHECK(read_lego_log(AT "[WARN] retry: " LIMIT).is_limited);
+	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "0s")).told_s, 1);
+	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "1.5s")).told_s, 2);
+	CHECK_INT(read_lego_log(AT "[WARN] retry: " LIMIT "\n" SLEEP(429, "27h46m40s")).told_s,
+		  100000);
+	CHECK_STR(result.text, "the authority asks to wait: " LIMIT);
+}
+
+TEST(lego_may_sleep_briefly_for_a_busy_authority)
+{
+	CHECK_INT(read_lego_log(AT "one\n" SLEEP(503, "30s")).told_s, 0);
+	CHECK_STR(result.text, "lego has failed with status 1: one");
+	CHECK(!read_lego_log(AT "[WARN] retry: acme: error: 403 :: urn:x :: no").is_limited);
+	CHECK_INT(read_lego_log(SLEEP(503, "soon")).told_s, 0);
+	CHECK_INT(read_lego_log(SLEEP(503, "1h0m0s")).told_s, 3600);
+	CHECK(strstr(result.text, "asks to wait: POST https://ca/o (status: 503)"));
+}
+
+TEST(a_failure_names_the_cname_that_lego_has_followed)
+{
+	read_lego_log(AT "[INFO] Found CNAME entry for \"_acme-challenge.a.\": \"me.b.\"\n" AT
+			 "bad authentication");
+	CHECK(strstr(result.text, "CNAME to \"me.b.\", which"));
+	CHECK(strstr(result.text, "LEGO_DISABLE_CNAME_SUPPORT=true"));
+	CHECK(strstr(result.text, ": bad authentication"));
 }
 
 /* Returns the secrets of the route's subjects and its number of ports, or the error. */
