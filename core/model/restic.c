@@ -178,6 +178,32 @@ static const char *refuse_destination(const char *destination, const struct rest
 		       "must be s3:HOST/BUCKET, sftp:USER@HOST:FOLDER, rest:URL or /FOLDER";
 }
 
+/* Takes the words also as restic's manual has them, each after "-o". swarmbox's arguments for ssh
+ * check the server's key, so they stay. */
+static int read_restic_options(struct arena *a, struct restic_credentials *c, struct errmsg *msg)
+{
+	struct slice rest = slice_of(labels_get(&c->variables, RESTIC_OPTIONS_LINE));
+
+	for (struct slice value = slice_word(&rest); value.len; value = slice_word(&rest)) {
+		if (slice_is(value, "-o"))
+			continue;
+		const char *key = arena_str(a, slice_cut(&value, '='));
+
+		if (!value.len || *key < 'a' || !strchr(key, '.') ||
+		    key[strspn(key, "abcdefghijklmnopqrstuvwxyz0123456789.-")])
+			return errmsg_set(msg, ERR_INVALID,
+					  RESTIC_OPTIONS_LINE
+					  ": must have words such as "
+					  "s3.bucket-lookup=dns: see 'restic options'");
+		if (strcmp(key, "sftp.args") == 0 || strcmp(key, "sftp.command") == 0)
+			return errmsg_set(msg, ERR_INVALID,
+					  RESTIC_OPTIONS_LINE ": swarmbox runs ssh: remove %s",
+					  key);
+		c->options = labels_with(a, &c->options, key, arena_str(a, value));
+	}
+	return 0;
+}
+
 int restic_read_credentials(struct arena *a, const char *destination, const char *base64,
 			    struct restic_credentials *out, struct errmsg *msg)
 {
@@ -194,8 +220,8 @@ int restic_read_credentials(struct arena *a, const char *destination, const char
 	const int err = restic_read_lines(a, buf_slice(&text), &c, msg);
 
 	buf_wipe(&text);
-	if (err < 0)
-		return err;
+	if (err < 0 || read_restic_options(a, &c, msg) < 0)
+		return ERR_INVALID;
 	const char *why = refuse_destination(destination, &c);
 
 	if (why)

@@ -13,6 +13,8 @@
 #include "model/table.h"
 
 #define RESTIC_IMAGE "docker.io/restic/restic:0.18.1"
+/* The line of the credentials that has words such as s3.bucket-lookup=dns. */
+#define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
 
@@ -87,6 +89,7 @@ const char *restic_path(struct arena *a, const struct restic_part *part);
 struct restic_credentials {
 	struct labels variables; /* lines NAME=VALUE, such as AWS_ACCESS_KEY_ID */
 	const char *ssh_key, *known_hosts, *authorities; /* PEM; ssh-keyscan's lines; PEM; or "" */
+	struct labels options; /* for restic's -o; only from restic_read_credentials */
 };
 
 /* Reads such a text for another program. 0, or ERR_INVALID with msg, which quotes no secret. */

@@ -6,11 +6,7 @@
 RESTIC_IMAGE=restic/restic:0.18.1
 
 # restic_find: sets RESTIC, or ends the test. Comes before lab_begin.
-restic_find() {
-	RESTIC=$("$LAB_TREE/tools/pinned" restic 2>&1) && return
-	unavailable "backups off site" "$RESTIC"
-	lab_end
-}
+restic_find() { pinned_find RESTIC restic; }
 
 # restic_image I...: gives these hosts an image like that of restic's makers, with busybox and ssh.
 restic_image() {

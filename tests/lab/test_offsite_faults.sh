@@ -1,8 +1,8 @@
 #!/bin/bash
-# Backups off site with a wrong key, a full or silent destination, damaged bytes, a full disk and power
-# cuts. The volume is on host 2, whose data folder is a small disk.
+# Backups off site with a wrong key, a full or silent destination, damaged bytes, a full disk, power
+# cuts and a slow line. The volume is on host 2, whose data folder is a small disk.
 #
-# FAULTS: some of "destination damage node".
+# FAULTS: some of "destination damage node line".
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/archives.sh"
 . "$(dirname "$0")/restic.sh"
@@ -105,6 +105,22 @@ node_faults() {
 	check "nothing is left" eventually 20 is "" eval 'staged 2; d 2 ps -aq --filter label=swarmbox.job'
 }
 
+uploads() { x 2 ss -Htn state established dport = :8000 | awk '$2 > 0' | wc -l; }
+reset_uploads() { eventually 20 is 2 uploads && has :8000 x 2 ss -HKtn state established dport = :8000; }
+
+# After the resets, the packs travel for a minute, in which restic shows no progress.
+line_faults() {
+	local i
+	check "content for a slow line" rewrite
+	x 2 tc qdisc replace dev eth0 root tbf rate 2mbit burst 20k latency 200ms
+	begin run
+	for i in 1 2 3 4; do check "reset $i of both connections" reset_uploads; done
+	check "the backup succeeds" wait "$CLIENT" || cat said
+	x 2 tc qdisc del dev eth0 root
+	SAVED=$LIVE
+	intact
+}
+
 mkdir -p "$STORE" && x 0 mount -t tmpfs -o size=300m store "$STORE"
 rest_start 0
 check "restic's image" restic_image 1 2
@@ -117,5 +133,5 @@ check "backups are on" offsite_enable --keep last=9 || lab_end
 check "the first backup" eventually 30 offsite_is_idle || lab_end
 SAVED=$LIVE PACK=$(x 0 find "$STORE/service-db/data" -size +2M -print -quit)
 check "new content" rewrite
-for kind in ${FAULTS:-destination damage node}; do "${kind}_faults"; done
+for kind in ${FAULTS:-destination damage node line}; do "${kind}_faults"; done
 lab_end

@@ -61,6 +61,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 	switch ((enum restic_verb)x->backup->verb) {
 	case RESTIC_INIT: /* its lock is a write */
 		run_restic_words(repository, "cat config --json");
+		repository_check_unlocking(repository);
 		return with_recent_origins(capture->job, run_restic_words(repository, LIST_ALL));
 	case RESTIC_SAVE:
 		return backup_save(capture, repository, x, folder);

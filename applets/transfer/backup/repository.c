@@ -21,13 +21,17 @@
 #include "model/offsite.h"
 
 enum { TRY_QUIET_MS = 30000, QUIET_MS = 900000 };
-enum restic_status { EXIT_ABSENT = 10, EXIT_LOCKED, EXIT_WRONG_KEY, EXIT_KILLED = 128 + SIGKILL };
+enum restic_status {
+	EXIT_FAILED = 1,
+	EXIT_ABSENT = 10,
+	EXIT_LOCKED,
+	EXIT_WRONG_KEY,
+	EXIT_KILLED = 128 + SIGKILL,
+};
 
-/* With these and the variables below, restic needs half of its usual memory. */
-#define RESTIC_WORDS "restic -o s3.connections=2 -o sftp.connections=2 -o rest.connections=2"
 /* restic may end before it has passed on ssh's error, so that goes to the container's output. */
 #define SSH_OPTIONS \
-	"sftp.args=-i /tmp/key -o UserKnownHostsFile=/tmp/hosts -o StrictHostKeyChecking=yes " \
+	"-i /tmp/key -o UserKnownHostsFile=/tmp/hosts -o StrictHostKeyChecking=yes " \
 	"-o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 " \
 	"-o LogLevel=ERROR -E /proc/1/fd/2"
 
@@ -50,9 +54,33 @@ static void set_restic_pair(struct repository_client *repository, struct labels 
 static _Noreturn void fail_with_output(struct repository_client *repository, int err,
 				       const char *what)
 {
-	job_fail(err, "%s%s%s%s%s", what, *repository->output.first.text ? ": " : "",
-		 repository->output.first.text, *repository->output.last.text ? "; " : "",
-		 repository->output.last.text);
+	const struct restic_output *o = &repository->output;
+	const char *advice =
+		restic_output_advice(o, repository->job->order.what->backup->destination);
+
+	if (advice)
+		job_fail(err, "%s: %s; %s", what, o->first.text, advice);
+	job_fail(err, "%s%s%s%s%s", what, *o->first.text ? ": " : "", o->first.text,
+		 *o->last.text ? "; " : "", o->last.text);
+}
+
+static _Noreturn void fail_stuck_run(struct repository_client *repository)
+{
+	const struct restic_output *o = &repository->output;
+	const char *advice =
+		restic_output_advice(o, repository->job->order.what->backup->destination);
+
+	job_fail(ERR_TIMEOUT, "the destination %s%s; %s",
+		 *o->first.text ? "keeps failing: " : "does not answer",
+		 *o->last.text ? o->last.text : o->first.text,
+		 advice ? advice : "check its address, credentials and room");
+}
+
+static void take_restic_traffic(void *context, uint64_t bytes)
+{
+	struct repository_client *repository = context;
+
+	restic_output_take_traffic(&repository->output, bytes, clock_now_ms());
 }
 
 static void take_restic_line(void *context, enum logmux_stream stream, struct slice line)
@@ -68,11 +96,7 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 			 "in %s",
 			 repository->job->folder);
 	if (restic_output_is_stuck(&repository->output, now_ms))
-		job_fail(ERR_TIMEOUT,
-			 "the destination %s%s; check its address, credentials and room",
-			 *repository->output.first.text ? "keeps failing: " : "does not answer",
-			 *repository->output.last.text ? repository->output.last.text :
-							 repository->output.first.text);
+		fail_stuck_run(repository);
 	if (*repository->output.progress.text)
 		job_progress(repository->job, repository->output.progress.text);
 }
@@ -88,6 +112,7 @@ static void describe_destination(struct repository_client *repository,
 	if (restic_read_credentials(a, place, order->credentials, &c, &why) < 0)
 		job_fail(ERR_INVALID, "%s", why.text);
 	repository->restic.variables = c.variables;
+	repository->options = c.options;
 	repository->restic.is_offline = *place == '/';
 	if (repository->restic.is_offline) {
 		/* A mount point exists also while nothing is mounted on it. */
@@ -114,10 +139,10 @@ static void describe_destination(struct repository_client *repository,
 				     order->repository));
 	set_restic_pair(repository, &repository->restic.variables, "RESTIC_PASSWORD",
 			order->password);
-	if (*c.authorities)
+	if (*c.authorities) /* restic has only one server, so these replace all others */
 		set_restic_pair(repository, &repository->restic.variables, "RESTIC_CACERT",
-				"/tmp/authorities");
-	set_restic_pair(repository, &repository->restic.files, "authorities", c.authorities);
+				"/tmp/only-authorities");
+	set_restic_pair(repository, &repository->restic.files, "only-authorities", c.authorities);
 	set_restic_pair(repository, &repository->restic.files, "key", c.ssh_key);
 	set_restic_pair(repository, &repository->restic.files, "hosts", c.known_hosts);
 }
@@ -125,6 +150,13 @@ static void describe_destination(struct repository_client *repository,
 const char *repository_open(struct repository_client *repository, struct job_volumes *volumes)
 {
 	struct job *job = repository->job;
+	/* With these options and variables, restic needs half of its usual memory. */
+	static const struct label options[] = {
+		{ "s3.connections", "2" },
+		{ "sftp.connections", "2" },
+		{ "rest.connections", "2" },
+		{ "sftp.args", SSH_OPTIONS },
+	};
 	static const struct label defaults[] = {
 		{ "GOMAXPROCS", "1" },	       { "GOGC", "20" },
 		{ "RESTIC_PACK_SIZE", "8" },   { "RESTIC_PROGRESS_FPS", "1" },
@@ -152,12 +184,16 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 				"DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
 				"DAC_OVERRIDE"),
 		.line = take_restic_line,
+		/* A person waits for `enable`, which sends almost nothing. */
+		.traffic = order->verb == RESTIC_INIT ? NULL : take_restic_traffic,
 		.context = repository,
 	};
 	describe_destination(repository, order);
 	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++)
 		set_restic_pair(repository, &repository->restic.variables, defaults[i].key,
 				defaults[i].value);
+	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
+		set_restic_pair(repository, &repository->options, options[i].key, options[i].value);
 	set_restic_pair(repository, &repository->restic.writable, "/cache",
 			own_mount_path(job, arena_printf(a, "%s/own/cache", folder)));
 	return arena_printf(a, "%s/own/job", folder);
@@ -170,10 +206,15 @@ static int run_restic_once(struct repository_client *repository, struct outside_
 	struct arena *a = &job->arena;
 	const int is_try = job->order.what->backup->verb == RESTIC_INIT;
 
-	p.command = with_blank_separated(repository, p.command,
-					 RESTIC_WORDS " --stuck-request-timeout=1m -o");
 	p.command =
-		with_blank_separated(repository, strings_with(a, &p.command, SSH_OPTIONS), words);
+		with_blank_separated(repository, p.command, "restic --stuck-request-timeout=1m");
+	for (uint32_t i = 0; i < repository->options.count; i++) {
+		const struct label *o = &repository->options.items[i];
+
+		p.command = strings_with(a, &p.command, "-o");
+		p.command = strings_with(a, &p.command, arena_printf(a, "%s=%s", o->key, o->value));
+	}
+	p.command = with_blank_separated(repository, p.command, words);
 	if (!room_left(job, repository->own_folder_fd))
 		p.command = strings_with(a, &p.command, "--no-cache");
 	for (uint32_t i = 0; i < more.count; i++)
@@ -184,20 +225,20 @@ static int run_restic_once(struct repository_client *repository, struct outside_
 	return outside_run(&job->runner, &p);
 }
 
-/* A lock of this host is stale if no process has its id, and each container has the same ids. */
-static void remove_stale_locks(struct repository_client *repository)
+/* A lock of this host is stale if no process has its id, and each container has the same ids.
+ * Returns restic's status. */
+static int remove_stale_locks(struct repository_client *repository)
 {
 	struct outside_program p = repository->restic;
 
 	p.has_other_ids = 1;
-	(void)run_restic_once(repository, p, "unlock --json",
-			      (struct strings){ 0 }); /* the next run tells */
+	return run_restic_once(repository, p, "unlock --json", (struct strings){ 0 });
 }
 
 static void begin_locking_run(struct repository_client *repository)
 {
 	if (faccessat(repository->own_folder_fd, "own/busy", F_OK, 0) == 0)
-		remove_stale_locks(repository);
+		(void)remove_stale_locks(repository); /* the next run tells */
 	const int busy_fd =
 		job_check(openat(repository->own_folder_fd, "own/busy", O_WRONLY | O_CREAT, 0600),
 			  repository->job->folder);
@@ -253,14 +294,12 @@ struct restic_report repository_run(struct repository_client *repository, const 
 	int status = run_restic_once(repository, p, words, more);
 
 	if (status == EXIT_LOCKED) {
-		remove_stale_locks(repository);
+		(void)remove_stale_locks(repository); /* the next run tells */
 		status = run_restic_once(repository, p, words, more);
 	} else if (status == EXIT_ABSENT && may_create) {
 		status = run_restic_once(repository, repository->restic, "init --json",
 					 (struct strings){ 0 });
-		status = status || verb == RESTIC_INIT ?
-				 status :
-				 run_restic_once(repository, p, words, more);
+		status = status ? status : run_restic_once(repository, p, words, more);
 	}
 	if (status)
 		explain_restic_status(repository, status);
@@ -268,4 +307,17 @@ struct restic_report repository_run(struct repository_client *repository, const 
 		(void)unlinkat(repository->own_folder_fd, "own/busy",
 			       0); /* or it costs an unlock */
 	return repository->output.report;
+}
+
+void repository_check_unlocking(struct repository_client *repository)
+{
+	const int status = remove_stale_locks(repository);
+
+	if (status == EXIT_FAILED)
+		fail_with_output(
+			repository, ERR_DENIED,
+			"restic cannot delete its lock: */locks/* must be deletable at the "
+			"destination, also with --append-only");
+	if (status)
+		explain_restic_status(repository, status);
 }

@@ -12,6 +12,7 @@ struct job_volumes;
 struct repository_client {
 	struct job *job;
 	struct outside_program restic; /* what all runs share */
+	struct labels options; /* for their -o */
 	struct restic_output output; /* of the last run */
 	int own_folder_fd;
 };
@@ -23,4 +24,6 @@ const char *repository_open(struct repository_client *repository, struct job_vol
  * repository as enum restic_verb says. */
 struct restic_report repository_run(struct repository_client *repository, const char *words,
 				    struct strings more, struct labels mounts);
+/* Fails if the last run's lock stays and cannot be deleted; restic itself only warns of that. */
+void repository_check_unlocking(struct repository_client *repository);
 #endif

@@ -1,5 +1,6 @@
 /* Implements restic_output.h. */
 #include "applets/transfer/backup/restic_output.h"
+#include <stdio.h>
 #include "base/timefmt.h"
 #include "model/origin.h"
 
@@ -29,12 +30,55 @@ static void note_restic_error(struct restic_output *o, struct slice text)
 	line = slice_has_prefix(line, "Fatal: ") ? slice_after(line, "Fatal: ") : line;
 	if (!line.len)
 		return;
-	o->complaints++;
 	if (line.len <= SHOWN_MAX)
 		errmsg_set(to, 0, "%.*s", SLICE_ARGS(line));
 	else
 		errmsg_set(to, 0, "%.*s...%.*s", HEAD_LEN, line.data, TAIL_LEN,
 			   line.data + line.len - TAIL_LEN);
+}
+
+static void count_restic_failure(struct restic_output *o, const char *request, uint64_t now_ms)
+{
+	for (struct restic_retry *r = o->retries; r < o->retries + RESTIC_RETRIES_MAX; r++) {
+		if (!r->failures) {
+			(void)snprintf(r->request, sizeof(r->request), "%s", request); /* it fits */
+			r->first_ms = now_ms;
+		}
+		if (strcmp(r->request, request) == 0) {
+			r->failures++;
+			r->last_ms = now_ms;
+			return;
+		}
+	}
+}
+
+static void forget_restic_errors(struct restic_output *o, const char *request)
+{
+	if (slice_has_prefix(slice_of(o->last.text), request))
+		o->last = (struct errmsg){ "" };
+	if (slice_has_prefix(slice_of(o->first.text), request)) {
+		o->first = o->last;
+		o->last = (struct errmsg){ "" };
+	}
+}
+
+/* Returns 1 for a request's success. restic tells of its retries only in text, also with --json:
+ * "REQUEST returned error, retrying after ...", and "REQUEST operation successful after ...". */
+static int take_restic_complaint(struct restic_output *o, struct slice line, uint64_t now_ms)
+{
+	struct slice rest = line;
+	const struct slice name = slice_cut(&rest, ')');
+	char request[RESTIC_REQUEST_MAX];
+
+	(void)snprintf(request, sizeof(request), "%.*s", SLICE_ARGS(name)); /* the id comes early */
+	if (slice_has_prefix(rest, " operation successful")) {
+		forget_restic_errors(o, request);
+		return 1;
+	}
+	if (slice_has_prefix(rest, " returned error"))
+		count_restic_failure(o, request, now_ms);
+	note_restic_error(o, line);
+	return 0;
 }
 
 static void append_restic_origin(struct arena *a, struct list *all, const struct json *snapshot)
@@ -96,25 +140,74 @@ void restic_output_take(struct restic_output *o, int is_error, struct slice line
 {
 	const struct json *m = NULL;
 	struct arena scratch;
+	int has_moved = 0;
 
 	o->moved_ms = o->moved_ms ? o->moved_ms : now_ms;
 	arena_init(&scratch);
 	if (json_parse(&scratch, line, &m, NULL) < 0 || json_type(m) < JSON_ARRAY)
 		m = NULL;
-	if (is_error) {
+	if (is_error && m) {
 		const struct json *error = json_get(m, "error");
 
-		note_restic_error(o,
-				  m ? json_string(json_get(error ? error : m, "message")) : line);
-	} else if (m ? take_restic_message(o, m) : take_restic_text(o, line)) {
+		note_restic_error(o, json_string(json_get(error ? error : m, "message")));
+	} else if (is_error) {
+		has_moved = take_restic_complaint(o, line, now_ms);
+	} else {
+		has_moved = m ? take_restic_message(o, m) : take_restic_text(o, line);
+	}
+	if (has_moved) {
 		o->moved_ms = now_ms;
-		o->complaints = 0;
+		memset(o->retries, 0, sizeof(o->retries));
 	}
 	arena_done(&scratch);
 }
 
+/* A request that fails has traffic, too, so its failures remain. */
+void restic_output_take_traffic(struct restic_output *o, uint64_t bytes, uint64_t now_ms)
+{
+	if (bytes > o->traffic_bytes && bytes - o->traffic_bytes >= RESTIC_TRAFFIC_MIN)
+		o->moved_ms = now_ms;
+	o->traffic_bytes = bytes;
+}
+
 int restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms)
 {
-	return now_ms - o->moved_ms >=
-	       (o->complaints >= RESTIC_COMPLAINTS_MAX ? RESTIC_FAILING_MS : o->quiet_max_ms);
+	const uint64_t quiet_ms = now_ms - o->moved_ms;
+
+	for (const struct restic_retry *r = o->retries; r < o->retries + RESTIC_RETRIES_MAX; r++) {
+		if (r->failures >= RESTIC_COMPLAINTS_MAX &&
+		    (quiet_ms >= RESTIC_FAILING_MS ||
+		     r->last_ms - r->first_ms >= RESTIC_FAILING_MS))
+			return 1;
+	}
+	return quiet_ms >= o->quiet_max_ms;
+}
+
+static int has_restic_error(const struct restic_output *o, const char *words)
+{
+	return strstr(o->first.text, words) || strstr(o->last.text, words);
+}
+
+/* Returns the number of folders in a URL. */
+static int count_url_folders(const char *url)
+{
+	struct slice rest = slice_of(strstr(url, "://"));
+	int words = 0;
+
+	while (rest.len)
+		words += slice_cut(&rest, '/').len > 0;
+	return words > 2 ? words - 2 : 0; /* without the colon and the host */
+}
+
+/* restic has one status for all these errors. A proxy or another server may allow more folders than
+ * rest-server, so such a destination is not refused beforehand. */
+const char *restic_output_advice(const struct restic_output *o, const char *destination)
+{
+	if (has_restic_error(o, "x509: certificate signed by unknown authority"))
+		return "add its authority to the hosts' trust stores, or in PEM to the credentials";
+	if (slice_has_prefix(slice_of(destination), "rest:") && has_restic_error(o, "(404)") &&
+	    count_url_folders(destination) > 1)
+		return "rest-server allows two levels of folders, and swarmbox adds one: name at "
+		       "most one folder";
+	return NULL;
 }

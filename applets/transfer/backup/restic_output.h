@@ -1,13 +1,25 @@
 /* restic_output.h - follows what one run of restic prints, as JSON or as text. Pure.
  *
  * restic repeats a failed request for 15 minutes, and waits for some servers forever. So a run
- * must show progress. See "Scripting" in restic's manual.
+ * must show progress. restic counts the bytes that it has read, which stand still while a pack
+ * travels; so its traffic counts, too. See "Scripting" in restic's manual.
  */
 #ifndef SB_APPLETS_TRANSFER_RESTIC_OUTPUT_H
 #define SB_APPLETS_TRANSFER_RESTIC_OUTPUT_H
 #include "model/restic.h"
 
 enum { RESTIC_FAILING_MS = 30000, RESTIC_COMPLAINTS_MAX = 4 };
+enum {
+	RESTIC_RETRIES_MAX = 8, /* requests that are followed; restic has two connections */
+	RESTIC_REQUEST_MAX = 40, /* bytes of a name such as "Save(<data/0123456789>)" */
+	RESTIC_TRAFFIC_MIN = 32 << 10, /* bytes between two counts; its status lines have fewer */
+};
+
+/* A request that has failed since the last progress, and that restic repeats. */
+struct restic_retry {
+	char request[RESTIC_REQUEST_MAX];
+	uint64_t failures, first_ms, last_ms;
+};
 
 /* The caller zeroes it, and sets the first two. */
 struct restic_output {
@@ -16,10 +28,16 @@ struct restic_output {
 	struct restic_report report; /* read, as are the next three */
 	struct errmsg progress;
 	struct errmsg first, last; /* errors */
-	uint64_t moved_ms, amount, complaints; /* private */
+	uint64_t moved_ms, amount, traffic_bytes; /* private, as is the next */
+	struct restic_retry retries[RESTIC_RETRIES_MAX];
 };
 
 void restic_output_take(struct restic_output *o, int is_error, struct slice line, uint64_t now_ms);
-/* Returns 1 after quiet_max_ms without progress, or after RESTIC_FAILING_MS with several errors. */
+/* Takes the count of all bytes that restic has read and written. */
+void restic_output_take_traffic(struct restic_output *o, uint64_t bytes, uint64_t now_ms);
+/* Returns 1 after quiet_max_ms with neither progress nor traffic. Once a request has failed
+ * RESTIC_COMPLAINTS_MAX times, RESTIC_FAILING_MS suffice, or its failing for so long. */
 int restic_output_is_stuck(const struct restic_output *o, uint64_t now_ms);
+/* Returns what to do about the run's errors at that destination, or NULL. */
+const char *restic_output_advice(const struct restic_output *o, const char *destination);
 #endif

@@ -92,6 +92,11 @@ TEST(a_wrong_destination_or_secret_is_explained_but_not_quoted)
 		{ "/b", "export", "line 1" },
 		{ "/b", "A;B=s3same", "line 1" },
 		{ "/b", "export RESTIC_PASSWORD=s3same", "remove that line" },
+		{ "/b", RESTIC_OPTIONS_LINE "=--limit-upload=s3same", "words such as" },
+		{ "/b", RESTIC_OPTIONS_LINE "=s3.region s3same", "words such as" },
+		{ "/b", RESTIC_OPTIONS_LINE "=sftp.ARGS=s3same", "words such as" },
+		{ "/b", RESTIC_OPTIONS_LINE "=sftp.args=s3same", "remove sftp.args" },
+		{ "/b", RESTIC_OPTIONS_LINE "=sftp.command=s3same", "remove sftp.command" },
 	};
 	struct restic_credentials c;
 	struct arena a;
@@ -153,4 +158,92 @@ TEST(a_long_error_keeps_its_cause)
 		1);
 	CHECK(strstr(o.first.text, "Stat(<config/>)") && strstr(o.first.text, "..."));
 	CHECK_STR(strrchr(o.first.text, ':'), ": no such host");
+}
+
+TEST(one_line_of_the_credentials_has_restics_extended_options)
+{
+	struct restic_credentials c = { 0 };
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_STR(read_secret_text(&a, "/b",
+				   RESTIC_OPTIONS_LINE "='-o s3.bucket-lookup=dns  s3.region=a=b'",
+				   &c),
+		  "");
+	CHECK_INT(c.options.count, 2);
+	CHECK_STR(labels_get(&c.options, "s3.bucket-lookup"), "dns");
+	CHECK_STR(labels_get(&c.options, "s3.region"), "a=b");
+	arena_done(&a);
+}
+
+#define FAILURE(id) SLICE("Save(<data/" #id ">) returned error, retrying after 1.2s: Post: reset")
+#define SUCCESS(id) SLICE("Save(<data/" #id ">) operation successful after 1 retries")
+
+TEST(a_successful_retry_is_progress_and_no_error)
+{
+	struct restic_output o = { .quiet_max_ms = QUIET_MS };
+
+	restic_output_take(&o, 1, FAILURE(1), 1);
+	restic_output_take(&o, 1, FAILURE(2), 1);
+	restic_output_take(&o, 1, SUCCESS(1), QUIET_MS);
+	CHECK(strstr(o.first.text, "data/2") && !*o.last.text);
+	restic_output_take(&o, 1, SUCCESS(2), QUIET_MS);
+	CHECK_STR(o.first.text, "");
+	CHECK(!restic_output_is_stuck(&o, (2 * QUIET_MS) - 1));
+	CHECK(restic_output_is_stuck(&o, (uint64_t)2 * QUIET_MS));
+}
+
+TEST(single_failures_of_many_requests_do_not_end_a_run_early)
+{
+	struct restic_output o = { .quiet_max_ms = QUIET_MS };
+	struct errmsg line;
+
+	for (int i = 0; i < 2 * RESTIC_RETRIES_MAX; i++) {
+		errmsg_set(&line, 0, "Load(<data/%d>, 17, 0) returned error, retrying", i);
+		restic_output_take(&o, 1, slice_of(line.text), 1);
+	}
+	CHECK(!restic_output_is_stuck(&o, QUIET_MS));
+	for (int i = 1; i < RESTIC_COMPLAINTS_MAX; i++)
+		restic_output_take(&o, 1, SLICE("Load(<data/0>, 17, 0) returned error"), 1);
+	CHECK(restic_output_is_stuck(&o, RESTIC_FAILING_MS + 1));
+}
+
+TEST(a_run_is_not_stuck_while_its_packs_travel)
+{
+	struct restic_output o = { .quiet_max_ms = QUIET_MS };
+	uint64_t now_ms = 1, bytes = 0;
+
+	for (int i = 0; i < RESTIC_COMPLAINTS_MAX; i++) /* a short outage */
+		restic_output_take(&o, 1, FAILURE(1), now_ms);
+	for (; now_ms < (uint64_t)2 * QUIET_MS; now_ms += 10000) {
+		CHECK(!restic_output_is_stuck(&o, now_ms));
+		bytes += RESTIC_TRAFFIC_MIN;
+		restic_output_take_traffic(&o, bytes, now_ms);
+	}
+}
+
+TEST(the_traffic_of_status_lines_or_of_a_failing_request_is_no_progress)
+{
+	struct restic_output quiet = { .quiet_max_ms = QUIET_MS }, failing = quiet;
+
+	restic_output_take(&quiet, 0, STATUS(1), 1);
+	for (uint64_t i = 1; i <= RESTIC_COMPLAINTS_MAX; i++) {
+		restic_output_take_traffic(&quiet, i * (RESTIC_TRAFFIC_MIN - 1), i * 10000);
+		restic_output_take_traffic(&failing, i << 20, i * 10000);
+		CHECK(!restic_output_is_stuck(&failing, i * 10000));
+		restic_output_take(&failing, 1, FAILURE(1), i * 10000);
+	}
+	CHECK(restic_output_is_stuck(&failing, (uint64_t)RESTIC_COMPLAINTS_MAX * 10000));
+	CHECK(restic_output_is_stuck(&quiet, QUIET_MS + 1));
+}
+
+TEST(a_404_blames_the_folders_only_if_rest_server_would_refuse_them)
+{
+	struct restic_output o = { 0 };
+
+	CHECK(!restic_output_advice(&o, "rest:http://nas/me/swarm"));
+	restic_output_take(&o, 1, SLICE("unexpected HTTP response (404): 404 Not Found"), 1);
+	CHECK(restic_output_advice(&o, "rest:http://nas/me/swarm"));
+	CHECK(!restic_output_advice(&o, "rest:http://nas:8000/me/"));
+	CHECK(!restic_output_advice(&o, "s3:http://nas/bucket/prefix"));
 }
