@@ -154,6 +154,8 @@ static void check_engine_settings(struct arena *a, const char *path, struct slic
 		buf_add_str(found, "memory_limit\n");
 	if (docker_has_security_option(root, "name=rootless"))
 		buf_add_str(found, "rootless\n");
+	if (slice_has_prefix(json_string(json_get(root, "DockerRootDir")), "/var/snap/"))
+		buf_printf(found, "snap %s\n", json_text(a, root, "DockerRootDir"));
 	for (const struct json *c = json_first(all); c; c = json_next(c)) {
 		const char *service = json_text(a, json_get(c, "Labels"), LABEL_SERVICE_NAME);
 		const char *line = arena_printf(a, "unlimited_log %s\n", docker_escape(a, service));

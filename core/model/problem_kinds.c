@@ -32,6 +32,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"published ports or secrets",
 		"Leave the swarm, and name an engine that runs as root with --engine. Docker's "
 		"userns-remap keeps containers from being root, too" },
+	[PROBLEM_SNAP] = { "snap", PROBLEM_WARNING,
+		"its engine is Docker's snap, which runs neither backups off site nor acme-dns",
+		"Install the engine from the distribution's packages, or from Docker's. The snap's "
+		"volumes stay in $1: copy them before you remove it" },
 	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE,
 		"its disk needs $1 ms for a sync",
 		"Use it as a worker, or a faster disk: each change waits for most managers' "
@@ -239,8 +243,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"among its alternative names, or acme" },
 	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING,
 		"it gets no automatic certificate for $1: $2",
-		"With acme-dns, check the token in that secret. Otherwise the name must lead to "
-		"this swarm, and its port 80 must be open to the internet. "
+		"A rate limit ends by itself. With acme-dns, check any CNAME that the reason "
+		"names, and the token in that secret. Otherwise the name must lead to this swarm, "
+		"and its port 80 must be open to the internet. "
 		"To try again at once, remove the secret whose name begins with acme_order-" },
 	[PROBLEM_PROTECTION] = { "protection", PROBLEM_WARNING,
 		"its route $1 refuses clients: $2",

@@ -21,6 +21,20 @@ other_engine() {
 s = socket.socket(socket.AF_UNIX); s.bind(sys.argv[1]); s.listen()
 while True: s.accept()[0].close()' "$1" >/dev/null 2>&1 && eventually 20 x 1 test -S "$1"
 }
+# It answers each request as Docker's snap answers /info.
+snap_engine() {
+	x 1 setsid -f python3 -Sc 'import socket, sys
+s = socket.socket(socket.AF_UNIX); s.bind(sys.argv[1]); s.listen()
+body = b"""{"DockerRootDir": "/var/snap/docker/common/var-lib-docker"}"""
+while True:
+	with s.accept()[0] as c:
+		c.recv(4096); c.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
+' "$1" >/dev/null 2>&1 && eventually 20 x 1 curl -sf --unix-socket "$1" http://engine/info
+}
+
+check "an engine with the snap's root" snap_engine /run/snap.sock
+check "the doctor names it" has "engine is Docker's snap" sb 1 doctor --engine unix:///run/snap.sock
+check "and no other" not has "Docker's snap" eval 'sb 1 doctor; [ $? != 1 ]'
 
 move_to $HIDDEN
 check "without daemon and engine, init names the engines" fails 'no container engine.*podman.socket' sb 1 init
