@@ -22,6 +22,7 @@ struct bucket {
 	struct save *saves;
 	uint32_t count;
 	int is_full, is_damaged, was_emptied, has_truncated_dumps;
+	int spares_state; /* the damage is only in the other repositories */
 	struct labels failed_checks; /* repository -> "" or "failed" */
 	struct strings given_up; /* repositories */
 	const char *share; /* of the state's last check */
@@ -309,7 +310,9 @@ static int check_bucket(struct arena *a, struct sim *sim, const struct restic_or
 			struct restic_report *report)
 {
 	struct bucket *b = need_bucket(sim->scenario);
-	const char *result = b->is_damaged ? "failed" : "";
+	const int is_damaged = b->is_damaged &&
+			       !(b->spares_state && strcmp(order->repository, OFFSITE_STATE) == 0);
+	const char *result = is_damaged ? "failed" : "";
 
 	for (uint32_t i = 0; i < order->snapshots.count; i++) {
 		const char *id = order->snapshots.items[i];
@@ -325,7 +328,7 @@ static int check_bucket(struct arena *a, struct sim *sim, const struct restic_or
 		b->failed_checks =
 			labels_with(&sim->data, &b->failed_checks,
 				    arena_str(&sim->data, slice_of(order->repository)), result);
-	return b->is_damaged ? ERR_CORRUPT : 0;
+	return is_damaged ? ERR_CORRUPT : 0;
 }
 
 int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
@@ -408,7 +411,8 @@ void bucket_change(struct scenario *s, char *const *args)
 	int is_pruned = strcmp(args[0], "pruned") == 0;
 
 	b->is_full = strcmp(args[0], "full") == 0;
-	b->is_damaged = strcmp(args[0], "damaged") == 0;
+	b->spares_state = strcmp(args[0], "half-damaged") == 0;
+	b->is_damaged = b->spares_state || strcmp(args[0], "damaged") == 0;
 	b->was_emptied |= is_emptied || is_pruned;
 	for (uint32_t i = 0; is_pruned && i + 1 < b->count; i++)
 		b->saves[i].is_gone |= strcmp(b->saves[i].order->repository, OFFSITE_STATE) == 0;

@@ -18,8 +18,8 @@ void bucket_permit_deletion(struct scenario *s, const char *name);
 int bucket_has_part(struct scenario *s, const char *id, const struct restic_part *part);
 /* Returns how many snapshots exist. */
 uint32_t bucket_count(struct scenario *s);
-/* The steps "the bucket is working, full, damaged, emptied or pruned" (of all states but the
- * last), and "the bucket shows its snapshots". */
+/* The steps "the bucket is working, full, damaged, half-damaged (not the state), emptied or pruned"
+ * (of all states but the last), and "the bucket shows its snapshots". */
 void bucket_change(struct scenario *s, char *const *args);
 void bucket_show(struct scenario *s, char *const *args);
 /* "the swarm NAME saves with its clock N hours off": another swarm's state appears beside the last

@@ -53,15 +53,18 @@ static struct restic_report list_snapshots(struct repository_client *repository,
 	return report;
 }
 
-static struct restic_report list_repository(struct repository_client *repository)
+static uint32_t count_snapshots(struct repository_client *repository)
 {
-	return list_snapshots(repository, run_restic_words(repository, LIST_IDS).snapshots.count);
+	return run_restic_words(repository, LIST_IDS).snapshots.count;
 }
 
-static struct restic_report with_recent_origins(struct job *job, struct restic_report report)
+/* A damaged snapshot must not keep new credentials out; the next check names it. */
+static struct restic_report list_recent_origins(struct repository_client *repository)
 {
-	report.origins = origin_recent(&job->arena, &report.origins);
-	return report;
+	const struct restic_report all = list_snapshots(repository, count_snapshots(repository));
+
+	return (struct restic_report){ .origins = origin_recent(&repository->job->arena,
+								&all.origins) };
 }
 
 /* An append-only repository keeps more ids than a report can hold. */
@@ -115,11 +118,12 @@ static struct restic_report run_restic_verb(struct capture *capture,
 	switch ((enum restic_verb)x->backup->verb) {
 	case RESTIC_INIT: /* its lock is a write */
 		run_restic_words(repository, "cat config --json");
-		return with_recent_origins(capture->job, run_restic_words(repository, LIST_ALL));
+		repository_check_unlocking(repository);
+		return list_recent_origins(repository);
 	case RESTIC_SAVE:
 		return backup_save(capture, repository, x, folder);
 	case RESTIC_LIST:
-		return list_repository(repository);
+		return list_snapshots(repository, count_snapshots(repository));
 	case RESTIC_FETCH:
 		backup_fetch(capture, repository, x, folder);
 		break;
