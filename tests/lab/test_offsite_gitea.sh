@@ -50,8 +50,8 @@ saves_under_pushes() {
 	pusher=$!
 	eventually 30 test -s "$LAB_TMP/pushed" && offsite run
 	status=$?
-	rm "$LAB_TMP/pushes" && wait $pusher
-	[ $status = 0 ] && [ "$(wc -l <"$LAB_TMP/pushed")" -gt 2 ] && push "after-$1"
+	rm "$LAB_TMP/pushes" && wait "$pusher"
+	[ "$status" = 0 ] && [ "$(wc -l <"$LAB_TMP/pushed")" -gt 2 ] && push "after-$1"
 }
 listed() {
 	local page=1

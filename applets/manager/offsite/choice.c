@@ -1,5 +1,6 @@
 /* Implements choice.h. */
 #include "applets/manager/offsite/choice.h"
+#include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
@@ -620,6 +621,7 @@ int choice_fetch(struct arena *a, const struct state *s, const struct choice_que
 		err = *q->stack ? find_state_of_stack(&x, &f) : find_named_part(&x, &f);
 	if (err < 0)
 		return err;
+	assert(f.snapshot && f.repository);
 	*part = f.part;
 	*out = (struct restic_order){ RESTIC_FETCH,
 				      .repository = f.repository->name,

@@ -12,8 +12,8 @@ const char *const cover_reasons[] = {
 	[OMITS_EXCLUDED] = "a label excludes it",
 	[OMITS_UNUSED] = "no service writes to it",
 	[OMITS_UNFOLLOWED] = "each node has its own",
-	[OMITS_FOLDER] = "a folder outside a project needs the label " BACKUP_INCLUDE_LABEL,
-	[OMITS_NAMELESS] = "it ends with its task, without the label " KEEP_LABEL,
+	[OMITS_FOLDER] = ("a folder outside a project needs the label " BACKUP_INCLUDE_LABEL),
+	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
 	[OMITS_OF_TASK] = "each task has its own",
 	[OMITS_REMOTE] = "its data is on other storage",
 	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
@@ -190,7 +190,7 @@ static int is_in_label(const struct survey *y, const char *list, const char *nam
 		const struct mount *m =
 			kept_find_mount(y->service->spec.task_template.container_spec, word);
 
-		if (strcmp(word, name) == 0 || (m && slice_is(slice_of(m->source), source)))
+		if (slice_is(slice_of(name), word) || (m && slice_is(slice_of(m->source), source)))
 			return 1;
 	}
 	return 0;

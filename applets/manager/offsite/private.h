@@ -50,8 +50,8 @@ struct pending {
 	int is_captured;
 };
 
-/* Begins the next job for a repository's volumes and dumps. all: struct pending, at least one. */
-void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *all);
+/* Begins the next job for a repository's volumes and dumps. list: struct pending, not empty. */
+void moment_begin_next(struct offsite_pass *k, struct repository *r, const struct list *list);
 /* Returns an order of the present run, without parts. */
 struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb verb);
 

@@ -523,7 +523,7 @@ void restoring_run(struct offsite_pass *k, struct repository *r)
 {
 	if (r->job || rest_or_reopen(k, r))
 		return;
-	switch ((enum restore_phase)r->restore.phase) {
+	switch (r->restore.phase) {
 	case RESTORE_FETCHING:
 		if (r->restore.awaits_services)
 			await_services(k, r);
@@ -536,7 +536,8 @@ void restoring_run(struct offsite_pass *k, struct repository *r)
 	case RESTORE_REVERTING:
 		run_revert(k, r);
 		break;
-	case RESTORE_STUCK:
+	default:
+		assert(r->restore.phase == RESTORE_STUCK);
 		if (!map_find(&k->deployed, slice_of(r->name)))
 			end_restore(r); /* it holds nothing */
 		break;

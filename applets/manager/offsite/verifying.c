@@ -288,6 +288,14 @@ static void end_failed_start(struct verifier *x, const char *reason)
 					 name, reason));
 }
 
+static int has_passed_trial(const struct task *t, int64_t wall_ns)
+{
+	const enum condition_kind is = condition_of_task(t);
+
+	return is == SLOT_COMPLETED || task_has_succeeded(t) ||
+	       (is == SLOT_READY && wall_ns >= t->running_at + SETTLE_NS);
+}
+
 static void follow_service(struct verifier *x)
 {
 	struct offsite_pass *k = x->k;
@@ -307,12 +315,10 @@ static void follow_service(struct verifier *x)
 		end_step(x, x->wishes->restore_err);
 	else if (!state_service(k->state, x->v->service_id))
 		end_step(x, "the service " OFFSITE_TRIAL " was removed");
-	else if (is_restored && t && (is == SLOT_COMPLETED || task_has_succeeded(t)))
+	else if (is_restored && t && has_passed_trial(t, k->turn->wall_ns))
 		end_step(x, NULL);
 	else if (is >= SLOT_STOPPED && !x->wishes->job)
 		end_failed_start(x, reason ? reason : "it has ended");
-	else if (is_restored && is == SLOT_READY && k->turn->wall_ns >= t->running_at + SETTLE_NS)
-		end_step(x, NULL);
 	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
 		end_failed_start(x, reason ? reason : "it is not healthy after ten minutes");
 }

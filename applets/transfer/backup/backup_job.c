@@ -137,7 +137,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 		break;
 	case RESTIC_CAPTURE:
 	case RESTIC_LOAD:
-		assert(!"these run without a repository");
+		assert(0); /* these run without a repository */
 	}
 	return (struct restic_report){ 0 };
 }
