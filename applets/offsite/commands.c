@@ -300,7 +300,7 @@ static const struct option enable_options[] = {
 	OPTION("upload-rate", 0, SIZE, upload_rate, "BYTES", NULL,
 	       "Upload at most so much a second from each node, such as 500k; 0: no limit"),
 	TEXT("verify-schedule", settings.verify_schedule, "CRON", NULL,
-	     "When to run 'offsite verify'; \"\": never"),
+	     "When to run 'offsite verify', or never"),
 	{ .name = NULL },
 };
 

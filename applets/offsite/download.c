@@ -112,6 +112,9 @@ int download_part(struct cli *cli, const char *title, const char *query, const c
 	if (x.to && x.edge->look(x.to) == PATH_TAKEN)
 		return errmsg_set(msg, ERR_EXISTS, "%s exists: choose another path, or remove it",
 				  x.to);
+	if (x.to && *to && to[strlen(to) - 1] == '/' && x.edge->look(x.to) != PATH_FOLDER)
+		return errmsg_set(msg, ERR_NOT_FOUND, "there is no folder %s: create it first",
+				  x.to);
 	tar_read_init(&x.reader);
 	int err = archive_exchange(cli, &job, msg);
 
@@ -175,6 +178,8 @@ int download_sources(struct cli *cli, const struct offsite_stack *stack, const c
 	const struct json *files = parse_sources(a, stack->project);
 	const char *to = path_clean(a, cli->folder(cli), slice_of(folder));
 
+	if (strcmp(folder, "-") == 0)
+		return errmsg_set(msg, ERR_INVALID, "these files need a folder: give its path");
 	if (!json_first(files))
 		return errmsg_set(
 			msg, ERR_NOT_FOUND,
@@ -195,5 +200,11 @@ int download_sources(struct cli *cli, const struct offsite_stack *stack, const c
 		if (err == 0)
 			cli_printf(cli, CLI_OUT, "%s\n", path_clean(a, to, json_key(f)));
 	}
+	if (err == 0 && stack->secrets.count + stack->configs.count)
+		cli_printf(
+			cli, CLI_ERR,
+			"warning: the files of secrets, configs and read-only binds are not among "
+			"these. Put them back before 'up', or a bind becomes an empty folder; "
+			"'swarmbox compose cp' copies them from the running tasks\n");
 	return edge->extract->close(err == 0, msg) < 0 ? ERR_IO : err;
 }

@@ -140,9 +140,9 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 	return CLI_FAILED;
 }
 
-/* told: the lines so far, which are not repeated. */
+/* told: the lines so far, which are not repeated. only: the repository that matters, or NULL. */
 static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offsite_status *s,
-			     struct map *told, int with_progress)
+			     const char *only, struct map *told, int with_progress)
 {
 	const struct offsite_recovery *recovery = s->plan.recovery;
 	char time[TIME_TEXT_MAX];
@@ -157,6 +157,7 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 	const struct offsite_verification *v = s->plan.verification;
 
 	if (v && v->step == VERIFY_SERVICE && v->services.count &&
+	    (!only || offsite_is_trial(only)) &&
 	    !map_set(told, slice_of(v->services.items[0]), cli))
 		cli_printf(cli, CLI_ERR, "trying service %s\n", v->services.items[0]);
 	for (const struct json *r = json_first(json_get(s->json, "Repositories")); r;
@@ -165,7 +166,8 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 		const char *line = arena_printf(a, "%s%s%s", json_text(a, r, "Doing"),
 						*progress ? ": " : "", progress);
 
-		if (*line && !map_set(told, slice_of(line), cli))
+		if (*line && (!only || slice_is(json_string(json_get(r, "Name")), only)) &&
+		    !map_set(told, slice_of(line), cli))
 			cli_printf(cli, CLI_ERR, "%s\n", line);
 	}
 }
@@ -173,6 +175,7 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
 	const struct offsite_options *o = cli->options;
+	const char *only = goal == GOAL_VERIFY ? OFFSITE_TRIAL_REPOSITORY : repository;
 	uint64_t heard_ms = cli->now_ms(cli);
 	struct map told = { 0 };
 	int status = -1;
@@ -186,7 +189,7 @@ int status_follow(struct cli *cli, enum offsite_goal goal, const char *repositor
 		if (status_fetch(cli, &a, &s, &msg) == 0) {
 			heard_ms = cli->now_ms(cli);
 			if (o->rows.quiet != OPTION_YES)
-				tell_backup_jobs(cli, &a, &s, &told,
+				tell_backup_jobs(cli, &a, &s, only, &told,
 						 polls % (PROGRESS_MS / POLL_MS) == 0);
 			status = judge_offsite_goal(cli, &s, goal, repository);
 		} else if (cli->now_ms(cli) > heard_ms + CLI_TIMEOUT_MS) {
@@ -308,13 +311,21 @@ int status_show(struct cli *cli)
 		print_offsite_plan(cli, &s);
 	int status = cli_list(cli, "/swarm/offsite", NULL, write_backup_parts);
 
-	tell_backup_jobs(cli, cli->arena, &s, &told, 1);
+	tell_backup_jobs(cli, cli->arena, &s, NULL, &told, 1);
 	map_done(&told);
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name",
 			     "Err"); /* `health` judges */
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name", "RestoreErr");
 	(void)tell_each_text(cli, json_get(json_get(s.json, "Plan"), "Verdicts"), "Repository",
 			     "Err");
+	for (uint32_t i = 0; i < s.plan.verdicts.count; i++) {
+		const struct offsite_verdict *v =
+			LIST_AT(&s.plan.verdicts, struct offsite_verdict, i);
+
+		for (uint32_t n = 0; n < v->untried.count; n++)
+			cli_printf(cli, CLI_ERR, "note: %s: %s\n", v->repository,
+				   v->untried.items[n]);
+	}
 	return status;
 }
 

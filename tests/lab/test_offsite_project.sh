@@ -105,6 +105,22 @@ check "the live data is untouched" is 'live live live' read_data
 check "  and so are its containers" is "$before" containers
 check "  no trial is left" is "notes_db notes_named" eval 'd 1 volume ls -q | xargs'
 
+# meddle_in_load CMD...: runs it while a dump is loaded.
+meddle_in_load() {
+	local restorer
+	sb 1 offsite restore --stack notes >restoring 2>&1 &
+	restorer=$!
+	eventually 60 grep -q loading restoring && (cd notes && "$@") && wait "$restorer"
+}
+cp -r original/. notes
+printf '%s\n' services: '  migrate: {image: lab/box, volumes: ["db:/db:ro"], command: "sh -c \"! grep half /db/rows\""}' \
+	>notes/compose.override.yaml
+sed -i 's/sleep 1;/sleep 3;/' notes/compose.yaml
+must "a migration, which fails on half a dump" sb 1 compose --project-directory notes up --wait
+check "up waits for a load" meddle_in_load sb 1 compose up --wait
+check "  and so does run" meddle_in_load sb 1 compose run --rm -T --no-deps migrate
+must "  live data" eventually 30 write_data live
+
 has_one_time() { has '^(live live live|saved saved saved)$' read_data; }
 is_settled() {
 	x 1 curl -sf --unix-socket /run/swarmbox/docker.sock http://swarm/swarm/offsite >status && not grep '"Restoring":[1-9]' status

@@ -91,6 +91,8 @@ static void inherit_offsite_settings(struct offsite_settings *set,
 	set->image = inherit_text(set->image, old->image);
 	set->read_share = inherit_text(set->read_share, old->read_share);
 	set->verify_schedule = inherit_text(set->verify_schedule, old->verify_schedule);
+	if (slice_is(slice_of(set->verify_schedule), "never"))
+		set->verify_schedule = NULL;
 	set->upload_rate = set->upload_rate ? set->upload_rate : old->upload_rate;
 	if (set->upload_rate && !*set->upload_rate)
 		set->upload_rate = NULL;

@@ -25,6 +25,8 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 				   cover_title(turn->arena, p, cover_find(all, p->kind, p->name)) :
 				   arena_printf(turn->arena, "repository %s", r->name);
 
+	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
+		what = arena_printf(turn->arena, "%s into %s", what, p->target);
 	if (order->parts.count > 1)
 		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
 	return arena_printf(turn->arena, "%s %s on %s", verbs[order->verb], what,
@@ -49,7 +51,8 @@ static const char *describe_restore(const struct api_context *turn, const struct
 			return offsite_is_trial(r->name) ?
 				       "" :
 				       "putting the data in place, while its services are held";
-		database = database ? database : w->part.name;
+		if (!database)
+			database = offsite_is_trial(r->name) ? w->part.name : offsite_target(w);
 	}
 	return database ?
 		       arena_printf(turn->arena, "waiting until %s can take its dump", database) :

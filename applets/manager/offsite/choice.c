@@ -84,6 +84,8 @@ static int check_dump_target(struct chooser *x, const char *name)
 			 arena_printf(x->arena,
 				      "%s begins empty for it; its present content stays beside it",
 				      title_of(x, RESTIC_VOLUME, emptied.items[i])));
+	if (s->wish && s->wish->kind == WISH_STOP)
+		add_note(x, arena_printf(x->arena, "%s is started for it, and then runs on", name));
 	if (!emptied.count)
 		add_note(x, arena_printf(
 				    x->arena,
@@ -375,8 +377,9 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 	if (!target)
 		return errmsg_set(
 			x->msg, ERR_INVALID,
-			"stack %s has nothing of its own in the place of %s: deploy it from "
-			"the same files, or restore the other parts by name",
+			"stack %s has nothing of its own in the place of %s: deploy it from a "
+			"copy of the files in another folder, with the same profiles; or restore "
+			"the other parts by name",
 			x->query->as, title);
 	if (!*x->query->as && c && c->service && strcmp(c->repository, repository) != 0)
 		return errmsg_set(x->msg, ERR_INVALID,

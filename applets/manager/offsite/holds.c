@@ -84,12 +84,20 @@ static int is_held_by(const struct repository *r, const struct stake *is, int is
 	return (is->is_own || is->mounts_target) && is->has_dump && !is->serves_dump;
 }
 
-static const struct service *find_held_service(const struct state *state, const struct task *t)
+/* The container of a `compose run` is its user's business, and may be for a repair. It only must
+ * not start while the data is being replaced. */
+static const struct service *find_held_service(const struct state *state,
+					       const struct repository *r, const struct task *t)
 {
 	const struct service *s = state_service(state, t->service_id);
+	const int is_replacing =
+		r->restore.phase == RESTORE_SWITCHING || r->restore.phase == RESTORE_REVERTING;
 
-	/* The container of a `compose run` is its user's business. */
-	return s && t->spec.container_spec && !cover_settings(s).is_one_off ? s : NULL;
+	if (!s || !t->spec.container_spec)
+		return NULL;
+	return !cover_settings(s).is_one_off || (is_replacing && t->status.state < TASK_ASSIGNED) ?
+		       s :
+		       NULL;
 }
 
 struct hold holds_find(const struct pass *turn, const struct task *t)
@@ -103,7 +111,7 @@ struct hold holds_find(const struct pass *turn, const struct task *t)
 	     e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 		const struct service *s = r->wishes.count || r->restore.awaits_services ?
-						  find_held_service(turn->state, t) :
+						  find_held_service(turn->state, r, t) :
 						  NULL;
 
 		if (!s)
@@ -116,7 +124,8 @@ struct hold holds_find(const struct pass *turn, const struct task *t)
 				is_blank || r->restore.phase == RESTORE_STUCK ?
 					"its data has yet to return from the backup" SEE_STATUS :
 					"its stack's data is being restored" SEE_STATUS,
-				r->restore.phase != RESTORE_FETCHING && !in_place_is_at_rest(t)
+				r->restore.phase != RESTORE_FETCHING && !in_place_is_at_rest(t),
+				r->restore.phase != RESTORE_FETCHING && !is.serves_dump
 			};
 		awaits_dump |= is.awaits_dump && records_is_advancing(plan, r);
 		serves_dump |= is.serves_dump;
@@ -134,7 +143,7 @@ const struct task *holds_find_running(const struct pass *turn, const struct repo
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
-		const struct service *s = find_held_service(turn->state, t);
+		const struct service *s = find_held_service(turn->state, r, t);
 
 		if (!s || !task_occupies_node(t) || !bound_is_up(turn->state, t->node_id) ||
 		    in_place_is_at_rest(t))

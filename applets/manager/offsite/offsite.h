@@ -67,6 +67,7 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 struct hold {
 	const char *why; /* the task must not get a node yet; NULL: it may */
 	int must_stop; /* it must also end if it runs */
+	int must_rest; /* if it has stopped in place, a wish must not start it yet */
 };
 
 /* Returns what restores and a recovery mean for the task. */

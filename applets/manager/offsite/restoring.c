@@ -213,8 +213,10 @@ static const char *find_dump_obstacle(const struct offsite_pass *k, const struct
 {
 	const struct service *db = find_database(k, w);
 
-	if (!db || !cover_settings(db).backup_load)
-		return "it needs its service, with a command in the label " BACKUP_LOAD_LABEL;
+	if (!db)
+		return "its service was removed";
+	if (!cover_settings(db).backup_load)
+		return "its service needs a command in the label " BACKUP_LOAD_LABEL;
 	if (bound_level(k->state, node_id) < OFFSITE_RUNS_LEVEL)
 		return arena_printf(
 			k->arena, "the swarm and %s need level %d for that: run 'swarmbox upgrade'",

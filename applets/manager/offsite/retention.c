@@ -42,7 +42,7 @@ int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *ms
 	struct slice rest = slice_of(text);
 	const struct slice number = slice_trim(slice_cut(&rest, '%'));
 
-	if (rest.len || slice_to_u64(number, 100, percent) < 0)
+	if (rest.len || !strchr(text, '%') || slice_to_u64(number, 100, percent) < 0)
 		return errmsg_set(msg, ERR_INVALID,
 				  "read share: must be a whole percentage, such as 5%% or 0%%");
 	return 0;

@@ -278,9 +278,12 @@ static void end_failed_start(struct verifier *x, const char *reason)
 	const char *lacks = s ? trial_build(k, s, "").lacks : NULL;
 
 	if (lacks)
-		add_untried(x, arena_printf(k->arena,
-					    "%s was not tried: it does not start without %s (%s)",
-					    name, lacks, reason));
+		add_untried(
+			x, arena_printf(
+				   k->arena,
+				   "%s was not tried: it has not started (%s), perhaps because its "
+				   "trial lacks %s",
+				   name, reason, lacks));
 	end_step(x, lacks ? NULL :
 			    arena_printf(k->arena,
 					 "%s does not start on its backup: %s; if it needs another "

@@ -5,6 +5,7 @@
  * user's change may end the reason for it, never the managers' own doing, such as a rollback.
  */
 #include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/offsite/offsite.h"
 #include <string.h>
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/placement/constraint.h"
@@ -243,7 +244,8 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 		struct task changed = *t;
 
 		if (in_place_newer_wish(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
-		    is_wish_due(sc, wish, t))
+		    is_wish_due(sc, wish, t) &&
+		    (wish->kind == WISH_STOP || !holds_find(sc->turn, t).must_rest))
 			changed.wish = wish;
 		if (holds_room_in_vain(sc, &changed) && service_pass_room(sc, 1)) {
 			slot_desire(sc, slot, &changed, TASK_SHUTDOWN);

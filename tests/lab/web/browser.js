@@ -96,6 +96,10 @@ const parts = {
 		await see("Backups off site");
 		for (const name of [/^shop_data/, /^volume shop_data/, /^the swarm's state/])
 			await page.getByRole("row", {name}).getByText(/ ago$|just now/).waitFor();
+		const saved = page.getByRole("row", {name: /^volume shop_data/});
+		await saved.getByText("never").waitFor();
+		sb("offsite", "verify", "shop");
+		await saved.getByText("never").waitFor({state: "detached"});
 		await look("backups");
 		sb("offsite", "disable");
 	},
