@@ -200,6 +200,22 @@ static int is_unsettled(const struct wishes *w, const struct wish_entry *e,
 	       w->project->cli->now_ms(w->project->cli) < e->moved_ms + CONDITION_SETTLE_MS;
 }
 
+/* As check_dependency, but without an old task, which ends when its successor is prepared. */
+static int check_newest_tasks(const struct project *p, const struct service *s, int must_complete,
+			      struct errmsg *msg)
+{
+	struct list tasks;
+	struct arena a;
+
+	arena_init(&a);
+	int result = project_tasks(p, &a, TASKS_NEWEST, &tasks, msg);
+
+	if (result == 0)
+		result = check_dependency(p, s, must_complete, &tasks, msg);
+	arena_done(&a);
+	return result;
+}
+
 /* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
 static int check_conditions(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
 			    struct errmsg *msg)
@@ -220,8 +236,10 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, const 
 		s = other ? other->service : s;
 		if (!s || strings_have(&e->service->start_only, s->spec.name))
 			continue;
-		const int holds = check_dependency(p, s, how.len > 0, tasks, msg);
+		int holds = check_dependency(p, s, how.len > 0, tasks, msg);
 
+		if (holds > 0 && m)
+			holds = check_newest_tasks(p, s, how.len > 0, msg);
 		if (holds > 0 && !how.len && is_unsettled(w, other, tasks))
 			return 0;
 		if (holds > 0)

@@ -52,5 +52,20 @@ check "a missing network" fails 'network far declared as external' c up -d ill
 rm compose.override.yaml && mkdir part && echo S=inner >part/.env && echo 'include: [part/f]' >>compose.yaml
 echo '{services: {s: {image: lab/box, secrets: [s]}}, secrets: {s: {environment: S}}}' >part/f
 check "a secret from an included project's .env" is inner c run -qT --rm s cat /run/secrets/s
+cat >compose.yaml <<'Y'
+services:
+  db:
+    image: lab/box
+    command: sh -c 'sleep 1; echo $V >/tmp/index.html; exec httpd -f -h /tmp'
+    stop_signal: KILL
+    healthcheck: {test: wget -qO- 127.0.0.1, interval: 300ms, start_period: 1m}
+    volumes: [db:/data]
+  migrate: {image: lab/box, command: wget -qO- db, depends_on: {db: {condition: service_healthy}}}
+  app: {image: lab/box, stop_signal: KILL, depends_on: {migrate: {condition: service_completed_successfully}}}
+volumes: {db: }
+Y
+check "a migration" c -p q up --wait
+echo V=3 >.env
+check "  waits for its database's update" eval 'c -p q up --wait && has "\| 3$" c -p q logs migrate'
 cd / || exit 1
 lab_end
