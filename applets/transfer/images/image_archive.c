@@ -6,7 +6,7 @@
 
 enum { MANIFEST_JSON_MAX = 1 << 20 };
 
-/* Reads the head of the entry that begins at `at`. Returns 0 if there is none. */
+/* Reads the head of the entry that begins at `at`. Returns 0 at the archive's end. */
 static int read_member_head(int fd, off_t at, struct tar_reader *r)
 {
 	char block[TAR_BLOCK];

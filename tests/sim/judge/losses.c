@@ -161,7 +161,7 @@ static void rule_on_first_start(struct judge *j, const struct start *s)
 	}
 }
 
-static int is_imported_anew(const struct start *s)
+static int has_found_new_import(const struct start *s)
 {
 	const struct write *first = s->found;
 
@@ -216,7 +216,7 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 			      "after that has moved");
 		return;
 	}
-	if (is_imported_anew(&s))
+	if (has_found_new_import(&s))
 		h->displaced = h->may_return ? h->newest : NULL;
 	else if (!h->is_followed)
 		rule_on_first_start(j, &s);
