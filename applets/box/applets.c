@@ -68,6 +68,8 @@ static const struct command completion_commands[] = {
 const struct applet applets[] = {
 	{ "acme", "Get certificates for lb (the daemon starts it)",
 	  NULL, acme_commands, APPLET_INTERNAL, APPLET_LOCAL | APPLET_HELPER },
+	{ "audit", "List who has changed what",
+	  NULL, audit_commands, APPLET_MONITORING, 0 },
 	{ "backup", "Save this manager's state to an encrypted file",
 	  NULL, backup_commands, APPLET_CLUSTER, 0 },
 	{ "completion", "Print a shell's completion script",

@@ -62,7 +62,7 @@ static int is_read_of_state(const char *path)
 {
 	static const char *const starts[] = { "/services", "/tasks",	"/secrets",
 					      "/configs",  "/networks", "/swarm/stacks/" };
-	int is_read = strcmp(path, "/swarm") == 0 || strcmp(path, "/nodes") == 0;
+	int is_read = strcmp(path, CLI_SWARM) == 0 || strcmp(path, "/nodes") == 0;
 
 	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++)
 		is_read |= slice_has_prefix(slice_of(path), starts[i]);

@@ -11,6 +11,10 @@
 #include "applets/cli/rows.h"
 #include "codec/json.h"
 
+/* The swarm without its join tokens, and with them. The audit log notes who has read those. */
+#define CLI_SWARM "/swarm?tokens=0"
+#define CLI_SWARM_TOKENS "/swarm?tokens=1"
+
 enum { CLI_FAILED = 1, CLI_USAGE = 125 };
 /* Where text goes. A terminal gets no control sequences but colours (io/output.h), unless CLI_RAW
  * is added: only for our own sequences, and for the stream of a container's terminal. */

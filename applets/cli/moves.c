@@ -215,7 +215,7 @@ static int is_leaving_data(struct moves *m)
 {
 	const struct json *swarm;
 
-	return cli_get(m->cli, &m->look, "/swarm", &swarm, &m->msg) == 0 &&
+	return cli_get(m->cli, &m->look, CLI_SWARM, &swarm, &m->msg) == 0 &&
 	       slice_is(json_string(json_get(json_get(json_get(swarm, "Spec"), "Labels"),
 					     VOLUMES_LABEL)), "leave");
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/cli/author.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_input.h"
@@ -118,6 +119,20 @@ static void name_users_address(const struct cli *cli, struct errmsg *msg)
 	errmsg_set(msg, 0, "%s%s", cli->host, said.text + strlen(address));
 }
 
+static struct slice headers_of_request(struct cli *cli, const struct cli_request *r,
+				       struct arena *a)
+{
+	const struct slice claim = slice_head_utf8(slice_of(author_claim(cli)), AUTHOR_NAME_MAX);
+	const char *user = cli_path(a, AUTHOR_HEADER ": %s\r\n", arena_str(a, claim));
+	const char *registry = "";
+
+	if (r->registry_config)
+		registry = arena_printf(a, "X-Registry-Config: %s\r\n", r->registry_config);
+	else if (r->registry_auth)
+		registry = arena_printf(a, "X-Registry-Auth: %s\r\n", r->registry_auth);
+	return slice_of(arena_printf(a, "%s%s", claim.len ? user : "", registry));
+}
+
 static int exchange_request(struct cli *cli, const struct cli_request *r, struct arena *a,
 			    struct cli_answer *answer, struct errmsg *msg)
 {
@@ -127,10 +142,7 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 		.content_type = slice_of(r->upload ? "application/x-tar" :
 					 r->body.len ? "application/json" : ""),
 		.is_chunked = r->upload != NULL,
-		.headers = slice_of(r->registry_config ?
-			arena_printf(a, "X-Registry-Config: %s\r\n", r->registry_config) :
-			!r->registry_auth ? "" :
-			arena_printf(a, "X-Registry-Auth: %s\r\n", r->registry_auth)),
+		.headers = headers_of_request(cli, r, a),
 		.body = r->body,
 		.upgrade = slice_of(r->hijacks ? "tcp" : NULL),
 	};

@@ -187,6 +187,10 @@ static int find_project_files(struct search *s)
 		env_files = split_variable(a, p->cli->env(p->cli, "COMPOSE_ENV_FILES"), ',');
 	s->files = p->edge->globals.files;
 	first = working_folder(s);
+	if (p->cli->env(p->cli, PROJECT_WITHOUT_FILES)) {
+		p->folder = first;
+		return 0;
+	}
 	err = env_files.count ? read_env_files(s, &env_files) : read_default_env(s, first);
 	separator = find_project_variable(s, "COMPOSE_PATH_SEPARATOR");
 	if (!s->files.count)

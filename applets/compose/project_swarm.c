@@ -14,7 +14,7 @@ int project_read_swarm(struct project *p, struct errmsg *msg)
 
 int project_read_for_up(struct project *p, struct errmsg *msg)
 {
-	static const char *const paths[] = { "/info", "/swarm", "/nodes", "/swarm/volumes" };
+	static const char *const paths[] = { "/info", CLI_SWARM, "/nodes", "/swarm/volumes" };
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
 		ahead_announce(p->cli, paths[i]);

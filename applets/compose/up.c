@@ -88,7 +88,7 @@ static int find_common_level(struct up *u)
 	const struct json *swarm, *nodes;
 	int has_risen = 0;
 
-	if (cli_get(cli, cli->arena, "/swarm", &swarm, &u->msg) < 0 ||
+	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &u->msg) < 0 ||
 	    cli_get(cli, cli->arena, "/nodes", &nodes, &u->msg) < 0)
 		return ERR_IO;
 	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &u->host.level); /* absent at level 1 */

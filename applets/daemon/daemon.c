@@ -76,6 +76,7 @@ struct cluster_parts {
 struct api_parts {
 	struct api_server_handler handler;
 	struct event_merge events;
+	struct authors authors;
 	struct engine_calls calls;
 	struct engine_choice choice;
 	struct answers answers;
@@ -695,10 +696,14 @@ static void wire_api_parts(struct daemon *d)
 	d->api.events = (struct event_merge){
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.working = &d->working };
+	d->api.authors = (struct authors){
+		.server = &d->server, .queue = &d->queue, .port = &d->ports.api,
+		.runs = &d->managing.page.runs };
 	d->api.calls = (struct engine_calls){
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.node = &d->node, .working = &d->working, .managing = &d->managing.machine,
-		.events = &d->api.events, .resume = daemon_request, .context = &d->api.clients };
+		.events = &d->api.events, .authors = &d->api.authors, .resume = daemon_request,
+		.context = &d->api.clients };
 	d->api.choice = (struct engine_choice){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .node = &d->node,
 		.helpers = &d->helpers, .events = &d->api.events, .calls = &d->api.calls };
@@ -715,13 +720,14 @@ static void wire_api_parts(struct daemon *d)
 	d->api.local = (struct local_api){
 		.config = d->config, .server = &d->server, .queue = &d->queue,
 		.working = &d->working, .backup = &d->managing.backup, .page = &d->managing.page,
-		.helpers = &d->helpers, .exporter = &d->exporter, .waiting = &d->api.waiting };
+		.helpers = &d->helpers, .exporter = &d->exporter, .waiting = &d->api.waiting,
+		.authors = &d->api.authors };
 	d->api.clients = (struct api_clients){
 		.loop = &d->loop, .config = d->config, .server = &d->server,
 		.server_handler = &d->api.handler, .queue = &d->queue, .process = &d->process,
 		.node = &d->node, .ports = &d->ports, .helpers = &d->helpers,
 		.events = &d->api.events, .calls = &d->api.calls, .choice = &d->api.choice,
-		.waiting = &d->api.waiting, .local = &d->api.local };
+		.waiting = &d->api.waiting, .local = &d->api.local, .authors = &d->api.authors };
 }
 
 int daemon_run(struct daemon_config *config)

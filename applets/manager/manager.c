@@ -9,6 +9,7 @@
 #include "applets/manager/private.h"
 #include <assert.h>
 #include <string.h>
+#include "applets/manager/api/audit.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/metrics.h"
@@ -123,9 +124,20 @@ static void note_change(void *context, const struct change *change)
 		leadership_note(m->lead, change);
 }
 
+/* Each manager logs the audit log's newest entry, unless it only repeats its log after a start. */
+static void print_audit_entry(struct step *s)
+{
+	struct manager *m = s->m;
+	const struct audit_entry entry = audit_log_at(&m->state.audit, m->state.audit.last);
+
+	if (entry.time_ns >= m->started_ns && effects_room(s->fx) > EFFECTS_MAX / 2)
+		audit_print(s->fx, &m->scratch, &entry);
+}
+
 static void apply_entry(struct step *s, const struct raft_entry *e)
 {
 	struct manager *m = s->m;
+	const uint64_t audited = m->state.audit.last;
 	struct errmsg msg = { { 0 } };
 	int err = 0;
 
@@ -142,6 +154,8 @@ static void apply_entry(struct step *s, const struct raft_entry *e)
 	if (err == ERR_INVALID)
 		effects_log(s->fx, LOG_ERROR, "log entry %ju is invalid, and has no effect: %s",
 			    e->index, msg.text);
+	if (m->state.audit.last != audited)
+		print_audit_entry(s);
 	if (m->lead)
 		leadership_applied(m, e->index, err);
 	unlock_key_run(s);	/* before the reply: after "autolock is on" this manager must be

@@ -32,6 +32,7 @@ struct request {
 	uint64_t place;
 	uint64_t floor;		/* READING: the answer must include all entries up to this index */
 	uint64_t pieces;	/* RECEIVING: how many have come after the answer's head */
+	int is_recorded;	/* the audit log has its entry */
 	int is_small;		/* private: has room for REQUEST_SMALL bytes */
 };
 

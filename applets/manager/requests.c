@@ -5,13 +5,15 @@
  * A manager keeps a request that needs the leader until it is answered: by this manager if it
  * leads, otherwise by the leader, and if that one fails, by the next. Each try carries the same
  * uid. A change that was already in the log of a failed leader is not made twice, because the state
- * stores its uid.
+ * stores its uid. A command or the reading of a key waits for its entry in the audit log, which is
+ * not made twice for the same reason.
  *
  * Easy to get wrong: a request that was proposed here may still be committed after we lost the
  * leadership. Sending it to the next leader is right in both cases.
  */
 #include <assert.h>
 #include <stdio.h>
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/private.h"
 #include "base/bytes.h"
@@ -101,7 +103,30 @@ static void refuse_unavailable(struct step *s, struct request *r, const char *wh
 	finish_request(s, r);
 }
 
+/* Restarts the time limit: the request may have waited long in its last stage. */
+static void wait_for_leader(struct step *s, struct request *r)
+{
+	if (r->stage != REQUEST_FORWARDED)
+		request_list_move(&s->m->requests, r, REQUEST_FORWARDED);
+	r->place = 0;
+	r->ev.now_ms = s->ev->now_ms;
+}
+
 /* ---- as leader ------------------------------------------------------------------- */
+
+/* Returns 1 for a request that the leader answers from a confirmed state. */
+static int is_read(const struct request *r)
+{
+	return r->kind == API_READ || r->kind == API_AGENTS || r->kind == API_KEY;
+}
+
+/* Lets the request run again, with the reads that are confirmed. */
+static void resume_recorded(struct step *s, struct request *r)
+{
+	r->is_recorded = 1;
+	r->place = 0;
+	request_list_move(&s->m->requests, r, REQUEST_READING);
+}
 
 static void await_commit(struct step *s, struct request *r, struct api_context *turn, int is_txn)
 {
@@ -135,6 +160,35 @@ static void await_commit(struct step *s, struct request *r, struct api_context *
 	r->place = index;
 	if (is_txn)
 		m->lead->user_index = index;
+}
+
+/* Proposes an entry for the audit log. It changes no object, so it need not wait for other
+ * transactions. */
+static void await_record(struct step *s, struct request *r, const struct audit_entry *audit)
+{
+	struct slice entry;
+	struct txn txn;
+	int err;
+
+	txn_init(&txn, s->ev->wall_ns);
+	txn_limit(&txn, &s->m->state);
+	txn.audit = audit;
+	err = txn_reply(&txn, r->uid, &(struct outcome){ .status = 200 });
+	if (err == 0)
+		err = txn_finish(&txn, &entry);
+	request_list_move(&s->m->requests, r, REQUEST_PROPOSED);
+	if (err == 0)
+		err = step_propose(s, entry, &r->place);
+	txn_done(&txn);
+	if (err == 0)
+		return;
+	if (!step_is_leader(s)) {	/* the leadership is being handed over */
+		wait_for_leader(s, r);
+		s->m->forward_ms = s->ev->now_ms;
+		return;
+	}
+	audit_print(s->fx, &s->m->scratch, audit);
+	resume_recorded(s, r);
 }
 
 /* Tells the other manager our commit index. It answers its client's read when it has applied that
@@ -173,6 +227,10 @@ static void run_request(struct step *s, struct request *r)
 	step_api_turn(&one, &turn, is_txn ? &txn : NULL);
 	turn.manager = r->from.manager;
 	turn.request_id = r->uid;
+	if (r->is_recorded)
+		turn.recording = RECORDING_DONE;
+	else if (s->m->lead && !s->m->disk_error)
+		turn.recording = RECORDING_DUE;
 	switch (api_request(&s->m->api, &turn, &r->ev.request)) {
 	case API_WAITS:
 	case API_REPLIED:
@@ -182,6 +240,9 @@ static void run_request(struct step *s, struct request *r)
 	case API_KV:
 		request_list_move(&s->m->requests, r, REQUEST_PROPOSED);
 		await_commit(&one, r, &turn, is_txn);
+		break;
+	case API_RECORD:
+		await_record(&one, r, turn.audit);
 		break;
 	case API_LEAVE:
 	case API_UNLOCK:
@@ -217,6 +278,7 @@ static int may_run_now(const struct manager *m, const struct request *r)
 		return m->requests.stages[REQUEST_PROPOSED].count < PROPOSED_MAX;
 	case API_READ:
 	case API_AGENTS:
+	case API_KEY:
 	case API_STREAM:
 	case API_HERE:
 		break;
@@ -230,14 +292,15 @@ static void lead_request(struct step *s, struct request *r)
 	struct manager *m = s->m;
 	const struct outcome *outcome = state_recent(&m->state, r->uid);
 
-	if (outcome) {
+	r->is_recorded |= outcome && is_read(r);
+	if (outcome && !is_read(r)) {
 		api_applied(s->fx, r->from, outcome);
 		finish_request(s, r);
 		return;
 	}
 	if (!may_run_now(m, r))
 		return;
-	if (r->kind == API_READ || r->kind == API_AGENTS)
+	if (is_read(r))
 		read_later(s, r);
 	else
 		run_request(s, r);
@@ -300,6 +363,10 @@ void requests_applied(struct step *s, uint64_t index, int err, const struct errm
 	}
 	if (!r || r->place != index)
 		return;
+	if (err == 0 && is_read(r)) {
+		resume_recorded(s, r);
+		return;
+	}
 	if (err < 0)
 		api_refused(s->fx, r->from, err, msg);
 	else
@@ -350,15 +417,6 @@ static void send_back(struct step *s, struct request *r)
 	request_list_end(&s->m->requests, r);
 }
 
-/* Restarts the time limit: the request may have waited long in its last stage. */
-static void wait_for_leader(struct step *s, struct request *r)
-{
-	if (r->stage != REQUEST_FORWARDED)
-		request_list_move(&s->m->requests, r, REQUEST_FORWARDED);
-	r->place = 0;
-	r->ev.now_ms = s->ev->now_ms;
-}
-
 static void to_leader(struct step *s, struct request *r)
 {
 	if (r->from.manager) {
@@ -398,7 +456,8 @@ static void route_request(struct step *s, struct request *r)
 
 	if (s->m->leaving.deadline_ms) {
 		refuse_unavailable(s, r, "this node is leaving the swarm");
-	} else if (is_last_to_know(s->m) && s->m->knew_all && r->kind == API_READ) {
+	} else if (is_last_to_know(s->m) && s->m->knew_all &&
+		   (r->kind == API_READ || r->kind == API_KEY)) {
 		r->floor = s->m->state.applied;
 		run_request(s, r);
 	} else if (is_last_to_know(s->m)) {
@@ -440,12 +499,11 @@ void requests_lost(struct step *s)
  * unless they have been away for as long already: alone_wait_ms grows with that time. */
 static uint64_t patience_ms(struct step *s, const struct request *r)
 {
-	int reads = r->kind == API_READ || r->kind == API_AGENTS;
 	struct api_context turn;
 
 	step_api_turn(s, &turn, NULL);
 	if (!api_has_majority(&turn) &&
-	    (reads || s->m->members.alone_wait_ms >= LEADERLESS_MS))
+	    (is_read(r) || s->m->members.alone_wait_ms >= LEADERLESS_MS))
 		return HOPELESS_MS;
 	return LEADERLESS_MS;
 }
@@ -454,6 +512,10 @@ static void refuse_leaderless(struct step *s, struct request *r)
 {
 	struct api_context turn;
 
+	if (r->kind == API_KEY && api_may_be_stale(&r->ev.request)) {
+		run_request(s, r);
+		return;
+	}
 	step_api_turn(s, &turn, NULL);
 	api_no_leader(&turn, r->from);
 	finish_request(s, r);
@@ -560,10 +622,24 @@ static int queue_is_full(const struct requests *q)
 	return q->count - q->stages[REQUEST_STREAMING].count >= MANAGER_REQUESTS_MAX;
 }
 
+/* A key goes through the leader only if that can record it. */
+static enum api_place choose_place(const struct step *s)
+{
+	const enum api_place place = api_place(&s->ev->request);
+	const int has_log = state_level(&s->m->state) >= AUDIT_LEVEL;
+
+	if (place != API_KEY)
+		return place;
+	if (api_may_be_stale(&s->ev->request) &&
+	    !(has_log && (step_is_leader(s) || forward_target(s->m))))
+		return API_HERE;
+	return has_log ? API_KEY : API_READ;
+}
+
 void requests_request(struct step *s)
 {
 	struct manager *m = s->m;
-	enum api_place place = api_place(&s->ev->request);
+	enum api_place place = choose_place(s);
 	struct request *r;
 
 	/* After a disk failure our state stops changing, and the leader answers reads. */

@@ -177,7 +177,7 @@ static int tell_recovery_joins(struct cli *cli, const struct offsite_recovery *r
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
 
-	if (cli_get(cli, a, "/swarm", &swarm, &msg) < 0 ||
+	if (cli_get(cli, a, CLI_SWARM_TOKENS, &swarm, &msg) < 0 ||
 	    cli_get(cli, a, "/nodes", &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT,

@@ -15,6 +15,9 @@ static const struct {
 	{ "header", ":" },
 	{ "when", "header:" },
 	{ "when", "query:" },
+	/* Commands of the backups */
+	{ "backup.dump", "" },
+	{ "backup.load", "" },
 	/* Traefik */
 	{ "users", ":" },
 	{ "auth.basic", ":" },

@@ -16,7 +16,7 @@ int legacy_check_spec(struct cli *cli, const struct service_spec *spec, struct e
 	}
 	if (!bound && !(c && run_is_used(&c->labels)))
 		return 0;
-	err = cli_get(cli, cli->arena, "/swarm", &swarm, msg);
+	err = cli_get(cli, cli->arena, CLI_SWARM, &swarm, msg);
 	if (err < 0 || json_get(swarm, "SwarmboxLevel"))
 		return err;
 	return errmsg_set(msg, ERR_UNSUPPORTED,

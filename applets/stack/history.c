@@ -1,6 +1,7 @@
 /* Implements history.h. */
 #include "applets/stack/history.h"
 #include <string.h>
+#include "applets/cli/author.h"
 #include "applets/cli/last_words.h"
 #include "applets/cli/progress.h"
 #include "applets/stack/send.h"
@@ -52,11 +53,9 @@ static int get_stack_history(struct cli *cli, struct arena *a, const char *stack
 /* Returns "&by=NAME", or "": then the manager names the user of its socket. */
 static const char *author_parameter(struct cli *cli)
 {
-	const char *name = cli->env(cli, "SWARMBOX_USER");
+	const char *name = author_claim(cli);
 
-	if (!slice_of(name).len)
-		name = cli->env(cli, "SUDO_USER");
-	return slice_of(name).len ? cli_path(cli->arena, "&by=%s", name) : "";
+	return name ? cli_path(cli->arena, "&by=%s", name) : "";
 }
 
 const char *history_query(struct cli *cli, const char *stack, int rolls_back,
@@ -94,7 +93,7 @@ int history_check_level(struct cli *cli)
 	struct errmsg msg = { "" };
 	const struct json *swarm;
 
-	if (cli_get(cli, cli->arena, "/swarm", &swarm, &msg) < 0)
+	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (number_of_member(swarm, "SwarmboxLevel") < HISTORY_LEVEL)
 		return cli_fail(cli, "--rollback-on-failure needs level %d: upgrade all managers",
@@ -173,13 +172,16 @@ static const char *commit_of_revision(struct arena *a, const struct json *r, int
 static const char *note_of_revision(struct arena *a, const struct json *r, int is_whole)
 {
 	const char *note = json_text(a, r, "Note");
-	int length = CELL_BYTES;
+	const struct slice head = slice_head_utf8(slice_of(note), CELL_BYTES);
 
-	if (is_whole || strlen(note) <= CELL_BYTES)
-		return note;
-	while (length && (note[length] & 0xc0) == 0x80) /* inside a character of UTF-8 */
-		length--;
-	return arena_printf(a, "%.*s...", length, note);
+	return is_whole || !note[head.len] ? note : arena_printf(a, "%.*s...", SLICE_ARGS(head));
+}
+
+static const char *author_of_revision(struct arena *a, const struct json *r, int is_table)
+{
+	const char *by = json_text(a, r, "By"), *author = json_text(a, r, "Author");
+
+	return is_table && *author ? arena_printf(a, "%s (claimed by %s)", by, author) : by;
 }
 
 /* Only the table has "Modified" in the commit's cell. */
@@ -201,15 +203,17 @@ static void add_revision_row(struct cli *cli, const struct json *r, int is_table
 		notes = strings_with(a, &notes, arena_str(a, json_string(w)));
 	*row++ = arena_printf(a, "%ju", number_of_member(r, "Revision"));
 	*row++ = created;
-	*row++ = json_text(a, r, "By");
+	*row++ = author_of_revision(a, r, is_table);
 	*row++ = json_text(a, r, "Outcome");
 	*row++ = join_history_cell(a, &images, ", ", is_whole);
 	*row++ = join_history_cell(a, &changes, "; ", is_whole);
 	*row++ = is_table ? commit_of_revision(a, r, is_whole) : json_text(a, r, "Commit");
 	*row++ = note_of_revision(a, r, is_whole);
 	*row++ = join_history_cell(a, &notes, "; ", is_whole);
-	if (!is_table)
-		*row = json_is_true(json_get(r, "Modified")) ? "true" : "false";
+	if (is_table)
+		return;
+	*row++ = json_is_true(json_get(r, "Modified")) ? "true" : "false";
+	*row = json_text(a, r, json_get(r, "Author") ? "Author" : "By");
 }
 
 int history_print(struct cli *cli, const char *stack)
@@ -218,9 +222,9 @@ int history_print(struct cli *cli, const char *stack)
 		{ "REVISION", "Revision" }, { "CREATED", "CreatedAt" }, { "BY", "By" },
 		{ "OUTCOME", "Outcome" },   { "IMAGES", "Images" },	{ "CHANGES", "Changes" },
 		{ "COMMIT", "Commit" },	    { "NOTE", "Note" },		{ "MESSAGE", "Message" },
-		{ "MODIFIED", "Modified" },
+		{ "MODIFIED", "Modified" }, { "AUTHOR", "Author" },
 	};
-	const unsigned last = sizeof(columns) / sizeof(*columns) - 1;
+	const unsigned count = sizeof(columns) / sizeof(*columns), in_table = count - 2;
 	const struct rows_options *o = cli->options;
 	struct errmsg msg = { "" };
 	const struct json *all;
@@ -232,8 +236,8 @@ int history_print(struct cli *cli, const char *stack)
 		return cli_usage(cli, "%s", msg.text);
 	if (get_stack_history(cli, cli->arena, stack, &all, &msg) < 0)
 		return cli_failed(cli, &msg);
-	rows_init(&rows, cli->arena, columns, form == ROWS_TABLE ? last : last + 1);
-	rows.json_columns = 1U << last;
+	rows_init(&rows, cli->arena, columns, form == ROWS_TABLE ? in_table : count);
+	rows.json_columns = 1U << in_table;
 	for (const struct json *r = json_first(all); r; r = json_next(r))
 		add_revision_row(cli, r, form == ROWS_TABLE, rows_add(&rows));
 	buf_init(&out, CLI_TEXT_MAX);

@@ -153,7 +153,7 @@ static int read_rotation(struct wait *w, struct errmsg *msg)
 	int err;
 
 	arena_reset(&w->look);
-	err = cli_get(w->cli, &w->look, "/swarm", &swarm, msg);
+	err = cli_get(w->cli, &w->look, CLI_SWARM, &swarm, msg);
 	if (err == 0)
 		err = cli_get(w->cli, &w->look, "/nodes", &nodes, msg);
 	if (err < 0)
@@ -226,7 +226,7 @@ static int rotate_swarm_root(struct cli *cli)
 	if (err > 0)
 		return 0;
 	if (err == 0)
-		err = cli_get(cli, cli->arena, "/swarm", &swarm, &msg);
+		err = cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg);
 	return err < 0 ? cli_failed(cli, &msg) : print_root(cli, swarm);
 }
 
@@ -241,7 +241,7 @@ int swarm_run_ca(struct cli *cli)
 	if (o->cert_expiry.given)
 		return cli_usage(cli, "--cert-expiry needs --rotate here; alone it is an option of "
 			"'swarmbox swarm update'");
-	if (cli_get(cli, cli->arena, "/swarm", &swarm, &msg) < 0)
+	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return print_root(cli, swarm);
 }

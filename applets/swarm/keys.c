@@ -33,7 +33,7 @@ static int print_token(struct cli *cli, int is_manager, int quiet, struct errmsg
 {
 	const struct json *swarm;
 	struct slice token, address;
-	int err = cli_get(cli, cli->arena, "/swarm", &swarm, msg);
+	int err = cli_get(cli, cli->arena, CLI_SWARM_TOKENS, &swarm, msg);
 
 	if (err < 0)
 		return err;

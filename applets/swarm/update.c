@@ -130,7 +130,7 @@ int swarm_change(struct cli *cli, const struct swarm_edit *edits, enum swarm_rot
 	int err = ERR_STALE;
 
 	for (int i = 0; err == ERR_STALE && i < CLI_STALE_TRIES; i++) {
-		err = cli_get(cli, cli->arena, "/swarm", &swarm, msg);
+		err = cli_get(cli, cli->arena, CLI_SWARM, &swarm, msg);
 		if (err == 0)
 			err = send_swarm_edits(cli, edits, rotation, swarm, msg);
 	}

@@ -163,7 +163,7 @@ static int call_shown(struct upgrade *u, const struct cli_request *r, const stru
 static int read_upgraded_swarm(struct upgrade *u)
 {
 	const struct json *root;
-	int err = call_shown(u, &(struct cli_request){ .path = "/swarm" }, &root);
+	int err = call_shown(u, &(struct cli_request){ .path = CLI_SWARM }, &root);
 
 	return err < 0 ? err : model_decode(u->arena, &cluster_table, MODEL_API, root, &u->swarm,
 					    &u->msg);

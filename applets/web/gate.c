@@ -4,6 +4,7 @@
 #include "applets/web/gate.h"
 #include "applets/routes/redact.h"
 #include "applets/web/files.h"
+#include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "crypt/sha256.h"
 #include "http/url.h"
@@ -14,15 +15,25 @@
 
 enum { OPERATOR = 1 << WEB_OPERATOR, PEOPLE = 1 << WEB_VIEWER | OPERATOR,
        PROGRAM = 1 << WEB_PROGRAM, DEPLOYER = 1 << WEB_DEPLOYER };
-enum gate_kind { READS, TYPES, CHANGES };	/* GET; POST; POST that is logged */
+enum gate_kind {
+	READS,		/* GET; all others are POST */
+	TYPES,
+	CHANGES,
+	CHANGES_ALL,	/* it concerns every stack */
+	CHANGES_STACK,	/* the daemon carries it out, for the stack in the path */
+};
 
 static const struct gate_route {
-	char pattern[28];
+	char pattern[32];
 	uint8_t kind, roles;
 } gate_routes[] = {
 	{ "/swarm/view", READS, PEOPLE },
 	{ "/swarm/volumes", READS, PEOPLE },
 	{ "/swarm/offsite", READS, PEOPLE },
+	{ "/swarm/offsite/repositories", READS, PEOPLE },
+	{ "/swarm/offsite/run", CHANGES_ALL, OPERATOR },
+	{ "/swarm/audit", READS, PEOPLE },
+	{ "/swarm/projects/{}/compose", CHANGES_STACK, OPERATOR },
 	{ "/swarm/usage/{}", READS, PEOPLE },
 	{ "/swarm/changes", READS, PEOPLE },
 	{ "/services/{}/logs", READS, PEOPLE },
@@ -32,8 +43,8 @@ static const struct gate_route {
 	{ "/tasks/{}/exec", CHANGES, OPERATOR },
 	{ "/swarm/exec/{}", TYPES, OPERATOR },
 	{ "/swarm/stacks/{}/history", READS, PEOPLE | DEPLOYER },
-	{ "/swarm/stacks/{}/rollback", CHANGES, OPERATOR | DEPLOYER },
-	{ "/swarm/stacks/{}/images", CHANGES, DEPLOYER },
+	{ "/swarm/stacks/{}/rollback", CHANGES_STACK, OPERATOR | DEPLOYER },
+	{ "/swarm/stacks/{}/images", CHANGES_STACK, DEPLOYER },
 	{ "/swarm/health", READS, PROGRAM },
 	{ "/metrics", READS, PROGRAM },
 	{ "/metrics/targets", READS, PROGRAM },
@@ -115,19 +126,45 @@ static const struct web_login *find_login(struct arena *a, const struct gate_req
 	return l && !l->is_link ? l : NULL;
 }
 
-/* The cookie is worth nothing until a link binds it to a session. */
+static const char *describe_session(struct arena *a, const struct web_login *l)
+{
+	struct json_writer w;
+	struct buf text;
+
+	buf_init(&text, JSON_TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_object(&w);
+	json_printf(&w, "'name':%s,'role':%s,'expires':%jd", l->name, web_role_names[l->role],
+		    l->expires_at / MS_NS);
+	if (l->stacks.count) {
+		json_write_key(&w, "stacks");
+		json_write_strings(&w, l->stacks.items, l->stacks.count);
+	}
+	json_close_object(&w);
+	const char *copy = arena_str(a, buf_slice(&text));
+
+	buf_done(&text);
+	return copy;
+}
+
+/* The cookie is worth nothing until a link binds it to a session. It ends with the browser, unless
+ * that session has a lifetime of its own; each visit renews it then, as browsers keep a cookie for
+ * 400 days at most (RFC 6265bis, 5.5). */
 static void tell_session(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
 {
+	static const char rules[] = "Path=/; Secure; HttpOnly; SameSite=Strict";
+	const struct slice known = find_cookie(r->head);
 	char cookie[SHA256_HEX];
 
 	sha256_hex(r->random, cookie);
-	if (!find_cookie(r->head).len)
-		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: " COOKIE "%s; Path=/; "
-							 "Secure; HttpOnly; SameSite=Strict\r\n",
-							 cookie));
-	answer_json(v, 200, !v->login ? "null" :
-		    arena_printf(a, "{\"name\":\"%s\",\"role\":\"%s\"}", v->login->name,
-				 web_role_names[v->login->role]));
+	if (!known.len)
+		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: " COOKIE "%s; %s\r\n",
+							 cookie, rules));
+	else if (v->login && v->login->life_ns && !web_login_is_token(v->login))
+		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: %.*s; Max-Age=%jd; %s\r\n",
+			SLICE_ARGS(known), (v->login->expires_at - r->now_ns) / SECOND_NS + 1,
+			rules));
+	answer_json(v, 200, v->login ? describe_session(a, v->login) : "null");
 }
 
 /* Wrong links end here, so a flood of them never reaches the leader or the log. */
@@ -144,6 +181,14 @@ static void redeem_link(struct arena *a, const struct gate_request *r, struct ga
 	v->login = link;
 	v->is_change = 1;
 	v->target = slice_of(arena_printf(a, "/swarm/logins/%s?session=%s", link->hash, session));
+}
+
+static int is_within_stacks(const struct web_login *l, enum gate_kind kind, const char *part)
+{
+	if (l->role == WEB_DEPLOYER)
+		return strcmp(part, l->stack) == 0;
+	return !l->stacks.count ||
+	       (kind != CHANGES_ALL && (kind != CHANGES_STACK || strings_have(&l->stacks, part)));
 }
 
 static int passes_gate(struct arena *a, struct slice path, struct gate_verdict *v)
@@ -163,10 +208,9 @@ static int passes_gate(struct arena *a, struct slice path, struct gate_verdict *
 		if (reads != (route->kind == READS) ||
 		    !http_path_match(path, route->pattern, &part))
 			continue;
-		v->is_change = route->kind == CHANGES;
+		v->is_change = route->kind >= CHANGES;
 		return route->roles >> v->login->role & 1 &&
-		       (v->login->role != WEB_DEPLOYER ||
-			slice_equal(part, slice_of(v->login->stack)));
+		       is_within_stacks(v->login, route->kind, arena_str(a, part));
 	}
 	return 0;
 }
@@ -185,7 +229,15 @@ static void limit_deployer(struct arena *a, struct slice path, struct slice quer
 			v->login->stack));
 }
 
-void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
+static void refuse_route(struct gate_verdict *v)
+{
+	if (v->login->stacks.count)
+		REFUSE(v, 403, "not offered at this port, or not to a login for some stacks");
+	else
+		REFUSE(v, 403, "not offered at this port, or not to this role");
+}
+
+static void judge_request(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
 {
 	const char *host = arena_str(a, http_head_find(r->head, "Host"));
 	struct slice origin = http_head_find(r->head, "Origin");
@@ -220,7 +272,7 @@ void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verd
 		v->method = SLICE("DELETE");
 		v->target = slice_of(arena_printf(a, "/swarm/logins/%s", v->login->hash));
 	} else if (!passes_gate(a, path, v)) {
-		REFUSE(v, 403, "not offered at this port, or not to this role");
+		refuse_route(v);
 	} else if (v->is_change && slice_has_prefix(path, "/swarm/")) {	/* the first `by` counts */
 		v->target = slice_of(arena_printf(a, "%.*s?by=%s&%.*s", SLICE_ARGS(path),
 						  v->login->name, SLICE_ARGS(query)));
@@ -232,4 +284,13 @@ void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verd
 	} else if (slice_is(path, "/metrics/targets")) {
 		v->target = slice_of(arena_printf(a, "/metrics/targets?stale&address=%s", host));
 	}
+}
+
+void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
+{
+	judge_request(a, r, v);
+	if (v->login)
+		v->author = (struct author){
+			web_login_is_token(v->login) ? AUTHOR_TOKEN : AUTHOR_LOGIN, v->login->name,
+			.stacks = v->login->stacks };
 }

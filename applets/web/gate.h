@@ -8,10 +8,12 @@
  * two halves: a cookie, which scripts cannot read, and the header X-Key, which other sites cannot
  * send. The state has the hashes of these secrets (model/web.h).
  *
- * A deploy token passes only below its own stack's path.
+ * A deploy token passes only below its own stack's path. For a login with stacks, the managers
+ * judge each object (applets/manager/api/scope.h), as the request's author names these stacks.
  */
 #ifndef SB_APPLETS_WEB_GATE_H
 #define SB_APPLETS_WEB_GATE_H
+#include "applets/cli/author.h"
 #include "http/write.h"
 #include "model/node.h"
 #include "model/web.h"
@@ -35,7 +37,8 @@ struct gate_verdict {
 	struct http_reply reply;	/* status 0: the API answers method and target */
 	struct slice method, target;
 	const struct web_login *login;	/* in the cluster; NULL: the request has none */
-	int is_change;			/* the node's log should name the request and its login */
+	struct author author;		/* with a login: for author_mark */
+	int is_change;
 };
 
 /* Fills the verdict, whose texts are in a, in the request or static. */

@@ -200,3 +200,12 @@ int slice_to_fixed(struct slice s, unsigned places, int64_t *value)
 	*value = (int64_t)(n * scale + part);
 	return 0;
 }
+
+struct slice slice_head_utf8(struct slice s, size_t max)
+{
+	if (s.len <= max)
+		return s;
+	while (max && (s.data[max] & 0xc0) == 0x80)
+		max--;
+	return (struct slice){ s.data, max };
+}

@@ -349,6 +349,13 @@ struct tls *site_new_handshake(const struct site_config *c, struct site_signatur
 	return &s->tls;
 }
 
+const char *site_client_name(const struct tls *t)
+{
+	const struct site *s = (const struct site *)(const void *)t;
+
+	return s->client_check ? web_client_name(s->client_check) : "";
+}
+
 void site_free(struct tls *t)
 {
 	struct site *s = (struct site *)(void *)t;

@@ -78,6 +78,8 @@ void curves_set(struct state *s);
 /* Makes a server demand a client's certificate, see struct site_config. Returns memory that the
  * caller frees after the connection. */
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
+/* As site_client_name, for that memory. */
+const char *web_client_name(const void *check);
 
 /* What another library keeps with a certificate until that is freed, or with the sessions until
  * they are cleared. Zero at first. */

@@ -217,7 +217,8 @@ void log_write(enum log_level level, uint64_t kind, struct slice text)
 		return;
 	now_ms = clock_now_ms();
 	tell_left_out(k, now_ms);
-	if (level == LOG_DEBUG || (k->left_out == 0 && may_write_line(k, now_ms))) {
+	if (level == LOG_DEBUG || kind == LOG_KIND_UNLIMITED ||
+	    (k->left_out == 0 && may_write_line(k, now_ms))) {
 		write_line(level, text);
 		return;
 	}

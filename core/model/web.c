@@ -1,6 +1,7 @@
 /* Implements web.h. */
 #include "model/web.h"
 #include "base/mem.h"
+#include "base/timefmt.h"
 #include "model_private.h"
 
 const char *const web_role_names[] = { "read-only", "operator", "program", "deploy", NULL };
@@ -14,6 +15,11 @@ static const struct field login_fields[] = {
 	ROW(web_login, is_link, "Link", FIELD_BOOL, OMIT),
 	ROW(web_login, expires_at, "ExpiresAt", FIELD_TIME, OMIT),
 	ROW(web_login, stack, "Stack", FIELD_STRING, SINCE(3)),
+	ROW(web_login, stacks, "Stacks", FIELD_STRINGS, SINCE(WEB_TEAM_LEVEL)),
+	ROW(web_login, life_ns, "Lifetime", FIELD_I64, SINCE(WEB_TEAM_LEVEL)),
+	ROW(web_login, maker, "Maker", FIELD_STRING, SINCE(WEB_TEAM_LEVEL)),
+	ROW(web_login, maker_claimed, "MakerClaimed", FIELD_STRING, SINCE(WEB_TEAM_LEVEL)),
+	ROW(web_login, used_at, "UsedAt", FIELD_TIME, SINCE(WEB_TEAM_LEVEL)),
 	{ 0 },
 };
 const struct table web_login_table = {
@@ -30,4 +36,14 @@ const struct web_login *web_login_find(const struct list *logins, const char *ha
 			return !l->expires_at || now_ns < l->expires_at ? l : NULL;
 	}
 	return NULL;
+}
+
+int web_login_is_token(const struct web_login *l)
+{
+	return l->role == WEB_PROGRAM || l->role == WEB_DEPLOYER;
+}
+
+int web_login_is_use_due(const struct web_login *l, int64_t now_ns)
+{
+	return !l->is_link && now_ns - l->used_at >= WEB_USE_S * SECOND_NS;
 }

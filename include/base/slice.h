@@ -82,6 +82,8 @@ size_t slice_find(struct slice s, char c);
  * place of each. Control characters are C0, DEL, C1, U+2028 to U+202E, U+2066 to U+2069.
  */
 size_t slice_control(struct slice s);
+/* Returns at most the first `max` bytes, without a part of a character of UTF-8 at the end. */
+struct slice slice_head_utf8(struct slice s, size_t max);
 /* Removes the first character of text, which must not be empty, and returns what to print for
  * it: the byte itself, or '?' for a control character as above. */
 char slice_cut_shown(struct slice *text);

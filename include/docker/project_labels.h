@@ -8,6 +8,9 @@
 #include "model/kept.h"
 #include "model/task.h"
 
+/* With this variable, `compose` knows a project only as the swarm has it, and reads no files. */
+#define PROJECT_WITHOUT_FILES "SWARMBOX_COMPOSE_WITHOUT_FILES"
+
 #define PROJECT_LABELS	      "com.docker.compose."
 #define PROJECT_NAME_LABEL    PROJECT_LABELS "project"
 #define PROJECT_SERVICE_LABEL PROJECT_LABELS "service"

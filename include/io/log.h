@@ -7,7 +7,8 @@
  *
  * Events that others can repeat must not fill the log. Lines with the same format are one kind. Of
  * each kind LOG_BURST lines are written at once, and then one in LOG_EVERY_MS: the newest
- * suppressed line, with the number of the others: "TEXT (41 more like this)".
+ * suppressed line, with the number of the others: "TEXT (41 more like this)". Only the audit log's
+ * entries have LOG_KIND_UNLIMITED.
  *
  * Lines of LOG_DEBUG are written only if the level asks for them, and then all of them.
  *

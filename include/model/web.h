@@ -8,7 +8,11 @@
 enum {
 	WEB_LOGINS_MAX = 100,		/* each login rewrites the whole list */
 	WEB_LINK_S = 5 * 60,		/* lifetime of a link */
-	WEB_SESSION_S = 12 * 3600,	/* and of the session that the link opens */
+	WEB_SESSION_S = 12 * 3600,	/* and of the session that the link opens, by default */
+	WEB_LIFE_DAYS_MAX = 3650,
+	WEB_STACKS_MAX = 32,		/* of one login: each of its requests names them */
+	WEB_USE_S = 3600,		/* a login's last use is stored so rarely */
+	WEB_TEAM_LEVEL = 4,		/* of the last five fields of struct web_login */
 	WEB_NAME_MAX = 128,		/* a certificate has room for such a name */
 	WEB_SECRET_LEN = 32,		/* hexadecimal digits of a link or token */
 	WEB_HASH_LEN = 64,
@@ -25,6 +29,10 @@ struct web_login {
 	int is_link;		/* it only opens a session, once */
 	int64_t expires_at;	/* Unix ns; 0: never */
 	const char *stack;	/* the only stack that a WEB_DEPLOYER may release */
+	struct strings stacks;	/* a person's login reaches only these; none: it has no limit */
+	int64_t life_ns;	/* of a link's session or a program's token; 0: the default */
+	const char *maker, *maker_claimed;	/* as in struct author; each may be NULL */
+	int64_t used_at;	/* 0: no use is known */
 };
 
 extern const struct table web_login_table;
@@ -32,4 +40,8 @@ extern const char *const web_role_names[];
 
 /* Returns the login with that hash, unless it has expired; else NULL. logins: struct web_login. */
 const struct web_login *web_login_find(const struct list *logins, const char *hash, int64_t now_ns);
+/* Returns 1 for the login of a program, and not of a person. */
+int web_login_is_token(const struct web_login *l);
+/* Returns 1 if a use at this time should be stored. */
+int web_login_is_use_due(const struct web_login *l, int64_t now_ns);
 #endif

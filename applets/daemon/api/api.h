@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_API_API_H
 #define SB_APPLETS_DAEMON_API_API_H
+#include "applets/daemon/api/authors.h"
 #include "applets/daemon/api/lookups.h"
 #include "applets/daemon/api/passage.h"
 #include "applets/daemon/server/api_server.h"
@@ -46,6 +47,7 @@ struct engine_calls {
 	struct working *working;
 	struct managing *managing;
 	struct event_merge *events;
+	struct authors *authors;
 	/* Gets a request back, with the engine's part. */
 	void (*resume)(void *context, struct event *ev);
 	void *context;
@@ -157,6 +159,7 @@ struct local_api {
 	struct page *page;
 	struct helpers *helpers;
 	struct exporter *exporter;
+	struct authors *authors;
 	struct waiting *waiting;
 };
 
@@ -183,12 +186,13 @@ struct api_clients {
 	struct engine_choice *choice;
 	struct waiting *waiting;
 	struct local_api *local;
+	struct authors *authors;
 	int listeners[SERVER_LISTENERS]; /* the API's listeners for the next program; -1:
 						 * none */
 };
 
-/* Gives a client's request to the manager, or to waiting_request if no manager runs yet.
- * context: the struct api_clients. */
+/* Gives a client's request, with its author, to the manager, or to waiting_request if no manager
+ * runs yet. context: the struct api_clients. */
 void daemon_request(void *context, struct event *ev);
 /* Serves the API at its socket and port. 0, or an error with msg. */
 int daemon_listen(struct api_clients *c, struct errmsg *msg);

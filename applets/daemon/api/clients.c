@@ -2,9 +2,6 @@
  * it. Implements the clients part of api.h. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/utsname.h>
-#include <unistd.h>
 #include "applets/daemon/api/api.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
@@ -15,55 +12,14 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/worker/worker.h"
 #include "http/url.h"
-#include "io/file.h"
 
-enum {
-	PASSWD_BYTES_MAX = 1 << 20,
-	FLUSH_MS = 1000,	/* for the last replies at the end of the process */
-};
+enum { FLUSH_MS = 1000 };	/* for the last replies at the end of the process */
 
 /* Environment variables that pass the API's listeners to the next program. */
 static const char *const listener_names[SERVER_LISTENERS] = {
 	[SERVER_UNIX] = "SWARMBOX_API_FD", [SERVER_TCP] = "SWARMBOX_API_TCP_FD",
 	[SERVER_READING] = "SWARMBOX_API_READING_FD",
 };
-
-static void add_user_name(uid_t uid, struct buf *out)
-{
-	size_t before = out->len;
-	struct buf text;
-
-	buf_init(&text, PASSWD_BYTES_MAX);
-	(void)file_read("/etc/passwd", PASSWD_BYTES_MAX, &text, NULL);	/* else the number */
-	for (struct slice rest = buf_slice(&text); rest.len && out->len == before;) {
-		struct slice line = slice_cut(&rest, '\n'), name = slice_cut(&line, ':');
-		uint64_t number;
-
-		slice_cut(&line, ':');
-		if (slice_to_u64(slice_cut(&line, ':'), UINT32_MAX, &number) == 0 && number == uid)
-			http_url_encode(out, name);
-	}
-	if (out->len == before)
-		buf_printf(out, "%u", (unsigned)uid);
-	buf_done(&text);
-}
-
-/* Appends "by=USER@HOST" for a stack's history. The TLS port relays within this process. */
-static void add_request_author(int fd, struct buf *out)
-{
-	struct ucred peer = { 0 };
-	struct utsname host = { 0 };
-
-	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
-	(void)uname(&host);
-	buf_add_str(out, "by=");
-	if (peer.uid == (uid_t)-1 || peer.pid == getpid())
-		buf_add_str(out, "remote");
-	else
-		add_user_name(peer.uid, out);
-	buf_add_str(out, "%40");
-	http_url_encode(out, slice_of(host.nodename));
-}
 
 static int may_change_stack(const struct http_head *head)
 {
@@ -76,35 +32,56 @@ static int may_change_stack(const struct http_head *head)
 		slice_is(path, "/swarm/batch"));
 }
 
-/* Returns the target for the manager, with the client's user and its credentials for a registry as
- * parameters, so that they reach the leader, too. fd: the client's. unresolved: see lookups.h; may
- * be NULL. */
-static struct slice target_with_auth(const struct http_head *head, int fd, const char *unresolved,
+/* Returns the target for the manager, with the client's credentials for a registry as a parameter,
+ * so that they reach the leader, too. unresolved: see lookups.h; may be NULL. */
+static struct slice target_with_auth(const struct http_head *head, const char *unresolved,
 				     struct buf *out)
 {
 	struct slice auth = http_head_find(head, "X-Registry-Auth");
+	const char *next = memchr(head->target.data, '?', head->target.len) ? "&" : "?";
 
-	if (!may_change_stack(head) && !auth.len)
+	if (!auth.len && !unresolved)
 		return head->target;
 	buf_add_slice(out, head->target);
-	buf_add_str(out, memchr(head->target.data, '?', head->target.len) ? "&" : "?");
-	add_request_author(fd, out);
-	buf_add_str(out, auth.len ? "&registryAuth=" : "");
-	http_url_encode(out, auth);
-	buf_add_str(out, unresolved ? "&unresolved=" : "");
-	http_url_encode(out, slice_of(unresolved));
+	if (auth.len) {
+		buf_printf(out, "%sregistryAuth=", next);
+		http_url_encode(out, auth);
+		next = "&";
+	}
+	if (unresolved) {
+		buf_printf(out, "%sunresolved=", next);
+		http_url_encode(out, slice_of(unresolved));
+	}
 	return buf_slice(out);
+}
+
+static void pass_to_manager(struct api_clients *c, struct event *ev)
+{
+	struct releases *releases = &c->local->page->releases;
+	struct arena a;
+
+	arena_init(&a);
+	/* The store has most of the requests, and takes a key as it is sent. */
+	if (!slice_has_prefix(ev->request.target, "/v1/kv/") &&
+	    authors_mark(c->authors, &a, ev->request.id, &ev->request.target) < 0)
+		daemon_refuse(c->server, ev->request.id, 503, "the client's connection is lost");
+	else if (releases_wants(releases, &ev->request))
+		releases_take(releases, c->server, &ev->request);
+	else if (c->queue->began)
+		daemon_deliver(c->queue, MANAGER, ev);
+	else
+		waiting_request(c->waiting, &ev->request);
+	arena_done(&a);
 }
 
 void daemon_request(void *context, struct event *ev)
 {
 	struct api_clients *c = context;
 
-	if (c->queue->began)
-		daemon_deliver(c->queue, worker_serves(ev->request.method, ev->request.target) ?
-			       WORKER : MANAGER, ev);
-	else if (!worker_prunes(ev->request.method, ev->request.target))
-		waiting_request(c->waiting, &ev->request);
+	if (c->queue->began && worker_serves(ev->request.method, ev->request.target))
+		daemon_deliver(c->queue, WORKER, ev);
+	else if (c->queue->began || !worker_prunes(ev->request.method, ev->request.target))
+		pass_to_manager(c, ev);
 	else if (c->node->dir.locked)
 		daemon_refuse(c->server, ev->request.id, 503,
 			      "this node is locked, and cannot know which "
@@ -129,18 +106,14 @@ static void clients_request(void *context, uint64_t id, const struct http_head *
 	buf_init(&target, 4 * HTTP_SERVE_LONG_HEAD_MAX);
 	ev.request = (struct event_request){
 		.id = id, .method = head->method, .body = body,
-		.target = target_with_auth(head, api_server_client(c->server, id), unresolved,
-					   &target),
+		.target = target_with_auth(head, unresolved, &target),
 		.type = http_head_find(head, "Content-Type"),
 	};
 	buf_init(&marked, 5 * HTTP_SERVE_LONG_HEAD_MAX);
 	if (c->queue->began && !worker_serves(head->method, head->target))
 		ev.request.target = asker_mark(&c->ports->api, api_server_client(c->server, id),
 					       ev.request.target, &marked);
-	if (releases_wants(&c->local->page->releases, &ev.request))
-		releases_take(&c->local->page->releases, c->server, &ev.request);
-	else
-		daemon_request(c, &ev);
+	daemon_request(c, &ev);
 	buf_done(&marked);
 	buf_done(&target);
 }

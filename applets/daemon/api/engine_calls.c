@@ -190,6 +190,21 @@ static int has_local_rival(struct engine_question *q, int status, struct slice b
 	return !q->reach.is_name || strcmp(name + (*name == '/'), q->reach.word) == 0;
 }
 
+static void note_task_action(struct engine_calls *c, const struct engine_question *q)
+{
+	if (q->reach.action)
+		authors_note(c->authors, q->id, q->reach.action, q->reach.task_id);
+}
+
+static void pass_to_tasks_engine(struct engine_calls *c, const struct engine_question *q)
+{
+	note_task_action(c, q);
+	if (is_own_engine(c, &q->reach))
+		pass_to_own_engine(c, q, slice_of(q->reach.target));
+	else
+		pass_to_passage(c, q);
+}
+
 static void choose_container(struct engine_calls *c, struct engine_question *q, int status,
 			     struct slice body)
 {
@@ -202,13 +217,11 @@ static void choose_container(struct engine_calls *c, struct engine_question *q, 
 	else if (r->is_name && !status && engine_client_is_timeout(&c->engine))
 		daemon_refuse(c->server, q->id, 503,
 			      "this host's engine does not answer: use the container's id");
-	else if (is_own_engine(c, r))
-		pass_to_own_engine(c, q, slice_of(r->target));
-	else if (r->is_too_new)
+	else if (r->is_too_new && !is_own_engine(c, r))
 		daemon_refuse(c->server, q->id, 501,
 			      "another node's container needs level 3: run 'swarmbox upgrade'");
 	else
-		pass_to_passage(c, q);
+		pass_to_tasks_engine(c, q);
 }
 
 /* Docker's clients expect that the volume is gone when they get their answer. */
@@ -488,6 +501,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 	if (exec && exec->is_cut)
 		r->refusal = "the output is incomplete: the connection to the task's node broke";
 	if (!r->refusal && (!r->node_id || (r->word && !r->is_name && is_own_engine(c, r)))) {
+		note_task_action(c, q);
 		free_question(q);
 		return 0;
 	}

@@ -82,6 +82,9 @@ static void set_level(struct local_api *l, uint64_t id, struct slice body)
 static void send_backup(struct local_api *l, uint64_t id, struct slice body)
 {
 	(void)body;
+	if (backup_admit(l->backup, id) < 0)
+		return;
+	authors_note(l->authors, id, "backup", NULL);
 	backup_request(l->backup, id);
 }
 

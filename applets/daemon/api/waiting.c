@@ -293,6 +293,12 @@ void waiting_request(struct waiting *w, const struct event_request *ev)
 			(struct effect_reply){ .to.id = ev->id, .status = 200 };
 	}
 	for (uint32_t i = 0; i < fx.count; i++) {
+		const struct effect_log *line = &fx.items[i].log;
+
+		if (fx.items[i].kind == EFFECT_LOG) {
+			log_write(line->level, line->format, line->text);
+			continue;
+		}
 		daemon_answer(w->answers, &fx.items[i].reply);
 		if (w->config->request.len && !w->config->create)
 			end_command(w, fx.items[i].reply.body);

@@ -99,11 +99,10 @@ static void on_backup_ended(struct loop_child *child, int status)
 		log_printf(LOG_WARNING, "a backup was interrupted");
 }
 
-/* Starts the copy. 0, or an HTTP status with msg. */
-static int start_copy(struct backup_sender *b, int fd, struct errmsg *msg)
+/* 0, or an HTTP status with msg. */
+static int check_backup_client(const struct backup_sender *b, int fd, struct errmsg *msg)
 {
 	const struct raft *raft;
-	pid_t pid;
 
 	if (!is_root(fd))
 		return errmsg_set(msg, 403, "only root may back up a manager, through its socket");
@@ -115,28 +114,37 @@ static int start_copy(struct backup_sender *b, int fd, struct errmsg *msg)
 		return errmsg_set(msg, 409, "this manager has no state yet");
 	if (b->is_running)
 		return errmsg_set(msg, 409, "another backup is in progress");
-	pid = spawn_fork(&(struct spawn_copy){ .closes_others = true, .kept = { fd },
-					       .death_signal = SIGKILL }, msg);
-	if (pid == 0)
-		run_backup_copy(b, fd);
-	if (pid < 0)
-		return 500;
-	loop_copied(b->loop, 1);
-	b->is_running = 1;
-	b->child = (struct loop_child){ .call = on_backup_ended, .context = b };
-	loop_child(b->loop, &b->child, pid);
 	return 0;
+}
+
+int backup_admit(struct backup_sender *b, uint64_t id)
+{
+	struct errmsg msg = { { 0 } };
+	int status = check_backup_client(b, api_server_client(b->server, id), &msg);
+
+	if (status)
+		daemon_refuse(b->server, id, status, msg.text);
+	return status ? ERR_DENIED : 0;
 }
 
 void backup_request(struct backup_sender *b, uint64_t id)
 {
+	const int fd = api_server_client(b->server, id);
 	struct errmsg msg = { { 0 } };
-	int status = start_copy(b, api_server_client(b->server, id), &msg);
+	pid_t pid = spawn_fork(&(struct spawn_copy){ .closes_others = true, .kept = { fd },
+						     .death_signal = SIGKILL }, &msg);
 
-	if (status == 0)
-		api_server_break(b->server, id);
-	else
-		daemon_refuse(b->server, id, status, msg.text);
+	if (pid == 0)
+		run_backup_copy(b, fd);
+	if (pid < 0) {
+		daemon_refuse(b->server, id, 500, msg.text);
+		return;
+	}
+	loop_copied(b->loop, 1);
+	b->is_running = 1;
+	b->child = (struct loop_child){ .call = on_backup_ended, .context = b };
+	loop_child(b->loop, &b->child, pid);
+	api_server_break(b->server, id);
 }
 
 void backup_done(struct backup_sender *b)

@@ -83,7 +83,9 @@ struct backup_sender {
 	int is_running;
 };
 
-/* Answers a request for a backup. */
+/* Returns 0 if a request for a backup may have one. Else refuses it, and returns ERR_DENIED. */
+int backup_admit(struct backup_sender *b, uint64_t id);
+/* Answers a request that was just admitted. */
 void backup_request(struct backup_sender *b, uint64_t id);
 void backup_done(struct backup_sender *b);
 #endif

@@ -56,6 +56,46 @@ static int admit_request(struct page *p, uint64_t id, const struct web_login *lo
 	return 1;
 }
 
+/* Without a leader the use is not stored: each request would wait for one. */
+static void note_login_use(struct page *p, struct arena *a, const struct web_login *login)
+{
+	const struct manager *m = p->managing->manager;
+	struct event ev = { .kind = EVENT_REQUEST };
+
+	if (!web_login_is_use_due(login, clock_wall_ns()) || !manager_is_ready(m) ||
+	    state_level(manager_state(m)) < WEB_TEAM_LEVEL)
+		return;
+	ev.request = (struct event_request){ api_server_draw(&p->server), SLICE("POST"),
+		.target = slice_of(arena_printf(a, "/swarm/logins/%s/used", login->hash)) };
+	daemon_deliver(p->queue, MANAGER, &ev);
+}
+
+/* Strangers reach this port, so the log limits the rate of these lines. */
+static void log_refusal(const struct http_head *head, const struct gate_verdict *v)
+{
+	struct slice query = head->target, path = slice_cut(&query, '?');
+
+	log_printf(LOG_INFO, "audit: %s %s: %.*s %.*s: refused with status %d",
+		   v->login ? author_via_names[v->author.via] : "web page",
+		   v->login ? v->login->name : "without a login", SLICE_SHOWN(head->method),
+		   SLICE_SHOWN(path), v->reply.status);
+}
+
+static void pass_page_request(struct page *p, struct arena *a, struct event *ev,
+			      const struct gate_verdict *v)
+{
+	if (v->login->role != WEB_PROGRAM)	/* it only reads, also keys of any form */
+		ev->request.target = author_mark(a, &v->author, v->target);
+	if (slice_is(v->target, "/metrics"))
+		p->metrics(p->context, &p->server, ev->request.id);
+	else if (compose_runs_wants(&ev->request))
+		compose_runs_take(&p->runs, &ev->request, &v->author);
+	else if (v->is_change && slice_has_prefix(v->target, "/swarm/stacks/"))
+		releases_take(&p->releases, &p->server, &ev->request);
+	else
+		daemon_deliver(p->queue, MANAGER, ev);
+}
+
 static void on_page_request(void *context, uint64_t id, const struct http_head *head,
 			    struct slice body)
 {
@@ -76,21 +116,18 @@ static void on_page_request(void *context, uint64_t id, const struct http_head *
 		v.reply.status = 429;
 		v.reply.body = SLICE("{\"message\":\"too many requests are open\"}\n");
 	}
+	if (v.reply.status >= 400)
+		log_refusal(head, &v);
 	if (v.reply.status) {
 		api_server_reply(&p->server, id, &v.reply);
 	} else {
 		struct event ev = { .kind = EVENT_REQUEST, .request = { id, v.method, v.target,
 				    SLICE("application/json"), body } };
+		/* Each step of the manager may replace the stored login. */
+		const struct web_login *login = model_copy(&a, &web_login_table, v.login);
 
-		if (v.is_change)
-			log_printf(LOG_INFO, "web page: %s asks for %.*s", v.login->name,
-				   SLICE_SHOWN(head->target));
-		if (slice_is(v.target, "/metrics"))
-			p->metrics(p->context, &p->server, id);
-		else if (v.is_change && slice_has_prefix(v.target, "/swarm/stacks/"))
-			releases_take(&p->releases, &p->server, &ev.request);
-		else
-			daemon_deliver(p->queue, MANAGER, &ev);
+		pass_page_request(p, &a, &ev, &v);
+		note_login_use(p, &a, login);
 	}
 	arena_done(&a);
 }
@@ -175,6 +212,9 @@ static int open_page_port(struct page *p, const char *text, struct errmsg *msg)
 						  on_page_sent, on_page_gone, NULL, NULL };
 	if (!p->server.loop)
 		api_server_init_public(&p->server, p->loop, &p->handler, SLICE(GATE_HEADERS));
+	p->runs.loop = p->loop;
+	p->runs.server = &p->server;
+	p->runs.api_path = p->config->api_path;
 	p->ports->page.accepted = on_page_client;
 	p->ports->page.context = p;
 	if (tls_port_start(&p->ports->page, p->loop, fd) < 0) {
@@ -234,6 +274,7 @@ void page_follow(struct page *p, int is_due)
 void page_done(struct page *p)
 {
 	releases_done(&p->releases);
+	compose_runs_done(&p->runs);
 	close_page_port(p);
 	if (p->server.loop)
 		api_server_done(&p->server);

@@ -119,13 +119,27 @@ static struct asker asker_of_client(const struct tls_client *c)
 	return (struct asker){ .group = hash | 1u << 31 };	/* above all process ids */
 }
 
+static const struct tls_client *find_tls_client(const struct tls_port *p, int fd)
+{
+	const struct tls_client *c = p->clients;
+
+	while (c && !(c->is_open && c->owners_fd == fd))
+		c = c->next;
+	return c;
+}
+
 struct asker tls_port_asker(const struct tls_port *p, int fd)
 {
-	for (const struct tls_client *c = p->clients; c; c = c->next) {
-		if (c->is_open && c->owners_fd == fd)
-			return asker_of_client(c);
-	}
-	return (struct asker){ 0, 0 };
+	const struct tls_client *c = find_tls_client(p, fd);
+
+	return c ? asker_of_client(c) : (struct asker){ 0, 0 };
+}
+
+const char *tls_port_client_name(const struct tls_port *p, int fd)
+{
+	const struct tls_client *c = find_tls_client(p, fd);
+
+	return c ? site_client_name(c->tls) : NULL;
 }
 
 static int open_plain(struct tls_client *c)

@@ -38,6 +38,8 @@ struct tls_port {
 int tls_port_start(struct tls_port *p, struct loop *l, int listener);
 /* Returns the computer behind a socket that `accepted` has got, and has not closed. */
 struct asker tls_port_asker(const struct tls_port *p, int fd);
+/* Returns the same client's site_client_name; NULL if its connection is lost. */
+const char *tls_port_client_name(const struct tls_port *p, int fd);
 /* Opens or closes the port in the other family (twin.h). Errors of twin_follow. */
 int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg);
 /* Sends what it can without waiting, and closes all connections. Returns the listening socket,

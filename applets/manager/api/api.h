@@ -14,6 +14,7 @@
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
  *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them
  *	containers.c    which of the engine's containers are tasks; reach.c: and where they are
+ *	audit.c         who has done what; scope.c: what a login for some stacks may reach
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
  *
  * ../router/ has the routes, and ../monitor/ further handlers. This folder calls neither; it calls
@@ -72,7 +73,10 @@ enum {
 enum { EVENTS_KEPT = 256 };	/* for ?since=, as many as Docker keeps */
 
 struct events {			/* all private */
-	char *recent[EVENTS_KEPT];	/* a ring of lines */
+	struct kept_event {
+		char *line;
+		char *stack;	/* of its object; "": it has none; NULL: the object is a node */
+	} recent[EVENTS_KEPT];	/* a ring */
 	uint64_t count;		/* of all lines that the ring ever got */
 	struct map listeners;	/* request -> its stream */
 	int task_listeners;	/* number of streams that want the events of tasks */
@@ -101,6 +105,7 @@ enum api_outcome {
 	API_KV,		/* turn->entry is a log entry for the key-value store. Such entries are
 			 * independent, so several may be under way. api_applied replies when it is
 			 * applied */
+	API_RECORD,	/* turn->audit must be committed; then the request runs again */
 	API_WAITS,	/* the request waits for a change or a node; a later step replies */
 	API_LEAVE,	/* the client asked this node to leave: the manager does so, then replies
 			 * with 200 */
@@ -153,6 +158,9 @@ struct api_context {
 				 * copies it */
 	struct slice reply_body;
 	struct slice entry;	/* for API_KV; in the arena */
+	/* Of a request that is no change: whether its entry can go to the audit log, or has. */
+	enum { RECORDING_IMPOSSIBLE, RECORDING_DUE, RECORDING_DONE } recording;
+	const struct audit_entry *audit;	/* for API_RECORD; in the arena */
 	struct seal_key unlock_key;	/* for API_UNLOCK; the receiver must wipe it */
 	struct swarm_entry *swarm;	/* for API_INIT and API_JOIN; in the arena */
 };

@@ -1,5 +1,7 @@
 /* Implements backups.h. */
 #include "applets/manager/api/backups.h"
+#include "applets/manager/api/audit.h"
+#include "applets/manager/api/scope.h"
 #include <string.h>
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/offsite/choice.h"
@@ -17,6 +19,15 @@ static enum api_outcome refuse_while_off(struct call *c)
 {
 	return fail(c, 409,
 		    "backups are off: turn them on with 'swarmbox offsite enable DESTINATION'");
+}
+
+/* Makes what the client has named the deed's object. */
+static void name_backup_deed(struct call *c, const char *repository)
+{
+	const char *name = query_text(c, "name");
+
+	c->deed.stack = scope_stack_of_repository(repository);
+	c->deed.object = *name ? name : c->deed.stack;
 }
 
 static enum api_outcome store_repository(struct call *c, const struct repository *r)
@@ -218,6 +229,8 @@ enum api_outcome backups_cancel(struct call *c)
 	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 	int disables = http_query_bool(c->query, "disable");
 
+	if (disables)
+		c->deed.action = "offsite disable";
 	if (!r->plan)
 		return refuse_while_off(c);
 	const char *empty = recovery_awaited_dump(c->turn->arena, c->turn->state);
@@ -249,6 +262,8 @@ enum api_outcome backups_key(struct call *c)
 
 	if (!plan)
 		return refuse_while_off(c);
+	if (!audit_admit(c, "shown"))
+		return API_RECORD;
 	body_begin(&b);
 	json_printf(&b.w, "{'Key':%s}", plan->key);
 	return body_send(c, 200, &b);
@@ -298,6 +313,7 @@ enum api_outcome backups_verify(struct call *c)
 		return fail(c, 409, "%s: try again afterwards",
 			    r->plan->recovery ? "the swarm's data has yet to return" :
 						"the last verification is being cleaned up");
+	name_backup_deed(c, *name ? names.items[0] : NULL);
 	verifying_begin(c->turn->arena, r->plan, names, c->turn->wall_ns);
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, r);
 	body_begin(&b);
@@ -326,6 +342,7 @@ enum api_outcome backups_forget(struct call *c)
 	for (uint32_t i = 0; i < r->snapshots.count; i++)
 		r->expired = strings_with(a, &r->expired,
 					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
+	name_backup_deed(c, name);
 	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
 	return store_repository(c, r);
 }
@@ -439,6 +456,7 @@ enum api_outcome backups_bring_back(struct call *c)
 		return resume_recovery(c, query_text(c, "nodes"));
 	if (choose_restore(c, &chosen) < 0)
 		return API_REPLIED;
+	name_backup_deed(c, chosen.repository->name);
 	chosen.repository->restore_at = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);
 	write_choice(&b, &chosen);
@@ -465,6 +483,7 @@ enum api_outcome backups_get(struct call *c)
 	order.inside = path_clean(a, "/", slice_of(arena_printf(a, "%s/%s", order.inside, path)));
 	order.inside = order.inside[1] ? order.inside : "";
 	order.deadline_ms = (uint64_t)(records_plan(c->turn->state)->settings.deadline_ns / MS_NS);
+	name_backup_deed(c, order.repository);
 	errands_complete(a, c->turn->state, &order);
 	return exec_archive(c, own, &(struct transfer){ TRANSFER_EXPORT, .backup = &order });
 }

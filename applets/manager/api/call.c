@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
+#include "applets/manager/api/scope.h"
 #include "model/payload.h"
 
 enum { ERROR_TEXT_MAX = 2048 };	/* room for names, ids and a list of filters */
@@ -260,9 +262,12 @@ const void *find_object(struct call *c, enum object_kind kind)
 	int status;
 	const void *object = resolve(c, kind, c->ref, &status, &msg);
 
-	if (!object)
+	if (!object) {
 		fail_text(c, status, "", &msg);
-	return object;
+		return NULL;
+	}
+	audit_about(c, kind, object);
+	return scope_check(c, scope_stack_of(c->turn->state, kind, object)) < 0 ? NULL : object;
 }
 
 /* Checks the content type like Docker. This also stops requests of foreign web pages: without

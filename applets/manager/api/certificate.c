@@ -2,6 +2,7 @@
  * A node that wants to join connects to the cluster port without a certificate (links.c), so only
  * its token proves that it may. */
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/network/allocate.h"
@@ -172,6 +173,15 @@ static int make_node(struct call *c, const struct json *body, enum node_role rol
 	return read_availability(c, body, &node->spec.availability);
 }
 
+/* A request at the cluster port has no author but the node itself. */
+static void name_joining_node(struct call *c, const struct node *node, const char *how)
+{
+	if (c->author.via == AUTHOR_UNKNOWN)
+		c->author = (struct author){ AUTHOR_NODE, .name = node->meta.id };
+	audit_about(c, OBJECT_NODE, node);
+	c->deed.detail = how;
+}
+
 /* Certifies an existing node's own key again. token_role limits the node's role, and never raises
  * it. A manager that Raft lacks returns as a worker, and so drops its log, which may be of the
  * time before --force-new-cluster; its session then promotes it. */
@@ -209,6 +219,7 @@ static enum api_outcome repair_node(struct call *c, const struct json *body,
 		return API_REPLIED;
 	if (node.spec.role != stored->spec.role)
 		(void)map_set(c->turn->returning, slice_of(node.meta.id), NULL);
+	name_joining_node(c, stored, "again");
 	txn_put(c->turn->txn, OBJECT_NODE, stored);	/* proves that we still lead */
 	return body_later(c, 200, &b);
 }
@@ -243,6 +254,7 @@ enum api_outcome swarm_enrol(struct call *c)
 	if (make_node(c, root, role, &node) < 0 ||
 	    certify_node(c, root, &node, c->turn->next_index, &b) < 0)
 		return API_REPLIED;
+	name_joining_node(c, &node, role == ROLE_MANAGER ? "as a manager" : "as a worker");
 	txn_put(c->turn->txn, OBJECT_NODE, &node);
 	return body_later(c, 200, &b);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 #include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/scope.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "model/doing.h"
@@ -165,12 +166,29 @@ static int wants_event(struct arena *a, const struct listener *l, const struct j
 	       filters_labels(f, "label", &labels);
 }
 
-static void keep_event(struct events *all, struct slice line)
+static char *copy_event_text(struct slice text)
 {
-	char **place = &all->recent[all->count++ % EVENTS_KEPT];
+	char *copy = mem_new(text.len + 1);
 
-	mem_free(*place);
-	*place = memcpy(mem_new(line.len + 1), line.data, line.len);
+	return text.len ? memcpy(copy, text.data, text.len) : copy;
+}
+
+static void forget_event(struct kept_event *e)
+{
+	mem_free(e->line);
+	mem_free(e->stack);
+	*e = (struct kept_event){ NULL, NULL };
+}
+
+static void keep_event(struct events *all, const struct change *c, struct slice line)
+{
+	struct kept_event *e = &all->recent[all->count++ % EVENTS_KEPT];
+	const void *object = c->object ? c->object : c->old;
+
+	forget_event(e);
+	e->line = copy_event_text(line);
+	if (c->kind != OBJECT_NODE)
+		e->stack = copy_event_text(slice_of(scope_stack_of(NULL, c->kind, object)));
 }
 
 void api_changed(struct api *api, const struct change *change)
@@ -190,7 +208,7 @@ void api_changed(struct api *api, const struct change *change)
 	body_begin(&b);
 	write_swarm_event(&a, change, &b);
 	if (b.text.len && !is_task)
-		keep_event(all, buf_slice(&b.text));
+		keep_event(all, change, buf_slice(&b.text));
 	if (all->listeners.count)	/* no text gives no event */
 		(void)json_parse(&a, buf_slice(&b.text), &event, NULL);
 	for (struct map_entry *e = map_first(&all->listeners); e && event; e = map_next(e)) {
@@ -230,7 +248,7 @@ void events_done(struct events *all)
 	while (all->listeners.count)
 		events_gone(all, ((struct listener *)map_first(&all->listeners)->value)->request);
 	for (int i = 0; i < EVENTS_KEPT; i++)
-		mem_free(all->recent[i]);
+		forget_event(&all->recent[i]);
 }
 
 void events_send(struct events *all, struct api_context *turn)
@@ -290,7 +308,7 @@ static int wants_engine(const struct filters *f)
 static void add_recent_events(struct arena *a, const struct events *all, struct listener *l)
 {
 	for (uint64_t i = 0; i < EVENTS_KEPT; i++) {
-		struct slice line = slice_of(all->recent[(all->count + i) % EVENTS_KEPT]);
+		struct slice line = slice_of(all->recent[(all->count + i) % EVENTS_KEPT].line);
 		const struct json *event;
 
 		if (line.len && json_parse(a, line, &event, NULL) == 0 && wants_event(a, l, event))
@@ -298,10 +316,14 @@ static void add_recent_events(struct arena *a, const struct events *all, struct 
 	}
 }
 
-void events_write_recent(const struct events *all, struct buf *out)
+void events_write_recent(const struct events *all, const struct strings *stacks, struct buf *out)
 {
-	for (uint64_t i = 0; i < EVENTS_KEPT; i++)
-		buf_add_slice(out, slice_of(all->recent[(all->count + i) % EVENTS_KEPT]));
+	for (uint64_t i = 0; i < EVENTS_KEPT; i++) {
+		const struct kept_event *e = &all->recent[(all->count + i) % EVENTS_KEPT];
+
+		if (!e->stack || scope_allows(stacks, e->stack))
+			buf_add_slice(out, slice_of(e->line));
+	}
 }
 
 enum api_outcome events_listen(struct call *c)

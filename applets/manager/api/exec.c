@@ -7,9 +7,12 @@
  * Easy to get wrong: a follower repeats an unanswered request at the next leader. So the node
  * starts the command only with its first credit, which proves that the client has the answer.
  */
+#include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
 #include "model/window.h"
 
@@ -31,6 +34,7 @@ struct exec {
 	int adapts;		/* all managers say how many pieces their client has */
 	int takes_ahead;	/* and the node takes input before it has written the last */
 	int is_upgrade, is_archive, is_engine;
+	char task_id[ID_LEN + 1];	/* of a command; else "" */
 };
 
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
@@ -171,13 +175,13 @@ static int read_order(struct call *c, const struct table *table, int max, void *
 	return -1;
 }
 
-/* Returns NULL after replying with an error. */
-static struct exec *open_exec(struct call *c, const struct node *to, int is_archive)
+/* Returns 0 if the client may open another stream to the node, or -1 after replying with an
+ * error. */
+static int check_exec_room(struct call *c, const struct node *to, int is_archive)
 {
 	const struct address session = assignments_session(c->turn->dispatch, to->meta.id);
-	struct node_stream way = { .client = c->from, .session = session,
-				   .asker = node_stream_asker(query_text(c, "asker")) };
-	struct ration swarm = { .asker = way.asker }, node = swarm, archives = swarm;
+	struct ration swarm = { .asker = node_stream_asker(query_text(c, "asker")) };
+	struct ration node = swarm, archives = swarm;
 
 	for (struct map_entry *e = map_first(&c->api->execs); e; e = map_next(e)) {
 		const struct exec *x = e->value;
@@ -195,8 +199,17 @@ static struct exec *open_exec(struct call *c, const struct node *to, int is_arch
 	    (archives.by_group && !ration_has_room(&archives, RATION_ARCHIVES_MAX))) {
 		fail(c, 503, "%u commands run in tasks, %u of them for this client: end one first",
 		     swarm.taken, swarm.by_group);
-		return NULL;
+		return -1;
 	}
+	return 0;
+}
+
+static struct exec *open_exec(struct call *c, const struct node *to)
+{
+	struct node_stream way = { .client = c->from,
+				   .session = assignments_session(c->turn->dispatch, to->meta.id),
+				   .asker = node_stream_asker(query_text(c, "asker")) };
+
 	id_new(c->turn->rng, way.id);
 	struct exec *x = node_stream_open(&c->api->execs, &way, sizeof(*x));
 
@@ -244,31 +257,31 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 		return fail(c, 400, "input needs a request of its own");
 	if (order.command.detach && node_level(node) < EXEC_DETACH_LEVEL)
 		return fail(c, 501, "the task's node is too old for --detach: upgrade it");
-	x = open_exec(c, node, 0);
-	if (!x)
+	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
+	c->deed.object = task_name(c->turn->arena, t);
+	if (!audit_admit(c, "started"))
+		return API_RECORD;
+	x = open_exec(c, node);
+	snprintf(x->task_id, sizeof(x->task_id), "%s", t->meta.id);
 	order.task_id = t->meta.id;
 	order_exec(fx, x, &order);
-	effects_log(fx, LOG_INFO, "a client runs a command in task %s", t->meta.id);
 	return reply_first_line(c, x, "");
 }
 
 enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job)
 {
-	struct exec *x = open_exec(c, node, 1);
 	const char *host = node->description.hostname ? node->description.hostname : node->meta.id;
+	struct exec *x;
 	struct body b;
 
-	if (!x)
+	if (check_exec_room(c, node, 1) < 0)
 		return API_REPLIED;
+	if (!audit_admit(c, arena_printf(c->turn->arena, "started on %s", host)))
+		return API_RECORD;
+	x = open_exec(c, node);
 	x->is_archive = 1;
 	order_exec(c->turn->fx, x, &(struct session_exec){ .archive = job });
-	effects_log(c->turn->fx, LOG_INFO, "a client %s %s on node %s",
-		    job->backup ? "fetches a backup from" :
-		    job->action == TRANSFER_EXPORT ? "exports volume" :
-		    job->action == TRANSFER_STAGE ? "stages an archive for volume" :
-						    "sends files for",
-		    job->backup ? job->backup->repository : job->volumes.items[0], node->meta.id);
 	body_begin(&b);
 	json_printf(&b.w, "%s", host);
 	reply_first_line(c, x, arena_printf(c->turn->arena, ",\"NodeID\":\"%s\",\"Host\":%s",
@@ -292,9 +305,9 @@ enum api_outcome exec_engine(struct call *c)
 	if (node_level(node) < EXEC_ENGINE_LEVEL)
 		return fail(c, 501, "the container's node %s is too old for this: run 'swarmbox "
 			    "upgrade'", monitor_node_name(node));
-	x = open_exec(c, node, 0);
-	if (!x)
+	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
+	x = open_exec(c, node);
 	x->is_engine = 1;
 	order_exec(c->turn->fx, x, &(struct session_exec){ .is_engine = 1 });
 	return reply_first_line(c, x, "");
@@ -359,6 +372,9 @@ enum api_outcome exec_input(struct call *c)
 
 	if (!x)
 		return fail(c, 404, "No such exec instance: %s", c->ref);
+	if (scope_check(c, scope_stack_of(c->turn->state, OBJECT_TASK,
+					  state_task(c->turn->state, x->task_id))) < 0)
+		return API_REPLIED;
 	if (number.len &&
 	    !slice_is(number, arena_printf(c->turn->arena, "%ju", (uintmax_t)x->numbered + 1)))
 		return fail(c, 409, "a part of the input is lost: try again");
@@ -393,9 +409,12 @@ enum api_outcome exec_upgrade(struct call *c)
 	session = assignments_session(c->turn->dispatch, node->meta.id);
 	if (!session.id || !node->description.swarmbox_version)
 		return fail(c, 503, "node %s is not connected, or too old", c->ref);
-	x = open_exec(c, node, 0);
-	if (!x)
+	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
+	c->deed.detail = order.version;
+	if (order.sha256 && !audit_admit(c, "started"))	/* the last piece */
+		return API_RECORD;
+	x = open_exec(c, node);
 	x->is_upgrade = 1;
 	x->credit = 1;
 	order.id = x->way.id;

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/scope.h"
 #include "base/mem.h"
 
 enum {
@@ -215,10 +216,13 @@ static int write_objects(struct call *c, struct listing *l)
 	const struct state *s = c->turn->state;
 	const struct map *objects = l->owner ? &state_tasks_of(s, l->kind, l->owner)->tasks :
 					       &s->objects[l->kind];
+	const enum object_kind kind = l->owner ? OBJECT_TASK : l->kind;
 	struct map_entry *e = map_from(objects, (struct slice){ l->after, l->after_len });
 
 	while (e && listing_has_room(l)) {
-		l->object(c, &l->body, state_entry(e), &l->filters);
+		if (!l->stacks.count ||
+		    scope_allows(&l->stacks, scope_stack_of(s, kind, state_entry(e))))
+			l->object(c, &l->body, state_entry(e), &l->filters);
 		/* The id with its NUL is the next larger key. */
 		l->after_len = e->key.len + 1;
 		memcpy(l->after, e->key.data, l->after_len);
@@ -235,6 +239,7 @@ struct listing *listing_objects(struct call *c, enum object_kind kind, const str
 	l->end = "\n";
 	l->kind = kind;
 	l->object = object;
+	l->stacks = scope_copy(&l->arena, &c->author.stacks);
 	l->filters = filters_copy(&l->arena, f);
 	return l;
 }

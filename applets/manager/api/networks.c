@@ -2,6 +2,7 @@
  * private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
@@ -469,6 +470,7 @@ enum api_outcome network_create(struct call *c)
 		return API_REPLIED;
 	id_new(c->turn->rng, id);
 	network.meta.id = id;
+	audit_about(c, OBJECT_NETWORK, &network);
 	txn_put(c->turn->txn, OBJECT_NETWORK, &network);
 	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"Id\":\"%s\",\"Warning\":%s}\n",
 						id, warnings_line(c)));
@@ -643,6 +645,7 @@ enum api_outcome network_prune(struct call *c)
 		n.pending_delete = 1;
 		txn_put(c->turn->txn, OBJECT_NETWORK, &n);
 		json_write_str(&b.w, n.spec.name);
+		c->deed.detail = arena_printf(c->turn->arena, "%u removed", c->turn->txn->count);
 	}
 	json_close_array(&b.w);
 	json_close_object(&b.w);

@@ -235,6 +235,10 @@ enum api_outcome node_update(struct call *c)
 		return API_REPLIED;
 	if (slice_of(spec.name).len)
 		warnings_add(c, "Name has no effect: a node is known by its host's name");
+	if (spec.role != stored->spec.role)
+		c->deed.detail = spec.role == ROLE_MANAGER ? "promoted" : "demoted";
+	else if (spec.availability != stored->spec.availability)
+		c->deed.detail = availability_names[spec.availability];
 	node = *stored;
 	node.spec = spec;
 	node.manager_status = NULL;	/* older versions stored it */

@@ -14,6 +14,7 @@
 #include <string.h>
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/deployed.h"
@@ -199,6 +200,7 @@ enum api_outcome payload_create(struct call *c)
 	p.staged = p.replaced = http_query_bool(c->query, "stage");
 	if (!p.staged && state_find_name(c->turn->state, c->kind, p.spec.name))
 		return fail(c, 409, ALREADY_EXISTS "%s %s already exists", noun, p.spec.name);
+	audit_about(c, c->kind, &p);
 	txn_put(c->turn->txn, c->kind, &p);
 	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", p.meta.id));
 }
@@ -342,8 +344,10 @@ enum api_outcome payload_update(struct call *c)
 	}
 	if (http_query_bool(c->query, "compare"))
 		return reply_changed(c, is_changed);
-	if (is_changed && http_query_bool(c->query, "rotate"))
+	if (is_changed && http_query_bool(c->query, "rotate")) {
+		c->deed.detail = "new data";
 		return rotate_payload(c, stored, &new);
+	}
 	if (!is_unchanged(&stored->spec, &new.spec))
 		return fail(c, 400, INVALID_ARGUMENT "only updates to Labels are allowed");
 	if (is_changed)

@@ -8,6 +8,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_API_PRIVATE_H
 #define SB_APPLETS_MANAGER_API_PRIVATE_H
+#include "applets/cli/author.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/state/kv_view.h"
 #include "codec/json.h"
@@ -29,6 +30,15 @@ enum {
 	"\"docker swarm unlock\" to unlock it."
 #define OUT_OF_SEQUENCE UNKNOWN "update out of sequence"
 
+/* What a request does, for the audit log (audit.h). Each text may be NULL. */
+struct deed {
+	const char *action;	/* NULL: the request leaves no entry */
+	const char *object, *stack;
+	const char *detail;	/* follows the result */
+	const struct service *service;	/* as an update leaves it, in the arena; or NULL */
+	int is_read;		/* only a refusal is noted */
+};
+
 struct call {
 	struct api *api;
 	struct api_context *turn;
@@ -40,6 +50,8 @@ struct call {
 				 * ours */
 	int resumed;		/* the request has already waited: answer it now */
 	enum object_kind kind;	/* for payloads.c: secret or config, depending on the path */
+	struct author author;
+	struct deed deed;
 	struct strings warnings;	/* for the answer: warnings.h */
 	const struct traefik_shared *shared;	/* see deployed_shared */
 	const struct claims *claims;	/* see deployed_claims */
@@ -90,7 +102,8 @@ int is_outside(const struct call *c);
 
 /* Returns 1 for an object that remains only until its last task has ended. */
 int is_going(enum object_kind kind, const void *object);
-/* Returns the object that c->ref names; NULL after replying with an error. */
+/* Returns the object that c->ref names, and makes it the deed's. NULL after replying with an error,
+ * also if the author may not reach it (scope.h). */
 const void *find_object(struct call *c, enum object_kind kind);
 /* Like find_object for any text, but without a reply: NULL with *status and msg. */
 const void *resolve(struct call *c, enum object_kind kind, const char *ref, int *status,
@@ -156,7 +169,9 @@ struct listing {
 	struct arena arena;	/* for the list's writer */
 	struct body body;	/* for the list's writer to write to */
 	const char *end;	/* text after the array, set by the caller */
+	void *context;		/* for the list's writer; in `arena` */
 	/* lists of objects: private */
+	struct strings stacks;	/* of the author */
 	enum object_kind kind;
 	listing_object *object;
 	struct filters filters;
@@ -176,7 +191,7 @@ int listing_has_room(struct listing *l);
 /* Replies with the first piece, and takes over the list. headers: additional header lines, or
  * empty. */
 enum api_outcome listing_reply(struct call *c, struct listing *l, struct slice headers);
-/* Returns a list of all objects of a kind, for listing_reply. */
+/* Returns a list of all objects of a kind that the author may reach, for listing_reply. */
 struct listing *listing_objects(struct call *c, enum object_kind kind, const struct filters *f,
 				listing_object *object);
 /* Limits a list of tasks to those of one service or node. */
@@ -292,8 +307,9 @@ void logs_session_down(struct api *api, struct api_context *turn, struct address
 /* ---- events.c ---- */
 
 enum api_outcome events_listen(struct call *c);
-/* Appends the lines of the past, the oldest first. */
-void events_write_recent(const struct events *all, struct buf *out);
+/* Appends the lines of the past, the oldest first: those about nodes, and those that an author with
+ * these stacks may reach. */
+void events_write_recent(const struct events *all, const struct strings *stacks, struct buf *out);
 /* Sends the waiting events, and ends the streams whose time is up. */
 void events_send(struct events *all, struct api_context *turn);
 /* Breaks all streams, because a snapshot has replaced the state. */

@@ -114,9 +114,24 @@ static int is_passed_verb(struct slice verb)
 	return 0;
 }
 
+/* Returns the audit log's action for a request about a container, or NULL if it only looks. */
+static const char *name_container_action(struct arena *a, struct slice method, struct slice verb)
+{
+	if (slice_is(verb, "exec"))
+		return "exec";
+	if (slice_is(verb, "archive") && !slice_is(method, "HEAD"))
+		return slice_is(method, "GET") ? "container copy out" : "container copy in";
+	if (slice_is(method, "DELETE"))
+		return "container rm";
+	if (slice_is(verb, "export") ||
+	    (slice_is(method, "POST") && !slice_is(verb, "wait") && !slice_is(verb, "resize")))
+		return arena_printf(a, "container %.*s", SLICE_ARGS(verb));
+	return NULL;
+}
+
 /* path: what follows "/containers/". */
 static struct reach reach_for_container(struct arena *a, const struct state *state,
-					struct slice path)
+					struct slice method, struct slice path)
 {
 	const char *word = arena_str(a, slice_cut(&path, '/'));
 	struct claims found = find_name_claims(a, state, word);
@@ -134,6 +149,8 @@ static struct reach reach_for_container(struct arena *a, const struct state *sta
 	r.target = arena_printf(a, "/containers/%s%s%.*s", reach_container(found.task),
 				path.len ? "/" : "", SLICE_ARGS(path));
 	r.creates_exec = slice_is(path, "exec");
+	r.action = name_container_action(a, method, path);
+	r.task_id = r.action ? arena_str(a, slice_of(found.task->meta.id)) : NULL;
 	return r;
 }
 
@@ -185,7 +202,8 @@ static const char *with_tasks_id(struct arena *a, struct reach_origin o, const c
 				 struct slice text, struct reach *r)
 {
 	struct slice mode = slice_after(text, prefix);
-	const struct reach to = reach_for_container(a, o.state, slice_cut(&mode, ':'));
+	const struct reach to =
+		reach_for_container(a, o.state, SLICE("GET"), slice_cut(&mode, ':'));
 	const struct json *locals = NULL;
 
 	if (!*to.word || !to.node_id)
@@ -328,7 +346,8 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 	(void)http_path_version(&path); /* removes it */
 	if (http_path_match(path, "/containers/{}/...", parts) ||
 	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
-		r = reach_for_container(a, o.state, slice_after(path, "/containers/"));
+		r = reach_for_container(a, o.state, head->method,
+					slice_after(path, "/containers/"));
 	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
 		 http_path_match(path, "/volumes/{}", parts) &&
 		 state_level(o.state) >= EXEC_ENGINE_LEVEL)

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/wishes.h"
@@ -300,6 +301,7 @@ enum api_outcome service_create(struct call *c)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
 	deployed_service(c, NULL, &service);
+	audit_about(c, OBJECT_SERVICE, &service);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
 	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", id));
 }
@@ -573,10 +575,15 @@ enum api_outcome service_update(struct call *c)
 	if (http_query_bool(c->query, "rerun") && wishes_read(c, WISH_START, &service) < 0)
 		return API_REPLIED;
 	service.endpoint = endpoint;
+	if (rollback && c->deed.action)
+		c->deed.action = "service rollback";
 	if (rollback)
 		deployed_rollback(c, &service);
 	else
 		deployed_service(c, stored, &service);
+	if (c->deed.action)
+		c->deed.service = memcpy(arena_new(c->turn->arena, sizeof(service)), &service,
+					 sizeof(service));
 	spec = service.spec;
 	service.spec = stored->spec;
 	service_change(c, &service, &spec, &endpoint, rollback);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/autonomous.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/unapplied.h"
@@ -334,12 +335,20 @@ void write_cluster(struct call *c, struct body *b, const struct cluster *cluster
 	buf_done(&members);
 }
 
+/* Docker's clients get the join tokens with each look at the swarm, and some look every few
+ * seconds. So unless a client asks for them with ?tokens=1, one entry stands for an hour. */
 enum api_outcome swarm_inspect(struct call *c)
 {
+	const int is_asked = *query_text(c, "tokens") != '\0';
+	const int with_tokens = !is_asked || http_query_bool(c->query, "tokens");
 	struct body b;
 
+	if (!is_asked && state_level(c->turn->state) < AUDIT_LEVEL)
+		audit_mention(c, "shown");
+	else if (with_tokens && (is_asked || !audit_is_repeated(c)) && !audit_admit(c, "shown"))
+		return API_RECORD;
 	body_begin(&b);
-	write_cluster(c, &b, state_cluster(c->turn->state), 1);
+	write_cluster(c, &b, state_cluster(c->turn->state), with_tokens);
 	return body_send(c, 200, &b);
 }
 
@@ -388,6 +397,8 @@ enum api_outcome swarm_unlock_key(struct call *c)
 {
 	struct body b;
 
+	if (!audit_admit(c, "shown"))
+		return API_RECORD;
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_put_str(&b.w, "UnlockKey", text_or(state_cluster(c->turn->state)->unlock_key, ""));
@@ -552,6 +563,18 @@ static int rotate_root(struct call *c, struct cluster *cluster)
 	return 0;
 }
 
+/* Returns the most important of the keys that an update replaces, or NULL. */
+static const char *describe_new_keys(const struct cluster *old, const struct cluster *now)
+{
+	if (now->rotation != old->rotation)
+		return "new root certificate";
+	if (now->unlock_key != old->unlock_key)
+		return now->unlock_key ? "new unlock key" : "autolock is off";
+	if (now->worker_token != old->worker_token || now->manager_token != old->manager_token)
+		return "new join token";
+	return NULL;
+}
+
 enum api_outcome swarm_update(struct call *c)
 {
 	struct cluster cluster = *state_cluster(c->turn->state);
@@ -575,6 +598,7 @@ enum api_outcome swarm_update(struct call *c)
 	set_unlock_key(c, &cluster, unlock_key);
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;
+	c->deed.detail = describe_new_keys(state_cluster(c->turn->state), &cluster);
 	txn_put(c->turn->txn, OBJECT_CLUSTER, &cluster);
 	warnings_ignored(c, &cluster_spec_table, root);
 	unapplied_swarm(c, &cluster.spec);

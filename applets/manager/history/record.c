@@ -6,6 +6,7 @@
 #include "applets/manager/history/history.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/scope.h"
 
 /* Between two requests of one deploy, the client asks a registry. */
 #define JOIN_DEPLOYING_NS (15 * SECOND_NS)
@@ -185,6 +186,8 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	r.stack = stack;
 	r.number = 1;
 	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(query_text(c, "by"))));
+	if (c->author.claimed && state_level(turn->state) >= AUDIT_LEVEL)
+		r.author = c->author.name;
 	if (takes_origin(turn))
 		r.origin = read_origin(c);
 	r.rolls_back |= !r.restores && http_query_bool(c->query, "rollback-on-failure");
@@ -230,6 +233,10 @@ void record_changes(struct call *c)
 		number = record_stack(c, stacks.items[i]);
 	if (!number || !turn->is_batch || stacks.count != 1)
 		return;
+	c->deed.detail = arena_printf(turn->arena, "revision %ju", number);
+	if (turn->rollback)
+		c->deed.detail = arena_printf(turn->arena, "%s restores %ju", c->deed.detail,
+					      turn->rollback->restores);
 	const char *noted = takes_origin(turn) ? "\"Noted\":true," : "\"Noted\":false,";
 
 	turn->reply_body = slice_of(arena_printf(turn->arena, "{\"Revision\":%ju,%s%.*s", number,
@@ -241,6 +248,8 @@ const struct revision *record_find_newest(struct call *c)
 {
 	const struct revision *newest = revisions_newest(c->turn->state, c->ref);
 
+	if (scope_check(c, c->ref) < 0)
+		return NULL;
 	if (state_level(c->turn->state) < REVISIONS_LEVEL)
 		fail(c, 400, "stacks have a history from level %d on: upgrade all managers",
 		     REVISIONS_LEVEL);

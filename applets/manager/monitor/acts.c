@@ -18,7 +18,10 @@ static enum api_outcome update_as_client(struct call *c, const struct service *s
 	update.request = &request;
 	update.query = slice_of(arena_printf(c->turn->arena, "version=%ju&rollback=%s",
 					     s->meta.version, rollback ? "previous" : ""));
-	return service_update(&update);
+	const enum api_outcome outcome = service_update(&update);
+
+	c->deed = update.deed;
+	return outcome;
 }
 
 static enum api_outcome act_on_service(struct call *c, const struct service *s, const char *act)
@@ -27,14 +30,17 @@ static enum api_outcome act_on_service(struct call *c, const struct service *s, 
 
 	if (strcmp(act, "rollback") == 0)
 		return update_as_client(c, s, spec, 1);
-	if (strcmp(act, "restart") == 0)
+	if (strcmp(act, "restart") == 0) {
+		c->deed.action = "service restart";
 		spec->task_template.force_update++;
-	else if (strcmp(act, "scale") != 0)
+		return update_as_client(c, s, spec, 0);
+	}
+	if (strcmp(act, "scale") != 0)
 		return fail(c, 400, "do: must be scale, restart, rollback, drain, pause or active");
-	else if (!spec->mode.replicated || settings_of_service(spec).autoscale.max)
+	if (!spec->mode.replicated || settings_of_service(spec).autoscale.max)
 		return fail(c, 400, "service %s has no fixed number of replicas", spec->name);
-	else if (slice_to_u64(slice_of(query_text(c, "replicas")), REPLICAS_MAX,
-			      spec->mode.replicated->replicas) < 0)
+	if (slice_to_u64(slice_of(query_text(c, "replicas")), REPLICAS_MAX,
+			 spec->mode.replicated->replicas) < 0)
 		return fail(c, 400, "replicas: must be 0 to %d", REPLICAS_MAX);
 	return update_as_client(c, s, spec, 0);
 }
@@ -43,19 +49,18 @@ enum api_outcome acts_run(struct call *c)
 {
 	const char *act = query_text(c, "do");
 	int availability, is_node = availability_parse(slice_of(act), &availability) == 0;
-	const void *object = find_object(c, is_node ? OBJECT_NODE : OBJECT_SERVICE);
-	enum api_outcome outcome;
+	const void *object;
 	struct node node;
 
+	if (is_node)
+		c->deed = (struct deed){ "node update", .detail = act };
+	object = find_object(c, is_node ? OBJECT_NODE : OBJECT_SERVICE);
 	if (!object)
 		return API_REPLIED;
-	if (is_node) {
-		node = *(const struct node *)object;
-		node.spec.availability = availability;
-		txn_put(c->turn->txn, OBJECT_NODE, &node);
-	}
-	outcome = is_node ? reply_later(c, 200, NULL) : act_on_service(c, object, act);
-	if (outcome == API_PROPOSED)
-		recent_note_act(c, ((const struct meta *)object)->id);
-	return outcome;
+	if (!is_node)
+		return act_on_service(c, object, act);
+	node = *(const struct node *)object;
+	node.spec.availability = availability;
+	txn_put(c->turn->txn, OBJECT_NODE, &node);
+	return reply_later(c, 200, NULL);
 }

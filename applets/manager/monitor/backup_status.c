@@ -1,5 +1,6 @@
 /* Implements backup_status.h. */
 #include "applets/manager/monitor/backup_status.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
@@ -7,6 +8,35 @@
 #include "codec/metrics.h"
 
 #define HOUR_NS (3600 * SECOND_NS) /* a backup may be so late */
+
+static int is_readable(const struct strings *stacks, const char *repository)
+{
+	return scope_allows(stacks, scope_stack_of_repository(repository));
+}
+
+/* Returns what a login for some stacks may know of the plan: not the destination, and nothing about
+ * other stacks. */
+static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
+{
+	const struct offsite_settings *set = &plan->settings;
+	struct offsite_plan shown = {
+		.is_on = plan->is_on,
+		.settings = { .schedule = set->schedule, .zone = set->zone, .keep = set->keep },
+		.run_at = plan->run_at,
+		.ended_at = plan->ended_at,
+		.serial = plan->serial,
+	};
+
+	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
+		const struct offsite_verdict *v =
+			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
+
+		if (is_readable(&c->author.stacks, v->repository))
+			*(struct offsite_verdict *)records_add(c->turn->arena, &shown.verdicts,
+							       sizeof(*v)) = *v;
+	}
+	return shown;
+}
 
 static const char *describe_backup_job(const struct api_context *turn, const struct repository *r,
 				       const struct list *all)
@@ -99,13 +129,14 @@ enum api_outcome backup_status_read(struct call *c)
 	const struct state *s = c->turn->state;
 	const struct offsite_plan off = { 0 }, *plan = records_plan(s) ? records_plan(s) : &off;
 	const struct list all = cover_all(c->turn->arena, s);
+	const struct offsite_plan shown = c->author.stacks.count ? limit_plan(c, plan) : *plan;
 	char next[TIME_TEXT_MAX];
 	struct body b;
 
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_write_key(&b.w, "Plan");
-	model_encode(&b.w, &offsite_plan_table, MODEL_API, plan);
+	model_encode(&b.w, &offsite_plan_table, MODEL_API, &shown);
 	time_format(records_next_run(&plan->settings, c->turn->clock_ns), next);
 	json_put_str(&b.w, "NextRun", plan->is_on ? next : NULL);
 	if (ownership_judge(records_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
@@ -115,14 +146,17 @@ enum api_outcome backup_status_read(struct call *c)
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct covered *part = LIST_AT(&all, struct covered, i);
 
-		if (part->part.kind != RESTIC_OWN_IMAGE || !cover_standing(s, part).is_needless)
+		if (is_readable(&c->author.stacks, part->repository) &&
+		    (part->part.kind != RESTIC_OWN_IMAGE || !cover_standing(s, part).is_needless))
 			cover_write(c->turn->arena, &b.w, s, part);
 	}
 	json_close_array(&b.w);
 	json_write_key(&b.w, "Repositories");
 	json_open_array(&b.w);
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		write_repository_status(c, &b.w, state_entry(e), &all);
+		if (is_readable(&c->author.stacks,
+				((const struct repository *)state_entry(e))->name))
+			write_repository_status(c, &b.w, state_entry(e), &all);
 	json_close_array(&b.w);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);
@@ -217,6 +251,8 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		const struct covered *c = LIST_AT(&all, struct covered, i);
 		const struct repository *r = records_find(rules->turn->state, c->repository);
 
+		if (!is_readable(&rules->stacks, c->repository))
+			continue;
 		*object = c->part.name;
 		if (!r || !r->wishes.count || !r->restore_err) /* else the restore is the cause */
 			judge_backup_part(rules, plan, c, &causes);
@@ -273,6 +309,8 @@ void backup_status_judge(const struct volume_rules *rules, const char **object)
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
+		if (!is_readable(&rules->stacks, r->name))
+			continue;
 		*object = r->meta.id;
 		judge_repository(rules, plan, r);
 		if (r->err && plan->is_on && !plan->outage)

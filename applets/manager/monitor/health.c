@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/identities.h"
 #include "applets/manager/monitor/image_rules.h"
@@ -35,9 +36,24 @@ struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
 	const char *object;	/* id of the object that the rules look at */
+	int is_for_all;		/* their problems name nothing that the reader must not see */
 	int counts[SEVERITIES];
 	struct volume_rules volumes;
 };
+
+/* A login for some stacks gets the problems of their services and volumes, and those that concern
+ * every stack. */
+static int is_problem_shown(const struct findings *f)
+{
+	const struct state *s = f->turn->state;
+
+	if (!f->volumes.stacks.count || f->is_for_all)
+		return 1;
+	const enum object_kind kind = state_service(s, f->object) ? OBJECT_SERVICE : OBJECT_VOLUME;
+
+	return scope_allows(&f->volumes.stacks,
+			    scope_stack_of(s, kind, state_find(s, kind, f->object)));
+}
 
 __attribute__((format(printf, 4, 5)))
 static void add_problem(struct findings *f, enum severity severity, const char *rule,
@@ -46,7 +62,7 @@ static void add_problem(struct findings *f, enum severity severity, const char *
 	char text[2 * ERRMSG_MAX];	/* a task's error, and what it means */
 	va_list args;
 
-	if (f->counts[severity]++ >= PROBLEMS_MAX)
+	if (!is_problem_shown(f) || f->counts[severity]++ >= PROBLEMS_MAX)
 		return;
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
@@ -66,7 +82,7 @@ static void add_node_problem(void *context, const struct node_finding *n)
 {
 	struct findings *f = context;
 
-	if (f->counts[n->severity]++ < PROBLEMS_MAX)
+	if (!f->volumes.stacks.count && f->counts[n->severity]++ < PROBLEMS_MAX)
 		json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'subject':%s,'text':%s}",
 			    severity_names[n->severity], n->kind, n->node_id, n->subject, n->text);
 }
@@ -95,6 +111,7 @@ static void judge_managers(struct findings *f)
 
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
 		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found", secret);
+	f->is_for_all = 1;
 	if (f->turn->lacks_level)
 		add_problem(f, CRITICAL, "version", "%s", level_rise_lacking(f->turn));
 	else if (f->turn->disk_error)
@@ -112,6 +129,7 @@ static void judge_managers(struct findings *f)
 	else if (all == 2)
 		add_problem(f, WARNING, "quorum", "the swarm has two managers, and needs both: "
 			    "promote a third node");
+	f->is_for_all = 0;
 }
 
 static void judge_versions(struct findings *f)
@@ -149,7 +167,7 @@ static void judge_binary(struct findings *f, const struct node *n)
 		add_problem(f, WARNING, "unit", "%s", lacks);
 }
 
-static void judge_node(struct findings *f, const struct node *n)
+static void judge_node_settings(struct findings *f, const struct node *n)
 {
 	const char *name = monitor_node_name(n), *left_out = autonomous_left_out(f->turn, n);
 
@@ -158,6 +176,12 @@ static void judge_node(struct findings *f, const struct node *n)
 		add_problem(f, NOTICE, "movable", "without a manager, node %s starts only a part "
 			    "of a stack: to start %s, too, add the constraint "
 			    "node.hostname==%s", name, left_out, name);
+}
+
+static void judge_node(struct findings *f, const struct node *n)
+{
+	const char *name = monitor_node_name(n);
+
 	/* Operators drain a node before they switch it off. */
 	if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
@@ -248,10 +272,10 @@ void health_write(struct call *c, struct json_writer *w)
 	const struct api_manager *leader = monitor_leader(c->turn);
 	const struct state *state = c->turn->state;
 	size_t nodes = state->objects[OBJECT_NODE].count;
-	size_t services = state->objects[OBJECT_SERVICE].count;
+	size_t services = 0;
 	struct findings f = { .turn = c->turn, .w = w };
 
-	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f };
+	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks };
 	json_open_object(w);
 	json_write_key(w, "problems");
 	json_open_array(w);
@@ -262,13 +286,19 @@ void health_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_binary(&f, state_entry(e));
+		judge_node_settings(&f, state_entry(e));
+		f.is_for_all = 1;
 		judge_node(&f, state_entry(e));
 		judge_load(&f, c->api->monitor, state_entry(e));
+		f.is_for_all = 0;
 	}
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
 	identities_judge(c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
+		if (!is_problem_shown(&f))
+			continue;
+		services++;
 		judge_service(&f, c->api->monitor, state_entry(e));
 	}
 	image_rules_judge(&f.volumes, &f.object);
@@ -277,6 +307,8 @@ void health_write(struct call *c, struct json_writer *w)
 		f.object = e->key.data;
 		volume_rules_volume(&f.volumes, state_entry(e));
 	}
+	logins_judge(&f.volumes, &f.object);
+	f.is_for_all = 1;	/* these rules look only at the reader's stacks */
 	backup_status_judge(&f.volumes, &f.object);
 	json_close_array(w);
 	if (*query_text(c, "routes"))

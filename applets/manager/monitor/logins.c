@@ -2,7 +2,12 @@
  * swarm, and a session outlives its manager's restart. */
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/state/revisions.h"
+
+#define DAY_NS (86400 * SECOND_NS)
+
+enum { NOTICE_DAYS = 14 };	/* before a token expires */
 
 static const struct list *logins_of(const struct call *c)
 {
@@ -19,34 +24,73 @@ static int is_hash(const char *text)
 	return text && strspn(text, "0123456789abcdef") == WEB_HASH_LEN && !text[WEB_HASH_LEN];
 }
 
-/* Removes the logins that have expired or that c->ref names, and adds one unless it is NULL. */
-static enum api_outcome change_logins(struct call *c, const struct web_login *added)
+static int has_team_level(const struct call *c)
+{
+	return state_level(c->turn->state) >= WEB_TEAM_LEVEL;
+}
+
+/* Returns 1 for a login that the request removes. */
+typedef int login_test(const struct call *c, const struct web_login *l);
+
+static int is_named(const struct call *c, const struct web_login *l)
+{
+	return c->ref && (strcmp(c->ref, l->name) == 0 ||
+			  (strlen(c->ref) >= WEB_ID_LEN &&
+			   slice_has_prefix(slice_of(l->hash), c->ref)));
+}
+
+static int is_made_by(const struct web_login *l, const char *person)
+{
+	return author_is_person(l->maker, person) || slice_is(slice_of(l->maker_claimed), person);
+}
+
+static int is_of_person(const struct call *c, const struct web_login *l)
+{
+	return strcmp(c->ref, l->name) == 0 || is_made_by(l, c->ref);
+}
+
+/* Removes the logins that have expired or pass the test, and adds one unless it is NULL. Returns 0,
+ * or -1 after replying with an error. */
+static int change_logins(struct call *c, login_test *goes, const struct web_login *added)
 {
 	struct cluster cluster = *state_cluster(c->turn->state);
 	struct web_login *kept = arena_array(c->turn->arena, cluster.logins.count + 1,
 					     sizeof(*kept));
-	struct slice ref = slice_of(c->ref);
-	uint32_t count = 0, named = 0;
+	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < cluster.logins.count; i++) {
 		const struct web_login *l = LIST_AT(&cluster.logins, struct web_login, i);
 
-		if (slice_is(ref, l->name) ||
-		    (ref.len >= WEB_ID_LEN && slice_has_prefix(slice_of(l->hash), c->ref)))
-			named++;
-		else if (is_current(c, l) && !(added && strcmp(l->hash, added->hash) == 0))
+		if (added && strcmp(l->hash, added->hash) == 0) {
+			kept[count++] = *added;
+			added = NULL;
+		} else if (is_current(c, l) && !(goes && goes(c, l))) {
 			kept[count++] = *l;
+		}
 	}
 	if (added)
 		kept[count++] = *added;
-	if (c->ref && !named)
-		return fail(c, 404, "login %s not found", c->ref);
-	if (count > WEB_LOGINS_MAX)
-		return fail(c, 409, "the swarm has %d logins: see 'swarmbox web ls' and 'rm'",
-			    WEB_LOGINS_MAX);
+	if (count > WEB_LOGINS_MAX) {
+		fail(c, 409, "the swarm has %d logins: see 'swarmbox web ls' and 'rm'",
+		     WEB_LOGINS_MAX);
+		return -1;
+	}
 	cluster.logins = (struct list){ kept, count };
 	txn_put(c->turn->txn, OBJECT_CLUSTER, &cluster);
-	return reply_later(c, 200, NULL);
+	return 0;
+}
+
+/* Makes the login the object of the audit log's entry. */
+static void name_login_deed(struct call *c, const struct web_login *l)
+{
+	const char *rights = web_role_names[l->role];
+
+	c->deed.object = l->name;
+	c->deed.stack = l->stacks.count == 1 ? l->stacks.items[0] : l->stack;
+	for (uint32_t i = 0; i < l->stacks.count; i++)
+		rights = arena_printf(c->turn->arena, "%s%s%s", rights, i ? ", " : " of ",
+				      l->stacks.items[i]);
+	c->deed.detail = rights;
 }
 
 enum api_outcome logins_list(struct call *c)
@@ -65,10 +109,10 @@ enum api_outcome logins_list(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-static int has_tokens_stack(const struct state *state, const struct web_login *l)
+static int has_stack(const struct state *state, const char *stack)
 {
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		if (slice_is(slice_of(revisions_stack_of(state_entry(e))), l->stack))
+		if (slice_is(slice_of(revisions_stack_of(state_entry(e))), stack))
 			return 1;
 	}
 	return 0;
@@ -80,47 +124,103 @@ void logins_warn_of_tokens(struct call *c, const struct state *after)
 		const struct web_login *l = LIST_AT(logins_of(c), struct web_login, i);
 
 		if (l->stack && is_current(c, l) &&
-		    has_tokens_stack(c->turn->state, l) != has_tokens_stack(after, l))
+		    has_stack(c->turn->state, l->stack) != has_stack(after, l->stack))
 			warnings_add(c, "the deploy token %s stays valid for any stack named %s: "
 				     "'swarmbox web rm %s' revokes it", l->name, l->stack, l->name);
 	}
 }
 
-/* A revision names its token, so that name must be unique. */
-static enum api_outcome add_deploy_token(struct call *c, struct web_login *l)
+/* Each of these returns 0, or -1 after replying with an error. */
+static int check_stack(struct call *c, const char *stack)
 {
-	if (!name_is_valid(slice_of(l->stack)) || !has_tokens_stack(c->turn->state, l))
-		return fail(c, 404, "stack %.*s not found: deploy it first",
-			    SLICE_SHOWN(slice_of(l->stack)));
-	if (l->expires_at <= c->turn->wall_ns)
-		return fail(c, 400, "a deploy token needs an expiry in the future");
+	if (name_is_valid(slice_of(stack)) && has_stack(c->turn->state, stack))
+		return 0;
+	fail(c, 404, "stack %.*s not found: deploy it first", SLICE_SHOWN(slice_of(stack)));
+	return -1;
+}
+
+/* A revision names its token, so that name must be unique. */
+static int check_deploy_token(struct call *c, const struct web_login *l)
+{
+	if (check_stack(c, l->stack) < 0)
+		return -1;
+	if (l->expires_at <= c->turn->wall_ns) {
+		fail(c, 400, "a deploy token needs an expiry in the future");
+		return -1;
+	}
 	for (uint32_t i = 0; i < logins_of(c)->count; i++) {
 		const struct web_login *other = LIST_AT(logins_of(c), struct web_login, i);
 
-		if (is_current(c, other) && strcmp(other->name, l->name) == 0)
-			return fail(c, 409, "the name %s is in use: choose another, or run "
-				    "'swarmbox web rm %s'", l->name, l->name);
+		if (is_current(c, other) && strcmp(other->name, l->name) == 0) {
+			fail(c, 409, "the name %s is in use: choose another, or run "
+			     "'swarmbox web rm %s'", l->name, l->name);
+			return -1;
+		}
 	}
-	l->is_link = 0;
-	return change_logins(c, l);
+	return 0;
+}
+
+static int check_new_login(struct call *c, const struct web_login *l)
+{
+	const char *why = NULL;
+
+	if (!name_is_valid(slice_of(l->name)))
+		why = "the name must have 1 to 63 letters, digits, '-' and '_'";
+	else if (l->stack && l->role != WEB_DEPLOYER)
+		why = "only the role deploy is limited to a Stack";
+	else if (l->stacks.count && web_login_is_token(l))
+		why = "only the roles operator and read-only are limited to Stacks";
+	else if (l->stacks.count > WEB_STACKS_MAX)
+		why = arena_printf(c->turn->arena, "a login has at most %d stacks", WEB_STACKS_MAX);
+	else if (l->life_ns < 0 || l->life_ns > WEB_LIFE_DAYS_MAX * DAY_NS)
+		why = arena_printf(c->turn->arena, "a login lasts at most %d days",
+				   WEB_LIFE_DAYS_MAX);
+	if (why) {
+		fail(c, 400, "%s", why);
+		return -1;
+	}
+	for (uint32_t i = 0; i < l->stacks.count; i++) {
+		if (check_stack(c, l->stacks.items[i]) < 0)
+			return -1;
+	}
+	return l->role == WEB_DEPLOYER ? check_deploy_token(c, l) : 0;
+}
+
+/* Scripts know root's links as "admin". */
+static const char *name_of_author(struct call *c)
+{
+	struct slice rest = slice_of(c->author.name), user = slice_cut(&rest, '@');
+
+	if ((c->author.via != AUTHOR_USER && c->author.via != AUTHOR_CERTIFICATE) ||
+	    slice_is(user, "root") || !name_is_valid(user))
+		return "admin";
+	return arena_str(c->turn->arena, user);
 }
 
 enum api_outcome logins_create(struct call *c)
 {
+	const int64_t now_ns = c->turn->wall_ns;
 	struct web_login l;
 
 	if (model_parse(c->turn->arena, &web_login_table, MODEL_API, c->request->body, &l,
 			NULL) < 0 || !is_hash(l.hash))
 		return fail(c, 400, "a login needs a Role and a Hash of SHA-256");
-	if (!name_is_valid(slice_of(l.name)))
-		return fail(c, 400, "the name must have 1 to 63 letters, digits, '-' and '_'");
-	if (l.role == WEB_DEPLOYER)
-		return add_deploy_token(c, &l);
-	if (l.stack)
-		return fail(c, 400, "only the role deploy is limited to a Stack");
-	l.is_link = l.role != WEB_PROGRAM;
-	l.expires_at = l.is_link ? c->turn->wall_ns + WEB_LINK_S * SECOND_NS : 0;
-	return change_logins(c, &l);
+	if (!l.name && !web_login_is_token(&l))
+		l.name = name_of_author(c);
+	if (check_new_login(c, &l) < 0)
+		return API_REPLIED;
+	l.is_link = !web_login_is_token(&l);
+	if (l.is_link)
+		l.expires_at = now_ns + WEB_LINK_S * SECOND_NS;
+	else if (l.role == WEB_PROGRAM)
+		l.expires_at = l.life_ns ? now_ns + l.life_ns : 0;
+	l.maker = has_team_level(c) ? c->author.name : NULL;
+	l.maker_claimed = has_team_level(c) ? c->author.claimed : NULL;
+	l.used_at = 0;
+	name_login_deed(c, &l);
+	if (!l.is_link)
+		c->deed.action = "token create";
+	return change_logins(c, NULL, &l) < 0 ? API_REPLIED : reply_later(c, 200, NULL);
 }
 
 enum api_outcome logins_redeem(struct call *c)
@@ -130,12 +230,96 @@ enum api_outcome logins_redeem(struct call *c)
 
 	if (!link || !link->is_link || !is_hash(hash))
 		return fail(c, 401, "this link was already used, or has expired");
-	return change_logins(c, &(struct web_login){
-		.hash = hash, .name = link->name, .role = link->role,
-		.expires_at = c->turn->wall_ns + WEB_SESSION_S * SECOND_NS });
+	struct web_login session = *link;
+
+	session.hash = hash;
+	session.is_link = 0;
+	session.expires_at = c->turn->wall_ns +
+			     (link->life_ns ? link->life_ns : WEB_SESSION_S * SECOND_NS);
+	session.used_at = has_team_level(c) ? c->turn->wall_ns : 0;
+	name_login_deed(c, link);
+	return change_logins(c, is_named, &session) < 0 ? API_REPLIED : reply_later(c, 200, NULL);
+}
+
+enum api_outcome logins_note_use(struct call *c)
+{
+	const struct web_login *stored = web_login_find(logins_of(c), c->ref, c->turn->wall_ns);
+
+	if (!stored || !has_team_level(c) || !web_login_is_use_due(stored, c->turn->wall_ns)) {
+		api_applied(c->turn->fx, c->from, &(struct outcome){ .status = 204 });
+		return API_REPLIED;
+	}
+	struct web_login used = *stored;
+
+	used.used_at = c->turn->wall_ns;
+	return change_logins(c, NULL, &used) < 0 ? API_REPLIED : reply_later(c, 204, NULL);
+}
+
+/* Returns the logins that pass the test, also the expired ones: const struct web_login *. */
+static struct list find_logins(struct call *c, login_test *test)
+{
+	const struct web_login **found = arena_array(c->turn->arena, logins_of(c)->count + 1,
+						     sizeof(*found));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < logins_of(c)->count; i++) {
+		if (test(c, LIST_AT(logins_of(c), struct web_login, i)))
+			found[count++] = LIST_AT(logins_of(c), struct web_login, i);
+	}
+	return (struct list){ found, count };
 }
 
 enum api_outcome logins_remove(struct call *c)
 {
-	return change_logins(c, NULL);
+	const struct list named = find_logins(c, is_named);
+
+	if (!named.count)
+		return fail(c, 404, "login %s not found", c->ref);
+	name_login_deed(c, *LIST_AT(&named, const struct web_login *, 0));
+	if (named.count > 1)
+		c->deed = (struct deed){ c->deed.action, .object = c->deed.object };
+	return change_logins(c, is_named, NULL) < 0 ? API_REPLIED : reply_later(c, 200, NULL);
+}
+
+enum api_outcome logins_revoke(struct call *c)
+{
+	const struct list found = find_logins(c, is_of_person);
+	struct body b;
+
+	if (!found.count)
+		return fail(c, 404, "%.80s has no login or token, and has made none: see "
+			    "'swarmbox web ls'", c->ref);
+	if (change_logins(c, is_of_person, NULL) < 0)
+		return API_REPLIED;
+	c->deed.object = c->ref;
+	c->deed.detail = arena_printf(c->turn->arena, "%u removed", found.count);
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (uint32_t i = 0; i < found.count; i++)
+		json_write_str(&b.w, arena_printf(c->turn->arena, "%.*s", WEB_ID_LEN,
+			       (*LIST_AT(&found, const struct web_login *, i))->hash));
+	json_close_array(&b.w);
+	return body_later(c, 200, &b);
+}
+
+void logins_judge(const struct volume_rules *rules, const char **object)
+{
+	const struct list *all = &state_cluster(rules->turn->state)->logins;
+	struct arena *a = rules->turn->arena;
+	char time[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct web_login *l = LIST_AT(all, struct web_login, i);
+		const int64_t left_ns = l->expires_at - rules->turn->wall_ns;
+
+		if (!web_login_is_token(l) || !l->used_at || left_ns <= 0 ||
+		    left_ns > NOTICE_DAYS * DAY_NS)
+			continue;
+		*object = arena_printf(a, "%.*s", WEB_ID_LEN, l->hash);
+		time_format(l->expires_at, time);
+		rules->found(rules->context, HEALTH_NOTICE, "token", arena_printf(a,
+			"the token %s is in use, and expires at %.19sZ: make another with "
+			"'swarmbox web token', then run 'swarmbox web rm %s'", l->name, time,
+			*object));
+	}
 }

@@ -21,7 +21,6 @@ void monitor_init(struct monitor *m)
 	map_init(&m->absences);
 	map_init(&m->stopped);
 	map_init(&m->usages);
-	buf_init(&m->acts, API_BODY_MAX);
 	map_init(&m->viewers);
 	buf_init(&m->health, API_BODY_MAX);
 }
@@ -55,7 +54,6 @@ void monitor_done(struct monitor *m)
 	map_done(&m->stopped);
 	map_done_with_values(&m->crashes);
 	map_done_with_values(&m->shortfalls);
-	buf_done(&m->acts);
 	buf_done(&m->health);
 }
 

@@ -31,8 +31,6 @@ struct monitor {
 	struct map absences;	/* node id -> int64_t of monitor_absent */
 	struct map stopped;	/* ids of tasks: see monitor_stopped */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
-	struct buf acts;	/* the last lines of recent_note_act, */
-	uint32_t act_count;	/* and their number */
 	struct map viewers;	/* struct address -> struct viewer */
 	uint64_t catalog_index;	/* log index of the catalog's last change; 0: not known */
 	struct buf health;	/* the viewers share one evaluation of the rules, */

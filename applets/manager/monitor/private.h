@@ -33,6 +33,8 @@ enum api_outcome monitor_targets(struct call *c);
  *
  * With ?brief, a task that is otherwise like the last object is [id, slot, node, created, changed,
  * started, since], with its times counted from that object's: a quarter of the bytes.
+ *
+ * A login for some stacks gets the nodes, and only what belongs to these stacks (api/scope.h).
  */
 enum api_outcome view_open(struct call *c);
 /* Marks an object as changed in all views. */
@@ -72,26 +74,32 @@ enum api_outcome catalog_read(struct call *c);
 void catalog_changed(struct api *api, const char *service_id);
 
 /* POST /swarm/act/SERVICE?do=restart, rollback, or scale&replicas=N; POST /swarm/act/NODE?do=drain,
- * pause, or active. A restart runs a job. ?by=NAME: who asks. */
+ * pause, or active. A restart runs a job. */
 enum api_outcome acts_run(struct call *c);
 
 /* GET /swarm/usage/SERVICE: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of running
  * tasks, as far as it is known. Each request makes the nodes measure for the next request. */
 enum api_outcome recent_usage(struct call *c);
-/* GET /swarm/changes: the lines that GET /events has of the past. Then lines of the type "act",
- * with "by": the page's last requests to this leader. */
+/* GET /swarm/changes: the lines that GET /events has of the past. */
 enum api_outcome recent_changes(struct call *c);
-/* Notes the accepted request to /swarm/act/ for the object with that id. */
-void recent_note_act(struct call *c, const char *id);
 
 /* GET /swarm/logins: [struct web_login]. */
 enum api_outcome logins_list(struct call *c);
-/* POST /swarm/logins {"Hash", "Name", "Role"}: a token for a program, else a link. */
+/* POST /swarm/logins {"Hash", "Name", "Role", "Stacks", "Lifetime"}: a token for a program, else a
+ * link, which has its author's name by default. */
 enum api_outcome logins_create(struct call *c);
 /* POST /swarm/logins/HASH?session=HASH: replaces a link by a session. */
 enum api_outcome logins_redeem(struct call *c);
 /* DELETE /swarm/logins/ID or NAME. */
 enum api_outcome logins_remove(struct call *c);
+/* DELETE /swarm/people/NAME: removes the logins with that name, and all that NAME has made. Answers
+ * with their ids. */
+enum api_outcome logins_revoke(struct call *c);
+/* POST /swarm/logins/HASH/used: stores the time of a use. Only the page's own daemon sends it. */
+enum api_outcome logins_note_use(struct call *c);
+struct volume_rules;
+/* Finds the tokens that are in use and expire soon; sets *object to each one's id. */
+void logins_judge(const struct volume_rules *rules, const char **object);
 /* Names the deploy tokens of each stack that a batch removes or creates. They outlast the stack, so
  * that `down` and `up` do not lock CI out. */
 void logins_warn_of_tokens(struct call *c, const struct state *after);

@@ -11,7 +11,6 @@ enum {
 	USAGE_PAUSE_MS = 2000, /* between two measurements of a task, however many pages ask */
 	USAGE_OLD_MS = 40000, /* the autoscaler measures more often */
 	USAGE_TASKS_MAX = 200, /* of one service; each needs an order and an engine's call */
-	ACTS_KEPT = 64,
 };
 
 struct watched_task {
@@ -96,31 +95,12 @@ enum api_outcome recent_usage(struct call *c)
 	return body_send(c, 200, &b);
 }
 
-void recent_note_act(struct call *c, const char *id)
-{
-	struct monitor *m = c->api->monitor;
-	const char *by = query_text(c, "by");
-	struct json_writer w;
-
-	if (!*by || strlen(by) > WEB_NAME_MAX)
-		return;
-	if (m->act_count == ACTS_KEPT)
-		buf_consume(&m->acts, slice_find(buf_slice(&m->acts), '\n') + 1);
-	else
-		m->act_count++;
-	json_begin(&w, &m->acts);
-	json_printf(&w, "{'Type':'act','Action':%s,'Actor':{'ID':%s},'by':%s,'timeNano':%jd}",
-		    query_text(c, "do"), id, by, c->turn->wall_ns);
-	buf_add_char(&m->acts, '\n');
-}
-
 enum api_outcome recent_changes(struct call *c)
 {
 	struct body b;
 
 	body_begin(&b);
-	events_write_recent(&c->api->events, &b.text);
-	buf_add_slice(&b.text, buf_slice(&c->api->monitor->acts));
+	events_write_recent(&c->api->events, &c->author.stacks, &b.text);
 	effects_add(c->turn->fx, EFFECT_REPLY)->reply =
 		(struct effect_reply){ .to = c->from,
 				       .status = 200,

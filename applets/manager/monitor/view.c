@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/redact.h"
 #include "applets/routes/labelled.h"
@@ -37,6 +38,9 @@ struct viewer {
 	char after[ID_LEN + 1];		/* the smallest id of that part that is still due */
 	char service[ID_LEN + 1];	/* brief tasks come by services: the current one */
 	struct map changed;		/* the kind as one byte, then the id */
+	struct arena arena;		/* owns the stacks */
+	struct strings stacks;		/* of its login, see api/scope.h */
+	struct map shown;		/* with stacks: the ids of the objects that it has got */
 	int is_sent, is_lost;
 	uint64_t next_ms;		/* send no differences before then */
 	uint64_t pulse_ms;		/* when to send nodes and health again */
@@ -221,14 +225,18 @@ static void put_swarm_row(struct call *c, struct json_writer *w, int is_first)
 	struct monitor *m = c->api->monitor;
 	struct json_writer health;
 
+	json_put_i64(w, "now", c->turn->wall_ns / MS_NS);
+	json_write_key(w, "health");
+	if (c->author.stacks.count) {
+		health_write(c, w);
+		return;
+	}
 	if (is_first || m->health_s != c->turn->now_ms / VIEW_HEALTH_MS) {
 		m->health_s = c->turn->now_ms / VIEW_HEALTH_MS;
 		buf_reset(&m->health);
 		json_begin(&health, &m->health);
 		health_write(c, &health);
 	}
-	json_put_i64(w, "now", c->turn->wall_ns / MS_NS);
-	json_write_key(w, "health");
 	json_write_raw(w, buf_slice(&m->health));
 }
 
@@ -295,6 +303,18 @@ static int has_summary(const struct viewer *v)
 	return v->part == sizeof(summary_kinds) - !v->has_tasks;
 }
 
+/* Returns 1 if the viewer may see the object, and then remembers that it has. object may be
+ * NULL. */
+static int admit_object(struct call *c, struct viewer *v, enum object_kind kind, const void *object)
+{
+	if (!v->stacks.count || kind == OBJECT_CLUSTER || kind == OBJECT_NODE)
+		return 1;
+	if (!scope_allows(&v->stacks, scope_stack_of(c->turn->state, kind, object)))
+		return 0;
+	map_set(&v->shown, slice_of(((const struct meta *)object)->id), v);
+	return 1;
+}
+
 /* Continues with the objects from v->after. Returns 1 if more follow in the next piece. */
 static int write_summary_map(struct call *c, struct viewer *v, struct body *b, size_t bytes,
 			     const struct map *objects)
@@ -304,6 +324,8 @@ static int write_summary_map(struct call *c, struct viewer *v, struct body *b, s
 	struct map_entry *e = map_from(objects, slice_of(v->after));
 
 	for (const void *whole = NULL; e && b->text.len < bytes; e = map_next(e)) {
+		if (!admit_object(c, v, kind, state_entry(e)))
+			continue;
 		if (is_brief && whole && is_like_task(state_entry(e), whole)) {
 			write_brief_line(b, state_entry(e), whole);
 			continue;
@@ -371,8 +393,13 @@ static void write_differences(struct call *c, struct viewer *v, struct body *b, 
 	while (v->changed.count && b->text.len < bytes) {
 		struct slice key = map_first(&v->changed)->key;
 		enum object_kind kind = (enum object_kind)key.data[0];
+		const char *id = key.data + 1;
+		const void *object = state_find(state, kind, id);
 
-		write_view_line(c, b, kind, key.data + 1, state_find(state, kind, key.data + 1), 0);
+		if (admit_object(c, v, kind, object))
+			write_view_line(c, b, kind, id, object, 0);
+		else if (map_remove(&v->shown, slice_of(id)))
+			write_view_line(c, b, kind, id, NULL, 0);
 		map_remove(&v->changed, key);
 	}
 	v->next_ms = v->changed.count ? 1 : next_multiple(now_ms, VIEW_PAUSE_MS);
@@ -393,6 +420,7 @@ static void send_view_piece(struct call *c, struct viewer *v)
 	struct effect_reply_chunk piece = { .to = v->request };
 	struct body b;
 
+	c->author.stacks = v->stacks;
 	body_begin(&b);
 	(has_summary(v) ? write_differences : write_summary)(c, v, &b, next_piece_bytes(c));
 	piece.broken = v->is_lost || b.text.failed;
@@ -460,6 +488,9 @@ enum api_outcome view_open(struct call *c)
 	v->next_ms = 1;
 	v->pulse_ms = next_multiple(c->turn->now_ms, SESSION_LOAD_MS);
 	map_init(&v->changed);
+	map_init(&v->shown);
+	arena_init(&v->arena);
+	v->stacks = scope_copy(&v->arena, &c->author.stacks);
 	map_set(viewers, address_key(&v->request), v);
 	effects_add(c->turn->fx, EFFECT_REPLY)->reply = (struct effect_reply){
 		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1 };
@@ -492,8 +523,11 @@ void view_gone(struct monitor *m, struct address request)
 {
 	struct viewer *v = map_remove(&m->viewers, address_key(&request));
 
-	if (v)
-		map_done(&v->changed);
+	if (!v)
+		return;
+	map_done(&v->changed);
+	map_done(&v->shown);
+	arena_done(&v->arena);
 	mem_free(v);
 }
 

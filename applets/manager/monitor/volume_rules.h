@@ -9,6 +9,7 @@ struct volume_rules {
 	void (*found)(void *context, enum health_severity severity, const char *rule,
 		      const char *text);
 	void *context;
+	struct strings stacks; /* of the reader, see api/scope.h */
 };
 
 /* Finds the service's tasks that wait for their data, and their late copies. Returns how many such

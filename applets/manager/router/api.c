@@ -2,6 +2,7 @@
 #include "applets/manager/router/router.h"
 #include <string.h>
 #include "applets/manager/api/archive.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/backups.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
@@ -19,121 +20,126 @@ struct route {
 	const char *method, *pattern;
 	enum api_outcome (*run)(struct call *c);
 	enum api_place place;	/* API_HERE: also served while the state is not ready */
+	const char *action;	/* in the audit log; NULL: it neither changes nor reveals a key */
 };
 
 /* The rest of the path is the key. Method NULL: any other. */
 #define KV_PATH "/v1/kv/"
 static const struct route kv_routes[] = {
-	{ "GET", NULL, kv_read, API_HERE },	/* ?stale; others: see api_place */
-	{ "PUT", NULL, kv_write, API_COMMAND },
-	{ "DELETE", NULL, kv_delete, API_COMMAND },
-	{ NULL, NULL, kv_method, API_HERE },
+	{ "GET", NULL, kv_read, API_HERE, NULL },	/* ?stale; others: see api_place */
+	{ "PUT", NULL, kv_write, API_COMMAND, NULL },
+	{ "DELETE", NULL, kv_delete, API_COMMAND, NULL },
+	{ NULL, NULL, kv_method, API_HERE, NULL },
 };
 
 /* The local engine answers all other requests. Literal segments come before variable ones. */
 static const struct route routes[] = {
-	{ "HEAD", "/_ping", system_ping, API_HERE },
-	{ "GET", "/_ping", system_ping, API_HERE },
-	{ "GET", "/version", system_version, API_HERE },
-	{ "GET", "/info", system_info, API_HERE },
-	{ "GET", "/events", events_listen, API_HERE },
-	{ "GET", "/swarm", swarm_inspect, API_READ },
-	{ "POST", "/swarm/init", swarm_create, API_HERE },
-	{ "POST", "/swarm/join", swarm_enter, API_HERE },
-	{ "POST", "/swarm/leave", swarm_leave, API_HERE },
-	{ "POST", "/swarm/enrol", swarm_enrol, API_CHANGE },
-	{ "POST", "/swarm/enrol/{}", swarm_renew, API_READ },
-	{ "POST", "/swarm/update", swarm_update, API_CHANGE },
-	{ "GET", "/swarm/check", swarm_check, API_AGENTS },
-	{ "GET", "/swarm/unlockkey", swarm_unlock_key, API_READ },
-	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE },
-	{ "POST", "/swarm/batch", batch_run, API_CHANGE },
-	{ "GET", "/swarm/stacks/{}/history", record_list, API_READ },
-	{ "POST", "/swarm/stacks/{}/images", stack_images_set, API_CHANGE },
-	{ "POST", "/swarm/stacks/{}/rollback", rollback_run, API_CHANGE },
-	{ "POST", "/swarm/exec/{}", exec_input, API_STREAM },
-	{ "GET", "/swarm/volumes", volumes_list, API_AGENTS },
-	{ "GET", "/swarm/volumes/{}", volumes_inspect, API_AGENTS },
-	{ "POST", "/swarm/volumes/{}/export", archive_export, API_AGENTS },
-	{ "POST", "/swarm/volumes/{}/stage", archive_stage, API_AGENTS },
-	{ "POST", "/swarm/volumes/{}/import", archive_import, API_CHANGE },
-	{ "POST", "/swarm/volumes/{}/move", volumes_move, API_CHANGE },
-	{ "POST", "/swarm/volumes/{}/forget", volumes_forget, API_CHANGE },
-	{ "DELETE", "/swarm/volumes/{}", volumes_remove, API_CHANGE },
-	{ "GET", "/swarm/projects", projects_list, API_READ },
-	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ },
-	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE },
-	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS },
-	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE },
-	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS },
-	{ "POST", "/swarm/offsite", backups_enable, API_CHANGE },
-	{ "GET", "/swarm/offsite/key", backups_key, API_READ },
-	{ "GET", "/swarm/offsite/repositories", backup_status_list, API_READ },
-	{ "POST", "/swarm/offsite/run", backups_run, API_CHANGE },
-	{ "POST", "/swarm/offsite/cancel", backups_cancel, API_CHANGE },
-	{ "POST", "/swarm/offsite/restore", backups_bring_back, API_CHANGE },
-	{ "GET", "/swarm/offsite/restore", backups_preview, API_READ },
-	{ "POST", "/swarm/offsite/get", backups_get, API_AGENTS },
-	{ "POST", "/swarm/offsite/verify", backups_verify, API_CHANGE },
-	{ "POST", "/swarm/offsite/forget", backups_forget, API_CHANGE },
-	{ "GET", "/nodes", node_list, API_READ },
-	{ "GET", "/nodes/{}", node_inspect, API_READ },
-	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },
-	{ "POST", "/nodes/{}/upgrade", exec_upgrade, API_AGENTS },
-	{ "POST", "/nodes/{}/engine", exec_engine, API_AGENTS },
-	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE },
-	{ "GET", "/services", service_list, API_READ },
-	{ "POST", "/services/create", service_create, API_CHANGE },
-	{ "GET", "/services/{}", service_inspect, API_READ },
-	{ "POST", "/services/{}/update", service_update, API_CHANGE },
-	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE },
-	{ "POST", "/services/{}/stop", wishes_stop, API_CHANGE },
-	{ "POST", "/services/{}/start", wishes_start, API_CHANGE },
-	{ "POST", "/services/{}/restart", wishes_restart, API_CHANGE },
-	{ "DELETE", "/services/{}", service_remove, API_CHANGE },
-	{ "GET", "/services/{}/logs", service_logs, API_AGENTS },
-	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS },
-	{ "POST", "/services/{}/exec", exec_in_service, API_AGENTS },
-	{ "GET", "/tasks", task_list, API_READ },
-	{ "GET", "/tasks/{}", task_inspect, API_READ },
-	{ "GET", "/tasks/{}/logs", task_logs, API_AGENTS },
-	{ "POST", "/tasks/{}/exec", exec_in_task, API_AGENTS },
-	{ "GET", "/networks", network_list, API_READ },
-	{ "GET", "/networks/{}", network_inspect, API_READ },
-	{ "POST", "/networks/create", network_create, API_CHANGE },
-	{ "POST", "/networks/prune", network_prune, API_CHANGE },
-	{ "DELETE", "/networks/{}", network_remove, API_CHANGE },
-	{ "POST", "/networks/{}/connect", container_begin, API_HERE },
-	{ "POST", "/networks/{}/disconnect", container_begin, API_HERE },
-	{ "POST", "/containers/create", container_begin, API_HERE },
-	{ "GET", "/containers/json", container_tasks, API_HERE },
-	{ "GET", "/secrets", payload_list, API_READ },
-	{ "POST", "/secrets/create", payload_create, API_CHANGE },
-	{ "POST", "/secrets/compare", payload_versions_compare, API_CHANGE },
-	{ "GET", "/secrets/{}", payload_inspect, API_READ },
-	{ "POST", "/secrets/{}/update", payload_update, API_CHANGE },
-	{ "DELETE", "/secrets/{}", payload_remove, API_CHANGE },
-	{ "GET", "/configs", payload_list, API_READ },
-	{ "POST", "/configs/create", payload_create, API_CHANGE },
-	{ "POST", "/configs/compare", payload_versions_compare, API_CHANGE },
-	{ "GET", "/configs/{}", payload_inspect, API_READ },
-	{ "POST", "/configs/{}/update", payload_update, API_CHANGE },
-	{ "DELETE", "/configs/{}", payload_remove, API_CHANGE },
-	{ "GET", "/swarm/view", view_open, API_AGENTS },
-	{ "GET", "/swarm/health", health_read, API_AGENTS },
-	{ "GET", "/swarm/usage/{}", recent_usage, API_AGENTS },
-	{ "GET", "/swarm/changes", recent_changes, API_AGENTS },
-	{ "POST", "/swarm/act/{}", acts_run, API_CHANGE },
-	{ "GET", "/swarm/logins", logins_list, API_READ },
-	{ "POST", "/swarm/logins", logins_create, API_CHANGE },
-	{ "POST", "/swarm/logins/{}", logins_redeem, API_CHANGE },
-	{ "DELETE", "/swarm/logins/{}", logins_remove, API_CHANGE },
-	{ "GET", "/nodes/{}/metrics", node_metrics, API_AGENTS },
-	{ "GET", "/metrics/targets", monitor_targets, API_READ },
-	{ "GET", "/v1/catalog/...", catalog_read, API_READ },
-	{ "GET", "/v1/health/...", catalog_read, API_READ },
-	{ "GET", "/v1/agent/self", catalog_read, API_READ },
-	{ "GET", "/v1/status/leader", catalog_read, API_READ },
+	{ "HEAD", "/_ping", system_ping, API_HERE, NULL },
+	{ "GET", "/_ping", system_ping, API_HERE, NULL },
+	{ "GET", "/version", system_version, API_HERE, NULL },
+	{ "GET", "/info", system_info, API_HERE, NULL },
+	{ "GET", "/events", events_listen, API_HERE, NULL },
+	{ "GET", "/swarm", swarm_inspect, API_KEY, "swarm join-token" },
+	{ "POST", "/swarm/init", swarm_create, API_HERE, "swarm init" },
+	{ "POST", "/swarm/join", swarm_enter, API_HERE, "swarm join" },
+	{ "POST", "/swarm/leave", swarm_leave, API_HERE, "swarm leave" },
+	{ "POST", "/swarm/enrol", swarm_enrol, API_CHANGE, "node join" },
+	{ "POST", "/swarm/enrol/{}", swarm_renew, API_READ, NULL },
+	{ "POST", "/swarm/update", swarm_update, API_CHANGE, "swarm update" },
+	{ "GET", "/swarm/check", swarm_check, API_AGENTS, NULL },
+	{ "GET", "/swarm/unlockkey", swarm_unlock_key, API_KEY, "swarm unlock-key" },
+	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE, "swarm unlock" },
+	{ "POST", "/swarm/batch", batch_run, API_CHANGE, "stack deploy" },
+	{ "GET", "/swarm/stacks/{}/history", record_list, API_READ, NULL },
+	{ "POST", "/swarm/stacks/{}/images", stack_images_set, API_CHANGE, "stack set-image" },
+	{ "POST", "/swarm/stacks/{}/rollback", rollback_run, API_CHANGE, "stack rollback" },
+	{ "POST", "/swarm/exec/{}", exec_input, API_STREAM, NULL },
+	{ "GET", "/swarm/volumes", volumes_list, API_AGENTS, NULL },
+	{ "GET", "/swarm/volumes/{}", volumes_inspect, API_AGENTS, NULL },
+	{ "POST", "/swarm/volumes/{}/export", archive_export, API_AGENTS, "volume export" },
+	{ "POST", "/swarm/volumes/{}/stage", archive_stage, API_AGENTS, "volume upload" },
+	{ "POST", "/swarm/volumes/{}/import", archive_import, API_CHANGE, "volume import" },
+	{ "POST", "/swarm/volumes/{}/move", volumes_move, API_CHANGE, "volume move" },
+	{ "POST", "/swarm/volumes/{}/forget", volumes_forget, API_CHANGE, "volume forget" },
+	{ "DELETE", "/swarm/volumes/{}", volumes_remove, API_CHANGE, "volume rm" },
+	{ "GET", "/swarm/projects", projects_list, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
+	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
+	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
+	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
+	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },
+	{ "POST", "/swarm/offsite", backups_enable, API_CHANGE, "offsite enable" },
+	{ "GET", "/swarm/offsite/key", backups_key, API_KEY, "offsite key" },
+	{ "GET", "/swarm/offsite/repositories", backup_status_list, API_READ, NULL },
+	{ "POST", "/swarm/offsite/run", backups_run, API_CHANGE, "offsite run" },
+	{ "POST", "/swarm/offsite/cancel", backups_cancel, API_CHANGE, "offsite cancel" },
+	{ "POST", "/swarm/offsite/restore", backups_bring_back, API_CHANGE, "offsite restore" },
+	{ "GET", "/swarm/offsite/restore", backups_preview, API_READ, NULL },
+	{ "POST", "/swarm/offsite/get", backups_get, API_AGENTS, "offsite get" },
+	{ "POST", "/swarm/offsite/verify", backups_verify, API_CHANGE, "offsite verify" },
+	{ "POST", "/swarm/offsite/forget", backups_forget, API_CHANGE, "offsite forget" },
+	{ "GET", "/nodes", node_list, API_READ, NULL },
+	{ "GET", "/nodes/{}", node_inspect, API_READ, NULL },
+	{ "POST", "/nodes/{}/update", node_update, API_CHANGE, "node update" },
+	{ "POST", "/nodes/{}/upgrade", exec_upgrade, API_AGENTS, "node upgrade" },
+	{ "POST", "/nodes/{}/engine", exec_engine, API_AGENTS, NULL },
+	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE, "node rm" },
+	{ "GET", "/services", service_list, API_READ, NULL },
+	{ "POST", "/services/create", service_create, API_CHANGE, "service create" },
+	{ "GET", "/services/{}", service_inspect, API_READ, NULL },
+	{ "POST", "/services/{}/update", service_update, API_CHANGE, "service update" },
+	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE, "service rebalance" },
+	{ "POST", "/services/{}/stop", wishes_stop, API_CHANGE, "service stop" },
+	{ "POST", "/services/{}/start", wishes_start, API_CHANGE, "service start" },
+	{ "POST", "/services/{}/restart", wishes_restart, API_CHANGE, "service restart" },
+	{ "DELETE", "/services/{}", service_remove, API_CHANGE, "service rm" },
+	{ "GET", "/services/{}/logs", service_logs, API_AGENTS, NULL },
+	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS, NULL },
+	{ "POST", "/services/{}/exec", exec_in_service, API_AGENTS, "exec" },
+	{ "GET", "/tasks", task_list, API_READ, NULL },
+	{ "GET", "/tasks/{}", task_inspect, API_READ, NULL },
+	{ "GET", "/tasks/{}/logs", task_logs, API_AGENTS, NULL },
+	{ "POST", "/tasks/{}/exec", exec_in_task, API_AGENTS, "exec" },
+	{ "GET", "/networks", network_list, API_READ, NULL },
+	{ "GET", "/networks/{}", network_inspect, API_READ, NULL },
+	{ "POST", "/networks/create", network_create, API_CHANGE, "network create" },
+	{ "POST", "/networks/prune", network_prune, API_CHANGE, "network prune" },
+	{ "DELETE", "/networks/{}", network_remove, API_CHANGE, "network rm" },
+	{ "POST", "/networks/{}/connect", container_begin, API_HERE, NULL },
+	{ "POST", "/networks/{}/disconnect", container_begin, API_HERE, NULL },
+	{ "POST", "/containers/create", container_begin, API_HERE, NULL },
+	{ "GET", "/containers/json", container_tasks, API_HERE, NULL },
+	{ "GET", "/secrets", payload_list, API_READ, NULL },
+	{ "POST", "/secrets/create", payload_create, API_CHANGE, "secret create" },
+	{ "POST", "/secrets/compare", payload_versions_compare, API_CHANGE, NULL },
+	{ "GET", "/secrets/{}", payload_inspect, API_READ, NULL },
+	{ "POST", "/secrets/{}/update", payload_update, API_CHANGE, "secret update" },
+	{ "DELETE", "/secrets/{}", payload_remove, API_CHANGE, "secret rm" },
+	{ "GET", "/configs", payload_list, API_READ, NULL },
+	{ "POST", "/configs/create", payload_create, API_CHANGE, "config create" },
+	{ "POST", "/configs/compare", payload_versions_compare, API_CHANGE, NULL },
+	{ "GET", "/configs/{}", payload_inspect, API_READ, NULL },
+	{ "POST", "/configs/{}/update", payload_update, API_CHANGE, "config update" },
+	{ "DELETE", "/configs/{}", payload_remove, API_CHANGE, "config rm" },
+	{ "GET", "/swarm/view", view_open, API_AGENTS, NULL },
+	{ "GET", "/swarm/health", health_read, API_AGENTS, NULL },
+	{ "GET", "/swarm/usage/{}", recent_usage, API_AGENTS, NULL },
+	{ "GET", "/swarm/changes", recent_changes, API_AGENTS, NULL },
+	{ "POST", "/swarm/act/{}", acts_run, API_CHANGE, "service update" },
+	{ "GET", "/swarm/logins", logins_list, API_READ, NULL },
+	{ "POST", "/swarm/logins", logins_create, API_CHANGE, "login create" },
+	{ "POST", "/swarm/logins/{}", logins_redeem, API_CHANGE, "login" },
+	{ "DELETE", "/swarm/logins/{}", logins_remove, API_CHANGE, "login rm" },
+	{ "POST", "/swarm/logins/{}/used", logins_note_use, API_CHANGE, NULL },
+	{ "DELETE", "/swarm/people/{}", logins_revoke, API_CHANGE, "login revoke" },
+	{ "GET", "/swarm/audit", audit_list, API_READ, NULL },
+	{ "POST", "/swarm/audit", audit_note, API_KEY, "note" },
+	{ "GET", "/nodes/{}/metrics", node_metrics, API_AGENTS, NULL },
+	{ "GET", "/metrics/targets", monitor_targets, API_READ, NULL },
+	{ "GET", "/v1/catalog/...", catalog_read, API_READ, NULL },
+	{ "GET", "/v1/health/...", catalog_read, API_READ, NULL },
+	{ "GET", "/v1/agent/self", catalog_read, API_READ, NULL },
+	{ "GET", "/v1/status/leader", catalog_read, API_READ, NULL },
 };
 
 void api_init(struct api *api, const struct manager_config *config)
@@ -282,6 +288,12 @@ static int is_engines_list(const struct asked *asked)
 			   memmem(q.data, q.len, PROJECT_LABELS, strlen(PROJECT_LABELS))));
 }
 
+/* A client reaches other engines only as reach.h allows, and writes no records of its own. */
+static int is_daemons_own(const struct route *r)
+{
+	return r->run == exec_engine || r->run == audit_note || r->run == logins_note_use;
+}
+
 static int serves_sender(struct slice method, struct slice target, int is_manager)
 {
 	struct asked asked;
@@ -295,8 +307,7 @@ static int serves_sender(struct slice method, struct slice target, int is_manage
 		/* Only nodes renew certificates, on the cluster port. */
 		if (serves ? asked.route->run == swarm_renew : is_swarms(asked.path))
 			serves = ERR_NOT_FOUND;
-		/* A client reaches other engines only as reach.h allows. */
-		if (serves > 0 && asked.route->run == exec_engine && !is_manager)
+		if (serves > 0 && is_daemons_own(asked.route) && !is_manager)
 			serves = ERR_NOT_FOUND;
 	}
 	arena_done(&a);
@@ -443,6 +454,8 @@ enum api_outcome call_run(struct call *c)
 	}
 	c->kind = slice_has_prefix(slice_of(asked.route->pattern), "/configs") ? OBJECT_CONFIG :
 		  OBJECT_SECRET;
+	if (asked.route->pattern && !c->about)
+		deeds_begin(c, asked.route->pattern, asked.route->action);
 	return asked.route->run(c);
 }
 
@@ -451,10 +464,12 @@ enum api_outcome api_request(struct api *api, struct api_context *turn,
 {
 	struct call c = { .api = api, .turn = turn, .request = request,
 			  .from = { turn->manager, request->id } };
+	const uint32_t first_effect = turn->fx->count;
 	enum api_outcome outcome = call_run(&c);
 
 	if (outcome == API_PROPOSED)
 		record_changes(&c);
+	deeds_end(&c, outcome, first_effect);
 	return outcome;
 }
 
@@ -500,6 +515,9 @@ enum api_place api_place(const struct event_request *request)
 		place = asked.route->place;
 		if (asked.route->run == kv_read)
 			place = API_READ;
+		if (asked.route->run == swarm_inspect && has_parameter(asked.query, "tokens") &&
+		    !http_query_bool(asked.query, "tokens"))
+			place = API_READ;
 		if ((place == API_READ || only_shows(asked.route)) &&
 		    slice_is(request->method, "GET") &&
 		    has_parameter(asked.query, "stale"))
@@ -507,6 +525,13 @@ enum api_place api_place(const struct event_request *request)
 	}
 	arena_done(&a);
 	return place;
+}
+
+int api_may_be_stale(const struct event_request *request)
+{
+	struct http_url url;
+
+	return http_url_split(request->target, &url) == 0 && has_parameter(url.query, "stale");
 }
 
 int api_is_confirmed(const struct event_request *request)

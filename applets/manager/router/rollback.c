@@ -8,6 +8,7 @@
  *
  * Implements the rollback part of router.h. */
 #include <string.h>
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/router/router.h"
@@ -583,6 +584,8 @@ void rollback_failed(struct api *api, const struct api_context *turn, const stru
 			  .turn = &own,
 			  .request = &request,
 			  .ref = r->stack,
+			  .author = { AUTHOR_SWARM, .name = "rollback-on-failure" },
+			  .deed = { "stack rollback", r->stack, .stack = r->stack },
 			  .query = SLICE("by=rollback-on-failure") };
 
 	if (r->only_images)
@@ -591,6 +594,8 @@ void rollback_failed(struct api *api, const struct api_context *turn, const stru
 	own.fx = replies;
 	if (rollback_run(&c) == API_PROPOSED) {
 		record_changes(&c);
+		own.fx = turn->fx;
+		audit_change(&c);
 	} else {
 		const struct json *refusal = NULL;
 		struct revision stuck = *r;

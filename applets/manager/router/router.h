@@ -2,6 +2,7 @@
  *
  *	api.c    the table of routes, versions, and the events that concern all open answers
  *	batch.c  several changes as one; has api.c run each of its requests
+ *	deeds.c  the author of each request, and its entry in the audit log
  *	rollback.c  restores a revision of a stack, as such a batch
  *
  * This folder calls the handlers in api/ and monitor/, which never call back.
@@ -21,12 +22,16 @@ enum api_place {
 	API_READ,	/* any manager, from a state that contains everything acknowledged before
 			 * the request */
 	API_AGENTS,	/* the leader, from such a state, because it has the agents' sessions */
+	API_KEY,	/* like API_AGENTS, for its entry in the audit log; where no leader can
+			 * store that, like API_READ */
 	API_STREAM,	/* the leader, at once: it only needs a stream that is open there */
 	API_CHANGE,	/* the leader; fills a transaction, one at a time */
 	API_COMMAND,	/* the leader; API_KV, or an error at once */
 };
 
 enum api_place api_place(const struct event_request *request);
+/* Returns 1 if the client accepts an old state, in case there is no leader. */
+int api_may_be_stale(const struct event_request *request);
 /* Returns 1 if the client says that its previous read has confirmed this manager's state. */
 int api_is_confirmed(const struct event_request *request);
 /* Returns the route with number i; "{}" represents its variable segment. 0, or ERR_NOT_FOUND if i
@@ -76,6 +81,10 @@ void rollback_failed(struct api *api, const struct api_context *turn, const stru
 struct call;
 /* Finds and runs the handler. */
 enum api_outcome call_run(struct call *c);
+/* Sets the call's author, and its deed as far as the route tells. action may be NULL. */
+void deeds_begin(struct call *c, const char *pattern, const char *action);
+/* Records or logs the deed. first_effect: the number of effects before the handler ran. */
+void deeds_end(struct call *c, enum api_outcome outcome, uint32_t first_effect);
 enum api_outcome batch_run(struct call *c);
 /* Runs an array of requests against a draft of the call's state, and proposes that draft. */
 enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests);

@@ -63,11 +63,24 @@ static int load_head(struct state_loader *l, struct slice line, struct errmsg *m
 		if (json_to_u64(json_get(root, numbers[i].key), numbers[i].value) < 0)
 			err = refuse_corrupt(msg, "the state's header is damaged");
 	}
-	if (err == 0 && (l->left[STATE_RECENT] > RECENT_MAX ||
+	if (err == 0)	/* the number is absent while it is 0 */
+		(void)json_to_u64(json_get(root, "AuditForgotten"), &l->state->audit.last);
+	if (err == 0 && (l->left[STATE_RECENT] > RECENT_MAX || l->state->audit.last > INT64_MAX ||
 			 l->left[STATE_GRAVES] >= KV_GRAVES_MAX))
 		err = refuse_corrupt(msg, "the state has too many items");
 	arena_done(&a);
 	return err;
+}
+
+static int load_audit_entry(struct state *s, struct arena *a, const struct json *array,
+			    struct errmsg *msg)
+{
+	struct audit_entry entry;
+
+	if (audit_log_parse(a, array, &entry) < 0)
+		return refuse_corrupt(msg, "an entry of the audit log is damaged");
+	audit_log_add(&s->audit, &entry);
+	return 0;
 }
 
 static int load_object(struct state *s, struct slice line, struct errmsg *msg)
@@ -79,7 +92,9 @@ static int load_object(struct state *s, struct slice line, struct errmsg *msg)
 
 	arena_init(&a);
 	err = json_parse(&a, line, &root, msg);
-	if (err == 0) {
+	if (err == 0 && json_get(root, "Audit")) {
+		err = load_audit_entry(s, &a, json_get(root, "Audit"), msg);
+	} else if (err == 0) {
 		kind = object_kind_find(json_string(json_get(root, "Kind")));
 		if (kind < 0)
 			err = errmsg_set(msg, ERR_INVALID, "an object has an unknown kind");

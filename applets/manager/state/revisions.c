@@ -21,6 +21,7 @@ static const struct field revision_fields[] = {
 	{ MEMBER(stack, "Stack", STRING, 0) },
 	{ MEMBER(number, "Revision", U64, 0) },
 	{ MEMBER(by, "By", STRING, FIELD_OMIT_EMPTY) },
+	{ MEMBER(author, "Author", STRING, FIELD_OMIT_EMPTY | AUDIT_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(origin.commit, "Commit", STRING, ORIGIN) },
 	{ MEMBER(origin.is_modified, "Modified", BOOL, ORIGIN) },
 	{ MEMBER(origin.note, "Note", STRING, ORIGIN) },

@@ -27,6 +27,7 @@ struct revision {
 	const char *stack;
 	uint64_t number; /* from 1 */
 	const char *by;
+	const char *author; /* if `by` is only a claim: who has made that claim; else NULL */
 	struct provenance origin;
 	int outcome; /* enum revision_outcome */
 	const char *message; /* why it has failed, or what casts doubt on its success */

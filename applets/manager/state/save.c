@@ -5,7 +5,10 @@
  *	{"Format":2,"Applied":n,"Objects":m,"Pairs":p,"Graves":g,"Recent":r,"Forgotten":index}
  *	{"Kind":"task","Object":{...}}			m of these
  *
- * then, little endian and without separators:
+ * From level 4 on, the last of these m lines may be {"Audit":[...]}, one for each entry of the
+ * audit log; "AuditForgotten" in the first line then counts the entries before them.
+ *
+ * Then, little endian and without separators:
  *
  *	length of key u16, length of value u32, create u64, modify u64, flags u64, key, value
  *							p of these, sorted by key
@@ -57,6 +60,22 @@ static void save_objects(struct writer *w, const struct state *s)
 			save_object(&w->out, kind, state_entry(e));
 			give_piece(w, SINK_PIECE);
 		}
+	}
+}
+
+static void save_audit_log(struct writer *w, const struct audit_log *log)
+{
+	for (uint64_t n = audit_log_first(log); n <= log->last && !w->err; n++) {
+		const struct audit_entry entry = audit_log_at(log, n);
+		struct json_writer json;
+
+		json_begin(&json, &w->out);
+		json_open_object(&json);
+		json_write_key(&json, "Audit");
+		audit_log_build(&json, &entry);
+		json_close_object(&json);
+		buf_add_char(&w->out, '\n');
+		give_piece(w, SINK_PIECE);
 	}
 }
 
@@ -125,7 +144,7 @@ static void save_recent(struct writer *w, const struct recent *r)
 static void save_head(struct buf *out, const struct state *s)
 {
 	struct json_writer w;
-	uint64_t count = 0;
+	uint64_t count = s->audit.count;
 
 	for (int k = 0; k < OBJECT_KINDS; k++)
 		count += s->objects[k].count;
@@ -141,6 +160,8 @@ static void save_head(struct buf *out, const struct state *s)
 	json_put_u64(&w, "Graves", s->kv.graves.count);
 	json_put_u64(&w, "Recent", s->recent.count);
 	json_put_u64(&w, "Forgotten", s->kv.forgotten);
+	if (s->audit.last > s->audit.count)
+		json_put_u64(&w, "AuditForgotten", s->audit.last - s->audit.count);
 	json_close_object(&w);
 	buf_add_char(out, '\n');
 }
@@ -152,6 +173,7 @@ int state_save(const struct state *s, struct sink *out)
 	buf_init(&w.out, SINK_PIECE + SAVED_LINE_MAX);
 	save_head(&w.out, s);
 	save_objects(&w, s);
+	save_audit_log(&w, &s->audit);
 	save_pairs(&w, &s->kv.pairs);
 	save_graves(&w, &s->kv.graves);
 	save_recent(&w, &s->recent);

@@ -220,6 +220,7 @@ void state_done(struct state *s)
 	arena_done(&s->scratch);
 	kv_done(&s->kv);
 	recent_done(&s->recent);
+	audit_log_done(&s->audit);
 	s->applied = 0;
 }
 

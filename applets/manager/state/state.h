@@ -7,6 +7,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_STATE_H
 #define SB_APPLETS_MANAGER_STATE_H
+#include "applets/manager/state/audit_log.h"
 #include "applets/manager/state/kv.h"
 #include "applets/manager/state/recent.h"
 #include "base/map.h"
@@ -74,6 +75,7 @@ struct state {
 	struct arena scratch;	/* private: empty between two calls */
 	struct kv kv;			/* read; note and note_context: set, see kv.h */
 	struct recent recent;		/* private: see state_recent */
+	struct audit_log audit;		/* read */
 	uint64_t applied;		/* read: index of the last entry applied */
 	int64_t time_ns;		/* read: the newest time stamp that any object ever had */
 	/* read, after state_apply returned 0: the answer to the entry's request, borrowed from the
@@ -177,6 +179,7 @@ struct txn {
 	uint32_t count;		/* read: number of changes */
 	const struct state *checked;	/* private: see txn_limit */
 	struct level_need need;	/* read: the highest level above the swarm's that a change needs */
+	const struct audit_entry *audit;	/* set, from AUDIT_LEVEL on; borrowed, or NULL */
 };
 
 enum {

@@ -4,8 +4,10 @@
  *	{"Time":<wall ns>,"Changes":[{"Kind":"task","Put":{...}},
  *				     {"Kind":"task","Remove":"<id>","Version":7}]}
  *
- * txn_apply expects exactly this text around the changes. A new member belongs into a change:
- * elsewhere, managers of this version would refuse an entry that their leader applies.
+ * From level 4 on, a member "Audit" (audit_log.h) may follow the changes.
+ *
+ * txn_apply expects exactly this text around the changes. A new member needs a new level, or else
+ * managers of this version would refuse an entry that their leader applies.
  *
  * An object's own Version.Index is the version that the change is based on. txn_apply checks all
  * changes before it makes the first one, so an entry takes effect completely or not at all.
@@ -198,6 +200,11 @@ int txn_reply(struct txn *t, struct request_id id, const struct outcome *outcome
 int txn_finish(struct txn *t, struct slice *entry)
 {
 	json_close_array(&t->writer);
+	if (t->audit) {
+		assert(t->entry.level >= AUDIT_LEVEL);
+		json_write_key(&t->writer, "Audit");
+		audit_log_build(&t->writer, t->audit);
+	}
 	json_close_object(&t->writer);
 	if (txn_is_full(t))
 		return ERR_LIMIT;
@@ -364,22 +371,23 @@ static int take_txn_word(struct slice *rest, const char *word)
 	return 1;
 }
 
-/* Parses one change at a time: the tree of a whole entry would have megabytes. */
-static int parse_steps(struct state *s, struct arena *a, struct slice rest, struct list *steps,
+/* Parses one change at a time: the tree of a whole entry would have megabytes. Leaves what follows
+ * the changes in *rest. */
+static int parse_steps(struct state *s, struct arena *a, struct slice *rest, struct list *steps,
 		       struct errmsg *msg)
 {
 	struct arena tree;
 	int err = 0;
 
 	arena_init(&tree);
-	for (; err == 0 && !slice_is(rest, "]}"); arena_reset(&tree)) {
+	for (; err == 0 && !take_txn_word(rest, "]"); arena_reset(&tree)) {
 		const struct json *node;
 
-		if (steps->count == TXN_CHANGES_MAX || (steps->count && !take_txn_word(&rest, ",")))
+		if (steps->count == TXN_CHANGES_MAX || (steps->count && !take_txn_word(rest, ",")))
 			err = errmsg_set(msg, ERR_INVALID, "entry without an end after %u changes",
 					 steps->count);
 		else
-			err = json_parse_first(&tree, rest, &node, &rest, msg);
+			err = json_parse_first(&tree, *rest, &node, rest, msg);
 		if (err < 0)
 			break;
 		steps->items = arena_grow(a, steps->items, steps->count, sizeof(struct step));
@@ -389,9 +397,25 @@ static int parse_steps(struct state *s, struct arena *a, struct slice rest, stru
 	return err;
 }
 
+/* Parses what follows the changes. Sets *audit to the entry for the audit log, if there is one. */
+static int parse_txn_end(struct arena *a, struct slice rest, struct audit_entry **audit,
+			 struct errmsg *msg)
+{
+	const struct json *node;
+
+	if (take_txn_word(&rest, ",\"Audit\":")) {
+		*audit = arena_new(a, sizeof(**audit));
+		if (json_parse_first(a, rest, &node, &rest, NULL) < 0 ||
+		    audit_log_parse(a, node, *audit) < 0)
+			return errmsg_set(msg, ERR_INVALID, "entry with an invalid audit record");
+	}
+	return slice_is(rest, "}") ? 0 : errmsg_set(msg, ERR_INVALID, "entry without an end");
+}
+
 int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch *watch,
 	      void *context, struct errmsg *msg)
 {
+	struct audit_entry *audit = NULL;
 	struct list parsed = { 0 };
 	struct arena scratch;
 	struct step *steps;
@@ -406,11 +430,15 @@ int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch
 	if (time_ns < 0 || time_ns > STATE_TIME_MAX_NS)
 		return errmsg_set(msg, ERR_INVALID, "entry with an impossible time");
 	arena_init(&scratch);
-	err = parse_steps(s, &scratch, payload, &parsed, msg);
+	err = parse_steps(s, &scratch, &payload, &parsed, msg);
 	steps = parsed.items;
 	n = parsed.count;
 	if (err == 0)
+		err = parse_txn_end(&scratch, payload, &audit, msg);
+	if (err == 0)
 		err = check_names(s, steps, n, msg);
+	if (err == 0 && audit)
+		audit_log_add(&s->audit, audit);
 	for (size_t i = 0; i < n && err == 0; i++)
 		carry_out_change(s, &steps[i], index, time_ns);
 	for (size_t i = 0; i < n && err == 0; i++)

@@ -1,0 +1,38 @@
+/* audit.h - makes the entries of the audit log (state/audit_log.h), and lists them. Pure.
+ *
+ * The table of routes names each request's action, find_object its object, and handlers may add to
+ * that (struct deed). An entry has only names: never a value, an argument or an error's text.
+ *
+ * A change has its entry in its own transaction. A command, an export or the reading of a key has
+ * no transaction, so its entry is committed first, and then the request runs again. What a manager
+ * does without a leader, or below AUDIT_LEVEL, goes only to its log, like all refusals.
+ */
+#ifndef SB_APPLETS_MANAGER_API_AUDIT_H
+#define SB_APPLETS_MANAGER_API_AUDIT_H
+#include "applets/manager/api/private.h"
+
+/* Makes this object the deed's, unless the deed has one. */
+void audit_about(struct call *c, enum object_kind kind, const void *object);
+/* Adds the entry to the transaction of an accepted change. */
+void audit_change(struct call *c);
+/* To be called when only the deed itself remains. Returns 1 if the handler may go on; else it must
+ * return API_RECORD, without having done anything. */
+int audit_admit(struct call *c, const char *result);
+/* Returns 1 if the log has this author's deed from the last hour. */
+int audit_is_repeated(const struct call *c);
+/* Writes the deed only to this node's log, and at a limited rate. */
+void audit_mention(struct call *c, const char *result);
+/* Writes an entry to this node's log. a: scratch memory. */
+void audit_print(struct effects *fx, struct arena *a, const struct audit_entry *entry);
+
+/*
+ * GET /swarm/audit: [{"Number", "Time", "Author", "Via", "Claimed", "Action", "Object", "Stack",
+ * "Result"}], the oldest first. ?since and ?until are Unix times, ?before is a Number, and ?tail
+ * keeps so many of the newest. The filter `author` also matches a claimed name and a user on any
+ * host, `action` any part of the text, `object` its start, and `stack` and `via` all of it.
+ */
+enum api_outcome audit_list(struct call *c);
+/* POST /swarm/audit?do=VERB[&task=ID]: records what an engine or the daemon does for a client.
+ * Only a manager's own daemon sends it. */
+enum api_outcome audit_note(struct call *c);
+#endif

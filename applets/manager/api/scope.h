@@ -1,0 +1,23 @@
+/* scope.h - the stack to which an object belongs, and what a login for some stacks may reach. Pure.
+ *
+ * The page's gate decides which routes a login has; this file decides about their objects.
+ * find_object asks it for each object in a path, and the lists ask it for each element.
+ */
+#ifndef SB_APPLETS_MANAGER_API_SCOPE_H
+#define SB_APPLETS_MANAGER_API_SCOPE_H
+#include "applets/manager/state/state.h"
+
+struct call;
+
+/* Returns the object's stack, borrowed; NULL if it has none, like a node. object may be NULL.
+ * s may be NULL for a service, a network, a secret and a config. */
+const char *scope_stack_of(const struct state *s, enum object_kind kind, const void *object);
+/* Returns the stack whose backups have a repository of that name, borrowed; or NULL. */
+const char *scope_stack_of_repository(const char *name);
+/* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */
+int scope_allows(const struct strings *stacks, const char *stack);
+/* The same for the call's author. Returns 0, or -1 after replying with an error. */
+int scope_check(struct call *c, const char *stack);
+/* Returns a copy of the stacks, in a. */
+struct strings scope_copy(struct arena *a, const struct strings *stacks);
+#endif

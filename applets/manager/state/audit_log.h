@@ -1,0 +1,50 @@
+/* audit_log.h - who has done what: the last entries, as a part of the replicated state. Pure.
+ *
+ * An entry is a part of the transaction that makes its change, so the swarm has both or neither.
+ * Entries are no objects: they never change, and an object would need five times the memory.
+ * ../api/audit.h makes and lists them.
+ */
+#ifndef SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
+#define SB_APPLETS_MANAGER_STATE_AUDIT_LOG_H
+#include "codec/json.h"
+
+enum {
+	AUDIT_LEVEL = 4,
+	AUDIT_KEPT = 10000,
+	AUDIT_TEXT_MAX = 128, /* bytes that the leader keeps of each text */
+};
+
+enum audit_text {
+	AUDIT_VIA, /* these three are of struct author (applets/cli/author.h) */
+	AUDIT_AUTHOR,
+	AUDIT_CLAIMED,
+	AUDIT_ACTION, /* as the command is called: "service update" */
+	AUDIT_OBJECT,
+	AUDIT_STACK, /* to which the object belongs */
+	AUDIT_RESULT,
+	AUDIT_TEXTS,
+};
+
+struct audit_entry {
+	int64_t time_ns;
+	const char *texts[AUDIT_TEXTS]; /* "" where a text does not apply */
+};
+
+struct audit_log {
+	char **ring; /* private: made at first use */
+	uint64_t last; /* read: the newest entry's number; the first one ever had 1 */
+	uint32_t count; /* read */
+};
+
+void audit_log_done(struct audit_log *log);
+/* Copies the entry, and forgets the oldest one beyond AUDIT_KEPT. */
+void audit_log_add(struct audit_log *log, const struct audit_entry *entry);
+/* Returns the number of the oldest entry; log->last + 1 if the log is empty. */
+uint64_t audit_log_first(const struct audit_log *log);
+/* Returns an entry that the log has. Its texts are borrowed until the next audit_log_add. */
+struct audit_entry audit_log_at(const struct audit_log *log, uint64_t number);
+/* Write and read an entry as [TIME, TEXT...], for transactions and snapshots. The texts that are
+ * read are in a. 0, or ERR_INVALID. */
+void audit_log_build(struct json_writer *w, const struct audit_entry *entry);
+int audit_log_parse(struct arena *a, const struct json *array, struct audit_entry *entry);
+#endif

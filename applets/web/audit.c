@@ -1,0 +1,106 @@
+/* `swarmbox audit`: lists who has done what, from GET /swarm/audit. */
+#include "applets/cli/author.h"
+#include "applets/web/commands.h"
+
+struct audit_options {
+	struct rows_options rows;
+	const char *since, *until;
+	struct option_number tail;
+};
+
+static void add_table_row(struct arena *a, const struct json *e, const char **row)
+{
+	const char *via = json_text(a, e, "Via"), *name = json_text(a, e, "Author");
+
+	if (strcmp(via, author_via_names[AUTHOR_USER]) != 0 && strcmp(via, name) != 0)
+		name = arena_printf(a, "%s %s", via, name);
+	*row++ = arena_printf(a, "%.19sZ", json_text(a, e, "Time"));
+	*row++ = author_describe(a, name, json_text(a, e, "Claimed"));
+	*row++ = json_text(a, e, "Action");
+	*row++ = json_text(a, e, "Object");
+	*row = json_text(a, e, "Result");
+}
+
+static int write_audit_log(struct cli *cli, const struct json *array, enum rows_form form,
+			   struct buf *out, struct errmsg *msg)
+{
+	enum { IN_TABLE = 5, TEXTS = 8 };
+	static const struct column columns[TEXTS + 1] = {
+		{ "TIME", "Time" },	  { "AUTHOR", "Author" }, { "ACTION", "Action" },
+		{ "OBJECT", "Object" },	  { "RESULT", "Result" }, { "VIA", "Via" },
+		{ "CLAIMED", "Claimed" }, { "STACK", "Stack" },	  { "NUMBER", "Number" },
+	};
+	struct arena *a = cli->arena;
+	struct rows rows;
+
+	(void)msg;
+	rows_init(&rows, a, columns, form == ROWS_TABLE ? IN_TABLE : TEXTS + 1);
+	rows.json_columns = 1U << TEXTS;
+	for (const struct json *e = json_first(array); e; e = json_next(e)) {
+		const char **row = rows_add(&rows);
+		uint64_t number = 0;
+
+		if (form == ROWS_TABLE) {
+			add_table_row(a, e, row);
+			continue;
+		}
+		for (int i = 0; i < TEXTS; i++)
+			row[i] = json_text(a, e, columns[i].field);
+		(void)json_to_u64(json_get(e, "Number"), &number); /* else 0 */
+		row[TEXTS] = arena_printf(a, "%ju", number);
+	}
+	rows_write(&rows, form, out);
+	return 0;
+}
+
+static int run_audit(struct cli *cli)
+{
+	static const char *const keys[] = { "action", "author", "object", "stack", "via", NULL };
+	const struct audit_options *o = cli->options;
+	const char *since = "", *until = "", *tail = "";
+	struct errmsg msg = { "" };
+	const struct json *swarm;
+
+	if (o->since && cli_time(cli, o->since, &since, NULL) < 0)
+		return cli_usage(cli, "--since: \"%s\" must be as in 2026-01-02T13:23:37Z or 42m",
+				 o->since);
+	if (o->until && cli_time(cli, o->until, &until, NULL) < 0)
+		return cli_usage(cli, "--until: \"%s\" must be as in 2026-01-02T13:23:37Z or 42m",
+				 o->until);
+	if (o->tail.given)
+		tail = arena_printf(cli->arena, "%jd", o->tail.value);
+	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (!web_has_teams(swarm))
+		return cli_fail(cli, "the audit log needs level 4: run 'swarmbox upgrade'");
+	return cli_list(
+		cli,
+		cli_path(cli->arena, "/swarm/audit?since=%s&until=%s&tail=%s", since, until, tail),
+		keys, write_audit_log);
+}
+
+static const struct option audit_options[] = {
+	ROWS_OPTION('f', "filter", OPTION_LIST, filter, "filter",
+		    "Show only what matches author=, action=, object=, stack= or via="),
+	ROWS_FORMAT,
+	{ "since", 0, OPTION_STRING, "TIME", NULL, "Begin at this time, or so long ago (10m)",
+	  offsetof(struct audit_options, since), NULL },
+	{ "tail", 'n', OPTION_COUNT, NULL, NULL, "Show only so many of the newest entries",
+	  offsetof(struct audit_options, tail), NULL },
+	{ "until", 0, OPTION_STRING, "TIME", NULL, "End at this time, or so long ago",
+	  offsetof(struct audit_options, until), NULL },
+	{ .name = NULL },
+};
+
+const struct command audit_commands[] = {
+	{ .name = "",
+	  .summary = "List who has changed the swarm, run a command in a task, exported data or "
+		     "read a key",
+	  .arguments = "",
+	  .example = "--since 24h --filter stack=shop",
+	  .options = audit_options,
+	  .size = sizeof(struct audit_options),
+	  .run = run_audit,
+	  .shows = 1 },
+	{ .name = NULL },
+};
