@@ -3,6 +3,7 @@
  *	manager.c      the step: events in, log and state, timer
  *	leadership.c   all that begins and ends with a leadership; the control loops' transactions
  *	requests.c     API requests: here, for the leader, for other managers
+ *	serving.c      runs those that are for this manager
  *	sessions.c     agents' sessions, of our own agent and through other managers
  *	membership.c   who is a manager: joining, leaving, promoting
  *	levels.c       the levels of our log and of the other managers; raises the swarm's
@@ -267,7 +268,7 @@ void leadership_run(struct step *s);
 uint64_t leadership_deadline_ms(const struct step *s);
 void leadership_free(struct manager *m);
 
-/* ---- requests.c ---- */
+/* ---- requests.c, serving.c ---- */
 
 void requests_request(struct step *s);
 void requests_gone(struct step *s, uint64_t id);

@@ -11,11 +11,8 @@
  * Easy to get wrong: a request that was proposed here may still be committed after we lost the
  * leadership. Sending it to the next leader is right in both cases.
  */
-#include <assert.h>
 #include <stdio.h>
-#include "applets/manager/api/audit.h"
-#include "applets/manager/api/level_rise.h"
-#include "applets/manager/private.h"
+#include "applets/manager/serving.h"
 #include "base/bytes.h"
 
 enum {
@@ -25,8 +22,6 @@ enum {
 	 * connect. */
 	HOPELESS_MS = 500,
 	FORWARD_AGAIN_MS = 20,	/* the manager that we asked does not lead yet */
-	/* One step may commit all of them, and then has to answer each. */
-	PROPOSED_MAX = EFFECTS_MAX / 2,
 };
 
 /* ---- replies --------------------------------------------------------------------- */
@@ -88,292 +83,6 @@ void requests_outgoing(struct step *s)
 	}
 }
 
-/* To be called after the request's reply was added to the effects. */
-static void finish_request(struct step *s, struct request *r)
-{
-	if (r->from.manager)
-		request_list_move(&s->m->requests, r, REQUEST_STREAMING);
-	else
-		request_list_end(&s->m->requests, r);
-}
-
-static void refuse_unavailable(struct step *s, struct request *r, const char *why)
-{
-	api_error(s->fx, r->from, 503, "%s", why);
-	finish_request(s, r);
-}
-
-/* Restarts the time limit: the request may have waited long in its last stage. */
-static void wait_for_leader(struct step *s, struct request *r)
-{
-	if (r->stage != REQUEST_FORWARDED)
-		request_list_move(&s->m->requests, r, REQUEST_FORWARDED);
-	r->place = 0;
-	r->ev.now_ms = s->ev->now_ms;
-}
-
-/* ---- as leader ------------------------------------------------------------------- */
-
-/* Returns 1 for a request that the leader answers from a confirmed state. */
-static int is_read(const struct request *r)
-{
-	return r->kind == API_READ || r->kind == API_AGENTS || r->kind == API_KEY;
-}
-
-/* Lets the request run again, with the reads that are confirmed. */
-static void resume_recorded(struct step *s, struct request *r)
-{
-	r->is_recorded = 1;
-	r->place = 0;
-	request_list_move(&s->m->requests, r, REQUEST_READING);
-}
-
-static void await_commit(struct step *s, struct request *r, struct api_context *turn, int is_txn)
-{
-	struct manager *m = s->m;
-	struct slice entry = turn->entry;
-	uint64_t index = 0;
-	int err = 0;
-
-	if (is_txn) {
-		err = txn_reply(turn->txn, r->uid, &(struct outcome){ turn->reply_status,
-								      turn->reply_body });
-		if (err == 0)
-			err = txn_finish(turn->txn, &entry);
-	}
-	if (err == ERR_UNSUPPORTED) {
-		api_error(s->fx, r->from, 400, "%s", level_rise_refusal(turn, &turn->txn->need));
-		finish_request(s, r);
-		return;
-	}
-	if (err == 0)
-		err = step_propose(s, entry, &index);
-	if (err < 0) {
-		api_error(s->fx, r->from, 503,
-			  "the change cannot be written to the log: %s",
-			  m->disk_error ? m->disk_error : err_text(err));
-		finish_request(s, r);
-		return;
-	}
-	/* With a single manager the entry may be committed by now, but it is not applied before the
-	 * disk has synced it. */
-	r->place = index;
-	if (is_txn)
-		m->lead->user_index = index;
-}
-
-/* Proposes an entry for the audit log. It changes no object, so it need not wait for other
- * transactions. */
-static void await_record(struct step *s, struct request *r, const struct audit_entry *audit)
-{
-	struct slice entry;
-	struct txn txn;
-	int err;
-
-	txn_init(&txn, s->ev->wall_ns);
-	txn_limit(&txn, &s->m->state);
-	txn.audit = audit;
-	err = txn_reply(&txn, r->uid, &(struct outcome){ .status = 200 });
-	if (err == 0)
-		err = txn_finish(&txn, &entry);
-	request_list_move(&s->m->requests, r, REQUEST_PROPOSED);
-	if (err == 0)
-		err = step_propose(s, entry, &r->place);
-	txn_done(&txn);
-	if (err == 0)
-		return;
-	if (!step_is_leader(s)) {	/* the leadership is being handed over */
-		wait_for_leader(s, r);
-		s->m->forward_ms = s->ev->now_ms;
-		return;
-	}
-	audit_print(s->fx, &s->m->scratch, audit);
-	resume_recorded(s, r);
-}
-
-/* Tells the other manager our commit index. It answers its client's read when it has applied that
- * entry. */
-static void tell_index(struct step *s, struct request *r)
-{
-	uint8_t index[8];
-	struct peer_message message = { .kind = PEER_INDEX, .id = r->from.id,
-					.body = { (char *)index, sizeof(index) } };
-
-	bytes_put(index, sizeof(index), r->floor);
-	step_send(s, r->from.manager, &message);
-	request_list_end(&s->m->requests, r);
-}
-
-/* Lets the API handle the request. Afterwards the request is in the list of its next stage, or
- * freed. */
-static void run_request(struct step *s, struct request *r)
-{
-	int is_txn = r->kind == API_CHANGE;
-	struct step one = *s;
-	struct api_context turn;
-	struct txn txn;
-
-	if (r->from.manager && r->ev.request.target.len == 0) {	/* PEER_READ */
-		tell_index(s, r);
-		return;
-	}
-	r->ev.now_ms = s->ev->now_ms;
-	r->ev.wall_ns = s->ev->wall_ns;
-	one.ev = &r->ev;
-	if (is_txn) {
-		txn_init(&txn, s->ev->wall_ns);
-		txn_limit(&txn, &s->m->state);
-	}
-	step_api_turn(&one, &turn, is_txn ? &txn : NULL);
-	turn.manager = r->from.manager;
-	turn.request_id = r->uid;
-	if (r->is_recorded)
-		turn.recording = RECORDING_DONE;
-	else if (s->m->lead && !s->m->disk_error)
-		turn.recording = RECORDING_DUE;
-	switch (api_request(&s->m->api, &turn, &r->ev.request)) {
-	case API_WAITS:
-	case API_REPLIED:
-		finish_request(&one, r);
-		break;
-	case API_PROPOSED:
-	case API_KV:
-		request_list_move(&s->m->requests, r, REQUEST_PROPOSED);
-		await_commit(&one, r, &turn, is_txn);
-		break;
-	case API_RECORD:
-		await_record(&one, r, turn.audit);
-		break;
-	case API_LEAVE:
-	case API_UNLOCK:
-	case API_INIT:
-	case API_JOIN:
-		assert(0);	/* handled before, in run_here, or only outside a swarm */
-		break;
-	}
-	if (is_txn)
-		txn_done(&txn);
-}
-
-static void read_later(struct step *s, struct request *r)
-{
-	if (raft_read(&s->m->raft, &r->place, step_update(s)) < 0) {
-		refuse_unavailable(s, r, "this manager no longer leads: try again");
-		return;
-	}
-	/* Our commit index now. Followers learn it from the heartbeat that confirms the read. */
-	r->floor = s->m->raft.commit;
-	request_list_move(&s->m->requests, r, REQUEST_READING);
-	step_take(s);
-}
-
-/* Runs one change at a time: each is checked against a state that has all earlier ones applied, so
- * that two users never get the same port, name or subnet. */
-static int may_run_now(const struct manager *m, const struct request *r)
-{
-	switch ((enum api_place)r->kind) {
-	case API_CHANGE:
-		return !leadership_has_txn(m->lead) && m->requests.stages[REQUEST_HELD].first == r;
-	case API_COMMAND:
-		return m->requests.stages[REQUEST_PROPOSED].count < PROPOSED_MAX;
-	case API_READ:
-	case API_AGENTS:
-	case API_KEY:
-	case API_STREAM:
-	case API_HERE:
-		break;
-	}
-	return 1;
-}
-
-/* Expects r in the stage HELD, and leaves it there if it may not run yet. */
-static void lead_request(struct step *s, struct request *r)
-{
-	struct manager *m = s->m;
-	const struct outcome *outcome = state_recent(&m->state, r->uid);
-
-	r->is_recorded |= outcome && is_read(r);
-	if (outcome && !is_read(r)) {
-		api_applied(s->fx, r->from, outcome);
-		finish_request(s, r);
-		return;
-	}
-	if (!may_run_now(m, r))
-		return;
-	if (is_read(r))
-		read_later(s, r);
-	else
-		run_request(s, r);
-}
-
-int requests_may_read(const struct manager *m)
-{
-	const struct request *r = m->requests.stages[REQUEST_READING].first;
-
-	return m->lead && r && r->place <= m->raft.read_confirmed;
-}
-
-void requests_reads(struct step *s)
-{
-	struct request_list *l = &s->m->requests.stages[REQUEST_READING];
-
-	while (requests_may_read(s->m) && effects_room(s->fx) > EFFECTS_MAX / 4 &&
-	       s->fx->arena.used < API_STEP_BYTES)
-		run_request(s, l->first);
-}
-
-void requests_local(struct step *s)
-{
-	struct request *next;
-
-	for (struct request *r = s->m->requests.stages[REQUEST_LOCAL].first; r; r = next) {
-		next = r->next;
-		if (r->place > s->m->state.applied)
-			continue;
-		if (s->fx->arena.used >= API_STEP_BYTES ||
-		    effects_room(s->fx) < EFFECTS_MAX / 4) {
-			s->m->forward_ms = s->ev->now_ms;
-			return;
-		}
-		run_request(s, r);
-	}
-}
-
-int requests_may_go(const struct step *s)
-{
-	const struct request *r = s->m->requests.stages[REQUEST_HELD].first;
-
-	return r && step_is_leader(s) && may_run_now(s->m, r);
-}
-
-void requests_held(struct step *s)
-{
-	while (requests_may_go(s) && effects_room(s->fx) > EFFECTS_MAX / 2)
-		lead_request(s, s->m->requests.stages[REQUEST_HELD].first);
-}
-
-void requests_applied(struct step *s, uint64_t index, int err, const struct errmsg *msg)
-{
-	struct manager *m = s->m;
-	struct request *r = m->requests.stages[REQUEST_PROPOSED].first;
-
-	if (m->lead && m->lead->user_index == index) {
-		m->lead->user_index = 0;
-		m->lead->users_first = 0;
-	}
-	if (!r || r->place != index)
-		return;
-	if (err == 0 && is_read(r)) {
-		resume_recorded(s, r);
-		return;
-	}
-	if (err < 0)
-		api_refused(s->fx, r->from, err, msg);
-	else
-		api_applied(s->fx, r->from, &m->state.outcome);
-	finish_request(s, r);
-}
-
 /* ---- requests for the leader ------------------------------------------------------ */
 
 /* Returns the leader that can get requests now, or 0. */
@@ -423,7 +132,7 @@ static void to_leader(struct step *s, struct request *r)
 		send_back(s, r);
 		return;
 	}
-	wait_for_leader(s, r);
+	serving_await_leader(s, r);
 	forward_request(s, r);
 	if (!r->place)
 		s->m->forward_ms = step_sooner(s->m->forward_ms, s->ev->now_ms);
@@ -455,21 +164,21 @@ static void route_request(struct step *s, struct request *r)
 	char why[ERRMSG_MAX];
 
 	if (s->m->leaving.deadline_ms) {
-		refuse_unavailable(s, r, "this node is leaving the swarm");
+		serving_refuse(s, r, "this node is leaving the swarm");
 	} else if (is_last_to_know(s->m) && s->m->knew_all &&
 		   (r->kind == API_READ || r->kind == API_KEY)) {
 		r->floor = s->m->state.applied;
-		run_request(s, r);
+		serving_run(s, r);
 	} else if (is_last_to_know(s->m)) {
 		snprintf(why, sizeof(why), "the log cannot be written: %s",
 			 s->m->disk_error);
-		refuse_unavailable(s, r, why);
+		serving_refuse(s, r, why);
 	} else if (step_is_leader(s)) {
 		if (r->stage != REQUEST_HELD)
 			request_list_move(&s->m->requests, r, REQUEST_HELD);
-		lead_request(s, r);
+		serving_lead(s, r);
 	} else if (s->m->config->error) {
-		refuse_unavailable(s, r, "this manager was removed from the swarm, or its "
+		serving_refuse(s, r, "this manager was removed from the swarm, or its "
 				   "certificate has ended: ask another manager ('swarmbox info' "
 				   "there says what to do)");
 	} else {
@@ -487,7 +196,7 @@ void requests_lost(struct step *s)
 
 	for (size_t i = 0; i < sizeof(stages) / sizeof(stages[0]); i++) {
 		while (m->requests.stages[stages[i]].first)
-			wait_for_leader(s, m->requests.stages[stages[i]].first);
+			serving_await_leader(s, m->requests.stages[stages[i]].first);
 	}
 	m->forward_ms = s->ev->now_ms;
 	step_api_turn(s, &turn, NULL);
@@ -503,7 +212,7 @@ static uint64_t patience_ms(struct step *s, const struct request *r)
 
 	step_api_turn(s, &turn, NULL);
 	if (!api_has_majority(&turn) &&
-	    (is_read(r) || s->m->members.alone_wait_ms >= LEADERLESS_MS))
+	    (serving_is_read(r) || s->m->members.alone_wait_ms >= LEADERLESS_MS))
 		return HOPELESS_MS;
 	return LEADERLESS_MS;
 }
@@ -513,12 +222,12 @@ static void refuse_leaderless(struct step *s, struct request *r)
 	struct api_context turn;
 
 	if (r->kind == API_KEY && api_may_be_stale(&r->ev.request)) {
-		run_request(s, r);
+		serving_run(s, r);
 		return;
 	}
 	step_api_turn(s, &turn, NULL);
 	api_no_leader(&turn, r->from);
-	finish_request(s, r);
+	serving_finish(s, r);
 }
 
 /* Sends or refuses a request that waits for a leader. Returns when to call it again; 0 = after a
@@ -539,7 +248,7 @@ static uint64_t forward_one(struct step *s, struct request *r)
 	if (to && r->place == to)
 		return 0;
 	if (r->place)
-		wait_for_leader(s, r);
+		serving_await_leader(s, r);
 	end_ms = r->ev.now_ms + patience_ms(s, r);
 	if (s->ev->now_ms >= end_ms) {
 		refuse_leaderless(s, r);
@@ -558,7 +267,7 @@ static uint64_t local_one(struct step *s, struct request *r)
 {
 	if (s->ev->now_ms < r->ev.now_ms + LEADERLESS_MS)
 		return r->ev.now_ms + LEADERLESS_MS;
-	refuse_unavailable(s, r, "this manager is too far behind the leader: try again");
+	serving_refuse(s, r, "this manager is too far behind the leader: try again");
 	return 0;
 }
 
@@ -729,7 +438,7 @@ static void peer_request(struct step *s, uint64_t peer, const struct peer_messag
 	r = request_list_add(&m->requests, &ev, place);
 	r->uid = message->uid;
 	r->from.manager = peer;
-	lead_request(s, r);
+	serving_lead(s, r);
 }
 
 static struct request *find_remote(struct manager *m, struct address from)
@@ -855,7 +564,7 @@ void requests_peer_down(struct step *s, uint64_t peer)
 			if (r->from.manager == peer) {
 				forget_remote(s, r);
 			} else if (stage == REQUEST_FORWARDED && r->place == peer) {
-				wait_for_leader(s, r);
+				serving_await_leader(s, r);
 				m->forward_ms = s->ev->now_ms;
 			} else if (stage == REQUEST_RECEIVING && r->place == peer) {
 				r->place = 0;

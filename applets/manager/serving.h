@@ -1,0 +1,19 @@
+/* serving.h - what requests.c needs of serving.c, which runs requests at this manager. Pure. */
+#ifndef SB_APPLETS_MANAGER_SERVING_H
+#define SB_APPLETS_MANAGER_SERVING_H
+#include "applets/manager/private.h"
+
+/* Answers with the status 503. */
+void serving_refuse(struct step *s, struct request *r, const char *why);
+/* To be called after the request's reply was added to the effects. */
+void serving_finish(struct step *s, struct request *r);
+/* Restarts the time limit: the request may have waited long in its last stage. */
+void serving_await_leader(struct step *s, struct request *r);
+/* Returns 1 for a request that the leader answers from a confirmed state. */
+int serving_is_read(const struct request *r);
+/* Lets the API handle the request. Afterwards the request is in the list of its next stage, or
+ * freed. */
+void serving_run(struct step *s, struct request *r);
+/* Expects r in the stage HELD, and leaves it there if it may not run yet. */
+void serving_lead(struct step *s, struct request *r);
+#endif
