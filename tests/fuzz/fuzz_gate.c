@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	/* The hash of "token". */
 	struct web_login login = {
 		"3c469e9d6c5875d37a43f353d4f88e61fcf812c66eee3457465a40b0da4153e0",
-		"shop", WEB_PROGRAM, 0, 0, NULL };
+		"shop", WEB_PROGRAM, 0, 0, .stack = NULL };
 	const struct cluster cluster = { .logins = { &login, 1 } };
 	struct gate_verdict v;
 	struct http_head head;

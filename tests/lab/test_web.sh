@@ -56,7 +56,7 @@ waits() {
 check "a blocking query waits" eventually 20 waits
 program "/v1/health/service/web?index=$index" >"$LAB_TMP/catalog" &
 check "an operator scales" is 200 status browser ann '/swarm/act/web?do=scale&replicas=2' -X POST
-check "  the log names who" has "ann asks for /swarm/act/web" sb 1 logs
+check "  the log names who" has "audit: login ann: service update web: done: replicas" sb 1 logs
 check "  the stream shows it" eventually 30 grep -q '"running":2' "$LAB_TMP/stream"
 check "  the blocking query ends" eventually 10 grep -q '"Address":"10\.[0-9.]*","Port":80' "$LAB_TMP/catalog"
 check "one login cannot take all views" has "too many requests" \

@@ -142,6 +142,7 @@ struct scenario *scenario_new(int trace)
 	s->sim = mem_new(sizeof(*s->sim));
 	s->sim->scenario = s;
 	s->sim->trace = s->sim->tracing = trace;
+	s->last_request = UINT32_MAX;	/* apart from the ids of the nodes' own requests */
 	arena_init(&s->arena);
 	buf_init(&s->output, SCENARIO_TEXT_MAX);
 	map_init(&s->seen);

@@ -90,6 +90,9 @@ void scenario_command(struct scenario *s, struct host *host, char **words, int c
  * answer. */
 const char *scenario_ask(struct scenario *s, struct host *host, const char *method,
 			 const char *path, const char *body, int *status);
+/* The same in the background: the request is the first of s->calls until its answer has ended. */
+void scenario_send(struct scenario *s, struct host *host, const char *method, const char *path,
+		   const char *body);
 /* For tests in C: sends a manager a message in the name of a raft id, which needs no connection. */
 void scenario_say(struct host *to, uint64_t raft_id, const struct peer_message *m);
 /* For clients.c: a piece of an answer (status 0: not the first one); no more answers, because the

@@ -33,7 +33,9 @@ enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8
 static const struct applet commands[] = {
 	{ .name = "config", .commands = config_commands },
 	{ .name = "demote", .commands = node_demote_commands },
+	{ .name = "audit", .commands = audit_commands },
 	{ .name = "health", .commands = health_commands },
+	{ .name = "web", .commands = web_commands },
 	{ .name = "image", .commands = image_commands },
 	{ .name = "info", .commands = swarm_info_commands },
 	{ .name = "leave", .commands = swarm_leave_commands },
@@ -249,6 +251,14 @@ const char *scenario_ask(struct scenario *s, struct host *host, const char *meth
 	answer = arena_str(&s->arena, buf_slice(&call->body));
 	end_call(s, call);
 	return answer;
+}
+
+void scenario_send(struct scenario *s, struct host *host, const char *method, const char *path,
+		   const char *body)
+{
+	struct shell shell = { .s = s, .host = host };
+
+	send_step_call(&shell, method, path, slice_of(body), 1)->number = ++s->backgrounds;
 }
 
 void scenario_say(struct host *to, uint64_t raft_id, const struct peer_message *m)

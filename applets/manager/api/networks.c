@@ -557,6 +557,7 @@ enum api_outcome network_remove(struct call *c)
 
 	if (!stored)
 		return API_REPLIED;
+	audit_about(c, OBJECT_NETWORK, stored);
 	user = find_user(c->turn->state, stored);
 	if (user && stored->spec.ingress)
 		return fail(c, 400, FAILED_PRECONDITION "ingress network cannot be removed because "

@@ -19,11 +19,11 @@ static int verdict_at(int64_t now_ns, const char *line, const char *headers)
 					       "__Host-swarmbox=bob\n" KEY, "token", "link", "ci" };
 	char hashes[5][SHA256_HEX];
 	struct web_login logins[] = {
-		{ hashes[0], "ann", WEB_OPERATOR, 0, 100, NULL },
-		{ hashes[1], "bob", WEB_VIEWER, 0, 100, NULL },
-		{ hashes[2], "shop", WEB_PROGRAM, 0, 0, NULL },
-		{ hashes[3], "cid", WEB_OPERATOR, 1, 50, NULL },
-		{ hashes[4], "ci", WEB_DEPLOYER, 0, 100, "shop" },
+		{ hashes[0], "ann", WEB_OPERATOR, 0, 100, .stack = NULL },
+		{ hashes[1], "bob", WEB_VIEWER, 0, 100, .stack = NULL },
+		{ hashes[2], "shop", WEB_PROGRAM, 0, 0, .stack = NULL },
+		{ hashes[3], "cid", WEB_OPERATOR, 1, 50, .stack = NULL },
+		{ hashes[4], "ci", WEB_DEPLOYER, 0, 100, .stack = "shop" },
 	};
 	const struct cluster cluster = { .logins = { logins, 5 } };
 	struct gate_verdict v = { .reply.status = -1 };

@@ -130,10 +130,13 @@ TEST(a_page_gets_the_usage_of_tasks_and_the_authors_of_changes)
 	CHECK(strstr(ask_host("host2", "GET", "/swarm/usage/web", ""), "\"memory\":"));
 	scenario_do(s, "after 3 s");
 	CHECK(strstr(ask_host("host2", "GET", "/swarm/usage/web", ""), "\"cpu\":"));
-	ask_host("host2", "POST", "/swarm/act/web?by=ann&do=scale&replicas=2&by=bob", "");
-	ask_host("host2", "POST", "/swarm/act/web?by=cid&do=scale&replicas=x", "");
+	ask_host("host2", "POST", "/swarm/act/web?via=login&author=ann&do=scale&replicas=2"
+		 "&author=bob", "");
+	ask_host("host2", "POST", "/swarm/act/web?via=login&author=cid&do=scale&replicas=x", "");
 	changes = ask_host("host3", "GET", "/swarm/changes", "");
-	CHECK(strstr(changes, "\"replicas.new\":\"2\"") && strstr(changes, "\"by\":\"ann\""));
+	CHECK(strstr(changes, "\"replicas.new\":\"2\""));
+	changes = ask_host("host3", "GET", "/swarm/audit", "");
+	CHECK(strstr(changes, "\"Author\":\"ann\""));
 	CHECK(!strstr(changes, "bob") && !strstr(changes, "cid"));
 	scenario_free(s);
 }
