@@ -24,6 +24,7 @@ enum { LOOK_AGAIN_MS = 10, HOST_MAX = 512, SOCKETS_TEXT_MAX = 16 << 20 };
 
 #define SCHEME "ssh://"
 #define UNIX_SCHEME "unix://"
+#define CLIENT_IMAGE "use the image of 'make image CLIENT=1' for a container"
 
 static struct terminal_ssh *first_open;	/* the command's own: another is open only briefly */
 
@@ -146,11 +147,16 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 	snprintf(t->folder, sizeof(t->folder), "%s/swarmbox-ssh-XXXXXX",
 		 access("/tmp", W_OK) == 0 ? "/tmp" : "/run");
 	if (!mkdtemp(t->folder))
-		return errmsg_set(msg, ERR_IO, "%s: %s", t->folder, strerror(errno));
+		return errmsg_set(msg, ERR_NOT_FOUND,
+				  "%s: ssh needs a writable /tmp (%s): provide it, or %s",
+				  host, strerror(errno), CLIENT_IMAGE);
 	snprintf(t->address, sizeof(t->address), UNIX_SCHEME "%s/api", t->folder);
 	t->socket_fd = -1;
 	t->pid = start_ssh(t, host, &why);	/* first, as it would inherit the mask */
 	err = t->pid == ERR_NOT_FOUND ? ERR_NOT_FOUND : ERR_IO;
+	if (err == ERR_NOT_FOUND)
+		errmsg_set(&why, err, "ssh: no such program: install OpenSSH's client, or %s",
+			   CLIENT_IMAGE);
 	hold_ending_signals(&held, &before);
 	is_open = t->pid > 0 && await_login(t, &held);
 	if (is_open)

@@ -17,7 +17,7 @@ int terminal_ssh_wants(const char *host);
 /*
  * Starts ssh, which may ask for a password on the terminal, and waits until it has logged in. 0 and
  * *address ("unix://...", valid until terminal_ssh_close), or with msg: ERR_NOT_FOUND without the
- * program ssh; else ERR_IO, and ssh has printed the cause.
+ * program ssh or a folder for the socket; else ERR_IO, and ssh has printed the cause.
  */
 int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **address,
 		      struct errmsg *msg);

@@ -30,6 +30,9 @@ check "by the node's own lb" has "swarmbox lb" x 1 ps axo args
 check "the command in the container" has web d 1 exec node /swarmbox service ls
 check "and in one of its own" has web \
 	d 1 run --rm -v /run/swarmbox:/run/swarmbox swarmbox service ls
+check "the image has no /tmp for ssh, and names the client's image" \
+	fails "at ssh://root@127.0.0.1: ssh needs a writable /tmp .*make image CLIENT=1" \
+	d 1 run --rm swarmbox -H ssh://root@127.0.0.1 node ls
 
 before=$(started)
 check "the node's container restarts" d 1 restart -t 10 node
