@@ -8,15 +8,20 @@
  * A request to disconnect a container waits for nothing. Only the network's id is replaced by its
  * name, because the engine does not know the swarm's ids.
  *
+ * Docker's Compose prints the warnings of a new container. So the answer for a project's first
+ * container says that the swarm does not run it.
+ *
  * We offer API_MANY_NETWORKS whatever the engine has, so clients create a container with several
  * networks at once. An older engine gets one, and a further request for each of the others. */
 #include "applets/worker/clients/clients.h"
+#include <stdio.h>
 #include <string.h>
 #include "base/id.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "docker/bridge.h"
 #include "docker/netview.h"
+#include "docker/project_labels.h"
 #include "http/url.h"
 
 enum {
@@ -25,6 +30,7 @@ enum {
 	RELAYED_MAX = 32 << 10,	/* REPLY_BY_ENGINE cannot pass a much longer body on */
 	API_CONNECT_MAC = 154,	/* older engines ignore the MacAddress in a request to connect */
 	SHORT_ID_LEN = 12,	/* as "docker network ls" prints ids */
+	WARN_AGAIN_MS = 60000,	/* most runs of "docker compose up" get one warning */
 };
 
 /* A client's request. */
@@ -51,6 +57,8 @@ struct attach_request {
 	const char *created;		/* the container's id, while it gets these networks */
 	struct event_engine_reply answer;	/* for the client */
 	struct strings warnings;	/* for that answer */
+	const char *project;		/* of Docker's Compose, if it needs a warning; else NULL */
+	struct slice target, raw;	/* the client's target and body; only with `project` */
 };
 
 /* ---- the client ---- */
@@ -160,6 +168,25 @@ static void read_leave(struct attach_requests *attach, struct attach_request *r,
 	r->container = r->name = "";
 }
 
+static int is_warned(const struct attach_requests *attach, const char *project)
+{
+	return attach->step->now_ms < attach->warn_again_ms &&
+	       strncmp(attach->warned_project, project, sizeof(attach->warned_project) - 1) == 0;
+}
+
+static void read_project(struct attach_requests *attach, struct attach_request *r,
+			 const struct event_request *ev)
+{
+	const struct json *labels = json_get(r->body, "Labels");
+	const char *project = json_text(&r->arena, labels, PROJECT_NAME_LABEL);
+
+	if (!*project || !json_get(labels, PROJECT_HASH_LABEL) || is_warned(attach, project))
+		return;
+	r->project = project;
+	r->target = arena_copy(&r->arena, ev->target);
+	r->raw = arena_copy(&r->arena, ev->body);
+}
+
 /* Finds the networks that the request names, except those that every engine has. */
 static void read_attach(struct attach_requests *attach, struct attach_request *r,
 			const struct event_request *ev)
@@ -184,6 +211,7 @@ static void read_attach(struct attach_requests *attach, struct attach_request *r
 	if (http_query_find(r->query, "name", a, &name) < 0)
 		name = SLICE("");
 	r->name = arena_str(a, name);
+	read_project(attach, r, ev);
 	want_attach(r, json_text(a, json_get(r->body, "HostConfig"), "NetworkMode"));
 	ends = json_get(json_get(r->body, "NetworkingConfig"), "EndpointsConfig");
 	r->splits = ev->body.len > RELAYED_MAX || slice_equal(ev->type, NETVIEW_REWRITTEN) ||
@@ -207,7 +235,7 @@ void attach_take(struct attach_requests *attach, const struct event_request *ev)
 	attach->first = r;
 	read_attach(attach, r, ev);
 	r->wanted.items = arena_array(&r->arena, r->named.count, sizeof(char *));
-	if (!r->named.count && !r->leave.method && !r->splits)
+	if (!r->named.count && !r->leave.method && !r->splits && !r->project)
 		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
 	else if (waiting >= WAITING_MAX)
 		refuse_attach(attach, r, 503, "too many containers wait for an address: try again");
@@ -309,6 +337,20 @@ static uint64_t granted_mac(struct attach_requests *attach, struct attach_reques
 	return 0;
 }
 
+/* Returns a client's target, with a version of the API that the engine has. */
+static const char *limit_target(struct attach_requests *attach, struct slice target)
+{
+	const struct docker_versions *v = &attach->engine->versions;
+	struct buf text;
+
+	buf_init(&text, DOCKER_BODY_MAX);
+	http_version_limit(target, v->lowest, v->highest, &text);
+	const char *limited = arena_str(attach->step->arena, buf_slice(&text));
+
+	buf_done(&text);
+	return limited;
+}
+
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct attach_requests *attach, struct attach_request *r)
 {
@@ -336,6 +378,9 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 	if (r->splits) {
 		r->later = container_split_request(&r->arena, &request);
 		request.body = arena_copy(a, request.body);
+	} else if (!r->named.count) {
+		request.target = limit_target(attach, r->target);
+		request.body = arena_copy(a, r->raw);	/* only the answer changes */
 	}
 	ask_attach(attach, r, request);
 }
@@ -366,7 +411,7 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 		return;
 	if (r->leave.method)
 		ask_attach(attach, r, r->leave);
-	else if (!r->named.count && r->splits)
+	else if (!r->named.count && (r->splits || r->project))
 		pass_attach(attach, r);
 	else if (!r->named.count)
 		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
@@ -452,12 +497,28 @@ static struct slice answer_with_warnings(struct attach_request *r, struct slice 
 	return body;
 }
 
+/* Compose does not mark the text as a warning. */
+static void warn_of_project(struct attach_requests *attach, struct attach_request *r)
+{
+	const char *text = arena_printf(
+		&r->arena,
+		"warning: project %.64s is not part of the swarm, so it gets no routes, backups or "
+		"failover: deploy it with 'swarmbox compose up' in place of Docker's Compose",
+		r->project);
+
+	r->warnings = strings_with(&r->arena, &r->warnings, text);
+	snprintf(attach->warned_project, sizeof(attach->warned_project), "%s", r->project);
+	attach->warn_again_ms = attach->step->now_ms + WARN_AGAIN_MS;
+}
+
 static void finish_attach(struct attach_requests *attach, struct attach_request *r,
 			const struct event_engine_reply *ev)
 {
 	const char *id = r->container ? r->container :
 			 container_created_id(attach->step->arena, ev->body);
 
+	if (r->project && ev->status < 300 && !is_warned(attach, r->project))
+		warn_of_project(attach, r);
 	client_reply_json(attach->step, r->client, ev->status,
 			  ev->status < 300 && r->warnings.count ?
 				  answer_with_warnings(r, ev->body) :

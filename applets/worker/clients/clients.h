@@ -13,6 +13,9 @@ struct attach_requests {
 	struct worker_tasks *tasks;
 	struct bridges *bridges;
 	struct attach_request *first; /* clients that wait for a container's address */
+	/* The project of Docker's Compose with the last warning, and the time for the next. */
+	char warned_project[64];
+	uint64_t warn_again_ms;
 };
 
 struct pruner {
