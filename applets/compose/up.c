@@ -379,6 +379,8 @@ static int prepare_project(struct up *u)
 	if (hostnames_inherit(p, u->containers, &u->msg) < 0)
 		return ERR_IO;
 	versions_prepare(p, &u->host, &u->o, u->one_off, &u->before);
+	if (versions_check_volumes(p, &u->msg) < 0)
+		return ERR_INVALID;
 	label_restarts(p);
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);

@@ -19,6 +19,9 @@ enum { VERSIONS_LEVEL = 4 };
  * also keep their files' content. tasks: the newest ones. */
 void versions_prepare(struct project *p, const struct host *host, const struct up_options *o,
 		      const struct member *one_off, const struct list *tasks);
+/* After versions_prepare. ERR_IN_USE: the deploy would replace the tasks of a service whose volume
+ * is undecided, so that their successors would wait. */
+int versions_check_volumes(const struct project *p, struct errmsg *msg);
 /* Returns the value of PROJECT_HASH_LABEL for these settings. */
 const char *versions_hash(struct arena *a, const struct table *table, const void *object);
 /* Returns the one of a container's secrets or configs that has this path, or NULL. */

@@ -408,3 +408,30 @@ void versions_prepare(struct project *p, const struct host *host, const struct u
 			m->spec->labels = labels_with(a, &m->spec->labels, OWNERS_LABEL, note);
 	}
 }
+
+static uint32_t count_constraints(const struct service_spec *spec)
+{
+	return spec->task_template.placement ? spec->task_template.placement->constraints.count : 0;
+}
+
+int versions_check_volumes(const struct project *p, struct errmsg *msg)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		/* A new constraint may choose the host, and so answer the question. */
+		if (!m->is_chosen || m->is_kept || !m->stored ||
+		    count_constraints(m->spec) > count_constraints(&m->stored->spec) ||
+		    (!m->spec->task_template.force_update &&
+		     has_stored_hash(p->cli->arena, m, m->container)))
+			continue;
+		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+			const char *name = LIST_AT(&m->container->mounts, struct mount, i)->source;
+			const struct json *v = name ? binds_find_volume(p, "Name", name) : NULL;
+			const struct slice question = json_string(json_get(v, "Question"));
+
+			if (question.len)
+				return errmsg_set(msg, ERR_IN_USE, "%s could not start again: %.*s",
+						  m->details->key, SLICE_ARGS(question));
+		}
+	}
+	return 0;
+}
