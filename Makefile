@@ -30,6 +30,7 @@
 #	make dist			a source archive that builds without a network
 #	make release KEY= URL=		binaries and packages for all ARCHS
 #	make image | man		a container image; manual pages in build/man
+#	make image CLIENT=1		the image for laptops without Linux, with ssh and git
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
 # CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
