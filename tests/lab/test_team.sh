@@ -11,7 +11,7 @@ cd "$LAB_TMP" || exit 1
 # The user "daemon" may use the socket, and has a copy of the program.
 colleague() {
 	x 2 setpriv --reuid daemon --regid "$(x 2 stat -c %g /run/swarmbox/docker.sock)" --clear-groups \
-		/run/swarmbox-copy "$@"
+		/run/copy/swarmbox "$@"
 }
 at_socket() { x 2 curl -sS --path-as-is --unix-socket /run/swarmbox/docker.sock "http://swarm$1" "${@:2}"; }
 last() { entries 1 -n 1; }
@@ -31,7 +31,7 @@ check "a second manager joins, with a port for clients" join 2 --token "$(token 
 	"$(address 1)"
 check "  which has an entry" has '^node\|[a-z0-9]+\|\|node join\|h2$' entries 2
 check "  after that of its token" has '^user\|root@h1\|\|swarm join-token\|$' entries 2
-x 2 install -m 755 "$SWARMBOX" /run/swarmbox-copy
+x 2 install -D -m 755 "$SWARMBOX" /run/copy/swarmbox
 check "the page" open_page
 mkdir shop
 cat >shop/compose.yaml <<'END'
@@ -70,7 +70,7 @@ check "  has its name" is 'certificate|carol||service restart|shop_db' last
 check "a backup of the state" sb 2 backup "$PWD/state.backup"
 check "  has an entry" eventually 5 is 'user|root@h2||backup|' last
 check "a refusal" fails "not found" colleague service rm none
-check "  is only in the leader's log" has 'audit: user daemon@h2: service rm: refused with status 404' sb 1 logs
+check "  is only in the leader's log" has 'audit: user daemon@h2: service rm none: refused with status 404' sb 1 logs
 check "  and not in the audit log" not has 'service rm' entries 1
 check "each manager logs the entries" has 'audit: certificate carol: service restart shop_db: done' sb 2 logs
 check "no entry has a value or an argument" not has hush sb 1 audit --format json

@@ -263,6 +263,7 @@ const void *find_object(struct call *c, enum object_kind kind)
 	const void *object = resolve(c, kind, c->ref, &status, &msg);
 
 	if (!object) {
+		c->deed.object = c->ref;
 		fail_text(c, status, "", &msg);
 		return NULL;
 	}

@@ -44,10 +44,11 @@ static const char *answer_for(const char *path)
 
 TEST(only_reads_behind_a_read_of_the_state_count_as_confirmed)
 {
-	begin_announcing("/info /swarm/volumes /nodes /tasks?a=b /images/x/json /swarm");
+	begin_announcing("/info /swarm/volumes /nodes /tasks?a=b /images/x/json " CLI_SWARM);
 	CHECK_STR(answer_for("/info"), "none");
 	CHECK_STR(depart_with("/info"),
-		  " /swarm/volumes /nodes /tasks?a=b&confirmed /images/x/json /swarm?confirmed");
+		  " /swarm/volumes /nodes /tasks?a=b&confirmed /images/x/json " CLI_SWARM
+		  "&confirmed");
 	ahead_announce(&cli, "/nodes");
 	CHECK_STR(depart_with("/info"), " /nodes?confirmed");
 	ahead.sent.answered = 0;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "model/session.h"
+#include "applets/manager/private.h"
 #include "trio.h"
 #include "unit.h"
 #include "unit_text.h"
@@ -243,7 +244,8 @@ TEST(a_read_that_waits_for_an_impossible_entry_fails)
 
 	(void)scenario_do(s, "host2$ GET /services &");
 	scenario_say(host_at(s, 1), trio_leader(s)->store.raft_id, &(struct peer_message){
-		.kind = PEER_INDEX, .id = s->last_request, .body = { never, sizeof(never) } });
+		.kind = PEER_INDEX, .id = host_at(s, 1)->manager->last_forwarded,
+		.body = { never, sizeof(never) } });
 	CHECK_INT(unit_count(scenario_do(s, "after 20 s"), "[1] 503"), 1);
 	trio_end(s);
 }

@@ -54,7 +54,7 @@ TEST(a_join_token_is_printed_with_the_command_that_uses_it)
 	cli_fake_done(&f);
 	run_with_secret(&f, swarm_commands, "join-token -q manager", swarm, NULL);
 	CHECK_STR(buf_str(&f.out), "SWMTKN-m\n");
-	CHECK_STR(buf_str(&f.log), "GET /swarm\n");
+	CHECK_STR(buf_str(&f.log), "GET /swarm?tokens=1\n");
 	cli_fake_done(&f);
 }
 
@@ -82,7 +82,7 @@ TEST(an_update_of_the_swarm_changes_what_is_given_and_nothing_else)
 	run_with_secret(&f, swarm_commands, "update --cert-expiry 48h30m --max-snapshots 3 "
 		"--snapshot-interval 5 --dispatcher-heartbeat 500ms", swarm, NULL);
 	CHECK_STR(buf_str(&f.out), "Swarm updated.\n");
-	CHECK_STR(buf_str(&f.log), "GET /swarm\nPOST /swarm/update?version=7"
+	CHECK_STR(buf_str(&f.log), "GET /swarm?tokens=0\nPOST /swarm/update?version=7"
 		FLAGS("false", "false", "false") "{\"Name\":\"default\",\"Other\":{\"a\":1},"
 		"\"Raft\":{\"HeartbeatTick\":1,\"KeepOldSnapshots\":3,\"SnapshotInterval\":5},"
 		"\"CAConfig\":{\"ForceRotate\":2,\"NodeCertExpiry\":174600000000000},"

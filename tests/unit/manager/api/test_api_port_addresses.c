@@ -97,6 +97,6 @@ TEST(a_port_with_an_address_is_not_sent_to_a_swarm_of_level_1)
 	cli_fake_init(&f, old);
 	cli_fake_run(&f, service_commands, "create -d --no-resolve-image -p 127.0.0.1:80:80 a");
 	CHECK(strstr(buf_str(&f.err), "127.0.0.1 needs level 2"));
-	CHECK_STR(buf_str(&f.log), "GET /swarm\n");
+	CHECK_STR(buf_str(&f.log), "GET /swarm?tokens=0\n");
 	cli_fake_done(&f);
 }
