@@ -18,7 +18,7 @@
 #	make size | cov			the binary's size by parts; the unit tests' line coverage
 #	make asan			build/asan/swarmbox and build/asan/unit, with sanitizers
 #
-# Before you submit (docs/testing.md)
+# Before you submit (docs/contributing/testing.md)
 #	make check STAGES=		unit tests, scenarios and real engines; or these stages
 #	make check-more STAGES=		sanitizers, linters, fuzzers, planted faults, the other labs
 #	make check-slow STAGES=		takes hours; run it again to resume
@@ -26,7 +26,7 @@
 #	make mutate			plants faults, one by one: the simulator must find each
 #	make soak | bench		five nodes under faults and load; the benchmarks
 #
-# Publish (docs/releasing.md)
+# Publish (docs/contributing/publishing.md)
 #	make dist			a source archive that builds without a network
 #	make release KEY= URL=		binaries and packages for all ARCHS
 #	make image | man		a container image; manual pages in build/man
@@ -465,7 +465,7 @@ install: $(BUILD)/native/runs
 	install -d $(dir $(PLUGIN)) && ln -sf ../../../bin/swarmbox $(PLUGIN)
 	tools/man $< $(MAN)
 	install -d $(DOC)/docs && install -m 644 README.md tools/release/NEWS $(DOC)
-	install -m 644 docs/*.md docs/*.png $(DOC)/docs
+	$Qfor f in docs/*.md docs/*.png docs/*/*.md; do install -D -m 644 $$f $(DOC)/$$f || exit; done
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/swarmbox.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/openrc >$(SHARE)/openrc/swarmbox

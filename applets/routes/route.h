@@ -2,7 +2,7 @@
  *
  * Labels, files and flags have the same settings, from one table. Labels and files first become a
  * route's text, a line "KEY=VALUE" for each setting; the netmap carries that text.
- * docs/load-balancer.md explains the settings.
+ * docs/reference/load-balancer.md explains the settings.
  */
 #ifndef SB_APPLETS_ROUTES_ROUTE_H
 #define SB_APPLETS_ROUTES_ROUTE_H

@@ -1,7 +1,7 @@
 /* rules.h - the values of a route's middlewares and conditions, checked and parsed. Pure.
  *
  * Their settings are rows of the one table in route.c, which hands each text to rules_take.
- * docs/middlewares.md explains them.
+ * docs/reference/middlewares.md explains them.
  */
 #ifndef SB_APPLETS_ROUTES_RULES_H
 #define SB_APPLETS_ROUTES_RULES_H

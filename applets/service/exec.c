@@ -1,4 +1,4 @@
-/* `service exec` and `task exec`. docs/api.md describes their requests. */
+/* `service exec` and `task exec`. docs/reference/api.md describes their requests. */
 #include <string.h>
 
 #include "applets/cli/feed.h"

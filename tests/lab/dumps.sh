@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# Databases with the labels of docs/backups.md, on images like the official ones. Sourced after lib.sh.
+# Databases with the labels of docs/reference/backups.md, on images like the official ones. Sourced after lib.sh.
 # shellcheck source=tests/lab/postgres.sh
 . "$LAB_TREE/tests/lab/postgres.sh"
 
 # manual_labels postgres|mariadb: the manual's two lines, indented for a service's `labels`.
 manual_labels() {
-	sed -n "/^      $1:/,/backup.load/s/^ *swarmbox/      swarmbox/p" "$LAB_TREE/docs/backups.md"
+	sed -n "/^      $1:/,/backup.load/s/^ *swarmbox/      swarmbox/p" "$LAB_TREE/docs/reference/backups.md"
 }
 
 # pack_programs PROGRAM...: makes $LAB_TMP/root, with busybox's commands, these, and their libraries.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The recipes of docs/ci.md, read from that page, with a private registry and three managers. The token
+# The recipes of docs/guides/ci.md, read from that page, with a private registry and three managers. The token
 # is used at host 2, which does not lead.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/lib.sh"
@@ -17,7 +17,7 @@ with_curl=$(printf -- '--mount type=bind,readonly,src=/%s,dst=/%s ' usr usr lib 
 # recipe HOST HEADING [TAG]: runs the commands below that heading. Host 0 is CI: it has no swarmbox daemon.
 recipe() {
 	local script
-	script=$(sed -n "/^## $2/,/^## /s/^    //p" "$LAB_TREE/docs/ci.md" |
+	script=$(sed -n "/^## $2/,/^## /s/^    //p" "$LAB_TREE/docs/guides/ci.md" |
 		sed "s|https://192.0.2.11:2378|$url|; s|registry.example.org|$registry|; s|curlimages/curl|$with_curl|")
 	[ -n "$script" ] && x "$1" env -C "$T" PATH="$T/bin:$PATH" SWARMBOX_TOKEN="${secret:-}" TAG="${3:-}" sh -ec "$script"
 }

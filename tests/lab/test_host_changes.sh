@@ -135,7 +135,7 @@ check "these help" after 'ufw allow 4789/udp; ufw allow 80/tcp' not has ufw heal
 check "and lb answers" x 0 curl -sf -m 9 -H 'Host: web.test' "http://$two/cgi-bin/who"
 x 2 ufw disable >/dev/null
 
-sed -n '/^### nftables/,/^### Over/{/^    /p}' "$LAB_TREE/docs/install.md" | sed "s,192.0.2.0/24,${wire%.*}.0/24," >"$LAB_TMP/nftables.conf"
+sed -n '/^### nftables/,/^### Over/{/^    /p}' "$LAB_TREE/docs/reference/install.md" | sed "s,192.0.2.0/24,${wire%.*}.0/24," >"$LAB_TMP/nftables.conf"
 check "the manual's nftables.conf" after "nft -f $LAB_TMP/nftables.conf" has 'All is well' health
 check "  lets tasks resolve names" d 2 exec "$(d 2 ps -q)" nslookup -type=a web
 check "  and clients reach lb" x 0 curl -sf -m 9 -H 'Host: web.test' "http://$two/cgi-bin/who"

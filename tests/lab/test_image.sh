@@ -3,7 +3,7 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 1
 
-# As docs/install.md says it, but only with the capabilities for ports below 1024 and for owners of
+# As docs/reference/install.md says it, but only with the capabilities for ports below 1024 and for owners of
 # secrets. CONFINING has the others.
 CONFINING=(--cap-add SETUID --cap-add SETGID --cap-add SYS_CHROOT --cap-add KILL)
 node() {

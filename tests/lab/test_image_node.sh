@@ -1,12 +1,12 @@
 #!/bin/bash
-# The command of docs/install.md, read from that page, makes full nodes of the image.
+# The command of docs/reference/install.md, read from that page, makes full nodes of the image.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/lib.sh"
 only_slow "the image as a full node"
 command -v pebble >/dev/null || { unavailable "the image as a full node" "no pebble"; lab_end; }
 lab_begin 2
 
-line=$(sed -n '/^## In a container/,/^## Small/{/^    /p}' "$LAB_TREE/docs/install.md")
+line=$(sed -n '/^## In a container/,/^## Small/{/^    /p}' "$LAB_TREE/docs/reference/install.md")
 sb() { d "$1" exec -i swarmbox swarmbox "${@:2}"; }
 task() { d "$1" exec "$(d "$1" ps -q -f "name=$2")" "${@:3}"; }
 start_pebble() {

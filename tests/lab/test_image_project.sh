@@ -1,5 +1,5 @@
 #!/bin/bash
-# The container of docs/install.md, and that page's commands, take a project with ./data through a move,
+# The container of docs/reference/install.md, and that page's commands, take a project with ./data through a move,
 # a backup, a restore, a reboot, `leave` and a new `init`. A folder that it cannot see is refused.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/lib.sh"
@@ -7,7 +7,7 @@
 restic_find
 LAB_INIT=systemd lab_begin 2
 
-page() { sed -n '/^## In a container/,/^## Small/p' "$LAB_TREE/docs/install.md"; }
+page() { sed -n '/^## In a container/,/^## Small/p' "$LAB_TREE/docs/reference/install.md"; }
 line=$(page | grep '^    ')
 # documented WORDS: runs the page's command with these words on host 1.
 documented() { x 1 sh -ec "$(page | grep "^docker exec .* $1 " || echo false)"; }

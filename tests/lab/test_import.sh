@@ -1,5 +1,5 @@
 #!/bin/bash
-# From Docker's own swarm mode to swarmbox, as docs/from-docker-swarm.md says it.
+# From Docker's own swarm mode to swarmbox, as docs/guides/from-docker-swarm.md says it.
 . "$(dirname "$0")/lib.sh"
 only_slow "taking over Docker's swarm"
 lab_begin 2

@@ -160,7 +160,7 @@ check "  it returns" eventually 60 eval 'has "h3 .*Ready" sb 1 node ls && is_wel
 check "  tasks work" tasks_work 1 2
 load_end
 
-# As docs/backups.md says it, but the folder is restored before the service starts.
+# As docs/reference/backups.md says it, but the folder is restored before the service starts.
 container=$(d 1 ps -q -f name=traefik)
 check "a backup" x 1 sh -c 'swarmbox backup -q /root/b >/root/key'
 check "  is restored" x 1 sh -c 'systemctl stop swarmbox && mv /var/lib/swarmbox /var/lib/lost &&

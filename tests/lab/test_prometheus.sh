@@ -1,5 +1,5 @@
 #!/bin/bash
-# Debian's Prometheus, with the configuration of docs/monitoring.md, and the queries of the
+# Debian's Prometheus, with the configuration of docs/reference/monitoring.md, and the queries of the
 # dashboards of swarmprom.
 . "$(dirname "$0")/lib.sh"
 only_slow "Prometheus"
@@ -16,7 +16,7 @@ sb 1 swarm ca >swarm.pem
 sb 1 web token prometheus >token
 {
 	echo "global: {scrape_interval: 2s}"
-	sed -n '/^    scrape_configs:/,/^$/s/^    //p' "$LAB_TREE/docs/monitoring.md" | sed 's/192.0.2.1/127.0.0.1/'
+	sed -n '/^    scrape_configs:/,/^$/s/^    //p' "$LAB_TREE/docs/reference/monitoring.md" | sed 's/192.0.2.1/127.0.0.1/'
 	cat <<-END
 		- job_name: swarm_sd
 		  dockerswarm_sd_configs: [{host: "unix:///run/swarmbox/docker.sock", role: tasks}]

@@ -54,7 +54,7 @@ def with_token(method, path):
 
 if len(sys.argv) == 2:
     ask = at_socket
-    table = (TREE / "docs/api.md").read_text().split("| About | Routes |")[1].split("\n\n")[0]
+    table = (TREE / "docs/reference/api.md").read_text().split("| About | Routes |")[1].split("\n\n")[0]
     listed = [f"GET (/v1.41)?{p.replace('ID', '[^/]+')}" for p in re.findall("`(.*?)`", table)]
     listed.append("HEAD (/v1.41)?/_ping")
 else:
@@ -62,7 +62,7 @@ else:
     port = http.client.HTTPSConnection(sys.argv[1],
                                        context=ssl.create_default_context(cafile=sys.argv[2]))
     token = Path(sys.argv[3]).read_text().strip()
-    listed = re.findall(r"^\| `(\w+ /.*?)`", (TREE / "docs/ci.md").read_text(), re.M)
+    listed = re.findall(r"^\| `(\w+ /.*?)`", (TREE / "docs/guides/ci.md").read_text(), re.M)
 
 unused, refused = set(listed), 0
 for target in sorted(version + path for path in all_paths() for version in ("", "/v1.41")):

@@ -29,17 +29,18 @@ class Scratch(unittest.TestCase):
             shutil.copytree(TREE / folder, self.tree / folder)
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
-        pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose"}
+        pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose-files"}
         for name, page in pages.items():
-            self.write(f"docs/{page}.md", f"# It's `{name}`\n## All settings\n"
-                                          f"<!-- tools/docs: {name} -->\n<!-- end -->\nThe end.\n")
-        self.write("docs/upgrades.md", "# Levels\n")
-        self.write("docs/containers.md", "# All options\n")
-        self.write("README.md", "".join(f"[a](docs/{page}.md)\n"
+            self.write(f"docs/reference/{page}.md",
+                       f"# It's `{name}`\n## All settings\n"
+                       f"<!-- tools/docs: {name} -->\n<!-- end -->\nThe end.\n")
+        self.write("docs/reference/upgrades.md", "# Levels\n")
+        self.write("docs/reference/containers.md", "# All options\n")
+        self.write("README.md", "".join(f"[a](docs/reference/{page}.md)\n"
                                         for page in (*pages.values(), "upgrades", "containers")))
 
     def write(self, path, text):
-        (self.tree / path).parent.mkdir(exist_ok=True)
+        (self.tree / path).parent.mkdir(parents=True, exist_ok=True)
         (self.tree / path).write_text(text)
 
     def read(self, path):
@@ -58,15 +59,16 @@ class Scratch(unittest.TestCase):
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
         self.assertEqual((status, said.count("stale: run tools/docs")), (1, 3))
-        self.assertNotIn("swarmbox.new", self.read("docs/labels.md"))
+        self.assertNotIn("swarmbox.new", self.read("docs/reference/labels.md"))
 
         self.assertEqual(docs(self.tree), (0, ""))
         self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | One, two. The swarm "
-                      "needs [level](upgrades.md#levels) 2. |", self.read("docs/labels.md"))
-        self.assertRegex(self.read("docs/compose.md"), r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
+                      "needs [level](upgrades.md#levels) 2. |", self.read("docs/reference/labels.md"))
+        self.assertRegex(self.read("docs/reference/compose-files.md"),
+                         r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
-                      self.read("docs/load-balancer.md"))
-        self.assertTrue(self.read("docs/labels.md").endswith("<!-- end -->\nThe end.\n"))
+                      self.read("docs/reference/load-balancer.md"))
+        self.assertTrue(self.read("docs/reference/labels.md").endswith("<!-- end -->\nThe end.\n"))
 
     def test_a_new_section_of_compose_files_needs_its_place(self):
         self.write("applets/stack/new.c", "static const struct key new_keys[] = { { 0 } };\n")
@@ -74,13 +76,14 @@ class Scratch(unittest.TestCase):
 
     def test_dead_links_and_misplaced_pages_are_named(self):
         self.write("applets/README.md", "")
-        self.write("docs/more.md", "# More\n[a](#more) [b](labels.md#its-labels)\n"
-                                   "[c](https://example.org) `[d](code)`\n\n"
-                                   "    [e](code)\n    # Comment\n"
-                                   "[f](gone.md) [g](labels.md#gone)\n[h](#comment)\n")
+        self.write("docs/reference/more.md",
+                   "# More\n[a](#more) [b](labels.md#its-labels)\n"
+                   "[c](https://example.org) `[d](code)`\n\n"
+                   "    [e](code)\n    # Comment\n"
+                   "[f](gone.md) [g](labels.md#gone)\n[h](#comment)\n")
         self.assertEqual(docs(self.tree), (1, (
             "applets/README.md: manuals belong in docs/\n"
-            "docs/more.md:7: gone.md: no such file\n"
-            "docs/more.md:7: labels.md#gone: no such heading\n"
-            "docs/more.md:8: #comment: no such heading\n"
-            "README.md: the table of pages lacks docs/more.md\n")))
+            "docs/reference/more.md:7: gone.md: no such file\n"
+            "docs/reference/more.md:7: labels.md#gone: no such heading\n"
+            "docs/reference/more.md:8: #comment: no such heading\n"
+            "README.md: the table of pages lacks docs/reference/more.md\n")))

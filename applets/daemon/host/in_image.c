@@ -1,4 +1,4 @@
-/* Implements in_image.h. The options are those of "In a container" in docs/install.md. */
+/* Implements in_image.h. The options are those of "In a container" in docs/reference/install.md. */
 #include "applets/daemon/host/in_image.h"
 #include <errno.h>
 #include <linux/capability.h>

@@ -1,7 +1,7 @@
 /* archive.h - exports and imports a volume as a tar archive. Pure. Only for the API.
  *
- * An archive travels like the output or input of a command in a task (exec.c). docs/api.md
- * describes the requests. Each takes ?node, a hostname or an id.
+ * An archive travels like the output or input of a command in a task (exec.c).
+ * docs/reference/api.md describes the requests. Each takes ?node, a hostname or an id.
  */
 #ifndef SB_APPLETS_MANAGER_API_ARCHIVE_H
 #define SB_APPLETS_MANAGER_API_ARCHIVE_H

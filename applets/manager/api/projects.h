@@ -1,5 +1,5 @@
 /* projects.h - the records of projects, and their own folders (model/project.h). Pure. Only for the
- * API; docs/api.md describes the requests. */
+ * API; docs/reference/api.md describes the requests. */
 #ifndef SB_APPLETS_MANAGER_API_PROJECTS_H
 #define SB_APPLETS_MANAGER_API_PROJECTS_H
 #include "applets/manager/api/private.h"

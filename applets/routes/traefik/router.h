@@ -1,7 +1,7 @@
 /* router.h - the routers in a service's labels, as routes of lb. Pure.
  *
  * A service gets all its HTTP routers or none: else an open router could take the requests of a
- * protected one. docs/traefik.md has the rules for entry points, TLS and ports.
+ * protected one. docs/reference/traefik.md has the rules for entry points, TLS and ports.
  *
  * This folder converts Traefik's settings for labelled.h. It may call route.h and all below that.
  */

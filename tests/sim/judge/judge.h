@@ -2,9 +2,9 @@
  *
  * A check that asks the product where the newest data is shares the product's mistakes. So this
  * folder includes nothing of the product but base, codec and http, which tools/tidy checks. The
- * judge knows docs/volumes.md, and sees what an operator could see: acknowledged writes with their
- * times, disks, engines, outages, commands with their results, and the text of `health`. It reads
- * no mark of a volume. ../witness.c shows it all that.
+ * judge knows docs/reference/volumes.md, and sees what an operator could see: acknowledged writes
+ * with their times, disks, engines, outages, commands with their results, and the text of `health`.
+ * It reads no mark of a volume. ../witness.c shows it all that.
  *
  * The rules:
  *	losses.c	A container starts on all acknowledged writes, unless a command or a label

@@ -6,7 +6,7 @@
 #include <string.h>
 #include "private.h"
 
-#define LEAVE_US (300 * SECOND_US) /* docs/nodes.md */
+#define LEAVE_US (300 * SECOND_US) /* docs/reference/nodes.md */
 
 /* Returns 1 if only an update or a drain can be the reason for c's stop. */
 static int was_left_in_peace(const struct judge *j, int machine, const struct container *c)
