@@ -1,6 +1,6 @@
 #!/bin/bash
-# The recipes of docs/guides/ci.md, read from that page, with a private registry and three managers. The token
-# is used at host 2, which does not lead.
+# The recipes of docs/guides/ci.md, read from that page, with a private registry and three managers.
+# The token is used at host 2, which does not lead.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/lib.sh"
 . "$LAB_TREE/tests/lab/images.sh"

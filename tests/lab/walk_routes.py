@@ -62,7 +62,7 @@ else:
     port = http.client.HTTPSConnection(sys.argv[1],
                                        context=ssl.create_default_context(cafile=sys.argv[2]))
     token = Path(sys.argv[3]).read_text().strip()
-    listed = re.findall(r"^\| `(\w+ /.*?)`", (TREE / "docs/guides/ci.md").read_text(), re.M)
+    listed = re.findall(r"^\| `(\w+ /.*?)`", (TREE / "docs/reference/web.md").read_text(), re.M)
 
 unused, refused = set(listed), 0
 for target in sorted(version + path for path in all_paths() for version in ("", "/v1.41")):

@@ -34,10 +34,9 @@ class Scratch(unittest.TestCase):
             self.write(f"docs/reference/{page}.md",
                        f"# It's `{name}`\n## All settings\n"
                        f"<!-- tools/docs: {name} -->\n<!-- end -->\nThe end.\n")
-        self.write("docs/reference/upgrades.md", "# Levels\n")
         self.write("docs/reference/containers.md", "# All options\n")
-        self.write("README.md", "".join(f"[a](docs/reference/{page}.md)\n"
-                                        for page in (*pages.values(), "upgrades", "containers")))
+        self.write("docs/README.md", "".join(f"[a](reference/{page}.md)\n"
+                                             for page in (*pages.values(), "containers")))
 
     def write(self, path, text):
         (self.tree / path).parent.mkdir(parents=True, exist_ok=True)
@@ -62,8 +61,8 @@ class Scratch(unittest.TestCase):
         self.assertNotIn("swarmbox.new", self.read("docs/reference/labels.md"))
 
         self.assertEqual(docs(self.tree), (0, ""))
-        self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | One, two. The swarm "
-                      "needs [level](upgrades.md#levels) 2. |", self.read("docs/reference/labels.md"))
+        self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | 2 | One, two. |",
+                      self.read("docs/reference/labels.md"))
         self.assertRegex(self.read("docs/reference/compose-files.md"),
                          r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
@@ -86,4 +85,4 @@ class Scratch(unittest.TestCase):
             "docs/reference/more.md:7: gone.md: no such file\n"
             "docs/reference/more.md:7: labels.md#gone: no such heading\n"
             "docs/reference/more.md:8: #comment: no such heading\n"
-            "README.md: the table of pages lacks docs/reference/more.md\n")))
+            "docs/README.md: the index lacks docs/reference/more.md\n")))
