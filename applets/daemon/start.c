@@ -307,6 +307,10 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 		return 0;
 	}
 	say_welcome(c, json_string(json_get(info, "NodeID")));
+	/* The audit log would note the reading of a key that does not exist. */
+	if (!json_is_true(json_get(json_get(json_get(json_get(info, "Cluster"), "Spec"),
+					    "EncryptionConfig"), "AutoLockManagers")))
+		return 0;
 	if (daemon_get(c->api_path, a, "/swarm/unlockkey", &body, msg) != 200 ||
 	    json_parse(a, body, &keys, msg) < 0)
 		return ERR_UNAVAILABLE;

@@ -105,7 +105,6 @@ static const char *const *read_run_request(struct arena *a, const char *api_path
 {
 	struct slice query = target, path = slice_cut(&query, '?');
 	struct slice project = { NULL, 0 }, verb = project, service = project;
-	struct strings argv = { NULL, 0 };
 
 	(void)http_path_match(path, "/swarm/projects/{}/compose", &project);
 	(void)http_query_find(query, "do", a, &verb); /* each stays empty if it is absent */
@@ -123,11 +122,13 @@ static const char *const *read_run_request(struct arena *a, const char *api_path
 		arena_str(a, verb),
 		service.len ? arena_str(a, service) : NULL,
 	};
+	const size_t count = sizeof(words) / sizeof(*words);
+	const char **argv = (const char **)arena_array(a, count + 1, sizeof(*argv));
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+	for (size_t i = 0, used = 0; i < count; i++)
 		if (words[i])
-			argv = strings_with(a, &argv, words[i]);
-	return strings_with(a, &argv, NULL).items;
+			argv[used++] = words[i];
+	return argv;
 }
 
 /* 0, or an error with msg. */
