@@ -4,7 +4,12 @@
  *	to=N		the revision; default: the last success before the newest revision
  *	from=N		refuses unless N is still the newest revision
  *	only=images	refuses to change more than tags and digests
- *	check=1		changes nothing, and answers {"Pulls":[IMAGE]}: what a registry must supply
+ *	check=1		changes nothing, and answers what would happen:
+ *
+ *	{"Pulls": the images that a registry must supply, "From": the newest revision,
+ *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
+ *
+ * "What" names settings, never their values. A service that is absent has the image "".
  *
  * Implements the rollback part of router.h. */
 #include <string.h>
@@ -21,6 +26,11 @@
 #include "model/payload.h"
 #include "model/project.h"
 
+/* One of the two may be NULL. */
+struct rollback_change {
+	const struct service *now, *wanted;
+};
+
 struct rollback {
 	struct call *call;
 	struct arena *arena;
@@ -30,6 +40,7 @@ struct rollback {
 	struct body parts; /* of the batch */
 	struct strings networks; /* names of those that the batch creates */
 	struct strings pulls;
+	struct list changes; /* struct rollback_change */
 };
 
 /* Replies that the target cannot be restored. Returns -1, as all functions here after a reply. */
@@ -108,6 +119,16 @@ static void add_rollback_part(struct rollback *x, const char *name, const char *
 		model_encode(&x->parts.w, table, MODEL_API, body);
 	}
 	json_close_object(&x->parts.w);
+}
+
+static void note_service_change(struct rollback *x, const struct service *now,
+				const struct service *wanted)
+{
+	struct list *all = &x->changes;
+
+	all->items = arena_grow(x->arena, all->items, all->count, sizeof(struct rollback_change));
+	*LIST_AT(all, struct rollback_change, all->count++) =
+		(struct rollback_change){ now, wanted };
 }
 
 static int belongs_to_target(const struct rollback *x, const struct labels *labels)
@@ -498,6 +519,7 @@ static int restore_service(struct rollback *x, const struct service *kept)
 	if (check_rollback_scope(x, name, now, wanted) < 0 ||
 	    check_restored_image(x, now, wanted) < 0)
 		return -1;
+	note_service_change(x, now, wanted);
 	add_service_part(x, now, wanted);
 	return 0;
 }
@@ -516,6 +538,7 @@ static int plan_rollback(struct rollback *x)
 			continue;
 		if (check_rollback_scope(x, s->spec.name, s, NULL) < 0)
 			return -1;
+		note_service_change(x, s, NULL);
 		add_rollback_part(x, s->spec.name,
 				  arena_printf(x->arena, "/services/%s", s->meta.id), NULL, NULL);
 	}
@@ -526,24 +549,42 @@ static int plan_rollback(struct rollback *x)
 	return 0;
 }
 
+static enum api_outcome reply_with_preview(const struct rollback *x)
+{
+	struct body b;
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_write_key(&b.w, "Pulls");
+	json_write_strings(&b.w, x->pulls.items, x->pulls.count);
+	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
+	json_write_key(&b.w, "Changes");
+	json_open_array(&b.w);
+	for (uint32_t i = 0; i < x->changes.count; i++) {
+		const struct rollback_change *one = LIST_AT(&x->changes, struct rollback_change, i);
+		const char *what = difference_describe(x->arena, one->now, one->wanted);
+
+		json_printf(&b.w, "{'Service':%s,'What':%s,'Image':%s,'NewImage':%s}",
+			    (one->now ? one->now : one->wanted)->spec.name,
+			    *what ? what : "its paused roll-out starts again",
+			    one->now ? difference_image(one->now) : "",
+			    one->wanted ? difference_image(one->wanted) : "");
+	}
+	json_close_array(&b.w);
+	json_write_key(&b.w, "Warnings");
+	json_write_strings(&b.w, x->call->warnings.items, x->call->warnings.count);
+	json_close_object(&b.w);
+	return body_send(x->call, 200, &b);
+}
+
 static enum api_outcome finish_rollback(struct rollback *x)
 {
 	struct call *c = x->call;
 	struct errmsg msg = { "" };
 	const struct json *parts;
-	struct body b;
 
-	if (http_query_bool(c->query, "check")) {
-		body_begin(&b);
-		json_open_object(&b.w);
-		json_write_key(&b.w, "Pulls");
-		json_open_array(&b.w);
-		for (uint32_t i = 0; i < x->pulls.count; i++)
-			json_write_str(&b.w, x->pulls.items[i]);
-		json_close_array(&b.w);
-		json_close_object(&b.w);
-		return body_send(c, 200, &b);
-	}
+	if (http_query_bool(c->query, "check"))
+		return reply_with_preview(x);
 	if (json_parse(x->arena, buf_slice(&x->parts.text), &parts, &msg) < 0)
 		return fail_text(c, 413, "the revision is too large to restore: ", &msg);
 	x->result->restores = x->target->number;

@@ -73,6 +73,22 @@ TEST(a_revision_that_no_snapshot_could_hold_is_listed_but_not_restored)
 	api_fake_done(&fake);
 }
 
+TEST(the_check_of_a_rollback_names_its_changes_without_their_values)
+{
+	begin_with_history();
+	CHECK_INT(deploy_member("web", "", ",\"Env\":[\"KEY=first\"]"), 201);
+	CHECK_INT(deploy_member("web", "", ",\"Env\":[\"KEY=second\"]"), 200);
+	CHECK_INT(deploy_member("cache", "", ""), 201);
+	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/stacks/s/rollback?to=1&check=1", NULL), 200);
+	CHECK(strstr(fake.body, "\"From\":2,\"To\":1,\"Changes\":["
+				"{\"Service\":\"cache\",\"What\":\"removed\",\"Image\":\"app\","
+				"\"NewImage\":\"\"},"
+				"{\"Service\":\"web\",\"What\":\"env KEY\",\"Image\":\"app\","
+				"\"NewImage\":\"app\"}],\"Warnings\":[]}"));
+	CHECK(stack_member("cache"));
+	api_fake_done(&fake);
+}
+
 #define MOUNT(hash) \
 	",\"Mounts\":[{\"Type\":\"volume\",\"Target\":\"/data\"," \
 	"\"Source\":\"web.anonymous." hash "\"}]"
