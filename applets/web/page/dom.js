@@ -14,6 +14,11 @@ function h(name, ...children) {
 	return {tag: tag || "div", attributes, children};
 }
 
+// Control characters are invisible, or reverse the text around them.
+const CONTROLS = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+const disarmed = text =>
+	`${text}`.replace(CONTROLS, c => `\\u${c.charCodeAt().toString(16).padStart(4, 0)}`);
+
 const mounted = new Map();
 
 function patch(parent, children) {
@@ -27,7 +32,7 @@ function patch(parent, children) {
 			node = fresh;
 		}
 		if (child.tag) patchElement(node, child);
-		else if (node.data !== `${child}`) node.data = child;
+		else if (node.data !== disarmed(child)) node.data = disarmed(child);
 		node = node.nextSibling;
 	}
 	while (node?.parentNode) parent.lastChild.remove();
