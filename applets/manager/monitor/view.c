@@ -193,8 +193,8 @@ static void put_task_row(struct json_writer *w, const struct task *t)
 	if (doing_complaint(t))
 		json_put_str(w, "error", doing_complaint(t));
 	if (t->status.run)
-		json_printf(w, "'restarts':%ju,'exit':%jd", t->status.run->restarts,
-			    doing_last_exit(t));
+		json_printf(w, "'restarts':%ju,'exit':%jd,'ended':%jd", t->status.run->restarts,
+			    doing_last_exit(t), t->status.run->ended_at / MS_NS);
 }
 
 static void put_network_row(struct json_writer *w, const struct network *n)
