@@ -1,13 +1,14 @@
-// A stack's revisions (GET /swarm/stacks/NAME/history), each with a button that restores it.
+// A stack's page: its services, and its revisions (GET /swarm/stacks/NAME/history).
 
-/* global h, ago, badge, confirmedPost, polled, table */
+/* global h, ago, badge, polled, projectButtons, projectOf, rollbackButton, section, serviceTable */
+/* global shortImage, sorted, stackOf, table, title */
 
 const OUTCOME_TONES = {deploying: "busy", succeeded: "ok", failed: "bad", superseded: "idle"};
 
 function imagesOfRevision(revision) {
 	return [...new Set(Object.values(revision.Images))]
 		.sort()
-		.map(image => h("code", {title: image}, image.replace(/@sha256:(.{12}).*/, "@$1")));
+		.map(image => h("code", {title: image}, shortImage(image)));
 }
 
 function changesOfRevision(revision) {
@@ -25,8 +26,7 @@ function originOfRevision({Commit, Modified, Note}) {
 	];
 }
 
-// `from` keeps the button from undoing a deploy that the page has not shown yet.
-function revisionTable(path, revisions) {
+function revisionTable(revisions) {
 	const newest = revisions.at(-1);
 	return table([...revisions].reverse(), {
 		Revision: r => h("b", r.Revision),
@@ -36,25 +36,31 @@ function revisionTable(path, revisions) {
 		Outcome: r => [badge(r.Outcome, OUTCOME_TONES[r.Outcome]), h("", h("small", r.Message))],
 		Images: r => imagesOfRevision(r).map(image => h("", image)),
 		Changes: changesOfRevision,
-		Action: r =>
-			r !== newest &&
-			confirmedPost(
-				{name: `${r.Stack} to revision ${r.Revision}`},
-				"Roll back",
-				() => `${path}/rollback?to=${r.Revision}&from=${newest.Revision}&detach=1`,
-				"All services return to its images, configs and settings. Volumes, secrets and one-off services stay as they are."
-			)
+		Action: r => r !== newest && rollbackButton(revisions, r.Revision)
 	});
 }
 
-// name: as in the page's address, percent-encoded.
+function pollHistory(stack) {
+	return stack ? polled(`swarm/stacks/${encodeURIComponent(stack)}/history`) : {};
+}
+
+// id: the name as in the page's address. Returns false if the stack has no service.
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
-function stackHistory(name) {
-	const path = `swarm/stacks/${name}`;
-	const {poller, value, error} = polled(`${path}/history`);
+function stackView(id) {
+	const services = sorted("service").filter(s => stackOf(s) && encodeURIComponent(stackOf(s)) === id);
+	if (!services.length) return false;
+	const name = stackOf(services[0]);
+	const members = services.filter(projectOf);
+	const {poller, value, error} = pollHistory(name);
 	return [
 		poller,
-		h("h1", `History of ${value?.[0].Stack ?? name}`),
-		value && !error ? revisionTable(path, value) : h("p.card.empty", error ?? "Loading…")
+		title(
+			{type: members.length ? "project" : "stack", name},
+			false,
+			members.length > 0 && projectButtons(members),
+			rollbackButton(value)
+		),
+		section("Services", serviceTable(services)),
+		section("History", value && !error ? revisionTable(value) : h("p.card.empty", error ?? "Loading…"))
 	];
 }

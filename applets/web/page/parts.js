@@ -28,12 +28,12 @@ let filter = "",
 const collator = new Intl.Collator("en", {numeric: true});
 const all = type => [...swarm[type].values()];
 const sorted = type => all(type).sort((a, b) => collator.compare(a.name, b.name));
-const matches = (...texts) =>
-	!filter ||
-	filter
+const hasWords = (words, text) =>
+	words
 		.toLowerCase()
 		.split(" ")
-		.every(word => texts.join(" ").toLowerCase().includes(word));
+		.every(word => text.toLowerCase().includes(word));
+const matches = (...texts) => !filter || hasWords(filter, texts.join(" "));
 const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 const size = bytes =>
 	bytes >= 2 ** 30
@@ -42,6 +42,9 @@ const size = bytes =>
 			? `${+(bytes / 2 ** 20).toFixed(bytes < 10 * 2 ** 20 ? 1 : 0)} MB`
 			: `${Math.ceil(bytes / 1024)} KB`;
 const clock = ms => new Date(ms).toTimeString().slice(0, 8);
+// In the browser's time zone. Swedish dates have the form 2025-01-31.
+const dayFormat = new Intl.DateTimeFormat("sv");
+const dated = ms => `${dayFormat.format(ms)} ${clock(ms)}`;
 
 function groups(list, keyOf) {
 	const found = new Map();
@@ -52,6 +55,7 @@ function groups(list, keyOf) {
 const serviceOf = task => swarm.service.get(task.service);
 const nodeOf = task => swarm.node.get(task.node);
 const stackOf = service => service.labels["com.docker.stack.namespace"];
+const tasksOf = service => all("task").filter(t => t.service === service.id);
 const isJob = service => service.mode.endsWith("job");
 const usedBy = service =>
 	service.uses.flatMap(
@@ -94,6 +98,8 @@ const serviceTone = s =>
 
 const hrefOf = object => `#/${object.type}s/${object.id}`;
 const link = object => object && h("a", {href: hrefOf(object)}, nameOf(object));
+const stackLink = (stack, text = stack) =>
+	stack && h("a", {href: `#/stacks/${encodeURIComponent(stack)}`}, text);
 const badge = (text, tone = tones[text] ?? "busy") =>
 	text && h(`span.badge.${tone}`, text.replace("_", " "));
 const section = (title, ...content) => h("section", h("h2", title), content);
@@ -106,10 +112,20 @@ function progressOf(s) {
 	return `${s.running} / ${dueOf(s)}`;
 }
 const replicas = s => badge(progressOf(s), serviceTone(s));
-const labelsOf = object =>
-	Object.entries(object.labels)
+
+// Compose gives each service many labels, so these are folded.
+function labelsOf(object) {
+	const lines = Object.entries(object.labels)
 		.filter(([key]) => !key.startsWith("com.docker.stack."))
-		.map(([key, value]) => h("pre", `${key}=${value}`));
+		.map(([key, value]) => `${key}=${value}`);
+	const isFolded = line => line.startsWith("com.docker.compose.");
+	const folded = lines.filter(isFolded).map(line => h("pre", line));
+	return [
+		...lines.filter(line => !isFolded(line)).map(line => h("pre", line)),
+		folded.length > 0 &&
+			h("details", h("summary", `${count(folded.length, "label")} of Compose`), folded)
+	];
+}
 
 function ago(ms) {
 	const s = (now() - ms) / 1000;
@@ -128,10 +144,11 @@ function ago(ms) {
 	);
 }
 
-function showMore() {
-	rowsMax *= 4;
+function showRows(n) {
+	rowsMax = Math.max(rowsMax, n);
 	render();
 }
+const showMore = () => showRows(rowsMax * 4);
 
 const more = list =>
 	list.length > rowsMax &&
@@ -165,6 +182,13 @@ const table = (rows, columns) =>
 					)
 				),
 		more(rows)
+	);
+
+const title = (object, badges, ...acts) =>
+	h(
+		"",
+		h("small", object.type),
+		h(".row", h("h1", nameOf(object)), badges, h(".row.push", acts))
 	);
 
 const facts = pairs =>
@@ -227,7 +251,8 @@ function expiryOf(service, address) {
 		)
 	);
 	const ends = all("secret").flatMap(s => (names.includes(s.name) && s.expires) || []);
-	if (!names.length) return "";
+	// A limited login does not see the certificates of other stacks.
+	if (!names.length || (login.stacks && !ends.length)) return "";
 	return ends.length ? new Date(Math.max(...ends)).toISOString().slice(0, 10) : "no certificate";
 }
 
@@ -401,106 +426,6 @@ function nodeCards(max) {
 	];
 }
 
-const ACTS = {
-	scale: "scaling",
-	restart: "a restart",
-	rollback: "a rollback",
-	drain: "a drain",
-	pause: "a pause",
-	active: "activation"
-};
-const UPDATES = {
-	updating: "began an update",
-	completed: "completed its update",
-	paused: "paused its update",
-	rollback_started: "began a rollback",
-	rollback_completed: "completed its rollback",
-	rollback_paused: "paused its rollback"
-};
-
-// Returns the events in a line of /swarm/changes. Each object has its own creation.
-function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, by, timeNano}) {
-	const object = Type === "act" ? (swarm.service.get(ID) ?? swarm.node.get(ID)) : swarm[Type]?.get(ID);
-	const [image, update, state] = ["image", "updatestate", "state"].map(key => facts[`${key}.new`]);
-	return [
-		[by && object && `got a request for ${ACTS[Action]} from ${by}`],
-		[Action === "remove" && "was removed", "idle"],
-		[image && `got the image ${image.split("@")[0]}`],
-		[facts["replicas.old"] && `was scaled from ${facts["replicas.old"]} to ${facts["replicas.new"]}`],
-		[UPDATES[update], tones[update]],
-		[state && `is ${state}`, tones[state]],
-		[facts["role.new"] && `is now a ${facts["role.new"]}`],
-		[facts["availability.new"] && `was set to ${facts["availability.new"]}`]
-	].flatMap(([text, tone]) =>
-		text ? [[timeNano / 1e6, object ?? {name: facts.name}, text, tone]] : []
-	);
-}
-
-// An event is [time, object, text, tone].
-function eventList(max) {
-	const ends = {
-		failed: "failed",
-		rejected: "was rejected",
-		complete: "completed",
-		shutdown: "stopped"
-	};
-	const {poller, value: changes = []} = polled(
-		"swarm/changes",
-		round => (!round || Date.now() - lastChange < 10000) && "",
-		async answer => JSON.parse(`[${(await answer.text()).split("\n").filter(Boolean)}]`)
-	);
-	const events = changes.flatMap(eventsOfChange);
-	const updated = new Set(
-		changes.filter(c => c.Actor.Attributes?.["updatestate.new"]).map(c => c.Actor.ID)
-	);
-	for (const type of ["node", "service", "network", "secret", "config"]) {
-		for (const object of all(type)) {
-			events.push([
-				object.created,
-				object,
-				type === "node" ? "joined the swarm" : `is a new ${type}`
-			]);
-			// The message of a paused update says why.
-			if (object.update && (!updated.has(object.id) || /paused/.test(object.update)))
-				events.push([
-					object.ended || object.started,
-					object,
-					object.message,
-					tones[object.update]
-				]);
-		}
-	}
-	for (const task of all("task")
-		.filter(t => (t.started || ends[t.state]) && taskMatches(t))
-		.sort((a, b) => b.since - a.since)
-		.slice(0, max + 1)) {
-		const where = ` on ${nodeOf(task)?.name ?? "no node"}`;
-		const end = ends[task.state];
-		if (task.started) events.push([task.started, task, `started${where}`, "ok"]);
-		if (end) events.push([task.since, task, end + where, tones[task.state]]);
-	}
-	const found = events
-		.filter(([, object, text]) => matches(nameOf(object), text))
-		.sort((a, b) => b[0] - a[0]);
-	return h(
-		".card.flush",
-		poller,
-		h(
-			"ul.events",
-			found
-				.slice(0, max)
-				.map(([time, object, text, tone]) =>
-					h(
-						`li.mark.${tone || "info"}`,
-						h("span", object.id ? link(object) : h("b", object.name), " ", text),
-						ago(time)
-					)
-				)
-		),
-		!found.length ? empty() : max === rowsMax && more(found)
-	);
-}
-
 // One lane for each slot. A dotted line leads from a task's creation to its start.
 function timeLine(service, tasks) {
 	const begin = service.started || tasks.reduce((first, t) => Math.min(first, t.created), now());
@@ -633,51 +558,6 @@ function graph(services) {
 	);
 }
 
-// A button that asks before it changes the swarm. field: an input for the number of replicas.
-const act = (object, label, what, explanation, field) =>
-	confirmedPost(
-		object,
-		label,
-		() => `swarm/act/${object.id}?do=${what}&replicas=${$("dialog input")?.value ?? ""}`,
-		explanation,
-		field
-	);
-
-const confirmedPost = (object, label, pathOf, explanation, field) =>
-	login.role === "operator" &&
-	h(
-		"button",
-		{
-			onclick() {
-				const dialog = $("dialog");
-				const onsubmit = () =>
-					post(pathOf()).then(
-						() => toast(`${label} ${object.name}: accepted`),
-						error => toast(`${label} failed: ${error.message}`)
-					);
-				patch(dialog, [
-					h(
-						"form.stack",
-						{method: "dialog", key: {}, onsubmit},
-						h("h2", {id: "question"}, `${label} ${object.name}?`),
-						h(field ? "label" : "p", explanation, field),
-						h(
-							".row",
-							h(
-								"button.push",
-								{type: "button", onclick: () => dialog.close()},
-								"Cancel"
-							),
-							h("button.main", label)
-						)
-					)
-				]);
-				dialog.showModal();
-				$("dialog input")?.select();
-			}
-		},
-		label
-	);
-
+const shortImage = image => image.replace(/@sha256:(.{12}).*/, "@$1");
 // Tells the versions of one tag apart.
 const imageOf = x => (x.digest ? `${x.image}@${x.digest}` : x.image);

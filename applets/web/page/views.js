@@ -3,14 +3,6 @@
 let hasShell = false,
 	isRenderDue;
 
-const title = (object, badges, ...acts) =>
-	h(
-		"",
-		h("small", object.type),
-		h(".row", h("h1", nameOf(object)), badges, h(".row.push", acts))
-	);
-const historyLink = (stack, text) =>
-	stack && h("a", {href: `#/stacks/${encodeURIComponent(stack)}`}, text);
 const usersOf = object => sorted("service").filter(s => s.uses.includes(object.id));
 const traits = network =>
 	["ingress", "encrypted", "internal", "attachable"].map(
@@ -60,10 +52,11 @@ function healthBanner() {
 				.slice(0, rowsMax / 10)
 				.map(p => {
 					const object = swarm.node.get(p.object) ?? swarm.service.get(p.object);
+					const list = p.rule.startsWith("backup") ? "#/backups" : "#/nodes";
 					return h(
 						"li",
 						badge(p.severity, p.severity),
-						h("a", {href: object ? hrefOf(object) : "#/nodes"}, p.text)
+						h("a", {href: object ? hrefOf(object) : list}, p.text)
 					);
 				}),
 			health.problems.length > rowsMax / 10 &&
@@ -93,9 +86,9 @@ const lists = {
 		].sort((a, b) => !a[0] - !b[0]);
 		return stacks.length
 			? stacks.map(([name, services]) =>
-					section(name ?? "Without a stack", [
+					section(stackLink(name) ?? "Without a stack", [
 						graph(services),
-						name && h("p", historyLink(name, `History of ${name}`))
+						name && h("p", stackLink(name, `History of ${name}`))
 					])
 				)
 			: empty();
@@ -105,54 +98,26 @@ const lists = {
 	Configs: () => objectTable("config"),
 	Events: () => eventList(rowsMax),
 	Volumes: volumeList,
-	Routes: routeTable
+	Routes: routeTable,
+	Backups: backupView,
+	Audit: auditView
 };
 
 const details = {
 	service(s) {
-		const tasks = all("task").filter(t => t.service === s.id);
+		const tasks = tasksOf(s);
+		const history = pollHistory(stackOf(s));
 		const {poller, value: usage = {}} = polled(`swarm/usage/${s.id}`);
 		const total = key => Object.values(usage).reduce((sum, task) => sum + task[key], 0);
 		const isWhole = s.running > 0 && Object.keys(usage).length >= s.running;
 		return [
 			poller,
-			title(
-				s,
-				replicas(s),
-				s.mode === "replicated" &&
-					!s.labels["swarmbox.autoscale"] &&
-					act(
-						s,
-						"Scale",
-						"scale",
-						"Replicas",
-						h("input", {
-							type: "number",
-							min: 0,
-							max: 10000,
-							required: true,
-							value: s.desired
-						})
-					),
-				isJob(s)
-					? act(
-							s,
-							"Run",
-							"restart",
-							"The job runs now, and replaces a run that has not ended."
-						)
-					: act(s, "Restart", "restart", "A rolling update replaces all tasks."),
-				s.previous > 0 &&
-					act(
-						s,
-						"Roll back",
-						"rollback",
-						"The service returns to its settings before the last change."
-					)
-			),
+			history.poller,
+			title(s, replicas(s), serviceButtons(s, history.value)),
+			causeBanner(s, tasks, history.value?.at(-1)),
 			facts({
 				Image: h("code", imageOf(s)),
-				Stack: historyLink(stackOf(s), stackOf(s)),
+				Stack: stackLink(stackOf(s)),
 				Mode: s.mode,
 				Constraints: s.constraints.map(text => h("pre", text)),
 				Routes: routesOf(s).map(routeLink),
@@ -204,19 +169,7 @@ const details = {
 			: (t.started > 0 || t.restarts >= 0 || t.state === "failed") && logs(t, [t])
 	],
 	node: n => [
-		title(
-			n,
-			nodeBadges(n),
-			n.availability !== "active" &&
-				act(n, "Activate", "active", "The node may get tasks again."),
-			n.availability !== "drain" &&
-				act(
-					n,
-					"Drain",
-					"drain",
-					"The node's tasks move to other nodes. A task whose volume has no copy waits for it."
-				)
-		),
+		title(n, nodeBadges(n), nodeButtons(n)),
 		facts({
 			Role: n.role,
 			Address: n.address,
@@ -262,6 +215,17 @@ const details = {
 
 const brand = () => h("b.row", h("img", {src: $("link").href, alt: "", width: 22}), "swarmbox");
 
+const loginLine = () =>
+	h(
+		"small.who",
+		h("b", login.name),
+		` · ${login.role}`,
+		login.stacks && ` · only ${login.stacks.join(", ")}`,
+		login.expires > 0 && ` · until ${dated(login.expires).slice(0, -3)}`
+	);
+const absent = () =>
+	h("h1", login.stacks ? "This no longer exists, or is not of your stacks." : "This no longer exists.");
+
 // The address of the view that is shown. `location` changes earlier.
 let shownHash = location.hash;
 
@@ -290,6 +254,7 @@ function page() {
 	const current =
 		Object.keys(lists).find(name => name.toLowerCase() === place) ??
 		(id ? "Services" : "Overview");
+	const hasOwnTitle = ["Overview", "Backups", "Audit"].includes(current);
 	const object = Object.hasOwn(details, type) && swarm[type].get(id);
 	document.title = `${health.status === "ok" ? "" : "(!) "}${object ? nameOf(object) : current} · swarmbox`;
 	return [
@@ -303,7 +268,7 @@ function page() {
 						"a",
 						{
 							href: `#/${name.toLowerCase()}`,
-							title: `Key: ${(i + 1) % 10}`,
+							title: i < 10 && `Key: ${(i + 1) % 10}`,
 							"aria-current": name === current && "page"
 						},
 						name
@@ -320,7 +285,7 @@ function page() {
 					draw(); // the next key may choose a row
 				}
 			}),
-			h("small", `${login.name} · ${login.role}`),
+			loginLine(),
 			h(
 				"button",
 				{
@@ -344,13 +309,12 @@ function page() {
 				{role: "alert", hidden: !trouble},
 				trouble && `${trouble}. This page may be out of date, and keeps trying.`
 			),
+			commandBanners(),
 			object
 				? details[type](object)
 				: id
-					? type === "stack"
-						? stackHistory(id)
-						: h("h1", "This no longer exists.")
-					: [current !== "Overview" && h("h1", current), lists[current]()]
+					? (type === "stack" && stackView(id)) || absent()
+					: [!hasOwnTitle && h("h1", current), lists[current]()]
 		)
 	];
 }
@@ -359,7 +323,7 @@ function draw() {
 	isRenderDue = false;
 	patch($("#app"), [page()]);
 	unmountRemoved();
-	$(".logs")?.draw?.();
+	$(".reader")?.draw?.();
 }
 
 function render() {

@@ -66,28 +66,6 @@ function backupOf(backup) {
 	];
 }
 
-function verificationOf(plan, repository) {
-	const verdict = plan.Verdicts?.find(v => v.Repository === repository);
-	if (!verdict) return repository !== "state" && h("small", "never");
-	return [
-		verdict.SucceededAt ? ago(Date.parse(verdict.SucceededAt)) : h("small", "never"),
-		verdict.Err && h("span.error.tone.bad", verdict.Err)
-	];
-}
-
-function backupSection() {
-	const {poller, value} = polled("swarm/offsite");
-	const columns = {
-		What: part => h("span.name", part.Title),
-		Repository: part => part.Repository,
-		Backup: backupOf,
-		Verified: part => !part.Omitted && verificationOf(value.Plan, part.Repository),
-		Size: part => part.Bytes > 0 && diskSize(part.Bytes)
-	};
-	const parts = value?.Plan.On && value.Parts.filter(p => matches(p.Title, p.Repository));
-	return [poller, parts && section("Backups off site", table(parts, columns))];
-}
-
 function stateOfVolume(volume) {
 	return [
 		badge(volume.State, VOLUME_TONES[volume.State]),
@@ -152,7 +130,7 @@ function pollVolumes(filters) {
 function volumeList() {
 	const {poller, value, error} = pollVolumes({});
 	const volumes = value ? volumeTable(value) : h("p.card.empty", error ?? "Loading…");
-	return [poller, volumes, backupSection()];
+	return [poller, volumes];
 }
 
 // eslint-disable-next-line no-unused-vars -- as above

@@ -1,0 +1,114 @@
+// The backups off site: the last run, what it covers (GET /swarm/offsite), and all snapshots.
+
+/* global h, ago, backupOf, badge, confirmed, count, dated, diskSize, facts, login, matches */
+/* global polled, section, table, title */
+
+function verificationOf(plan, repository) {
+	const verdict = plan.Verdicts?.find(v => v.Repository === repository);
+	if (!verdict) return repository !== "state" && h("small", "never");
+	return [
+		verdict.SucceededAt ? ago(Date.parse(verdict.SucceededAt)) : h("small", "never"),
+		verdict.Err && h("span.error.tone.bad", verdict.Err)
+	];
+}
+
+function partTable({Parts, Plan}) {
+	return table(
+		Parts.filter(part => matches(part.Title, part.Repository)),
+		{
+			What: part => h("span.name", part.Title),
+			Repository: part => part.Repository,
+			Backup: backupOf,
+			Verified: part => !part.Omitted && verificationOf(Plan, part.Repository),
+			Size: part => part.Bytes > 0 && diskSize(part.Bytes)
+		}
+	);
+}
+
+// The columns of `swarmbox offsite ls`.
+function snapshotTable(repositories) {
+	const snapshots = repositories
+		.flatMap(({Name, Snapshots = []}) =>
+			Snapshots.map(s => ({Names: [], ...s, Name, time: Date.parse(s.RunAt) || 0}))
+		)
+		.filter(s => matches(s.Name, s.Kind, s.ID, dated(s.time), ...s.Names))
+		.sort((a, b) => b.time - a.time);
+	return table(snapshots, {
+		Time: s => dated(s.time),
+		Kind: s => [h("span", s.Kind), s.Partial && badge("a part failed", "bad")],
+		Repository: s => s.Name,
+		Names: s => s.Names.map(name => h("span.name", name)),
+		Size: s => diskSize(s.Bytes ?? 0),
+		Snapshot: s => h("code", s.ID.slice(0, 12))
+	});
+}
+
+function isBackupRunning(plan) {
+	return Boolean(plan.Wanted || (plan.RunAt && !plan.EndedAt));
+}
+
+function runBanner({Plan, Parts, Repositories}) {
+	const failures = [
+		Plan.Outage && `The destination does not work: ${Plan.Outage}`,
+		...Parts.map(part => !Plan.Outage && part.Err && `${part.Title}: ${part.Err}`),
+		...Repositories.map(r => !Plan.Outage && r.Err && `${r.Name}: ${r.Err}`)
+	].filter(Boolean);
+	const jobs = Repositories.filter(r => r.Doing).map(r =>
+		r.Progress ? `${r.Doing}: ${r.Progress}` : r.Doing
+	);
+	const [tone, heading, lines] = isBackupRunning(Plan)
+		? ["busy", "A backup is running", jobs]
+		: failures.length
+			? ["bad", `The last backup had ${count(failures.length, "failure")}`, failures]
+			: Plan.EndedAt
+				? ["ok", "The last backup is complete", jobs]
+				: ["idle", "No backup has run yet", jobs];
+	return h(
+		`.card.banner.stack.${tone}`,
+		h(`h2.mark.${tone}`, {"aria-live": "polite"}, heading),
+		lines.map(text => h("p", text))
+	);
+}
+
+// A run covers the whole swarm, so a limited login cannot start it.
+function backupButton({Plan, Parts}) {
+	const saved = Parts.filter(part => !part.Omitted);
+	return (
+		!login.stacks &&
+		!isBackupRunning(Plan) &&
+		confirmed("Back up", "the whole swarm", () => ({
+			path: "swarm/offsite/run",
+			explanation: h(
+				"p",
+				`A run saves ${count(saved.length, "part")} to ${Plan.Settings.Destination}, as a scheduled run does. `,
+				"Backups that the retention no longer covers then expire."
+			)
+		}))
+	);
+}
+
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function backupView() {
+	const {poller, value, error} = polled("swarm/offsite");
+	const list = polled("swarm/offsite/repositories");
+	const plan = value?.Plan;
+	const off = `Backups are off: ${value?.Drill ?? "see 'swarmbox offsite enable --help'"}.`;
+	return [
+		poller,
+		list.poller,
+		title({name: "Backups off site"}, false, plan?.On && backupButton(value)),
+		plan?.On
+			? [
+					runBanner(value),
+					facts({
+						Destination: plan.Settings?.Destination,
+						"Last run": ago(Date.parse(plan.RunAt)),
+						"Next run": value.NextRun && dated(Date.parse(value.NextRun)),
+						Keep: plan.Settings?.Keep
+					}),
+					section("What is saved", partTable(value))
+				]
+			: h("p.card.empty", error ?? (value ? off : "Loading…")),
+		list.value?.length > 0 && section("Snapshots", snapshotTable(list.value))
+	];
+}

@@ -1,0 +1,71 @@
+// Why a service fails: a failed task with its last lines, the last change, and the health's findings.
+
+/* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, serviceTone */
+/* global stackLink, stateOf, taskTone */
+
+// Between two crashes, a container runs for a moment.
+function isFailingTask(task) {
+	return taskTone(task) === "bad" || (task.active && (task.error || (task.restarts > 0 && task.exit > 0)));
+}
+
+// Each run of a container that keeps crashing prints the same lines.
+async function readLastLines(answer) {
+	const lines = [];
+	await readLogLines(answer, line => lines.push(plainText(line)));
+	return lines.filter((line, i) => line && lines.lastIndexOf(line) === i);
+}
+
+function failureOfTask(task) {
+	const hasLog = task.started > 0 || task.restarts >= 0 || task.state === "failed";
+	const {poller, value: lines = []} = hasLog
+		? polled(`tasks/${task.id}/logs?stdout=1&stderr=1&tail=5`, undefined, readLastLines)
+		: {};
+	const hasExited = task.exit > 0 && (!task.error || task.error.startsWith("task: non-zero exit"));
+	const end = hasExited ? ` exited with status ${task.exit}` : `: ${task.error || stateOf(task)}`;
+	return [
+		poller,
+		h("p", h("b", link(task), end)),
+		lines.length > 0 &&
+			h(
+				"pre.screen",
+				{role: "log", "aria-live": "off", "aria-label": "Last lines", tabindex: 0},
+				lines.map(line => h("", h(lookOfLine(line), line)))
+			)
+	];
+}
+
+function lastChangeOf(service, revision) {
+	const what = revision.Changes[service.name];
+	return h(
+		"p",
+		"Last change: ",
+		h("b", stackLink(revision.Stack, `revision ${revision.Revision}`)),
+		revision.By && ` by ${revision.By}`,
+		", ",
+		ago(Date.parse(revision.CreatedAt)),
+		typeof what === "string" ? `: ${what}` : ", of other services"
+	);
+}
+
+// The banner is only hidden, so that the log below it keeps its place and its stream.
+// revision: the stack's newest, or undefined.
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function causeBanner(service, tasks, revision) {
+	const problems = health.problems.filter(p => p.object === service.id && p.severity !== "notice");
+	const failed = tasks.filter(isFailingTask).sort((a, b) => b.active - a.active || b.since - a.since);
+	const isLacking = ["bad", "busy"].includes(serviceTone(service));
+	// An old failure explains no problem of a service whose tasks all run, except a stopped roll-out.
+	const culprit =
+		(isLacking || problems.some(p => ["update", "replicas"].includes(p.rule))) &&
+		failed.find(t => t.active || t.created >= (service.started ?? 0));
+	const isShown = problems.length > 0 || Boolean(culprit);
+	return h(
+		"section.card.banner.stack.bad",
+		{hidden: !isShown, "aria-label": "Cause"},
+		isShown && [
+			h(".stack", {hidden: !culprit}, culprit && failureOfTask(culprit)),
+			revision && lastChangeOf(service, revision),
+			problems.map(p => h("p.mark.bad", p.text))
+		]
+	);
+}

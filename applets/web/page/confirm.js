@@ -1,0 +1,89 @@
+// Buttons that say what will happen before they change the swarm, and the banners of their commands.
+
+/* global $, h, login, patch, post, render, toast */
+
+// The commands that still run, or whose failure has not been dismissed: {name, error}.
+const commands = new Set();
+
+async function runCommand(name, {path, isAwaited}, input) {
+	const command = {name};
+	if (isAwaited) commands.add(command);
+	render();
+	try {
+		await post(path + (input ? `&${input.name}=${input.value}` : ""));
+		commands.delete(command);
+		toast(`${name}: ${isAwaited ? "done" : "accepted"}`);
+	} catch (error) {
+		command.error = error.status
+			? error.message
+			: "The manager does not answer. The command may have had its effect: see the audit log.";
+		commands.add(command);
+		scrollTo(0, 0);
+	}
+	render();
+}
+
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function commandBanners() {
+	const dismiss = command => () => commands.delete(command) && render();
+	return h(
+		".stack",
+		{hidden: !commands.size, "aria-live": "polite"},
+		[...commands].map(command =>
+			h(
+				`.card.banner.stack.${command.error ? "bad" : "busy"}`,
+				h(
+					".row",
+					h("b", command.name, command.error ? " has failed" : " is running…"),
+					command.error && h("button.push", {onclick: dismiss(command)}, "Dismiss")
+				),
+				command.error && h("pre", command.error)
+			)
+		)
+	);
+}
+
+async function askFirst(label, name, prepare) {
+	const dialog = $("dialog"),
+		key = {};
+	const show = plan =>
+		patch(dialog, [
+			h(
+				"form.stack",
+				{
+					method: "dialog",
+					key,
+					onsubmit: () => void runCommand(`${label} ${name}`, plan, $("dialog input"))
+				},
+				h("h2", {id: "question"}, `${label} ${name}?`),
+				h(".stack", {"aria-live": "polite"}, plan.explanation),
+				h(
+					".row",
+					h("button.push", {type: "button", onclick: () => dialog.close()}, "Cancel"),
+					h("button.main", {disabled: !plan.path}, label)
+				)
+			)
+		]);
+	show({explanation: h("p.empty", "Asking what would happen…")});
+	dialog.showModal();
+	let plan;
+	try {
+		plan = await prepare();
+	} catch (error) {
+		plan = {explanation: h("p.card.banner.bad", error.message)};
+	}
+	// A late answer must not replace the next question.
+	if (dialog.firstChild.given.key !== key) return;
+	show(plan);
+	$("dialog input")?.focus();
+	$("dialog input")?.select();
+}
+
+// prepare() returns or promises {explanation, path, isAwaited}. Without a path, the dialog cannot be
+// confirmed. An input in the explanation adds its parameter. isAwaited: the answer comes at the end.
+// eslint-disable-next-line no-unused-vars -- acts.js is in the same script
+function confirmed(label, name, prepare) {
+	return (
+		login.role === "operator" && h("button", {onclick: () => askFirst(label, name, prepare)}, label)
+	);
+}

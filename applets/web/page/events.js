@@ -1,0 +1,109 @@
+// The swarm's recent events: its changes (GET /swarm/changes), and what the objects' times tell.
+
+/* global h, ago, all, count, empty, lastChange, link, matches, more, nameOf, nodeOf, polled */
+/* global rowsMax, swarm, taskMatches, tones */
+
+const UPDATES = {
+	updating: "began an update",
+	completed: "completed its update",
+	paused: "paused its update",
+	rollback_started: "began a rollback",
+	rollback_completed: "completed its rollback",
+	rollback_paused: "paused its rollback"
+};
+
+// Returns the events in a line of /swarm/changes. Each object has its own creation.
+function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, timeNano}) {
+	const object = swarm[Type]?.get(ID);
+	const [image, update, state] = ["image", "updatestate", "state"].map(key => facts[`${key}.new`]);
+	return [
+		[Action === "remove" && "was removed", "idle"],
+		[image && `got the image ${image.split("@")[0]}`],
+		[facts["replicas.old"] && `was scaled from ${facts["replicas.old"]} to ${facts["replicas.new"]}`],
+		[UPDATES[update], tones[update]],
+		[state && `is ${state}`, tones[state]],
+		[facts["role.new"] && `is now a ${facts["role.new"]}`],
+		[facts["availability.new"] && `was set to ${facts["availability.new"]}`]
+	].flatMap(([text, tone]) =>
+		text ? [[timeNano / 1e6, object ?? {name: facts.name}, text, tone]] : []
+	);
+}
+
+const TASK_ENDS = {
+	failed: "failed",
+	rejected: "was rejected",
+	complete: "completed",
+	shutdown: "stopped"
+};
+
+// Of a container that restarts in place, the swarm knows the last end and the last start.
+function eventsOfTask(task) {
+	const where = ` on ${nodeOf(task)?.name ?? "no node"}`;
+	const end = TASK_ENDS[task.state];
+	const hasCrashed = task.state !== "stopped" && (task.restarts > 0 || task.state === "exited");
+	const tally = task.restarts > 0 ? ` (${count(task.restarts, "restart")})` : "";
+	const crash = [`exited with status ${task.exit}${where}${tally}`, task.exit ? "bad" : "idle"];
+	const isUpAgain = task.ended > task.started && task.since > task.ended;
+	return [
+		[task.started, `started${where}`, "ok"],
+		[end && task.since, end + where, tones[task.state]],
+		[!end && task.ended, ...(hasCrashed ? crash : [`stopped${where}`, "idle"])],
+		[!end && isUpAgain && task.since, `started again${where}`, "ok"]
+	].flatMap(([time, text, tone]) => (time > 0 ? [[time, task, text, tone]] : []));
+}
+
+// An event is [time, object, text, tone].
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function eventList(max) {
+	const {poller, value: changes = []} = polled(
+		"swarm/changes",
+		round => (!round || Date.now() - lastChange < 10000) && "",
+		async answer => JSON.parse(`[${(await answer.text()).split("\n").filter(Boolean)}]`)
+	);
+	const events = changes.flatMap(eventsOfChange);
+	const updated = new Set(
+		changes.filter(c => c.Actor.Attributes?.["updatestate.new"]).map(c => c.Actor.ID)
+	);
+	for (const type of ["node", "service", "network", "secret", "config"]) {
+		for (const object of all(type)) {
+			events.push([
+				object.created,
+				object,
+				type === "node" ? "joined the swarm" : `is a new ${type}`
+			]);
+			// The message of a paused update says why.
+			if (object.update && (!updated.has(object.id) || /paused/.test(object.update)))
+				events.push([
+					object.ended || object.started,
+					object,
+					object.message,
+					tones[object.update]
+				]);
+		}
+	}
+	for (const task of all("task")
+		.filter(t => (t.started || t.ended || TASK_ENDS[t.state]) && taskMatches(t))
+		.sort((a, b) => b.since - a.since)
+		.slice(0, max + 1))
+		events.push(...eventsOfTask(task));
+	const found = events
+		.filter(([, object, text]) => matches(nameOf(object), text))
+		.sort((a, b) => b[0] - a[0]);
+	return h(
+		".card.flush",
+		poller,
+		h(
+			"ul.events",
+			found
+				.slice(0, max)
+				.map(([time, object, text, tone]) =>
+					h(
+						`li.mark.${tone || "info"}`,
+						h("span", object.id ? link(object) : h("b", object.name), " ", text),
+						ago(time)
+					)
+				)
+		),
+		!found.length ? empty() : max === rowsMax && more(found)
+	);
+}
