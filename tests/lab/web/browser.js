@@ -1,17 +1,10 @@
-// browser.js LAB SWARMBOX SCREENSHOTS PART HOOK: one part of test_browser.sh. It finds elements by their
-// roles and names, as a screen reader does, and axe checks each view against WCAG 2.1 AA.
-const assert = require("assert"), {execFileSync} = require("child_process"), http = require("http"), fs = require("fs");
-const {chromium} = require("playwright-core"), axe = require("axe-core");
-const [labPath, swarmbox, screenshots, part, hook] = process.argv.slice(2);
+// browser.js LAB SWARMBOX SCREENSHOTS PART HOOK: one part of test_browser.sh.
+const assert = require("assert"), http = require("http"), fs = require("fs");
+const {excuse, go, lab, look, openTab, part, role, run, sb, see, site, sleep, swarmbox} = require("./driver.js");
+const hook = process.argv[6];
+let page;
 
-const lab = (...words) => execFileSync(labPath, words.map(String), {encoding: "utf8", stdio: "pipe"}).trim();
-const sb = (...words) => lab("x", 2, swarmbox, ...words);
-const sleep = ms => new Promise(wake => setTimeout(wake, ms));
-const site = `https://${lab("ip", 2)}:2378`, errors = [];
-let browser, page;
-
-const role = (kind, name) => page.getByRole(kind, {name, exact: true}).first();
-const see = text => page.getByText(text).locator("visible=true").first().waitFor();
+const open = async link => (page = await openTab(link));
 const daemon = host => lab("x", host, "pgrep", "-of", "swarmbox (init|join|manager)");
 
 // The hook hears only of a change that lasts, so each state lasts until the hook has heard of it.
@@ -20,27 +13,6 @@ async function heard(text) {
 		assert(i < 900, `the hook has not heard "${text}"`);
 		await sleep(100);
 	}
-}
-
-async function open(link) {
-	const context = await browser.newContext({ignoreHTTPSErrors: true, viewport: {width: 1360, height: 860}});
-	page = await context.newPage();
-	page.setDefaultTimeout(60000);
-	page.on("pageerror", error => errors.push(error.stack));
-	page.on("console", message => message.type() === "error" && errors.push(message.text()));
-	await page.goto(link);
-}
-
-async function go(...links) {
-	for (const name of links) await role("link", name).click();
-}
-
-async function look(name) {
-	await sleep(300);
-	await page.screenshot({path: `${screenshots}/${name}.png`, fullPage: true, caret: "initial"});
-	const {violations} = await page.evaluate(`${axe.source}; axe.run({preload: false, runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"]})`);
-	for (const v of violations) errors.push(`${name}: ${v.help}: ${v.nodes[0].html}`);
-	assert(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${name} is too wide`);
 }
 
 async function act(label, replicas) {
@@ -52,9 +24,6 @@ async function act(label, replicas) {
 	await page.getByRole("dialog").getByRole("button", {name: label}).click();
 	await see(RegExp(`${label} .*accepted`));
 }
-
-// Errors that the part has caused on purpose.
-const excuse = pattern => errors.splice(0, Infinity, ...errors.filter(text => !pattern.test(text)));
 
 const parts = {
 	async views() {
@@ -93,14 +62,38 @@ const parts = {
 
 	async backups() {
 		await go("Volumes");
+		await page.getByRole("row", {name: /^shop_data/}).getByText(/ ago$|just now/).waitFor();
+		await go("Backups");
 		await see("Backups off site");
-		for (const name of [/^shop_data/, /^volume shop_data/, /^the swarm's state/])
+		for (const name of [/^volume shop_data/, /^the swarm's state/])
 			await page.getByRole("row", {name}).getByText(/ ago$|just now/).waitFor();
 		const saved = page.getByRole("row", {name: /^volume shop_data/});
 		await saved.getByText("never").waitFor();
 		sb("offsite", "verify", "shop");
 		await saved.getByText("never").waitFor({state: "detached"});
+		const snapshots = () => sb("offsite", "ls", "--format", "{{.ID}}").split("\n"), before = snapshots();
+		await act("Back up");
+		await see("A backup is running");
+		await see("The last backup is complete");
+		assert(snapshots().some(id => !before.includes(id)));
+		for (const id of snapshots()) await see(id);
 		await look("backups");
+		await page.setViewportSize({width: 390, height: 740});
+		await look("phone-backups");
+
+		const folder = sb("offsite", "status").match(/Destination: (\S+)/)[1];
+		fs.renameSync(folder, `${folder}.away`);
+		await act("Back up");
+		await see(/The last backup had \d+ failure/);
+		await look("phone-backups-failed");
+
+		await open(sb("web", "--name", "bob", "--stack", "shop"));
+		await go("Backups");
+		await page.getByRole("row", {name: /^volume shop_data/}).waitFor();
+		await see("Snapshots");
+		assert.equal(await page.getByText("the swarm's state").count(), 0);
+		assert.equal(await page.locator("main button").count(), 0);
+		await look("backups-limited");
 		sb("offsite", "disable");
 	},
 
@@ -136,11 +129,15 @@ const parts = {
 		await act("Restart");
 		await see("update completed");
 		await look("roll-out");
+		await go("Events");
+		for (const text of ["scaled from 4 to 3", "began an update"]) await see(text);
+		await look("changes");
+		await go("Audit");
+		await page.getByRole("row", {name: /restart.*shop_web.*login/}).waitFor();
+		sb("service", "update", "-q", "--env-add", "MODE=new", "--update-monitor", "1s", "agent");
+		await go("Services", "agent");
 		await act("Roll back");
 		await see("rollback completed");
-		await go("Events");
-		for (const text of ["scaled from 4 to 3", "began an update", /request for a restart from \w/]) await see(text);
-		await look("changes");
 		sb("service", "update", "-d", "--env-add", "MODE=hidden", "shop_api");
 		await go("Stacks", "History of shop");
 		await see("shop_api: env MODE");
@@ -211,7 +208,7 @@ const parts = {
 		await open(link);
 		await go("shop_web");
 		await see("Roll-out");
-		assert.equal(await page.locator("main button").count(), 0);
+		assert.equal(await page.locator("main button", {hasNotText: "Earlier lines"}).count(), 0);
 		await role("button", "Log out").click();
 		await role("heading", "Log in").waitFor();
 		await open(link);
@@ -285,17 +282,8 @@ const parts = {
 	},
 };
 
-(async () => {
-	browser = await chromium.launch({executablePath: "/usr/bin/chromium", args: ["--disable-gpu", "--no-proxy-server"]});
-	try {
-		await open(sb("web"));
-		await see(/\d running tasks/);
-		await parts[part]();
-	} catch (error) {
-		errors.push(error.stack);
-		await page.screenshot({path: `${screenshots}/failed-${part}.png`});
-	}
-	await browser.close();
-	for (const text of errors) console.error(text);
-	process.exit(errors.length ? 1 : 0);
-})();
+run(async () => {
+	await open(sb("web"));
+	await see(/\d running tasks/);
+	await parts[part]();
+});

@@ -1,0 +1,200 @@
+// incident.js LAB SWARMBOX SCREENSHOTS PART-WIDTH PROJECT: one part of test_incident.sh.
+const assert = require("assert");
+const {excuse, go, lab, look, openTab, part, role, run, sb, see, sleep, swarmbox} = require("./driver.js");
+const [name, width] = part.split("-"), project = process.argv[6];
+const viewport = {width: +width, height: width < 600 ? 740 : 860};
+let page;
+
+const picture = what => look(`incident-${what}-${width}`);
+const compose = (...words) => sb("compose", "-p", "store", ...words);
+const dialog = () => page.getByRole("dialog");
+const logs = () => role("log", "Logs");
+const container = key => lab("d", 1, "ps", "-aql", "--filter", `name=store_${key}[.]`);
+const stateOf = key => JSON.parse(lab("d", 1, "inspect", "-f", "{{json .State}}", container(key)));
+const timeOf = (key, field) => Date.parse(stateOf(key)[field]);
+
+function answer() {
+	try {
+		return lab("x", 0, "curl", "-s", "--noproxy", "*", "-m", 2, `http://${lab("ip", 1)}:8081/`);
+	} catch {
+		return "";
+	}
+}
+
+async function eventually(what, holds) {
+	for (const end = Date.now() + 90000; !holds(); await sleep(300)) assert(Date.now() < end, `never true: ${what}`);
+}
+
+// Presses a button, and returns the items that its confirmation lists.
+async function ask(label) {
+	await role("button", label).click();
+	await dialog().getByRole("button", {name: label, disabled: false}).waitFor();
+	return dialog().getByRole("listitem").allTextContents();
+}
+
+async function confirm(label, outcome) {
+	await dialog().getByRole("button", {name: label}).click();
+	await see(RegExp(`^${label} \\w+${outcome}`));
+}
+
+async function isOnFirstScreen(locator) {
+	const box = await locator.boundingBox();
+	return box.y + box.height + (await page.evaluate("scrollY")) <= viewport.height;
+}
+
+const parts = {
+	async release() {
+		await see(/operator · only store · until \d{4}-\d\d-\d\d \d\d:\d\d$/);
+		assert.equal(answer(), "the store is open");
+		// On a slow machine, the release may crash only after `up` has succeeded.
+		lab("x", 2, "sh", "-c", `SCHEMA=2 ${swarmbox} compose -p store -f ${project} up -d; true`);
+		await eventually("the store is closed", () => !answer());
+		await see(/store_web.* keeps failing/);
+		await see(/exited with status 3 on h1 \(\d+ restarts\)/);
+		assert.equal(await page.getByText("payroll").count(), 0);
+		await picture("overview");
+		await page.getByRole("link", {name: /store_web.* keeps failing/}).click();
+		const cause = role("region", "Cause");
+		for (const text of ["FATAL: column orders.total does not exist", /Last change: .* env SCHEMA/]) {
+			await cause.getByText(text).waitFor();
+			assert(await isOnFirstScreen(cause.getByText(text)), `${text} is not on the first screen`);
+		}
+		assert(!(await page.getByText("com.docker.compose.service=").isVisible()));
+		await picture("cause");
+
+		assert.deepEqual(await ask("Restart"), ["store-web-1"]);
+		await confirm("Restart", "(: done| has failed)");
+		excuse(/status of 409/);
+		assert.equal(answer(), "");
+		await picture("restarted");
+		assert.deepEqual(await ask("Roll back"), ["store_web: env SCHEMA"]);
+		await picture("rollback");
+		assert.equal(answer(), "");
+		await confirm("Roll back", ": accepted");
+		await eventually("the store is open", () => answer() === "the store is open");
+		await cause.waitFor({state: "hidden"});
+		await role("button", "Roll back").waitFor({state: "detached"});
+
+		await go("Audit");
+		const rows = page.getByRole("row", {name: /bob/});
+		await rows.filter({hasText: "stack rollback"}).first().waitFor();
+		await rows.filter({hasText: "restart"}).first().waitFor();
+		// The confirmation's own questions are no changes.
+		assert.equal(await rows.filter({hasText: "stack rollback"}).count(), sb("stack", "history", "store").match(/bob/g).length);
+		assert.equal(await page.getByText("payroll").count(), 0);
+		await picture("audit");
+		await go("Stacks", "store");
+		await page.getByRole("row", {name: /bob.*succeeded.*Rollback to/}).first().waitFor();
+		await picture("project");
+
+		await go("Nodes", "h1");
+		await see("Joined");
+		assert.equal(await page.locator("main button").count(), 0);
+		for (const view of ["Networks", "Secrets", "Configs", "Events", "Volumes", "Routes", "Backups"]) {
+			await go(view);
+			await sleep(300);
+			await page.getByText("Loading…").waitFor({state: "detached"});
+			assert.equal(await page.getByText("payroll").count(), 0, view);
+		}
+	},
+
+	async verbs() {
+		for (const key of ["db", "web"]) compose("exec", "-T", key, "sh", "-c", `echo ${width} >/kept`);
+		const hasFiles = () => ["db", "web"].every(key => compose("exec", "-T", key, "cat", "/kept") === width);
+		await go("Stacks", "store");
+		assert.deepEqual(await ask("Stop"), ["store-web-1", "store-db-1"]);
+		await picture("stop");
+		assert.equal(answer(), "the store is open");
+		await confirm("Stop", ": done");
+		assert.deepEqual([stateOf("web").Running, stateOf("db").Running, answer()], [false, false, ""]);
+		assert(timeOf("web", "FinishedAt") < timeOf("db", "FinishedAt"));
+		await role("button", "Stop").waitFor({state: "detached"});
+
+		await go("store_web");
+		await picture("stopped");
+		assert.deepEqual(await ask("Start"), ["store-db-1", "store-web-1"]);
+		await confirm("Start", ": done");
+		assert(timeOf("db", "StartedAt") + 1000 <= timeOf("web", "StartedAt"), "web has not waited for db's health");
+		await eventually("the store is open", () => answer() === "the store is open");
+		assert(hasFiles());
+
+		const before = timeOf("web", "StartedAt");
+		await go("Stacks", "store");
+		assert.deepEqual(await ask("Restart"), ["store-db-1", "store-web-1"]);
+		await confirm("Restart", ": done");
+		assert(before < timeOf("db", "StartedAt") && timeOf("db", "StartedAt") < timeOf("web", "StartedAt"));
+		await eventually("the store is open", () => answer() === "the store is open");
+		assert(hasFiles());
+		await go("Events");
+		await see("store_web.1 started again on h1");
+	},
+
+	async texts() {
+		const markup = "<img src=x onerror=alert(1)>", text = `${markup}\x1b[2J\u202e!`, shown = `${markup}\\u001b[2J\\u202e!`;
+		lab("x", 2, "env", `SWARMBOX_USER=${text}`, swarmbox, "service", "create", "-d", "--name", `odd${width}`, "--label", "com.docker.stack.namespace=store",
+			"--label", `note=${text}`, "--restart-condition", "none", "lab/box", "sh", "-c", 'echo "log $0"; exit 1', text);
+		await go(`odd${width}`);
+		await see(`note=${shown}`);
+		await logs().getByText(`log ${shown}`).waitFor();
+		await role("log", "Last lines").getByText(`log ${shown}`).waitFor();
+		assert.equal(await page.locator("main img").count(), 0);
+		await picture("texts");
+		await go("Audit");
+		await page.getByRole("row", {name: `odd${width}`}).getByText(`claims to be “${markup}`).waitFor();
+		assert.equal(await page.locator("main img").count(), 0);
+		const all = await page.locator("main").textContent();
+		assert(!all.includes("\x1b") && !all.includes("\u202e"));
+		await picture("claimed");
+		sb("service", "rm", `odd${width}`);
+	},
+
+	async logs() {
+		const print = script => compose("exec", "-T", "db", "sh", "-c", `{ ${script}; } >/proc/1/fd/1`);
+		print(`echo ERROR early${width}; seq 1200; echo ERROR late${width}; seq 300`);
+		await go("store_db");
+		await see(/^This is the log since \d{4}-\d\d-\d\d [\d:]{8}: 100 lines/);
+		assert.match(await logs().locator("time").first().textContent(), /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/);
+		await role("searchbox", width < 600 ? "Search the log" : "Filter").fill("ERROR");
+		await logs().getByText(`ERROR late${width}`).waitFor();
+		await see(/^Searched the log since .* for “ERROR”: 1 of 1,000 lines/);
+		await picture("logs");
+		await role("button", "Earlier lines").click();
+		await logs().getByText(`ERROR early${width}`).waitFor();
+		await see(/^Searched the whole log for “ERROR”/);
+		print(`echo ERROR new${width}`);
+		await logs().getByText(`ERROR new${width}`).waitFor();
+		assert.deepEqual((await logs().getByText(RegExp(`ERROR .*${width}$`)).locator("xpath=self::span").allTextContents()),
+			["early", "late", "new"].map(word => `ERROR ${word}${width}`));
+	},
+
+	async revoke() {
+		const hasSleeper = () => lab("d", 1, "top", container("db")).includes("sleep 4321");
+		await go("store_db.1, running");
+		await role("button", "Open a shell").click();
+		await see("/ #");
+		await page.keyboard.type("sleep 4321\n");
+		await eventually("the shell runs the command", hasSleeper);
+		sb("web", "revoke", "bob");
+		await role("heading", "Log in").waitFor();
+		await eventually("the shell has ended", () => !hasSleeper());
+		excuse(/status of 401|net::ERR/);
+	},
+
+	async audit() {
+		lab("x", 2, "sh", "-c", `for i in $(seq 60); do ${swarmbox} service scale -d store_db=1; done`);
+		await go("Audit");
+		await see(/^This is the last 50 entries/);
+		await role("searchbox", "Filter").fill("rollback");
+		await see(/^The filter has searched the last 50 entries, since/);
+		await see("Nothing matches the filter.");
+		await role("button", "Earlier entries").click();
+		await page.getByRole("row", {name: /stack rollback.*bob/}).first().waitFor();
+		await see(/^The filter has searched the whole log/);
+	},
+};
+
+run(async () => {
+	page = await openTab(sb("web", "--name", "bob", "--stack", "store", "--expires", "30d"), viewport);
+	await see(/\d running tasks?/);
+	await parts[name]();
+});
