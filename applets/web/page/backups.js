@@ -37,7 +37,7 @@ function snapshotTable(repositories) {
 		Time: s => dated(s.time),
 		Kind: s => [h("span", s.Kind), s.Partial && badge("a part failed", "bad")],
 		Repository: s => s.Name,
-		Names: s => s.Names.map(name => h("span.name", name)),
+		Names: s => s.Names.map(name => h("span.name", name.replace(/([\da-f]{12})[\da-f]{52}$/, "$1"))),
 		Size: s => diskSize(s.Bytes ?? 0),
 		Snapshot: s => h("code", s.ID.slice(0, 12))
 	});
@@ -59,7 +59,7 @@ function runBanner({Plan, Parts, Repositories}) {
 	const [tone, heading, lines] = isBackupRunning(Plan)
 		? ["busy", "A backup is running", jobs]
 		: failures.length
-			? ["bad", `The last backup had ${count(failures.length, "failure")}`, failures]
+			? ["bad", "The last backup has failed", failures]
 			: Plan.EndedAt
 				? ["ok", "The last backup is complete", jobs]
 				: ["idle", "No backup has run yet", jobs];

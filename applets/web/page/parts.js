@@ -377,7 +377,7 @@ function taskTiles(node, tasks) {
 			)
 		),
 		tiles.length > 16 && h("a.task.idle", {href: hrefOf(node)}, `all ${tasks.length}`),
-		!tiles.length && swarm.isWhole && h("small", "No tasks")
+		!tiles.length && swarm.isWhole && h("small", login.stacks ? "No tasks of your stacks" : "No tasks")
 	);
 }
 
