@@ -4,6 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 only_slow "an incident on the web page"
 . "$LAB_TREE/tests/lab/web/chromium.sh"
+. "$LAB_TREE/tests/lab/restic.sh"
+restic_find
 lab_begin 2
 
 project=$LAB_TREE/tests/lab/web/store.yml
@@ -11,7 +13,9 @@ check "init" sb 1 init --advertise-addr "$(address 1)" --web --web-addr 0.0.0.0:
 check "a follower joins" join 2 --token "$(token 1 manager)" "$(address 1)"
 check "a project" sb 1 compose -p store -f "$project" up --wait
 check "another team's project" x 1 env PORT=8082 "$SWARMBOX" compose -p payroll -f "$project" up --wait
-for part in ${PARTS:-release-1360 release-390 verbs-1360 verbs-390 texts-1360 texts-390 logs-1360 logs-390 revoke-1360 revoke-390 audit-1360}; do
+back_up() { restic_image 1 2 && folder_start && offsite_enable && eventually 120 offsite_is_idle; }
+for part in ${PARTS:-$(echo {release,verbs,texts,logs,revoke}-{1360,390} audit-1360 backups-390)}; do
+	[[ $part != backups-* ]] || check "a backup" back_up
 	check "$part" browse incident.js "$part" "$project"
 done
 lab_end

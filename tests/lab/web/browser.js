@@ -71,29 +71,8 @@ const parts = {
 		await saved.getByText("never").waitFor();
 		sb("offsite", "verify", "shop");
 		await saved.getByText("never").waitFor({state: "detached"});
-		const snapshots = () => sb("offsite", "ls", "--format", "{{.ID}}").split("\n"), before = snapshots();
-		await act("Back up");
-		await see("A backup is running");
-		await see("The last backup is complete");
-		assert(snapshots().some(id => !before.includes(id)));
-		for (const id of snapshots()) await see(id);
+		for (const id of sb("offsite", "ls", "--format", "{{.ID}}").split("\n")) await see(id);
 		await look("backups");
-		await page.setViewportSize({width: 390, height: 740});
-		await look("phone-backups");
-
-		const folder = sb("offsite", "status").match(/Destination: (\S+)/)[1];
-		fs.renameSync(folder, `${folder}.away`);
-		await act("Back up");
-		await see(/The last backup had \d+ failure/);
-		await look("phone-backups-failed");
-
-		await open(sb("web", "--name", "bob", "--stack", "shop"));
-		await go("Backups");
-		await page.getByRole("row", {name: /^volume shop_data/}).waitFor();
-		await see("Snapshots");
-		assert.equal(await page.getByText("the swarm's state").count(), 0);
-		assert.equal(await page.locator("main button").count(), 0);
-		await look("backups-limited");
 		sb("offsite", "disable");
 	},
 
@@ -133,7 +112,7 @@ const parts = {
 		for (const text of ["scaled from 4 to 3", "began an update"]) await see(text);
 		await look("changes");
 		await go("Audit");
-		await page.getByRole("row", {name: /restart.*shop_web.*login/}).waitFor();
+		await page.getByRole("row", {name: /service restart.*login.*shop_web/}).waitFor();
 		sb("service", "update", "-q", "--env-add", "MODE=new", "--update-monitor", "1s", "agent");
 		await go("Services", "agent");
 		await act("Roll back");

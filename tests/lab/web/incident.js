@@ -1,5 +1,5 @@
 // incident.js LAB SWARMBOX SCREENSHOTS PART-WIDTH PROJECT: one part of test_incident.sh.
-const assert = require("assert");
+const assert = require("assert"), fs = require("fs");
 const {excuse, go, lab, look, openTab, part, role, run, sb, see, sleep, swarmbox} = require("./driver.js");
 const [name, width] = part.split("-"), project = process.argv[6];
 const viewport = {width: +width, height: width < 600 ? 740 : 860};
@@ -34,7 +34,7 @@ async function ask(label) {
 
 async function confirm(label, outcome) {
 	await dialog().getByRole("button", {name: label}).click();
-	await see(RegExp(`^${label} \\w+${outcome}`));
+	await see(RegExp(`^${label} [\\w ]+${outcome}`));
 }
 
 async function isOnFirstScreen(locator) {
@@ -178,6 +178,32 @@ const parts = {
 		await role("heading", "Log in").waitFor();
 		await eventually("the shell has ended", () => !hasSleeper());
 		excuse(/status of 401|net::ERR/);
+	},
+
+	async backups() {
+		const snapshots = () => sb("offsite", "ls", "--format", "{{.ID}}").split("\n"), before = snapshots();
+		await go("Backups");
+		await page.getByRole("row", {name: /stack-store/}).first().waitFor();
+		await see("Snapshots");
+		assert.equal(await page.getByText(/payroll|the swarm's state/).count(), 0);
+		assert.equal(await page.locator("main button").count(), 0);
+
+		page = await openTab(sb("web"), viewport);
+		await go("Backups");
+		await ask("Back up");
+		await confirm("Back up", ": accepted");
+		await see("A backup is running");
+		await see("The last backup is complete");
+		assert(snapshots().some(id => !before.includes(id)));
+		for (const id of snapshots()) await see(id);
+
+		const folder = sb("offsite", "status").match(/Destination: (\S+)/)[1];
+		fs.renameSync(folder, `${folder}.away`);
+		await ask("Back up");
+		await confirm("Back up", ": accepted");
+		await see("The last backup has failed");
+		await see(/The destination does not work: .*lacks the folder/);
+		await picture("backups");
 	},
 
 	async audit() {
