@@ -90,6 +90,7 @@ async function planRollback(revisions, to) {
 				Changes.length ? ". This changes:" : ". No service changes."
 			),
 			Changes.length > 0 && h("ul", Changes.map(changeLine)),
+			target?.Outcome === "failed" && warningList([`Revision ${To} has failed: ${target.Message}`]),
 			warningList(Warnings),
 			h("small", "Volumes, secrets and one-off services stay as they are.")
 		]
