@@ -167,16 +167,23 @@ const parts = {
 			["early", "late", "new"].map(word => `ERROR ${word}${width}`));
 	},
 
+	// As after `docker exec`, the shell's process stays in the container. The manager cuts its output and its input.
 	async revoke() {
-		const hasSleeper = () => lab("d", 1, "top", container("db")).includes("sleep 4321");
+		const hasFile = file => compose("exec", "-T", "db", "ls", "/").split("\n").includes(file + width);
 		await go("store_db.1, running");
 		await role("button", "Open a shell").click();
 		await see("/ #");
-		await page.keyboard.type("sleep 4321\n");
-		await eventually("the shell runs the command", hasSleeper);
+		const input = page.waitForRequest(/swarm\/exec\//);
+		await page.keyboard.type(`touch /before${width}\n`);
+		await eventually("the shell runs the command", () => hasFile("before"));
+		const cut = page.waitForEvent("requestfailed", request => request.url().endsWith("/exec"));
 		sb("web", "revoke", "bob");
+		assert.notEqual((await cut).failure().errorText, "net::ERR_ABORTED", "only the page has closed the shell");
 		await role("heading", "Log in").waitFor();
-		await eventually("the shell has ended", () => !hasSleeper());
+		const send = async ([url, text]) =>
+			(await fetch(url, {method: "POST", headers: {"X-Key": localStorage.secret}, body: JSON.stringify({Data: btoa(text)})})).status;
+		assert.equal(await page.evaluate(send, [(await input).url(), `touch /after${width}\n`]), 401);
+		assert(!hasFile("after"));
 		excuse(/status of 401|net::ERR/);
 	},
 
@@ -202,7 +209,7 @@ const parts = {
 		await ask("Back up");
 		await confirm("Back up", ": accepted");
 		await see("The last backup has failed");
-		await see(/The destination does not work: .*lacks the folder/);
+		await see(/lacks the folder .*: mount the destination/);
 		await picture("backups");
 	},
 
