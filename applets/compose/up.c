@@ -446,7 +446,7 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	    send_comparisons(&real, &plan, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	buf_init(&out, CLI_TEXT_MAX);
-	changes_write(real.arena, &plan, &p->state, &out);
+	changes_write(real.arena, &plan, &p->state, 1, &out);
 	cli_write(p->cli, CLI_OUT, &out);
 	buf_done(&out);
 	project_tell(p, "Project", p->name, "Planned, and not applied");

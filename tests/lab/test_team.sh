@@ -52,6 +52,9 @@ chmod a+rx "$LAB_TMP"
 
 check "a colleague deploys at the follower" colleague compose -f "$PWD/shop/compose.yaml" up -d --wait
 check "  as the socket's user" has '^user\|daemon@h2\|\|stack deploy\|shop$' entries 1
+sed 's/PASSWORD=hush/PASSWORD=hush2/' shop/compose.yaml >shop/next.yaml
+check "a dry run names a changed variable" has '^  \+ .*: PASSWORD=\(hidden\)$' sb 1 compose -f "$PWD/shop/next.yaml" --dry-run up
+check "  without its values" not has hush sb 1 compose -f "$PWD/shop/next.yaml" --dry-run up
 check "a command in a task" colleague service exec shop_db echo hush
 check "  has its entry" has '^user\|daemon@h2\|\|exec\|shop_db\.1\.' last
 check "Docker's client runs a command on another host" api 1 exec shop-db-1 echo hush
@@ -106,6 +109,9 @@ check "  but no other" is 200 status program "$own" /metrics
 check "the project is removed with its data" colleague compose -p shop down -v
 check "  and its entries stay" has '^user\|daemon@h2\|\|stack rm\|shop$' entries 1 -f stack=shop
 check "  with that of the volume" has '^user\|daemon@h2\|\|volume rm\|shop_rows$' entries 1 -f stack=shop
+check "a claimed name in the history" x 1 env SWARMBOX_USER=alice "$SWARMBOX" compose -f "$PWD/shop/compose.yaml" up -d
+check "  is marked, too" has 'alice \(claimed by root@h1\)' sb 1 stack history shop
+check "a new root certificate warns of the tokens" has 'tokens stay valid' sb 1 swarm ca --rotate -q
 sb_kill 2
 check "without a leader, a key is still shown" eventually 20 has '^SWMTKN' token 1 worker
 check "  and logged" has 'audit: user root@h1: swarm join-token: shown' eval "sb 1 logs | tail -n 5"

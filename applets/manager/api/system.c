@@ -560,6 +560,10 @@ static int rotate_root(struct call *c, struct cluster *cluster)
 		return -1;
 	}
 	effects_log(c->turn->fx, LOG_INFO, "replacing the root certificate on all nodes");
+	if (cluster->logins.count)
+		warnings_add(c, "the web page's logins and tokens stay valid: see 'swarmbox web "
+			     "ls'. Programs that trust the old root need the new one from "
+			     "'swarmbox swarm ca'");
 	return 0;
 }
 

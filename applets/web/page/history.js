@@ -31,7 +31,7 @@ function revisionTable(revisions) {
 	return table([...revisions].reverse(), {
 		Revision: r => h("b", r.Revision),
 		When: r => ago(Date.parse(r.CreatedAt)),
-		By: r => r.By,
+		By: r => [r.By, r.Author && h("", h("small", `claimed by ${r.Author}`))],
 		Origin: originOfRevision,
 		Outcome: r => [badge(r.Outcome, OUTCOME_TONES[r.Outcome]), h("", h("small", r.Message))],
 		Images: r => imagesOfRevision(r).map(image => h("", image)),
