@@ -4,8 +4,8 @@
 #include "applets/cli/cli.h"
 #include "http/url.h"
 
-const char *const author_via_names[] = { "unknown", "user", "certificate", "login", "token",
-					 "tcp",	    "node", "swarm",	   NULL };
+const char *const author_via_names[] = { "unknown", "user", "container", "certificate", "login",
+					 "token",   "tcp",  "node",	 "swarm",	NULL };
 
 static const char *shorten_name(struct arena *a, const char *name)
 {

@@ -12,7 +12,7 @@ static void add_table_row(struct arena *a, const struct json *e, const char **ro
 {
 	const char *via = json_text(a, e, "Via"), *name = json_text(a, e, "Author");
 
-	if (strcmp(via, author_via_names[AUTHOR_USER]) != 0 && strcmp(via, name) != 0)
+	if (strcmp(via, author_via_names[AUTHOR_USER]) != 0 && !author_is_person(name, via))
 		name = arena_printf(a, "%s %s", via, name);
 	*row++ = arena_printf(a, "%.19sZ", json_text(a, e, "Time"));
 	*row++ = author_describe(a, name, json_text(a, e, "Claimed"));

@@ -61,6 +61,16 @@ check "Docker's client runs a command on another host" api 1 exec shop-db-1 echo
 check "  which has an entry" eventually 5 has '^user\|root@h1\|\|exec\|shop_db\.1\.' last
 check "  and on its own host, by the container's id" api 2 exec "$(d 2 ps -q --filter name=shop)" echo hush
 check "  likewise" eventually 5 has '^user\|root@h2\|\|exec\|shop_db\.1\.' last
+name=$(d 2 ps --format '{{.Names}}' --filter name=shop)
+check "  and by its name in the engine" api 2 top "$name"
+check "  where looking leaves no entry" is 3 eval "entries 1 -f action=exec | wc -l"
+check "  but a command does" api 2 exec "$name" true
+check "  once" eventually 5 is 4 eval "entries 1 -f action=exec | wc -l"
+check "  and a commit" api 2 commit "$name" copy
+check "  too" eventually 5 has '^user\|root@h2\|\|container commit\|shop_db\.1\.' last
+check "a container with the socket" d 2 run --rm -v /run/swarmbox:/run/swarmbox -v /run/copy:/copy lab/box \
+	/copy/swarmbox swarm join-token -q worker
+check "  is not taken for root" is 'container|container@h2||swarm join-token|' last
 check "it copies a file out" api 1 cp shop-db-1:/etc/hosts "$LAB_TMP/hosts"
 check "  which has an entry" eventually 5 has '\|container copy out\|shop_db\.1\.' last
 check "a claimed name" x 1 env SWARMBOX_USER=$'alice\e[2J' "$SWARMBOX" volume export -q shop_rows "$PWD/rows.tar"
@@ -109,8 +119,14 @@ check "  but no other" is 200 status program "$own" /metrics
 check "the project is removed with its data" colleague compose -p shop down -v
 check "  and its entries stay" has '^user\|daemon@h2\|\|stack rm\|shop$' entries 1 -f stack=shop
 check "  with that of the volume" has '^user\|daemon@h2\|\|volume rm\|shop_rows$' entries 1 -f stack=shop
-check "a claimed name in the history" x 1 env SWARMBOX_USER=alice "$SWARMBOX" compose -f "$PWD/shop/compose.yaml" up -d
+check "a claimed name in the history" x 1 env SWARMBOX_USER=alice "$SWARMBOX" compose -f "$PWD/shop/compose.yaml" up -d --wait
 check "  is marked, too" has 'alice \(claimed by root@h1\)' sb 1 stack history shop
+check "a name beside a true claim" at_socket '/swarm/stacks/shop/images?image=lab/box:2&by=bob&force=1&detach=1' \
+	-X POST -H 'X-Swarmbox-User: root' --fail
+check "  likewise" has 'bob \(claimed by root@h2\)' sb 1 stack history shop
+check "Docker's client removes a volume on its own host" eval \
+	"sb 1 compose -p shop down && eventually 20 api 2 volume rm shop_rows"
+check "  which has an entry" eventually 5 has '^user\|root@h2\|\|volume rm\|shop_rows$' last
 check "a new root certificate warns of the tokens" has 'tokens stay valid' sb 1 swarm ca --rotate -q
 sb_kill 2
 check "without a leader, a key is still shown" eventually 20 has '^SWMTKN' token 1 worker

@@ -7,6 +7,7 @@
 #include "applets/daemon/api/authors.h"
 #include <stdio.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -51,6 +52,17 @@ static const char *name_user(struct authors *all, uid_t uid)
 	return all->known_name;
 }
 
+/* The user of a container may have the number of any person on the host. */
+static int is_in_container(pid_t pid)
+{
+	char path[sizeof("/proc/2147483647/ns/pid")];
+	struct stat own, other;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)pid); /* it fits */
+	return stat(path, &other) == 0 && stat("/proc/self/ns/pid", &own) == 0 &&
+	       own.st_ino != other.st_ino;
+}
+
 static int has_socket_path(int fd)
 {
 	struct sockaddr_un address;
@@ -85,6 +97,9 @@ static int find_author(struct authors *all, struct arena *a, int fd, struct auth
 	} else if (peer.uid == (uid_t)-1) {
 		*author = (struct author){ AUTHOR_TCP,
 					   .name = arena_printf(a, "remote@%s", host.nodename) };
+	} else if (is_in_container(peer.pid)) {
+		*author = (struct author){ AUTHOR_CONTAINER,
+					   .name = arena_printf(a, "container@%s", host.nodename) };
 	} else if (peer.pid != getpid()) {
 		*author =
 			(struct author){ AUTHOR_USER,
@@ -123,15 +138,15 @@ int authors_mark(struct authors *all, struct arena *a, uint64_t id, struct slice
 	return 0;
 }
 
-void authors_note(struct authors *all, uint64_t id, const char *action, const char *task_id)
+void authors_note(struct authors *all, uint64_t id, const char *action, const char *object_id)
 {
 	struct event ev = { .kind = EVENT_REQUEST, .request.method = SLICE("POST") };
 	struct arena a;
 
 	arena_init(&a);
 	ev.request.id = api_server_draw(all->server); /* no client gets the answer */
-	ev.request.target = slice_of(
-		cli_path(&a, "/swarm/audit?stale&do=%s&task=%s", action, task_id ? task_id : ""));
+	ev.request.target = slice_of(cli_path(&a, "/swarm/audit?stale&do=%s&object=%s", action,
+					      object_id ? object_id : ""));
 	(void)authors_mark(all, &a, id, &ev.request.target); /* else its author is unknown */
 	daemon_deliver(all->queue, MANAGER, &ev);
 	arena_done(&a);

@@ -20,6 +20,6 @@ struct authors {
  * client has left, and with it the proof of its name. */
 int authors_mark(struct authors *all, struct arena *a, uint64_t id, struct slice *target);
 /* Has the audit log record what the daemon or an engine does for such a request. Only on a manager.
- * task_id may be NULL. The request does not wait for that. */
-void authors_note(struct authors *all, uint64_t id, const char *action, const char *task_id);
+ * object_id: of a task or a volume, or NULL. The request does not wait for that. */
+void authors_note(struct authors *all, uint64_t id, const char *action, const char *object_id);
 #endif

@@ -190,10 +190,28 @@ static int has_local_rival(struct engine_question *q, int status, struct slice b
 	return !q->reach.is_name || strcmp(name + (*name == '/'), q->reach.word) == 0;
 }
 
+static void note_engine_action(struct engine_calls *c, const struct engine_question *q)
+{
+	const struct reach *r = &q->reach;
+
+	if (r->action)
+		authors_note(c->authors, q->id, r->action, r->object_id);
+}
+
+/* Returns 1 if what this engine has found under the client's word is the swarm's own. */
+static int is_swarms_object(struct engine_question *q, struct slice body)
+{
+	const struct json *found = NULL;
+
+	(void)json_parse(&q->arena, body, &found, NULL); /* else it has no id */
+	const char *id = json_text(&q->arena, found, "Id");
+
+	return q->reach.volume || (*id && strstr(q->reach.target, id));
+}
+
 static void pass_to_tasks_engine(struct engine_calls *c, const struct engine_question *q)
 {
-	if (q->reach.action)
-		authors_note(c->authors, q->id, q->reach.action, q->reach.task_id);
+	note_engine_action(c, q);
 	if (is_own_engine(c, &q->reach))
 		pass_to_own_engine(c, q, slice_of(q->reach.target));
 	else
@@ -205,9 +223,13 @@ static void choose_container(struct engine_calls *c, struct engine_question *q, 
 {
 	const struct reach *r = &q->reach;
 
-	if (r->volume ? status != 404 : r->word && has_local_rival(q, status, body))
+	if (r->volume ? status != 404 : r->word && has_local_rival(q, status, body)) {
+		if (is_swarms_object(q, body))
+			note_engine_action(c, q);
 		pass_to_own_engine(c, q, q->target);
-	else if (r->refusal)
+		return;
+	}
+	if (r->refusal)
 		daemon_refuse(c->server, q->id, 409, r->refusal);
 	else if (r->is_name && !status && engine_client_is_timeout(&c->engine))
 		daemon_refuse(c->server, q->id, 503,
@@ -440,22 +462,21 @@ static void ask_for_lookup(struct engine_calls *c, struct engine_question *q,
 	send_question(c, q, 0);
 }
 
-static void pass_held_request(struct loop_timer *timer)
+static void start_feed(struct loop_timer *timer)
 {
 	struct engine_question *q = timer->context;
 
-	pass_to_tasks_engine(q->timed_by,
-			     unlink_question(find_engine_question(q->timed_by, q->id)));
+	pass_to_passage(q->timed_by, unlink_question(find_engine_question(q->timed_by, q->id)));
 	free_question(q);
 }
 
 /* Takes over q. The server can pass a request on only after it has noted that we hold it. */
-static void hold_briefly(struct engine_calls *c, struct engine_question *q)
+static void hold_feed(struct engine_calls *c, struct engine_question *q)
 {
 	q->next = c->questions;
 	c->questions = q;
 	q->timed_by = c;
-	q->timer = (struct loop_timer){ .call = pass_held_request, .context = q };
+	q->timer = (struct loop_timer){ .call = start_feed, .context = q };
 	loop_timer_set(c->loop, &q->timer, loop_now_ms(c->loop));
 }
 
@@ -481,7 +502,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 	struct reach *r = &q->reach;
 
 	if (c->managing->manager && passage_fed_command(q->method, q->target).len) {
-		hold_briefly(c, q);
+		hold_feed(c, q);
 		return 1;
 	}
 	if (c->managing->manager && lookups_image(&q->arena, q->method, q->target)) {
@@ -497,10 +518,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 	if (exec && exec->is_cut)
 		r->refusal = "the output is incomplete: the connection to the task's node broke";
 	if (!r->refusal && (!r->node_id || (r->word && !r->is_name && is_own_engine(c, r)))) {
-		if (r->action) {
-			hold_briefly(c, q);
-			return 1;
-		}
+		note_engine_action(c, q);
 		free_question(q);
 		return 0;
 	}

@@ -21,6 +21,7 @@ struct compose_run {
 	uint64_t id;
 	struct arena arena;
 	struct author author;
+	const char *project; /* NULL for a dry run */
 	struct buf output;
 	struct loop_watch watch;
 	struct loop_child child;
@@ -164,6 +165,19 @@ static int start_run(struct compose_run *r, const char *const *argv, struct errm
 	return 0;
 }
 
+static void interrupt_earlier_runs(struct compose_run *r, struct slice target)
+{
+	struct slice query = target, path = slice_cut(&query, '?'), project = { NULL, 0 };
+
+	if (http_query_bool(query, "dry-run"))
+		return;
+	(void)http_path_match(path, "/swarm/projects/{}/compose", &project);
+	r->project = arena_str(&r->arena, project);
+	for (int i = 0; i < COMPOSE_RUNS_MAX; i++)
+		if (r->all->open[i] && slice_is(slice_of(r->all->open[i]->project), r->project))
+			interrupt_run(&r->all->open[i]->limit);
+}
+
 void compose_runs_take(struct compose_runs *all, const struct event_request *request,
 		       const struct author *author)
 {
@@ -191,6 +205,7 @@ void compose_runs_take(struct compose_runs *all, const struct event_request *req
 	const char *const *argv = read_run_request(&r->arena, all->api_path, request->target);
 
 	if (argv && start_run(r, argv, &msg) == 0) {
+		interrupt_earlier_runs(r, request->target);
 		all->open[place] = r;
 		return;
 	}

@@ -2,7 +2,8 @@
  *
  * The page must do exactly what the commands do, so this daemon runs `swarmbox compose` itself, as
  * a client of its own API. That client's requests have the author of the page's request. If the
- * browser leaves, the command goes on: half of a stop would help no user.
+ * browser leaves, the command goes on: half of a stop would help no user. A later command for the
+ * same project interrupts it, like Ctrl-C: a start that still waits must not undo that command.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_COMPOSE_RUNS_H
 #define SB_APPLETS_DAEMON_MANAGING_COMPOSE_RUNS_H
@@ -10,7 +11,7 @@
 #include "applets/daemon/server/api_server.h"
 #include "step/step.h"
 
-enum { COMPOSE_RUNS_MAX = 8 }; /* at once; each is a process */
+enum { COMPOSE_RUNS_MAX = 16 }; /* at once; each is a process */
 
 /* The caller zeroes the struct, and sets the first three fields. */
 struct compose_runs {

@@ -84,7 +84,7 @@ static void log_refusal(const struct http_head *head, const struct gate_verdict 
 static void pass_page_request(struct page *p, struct arena *a, struct event *ev,
 			      const struct gate_verdict *v)
 {
-	if (v->login->role != WEB_PROGRAM)	/* it only reads, also keys of any form */
+	if (!slice_has_prefix(v->target, "/v1/kv/"))	/* the store knows no authors */
 		ev->request.target = author_mark(a, &v->author, v->target);
 	if (slice_is(v->target, "/metrics"))
 		p->metrics(p->context, &p->server, ev->request.id);

@@ -177,9 +177,16 @@ void api_server_fit_target(const struct api_server *s, struct slice target, stru
 		buf_add_slice(out, target);
 }
 
+static const struct server_connection *find_asking(const struct api_server *s, uint64_t id)
+{
+	if (s->offered && id == s->offered_id)
+		return s->offered;
+	return map_get(&s->requests, map_id_key(&id));
+}
+
 int api_server_head(const struct api_server *s, uint64_t id, struct http_head *head)
 {
-	const struct server_connection *c = map_get(&s->requests, map_id_key(&id));
+	const struct server_connection *c = find_asking(s, id);
 
 	if (c)
 		http_serve_head(&c->http, head);
@@ -346,6 +353,21 @@ static int is_over_ration(const struct server_connection *c)
 	return ration.by_group && !ration_has_room(&ration, s->connections_max);
 }
 
+/* Returns 1 if the owner holds the request. */
+static int offer_request(struct server_connection *c, const struct http_head *head)
+{
+	struct api_server *s = c->server;
+	int is_held;
+
+	if (!s->handler->holds)
+		return 0;
+	s->offered = c;
+	s->offered_id = api_server_draw(s);
+	is_held = s->handler->holds(s->handler->context, s->offered_id, head);
+	s->offered = NULL;
+	return is_held;
+}
+
 /* Decides who answers a request, from its head. */
 static enum taken route_head(struct server_connection *c, struct http_head *head)
 {
@@ -363,8 +385,8 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 		refuse_head(c, 503, &msg);
 		return SOMETHING;
 	}
-	if (s->handler->holds && s->handler->holds(s->handler->context, s->last_id + 1, head)) {
-		c->id = api_server_draw(s);
+	if (offer_request(c, head)) {
+		c->id = s->offered_id;
 		map_set(&s->requests, map_id_key(&c->id), c);
 		return NOTHING;
 	}
@@ -734,7 +756,7 @@ static void finish_reply(struct server_connection *c, int err, int more)
 
 int api_server_client(const struct api_server *s, uint64_t id)
 {
-	const struct server_connection *c = map_get(&s->requests, map_id_key(&id));
+	const struct server_connection *c = find_asking(s, id);
 
 	return c ? c->watch.fd : -1;
 }

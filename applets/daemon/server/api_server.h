@@ -61,7 +61,8 @@ struct api_server_handler {
 	 * again. May be called from inside api_server_reply and api_server_piece. */
 	void (*gone)(void *context, uint64_t id);
 	/* May be NULL. Returns 1 to take the request before `serves`, and before its body is read.
-	 * The owner replies later, or calls api_server_pass_to. */
+	 * The owner replies later, or calls api_server_pass_to. During the call, only
+	 * api_server_head and api_server_client know the id. */
 	int (*holds)(void *context, uint64_t id, const struct http_head *head);
 	/* May be NULL. Returns who has opened a connection. */
 	struct asker (*identify)(void *context, int fd);
@@ -80,6 +81,8 @@ struct api_server {		/* all private */
 	struct loop_watch listeners[SERVER_LISTENERS];
 	struct server_connection *connections;
 	struct map requests;
+	const struct server_connection *offered;	/* while `holds` decides about it */
+	uint64_t offered_id;
 	struct loop_timer accept_timer;
 	uint64_t last_id, asked_ms;
 	size_t bytes, bytes_max;	/* used by requests and replies, on all connections */

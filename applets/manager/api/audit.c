@@ -131,12 +131,14 @@ int audit_is_repeated(const struct call *c)
 
 enum api_outcome audit_note(struct call *c)
 {
-	const struct task *t = state_task(c->turn->state, query_text(c, "task"));
+	const char *id = query_text(c, "object");
+	const enum object_kind kind = state_task(c->turn->state, id) ? OBJECT_TASK : OBJECT_VOLUME;
+	const void *object = state_find(c->turn->state, kind, id);
 
 	c->deed.action = query_text(c, "do");
-	if (t)
-		audit_about(c, OBJECT_TASK, t);
-	if (!audit_admit(c, t ? "passed to the engine" : "started"))
+	if (object)
+		audit_about(c, kind, object);
+	if (!audit_admit(c, *id ? "passed to the engine" : "started"))
 		return API_RECORD;
 	api_applied(c->turn->fx, c->from, &(struct outcome){ .status = 204 });
 	return API_REPLIED;

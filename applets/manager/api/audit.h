@@ -32,7 +32,7 @@ void audit_print(struct effects *fx, struct arena *a, const struct audit_entry *
  * host, `action` any part of the text, `object` its start, and `stack` and `via` all of it.
  */
 enum api_outcome audit_list(struct call *c);
-/* POST /swarm/audit?do=VERB[&task=ID]: records what an engine or the daemon does for a client.
- * Only a manager's own daemon sends it. */
+/* POST /swarm/audit?do=VERB[&object=ID]: records what an engine or the daemon does for a client.
+ * The object is a task or a volume. Only a manager's own daemon sends it. */
 enum api_outcome audit_note(struct call *c);
 #endif

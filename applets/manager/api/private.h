@@ -340,6 +340,8 @@ const char *api_without_leader(const struct call *c);
 enum api_outcome system_ping(struct call *c);
 enum api_outcome system_version(struct call *c);
 enum api_outcome system_info(struct call *c);
+/* Returns 1 if the query of GET /swarm declines the join tokens. a: scratch memory. */
+int swarm_omits_tokens(struct arena *a, struct slice query);
 enum api_outcome swarm_inspect(struct call *c);
 enum api_outcome swarm_create(struct call *c);
 enum api_outcome swarm_enter(struct call *c);

@@ -117,29 +117,41 @@ static int is_passed_verb(struct slice verb)
 /* Returns the audit log's action for a request about a container, or NULL if it only looks. */
 static const char *name_container_action(struct arena *a, struct slice method, struct slice verb)
 {
+	static const char *const verbs[] = { "attach", "commit",  "export",  "kill",
+					     "pause",  "rename",  "restart", "start",
+					     "stop",   "unpause", "update" };
+
 	if (slice_is(verb, "exec"))
 		return "exec";
 	if (slice_is(verb, "archive") && !slice_is(method, "HEAD"))
 		return slice_is(method, "GET") ? "container copy out" : "container copy in";
+	if (slice_is(verb, "attach/ws"))
+		return "container attach";
 	if (slice_is(method, "DELETE"))
 		return "container rm";
-	if (slice_is(verb, "export") ||
-	    (slice_is(method, "POST") && !slice_is(verb, "wait") && !slice_is(verb, "resize")))
-		return arena_printf(a, "container %.*s", SLICE_ARGS(verb));
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+		if (slice_is(verb, verbs[i]))
+			return arena_printf(a, "container %s", verbs[i]);
 	return NULL;
 }
 
 /* path: what follows "/containers/". */
-static struct reach reach_for_container(struct arena *a, const struct state *state,
-					struct slice method, struct slice path)
+static struct reach reach_for_container(struct arena *a, struct reach_origin o, struct slice method,
+					struct slice path)
 {
 	const char *word = arena_str(a, slice_cut(&path, '/'));
-	struct claims found = find_name_claims(a, state, word);
+	struct claims found = find_name_claims(a, o.state, word);
 	struct reach r = { .word = word, .is_name = found.count > 0 };
 
 	if (!found.count && is_id_prefix(slice_of(word)))
-		found = find_id_claims(state, word);
-	if (!found.count || !is_passed_verb(path))
+		found = find_id_claims(o.state, word);
+	if (!found.count)
+		return r;
+	if (is_passed_verb(path) || strcmp(found.task->node_id, o.node_id) == 0) {
+		r.action = name_container_action(a, method, path);
+		r.object_id = arena_str(a, slice_of(found.task->meta.id));
+	}
+	if (!is_passed_verb(path))
 		return r;
 	if (found.count > 1)
 		r.refusal = arena_printf(
@@ -149,8 +161,6 @@ static struct reach reach_for_container(struct arena *a, const struct state *sta
 	r.target = arena_printf(a, "/containers/%s%s%.*s", reach_container(found.task),
 				path.len ? "/" : "", SLICE_ARGS(path));
 	r.creates_exec = slice_is(path, "exec");
-	r.action = name_container_action(a, method, path);
-	r.task_id = r.action ? arena_str(a, slice_of(found.task->meta.id)) : NULL;
 	return r;
 }
 
@@ -171,13 +181,19 @@ static const struct volume_holder *find_far_holder(struct reach_origin o, const 
 	return best == own || (own && own->is_shared) ? NULL : best;
 }
 
-static struct reach reach_for_volume(struct arena *a, struct reach_origin o, const char *path)
+static struct reach reach_for_volume(struct arena *a, struct reach_origin o, struct slice method,
+				     const char *path)
 {
 	const struct volume *v = state_volume(o.state, path + strlen("/volumes/"));
 	const struct volume_holder *h = find_far_holder(o, v);
 	const char *node_id = h ? arena_str(a, slice_of(h->node_id)) : NULL;
+	struct reach r = { .node_id = node_id, .target = path, .volume = v };
 
-	return (struct reach){ .node_id = node_id, .target = path, .volume = v };
+	if (volume_holder(v, o.node_id) && slice_is(method, "DELETE")) {
+		r.action = "volume rm";
+		r.object_id = arena_str(a, slice_of(v->meta.id));
+	}
+	return r;
 }
 
 /* mounts: Binds or Mounts. With its driver's options, a mount reaches shared data from any host. */
@@ -202,8 +218,7 @@ static const char *with_tasks_id(struct arena *a, struct reach_origin o, const c
 				 struct slice text, struct reach *r)
 {
 	struct slice mode = slice_after(text, prefix);
-	const struct reach to =
-		reach_for_container(a, o.state, SLICE("GET"), slice_cut(&mode, ':'));
+	const struct reach to = reach_for_container(a, o, SLICE("GET"), slice_cut(&mode, ':'));
 	const struct json *locals = NULL;
 
 	if (!*to.word || !to.node_id)
@@ -293,7 +308,7 @@ static struct reach reach_for_node(struct arena *a, struct slice path)
 			       .target = arena_printf(a, "/%.*s", SLICE_ARGS(path)) };
 }
 
-static const char *copy_event_parameter(struct arena *a, struct slice query, const char *name)
+static const char *copy_parameter(struct arena *a, struct slice query, const char *name)
 {
 	struct slice value = { NULL, 0 };
 
@@ -305,8 +320,8 @@ static const char *copy_event_parameter(struct arena *a, struct slice query, con
 static struct slice ask_for_task_events(struct arena *a, struct slice query)
 {
 	return slice_of(arena_printf(a, "since=%s&until=%s&filters=%s",
-				     docker_escape(a, copy_event_parameter(a, query, "since")),
-				     docker_escape(a, copy_event_parameter(a, query, "until")),
+				     docker_escape(a, copy_parameter(a, query, "since")),
+				     docker_escape(a, copy_parameter(a, query, "until")),
 				     docker_escape(a, "{\"label\":[\"" LABEL_TASK_ID "\"]}")));
 }
 
@@ -346,12 +361,16 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 	(void)http_path_version(&path); /* removes it */
 	if (http_path_match(path, "/containers/{}/...", parts) ||
 	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
-		r = reach_for_container(a, o.state, head->method,
-					slice_after(path, "/containers/"));
+		r = reach_for_container(a, o, head->method, slice_after(path, "/containers/"));
 	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
 		 http_path_match(path, "/volumes/{}", parts) &&
 		 state_level(o.state) >= EXEC_ENGINE_LEVEL)
-		r = reach_for_volume(a, o, arena_str(a, path));
+		r = reach_for_volume(a, o, head->method, arena_str(a, path));
+	else if (slice_is(path, "/commit"))
+		r = reach_for_container(
+			a, o, head->method,
+			slice_of(arena_printf(a, "%s/commit",
+					      copy_parameter(a, url.query, "container"))));
 	else if (slice_is(path, "/containers/create"))
 		reach_for_creation(a, o, &r);
 	else if (slice_is(path, "/containers/json"))

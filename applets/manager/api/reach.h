@@ -19,8 +19,8 @@ struct reach {
 	int is_name; /* that word is no id */
 	const char *exec; /* the exec instance that the request is about, or NULL */
 	int creates_exec;
-	/* For the audit log: the task's id, and what the request does to it; else both are NULL. */
-	const char *task_id, *action;
+	/* For the audit log: a task's or volume's id, and what is done to it; or NULL. */
+	const char *object_id, *action;
 	int is_too_new; /* for the swarm's level, unless the node is the client's own */
 	const struct volume *volume; /* to inspect or remove, or NULL; borrowed from the state */
 	struct slice body; /* of a new container, with ids in place of tasks' names */

@@ -335,12 +335,19 @@ void write_cluster(struct call *c, struct body *b, const struct cluster *cluster
 	buf_done(&members);
 }
 
+int swarm_omits_tokens(struct arena *a, struct slice query)
+{
+	struct slice value;
+
+	return http_query_find(query, "tokens", a, &value) == 0 && slice_is(value, "0");
+}
+
 /* Docker's clients get the join tokens with each look at the swarm, and some look every few
  * seconds. So unless a client asks for them with ?tokens=1, one entry stands for an hour. */
 enum api_outcome swarm_inspect(struct call *c)
 {
 	const int is_asked = *query_text(c, "tokens") != '\0';
-	const int with_tokens = !is_asked || http_query_bool(c->query, "tokens");
+	const int with_tokens = !swarm_omits_tokens(c->turn->arena, c->query);
 	struct body b;
 
 	if (!is_asked && state_level(c->turn->state) < AUDIT_LEVEL)

@@ -186,7 +186,9 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	r.stack = stack;
 	r.number = 1;
 	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(query_text(c, "by"))));
-	if (c->author.claimed && state_level(turn->state) >= AUDIT_LEVEL)
+	if (c->author.via != AUTHOR_UNKNOWN &&
+	    !author_is_person(c->author.name, query_text(c, "by")) &&
+	    state_level(turn->state) >= AUDIT_LEVEL)
 		r.author = c->author.name;
 	if (takes_origin(turn))
 		r.origin = read_origin(c);

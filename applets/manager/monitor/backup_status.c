@@ -14,8 +14,8 @@ static int is_readable(const struct strings *stacks, const char *repository)
 	return scope_allows(stacks, scope_stack_of_repository(repository));
 }
 
-/* Returns what a login for some stacks may know of the plan: not the destination, and nothing about
- * other stacks. */
+/* Returns what a login for some stacks may know of the plan: the schedule, and the verifications
+ * of its own stacks. */
 static struct offsite_plan limit_plan(struct call *c, const struct offsite_plan *plan)
 {
 	const struct offsite_settings *set = &plan->settings;
@@ -162,6 +162,19 @@ enum api_outcome backup_status_read(struct call *c)
 	return body_send(c, 200, &b);
 }
 
+/* Jobs and wishes have the commands of dumps, which the page must not show (routes/redact.h). */
+static void write_pages_repository(struct call *c, struct body *b, const void *object,
+				   const struct filters *f)
+{
+	const struct repository *r = object;
+	const struct repository shown = { r->meta, r->name, .snapshots = r->snapshots,
+					  .runs = r->runs };
+
+	(void)c;
+	(void)f;
+	model_encode(&b->w, &repository_table, MODEL_API, &shown);
+}
+
 static void write_listed_repository(struct call *c, struct body *b, const void *object,
 				    const struct filters *f)
 {
@@ -172,7 +185,9 @@ static void write_listed_repository(struct call *c, struct body *b, const void *
 
 enum api_outcome backup_status_list(struct call *c)
 {
-	return listing_of(c, OBJECT_REPOSITORY, &(struct filters){ 0 }, write_listed_repository);
+	return listing_of(c, OBJECT_REPOSITORY, &(struct filters){ 0 },
+			  c->author.via == AUTHOR_LOGIN ? write_pages_repository :
+							  write_listed_repository);
 }
 
 /* Returns 1 if two times of the schedule have passed since the part's last backup. */

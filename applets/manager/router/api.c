@@ -515,8 +515,7 @@ enum api_place api_place(const struct event_request *request)
 		place = asked.route->place;
 		if (asked.route->run == kv_read)
 			place = API_READ;
-		if (asked.route->run == swarm_inspect && has_parameter(asked.query, "tokens") &&
-		    !http_query_bool(asked.query, "tokens"))
+		if (asked.route->run == swarm_inspect && swarm_omits_tokens(&a, asked.query))
 			place = API_READ;
 		if ((place == API_READ || only_shows(asked.route)) &&
 		    slice_is(request->method, "GET") &&

@@ -174,7 +174,7 @@ static void save_swarm_state(struct job *job, const char *key, int to_fd)
 		.argv = (const char *[]){ "swarmbox", "backup", "--quiet",
 					  "--key-file=/proc/self/fd/0", "--data-dir",
 					  beside_path(job, job->folder, "."), "-", NULL },
-		.environment = (const char *[]){ host, NULL },
+		.environment = (const char *[]){ host, "SWARMBOX_USER=offsite", NULL },
 		.streams = (const int[]){ key_fd, to_fd, error_fd },
 		.death_signal = SIGKILL,
 	};

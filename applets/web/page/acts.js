@@ -1,6 +1,7 @@
 // What operators can do to nodes, services and stacks. A project's buttons run `swarmbox compose`.
 
 /* global h, confirmed, count, dated, isJob, login, post, shortImage, stackOf, tasksOf */
+/* global authorOfRevision */
 
 function isOneOff(service) {
 	return service.labels["com.docker.compose.oneoff"] === "True";
@@ -77,6 +78,8 @@ function changeLine({Service, What, Image, NewImage}) {
 async function planRollback(revisions, to) {
 	const path = `swarm/stacks/${encodeURIComponent(revisions[0].Stack)}/rollback?${to ? `to=${to}&` : ""}`;
 	const {From, To, Changes, Warnings} = await (await post(`${path}check=1`)).json();
+	if (!From)
+		throw Error("The leader is too old to say what would change: use 'swarmbox stack rollback'.");
 	const target = revisions.find(r => r.Revision === To);
 	return {
 		path: `${path}from=${From}&detach=1`,
@@ -86,7 +89,7 @@ async function planRollback(revisions, to) {
 				`The whole stack returns from revision ${From} to `,
 				h("b", `revision ${To}`),
 				target && ` of ${dated(Date.parse(target.CreatedAt))}`,
-				target?.By && ` by ${target.By}`,
+				target?.By && ` by ${authorOfRevision(target)}`,
 				Changes.length ? ". This changes:" : ". No service changes."
 			),
 			Changes.length > 0 && h("ul", Changes.map(changeLine)),

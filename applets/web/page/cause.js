@@ -1,7 +1,7 @@
 // Why a service fails: a failed task with its last lines, the last change, and the health's findings.
 
 /* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, serviceTone */
-/* global stackLink, stateOf, taskTone */
+/* global authorOfRevision, stackLink, stateOf, taskTone */
 
 // Between two crashes, a container runs for a moment.
 function isFailingTask(task) {
@@ -40,7 +40,7 @@ function lastChangeOf(service, revision) {
 		"p",
 		"Last change: ",
 		h("b", stackLink(revision.Stack, `revision ${revision.Revision}`)),
-		revision.By && ` by ${revision.By}`,
+		revision.By && ` by ${authorOfRevision(revision)}`,
 		", ",
 		ago(Date.parse(revision.CreatedAt)),
 		typeof what === "string" ? `: ${what}` : ", of other services"

@@ -19,6 +19,10 @@ function changesOfRevision(revision) {
 	];
 }
 
+function authorOfRevision({By, Author}) {
+	return Author ? `${By} (claimed by ${Author})` : By;
+}
+
 function originOfRevision({Commit, Modified, Note}) {
 	return [
 		Commit && h("", h("code", {title: Commit}, Commit.slice(0, 7)), Modified && " (modified)"),
@@ -31,7 +35,7 @@ function revisionTable(revisions) {
 	return table([...revisions].reverse(), {
 		Revision: r => h("b", r.Revision),
 		When: r => ago(Date.parse(r.CreatedAt)),
-		By: r => [r.By, r.Author && h("", h("small", `claimed by ${r.Author}`))],
+		By: authorOfRevision,
 		Origin: originOfRevision,
 		Outcome: r => [badge(r.Outcome, OUTCOME_TONES[r.Outcome]), h("", h("small", r.Message))],
 		Images: r => imagesOfRevision(r).map(image => h("", image)),

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "model/session.h"
-#include "applets/manager/private.h"
 #include "trio.h"
 #include "unit.h"
 #include "unit_text.h"
@@ -236,7 +235,7 @@ TEST(a_manager_that_asks_for_the_index_gets_nothing_else)
 	trio_end(s);
 }
 
-/* It waits for an entry that never arrives. */
+/* It waits for an entry that never arrives. It is the first request that host2 forwards. */
 TEST(a_read_that_waits_for_an_impossible_entry_fails)
 {
 	static char never[8] = { -1, -1, -1, -1, -1, -1, -1, -1 };
@@ -244,8 +243,7 @@ TEST(a_read_that_waits_for_an_impossible_entry_fails)
 
 	(void)scenario_do(s, "host2$ GET /services &");
 	scenario_say(host_at(s, 1), trio_leader(s)->store.raft_id, &(struct peer_message){
-		.kind = PEER_INDEX, .id = host_at(s, 1)->manager->last_forwarded,
-		.body = { never, sizeof(never) } });
+		.kind = PEER_INDEX, .id = 1, .body = { never, sizeof(never) } });
 	CHECK_INT(unit_count(scenario_do(s, "after 20 s"), "[1] 503"), 1);
 	trio_end(s);
 }

@@ -106,7 +106,7 @@ static const struct visit visits[] = {
 	  "exec: shop_web.1." },
 	{ NULL, "POST", "/tasks/ID/exec", "{\"Cmd\":[\"cat\",\"hush\"]}", TASK_OF_WEB,
 	  "exec: shop_web.1." },
-	{ NULL, "POST", "/swarm/audit?do=exec&task=ID", "", TASK_OF_WEB, "exec: shop_web.1." },
+	{ NULL, "POST", "/swarm/audit?do=exec&object=ID", "", TASK_OF_WEB, "exec: shop_web.1." },
 	{ NULL, "POST", "/swarm/stacks/shop/images?image=app1:2", "", NULL,
 	  "stack set-image: shop" },
 	{ "after 30 s", "POST", "/swarm/stacks/shop/rollback", "", NULL, "stack rollback: shop" },
@@ -330,6 +330,22 @@ TEST(a_client_that_polls_the_swarm_leaves_one_entry_an_hour)
 	scenario_do(s, "after 3660 s");
 	ask_follower("GET", "/swarm?" ANN, "");
 	CHECK_STR(list_entries(""), "swarm join-token: \nswarm join-token: \n");
+	trio_end(s);
+}
+
+TEST(no_spelling_of_a_request_gets_the_join_tokens_without_an_entry)
+{
+	static const char *const queries[] = { "tokens=", "tokens", "tokens=&stale", "confirmed" };
+
+	s = trio_new();
+	for (size_t i = 0; i < sizeof(queries) / sizeof(*queries); i++) {
+		const char *path =
+			arena_printf(&s->arena, "/swarm?via=user&author=p%zu&%s", i, queries[i]);
+
+		CHECK(strstr(ask_follower("GET", path, ""), "SWMTKN"));
+		CHECK(strstr(ask_follower("GET", "/swarm/audit?tail=1", ""),
+			     arena_printf(&s->arena, "\"Author\":\"p%zu\"", i)));
+	}
 	trio_end(s);
 }
 

@@ -9,9 +9,10 @@
 #define KEY  "01234567890123456789012345678901"
 #define LINK "0000000000000000000000000000000000000000000000000000000000000011"
 #define STACK(name) \
-	"host1$ swarmbox stack deploy -q --resolve-image never -c '{services: {web: {image: app1, " \
-	"volumes: [\"rows:/rows\"]}, ill: {image: app0, deploy: {labels: [swarmbox.alert-after=0s]," \
-	" placement: {constraints: [node.hostname==h9]}}}}, volumes: {rows: {}}}' " name
+	"host1$ swarmbox stack deploy -q --resolve-image never -c '{services: {" \
+	"web: {image: app1, volumes: [\"rows:/rows\"]}, " \
+	"ill: {image: app0, deploy: {labels: [swarmbox.alert-after=0s], " \
+	"placement: {constraints: [node.hostname==h9]}}}}, volumes: {rows: {}}}' " name
 
 static struct scenario *s;
 static int status;
@@ -205,6 +206,26 @@ TEST(the_view_of_a_login_for_one_stack_follows_only_that_stack)
 
 	CHECK(!strstr(stream, "other_") && !strstr(stream, foreign) && !strstr(stream, task));
 	CHECK(strstr(stream, arena_printf(&s->arena, "\"id\":\"%s\",\"gone\":true", own)));
+	trio_end(s);
+}
+
+TEST(a_login_gets_no_command_of_a_dump_during_a_backup)
+{
+	int has_met_job = 0;
+
+	begin_two_stacks();
+	scenario_do(
+		s,
+		"host1$ swarmbox service update -q --label-add swarmbox.backup.dump=hush shop_web");
+	ask_as_root("POST", "/swarm/offsite/run", "");
+	for (int i = 0; i < 200; i++) {
+		has_met_job |= strstr(ask_as_root("GET", "/swarm/offsite/repositories", ""),
+				      "hush") != NULL;
+		CHECK(!strstr(ask_as_bob("GET", "/swarm/offsite/repositories", ""), "hush"));
+		CHECK(!strstr(ask_as_bob("GET", "/swarm/offsite", ""), "hush"));
+		scenario_do(s, "after 50 ms");
+	}
+	CHECK(has_met_job && !strstr(ask_as_bob("GET", "/swarm/view", ""), "hush"));
 	trio_end(s);
 }
 

@@ -67,8 +67,10 @@ TEST(a_transaction_has_its_entry_only_if_it_is_applied)
 		"{\"Time\":1,\"Changes\":[{\"Kind\":\"task\",\"Remove\":\"a\",\"Version\":7}],"
 		"\"Audit\":[1,\"user\",\"a\",\"\",\"exec\",\"\",\"\",\"done\"]}",
 		"{\"Time\":1,\"Changes\":[],\"Audit\":[1,\"user\"]}",
-		"{\"Time\":1,\"Changes\":[],\"Audit\":[1,2,\"a\",\"\",\"exec\",\"\",\"\",\"done\"]}",
-		"{\"Time\":1,\"Changes\":[],\"Audit\":[1,\"user\",\"a\",\"\",\"exec\",\"\",\"\",\"\"]",
+		"{\"Time\":1,\"Changes\":[],"
+		"\"Audit\":[1,2,\"a\",\"\",\"exec\",\"\",\"\",\"done\"]}",
+		"{\"Time\":1,\"Changes\":[],"
+		"\"Audit\":[1,\"user\",\"a\",\"\",\"exec\",\"\",\"\",\"\"]",
 	};
 	struct state s;
 
