@@ -176,8 +176,6 @@ static int start_task(struct set_store *r, struct set_event event, struct task *
 	for (uint32_t i = 0; i < volumes->count && is_ready; i++) {
 		const struct volume *v = submit_for(r, event, volumes, i).member;
 
-		if (volume_home(v) != volume_holder(v, n->meta.id))
-			continue;
 		if (node_level(n) < VOLUMES_LEVEL)
 			t->copy = legacy_task_copy(r->turn, t, v);
 		else if (n->description.transfer_port && bound_is_listed(s, v->name, n->meta.id) &&

@@ -301,26 +301,14 @@ int bound_minds_no_data(const struct state *s, const struct task *t)
 	       (mounted_may_leave(s) || settings_of_service(&service->spec).volume_wait_ns >= 0);
 }
 
-/* Returns 1 if another service keeps the name on the home; without at_home, on another node. With
- * constraints that exclude each other, two services have used one name for two volumes since before
- * the swarm knew volumes. */
-static int has_other_user(const struct state *s, const struct volume *v, const struct task *t,
-			  int at_home)
-{
-	struct state_tasks it;
-
-	for (const struct task *o = state_volume_tasks(s, v->meta.id, &it); o;
-	     o = state_tasks_next(&it)) {
-		if (t && task_is_active(o) && strcmp(o->service_id, t->service_id) != 0 &&
-		    may_run_at(s, o, volume_home(v)) == at_home)
-			return 1;
-	}
-	return 0;
-}
-
 int bound_has_other_service(const struct state *s, const struct volume *v, const struct task *t)
 {
-	return has_other_user(s, v, t, 0) || has_other_user(s, v, t, 1);
+	struct state_tasks it;
+	const struct task *o = state_volume_tasks(s, v->meta.id, &it);
+
+	while (o && !(task_is_active(o) && strcmp(o->service_id, t->service_id) != 0))
+		o = state_tasks_next(&it);
+	return o != NULL;
 }
 
 int bound_is_used_on_each_node(const struct state *s, const struct volume *v)
@@ -335,42 +323,6 @@ int bound_is_used_on_each_node(const struct state *s, const struct volume *v)
 		t = state_tasks_next(&it);
 	arena_done(&a);
 	return t != NULL;
-}
-
-static int may_meet_on_node(const struct state *s, const struct task *a, const struct task *b)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
-		if (bound_fits(s, &a->spec, state_entry(e)) &&
-		    bound_fits(s, &b->spec, state_entry(e)))
-			return 1;
-	}
-	return 0;
-}
-
-/* Returns 1 if t's service has run on the holder's data, or can share no node with a user. */
-static int is_its_own_data(const struct state *s, const struct volume *v, const struct task *t,
-			   const struct volume_holder *h)
-{
-	struct state_tasks it;
-
-	for (const struct task *o = state_volume_tasks(s, v->meta.id, &it); o;
-	     o = state_tasks_next(&it)) {
-		if (strcmp(o->service_id, t->service_id) == 0 ?
-			    slice_is(slice_of(o->node_id), h->node_id) :
-			    task_is_active(o) && !may_run_at(s, o, h) && !may_meet_on_node(s, t, o))
-			return 1;
-	}
-	return 0;
-}
-
-/* Returns 1 if no question is needed, since the task's constraints admit only this contender. They
- * are no reason to start empty while another host has data. */
-static int is_chosen_by_constraints(const struct state *s, const struct volume *v,
-				    const struct task *t, const struct volume_holder *h)
-{
-	if (h == volume_home(v))
-		return !is_home_empty(s, v) || has_other_user(s, v, t, 0);
-	return !volume_home(v) || (has_other_user(s, v, t, 1) && is_its_own_data(s, v, t, h));
 }
 
 /* Replicas claim a home's data as soon as it is left. The task must not wait for it again. */
@@ -412,10 +364,25 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 	if (count <= 1 || bound_minds_no_data(s, t) ||
 	    (t && !(home && rivals) && bound_is_used_on_each_node(s, v))) /* no choice would last */
 		return home ? home : fitting ? fitting : any;
-	if (fit == 1 && is_chosen_by_constraints(s, v, t, fitting))
+	/* Constraints that admit only one contender answer the question. But they are no reason to
+	 * start empty while another host has data, or beside the home: no mark guards that data. */
+	if (fit == 1 && (!home || (fitting == home && !is_home_empty(s, v))))
 		return fitting;
 	*is_open = 1;
 	return NULL;
+}
+
+/* Returns the way out if t's service and another seem to mean two volumes by one name; else "". */
+static const char *advise_parting(struct arena *a, const struct state *s, const struct volume *v,
+				  const struct task *t)
+{
+	if (!volume_home(v) || may_run_at(s, t, volume_home(v)) ||
+	    !bound_has_other_service(s, v, t) || kept_path(v->name))
+		return "";
+	return arena_printf(a,
+			    ". To keep both, run 'swarmbox volume export %s --node HOST', import "
+			    "that under a new name, and mount it in service %s",
+			    volume_argument(a, v->name), t->service_name);
 }
 
 const char *bound_question(struct arena *a, const struct state *s, const struct volume *v)
@@ -444,8 +411,9 @@ const char *bound_question(struct arena *a, const struct state *s, const struct 
 		return NULL;
 	return arena_printf(a,
 			    "volume %s has data on %s, and it is not known which is newer: choose "
-			    "with 'swarmbox volume forget %s --keep HOST'",
-			    v->name, hosts, volume_argument(a, v->name));
+			    "with 'swarmbox volume forget %s --keep HOST'%s",
+			    v->name, hosts, volume_argument(a, v->name),
+			    advise_parting(a, s, v, t));
 }
 
 static int is_disputed(const struct state *s, const struct volume *v, const struct task *t)

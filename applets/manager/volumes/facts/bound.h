@@ -38,8 +38,8 @@ int bound_bars_move(const struct state *s, const struct volume *v, const struct 
 /* Return the name of a holder's host, and of a node; without a name, its id. */
 const char *bound_host(const struct state *s, const struct volume_holder *h);
 const char *bound_node_name(const struct state *s, const char *node_id);
-/* Returns the holder on whose node the task must run; NULL: any node. *is_open: 1 if the operator
- * must choose first. t may be NULL: a task without constraints. */
+/* Returns the holder on whose node the task must run, which is never another than the home; NULL:
+ * any node. *is_open: 1 if the operator must choose first. t NULL: a task without constraints. */
 const struct volume_holder *bound_target(const struct state *s, const struct volume *v,
 					 const struct task *t, int *is_open);
 /* Visits the tasks that should run and are bound to the volume. `it` begins as { 0 }. */
@@ -52,7 +52,7 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 			      struct bound_tasks *it);
 /* Returns 1 if there is such a task. */
 int bound_has_task(struct arena *a, const struct state *s, const struct volume *v);
-/* Returns 1 if a service besides the task's uses the volume, which must have a home. */
+/* Returns 1 if a service besides the task's uses the volume. */
 int bound_has_other_service(const struct state *s, const struct volume *v, const struct task *t);
 /* Returns 1 if the task may have written to its volumes. */
 int bound_has_started(const struct task *t);

@@ -397,8 +397,7 @@ void homes_start(struct set_step *x, struct volume *v)
 {
 	const struct node *n = members_home(x);
 
-	if (n != state_node(x->state, x->event->node_id))
-		return; /* the task's service has its own data of that name */
+	assert(n == state_node(x->state, x->event->node_id));
 	assert(!volume_is_missing(volume_home(v)) &&
 	       (!v->arrival || node_level(n) < VOLUMES_LEVEL));
 	for (uint32_t i = 0; i < x->set->count; i++)
