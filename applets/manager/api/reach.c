@@ -143,7 +143,7 @@ static const struct volume_holder *find_far_holder(struct reach_origin o, const 
 	const struct volume_holder *own = volume_holder(v, o.node_id);
 	const struct volume_holder *best = own && own->standing != HOLDER_UNSORTED ? own : NULL;
 
-	if (!v || !o.has_leader || kept_path(v->name) || volume_use_task(o.state, v, o.node_id))
+	if (!v || !o.has_leader || kept_path(v->name) || bound_writer(o.state, v, o.node_id))
 		return NULL;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);

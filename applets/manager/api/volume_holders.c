@@ -67,7 +67,7 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 {
 	for (uint32_t i = 0; i < stored->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&stored->holders, struct volume_holder, i);
-		const struct task *t = volume_use_task(s, stored, h->node_id);
+		const struct task *t = bound_writer(s, stored, h->node_id);
 		const struct node *n = state_node(s, h->node_id);
 
 		if (h->standing < HOLDER_LEFT &&
@@ -127,7 +127,7 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
 		if (h->standing == HOLDER_LEFT && !bound_is_up(s, h->node_id) &&
-		    volume_use_task(s, v, h->node_id))
+		    bound_writer(s, v, h->node_id))
 			text = arena_printf(a,
 					    "%s\nIf %s is only cut off, it may still run the task: "
 					    "switch it off.",
@@ -182,7 +182,7 @@ enum api_outcome volumes_forget(struct call *c)
 		return reply_later(c, 200, "{}");
 	}
 	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
-	if (users.count && !has_bound_user(&users) && volume_use_task(c->turn->state, v, NULL) &&
+	if (users.count && !has_bound_user(&users) && bound_writer(c->turn->state, v, NULL) &&
 	    !volume_is_missing(volume_home(v)))
 		return fail(c, 409, "the tasks of %s do not follow %s: each uses what its node has",
 			    volume_use_names(c->turn->arena, &users), v->name);
@@ -230,7 +230,7 @@ static const struct task *find_last_writer(const struct state *s, const struct v
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct task *t = volume_use_task(s, v, h->node_id);
+		const struct task *t = bound_writer(s, v, h->node_id);
 		const struct node *n = state_node(s, h->node_id);
 
 		if (t && n && n->status.state == NODE_READY && (!only || h == only))
@@ -245,7 +245,7 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 {
 	struct arena *a = c->turn->arena;
 	const struct node *n = state_node(c->turn->state, h->node_id);
-	const struct task *t = volume_use_task(c->turn->state, v, h->node_id);
+	const struct task *t = bound_writer(c->turn->state, v, h->node_id);
 	const char *host = bound_host(c->turn->state, h);
 
 	if (!n)

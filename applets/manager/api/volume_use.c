@@ -153,19 +153,6 @@ const struct task *volume_use_waiter(const struct state *s, const struct volume 
 	return t;
 }
 
-const struct task *volume_use_task(const struct state *s, const struct volume *v,
-				   const char *node_id)
-{
-	struct state_tasks it;
-
-	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (task_occupies_node(t) && (!node_id || slice_is(slice_of(t->node_id), node_id)))
-			return t;
-	}
-	return NULL;
-}
-
 int volume_use_is_left(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
@@ -190,7 +177,7 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 		return "waiting";
 	if (volume_is_missing(volume_home(v)))
 		return "lost";
-	if (volume_use_task(s, v, NULL))
+	if (bound_writer(s, v, NULL))
 		return "in use";
 	return users->count ? "stopped" : "unused";
 }
@@ -222,7 +209,7 @@ static const char *name_lost_members(struct arena *a, const struct state *s, con
 /* Returns where the data is that the loss has left behind, and what ends the warning. */
 static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v)
 {
-	const char *force = volume_use_task(s, v, NULL) ? " --force" : "";
+	const char *force = bound_writer(s, v, NULL) ? " --force" : "";
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);

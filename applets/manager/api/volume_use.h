@@ -26,9 +26,6 @@ int volume_use_is_awaited(const struct task *t);
 struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t);
 /* Returns such a task that mounts this volume, or NULL. */
 const struct task *volume_use_waiter(const struct state *s, const struct volume *v);
-/* Returns a task that has the volume on that node and has not ended, or NULL. node_id NULL: any. */
-const struct task *volume_use_task(const struct state *s, const struct volume *v,
-				   const char *node_id);
 /* Returns the answer of the volume's set to an event, and stores nothing. */
 struct set_result volume_use_ask(struct arena *a, const struct state *s, struct set_event event);
 /* Returns why tasks wait for the volume, or would, with the ways out; or NULL. */

@@ -182,7 +182,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 				     survivor->service_name, volume_argument(a, v->name)));
 	else if (volume_is_missing(home) && !v->arrival && !volume_use_waiter(s, v))
 		r->found(r->context,
-			 volume_use_task(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
+			 bound_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
 			 "volume-missing", volume_use_reason(a, s, v));
 	if (v->loss)
 		r->found(r->context, HEALTH_WARNING, "volume-loss", volume_use_loss(a, s, v));

@@ -221,12 +221,12 @@ int bound_has_started(const struct task *t)
 	       t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED;
 }
 
-const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id)
+const struct task *bound_writer(const struct state *s, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;
-	const struct task *t = state_volume_tasks(s, volume_id, &it);
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
 
-	while (t && !(task_occupies_node(t) && strcmp(t->node_id, node_id) == 0))
+	while (t && !(task_occupies_node(t) && (!node_id || strcmp(t->node_id, node_id) == 0)))
 		t = state_tasks_next(&it);
 	return t;
 }

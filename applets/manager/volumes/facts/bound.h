@@ -56,8 +56,8 @@ int bound_has_task(struct arena *a, const struct state *s, const struct volume *
 int bound_has_other_service(const struct state *s, const struct volume *v, const struct task *t);
 /* Returns 1 if the task may have written to its volumes. */
 int bound_has_started(const struct task *t);
-/* Returns a task on that node that may write to the volume, or NULL. */
-const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
+/* Returns a task on that node that may write to the volume, or NULL. node_id NULL: any node. */
+const struct task *bound_writer(const struct state *s, const struct volume *v, const char *node_id);
 /* Returns 1 if such a task, on any node, should keep running. */
 int bound_is_in_use(const struct state *s, const struct volume *v);
 /* Returns 1 if a service keeps its own data of that name on each node. */

@@ -39,7 +39,7 @@ static const char *find_peer_obstacle(const struct set_step *x, const struct nod
 		const struct volume *v = x->set->members[i];
 
 		if (bound_is_lost(x->state, volume_home(v)) &&
-		    bound_writer(x->state, v->meta.id, peer->meta.id))
+		    bound_writer(x->state, v, peer->meta.id))
 			return "still runs a task on a volume of that name";
 	}
 	return NULL;

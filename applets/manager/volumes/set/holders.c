@@ -95,7 +95,7 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 	}
 	/* A task that is on its way creates the volume. */
 	const int stays = h->standing == HOLDER_HOME ||
-			  (!h->is_seen && bound_writer(turn->state, v->meta.id, h->node_id));
+			  (!h->is_seen && bound_writer(turn->state, v, h->node_id));
 
 	*h = (struct volume_holder){ h->node_id, h->host, .standing = h->standing };
 	return stays;
@@ -238,7 +238,7 @@ static int is_home_void(const struct set_step *x, const struct volume *v)
 	    home->err || v->arrival || v->import ||
 	    ((v->former || (set->copy && set->copy->copied_at)) && !v->is_released) ||
 	    n->status.state != NODE_READY || n->counted_era != x->event->era ||
-	    node_level(n) < VOLUMES_LEVEL || bound_writer(x->state, v->meta.id, n->meta.id))
+	    node_level(n) < VOLUMES_LEVEL || bound_writer(x->state, v, n->meta.id))
 		return 0;
 	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
 		return origins_is_mistaken(x->event->turn, v, cannot_move);

@@ -219,7 +219,7 @@ static void follow_origin(struct set_step *x, struct volume *v)
 	if (user || !origins_is_spent(x->state, v))
 		return;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (!all[i].err && !bound_writer(x->state, v->meta.id, all[i].node_id))
+		if (!all[i].err && !bound_writer(x->state, v, all[i].node_id))
 			all[i].standing = HOLDER_DOOMED;
 	}
 }

@@ -34,7 +34,7 @@ const struct task *members_writer(const struct set_step *x)
 	const struct task *t = NULL;
 
 	for (uint32_t i = 0; i < x->set->count && !t; i++)
-		t = bound_writer(x->state, x->set->members[i]->meta.id, members_home_id(x->set));
+		t = bound_writer(x->state, x->set->members[i], members_home_id(x->set));
 	return t;
 }
 

@@ -147,7 +147,7 @@ void moves_run_imports(struct set_step *x)
 
 		if (err)
 			operation_end(set, v);
-		if (!v->import || bound_writer(x->state, v->meta.id, home))
+		if (!v->import || bound_writer(x->state, v, home))
 			continue;
 		if (volume_is_missing(volume_home(v)))
 			set->lost_at = x->wall_ns;

@@ -91,7 +91,7 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 static void order_unpacking(struct set_step *x, const struct volume *v)
 {
 	const struct node *n = members_home(x);
-	const struct task *t = n ? bound_writer(x->state, v->meta.id, n->meta.id) : NULL;
+	const struct task *t = n ? bound_writer(x->state, v, n->meta.id) : NULL;
 
 	if (!n || node_level(n) < VOLUMES_LEVEL || (bound_unpacks(t, v) && task_is_active(t)))
 		return;
@@ -116,8 +116,7 @@ static int is_needed(const struct set_step *x, const struct volume *v,
 	if (h->standing >= HOLDER_LEFT)
 		return h->standing == HOLDER_LEFT && v->arrival;
 	return !v->is_released || x->set->operation.kind == OPERATION_MOVE || v->arrival ||
-	       bound_writer(x->state, v->meta.id, h->node_id) ||
-	       bound_has_task(x->arena, x->state, v);
+	       bound_writer(x->state, v, h->node_id) || bound_has_task(x->arena, x->state, v);
 }
 
 static void order_holder(struct set_step *x, const struct volume *v, const struct volume_holder *h)

@@ -44,7 +44,7 @@ static int depends_on_copy(const struct set_step *x)
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		if (bound_unpacks(bound_writer(x->state, v->meta.id, x->old_home), v))
+		if (bound_unpacks(bound_writer(x->state, v, x->old_home), v))
 			return 1;
 		has_copy |= v->former || (x->set->copy && x->set->copy->copied_at);
 		is_unsettled |= v->arrival && v->arrival->from;
