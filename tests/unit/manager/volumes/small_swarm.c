@@ -576,6 +576,8 @@ static int may_submit(const struct small_swarm *w, struct small_move m)
 		return m.host < 0 ? has_lost_home : h != NULL;
 	case SET_KEEP:
 		return h != NULL;
+	case SET_RETURN:
+		return h && volume_home(v) && h != volume_home(v);
 	case SET_REMOVE:
 		if (!v || v->move || v->import || v->arrival)
 			return 0;
@@ -634,8 +636,8 @@ static int run_command(struct play *p, struct small_move m)
 			m.host < 0 || has_newest(w, m.host, m.volume) ||
 			volume_source(small_swarm_record(w, m.volume)) ==
 				volume_holder(small_swarm_record(w, m.volume), event.node_id);
-	w->has_consent[m.volume] |=
-		m.command == SET_KEEP || m.command == SET_IMPORT || m.command == SET_INHERIT;
+	w->has_consent[m.volume] |= m.command == SET_KEEP || m.command == SET_IMPORT ||
+				    m.command == SET_RETURN || m.command == SET_INHERIT;
 	return submit_event(p, m.volume, event);
 }
 
