@@ -99,6 +99,10 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	/* Other signals may ask for a reload. */
 	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
 		return;
+	/* The stream begins with events from before this daemon's first list of containers. Such a
+	 * signal may be our last daemon's, for an order that restored managers have forgotten. */
+	if (!t->listed && !t->is_new)
+		return;
 	t->kept.is_signalled = 1;
 	t->kept.is_killed = signal == SIGKILL;
 	if (t->state != TASK_RUNNING || task_must_stop(t) || t->kept.end)

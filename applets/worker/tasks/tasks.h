@@ -92,7 +92,7 @@ struct worker_task {
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
 	struct kept kept;
 	struct task_writes writes;
-	int listed; /* the engine's list contains it (while adopting containers) */
+	int listed; /* the engine's last list had its container */
 	int again; /* an event arrived during the inspection: inspect again */
 	uint64_t oom_ms; /* until then, a kill for memory is a problem of the node; 0: none is */
 	int unhealthy; /* it is being stopped for being unhealthy */
