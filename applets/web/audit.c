@@ -2,6 +2,8 @@
 #include "applets/cli/author.h"
 #include "applets/web/commands.h"
 
+enum { DAYS_MAX = 10000 };
+
 struct audit_options {
 	struct rows_options rows;
 	const char *since, *until;
@@ -53,6 +55,19 @@ static int write_audit_log(struct cli *cli, const struct json *array, enum rows_
 	return 0;
 }
 
+/* As cli_time, but also takes days, as in 7d, and a date, which begins in UTC like the table's. */
+static int read_audit_time(struct cli *cli, const char *text, const char **out)
+{
+	struct slice rest = slice_of(text);
+	uint64_t days;
+
+	if (slice_to_u64(slice_cut(&rest, 'd'), DAYS_MAX, &days) == 0 && rest.data && !rest.len)
+		text = arena_printf(cli->arena, "%juh", 24 * days);
+	else if (strlen(text) == strlen("2026-01-02") && text[4] == '-')
+		text = arena_printf(cli->arena, "%sT00:00:00Z", text);
+	return cli_time(cli, text, out, NULL);
+}
+
 static int run_audit(struct cli *cli)
 {
 	static const char *const keys[] = { "action", "author", "object", "stack", "via", NULL };
@@ -61,12 +76,16 @@ static int run_audit(struct cli *cli)
 	struct errmsg msg = { "" };
 	const struct json *swarm;
 
-	if (o->since && cli_time(cli, o->since, &since, NULL) < 0)
-		return cli_usage(cli, "--since: \"%s\" must be as in 2026-01-02T13:23:37Z or 42m",
-				 o->since);
-	if (o->until && cli_time(cli, o->until, &until, NULL) < 0)
-		return cli_usage(cli, "--until: \"%s\" must be as in 2026-01-02T13:23:37Z or 42m",
-				 o->until);
+	if (o->since && read_audit_time(cli, o->since, &since) < 0)
+		return cli_usage(
+			cli,
+			"--since: \"%s\" must be as in 42m, 7d, 2026-01-02 or 2026-01-02T13:23:37Z",
+			o->since);
+	if (o->until && read_audit_time(cli, o->until, &until) < 0)
+		return cli_usage(
+			cli,
+			"--until: \"%s\" must be as in 42m, 7d, 2026-01-02 or 2026-01-02T13:23:37Z",
+			o->until);
 	if (o->tail.given)
 		tail = arena_printf(cli->arena, "%jd", o->tail.value);
 	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
@@ -83,7 +102,7 @@ static const struct option audit_options[] = {
 	ROWS_OPTION('f', "filter", OPTION_LIST, filter, "filter",
 		    "Show only what matches author=, action=, object=, stack= or via="),
 	ROWS_FORMAT,
-	{ "since", 0, OPTION_STRING, "TIME", NULL, "Begin at this time, or so long ago (10m)",
+	{ "since", 0, OPTION_STRING, "TIME", NULL, "Begin at this time, or so long ago (10m, 7d)",
 	  offsetof(struct audit_options, since), NULL },
 	{ "tail", 'n', OPTION_COUNT, NULL, NULL, "Show only so many of the newest entries",
 	  offsetof(struct audit_options, tail), NULL },

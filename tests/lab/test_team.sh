@@ -73,6 +73,12 @@ check "a container with the socket" d 2 run --rm -v /run/swarmbox:/run/swarmbox 
 check "  is not taken for root" is 'container|container@h2||swarm join-token|' last
 check "it copies a file out" api 1 cp shop-db-1:/etc/hosts "$LAB_TMP/hosts"
 check "  which has an entry" eventually 5 has '\|container copy out\|shop_db\.1\.' last
+check "a prune of volumes" api 2 volume prune -f
+check "  has an entry" eventually 5 is 'user|root@h2||volume prune|' last
+check "a one-off command" sb 1 compose -f "$PWD/shop/compose.yaml" run --rm -T --no-deps db true
+check "  is no deploy" has '\|compose run\|shop$' entries 1
+check "a user's name with a dot" x 1 env SUDO_USER=ann.lee "$SWARMBOX" web
+check "  is no admin" has ' ann_lee ' sb 1 web ls
 check "a claimed name" x 1 env SWARMBOX_USER=$'alice\e[2J' "$SWARMBOX" volume export -q shop_rows "$PWD/rows.tar"
 check "  stands beside the author, as text" has 'root@h1 \(claims to be alice\?\[2J\) +volume export +shop_rows' sb 1 audit
 check "a client cannot choose its author" at_socket '/v1/../swarm/unlockkey?via=login&author=bob'
@@ -84,7 +90,7 @@ check "a backup of the state" sb 2 backup "$PWD/state.backup"
 check "  has an entry" eventually 5 is 'user|root@h2||backup|' last
 check "a refusal" fails "not found" colleague service rm none
 check "  is only in the leader's log" has 'audit: user daemon@h2: service rm none: refused with status 404' sb 1 logs
-check "  and not in the audit log" not has 'service rm' entries 1
+check "  and not in the audit log" not has 'service rm\|none' entries 1
 check "each manager logs the entries" has 'audit: certificate carol: service restart shop_db: done' sb 2 logs
 check "no entry has a value or an argument" not has hush sb 1 audit --format json
 check "  nor does the log" not has hush sb 1 logs
@@ -108,11 +114,20 @@ check "  which the list shows" eventually 5 has 'prometheus .* daemon@h2 +20\S+Z
 check "  and health, as it expires soon" has '^notice +the token prometheus is in use, and expires' sb 1 health
 check "a deploy token releases" is 200 status program "$ci" '/swarm/stacks/shop/rollback?to=1&detach=1&author=x' -X POST
 check "  in its own name" has '^token\|ci\|\|stack rollback\|shop$' entries 1 -f via=token
+check "the project starts again" has Started browser dana '/swarm/projects/shop/compose?do=start' -X POST
+browser dana "/tasks/$(sb 1 service ps -q -f desired-state=running shop_db)/exec" -N -m 300 \
+	-d '{"Cmd":["sh"],"Tty":true,"AttachStdin":true,"AttachStdout":true}' >shell 2>&1 &
+check "a shell is open" eventually 10 grep -q Stream shell
+check "  and runs a loop" browser dana "/swarm/exec/$(sed -n 's/^{"ID":"\([a-z0-9]*\)".*/\1/p' shell)" --fail \
+	-d "{\"Data\":\"$(echo 'while :; do sleep 7; done' | base64)\"}"
+check "  in the container" eventually 10 has 'sleep 7' d 2 top "$name"
 browser dana '/swarm/view?follow=1' -N -m 300 >stream 2>&1 &
 check "a page is open" eventually 10 grep -q '"type":"ready"' stream
 check "one command revokes what the colleague has, and has made" is "ci daemon prometheus" \
 	eval "sb 1 web revoke daemon --format '{{.Name}}' | sort | xargs"
 check "  which ends the page" eventually 10 grep -q 'curl:' stream
+check "  the shell's loop" eventually 10 not has 'sleep 7' d 2 top "$name"
+check "  the shell" eventually 10 not has ' sh$' d 2 top "$name"
 check "  and the tokens" is 401 status program "$ci" /swarm/stacks/shop/history
 check "  but no other" is 200 status program "$own" /metrics
 

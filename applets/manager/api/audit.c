@@ -9,7 +9,7 @@
 
 /* ---- entries ---- */
 
-static const char *name_of_object(struct arena *a, enum object_kind kind, const void *object)
+const char *audit_name_of(struct arena *a, enum object_kind kind, const void *object)
 {
 	if (kind == OBJECT_NODE)
 		return monitor_node_name(object);
@@ -28,8 +28,29 @@ void audit_about(struct call *c, enum object_kind kind, const void *object)
 {
 	if (!c->deed.action || c->deed.object)
 		return;
-	c->deed.object = name_of_object(c->turn->arena, kind, object);
+	c->deed.object = audit_name_of(c->turn->arena, kind, object);
 	c->deed.stack = scope_stack_of(c->turn->state, kind, object);
+}
+
+void audit_add_detail(struct call *c, const char *name)
+{
+	const char *known = c->deed.detail;
+
+	if (slice_of(known).len < AUDIT_TEXT_MAX)
+		c->deed.detail = known ? arena_printf(c->turn->arena, "%s, %s", known, name) : name;
+}
+
+void audit_add_labels(struct call *c, const struct labels *old, const struct labels *now)
+{
+	for (uint32_t i = 0; i < now->count; i++) {
+		const char *before = labels_get(old, now->items[i].key);
+
+		if (!before || strcmp(before, now->items[i].value) != 0)
+			audit_add_detail(c, now->items[i].key);
+	}
+	for (uint32_t i = 0; i < old->count; i++)
+		if (!labels_get(now, old->items[i].key))
+			audit_add_detail(c, old->items[i].key);
 }
 
 static const struct audit_entry *make_entry(const struct call *c, const char *result)

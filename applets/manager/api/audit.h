@@ -11,8 +11,14 @@
 #define SB_APPLETS_MANAGER_API_AUDIT_H
 #include "applets/manager/api/private.h"
 
+/* Returns the name of a node, service, task, network, volume, secret or config; maybe in a. */
+const char *audit_name_of(struct arena *a, enum object_kind kind, const void *object);
 /* Makes this object the deed's, unless the deed has one. */
 void audit_about(struct call *c, enum object_kind kind, const void *object);
+/* Adds a name to the deed's detail. */
+void audit_add_detail(struct call *c, const char *name);
+/* Adds the keys of the labels that differ. */
+void audit_add_labels(struct call *c, const struct labels *old, const struct labels *now);
 /* Adds the entry to the transaction of an accepted change. */
 void audit_change(struct call *c);
 /* To be called when only the deed itself remains. Returns 1 if the handler may go on; else it must

@@ -34,6 +34,9 @@ struct exec {
 	int adapts;		/* all managers say how many pieces their client has */
 	int takes_ahead;	/* and the node takes input before it has written the last */
 	int is_upgrade, is_archive, is_engine;
+	/* A terminal of the web page is hung up when its client has gone: see hang_up_further. */
+	int hangs_up, is_hanging_up;
+	uint32_t hang_up_keys;	/* sent so far */
 	char task_id[ID_LEN + 1];	/* of a command; else "" */
 };
 
@@ -54,6 +57,22 @@ static void forget_exec(struct api *api, struct effects *fx, struct exec *x)
 {
 	answer_input(fx, x);
 	node_stream_close(&api->execs, &x->way);
+}
+
+/* Engines cannot signal a command, and leave it running without its client. So this types Ctrl-C,
+ * and Ctrl-D for a program and for its shell, each when the node has written the last input. */
+static void hang_up_further(struct api *api, struct effects *fx, struct exec *x)
+{
+	static const char *const keys[] = { "Aw==", "BA==", "BA==" };	/* in base64 */
+
+	if (x->hangs_up && x->hang_up_keys < sizeof(keys) / sizeof(*keys)) {
+		x->is_hanging_up = 1;
+		x->inputs++;
+		order_exec(fx, x, &(struct session_exec){ .data = keys[x->hang_up_keys++] });
+		return;
+	}
+	order_exec(fx, x, &(struct session_exec){ .cancel = 1 });
+	forget_exec(api, fx, x);
 }
 
 static void send_output(struct api *api, struct effects *fx, struct exec *x,
@@ -86,6 +105,8 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 		x->written += x->written < x->inputs;
 		if (x->written >= x->awaited)
 			answer_input(fx, x);
+		if (x->is_hanging_up && x->written == x->inputs)
+			hang_up_further(api, fx, x);
 		return;
 	}
 	x->round_pieces += slice_of(output->data).len >= WINDOW_PIECE_FULL;
@@ -126,10 +147,11 @@ void exec_gone(struct api *api, struct effects *fx, struct address request)
 	struct node_stream_walk w = { map_first(&api->execs), .client = &request };
 	struct exec *x = node_stream_next(&w);
 
-	if (x) {
-		order_exec(fx, x, &(struct session_exec){ .cancel = 1 });
-		forget_exec(api, fx, x);
-	}
+	if (!x)
+		return;
+	/* A command that has not begun, or does not take its input, would never confirm a key. */
+	x->hangs_up &= x->credit && x->written == x->inputs && !x->is_hanging_up;
+	hang_up_further(api, fx, x);
 }
 
 void exec_lost(struct api *api, struct effects *fx, const struct address *session)
@@ -264,6 +286,8 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 		return API_RECORD;
 	x = open_exec(c, node);
 	snprintf(x->task_id, sizeof(x->task_id), "%s", t->meta.id);
+	x->hangs_up = c->author.via == AUTHOR_LOGIN && order.command.tty &&
+		      order.command.attach_stdin;
 	order.task_id = t->meta.id;
 	order_exec(fx, x, &order);
 	return reply_first_line(c, x, "");

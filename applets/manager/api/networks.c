@@ -646,7 +646,7 @@ enum api_outcome network_prune(struct call *c)
 		n.pending_delete = 1;
 		txn_put(c->turn->txn, OBJECT_NETWORK, &n);
 		json_write_str(&b.w, n.spec.name);
-		c->deed.detail = arena_printf(c->turn->arena, "%u removed", c->turn->txn->count);
+		audit_add_detail(c, n.spec.name);
 	}
 	json_close_array(&b.w);
 	json_close_object(&b.w);

@@ -1,5 +1,6 @@
 /* /nodes. Implements private.h. */
 #include <string.h>
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/level_rise.h"
@@ -239,6 +240,7 @@ enum api_outcome node_update(struct call *c)
 		c->deed.detail = spec.role == ROLE_MANAGER ? "promoted" : "demoted";
 	else if (spec.availability != stored->spec.availability)
 		c->deed.detail = availability_names[spec.availability];
+	audit_add_labels(c, &stored->spec.labels, &spec.labels);
 	node = *stored;
 	node.spec = spec;
 	node.manager_status = NULL;	/* older versions stored it */

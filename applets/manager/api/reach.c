@@ -366,6 +366,8 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 		 http_path_match(path, "/volumes/{}", parts) &&
 		 state_level(o.state) >= EXEC_ENGINE_LEVEL)
 		r = reach_for_volume(a, o, head->method, arena_str(a, path));
+	else if (slice_is(path, "/volumes/prune") && slice_is(head->method, "POST"))
+		r.action = "volume prune";
 	else if (slice_is(path, "/commit"))
 		r = reach_for_container(
 			a, o, head->method,

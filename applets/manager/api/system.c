@@ -404,7 +404,7 @@ enum api_outcome swarm_unlock_key(struct call *c)
 {
 	struct body b;
 
-	if (!audit_admit(c, "shown"))
+	if (!audit_admit(c, state_cluster(c->turn->state)->unlock_key ? "shown" : "no key is set"))
 		return API_RECORD;
 	body_begin(&b);
 	json_open_object(&b.w);
@@ -610,6 +610,7 @@ enum api_outcome swarm_update(struct call *c)
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;
 	c->deed.detail = describe_new_keys(state_cluster(c->turn->state), &cluster);
+	audit_add_labels(c, &stored.labels, &cluster.spec.labels);
 	txn_put(c->turn->txn, OBJECT_CLUSTER, &cluster);
 	warnings_ignored(c, &cluster_spec_table, root);
 	unapplied_swarm(c, &cluster.spec);

@@ -1,9 +1,11 @@
 /* /swarm/logins, see private.h. The logins are replicated, so that a link works once in the whole
  * swarm, and a session outlives its manager's restart. */
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/api/audit.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/state/revisions.h"
+#include "base/ascii.h"
 
 #define DAY_NS (86400 * SECOND_NS)
 
@@ -80,13 +82,19 @@ static int change_logins(struct call *c, login_test *goes, const struct web_logi
 	return 0;
 }
 
+/* Returns "" for a login with several stacks, or with all. */
+static const char *only_stack_of(const struct web_login *l)
+{
+	return l->stacks.count == 1 ? l->stacks.items[0] : l->stack ? l->stack : "";
+}
+
 /* Makes the login the object of the audit log's entry. */
 static void name_login_deed(struct call *c, const struct web_login *l)
 {
 	const char *rights = web_role_names[l->role];
 
 	c->deed.object = l->name;
-	c->deed.stack = l->stacks.count == 1 ? l->stacks.items[0] : l->stack;
+	c->deed.stack = only_stack_of(l);
 	for (uint32_t i = 0; i < l->stacks.count; i++)
 		rights = arena_printf(c->turn->arena, "%s%s%s", rights, i ? ", " : " of ",
 				      l->stacks.items[i]);
@@ -186,15 +194,20 @@ static int check_new_login(struct call *c, const struct web_login *l)
 	return l->role == WEB_DEPLOYER ? check_deploy_token(c, l) : 0;
 }
 
-/* Scripts know root's links as "admin". */
+/* Makes "ann_lee" of "ann.lee@h1". Scripts know root's links as "admin". */
 static const char *name_of_author(struct call *c)
 {
-	struct slice rest = slice_of(c->author.name), user = slice_cut(&rest, '@');
+	struct slice rest = slice_of(c->author.claimed ? c->author.claimed : c->author.name);
+	char *name = arena_str(c->turn->arena, slice_cut(&rest, '@'));
 
+	for (char *letter = name; *letter; letter++) {
+		if (!ascii_is_alnum(*letter) && *letter != '-')
+			*letter = '_';
+	}
 	if ((c->author.via != AUTHOR_USER && c->author.via != AUTHOR_CERTIFICATE) ||
-	    slice_is(user, "root") || !name_is_valid(user))
+	    strcmp(name, "root") == 0 || !name_is_valid(slice_of(name)))
 		return "admin";
-	return arena_str(c->turn->arena, user);
+	return name;
 }
 
 enum api_outcome logins_create(struct call *c)
@@ -292,12 +305,18 @@ enum api_outcome logins_revoke(struct call *c)
 	if (change_logins(c, is_of_person, NULL) < 0)
 		return API_REPLIED;
 	c->deed.object = c->ref;
-	c->deed.detail = arena_printf(c->turn->arena, "%u removed", found.count);
 	body_begin(&b);
 	json_open_array(&b.w);
-	for (uint32_t i = 0; i < found.count; i++)
-		json_write_str(&b.w, arena_printf(c->turn->arena, "%.*s", WEB_ID_LEN,
-			       (*LIST_AT(&found, const struct web_login *, i))->hash));
+	for (uint32_t i = 0; i < found.count; i++) {
+		const struct web_login *l = *LIST_AT(&found, const struct web_login *, i);
+
+		json_write_str(&b.w, arena_printf(c->turn->arena, "%.*s", WEB_ID_LEN, l->hash));
+		audit_add_detail(c, l->name);
+		if (i == 0)
+			c->deed.stack = only_stack_of(l);
+		else if (strcmp(c->deed.stack, only_stack_of(l)) != 0)
+			c->deed.stack = "";
+	}
 	json_close_array(&b.w);
 	return body_later(c, 200, &b);
 }

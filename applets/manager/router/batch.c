@@ -8,7 +8,6 @@
  * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/scope.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
@@ -20,7 +19,6 @@
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
  * largest change that fits into a log entry needs half of this. */
 enum { BATCH_BYTES_MAX = 64 << 20 };
-enum { STACKS_NAMED_MAX = 8 };	/* an entry of the audit log has room for few */
 
 static int is_batch_over(const struct call *c, const struct draft *draft, size_t used_before)
 {
@@ -159,38 +157,6 @@ static void warn_of_undone_releases(struct call *c, const struct draft *draft)
 	}
 }
 
-/* A batch is a deploy or a removal of one stack, unless a script has made it. */
-static void name_batch_deed(struct call *c, const struct draft *draft)
-{
-	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
-						  OBJECT_CONFIG };
-	struct arena *a = c->turn->arena;
-	struct strings stacks = { NULL, 0 };
-	int only_removes = draft->changed.count > 0;
-
-	for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e)) {
-		const char *id = arena_str(a, e->key);
-
-		for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-			const void *now = state_find(&draft->state, kinds[i], id);
-			const void *object = now ? now : state_find(c->turn->state, kinds[i], id);
-			const char *stack = scope_stack_of(NULL, kinds[i], object);
-
-			only_removes &= !now || is_going(kinds[i], now);
-			if (stack && !strings_have(&stacks, stack))
-				stacks = strings_with(a, &stacks, arena_str(a, slice_of(stack)));
-		}
-	}
-	if (only_removes)
-		c->deed.action = stacks.count ? "stack rm" : "batch";
-	else if (!stacks.count && draft->changed.count)
-		c->deed.action = "batch";
-	c->deed.stack = stacks.count == 1 ? stacks.items[0] : NULL;
-	for (uint32_t i = 0; i < stacks.count && i < STACKS_NAMED_MAX; i++)
-		c->deed.object = i ? arena_printf(a, "%s, %s", c->deed.object, stacks.items[i]) :
-				     stacks.items[0];
-}
-
 static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 				       const struct json *parts)
 {
@@ -210,9 +176,9 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 		warn_of_undone_releases(c, draft);
 	warnings_add_all(c, NULL, &sh.warnings);
 	deployed_batch(c, draft);
-	if (!c->ref)
-		name_batch_deed(c, draft);
 	draft_write(draft, c->turn->txn);
+	if (!c->ref)
+		deeds_name_batch(c, draft);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
 	body_begin(&b);

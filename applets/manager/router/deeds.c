@@ -1,9 +1,13 @@
 /* What surrounds each handler for the audit log (api/audit.h): the author and the deed before it,
- * the entry or the refusal after it. Implements deeds_begin and deeds_end of router.h. */
+ * the entry or the refusal after it. Implements deeds_* of router.h. */
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/router/router.h"
+#include "applets/manager/state/draft.h"
+#include "applets/manager/state/group.h"
+
+enum { STACKS_NAMED_MAX = 8 }; /* an entry has room for few */
 
 void deeds_begin(struct call *c, const char *pattern, const char *action)
 {
@@ -24,15 +28,70 @@ void deeds_begin(struct call *c, const char *pattern, const char *action)
 	}
 }
 
-/* Names the settings that an update changes. */
+struct batch_summary {
+	struct strings stacks;
+	uint32_t changed, removed, one_offs;
+};
+
+static void summarise_object(struct call *c, const struct draft *draft, enum object_kind kind,
+			     const char *id, struct batch_summary *sum)
+{
+	const void *now = state_find(&draft->state, kind, id);
+	const void *object = now ? now : state_find(c->turn->state, kind, id);
+	const char *stack = scope_stack_of(NULL, kind, object);
+	struct arena *a = c->turn->arena;
+
+	if (stack && !strings_have(&sum->stacks, stack) && sum->stacks.count < STACKS_NAMED_MAX)
+		sum->stacks = strings_with(a, &sum->stacks, arena_str(a, slice_of(stack)));
+	if (!object || !txn_touches(c->turn->txn, kind, id))
+		return;
+	sum->changed++;
+	sum->removed += !now || is_going(kind, now);
+	sum->one_offs += kind == OBJECT_SERVICE && stack && !revisions_stack_of(object);
+	audit_add_detail(c, arena_printf(a, "%s %s", object_kind_names[kind],
+					 audit_name_of(a, kind, object)));
+}
+
+/* A batch is a deploy, a removal or a `compose run` of one stack, unless a script has made it. */
+void deeds_name_batch(struct call *c, const struct draft *draft)
+{
+	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
+						  OBJECT_CONFIG };
+	struct arena *a = c->turn->arena;
+	struct batch_summary sum = { 0 };
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e))
+			summarise_object(c, draft, kinds[i], e->key.data, &sum);
+	if (!sum.changed)
+		c->deed.detail = "no change";
+	else if (!sum.stacks.count)
+		c->deed.action = "batch";
+	else if (sum.removed == sum.changed)
+		c->deed.action = "stack rm";
+	else if (sum.one_offs)
+		c->deed.action = "compose run";
+	c->deed.stack = sum.stacks.count == 1 ? sum.stacks.items[0] : NULL;
+	for (uint32_t i = 0; i < sum.stacks.count; i++)
+		c->deed.object =
+			i ? arena_printf(a, "%s, %s", c->deed.object, sum.stacks.items[i]) :
+			    sum.stacks.items[0];
+}
+
+/* Names the settings that an update changes. difference_describe begins with the replicas. */
 static void describe_service_update(struct call *c)
 {
-	const struct api_context *turn = c->turn;
+	const struct service *now = c->deed.service;
 
-	if (!c->deed.detail && c->deed.service)
-		c->deed.detail = difference_describe(
-			turn->arena, state_service(turn->state, c->deed.service->meta.id),
-			c->deed.service);
+	if (!now)
+		return;
+	const struct service *old = state_service(c->turn->state, now->meta.id);
+	const char *what = difference_describe(c->turn->arena, old, now);
+
+	if (slice_has_prefix(slice_of(what), "replicas") && now->spec.mode.replicated)
+		what = arena_printf(c->turn->arena, "replicas %ju to %ju%s", group_replicas(old),
+				    group_replicas(now), what + strlen("replicas"));
+	c->deed.detail = *what ? what : "no change";
 }
 
 /* Returns the status of the reply among the effects from `first` on, or 0. */

@@ -83,6 +83,8 @@ struct call;
 enum api_outcome call_run(struct call *c);
 /* Sets the call's author, and its deed as far as the route tells. action may be NULL. */
 void deeds_begin(struct call *c, const char *pattern, const char *action);
+/* Names a batch's deed by what its draft has changed in the call's transaction. */
+void deeds_name_batch(struct call *c, const struct draft *draft);
 /* Records or logs the deed. first_effect: the number of effects before the handler ran. */
 void deeds_end(struct call *c, enum api_outcome outcome, uint32_t first_effect);
 enum api_outcome batch_run(struct call *c);

@@ -242,7 +242,7 @@ function page() {
 						? h("h1", trouble)
 						: [
 								h("h1", "Log in"),
-								"Run this on a manager, and open the link that it prints:",
+								"You have no login, or it has ended. Ask for a link, or make one on a manager:",
 								h("pre.screen", "swarmbox web"),
 								h("small", "A link works once, within five minutes.")
 							]

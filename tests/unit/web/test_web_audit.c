@@ -386,7 +386,35 @@ TEST(the_command_filters_and_marks_a_claimed_name)
 		  "\tann@h1\n");
 	CHECK(strstr(scenario_do(s, "host2$ swarmbox audit -n 1 --format json"),
 		     "\"Via\":\"login\""));
+	CHECK(strstr(scenario_do(s, "host2$ swarmbox audit --since 7d"), "login bob"));
+	CHECK(!strstr(scenario_do(s, "host2$ swarmbox audit --since 2026-01-02"), "login bob"));
+	CHECK(strstr(scenario_do(s, "host2$ swarmbox audit --until 2026-01-02"), "login bob"));
 	CHECK(strstr(scenario_do(s, "host2$ swarmbox audit -f who=ann"), "who"));
+	trio_end(s);
+}
+
+TEST(an_entry_names_what_has_changed)
+{
+	static const char *const steps[][2] = {
+		{ "stack deploy -q -c '{services: {web: {image: app1}}}' shop", "revision 1" },
+		{ "stack deploy -q -c '{services: {web: {image: app1}}}' shop", "no change" },
+		{ "service update -d --replicas 3 --env-add PW=hush shop_web",
+		  "replicas 1 to 3, env PW" },
+		{ "node update --label-add zone=hush host3", "zone" },
+		{ "swarm update --web", "swarmbox.web" },
+		{ "stack rm shop", "network shop_default" },
+	};
+
+	s = trio_new();
+	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+		scenario_do(s, arena_printf(&s->arena, "host2$ swarmbox %s", steps[i][0]));
+		const char *result =
+			text_of(json_first(read_json("/swarm/audit?tail=1")), "Result");
+
+		if (!strstr(result, steps[i][1]) || strstr(result, "hush"))
+			CHECK_STR(result, steps[i][1]);
+		scenario_do(s, "after 30 s");
+	}
 	trio_end(s);
 }
 
