@@ -54,7 +54,8 @@ def with_token(method, path):
 
 if len(sys.argv) == 2:
     ask = at_socket
-    table = (TREE / "docs/reference/api.md").read_text().split("| About | Routes |")[1].split("\n\n")[0]
+    page = (TREE / "docs/reference/api.md").read_text()
+    table = page.split("| About | Routes |")[1].split("\n\n")[0]
     listed = [f"GET (/v1.41)?{p.replace('ID', '[^/]+')}" for p in re.findall("`(.*?)`", table)]
     listed.append("HEAD (/v1.41)?/_ping")
 else:

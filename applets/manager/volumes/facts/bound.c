@@ -390,7 +390,7 @@ const char *bound_question(struct arena *a, const struct state *s, const struct 
 	enum { NAMED_MAX = 8 };
 	struct bound_tasks it = { 0 };
 	const char *hosts = NULL;
-	const struct task *t;
+	const struct task *t = NULL;
 	int is_open = 0, named = 0;
 
 	while (!is_open && (t = bound_next(a, s, v->meta.id, &it)))
