@@ -1,9 +1,11 @@
 """What the audit log costs, in one lab host: audit.py SWARMBOX PREVIOUS ROUNDS. PREVIOUS is a
 swarmbox without that log. The two take turns, each in a new swarm: 100 deploys of three services
 that start no task, then 10,000 updates of a service, which fill the log."""
+import contextlib
 import http.client
 import json
 import os
+import signal
 import socket
 import statistics
 import subprocess
@@ -47,10 +49,11 @@ def update_ms(api, number):
     return (time.monotonic() - begin) * 1000
 
 
-def memory_kb(api):
-    pid = int.from_bytes(api.sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 4),
-                         sys.byteorder)
-    return int(Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0])
+def end_daemon(pid):
+    """It would stay after the swarm's end, and serve the other program's commands."""
+    os.kill(pid, signal.SIGTERM)
+    while Path(f"/proc/{pid}/exe").exists():
+        time.sleep(0.1)
 
 
 def measure(program):
@@ -60,10 +63,13 @@ def measure(program):
     api.sock = socket.socket(socket.AF_UNIX)
     api.sock.connect("/run/swarmbox/docker.sock")
     update = statistics.median(update_ms(api, number) for number in range(UPDATES))
-    memory = memory_kb(api)
+    pid = int.from_bytes(api.sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 4),
+                         sys.byteorder)
+    memory = int(Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0])
     run(program, "backup", "--quiet", "--force", "state")
     run(program, "leave", "--force")
-    time.sleep(2)       # the daemon's end
+    with contextlib.suppress(ProcessLookupError):
+        end_daemon(pid)
     return deploy, update, memory, os.path.getsize("state") / 1000
 
 

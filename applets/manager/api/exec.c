@@ -85,7 +85,7 @@ static void send_output(struct api *api, struct effects *fx, struct exec *x,
 	buf_add_char(&b.text, '\n');
 	if (x->is_upgrade)
 		api_applied(fx, x->way.client, &(struct outcome){ 200, buf_slice(&b.text) });
-	else
+	else if (!x->is_hanging_up)	/* its client has gone */
 		reply_piece(fx, x->way.client, buf_slice(&b.text), !output->end);
 	buf_done(&b.text);
 	if (output->end || x->is_upgrade)
