@@ -348,7 +348,7 @@ int cli_exchange_at(const struct cli *cli, const struct cli_endpoint *to,
 {
 	struct world world = { .busy = 0 };
 	struct cli other = { .command = cli->command, .arena = cli->arena, .host = to->host,
-			     .world = &world };
+			     .env = cli->env, .world = &world };
 	int err = prepare_clients(&other, &world, to->certificates, msg);
 
 	if (err == 0)	/* not other.exchange: a deploy token is only for its own address */
