@@ -1,11 +1,12 @@
-"""What the audit log costs, in one lab host: audit.py SWARMBOX PREVIOUS ROUNDS. PREVIOUS is a
-swarmbox without that log. The two take turns, each in a new swarm: 100 deploys of three services
-that start no task, then 10,000 updates of a service, which fill the log."""
-import contextlib
+"""What the audit log costs.
+
+    audit.py SWARMBOX   in a new lab host: 100 deploys of three services that start no task, then
+                        10,000 updates of a service, which fill the log. Prints a line of figures
+    audit.py            reads such lines, by turns of this swarmbox and of 0.4, and compares them
+"""
 import http.client
 import json
 import os
-import signal
 import socket
 import statistics
 import subprocess
@@ -16,7 +17,6 @@ from pathlib import Path
 
 from table import row
 
-SWARMBOX, PREVIOUS, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
 DEPLOYS, UPDATES = 100, 10000
 STACK = """services:
   checkout: &app {image: "lab/box:%04d", deploy: {replicas: 0}}
@@ -49,13 +49,6 @@ def update_ms(api, number):
     return (time.monotonic() - begin) * 1000
 
 
-def end_daemon(pid):
-    """It would stay after the swarm's end, and serve the other program's commands."""
-    os.kill(pid, signal.SIGTERM)
-    while Path(f"/proc/{pid}/exe").exists():
-        time.sleep(0.1)
-
-
 def measure(program):
     run(program, "init")
     deploy = statistics.median(deploy_ms(program, number) for number in range(DEPLOYS))
@@ -67,18 +60,21 @@ def measure(program):
                          sys.byteorder)
     memory = int(Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0])
     run(program, "backup", "--quiet", "--force", "state")
-    run(program, "leave", "--force")
-    with contextlib.suppress(ProcessLookupError):
-        end_daemon(pid)
     return deploy, update, memory, os.path.getsize("state") / 1000
 
 
-with tempfile.TemporaryDirectory() as folder:
-    os.chdir(folder)
-    rounds = [(measure(SWARMBOX), measure(PREVIOUS)) for _ in range(ROUNDS)]
+def compare(lines):
     names = ("a deploy (ms)", "an update of a service (ms)", "memory after 10,000 (kB)",
              "the state after 10,000 (kB)")
     for i, what in enumerate(names):
-        ours, peer = ([both[side][i] for both in rounds] for side in (0, 1))
+        ours, peer = ([line[i] for line in lines[side::2]] for side in (0, 1))
         spread = f"from {min(ours):.2f} to {max(ours):.2f}, and {min(peer):.2f} to {max(peer):.2f}"
         row(what, statistics.median(ours), statistics.median(peer), spread, "%.2f", "previous")
+
+
+if sys.argv[1:]:
+    with tempfile.TemporaryDirectory() as folder:
+        os.chdir(folder)
+        print(json.dumps(measure(sys.argv[1])))
+else:
+    compare([json.loads(line) for line in sys.stdin if line.startswith("[")])
