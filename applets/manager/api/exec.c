@@ -60,10 +60,11 @@ static void forget_exec(struct api *api, struct effects *fx, struct exec *x)
 }
 
 /* Engines cannot signal a command, and leave it running without its client. So this types Ctrl-C,
- * and Ctrl-D for a program and for its shell, each when the node has written the last input. */
+ * `exit` and Ctrl-D, each when the node has written the last input. Ctrl-D alone is not enough: the
+ * terminal loses it if it comes before the shell's next prompt. */
 static void hang_up_further(struct api *api, struct effects *fx, struct exec *x)
 {
-	static const char *const keys[] = { "Aw==", "BA==", "BA==" };	/* in base64 */
+	static const char *const keys[] = { "Aw==", "ZXhpdAo=", "BA==" };	/* in base64 */
 
 	if (x->hangs_up && x->hang_up_keys < sizeof(keys) / sizeof(*keys)) {
 		x->is_hanging_up = 1;
