@@ -12,7 +12,7 @@ lab_begin 2
 # shellcheck source=tests/lab/bare.sh
 . "$LAB_TREE/tests/lab/bare.sh"
 cd "$LAB_TMP" && chmod 755 . || exit 1
-manager=$("$LAB" ip 1) home="$LAB_TMP/Ann Lee" work=$LAB_TMP/work/shop
+manager=$("$LAB" ip 1) home="$LAB_TMP/Ann Lee" work=$LAB_TMP/checkouts/shop
 sed -n '/^```sh$/,/^```$/{/^```/!p}' "$LAB_TREE/docs/guides/laptops.md" >function
 
 # The lab reaches no registry and no archive, so this Debian brings the packages as files.
