@@ -59,6 +59,7 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	h->generation = mark.generation;
 	h->step = mark.step;
 	h->identity = mark.identity;
+	h->line = mark.line;
 	if (!v->root)
 		return;
 	h->is_empty |= measure_is_empty(v->root) && !marks_is_replacing(volumes, v->root);

@@ -8,6 +8,7 @@ static const struct field mark_fields[] = {
 	ROW(volume_mark, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_mark, step, "Step", FIELD_U64, OMIT),
 	ROW(volume_mark, identity, "Identity", FIELD_U64, OMIT),
+	ROW(volume_mark, line, "Line", FIELD_U64, SINCE(4)),
 	{ 0 },
 };
 const struct table volume_mark_table = { "VolumeMark", sizeof(struct volume_mark), TABLE_NO_EXTRA,
@@ -38,6 +39,18 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 	if (x->action == TRANSFER_SEND && x->step)
 		return lineage_descends(found, copy);
 	return found.generation || !strings_have(&x->marked, found.name);
+}
+
+/* Restored managers may not know the newest line, so a mark never returns to an earlier one. */
+uint64_t lineage_next_line(const struct transfer *x, struct volume_mark found)
+{
+	for (uint32_t i = 0; i < x->marks.count; i++) {
+		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);
+
+		if (known->line && slice_is(slice_of(known->name), found.name))
+			return known->line > found.line ? known->line : found.line;
+	}
+	return found.generation == x->generation ? found.line : 0;
 }
 
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark)

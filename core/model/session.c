@@ -69,6 +69,7 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	ROW(session_holding, is_off_disk, "OffDisk", FIELD_BOOL, SINCE(3)),
 	ROW(session_holding, is_refilled, "Refilled", FIELD_BOOL, SINCE(3)),
+	ROW(session_holding, line, "Line", FIELD_U64, SINCE(4)),
 	{ 0 },
 };
 const struct table session_holding_table = {

@@ -20,6 +20,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_holder, step, "Step", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, identity, "Identity", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
+	ROW(volume_holder, line, "Line", FIELD_U64, SINCE(4) | FIELD_INTERNAL),
 	ROW(volume_holder, store, "Store", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
@@ -323,12 +324,14 @@ const char *volume_advise_move(struct arena *a, struct volume *const *members, u
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h)
 {
 	return (struct volume_mark){ v->name, h->generation, h->step,
-				     v->is_released && volume_is_blank(h) ? 0 : h->identity };
+				     v->is_released && volume_is_blank(h) ? 0 : h->identity,
+				     h->standing == HOLDER_HOME ? v->line : 0 };
 }
 
 struct volume_mark volume_mark_of_holding(const struct session_holding *in)
 {
-	return in ? (struct volume_mark){ in->name, in->generation, in->step, in->identity } :
+	return in ? (struct volume_mark){ in->name, in->generation, in->step, in->identity,
+					  in->line } :
 		    (struct volume_mark){ 0 };
 }
 

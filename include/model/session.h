@@ -115,6 +115,7 @@ struct session_holding {
 	 * even if it is missing, without an identity. */
 	int is_off_disk;
 	int is_refilled;	/* the user has replaced that folder by one with files */
+	uint64_t line;		/* of its mark */
 };
 
 /* The last whole copy in a folder of the node's DATA/copies. */

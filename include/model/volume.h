@@ -46,7 +46,7 @@ struct volume_holder {
 	const char *host; /* its hostname */
 	int standing; /* enum holder_standing */
 	/* Its mark. While the swarm counts on this data, the newest that is known. */
-	uint64_t generation, step, identity;
+	uint64_t generation, step, identity, line;
 	int is_seen; /* the node has reported the volume; 0: a task will create it */
 	int is_empty;
 	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */

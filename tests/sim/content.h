@@ -27,7 +27,7 @@ struct displaced {
 struct content {
 	const char *name;
 	const struct write *last;
-	uint64_t mark, step; /* 0: it has none */
+	uint64_t mark, step, line; /* 0: it has none */
 	uint64_t identity; /* of its folder */
 	uint64_t created_us;
 	int is_shared;

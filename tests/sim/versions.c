@@ -10,7 +10,7 @@
 #include "raft/record.h"
 #include "scenario.h"
 
-enum { CHANGED_MAX = 48, ROWS_MAX = 64, ACTIONS_PER_RUN = 24 };
+enum { CHANGED_MAX = 64, ROWS_MAX = 64, ACTIONS_PER_RUN = 24 };
 
 /* ---- the tables ---- */
 

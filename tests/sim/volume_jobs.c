@@ -20,7 +20,13 @@ static struct volume_mark whole_mark(const struct host *host, const char *name)
 
 	if (!c || c->is_shared)
 		return (struct volume_mark){ name, .generation = c ? c->mark : 0 };
-	return (struct volume_mark){ name, c->mark, c->step, c->mark ? 0 : c->identity };
+	return (struct volume_mark){ name, c->mark, c->step, c->mark ? 0 : c->identity, c->line };
+}
+
+static void raise_mark(const struct host *host, const struct transfer *x, struct content *volume)
+{
+	volume->line = lineage_next_line(x, whole_mark(host, volume->name));
+	volume->mark = x->generation;
 }
 
 static int has_older_mark(const struct host *host, const struct transfer *x)
@@ -98,7 +104,7 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 
 		if (!volume)
 			continue;
-		volume->mark = x->generation;
+		raise_mark(host, x, volume);
 		contents_capture(host, volume, sent);
 	}
 	if (!sent->count)
@@ -171,6 +177,7 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.generation = volume->mark,
 			.step = whole_mark(host, volume->name).step,
 			.identity = whole_mark(host, volume->name).identity,
+			.line = volume->line,
 			.is_empty = !volume->last,
 			.is_shared = volume->is_shared,
 			.options = volume->options,
@@ -193,7 +200,7 @@ static int check_marks(struct host *host, const struct transfer *x)
 
 		if (!volume)
 			continue;
-		volume->mark = x->generation;
+		raise_mark(host, x, volume);
 		volume->step += x->step;
 	}
 	return 0;
@@ -217,7 +224,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	if (!copied && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER))
 		volume->last = contents_import(host, 0);
 	volume->mark = x->generation;
-	volume->step = 0;
+	volume->step = volume->line = 0;
 	witness_look(host->sim);
 	if (copied && volume->last)
 		scenario_event(host->sim,
@@ -247,7 +254,7 @@ static int return_to_former(struct host *host, const struct transfer *x, const c
 			       host->name);
 	volume->returned_to = since + 1;
 	volume->mark = x->generation;
-	volume->step = 0;
+	volume->step = volume->line = 0;
 	witness_look(host->sim);
 	return 0;
 }

@@ -109,7 +109,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 
 		limit_displaced(l, &h.displaced);
 		if (kept_name_is_valid(h.name) &&
-		    (h.generation | h.step | h.identity) < LINEAGE_NUMBER_MAX &&
+		    (h.generation | h.step | h.identity | h.line) < LINEAGE_NUMBER_MAX &&
 		    !map_find(&l->holdings, slice_of(h.name)))
 			map_set(&l->holdings, slice_of(h.name),
 				model_copy(&l->arena, &session_holding_table, &h));
@@ -161,6 +161,8 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 
 		if (state_level(s) < LINEAGE_LEVEL)
 			volume_strip_holding(in);
+		if (state_level(s) < FORMER_LEVEL || in->line > in->generation)
+			in->line = 0;
 		event.volume = in->name;
 		event.holding = in;
 		agrees &= sort_holding(c, state_volume(s, in->name), event);

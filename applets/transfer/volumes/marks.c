@@ -3,7 +3,8 @@
  *
  * The files are beside the volume's folder, so the engine removes them with the volume:
  *
- *	_data.generation	the mark: generation and step, 8 bytes each; a step of 0 is omitted
+ *	_data.generation	the mark: generation, step and line, 8 bytes each; zeros at its end
+ *				may be missing
  *	_data.new		the next content, until it is whole
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
@@ -31,6 +32,7 @@
 #include "model/volume.h"
 
 enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
+enum { LINE_AT = 2 * NUMBER_BYTES, MARK_BYTES = 3 * NUMBER_BYTES };
 
 static const char *path_beside(struct job_volumes *volumes, const char *place, const char *suffix)
 {
@@ -119,14 +121,15 @@ struct volume_mark marks_load(struct job_volumes *volumes, const char *path)
 	/* All starts wait for the list, so one odd file must not block it. */
 	int is_list = volumes->job->order.what->action == TRANSFER_LIST;
 	int fd = open(path, is_list ? O_RDONLY | O_NONBLOCK : O_RDONLY);
-	char bytes[2 * NUMBER_BYTES] = "";
+	char bytes[MARK_BYTES] = "";
 
 	if (fd >= 0) {
 		job_check(read(fd, bytes, sizeof(bytes)), path);
 		close(fd);
 	}
 	return (struct volume_mark){ .generation = bytes_get_u64(bytes),
-				     .step = bytes_get_u64(bytes + NUMBER_BYTES) };
+				     .step = bytes_get_u64(bytes + NUMBER_BYTES),
+				     .line = bytes_get_u64(bytes + LINE_AT) };
 }
 
 uint64_t marks_read(struct job_volumes *volumes, const char *place)
@@ -212,22 +215,44 @@ void marks_refuse_newer(struct job_volumes *volumes, const char *place)
 		job_fail(ERR_STALE, "this node has newer data than the managers know: %s", place);
 }
 
-int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg)
+/* had_line: the file has a line, which must not outlast its generation. */
+static int store_mark(const char *path, struct volume_mark mark, int had_line, struct errmsg *msg)
 {
-	char bytes[2 * NUMBER_BYTES];
-	int fd = step ? open(path, O_WRONLY) : -1;
+	const size_t size = mark.line || had_line ? MARK_BYTES : mark.step ? LINE_AT : NUMBER_BYTES;
+	char bytes[MARK_BYTES];
+	int fd = mark.step ? open(path, O_WRONLY) : -1;
 
-	bytes_put(bytes, NUMBER_BYTES, volumes->job->order.what->generation);
-	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, step);
+	bytes_put(bytes, NUMBER_BYTES, mark.generation);
+	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, mark.step);
+	bytes_put(bytes + LINE_AT, NUMBER_BYTES, mark.line);
 	if (fd >= 0) { /* a write within one sector is atomic, and needs no room */
-		int is_written = write(fd, bytes, sizeof(bytes)) == sizeof(bytes) && fsync(fd) == 0;
+		int is_written = write(fd, bytes, size) == (ssize_t)size && fsync(fd) == 0;
 
 		close(fd);
 		if (is_written)
 			return 0;
 	}
-	return file_write(path, (struct slice){ bytes, step ? sizeof(bytes) : NUMBER_BYTES }, 0600,
-			  FILE_DURABLE, msg);
+	return file_write(path, (struct slice){ bytes, size }, 0600, FILE_DURABLE, msg);
+}
+
+int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg)
+{
+	const struct volume_mark mark = { .generation = volumes->job->order.what->generation,
+					  .step = step };
+
+	return store_mark(path, mark, 0, msg);
+}
+
+/* Returns the name of the order's volume that has this place, or "". */
+static const char *name_of_place(const struct job_volumes *volumes, const char *place)
+{
+	const struct strings *names = &volumes->job->order.what->volumes;
+
+	for (uint32_t i = 0; volumes->items && i < names->count; i++) {
+		if (slice_is(slice_of(volumes->items[i].place), place))
+			return names->items[i];
+	}
+	return "";
 }
 
 int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
@@ -238,13 +263,18 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 
 	if (lock_fd >= 0) /* a start and a copy may both raise the step */
 		(void)flock(lock_fd, LOCK_EX);
-	const struct volume_mark old = marks_load(volumes, path);
+	const struct transfer *x = volumes->job->order.what;
+	struct volume_mark old = marks_load(volumes, path);
 	int err = 0;
 
+	old.name = name_of_place(volumes, place);
+	const struct volume_mark next = { .generation = x->generation,
+					  .step = old.step > least_step ? old.step : least_step,
+					  .line = lineage_next_line(x, old) };
+
 	marks_refuse_newer(volumes, place);
-	if (old.generation != volumes->job->order.what->generation || old.step < least_step)
-		err = marks_store(volumes, path, old.step > least_step ? old.step : least_step,
-				  msg);
+	if (next.generation != old.generation || next.step != old.step)
+		err = store_mark(path, next, old.line != 0, msg);
 	if (lock_fd >= 0)
 		close(lock_fd);
 	return err;

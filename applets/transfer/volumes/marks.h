@@ -31,7 +31,7 @@ void marks_follow_link(struct job_volumes *volumes, const char *place);
 const char *marks_link_target(struct job_volumes *volumes, const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */
 void marks_refuse_newer(struct job_volumes *volumes, const char *place);
-/* Raises the mark as marks_store does, unless marks_refuse_newer fails. */
+/* Raises the mark as marks_store does, with the order's line, unless marks_refuse_newer fails. */
 int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_step,
 		struct errmsg *msg);
 /* Returns at most so many paths of the folders with content that was replaced, sorted. */

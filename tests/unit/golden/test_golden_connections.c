@@ -462,3 +462,42 @@ TEST(a_node_reports_the_released_marks_of_a_volume_a_folder_and_a_copy)
 {
 	with_bench(list_marked_data);
 }
+
+/* Checks the volume for a start, and returns the line that the node lists afterwards. */
+static uint64_t start_in_line(uint64_t generation, uint64_t line)
+{
+	const char *name = "data.1";
+	const struct transfer list = { .action = TRANSFER_LIST };
+	struct transfer check = { TRANSFER_CHECK, "task1", .volumes = { &name, 1 },
+				  .generation = generation, .step = 1 };
+	struct session_holdings got = { .more = 0 };
+	int status = -1;
+
+	lineage_add(&bench.arena, &check.marks, (struct volume_mark){ name, .line = line });
+	if (waitpid(fork_test_job(&check, "sender", NULL), &status, 0) < 0 || status != 0 ||
+	    unlink(bench_path("said")) < 0 ||
+	    waitpid(fork_test_job(&list, "sender", NULL), &status, 0) < 0 ||
+	    model_parse(&bench.arena, &session_holdings_table, MODEL_STORE,
+			golden_read_path(bench_path("said")), &got, NULL) < 0 ||
+	    got.items.count != 1)
+		return UINT64_MAX;
+	return LIST_AT(&got.items, struct session_holding, 0)->line;
+}
+
+static void continue_released_mark(void)
+{
+	const struct slice mark = golden_read("04788534/volume.generation");
+	const uint64_t first = 0x1a2c400899d;
+
+	scratch_write(bench_path("_data.generation"), mark.data, mark.len);
+	CHECK_INT(start_in_line(first + 1, first), first);
+	golden_check("level-4/volume.generation", golden_read_path(bench_path("_data.generation")));
+	CHECK_INT(start_in_line(first + 1, 0), first);
+	CHECK_INT(start_in_line(first + 2, first - 1), first);
+	CHECK_INT(start_in_line(first + 3, 0), 0);
+}
+
+TEST(a_mark_keeps_its_newest_line_until_a_generation_comes_without_one)
+{
+	with_bench(continue_released_mark);
+}

@@ -2,7 +2,7 @@
 #include "model/lineage.h"
 #include "unit.h"
 
-#define MARK(generation, step, identity) ((struct volume_mark){ "v", generation, step, identity })
+#define MARK(generation, step, id) ((struct volume_mark){ "v", generation, step, id, 0 })
 
 TEST(a_mark_descends_from_earlier_generations_and_steps)
 {

@@ -24,10 +24,24 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 		    bound_node_name(x->state, copy.peer));
 }
 
+/* Returns 1 if v's arrival lacks the last writes, as in a failover. */
+static int is_loss_of_arrival(const struct volume *v)
+{
+	return v->loss && !(v->arrival->loss && v->arrival->loss->at == v->loss->at);
+}
+
+/* Earlier copies are of other data than an import, and may have the writes that were lost. */
+static void finish_arrival(struct volume_set *set, struct volume *v)
+{
+	if (operation_unpacks_import(v) || is_loss_of_arrival(v))
+		v->line = v->generation;
+	operation_end(set, v);
+}
+
 void arrivals_end_past(struct set_step *x, struct volume *v)
 {
 	if (v->arrival && volume_home(v)->generation >= v->generation)
-		operation_end(x->set, v);
+		finish_arrival(x->set, v);
 }
 
 static struct progress progress_of(const struct set_step *x, const struct volume *v)
@@ -55,15 +69,8 @@ static void end_import(struct set_step *x, struct volume *v)
 	v->former = NULL;
 	if (set->copy)
 		*set->copy = (struct volume_copy){ .peer = set->copy->peer };
-	v->line = v->generation;
 	v->is_released &= !set->task_count;
 	v->loss = NULL;
-}
-
-/* Returns 1 if v's arrival lacks the last writes, as in a failover. */
-static int is_loss_of_arrival(const struct volume *v)
-{
-	return v->loss && !(v->arrival->loss && v->arrival->loss->at == v->loss->at);
 }
 
 static void end_arrivals(struct set_step *x)
@@ -82,9 +89,7 @@ static void end_arrivals(struct set_step *x)
 			*set->copy = (struct volume_copy){ .peer = v->arrival->from };
 		if (v->former && strcmp(v->former->copy.peer, home) == 0)
 			v->former = NULL;
-		if (is_loss_of_arrival(v))
-			v->line = v->generation; /* earlier copies may have the lost writes */
-		operation_end(set, v);
+		finish_arrival(set, v);
 	}
 	if (set->copy)
 		set->copy->is_only = 0;

@@ -105,7 +105,8 @@ static int is_better_copy(const struct set_step *x, const struct volume *v,
 	if (!known || !known->copied_at)
 		known = v->former ? &v->former->copy : NULL;
 	if (!known)
-		return find->generation >= v->generation || volume_is_missing(volume_home(v));
+		return v->line || find->generation >= v->generation ||
+		       volume_is_missing(volume_home(v));
 	if (find->generation != known->generation)
 		return find->generation > known->generation;
 	return !state_node(x->state, known->peer) || find->step > known->step ||

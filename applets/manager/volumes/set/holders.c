@@ -33,6 +33,7 @@ static void take_holding(const struct volume *v, struct volume_holder *h,
 	h->generation = in->generation;
 	h->step = in->step;
 	h->identity = in->identity;
+	h->line = in->line;
 	h->is_seen = 1;
 	h->is_empty = in->is_empty;
 	h->is_shared = in->is_shared;

@@ -52,8 +52,9 @@ static void follow_marks(struct set_step *x, struct volume *v)
 			    "volume %s: %s has newer data than the managers knew of, and is its "
 			    "home now",
 			    v->name, newest->host);
-	/* An import may have begun that generation, so older copies may be of other data. */
-	v->generation = v->since = v->line = newest->generation;
+	v->generation = v->since = newest->generation;
+	/* Without a line in the mark, an import may have begun that generation. */
+	v->line = newest->line ? newest->line : newest->generation;
 	copies_drop(x, v);
 	operation_abandon(x, v);
 	members_set_home(x, v, newest->node_id);
@@ -67,6 +68,7 @@ static void elect_home(struct set_step *x, struct volume *v, const char *node_id
 	copies_displace(x, v);
 	members_set_home(x, v, node_id);
 	members_begin_generation(x, v);
+	v->line = v->generation;
 	if (v->arrival)
 		operation_end(x->set, v);
 }
@@ -140,7 +142,6 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 	operation_abandon(x, v);
 	if (other && other->standing != HOLDER_OWN) {
 		elect_home(x, v, other->node_id);
-		v->line = v->generation;
 		v->loss = NULL;
 	} else if (copy && !is_open && v->loss && v->loss->cause == LOSS_FORGOTTEN) {
 		const char *folder = copies_folder(x->set, v, copy);

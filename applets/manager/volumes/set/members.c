@@ -79,7 +79,7 @@ void members_accept(struct volume_holder *h)
 {
 	if (!h->err)
 		return;
-	h->generation = h->step = h->identity = 0;
+	h->generation = h->step = h->identity = h->line = 0;
 	h->is_empty = 0;
 	h->err = NULL;
 }
@@ -116,6 +116,8 @@ void members_raise_mark(struct volume *v, uint64_t generation, uint64_t step)
 	if (lineage_descends(volume_mark(v, home),
 			     (struct volume_mark){ .generation = generation, .step = step }))
 		return;
+	if (home->generation != generation)
+		home->line = 0;
 	home->generation = generation;
 	home->step = step;
 }

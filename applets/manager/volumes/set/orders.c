@@ -139,9 +139,12 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 		return;
 	struct transfer *keep = add_order(
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
+	struct volume_mark mark = volume_mark(v, h);
 
+	if (level < FORMER_LEVEL || v->arrival)
+		mark.line = 0;
 	if (level)
-		lineage_add(x->arena, &keep->marks, volume_mark(v, h));
+		lineage_add(x->arena, &keep->marks, mark);
 }
 
 /* Asks a lost home's host for the folder, if it has joined again: it may have lost its marks. */
