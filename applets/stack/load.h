@@ -3,6 +3,10 @@
  * Does the same as Docker's `stack deploy` (docker/cli cli/compose/loader and convert) or, in the
  * other dialect, as Compose (compose-spec/compose-go). Errors have line numbers. Tables define how
  * to handle each key of each mapping.
+ *
+ * `compose up` gives a container the same settings as Docker's Compose does, except for the keys
+ * that cause a warning. It accepts a few files that Compose refuses, such as `labels: null`.
+ * `bind.selinux` and the `:ro` of `volumes_from` also apply where Compose drops them.
  */
 #ifndef SB_STACK_LOAD_H
 #define SB_STACK_LOAD_H

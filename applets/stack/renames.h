@@ -3,7 +3,13 @@
  * A deploy that does not prune leaves the services that its files no longer have: the orphans.
  * After a rename, the orphan and the new service would write to one volume for good. Their node
  * cannot object, because neither container is told to end. The same holds for a service that hands
- * its volume to another, if its own update may come late or be undone. */
+ * its volume to another, if its own update may come late or be undone.
+ *
+ * A new service counts as renamed if it has the command, the image and a writable volume of an
+ * orphan. A service can also hand its volume to another service in one deploy, and the new user
+ * waits until that update is done. If the old user has `depends_on`, `start-first` or an automatic
+ * rollback, its container may outlast the deploy, so you are asked to remove that service first.
+ */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H
 #include "applets/cli/cli.h"

@@ -1,4 +1,8 @@
-/* survey.h - lists the engine's volumes, and the node's copies. I/O; an error ends the job. */
+/* survey.h - lists the engine's volumes, and the node's copies. I/O; an error ends the job.
+ *
+ * If the engine's whole folder of volumes vanishes, the swarm assumes a missing disk, and a
+ * volume's next service waits for that disk.
+ */
 #ifndef SB_APPLETS_TRANSFER_SURVEY_H
 #define SB_APPLETS_TRANSFER_SURVEY_H
 

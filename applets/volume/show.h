@@ -1,4 +1,8 @@
-/* show.h - `volume ls` and `volume inspect`, and a volume as the API shows it. Pure. */
+/* show.h - `volume ls` and `volume inspect`, and a volume as the API shows it. Pure.
+ *
+ * `inspect` omits the driver's options, which may contain passwords. `ls` shows the last known size
+ * if a node is slow to measure.
+ */
 #ifndef SB_APPLETS_VOLUME_SHOW_H
 #define SB_APPLETS_VOLUME_SHOW_H
 #include "applets/cli/cli.h"

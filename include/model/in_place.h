@@ -4,6 +4,15 @@
  * state only moves forward: to READY when the container is created, to STARTING at its first start,
  * and to RUNNING when it is first healthy. Beside that, struct task_run says what the container
  * does now, and struct task_wish what a user has last asked of it.
+ *
+ * When the program ends, the node follows the `--restart-*` options. As in Docker, the pause
+ * doubles from 100 ms to a minute. If you set a `--restart-delay` other than the default of 5
+ * seconds, that is the shortest pause. A start by a user, or with the engine, resets the count of
+ * attempts.
+ *
+ * If the engine refuses a restart, the node tries again with the same pauses. If a prune has
+ * removed the container or its network, the task is replaced. For a task that keeps crashing,
+ * `service ps` may lag by some seconds.
  */
 #ifndef SB_MODEL_IN_PLACE_H
 #define SB_MODEL_IN_PLACE_H

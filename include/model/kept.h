@@ -13,6 +13,10 @@
  *
  * KEEP_LABEL keeps all writable binds. FOLDERS_LABEL lists the kept ones instead, a line for each:
  * the name, and perhaps a tab and the key. Results are in `a`, or borrowed from the arguments.
+ *
+ * A `stack deploy` over a project keeps what `compose up` has kept, unless the file names another
+ * source. Docker's client sends only absolute paths, so there any source that ends in `/data` is
+ * taken for `./data`, with a warning.
  */
 #ifndef SB_MODEL_KEPT_H
 #define SB_MODEL_KEPT_H

@@ -1,6 +1,9 @@
 /* config.h - what `compose config` makes of a project's merged files. Pure.
  *
  * All nodes live in the command's arena.
+ *
+ * The command needs no swarm, except for --hash, which covers the image's version. --normalize
+ * leaves hooks, health checks and durations as written.
  */
 #ifndef SB_COMPOSE_CONFIG_CONFIG_H
 #define SB_COMPOSE_CONFIG_CONFIG_H

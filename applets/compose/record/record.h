@@ -10,6 +10,33 @@
  *	delivery.c	brings those files, and a checkout's data, to the own folder
  *
  * Errors are as in private.h. A path of the project is "." or begins with "./".
+ *
+ * Two applications may have the same project name, such as `shop/docker` and `blog/docker`. So `up`
+ * refuses a checkout that shares neither its git origin nor an image's repository with the last
+ * checkout; choose another name with `-p`.
+ *
+ * These rules decide what a release brings:
+ *
+ * - A file that git stops tracking becomes data, if the checkout keeps it. A single file of data
+ *   begins empty.
+ * - A tracked `.gitkeep` or `.gitignore` brings its folder. A `.git` within a bind is not sent.
+ * - A path counts as writable if any service writes to it, even a service whose profile is not
+ *   active, unless that service binds the whole project. The binds of `run -v` do not count. A
+ *   folder that has been writable keeps its data when it gets `:ro`.
+ * - A release may have 10,000 files and folders, with 1 GiB. A link must be relative, and stay
+ *   within the project.
+ * - New writable files and folders belong to the service's `user`, or else to the image's user. If
+ *   that user is a name, all users of the container may write.
+ * - Files and folders get the modes 644 and 755, unless the compose file's own mode shows that you
+ *   meant another. So a file that only its owner may read stays private, and a writable path that
+ *   all may write stays open.
+ *
+ * `up` never writes into a checkout. So if the project lies in a checkout, a changed file from
+ * elsewhere needs `--keep-host-files` or `--folders=swarm`. A writable file in that checkout that
+ * differs from git counts as the host's change, because a task may have written it; without git,
+ * every change counts. If the folder is older than the swarm's record of it, `--folders=swarm`
+ * takes each difference for a conflict. Then run the command in that checkout, or first run `up`
+ * there without modified files.
  */
 #ifndef SB_COMPOSE_RECORD_RECORD_H
 #define SB_COMPOSE_RECORD_RECORD_H

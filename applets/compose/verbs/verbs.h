@@ -4,6 +4,15 @@
  *	run.c		makes a one-off service; follow.c: connects the user with its task
  *	registry.c	build, pull, push
  *	overview.c	ls, volumes, version
+ *
+ * `run` starts one task. The task gets your present files, while a running dependency keeps its
+ * files unless other settings replace it. The task gets none of the service's names, host name,
+ * ports, fixed addresses or routes.
+ *
+ * Without `--rm`, the ended task stays until `down` or `up --remove-orphans`. With `--rm`, it is
+ * also stopped and removed if you kill the client; through SSH, that needs a login without a
+ * password. If the client's computer or connection fails, the task is removed 30 seconds after its
+ * end.
  */
 #ifndef SB_COMPOSE_VERBS_VERBS_H
 #define SB_COMPOSE_VERBS_VERBS_H

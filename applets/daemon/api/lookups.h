@@ -3,6 +3,10 @@
  * Docker's client asks GET /distribution/IMAGE/json right before it updates a service, and sends
  * the plain tag if that fails (moby, client/service_update.go). With --no-resolve-image it sends
  * the same update, without that question. So only the failed question tells the two apart.
+ *
+ * `swarmbox stack deploy` keeps the digest after any failure. It also works for Docker's clients,
+ * because the manager sees their failed question at its socket; if the service has a login, they
+ * need `--with-registry-auth` for that.
  */
 #ifndef SB_APPLETS_DAEMON_API_LOOKUPS_H
 #define SB_APPLETS_DAEMON_API_LOOKUPS_H

@@ -4,6 +4,10 @@
  * this daemon is a client of its own API: it looks the images up with the services' logins, posts
  * the change (router/stack_images.h), and reads the history until the revision has ended. It stores
  * nothing: if the client leaves, the managers continue.
+ *
+ * A rollback needs its images. The manager looks for a pulled image in its own engine, and then in
+ * the registry with the service's login; Podman cannot ask a registry. If only other nodes have the
+ * image, skip that check with `--force`. Automatic rollbacks check only built images.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_RELEASES_H
 #define SB_APPLETS_DAEMON_MANAGING_RELEASES_H

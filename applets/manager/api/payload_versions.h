@@ -2,6 +2,9 @@
  *
  * A deploy gives new data only to the services that it names, so the stack's other services keep
  * an object that has lost its name. Data that was rotated by hand stays until the file changes.
+ *
+ * A task may fail with new data. A one-off service that had ended pauses, so that its old version
+ * does not run again.
  */
 #ifndef SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #define SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H

@@ -3,6 +3,8 @@
  * Services that are bound to one volume, or form a group, run on one node, so one node must meet
  * all their constraints. A request must not add such a conflict; an existing conflict blocks no
  * update.
+ *
+ * `swarmbox stack deploy` can change the constraints of several such services at once.
  */
 #ifndef SB_APPLETS_MANAGER_API_SHARING_H
 #define SB_APPLETS_MANAGER_API_SHARING_H

@@ -8,6 +8,18 @@
  *	verdict.c     finds how a revision has ended
  *
  * This folder calls api/ and the folders below it. router/rollback.c restores a revision.
+ *
+ * `docker stack deploy` sends one request for each service, so requests share a revision if they
+ * come within seconds and change different services.
+ *
+ * A success on trial can be withdrawn. That also fails earlier revisions on trial with the same
+ * version of that service. If the cause was elsewhere, the newest revision succeeds again when its
+ * services work. After three failures, they must first run for ten minutes.
+ *
+ * The next deploy ends a trial. If it finds a replica that is down after a failure, or has failed
+ * for the second time within the last minute, the revision on trial becomes `superseded`. After a
+ * single failure the revision keeps its success, but a rollback to it warns. If the new deploy
+ * fails and a service runs the earlier version again, the trial goes on.
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_HISTORY_H
 #define SB_APPLETS_MANAGER_HISTORY_HISTORY_H

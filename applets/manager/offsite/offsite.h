@@ -17,6 +17,15 @@
  *	offsite.c    the schedule, and the jobs' results
  *
  * This folder calls only volumes/, transfers/, pass/ and state/.
+ *
+ * A verification starts the service `swarmbox-trial` with only the original's image, command,
+ * variables, secrets and configs. It loads the dump, awaits the health check, and removes the
+ * trial. Without a health check, the program must run for five seconds. A failure gives the command
+ * the status 1, and `health` a warning.
+ *
+ * A recovery brings each stack back by itself. A stack's tasks and scheduled jobs wait for its
+ * data, and while a dump is being loaded, the other services wait for that. A stack that cannot
+ * return holds up no other stack. Backups resume when all data that can return is back.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_OFFSITE_H
 #define SB_APPLETS_MANAGER_OFFSITE_OFFSITE_H

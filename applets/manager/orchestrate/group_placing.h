@@ -1,4 +1,9 @@
-/* group_placing.h - narrows the nodes for a task of a group (group_tasks.h). Pure. */
+/* group_placing.h - narrows the nodes for a task of a group (group_tasks.h). Pure.
+ *
+ * If a new or changed guest does not fit its owner's node, the group moves to a node that fits all.
+ * Without such a node the guest waits, and the others keep running. The API refuses constraints
+ * that exclude each other.
+ */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H
 #include "applets/manager/placement/placing.h"

@@ -13,7 +13,19 @@
  * groups ignore it. If it needs what the old task must give up first, it is a trial (task.h).
  *
  * A task that must leave its node is replaced in the same way, but stops at the latest after
- * REPLACE_LEAVE_NS. A task that its node does not start gets a staged rival on another node. */
+ * REPLACE_LEAVE_NS. A task that its node does not start gets a staged rival on another node.
+ *
+ * With start-first, old tasks also stay until a task of the new version has run for the monitor
+ * period. If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
+ *
+ * An update may have a deadline. The deadline also runs while the update waits for a dependency.
+ * When it passes, the update rolls back or pauses. For a new service, only the waiting command
+ * fails.
+ *
+ * If a node has not started a replica within two minutes, another node prepares it too, and the
+ * node that is ready first keeps it. That does not apply to jobs, `compose run`, groups, or tasks
+ * with a volume or a fixed address.
+ */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_REPLACE_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_REPLACE_H
 #include "applets/manager/pass/service_pass.h"

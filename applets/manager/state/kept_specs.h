@@ -2,6 +2,10 @@
  *
  * Beside Docker's previous spec, a service knows its last good one: the newest that has shown that
  * it runs. orchestrate/last_good.h decides that.
+ *
+ * All these versions keep their configs and images, but `service rollback` warns of a secret whose
+ * earlier content is gone. If one tag has several versions, `service ps` adds the column `VERSION`,
+ * and `compose ps` and the web page show the version after an `@`.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_KEPT_SPECS_H
 #define SB_APPLETS_MANAGER_STATE_KEPT_SPECS_H

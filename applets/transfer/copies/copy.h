@@ -3,6 +3,8 @@
  * The receiver may have most of the data, so it names the blocks that it lacks. A copy is captured
  * first, and then sent; a move streams from the volumes, so its source needs no room. Calls
  * restore/, rights.c and the folders below these.
+ *
+ * Each copy adds an entry to the managers' log, and checks 1 MB of the peer's stored blocks.
  */
 #ifndef SB_APPLETS_TRANSFER_COPY_H
 #define SB_APPLETS_TRANSFER_COPY_H

@@ -2,6 +2,11 @@
  *
  * An image may be in no registry. So a node exports it from its engine, and sends the layers that
  * the receiver needs. Calls rights.c, peer/, job/, format/ and applets/runner.
+ *
+ * - The nodes may have different image stores. A version travels to a node once. To Docker's
+ *   classic store, only the missing layers travel; to containerd's store and to Podman, all layers.
+ * - A pushed image also comes from workers, and the receiver checks its digest. Such a worker gets
+ *   five minutes to begin, and 30 seconds for each MB.
  */
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H

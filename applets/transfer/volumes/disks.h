@@ -1,6 +1,10 @@
 /* disks.h - tells folders and disks apart, also after a boot. I/O.
  *
- * The numbers are identities (model/lineage.h). Call the functions before the job is confined. */
+ * The numbers are identities (model/lineage.h). Call the functions before the job is confined.
+ *
+ * The swarm recognises outdated data by its mark. If a volume binds a folder or is a symbolic link,
+ * it also checks that folder's inode and time of creation.
+ */
 #ifndef SB_APPLETS_TRANSFER_DISKS_H
 #define SB_APPLETS_TRANSFER_DISKS_H
 #include <stdint.h>

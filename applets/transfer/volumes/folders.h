@@ -6,6 +6,14 @@
  *
  * On the disk of its last start, only the user can have replaced a folder. On any other disk, the
  * data may merely be unmounted.
+ *
+ * A user may replace a folder. If the path then leads to another folder with files on the same
+ * disk, the task uses that folder. It starts once no container runs on that path and no file has
+ * changed for 3 seconds; a running task is replaced within a minute.
+ *
+ * If the folder is missing or empty, a running task keeps running, and `health` warns. With a copy,
+ * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
+ * the task waits even after `compose down`.
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
 #define SB_APPLETS_TRANSFER_FOLDERS_H

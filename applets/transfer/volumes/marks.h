@@ -1,4 +1,9 @@
-/* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job. */
+/* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job.
+ *
+ * If a volume's `_data` is a symbolic link, the link stays. New content replaces the link's target,
+ * and the older content stays in `TARGET.before-GENERATION`. Removing the volume deletes neither
+ * folder. The target must exist, and be neither a mount point nor directly in `/`.
+ */
 #ifndef SB_APPLETS_TRANSFER_MARKS_H
 #define SB_APPLETS_TRANSFER_MARKS_H
 #include "applets/transfer/volumes/job_volumes.h"

@@ -2,7 +2,26 @@
  *
  * A missing image is pulled. A tag that the engine has is pulled again when a service's tasks
  * get a new specification, unless the pull would replace an image that was made on this host.
- * Calls step/, engine/ and tasks/. */
+ * Calls step/, engine/ and tasks/.
+ *
+ * If the node has a tag from a manager and the pull fails, it fetches the manager's present
+ * version. A task waits at most 5 seconds for a silent registry, if its node or a manager has the
+ * tag. The node then finishes the pull in the background, and `health` has a notice while that
+ * fails. Running tasks stay as they are.
+ *
+ * An update of the service repeats a failed pull at once. Until a pull succeeds, a task is rejected
+ * if no node lends its image.
+ *
+ * Podman, and containerd's image store before Docker's API 1.53, do not show whether an image was
+ * built or pulled. Unless the running swarmbox has pulled it, the node first asks the registry for
+ * that image's digest, and pulls the tag only if the registry has it. If the engine answers 401,
+ * 403 or 404, the image counts as built there, and stays.
+ *
+ * After any other failure it serves, too, but the node asks again and `health` has a notice. After
+ * about five minutes, the image counts as built there until the next update, unless the engine
+ * answers 429. So a host without a network loses that notice by itself, or at once with
+ * `swarmbox image push`.
+ */
 #ifndef SB_APPLETS_WORKER_PULLS_H
 #define SB_APPLETS_WORKER_PULLS_H
 #include "applets/worker/tasks/tasks.h"

@@ -4,7 +4,14 @@
  * The node tells the leader which of them it has, and the leader answers with the images
  * services need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while.
  * The engine deletes an image with its last tag, unless a container uses it. Calls step/,
- * engine/ and session/. */
+ * engine/ and session/.
+ *
+ * Nodes hold these images by tags of the repository `swarmbox.invalid/image`, which `docker images`
+ * shows. About 90 seconds after the last need, a node removes its tags, and the name of an image
+ * that it has fetched. That name stays while a container of your own uses the image. The engine
+ * then deletes the image, unless it has another name or a container. That includes earlier builds
+ * that were pushed from this host.
+ */
 #ifndef SB_APPLETS_WORKER_RETAINED_H
 #define SB_APPLETS_WORKER_RETAINED_H
 #include "applets/worker/session/session.h"
