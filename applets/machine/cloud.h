@@ -9,6 +9,9 @@
  *   request, "not found" proves nothing: the question is repeated, and so is a deletion.
  * - Another account does not know the object either. So "not found" counts only with the secret
  *   that created the machine, or in an account that has the machine's SSH key.
+ *
+ * If the store does not say which account has created a machine, as with docker-machine's, it is
+ * enough that the machine's address is silent.
  */
 #ifndef SB_MACHINE_CLOUD_H
 #define SB_MACHINE_CLOUD_H

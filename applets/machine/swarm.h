@@ -4,6 +4,10 @@
  * as a service. The config remembers the swarm: SwarmOptions.Discovery is "swarmbox://NAME", Node
  * is the node's id, and Master tells whether the machine is a manager. Each step can be repeated,
  * and then changes nothing.
+ *
+ * A machine that is already a node of this swarm keeps its role, and a node of another swarm is
+ * refused. If a machine manages a swarm that the store does not know, `join` records that swarm
+ * under the name, provided that the name has no manager yet.
  */
 #ifndef SB_MACHINE_SWARM_H
 #define SB_MACHINE_SWARM_H

@@ -1,7 +1,4 @@
-/* restore.h - the commands that bring data back into a running swarm, or to this computer. Pure.
- *
- * Interrupting the command does not stop the restore; repeat the command to see the progress again.
- */
+/* restore.h - the commands that bring data back into a running swarm, or to this computer. Pure. */
 #ifndef SB_APPLETS_OFFSITE_RESTORE_H
 #define SB_APPLETS_OFFSITE_RESTORE_H
 #include "applets/offsite/commands.h"

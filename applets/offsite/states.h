@@ -4,8 +4,7 @@
  * (model/origin.h). If there is no such writer, only the operator knows which swarm was the real
  * one.
  *
- * `recover` follows the swarm that has taken over last. If another swarm has saved since, it
- * refuses until you give `--writer NAME`, or an `--at` with the exact time of one backup. `--list`
+ * `recover` then needs `--writer NAME`, or an `--at` with the exact time of one backup. `--list`
  * prints the times and the writers.
  */
 #ifndef SB_APPLETS_OFFSITE_STATES_H

@@ -3,6 +3,15 @@
  * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
  * for browsers. applets/manager/state/claims.h decides who is a guest.
+ *
+ * Such backends have their own `weight`, `backup`, `backend-protocol` and request headers. A route
+ * whose conditions win, such as a longer path, inherits the first stack's guards, `trust`, TLS
+ * settings, CORS and response headers for all its hosts. It keeps stricter limits of its own, and
+ * keeps its own certificate only if it has further hosts. If a protection would still be lost, or
+ * only one of the two routes has `passthrough`, none of the second service's routes is served.
+ *
+ * A route with a higher priority that does not name the host gets it only in two cases: it has the
+ * first stack's guards and response headers itself, or it only redirects to HTTPS.
  */
 #ifndef SB_APPLETS_ROUTES_GUEST_H
 #define SB_APPLETS_ROUTES_GUEST_H

@@ -3,13 +3,10 @@
  * The managers decide everything (applets/manager/history/), so these commands may end at any time.
  * The functions that return an int print their messages, and that int is an exit status.
  *
- * The column `CHANGES` names settings, but never their values. `NOTE` is the `--message` of the
- * deploy.
- *
- * `COMMIT` is the git commit of the folder from which you deployed; a rollback shows the commit
- * that it restores. `(modified)` follows if a tracked file differed, and `--format json` has
- * `Modified` instead. The column is empty if git is missing, tracks nothing in that folder, or
- * distrusts the repository's owner. `COMMIT` and `NOTE` need level 4.
+ * The column `COMMIT` has the git commit of the deploy's folder; a rollback shows the commit that
+ * it restores. `(modified)` follows if a tracked file differed, and `--format json` has `Modified`
+ * instead. The column is empty if git is missing, tracks nothing in that folder, or distrusts the
+ * repository's owner. `COMMIT` and `NOTE` need level 4.
  *
  * `BY` is the login or token that made the change, or else the user of the manager's socket. A name
  * from `$SWARMBOX_USER` or `$SUDO_USER` is only a claim, and appears as

@@ -8,7 +8,8 @@
  * A new service counts as renamed if it has the command, the image and a writable volume of an
  * orphan. A service can also hand its volume to another service in one deploy, and the new user
  * waits until that update is done. If the old user has `depends_on`, `start-first` or an automatic
- * rollback, its container may outlast the deploy, so you are asked to remove that service first.
+ * rollback, its container may outlast the deploy, so the user is asked to remove that service
+ * first.
  */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H

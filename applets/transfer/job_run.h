@@ -3,6 +3,20 @@
  * Disks and encryption must not delay the daemon's loop, and another node's bytes must not reach
  * its memory. So each order gets a job: a process that blocks, gives up rights as it goes on
  * (rights.h), and ends at its first error. Only this file joins the subjects of the folders.
+ *
+ * survey.c lists the node's volumes, and tar_jobs.c exports and imports them. Each folder calls
+ * only those below it.
+ *
+ * - backup/: saves and fetches with restic.
+ * - release/: writes a release's files into a project's own folder.
+ * - copies/, images/: sends volumes, for a copy or a move, and images to another node.
+ * - restore/: writes a copy into volumes; checks, clears and removes them.
+ * - capture/: reads volumes as they are at one moment, with a short freeze of their writers.
+ * - blocks/: the block store: a slot's last whole copy.
+ * - volumes/, peer/: finds volumes and users' folders, and keeps their marks; the connection to the
+ *   other node.
+ * - job/: the order; limits of memory and disk.
+ * - format/: manifests, packs, offers and tar archives, as pure code.
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_RUN_H
 #define SB_APPLETS_TRANSFER_JOB_RUN_H

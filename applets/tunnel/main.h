@@ -3,6 +3,9 @@
  * It creates the interface TUNNEL_INTERFACE, over which the worker runs the VXLAN devices of
  * encrypted networks. The daemon starts it when the swarm has such a network. The private key
  * exists only in this process.
+ *
+ * Each node makes its own key, keeps it only in memory, and replaces it every 12 hours without
+ * breaking connections.
  */
 #ifndef SB_APPLETS_TUNNEL_MAIN_H
 #define SB_APPLETS_TUNNEL_MAIN_H

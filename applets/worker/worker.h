@@ -3,6 +3,25 @@
  * A step function (step/step.h): takes assignments and engine answers, returns engine calls and
  * status reports. After a restart it reads the containers' labels, and the manager sends the
  * assignments again. Only an autonomous node stores them (autonomy/autonomy.h).
+ *
+ * worker.c and engine_sync.c wire the parts. Each folder calls only those below it.
+ *
+ * - autonomy/: an autonomous node's stored assignments, and its netmap after a boot without a
+ *   leader.
+ * - streams/: logs, commands in tasks, archives, a new binary.
+ * - lifecycle/: takes a task from its pull to its removal; restarts in place, hooks, the node's
+ *   shutdown.
+ * - clients/: users' containers in networks of the swarm; prunes of volumes and images.
+ * - transfers/: when images and volumes move, and the node's list of volumes.
+ * - reports/: tasks' statuses, the node's description, problems, usage.
+ * - images/: pulls, and the images that the node retains.
+ * - bridges/: the swarm's networks in the engine, and tasks' resolv.conf.
+ * - network/: the kernel's settings: networks across nodes, virtual IPs, published ports.
+ *   named_ports.c leads these to a server that listens at its name.
+ * - tasks/: the table of tasks, their groups and secrets. one_writer.c keeps a task off the volumes
+ *   of an ending container.
+ * - session/, engine/, step/: the session with the leader; calls to the engine; time, effects and
+ *   retries.
  */
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H

@@ -3,9 +3,9 @@
  * The list (node_description.devices) has the paths in /dev, the CDI names, and the UUIDs of
  * NVIDIA's GPUs. Where it cannot tell, a node counts as having the device, and its engine decides.
  *
- * Each node looks every 5 seconds, and has a thing on these conditions:
+ * Each node looks at its devices every 5 seconds. It meets a task's demand on these conditions:
  *
- * - A path: It is in `/dev`. Use a path in `/dev/serial/by-id` to mean one particular stick.
+ * - A path: It is in `/dev`.
  * - A CDI name: A file in `/etc/cdi` or `/run/cdi` defines it, or the engine lists it.
  * - NVIDIA's GPUs: The kernel's driver has that many, or a GPU with that number or UUID. The engine
  *   also needs NVIDIA's container toolkit.

@@ -1,4 +1,8 @@
-/* doing.h - what a task's container does now, for traffic and for users. Pure. */
+/* doing.h - what a task's container does now, for traffic and for users. Pure.
+ *
+ * A task to which Docker itself has sent the stop signal gets no new connections for its grace
+ * period. That does not hold on Podman.
+ */
 #ifndef SB_MODEL_DOING_H
 #define SB_MODEL_DOING_H
 #include "model/task.h"

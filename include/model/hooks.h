@@ -17,9 +17,9 @@
  * take a minute, or `stop_grace_period` if that is longer. Unlike in Compose, the container also
  * stops after a failure, and an update goes on.
  *
- * No hook runs for a restart after a crash or a reboot. A hook runs again if the daemon or the
- * engine restarts in the middle of it. The output of `post_start` and `pre_stop` is not stored;
- * `up` and `logs -f` show up to 32 KiB of it while they follow the container.
+ * A hook runs again if the daemon or the engine restarts in the middle of it. The output of
+ * `post_start` and `pre_stop` is not stored; `up` and `logs -f` show up to 32 KiB of it while they
+ * follow the container.
  */
 #ifndef SB_MODEL_HOOKS_H
 #define SB_MODEL_HOOKS_H

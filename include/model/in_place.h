@@ -6,8 +6,8 @@
  * does now, and struct task_wish what a user has last asked of it.
  *
  * When the program ends, the node follows the `--restart-*` options. As in Docker, the pause
- * doubles from 100 ms to a minute. If you set a `--restart-delay` other than the default of 5
- * seconds, that is the shortest pause. A start by a user, or with the engine, resets the count of
+ * doubles from 100 ms to a minute. If the service has a `--restart-delay` other than the default of
+ * 5 seconds, that is the shortest pause. A start by a user, or with the engine, resets the count of
  * attempts.
  *
  * If the engine refuses a restart, the node tries again with the same pauses. If a prune has

@@ -2,6 +2,8 @@
  *
  * Of the places that the others have left, a process gets three quarters, and its group seven
  * eighths. No stream is ever ended for another.
+ *
+ * An SSH login counts as a process, and a computer with TLS as a group.
  */
 #ifndef SB_MODEL_RATION_H
 #define SB_MODEL_RATION_H

@@ -27,9 +27,9 @@
  *   within the project.
  * - New writable files and folders belong to the service's `user`, or else to the image's user. If
  *   that user is a name, all users of the container may write.
- * - Files and folders get the modes 644 and 755, unless the compose file's own mode shows that you
- *   meant another. So a file that only its owner may read stays private, and a writable path that
- *   all may write stays open.
+ * - Files and folders get the modes 644 and 755, unless the compose file's own mode shows that the
+ *   user meant another. So a file that only its owner may read stays private, and a writable path
+ *   that all may write stays open.
  *
  * `up` never writes into a checkout. So if the project lies in a checkout, a changed file from
  * elsewhere needs `--keep-host-files` or `--folders=swarm`. A writable file in that checkout that

@@ -5,12 +5,12 @@
  *	registry.c	build, pull, push
  *	overview.c	ls, volumes, version
  *
- * `run` starts one task. The task gets your present files, while a running dependency keeps its
- * files unless other settings replace it. The task gets none of the service's names, host name,
- * ports, fixed addresses or routes.
+ * The task of `run` gets the checkout's present files, while a running dependency keeps its files
+ * unless other settings replace it. The task gets none of the service's names, host name, ports,
+ * fixed addresses or routes.
  *
  * Without `--rm`, the ended task stays until `down` or `up --remove-orphans`. With `--rm`, it is
- * also stopped and removed if you kill the client; through SSH, that needs a login without a
+ * also stopped and removed if the client is killed; through SSH, that needs a login without a
  * password. If the client's computer or connection fails, the task is removed 30 seconds after its
  * end.
  */

@@ -4,9 +4,8 @@
  * the plain tag if that fails (moby, client/service_update.go). With --no-resolve-image it sends
  * the same update, without that question. So only the failed question tells the two apart.
  *
- * `swarmbox stack deploy` keeps the digest after any failure. It also works for Docker's clients,
- * because the manager sees their failed question at its socket; if the service has a login, they
- * need `--with-registry-auth` for that.
+ * `swarmbox stack deploy` keeps the digest after any failure. If the service has a login, Docker's
+ * client needs --with-registry-auth to keep it.
  */
 #ifndef SB_APPLETS_DAEMON_API_LOOKUPS_H
 #define SB_APPLETS_DAEMON_API_LOOKUPS_H

@@ -4,6 +4,10 @@
  * swarmbox's socket see only the swarm's id, name, scope and driver: these functions translate
  * their requests for the engine, and the engine's answers for them. A text that they do not
  * understand stays as it is. All results are in the view's arena, or are the argument.
+ *
+ * The view covers `network ls` and `inspect`, a container's NetworkSettings, events, and the
+ * filters of all these. A worker lists the networks that it has tasks in. Podman's events keep
+ * their own form.
  */
 #ifndef SB_APPLETS_DAEMON_API_NETVIEW_H
 #define SB_APPLETS_DAEMON_API_NETVIEW_H

@@ -1,4 +1,29 @@
-/* address.h - the node's own address, and its changes. I/O. */
+/* address.h - the node's own address, and its changes. I/O.
+ *
+ * If `--advertise-addr` or `--data-path-addr` names an address, the node waits while its host lacks
+ * that address. If `--advertise-addr` names an interface, the node follows that interface's
+ * address. So does a node whose address is not on the interface of the default route. Without a
+ * port, `--advertise-addr` has the port of `--listen-addr`.
+ *
+ * An address may be written as `2001:db8::1`, `[2001:db8::1]` or `[2001:db8::1]:2377`, in upper or
+ * lower case. A port needs the brackets. `::ffff:192.0.2.1` means 192.0.2.1.
+ *
+ * `init` takes the address of the default route as the node's main address, and prefers IPv4.
+ * `join` takes the family of the manager's address. For a host name, it uses the first address that
+ * answers, and tries IPv4 first. A node never advertises a link-local, temporary or deprecated
+ * address. It uses an address of 169.254.0.0/16 only if the user names it, or if the named
+ * interface or the default routes offer no other.
+ *
+ * When a provider changes the prefix, a node moves to its new address, unless `--advertise-addr`
+ * has named the old address. After a reboot, it waits 10 minutes before it replaces a public
+ * address by a unique local address (fc00::/7), unless its manager has such an address, too. If its
+ * manager's address is public, it returns to a public address as soon as it has one.
+ *
+ * A node also uses a lasting address of the other family, if the same interface has one. Two nodes
+ * talk by IPv4 if both main addresses are IPv4, otherwise by IPv6 if both have it, and otherwise by
+ * IPv4. If they have no family in common, their tasks cannot reach each other, and `health` names
+ * the pair. Virtual IPs and ports then leave out the tasks that they cannot reach.
+ */
 #ifndef SB_APPLETS_DAEMON_HOST_ADDRESS_H
 #define SB_APPLETS_DAEMON_HOST_ADDRESS_H
 #include "applets/store/node_file.h"

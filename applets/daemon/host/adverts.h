@@ -6,6 +6,8 @@
  * ignore advertisements. So the data folder has the names of the interfaces that took them.
  *
  * settings: the folder of /proc/sys/net. A setting that cannot be written stays as it is.
+ *
+ * Containers cannot advertise routes to the host.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_ADVERTS_H
 #define SB_APPLETS_DAEMON_HOST_ADVERTS_H

@@ -4,6 +4,8 @@
  * `init` or `join`, or else the first to answer afterwards. The file `engine` in its data
  * folder has that socket's path, and is empty while there is none. A node without the file uses
  * Docker's socket.
+ *
+ * `swarmbox manager --engine` overrides the node's engine while that daemon runs.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H
 #define SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H

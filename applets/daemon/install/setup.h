@@ -3,6 +3,17 @@
  * The service's file is the same on all hosts, except for the binary's folder. The daemon's options
  * stand in SETUP_DEFAULTS, which a package's service reads, too. Whatever runs keeps its options,
  * and a file that somebody else has written or edited stays.
+ *
+ * Without options, the command keeps those of the running daemon, or else those of SETUP_DEFAULTS.
+ *
+ * A repeated command renews its own service file, and leaves a running service alone. It replaces
+ * no other binary, as that is the job of an upgrade. If the service file is from a package or
+ * `make install`, or was edited, the command keeps that file and its binary, and only enables and
+ * starts the service.
+ *
+ * If `/usr` is read-only, the binary goes to `/opt/bin`; `/etc` must be writable. If the init
+ * system does not run, as in a chroot, name it with `--init systemd`, `openrc` or `procd`. The
+ * service is then enabled but not started.
  */
 #ifndef SB_APPLETS_DAEMON_INSTALL_SETUP_H
 #define SB_APPLETS_DAEMON_INSTALL_SETUP_H

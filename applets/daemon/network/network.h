@@ -1,6 +1,16 @@
 /* network.h - carries out the worker's effects on the host's network, and reports changes. I/O.
  *
  * The worker decides. This folder calls processes/, working/ and the folders below them.
+ *
+ * lb may relay the IPv6 clients of a published port. `health` names such a port, if a firewall
+ * closes it, on nodes whose main address is IPv6, or that have a public IPv6 address. With
+ * `IPV6=no`, ufw refuses all IPv6 clients of the host, and `health` takes that as intended. With
+ * Podman, a node also relays while none of its containers is in the service's network with IPv6.
+ *
+ * To decide whether a firewall closes a port, `health` looks at the zone of the node's interface,
+ * or else at the default zone. Some rules admit only certain hosts, so they count for the ports
+ * between nodes but not for clients. These are zones with sources, rules that trust hosts without
+ * naming a port, and `ufw allow in on INTERFACE` for an interface without the default route.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
 #define SB_APPLETS_DAEMON_NETWORK_NETWORK_H

@@ -2,6 +2,15 @@
  *
  * The helpers and the API's socket outlive a restart. This folder calls managing/, working/ and
  * the folders below them.
+ *
+ * After a restart or a crash, the API's clients wait up to 10 seconds for the next daemon, and the
+ * tasks stay if the daemon is back within 15 seconds.
+ *
+ * After a stop, and while the host shuts down, dns and the tunnel go on, commands fail at once, and
+ * the node gets no new tasks. At a shutdown, lb ends after the tasks. After `leave`, the helpers
+ * end, but the socket still answers.
+ *
+ * Ctrl-C ends the helpers and closes the socket.
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H
 #define SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H

@@ -15,6 +15,15 @@
  *
  * Two versions share these files, the environment variables and the exit status: keep them. A
  * version must not convert the data folder during its trial.
+ *
+ * `swarmbox upgrade` drives the trials. The command changes nothing if a node is down, if no file
+ * fits a node's processor, or if the two versions cannot talk to each other.
+ *
+ * The new binary has 12 seconds to start and work in the swarm.
+ *
+ * A version may also fail later. The command checks the chosen nodes after each step, and stops if
+ * a node is not ready or has its old version again. That includes an autonomous worker that falls
+ * silent once it has the new binary; the next run skips that worker if it is down.
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H
 #define SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H

@@ -4,9 +4,8 @@
  * configs. Secrets must be in memory: if the runtime folder is on a disk, a tmpfs is mounted at
  * RUN_DIR/tasks. On a host with SELinux, the files get the type that containers may use.
  *
- * On a host with SELinux, the files of secrets and configs get the type `container_file_t`, without
- * a category. Their folder is closed to containers, so each container reaches only the files that
- * it mounts.
+ * That type is `container_file_t`, without a category. The files' folder is closed to containers,
+ * so each container reaches only the files that it mounts.
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
 #define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H

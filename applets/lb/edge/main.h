@@ -2,6 +2,30 @@
  *
  * This folder has all of lb's sockets, threads and files. It may call every other folder of lb,
  * and none of them calls it.
+ *
+ * When file descriptors run short, the client address with the most connections loses its most idle
+ * connections. Buffers may take an eighth of the host's memory or of `ulimit -m`, and at most 1
+ * GiB; beyond that, the address that holds most loses its largest connections.
+ *
+ * A backend may be a name, such as `app.internal:8080`. Each of its IPv4 addresses becomes a
+ * backend; each IPv6 address does if it lacks IPv4, or if only IPv6 has a route. `lb` looks the
+ * name up every 5 seconds, and keeps the addresses while no DNS server answers.
+ *
+ * `--replace` restarts `lb` without a refused connection. The running `lb` with the same file, or
+ * else with the same first port, hands over its sockets, and finishes its connections for up to 10
+ * minutes. If the new one cannot start, the old one continues.
+ *
+ * The folders of lb:
+ *
+ * - edge/: connections, files and threads. Also opens the published ports, and relays them if the
+ *   kernel cannot.
+ * - exchange/: takes one request from a client to a backend, and its answer back.
+ * - routing/: normalises the path, and chooses the route and the backend.
+ * - middleware/: access.c applies a route's guards, and passwords.c checks its passwords, which
+ *   edge/main_passwords.c hashes in a thread; redirects, limits, headers, gzip.
+ * - http/, tls/: HTTP/1.1 and HTTP/2 as streams; the choice of a certificate.
+ * - acme/, float/, report/: certificates by ACME, for DNS-01 with lego, which edge/main_lego.c runs
+ *   as a job; a floating address by VRRP; status and traffic.
  */
 #ifndef SB_APPLETS_LB_EDGE_MAIN_H
 #define SB_APPLETS_LB_EDGE_MAIN_H

@@ -1,4 +1,8 @@
-/* claimed.h - what a request claims about its client, and how far lb believes it. Pure. */
+/* claimed.h - what a request claims about its client, and how far lb believes it. Pure.
+ *
+ * A client in a network of `trust` keeps its headers. If it sends no `X-Real-IP`, that header gets
+ * the last address in `X-Forwarded-For` that is not trusted.
+ */
 #ifndef SB_APPLETS_LB_EXCHANGE_CLAIMED_H
 #define SB_APPLETS_LB_EXCHANGE_CLAIMED_H
 #include "applets/lb/exchange/exchange.h"

@@ -14,6 +14,13 @@
  * exchange_run after each `wake` and at the time that the last call has returned.
  *
  * This folder may call routing/, report/ and http/.
+ *
+ * When a client leaves, `lb` closes the request's connection to the backend within about a second,
+ * and logs `client_gone`.
+ *
+ * Upgrades always use HTTP/1.1 to the backend. A request that a backend refuses unseen, as when it
+ * stops, goes to another one, also a POST with up to 64 KiB sent. So a backend may have any limit
+ * on streams.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H

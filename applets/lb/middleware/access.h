@@ -1,6 +1,9 @@
 /* access.h - the middlewares that decide who gets to a backend: hooks of middleware.h. Pure.
  *
  * Protection comes from the pool's guard (router.h). Whatever fails, the request is refused.
+ *
+ * A route with protection or `request-header` passes no trailers of a request, as some servers take
+ * them for headers.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_ACCESS_H
 #define SB_APPLETS_LB_MIDDLEWARE_ACCESS_H

@@ -1,4 +1,9 @@
-/* gzip.h - compresses a stream (RFC 1952) with zlib, quickly and in little memory. Pure. */
+/* gzip.h - compresses a stream (RFC 1952) with zlib, quickly and in little memory. Pure.
+ *
+ * Event streams, gRPC, ranges, encoded responses and those with `no-transform` or a digest pass as
+ * they are. A compressed response has a weak `ETag` and no `Accept-Ranges`, and each piece is sent
+ * at once. `lb` compresses 256 responses at a time; further ones pass as they are.
+ */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_GZIP_H
 #define SB_APPLETS_LB_MIDDLEWARE_GZIP_H
 #include "base/buf.h"

@@ -6,6 +6,10 @@
  *
  * After a failure a backend is ejected for LB_EJECT_MS, and after each further failure twice as
  * long, up to LB_EJECT_MAX_MS; then one request tests it.
+ *
+ * lb ejects a backend that refuses connections, answers nothing for a `response-timeout`, or gives
+ * five answers in a row that are missing, malformed, or 502 to 504. Bad answers eject at most half
+ * of the backends.
  */
 #ifndef SB_APPLETS_LB_ROUTING_POOL_H
 #define SB_APPLETS_LB_ROUTING_POOL_H

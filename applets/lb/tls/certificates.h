@@ -1,6 +1,10 @@
 /* certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure.
  *
  * This folder chooses by the name that a client asks for. It calls no other folder of lb.
+ *
+ * A port shows only the certificates of its own routes. If several of them cover the client's name,
+ * `lb` prefers, in this order: a key that the client can check, a certificate that is valid now, an
+ * exact name over a wildcard, ECDSA over RSA, and the later expiry.
  */
 #ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
 #define SB_APPLETS_LB_TLS_CERTIFICATES_H

@@ -5,6 +5,10 @@
  *
  * A task may fail with new data. A one-off service that had ended pauses, so that its old version
  * does not run again.
+ *
+ * `POST /secrets/compare` and `/configs/compare` take `{"ID": "DIGEST"}`, with the SHA-256 of a
+ * file's base64 in hex, for up to 16 MB of content. The answer `{"Changed": ["ID"]}` lists the
+ * objects that are not from that file.
  */
 #ifndef SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #define SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H

@@ -1,5 +1,16 @@
 /* projects.h - the records of projects, and their own folders (model/project.h). Pure. Only for the
- * API; docs/reference/api.md describes the requests. */
+ * API.
+ *
+ * `compose up` keeps its record with these requests, from level 4.
+ *
+ * - `GET /swarm/projects`, `GET /swarm/projects/{name}`: `Computer`, `Checkout`, `Remote` and
+ *   `Images` of the last `up`, and its `Folders`. Only the second has the `Files`.
+ * - `POST /swarm/projects/{name}?version=N`, `DELETE`: Replaces or removes the record. A new one
+ *   has the version 0.
+ * - `POST /swarm/projects/{name}/files?node=NODE-ID`: Like `stage` in archive.h, with a release as
+ *   its input; `include/model/release.h` has the format. With `any=1`, another node will do if that
+ *   one does not meet the body's `Constraints`.
+ */
 #ifndef SB_APPLETS_MANAGER_API_PROJECTS_H
 #define SB_APPLETS_MANAGER_API_PROJECTS_H
 #include "applets/manager/api/private.h"

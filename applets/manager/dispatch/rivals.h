@@ -4,6 +4,12 @@
  * Hardware, names and addresses cannot tell these apart. But an agent has one session at a time: if
  * the first session answers a probe that was sent after the second began, there are two agents.
  * Until then the second waits, and gets nothing. A session with WAITING_ADDRESS never wins.
+ *
+ * The first session has 10 seconds to answer. The clone stops the node's containers and gets no
+ * tasks, and `health` names both hosts. A clone stays refused, even while the original is off.
+ *
+ * A worker that waits for its named address is checked in the same way, but never becomes the node
+ * without that address. A manager that starts without its address looks for its original there.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_RIVALS_H
 #define SB_APPLETS_MANAGER_DISPATCH_RIVALS_H

@@ -20,6 +20,17 @@
  * for the second time within the last minute, the revision on trial becomes `superseded`. After a
  * single failure the revision keeps its success, but a rollback to it warns. If the new deploy
  * fails and a service runs the earlier version again, the trial goes on.
+ *
+ * The requests, and their answers:
+ *
+ * - `GET /swarm/stacks/{name}/history`: The revisions, oldest first, with `Revision`, `CreatedAt`,
+ *   `By`, `Outcome`, `Message`, `Images` and `Changes`. A rollback has `Restores`. From level 4, a
+ *   revision may have `Commit`, `Modified`, `Note` and `Author`.
+ * - `POST /swarm/stacks/{name}/images?image=IMAGE`: The outcome of a deploy of other tags, as with
+ *   a token. After `message=TEXT`, `Noted` says whether the new revision has that text.
+ * - `POST /swarm/stacks/{name}/rollback?to=N&from=M`: The new `Revision`, and `Warnings`, after the
+ *   roll-out or, with `detach=1`, at once. All parameters are optional. 404: no such revision. 409:
+ *   M is no longer the newest, or something that N needs is gone.
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_HISTORY_H
 #define SB_APPLETS_MANAGER_HISTORY_HISTORY_H

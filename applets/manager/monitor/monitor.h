@@ -11,6 +11,24 @@
  * monitor.c passes changes on to view.c and catalog.c, which read its names and loads.
  * Nothing in struct monitor is replicated: a new leader begins a new history of the load.
  * This folder calls api/ and the folders below that.
+ *
+ * These rules of `health` give notices:
+ *
+ * - `label`: A label `swarmbox.*` is unknown or wrong.
+ * - `token`: A token that has been used expires within 14 days.
+ * - `version`, `level`: The nodes have different versions; something keeps the swarm's level down.
+ * - `installed`: A manager's installed swarmbox is older than its data.
+ * - `volume-level`: Moves and failovers wait until the swarm's level rises.
+ * - `backup-cover`, `backup-drill`: Data is not covered by the backups; this swarm is a drill.
+ * - `movable`: Without a manager, an autonomous worker would start only a part of a stack.
+ * - `behind`: An autonomous node is down, and has missed a change of its tasks or an upgrade.
+ * - `traefik`: `lb` leaves Traefik's routers to a service from version 0.3 that may not serve them.
+ * - `replicas`: An advancing roll-out replaces replicas, or no node suits a global service.
+ * - `image`: An image that only a rollback needs is gone.
+ * - `schedule`: An outage has prevented a run of a job with `swarmbox.schedule.missed=skip`.
+ * - `route_host`, `route_port`: Two stacks had one host before level 3; a port in host mode keeps
+ *   routes from some nodes.
+ * - `guard`: A service without routes has an unused middleware.
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H

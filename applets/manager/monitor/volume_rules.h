@@ -1,4 +1,8 @@
-/* volume_rules.h - the rules of `health` about volumes and their copies. Pure. */
+/* volume_rules.h - the rules of `health` about volumes and their copies. Pure.
+ *
+ * A copy is old after two intervals and a minute, or after one interval and a minute if there was
+ * an error.
+ */
 #ifndef SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
 #define SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
 #include "applets/manager/monitor/private.h"

@@ -8,6 +8,12 @@
  *	netmap_nodes.c   the nodes' own addresses
  *
  * This folder calls only pass/ and state/.
+ *
+ * Networks get their subnets from 10.208.0.0/12, and then from the rest of 10.0.0.0/8. They avoid
+ * the routes that the nodes have at that time. If the first host already has a route into
+ * 10.208.0.0/12, the swarm takes another free range, and 198.18.0.0/15 as the last resort.
+ * `init --default-addr-pool` names your own pool. `health` names a network that overlaps a node's
+ * route, unless that route is for all of 10.0.0.0/8.
  */
 #ifndef SB_APPLETS_MANAGER_NETWORK_ALLOCATE_H
 #define SB_APPLETS_MANAGER_NETWORK_ALLOCATE_H

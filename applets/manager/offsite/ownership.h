@@ -9,8 +9,8 @@
  *
  * A recovery takes over all backups that exist at that moment. Whatever `--keep` says, the run that
  * it has come from stays until it is a week old, or until `--take-over`. A recovery with `--drill`
- * takes nothing over, and saves nothing. If you give a drill an empty destination, it becomes a
- * swarm like any other.
+ * takes nothing over, and saves nothing. With an empty destination, a drill becomes a swarm like
+ * any other.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
 #define SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H

@@ -7,8 +7,7 @@
  * After `service stop`, the restart policy decides whether a container returns with its engine. The
  * same rules hold after `docker stop` and `docker kill`, and decide whether such a task is replaced
  * after a drain or the loss of its node. In the pause between two runs, only `service stop` has an
- * effect. A stopped or ended replica whose node is drained or lost gets its next container when you
- * start it.
+ * effect.
  *
  * A container that is down keeps its reservations and host ports. A completed container frees them,
  * unless it is in a group; its next start then makes a new container. Scaling down removes the

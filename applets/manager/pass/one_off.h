@@ -1,9 +1,4 @@
-/* one_off.h - services that never get a second task (ONE_OFF_LABEL). Pure.
- *
- * An exit with 0 lets an update go on. There is an exception for servers, which swarmbox recognises
- * by a published port, several replicas or `--update-*` options. Their update fails if a new task
- * exits where the old task was running.
- */
+/* one_off.h - services that never get a second task (ONE_OFF_LABEL). Pure. */
 #ifndef SB_APPLETS_MANAGER_PASS_ONE_OFF_H
 #define SB_APPLETS_MANAGER_PASS_ONE_OFF_H
 #include "applets/manager/pass/service_pass.h"

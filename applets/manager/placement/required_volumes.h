@@ -6,9 +6,8 @@
  * The reverse is stranded data: a mount asks for NFS or another driver, but a node's volume of that
  * name is on its disk. It is older than the mount's options, or 0.3 has created it on Podman.
  *
- * Such a volume was created by hand. In the last case, the task waits if none of those nodes can
- * take it, until you create the volume on another node. It runs anywhere under `--volumes leave`,
- * and in a global service whose volume is not `external`.
+ * A task with a required volume waits if no node with that volume can take it. It runs anywhere
+ * under `--volumes leave`, and in a global service whose volume is not `external`.
  */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_REQUIRED_VOLUMES_H
 #define SB_APPLETS_MANAGER_PLACEMENT_REQUIRED_VOLUMES_H

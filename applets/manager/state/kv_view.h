@@ -3,6 +3,11 @@
  * A reader walks the live pairs. Before a command changes or removes a pair that a reader has not
  * reached yet, the store copies the old pair for that reader, and the reader skips pairs that were
  * written after its moment. So a reader costs only the memory of what changes while it reads.
+ *
+ * A manager sends long lists in pieces, as fast as the client reads. `?recurse` and `?keys` return
+ * a consistent snapshot, whereas Docker's lists show each object as it is when its piece is
+ * written. If slow clients force the store to keep more than 16 MB of old values, the connection
+ * that needs most of them is closed.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_KV_VIEW_H
 #define SB_APPLETS_MANAGER_STATE_KV_VIEW_H

@@ -1,6 +1,12 @@
 /* certificate.h - chooses the certificates of a router's route. Pure.
  *
  * As in Traefik, the names in one router's tls.domains also serve the hosts of other routers.
+ *
+ * A host that the default secret covers gets no first order, as in Traefik.
+ *
+ * With the swarm's dns=, each name in tls.domains gets a certificate, and a router without Host
+ * needs tls.domains, domain= or the default secret. Without dns=, a router with a wildcard takes
+ * the default secret; otherwise lb orders the rule's hosts, with a warning.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H

@@ -3,6 +3,17 @@
  * lb has each middleware once, in a fixed order. A chain that would protect less in that order is
  * refused, and so is every middleware and option that this module does not know.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/http/middlewares/overview/
+ *
+ * `lb` applies middlewares in its own order: it checks the client, redirects, authenticates, and
+ * then changes headers and the path. So it refuses a chain that:
+ *
+ * - changes the credentials before a check;
+ * - changes the path before `forwardAuth`, or a header that its server gets, except those about the
+ *   scheme and port;
+ * - limits the rate by a header that an earlier middleware sets;
+ * - strips a prefix after another change of the path;
+ * - has two different middlewares of one of these kinds: `basicAuth`, `forwardAuth`, `ipAllowList`,
+ *   `buffering`, `stripPrefix`, `addPrefix`, CORS.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H

@@ -3,6 +3,13 @@
  * The file has the tree that labels spell with dots, so it becomes labels, and the same code reads
  * both. Its names get the suffix "@file". lb serves none of the file's own routers.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/other-providers/file/
+ *
+ * `lb` refuses only the routers that use a refused definition. It also refuses a value with a
+ * template (`{{`), and a comma inside an item of a list of expressions or prefixes. The server of a
+ * `forwardAuth` needs a route or a published port.
+ *
+ * The swarm rejects a file that it cannot parse, and keeps a config while the setting names it. If
+ * `init` names a missing config, `lb` serves no router until it exists.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_FILE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_FILE_H

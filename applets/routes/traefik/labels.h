@@ -3,6 +3,8 @@
  * Traefik reads keys and the names in them in any case, so every comparison here does. Lists are
  * in the caller's arena, and borrow the texts of the labels.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/other-providers/swarm/
+ *
+ * Keys count on the service and on the container. A key with two different values is refused.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
 #define SB_APPLETS_ROUTES_TRAEFIK_LABELS_H

@@ -4,6 +4,9 @@
  * protected one. docs/reference/traefik.md has the rules for entry points, TLS and ports.
  *
  * This folder converts Traefik's settings for labelled.h. It may call route.h and all below that.
+ *
+ * If a router with TLS has a password, `forwardAuth` or an allow list, an unprotected router for
+ * the same host at `web` redirects to it.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
 #define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H

@@ -7,7 +7,21 @@
  * A change of these tasks is stored before the engine hears of it: an old release must not return
  * on the data of its successor. Other changes have a budget of writes.
  *
- * Calls step/, and reads tasks/, network/, bridges/ and transfers/. */
+ * Calls step/, and reads tasks/, network/, bridges/ and transfers/.
+ *
+ * If no manager answers within 5 seconds of the daemon's start, the node starts the containers of
+ * the tasks that can run nowhere else. A manager without a majority does so after 12 seconds. A
+ * constraint on labels that no other node has also ties a task to the node. `health` names a stack
+ * of which a worker would start only a part.
+ *
+ * The tasks get their networks, names, ports, routes and secrets, whatever the clock says. A task
+ * whose data is missing or outdated waits for that data. A task also waits up to two minutes for
+ * the services in its `depends_on` that this node starts.
+ *
+ * The assignments are in `/var/lib/swarmbox/assignments`. An idle node writes nothing there. If the
+ * file is damaged, the node waits for a manager and then rewrites it. If the disk is full, the node
+ * removes the file. `health` reports both cases.
+ */
 #ifndef SB_APPLETS_WORKER_AUTONOMY_H
 #define SB_APPLETS_WORKER_AUTONOMY_H
 #include "applets/worker/bridges/bridges.h"

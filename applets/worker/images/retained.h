@@ -8,9 +8,7 @@
  *
  * Nodes hold these images by tags of the repository `swarmbox.invalid/image`, which `docker images`
  * shows. About 90 seconds after the last need, a node removes its tags, and the name of an image
- * that it has fetched. That name stays while a container of your own uses the image. The engine
- * then deletes the image, unless it has another name or a container. That includes earlier builds
- * that were pushed from this host.
+ * that it has fetched. That name stays while a user's container uses the image.
  */
 #ifndef SB_APPLETS_WORKER_RETAINED_H
 #define SB_APPLETS_WORKER_RETAINED_H

@@ -3,6 +3,9 @@
  * That server, at 127.0.0.11, answers the host name of every local container in a common network
  * before it asks dns. So a foreign container with the host name "db" would hide a task's own
  * service "db", and all tasks with a published port have the ingress network in common.
+ *
+ * swarmbox tells that server which names to leave to the swarm, as links to `_swarmbox` in each new
+ * container. That list has at most 1,024 names, and lacks the names that the swarm gets later.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H
 #define SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H

@@ -5,6 +5,11 @@
  * the task's node exchanges the two addresses in each packet: after conntrack on the way in, and
  * before it on the way out. The packets keep their way through the ingress network, so other nodes
  * need to know nothing. Other servers' packets stay as they are.
+ *
+ * The node finds such a listener before a healthy replica gets clients, or within a sixteenth of
+ * the container's age, and then sets `rp_filter` to 2 on the ingress network's bridge. This needs
+ * nftables and a listener for IPv4. It does not work with `--routable`, or for a port that is also
+ * published with `mode: host`; in those cases, listen at `0.0.0.0`.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H
 #define SB_APPLETS_WORKER_NETWORK_NAMED_PORTS_H

@@ -12,7 +12,8 @@
  * - If the owner's task fails, is updated, or gets a `docker restart`, its guests get new tasks,
  *   whatever their restart policy says. So does a guest that has completed. A node stops the guests
  *   in a dead namespace even without a manager.
- * - If you stop the owner, its clients leave first, then its guests stop, and then the owner stops.
+ * - If a user stops the owner, its clients leave first, then its guests stop, and then the owner
+ *   stops.
  * - If the owner is removed or has ended for good, its guests stop and wait for it.
  * - If an owner that only lends its volumes has completed, its guests keep running. The owner runs
  *   again if they must move, or if its container was removed. Each `compose up` also runs it again,
