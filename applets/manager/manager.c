@@ -554,15 +554,21 @@ static void request_timer(struct step *s)
 
 /* Returns this host's time, but never an earlier one than the swarm has used, because tasks and
  * updates are ordered by it. While the clock is behind, the swarm's time follows the monotonic
- * clock: a step from 1970 to nearly the right time must not be added to it. */
+ * clock: a step from 1970 to nearly the right time must not be added to it. A leader keeps its
+ * lead through an idle time, or a copy would seem younger than it is. */
 static int64_t swarm_time(struct manager *m, const struct event *ev)
 {
-	if (ev->wall_ns >= m->state.time_ns && (!m->lead || ev->wall_ns >= m->time_ns))
+	const int64_t steady_ns = m->time_ns + (int64_t)(ev->now_ms - m->time_ms) * MS_NS;
+	/* The two clocks are read at different moments, so a small difference is no jump. */
+	const int has_kept_up =
+		ev->wall_ns >= m->time_ns && ev->wall_ns + SECOND_NS / 2 >= steady_ns;
+
+	if (ev->wall_ns >= m->state.time_ns && (!m->lead || has_kept_up))
 		m->time_ns = ev->wall_ns;
 	else if (m->time_ns < m->state.time_ns)
 		m->time_ns = m->state.time_ns;
 	else
-		m->time_ns += (int64_t)(ev->now_ms - m->time_ms) * MS_NS;
+		m->time_ns = steady_ns;
 	/* Of two tasks with one time stamp, the older task might count as its slot's newest. */
 	if (m->time_ns == m->state.time_ns && ev->wall_ns < m->time_ns)
 		m->time_ns++;
