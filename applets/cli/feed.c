@@ -1,4 +1,4 @@
-/* Implements feed.h. docs/reference/api.md describes the request. */
+/* Implements feed.h. manager/api/node_stream.h describes the request. */
 #include "applets/cli/feed.h"
 #include "applets/cli/stream.h"
 #include "model/session.h"

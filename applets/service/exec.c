@@ -1,4 +1,4 @@
-/* `service exec` and `task exec`. docs/reference/api.md describes their requests. */
+/* `service exec` and `task exec`. manager/api/node_stream.h describes their requests. */
 #include <string.h>
 
 #include "applets/cli/feed.h"

@@ -1,5 +1,5 @@
 /*
- * Implements archive.h. docs/reference/api.md describes the requests.
+ * Implements archive.h. manager/api/archive.h describes the requests.
  *
  * An export reads the archive while it writes it: so it knows whether the archive is whole, and how
  * to mark a broken one in a pipe. An import sends its input from inside the answer's first piece,

@@ -1,6 +1,6 @@
 /*
  * Runs a command in a task's container: the leader passes input and output between the client and
- * the task's node. docs/reference/api.md describes the requests. Implements the exec part of
+ * the task's node. node_stream.h describes the requests. Implements the exec part of
  * api.h and private.h. A piece of an upgrade takes the same way, and has a single answer. So does
  * the archive of a volume (archive.h), as a job's output or input, and a connection to an engine.
  *
