@@ -41,7 +41,7 @@ static uint64_t number_of(struct scenario *s, const char *word)
 {
 	uint64_t n = 0;
 
-	if (slice_to_u64(slice_of(word), 100000, &n) < 0)
+	if (slice_to_u64(slice_of(word), 1000000, &n) < 0)
 		errmsg_set(&s->error, 0, "%s is no number", word);
 	return n;
 }
@@ -158,12 +158,11 @@ static void host_is_restarted(struct scenario *s, char *const *args)
 static void clock_is_off(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
-	uint64_t hours = 0;
+	uint64_t us = strcmp(args[2], "hours") == 0 ? number_of(s, args[1]) * 60 * MINUTE :
+						      duration_of(s, args[1], args[2]);
 
-	if (slice_to_u64(slice_of(args[1]), 1000000, &hours) < 0)
-		errmsg_set(&s->error, 0, "%s is no number of hours", args[1]);
 	if (host)
-		host->wall_ns = (int64_t)hours * 3600000000000 * (*args[2] == 'a' ? 1 : -1);
+		host->wall_ns = (int64_t)us * 1000 * (*args[3] == 'a' ? 1 : -1);
 }
 
 static void host_is_frozen(struct scenario *s, char *const *args)
@@ -695,7 +694,7 @@ static const struct {
 	{ "the disk of * works again", disk_works },
 	{ "the disk of * is copied", disk_is_copied },
 	{ "the disk of * is restored from the copy", disk_is_set_back },
-	{ "the clock of * is * hours *", clock_is_off },	/* ahead or behind */
+	{ "the clock of * is * * *", clock_is_off },	/* ahead or behind */
 	{ "the log of * is lost", log_is_lost },
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
@@ -768,7 +767,7 @@ static int is_same_word(struct slice word, const char *other)
 }
 
 /* Returns 1 if the words are this step; fills args. */
-static int is_step(const char *text, char *const *words, int count, char *args[3])
+static int is_step(const char *text, char *const *words, int count, char *args[4])
 {
 	struct slice rest = slice_of(text);
 	int n = 0;
@@ -776,7 +775,7 @@ static int is_step(const char *text, char *const *words, int count, char *args[3
 	for (int i = 0; i < count; i++) {
 		struct slice word = slice_cut(&rest, ' ');
 
-		if (slice_is(word, "*") && n < 3)
+		if (slice_is(word, "*") && n < 4)
 			args[n++] = words[i];
 		else if (!is_same_word(word, words[i]))
 			return 0;
@@ -787,7 +786,7 @@ static int is_step(const char *text, char *const *words, int count, char *args[3
 void scenario_step(struct scenario *s, char *const *words, int count)
 {
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-		char *args[3] = { NULL, NULL, NULL };
+		char *args[4] = { NULL };
 
 		if (is_step(steps[i].text, words, count, args)) {
 			steps[i].run(s, args);
