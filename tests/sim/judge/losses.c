@@ -206,8 +206,10 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 			use->apart |= 1U << machine;
 		return;
 	}
-	/* Until the operator chooses, each of two services may continue its own data. */
-	if (use && (use->apart >> machine & 1) && s.found && specs_are_apart(j, h, use, machine))
+	/* Until the operator chooses, each of two services may continue its own data. A copy of
+	 * the followed data is not that. */
+	if (use && (use->apart >> machine & 1) && !content_includes(h->newest, s.found) &&
+	    specs_are_apart(j, h, use, machine))
 		return;
 	if (use)
 		use->apart = 0;
