@@ -116,7 +116,7 @@ check "up fails if a program has the port" has 'compose up: .*port 5000/tcp' c u
 check "down" c down
 
 project old <<'Y'
-services: {db: {image: lab/box, stop_grace_period: 0s, deploy: {labels: ["${LABEL:-a}=b"]}}}
+services: {db: {image: lab/box, init: true, stop_grace_period: 0s, deploy: {labels: ["${LABEL:-a}=b"]}}}
 Y
 check "Docker's Compose runs a project" x 1 "$theirs" up -d
 check "  with a file of its own" x 1 "$theirs" exec -T db sh -c 'echo kept >/state'

@@ -148,11 +148,24 @@ int takeover_remove_networks(struct project *p, struct errmsg *msg)
 	return err;
 }
 
+/* Returns the mount point of `init: true`, which the engine omits from "Mounts"; or "". Its folder
+ * is wherever the image's /sbin leads. */
+static const char *find_init_path(struct arena *a, const struct json *changes)
+{
+	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
+		const char *path = json_text(a, e, "Path"), *name = strrchr(path, '/');
+
+		if (name && strcmp(name, "/docker-init") == 0)
+			return path;
+	}
+	return "";
+}
+
 /* Returns the longest path that the container has written, apart from mount points; or "". */
 static const char *find_own_file(struct arena *a, const struct json *container,
 				 const struct json *changes)
 {
-	const char *longest = "";
+	const char *longest = "", *init = find_init_path(a, changes);
 
 	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
 		const struct json *m = json_first(json_get(container, "Mounts"));
@@ -160,7 +173,7 @@ static const char *find_own_file(struct arena *a, const struct json *container,
 
 		while (m && *path && !kept_is_within(json_text(a, m, "Destination"), path))
 			m = json_next(m);
-		if (!m && strlen(path) > strlen(longest))
+		if (!m && strlen(path) > strlen(longest) && !kept_is_within(init, path))
 			longest = path;
 	}
 	return longest;
