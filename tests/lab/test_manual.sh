@@ -18,13 +18,14 @@ restic_find
 pinned_find COMPOSE docker-compose
 export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 4
+. "$LAB_TREE/tests/lab/team.sh"
 cd "$LAB_TMP" || exit 1
 SWARMBOX=$(version_new 0.5)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
 	docs/guides/restore.md docs/guides/postgres.md docs/guides/stack.md docs/guides/from-compose.md
 	docs/guides/patching.md docs/guides/upgrade.md docs/guides/offline-site.md docs/guides/host-loss.md
-	docs/guides/retiring.md docs/guides/recover.md)
-join_token='' recovery_key=''
+	docs/guides/retiring.md docs/guides/team.md docs/guides/recover.md docs/guides/from-docker-swarm.md)
+join_token='' recovery_key='' cookie=''
 
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
@@ -72,6 +73,13 @@ install_host() {
 	[ "$1" = 4 ] || { d "$1" load <postgres.tar && restic_image "$1"; }
 }
 
+# replace_hosts I...: all hosts are lost, and these return blank.
+replace_hosts() {
+	local i
+	for i in 1 2 3 4; do "$LAB" crash "$i"; done
+	for i; do "$LAB" boot "$i" && "$LAB" image && install_host "$i" || return; done
+}
+
 install_laptop() {
 	local program
 	mkdir -p laptop/bin && cp "$SWARMBOX" laptop/bin/swarmbox || return
@@ -84,10 +92,42 @@ install_laptop() {
 
 # For the pages' own comments.
 has_rebooted() { eventually 90 x "$1" sh -c '[ ! -e /run/before-reboot ] && systemctl -q is-active swarmbox'; }
-lose_swarm() {
-	sb 1 offsite run && recovery_key=$(sb 1 offsite key) || return
-	for i in 1 2 3 4; do "$LAB" crash "$i"; done
-	"$LAB" boot 1 && "$LAB" image && install_host 1
+lose_swarm() { sb 1 offsite run && recovery_key=$(sb 1 offsite key) && replace_hosts 1; }
+# Bob uses the leader, where a change of logins applies at once. The followers learn of it a heartbeat later.
+bob_logs_in() {
+	site=https://$("$LAB" ip "$(sb 1 node ls | sed -n 's/.* h\([1-3]\) .* Leader .*/\1/p')"):2378
+	sb 1 swarm ca >swarm.pem && eventually 10 ask / -o /dev/null &&
+		is 200 log_in bob "$(grep '^https:' printed)" &&
+		cookie=$(awk -F '\t' 'NF == 7 { print $6 "=" $7 }' bob) && all_managers_answer_bob 200
+}
+# shellcheck disable=SC2034 # team.sh reads site
+all_managers_answer_bob() {
+	local i site
+	for i in 1 2 3; do
+		site=https://$("$LAB" ip "$i"):2378
+		eventually 1 is "$1" status browser bob /swarm/view -b "$cookie" || return
+	done
+}
+colleagues_work() {
+	run_on 1 'useradd -m -G docker ann && runuser -u ann -- swarmbox compose up --wait --scale web=2' &&
+		browser bob /swarm/stacks/shop/rollback -X POST --fail-with-body &&
+		run_on 1 'SUDO_USER=carl swarmbox volume export shop_db ~/orders.tar'
+}
+replace_keys() {
+	local old
+	old=$(sb 1 offsite key) && sb 1 swarm ca --rotate && mkdir offsite/s3/bucket2 && DESTINATION=${DESTINATION}2 &&
+		sb 1 offsite enable --new-key --credentials /root/s3.env "$DESTINATION" &&
+		not is "$old" sb 1 offsite key && eventually 120 offsite_is_idle
+}
+start_dockers_swarm() {
+	replace_hosts 1 2 && d 1 swarm init && d 2 swarm join --token "$(d 1 swarm join-token -q worker)" "$(address 1)" &&
+		echo word | d 1 secret create key - || return
+	d 1 stack deploy --resolve-image never -c - shop <<-'END' || return
+		version: "3.9"
+		services: {web: {image: "nginx:alpine", secrets: [key], deploy: {mode: global}}}
+		secrets: {key: {external: true}}
+	END
+	eventually 30 has 2/2 d 1 service ls
 }
 
 # Puts the lab's values in the place of the pages'.
@@ -100,10 +140,10 @@ filled() {
 # the choice among the managers, and widths.
 masked() {
 	sed -E '
-		s/\b(SWM(TKN|KEY)-1-)[^ ]*/\1/; s/\b([a-z0-9]{25}|[a-z0-9]{12})\b/ID/g
+		s/\b(SWM(TKN|KEY)-1-)[^ ]*/\1/; s/\b([a-f0-9]{32}|[a-z0-9]{25}|[a-z0-9]{12})\b/ID/g
 		s/ [0-9]+\.[0-9]+\.[0-9]+([+-][^ ]*)?$/ VERSION/; s/[0-9]{4}-[0-9-]{5}[T ][0-9:]+Z?/DATE/g
 		s/([0-9]+|[Aa]bout an?|[Ll]ess than a) (second|minute|hour)s?/TIME/g; s/\b[0-9.]+ ?[kMG]?B\b/SIZE/g
-		s/revision [0-9]+/revision N/; s/^[0-9]+ +TIME/N TIME/; s/\b(shop_web)\.[0-9]/\1.N/
+		s/(revision|restores) [0-9]+/\1 N/g; s/^[0-9]+ +TIME/N TIME/; s/\b(shop_web)\.[0-9]/\1.N/
 		s/\bh[1-3]\b/hN/g; s/Leader|Reachable/MANAGER/; s/\s+/ /g; s/ $//' "$@"
 }
 
@@ -119,7 +159,8 @@ run() {
 	local host command wanted status
 	host=$(sed -n '1{s/^h//; s/laptop/0/; p}' "$1") command=$(filled "$1")
 	wanted=$(sed -n 's/.*# exits with //p' "$1")
-	[ "$command" != reboot ] || command='touch /run/before-reboot; systemd-run --on-active=0.1 reboot'
+	[ "$command" != reboot ] ||
+		command='touch /run/before-reboot; systemd-run --on-active=0.1 --timer-property=AccuracySec=0.1 reboot'
 	run_on "$host" "$command" >printed 2>&1
 	status=$?
 	cat printed
@@ -168,10 +209,11 @@ check "a laptop" install_laptop
 check "a bucket" s3_start 0
 take_page "${pages[0]}" || lab_end
 run_on 1 'cp -r /srv/shop ~/start'
-# Each guide begins with the project as the start has left it.
+# Each guide begins with the project as the start has left it, except the last, which has its own hosts.
 for page in "${pages[@]:1}"; do
 	[[ -z ${GUIDES:-} || " $GUIDES " == *" $(basename "$page" .md) "* ]] || continue
-	check "the shop is as after the start" run_on 1 'cd /srv/shop && cp -r ~/start/. . && swarmbox compose up --build --wait'
+	[ "$page" = "${pages[-1]}" ] ||
+		check "the shop is as after the start" run_on 1 'cd /srv/shop && cp -r ~/start/. . && swarmbox compose up --build --wait'
 	take_page "$page"
 done
 lab_end
