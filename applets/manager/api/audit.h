@@ -9,7 +9,7 @@
  *
  * Each accepted request that changes the swarm has one entry, so a command that sends several
  * requests has several: `compose down -v` appears as `service stop`, `stack rm` and `volume rm`,
- * and a first `compose up` adds `project update` for the project's record.
+ * and a `compose up` with new files adds `project update` for the project's record.
  *
  * Some requests run at once: `swarmbox backup`, and Docker's own commands for a task's container or
  * volume, such as `docker exec`, `cp`, `stop`, `volume rm` and `volume prune`. These do not wait
