@@ -32,11 +32,14 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	const struct list users = volume_use_users(a, s, v->name);
 	const char *from = volume_source(v)->node_id;
 	struct state_tasks it;
+	uint32_t unfit = 0;
 
 	for (uint32_t i = 0; i < users.count; i++) {
 		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
 
-		if (u->is_bound && !bound_fits(s, &u->service->spec.task_template, to))
+		if (bound_fits(s, &u->service->spec.task_template, to))
+			continue;
+		if (++unfit == users.count || u->is_bound)
 			return arena_printf(a,
 					    "%s does not meet the constraints or platforms of "
 					    "service %s, which uses %s: change them first, or "
