@@ -3,8 +3,9 @@
  *
  * The files are beside the volume's folder, so the engine removes them with the volume:
  *
- *	_data.generation	the mark: generation, step and line, 8 bytes each; zeros at its end
- *				may be missing
+ *	_data.generation	the mark: generation and step, 8 bytes each; a step of 0 is omitted.
+ *				A line may follow, with the generation for which it holds: release
+ *				0.4 overwrites only the first two numbers
  *	_data.new		the next content, until it is whole
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
@@ -32,7 +33,7 @@
 #include "model/volume.h"
 
 enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
-enum { LINE_AT = 2 * NUMBER_BYTES, MARK_BYTES = 3 * NUMBER_BYTES };
+enum { LINE_AT = 2 * NUMBER_BYTES, LINE_FOR_AT = 3 * NUMBER_BYTES, MARK_BYTES = 4 * NUMBER_BYTES };
 
 static const char *path_beside(struct job_volumes *volumes, const char *place, const char *suffix)
 {
@@ -127,9 +128,11 @@ struct volume_mark marks_load(struct job_volumes *volumes, const char *path)
 		job_check(read(fd, bytes, sizeof(bytes)), path);
 		close(fd);
 	}
+	const int has_line = bytes_get_u64(bytes + LINE_FOR_AT) == bytes_get_u64(bytes);
+
 	return (struct volume_mark){ .generation = bytes_get_u64(bytes),
 				     .step = bytes_get_u64(bytes + NUMBER_BYTES),
-				     .line = bytes_get_u64(bytes + LINE_AT) };
+				     .line = has_line ? bytes_get_u64(bytes + LINE_AT) : 0 };
 }
 
 uint64_t marks_read(struct job_volumes *volumes, const char *place)
@@ -215,16 +218,16 @@ void marks_refuse_newer(struct job_volumes *volumes, const char *place)
 		job_fail(ERR_STALE, "this node has newer data than the managers know: %s", place);
 }
 
-/* had_line: the file has a line, which must not outlast its generation. */
-static int store_mark(const char *path, struct volume_mark mark, int had_line, struct errmsg *msg)
+static int store_mark(const char *path, struct volume_mark mark, struct errmsg *msg)
 {
-	const size_t size = mark.line || had_line ? MARK_BYTES : mark.step ? LINE_AT : NUMBER_BYTES;
+	const size_t size = mark.line ? MARK_BYTES : mark.step ? LINE_AT : NUMBER_BYTES;
 	char bytes[MARK_BYTES];
 	int fd = mark.step ? open(path, O_WRONLY) : -1;
 
 	bytes_put(bytes, NUMBER_BYTES, mark.generation);
 	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, mark.step);
 	bytes_put(bytes + LINE_AT, NUMBER_BYTES, mark.line);
+	bytes_put(bytes + LINE_FOR_AT, NUMBER_BYTES, mark.generation);
 	if (fd >= 0) { /* a write within one sector is atomic, and needs no room */
 		int is_written = write(fd, bytes, size) == (ssize_t)size && fsync(fd) == 0;
 
@@ -240,7 +243,7 @@ int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, st
 	const struct volume_mark mark = { .generation = volumes->job->order.what->generation,
 					  .step = step };
 
-	return store_mark(path, mark, 0, msg);
+	return store_mark(path, mark, msg);
 }
 
 /* Returns the name of the order's volume that has this place, or "". */
@@ -273,8 +276,8 @@ int marks_write(struct job_volumes *volumes, const char *place, uint64_t least_s
 					  .line = lineage_next_line(x, old) };
 
 	marks_refuse_newer(volumes, place);
-	if (next.generation != old.generation || next.step != old.step)
-		err = store_mark(path, next, old.line != 0, msg);
+	if (next.generation != old.generation || next.step != old.step || next.line != old.line)
+		err = store_mark(path, next, msg);
 	if (lock_fd >= 0)
 		close(lock_fd);
 	return err;

@@ -30,18 +30,19 @@ static int is_loss_of_arrival(const struct volume *v)
 	return v->loss && !(v->arrival->loss && v->arrival->loss->at == v->loss->at);
 }
 
-/* Earlier copies are of other data than an import, and may have the writes that were lost. */
-static void finish_arrival(struct volume_set *set, struct volume *v)
+static void finish_arrival(struct set_step *x, struct volume *v)
 {
-	if (operation_unpacks_import(v) || is_loss_of_arrival(v))
-		v->line = v->generation;
-	operation_end(set, v);
+	if (operation_unpacks_import(v)) /* no failover may undo it */
+		copies_begin_line(x, v, v->generation);
+	else if (is_loss_of_arrival(v))
+		v->line = v->generation; /* earlier copies may have the lost writes */
+	operation_end(x->set, v);
 }
 
 void arrivals_end_past(struct set_step *x, struct volume *v)
 {
 	if (v->arrival && volume_home(v)->generation >= v->generation)
-		finish_arrival(x->set, v);
+		finish_arrival(x, v);
 }
 
 static struct progress progress_of(const struct set_step *x, const struct volume *v)
@@ -58,17 +59,13 @@ static struct progress progress_of(const struct set_step *x, const struct volume
 	return p;
 }
 
-/* No failover may undo the import. A lost home's copy may be newer than the archive. */
+/* A lost home's copy may be newer than the archive. */
 static void end_import(struct set_step *x, struct volume *v)
 {
 	struct volume_set *set = x->set;
 
 	if (set->lost_at || v->arrival->from)
 		copies_displace(x, v);
-	copies_retire(x);
-	v->former = NULL;
-	if (set->copy)
-		*set->copy = (struct volume_copy){ .peer = set->copy->peer };
 	v->is_released &= !set->task_count;
 	v->loss = NULL;
 }
@@ -89,7 +86,7 @@ static void end_arrivals(struct set_step *x)
 			*set->copy = (struct volume_copy){ .peer = v->arrival->from };
 		if (v->former && strcmp(v->former->copy.peer, home) == 0)
 			v->former = NULL;
-		finish_arrival(set, v);
+		finish_arrival(x, v);
 	}
 	if (set->copy)
 		set->copy->is_only = 0;

@@ -43,6 +43,19 @@ void copies_retire(struct set_step *x)
 							    set->folder, set->names, set->copy);
 }
 
+void copies_begin_line(struct set_step *x, struct volume *v, uint64_t line)
+{
+	struct volume_copy *copy = x->set->copy;
+
+	v->line = line;
+	if (copy && copy->generation < line) {
+		copies_retire(x);
+		*copy = (struct volume_copy){ .peer = copy->peer };
+	}
+	if (v->former && v->former->copy.generation < line)
+		v->former = NULL;
+}
+
 void copies_drop(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);

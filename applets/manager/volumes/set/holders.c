@@ -130,6 +130,17 @@ static void drop_home(struct set_step *x, struct volume *v)
 	members_drop_holder(v, volume_home(v));
 }
 
+/* A disk that was away during a restore of the managers may have content that they never knew. */
+static void follow_line(struct set_step *x, struct volume *v, const struct volume_holder *now)
+{
+	const int is_unknown =
+		now->generation > volume_home(v)->generation && now->generation < v->since;
+	const uint64_t line = !now->line && is_unknown ? now->generation : now->line;
+
+	if (line > v->line && now->generation <= v->generation && !v->arrival)
+		copies_begin_line(x, v, line);
+}
+
 void holders_report(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *old = volume_holder(v, x->event->node_id), h;
@@ -148,6 +159,8 @@ void holders_report(struct set_step *x, struct volume *v)
 			v->is_released = 0; /* the data has changed for a service that exists */
 		if (kept_path(v->name) && is_home && h.generation < old->generation)
 			members_begin_generation(x, v); /* the new folder must repeat no mark */
+		if (is_home)
+			follow_line(x, v, &h);
 		h.host = bound_host(x->state, &h);
 		*members_holder(x, v, h.node_id) = h;
 	} else if (is_home) {

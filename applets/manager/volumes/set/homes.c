@@ -359,6 +359,7 @@ void homes_check(struct set_step *x, struct volume *v)
 		follow_origin(x, v);
 	check_users(x, v);
 	check_warnings(x, v);
+	legacy_begin_line(x, v);
 }
 
 /* ---- the scheduler's choices ---- */

@@ -1,4 +1,4 @@
-/* What level 1 knew, and what its nodes tell. Implements the legacy part of private.h. */
+/* What older levels knew, and what their nodes tell. Implements the legacy part of private.h. */
 #include "applets/manager/volumes/set/private.h"
 
 void legacy_ask_tasks(const struct set_step *x, const struct volume *v, struct progress *p)
@@ -17,6 +17,16 @@ void legacy_ask_tasks(const struct set_step *x, const struct volume *v, struct p
 			t->running_at || (task_ended_by_itself(t) && !bound_failed_to_unpack(t));
 		p->may_have_started |= task_occupies_node(t);
 	}
+}
+
+void legacy_begin_line(const struct set_step *x, struct volume *v)
+{
+	if (v->line || state_level(x->state) < FORMER_LEVEL || !volume_home(v) ||
+	    v->era != x->event->era || x->set->operation.kind != OPERATION_NONE || v->err)
+		return;
+	const struct volume_copy *copy = bound_whole_copy(x->state, v, x->set->copy);
+
+	v->line = copy ? copy->generation : volume_home(v)->generation;
 }
 
 const char *legacy_find_home(const struct state *s, const struct volume *v, const struct task *t)

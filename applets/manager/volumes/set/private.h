@@ -92,6 +92,8 @@ const char *copies_folder(const struct volume_set *set, const struct volume *v,
 void copies_outdate(struct volume_set *set);
 /* Makes a whole copy the members' former copy, before the set begins another. */
 void copies_retire(struct set_step *x);
+/* v has had other content since that generation, so only the other members keep older copies. */
+void copies_begin_line(struct set_step *x, struct volume *v, uint64_t line);
 /* Detaches v, and forgets its copies. */
 void copies_drop(struct set_step *x, struct volume *v);
 /* v continues with other data. Unless a host has all that its copy has, the peer keeps that copy as
@@ -158,6 +160,8 @@ struct progress {
 void legacy_ask_tasks(const struct set_step *x, const struct volume *v, struct progress *p);
 /* Gives a volume that never had a home what level 1 knew of the task's slot on that node. */
 void legacy_adopt(struct set_step *x, struct volume *v, const struct task *t, const char *home);
+/* Gives a volume from before FORMER_LEVEL its line: from the oldest data that counts. */
+void legacy_begin_line(const struct set_step *x, struct volume *v);
 /* Returns the id of the node on which level 1 had the task's data of v's name, or NULL. */
 const char *legacy_find_home(const struct state *s, const struct volume *v, const struct task *t);
 #endif
