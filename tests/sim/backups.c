@@ -134,6 +134,7 @@ int backups_restore(struct sim *sim)
 	disk_set_back(&first->store.disk, &b->disk);
 	first->store.level = b->level;
 	first->store.forced = 1;
+	witness_restored(sim, b->at_us); /* the engine of a host that leaves may finish a start */
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host == first || !host->used)
 			continue;
@@ -145,7 +146,7 @@ int backups_restore(struct sim *sim)
 		host->damaged = WHOLE;
 		host->dead = 0;
 	}
-	witness_restored(sim, b->at_us);
+	witness_look(sim);
 	return 1;
 }
 
