@@ -443,6 +443,7 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	struct buf out;
 
 	if (plan_deploy(real.arena, stack, prunes, &p->state, &plan, &u->msg) < 0 ||
+	    plan_check_labels(real.arena, stack, &p->state, &u->msg) < 0 ||
 	    send_comparisons(&real, &plan, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	buf_init(&out, CLI_TEXT_MAX);

@@ -338,15 +338,41 @@ static void keep_image(struct task_spec *t, const struct service_spec *want,
 		t->placement->platforms = stored->placement->platforms;
 }
 
+static const struct json *find_stored_spec(const struct plan_state *state, const char *name)
+{
+	const struct json *e = json_first(state->services);
+
+	while (e && !slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
+		e = json_next(e);
+	return json_get(e, "Spec");
+}
+
 int plan_keeps_image(const struct plan_state *state, const struct service_spec *want)
 {
-	for (const struct json *e = json_first(state->services); e; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec");
+	const struct json *spec = find_stored_spec(state, want->name);
 
-		if (slice_is(json_string(json_get(spec, "Name")), want->name))
-			return slice_is(json_string(json_get(json_get(spec, "Labels"),
-							     STACK_IMAGE_LABEL)),
-					labels_get(&want->labels, STACK_IMAGE_LABEL));
+	return spec && slice_is(json_string(json_get(json_get(spec, "Labels"), STACK_IMAGE_LABEL)),
+				labels_get(&want->labels, STACK_IMAGE_LABEL));
+}
+
+int plan_check_labels(struct arena *a, const struct stack *stack, const struct plan_state *state,
+		      struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < stack->services.count; i++) {
+		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
+		const struct json *stored = find_stored_spec(state, want->name);
+		struct service_spec old = { 0 };
+		struct errmsg why = { "" };
+
+		if (stored &&
+		    model_decode(a, &service_spec_table, MODEL_API, stored, &old, msg) < 0)
+			return ERR_INVALID;
+		const struct container_spec *was = old.task_template.container_spec;
+
+		if (settings_check(&want->labels, SETTING_OF_SERVICE, &old.labels, &why) < 0 ||
+		    settings_check(&want->task_template.container_spec->labels,
+				   SETTING_OF_CONTAINER, was ? &was->labels : NULL, &why) < 0)
+			return errmsg_set(msg, ERR_INVALID, "service %s: %s", want->name, why.text);
 	}
 	return 0;
 }

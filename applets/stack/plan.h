@@ -43,6 +43,9 @@ struct plan_state {
  */
 int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		const struct plan_state *state, struct plan *out, struct errmsg *msg);
+/* For a dry run: returns ERR_INVALID with msg if the manager would refuse a label; else 0. */
+int plan_check_labels(struct arena *a, const struct stack *stack, const struct plan_state *state,
+		      struct errmsg *msg);
 
 /* Returns the path to which a step's secret or config can be sent before the other steps. */
 const char *plan_stage_path(struct arena *a, const struct plan_step *step);

@@ -75,6 +75,9 @@ check "  and that goes on" eventually 10 is late in_web 'touch /tmp/go; cat /tmp
 before=$(lasting)
 check "--dry-run says what down would do" has "DRY-RUN.* the.base Removed" c --dry-run down -v
 check "  also after the command" has "DRY-RUN.* myshop-web-1 Stopped" c stop --dry-run
+echo 'services: {web: {deploy: {labels: {swarmbox.copy.wiat: 1m}}}}' >../typo.yaml
+check "  refuses a wrong label" fails "did you mean swarmbox.copy.wait" c -f compose.yaml -f ../typo.yaml up -d --dry-run
+check "  and no right one" has "Planned, and not applied" c up -d --build --dry-run
 check "stop" has '^ Container myshop-web-1 Stopped$' c stop -t 0 web
 check "run, with piped input" is "in 1" eval 'echo in | c run --rm --no-deps web cat - /www/index.html 2>/dev/null | xargs'
 check "up with an unchanged build" c up --wait --build --builder manager
