@@ -427,7 +427,11 @@ static int start_repair(struct daemon_config *c, const struct start_options *o, 
 	c->awaits_repair = 1;
 	if (!is_served && start_detached(c, "join", a) != 0)
 		return 1;
-	if (request_node(c, a, &msg) < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
+	int err = request_node(c, a, &msg);
+
+	if (err == ERR_IO)	/* a manager restarts when it learns that its log is outdated */
+		err = request_node(c, a, &msg);
+	if (err < 0 || daemon_await_leader(c->api_path, a, &msg) < 0)
 		return fail_start("join", &msg);
 	output_printf(OUTPUT_OUT,
 		"This node is back in its swarm, with its id, role, containers and volumes.\n");

@@ -199,8 +199,10 @@ void step_take(struct step *s)
 		snapshots_piece(s, u.piece);
 	for (const struct raft_want *w = u.want; w; w = w->next)
 		snapshots_want(s, w);
-	if (u.outdated)
+	if (u.outdated && u.outdated->type == RAFT_HAD)
 		membership_outdated(s, u.outdated);
+	else if (u.outdated)
+		outdated_forked(s);
 	if (u.config_changed)
 		membership_connect(s);
 	if (u.role_changed)

@@ -256,7 +256,7 @@ static void show_member(struct manager *m, const struct raft_member *member)
 	memcpy(text, member->about, RAFT_ABOUT_MAX);
 	blank = strchr(text, ' ');
 	*shown = (struct api_manager){ .node_id = text, .addr = "", .votes = member->votes,
-		.leader = member->id == m->raft.leader,
+		.leader = member->id == m->raft.leader, .since_ms = v->seen_ms,
 		.reachable = is_reachable(m, member->id) && !raft_is_outdated(&m->raft, member->id),
 		.outdated = raft_is_outdated(&m->raft, member->id) ? OUTDATED_LOG : 0 };
 	if (is_early_member(v, member->id))
@@ -314,6 +314,9 @@ void membership_view(struct step *s)
 	v->is_settling = m->raft.config_index > m->raft.commit;
 	if (!v->is_settling)
 		v->settled = *c;
+	if (v->seen_index != m->raft.config_index)
+		v->seen_ms = s->ev->now_ms;
+	v->seen_index = m->raft.config_index;
 	v->unsettled = 0;
 	v->count = 0;
 	for (uint32_t i = 0; i < c->count; i++) {

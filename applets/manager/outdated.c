@@ -101,6 +101,13 @@ void outdated_restart(struct step *s, int is_other)
 	restart_outdated(s, is_other);
 }
 
+void outdated_forked(struct step *s)
+{
+	effects_log(s->fx, LOG_WARNING, "the log is outdated: after --force-new-cluster, the swarm "
+		    "continues without the last changes that this manager has stored");
+	outdated_restart(s, 1);
+}
+
 /* Stops Raft, and tells the driver where the other managers are: the old node file does not have
  * their addresses. */
 static void stop_leading(struct step *s, const struct raft_config *others)

@@ -99,6 +99,7 @@ struct membership {
 	uint64_t alone_wait_ms, ask_wait_ms;	/* the last pause between two tries, for each; 0 =
 						 * no try yet */
 	struct raft_config settled;	/* the newest configuration that we saw committed */
+	uint64_t seen_index, seen_ms;	/* the newest configuration's entry, and when we saw it */
 	int is_settling;		/* a newer one is not committed yet */
 	/* The managers as the API shows them: the members of Raft's configuration, and until that
 	 * is committed also the members that it removes. */
@@ -405,6 +406,8 @@ void outdated_ask(struct step *s);
 void outdated_removed(struct step *s);
 /* To be called for each message: a manager that we have listened to has no rights. */
 void outdated_heard(struct step *s, enum peer_kind kind);
+/* Our log is forked (raft/raft.h): restarts as a new member, without the log. */
+void outdated_forked(struct step *s);
 /* Restarts as a new member. is_other: see struct effect_restart. */
 void outdated_restart(struct step *s, int is_other);
 

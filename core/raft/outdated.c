@@ -66,6 +66,20 @@ void raft_had_told(struct raft *r, uint64_t from, const struct raft_message *m,
 	u->outdated = m;
 }
 
+/* Compares the message's last entry up to our commit index. We may have compacted that entry, but
+ * the terms of a log never decrease. */
+int raft_is_forked(const struct raft *r, const struct raft_message *m)
+{
+	uint64_t count, term;
+
+	if (m->term < RAFT_FORCE_TERMS || m->index > r->commit)
+		return 0;
+	count = lower_index(m->entry_count, r->commit - m->index);
+	term = count ? m->entries[count - 1].term : m->log_term;
+	return m->index + count == r->commit ? term != raft_commit_term(r) :
+					       term > raft_commit_term(r);
+}
+
 int raft_is_outdated(const struct raft *r, uint64_t id)
 {
 	const struct raft_peer *peer = raft_peer(r, id);

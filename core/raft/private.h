@@ -157,6 +157,8 @@ void raft_snapshot_answered(struct raft *r, uint64_t from, const struct raft_mes
 void raft_install_drop(struct raft *r, struct raft_update *u);
 
 /* ---- outdated.c */
+/* Returns 1 if a leader's entries or snapshot prove that our log is forked (raft.h). */
+int raft_is_forked(const struct raft *r, const struct raft_message *m);
 /* raft_had_heard notes what a message reveals about its sender's disk. raft_had_led notes what
  * we know as leader of all members' disks, before we stop leading and forget it. */
 void raft_had_heard(struct raft_peer *peer, const struct raft_message *m);

@@ -155,13 +155,15 @@ uint64_t raft_commit_term(const struct raft *r)
 static void found_swarm(struct raft *r, const char *about, struct raft_update *u)
 {
 	struct raft_config c = { .count = 1, .members = { { .id = r->id, .votes = 1 } } };
+	/* The lost members may have been some terms ahead of us. And two restores of one backup
+	 * must not write different entries in the same term: each has a new, random id. */
+	const uint64_t leap = RAFT_FORCE_TERMS + (r->id >> 48);
 	struct buf b;
 
 	assert(strlen(about) < RAFT_ABOUT_MAX);
 	memcpy(c.members[0].about, about, strlen(about));
-	/* The lost members may have been some terms ahead of us. */
-	r->hard = (struct raft_hard){ .term = r->hard.term + (r->count || r->snapshot_index ?
-							      RAFT_FORCE_TERMS : 1) };
+	r->hard = (struct raft_hard){ .term = r->hard.term +
+					      (r->count || r->snapshot_index ? leap : 1) };
 	buf_init(&b, RAFT_DATA_MAX);
 	raft_config_build(&b, &c);
 	(void)raft_entry_new(r, RAFT_CONFIG, buf_slice(&b), u);	/* the index is not needed */
@@ -232,6 +234,11 @@ static void leader_heard(struct raft *r, uint64_t from, const struct raft_messag
 	if (m->term == r->hard.term &&
 	    (r->role == RAFT_LEADER || (r->leader && r->leader != from)))
 		return;
+	if (raft_is_forked(r, m)) {
+		raft_stop(r);
+		u->outdated = m;
+		return;
+	}
 	raft_follow(r, m->term, from, u);
 	if (m->type == RAFT_APPEND)
 		raft_append_asked(r, from, m, u);

@@ -29,6 +29,10 @@
  * nothing else to the running ones; an election that ends before a manager that knows is connected;
  * and a copy from the time when it was the only manager, which the caller must detect.
  *
+ * A forked log: RAFT_FORCE may continue from a log, such as a backup's, that lacks entries which a
+ * former member has committed. That member can never follow the new leader. It stops when it sees
+ * another entry in the place of a committed one, and its caller restarts it without a log.
+ *
  * Beyond chapter 3 of the thesis: pre-vote (9.6); check-quorum, and no vote against a leader that
  * the voter still hears (6.2, 4.2.3); learners (4.2.1); one change of the voters at a time (4.1);
  * leadership transfer (3.10); reads without the log (6.4); snapshots in pieces (5.1).
@@ -58,8 +62,8 @@ enum {
 	 * it. */
 	RAFT_CROWDED_MS = 1500,
 	RAFT_HEARTBEAT_MS = 100,
-	/* RAFT_FORCE raises the term by this much: by more than the elections that this member
-	 * missed. */
+	/* RAFT_FORCE raises the term by at least this much: by more than the elections that this
+	 * member missed. */
 	RAFT_FORCE_TERMS = 1 << 20,
 	/* When a leader is lost, its followers ask for votes one after another, in the order of
 	 * their ids and this far apart. Usually the first one has all votes before the second
@@ -133,7 +137,8 @@ struct raft_update {
 	const struct raft_message *piece;
 	/* NULL, or the RAFT_HAD message given to raft_receive (borrowed): our disk lacks
 	 * something that its sender knows was there. This Raft has stopped, as after
-	 * raft_disk_failed: start again from the disk's content, under a new id. */
+	 * raft_disk_failed: start again from the disk's content, under a new id. A message of
+	 * another type proves a forked log: remove the log, too. */
 	const struct raft_message *outdated;
 	int piece_drop;			/* discard the received part of a snapshot */
 	int role_changed;		/* the role, the readiness or the known leader changed */

@@ -125,6 +125,7 @@ struct api_manager {
 	 * (legacy.h): it is refused. */
 	enum { OUTDATED_NOTHING, OUTDATED_LOG, OUTDATED_BINARY } outdated;
 	uint32_t level;	/* of the binary that runs there now; 0: it is not connected */
+	uint64_t since_ms;	/* when this manager saw the last change of the members */
 };
 
 struct api_context {

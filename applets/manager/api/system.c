@@ -368,6 +368,14 @@ static int knows_leader(const struct api_context *turn)
 	return 0;
 }
 
+static int is_being_demoted(const struct call *c)
+{
+	const struct state *state = c->turn->state;
+	const struct node *own = state ? state_node(state, c->api->config->node_id) : NULL;
+
+	return own && own->spec.role == ROLE_WORKER;
+}
+
 /* A manager or a locked node leaves only with ?force. The texts are Docker's, including the blank
  * at the end of one. */
 enum api_outcome swarm_leave(struct call *c)
@@ -389,6 +397,9 @@ enum api_outcome swarm_leave(struct call *c)
 	if (http_query_bool(c->query, "force") ||
 	    !api_manager_find(c->turn, c->api->config->node_id))
 		return API_LEAVE;
+	if (all > 1 && knows_leader(c->turn) && is_being_demoted(c))
+		return fail(c, 503, "this node was demoted, but is not a worker yet: try again in "
+			    "a few seconds");
 	if (!knows_leader(c->turn))
 		why = "Doing so may lose the consensus of your cluster. ";
 	else if (reachable - 2 <= all - reachable)

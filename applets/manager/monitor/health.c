@@ -26,6 +26,7 @@
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
+	VOTE_WAIT_MS = 30000,		/* a new manager usually votes within a second */
 };
 
 enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL,
@@ -180,8 +181,13 @@ static void judge_node_settings(struct findings *f, const struct node *n)
 
 static void judge_node(struct findings *f, const struct node *n)
 {
+	const struct api_manager *m = api_manager_find(f->turn, n->meta.id);
 	const char *name = monitor_node_name(n);
 
+	if (m && m->reachable && !m->votes && f->turn->now_ms >= m->since_ms + VOTE_WAIT_MS)
+		add_problem(f, WARNING, "quorum", "manager %s has no vote, because it has not "
+			    "copied the leader's log yet: if this lasts, demote it and promote it "
+			    "again", name);
 	/* Operators drain a node before they switch it off. */
 	if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||

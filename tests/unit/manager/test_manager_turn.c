@@ -83,9 +83,9 @@ static struct bench *open_turn_bench(void)
 	rng_init(&b->rng, 1);
 	arena_init(&b->arena);
 	effects_init(&b->fx);
-	b->managers[0] = (struct api_manager){ "n1", "192.0.2.1:2377", 1, 1, 1, 0, 2 };
-	b->managers[1] = (struct api_manager){ "n2", "192.0.2.2:2377", 0, 1, 1, 0, 2 };
-	b->managers[2] = (struct api_manager){ "n3", "192.0.2.3:99", 0, 1, 1, 0, 2 };
+	b->managers[0] = (struct api_manager){ "n1", "192.0.2.1:2377", 1, 1, 1, 0, 2, 0 };
+	b->managers[1] = (struct api_manager){ "n2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
+	b->managers[2] = (struct api_manager){ "n3", "192.0.2.3:99", 0, 1, 1, 0, 2, 0 };
 	b->manager_count = 3;
 	b->now_ms = 1000;
 	reports_lead(&b->turn, &b->state, b->now_ms);
@@ -612,7 +612,7 @@ TEST(the_address_is_that_of_the_manager_that_votes)
 {
 	struct bench *b = open_turn_bench();
 
-	b->managers[1] = (struct api_manager){ "n3", "192.0.2.77:1", 0, 1, 0, 0, 2 };
+	b->managers[1] = (struct api_manager){ "n3", "192.0.2.77:1", 0, 1, 0, 0, 2, 0 };
 	node_comes_up(b, "n3");
 	CHECK_STR(state_node(&b->state, "n3")->status.addr, "192.0.2.3");
 	b->manager_count = 2;	/* the old manager was removed */

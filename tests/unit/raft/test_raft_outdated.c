@@ -36,6 +36,31 @@ TEST(an_outdated_member_promises_nothing_more)
 	}
 }
 
+TEST(a_member_stops_if_a_forced_leader_has_replaced_a_committed_entry)
+{
+	enum { FORCED = 2000000 };
+	static const struct {
+		uint64_t index, log_term;
+		const char *entries;
+		int is_forked;
+	} cases[] = {
+		{ 0, 0, "", 0 }, { 1, 1, "1", 0 }, { 2, 1, "2 2000000", 0 }, { 4, FORCED, "", 0 },
+		{ 2, FORCED, "", 1 }, { 3, 1, "", 1 }, { 1, 1, "1 2000000 2000000", 1 },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct solo s;
+
+		solo_init(&s, "1 2 3", "1 1 2 2", 3, 0);
+		(void)solo_receive(&s, 2, (struct raft_message){ .type = RAFT_APPEND, .term = 3,
+				   .index = 3, .log_term = 2, .commit = 3 });
+		(void)solo_receive(&s, 3, solo_append(&s, FORCED, cases[i].index,
+						      cases[i].log_term, cases[i].entries));
+		CHECK_INT(s.u.outdated != NULL, cases[i].is_forked);
+		solo_done(&s);
+	}
+}
+
 TEST(each_connection_starts_with_the_remembered_log_position)
 {
 	struct raft_message refusal = { .type = RAFT_APPEND_REPLY, .index = 2, .log_term = 1 };

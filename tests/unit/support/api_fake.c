@@ -69,7 +69,7 @@ void api_fake_init(struct api_fake *f)
 		     "\"x86_64\",\"OS\":\"linux\"},\"Resources\":{\"NanoCPUs\":2000000000,"
 		     "\"MemoryBytes\":4096000000},\"Engine\":{\"EngineVersion\":\"20.10.24\"}},"
 		     "\"Status\":{\"State\":\"ready\",\"Addr\":\"192.0.2.1\"}}");
-	f->managers[0] = (struct api_manager){ "node1", "192.0.2.1:2377", 1, 1, 1, 0, 2 };
+	f->managers[0] = (struct api_manager){ "node1", "192.0.2.1:2377", 1, 1, 1, 0, 2, 0 };
 	f->manager_count = 1;
 	api_fake_put(f, OBJECT_NETWORK,
 		     "{\"ID\":\"ingress1\",\"Spec\":{\"Name\":\"ingress\",\"Driver\":\"overlay\","

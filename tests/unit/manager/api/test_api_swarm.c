@@ -143,8 +143,10 @@ TEST(info_warns_of_two_managers)
 	api_fake_init(&fake);
 	for (uint32_t i = 1; i <= 3; i++) {
 		fake.manager_count = i;
-		fake.managers[1] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2 };
-		fake.managers[2] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 1, 1, 0, 2 };
+		fake.managers[1] =
+			(struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
+		fake.managers[2] =
+			(struct api_manager){ "node3", "192.0.2.3:2377", 0, 1, 1, 0, 2, 0 };
 		CHECK_INT(api_fake_call(&fake, "GET", "/info", NULL), 200);
 		CHECK_INT(strstr(fake.body, text) != NULL, i == 2);
 		CHECK_INT(json_count(json_get(api_fake_json(&fake), "Warnings")), i == 2);
@@ -156,8 +158,8 @@ TEST(info_names_the_managers_that_a_majority_lacks)
 {
 	api_fake_init(&fake);
 	fake.manager_count = 3;
-	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 0, 1, 0, 2 };
-	fake.managers[2] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2 };
+	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 0, 1, 0, 2, 0 };
+	fake.managers[2] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2, 0 };
 	CHECK_INT(api_fake_call(&fake, "GET", "/info", NULL), 200);
 	CHECK(strstr(fake.body, "2 of 3 managers do not answer (192.0.2.2:2377, 192.0.2.3:2377)"));
 	fake.managers[1].reachable = 1;
@@ -582,9 +584,9 @@ TEST(node_update)
  * has a second entry, which is catching up. */
 static void three_managers(void)
 {
-	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.20:1", 0, 0, 0, 0, 2 };
-	fake.managers[2] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2 };
-	fake.managers[3] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2 };
+	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.20:1", 0, 0, 0, 0, 2, 0 };
+	fake.managers[2] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
+	fake.managers[3] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2, 0 };
 	fake.manager_count = 4;
 }
 
@@ -697,6 +699,21 @@ TEST(leaving_needs_force_and_says_what_is_lost)
 	fake.managers[0].node_id = "other";
 	api_fake_call(&fake, "POST", "/swarm/leave", NULL);
 	CHECK_INT(fake.outcome, API_LEAVE);
+	api_fake_done(&fake);
+}
+
+TEST(a_demoted_manager_is_told_to_leave_later)
+{
+	api_fake_init(&fake);
+	add_worker("ready");
+	CHECK_INT(api_fake_call(&fake, "POST", "/nodes/node2/update?version=4",
+				"{\"Role\":\"manager\",\"Availability\":\"active\"}"), 200);
+	three_managers();
+	fake.managers[3].reachable = 1;
+	CHECK_INT(api_fake_call(&fake, "POST", "/nodes/node1/update?version=2",
+				"{\"Role\":\"worker\",\"Availability\":\"active\"}"), 200);
+	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/leave", NULL),
+		  "this node was demoted, but is not a worker yet: try again in a few seconds");
 	api_fake_done(&fake);
 }
 
