@@ -28,6 +28,12 @@ SWARMBOX=${RECEIVER:-$SWARMBOX} check "and another" join 3 --token "$worker_toke
 
 check "different files with one inode number" fill moved
 check "  are in use" serve moved
+# Up to 0.4, a sender moves the mounts' files, too.
+if [ -z "${SENDER:-}" ]; then
+	check "  and cannot move" has 'stays on h2.*is a mount point inside' sb 1 volume move moved h3
+	check "  until they are on one file system" x 2 sh -ec 'cd $0; for n in a b c; do
+		cp -a $n plain; umount $n; cp -a plain/. $n; rm -r plain; done' "$(folder 2 moved)"
+fi
 check "a move" sb 1 volume move moved h3
 check "  keeps contents and links" is "$WHOLE" files 3 "$(folder 3 moved)"
 check "more such files" fill copied
