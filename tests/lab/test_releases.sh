@@ -94,7 +94,7 @@ project_has() { is "$1" inside p_web 'echo $(cat /release): $(cat /data/runs)'; 
 
 for n in 1 2 3 4; do check "a project builds release $n" release $n; done
 check "a migration fails" exits 1 release bad
-check "  as the history says" eventually 5 has '^5 .* ann +failed .*p_migrate: .*exit \(1\)' c history
+check "  as the history says" eventually 5 has '^5 .* ann \(claimed by root@h1\) +failed .*p_migrate: .*exit \(1\)' c history
 check "a dry run" c --dry-run rollback 1
 check "  changes nothing" is '1 2 3 4 5' column p Revision
 check "a rollback to the oldest image" tells 'p_migrate runs once' c rollback 1
