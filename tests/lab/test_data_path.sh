@@ -4,24 +4,24 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 2
 ip -n "$LAB_NAME-h1" link add data type veth peer data netns "$LAB_NAME-h2"
-for i in 1 2; do x $i sh -c "ip addr add 10.0.0.$i/24 dev data; ip link set data up mtu 1300"; done
+for i in 1 2; do x $i sh -c "ip addr add 10.208.0.$i/24 dev data; ip link set data up mtu 1300"; done
 
 in_task() { d "$1" exec "$(d "$1" ps -q | head -1)" "${@:2}"; }
 check "a port must be in docker's range" fails 'not in valid range' sb 1 init --data-path-port 80
 check "an interface must exist" fails 'data-path-addr nope' sb 1 init --data-path-addr nope
 check "init" sb 1 init --advertise-addr "$(address 1)" --data-path-addr data --data-path-port 7789
-check "a worker joins" join 2 --token "$(token 1 worker)" --data-path-addr 10.0.0.2 "$(address 1)"
+check "a worker joins" join 2 --token "$(token 1 worker)" --data-path-addr 10.208.0.2 "$(address 1)"
 check "docker shows the port" is 7789 api 1 info --format '{{.Swarm.Cluster.DataPathPort}}'
-check "the pool avoids the hosts' network" has '"10.208.0.0/24"' sb 1 network inspect ingress
-sb 1 network create -d overlay --subnet 10.0.0.0/24 clash >/dev/null
+check "the pool avoids the hosts' network" has '"10.176.0.0/24"' sb 1 network inspect ingress
+sb 1 network create -d overlay --subnet 10.208.0.0/24 clash >/dev/null
 sb 1 service create --detach --name clash --network clash --restart-condition none lab/box >/dev/null 2>&1
-check "and a node refuses that subnet" eventually 10 has 'interface data is in 10.0.0.0/24' sb 1 service ps --no-trunc clash
+check "and a node refuses that subnet" eventually 10 has 'interface data is in 10.208.0.0/24' sb 1 service ps --no-trunc clash
 mtu=com.docker.network.driver.mtu
 check "an MTU must be a number" fails 'from 576' sb 1 network create -d overlay --opt $mtu=big small
 check "a network with its own MTU" sb 1 network create -d overlay --opt $mtu=1100 small
 check "a service" sb 1 service create --name web --mode global --network small -p 8080:80 lab/box
 for i in 1 2; do
-	check "host $i uses the address and the port" has "local 10.0.0.$i .*dstport 7789" x $i ip -d link
+	check "host $i uses the address and the port" has "local 10.208.0.$i .*dstport 7789" x $i ip -d link
 	check "its task has MTUs that fit" is "1050 1250" in_task $i sh -c 'sort /sys/class/net/eth*/mtu | xargs'
 done
 

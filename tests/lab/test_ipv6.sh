@@ -59,8 +59,9 @@ check "the MTUs leave room for IPv6" is "1358 1430 1430" \
 	bash -c "'$LAB' d 2 exec $(task 2 web) sh -c 'cat /sys/class/net/eth*/mtu' | sort | xargs"
 in_task 1 web dd if=/dev/zero of=/www/big bs=1M count=2 2>/dev/null
 fragments() { x 1 awk '/Ip6FragCreates/ {print $2}' /proc/net/snmp6; }
-for address in $(inside 1 web ip -4 -o addr show scope global | grep -oP 'inet \K10\.0\.[1-9][0-9.]+'); do
-	check "full packets pass to $address" is 2097152 \
+for network in plain secret; do
+	address=$(d 1 inspect -f "{{.NetworkSettings.Networks.$network.IPAddress}}" "$(task 1 web)")
+	check "full packets pass in $network" is 2097152 \
 		in_task 2 web sh -c "timeout 30 wget -qO- http://$address/big | wc -c"
 done
 check "without fragments" is 0 fragments
