@@ -20,6 +20,7 @@ services:
     depends_on: [db]
     pre_start: [{command: "ping -c 1 db"}]
     environment: {V: "${V:-1}"}
+    labels: {V: "${V:-1}"}
     command: [sh, -c, 'printf "\033[31ma\033]0;T\007\033[2Jb\n"; exec sleep 1000']
 networks: {shut: {attachable: false}, open: {}}
 volumes: {rows: {}}
@@ -59,7 +60,7 @@ shown() { x 1 python3 "$LAB_TREE/tests/lab/on_terminal.py" "$SWARMBOX" "$@" | ca
 check "logs on a terminal keep only colours" has '\^\[\[31ma\?]0;T\?b\^\[\[0m$' shown compose logs app
 check "  in a pipe, all" has $'a\e]0;T\a\e\\[2Jb$' c logs app
 printf 'V="a\033[2Jb"\n' >.env
-check "a variable in a dry run" has 'V.*ab' shown compose --dry-run up -d
+check "a label in a dry run" has 'V.*ab' shown compose --dry-run up -d
 rm .env
 split=(sh -c 'printf "a\033["; sleep 0.2; printf "2Jb\303"; sleep 0.2; printf "\244\n"')
 for way in 'compose exec' 'compose run --rm' 'service exec'; do
