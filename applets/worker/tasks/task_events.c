@@ -75,10 +75,10 @@ static void created_late(struct worker_tasks *tasks, const struct docker_event *
 
 	memcpy(id, event->container.data, event->container.len);
 	id[event->container.len] = '\0';
-	if (is_new) {
+	if (is_new)
 		t->removed = tasks->session->settled;
+	if (id == t->container)
 		task_hold(tasks, t);
-	}
 }
 
 /* Handles a container that was started late, although its task has ended: stops it again. */

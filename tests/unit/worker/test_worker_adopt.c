@@ -722,6 +722,22 @@ TEST(a_late_create_is_undone_if_its_task_ends_before_its_own_create)
 	fake_done(&f);
 }
 
+TEST(a_late_create_is_undone_if_its_task_has_ended_and_is_still_assigned)
+{
+	fake_init(&f);
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 5000);
+	fake_tell(&f, fake_task(&f, "t1", TASK_SHUTDOWN));
+	fake_run(&f, 5000);
+	f.containers[3] = (struct fake_container){ .id = "c9", .name = "y", .task = "t1",
+						   .state = "created" };
+	fake_event(&f, "create", &f.containers[3]);
+	fake_run(&f, 5000);
+	CHECK_INT(fake_count(&f, NULL), 0);
+	fake_done(&f);
+}
+
 TEST(a_start_that_comes_late_is_undone)
 {
 	struct fake_container *c;
