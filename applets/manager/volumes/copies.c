@@ -105,11 +105,15 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 	job_reports_add(&c->reports, id, node_id, &r, in->is_full, wall_ns);
 }
 
-/* A node that has been the peer before still has its copy of that time. */
-static int is_behind_former(const struct volume *v, const struct session_stored *copy)
+/* Returns 1 if the peer's copy is newer than the state knows. A node that has been the peer before
+ * still has its copy of that time. */
+static int is_unreported(const struct volume *v, const struct session_stored *copy)
 {
-	return v->former && copy->generation == v->former->copy.generation &&
-	       copy->step < v->former->copy.step;
+	if (v->copy->copied_at)
+		return copy->generation == v->copy->generation && copy->step > v->copy->step;
+	return strings_equal(&v->set, &copy->volumes) &&
+	       !(v->former && copy->generation == v->former->copy.generation &&
+		 copy->step < v->former->copy.step);
 }
 
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
@@ -120,11 +124,10 @@ void copies_note_listed(struct volume_control *c, const struct state *s, struct 
 		const struct volume *v =
 			copy->volumes.count ? state_volume(s, copy->volumes.items[0]) : NULL;
 
-		if (!v || !v->copy || v->copy->copied_at || v->era != c->era ||
+		if (!v || !v->copy || v->era != c->era ||
 		    !slice_is(slice_of(v->copy->peer), node_id) ||
 		    !slice_equal(slice_of(v->folder), slice_of(copy->folder)) ||
-		    !strings_equal(&v->set, &copy->volumes) || is_behind_former(v, copy) ||
-		    job_reports_find(&c->reports, v, node_id))
+		    !is_unreported(v, copy) || job_reports_find(&c->reports, v, node_id))
 			continue;
 		copies_report(c, s, node_id,
 			      &(struct session_copied){ .task_id = job_reports_ticket(a, v),

@@ -51,7 +51,7 @@ struct session_copied;
 /* Notes a node's report of a job with volumes; ignores it unless the node takes part. */
 void copies_report(struct volume_control *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns);
-/* Takes a listed copy for the report of a set's first copy, which may have been lost with a leader.
+/* Takes a listed copy for the report of that copy, which may have been lost with a leader.
  * a: scratch memory. */
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
 			const char *node_id, const struct session_holdings *in, int64_t wall_ns);
