@@ -146,7 +146,7 @@ int backups_restore(struct sim *sim)
 		host->damaged = WHOLE;
 		host->dead = 0;
 	}
-	witness_look(sim);
+	witness_restored(sim, b->at_us); /* the managers have not heard from those hosts */
 	return 1;
 }
 
