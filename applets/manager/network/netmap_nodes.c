@@ -4,13 +4,21 @@
 #include "codec/netmap.h"
 #include "model/settings.h"
 
-/* Returns 1 if a, not b, keeps the address that both have. A node that is down loses it: its host
+/* A node that has never connected may be the rest of a failed join, and never counts as down. */
+static int is_unmet(const struct node *n)
+{
+	return n->status.state == NODE_UNKNOWN && !n->description.engine.engine_version;
+}
+
+/* Returns 1 if a, not b, keeps the address that both have. A down or unmet node loses it: its host
  * may have been installed again, as another node. Otherwise the manager or the older node has it,
  * since a process on its host may have a copy of another node's identity. */
 static int has_better_claim(const struct node *a, const struct node *b)
 {
 	if ((a->status.state == NODE_DOWN) != (b->status.state == NODE_DOWN))
 		return b->status.state == NODE_DOWN;
+	if (is_unmet(a) != is_unmet(b))
+		return is_unmet(b);
 	if (a->spec.role != b->spec.role)
 		return a->spec.role == ROLE_MANAGER;
 	return a->meta.created_at < b->meta.created_at;
