@@ -58,7 +58,14 @@ static const struct volume *volume_of_ticket(const struct state *s, const char *
 	return v && v->set.count ? state_volume(s, v->set.items[0]) : NULL;
 }
 
-/* The fence: only the word of a node that takes part counts, and only about the present
+/* Returns 1 for the present generation, and for that of a first copy that is still on its way. */
+static int is_open_generation(const struct volume *v, uint64_t generation)
+{
+	return generation == v->generation ||
+	       (generation && v->copy && !v->copy->copied_at && generation == v->copy->generation);
+}
+
+/* The fence: only the word of a node that takes part counts, and only about an open
  * generation. Returns the id under which the report is kept, or NULL. */
 static const char *accept_report(struct volume_control *c, const struct state *s,
 				 const char *node_id, const struct session_copied *in)
@@ -74,7 +81,7 @@ static const char *accept_report(struct volume_control *c, const struct state *s
 		return t->meta.id;
 	}
 	v = volume_of_ticket(s, in->task_id);
-	if (!v || v->generation != in->generation ||
+	if (!v || !is_open_generation(v, in->generation) ||
 	    !(volume_holder(v, node_id) || (v->move && slice_is(slice_of(v->move->to), node_id)) ||
 	      (v->copy && slice_is(slice_of(v->copy->peer), node_id))))
 		return NULL;

@@ -124,6 +124,27 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 	job_reports_apply(x->arena, r, r->is_final && !members_writer(x), copy);
 }
 
+void copies_take_late_report(struct set_step *x)
+{
+	const struct volume *first = x->set->members[0];
+	struct volume_copy *copy = x->set->copy;
+
+	if (!copy || copy->copied_at || copy->generation == first->generation)
+		return;
+	const struct job_report *r =
+		job_reports_get(x->event->reports, first->meta.id, copy->generation, copy->peer);
+
+	if (!r || r->causes || r->is_draft || strcmp(r->ticket, first->meta.id) == 0)
+		return;
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		const struct volume *v = x->set->members[i];
+
+		if (r->generation < v->line || (v->arrival && !operation_unpacks_import(v)))
+			return;
+	}
+	job_reports_apply(x->arena, r, 0, copy);
+}
+
 /* A peer reads the data, and may have to run the first `count` tasks. */
 static void keep_peer(struct set_step *x, const struct node *home, uint32_t count)
 {

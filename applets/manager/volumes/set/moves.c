@@ -142,6 +142,8 @@ void moves_run_imports(struct set_step *x)
 	struct volume_set *set = x->set;
 	const char *home = members_home_id(set), *err = find_obstacle(x, home);
 
+	if (set->copy) /* it goes on until the tasks have ended */
+		copies_take_reports(x, set->copy);
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
@@ -151,6 +153,8 @@ void moves_run_imports(struct set_step *x)
 			continue;
 		if (volume_is_missing(volume_home(v)))
 			set->lost_at = x->wall_ns;
+		if (set->copy && !set->copy->copied_at && set->operation.kind == OPERATION_IMPORT)
+			set->copy->generation = v->generation; /* for copies_take_late_report */
 		operation_unpack(
 			x, v,
 			(struct volume_arrival){ v->import, .generation = ARCHIVE_GENERATION });

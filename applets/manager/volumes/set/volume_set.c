@@ -115,6 +115,7 @@ static void check_set(struct set_step *x)
 	unite_members(x);
 	if (x->event->awaited && set->members[0]->era != era && (set->members[0]->era || era > 1))
 		return;
+	copies_take_late_report(x);
 	switch (set->operation.kind) {
 	case OPERATION_NONE:
 	case OPERATION_MOVE:

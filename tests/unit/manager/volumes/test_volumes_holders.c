@@ -28,3 +28,53 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	state_done(&state);
 	arena_done(&a);
 }
+
+/* Returns when the copy was made, if its report comes while an import is unpacked. The copy is of
+ * generation 5, and the volume's content has begun with `line`. */
+static int64_t report_copy_late(uint64_t line)
+{
+	const struct node n = { .meta.id = "home", .status.state = NODE_READY };
+	struct volume_holder holder = { "home", "host1", HOLDER_HOME, .generation = 5,
+					.is_seen = 1 };
+	struct volume v = { .meta.id = "id",
+			    .name = "data",
+			    .holders = { &holder, 1 },
+			    .generation = 9,
+			    .line = line,
+			    .era = 1,
+			    .import = "archive",
+			    .arrival = &(struct volume_arrival){ .folder = "archive" } };
+	const struct volume_set set = { .members = (struct volume *[]){ &v },
+					.count = 1,
+					.copy = &(struct volume_copy){ .generation = 5,
+								       .peer = "peer" },
+					.operation.kind = OPERATION_UNPACK };
+	struct job_reports reports = { .full_until_ns = 0 };
+	struct state state;
+	struct arena a;
+
+	arena_init(&a);
+	state_init(&state);
+	CHECK(!state_install(&state, object_copy(&a, OBJECT_NODE, &n)));
+	job_reports_add(&reports, "id", "peer",
+			&(struct job_report){ .generation = 5, .copied_at = 77 }, 0, 0);
+	struct pass turn = { &state, .arena = &a };
+	const struct set_event check = { SET_CHECK, &turn, "data", .era = 1, .reports = &reports };
+	const int64_t copied_at = volume_set_step(&set, &check).next->copy->copied_at;
+
+	job_reports_done(&reports);
+	CHECK(state_take(&state, OBJECT_NODE, "home"));
+	state_done(&state);
+	arena_done(&a);
+	return copied_at;
+}
+
+TEST(a_first_copy_counts_although_an_import_has_overtaken_its_report)
+{
+	CHECK(report_copy_late(5) == 77);
+}
+
+TEST(a_late_copy_of_replaced_content_does_not_count)
+{
+	CHECK(report_copy_late(6) == 0);
+}
