@@ -132,7 +132,7 @@ static void print_removed_holder(struct cli *cli, const struct json *v, const st
 		then = arena_printf(a,
 				    "%s waits until that host joins again, or until 'swarmbox "
 				    "volume forget %s' gives the data up",
-				    users, name);
+				    users, volume_argument(a, name));
 	cli_printf(cli, CLI_ERR, "warning: volume %s is on %s: %s\n", name, json_text(a, h, "Host"),
 		   then);
 }
@@ -213,6 +213,19 @@ static int await_rest(struct evacuation *e, const char *path, const struct json 
 	}
 }
 
+static void print_moved_set(struct cli *cli, const char *name, const struct json *v)
+{
+	const char *host = json_text(cli->arena, v, "Host");
+
+	cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, host);
+	for (const struct json *m = json_first(json_get(v, "Group")); m; m = json_next(m)) {
+		const char *other = arena_str(cli->arena, json_string(m));
+
+		if (strcmp(other, name) != 0 && !kept_is_tie(other))
+			cli_printf(cli, CLI_ERR, "%s: is on %s\n", other, host);
+	}
+}
+
 /* The peer comes first: it has most of the data. */
 static int move_one_away(struct evacuation *e, const char *name, const char *peer)
 {
@@ -233,7 +246,7 @@ static int move_one_away(struct evacuation *e, const char *name, const char *pee
 		if (await_rest(e, path, &v) < 0)
 			return ERR_UNAVAILABLE;
 		if (!slice_is(json_string(json_get(v, "NodeID")), e->node_id)) {
-			cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, json_text(a, v, "Host"));
+			print_moved_set(cli, name, v);
 			return 0;
 		}
 		errmsg_set(&why, 0, "%s", json_text(a, v, "Err"));

@@ -354,7 +354,7 @@ static int look_at_import(struct archive_run *x, struct arena *a)
 			&x->why, ERR_IO,
 			"%s is down, and has the old or the new content, never a mix: when "
 			"it is back, see 'swarmbox volume inspect %s'",
-			x->host, x->volume);
+			x->host, volume_argument(a, x->volume));
 	return 1;
 }
 
@@ -381,7 +381,7 @@ static int await_import(struct archive_run *x, struct errmsg *msg)
 	if (got == ERR_UNAVAILABLE)
 		return errmsg_set(msg, got,
 				  "%s; the import goes on: see 'swarmbox volume inspect %s'",
-				  x->why.text, x->volume);
+				  x->why.text, volume_argument(cli->arena, x->volume));
 	return got < 0 ? errmsg_set(msg, got, "%s", x->why.text) : 0;
 }
 

@@ -6,6 +6,7 @@
 #include "applets/cli/progress.h"
 #include "applets/volume/show.h"
 #include "base/timefmt.h"
+#include "model/kept.h"
 
 enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
 
@@ -13,6 +14,7 @@ struct watch {
 	struct cli *cli;
 	const char *name;
 	const char *node_id, *host; /* of a move's target */
+	struct strings others; /* the volumes that move with it */
 	struct arena look; /* emptied before each request */
 	uint64_t begin_ms, told_ms;
 	struct errmsg told, msg;
@@ -98,6 +100,20 @@ static const char *describe_move(struct watch *w, const struct shown_volume *s)
 	return arena_printf(&w->look, "copying to %s", w->host);
 }
 
+/* On the target, the set may gain members that were there before. */
+static void note_others(struct watch *w, const struct volume *v)
+{
+	struct arena *a = w->cli->arena;
+
+	for (uint32_t i = 0; i < v->set.count; i++) {
+		const char *name = v->set.items[i];
+
+		if (strcmp(name, v->name) != 0 && !kept_is_tie(name) &&
+		    !strings_have(&w->others, name))
+			w->others = strings_with(a, &w->others, arena_str(a, slice_of(name)));
+	}
+}
+
 static int judge_move(struct watch *w, const struct shown_volume *s)
 {
 	const struct volume_holder *home = s ? volume_home(&s->v) : NULL;
@@ -106,6 +122,7 @@ static int judge_move(struct watch *w, const struct shown_volume *s)
 	if (!s)
 		return errmsg_set(&w->msg, ERR_IO, "%s has vanished", w->name);
 	if (s->v.move && slice_is(slice_of(s->v.move->to), w->node_id)) {
+		note_others(w, &s->v);
 		tell_step(w, describe_move(w, s));
 		return 1;
 	}
@@ -119,6 +136,18 @@ static int judge_move(struct watch *w, const struct shown_volume *s)
 			  home ? "stays on " : "has not moved",
 			  json_text(&w->look, s->json, "Host"),
 			  s->v.err ? s->v.err : "the move was cancelled");
+}
+
+static void tell_moved(struct cli *cli, const char *name, const char *to, const char *from)
+{
+	if (strchr(name, '/'))
+		cli_printf(cli, CLI_ERR, "%s: is on %s. The old folder remains on %s\n", name, to,
+			   from);
+	else
+		cli_printf(cli, CLI_ERR,
+			   "%s: is on %s. The old data remains on %s: 'swarmbox volume rm %s "
+			   "--node %s' deletes it\n",
+			   name, to, from, name, from);
 }
 
 int change_move(struct cli *cli)
@@ -146,15 +175,9 @@ int change_move(struct cli *cli)
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	} else if (*w.node_id && o->detach != OPTION_YES) {
 		status = watch_volume(&w, judge_move);
-		if (status == 0 && strchr(w.name, '/'))
-			tell_step(&w, arena_printf(a, "is on %s. The old folder remains on %s",
-						   w.host, from));
-		else if (status == 0)
-			tell_step(&w,
-				  arena_printf(a,
-					       "is on %s. The old data remains on %s: 'swarmbox "
-					       "volume rm %s --node %s' deletes it",
-					       w.host, from, w.name, from));
+		for (uint32_t i = 0; status == 0 && o->quiet != OPTION_YES && i <= w.others.count;
+		     i++)
+			tell_moved(cli, i ? w.others.items[i - 1] : w.name, w.host, from);
 	}
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);

@@ -374,7 +374,7 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 				  "%s: %s has files here, but %s has used that path before: to use "
 				  "these files, run 'swarmbox volume forget %s --node %s'; to use "
 				  "those, move these away",
-				  b->place, path, json_text(a, v, "Host"), name,
+				  b->place, path, json_text(a, v, "Host"), volume_argument(a, name),
 				  json_text(a, v, "Host"));
 	if (!v && inner && !is_this_host(t, json_text(a, inner, "NodeID")))
 		return errmsg_set(t->msg, ERR_EXISTS, "%s: %s is on %s, but %s is here: first %s",

@@ -84,7 +84,7 @@ enum api_outcome archive_export(struct call *c)
 			    c->ref, h->err);
 	if (!h)
 		return fail(c, 404, "that host has no volume %s: see 'swarmbox volume inspect %s'",
-			    c->ref, c->ref);
+			    c->ref, volume_argument(c->turn->arena, c->ref));
 	return begin_archive(c, node_id, &(struct transfer){ .action = TRANSFER_EXPORT });
 }
 

@@ -409,6 +409,19 @@ static void warn_of_servers(struct call *c, const struct service_spec *spec)
 			     RESOLVERS_MAX - has_dns);
 }
 
+static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
+{
+	static const char *const limits[] = { COPY_WAIT_LABEL, COPY_AGE_LABEL, COPY_FENCE_LABEL };
+
+	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++) {
+		if (labels_get(&spec->labels, limits[i]) && !labels_get(&spec->labels, COPY_LABEL))
+			warnings_add(
+				c,
+				"label %s makes no copies: it counts only if a service of the volume has " COPY_LABEL,
+				limits[i]);
+	}
+}
+
 void unapplied_service(struct call *c, const struct service_spec *spec)
 {
 	const struct task_spec *t = &spec->task_template;
@@ -423,6 +436,7 @@ void unapplied_service(struct call *c, const struct service_spec *spec)
 		warn_of_resources(c, t->resources);
 	if (t->placement)
 		warn_of_placement(c, t->placement);
+	warn_of_copy_limits(c, spec);
 	warn_of_networks(c, spec);
 	warn_of_servers(c, spec);
 	if (spec->endpoint_spec)

@@ -42,7 +42,7 @@ static const struct volume_holder *resolve_holder(struct call *c, const struct v
 		fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", ref, v->name);
 	else if (ties)
 		fail(c, 400, "%s names several nodes: use a NodeID of 'swarmbox volume inspect %s'",
-		     ref, v->name);
+		     ref, volume_argument(c->turn->arena, v->name));
 	return ties ? NULL : found;
 }
 
@@ -100,7 +100,7 @@ static const char *tell_what_follows(struct arena *a, const struct state *s, con
 		return arena_printf(a,
 				    "Several hosts still have data of unknown order: choose with "
 				    "'swarmbox volume forget %s --keep HOST'.",
-				    v->name);
+				    volume_argument(a, v->name));
 	if (next)
 		return arena_printf(a, "%s will use the data on %s.", who, bound_host(s, next));
 	if (!copy && volume_fixed_kind(state_volume(s, v->name)))
@@ -143,12 +143,12 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 		text = arena_printf(a,
 				    "%s\n%s has older data: 'swarmbox volume forget %s --keep %s "
 				    "--force' uses that instead.",
-				    text, older, v->name, older);
+				    text, older, volume_argument(a, v->name), older);
 	if (left)
 		text = arena_printf(a,
 				    "%s\nNothing was deleted: 'swarmbox volume rm %s --node %s' "
 				    "does that.",
-				    text, v->name, left);
+				    text, volume_argument(a, v->name), left);
 	body_begin(&b);
 	json_printf(&b.w, "{'Text':%s}", text);
 	return body_later(c, 200, &b);
@@ -272,7 +272,7 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 			a,
 			"%s is not ready: 'swarmbox volume rm --force %s' has it delete "
 			"that when it returns",
-			host, v->name);
+			host, volume_argument(a, v->name));
 	if (h->is_shared)
 		return arena_printf(a,
 				    "%s keeps the data of %s elsewhere, and its driver may delete "
@@ -291,7 +291,7 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 		return arena_printf(a,
 				    "%s has the data that counts: 'swarmbox volume rm %s' deletes "
 				    "the volume on all hosts",
-				    bound_host(s, h), v->name);
+				    bound_host(s, h), volume_argument(a, v->name));
 	if (!why && has_valid_data(s, h) && !http_query_bool(c->query, "force"))
 		return arena_printf(a,
 				    "the data on %s was not left behind, and may be the newest: "

@@ -225,7 +225,8 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 				name_lost_members(a, s, v, h), host, force,
 				volume_argument(a, v->name), host);
 	}
-	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning", v->name);
+	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning",
+			    volume_argument(a, v->name));
 }
 
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)

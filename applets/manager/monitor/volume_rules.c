@@ -75,23 +75,34 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      give_reason(r, c->obstacle)));
 }
 
-/* A task's reason is stored, so it has only the time of the backup that it offers. */
-static const char *describe_backup_age(const struct volume_rules *r, const struct task *t)
+/* at_ns 0: the volume has no such thing. */
+static const char *describe_age(const struct volume_rules *r, const char *what, int64_t at_ns)
+{
+	char age[TIME_TEXT_MAX];
+
+	if (!at_ns)
+		return "";
+	duration_words(r->turn->wall_ns - at_ns, age);
+	age[0] = ascii_lower(age[0]);
+	return arena_printf(r->turn->arena, ". Its %s is %s old", what, age);
+}
+
+/* A task's reason is stored, so it cannot say how old the copy and the backup are. */
+static const char *describe_ages(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
 	const struct list all = bound_volumes(r->turn->arena, s, t);
-	char age[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
 
 		if (!v || v->import || v->arrival || !bound_is_lost(s, volume_home(v)))
 			continue;
-		if (!saved_find(s, v).run_at)
-			break;
-		duration_words(r->turn->wall_ns - saved_find(s, v).run_at, age);
-		age[0] = ascii_lower(age[0]);
-		return arena_printf(r->turn->arena, ". Its last backup is %s old", age);
+		const struct volume_copy *copy = bound_whole_copy(s, v, v->copy);
+
+		return arena_printf(r->turn->arena, "%s%s",
+				    describe_age(r, "copy", copy ? copy->copied_at : 0),
+				    describe_age(r, "last backup", saved_find(s, v).run_at));
 	}
 	return "";
 }
@@ -124,7 +135,7 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 		r->found(r->context, severity, "volume",
 			 arena_printf(r->turn->arena, "%s.%ju waits: %s%s", s->spec.name, t->slot,
 				      t->status.err ? t->status.err : "its volume is elsewhere",
-				      describe_backup_age(r, t)));
+				      describe_ages(r, t)));
 		waiting++;
 	}
 	return waiting;
@@ -207,21 +218,14 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 	struct arena *a = r->turn->arena;
 	const char *question = bound_question(a, s, v);
 	const struct volume_holder *home = volume_home(v);
-	const struct task *survivor = vanished_find_task(s, v);
 
 	/* A task that waits has the reason as its error. */
 	if (question && !volume_use_waiter(s, v))
 		r->found(r->context, HEALTH_WARNING, "volume-choice", volume_use_reason(a, s, v));
-	else if (survivor)
-		r->found(
-			r->context, HEALTH_WARNING, "volume-missing",
-			arena_printf(a,
-				     "%s was deleted or moved on %s: %s still runs, but could not "
-				     "start again, and may lose what it writes there. Put it back, "
-				     "deploy from a checkout that has it, or give it up with "
-				     "'swarmbox volume forget --force %s'",
-				     v->name, volume_use_host(s, v, survivor->node_id),
-				     survivor->service_name, volume_argument(a, v->name)));
+	else if (vanished_find_task(s, v))
+		r->found(r->context, HEALTH_WARNING, "volume-missing",
+			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
+				 .wait);
 	else if (volume_is_missing(home) && !v->arrival && !volume_use_waiter(s, v))
 		r->found(r->context,
 			 bound_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
@@ -241,7 +245,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 				 a,
 				 "volume %s%s. 'swarmbox volume forget %s --warnings' ends this "
 				 "warning",
-				 v->name, give_reason(r, v->err), v->name));
+				 v->name, give_reason(r, v->err), volume_argument(a, v->name)));
 	if (v->copy && !v->copy->is_final && !v->move && !v->arrival && (!home || home->is_seen))
 		judge_last_copy(r, v);
 }

@@ -496,7 +496,7 @@ static int check_databases_can_start(const struct chooser *x)
 						  "backup: start its node, or give it up with "
 						  "'swarmbox volume forget %s'",
 						  db->spec.name, title_of(x, RESTIC_VOLUME, name),
-						  name);
+						  volume_argument(x->arena, name));
 		}
 	}
 	return 0;

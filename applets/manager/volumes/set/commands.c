@@ -28,21 +28,13 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 		return arena_printf(a,
 				    "%s has no single host whose data counts: choose one with "
 				    "'swarmbox volume forget %s --keep HOST'",
-				    v->name, v->name);
-	const struct node *n = state_node(x->state, from->node_id);
-
-	if (!n || n->status.state != NODE_READY)
-		return arena_printf(
-			a,
-			"volume %s is on %s, which %s: bring it back, or give the data up with "
-			"'swarmbox volume forget %s'",
-			v->name, bound_host(x->state, from),
-			!n			     ? "was removed" :
-			n->status.state == NODE_DOWN ? "is down" :
-						       "is not ready",
-			v->name);
-	if (volume_is_missing(from))
+				    v->name, volume_argument(a, v->name));
+	if (bound_is_lost(x->state, from))
 		return waits_explain_lost(x, v, from, NULL);
+	if (state_node(x->state, from->node_id)->status.state != NODE_READY)
+		return arena_printf(a,
+				    "volume %s is on %s, which is not ready: see 'swarmbox health'",
+				    v->name, bound_host(x->state, from));
 	if (v->arrival || v->import)
 		return arena_printf(a, "%s is still being unpacked on %s: try again afterwards",
 				    v->name, bound_host(x->state, from));
@@ -60,7 +52,8 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 		return arena_printf(x->arena,
 				    "%s is already moving to %s: first run 'swarmbox volume "
 				    "move --cancel %s'",
-				    v->name, bound_node_name(x->state, op->move.to), v->name);
+				    v->name, bound_node_name(x->state, op->move.to),
+				    volume_argument(x->arena, v->name));
 	if (!bound_is_listed(x->state, v->name, to))
 		return arena_printf(x->arena,
 				    "%s cannot move before the managers and %s are upgraded",
@@ -74,7 +67,7 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 	return arena_printf(x->arena,
 			    "%s has other data named %s, which may be newer: first give that "
 			    "up with 'swarmbox volume forget %s --node %s'",
-			    host, v->name, v->name, host);
+			    host, v->name, volume_argument(x->arena, v->name), host);
 }
 
 static const char *begin_move(struct set_step *x, struct volume *v)

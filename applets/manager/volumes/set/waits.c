@@ -112,6 +112,19 @@ const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
 			    delay ? ", and " : "", delay ? delay : "", first, last);
 }
 
+/* The task still has the folder open, so only --force gives it up. */
+static const char *explain_vanished(const struct set_step *x, const struct volume *v,
+				    const struct task *survivor)
+{
+	return arena_printf(x->arena,
+			    "%s was deleted or moved on %s: %s still runs, but could not start "
+			    "again, and may lose what it writes there. Put it back, deploy from a "
+			    "checkout that has it, or give it up with 'swarmbox volume forget "
+			    "--force %s'",
+			    v->name, bound_host(x->state, volume_home(v)), survivor->service_name,
+			    volume_argument(x->arena, v->name));
+}
+
 /* The holder's node is up, but cannot take the task. */
 static const char *explain_unfit(const struct set_step *x, const struct volume_set *set,
 				 const struct volume *v, const struct volume_holder *h)
@@ -256,6 +269,8 @@ void waits_explain(struct set_step *x, const struct volume *v)
 		r->wait = explain_operation(x, v);
 	if (!r->wait && (is_open || !e->task))
 		r->wait = bound_question(x->arena, x->state, v);
+	if (!r->wait && !e->task && vanished_find_task(x->state, v))
+		r->wait = explain_vanished(x, v, vanished_find_task(x->state, v));
 	if (!e->task)
 		h = v->arrival ? NULL : volume_home(v);
 	if (r->wait || !h)

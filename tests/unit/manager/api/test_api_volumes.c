@@ -244,8 +244,8 @@ TEST(a_move_needs_data_that_it_can_take_and_hides_no_newer_data)
 		const char *holders, *more, *why;
 	} cases[] = {
 		{ HOME(2), ",'Options':{'device':'/dev/sdb'}", "mounts a device" },
-		{ HOME(4), "", "is on host4, which is down" },
-		{ HOME(9), "", "is on host9, which was removed" },
+		{ HOME(4), "", "host4 is down: start it" },
+		{ HOME(9), "", "host9 was removed: let its host join again" },
 		{ "{'NodeID':'node2','Standing':'home','Seen':true,'Shared':true}", "",
 		  "no node's own disk" },
 		{ FAKE_HOLDER(1, "unsorted") UNSORTED(2), "",
