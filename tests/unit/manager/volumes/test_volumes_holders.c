@@ -29,11 +29,13 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	arena_done(&a);
 }
 
-/* Returns when the copy was made, if its report comes while an import is unpacked. The copy is of
- * generation 5, and the volume's content has begun with `line`. */
-static int64_t report_copy_late(uint64_t line)
+/* A copy of generation 5 is reported while an import is unpacked. The volume's content has begun
+ * with `line`. */
+static void report_copy_late(uint64_t line, int must_count)
 {
-	const struct node n = { .meta.id = "home", .status.state = NODE_READY };
+	const struct node n = { .meta.id = "home",
+				.status.state = NODE_READY,
+				.description.level = FORMER_LEVEL };
 	struct volume_holder holder = { "home", "host1", HOLDER_HOME, .generation = 5,
 					.is_seen = 1 };
 	struct volume v = { .meta.id = "id",
@@ -66,15 +68,15 @@ static int64_t report_copy_late(uint64_t line)
 	CHECK(state_take(&state, OBJECT_NODE, "home"));
 	state_done(&state);
 	arena_done(&a);
-	return copied_at;
+	CHECK(copied_at == (must_count ? 77 : 0));
 }
 
 TEST(a_first_copy_counts_although_an_import_has_overtaken_its_report)
 {
-	CHECK(report_copy_late(5) == 77);
+	report_copy_late(5, 1);
 }
 
 TEST(a_late_copy_of_replaced_content_does_not_count)
 {
-	CHECK(report_copy_late(6) == 0);
+	report_copy_late(6, 0);
 }
