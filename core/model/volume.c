@@ -270,6 +270,11 @@ int volume_find_is_newer(const struct volume_find *a, const struct volume_find *
 	return a->is_own != b->is_own ? a->is_own : a->copied_at > b->copied_at;
 }
 
+int volume_unpacks_import(const struct volume *v)
+{
+	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
+}
+
 int volume_is_file(const struct volume *v)
 {
 	const struct volume_holder *h = volume_source(v);

@@ -167,6 +167,8 @@ struct volume_holder *volume_source(const struct volume *v);
 int volume_shares_copy(const struct volume *a, const struct volume *b);
 /* Returns 1 if a has newer content than b, as far as the swarm can tell. b may be NULL. */
 int volume_find_is_newer(const struct volume_find *a, const struct volume_find *b);
+/* Returns 1 if v's arrival unpacks its import. */
+int volume_unpacks_import(const struct volume *v);
 /* Returns 1 if the volume is a path at which its host has a single file. */
 int volume_is_file(const struct volume *v);
 /* Returns why neither a move nor an import can replace the volume, as in "is a file"; or NULL. */

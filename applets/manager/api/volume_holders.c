@@ -2,6 +2,7 @@
  * needs --force, and submit an event to the volume's set. */
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/volumes/facts/successor.h"
 #include "applets/manager/api/volumes.h"
 #include "base/timefmt.h"
 
@@ -78,31 +79,21 @@ static const struct task *find_displaced_task(const struct state *s, const struc
 	return NULL;
 }
 
-/* Returns the data with which tasks continue, in the order in which the leader looks for it. */
 static const char *tell_what_follows(struct arena *a, const struct state *s, const struct volume *v,
 				     const char *who)
 {
-	const struct volume_copy *copy = bound_whole_copy(s, v, state_volume(s, v->name)->copy);
-	const struct volume_holder *next = volume_home(v);
-	uint32_t rivals = 0;
+	const struct successor next = successor_find(s, v, state_volume(s, v->name)->copy);
+	const struct volume_copy *copy = next.copy;
 	char when[TIME_TEXT_MAX];
 
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-
-		if (!volume_is_rival(h) &&
-		    (volume_home(v) || h->standing != HOLDER_OWN || h->is_empty))
-			continue;
-		rivals++;
-		next = next ? next : h;
-	}
-	if (rivals > (volume_home(v) ? 0 : 1))
+	if (next.is_open)
 		return arena_printf(a,
 				    "Several hosts still have data of unknown order: choose with "
 				    "'swarmbox volume forget %s --keep HOST'.",
 				    volume_argument(a, v->name));
-	if (next)
-		return arena_printf(a, "%s will use the data on %s.", who, bound_host(s, next));
+	if (next.holder)
+		return arena_printf(a, "%s will use the data on %s.", who,
+				    bound_host(s, next.holder));
 	if (!copy && volume_fixed_kind(state_volume(s, v->name)))
 		return arena_printf(a, "%s will use what the next host has.", who);
 	if (!copy)

@@ -75,6 +75,27 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      give_reason(r, c->obstacle)));
 }
 
+/* A stopped service's copies go on while a service without the label uses its volumes. */
+static void judge_stopped_copy(const struct volume_rules *r, const struct service *s,
+			       int64_t every_ns)
+{
+	const struct state *state = r->turn->state;
+	const struct list all = mounted_by_slot(r->turn->arena, s, 1);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v =
+			state_volume(state, LIST_AT(&all, struct mounted, i)->name);
+		const struct task *t =
+			volume_home(v) ? bound_writer(state, v, volume_home(v)->node_id) : NULL;
+		const struct service *user = t ? state_service(state, t->service_id) : NULL;
+
+		if (user && t->running_at && !settings_of_service(&user->spec).copy_every_ns) {
+			judge_task_copy(r, user, t, every_ns);
+			return;
+		}
+	}
+}
+
 /* at_ns 0: the volume has no such thing. */
 static const char *describe_age(const struct volume_rules *r, const char *what, int64_t at_ns)
 {
@@ -138,6 +159,8 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 				      describe_ages(r, t)));
 		waiting++;
 	}
+	if (settings.copy_every_ns && !running && !waiting)
+		judge_stopped_copy(r, s, settings.copy_every_ns);
 	return waiting;
 }
 

@@ -117,7 +117,8 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 static int is_unreported(const struct volume *v, const struct session_stored *copy)
 {
 	if (v->copy->copied_at)
-		return copy->generation == v->copy->generation && copy->step > v->copy->step;
+		return copy->generation > v->copy->generation ||
+		       (copy->generation == v->copy->generation && copy->step > v->copy->step);
 	return strings_equal(&v->set, &copy->volumes) &&
 	       !(v->former && copy->generation == v->former->copy.generation &&
 		 copy->step < v->former->copy.step);

@@ -88,7 +88,6 @@ static void add_job(struct transfer_plan *p, const struct state *s, const struct
 void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 {
 	struct arena scratch;
-	struct pass turn = { s, .arena = &scratch };
 	struct map kept = { 0 },
 		   done = { 0 }; /* the second: the other members of sets that are done */
 
@@ -98,6 +97,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 
 		if (map_find(&done, e->key))
 			continue;
+		struct pass turn = { s, .arena = &scratch };
 		const struct set_result r = set_store_ask(
 			&turn, (struct set_event){ SET_ORDERS, .volume = v->name, .era = p->era });
 

@@ -85,13 +85,19 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 	}
 }
 
-static void add_stopped_users(struct pass *turn, struct volume_set *set)
+/* Finding them reads all services. So they are added only for a copy that no task wants, and with
+ * may_wait for a member that is lost or not in use. */
+static void add_stopped_users(struct pass *turn, struct volume_set *set, int may_wait)
 {
 	for (uint32_t i = 0; i < set->count; i++) {
-		if (bound_is_in_use(turn->state, set->members[i]) &&
-		    !bound_is_lost(turn->state, volume_home(set->members[i])))
+		const struct volume *v = set->members[i];
+		const int has_idle_copy =
+			(v->copy || v->former) && set->task_count && !set->policy.every_ns;
+
+		if (!has_idle_copy && !(may_wait && (!bound_is_in_use(turn->state, v) ||
+						     bound_is_lost(turn->state, volume_home(v)))))
 			continue;
-		const struct list users = users_tasks(turn, set->members[i]->name);
+		const struct list users = users_tasks(turn, v->name);
 
 		for (uint32_t n = 0; n < users.count; n++)
 			(void)add_user(turn->arena, set,
@@ -212,9 +218,11 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 	qsort(set->members, set->count, sizeof(struct volume *), compare_members);
 	if (!by_tasks && (event->kind != SET_ORDERS || set->members[0]->folder))
 		add_tasks(r, set, 0);
-	if (event->kind == SET_CHECK || (event->kind == SET_WAIT && event->task))
-		add_stopped_users(turn, set);
 	set->policy = volume_set_policy(turn->state, set);
+	add_stopped_users(turn, set,
+			  event->kind == SET_CHECK || (event->kind == SET_WAIT && event->task));
+	if (set->user_count > set->task_count)
+		set->policy = volume_set_policy(turn->state, set);
 	load_copies(turn, set, by_tasks);
 	load_operation(set);
 	return set;

@@ -32,9 +32,9 @@ static int is_loss_of_arrival(const struct volume *v)
 
 static void finish_arrival(struct set_step *x, struct volume *v)
 {
-	if (operation_unpacks_import(v)) /* no failover may undo it */
+	if (volume_unpacks_import(v)) /* no failover may undo it */
 		copies_begin_line(x, v, v->generation);
-	else if (is_loss_of_arrival(v))
+	else if (is_loss_of_arrival(v) && !v->former) /* a copy that still counts is older */
 		v->line = v->generation; /* earlier copies may have the lost writes */
 	operation_end(x->set, v);
 }
@@ -80,7 +80,7 @@ static void end_arrivals(struct set_step *x)
 
 		if (!v->arrival)
 			continue;
-		if (operation_unpacks_import(v))
+		if (volume_unpacks_import(v))
 			end_import(x, v);
 		else if (set->copy && slice_is(slice_of(set->copy->peer), home))
 			*set->copy = (struct volume_copy){ .peer = v->arrival->from };
@@ -143,7 +143,7 @@ static void fail_arrival(struct set_step *x, struct volume *v, const struct prog
 
 	if (is_hopeless)
 		forget_home_copy(x->set, v->arrival->folder);
-	if (operation_unpacks_import(v)) {
+	if (volume_unpacks_import(v)) {
 		if (from)
 			members_return_home(x, v);
 		else
@@ -180,7 +180,7 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 		return "that node is down";
 	if (user)
 		return arena_printf(x->arena, "%s, and its task there must end first", user);
-	return operation_unpacks_import(v) || v->arrival->from || is_down ? NULL : v->err;
+	return volume_unpacks_import(v) || v->arrival->from || is_down ? NULL : v->err;
 }
 
 void arrivals_run(struct set_step *x)

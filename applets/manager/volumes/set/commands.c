@@ -239,7 +239,7 @@ static void remove_copies(struct set_step *x, struct volume *v)
 
 	while (unused < x->set->count && x->set->members[unused]->is_released)
 		unused++;
-	if (unused == x->set->count)
+	if (unused == x->set->count && !members_are_lost(x))
 		x->set->copy = NULL; /* it has v's data, too */
 	copies_drop(x, v);
 	v->finds.count = 0;

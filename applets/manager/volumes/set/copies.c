@@ -139,9 +139,10 @@ void copies_take_late_report(struct set_step *x)
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		if (r->generation < v->line || (v->arrival && !operation_unpacks_import(v)))
+		if (r->generation < v->line || (v->arrival && !volume_unpacks_import(v)))
 			return;
 	}
+	learn_mark(x->set, r);
 	job_reports_apply(x->arena, r, 0, copy);
 }
 
@@ -179,6 +180,17 @@ static void keep_peer(struct set_step *x, const struct node *home, uint32_t coun
 	placing_done(&all);
 }
 
+static int has_data(const struct volume_set *set)
+{
+	uint32_t seen = 0, filled = 0;
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		seen += volume_home(set->members[i])->is_seen != 0;
+		filled += !volume_home(set->members[i])->is_empty;
+	}
+	return seen == set->count && filled;
+}
+
 /* A stopped set needs a peer only for the copy of its last writes. It keeps a whole copy instead
  * while the swarm cannot store a former one. */
 static int wants_peer(const struct set_step *x)
@@ -190,7 +202,7 @@ static int wants_peer(const struct set_step *x)
 	if (!bound_level(x->state, members_home_id(set)))
 		return 0;
 	if (!bound_whole_copy(x->state, set->members[0], set->copy))
-		return set->copy != NULL;
+		return set->copy || (state_level(x->state) >= FORMER_LEVEL && has_data(set));
 	return state_level(x->state) >= FORMER_LEVEL && !(set->copy && set->copy->is_final);
 }
 
@@ -213,7 +225,7 @@ void copies_keep(struct set_step *x)
 		copies_need_folder(x);
 		copies_take_reports(x, set->copy);
 		if (is_ready && wants_peer(x))
-			keep_peer(x, home, set->task_count ? set->task_count : set->user_count);
+			keep_peer(x, home, set->policy.copier_count);
 	}
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];

@@ -186,7 +186,7 @@ void failover_end_waiting(struct set_step *x)
 	const int is_lost = members_are_lost(x);
 	const int is_missing = is_lost && bound_is_up(x->state, members_home_id(set));
 	const struct node *home = is_missing ? NULL : members_home(x);
-	int64_t last = 0;
+	int64_t last = 0, since = INT64_MAX;
 
 	if (!set->task_count || set->operation.kind != OPERATION_NONE ||
 	    (set->copy && (set->copy->copied_at || (home && set->policy.patience_ns < 0))))
@@ -201,7 +201,14 @@ void failover_end_waiting(struct set_step *x)
 		if (!end)
 			return;
 		last = end > last ? end : last;
+		since = set->tasks[i]->meta.created_at < since ? set->tasks[i]->meta.created_at :
+								 since;
 	}
+	/* A stopped service may need the data for longer. */
+	if (set->policy.patience_ns < 0 ?
+		    !mounted_may_leave(x->state) :
+		    !members_is_due(x, time_after(since, set->policy.patience_ns)))
+		return;
 	if (!members_is_due(x, last) || (!is_missing && !moves_find_node(x, LEVEL_FIRST)))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {

@@ -1,6 +1,7 @@
 /* Decides whose data counts for one volume. Implements the homes part of private.h. */
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/facts/origins.h"
+#include "applets/manager/volumes/facts/successor.h"
 #include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set/private.h"
 
@@ -127,23 +128,20 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 /* The operator has given the home up, and perhaps chosen other data. */
 static void replace_forgotten(struct set_step *x, struct volume *v)
 {
-	const struct volume_holder *from = v->arrival ? volume_holder(v, v->arrival->from) : NULL;
-	const struct volume_copy *copy =
-		v->arrival ? NULL : bound_whole_copy(x->state, v, x->set->copy);
-	int is_open;
-	const struct volume_holder *other = bound_target(x->state, v, NULL, &is_open);
+	const struct successor next = successor_find(x->state, v, x->set->copy);
+	const struct volume_copy *copy = next.copy;
 
-	if (from && from->standing == HOLDER_LEFT && !other && !is_open) {
+	if (next.holder && next.holder->standing == HOLDER_LEFT) {
 		members_return_home(x, v);
 		copies_displace(x, v);
 		members_begin_generation(x, v);
 		v->loss = NULL;
 	}
 	operation_abandon(x, v);
-	if (other && other->standing != HOLDER_OWN) {
-		elect_home(x, v, other->node_id);
+	if (next.holder && next.holder->standing == HOLDER_UNSORTED) {
+		elect_home(x, v, next.holder->node_id);
 		v->loss = NULL;
-	} else if (copy && !is_open && v->loss && v->loss->cause == LOSS_FORGOTTEN) {
+	} else if (copy) {
 		const char *folder = copies_folder(x->set, v, copy);
 
 		members_note_loss(x, v, LOSS_FORGOTTEN, copy->copied_at);
@@ -152,7 +150,7 @@ static void replace_forgotten(struct set_step *x, struct volume *v)
 		operation_unpack(
 			x, v,
 			(struct volume_arrival){ folder, copy->generation, .step = copy->step });
-	} else if (is_open) {
+	} else if (next.is_open) {
 		copies_displace(x, v);
 	} else {
 		copies_drop(x, v);

@@ -71,14 +71,9 @@ void operation_unpack(struct set_step *x, struct volume *v, struct volume_arriva
 				(struct set_operation){ OPERATION_UNPACK, .move_to = NULL });
 }
 
-int operation_unpacks_import(const struct volume *v)
-{
-	return v->import && v->arrival && slice_is(slice_of(v->arrival->folder), v->import);
-}
-
 void operation_end(struct volume_set *set, struct volume *v)
 {
-	if (!v->arrival || operation_unpacks_import(v))
+	if (!v->arrival || volume_unpacks_import(v))
 		v->import = NULL;
 	v->arrival = NULL;
 	continue_operation(set);

@@ -39,8 +39,6 @@ void operation_end(struct volume_set *set, struct volume *v);
 void operation_detach(struct set_step *x, struct volume *v);
 /* Likewise, but v takes part in no operation afterwards. */
 void operation_abandon(struct set_step *x, struct volume *v);
-/* Returns 1 if v's arrival unpacks its import. */
-int operation_unpacks_import(const struct volume *v);
 
 /* ---- members.c ---- */
 

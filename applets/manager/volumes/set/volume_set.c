@@ -7,10 +7,11 @@ static int64_t shorter_limit(int64_t a_ns, int64_t b_ns)
 	return a_ns && (!b_ns || a_ns < b_ns) ? a_ns : b_ns;
 }
 
-/* A stopped service's limits guard its data, too. But only what runs decides about copying. */
+/* A stopped service's limits guard its data, too. Its interval counts if no service that runs has
+ * one. */
 struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set)
 {
-	struct set_policy p = { 0 };
+	struct set_policy p = { .copier_count = set->task_count };
 
 	for (uint32_t i = 0; i < set->user_count; i++) {
 		const struct service *service = state_service(s, set->tasks[i]->service_id);
@@ -20,14 +21,16 @@ struct set_policy volume_set_policy(const struct state *s, const struct volume_s
 		    own.copy_wait_ns > p.wait_ns)
 			p.wait_ns = own.copy_wait_ns;
 		p.age_max_ns = shorter_limit(p.age_max_ns, own.copy_age_max_ns);
-		if (i >= set->task_count && set->task_count)
+		if (own.volume_wait_ns < 0 ||
+		    (p.patience_ns >= 0 && own.volume_wait_ns > p.patience_ns))
+			p.patience_ns = own.volume_wait_ns;
+		if (i == set->task_count && !p.every_ns)
+			p.copier_count = set->user_count;
+		if (i >= p.copier_count)
 			continue;
 		p.every_ns = shorter_limit(p.every_ns, own.copy_every_ns);
 		p.fence_ns = shorter_limit(p.fence_ns, own.is_fenced ? own.copy_wait_ns : 0);
 		p.may_reverse |= service->may_reverse_copies;
-		if (own.volume_wait_ns < 0 ||
-		    (p.patience_ns >= 0 && own.volume_wait_ns > p.patience_ns))
-			p.patience_ns = own.volume_wait_ns;
 	}
 	p.wait_ns = p.wait_ns ? p.wait_ns : HOME_WAIT_NS;
 	p.fence_ns = p.fence_ns < p.wait_ns ? p.fence_ns : p.wait_ns;

@@ -44,6 +44,7 @@ struct set_policy {
 	int64_t age_max_ns; /* of the copy for a failover; 0: any */
 	int64_t fence_ns; /* the shortest wait of a fenced service; 0: none is fenced */
 	int64_t patience_ns; /* until tasks may start without their data; -1: never */
+	uint32_t copier_count; /* so many of the set's tasks decide about copies */
 	int may_reverse; /* the sender of a copy may dial */
 };
 
@@ -63,8 +64,8 @@ struct volume_set {
 	 * its holders and its former copy. Their `set`, `folder`, `copy` and `move` are unused. */
 	struct volume **members;
 	uint32_t count;
-	/* First the task_count tasks that should run and are bound to a member. While none runs, a
-	 * task for each of the members' other services follows. */
+	/* First the task_count tasks that should run and are bound to a member. Where their
+	 * labels may matter, a task for each of the members' other services follows. */
 	const struct task **tasks;
 	uint32_t task_count, user_count;
 	struct set_policy policy;

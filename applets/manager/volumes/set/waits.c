@@ -33,7 +33,7 @@ static const char *advise_forget(const struct set_step *x, const struct volume *
 	struct arena *a = x->arena;
 	const char *names = "";
 
-	if (!f->copy || v->arrival)
+	if (!f->copy || (v->arrival && !volume_unpacks_import(v)))
 		return arena_printf(a, "give up the data with " FORGET,
 				    volume_argument(a, v->name));
 	/* Those without a copy come last: once they are given up, the rest fails over by itself. */
@@ -75,6 +75,8 @@ static const char *explain_delay(const struct set_step *x, const struct volume *
 	const int64_t patience_ns = x->set->policy.patience_ns;
 	char wait[TIME_TEXT_MAX];
 
+	if (x->set->operation.kind == OPERATION_UNPACK && !bound_is_up(x->state, h->node_id))
+		return "was unpacking new content";
 	if (h == volume_home(v) && (x->set->copy || f->copy))
 		return f->obstacle ? f->obstacle : v->err;
 	if (patience_ns < 0 && !(mounted_may_leave(x->state) && state_node(x->state, h->node_id)))
@@ -102,7 +104,7 @@ const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
 		first = arena_printf(a, "%s, run 'swarmbox volume import %s'", first,
 				     volume_argument(a, v->name));
 	if (is_home)
-		first = add_backup_advice(x, v, &f, first);
+		first = add_backup_advice(x, f.lacking ? f.lacking : v, &f, first);
 	if (is_up && h->is_seen && !(f.copy && count_lost(x) > 1))
 		last = arena_printf(a, "%s (--keep %s uses what is there)", last, host);
 	if (!t)
