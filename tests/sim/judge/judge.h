@@ -87,7 +87,7 @@ void judge_answered(struct judge *j, uint64_t id, int status);
 void judge_service(struct judge *j, const char *id, struct slice spec);
 /* `service ps` shows a node for this task now. */
 void judge_placed(struct judge *j, const char *task, uint64_t slot);
-/* `volume ls` shows a new copy on the machine. The judge checks that, and relies on nothing. */
+/* `volume ls` shows a new copy on the machine. The judge checks that against the disks. */
 void judge_copy_shown(struct judge *j, const char *volume, int machine);
 /* `volume ls` begins or ceases to call the volume's copy "up to date". */
 void judge_copy_called_final(struct judge *j, const char *volume, int is_final);

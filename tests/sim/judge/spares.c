@@ -88,10 +88,13 @@ static int must_keep_copy(const struct history *h, int machine, const struct wri
 
 void spares_claimed(struct judge *j, const struct history *h, int machine)
 {
-	const struct spare *p = h->spares;
+	struct spare *p = h->spares;
 
 	while (p && p->machine != machine)
 		p = p->before;
+	/* The swarm must honour what it shows: at least the first copy that this peer has got. */
+	if (p && p == h->spares && !(p->before && p->before->machine == machine))
+		p->is_reported = 1;
 	if (!p && h->is_followed && !h->lost_us && machine != h->home && !j->restored_us)
 		judge_rule(j, EXCUSE_NONE,
 			   "the swarm shows a copy of volume %s that %s has never got", h->name,

@@ -124,7 +124,8 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 	job_reports_apply(x->arena, r, r->is_final && !members_writer(x), copy);
 }
 
-void copies_take_late_report(struct set_step *x)
+/* Counts a first copy whose report the generation of an import has overtaken. */
+static void take_late_report(struct set_step *x)
 {
 	const struct volume *first = x->set->members[0];
 	struct volume_copy *copy = x->set->copy;
@@ -144,6 +145,17 @@ void copies_take_late_report(struct set_step *x)
 	}
 	learn_mark(x->set, r);
 	job_reports_apply(x->arena, r, 0, copy);
+}
+
+void copies_follow(struct set_step *x)
+{
+	take_late_report(x);
+	if (x->set->operation.kind == OPERATION_UNPACK)
+		return;
+	if (members_writer(x)) /* also a task that does not follow the volume */
+		copies_outdate(x->set);
+	if (x->set->copy)
+		copies_take_reports(x, x->set->copy);
 }
 
 /* A peer reads the data, and may have to run the first `count` tasks. */
@@ -219,11 +231,8 @@ void copies_keep(struct set_step *x)
 		set->copy = NULL;
 	else if (!set->copy && wants_peer(x))
 		set->copy = arena_new(x->arena, sizeof(*set->copy));
-	if (members_writer(x)) /* also a task that does not follow the volume */
-		copies_outdate(set);
 	if (set->copy) {
 		copies_need_folder(x);
-		copies_take_reports(x, set->copy);
 		if (is_ready && wants_peer(x))
 			keep_peer(x, home, set->policy.copier_count);
 	}

@@ -140,8 +140,6 @@ void failover_run(struct set_step *x)
 	/* Now the other members are lost, too, and the home has its whole time to return. */
 	if (home && !is_up && set->lost_at < home->meta.updated_at && was_partly_lost(set))
 		set->lost_at = home->meta.updated_at;
-	if (set->copy)
-		copies_take_reports(x, set->copy);
 	if (home && is_up && set->copy && set->copy->copied_at &&
 	    !state_node(x->state, set->copy->peer))
 		set->copy->peer = home->meta.id; /* a sender keeps what it has sent */

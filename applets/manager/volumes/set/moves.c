@@ -142,8 +142,6 @@ void moves_run_imports(struct set_step *x)
 	struct volume_set *set = x->set;
 	const char *home = members_home_id(set), *err = find_obstacle(x, home);
 
-	if (set->copy) /* it goes on until the tasks have ended */
-		copies_take_reports(x, set->copy);
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
 
@@ -154,7 +152,7 @@ void moves_run_imports(struct set_step *x)
 		if (volume_is_missing(volume_home(v)))
 			set->lost_at = x->wall_ns;
 		if (set->copy && !set->copy->copied_at && set->operation.kind == OPERATION_IMPORT)
-			set->copy->generation = v->generation; /* for copies_take_late_report */
+			set->copy->generation = v->generation; /* its report may be on the way */
 		operation_unpack(
 			x, v,
 			(struct volume_arrival){ v->import, .generation = ARCHIVE_GENERATION });

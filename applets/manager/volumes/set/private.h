@@ -78,12 +78,12 @@ int members_is_due(struct set_step *x, int64_t at_ns);
 
 /* ---- copies.c ---- */
 
-/* Follows the policy and the reports, and chooses the peer. */
+/* Notes what the peer has now. Each check must, whatever else waits: a report is sent once. */
+void copies_follow(struct set_step *x);
+/* Follows the policy, and chooses the peer. */
 void copies_keep(struct set_step *x);
 /* Applies the reports to the set's copy, or to that of its move. */
 void copies_take_reports(struct set_step *x, struct volume_copy *copy);
-/* Counts a first copy whose report the generation of an import has overtaken. */
-void copies_take_late_report(struct set_step *x);
 void copies_need_folder(struct set_step *x);
 /* Returns the folder of a copy that bound_whole_copy has returned for v. */
 const char *copies_folder(const struct volume_set *set, const struct volume *v,

@@ -115,10 +115,10 @@ static void check_set(struct set_step *x)
 	part_by_home(x, set, x->old_home);
 	if (x->has_parted)
 		return; /* the next check finds the sets as they are now */
+	copies_follow(x);
 	unite_members(x);
 	if (x->event->awaited && set->members[0]->era != era && (set->members[0]->era || era > 1))
 		return;
-	copies_take_late_report(x);
 	switch (set->operation.kind) {
 	case OPERATION_NONE:
 	case OPERATION_MOVE:
