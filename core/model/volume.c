@@ -305,7 +305,7 @@ const char *volume_argument(struct arena *a, const char *name)
 
 /* A fixed member keeps the others in place until it has left their set. */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
-			       const struct volume *v)
+			       const struct volume *v, const char *to)
 {
 	const struct volume *movable = volume_fixed_kind(v) ? NULL : v;
 	const char *text = "";
@@ -314,16 +314,17 @@ const char *volume_advise_move(struct arena *a, struct volume *const *members, u
 		if (volume_fixed_kind(members[i]))
 			text = arena_printf(a,
 					    "%s%scopy %s to another node yourself, then run "
-					    "'swarmbox volume forget %s --keep NODE'",
+					    "'swarmbox volume forget %s --keep %s'",
 					    text, *text ? ", and " : "stop its tasks, ",
-					    members[i]->name, volume_argument(a, members[i]->name));
+					    members[i]->name, volume_argument(a, members[i]->name),
+					    to);
 		else if (!movable)
 			movable = members[i];
 	}
 	if (!movable)
 		return text;
-	return arena_printf(a, "%s%s 'swarmbox volume move %s NODE'", text, *text ? " and" : "run",
-			    volume_argument(a, movable->name));
+	return arena_printf(a, "%s%s 'swarmbox volume move %s %s'", text, *text ? " and" : "run",
+			    volume_argument(a, movable->name), to);
 }
 
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h)

@@ -176,9 +176,9 @@ const char *volume_fixed_kind(const struct volume *v);
 /* Returns the name as a word for a shell, in a command that a message names; in a. */
 const char *volume_argument(struct arena *a, const char *name);
 /* Returns how an operator brings v and the other members of its set to another node, as in "run
- * 'swarmbox volume move data NODE'"; in a. */
+ * 'swarmbox volume move data NODE'"; in a. to: the host's name, or "NODE". */
 const char *volume_advise_move(struct arena *a, struct volume *const *members, uint32_t count,
-			       const struct volume *v);
+			       const struct volume *v, const char *to);
 /* Returns the holder's mark. */
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h);
 struct session_holding;

@@ -165,4 +165,15 @@ x 1 cat "$file" | x 2 install -D /dev/stdin "$file"
 check "after a copy to a busy host, the commands work" follow h2 "$drain"
 check "  the task runs where its file is" eventually 15 runs_on choice_app h2 &&
 	check "  and reads it" is row inside choice_app 'cat /state.db'
+check "a host is named before it has the file" sb 1 volume forget --force "$file" --keep h3
+check "  the task waits" eventually 30 has "h3: that node has no file at that path; copy $file" reason choice_app
+check "  and no folder takes its place" always 3 x 3 test ! -e "$file"
+x 3 install -D /dev/stdin "$file" <<<late
+check "  the task starts when the file is there" eventually 60 runs_on choice_app h3 &&
+	check "  and reads it" is late inside choice_app 'cat /state.db'
+check "a wrong host is named" sb 1 volume forget --force "$file" --keep h4
+check "  the task waits" eventually 30 has "h4: that node has no file" reason choice_app
+check "  the named command leads back" follow h3 "$(reason choice_app | sed s/HOST/NODE/)"
+check "  to the file" eventually 30 is late inside choice_app 'cat /state.db'
+check "an export says why it cannot work" has "is a single file" sb 1 volume export "$file" "$PROJECTS/file.tar"
 lab_end

@@ -231,7 +231,7 @@ static const char *warn_of_home(struct sharing *sh, const struct service *s,
 			    "volume %s is on %s, which the constraints of service %s "
 			    "exclude: its task waits until you %s",
 			    m->name, bound_host(sh->after, h), s->spec.name,
-			    by_hand ? by_hand : volume_advise_move(sh->arena, NULL, 0, v));
+			    by_hand ? by_hand : volume_advise_move(sh->arena, NULL, 0, v, "NODE"));
 }
 
 /* Returns 1 if the constraints admit at most one of the swarm's nodes. */

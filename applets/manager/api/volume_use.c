@@ -115,7 +115,7 @@ const char *volume_use_by_hand(struct arena *a, const struct state *s, const str
 	const struct set_result r =
 		volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name });
 
-	return volume_advise_move(a, r.next->members, r.next->count, r.member);
+	return volume_advise_move(a, r.next->members, r.next->count, r.member, "NODE");
 }
 
 struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t)

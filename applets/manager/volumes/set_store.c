@@ -91,11 +91,12 @@ static void add_stopped_users(struct pass *turn, struct volume_set *set, int may
 {
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
-		const int has_idle_copy =
-			(v->copy || v->former) && set->task_count && !set->policy.every_ns;
+		const int has_idle_copy = (v->copy || v->former) && !set->policy.every_ns;
 
-		if (!has_idle_copy && !(may_wait && (!bound_is_in_use(turn->state, v) ||
-						     bound_is_lost(turn->state, volume_home(v)))))
+		if (!may_wait && !(has_idle_copy && set->task_count))
+			continue;
+		if (!has_idle_copy && bound_is_in_use(turn->state, v) &&
+		    !bound_is_lost(turn->state, volume_home(v)))
 			continue;
 		const struct list users = users_tasks(turn, v->name);
 

@@ -1,6 +1,7 @@
 /* Implements job_reports.h. */
 #include "applets/manager/volumes/facts/job_reports.h"
 #include <stdio.h>
+#include <string.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "model/causes.h"
@@ -32,6 +33,11 @@ void job_reports_add(struct job_reports *all, const char *id, const char *node_i
 	/* The state may lack the last report yet, whose mark a later failure must not hide. */
 	if (last && r->causes && last->generation == r->generation && last->step > r->step)
 		kept->step = last->step;
+	/* Nor may it hide a whole copy. The next attempt reports the failure again. */
+	if (last && !last->causes && r->causes && !(r->causes & CAUSE_COPY_LOST) &&
+	    last->generation == r->generation && strcmp(last->ticket, id) != 0 &&
+	    strcmp(r->ticket, id) != 0)
+		*kept = *last;
 	mem_free(last);
 	if (wall_ns >= all->full_until_ns) {
 		map_done(&all->full);

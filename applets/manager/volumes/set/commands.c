@@ -19,9 +19,10 @@ static const char *refuse_source(const struct set_step *x, const struct volume *
 				    "anywhere",
 				    v->name);
 	if (volume_fixed_kind(v))
-		return arena_printf(a, "%s %s, so it cannot move: %s", v->name,
-				    volume_fixed_kind(v),
-				    volume_advise_move(a, x->set->members, x->set->count, v));
+		return arena_printf(
+			a, "%s %s, so it cannot move: %s", v->name, volume_fixed_kind(v),
+			volume_advise_move(a, x->set->members, x->set->count, v,
+					   bound_node_name(x->state, x->event->node_id)));
 	if (question)
 		return question;
 	if (!from)
@@ -213,6 +214,8 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		return arena_printf(x->arena,
 				    "service %s still runs on the former %s: stop it first",
 				    t->service_name, v->name);
+	const int needs_file = volume_is_file(v) && !kept->is_seen;
+
 	for (struct volume_holder *h = all; h < all + v->holders.count; h++) {
 		if (h != kept || (h->err && !is_answer))
 			give_up_holder(x, v, h);
@@ -221,6 +224,10 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		members_accept(kept);
 	if (kept->standing != HOLDER_HOME)
 		kept->standing = HOLDER_UNSORTED;
+	if (needs_file) { /* until the node lists it: an engine would create a folder there */
+		kept->identity = LINEAGE_NO_FOLDER;
+		kept->err = MISSING_FILE;
+	}
 	return NULL;
 }
 

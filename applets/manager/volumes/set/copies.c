@@ -214,8 +214,18 @@ static int wants_peer(const struct set_step *x)
 	if (!bound_level(x->state, members_home_id(set)))
 		return 0;
 	if (!bound_whole_copy(x->state, set->members[0], set->copy))
-		return set->copy || (state_level(x->state) >= FORMER_LEVEL && has_data(set));
+		return set->copy || (state_level(x->state) >= FORMER_LEVEL && has_data(set) &&
+				     !members_writer(x));
 	return state_level(x->state) >= FORMER_LEVEL && !(set->copy && set->copy->is_final);
+}
+
+static int is_in_use(const struct set_step *x)
+{
+	for (uint32_t i = 0; i < x->set->count && !x->set->task_count; i++) {
+		if (members_own_user(x, x->set->members[i], members_home_id(x->set)))
+			return 1;
+	}
+	return x->set->task_count != 0;
 }
 
 void copies_keep(struct set_step *x)
@@ -223,7 +233,7 @@ void copies_keep(struct set_step *x)
 	struct volume_set *set = x->set;
 	const struct node *home = members_home(x);
 	const int is_ready = home->status.state == NODE_READY;
-	const int is_unwanted = set->task_count && is_ready && !set->policy.every_ns;
+	const int is_unwanted = is_ready && !set->policy.every_ns && is_in_use(x);
 
 	set->lost_at = 0;
 	if (is_unwanted ||

@@ -21,12 +21,8 @@ static int is_in_copy(const struct set_step *x, const struct volume *v, const st
 static int may_have_data(const struct set_step *x, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	struct state_tasks it;
-	const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
 
-	while (t && !slice_is(slice_of(t->node_id), home->node_id))
-		t = state_tasks_next(&it);
-	return t || !volume_is_blank(home) || home->err;
+	return members_had_task(x, v) || !volume_is_blank(home) || home->err;
 }
 
 static const char *find_peer_obstacle(const struct set_step *x, const struct node *peer)

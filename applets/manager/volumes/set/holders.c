@@ -47,6 +47,11 @@ static const struct session_holding *find_mounted(const struct session_holding *
 	return in && in->is_off_disk && !in->identity ? NULL : in;
 }
 
+int holders_lacks_file(const struct volume_holder *h)
+{
+	return h->identity == LINEAGE_NO_FOLDER && h->err && !h->generation && !h->is_seen;
+}
+
 /* Gives the node's holder as the report leaves it. Returns 0 if the holder ends. */
 static int judge_holding(const struct volume *v, const struct set_event *e, struct volume_holder *h)
 {
@@ -67,6 +72,8 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 				    found.generation >= h->generation) ||
 		       (v->arrival && found.generation >= v->generation) || kept_is_tie(v->name);
 
+	if (counts && holders_lacks_file(h) && found.identity != LINEAGE_NO_FOLDER)
+		return 1;
 	/* A folder keeps its mark when the user replaces it. A missing folder may have been
 	 * carried to another host, so a task must not start without it. */
 	descends |= is_folder && in && (may_begin_anew || in->is_refilled) &&

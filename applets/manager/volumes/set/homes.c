@@ -403,6 +403,7 @@ void homes_start(struct set_step *x, struct volume *v)
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
 	copies_outdate(x->set);
-	if (node_level(n) >= VOLUMES_LEVEL && bound_minds_no_data(x->state, x->event->task))
+	if ((node_level(n) >= VOLUMES_LEVEL || !members_had_task(x, v)) &&
+	    bound_minds_no_data(x->state, x->event->task))
 		note_ignored_data(x, v);
 }

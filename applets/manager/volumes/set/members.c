@@ -38,6 +38,16 @@ const struct task *members_writer(const struct set_step *x)
 	return t;
 }
 
+int members_had_task(const struct set_step *x, const struct volume *v)
+{
+	struct state_tasks it;
+	const struct task *t = state_volume_tasks(x->state, v->meta.id, &it);
+
+	while (t && !slice_is(slice_of(t->node_id), volume_home(v)->node_id))
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
 const char *members_own_user(const struct set_step *x, const struct volume *v, const char *node_id)
 {
 	struct state_tasks it;

@@ -129,9 +129,12 @@ void moves_run(struct set_step *x)
 
 void moves_end_lost(struct set_step *x)
 {
+	struct set_operation *op = &x->set->operation;
 	const char *home = members_home_id(x->set);
 
-	if (x->set->operation.kind == OPERATION_MOVE && !x->set->operation.move.is_automatic)
+	if (op->move.copy.peer)
+		(void)advance_move(x, &op->move); /* only a final copy matters now */
+	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
 		undo_move(x, bound_is_up(x->state, home) ? "its home lacks the data" :
 							   find_obstacle(x, home));
 	operation_end_move(x->set);

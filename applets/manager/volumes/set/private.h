@@ -13,6 +13,7 @@
 /* Why a holder's data is missing; each follows a host's name. */
 #define MISSING_GONE  "no longer has the data"
 #define MISSING_OLDER "has an older state of the data"
+#define MISSING_FILE  "has no file at that path"
 #define MISSING_OTHER "has another folder in its place"
 
 struct set_step {
@@ -51,6 +52,8 @@ int members_are_lost(const struct set_step *x);
 int members_fit(const struct set_step *x, const struct node *n);
 /* Returns a task on the home that may write to a member, or NULL. */
 const struct task *members_writer(const struct set_step *x);
+/* Returns 1 if the state has a task of v on its home, also one that has ended. */
+int members_had_task(const struct set_step *x, const struct volume *v);
 /* Returns why the node cannot give up or replace its data of v's name, or NULL. */
 const char *members_own_user(const struct set_step *x, const struct volume *v, const char *node_id);
 /* Returns the node's holder, which is new and unsorted if v had none. Other pointers to holders
@@ -118,6 +121,8 @@ void failover_end_waiting(struct set_step *x);
 
 /* ---- the other files, by their names ---- */
 
+/* Returns 1 if the operator has named the holder for a single file that it has yet to list. */
+int holders_lacks_file(const struct volume_holder *h);
 void holders_report(struct set_step *x, struct volume *v);
 /* Follows hosts that have joined again, and drops the holders that have ended. */
 void holders_check(struct set_step *x, struct volume *v);
@@ -132,7 +137,7 @@ void found_judge(struct set_step *x, struct volume *v);
 void moves_run(struct set_step *x);
 /* Returns a node of at least that level, other than the home, that can take all tasks; or NULL. */
 const struct node *moves_find_node(const struct set_step *x, uint32_t level);
-/* Ends a move whose home is lost. */
+/* Ends a move whose home is lost. If the target has its final copy, that is unpacked. */
 void moves_end_lost(struct set_step *x);
 void moves_run_imports(struct set_step *x);
 /* Makes the node with this copy the home. Unless the copy is final, the last writes are lost. */

@@ -119,11 +119,12 @@ static void check_set(struct set_step *x)
 	unite_members(x);
 	if (x->event->awaited && set->members[0]->era != era && (set->members[0]->era || era > 1))
 		return;
+	if (set->operation.kind == OPERATION_MOVE && members_are_lost(x))
+		moves_end_lost(x);
 	switch (set->operation.kind) {
 	case OPERATION_NONE:
 	case OPERATION_MOVE:
 		if (members_are_lost(x)) {
-			moves_end_lost(x);
 			failover_run(x);
 		} else {
 			copies_keep(x);

@@ -100,6 +100,12 @@ const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
 
 	if (is_up && vanished_is_holder(h))
 		first = "put it back";
+	if (is_up && holders_lacks_file(h)) {
+		first = arena_printf(a, "copy %s there", v->name);
+		last = arena_printf(
+			a, "name the host that has it with 'swarmbox volume forget %s --keep HOST'",
+			volume_argument(a, v->name));
+	}
 	if (is_up && !volume_fixed_kind(v))
 		first = arena_printf(a, "%s, run 'swarmbox volume import %s'", first,
 				     volume_argument(a, v->name));
@@ -133,7 +139,7 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 {
 	struct arena *a = x->arena;
 	const struct node *n = state_node(x->state, h->node_id);
-	const char *move = volume_advise_move(a, set->members, set->count, v), *why;
+	const char *move = volume_advise_move(a, set->members, set->count, v, "NODE"), *why;
 
 	if (n->spec.availability != AVAILABILITY_ACTIVE)
 		why = arena_printf(
@@ -255,7 +261,7 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 	return arena_printf(x->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: %s%s", host,
 			    moves->member->name, bound_host(x->state, moves->target), first,
 			    volume_advise_move(x->arena, moves->next->members, moves->next->count,
-					       moves->member));
+					       moves->member, host));
 }
 
 void waits_explain(struct set_step *x, const struct volume *v)

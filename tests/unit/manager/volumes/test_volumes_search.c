@@ -187,7 +187,8 @@ static int is_named(struct arena *a, const struct small_swarm *w, struct small_m
 	if (m.action != SMALL_COMMAND)
 		return 0;
 	if (m.command == SET_MOVE)
-		return has_words(a, text, "'swarmbox volume move %s NODE'", v, NULL);
+		return has_words(a, text, "'swarmbox volume move %s NODE'", v, NULL) ||
+		       has_words(a, text, "'swarmbox volume move %s %s'", v, host);
 	if (m.command == SET_IMPORT)
 		return has_words(a, text, "'swarmbox volume import %s'", v, NULL) &&
 		       !strcmp(host, home_of(w, m.volume));
