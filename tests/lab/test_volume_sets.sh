@@ -144,6 +144,8 @@ check "  suffice" eventually 15 runs_on pair h3 &&
 
 check "the home returns" eval '"$LAB" boot 2 && start 2'
 for service in patient hasty; do
+	# Until the node has reported, `service ps` shows the task from before the power cut.
+	check "  $service gets a container" eventually 30 is 1 running 2 --filter name=$service
 	check "  $service continues there" eventually 30 runs_on $service h2
 	check "  with its rows" is old inside $service 'cat /data/rows'
 done

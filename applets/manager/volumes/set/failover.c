@@ -1,5 +1,7 @@
 /* What follows when the home is down, removed, or lacks the newest data. Implements the failover
  * part of private.h. The copies stay as they are meanwhile: they may be all that remains. */
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set/private.h"
 
 /* Returns 1 if the member must come from the peer. A peer of level 1 unpacks all or none. */
@@ -171,6 +173,19 @@ static int64_t end_of_patience(const struct state *s, const struct task *t, cons
 	return time_after(home->meta.updated_at, HOME_WAIT_NS);
 }
 
+/* Returns 0 for the volume of a removed service, which the rest of its group has yet to drop. */
+static int is_mounted(const struct set_step *x, const struct volume *v)
+{
+	struct bound_tasks it = { 0 };
+	const struct task *t;
+
+	while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+		if (!group_has_volume(&t->group_volumes, v->name))
+			return 1;
+	}
+	return users_find(x->event->turn, v->name) != NULL;
+}
+
 /* A copy is better than an empty volume. Without one, the swarm's setting alone gives up copied
  * data only when it is gone. */
 void failover_end_waiting(struct set_step *x)
@@ -209,7 +224,7 @@ void failover_end_waiting(struct set_step *x)
 		struct volume *v = all.members[i];
 
 		if ((is_missing && !volume_is_missing(volume_home(v))) ||
-		    bound_whole_copy(x->state, v, NULL))
+		    bound_whole_copy(x->state, v, NULL) || !is_mounted(x, v))
 			continue;
 		members_note_loss(x, v, LOSS_WAITED, 0);
 		copies_drop(x, v);
