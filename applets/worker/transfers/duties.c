@@ -604,6 +604,11 @@ static void sending_ended(struct duties *duties, struct duty *d, int err)
 	if (err < 0 || !d->has_marked)		/* the peer reports each further step */
 		volume_report_changed(duties->volumes, 0);
 	d->has_marked = err == 0;
+	/* A copy has no step while one of its volumes does not exist yet. */
+	for (uint32_t i = 0; i < d->what->volumes.count && d->what->level; i++) {
+		if (!volume_report_known(duties->volumes, d->what->volumes.items[i]).generation)
+			d->has_marked = 0;
+	}
 	if (d->what->is_final)
 		wake_held_tasks(duties);
 }
