@@ -116,6 +116,8 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
  * still has its copy of that time. */
 static int is_unreported(const struct volume *v, const struct session_stored *copy)
 {
+	if (copy->generation != v->generation) /* a former home has what it has sent */
+		return 0;
 	if (v->copy->copied_at)
 		return copy->generation > v->copy->generation ||
 		       (copy->generation == v->copy->generation && copy->step > v->copy->step);

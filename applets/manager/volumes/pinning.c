@@ -287,6 +287,21 @@ static struct candidate *find_common_node(struct placing *all, const struct volu
 	return best;
 }
 
+/* Returns 1 if that move leaves no volume on a third node. */
+static int unites_volumes(struct placing *all, const struct list *volumes,
+			  const struct candidate *from, const struct candidate *to)
+{
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const struct volume_holder *h =
+			volume_home(volume_at(all->turn->state, volumes, i));
+
+		if (h && placing_find(all, h->node_id) != from &&
+		    placing_find(all, h->node_id) != to)
+			return 0;
+	}
+	return 1;
+}
+
 /* Returns the node for a staged task that its volumes' home cannot take, if they will follow the
  * task or stay behind once its predecessor has stopped; else NULL. */
 static struct candidate *foresee_next_home(struct placing *all, const struct task *t,
@@ -308,12 +323,14 @@ static struct candidate *foresee_next_home(struct placing *all, const struct tas
 		const int is_drained = home->node->spec.availability == AVAILABILITY_DRAIN;
 
 		if ((is_drained || home->unfit != FILTER_NONE) && c && c->filter == FILTER_NONE &&
-		    suits_other_users(all->turn, v, t, c->node))
+		    suits_other_users(all->turn, v, t, c->node) &&
+		    unites_volumes(all, volumes, home, c))
 			return c;
-		if ((home->unfit == FILTER_CONSTRAINT || home->unfit == FILTER_PLATFORM) &&
-		    (v->copy || bound_has_other_service(s, v, t)))
-			return bound_minds_no_data(s, t) ? placing_best(all) :
-							   find_common_node(all, v, t);
+		if ((home->unfit != FILTER_CONSTRAINT && home->unfit != FILTER_PLATFORM) ||
+		    !(v->copy || bound_has_other_service(s, v, t)) || bound_minds_no_data(s, t))
+			continue;
+		c = find_common_node(all, v, t);
+		return c && unites_volumes(all, volumes, home, c) ? c : NULL;
 	}
 	return bound_minds_no_data(s, t) ? placing_best(all) : NULL;
 }

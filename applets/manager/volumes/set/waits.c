@@ -203,9 +203,11 @@ static const char *explain_inventory(const struct set_step *x, const struct node
 			    host, n->meta.id);
 }
 
+enum { BARRED = 1, CLOSED = 2, FIXED = 4, UNFIT = 8 };
+
 /* What speaks against moving a set to a node. */
 struct hindrance {
-	int weight; /* 0: nothing */
+	int weight; /* a sum of the above */
 	const char *first; /* the operator must settle this member's state first; or NULL */
 	const struct volume *barred; /* the node has other data of this member's name; or NULL */
 };
@@ -213,7 +215,6 @@ struct hindrance {
 static struct hindrance find_hindrance(const struct set_step *x, const struct volume_set *set,
 				       const char *to)
 {
-	enum { BARRED = 1, CLOSED = 2, FIXED = 4, UNFIT = 8 };
 	struct volume_set asked = *set;
 	struct set_step other = *x;
 	struct hindrance found = { 0 };
@@ -261,7 +262,8 @@ static const char *explain_apart(const struct set_step *x, const struct set_resu
 	return arena_printf(x->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: %s%s", host,
 			    moves->member->name, bound_host(x->state, moves->target), first,
 			    volume_advise_move(x->arena, moves->next->members, moves->next->count,
-					       moves->member, host));
+					       moves->member,
+					       found.weight & UNFIT ? "NODE" : host));
 }
 
 void waits_explain(struct set_step *x, const struct volume *v)
