@@ -70,6 +70,15 @@ static void end_import(struct set_step *x, struct volume *v)
 	v->loss = NULL;
 }
 
+/* Returns 1 for a failover to a copy from before the former home's generation. That node may have
+ * received a newer copy in the same folder, which the next copy must not replace. */
+static int is_behind_last_move(const struct volume *v)
+{
+	const struct volume_holder *from = volume_holder(v, v->arrival->from);
+
+	return from && is_loss_of_arrival(v) && v->arrival->generation < from->generation;
+}
+
 static void end_arrivals(struct set_step *x)
 {
 	struct volume_set *set = x->set;
@@ -84,6 +93,8 @@ static void end_arrivals(struct set_step *x)
 			end_import(x, v);
 		else if (set->copy && slice_is(slice_of(set->copy->peer), home))
 			*set->copy = (struct volume_copy){ .peer = v->arrival->from };
+		if (set->copy && !set->copy->copied_at && is_behind_last_move(v))
+			set->folder = NULL;
 		if (v->former && strcmp(v->former->copy.peer, home) == 0)
 			v->former = NULL;
 		finish_arrival(x, v);
