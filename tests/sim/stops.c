@@ -15,6 +15,18 @@ static void end_slow_stop(struct sim *sim, struct happening *h)
 	}
 }
 
+/* The engine sends SIGKILL when the grace period ends, and gives up only later. */
+static void kill_in_vain(struct sim *sim, struct happening *h)
+{
+	(void)sim;
+	h->host->engine.is_overdue = 1;
+	for (const struct container *c = h->host->engine.containers; c; c = c->next) {
+		if (c->serial == h->id && c->starts == h->more && c->state == RUNNING)
+			engine_event(h->host, c, "kill");
+	}
+	h->host->engine.is_overdue = 0;
+}
+
 int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 {
 	struct sim *sim = host->sim;
@@ -33,7 +45,13 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 		engine_ended(host, c, grace_us ? code : KILLED_EXIT);
 		return 1;
 	}
-	engine_event(host, c, "kill");
+	if (!c->hangs || !host->engine.is_overdue)
+		engine_event(host, c, "kill");
+	if (c->hangs && !host->engine.is_overdue) {
+		end = sim_at_host(host, 1, grace_us, kill_in_vain, NULL);
+		end->id = c->serial;
+		end->more = c->starts;
+	}
 	if (c->is_paused)
 		engine_event(host, c, "unpause");
 	c->is_paused = 0;

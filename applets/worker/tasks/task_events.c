@@ -95,6 +95,7 @@ static void started_late(struct worker_tasks *tasks, struct worker_task *t)
 static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int signal)
 {
 	enum { MARGIN_MS = 2000 }; /* for the engine to kill the container and say so */
+	enum { KILL_WAIT_MS = 10000 }; /* so long Docker waits for the effect of SIGKILL */
 
 	/* Other signals may ask for a reload. */
 	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
@@ -107,7 +108,11 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	t->kept.is_killed = signal == SIGKILL;
 	if (t->state != TASK_RUNNING || task_must_stop(t) || t->kept.end)
 		return;
-	t->signalled_ms = tasks->step->now_ms + (uint64_t)(task_grace_ns(t) / 1000000 + MARGIN_MS);
+	const int64_t grace_ms = task_grace_ns(t) / 1000000;
+	const int64_t wait_ms =
+		signal == SIGKILL && grace_ms > KILL_WAIT_MS ? KILL_WAIT_MS : grace_ms;
+
+	t->signalled_ms = tasks->step->now_ms + (uint64_t)(wait_ms + MARGIN_MS);
 	worker_retry_at(tasks->step, t->signalled_ms);
 	task_changed(tasks, t);
 }
