@@ -10,6 +10,7 @@
 #include "engine.h"
 #include "health.h"
 #include "model/settings.h"
+#include "volume_users.h"
 #include "witness.h"
 
 enum {
@@ -396,6 +397,8 @@ int check_health_is_silent(struct sim *sim, char why[256])
 
 	while (p && is_lasting_fact(sim, &a, p))
 		p = json_next(p);
+	if (p && sim->plan.has_volumes && problem_has(p, "rule", "volume-choice"))
+		volume_users_answer(sim, json_text(&a, p, "text"));
 	check_explain(why, "all has healed, but health says: %.200s",
 		      p ? json_text(&a, p, "text") : "no leader");
 	const int is_silent = problems && !p;
