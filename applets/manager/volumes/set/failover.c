@@ -29,9 +29,13 @@ static int may_have_data(const struct set_step *x, const struct volume *v)
 
 static const char *find_peer_obstacle(const struct set_step *x, const struct node *peer)
 {
-	if (!bound_is_open(peer))
+	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
+	const int is_home = peer == members_home(x) && peer->status.state == NODE_READY &&
+			    node_level(peer) >= VOLUMES_LEVEL;
+
+	if (!is_home && !bound_is_open(peer))
 		return "takes no tasks";
-	if (!members_fit(x, peer))
+	if (!is_home && !members_fit(x, peer))
 		return "fails the constraints";
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
