@@ -24,6 +24,11 @@ int check_volumes_is_behind(struct sim *sim, const struct volume *v)
 
 /* ---- committed changes ---- */
 
+const struct volume_copy *check_volumes_last_copy(const struct volume *v)
+{
+	return v->copy && !v->copy->copied_at && v->former ? &v->former->copy : v->copy;
+}
+
 static void check_copy_exists(struct sim *sim, const struct volume_copy *old,
 			      const struct volume_copy *copy, const char *folder)
 {
@@ -83,7 +88,7 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 		return;
 	if (v->generation < old->generation)
 		sim_fail(sim, "the generation of volume %s falls", v->name);
-	check_copy_exists(sim, old->copy, v->copy, v->folder);
+	check_copy_exists(sim, check_volumes_last_copy(old), v->copy, v->folder);
 	if (v->loss && !old->loss)
 		sim->marks[losses[v->loss->cause]]++;
 	sim->marks[MARK_VOLUME_MOVED] += old->move && v->arrival && !old->arrival;

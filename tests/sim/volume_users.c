@@ -670,12 +670,6 @@ static int follow_advice(struct sim *sim, const char *text)
 	return 1;
 }
 
-void volume_users_answer(struct sim *sim, const char *question)
-{
-	if (clients_quiet(sim) && strstr(question, " (removed)"))
-		(void)follow_advice(sim, question); /* else the warning stays */
-}
-
 static int lift_constraint(struct sim *sim)
 {
 	char why[256];
@@ -758,6 +752,12 @@ void volume_users_follow(struct sim *sim)
 			return;
 	}
 	(void)lift_constraint(sim);
+}
+
+void volume_users_answer(struct sim *sim, const char *warning)
+{
+	if (clients_quiet(sim) && !repair_nodes(sim) && strstr(warning, " (removed)"))
+		(void)follow_advice(sim, warning); /* else the warning stays */
 }
 
 /* ---- the drill ---- */

@@ -16,8 +16,8 @@ void volume_users_end(struct sim *sim);
 /* Phase 2, each second and in any run: answers one question of `service ps` or `health` that has
  * been open for a while. */
 void volume_users_follow(struct sim *sim);
-/* Answers a question of `health` about a removed node's data, which the swarm cannot look at. */
-void volume_users_answer(struct sim *sim, const char *question);
+/* After a warning of `health`: repairs the nodes, and decides about a removed node's data. */
+void volume_users_answer(struct sim *sim, const char *warning);
 /* Ends some runs: a swarm in which all is well loses a worker for good, or replaces a container
  * that stops slowly. No other fault excuses the swarm then. */
 void volume_users_drill(struct sim *sim);

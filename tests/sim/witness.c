@@ -242,7 +242,7 @@ static void show_new_copy(struct sim *sim, const struct volume *old, const struc
 
 	if (is_final != (old->copy && old->copy->is_final))
 		judge_copy_called_final(witness_judge(sim), v->name, is_final);
-	if (peer && old->copy && v->copy->copied_at > old->copy->copied_at)
+	if (peer && old->copy && v->copy->copied_at > check_volumes_last_copy(old)->copied_at)
 		judge_copy_shown(witness_judge(sim), v->name, peer->number);
 }
 
