@@ -220,7 +220,9 @@ static uint64_t find_slot(const struct judge *j, const struct history *h)
 static int is_lacking(const struct judge *j, const struct history *h, const struct spare *p,
 		      const struct history *other)
 {
-	const struct spare *own = spares_best(j, other);
+	/* No failover may undo an import, also if no task has seen it yet. */
+	const struct spare *own =
+		other->imported_us > other->placed_us ? NULL : spares_best(j, other);
 
 	if (find_slot(j, h) && find_slot(j, other) && find_slot(j, h) != find_slot(j, other))
 		return 0;
