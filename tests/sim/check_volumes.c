@@ -12,6 +12,15 @@ struct host *check_volumes_host(struct sim *sim, const char *node_id)
 	return NULL;
 }
 
+int check_volumes_is_alive(const struct sim *sim, const struct volume_holder *h)
+{
+	for (const struct host *host = sim->hosts; h && host < sim->hosts + HOSTS; host++) {
+		if (!host->exited && strcmp(host->node_id, h->node_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
 int check_volumes_is_behind(struct sim *sim, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);

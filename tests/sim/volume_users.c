@@ -615,15 +615,6 @@ static const struct volume *volume_of_advice(struct sim *sim, const char *text, 
 			    arena_str(&sim->data, (struct slice){ name, strcspn(name, " '") }));
 }
 
-static int has_living_machine(const struct sim *sim, const struct volume_holder *h)
-{
-	for (const struct host *host = sim->hosts; h && host < sim->hosts + HOSTS; host++) {
-		if (!host->exited && strcmp(host->node_id, h->node_id) == 0)
-			return 1;
-	}
-	return 0;
-}
-
 /* The operator gives up data only if it is gone, or if the swarm asks for a choice. */
 static int follow_advice(struct sim *sim, const char *text)
 {
@@ -654,7 +645,7 @@ static int follow_advice(struct sim *sim, const char *text)
 
 		send_volume_command(sim, forgotten->name,
 				    "/forget?keep=", arena_str(&sim->data, slice_cut(&host, ' ')));
-	} else if (forgotten && (!has_living_machine(sim, volume_home(forgotten)) ||
+	} else if (forgotten && (!check_volumes_is_alive(sim, volume_home(forgotten)) ||
 				 (volume_is_missing(volume_home(forgotten)) &&
 				  check_volumes_is_behind(sim, forgotten)))) {
 		send_volume_command(sim, forgotten->name, "/forget", "");
