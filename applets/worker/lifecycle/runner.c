@@ -96,6 +96,23 @@ static int has_had_image(const struct task *t)
 	       (t->running_at || (c && slice_of(c->container_id).len));
 }
 
+/* A leaving node forgets a task with its container, and the report of that end may have been lost
+ * with a session. */
+static void repeat_end(struct lifecycle *life, const struct worker_task *t)
+{
+	struct session_status end = {
+		.task_id = t->id,
+		.status = { .timestamp = life->step->wall_ns,
+			    .state = TASK_FAILED,
+			    .err = LEAVING_TEXT,
+			    .causes = CAUSE_INTERRUPTED | CAUSE_OTHER },
+	};
+
+	if (life->engine->state == ENGINE_UP && !t->container[0] && t->spec->spec.container_spec &&
+	    t->spec->status.state == TASK_RUNNING && task_is_active(t->spec))
+		status_usage(life->session, &(struct session_report){ .statuses = { &end, 1 } });
+}
+
 void task_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
 {
 	int is_new = !t->spec;
@@ -116,6 +133,8 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 		task_take_over_status(life->tasks, t, &t->spec->status);
 		if (has_had_image(t->spec))
 			pulls_served(life->pulls, t);
+		if (life->session->leaving)
+			repeat_end(life, t);
 	} else if (task_is_dead(t->spec) && !task_has_failed(t)) {
 		/* The manager has orphaned it, as it does with the tasks of a dead node. */
 		t->state = t->spec->status.state;
