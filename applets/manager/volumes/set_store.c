@@ -65,8 +65,9 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 	set->task_count = set->user_count;
 }
 
-/* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
-static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks)
+/* Adds the volumes that were last stored together; by_tasks: only those that no task uses. Restored
+ * managers unite generations only for a task, so unused volumes that differ stay apart. */
+static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
 {
 	for (uint32_t i = 0; i < (by_tasks ? set->count : 1); i++) {
 		const struct volume *v = set->members[i];
@@ -77,6 +78,10 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 					state_volume(r->turn->state, v->set.items[n]) :
 					NULL;
 
+			if (other && by_tasks && v->era && v->era < era &&
+			    other->generation != v->generation && v->is_released &&
+			    other->is_released)
+				continue;
 			if (other &&
 			    (by_tasks ? !bound_has_task(r->turn->arena, r->turn->state, other) :
 					volume_shares_copy(v, other)))
@@ -215,7 +220,7 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 	if (by_tasks)
 		add_tasks(r, set, 1);
 	if (!set->task_count)
-		add_companions(r, set, by_tasks);
+		add_companions(r, set, by_tasks, event->era);
 	qsort(set->members, set->count, sizeof(struct volume *), compare_members);
 	if (!by_tasks && (event->kind != SET_ORDERS || set->members[0]->folder))
 		add_tasks(r, set, 0);
