@@ -32,7 +32,9 @@ static void note_own_data(struct set_step *x, struct volume *v)
 static void follow_marks(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *all = v->holders.items, *home = volume_home(v), *newest = NULL;
-	const int is_behind = v->era != x->event->era || !v->generation;
+	/* Level 1 counted generations for each service, so another's mark proves nothing. */
+	const int is_adopted = v->since == 1 && x->event->era == 1;
+	const int is_behind = (v->era != x->event->era && !is_adopted) || !v->generation;
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if ((&all[i] == home || (is_behind && all[i].standing == HOLDER_UNSORTED)) &&
