@@ -524,6 +524,7 @@ static void set_worker_timer(struct worker *w)
 
 static void start_worker(struct worker *w)
 {
+	w->step.started_ns = w->step.wall_ns;
 	engine_sync_probe(&w->engine);
 	if (!w->step.config.is_clone)
 		return;

@@ -307,6 +307,8 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 	out->node = json_string(json_get(attributes, LABEL_NODE_ID));
 	out->task = json_string(json_get(attributes, LABEL_TASK_ID));
 	out->signal = docker_signal(json_get(attributes, "signal"));
+	if (json_to_i64(json_get(root, "timeNano"), &out->time_ns) < 0)
+		out->time_ns = 0;
 	return out->container.len && out->action.len ? 0 : ERR_INVALID;
 }
 

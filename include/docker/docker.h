@@ -97,6 +97,7 @@ struct docker_event {
 	struct slice action;	/* "create", "start", "die", "destroy", "disconnect",
 				 * "kill", "pause", "unpause", "oom", "health_status: x" */
 	int signal;		/* of "kill"; 0 from Podman */
+	int64_t time_ns;	/* of a container's event, by the host's clock; 0: unknown */
 };
 
 /* Returns the number of a signal such as "10", "usr1" or "SIGUSR1". 0: text is NULL, or no usual

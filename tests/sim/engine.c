@@ -172,9 +172,9 @@ void engine_event(struct host *host, const struct container *c, const char *acti
 
 	snprintf(text, sizeof(text), "{\"Type\":\"container\",\"Action\":\"%s\",\"Actor\":{"
 		 "\"ID\":\"%s\",\"Attributes\":{\"com.docker.swarm.node.id\":\"%s\","
-		 "\"com.docker.swarm.task.id\":\"%s\"%s}}}\n",
+		 "\"com.docker.swarm.task.id\":\"%s\"%s}},\"timeNano\":%jd}\n",
 		 action, c->id, *c->task ? host->node_id : "", c->task,
-		 strcmp(action, "kill") == 0 ? signal : "");
+		 strcmp(action, "kill") == 0 ? signal : "", host_wall_ns(host));
 	sim_trace(host->sim, "engine: %s %s %d", action, c->name, c->exit_code);
 	publish_event(host, slice_of(text));
 }

@@ -14,6 +14,7 @@ struct step_context {
 	struct problems problems; /* found by the worker itself */
 	uint64_t last_id; /* of an engine call or a job */
 	uint64_t retry_ms; /* the earliest retry of a task or network; 0: none */
+	int64_t started_ns; /* Unix ns of the daemon's start */
 	struct effects *fx; /* of the current step, like all below */
 	struct arena *arena; /* that of fx */
 	uint64_t now_ms;

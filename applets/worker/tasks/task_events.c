@@ -100,10 +100,6 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	/* Other signals may ask for a reload. */
 	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
 		return;
-	/* The stream begins with events from before this daemon's first list of containers. Such a
-	 * signal may be our last daemon's, for an order that restored managers have forgotten. */
-	if (!t->listed && !t->is_new)
-		return;
 	t->kept.is_signalled = 1;
 	t->kept.is_killed = signal == SIGKILL;
 	if (t->state != TASK_RUNNING || task_must_stop(t) || t->kept.end)
@@ -115,6 +111,15 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	t->signalled_ms = tasks->step->now_ms + (uint64_t)(wait_ms + MARGIN_MS);
 	worker_retry_at(tasks->step, t->signalled_ms);
 	task_changed(tasks, t);
+}
+
+/* The stream begins with events from before this daemon's start. Such a signal may be our last
+ * daemon's, for an order that restored managers have forgotten. */
+static int is_before_start(const struct step_context *step, const struct docker_event *event)
+{
+	const int is_clock_set_back = step->wall_ns < step->started_ns;
+
+	return event->time_ns && event->time_ns < step->started_ns && !is_clock_set_back;
 }
 
 void task_event(struct worker_tasks *tasks, const struct docker_event *event)
@@ -141,7 +146,8 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	}
 	t->kept.has_died |= slice_is(event->action, "die");
 	if (slice_is(event->action, "kill")) {
-		note_signal(tasks, t, event->signal);
+		if (!is_before_start(tasks->step, event))
+			note_signal(tasks, t, event->signal);
 		return;
 	}
 	if (slice_is(event->action, "destroy") && t->phase == PHASE_DEAD && !t->call) {

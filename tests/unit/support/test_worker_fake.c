@@ -266,6 +266,11 @@ void fake_data(struct fake *f, uint64_t call, const char *bytes, size_t n)
 	step_worker(f, &ev);
 }
 
+static int64_t wall_ns_at(uint64_t ms)
+{
+	return (int64_t)ms * 1000000 + INT64_C(1700000000000000000);
+}
+
 void fake_event(struct fake *f, const char *action, const struct fake_container *c)
 {
 	char text[1024];
@@ -275,8 +280,9 @@ void fake_event(struct fake *f, const char *action, const struct fake_container 
 	if (!f->events_call)
 		return;
 	snprintf(text, sizeof(text), "{'Action':'%s','Actor':{'ID':'%s','Attributes':{'"
-		 LABEL_NODE_ID "':'node1','" LABEL_TASK_ID "':'%s','signal':'%d'}}}\n", action,
-		 c->id, c->task, c->signal);
+		 LABEL_NODE_ID "':'node1','" LABEL_TASK_ID "':'%s','signal':'%d'}},"
+		 "'timeNano':%jd}\n", action, c->id, c->task, c->signal,
+		 wall_ns_at(f->now_ms - c->event_age_ms));
 	arena_init(&a);
 	ev.engine_data.body = slice_of(quotes(&a, text));
 	step_worker(f, &ev);
@@ -577,7 +583,7 @@ static void step_worker(struct fake *f, struct event *ev)
 	if (!f->worker)
 		return;
 	ev->now_ms = f->now_ms;
-	ev->wall_ns = (int64_t)f->now_ms * 1000000 + INT64_C(1700000000000000000);
+	ev->wall_ns = wall_ns_at(f->now_ms);
 	effects_init(&fx);
 	worker_step(f->worker, ev, &fx);
 	for (uint32_t i = 0; i < fx.count; i++) {

@@ -18,6 +18,7 @@ struct fake_container {
 	int exit_code, starts, stops;
 	int networks;
 	int signal;		/* for its events */
+	uint64_t event_age_ms;	/* likewise: the engine replays them */
 	int is_early;		/* the commit 44a9554 created it, for the network name-n1 */
 	int is_connected;	/* of an early one: to that network */
 	const char *mac;	/* of an early one; NULL: not shown */
