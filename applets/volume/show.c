@@ -299,9 +299,9 @@ static void explain_waits(struct cli *cli, const struct shown_volume *all, size_
 		cli_write(cli, CLI_OUT, table);
 		if (!slice_has_prefix(slice_of(reason), "volume "))
 			reason = arena_printf(
-				cli->arena, "%s %s: %s", name_users(cli->arena, all[i].json),
-				json_count(json_get(all[i].json, "Users")) > 1 ? "wait" : "waits",
-				reason);
+				cli->arena, "%s%s waits: %s",
+				json_count(json_get(all[i].json, "Users")) > 1 ? "each of " : "",
+				name_users(cli->arena, all[i].json), reason);
 		cli_printf(cli, CLI_ERR, "%s\n", reason);
 	}
 }
