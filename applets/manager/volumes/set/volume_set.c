@@ -7,8 +7,17 @@ static int64_t shorter_limit(int64_t a_ns, int64_t b_ns)
 	return a_ns && (!b_ns || a_ns < b_ns) ? a_ns : b_ns;
 }
 
+static int is_copied(const struct volume_set *set)
+{
+	uint32_t i = 0;
+
+	while (i < set->count && !set->members[i]->copy && !set->members[i]->former)
+		i++;
+	return i < set->count;
+}
+
 /* A stopped service's limits guard its data, too. Its interval counts if no service that runs has
- * one. */
+ * one. Beside such a service it only continues a copy: a new copy would bring a failover. */
 struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set)
 {
 	struct set_policy p = { .copier_count = set->task_count };
@@ -24,7 +33,7 @@ struct set_policy volume_set_policy(const struct state *s, const struct volume_s
 		if (own.volume_wait_ns < 0 ||
 		    (p.patience_ns >= 0 && own.volume_wait_ns > p.patience_ns))
 			p.patience_ns = own.volume_wait_ns;
-		if (i == set->task_count && !p.every_ns)
+		if (i == set->task_count && !p.every_ns && (!set->task_count || is_copied(set)))
 			p.copier_count = set->user_count;
 		if (i >= p.copier_count)
 			continue;

@@ -142,7 +142,7 @@ struct set_result {
 
 struct set_result volume_set_step(const struct volume_set *set, const struct set_event *event);
 
-/* Returns the policy of the set's tasks. */
+/* Returns the policy of the set's tasks, while its members still have their stored `copy`. */
 struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set);
 /* Returns 1 if a SET_HOLDING would not change v. Most lists repeat what the swarm knows. */
 int holders_agree(const struct volume *v, const struct set_event *event);
