@@ -194,13 +194,14 @@ obj = $(patsubst %.c,$(BUILD)/obj/$(1)/%.o,$(2))
 all: $(BUILD)/swarmbox
 
 # flavour NAME: objects and one archive of its parts that are no program's entry. It is
-# appended to (q), as r would take two files of one name for the same member.
+# appended to (q), as r would take two files of one name for the same member. The lists of headers
+# name the variable BUILD, so they also hold when a later make spells that path in another way.
 define flavour
 $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 	$$(call say,CC,$(1)/$$*)
 	@mkdir -p $$(@D)
 	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) $(LIBS_INCLUDE) $$(last_$(1)) \
-		-MMD -MP -c $$< -o $$@
+		-MMD -MP -MT '$$$$(BUILD)/obj/$(1)/$$*.o' -c $$< -o $$@
 $(BUILD)/obj/$(1)/core/model/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
 $(BUILD)/obj/$(1)/applets/cli/service_file.o: $(wildcard tools/units/*)

@@ -39,6 +39,14 @@ class Make(unittest.TestCase):
         self.assertEqual([file for file in files if "/test_" in file],
                          ["tests/unit/base/test_base_cron.c", "tests/unit/lb/float/test_lb_vrrp.c"])
 
+    def test_a_changed_header_counts_however_the_build_folder_is_spelled(self):
+        with tempfile.TemporaryDirectory() as build:
+            for path in build, os.path.relpath(build, TREE):
+                done = make(f"BUILD={path}", "V=1", "LIBS_READY=",
+                            "-W", "include/base/rng.h", f"{path}/obj/host/core/base/rng.o")
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertIn(" -c core/base/rng.c ", done.stdout)
+
     def test_a_misspelled_choice_is_refused_in_one_line(self):
         for setting, why in [("ONLY=base htp", "'htp' is not a layer; .* http "),
                              ("TESTS=rfat", "no test has 'rfat'")]:
