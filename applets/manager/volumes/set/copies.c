@@ -110,7 +110,13 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 
 	learn_mark(x->set, r);
 	learn_mark(x->set, job_reports_find(x->event->reports, first, home));
-	if (!r || (r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0))
+	if (!r)
+		return;
+	/* A task has been placed since that last copy, which is still good for a failover. */
+	const int is_overtaken =
+		r->is_final && strcmp(r->ticket, job_reports_ticket(x->arena, first)) != 0;
+
+	if (is_overtaken && (r->causes || copy != x->set->copy))
 		return;
 	if (!r->causes && strcmp(r->ticket, first->meta.id) == 0)
 		return; /* the peer has removed its own volume of that name */
@@ -121,7 +127,7 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 		return;
 	if (!r->causes && !copy->is_final)
 		copy->generation = r->generation;
-	job_reports_apply(x->arena, r, r->is_final && !members_writer(x), copy);
+	job_reports_apply(x->arena, r, r->is_final && !is_overtaken && !members_writer(x), copy);
 }
 
 /* Counts a first copy whose report the generation of an import has overtaken. */

@@ -29,6 +29,28 @@ TEST(a_holder_gets_the_name_that_its_host_has_told_together_with_its_volumes)
 	arena_done(&a);
 }
 
+/* Gives the set's copy after its peer's report. Only its numbers are valid. */
+static void check_with_report(const struct node *home, const struct volume_set *set,
+			      const struct job_report *r, struct volume_copy *copy)
+{
+	struct job_reports reports = { .full_until_ns = 0 };
+	struct state state;
+	struct arena a;
+
+	arena_init(&a);
+	state_init(&state);
+	CHECK(!state_install(&state, object_copy(&a, OBJECT_NODE, home)));
+	job_reports_add(&reports, "id", "peer", r, 0, 0);
+	struct pass turn = { &state, .arena = &a };
+	const struct set_event check = { SET_CHECK, &turn, "data", .era = 1, .reports = &reports };
+
+	*copy = *volume_set_step(set, &check).next->copy;
+	job_reports_done(&reports);
+	CHECK(state_take(&state, OBJECT_NODE, "home"));
+	state_done(&state);
+	arena_done(&a);
+}
+
 /* A copy of generation 5 is reported while an import is unpacked. The volume's content has begun
  * with `line`. */
 static void report_copy_late(uint64_t line, int must_count)
@@ -51,24 +73,11 @@ static void report_copy_late(uint64_t line, int must_count)
 					.copy = &(struct volume_copy){ .generation = 5,
 								       .peer = "peer" },
 					.operation.kind = OPERATION_UNPACK };
-	struct job_reports reports = { .full_until_ns = 0 };
-	struct state state;
-	struct arena a;
+	const struct job_report first = { .generation = 5, .copied_at = 77 };
+	struct volume_copy copy = { 0 };
 
-	arena_init(&a);
-	state_init(&state);
-	CHECK(!state_install(&state, object_copy(&a, OBJECT_NODE, &n)));
-	job_reports_add(&reports, "id", "peer",
-			&(struct job_report){ .generation = 5, .copied_at = 77 }, 0, 0);
-	struct pass turn = { &state, .arena = &a };
-	const struct set_event check = { SET_CHECK, &turn, "data", .era = 1, .reports = &reports };
-	const int64_t copied_at = volume_set_step(&set, &check).next->copy->copied_at;
-
-	job_reports_done(&reports);
-	CHECK(state_take(&state, OBJECT_NODE, "home"));
-	state_done(&state);
-	arena_done(&a);
-	CHECK(copied_at == (must_count ? 77 : 0));
+	check_with_report(&n, &set, &first, &copy);
+	CHECK(copy.copied_at == (must_count ? 77 : 0));
 }
 
 TEST(a_first_copy_counts_although_an_import_has_overtaken_its_report)
@@ -79,4 +88,27 @@ TEST(a_first_copy_counts_although_an_import_has_overtaken_its_report)
 TEST(a_late_copy_of_replaced_content_does_not_count)
 {
 	report_copy_late(6, 0);
+}
+
+TEST(a_last_copy_is_an_ordinary_copy_if_a_task_was_placed_before_its_report)
+{
+	const struct node n = { .meta.id = "home",
+				.status.state = NODE_DOWN,
+				.description.level = FORMER_LEVEL };
+	struct volume_holder holder = { "home", "host1", HOLDER_HOME, .generation = 5,
+					.is_seen = 1 };
+	struct volume v = { .meta.id = "id",
+			    .name = "data",
+			    .holders = { &holder, 1 },
+			    .generation = 5,
+			    .era = 1,
+			    .turn = 8 };
+	const struct job_report last = { "id.7", .generation = 5, .copied_at = 77, .is_final = 1 };
+	const struct volume_set set = { .members = (struct volume *[]){ &v },
+					.count = 1,
+					.copy = &(struct volume_copy){ .peer = "peer" } };
+	struct volume_copy copy = { 0 };
+
+	check_with_report(&n, &set, &last, &copy);
+	CHECK(copy.copied_at == 77 && !copy.is_final);
 }
