@@ -194,6 +194,14 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 	return volume_unpacks_import(v) || v->arrival->from || is_down ? NULL : v->err;
 }
 
+/* Returns 1 if v's tasks no longer follow it, and have started on the data that was to be emptied
+ * for them. To empty it after their end would displace their writes. */
+static int is_emptying_too_late(const struct set_step *x, const struct volume *v)
+{
+	return !v->arrival->folder && !bound_has_task(x->arena, x->state, v) &&
+	       members_own_user(x, v, members_home_id(x->set));
+}
+
 void arrivals_run(struct set_step *x)
 {
 	const struct volume_set *set = x->set;
@@ -206,12 +214,12 @@ void arrivals_run(struct set_step *x)
 		return;
 	}
 	for (uint32_t i = 0; i < set->count; i++) {
+		struct volume *v = set->members[i];
 		struct progress p = { 0 };
 
-		legacy_ask_tasks(x, set->members[i], &p);
-		if (p.is_done &&
-		    set->members[i]->arrival) /* undoing it would lose a task's writes */
-			operation_end(x->set, set->members[i]);
+		legacy_ask_tasks(x, v, &p); /* undoing a task's unpacking would lose its writes */
+		if (v->arrival && (p.is_done || is_emptying_too_late(x, v)))
+			operation_end(x->set, v);
 	}
 	for (uint32_t i = done; i < set->count; i++) {
 		struct volume *v = set->members[i];
