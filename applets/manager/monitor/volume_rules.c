@@ -179,6 +179,16 @@ static int64_t find_stop_time(const struct state *s, const struct volume *v)
 	return stopped_ns ? stopped_ns : v->meta.updated_at;
 }
 
+/* Returns 1 if the home lacks a volume of v's set. That has a warning of its own. */
+static int is_set_incomplete(const struct state *s, const struct volume *v)
+{
+	for (uint32_t i = 0; i < v->set.count; i++) {
+		if (volume_is_missing(volume_home(state_volume(s, v->set.items[i]))))
+			return 1;
+	}
+	return 0;
+}
+
 static void judge_last_copy(const struct volume_rules *r, const struct volume *v)
 {
 	int64_t stopped_ns = find_stop_time(r->turn->state, v);
@@ -187,6 +197,8 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 		return;
 	/* Without a service, the volume gets no other peer. */
 	if (v->is_released && v->copy->peer && !bound_is_up(r->turn->state, v->copy->peer))
+		return;
+	if (v->is_released && is_set_incomplete(r->turn->state, v))
 		return;
 	r->found(r->context, HEALTH_WARNING, "copy",
 		 arena_printf(r->turn->arena,

@@ -194,8 +194,8 @@ static const char *find_hindrance(const struct set_step *x, const struct volume 
 	return volume_unpacks_import(v) || v->arrival->from || is_down ? NULL : v->err;
 }
 
-/* Returns 1 if v's tasks no longer follow it, and have started on the data that was to be emptied
- * for them. To empty it after their end would displace their writes. */
+/* Returns 1 if v's tasks no longer follow it, and have started before the node has emptied it.
+ * To empty it after their end would displace their writes. */
 static int is_emptying_too_late(const struct set_step *x, const struct volume *v)
 {
 	return !v->arrival->folder && !bound_has_task(x->arena, x->state, v) &&
