@@ -295,7 +295,7 @@ void losses_set_back(struct judge *j, struct history *h, int machine, uint64_t t
 	const struct write *now = judge_data(j, machine, h);
 	const struct spare *p = h->spares;
 
-	while (p && !p->is_reported)
+	while (p && (!p->is_reported || p->lacks_volume))
 		p = p->before;
 	if ((h->holders >> machine & 1) && to_us >= h->placed_us && (!p || to_us >= p->taken_us) &&
 	    content_includes(h->newest, now)) {

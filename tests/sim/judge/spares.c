@@ -55,8 +55,8 @@ static void add_spare(struct judge *j, struct history *h, int machine,
 	const struct content *copied = content_in_copy(copy, h->name);
 	struct spare *p = arena_new(&j->arena, sizeof(*p));
 
-	*p = (struct spare){ h->spares, copied ? copied->last : NULL, machine, copy->at_us,
-			     .stored_us = j->world->now_us };
+	*p = (struct spare){ h->spares,	  copied ? copied->last : NULL,	 machine,
+			     copy->at_us, .stored_us = j->world->now_us, .lacks_volume = !copied };
 	h->spares = p;
 }
 
