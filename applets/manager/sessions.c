@@ -113,6 +113,8 @@ static void serve_session(struct step *s, struct agent_session *r)
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s begins",
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
+	if (s->m->raft.config.count > 1)
+		assignments_doubt(r->to);
 	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
 	monitor_absent(s->m->api.monitor, r->node_id, 0);
 	(void)map_remove(&lead->returning, slice_of(r->node_id));

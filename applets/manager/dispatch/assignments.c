@@ -704,6 +704,12 @@ static void move_doubts(struct assignments *d, enum doubt from, enum doubt to)
 	}
 }
 
+void assignments_doubt(struct recipient *s)
+{
+	assert(s->node_due && s->doubt == DOUBT_NONE);
+	s->doubt = DOUBT_NEW;
+}
+
 void assignments_prove(struct assignments *d)
 {
 	d->doubts = 0;

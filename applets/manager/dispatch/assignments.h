@@ -74,8 +74,11 @@ int assignments_is_due(const struct assignments *d);
  * a session's node is neither in the state nor among the managers, it waits for assignments_proved
  * and then ends the session: EFFECT_SESSION_DROP. */
 void assignments_run(struct assignments *d, const struct state *s, struct effects *fx);
+/* Lets a new session wait for assignments_proved. Its node may come from a newer leader, and would
+ * remove the tasks that our state lacks. */
+void assignments_doubt(struct recipient *s);
 /* The caller now asks the other managers whether this one still leads, for all waiting sessions. */
 void assignments_prove(struct assignments *d);
-/* This manager still leads, so its state has every node that was added before assignments_prove. */
+/* This manager still leads, so its state has all that was added before assignments_prove. */
 void assignments_proved(struct assignments *d);
 #endif

@@ -43,7 +43,7 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	if (!s->node_due)
 		return 0;
 	s->node_due = 0;
-	if (!node && !member && s->doubt != DOUBT_ENDED) {
+	if (((!node && !member) || s->doubt != DOUBT_NONE) && s->doubt != DOUBT_ENDED) {
 		s->doubt = s->doubt == DOUBT_ASKED ? DOUBT_ASKED : DOUBT_NEW;
 		d->doubts |= s->doubt == DOUBT_NEW;
 		s->node_due = 1;

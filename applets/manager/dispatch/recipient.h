@@ -5,13 +5,13 @@
 #include "applets/manager/dispatch/assignments.h"
 #include "model/session.h"
 
-/* Was a node that our state does not contain really removed? If another manager leads by now, it
- * may have added the node since. */
+/* If another manager leads by now, our state may lack a node that it has added, or tasks that it
+ * has assigned. So a removal, and a session's first orders, wait for a proof. */
 enum doubt {
 	DOUBT_NONE,
 	DOUBT_NEW,	/* needs proof that this manager still leads */
 	DOUBT_ASKED,	/* the caller has requested the proof */
-	DOUBT_ENDED,	/* proved: the node was removed, unless the state contains it now */
+	DOUBT_ENDED,	/* proved: what the state lacks now was removed */
 };
 
 struct recipient {
