@@ -16,24 +16,31 @@ pid_t lb_control_peer(int fd)
 	       (peer.uid == 0 || peer.uid == geteuid()) ? peer.pid : -1;
 }
 
+/* Adds a listener, which may be NULL, and first sends the others if there is no room. */
+static void pass_listener(int fd, const struct lb_listener *from, struct sock_descriptors *passed)
+{
+	if (!from)
+		return;
+	if (passed->count == SOCK_DESCRIPTORS_MAX) {
+		sock_send_descriptors(fd, '+', passed);
+		passed->count = 0;
+	}
+	passed->fds[passed->count++] = from->watch.fd;
+}
+
+/* The other lb binds the ports that it does not get. */
 void lb_hand_over(struct lb_app *app, int fd)
 {
-	struct lb_port *p = &app->control;
+	struct sock_descriptors passed = { .count = 0 };
 
 	app->has_successor = 1;
-	while (p) {
-		struct sock_descriptors passed = { .count = 0 };
-
-		for (; p && passed.count + 1 < SOCK_DESCRIPTORS_MAX;
-		     p = lb_next(&app->lb, p == &app->control ? NULL : p)) {
-			const struct lb_listener *both[] = { p->listener, p->twin };
-
-			for (int i = 0; i < 2 && both[i]; i++)
-				passed.fds[passed.count++] = both[i]->watch.fd;
-		}
-		/* The other lb binds the ports that it does not get. */
-		sock_send_descriptors(fd, '+', &passed);
+	for (struct lb_port *p = NULL; (p = lb_next(&app->lb, p)) != NULL;) {
+		pass_listener(fd, p->listener, &passed);
+		pass_listener(fd, p->twin, &passed);
 	}
+	/* Version 0.2 takes the last socket that is not of IPv4 for the control socket. */
+	pass_listener(fd, app->control.listener, &passed);
+	sock_send_descriptors(fd, '+', &passed);
 }
 
 /* Only zeros: the control socket. */
