@@ -184,7 +184,7 @@ for by in port lb name; do
 	check "no request by $by failed, of $(tail -n 1 "$LAB_TMP/$by" | cut -d' ' -f1)" \
 		has '^[1-9][0-9]* 0 ' cat "$LAB_TMP/$by"
 done
-lb_log() { for i in 1 2 3 4; do x $i journalctl -t swarmbox; done | grep ' lb: '; }
+lb_log() { for i in 1 2 3 4; do x "$i" journalctl -t swarmbox; done | grep ' lb: '; }
 check "lb has logged its starts" has "port 80/http: open" lb_log
 check "  and has always got its predecessor's sockets" not has "no hand-over" lb_log
 check "no container was replaced" is "$before" containers
