@@ -9,6 +9,16 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 
+/* Returns the swarm's time if our clock is behind it, else 0. Such a clock cannot tell how long the
+ * swarm has had no leader. */
+static int64_t find_gap_ns(const struct step *s)
+{
+	const int64_t logged_ns = s->m->state.time_ns;
+	const int64_t now_ns = s->ev->wall_ns > logged_ns ? s->ev->wall_ns : logged_ns;
+
+	return s->ev->wall_ns - s->m->ahead_ns + SECOND_NS < now_ns ? now_ns : 0;
+}
+
 static void begin_leadership(struct step *s)
 {
 	struct manager *m = s->m;
@@ -22,6 +32,7 @@ static void begin_leadership(struct step *s)
 	assignments_init(&m->lead->assignments);
 	m->lead->orchestrator.volumes.era = m->lead->assignments.transfers.era =
 		m->raft.hard.term / RAFT_FORCE_TERMS + 1;
+	m->lead->orchestrator.volumes.gap_ns = find_gap_ns(s);
 	m->lead->assignments.transfers.pushed = &m->lead->orchestrator.pushed;
 	m->lead->offsite.era = m->lead->orchestrator.volumes.era;
 	m->lead->offsite.node_id = m->config->node_id;

@@ -126,6 +126,17 @@ static int is_unreported(const struct volume *v, const struct session_stored *co
 		 copy->step < v->former->copy.step);
 }
 
+/* Returns 1 if a gap in the swarm's time makes the known copy seem younger than its peer says. A
+ * home that was lost before the gap has written nothing in it. */
+static int is_misdated(const struct volume_control *c, const struct volume_copy *known,
+		       const struct session_stored *copy, int64_t wall_ns)
+{
+	return known->copied_at && known->copied_at <= c->gap_ns &&
+	       (!known->lost_at || known->lost_at >= c->gap_ns) &&
+	       copy->generation == known->generation && copy->step == known->step &&
+	       copy->age_ms > (uint64_t)((wall_ns - known->copied_at) / MS_NS);
+}
+
 void copies_note_listed(struct volume_control *c, const struct state *s, struct arena *a,
 			const char *node_id, const struct session_holdings *in, int64_t wall_ns)
 {
@@ -137,7 +148,8 @@ void copies_note_listed(struct volume_control *c, const struct state *s, struct 
 		if (!v || !v->copy || v->era != c->era ||
 		    !slice_is(slice_of(v->copy->peer), node_id) ||
 		    !slice_equal(slice_of(v->folder), slice_of(copy->folder)) ||
-		    !is_unreported(v, copy) || job_reports_find(&c->reports, v, node_id))
+		    !(is_unreported(v, copy) || is_misdated(c, v->copy, copy, wall_ns)) ||
+		    job_reports_find(&c->reports, v, node_id))
 			continue;
 		copies_report(c, s, node_id,
 			      &(struct session_copied){ .task_id = job_reports_ticket(a, v),

@@ -20,6 +20,7 @@
 
 struct volume_control {
 	uint64_t era; /* set: see struct node */
+	int64_t gap_ns; /* set: the swarm's time may have stood still at this moment; 0: never */
 	struct job_reports reports; /* forget the reports about a removed task */
 	struct work_queue *queue; /* private, as all below: for the services that must react */
 	struct map due; /* ids of volumes to check */
