@@ -189,6 +189,13 @@ void assignments_described(struct assignments *d, struct recipient *s, int is_ea
 	s->agent = is_early ? AGENT_EARLY : AGENT_CURRENT;
 }
 
+int assignments_is_described(const struct assignments *d, const char *node_id)
+{
+	const struct recipient *s = map_get(&d->nodes, slice_of(node_id));
+
+	return s && s->agent != AGENT_UNKNOWN;
+}
+
 static uint32_t pid_of_status(const struct task_status *status)
 {
 	return status->container_status ? (uint32_t)status->container_status->pid : 0;

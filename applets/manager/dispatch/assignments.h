@@ -55,6 +55,8 @@ struct address assignments_session(const struct assignments *d, const char *node
 /* The agent has described its node; a node that never named its version gets no assignments
  * before. An early agent (legacy.h) gets no netmap, and no task that it has yet to accept. */
 void assignments_described(struct assignments *d, struct recipient *s, int is_early);
+/* Returns 1 if it has done so in its current session, which shows that its engine has answered. */
+int assignments_is_described(const struct assignments *d, const char *node_id);
 /* Notes which processes the agent reports: a list of struct session_status. */
 void assignments_confirm(struct recipient *s, const struct state *state,
 			 const struct list *statuses);

@@ -66,7 +66,7 @@ static int is_task_unheard(const struct evidence *e, const struct task *t)
 	if (!n || !e->look.sessions || !t->status.container_status)
 		return 0;
 	return n->status.state != NODE_READY ||
-	       !assignments_session(e->look.sessions, t->node_id).id ||
+	       !assignments_is_described(e->look.sessions, t->node_id) ||
 	       (node_level(n) >= IN_PLACE_LEVEL && !assignments_is_confirmed(e->look.sessions, t));
 }
 
