@@ -76,7 +76,7 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 		prepare_begin(life, t, NEED_NETWORKS);
 	else if (life->session->is_recalled)
 		return;		/* the engine may yet get its disk with the container */
-	else if (is_attachment(t) || t->state >= TASK_READY)
+	else if (is_attachment(t) || t->state >= TASK_READY || t->ran)
 		container_vanished(life, t);
 	else if (t->spec->level > context_level(life->step))
 		task_fail(life->tasks, t,
