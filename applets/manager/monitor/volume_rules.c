@@ -247,6 +247,22 @@ static void judge_split(const struct volume_rules *r, const struct volume *v)
 	}
 }
 
+/* Returns 1 if the home is lost, while a task waits for something else first. */
+static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
+{
+	const struct state *s = r->turn->state;
+	struct bound_tasks it = { 0 };
+	const struct task *t;
+
+	if (!bound_is_lost(s, volume_home(v)))
+		return 0;
+	while ((t = bound_next(r->turn->arena, s, v->meta.id, &it))) {
+		if (!t->node_id && t->status.err && !autonomous_unreached(r->turn, t))
+			return 1;
+	}
+	return 0;
+}
+
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
@@ -261,7 +277,8 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, HEALTH_WARNING, "volume-missing",
 			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
 				 .wait);
-	else if (volume_is_missing(home) && !v->arrival && !volume_use_waiter(s, v))
+	else if ((volume_is_missing(home) || is_loss_hidden(r, v)) && !v->arrival &&
+		 !volume_use_waiter(s, v))
 		r->found(r->context,
 			 bound_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
 			 "volume-missing", volume_use_reason(a, s, v));
