@@ -26,7 +26,7 @@ static struct watched_service {
 	int64_t lacking_s, calm_s; /* the second: of these, after the last fault */
 	int64_t unnamed_s;
 	int64_t noticed_s; /* with no container at all, and only a notice of this leader: */
-	uint64_t term;
+	uint64_t term, life; /* each restore of one backup gives the same term */
 	uint64_t working; /* containers, at the last look */
 } watched[WATCHED_MAX];
 
@@ -165,6 +165,8 @@ static int64_t news_s_of(const struct sim *sim)
 static void demand_naming(struct sim *sim, struct watched_service *w, const struct service *s,
 			  const struct json *problems)
 {
+	const struct host *leader = seen_leader(sim);
+	const int is_new_leader = w->term != leader->led_term || w->life != leader->life;
 	int is_named = 0, has_alert = 0, is_unheard = 0;
 
 	for (const struct json *p = json_first(problems); p; p = json_next(p)) {
@@ -176,14 +178,13 @@ static void demand_naming(struct sim *sim, struct watched_service *w, const stru
 		has_alert |= !problem_has(p, "severity", "notice");
 	}
 	w->unnamed_s = is_named ? 0 : w->unnamed_s + !is_end_withheld(sim, s);
-	if (!is_named || has_alert || is_unheard || count_working(sim, s) ||
-	    w->term != seen_leader(sim)->led_term)
+	if (!is_named || has_alert || is_unheard || count_working(sim, s) || is_new_leader)
 		w->noticed_s = 0;
 	/* A new leader whose clock is behind the log cannot know how much time has passed. */
-	if (w->term && w->term != seen_leader(sim)->led_term &&
-	    host_wall_ns(seen_leader(sim)) < sim->checks.shadow.time_ns)
+	if (w->term && is_new_leader && host_wall_ns(leader) < sim->checks.shadow.time_ns)
 		w->calm_s = 0;
-	w->term = seen_leader(sim)->led_term;
+	w->term = leader->led_term;
+	w->life = leader->life;
 	if (w->unnamed_s <= news_s_of(sim) && w->noticed_s++ <= patience_s_of(s) + NEWS_S &&
 	    (has_alert || w->calm_s <= patience_s_of(s) + news_s_of(sim)))
 		return;

@@ -204,6 +204,7 @@ void judge_copy_called_final(struct judge *j, const char *volume, int is_final)
 
 void judge_restored(struct judge *j, uint64_t backup_us)
 {
+	judge_look(j); /* the services end now */
 	j->backup_us = backup_us;
 	j->restored_us = j->world->now_us;
 	j->unheard = ~0U;
