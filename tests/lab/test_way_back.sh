@@ -26,13 +26,16 @@ mkdir p && cd p || exit 1
 echo 'services: {web: {build: ., deploy: {update_config: {monitor: 1s}}}}' >compose.yaml
 echo "{version: '3.8', services: {web: {image: '$registry/app', deploy: {update_config: {monitor: 1s}}}}}" >../s.yml
 
-check "a swarm that leaves pulled images alone" sb 1 init --advertise-addr "$(address 1)"
-check "  by its setting" sb 1 swarm update --prune-images=false
+check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "  with a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "a registry" eventually 5 x 0 curl -sSf "http://$registry/v2/"
 check "  has an image" eval "make_image 1 $registry/app 1 && d 1 push $registry/app"
 check "  in a newer version, too" eval "d 1 tag $registry/app old && make_image 1 $registry/app 2 &&
 	d 1 push $registry/app && d 1 tag old $registry/app && d 1 rmi old"
+check "  and one that no host has" eval "make_image 1 $registry/far 5 && d 1 push $registry/far && d 1 rmi $registry/far"
+check "the worker pulls that" \
+	sb 1 service create -q --name far --constraint node.hostname==h2 --update-monitor 1s "$registry/far"
+check "from now on, the swarm leaves pulled images alone" sb 1 swarm update --prune-images=false
 check "a service" sb 1 service create -q --name w --constraint node.hostname==h1 --update-monitor 1s "$registry/app"
 check "  and a stack" api 1 stack deploy -c ../s.yml s
 pinned=$(image_of w)
@@ -96,4 +99,9 @@ check "  health names the lost release" \
 	eventually 10 has '^notice +service p_web cannot return to revision 2: no running node has the image p-web' sb 1 health
 check "  the service's rollback is refused" fails 'no running node has the previous image' sb 1 service rollback p_web
 check "  and the service runs on" is 21 edition p_web
+# That prune leaves an image in use only one of its names, which may be our tag.
+check "a pulled image still serves a new task" sb 1 service update -q --force far
+check "  also on another node" \
+	sb 1 service update -q --constraint-rm node.hostname==h2 --constraint-add node.hostname==h1 far
+check "  which runs" is 5 edition far
 lab_end

@@ -122,6 +122,14 @@ static const char *find_borrowed_image(struct job *job, const struct transfer *x
 			     NULL;
 }
 
+/* Likewise for an image that this node has pulled: Docker's prune may have left it only our tag. */
+static const char *find_pulled_image(struct job *job, const struct transfer *x)
+{
+	struct arena *a = &job->arena;
+
+	return find_engine_image(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->image)));
+}
+
 void layers_send(struct peer *peer)
 {
 	struct job *job = peer->job;
@@ -139,6 +147,8 @@ void layers_send(struct peer *peer)
 	    (!id || !json_count(json_get(runner_ask(&job->runner, "/images/%s/json", id, 0),
 					 "RepoDigests"))))
 		id = find_borrowed_image(job, x);
+	if (!id && !x->image_id)
+		id = find_pulled_image(job, x);
 	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
 	if (!x->image_id && x->config &&

@@ -547,15 +547,16 @@ void pulls_accept(struct pulls *pulls, struct worker_task *t)
 
 void pulls_after_fetch(struct pulls *pulls, struct worker_task *t, const struct image *found)
 {
-	int was_loan = t->looks_for_loan;
+	const enum own_tag_kind sought = t->sought_tag;
 
-	t->looks_for_loan = !was_loan && found->origin == IMAGE_MISSING;
-	if (t->looks_for_loan) {
+	t->sought_tag = OWN_TAG_NONE;
+	if (found->origin == IMAGE_MISSING && sought != OWN_TAG_LENT) {
+		t->sought_tag = sought == OWN_TAG_NONE ? OWN_TAG_PULLED : OWN_TAG_LENT;
 		task_image_to(pulls->tasks, t, IMAGE_STEP_LOOK);
 	} else if (found->origin == IMAGE_MISSING) {
 		pulls_reject(pulls, t, t->why.text);
 	} else {
-		snprintf(t->image_id, sizeof(t->image_id), "%s", was_loan ? found->id : "");
+		snprintf(t->image_id, sizeof(t->image_id), "%s", sought ? found->id : "");
 		pulls_accept(pulls, t);
 	}
 }

@@ -58,8 +58,9 @@ enum pull_outcome {
 
 /* Continues with a task whose image the engine has. */
 void pulls_accept(struct pulls *pulls, struct worker_task *t);
-/* Continues after a fetch, with the engine's answer. Only a pull gives an image its digest, so the
- * task next looks for the tag of a loan. */
+/* Continues after a fetch, with the engine's answer. If the name is missing, the task looks for the
+ * tag of our pull: Docker's prune leaves a container's image only one name. Then it looks for the
+ * tag of a loan: only a pull gives an image its digest. */
 void pulls_after_fetch(struct pulls *pulls, struct worker_task *t, const struct image *found);
 void pulls_done(struct pulls *p);
 /* Returns 1 if the task needs no pull, although the engine has only now described its image. */

@@ -10,7 +10,9 @@ static const char *image_to_inspect(struct lifecycle *life, const struct worker_
 	const char *id = task_image_id(t->spec);
 	const char *key = own_tags_of_id(life->step->arena, OWN_TAG_PUSHED, id);
 
-	if (t->looks_for_loan)
+	if (t->sought_tag == OWN_TAG_PULLED)
+		key = own_tags_of_pull(life->step->arena, t->spec->spec.container_spec->image);
+	if (t->sought_tag == OWN_TAG_LENT)
 		key = own_tags_of_loan(life->step->arena, t->spec->service_id, &t->spec->spec);
 	if (key && !t->looks_for_id)
 		return own_tags_reference(life->step->arena, key);

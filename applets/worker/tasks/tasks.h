@@ -123,9 +123,9 @@ struct worker_task {
 	struct errmsg why; /* why no registry or node has given it; why another need fails */
 	int is_impatient; /* it asks other nodes while the registry is silent */
 	int has_fetched; /* another node may have sent its image */
-	int looks_for_loan; /* the engine lacks the image's name even so */
+	enum own_tag_kind sought_tag; /* if the engine lacks the image's name even so */
 	int looks_for_id; /* its pushed image lacks our tag */
-	char image_id[OWN_TAG_SIZE]; /* the engine's id of its pushed or lent image, or "" */
+	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
 	int is_restored; /* its volumes have the content of their copy */
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */
