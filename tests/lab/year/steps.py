@@ -153,11 +153,16 @@ def rollback(operator, _role):
         take_failed_visits(operator)
 
 
+def has_data(operator, host):
+    """Both services of the website mount something that they may write."""
+    return (host in (operator.container_of("db").host, operator.container_of("files").host)
+            or lab("d", host, "ps", "-q", "--filter", "label=com.docker.compose.project=site"))
+
+
 def drain(operator, role):
     """Drains a service's host for a repair. Services with data there wait for its return."""
     host = operator.container_of(role).host
-    has_data = host in (operator.container_of("db").host, operator.container_of("files").host)
-    empty_host(operator, host, "--wait", status=2 if has_data else 0)
+    empty_host(operator, host, "--wait", status=2 if has_data(operator, host) else 0)
 
 
 def retire(operator, role):
@@ -192,8 +197,8 @@ def patch(operator, _role):
     for host in HOSTS:
         customers.entry = host % len(HOSTS) + 1
         gather_web(operator, host)
-        has_data = host in (operator.container_of("db").host, operator.container_of("files").host)
-        empty_host(operator, host, "--wait", status=2 if has_data else 0, repair=reboot)
+        empty_host(operator, host, "--wait", status=2 if has_data(operator, host) else 0,
+                   repair=reboot)
         judge.customers_are_served(customers)
     customers.entry = MANAGER
 
