@@ -157,7 +157,8 @@ void failover_run(struct set_step *x)
 
 /* ---- starting without the data ---- */
 
-/* Returns when the waiting task may start without its data; 0: never. home NULL: it cannot help. */
+/* Returns when the waiting task may start without its data, if the set's policy allows that at all;
+ * 0: never. home NULL: it cannot help. */
 static int64_t end_of_patience(const struct state *s, const struct task *t, const struct node *home)
 {
 	const int64_t wait_ns =
@@ -168,7 +169,7 @@ static int64_t end_of_patience(const struct state *s, const struct task *t, cons
 		return 0;
 	if (wait_ns >= 0)
 		return time_after(t->meta.created_at, wait_ns);
-	if (kept_has_folders(t->spec.container_spec) || !mounted_may_leave(s))
+	if (kept_has_folders(t->spec.container_spec))
 		return 0;
 	if (!fits)
 		return t->meta.created_at;
