@@ -125,9 +125,9 @@ static const char *find_borrowed_image(struct job *job, const struct transfer *x
 /* Likewise for an image that this node has pulled: Docker's prune may have left it only our tag. */
 static const char *find_pulled_image(struct job *job, const struct transfer *x)
 {
-	struct arena *a = &job->arena;
+	const char *key = own_tags_of_pull(&job->arena, x->image);
 
-	return find_engine_image(job, OWN_TAG_PULLED, own_tags_id(a, own_tags_of_pull(a, x->image)));
+	return find_engine_image(job, OWN_TAG_PULLED, own_tags_id(&job->arena, key));
 }
 
 void layers_send(struct peer *peer)
