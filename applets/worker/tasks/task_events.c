@@ -113,17 +113,13 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	task_changed(tasks, t);
 }
 
-/* Returns 1 if the signal may belong to a stop from before this daemon's start: the stream begins
- * with earlier events, and SIGKILL follows after the grace period. That stop may be our last
+/* The stream begins with events from before this daemon's start. Such a signal may be our last
  * daemon's, for an order that restored managers have forgotten. */
-static int is_of_earlier_stop(const struct step_context *step, const struct worker_task *t,
-			      const struct docker_event *event)
+static int is_before_start(const struct step_context *step, const struct docker_event *event)
 {
 	const int is_clock_set_back = step->wall_ns < step->started_ns;
-	const int may_end_grace = event->signal == SIGKILL && !t->is_new && !t->kept.is_signalled;
-	const int64_t began_ns = event->time_ns - (may_end_grace ? task_grace_ns(t) : 0);
 
-	return event->time_ns && began_ns < step->started_ns && !is_clock_set_back;
+	return event->time_ns && event->time_ns < step->started_ns && !is_clock_set_back;
 }
 
 void task_event(struct worker_tasks *tasks, const struct docker_event *event)
@@ -150,7 +146,7 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	}
 	t->kept.has_died |= slice_is(event->action, "die");
 	if (slice_is(event->action, "kill")) {
-		if (!is_of_earlier_stop(tasks->step, t, event))
+		if (!is_before_start(tasks->step, event))
 			note_signal(tasks, t, event->signal);
 		return;
 	}

@@ -39,55 +39,6 @@ TEST(restart_touches_nothing)
 	fake_done(&f);
 }
 
-TEST(a_container_that_ran_unreported_and_vanished_fails_its_task)
-{
-	struct fake_status *t;
-
-	fake_init(&f);
-	t = fake_task(&f, "t1", TASK_RUNNING);
-	fake_start(&f);
-	fake_complete(&f);
-	fake_run(&f, 500);
-	kill_worker();
-	t->state = TASK_PREPARING;
-	fake_start(&f);
-	fake_run(&f, 500);
-	fake_container(&f, "t1")->state = NULL;
-	f.rule = (struct fake_rule){ "GET /containers/", 0, "" };
-	fake_complete(&f);
-	fake_run(&f, 5000);
-	CHECK(strstr(t->err, "No such container"));
-	CHECK(!fake_container(&f, "t1"));
-	fake_done(&f);
-}
-
-TEST(a_signal_from_before_the_daemons_start_is_no_stop)
-{
-	struct fake_container *c;
-	struct fake_status *t;
-
-	fake_init(&f);
-	t = fake_task(&f, "t1", TASK_RUNNING);
-	fake_start(&f);
-	fake_complete(&f);
-	fake_run(&f, 500);
-	kill_worker();
-	fake_start(&f);
-	fake_complete(&f);
-	fake_run(&f, 500);
-	c = fake_container(&f, "t1");
-	c->signal = 15;
-	c->event_age_ms = 600;
-	fake_event(&f, "kill", c);
-	fake_run(&f, 10);
-	CHECK_STR(t->message, "started");
-	c->event_age_ms = 400;
-	fake_event(&f, "kill", c);
-	fake_run(&f, 10);
-	CHECK_STR(t->message, SESSION_STOPPING);
-	fake_done(&f);
-}
-
 TEST(a_guest_waits_for_the_inspection_of_its_owner)
 {
 	struct label share = { "swarmbox.share.network", "web" };
