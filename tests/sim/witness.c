@@ -126,7 +126,6 @@ static void show_machine(struct witness *w, const struct host *host, const struc
 
 	m->name = host->name;
 	m->node_id = host->node_id;
-	m->containers = host->engine.containers;
 	m->volumes = &host->volumes;
 	m->copies = &host->copies;
 	m->is_member = n != NULL;
@@ -176,6 +175,9 @@ static const struct host *find_working_leader(struct sim *sim)
 struct judge *witness_judge(struct sim *sim)
 {
 	sim->witness->world.now_us = sim->now_us;
+	/* The first container of the last look may have been freed. */
+	for (int i = 0; i < HOSTS; i++)
+		sim->witness->world.machines[i].containers = sim->hosts[i].engine.containers;
 	return sim->witness->judge;
 }
 
@@ -185,7 +187,6 @@ static void show_world(struct sim *sim)
 	const struct host *leader = find_working_leader(sim);
 	struct witness *w = sim->witness;
 
-	w->world.now_us = sim->now_us;
 	w->world.is_first_level = c && state_level(&sim->checks.shadow) == LEVEL_FIRST;
 	w->world.keeps_former_copies = c && state_level(&sim->checks.shadow) >= FORMER_LEVEL;
 	w->world.lets_tasks_leave =
@@ -196,9 +197,11 @@ static void show_world(struct sim *sim)
 
 struct judge *witness_look(struct sim *sim)
 {
+	struct judge *judge = witness_judge(sim);
+
 	show_world(sim);
-	judge_look(sim->witness->judge);
-	return sim->witness->judge;
+	judge_look(judge);
+	return judge;
 }
 
 void witness_mishap(struct host *host)
@@ -268,11 +271,8 @@ void witness_changed(struct sim *sim, const struct change *change)
 		show_service_spec(sim, change->id, s);
 		witness_look(sim);
 	} else if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER) {
-		for (int i = 0; i < HOSTS; i++)
-			sim->witness->world.machines[i].containers =
-				sim->hosts[i].engine.containers;
-		judge_look(witness_judge(
-			sim)); /* with the nodes and settings as they were until now */
+		/* With the nodes and settings as they were until now. */
+		judge_look(witness_judge(sim));
 		witness_look(sim);
 	}
 }
