@@ -11,10 +11,10 @@ import website
 from clients import answer_of
 from faults import boot, nodes_are_ready
 from hosts import (
+    CHECKOUT,
     HOSTS,
     MANAGER,
     Command,
-    checkout,
     containers,
     eventually,
     lab,
@@ -169,10 +169,9 @@ def retire(operator, role):
     """Drains a service's host, and takes the data along."""
     host = operator.container_of(role).host
     empty_host(operator, host, "--wait --move-volumes", status=0)
-    # The folder can return only to a free path.
-    media = checkout(host) / "media"
-    if media.exists():
-        media.rename(media.with_suffix(f".{operator.week}"))
+    # A folder can return only to a free path.
+    for folder in (f"{CHECKOUT}/media", website.DATA):
+        lab("x", host, "sh", "-c", f"[ ! -e {folder} ] || mv {folder} {folder}.{operator.week}")
 
 
 def gather_web(operator, host):

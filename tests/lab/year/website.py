@@ -15,6 +15,7 @@ from urllib.request import urlopen
 from hosts import HOSTS, MANAGER, PATIENCE_S, ViolationError, address, eventually, lab, require
 
 PORT = 8082
+DATA = "/var/lib/swarmbox-projects/site/project/data"  # ./data on a host
 PICTURES, PICTURE_BYTES = 4, 5_000_000
 UMASKS = {"author": 0o022, "colleague": 0o077, "ci": 0o002}
 SERVED = {"Caddyfile": "Caddyfile", "site/index.html": "site/index.html", "web/edition": "edition"}
