@@ -109,13 +109,14 @@ class Check(unittest.TestCase):
         self.assertEqual(self.labs(), [ONE])
 
     def test_a_lab_runs_again_only_for_another_binary_test_page_or_compiler(self):
-        self.write("tests/lab/test_two.sh", "cat docs/read.md")
+        self.write("tests/lab/test_two.sh", "cat docs/read.md year/year.py")
         self.slow()
         for name, text, again in [
                 ("run.log", "", []), ("docs/other.md", "", []), ("core/a.c", "/* a comment */", []),
                 ("tests/unit/test_a.c", "", []), ("tools/release/NEWS", "", []),
                 ("build/swarmbox", binary(version="0.5-dev.1234", build_id="b"), []),
                 ("tests/lab/test_one.sh", "changed", [ONE]), ("docs/read.md", "", [TWO]),
+                ("tests/lab/year/steps.py", "", [TWO]),
                 ("build/swarmbox", binary(code="edit"), [ONE, TWO]),
                 ("tests/lab/lib.sh", "", [ONE, TWO]), ("tests/golden/file", "", [ONE, TWO]),
                 ("tools/new", "", [ONE, TWO]), ("Makefile", "", [ONE, TWO])]:
@@ -128,6 +129,8 @@ class Check(unittest.TestCase):
     def test_the_other_stages_run_again_for_their_sources(self):
         self.slow("sim tidy")
         for name, again in [("docs/page.md", ["tidy"]), ("core/a.c", ["sim", "tidy"]),
+                            ("tests/unit/base/test_a.c", ["tidy"]),
+                            ("tests/unit/support/a.c", ["sim", "tidy"]),
                             ("tests/sim/a.c", ["sim", "tidy"])]:
             self.write(name, "")
             self.slow("sim tidy")
