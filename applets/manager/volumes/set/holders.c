@@ -52,6 +52,14 @@ int holders_lacks_file(const struct volume_holder *h)
 	return h->identity == LINEAGE_NO_FOLDER && h->err && !h->generation && !h->is_seen;
 }
 
+/* A first start may mark a new volume on one disk, and after a crash on another. The marks are then
+ * alike, but the first volume has stayed empty. */
+static int is_empty_twin(const struct volume_holder *h, const struct session_holding *in)
+{
+	return in && in->is_empty && !h->is_empty && h->generation &&
+	       in->generation == h->generation;
+}
+
 /* Gives the node's holder as the report leaves it. Returns 0 if the holder ends. */
 static int judge_holding(const struct volume *v, const struct set_event *e, struct volume_holder *h)
 {
@@ -74,6 +82,11 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 
 	if (counts && holders_lacks_file(h) && found.identity != LINEAGE_NO_FOLDER)
 		return 1;
+	if (counts && is_off_disk && !is_folder && descends && is_empty_twin(h, in)) {
+		h->err = MISSING_OTHER;
+		h->is_seen = 1;
+		return 1;
+	}
 	/* A folder keeps its mark when the user replaces it. A missing folder may have been
 	 * carried to another host, so a task must not start without it. */
 	descends |= is_folder && in && (may_begin_anew || in->is_refilled) &&
