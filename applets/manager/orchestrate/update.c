@@ -50,13 +50,15 @@ struct update {
 };
 
 /* Returns the task that runs or should run, else the task that ended for good. With start-first,
- * the new task may have ended for good while the old one still runs: then the new one counts. */
+ * the new task may have ended for good while the old one still runs: then the new one counts. Once
+ * the old one is stopped, it must be replaced after all, because it would never start again. */
 static const struct task *current_task(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct task *active = slot_active(slot), *newest = slot->tasks[0];
 	uint64_t version = sc->service->spec_version;
 
-	if (active && (active->spec_version == version || newest->spec_version != version))
+	if (active && (active->spec_version == version || newest->spec_version != version ||
+		       in_place_is_stopped(active)))
 		return active;
 	return newest;
 }
@@ -459,6 +461,7 @@ static void replace_slot(struct update *u, struct slot *slot)
 {
 	struct service_pass *sc = u->scene;
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
+			  !in_place_is_stopped(slot_active(slot)) &&
 			  (is_serving(slot) || !keeping_is_at_rest(slot)) &&
 			  replace_may_start_first(sc->service,
 						  sc->group ? &sc->group->group : NULL);
