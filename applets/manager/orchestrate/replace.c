@@ -110,7 +110,11 @@ static int64_t stalls_at_ns(const struct service_pass *sc, const struct task *t)
 	    (t->status.run && t->status.run->started_at) || !t->slot || sc->group ||
 	    mounted_has_any(t) || interface_is_fixed(&t->spec))
 		return 0;
-	return time_after(t->status.timestamp, REPLACE_STALL_NS);
+	/* The status has the time of the node, whose clock may be behind. */
+	const int64_t since_ns =
+		t->status.timestamp > t->meta.created_at ? t->status.timestamp : t->meta.created_at;
+
+	return time_after(since_ns, REPLACE_STALL_NS);
 }
 
 static enum replace_need find_need(const struct service_pass *sc, const struct slot *slot)
