@@ -419,8 +419,9 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 		ask_attach(attach, r, bridge_inspect_request(a, r->named.items[r->looked]));
 	else if (!r->name)
 		ask_attach(attach, r, container_inspect_request(a, r->container));
-	else if (attach->session->is_up && r->session != attach->session->id)
-		ask_addresses(attach, r);
+	else if (attach->session->is_up && attach->session->synced &&
+		 r->session != attach->session->id)
+		ask_addresses(attach, r);	/* a complete assignment lacks the refused tasks */
 	else if (r->tasks.count)
 		pass_attach(attach, r);
 }

@@ -56,6 +56,7 @@ static void take_report(struct fake *f, struct slice body)
 	if (r.description)
 		COPY(f->issuer, r.description->tls_info.cert_issuer_subject);
 	f->left += r.left;
+	f->attachments += (int)r.attach.count;
 	f->resyncs += r.resync;
 	if (r.node_message)
 		COPY(f->node_message, r.node_message);
@@ -618,6 +619,11 @@ static void step_worker(struct fake *f, struct event *ev)
 	for (int i = 0; i < 3; i++)
 		if (answers[i].kind)
 			step_worker(f, &answers[i]);
+}
+
+void fake_request(struct fake *f, const struct event_request *request)
+{
+	step_worker(f, &(struct event){ .kind = EVENT_REQUEST, .request = *request });
 }
 
 static void note_call(struct fake *f, const struct fake_call *c)

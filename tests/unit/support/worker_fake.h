@@ -91,7 +91,7 @@ struct fake {
 	int task_count;
 	uint64_t session, version;
 	int went_back;		/* a status went back to an earlier state */
-	int reports, left, resyncs, described, exited;
+	int reports, left, resyncs, described, exited, attachments;
 	struct tls_info tls_info;	/* the node's, if it has a certificate */
 	char issuer[64];		/* as last reported */
 	int gave_up;		/* as last reported */
@@ -126,6 +126,8 @@ int fake_connect(struct fake *f, const struct fake_call *c);
 int fake_early_network(struct fake *f, const struct fake_call *c, char *out, size_t size);
 void fake_resolver(struct fake *f, const struct effect_resolver *x);
 void fake_text(struct fake *f, const char *order);
+/* Sends a client's request to the worker's socket. */
+void fake_request(struct fake *f, const struct event_request *request);
 /* Runs until no call is open, and no timer is due within ms. */
 void fake_run(struct fake *f, uint64_t ms);
 /* Answers the next n calls, if there are that many. */

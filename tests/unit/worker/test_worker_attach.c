@@ -1,0 +1,27 @@
+/* A user's container in a network of the swarm. */
+#include "unit.h"
+#include "worker_fake.h"
+
+static struct fake f;
+
+/* Else the managers could refuse it before that assignment, and the client would never hear why. */
+TEST(a_node_asks_for_an_address_only_after_its_first_assignment)
+{
+	const struct event_request create = {
+		.id = 1,
+		.method = SLICE("POST"),
+		.target = SLICE("/containers/create?name=own"),
+		.body = SLICE("{\"HostConfig\":{\"NetworkMode\":\"shop\"}}"),
+	};
+
+	fake_init(&f);
+	fake_start(&f);
+	fake_run(&f, 500);
+	fake_request(&f, &create);
+	fake_run(&f, 500);
+	CHECK_INT(f.attachments, 0);
+	fake_complete(&f);
+	fake_run(&f, 500);
+	CHECK_INT(f.attachments, 1);
+	fake_done(&f);
+}
