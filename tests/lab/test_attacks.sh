@@ -173,9 +173,7 @@ refused "noise in TLS" closed "neither a manager nor a node" text
 
 echo "-- many"
 daemon_kb() {
-	x 1 sh -c 'for p in $(pidof swarmbox); do
-			grep -qzE "^(init|manager)$" /proc/$p/cmdline && grep "^VmRSS" /proc/$p/status
-		done' | awk '{print $2}'
+	x 1 awk '/^VmRSS/ {print $2}' "/proc/$(x 1 pgrep -of '^[^ ]*swarmbox (init|manager)')/status"
 }
 idle=$(daemon_kb)
 attack slow 2000 12000 >"$LAB_TMP/slow" &

@@ -9,9 +9,7 @@ LOG=/run/swarmbox/swarmbox.log
 name() { sb "$1" info --format json | grep -oP '"NodeID": ?"\K[^"]*' | head -1; }
 log_lines() { x 1 sh -c "wc -l <$LOG"; }
 daemon_kb() {
-	x 1 sh -c 'for p in $(pidof swarmbox); do
-			grep -qzE "^(init|manager)$" /proc/$p/cmdline && grep "^VmRSS" /proc/$p/status
-		done' | awk '{print $2}'
+	x 1 awk '/^VmRSS/ {print $2}' "/proc/$(x 1 pgrep -of '^[^ ]*swarmbox (init|manager)')/status"
 }
 
 [ -x "$ATTACK" ] || make -s -C "$LAB_TREE" BUILD="$(dirname "$ATTACK")" "$ATTACK" >&2 || exit 1

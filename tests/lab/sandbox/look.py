@@ -19,7 +19,9 @@ def read(path):
 
 
 def find(applet):
-    pids = subprocess.check_output(["pgrep", "-f", f"^[^ ]*swarmbox {applet}( |$)"], text=True)
+    """The daemon forks for jobs and programs, and such a child has the daemon's command line."""
+    options = "-of" if applet == "manager" else "-f"
+    pids = subprocess.check_output(["pgrep", options, f"^[^ ]*swarmbox {applet}( |$)"], text=True)
     (pid,) = pids.split()
     return f"/proc/{pid}"
 
