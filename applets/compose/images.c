@@ -374,6 +374,19 @@ static void record_engines(struct project *p, struct member *m, const char *name
 					      survey_engines(p, m, name, all));
 }
 
+/* Returns 1 if the service runs the file's image. `service update --image` leaves the label. */
+static int runs_written_image(struct arena *a, const struct member *m)
+{
+	const char *image = m->stored->spec.task_template.container_spec->image;
+	const char *written = labels_get(&m->spec->labels, STACK_IMAGE_LABEL);
+	struct slice running = slice_of(reference_familiar(a, image));
+
+	if (slice_has_prefix(slice_of(image), arena_printf(a, "sha256:%s", written)))
+		return 1;
+	return slice_is(running, m->container->image) ||
+	       slice_is(slice_cut(&running, '@'), m->container->image);
+}
+
 /* Returns 1 if the service runs a fixed version of the file's image, with no news here. */
 static int keeps_running_version(struct project *p, const struct member *m,
 				 const struct engines *all)
@@ -398,7 +411,8 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	if (err < 0)
 		return err;
 	if (!builds && had && policy != PULL_ALWAYS &&
-	    ((!m->image && !can_build) || keeps_running_version(p, m, all))) {
+	    ((!m->image && !can_build && runs_written_image(p->cli->arena, m)) ||
+	     keeps_running_version(p, m, all))) {
 		m->image = m->image ? inspect_running_image(p, m) : NULL;
 		keep_stored_version(p->cli->arena, m, had);
 		return 0;

@@ -105,5 +105,17 @@ check "a first up of a laptop's private files" laptop up -d
 check "  lets the service's user read them" is $'three\ndraft' own exec -T db cat /run/secrets/pw /conf/new
 check "  and nobody else" is "1000 600" rights db /run/secrets/pw
 check "  and the next up restarts nothing" keeps "$ALL" laptop up -d
+
+sed -i 's,lab/box,127.0.0.1:1/box:file,' laptop/compose.yaml
+d 1 tag lab/box 127.0.0.1:1/box:file
+check "an image of a registry that is down" laptop up -d
+check "  which the manager then loses" d 1 rmi 127.0.0.1:1/box:file
+check "  stays at the next up" keeps "$ALL" laptop up -d
+check "an update by hand" sb 1 service update -q --no-resolve-image --image lab/box shop_web
+check "  does not pass for the file's image" fails 'cannot pull 127.0.0.1:1/box:file' \
+	laptop --progress quiet up -d --quiet-pull
+d 1 tag lab/box 127.0.0.1:1/box:file
+check "  and up returns to that once it can" laptop up -d
+check "  as the list shows" has 'shop_web .*box:file' sb 1 service ls
 cd / || exit 1
 lab_end
