@@ -283,7 +283,8 @@ static int report_volumes(struct play *p, int h)
 		const struct small_disk *d = &host->disks[v];
 		const struct volume *stored = small_swarm_record(p->w, v);
 		const struct session_holding in = { small_volume_names[v], d->generation,
-						    !d->content, .step = d->step, .is_behind = 1 };
+						    !d->content,	   .step = d->step,
+						    .is_behind = 1,	   .line = d->line };
 		struct pass turn = { &leader.state, .arena = &leader.scratch };
 		const struct set_event event = { SET_HOLDING, &turn, .node_id = small_host_names[h],
 						 .holding = d->exists ? &in : NULL };
@@ -343,6 +344,22 @@ static void write_volumes(struct small_swarm *w)
 	w->next_write <<= w->runs_on >= 0;
 }
 
+/* Writes a volume's mark as a node's job does, with the line from the order to keep that volume. */
+static void mark_disk(struct play *p, struct small_host *host, int v, uint64_t generation,
+		      uint64_t step)
+{
+	struct small_disk *d = &host->disks[v];
+	const struct volume_mark old = { small_volume_names[v], d->generation, .line = d->line };
+	const struct volume *record = small_swarm_record(p->w, v);
+	const struct volume_holder *holder =
+		record ? volume_holder(record, small_host_names[host - p->w->hosts]) : NULL;
+	struct transfer job = { .generation = generation };
+
+	if (holder && !record->arrival)
+		lineage_add(p->arena, &job.marks, volume_mark(record, holder));
+	*d = (struct small_disk){ 1, d->content, generation, step, lineage_next_line(&job, old) };
+}
+
 static void fetch_copy(struct play *p, struct small_host *from, int h, const struct transfer *job)
 {
 	struct small_copy copy = { job->slot, .generation = job->generation };
@@ -362,8 +379,7 @@ static void fetch_copy(struct play *p, struct small_host *from, int h, const str
 	copy.step = lineage_copy_step(highest);
 	for (int v = 0; v < SMALL_VOLUMES; v++) {
 		if (copy.volumes[v].exists)
-			from->disks[v] = (struct small_disk){ 1, from->disks[v].content,
-							      copy.generation, copy.step };
+			mark_disk(p, from, v, copy.generation, copy.step);
 	}
 	store_copy(p, &p->w->hosts[h], copy);
 	if (!job->is_move)
@@ -452,14 +468,14 @@ static void start_task(struct play *p, int h)
 	struct small_swarm *w = p->w;
 
 	for (int v = 0; v < w->mounts; v++) {
-		struct small_disk *d = &w->hosts[h].disks[v];
+		const struct small_disk *d = &w->hosts[h].disks[v];
 		const struct volume *record = small_swarm_record(w, v);
 		const int is_failover =
 			w->may_fail_over[v] && d->content && (w->is_warned[v] || w->era > 1);
 
 		if (!has_writes(d->content, w->newest[v]) && !w->has_consent[v] && !is_failover)
 			w->violation = "the task starts on outdated data";
-		*d = (struct small_disk){ 1, d->content, record->generation, d->step + 1 };
+		mark_disk(p, &w->hosts[h], v, record->generation, d->step + 1);
 		w->has_consent[v] = w->may_fail_over[v] = w->is_warned[v] = 0;
 	}
 	put_task(p, h);

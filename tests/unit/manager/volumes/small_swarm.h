@@ -17,7 +17,7 @@ extern const char *const small_host_names[SMALL_HOSTS], *const small_volume_name
 
 struct small_disk {
 	int exists;
-	uint64_t content, generation, step;
+	uint64_t content, generation, step, line;
 };
 
 struct small_copy {

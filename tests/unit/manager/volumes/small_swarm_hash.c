@@ -121,8 +121,10 @@ static void add_host(struct hasher *h, const struct small_host *host)
 			      8 * host->counted_era);
 	add_age(h, host->is_down && host->node ? object_meta(host->node)->updated_at : 0);
 	add_disks(h, host->disks);
-	for (int v = 0; v < SMALL_VOLUMES; v++)
+	for (int v = 0; v < SMALL_VOLUMES; v++) {
 		add_mark(h, host->disks[v].generation, host->disks[v].step);
+		add_relative(h, GENERATION, host->disks[v].line);
+	}
 	for (const struct small_copy *c = host->copies; c < host->copies + SMALL_COPIES; c++) {
 		if (!c->folder)
 			continue;
