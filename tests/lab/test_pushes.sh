@@ -13,6 +13,7 @@ holders() { for host in 1 2 3; do own_tags "$host"; done | grep -c "pushed-$1"; 
 has_two_holders() { test "$(holders "$1")" -ge 2; }
 fetches() { sb "$1" logs | awk '/image shop:latest: fetched/ { n++ } END { print n + 0 }'; }
 image_count() { d "$1" images -aq | sort -u | wc -l; }
+signal_workers() { for host in 2 3; do x "$host" pkill "-$1" -x swarmbox; done; }
 place() { sb "$1" service update -q --constraint-rm "node.hostname==h$2" --constraint-add "node.hostname==h$3" shop; }
 
 pushes() {
@@ -48,8 +49,11 @@ pushes() {
 	two=$(pushed_id 1)
 	check "and copied" eventually 20 has_two_holders "$two"
 	check "the manager is pruned" d 1 system prune -af
+	signal_workers STOP
 	check "and restarts" eval 'sb_kill 1 && start 1'
 	check "a rollback gets the version from a worker" eventually 20 sb 1 service rollback -d shop
+	check "which returns late" always 5 is two versions shop 1
+	signal_workers CONT
 	check "and runs it" eventually 30 is one versions shop 1
 	check "which two nodes hold again" eventually 20 has_two_holders "$one"
 

@@ -19,7 +19,7 @@ enum {
 	QUIET_TRIES = 20,	/* refusals that are not worth a report */
 	IMAGE_TRIES = 300,	/* refusals of a busy source */
 	SOURCES_MS = 10000,	/* for the leader to name sources; an older version never does */
-	HOLDERS_MS = 3000,	/* for a new leader to learn who holds a pushed image */
+	HOLDERS_MS = 10000,	/* an image's holders redial within AGENT_RETRY_MAX_MS */
 	SPARE_FIRST_MS = 1000,	/* a task may bring the image meanwhile, or a holder report it */
 	SPARE_AGAIN_MAX_MS = 60000,	/* between two attempts to get a second copy */
 	SPARE_TRIES = 3,	/* then another node tries, too */
