@@ -65,26 +65,35 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 	set->task_count = set->user_count;
 }
 
-/* Adds the volumes that were last stored together; by_tasks: only those that no task uses. Restored
+/* Returns 1 if two volumes that no task uses stay in one set. The answer must not depend on their
+ * order: else their checks load different sets, and undo each other's changes for ever. Restored
  * managers unite generations only for a task, so unused volumes that differ stay apart. */
+static int stay_together(const struct volume *a, const struct volume *b, uint64_t era)
+{
+	const int is_restored = (a->era && a->era < era) || (b->era && b->era < era);
+
+	if (is_restored && a->generation != b->generation && a->is_released && b->is_released)
+		return 0;
+	return strings_have(&a->set, b->name) && strings_have(&b->set, a->name);
+}
+
+/* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
 static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
 {
 	for (uint32_t i = 0; i < (by_tasks ? set->count : 1); i++) {
 		const struct volume *v = set->members[i];
 
 		for (uint32_t n = 0; n < v->set.count; n++) {
-			const struct volume *other =
-				strcmp(v->set.items[n], v->name) != 0 ?
-					state_volume(r->turn->state, v->set.items[n]) :
-					NULL;
-
-			if (other && by_tasks && v->era && v->era < era &&
-			    other->generation != v->generation && v->is_released &&
-			    other->is_released)
+			if (strcmp(v->set.items[n], v->name) == 0)
 				continue;
-			if (other &&
-			    (by_tasks ? !bound_has_task(r->turn->arena, r->turn->state, other) :
-					volume_shares_copy(v, other)))
+			const struct volume *other = state_volume(r->turn->state, v->set.items[n]);
+
+			if (!other)
+				continue;
+			if (by_tasks ?
+				    stay_together(v, other, era) &&
+					    !bound_has_task(r->turn->arena, r->turn->state, other) :
+				    volume_shares_copy(v, other))
 				add_member(r, set, other);
 		}
 	}

@@ -353,3 +353,39 @@ TEST(data_is_safe_during_an_import)
 {
 	SEARCH(1, 2, RUN(SET_IMPORT, 0, 1));
 }
+
+/* The returning volume names both as its set then, and the other volume only itself. */
+TEST(leader_rests_when_a_service_stops_while_a_lost_volume_returns_to_a_drained_home)
+{
+	static const struct small_move moves[] = { ACT(SMALL_SCALE, 0, 0),
+						   WORK(0),
+						   WORK(1),
+						   ACT(SMALL_PRUNE, 0, 1),
+						   ACT(SMALL_WAIT, 0, 0),
+						   WORK(1),
+						   ACT(SMALL_DRAIN, 0, 0),
+						   WORK(0),
+						   ACT(SMALL_SCALE, 0, 0) };
+	struct search s = { 0 };
+	const char *stuck = NULL;
+	struct arena a;
+
+	arena_init(&a);
+	small_swarm_begin();
+	list_moves(&s);
+	struct small_swarm w = small_swarm_new(&a, 1, 2);
+
+	for (size_t i = 0; i < sizeof(moves) / sizeof(*moves); i++)
+		(void)small_swarm_play(&w, &a, moves[i]); /* the first home has no work */
+	const int is_returning = small_swarm_record(&w, 1)->arrival != NULL;
+	const int runs_again =
+		small_swarm_play(&w, &a, (struct small_move)ACT(SMALL_SCALE, 0, 0)) &&
+		has_way_out(&s, w, &a, WAYS_MAX, &stuck);
+
+	small_swarm_end();
+	map_done(&s.freed);
+	arena_done(&a);
+	CHECK(is_returning);
+	CHECK_STR(w.violation ? w.violation : "", "");
+	CHECK(runs_again);
+}
