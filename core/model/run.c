@@ -376,8 +376,8 @@ int run_check_label(const char *key, const char *value, struct errmsg *msg)
 		id++;
 	if (id == RUN_IDS)
 		return errmsg_set(msg, ERR_INVALID,
-				  "unknown label %.*s: docs/reference/containers.md lists "
-				  "the options",
+				  "unknown label %.*s: it must end with an option of 'swarmbox "
+				  "service create' that Docker's services lack, such as device",
 				  SLICE_SHOWN(slice_of(key)));
 	arena_init(&a);
 	err = read_run_label(&a, id, value, &(struct strings){ NULL, 0 }, msg);
