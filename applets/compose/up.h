@@ -9,6 +9,10 @@
  *
  * A network with new settings is replaced only if the command covers all of its services. That also
  * removes the ended containers of `run` in that network.
+ *
+ * When `up` succeeds, it removes the replaced containers with their logs, as Compose does. A build
+ * that gives the same image restarts nothing. Only the first YAML document of a file is read, and a
+ * further document causes a warning.
  */
 #ifndef SB_COMPOSE_UP_H
 #define SB_COMPOSE_UP_H

@@ -7,6 +7,13 @@
  * `compose up` gives a container the same settings as Docker's Compose does, except for the keys
  * that cause a warning. It accepts a few files that Compose refuses, such as `labels: null`.
  * `bind.selinux` and the `:ro` of `volumes_from` also apply where Compose drops them.
+ *
+ * In `environment`, `labels` and options, Docker rewrites unquoted numbers and dates: `022` becomes
+ * `18`, and `1.10` becomes `1.1`. The loader keeps the text and warns. With quotes, both agree.
+ * Where a key takes a number, both follow YAML, so `replicas: 010` is 8.
+ *
+ * In a stack, a network that the file does not declare is created, with a warning. An `env_file`
+ * with `format: raw` gets no warning about values that Compose would read differently.
  */
 #ifndef SB_STACK_LOAD_H
 #define SB_STACK_LOAD_H

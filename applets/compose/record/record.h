@@ -37,6 +37,15 @@
  * every change counts. If the folder is older than the swarm's record of it, `--folders=swarm`
  * takes each difference for a conflict. Then run the command in that checkout, or first run `up`
  * there without modified files.
+ *
+ * `up` brings a file only if it differs from what the last `up` brought. If the host has also
+ * changed or deleted that file, or has data of that name, that is a conflict. With
+ * `--keep-host-files`, the host's file stays until the checkout's file changes again. `run` uses
+ * the files of the last `up`. A rollback names each writable file that it sets aside, and each
+ * writable folder that it leaves.
+ *
+ * Without `--folders`, a project follows its user to another checkout on its host only if the old
+ * folder is gone, is empty, or has nothing but the files of the last `up`.
  */
 #ifndef SB_COMPOSE_RECORD_RECORD_H
 #define SB_COMPOSE_RECORD_RECORD_H

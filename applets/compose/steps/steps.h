@@ -10,6 +10,9 @@
  * updates and `down`. A replica with a writable mount that takes over from Docker's Compose or from
  * `stack deploy` keeps its old host name until `down`, and `up` prints that name. A container that
  * mounts `docker.sock` has its id as its host name, so that it can inspect itself.
+ *
+ * Tasks on the manager that has the original files of a read-only bind usually mount the originals,
+ * so the first replica prefers that node. `health` names a copy whose original has changed.
  */
 #ifndef SB_COMPOSE_STEPS_STEPS_H
 #define SB_COMPOSE_STEPS_STEPS_H

@@ -13,6 +13,9 @@
  * also stopped and removed if the client is killed; through SSH, that needs a login without a
  * password. If the client's computer or connection fails, the task is removed 30 seconds after its
  * end.
+ *
+ * A writable `run -v FOLDER` waits while that folder and the service's volume are on different
+ * hosts.
  */
 #ifndef SB_COMPOSE_VERBS_VERBS_H
 #define SB_COMPOSE_VERBS_VERBS_H

@@ -35,6 +35,9 @@
  * `GET /swarm/logs?services=NAME,NAME` takes the parameters of `GET /services/{id}/logs`, and gives
  * one stream for up to 500 tasks. The stream has frames, also for tasks with a terminal. With
  * `follow=1&project=NAME`, that Compose project's later services join the stream.
+ *
+ * As with `docker exec`, a client that disconnects does not end its command, so a shell stays until
+ * the task ends.
  */
 #ifndef SB_APPLETS_MANAGER_API_NODE_STREAM_H
 #define SB_APPLETS_MANAGER_API_NODE_STREAM_H

@@ -9,6 +9,9 @@
  * `POST /secrets/compare` and `/configs/compare` take `{"ID": "DIGEST"}`, with the SHA-256 of a
  * file's base64 in hex, for up to 16 MB of content. The answer `{"Changed": ["ID"]}` lists the
  * objects that are not from that file.
+ *
+ * The managers delete old content when its last task has ended. A config's old content stays while
+ * a rollback may need it.
  */
 #ifndef SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #define SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H

@@ -15,6 +15,11 @@
  *
  * An update of such a service fails if a new container restarts or turns unhealthy. A paused update
  * completes by itself when all replicas are new and healthy, and have never restarted.
+ *
+ * With `restart: always`, a stopped container returns with its engine. With `on-failure`, it
+ * returns if its exit status was not 0, and with `unless-stopped` it stays stopped.
+ *
+ * Without a manager, a node starts no new task that still waits for its restart delay.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H

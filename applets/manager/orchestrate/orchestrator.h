@@ -24,6 +24,8 @@
  *
  * This folder calls dispatch/, volumes/, placement/ and the folders below them. Only the API and
  * the manager's own files call it.
+ *
+ * A global job's run ends when all nodes have completed it.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H

@@ -1,4 +1,8 @@
-/* needs.h - what a task's options (model/run.h) and networks demand of its node. Pure. */
+/* needs.h - what a task's options (model/run.h) and networks demand of its node. Pure.
+ *
+ * A waiting task starts within seconds after its device is plugged in. A running task stays when
+ * its device vanishes; its successor goes where the device is then.
+ */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
 #define SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
 #include "applets/manager/state/state.h"
