@@ -6,6 +6,8 @@
  * `/key`, and `POST /run`, `/cancel`, `/restore`, `/verify` and `/forget`. These answer 202; the
  * first `GET` shows the result. `GET /restore` tells what the same `POST` would do, and `POST /get`
  * answers like an export.
+ *
+ * A restore goes on without its client; the same command shows the progress again.
  */
 #ifndef SB_APPLETS_MANAGER_API_BACKUPS_H
 #define SB_APPLETS_MANAGER_API_BACKUPS_H

@@ -11,6 +11,8 @@
  * it has come from stays until it is a week old, or until `--take-over`. A recovery with `--drill`
  * takes nothing over, and saves nothing. With an empty destination, a drill becomes a swarm like
  * any other.
+ *
+ * A swarm that has become the owner saves everything again.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
 #define SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H

@@ -3,6 +3,10 @@
  * A database's files are only usable if all are of one moment, but its container may stand still
  * only briefly. So a capture reads while the writers run, and freezes them for the last changes.
  * Calls blocks/, volumes/, job/, format/ and applets/runner.
+ *
+ * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
+ * again. No write is missed, not even a write through `mmap` or a hard link, or while swarmbox was
+ * off.
  */
 #ifndef SB_APPLETS_TRANSFER_CAPTURE_H
 #define SB_APPLETS_TRANSFER_CAPTURE_H

@@ -3,6 +3,8 @@
  * If no file has changed, there is no freeze. The pause is longer for a task that keeps writing to
  * files which had long been idle, because swarmbox must then look at every file. On tmpfs, each
  * freeze reads all files.
+ *
+ * After 20 seconds in one freeze, a copy fails, and the next attempt follows five minutes later.
  */
 #ifndef SB_APPLETS_TRANSFER_FREEZER_H
 #define SB_APPLETS_TRANSFER_FREEZER_H

@@ -14,6 +14,8 @@
  * If the folder is missing or empty, a running task keeps running, and `health` warns. With a copy,
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
+ *
+ * After `volume forget --keep NODE`, the tasks of a single file wait until that node has the file.
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
 #define SB_APPLETS_TRANSFER_FOLDERS_H

@@ -3,6 +3,9 @@
  * If a volume's `_data` is a symbolic link, the link stays. New content replaces the link's target,
  * and the older content stays in `TARGET.before-GENERATION`. Removing the volume deletes neither
  * folder. The target must exist, and be neither a mount point nor directly in `/`.
+ *
+ * A container starts only on data with the newest mark, also for a restart in place or without a
+ * manager.
  */
 #ifndef SB_APPLETS_TRANSFER_MARKS_H
 #define SB_APPLETS_TRANSFER_MARKS_H
