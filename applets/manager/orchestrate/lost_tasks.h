@@ -12,6 +12,9 @@
  * While the node is away, `service ps` shows its lost tasks with the desired state Shutdown. They
  * hold nothing up: updates go on with the other replicas, networks can be removed, and other tasks
  * get their addresses if necessary.
+ *
+ * A node counts as down 15 seconds after its daemon's end, or 30 seconds after the daemon began to
+ * hang.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_LOST_TASKS_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_LOST_TASKS_H

@@ -1,7 +1,12 @@
 /* lifecycle.h - takes each task through its phases, with one engine call at a time. Pure.
  *
  * A task first gets its prerequisites from lower parts: its image, networks, files and volumes.
- * Then its container is created, started and stopped. Only the wiring calls this folder. */
+ * Then its container is created, started and stopped. Only the wiring calls this folder.
+ *
+ * If the engine does not answer, a task that has ended is replaced on another node after 6 seconds,
+ * or after 30 seconds if it restarts in place. A task whose process still runs is replaced after 5
+ * minutes.
+ */
 #ifndef SB_APPLETS_WORKER_LIFECYCLE_H
 #define SB_APPLETS_WORKER_LIFECYCLE_H
 #include "applets/worker/clients/clients.h"

@@ -24,6 +24,8 @@
  * - `dns_unreached`: `dns`, in a network where a service has tasks on both nodes.
  * - `udp`, `encrypted`: Anything in the plain networks; anything in the encrypted networks.
  * - `full_unreached`: Anything with packets of the full size.
+ *
+ * Ports in host mode are not tried either, because the engine serves them.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
 #define SB_APPLETS_WORKER_NETWORK_ROUNDS_H
