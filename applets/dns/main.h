@@ -5,6 +5,13 @@
  * Clients send their questions to the node's gateway address in their network. Each of these
  * addresses has a socket for datagrams and a listener for TCP. They have the port NETMAP_DNS_PORT,
  * so that port 53 stays free for others (applets/worker/network/dns_rules.c).
+ *
+ * `swarmbox dns query` works on any node that runs a task with a network. It prints a name's IPv4
+ * addresses, or its IPv6 addresses if the name has only these.
+ *
+ * Another DNS server can have port 53: published in either mode, in the host's network, as a
+ * plain container or as a program of the host. On a kernel without nftables or VXLAN, dns needs
+ * port 53 at the gateways itself, and `health` reports a conflict.
  */
 #ifndef SB_APPLETS_DNS_MAIN_H
 #define SB_APPLETS_DNS_MAIN_H

@@ -8,6 +8,10 @@
  * A machine that is already a node of this swarm keeps its role, and a node of another swarm is
  * refused. If a machine manages a swarm that the store does not know, `join` records that swarm
  * under the name, provided that the name has no manager yet.
+ *
+ * A machine without IPv4 joins at the manager's IPv6 address. `--generic-ip-address` takes an IPv6
+ * address, too. In a subnet of Amazon with both families, the swarm uses the private IPv4
+ * addresses.
  */
 #ifndef SB_MACHINE_SWARM_H
 #define SB_MACHINE_SWARM_H

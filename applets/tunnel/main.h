@@ -6,6 +6,9 @@
  *
  * Each node makes its own key, keeps it only in memory, and replaces it every 12 hours without
  * breaking connections.
+ *
+ * A node behind NAT connects to the other nodes, and keeps those connections open. Nodes in the
+ * same local network also reach each other.
  */
 #ifndef SB_APPLETS_TUNNEL_MAIN_H
 #define SB_APPLETS_TUNNEL_MAIN_H

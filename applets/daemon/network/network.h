@@ -11,6 +11,15 @@
  * or else at the default zone. Some rules admit only certain hosts, so they count for the ports
  * between nodes but not for clients. These are zones with sources, rules that trust hosts without
  * naming a port, and `ufw allow in on INTERFACE` for an interface without the default route.
+ *
+ * A service may be in a network with IPv6, or in a network whose name sorts before `0-ingress`.
+ * Docker gives its tasks their default route in that network. If a client connects to one node and
+ * reaches a task on another node, the task then sees the network's gateway. It still sees the
+ * client if the first node has that network, too, and that network and ingress are both plain or
+ * both encrypted.
+ *
+ * With firewalld, the tunnel's interface is in the zone `trusted`. swarmbox's own rules let only
+ * the packets of encrypted networks through that interface.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
 #define SB_APPLETS_DAEMON_NETWORK_NETWORK_H
