@@ -21,6 +21,10 @@
  * Upgrades always use HTTP/1.1 to the backend. A request that a backend refuses unseen, as when it
  * stops, goes to another one, also a POST with up to 64 KiB sent. So a backend may have any limit
  * on streams.
+ *
+ * An idempotent request is repeated, with a new time limit, if its backend closes the connection or
+ * fails its checks before it responds. A backend that pauses within a body does not count as
+ * failed.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H

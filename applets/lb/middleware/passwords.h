@@ -4,6 +4,9 @@
  * right password is remembered: wrong passwords delay only the first request of other users.
  *
  * An address gets 429 if it has 256 waiting requests, or 2 while 2,048 wait in all.
+ *
+ * A wrong line, such as a plain password, admits no user and shows in `health`; the other lines
+ * count. The users in `basic-auth-users` come before those in the files.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H
 #define SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H

@@ -1,4 +1,7 @@
-/* path.h - the middlewares that change a request's path: a hook of middleware.h. Pure. */
+/* path.h - the middlewares that change a request's path: a hook of middleware.h. Pure.
+ *
+ * A request gets 400 if its new path has the segment `..`.
+ */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_PATH_H
 #define SB_APPLETS_LB_MIDDLEWARE_PATH_H
 #include "applets/lb/exchange/exchange.h"

@@ -8,6 +8,9 @@
  * just ended, it forwards the connection once more; the third lb does not. So a connection never
  * circulates between nodes whose netmaps differ for a moment, and clients do not notice the
  * difference. All tasks behind one lb count as failed together.
+ *
+ * A route leaves a service only the port and protocol that the service publishes, and in host mode
+ * only on the nodes of the service's tasks.
  */
 #ifndef SB_APPLETS_LB_ROUTING_LB_H
 #define SB_APPLETS_LB_ROUTING_LB_H

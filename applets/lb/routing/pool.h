@@ -10,6 +10,8 @@
  * lb ejects a backend that refuses connections, answers nothing for a `response-timeout`, or gives
  * five answers in a row that are missing, malformed, or 502 to 504. Bad answers eject at most half
  * of the backends.
+ *
+ * Two equal results of `check` in a row change a backend's state.
  */
 #ifndef SB_APPLETS_LB_ROUTING_POOL_H
 #define SB_APPLETS_LB_ROUTING_POOL_H

@@ -5,6 +5,8 @@
  * A port shows only the certificates of its own routes. If several of them cover the client's name,
  * `lb` prefers, in this order: a key that the client can check, a certificate that is valid now, an
  * exact name over a wildcard, ECDSA over RSA, and the later expiry.
+ *
+ * For `health`, an expired certificate is critical.
  */
 #ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
 #define SB_APPLETS_LB_TLS_CERTIFICATES_H
