@@ -1,4 +1,7 @@
-/* create_flags.h - stores the flags of `create`, or their variables, in the config. Pure. */
+/* create_flags.h - stores the flags of `create`, or their variables, in the config. Pure.
+ *
+ * A flag that takes a list, such as `--digitalocean-tags`, adds up when it is repeated.
+ */
 #ifndef SB_MACHINE_CREATE_FLAGS_H
 #define SB_MACHINE_CREATE_FLAGS_H
 #include "applets/machine/commands.h"

@@ -11,6 +11,8 @@
  * restart.
  *
  * The ports are opened in firewalld's default zone, and in the zone of the host's address.
+ *
+ * If the engine refuses new settings, it gets its old settings back.
  */
 #ifndef SB_MACHINE_PROVISION_H
 #define SB_MACHINE_PROVISION_H

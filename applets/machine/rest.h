@@ -1,6 +1,9 @@
 /* rest.h - what the drivers of JSON APIs with a token share: requests, pages, offers. Pure.
  *
  * Such a driver has the settings "AccessToken" and "APIURL", and a struct cloud with a prefix.
+ *
+ * The default image is the newest stable Debian in the provider's list, for the type's processor.
+ * At Hetzner, the default location is where the type has its lowest price.
  */
 #ifndef SB_MACHINE_REST_H
 #define SB_MACHINE_REST_H

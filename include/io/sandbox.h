@@ -3,6 +3,8 @@
  *
  * This limits what an attacker gains from a bug in a process that handles data from outside. If a
  * kernel or a container refuses one of the restrictions, the process runs without it.
+ *
+ * The ids of enum sandbox_user need no entry in /etc/passwd.
  */
 #ifndef SB_IO_SANDBOX_H
 #define SB_IO_SANDBOX_H

@@ -1,4 +1,7 @@
-/* web.h - the web page's limits and logins. Pure. */
+/* web.h - the web page's limits and logins. Pure.
+ *
+ * `swarmbox web ls` shows each login's last use, to the hour.
+ */
 #ifndef SB_MODEL_WEB_H
 #define SB_MODEL_WEB_H
 #include "model/table.h"

@@ -8,6 +8,10 @@
  *
  * Callbacks are called from the loop only. A callback may call every function but agent_client_done
  * and enrol_done.
+ *
+ * With a long heartbeat, the node reports its load once in each period, and that report is the only
+ * keepalive. The node notices the loss of its manager's host up to 15 seconds after its next
+ * report.
  */
 #ifndef SB_APPLETS_DAEMON_CLUSTER_AGENT_CLIENT_H
 #define SB_APPLETS_DAEMON_CLUSTER_AGENT_CLIENT_H

@@ -6,6 +6,8 @@
  * Docker's socket.
  *
  * `swarmbox manager --engine` overrides the node's engine while that daemon runs.
+ *
+ * On Podman, health checks work without systemd.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H
 #define SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H

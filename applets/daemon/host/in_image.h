@@ -19,6 +19,9 @@
  * On a host with both AppArmor and firewalld, `health` may also ask for
  * `--security-opt apparmor=unconfined`. Without it the node cannot use `firewall-cmd`, so it
  * neither opens firewalld for encrypted networks nor names closed ports.
+ *
+ * `swarmbox volume ls` omits the volume with the node's own state. If the container lacks the mount
+ * of a project's folder, commands refuse that folder, and name the `-v` to add.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
 #define SB_APPLETS_DAEMON_HOST_IN_IMAGE_H

@@ -11,6 +11,8 @@
  *
  * A profile may have keys or a credential_process; the machine saves only its name. Temporary keys
  * that expire during a command are fetched again.
+ *
+ * A profile with a role or a single sign-on needs the `aws` program.
  */
 #ifndef SB_MACHINE_AMAZON_KEYS_H
 #define SB_MACHINE_AMAZON_KEYS_H
