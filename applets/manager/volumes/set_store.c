@@ -66,7 +66,7 @@ static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 }
 
 /* Returns 1 if two volumes that no task uses stay in one set. The answer must not depend on their
- * order: else their checks load different sets, and undo each other's changes for ever. Restored
+ * order: else their checks load different sets, and undo each other's changes forever. Restored
  * managers unite generations only for a task, so unused volumes that differ stay apart. */
 static int stay_together(const struct volume *a, const struct volume *b, uint64_t era)
 {
