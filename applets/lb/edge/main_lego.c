@@ -58,7 +58,7 @@ static _Noreturn void run_lego_job(const struct runner *runner, const struct acm
 	struct errmsg why;
 	struct lego lego;
 
-	job_check(lseek(STDOUT_FILENO, sizeof(struct lego_news), SEEK_SET), "lseek");
+	job_check((long)lseek(STDOUT_FILENO, sizeof(struct lego_news), SEEK_SET), "lseek");
 	if (lego_prepare(a, &order, &lego, &why) < 0)
 		job_fail(ERR_INVALID, "%s", why.text);
 	buf_init(&printed, PEM_MAX);
