@@ -9,6 +9,7 @@
 #include "applets/cli/last_words.h"
 #include "applets/cli/progress.h"
 #include "base/timefmt.h"
+#include "model/in_place.h"
 #include "model/settings.h"
 
 static void copy_first_line(char out[ERRMSG_MAX], const char *text)
@@ -80,6 +81,7 @@ static void count_slot_progress(const struct service *s, const struct condition 
 {
 	out->slots[c->is]++;
 	out->begun += task_has_begun(c->task) || (c->ended && task_has_begun(c->ended));
+	out->left_stopped += c->is == SLOT_VACANT && in_place_is_stopped(c->task);
 	if (c->is == SLOT_VACANT || c->is == SLOT_FAILED)
 		return;
 	out->started++;

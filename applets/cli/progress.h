@@ -17,6 +17,7 @@ struct progress {
 	uint64_t started;		/* slots whose task exists and should run */
 	uint64_t begun;			/* their program has started, and may have ended for good */
 	uint64_t moving;		/* they go on by themselves, or a job works in them */
+	uint64_t left_stopped;		/* vacant slots that get no task until a user starts them */
 	uint64_t deferred;		/* tasks for absent autonomous nodes; not in `desired` */
 	int64_t delay_ns;		/* the long restart delay that a slot waits for */
 	const char *given_up;		/* why a failed slot does not start again; static */

@@ -2,6 +2,7 @@
 #include "applets/offsite/status.h"
 #include <string.h>
 #include "applets/cli/node_volumes.h"
+#include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -204,6 +205,19 @@ int status_follow(struct cli *cli, enum offsite_goal goal, const char *repositor
 	return status;
 }
 
+static void await_restored_services(struct cli *cli, const char *repository, int is_quiet)
+{
+	struct slice owner = slice_of(repository);
+	const struct slice kind = slice_cut(&owner, '-');
+
+	if (!repository)
+		restarts_await_stack(cli, NULL, is_quiet);
+	else if (slice_is(kind, "stack"))
+		restarts_await_stack(cli, owner.data, is_quiet);
+	else if (slice_is(kind, "service"))
+		restarts_await_service(cli, owner.data, is_quiet);
+}
+
 int status_await(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
 	const struct offsite_options *o = cli->options;
@@ -215,6 +229,8 @@ int status_await(struct cli *cli, enum offsite_goal goal, const char *repository
 	if (o->rows.quiet != OPTION_YES && goal != GOAL_VERIFY)
 		cli_printf(cli, CLI_OUT, "%s\n",
 			   goal == GOAL_RUN ? "The backup is complete." : "The data is back.");
+	if (goal == GOAL_RESTORE)
+		await_restored_services(cli, repository, o->rows.quiet == OPTION_YES);
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 #include "applets/cli/feed.h"
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/stream.h"
+#include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/mem.h"
 #include "codec/base64.h"
@@ -423,6 +424,7 @@ int archive_import_run(struct cli *cli)
 	if (import_staged(&x, &msg) < 0)
 		return cli_failed(cli, &msg);
 	tell_stage(&x, arena_printf(a, "imported %s on %s", show_size(a, x.done), x.host));
+	restarts_await_volume(cli, x.volume, o->quiet == OPTION_YES);
 	return 0;
 }
 

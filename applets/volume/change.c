@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/progress.h"
+#include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/timefmt.h"
 #include "model/kept.h"
@@ -178,6 +179,8 @@ int change_move(struct cli *cli)
 		for (uint32_t i = 0; status == 0 && o->quiet != OPTION_YES && i <= w.others.count;
 		     i++)
 			tell_moved(cli, i ? w.others.items[i - 1] : w.name, w.host, from);
+		if (status == 0)
+			restarts_await_volume(cli, w.name, o->quiet == OPTION_YES);
 	}
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);

@@ -185,9 +185,11 @@ take() {
 	*.change) check "  $(head -n 1 "$1") changes" change "$1" ;;
 	*.run)
 		name=$(sed -n 2p "$1")
-		case $name in
+		case $1/$name in
+		# The commands of this page wait for the database.
+		restore.md/*) check "  $name" run "$1" ;;
 		# These only look, at a state that the nodes may reach a moment after the last command.
-		curl* | *" ls" | *" ps" | *" history" | *" health"* | *'"select '*) check "  $name" eventually 30 run "$1" ;;
+		*.run/curl* | *" ls" | *" ps" | *" history" | *" health"* | *'"select '*) check "  $name" eventually 30 run "$1" ;;
 		*) check "  $name" run "$1" ;;
 		esac
 		{ echo "\$ $name" && cat printed; } >>"${PRINTED:-/dev/null}"

@@ -129,12 +129,16 @@ TEST(an_existing_file_stops_the_export_before_any_request)
 	CHECK_STR(buf_str(&run.log), "");
 }
 
+#define ONE_REPLICA "{\"Spec\":{\"Mode\":{\"Replicated\":{}}}}"
+
 static void import_with(const char *staging, const char *result)
 {
 	const struct fake_answer answers[] = {
 		{ .request = "POST /swarm/volumes/v/stage", .status = 200, .body = staging },
 		{ .request = "POST /swarm/exec/", .status = 204, .body = "" },
 		{ .request = "POST /swarm/volumes/v/import", .status = 202, .body = "" },
+		{ .request = "GET /services/db", .status = 200, .body = ONE_REPLICA },
+		{ .request = "GET /tasks", .status = 200, .body = "[]" },
 		{ .request = "GET", .status = 200, .body = "{\"Import\":\"x\"}", .once = 1 },
 		{ .request = "GET", .status = ERR_UNAVAILABLE, .body = "refused", .once = 1 },
 		{ .request = "GET", .status = 200, .body = result },
@@ -152,8 +156,16 @@ TEST(an_import_stages_then_wishes_and_waits_through_an_election)
 				     "POST /swarm/exec/" JOB "\n{\"Data\":\"\",\"Close\":true}\n"
 				     "POST /swarm/volumes/v/import?node=n2&staged=" JOB "\n"
 				     "GET /swarm/volumes/v\nGET /swarm/volumes/v\n"
-				     "GET /swarm/volumes/v\n");
+				     "GET /swarm/volumes/v\nGET /swarm/volumes/v\n");
 	CHECK_STR(buf_str(&run.err), "");
+	CHECK_INT(run.status, 0);
+}
+
+TEST(an_import_succeeds_but_warns_if_a_user_of_the_volume_does_not_start)
+{
+	import_with(FIRST_LINE LAST_LINE, "{\"Users\":[{\"Name\":\"db\"}]}");
+	CHECK_STR(buf_str(&run.err),
+		  "warning: service db does not run yet: see 'swarmbox service ps db'\n");
 	CHECK_INT(run.status, 0);
 }
 

@@ -1,0 +1,165 @@
+/* Implements restarts.h. The failures that the replaced data has caused are still listed, and must
+ * not count. */
+#include "applets/volume/restarts.h"
+#include "applets/cli/progress.h"
+#include "applets/volume/show.h"
+
+/* Before a task starts, it waits a moment for the scheduler, or for a dependency. */
+enum { PATIENCE_MS = 3000 };
+
+struct awaited_service {
+	const char *name, *path, *tasks_path;
+	int is_over, is_told;
+	int64_t since_ns; /* just after the last failure that the first look has found */
+	struct errmsg reason;
+};
+
+struct restarts {
+	struct cli *cli;
+	struct awaited_service *all;
+	uint32_t count;
+	int is_quiet;
+	uint64_t begin_ms, moved_ms; /* when a task was last seen starting */
+};
+
+/* Returns 0, or an error with msg. */
+static int look_at_service(struct restarts *r, struct awaited_service *s, struct arena *a,
+			   struct errmsg *msg)
+{
+	const struct json *service = NULL, *tasks = NULL;
+	struct progress now = { 0 };
+	int err = cli_get(r->cli, a, s->path, &service, msg);
+
+	if (err == ERR_NOT_FOUND || (err == 0 && json_get(service, "JobStatus"))) {
+		s->is_over = 1;
+		return 0;
+	}
+	if (err == 0)
+		err = cli_get(r->cli, a, s->tasks_path, &tasks, msg);
+	if (err == 0 && !s->since_ns) {
+		err = progress_read(a, service, tasks, 0, &now, msg);
+		s->since_ns = now.failed_ns + 1;
+	}
+	if (err == 0)
+		err = progress_read(a, service, tasks, s->since_ns, &now, msg);
+	if (err < 0)
+		return err;
+	s->is_over = now.running + now.left_stopped >= now.desired;
+	if (now.moving && !now.errors && !s->is_over)
+		r->moved_ms = r->cli->now_ms(r->cli);
+	errmsg_set(&s->reason, 0, "%s", now.error);
+	return 0;
+}
+
+static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct restarts *r = context;
+	const uint64_t now_ms = r->cli->now_ms(r->cli);
+	int is_over = 1;
+
+	for (struct awaited_service *s = r->all; s < r->all + r->count; s++) {
+		arena_reset(a);
+		const int err = s->is_over ? 0 : look_at_service(r, s, a, msg);
+
+		if (err < 0)
+			return err;
+		is_over &= s->is_over;
+	}
+	if (is_over || now_ms >= r->moved_ms + PATIENCE_MS)
+		return 1;
+	for (struct awaited_service *s = r->all; s < r->all + r->count; s++) {
+		if (s->is_over || s->is_told || r->is_quiet || now_ms < r->begin_ms + PATIENCE_MS)
+			continue;
+		s->is_told = 1;
+		cli_printf(r->cli, CLI_ERR, "waiting for service %s to start\n", s->name);
+	}
+	return 0;
+}
+
+static void await_services(struct cli *cli, const struct strings *names, int is_quiet)
+{
+	const uint64_t now_ms = cli->now_ms(cli);
+	struct restarts r = { cli, .count = names->count, is_quiet, now_ms, now_ms };
+	const struct waiting loop = { cli, look_at_services, &r, .outlasts_elections = 1,
+				      .limit_ms = WAITING_STALL_MS };
+	struct errmsg msg = { "" };
+
+	r.all = arena_array(cli->arena, r.count + 1, sizeof(*r.all));
+	for (uint32_t i = 0; i < r.count; i++) {
+		r.all[i].name = names->items[i];
+		r.all[i].path = cli_path(cli->arena, "/services/%s", names->items[i]);
+		r.all[i].tasks_path = progress_tasks_path(cli, names->items[i], 0);
+	}
+	if (waiting_run(&loop, &msg) < 0) {
+		cli_printf(cli, CLI_ERR, "warning: cannot tell whether the services run: %s\n",
+			   msg.text);
+		return;
+	}
+	for (const struct awaited_service *s = r.all; s < r.all + r.count; s++) {
+		if (!s->is_over)
+			cli_printf(
+				cli, CLI_ERR,
+				"warning: service %s does not run yet: %s%ssee 'swarmbox service "
+				"ps %s'\n",
+				s->name, s->reason.text, *s->reason.text ? "; " : "", s->name);
+	}
+}
+
+/* Adds the names of the volume's users. */
+static void add_users(struct arena *a, struct strings *names, const struct shown_volume *s)
+{
+	for (const struct json *u = json_first(json_get(s->json, "Users")); u; u = json_next(u)) {
+		const char *name = json_text(a, u, "Name");
+
+		if (!strings_have(names, name))
+			*names = strings_with(a, names, name);
+	}
+}
+
+void restarts_await_volume(struct cli *cli, const char *name, int is_quiet)
+{
+	struct errmsg ignored = { "" }; /* a volume that is gone has no users */
+	struct shown_volume s, other;
+	struct strings names = { 0 };
+
+	if (show_read(cli, cli->arena, name, &s, &ignored) < 0)
+		return;
+	add_users(cli->arena, &names, &s);
+	for (uint32_t i = 0; i < s.v.set.count; i++) {
+		if (!slice_is(slice_of(s.v.name), s.v.set.items[i]) &&
+		    show_read(cli, cli->arena, s.v.set.items[i], &other, &ignored) == 0)
+			add_users(cli->arena, &names, &other);
+	}
+	await_services(cli, &names, is_quiet);
+}
+
+void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet)
+{
+	struct arena *a = cli->arena;
+	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");
+	const struct json *all = NULL;
+	struct errmsg msg = { "" };
+	struct buf path;
+
+	buf_init(&path, ERRMSG_MAX * 4);
+	buf_add_str(&path, "/services");
+	(void)cli_filters(&path, &(struct strings){ &filter, stack != NULL }, NULL, NULL);
+	const int err = cli_get(cli, a, arena_str(a, buf_slice(&path)), &all, &msg);
+
+	buf_done(&path);
+	if (err < 0) {
+		cli_printf(cli, CLI_ERR, "warning: cannot tell whether the services run: %s\n",
+			   msg.text);
+		return;
+	}
+	struct strings names = { arena_array(a, json_count(all) + 1, sizeof(*names.items)), 0 };
+
+	for (const struct json *s = json_first(all); s; s = json_next(s))
+		names.items[names.count++] = json_text(a, json_get(s, "Spec"), "Name");
+	await_services(cli, &names, is_quiet);
+}
+
+void restarts_await_service(struct cli *cli, const char *name, int is_quiet)
+{
+	await_services(cli, &(struct strings){ &name, 1 }, is_quiet);
+}

@@ -1,0 +1,20 @@
+/* restarts.h - waits until the services run again that a move, an import or a restore has stopped.
+ * Pure.
+ *
+ * The user's next command usually needs them. The data is in place whatever becomes of them, so a
+ * service that does not start gets a warning, and the exit status stays 0. The waiting ends a few
+ * seconds after a task was last seen starting without a failure, after WAITING_STALL_MS, or with
+ * Ctrl-C.
+ *
+ * is_quiet: only the warnings are printed. Jobs and stopped services are not awaited.
+ */
+#ifndef SB_APPLETS_VOLUME_RESTARTS_H
+#define SB_APPLETS_VOLUME_RESTARTS_H
+#include "applets/cli/cli.h"
+
+/* Waits for the users of the volume, and of the rest of its set. */
+void restarts_await_volume(struct cli *cli, const char *name, int is_quiet);
+/* Waits for the services of a stack; NULL: of the whole swarm. */
+void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet);
+void restarts_await_service(struct cli *cli, const char *name, int is_quiet);
+#endif
