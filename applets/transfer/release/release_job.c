@@ -70,7 +70,7 @@ static void read_list(struct release_job *r)
 	read_line(r, &release_head_table, &r->head);
 	if (r->head.count > RELEASE_ENTRIES_MAX)
 		job_fail(ERR_LIMIT, "the list has more than %d files", RELEASE_ENTRIES_MAX);
-	r->items = arena_array(&r->job->arena, r->head.count, sizeof(*r->items));
+	r->items = arena_array(&r->job->arena, (size_t)r->head.count, sizeof(*r->items));
 	for (struct item *x = r->items; x < r->items + r->head.count; x++) {
 		read_line(r, &release_entry_table, &x->e);
 		if (!release_entry_is_valid(&x->e) || (x->e.root && r->head.writes))
