@@ -18,6 +18,7 @@ struct engine_connection {
 	uint64_t id;
 	int busy;
 	int used;		/* served an earlier call */
+	uint64_t idle_ms;	/* since when it is idle */
 	int pieces;
 	int status;
 	int hijacks, is_hijacked;
@@ -62,6 +63,7 @@ static void keep_idle(struct engine_connection *c)
 	buf_done(&c->error);
 	c->busy = 0;
 	c->used = 1;
+	c->idle_ms = loop_now_ms(e->loop);
 	c->next = e->idle;
 	e->idle = c;
 	e->idle_count++;
@@ -294,6 +296,9 @@ static struct engine_connection *send_engine_request(struct engine_client *e,
 	struct engine_connection *c;
 
 	for (;;) {
+		/* The first connection is the newest. */
+		if (e->idle && loop_now_ms(e->loop) > e->idle->idle_ms + ENGINE_IDLE_MS)
+			engine_client_close_idle(e);
 		c = e->idle;
 		if (c)
 			leave_idle(c);

@@ -14,6 +14,9 @@ enum {
 	ENGINE_BODY_MAX = 16 * 1024 * 1024,	/* fits a list of some thousand containers */
 	ENGINE_ERROR_MAX = 64 * 1024,		/* for the body of a streaming call that failed */
 	ENGINE_IDLE_MAX = 8,			/* kept connections */
+	/* A connection that has been idle for longer is not reused: the engine might close it just
+	 * as the request arrives. Podman does so after twice its --time, by default after 10 s. */
+	ENGINE_IDLE_MS = 1000,
 };
 
 struct effect_engine_flow;

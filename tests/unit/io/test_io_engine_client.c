@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "io/engine_client.h"
 #include "io/sock.h"
+#include "io_clock.h"
 #include "scratch.h"
 #include "unit.h"
 
@@ -127,6 +128,7 @@ TEST(calls_follow_each_other_on_one_connection)
 	struct bench b;
 	int fd;
 
+	io_clock_stop();
 	open_engine_bench(&b);
 	call_fake_engine(&b, 1, "/one", 0, 1000);
 	fd = answer_as_engine(&b, -1, OK("3", "abc"));
@@ -175,6 +177,7 @@ TEST(a_stale_connection_is_passed_over)
 	struct bench b;
 	int fds[3];
 
+	io_clock_stop();
 	open_engine_bench(&b);
 	for (uint64_t i = 0; i < 3; i++)
 		call_fake_engine(&b, i + 1, "/", 0, 0);
@@ -190,6 +193,26 @@ TEST(a_stale_connection_is_passed_over)
 	CHECK_STR(b.told, "4 200 x ;");
 	CHECK_INT(b.engine.idle_count, 1);
 	close(fds[0]);
+	close_engine_bench(&b);
+}
+
+/* Podman closes a connection after 10 idle seconds, even if a request has just arrived. */
+TEST(a_call_does_not_race_with_the_engines_idle_timeout)
+{
+	struct bench b;
+	int old, fd;
+
+	io_clock_stop();
+	open_engine_bench(&b);
+	call_fake_engine(&b, 1, "/_ping", 0, 0);
+	old = answer_as_engine(&b, -1, OK("2", "OK"));
+	io_clock_advance(10000);
+	turn_engine(&b);
+	call_fake_engine(&b, 2, "/_ping", 0, 0);
+	close(old);
+	fd = answer_as_engine(&b, -1, OK("2", "OK"));
+	CHECK_STR(b.told, "1 200 OK ;2 200 OK ;");
+	close(fd);
 	close_engine_bench(&b);
 }
 
