@@ -24,11 +24,15 @@ load_image() {
 	x "$1" sh -c 'mkdir -p /root/tools /root/build && cat >/root/build/swarmbox && chmod +x /root/build/*' <"$SWARMBOX" &&
 		x "$1" sh -c 'cat >/root/tools/image && BUILD=build sh /root/tools/image' <"$LAB_TREE/tools/image"
 }
-# In a container, as here, systemd leaves the mounts private.
-share_mounts() {
-	x "$1" sh -c 'mount --make-rshared / && cd /etc/systemd/system && mkdir docker.service.d &&
-		printf "[Service]\nExecStartPre=mount --make-rshared /\n" >docker.service.d/shared.conf'
+# before_engine I COMMAND: from host I's next boot on, runs it before the engine starts.
+before_engine() {
+	x "$1" sh -c 'cd /etc/systemd/system && mkdir -p docker.service.d &&
+		printf "[Service]\nExecStartPre=%s\n" "$0" >>docker.service.d/before.conf' "$2"
 }
+# In a container, as here, systemd leaves the mounts private.
+share_mounts() { x "$1" mount --make-rshared / && before_engine "$1" 'mount --make-rshared /'; }
+# A reboot takes only seconds here. So that a check cannot miss it, the next boot waits for `rm /root/hold`.
+hold_boot() { x "$1" touch /root/hold && before_engine "$1" 'sh -c "while test -e /root/hold; do sleep 0.1; done"'; }
 # project FOLDER MOUNTS: on host 1. In an overlay, as here, a folder has an identity only if it is younger
 # than its mount point.
 project() {
@@ -122,9 +126,11 @@ check "  where the task continues" eventually 30 eval 'in_task shop_app "echo mo
 
 must "a web server on each host" sb 1 service create -q --name web --replicas 2 -p 8080:80 lab/box
 must "  the worker has one" eventually 10 is 1 running 2 -f name=web
-must "the worker's host reboots" x 2 systemctl --no-block reboot
+sleep 2 # then the node needs a new connection, which an engine that shuts down does not accept
+must "the worker's host reboots" eval 'hold_boot 2 && x 2 systemctl --no-block reboot'
 check "  its node hands over" eventually 10 has "h2 is down.*its host shuts down" sb 1 health
 check "  and the other host answers each request" always 2 x 0 curl -sSf -m 20 --connect-timeout 5 "http://$("$LAB" ip 1):8080/cgi-bin/who"
+must "  its boot goes on" eventually 20 x 2 rm /root/hold
 check "  the project returns with its data" eventually 60 is 'old moved' in_task shop_app 'echo $(cat /data/f /data/new)'
 
 must "the worker's container lacks the engine's volumes" node_again 2 "${worker/-v \/var\/lib\/docker:\/var\/lib\/docker/}"

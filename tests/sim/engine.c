@@ -403,8 +403,8 @@ void engine_call_sim(struct host *host, const struct effect_engine_call *x)
 	map_set(&e->calls, sim_key(c->key, key), c);
 	if (e->away) {
 		break_call(host, c, "connection refused");
-	} else if (e->ignores_changes && !slice_is(x->method, "GET") &&
-		   slice_has_prefix(x->target, "/containers/")) {
+	} else if (e->takes_no_calls || (e->ignores_changes && !slice_is(x->method, "GET") &&
+					 slice_has_prefix(x->target, "/containers/"))) {
 		c->hangs = 1;
 		if (x->timeout_ms)
 			sim_at_host(host, 1, x->timeout_ms * MS, call_timed_out, NULL)->id = c->key;
@@ -514,7 +514,7 @@ void engine_return(struct host *host)
 {
 	struct sim *sim = host->sim;
 
-	host->engine.ignores_changes = 0;
+	host->engine.ignores_changes = host->engine.takes_no_calls = 0;
 	break_hanging_calls(host);
 	if (host->engine.away) {
 		sim_trace(sim, "engine: is back");

@@ -377,6 +377,14 @@ static void engine_ignores_changes(struct scenario *s, char *const *args)
 		host->engine.ignores_changes = 1;
 }
 
+static void engine_takes_no_calls(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->engine.takes_no_calls = 1;
+}
+
 static void engine_starts(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -699,6 +707,7 @@ static const struct {
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
 	{ "the engine of * ignores changes of containers", engine_ignores_changes },
+	{ "the engine of * takes no more requests", engine_takes_no_calls },
 	{ "the engine of * * describe images", images_hide },
 	{ "the engine of * restarts", engine_restarts },
 	{ "each host gets * requests a second for *", hosts_get_requests },

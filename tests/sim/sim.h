@@ -100,6 +100,7 @@ struct engine {
 	uint64_t told_us;	/* when a worker first learned that the engine is away */
 	unsigned told_life;	/* life of that worker's process */
 	int ignores_changes;	/* it answers no POST or DELETE below /containers/ */
+	int takes_no_calls;	/* it shuts down: it answers nothing new, but sends events */
 	int hides_images;	/* it answers each GET below /images/ with an error */
 	int alone;		/* no caller waits for what is carried out now */
 	int is_overdue;		/* the call that is carried out now has waited for a container */

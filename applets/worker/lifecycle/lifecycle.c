@@ -205,7 +205,7 @@ static void inspect_go(struct lifecycle *life, struct worker_task *t)
 	struct docker_request request = container_inspect_request(life->step->arena, name);
 
 	t->again = 0;
-	if (life->engine->versions.is_podman && t->kept.is_in_place && t->kept.has_died)
+	if (life->engine->versions.is_podman && t->kept.is_in_place && t->kept.died_ms)
 		request = container_podman_inspect_request(life->step->arena, name);
 	request.is_fresh = t->kept.is_signalled && !task_must_halt(t);	/* see ends.c */
 	ask_for_task(life, t, request);
@@ -458,7 +458,8 @@ static void start_go(struct lifecycle *life, struct worker_task *t)
 	if (cancel_start(life, t))
 		return;
 	t->kept.halt = END_NONE;
-	t->kept.is_signalled = t->kept.has_died = 0;
+	t->kept.is_signalled = 0;
+	t->kept.died_ms = 0;
 	t->kept.is_watched = t->is_new = 1;
 	task_observe(life->tasks, t, TASK_STARTING);
 	ask_for_task(life, t, container_start_request(life->step->arena, t->container));

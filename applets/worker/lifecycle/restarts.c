@@ -183,7 +183,7 @@ int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct co
 	struct kept *k = &t->kept;
 
 	t->unhealthy = 0; /* `end` has it now */
-	if (c->out_of_memory && k->has_died && life->engine->versions.is_podman)
+	if (c->out_of_memory && k->died_ms && life->engine->versions.is_podman)
 		task_problems_killed(life->tasks, t); /* Podman has no event for that */
 	if (!kept_applies(t) || task_must_stop(t))
 		return 0;

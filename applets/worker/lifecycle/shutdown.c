@@ -1,9 +1,15 @@
 /* Tells the managers why this node's daemon is about to end. See enum exit_reason in config.h.
  *
  * The managers replace the tasks of a node that is down without waiting for their end. Two tasks
- * must not write to the same storage, so tasks whose storage other hosts may share end first. */
+ * must not write to the same storage, so tasks whose storage other hosts may share end first.
+ *
+ * A node in a container learns of a shutdown only when the engine stops it. By then the engine
+ * takes no more requests, but it still sends events. So the event of an end must be enough. */
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
+
+/* After that event, for the inspection: only it lets the managers know how the task has ended. */
+enum { INSPECTED_MS = 1000 };
 
 static bool may_be_shared(const struct mount *m)
 {
@@ -23,10 +29,15 @@ static bool runs_for_service(const struct worker_task *t)
 	return t->running && t->spec && !task_is_attachment(t->spec);
 }
 
+static bool is_waited_for(const struct lifecycle *life, const struct worker_task *t)
+{
+	return runs_for_service(t) &&
+	       (!t->kept.died_ms || life->step->now_ms < t->kept.died_ms + INSPECTED_MS);
+}
+
 static bool may_write_shared(const struct worker_task *t)
 {
-	const struct container_spec *spec =
-		runs_for_service(t) ? t->spec->spec.container_spec : NULL;
+	const struct container_spec *spec = t->spec->spec.container_spec;
 
 	for (uint32_t i = 0; spec && i < spec->mounts.count; i++) {
 		if (may_be_shared(LIST_AT(&spec->mounts, struct mount, i)))
@@ -51,22 +62,16 @@ static void evict_for_leave(struct lifecycle *life)
 	life->tasks->is_awaited = 1;
 }
 
-void shutdown_run(struct lifecycle *life)
+/* Stops the writers of shared storage. When all have ended, reports that the node is down. */
+static void vacate(struct lifecycle *life)
 {
 	bool has_writer = false;
 
-	if (life->session->leaving)
-		evict_for_leave(life);
-	if (context_exit_reason(life->step) == EXIT_REASON_NONE || life->session->is_vacating)
-		return;
-	life->session->news |= !life->session->has_announced_exit;
-	life->session->has_announced_exit = 1;
-	if (context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
-		return;
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (!may_write_shared(t) || kept_outlasts_boot(life->tasks, t))
+		if (!is_waited_for(life, t) || !may_write_shared(t) ||
+		    kept_outlasts_boot(life->tasks, t))
 			continue;
 		has_writer = true;
 		if (t->kept.is_in_place) {
@@ -81,6 +86,31 @@ void shutdown_run(struct lifecycle *life)
 		life->session->is_vacating = life->session->news = 1;
 }
 
+static void limit_inspections(struct lifecycle *life)
+{
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (is_waited_for(life, t) && t->kept.died_ms)
+			worker_retry_at(life->step, t->kept.died_ms + INSPECTED_MS);
+	}
+}
+
+void shutdown_run(struct lifecycle *life)
+{
+	if (life->session->leaving)
+		evict_for_leave(life);
+	if (context_exit_reason(life->step) == EXIT_REASON_NONE)
+		return;
+	life->session->news |= !life->session->has_announced_exit;
+	life->session->has_announced_exit = 1;
+	if (context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
+		return;
+	if (!life->session->is_vacating)
+		vacate(life);
+	limit_inspections(life);
+}
+
 enum shutdown_stage shutdown_progress(const struct lifecycle *life)
 {
 	enum shutdown_stage stage = SHUTDOWN_EMPTY;
@@ -90,7 +120,7 @@ enum shutdown_stage shutdown_progress(const struct lifecycle *life)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (!runs_for_service(t))
+		if (!is_waited_for(life, t))
 			continue;
 		if (task_must_stop(t) && life->engine->state == ENGINE_UP)
 			return SHUTDOWN_STOPPING;

@@ -59,8 +59,9 @@ struct kept {
 	int64_t fence_grace_ns; /* then the longest time for its stop */
 	int is_watched; /* the engine's events have covered its run since the last inspection */
 	int is_paused; /* at the last inspection */
-	int is_signalled, has_died; /* events since its last start */
+	int is_signalled; /* by an event since its last start */
 	int is_killed; /* the last such signal was SIGKILL */
+	uint64_t died_ms; /* when an event told of its end, since its last start; 0: none has */
 	uint64_t due_ms; /* of its next start */
 	uint64_t backoff_ms;
 	uint64_t window_ms, forgiven; /* the end of the policy's window; the restarts before it */

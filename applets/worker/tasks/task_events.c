@@ -14,7 +14,7 @@ static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
  * been our own last daemon, so a later end does not count as the operator's stop. */
 static void outlive_signal(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->signalled_ms && t->kept.is_killed && !t->kept.has_died)
+	if (t->signalled_ms && t->kept.is_killed && !t->kept.died_ms)
 		t->kept.is_signalled = 0;
 	end_signalled(tasks, t);
 }
@@ -140,11 +140,13 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	if (slice_is(event->action, "start")) {
 		end_signalled(tasks, t); /* `docker restart` */
 		started_late(tasks, t);
-		t->kept.is_signalled = t->kept.has_died = 0;
+		t->kept.is_signalled = 0;
+		t->kept.died_ms = 0;
 		if (!kept_applies(t) || (!t->ran && t->phase != PHASE_KEPT))
 			return;
 	}
-	t->kept.has_died |= slice_is(event->action, "die");
+	if (slice_is(event->action, "die"))
+		t->kept.died_ms = tasks->step->now_ms;
 	if (slice_is(event->action, "kill")) {
 		if (!is_before_start(tasks->step, event))
 			note_signal(tasks, t, event->signal);
@@ -184,6 +186,8 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	memcpy(t->container, c->id, strlen(c->id) + 1);
 	t->listed = 1;
 	t->running = c->state == CONTAINER_RUNNING;
+	if (t->running)
+		t->kept.died_ms = 0; /* we may have missed the event of its start */
 	t->ran = c->state != CONTAINER_CREATED;
 	if (tasks->session->settled && t->generation != tasks->session->generation)
 		t->removed = 1;
