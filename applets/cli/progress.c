@@ -118,6 +118,9 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 	memset(out, 0, sizeof(*out));
 	if (err < 0)
 		return err;
+	if (s.spec.task_template.container_spec)
+		out->is_one_off =
+			settings_of_container(s.spec.task_template.container_spec).is_one_off;
 	condition_init(&all, a, &s, json_count(tasks), since_ns);
 	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
 		struct task *t = arena_new(a, sizeof(*t));

@@ -22,6 +22,7 @@ struct progress {
 	int64_t delay_ns;		/* the long restart delay that a slot waits for */
 	const char *given_up;		/* why a failed slot does not start again; static */
 	int is_unfinished;		/* its tasks run only once, and none has completed */
+	int is_one_off;			/* it is from `compose run` */
 	int update;			/* enum update_state */
 	uint64_t deadline_ms;		/* for progress; 0: none */
 	int may_roll_back;		/* if a task of the update fails */

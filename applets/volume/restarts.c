@@ -22,6 +22,12 @@ struct restarts {
 	uint64_t begin_ms, moved_ms; /* when a task was last seen starting */
 };
 
+/* Waiting helps no task that is unhealthy or paused, or has a long restart delay. */
+static int is_starting(const struct progress *p)
+{
+	return p->slots[SLOT_PREPARED] || p->slots[SLOT_STARTING] || p->slots[SLOT_RESTARTING];
+}
+
 /* Returns 0, or an error with msg. */
 static int look_at_service(struct restarts *r, struct awaited_service *s, struct arena *a,
 			   struct errmsg *msg)
@@ -44,8 +50,9 @@ static int look_at_service(struct restarts *r, struct awaited_service *s, struct
 		err = progress_read(a, service, tasks, s->since_ns, &now, msg);
 	if (err < 0)
 		return err;
-	s->is_over = now.running + now.left_stopped >= now.desired;
-	if (now.moving && !now.errors && !s->is_over)
+	s->is_over = now.is_one_off ||
+		     now.running + now.left_stopped + now.slots[SLOT_RESTING] >= now.desired;
+	if (is_starting(&now) && !now.errors && !s->is_over)
 		r->moved_ms = r->cli->now_ms(r->cli);
 	errmsg_set(&s->reason, 0, "%s", now.error);
 	return 0;

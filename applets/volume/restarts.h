@@ -6,7 +6,8 @@
  * seconds after a task was last seen starting without a failure, after WAITING_STALL_MS, or with
  * Ctrl-C.
  *
- * is_quiet: only the warnings are printed. Jobs and stopped services are not awaited.
+ * is_quiet: only the warnings are printed. Jobs, the services of `compose run` and stopped services
+ * are not awaited.
  */
 #ifndef SB_APPLETS_VOLUME_RESTARTS_H
 #define SB_APPLETS_VOLUME_RESTARTS_H
