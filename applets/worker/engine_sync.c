@@ -67,8 +67,7 @@ void engine_sync_lost(struct worker *w, struct slice why)
 		w->engine.silent_ms = w->step.now_ms;
 	w->engine.state = ENGINE_DOWN;
 	/* Before the manager's first assignment, this node's tasks are not known. */
-	if (w->session.settled && !w->engine.gave_up &&
-	    w->step.now_ms - w->engine.silent_ms >= ENGINE_GRACE_MS)
+	if (w->session.settled && !w->engine.gave_up)
 		silent_engine_ask_processes(&w->life);
 	log_stream_end_all(&w->logs, "the engine does not answer");
 	commands_end_all(&w->commands, "the engine does not answer");

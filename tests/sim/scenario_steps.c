@@ -13,6 +13,7 @@
 #include "transfers.h"
 #include "versions.h"
 #include "container_steps.h"
+#include "engine_steps.h"
 #include "volume_steps.h"
 #include "shares.h"
 #include "stops.h"
@@ -353,46 +354,6 @@ static void host_announces_shutdown(struct scenario *s, char *const *args)
 	announce_exit(s, args[0], EXIT_REASON_SHUTDOWN);
 }
 
-static void engine_stops(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host && !host->engine.away)
-		engine_leave(host, NEVER_US, 0);
-}
-
-static void engine_restarts(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host && !host->engine.away)
-		engine_leave(host, 12 * SECOND, 1);
-}
-
-static void engine_ignores_changes(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		host->engine.ignores_changes = 1;
-}
-
-static void engine_takes_no_calls(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		host->engine.takes_no_calls = 1;
-}
-
-static void engine_starts(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		engine_return(host);
-}
-
 /* Returns a container that a user has created; NULL with s->error: no such
  * container. */
 static struct container *users_container(struct scenario *s, struct host *host, const char *name)
@@ -704,12 +665,12 @@ static const struct {
 	{ "the disk of * is restored from the copy", disk_is_set_back },
 	{ "the clock of * is * * *", clock_is_off },	/* ahead or behind */
 	{ "the log of * is lost", log_is_lost },
-	{ "the engine of * stops", engine_stops },
-	{ "the engine of * starts", engine_starts },
-	{ "the engine of * ignores changes of containers", engine_ignores_changes },
-	{ "the engine of * takes no more requests", engine_takes_no_calls },
+	{ "the engine of * stops", engine_steps_stop },
+	{ "the engine of * starts", engine_steps_start },
+	{ "the engine of * ignores changes of containers", engine_steps_ignore_changes },
+	{ "the engine of * takes no more requests", engine_steps_take_no_calls },
 	{ "the engine of * * describe images", images_hide },
-	{ "the engine of * restarts", engine_restarts },
+	{ "the engine of * restarts", engine_steps_restart },
 	{ "each host gets * requests a second for *", hosts_get_requests },
 	{ "* * restore volumes", host_cannot_restore },
 	{ "* loses power when it restores a volume", host_dies_restoring },

@@ -12,6 +12,8 @@
  * - `NET_BIND_SERVICE`: `dns`, and ports below 1024.
  * - `SYS_CHROOT`, `SETUID`, `SETGID`, `KILL`: Without them `lb` and `dns` stay root, and `lb` can
  *   read the tasks' secrets.
+ * - `--stop-timeout 40`: At a shutdown, outliving the tasks whose storage other hosts may share, so
+ *   that the node can hand its tasks over.
  * - `CHOWN`: Secrets and configs with an owner.
  * - `DAC_OVERRIDE`, `FOWNER`, `FSETID`, `SETFCAP`, `/var/lib/docker`, `--cgroupns host`,
  *   `/sys/fs/cgroup`: Moves and copies of volumes.

@@ -5,7 +5,7 @@
  *
  * If the engine does not answer, a task that has ended is replaced on another node after 6 seconds,
  * or after 30 seconds if it restarts in place. A task whose process still runs is replaced after 5
- * minutes.
+ * minutes. If the host shuts down, the node hands its tasks over as soon as all have ended.
  */
 #ifndef SB_APPLETS_WORKER_LIFECYCLE_H
 #define SB_APPLETS_WORKER_LIFECYCLE_H
@@ -150,6 +150,6 @@ enum shutdown_stage shutdown_progress(const struct lifecycle *life);
 
 /* Handles EVENT_PROCESSES: decides what happens to the tasks while the engine is silent. */
 void engine_sync_processes(struct lifecycle *life, struct slice living);
-/* Asks the kernel which containers run, because the engine does not answer. */
+/* Asks the kernel which containers run, if the engine has not answered for long enough. */
 void silent_engine_ask_processes(struct lifecycle *life);
 #endif

@@ -4,7 +4,8 @@
  * must not write to the same storage, so tasks whose storage other hosts may share end first.
  *
  * A node in a container learns of a shutdown only when the engine stops it. By then the engine
- * takes no more requests, but it still sends events. So the event of an end must be enough. */
+ * takes no more requests, but it still sends events. So the event of an end must be enough.
+ * If it refuses connections, and so counts as lost, silent_engine.c decides. */
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
 
@@ -63,7 +64,7 @@ static void evict_for_leave(struct lifecycle *life)
 }
 
 /* Stops the writers of shared storage. When all have ended, reports that the node is down. */
-static void vacate(struct lifecycle *life)
+static void vacate_node(struct lifecycle *life)
 {
 	bool has_writer = false;
 
@@ -107,7 +108,7 @@ void shutdown_run(struct lifecycle *life)
 	if (context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
 		return;
 	if (!life->session->is_vacating)
-		vacate(life);
+		vacate_node(life);
 	limit_inspections(life);
 }
 

@@ -19,17 +19,27 @@ static int is_bound_to_volumes(const struct lifecycle *life, const struct worker
 	return t->spec->awaits_check || t->spec->copy || duties_copy_task(life->duties, t->spec);
 }
 
+/* Then the engine does not return, and the daemon has only seconds left. */
+static int is_shutting_down(const struct lifecycle *life)
+{
+	return context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN;
+}
+
 /* Returns 1 if it matters whether the task's process runs. No stop reaches a silent engine, so a
  * task that was told to end still writes to its volumes. */
 static int is_watched(const struct lifecycle *life, const struct worker_task *t)
 {
-	return is_wanted(t) || (t->spec && t->running && is_bound_to_volumes(life, t));
+	return is_wanted(t) ||
+	       (t->spec && t->running && (is_bound_to_volumes(life, t) || is_shutting_down(life)));
 }
 
 void silent_engine_ask_processes(struct lifecycle *life)
 {
 	struct buf lines;
 
+	if (life->step->now_ms - life->engine->silent_ms < ENGINE_GRACE_MS &&
+	    !is_shutting_down(life))
+		return;
 	buf_init(&lines, PROCESSES_TEXT_MAX);
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
@@ -81,7 +91,8 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 	uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
 	uint32_t count;
 	int is_bound = 0;
-	int awaits_restart = silence_ms < ENGINE_RESTART_MS && has_container_to_keep(life);
+	int awaits_restart = silence_ms < ENGINE_RESTART_MS && has_container_to_keep(life) &&
+			     !is_shutting_down(life);
 
 	if (life->engine->state != ENGINE_DOWN)
 		return; /* the engine answers again, and is more reliable */

@@ -1,0 +1,17 @@
+/* engine_steps.h - the steps of scenarios that disturb a host's engine. args: the host. Pure. */
+#ifndef SB_TESTS_SIM_ENGINE_STEPS_H
+#define SB_TESTS_SIM_ENGINE_STEPS_H
+#include "scenario.h"
+
+/* It refuses connections, and its containers go on. */
+void engine_steps_stop(struct scenario *s, char *const *args);
+/* It ends its containers, and refuses connections for 12 s. */
+void engine_steps_restart(struct scenario *s, char *const *args);
+/* It answers no request that changes a container. */
+void engine_steps_ignore_changes(struct scenario *s, char *const *args);
+/* It answers no new request, but sends events: so does Docker during its shutdown, while systemd
+ * holds its socket. */
+void engine_steps_take_no_calls(struct scenario *s, char *const *args);
+/* Ends each of these faults. */
+void engine_steps_start(struct scenario *s, char *const *args);
+#endif
