@@ -3,14 +3,9 @@
 # certificates from secrets, counters. SLOW=1 adds updates under load, zones, and ACME with Pebble.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
+. "$here/balancer/alone.sh"
 lab_begin 2
 
-alone() {
-	SWARMBOX=$SWARMBOX PYTHONPATH=$here/balancer unshare -n -p -f --kill-child --mount-proc \
-		sh -c 'ip link set lo up && python3 -B -W ignore -m unittest "$0"' "$1"
-}
-[ -z "${SLOW:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
-[ -z "${SLOW:-}" ] || { grpc=$("$LAB_TREE/tools/pinned" grpc-js) && NODE_PATH+=:${grpc%/@grpc/grpc-js}; }
 check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 check "alone: ciphers and certificates" alone tls
 check "alone: clients that leave, logins, quiet streams" alone exchanges

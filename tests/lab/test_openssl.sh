@@ -5,14 +5,13 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 only_slow "the build with OpenSSL"
 [ "$(uname -m)" = x86_64 ] || { skip "the build with OpenSSL" "only on amd64"; lab_end; }
+# shellcheck source=tests/lab/balancer/alone.sh
+. "$here/balancer/alone.sh"
 lab_begin 2
 built=$(realpath -m "${BUILD:-$LAB_TREE/build}")/cross
+amd64=$built/amd64/openssl/swarmbox
 release=$LAB_TMP/release
 
-alone() {
-	SWARMBOX=$built/amd64/openssl/swarmbox PYTHONPATH=$here/balancer unshare -n -p -f --kill-child \
-		--mount-proc sh -c "ip link set lo up && python3 -B -W ignore -m unittest $1"
-}
 pack() {
 	SOURCE_DATE_EPOCH=1700000000 "$LAB_TREE/tools/release/pack" "$release" 1.2.3 "amd64=$SWARMBOX" \
 		"amd64-openssl=$built/amd64/openssl/swarmbox" "arm64-openssl=$built/arm64/openssl/swarmbox"
@@ -21,12 +20,12 @@ pack() {
 for arch in amd64 arm64; do
 	check "it builds for $arch" "$LAB_TREE/tools/release/cross" $arch openssl/swarmbox || lab_end
 done
-check "TLS 1.3" alone openssl
+check "TLS 1.3" alone openssl "$amd64"
 SWARMBOX=$built/amd64/openssl/swarmbox HAS_OPENSSL=1 check "as a client" bash "$here/test_https.sh"
-check "ACME" alone automatic
-check "ciphers and certificates" alone tls
-check "HTTP, PROXY headers, hostile clients" alone protocol
-check "HTTP/2" alone multiplex
+check "ACME" alone automatic "$amd64"
+check "ciphers and certificates" alone tls "$amd64"
+check "HTTP, PROXY headers, hostile clients" alone protocol "$amd64"
+check "HTTP/2" alone multiplex "$amd64"
 check "a release" pack
 check "has both binaries" has 'arm64-openssl$' cat "$release/SHA256SUMS"
 check "but no packages of them" not has 'openssl\.(deb|apk|ipk)$' ls "$release"
