@@ -21,7 +21,7 @@ static const char *const released[] = {
 	[1] = "a6f9af89eb44bf801352c94b63e34614fea12ca0f00d3bdce02eecba4738e3a4",
 	[2] = "b906121c5b5c54c901fe39070d24fe682d61ad5be92d0823a0bc91bb8c469050",
 	[3] = "3b77d846c995745103912113b4b9e375eca223d76b54c6441d4c0916c1b6b997",
-	[4] = "0b75e51bb0eb7a51bc8fcf082f939d96c72b093cec239acd4213b0b5c29923de",
+	[4] = "1c6c4ad9b248fccac124d003a1fec393cbff57178cad288ac445087271193267",
 };
 _Static_assert(sizeof(released) / sizeof(*released) >= LEVEL_OWN, "only the last level is open");
 
