@@ -156,6 +156,7 @@ const struct problem_words *problem_words(const char *kind)
 	static const struct problem_words unknown = {
 		"unknown",
 		PROBLEM_WARNING,
+		HITS_SERVICE,
 		"its newer swarmbox reports a problem: $1 $2",
 		"Run 'swarmbox doctor' there",
 	};
@@ -165,6 +166,23 @@ const struct problem_words *problem_words(const char *kind)
 			return &problem_kinds[i];
 	}
 	return &unknown;
+}
+
+struct problem_port problem_port(const struct problem *p)
+{
+	static const char digits[] = "0123456789";
+	const char *slash = p->subject ? strchr(p->subject, '/') : NULL, *at = slash;
+	uint64_t number = 0;
+
+	if (problem_words(p->kind)->hits != HITS_PORT || (!slash && !p->detail))
+		return (struct problem_port){ 0 };
+	while (slash && at > p->subject && strchr(digits, at[-1]))
+		at--;
+	if (!slash)
+		at = p->detail + strcspn(p->detail, digits);
+	/* After an error, the number stays 0. */
+	(void)slice_to_u64((struct slice){ at, strspn(at, digits) }, UINT16_MAX, &number);
+	return (struct problem_port){ (uint16_t)number, slice_has_prefix(slice_of(slash), "/udp") };
 }
 
 const char *problem_fill(struct arena *a, const char *text, const char *subject, const char *detail)

@@ -4,7 +4,7 @@
 
 enum cause_place {
 	CAUSE_AT_EITHER,
-	CAUSE_AT_SUBJECT,
+	CAUSE_AT_SUBJECT, /* and about the same port */
 	CAUSE_ABOUT_SUBJECT, /* in the same list, with the same subject */
 };
 
@@ -34,6 +34,24 @@ static const struct problem_cause {
 	{ PROBLEM_DNS_UNREACHED, PROBLEM_DNS_PORT, CAUSE_AT_EITHER },
 };
 
+/* Another port's fault must not hide the symptom: it may affect only other services. */
+static bool has_cause_at_port(const struct problems *list, enum problem_kind kind,
+			      struct problem_port port)
+{
+	for (struct map_entry *e = map_first(&list->items); e; e = map_next(e)) {
+		const struct problem *p = e->value;
+
+		if (strcmp(p->kind, problem_kinds[kind].name) != 0)
+			continue;
+		const struct problem_port at = problem_port(p);
+
+		if (!port.number || !at.number ||
+		    (at.number == port.number && at.is_udp == port.is_udp))
+			return true;
+	}
+	return false;
+}
+
 bool problem_causes_explain(const struct problem *symptom, const struct problems *own,
 			    const struct problems *of_subject)
 {
@@ -46,7 +64,8 @@ bool problem_causes_explain(const struct problem *symptom, const struct problems
 		if (c->place != CAUSE_AT_SUBJECT &&
 		    problems_find(own, c->cause, is_about ? symptom->subject : NULL))
 			return true;
-		if (!is_about && of_subject && problems_find(of_subject, c->cause, NULL))
+		if (!is_about && of_subject &&
+		    has_cause_at_port(of_subject, c->cause, problem_port(symptom)))
 			return true;
 	}
 	return false;

@@ -4,176 +4,176 @@
 /* clang-format off */
 const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* The host, before it runs a node */
-	[PROBLEM_SOCKET] = { "socket", PROBLEM_WARNING,
+	[PROBLEM_SOCKET] = { "socket", PROBLEM_WARNING, HITS_NOTHING,
 		"no engine answers at $1",
 		"Install and start Docker or Podman (podman.socket), or name its socket with "
 		"--engine" },
-	[PROBLEM_SWARM] = { "swarm", PROBLEM_WARNING,
+	[PROBLEM_SWARM] = { "swarm", PROBLEM_WARNING, HITS_NOTHING,
 		"its engine is in Docker's swarm mode",
 		"See 'swarmbox import-swarm --help'" },
-	[PROBLEM_FOLDER] = { "folder", PROBLEM_WARNING,
+	[PROBLEM_FOLDER] = { "folder", PROBLEM_WARNING, HITS_NOTHING,
 		"it cannot write to $1",
 		"Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may "
 		"be read-only" },
-	[PROBLEM_FULL] = { "full", PROBLEM_WARNING,
+	[PROBLEM_FULL] = { "full", PROBLEM_WARNING, HITS_TASKS,
 		"it has only $1",
 		"Make room: 'docker system prune'. On a full disk containers keep running, but "
 		"a manager stores no changes" },
-	[PROBLEM_UNFIT_DISK] = { "unfit_disk", PROBLEM_CRITICAL,
+	[PROBLEM_UNFIT_DISK] = { "unfit_disk", PROBLEM_CRITICAL, HITS_TASKS,
 		"its disk with $1 $2",
 		"New tasks avoid this node. Remove files from a full disk: 'docker system prune'. "
 		"Else see 'dmesg' there, and repair or replace the disk" },
-	[PROBLEM_UNLIMITED_LOG] = { "unlimited_log", PROBLEM_NOTICE,
+	[PROBLEM_UNLIMITED_LOG] = { "unlimited_log", PROBLEM_NOTICE, HITS_SERVICE,
 		"the log of service $1 has no size limit, and may fill the disk",
 		"Run 'swarmbox swarm update --limit-logs', then 'swarmbox service update --force "
 		"$1'" },
-	[PROBLEM_ROOTLESS] = { "rootless", PROBLEM_WARNING,
+	[PROBLEM_ROOTLESS] = { "rootless", PROBLEM_WARNING, HITS_TASKS,
 		"its engine is rootless, which is unsupported: tasks get no working networks, "
 		"published ports or secrets",
 		"Leave the swarm, and name an engine that runs as root with --engine. Docker's "
 		"userns-remap keeps containers from being root, too" },
-	[PROBLEM_SNAP] = { "snap", PROBLEM_WARNING,
+	[PROBLEM_SNAP] = { "snap", PROBLEM_WARNING, HITS_NOTHING,
 		"its engine is Docker's snap, which runs neither backups off site nor acme-dns",
 		"Install the engine from the distribution's packages, or from Docker's. The snap's "
 		"volumes stay in $1: copy them before you remove it" },
-	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE,
+	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE, HITS_NOTHING,
 		"its disk needs $1 ms for a sync",
 		"Use it as a worker, or a faster disk: each change waits for most managers' "
 		"disks" },
-	[PROBLEM_NOEXEC] = { "noexec", PROBLEM_NOTICE,
+	[PROBLEM_NOEXEC] = { "noexec", PROBLEM_NOTICE, HITS_NOTHING,
 		"it cannot run programs in $1",
 		"Mount it without noexec. Only 'swarmbox upgrade' needs that" },
-	[PROBLEM_MEMORY] = { "memory", PROBLEM_NOTICE,
+	[PROBLEM_MEMORY] = { "memory", PROBLEM_NOTICE, HITS_NOTHING,
 		"it has only $1 MB of memory",
 		"That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },
-	[PROBLEM_MEMORY_LIMIT] = { "memory_limit", PROBLEM_WARNING,
+	[PROBLEM_MEMORY_LIMIT] = { "memory_limit", PROBLEM_WARNING, HITS_MEMORY_LIMITS,
 		"its engine discards memory limits: the kernel's memory cgroup is off",
 		"Add cgroup_enable=memory to the kernel's command line (Raspberry Pi OS: "
 		"/boot/firmware/cmdline.txt), and reboot" },
-	[PROBLEM_CLOCK] = { "clock", PROBLEM_WARNING,
+	[PROBLEM_CLOCK] = { "clock", PROBLEM_WARNING, HITS_NOTHING,
 		"its clock is not set",
 		"Install chrony, or run 'date -s'. Until then it works as a node, but creates "
 		"no swarm and issues no certificate" },
 
 	/* The daemon, its rights and its processes */
-	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING,
+	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING, HITS_TASKS,
 		"its $1",
 		"Start the engine there" },
-	[PROBLEM_ENGINE_WARNING] = { "engine_warning", PROBLEM_NOTICE,
+	[PROBLEM_ENGINE_WARNING] = { "engine_warning", PROBLEM_NOTICE, HITS_SERVICE,
 		"its engine warns about the containers of service $1: $2",
 		"They run all the same. Change that setting of the service, or the host" },
-	[PROBLEM_HELPER] = { "helper", PROBLEM_WARNING,
+	[PROBLEM_HELPER] = { "helper", PROBLEM_WARNING, HITS_PROCESS,
 		"its process $1 keeps ending ($2)",
 		"That host's log has the reason: 'journalctl -u swarmbox', or "
 		"/run/swarmbox/swarmbox.log" },
-	[PROBLEM_ALERTS] = { "alerts", PROBLEM_WARNING,
+	[PROBLEM_ALERTS] = { "alerts", PROBLEM_WARNING, HITS_NOTHING,
 		"its alerts do not arrive: $2",
 		"Correct --notify or --notify-format of 'swarmbox swarm update', and run "
 		"'swarmbox health --test-alert'" },
-	[PROBLEM_IMAGE_OPTION] = { "container", PROBLEM_NOTICE,
+	[PROBLEM_IMAGE_OPTION] = { "container", PROBLEM_NOTICE, HITS_NOTHING,
 		"its container lacks '$1', which is needed for $2",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
-	[PROBLEM_UNSEEN_FOLDER] = { "unseen-folder", PROBLEM_WARNING,
+	[PROBLEM_UNSEEN_FOLDER] = { "unseen-folder", PROBLEM_WARNING, HITS_FOLDER,
 		"its container lacks '$2', so the folder $1 can neither move nor be saved",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
-	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING,
+	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING, HITS_SERVICE,
 		"$2 has changed, but a task of service $1 reads an older copy",
 		"Run 'swarmbox compose up -d' in the project's folder" },
-	[PROBLEM_UNSAVED] = { "assignments-unsaved", PROBLEM_WARNING,
+	[PROBLEM_UNSAVED] = { "assignments-unsaved", PROBLEM_WARNING, HITS_TASKS,
 		"it cannot update its stored assignments: $2",
 		"Repair its disk, or make room there. Until then it needs a manager after a boot" },
-	[PROBLEM_UNRECALLED] = { "assignments-damaged", PROBLEM_CRITICAL,
+	[PROBLEM_UNRECALLED] = { "assignments-damaged", PROBLEM_CRITICAL, HITS_TASKS,
 		"it cannot read its stored assignments, and waits for a manager: $2",
 		"Connect it to a manager, and check its disk" },
-	[PROBLEM_COMPOSE] = { "compose", PROBLEM_WARNING,
+	[PROBLEM_COMPOSE] = { "compose", PROBLEM_WARNING, HITS_PROJECT,
 		"Docker's Compose runs the container $1 beside the swarm's project $2",
 		"Both may write to the same data: run 'docker rm -f $1' there, and use 'swarmbox "
 		"compose' for this project" },
-	[PROBLEM_DISPLACED] = { "displaced", PROBLEM_CRITICAL,
+	[PROBLEM_DISPLACED] = { "displaced", PROBLEM_CRITICAL, HITS_SERVICE,
 		"Docker's Compose has stopped a task of service $1, and runs containers of its own",
 		"Run 'docker compose -p $2 down' at that engine, and then 'swarmbox compose up "
 		"-d'. After 'swarmbox docker-socket on', a manager refuses Docker's Compose" },
-	[PROBLEM_OOM] = { "oom", PROBLEM_WARNING,
+	[PROBLEM_OOM] = { "oom", PROBLEM_WARNING, HITS_SERVICE,
 		"its kernel has killed a process of service $1 for lack of memory",
 		"Raise the service's limit (mem_limit, or --limit-memory), or free memory on the "
 		"host. This warning ends with another limit, or an hour after the last kill" },
-	[PROBLEM_RENAMED] = { "renamed", PROBLEM_WARNING,
+	[PROBLEM_RENAMED] = { "renamed", PROBLEM_WARNING, HITS_TASKS,
 		"its host's name has changed from $2 to $1, which the node takes at the daemon's "
 		"next start",
 		"A constraint node.hostname==$2 then stops its tasks. Give the host its former "
 		"name, or change such constraints and restart swarmbox there" },
-	[PROBLEM_STOP_HANGS] = { "stop_hangs", PROBLEM_WARNING,
+	[PROBLEM_STOP_HANGS] = { "stop_hangs", PROBLEM_WARNING, HITS_CONTAINER,
 		"the container $1 does not stop",
 		"Tasks that need its volumes wait. Look there for a disk or mount that hangs, and "
 		"try 'docker kill'; if that fails, reboot the host" },
 
 	/* The kernel and the firewall */
-	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,
+	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING, HITS_TRAFFIC,
 		"its firewall cannot be opened for containers",
 		"Install iptables, or see 'swarmbox logs' there. Until then there are no "
 		"virtual IPs" },
-	[PROBLEM_NFTABLES] = { "nftables", PROBLEM_WARNING,
+	[PROBLEM_NFTABLES] = { "nftables", PROBLEM_WARNING, HITS_TRAFFIC,
 		"its kernel refuses nftables: $1",
 		"Run 'modprobe nf_tables' (OpenWrt: install kmod-nft-nat, kmod-nft-fib). Until "
 		"then lb relays published ports, and there are no virtual IPs or encrypted "
 		"networks" },
-	[PROBLEM_VXLAN] = { "vxlan", PROBLEM_WARNING,
+	[PROBLEM_VXLAN] = { "vxlan", PROBLEM_WARNING, HITS_NETWORKS,
 		"its kernel refuses VXLAN: $1",
 		"Run 'modprobe vxlan' (OpenWrt: install kmod-vxlan; Ubuntu: "
 		"linux-modules-extra). Until then published ports work, but networks connect "
 		"only containers on the same node" },
-	[PROBLEM_BRIDGE] = { "bridge", PROBLEM_WARNING,
+	[PROBLEM_BRIDGE] = { "bridge", PROBLEM_WARNING, HITS_NETWORKS,
 		"its kernel lacks br_netfilter",
 		"Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
 		"kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs, "
 		"and tasks are not isolated from each other in the ingress network" },
-	[PROBLEM_FORWARDING] = { "forwarding", PROBLEM_WARNING,
+	[PROBLEM_FORWARDING] = { "forwarding", PROBLEM_WARNING, HITS_TRAFFIC,
 		"it forwards no packets, so containers reach no other network: $2",
 		"Run 'sysctl -w $1=1' there" },
-	[PROBLEM_CLOSED_PORT] = { "closed-port", PROBLEM_WARNING,
+	[PROBLEM_CLOSED_PORT] = { "closed-port", PROBLEM_WARNING, HITS_PORT,
 		"$1",
 		"Run '$2' there. If it should stay closed, give the port's services the label "
 		"swarmbox.probes=off" },
-	[PROBLEM_CLOSED_VXLAN] = { "closed-vxlan", PROBLEM_WARNING,
+	[PROBLEM_CLOSED_VXLAN] = { "closed-vxlan", PROBLEM_WARNING, HITS_NETWORKS,
 		"$1",
 		"Run '$2' there" },
-	[PROBLEM_CLOSED_TUNNEL] = { "closed-tunnel", PROBLEM_WARNING,
+	[PROBLEM_CLOSED_TUNNEL] = { "closed-tunnel", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"$1",
 		"Run '$2' there" },
-	[PROBLEM_CLOSED_VRRP] = { "closed-vrrp", PROBLEM_WARNING,
+	[PROBLEM_CLOSED_VRRP] = { "closed-vrrp", PROBLEM_WARNING, HITS_TRAFFIC,
 		"$1",
 		"Run '$2' there" },
-	[PROBLEM_PORT_ADDRESS] = { "port_address", PROBLEM_WARNING,
+	[PROBLEM_PORT_ADDRESS] = { "port_address", PROBLEM_WARNING, HITS_ADDRESS,
 		"no running node has the address $1, so $2 is open nowhere",
 		"Start the VPN or the node with that address, or correct it. If a router or the "
 		"cloud translates it, name the host's own address" },
-	[PROBLEM_SUBNET] = { "subnet", PROBLEM_WARNING,
+	[PROBLEM_SUBNET] = { "subnet", PROBLEM_WARNING, HITS_NETWORK,
 		"the subnet of network $1 overlaps its route to $2",
 		"Create the network again, with another --subnet. Until then, either its tasks "
 		"or the hosts at these addresses cannot be reached from this node" },
-	[PROBLEM_NETWORK_MTU] = { "network_mtu", PROBLEM_WARNING,
+	[PROBLEM_NETWORK_MTU] = { "network_mtu", PROBLEM_WARNING, HITS_NETWORK,
 		"the MTU of network $1 is too large for the way to other nodes ($2), so large "
 		"packets get lost",
 		"A node creates a network again when no container uses it. Run 'swarmbox node "
 		"update --availability drain' for one such node at a time, and make it active when "
 		"its tasks have stopped. A network with an MTU option needs a smaller one" },
-	[PROBLEM_FAMILY] = { "family", PROBLEM_WARNING,
+	[PROBLEM_FAMILY] = { "family", PROBLEM_WARNING, HITS_NETWORKS,
 		"it has only IPv6, and $1 only IPv4, so their tasks cannot reach each other",
 		"Give one of them an address of the other family, on the interface of its swarm "
 		"address. A node of an earlier release needs an upgrade first" },
-	[PROBLEM_IPV6_RULES] = { "ipv6-rules", PROBLEM_WARNING,
+	[PROBLEM_IPV6_RULES] = { "ipv6-rules", PROBLEM_WARNING, HITS_NETWORKS,
 		"$1 refuses the rules for IPv6, so its networks are not isolated or translated in "
 		"that family",
 		"Install ip6tables and the kernel's modules for IPv6 in nftables (OpenWrt: "
 		"kmod-nft-nat, kmod-nft-fib). swarmbox tries again within an hour, or when it "
 		"restarts" },
-	[PROBLEM_IPV6_PORT] = { "ipv6-port", PROBLEM_WARNING,
+	[PROBLEM_IPV6_PORT] = { "ipv6-port", PROBLEM_WARNING, HITS_PORT,
 		"it cannot open port $1 for IPv6 clients: $2",
 		"Stop the program that has the port ('ss -6lnp' names it), or choose another "
 		"port" },
-	[PROBLEM_ADDRESS] = { "address", PROBLEM_WARNING,
+	[PROBLEM_ADDRESS] = { "address", PROBLEM_WARNING, HITS_TRAFFIC,
 		"it lacks its address ($1), and waits for it",
 		"Start the VPN, or give the host that address again. For another address, run "
 		"'swarmbox join --advertise-addr' there, or leave first for another data path; "
@@ -181,142 +181,143 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"--force-new-cluster --advertise-addr ADDRESS'" },
 
 	/* Names and the tunnel */
-	[PROBLEM_DNS_PORT] = { "dns-port", PROBLEM_CRITICAL,
+	[PROBLEM_DNS_PORT] = { "dns-port", PROBLEM_CRITICAL, HITS_NETWORKS,
 		"its containers cannot resolve names, as dns cannot listen at $1 ($2)",
 		"If the port is in use, 'ss -lnptu' shows the program: limit it to its own "
 		"addresses. dns needs CAP_NET_BIND_SERVICE, and without nftables or VXLAN it needs "
 		"port 53 itself" },
-	[PROBLEM_DNS_SERVERS] = { "dns-servers", PROBLEM_WARNING,
+	[PROBLEM_DNS_SERVERS] = { "dns-servers", PROBLEM_WARNING, HITS_NETWORKS,
 		"its containers cannot resolve outside names: the DNS servers in $1 do not answer",
 		"Correct these servers, or let the node reach their port 53" },
-	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING,
+	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its kernel has neither WireGuard nor /dev/net/tun",
 		"Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted "
 		"networks need it" },
-	[PROBLEM_TUNNEL_RIGHTS] = { "tunnel-rights", PROBLEM_CRITICAL,
+	[PROBLEM_TUNNEL_RIGHTS] = { "tunnel-rights", PROBLEM_CRITICAL, HITS_ENCRYPTED,
 		"it lacks a right for encrypted networks ($2)",
 		"Give swarmbox CAP_NET_ADMIN, and access to /dev/net/tun unless the kernel has "
 		"WireGuard. In a container: --cap-add NET_ADMIN --device /dev/net/tun" },
-	[PROBLEM_TUNNEL] = { "tunnel", PROBLEM_CRITICAL,
+	[PROBLEM_TUNNEL] = { "tunnel", PROBLEM_CRITICAL, HITS_ENCRYPTED,
 		"its encrypted networks reach no other node ($2)",
 		"They need nftables, and no other program may have UDP port 2377 or the interface "
 		"swarmbox0" },
-	[PROBLEM_HANDSHAKE] = { "handshake", PROBLEM_WARNING,
+	[PROBLEM_HANDSHAKE] = { "handshake", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its tunnel for encrypted networks gets no handshake from $1",
 		"If that node is up, open UDP port 2377 on both and between the hosts (with ufw: "
 		"ufw allow 2377/udp)" },
 
 	/* Images and transfers */
-	[PROBLEM_IMAGE] = { "image", PROBLEM_WARNING,
+	[PROBLEM_IMAGE] = { "image", PROBLEM_WARNING, HITS_IMAGE_WAITERS,
 		"it cannot get the image $1: $2",
 		"Check the name, the registry and the login (--with-registry-auth); a registry's "
 		"limit is often higher with a login. Or build the image on a manager, and run "
 		"'swarmbox image push'" },
-	[PROBLEM_PULL] = { "pull", PROBLEM_NOTICE,
+	[PROBLEM_PULL] = { "pull", PROBLEM_NOTICE, HITS_IMAGE_TASKS,
 		"it uses its earlier version of $1, as the pull fails: $2",
 		"It tries again. When the registry answers, 'swarmbox service update --force' "
 		"starts the new version. Without a registry, use 'swarmbox image push'" },
-	[PROBLEM_SPARE] = { "spare", PROBLEM_WARNING,
+	[PROBLEM_SPARE] = { "spare", PROBLEM_WARNING, HITS_IMAGE,
 		"it cannot get the second copy of the pushed image $1: $2",
 		"Open TCP port 2377 between the hosts, or make room on their disks. Until then "
 		"only one node has that version" },
 
 	/* lb and certificates */
 	[PROBLEM_CERTIFICATE_UNUSABLE] = { "certificate_unusable", PROBLEM_WARNING,
+		HITS_CERTIFICATE,
 		"the certificate $1 cannot be loaded: $2",
 		"Give it the chain and its key in PEM, with 'swarmbox secret rotate'. Until then "
 		"lb shows the last good certificate, if it has had any" },
-	[PROBLEM_CERTIFICATE_ENDING] = { "certificate_expiring", PROBLEM_WARNING,
+	[PROBLEM_CERTIFICATE_ENDING] = { "certificate_expiring", PROBLEM_WARNING, HITS_CERTIFICATE,
 		"the certificate $1 expires at $2",
 		"Replace it with 'swarmbox secret rotate'. For an automatic certificate, see why "
 		"its renewal fails" },
-	[PROBLEM_CERTIFICATE_ENDED] = { "certificate_expired", PROBLEM_CRITICAL,
+	[PROBLEM_CERTIFICATE_ENDED] = { "certificate_expired", PROBLEM_CRITICAL, HITS_CERTIFICATE,
 		"the certificate $1 expired at $2",
 		"Clients refuse it. Replace it with 'swarmbox secret rotate'. For an automatic "
 		"certificate, see why its renewal fails" },
-	[PROBLEM_CERTIFICATE_EARLY] = { "certificate_early", PROBLEM_WARNING,
+	[PROBLEM_CERTIFICATE_EARLY] = { "certificate_early", PROBLEM_WARNING, HITS_CERTIFICATE,
 		"the certificate $1 is not valid before $2",
 		"Check the clock there. If it is right, clients refuse it until then" },
-	[PROBLEM_CERTIFICATE_HOST] = { "certificate_host", PROBLEM_WARNING,
+	[PROBLEM_CERTIFICATE_HOST] = { "certificate_host", PROBLEM_WARNING, HITS_LACKING_HOST,
 		"the certificate $1 lacks the name $2, which its route has",
 		"Clients refuse it for that name. Give the route a certificate that has the name "
 		"among its alternative names, or acme" },
-	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING,
+	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING, HITS_HOST,
 		"it gets no automatic certificate for $1: $2",
 		"A rate limit ends by itself. With acme-dns, check any CNAME that the reason "
 		"names, and the token in that secret. Otherwise the name must lead to this swarm, "
 		"and its port 80 must be open to the internet. "
 		"To try again at once, remove the secret whose name begins with acme_order-" },
-	[PROBLEM_PROTECTION] = { "protection", PROBLEM_WARNING,
+	[PROBLEM_PROTECTION] = { "protection", PROBLEM_WARNING, HITS_ROUTE,
 		"its route $1 refuses clients: $2",
 		"Correct the route's labels, or the secret with 'swarmbox secret rotate'. "
 		"lb serves no request without the route's protection" },
 
 	/* What a node's probes find */
-	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING,
+	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING, HITS_NOTHING,
 		"it cannot connect to the manager at $1",
 		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
-	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING,
+	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives no packets of the swarm's networks from $1",
 		"Open UDP port 4789, or init's --data-path-port, between the hosts, in both "
 		"directions: ufw allow 4789/udp. On VMware, run 'ethtool -K DEVICE "
 		"tx-checksum-ip-generic off' on each host" },
-	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING,
+	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives small packets from $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
-	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING,
+	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING, HITS_NETWORKS,
 		"its containers cannot reach those on $1",
 		"A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables "
 		"-vnL'" },
-	[PROBLEM_ENCRYPTED] = { "encrypted", PROBLEM_WARNING,
+	[PROBLEM_ENCRYPTED] = { "encrypted", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its containers in encrypted networks cannot reach those on $1",
 		"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow "
 		"2377/udp). Rules of your own in nftables must also accept 4790/udp from the "
 		"interface swarmbox0" },
-	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING,
+	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING, HITS_NETWORK,
 		"its containers get no answer from dns in the network $1",
 		"A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
-	[PROBLEM_PORT_UNREACHED] = { "port_unreached", PROBLEM_WARNING,
+	[PROBLEM_PORT_UNREACHED] = { "port_unreached", PROBLEM_WARNING, HITS_PORT,
 		"at $1 it cannot reach $2",
 		"A firewall drops them there, on the way, or on a task's node: see 'nft list "
 		"ruleset', 'iptables -vnL'. If that is wanted, give the service the label "
 		"swarmbox.probes=off" },
-	[PROBLEM_ROUTE_UNREACHED] = { "route_unreached", PROBLEM_WARNING,
+	[PROBLEM_ROUTE_UNREACHED] = { "route_unreached", PROBLEM_WARNING, HITS_PORT,
 		"at $1 it cannot reach lb's port $2",
 		"Open that port there and on the way (with ufw: ufw allow $2/tcp). If it should "
 		"stay closed, give the routes' services the label swarmbox.probes=off" },
-	[PROBLEM_NETWORK_UNREACHED] = { "network_unreached", PROBLEM_WARNING,
+	[PROBLEM_NETWORK_UNREACHED] = { "network_unreached", PROBLEM_WARNING, HITS_PEER_NETWORK,
 		"it cannot reach the tasks on $1 in the network $2",
 		"A firewall rule on one of both drops the packets: see 'nft list ruleset', "
 		"'iptables -vnL'" },
-	[PROBLEM_FULL_UNREACHED] = { "full_unreached", PROBLEM_WARNING,
+	[PROBLEM_FULL_UNREACHED] = { "full_unreached", PROBLEM_WARNING, HITS_NETWORKS,
 		"its small packets reach $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again. "
 		"After the first IPv6 node has joined or the last has left, it is enough to drain "
 		"each older node once" },
-	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING,
+	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING, HITS_PEER,
 		"dns on $1 does not answer tasks in the network $2",
 		"A firewall rule there drops their questions: allow port 53 from its interfaces "
 		"sb-*" },
-	[PROBLEM_NOT_LISTENING] = { "not_listening", PROBLEM_NOTICE,
+	[PROBLEM_NOT_LISTENING] = { "not_listening", PROBLEM_NOTICE, HITS_SERVICE,
 		"the tasks of service $1 refuse connections to their port $2",
 		"Publish or route the port at which the program listens, and let it listen at "
 		"0.0.0.0" },
-	[PROBLEM_HANGS] = { "hangs", PROBLEM_WARNING,
+	[PROBLEM_HANGS] = { "hangs", PROBLEM_WARNING, HITS_PROCESS,
 		"its process $1 hangs",
 		"swarmbox replaces it within seconds. If that recurs, see whether the host lacks "
 		"memory" },
-	[PROBLEM_NETMAP] = { "netmap", PROBLEM_WARNING,
+	[PROBLEM_NETMAP] = { "netmap", PROBLEM_WARNING, HITS_TRAFFIC,
 		"its lb and dns do not learn of changes: $2",
 		"Make room in that folder, or make it writable" },
-	[PROBLEM_LISTEN] = { "listen", PROBLEM_WARNING,
+	[PROBLEM_LISTEN] = { "listen", PROBLEM_WARNING, HITS_PORT,
 		"it does not serve port $1: $2",
 		"If another program has that port ('ss -lntup' names it), stop it, or give the "
 		"service another port" },
-	[PROBLEM_FAILED] = { "failed", PROBLEM_NOTICE,
+	[PROBLEM_FAILED] = { "failed", PROBLEM_NOTICE, HITS_NOTHING,
 		"it was not checked: $1",
 		"Try again" },
-	[PROBLEM_DOWN] = { "down", PROBLEM_WARNING,
+	[PROBLEM_DOWN] = { "down", PROBLEM_WARNING, HITS_NOTHING,
 		"it is $1, and was not checked",
 		"Start swarmbox there: swarmbox manager" },
 };

@@ -120,10 +120,43 @@ enum problem_severity {
 	PROBLEM_CRITICAL, /* a service is lost to its users */
 };
 
+/* The services that suffer from a problem. */
+enum problem_hits {
+	HITS_NOTHING, /* only the host's operator needs to know */
+
+	/* Those with these tasks on the node; "both": also on a node that is the subject. */
+	HITS_TASKS, /* all */
+	HITS_TRAFFIC, /* in any network; and all services with a port or a route */
+	HITS_NETWORKS, /* in any network, on both */
+	HITS_ENCRYPTED, /* in an encrypted network, on both */
+	HITS_PEER_NETWORK, /* in the detail's network, on both */
+	HITS_PEER, /* in any network, but only on the subject */
+	HITS_NETWORK, /* in the subject */
+	HITS_MEMORY_LIMITS, /* with such a limit */
+	HITS_CONTAINER, /* the subject */
+	HITS_PROJECT, /* of the detail's project */
+	HITS_IMAGE_TASKS, /* with the subject as their image */
+	HITS_IMAGE_WAITERS, /* likewise, if they have never run */
+
+	/* Those that are or use the subject. */
+	HITS_SERVICE,
+	HITS_IMAGE,
+	HITS_FOLDER,
+	HITS_PROCESS,
+	HITS_ADDRESS,
+	HITS_ROUTE,
+	HITS_CERTIFICATE,
+	HITS_HOST,
+
+	HITS_LACKING_HOST, /* those with a route for the detail */
+	HITS_PORT, /* those that publish problem_port, or have a route there */
+};
+
 /* In both texts, $1 stands for the subject and $2 for the detail. */
 struct problem_words {
 	const char *name; /* the rule in `health` and in the metrics; it never changes */
 	enum problem_severity severity;
+	enum problem_hits hits;
 	const char *cause; /* follows "node NAME: "; no full stop at its end */
 	const char *remedy; /* sentences, without the last full stop */
 };
@@ -169,6 +202,15 @@ void problems_read(struct problems *p, struct slice lines);
 
 /* Returns the words of a kind; for an unknown kind, words that show subject and detail. */
 const struct problem_words *problem_words(const char *kind);
+
+struct problem_port {
+	uint16_t number; /* 0: the problem names no port */
+	bool is_udp;
+};
+
+/* Returns the port of a problem with HITS_PORT. Nodes of all releases write it as NUMBER/PROTOCOL
+ * within the subject; if the subject is a peer, the detail's first number is a TCP port. */
+struct problem_port problem_port(const struct problem *p);
 /* Returns a cause or remedy in the arena, with subject and detail in their places. */
 const char *problem_fill(struct arena *a, const char *text, const char *subject,
 			 const char *detail);

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/foreign.h"
 
 enum { WARNING_TEXT_MAX = 1024, WARNINGS_KEPT = 100 };
 
@@ -11,6 +12,7 @@ enum { WARNING_TEXT_MAX = 1024, WARNINGS_KEPT = 100 };
 void warnings_add(struct call *c, const char *format, ...)
 {
 	char text[WARNING_TEXT_MAX];
+	struct foreign foreign;
 	va_list args;
 
 	if (c->warnings.count >= WARNINGS_KEPT)
@@ -18,9 +20,12 @@ void warnings_add(struct call *c, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof(text), format, args); /* a long name is cut */
 	va_end(args);
-	if (!strings_have(&c->warnings, text))
-		c->warnings = strings_with(c->turn->arena, &c->warnings,
-					   arena_str(c->turn->arena, slice_of(text)));
+	foreign_init(&foreign, c->turn->state, &c->author.stacks);
+	const char *shown = foreign_hide(&foreign, c->turn->arena, text);
+
+	foreign_done(&foreign);
+	if (!strings_have(&c->warnings, shown))
+		c->warnings = strings_with(c->turn->arena, &c->warnings, shown);
 }
 
 void warnings_add_all(struct call *c, const char *about, const struct strings *texts)

@@ -205,20 +205,23 @@ struct shared_cause {
 	const char *object, *title; /* of the first */
 	int64_t saved_at; /* the oldest */
 	uint32_t others;
+	struct strings ids; /* of all repositories, or of the services of all parts */
 };
 
 static void add_cause(struct arena *a, struct map *causes, const char *reason,
-		      struct shared_cause one)
+		      struct shared_cause one, const char *id)
 {
 	struct shared_cause *known = map_get(causes, slice_of(reason));
 
 	if (known) {
 		known->others++;
+		known->ids = strings_with(a, &known->ids, id);
 		known->saved_at = one.saved_at < known->saved_at ? one.saved_at : known->saved_at;
 		return;
 	}
 	known = arena_new(a, sizeof(*known));
 	*known = one;
+	known->ids = strings_with(a, &one.ids, id);
 	map_set(causes, slice_of(reason), known);
 }
 
@@ -228,7 +231,9 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 	struct arena *a = rules->turn->arena;
 	const struct backup_standing is = cover_standing(rules->turn->state, c);
 	const char *title = cover_title(a, &c->part, c);
+	const char *user = c->service ? c->service->meta.id : "";
 
+	*rules->also = strings_with(a, &(struct strings){ 0 }, user);
 	if (c->omission > OMITS_UNUSED)
 		rules->found(rules->context,
 			     c->omission == OMITS_OTHER_HOST ? HEALTH_WARNING : HEALTH_NOTICE,
@@ -239,7 +244,8 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 		return;
 	else if (is.err || is_backup_old(plan, &is, rules->turn->wall_ns))
 		add_cause(a, causes, is.err ? is.err : "see 'swarmbox offsite status'",
-			  (struct shared_cause){ c->part.name, title, .saved_at = is.saved_at });
+			  (struct shared_cause){ c->part.name, title, .saved_at = is.saved_at },
+			  user);
 	else if (is.obstacle)
 		rules->found(rules->context, HEALTH_WARNING, "backup",
 			     arena_printf(a, "%s is saved, but could not be restored in place: %s",
@@ -271,6 +277,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 		*object = c->part.name;
 		if (!r || !r->wishes.count || !r->restore_err) /* else the restore is the cause */
 			judge_backup_part(rules, plan, c, &causes);
+		rules->also->count = 0;
 	}
 	for (struct map_entry *e = map_first(&causes); e; e = map_next(e)) {
 		const struct shared_cause *c = e->value;
@@ -281,6 +288,7 @@ static void judge_backup_parts(const struct volume_rules *rules, const struct of
 			age = arena_printf(a, "%s last saved at %.19sZ", c->others ? "were" : "was",
 					   time);
 		*object = c->object;
+		*rules->also = c->ids;
 		rules->found(
 			rules->context, HEALTH_WARNING, "backup",
 			arena_printf(a, "%s%s %s: %s", c->title,
@@ -330,12 +338,14 @@ void backup_status_judge(const struct volume_rules *rules, const char **object)
 		judge_repository(rules, plan, r);
 		if (r->err && plan->is_on && !plan->outage)
 			add_cause(a, &causes, r->err,
-				  (struct shared_cause){ r->meta.id, .title = r->name });
+				  (struct shared_cause){ r->meta.id, .title = r->name },
+				  r->meta.id);
 	}
 	for (struct map_entry *e = map_first(&causes); e; e = map_next(e)) {
 		const struct shared_cause *c = e->value;
 
 		*object = c->object;
+		*rules->also = c->ids;
 		rules->found(
 			rules->context, HEALTH_WARNING, "backup-check",
 			arena_printf(a, "repository %s%s: %s", c->title,

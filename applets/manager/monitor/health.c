@@ -7,8 +7,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "applets/manager/api/autonomous.h"
+#include "applets/manager/api/foreign.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/scope.h"
+#include "applets/manager/monitor/affected.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/identities.h"
 #include "applets/manager/monitor/image_rules.h"
@@ -24,7 +26,8 @@
 #include "model/offsite.h"
 
 enum {
-	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
+	PROBLEMS_MAX = 100,		/* listed of each severity */
+	NAMES_MAX = 10000,		/* of services in all problems; then each gets one name */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 	VOTE_WAIT_MS = 30000,		/* a new manager usually votes within a second */
 };
@@ -37,14 +40,17 @@ struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
 	const char *object;	/* id of the object that the rules look at */
-	int is_for_all;		/* their problems name nothing that the reader must not see */
-	int counts[SEVERITIES];
+	struct strings also;	/* see struct volume_rules */
+	int is_for_all;		/* their problems concern every stack */
+	int hits_tasks;		/* they affect the tasks of the node that is the object */
+	int counts[SEVERITIES], name_count;
 	struct volume_rules volumes;
+	struct affected affected;
+	struct foreign foreign;
 };
 
-/* A login for some stacks gets the problems of their services and volumes, and those that concern
- * every stack. */
-static int is_problem_shown(const struct findings *f)
+/* Returns 1 if the object belongs to the reader's stacks, or concerns every stack. */
+static int is_object_shown(const struct findings *f)
 {
 	const struct state *s = f->turn->state;
 
@@ -56,6 +62,50 @@ static int is_problem_shown(const struct findings *f)
 			    scope_stack_of(s, kind, state_find(s, kind, f->object)));
 }
 
+/* n: NULL, or what nodes have reported. */
+static void find_affected(struct findings *f, const struct node_finding *n)
+{
+	affected_reset(&f->affected);
+	if (!f->affected.call)
+		return;		/* a worker has no state */
+	affected_add_object(&f->affected, f->object);
+	for (uint32_t i = 0; i < f->also.count; i++)
+		affected_add_object(&f->affected, f->also.items[i]);
+	if (f->hits_tasks)
+		affected_add_node(&f->affected, f->object);
+	if (n && n->problem)
+		affected_add_problem(&f->affected, n->problem, &n->nodes);
+}
+
+/* A login for some stacks gets a problem if it may see the object, or an affected service. */
+static void write_problem(struct findings *f, enum severity severity, const char *rule,
+			  const char *text, const struct node_finding *n)
+{
+	struct arena *a = f->turn->arena;
+
+	if (f->counts[severity] >= PROBLEMS_MAX)
+		return;
+	find_affected(f, n);
+	if (!f->affected.names.count && !is_object_shown(f))
+		return;
+	f->counts[severity]++;
+	json_open_object(f->w);
+	json_printf(f->w, "'severity':%s,'rule':%s,'object':%s", severity_names[severity], rule,
+		    n || is_object_shown(f) ? f->object : "");
+	if (n)	/* alerts tell such problems apart by their subject, too */
+		json_put_str(f->w, "subject", foreign_hide_name(&f->foreign, a, n->subject));
+	json_put_str(f->w, "text", foreign_hide(&f->foreign, a, text));
+	json_write_key(f->w, "services");
+	json_open_array(f->w);
+	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {
+		json_write_string(f->w, e->key);
+		if (++f->name_count >= NAMES_MAX)
+			break;
+	}
+	json_close_array(f->w);
+	json_close_object(f->w);
+}
+
 __attribute__((format(printf, 4, 5)))
 static void add_problem(struct findings *f, enum severity severity, const char *rule,
 			const char *format, ...)
@@ -63,13 +113,11 @@ static void add_problem(struct findings *f, enum severity severity, const char *
 	char text[2 * ERRMSG_MAX];	/* a task's error, and what it means */
 	va_list args;
 
-	if (!is_problem_shown(f) || f->counts[severity]++ >= PROBLEMS_MAX)
-		return;
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'text':%s}",
-		    severity_names[severity], rule, f->object, text);
+	write_problem(f, severity, rule, text, NULL);
+	f->also = (struct strings){ 0 };
 }
 
 static void add_volume_problem(void *context, enum health_severity severity, const char *rule,
@@ -78,14 +126,12 @@ static void add_volume_problem(void *context, enum health_severity severity, con
 	add_problem(context, (enum severity)severity, rule, "%s", text);
 }
 
-/* Alerts tell such problems apart by their subject, too. */
 static void add_node_problem(void *context, const struct node_finding *n)
 {
 	struct findings *f = context;
 
-	if (!f->volumes.stacks.count && f->counts[n->severity]++ < PROBLEMS_MAX)
-		json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'subject':%s,'text':%s}",
-			    severity_names[n->severity], n->kind, n->node_id, n->subject, n->text);
+	f->object = n->node_id;
+	write_problem(f, (enum severity)n->severity, n->kind, n->text, n);
 }
 
 /* Returns ": text", or "" without a text. */
@@ -279,9 +325,11 @@ void health_write(struct call *c, struct json_writer *w)
 	const struct state *state = c->turn->state;
 	size_t nodes = state->objects[OBJECT_NODE].count;
 	size_t services = 0;
-	struct findings f = { .turn = c->turn, .w = w };
+	struct findings f = { .turn = c->turn, .w = w, .affected.call = c };
 
-	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks };
+	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks,
+					   &f.also };
+	foreign_init(&f.foreign, state, &c->author.stacks);
 	json_open_object(w);
 	json_write_key(w, "problems");
 	json_open_array(w);
@@ -293,16 +341,16 @@ void health_write(struct call *c, struct json_writer *w)
 		f.object = e->key.data;
 		judge_binary(&f, state_entry(e));
 		judge_node_settings(&f, state_entry(e));
-		f.is_for_all = 1;
+		f.is_for_all = f.hits_tasks = 1;
 		judge_node(&f, state_entry(e));
 		judge_load(&f, c->api->monitor, state_entry(e));
-		f.is_for_all = 0;
+		f.is_for_all = f.hits_tasks = 0;
 	}
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
 	identities_judge(c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
-		if (!is_problem_shown(&f))
+		if (!is_object_shown(&f))
 			continue;
 		services++;
 		judge_service(&f, c->api->monitor, state_entry(e));
@@ -316,6 +364,8 @@ void health_write(struct call *c, struct json_writer *w)
 	logins_judge(&f.volumes, &f.object);
 	f.is_for_all = 1;	/* these rules look only at the reader's stacks */
 	backup_status_judge(&f.volumes, &f.object);
+	affected_done(&f.affected);
+	foreign_done(&f.foreign);
 	json_close_array(w);
 	if (*query_text(c, "routes"))
 		routes_write(c, w);

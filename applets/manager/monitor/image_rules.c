@@ -10,7 +10,7 @@ enum { REPORTED_S = 10 }; /* after a deploy: by then a node has reported the new
 struct image_search {
 	const struct volume_rules *out;
 	const char **object;
-	struct map seen; /* ids of images */
+	struct map seen; /* an image's id with a service's name */
 };
 
 /* Returns the words for the spec's image if that is lost and not named yet; else NULL. spec may be
@@ -22,7 +22,8 @@ static const char *find_lost_image(struct image_search *x, const struct service 
 	const struct api_context *turn = x->out->turn;
 	const char *id = task_image_id_of(c);
 
-	if (!c || !id || map_set(&x->seen, slice_of(id), x) ||
+	if (!c || !id ||
+	    map_set(&x->seen, slice_of(arena_printf(turn->arena, "%s %s", id, s->spec.name)), x) ||
 	    !pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, s->meta.id, c))
 		return NULL;
 	*x->object = s->meta.id;

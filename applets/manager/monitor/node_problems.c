@@ -18,6 +18,7 @@ enum {
 struct shared_problem {
 	const struct problem *problem;
 	const struct node *nodes[NAMED_NODES_MAX];
+	const char **ids; /* of all */
 	uint32_t count;
 };
 
@@ -192,6 +193,8 @@ static struct node_finding word_finding(const struct node_problems *p,
 		.kind = problem->kind,
 		.subject = problem->subject,
 		.node_id = s->nodes[0]->meta.id,
+		.problem = problem,
+		.nodes = { s->ids, s->count },
 		.text = arena_printf(
 			a, "%s%s. %s%s", reporters,
 			problem_fill(a, words->cause, subject, problem->detail),
@@ -220,7 +223,11 @@ static void share_problem(struct map *shared, struct arena *a, const struct node
 		s->problem = problem;
 		map_set(shared, slice_of(text), s);
 	}
-	if (s && s->count++ < NAMED_NODES_MAX)
+	if (!s)
+		return;
+	s->ids = (const char **)arena_grow(a, (void *)s->ids, s->count, sizeof(*s->ids));
+	s->ids[s->count] = n->meta.id;
+	if (s->count++ < NAMED_NODES_MAX)
 		s->nodes[s->count - 1] = n;
 }
 

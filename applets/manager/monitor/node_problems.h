@@ -19,6 +19,8 @@ struct node_finding {
 	const char *kind, *subject;
 	const char *node_id; /* of the first node */
 	const char *text; /* the nodes, the cause and the remedy */
+	const struct problem *problem; /* NULL: the leader has found it */
+	struct strings nodes; /* ids of all that report it */
 };
 
 /* Forgets all lists. */

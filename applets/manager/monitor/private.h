@@ -47,7 +47,8 @@ void view_free_all(struct monitor *m);
  * GET /swarm/health: {"problems": [{"severity", "rule", "object", "text"}], "status", "summary",
  * "leader"}. Severities: "critical", "warning", and "notice" for what may still mend itself. Rule
  * and object (an id) identify a problem, whose text may change. status: the worst severity, or "ok"
- * with notices only. leader: its node id, or "".
+ * with notices only. leader: its node id, or "". A problem also has "services", the names of those
+ * that it affects (affected.h).
  */
 enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 enum api_outcome health_read(struct call *c);

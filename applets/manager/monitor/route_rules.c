@@ -70,7 +70,7 @@ static void find_published_rival(const struct state *state, const struct claims_
 
 /* Names the nodes on which the service's tasks take a port from routes. */
 static void judge_held_port(const struct volume_rules *r, const struct service *s,
-			    const struct port_config *p)
+			    const struct port_config *p, const struct claims *all)
 {
 	const struct state *state = r->turn->state;
 	struct strings nodes = { 0 };
@@ -81,6 +81,9 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 		if (claims_is_holding(t) && state_node(state, t->node_id) &&
 		    !strings_have(&nodes, t->node_id))
 			nodes = strings_with(r->turn->arena, &nodes, t->node_id);
+	for (uint32_t i = 0; nodes.count && i < all->count; i++)
+		if (claims_has_port(&all->items[i].ports, p))
+			*r->also = strings_with(r->turn->arena, r->also, all->items[i].id);
 	if (nodes.count)
 		r->found(r->context,
 			 nodes.count < state->objects[OBJECT_NODE].count ? HEALTH_NOTICE :
@@ -160,7 +163,7 @@ void route_rules_judge(struct call *c, const struct volume_rules *r, const char 
 		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 			if (p[i].publish_mode == PUBLISH_HOST &&
 			    claims_has_port(&all->ports, &p[i]))
-				judge_held_port(r, s, &p[i]);
+				judge_held_port(r, s, &p[i], all);
 		if (s == traefik && all->has_routers && !is_ignoring &&
 		    !routing_is_front_traefik(&s->spec))
 			r->found(r->context, HEALTH_NOTICE, "traefik",

@@ -14,6 +14,8 @@ struct volume_rules {
 		      const char *text);
 	void *context;
 	struct strings stacks; /* of the reader, see api/scope.h */
+	/* Set by a rule: ids of further objects, whose services its next problem affects. */
+	struct strings *also;
 };
 
 /* Finds the service's tasks that wait for their data, and their late copies. Returns how many such

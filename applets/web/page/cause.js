@@ -47,11 +47,26 @@ function lastChangeOf(service, revision) {
 	);
 }
 
+// An older leader names no services.
+function problemsOf(service) {
+	return health.problems.filter(p => p.services?.includes(service.name) ?? p.object === service.id);
+}
+
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function noticeBanner(service) {
+	const notices = problemsOf(service).filter(p => p.severity === "notice");
+	return h(
+		"section.card.banner.stack.notice",
+		{hidden: !notices.length, "aria-label": "Notices"},
+		notices.map(p => h("p.mark.notice", p.text))
+	);
+}
+
 // The banner is only hidden, so that the log below it keeps its place and its stream.
 // revision: the stack's newest, or undefined.
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
 function causeBanner(service, tasks, revision) {
-	const problems = health.problems.filter(p => p.object === service.id && p.severity !== "notice");
+	const problems = problemsOf(service).filter(p => p.severity !== "notice");
 	const failed = tasks.filter(isFailingTask).sort((a, b) => b.active - a.active || b.since - a.since);
 	const isLacking = ["bad", "busy"].includes(serviceTone(service));
 	// An old failure explains no problem of a service whose tasks all run, except a stopped roll-out.

@@ -1,26 +1,42 @@
 // Buttons that say what will happen before they change the swarm, and the banners of their commands.
 
-/* global $, h, login, patch, post, render, toast */
+/* global $, count, h, login, patch, post, render, toast */
 
-// The commands that still run, or whose failure has not been dismissed: {name, error}.
+// The commands that still run, or whose failure or warnings have not been dismissed:
+// {name, error, warnings}.
 const commands = new Set();
+
+// The API lists its warnings, and `compose` prints them. Some answers have no body.
+async function readWarnings(answer) {
+	const {Warnings, Output} = JSON.parse((await answer.text()) || "{}");
+	return Warnings ?? [...(Output ?? "").matchAll(/^(?:swarmbox: )?warning: (.*)/gm)].map(m => m[1]);
+}
 
 async function runCommand(name, {path, isAwaited}, input) {
 	const command = {name};
 	if (isAwaited) commands.add(command);
 	render();
 	try {
-		await post(path + (input ? `&${input.name}=${input.value}` : ""));
-		commands.delete(command);
+		const answer = await post(path + (input ? `&${input.name}=${input.value}` : ""));
+		command.warnings = await readWarnings(answer);
 		toast(`${name}: ${isAwaited ? "done" : "accepted"}`);
 	} catch (error) {
 		command.error = error.status
 			? error.message
 			: "The manager does not answer. The command may have had its effect: see the audit log.";
+	}
+	if (command.error || command.warnings.length) {
 		commands.add(command);
 		scrollTo(0, 0);
+	} else {
+		commands.delete(command);
 	}
 	render();
+}
+
+function outcomeOfCommand({error, warnings}) {
+	if (error) return " has failed";
+	return warnings ? ` has ${count(warnings.length, "warning")}` : " is running…";
 }
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script
@@ -34,10 +50,11 @@ function commandBanners() {
 				`.card.banner.stack.${command.error ? "bad" : "busy"}`,
 				h(
 					".row",
-					h("b", command.name, command.error ? " has failed" : " is running…"),
-					command.error && h("button.push", {onclick: dismiss(command)}, "Dismiss")
+					h("b", command.name, outcomeOfCommand(command)),
+					(command.error || command.warnings) &&
+						h("button.push", {onclick: dismiss(command)}, "Dismiss")
 				),
-				command.error && h("pre", command.error)
+				command.error ? h("pre", command.error) : command.warnings?.map(text => h("p", text))
 			)
 		)
 	);

@@ -51,7 +51,9 @@ function healthBanner() {
 				.sort((a, b) => rank(a) - rank(b) || collator.compare(a.text, b.text))
 				.slice(0, rowsMax / 10)
 				.map(p => {
-					const object = swarm.node.get(p.object) ?? swarm.service.get(p.object);
+					const only = p.subject && p.services?.length === 1 && p.services[0];
+					const named = name => all("service").find(s => s.name === name);
+					const object = named(only) ?? swarm.node.get(p.object) ?? swarm.service.get(p.object);
 					const list = p.rule.startsWith("backup") ? "#/backups" : "#/nodes";
 					return h(
 						"li",
@@ -115,6 +117,7 @@ const details = {
 			history.poller,
 			title(s, replicas(s), serviceButtons(s, history.value)),
 			causeBanner(s, tasks, history.value?.at(-1)),
+			noticeBanner(s),
 			facts({
 				Image: h("code", imageOf(s)),
 				Stack: stackLink(stackOf(s)),

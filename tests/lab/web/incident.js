@@ -148,6 +148,31 @@ const parts = {
 		sb("service", "rm", `odd${width}`);
 	},
 
+	// The programs listen where no client arrives, which only a node's probes find.
+	async warnings() {
+		for (const stack of ["store", "payroll"])
+			sb("service", "create", "-q", "--name", `${stack}_deaf`, "--label", `com.docker.stack.namespace=${stack}`,
+				"--label", `swarmbox.http.host=${stack}.test`, "--label", "swarmbox.http.port=80", "--label", "swarmbox.alert-after=0s",
+				"--mount", `src=${stack}_files,dst=/files`, "--stop-signal", "KILL", "lab/box", "httpd", "-f", "-p", "127.0.0.1:80");
+		await go("store_deaf");
+		await ask("Scale");
+		await dialog().getByRole("spinbutton").fill("2");
+		await confirm("Scale", " has 1 warning");
+		await see(/service store_deaf has several replicas/);
+		await role("region", "Cause").getByText(/store_deaf refuse connections to their port 80/).waitFor({timeout: 180000});
+		await picture("warnings");
+		await role("button", "Dismiss").click();
+		await role("button", "Dismiss").waitFor({state: "detached"});
+
+		await eventually("the other stack has the problem", () => /payroll_deaf refuse/.test(lab("x", 2, "sh", "-c", `${swarmbox} health; true`)));
+		await go("Overview");
+		await see("1 problem");
+		assert.equal(await page.getByText("payroll").count(), 0);
+		await page.getByRole("link", {name: /store_deaf refuse/}).click();
+		await role("region", "Cause").waitFor();
+		sb("service", "rm", "store_deaf", "payroll_deaf");
+	},
+
 	async logs() {
 		const print = script => compose("exec", "-T", "db", "sh", "-c", `{ ${script}; } >/proc/1/fd/1`);
 		print(`echo ERROR early${width}; seq 1200; echo ERROR late${width}; seq 300`);

@@ -1,0 +1,136 @@
+/* Implements foreign.h. A stack may be called "port" or "data". Hiding each such word would spoil
+ * the text and betray the name, so a plain word counts only where the text uses it as a name. */
+#include "applets/manager/api/foreign.h"
+#include <stdbool.h>
+#include <string.h>
+#include "applets/manager/api/scope.h"
+#include "base/ascii.h"
+#include "model/payload.h"
+
+#define HIDDEN_NAME "(hidden)"
+
+enum { HIDDEN_TEXT_MAX = 16 << 10 }; /* several times the longest problem or warning */
+
+static const char *name_in_stack(enum object_kind kind, const void *object)
+{
+	if (kind == OBJECT_SERVICE)
+		return ((const struct service *)object)->spec.name;
+	if (kind == OBJECT_NETWORK)
+		return ((const struct network *)object)->spec.name;
+	if (kind == OBJECT_VOLUME)
+		return ((const struct volume *)object)->name;
+	return ((const struct payload *)object)->spec.name;
+}
+
+/* A claim is a host, "host PATTERN", or a port, which is no name. */
+static void note_claimed_hosts(struct map *names, const struct service *s)
+{
+	for (uint32_t i = 0; i < s->claims.count; i++) {
+		const char *claim = s->claims.items[i].key, *blank = strrchr(claim, ' ');
+
+		if (!blank || slice_has_prefix(slice_of(claim), "host "))
+			map_set(names, slice_of(blank ? blank + 1 : claim), NULL);
+	}
+}
+
+void foreign_init(struct foreign *f, const struct state *s, const struct strings *stacks)
+{
+	static const enum object_kind kinds[] = { OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
+						  OBJECT_CONFIG, OBJECT_VOLUME };
+
+	map_init(&f->own);
+	map_init(&f->others);
+	for (size_t i = 0; stacks->count && i < sizeof(kinds) / sizeof(*kinds); i++) {
+		for (struct map_entry *e = state_first(s, kinds[i]); e; e = map_next(e)) {
+			const char *stack = scope_stack_of(s, kinds[i], state_entry(e));
+			struct map *names = scope_allows(stacks, stack) ? &f->own : &f->others;
+
+			if (stack)
+				map_set(names, slice_of(stack), NULL);
+			/* A network or secret without a stack is there for all stacks. */
+			if (stack || kinds[i] == OBJECT_SERVICE)
+				map_set(names, slice_of(name_in_stack(kinds[i], state_entry(e))),
+					NULL);
+			if (kinds[i] == OBJECT_SERVICE)
+				note_claimed_hosts(names, state_entry(e));
+		}
+	}
+}
+
+void foreign_done(struct foreign *f)
+{
+	map_done(&f->own);
+	map_done(&f->others);
+}
+
+static bool is_within_name(char c)
+{
+	return ascii_is_alnum(c) || c == '-' || c == '_';
+}
+
+/* Returns the length of the longest of the names at the text's start, or 0. Before "_", a stack's
+ * name also stands for its objects that no longer exist. */
+static size_t measure_known_name(const struct map *names, const char *text)
+{
+	size_t len = strcspn(text, " ");
+
+	while (len && ((is_within_name(text[len]) && text[len] != '_') ||
+		       !map_find(names, (struct slice){ text, len })))
+		len--;
+	return len;
+}
+
+/* Returns the end of the word. It includes what follows a service's name in a task's or route's. */
+static const char *skip_dotted_name(const char *at)
+{
+	while (is_within_name(*at) || (*at == '.' && is_within_name(at[1])))
+		at++;
+	return at;
+}
+
+static bool is_used_as_name(struct slice before, struct slice word)
+{
+	static const char nouns[][13] = { "service ",	  "stack ",  "project ", "network ",
+					  "route ",	  "volume ", "secret ",	 "config ",
+					  "certificate ", "=" };
+
+	for (size_t i = 0; i < sizeof(nouns) / sizeof(*nouns); i++) {
+		const size_t len = strlen(nouns[i]);
+
+		if (before.len >= len && memcmp(word.data - len, nouns[i], len) == 0)
+			return true;
+	}
+	return strcspn(word.data, "_./") < word.len;
+}
+
+const char *foreign_hide(const struct foreign *f, struct arena *a, const char *text)
+{
+	struct buf out;
+
+	if (!f->others.count)
+		return arena_str(a, slice_of(text));
+	buf_init(&out, HIDDEN_TEXT_MAX);
+	for (const char *at = text; *at;) {
+		const size_t own = measure_known_name(&f->own, at);
+		const size_t other = measure_known_name(&f->others, at);
+		const char *end = skip_dotted_name(at + (own > other ? own : other));
+		const struct slice before = { text, (size_t)(at - text) };
+		const struct slice word = { at, end > at ? (size_t)(end - at) : 1 };
+
+		if (other > own && is_used_as_name(before, word))
+			buf_add_str(&out, HIDDEN_NAME);
+		else
+			buf_add_slice(&out, word);
+		at += word.len;
+	}
+	text = arena_str(a, buf_slice(&out));
+	buf_done(&out);
+	return text;
+}
+
+const char *foreign_hide_name(const struct foreign *f, struct arena *a, const char *text)
+{
+	if (map_find(&f->others, slice_of(text)) && !map_find(&f->own, slice_of(text)))
+		return HIDDEN_NAME;
+	return foreign_hide(f, a, text);
+}
