@@ -149,7 +149,10 @@ static int run_offsite_verify(struct cli *cli)
 	const struct json *root = NULL;
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
+	enum rows_form form;
 
+	if (rows_form(cli->options, &form, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
 	if (cli_call(cli, &request, cli->arena, &answer, &msg) < 0 ||
 	    cli_parse_shown(cli->arena, answer.body, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -343,7 +346,7 @@ static const struct option get_options[] = {
 	{ .name = NULL },
 };
 
-static const struct option verify_options[] = { DETACH, QUIET, { .name = NULL } };
+static const struct option verify_options[] = { DETACH, ROWS_FORMAT, QUIET, { .name = NULL } };
 
 static const struct option run_options[] = {
 	DETACH,

@@ -2,6 +2,7 @@
 #include "applets/offsite/status.h"
 #include <string.h>
 #include "applets/cli/node_volumes.h"
+#include "applets/offsite/verdicts.h"
 #include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/map.h"
@@ -68,38 +69,6 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 	return tell_each_text(cli, json_get(s->json, "Repositories"), "Name", "Err") || status;
 }
 
-/* Prints the results of the verification that has just ended. Returns the exit status. */
-static int tell_verdicts(struct cli *cli, const struct offsite_plan *plan, const char *repository)
-{
-	int status = 0, has_any = 0;
-	char time[TIME_TEXT_MAX];
-
-	for (uint32_t i = 0; i < plan->verdicts.count; i++) {
-		const struct offsite_verdict *v =
-			LIST_AT(&plan->verdicts, struct offsite_verdict, i);
-
-		if (v->ended_at < plan->verify_from ||
-		    (repository && strcmp(repository, v->repository) != 0))
-			continue;
-		has_any = 1;
-		time_format(v->run_at, time);
-		for (uint32_t n = 0; n < v->untried.count; n++)
-			cli_printf(cli, CLI_ERR, "warning: %s: %s\n", v->repository,
-				   v->untried.items[n]);
-		if (v->err)
-			status = cli_fail(cli, "%s: %s", v->repository, v->err);
-		else if (v->run_at)
-			cli_printf(cli, CLI_OUT, "%s: the backup of %.19sZ has passed%s\n",
-				   v->repository, time,
-				   v->untried.count ? ", as far as it could be tried" : "");
-		else
-			cli_printf(cli, CLI_OUT, "%s: its images are whole\n", v->repository);
-	}
-	if (!has_any || plan->is_verify_cancelled)
-		return cli_fail(cli, "the verification was cancelled");
-	return status;
-}
-
 /* Returns the exit status, or -1 while the work goes on. */
 static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 			      enum offsite_goal goal, const char *repository)
@@ -116,7 +85,7 @@ static int judge_offsite_goal(struct cli *cli, const struct offsite_status *s,
 	if (goal == GOAL_RUN && !s->plan.is_wanted && s->plan.ended_at)
 		return tell_run_result(cli, s);
 	if (goal == GOAL_VERIFY && !s->plan.verification)
-		return tell_verdicts(cli, &s->plan, repository);
+		return verdicts_tell(cli, &s->plan, repository);
 	for (const struct json *r = json_first(all); r && goal == GOAL_RESTORE; r = json_next(r)) {
 		uint64_t wishes = 0;
 
@@ -236,24 +205,6 @@ int status_await(struct cli *cli, enum offsite_goal goal, const char *repository
 
 /* ---- lists ---- */
 
-/* Returns when the repository has last passed `verify`, and whether it has failed since. */
-static const char *show_verified(struct cli *cli, const struct json *plan, const char *repository)
-{
-	struct arena *a = cli->arena;
-	const struct json *v = json_first(json_get(plan, "Verdicts"));
-	int64_t at_ns = 0;
-
-	while (v && !slice_is(json_string(json_get(v, "Repository")), repository))
-		v = json_next(v);
-	if (!v)
-		return "";
-	(void)time_parse(json_string(json_get(v, "SucceededAt")), &at_ns); /* none: 0 */
-	return arena_printf(a, "%s%s", at_ns ? rows_ago(a, at_ns, cli->wall_ns(cli)) : "never",
-			    json_get(v, "Err")	   ? " (failing)" :
-			    json_get(v, "Untried") ? " (partly)" :
-						     "");
-}
-
 static int write_backup_parts(struct cli *cli, const struct json *answer, enum rows_form form,
 			      struct buf *out, struct errmsg *msg)
 {
@@ -264,9 +215,12 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 							{ "REASON", "Reason" },
 							{ "VERIFIED", "Verified" } };
 	struct arena *a = cli->arena;
+	struct offsite_plan plan;
 	struct rows rows;
 
-	(void)msg;
+	if (model_decode(a, &offsite_plan_table, MODEL_API, json_get(answer, "Plan"), &plan, msg) <
+	    0)
+		return ERR_INVALID;
 	rows_init(&rows, a, columns, COLUMNS);
 	for (const struct json *p = json_first(json_get(answer, "Parts")); p; p = json_next(p)) {
 		const char **row = rows_add(&rows);
@@ -280,8 +234,7 @@ static int write_backup_parts(struct cli *cli, const struct json *answer, enum r
 		if (!*row[REASON])
 			row[REASON] = json_text(a, p, "Obstacle");
 		if (!*json_text(a, p, "Omitted"))
-			row[VERIFIED] =
-				show_verified(cli, json_get(answer, "Plan"), row[REPOSITORY]);
+			row[VERIFIED] = verdicts_age(cli, &plan, row[REPOSITORY]);
 	}
 	rows_write(&rows, form, out);
 	return 0;
@@ -332,16 +285,8 @@ int status_show(struct cli *cli)
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name",
 			     "Err"); /* `health` judges */
 	(void)tell_each_text(cli, json_get(s.json, "Repositories"), "Name", "RestoreErr");
-	(void)tell_each_text(cli, json_get(json_get(s.json, "Plan"), "Verdicts"), "Repository",
-			     "Err");
-	for (uint32_t i = 0; i < s.plan.verdicts.count; i++) {
-		const struct offsite_verdict *v =
-			LIST_AT(&s.plan.verdicts, struct offsite_verdict, i);
-
-		for (uint32_t n = 0; n < v->untried.count; n++)
-			cli_printf(cli, CLI_ERR, "note: %s: %s\n", v->repository,
-				   v->untried.items[n]);
-	}
+	for (uint32_t i = 0; i < s.plan.verdicts.count; i++)
+		verdicts_explain(cli, LIST_AT(&s.plan.verdicts, struct offsite_verdict, i), "note");
 	return status;
 }
 

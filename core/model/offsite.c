@@ -10,6 +10,8 @@ static const char *const stage_names[] = { "wanted",	"staged",   "importing", "r
 static const uint8_t stage_levels[] = { 3, 3, 3, 3, 4, 4 };
 static const char *const phase_names[] = { "fetching", "switching", "reverting", "stuck", NULL };
 static const char *const step_names[] = { "begin", "parts", "service", "clean", NULL };
+static const char *const trial_stage_names[] = { "runs", "copies", "tells", NULL };
+const char *const offsite_outcome_names[] = { "untried", "passed", "failed", NULL };
 
 static const struct field settings_fields[] = {
 	ROW(offsite_settings, destination, "Destination", FIELD_STRING, OMIT),
@@ -53,6 +55,16 @@ static const struct table offsite_recovery_table = { "OffsiteRecovery",
 						     sizeof(struct offsite_recovery),
 						     TABLE_NO_EXTRA, recovery_fields };
 
+static const struct field result_fields[] = {
+	ROW(offsite_result, service, "Service", FIELD_STRING, 0),
+	ROW_ENUM(offsite_result, outcome, "Outcome", offsite_outcome_names, 0),
+	ROW(offsite_result, reason, "Reason", FIELD_STRING, OMIT),
+	ROW(offsite_result, lines, "Lines", FIELD_STRINGS, OMIT),
+	{ 0 },
+};
+static const struct table result_table = { "OffsiteResult", sizeof(struct offsite_result),
+					   TABLE_NO_EXTRA, result_fields };
+
 static const struct field verdict_fields[] = {
 	ROW(offsite_verdict, repository, "Repository", FIELD_STRING, OMIT),
 	ROW(offsite_verdict, ended_at, "EndedAt", FIELD_TIME, OMIT),
@@ -60,10 +72,22 @@ static const struct field verdict_fields[] = {
 	ROW(offsite_verdict, err, "Err", FIELD_STRING, OMIT),
 	ROW(offsite_verdict, untried, "Untried", FIELD_STRINGS, OMIT),
 	ROW(offsite_verdict, succeeded_at, "SucceededAt", FIELD_TIME, OMIT),
+	ROW_TABLE(offsite_verdict, results, "Results", FIELD_LIST, SINCE(5), &result_table),
+	ROW(offsite_verdict, passed, "Passed", FIELD_LABELS, SINCE(5) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table verdict_table = { "OffsiteVerdict", sizeof(struct offsite_verdict),
 					    TABLE_NO_EXTRA, verdict_fields };
+
+static const struct field bind_copy_fields[] = {
+	ROW(offsite_copy, source, "Source", FIELD_STRING, 0),
+	ROW(offsite_copy, path, "Path", FIELD_STRING, OMIT),
+	ROW(offsite_copy, flaw, "Flaw", FIELD_STRING, OMIT),
+	ROW(offsite_copy, is_from_backup, "FromBackup", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+static const struct table bind_copy_table = { "OffsiteCopy", sizeof(struct offsite_copy),
+					      TABLE_NO_EXTRA, bind_copy_fields };
 
 static const struct field verification_fields[] = {
 	ROW(offsite_verification, repositories, "Repositories", FIELD_STRINGS, OMIT),
@@ -72,6 +96,12 @@ static const struct field verification_fields[] = {
 	ROW(offsite_verification, step_at, "StepAt", FIELD_TIME, OMIT),
 	ROW(offsite_verification, service_id, "ServiceID", FIELD_STRING, OMIT),
 	ROW_TABLE(offsite_verification, verdict, "Verdict", FIELD_STRUCT, 0, &verdict_table),
+	ROW_ENUM(offsite_verification, stage, "Stage", trial_stage_names,
+		 SINCE(5) | FIELD_INTERNAL),
+	ROW(offsite_verification, node_id, "NodeID", FIELD_STRING, SINCE(5) | FIELD_INTERNAL),
+	ROW_TABLE(offsite_verification, copies, "Copies", FIELD_LIST, SINCE(5) | FIELD_INTERNAL,
+		  &bind_copy_table),
+	ROW(offsite_verification, digest, "Digest", FIELD_STRING, SINCE(5) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table verification_table = { "OffsiteVerification",
@@ -223,6 +253,13 @@ static const struct field repository_fields[] = {
 };
 const struct table repository_table = { "Repository", sizeof(struct repository), TABLE_NO_EXTRA,
 					repository_fields };
+
+enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v)
+{
+	if (v->err)
+		return OFFSITE_FAILED;
+	return v->succeeded_at == v->ended_at ? OFFSITE_PASSED : OFFSITE_UNTRIED;
+}
 
 const char *offsite_target(const struct offsite_wish *w)
 {

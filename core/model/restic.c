@@ -5,9 +5,9 @@
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-static const char *const restic_verbs[] = { "init",  "save",	"list", "fetch", "prune",
-					    "check", "capture", "load", "probe", NULL };
-static const uint8_t restic_verb_levels[] = { 3, 3, 3, 3, 3, 3, 4, 4, 4 };
+static const char *const restic_verbs[] = { "init",    "save", "list",	"fetch", "prune", "check",
+					    "capture", "load", "probe", "copy",	 "tail",  NULL };
+static const uint8_t restic_verb_levels[] = { 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5 };
 const char *const restic_kind_names[] = { "volume", "dump", "image", "state", NULL };
 
 static const struct field restic_part_fields[] = {
@@ -68,10 +68,17 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(restic_report, added_bytes, "Added", FIELD_U64, OMIT),
 	ROW(restic_report, doubts, "Doubts", FIELD_LABELS, SINCE(4)),
+	ROW(restic_report, path, "Path", FIELD_STRING, SINCE(5)),
+	ROW(restic_report, lines, "Lines", FIELD_STRINGS, SINCE(5)),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),
 					   TABLE_NO_EXTRA, restic_report_fields };
+
+int restic_is_restore(int verb)
+{
+	return verb == RESTIC_FETCH || verb == RESTIC_COPY;
+}
 
 const char *restic_path(struct arena *a, const struct restic_part *part)
 {

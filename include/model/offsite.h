@@ -17,10 +17,12 @@
 /* The service that `verify` starts. The names of its volumes begin with that and a dot. */
 #define OFFSITE_TRIAL		 "swarmbox-trial"
 #define OFFSITE_TRIAL_REPOSITORY "service-" OFFSITE_TRIAL /* has its wishes */
+#define OFFSITE_UNVERIFIED	 "the backup is not verified, as no service has started on its data"
 
 enum {
 	OFFSITE_LEVEL = 3,
 	OFFSITE_RUNS_LEVEL = 4, /* runs have records, and a restore can hold services and go back */
+	OFFSITE_TRIALS_LEVEL = 5, /* trials get copies of binds, and each service has a result */
 	OFFSITE_DEADLINE_S = 12 * 3600,
 };
 
@@ -56,13 +58,26 @@ struct offsite_recovery {
 	int is_placed; /* the heirs have taken over, so the data may come */
 };
 
+enum offsite_outcome { OFFSITE_UNTRIED, OFFSITE_PASSED, OFFSITE_FAILED };
+
+/* What `verify` has found for one service with data. */
+struct offsite_result {
+	const char *service;
+	int outcome; /* enum offsite_outcome */
+	const char *reason; /* a sentence; NULL if it has passed */
+	struct strings lines; /* the last output of a trial that has not passed */
+};
+
 /* How `verify` has last gone for one repository. */
 struct offsite_verdict {
 	const char *repository;
 	int64_t ended_at, run_at; /* the second: of the backup that it has tried */
-	const char *err; /* NULL: success */
+	const char *err; /* the first failure, or NULL */
 	struct strings untried; /* sentences: what it could not try, and why */
 	int64_t succeeded_at; /* the last time; 0: never */
+	struct list results; /* struct offsite_result */
+	struct labels
+		passed; /* a service -> the digest of the settings with which it last passed */
 };
 
 enum verify_step {
@@ -72,6 +87,21 @@ enum verify_step {
 	VERIFY_CLEAN, /* removes that service and its volumes */
 };
 
+/* Within VERIFY_SERVICE. These are no steps, because a client of 0.5 refuses unknown steps. */
+enum trial_stage {
+	TRIAL_RUNS,
+	TRIAL_COPIES, /* before that: its node copies what the service binds */
+	TRIAL_TELLS, /* after that: its node reads its last lines */
+};
+
+/* What a trial gets in the place of a bind. */
+struct offsite_copy {
+	const char *source; /* of the bind */
+	const char *path; /* on the trial's host; NULL: there is no copy */
+	const char *flaw; /* why it is missing or empty, or NULL */
+	int is_from_backup;
+};
+
 /* `verify` tries one service at a time. */
 struct offsite_verification {
 	struct strings repositories, services; /* names; the first of each is the present one */
@@ -79,6 +109,11 @@ struct offsite_verification {
 	int64_t step_at;
 	const char *service_id; /* of OFFSITE_TRIAL, or NULL */
 	struct offsite_verdict verdict; /* of the present repository, so far */
+	/* Of the present service, from OFFSITE_TRIALS_LEVEL on: */
+	int stage; /* enum trial_stage */
+	const char *node_id; /* that has the copies, or NULL */
+	struct list copies; /* struct offsite_copy */
+	const char *digest; /* of the settings with which its trial has begun */
 };
 
 /* All times are Unix ns. */
@@ -223,7 +258,10 @@ struct offsite_stack {
 };
 
 extern const struct table repository_table, offsite_settings_table, offsite_plan_table;
+extern const char *const offsite_outcome_names[];
 
+/* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
+enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v);
 /* Returns the volume or the service that a wish is for. */
 const char *offsite_target(const struct offsite_wish *w);
 /* Returns 1 for the name of OFFSITE_TRIAL, of one of its volumes, or of its repository. */

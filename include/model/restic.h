@@ -19,6 +19,7 @@
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
 enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
+enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 }; /* of RESTIC_TAIL; the managers store them */
 
 enum restic_verb {
 	RESTIC_INIT, /* opens the repository, or creates it */
@@ -31,6 +32,12 @@ enum restic_verb {
 	RESTIC_CAPTURE, /* keeps the parts as they are now, for a RESTIC_SAVE with is_captured */
 	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
+	/* Of level 5, for a trial of `verify`: */
+	/* Leaves a file or folder in the job's slot, where a container can bind it. With a
+	 * snapshot, that is `inside` of the part. Else it is the host's path in the part's name; a
+	 * folder then has its content only with is_live. */
+	RESTIC_COPY,
+	RESTIC_TAIL, /* reads the last output of the part's task */
 };
 
 enum restic_kind {
@@ -81,7 +88,7 @@ struct restic_order {
 	struct strings tags; /* RESTIC_SAVE: further ones */
 	int is_captured; /* RESTIC_SAVE: a RESTIC_CAPTURE of the same run has read the parts */
 	uint64_t upload_rate; /* bytes a second; 0: unlimited */
-	const char *inside; /* a fetch for a client: the path within its part, "" or "/a/b" */
+	const char *inside; /* a copy, or a client's fetch: the path in its part, "" or "/a/b" */
 };
 
 /* A node repeats a job's last report in each session, until the leader withdraws the duty. */
@@ -89,7 +96,8 @@ struct restic_report {
 	const char *id; /* the transfer's task_id */
 	int is_over;
 	const char *err; /* NULL: success */
-	/* With err: the engine lacks the image to save, or the destination lacks the repository. */
+	/* With err: the engine lacks the image to save, or the destination lacks the repository.
+	 * RESTIC_COPY, without err: the snapshot lacks the path, or the folder was left empty. */
 	int is_absent;
 	const char *progress;
 	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST: all.
@@ -101,8 +109,12 @@ struct restic_report {
 	struct list origins;
 	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
 	struct labels doubts; /* RESTIC_SAVE: a folder -> why no restore could replace it */
+	const char *path; /* RESTIC_COPY: of the copy, on the host; NULL: there is none */
+	struct strings lines; /* RESTIC_TAIL */
 };
 
+/* Returns 1 for a verb for which restic writes a snapshot's files. */
+int restic_is_restore(int verb);
 /* Returns the part's path in a snapshot. */
 const char *restic_path(struct arena *a, const struct restic_part *part);
 

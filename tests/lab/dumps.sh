@@ -28,20 +28,24 @@ import_root() {
 	done
 }
 
-# The first start creates the database, with a server that has no port.
+# dumps_postgres_image I...: gives these hosts lab/postgres, which has the official image's user, VOLUME
+# and variables. postgres_entrypoint says how it starts. An import cannot set STOPSIGNAL.
 dumps_postgres_image() {
-	pack_programs "$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready,psql} \
+	local i root=$LAB_TMP/root data=/var/lib/postgresql/data
+	pack_programs "$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready,psql} /usr/bin/setpriv \
 		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball}.so &&
 		cp -rL --parents /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
-			/usr/share/zoneinfo/UTC "$LAB_TMP/root" || return
-	import_root postgres "$@" <<-'END'
-		#!/bin/sh -e
-		if [ ! -e /data/PG_VERSION ]; then
-			initdb -N -E UTF8 -U $POSTGRES_USER /data && echo host all all all trust >>/data/pg_hba.conf
-			echo "create database ${POSTGRES_DB:-$POSTGRES_USER}" | postgres --single -D /data postgres
-		fi
-		exec postgres -D /data -h '*' -k /tmp
-	END
+			/usr/share/zoneinfo/UTC "$root" &&
+		install -d -o 999 -g 999 -m 1777 "$root$data" "$root/var/run/postgresql" &&
+		mkdir "$root/docker-entrypoint-initdb.d" &&
+		install "$LAB_TREE/tests/lab/postgres_entrypoint" "$root/usr/local/bin/docker-entrypoint.sh" || return
+	printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/var/lib/postgresql:/bin/sh >"$root/etc/passwd"
+	printf '%s\n' root:x:0: postgres:x:999: >"$root/etc/group"
+	for i; do
+		tar -C "$root" --numeric-owner -c . | d "$i" import -c 'ENTRYPOINT ["docker-entrypoint.sh"]' \
+			-c 'CMD ["postgres"]' -c "VOLUME $data" -c 'EXPOSE 5432' \
+			-c "ENV PATH=/usr/local/bin:$PG_BIN:/usr/bin:/bin PGDATA=$data" - lab/postgres || return
+	done
 }
 
 dumps_mariadb_image() {

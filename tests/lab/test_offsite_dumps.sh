@@ -42,9 +42,9 @@ services:
   postgres:
     image: lab/postgres
     stop_signal: SIGINT
-    environment: {POSTGRES_USER: shop}
+    environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: sesame}
     healthcheck: {test: pg_isready -h 127.0.0.1 -U shop, interval: 1s, start_period: 2m}
-    volumes: [postgres:/data]
+    volumes: [postgres:/var/lib/postgresql/data]
     labels:
 $(manual_labels postgres)
       swarmbox.backup.exclude: image
@@ -76,7 +76,8 @@ for db in postgres mariadb; do
 	must "  one more row" sql $db 'insert into orders values (0, null)'
 	must "  a truncated dump" truncate_dumps $db
 	must "  is saved" offsite run
-	check "  verify fails" fails "dump shop_$db cannot be restored" offsite verify
+	check "  verify fails" exits 1 offsite verify
+	check "    for that dump" has "has failed: dump shop_$db cannot be restored" sb 1 health
 	check "  and so does the restore" has "dump shop_$db was not restored.*all data is as before" \
 		offsite restore "dump:shop_$db"
 	check "  the live rows stay" has_rows $db 3001

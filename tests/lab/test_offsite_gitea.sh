@@ -87,9 +87,9 @@ services:
   db:
     image: lab/postgres
     stop_signal: SIGINT
-    environment: {POSTGRES_USER: gitea, POSTGRES_DB: gitea}
+    environment: {POSTGRES_USER: gitea, POSTGRES_DB: gitea, POSTGRES_HOST_AUTH_METHOD: trust}
     healthcheck: {test: pg_isready -h 127.0.0.1 -U gitea, interval: 1s, start_period: 2m}
-    volumes: [rows:/data]
+    volumes: [rows:/var/lib/postgresql/data]
     labels:
       swarmbox.backup.exclude: image
 END

@@ -16,6 +16,11 @@ must() {
 in_task() { sb 1 service exec "notes_$1" sh -c "$2"; }
 write_data() { in_task app "echo $1 | tee /named/text /folder/text; sync" && in_task db "echo $1 >/db/rows; sync"; }
 read_data() { { in_task app 'cat /named/text /folder/text' && in_task db 'cat /db/rows'; } | xargs; }
+# verify_fails REGEX: each service has a line of its own, and all must match.
+verify_fails() {
+	offsite verify >"$LAB_TMP/verified" 2>&1
+	[ $? = 1 ] && [ -s "$LAB_TMP/verified" ] && ! grep -vE "$1" "$LAB_TMP/verified"
+}
 containers() { d 1 ps -q --filter label=com.docker.compose.project=notes; }
 
 mkdir -p "$LAB_TMP/notes/data" && cd "$LAB_TMP/notes" || exit
@@ -28,6 +33,7 @@ services:
     build: .
     command: sleep 1000
     stop_signal: KILL
+    healthcheck: {test: 'true', interval: 1s}
     depends_on: [db]
     environment: [GREETING]
     volumes: [named:/named, ./data:/folder]
@@ -95,11 +101,11 @@ must "  no longer" offsite enable --image $RESTIC_IMAGE
 
 cp -a "$DESTINATION/stack-notes/data" whole
 find "$DESTINATION/stack-notes/data" -type f -exec sh -c 'printf damaged | dd of="$1" seek=1 bs=20 conv=notrunc' - {} \; 2>/dev/null
-check "damaged bytes fail verify" fails 'cannot be restored' offsite verify
+check "damaged bytes fail verify" verify_fails 'cannot be restored'
 cp -a whole/. "$DESTINATION/stack-notes/data"
 
 x 1 mount -t tmpfs -o size=100k,mode=700 small /var/lib/swarmbox/copies
-check "too little room is a clear refusal" fails 'cannot be restored.*(room|full|space)' offsite verify
+check "too little room is a clear refusal" verify_fails 'cannot be restored.*(room|full|space)'
 x 1 umount /var/lib/swarmbox/copies
 check "the live data is untouched" is 'live live live' read_data
 check "  and so are its containers" is "$before" containers

@@ -331,6 +331,13 @@ static int check_bucket(struct arena *a, struct sim *sim, const struct restic_or
 	return is_damaged ? ERR_CORRUPT : 0;
 }
 
+static int copy_for_trial(struct arena *a, const struct bucket *b, const struct transfer *x,
+			  struct restic_report *report)
+{
+	report->path = arena_printf(a, "/var/lib/swarmbox/copies/%s/%s/copy", x->slot, x->task_id);
+	return x->backup->snapshots.count && b->is_damaged ? ERR_CORRUPT : 0;
+}
+
 int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
 {
 	struct bucket *b = need_bucket(host->sim->scenario);
@@ -350,6 +357,8 @@ int bucket_run(struct host *host, const struct transfer *x, struct buf *out)
 		err = capture_parts(host, x);
 	else if (order->verb == RESTIC_LOAD)
 		err = load_staged_dump(host, b, x);
+	else if (order->verb == RESTIC_COPY)
+		err = copy_for_trial(&a, b, x, &report);
 	else if (order->verb == RESTIC_INIT)
 		report.origins = list_origins(&a, b, order);
 	else if (order->verb == RESTIC_CHECK)

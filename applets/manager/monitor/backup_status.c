@@ -46,7 +46,8 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 		[RESTIC_LIST] = "listing",	[RESTIC_FETCH] = "fetching",
 		[RESTIC_PRUNE] = "pruning",	[RESTIC_CHECK] = "checking",
 		[RESTIC_CAPTURE] = "capturing", [RESTIC_LOAD] = "loading",
-		[RESTIC_PROBE] = "opening",
+		[RESTIC_PROBE] = "opening",	[RESTIC_COPY] = "copying",
+		[RESTIC_TAIL] = "reading",
 	};
 	const struct restic_order *order = &r->job->order;
 	const struct restic_part *p = order->parts.items;
@@ -55,6 +56,11 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 				   cover_title(turn->arena, p, cover_find(all, p->kind, p->name)) :
 				   arena_printf(turn->arena, "repository %s", r->name);
 
+	if (order->verb == RESTIC_COPY)
+		what = arena_printf(turn->arena, "%s%s", p->name,
+				    order->inside ? order->inside : "");
+	if (order->verb == RESTIC_TAIL)
+		what = "the trial's last lines";
 	if (order->verb == RESTIC_LOAD && strcmp(p->name, p->target) != 0)
 		what = arena_printf(turn->arena, "%s into %s", what, p->target);
 	if (order->parts.count > 1)
@@ -178,9 +184,13 @@ static void write_pages_repository(struct call *c, struct body *b, const void *o
 static void write_listed_repository(struct call *c, struct body *b, const void *object,
 				    const struct filters *f)
 {
+	struct repository shown = *(const struct repository *)object;
+
 	(void)c;
 	(void)f;
-	model_encode(&b->w, &repository_table, MODEL_API, object);
+	if (shown.job && shown.job->order.verb >= RESTIC_COPY)
+		shown.job = NULL; /* a client of 0.5 refuses these verbs */
+	model_encode(&b->w, &repository_table, MODEL_API, &shown);
 }
 
 enum api_outcome backup_status_list(struct call *c)
@@ -313,8 +323,14 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
 	if (*restore)
 		rules->found(rules->context, HEALTH_WARNING, "restore", restore);
-	if (verdict && verdict->err && plan->is_on &&
-	    cover_services(a, rules->turn->state, r->name).count)
+	if (!verdict || !plan->is_on || !cover_services(a, rules->turn->state, r->name).count)
+		return;
+	if (offsite_outcome_of(verdict) == OFFSITE_UNTRIED)
+		rules->found(
+			rules->context, HEALTH_NOTICE, "backup-verify",
+			arena_printf(a, "%s: " OFFSITE_UNVERIFIED ": see 'swarmbox offsite status'",
+				     r->name));
+	if (verdict->err)
 		rules->found(rules->context, HEALTH_WARNING, "backup-verify",
 			     arena_printf(a, "the verification of %s has failed: %s", r->name,
 					  verdict->err));

@@ -70,6 +70,22 @@ void errands_begin(struct offsite_pass *k, struct repository *r, const char *nod
 		errands_begin_now(k, r, node_id, order);
 }
 
+/* The node keeps the deadline itself; the leader's is for a node that says nothing. */
+const struct restic_report *errands_result(const struct offsite_pass *k, const struct repository *r)
+{
+	const struct restic_report *in = offsite_news(k->control, r);
+
+	if (in && in->is_over)
+		return in;
+	struct restic_report *silent = arena_new(k->arena, sizeof(*silent));
+
+	silent->err = errands_obstacle(k, r->job->node_id);
+	if (k->turn->wall_ns >
+	    r->job->began_at + (int64_t)r->job->order.deadline_ms * MS_NS + MINUTE_NS)
+		silent->err = "its node has not answered within the deadline";
+	return silent->err ? silent : NULL;
+}
+
 void errands_complete(struct arena *a, const struct state *s, struct restic_order *order)
 {
 	const struct offsite_plan *plan = records_plan(s);
@@ -93,15 +109,29 @@ static void add_snapshot_ids(struct arena *a, const struct list *snapshots, stru
 	}
 }
 
+/* Returns the slot with the copies for the present trial, or NULL. */
+static const char *name_trial_slot(struct arena *a, const struct state *s)
+{
+	const struct offsite_verification *v = records_plan(s)->verification;
+
+	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
+}
+
+static uint32_t level_of_verb(int verb)
+{
+	if (verb >= RESTIC_COPY)
+		return OFFSITE_TRIALS_LEVEL;
+	return verb > RESTIC_CHECK ? OFFSITE_RUNS_LEVEL : OFFSITE_LEVEL;
+}
+
 static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
 {
 	struct restic_order order = r->job->order;
 	struct transfer x = { TRANSFER_BACKUP, r->job->id, .backup = &order,
 			      .level = OFFSITE_LEVEL };
-	const int is_new_verb = order.verb > RESTIC_CHECK;
 
 	order.repository =
-		order.verb == RESTIC_FETCH && r->restore.source ? r->restore.source : r->name;
+		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
 	errands_complete(&p->arena, s, &order);
 	if (order.verb == RESTIC_CHECK) {
 		add_snapshot_ids(&p->arena, &r->snapshots, &order.snapshots);
@@ -115,12 +145,14 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 
 		if (dump)
 			x.slot = dump->folder;
+		else if (order.verb == RESTIC_COPY)
+			x.slot = name_trial_slot(&p->arena, s);
 		else if (order.verb == RESTIC_FETCH && part->kind <= RESTIC_DUMP && !part->command)
 			x.slot = arena_printf(&p->arena, ARCHIVE_FOLDER "%s", r->job->id);
 		else if (part->kind == RESTIC_VOLUME)
 			x.volumes = strings_with(&p->arena, &x.volumes, part->name);
 	}
-	if (bound_level(s, r->job->node_id) >= (is_new_verb ? OFFSITE_RUNS_LEVEL : OFFSITE_LEVEL))
+	if (bound_level(s, r->job->node_id) >= level_of_verb(order.verb))
 		transfers_add(p, r->job->node_id, &x);
 }
 
@@ -128,6 +160,11 @@ void errands_plan(struct transfer_plan *p, const struct state *s)
 {
 	if (!records_plan(s) || records_plan(s)->era != p->era)
 		return;
+	const struct offsite_verification *v = records_plan(s)->verification;
+	const char *slot = name_trial_slot(&p->arena, s);
+
+	if (slot && v->copies.count)
+		transfers_add(p, v->node_id, &(struct transfer){ .task_id = slot, .slot = slot });
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 

@@ -92,17 +92,11 @@ static void end_settings_trial(struct offsite_pass *k, struct repository *r,
 	plan->trial = NULL;
 }
 
-/* The node keeps the deadline itself; the leader's is for a node that says nothing. */
 static void follow_job(struct offsite_pass *k, struct repository *r)
 {
-	const struct restic_report *in = offsite_news(k->control, r);
-	struct restic_report silent = { .err = errands_obstacle(k, r->job->node_id) };
+	const struct restic_report *in = errands_result(k, r);
 
-	if (k->turn->wall_ns >
-	    r->job->began_at + (int64_t)r->job->order.deadline_ms * MS_NS + MINUTE_NS)
-		silent.err = "its node has not answered within the deadline";
-	in = in && in->is_over ? in : &silent;
-	if (!in->is_over && !in->err)
+	if (!in)
 		return;
 	switch ((enum restic_verb)r->job->order.verb) {
 	case RESTIC_INIT:
@@ -121,6 +115,9 @@ static void follow_job(struct offsite_pass *k, struct repository *r)
 	case RESTIC_PROBE:
 		saving_ended(k, r, in);
 		break;
+	case RESTIC_COPY:
+	case RESTIC_TAIL:
+		return; /* trying.c takes these results */
 	case RESTIC_LIST: /* only `offsite recover` lists, without a leader */
 		break;
 	}

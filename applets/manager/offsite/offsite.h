@@ -12,16 +12,11 @@
  *	saving.c     a run's saves in one repository; moment.c: their order; tending.c: what follows
  *	choice.c     what a user's restore brings back
  *	restoring.c  the steps of a restore; switching.c: those with volumes; holds.c: who must wait
- *	verifying.c  tries the way back; trial.c: the service for that
+ *	verifying.c  tries the way back; trying.c: for one service; trial.c: its stand-in
  *	recovery.c   the return of a swarm on blank hosts; saved_stack.c: of one stack's services
  *	offsite.c    the schedule, and the jobs' results
  *
  * This folder calls only volumes/, transfers/, pass/ and state/.
- *
- * A verification starts the service `swarmbox-trial` with only the original's image, command,
- * variables, secrets and configs. It loads the dump, awaits the health check, and removes the
- * trial. Without a health check, the program must run for five seconds. A failure gives the command
- * the status 1, and `health` a warning.
  *
  * A recovery brings each stack back by itself. A stack's tasks and scheduled jobs wait for its
  * data, and while a dump is being loaded, the other services wait for that. A stack that cannot

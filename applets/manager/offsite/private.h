@@ -37,6 +37,9 @@ void errands_begin(struct offsite_pass *k, struct repository *r, const char *nod
 /* Likewise for a job that must not wait for the node's others. */
 void errands_begin_now(struct offsite_pass *k, struct repository *r, const char *node_id,
 		       struct restic_order order);
+/* Returns the result of r's job, also if its node is lost; NULL while the job goes on. */
+const struct restic_report *errands_result(const struct offsite_pass *k,
+					   const struct repository *r);
 
 /* Takes the present run's next step. */
 void saving_run(struct offsite_pass *k, struct repository *r);
@@ -90,16 +93,6 @@ int64_t verifying_next(const struct offsite_pass *k);
 /* Takes the verification's next step, or begins it by its schedule. Returns 1 if that has changed
  * the state's repository or the trial's. */
 int verifying_run(struct offsite_pass *k);
-
-/* A service's stand-in, which can reach neither live data nor anything outside its container. */
-struct trial {
-	struct service service;
-	struct labels volumes; /* the name of a volume or folder -> that of its scratch volume */
-	const char *lacks; /* what the original has and may need, as in "service db"; or NULL */
-};
-
-/* id: of the new service. All is in the pass's arena, or borrowed from s. */
-struct trial trial_build(const struct offsite_pass *k, const struct service *s, const char *id);
 
 /* Waits for the new hosts, and lets them take the places of the lost ones. Call it until all
  * data is back: a service's constraints may fit a node only later. */

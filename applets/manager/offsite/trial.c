@@ -1,99 +1,249 @@
-/* Builds the service that `verify` starts in the place of another. Implements the trial part of
- * private.h.
+/* Builds the service that `verify` starts in the place of another. Implements trial.h.
  *
  * The original's spec may reach live data in many ways, and later versions will add more. So this
  * file copies the settings that it knows to be harmless, instead of removing those that are not. */
+#include "applets/manager/offsite/trial.h"
 #include <string.h>
-#include "applets/manager/offsite/private.h"
+#include "applets/manager/offsite/runs.h"
 #include "applets/manager/state/group.h"
+#include "base/path.h"
+#include "crypt/sha256.h"
+#include "docker/hostname.h"
+#include "model/hooks.h"
+#include "model/project.h"
 #include "model/run.h"
 
 enum { LAST_TO_SURVIVE = 1000 }; /* if memory runs out, the kernel kills the trial first */
 
 static const char *const harmless_labels[] = {
-	PUSHED_LABEL, FILES_LABEL, RUN_PREFIX "shm-size", RUN_PREFIX "tmpfs", RUN_PREFIX "platform",
+	PUSHED_LABEL,	      FILES_LABEL,	     RUN_PREFIX "shm-size",
+	RUN_PREFIX "tmpfs",   RUN_PREFIX "platform", RUN_PREFIX "domainname",
+	RUN_PREFIX "relabel",
 };
 
-static void note_lack(struct trial *t, const char *what)
+struct builder {
+	const struct offsite_pass *k;
+	struct arena *arena;
+	const struct service *original;
+	struct task first; /* as the original's slot 1 has it */
+	const struct offsite_run *run;
+	const struct offsite_verification *v;
+	struct container_spec *container; /* of the trial */
+	struct trial trial;
+};
+
+static void note_lack(struct builder *b, const char *what)
 {
-	t->lacks = t->lacks ? t->lacks : what;
+	b->trial.lacks = b->trial.lacks ? b->trial.lacks : what;
 }
 
-static void note_lacks(const struct offsite_pass *k, const struct service *s, struct trial *t)
+static void note_gap(struct builder *b, const char *what)
 {
-	const struct container_spec *c = s->spec.task_template.container_spec;
-	const struct strings before = cover_dependencies(k->arena, k->state, s);
-	const struct group group = group_find(k->arena, k->state, s);
-
-	if (before.count > 1)
-		note_lack(t, arena_printf(k->arena, "service %s", before.items[1]));
-	if (group.count && group.members[0].shares.count)
-		note_lack(t, "its group");
-	if (s->job_status)
-		note_lack(t, "the services that a job works on");
-	if (labels_get(&c->labels, HOOKS_LABEL))
-		note_lack(t, "its hooks");
-	if (labels_get(&c->labels, SOCKET_LABEL))
-		note_lack(t, "the socket");
-	if (c->capability_add.count || c->sysctls.count || c->privileges ||
-	    labels_get(&c->labels, RUN_PREFIX "privileged") ||
-	    labels_get(&c->labels, RUN_PREFIX "device") ||
-	    labels_get(&c->labels, RUN_PREFIX "gpus"))
-		note_lack(t, "its privileges or devices");
+	b->trial.gap = what;
+	note_lack(b, what);
 }
 
-/* Returns the name of the volume or folder that the mount gives slot 1 as a whole, or NULL. */
-static const char *find_mounted_name(const struct offsite_pass *k, const struct list *mounted,
-				     const struct mount *m)
+/* ---- other services ---- */
+
+static int has_common_network(const struct task_spec *a, const struct task_spec *b)
 {
-	const struct volume *folder =
-		kept_path(m->source) ? state_volume(k->state, m->source) : NULL;
+	const struct network_target *of_a = a->networks.items, *of_b = b->networks.items;
 
-	if (kept_path(m->source))
-		return folder && !volume_is_file(folder) ? folder->name : NULL;
-	for (uint32_t i = 0; i < mounted->count; i++) {
-		const struct mounted *each = LIST_AT(mounted, struct mounted, i);
-
-		if (slice_is(slice_of(each->mount->target), m->target))
-			return each->name;
+	for (uint32_t i = 0; i < a->networks.count; i++) {
+		for (uint32_t n = 0; n < b->networks.count; n++) {
+			if (slice_equal(slice_of(of_a[i].target), slice_of(of_b[n].target)))
+				return 1;
+		}
 	}
-	return kept_is_nameless(m) ? m->target : NULL;
+	return 0;
 }
 
-static void add_scratch_mount(const struct offsite_pass *k, const struct mount *m, const char *name,
-			      struct trial *t)
+/* Nearly each service has a network, so that alone excuses only a job with others in it. */
+static void note_lacking_services(struct builder *b)
 {
-	struct container_spec *c = t->service.spec.task_template.container_spec;
-	const struct volume_options *had = m->volume_options;
-	struct volume_options *options = arena_new(k->arena, sizeof(*options));
+	const struct service *s = b->original;
+	const struct state *state = b->k->state;
+	const struct strings before = cover_dependencies(b->arena, state, s);
+	const struct group group = group_find(b->arena, state, s);
+	const struct hooks hooks = hooks_of_spec(b->arena, &s->spec.task_template);
 
-	if (!labels_get(&t->volumes, name))
-		t->volumes = labels_with(k->arena, &t->volumes, name,
-					 arena_printf(k->arena, OFFSITE_TRIAL ".%s.%u",
-						      t->service.meta.id, t->volumes.count));
-	options->no_copy = had ? had->no_copy : kept_path(m->source) != NULL;
-	options->subpath = had ? had->subpath : NULL;
-	kept_add_mount(k->arena, c,
-		       &(struct mount){ "volume", labels_get(&t->volumes, name), m->target,
+	for (uint32_t i = 1; i < before.count; i++) {
+		if (state_find_name(state, OBJECT_SERVICE, before.items[i]))
+			note_lack(b, arena_printf(b->arena, "service %s", before.items[i]));
+	}
+	if (group.count && group.members[0].shares.count)
+		note_lack(b, "its group");
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e && s->job_status;
+	     e = map_next(e)) {
+		const struct service *other = state_entry(e);
+
+		if (!other->job_status && !offsite_is_trial(other->spec.name) &&
+		    has_common_network(&s->spec.task_template, &other->spec.task_template))
+			note_lack(b, "the services that a job works on");
+	}
+	if (hooks.at[HOOK_PRE_START].count || hooks.at[HOOK_POST_START].count)
+		note_lack(b, "its hooks");
+}
+
+/* ---- mounts ---- */
+
+/* why may be NULL. */
+static const char *describe_mount(struct builder *b, const struct mount *m, const char *why)
+{
+	return arena_printf(b->arena, why ? "what it mounts at %s (%s)" : "what it mounts at %s",
+			    m->target, why);
+}
+
+static void add_scratch_mount(struct builder *b, const struct mount *m, const char *name)
+{
+	const struct volume_options *had = m->volume_options;
+	struct volume_options *options = arena_new(b->arena, sizeof(*options));
+	struct labels *volumes = &b->trial.volumes;
+
+	if (!labels_get(volumes, name))
+		*volumes = labels_with(b->arena, volumes, name,
+				       arena_printf(b->arena, OFFSITE_TRIAL ".%s.%u",
+						    b->trial.service.meta.id, volumes->count));
+	options->no_copy = had ? had->no_copy : *name == '/';
+	/* An empty volume lacks the subpath, and the engine would refuse it. */
+	options->subpath = had && runs_find_part(b->run, RESTIC_VOLUME, name) ? had->subpath : NULL;
+	kept_add_mount(b->arena, b->container,
+		       &(struct mount){ "volume", labels_get(volumes, name), m->target,
 					m->read_only, .volume_options = options });
 }
 
-static void copy_mounts(const struct offsite_pass *k, const struct service *s, struct trial *t)
+/* A volume that no backup has would also be empty after a real loss, so that is no excuse. */
+static void copy_volume_mount(struct builder *b, const struct mount *m, const char *name)
 {
-	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
-	const struct list mounted = mounted_by_slot(k->arena, s, 1);
+	const struct covered *c = cover_find(&b->k->covered, RESTIC_VOLUME, name);
+
+	add_scratch_mount(b, m, name);
+	if (c && !runs_find_part(b->run, RESTIC_VOLUME, name) &&
+	    (!c->omission || c->omission == OMITS_REMOTE || m->read_only))
+		note_lack(b, describe_mount(b, m, NULL));
+}
+
+/* Returns the run's innermost folder or file that contains the path, or NULL. */
+static const struct offsite_run_part *find_saved_folder(const struct offsite_run *run,
+							const char *path)
+{
+	const struct offsite_run_part *all = run->parts.items, *found = NULL;
+
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		if (all[i].kind == RESTIC_VOLUME && *all[i].name == '/' &&
+		    kept_is_within(path, all[i].name) &&
+		    (!found || kept_is_within(all[i].name, found->name)))
+			found = &all[i];
+	}
+	return found;
+}
+
+struct offsite_copy *trial_find_copy(const struct offsite_verification *v, const char *source)
+{
+	for (uint32_t i = 0; i < v->copies.count; i++) {
+		if (strcmp(LIST_AT(&v->copies, struct offsite_copy, i)->source, source) == 0)
+			return LIST_AT(&v->copies, struct offsite_copy, i);
+	}
+	return NULL;
+}
+
+/* Returns 1 for /etc/localtime and the like, which an image has of its own. */
+static int is_system_setting(const char *path)
+{
+	return kept_is_of_system(path) &&
+	       (kept_is_within(path, "/etc") || kept_is_within(path, "/usr"));
+}
+
+static void copy_bind(struct builder *b, const struct mount *m, const char *source)
+{
+	const struct volume *kept = state_volume(b->k->state, source);
+	const struct offsite_copy *copy = trial_find_copy(b->v, source);
+	const struct trial_bind bind = { source, find_saved_folder(b->run, source), !m->read_only,
+					 !m->read_only && cover_settings(b->original).backup_dump };
+	const int is_kept_folder = kept && !volume_is_file(kept);
+
+	if (is_kept_folder && bind.part && strcmp(bind.part->name, source) == 0) {
+		add_scratch_mount(b, m, source);
+		return;
+	}
+	if (!kept_is_of_system(source) || is_system_setting(source) ||
+	    slice_has_prefix(slice_of(source), "/var/log/"))
+		*(struct trial_bind *)records_add(b->arena, &b->trial.binds, sizeof(bind)) = bind;
+	if (copy && copy->path)
+		kept_add_mount(b->arena, b->container,
+			       &(struct mount){ "bind", copy->path, m->target,
+						.read_only = m->read_only });
+	else if (is_kept_folder)
+		add_scratch_mount(b, m, source);
+	if ((copy && copy->path && (!copy->flaw || is_kept_folder)) || is_system_setting(source))
+		return;
+	if (bind.part && bind.is_written)
+		note_gap(b, describe_mount(b, m, "copies need its node, at level 5"));
+	else
+		note_lack(b, describe_mount(b, m, copy ? copy->flaw : NULL));
+}
+
+static void copy_mounts(struct builder *b)
+{
+	const struct list *mounts = &b->first.spec.container_spec->mounts;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
-		const char *name = find_mounted_name(k, &mounted, m);
+		const struct slice type = slice_of(m->type);
+		const char *name = slice_of(m->source).len ?
+					   mounted_expand(b->arena, &b->first, m->source) :
+					   arena_printf(b->arena, ":%s", m->target);
 
-		if (slice_is_nocase(slice_of(m->type), "tmpfs"))
-			kept_add_mount(k->arena, t->service.spec.task_template.container_spec, m);
+		if (slice_is_nocase(type, "tmpfs"))
+			kept_add_mount(b->arena, b->container, m);
+		else if (name && slice_is_nocase(type, "bind"))
+			copy_bind(b, m, path_clean(b->arena, "/", slice_of(name)));
 		else if (name)
-			add_scratch_mount(k, m, name, t);
-		else if (!m->source || !slice_has_prefix(slice_of(m->source), "/etc/"))
-			note_lack(t, arena_printf(k->arena, "what it mounts at %s", m->target));
+			copy_volume_mount(b, m, name);
+		else
+			note_lack(b, describe_mount(b, m, NULL));
 	}
+}
+
+/* Notes the service's data that is newer than the backup, and a dump that nothing can load. */
+static void note_gaps(struct builder *b)
+{
+	for (uint32_t i = 0; i < b->k->covered.count; i++) {
+		const struct covered *c = LIST_AT(&b->k->covered, struct covered, i);
+
+		if (c->service != b->original || c->omission || c->part.kind > RESTIC_DUMP ||
+		    cover_standing(b->k->state, c).is_needless)
+			continue;
+		if (!runs_find_part(b->run, c->part.kind, c->part.name) ||
+		    (c->part.kind == RESTIC_DUMP && !cover_settings(b->original).backup_load))
+			note_gap(b, cover_title(b->arena, &c->part, c));
+	}
+}
+
+/* ---- the service ---- */
+
+/* A program may store its data under its host name, or call itself by any of its names. */
+static void copy_names(struct builder *b)
+{
+	const struct list *networks = &b->first.spec.networks;
+	const char *own = hostname_of_task(b->arena, &b->first);
+	const char *host = own ? mounted_expand(b->arena, &b->first, own) : NULL;
+
+	b->container->hostname = host ? host : OFFSITE_TRIAL;
+	const char *line = arena_printf(
+		b->arena, "127.0.0.1 %s %s", b->original->spec.name,
+		strstr(b->container->hostname, "{{") ? OFFSITE_TRIAL : b->container->hostname);
+
+	for (uint32_t i = 0; i < networks->count; i++) {
+		const struct strings *aliases =
+			&LIST_AT(networks, struct network_target, i)->aliases;
+
+		for (uint32_t n = 0; n < aliases->count; n++) {
+			if (volume_name_is_valid(aliases->items[n]))
+				line = arena_printf(b->arena, "%s %s", line, aliases->items[n]);
+		}
+	}
+	b->container->hosts = strings_with(b->arena, &b->container->hosts, line);
 }
 
 static struct container_spec *copy_container(struct arena *a, const struct container_spec *from)
@@ -116,7 +266,6 @@ static struct container_spec *copy_container(struct arena *a, const struct conta
 				      .healthcheck = from->healthcheck,
 				      .secrets = from->secrets,
 				      .configs = from->configs,
-				      .capability_drop = from->capability_drop,
 				      .ulimits = from->ulimits,
 				      .oom_score_adj = LAST_TO_SURVIVE };
 	for (size_t i = 0; i < sizeof(harmless_labels) / sizeof(*harmless_labels); i++) {
@@ -129,18 +278,25 @@ static struct container_spec *copy_container(struct arena *a, const struct conta
 }
 
 /* The original's node has its secrets and its repository's password already. */
-static struct placement *copy_placement(const struct offsite_pass *k, const struct service *s)
+const char *trial_node(const struct offsite_pass *k, const struct service *s)
 {
-	const struct placement *from = s->spec.task_template.placement;
 	const struct task *t = cover_task(k->state, s, 0);
-	struct placement *p = arena_new(k->arena, sizeof(*p));
+
+	return t && bound_is_open(state_node(k->state, t->node_id)) ? t->node_id : NULL;
+}
+
+static struct placement *copy_placement(const struct builder *b)
+{
+	const struct placement *from = b->first.spec.placement;
+	const char *node_id = b->v->node_id ? b->v->node_id : trial_node(b->k, b->original);
+	struct placement *p = arena_new(b->arena, sizeof(*p));
 
 	if (from)
 		*p = (struct placement){ from->constraints, .platforms = from->platforms };
-	if (t && bound_is_open(state_node(k->state, t->node_id)))
+	if (node_id)
 		p->constraints =
-			strings_with(k->arena, &(struct strings){ 0 },
-				     arena_printf(k->arena, KEPT_CONSTRAINT "%s", t->node_id));
+			strings_with(b->arena, &(struct strings){ 0 },
+				     arena_printf(b->arena, KEPT_CONSTRAINT "%s", node_id));
 	return p;
 }
 
@@ -156,7 +312,8 @@ static struct labels build_labels(struct arena *a, const struct service *s)
 	return all;
 }
 
-struct trial trial_build(const struct offsite_pass *k, const struct service *s, const char *id)
+struct trial trial_build(const struct offsite_pass *k, const struct service *s,
+			 const struct offsite_run *run, const struct offsite_verification *v)
 {
 	static uint64_t one = 1;
 	static struct replicated_mode single = { &one };
@@ -164,19 +321,67 @@ struct trial trial_build(const struct offsite_pass *k, const struct service *s, 
 	static struct network_target no_network = { .target = "none" };
 	const struct task_spec *from = &s->spec.task_template;
 	struct resources *resources = arena_new(k->arena, sizeof(*resources));
-	struct trial t = { .service = { .meta.id = id,
-					.registry_auth = s->registry_auth,
-					.image_configs = s->image_configs } };
+	struct builder b = { k,	     k->arena,
+			     s,	     .run = run,
+			     .v = v, .container = copy_container(k->arena, from->container_spec) };
 
+	b.first = (struct task){ .meta.id = "",
+				 .spec = *from,
+				 .service_id = s->meta.id,
+				 .service_name = s->spec.name,
+				 .service_labels = s->spec.labels,
+				 .slot = 1 };
+	b.trial.service = (struct service){ .meta.id = v->service_id ? v->service_id : "",
+					    .registry_auth = s->registry_auth,
+					    .image_configs = s->image_configs };
 	resources->limits = from->resources ? from->resources->limits : NULL;
-	t.service.spec = (struct service_spec){
+	b.trial.service.spec = (struct service_spec){
 		OFFSITE_TRIAL, build_labels(k->arena, s),
-		.task_template = { copy_container(k->arena, from->container_spec), resources,
-				   &never, copy_placement(k, s), .networks = { &no_network, 1 },
-				   .runtime = from->runtime },
+		.task_template = { b.container, resources, &never, copy_placement(&b),
+				   .networks = { &no_network, 1 }, .runtime = from->runtime },
 		.mode.replicated = &single
 	};
-	note_lacks(k, s, &t);
-	copy_mounts(k, s, &t);
-	return t;
+	copy_names(&b);
+	/* These come first: they change while the settings stay, and so must change the digest. */
+	note_gaps(&b);
+	copy_mounts(&b);
+	note_lacking_services(&b);
+	note_lack(&b, trial_rights_copy(k->arena, from, b.container));
+	return b.trial;
+}
+
+const char *trial_target(const struct trial *t, const struct service *s,
+			 const struct offsite_run_part *part)
+{
+	if (part->kind == RESTIC_VOLUME)
+		return labels_get(&t->volumes, part->name);
+	return strcmp(part->name, s->spec.name) == 0 && cover_settings(s).backup_load ?
+		       OFFSITE_TRIAL :
+		       NULL;
+}
+
+const char *trial_digest(struct arena *a, const struct service *s, const struct trial *t)
+{
+	const struct container_spec *original = s->spec.task_template.container_spec;
+	struct service_spec spec = t->service.spec;
+	struct container_spec c = *spec.task_template.container_spec;
+	char *hex = arena_new(a, SHA256_HEX);
+	uint8_t hash[SHA256_LEN];
+	struct json_writer w;
+	struct buf text;
+
+	c.mounts = original->mounts; /* the trial's have new names each time */
+	spec.task_template.container_spec = &c;
+	spec.task_template.placement = NULL;
+	buf_init(&text, JSON_TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_array(&w);
+	model_encode(&w, &service_spec_table, MODEL_STORE, &spec);
+	json_write_str(&w, t->lacks);
+	json_write_str(&w, labels_get(&original->labels, PROJECTS_FILES_LABEL));
+	json_close_array(&w);
+	sha256(buf_slice(&text), hash);
+	buf_wipe(&text);
+	sha256_hex(hash, hex);
+	return hex;
 }

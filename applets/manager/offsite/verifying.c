@@ -1,27 +1,14 @@
 /* Tries the way back. Implements the verifying parts of private.h and offsite.h.
  *
  * A verification uses what a real restore would: for each service with data it deploys a stand-in
- * (trial.c), and wishes the backup into that. The wishes belong to OFFSITE_TRIAL_REPOSITORY, and
+ * (trying.h), and wishes the backup into that. The wishes belong to OFFSITE_TRIAL_REPOSITORY, and
  * name only scratch volumes. All that is left of a step is in the state, so a new leader cleans up
  * after an earlier one. */
 #include <string.h>
-#include "applets/manager/offsite/private.h"
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/offsite/trial.h"
+#include "applets/manager/offsite/trying.h"
 #include "applets/manager/volumes/set_store.h"
-#include "model/condition.h"
-
-#define SETTLE_NS (5 * SECOND_NS) /* a program without a health check must run so long */
-
-enum { UNTRIED_MAX = 20 };
-
-struct verifier {
-	struct offsite_pass *k;
-	struct offsite_plan *plan; /* a copy, like the next two */
-	struct offsite_verification *v;
-	struct repository *wishes; /* OFFSITE_TRIAL_REPOSITORY */
-	const struct repository *source; /* that is being verified; may be NULL */
-	const struct offsite_run *run; /* likewise */
-};
 
 struct strings verifying_choose(struct arena *a, const struct state *s, const char *repository)
 {
@@ -85,81 +72,70 @@ void verifying_cancel(struct offsite_plan *plan, int64_t wall_ns)
 	enter_step(v, VERIFY_CLEAN, wall_ns);
 }
 
-static void add_untried(struct verifier *x, const char *text)
-{
-	struct strings *all = &x->v->verdict.untried;
-
-	if (all->count < UNTRIED_MAX)
-		*all = strings_with(x->k->arena, all, arena_printf(x->k->arena, "%.400s", text));
-}
-
-/* err NULL: the step has succeeded. */
-static void end_step(struct verifier *x, const char *err)
-{
-	x->v->verdict.err = x->v->verdict.err ? x->v->verdict.err : err;
-	enter_step(x->v, VERIFY_CLEAN, x->k->turn->wall_ns);
-}
-
 /* ---- wishes ---- */
 
-static void begin_wishes(struct verifier *x, int is_blank)
+/* How the trials use a part of the backup. */
+enum part_use { PART_UNUSED, PART_BOUND, PART_RESTORED };
+
+static void add_service_to_try(struct verifier *x, const struct service *s)
 {
-	x->wishes->wishes.count = 0;
-	x->wishes->restore_err = NULL;
-	x->wishes->restore_at = x->k->turn->wall_ns;
-	x->wishes->restore = (struct offsite_restore){ .source = x->source->name,
-						       .is_requested = 1,
-						       .is_blank = is_blank };
+	if (!strings_have(&x->v->services, s->spec.name))
+		x->v->services = strings_with(x->k->arena, &x->v->services, s->spec.name);
 }
 
-/* Returns where the service's stand-in gets the part, or NULL. */
-static const char *find_trial_target(const struct trial *t, const struct service *s,
-				     const struct offsite_run_part *part)
+/* Adds the services that have data in the part to those to try. */
+static enum part_use add_part_users(struct verifier *x, const struct list *services,
+				    const struct offsite_run_part *part)
 {
-	if (part->kind == RESTIC_VOLUME)
-		return labels_get(&t->volumes, part->name);
-	return strcmp(part->name, s->spec.name) == 0 && cover_settings(s).backup_load ?
-		       OFFSITE_TRIAL :
-		       NULL;
-}
-
-/* Adds the services that get the part to those to try. Returns 1 if there is any. */
-static int add_part_users(struct verifier *x, const struct list *services,
-			  const struct offsite_run_part *part)
-{
-	int has_any = 0;
+	enum part_use use = PART_UNUSED;
 
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
-		const struct trial t = trial_build(x->k, s, "");
+		const struct trial t = trial_build(x->k, s, x->run, x->v);
 
-		if (!find_trial_target(&t, s, part))
-			continue;
-		has_any = 1;
-		if (!strings_have(&x->v->services, s->spec.name))
-			x->v->services = strings_with(x->k->arena, &x->v->services, s->spec.name);
+		if (trial_target(&t, s, part)) {
+			use = PART_RESTORED;
+			add_service_to_try(x, s);
+		}
+		for (uint32_t n = 0; n < t.binds.count; n++) {
+			const struct trial_bind *b = LIST_AT(&t.binds, struct trial_bind, n);
+
+			if (b->part == part && use == PART_UNUSED)
+				use = PART_BOUND;
+			if (b->part == part && b->is_written)
+				add_service_to_try(x, s);
+		}
 	}
-	return has_any;
+	return use;
 }
 
+/* A bind may take only a piece of its part, so that part is read here, too. */
 static void wish_data_checked(struct verifier *x)
 {
 	struct arena *a = x->k->arena;
 	const struct list services = cover_services(a, x->k->state, x->source->name);
 
-	for (uint32_t i = 0; x->run && i < x->run->parts.count; i++) {
+	for (uint32_t i = 0; i < x->run->parts.count; i++) {
 		const struct offsite_run_part *p =
 			LIST_AT(&x->run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, p->name, .is_only_checked = 1 };
+		const enum part_use use = add_part_users(x, &services, p);
 
-		if (add_part_users(x, &services, p))
+		if (use != PART_RESTORED)
+			records_wish(a, x->wishes, &part, runs_snapshot(x->source, x->run, p));
+		if (use != PART_UNUSED)
 			continue;
-		records_wish(a, x->wishes, &part, runs_snapshot(x->source, x->run, p));
-		add_untried(x,
+		trying_note(x,
 			    arena_printf(a, "%s was only read: %s", cover_title(a, &part, NULL),
 					 p->kind == RESTIC_DUMP ?
 						 "its service lacks the label " BACKUP_LOAD_LABEL :
 						 "no service can get it as a scratch volume"));
+	}
+	for (uint32_t i = 0; i < services.count; i++) {
+		const struct service *s = *LIST_AT(&services, const struct service *, i);
+
+		if (trial_build(x->k, s, x->run, x->v).gap)
+			add_service_to_try(x, s); /* so that it has a result */
 	}
 }
 
@@ -184,7 +160,7 @@ static void wish_images_checked(struct verifier *x)
 		if (n)
 			records_wish(a, x->wishes, &part, n);
 		else if (!x->run || !runs_find_part(x->run, part.kind, part.name))
-			add_untried(x, arena_printf(a, "%s is not in that backup",
+			trying_note(x, arena_printf(a, "%s is not in that backup",
 						    cover_title(a, &part, c)));
 	}
 }
@@ -204,6 +180,21 @@ static int has_data_to_save(const struct verifier *x)
 	return 0;
 }
 
+/* Returns the earlier verdict's digests, for the services that still exist. */
+static struct labels recall_passes(const struct verifier *x)
+{
+	const struct offsite_verdict *known = records_verdict(x->plan, x->v->repositories.items[0]);
+	struct labels all = { 0 };
+
+	for (uint32_t i = 0; known && i < known->passed.count; i++) {
+		const struct label *pass = &known->passed.items[i];
+
+		if (state_find_name(x->k->state, OBJECT_SERVICE, pass->key))
+			all = labels_with(x->k->arena, &all, pass->key, pass->value);
+	}
+	return all;
+}
+
 static void begin_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
@@ -213,117 +204,29 @@ static void begin_repository(struct verifier *x)
 		return; /* the run's backup is the one to try */
 	x->run = runs_choose(a, x->k->state, x->source, INT64_MAX);
 	v->verdict = (struct offsite_verdict){ v->repositories.items[0],
-					       .run_at = x->run ? x->run->run_at : 0 };
+					       .run_at = x->run ? x->run->run_at : 0,
+					       .passed = recall_passes(x) };
 	const struct offsite_run_part *missing =
 		x->run ? runs_find_missing(x->source, x->run) : NULL;
 
 	if (!x->source || !x->source->snapshots.count ||
 	    (!(x->run && x->run->parts.count) && has_data_to_save(x))) {
-		end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
+		trying_end_step(x, "it has no backup yet: run 'swarmbox offsite run'");
 	} else if (missing) {
-		end_step(x,
-			 arena_printf(a, "its last backup lacks %s: see 'swarmbox offsite status'",
-				      cover_title(a,
-						  &(struct restic_part){ missing->kind,
-									 .name = missing->name },
-						  NULL)));
+		trying_end_step(
+			x,
+			arena_printf(a, "its last backup lacks %s: see 'swarmbox offsite status'",
+				     cover_title(a,
+						 &(struct restic_part){ missing->kind,
+									.name = missing->name },
+						 NULL)));
 	} else {
-		begin_wishes(x, 0);
-		wish_data_checked(x);
+		trying_begin_wishes(x, 0);
+		if (x->run)
+			wish_data_checked(x);
 		wish_images_checked(x);
 		enter_step(v, VERIFY_PARTS, x->k->turn->wall_ns);
 	}
-}
-
-static void begin_service(struct verifier *x)
-{
-	struct offsite_pass *k = x->k;
-	const struct service *s =
-		state_find_name(k->state, OBJECT_SERVICE, x->v->services.items[0]);
-	char *id = arena_new(k->arena, ID_LEN + 1);
-
-	if (!s || !x->run || runs_find_missing(x->source, x->run)) {
-		end_step(x, "its services or its backup have changed meanwhile: verify it again");
-		return;
-	}
-	if (state_find_name(k->state, OBJECT_SERVICE, OFFSITE_TRIAL)) {
-		end_step(x, "a service has the name " OFFSITE_TRIAL ": remove it");
-		return;
-	}
-	id_new(k->turn->rng, id);
-	const struct trial t = trial_build(k, s, id);
-
-	begin_wishes(x, 1);
-	for (uint32_t i = 0; i < x->run->parts.count; i++) {
-		const struct offsite_run_part *p =
-			LIST_AT(&x->run->parts, struct offsite_run_part, i);
-		const struct restic_part part = { p->kind, p->name,
-						  .target = find_trial_target(&t, s, p) };
-
-		if (part.target)
-			records_wish(k->arena, x->wishes, &part,
-				     runs_snapshot(x->source, x->run, p));
-	}
-	txn_put(k->turn->txn, OBJECT_SERVICE, &t.service);
-	x->v->service_id = id;
-	enter_step(x->v, VERIFY_SERVICE, k->turn->wall_ns);
-}
-
-/* A service that lacks something in its trial may fail for that alone. */
-static void end_failed_start(struct verifier *x, const char *reason)
-{
-	struct offsite_pass *k = x->k;
-	const char *name = x->v->services.items[0];
-	const struct service *s = state_find_name(k->state, OBJECT_SERVICE, name);
-	const char *lacks = s ? trial_build(k, s, "").lacks : NULL;
-
-	if (lacks)
-		add_untried(
-			x, arena_printf(
-				   k->arena,
-				   "%s was not tried: it has not started (%s), perhaps because its "
-				   "trial lacks %s",
-				   name, reason, lacks));
-	end_step(x, lacks ? NULL :
-			    arena_printf(k->arena,
-					 "%s does not start on its backup: %s; if it needs another "
-					 "service, say so with depends_on",
-					 name, reason));
-}
-
-static int has_passed_trial(const struct task *t, int64_t wall_ns)
-{
-	const enum condition_kind is = condition_of_task(t);
-
-	return is == SLOT_COMPLETED || task_has_succeeded(t) ||
-	       (is == SLOT_READY && wall_ns >= t->running_at + SETTLE_NS);
-}
-
-static void follow_service(struct verifier *x)
-{
-	struct offsite_pass *k = x->k;
-	struct state_tasks it;
-	const struct task *t = NULL;
-
-	for (const struct task *each = state_service_tasks(k->state, x->v->service_id, &it); each;
-	     each = state_tasks_next(&it))
-		t = !t || each->meta.created_at > t->meta.created_at ? each : t;
-	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
-	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
-	const int is_restored = !x->wishes->wishes.count;
-	const int64_t since =
-		x->wishes->restore_at > x->v->step_at ? x->wishes->restore_at : x->v->step_at;
-
-	if (x->wishes->restore_err)
-		end_step(x, x->wishes->restore_err);
-	else if (!state_service(k->state, x->v->service_id))
-		end_step(x, "the service " OFFSITE_TRIAL " was removed");
-	else if (is_restored && t && has_passed_trial(t, k->turn->wall_ns))
-		end_step(x, NULL);
-	else if (is >= SLOT_STOPPED && !x->wishes->job)
-		end_failed_start(x, reason ? reason : "it has ended");
-	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
-		end_failed_start(x, reason ? reason : "it is not healthy after ten minutes");
 }
 
 /* Returns 1 while a node that is up has a task of the trial. */
@@ -389,10 +292,13 @@ static void end_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
 	struct offsite_verdict *known = records_verdict(x->plan, v->repositories.items[0]);
+	/* A stack with only images has no service to start, and so leaves nothing untried. */
+	const int is_verified =
+		!v->verdict.err && (v->verdict.succeeded_at || !v->verdict.untried.count);
 
 	known = known ? known : records_add(x->k->arena, &x->plan->verdicts, sizeof(*known));
 	v->verdict.ended_at = x->k->turn->wall_ns;
-	v->verdict.succeeded_at = v->verdict.err ? known->succeeded_at : v->verdict.ended_at;
+	v->verdict.succeeded_at = is_verified ? v->verdict.ended_at : known->succeeded_at;
 	*known = v->verdict;
 	*v = (struct offsite_verification){ { v->repositories.items + 1,
 					      v->repositories.count - 1 },
@@ -419,11 +325,12 @@ static void continue_after_cleaning(struct verifier *x)
 
 	if (v->service_id && v->services.count)
 		v->services = (struct strings){ v->services.items + 1, v->services.count - 1 };
-	v->service_id = NULL;
+	*v = (struct offsite_verification){ v->repositories, v->services, v->step, v->step_at,
+					    .verdict = v->verdict };
 	if (!v->repositories.count)
 		end_verification(x);
-	else if (v->services.count && !v->verdict.err)
-		begin_service(x);
+	else if (v->services.count)
+		trying_begin(x);
 	else
 		end_repository(x);
 }
@@ -439,10 +346,10 @@ static void take_step(struct verifier *x)
 		break;
 	case VERIFY_PARTS:
 		if (!x->wishes->wishes.count || x->wishes->restore_err)
-			end_step(x, x->wishes->restore_err);
+			trying_end_step(x, x->wishes->restore_err);
 		break;
 	case VERIFY_SERVICE:
-		follow_service(x);
+		trying_run(x);
 		break;
 	case VERIFY_CLEAN:
 		if (clean_up(x))
@@ -456,7 +363,7 @@ static int store_if_changed(struct offsite_pass *k, const struct repository *r)
 {
 	const struct repository *stored = records_find(k->state, r->name);
 
-	if (stored ? model_equal(&repository_table, stored, r) : !r->wishes.count)
+	if (stored ? model_equal(&repository_table, stored, r) : !r->wishes.count && !r->job)
 		return 0;
 	txn_put(k->turn->txn, OBJECT_REPOSITORY, r);
 	return 1;

@@ -211,6 +211,29 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 	job_remove_tree(folder);
 }
 
+struct restic_report backup_fetch_copy(struct repository_client *repository,
+				       const struct transfer *x)
+{
+	struct job *job = repository->job;
+	struct arena *a = &job->arena;
+	const char *folder = backup_trial_folder(job, x);
+	const char *wanted = arena_printf(a, "%s%s", restic_path(a, x->backup->parts.items),
+					  x->backup->inside ? x->backup->inside : "");
+	const char *copy = arena_printf(a, "%s/copy", folder);
+	char real[FILE_PATH_MAX];
+	struct stat st;
+
+	fetch_paths(repository, &(struct strings){ &wanted, 1 }, folder);
+	const char *path = arena_printf(a, "%s%s", realpath(folder, real) ? real : folder, wanted);
+
+	/* The engine would follow a link, perhaps to live data. */
+	if (!realpath(path, real) || strcmp(real, path) != 0 || stat(path, &st) < 0 ||
+	    !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
+		return (struct restic_report){ .is_absent = 1 };
+	job_check(rename(path, copy), path);
+	return (struct restic_report){ .path = own_mount_path(job, copy) };
+}
+
 const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
 				const struct transfer *x)
 {

@@ -127,6 +127,8 @@ static struct restic_report run_restic_verb(struct capture *capture,
 	case RESTIC_FETCH:
 		backup_fetch(capture, repository, x, folder);
 		break;
+	case RESTIC_COPY:
+		return backup_fetch_copy(repository, x);
 	case RESTIC_PRUNE:
 		prune_repository(repository, &x->backup->snapshots);
 		break;
@@ -137,6 +139,7 @@ static struct restic_report run_restic_verb(struct capture *capture,
 		break;
 	case RESTIC_CAPTURE:
 	case RESTIC_LOAD:
+	case RESTIC_TAIL:
 		assert(0); /* these run without a repository */
 	}
 	return (struct restic_report){ 0 };
@@ -183,6 +186,10 @@ void backup_job_run(struct capture *capture)
 		backup_save_capture(capture, x);
 	else if (x->backup->verb == RESTIC_LOAD)
 		backup_load_dump(job, x);
+	else if (x->backup->verb == RESTIC_TAIL)
+		report = backup_trial_tail(job, x);
+	else if (x->backup->verb == RESTIC_COPY && !x->backup->snapshots.count)
+		report = backup_trial_copy(job, x);
 	else
 		report = run_with_repository(capture, x);
 	buf_init(&text, JSON_TEXT_MAX);

@@ -25,9 +25,19 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 		  const char *folder);
 const char *backup_fetch_inside(struct capture *capture, struct repository_client *repository,
 				const struct transfer *x);
-/* These two need no repository. */
+/* RESTIC_COPY from a snapshot. */
+struct restic_report backup_fetch_copy(struct repository_client *repository,
+				       const struct transfer *x);
+/* These need no repository. */
 void backup_save_capture(struct capture *capture, struct transfer *x);
 void backup_load_dump(struct job *job, const struct transfer *x);
+struct restic_report backup_trial_copy(struct job *job, const struct transfer *x);
+struct restic_report backup_trial_tail(struct job *job, const struct transfer *x);
+
+/* Returns a new folder for a RESTIC_COPY. The daemon removes it when no duty names its slot. */
+const char *backup_trial_folder(struct job *job, const struct transfer *x);
+/* Returns the engine's description of the task's container, or NULL. */
+const struct json *backup_load_inspect(struct job *job, const char *task_id);
 
 #define BACKUP_STAGED_DUMP "dump" /* the file in a slot's folder */
 #endif

@@ -27,11 +27,11 @@ enum {
 static struct job *loading_job;
 static int watched_fd;
 
-static const struct json *inspect_task_container(struct job *job, const char *task_id)
+const struct json *backup_load_inspect(struct job *job, const char *task_id)
 {
 	struct arena *a = &job->arena;
 	const struct json *listed =
-		json_first(runner_ask(&job->runner, "/containers/json?filters=%s",
+		json_first(runner_ask(&job->runner, "/containers/json?all=1&filters=%s",
 				      docker_label_filter(a, LABEL_TASK_ID, task_id), 0));
 
 	return listed ? runner_ask(&job->runner, "/containers/%s/json", json_text(a, listed, "Id"),
@@ -108,7 +108,7 @@ void backup_load_dump(struct job *job, const struct transfer *x)
 	if (access(STARTED_FILE, F_OK) == 0)
 		job_fail(ERR_STALE, "its load was interrupted: try again");
 	const int dump_fd = job_check(open(BACKUP_STAGED_DUMP, O_RDONLY | O_CLOEXEC), "the dump");
-	const struct json *container = inspect_task_container(job, part->task_id);
+	const struct json *container = backup_load_inspect(job, part->task_id);
 
 	await_server(job, part, container);
 	job_check(fsync(job_check(open(STARTED_FILE, O_WRONLY | O_CREAT, 0600), x->slot)), x->slot);

@@ -89,7 +89,7 @@ static void take_restic_line(void *context, enum logmux_stream stream, struct sl
 	const uint64_t now_ms = clock_now_ms();
 
 	restic_output_take(&repository->output, stream == LOGMUX_STDERR, line, now_ms);
-	if (repository->job->order.what->backup->verb == RESTIC_FETCH &&
+	if (restic_is_restore(repository->job->order.what->backup->verb) &&
 	    !room_left(repository->job, repository->own_folder_fd))
 		job_fail(ERR_FULL,
 			 "the node's disk is almost full: make room for the data twice "
@@ -180,7 +180,7 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 		.hostname = arena_printf(a, "%jx-%.40s", marks_identify(volumes, folder), host),
 		.capabilities = with_blank_separated(
 			repository, (struct strings){ 0 },
-			order->verb == RESTIC_FETCH ?
+			restic_is_restore(order->verb) ?
 				"DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
 				"DAC_OVERRIDE"),
 		.line = take_restic_line,
@@ -278,7 +278,7 @@ struct restic_report repository_run(struct repository_client *repository, const 
 				    struct strings more, struct labels mounts)
 {
 	const int verb = repository->job->order.what->backup->verb;
-	const int takes_lock = verb != RESTIC_FETCH && verb != RESTIC_LIST;
+	const int takes_lock = !restic_is_restore(verb) && verb != RESTIC_LIST;
 	/* Only `enable` begins a destination: an empty one may be a server without its disk. */
 	const int may_create =
 		verb == RESTIC_INIT ||
@@ -287,7 +287,7 @@ struct restic_report repository_run(struct repository_client *repository, const 
 	struct outside_program p = repository->restic;
 
 	for (uint32_t i = 0; i < mounts.count; i++)
-		set_restic_pair(repository, verb == RESTIC_FETCH ? &p.writable : &p.readable,
+		set_restic_pair(repository, restic_is_restore(verb) ? &p.writable : &p.readable,
 				mounts.items[i].key, mounts.items[i].value);
 	if (takes_lock)
 		begin_locking_run(repository);

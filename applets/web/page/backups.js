@@ -6,10 +6,24 @@
 function verificationOf(plan, repository) {
 	const verdict = plan.Verdicts?.find(v => v.Repository === repository);
 	if (!verdict) return repository !== "state" && h("small", "never");
+	if (!verdict.Err && verdict.SucceededAt !== verdict.EndedAt) return h("small", "no (not tried)");
 	return [
 		verdict.SucceededAt ? ago(Date.parse(verdict.SucceededAt)) : h("small", "never"),
+		!verdict.Err && verdict.Untried && h("small", " (partly)"),
 		verdict.Err && h("span.error.tone.bad", verdict.Err)
 	];
+}
+
+// What the last verifications have not passed, with the trials' last lines.
+function trialSection({Verdicts = []}) {
+	const shown = Verdicts.filter(v => matches(v.Repository)).flatMap(v => {
+		const results = (v.Results ?? []).filter(r => r.Reason);
+		const notes = (v.Untried ?? []).filter(text => !results.some(r => r.Reason === text));
+		return [...results, ...notes.map(Reason => ({Reason}))].map(({Reason, Lines}) =>
+			h("", h("p", h("b", v.Repository), `: ${Reason}`), Lines && h("pre", Lines.join("\n")))
+		);
+	});
+	return shown.length > 0 && section("Not verified", shown);
 }
 
 function partTable({Parts, Plan}) {
@@ -106,7 +120,8 @@ function backupView() {
 						"Next run": value.NextRun && dated(Date.parse(value.NextRun)),
 						Keep: plan.Settings?.Keep
 					}),
-					section("What is saved", partTable(value))
+					section("What is saved", partTable(value)),
+					trialSection(plan)
 				]
 			: h("p.card.empty", error ?? (value ? off : "Loading…")),
 		list.value?.length > 0 && section("Snapshots", snapshotTable(list.value))

@@ -1,0 +1,126 @@
+/* Decides which of a service's rights its trial gets. Implements trial_rights_copy of trial.h.
+ *
+ * Easy to get wrong: a setting that is present may grant nothing. Each service of a compose file
+ * has empty privileges, and no-new-privileges only takes rights away. */
+#include <string.h>
+#include "applets/manager/offsite/trial.h"
+#include "model/run.h"
+
+#define DEFAULT_CAPABILITIES \
+	"AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW " \
+	"SETFCAP SETGID SETPCAP SETUID SYS_CHROOT" /* Docker's */
+
+/* Engines take a name in any case, and with or without its prefix. */
+static int is_default_capability(struct arena *a, const char *name)
+{
+	for (struct slice rest = SLICE(DEFAULT_CAPABILITIES); rest.len;) {
+		const struct slice word = slice_word(&rest);
+		const char *full = arena_printf(a, "CAP_%.*s", SLICE_ARGS(word));
+
+		if (slice_is_nocase(slice_of(name), full) ||
+		    slice_is_nocase(slice_of(name), full + strlen("CAP_")))
+			return 1;
+	}
+	return 0;
+}
+
+static const char *copy_capabilities(struct arena *a, const struct container_spec *from,
+				     struct container_spec *to)
+{
+	const char *lacks = NULL;
+
+	if (slice_is(slice_of(labels_get(&from->labels, RUN_PREFIX "privileged")), "true"))
+		return "its privileged mode";
+	for (uint32_t i = 0; i < from->capability_add.count; i++) {
+		const char *name = from->capability_add.items[i];
+
+		if (slice_is_nocase(slice_of(name), "ALL"))
+			return "its capabilities beyond Docker's default set";
+		if (is_default_capability(a, name))
+			to->capability_add = strings_with(a, &to->capability_add, name);
+		else
+			lacks = arena_printf(a, "the capability %s", name);
+	}
+	to->capability_drop = from->capability_drop;
+	return lacks;
+}
+
+/* Engines accept only settings of the container's own namespaces. The trial has no interface. */
+static const char *copy_sysctls(struct arena *a, const struct container_spec *from,
+				struct container_spec *to)
+{
+	const char *lacks = NULL;
+
+	for (uint32_t i = 0; i < from->sysctls.count; i++) {
+		const char *key = from->sysctls.items[i].key;
+
+		if ((strstr(key, ".conf.") || strstr(key, ".neigh.")) && !strstr(key, ".all.") &&
+		    !strstr(key, ".default.") && !strstr(key, ".lo."))
+			lacks = arena_printf(a, "the sysctl %s", key);
+		else
+			to->sysctls =
+				labels_with(a, &to->sysctls, key, from->sysctls.items[i].value);
+	}
+	return lacks;
+}
+
+static int is_own_confinement(const struct confinement *c)
+{
+	return c && slice_of(c->mode).len && strcmp(c->mode, "default") != 0;
+}
+
+static const char *copy_confinement(struct arena *a, const struct container_spec *from,
+				    struct container_spec *to)
+{
+	static const struct privileges no_new = { .no_new_privileges = 1 };
+	struct strings options = run_get(a, &from->labels, RUN_SECURITY);
+	const struct privileges *p = from->privileges;
+	int has_own =
+		p && (is_own_confinement(p->seccomp) || is_own_confinement(p->apparmor) ||
+		      (p->selinux && (p->selinux->disable || slice_of(p->selinux->type).len)));
+
+	to->privileges = p && p->no_new_privileges ? &no_new : NULL;
+	for (uint32_t i = 0; i < options.count; i++) {
+		const struct slice option = slice_of(options.items[i]);
+
+		if (slice_has_prefix(option, "no-new-privileges"))
+			to->labels = run_set(a, &to->labels, RUN_SECURITY,
+					     &(struct strings){ &options.items[i], 1 });
+		else
+			has_own |= !strstr(option.data, "docker-default") &&
+				   !slice_is(option, "seccomp=builtin");
+	}
+	return has_own ? "its security options" : NULL;
+}
+
+static const char *find_host_access(struct arena *a, const struct task_spec *task)
+{
+	static const enum run_id namespaces[] = { RUN_CGROUPNS, RUN_IPC, RUN_PID, RUN_USERNS,
+						  RUN_UTS };
+	const struct labels *labels = &task->container_spec->labels;
+	const struct resource_limits *held = task->resources ? task->resources->reservations : NULL;
+	const struct strings runtime = run_get(a, labels, RUN_RUNTIME);
+
+	if (run_get(a, labels, RUN_DEVICE).count || run_get(a, labels, RUN_DEVICE_RULE).count ||
+	    run_get(a, labels, RUN_GPUS).count || (held && held->generic_resources.count))
+		return "its devices";
+	for (size_t i = 0; i < sizeof(namespaces) / sizeof(*namespaces); i++) {
+		const struct strings mode = run_get(a, labels, namespaces[i]);
+
+		if (strings_have(&mode, "host"))
+			return "its host's namespaces";
+	}
+	return runtime.count && !strings_have(&runtime, "runc") ? "its runtime" : NULL;
+}
+
+const char *trial_rights_copy(struct arena *a, const struct task_spec *task,
+			      struct container_spec *to)
+{
+	const char *capability = copy_capabilities(a, task->container_spec, to);
+	const char *sysctl = copy_sysctls(a, task->container_spec, to);
+	const char *confinement = copy_confinement(a, task->container_spec, to);
+
+	if (capability || sysctl)
+		return capability ? capability : sysctl;
+	return confinement ? confinement : find_host_access(a, task);
+}

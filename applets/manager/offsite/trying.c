@@ -1,0 +1,384 @@
+/* Implements trying.h.
+ *
+ * Easy to get wrong: a program also starts on an empty volume, and on a copy of live files. Neither
+ * says anything about the backup. */
+#include "applets/manager/offsite/trying.h"
+#include <string.h>
+#include "applets/manager/offsite/runs.h"
+#include "applets/manager/offsite/trial.h"
+#include "model/condition.h"
+
+/* How long a program must keep running after its health check has passed, and without a check. */
+#define SETTLE_NS	    (5 * SECOND_NS)
+#define UNCHECKED_SETTLE_NS (20 * SECOND_NS)
+
+enum {
+	UNTRIED_MAX = 20,
+	STORED_LINES_MAX = 300, /* of all verdicts, which lie in one object */
+	TAIL_MS = 30000,
+};
+
+void trying_note(struct verifier *x, const char *text)
+{
+	struct strings *all = &x->v->verdict.untried;
+
+	text = arena_str(x->k->arena, slice_head_utf8(slice_of(text), RESTIC_LINE_MAX));
+	if (all->count < UNTRIED_MAX && !strings_have(all, text))
+		*all = strings_with(x->k->arena, all, text);
+}
+
+void trying_end_step(struct verifier *x, const char *err)
+{
+	x->v->verdict.err = x->v->verdict.err ? x->v->verdict.err : err;
+	x->v->step = VERIFY_CLEAN;
+	x->v->step_at = x->k->turn->wall_ns;
+}
+
+void trying_begin_wishes(struct verifier *x, int is_blank)
+{
+	x->wishes->wishes.count = 0;
+	x->wishes->restore_err = NULL;
+	x->wishes->restore_at = x->k->turn->wall_ns;
+	x->wishes->restore = (struct offsite_restore){ .source = x->v->repositories.items[0],
+						       .is_requested = 1,
+						       .is_blank = is_blank };
+}
+
+/* ---- results ---- */
+
+static int has_results(const struct verifier *x)
+{
+	return state_level(x->k->state) >= OFFSITE_TRIALS_LEVEL;
+}
+
+static int can_serve_trial(const struct verifier *x, const char *node_id)
+{
+	return node_id && bound_level(x->k->state, node_id) >= OFFSITE_TRIALS_LEVEL;
+}
+
+/* Returns the trial's newest task, or NULL. */
+static const struct task *find_trial_task(const struct verifier *x, int needs_container)
+{
+	const struct task *t = NULL;
+	struct state_tasks it;
+
+	for (const struct task *each = state_service_tasks(x->k->state, x->v->service_id, &it);
+	     each; each = state_tasks_next(&it)) {
+		if ((!needs_container || each->status.container_status) &&
+		    (!t || each->meta.created_at > t->meta.created_at))
+			t = each;
+	}
+	return t;
+}
+
+static void begin_reading_lines(struct verifier *x, const struct task *t)
+{
+	struct restic_part part = { RESTIC_DUMP, OFFSITE_TRIAL, .task_id = t->meta.id };
+
+	x->wishes->job = NULL; /* the wishes stay, so that no further task starts */
+	errands_begin_now(x->k, x->wishes, t->node_id,
+			  (struct restic_order){ RESTIC_TAIL, .deadline_ms = TAIL_MS,
+						 .parts = { &part, 1 } });
+	x->v->stage = TRIAL_TELLS;
+}
+
+/* reason: NULL only for OFFSITE_PASSED. */
+static void end_service(struct verifier *x, enum offsite_outcome outcome, const char *reason)
+{
+	struct offsite_verdict *verdict = &x->v->verdict;
+	const struct offsite_result result = { x->v->services.items[0], (int)outcome,
+					       .reason = reason };
+	const struct task *t = find_trial_task(x, 1);
+	struct arena *a = x->k->arena;
+
+	if (has_results(x))
+		*(struct offsite_result *)records_add(a, &verdict->results, sizeof(result)) =
+			result;
+	switch (outcome) {
+	case OFFSITE_PASSED:
+		verdict->succeeded_at = x->k->turn->wall_ns;
+		if (x->v->digest)
+			verdict->passed =
+				labels_with(a, &verdict->passed, result.service, x->v->digest);
+		break;
+	case OFFSITE_UNTRIED:
+		trying_note(x, reason);
+		break;
+	case OFFSITE_FAILED:
+		verdict->err = verdict->err ? verdict->err : reason;
+		break;
+	}
+	if (outcome != OFFSITE_PASSED && t && can_serve_trial(x, t->node_id))
+		begin_reading_lines(x, t);
+	else
+		trying_end_step(x, NULL);
+}
+
+static void end_without_data(struct verifier *x, const char *what)
+{
+	end_service(x, OFFSITE_UNTRIED,
+		    arena_printf(x->k->arena, "%s was not tried: its trial lacks %s",
+				 x->v->services.items[0], what));
+}
+
+/* What a trial lacks excuses its failure, unless it has passed without that before. */
+static void end_failed_start(struct verifier *x, const struct trial *t, const char *reason)
+{
+	struct arena *a = x->k->arena;
+	const char *name = x->v->services.items[0];
+	const int has_passed =
+		x->v->digest &&
+		slice_is(slice_of(labels_get(&x->v->verdict.passed, name)), x->v->digest);
+
+	if (t->lacks && !has_passed)
+		end_service(x, OFFSITE_UNTRIED,
+			    arena_printf(a,
+					 "%s was not tried: it has not started (%.200s), perhaps "
+					 "because its trial lacks %s",
+					 name, reason, t->lacks));
+	else
+		end_service(x, OFFSITE_FAILED,
+			    arena_printf(a, "%s does not start on its backup: %s; %s", name, reason,
+					 has_passed ?
+						 "it has passed before with the same settings" :
+						 "if it needs another service, say so with "
+						 "depends_on"));
+}
+
+static uint32_t count_verdict_lines(const struct offsite_verdict *v)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < v->results.count; i++)
+		count += LIST_AT(&v->results, struct offsite_result, i)->lines.count;
+	return count;
+}
+
+/* The result stands, also if the node cannot read the lines. */
+static void take_last_lines(struct verifier *x)
+{
+	const struct restic_report *in = x->wishes->job ? errands_result(x->k, x->wishes) : NULL;
+	const struct list *results = &x->v->verdict.results;
+	struct offsite_result *result = LIST_AT(results, struct offsite_result, results->count - 1);
+	uint32_t stored = count_verdict_lines(&x->v->verdict);
+	struct arena *a = x->k->arena;
+
+	if (x->wishes->job && !in)
+		return;
+	for (uint32_t i = 0; i < x->plan->verdicts.count; i++)
+		stored +=
+			count_verdict_lines(LIST_AT(&x->plan->verdicts, struct offsite_verdict, i));
+	/* Half of the room is for failures alone. */
+	const int has_room = stored < (result->outcome == OFFSITE_FAILED ? STORED_LINES_MAX :
+									   STORED_LINES_MAX / 2);
+
+	for (uint32_t i = 0; in && has_room && i < in->lines.count && i < RESTIC_LINES_MAX; i++)
+		result->lines =
+			strings_with(a, &result->lines,
+				     arena_str(a, slice_head_utf8(slice_of(in->lines.items[i]),
+								  RESTIC_LINE_MAX)));
+	trying_end_step(x, NULL);
+}
+
+/* ---- before the start ---- */
+
+static void begin_copy(struct verifier *x, const struct trial_bind *b)
+{
+	struct restic_part part = { RESTIC_VOLUME, b->source, .is_live = !b->is_for_dump };
+	struct restic_order order = { RESTIC_COPY, .parts = { &part, 1 } };
+	const char *snapshot = b->part ? runs_snapshot(x->source, x->run, b->part)->id : NULL;
+
+	if (b->part) {
+		part.name = b->part->name;
+		order.inside = b->source + strlen(part.name);
+		order.snapshots = (struct strings){ &snapshot, 1 };
+	}
+	trying_begin_wishes(x, 0);
+	(b->part ? errands_begin : errands_begin_now)(x->k, x->wishes, x->v->node_id, order);
+}
+
+/* A backup lacks the files of a later release. The host has those. */
+static void take_copy(struct verifier *x, const struct restic_report *in)
+{
+	struct arena *a = x->k->arena;
+	const struct restic_order *order = &x->wishes->job->order;
+	const struct restic_part *part = order->parts.items;
+	struct offsite_copy copy = { arena_printf(a, "%s%s", part->name,
+						  order->inside ? order->inside : ""),
+				     .is_from_backup = order->snapshots.count > 0 };
+
+	x->wishes->job = NULL;
+	if (copy.is_from_backup && in->err) {
+		end_service(x, OFFSITE_FAILED,
+			    arena_printf(a, "%s cannot be restored: %s", copy.source, in->err));
+	} else if (copy.is_from_backup && in->is_absent) {
+		trying_note(x, arena_printf(a, "%s is not in that backup", copy.source));
+		begin_copy(x, &(struct trial_bind){ .source = copy.source });
+	} else {
+		copy.path = slice_has_prefix(slice_of(in->path), "/") ?
+				    arena_str(a, slice_of(in->path)) :
+				    NULL;
+		if (in->err || in->is_absent)
+			copy.flaw = in->err ? arena_str(a, slice_of(in->err)) :
+					      "it begins empty for the dump";
+		*(struct offsite_copy *)records_add(a, &x->v->copies, sizeof(copy)) = copy;
+	}
+}
+
+static int has_saved_copy(const struct verifier *x, const struct trial *t)
+{
+	for (uint32_t i = 0; i < t->binds.count; i++) {
+		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
+		const struct offsite_copy *copy = trial_find_copy(x->v, b->source);
+
+		if (b->is_written && copy && copy->is_from_backup)
+			return 1;
+	}
+	return 0;
+}
+
+static void deploy_trial(struct verifier *x, const struct service *s, const struct trial *t)
+{
+	struct offsite_pass *k = x->k;
+
+	if (state_find_name(k->state, OBJECT_SERVICE, OFFSITE_TRIAL)) {
+		end_service(x, OFFSITE_FAILED,
+			    "a service has the name " OFFSITE_TRIAL ": remove it");
+		return;
+	}
+	trying_begin_wishes(x, 1);
+	for (uint32_t i = 0; i < x->run->parts.count; i++) {
+		const struct offsite_run_part *p =
+			LIST_AT(&x->run->parts, struct offsite_run_part, i);
+		const struct restic_part part = { p->kind, p->name,
+						  .target = trial_target(t, s, p) };
+
+		if (part.target)
+			records_wish(k->arena, x->wishes, &part,
+				     runs_snapshot(x->source, x->run, p));
+	}
+	if (!x->wishes->wishes.count && !has_saved_copy(x, t)) {
+		end_without_data(x, t->gap ? t->gap : "its data");
+		return;
+	}
+	txn_put(k->turn->txn, OBJECT_SERVICE, &t->service);
+	x->v->digest = has_results(x) ? trial_digest(k->arena, s, t) : NULL;
+	x->v->stage = TRIAL_RUNS;
+	x->v->step_at = k->turn->wall_ns;
+}
+
+static void prepare_trial(struct verifier *x, const struct service *s, const struct trial *t)
+{
+	if (x->wishes->job) {
+		const struct restic_report *in = errands_result(x->k, x->wishes);
+
+		if (in)
+			take_copy(x, in);
+		return;
+	}
+	for (uint32_t i = 0; x->v->node_id && i < t->binds.count; i++) {
+		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
+
+		if (!trial_find_copy(x->v, b->source)) {
+			x->v->stage = TRIAL_COPIES;
+			begin_copy(x, b);
+			return;
+		}
+	}
+	deploy_trial(x, s, t);
+}
+
+/* ---- the start ---- */
+
+/* Some servers exit with 0 when they cannot read their data. */
+static int is_meant_to_end(const struct verifier *x, const struct service *s)
+{
+	const struct task *last = cover_task(x->k->state, s, 0);
+
+	return s->job_status ||
+	       (last && (task_has_succeeded(last) || condition_has_long_delay(last)));
+}
+
+static int has_passed_trial(const struct verifier *x, const struct service *s, const struct task *t)
+{
+	const struct health_config *check = t->spec.container_spec->healthcheck;
+	const int has_proof = (check && check->test.count > 1) || cover_settings(s).backup_load;
+
+	if (task_has_succeeded(t))
+		return is_meant_to_end(x, s);
+	return condition_of_task(t) == SLOT_READY &&
+	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
+}
+
+static void follow_trial(struct verifier *x, const struct service *s, const struct trial *trial)
+{
+	struct offsite_pass *k = x->k;
+	const struct task *t = find_trial_task(x, 0);
+	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
+	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
+	const int is_restored = !x->wishes->wishes.count;
+	const int has_passed = is_restored && t && has_passed_trial(x, s, t);
+	const int64_t since =
+		x->wishes->restore_at > x->v->step_at ? x->wishes->restore_at : x->v->step_at;
+
+	if (x->wishes->restore_err)
+		end_service(x, OFFSITE_FAILED, x->wishes->restore_err);
+	else if (!state_service(k->state, x->v->service_id))
+		end_service(x, OFFSITE_FAILED, "the service " OFFSITE_TRIAL " was removed");
+	else if (has_passed && trial->gap)
+		end_without_data(x, trial->gap);
+	else if (has_passed)
+		end_service(x, OFFSITE_PASSED, NULL);
+	else if (is >= SLOT_STOPPED && !x->wishes->job)
+		end_failed_start(x, trial, reason ? reason : "it has ended");
+	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)
+		end_failed_start(x, trial, reason ? reason : "it is not healthy after ten minutes");
+}
+
+/* Returns the service to try, or NULL after it has ended the step. */
+static const struct service *require_original(struct verifier *x)
+{
+	const struct service *s =
+		state_find_name(x->k->state, OBJECT_SERVICE, x->v->services.items[0]);
+
+	if (s && x->run && !runs_find_missing(x->source, x->run))
+		return s;
+	end_service(x, OFFSITE_FAILED,
+		    "its services or its backup have changed meanwhile: verify it again");
+	return NULL;
+}
+
+void trying_begin(struct verifier *x)
+{
+	char *id = arena_new(x->k->arena, ID_LEN + 1);
+
+	id_new(x->k->turn->rng, id);
+	x->v->service_id = id;
+	x->v->step = VERIFY_SERVICE;
+	const struct service *s = require_original(x);
+
+	if (!s)
+		return;
+	x->v->node_id = can_serve_trial(x, trial_node(x->k, s)) ? trial_node(x->k, s) : NULL;
+	const struct trial t = trial_build(x->k, s, x->run, x->v);
+
+	prepare_trial(x, s, &t);
+}
+
+void trying_run(struct verifier *x)
+{
+	if (x->v->stage == TRIAL_TELLS) {
+		take_last_lines(x);
+		return;
+	}
+	const struct service *s = require_original(x);
+
+	if (!s)
+		return;
+	const struct trial t = trial_build(x->k, s, x->run, x->v);
+
+	if (x->v->stage == TRIAL_COPIES)
+		prepare_trial(x, s, &t);
+	else
+		follow_trial(x, s, &t);
+}

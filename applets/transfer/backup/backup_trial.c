@@ -1,0 +1,207 @@
+/* Serves a trial of `verify`. Implements the backup_trial functions of backup_job.h.
+ *
+ * Easy to get wrong: a task may change a folder while root copies it. So each name is opened below
+ * its open folder, and no link is followed. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/backup/backup_job.h"
+#include "applets/transfer/job/job.h"
+#include "applets/transfer/job/own_mount.h"
+#include "docker/logmux.h"
+#include "io/file.h"
+
+enum {
+	COPY_BYTES_MAX = 1 << 30, /* a media library must not fill the node's disk each week */
+	COPY_ENTRY_BYTES = 4096, /* what a name counts for, so their number has a limit, too */
+	COPY_DEPTH_MAX = 64,
+	TAIL_BYTES_MAX = 1 << 20, /* engines split a line at 16 KiB */
+};
+
+struct copier {
+	struct job *job;
+	const char *source; /* for messages */
+	int is_dry; /* it only counts */
+	uint64_t bytes;
+	uint32_t depth;
+	struct {
+		DIR *from;
+		int to_fd;
+	} folders[COPY_DEPTH_MAX];
+};
+
+const char *backup_trial_folder(struct job *job, const struct transfer *x)
+{
+	static const char *const signs[] = { "claimed", "manifest" };
+	struct arena *a = &job->arena;
+
+	if (!x->slot || x->backup->parts.count != 1)
+		job_fail(ERR_INVALID, "the order names nothing to copy");
+	const char *slot = arena_printf(a, "%s/%s", job->folder, x->slot);
+	const char *folder = arena_printf(a, "%s/%s", slot, x->task_id);
+
+	job_enter_copies(job);
+	(void)mkdir(slot, 0700); /* an earlier copy may have made it */
+	/* With these, the daemon keeps the slot exactly as long as a duty names it. */
+	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
+		close(job_check(creat(arena_printf(a, "%s/%s", slot, signs[i]), 0600), slot));
+	job_remove_tree(folder);
+	job_check(mkdir(folder, 0700), folder);
+	return folder;
+}
+
+/* Returns the new file or folder, open; -1 for a link. */
+static int create_copy(struct copier *c, int in, const struct stat *st, int to_fd, const char *name)
+{
+	if (S_ISLNK(st->st_mode)) {
+		char target[FILE_PATH_MAX] = "";
+
+		job_check(readlinkat(in, "", target, sizeof(target) - 1), c->source);
+		job_check(symlinkat(target, to_fd, name), c->source);
+		return -1;
+	}
+	const int is_folder = S_ISDIR(st->st_mode);
+
+	if (is_folder)
+		job_check(mkdirat(to_fd, name, 0700), c->source);
+	const int out = job_check(
+		openat(to_fd, name, is_folder ? O_RDONLY : O_WRONLY | O_CREAT | O_EXCL, 0600),
+		c->source);
+
+	while (!is_folder && job_check(sendfile(out, in, NULL, 1 << 20), c->source))
+		job_check_room(c->job, out);
+	job_check(fchown(out, st->st_uid, st->st_gid), c->source);
+	job_check(fchmod(out, st->st_mode & 07777), c->source);
+	job_check(futimens(out, (struct timespec[]){ st->st_mtim, st->st_mtim }), c->source);
+	return out;
+}
+
+/* Copies a file or link, or enters a folder. A socket, pipe or device leads to something live, so
+ * it is left out. path_fd: of O_PATH. */
+static void copy_entry(struct copier *c, int path_fd, int to_fd, const char *name)
+{
+	char again[32];
+	struct stat st;
+
+	job_check(fstat(path_fd, &st), c->source);
+	c->bytes += (uint64_t)st.st_size + COPY_ENTRY_BYTES;
+	if (c->bytes > COPY_BYTES_MAX || c->depth == COPY_DEPTH_MAX)
+		job_fail(ERR_LIMIT, "%s is too large to copy for a trial", c->source);
+	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode) && !S_ISLNK(st.st_mode))
+		return;
+	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", path_fd); /* it fits */
+	const int in =
+		job_check(S_ISLNK(st.st_mode) ? dup(path_fd) : open(again, O_RDONLY), c->source);
+	const int out = c->is_dry ? -1 : create_copy(c, in, &st, to_fd, name);
+
+	if (S_ISDIR(st.st_mode)) {
+		c->folders[c->depth].to_fd = out;
+		c->folders[c->depth].from = fdopendir(in);
+		job_check(c->folders[c->depth++].from ? 0 : -1, c->source);
+		return;
+	}
+	close(in);
+	if (out >= 0)
+		close(out);
+}
+
+static void copy_tree(struct copier *c, int top_fd, const char *to, int with_content)
+{
+	copy_entry(c, top_fd, AT_FDCWD, to);
+	while (c->depth) {
+		DIR *from = c->folders[c->depth - 1].from;
+		const int to_fd = c->folders[c->depth - 1].to_fd;
+		const struct dirent *e = with_content ? readdir(from) : NULL;
+
+		if (!e) {
+			closedir(from);
+			if (to_fd >= 0)
+				close(to_fd);
+			c->depth--;
+		} else if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0) {
+			const int fd = openat(dirfd(from), e->d_name, O_PATH | O_NOFOLLOW);
+
+			if (fd < 0 && errno == ENOENT)
+				continue;
+			copy_entry(c, job_check(fd, c->source), to_fd, e->d_name);
+			close(fd);
+		}
+	}
+}
+
+struct restic_report backup_trial_copy(struct job *job, const struct transfer *x)
+{
+	const char *to = arena_printf(&job->arena, "%s/copy", backup_trial_folder(job, x));
+	const struct restic_part *part = x->backup->parts.items;
+	struct stat st;
+
+	job_refuse_unseen(job_check_path(job, part->name));
+	const int fd = job_check(open(part->name, O_PATH), part->name);
+
+	job_check(fstat(fd, &st), part->name);
+	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
+		job_fail(ERR_UNSUPPORTED, "%s is neither a file nor a folder", part->name);
+	copy_tree(&(struct copier){ job, part->name, .is_dry = 1 }, fd, to, part->is_live);
+	copy_tree(&(struct copier){ job, part->name, .is_dry = 0 }, fd, to, part->is_live);
+	return (struct restic_report){ .path = own_mount_path(job, to),
+				       .is_absent = S_ISDIR(st.st_mode) && !part->is_live };
+}
+
+/* ---- the last lines ---- */
+
+/* Keeps only the last lines that a report may have. */
+static void add_last_lines(struct arena *a, struct strings *all, const char *prefix,
+			   struct slice text)
+{
+	while (text.len) {
+		struct slice line = slice_head_utf8(slice_cut(&text, '\n'), RESTIC_LINE_MAX);
+
+		line.len -= line.len && line.data[line.len - 1] == '\r';
+		if (all->count == RESTIC_LINES_MAX)
+			*all = (struct strings){ all->items + 1, all->count - 1 };
+		*all = strings_with(a, all, arena_printf(a, "%s%.*s", prefix, SLICE_ARGS(line)));
+	}
+}
+
+static void append_output(void *context, int fd, struct slice bytes)
+{
+	(void)fd;
+	buf_add(context, bytes.data, bytes.len);
+}
+
+struct restic_report backup_trial_tail(struct job *job, const struct transfer *x)
+{
+	const struct restic_part *part = x->backup->parts.items;
+	const struct json *container = backup_load_inspect(job, part->task_id);
+	const struct json *check =
+		json_first(json_get(json_get(json_get(container, "State"), "Health"), "Log"));
+	struct arena *a = &job->arena;
+	struct restic_report report = { 0 };
+	struct buf log;
+	const struct runner reader = { a, job->runner.engine_path, 1, append_output, &log };
+	enum logmux_stream stream;
+	struct logmux mux;
+	uint64_t code = 0;
+
+	if (!container)
+		return report;
+	buf_init(&log, TAIL_BYTES_MAX);
+	runner_ask(&reader, "/containers/%s/logs?stdout=1&stderr=1&tail=10",
+		   json_text(a, container, "Id"), -1);
+	logmux_init(&mux, json_is_true(json_get(json_get(container, "Config"), "Tty")));
+	for (struct slice rest = buf_slice(&log), piece;
+	     logmux_next(&mux, &rest, &stream, &piece) > 0;)
+		add_last_lines(a, &report.lines, "", piece);
+	buf_done(&log);
+	while (check && json_next(check))
+		check = json_next(check);
+	if (json_to_u64(json_get(check, "ExitCode"), &code) < 0 || code)
+		add_last_lines(a, &report.lines,
+			       "health check: ", json_string(json_get(check, "Output")));
+	return report;
+}
