@@ -168,6 +168,50 @@ fill_level_3() {
 	check "  and a deploy token" sb 1 web token --stack notes ci
 }
 
+# fill_blog RELEASE: commits and deploys the project `blog`, which has its own folder in the swarm. The
+# link keeps ./pages from travelling as secrets, so each release stores a version of it.
+fill_blog() {
+	x 1 sh -c "mkdir -p /root/blog/pages /root/blog/uploads && cd /root/blog && cat >compose.yaml &&
+		echo $1 >pages/index.html && ln -sf index.html pages/home &&
+		echo logo >uploads/logo && echo unrotated >word &&
+		git init -q && git config remote.origin.url https://example.org/blog.git && git add . &&
+		git -c user.name=ann -c user.email=ann@example.org commit -qm $1" <<-'YAML' && blog_up --message "release $1"
+			x-quick: &quick
+			  image: lab/box
+			  restart: always
+			  stop_grace_period: 10ms
+			  deploy: {update_config: {monitor: 1ms}, placement: {constraints: [node.hostname==h1]}}
+			services:
+			  db:
+			    <<: *quick
+			    command: sleep 100000
+			    volumes: ["db:/db"]
+			    secrets: [word]
+			    labels: [swarmbox.backup.dump=echo rows, swarmbox.backup.load=cat >/db/loaded]
+			  app:
+			    <<: *quick
+			    command: httpd -f -h /pages
+			    volumes: ["./pages:/pages:ro", "./uploads:/uploads"]
+			    depends_on: [db]
+			volumes: {db: }
+			secrets: {word: {file: word}}
+		YAML
+}
+blog_up() { SWARMBOX_USER=ann sb 1 compose -f /root/blog/compose.yaml up -d --wait --folders=swarm "$@"; }
+blog_files() { sb 1 service exec blog_app sh -c 'cat /pages/index.html /uploads/logo /uploads/photo | xargs'; }
+
+# fill_level_4: what 0.5 has added, as checks. Each step also leaves entries in the audit log.
+fill_level_4() {
+	check "a project with its own folder" fill_blog one
+	check "  to which a task writes" sb 1 service exec blog_app sh -c 'echo photo >/uploads/photo'
+	check "  a rotated secret" eval 'echo rotated | sb 1 secret rotate -q blog_word -'
+	check "  a second release" fill_blog two
+	check "  which succeeds" eventually 20 has 'succeeded.*release two' sb 1 stack history blog
+	check "  with its files and the data" is "two logo photo" blog_files
+	check "a login for that stack" sb 1 web --name bob --stack blog --expires 30d
+	check "a token that expires" sb 1 web token --expires 30d graphs
+}
+
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
 fill_swarm() {
 	local part

@@ -18,6 +18,10 @@ SOURCES = {
 }
 if int(sys.argv[2]) >= 3:
     SOURCES |= {"revisions": "/swarm/stacks/notes/history", "volumes": "/swarm/volumes"}
+if int(sys.argv[2]) >= 4:
+    SOURCES |= {"audit": "/swarm/audit", "projects": "/swarm/projects",
+                "record": "/swarm/projects/blog", "releases": "/swarm/stacks/blog/history"}
+NAMES = ("ID", "Id", "Key", "Name", "Revision", "Number")
 CHANGING = re.compile(
     r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"
     r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
@@ -47,6 +51,6 @@ for kind, target in SOURCES.items():
             # Compose removes a replaced container, and its node may later report none.
             item["Status"].get("ContainerStatus", {}).pop("ContainerID", None)
         if not item.get("Link"):    # a link to log in expires
-            name = next(item[key] for key in ("ID", "Id", "Key", "Name", "Revision") if key in item)
+            name = next(item[key] for key in NAMES if key in item)
             lines += flatten(item, f"{kind} {name} ")
 print(*sorted(line for line in lines if not CHANGING.match(line)), sep="\n")

@@ -19,7 +19,8 @@ LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
-RELEASE=${PREVIOUS_COMMIT:-04788534}    # from which the tests upgrade: the last one, 0.4
+RELEASE=${PREVIOUS_COMMIT:-5f01a2f4}    # from which the tests upgrade: the last one, 0.5
+NEW_LEVEL=5                             # to which a swarm then rises
 PATIENCE_S=${LAB_PATIENCE_S:-60}
 # With LAB_IP=6 the wire has no IPv4: WIRE is the version of IP there, and WIRE_TABLES filters it.
 WIRE=4 WIRE_TABLES=iptables

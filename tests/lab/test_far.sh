@@ -63,9 +63,9 @@ sb 1 service create -q --name near --constraint node.hostname==h1 lab/box >/dev/
 zeros_from() { sb 2 service exec "$1" head -c 100000000 /dev/zero | wc -c; }
 check "a fast node does not flood the link to a follower" is 100000000 zeros_from near
 
-# A worker and a manager of the last release.
-previous=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
-check "the last release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE"
+# A worker and a manager of 0.4, which have no windows.
+previous=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
+check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534
 "$LAB" delay 1 0
 sb_kill 3
 SWARMBOX=$previous start 3 >/dev/null

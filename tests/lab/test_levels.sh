@@ -11,9 +11,9 @@ only_slow "levels"
 case $RELEASE in
 7f8de1ea) OLD_LEVEL=1 ;;
 47c62312) OLD_LEVEL=2 ;;
-*) OLD_LEVEL=3 ;;
+04788534) OLD_LEVEL=3 ;;
+*) OLD_LEVEL=4 ;;
 esac
-NEW_LEVEL=4
 unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
@@ -98,6 +98,10 @@ kinds="configs keys logins networks nodes secrets services swarm tasks"
 if [ $OLD_LEVEL -ge 3 ]; then
 	fill_level_3 4
 	kinds="${kinds/nodes/nodes revisions} volumes"
+fi
+if [ $OLD_LEVEL -ge 4 ]; then
+	fill_level_4
+	kinds="audit ${kinds/nodes/nodes projects record releases}"
 fi
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
@@ -199,6 +203,17 @@ if [ $OLD_LEVEL != 1 ]; then
 	for i in 1 4; do
 		check "  h$i serves its route" is ok x 0 curl -sSf -m 20 -H 'Host: app.test' "http://$("$LAB" ip $i)/"
 	done
+fi
+
+if [ $OLD_LEVEL -ge 4 ]; then
+	check "this version's up of the project with its own folder" new 1 compose -f /root/blog/compose.yaml up -d --wait
+	check "  replaces no container" eventually 10 is "$before" containers
+	check "  and keeps the rotated secret" is rotated new 1 service exec blog_db cat /run/secrets/word
+	check "the release's command brings new files" fill_blog three
+	check "  beside the data" is "three logo photo" blog_files
+	check "a rollback" new 1 stack rollback blog
+	check "  finds the files that the release has stored" eventually 10 is "two logo photo" blog_files
+	check "the audit log continues" has 'stack rollback +blog' old 2 audit
 fi
 
 if [ $OLD_LEVEL -ge 3 ]; then

@@ -13,7 +13,7 @@ lab_begin 2
 cd "$LAB_TMP" || exit 1
 
 old() { SWARMBOX=$OLD "$@"; }
-upgrade() { sb_kill "$1" && start "$1" && eventually 30 has 'Level: 4' sb "$1" info; }
+upgrade() { sb_kill "$1" && start "$1" && eventually 30 has "Level: $NEW_LEVEL" sb "$1" info; }
 turn_on() { (umask 077 && offsite_enable --schedule @yearly --keep last=2 >key); }
 recover() {
 	sb 2 offsite recover --key-file key --credentials "$CREDENTIALS" --advertise-addr "$(address 2)" "$@" "$DESTINATION"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The logins, tokens and scripts of the release 04788534 work unchanged: with managers of both
-# versions, and at level 4.
+# versions, and after the level has risen.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/lib.sh"

@@ -115,7 +115,7 @@ for order in "1 2 3 4" "4 3 2 1"; do
 		check "  and runs this version" is new version_running "$i"
 		check "  all four operations are still under way" eventually 10 all_are_under_way
 	done
-	check "the level rises" eventually 20 is 4 level
+	check "the level rises" eventually 20 is "$NEW_LEVEL" level
 	finish
 done
 lab_end

@@ -418,9 +418,26 @@ static int has_disk_of_lab(void)
 	return statfs("/root", &disk) == 0 && disk.f_type == OVERLAYFS_SUPER_MAGIC;
 }
 
-static void check_holding(const struct list *items, const char *name, uint64_t generation,
-			  uint64_t step)
+static const struct marks_case {
+	const char *mark, *manager, *copy;
+	struct volume_mark of_volume, of_folder;
+} released_marks[] = {
+	{ "04788534/volume.generation",
+	  "04788534/manager",
+	  "04788534/copy",
+	  { "data.1", .generation = 0x1a2c400899d, .step = 65536 },
+	  { "/root/notes/data", .generation = 0x1a2c4025332, .step = 5 } },
+	{ "5f01a2f4/volume.generation",
+	  "5f01a2f4/manager",
+	  "5f01a2f4/copy",
+	  { "data.1", .generation = 0x1a2d423d7a1, .step = 65536, .line = 0x1a2d423d7a1 },
+	  { "/root/notes/data", .generation = 0x1a2d4277a42, .step = 5, .line = 0x1a2d4240e12 } },
+};
+static const struct marks_case *marked;
+
+static void check_holding(const struct list *items, const struct volume_mark *mark)
 {
+	const char *name = mark->name;
 	const struct session_holding *found = &(struct session_holding){ 0 };
 
 	for (uint32_t i = 0; i < items->count; i++) {
@@ -428,21 +445,22 @@ static void check_holding(const struct list *items, const char *name, uint64_t g
 			found = LIST_AT(items, struct session_holding, i);
 	}
 	CHECK_STR(found->name, name);
-	CHECK_INT(found->generation, generation);
-	CHECK_INT(found->step, step);
+	CHECK_INT(found->generation, mark->generation);
+	CHECK_INT(found->step, mark->step);
+	CHECK_INT(found->line, mark->line);
 	CHECK_INT(found->is_off_disk, *name == '/' && !has_disk_of_lab());
 }
 
 static void list_marked_data(void)
 {
 	const struct transfer x = { .action = TRANSFER_LIST, .is_copied = 1 };
-	const struct slice mark = golden_read("04788534/volume.generation");
+	const struct slice mark = golden_read(marked->mark);
 	struct session_holdings got;
 	int status = -1;
 
 	scratch_write(bench_path("_data.generation"), mark.data, mark.len);
-	golden_copy("04788534/manager", bench.folder);
-	golden_copy("04788534/copy", bench_path("sender/slot.1"));
+	golden_copy(marked->manager, bench.folder);
+	golden_copy(marked->copy, bench_path("sender/slot.1"));
 	CHECK_INT(
 		symlink(bench_path("raft"), bench_path("folders/p06mtbaftl6jbmugvcp2e1fkv/_data")),
 		0);
@@ -451,16 +469,20 @@ static void list_marked_data(void)
 	CHECK_INT(model_parse(&bench.arena, &session_holdings_table, MODEL_STORE,
 			      golden_read_path(bench_path("said")), &got, NULL),
 		  0);
-	check_holding(&got.items, "data.1", 0x1a2c400899d, 65536);
-	check_holding(&got.items, "/root/notes/data", 0x1a2c4025332, 5);
+	check_holding(&got.items, &marked->of_volume);
+	check_holding(&got.items, &marked->of_folder);
 	CHECK_INT(got.copies.count, 1);
-	CHECK_INT(LIST_AT(&got.copies, struct session_stored, 0)->generation, 0x1a2c400899d);
+	CHECK_INT(LIST_AT(&got.copies, struct session_stored, 0)->generation,
+		  marked->of_volume.generation);
 	CHECK_INT(LIST_AT(&got.copies, struct session_stored, 0)->step, 65536);
 }
 
 TEST(a_node_reports_the_released_marks_of_a_volume_a_folder_and_a_copy)
 {
-	with_bench(list_marked_data);
+	for (size_t i = 0; i < sizeof(released_marks) / sizeof(*released_marks); i++) {
+		marked = &released_marks[i];
+		with_bench(list_marked_data);
+	}
 }
 
 /* Checks the volume for a start, and returns the line that the node lists afterwards. */

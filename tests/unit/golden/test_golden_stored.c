@@ -37,7 +37,7 @@ static const struct folder_case {
 	int writes_more;
 } folders[] = {
 	{ "44a9554/manager", 0, 1 },  { "44a9554/locked", 1, 1 },   { "7f8de1ea/manager", 0, 0 },
-	{ "47c62312/manager", 0, 0 }, { "04788534/manager", 0, 0 },
+	{ "47c62312/manager", 0, 0 }, { "04788534/manager", 0, 0 }, { "5f01a2f4/manager", 0, 0 },
 };
 
 static struct arena arena;
@@ -187,6 +187,7 @@ TEST(a_saved_state_of_every_kind_of_object_is_saved_again_unchanged)
 	check_saved_state("7f8de1ea/manager.state", 0);
 	check_saved_state("47c62312/manager.state", 3);
 	check_saved_state("04788534/manager.state", 6);
+	check_saved_state("5f01a2f4/manager.state", 9);
 }
 
 /* ---- snapshots ---- */
@@ -277,6 +278,7 @@ static void add_change(struct txn *t, const struct json *change)
 static void rebuild_transaction(const struct entry *e, struct slice *bytes)
 {
 	const struct json *root;
+	struct audit_entry audit;
 	int64_t time_ns;
 	struct txn t;
 
@@ -286,6 +288,10 @@ static void rebuild_transaction(const struct entry *e, struct slice *bytes)
 	t.entry.level = e->level;
 	for (const struct json *c = json_first(json_get(root, "Changes")); c; c = json_next(c))
 		add_change(&t, c);
+	if (json_get(root, "Audit")) {
+		CHECK_INT(audit_log_parse(&arena, json_get(root, "Audit"), &audit), 0);
+		t.audit = &audit;
+	}
 	CHECK_INT(txn_reply(&t, e->id, &e->outcome), 0);
 	CHECK_INT(txn_finish(&t, bytes), 0);
 	*bytes = arena_copy(&arena, *bytes);
@@ -364,7 +370,7 @@ static void check_segment(const struct folder_case *c)
 TEST(a_log_is_written_as_the_releases_wrote_it)
 {
 	for_each_folder(check_segment);
-	CHECK_INT(kinds_put, (2U << OBJECT_REPOSITORY) - 1);
+	CHECK_INT(kinds_put, (2U << OBJECT_PROJECT) - 1);
 	CHECK_INT(verbs_seen, (2U << KV_DELETE_TREE) - (1U << KV_PUT));
 }
 
@@ -435,6 +441,7 @@ TEST(a_workers_folder_is_written_as_the_release_wrote_it)
 	begin_stored_test();
 	check_worker_folder("7f8de1ea/worker");
 	check_worker_folder("04788534/worker");
+	check_worker_folder("5f01a2f4/worker");
 }
 
 /* ---- backups ---- */
@@ -486,6 +493,7 @@ TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
 	check_backup_text("7f8de1ea/manager");
 	check_backup_text("47c62312/manager");
 	check_backup_text("04788534/manager");
+	check_backup_text("5f01a2f4/manager");
 }
 
 /* ---- files that helpers read ---- */
@@ -523,6 +531,7 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 	check_netmap_records("7f8de1ea/netmap.json");
 	check_netmap_records("47c62312/netmap.json");
 	check_netmap_records("04788534/netmap.json");
+	check_netmap_records("5f01a2f4/netmap.json");
 }
 
 static struct slice find_in_keyring(const char *name)

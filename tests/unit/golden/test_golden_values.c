@@ -103,15 +103,16 @@ static void collect_assigned(const struct session_order *order, struct strings *
 				    LIST_AT(&assign->networks, struct network, i)->spec.name);
 }
 
-TEST(a_released_workers_assignments_have_its_task_network_and_secret)
+static void check_assignments(const char *folder)
 {
 	static struct place node;
 	struct strings assigned = { 0 };
 	struct session_order order;
 	struct json_writer w;
 
-	begin_values_test();
-	place_copy(&node, "04788534/worker");
+	buf_reset(&text);
+	buf_reset(&again);
+	place_copy(&node, folder);
 	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
 	CHECK_INT(assignment_file_read(&node.dir.folder, &node.dir.key, &text, NULL), 0);
 	datadir_close(&node.dir);
@@ -131,6 +132,13 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	CHECK(strings_have(&assigned, "web"));
 	CHECK(strings_have(&assigned, "shop"));
 	CHECK(strings_have(&assigned, "bm90IGEgcmVhbCBwYXNzd29yZA==")); /* not a real password */
+}
+
+TEST(a_released_workers_assignments_have_its_task_network_and_secret)
+{
+	begin_values_test();
+	check_assignments("04788534/worker");
+	check_assignments("5f01a2f4/worker");
 }
 
 TEST(a_copy_to_a_released_worker_is_ordered_at_that_workers_level)
