@@ -274,6 +274,7 @@ static int read_secret(struct cli *cli, const char *prompt, struct buf *out, str
 	struct termios shown, hidden;
 	int err;
 
+	ahead_forget(cli->ahead);
 	if (tcgetattr(STDIN_FILENO, &shown) < 0)
 		return read_line(out, msg);
 	catch_interrupts();

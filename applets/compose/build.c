@@ -23,7 +23,7 @@ static const char *ask_users_docker(struct project *p, const char *const *argv)
 		;
 	text = arena_str(p->cli->arena, slice_trim(buf_slice(&out)));
 	buf_done(&out);
-	return p->edge->finish() ? text : NULL;
+	return p->edge->finish(p->cli) ? text : NULL;
 }
 
 /* Returns 1 if the user's docker has an engine with the manager's architecture. */
@@ -114,7 +114,7 @@ static int bring_to_manager(struct project *p, const char *name, int quiet, stru
 	if (err < 0)
 		return err;
 	err = images_post(p->cli, &r, (void *)&p->edge, 1, msg);
-	if (!p->edge->finish() && err == 0)
+	if (!p->edge->finish(p->cli) && err == 0)
 		return errmsg_set(msg, ERR_IO, "'docker save' failed");
 	return err;
 }
@@ -133,7 +133,7 @@ static int build_with_docker(struct project *p, const struct stack_build *b, int
 
 	if (err < 0)
 		return err;
-	if (!p->edge->finish())
+	if (!p->edge->finish(p->cli))
 		return errmsg_set(msg, ERR_IO, "'docker build' failed");
 	return bring_to_manager(p, b->tags.items[b->tags.count - 1], quiet, msg);
 }

@@ -85,12 +85,12 @@ struct compose_edge {
 	int (*start)(struct arena *a, const struct compose_program *p, struct errmsg *msg);
 	/* Appends the program's next output. Returns 1, or 0 at the end. */
 	int (*read)(struct buf *out);
-	/* Waits for the program. Returns 1 if it has succeeded. */
-	int (*finish)(void);
+	/* Waits for the program, and drops the reads ahead. Returns 1 if it has succeeded. */
+	int (*finish)(struct cli *cli);
 	/* As cli->wait, after Ctrl-C: the next one ends the process. */
 	int (*pause)(struct cli *cli, uint64_t ms);
 	/* Asks "Are you sure?". Returns 1 for yes. */
-	int (*confirm)(void);
+	int (*confirm)(struct cli *cli);
 	/* Returns 1 if a program of this computer has the published port. */
 	int (*is_port_busy)(const struct port_config *port);
 	/* Starts a copy of the process, which calls `take` with 0 if this process dies; take = NULL

@@ -424,10 +424,8 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 		return leave_to_nodes(p, m, msg);
 	builds |= can_build && !m->image;
 	err = builds ? build_member(p, m, &o->build, msg) : 0;
-	if (err == 0 && builds) {
-		ahead_forget(p->cli->ahead); /* another program may have built it */
+	if (err == 0 && builds)
 		err = images_inspect(p, m, msg);
-	}
 	if (!m->image && p->is_dry)
 		return err;
 	if (err == 0 && !m->image)

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "applets/cli/ahead.h"
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
@@ -154,10 +155,11 @@ static int read_helper_program(struct buf *out)
 	return n > 0 || (n < 0 && errno == EINTR);
 }
 
-static int finish_helper_program(void)
+static int finish_helper_program(struct cli *cli)
 {
 	int status = 1;
 
+	ahead_forget(cli->ahead);
 	close(child_output);
 	while (waitpid(child, &status, 0) < 0 && errno == EINTR)
 		;
@@ -166,16 +168,17 @@ static int finish_helper_program(void)
 
 static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 {
-	(void)cli;
+	ahead_forget(cli->ahead);
 	signal(SIGINT, SIG_DFL);
 	poll(NULL, 0, (int)ms);
 	return 0;
 }
 
-static int confirm_at_terminal(void)
+static int confirm_at_terminal(struct cli *cli)
 {
 	char line[64] = "";
 
+	ahead_forget(cli->ahead);
 	output_printf(OUTPUT_ERR, "Are you sure? [y/N] ");
 	return fgets(line, sizeof(line), stdin) && (*line == 'y' || *line == 'Y');
 }

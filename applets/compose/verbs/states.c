@@ -211,7 +211,7 @@ int states_remove(struct cli *cli)
 		return 0;
 	}
 	cli_printf(cli, CLI_OUT, "Going to remove %s\n", names);
-	if (o->force <= 0 && !p.edge->confirm())
+	if (o->force <= 0 && !p.edge->confirm(cli))
 		return 0;
 	project_mute(&p, 1);
 	const int status =

@@ -41,8 +41,9 @@ static int read_fake_docker(struct buf *out)
 	return 0;
 }
 
-static int finish_fake_docker(void)
+static int finish_fake_docker(struct cli *cli)
 {
+	(void)cli;
 	return 1;
 }
 
