@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/cli/global_nodes.h"
 #include "applets/cli/last_words.h"
 #include "applets/cli/progress.h"
 #include "base/timefmt.h"
@@ -76,11 +77,16 @@ static int is_slot_moving(const struct condition *c)
 	return c->is != SLOT_WAITING && c->is != SLOT_HALTED && !task_is_dead(c->task);
 }
 
+static unsigned has_slot_begun(const struct condition *c)
+{
+	return task_has_begun(c->task) || (c->ended && task_has_begun(c->ended));
+}
+
 static void count_slot_progress(const struct service *s, const struct condition *c,
 				struct progress *out)
 {
 	out->slots[c->is]++;
-	out->begun += task_has_begun(c->task) || (c->ended && task_has_begun(c->ended));
+	out->begun += has_slot_begun(c);
 	out->left_stopped += c->is == SLOT_VACANT && in_place_is_stopped(c->task);
 	if (c->is == SLOT_VACANT || c->is == SLOT_FAILED)
 		return;
@@ -108,12 +114,42 @@ static uint64_t count_desired(const struct service *s, const struct progress *p)
 	return p->started || !(mode->global || mode->global_job) ? p->started : !p->deferred;
 }
 
-int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
-		  int64_t since_ns, struct progress *out, struct errmsg *msg)
+/* Adds the nodes that an update has yet to reach, and those on which the new task has failed. Any
+ * other ended slot is history. */
+static void count_global_nodes(const struct conditions *all, const struct global_nodes *nodes,
+			       struct progress *out)
 {
+	uint64_t desired = nodes->occupied.count, begun = 0;
+
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		const char *node = c->task->node_id ? c->task->node_id : "";
+		const int is_failure_due = (c->failed || task_is_active(c->task)) &&
+			strings_have(&nodes->usable, node);
+
+		if (c->is == SLOT_VACANT || (c->is == SLOT_FAILED && !is_failure_due))
+			continue;
+		desired += !strings_have(&nodes->occupied, node);
+		begun += has_slot_begun(c);
+	}
+	if (!desired)
+		return;
+	out->desired = desired;
+	out->begun = begun;
+}
+
+/* The answers of one look at a service. */
+struct service_look {
+	const struct json *service, *tasks;
+	const struct global_nodes *nodes;	/* NULL unless the service is global */
+};
+
+static int sum_progress(struct arena *a, const struct service_look *look, int64_t since_ns,
+			struct progress *out, struct errmsg *msg)
+{
+	const struct json *tasks = look->tasks;
 	struct conditions all;
 	struct service s;
-	int err = model_decode(a, &service_table, MODEL_API, service, &s, msg);
+	int err = model_decode(a, &service_table, MODEL_API, look->service, &s, msg);
 
 	memset(out, 0, sizeof(*out));
 	if (err < 0)
@@ -138,6 +174,8 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 		note_slot_error(a, c, out);
 	}
 	out->desired = runs_later(&s, since_ns) ? out->running : count_desired(&s, out);
+	if (look->nodes && !runs_later(&s, since_ns))
+		count_global_nodes(&all, look->nodes, out);
 	out->is_unfinished = task_may_succeed(&s) && !out->slots[SLOT_COMPLETED];
 	out->given_up = out->slots[SLOT_FAILED] ? explain_last_attempt(&s) : NULL;
 	if (s.update_status) {
@@ -152,6 +190,12 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 		copy_first_line(out->image, s.spec.task_template.container_spec->image);
 	out->deadline_ms = (uint64_t)(settings_of_service(&s.spec).deadline_ns / MS_NS);
 	return 0;
+}
+
+int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
+		  int64_t since_ns, struct progress *out, struct errmsg *msg)
+{
+	return sum_progress(a, &(struct service_look){ service, tasks, NULL }, since_ns, out, msg);
 }
 
 static int is_under_way(const struct progress *p)
@@ -246,7 +290,7 @@ struct wait {
 	const char *service;		/* its name or id */
 	const char *service_path, *tasks_path;
 	const char *all_tasks_path;	/* also those of older specs */
-	int is_over, is_start_enough, must_complete, must_run;
+	int is_over, is_start_enough, must_complete, must_run, is_global;
 	int is_done;			/* it must run, and is only watched for the others' sake */
 	int64_t since_ns;		/* the manager's time of the change that we wait for */
 	uint64_t changed_ms;		/* when its progress last changed */
@@ -291,6 +335,7 @@ static int read_progress(struct waits *w, struct wait *s, const char *tasks_path
 			 struct progress *now, struct errmsg *msg)
 {
 	const struct json *service, *tasks;
+	struct global_nodes nodes;
 	int err;
 
 	arena_reset(&w->look);
@@ -299,9 +344,18 @@ static int read_progress(struct waits *w, struct wait *s, const char *tasks_path
 		err = cli_get(w->cli, &w->look, tasks_path, &tasks, msg);
 	if (err < 0)
 		return err;
+	const struct json *mode = json_get(json_get(service, "Spec"), "Mode");
+
+	s->is_global = json_get(mode, "Global") || json_get(mode, "GlobalJob");
+	if (s->is_global)
+		err = global_nodes_read(w->cli, &w->look, s->all_tasks_path, &nodes, msg);
+	if (err < 0)
+		return err;
 	if (!s->since_ns)
 		s->since_ns = updated_at(&w->look, service);
-	return progress_read(&w->look, service, tasks, s->since_ns, now, msg);
+	const struct service_look look = { service, tasks, s->is_global ? &nodes : NULL };
+
+	return sum_progress(&w->look, &look, s->since_ns, now, msg);
 }
 
 /* Counts failures over time: the swarm may keep only one ended task of each slot. */
@@ -606,6 +660,10 @@ static int poll_services(void *context, struct arena *unused, struct errmsg *msg
 			continue;
 		ahead_announce(w->cli, s->service_path);
 		ahead_announce(w->cli, s->tasks_path);
+		if (!s->is_global)
+			continue;
+		ahead_announce(w->cli, "/nodes");
+		ahead_announce(w->cli, s->all_tasks_path);
 	}
 	for (struct wait *s = w->all; s < w->all + w->count; s++) {
 		if (!s->is_over && err == 0)
