@@ -71,14 +71,13 @@ int wishes_exit_code(const struct task *t)
 	return t->status.state != TASK_COMPLETE;
 }
 
-static int read_service_again(struct cli *cli, const struct service *s, struct service *now,
-			      struct errmsg *msg)
+static int read_service_again(struct cli *cli, struct arena *a, const struct service *s,
+			      struct service *now, struct errmsg *msg)
 {
 	const struct json *found;
-	int err = cli_get(cli, cli->arena, cli_path(cli->arena, "/services/%s", s->meta.id), &found,
-			  msg);
+	int err = cli_get(cli, a, cli_path(a, "/services/%s", s->meta.id), &found, msg);
 
-	return err < 0 ? err : model_decode(cli->arena, &service_table, MODEL_API, found, now, msg);
+	return err < 0 ? err : model_decode(a, &service_table, MODEL_API, found, now, msg);
 }
 
 int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
@@ -89,7 +88,7 @@ int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, st
 	for (int i = 0; i < CLI_STALE_TRIES && err == ERR_STALE; i++) {
 		struct service now;
 
-		if (read_service_again(cli, s, &now, msg) < 0)
+		if (read_service_again(cli, cli->arena, s, &now, msg) < 0)
 			return ERR_IO;
 		now.spec.mode.replicated = &(struct replicated_mode){ &replicas };
 		err = cli_send(cli, "POST",
@@ -156,6 +155,8 @@ static int has_failed_as_dependency(const struct condition *c, int must_complete
 		return !must_complete;
 	if (c->is == SLOT_RESTARTING)
 		return condition_has_failed(c);
+	if (c->is == SLOT_VACANT) /* its task may be of an earlier release with the same spec */
+		return in_place_is_at_rest(c->task);
 	return c->is != SLOT_PREPARED && wishes_is_resting(c->task);
 }
 
@@ -200,7 +201,22 @@ static int is_unsettled(const struct wishes *w, const struct wish_entry *e,
 	       w->project->cli->now_ms(w->project->cli) < e->moved_ms + CONDITION_SETTLE_MS;
 }
 
-/* As check_dependency, but without an old task, which ends when its successor is prepared. */
+/* Returns an error if the dependency's update has paused before it could replace a task. */
+static int check_preparation(const struct project *p, struct arena *a, const struct service *s,
+			     struct errmsg *msg)
+{
+	struct service now;
+	const int err = read_service_again(p->cli, a, s, &now, msg);
+	const struct update_status *update = err < 0 ? NULL : now.update_status;
+
+	if (!update || update->state != UPDATE_PAUSED || !slice_of(update->unprepared).len)
+		return err;
+	return errmsg_set(msg, ERR_IO, "dependency failed to start: %s: %s", project_key_of(p, s),
+			  update->unprepared);
+}
+
+/* As check_dependency, but without an old task, which ends when its successor is prepared: neither
+ * its success nor its failure counts. */
 static int check_newest_tasks(const struct project *p, const struct service *s, int must_complete,
 			      struct errmsg *msg)
 {
@@ -212,6 +228,8 @@ static int check_newest_tasks(const struct project *p, const struct service *s, 
 
 	if (result == 0)
 		result = check_dependency(p, s, must_complete, &tasks, msg);
+	if (result == 0)
+		result = check_preparation(p, &a, s, msg);
 	arena_done(&a);
 	return result;
 }
@@ -236,10 +254,9 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, const 
 		s = other ? other->service : s;
 		if (!s || strings_have(&e->service->start_only, s->spec.name))
 			continue;
-		int holds = check_dependency(p, s, how.len > 0, tasks, msg);
+		const int holds = m ? check_newest_tasks(p, s, how.len > 0, msg) :
+				      check_dependency(p, s, how.len > 0, tasks, msg);
 
-		if (holds > 0 && m)
-			holds = check_newest_tasks(p, s, how.len > 0, msg);
 		if (holds > 0 && !how.len && is_unsettled(w, other, tasks))
 			return 0;
 		if (holds > 0)
@@ -303,7 +320,7 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 	const int is_deployed = w->kind == WISH_START && m && m->details->is_rerun;
 
 	if ((!is_deployed && cli_send(cli, "POST", path, SLICE(""), msg) < 0) ||
-	    read_service_again(cli, s, &now, msg) < 0)
+	    read_service_again(cli, cli->arena, s, &now, msg) < 0)
 		return ERR_IO;
 	e->serial = now.wish ? now.wish->serial : 0;
 	return 0;
