@@ -478,6 +478,8 @@ static void take_client_request(struct worker *w, const struct event_request *ev
 {
 	if (prune_serves(ev->method, ev->target))
 		prune_take(&w->pruner, ev);
+	else if (prune_is_of_cache(ev->method, ev->target))
+		prune_cache(&w->pruner, ev);
 	else
 		attach_take(&w->attach, ev);
 }
@@ -723,5 +725,6 @@ int worker_prunes(struct slice method, struct slice target)
 
 int worker_serves(struct slice method, struct slice target)
 {
-	return attach_serves(method, target) || prune_serves(method, target);
+	return attach_serves(method, target) || prune_serves(method, target) ||
+	       prune_is_of_cache(method, target);
 }

@@ -74,15 +74,22 @@ static void pass_to_manager(struct api_clients *c, struct event *ev)
 	arena_done(&a);
 }
 
+/* Returns 1 for a request that the engine answers as long as no worker runs. */
+static int is_only_for_worker(const struct event_request *r)
+{
+	return worker_prunes(r->method, r->target) ||
+	       (worker_serves(r->method, r->target) && !managing_serves(r->method, r->target));
+}
+
 void daemon_request(void *context, struct event *ev)
 {
 	struct api_clients *c = context;
 
 	if (c->queue->began && worker_serves(ev->request.method, ev->request.target))
 		daemon_deliver(c->queue, WORKER, ev);
-	else if (c->queue->began || !worker_prunes(ev->request.method, ev->request.target))
+	else if (c->queue->began || !is_only_for_worker(&ev->request))
 		pass_to_manager(c, ev);
-	else if (c->node->dir.locked)
+	else if (c->node->dir.locked && worker_prunes(ev->request.method, ev->request.target))
 		daemon_refuse(c->server, ev->request.id, 503,
 			      "this node is locked, and cannot know which "
 			      "volumes and images services need: run 'swarmbox swarm unlock' "

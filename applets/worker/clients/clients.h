@@ -60,6 +60,11 @@ void attached_inspected(struct bridges *bridges, struct worker_task *t, const st
 
 /* Returns 1 for a request that prunes volumes or images. */
 int prune_serves(struct slice method, struct slice target);
+/* Returns 1 for a prune of the builder's cache, with which `docker system prune` ends. */
+int prune_is_of_cache(struct slice method, struct slice target);
+/* Leaves that request to Docker. Podman caches in images and lacks the route, so its client learns
+ * that nothing was deleted. */
+void prune_cache(struct pruner *pruner, const struct event_request *ev);
 /* Handles such a request. */
 void prune_take(struct pruner *pruner, const struct event_request *ev);
 /* Begins or refuses a request that waits. */

@@ -240,7 +240,8 @@ void image_prune_reply(struct pruner *pruner, const struct event_engine_reply *e
 	if (p->step == PRUNE_USERS) {
 		spare_used_images(pruner, list);
 		p->step = PRUNE_LIST;
-		prune_request_call(pruner, "GET", "/images/json?digests=1&shared-size=1");
+		/* Each engine lists the digests unasked. With digests=1, Podman lists nothing. */
+		prune_request_call(pruner, "GET", "/images/json?shared-size=1");
 		return;
 	}
 	if (p->step == PRUNE_LIST) {

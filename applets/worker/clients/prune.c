@@ -28,17 +28,36 @@ static struct slice path_of_prune(struct arena *a, struct slice method, struct s
 	return path;
 }
 
-int prune_serves(struct slice method, struct slice target)
+static int is_prune_at(struct slice method, struct slice target, const char *path)
 {
 	struct arena a;
 	int version;
 
 	arena_init(&a);
-	const struct slice path = path_of_prune(&a, method, target, &version);
-	const int is_prune = slice_is(path, "/volumes/prune") || slice_is(path, "/images/prune");
+	const int is_prune = slice_is(path_of_prune(&a, method, target, &version), path);
 
 	arena_done(&a);
 	return is_prune;
+}
+
+int prune_serves(struct slice method, struct slice target)
+{
+	return is_prune_at(method, target, "/volumes/prune") ||
+	       is_prune_at(method, target, "/images/prune");
+}
+
+int prune_is_of_cache(struct slice method, struct slice target)
+{
+	return is_prune_at(method, target, "/build/prune");
+}
+
+void prune_cache(struct pruner *pruner, const struct event_request *ev)
+{
+	if (pruner->engine->versions.is_podman)
+		client_reply_json(pruner->step, ev->id, 200,
+				  SLICE("{\"CachesDeleted\":[],\"SpaceReclaimed\":0}"));
+	else
+		client_reply_error(pruner->step, ev->id, REPLY_BY_ENGINE, "");
 }
 
 /* The engine gets the request with a version that it knows. Podman goes by its own version. */
