@@ -603,7 +603,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		break;
 	case EVENT_TRAFFIC: usage_traffic(&w->meter, ev->traffic.lines); break;
 	case EVENT_PROCESSES:
-		engine_sync_processes(&w->life, ev->processes.living);
+		runner_take_processes(&w->life, ev->processes.living);
 		break;
 	case EVENT_PORTS_STATUS:
 		port_errors_status(&w->ports, ev->ports_status.body, ev->ports_status.whole);

@@ -82,10 +82,10 @@ enum condition_kind condition_of_task(const struct task *t)
 
 	if (!is_meant_to_run(t) || task_is_dead(t) || in_place_has_ended(t))
 		return condition_after_end(t);
-	if (in_place_is_well(t))
-		return in_place_is_stopped(t) ? SLOT_STOPPED : SLOT_READY;
 	if (status->causes & CAUSE_WRITER_AWAITED)
 		return causes_await_timely_stop(status->causes) ? SLOT_PREPARED : SLOT_WAITING;
+	if (in_place_is_well(t))
+		return in_place_is_stopped(t) ? SLOT_STOPPED : SLOT_READY;
 	/* A stopped task gets its container, but it need not wait for a node. */
 	if (in_place_is_stopped(t) &&
 	    (status->run || (status->state == TASK_PENDING && status->err)))

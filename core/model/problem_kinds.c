@@ -108,6 +108,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"the container $1 does not stop",
 		"Tasks that need its volumes wait. Look there for a disk or mount that hangs, and "
 		"try 'docker kill'; if that fails, reboot the host" },
+	[PROBLEM_HIDDEN_CONTAINER] = { "hidden_container", PROBLEM_WARNING, HITS_CONTAINER,
+		"its engine has lost the container $1, which still runs as process $2",
+		"Tasks that need its volumes wait. Run 'kill $2' there, and 'kill -9 $2' if the "
+		"program ignores that. Or undo the change of the engine's storage" },
 
 	/* The kernel and the firewall */
 	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING, HITS_TRAFFIC,

@@ -78,6 +78,12 @@ static void disown_unanswered(struct host *host, struct slice known)
 			c->state == RUNNING && c->life == host->life && !strstr(lines, c->id);
 }
 
+static int has_engine_failed(const struct event *ev)
+{
+	return ev->kind == EVENT_ENGINE_REPLY &&
+	       (ev->engine_reply.status == 0 || ev->engine_reply.status >= 500);
+}
+
 void check_restarts_effects(struct host *host, const struct event *ev, const struct effects *fx)
 {
 	struct sim *sim = host->sim;
@@ -88,7 +94,7 @@ void check_restarts_effects(struct host *host, const struct event *ev, const str
 	    (ev->kind == EVENT_SESSION_DOWN && ev->session_down.id == host->worker_session))
 		host->worker_session = 0;
 	for (uint32_t i = 0; i < fx->count; i++) {
-		if (fx->items[i].kind == EFFECT_PROCESSES)
+		if (fx->items[i].kind == EFFECT_PROCESSES && has_engine_failed(ev))
 			disown_unanswered(host, fx->items[i].processes.lines);
 		if (fx->items[i].kind != EFFECT_ENGINE_CALL)
 			continue;

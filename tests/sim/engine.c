@@ -176,7 +176,8 @@ void engine_event(struct host *host, const struct container *c, const char *acti
 		 action, c->id, *c->task ? host->node_id : "", c->task,
 		 strcmp(action, "kill") == 0 ? signal : "", host_wall_ns(host));
 	sim_trace(host->sim, "engine: %s %s %d", action, c->name, c->exit_code);
-	publish_event(host, slice_of(text));
+	if (!c->is_hidden)
+		publish_event(host, slice_of(text));
 }
 
 void engine_volume_event(struct host *host, const char *name, const char *action)

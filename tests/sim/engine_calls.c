@@ -93,7 +93,7 @@ static int container_list(struct answer *r)
 	json_begin(&w, r->out);
 	json_open_array(&w);
 	for (struct container *c = r->host->engine.containers; c; c = c->next) {
-		if (!*c->task)
+		if (!*c->task || c->is_hidden)
 			continue;	/* the worker asks for the containers with its label */
 		r->sim->marks[MARK_ADOPTED] += c->state == RUNNING && c->life &&
 					       c->life != r->host->life;
@@ -585,7 +585,9 @@ static int run_route(struct answer *r, const struct route *route)
 	if (route->run)
 		return route->run(r);
 	c = engine_find(r->host, r->part);
-	return c ? route->on(r, c) : reply_message(r, 404, "No such container:", r->part);
+	if (!c || c->is_hidden)
+		return reply_message(r, 404, "No such container:", r->part);
+	return route->on(r, c);
 }
 
 int engine_carry_out(struct host *host, const struct call_seen *request, struct buf *out)

@@ -17,6 +17,31 @@ void engine_steps_restart(struct scenario *s, char *const *args)
 		engine_leave(host, 12 * SECOND, 1);
 }
 
+void engine_steps_switch_store(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (!host)
+		return;
+	engine_leave(host, SECOND, 0);
+	for (struct container *c = host->engine.containers; c; c = c->next)
+		c->is_hidden = !c->is_hidden;
+}
+
+void engine_steps_kill_hidden(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	for (struct container *c = host ? host->engine.containers : NULL, *next; c; c = next) {
+		next = c->next;
+		if (!c->is_hidden)
+			continue;
+		if (c->state == RUNNING)
+			engine_ended(host, c, 0);
+		engine_free(host, c);
+	}
+}
+
 void engine_steps_ignore_changes(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

@@ -7,6 +7,10 @@
 void engine_steps_stop(struct scenario *s, char *const *args);
 /* It ends its containers, and refuses connections for 12 s. */
 void engine_steps_restart(struct scenario *s, char *const *args);
+/* It restarts with live-restore, and knows only the containers of its other store. */
+void engine_steps_switch_store(struct scenario *s, char *const *args);
+/* The operator ends the processes of the containers that it does not know. */
+void engine_steps_kill_hidden(struct scenario *s, char *const *args);
 /* It answers no request that changes a container. */
 void engine_steps_ignore_changes(struct scenario *s, char *const *args);
 /* It answers no new request, but sends events: so does Docker during its shutdown, while systemd

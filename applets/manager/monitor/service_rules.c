@@ -76,7 +76,7 @@ static enum ailment ailment_of(const struct evidence *e, const struct task *t)
 
 	if (is == SLOT_READY)
 		return is_task_unheard(e, t) ? AIL_UNHEARD : AIL_NONE;
-	if (!doing_is_up(t))
+	if (is == SLOT_WAITING || !doing_is_up(t))
 		return AIL_NONE;
 	return is == SLOT_PAUSED ? AIL_PAUSED : is == SLOT_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
 }

@@ -24,6 +24,16 @@ void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *w
 	task_fail(life->tasks, t, "%s", why);
 }
 
+void ends_without_container(struct lifecycle *life, struct worker_task *t)
+{
+	t->kept.run.stays_stopped |= t->kept.run.activity == ACTIVITY_STOPPED;
+	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || kept_is_at_rest(t))
+		ends_as_asked(life, t);
+	else
+		task_fail(life->tasks, t, "No such container: %s",
+			  t->spec ? task_name(life->step->arena, t->spec) : t->id);
+}
+
 static int was_interrupted(const struct lifecycle *life, const struct worker_task *t,
 			   const struct container *c)
 {

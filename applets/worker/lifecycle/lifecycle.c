@@ -41,21 +41,17 @@ static int is_attachment(const struct worker_task *t)
 
 static void container_vanished(struct lifecycle *life, struct worker_task *t)
 {
-	const char *name = name_in_log(life, t);
-
 	if (is_attachment(t)) {
 		attach_end(life->bridges, t);
 		return;
 	}
+	if (task_miss_container(t))
+		return;
 	t->container[0] = '\0';
 	t->running = 0;
 	t->pid = 0;
-	t->kept.run.stays_stopped |= t->kept.run.activity == ACTIVITY_STOPPED;
 	bridge_recheck(life->bridges);
-	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || kept_is_at_rest(t))
-		ends_as_asked(life, t);
-	else
-		task_fail(life->tasks, t, "No such container: %s", name);
+	ends_without_container(life, t);
 }
 
 static void held_go(struct lifecycle *life, struct worker_task *t)

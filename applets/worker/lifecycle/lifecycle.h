@@ -22,6 +22,11 @@ struct task_drain {
 	int is_due; /* ask the kernel for connections of stopping tasks */
 };
 
+enum { PROCESSES_TEXT_MAX = WORKER_TASKS_MAX * 160 }; /* two ids and a number for each task */
+
+/* Who awaits EVENT_PROCESSES. That event does not say, so only one question is open at a time. */
+enum process_question { QUESTION_NONE, QUESTION_SILENT_ENGINE, QUESTION_HIDDEN };
+
 /* The parts that the phases ask. The phases' own state is in each task. */
 struct lifecycle {
 	struct step_context *step;
@@ -35,6 +40,8 @@ struct lifecycle {
 	struct duties *duties;
 	struct attach_requests *attach;
 	struct task_drain *drain;
+	enum process_question question;
+	uint64_t look_ms; /* when to ask about the hidden containers again */
 };
 
 /*
@@ -62,6 +69,8 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 /* Runs queued tasks as long as there is room. */
 void task_pump(struct lifecycle *life);
 void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev);
+/* Handles EVENT_PROCESSES. */
+void runner_take_processes(struct lifecycle *life, struct slice living);
 
 /* ---- prepare.c and task_image.c: PHASE_PREPARE ---- */
 
@@ -91,6 +100,8 @@ void task_image_reply(struct lifecycle *life, struct worker_task *t,
 void ends_as_asked(struct lifecycle *life, struct worker_task *t);
 /* Fails a task for a cause outside its program. That uses up no attempt. */
 void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *why);
+/* Ends a task whose container the engine does not have. */
+void ends_without_container(struct lifecycle *life, struct worker_task *t);
 /* Returns why the container has ended; never END_NONE. */
 enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task *t,
 			 const struct container *c);
@@ -146,9 +157,17 @@ void shutdown_run(struct lifecycle *life);
 /* Returns how far the host's shutdown has come. */
 enum shutdown_stage shutdown_progress(const struct lifecycle *life);
 
+/* ---- hidden.c: containers that run, although the engine lacks them (enum task_presence) ---- */
+
+/* Asks the kernel about each missed container at once, and about the hidden ones every second. */
+void hidden_ask_processes(struct lifecycle *life);
+/* Takes the answer. A task that may write to a volume or folder ends with its process, so that no
+ * node starts a successor before. Any other task ends at once. */
+void hidden_take_processes(struct lifecycle *life, struct slice living);
+
 /* ---- silent_engine.c: tasks without an engine ---- */
 
-/* Handles EVENT_PROCESSES: decides what happens to the tasks while the engine is silent. */
+/* Takes the kernel's answer: decides what happens to the tasks while the engine is silent. */
 void engine_sync_processes(struct lifecycle *life, struct slice living);
 /* Asks the kernel which containers run, if the engine has not answered for long enough. */
 void silent_engine_ask_processes(struct lifecycle *life);

@@ -16,7 +16,7 @@ static void pump_queue(struct lifecycle *life, struct run_queue *q, const unsign
 			q->last = NULL;
 		t->queued = 0;
 		t->next_run = NULL;
-		if (t->call)
+		if (t->call || t->presence != PRESENCE_KNOWN)
 			continue;
 		if (task_queue_of(life->tasks, t) != q) /* its phase changed while it was queued */
 			task_run(life->tasks, t);
@@ -61,6 +61,18 @@ void task_pump(struct lifecycle *life)
 	pump_both_queues(life);
 	one_writer_run(life->tasks);
 	pump_both_queues(life);
+	hidden_ask_processes(life);
+}
+
+void runner_take_processes(struct lifecycle *life, struct slice living)
+{
+	const enum process_question question = life->question;
+
+	life->question = QUESTION_NONE;
+	if (question == QUESTION_HIDDEN)
+		hidden_take_processes(life, living);
+	else if (question == QUESTION_SILENT_ENGINE)
+		engine_sync_processes(life, living);
 }
 
 void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev)
@@ -108,7 +120,8 @@ static void repeat_end(struct lifecycle *life, const struct worker_task *t)
 			    .causes = CAUSE_INTERRUPTED | CAUSE_OTHER },
 	};
 
-	if (life->engine->state == ENGINE_UP && !t->container[0] && t->spec->spec.container_spec &&
+	if (life->engine->state == ENGINE_UP && t->spec->spec.container_spec &&
+	    (!t->container[0] || t->presence == PRESENCE_MISSED) &&
 	    t->spec->status.state == TASK_RUNNING && task_is_active(t->spec))
 		status_usage(life->session, &(struct session_report){ .statuses = { &end, 1 } });
 }

@@ -2,7 +2,6 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 
 enum {
-	PROCESSES_TEXT_MAX = WORKER_TASKS_MAX * 160, /* two ids and a number for each task */
 	/* Docker's shutdown takes up to 15 s if a program ignores its stop signal. */
 	ENGINE_RESTART_MS = 30000,
 };
@@ -40,6 +39,9 @@ void silent_engine_ask_processes(struct lifecycle *life)
 	if (life->step->now_ms - life->engine->silent_ms < ENGINE_GRACE_MS &&
 	    !is_shutting_down(life))
 		return;
+	if (life->question != QUESTION_NONE)
+		return; /* the engine's next failure asks again */
+	life->question = QUESTION_SILENT_ENGINE;
 	buf_init(&lines, PROCESSES_TEXT_MAX);
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;

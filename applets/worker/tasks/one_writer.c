@@ -70,6 +70,13 @@ static const struct strings *find_places(struct worker_tasks *tasks, struct work
 	return &w->places;
 }
 
+bool one_writer_may_write(struct worker_tasks *tasks, struct worker_task *t)
+{
+	const struct strings *places = find_places(tasks, t);
+
+	return !places || places->count;
+}
+
 static bool may_be_running(const struct worker_task *t)
 {
 	if (!t->container[0] || (t->spec && (task_is_attachment(t->spec) || t->spec->is_trial)))
@@ -81,9 +88,12 @@ static bool may_be_running(const struct worker_task *t)
 	return t->phase != PHASE_KEPT && t->phase != PHASE_DEAD && t->phase != PHASE_REMOVE;
 }
 
-/* Returns true if the task's container was told to end, for good or for a while, and has not. */
+/* Returns true if the task's container was told to end, for good or for a while, and has not. A
+ * container that the engine has lost counts alike. */
 static bool is_ending(const struct worker_task *t)
 {
+	if (t->presence != PRESENCE_KNOWN)
+		return true;
 	return may_be_running(t) && (task_must_stop(t) || (t->kept.halt && t->running));
 }
 
@@ -237,9 +247,9 @@ static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *
 	const uint64_t now_ms = tasks->step->now_ms;
 	struct task_writes *w = &t->writes;
 
-	if (!is_ending(t)) {
+	if (!is_ending(t) || t->presence != PRESENCE_KNOWN) {
 		w->slow_ms = 0;
-		return PACE_USUAL;
+		return t->presence == PRESENCE_HIDDEN ? PACE_HIDDEN : PACE_USUAL;
 	}
 	/* Its time begins when its guests have ended, and the engine has room for the call. */
 	if (!w->slow_ms || t->awaits_guests || (t->phase == PHASE_STOP && t->queued))
@@ -258,12 +268,17 @@ static enum stop_pace time_stop(struct worker_tasks *tasks, struct worker_task *
 static void list_hanging_stops(struct worker_tasks *tasks)
 {
 	problems_clear(&tasks->step->problems, PROBLEM_STOP_HANGS, NULL);
+	problems_clear(&tasks->step->problems, PROBLEM_HIDDEN_CONTAINER, NULL);
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (t->writes.pace == PACE_HANGS)
 			problems_set(&tasks->step->problems, PROBLEM_STOP_HANGS,
 				     name_container(tasks->step->arena, t), NULL);
+		if (t->writes.pace == PACE_HIDDEN)
+			problems_set(&tasks->step->problems, PROBLEM_HIDDEN_CONTAINER,
+				     name_container(tasks->step->arena, t),
+				     arena_printf(tasks->step->arena, "%jd", t->pid));
 	}
 }
 
@@ -288,12 +303,13 @@ void one_writer_run(struct worker_tasks *tasks)
 		struct worker_task *t = e->value;
 		const enum stop_pace pace = time_stop(tasks, t);
 
-		if ((pace == PACE_HANGS) != (t->writes.pace == PACE_HANGS)) {
+		if (pace != t->writes.pace &&
+		    (pace >= PACE_HANGS || t->writes.pace >= PACE_HANGS)) {
 			task_changed(tasks, t);
 			has_news = true;
 		}
 		t->writes.pace = pace;
-		hanging += pace == PACE_HANGS;
+		hanging += pace >= PACE_HANGS;
 		waiting += t->writes.awaited[0] != '\0';
 	}
 	if (has_news || hanging != tasks->hanging)
@@ -311,6 +327,13 @@ const char *one_writer_explain(struct worker_tasks *tasks, struct worker_task *t
 
 	if (task_has_failed(t))
 		return NULL;
+	if (t->writes.pace == PACE_HIDDEN) {
+		*causes |= CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS | CAUSE_STOPPING;
+		return arena_printf(a,
+				    "the engine has lost its container, which may still write: "
+				    "end process %jd on its node",
+				    t->pid);
+	}
 	if (t->writes.pace == PACE_HANGS) {
 		*causes |= CAUSE_STOP_HANGS;
 		return arena_printf(a, "container %s does not stop", name_container(a, t));
@@ -319,7 +342,7 @@ const char *one_writer_explain(struct worker_tasks *tasks, struct worker_task *t
 		return NULL;
 	struct worker_task *ending = task_get(tasks, slice_of(t->writes.awaited));
 	const char *place = ending ? find_contested_place(tasks, t, ending) : NULL;
-	const bool hangs = t->writes.awaited_pace == PACE_HANGS;
+	const bool hangs = t->writes.awaited_pace >= PACE_HANGS;
 
 	if (!place)
 		return NULL;

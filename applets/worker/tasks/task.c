@@ -249,6 +249,13 @@ void task_reconsider(struct worker_tasks *tasks, struct worker_task *t)
 	task_run(tasks, t);
 }
 
+int task_miss_container(struct worker_task *t)
+{
+	if (t->presence == PRESENCE_KNOWN && t->container[0] && t->pid > 0)
+		t->presence = PRESENCE_MISSED;
+	return t->presence != PRESENCE_KNOWN;
+}
+
 void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 			   const struct task_status *status)
 {
@@ -272,9 +279,12 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 	t->is_unverified = c->pid && t->phase == PHASE_HELD;
 	t->pid = c->pid;
 	t->exit_code = c->exit_code;
-	if ((tasks->engine->state != ENGINE_UP || task_is_attachment(t->spec)) &&
-	    !t->container[0] && c->container_id && strlen(c->container_id) <= WORKER_ID_MAX)
-		memcpy(t->container, c->container_id, strlen(c->container_id) + 1);
+	if (t->container[0] || !c->container_id || strlen(c->container_id) > WORKER_ID_MAX)
+		return;
+	memcpy(t->container, c->container_id, strlen(c->container_id) + 1);
+	if (tasks->engine->state == ENGINE_UP && !task_is_attachment(t->spec) &&
+	    !task_miss_container(t))
+		t->container[0] = '\0';
 }
 
 void task_remove(struct worker_tasks *tasks, struct worker_task *t)

@@ -185,6 +185,8 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	}
 	memcpy(t->container, c->id, strlen(c->id) + 1);
 	t->listed = 1;
+	t->presence = PRESENCE_KNOWN;
+	t->is_sought = 0;
 	t->running = c->state == CONTAINER_RUNNING;
 	if (t->running)
 		t->kept.died_ms = 0; /* we may have missed the event of its start */
@@ -203,8 +205,9 @@ void task_events_adopt(struct worker_tasks *tasks, const struct list *found)
 		struct worker_task *t = e->value;
 
 		if (!t->listed && !(t->spec && task_is_attachment(t->spec))) {
-			t->container[0] = '\0';
-			t->running = 0;
+			if (!task_miss_container(t))
+				t->container[0] = '\0';
+			t->running = t->presence == PRESENCE_HIDDEN;
 		}
 		task_hold(tasks, t);
 	}

@@ -51,8 +51,16 @@ enum image_step {
 	IMAGE_STEP_DONE,
 };
 
-/* How long a container that was told to end has needed so far. */
-enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS };
+/* An engine can forget a container without ending it. Unless the presence is known, the task keeps
+ * its container's id and pid, and none of its phases runs (lifecycle/hidden.c). */
+enum task_presence {
+	PRESENCE_KNOWN, /* the engine has the container, or no process is left */
+	PRESENCE_MISSED, /* the engine lacks it, and the kernel has yet to answer */
+	PRESENCE_HIDDEN, /* the engine lacks it, but its process runs */
+};
+
+/* How long a container that was told to end has needed so far. No stop reaches a hidden one. */
+enum stop_pace { PACE_USUAL, PACE_SLOW, PACE_HANGS, PACE_HIDDEN };
 
 /* Only one_writer.c changes this. */
 struct task_writes {
@@ -87,6 +95,8 @@ struct worker_task {
 	char announced[WORKER_ID_MAX + 1]; /* likewise, while only an event has named it */
 	int running; /* at the last inspection */
 	int lives; /* the engine does not answer, but the task's process runs */
+	enum task_presence presence;
+	int is_sought; /* the kernel's next answer decides that */
 	int ran; /* it was running at some time: only then it is kept as history */
 	int is_new; /* this process has created or started it */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
@@ -176,6 +186,8 @@ int task_is_slow(const struct worker_task *t);
 void task_run(struct worker_tasks *tasks, struct worker_task *t);
 /* Marks the container's state as unknown, after losing the engine. */
 void task_hold(struct worker_tasks *tasks, struct worker_task *t);
+/* Notes that the engine lacks the task's container. Returns 1 if its process may still run. */
+int task_miss_container(struct worker_task *t);
 void task_fail(struct worker_tasks *tasks, struct worker_task *t, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void task_changed(struct worker_tasks *tasks, struct worker_task *t);

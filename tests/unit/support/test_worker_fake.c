@@ -578,8 +578,7 @@ static void publish_ports(struct fake *f, const struct effect_publish *x, struct
 static void step_worker(struct fake *f, struct event *ev)
 {
 	struct event answers[3] = { { 0 } };	/* of publishing, the firewall, files */
-	/* Effects may be answered from inside a step's own effects: take them off first. */
-	struct effects fx;
+	struct effects fx;	/* all are carried out before the first is answered */
 
 	if (!f->worker)
 		return;
@@ -598,8 +597,6 @@ static void step_worker(struct fake *f, struct event *ev)
 			f->timer_ms = x->timer.deadline_ms;
 		else if (x->kind == EFFECT_SESSION_SEND)
 			take_report(f, x->session_send.body);
-		else if (x->kind == EFFECT_PROCESSES)
-			tell_processes(f, x->processes.lines);
 		else if (x->kind == EFFECT_PUBLISH)
 			publish_ports(f, &x->publish, &answers[0]);
 		else if (x->kind == EFFECT_FIREWALL)
@@ -615,6 +612,9 @@ static void step_worker(struct fake *f, struct event *ev)
 		else if (x->kind == EFFECT_EXIT)
 			f->exited = 1;
 	}
+	for (uint32_t i = 0; i < fx.count; i++)
+		if (fx.items[i].kind == EFFECT_PROCESSES)
+			tell_processes(f, fx.items[i].processes.lines);
 	effects_done(&fx);
 	for (int i = 0; i < 3; i++)
 		if (answers[i].kind)
