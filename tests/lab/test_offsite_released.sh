@@ -26,6 +26,7 @@ recover() {
 		--key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$DESTINATION"
 }
 saves() {
+	must "  the database has new rows" eventually 30 in_task db 'echo rows >/db/rows'
 	must "  a backup succeeds" offsite run --read-all
 	must "  without a warning" eventually 30 sb 1 health
 }
@@ -80,4 +81,5 @@ saves
 must "the data is lost" in_task app 'rm /named/text /folder/text /anonymous/text'
 must "  and returns from the last run" offsite restore --stack notes
 must "  whole" has_data second
+check "  with the last dump" is rows in_task db 'cat /db/loaded'
 lab_end
