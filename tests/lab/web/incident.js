@@ -166,7 +166,7 @@ const parts = {
 
 		await eventually("the other stack has the problem", () => /payroll_deaf refuse/.test(lab("x", 2, "sh", "-c", `${swarmbox} health; true`)));
 		await go("Overview");
-		await see("1 problem");
+		await see("2 problems"); // the other is that the swarm has two managers
 		assert.equal(await page.getByText("payroll").count(), 0);
 		await page.getByRole("link", {name: /store_deaf refuse/}).click();
 		await role("region", "Cause").waitFor();
