@@ -29,13 +29,29 @@ static int is_same_server(const struct forward_server *a, const struct forward_s
 	       strcmp(a->zone, b->zone) == 0;
 }
 
+static void read_timeout(struct forward *f, struct slice options)
+{
+	for (; options.len; options.data++, options.len--) {
+		struct slice rest = options, word = slice_cut(&rest, ' ');
+		uint64_t s;
+
+		word = slice_cut(&word, '\t');
+		if (!slice_has_prefix(word, "timeout:") ||
+		    slice_to_u64(slice_after(word, "timeout:"), UINT32_MAX, &s) < 0)
+			continue;
+		s = s < FORWARD_TIMEOUT_MAX_S ? s : FORWARD_TIMEOUT_MAX_S;
+		f->timeout_ms = (s ? (uint32_t)s : 1) * 1000;
+	}
+}
+
 int forward_read_servers(struct forward *f, struct slice text)
 {
 	struct forward_server server;
 	int is_new = 0;
 	uint32_t n = 0;
 
-	while (text.data && n < FORWARD_SERVERS_MAX) {
+	f->timeout_ms = FORWARD_TIMEOUT_S * 1000;
+	while (text.data) {
 		struct slice line = slice_trim(slice_cut(&text, '\n')), word = line;
 
 		for (size_t i = 0; i < line.len; i++)
@@ -44,15 +60,19 @@ int forward_read_servers(struct forward *f, struct slice text)
 				break;
 			}
 		line = slice_trim((struct slice){ line.data + word.len, line.len - word.len });
-		if (!slice_is(word, "nameserver") || parse_server(line, &server) < 0)
+		if (slice_is(word, "options"))
+			read_timeout(f, line);
+		if (!slice_is(word, "nameserver") || n == FORWARD_SERVERS_MAX ||
+		    parse_server(line, &server) < 0)
 			continue;
-		is_new |= !is_same_server(&f->servers[n], &server);
-		f->servers[n++] = server;
+		if (n >= f->server_count || !is_same_server(&f->servers[n], &server)) {
+			f->servers[n] = server;
+			is_new = 1;
+		}
+		n++;
 	}
 	is_new |= n != f->server_count;
 	f->server_count = n;
-	if (is_new)
-		f->first = 0;
 	return is_new;
 }
 
@@ -146,38 +166,6 @@ struct forward_question *forward_excess(struct forward *f)
 				return q;
 			}
 	return NULL;
-}
-
-uint32_t forward_try(struct forward *f, struct forward_question *question,
-		     const uint64_t random[2])
-{
-	uint32_t wait_ms = FORWARD_TRY_MS + FORWARD_TRY_MS / 2U * question->tries;
-
-	if (question->tries == FORWARD_TRIES || question->is_ending || f->server_count == 0)
-		return 0;
-	/* The first server did not answer: begin later questions with the next one. */
-	if (question->tries == 1 &&
-	    is_same_server(&question->server, &f->servers[f->first % f->server_count]))
-		f->first++;
-	question->server = f->servers[(f->first + (question->tries > 1)) % f->server_count];
-	question->tries++;
-	question->by_tcp = 0;
-	question->asked_len = (uint16_t)dns_build_query(question->asked, &question->query,
-							(uint16_t)random[0], random[1]);
-	return wait_ms;
-}
-
-void forward_by_tcp(struct forward_question *question, uint16_t id)
-{
-	question->by_tcp = 1;
-	question->asked_len = (uint16_t)dns_build_query(question->asked, &question->query, id, 0);
-}
-
-void forward_answered(struct forward *f, const struct forward_question *question)
-{
-	for (uint32_t i = 0; i < f->server_count; i++)
-		if (is_same_server(&f->servers[i], &question->server))
-			f->first = i;
 }
 
 static struct forward_waiter *unlink_waiter(struct forward *f, struct forward_waiter **at)

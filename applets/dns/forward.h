@@ -6,8 +6,7 @@
  * the first answer that does not match, the question is repeated over TCP, where guessing is
  * useless.
  *
- * If a server does not answer in time, the next one is asked, and later questions begin with that
- * one.
+ * attempts.h says when each server is asked.
  */
 #ifndef SB_APPLETS_DNS_FORWARD_H
 #define SB_APPLETS_DNS_FORWARD_H
@@ -18,11 +17,8 @@
 
 enum {
 	FORWARD_SERVERS_MAX = 3,	/* as in resolv.conf(5) */
-	FORWARD_TRIES = 3,
-	FORWARD_TRY_MS = 1000,		/* for the first attempt; each further one gets half a
-					 * second more, so that all end before a client gives up
-					 * after 5 s */
-	FORWARD_QUESTIONS_MAX = 512,
+	FORWARD_TIMEOUT_S = 5, FORWARD_TIMEOUT_MAX_S = 30,	/* likewise */
+	FORWARD_QUESTIONS_MAX = 512,	/* each has at most one socket for each server */
 	FORWARD_WAITERS_MAX = 1024,
 	FORWARD_EACH_MAX = 256,		/* for one client */
 	FORWARD_CLIENTS = 256,		/* counters for that limit; several clients may share one */
@@ -33,6 +29,8 @@ struct forward_server {
 	struct ip address;
 	uint16_t port;
 	char zone[16];		/* the name or number of its interface (RFC 4007, 11); or "" */
+	uint8_t is_silent;	/* see attempts.h */
+	uint64_t heard_ms;	/* its last reply */
 };
 
 /* A waiting client. */
@@ -48,35 +46,30 @@ struct forward_question {
 	struct forward_question *next;	/* with the same hash */
 	struct forward_waiter *waiters;
 	struct dns_query query;		/* of the first waiter; do not use its `question` */
-	uint8_t asked[DNS_QUERY_MAX];	/* the last message sent */
-	uint16_t asked_len;
-	uint8_t tries;
-	uint8_t by_tcp;			/* the current attempt uses TCP */
 	uint8_t is_ending;		/* forward_excess has returned it */
-	struct forward_server server;	/* for the current attempt */
-	void *socket;			/* for the caller's use */
+	void *lookup;			/* for the caller's use */
 };
 
 struct forward {
-	/* Private, except `seed`. */
+	/* Only `seed` is for the caller to change. */
 	struct forward_question *questions[FORWARD_BUCKETS];
 	struct forward_server servers[FORWARD_SERVERS_MAX];	/* of forward_read_servers */
 	uint32_t server_count;
-	uint32_t first;			/* index of the server to ask first */
+	uint32_t timeout_ms;		/* for each server */
 	uint32_t question_count, waiter_count;
 	uint32_t ending;		/* questions that make room for others */
 	uint16_t each[FORWARD_CLIENTS];
 	uint32_t seed;			/* set by the caller: random */
 };
 
-/* Reads the servers from the text of a resolv.conf(5). Also accepts "nameserver ADDRESS:PORT".
+/* Reads the servers and "options timeout:" of a resolv.conf(5). Accepts "nameserver ADDRESS:PORT".
  * Skips link-local addresses with an interface ("fe80::1%eth0"). Returns 1 if the list has
  * changed. */
 int forward_read_servers(struct forward *f, struct slice text);
 
 /*
  * Adds a client that waits for the answer to q. *question: a new question, which the caller must
- * send (forward_try), or NULL if it is already being asked. 0, or ERR_LIMIT: too many questions of
+ * send (attempts.h), or NULL if it is already being asked. 0, or ERR_LIMIT: too many questions of
  * this client; ERR_NOT_FOUND: no server is configured. Call forward_excess afterwards.
  */
 int forward_ask(struct forward *f, const struct dns_query *q, void *from,
@@ -84,14 +77,6 @@ int forward_ask(struct forward *f, const struct dns_query *q, void *from,
 /* However many clients flood, another one is always served: if too many questions wait, returns one
  * of the client with the most, which the caller must end soon without an answer. Else NULL. */
 struct forward_question *forward_excess(struct forward *f);
-/* Prepares the next attempt: sets question->server and ->asked. Returns how many ms to wait for the
- * answer, or 0 if there are no more attempts. random: fresh random numbers. */
-uint32_t forward_try(struct forward *f, struct forward_question *question,
-		     const uint64_t random[2]);
-/* Prepares the same attempt over TCP. The name is in lower case, because some servers answer so. */
-void forward_by_tcp(struct forward_question *question, uint16_t id);
-/* Notes that the server has answered. */
-void forward_answered(struct forward *f, const struct forward_question *question);
 /* Removes the next client that waits for the answer, which the caller frees (mem_free); NULL: none
  * is left. */
 struct forward_waiter *forward_take_waiter(struct forward *f, struct forward_question *question);

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "applets/dns/main.h"
@@ -245,6 +246,17 @@ static int fork_dns_workers(struct dns_app *app, struct errmsg *msg)
 	return loop_watch(&app->loop, &app->first_worker, ends[0], EPOLLIN);
 }
 
+/* The questions that may wait for three servers need more than the usual 1,024 descriptors. */
+static void allow_more_sockets(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) < 0)
+		return;
+	files.rlim_cur = files.rlim_max;
+	(void)setrlimit(RLIMIT_NOFILE, &files);	/* a question without a socket fails */
+}
+
 static int start_dns(struct dns_app *app, struct errmsg *msg)
 {
 	int fd, err = fork_dns_workers(app, msg);
@@ -280,6 +292,7 @@ static int start_dns(struct dns_app *app, struct errmsg *msg)
 		close(fd);	/* on failure, the timer still retries */
 	if (!app->alone)
 		open_dns_metrics(app);
+	allow_more_sockets();
 	sandbox_become(SANDBOX_DNS);
 	sandbox_confine(SANDBOX_SERVE | SANDBOX_LOW_PORTS);
 	return err;

@@ -59,11 +59,21 @@ enum dns_event {
 
 struct dns_connection;
 
+/* Private to main_servers.c. */
+struct dns_probe {
+	struct dns_app *app;
+	uint32_t server;
+	struct loop_watch watch;
+	struct loop_timer again;
+	uint64_t opened_ms, until_ms;
+};
+
 struct dns_app {
 	struct loop loop;
 	struct names names;
 	struct cache cache;
 	struct forward forward;
+	struct dns_probe probes[FORWARD_SERVERS_MAX];
 	struct helper_netmap netmap;
 	const char *servers_path;	/* path of a resolv.conf */
 	int has_own_servers;		/* the user has named that file */
@@ -123,6 +133,13 @@ void dns_read_servers(struct dns_app *app);
 void dns_ask_outside(struct dns_app *app, struct forward_question *question);
 /* Ends a question without an answer, from the loop. */
 void dns_give_up_soon(struct dns_app *app, struct forward_question *question);
+
+/* main_servers.c: connects a new socket to the server with that index, and registers it as w.
+ * 0, or the socket's error. */
+int dns_connect_server(struct dns_app *app, uint32_t index, int by_tcp, struct loop_watch *w);
+/* Probes the server until it replies. question: a further message whose reply counts, or empty. */
+void dns_probe_server(struct dns_app *app, uint32_t index, struct slice question);
+void dns_end_probe(struct dns_app *app, uint32_t index);
 
 /* main_clients.c: handle events of a listener's two sockets. */
 void dns_datagram(struct loop_watch *w, uint32_t events);

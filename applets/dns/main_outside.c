@@ -4,27 +4,38 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
+#include "applets/dns/attempts.h"
 #include "applets/dns/main.h"
 #include "base/mem.h"
 #include "codec/dns_message.h"
 #include "io/entropy.h"
 #include "io/helper_problems.h"
 #include "io/log.h"
-#include "io/sock.h"
 
+/* A question at one server. */
 struct dns_socket {
 	struct loop_watch watch;
-	struct loop_timer limit;
-	struct dns_app *app;
-	struct forward_question *question;
+	struct dns_lookup *lookup;
+	uint32_t server;
+	int by_tcp;
+	uint8_t asked[DNS_QUERY_MAX];
+	uint16_t asked_len;
 	struct buf in;		/* TCP: the answer, after its length */
-	int has_waited;		/* a server has not answered in time */
-	int has_reply;		/* a server has answered, perhaps with an error */
 };
 
-static void next_try(struct dns_socket *s);
+struct dns_lookup {
+	struct dns_app *app;
+	struct forward_question *question;
+	struct attempts attempts;
+	struct dns_socket sockets[FORWARD_SERVERS_MAX];
+	struct loop_timer limit;
+	int has_waited;		/* a server has not answered in time */
+	int has_reply;		/* a server has answered, perhaps with an error */
+	int is_outdated;	/* its sockets lead to the servers of an earlier resolv.conf */
+};
+
+static void advance_lookup(struct dns_lookup *l);
 
 static void forget_silence(struct dns_app *app)
 {
@@ -47,6 +58,20 @@ static void note_silence(struct dns_app *app)
 	app->silence.call = end_silence;
 	app->silence.context = app;
 	loop_timer_set(&app->loop, &app->silence, loop_now_ms(&app->loop) + DNS_SILENT_MS);
+}
+
+/* Open questions begin again from the loop, because one of them may be delivering its answer. */
+static void leave_former_servers(struct dns_app *app)
+{
+	for (uint32_t i = 0; i < FORWARD_SERVERS_MAX; i++)
+		dns_end_probe(app, i);
+	for (unsigned i = 0; i < FORWARD_BUCKETS; i++)
+		for (struct forward_question *q = app->forward.questions[i]; q; q = q->next) {
+			struct dns_lookup *l = q->lookup;
+
+			l->is_outdated = 1;
+			loop_timer_set(&app->loop, &l->limit, loop_now_ms(&app->loop));
+		}
 }
 
 void dns_read_servers(struct dns_app *app)
@@ -74,17 +99,25 @@ void dns_read_servers(struct dns_app *app)
 		cache_done(&app->cache);	/* other servers may have other answers */
 		cache_init(&app->cache, app->forward.seed);
 		forget_silence(app);
+		leave_former_servers(app);
 	}
 	buf_done(&text);
 }
 
-/* Sends this answer, or a failure if it is empty, to all waiting clients, and ends the question. */
-static void answer_waiters(struct dns_socket *s, struct slice message)
+static void close_server_socket(struct dns_socket *s)
 {
-	struct dns_app *app = s->app;
-	struct forward_waiter *w = forward_take_waiter(&app->forward, s->question);
+	if (s->watch.events)
+		loop_close(&s->lookup->app->loop, &s->watch);
+	buf_done(&s->in);
+}
 
-	for (; w; w = forward_take_waiter(&app->forward, s->question)) {
+/* Sends this answer, or a failure if it is empty, to all waiting clients, and ends the question. */
+static void answer_waiters(struct dns_lookup *l, struct slice message)
+{
+	struct dns_app *app = l->app;
+	struct forward_waiter *w = forward_take_waiter(&app->forward, l->question);
+
+	for (; w; w = forward_take_waiter(&app->forward, l->question)) {
 		struct dns_writer to = { .data = app->answer + 2 };
 
 		if (message.len) {
@@ -96,82 +129,66 @@ static void answer_waiters(struct dns_socket *s, struct slice message)
 		dns_deliver(app, w, to.len);
 		mem_free(w);
 	}
-	forward_end(&app->forward, s->question);
-	loop_timer_clear(&app->loop, &s->limit);
-	if (s->watch.events)
-		loop_close(&app->loop, &s->watch);
-	buf_done(&s->in);
-	mem_free(s);
+	forward_end(&app->forward, l->question);
+	loop_timer_clear(&app->loop, &l->limit);
+	for (uint32_t i = 0; i < FORWARD_SERVERS_MAX; i++)
+		close_server_socket(&l->sockets[i]);
+	mem_free(l);
 }
 
-/* Returns a socket that connects, or ERR_*. The sandbox has no call that gives an interface's
- * number. */
-static int connect_in_zone(const struct forward_server *server, int type)
+static void fail_attempt(struct dns_socket *s)
 {
-	union sock_address to = sock_address_of(server->address, server->port);
-	int fd = sock_open(IP_V6, type);
-	uint64_t number = 0;
-
-	if (fd < 0)
-		return ERR_LIMIT;
-	/* After an error here, connect fails. */
-	if (slice_to_u64(slice_of(server->zone), UINT32_MAX, &number) < 0)
-		(void)setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, server->zone,
-				 sizeof(server->zone));
-	to.v6.sin6_scope_id = (uint32_t)number;
-	if (connect(fd, &to.any, sock_address_size(&to)) == 0 || errno == EINPROGRESS)
-		return fd;
-	close(fd);
-	return ERR_UNAVAILABLE;
+	close_server_socket(s);
+	attempts_failed(&s->lookup->attempts, s->server);
 }
 
-static int connect_server(struct dns_socket *s)
+static void next_try(struct dns_socket *s)
 {
-	const struct forward_question *q = s->question;
-	const int type = q->by_tcp ? SOCK_STREAM : SOCK_DGRAM;
-	int fd = *q->server.zone ? connect_in_zone(&q->server, type) :
-		q->by_tcp ? sock_connect_tcp(q->server.address, q->server.port, NULL) :
-		sock_connect_udp(q->server.address, q->server.port, NULL);
-
-	if (fd < 0)
-		return fd;
-	if (loop_watch(&s->app->loop, &s->watch, fd, q->by_tcp ? EPOLLOUT : EPOLLIN) < 0) {
-		close(fd);
-		return ERR_LIMIT;
-	}
-	if (!q->by_tcp && send(fd, q->asked, q->asked_len, MSG_NOSIGNAL) < 0) {
-		loop_close(&s->app->loop, &s->watch);
-		return ERR_UNAVAILABLE;
-	}
-	return 0;
+	fail_attempt(s);
+	advance_lookup(s->lookup);
 }
 
-/* Repeats the question to the same server over TCP. */
-static void change_to_tcp(struct dns_socket *s)
+static void send_by_datagram(struct dns_socket *s)
 {
-	uint16_t id;
+	if (!s->by_tcp && send(s->watch.fd, s->asked, s->asked_len, MSG_NOSIGNAL) < 0)
+		fail_attempt(s);
+}
 
-	entropy_fill(&id, sizeof(id));
-	loop_close(&s->app->loop, &s->watch);
-	forward_by_tcp(s->question, id);
-	buf_reset(&s->in);
-	loop_timer_set(&s->app->loop, &s->limit, loop_now_ms(&s->app->loop) + FORWARD_TRY_MS);
-	if (connect_server(s) < 0)
-		next_try(s);
+/* Over TCP, the name is in lower case, because some servers answer so. */
+static void ask_server(struct dns_socket *s, int by_tcp)
+{
+	uint64_t random[2];
+
+	entropy_fill(random, sizeof(random));
+	close_server_socket(s);
+	buf_init(&s->in, 2 + DNS_MESSAGE_MAX + DNS_UDP_MAX);
+	s->by_tcp = by_tcp;
+	s->asked_len = (uint16_t)dns_build_query(s->asked, &s->lookup->question->query,
+						 (uint16_t)random[0], by_tcp ? 0 : random[1]);
+	if (dns_connect_server(s->lookup->app, s->server, by_tcp, &s->watch) < 0)
+		fail_attempt(s);
+	else
+		send_by_datagram(s);
 }
 
 static void take_server_answer(struct dns_socket *s, struct slice message)
 {
-	struct forward_question *q = s->question;
+	struct dns_lookup *l = s->lookup;
+	struct dns_app *app = l->app;
+	const uint64_t now_ms = loop_now_ms(&app->loop);
 	struct dns_reply reply;
-	int err = dns_check_reply(message.data, message.len, q->asked, q->asked_len, &reply);
+	int err = dns_check_reply(message.data, message.len, s->asked, s->asked_len, &reply);
 
-	s->has_reply = 1;
-	forget_silence(s->app);
+	l->has_reply = 1;
+	forget_silence(app);
+	attempts_heard(&app->forward, s->server, now_ms);
+	dns_end_probe(app, s->server);
 	if (err < 0)
-		dns_count(s->app, err == ERR_STALE ? DNS_EVENT_GUESSED : DNS_EVENT_BAD_ANSWER);
-	if (!q->by_tcp && (err == ERR_STALE || (err == 0 && reply.truncated))) {
-		change_to_tcp(s);
+		dns_count(app, err == ERR_STALE ? DNS_EVENT_GUESSED : DNS_EVENT_BAD_ANSWER);
+	if (!s->by_tcp && (err == ERR_STALE || (err == 0 && reply.truncated))) {
+		attempts_prolong(&l->attempts, s->server, now_ms);
+		ask_server(s, 1);
+		advance_lookup(l);
 		return;
 	}
 	/* Another server may have an answer. */
@@ -179,9 +196,9 @@ static void take_server_answer(struct dns_socket *s, struct slice message)
 		next_try(s);
 		return;
 	}
-	forward_answered(&s->app->forward, q);
-	cache_add(&s->app->cache, &q->query, message.data, &reply, loop_now_ms(&s->app->loop));
-	answer_waiters(s, (struct slice){ message.data, reply.len });
+	reply.ttl = attempts_ttl_s(&app->forward, s->server, &reply);
+	cache_add(&app->cache, &l->question->query, message.data, &reply, now_ms);
+	answer_waiters(l, (struct slice){ message.data, reply.len });
 }
 
 static void read_datagram(struct dns_socket *s)
@@ -216,15 +233,14 @@ static void read_stream(struct dns_socket *s)
 
 static void send_by_stream(struct dns_socket *s)
 {
-	const struct forward_question *q = s->question;
 	uint8_t message[2 + DNS_QUERY_MAX];
 
-	message[0] = (uint8_t)(q->asked_len >> 8);
-	message[1] = (uint8_t)q->asked_len;
-	memcpy(message + 2, q->asked, q->asked_len);
+	message[0] = (uint8_t)(s->asked_len >> 8);
+	message[1] = (uint8_t)s->asked_len;
+	memcpy(message + 2, s->asked, s->asked_len);
 	/* The socket is new, so its buffer accepts everything. */
-	if (send(s->watch.fd, message, 2U + q->asked_len, MSG_NOSIGNAL) != 2 + q->asked_len ||
-	    loop_rewatch(&s->app->loop, &s->watch, EPOLLIN) < 0)
+	if (send(s->watch.fd, message, 2U + s->asked_len, MSG_NOSIGNAL) != 2 + s->asked_len ||
+	    loop_rewatch(&s->lookup->app->loop, &s->watch, EPOLLIN) < 0)
 		next_try(s);
 }
 
@@ -233,7 +249,9 @@ static void on_socket(struct loop_watch *w, uint32_t events)
 	struct dns_socket *s = w->context;
 
 	(void)events;
-	if (!s->question->by_tcp)
+	if (s->lookup->is_outdated)
+		advance_lookup(s->lookup);
+	else if (!s->by_tcp)
 		read_datagram(s);
 	else if (w->events & EPOLLOUT)
 		send_by_stream(s);
@@ -243,62 +261,88 @@ static void on_socket(struct loop_watch *w, uint32_t events)
 
 static void give_up(struct loop_timer *t)
 {
-	struct dns_socket *s = t->context;
+	struct dns_lookup *l = t->context;
 
 	/* Many servers refuse names without a dot. */
-	if (s->has_waited || names_code_without_servers(&s->question->query) == DNS_FAILED)
-		dns_count(s->app, DNS_EVENT_SILENT);
-	if (s->has_waited && !s->has_reply && !s->question->is_ending)
-		note_silence(s->app);
-	answer_waiters(s, (struct slice){ NULL, 0 });
+	if (l->has_waited || names_code_without_servers(&l->question->query) == DNS_FAILED)
+		dns_count(l->app, DNS_EVENT_SILENT);
+	if (l->has_waited && !l->has_reply && !l->question->is_ending)
+		note_silence(l->app);
+	answer_waiters(l, (struct slice){ NULL, 0 });
 }
 
 static void on_limit(struct loop_timer *t)
 {
-	struct dns_socket *s = t->context;
+	struct dns_lookup *l = t->context;
 
-	s->has_waited = 1;
-	next_try(s);
+	l->has_waited = !l->is_outdated;
+	advance_lookup(l);
 }
 
-/* Sends the next attempt, or ends the question if none is left. Clients are informed from the loop,
- * because the first of them may still be in the middle of its question. */
-static void next_try(struct dns_socket *s)
+/* Sends what is due, or ends the question. Clients are informed from the loop, because the first of
+ * them may still be in the middle of its question. */
+static void advance_lookup(struct dns_lookup *l)
 {
-	struct dns_app *app = s->app;
-	uint64_t random[2];
-	uint32_t wait_ms;
+	struct dns_app *app = l->app;
+	const uint64_t now_ms = loop_now_ms(&app->loop);
 
-	if (s->watch.events)
-		loop_close(&app->loop, &s->watch);
-	buf_reset(&s->in);
-	do {
-		entropy_fill(random, sizeof(random));
-		wait_ms = forward_try(&app->forward, s->question, random);
-	} while (wait_ms && connect_server(s) < 0);
-	s->limit.call = wait_ms ? on_limit : give_up;
-	loop_timer_set(&app->loop, &s->limit, loop_now_ms(&app->loop) + wait_ms);
+	if (l->is_outdated) {
+		for (uint32_t i = 0; i < FORWARD_SERVERS_MAX; i++)
+			close_server_socket(&l->sockets[i]);
+		l->attempts = (struct attempts){ 0 };
+		l->is_outdated = 0;
+	}
+	while (!l->question->is_ending) {
+		struct attempts_order order = attempts_step(&l->attempts, &app->forward, now_ms);
+		struct dns_socket *s = &l->sockets[order.server];
+
+		switch (order.action) {
+		case ATTEMPTS_ASK:
+			ask_server(s, 0);
+			break;
+		case ATTEMPTS_REPEAT:
+			dns_probe_server(app, s->server, (struct slice){ NULL, 0 });
+			send_by_datagram(s);
+			break;
+		case ATTEMPTS_WATCH:
+			dns_probe_server(app, s->server,
+					 (struct slice){ (const char *)s->asked, s->asked_len });
+			break;
+		case ATTEMPTS_WAIT:
+			l->limit.call = on_limit;
+			loop_timer_set(&app->loop, &l->limit, order.until_ms);
+			return;
+		case ATTEMPTS_GIVE_UP:
+			l->limit.call = give_up;
+			loop_timer_set(&app->loop, &l->limit, now_ms);
+			return;
+		}
+	}
 }
 
 void dns_ask_outside(struct dns_app *app, struct forward_question *question)
 {
-	struct dns_socket *s = mem_new(sizeof(*s));
+	struct dns_lookup *l = mem_new(sizeof(*l));
 
-	s->app = app;
-	s->question = question;
-	question->socket = s;
-	s->watch.call = on_socket;
-	s->watch.context = s;
-	s->limit.context = s;
-	buf_init(&s->in, 2 + DNS_MESSAGE_MAX + DNS_UDP_MAX);
-	next_try(s);
+	l->app = app;
+	l->question = question;
+	l->limit.context = l;
+	question->lookup = l;
+	for (uint32_t i = 0; i < FORWARD_SERVERS_MAX; i++) {
+		struct dns_socket *s = &l->sockets[i];
+
+		s->watch = (struct loop_watch){ .call = on_socket, .context = s };
+		s->lookup = l;
+		s->server = i;
+	}
+	advance_lookup(l);
 }
 
 void dns_give_up_soon(struct dns_app *app, struct forward_question *question)
 {
-	struct dns_socket *s = question->socket;
+	struct dns_lookup *l = question->lookup;
 
 	dns_count(app, DNS_EVENT_FULL);
-	s->limit.call = give_up;
-	loop_timer_set(&app->loop, &s->limit, loop_now_ms(&app->loop));
+	l->limit.call = give_up;
+	loop_timer_set(&app->loop, &l->limit, loop_now_ms(&app->loop));
 }

@@ -9,7 +9,7 @@
 #include "io/output.h"
 #include "io/sock.h"
 
-enum { ANSWER_MS = 6000 };	/* dns itself waits 4.5 s for other servers */
+enum { ANSWER_MS = 20000 };	/* dns itself waits almost so long for three servers */
 
 static void skip_step(void *context)
 {

@@ -1,15 +1,20 @@
 """A DNS server and a client for the lab, over UDP and TCP.
 
     name_server.py serve ADDRESS ANSWER   *.test and "printer" have the address ANSWER
+    name_server.py moody ADDRESS ANSWER   likewise, but labels of the name change the answer:
+        msN: N ms late; codeN: that error; long: only over TCP; lost: none;
+        once: only at the first time
     name_server.py silent ADDRESS         takes questions, and answers none
     name_server.py ask udp|tcp SERVER NAME   prints the first address, or the answer's code
 """
 
+import re
 import socket
 import socketserver
 import struct
 import sys
 import threading
+import time
 
 
 def wire(name):
@@ -49,6 +54,36 @@ def serve(at, address):
     socketserver.TCPServer((at, 53), Stream).serve_forever()
 
 
+def moody(at, address):
+    seen = set()
+
+    def answer(question, is_stream):
+        end = question.index(b"\0", 12)
+        name = question[12:end].lower()
+        mood = b"" if b"once" in name and name in seen else name
+        seen.add(name)
+        if late := re.search(rb"ms(\d+)", mood):
+            time.sleep(int(late[1]) / 1000)
+        code = re.search(rb"code(\d)", mood)
+        if code or (b"long" in mood and not is_stream):
+            flags = 0x8180 | int(code[1]) if code else 0x8380
+            return question[:2] + struct.pack("!5H", flags, 1, 0, 0, 0) + question[12 : end + 5]
+        return None if b"lost" in mood else reply(question, address)
+
+    class Datagram(socketserver.BaseRequestHandler):
+        def handle(self):
+            if message := answer(self.request[0], False):
+                self.request[1].sendto(message, self.client_address)
+
+    class Stream(socketserver.StreamRequestHandler):
+        def handle(self):
+            self.wfile.write(framed(answer(unframed(self.rfile), True)))
+
+    udp = socketserver.ThreadingUDPServer((at, 53), Datagram)
+    threading.Thread(target=udp.serve_forever, daemon=True).start()
+    socketserver.ThreadingTCPServer((at, 53), Stream).serve_forever()
+
+
 def silent(at):
     with socket.socket(type=socket.SOCK_DGRAM) as s:
         s.bind((at, 53))
@@ -59,7 +94,7 @@ def silent(at):
 def ask(protocol, server, name):
     question = struct.pack("!6H", 7, 0x100, 1, 0, 0, 0) + wire(name) + b"\0\1\0\1"
     with socket.socket(type=socket.SOCK_STREAM if protocol == "tcp" else socket.SOCK_DGRAM) as s:
-        s.settimeout(8)
+        s.settimeout(15)
         s.connect((server, 53))
         s.send(framed(question) if protocol == "tcp" else question)
         answer = unframed(s.makefile("rb")) if protocol == "tcp" else s.recv(4096)
@@ -67,4 +102,4 @@ def ask(protocol, server, name):
     print(socket.inet_ntoa(answer[at : at + 4]) if answer[7] else f"code {answer[3] & 15}")
 
 
-{"serve": serve, "silent": silent, "ask": ask}[sys.argv[1]](*sys.argv[2:])
+{"serve": serve, "moody": moody, "silent": silent, "ask": ask}[sys.argv[1]](*sys.argv[2:])

@@ -443,32 +443,6 @@ TEST(clients_that_flood_leave_room_for_others)
 	CHECK_INT(f.question_count + f.waiter_count + f.ending, 0);
 }
 
-TEST(a_silent_server_is_followed_by_the_next)
-{
-	struct sockaddr_in client = { .sin_addr.s_addr = 1 };
-	struct forward f = { .servers = { { .address = ip_of_v4(1) }, { .address = ip_of_v4(2) } },
-			     .server_count = 2 };
-	const uint64_t random[2] = { 1, 2 };
-	struct forward_question *question;
-	struct dns_query q;
-
-	make_test_query(&q, "example.com", DNS_A);
-	CHECK_INT(forward_ask(&f, &q, NULL, &client, &question), 0);
-	CHECK_INT(forward_try(&f, question, random), FORWARD_TRY_MS);
-	CHECK_INT(ip_v4(question->server.address), 1);
-	CHECK_INT(forward_try(&f, question, random), FORWARD_TRY_MS + 500);
-	CHECK_INT(ip_v4(question->server.address), 2);
-	CHECK_INT(forward_try(&f, question, random), FORWARD_TRY_MS + 1000);
-	CHECK_INT(ip_v4(question->server.address), 1);
-	CHECK_INT(forward_try(&f, question, random), 0);
-	forward_end(&f, question);
-	/* The next question starts with the second server. */
-	CHECK_INT(forward_ask(&f, &q, NULL, &client, &question), 0);
-	CHECK_INT(forward_try(&f, question, random), FORWARD_TRY_MS);
-	CHECK_INT(ip_v4(question->server.address), 2);
-	forward_end(&f, question);
-}
-
 TEST(a_container_cannot_take_the_name_of_a_service)
 {
 	static const char container[] =
