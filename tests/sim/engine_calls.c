@@ -208,6 +208,19 @@ static struct slice find_unplugged(struct answer *r)
 	return SLICE("");
 }
 
+/* Returns the name of a local volume that has a slash, or nothing. */
+static struct slice find_path_as_volume(const struct answer *r)
+{
+	const struct json *m = json_first(json_get(json_get(r->body, "HostConfig"), "Mounts"));
+
+	for (; m; m = json_next(m)) {
+		if (slice_is(json_string(json_get(m, "Type")), "volume") &&
+		    strchr(json_text(r->a, m, "Source"), '/'))
+			return json_string(json_get(m, "Source"));
+	}
+	return SLICE("");
+}
+
 static int container_create(struct answer *r)
 {
 	struct engine *e = &r->host->engine;
@@ -222,6 +235,9 @@ static int container_create(struct answer *r)
 	read_container_spec(r, c);
 	if (engine_find(r->host, name))
 		status = reply_message(r, 409, "Conflict. The container name is in use:", name);
+	else if (find_path_as_volume(r).len)
+		status = reply_message(r, 400, "invalid characters for a local volume name:",
+				       find_path_as_volume(r));
 	else if (find_unplugged(r).len)
 		status = reply_message(r, 500, "no such device:", find_unplugged(r));
 	else if (!shares_create(r->host, c, json_get(r->body, "HostConfig")))

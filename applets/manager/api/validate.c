@@ -271,6 +271,27 @@ static int check_routing(struct arena *a, const struct service_spec *spec, struc
 	return labelled_routes(a, spec, &(struct strings){ 0 }, why);
 }
 
+static int check_volume_names(struct arena *a, const struct service_spec *spec, struct errmsg *why)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+
+	(void)a;
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const struct slice source = slice_of(m->source);
+
+		if (m->type && *m->type && strcmp(m->type, "volume") != 0)
+			continue;
+		if (slice_has_prefix(source, "/") || slice_has_prefix(source, "./") ||
+		    slice_has_prefix(source, "../") || slice_has_prefix(source, "~/"))
+			return errmsg_set(why, ERR_INVALID, "ContainerSpec: invalid volume mount "
+					  "source %.200s: a volume has a name, not a path. For a "
+					  "folder of the host, use type=bind and an absolute path",
+					  m->source);
+	}
+	return 0;
+}
+
 /* Returns 1 if the stored labels have each of swarmbox's labels, with the same value. */
 static int has_no_new_setting(const struct labels *labels, const struct labels *stored)
 {
@@ -293,7 +314,7 @@ static int check_settings(struct call *c, const struct service_spec *spec, struc
 	static int (*const rules[])(struct arena *, const struct service_spec *,
 				    struct errmsg *) = {
 		check_scaling, copies_check, check_moving, check_scheduling, check_routing,
-		api_mounts_check,
+		api_mounts_check, check_volume_names,
 	};
 	const struct service_spec *old = replaced_spec(c);
 	const struct container_spec *container = spec->task_template.container_spec;

@@ -54,47 +54,47 @@ int mounted_has_any(const struct task *t)
 	return t->group_volumes.count || mounted_data(&t->spec) != DATA_NONE;
 }
 
+static void add_mounted(struct arena *a, struct list *all, struct mounted one)
+{
+	if (mounted_find(all, one.name))
+		return;
+	volume_id(one.name, one.id);
+	all->items = arena_grow(a, all->items, all->count, sizeof(one));
+	*LIST_AT(all, struct mounted, all->count++) = one;
+}
+
 struct list mounted_by_task(struct arena *a, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
 	const struct labels folders = kept_folders(a, c);
-	struct mounted *all = NULL;
-	uint32_t count = 0;
+	struct list all = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 		const char *name = is_local_volume(m) ? mounted_expand(a, t, m->source) : NULL;
-		uint32_t same = 0;
 
-		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX)
-			continue; /* the engine refuses the task */
-		while (same < count && strcmp(all[same].name, name) != 0)
-			same++;
-		if (same < count)
+		/* The engine refuses such a volume. With a path, it would pass for a folder. */
+		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX || kept_path(name))
 			continue;
-		all = arena_grow(a, all, count, sizeof(*all));
-		all[count] = (struct mounted){ .name = name, .mount = m };
-		all[count].is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
-		volume_id(name, all[count++].id);
+		const int is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
+
+		add_mounted(a, &all,
+			    (struct mounted){ name, .mount = m, .is_of_slot = is_of_slot });
 	}
 	for (uint32_t i = 0; i < folders.count; i++) {
 		struct mount *m = arena_new(a, sizeof(*m));
 
 		*m = (struct mount){ .type = "bind", .source = folders.items[i].key };
-		all = arena_grow(a, all, count, sizeof(*all));
-		all[count] = (struct mounted){ .name = m->source, .mount = m };
-		volume_id(m->source, all[count++].id);
+		add_mounted(a, &all, (struct mounted){ m->source, .mount = m });
 	}
 	for (uint32_t i = 0; i < t->group_volumes.count; i++) {
 		const struct mount *m = LIST_AT(&t->group_volumes, struct mount, i);
 
-		if (!m->source)
-			continue;
-		all = arena_grow(a, all, count, sizeof(*all));
-		all[count] = (struct mounted){ .name = m->source, .mount = m, .is_of_group = 1 };
-		volume_id(m->source, all[count++].id);
+		if (m->source)
+			add_mounted(a, &all,
+				    (struct mounted){ m->source, .mount = m, .is_of_group = 1 });
 	}
-	return (struct list){ all, count };
+	return all;
 }
 
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot)
