@@ -123,7 +123,10 @@ int worker_knows_engine(const struct worker *w)
 
 static void session_up(struct worker *w, const struct event_session_up *ev)
 {
+	enum { UNANSWERED_MS = 10000 };	/* a new leader of the largest swarm is faster */
+
 	w->session.is_up = 1;
+	w->session.unanswered_ms = w->step.now_ms + UNANSWERED_MS;
 	w->session.id = ev->id;
 	w->session.synced = 0;
 	w->session.news = 1;
@@ -514,6 +517,8 @@ static void set_worker_timer(struct worker *w)
 	uint64_t due = sooner_ms(w->step.retry_ms, w->status.report_ms);
 
 	due = sooner_ms(due, sooner_ms(w->pulls.review_ms, retained_due_ms(&w->retained)));
+	if (!w->session.is_unanswered)
+		due = sooner_ms(due, w->session.unanswered_ms);
 	if (w->engine.state == ENGINE_DOWN)
 		due = sooner_ms(due, w->engine.retry_ms);
 	else if (w->engine.state == ENGINE_UP)
@@ -543,8 +548,18 @@ static void stop_worker(struct worker *w)
 }
 
 /* Makes the calls and sends the reports that an event has made possible. */
+static void await_first_assignment(struct worker *w)
+{
+	struct worker_session *s = &w->session;
+
+	if (s->synced || !s->is_up)
+		s->unanswered_ms = 0;
+	s->is_unanswered = s->unanswered_ms && w->step.now_ms >= s->unanswered_ms;
+}
+
 static void continue_work(struct worker *w)
 {
+	await_first_assignment(w);
 	work_alone(w);
 	autonomy_save(&w->autonomy, false);	/* before the engine stops or starts anything */
 	shutdown_run(&w->life);

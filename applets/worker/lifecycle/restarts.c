@@ -24,7 +24,7 @@ static int has_manager(const struct lifecycle *life)
 /* A manager's own worker has a session even without a leader. */
 static int is_on_its_own(const struct lifecycle *life)
 {
-	return !life->session->is_up || life->session->is_recalled;
+	return session_is_alone(life->session) || life->session->is_recalled;
 }
 
 /* Returns 1 if no successor can be on its way to another node. */

@@ -28,11 +28,21 @@ struct worker_session {
 	int stores_volumes; /* the last leader had wants_holdings */
 	int is_autonomous; /* as in the last struct session_node, also a stored one */
 	int is_recalled; /* the assignments are from the disk: no leader has sent any yet */
+	/* The node has a session, but gets no answer: the managers lack a leader, or it is in
+	 * safe mode. That begins at unanswered_ms; 0: an assignment has come. */
+	int is_unanswered;
+	uint64_t unanswered_ms;
 	int leaving; /* the node leaves the swarm */
 	int news; /* the description or the engine's state must be sent */
 	int has_announced_exit; /* shutdown.c sets this and the next */
 	int is_vacating; /* the node reports that it is down */
 };
+
+/* Returns 1 if the node has no reason to expect a manager's word. */
+static inline int session_is_alone(const struct worker_session *session)
+{
+	return !session->is_up || session->is_unanswered;
+}
 
 /* ---- send.c: messages to the leader ---- */
 

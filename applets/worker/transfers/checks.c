@@ -24,8 +24,9 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 	/* The data may return; else the managers replace the task, without blaming it. */
-	int waits = d->what->level && (ev->err == ERR_NO_VOLUME || !duties->session->is_up ||
-				       duties->session->is_recalled);
+	int waits =
+		d->what->level && (ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
+				   duties->session->is_recalled);
 
 	d->is_over = ev->err == 0;
 	d->is_passed = 0;

@@ -104,7 +104,8 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 		what->step = d->step;
 	/* Without managers, restarts on older data could catch up with the newest mark. */
 	if (what->action == TRANSFER_CHECK && !duties->session->is_recalled)
-		what->step = what->level && (duties->session->is_up || checks_is_first(duties, d));
+		what->step = what->level &&
+			     (!session_is_alone(duties->session) || checks_is_first(duties, d));
 	if (what->action == TRANSFER_REMOVE)
 		what->kept = list_kept_slots(duties);
 	if (d->is_unpacking)
