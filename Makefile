@@ -312,7 +312,11 @@ $(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox:
 $(BUILD)/obj/host/liball.a: $(call obj,host,$(filter-out $(MAIN),$(CORE) $(APPLETS))) $(BUILD)/obj/members
 $(BUILD)/host/unit: $(call obj,host,$(UNIT)) $(BUILD)/obj/host/liball.a
 $(BUILD)/host/swarmbox: $(call obj,host,$(MAIN)) $(BUILD)/obj/host/liball.a
-$(BUILD)/host/unit $(BUILD)/host/swarmbox:
+# With the bugs of that file.
+PLANTED := tests/lab/preload/planted.c
+$(BUILD)/host/planted/swarmbox: $(call obj,host,$(MAIN) $(PLANTED)) $(BUILD)/obj/host/liball.a
+$(BUILD)/host/planted/swarmbox: LIBS += $(shell sed -n 's/.*"__wrap_\(.*\)".*/-Wl,--wrap=\1/p' $(PLANTED))
+$(BUILD)/host/unit $(BUILD)/host/swarmbox $(BUILD)/host/planted/swarmbox:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)
@@ -491,4 +495,4 @@ clean:
 		$(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
-	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))
+	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(PLANTED) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))

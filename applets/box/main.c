@@ -14,6 +14,7 @@
 #include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
 #include "applets/compose/compose.h"
+#include "applets/manager/volumes/set/volume_set.h"
 #include "io/output.h"
 #include "model/version.h"
 
@@ -443,6 +444,7 @@ int main(int argc, char **argv)
 	int status;
 
 	output_init();
+	volume_set_discard_failures();
 	status = run_by_name(argc, argv);
 	output_done();
 	return status;

@@ -28,6 +28,7 @@
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/process.h"
+#include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/managing/page.h"
@@ -387,6 +388,9 @@ static int create_node(struct daemon *d, struct errmsg *msg)
 	d->node.founder = c->node.begin == RAFT_FOUND;
 	if (err < 0)
 		return err;
+	if (d->node.founder && c->node.is_safe_mode)
+		return errmsg_set(msg, ERR_INVALID, "a daemon in safe mode cannot create a swarm: "
+				  "restart it without --safe-mode and " SAFE_MODE_VARIABLE);
 	if (d->node.founder)
 		err = identity_found(d->node.trust, c->node.node_id, c->node.swarm_id,
 				     clock_wall_ns() / SECOND_NS, msg);
@@ -531,6 +535,8 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 				  "only a manager has the swarm's log");
 	if (!identity_is_manager(d->node.trust) && d->config->node.unlock_key)
 		lock_open(&d->node);
+	if (d->node.is_manager)
+		safe_mode_watch(d->config, &d->problems);
 	make_worker(d);
 	err = disk_recover(&d->managing.disk, msg);
 	if (err == 0 && !d->server.loop)	/* otherwise it listened while it was locked */

@@ -29,6 +29,7 @@
 #include "applets/store/node_file.h"
 #include "applets/daemon/processes/program.h"
 #include "applets/daemon/managing/recover.h"
+#include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/host/service_manager.h"
 #include "applets/daemon/start_options.h"
 #include "applets/swarm/swarm.h"
@@ -581,6 +582,8 @@ static int start_with(const struct command *command, const struct option_result 
 
 	if (c->core_dumps)
 		daemon_allow_dumps();
+	if (safe_mode_choose(o->safe_mode, &c->node.is_safe_mode, &msg) < 0)
+		return fail_start(name, &msg);
 	if ((command == init_commands || command == join_commands) && o->foreground != OPTION_YES &&
 	    !o->data_dir)
 		service_manager_await(c->api_path);

@@ -6,6 +6,7 @@
 #include "applets/cli/words.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/processes/program.h"
 #include "http/url.h"
 
@@ -83,6 +84,9 @@ static const struct option join_options[] = {
 static const struct option manager_options[] = {
 	OPTION(foreground, "foreground", OPTION_FLAG, NULL, "true",
 	       "Run in the foreground; =false: continue in the background once ready"),
+	OPTION(safe_mode, "safe-mode", OPTION_FLAG, NULL, NULL,
+	       "After crashes: answer the API, but run no control loop (also " SAFE_MODE_VARIABLE
+	       "=1)"),
 	OPTION(record, "record", OPTION_STRING, "FILE", NULL,
 	       "Record what this manager does, for developers; most secrets are masked"),
 	OPTION(core_dumps, "core-dumps", OPTION_FLAG, NULL, NULL,

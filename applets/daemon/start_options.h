@@ -15,7 +15,7 @@ struct start_options {
 	struct option_number subnet_size, data_path_port;
 	struct option_number cert_expiry, heartbeat, snapshots, snapshot_interval, task_history;
 	struct option_number init_system; /* of enum init_system */
-	int foreground, force_new_cluster, autolock, core_dumps;
+	int foreground, force_new_cluster, autolock, core_dumps, safe_mode;
 };
 
 /* Sets the folders, the sockets and the files in c; $SWARMBOX_HOST stands in for --host. c borrows

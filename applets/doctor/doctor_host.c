@@ -13,6 +13,7 @@
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
+#include "applets/daemon/host/safe_mode.h"
 #include "applets/network/network.h"
 #include "docker/docker.h"
 #include "docker/project_labels.h"
@@ -221,6 +222,7 @@ static int doctor_run(struct cli *cli)
 	if (!doctor_can_encrypt())
 		buf_add_str(&found, "tun\n");
 	doctor_check_kernel(&found);
+	safe_mode_check(o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
 	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200)
 		buf_add_slice(&found, info);
 	in_image_explain(&found);

@@ -28,7 +28,8 @@ static void begin_leadership(struct step *s)
 	m->lead->pass_due = 1;
 	m->lead->began_ms = s->ev->now_ms;
 	orchestrator_init(&m->lead->orchestrator);
-	orchestrator_all(&m->lead->orchestrator, &m->state);
+	if (!m->config->is_safe_mode)
+		orchestrator_all(&m->lead->orchestrator, &m->state);
 	assignments_init(&m->lead->assignments);
 	m->lead->orchestrator.volumes.era = m->lead->assignments.transfers.era =
 		m->raft.hard.term / RAFT_FORCE_TERMS + 1;
@@ -131,7 +132,8 @@ void leadership_applied(struct manager *m, uint64_t index, int err)
 
 static int may_run_pass(const struct step *s)
 {
-	return step_is_leader(s) && !leadership_has_txn(s->m->lead);
+	return step_is_leader(s) && !leadership_has_txn(s->m->lead) &&
+	       !s->m->config->is_safe_mode;
 }
 
 /* Returns when the control loops must run again although nothing has changed; 0 = never. */
@@ -215,6 +217,11 @@ static void run_pass(struct step *s)
 
 /* ---- the step ------------------------------------------------------------------------ */
 
+static int may_assign(const struct manager *m)
+{
+	return m->leaving.deadline_ms == 0 && !m->config->is_safe_mode;
+}
+
 void leadership_run(struct step *s)
 {
 	enum { CHANGES_PER_STEP = 100 };	/* about a millisecond to apply them */
@@ -235,7 +242,7 @@ void leadership_run(struct step *s)
 		requests_held(s);
 	run_pass(s);
 	requests_held(s);
-	if (m->leaving.deadline_ms == 0) {
+	if (may_assign(m)) {
 		assignments_run(&m->lead->assignments, &m->state, s->fx);
 		sessions_prove(s);
 	}
@@ -248,7 +255,7 @@ uint64_t leadership_deadline_ms(const struct step *s)
 
 	if (!lead)
 		return 0;
-	if (m->leaving.deadline_ms == 0 && assignments_is_due(&lead->assignments))
+	if (may_assign(m) && assignments_is_due(&lead->assignments))
 		return s->ev->now_ms;
 	if (!may_run_pass(s))
 		return 0;

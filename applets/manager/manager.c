@@ -120,7 +120,7 @@ static void note_change(void *context, const struct change *change)
 	m->members.purge_due |= change->kind == OBJECT_NODE;
 	api_changed(&m->api, change);
 	monitor_note(&m->api, &m->state, change, change->time_ns >= m->started_ns);
-	if (m->lead)		/* a new leader checks all objects anyway */
+	if (m->lead && !m->config->is_safe_mode)	/* a new leader checks all objects anyway */
 		leadership_note(m->lead, change);
 }
 

@@ -341,6 +341,38 @@ static void check_agent_version(struct step *s, struct agent_session *r, struct 
 		report->node_message = EARLY_AGENT_MESSAGE;
 }
 
+static void feed_control_loops(struct step *s, struct agent_session *r,
+			       const struct session_report *report)
+{
+	struct manager *m = s->m;
+
+	if (report->usage && runs_task(&m->state, r->node_id, report->usage->task_id)) {
+		autoscaler_measured(&m->lead->autoscaler, report->usage, s->ev->wall_ns);
+		monitor_usage(m->api.monitor, report->usage, s->ev->now_ms);
+	}
+	autoscaler_counted(&m->lead->autoscaler, r->node_id, &report->traffic, s->ev->wall_ns);
+	if (report->copied)
+		copies_report(&m->lead->orchestrator.volumes, &m->state, r->node_id, report->copied,
+			      s->ev->wall_ns);
+	if (report->holdings)
+		sizes_report(&m->api.sizes, r->node_id, report->holdings, s->ev->now_ms);
+	if (report->holdings && state_level(&m->state) >= VOLUMES_LEVEL) {
+		inventory_report(&m->lead->orchestrator.volumes, r->node_id, report->holdings,
+				 s->ev->wall_ns);
+		copies_note_listed(&m->lead->orchestrator.volumes, &m->state, &m->scratch,
+				   r->node_id, report->holdings, s->ev->wall_ns);
+	}
+	if (report->backup)
+		offsite_report(&m->lead->offsite, &m->state, r->node_id, report->backup);
+	if (report->images)
+		take_images(m, r->node_id, report->images);
+	if (report->asks_images && state_node(&m->state, r->node_id))
+		tell_needed_images(s, r->to, report->asks_images);
+	if (report->resync)
+		assignments_resync(&m->lead->assignments, r->to);
+	m->lead->pass_due = 1;
+}
+
 static void take_session_report(struct step *s, struct agent_session *r, struct slice body)
 {
 	struct manager *m = s->m;
@@ -384,31 +416,8 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	}
 	if (report.output)
 		api_output(&m->api, s->fx, r->at, report.output);
-	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id)) {
-		autoscaler_measured(&m->lead->autoscaler, report.usage, s->ev->wall_ns);
-		monitor_usage(m->api.monitor, report.usage, s->ev->now_ms);
-	}
-	autoscaler_counted(&m->lead->autoscaler, r->node_id, &report.traffic, s->ev->wall_ns);
-	if (report.copied)
-		copies_report(&m->lead->orchestrator.volumes, &m->state, r->node_id, report.copied,
-			      s->ev->wall_ns);
-	if (report.holdings)
-		sizes_report(&m->api.sizes, r->node_id, report.holdings, s->ev->now_ms);
-	if (report.holdings && state_level(&m->state) >= VOLUMES_LEVEL) {
-		inventory_report(&m->lead->orchestrator.volumes, r->node_id, report.holdings,
-				 s->ev->wall_ns);
-		copies_note_listed(&m->lead->orchestrator.volumes, &m->state, &m->scratch,
-				   r->node_id, report.holdings, s->ev->wall_ns);
-	}
-	if (report.backup)
-		offsite_report(&m->lead->offsite, &m->state, r->node_id, report.backup);
-	if (report.images)
-		take_images(m, r->node_id, report.images);
-	if (report.asks_images && state_node(&m->state, r->node_id))
-		tell_needed_images(s, r->to, report.asks_images);
-	if (report.resync)
-		assignments_resync(&m->lead->assignments, r->to);
-	m->lead->pass_due = 1;
+	if (!m->config->is_safe_mode)
+		feed_control_loops(s, r, &report);
 }
 
 void sessions_prove(struct step *s)

@@ -39,6 +39,7 @@ void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn)
 		.state = &m->state,
 		.dispatch = m->lead ? &m->lead->assignments : NULL,
 		.offsite = m->lead ? &m->lead->offsite : NULL,
+		.set_faults = m->lead ? &m->lead->orchestrator.volumes.faults : NULL,
 		.returning = m->lead ? &m->lead->returning : NULL,
 		.rng = &m->rng,
 		.arena = &m->scratch,

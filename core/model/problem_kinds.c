@@ -56,6 +56,14 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"no swarm and issues no certificate" },
 
 	/* The daemon, its rights and its processes */
+	[PROBLEM_CRASHES] = { "crashes", PROBLEM_CRITICAL, HITS_NOTHING,
+		"its manager has crashed $1 times",
+		"If it keeps crashing, start the managers with --safe-mode (or "
+		"SWARMBOX_SAFE_MODE=1), undo the last change that 'swarmbox audit' shows, and "
+		"start them normally" },
+	[PROBLEM_SAFE_MODE] = { "safe-mode", PROBLEM_WARNING, HITS_NOTHING,
+		"its manager is in safe mode, and runs no control loop when it leads",
+		"After the repair, restart it without --safe-mode and SWARMBOX_SAFE_MODE" },
 	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING, HITS_TASKS,
 		"its $1",
 		"Start the engine there" },

@@ -38,6 +38,8 @@ enum problem_kind {
 	PROBLEM_CLOCK,
 
 	/* The daemon, its rights and its processes */
+	PROBLEM_CRASHES,
+	PROBLEM_SAFE_MODE,
 	PROBLEM_ENGINE,
 	PROBLEM_ENGINE_WARNING,
 	PROBLEM_HELPER,

@@ -148,6 +148,15 @@ static void host_starts(struct scenario *s, char *const *args)
 		host_start(host, 0);
 }
 
+static void host_starts_in_mode(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->config.is_safe_mode = strcmp(args[1], "safe") == 0;
+	host_starts(s, args);
+}
+
 static void host_is_restarted(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -639,6 +648,7 @@ static const struct {
 	{ "* is killed", host_is_killed },
 	{ "* loses power", host_loses_power },
 	{ "* starts", host_starts },
+	{ "* starts in * mode", host_starts_in_mode },	/* safe or normal */
 	{ "* is restarted", host_is_restarted },
 	{ "* is frozen", host_is_frozen },
 	{ "* continues", host_continues },

@@ -1,4 +1,5 @@
 /* Steps the manager, and answers the other parts' questions about its state. See managing.h. */
+#include "applets/daemon/host/safe_mode.h"
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
@@ -20,6 +21,7 @@ void managing_step(struct managing *m, const struct event *ev, struct effects *f
 	recorder_event(m->recorder, ev);
 	manager_step(m->manager, ev, fx);
 	recorder_effects(m->recorder, fx);
+	safe_mode_note_step(manager_is_ready(m->manager), ev->now_ms);
 	if (!manager_is_behind(m->manager))
 		committed_note(&m->committed, manager_raft(m->manager));
 }

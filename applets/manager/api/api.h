@@ -135,6 +135,7 @@ struct api_context {
 	uint32_t manager_count;
 	struct assignments *dispatch;
 	const struct offsite *offsite;	/* NULL, unless this manager leads */
+	const struct set_faults *set_faults;	/* likewise */
 	struct map *returning;		/* likewise; see struct leadership */
 	struct rng *rng;
 	struct arena *arena;	/* the step's arena: valid until the reply is sent */

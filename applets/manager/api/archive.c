@@ -174,7 +174,8 @@ enum api_outcome archive_import(struct call *c)
 		return API_REPLIED;
 	const char *folder = arena_printf(c->turn->arena, ARCHIVE_FOLDER "%s", staged);
 
-	(void)volumes_submit(
-		c, (struct set_event){ SET_IMPORT, .node_id = node_id, .folder = folder });
+	if (!volumes_submit(c,
+			    (struct set_event){ SET_IMPORT, .node_id = node_id, .folder = folder }))
+		return API_REPLIED;
 	return reply_later(c, 202, NULL);
 }

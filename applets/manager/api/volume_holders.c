@@ -168,8 +168,8 @@ enum api_outcome volumes_forget(struct call *c)
 	if (!!*node + !!*keep + !!ends_warnings > 1)
 		return fail(c, 400, "node, keep and warnings exclude each other");
 	if (ends_warnings) {
-		(void)volumes_submit(
-			c, (struct set_event){ .kind = SET_END_WARNINGS }); /* never refused */
+		if (!volumes_submit(c, (struct set_event){ .kind = SET_END_WARNINGS }))
+			return API_REPLIED;
 		return reply_later(c, 200, "{}");
 	}
 	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
@@ -198,7 +198,8 @@ enum api_outcome volumes_forget(struct call *c)
 		return fail(c, 409,
 			    "service %s is running on the data on %s: --force stops it there",
 			    t->service_name, volume_use_host(c->turn->state, v, t->node_id));
-	return reply_to_forget(c, volumes_submit(c, event).member, &users);
+	v = volumes_submit(c, event);
+	return v ? reply_to_forget(c, v, &users) : API_REPLIED;
 }
 
 /* ---- rm ---- */
@@ -342,7 +343,8 @@ enum api_outcome volumes_remove(struct call *c)
 		return fail(c, 423,
 			    "a task of %s is still stopping on %s: try again when it has ended",
 			    writer->service_name, volume_use_host(s, v, writer->node_id));
-	(void)volumes_submit(
-		c, (struct set_event){ SET_REMOVE, .node_id = one ? one->node_id : NULL });
+	if (!volumes_submit(c,
+			    (struct set_event){ SET_REMOVE, .node_id = one ? one->node_id : NULL }))
+		return API_REPLIED;
 	return reply_later(c, 200, NULL);
 }

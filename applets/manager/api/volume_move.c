@@ -79,9 +79,9 @@ static const char *refuse_move(struct arena *a, const struct state *s, const str
 
 static enum api_outcome cancel_move(struct call *c)
 {
-	const char *why = volumes_submit(c, (struct set_event){ .kind = SET_CANCEL }).refusal;
-
-	return why ? fail(c, 409, "%s", why) : reply_later(c, 200, NULL);
+	if (!volumes_submit(c, (struct set_event){ .kind = SET_CANCEL }))
+		return API_REPLIED;
+	return reply_later(c, 200, NULL);
 }
 
 static enum api_outcome reply_to_move(struct call *c, const struct volume *v, const struct node *to,
@@ -127,7 +127,7 @@ enum api_outcome volumes_move(struct call *c)
 		return fail(c, 409, "%s", why);
 	if (v->move && !v->move->is_automatic)
 		return reply_to_move(c, v, to, 0);
-	(void)volumes_submit(
-		c, (struct set_event){ SET_MOVE, .node_id = to->meta.id }); /* as asked above */
+	if (!volumes_submit(c, (struct set_event){ SET_MOVE, .node_id = to->meta.id }))
+		return API_REPLIED;
 	return reply_to_move(c, v, to, 1);
 }

@@ -29,13 +29,18 @@ const struct volume *volumes_find(struct call *c)
 	return v;
 }
 
-struct set_result volumes_submit(struct call *c, struct set_event event)
+const struct volume *volumes_submit(struct call *c, struct set_event event)
 {
 	struct pass turn = { c->turn->state, .arena = c->turn->arena, .wall_ns = c->turn->wall_ns,
 			     .txn = c->turn->txn };
 
 	event.volume = c->ref;
-	return set_store_command(&turn, event);
+	const struct set_result result = set_store_command(&turn, event);
+
+	if (!result.refusal)
+		return result.member;
+	fail(c, result.fault ? 500 : 409, "%s", result.refusal);
+	return NULL;
 }
 
 static int stores_volume(const struct node *n, const struct volume *v)

@@ -49,6 +49,7 @@ enum api_outcome volumes_remove(struct call *c);
 int volumes_check_level(struct call *c);
 /* Returns the volume that c->ref names; NULL after replying with an error. */
 const struct volume *volumes_find(struct call *c);
-/* Gives a command to the set of that volume, and writes the result unless it is refused. */
-struct set_result volumes_submit(struct call *c, struct set_event event);
+/* Gives a command to the set of that volume, and writes the result. Returns the volume as it will
+ * be; NULL after replying with the refusal. */
+const struct volume *volumes_submit(struct call *c, struct set_event event);
 #endif

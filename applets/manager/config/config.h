@@ -50,5 +50,8 @@ struct manager_config {		/* all borrowed for the manager's life */
 					 * MANAGER_LOG_ENTRIES_MAX */
 	uint32_t list_piece_bytes;	/* bytes in each piece of a long answer; 0: 64 KB */
 	uint32_t level;			/* 0: LEVEL_OWN; the simulator also runs older binaries */
+	/* As the leader, it answers the API, but runs no control loop, stores no report and sends
+	 * no assignment. The nodes keep their containers as they do without a manager. */
+	int is_safe_mode;
 };
 #endif

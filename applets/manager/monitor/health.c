@@ -319,12 +319,69 @@ static void judge_service(struct findings *f, const struct monitor *m, const str
 		judge_labels(f, &container->labels, SETTING_OF_CONTAINER, s->spec.name);
 }
 
+/* The other rules would judge an outdated state, and might crash on the same object. */
+static void judge_safe_mode(struct findings *f, const struct manager_config *leader)
+{
+	f->is_for_all = 1;
+	add_problem(f, CRITICAL, "safe-mode", "the leader %s runs in safe mode: containers keep "
+		    "running, but no task is watched, started or replaced. Remove or change the "
+		    "object that crashed the managers, then restart them without --safe-mode and "
+		    "SWARMBOX_SAFE_MODE", leader->hostname);
+}
+
+static size_t count_shown_services(struct findings *f)
+{
+	const struct state *state = f->turn->state;
+	size_t count = 0;
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		f->object = e->key.data;
+		count += is_object_shown(f) ? 1 : 0;
+	}
+	f->object = NULL;
+	return count;
+}
+
+static void judge_objects(struct findings *f, struct call *c)
+{
+	const struct state *state = c->turn->state;
+
+	judge_versions(f);
+	volume_rules_level(&f->volumes);
+	judge_labels(f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		f->object = e->key.data;
+		judge_binary(f, state_entry(e));
+		judge_node_settings(f, state_entry(e));
+		f->is_for_all = f->hits_tasks = 1;
+		judge_node(f, state_entry(e));
+		judge_load(f, c->api->monitor, state_entry(e));
+		f->is_for_all = f->hits_tasks = 0;
+	}
+	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, f);
+	identities_judge(c->turn, add_node_problem, f);
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		f->object = e->key.data;
+		if (is_object_shown(f))
+			judge_service(f, c->api->monitor, state_entry(e));
+	}
+	image_rules_judge(&f->volumes, &f->object);
+	route_rules_judge(c, &f->volumes, &f->object);
+	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
+		f->object = e->key.data;
+		volume_rules_volume(&f->volumes, state_entry(e));
+	}
+	volume_rules_faults(&f->volumes, &f->object);
+	logins_judge(&f->volumes, &f->object);
+	f->is_for_all = 1;	/* these rules look only at the reader's stacks */
+	backup_status_judge(&f->volumes, &f->object);
+}
+
 void health_write(struct call *c, struct json_writer *w)
 {
 	const struct api_manager *leader = monitor_leader(c->turn);
 	const struct state *state = c->turn->state;
 	size_t nodes = state->objects[OBJECT_NODE].count;
-	size_t services = 0;
 	struct findings f = { .turn = c->turn, .w = w, .affected.call = c };
 
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks,
@@ -334,36 +391,12 @@ void health_write(struct call *c, struct json_writer *w)
 	json_write_key(w, "problems");
 	json_open_array(w);
 	judge_managers(&f);
-	judge_versions(&f);
-	volume_rules_level(&f.volumes);
-	judge_labels(&f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
-	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
-		f.object = e->key.data;
-		judge_binary(&f, state_entry(e));
-		judge_node_settings(&f, state_entry(e));
-		f.is_for_all = f.hits_tasks = 1;
-		judge_node(&f, state_entry(e));
-		judge_load(&f, c->api->monitor, state_entry(e));
-		f.is_for_all = f.hits_tasks = 0;
-	}
-	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
-	identities_judge(c->turn, add_node_problem, &f);
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		f.object = e->key.data;
-		if (!is_object_shown(&f))
-			continue;
-		services++;
-		judge_service(&f, c->api->monitor, state_entry(e));
-	}
-	image_rules_judge(&f.volumes, &f.object);
-	route_rules_judge(c, &f.volumes, &f.object);
-	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
-		f.object = e->key.data;
-		volume_rules_volume(&f.volumes, state_entry(e));
-	}
-	logins_judge(&f.volumes, &f.object);
-	f.is_for_all = 1;	/* these rules look only at the reader's stacks */
-	backup_status_judge(&f.volumes, &f.object);
+	const size_t services = count_shown_services(&f);
+
+	if (c->turn->dispatch && c->api->config->is_safe_mode)
+		judge_safe_mode(&f, c->api->config);
+	else
+		judge_objects(&f, c);
 	affected_done(&f.affected);
 	foreign_done(&f.foreign);
 	json_close_array(w);

@@ -7,6 +7,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
+#include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
 #include "docker/project_labels.h"
 
@@ -300,6 +301,19 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 				 v->name, give_reason(r, v->err), volume_argument(a, v->name)));
 	if (v->copy && !v->copy->is_final && !v->move && !v->arrival && (!home || home->is_seen))
 		judge_last_copy(r, v);
+}
+
+void volume_rules_faults(const struct volume_rules *r, const char **object)
+{
+	const struct set_faults *faults = r->turn->set_faults;
+
+	for (struct map_entry *e = faults ? map_first(&faults->texts) : NULL; e; e = map_next(e)) {
+		char *id = arena_new(r->turn->arena, ID_LEN + 1);
+
+		volume_id(e->key.data, id);
+		*object = id;
+		r->found(r->context, HEALTH_CRITICAL, "volume-bug", e->value);
+	}
 }
 
 /* Returns 1 if a task has a copy to fail over to, or waits for its volume. */

@@ -361,6 +361,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	turn->awaited = NULL;
 	turn->knows_awaited = 0;
 	turn->volume_users = NULL;
+	turn->set_faults = &c->volumes.faults;
 	group_changes_flush(&c->groups, &c->queue, turn);
 	if (reconcile_run(&c->volumes, turn)) {
 		turn->next_ns = turn->wall_ns;
@@ -384,8 +385,10 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		c->queue.placeable = schedule_run(&c->queue, &c->volumes, turn);
 	if (turn->unwritten)
 		forget_unwritten(c, turn);
-	if (c->volumes.all_due_ns && (!turn->next_ns || c->volumes.all_due_ns < turn->next_ns))
-		turn->next_ns = c->volumes.all_due_ns;
+	const int64_t volumes_ns = volume_control_deadline_ns(&c->volumes, turn->wall_ns);
+
+	if (volumes_ns && (!turn->next_ns || volumes_ns < turn->next_ns))
+		turn->next_ns = volumes_ns;
 	run_networks(c, turn);
 	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
 	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);

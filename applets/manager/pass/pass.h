@@ -32,6 +32,7 @@ struct pass {
 	const struct node *awaited;	/* private, at first zero: see inventory_awaited */
 	int knows_awaited;
 	struct volume_users *volume_users;	/* likewise: see volumes/facts/users.h */
+	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };
 
 /* Limits delays that users set: the log's times end in the year 2262. */

@@ -222,6 +222,7 @@ void recording_begin(struct buf *out, const struct manager_config *config, uint6
 	put_number(out, (uint64_t)c.availability);
 	put_number(out, c.snapshot_entries);
 	put_number(out, c.list_piece_bytes);
+	put_number(out, (uint64_t)c.is_safe_mode);
 	list_texts(&c, texts);
 	for (int i = 0; i < CONFIG_TEXTS; i++) {
 		if (*texts[i])
@@ -354,17 +355,18 @@ static int cut_text(struct slice *from, struct slice *text)
 
 static int take_config(struct slice from, struct arena *a, struct manager_config *c, uint64_t *seed)
 {
-	uint64_t numbers[7] = { 0 };
+	uint64_t numbers[8] = { 0 };
 	const char **texts[CONFIG_TEXTS];
 	int err = 0;
 
-	for (int i = 0; i < 7; i++)
+	for (int i = 0; i < 8; i++)
 		err |= cut_number(&from, &numbers[i]);
 	*seed = numbers[0];
 	*c = (struct manager_config){
 		.raft_id = numbers[1], .begin = (enum raft_begin)numbers[2],
 		.advertise_fixed = (int)numbers[3], .availability = (int)numbers[4],
 		.snapshot_entries = (uint32_t)numbers[5], .list_piece_bytes = (uint32_t)numbers[6],
+		.is_safe_mode = (int)numbers[7],
 	};
 	list_texts(c, texts);
 	for (int i = 0; err == 0 && i < CONFIG_TEXTS; i++) {

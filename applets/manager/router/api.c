@@ -8,6 +8,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/projects.h"
 #include "applets/manager/api/volumes.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/manager/api/wishes.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/monitor/backup_status.h"
@@ -456,6 +457,9 @@ enum api_outcome call_run(struct call *c)
 		  OBJECT_SECRET;
 	if (asked.route->pattern && !c->about)
 		deeds_begin(c, asked.route->pattern, asked.route->action);
+	if (c->api->config->is_safe_mode && asked.route->place == API_CHANGE && !c->about)
+		warnings_add(c, "the leader runs in safe mode: the change is stored, but reaches "
+			     "the containers only after a normal start of the managers");
 	return asked.route->run(c);
 }
 

@@ -158,23 +158,28 @@ static struct set_result submit_for(struct set_store *r, struct set_event event,
 	return set_store_submit(r, event);
 }
 
-/* Returns 0 if a volume must be emptied first. */
-static int start_task(struct set_store *r, struct set_event event, struct task *t,
-		      const struct list *volumes, const struct node *n)
+/* Gives no node if a volume must be emptied first, or if a set has failed a check. */
+static struct pinning start_task(struct set_store *r, struct set_event event, struct task *t,
+				 const struct list *volumes, struct candidate *to)
 {
 	const struct state *s = r->turn->state;
+	const struct node *n = to->node;
+	struct set_result last = { 0 };
 	int is_ready = 1;
 
 	event.node_id = n->meta.id;
 	event.kind = SET_FIRST_HOME;
-	for (uint32_t i = 0; i < volumes->count; i++) {
-		if (!volume_home(volume_at(s, volumes, i)))
-			is_ready &= !submit_for(r, event, volumes, i).member->arrival;
+	for (uint32_t i = 0; i < volumes->count && !last.fault; i++) {
+		if (volume_home(volume_at(s, volumes, i)))
+			continue;
+		last = submit_for(r, event, volumes, i);
+		is_ready &= !last.member->arrival;
 	}
 	t->copy = NULL;
 	event.kind = SET_START;
-	for (uint32_t i = 0; i < volumes->count && is_ready; i++) {
-		const struct volume *v = submit_for(r, event, volumes, i).member;
+	for (uint32_t i = 0; i < volumes->count && is_ready && !last.fault; i++) {
+		last = submit_for(r, event, volumes, i);
+		const struct volume *v = last.member;
 
 		if (node_level(n) < VOLUMES_LEVEL)
 			t->copy = legacy_task_copy(r->turn, t, v);
@@ -182,8 +187,10 @@ static int start_task(struct set_store *r, struct set_event event, struct task *
 			 !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}
+	if (last.fault)
+		return (struct pinning){ NULL, last.fault, CAUSE_HOME_AWAITED };
 	(void)set_store_write(r); /* with the task, in one transaction */
-	return is_ready;
+	return (struct pinning){ .node = is_ready ? to : NULL };
 }
 
 /* Returns 1 if reconcile.c has seen all sets as they are, and the transaction has room for them. */
@@ -242,9 +249,7 @@ static struct pinning place_task(struct set_store *r, struct set_event event, st
 	if (to && to->filter == FILTER_NONE && t->replaces)
 		return (struct pinning){ .node = to };
 	if (to && to->filter == FILTER_NONE)
-		return (struct pinning){ .node = start_task(r, event, t, volumes, to->node) ?
-							 to :
-							 NULL };
+		return start_task(r, event, t, volumes, to);
 	if (!first.target)
 		return (struct pinning){ NULL, placing_explain(all, all->nodes, all->node_count),
 					 placing_causes(all->nodes, all->node_count) };

@@ -104,7 +104,9 @@ static void check_volume(struct volume_control *c, struct pass *turn, const char
 		set_store_submit(&r, volume_control_event(c, turn, SET_CHECK, name));
 
 	volume_control_wake(c, result.wake_ns);
-	if (set_store_write(&r))
+	if (result.fault)
+		set_store_done(&r);
+	else if (set_store_write(&r))
 		return;
 	for (const struct volume_set *set = result.next; set; set = set->parted) {
 		for (uint32_t i = 0; i < set->count; i++)
@@ -118,6 +120,7 @@ static void make_all_due(struct volume_control *c, const struct state *s)
 		map_set(&c->due, e->key, NULL);
 	for (struct map_entry *e = map_first(&s->volume_tasks); e; e = map_next(e))
 		map_set(&c->due, e->key, NULL);
+	set_faults_clear(&c->faults);
 	c->all_due = 0;
 	c->all_due_ns = 0;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/volumes/set_faults.h"
 
 /* ---- the members ---- */
 
@@ -275,10 +276,14 @@ struct set_result set_store_submit(struct set_store *r, struct set_event event)
 {
 	const struct volume_set *set = set_store_find(r, &event);
 
+	if (!set)
+		return (struct set_result){ 0 };
 	event.turn = r->turn;
-	const struct set_result result =
-		set ? volume_set_step(set, &event) : (struct set_result){ 0 };
+	event.fault = set_faults_find(r->turn, set);
+	const struct set_result result = volume_set_step(set, &event);
 
+	if (result.fault && !event.fault)
+		set_faults_add(r->turn, event.volume, result.fault);
 	for (const struct volume_set *part = result.next; part && result.next != set;
 	     part = part->parted)
 		keep_set(r, part);

@@ -9,6 +9,7 @@ void volume_control_init(struct volume_control *c, struct work_queue *queue)
 void volume_control_done(struct volume_control *c)
 {
 	job_reports_done(&c->reports);
+	set_faults_clear(&c->faults);
 	map_done(&c->due);
 	while (c->lists.count)
 		inventory_forget(c, map_first(&c->lists)->key.data);
@@ -25,6 +26,13 @@ void volume_control_wake(struct volume_control *c, int64_t at_ns)
 {
 	if (at_ns && (!c->all_due_ns || at_ns < c->all_due_ns))
 		c->all_due_ns = at_ns;
+}
+
+int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns)
+{
+	if (c->faults.texts.count)
+		volume_control_wake(c, time_after(wall_ns, SET_FAULTS_RETRY_NS));
+	return c->all_due_ns;
 }
 
 struct set_event volume_control_event(struct volume_control *c, struct pass *turn,

@@ -2,7 +2,7 @@
  *
  * set/volume_set.h has the design, and makes every decision. The files here bring it the events:
  *
- *	set_store.c  loads and stores the sets
+ *	set_store.c  loads and stores the sets; set_faults.c: the sets that wait after a bug
  *	reconcile.c  checks the volumes that a change or a timer has made due
  *	inventory.c  sorts the nodes' lists of volumes; copies.c: their reports of jobs
  *	pinning.c    asks where a task with local data can start, and chooses a first home
@@ -17,16 +17,18 @@
 #include "applets/manager/pass/pass.h"
 #include "applets/manager/pass/work_queue.h"
 #include "applets/manager/volumes/facts/job_reports.h"
+#include "applets/manager/volumes/set_faults.h"
 
 struct volume_control {
 	uint64_t era; /* set: see struct node */
 	int64_t gap_ns; /* set: the swarm's time may have stood still at this moment; 0: never */
 	struct job_reports reports; /* forget the reports about a removed task */
+	struct set_faults faults; /* read */
 	struct work_queue *queue; /* private, as all below: for the services that must react */
 	struct map due; /* ids of volumes to check */
 	char next_volume[ID_LEN + 1]; /* the one to start with */
 	int all_due; /* check every volume */
-	int64_t all_due_ns; /* read: do that then; 0 = never */
+	int64_t all_due_ns; /* do that then; 0 = never */
 	int has_adopted; /* each volume has been checked once */
 	struct map lists; /* node id -> what it holds (inventory.c) */
 };
@@ -36,6 +38,8 @@ void volume_control_init(struct volume_control *c, struct work_queue *queue);
 void volume_control_done(struct volume_control *c);
 /* Checks every volume before any other loop runs again. */
 void volume_control_all(struct volume_control *c);
+/* Returns when the loop must run again although nothing changes; 0: never. */
+int64_t volume_control_deadline_ns(struct volume_control *c, int64_t wall_ns);
 
 /* Marks the volumes that a change affects. has_groups: some services run together. */
 void reconcile_note(struct volume_control *c, const struct change *change, int has_groups);

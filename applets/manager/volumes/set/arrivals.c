@@ -7,7 +7,7 @@ void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_co
 	const char *from = members_home_id(x->set);
 	const int cause = bound_is_up(x->state, from) ? LOSS_VANISHED : LOSS_FAILOVER;
 
-	assert(copy.peer && (copy.is_final || members_are_lost(x)));
+	SET_ASSERT(x, copy.peer && (copy.is_final || members_are_lost(x)));
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		struct volume *v = x->set->members[i];
 
@@ -36,7 +36,7 @@ static void finish_arrival(struct set_step *x, struct volume *v)
 		copies_begin_line(x, v, v->generation);
 	else if (is_loss_of_arrival(v) && !v->former) /* a copy that still counts is older */
 		v->line = v->generation; /* earlier copies may have the lost writes */
-	operation_end(x->set, v);
+	operation_end(x, v);
 }
 
 void arrivals_end_past(struct set_step *x, struct volume *v)
@@ -111,7 +111,7 @@ static void undo_arrivals(struct set_step *x, const char *from, const char *why)
 	const char *target = members_home_id(x->set);
 	int is_failover = 0;
 
-	operation_end_move(x->set);
+	operation_end_move(x);
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		struct volume *v = x->set->members[i];
 
@@ -158,7 +158,7 @@ static void fail_arrival(struct set_step *x, struct volume *v, const struct prog
 		if (from)
 			members_return_home(x, v);
 		else
-			operation_end(x->set, v);
+			operation_end(x, v);
 		members_note_failure(x,
 				     arena_printf(x->arena, "the import has failed: %s", p->err));
 	} else if (from && (is_hopeless || state_node(x->state, from))) {
@@ -167,7 +167,7 @@ static void fail_arrival(struct set_step *x, struct volume *v, const struct prog
 		members_raise_mark(v, v->generation, 0);
 		volume_home(v)->err = MISSING_GONE;
 		v->loss = NULL;
-		operation_end(x->set, v);
+		operation_end(x, v);
 	} else if (!v->err) {
 		members_note_failure(x, p->err);
 		(void)members_must_rest(x); /* only for the next check */
@@ -219,7 +219,7 @@ void arrivals_run(struct set_step *x)
 
 		legacy_ask_tasks(x, v, &p); /* undoing a task's unpacking would lose its writes */
 		if (v->arrival && (p.is_done || is_emptying_too_late(x, v)))
-			operation_end(x->set, v);
+			operation_end(x, v);
 	}
 	for (uint32_t i = done; i < set->count; i++) {
 		struct volume *v = set->members[i];

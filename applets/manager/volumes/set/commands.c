@@ -83,8 +83,8 @@ static const char *begin_move(struct set_step *x, struct volume *v)
 	}
 	if (why)
 		return why;
-	operation_end_move(x->set);
-	operation_move(x->set, x->event->node_id, 0);
+	operation_end_move(x);
+	operation_move(x, x->event->node_id, 0);
 	members_note_failure(x, NULL);
 	return NULL;
 }
@@ -105,7 +105,7 @@ static const char *cancel_move(struct set_step *x, const struct volume *v)
 				    "%s moves because its host is drained or fails a "
 				    "constraint: undo that to end the move",
 				    v->name);
-	operation_end_move(x->set);
+	operation_end_move(x);
 	return NULL;
 }
 
@@ -134,14 +134,14 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	v->is_released &= v->meta.version != 0;
 	v->err = NULL;
 	v->failed_at = 0;
-	operation_import(x->set, v, x->event->folder);
+	operation_import(x, v, x->event->folder);
 	return NULL;
 }
 
 /* The present home and its copies have only what the import has brought. */
 static const char *return_to_holder(struct set_step *x, struct volume *v)
 {
-	assert(volume_holder(v, x->event->node_id));
+	SET_ASSERT(x, volume_holder(v, x->event->node_id));
 	if (x->set->operation.kind != OPERATION_NONE)
 		return arena_printf(x->arena, "volume %s is moving or getting new content",
 				    v->name);
@@ -305,7 +305,7 @@ void commands_run(struct set_step *x, struct volume *v)
 	} else if (kind == SET_INHERIT) {
 		inherit_volume(x, v);
 	} else {
-		assert(kind == SET_END_WARNINGS);
+		SET_ASSERT(x, kind == SET_END_WARNINGS);
 		v->loss = NULL;
 		v->err = NULL;
 		v->failed_at = 0;

@@ -103,7 +103,7 @@ static void fail_over(struct set_step *x, const struct failover *f)
 	const struct node *home = members_home(x), *peer = state_node(x->state, f->copy->peer);
 	int has_intact = 0;
 
-	assert(!f->obstacle && !f->lacking);
+	SET_ASSERT(x, !f->obstacle && !f->lacking);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct volume *v = all.members[i];
 		const int is_intact = !needs_copy(x, v, peer);
@@ -118,7 +118,7 @@ static void fail_over(struct set_step *x, const struct failover *f)
 	}
 	arrivals_hand_over(x, copies_folder(set, f->covered, f->copy), *f->copy);
 	if (has_intact && home && home->spec.availability != AVAILABILITY_DRAIN)
-		operation_move(set, x->old_home, 0);
+		operation_move(x, x->old_home, 0);
 }
 
 /* Returns 1 if the home had lost some members while it was up, and still had others. */

@@ -146,7 +146,7 @@ static int has_user(const struct state *s, const struct volume *v)
 static void drop_home(struct set_step *x, struct volume *v)
 {
 	copies_drop(x, v);
-	operation_end_move(x->set);
+	operation_end_move(x);
 	members_drop_holder(v, volume_home(v));
 }
 

@@ -67,13 +67,13 @@ static void follow_marks(struct set_step *x, struct volume *v)
 
 static void elect_home(struct set_step *x, struct volume *v, const char *node_id)
 {
-	assert(!volume_home(v));
+	SET_ASSERT(x, !volume_home(v));
 	copies_displace(x, v);
 	members_set_home(x, v, node_id);
 	members_begin_generation(x, v);
 	v->line = v->generation;
 	if (v->arrival)
-		operation_end(x->set, v);
+		operation_end(x, v);
 }
 
 /* Returns 1 while a service that was scaled down still has several slots on one volume. */
@@ -369,7 +369,7 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	const struct node *n = state_node(x->state, x->event->node_id);
 	const struct volume_holder *h = volume_holder(v, n->meta.id);
 
-	assert(!volume_home(v));
+	SET_ASSERT(x, !volume_home(v));
 	if (h && h->standing >= HOLDER_LEFT && node_level(n) >= VOLUMES_LEVEL &&
 	    !mounted_may_leave(x->state))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = NULL });
@@ -399,9 +399,9 @@ void homes_start(struct set_step *x, struct volume *v)
 {
 	const struct node *n = members_home(x);
 
-	assert(n == state_node(x->state, x->event->node_id));
-	assert(!volume_is_missing(volume_home(v)) &&
-	       (!v->arrival || node_level(n) < VOLUMES_LEVEL));
+	SET_ASSERT(x, n == state_node(x->state, x->event->node_id));
+	SET_ASSERT(x, !volume_is_missing(volume_home(v)) &&
+			      (!v->arrival || node_level(n) < VOLUMES_LEVEL));
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
 	copies_outdate(x->set);

@@ -53,7 +53,7 @@ void legacy_adopt(struct set_step *x, struct volume *v, const struct task *t, co
 	struct volume_set *set = x->set;
 	struct strings names = { 0 };
 
-	assert(!volume_home(v) && !v->generation);
+	SET_ASSERT(x, !volume_home(v) && !v->generation);
 	members_set_home(x, v, home);
 	for (uint32_t i = 0; copy && copy->generation && i < all.count; i++) {
 		if (LIST_AT(&all, struct mounted, i)->is_of_slot)

@@ -116,7 +116,7 @@ void members_return_home(struct set_step *x, struct volume *v)
 		h->err = MISSING_GONE;
 	}
 	members_set_home(x, v, h->node_id);
-	operation_end(x->set, v);
+	operation_end(x, v);
 }
 
 void members_raise_mark(struct volume *v, uint64_t generation, uint64_t step)

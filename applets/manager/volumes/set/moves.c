@@ -103,7 +103,7 @@ static void undo_move(struct set_step *x, const char *why)
 	const char *host = bound_node_name(x->state, x->set->operation.move.to);
 
 	members_note_failure(x, arena_printf(x->arena, "the move to %s is undone: %s", host, why));
-	operation_end_move(x->set);
+	operation_end_move(x);
 }
 
 void moves_run(struct set_step *x)
@@ -117,9 +117,9 @@ void moves_run(struct set_step *x)
 	if (op->kind == OPERATION_MOVE &&
 	    (op->move.is_automatic ? !wanted || strcmp(wanted->meta.id, op->move.to) != 0 :
 				     strcmp(op->move.to, home) == 0))
-		operation_end_move(x->set);
+		operation_end_move(x);
 	if (op->kind == OPERATION_NONE && wanted && !members_must_rest(x))
-		operation_move(x->set, wanted->meta.id, 1);
+		operation_move(x, wanted->meta.id, 1);
 	if (op->kind != OPERATION_MOVE)
 		return;
 	err = err ? err : advance_move(x, &op->move);
@@ -137,7 +137,7 @@ void moves_end_lost(struct set_step *x)
 	if (op->kind == OPERATION_MOVE && !op->move.is_automatic)
 		undo_move(x, bound_is_up(x->state, home) ? "its home lacks the data" :
 							   find_obstacle(x, home));
-	operation_end_move(x->set);
+	operation_end_move(x);
 }
 
 void moves_run_imports(struct set_step *x)
@@ -149,7 +149,7 @@ void moves_run_imports(struct set_step *x)
 		struct volume *v = set->members[i];
 
 		if (err)
-			operation_end(set, v);
+			operation_end(x, v);
 		if (!v->import || bound_writer(x->state, v, home))
 			continue;
 		if (volume_is_missing(volume_home(v)))

@@ -1,7 +1,7 @@
 /* The transitions that volume_set.h draws. Implements the operation part of private.h. */
 #include "applets/manager/volumes/set/private.h"
 
-static void enter_operation(struct volume_set *set, struct set_operation next)
+static void enter_operation(struct set_step *x, struct volume_set *set, struct set_operation next)
 {
 	static const unsigned allowed[] = {
 		[OPERATION_NONE] =
@@ -12,12 +12,12 @@ static void enter_operation(struct volume_set *set, struct set_operation next)
 			1U << OPERATION_NONE | 1U << OPERATION_IMPORT | 1U << OPERATION_MOVE,
 	};
 
-	assert(allowed[set->operation.kind] >> next.kind & 1);
+	SET_ASSERT(x, allowed[set->operation.kind] >> next.kind & 1);
 	set->operation = next;
 }
 
 /* Ends an UNPACK or IMPORT whose last member has finished. */
-static void continue_operation(struct volume_set *set)
+static void continue_operation(struct set_step *x, struct volume_set *set)
 {
 	const struct set_operation last = set->operation;
 	int has_import = 0;
@@ -28,38 +28,39 @@ static void continue_operation(struct volume_set *set)
 		has_import |= set->members[i]->import != NULL;
 	}
 	if (last.kind == OPERATION_UNPACK && has_import)
-		enter_operation(set, (struct set_operation){ .kind = OPERATION_IMPORT });
+		enter_operation(x, set, (struct set_operation){ .kind = OPERATION_IMPORT });
 	else if (last.kind == OPERATION_UNPACK && last.move_to)
-		enter_operation(set,
+		enter_operation(x, set,
 				(struct set_operation){ OPERATION_MOVE, .move.to = last.move_to });
 	else if (last.kind == OPERATION_UNPACK || (last.kind == OPERATION_IMPORT && !has_import))
-		enter_operation(set, (struct set_operation){ .kind = OPERATION_NONE });
+		enter_operation(x, set, (struct set_operation){ .kind = OPERATION_NONE });
 }
 
-void operation_move(struct volume_set *set, const char *to, int is_automatic)
+void operation_move(struct set_step *x, const char *to, int is_automatic)
 {
 	const struct volume_move move = { .to = to, .is_automatic = is_automatic };
 
-	if (set->operation.kind == OPERATION_UNPACK)
-		set->operation.move_to = to;
+	if (x->set->operation.kind == OPERATION_UNPACK)
+		x->set->operation.move_to = to;
 	else
-		enter_operation(set, (struct set_operation){ OPERATION_MOVE, .move = move });
+		enter_operation(x, x->set, (struct set_operation){ OPERATION_MOVE, .move = move });
 }
 
-void operation_end_move(struct volume_set *set)
+void operation_end_move(struct set_step *x)
 {
-	if (set->operation.kind == OPERATION_UNPACK)
-		set->operation.move_to = NULL;
-	else if (set->operation.kind == OPERATION_MOVE)
-		enter_operation(set, (struct set_operation){ .kind = OPERATION_NONE });
+	if (x->set->operation.kind == OPERATION_UNPACK)
+		x->set->operation.move_to = NULL;
+	else if (x->set->operation.kind == OPERATION_MOVE)
+		enter_operation(x, x->set, (struct set_operation){ .kind = OPERATION_NONE });
 }
 
-void operation_import(struct volume_set *set, struct volume *v, const char *folder)
+void operation_import(struct set_step *x, struct volume *v, const char *folder)
 {
-	assert(!v->import && !v->arrival && volume_home(v));
+	SET_ASSERT(x, !v->import && !v->arrival && volume_home(v));
 	v->import = folder;
-	if (set->operation.kind != OPERATION_UNPACK && set->operation.kind != OPERATION_IMPORT)
-		enter_operation(set, (struct set_operation){ .kind = OPERATION_IMPORT });
+	if (x->set->operation.kind != OPERATION_UNPACK &&
+	    x->set->operation.kind != OPERATION_IMPORT)
+		enter_operation(x, x->set, (struct set_operation){ .kind = OPERATION_IMPORT });
 }
 
 void operation_unpack(struct set_step *x, struct volume *v, struct volume_arrival arrival)
@@ -67,16 +68,16 @@ void operation_unpack(struct set_step *x, struct volume *v, struct volume_arriva
 	v->arrival = arena_new(x->arena, sizeof(*v->arrival));
 	*v->arrival = arrival;
 	if (x->set->operation.kind != OPERATION_UNPACK)
-		enter_operation(x->set,
+		enter_operation(x, x->set,
 				(struct set_operation){ OPERATION_UNPACK, .move_to = NULL });
 }
 
-void operation_end(struct volume_set *set, struct volume *v)
+void operation_end(struct set_step *x, struct volume *v)
 {
 	if (!v->arrival || volume_unpacks_import(v))
 		v->import = NULL;
 	v->arrival = NULL;
-	continue_operation(set);
+	continue_operation(x, x->set);
 }
 
 /* The old array of members stays as it is, so that callers can go on with their loops. */
@@ -94,22 +95,22 @@ void operation_detach(struct set_step *x, struct volume *v)
 		if (all.members[i] != v)
 			rest->members[rest->count++] = all.members[i];
 	}
-	assert(rest->count + 1 == all.count);
+	SET_ASSERT(x, rest->count + 1 == all.count);
 	rest->members[rest->count] = v;
 	x->set = rest->parted = arena_new(x->arena, sizeof(*x->set));
 	*x->set = all;
 	x->set->members = &rest->members[rest->count];
 	x->set->count = 1;
 	x->set->copy = all.copy ? model_copy(x->arena, &volume_copy_table, all.copy) : NULL;
-	operation_end_move(x->set);
-	continue_operation(x->set);
-	continue_operation(rest);
+	operation_end_move(x);
+	continue_operation(x, x->set);
+	continue_operation(x, rest);
 }
 
 void operation_abandon(struct set_step *x, struct volume *v)
 {
 	operation_detach(x, v);
-	operation_end_move(x->set);
+	operation_end_move(x);
 	v->import = NULL;
-	operation_end(x->set, v);
+	operation_end(x, v);
 }

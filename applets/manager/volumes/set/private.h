@@ -4,7 +4,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_PRIVATE_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_PRIVATE_H
-#include <assert.h>
+#include <setjmp.h>
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/set/volume_set.h"
@@ -25,17 +25,27 @@ struct set_step {
 	const char *old_home; /* id of the home before the step, or NULL */
 	int has_parted; /* a member has left the set, or has a copy of its own now */
 	struct set_result result;
+	jmp_buf discard; /* where a failed check ends the step */
 };
+
+/* ---- checks.c ---- */
+
+/* Like assert, but may end only the step (volume_set.h). It then does not return to its callers,
+ * so these must hold no memory outside the arena. */
+#define SET_ASSERT(x, condition) ((condition) ? (void)0 : checks_fail(x, __FILE__, __LINE__))
+_Noreturn void checks_fail(struct set_step *x, const char *file, int line);
+/* Calls `step`. After a failed check, x->result.fault is set, and the rest of x is unusable. */
+void checks_run(struct set_step *x, void (*step)(struct set_step *x));
 
 /* ---- operation.c: the only changes of the operation, and of members' parts in it ---- */
 
-void operation_move(struct volume_set *set, const char *to, int is_automatic);
+void operation_move(struct set_step *x, const char *to, int is_automatic);
 /* Ends a move, also the move after an UNPACK. */
-void operation_end_move(struct volume_set *set);
-void operation_import(struct volume_set *set, struct volume *v, const char *folder);
+void operation_end_move(struct set_step *x);
+void operation_import(struct set_step *x, struct volume *v, const char *folder);
 void operation_unpack(struct set_step *x, struct volume *v, struct volume_arrival arrival);
 /* Ends v's arrival, with the import that it unpacks; without an arrival, ends v's import. */
-void operation_end(struct volume_set *set, struct volume *v);
+void operation_end(struct set_step *x, struct volume *v);
 /* Makes v a set of its own, and x->set that set. v keeps the copy, its import and its arrival. */
 void operation_detach(struct set_step *x, struct volume *v);
 /* Likewise, but v takes part in no operation afterwards. */

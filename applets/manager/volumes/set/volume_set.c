@@ -1,5 +1,6 @@
 /* Passes each event to its subject, and asserts what holds after every step. Implements
  * volume_set.h. */
+#include <assert.h>
 #include "applets/manager/volumes/set/private.h"
 
 static int64_t shorter_limit(int64_t a_ns, int64_t b_ns)
@@ -197,7 +198,7 @@ static struct volume_set *copy_set(struct arena *a, const struct volume_set *set
 
 /* Asserts that each set has one home, and that its operation and its members agree. Returns the
  * number of members. */
-static uint32_t assert_sets(const struct volume_set *set)
+static uint32_t assert_sets(struct set_step *x, const struct volume_set *set)
 {
 	uint32_t count = 0;
 
@@ -206,43 +207,66 @@ static uint32_t assert_sets(const struct volume_set *set)
 		int has_arrival = 0, has_import = 0;
 
 		for (uint32_t i = 0; i < set->count; i++) {
-			assert(set->count == 1 ||
-			       has_home_at(set->members[i], members_home_id(set)));
+			SET_ASSERT(x, set->count == 1 ||
+					      has_home_at(set->members[i], members_home_id(set)));
 			has_arrival |= set->members[i]->arrival != NULL;
 			has_import |= set->members[i]->import != NULL;
 		}
-		assert(has_arrival == (kind == OPERATION_UNPACK));
-		assert(has_arrival || has_import == (kind == OPERATION_IMPORT));
-		assert(kind != OPERATION_MOVE || set->operation.move.to);
+		SET_ASSERT(x, has_arrival == (kind == OPERATION_UNPACK));
+		SET_ASSERT(x, has_arrival || has_import == (kind == OPERATION_IMPORT));
+		SET_ASSERT(x, kind != OPERATION_MOVE || set->operation.move.to);
 	}
 	return count;
+}
+
+static uint32_t find_member(const struct volume_set *set, const char *name)
+{
+	uint32_t i = 0;
+
+	while (i < set->count && strcmp(set->members[i]->name, name) != 0)
+		i++;
+	assert(i < set->count);
+	return i;
+}
+
+/* Sets x->result.next only if the event may have changed the set. */
+static void run_step(struct set_step *x)
+{
+	const enum set_event_kind kind = x->event->kind;
+	const int is_question = kind == SET_ORDERS || kind == SET_WAIT;
+	const struct volume_set *set = x->set;
+	struct volume_set *next = is_question ? x->set : copy_set(x->arena, set);
+	struct volume *const *members = next->members;
+	struct volume *named = members[find_member(set, x->event->volume)];
+
+	x->set = next;
+	take_event(x, named);
+	if (is_question || x->result.refusal)
+		return;
+	part_by_home(x, next, members_home_id(next));
+	SET_ASSERT(x, assert_sets(x, next) == set->count);
+	for (uint32_t i = 0; i < set->count && kind != SET_INHERIT; i++)
+		SET_ASSERT(x, members[i]->generation >= set->members[i]->generation);
+	x->result.next = next;
+	x->result.member = named;
 }
 
 struct set_result volume_set_step(const struct volume_set *set, const struct set_event *event)
 {
 	const struct pass *turn = event->turn;
-	const int is_question = event->kind == SET_ORDERS || event->kind == SET_WAIT;
 	struct volume_set asked = *set;
-	struct volume_set *next = is_question ? &asked : copy_set(turn->arena, set);
-	struct volume *const *members = next->members;
 	struct set_step x = { event,	     turn->state, turn->arena,
-			      turn->wall_ns, next,	  .old_home = members_home_id(set) };
-	uint32_t named = 0;
+			      turn->wall_ns, &asked,	  .old_home = members_home_id(set) };
 
-	while (named < set->count && strcmp(members[named]->name, event->volume) != 0)
-		named++;
-	assert(named < set->count);
-	take_event(&x, members[named]);
-	if (is_question || x.result.refusal) {
+	if (!event->fault)
+		checks_run(&x, run_step);
+	const char *fault = event->fault ? event->fault : x.result.fault;
+
+	if (fault)
+		x.result = (struct set_result){ .fault = fault, .refusal = fault, .wait = fault };
+	if (!x.result.next) {
 		x.result.next = set;
-		x.result.member = set->members[named];
-		return x.result;
+		x.result.member = set->members[find_member(set, event->volume)];
 	}
-	part_by_home(&x, next, members_home_id(next));
-	assert(assert_sets(next) == set->count);
-	for (uint32_t i = 0; i < set->count && event->kind != SET_INHERIT; i++)
-		assert(members[i]->generation >= set->members[i]->generation);
-	x.result.next = next;
-	x.result.member = members[named];
 	return x.result;
 }

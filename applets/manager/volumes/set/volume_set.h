@@ -28,6 +28,9 @@
  *	failover.c  a lost home                commands.c  what operators and backups ask for
  *	waits.c     the reason to wait         orders.c    the nodes' jobs
  *
+ * A failed check is a bug, which each leader would meet again. So the product only discards that
+ * step (checks.c), and the set waits (../set_faults.h). Tests abort.
+ *
  * This folder calls only ../facts/, placement/, pass/ and state/.
  *
  * A volume whose task stops gets a last copy. A full peer is replaced if another node fits, and its
@@ -131,6 +134,7 @@ struct set_event {
 	const struct node *awaited; /* may hold data that the state does not know; or NULL */
 	const struct job_reports *reports;
 	const struct work_queue *queue;
+	const char *fault; /* of an earlier step, which this step only repeats; or NULL */
 };
 
 /* A job for a node. If it names a peer, that node gets the job's other end. */
@@ -148,9 +152,12 @@ struct set_result {
 	const char *wait; /* SET_WAIT: the reason and its ways out; NULL: there is none */
 	const struct volume_holder *target; /* SET_WAIT: the task needs this data; NULL: any node */
 	int64_t wake_ns; /* SET_CHECK: check again then; 0: only after a change */
+	const char *fault; /* a check has failed; `refusal` and `wait` have this text, too */
 };
 
 struct set_result volume_set_step(const struct volume_set *set, const struct set_event *event);
+/* From now on, a failed check gives a result with `fault`, and does not abort this process. */
+void volume_set_discard_failures(void);
 
 /* Returns the policy of the set's tasks, while its members still have their stored `copy`. */
 struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set);

@@ -1,0 +1,31 @@
+/* Implements set_faults.h. */
+#include "applets/manager/volumes/set_faults.h"
+
+void set_faults_add(struct pass *turn, const char *volume, const char *text)
+{
+	struct set_faults *faults = turn->set_faults;
+
+	if (!faults)
+		return;
+	map_set(&faults->texts, slice_of(volume), arena_str(&faults->arena, slice_of(text)));
+	if (effects_room(turn->fx) > EFFECTS_MAX / 2) /* a thousand sets may fail in one pass */
+		effects_log(turn->fx, LOG_ERROR, "%s", text);
+}
+
+const char *set_faults_find(struct pass *turn, const struct volume_set *set)
+{
+	for (uint32_t i = 0; turn->set_faults && i < set->count; i++) {
+		const char *text =
+			map_get(&turn->set_faults->texts, slice_of(set->members[i]->name));
+
+		if (text)
+			return arena_str(turn->arena, slice_of(text));
+	}
+	return NULL;
+}
+
+void set_faults_clear(struct set_faults *faults)
+{
+	map_done(&faults->texts);
+	arena_done(&faults->arena);
+}

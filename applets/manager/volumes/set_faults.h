@@ -1,0 +1,26 @@
+/* set_faults.h - the sets whose step has failed a check. Pure.
+ *
+ * The state lacks what the discarded step would have stored. So the leader's loops leave such a set
+ * alone, and start no task on it. Running tasks, the nodes' jobs and operators' commands go on.
+ * Nothing is stored: the leader forgets the faults whenever it checks all volumes, and a fault that
+ * still exists returns in that pass.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_SET_FAULTS_H
+#define SB_APPLETS_MANAGER_VOLUMES_SET_FAULTS_H
+#include "applets/manager/volumes/set/volume_set.h"
+
+#define SET_FAULTS_RETRY_NS (30 * SECOND_NS)
+
+/* Zeroed at first. */
+struct set_faults {
+	struct map texts; /* read: the name of the step's volume -> the result's `fault` */
+	struct arena arena;
+};
+
+/* Notes and logs a fault, if the turn has a list of them. Copies the texts. */
+void set_faults_add(struct pass *turn, const char *volume, const char *text);
+/* Returns the fault of one of the set's members, in the turn's arena; or NULL. */
+const char *set_faults_find(struct pass *turn, const struct volume_set *set);
+/* Forgets all faults, and frees their memory. */
+void set_faults_clear(struct set_faults *faults);
+#endif
