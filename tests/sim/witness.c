@@ -18,6 +18,7 @@ enum { WITNESS_TEXT_MAX = 16 << 20 };
 static_assert((int)JUDGE_MACHINES == (int)HOSTS, "a machine's index is its host's number");
 
 struct witness {
+	int is_dismissed;
 	struct judge_world world;
 	struct judge *judge;
 	struct buf text;
@@ -60,6 +61,8 @@ static void hear_verdict(void *context, enum excuse excuse, const char *text)
 	const char *reason = witness_excuse_text(excuse);
 	struct sim *sim = context;
 
+	if (sim->witness->is_dismissed)
+		return;
 	if (excuse == EXCUSE_NONE || (excuse > EXCUSE_FAULTS && !is_known_fault(sim, reason))) {
 		check_tasks_trace(sim);
 		sim_convict(sim, arena_printf(&sim->data, "judge: %s", text));
@@ -319,6 +322,11 @@ void witness_init(struct sim *sim)
 	buf_init(&w->text, WITNESS_TEXT_MAX);
 	show_world(sim);
 	sim_at(sim, SECOND, witness_each_second, NULL);
+}
+
+void witness_dismiss(struct sim *sim)
+{
+	sim->witness->is_dismissed = 1;
 }
 
 void witness_done(struct sim *sim)

@@ -12,6 +12,8 @@
 
 void witness_init(struct sim *sim);
 void witness_done(struct sim *sim);
+/* Ignores the judge in a run whose specs it cannot read. The simulator's own checks stay. */
+void witness_dismiss(struct sim *sim);
 
 /* Return the judge for an event: as it is, or after it has looked at the present world. */
 struct judge *witness_judge(struct sim *sim);

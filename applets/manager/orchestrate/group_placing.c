@@ -262,6 +262,18 @@ static int has_current_spec(const struct joining *j)
 	return !task_is_dirty(&sc, j->task);
 }
 
+/* A one-off service gets no second task, so its guests could ask for a move forever. */
+static int has_one_off_owner(const struct group *group)
+{
+	for (const struct group_member *m = group->members; m < group->members + group->count;
+	     m++) {
+		if (m->is_owner &&
+		    settings_of_container(m->service->spec.task_template.container_spec).is_one_off)
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if the place should move. Keeps only the nodes where all members fit. */
 static int has_better_node(const struct joining *j, const struct candidate *anchor,
 			   const char *data_node)
@@ -269,6 +281,8 @@ static int has_better_node(const struct joining *j, const struct candidate *anch
 	struct placing *all = j->all;
 
 	placing_narrow(all, &j->needs->whole, j->needs->unfit, NULL);
+	if (has_one_off_owner(&j->needs->view->group))
+		return 0;
 	if (!has_current_spec(j) || (anchor && anchor->node->status.state != NODE_DOWN &&
 				     (anchor->node->status.state != NODE_READY ||
 				      is_being_vacated(j, anchor->node->meta.id))))

@@ -6,117 +6,32 @@
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "api_fake.h"
 #include "base/timefmt.h"
+#include "grammar.h"
 #include "unit.h"
 
 enum { SPECS_PER_SWARM = 12, PASSES = 3 };
 
-struct grammar {
-	struct rng rng;
-	struct buf text;
-	uint64_t one_wrong_in;	/* values */
-};
-
-/* Values that the API mostly accepts, as JSON with ' for ", separated by |. */
-static const struct {
-	const char *field, *values;
-} plausible[] = {
-	{ "Name", "'a'|'b'|'json-file'" },
-	{ "Image", "'app'|'r.example:5000/a/b:1'" },
-	{ "Type", "'volume'|'volume'|'bind'|'tmpfs'" },
-	{ "Source", "'v'|'v.{{.Task.Slot}}'|'/etc'" },
-	{ "Target", "'/a'|'/b'|'ingress'|'host'" },
-	{ "Runtime", "'container'|''|'attachment'" },
-	{ "SpreadDescriptor", "'node.labels.a'|'engine.labels.b'|'x'" },
-	{ "Test", "['CMD','true']|['NONE']" },
-	{ "Env", "['A=1']|['B={{.Node.ID}}','C']" },
-	{ "Constraints", "['node.role==manager']|['node.ip!=10.0.0.0/8','node.labels.a!=b']" },
-	{ "Options", "{'device':':/'}|{'a':'b'}" },
-	{ "Labels", "{}|{'a':'b'}|{'swarmbox.autoscale':'1-3:cpu=5'}|{'swarmbox.rebalance':'9'}|"
+/* Values that the API mostly accepts. */
+static const struct grammar_rule plausible[] = {
+	{ "Name", 98, .values = "'a'|'b'|'json-file'" },
+	{ "Image", 98, .values = "'app'|'r.example:5000/a/b:1'" },
+	{ "Type", .values = "'volume'|'volume'|'bind'|'tmpfs'" },
+	{ "Source", .values = "'v'|'v.{{.Task.Slot}}'|'/etc'" },
+	{ "Target", 98, .values = "'/a'|'/b'|'ingress'|'host'" },
+	{ "Runtime", .values = "'container'|''|'attachment'" },
+	{ "SpreadDescriptor", .values = "'node.labels.a'|'engine.labels.b'|'x'" },
+	{ "Test", .values = "['CMD','true']|['NONE']" },
+	{ "Env", .values = "['A=1']|['B={{.Node.ID}}','C']" },
+	{ "Constraints",
+	  .values = "['node.role==manager']|['node.ip!=10.0.0.0/8','node.labels.a!=b']" },
+	{ "Options", .values = "{'device':':/'}|{'a':'b'}" },
+	{ "Labels",
+	  .values = "{}|{'a':'b'}|{'swarmbox.autoscale':'1-3:cpu=5'}|{'swarmbox.rebalance':'9'}|"
 		    "{'swarmbox.schedule':'* * * * *'}|{'swarmbox.autoscale':'3-1:requests=0'}" },
+	{ "TaskTemplate", .percent = 98 }, { "ContainerSpec", .percent = 98 },
+	{ "TargetPort", .percent = 98 }, { "Mode", .percent = 98 },
+	{ 0 },
 };
-
-static const char wrong_values[] = "null|-1|65536|10001|9223372036854775807|-9223372036854775808|"
-	"18446744073709551615|1e99|0.5|''|'='|'{{'|'%s%n'|'\\u0000'|'../..'|[]|[null]|[{}]|['']|{}|"
-	"{'':''}|true";
-
-static void add_one_of(struct grammar *g, const char *values)
-{
-	struct slice rest = slice_of(values), chosen = rest;
-
-	for (uint64_t n = 1; rest.data; n++) {
-		struct slice one = slice_cut(&rest, '|');
-
-		if (rng_chance(&g->rng, 1, n))
-			chosen = one;
-	}
-	for (size_t i = 0; i < chosen.len; i++)
-		buf_add_char(&g->text, chosen.data[i] == '\'' ? '"' : chosen.data[i]);
-}
-
-static const char *values_of_field(const struct field *f)
-{
-	static const char *const by_kind[] = {
-		[FIELD_STRING] = "'x'|'1'", [FIELD_STRINGS] = "['x']|['1','2']",
-		[FIELD_BOOL] = "true|false", [FIELD_BOOL_OPT] = "true|false",
-		[FIELD_I64] = "0|5000000|1000000000", [FIELD_I64_OPT] = "0|1000000000",
-		[FIELD_U64] = "0|1|2|80", [FIELD_U64_OPT] = "0|1|2|3", [FIELD_NANO] = "0|0.5|1",
-		[FIELD_TIME] = "null", [FIELD_LABELS] = "{'a':'b'}", [FIELD_RAW] = "{}|{'a':[1]}",
-	};
-
-	for (size_t i = 0; i < sizeof(plausible) / sizeof(*plausible); i++) {
-		if (strcmp(plausible[i].field, f->name) == 0)
-			return plausible[i].values;
-	}
-	return by_kind[f->kind];
-}
-
-static void add_random_object(struct grammar *g, const struct table *table);
-
-static void add_random_value(struct grammar *g, const struct field *f)
-{
-	uint64_t n = 0;
-
-	if (rng_chance(&g->rng, 1, g->one_wrong_in)) {
-		add_one_of(g, wrong_values);
-	} else if (f->kind == FIELD_LIST) {
-		buf_add_char(&g->text, '[');
-		while (rng_chance(&g->rng, 2, 5)) {
-			buf_add_str(&g->text, n++ ? "," : "");
-			add_random_object(g, f->table);
-		}
-		buf_add_char(&g->text, ']');
-	} else if (f->kind == FIELD_STRUCT || f->kind == FIELD_POINTER) {
-		add_random_object(g, f->table);
-	} else if (f->kind == FIELD_ENUM) {
-		while (f->names[n])
-			n++;
-		buf_printf(&g->text, "\"%s\"", f->names[rng_below(&g->rng, n)]);
-	} else {
-		add_one_of(g, values_of_field(f));
-	}
-}
-
-static void add_random_object(struct grammar *g, const struct table *table)
-{
-	static const char *needed[] = {
-		"Name", "TaskTemplate", "ContainerSpec", "Image", "Target", "TargetPort", "Mode",
-	};
-	const struct strings usual = { needed, sizeof(needed) / sizeof(*needed) };
-	int n = 0;
-
-	if (table->fields->name && !*table->fields->name) {
-		add_random_value(g, table->fields);
-		return;
-	}
-	buf_add_char(&g->text, '{');
-	for (const struct field *f = table->fields; f->name; f++) {
-		if (!rng_chance(&g->rng, strings_have(&usual, f->name) ? 98 : 28, 100))
-			continue;
-		buf_printf(&g->text, "%s\"%s\":", n++ ? "," : "", f->name);
-		add_random_value(g, f);
-	}
-	buf_add_char(&g->text, '}');
-}
 
 /* Returns 1 if the spec has what the control loops and the workers rely on. */
 static int is_sound_spec(const struct service_spec *s)
@@ -183,7 +98,7 @@ static int try_random_spec(struct api_fake *f, struct grammar *g)
 			 (unsigned)old->meta.version);
 	buf_reset(&g->text);
 	g->one_wrong_in = 10 + rng_below(&g->rng, 100);
-	add_random_object(g, &service_spec_table);
+	grammar_add_object(g, &service_spec_table);
 	buf_add_char(&g->text, '\0');
 	if (api_fake_call(f, "POST", target, g->text.data) >= 400)
 		return f->state.applied == applied && strstr(f->body, "message") ? 0 : -1;
@@ -198,7 +113,7 @@ TEST(a_random_spec_is_refused_without_a_trace_or_is_sound)
 {
 	static struct api_fake f;
 	uint64_t count = 1500, accepted = 0;
-	struct grammar g;
+	struct grammar g = { .rules = plausible, .percent = 28, .more_in_five = 2 };
 	int result = 0;
 
 	(void)slice_to_u64(slice_of(getenv("SPECS")), UINT32_MAX, &count);	/* or the default */
