@@ -18,7 +18,7 @@ verify() {
 	sb 1 offsite verify --format json "$2" >"$LAB_TMP/verified" 2>&1
 	local status=$?
 	cat "$LAB_TMP/verified"
-	[ $status = "$1" ]
+	[ "$status" = "$1" ]
 }
 said() { has "$1" cat "$LAB_TMP/verified"; }
 outcome() { has "\"Outcome\":\"$2\"" grep "\"Service\":\"$1\"" "$LAB_TMP/verified"; }
@@ -30,6 +30,7 @@ must "a swarm" sb 1 init --advertise-addr "$(address 1)"
 
 mkdir -p "$LAB_TMP/shop/init" && cd "$LAB_TMP/shop" && install -d -o 999 -m 700 dumped || exit
 echo 'create table orders as select generate_series(1, 100) as id' >init/orders.sql
+cp -r init scripts
 echo sesame >password
 cat >compose.yaml <<END
 x-postgres: &postgres
@@ -52,10 +53,10 @@ services:
   dumped:
     <<: *postgres
     user: '999'
-    volumes: [./init:/docker-entrypoint-initdb.d:ro, ./dumped:/var/lib/postgresql/data]
+    volumes: [./scripts:/docker-entrypoint-initdb.d, ./dumped:/var/lib/postgresql/data]
     labels:
 $(manual_labels postgres)
-      swarmbox.backup.exclude: image
+      swarmbox.backup.exclude: image,/docker-entrypoint-initdb.d
 secrets: {password: {file: password}}
 END
 # in_data COMMAND: runs it in the data folders of the two stopped databases.
@@ -105,7 +106,7 @@ services:
         echo start | tee -a /written /data/starts /inner/starts
         exec httpd -f -h /small
     stop_signal: KILL
-    healthcheck: {test: wget -qO- http://app/text || wget -qO- http://$$(hostname)/text, interval: 1s, start_period: 1m}
+    healthcheck: {test: wget -qO- http://$$(hostname)/text, interval: 1s, start_period: 1m}
     labels: {swarmbox.backup.exclude: image}
     secrets: [word]
     configs: [setting]
@@ -144,5 +145,7 @@ check "a folder that is too large to copy is no failure" verify 0 stack
 check "  but is named" said 'stack_app was not tried.*/large is too large'
 check "  the stack is not verified" has 'stack_data .*no \(not tried\)' sb 1 offsite status
 check "  and health says so" has 'notice.*stack-stack: the backup is not verified' sb 1 health
-check "no copy is left" eventually 30 is '' x 1 find /var/lib/swarmbox/copies -maxdepth 1 -name 'archive.*' -o -name 'spent.*'
+# A fetched dump stays for ten minutes.
+check "no copy is left" eventually 30 is '' x 1 find /var/lib/swarmbox/copies -maxdepth 1 \
+	'(' -name 'archive.*' -o -name 'spent.*' ')' ! -exec test -e '{}/dump' ';' -print
 lab_end

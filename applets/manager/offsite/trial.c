@@ -154,12 +154,21 @@ static int is_system_setting(const char *path)
 	       (kept_is_within(path, "/etc") || kept_is_within(path, "/usr"));
 }
 
+/* If a restore empties nothing for the dump, any writable folder may have the database. */
+static int may_get_dump(const struct builder *b, const char *source)
+{
+	const struct strings emptied = cover_emptied(b->arena, b->k->state, b->original);
+
+	return cover_settings(b->original).backup_dump &&
+	       (!emptied.count || strings_have(&emptied, source));
+}
+
 static void copy_bind(struct builder *b, const struct mount *m, const char *source)
 {
 	const struct volume *kept = state_volume(b->k->state, source);
 	const struct offsite_copy *copy = trial_find_copy(b->v, source);
 	const struct trial_bind bind = { source, find_saved_folder(b->run, source), !m->read_only,
-					 !m->read_only && cover_settings(b->original).backup_dump };
+					 !m->read_only && may_get_dump(b, source) };
 	const int is_kept_folder = kept && !volume_is_file(kept);
 
 	if (is_kept_folder && bind.part && strcmp(bind.part->name, source) == 0) {

@@ -295,8 +295,7 @@ static int is_meant_to_end(const struct verifier *x, const struct service *s)
 {
 	const struct task *last = cover_task(x->k->state, s, 0);
 
-	return s->job_status ||
-	       (last && (task_has_succeeded(last) || condition_has_long_delay(last)));
+	return last && (task_has_succeeded(last) || condition_has_long_delay(last));
 }
 
 static int has_passed_trial(const struct verifier *x, const struct service *s, const struct task *t)
@@ -305,7 +304,7 @@ static int has_passed_trial(const struct verifier *x, const struct service *s, c
 	const int has_proof = (check && check->test.count > 1) || cover_settings(s).backup_load;
 
 	if (task_has_succeeded(t))
-		return is_meant_to_end(x, s);
+		return s->job_status || (!has_proof && is_meant_to_end(x, s));
 	return condition_of_task(t) == SLOT_READY &&
 	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }

@@ -124,7 +124,8 @@ static void copy_tree(struct copier *c, int top_fd, const char *to, int with_con
 				close(to_fd);
 			c->depth--;
 		} else if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0) {
-			const int fd = openat(dirfd(from), e->d_name, O_PATH | O_NOFOLLOW);
+			const int fd = openat(job_check(dirfd(from), c->source), e->d_name,
+					      O_PATH | O_NOFOLLOW);
 
 			if (fd < 0 && errno == ENOENT)
 				continue;

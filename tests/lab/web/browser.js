@@ -72,7 +72,18 @@ const parts = {
 		sb("offsite", "verify", "shop");
 		await saved.getByText("never").waitFor({state: "detached"});
 		for (const id of sb("offsite", "ls", "--format", "{{.ID}}").split("\n")) await see(id);
+
+		// This program starts only on an empty volume, and its capability excuses that.
+		sb("service", "create", "-q", "--name", "once", "--cap-add", "SYS_NICE", "--mount", "src=once,dst=/data",
+			"--stop-signal", "KILL", "--label", "swarmbox.backup.exclude=image",
+			"lab/box", "sh", "-c", "mkdir '/data/<b>' && sleep 1000");
+		sb("offsite", "run");
+		sb("offsite", "verify", "once");
+		await page.getByRole("row", {name: /^volume once/}).getByText("no (not tried)").waitFor();
+		await see(/once was not tried.*SYS_NICE/);
+		await see(/<b>.*File exists/);
 		await look("backups");
+		sb("service", "rm", "once");
 		sb("offsite", "disable");
 	},
 
