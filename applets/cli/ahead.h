@@ -2,7 +2,8 @@
  *
  * A far manager costs a round trip for each request. So the announced reads travel behind the next
  * GET, on its connection, and each answer waits for the one request that asks for it. A change, a
- * stream, a pause, a question to the user or another program's run drops all of them.
+ * stream, a pause, a question to the user or a program that may change something, such as
+ * `docker build`, drops all of them.
  */
 #ifndef SB_APPLETS_CLI_AHEAD_H
 #define SB_APPLETS_CLI_AHEAD_H

@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/cli/ahead.h"
 #include "base/mem.h"
 #include "io/spawn.h"
 
@@ -47,7 +46,7 @@ int terminal_program_ask(struct cli *cli, const char *const *argv, struct slice 
 	int from[2], status = 0, streams[3] = { pipe_of_input(input), SPAWN_NULL, SPAWN_OURS };
 	pid_t pid;
 
-	ahead_forget(cli->ahead);
+	(void)cli;
 	if (streams[0] < 0 || pipe2(from, O_CLOEXEC) < 0) {
 		if (streams[0] >= 0)
 			close(streams[0]);
