@@ -192,7 +192,8 @@ static void take_server_answer(struct dns_socket *s, struct slice message)
 		return;
 	}
 	/* Another server may have an answer. */
-	if (err < 0 || reply.truncated || reply.code == DNS_FAILED || reply.code == DNS_REFUSED) {
+	if (err < 0 || reply.truncated || reply.code == DNS_FAILED || reply.code == DNS_REFUSED ||
+	    (reply.is_unable && s->server + 1U < app->forward.server_count)) {
 		next_try(s);
 		return;
 	}

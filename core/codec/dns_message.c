@@ -447,6 +447,9 @@ int dns_check_reply(const void *message, size_t len, const void *asked, size_t a
 		return ERR_INVALID;
 	result.code = (enum dns_code)(flags & FLAG_CODE);
 	result.truncated = (flags & FLAG_TRUNCATED) != 0;
+	result.is_unable = result.code == DNS_NOT_DONE ||
+		(result.code == DNS_OK && !get_u16(m + 6) &&
+		 !(flags & (FLAG_OWN | FLAG_CAN_RECURSE)));
 	result.len = DNS_HEADER + question;
 	chain.count = 1;
 	(void)dns_read_name(a, asked_len, DNS_HEADER, chain.names[0]);	/* we built it, so it is

@@ -100,6 +100,7 @@ struct dns_reply {
 	uint32_t ttl;		/* seconds for which the answer may be cached; 0: do not cache */
 	enum dns_code code;
 	int truncated;
+	int is_unable;		/* NOTIMP, or a referral by a server without recursion */
 };
 /*
  * Checks an answer to `asked`, which dns_build_query wrote. A valid answer may be cached for that

@@ -174,6 +174,20 @@ TEST(an_answer_from_outside_is_checked)
 			  "\xc0\x1d" RECORD("\1", "\0\x3c", "\4", "\1\2\3\4"), &r), ERR_INVALID);
 }
 
+TEST(a_server_without_recursion_is_unable_to_answer)
+{
+	struct dns_reply r;
+
+	CHECK_INT(CHECKED(REPLY("\x00", NONE NONE NONE) QUESTION, &r), 0);
+	CHECK(r.is_unable);
+	CHECK_INT(CHECKED(REPLY("\x84", NONE NONE NONE) QUESTION, &r), 0);
+	CHECK(r.is_unable);
+	CHECK_INT(CHECKED(REPLY("\x80", NONE NONE NONE) QUESTION, &r), 0);
+	CHECK(!r.is_unable);
+	CHECK_INT(CHECKED("\x77\x77\x85\x00" ONE NONE NONE NONE QUESTION, &r), 0);
+	CHECK(!r.is_unable);
+}
+
 #define SOA_DATA "\0\0" "\0\0\0\1" "\0\0\0\1" "\0\0\0\1" "\0\0\0\1" "\0\0\0\x1e"
 
 TEST(a_missing_name_is_kept_as_long_as_its_zone_says)
