@@ -91,6 +91,11 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 
 	if (!stored)
 		return API_REPLIED;
+	/* `compose down` would wait forever for its first stop, and remove nothing. */
+	if (c->api->config->is_safe_mode && kind != WISH_START)
+		return fail(c, 409,
+			    "the leader runs in safe mode, and stops no container: remove "
+			    "services with 'swarmbox service rm' or 'swarmbox stack rm'");
 	service = *stored;
 	if (wishes_read(c, kind, &service) < 0)
 		return API_REPLIED;

@@ -459,7 +459,8 @@ enum api_outcome call_run(struct call *c)
 		deeds_begin(c, asked.route->pattern, asked.route->action);
 	if (c->api->config->is_safe_mode && asked.route->place == API_CHANGE && !c->about)
 		warnings_add(c, "the leader runs in safe mode: the change is stored, but reaches "
-			     "the containers only after a normal start of the managers");
+			     "the containers only after a normal start of the managers. Ctrl-C "
+			     "ends a command that waits");
 	return asked.route->run(c);
 }
 
