@@ -50,6 +50,8 @@ services:
     security_opt: [no-new-privileges:true]
     sysctls: {net.core.somaxconn: 1024}
     volumes: [./init:/docker-entrypoint-initdb.d:ro, ./db:/var/lib/postgresql/data]
+    depends_on: {owner: {condition: service_completed_successfully}}
+  owner: {image: lab/box, command: chown 999 /db, volumes: [./db:/db], labels: {swarmbox.backup.exclude: image}}
   dumped:
     <<: *postgres
     user: '999'
@@ -103,11 +105,13 @@ services:
           grep -q good $$f || { echo $$f is damaged; exit 3; }
         done
         test "$$(wc -c </large/blob)" = 600000
+        grep -q upstream /etc/hosts
         echo start | tee -a /written /data/starts /inner/starts
         exec httpd -f -h /small
     stop_signal: KILL
     healthcheck: {test: wget -qO- http://$$(hostname)/text, interval: 1s, start_period: 1m}
     labels: {swarmbox.backup.exclude: image}
+    extra_hosts: [upstream:192.0.2.9]
     secrets: [word]
     configs: [setting]
     volumes: [./read:/read:ro, ./written:/written, ./small:/small:ro, ./large:/large:ro, ./data:/data, ./data/inner:/inner]
@@ -121,7 +125,9 @@ cd ../stack && sed -i 's|\./data:|data:|; $a volumes: {data: }' compose.yaml
 must "and a stack" sb 1 stack deploy --detach=false --resolve-image never -c compose.yaml stack
 must "  are saved" offsite run
 for name in checkout laptop stack; do
-	check "$name passes" has 'has passed$' sb 1 offsite verify $name
+	# A stack's binds are not saved.
+	[ $name = stack ] && verdict='has passed, as far as' || verdict='has passed$'
+	check "$name passes" has "$verdict" sb 1 offsite verify $name
 	check "  and its files are as before" is 3 sb 1 service exec "${name}_app" \
 		sh -c 'cat /written /data/starts /inner/starts | grep -c start'
 done
@@ -139,6 +145,12 @@ for name in checkout laptop; do
 	check "  but its backup fails" verify 1 $name
 	check "  with the trial's words" said "^${name}_app \| /written is damaged"
 done
+
+python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("../stack/small/db.sock")'
+echo bad >../stack/read
+check "a socket in a folder excuses a failed start" verify 0 stack
+check "  and is named" said 'stack_app was not tried.*/small .a socket cannot be copied'
+rm ../stack/small/db.sock && echo good >../stack/read
 
 truncate -s 2G ../stack/large/film
 check "a folder that is too large to copy is no failure" verify 0 stack

@@ -244,7 +244,7 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 	const char *user = c->service ? c->service->meta.id : "";
 
 	*rules->also = strings_with(a, &(struct strings){ 0 }, user);
-	if (c->omission > OMITS_UNUSED)
+	if (c->service && c->omission > OMITS_UNUSED)
 		rules->found(rules->context,
 			     c->omission == OMITS_OTHER_HOST ? HEALTH_WARNING : HEALTH_NOTICE,
 			     "backup-cover",

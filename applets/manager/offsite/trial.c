@@ -29,6 +29,7 @@ struct builder {
 	const struct offsite_run *run;
 	const struct offsite_verification *v;
 	struct container_spec *container; /* of the trial */
+	int has_empty_volume;
 	struct trial trial;
 };
 
@@ -58,7 +59,17 @@ static int has_common_network(const struct task_spec *a, const struct task_spec 
 	return 0;
 }
 
-/* Nearly each service has a network, so that alone excuses only a job with others in it. */
+/* What a one-time step has done to saved data is in the backup, so the trial does not lack it. */
+static int is_step_done(const struct builder *b, const struct service *step)
+{
+	const char *awaited = arena_printf(b->arena, "%s:completed", step->spec.name);
+
+	return (step->job_status || strings_have(&b->original->start_after, awaited)) &&
+	       !b->has_empty_volume && !cover_settings(b->original).backup_dump;
+}
+
+/* Nearly each service has a network. So that excuses only a job, and a service whose network leads
+ * to another stack, which depends_on cannot name. */
 static void note_lacking_services(struct builder *b)
 {
 	const struct service *s = b->original;
@@ -68,18 +79,25 @@ static void note_lacking_services(struct builder *b)
 	const struct hooks hooks = hooks_of_spec(b->arena, &s->spec.task_template);
 
 	for (uint32_t i = 1; i < before.count; i++) {
-		if (state_find_name(state, OBJECT_SERVICE, before.items[i]))
+		const struct service *other =
+			state_find_name(state, OBJECT_SERVICE, before.items[i]);
+
+		if (other && !is_step_done(b, other))
 			note_lack(b, arena_printf(b->arena, "service %s", before.items[i]));
 	}
 	if (group.count && group.members[0].shares.count)
 		note_lack(b, "its group");
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e && s->job_status;
-	     e = map_next(e)) {
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
-		if (!other->job_status && !offsite_is_trial(other->spec.name) &&
-		    has_common_network(&s->spec.task_template, &other->spec.task_template))
+		if (other->job_status || offsite_is_trial(other->spec.name) ||
+		    !has_common_network(&s->spec.task_template, &other->spec.task_template))
+			continue;
+		if (s->job_status)
 			note_lack(b, "the services that a job works on");
+		else if (strcmp(cover_repository(b->arena, s), cover_repository(b->arena, other)) !=
+			 0)
+			note_lack(b, "the services that share its network from outside its stack");
 	}
 	if (hooks.at[HOOK_PRE_START].count || hooks.at[HOOK_POST_START].count)
 		note_lack(b, "its hooks");
@@ -104,6 +122,7 @@ static void add_scratch_mount(struct builder *b, const struct mount *m, const ch
 		*volumes = labels_with(b->arena, volumes, name,
 				       arena_printf(b->arena, OFFSITE_TRIAL ".%s.%u",
 						    b->trial.service.meta.id, volumes->count));
+	b->has_empty_volume |= *name != ':' && !runs_find_part(b->run, RESTIC_VOLUME, name);
 	options->no_copy = had ? had->no_copy : *name == '/';
 	/* An empty volume lacks the subpath, and the engine would refuse it. */
 	options->subpath = had && runs_find_part(b->run, RESTIC_VOLUME, name) ? had->subpath : NULL;
@@ -235,6 +254,7 @@ static void note_gaps(struct builder *b)
 static void copy_names(struct builder *b)
 {
 	const struct list *networks = &b->first.spec.networks;
+	const struct strings *extra = &b->first.spec.container_spec->hosts;
 	const char *own = hostname_of_task(b->arena, &b->first);
 	const char *host = own ? mounted_expand(b->arena, &b->first, own) : NULL;
 
@@ -253,6 +273,15 @@ static void copy_names(struct builder *b)
 		}
 	}
 	b->container->hosts = strings_with(b->arena, &b->container->hosts, line);
+	/* A proxy does not start if a name of its extra_hosts is unknown. */
+	for (uint32_t i = 0; i < extra->count; i++) {
+		const char *names = strchr(extra->items[i], ' ');
+
+		if (names)
+			b->container->hosts =
+				strings_with(b->arena, &b->container->hosts,
+					     arena_printf(b->arena, "127.0.0.1%s", names));
+	}
 }
 
 static struct container_spec *copy_container(struct arena *a, const struct container_spec *from)

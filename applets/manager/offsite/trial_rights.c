@@ -24,6 +24,18 @@ static int is_default_capability(struct arena *a, const char *name)
 	return 0;
 }
 
+/* After cap_add ALL, only these drops count. */
+static struct strings list_single_drops(struct arena *a, const struct container_spec *c)
+{
+	struct strings drops = { 0 };
+
+	for (uint32_t i = 0; i < c->capability_drop.count; i++) {
+		if (is_default_capability(a, c->capability_drop.items[i]))
+			drops = strings_with(a, &drops, c->capability_drop.items[i]);
+	}
+	return drops;
+}
+
 static const char *copy_capabilities(struct arena *a, const struct container_spec *from,
 				     struct container_spec *to)
 {
@@ -34,8 +46,10 @@ static const char *copy_capabilities(struct arena *a, const struct container_spe
 	for (uint32_t i = 0; i < from->capability_add.count; i++) {
 		const char *name = from->capability_add.items[i];
 
-		if (slice_is_nocase(slice_of(name), "ALL"))
+		if (slice_is_nocase(slice_of(name), "ALL")) {
+			to->capability_drop = list_single_drops(a, from);
 			return "its capabilities beyond Docker's default set";
+		}
 		if (is_default_capability(a, name))
 			to->capability_add = strings_with(a, &to->capability_add, name);
 		else

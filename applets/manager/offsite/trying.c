@@ -96,7 +96,6 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 			result;
 	switch (outcome) {
 	case OFFSITE_PASSED:
-		verdict->succeeded_at = x->k->turn->wall_ns;
 		if (x->v->digest)
 			verdict->passed =
 				labels_with(a, &verdict->passed, result.service, x->v->digest);
@@ -141,8 +140,8 @@ static void end_failed_start(struct verifier *x, const struct trial *t, const ch
 			    arena_printf(a, "%s does not start on its backup: %s; %s", name, reason,
 					 has_passed ?
 						 "it has passed before with the same settings" :
-						 "if it needs another service, say so with "
-						 "depends_on"));
+						 "its data may be damaged, unless it needs a "
+						 "service that is not in its depends_on"));
 }
 
 static uint32_t count_verdict_lines(const struct offsite_verdict *v)
@@ -309,6 +308,50 @@ static int has_passed_trial(const struct verifier *x, const struct service *s, c
 	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }
 
+/* Returns 1 for a lasting service that writes data. */
+static int is_data_server(const struct verifier *x, const struct service *s)
+{
+	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
+	int writes = cover_settings(s).backup_dump != NULL;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct mount *m = LIST_AT(mounts, struct mount, i);
+
+		writes |= !m->read_only && slice_of(m->source).len &&
+			  !(*m->source == '/' && kept_is_of_system(m->source));
+	}
+	return writes && !s->job_status && !is_meant_to_end(x, s);
+}
+
+/* A reader or a one-time step, such as a chown, also works on a damaged database. So it verifies
+ * its stack only if that has no server. */
+static int can_verify_stack(const struct verifier *x, const struct service *s)
+{
+	const struct list all = cover_services(x->k->arena, x->k->state, x->source->name);
+	int has_server = 0;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		has_server |= is_data_server(x, *LIST_AT(&all, const struct service *, i));
+	return !has_server || is_data_server(x, s);
+}
+
+static void end_passed_trial(struct verifier *x, const struct service *s, const struct trial *t)
+{
+	for (uint32_t i = 0; i < t->binds.count; i++) {
+		const struct trial_bind *b = LIST_AT(&t->binds, struct trial_bind, i);
+		const struct covered *c = cover_find(&x->k->covered, RESTIC_VOLUME, b->source);
+
+		if (b->is_written && !b->part && !b->is_for_dump && c && c->omission > OMITS_UNUSED)
+			trying_note(x,
+				    arena_printf(x->k->arena,
+						 "%s can write to %s, which is not in the backups",
+						 s->spec.name, b->source));
+	}
+	if (can_verify_stack(x, s))
+		x->v->verdict.succeeded_at = x->k->turn->wall_ns;
+	end_service(x, OFFSITE_PASSED, NULL);
+}
+
 static void follow_trial(struct verifier *x, const struct service *s, const struct trial *trial)
 {
 	struct offsite_pass *k = x->k;
@@ -320,14 +363,17 @@ static void follow_trial(struct verifier *x, const struct service *s, const stru
 	const int64_t since =
 		x->wishes->restore_at > x->v->step_at ? x->wishes->restore_at : x->v->step_at;
 
-	if (x->wishes->restore_err)
+	/* A dump waits in vain for a task that never becomes healthy. */
+	if (x->wishes->restore_err && t && t->status.state == TASK_STARTING)
+		end_failed_start(x, trial, x->wishes->restore_err);
+	else if (x->wishes->restore_err)
 		end_service(x, OFFSITE_FAILED, x->wishes->restore_err);
 	else if (!state_service(k->state, x->v->service_id))
 		end_service(x, OFFSITE_FAILED, "the service " OFFSITE_TRIAL " was removed");
 	else if (has_passed && trial->gap)
 		end_without_data(x, trial->gap);
 	else if (has_passed)
-		end_service(x, OFFSITE_PASSED, NULL);
+		end_passed_trial(x, s, trial);
 	else if (is >= SLOT_STOPPED && !x->wishes->job)
 		end_failed_start(x, trial, reason ? reason : "it has ended");
 	else if (is_restored && k->turn->wall_ns > since + PATIENCE_NS)

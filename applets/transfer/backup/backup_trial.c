@@ -27,6 +27,7 @@ struct copier {
 	struct job *job;
 	const char *source; /* for messages */
 	int is_dry; /* it only counts */
+	int has_socket;
 	uint64_t bytes;
 	uint32_t depth;
 	struct {
@@ -92,6 +93,7 @@ static void copy_entry(struct copier *c, int path_fd, int to_fd, const char *nam
 	c->bytes += (uint64_t)st.st_size + COPY_ENTRY_BYTES;
 	if (c->bytes > COPY_BYTES_MAX || c->depth == COPY_DEPTH_MAX)
 		job_fail(ERR_LIMIT, "%s is too large to copy for a trial", c->source);
+	c->has_socket |= S_ISSOCK(st.st_mode);
 	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode) && !S_ISLNK(st.st_mode))
 		return;
 	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", path_fd); /* it fits */
@@ -147,9 +149,13 @@ struct restic_report backup_trial_copy(struct job *job, const struct transfer *x
 	job_check(fstat(fd, &st), part->name);
 	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
 		job_fail(ERR_UNSUPPORTED, "%s is neither a file nor a folder", part->name);
-	copy_tree(&(struct copier){ job, part->name, .is_dry = 1 }, fd, to, part->is_live);
+	struct copier counted = { job, part->name, .is_dry = 1 };
+
+	copy_tree(&counted, fd, to, part->is_live);
 	copy_tree(&(struct copier){ job, part->name, .is_dry = 0 }, fd, to, part->is_live);
 	return (struct restic_report){ .path = own_mount_path(job, to),
+				       .err = counted.has_socket ? "a socket cannot be copied" :
+								   NULL,
 				       .is_absent = S_ISDIR(st.st_mode) && !part->is_live };
 }
 
