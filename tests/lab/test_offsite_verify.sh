@@ -149,7 +149,7 @@ done
 python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("../stack/small/db.sock")'
 echo bad >../stack/read
 check "a socket in a folder excuses a failed start" verify 0 stack
-check "  and is named" said 'stack_app was not tried.*/small .a socket cannot be copied'
+check "  and is named" said 'stack_app was not tried.*/small .h1: a socket cannot be copied'
 rm ../stack/small/db.sock && echo good >../stack/read
 
 truncate -s 2G ../stack/large/film
