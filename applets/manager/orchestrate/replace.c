@@ -123,6 +123,11 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 	const struct task *t = slot_active(slot);
 	const struct task *lost = lost_tasks_find(slot);
 
+	/* A successor that started first has failed, and the next update has staged its own. */
+	if (t && task_is_dead(t) && slot->staged && task_is_dirty(sc, t) &&
+	    find_working_task(slot) && update &&
+	    (update->state == UPDATE_UPDATING || update->state == UPDATE_ROLLBACK_STARTED))
+		return REPLACE_OUTDATED;
 	if (!t || task_is_dead(t) ||
 	    (lost &&
 	     keeping_is_absent(sc->turn->state, state_node(sc->turn->state, lost->node_id))))

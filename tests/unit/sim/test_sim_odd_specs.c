@@ -337,3 +337,21 @@ TEST(an_odd_spec_is_refused_or_the_swarm_survives_it)
 	/* A grammar whose specs never reach a worker would prove nothing. */
 	CHECK(count < SWARMS || (w.accepted > w.refused / 8 && w.started > w.accepted / 4));
 }
+
+TEST(an_update_after_a_rejected_start_first_comes_to_rest)
+{
+	struct odd_swarm w = { .s = scenario_new(0) };
+
+	play_step(&w, "a swarm of 1 manager");
+	play_step(&w, "host1$ swarmbox service create -q --name c --update-order start-first "
+		      "--update-failure-action continue --mount src=v,dst=/v app0");
+	play_step(&w, "host1$ swarmbox service update -d --mount-add src=p:/x,dst=/x c");
+	let_time_pass(&w, 12);
+	play_step(&w, "host1$ swarmbox service update -d --mount-rm /x --image app1 c");
+	let_time_pass(&w, 20);
+	CHECK_STR(w.s->sim->why, "");
+	CHECK(strstr(play_step(&w, "host1$ swarmbox service ps -f desired-state=running "
+				   "--format '{{.Image}} {{.CurrentState}}' c"),
+		     "app1:latest Running"));
+	scenario_free(w.s);
+}
