@@ -1,4 +1,4 @@
-/* The requests that Podman gets. tests/lab/test_mounts.sh shows what it makes of them. */
+/* The requests that Podman gets. tests/lab/services/test_mounts.sh shows what it makes of them. */
 #include <string.h>
 #include "docker/container.h"
 #include "docker/podman.h"

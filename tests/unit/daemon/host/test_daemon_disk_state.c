@@ -1,4 +1,4 @@
-/* When a disk counts as full. tests/lab/test_worn_disks.sh has real ones. */
+/* When a disk counts as full. tests/lab/health/test_worn_disks.sh has real ones. */
 #include <stdint.h>
 #include <sys/statvfs.h>
 #include "applets/daemon/host/disk_state.h"

@@ -1,0 +1,71 @@
+#!/bin/bash
+# Dependencies that fail, required or optional; and what scripts ask of `ps` and `logs`.
+# shellcheck disable=SC2016
+. "$(dirname "$0")/../lib.sh"
+only_slow "dependencies that fail"
+lab_begin 1
+
+mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1
+cat >compose.yaml <<'Y'
+x-box: &box {image: lab/box, stop_grace_period: 0s, environment: {V: "${V:-1}"}}
+services:
+  ill: {<<: *box, healthcheck: {test: test -e /well, interval: 300ms, retries: 2}}
+  dead: {<<: *box, command: [sh, -c, exit 3]}
+  a: {<<: *box, depends_on: {ill: {condition: service_healthy}}}
+  behind: {<<: *box, depends_on: [a]}
+  b: {<<: *box, depends_on: {dead: {condition: service_completed_successfully}}}
+  c: {<<: *box, depends_on: {ill: {condition: service_healthy}}}
+  easy:
+    <<: *box
+    depends_on:
+      ill: {condition: service_healthy, required: false}
+      dead: {condition: service_completed_successfully, required: false}
+Y
+c() { x 1 env DOCKER_CONFIG="$PWD" timeout $((20 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
+state() { d 1 ps -a --filter "name=p_$1[.]" --format '{{.State}}'; }
+ends() { has "$2.*=$1\$" eval "{ c ${*:3} 2>&1; echo =\$?; } | tr -d '\n'"; }
+
+check "a swarm" sb 1 init --advertise-addr "$(address 1)"
+check "ps and logs of a service without a container" eval 'c ps -q a && c logs a'
+check "  of a wrong one" fails 'no such service: nosuch' c ps nosuch
+check "optional dependencies may fail" ends 0 'optional dependency p_ill failed' up -d easy
+check "  and the service runs" is running state easy
+check "  also after a stop" eval 'c stop && ends 0 "optional dependency failed" start easy && is running state easy'
+echo V=2 >.env
+check "  and an update" eval 'c up -d easy && is 2 c exec -T easy sh -c "echo \$V"'
+check "an unhealthy dependency" ends 1 'container p-ill-1 is unhealthy' up -d behind
+check "  leaves all its dependents created" eval 'is created state a && is created state behind'
+check "  and ends up in the foreground" ends 1 'c cannot start' up c
+check "a failed one" ends 1 'dependency failed to start: container p-dead-1 exited \(3\)' up -d b
+check "  does that, too" is created state b
+check "  and fails the next up" ends 1 'dependency failed to start: container p-dead-1 exited' up b
+check "up after the cure" eval 'c exec -T ill touch /well && eventually 5 is healthy c ps --format "{{.Health}}" ill &&
+	c up -d behind && is running state behind'
+check "an end is on standard output" has 'dead-1 exited with code 3' eval 'c up dead 2>/dev/null'
+check "ps --filter" is dead c ps --services --filter status=exited
+echo '{"psFormat": "{{.Name}}"}' >config.json
+check "psFormat and --compatibility" eval 'c --compatibility up -d ill && is p_ill_1 c ps ill && api 1 exec p_ill_1 true'
+echo '{"psFormat": "{{.Networks}}"}' >config.json
+check "  a format for docker's columns" has SERVICE c ps
+echo 'networks: {default: {external: true, name: far}}' >compose.override.yaml
+check "a missing network" fails 'network far declared as external' c up -d ill
+rm compose.override.yaml && mkdir part && echo S=inner >part/.env && echo 'include: [part/f]' >>compose.yaml
+echo '{services: {s: {image: lab/box, secrets: [s]}}, secrets: {s: {environment: S}}}' >part/f
+check "a secret from an included project's .env" is inner c run -qT --rm s cat /run/secrets/s
+cat >compose.yaml <<'Y'
+services:
+  db:
+    image: lab/box
+    command: sh -c 'sleep 1; echo $V >/tmp/index.html; exec httpd -f -h /tmp'
+    stop_signal: KILL
+    healthcheck: {test: wget -qO- 127.0.0.1, interval: 300ms, start_period: 1m}
+    volumes: [db:/data]
+  migrate: {image: lab/box, command: wget -qO- db, depends_on: {db: {condition: service_healthy}}}
+  app: {image: lab/box, stop_signal: KILL, depends_on: {migrate: {condition: service_completed_successfully}}}
+volumes: {db: }
+Y
+check "a migration" c -p q up --wait
+echo V=3 >.env
+check "  waits for its database's update" eval 'c -p q up --wait && has "\| 3$" c -p q logs migrate'
+cd / || exit 1
+lab_end

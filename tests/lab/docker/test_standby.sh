@@ -1,0 +1,97 @@
+#!/bin/bash
+# Without a service manager: what outlives the daemon, and swarmbox at Docker's socket.
+# test_outlive.sh and test_docker_socket.sh have the same under systemd.
+# shellcheck source=tests/lab/lib.sh disable=SC2317
+. "$(dirname "$0")/../lib.sh"
+lab_begin 1
+mkdir "$LAB_TMP/bin"
+cp "$SWARMBOX" "$LAB_TMP/bin/swarmbox"
+SWARMBOX=$LAB_TMP/bin/swarmbox
+
+pid() { x 1 pgrep -f "^swarmbox $1 "; }
+pids() { for name; do pid "$name" || return; done; }
+has_no_daemon() { is "" daemon 1; }
+end_daemon() { sb_signal 1 "$1" "$DAEMON" && eventually 10 has_no_daemon; }
+tool() { x 1 docker exec "$(x 1 docker ps -q -f name=tool)" "$@"; }
+asks_swarm() { has 'tool .* 1/1' tool /box -H unix:///sock service ls; }
+route() { x 1 curl -sSf -m 5 -H Host:x http://127.0.0.1/cgi-bin/who; }
+mounted=(--mount "type=bind,src=$SWARMBOX,dst=/box")
+
+check "a daemon outside a swarm" start 1
+check "  has no standby" not pid standby
+check "docker-socket on" has '^on: .* leads to swarmbox; the bare engine' sb 1 docker-socket on
+check "docker creates a swarm" x 1 docker swarm init --advertise-addr "$(address 1)"
+check "  which is not the engine's" is inactive \
+	x 1 docker -H unix:///run/swarmbox-engine.sock info -f '{{.Swarm.LocalNodeState}}'
+check "a task that mounts the socket" sb 1 service create -q --name tool "${mounted[@]}" \
+	--mount type=bind,src=/var/run/docker.sock,dst=/sock --label swarmbox.http.host=x \
+	--label swarmbox.http.port=80 lab/box
+check "  sees the swarm" eventually 5 asks_swarm
+check "so does a plain container" has tool x 1 docker run --rm --network none "${mounted[@]}" \
+	-v /var/run/docker.sock:/sock lab/box /box -H unix:///sock service ls
+check "lb serves" eventually 5 route
+container=$(x 1 docker ps -q -f name=tool)
+before=$(pids lb dns standby)
+
+check "the daemon is killed" end_daemon KILL
+sb 1 node ls >"$LAB_TMP/waited" 2>&1 &
+check "  lb serves" route
+check "  the next daemon starts" start 1
+check "  and answers a client that has waited" wait $!
+check "  with the same helpers" is "$before" pids lb dns standby
+
+x 1 sh -c 'echo restart >/run/swarmbox/stopping'
+check "a restart, as OpenRC and procd announce it" end_daemon TERM
+check "  keeps lb" route
+check "  and the others" eval 'start 1 && is "$before" pids lb dns standby'
+
+before=$(pids dns standby)
+# As Traefik does: the services, and then the tasks of each.
+ask_through_stop() {
+	x 1 python3 - "$(daemon 1)" <<-END
+		import http.client, os, signal, socket, sys
+		api = http.client.HTTPConnection("d")
+		api.auto_open, api.sock = False, socket.socket(socket.AF_UNIX)
+		api.sock.connect("/run/swarmbox/docker.sock")
+		for path in ["/services"] + ["/tasks"] * 20:
+		    api.request("GET", path)
+		    answer = api.getresponse()
+		    assert answer.read() and answer.status == 200
+		    if path == "/services":
+		        os.kill(int(sys.argv[1]), signal.SIGTERM)
+	END
+}
+if [ -n "${SLOW:-}" ]; then
+	check "a stop lets a client finish its questions" ask_through_stop
+	check "  and ends the daemon" eventually 10 has_no_daemon
+	check "  which starts again" start 1
+fi
+check "an explicit stop" end_daemon TERM
+check "  closes lb's port" eventually 5 exits 7 route
+check "  commands say so" fails "cannot reach the manager" sb 1 service ls
+check "  tasks hear it, too" eventually 5 fails "daemon does not run" tool /box -H unix:///sock service ls
+check "  a prune is refused" fails "daemon does not run" x 1 docker volume prune -f
+check "  docker ps works" is "$container" x 1 docker ps -q -f name=tool
+check "  and logs no error" not x 1 grep -w error /run/swarmbox/swarmbox.log
+check "the next daemon" start 1
+check "  has the same dns and standby" is "$before" pids dns standby
+check "  the task has a working socket" eventually 5 asks_swarm
+check "  and was never replaced" is "$container" x 1 docker ps -aq -f name=tool
+
+end_dns() { sb_signal 1 KILL ' dns ' && has 'h1.* dns keeps ending .signal 9' sb 1 health; }
+check "a helper that keeps ending is a problem" eventually 15 end_dns
+
+check "docker-socket off" has '^off' sb 1 docker-socket off
+check "  docker sees the bare engine" fails "not a swarm manager" x 1 docker service ls
+check "  and the daemon does" has tool api 1 ps
+check "standby end spares a running daemon's helpers" fails "stop it first" sb 1 standby end
+check "on again" sb 1 docker-socket on
+check "a stop, and the binary is deleted" eval 'end_daemon TERM && mv "$SWARMBOX" "$LAB_TMP/away"'
+check "  all processes end" eventually 10 not x 1 pgrep -f '^swarmbox '
+check "  the engine has its socket" fails "not a swarm manager" x 1 docker service ls
+mv "$LAB_TMP/away" "$SWARMBOX"
+check "with a new socket" start 1
+check "  the task is replaced" eventually 20 eval 'not is "$container" x 1 docker ps -q -f name=tool && asks_swarm'
+check "leave" sb 1 leave --force
+check "  ends all helpers" eventually 10 not x 1 pgrep -f '^swarmbox (lb|dns|tunnel|standby) '
+lab_end

@@ -1,0 +1,221 @@
+#!/bin/bash
+# The start and the guides, read from their pages (pages.py), on four hosts with systemd and a laptop.
+# Each command must succeed, or end with the status in its comment, and print the lines that the page
+# shows. GUIDES="restore postgres" chooses the guides after the start; PRINTED=FILE keeps all output.
+#
+# The lab has no registry, so its images stand in for the official ones. Both versions of PostgreSQL
+# are this machine's, and only refuse each other's folders. No authority answers an order by ACME.
+# shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
+. "$(dirname "$0")/../lib.sh"
+. "$LAB_TREE/tests/lab/restic.sh"
+. "$LAB_TREE/tests/lab/dumps.sh"
+only_slow "the start and the guides"
+if [ ! -x "$PG_BIN/postgres" ] || ! command -v htpasswd >/dev/null; then
+	unavailable "the start and the guides" "PostgreSQL or htpasswd is missing"
+	lab_end
+fi
+restic_find
+pinned_find COMPOSE docker-compose
+export LAB_INIT=systemd LAB_NET=192.0.2
+lab_begin 4
+. "$LAB_TREE/tests/lab/team.sh"
+cd "$LAB_TMP" || exit 1
+SWARMBOX=$(version_new 0.6)
+pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
+	docs/guides/restore.md docs/guides/postgres.md docs/guides/stack.md docs/guides/from-compose.md
+	docs/guides/patching.md docs/guides/upgrade.md docs/guides/offline-site.md docs/guides/host-loss.md
+	docs/guides/retiring.md docs/guides/team.md docs/guides/recover.md docs/guides/from-docker-swarm.md)
+join_token='' recovery_key='' cookie=''
+
+# These hosts have their own files.
+sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
+put() { x "$1" install -D -m 755 /dev/stdin "$2"; }
+
+# run_on I SCRIPT: in a shell that has the folder and the variables of that host's earlier commands.
+run_on() {
+	local home=/root
+	[ "$1" != 0 ] || home=$LAB_TMP/laptop
+	x "$1" env -i HOME="$home" PATH="$home/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
+		bash -e -o pipefail -c 'cd; [ ! -e .shell ] || . ./.shell; eval "$0"
+			{ export -p; echo "cd $PWD"; } >~/.shell' "$2"
+}
+
+postgres_images() {
+	local version
+	pack_programs "$PG_BIN"/{postgres,initdb,pg_dump,pg_restore,pg_isready,psql} \
+		"${PG_BIN%/bin}"/lib/{plpgsql,dict_snowball}.so &&
+		cp -rL --parents /usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
+			/usr/share/zoneinfo/UTC root &&
+		install -d -o nobody -m 700 root/var/lib/postgresql/data &&
+		install -d -o nobody root/var/run/postgresql || return
+	install -m 755 /dev/stdin root/start <<-'END'
+		#!/bin/sh -e
+		if [ ! -e "$PGDATA/major" ]; then
+			initdb -N -E UTF8 -U "${POSTGRES_USER:-postgres}"
+			echo "create database ${POSTGRES_USER:-unused}" | postgres --single postgres
+			echo "$PG_MAJOR" >"$PGDATA/major"
+		fi
+		grep -qx "$PG_MAJOR" "$PGDATA/major"
+		exec postgres -h '*'
+	END
+	tar -C root -cf postgres.tar . || return
+	for version in 16 17; do
+		d 1 import -c 'CMD ["/start"]' -c 'USER nobody' -c "ENV PG_MAJOR=$version" \
+			-c "ENV PATH=$PG_BIN:/bin PGDATA=/var/lib/postgresql/data" - "postgres:$version" <postgres.tar || return
+	done
+	d 1 save postgres:16 postgres:17 >postgres.tar
+}
+
+install_host() {
+	put "$1" /root/swarmbox <"$SWARMBOX" && x "$1" /root/swarmbox daemon install &&
+		d "$1" tag lab/box busybox &&
+		printf 'FROM lab/box\nRUN touch /www/index.html\n' | d "$1" build -q -t nginx:alpine - || return
+	[ "$1" = 4 ] || { d "$1" load <postgres.tar && restic_image "$1"; }
+}
+
+# replace_hosts I...: all hosts are lost, and these return blank.
+replace_hosts() {
+	local i
+	for i in 1 2 3 4; do "$LAB" crash "$i"; done
+	for i; do "$LAB" boot "$i" && "$LAB" image && install_host "$i" || return; done
+}
+
+install_laptop() {
+	local program
+	mkdir -p laptop/bin && cp "$SWARMBOX" laptop/bin/swarmbox || return
+	for program in ssh scp; do
+		printf '#!/bin/sh\nexec /usr/bin/%s -F none -i %s -o UserKnownHostsFile=/dev/null %s "$@"\n' "$program" \
+			"$(dirname "$("$LAB" dir 1)")/key" '-o StrictHostKeyChecking=no -o LogLevel=error' |
+			install -m 755 /dev/stdin "laptop/bin/$program"
+	done
+}
+
+# For the pages' own comments.
+has_rebooted() { eventually 90 x "$1" sh -c '[ ! -e /run/before-reboot ] && systemctl -q is-active swarmbox'; }
+lose_swarm() { sb 1 offsite run && recovery_key=$(sb 1 offsite key) && replace_hosts 1; }
+# Bob uses the leader, where a change of logins applies at once. The followers learn of it a heartbeat later.
+bob_logs_in() {
+	site=https://$("$LAB" ip "$(sb 1 node ls | sed -n 's/.* h\([1-3]\) .* Leader .*/\1/p')"):2378
+	sb 1 swarm ca >swarm.pem && eventually 10 ask / -o /dev/null &&
+		is 200 log_in bob "$(grep '^https:' printed)" &&
+		cookie=$(awk -F '\t' 'NF == 7 { print $6 "=" $7 }' bob) && all_managers_answer_bob 200
+}
+# shellcheck disable=SC2034 # team.sh reads site
+all_managers_answer_bob() {
+	local i site
+	for i in 1 2 3; do
+		site=https://$("$LAB" ip "$i"):2378
+		eventually 1 is "$1" status browser bob /swarm/view -b "$cookie" || return
+	done
+}
+colleagues_work() {
+	run_on 1 'useradd -m -G docker ann && runuser -u ann -- swarmbox compose up --wait --scale web=2' &&
+		browser bob /swarm/stacks/shop/rollback -X POST --fail-with-body &&
+		run_on 1 'SUDO_USER=carl swarmbox volume export shop_db ~/orders.tar'
+}
+replace_keys() {
+	local old
+	old=$(sb 1 offsite key) && sb 1 swarm ca --rotate && mkdir offsite/s3/bucket2 && DESTINATION=${DESTINATION}2 &&
+		sb 1 offsite enable --new-key --credentials /root/s3.env "$DESTINATION" &&
+		not is "$old" sb 1 offsite key && eventually 120 offsite_is_idle
+}
+start_dockers_swarm() {
+	replace_hosts 1 2 && d 1 swarm init && d 2 swarm join --token "$(d 1 swarm join-token -q worker)" "$(address 1)" &&
+		echo word | d 1 secret create key - || return
+	d 1 stack deploy --resolve-image never -c - shop <<-'END' || return
+		version: "3.9"
+		services: {web: {image: "nginx:alpine", secrets: [key], deploy: {mode: global}}}
+		secrets: {key: {external: true}}
+	END
+	eventually 30 has 2/2 d 1 service ls
+}
+
+# Puts the lab's values in the place of the pages'.
+filled() {
+	sed "s|SWMTKN-1-\.\.\.|$join_token|; s|SWMKEY-1-\.\.\.|$recovery_key|; s|s3:s3.example.org/backups|$DESTINATION|
+		s/YOUR_KEY_ID/lab/; s/YOUR_SECRET_KEY/s3-s3same/; 1d" "$1"
+}
+
+# Hides what differs from run to run: ids, keys, times, sizes, numbers of revisions and slots,
+# the choice among the managers, and widths.
+masked() {
+	sed -E '
+		s/\b(SWM(TKN|KEY)-1-)[^ ]*/\1/; s/\b([a-f0-9]{32}|[a-z0-9]{25}|[a-z0-9]{12})\b/ID/g
+		s/ [0-9]+\.[0-9]+\.[0-9]+([+-][^ ]*)?$/ VERSION/; s/[0-9]{4}-[0-9-]{5}[T ][0-9:]+Z?/DATE/g
+		s/([0-9]+|[Aa]bout an?|[Ll]ess than a) (second|minute|hour)s?/TIME/g; s/\b[0-9.]+ ?[kMG]?B\b/SIZE/g
+		s/(revision|restores) [0-9]+/\1 N/g; s/^[0-9]+ +TIME/N TIME/; s/\b(shop_web)\.[0-9]/\1.N/
+		s/\bh[1-3]\b/hN/g; s/Leader|Reachable/MANAGER/; s/\s+/ /g; s/ $//' "$@"
+}
+
+# is_shown PRINTED SHOWN: each shown line was printed. A line that ends with "..." is only the beginning.
+is_shown() {
+	awk 'FILENAME == ARGV[1] { all = all "\n" $0; next }
+		!index(all "\n", "\n" (sub(/ \.\.\.$/, "") ? $0 : $0 "\n")) { print; missing = 1 }
+		END { exit missing }' <(masked "$1") <(masked "$2")
+}
+
+# run STEP: status 1 if the output differs, and 2 if the command fails.
+run() {
+	local host command wanted status
+	host=$(sed -n '1{s/^h//; s/laptop/0/; p}' "$1") command=$(filled "$1")
+	wanted=$(sed -n 's/.*# exits with //p' "$1")
+	[ "$command" != reboot ] ||
+		command='touch /run/before-reboot; systemd-run --on-active=0.1 --timer-property=AccuracySec=0.1 reboot'
+	run_on "$host" "$command" >printed 2>&1
+	status=$?
+	cat printed
+	[ "$status" = "${wanted:-0}" ] || { echo "status $status"; return 2; }
+	join_token=$(grep -om1 'SWMTKN-1-[^ ]*' printed || echo "$join_token")
+	echo "--- missing:"
+	is_shown printed "${1%.run}.shown"
+}
+
+# change STEP: edits a file on host 1.
+change() {
+	run_on 1 "cat $(head -n 1 "$1")" | python3 "$LAB_TREE/tests/lab/manual/pages.py" "$1" >changed &&
+		run_on 1 "cat >$(head -n 1 "$1")" <changed
+}
+
+# take STEP: fails if the rest of the page cannot work. A wrong output fails only its check.
+take() {
+	local name
+	case $1 in
+	*.lab) check "  $(cat "$1")" eval "$(cat "$1")" ;;
+	*.file) filled "$1" | run_on 1 "cat >$(head -n 1 "$1")" ;;
+	*.change) check "  $(head -n 1 "$1") changes" change "$1" ;;
+	*.run)
+		name=$(sed -n 2p "$1")
+		case $1/$name in
+		# The commands of this page wait for the database.
+		restore.md/*) check "  $name" run "$1" ;;
+		# These only look, at a state that the nodes may reach a moment after the last command.
+		*.run/curl* | *" ls" | *" ps" | *" history" | *" health"* | *'"select '*) check "  $name" eventually 30 run "$1" ;;
+		*) check "  $name" run "$1" ;;
+		esac
+		{ echo "\$ $name" && cat printed; } >>"${PRINTED:-/dev/null}"
+		! grep -q '^status [0-9]*$' out ;;
+	esac
+}
+
+take_page() {
+	local step folder=${1##*/}
+	check "$1" python3 "$LAB_TREE/tests/lab/manual/pages.py" "$LAB_TREE/$1" "$folder" || return
+	for step in "$folder"/*.{run,file,change,lab}; do [ ! -e "$step" ] || echo "$step"; done | sort >steps
+	while read -r -u 4 step; do take "$step" || return; done 4<steps
+}
+
+check "PostgreSQL's images" postgres_images || lab_end
+for i in 1 2 3 4; do check "host $i is installed" install_host "$i" || lab_end; done
+check "Docker's Compose" eval 'put 1 /root/.docker/cli-plugins/docker-compose <"$COMPOSE"'
+check "a laptop" install_laptop
+check "a bucket" s3_start 0
+take_page "${pages[0]}" || lab_end
+run_on 1 'cp -r /srv/shop ~/start'
+# Each guide begins with the project as the start has left it, except the last, which has its own hosts.
+for page in "${pages[@]:1}"; do
+	[[ -z ${GUIDES:-} || " $GUIDES " == *" $(basename "$page" .md) "* ]] || continue
+	[ "$page" = "${pages[-1]}" ] ||
+		check "the shop is as after the start" run_on 1 'cd /srv/shop && cp -r ~/start/. . && swarmbox compose up --build --wait'
+	take_page "$page"
+done
+lab_end
