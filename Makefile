@@ -20,8 +20,10 @@
 #
 # Before you submit (docs/contributing/testing.md)
 #	make check STAGES=		unit tests, scenarios and real engines; or these stages
-#	make check-more STAGES=		sanitizers, linters, fuzzers, planted faults, the other labs
-#	make check-slow STAGES=		takes hours; run it again to resume
+#	make check-more STAGES=		the rest of .ci/run: sanitizers, linters, labs for each promise
+#	make gate PART=1|2|3		before a release: the other labs and engines; resumes
+#	make hunt MINUTES=60		fresh seeds, fuzzers, planted faults, years and soaks
+#	make weekly | check-slow	toolchains, processors and old releases; every stage once
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
 #	make mutate			plants faults, one by one: the simulator must find each
 #	make soak | bench		five nodes under faults and load; the benchmarks
@@ -278,7 +280,7 @@ dist:
 	$Qtools/release/dist '$(VERSION)' $(DEPS)/src $(BUILD)
 
 release:
-	$QRELEASE=1 tools/packages
+	$Qtools/packages release
 	$Q$(MAKE) -s dist
 	$Qfor a in $(ARCHS); do echo "release: building for $$a"; \
 		tools/release/cross $$a swarmbox VERSION='$(VERSION)' || exit; done
@@ -375,7 +377,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
 .PHONY: FORCE all help dev asan unit unit-plain tests-bin objects-bin purity-bin cov fuzz fuzz-bin sim sim-bin \
-	scenarios mutate tidy lint purity size quick check check-more check-slow \
+	scenarios mutate tidy lint purity size quick check check-more check-slow gate hunt weekly \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
 help:
@@ -429,11 +431,13 @@ size: $(BUILD)/swarmbox
 	$Q$(if $(filter openssl,$(TLS)),echo "size: the limit is for a build without TLS=openssl" >&2; exit 2;) \
 		tools/size $< $<.debug
 
-# tools/check runs the stages side by side, and adds their numbers up.
-check:
-	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check $(STAGES)
-quick check-more check-slow:
-	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --$(@:check-%=%) $(STAGES)
+# tools/check runs the stages of tests/stages.txt. A bare system gets its language first.
+quick check check-more check-slow gate hunt weekly:
+	$Qcommand -v python3 >/dev/null || tools/packages
+	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check $(check_options) $(STAGES)
+quick check-more check-slow weekly: check_options = --$(@:check-%=%)
+gate: check_options = --gate $(if $(PART),--part $(PART))
+hunt: check_options = --hunt $(if $(MINUTES),--minutes $(MINUTES))
 soak: $(BUILD)/clock/swarmbox
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $<)' tests/lab/soak
 bench: all $(BUILD)/kvload bench-bin

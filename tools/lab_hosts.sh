@@ -33,3 +33,6 @@ host_docker() {
 	host_pid "$1" || host_is_off "$1"
 	exec docker -H "unix:///proc/$REPLY/root$2" "${@:3}"
 }
+
+# cgroup_cpu FOLDER: prints the CPU time of this cgroup in microseconds, if it is one of version 2.
+cgroup_cpu() { [ ! -e "$1/cpu.stat" ] || sed -n 's/^usage_usec //p' "$1/cpu.stat"; }

@@ -1,4 +1,4 @@
-"""Providers for tests: the APIs of DigitalOcean, Hetzner and (with $SLOW) Amazon over TLS,
+"""Providers for tests: the APIs of DigitalOcean, Hetzner and Amazon over TLS,
 whose servers are hosts of the lab.
 
     clouds.py PORT CERT KEY SSHKEY ADDRESS...
@@ -26,7 +26,11 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from amazon import Amazon
+
 import jsonschema
+
+from amazon import Amazon
 
 ssh_key, free = sys.argv[4], sys.argv[5:]
 faults, numbers = [], iter(range(1000, 1 << 30))
@@ -251,9 +255,7 @@ class Hetzner(Provider):
 
 
 providers = {"/v2/": DigitalOcean("digitalocean"), "/v1/": Hetzner("hetzner"), "/": Provider()}
-if os.environ.get("SLOW"):
-    from amazon import Amazon
-    amazon = Amazon(providers["/"])
+amazon = Amazon(providers["/"])
 
 
 class Handler(BaseHTTPRequestHandler):

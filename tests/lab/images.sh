@@ -1,30 +1,28 @@
 # shellcheck shell=bash
 # For the tests of images, after lib.sh.
 
-# hosts_of STORE...: a lab with a host for each word, classic or containerd. With containerd among
-# them, all hosts run the Docker of Debian's sid (or IMAGES_ENGINE), else this machine's.
+# hosts_of STORE...: a lab with a host for each word, classic or containerd. The engine is the lab's.
 hosts_of() {
-	local engine=${IMAGES_ENGINE:-${BUILD:-$LAB_TREE/build}/engines/sid} host=0 store
-	if [[ $* != *containerd* ]]; then
-		engine=${LAB_ENGINE:-}
-	elif [ ! -e "$engine/version" ] && ! "$LAB_TREE/tools/engines" get sid "$engine" >"$LAB_TMP/engine" 2>&1; then
-		unavailable "containerd's image store" "$(tail -n 1 "$LAB_TMP/engine")"
-		return 1
-	fi
-	export LAB_NAME=${lab_own:=${LAB_SHARED:-${LAB_NAME:-labtest}}-own}
-	LAB_ENGINE=$engine check "hosts: $*" lab_new $# --insecure-registry 0.0.0.0/0 || return
+	local host=0 store
+	LAB_STORE=$1 check "hosts: $*" lab_new $# --insecure-registry 0.0.0.0/0 || return
 	for store; do
 		host=$((host + 1))
-		[[ $* != *containerd* ]] || check "host $host has its store" use_store $host "$store" || return
+		[ "$store" = "$1" ] || check "host $host gets its store" use_store $host "$store" || return
+		check "host $host has its store" is "$store" store_of $host || return
 	done
+}
+
+store_of() {
+	local info
+	info=$(d "$1" info) || return
+	if [[ $info == *io.containerd.snapshotter* ]]; then echo containerd; else echo classic; fi
 }
 
 use_store() {
 	local is_containerd=false
 	[ "$2" = classic ] || is_containerd=true
 	echo "{\"features\": {\"containerd-snapshotter\": $is_containerd}}" >"$("$LAB" dir "$1")/etc-docker/daemon.json"
-	"$LAB" stop "$1" && "$LAB" start "$1" && "$LAB" image || return
-	[ "$2" = classic ] || has io.containerd.snapshotter d "$1" info
+	"$LAB" stop "$1" && "$LAB" start "$1" && "$LAB" image
 }
 
 # registry_start I: Debian's docker-registry at port 5000 of host I, for the user "me" with the password

@@ -1,15 +1,15 @@
 # shellcheck shell=bash
-# Sourced by every lab test (tests/lab/test_*.sh). A test is a bash script:
+# Sourced by every lab test (tests/lab/SUBJECT/test_*.sh). A test is a bash script:
 #
-#	. "$(dirname "$0")/lib.sh"
+#	. "$(dirname "$0")/../lib.sh"
 #	lab_begin 1                              # hosts, and dockerd arguments if wanted
 #	check "a swarm of one" sb 1 init
 #	check "two run" eventually 5 is 2 running 1
 #	lab_end
 #
-# Run it by itself or by tests/lab/run. Environment: SWARMBOX, the binary (build/swarmbox);
-# LAB_NAME, to keep labs of several people apart; LAB_SHARED, set by run: the name of a lab of one
-# host that stays up for all files that need no more; CI=true, see `unavailable`; BENCH=1, see `goal`.
+# Give it a line in tests/stages.txt, and run it by tests/lab/run. By itself, it gets this machine's
+# engine. Environment: SWARMBOX, the binary (build/swarmbox); LAB_NAME, to keep labs of several people
+# apart; CI=true, see `unavailable`; BENCH=1, see `goal`.
 #
 # No test depends on the machine's speed. A limit on a wait is the time that a quiet machine should
 # need, plus PATIENCE_S. Only tests/bench/reactions holds the product to the time itself.
@@ -21,31 +21,23 @@ SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
 RELEASE=${PREVIOUS_COMMIT:-5f01a2f4}    # from which the tests upgrade: the last one, 0.5
 NEW_LEVEL=5                             # to which a swarm then rises
+KNOWN_FAULTS=$LAB_TREE/tests/known-faults.txt
 PATIENCE_S=${LAB_PATIENCE_S:-60}
 # With LAB_IP=6 the wire has no IPv4: WIRE is the version of IP there, and WIRE_TABLES filters it.
 WIRE=4 WIRE_TABLES=iptables
 [ "${LAB_IP:-}" != 6 ] || WIRE=6 WIRE_TABLES=ip6tables
 LAB_TMP=                # a folder of the test's own, gone at the end
-lab_own=                # the name of the lab that this test brought up
 lab_passed=0 lab_failed=0 lab_skipped=0 lab_done=
 
-# lab_begin N [DOCKERD ARG...]: N clean hosts with the image lab/box. One host without arguments is
-# the shared one, if it exists; N may be 0.
+# lab_begin N [DOCKERD ARG...]: N clean hosts with the image lab/box. N may be 0.
 lab_begin() {
 	local n=$1
 	shift
 	trap lab_leave EXIT
 	trap 'exit 1' INT TERM
 	LAB_TMP=$(mktemp -d)
-	[ "$n" != 0 ] || return 0
-	if [ "$n" = 1 ] && [ $# = 0 ] && [ -n "${LAB_SHARED:-}" ] && [ -z "${LAB_INIT:-}${LAB_DISK_MB:-}" ]; then
-		export LAB_NAME=$LAB_SHARED
-		if "$LAB" pid 1 >/dev/null; then host_clean 1; else lab_new 1; fi && return
-		exit 1
-	fi
-	export LAB_NAME=${LAB_SHARED:-${LAB_NAME:-labtest}}-own
-	lab_own=$LAB_NAME
-	lab_new "$n" "$@" || exit 1
+	export LAB_NAME=${LAB_NAME:-labtest}-own
+	[ "$n" = 0 ] || lab_new "$n" "$@" || exit 1
 }
 
 # A killed test may have left a lab with this name.
@@ -62,7 +54,7 @@ host_clean() {
 }
 
 lab_leave() {
-	[ -z "$lab_own" ] || "$LAB" down
+	[ ! -e "/run/netns/$LAB_NAME" ] || "$LAB" down
 	rm -rf "${LAB_TMP:?}"
 	[ -n "$lab_done" ] || echo "${0##*/} ended early" >&2
 }
@@ -92,6 +84,19 @@ check() {
 	return 1
 }
 
+# check_known FAULT NAME CMD...: a check that must fail while tests/known-faults.txt has this fault.
+# It has no patience then. Without that line, it is an ordinary check.
+check_known() {
+	grep -q "^$1[[:space:]]" "$KNOWN_FAULTS" || { check "${@:2}"; return; }
+	if PATIENCE_S=0 "${@:3}" >"$LAB_TMP/out" 2>&1 </dev/null; then
+		lab_failed=$((lab_failed + 1))
+		echo "FAIL  $2: passes, although $1 is a known fault; delete it from tests/known-faults.txt"
+		return 1
+	fi
+	lab_passed=$((lab_passed + 1))
+	echo "KNOWN $1: $2"
+}
+
 # goal NAME VALUE LIMIT: a measured time, which should be at most LIMIT. A check only in a benchmark.
 goal() {
 	if [ -n "${BENCH:-}" ]; then
@@ -112,13 +117,6 @@ unavailable() {
 	[ "${CI:-}" = true ] || { skip "$@"; return; }
 	lab_failed=$((lab_failed + 1))
 	echo "FAIL  $1: $2, and with CI=true no check may be skipped for that"
-}
-
-# only_slow WHAT: ends the test here, except in `make check-slow`. Comes before lab_begin.
-only_slow() {
-	[ -z "${SLOW:-}" ] || return 0
-	skip "$1" "only in make check-slow"
-	lab_end
 }
 
 # pinned_find VARIABLE NAME: sets the variable to that program of tools/pinned, or ends the test. Comes

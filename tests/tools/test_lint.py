@@ -76,7 +76,7 @@ class Lint(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory())) / "clone"
         self.env = {name: value for name, value in os.environ.items()
-                    if not name.startswith(("GIT_", "MAKE", "BUILD", "SLOW"))}
+                    if not name.startswith(("GIT_", "MAKE", "BUILD", "DEEP"))}
         self.env.setdefault("PINNED", str(TREE / os.environ.get("BUILD", "build") / "pinned"))
         self.write({**OLD, "Makefile": MAKEFILE, ".gitignore": "/build/\n"})
         for name in COPIED:

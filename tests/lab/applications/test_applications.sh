@@ -4,7 +4,6 @@
 # the cases.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
-only_slow "real applications on three hosts"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 read -ra apps <<<"${APPS:-queue broker blog shop}"
 lab_begin 3

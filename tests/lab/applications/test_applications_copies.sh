@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
 . "$LAB_TREE/tests/lab/applications/visits.sh"
-only_slow "WordPress with moves and copies"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 lab_begin 3
 apps=(blog) ENTRY=1

@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
-only_slow "real applications return from a bucket"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
 read -ra apps <<<"${APPS:-broker blog shop}"
 restic_find

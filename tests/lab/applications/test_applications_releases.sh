@@ -4,7 +4,6 @@
 # shellcheck disable=SC2317,SC2329 # the cases are called by their names
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/applications/lib.sh"
-only_slow "releases of a real application under load"
 command -v mmdebstrap >/dev/null || { unavailable "releases under load" "no mmdebstrap"; lab_end; }
 apps=(shop)
 lab_begin 3

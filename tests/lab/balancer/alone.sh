@@ -2,8 +2,8 @@
 # Sourced after lib.sh by the labs that run this folder's tests.
 
 # The slow ones need these clients of npm.
-[ -z "${SLOW:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
-[ -z "${SLOW:-}" ] || { grpc=$("$LAB_TREE/tools/pinned" grpc-js) && NODE_PATH+=:${grpc%/@grpc/grpc-js}; }
+[ -n "${SHORT:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
+[ -n "${SHORT:-}" ] || { grpc=$("$LAB_TREE/tools/pinned" grpc-js) && NODE_PATH+=:${grpc%/@grpc/grpc-js}; }
 
 # alone MODULE [BINARY]: tests lb without a swarm, in a network of its own.
 alone() {

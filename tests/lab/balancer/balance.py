@@ -11,7 +11,7 @@ import time
 
 from stage import SWARMBOX, Stage, backend, dial, errors, eventually, get, names, raw, rest, sh, stats
 
-CLIENTS, PHASE_S = (32, 3) if os.environ.get("SLOW") else (4, 0.1)
+CLIENTS, PHASE_S = (4, 0.1) if os.environ.get("SHORT") else (32, 3)
 
 
 @contextlib.contextmanager

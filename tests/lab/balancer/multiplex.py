@@ -362,7 +362,7 @@ class Backends(Peers):
         self.assertIn("backend later.test: ", sh("cat log"))
         set_hosts("127.0.0.6 later.test\n127.0.0.4 web.test\n")
         eventually(lambda: "127.0.0.6:2" in addresses() and "b" in names(3))
-        if os.environ.get("SLOW"):
+        if not os.environ.get("SHORT"):
             eventually(lambda: addresses() == ["127.0.0.4:1", "127.0.0.6:2"])
 
     def test_a_name_of_both_families_stands_for_the_one_with_a_route(self):

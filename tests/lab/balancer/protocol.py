@@ -245,10 +245,10 @@ class Protocol(Stage):
         self.assertNotIn(b"1.2.3.4", get(X_Forwarded_For="1.2.3.4").body)
 
     def test_idle_connections_do_not_keep_others_out(self):
-        """SLOW: 100,000 connections. The test's own descriptors limit how many are open at once."""
+        """100,000 connections. The test's own descriptors limit how many are open at once."""
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-        count, descriptors = (100000, min(most, 20000)) if os.environ.get("SLOW") else (400, 256)
+        count, descriptors = (400, 256) if os.environ.get("SHORT") else (100000, min(most, 20000))
         self.lb("@1 --header-timeout 5m", before=f"prlimit --nofile={descriptors}")
         held = {}
         for i in range(count):

@@ -13,7 +13,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 SWARMBOX = os.environ["SWARMBOX"]
 PATIENCE_S = 60
 socket.setdefaulttimeout(PATIENCE_S)
-slow = unittest.skipUnless(os.environ.get("SLOW"), "only in make check-slow")
+slow = unittest.skipIf(os.environ.get("SHORT"), "not with SHORT=1")
 
 
 def eventually(condition, seconds=PATIENCE_S):

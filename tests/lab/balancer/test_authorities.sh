@@ -5,7 +5,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "authorities"
 lab_begin 1
 
 health() { sb 1 health || true; }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # lb. Alone, in a network of its own: the tests in balancer/. Then in a swarm: routes from labels,
-# certificates from secrets, counters. SLOW=1 adds updates under load, zones, and ACME with Pebble.
+# certificates from secrets, counters. SHORT=1 omits updates under load, zones, and ACME with Pebble.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 . "$here/alone.sh"
@@ -14,7 +14,7 @@ check "alone: one client takes nothing from the others" alone fairness
 check "alone: middlewares, with curl and htpasswd" alone middlewares
 check "alone: ACME with a mock of Boulder" alone automatic
 check "alone: routes, balancing, failures under load" alone balance
-[ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
+[ -n "${SHORT:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
 
 certificate() {
 	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj "/CN=$1" \
@@ -114,7 +114,7 @@ haproxy_follows() {
 	x 1 $inside sh -c "timeout 20 haproxy -f $LAB_TMP/haproxy >/dev/null 2>&1 &"
 	eventually 20 is 2 x 1 $inside sh -c "curl -si 'http://127.0.0.1:81/[1-4]' | grep -i x-name | sort -u | wc -l"
 }
-if [ -n "${SLOW:-}" ]; then
+if [ -z "${SHORT:-}" ]; then
 	check "HAProxy's server-template follows the tasks" haproxy_follows
 	check "a zone for the worker" sb 1 node update --label-add swarmbox.zone=eu h2
 	check "keeps its requests there" eventually 10 is 1 tasks_seen 2

@@ -4,7 +4,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "lb beside Traefik"
 traefik=$("$LAB_TREE/tools/pinned" traefik 2>&1) || { unavailable "Traefik" "$traefik"; lab_end; }
 lab_begin 1
 

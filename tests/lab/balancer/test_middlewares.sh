@@ -3,7 +3,6 @@
 # what `health` says while either is missing. balancer/middlewares.py tests the rest without a swarm.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "middlewares in a swarm"
 lab_begin 2
 
 # ask I PATH ARGS...: curl from outside, through host I.

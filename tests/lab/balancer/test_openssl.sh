@@ -3,7 +3,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "the build with OpenSSL"
 [ "$(uname -m)" = x86_64 ] || { skip "the build with OpenSSL" "only on amd64"; lab_end; }
 # shellcheck source=tests/lab/balancer/alone.sh
 . "$here/alone.sh"

@@ -4,7 +4,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-lab_begin "$([ -n "${SLOW:-}" ] && echo 2 || echo 1)"
+lab_begin 2
 # shellcheck source=tests/lab/owners.sh
 . "$here/../owners.sh"
 
@@ -15,7 +15,6 @@ check "the deploy of its copy says why that gets no requests" has 'staging_web g
 check "  as does health" has '^warning .*staging_web gets no requests for router.test' health
 for host in shop.test router.test; do check "  production keeps $host" is prod takers 1 $host; done
 
-only_slow "sharing, defaults and ports"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "production goes" sb 1 stack rm prod
 check "  and its copy waits" has 'staging_web gets no requests.*deploy it again' health

@@ -5,7 +5,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "wildcards"
 [ -n "${LEGO:-}" ] || pinned_find LEGO lego
 for program in "$LEGO" pebble knotd; do
 	command -v "$program" >/dev/null || { unavailable "wildcards" "$program is missing"; lab_end; }

@@ -2,7 +2,6 @@
 # An autonomous worker boots without its manager. test_autonomous_machine.sh has a whole machine.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "an autonomous worker"
 SECRET=secret-$RANDOM-$RANDOM
 STORE=/var/lib/swarmbox/assignments
 

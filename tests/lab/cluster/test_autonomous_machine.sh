@@ -3,7 +3,6 @@
 # It loses its uplink, then its power, and boots in 1970. Its manager is a host of the lab.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "an autonomous machine"
 if [ "$(uname -m)" != x86_64 ]; then
 	skip "an autonomous machine" "it runs this computer's binary, and is x86_64"
 	lab_end
@@ -13,7 +12,7 @@ for program in qemu-system-x86_64 qemu-img mmdebstrap; do
 	unavailable "an autonomous machine" "no $program"
 	lab_end
 done
-LAB_SHARED='' lab_begin 1
+lab_begin 1
 IMAGE=${BUILD:-$LAB_TREE/build}/vms/edge
 SECRET=secret-$RANDOM-$RANDOM
 export VMS_NAME=$LAB_NAME.vms VMS_MB=256 VMS_ARGS=systemd.hostname=edge

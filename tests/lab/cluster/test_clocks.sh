@@ -1,5 +1,5 @@
 #!/bin/bash
-# Managers whose wall clocks are set under a load of reads and writes. `make check-more` runs it with the
+# Managers whose wall clocks are set under a load of reads and writes. Its stage runs it with the
 # sanitized binary: the released one cannot load the library that shifts the clock.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../swarm.sh"

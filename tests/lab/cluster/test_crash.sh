@@ -3,7 +3,7 @@
 # ROUNDS: kills during a stream of creates.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
-ROUNDS=${ROUNDS:-$([ -n "${SLOW:-}" ] && echo 200 || echo 50)}
+ROUNDS=${ROUNDS:-200}
 
 names() { sb 1 service ls --format json | grep -o '"Name":"[^"]*"' | sort; }
 started() { d 1 inspect -f '{{.Id}} {{.State.StartedAt}} {{.RestartCount}}' $(d 1 ps -q) | sort; }

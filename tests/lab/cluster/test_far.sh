@@ -3,7 +3,6 @@
 # tests/bench/far measures the times.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../far.sh"
-only_slow "far hosts"
 lab_begin 3
 
 # takes_at_most N NAME ARG...: host 1's `compose` succeeds within so many round trips.

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/moving.sh
 . "$(dirname "$0")/../moving.sh"
-only_slow "nodes that look for their managers"
 lab_begin 3
 kept() { is "$id" node_id 2 && is "$container" d 2 ps -q && is monday d 2 exec "$container" cat /data/day; }
 listens() { has ':2377 ' x 2 ss -tln; }

@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/moving.sh
 . "$(dirname "$0")/../moving.sh"
-only_slow "managers that look for each other"
 lab_begin 3
 nodes() { sb "$1" node ls --format '{{.Hostname}} {{.Status}} {{.ManagerStatus}}' | xargs; }
 

@@ -2,7 +2,6 @@
 # A worker loses its link for 8 s and for a minute. Containers that can run nowhere else stay.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "lost links"
 
 create() { sb 1 service create -q --stop-grace-period 1s --name "$@" lab/box sleep 9999; }
 on() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | wc -l; }

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/moving.sh
 . "$(dirname "$0")/../moving.sh"
-only_slow "named addresses"
 lab_begin 3
 vpn() { x "$1" ip addr add "192.0.2.1$1/24" dev eth0; }
 vpn 1 && vpn 2

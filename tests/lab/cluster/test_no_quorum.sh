@@ -2,7 +2,6 @@
 # A manager that has lost its majority keeps serving HTTPS, also through a restart of its daemon.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
-only_slow "traffic without a quorum"
 lab_begin 2
 
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop.test \

@@ -2,7 +2,6 @@
 # Idle nodes fall quiet, and still find faults. tests/bench/idle has the figures.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "idle nodes"
 lab_begin 2
 
 is_well() { has '^All is well' sb 1 health; }

@@ -3,7 +3,6 @@
 # in a set's step, and crashes of other loops (preload/planted.c), with the steps of troubleshooting.md.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "managers that keep crashing"
 LAB_INIT=systemd lab_begin 3
 build=${BUILD:-$LAB_TREE/build}
 OLD=$build/5f01a2f4/build/swarmbox PLANTED=$build/host/planted/swarmbox

@@ -3,7 +3,6 @@
 # FLAP_SEED chooses the times.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "thirty hosts"
 HOSTS=30 REPLICAS=12
 flappers=()
 

@@ -2,7 +2,6 @@
 # A second `up` goes by the new release: its built image, its dependencies, and all its nodes.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "a second up"
 lab_begin 2
 
 c() { x 1 timeout $((30 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }

@@ -3,7 +3,6 @@
 # BEHAVIOUR_SEED and BEHAVIOUR_WALKS choose another run. BEHAVIOUR_STEPS='exit db-1 3; reboot' takes
 # only these steps (behaviour/steps.py), after a first `up`.
 . "$(dirname "$0")/../lib.sh"
-only_slow "commands and events, beside Docker's Compose"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 seed=${BEHAVIOUR_SEED:-1}
 export REGISTRY=${LAB_NET:-10.77.0}.1:5000 DOCKER_BUILDKIT=0

@@ -2,7 +2,6 @@
 # Dependencies that fail, required or optional; and what scripts ask of `ps` and `logs`.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "dependencies that fail"
 lab_begin 1
 
 mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1

@@ -3,7 +3,6 @@
 # and the move from Docker's Compose.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "a project's files, networks and images"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 lab_begin 2
 

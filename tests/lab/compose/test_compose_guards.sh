@@ -3,7 +3,6 @@
 # addresses, and folders whose hosts leave and join.
 # shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317
 . "$(dirname "$0")/../lib.sh"
-only_slow "a project's guards"
 lab_begin 2
 OLD=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
 [ -x "$OLD" ] || check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end

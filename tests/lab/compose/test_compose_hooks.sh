@@ -2,7 +2,6 @@
 # pre_start, post_start and pre_stop: when they run, with what, and how they fail.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "hooks"
 
 compose() { sb 1 compose -p p -f "$LAB_TMP/compose.yaml" "$@"; }
 # notes: what the hooks and the program have written since the last call.

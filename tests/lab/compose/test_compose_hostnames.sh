@@ -1,7 +1,6 @@
 #!/bin/bash
 # A container with data keeps its default host name when its project begins to restart in place.
 . "$(dirname "$0")/../lib.sh"
-only_slow "inherited host names"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 lab_begin 1
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # `swarmbox compose` on three hosts, from another computer, and after Docker's Compose.
 . "$(dirname "$0")/../lib.sh"
-only_slow "a Compose project on three hosts"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 lab_begin 3
 

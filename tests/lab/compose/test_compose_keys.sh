@@ -2,10 +2,9 @@
 # Each key of a service gives the container that Docker's Compose gives. KEYS="a b": only these keys.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/imitated_gpu.sh"
-only_slow "all keys of a service, beside Docker's Compose"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 get_cdi_engine
-LAB_ENGINE=${LAB_ENGINE:-$CDI_ENGINE} lab_begin 1 --log-level info # with an argument, the host is not the shared one
+LAB_ENGINE=${LAB_ENGINE:-$CDI_ENGINE} lab_begin 1
 
 read -ra keys <<<"${KEYS:-}"
 compare() { x 1 python3 "$LAB_TREE/tests/lab/compose/compose_keys.py" "$SWARMBOX" "$theirs" "${keys[@]}" >../verdicts; }

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Names, traffic and reports of containers that restart in place, on two hosts.
 . "$(dirname "$0")/../lib.sh"
-only_slow "names and health of a Compose project"
 lab_begin 2
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }

@@ -2,7 +2,6 @@
 # What scripts and tools for Compose rely on: hashes, labels, followed logs, attach, stats, build --push.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "what tools expect of Compose"
 lab_begin 1
 
 mkdir "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1

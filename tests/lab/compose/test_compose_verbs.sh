@@ -2,7 +2,6 @@
 # Compose's everyday commands on one host: stop, start, restart, run, create, rm, scale, wait, ls.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "Compose's everyday commands"
 lab_begin 1
 
 mkdir -p "$LAB_TMP/p/log" && cd "$LAB_TMP/p" || exit 1

@@ -3,7 +3,6 @@
 # The project begins under 0.4.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "the versions of a project's files"
 OLD=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
 lab_begin 1
 [ -x "$OLD" ] || check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end

@@ -3,7 +3,6 @@
 # Host 1 is the manager. Host 2 is the laptop, where swarmbox runs only in containers.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "the client's image"
 for program in zsh mmdebstrap; do
 	command -v $program >/dev/null || { unavailable "the client's image" "no $program"; lab_end; }
 done

@@ -2,7 +2,6 @@
 # No release hides or replaces what a project's tasks have written, however its files and binds change.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "a project's data under changing releases"
 lab_begin 1
 OWN=/var/lib/swarmbox-projects
 

@@ -2,7 +2,6 @@
 # A project belongs to the swarm: laptops and CI jobs release it over SSH, and its data stays.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "projects from several computers"
 lab_begin 2
 cd "$LAB_TMP" || exit 1
 OWN=/var/lib/swarmbox-projects/site

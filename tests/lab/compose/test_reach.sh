@@ -3,7 +3,6 @@
 # Host 1 leads, host 2 follows, and host 3 is a worker. REACH_MB: the size of the large file.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "containers on other nodes"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 lab_begin 3
 

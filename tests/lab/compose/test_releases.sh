@@ -46,7 +46,6 @@ for wrong in 9 0 x 4294967297; do
 done
 check "  as is another stack" fails 'stack t not found' sb 1 stack rollback t
 check "  and nothing has changed" is "$before" versions
-only_slow "failed deploys, other clients, built images"
 
 echo one >page
 check "the old files match again" with 1 "$SWARMBOX" stack diff --resolve-image never -c stack.yml s

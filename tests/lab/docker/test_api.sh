@@ -63,7 +63,7 @@ if [[ ${LAB_ENGINE:-} != *podman* ]]; then
 	check "its log outlasts its container" eval 'd 1 rm -f "$(task 1 strict)" && api 1 service logs strict'
 fi
 
-if [ -n "${SLOW:-}" ] && [[ ${LAB_ENGINE:-} != *podman* ]]; then
+if [[ ${LAB_ENGINE:-} != *podman* ]]; then
 	echo '{"labels": ["late=yes"]}' >"$("$LAB" dir 2)/etc-docker/daemon.json"
 	check "the engine reloads its labels" x 2 sh -c 'kill -HUP "$(cat /run/docker.pid)"'
 	check "and the swarm notices" eventually 25 has h2 api 1 node ls -f label=late=yes

@@ -7,10 +7,9 @@
 #	DOCKER_MIN_API_VERSION=1.44 LAB_ENGINE=DIR tests/lab/run clients
 . "$(dirname "$0")/../lib.sh"
 
-# The newest docker here; with SLOW all, and the newest as clients of many ages.
+# Each docker here, and the newest as clients of many ages.
 clients() {
 	echo docker
-	[ -n "${SLOW:-}" ] || return
 	type -ap docker | xargs -n1 readlink -f | sort -u
 	printf 'docker@1.%s\n' 24 40 41 43
 }

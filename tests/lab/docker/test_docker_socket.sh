@@ -3,7 +3,6 @@
 # socket activation, through a reboot, and until the package is removed.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "swarmbox at Docker's socket"
 LAB_INIT=systemd lab_begin 2
 
 run() { x "$1" sh -c "${*:2}"; }

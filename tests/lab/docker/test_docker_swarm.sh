@@ -2,7 +2,6 @@
 # swarmbox beside Docker's own swarm mode and its OpenAPI file (Debian's, or $OPENAPI), and the service
 # discovery of Prometheus and Traefik.
 . "$(dirname "$0")/../lib.sh"
-only_slow "the comparison with Docker's swarm mode"
 cli=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$cli"; lab_end; }
 lab_begin 2 --node-generic-resource gpu=2
 T=$LAB_TMP

@@ -40,14 +40,12 @@ check "it alone runs on the other host" eventually 20 is "5 3" spread
 check "a new service" sb 1 service create --detach --name more --replicas 3 lab/box
 check "runs elsewhere" eventually 10 is 3 elsewhere more
 check "and has nothing there" not has " h2 " sb 1 service ps more
-if [ -n "${SLOW:-}" ]; then
-	check "after the grace time of 5 minutes all run elsewhere" eventually 330 is "8 0" spread
-	check "the engine starts" "$LAB" start 2
-	check "and ends what runs elsewhere" eventually 20 is 0 running 2
-	check "a task there" sb 1 service create --quiet --name stuck --constraint node.hostname==h2 lab/box
-	shim=$(x 2 awk '/^PPid/ {print $2}' "/proc/$(d 2 inspect -f '{{.State.Pid}}' "$(d 2 ps -q)")/status")
-	check "its runtime hangs" x 2 kill -STOP "$shim"
-	check "while it is removed" sb 1 service rm stuck
-	check "the node stays ready" always 100 has " Ready " node
-fi
+check "after the grace time of 5 minutes all run elsewhere" eventually 330 is "8 0" spread
+check "the engine starts" "$LAB" start 2
+check "and ends what runs elsewhere" eventually 20 is 0 running 2
+check "a task there" sb 1 service create --quiet --name stuck --constraint node.hostname==h2 lab/box
+shim=$(x 2 awk '/^PPid/ {print $2}' "/proc/$(d 2 inspect -f '{{.State.Pid}}' "$(d 2 ps -q)")/status")
+check "its runtime hangs" x 2 kill -STOP "$shim"
+check "while it is removed" sb 1 service rm stuck
+check "the node stays ready" always 100 has " Ready " node
 lab_end

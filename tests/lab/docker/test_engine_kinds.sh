@@ -2,7 +2,6 @@
 # A service's life on other engines (tools/engines), and a rolling upgrade of Docker under a swarm.
 # $ENGINES names them, $ENGINES_DIR keeps them.
 . "$(dirname "$0")/../lib.sh"
-only_slow "other engines"
 lab_begin 2 --live-restore
 DIR=${ENGINES_DIR:-${BUILD:-$LAB_TREE/build}/engines}
 

@@ -3,7 +3,6 @@
 # engine on host 2.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../restic.sh"
-only_slow "userns-remap and rootless engines"
 restic_find
 lab_begin 2
 cd "$LAB_TMP" || exit 1

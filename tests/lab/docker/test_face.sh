@@ -77,7 +77,7 @@ check "  but stalls a connection to the engine" test -s "$T/stalled"
 check "  which ends when it is gone" eventually 20 not has "^($(paste -sd'|' "$T/stalled"))\$" sockets 2
 
 check "wrong requests and aborted calls leave no trace" x 1 python3 "$LAB_TREE/tests/lab/docker/hostile.py" \
-	"$(daemon 1)" "$([ -n "${SLOW:-}" ] && echo 10000 || echo 200)" && cat "$T/out"
+	"$(daemon 1)" 10000 && cat "$T/out"
 
 check "a network with a range and a reserved address" sb 1 network create --attachable \
 	--subnet 10.9.0.0/24 --ip-range 10.9.0.128/25 --aux-address router=10.9.0.128 open

@@ -1,7 +1,6 @@
 #!/bin/bash
 # From Docker's own swarm mode to swarmbox, as docs/guides/from-docker-swarm.md says it.
 . "$(dirname "$0")/../lib.sh"
-only_slow "taking over Docker's swarm"
 lab_begin 2
 cd "$LAB_TMP" || exit 1
 printf 'costs $5\n\377\0end' >site

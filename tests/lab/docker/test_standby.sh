@@ -61,11 +61,9 @@ ask_through_stop() {
 		        os.kill(int(sys.argv[1]), signal.SIGTERM)
 	END
 }
-if [ -n "${SLOW:-}" ]; then
-	check "a stop lets a client finish its questions" ask_through_stop
-	check "  and ends the daemon" eventually 10 has_no_daemon
-	check "  which starts again" start 1
-fi
+check "a stop lets a client finish its questions" ask_through_stop
+check "  and ends the daemon" eventually 10 has_no_daemon
+check "  which starts again" start 1
 check "an explicit stop" end_daemon TERM
 check "  closes lb's port" eventually 5 exits 7 route
 check "  commands say so" fails "cannot reach the manager" sb 1 service ls

@@ -1,10 +1,8 @@
 #!/bin/bash
 # Tools made for Docker's swarm mode, with swarmbox at Docker's own socket. Traefik and Terraform's provider
 # run for real. For CapRover, Dokploy and Portainer, this file and tools/*.js make their calls.
-# Containers borrow the host's /usr, so the engines of tools/engines, which have their own, do not fit.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "other people's tools"
 declare -A program
 for name in docker dockerode traefik tofu; do
 	program[$name]=$("$LAB_TREE/tools/pinned" $name 2>&1) || { unavailable "tools" "${program[$name]}"; lab_end; }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Breaks a swarm from outside. Each time, traffic recovers, or `health` names the node and the true
-# cause within 30 s; and each finding ends with its cause. Most ways run only in `make check-slow`,
+# cause within 30 s; and each finding ends with its cause. SHORT=1 omits most ways,
 # and test_host_changes.sh has the breaks that change the settings of a host.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -82,7 +82,7 @@ mended "dns is killed" helper 2 KILL dns
 mended "the tunnel is killed" helper 2 KILL tunnel
 mended "the swarm's table is deleted" x 2 nft delete table ip swarmbox
 
-if [ -z "${SLOW:-}" ]; then
+if [ -n "${SHORT:-}" ]; then
 	lab_end
 	exit
 fi

@@ -2,7 +2,6 @@
 # "All is well" needs evidence: of the web hook, of containers, of schedules and roll-outs, and of
 # the nodes after a power cut.
 . "$(dirname "$0")/../lib.sh"
-only_slow "the evidence for health"
 lab_begin 2
 discord=http://127.0.0.1:8099/api/webhooks/1/sesame
 health() { eventually "$1" has "$2" sb 1 health; }

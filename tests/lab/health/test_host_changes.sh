@@ -3,7 +3,6 @@
 # ufw is real. Docker's nftables backend and firewalld are imitations, by their rules and output.
 # shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317
 . "$(dirname "$0")/../lib.sh"
-only_slow "changes of the host"
 lab_begin 2
 one=$("$LAB" ip 1) two=$("$LAB" ip 2) wire=$("$LAB" ip 1 | sed 's/[0-9]*$/1/')
 x 2 iptables -P FORWARD DROP

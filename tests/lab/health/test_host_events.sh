@@ -4,7 +4,6 @@
 # Compose, and power cuts.
 # shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317
 . "$(dirname "$0")/../lib.sh"
-only_slow "events of hosts"
 theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
 lab_begin 3
 one=$("$LAB" ip 1)

@@ -5,7 +5,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 . "$here/../swarm.sh"
-only_slow "hostile environments"
 if [[ $SWARMBOX != */clock/swarmbox ]]; then
 	SWARMBOX=${SWARMBOX%/*}/clock/swarmbox
 	NODE_COMMAND=("$SWARMBOX")

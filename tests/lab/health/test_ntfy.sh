@@ -2,7 +2,6 @@
 # Alerts to a real ntfy, which admits only its users.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "alerts to ntfy"
 pinned_find NTFY ntfy
 lab_begin 1
 cd "$LAB_TMP" || exit 1

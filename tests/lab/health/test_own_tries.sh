@@ -2,7 +2,6 @@
 # A swarm of one node notices that its tasks reach no names or ports, although the host itself does.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "a node's tries of itself"
 lab_begin 1
 
 is_well() { has '^All is well' sb 1 health; }

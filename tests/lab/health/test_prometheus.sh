@@ -2,7 +2,6 @@
 # Debian's Prometheus, with the configuration of docs/reference/monitoring.md, and the queries of the
 # dashboards of swarmprom.
 . "$(dirname "$0")/../lib.sh"
-only_slow "Prometheus"
 command -v promtool >/dev/null || { unavailable "Prometheus" "not installed"; lab_end; }
 . "$LAB_TREE/tests/lab/web/swarm.sh"
 cd "$LAB_TMP" || exit

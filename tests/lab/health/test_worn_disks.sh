@@ -1,7 +1,6 @@
 #!/bin/bash
 # Disks that are full, out of inodes, read-only or failed, and the limits of tasks' logs.
 . "$(dirname "$0")/../lib.sh"
-only_slow "worn disks"
 lab_begin 2
 DISK=/var/lib/docker
 

@@ -4,7 +4,6 @@
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/images.sh"
-only_slow "images by their id"
 lab_begin 0
 hosts_of containerd classic containerd || lab_end
 

@@ -4,7 +4,6 @@
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/images.sh"
-only_slow "pulls of tags"
 lab_begin 0
 command -v docker-registry >/dev/null || { unavailable "pulls of tags" "no docker-registry"; lab_end; }
 hosts_of classic containerd classic || lab_end

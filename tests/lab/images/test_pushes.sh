@@ -4,7 +4,6 @@
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/images.sh"
-only_slow "pushed images"
 lab_begin 0
 
 pushed_id() { sb "$1" service inspect --format '{{json .Spec.TaskTemplate.ContainerSpec.Labels}}' shop | grep -oE '[0-9a-f]{64}'; }

@@ -2,7 +2,6 @@
 # The way back stays: through prunes at swarmbox's socket, and through an outage of the registry.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "prunes of images, and digests without a registry"
 command -v docker-registry >/dev/null || { unavailable "the way back" "no docker-registry"; lab_end; }
 registry=${LAB_NET:-10.77.0}.1:5000
 export DOCKER_BUILDKIT=0

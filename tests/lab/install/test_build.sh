@@ -2,7 +2,6 @@
 # The source archive builds without a network and as an ordinary user: with gcc, with clang and a
 # packager's flags, with the system's libraries, and for another processor.
 . "$(dirname "$0")/../lib.sh"
-only_slow "other builds"
 lab_begin 0
 T=$LAB_TMP
 tree=$T/swarmbox-1.2.3
@@ -17,7 +16,7 @@ as_user() {
 build() { as_user make -s -j"$(nproc)" WERROR=1 BUILD="$1" DEPS="$1/deps" "${@:2}"; }
 cli() { "$LAB_TREE/tests/cli/run" "$tree/$1/swarmbox"; }
 # Its daemon seals files, makes keys and speaks TLS; its helpers run behind their filters.
-swarm() { SWARMBOX=$tree/$1/swarmbox LAB_SHARED='' LAB_NAME=${LAB_NAME:-labtest}-b bash "$LAB_TREE/tests/lab/services/test_stack.sh"; }
+swarm() { SWARMBOX=$tree/$1/swarmbox LAB_NAME=${LAB_NAME:-labtest}-b bash "$LAB_TREE/tests/lab/services/test_stack.sh"; }
 producers() { readelf --debug-dump=info "$tree/$1/swarmbox.debug" | sed -n 's/.*DW_AT_producer.*: //p' | sort -u; }
 
 check "make dist" dist || lab_end

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/install/daemon_service.sh
 . "$(dirname "$0")/daemon_service.sh"
-only_slow "the service takes over"
 LAB_INIT=systemd lab_begin 1
 own_unit=/etc/systemd/system/swarmbox.service
 

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/install/daemon_service.sh
 . "$(dirname "$0")/daemon_service.sh"
-only_slow "the services of OpenRC and procd"
 packages=${BUILD:-$LAB_TREE/build}/openrc
 [ -d "$packages" ] || {
 	mkdir -p "$packages.new" && (cd "$packages.new" && apt-get -qq download openrc librc1 libeinfo1) &&

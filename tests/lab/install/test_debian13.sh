@@ -4,7 +4,6 @@
 # rebooted, and lose their power. Their processors are emulated, so no check says how soon something happens.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "whole Debian 13 machines"
 if [ "$(uname -m)" != x86_64 ]; then
 	skip "whole Debian 13 machines" "they run this computer's binary, and are x86_64"
 	lab_end

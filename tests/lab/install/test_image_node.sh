@@ -2,7 +2,6 @@
 # The command of docs/reference/install.md, read from that page, makes full nodes of the image.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "the image as a full node"
 command -v pebble >/dev/null || { unavailable "the image as a full node" "no pebble"; lab_end; }
 lab_begin 2
 

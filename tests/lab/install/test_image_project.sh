@@ -94,29 +94,27 @@ check "  an import" fails "$WIKI" eval 'x 1 tar -C /srv/shop/data -c . | sb 1 vo
 check "  a backup" has "$WIKI" sb 1 offsite run -q
 check "  a restore" has "'-v /opt/wiki:/opt/wiki'" sb 1 offsite restore -q --as /opt/wiki/again /srv/shop/data
 check "  its task has kept its data" is old in_task wiki_app 'cat /data/*'
-if [ -n "${SLOW:-}" ]; then
-	must "with that mount" node_again 1 "${line/-v /-v /opt/wiki:/opt/wiki -v }"
-	check "  the folder is exported" eventually 20 is old eval 'sb 1 volume export -q /opt/wiki/data | tar -xO'
-	check "  but does not move to a node without it" has "on h2: .*$WIKI" sb 1 volume move /opt/wiki/data h2
-	must "the mount is forgotten again" node_again 1 "$line"
-	check "  health names it" eventually 10 has "lacks '-v /opt/wiki:/opt/wiki'" sb 1 health
-	check "  and the task goes on" always 2 is old in_task wiki_app 'cat /data/*'
-	check "  like its successor" eval 'sb 1 service update -q --force wiki_app && is old in_task wiki_app "cat /data/*"'
-	must "the same for a folder that has its mark" node_again 1 "${line/-v \/srv:\/srv:rslave/}"
-	check "  health names it" eventually 10 has "lacks '-v /srv/shop:/srv/shop'" sb 1 health
-	check "  its next task starts" eval 'sb 1 service update -q --force shop_app && is new in_task shop_app "cat /data/new"'
-	check "no data counts as lost" not has 'no longer has|^critical' health
-	must "a container without the host's root" node_again 1 "${line/-v \/:\/host:ro/}"
-	check "  health names that" eventually 10 has "lacks '-v /:/host:ro'.*projects' folders" sb 1 health
-	check "  its folder can still be read" eventually 20 has '^new$' eval 'sb 1 volume export -q /srv/shop/data | tar -xO'
-	check "  but a deploy asks for that mount" fails "'-v /:/host:ro'" sb_in /srv/shop compose up -d
-	must "the documented command again" node_again 1 "$line"
-	x 1 mkdir -p /host/srv && project /host/srv/old ./data:/data && project /srv/old ./data:/data
-	must "a project below /host, as 0.4 has made it" x 1 /root/build/swarmbox compose -f /host/srv/old/compose.yml up -d
-	check "  is not left behind unasked" fails 'use /srv/old/data' sb_in /srv/old compose up -d
-	check "  the steps of NEWS mend it" eval 'sb_in /srv/old compose down && sb 1 volume rm /host/srv/old/data &&
-		x 1 mv /host/srv/old/data/f /srv/old/data/g && sb_in /srv/old compose up -d && is old in_task old_app "cat /data/g"'
-fi
+must "with that mount" node_again 1 "${line/-v /-v /opt/wiki:/opt/wiki -v }"
+check "  the folder is exported" eventually 20 is old eval 'sb 1 volume export -q /opt/wiki/data | tar -xO'
+check "  but does not move to a node without it" has "on h2: .*$WIKI" sb 1 volume move /opt/wiki/data h2
+must "the mount is forgotten again" node_again 1 "$line"
+check "  health names it" eventually 10 has "lacks '-v /opt/wiki:/opt/wiki'" sb 1 health
+check "  and the task goes on" always 2 is old in_task wiki_app 'cat /data/*'
+check "  like its successor" eval 'sb 1 service update -q --force wiki_app && is old in_task wiki_app "cat /data/*"'
+must "the same for a folder that has its mark" node_again 1 "${line/-v \/srv:\/srv:rslave/}"
+check "  health names it" eventually 10 has "lacks '-v /srv/shop:/srv/shop'" sb 1 health
+check "  its next task starts" eval 'sb 1 service update -q --force shop_app && is new in_task shop_app "cat /data/new"'
+check "no data counts as lost" not has 'no longer has|^critical' health
+must "a container without the host's root" node_again 1 "${line/-v \/:\/host:ro/}"
+check "  health names that" eventually 10 has "lacks '-v /:/host:ro'.*projects' folders" sb 1 health
+check "  its folder can still be read" eventually 20 has '^new$' eval 'sb 1 volume export -q /srv/shop/data | tar -xO'
+check "  but a deploy asks for that mount" fails "'-v /:/host:ro'" sb_in /srv/shop compose up -d
+must "the documented command again" node_again 1 "$line"
+x 1 mkdir -p /host/srv && project /host/srv/old ./data:/data && project /srv/old ./data:/data
+must "a project below /host, as 0.4 has made it" x 1 /root/build/swarmbox compose -f /host/srv/old/compose.yml up -d
+check "  is not left behind unasked" fails 'use /srv/old/data' sb_in /srv/old compose up -d
+check "  the steps of NEWS mend it" eval 'sb_in /srv/old compose down && sb 1 volume rm /host/srv/old/data &&
+	x 1 mv /host/srv/old/data/f /srv/old/data/g && sb_in /srv/old compose up -d && is old in_task old_app "cat /data/g"'
 check "that project's end" eval 'x 1 /root/build/swarmbox compose -f /opt/wiki/compose.yml down && sb 1 volume rm --force /opt/wiki/data'
 check "  ends the warning" eventually 20 not has "lacks '-v" health
 

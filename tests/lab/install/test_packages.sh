@@ -3,7 +3,6 @@
 # systemd with an engine, and under OpenRC. Debian 12 has neither apk nor opkg: $APK and $OPKG name these
 # programs. A few lines stand in for OpenWrt's procd.
 . "$(dirname "$0")/../lib.sh"
-only_slow "the release's packages"
 export LAB_INIT=systemd LAB_ROOT=${BUILD:-$LAB_TREE/build}/debian-root
 [ -d "$LAB_ROOT" ] || {
 	rm -rf --one-file-system "$LAB_ROOT.new"
@@ -12,7 +11,7 @@ export LAB_INIT=systemd LAB_ROOT=${BUILD:-$LAB_TREE/build}/debian-root
 		--customize-hook='cd "$1/opt" && apt-get download openrc librc1 libeinfo1' \
 		bookworm "$LAB_ROOT.new" && mv "$LAB_ROOT.new" "$LAB_ROOT"
 } || exit 1
-LAB_SHARED='' lab_begin 1
+lab_begin 1
 at=/proc/$("$LAB" pid 1)/root/tmp
 old=$("$SWARMBOX" --version | cut -d ' ' -f 2) new=next-version
 name=swarmbox-linux-amd64

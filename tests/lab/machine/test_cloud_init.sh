@@ -2,7 +2,6 @@
 # Debian 13's cloud-init validates and applies the seeds of the drivers qemu and virtualbox. The
 # hypervisors are stubs that fail to start the machine. cloud-init has no network.
 . "$(dirname "$0")/../lib.sh"
-only_slow "cloud-init"
 . "$LAB_TREE/tests/lab/bare.sh"
 lab_begin 0
 command -v mmdebstrap >/dev/null || { unavailable "cloud-init" "no mmdebstrap"; lab_end; }

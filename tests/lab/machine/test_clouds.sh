@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 export LAB_INIT=systemd
 
-lab_begin "$([ -n "${SLOW:-}" ] && echo 3 || echo 2)"
+lab_begin 3
 key=$(dirname "$("$LAB" dir 1)")/key
 export MACHINE_STORAGE_PATH=$LAB_TMP/store DIGITALOCEAN_API_URL=https://10.77.0.1:4443
 export HETZNER_API_URL=$DIGITALOCEAN_API_URL
@@ -57,46 +57,41 @@ check "without the token, rm -f names the droplet that it leaves" has "droplet [
 export DIGITALOCEAN_ACCESS_TOKEN=good
 check "a droplet stops" swarmbox-machine stop hote-digitalocean
 check "its state is the provider's" is Stopped swarmbox-machine status hote-digitalocean
-if [ -n "${SLOW:-}" ]; then
-	check "a busy provider, and a key of its own" create busy
-	check "two droplets and a key" is "[2, 1, 0]" left
-	check "rm deletes the droplet and its key" swarmbox-machine rm -y busy
-	check "the other one is left" is "[1, 0, 0]" left
-	check "a droplet whose answer was lost is found" create lost
-	check "it can be removed" swarmbox-machine rm -y lost
-	check "an interrupted create may keep its droplet" interrupted --keep slow
-	check "--resume finishes it" create --resume slow
-	check "without another droplet" is "[2, 1, 0]" left
-	check "it can be removed, too" swarmbox-machine rm -y slow
-fi
+check "a busy provider, and a key of its own" create busy
+check "two droplets and a key" is "[2, 1, 0]" left
+check "rm deletes the droplet and its key" swarmbox-machine rm -y busy
+check "the other one is left" is "[1, 0, 0]" left
+check "a droplet whose answer was lost is found" create lost
+check "it can be removed" swarmbox-machine rm -y lost
+check "an interrupted create may keep its droplet" interrupted --keep slow
+check "--resume finishes it" create --resume slow
+check "without another droplet" is "[2, 1, 0]" left
+check "it can be removed, too" swarmbox-machine rm -y slow
 check "an interrupted create ends" interrupted never
 check "and leaves nothing" is "[1, 0, 0]" left
 check "rm deletes the droplet" swarmbox-machine rm -y hote-digitalocean
 check "nothing is left" is "[0, 0, 0]" left
 check "rm succeeds for a droplet that is gone" in_store "$LAB_TMP/stale" rm -y hote-digitalocean
 
-if [ -n "${SLOW:-}" ]; then
-	export AWS_ENDPOINT=$DIGITALOCEAN_API_URL AWS_ACCESS_KEY_ID=AKID AWS_SECRET_ACCESS_KEY=good \
-		AWS_DEFAULT_REGION=us-east-1 AWS_SESSION_TOKEN=session AWS_SSH_USER=root
-	amazon() { swarmbox-machine create -d amazonec2 "$@"; }
-	check "a wrong key of Amazon" fails AuthFailure amazon --amazonec2-secret-key bad a
-	check "a zone without a subnet" fails "no such subnet" amazon --amazonec2-zone b a
-	check "two instances, one with a lost answer" amazon --amazonec2-vpc-id vpc-2 --amazonec2-root-size 30 \
-		--amazonec2-volume-type gp3 --amazonec2-tags a,1 --amazonec2-open-port 53/udp --amazonec2-monitoring \
-		--amazonec2-request-spot-instance --amazonec2-iam-instance-profile ci --amazonec2-metadata-token required \
-		--amazonec2-metadata-token-response-hop-limit 2 --amazonec2-use-ebs-optimized-instance a lost
-	check "each exists once" is "[2, 2, 0]" left
-	check "an instance is killed" swarmbox-machine kill a
-	check "and started" swarmbox-machine start a
-	check "Hetzner: busy, or with a lost answer" eval 'swarmbox-machine rm -y a lost &&
-		swarmbox-machine create -d hetzner --hetzner-api-token good busy lost slow'
-	check "all are removed" env HETZNER_API_TOKEN=good "$LAB" x 0 "$SWARMBOX" machine rm -y busy lost slow
-	check "with their keys" is "[0, 0, 0]" left
-fi
+export AWS_ENDPOINT=$DIGITALOCEAN_API_URL AWS_ACCESS_KEY_ID=AKID AWS_SECRET_ACCESS_KEY=good \
+	AWS_DEFAULT_REGION=us-east-1 AWS_SESSION_TOKEN=session AWS_SSH_USER=root
+amazon() { swarmbox-machine create -d amazonec2 "$@"; }
+check "a wrong key of Amazon" fails AuthFailure amazon --amazonec2-secret-key bad a
+check "a zone without a subnet" fails "no such subnet" amazon --amazonec2-zone b a
+check "two instances, one with a lost answer" amazon --amazonec2-vpc-id vpc-2 --amazonec2-root-size 30 \
+	--amazonec2-volume-type gp3 --amazonec2-tags a,1 --amazonec2-open-port 53/udp --amazonec2-monitoring \
+	--amazonec2-request-spot-instance --amazonec2-iam-instance-profile ci --amazonec2-metadata-token required \
+	--amazonec2-metadata-token-response-hop-limit 2 --amazonec2-use-ebs-optimized-instance a lost
+check "each exists once" is "[2, 2, 0]" left
+check "an instance is killed" swarmbox-machine kill a
+check "and started" swarmbox-machine start a
+check "Hetzner: busy, or with a lost answer" eval 'swarmbox-machine rm -y a lost &&
+	swarmbox-machine create -d hetzner --hetzner-api-token good busy lost slow'
+check "all are removed" env HETZNER_API_TOKEN=good "$LAB" x 0 "$SWARMBOX" machine rm -y busy lost slow
+check "with their keys" is "[0, 0, 0]" left
 
-# A swarm of one manager and one worker; with SLOW, of three managers.
-count=2 managers=1
-[ -z "${SLOW:-}" ] || count=3 managers=3
+# A swarm of three managers.
+count=3 managers=3
 export HETZNER_API_TOKEN=good
 names=$(seq -f 'shop-%g' $count)
 swarm() { swarmbox-machine ssh shop-1 swarmbox "$@"; }
@@ -107,11 +102,9 @@ deploy() {
 }
 ln -s "$SWARMBOX" "$LAB_TMP/docker-machine"
 docker-machine() { env -u HETZNER_API_TOKEN "$LAB" x 0 "$LAB_TMP/docker-machine" "$@"; }
-if [ -n "${SLOW:-}" ]; then
-	check "docker-machine keeps the token" has "kept for later commands in .*/runner/config.json" \
-		docker-machine create -d hetzner --hetzner-api-token=good runner
-	check "for rm" docker-machine rm -y runner
-fi
+check "docker-machine keeps the token" has "kept for later commands in .*/runner/config.json" \
+	docker-machine create -d hetzner --hetzner-api-token=good runner
+check "for rm" docker-machine rm -y runner
 check "a wrong token of Hetzner" fails "Unable to authenticate you" \
 	swarmbox-machine create -d hetzner --hetzner-api-token bad shop-1
 # shellcheck disable=SC2086 # several names

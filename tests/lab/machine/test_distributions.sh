@@ -3,7 +3,6 @@
 # dockerd. Imitated: /etc/os-release, the engine's ExecStart, the package managers, firewalld, the kernel's
 # modules and OpenRC.
 . "$(dirname "$0")/../lib.sh"
-only_slow "other distributions"
 export LAB_INIT=systemd
 lab_begin 1
 check "the host has a root of its own" not test "/proc/$("$LAB" pid 1)/root/usr" -ef /usr || lab_end

@@ -3,7 +3,6 @@
 # ./data, a reboot, and then another swarm on the same machine.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "machines that join later"
 export LAB_INIT=systemd
 lab_begin 2
 key=$(dirname "$("$LAB" dir 1)")/key

@@ -93,25 +93,23 @@ check "from one machine to another" m scp m1:/tmp/one m3:/tmp/two
 check "and back" m scp m3:/tmp/two "$LAB_TMP/back"
 check "it is the same" cmp "$LAB_TMP/file" "$LAB_TMP/back"
 
-if [ -n "${SLOW:-}" ]; then
-	check "a wrong option is named" has "old settings again: .*nosuch" create 3 --engine-opt nosuch=1 typo
-	check "and the engine runs as before" is h3 docker_at m3 info --format '{{.Name}}'
-	x 3 sh -c 'echo "{\"labels\": [\"a=b\"]}" >/etc/docker/daemon.json'
-	check "labels in daemon.json are no conflict" m regenerate-certs -f m3
-	# A host that claims another processor, and a release whose file for it has only that mark.
-	mkdir "$LAB_TMP/release" && cp "$SWARMBOX" "$LAB_TMP/release/swarmbox"
-	x 3 sh -c 'printf "#!/bin/sh\necho aarch64\n" >/usr/local/bin/uname && chmod +x /usr/local/bin/uname'
-	foreign() { SWARMBOX=$LAB_TMP/release/swarmbox create 3 --resume --swarm s "$@" m3; }
-	check "another processor needs its file" has "aarch64: put swarmbox-linux-arm64 " foreign
-	cp "$SWARMBOX" "$LAB_TMP/release/swarmbox-linux-arm64"
-	printf '\267' | dd of="$LAB_TMP/release/swarmbox-linux-arm64" bs=1 seek=18 conv=notrunc status=none
-	check "the one beside the program is sent, and tried" has "swarmbox would not run on this host" foreign
-	check "and is not left there" is "" x 3 find /usr/local/bin -name swarmbox.new
-	x 3 rm /usr/local/bin/uname
-	check "a machine restarts" m restart m3
-	check "it is another run of its system" not x 3 test -e /tmp/two
-	check "its engine answers" is h3 docker_at m3 info --format '{{.Name}}'
-fi
+check "a wrong option is named" has "old settings again: .*nosuch" create 3 --engine-opt nosuch=1 typo
+check "and the engine runs as before" is h3 docker_at m3 info --format '{{.Name}}'
+x 3 sh -c 'echo "{\"labels\": [\"a=b\"]}" >/etc/docker/daemon.json'
+check "labels in daemon.json are no conflict" m regenerate-certs -f m3
+# A host that claims another processor, and a release whose file for it has only that mark.
+mkdir "$LAB_TMP/release" && cp "$SWARMBOX" "$LAB_TMP/release/swarmbox"
+x 3 sh -c 'printf "#!/bin/sh\necho aarch64\n" >/usr/local/bin/uname && chmod +x /usr/local/bin/uname'
+foreign() { SWARMBOX=$LAB_TMP/release/swarmbox create 3 --resume --swarm s "$@" m3; }
+check "another processor needs its file" has "aarch64: put swarmbox-linux-arm64 " foreign
+cp "$SWARMBOX" "$LAB_TMP/release/swarmbox-linux-arm64"
+printf '\267' | dd of="$LAB_TMP/release/swarmbox-linux-arm64" bs=1 seek=18 conv=notrunc status=none
+check "the one beside the program is sent, and tried" has "swarmbox would not run on this host" foreign
+check "and is not left there" is "" x 3 find /usr/local/bin -name swarmbox.new
+x 3 rm /usr/local/bin/uname
+check "a machine restarts" m restart m3
+check "it is another run of its system" not x 3 test -e /tmp/two
+check "its engine answers" is h3 docker_at m3 info --format '{{.Name}}'
 # DOCKER_MACHINE: the path of the original program, which Debian does not have.
 if [ -n "${DOCKER_MACHINE:-}" ]; then
 	old() { x 0 env MACHINE_BUGSNAG_API_TOKEN=no-report "$DOCKER_MACHINE" "$@"; }

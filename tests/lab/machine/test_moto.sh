@@ -3,7 +3,6 @@
 # lab's wire, and host 1 is its first instance. moto checks no signature here; test_clouds.sh does.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "the driver amazonec2 against moto"
 pinned_find MOTO moto_server
 export LAB_INIT=systemd
 lab_begin 1

@@ -2,12 +2,10 @@
 # One `machine create` makes a swarm of three minimal Debian 13 without an engine. Nothing is imitated:
 # apt installs Debian's Docker. h1 is entered as root, h2 with doas, h3 with sudo; h3 runs firewalld.
 . "$(dirname "$0")/../lib.sh"
-only_slow "a bare Debian"
 . "$LAB_TREE/tests/lab/bare.sh"
 lab_begin 0
 command -v mmdebstrap >/dev/null || { unavailable "a bare Debian" "no mmdebstrap"; lab_end; }
-export LAB_INIT=systemd LAB_NAME=${LAB_SHARED:-${LAB_NAME:-labtest}}-own MACHINE_STORAGE_PATH=$LAB_TMP/store
-lab_own=$LAB_NAME
+export LAB_INIT=systemd MACHINE_STORAGE_PATH=$LAB_TMP/store
 
 check "a minimal Debian 13" bare_system bare-provision trixie "dbus doas iproute2 openssh-server systemd-sysv" \
 	"docker.io docker-cli apparmor ca-certificates firewalld sudo" || lab_end

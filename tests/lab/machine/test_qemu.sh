@@ -2,7 +2,6 @@
 # The driver qemu starts a real machine: a Debian made here from its packages, with cloud-init. $QEMU_IMAGE
 # names another image. Software emulation takes some minutes, but the KVM of some virtual computers hangs.
 . "$(dirname "$0")/../lib.sh"
-only_slow "a virtual machine"
 lab_begin 0
 for program in qemu-system-x86_64 qemu-img mmdebstrap syslinux mcopy; do
 	command -v $program >/dev/null || { unavailable "a virtual machine" "no $program"; lab_end; }

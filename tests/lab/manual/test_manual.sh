@@ -9,7 +9,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
 . "$LAB_TREE/tests/lab/dumps.sh"
-only_slow "the start and the guides"
 if [ ! -x "$PG_BIN/postgres" ] || ! command -v htpasswd >/dev/null; then
 	unavailable "the start and the guides" "PostgreSQL or htpasswd is missing"
 	lab_end

@@ -2,7 +2,6 @@
 # The commands of docs/tutorial.md, read from the page, on a client beside three hosts with systemd.
 # Each must succeed, and print the lines that the page shows.
 . "$(dirname "$0")/../lib.sh"
-only_slow "the tutorial"
 export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 3
 cd "$LAB_TMP" || exit 1

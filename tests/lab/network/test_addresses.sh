@@ -1,7 +1,6 @@
 #!/bin/bash
 # Fixed addresses, the host's network, and macvlan and local networks, on two hosts.
 . "$(dirname "$0")/../lib.sh"
-only_slow "fixed addresses and macvlan"
 lab_begin 2
 
 c() { sb 1 compose "$@"; }

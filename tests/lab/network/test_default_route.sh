@@ -2,7 +2,6 @@
 # Published ports answer on a node without tasks, whichever network has the tasks' default route.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
-only_slow "tasks with another default route"
 lab_begin 2
 
 client=$("$LAB" ip 1 | sed 's/[0-9]*$/1/')

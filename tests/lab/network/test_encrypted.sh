@@ -93,11 +93,9 @@ sum() { in_task "$1" sh -c "$2 | md5sum"; }
 check "20 MB arrive intact" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
 check "the hidden host still answers" eventually 4 has "^$(in_task 3 hostname)" get 2 "$(at 3 secret)"
 
-[ -z "${SLOW:-}" ] || {
-	x 2 ip route add "$(bare_address 1)" dev eth0 mtu lock 1300
-	check "  also in fragments" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
-	x 2 ip route del "$(bare_address 1)" dev eth0
-}
+x 2 ip route add "$(bare_address 1)" dev eth0 mtu lock 1300
+check "  also in fragments" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
+x 2 ip route del "$(bare_address 1)" dev eth0
 
 devices() { x 2 ip -o link | grep -o '^[0-9]*: sv-[a-z0-9]*'; }
 before=$(devices)
@@ -112,7 +110,7 @@ check "the doctor finds that the tunnel's port is closed" \
 	has "^h1: its containers in encrypted networks cannot reach those on h2" \
 	eval 'sb 1 network doctor || true'
 reports_silence() { get 1 "$(at 2 secret)"; has 'h2.*encrypted networks cannot reach those on h1' sb 1 health; }
-[ -z "${SLOW:-}" ] || check "health names the silent peer" eventually 40 reports_silence
+check "health names the silent peer" eventually 40 reports_silence
 if [ -e /sys/module/wireguard ]; then
 	skip "a host without a TUN device" "this kernel has WireGuard"
 else
@@ -120,15 +118,13 @@ else
 	check "it blames no firewall on a host without a TUN device" \
 		is "h2: its kernel has neither WireGuard nor /dev/net/tun" \
 		eval 'sb 1 network doctor | grep -E "^h2: its (kernel has neither|containers in encrypted)"'
-	if [ -n "${SLOW:-}" ]; then
-		sb_signal 2 KILL " tunnel "
-		check "  and health names that host" eventually 15 has 'h2.*neither WireGuard nor' sb 1 health
-	fi
+	sb_signal 2 KILL " tunnel "
+	check "  and health names that host" eventually 15 has 'h2.*neither WireGuard nor' sb 1 health
 	x 2 umount /dev/net
 fi
 x 2 $WIRE_TABLES -D INPUT -p udp --dport 2377 -j DROP
 mended() { get 1 "$(at 2 secret)" && not has 'handshake|WireGuard' sh -c '"$@" || true' - "$LAB" x 1 "$SWARMBOX" health; }
-[ -z "${SLOW:-}" ] || check "these findings end with their causes" eventually 40 mended
+check "these findings end with their causes" eventually 40 mended
 
 # The removed host does not notice: only its daemon is dead.
 two=$(at 2 secret)

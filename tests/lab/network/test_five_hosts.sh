@@ -3,7 +3,6 @@
 # and a host with ufw's policies.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "five hosts"
 lab_begin 5
 for i in 1 2 3 4 5; do x $i iptables -P FORWARD DROP; done
 cp -a /etc/ufw "$LAB_TMP/ufw"

@@ -33,7 +33,7 @@ check "init by IPv4" sb 1 init --web --web-addr 0.0.0.0:2378
 worker=$(token 1 worker)
 check "a zone is refused" fails "must be a manager's IP address or host name" \
 	sb 2 join --token "$worker" 'fe80::1%eth0'
-[ -z "${SLOW:-}" ] || check "a name that no server knows, too" has "no manager answers at nowhere.test .*DNS" sb 2 join --token "$worker" nowhere.test
+check "a name that no server knows, too" has "no manager answers at nowhere.test .*DNS" sb 2 join --token "$worker" nowhere.test
 x 2 sh -c "echo '$one manager.test' >>/etc/hosts"
 check "a host with only IPv6 joins by a name" sb 2 join --token "$worker" manager.test
 check "its address is shown" eventually 10 is "$two" sb 1 node inspect -f '{{.Status.Addr}}' h2

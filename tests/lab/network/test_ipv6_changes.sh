@@ -2,7 +2,6 @@
 # A host with only IPv6 joins a swarm that has run on IPv4. Then hosts reboot, and its address is
 # tentative, late or new. As on real hosts, its default route stays while it lacks an address.
 . "$(dirname "$0")/../lib.sh"
-only_slow "changes of IPv6 nodes"
 LAB_IP="46 46 6" lab_begin 3
 
 CLIENT=2001:db8:7::7 # outside, behind the hosts' default route

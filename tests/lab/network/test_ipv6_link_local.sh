@@ -2,7 +2,6 @@
 # In a network with only IPv6, hosts often also get an address of 169.254.0.0/16 with the global scope: from
 # Amazon's DHCP, or with a default route from dhcpcd. A node prefers every other address.
 . "$(dirname "$0")/../lib.sh"
-only_slow "link-local IPv4 addresses"
 LAB_IP=6 lab_begin 2
 
 one=$("$LAB" ip6 1) two=$("$LAB" ip6 2)

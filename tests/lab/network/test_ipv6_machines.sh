@@ -2,7 +2,6 @@
 # A computer with only IPv6 orders instances with only IPv6 at the Amazon of clouds.py, and makes them a swarm.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "machines with only IPv6"
 export LAB_INIT=systemd LAB_IP=6
 
 lab_begin 2

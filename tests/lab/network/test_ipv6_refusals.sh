@@ -2,7 +2,6 @@
 # For a while, a host refuses the node's IPv6: its table, ip6tables, and its ports. `health` names
 # each, and the node recovers without a restart.
 . "$(dirname "$0")/../lib.sh"
-only_slow "refusals of IPv6"
 lab_begin 1
 
 health() { sb 1 health || true; }

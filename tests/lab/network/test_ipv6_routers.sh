@@ -2,7 +2,6 @@
 # A host with only IPv6 depends on its router: for its default route, and for DNS. It must keep both
 # beside a network with IPv6. A third host has turned IPv6 off.
 . "$(dirname "$0")/../lib.sh"
-only_slow "IPv6 routers"
 LAB_IP="46 6 4" lab_begin 3
 
 x 0 ip addr add fe80::1/64 dev br0 nodad

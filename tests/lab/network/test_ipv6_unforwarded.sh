@@ -3,20 +3,22 @@
 # its start (moby, daemon/libnetwork/drivers/bridge/setup_ip_forwarding.go). Docker 28 fails at the same
 # step if it cannot write those settings, but leaves the unfinished bridge, which 29 removes.
 . "$(dirname "$0")/../lib.sh"
-only_slow "an engine that does not turn on IPv6 forwarding"
 export LAB_ENGINE=${ENGINES_DIR:-${BUILD:-$LAB_TREE/build}/engines}/sid
 "$LAB_TREE/tools/engines" get sid "$LAB_ENGINE" || { unavailable "Docker 28" "cannot be downloaded"; lab_end; }
-LAB_SHARED='' lab_begin 1
+lab_begin 1
 
 # Gives the host the state after a boot with such an engine.
 restrain_engine() {
 	"$LAB" stop 1 || return
-	# shellcheck disable=SC2016 # the host's shell expands these
-	x 1 sh -ec 'sysctl -qw net.ipv6.conf.all.forwarding=0
-		mount --make-rprivate "$1/root/proc"
-		for f in "$1"/root/proc/sys/net/ipv6/conf/all "$1"/root/proc/sys/net/ipv6/conf/default; do
-			mount -o bind,ro "$f" "$f"
-		done' sh "$(readlink -f "$LAB_ENGINE")" && "$LAB" start 1 || return
+	cat >"$LAB_TMP/dockerd" <<-END
+		#!/usr/bin/env -S unshare -m --propagation unchanged sh -e
+		mount --make-rprivate /proc
+		for f in /proc/sys/net/ipv6/conf/all /proc/sys/net/ipv6/conf/default; do mount -o bind,ro \$f \$f; done
+		exec "$LAB_ENGINE/root/usr/sbin/dockerd" "\$@"
+	END
+	chmod +x "$LAB_TMP/dockerd"
+	x 1 sysctl -qw net.ipv6.conf.all.forwarding=0 && x 1 mount --bind "$LAB_TMP/dockerd" "$LAB_ENGINE/bin/dockerd" &&
+		"$LAB" start 1 || return
 	for link in $(x 1 ls /sys/class/net | grep ^sb-); do x 1 ip link del "$link"; done
 }
 answers() { sb 1 service exec "$1" ping -6 -c 1 -W 2 tasks.web; }

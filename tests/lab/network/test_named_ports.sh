@@ -3,7 +3,6 @@
 # that refuses them all is a warning.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "servers that listen at their host name"
 lab_begin 2
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }

@@ -136,7 +136,6 @@ sb 1 service rm hole >/dev/null
 errors() { x "$1" cat /run/swarmbox/swarmbox.log | grep 'error.* dns' || true; }
 check "dns logs to that file" has 'dns: listens at' x 1 cat /run/swarmbox/swarmbox.log
 for i in 1 2; do check "h$i logged no error of dns" is "" errors $i; done
-[ -n "${SLOW:-}" ] || lab_end
 
 check "the port is free" eventually 10 is_free
 on 2 hole -p mode=host,published=53,target=53,protocol=udp -p mode=host,published=53,target=53 "${serve[@]}" 192.0.2.23

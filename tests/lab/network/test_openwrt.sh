@@ -1,7 +1,6 @@
 #!/bin/bash
 # A node under a table with the shape of OpenWrt's fw4, with its wire in the zone lan or wan.
 . "$(dirname "$0")/../lib.sh"
-only_slow "OpenWrt's firewall"
 lab_begin 2
 
 # fw4 LAN WAN [RULE]: reloads the table, with the zones' interfaces and a user's rule for wan.

@@ -3,7 +3,6 @@
 # an upgrade, a stop of a minute and a reboot fail no request. Host 2 has the first release's unit.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "the data plane outlives the daemon"
 old_unit=$(git -C "$LAB_TREE" show 7f8de1ea:tools/units/swarmbox.service) ||
 	{ unavailable "the data plane" "it needs git's history ('git fetch --unshallow')"; lab_end; }
 traefik=$("$LAB_TREE/tools/pinned" traefik) || { unavailable "the data plane" "no Traefik"; lab_end; }

@@ -5,8 +5,7 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 LAB_IP=46 lab_begin 3
-steps=4
-[ -z "${SLOW:-}" ] || steps=150
+steps=150
 for i in 1 2 3; do for program in iptables ip6tables; do x "$i" $program -P FORWARD ACCEPT; done; done
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "host $i joins" join "$i" --token "$(token 1 worker)" "$(address 1)"; done

@@ -1,14 +1,14 @@
 #!/bin/bash
 # No request fails where a healthy task exists: clients in a container (by name, virtual IP and task
 # address) and outside (by a published port) connect all the time, through a node without a task, while
-# tasks, nodes and programs come and go. SLOW=1: 10,000 requests of each kind in most phases.
+# tasks, nodes and programs come and go. Most phases have 10,000 requests of each kind; SHORT=1: fewer.
 # When tasks end without a warning, only connections that a task had accepted, or to its own address, fail.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 lab_begin 3
 for i in 1 2 3; do x $i iptables -P FORWARD DROP; done
 COUNT=1 RATE=150
-[ -z "${SLOW:-}" ] || COUNT=10000 RATE=400
+[ -n "${SHORT:-}" ] || COUNT=10000 RATE=400
 
 server() {
 	traffic_server --name web --replicas 3 --constraint node.hostname!=h1 --network shop \

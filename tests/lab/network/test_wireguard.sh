@@ -2,7 +2,6 @@
 # Other implementations of WireGuard understand `swarmbox tunnel`: wireguard-go, and Linux in a virtual
 # machine. It takes some minutes, because a session is renewed after two.
 . "$(dirname "$0")/../lib.sh"
-only_slow "WireGuard elsewhere"
 lab_begin 0
 here=$(cd "$(dirname "$0")" && pwd)
 

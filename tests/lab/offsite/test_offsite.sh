@@ -1,11 +1,10 @@
 #!/bin/bash
 # A swarm returns from a bucket and its key on one blank host: a project's volumes, folder, secret and
-# built image. The slow run loses two hosts, and has a dump and the restores in a running swarm.
+# built image. It has lost two hosts. Then come a dump, and the restores in a running swarm.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find
-hosts=(1)
-[ -z "${SLOW:-}" ] || hosts=(1 2)
+hosts=(1 2)
 lab_begin ${#hosts[@]}
 
 must() {
@@ -44,15 +43,13 @@ must "a bucket" s3_start 0
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
 must "a project" sb 1 compose up --wait
 must "  stores data" in_task notes_app 'echo a >/named/text; echo b >/folder/text; echo c >/anonymous/text'
-if [ -n "${SLOW:-}" ]; then
-	echo 'ENV LATER=yes' >>Dockerfile
-	must "  and gets a second release" sb 1 compose up --build --wait
-	must "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
-	must "  runs a database with a dump" sb 1 service create -q --name db --mount source=db,target=/db \
-		--stop-signal KILL --constraint node.role==worker --label 'swarmbox.backup.dump=echo rows' \
-		--label 'swarmbox.backup.load=cat >/db/loaded' --label swarmbox.backup.exclude=image lab/box sleep 1000
-	must "  which may run anywhere" sb 1 service update -q --constraint-rm node.role==worker db
-fi
+echo 'ENV LATER=yes' >>Dockerfile
+must "  and gets a second release" sb 1 compose up --build --wait
+must "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
+must "  runs a database with a dump" sb 1 service create -q --name db --mount source=db,target=/db \
+	--stop-signal KILL --constraint node.role==worker --label 'swarmbox.backup.dump=echo rows' \
+	--label 'swarmbox.backup.load=cat >/db/loaded' --label swarmbox.backup.exclude=image lab/box sleep 1000
+must "  which may run anywhere" sb 1 service update -q --constraint-rm node.role==worker db
 must "one command turns backups on" turn_on
 must "  the first run ends" eventually 120 offsite_is_idle
 must "  all is well" has '^All is well' sb 1 health
@@ -62,28 +59,25 @@ check "  and so have the metrics" has '^swarm_backup_timestamp_seconds.*"notes_n
 listed=$(sb 1 offsite ls | awk '$3 == "state" { print $2 }')
 
 cd "$LAB_TMP" && rm -r notes
-[ -z "${SLOW:-}" ] || "$LAB" crash 2
+"$LAB" crash 2
 must "the host is wiped" host_clean 1
 restic_image 1 >/dev/null
-if [ -n "${SLOW:-}" ]; then
-	(umask 077 && printf 'SWMKEY-1-%043d\n' 0 >wrong)
-	check "a wrong key is named" fails 'key' recover --key-file wrong
-	check "  like a time without a backup" fails 'no backup up to then' recover --key-file key --at 2020-01-01
-	check "  but a time of offsite ls finds its run" is "${listed:?}" recover --key-file key --list --at "$listed"
-	must "the recovery waits for the other host" has 'swarmbox join --token' recover --key-file key
-	"$LAB" crash 1 && "$LAB" boot 1
-	must "  also after a power cut" start 1
-	check "  and so do the tasks" eventually 30 has 'yet to return' sb 1 stack ps --no-trunc notes
-	must "a node that takes no tasks" sb 1 node update --availability pause h1
-	check "  gets no data" is "notes_app db" names_of_unplaced
-	must "  until that changes" sb 1 node update --availability active h1
-fi
+(umask 077 && printf 'SWMKEY-1-%043d\n' 0 >wrong)
+check "a wrong key is named" fails 'key' recover --key-file wrong
+check "  like a time without a backup" fails 'no backup up to then' recover --key-file key --at 2020-01-01
+check "  but a time of offsite ls finds its run" is "${listed:?}" recover --key-file key --list --at "$listed"
+must "the recovery waits for the other host" has 'swarmbox join --token' recover --key-file key
+"$LAB" crash 1 && "$LAB" boot 1
+must "  also after a power cut" start 1
+check "  and so do the tasks" eventually 30 has 'yet to return' sb 1 stack ps --no-trunc notes
+must "a node that takes no tasks" sb 1 node update --availability pause h1
+check "  gets no data" is "notes_app db" names_of_unplaced
+must "  until that changes" sb 1 node update --availability active h1
 must "one command brings the swarm back" recover --key-file key --nodes 1
 must "  the task has begun with its data, secret and image" eventually 30 is 'a b c sesame 7' \
 	in_task notes_app 'echo $(cat /at-start /run/secrets/word) $RELEASE'
 must "  all is well" eventually 30 has '^All is well' sb 1 health
 
-only_slow "dumps, and restores in a running swarm"
 check "  the dump is loaded" is rows in_task db 'cat /db/loaded'
 must "the project rolls back" sb 1 stack rollback notes
 check "  to the first release" is 7 in_task notes_app 'echo $RELEASE$LATER'

@@ -2,7 +2,6 @@
 # Cases in which restic succeeds, although a backup is torn, in the wrong place, half deleted or unreadable.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../restic.sh"
-only_slow "what restic's success does not prove"
 restic_find
 lab_begin 1
 cd "$LAB_TMP" || exit 1

@@ -7,7 +7,6 @@
 . "$LAB_TREE/tests/lab/restic.sh"
 # shellcheck source=tests/lab/dumps.sh
 . "$LAB_TREE/tests/lab/dumps.sh"
-only_slow "the manual's labels for databases"
 [ -x "$PG_BIN/postgres" ] && [ -x /usr/sbin/mariadbd ] && [ -x /usr/bin/mariadb-dump ] ||
 	{ unavailable "the manual's labels" "PostgreSQL or MariaDB is missing"; lab_end; }
 restic_find

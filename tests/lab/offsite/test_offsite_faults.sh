@@ -6,7 +6,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
 . "$(dirname "$0")/../restic.sh"
-only_slow "backups off site under faults"
 restic_find
 export LAB_DISK_MB=160
 lab_begin 2

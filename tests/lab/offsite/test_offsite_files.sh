@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
 . "$(dirname "$0")/../restic.sh"
-only_slow "the files of backups off site"
 restic_find
 lab_begin 1
 cd "$LAB_TMP" || exit 1

@@ -7,7 +7,6 @@
 . "$LAB_TREE/tests/lab/restic.sh"
 # shellcheck source=tests/lab/dumps.sh
 . "$LAB_TREE/tests/lab/dumps.sh"
-only_slow "Gitea returns from its backups"
 [ -x "$PG_BIN/postgres" ] || { unavailable "Gitea" "PostgreSQL is missing"; lab_end; }
 GITEA=$("$LAB_TREE/tools/pinned" gitea 2>&1) || { unavailable "Gitea" "$GITEA"; lab_end; }
 restic_find

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh
 . "$(dirname "$0")/../restic.sh"
-only_slow "a destination has one owner"
 restic_find
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox")
 [ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end

@@ -72,7 +72,6 @@ must "its files come to the client" offsite get --stack notes fetched
 check "  as they were" eval 'cmp {original,fetched}/compose.yaml && cmp {original,fetched}/.env'
 check "and so does one file of a volume" is saved offsite get notes_named:/text -
 
-only_slow "verifications, and power cuts in a restore"
 check "a dump comes as a file" eval 'offsite get dump:notes_db rows && grep -x saved rows'
 check "  but replaces none" fails 'exists' offsite get dump:notes_db rows
 check "a wrong path is named" fails 'has no /none' offsite get notes_named:/none .

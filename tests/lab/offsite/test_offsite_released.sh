@@ -58,7 +58,6 @@ if [ "$RELEASE" != 04788534 ]; then
 	check "  and the audit log" has 'root@h1 +stack deploy +blog' sb 1 audit
 fi
 
-only_slow "further backups at a release's destination"
 first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
 must "the project returns as of the first run" offsite restore --stack notes --at "$first"
 must "  with that data" has_data first

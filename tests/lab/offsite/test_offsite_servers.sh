@@ -8,7 +8,6 @@
 . "$LAB_TREE/tests/lab/archives.sh"
 . "$LAB_TREE/tests/lab/images.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
-only_slow "backups off site at real servers"
 restic_find
 pinned_find REST_SERVER restic-rest-server
 pinned_find MOTO moto_server

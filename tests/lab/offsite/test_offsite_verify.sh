@@ -7,7 +7,6 @@
 . "$LAB_TREE/tests/lab/restic.sh"
 # shellcheck source=tests/lab/dumps.sh
 . "$LAB_TREE/tests/lab/dumps.sh"
-only_slow "verifications of good and damaged data"
 [ -x "$PG_BIN/postgres" ] || { unavailable "verifications" "PostgreSQL is missing"; lab_end; }
 restic_find
 lab_begin 1

@@ -1,12 +1,12 @@
 #!/bin/bash
-# lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit. With
-# SLOW=1, host 2 begins with the last release (or PREVIOUS_COMMIT), and returns to it at the end.
+# lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit.
+# Host 2 begins with the last release (or PREVIOUS_COMMIT), and returns to it at the end.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 export LAB_INIT=systemd
 lab_begin 2
-RELEASED=${SLOW:+${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox}
-[ -z "$RELEASED" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
+RELEASED=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
+check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
 
 LB=65520 TUNNEL=65521 DNS=65534
 PROGRAM=/usr/local/bin/swarmbox
@@ -37,7 +37,7 @@ serves() {
 }
 
 check "host 1 runs the unit" run_unit 1 "$SWARMBOX"
-check "host 2, too" run_unit 2 "${RELEASED:-$SWARMBOX}"
+check "host 2, too" run_unit 2 "$RELEASED"
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "and may have certificates" sb 1 node update --label-add swarmbox.tls=true h2
@@ -76,7 +76,7 @@ check "  with its data" eventually 10 has "^h2( h2)* h1" hosts
 
 # ---- the helpers ----
 
-[ -z "${RELEASED:-}" ] || check "host 2 is upgraded in place" change_to 2 "$SWARMBOX"
+check "host 2 is upgraded in place" change_to 2 "$SWARMBOX"
 for i in 1 2; do
 	check "host $i: lb has its own user" eventually 20 is "$LB net_bind_service filtered" look $i lb rights
 	check "  the tunnel another" eventually 20 has "^$TUNNEL (net_admin )?filtered$" look $i tunnel rights
@@ -199,21 +199,17 @@ else
 fi
 
 PROGRAM=/usr/local/bin/swarmbox
-if [ -n "${RELEASED:-}" ]; then
-	check "host 2 returns to the released version" change_to 2 "$RELEASED"
-	# The lb of 0.2 has neither a user nor a folder of its own, so its status is no link.
-	[ "$RELEASE" = 7f8de1ea ] && user=0 type=f || user=$LB type=l
-	check "  whose lb runs that binary" eventually 20 x 2 sh -c \
-		'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
-	check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
-	serves
-	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type "$type" -exec cat {} +
-	check "it is upgraded once more" change_to 2 "$SWARMBOX"
-	check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
-	serves
-else
-	skip "an upgrade in place, and back" "only with SLOW=1"
-fi
+check "host 2 returns to the released version" change_to 2 "$RELEASED"
+# The lb of 0.2 has neither a user nor a folder of its own, so its status is no link.
+[ "$RELEASE" = 7f8de1ea ] && user=0 type=f || user=$LB type=l
+check "  whose lb runs that binary" eventually 20 x 2 sh -c \
+	'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
+check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
+serves
+check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type "$type" -exec cat {} +
+check "it is upgraded once more" change_to 2 "$SWARMBOX"
+check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
+serves
 check "host 2 holds a copy, on an overlay file system" has manifest x 2 find /var/lib/swarmbox/copies
 check "host 2 leaves" sb 2 leave --force
 check "  and keeps no certificate" eventually 10 is "" x 2 find /run/swarmbox -name '*keyring*' -o -name netmap.json -o -name '*.lines'

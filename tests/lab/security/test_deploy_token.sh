@@ -4,7 +4,6 @@
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/images.sh"
-only_slow "deploy tokens"
 command -v docker-registry >/dev/null || { unavailable "deploy tokens" "no docker-registry"; lab_end; }
 lab_begin 3 --insecure-registry 0.0.0.0/0
 T=$LAB_TMP

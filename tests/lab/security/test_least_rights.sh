@@ -35,7 +35,6 @@ sb 1 swarm ca >"$T/ca"
 sb 1 web token --stack shop ci >"$T/token"
 check "a token has only its routes" walk 127.0.0.1:2378 "$T/ca" "$T/token" && cat "$T/out"
 
-only_slow "Traefik at the read-only socket"
 label=--container-label=swarmbox.socket
 bind=--mount=type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock
 check "a wrong value is refused" fails 'neither full nor' sb 1 service create $label=ro $bind lab/box

@@ -75,10 +75,8 @@ else
 fi
 check "a new task gets them, too" sb 1 service update --force web
 check "as the old one did" is "$text" read_in 2 web /run/secrets/key
-if [ -n "${SLOW:-}" ]; then
-	check "the engine restarts" eval '"$LAB" stop 2 && "$LAB" start 2'
-	check "the next task has the secret" eventually 60 is "$text" read_in 2 web /run/secrets/key
-fi
+check "the engine restarts" eval '"$LAB" stop 2 && "$LAB" start 2'
+check "the next task has the secret" eventually 60 is "$text" read_in 2 web /run/secrets/key
 check "a killed task is replaced" d 2 kill "$(task 2 web)"
 check "and its files go" eventually 20 is 1 x 2 sh -c 'ls /run/swarmbox/tasks | wc -l'
 check "after the service nothing is left" sb 1 service rm web
@@ -107,11 +105,9 @@ check "other content" x 1 sh -c "echo good-2 | $SWARMBOX secret rotate word"
 check "reaches the task" is good-2 read_in 2 safe /run/secrets/word
 check "wrong content" has 'was rolled back' x 1 sh -c "echo bad | $SWARMBOX secret rotate word"
 check "leaves the service with the content before" eventually 10 is good-2 read_in 2 safe /run/secrets/word
-if [ -n "${SLOW:-}" ]; then
-	check "wrong content twice in a row, by the id" has 'was rolled back' x 1 sh -c "echo bad-1 | $SWARMBOX secret rotate -d word
-		echo bad-2 | $SWARMBOX secret rotate \$($SWARMBOX secret ls -qf name=word)"
-	check "leads back to the good content, too" eventually 30 is good-2 read_in 2 safe /run/secrets/word
-fi
+check "wrong content twice in a row, by the id" has 'was rolled back' x 1 sh -c "echo bad-1 | $SWARMBOX secret rotate -d word
+	echo bad-2 | $SWARMBOX secret rotate \$($SWARMBOX secret ls -qf name=word)"
+check "leads back to the good content, too" eventually 30 is good-2 read_in 2 safe /run/secrets/word
 check "it goes, too" sb 1 service rm safe
 check "with its secret" sb 1 secret rm word
 

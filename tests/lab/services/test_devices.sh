@@ -3,7 +3,6 @@
 # The GPU is an imitation.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/imitated_gpu.sh"
-only_slow "devices and options of containers"
 get_cdi_engine
 lab_begin 2
 

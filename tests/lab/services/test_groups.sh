@@ -74,7 +74,6 @@ for how in crash restart; do
 	check "  and the service without a restart policy" eventually 10 same pid vpn debug
 done
 
-only_slow "a group's updates, scaling and moves"
 check "Docker's client updates the VPN" "$LAB" api 1 service update -q --env-add NEW=1 media_vpn
 check "  and the client" "$LAB" api 1 service update -q --env-add NEW=1 media_app
 check "  which stay together" same net vpn app

@@ -3,7 +3,6 @@
 # after a power cut.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "restarts in place"
 
 # The program notes each start, exits with the status in /end, and with 0 at SIGTERM.
 # shellcheck disable=SC2016 # the container's shell expands it

@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/images.sh
 . "$LAB_TREE/tests/lab/images.sh"
-only_slow "bad releases and lent images"
 lab_begin 3 --insecure-registry 0.0.0.0/0
 
 image=$("$LAB" ip 1):5000/box

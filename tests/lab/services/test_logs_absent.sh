@@ -1,7 +1,6 @@
 #!/bin/bash
 # A node is down: the logs of its tasks must not look empty, nor the others' complete.
 . "$(dirname "$0")/../lib.sh"
-only_slow "logs of a node that is down"
 lab_begin 2
 
 cat >"$LAB_TMP/shop.yaml" <<'Y'

@@ -4,7 +4,6 @@
 # seconds, and the replacement runs within 7 s.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "outages on five hosts"
 lab_begin 5
 ENTRY=5         # the clients connect to this host
 ASK=2           # the test asks this manager

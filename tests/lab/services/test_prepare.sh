@@ -2,7 +2,6 @@
 # A change that cannot be prepared stops nothing, on real engines: a client asks all the while.
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 . "$(dirname "$0")/../lib.sh"
-only_slow "preparing a successor"
 lab_begin 2 --insecure-registry 0.0.0.0/0
 
 gone=$("$LAB" ip 2):5000/app:2  # no registry listens there

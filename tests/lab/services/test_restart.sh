@@ -78,7 +78,7 @@ check "init again" sb 1 init
 check "three replicas with a port" sb 1 service create --name web --replicas 3 -p 8080:80 lab/box
 ids_started() { d 1 inspect -f '{{.Id}} {{.State.StartedAt}}' $(d 1 ps -q) | sort; }
 before=$(ids_started)
-absence_s=$([ -n "${SLOW:-}" ] && echo 60 || echo 10)
+absence_s=60
 check "the engine is away" "$LAB" kill 1
 served() { x 1 curl -s -f -m $((2 + PATIENCE_S)) localhost:8080/cgi-bin/who; }
 check "the port is served all the while" always "$absence_s" served

@@ -3,7 +3,6 @@
 # of load, answers and replicas to $BUILD/scale.svg. It takes twelve minutes.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "services that scale by themselves"
 lab_begin 1
 samples="$LAB_TMP/samples"
 

@@ -2,11 +2,8 @@
 # One service's life with Docker's CLI 29, on a manager and a worker: with this machine's engine, with
 # containerd's image store (Docker 26), and with Podman 5. KINDS names fewer.
 . "$(dirname "$0")/../lib.sh"
-only_slow "a service's life with CLI 29"
 lab_begin 0
 engines=${ENGINES_DIR:-${BUILD:-$LAB_TREE/build}/engines}
-lab_own=${LAB_SHARED:-${LAB_NAME:-labtest}}-own
-export LAB_NAME=$lab_own
 
 # cli ARG...: CLI 29 on the manager's socket. A command that waits for the service must end.
 cli() {
@@ -31,7 +28,7 @@ hosts_with() {
 	LAB_ENGINE=$engines/$1 check "two hosts with $(tail -n 1 "$LAB_TMP/engine")" lab_new 2 "${@:2}"
 }
 
-hosts_native() { check "two hosts with $(dockerd --version)" lab_new 2; }
+hosts_native() { LAB_ENGINE='' LAB_STORE=classic check "two hosts with $(dockerd --version)" lab_new 2; }
 
 hosts_containerd() {
 	echo '{"features": {"containerd-snapshotter": true}}' >"$LAB_TMP/daemon.json"

@@ -2,7 +2,6 @@
 # Releases that crash after their success, and dependencies without a health check.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "withdrawn successes"
 lab_begin 1
 
 mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1

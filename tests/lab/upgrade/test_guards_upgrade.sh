@@ -4,7 +4,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "guards through an upgrade"
 lab_begin 1
 # shellcheck source=tests/lab/guards.sh
 . "$here/../guards.sh"

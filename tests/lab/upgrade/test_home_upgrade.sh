@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/moving.sh
 . "$(dirname "$0")/../moving.sh"
-only_slow "nodes of two versions that look for their managers"
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/47c62312/build/swarmbox")
 [ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 47c62312 || lab_end
 lab_begin 3

@@ -7,7 +7,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 # shellcheck source=tests/lab/fill.sh
 . "$here/../fill.sh"
-only_slow "levels"
 case $RELEASE in
 7f8de1ea) OLD_LEVEL=1 ;;
 47c62312) OLD_LEVEL=2 ;;

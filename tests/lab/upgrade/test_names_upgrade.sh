@@ -4,7 +4,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "names through an upgrade"
 lab_begin 1
 NEW=$SWARMBOX
 OLD=${BUILD:-$LAB_TREE/build}/7f8de1ea/build/swarmbox

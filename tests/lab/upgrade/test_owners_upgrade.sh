@@ -4,7 +4,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "owners of hosts through an upgrade"
 lab_begin 2
 # shellcheck source=tests/lab/owners.sh
 . "$here/../owners.sh"

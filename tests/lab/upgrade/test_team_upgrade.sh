@@ -4,7 +4,6 @@
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
-only_slow "logins and tokens through an upgrade"
 lab_begin 3
 # shellcheck source=tests/lab/team.sh
 . "$here/../team.sh"

@@ -2,7 +2,6 @@
 # Transfers under our systemd unit, beside a worker of a version without them (a135864, or PREVIOUS).
 # Then copies in both directions with a worker of the release 7f8de1ea (or RELEASED), and with one of 0.3.
 . "$(dirname "$0")/../lib.sh"
-only_slow "transfers beside an old node"
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/a135864/build/swarmbox}
 export LAB_INIT=systemd
 lab_begin 3

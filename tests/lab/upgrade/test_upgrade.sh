@@ -10,7 +10,6 @@ RELEASE_COMMIT=7f8de1ea
 if git -C "$LAB_TREE" cat-file -e "$RELEASE:applets/upgrade" 2>/dev/null; then
 	RELEASE_COMMIT=$RELEASE PREVIOUS_COMMIT=
 fi
-[ -n "${PREVIOUS:-}" ] || only_slow "upgrades"
 unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
 	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4

@@ -3,7 +3,6 @@
 # other. Its swarm is upgraded with all managers at once, and the worker later; its backups restore.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-only_slow "the upgrade from 44a9554"
 git -C "$LAB_TREE" cat-file -e 44a9554 ||
 	{ unavailable "the upgrade from 44a9554" "it needs git's history ('git fetch --unshallow')"; lab_end; }
 lab_begin 4

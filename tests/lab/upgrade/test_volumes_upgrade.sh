@@ -3,7 +3,6 @@
 # first, and once with the workers first. Afterwards a task fails over to a copy that 0.4 has made.
 # shellcheck disable=SC2016 # the hosts' and tasks' shells expand these
 . "$(dirname "$0")/../lib.sh"
-only_slow "volumes through an upgrade"
 lab_begin 4
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox")
 [ -x "$OLD" ] || check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end

@@ -3,7 +3,6 @@
 # and a power cut. The volume is on host 3, whose data folder is a small disk.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
-only_slow "archives under faults"
 export LAB_DISK_MB=96
 lab_begin 3
 cd "$LAB_TMP" || exit 1

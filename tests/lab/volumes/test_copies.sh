@@ -2,7 +2,6 @@
 # Copies on data disks of 160 MB: two containers on one volume, file capabilities, volumes that do not fit.
 # shellcheck disable=SC2016 # the hosts' and tasks' shells expand these
 . "$(dirname "$0")/../lib.sh"
-only_slow "shared volumes and small disks"
 export LAB_DISK_MB=160
 lab_begin 2
 

@@ -2,7 +2,6 @@
 # Lost volumes come back from the newest copy: in a move, beside an intact volume, and after a restore.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "lost volumes and their copies"
 lab_begin 3
 
 folder_on() { d "$1" volume inspect -f '{{.Mountpoint}}' "$2"; }

@@ -3,7 +3,6 @@
 # the accounts must balance, and no commit from before the last copy may be lost. The goal for a quiet
 # machine is that the lost commits fit into one interval.
 . "$(dirname "$0")/../lib.sh"
-only_slow "a database that loses its node"
 . "$(dirname "$0")/../postgres.sh"
 INTERVAL_S=5
 lab_begin 3

@@ -2,7 +2,6 @@
 # A project's folders and anonymous volumes keep their tasks, and are listed, exported and moved.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "folders and anonymous volumes of projects"
 lab_begin 3
 OLD=${BUILD:-$LAB_TREE/build}/47c62312/build/swarmbox
 [ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 47c62312 || lab_end

@@ -2,7 +2,6 @@
 # A user replaces, deletes or unmounts a project's folder, and follows the advice.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "folders that are replaced by hand"
 lab_begin 2
 
 SHOP=/var/lib/docker/shop # each host has its own

@@ -3,7 +3,6 @@
 # moved nor replaced.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "folders that vanish, or have a mount inside"
 lab_begin 2
 
 SHOP="/var/lib/docker/my shop" # each host has its own

@@ -3,7 +3,6 @@
 # after a switch to containerd's store. They keep running, and their volumes get no second writer.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-only_slow "containers that the engine forgets"
 lab_begin 1 --live-restore
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }

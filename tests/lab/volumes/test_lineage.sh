@@ -2,7 +2,6 @@
 # A task waits while its host has an older disk, no disk or another folder, and loses no newer data.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "disks that are set back or missing"
 lab_begin 3
 
 DISK=$("$LAB" dir 2) DEVICE=$LAB_TMP/device

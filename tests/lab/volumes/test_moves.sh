@@ -3,7 +3,6 @@
 # shellcheck disable=SC2016 # scripts for the hosts' and tasks' shells
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
-only_slow "moves from full disks and from behind NAT"
 lab_begin 3
 VOLUME=/var/lib/docker/volumes/data COPIES=/var/lib/swarmbox/copies
 

@@ -4,7 +4,6 @@
 # shellcheck disable=SC2016 # scripts for the hosts' and tasks' shells
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../archives.sh"
-only_slow "power cuts during moves"
 export LAB_DISK_MB=512
 lab_begin 3
 DISK=/var/lib/swarmbox

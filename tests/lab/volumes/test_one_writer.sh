@@ -4,7 +4,6 @@
 # After SIGTERM, PostgreSQL serves its connected clients until they leave. So one client decides how
 # long the stop takes, and commits all that time. A second client writes to any server that accepts it.
 . "$(dirname "$0")/../lib.sh"
-only_slow "one writer for each volume"
 . "$(dirname "$0")/../postgres.sh"
 lab_begin 1
 declare -A PORT=([renamed]=5001 [slow]=5002 [hung]=5003 [moved]=5004)

@@ -2,7 +2,6 @@
 # Images and volumes move between real engines: layers, pushes, all kinds of files, consistency, and
 # failures in the middle of a copy. test_moves.sh has the short version.
 . "$(dirname "$0")/../lib.sh"
-only_slow "transfers of images and volumes"
 lab_begin 3
 
 # build I TEXT: lab/app is lab/box and one more layer.

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A peer's copy outlasts a full disk, and a power cut that loses all unsynced data.
 . "$(dirname "$0")/../lib.sh"
-only_slow "copies on a failing disk"
 export LAB_DISK_MB=64
 lab_begin 3
 

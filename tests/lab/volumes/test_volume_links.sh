@@ -2,7 +2,6 @@
 # Hard links in a volume that spans several file systems, and a volume whose folder is a symbolic link:
 # through an export, an import, a move and a failover. SENDER or RECEIVER: another binary for that worker.
 . "$(dirname "$0")/../lib.sh"
-only_slow "links in and to volumes"
 lab_begin 3
 DISK=/run/big
 

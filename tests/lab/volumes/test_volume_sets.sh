@@ -3,7 +3,6 @@
 # services, and the former copy after a new mount or a new peer.
 # shellcheck disable=SC2016 # the hosts' and tasks' shells expand these
 . "$(dirname "$0")/../lib.sh"
-only_slow "sets of volumes"
 lab_begin 4
 
 PROJECTS=/var/lib/docker/projects # each host has its own

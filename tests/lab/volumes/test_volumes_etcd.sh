@@ -3,7 +3,6 @@
 # minutes. A member that started on an empty volume meanwhile would never be accepted.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "etcd loses a host for five minutes"
 if ! command -v etcd etcdctl >/dev/null; then
 	unavailable "etcd loses a host for five minutes" "needs etcd-server and etcd-client"
 	lab_end

@@ -3,7 +3,6 @@
 # through outages, drains, moves, crashes, updates, a new deploy, a new node id, and a restore.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "databases that keep their volumes"
 BIN=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/psql | tail -n1)")
 if [ ! -x "$BIN/psql" ] || ! command -v redis-server >/dev/null; then
 	unavailable "databases that keep their volumes" "needs postgresql and redis-server"

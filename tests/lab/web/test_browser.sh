@@ -1,7 +1,6 @@
 #!/bin/bash
 # The web page in Chromium, against three managers. Keeps screenshots in $BUILD/screenshots.
 . "$(dirname "$0")/../lib.sh"
-only_slow "the web page in a browser"
 . "$LAB_TREE/tests/lab/web/chromium.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find

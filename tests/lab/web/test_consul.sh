@@ -2,7 +2,6 @@
 # Consul's clients read the catalog, at a port with the operator's own certificate. They come from
 # conda-forge: Debian has no Traefik, and its Prometheus lacks Consul's discovery.
 . "$(dirname "$0")/../lib.sh"
-only_slow "Consul's clients"
 clients=$("$LAB_TREE/tools/pinned" traefik 2>&1) || { unavailable "Consul's clients" "$clients"; lab_end; }
 clients=${clients%/bin/traefik}
 lab_begin 1

@@ -2,7 +2,6 @@
 # An incident on the web page, in Chromium, with a login for one project. The page comes from a follower.
 # Keeps screenshots in $BUILD/screenshots.
 . "$(dirname "$0")/../lib.sh"
-only_slow "an incident on the web page"
 . "$LAB_TREE/tests/lab/web/chromium.sh"
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find

@@ -4,7 +4,6 @@
 # year; YEAR_STEPS='rename db / slow-stop db; rollback' takes these steps instead.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-only_slow "an operator's year"
 # shellcheck source=tests/lab/postgres.sh
 . "$LAB_TREE/tests/lab/postgres.sh"
 [ -x "$PG_BIN/postgres" ] || { unavailable "an operator's year" "PostgreSQL is missing"; lab_end; }

@@ -90,7 +90,7 @@ def report(found, seed, lines):
         print(f"$ swarmbox {line}\n{Command(f'swarmbox {line}').wait().text}")
     for violation in found:
         print(f"WRONG: {violation}")
-    print(f"To repeat it: SLOW=1 YEAR_SEED={seed} YEAR_STEPS='{'; '.join(lines)}' "
+    print(f"To repeat it: YEAR_SEED={seed} YEAR_STEPS='{'; '.join(lines)}' "
           "tests/lab/run test_year.sh")
 
 

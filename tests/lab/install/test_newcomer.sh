@@ -1,0 +1,66 @@
+#!/bin/bash
+# On a bare Debian 13 and 12, `make quickstart` installs its packages and compiles. `make check` follows.
+. "$(dirname "$0")/../lib.sh"
+. "$LAB_TREE/tests/lab/install/quickstart.sh"
+export LAB_INIT=systemd
+lab_begin 0
+
+. "$LAB_TREE/tests/lab/bare.sh"
+# bare RELEASE PACKAGE...: host 1 is that Debian, with make, a clone of our sources and the libraries'
+# tarballs. Its archive offers only the packages that `make check` asks for.
+bare() {
+	local offered
+	offered="$("$LAB_TREE/tools/packages" --list | grep -v ^docker | xargs) ${*:2}"
+	bare_system "bare-$1" "$1" "dbus git make systemd-sysv" "$offered" && bare_boot 1 && x 1 mkdir /origin &&
+		(cd "$LAB_TREE" && git ls-files -z --cached --others --exclude-standard | tar --null -T - -c) |
+		x 1 tar -C /origin -xo && x 1 sh -ec 'cd /origin; git init -q; git add -Af
+			git -c user.name=lab -c user.email=lab@example.org commit -qm tree
+			git clone -q file:///origin /src; mkdir -p /src/build/deps' &&
+		(cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
+}
+# As in a new login, without the variables of the make that runs this test.
+as_root() { x 1 env -i -C /src HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin "$@"; }
+quick() { as_root make quickstart; }
+cli() { PATH=${CLI%/*}:$PATH api 1 "$@"; }
+# The distinct answers to twelve requests, with their number: "3 Hello" are three tasks that say Hello.
+answers() {
+	x 1 sh -c 'for n in $(seq 12); do curl -sS -m 10 http://127.0.0.1:8080/; done' |
+		sort -u | cut -d ' ' -f 1 | uniq -c | xargs
+}
+
+# make_check USER: its output goes to the file `check`, and its last lines are shown.
+make_check() {
+	as_root setpriv --reuid "$1" --clear-groups make check >"$LAB_TMP/check" 2>&1
+	local status=$?
+	tail -n 60 "$LAB_TMP/check"
+	return $status
+}
+
+# newcomer NAME RELEASE PACKAGE...: the README's first command, a service's life, and the second command.
+newcomer() {
+	check "$1: a bare system" bare "${@:2}" || return
+	check "$1: without a compiler or an engine" is none as_root sh -c 'command -v gcc || command -v dockerd || echo none'
+	check "$1: without root, make check stops with the command that installs them" \
+		has '^packages: nothing can be tested.* apt-get install .* gcc ' make_check nobody
+	check "$1: make quickstart" up "packages +installed.* ${*: -1}" || return
+	check "$1: ten pages, by three tasks" is "10 demo_web.1 demo_web.2 demo_web.3 " pages
+	check "$1: its docker lists the service" has "demo_web .* 3/3" \
+		as_root DOCKER_HOST=unix:///run/swarmbox/docker.sock docker service ls
+	check "$1: CLI 29 scales it" cli service scale demo_web=4
+	check "$1: to four tasks" eventually 60 is "4 Hello" answers
+	check "$1: updates it" cli service update --args \
+		"sh -c 'echo Welcome \$HOSTNAME >index.html && exec httpd -f -p 80'" demo_web
+	check "$1: to another page" eventually 60 is "4 Welcome" answers
+	check "$1: and rolls it back" cli service rollback demo_web
+	check "$1: to the first" eventually 60 is "4 Hello" answers
+	check "$1: make quickstart-down" has "engine +stopped" as_root make quickstart-down
+	check "$1: leaves no process" eventually 60 is none x 1 sh -c 'pidof swarmbox dockerd || echo none'
+	check "$1: make check" make_check root && tail -n 12 "$LAB_TMP/check"
+	check "$1: with real engines" grep -qE '^lab-promises +[1-9][0-9]* passed, 0 failed, 0 skipped' "$LAB_TMP/check"
+}
+
+CLI=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$CLI"; lab_end; }
+check "docker's CLI has version 29" has '^Docker version 29\.' "$CLI" --version || lab_end
+newcomer "Debian 13" trixie docker.io docker-cli
+newcomer "Debian 12" bookworm docker.io
+lab_end

@@ -1,0 +1,105 @@
+"""Runs one stage of tests/stages.txt, and judges it by its output.
+
+A test's last count reads "N passed, N failed", and may add ", N skipped". A test that ends badly
+without having counted a failure, or that counts nothing, is one failure. A build or download is judged
+by its status alone.
+"""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from stage_table import CI, PREPARATION, Stage
+
+COUNT = re.compile(r"(?m)^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$")
+# What the table's commands may call. With huge pages, the compilers need about a tenth less time.
+# The trap makes the shell await a command that cleans up after a signal.
+FUNCTIONS = """
+make() { command $MAKE --no-print-directory BUILD="$BUILD" DEPS="$DEPS" WERROR="$WERROR" "$@"; }
+build() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1 make -j"$(nproc)" "$@"; }
+trap 'exit 1' TERM
+"""
+# A lab counts as hung after this time, plus a multiple of its usual one.
+HUNG_S, HUNG_TIMES = 900, 4
+
+
+@dataclass
+class Result:
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+    seconds: int = 0
+    cpu: int = 0
+
+
+def judge(stage: Stage, status: int, output: str, is_ci: bool) -> tuple[Result, str]:
+    """Returns the counts, and a line that explains what the output itself does not."""
+    if stage.tier == PREPARATION:
+        if status and stage.subject == "download" and not is_ci:
+            return Result(skipped=1), f"SKIP  {stage.name}: the download has failed\n"
+        return (Result(failed=1), f"FAIL  ended with status {status}\n") if status else (Result(1), "")
+    counts = COUNT.findall(output)
+    result = Result(*(int(number or 0) for number in counts[-1])) if counts else Result()
+    if result.failed:
+        return result, ""
+    if status or result == Result():
+        why = f"ended with status {status} after counting {result.passed} tests"
+    elif is_ci and stage.file and stage.tier in CI and result.skipped and "skips" not in stage.marks:
+        why = "no test of this stage may be skipped"
+    else:
+        return result, ""
+    result.failed = 1
+    return result, f"FAIL  {why}\n"
+
+
+class Run:
+    """A stage's process group. Its output goes to a file in `logs`."""
+
+    def __init__(self, stage: Stage, logs: Path, place: int, nice: int) -> None:
+        self.stage, self.place, self.began = stage, place, time.monotonic()
+        self.log, self.cpu_file = logs / stage.name, logs / f"{stage.name}.cpu"
+        self.cpu_file.unlink(missing_ok=True)
+        env = {**os.environ, **self.lab_variables()}
+        with self.log.open("w") as log:
+            # make's job server needs its descriptors.
+            self.process = subprocess.Popen(
+                ["nice", f"-n{nice}", "bash", "-c", FUNCTIONS + stage.command], env=env, stdout=log,
+                stderr=log, stdin=subprocess.DEVNULL, close_fds=False, process_group=0)
+
+    def lab_variables(self) -> dict[str, str]:
+        prefix = os.environ.get("LAB_NAME") or f"lab{os.getpid()}x"
+        limit = os.environ.get("LAB_LIMIT_S") or HUNG_S + HUNG_TIMES * self.stage.seconds
+        variables = {"LAB_NAME": f"{prefix}{self.place}", "LAB_LIMIT_S": str(limit),
+                     "LAB_CPU_FILE": str(self.cpu_file)}
+        if "disk" in self.stage.marks:
+            variables["LAB_ON_DISK"] = "1"
+        return variables
+
+    def output(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    def result(self) -> Result | None:
+        """Returns None while the stage runs."""
+        pid, status, usage = os.wait4(self.process.pid, os.WNOHANG)
+        if not pid:
+            return None
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        is_ci = os.environ.get("CI") == "true"
+        result, line = judge(self.stage, self.process.returncode, self.output(), is_ci)
+        with self.log.open("a") as log:
+            log.write(line)
+        cpu = usage.ru_utime + usage.ru_stime
+        if self.cpu_file.exists():
+            cpu = max(cpu, sum(map(int, self.cpu_file.read_text().split())) / 1e6)
+            self.cpu_file.unlink()
+        result.seconds, result.cpu = round(time.monotonic() - self.began), round(cpu)
+        return result
+
+    def stop(self) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGTERM)
