@@ -170,9 +170,7 @@ flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
 $(BUILD)/obj/host/tests/unit/%.o: speed := -O0
 $(BUILD)/obj/host/tests/unit/io/test_io_splice.o: speed := -O1
 cc_fuzz = $(FUZZCC)
-# A fixed number of RUNS takes less time than optimising.
-flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) $(DEBUG) -fno-omit-frame-pointer $(SAN) \
-	-fsanitize=fuzzer-no-link
+flags_fuzz := $(BASE) -w -O1 $(DEBUG) -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
 # The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
 hot := $(addprefix core/base/,arena buf map mem rng)
 $(patsubst %,$(BUILD)/obj/asan/%.o,$(hot) core/base/slice core/codec/json%): speed := -O2
@@ -305,7 +303,11 @@ compile_commands.json: FORCE
 $(BUILD)/asan/unit: $(call obj,asan,$(UNIT)) $(BUILD)/obj/asan/libswarmbox.a
 $(BUILD)/asan/swarmbox: $(call obj,asan,$(MAIN)) $(BUILD)/obj/asan/libswarmbox.a
 $(BUILD)/asan/unit-chosen: $(call obj,asan,$(CHOSEN_TESTS)) $(BUILD)/obj/asan/libchosen.a
-$(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox:
+# All fuzzers in one program, which only replays their seeds.
+$(BUILD)/obj/asan/tests/fuzz/%.o: speed = -O0 -DLLVMFuzzerTestOneInput=replay_$(*F)
+$(BUILD)/asan/replay: $(call obj,asan,$(wildcard tests/fuzz/*.c)) $(BUILD)/obj/asan/libswarmbox.a
+$(BUILD)/asan/replay: LIBS += -rdynamic
+$(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox $(BUILD)/asan/replay:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)

@@ -139,7 +139,7 @@ class Queue:
             end = output.rfind("\n") + 1
             tell(output[self.printed:end])
             self.printed = end
-        elif now - self.shown >= (1 if is_terminal else PROGRESS_S):
+        elif self.running and now - self.shown >= (1 if is_terminal else PROGRESS_S):
             self.shown = now
             minutes, seconds = divmod(round(now - self.began), 60)
             names = " ".join(run.stage.name for run in self.running)

@@ -53,7 +53,6 @@ jobs:
           name: ${{ inputs.name }}
           path: |
             build/check*/
-            !build/check*/bin/
             build/fuzz/found/
             build/screenshots/
             build/soak/

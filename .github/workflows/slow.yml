@@ -1,4 +1,4 @@
-# Once a week: all stages of `make check-slow`, dealt out to eight jobs, and the two soaks.
+# Once a week: the gate, a hunt, the weekly stages dealt out to four jobs, and the two long soaks.
 name: slow
 on:
   schedule:
@@ -7,27 +7,43 @@ on:
 permissions:
   contents: read
 jobs:
-  check-slow:
+  gate:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4, 5, 6, 7, 8]
+        part: [1, 2, 3]
     uses: ./.github/workflows/debian.yml
     with:
-      name: check-slow-${{ matrix.part }}
+      name: gate-${{ matrix.part }}
+      command: make gate PART=${{ matrix.part }}
+      minutes: 120
+  hunt:
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: hunt
+      command: make hunt MINUTES=180
+      minutes: 300
+  weekly:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4]
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: weekly-${{ matrix.part }}
       command: >-
-        stages=$(tools/check --slow --list | split -n r/${{ matrix.part }}/8 | xargs);
-        make check-slow STAGES="$stages"
+        stages=$(tools/check --weekly --list | split -n r/${{ matrix.part }}/4 | xargs);
+        make weekly STAGES="$stages"
       minutes: 240
   soak:
     uses: ./.github/workflows/debian.yml
     with:
       name: soak
-      command: SLOW=1 tools/packages; make -j4 lab-bin; make soak SOAK_S=14400
+      command: tools/packages all; make -j4 lab-bin; make soak SOAK_S=14400
       minutes: 300
   soak-consensus:
     uses: ./.github/workflows/debian.yml
     with:
       name: soak-consensus
-      command: MORE=1 tools/packages; make -j4 lab-bin; SOAK_S=3600 tests/lab/soak_consensus
+      command: tools/packages ci; make -j4 lab-bin; SOAK_S=3600 tests/lab/soak_consensus
       minutes: 120

@@ -23,7 +23,7 @@ import_root() {
 	local i
 	install -m 755 /dev/stdin "$LAB_TMP/root/start" || return
 	for i in "${@:2}"; do
-		tar -C "$LAB_TMP/root" -c . | d "$i" import -c 'CMD ["/start"]' -c 'USER nobody' \
+		tar -C "$LAB_TMP/root" -c . | image_import "$i" -c 'CMD ["/start"]' -c 'USER nobody' \
 			-c "ENV PATH=/usr/local/bin:$PG_BIN:/usr/sbin:/usr/bin:/bin" - "lab/$1" || return
 	done
 }
@@ -42,7 +42,7 @@ dumps_postgres_image() {
 	printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/var/lib/postgresql:/bin/sh >"$root/etc/passwd"
 	printf '%s\n' root:x:0: postgres:x:999: >"$root/etc/group"
 	for i; do
-		tar -C "$root" --numeric-owner -c . | d "$i" import -c 'ENTRYPOINT ["docker-entrypoint.sh"]' \
+		tar -C "$root" --numeric-owner -c . | image_import "$i" -c 'ENTRYPOINT ["docker-entrypoint.sh"]' \
 			-c 'CMD ["postgres"]' -c "VOLUME $data" -c 'EXPOSE 5432' \
 			-c "ENV PATH=/usr/local/bin:$PG_BIN:/usr/bin:/bin PGDATA=$data" - lab/postgres || return
 	done

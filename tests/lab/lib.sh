@@ -239,6 +239,14 @@ d() { (host_docker "$1" /run/docker.sock "${@:2}"); }
 api() { (host_docker "$1" /run/swarmbox/docker.sock "${@:2}"); }
 sb() { (host_enter "$1" "$SWARMBOX" "${@:2}"); }
 
+# image_import I ARG...: `docker import` of the archive on stdin. containerd's store would take seconds
+# to compress it, so it gets gzip's format without compression.
+image_import() {
+	python3 -c 'import gzip, shutil, sys
+with gzip.GzipFile("", "wb", 0, sys.stdout.buffer, 0) as out: shutil.copyfileobj(sys.stdin.buffer, out)' |
+		d "$1" import "${@:2}"
+}
+
 # A swarm's nodes: where host I is reached; I's word for the token of a role; I joins; I runs again.
 bare_address() { "$LAB" ip "$1" | tr -d '[]'; }
 address() { echo "$("$LAB" ip "$1"):2377"; }

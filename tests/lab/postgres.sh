@@ -12,7 +12,7 @@ postgres_image() {
 	install -d -o nobody -m 700 "$LAB_TMP/data" || return 1
 	for i in "$@"; do
 		tar ch "${programs[@]}" "${libraries[@]}" "${files[@]}" -C "$LAB_TMP" data 2>/dev/null |
-			d "$i" import - lab/postgres || return 1
+			image_import "$i" - lab/postgres || return 1
 	done
 }
 

@@ -20,7 +20,7 @@ restic_image() {
 		tar -C "$root" -cf "$root.tar" . && rm -r "$root" || return
 	fi
 	for i; do
-		d "$i" import -c 'ENTRYPOINT ["/usr/bin/restic"]' -c 'ENV PATH=/usr/bin:/bin' - $RESTIC_IMAGE \
+		image_import "$i" -c 'ENTRYPOINT ["/usr/bin/restic"]' -c 'ENV PATH=/usr/bin:/bin' - $RESTIC_IMAGE \
 			<"$root.tar" || return
 	done
 }

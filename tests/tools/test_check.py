@@ -1,9 +1,9 @@
 """tools/check and .ci/run in a scratch tree, whose tests only note that they were called."""
 
+import json
 import os
 import re
 import shlex
-import signal
 import subprocess
 import tempfile
 import unittest
@@ -14,12 +14,11 @@ TREE = Path(__file__).resolve().parents[2]
 FAKE = """#!/bin/bash
 call="${0#"$TOP"/} $*"
 case $call in
-*--list) echo unit:arm64 boot:arm64; exit ;;
 *"make check") exec tools/check ;;
 *"make check-more") exec tools/check --more ;;
 tools/affected*) printf "$AFFECTED"; exit ;;
 tools/packages*) exit "${PACKAGES:-0}" ;;
-*"make check-slow "*) echo "${2#STAGES=}"; exit ;;
+*"make weekly "*) echo "${2#STAGES=}"; exit ;;
 esac
 echo "$call" >>"$TOP/calls"
 case $call in
@@ -28,30 +27,47 @@ ${SKIPS:-}) echo "1 passed, 0 failed, 1 skipped" ;;
 ${SKIPS_ALL:-}) echo "0 passed, 0 failed, 1 skipped" ;;
 ${CRASHES:-}) echo "1 passed, 0 failed"; exit 3 ;;
 ${SILENT:-}) ;;
-${STOPS:-}) kill -TERM 0 ;;
+${STOPS:-})
+    trap 'sleep 0.2; echo cleaned >>"$TOP/calls"; exit 1' TERM
+    kill -TERM $(ps -o sid= $$)
+    while :; do sleep 0.1; done ;;
 *) echo "1 passed, 0 failed" ;;
 esac
 """
-FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/release/rebuild",
-         "tests/lab/run", "tests/cli/run", "tests/cross/run", "tests/tools/run", "tools/layers",
-         "tools/affected", "tools/debian13-gcc"]
-ONE, TWO = "tests/lab/run test_one.sh", "tests/lab/run test_two.sh"
+FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/pinned", "tools/layers",
+         "tools/release/rebuild", "tests/lab/stage", "tests/lab/previous", "tests/cli/run",
+         "tests/tools/run", "tests/sim/mutate", "tools/affected", "build/sim", "build/host/unit",
+         "build/asan/replay"]
+REAL = [".ci/run", "tools/check", "tools/stage_table.py", "tools/stage_queue.py", "tools/inputs",
+        "tools/stage_run.py", "tests/lab/run", "tests/stages.txt"]
+FILE_ONE, FILE_TWO = "tests/lab/web/test_one.sh", "tests/lab/year/test_two.sh"
+ONE, TWO = f"tests/lab/stage {FILE_ONE}", f"tests/lab/stage {FILE_TWO}"
+TABLE = """
+build      -     build     9  9 - build all
+engine-26  -     download  1  1 - tools/engines get 26
+docker-cli -     download  1  1 - tools/pinned docker
+lab-two    gate2 year     10 10 - lab two
+lab-one    gate1 web      20 10 - lab one
+sim        ci    code      1  1 - make sim
+tidy       ci    code      1  1 - tools/tidy
+"""
+PASS = "echo 1 passed, 0 failed"
 
 
 def binary(code="code", version="0.5", build_id="a"):
     return f"\x14\0\0\0\3\0\0\0GNU\0{build_id * 20}{code}@(#)swarmbox \0\0\1\1{version:48}"
 
 
-class Check(unittest.TestCase):
+class Scratch(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in [*FAKED, ".ci/run", "tools/check", "tools/stages.sh", "tools/inputs"]:
+        for name in [*FAKED, *REAL]:
             path = self.top / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(FAKE if name in FAKED else (TREE / name).read_text())
             path.chmod(0o755)
-        for name in ["test_one.sh", "test_two.sh"]:
-            (self.top / "tests/lab" / name).touch()
+        for name in [FILE_ONE, FILE_TWO]:
+            self.write(name, "")
         self.write("build/swarmbox", binary())
 
     def write(self, name, text):
@@ -76,30 +92,100 @@ class Check(unittest.TestCase):
         return [call.split()[-1] for call in self.calls]
 
     def labs(self):
-        return sorted(call for call in self.calls if call.startswith("tests/lab/run"))
+        return sorted(call for call in self.calls if call.startswith("tests/lab/stage"))
+
+    def begun(self):
+        return [line.split()[1] for line in self.lines if line.endswith(" begins")]
+
+    def add_stages(self, *rows):
+        self.write("tests/stages.txt", TABLE + "\n".join(rows))
+
+
+class SmallTable(Scratch):
+    def setUp(self):
+        super().setUp()
+        self.add_stages()
 
     def test_each_listed_stage_runs_once_and_then_no_longer(self):
         self.slow("--list")
-        names = self.lines
-        self.assertLessEqual({"lab-one", "lab-26-stack", "cross-unit-arm64", "lint"}, set(names))
+        names, needs = self.lines, ["build", "engine-26", "docker-cli"]
+        self.assertEqual(names, ["lab-two", "lab-one", "sim", "tidy"])
         self.assertEqual(self.slow(""), 0)
-        begun = [line.split()[1] for line in self.lines if line.endswith(" begins")]
-        self.assertCountEqual(begun, [*names, "build-lab", "build-sim", "build-tests", "build-asan",
-                                      "build-fuzz"])
+        self.assertCountEqual(self.begun(), names + needs)
         self.assertEqual(self.slow(""), 0)
-        self.assertEqual(self.targets(), ["lab-bin"])
-        self.assertEqual(self.lines[-1], f"{len(names) + 1} passed, 0 failed")
+        self.assertCountEqual(self.begun(), needs)
+        self.assertEqual(self.lines[-1], "7 passed, 0 failed")
+
+    def test_the_longest_starts_first_and_after_its_needs(self):
+        self.slow(LAB_JOBS="1")
+        self.assertEqual(self.calls[3:], [ONE, TWO])
+
+    def test_labs_run_side_by_side_under_their_own_names_and_builds_in_turn(self):
+        self.write("tests/lab/stage", '#!/bin/sh\nmkdir "lab.$LAB_NAME" || exit\n'
+                   f"timeout 60 sh -c 'until [ $(ls -d lab.* | wc -l) = 2 ]; do :; done' && {PASS}")
+        self.assertEqual(self.slow(LAB_JOBS="2"), 0)
+        self.add_stages(*(f"{name} - build 1 1 - mkdir b && sleep 0.3 && rmdir b" for name in "ab"))
+        self.assertEqual(self.slow("a b"), 0)
+
+    def test_parts_subjects_and_words_choose_their_stages(self):
+        self.add_stages("lab-ipv6-one weekly web 1 1 - LAB_IP=6 lab one")
+        for command, names in [
+                ("tools/check --gate", "lab-two lab-one"), ("tools/check code", "sim tidy"),
+                ("tools/check --gate --part 2", "lab-two"), ("tools/check --gate web", "lab-one"),
+                ("tools/check lab-ipv6", "lab-ipv6-one"), ("tests/lab/run ne.sh", "lab-one"),
+                ("tests/lab/run year/", "lab-two"),
+                ("tests/lab/run --except test_two.sh test_", "lab-one")]:
+            self.run_in_tree(f"{command} --list")
+            self.assertEqual(self.lines, names.split(), command)
+
+    def test_a_lab_by_its_word_builds_nothing_prints_all_and_runs_once(self):
+        self.assertEqual(self.run_in_tree("tests/lab/run one two", FAILS=ONE), 1)
+        self.assertCountEqual(self.calls, [ONE, TWO])
+        self.assertIn("1 passed, 0 failed", self.lines)
+        self.assertEqual(self.lines[-1], "2 passed, 2 failed, 0 skipped")
+
+    def test_a_record_has_the_cpu_time_of_the_hosts_and_no_failed_stage(self):
+        self.add_stages(f"new ci code ~1 ~1 - printf '%s000000\\n' 30 12 >$LAB_CPU_FILE; {PASS}",
+                        "bad ci code ~7 ~7 - false")
+        self.run_in_tree("tools/check --record new bad")
+        self.run_in_tree("tools/check --list --format json new bad")
+        self.assertEqual([(row["cpu"], row["is_measured"]) for row in json.loads(self.lines[0])],
+                         [(42, True), (7, False)])
+
+    def test_a_hunt_takes_fresh_seeds_and_names_the_one_that_fails(self):
+        self.add_stages(f"try hunt code 1 1 - echo $FRESH >>calls; [ $(wc -l <calls) != 3 ] && {PASS}",
+                        "long hunt code 4000 1 - false")
+        self.assertEqual(self.run_in_tree("tools/check --hunt"), 1)
+        self.assertEqual(self.begun(), ["try"] * 3)
+        self.assertGreater(len(set(self.calls)), 1)
+        seed = self.calls[-1]
+        self.assertIn(f"make hunt SEED={seed} STAGES=try", "".join(self.lines))
+        self.assertEqual(self.run_in_tree("tools/check --hunt try", SEED=seed), 0)
+        self.assertEqual(self.calls, [seed])
+        self.assertEqual(self.run_in_tree("tools/check --hunt long"), 2)
+
+    def test_bad_names_and_numbers_are_refused_in_one_line(self):
+        for command in ["tests/lab/run three", "env LAB_JOBS=0 tools/check", "tools/check --part 1",
+                        "env SEED=x tools/check --hunt"]:
+            self.assertEqual(self.run_in_tree(command), 2)
+            self.assertEqual((len(self.lines), self.calls), (1, []))
+
+    def test_a_missing_engine_fails_only_in_ci(self):
+        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*"), 0)
+        self.assertIn("SKIP  lab-one: it needs engine-26", self.lines)
+        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*", CI="true"), 1)
 
     def test_only_a_failed_stage_runs_again(self):
         self.assertEqual(self.slow(FAILS=TWO), 1)
-        self.assertEqual(self.lines[-2:], ["failed: lab-two", "4 passed, 2 failed"])
+        self.assertEqual(self.lines[-2:], ["failed: lab-two", "5 passed, 2 failed"])
         self.assertIn("lab-two:FAIL  on purpose", self.lines)
         self.assertEqual(self.slow(), 0)
         self.assertEqual(self.labs(), [TWO])
-        self.assertEqual(self.lines[-1], "4 passed, 0 failed")
+        self.assertEqual(self.lines[-1], "5 passed, 0 failed")
 
     def test_an_interrupted_run_resumes(self):
-        self.assertIn(self.slow(LAB_JOBS="1", STOPS=TWO), [1, -signal.SIGTERM])
+        self.assertEqual(self.slow(LAB_JOBS="1", STOPS=TWO), 1)
+        self.assertEqual(self.calls[-1], "cleaned")
         self.assertEqual(self.slow(), 0)
         self.assertEqual(self.labs(), [TWO])
 
@@ -109,13 +195,13 @@ class Check(unittest.TestCase):
         self.assertEqual(self.labs(), [ONE])
 
     def test_a_lab_runs_again_only_for_another_binary_test_page_or_compiler(self):
-        self.write("tests/lab/test_two.sh", "cat docs/read.md year/year.py")
+        self.write(FILE_TWO, "cat docs/read.md year/year.py")
         self.slow()
         for name, text, again in [
                 ("run.log", "", []), ("docs/other.md", "", []), ("core/a.c", "/* a comment */", []),
                 ("tests/unit/test_a.c", "", []), ("tools/release/NEWS", "", []),
                 ("build/swarmbox", binary(version="0.5-dev.1234", build_id="b"), []),
-                ("tests/lab/test_one.sh", "changed", [ONE]), ("docs/read.md", "", [TWO]),
+                (FILE_ONE, "changed", [ONE]), ("docs/read.md", "", [TWO]),
                 ("tests/lab/year/steps.py", "", [TWO]),
                 ("build/swarmbox", binary(code="edit"), [ONE, TWO]),
                 ("tests/lab/lib.sh", "", [ONE, TWO]), ("tests/golden/file", "", [ONE, TWO]),
@@ -140,26 +226,25 @@ class Check(unittest.TestCase):
         self.assertEqual(self.slow("tidy"), 0)
         self.assertEqual(self.calls, ["tools/tidy"])
         self.slow("lab-one")
-        self.assertEqual([call.split()[-1] for call in self.calls],
-                         ["lab-bin", "sim-bin", "test_one.sh"])
+        self.assertCountEqual(self.targets(), ["all", "26", "docker", FILE_ONE])
 
-    def test_make_check_builds_the_product_and_one_more_flavour(self):
+
+class OurTable(Scratch):
+    def test_make_check_builds_the_product_and_one_more_flavour_and_downloads_no_engine(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
-        self.assertCountEqual(self.targets(), ["tests-bin", "size", "tests/cli/run", "TESTS=",
-                                               "test_promises.sh", "scenarios"])
-        self.assertRegex(self.calls[0], r" -j\d+ all tests-bin$")
+        self.assertCountEqual(self.begun(), ["build-deps", "build", "build-sim", "build-tests", "cli",
+                                             "size", "unit-plain", "scenarios", "lab-promises"])
 
-    def test_make_check_takes_the_stages_of_the_second_target_by_their_names(self):
-        self.run_in_tree("tools/check --more --list")
-        names = self.lines
-        self.assertLessEqual({"lab", "lint", "fuzz", "mutate", "sim", "unit", "tidy"}, set(names))
-        for name in names:
-            self.assertEqual(self.run_in_tree(f"tools/check {name}"), 0)
-            self.assertIn(f"-- {name} begins", self.lines)
+    def test_make_check_takes_the_stages_of_other_tiers_by_their_names(self):
+        names = {"lint", "fuzz", "mutate", "sim", "unit", "tidy", "rebuild", "lab-26-stack"}
+        self.assertEqual(self.run_in_tree(f"tools/check lab lab-sanitized {' '.join(names)}"), 0)
+        self.assertLessEqual({*names, "lab-stack", "lab-sanitized-stack"}, set(self.begun()))
 
     def test_make_quick_runs_the_affected_tests_without_the_release(self):
-        self.assertEqual(self.run_in_tree("tools/check --quick", AFFECTED="unit-plain\\na.c\\n"), 0)
-        self.assertEqual(self.targets(), ["build/host/swarmbox", "TESTS=a.c"])
+        affected = "cli unit-plain\\na.c\\n"
+        self.assertEqual(self.run_in_tree("tools/check --quick", AFFECTED=affected), 0)
+        self.assertCountEqual(self.targets(), ["deps", "sim-bin", f"{self.top}/build/host/swarmbox",
+                                               "TESTS=a.c", "tests/cli/run"])
         self.assertEqual(self.run_in_tree("tools/check --quick", AFFECTED=""), 0)
         self.assertEqual((self.calls, self.lines), ([], ["0 passed, 0 failed"]))
 
@@ -167,16 +252,16 @@ class Check(unittest.TestCase):
         self.assertEqual(self.run_in_tree("tools/check", PACKAGES="1"), 1)
         self.assertEqual(self.calls, [])
         self.assertEqual(self.run_in_tree("tools/check cli", FAILS="* all"), 1)
-        self.assertEqual((self.targets(), self.lines[-2]), (["all"], "failed: build"))
+        self.assertEqual((self.targets(), self.lines[-2]), (["deps", "all"], "failed: build"))
 
-    def test_the_weekly_jobs_share_all_slow_stages(self):
-        workflow = (TREE / ".github/workflows/slow.yml").read_text()
+    def test_the_weekly_jobs_share_all_weekly_stages(self):
+        workflow = (TREE / ".github/workflows/slow.yml").read_text().split("  weekly:")[1]
         command = re.search(r"command: >-(.*?)minutes:", workflow, re.DOTALL)[1]
         dealt = []
         for part in re.search(r"part: \[(.*)\]", workflow)[1].split(", "):
             self.run_in_tree("bash -c " + shlex.quote(command.replace("${{ matrix.part }}", part)))
             dealt += self.lines[0].split()
-        self.slow("--list")
+        self.run_in_tree("tools/check --weekly --list")
         self.assertIn("lab-from-0.2-levels", dealt)
         self.assertCountEqual(dealt, self.lines)
 
@@ -204,22 +289,18 @@ class Check(unittest.TestCase):
             self.assertEqual(self.run_in_tree("tools/check tidy", **{how: "tools/tidy*"}), 1)
             self.assertEqual(self.lines[-2], "failed: tidy")
 
-    def test_a_missing_engine_fails_only_in_ci(self):
-        self.assertEqual(self.slow("lab-26-stack", FAILS="tools/engines*"), 0)
-        self.assertIn("skipped: 1", self.lines[-2])
-        self.assertEqual(self.slow("lab-26-stack", FAILS="tools/engines*", CI="true"), 1)
-
-    def test_ci_runs_what_users_run_and_adds_up(self):
+    def test_ci_runs_what_users_run_and_all_golden_files_and_adds_up(self):
         self.assertEqual(self.run_in_tree(".ci/run"), 0)
-        for name in ["upgrade", "database", "browser", "service_life"]:
-            self.assertIn(f"tests/lab/run test_{name}.sh", self.calls)
-        self.assertLessEqual({"tools/debian13-gcc", "tools/release/rebuild", "lint", "unit",
-                              "RUNS=3000"}, set(self.targets()))
-        tests = [call for call in self.calls if not call.startswith("tools/engines get")]
-        self.assertEqual(self.lines[-1], f"{len(tests)} passed, 0 failed")
+        for name in ["levels", "projects", "moves", "offsite", "prepare", "health", "lost_link"]:
+            self.assertIn(f"lab-{name}", self.begun())
+        for file in TREE.glob("tests/lab/*/test_*.sh"):
+            if "tests/golden" in file.read_text():
+                self.assertIn(str(file.relative_to(TREE)), self.targets())
+        self.assertLessEqual({"lint", "unit", "tools/tidy"}, set(self.targets()))
+        self.assertEqual(self.lines[-1], f"{len(self.calls)} passed, 0 failed")
 
     def test_ci_fails_if_a_part_fails_or_a_users_test_skips(self):
-        for how in [{"SKIPS": "*browser.sh"}, {"SKIPS_ALL": "*upgrade.sh"},
-                    {"CRASHES": "*=1 unit"}, {"SILENT": "*rebuild*"}]:
+        for how in [{"SKIPS": "*projects.sh"}, {"SKIPS_ALL": "*levels.sh"},
+                    {"CRASHES": "*=1 unit"}, {"SILENT": "*replay*"}]:
             self.assertEqual(self.run_in_tree(".ci/run", **how), 1, how)
             self.assertRegex(self.lines[-1], r"^\d+ passed, 1 failed$")

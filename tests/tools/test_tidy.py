@@ -18,7 +18,7 @@ def function(name, body=""):
     return f"void {name}(void)\n{{\n{body}}}\n"
 
 
-TOOLS = ["tools/tidy", "tools/parts", "tools/parts_table.py"]
+TOOLS = ["tools/tidy", "tools/parts", "tools/parts_table.py", "tools/stage_table.py"]
 TABLE = """core/base/ rank=0
 core/io/ rank=6 edge
 applets/ uses=spec,cli
@@ -30,6 +30,7 @@ applets/daemon/managing/ uses=manager
 """
 CLEAN = {
     "tools/parts.txt": TABLE,
+    "tests/stages.txt": "",
     "applets/manager/manager.c": function("manager_step"),
     "applets/daemon/daemon.h": header("DAEMON", "void daemon_run(void);\n"),
     "applets/daemon/daemon.c": "struct daemon;\n" + function("daemon_run", "\tdisk_run();\n"),
@@ -115,6 +116,26 @@ class Tidy(unittest.TestCase):
         (self.top / name).unlink()
         self.assertRegex(done.stdout, rf"(?m)^{name}:\d+: .* \[{rule}\]$", text + done.stderr)
         self.assertEqual(done.returncode, 1)
+
+    def test_each_lab_has_a_stage_and_each_tier_fits_its_budget(self):
+        self.write("tests/lab/web/test_a.sh", "")
+        build = "build - build 60 120 - make\n"
+        good = build + "lab-a gate1 web 10 10 - ENGINE=host lab a\n"
+        self.write("tests/stages.txt", good + "b ci code 9 4000 - x\nc hunt code ~9 ~99999 - x")
+        self.assertEqual(self.tidy().returncode, 0)
+        labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(8))
+        for table, finding in [
+                (build, "no tier runs it"), (good + labs, "gate2 needs 66.7 minutes of 60"),
+                (good + "b ci code 9 4000 - x\nc check code 9 400 - x", "ci needs 40.7 minutes"),
+                (good + "b gate3 code 3600 1 build x", "gate3 needs 61.0 minutes"),
+                (good + "b ci code ~1 1 - x", "measured cost"), (good + build, "twice"),
+                (good + "b ci web 1 1 - ENGINE=host lab b", "no tests/lab/web/test_b.sh"),
+                (good + "b soon code 1 1 - x", "not a tier"), (good + "b ci code 1 - x", "write"),
+                (good + "b ci code 1 1 lab-a x", "must be a build")]:
+            self.write("tests/stages.txt", table)
+            done = self.tidy()
+            self.assertRegex(done.stdout, rf"(?m){finding}.* \[stages\]$")
+            self.assertEqual(done.returncode, 1)
 
     def test_the_judge_includes_nothing_of_the_product_but_its_lowest_layers(self):
         self.write("tests/sim/judge/rule.c", '#include "../disk.h"\n')

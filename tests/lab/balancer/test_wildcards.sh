@@ -22,7 +22,7 @@ load_lego() {
 	mkdir -p image/{bin,tmp} && cp "$(command -v "$LEGO")" image/lego && cp /bin/busybox image/bin || return
 	for file in sh cat sleep mkdir; do ln -s busybox "image/bin/$file"; done
 	for file in $(ldd image/lego | grep -o '/[^ ]*'); do cp --parents "$file" image; done
-	for i in 1 2; do tar -C image -c . | d "$i" import -c 'ENTRYPOINT ["/lego"]' - "$name" || return; done
+	for i in 1 2; do tar -C image -c . | image_import "$i" -c 'ENTRYPOINT ["/lego"]' - "$name" || return; done
 }
 start_servers() {
 	printf '%s\n' '@ 1 SOA ns admin 1 60 60 60 1' '@ 1 NS ns' "ns 1 A $ip" '*.dyn 1 CNAME me.dyndns.example.' >test.zone

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The helpers of lib.sh and tests/lab/run can fail: a negative check does when its command fails, and
+# The helpers of lib.sh and tests/lab/stage can fail: a negative check does when its command fails, and
 # with CI=true a skip does.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -53,26 +53,41 @@ check "a missed goal is no failure" has '^0 passed, 0 failed' script 'BENCH=; go
 check "but in a benchmark" has '^1 passed, 1 failed' script 'BENCH=1; goal ms 9 1; goal ms 1 9'
 check "a missing program is a skip" has '0 failed, 1 skipped' script 'CI=; unavailable a b'
 check "with CI=true a failure" exits 1 script 'CI=true; unavailable a b'
-check "unlike a test for make check-slow" has '0 failed, 1 skipped' script 'CI=true SLOW=; only_slow a'
 
-# A tree whose only test notes each run, and fails.
-tree=$LAB_TMP/tree
-mkdir -p "$tree/tests/lab" "$tree/tools"
-cp "$here/run" "$tree/tests/lab"
-ln -s /bin/true "$tree/tools/lab"
-for name in one two; do
-	echo "echo $name >>$tree/runs; echo '0 passed, 1 failed, 0 skipped'" >"$tree/tests/lab/test_$name.sh"
-done
-run() { LAB_JOBS=2 "$@" "$tree/tests/lab/run" test_one test_two; }
-check "failed files fail the run" exits 1 run env
-check "and do not run again" is $'one\ntwo' sort "$tree/runs"
+echo 'open-fault It is not mended.' >"$LAB_TMP/known"
+known() { script "KNOWN_FAULTS=$LAB_TMP/known; check_known $*"; }
+check "a known fault is named, and no failure" is $'KNOWN open-fault: a\n1 passed, 0 failed, 0 skipped' known open-fault a false
+check "but one if its check passes" exits 1 known open-fault a true
+check "another fault is a failure" exits 1 known open a false
+check "a mended one passes" has '^ok' known open a true
+
+# stage LINES [WORD...]: runs a test of these lines through tests/lab/stage, after `env WORD...`.
+stage() {
+	echo ". '$here/lib.sh'; $1" >"$LAB_TMP/test.sh"
+	env -u SWARMBOX_LAB -u LAB_ENGINE -u LAB_STORE -u LAB_CPU_FILE "${@:2}" "$here/stage" "$LAB_TMP/test.sh"
+}
+check "a failed file fails its stage" exits 1 stage 'exit 1'
+check "so does one that hangs" has 'FAIL .* ran past 1 s' stage 'sleep 600' LAB_LIMIT_S=1
 no_lab=(setpriv --bounding-set -sys_admin)
-check "without namespaces the lab is skipped" has '^0 passed, 0 failed, 2 skipped' run env CI= "${no_lab[@]}"
-check "with CI=true it fails" has '^0 passed, 2 failed' run env CI=true "${no_lab[@]}"
-check "also by its status" exits 1 run env CI=true "${no_lab[@]}"
+check "without namespaces the lab is skipped" has '^0 passed, 0 failed, 1 skipped' stage true CI= "${no_lab[@]}"
+check "with CI=true it fails" has '^0 passed, 1 failed' stage true CI=true "${no_lab[@]}"
+check "also by its status" exits 1 stage true CI=true "${no_lab[@]}"
+check "as without its engine" has '^FAIL  no engine none' stage true CI=true ENGINE=none ENGINES_DIR="$LAB_TMP"
+check "hosts lie in memory" is tmpfs stage 'stat -fc %T "$SWARMBOX_LAB"'
+check "unless they need a disk" is "" stage 'echo "${SWARMBOX_LAB:-}"' LAB_ON_DISK=1
+
+# The container and the daemon each end after 3 s of CPU time. Then the test is killed.
+stage 'lab_begin 1; x 1 docker info; burn="ulimit -t 3; while :; do :; done"
+	d 1 run lab/box sh -c "($burn); true"; x 1 setsid -f sh -c "$burn" | cat; kill -9 $$' \
+	LAB_CPU_FILE="$LAB_TMP/cpu" TMPDIR="$LAB_TMP" >"$LAB_TMP/info" 2>&1
+for fact in 'Server Version: 26\.' io.containerd.snapshotter '^ Version: +29\.' 'buildx: Docker Buildx'; do
+	check "the default engine has $fact" has "$fact" cat "$LAB_TMP/info"
+done
+check "a killed test leaves no host" not has "^$LAB_NAME" ls /run/netns
+check "its cost includes containers and daemons" is 2 awk '$1 > 2.8e6 { n++ } END { print n }' "$LAB_TMP/cpu"
 
 # wrong REGEX: no test has such a line.
-wrong() { not grep -nE --exclude=test_helpers.sh -- "$1" "$here"/test_*.sh; }
+wrong() { not grep -nE --exclude=test_helpers.sh -- "$1" "$here"/*/test_*.sh; }
 check "no test negates a pipeline to grep" wrong '(^|[[:space:]'\''"])(!|not) [^|;&]*\| *grep'
 check "none hides the failure of a command that should print nothing" \
 	wrong 'is ("" |0 ).*(; *|\|\| *)(true|:)['\''"]*$'
