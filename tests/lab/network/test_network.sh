@@ -31,10 +31,10 @@ worker=$(token 1 worker)
 check "a worker joins" join 2 --token "$worker" "$(address 1)"
 check "and another" join 3 --token "$worker" "$(address 1)"
 check "a network" sb 1 network create -d overlay "${with_ipv6[@]}" shop
-# Podman and containerd's store do not tell a built image from a pulled one. For a tag, the doctor would
-# report that the registry does not answer.
+# Podman does not tell a built image from a pulled one. For a tag, the doctor would report that the
+# registry does not answer.
 box=lab/box
-if { d 1 version; d 1 info; } | grep -qE 'Podman|snapshotter'; then box=$(d 1 image inspect -f '{{.Id}}' lab/box); fi
+if d 1 version | grep -q Podman; then box=$(d 1 image inspect -f '{{.Id}}' lab/box); fi
 check "a service with a task on each of two hosts" sb 1 service create --name web --replicas 2 \
 	--network shop --publish 8080:80 --constraint node.hostname!=h3 "$box"
 check "both run" eventually 20 is "1 1" bash -c "echo \$('$LAB' d 1 ps -q | wc -l) \$('$LAB' d 2 ps -q | wc -l)"
