@@ -65,6 +65,21 @@ static int depends_on_copy(const struct set_step *x)
 	return has_copy && is_unsettled;
 }
 
+/* A report names its generation, but no folder. So a member that returns to its former copy needs a
+ * new generation: else a late report of the abandoned copy would count for the former one. */
+static void fence_abandoned_copies(struct set_step *x)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		struct volume *v = x->set->members[i];
+		const struct volume *stored = state_volume(x->state, v->name);
+		const char *folder = stored && v->former ? stored->folder : NULL;
+
+		if (folder && !slice_is(slice_of(v->former->folder), folder) && !v->arrival &&
+		    !bound_unpacks(bound_writer(x->state, v, x->old_home), v))
+			members_begin_generation(x, v);
+	}
+}
+
 /* Gives the members one generation, of the present era. Restored managers must first hear from all
  * nodes: a new generation would hide a newer mark that is yet to come. */
 static void unite_members(struct set_step *x)
@@ -85,6 +100,8 @@ static void unite_members(struct set_step *x)
 		copies_outdate(set);
 	if (is_restored || (differs && !depends_on_copy(x)))
 		members_begin_generation(x, NULL);
+	else if (set->is_regrouped)
+		fence_abandoned_copies(x);
 	set->is_regrouped &= depends_on_copy(x);
 	for (uint32_t i = 0; may_resume && i < set->count; i++) {
 		struct volume *v = set->members[i];
