@@ -40,6 +40,7 @@ struct container {
 	uint64_t stop_us; /* from the signal to its end; see stops.h */
 	int hangs; /* no signal ends it before stop_us, or ever if that is 0 */
 	uint64_t told_us; /* when this run was told to end; 0 = never */
+	unsigned told_life, killed_life; /* its daemon's life then, and at that stop's SIGKILL */
 	int is_hidden; /* the engine does not know it, but its process may run */
 	int was_fenced; /* its worker has kept a fence for it */
 	int runs_cat; /* the last command that a user ran in it */

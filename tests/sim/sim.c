@@ -11,6 +11,7 @@
 #include "versions.h"
 #include "volume_users.h"
 #include "shares.h"
+#include "stops.h"
 #include "witness.h"
 
 enum {
@@ -381,6 +382,7 @@ static int has_converged(struct sim *sim, char why[256])
 	if (clients_quiet(sim))
 		clients_push(sim);
 	volume_users_follow(sim);
+	stops_start_forgotten(sim);
 	return witness_is_settled(sim, why) && check_converged(sim, 1, why) &&
 	       check_volumes_settled(sim, why) && shares_have_settled(sim, why);
 }

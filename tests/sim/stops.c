@@ -2,6 +2,7 @@
 #include "stops.h"
 #include <string.h>
 #include "engine.h"
+#include "model/condition.h"
 #include "witness.h"
 
 enum { KILLED_EXIT = 137, TERMINATED_EXIT = 143, STOP_MAX_S = 100000 };
@@ -20,9 +21,11 @@ static void kill_in_vain(struct sim *sim, struct happening *h)
 {
 	(void)sim;
 	h->host->engine.is_overdue = 1;
-	for (const struct container *c = h->host->engine.containers; c; c = c->next) {
-		if (c->serial == h->id && c->starts == h->more && c->state == RUNNING)
-			engine_event(h->host, c, "kill");
+	for (struct container *c = h->host->engine.containers; c; c = c->next) {
+		if (c->serial != h->id || c->starts != h->more || c->state != RUNNING)
+			continue;
+		c->killed_life = h->host->life;
+		engine_event(h->host, c, "kill");
 	}
 	h->host->engine.is_overdue = 0;
 }
@@ -36,6 +39,7 @@ int stops_signal(struct host *host, struct container *c, uint64_t grace_us)
 		check_stop(host, c);
 		judge_stop(witness_look(sim), host->number, c);
 		c->told_us = sim->now_us;
+		c->told_life = c->killed_life = host->life;
 		sim->marks[MARK_SLOW_STOP] += c->stop_us > MINUTE && grace_us > MINUTE;
 		sim->marks[MARK_HUNG_STOP] += c->hangs != 0;
 	}
@@ -70,6 +74,21 @@ void stops_release(struct host *host)
 		if (c->hangs && c->told_us && c->state == RUNNING)
 			engine_ended(host, c, KILLED_EXIT);
 		c->hangs = 0;
+	}
+}
+
+void stops_start_forgotten(struct sim *sim)
+{
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		for (struct container *c = host->engine.containers; c; c = c->next) {
+			const struct task *t = state_task(&sim->checks.shadow, c->task);
+
+			if (!t || !task_is_active(t) || condition_of_task(t) != SLOT_HALTED ||
+			    !judge_forgotten_stop(witness_judge(sim), c))
+				continue;
+			engine_started(host, c);
+			engine_event(host, c, "start");
+		}
 	}
 }
 

@@ -13,6 +13,9 @@ enum { STOPS_KILL_WAIT_US = 12 * SECOND }; /* so long Docker waits for the effec
 int stops_signal(struct host *host, struct container *c, uint64_t grace_us);
 /* The host's containers hang no longer: those that were told to end do so. */
 void stops_release(struct host *host);
+/* Runs `docker start` for each container that the known fault forgotten-stop has left down, so that
+ * all other checks still apply. */
+void stops_start_forgotten(struct sim *sim);
 
 /* Steps. The first two concern the containers that run now. args: an image, and seconds; an image;
  * a host. */

@@ -2,6 +2,7 @@
 #include "volume_steps.h"
 #include <string.h>
 #include "data_disks.h"
+#include "stops.h"
 #include "witness.h"
 
 void volume_steps_fill(struct scenario *s, char *const *args)
@@ -72,6 +73,7 @@ void volume_steps_judge(struct scenario *s, char *const *args)
 	char why[256];
 
 	(void)args;
+	stops_start_forgotten(s->sim);
 	if (!witness_is_settled(s->sim, why))
 		sim_convict(s->sim, why);
 }

@@ -15,6 +15,7 @@ void volume_steps_show(struct scenario *s, char *const *args);
 void volume_steps_change_disk(struct scenario *s, char *const *args);
 /* Transfers can no longer dial that host. */
 void volume_steps_hide_host(struct scenario *s, char *const *args);
-/* Fails unless each service with volumes runs, and has fresh copies. */
+/* Fails unless each service with volumes runs, and has fresh copies. First calls
+ * stops_start_forgotten. */
 void volume_steps_judge(struct scenario *s, char *const *args);
 #endif

@@ -11,7 +11,9 @@
 	X(EXCUSE_CLOCK, "the leader's clock jumped while a home was lost")
 
 /* Faults of the product. Each is an excuse only while tests/known-faults.txt has its name. */
-#define JUDGE_KNOWN_FAULTS(X)
+#define JUDGE_KNOWN_FAULTS(X) \
+	X(FAULT_LATE_PARTIAL_COPY, "late-partial-copy") \
+	X(FAULT_FORGOTTEN_STOP, "forgotten-stop")
 
 #define JUDGE_EXCUSE_NAME(name, text) name,
 

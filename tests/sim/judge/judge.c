@@ -162,6 +162,18 @@ const char *judge_find_unsettled(struct judge *j)
 	return NULL;
 }
 
+int judge_forgotten_stop(struct judge *j, const struct container *c)
+{
+	const int is_forgotten = j->backup_us < c->told_us && c->told_us < j->restored_us;
+
+	if (c->state != EXITED || !is_forgotten || c->killed_life == c->told_life ||
+	    !specs_of(j, c) || !judge_health_says(j, NULL, "was stopped at its engine"))
+		return 0;
+	judge_rule(j, FAULT_FORGOTTEN_STOP, "%s stays down after the swarm's own stop",
+		   specs_of(j, c)->name);
+	return 1;
+}
+
 /* ---- commands ---- */
 
 void judge_asked(struct judge *j, uint64_t id, struct slice method, struct slice target)

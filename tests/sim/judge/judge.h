@@ -77,6 +77,8 @@ void judge_read_health(struct judge *j);
 /* Returns NULL if each service with volumes runs, with copies of at most one interval's age; else
  * what is amiss. */
 const char *judge_find_unsettled(struct judge *j);
+/* Returns 1, after a verdict, if the known fault forgotten-stop keeps the container down. */
+int judge_forgotten_stop(struct judge *j, const struct container *c);
 
 /* ---- commands ---- */
 

@@ -79,6 +79,17 @@ static void demand_warning(struct judge *j, const struct start *s)
 		      "without the newest writes, and health hides it");
 }
 
+/* Returns 1 if the swarm has never shown the best copy, and has taken the one just before it, which
+ * has more volumes. The services must have used the same volumes ever since. */
+static int is_late_partial_copy(const struct start *s, const struct spare *best)
+{
+	const struct spare *whole = best->before;
+
+	return !best->is_shown && whole && whole->is_shown && whole->last == s->found &&
+	       whole->volume_count > best->volume_count &&
+	       s->volume->regrouped_us < whole->taken_us;
+}
+
 static void demand_best_copy(struct judge *j, const struct start *s)
 {
 	const struct spare *best = spares_best(j, s->volume);
@@ -86,7 +97,8 @@ static void demand_best_copy(struct judge *j, const struct start *s)
 	/* An import replaces the data, also if it is lost before a task has seen it. */
 	if (best && s->volume->imported_us < best->taken_us &&
 	    !content_includes(s->found, best->last))
-		rule_on_start(j, s, EXCUSE_NONE,
+		rule_on_start(j, s,
+			      is_late_partial_copy(s, best) ? FAULT_LATE_PARTIAL_COPY : EXCUSE_NONE,
 			      arena_printf(&j->arena, "with less than the copy on %s",
 					   j->world->machines[best->machine].name));
 }

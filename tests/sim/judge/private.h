@@ -59,6 +59,8 @@ struct spare {
 	int machine;
 	uint64_t taken_us, stored_us;
 	int lacks_volume; /* the copy is of other volumes, so it has no mark of this one */
+	uint32_t volume_count; /* of the whole copy */
+	int is_shown; /* by `volume ls` */
 	int is_reported; /* its machine has had the time to tell the leader */
 	/* At some time since then: */
 	int was_unwanted; /* no service asked for a copy */

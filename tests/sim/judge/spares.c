@@ -57,6 +57,7 @@ static void add_spare(struct judge *j, struct history *h, int machine,
 
 	*p = (struct spare){ h->spares,	  copied ? copied->last : NULL,	 machine,
 			     copy->at_us, .stored_us = j->world->now_us, .lacks_volume = !copied };
+	p->volume_count = copy->count;
 	h->spares = p;
 }
 
@@ -92,6 +93,8 @@ void spares_claimed(struct judge *j, const struct history *h, int machine)
 
 	while (p && p->machine != machine)
 		p = p->before;
+	if (p)
+		p->is_shown = 1;
 	/* The swarm must honour what it shows: at least the first copy that this peer has got. */
 	if (p && p == h->spares && !(p->before && p->before->machine == machine))
 		p->is_reported = 1;
