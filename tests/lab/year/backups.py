@@ -41,7 +41,7 @@ def keep_restored_rows(customers, backup, began):
 
 
 def keep_restored_files(customers, backup, before):
-    lines = set(eventually(30, lambda: fetch("files", "/cgi-bin/sums")).splitlines())
+    lines = set(eventually(30, lambda: fetch("files", "/cgi-bin/shop/sums")).splitlines())
     known = backup.files_after | dict(customers.files)
     present = {path: digest for path, digest in known.items() if f"{digest}  {path}" in lines}
     later = [path for path in present if path in before and path not in backup.files_after]

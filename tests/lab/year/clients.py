@@ -16,6 +16,7 @@ from shop import PORTS, STORES
 
 TIMEOUT_S = 20
 PAUSE_S = 0.1
+OWNERS = {"shop": "shop", "ledger": "clerk"}  # of the databases
 
 Row = namedtuple("Row", "id server sent acknowledged")
 
@@ -27,10 +28,11 @@ class UnservedError(ViolationError):
 class Session:
     """A connection to PostgreSQL, with the simple queries of its protocol's version 3."""
 
-    def __init__(self, connection):
+    def __init__(self, connection, name):
         with connection:  # The stream keeps it open.
             self.stream = connection.makefile("rwb")
-        self.exchange(b"", struct.pack("!I", 3 << 16) + b"user\0postgres\0\0")
+        login = f"user\0{OWNERS[name]}\0database\0{name}\0\0"
+        self.exchange(b"", struct.pack("!I", 3 << 16) + login.encode())
 
     def exchange(self, kind, body):
         values = []
@@ -53,9 +55,9 @@ class Session:
         return self.exchange(b"Q", text.encode() + b"\0")
 
 
-def database(host=MANAGER, timeout_s=TIMEOUT_S):
+def database(host=MANAGER, timeout_s=TIMEOUT_S, name="shop"):
     try:
-        return Session(socket.create_connection((address(host), PORTS["db"]), timeout_s))
+        return Session(socket.create_connection((address(host), PORTS["db"]), timeout_s), name)
     except OSError as error:
         raise UnservedError(f"db at h{host}: {error!r}") from None
 
@@ -63,7 +65,7 @@ def database(host=MANAGER, timeout_s=TIMEOUT_S):
 def fetch(role, path, body=None, host=MANAGER, timeout_s=TIMEOUT_S):
     try:
         with closing(http.client.HTTPConnection(address(host), PORTS[role], timeout_s)) as server:
-            server.request("POST" if body else "GET", path, body)
+            server.request("POST" if body else "GET", path, body, {"Host": "shop.test"})
             response = server.getresponse()
             text = response.read().decode().strip()
     except (OSError, http.client.HTTPException) as error:
@@ -112,24 +114,27 @@ class Customers:
     def visit(self):
         answer_of("web", self.entry)
 
-    def insert(self, session):
-        number, sent = next(self.numbers), time.monotonic()
+    def insert(self, session, ledger):
+        """The invoice comes first, so that each backup with the order has it, too."""
+        number = next(self.numbers)
+        ledger.query(f"insert into invoices values ({number})")
+        sent = time.monotonic()
         [server] = session.query(
             f"insert into orders values ({number}) returning pg_postmaster_start_time()")
         self.rows.append(Row(number, server, sent, time.monotonic()))
 
     def order(self):
-        """Keeps a connection for some rows, as a pool does."""
-        session = database()
+        """Keeps its connections for some rows, as a pool does."""
+        sessions = [database(name=name) for name in OWNERS]
         for _ in range(5):
-            self.insert(session)
+            self.insert(*sessions)
             time.sleep(PAUSE_S)
 
     def upload(self):
         number = next(self.numbers)
         path = f"{random.choice(STORES)}/{number}.jpg"
         content = random.randbytes(random.randint(1, 20000))
-        if fetch("files", f"/cgi-bin/put?{path}", content) != "stored":
+        if fetch("files", f"/cgi-bin/shop/put?{path}", content) != "stored":
             raise UnservedError(f"files: {path} was not stored")
         self.files[path] = hashlib.md5(content).hexdigest()
 
@@ -139,9 +144,9 @@ class Customers:
         A connection through the published port would end when the service is removed.
         """
         if role == "db":
-            session = Session(connect_inside(container, 5432))
-            self.insert(session)
-            return Client(lambda: self.insert(session)).leaves.set
+            sessions = [Session(connect_inside(container, 5432), name) for name in OWNERS]
+            self.insert(*sessions)
+            return Client(lambda: self.insert(*sessions)).leaves.set
         upload = connect_inside(container, 80)
         upload.sendall(b"POST /cgi-bin/slow HTTP/1.0\r\nContent-Length: 1\r\n\r\n")
         return upload.close

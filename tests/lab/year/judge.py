@@ -30,9 +30,17 @@ def rows_are_there(customers):
     require(not lost, f"{len(lost)} of {len(wanted)} committed rows are gone")
 
 
+def application_finds_rows(customers):
+    wanted = {str(row.id) for row in list(customers.rows)}
+    for table in ("orders", "invoices"):
+        found = eventually(10, partial(fetch, "proxy", f"/cgi-bin/shop/{table}")).split()
+        lost = wanted - set(found)
+        require(not lost, f"the application lacks {len(lost)} of {len(wanted)} committed {table}")
+
+
 def files_are_there(customers):
     wanted = dict(customers.files)
-    lines = set(eventually(10, lambda: fetch("files", "/cgi-bin/sums")).splitlines())
+    lines = set(eventually(10, lambda: fetch("files", "/cgi-bin/shop/sums")).splitlines())
     lost = [path for path, digest in wanted.items() if f"{digest}  {path}" not in lines]
     require(not lost, f"{len(lost)} of {len(wanted)} uploads are gone or damaged: {lost[:5]}")
 
@@ -55,7 +63,8 @@ def files_had_one_writer(_customers):
         require(not repeated, f"two servers wrote to {store} side by side: {repeated}")
 
 
-DATA_CHECKS = (rows_had_one_writer, rows_are_there, files_had_one_writer, files_are_there)
+DATA_CHECKS = (rows_had_one_writer, rows_are_there, application_finds_rows,
+               files_had_one_writer, files_are_there)
 
 
 # ---- what a command has promised ----
@@ -69,10 +78,10 @@ def is_deployed(shop):
     missing = replicas_of(shop) - Counter(container.service for container in containers())
     require(not missing, f"these replicas do not run: {dict(missing)}")
     for (role, service), host in itertools.product(shop.items(), HOSTS):
-        for _ in range(REPLICAS[role]):
-            answer = eventually(10, partial(answer_of, role, host))
+        for way in ([role, "route"] if role == "web" else [role]) * REPLICAS[role]:
+            answer = eventually(10, partial(answer_of, way, host))
             require(answer == service.answer(),
-                    f"{role} at h{host} answers '{answer}' instead of '{service.answer()}'")
+                    f"{way} at h{host} answers '{answer}' instead of '{service.answer()}'")
 
 
 def nothing_else_runs(shop):

@@ -2,21 +2,21 @@
 
 import os
 import subprocess
+import sys
 from contextlib import contextmanager
+from pathlib import Path
 
-from hosts import run
-
-ADDRESS = os.environ.get("REGISTRY", "")
-NAMES = {"db": "postgres", "files": "box"}
+ADDRESS = os.environ.get("SHOP_REGISTRY", "")
+PUBLISH = Path(__file__).resolve().parents[1] / "shop/publish.py"
+NAMES = {"db": "postgres", "files": "base"}
 VERDICTS = {"down": ["REJECT", "--reject-with", "tcp-reset"], "slow": ["DROP"]}
 
 
 def publish(role, edition):
     """Pushes an edition that no host has, and returns its name."""
-    image, first = (f"{ADDRESS}/{NAMES[role]}:{number}" for number in (edition, 1))
-    run(f"printf 'FROM {first}\\nENV EDITION={edition}\\n' | docker build -q -t {image} - && "
-        f"docker push {image} && docker rmi {image}")
-    return image
+    image = f"{NAMES[role]}:{edition}"
+    subprocess.run([sys.executable, "-BS", PUBLISH, image], check=True)
+    return f"{ADDRESS}/{image}"
 
 
 @contextmanager

@@ -1,22 +1,29 @@
-"""The shop's checkout. A shop is a dictionary with a Service for each of three roles:
+"""The shop's checkout: ../shop/project, and a compose file that extends its services.
+
+A shop is a dictionary with a Service for each of four roles:
 
     db      PostgreSQL on a volume. It stops only when its last client has left.
     files   takes uploads into a volume and into ./media. It also finishes its requests first.
-    web     two built replicas without data, which are updated with start-first.
+    web     two built replicas with a route, which are updated with start-first.
+    proxy   nginx before web. The operator never edits it.
+
+In the project, web has the uploads. Here `files` takes them with web's code, so that web must
+serve through each drain, and a second writer of the files is a violation.
 
 Each server tells its clients all that the operator can edit.
 """
 
 import json
-import os
 from dataclasses import dataclass, replace
 
 from hosts import MANAGER, checkout
 
 GRACE_S = 10
-REPLICAS = {"db": 1, "files": 1, "web": 2}
-PORTS = {"db": 5432, "files": 8081, "web": 8080}
+REPLICAS = {"db": 1, "files": 1, "web": 2, "proxy": 1}
+PORTS = {"db": 5432, "files": 8081, "web": 8080, "proxy": 8088, "route": 80}
 STORES = ("uploads", "media")
+PROJECT_FILE = "project.yaml"
+ALERTS = {"deploy": {"labels": {"swarmbox.alert-after": "5s"}}}
 
 
 @dataclass(frozen=True)
@@ -33,7 +40,17 @@ class Service:
         return f"{self.name} {self.edition} {self.setting} {self.mount} {self.life_s}"
 
 
-FIRST = {role: Service(role, port) for role, port in PORTS.items()}
+class Proxy(Service):
+    def answer(self):
+        return "proxy 1"
+
+
+FIRST = {
+    "db": Service("db", PORTS["db"], mount="/var/lib/postgresql/data"),
+    "files": Service("files", PORTS["files"]),
+    "web": Service("web", PORTS["web"]),
+    "proxy": Proxy("proxy", PORTS["proxy"]),
+}
 
 
 def edited(shop, role, **changes):
@@ -41,12 +58,12 @@ def edited(shop, role, **changes):
 
 
 # All versions of a service have the same command, as with a public image.
-PRELUDE = '[ -z "$BROKEN" ] || exit 1; ANSWER="$NAME $EDITION $SETTING $MOUNT $LIFE"\n'
-DB = """
-[ -e $MOUNT/PG_VERSION ] ||
-    { $PG_BIN/initdb -Nk -U postgres $MOUNT && echo host all all all trust >>$MOUNT/pg_hba.conf; }
-exec $PG_BIN/postgres -D $MOUNT -h '*' -k '' -c cluster_name="$ANSWER"
+PRELUDE = """
+[ -z "$BROKEN" ] || exit 1
+[ ! -e /www/version ] || read -r EDITION </www/version
+ANSWER="$NAME $EDITION $SETTING $MOUNT $LIFE"
 """
+DB = 'exec docker-entrypoint.sh postgres -c cluster_name="$ANSWER"'
 # A server that runs signs each store's journal. Two writers show as signatures that alternate.
 FILES = """
 echo "$ANSWER" >/www/answer
@@ -66,56 +83,65 @@ sleep $LIFE & wait
 exit 1
 """
 SCRIPTS = {
-    "put": 'file=$MOUNT/$QUERY_STRING\nhead -c $CONTENT_LENGTH >$file && sync $file && echo stored',
-    "sums": "cd $MOUNT && md5sum */*.jpg",
     "writers": "uniq $MOUNT/$QUERY_STRING/journal",
     "slow": "head -c $CONTENT_LENGTH >/dev/null\necho done",
 }
 
 
-def common_keys(service, program, port):
+def common_keys(service, program, port, **variables):
     return {
         "command": ["/bin/sh", "-c", (PRELUDE + program).replace("$", "$$")],
         "environment": {"NAME": service.name, "SETTING": str(service.setting),
                         "MOUNT": service.mount, "BROKEN": "yes" if service.is_broken else "",
-                        "LIFE": str(service.life_s), "PG_BIN": os.environ["PG_BIN"]},
+                        "LIFE": str(service.life_s)} | variables,
         "ports": [f"{service.port}:{port}"],
         "restart": "unless-stopped",
         "stop_signal": "SIGTERM",
         "stop_grace_period": f"{GRACE_S}s",
-        "deploy": {"labels": {"swarmbox.alert-after": "5s"}},
-    }
+    } | ALERTS
+
+
+def extending(role):
+    """Without depends_on, each service must run wherever the others are down."""
+    return {"extends": {"file": PROJECT_FILE, "service": role}, "depends_on!": []}
 
 
 def compose_file(shop):
+    """A key that ends in "!" replaces the project's value, instead of adding to it."""
     db, files, web = shop["db"], shop["files"], shop["web"]
-    registry = os.environ["REGISTRY"]
+    postgres = {"PGDATA": db.mount, "POSTGRES_INITDB_ARGS": "--data-checksums",
+                "POSTGRES_HOST_AUTH_METHOD": "trust"}
     services = {
-        db.name: common_keys(db, DB, 5432) | {
-            "image": f"{registry}/postgres:{db.edition}",
-            "user": "nobody",
-            "volumes": [f"rows:{db.mount}"],
+        db.name: extending("db") | common_keys(db, DB, 5432, **postgres) | {
+            "image": f"$REGISTRY/postgres:{db.edition}",
+            "volumes!": [f"rows:{db.mount}", "./db/init:/docker-entrypoint-initdb.d:ro"],
         },
         files.name: common_keys(files, FILES, 80) | {
-            "image": f"{registry}/box:{files.edition}",
+            "image": f"$REGISTRY/base:{files.edition}",
             "volumes": [f"uploads:{files.mount}/uploads", f"./media:{files.mount}/media",
                         "./scripts:/www/cgi-bin:ro"],
         },
-        web.name: common_keys(web, WEB, 80) | {
-            "build": "web",
-            "healthcheck": {"test": "wget -qO- 127.0.0.1/answer", "interval": "1s", "retries": 60},
+        web.name: extending("web") | common_keys(web, WEB, 80, PGHOST=db.name) | {
+            "volumes!": [],
+            # A program with a short life must be rolled out before it fails.
+            "healthcheck": {"interval": "1s"} if web.life_s < Service.life_s else {},
         },
+        "proxy": extending("proxy") | ALERTS,
     }
-    services[web.name]["deploy"] |= {
-        "replicas": REPLICAS["web"], "update_config": {"order": "start-first", "monitor": "1s"}}
-    return json.dumps({"services": services, "volumes": {"rows": {}, "uploads": {}}}, indent=2)
+    text = json.dumps({"services": services, "volumes": {"rows": {}, "uploads": {}}}, indent=2)
+    return text.replace('!": ', '": !override ')
+
+
+def set_project_aside():
+    (checkout(MANAGER) / "compose.yaml").rename(checkout(MANAGER) / PROJECT_FILE)
 
 
 def check_out(shop):
     """Writes the files that differ, as git does."""
     texts = {
-        "compose.yml": compose_file(shop),
-        "web/Dockerfile": f"FROM {os.environ['REGISTRY']}/box:1\nENV EDITION={shop['web'].edition}",
+        "compose.yaml": compose_file(shop),
+        "web/app/version": f"{shop['web'].edition}\n",
+        "scripts/shop": (checkout(MANAGER) / "web/app/cgi-bin/shop").read_text(),
     }
     for name, script in SCRIPTS.items():
         texts[f"scripts/{name}"] = f"#!/bin/sh\nprintf 'Content-Type: text/plain\\n\\n'\n{script}\n"

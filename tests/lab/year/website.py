@@ -48,7 +48,7 @@ def start_sshd():
 
 
 def write_first_checkout(folder):
-    image = f"{os.environ['REGISTRY']}/box:1"
+    image = f"{os.environ['SHOP_REGISTRY']}/base:1"
     services = {
         "db": SERVICE | {"image": image, "command": "sleep 9999999", "volumes": ["./data:/data"]},
         "web": SERVICE | {"build": "web", "command": "httpd -f -h /www", "ports": [f"{PORT}:80"],

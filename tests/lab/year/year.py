@@ -4,6 +4,7 @@ Each week has a step of steps.py, and every other one a fault of faults.py: "ima
 web" changes the database's image while a host of web loses its power. After each week:
 
   - Every acknowledged row and file is there, and no two servers have written side by side.
+    The application finds the rows in both databases, asked through the proxy.
     After a restore, the rows and files are those of the chosen backup.
   - Each command that exited with 0 did what it said, and no command failed without a reason.
   - `health` has named each lasting outage, and is calm now that the clients are served.
@@ -19,10 +20,11 @@ import sys
 import time
 
 import judge
-from clients import Customers, database
+from clients import Customers
 from faults import FAULTS, NO_FAULT, STOPPED
 from hosts import Command, ViolationError, eventually, mount_disk, on_all, require
 from person import Operator
+from shop import set_project_aside
 from steps import STEPS, take_failed_visits
 
 
@@ -58,9 +60,9 @@ def parse(line):
 
 def open_shop():
     on_all(mount_disk)
+    set_project_aside()
     operator = Operator()
     operator.deploy(operator.shop)
-    database().query("create table orders (id int primary key)")
     operator.customers = Customers()
     judge.customers_are_served(operator.customers)
     return operator
