@@ -2,11 +2,11 @@
  *
  * No filter lets the engine spare a volume by its name. So this file lists the unused volumes,
  * chooses among them by the engine's rules, and removes them one by one. The engine itself gets
- * each prune that cannot take a needed volume. */
+ * the prune only if the swarm needs no volume here. */
 #include "applets/worker/clients/prune_request.h"
 #include "base/mem.h"
 #include "http/url.h"
-#include "model/volume.h"
+#include "model/kept.h"
 
 enum {
 	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */
@@ -185,11 +185,7 @@ void prune_pump(struct pruner *pruner)
 		return;
 	const int is_ready = pruner->engine->state == ENGINE_UP && pruner->session->settled;
 
-	/* With any other filter, Podman takes named volumes also without `all`. */
-	if (!p->is_of_images && pruner->engine->state == ENGINE_UP &&
-	    !pruner->engine->versions.is_podman && !takes_named_volumes(pruner))
-		prune_request_refuse(pruner, REPLY_BY_ENGINE, "");
-	else if (is_ready && !p->is_of_images)
+	if (is_ready && !p->is_of_images)
 		begin_prune(pruner);
 	else if (is_ready && image_prune_is_informed(pruner))
 		image_prune_begin(pruner);
@@ -209,7 +205,7 @@ void prune_pump(struct pruner *pruner)
 			"later, or name the volumes with 'docker volume rm'");
 }
 
-/* Docker takes only local volumes without options. */
+/* Docker takes only local volumes without options. It knows anonymous ones by their label. */
 static int matches_prune(struct pruner *pruner, const struct json *volume)
 {
 	if (!prune_request_matches_labels(pruner, volume))
@@ -217,6 +213,8 @@ static int matches_prune(struct pruner *pruner, const struct json *volume)
 	if (pruner->engine->versions.is_podman)
 		return takes_named_volumes(pruner) ||
 		       !volume_name_is_valid(json_text(pruner->step->arena, volume, "Name"));
+	if (!takes_named_volumes(pruner) && !json_get(json_get(volume, "Labels"), KEPT_IMAGE_LABEL))
+		return 0;
 	return slice_is(json_string(json_get(volume, "Driver")), "local") &&
 	       !json_count(json_get(volume, "Options"));
 }

@@ -46,4 +46,15 @@ check "  takes that, too" not has_image rubbish
 check "  and spares the service's image" has_image needed
 check "  and the volume" x 1 test -e "$(folder_of data)/mark"
 check "  and a task still starts" sb 1 service scale later=2
+
+mkdir "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1
+echo 'services: {db: {image: declares, command: [/busybox, sleep, "999"], stop_signal: SIGKILL}}' >compose.yaml
+cp "$(command -v busybox)" .
+check "an image with a VOLUME" eval 'tar c busybox | d 1 import -c "VOLUME /d" - declares'
+check "  in which a project writes" eval 'sb 1 compose up -d && sb 1 compose exec -T db /busybox touch /d/mark'
+loose=$(d 1 inspect -f '{{range .Mounts}}{{.Name}}{{end}}' "$(d 1 create declares true)")
+check "the project stops, and containers are pruned" eval 'sb 1 compose stop && d 1 container prune -f'
+check "a plain prune takes another container's volume" has "^${loose:-none}$" api 1 volume prune -f
+check "  and spares the project's" eval 'x 1 timeout $((20 + PATIENCE_S)) "$SWARMBOX" compose up -d &&
+	sb 1 compose exec -T db /busybox ls /d/mark'
 lab_end

@@ -390,8 +390,11 @@ TEST(a_prune_spares_needed_volumes_and_follows_the_filters_of_docker)
 	CHECK(strstr(prune_rig(r, "/v1.41", "{'until':['1h']}"), "invalid filter 'until'"));
 	CHECK(strstr(prune_rig(r, "/v1.47", "{'all':['yes']}"), "invalid filter 'all'"));
 	CHECK(strstr(prune_rig(r, "/v1.41", "{"), "invalid filter"));
-	prune_rig(r, "/v1.47", "");
-	CHECK_INT(r->status, REPLY_BY_ENGINE);
+	r->other_unused =
+		"{'Volumes':[{'Name':'y','Driver':'local'},"
+		"{'Name':'kept','Driver':'local','Labels':{'com.docker.volume.anonymous':''}},"
+		"{'Name':'x','Driver':'local','Labels':{'com.docker.volume.anonymous':''}}]}";
+	CHECK(strstr(prune_rig(r, "/v1.47", ""), "[\"x\"]"));
 	rig_free(r);
 }
 
@@ -458,8 +461,7 @@ TEST(a_prune_ignores_no_filter)
 	struct rig *r = rig_new(1);
 
 	need_two_volumes(r);
-	prune_rig(r, "/v1.41", "{'all':['false']}");
-	CHECK_INT(r->status, REPLY_BY_ENGINE);
+	CHECK(strstr(prune_rig(r, "/v1.41", "{'all':['false']}"), "\"VolumesDeleted\":[]"));
 	for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
 		r->status = 0;
 		rig_step(r, (struct event){ .kind = EVENT_REQUEST,
