@@ -1,7 +1,8 @@
 """The one queue of builds and tests: what takes longest starts first, as soon as it has what it needs.
 
-Labs mostly wait, so several run for each core, and all work that no lab awaits yields to them. One
-build runs at a time: it uses all cores, and two makes in one folder would write the same files.
+All other work yields to the labs. Each core has one lab, and more start while these
+leave time: on a full machine, their health checks and clients would only waste it. One build runs at
+a time: it uses all cores, and two makes in one folder would write the same files.
 """
 
 import json
@@ -18,7 +19,8 @@ import stage_table
 from stage_run import Result, Run
 from stage_table import PREPARATION, Stage
 
-YIELD = 10
+NICE = {"lab": 0, "download": 0, "build": 3, "test": 10}
+SAMPLE_S, SPARE = 3, 0.2  # a further lab starts after so long with this share of spare time
 PROGRESS_S = 20  # between two lines of progress, except on a terminal
 NOTABLE = re.compile(r"(?m)^(?:SKIP|KNOWN|.*: warning: ).*\n")
 
@@ -30,6 +32,27 @@ def cores() -> int:
 def tell(text: str) -> None:
     """On a terminal, the text replaces the line of progress."""
     print("\r\033[K" * sys.stdout.isatty() + text, end="", flush=True)
+
+
+class Load:
+    """Watches the time in which the cores are idle, or do work that yields."""
+
+    def __init__(self) -> None:
+        self.restart()
+
+    def restart(self) -> None:
+        self.since = time.monotonic()
+        ticks = [int(word) for word in Path("/proc/stat").read_text().split()[1:8]]
+        _, nice, _, idle, iowait, _, _ = ticks
+        self.spare, self.all = nice + idle + iowait, sum(ticks)
+
+    def has_spare_time(self) -> bool:
+        """Is true at most once for each sample."""
+        if time.monotonic() - self.since < SAMPLE_S:
+            return False
+        spare, total = self.spare, self.all
+        self.restart()
+        return self.spare - spare >= SPARE * (self.all - total)
 
 
 class Passes:
@@ -64,12 +87,13 @@ class Passes:
 class Queue:
     """A need that is not among the stages counts as met. A stage's output is printed if it fails."""
 
-    def __init__(self, stages: list[Stage], logs: Path, lab_jobs: int) -> None:
+    def __init__(self, stages: list[Stage], logs: Path, lab_jobs: int | None) -> None:
         chains = stage_table.chains(stages)
         self.waiting = sorted(stages, key=lambda stage: -chains[stage.name])
         self.stages = {stage.name: stage for stage in stages}
-        self.urgent = stage_table.with_needs(self.stages, [s for s in stages if s.file])
-        self.places = {"lab": lab_jobs, "test": cores(), "build": 1, "download": 1}
+        self.places = {"lab": lab_jobs or cores(), "test": cores(), "build": 1, "download": 1}
+        self.labs_max = lab_jobs or stage_table.LABS_PER_CORE * cores()
+        self.load = Load()
         self.logs = logs
         self.running: list[Run] = []
         self.results: dict[str, Result] = {}
@@ -86,6 +110,8 @@ class Queue:
                 time.sleep(0.05)
                 if self.collect() or not self.running:
                     self.start_ready()
+                if self.load.has_spare_time():
+                    self.start_ready(min(self.taken("lab") + 1, self.labs_max))
                 self.show_progress()
         finally:
             for run in self.running:
@@ -94,11 +120,15 @@ class Queue:
                 run.process.wait()
         return self.results
 
-    def start_ready(self) -> None:
+    def taken(self, lane: str) -> int:
+        return sum(run.stage.lane == lane for run in self.running)
+
+    def start_ready(self, labs: int = 0) -> None:
+        places = {**self.places, "lab": max(labs, self.places["lab"])}
         for stage in list(self.waiting):
             needs = [need for need in stage.needs if need in self.stages]
-            taken = sum(run.stage.lane == stage.lane for run in self.running)
-            if taken < self.places[stage.lane] and all(need in self.results for need in needs):
+            has_place = self.taken(stage.lane) < places[stage.lane]
+            if has_place and all(need in self.results for need in needs):
                 self.waiting.remove(stage)
                 self.start(stage, [need for need in needs if not self.results[need].passed])
 
@@ -112,7 +142,7 @@ class Queue:
         else:
             tell(f"-- {stage.name} begins\n")
             place = min(set(range(1, len(self.running) + 2)) - {run.place for run in self.running})
-            self.running.append(Run(stage, self.logs, place, 0 if stage in self.urgent else YIELD))
+            self.running.append(Run(stage, self.logs, place, NICE[stage.lane]))
 
     def collect(self) -> bool:
         """Returns whether a stage has ended."""
@@ -134,7 +164,7 @@ class Queue:
 
     def show_progress(self) -> None:
         now, is_terminal = time.monotonic(), sys.stdout.isatty()
-        if self.prints_all and self.running and 1 in (len(self.stages), self.places["lab"]):
+        if self.prints_all and self.running and 1 in (len(self.stages), self.labs_max):
             output = self.running[0].output()
             end = output.rfind("\n") + 1
             tell(output[self.printed:end])

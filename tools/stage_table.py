@@ -14,7 +14,7 @@ TIERS = (*CI, *GATE, "hunt", "weekly")
 # The minutes that these tiers may take, one after the other, on a clean clone with two cores.
 BUDGETS = {("check",): 10, CI: 40, **{(part,): 60 for part in GATE}}
 CORES = 2
-LABS_PER_CORE = 3
+LABS_PER_CORE = 4
 # The share of the time in which the cores have work. The rest goes to packages and to the last labs.
 BUSY = 0.9
 MARKS = {"disk", "skips"}

@@ -123,9 +123,9 @@ class Tidy(unittest.TestCase):
         good = build + "lab-a gate1 web 10 10 - ENGINE=host lab a\n"
         self.write("tests/stages.txt", good + "b ci code 9 4000 - x\nc hunt code ~9 ~99999 - x")
         self.assertEqual(self.tidy().returncode, 0)
-        labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(8))
+        labs = "".join(f"lab-{n} gate2 web 3000 1 - ENGINE=host lab a\n" for n in range(10))
         for table, finding in [
-                (build, "no tier runs it"), (good + labs, "gate2 needs 66.7 minutes of 60"),
+                (build, "no tier runs it"), (good + labs, "gate2 needs 62.5 minutes of 60"),
                 (good + "b ci code 9 4000 - x\nc check code 9 400 - x", "ci needs 40.7 minutes"),
                 (good + "b gate3 code 3600 1 build x", "gate3 needs 61.0 minutes"),
                 (good + "b ci code ~1 1 - x", "measured cost"), (good + build, "twice"),

@@ -6,15 +6,18 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/alone.sh"
 lab_begin 2
 
-check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
-check "alone: ciphers and certificates" alone tls
-check "alone: clients that leave, logins, quiet streams" alone exchanges
-check "alone: HTTP/2, TLS to backends, names, passthrough" alone multiplex
-check "alone: one client takes nothing from the others" alone fairness
-check "alone: middlewares, with curl and htpasswd" alone middlewares
-check "alone: ACME with a mock of Boulder" alone automatic
-check "alone: routes, balancing, failures under load" alone balance
-[ -n "${SHORT:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
+# These do not use the wire, so a run without IPv4 would only repeat them.
+if [ $WIRE = 4 ]; then
+	check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
+	check "alone: ciphers and certificates" alone tls
+	check "alone: clients that leave, logins, quiet streams" alone exchanges
+	check "alone: HTTP/2, TLS to backends, names, passthrough" alone multiplex
+	check "alone: one client takes nothing from the others" alone fairness
+	check "alone: middlewares, with curl and htpasswd" alone middlewares
+	check "alone: ACME with a mock of Boulder" alone automatic
+	check "alone: routes, balancing, failures under load" alone balance
+	[ -n "${SHORT:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
+fi
 
 certificate() {
 	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj "/CN=$1" \

@@ -21,7 +21,10 @@ check "a container on each" d 1 run -d --name web -p 80:80 --restart always lab/
 check "and on the other" d 2 run -d --name web -p 80:80 --restart always lab/box
 check "a client on the wire" eventually 5 who 0 "$("$LAB" ip 1)"
 check "host to host" eventually 5 who 1 h2
-check "no registry" has "connection refused" d 1 pull nowhere/nothing
+check "no registry" has "connection refused" d 1 pull nowhere.test/nothing
+hub="connection refused"
+[ "${LAB_STORE:-}" != containerd ] || hub="401 Unauthorized"
+check "and no image at Docker Hub" has "$hub" d 1 pull nowhere/nothing
 
 for i in 0 1; do check "host $i cannot write this machine's /usr and /etc" writes_apart x $i; done
 check "nor can a command in a container's network" writes_apart x 1 nsenter -t "$(pid 1)" -n

@@ -29,8 +29,15 @@ check "with a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "and another one" join 3 --token "$(token 1 worker)" "$(address 1)"
 here=node.hostname==$(x 2 hostname)
 
-check "without the login a task cannot start" has 'no basic auth credentials|unauthorized|denied' \
-	sb 1 service create --name no --constraint "$here" "$image"
+is_refused() {
+	has 'no basic auth credentials|[Uu]nauthorized|denied' sb 1 service create --name no --constraint "$here" "$image"
+}
+if [ "$(store_of 1)" = containerd ]; then
+	check_known unasked-counts-as-built "without the login, the manager does not lend its own copy" is_refused
+	check "that copy loses its name" eval 'sb 1 service rm no && d 1 rmi "$image" && eventually 30 is "" d 2 ps -aq &&
+		d 2 rmi -f "$image"'
+fi
+check "without the login a task cannot start" is_refused
 check "it goes" sb 1 service rm no
 check "with the login it can" with_login "$SWARMBOX" service create --name web --with-registry-auth \
 	--constraint "$here" "$image"

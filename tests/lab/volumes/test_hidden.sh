@@ -21,7 +21,7 @@ volumes: {data: }
 Y
 d 1 save lab/box >../box.tar
 check "both stores have the image" eval 'switch_store "{\"storage-driver\": \"vfs\"}" && d 1 load <../box.tar &&
-	switch_store "{\"storage-driver\": \"overlay2\"}"'
+	switch_store {}'
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "a project that has restarted in place" eval 'c up -d && c restart'
 check "a service" sb 1 service create -q --name db --restart-delay 0s --mount source=data,target=/d lab/box sh -c "$writer"
