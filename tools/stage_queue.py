@@ -20,7 +20,7 @@ from stage_run import Result, Run
 from stage_table import PREPARATION, Stage
 
 NICE = {"lab": 0, "download": 0, "build": 3, "test": 10}
-SAMPLE_S, SPARE = 3, 0.2  # a further lab starts after so long with this share of spare time
+SAMPLE_S, SPARE = 3, 0.1  # a further lab starts after so long with this share of spare time
 PROGRESS_S = 20  # between two lines of progress, except on a terminal
 NOTABLE = re.compile(r"(?m)^(?:SKIP|KNOWN|.*: warning: ).*\n")
 
@@ -137,7 +137,8 @@ class Queue:
             tell(f"SKIP  {stage.name}: it needs {lacking[0]}\n")
             self.results[stage.name] = Result(skipped=1)
         elif self.passes and (result := self.passes.recall(stage)):
-            tell(f"== {stage.name} has passed with these inputs\n")
+            skips = f", and skipped {result.skipped}: see its output" if result.skipped else ""
+            tell(f"== {stage.name} has passed with these inputs{skips}\n")
             self.results[stage.name] = result
         else:
             tell(f"-- {stage.name} begins\n")
@@ -150,6 +151,7 @@ class Queue:
         for run, result in ended:
             name, output = run.stage.name, run.output()
             self.running.remove(run)
+            run.log.close()
             self.results[name] = result
             if self.passes:
                 self.passes.note(run.stage, result)

@@ -40,9 +40,9 @@ class Result:
 def judge(stage: Stage, status: int, output: str, is_ci: bool) -> tuple[Result, str]:
     """Returns the counts, and a line that explains what the output itself does not."""
     if stage.tier == PREPARATION:
-        if status and stage.subject == "download" and not is_ci:
-            return Result(skipped=1), f"SKIP  {stage.name}: the download has failed\n"
-        return (Result(failed=1), f"FAIL  ended with status {status}\n") if status else (Result(1), "")
+        if status:
+            return Result(failed=1), f"FAIL  ended with status {status}\n"
+        return Result(passed=1), ""
     counts = COUNT.findall(output)
     result = Result(*(int(number or 0) for number in counts[-1])) if counts else Result()
     if result.failed:
@@ -62,14 +62,15 @@ class Run:
 
     def __init__(self, stage: Stage, logs: Path, place: int, nice: int) -> None:
         self.stage, self.place, self.began = stage, place, time.monotonic()
-        self.log, self.cpu_file = logs / stage.name, logs / f"{stage.name}.cpu"
-        self.cpu_file.unlink(missing_ok=True)
-        env = {**os.environ, **self.lab_variables()}
-        with self.log.open("w") as log:
-            # make's job server needs its descriptors.
-            self.process = subprocess.Popen(
-                ["nice", f"-n{nice}", "bash", "-c", FUNCTIONS + stage.command], env=env, stdout=log,
-                stderr=log, stdin=subprocess.DEVNULL, close_fds=False, process_group=0)
+        self.cpu_file = logs / f"{stage.name}.{os.getpid()}.cpu"
+        # Another run of this stage may still write to the former file.
+        (logs / stage.name).unlink(missing_ok=True)
+        self.log = (logs / stage.name).open("a+", buffering=1)
+        # make's job server needs its descriptors.
+        self.process = subprocess.Popen(
+            ["nice", f"-n{nice}", "bash", "-c", FUNCTIONS + stage.command],
+            env={**os.environ, **self.lab_variables()}, stdin=subprocess.DEVNULL, stdout=self.log,
+            stderr=self.log, close_fds=False, process_group=0)
 
     def lab_variables(self) -> dict[str, str]:
         prefix = os.environ.get("LAB_NAME") or f"lab{os.getpid()}x"
@@ -81,7 +82,8 @@ class Run:
         return variables
 
     def output(self) -> str:
-        return self.log.read_text(errors="replace")
+        file = self.log.fileno()
+        return os.pread(file, os.fstat(file).st_size, 0).decode(errors="replace")
 
     def result(self) -> Result | None:
         """Returns None while the stage runs."""
@@ -91,8 +93,7 @@ class Run:
         self.process.returncode = os.waitstatus_to_exitcode(status)
         is_ci = os.environ.get("CI") == "true"
         result, line = judge(self.stage, self.process.returncode, self.output(), is_ci)
-        with self.log.open("a") as log:
-            log.write(line)
+        self.log.write(line)
         cpu = usage.ru_utime + usage.ru_stime
         if self.cpu_file.exists():
             cpu = max(cpu, sum(map(int, self.cpu_file.read_text().split())) / 1e6)

@@ -18,7 +18,7 @@ LABS_PER_CORE = 4
 # The share of the time in which the cores have work. The rest goes to packages and to the last labs.
 BUSY = 0.9
 MARKS = {"disk", "skips"}
-LAB_COMMAND = re.compile(r"((?:\w+=(?:\"[^\"]*\"|\S*) )*)lab (\w+)")
+LAB_COMMAND = re.compile(r"((?:\w+=(?:\"[^\"]*\"|\S*)\s+)*)lab\s+(\S+)(?:\s+#.*)?")
 
 
 class TableError(Exception):
@@ -55,7 +55,7 @@ def as_lab(stage: Stage, variables: str, test: str) -> Stage:
     named = re.search(r"\bENGINE=(\S+)", variables)
     engine = named[1] if named else "26"
     needs = ("build",) if engine == "host" else ("build", f"engine-{engine}", "docker-cli")
-    file = LABS / stage.subject / f"test_{test}.sh"
+    file = Path(test) if "/" in test else LABS / stage.subject / f"test_{test}.sh"
     return replace(stage, file=file, needs=needs + stage.needs,
                    command=f"{variables}tests/lab/stage {file}")
 
@@ -70,10 +70,14 @@ def parse(text: str, line: int) -> Stage:
     if tier == PREPARATION and subject not in ("build", "download"):
         raise TableError(f"{PATH}:{line}: without a tier, the subject must be build or download")
     words = [] if needs == "-" else needs.split(",")
+    if "" in words:
+        raise TableError(f"{PATH}:{line}: write the needs with commas, and without blanks")
     stage = Stage(name, tier, subject, int(seconds.lstrip("~")), int(cpu.lstrip("~")),
                   "~" not in seconds + cpu, tuple(word for word in words if word not in MARKS),
                   frozenset(MARKS.intersection(words)), command, line)
     lab = LAB_COMMAND.fullmatch(command)
+    if name.startswith("lab-") and not lab:
+        raise TableError(f"{PATH}:{line}: a lab's command is: [VARIABLE=VALUE...] lab NAME")
     return as_lab(stage, lab[1], lab[2]) if lab else stage
 
 
@@ -134,13 +138,18 @@ def minutes_of_tiers(table: Table, tiers: Iterable[str]) -> float:
 
 def record(costs: dict[str, tuple[int, int]]) -> None:
     """Writes these stages' seconds and CPU seconds into the table."""
-    text = PATH.read_text()
+    text = PATH.read_text(errors="surrogateescape")
     for name, (seconds, cpu) in costs.items():
-        row = re.search(rf"(?m)^{re.escape(name)}\s+\S+\s+\S+(\s+\S+\s+\S+)", text)
+        row = re.search(rf"(?m)^\s*{re.escape(name)}\s+\S+\s+\S+(\s+\S+\s+\S+)", text)
         if row:
             numbers = f" {seconds} {cpu:5}".rjust(len(row[1]))
             text = text[:row.start(1)] + numbers + text[row.end(1):]
-    PATH.write_text(text)
+    PATH.write_text(text, errors="surrogateescape")
+
+
+def row_advice(file: Path) -> str:
+    test = file.stem.removeprefix("test_")
+    return f"add to {PATH}: lab-{test} gate1 {file.parent.name} ~60 ~20 - lab {test}"
 
 
 def mistakes() -> list[str]:
@@ -153,7 +162,7 @@ def mistakes() -> list[str]:
     for file in sorted(LABS.rglob("test_*.sh")):
         name = "lab-" + file.stem.removeprefix("test_")
         if name not in table or table[name].file != file:
-            found.append(f"{file}: no tier runs it; add the stage {name} to {PATH}")
+            found.append(f"{file}: no tier runs it; {row_advice(file)}")
     budgeted = with_needs(table, of_tiers(table, (*CI, *GATE)))
     for stage in table.values():
         if stage.file and not stage.file.is_file():

@@ -32,6 +32,7 @@ jobs:
     with:
       name: weekly-${{ matrix.part }}
       command: >-
+        tools/packages all;
         stages=$(tools/check --weekly --list | split -n r/${{ matrix.part }}/4 | xargs);
         make weekly STAGES="$stages"
       minutes: 240

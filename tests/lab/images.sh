@@ -12,12 +12,6 @@ hosts_of() {
 	done
 }
 
-store_of() {
-	local info
-	info=$(d "$1" info) || return
-	if [[ $info == *io.containerd.snapshotter* ]]; then echo containerd; else echo classic; fi
-}
-
 use_store() {
 	local is_containerd=false
 	[ "$2" = classic ] || is_containerd=true

@@ -97,6 +97,25 @@ check_known() {
 	echo "KNOWN $1: $2"
 }
 
+# check_known_on REGEX FAULT NAME CMD...: the fault shows only if host 1 matches, in words such as
+# "cli29 docker26 containerd" or "cli29 podman5 classic". Elsewhere, it is an ordinary check.
+check_known_on() {
+	if [[ $(engine_words 1) =~ $1 ]]; then check_known "${@:2}"; else check "${@:3}"; fi
+}
+
+engine_words() {
+	local cli server product name=docker
+	read -r cli server product < <(d "$1" version -f '{{.Client.Version}} {{.Server.Version}} {{(index .Server.Components 0).Name}}')
+	[[ $product != Podman* ]] || name=podman
+	echo "cli${cli%%.*} $name${server%%.*} $(store_of "$1")"
+}
+
+store_of() {
+	local status
+	status=$(d "$1" info -f '{{.DriverStatus}}') || return
+	if [[ $status == *io.containerd.snapshotter* ]]; then echo containerd; else echo classic; fi
+}
+
 # goal NAME VALUE LIMIT: a measured time, which should be at most LIMIT. A check only in a benchmark.
 goal() {
 	if [ -n "${BENCH:-}" ]; then

@@ -128,11 +128,12 @@ class SmallTable(Scratch):
         self.assertEqual(self.slow("a b"), 0)
 
     def test_parts_subjects_and_words_choose_their_stages(self):
-        self.add_stages("lab-ipv6-one weekly web 1 1 - LAB_IP=6 lab one")
+        self.add_stages("lab-ipv6-one weekly web 1 1 - LAB_IP=6  lab\tone # a note")
         for command, names in [
                 ("tools/check --gate", "lab-two lab-one"), ("tools/check code", "sim tidy"),
                 ("tools/check --gate --part 2", "lab-two"), ("tools/check --gate web", "lab-one"),
-                ("tools/check lab-ipv6", "lab-ipv6-one"), ("tests/lab/run ne.sh", "lab-one"),
+                ("tools/check --slow lab-ipv6", "lab-ipv6-one"),
+                ("tests/lab/run ne.sh", "lab-one"),
                 ("tests/lab/run year/", "lab-two"),
                 ("tests/lab/run --except test_two.sh test_", "lab-one")]:
             self.run_in_tree(f"{command} --list")
@@ -166,14 +167,19 @@ class SmallTable(Scratch):
 
     def test_bad_names_and_numbers_are_refused_in_one_line(self):
         for command in ["tests/lab/run three", "env LAB_JOBS=0 tools/check", "tools/check --part 1",
-                        "env SEED=x tools/check --hunt"]:
+                        "env SEED=x tools/check --hunt", "tools/check --gate --part 2 web"]:
             self.assertEqual(self.run_in_tree(command), 2)
             self.assertEqual((len(self.lines), self.calls), (1, []))
 
-    def test_a_missing_engine_fails_only_in_ci(self):
-        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*"), 0)
+    def test_a_missing_engine_fails_and_its_labs_do_not_start(self):
+        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*"), 1)
         self.assertIn("SKIP  lab-one: it needs engine-26", self.lines)
-        self.assertEqual(self.slow("lab-one", FAILS="tools/engines*", CI="true"), 1)
+
+    def test_two_runs_of_a_stage_each_judge_their_own_output(self):
+        self.add_stages('twice ci code 1 1 - echo ${N:-1} passed, 0 failed; '
+                        '[ -n "$N" ] || N=5 tools/check twice >/dev/null')
+        self.run_in_tree("tools/check twice")
+        self.assertEqual(self.lines[-1], "1 passed, 0 failed")
 
     def test_only_a_failed_stage_runs_again(self):
         self.assertEqual(self.slow(FAILS=TWO), 1)

@@ -72,7 +72,7 @@ no_lab=(setpriv --bounding-set -sys_admin)
 check "without namespaces the lab is skipped" has '^0 passed, 0 failed, 1 skipped' stage true CI= "${no_lab[@]}"
 check "with CI=true it fails" has '^0 passed, 1 failed' stage true CI=true "${no_lab[@]}"
 check "also by its status" exits 1 stage true CI=true "${no_lab[@]}"
-check "as without its engine" has '^FAIL  no engine none' stage true CI=true ENGINE=none ENGINES_DIR="$LAB_TMP"
+check "without its engine it always fails" has '^FAIL  no engine none' stage true CI= ENGINE=none ENGINES_DIR="$LAB_TMP"
 check "hosts lie in memory" is tmpfs stage 'stat -fc %T "$SWARMBOX_LAB"'
 check "unless they need a disk" is "" stage 'echo "${SWARMBOX_LAB:-}"' LAB_ON_DISK=1
 

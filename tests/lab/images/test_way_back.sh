@@ -36,38 +36,50 @@ check "the worker pulls that" \
 	sb 1 service create -q --name far --constraint node.hostname==h2 --update-monitor 1s "$registry/far"
 check "from now on, the swarm leaves pulled images alone" sb 1 swarm update --prune-images=false
 check "a service" sb 1 service create -q --name w --constraint node.hostname==h1 --update-monitor 1s "$registry/app"
+check "  another" sb 1 service create -d --name theirs --replicas 0 "$registry/app"
 check "  and a stack" api 1 stack deploy -c ../s.yml s
-pinned=$(image_of w)
-check "  have its digest" has "@sha256:" image_of s_web
 
 # ---- the digest ----
-kept='keeps the version that it has'
-kill -STOP $server
-check "with a silent registry, our update keeps the digest" has "$kept" sb 1 service update --image "$registry/app" w
-kill -KILL $server
-check "without the registry, our update says what it keeps" has "$kept" sb 1 service update --image "$registry/app" w
-check "  the digest" is "$pinned" image_of w
-check "so does docker's update" has "$kept" api 1 service update -d --image "$registry/app" w
-check "  the digest" is "$pinned" image_of w
-check "docker's deploy" has "$kept" api 1 stack deploy -c ../s.yml s
-check "  the digest" is "$pinned" image_of s_web
-check "our deploy" has "$kept" sb 1 stack deploy -c ../s.yml s
-check "  the digest" is "$pinned" image_of s_web
-check "the newer version still runs" is "2 2" eval 'echo $(edition w) $(edition s_web)'
-tasks=$(sb 1 service ps -q -f desired-state=running w s_web)
-sed 's,/app,/app:absent,' ../s.yml >../absent.yml
-sed 's,/app,/app:missing,' ../s.yml >../missing.yml
-check "an update that cannot be prepared" exits 1 sb 1 service update -q --image "$registry/app:absent" w
-check "  is undone with the running digest" has "$kept" sb 1 service update --image "$registry/app" w
-check "so is such a deploy" exits 1 sb 1 stack deploy -q -c ../absent.yml s
-check "  and a second one" exits 1 sb 1 stack deploy -q -c ../missing.yml s
-check "  by ours" has "$kept" sb 1 stack deploy -c ../s.yml s
-check "  and both tasks have stayed" is "$tasks" sb 1 service ps -q -f desired-state=running w s_web
-check "--no-resolve-image" api 1 service update -q --no-resolve-image --image "$registry/app" w
-check "  drops the digest" is "$registry/app:latest" image_of w
-check "  so the host's older version runs" is 1 edition w
+keeps_digest() {
+	pinned=$(image_of w)
+	check "  have its digest" has "@sha256:" image_of s_web
+	kept='keeps the version that it has'
+	kill -STOP $server
+	check "with a silent registry, our update keeps the digest" has "$kept" sb 1 service update --image "$registry/app" w
+	kill -KILL $server
+	check "without the registry, our update says what it keeps" has "$kept" sb 1 service update --image "$registry/app" w
+	check "  the digest" is "$pinned" image_of w
+	check_known_on cli29 update-drops-digest "so does docker's update" \
+		has "$kept" api 1 service update -d --image "$registry/app" theirs
+	check_known_on cli29 update-drops-digest "  the digest" is "$pinned" image_of theirs
+	check "docker's deploy" has "$kept" api 1 stack deploy -c ../s.yml s
+	check "  the digest" is "$pinned" image_of s_web
+	check "our deploy" has "$kept" sb 1 stack deploy -c ../s.yml s
+	check "  the digest" is "$pinned" image_of s_web
+	check "the newer version still runs" is "2 2" eval 'echo $(edition w) $(edition s_web)'
+	tasks=$(sb 1 service ps -q -f desired-state=running w s_web)
+	sed 's,/app,/app:absent,' ../s.yml >../absent.yml
+	sed 's,/app,/app:missing,' ../s.yml >../missing.yml
+	check "an update that cannot be prepared" exits 1 sb 1 service update -q --image "$registry/app:absent" w
+	check "  is undone with the running digest" has "$kept" sb 1 service update --image "$registry/app" w
+	check "so is such a deploy" exits 1 sb 1 stack deploy -q -c ../absent.yml s
+	check "  and a second one" exits 1 sb 1 stack deploy -q -c ../missing.yml s
+	check "  by ours" has "$kept" sb 1 stack deploy -c ../s.yml s
+	check "  and both tasks have stayed" is "$tasks" sb 1 service ps -q -f desired-state=running w s_web
+	check "--no-resolve-image" api 1 service update -q --no-resolve-image --image "$registry/app" w
+	check "  drops the digest" is "$registry/app:latest" image_of w
+	check "  so the host's older version runs" is 1 edition w
+}
+pinned=
+if [[ $(engine_words 1) == *podman* ]]; then
+	skip "a service keeps its digest" "Podman cannot ask a registry for one"
+	kill -KILL $server
+else
+	keeps_digest
+fi
 
 # ---- prunes ----
+check "the other service goes" sb 1 service rm theirs
 check "the stack goes" sb 1 stack rm s
 check "a release" release 21
 check "  and another" release 22
@@ -89,18 +101,22 @@ check "the project starts" c up -d --wait --no-build
 check "  and returns to its first release" c rollback 1
 check "  which runs" is 21 edition p_web
 check "the scaled service starts" sb 1 service scale own=1
-check "the registry's version returns" sb 1 service rollback -q w
-check "  and runs" is 2 edition w
+if [ -n "$pinned" ]; then
+	check "the registry's version returns" sb 1 service rollback -q w
+	check "  and runs" is 2 edition w
+fi
 
 for host in 1 2; do d $host system prune -af >/dev/null & pruning[host]=$!; done
 check "both engines prune" wait "${pruning[@]}"
+# With containerd's store, Docker 26 sends no event for that, so the node's next list must show it.
 check "  health names the lost release" \
-	eventually 10 has '^notice +service p_web cannot return to revision 2: no running node has the image p-web' sb 1 health
+	eventually 40 has '^notice +service p_web cannot return to revision 2: no running node has the image p-web' sb 1 health
 check "  the service's rollback is refused" fails 'no running node has the previous image' sb 1 service rollback p_web
 check "  and the service runs on" is 21 edition p_web
 # That prune leaves an image in use only one of its names, which may be our tag.
-check "a pulled image still serves a new task" sb 1 service update -q --force far
-check "  also on another node" \
+after_prune() { check_known_on 'docker26 containerd' engine-prunes-used-image "$@"; }
+after_prune "a pulled image still serves a new task" sb 1 service update -q --force far
+after_prune "  also on another node" \
 	sb 1 service update -q --constraint-rm node.hostname==h2 --constraint-add node.hostname==h1 far
 check "  which runs" is 5 edition far
 lab_end

@@ -37,8 +37,6 @@ shop_begin() {
 	lab_begin 0
 	SHOP_SALES=$LAB_TMP/sales
 	mkdir -p "$SHOP_SALES"/{uploads,media} && : >"$SHOP_SALES/numbers"
-	export CONTAINERS_REGISTRIES_CONF=$LAB_TMP/registries.conf      # Podman's --insecure-registry
-	printf '[[registry]]\nlocation = "%s"\ninsecure = true\n' "$SHOP_REGISTRY" >"$CONTAINERS_REGISTRIES_CONF"
 	check "the shop's images" shop_make_images || lab_end
 	lab_new "$@" --insecure-registry "$SHOP_REGISTRY" || exit 1
 	check "a registry" shop_start_registry || lab_end

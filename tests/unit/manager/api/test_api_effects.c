@@ -11,7 +11,7 @@
 #include "unit.h"
 
 #define SCENARIO(name) "tests/sim/scenario/" name ".scenario"
-#define LAB(name)      "tests/lab/test_" name ".sh"
+#define LAB(name)      "tests/lab/" name ".sh"
 #define UNIT(name)     "tests/unit/" name ".c"
 #define COMPARISON     "tests/lab/docker/commands"
 #define COUNT(array)   (sizeof(array) / sizeof(*(array)))
@@ -119,7 +119,7 @@ static row tested_elsewhere[] = {
 	{ "Platforms.Architecture", UNIT("manager/placement/test_orchestrate_placing"),
 	  "Architecture" },
 	{ "Platforms.OS", UNIT("manager/placement/test_orchestrate_placing"), "OS" },
-	{ "Networks.Aliases", LAB("network"), "alias=" },
+	{ "Networks.Aliases", LAB("network/test_network"), "alias=" },
 	{ "ForceUpdate", SCENARIO("rollback_settings"), "--force" },
 	{ "Replicated.Replicas", SCENARIO("rollback_settings"), "--replicas" },
 	{ "Mode.Global", SCENARIO("global_service"), "--mode global" },
@@ -129,8 +129,9 @@ static row tested_elsewhere[] = {
 	{ "UpdateConfig.Parallelism", SCENARIO("update_and_nodes"), "--update-parallelism" },
 	{ "UpdateConfig.Delay", SCENARIO("rolling_update"), "--update-delay" },
 	{ "UpdateConfig.FailureAction", SCENARIO("failed_update"), "--update-failure-action" },
-	{ "UpdateConfig.Monitor", LAB("service_life"), "--update-monitor" },
-	{ "UpdateConfig.MaxFailureRatio", LAB("updates"), "--update-max-failure-ratio" },
+	{ "UpdateConfig.Monitor", LAB("services/test_service_life"), "--update-monitor" },
+	{ "UpdateConfig.MaxFailureRatio", LAB("services/test_updates"),
+	  "--update-max-failure-ratio" },
 	{ "UpdateConfig.Order", SCENARIO("update_without_room"), "--update-order" },
 	{ "RollbackConfig.Parallelism", SCENARIO("rollback_settings"), "--rollback-parallelism" },
 	{ "RollbackConfig.Delay", SCENARIO("rollback_settings"), "--rollback-delay" },
@@ -146,13 +147,13 @@ static row tested_elsewhere[] = {
 	{ "Ports.PublishedPort", COMPARISON, "published=" },
 	{ "Ports.PublishMode", COMPARISON, "mode=host" },
 	{ "Attachable", SCENARIO("attached_container"), "attachable" },
-	{ "IPRange", LAB("face"), "--ip-range" },
-	{ "AuxiliaryAddresses", LAB("face"), "--aux-address" },
-	{ "swarm.Labels", LAB("levels"), "hold-level" },
+	{ "IPRange", LAB("docker/test_face"), "--ip-range" },
+	{ "AuxiliaryAddresses", LAB("docker/test_face"), "--aux-address" },
+	{ "swarm.Labels", LAB("upgrade/test_levels"), "hold-level" },
 	{ "TaskHistoryRetentionLimit", SCENARIO("health"), "--task-history-limit" },
 	{ "HeartbeatPeriod", SCENARIO("lost_node"), "--dispatcher-heartbeat" },
-	{ "NodeCertExpiry", LAB("rotate"), "--cert-expiry" },
-	{ "ForceRotate", LAB("rotate"), "ca --rotate" },
+	{ "NodeCertExpiry", LAB("security/test_rotate"), "--cert-expiry" },
+	{ "ForceRotate", LAB("security/test_rotate"), "ca --rotate" },
 	{ "TaskDefaults.LogDriver.Name", COMPARISON, "TaskDefaults" },
 	{ "TaskDefaults.LogDriver.Options", COMPARISON, "TaskDefaults" },
 	{ "AutoLockManagers", SCENARIO("autolock"), "--autolock" },
@@ -162,7 +163,7 @@ static row tested_elsewhere[] = {
 	{ "secret.Name", SCENARIO("secret"), "secret create" },
 	{ "secret.Labels", UNIT("manager/api/test_api_payloads"), "Labels" },
 	{ "secret.Data", SCENARIO("secret"), "secret create" },
-	{ "Templating.Name", LAB("secrets"), "--template-driver" },
+	{ "Templating.Name", LAB("security/test_secrets"), "--template-driver" },
 };
 
 struct walk {
