@@ -1,8 +1,8 @@
 """lab_hub.py PORT: a mirror of Docker Hub without images, for tools/lab. Prints a line when ready.
 
-As Docker Hub does, it answers 401 for a repository that it lacks. With containerd's image store, only
-such an answer tells a node that an image was built on its host. Unlike Docker Hub, it asks for no
-token first, so the engine words a failed pull differently.
+As Docker Hub does, it answers 401 for a repository that it lacks. With containerd's image store,
+only such an answer tells a node that an image was built on its host. Unlike Docker Hub, it asks for
+no token first, so the engine words a failed pull differently.
 """
 
 import socket

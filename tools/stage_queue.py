@@ -1,8 +1,8 @@
-"""The one queue of builds and tests: what takes longest starts first, as soon as it has what it needs.
+"""The one queue of builds and tests: the longest starts first, as soon as it has what it needs.
 
 All other work yields to the labs. Each core has one lab, and more start while these
-leave time: on a full machine, their health checks and clients would only waste it. One build runs at
-a time: it uses all cores, and two makes in one folder would write the same files.
+leave time: on a full machine, their health checks and clients would only waste it. One build runs
+at a time: it uses all cores, and two makes in one folder would write the same files.
 """
 
 import json
@@ -85,7 +85,7 @@ class Passes:
 
 
 class Queue:
-    """A need that is not among the stages counts as met. A stage's output is printed if it fails."""
+    """A need that is not among the stages counts as met. Only a failure's output is printed."""
 
     def __init__(self, stages: list[Stage], logs: Path, lab_jobs: int | None) -> None:
         chains = stage_table.chains(stages)
@@ -160,8 +160,8 @@ class Queue:
                 self.printed = 0
             else:
                 tell(f"== {name}\n{output}" if result.failed else "".join(NOTABLE.findall(output)))
-            tell(f"== {name}: {result.passed} passed, {result.failed} failed in {result.seconds} s, "
-                 f"{result.cpu} s of CPU\n")
+            tell(f"== {name}: {result.passed} passed, {result.failed} failed "
+                 f"in {result.seconds} s, {result.cpu} s of CPU\n")
         return bool(ended)
 
     def show_progress(self) -> None:
@@ -175,7 +175,8 @@ class Queue:
             self.shown = now
             minutes, seconds = divmod(round(now - self.began), 60)
             names = " ".join(run.stage.name for run in self.running)
-            line = f"   {minutes}:{seconds:02}  {len(self.results)} of {len(self.stages)} done  {names}"
+            count = f"{len(self.results)} of {len(self.stages)}"
+            line = f"   {minutes}:{seconds:02}  {count} done  {names}"
             if len(self.running) == 1:
                 last = self.running[0].output().rstrip().rpartition("\n")[2]
                 line += f" [{' '.join(re.findall('[!-~]+', last))[:60]}]"

@@ -1,8 +1,8 @@
 """Runs one stage of tests/stages.txt, and judges it by its output.
 
 A test's last count reads "N passed, N failed", and may add ", N skipped". A test that ends badly
-without having counted a failure, or that counts nothing, is one failure. A build or download is judged
-by its status alone.
+without having counted a failure, or that counts nothing, is one failure. A build or download is
+judged by its status alone.
 """
 
 import contextlib
@@ -47,9 +47,10 @@ def judge(stage: Stage, status: int, output: str, is_ci: bool) -> tuple[Result, 
     result = Result(*(int(number or 0) for number in counts[-1])) if counts else Result()
     if result.failed:
         return result, ""
+    must_be_whole = is_ci and stage.file and stage.tier in CI and "skips" not in stage.marks
     if status or result == Result():
         why = f"ended with status {status} after counting {result.passed} tests"
-    elif is_ci and stage.file and stage.tier in CI and result.skipped and "skips" not in stage.marks:
+    elif result.skipped and must_be_whole:
         why = "no test of this stage may be skipped"
     else:
         return result, ""

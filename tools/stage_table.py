@@ -12,10 +12,10 @@ CI = ("check", "ci")
 GATE = ("gate1", "gate2", "gate3")
 TIERS = (*CI, *GATE, "hunt", "weekly")
 # The minutes that these tiers may take, one after the other, on a clean clone with two cores.
-BUDGETS = {("check",): 10, CI: 40, **{(part,): 60 for part in GATE}}
+BUDGETS: dict[tuple[str, ...], int] = {("check",): 10, CI: 40, **{(part,): 60 for part in GATE}}
 CORES = 2
 LABS_PER_CORE = 4
-# The share of the time in which the cores have work. The rest goes to packages and to the last labs.
+# The share of the time in which the cores have work. The rest goes to packages and the last labs.
 BUSY = 0.9
 MARKS = {"disk", "skips"}
 LAB_COMMAND = re.compile(r"((?:\w+=(?:\"[^\"]*\"|\S*)\s+)*)lab\s+(\S+)(?:\s+#.*)?")
@@ -130,7 +130,8 @@ def minutes_of_tiers(table: Table, tiers: Iterable[str]) -> float:
     done: list[Stage] = []
     total = 0.0
     for tier in tiers:
-        stages = [stage for stage in with_needs(table, of_tiers(table, [tier])) if stage not in done]
+        needed = with_needs(table, of_tiers(table, [tier]))
+        stages = [stage for stage in needed if stage not in done]
         total += minutes(stages)
         done += stages
     return total

@@ -34,15 +34,13 @@ registry_start() {
 	eventually 10 has 401 x "$1" curl -s -o /dev/null -w '%{http_code}' "http://$("$LAB" ip "$1"):5000/v2/"
 }
 
-# build I NAME VERSION [COMMAND]: BuildKit makes an image that has VERSION in /version.
+# build I NAME VERSION [COMMAND]: makes an image that has VERSION in /version, with buildx if the lab has it.
 build() {
 	local folder=$LAB_TMP/context
 	mkdir -p "$folder"
 	echo "$3" >"$folder/version"
 	printf 'FROM lab/box\nCOPY version /\nSTOPSIGNAL KILL\nCMD %s\n' "${4:-sleep 1000}" >"$folder/Dockerfile"
-	tar -C "$folder" -cf "$folder.tar" .
-	has moby.image.id x "$1" curl -sS --unix-socket /run/docker.sock -H 'Content-Type: application/x-tar' \
-		--data-binary "@$folder.tar" "http://engine/build?version=2&t=$2"
+	d "$1" build -q -t "$2" "$folder"
 }
 
 tasks_on() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2"; }

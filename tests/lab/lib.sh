@@ -149,19 +149,19 @@ pinned_find() {
 
 # A pause without a process: nothing ever comes out of this pipe.
 exec {lab_silence}<> <(:)
-lab_pause() { ! read -rt 0.1 -u "$lab_silence"; }
+lab_pause() { ! read -rt "${1:-0.1}" -u "$lab_silence"; }
 
 # eventually SECONDS CMD...: repeats CMD until it succeeds, which should take at most this time. Gives
-# up PATIENCE_S later, and prints the last output.
+# up PATIENCE_S later, and prints the last output. A long wait asks less often, except in a benchmark.
 eventually() {
-	local end=$((${EPOCHREALTIME/[.,]/} + ($1 + PATIENCE_S) * 1000000))
+	local end=$((${EPOCHREALTIME/[.,]/} + ($1 + PATIENCE_S) * 1000000)) lab_tries=0
 	shift
 	until "$@" >"$LAB_TMP/last" 2>&1; do
 		if [ "${EPOCHREALTIME/[.,]/}" -gt $end ]; then
 			cat "$LAB_TMP/last"
 			return 1
 		fi
-		lab_pause
+		if [ $((++lab_tries)) -le 10 ] || [ -n "${BENCH:-}" ]; then lab_pause; else lab_pause 0.4; fi
 	done
 }
 

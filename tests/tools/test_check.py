@@ -34,10 +34,10 @@ ${STOPS:-})
 *) echo "1 passed, 0 failed" ;;
 esac
 """
-FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/pinned", "tools/layers",
+FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/pinned",
          "tools/release/rebuild", "tests/lab/stage", "tests/lab/previous", "tests/cli/run",
          "tests/tools/run", "tests/sim/mutate", "tools/affected", "build/sim", "build/host/unit",
-         "build/asan/replay"]
+         "build/asan/replay", "tools/layers"]
 REAL = [".ci/run", "tools/check", "tools/stage_table.py", "tools/stage_queue.py", "tools/inputs",
         "tools/stage_run.py", "tests/lab/run", "tests/stages.txt"]
 FILE_ONE, FILE_TWO = "tests/lab/web/test_one.sh", "tests/lab/year/test_two.sh"
@@ -154,7 +154,8 @@ class SmallTable(Scratch):
                          [(42, True), (7, False)])
 
     def test_a_hunt_takes_fresh_seeds_and_names_the_one_that_fails(self):
-        self.add_stages(f"try hunt code 1 1 - echo $FRESH >>calls; [ $(wc -l <calls) != 3 ] && {PASS}",
+        self.add_stages("try hunt code 1 1 - echo $FRESH >>calls; "
+                        f"[ $(wc -l <calls) != 3 ] && {PASS}",
                         "long hunt code 4000 1 - false")
         self.assertEqual(self.run_in_tree("tools/check --hunt"), 1)
         self.assertEqual(self.begun(), ["try"] * 3)
@@ -238,8 +239,9 @@ class SmallTable(Scratch):
 class OurTable(Scratch):
     def test_make_check_builds_the_product_and_one_more_flavour_and_downloads_no_engine(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
-        self.assertCountEqual(self.begun(), ["build-deps", "build", "build-sim", "build-tests", "cli",
-                                             "size", "unit-plain", "scenarios", "lab-promises"])
+        self.assertCountEqual(self.begun(), ["build-deps", "build", "build-sim", "build-tests",
+                                             "cli", "size", "unit-plain", "scenarios",
+                                             "lab-promises"])
 
     def test_make_check_takes_the_stages_of_other_tiers_by_their_names(self):
         names = {"lint", "fuzz", "mutate", "sim", "unit", "tidy", "rebuild", "lab-26-stack"}

@@ -22,7 +22,13 @@ forms="s3same|czNzYW1l|Mzc2FtZ|zM3NhbW"
 traces() { holders "$1" -E "$forms" /run /var/lib/swarmbox /var/lib/docker /var/log; }
 
 check "the registry answers" registry_start 1
-check "docker logs in" x 1 sh -c "echo s3same | docker --config $login login -u me --password-stdin $registry"
+is_podman() { [[ $(engine_words 1) == *podman* ]]; }
+if is_podman; then # it tries a login only with TLS
+	mkdir "$login"
+	printf '{"auths": {"%s": {"auth": "%s"}}}' "$registry" "$(printf me:s3same | base64)" >"$login/config.json"
+else
+	check "docker logs in" x 1 sh -c "echo s3same | docker --config $login login -u me --password-stdin $registry"
+fi
 check "an image is there" x 1 sh -c "docker tag lab/box $image && docker --config $login push $image"
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "with a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
@@ -30,9 +36,9 @@ check "and another one" join 3 --token "$(token 1 worker)" "$(address 1)"
 here=node.hostname==$(x 2 hostname)
 
 is_refused() {
-	has 'no basic auth credentials|[Uu]nauthorized|denied' sb 1 service create --name no --constraint "$here" "$image"
+	has 'no basic auth credentials|[Uu]nauthorized|denied|authentication required' sb 1 service create --name no --constraint "$here" "$image"
 }
-if [ "$(store_of 1)" = containerd ]; then
+if is_podman || [ "$(store_of 1)" = containerd ]; then
 	check_known unasked-counts-as-built "without the login, the manager does not lend its own copy" is_refused
 	check "that copy loses its name" eval 'sb 1 service rm no && d 1 rmi "$image" && eventually 30 is "" d 2 ps -aq &&
 		d 2 rmi -f "$image"'
@@ -44,7 +50,7 @@ check "with the login it can" with_login "$SWARMBOX" service create --name web -
 check "docker's client gives it, too" with_login env DOCKER_HOST=unix:///run/swarmbox/docker.sock \
 	docker service create -q --name dock --with-registry-auth --constraint "$here" "$image"
 image_of() { sb 1 service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' "$1"; }
-check "both have the registry's digest" has "^$image:latest@sha256:[0-9a-f]{64}$" image_of web
+is_podman || check "both have the registry's digest" has "^$image:latest@sha256:[0-9a-f]{64}$" image_of web
 check "which is the same" is "$(image_of dock)" image_of web
 check "lists show the tag" has " $image:latest( |\$)" sb 1 service ls
 id=$(task 2 web)
@@ -66,11 +72,15 @@ id=$(task 2 shop_web)
 check "a new image with the same tag" push_other two
 check "is not asked for with --resolve-image changed" deploy --resolve-image changed
 check "so the task stays" is "$id" task 2 shop_web
-check "diff sees the new image" has '\+ .*Image: .*@sha256:' with_login "$SWARMBOX" stack diff --with-registry-auth -c "$LAB_TMP/shop.yml" shop
-check "a deploy starts new tasks" deploy
-check "with the new image" is two version
-check "deploying once more changes nothing" deploy
-check "it stays" is two version
+if is_podman; then
+	skip "digests" "Podman cannot ask a registry for one"
+else
+	check "diff sees the new image" has '\+ .*Image: .*@sha256:' with_login "$SWARMBOX" stack diff --with-registry-auth -c "$LAB_TMP/shop.yml" shop
+	check "a deploy starts new tasks" deploy
+	check "with the new image" is two version
+	check "deploying once more changes nothing" deploy
+	check "it stays" is two version
+fi
 check "it is not in the API" not has "$forms" sb 1 service inspect web
 check "nor on the worker's disk" is "" traces 2
 check "nor on another one's" is "" traces 3

@@ -33,7 +33,7 @@ make_check() {
 	as_root setpriv --reuid "$1" --clear-groups make check >"$LAB_TMP/check" 2>&1
 	local status=$?
 	tail -n 60 "$LAB_TMP/check"
-	return $status
+	return "$status"
 }
 
 # newcomer NAME RELEASE PACKAGE...: the README's first command, a service's life, and the second command.
