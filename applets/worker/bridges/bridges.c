@@ -512,6 +512,14 @@ static void retry_with_forwarding(struct bridges *bridges, struct task_bridge *n
 	bridge_try_later(bridges, n);
 }
 
+/* A prune leaves the interface of Podman's network, which then blocks its own subnet. */
+static void retry_without_interface(struct bridges *bridges, struct task_bridge *n)
+{
+	kernel_drop_bridge(bridges->kernel, n->id);
+	n->has_interface = 0;
+	bridge_try_later(bridges, n);
+}
+
 void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		  const struct event_engine_reply *ev)
 {
@@ -527,6 +535,8 @@ void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		bridge_arrived(bridges, n, NULL);
 	else if (ev->status == 409)
 		n->checking = 1;
+	else if (bridges->engine->versions.is_podman && !n->tries && !is_bridge_in_use(bridges, n))
+		retry_without_interface(bridges, n);
 	else if (n->spec->spec.enable_ipv6 && n->tries < NET_FORWARDING_TRIES)
 		retry_with_forwarding(bridges, n);
 	else

@@ -89,10 +89,10 @@ check "a service with an image of the worker's own" eval 'make_image 2 own 7 &&
 check "unused images" eval 'make_image 1 rubbish-a 8 "LABEL keep=yes" && make_image 1 rubbish-b 9 &&
 	d 1 tag rubbish-b rubbish-c && make_image 1 lost 10 && make_image 1 lost 11'
 check "a wrong filter is refused" fails "invalid filter 'name'" api 1 image prune -f --filter name=x
-check "a plain prune takes the nameless one" has '^deleted: sha256:' api 1 image prune -f
+check "a plain prune takes the nameless one" has '^deleted: (sha256:)?[0-9a-f]{64}$' api 1 image prune -f
 check "  and only that" is "rubbish-a rubbish-b rubbish-c" rubbish
 check "until" has 'space: 0B' api 1 image prune -af --filter until=1h
-check "label!" has '^untagged: rubbish-c' api 1 image prune -af --filter 'label!=keep'
+check "label!" has '^untagged: (docker.io/library/)?rubbish-c' api 1 image prune -af --filter 'label!=keep'
 check "  spares its image" is rubbish-a rubbish
 for host in 1 2; do check "h$host prunes all" api $host system prune -af; done
 check "  the unused image is gone" is "" rubbish
@@ -106,7 +106,9 @@ if [ -n "$pinned" ]; then
 	check "  and runs" is 2 edition w
 fi
 
-for host in 1 2; do d $host system prune -af >/dev/null & pruning[host]=$!; done
+# The steps of `system prune` without the builder's cache, which Podman lacks.
+prune_engine() { d "$1" container prune -f && d "$1" network prune -f && d "$1" image prune -af; }
+for host in 1 2; do prune_engine $host >/dev/null & pruning[host]=$!; done
 check "both engines prune" wait "${pruning[@]}"
 # With containerd's store, Docker 26 sends no event for that, so the node's next list must show it.
 check "  health names the lost release" \
