@@ -303,10 +303,10 @@ compile_commands.json: FORCE
 $(BUILD)/asan/unit: $(call obj,asan,$(UNIT)) $(BUILD)/obj/asan/libswarmbox.a
 $(BUILD)/asan/swarmbox: $(call obj,asan,$(MAIN)) $(BUILD)/obj/asan/libswarmbox.a
 $(BUILD)/asan/unit-chosen: $(call obj,asan,$(CHOSEN_TESTS)) $(BUILD)/obj/asan/libchosen.a
-# All fuzzers in one program, which only replays their seeds.
+# All fuzzers in one program, which only replays their seeds. Several include devcert.c.
 $(BUILD)/obj/asan/tests/fuzz/%.o: speed = -O0 -DLLVMFuzzerTestOneInput=replay_$(*F)
 $(BUILD)/asan/replay: $(call obj,asan,$(wildcard tests/fuzz/*.c)) $(BUILD)/obj/asan/libswarmbox.a
-$(BUILD)/asan/replay: LIBS += -rdynamic
+$(BUILD)/asan/replay: LIBS += -rdynamic -Wl,-z,muldefs
 $(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox $(BUILD)/asan/replay:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)

@@ -44,7 +44,8 @@ class Load:
         self.since = time.monotonic()
         ticks = [int(word) for word in Path("/proc/stat").read_text().split()[1:8]]
         _, nice, _, idle, iowait, _, _ = ticks
-        self.spare, self.all = nice + idle + iowait, sum(ticks)
+        # Such work keeps a share even on a full machine, so only a part of it counts.
+        self.spare, self.all = nice / 4 + idle + iowait, sum(ticks)
 
     def has_spare_time(self) -> bool:
         """Is true at most once for each sample."""

@@ -3,7 +3,7 @@
 # after a switch to containerd's store. They keep running, and their volumes get no second writer.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
-lab_begin 1 --live-restore
+LAB_STORE=classic lab_begin 1 --live-restore
 
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 # turns VOLUME: how often its writer has changed, plus 1.
@@ -21,7 +21,7 @@ volumes: {data: }
 Y
 d 1 save lab/box >../box.tar
 check "both stores have the image" eval 'switch_store "{\"storage-driver\": \"vfs\"}" && d 1 load <../box.tar &&
-	switch_store {}'
+	switch_store "{\"storage-driver\": \"overlay2\"}"'
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "a project that has restarted in place" eval 'c up -d && c restart'
 check "a service" sb 1 service create -q --name db --restart-delay 0s --mount source=data,target=/d lab/box sh -c "$writer"
