@@ -30,7 +30,6 @@ applets/daemon/managing/ uses=manager
 """
 CLEAN = {
     "tools/parts.txt": TABLE,
-    "tests/stages.txt": "",
     "applets/manager/manager.c": function("manager_step"),
     "applets/daemon/daemon.h": header("DAEMON", "void daemon_run(void);\n"),
     "applets/daemon/daemon.c": "struct daemon;\n" + function("daemon_run", "\tdisk_run();\n"),
@@ -99,6 +98,7 @@ class Tidy(unittest.TestCase):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, text in CLEAN.items():
             self.write(name, text)
+        self.write("tests/stages.txt", "")
         for name in TOOLS:
             shutil.copy(TREE / name, self.top / name)
 

@@ -91,7 +91,9 @@ check "a container in both, as docker compose creates it" is 2 \
 	api 1 run --rm --network one --network two lab/box grep -c eth /proc/net/dev
 check "and in one of the swarm" has 10.9.0 api 1 run --rm --network one --network open lab/box ip addr
 check "a container with 100 KB of settings" api 1 create -e "A=$(printf %0100000d 0)" lab/box
-check "a refused network leaves no container" eval 'fails "10.1.1.1|subnets" api 1 create --name half --network one \
+# Docker 26 words this refusal in two lines.
+joined() { "$@" 2>&1 | paste -s; return "${PIPESTATUS[0]}"; }
+check "a refused network leaves no container" eval 'fails "10.1.1.1|subnets" joined api 1 create --name half --network one \
 	--network name=two,ip=10.1.1.1 lab/box && is "" d 1 ps -aq -f name=half && d 1 network rm one two'
 check "network disconnect" sb 1 network disconnect open here
 check "unused networks" eval 'sb 1 network create --label a=b wide && sb 1 network create -d bridge local'

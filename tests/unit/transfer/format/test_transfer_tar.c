@@ -1,4 +1,4 @@
-/* Archives on their way into a manifest and out of it. tests/lab/volumes/test_archives.sh has the archives
+/* Archives on their way into a manifest and out of it. test_archives.sh has the archives
  * of other programs. */
 #include <stdio.h>
 #include <sys/stat.h>
