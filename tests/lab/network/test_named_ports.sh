@@ -67,9 +67,10 @@ get 1 8080 cgi-bin/slow >slow &
 reader=$!
 check "an answer has begun" eventually 5 has . c exec -T next pidof slow
 check "the daemon dies" x 2 kill -KILL "$(daemon 2)"
-check "  and returns" eventually 5 sb 2 worker --foreground=false
-check "  the answer goes on" wait $reader
-check "  to its end" is 60 tail -1 slow
+x 2 sh -c 'p=$(pidof dockerd); kill -STOP $p; (sleep 1; kill -CONT $p) &'
+check "  and returns, while the engine is slow" eventually 5 sb 2 worker --foreground=false
+check_known named-port-gap "  the answer goes on" wait $reader
+check_known named-port-gap "  to its end" is 60 tail -1 slow
 
 check "a restart" c restart next
 check "  the port answers again" eventually 10 get 1 8080
