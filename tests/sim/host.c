@@ -637,8 +637,10 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_PROCESSES: engine_processes(host, x->processes.lines); break;
 	case EFFECT_TASK_FILES: finish_task_files(host, &x->task_files); break;
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;
-	case EFFECT_NETWORK:
 	case EFFECT_SOCKETS:
+		host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_SOCKETS });
+		break;
+	case EFFECT_NETWORK:
 	case EFFECT_PROBE: break;
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
 	case EFFECT_UPGRADE: try_version(host, x->upgrade.binary); break;

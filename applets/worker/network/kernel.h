@@ -27,6 +27,7 @@ struct worker_kernel {
 	struct port_errors *ports;
 	int plane_due; /* recompute the kernel's settings */
 	int has_run; /* this process has computed them from a complete netmap */
+	int awaits_listeners; /* other events may come before EVENT_SOCKETS */
 	/* When to send settings again that the kernel refused; 0: it refused none. */
 	uint64_t plane_retry_ms;
 	uint64_t ipv6_retry_ms; /* likewise, for the table of IPv6 */
@@ -89,7 +90,7 @@ void kernel_done(struct worker_kernel *kernel);
 
 /* ---- listeners.c: where the tasks' programs listen ---- */
 
-/* Gives an EFFECT_SOCKETS, if one is due. Returns 1 if so. */
+/* Gives an EFFECT_SOCKETS, if one is due. Returns 1 until its answer has come. */
 int listeners_ask(struct worker_kernel *kernel);
 /* Handles EVENT_SOCKETS. */
 void listeners_take(struct worker_kernel *kernel, struct slice lines);

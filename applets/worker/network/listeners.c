@@ -85,17 +85,18 @@ int listeners_ask(struct worker_kernel *kernel)
 		if (r)
 			consider_task_look(kernel, e->value, r, &question);
 	}
-	const int asks = question.len > 0;
-
-	if (asks)
+	if (question.len) {
+		kernel->awaits_listeners = 1;
 		effects_add(kernel->step->fx, EFFECT_SOCKETS)->sockets.lines =
 			arena_copy(kernel->step->arena, buf_slice(&question));
+	}
 	buf_done(&question);
-	return asks;
+	return kernel->awaits_listeners;
 }
 
 void listeners_take(struct worker_kernel *kernel, struct slice lines)
 {
+	kernel->awaits_listeners = 0;
 	while (lines.len) {
 		struct slice part = slice_cut(&lines, '=');
 		const struct worker_task *t = map_get(&kernel->tasks->all, slice_cut(&part, '\n'));

@@ -63,14 +63,21 @@ check "  and needs no rules" is "0 2" eval 'echo $(chains 1) $(chains 2)'
 check "a narrow path to the client" x 1 ip route add "$(bare_address 0)" dev eth0 mtu lock 1000
 check "  carries a large answer" is 1000000 size 1 8080 large
 
+# The task's chains after each transaction that has changed them.
+chains_seen() {
+	awk '/^(add|delete) chain ip swarmbox (to|from)-/ { n += $1 == "add" ? 1 : -1; changed = 1 }
+		/new generation/ && changed { print 2 + n; changed = 0 }' changes | sort -u | xargs
+}
+x 2 stdbuf -oL nft monitor >changes 2>&1 &
+disown
 get 1 8080 cgi-bin/slow >slow &
 reader=$!
 check "an answer has begun" eventually 5 has . c exec -T next pidof slow
 check "the daemon dies" x 2 kill -KILL "$(daemon 2)"
-x 2 sh -c 'p=$(pidof dockerd); kill -STOP $p; (sleep 1; kill -CONT $p) &'
-check "  and returns, while the engine is slow" eventually 5 sb 2 worker --foreground=false
-check_known named-port-gap "  the answer goes on" wait $reader
-check_known named-port-gap "  to its end" is 60 tail -1 slow
+check "  and returns" eventually 5 sb 2 worker --foreground=false
+check "  the answer goes on" wait $reader
+check "  to its end" is 60 tail -1 slow
+check "  and its rules were never missing" eventually 5 is 2 chains_seen
 
 check "a restart" c restart next
 check "  the port answers again" eventually 10 get 1 8080
