@@ -3,9 +3,9 @@
 # shellcheck disable=SC2317,SC2329 # check calls the functions
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2 --insecure-registry 0.0.0.0/0
-log_driver=json-file log_error=nonsense
+log_option=nonsense
 # Podman ignores an unknown option.
-[[ $(engine_words 1) != *podman* ]] || log_driver=nonsense log_error="log driver"
+[[ $(engine_words 1) != *podman* ]] || log_option=max-size
 
 gone=$("$LAB" ip 2):5000/app:2  # no registry listens there
 serve=(sh -c 'mkdir -p /www && hostname >/www/index.html && exec httpd -f -h /www')
@@ -44,8 +44,8 @@ for service in web db full; do
 	check "  through a release whose registry is down" undisturbed $port refused $service "No such image" --image "$gone"
 	check "  one that lacks a bind's source" undisturbed $port refused $service "/absent" \
 		--mount-add type=bind,source=/absent,target=/conf
-	check "  and one with a wrong log option" undisturbed $port refused $service "$log_error" \
-		--log-driver $log_driver --log-opt nonsense=1
+	check "  and one with a wrong log option" undisturbed $port refused $service "nonsense" \
+		--log-driver json-file --log-opt "$log_option=nonsense"
 	check "  a good release completes" sb 1 service update -q --env-add V=2 $service
 	check "  and answers" eventually 10 fetch $port
 done
@@ -62,8 +62,8 @@ project() {
 compose() { sb 1 compose -p p -f "$LAB_TMP/p.yml" "$@"; }
 check "a project" project ""
 container=$(compose ps -q)
-check "  keeps its container through a bad edit" has "old tasks keep running.*$log_error" \
-	project "logging: {driver: $log_driver, options: {nonsense: x}}"
+check "  keeps its container through a bad edit" has "old tasks keep running.*nonsense" \
+	project "logging: {driver: json-file, options: {$log_option: nonsense}}"
 check "  which restart starts again" compose restart
 check "  and stop stops" eval 'compose stop && has Exited compose ps -a'
 check "  and start starts" compose start
