@@ -1,6 +1,6 @@
 #!/bin/bash
 # A removed project returns with its services, files and built image, and single files come to the client.
-# The slow run has the verifications that must fail, and power cuts in a restore.
+# Then come the verifications that must fail, and power cuts in a restore.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Swarms return from the destinations that 0.4 and 0.5 have written (tests/golden/record_offsite), although
-# their certificates have expired. In the slow run, the backups of the last release (or PREVIOUS_COMMIT)
+# their certificates have expired. Then the backups of the last release (or PREVIOUS_COMMIT)
 # then continue; so do those of an upgraded swarm.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
