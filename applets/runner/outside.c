@@ -167,27 +167,6 @@ int outside_is_in_registry(const struct runner *runner, const char *image)
 	       image_settle(runner->arena, found.origin, image, status) == IMAGE_PULLED;
 }
 
-static int read_input_piece(void *fd, struct buf *out, struct errmsg *msg)
-{
-	const int n =
-		job_check(read(*(int *)fd, buf_reserve(out, PIECE_BYTES), PIECE_BYTES), "read");
-
-	(void)msg;
-	out->len += (size_t)n;
-	return n > 0;
-}
-
-void outside_load(const struct runner *runner, int fd)
-{
-	struct http_request request = { .target = SLICE("/images/load?quiet=1"), .is_chunked = 1 };
-	struct api_client_exchange x = { .upload = read_input_piece, .context = &fd };
-	const struct slice text = post_to_engine(runner, &(struct api_client){ 0 }, &request, &x);
-	const char *error = image_load_error(runner->arena, x.status, text);
-
-	if (error)
-		job_fail(ERR_IO, "the engine says: %s", error);
-}
-
 static int take_attached_piece(void *context, struct slice bytes)
 {
 	struct attached *s = context;
@@ -398,7 +377,8 @@ static void feed_task_command(struct attached *s)
 		return;
 	do {
 		buf_reset(piece);
-		read_input_piece(&s->input_fd, piece, &why);
+		piece->len += (size_t)job_check(
+			read(s->input_fd, buf_reserve(piece, PIECE_BYTES), PIECE_BYTES), "read");
 	} while (api_client_send(&s->engine, buf_slice(piece)) == 0 && piece->len);
 	_exit(0);
 }

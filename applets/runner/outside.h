@@ -39,7 +39,5 @@ int outside_run(const struct runner *runner, const struct outside_program *p);
  * Without an input, the command ends with the job, however that ends. */
 void outside_exec(const struct runner *runner, const char *task_id, const char *command,
 		  int input_fd, int output_fd);
-/* Give the engine an archive of images, and return 1 if a registry has an image. */
-void outside_load(const struct runner *runner, int fd);
 int outside_is_in_registry(const struct runner *runner, const char *image);
 #endif

@@ -58,14 +58,6 @@ void rights_save_image(struct job *job)
 	sandbox_confine(rights_to_reach_engine(job) | SANDBOX_NARROW);
 }
 
-void rights_export_image(struct job *job)
-{
-	const unsigned rights = rights_to_reach_engine(job);
-
-	sandbox_limit_files(NULL, 0);
-	sandbox_confine(rights | SANDBOX_STORE);
-}
-
 void rights_send_image(void)
 {
 	sandbox_enter();

@@ -27,8 +27,6 @@
 void rights_load_image(struct job *job);
 /* The same, until rights_send_image. The working directory must be the job's folder. */
 void rights_save_image(struct job *job);
-/* The engine's socket, and locks of open files: for a child that reads from no node. */
-void rights_export_image(struct job *job);
 /* Only the open descriptors, in an empty root directory. */
 void rights_send_image(void);
 /* The slot's folder, the volumes and the freezer, until rights_move_blocks. No new sockets. Call

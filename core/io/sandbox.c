@@ -226,7 +226,7 @@ static const struct rule rules[] = {
 	CALL(lseek, ANY),
 	CALL(getdents64, STORE),
 	CALL(faccessat, STORE),
-	CALL(flock, STORE),
+	CALL(flock, STORE | ENGINE),
 	CALL(fsync, STORE),
 	CALL(fdatasync, STORE),
 	CALL(syncfs, STORE),

@@ -62,3 +62,20 @@ crash_task() {
 }
 
 has_other_task() { tasks_on "$1" "$2" | grep -qv "$3"; }
+
+# shrink I: a disk of 6 MB takes the place of a folder in which the engine needs room. For containerd's
+# store, the host seems to have the system's containerd, with a root of its own.
+shrink() {
+	case $(engine_words "$1") in
+	*podman*) SMALL=/var/tmp ;;
+	*classic) SMALL=/var/lib/docker/tmp ;;
+	*docker26*)
+		SMALL=/run/small
+		x "$1" sh -c 'mkdir -p /run/small /run/containerd /etc/containerd; touch /run/containerd/containerd.sock
+			echo "root = \"/run/small\" # moved" >/etc/containerd/config.toml'
+		;;
+	*) SMALL=/var/lib/docker/containerd ;;
+	esac
+	x "$1" mount -t tmpfs -o size=6m small "$SMALL"
+}
+grow() { x "$1" sh -c "umount -l $SMALL && rm -f /run/containerd/containerd.sock"; }

@@ -73,10 +73,11 @@ static void load_fetched_image(struct job *job, const struct restic_part *part, 
 	struct arena *a = &job->arena;
 	const int fd = job_check(open(path, O_RDONLY), path);
 
-	image_archive_require_whole(job, fd);
-	if (part->is_only_checked)
+	if (part->is_only_checked) {
+		image_archive_require_whole(job, fd);
 		return;
-	outside_load(&job->runner, fd);
+	}
+	image_archive_load(job, fd);
 	if (!part->alias || part->target || strchr(part->alias, '@') ||
 	    runner_ask(&job->runner, "/images/%s/json", reference_familiar(a, part->alias), 0))
 		return;

@@ -11,7 +11,6 @@
 #include "applets/transfer/backup/repository.h"
 #include "applets/transfer/backup/shadow.h"
 #include "applets/transfer/capture/freezer.h"
-#include "applets/transfer/capture/source.h"
 #include "applets/transfer/images/image_archive.h"
 #include "applets/transfer/job/own_mount.h"
 #include "applets/transfer/job/spill.h"
@@ -27,7 +26,7 @@
 #include "model/origin.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
-enum { TAR_END_BYTES = 1024, WALK_FDS_MAX = 64 };
+enum { WALK_FDS_MAX = 64 };
 
 /* ---- volumes ---- */
 
@@ -222,19 +221,6 @@ static void save_swarm_state(struct job *job, const char *key, int to_fd)
 		 SLICE_ARGS(slice_trim(slice_of(why.text))));
 }
 
-/* An engine that fails after its first byte appends its error to an answer with the status 200. */
-static void save_engine_image(struct job *job, const char *image, int to_fd)
-{
-	char end[TAR_END_BYTES];
-
-	runner_ask(&job->runner, "/images/%s/get", image, to_fd);
-	if (pread(to_fd, end, sizeof(end), lseek(to_fd, 0, SEEK_END) - TAR_END_BYTES) !=
-		    TAR_END_BYTES ||
-	    !slice_same(end, source_zeros().data, sizeof(end)))
-		job_fail(ERR_IO, "the engine has sent only a part of the image: see its log");
-	image_archive_require_whole(job, to_fd);
-}
-
 /* Returns 0 if there is nothing to save; the report then says why. */
 static int write_saved_file(struct job *job, const struct restic_part *part, const char *path,
 			    struct restic_report *report)
@@ -256,7 +242,7 @@ static int write_saved_file(struct job *job, const struct restic_part *part, con
 		if (report->is_absent ||
 		    (part->target && outside_is_in_registry(&job->runner, image)))
 			return 0;
-		save_engine_image(job, image, fd);
+		image_archive_save(job, image, fd);
 	}
 	if (lseek(fd, 0, SEEK_END) <= 0)
 		job_fail(ERR_IO, "the %s is empty: it must go to standard output",

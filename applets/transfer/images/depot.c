@@ -2,6 +2,7 @@
  * below DockerRootDir. */
 #include "applets/transfer/images/depot.h"
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include "applets/transfer/job/room.h"
@@ -98,12 +99,24 @@ void depot_init(struct depot *d, struct job *job)
 		archives = layers = arena_printf(a, "%s/containerd", root);
 	d->layers = open_depot_disk(job, layers, root);
 	d->archives = open_depot_disk(job, archives, root);
+	d->lock_fd = job_check(open(job->folder, O_RDONLY | O_CLOEXEC), job->folder);
 }
 
 void depot_done(struct depot *d)
 {
 	close(d->layers.fd);
 	close(d->archives.fd);
+	close(d->lock_fd);
+}
+
+void depot_begin_turn(const struct depot *d)
+{
+	job_check(flock(d->lock_fd, LOCK_EX), d->job->folder);
+}
+
+void depot_end_turn(const struct depot *d)
+{
+	job_check(flock(d->lock_fd, LOCK_UN), d->job->folder);
 }
 
 /* A disk is known by its size: the subvolumes of btrfs have their own ids. */
@@ -122,8 +135,8 @@ static void require_depot_room(struct job *job, struct depot_disk disk, uint64_t
 		job_fail(ERR_FULL,
 			 "the %s disk is almost full: the image needs %ju MB and may take %ju MB; "
 			 "make room on the disk of %s",
-			 job->order.what->action == TRANSFER_SEND ? "sender's" : "receiver's",
-			 (bytes + DEPOT_MB - 1) / DEPOT_MB, left / DEPOT_MB, disk.path);
+			 room_name_owner(job), (bytes + DEPOT_MB - 1) / DEPOT_MB, left / DEPOT_MB,
+			 disk.path);
 }
 
 /* Podman stores the request, then the archive without its compression, and then each layer. */

@@ -20,11 +20,16 @@ struct depot {
 	enum depot_kind kind;
 	struct depot_disk layers; /* has the unpacked layers */
 	struct depot_disk archives; /* has an archive while the engine reads or writes it */
+	int lock_fd; /* private */
 };
 
 /* Opens the disks, so call it before the job is confined. */
 void depot_init(struct depot *d, struct job *job);
 void depot_done(struct depot *d);
+/* A node exports or unpacks one image at a time, so that no two count on the same free room. Never
+ * wait for another node during a turn. depot_done ends it, too. */
+void depot_begin_turn(const struct depot *d);
+void depot_end_turn(const struct depot *d);
 /* Fails with ERR_FULL unless the engine can load these layers. */
 void depot_require_load(const struct depot *d, struct image_cargo cargo);
 /* Likewise for an export of that image. Returns how much of other_fd's disk the export takes. */

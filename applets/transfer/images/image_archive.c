@@ -1,10 +1,9 @@
 /* Implements image_archive.h. */
 #include "applets/transfer/images/image_archive.h"
 #include <unistd.h>
-#include "applets/transfer/job/job.h"
-#include "docker/image_export.h"
+#include "applets/transfer/images/depot.h"
 
-enum { MANIFEST_JSON_MAX = 1 << 20 };
+enum { MANIFEST_JSON_MAX = 1 << 20, LOADED_PIECE_MAX = 64 << 10 };
 
 /* Reads the head of the entry that begins at `at`. Returns 0 at the archive's end. */
 static int read_member_head(int fd, off_t at, struct tar_reader *r)
@@ -62,13 +61,82 @@ static const struct json *describe_archived_image(struct job *job, int fd)
 	return json_first(all);
 }
 
-void image_archive_require_whole(struct job *job, int fd)
+/* Only a layer's first and last bytes tell its unpacked size. */
+static struct image_blob measure_archived_layer(struct job *job, int fd, const char *name)
+{
+	struct image_blob blob = { .size = seek_archived_file(job, fd, name) };
+	const off_t start = lseek(fd, 0, SEEK_CUR);
+	char bytes[sizeof(blob.head)];
+	const uint64_t places[] = { 0, blob.size - sizeof(bytes) };
+
+	for (int i = 0; i < 2 && blob.size >= 2 * sizeof(bytes); i++) {
+		job_check((int)pread(fd, bytes, sizeof(bytes), start + (off_t)places[i]), name);
+		image_offer_measure(&blob, places[i], (struct slice){ bytes, sizeof(bytes) });
+	}
+	return blob;
+}
+
+static struct image_cargo measure_whole_archive(struct job *job, int fd)
 {
 	const struct json *about = describe_archived_image(job, fd);
 	const char *config = json_text(&job->arena, about, "Config");
+	struct image_cargo cargo = { 0 };
 
 	(void)seek_archived_file(job, fd, *config ? config : "a configuration"); /* it exists */
-	for (const struct json *l = json_first(json_get(about, "Layers")); l; l = json_next(l))
-		(void)seek_archived_file(job, fd, arena_str(&job->arena, json_string(l)));
+	for (const struct json *l = json_first(json_get(about, "Layers")); l; l = json_next(l)) {
+		const struct image_blob blob =
+			measure_archived_layer(job, fd, arena_str(&job->arena, json_string(l)));
+
+		cargo.size += blob.size;
+		cargo.unpacked += blob.unpacked;
+	}
 	(void)lseek(fd, 0, SEEK_SET);
+	return cargo;
+}
+
+void image_archive_require_whole(struct job *job, int fd)
+{
+	(void)measure_whole_archive(job, fd); /* nothing is loaded */
+}
+
+/* An engine that fails after its first byte appends its error to an answer with the status 200. */
+void image_archive_save(struct job *job, const char *image, int fd)
+{
+	const char zeros[2 * TAR_BLOCK] = { 0 };
+	char end[sizeof(zeros)];
+	struct depot d;
+
+	depot_init(&d, job);
+	depot_begin_turn(&d);
+	(void)depot_require_export(&d, image, fd); /* each write checks our own file's room */
+	runner_ask(&job->runner, "/images/%s/get", image, fd);
+	depot_done(&d);
+	if (pread(fd, end, sizeof(end), lseek(fd, 0, SEEK_END) - (off_t)sizeof(end)) !=
+		    sizeof(end) ||
+	    !slice_same(end, zeros, sizeof(end)))
+		job_fail(ERR_IO, "the engine has sent only a part of the image: see its log");
+	image_archive_require_whole(job, fd);
+}
+
+static int give_archived_piece(void *fd, struct buf *out, struct errmsg *msg)
+{
+	const ssize_t n = read(*(int *)fd, buf_reserve(out, LOADED_PIECE_MAX), LOADED_PIECE_MAX);
+
+	(void)msg;
+	out->len += (size_t)job_check((int)n, "the image's archive");
+	return n > 0;
+}
+
+void image_archive_load(struct job *job, int fd)
+{
+	struct depot d;
+
+	depot_init(&d, job);
+	depot_begin_turn(&d);
+	depot_require_load(&d, measure_whole_archive(job, fd));
+	const char *error = depot_load(job, give_archived_piece, &fd);
+
+	if (error)
+		job_fail(ERR_IO, "the engine says: %s", error);
+	depot_done(&d);
 }

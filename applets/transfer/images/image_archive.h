@@ -1,4 +1,4 @@
-/* image_archive.h - checks a backup's archive of one image. I/O; an error ends the job (job.h).
+/* image_archive.h - a backup's archive of one image. I/O; an error ends the job (job.h).
  *
  * The format is that of the Docker Image Specification 1.2, which all engines also write.
  */
@@ -9,4 +9,8 @@ struct job;
 
 /* Fails unless the archive has the configuration and all layers, and moves fd to its start. */
 void image_archive_require_whole(struct job *job, int fd);
+/* Writes the engine's whole export to a new file. Fails with ERR_FULL if there is no room. */
+void image_archive_save(struct job *job, const char *image, int fd);
+/* Loads an archive if it is whole, likewise. */
+void image_archive_load(struct job *job, int fd);
 #endif

@@ -108,8 +108,11 @@ static struct image_offer make_probe(struct arena *a, const struct image_offer *
 	return probe;
 }
 
+/* The engine does not compare such blobs with their layers, so a worker's word is not enough. */
 static int has_senders_blobs(struct job *job, const struct image_offer *o, uint32_t count)
 {
+	if (job->order.what->peer && !job->order.what->is_trusted)
+		return 0;
 	const struct image_offer probe = make_probe(&job->arena, o, count);
 	const char *name = depot_name(job, OWN_TAG_LOADING, probe.digest);
 	struct buf archive;

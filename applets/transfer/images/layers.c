@@ -266,6 +266,7 @@ static int give_arrived_piece(void *arrival, struct buf *out, struct errmsg *msg
 		return 1;
 	}
 	alarm(DEPOT_IMAGE_MAX_S);
+	depot_begin_turn(&r->depot);
 	depot_require_load(&r->depot, (struct image_cargo){
 		.unpacked = image_offer_cargo(&r->offer).unpacked });
 	image_offer_pack_end(&r->peer->job->arena, &r->offer, out);
@@ -285,11 +286,13 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 		job_fail(ERR_CORRUPT, "%s", why.text);
 	if (!intake_plan(&r->depot, o, reuses))
 		return NULL;
-	if (!slice_is(json_string(json_get(version, "Arch")), o->architecture))
+	if (!job->order.what->is_spare &&
+	    !slice_is(json_string(json_get(version, "Arch")), o->architecture))
 		job_fail(ERR_UNSUPPORTED, "the image is for %s", o->architecture);
 	send_choice(r);
 	const char *error = depot_load(job, give_arrived_piece, r);
 
+	depot_end_turn(&r->depot);
 	while (receive_piece(r, &unread))
 		;	/* the engine has stopped reading */
 	alarm(DEPOT_IMAGE_MAX_S);

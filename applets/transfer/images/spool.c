@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/transfer/job/room.h"
@@ -30,16 +29,14 @@ static _Noreturn void serve_exports(struct job *job, const char *id, int fds[SPO
 
 	job_fail_through(NULL, NULL);
 	alarm(DEPOT_IMAGE_MAX_S);
-	const int lock_fd = job_check(open(".", O_RDONLY), job->folder);
-
 	depot_init(&d, job);
-	rights_export_image(job);
+	rights_load_image(job);
 	for (int i = 0; i < SPOOL_ROUNDS && read(fds[i], &byte, 1) == 1; i++) {
-		job_check(flock(lock_fd, LOCK_EX), job->folder);
+		depot_begin_turn(&d);
 		(void)depot_require_export(&d, id, -1); /* there is no other disk */
 		/* The parent notices what is missing. */
 		(void)depot_export(job, id, pass_exported_piece, &fds[i], &ignored);
-		job_check(flock(lock_fd, LOCK_UN), job->folder);
+		depot_end_turn(&d);
 		close(fds[i]);
 	}
 	_exit(0);
@@ -75,17 +72,14 @@ void spool_init(struct spool *s, struct job *job, const char *id)
 	*s = (struct spool){ .job = job };
 	start_exporter(s, id);
 	s->fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job->folder);
-	const int lock_fd = job_check(open(".", O_RDONLY), job->folder);
-
-	job_check(flock(lock_fd, LOCK_EX), job->folder);
 	depot_init(&d, job);
+	depot_begin_turn(&d);
 	s->export_bytes = depot_require_export(&d, id, s->fd);
-	depot_done(&d);
 	rights_save_image(job);
 	image_export_init(&s->export, &job->arena);
 	const int err = depot_survey(job, id, &s->export, &s->offer, &why);
 
-	close(lock_fd);
+	depot_done(&d);
 	if (err < 0)
 		job_fail(err, "%s", why.text);
 	/* From this tag the leader learns how nodes can check the image. */

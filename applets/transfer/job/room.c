@@ -75,11 +75,12 @@ uint64_t room_left(struct job *job, int fd)
 	return free_bytes - smaller_of(reserve, free_bytes);
 }
 
-static const char *whose_disk(struct job *job)
+const char *room_name_owner(struct job *job)
 {
 	int action = job->order.what->action;
 
-	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE || action == TRANSFER_RELEASE)
+	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE || action == TRANSFER_RELEASE ||
+	    job->order.what->backup)
 		return "node's";
 	return action == TRANSFER_SEND ? "sender's" : "receiver's";
 }
@@ -90,11 +91,11 @@ void room_refuse(struct job *job, uint64_t needed_bytes, uint64_t left_bytes)
 		job_fail(ERR_FULL,
 			 "the %s disk is almost full: the copy needs more than the %ju MB that "
 			 "it may take; make room on the disk of %s",
-			 whose_disk(job), left_bytes / MB, job->folder);
+			 room_name_owner(job), left_bytes / MB, job->folder);
 	job_fail(ERR_FULL,
 		 "the %s disk is almost full: the copy needs %ju MB and may take %ju MB; make "
 		 "room on the disk of %s",
-		 whose_disk(job), (needed_bytes + MB - 1) / MB, left_bytes / MB, job->folder);
+		 room_name_owner(job), (needed_bytes + MB - 1) / MB, left_bytes / MB, job->folder);
 }
 
 void room_require(struct job *job, int fd, uint64_t bytes)
@@ -108,5 +109,5 @@ void room_require(struct job *job, int fd, uint64_t bytes)
 void job_check_room(struct job *job, int fd)
 {
 	if (!room_left(job, fd))
-		job_fail(ERR_FULL, "the %s disk is almost full", whose_disk(job));
+		job_fail(ERR_FULL, "the %s disk is almost full", room_name_owner(job));
 }
