@@ -199,16 +199,6 @@ enum api_outcome backups_enable(struct call *c)
 	return store_repository(c, r);
 }
 
-static int is_recovery_advancing(const struct state *s)
-{
-	const struct offsite_plan *plan = records_plan(s);
-	int is_advancing = plan->recovery && !plan->recovery->is_placed;
-
-	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
-		is_advancing |= records_is_advancing(plan, state_entry(e));
-	return is_advancing;
-}
-
 enum api_outcome backups_run(struct call *c)
 {
 	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
@@ -217,7 +207,7 @@ enum api_outcome backups_run(struct call *c)
 		return fail(c, 409, "backups are off: %s", ownership_drill_text);
 	if (!r->plan || !r->plan->is_on)
 		return refuse_while_off(c);
-	if (is_recovery_advancing(c->turn->state))
+	if (records_is_any_advancing(c->turn->state))
 		return fail(c, 409,
 			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
 	if (http_query_bool(c->query, "prune") &&

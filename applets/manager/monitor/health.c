@@ -18,6 +18,7 @@
 #include "applets/manager/monitor/service_rules.h"
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/monitor/volume_rules.h"
+#include "applets/manager/offsite/records.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "model/doing.h"
 #include "model/payload.h"
@@ -345,6 +346,8 @@ static size_t count_shown_services(struct findings *f)
 static void judge_objects(struct findings *f, struct call *c)
 {
 	const struct state *state = c->turn->state;
+	/* Images and volumes are on their way then, so any advice about them would be wrong. */
+	const int is_recovering = records_is_any_advancing(state);
 
 	judge_versions(f);
 	volume_rules_level(&f->volumes);
@@ -365,11 +368,13 @@ static void judge_objects(struct findings *f, struct call *c)
 		if (is_object_shown(f))
 			judge_service(f, c->api->monitor, state_entry(e));
 	}
-	image_rules_judge(&f->volumes, &f->object);
+	if (!is_recovering)
+		image_rules_judge(&f->volumes, &f->object);
 	route_rules_judge(c, &f->volumes, &f->object);
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		f->object = e->key.data;
-		volume_rules_volume(&f->volumes, state_entry(e));
+		if (!is_recovering)
+			volume_rules_volume(&f->volumes, state_entry(e));
 	}
 	volume_rules_faults(&f->volumes, &f->object);
 	logins_judge(&f->volumes, &f->object);

@@ -5,7 +5,7 @@
 #include "applets/manager/transfers/pushed.h"
 #include "docker/image_version.h"
 
-enum { REPORTED_S = 10 }; /* after a deploy: by then a node has reported the new image */
+enum { REPORTED_S = 10 }; /* by then a node has reported a new image */
 
 struct image_search {
 	const struct volume_rules *out;
@@ -31,12 +31,26 @@ static const char *find_lost_image(struct image_search *x, const struct service 
 			    SLICE_ARGS(image_version_short(c)));
 }
 
+/* Returns 1 just after a deploy, or while a first task is prepared, as after a recovery. */
+static int may_lack_report(const struct api_context *turn, const struct service *s)
+{
+	const int64_t since_ns = turn->wall_ns - REPORTED_S * SECOND_NS;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		if (t->status.state < TASK_RUNNING && !t->failures.count &&
+		    t->meta.updated_at > since_ns)
+			return 1;
+	return s->meta.updated_at > since_ns;
+}
+
 static void judge_present_image(struct image_search *x, const struct service *s)
 {
 	const struct api_context *turn = x->out->turn;
 	const char *lost = find_lost_image(x, s, &s->spec);
 
-	if (lost && turn->wall_ns - s->meta.updated_at >= REPORTED_S * SECOND_NS)
+	if (lost && !may_lack_report(turn, s))
 		x->out->found(x->out->context, HEALTH_WARNING, "image",
 			      arena_printf(turn->arena,
 					   "service %s cannot start: %s. Start a node that has it, "

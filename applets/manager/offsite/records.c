@@ -154,6 +154,18 @@ int records_is_advancing(const struct offsite_plan *plan, const struct repositor
 	return records_is_recovering(plan, r) && !r->restore_err && !r->restore.failures;
 }
 
+int records_is_any_advancing(const struct state *s)
+{
+	const struct offsite_plan *plan = records_plan(s);
+
+	if (!plan || !plan->recovery)
+		return 0;
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
+		if (records_is_advancing(plan, state_entry(e)))
+			return 1;
+	return !plan->recovery->is_placed;
+}
+
 int records_has_name(const struct repository *r, const char *name)
 {
 	for (uint32_t i = 0; i < r->snapshots.count; i++) {

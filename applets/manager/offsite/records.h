@@ -39,6 +39,8 @@ struct offsite_wish *records_find_wish(const struct repository *r, int kind, con
 int records_is_recovering(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if they are, and have not failed so far. */
 int records_is_advancing(const struct offsite_plan *plan, const struct repository *r);
+/* The same for any repository, also before the recovery has chosen its nodes. */
+int records_is_any_advancing(const struct state *s);
 /* Returns 1 if a snapshot has a part of that name, or a folder around that path. */
 int records_has_name(const struct repository *r, const char *name);
 /* Returns 1 if a part has failed in the run of that time. */
