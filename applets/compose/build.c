@@ -16,13 +16,11 @@
 #define GET_BUILDKIT \
 	"install docker with buildx here, start it, and set neither DOCKER_BUILDKIT=0 nor --builder"
 
-enum { PODMAN_WITH_HEREDOCS = 5 };
-
 struct chosen_builder {
 	int is_users; /* the user's docker builds, and not the manager */
 	int has_buildkit;
 	int is_crossing; /* buildx builds for another processor than its own */
-	int podman_major; /* 0: Docker builds */
+	enum dockerfile_builder kind; /* without BuildKit */
 	const char *platform; /* of the engine that builds */
 	const char *managers_platform;
 };
@@ -98,7 +96,8 @@ static int read_managers_builder(struct cli *cli, struct chosen_builder *c, stru
 	    slice_is(json_string(json_get(about, "Architecture")), "armv6l"))
 		architecture = "armv6l";
 	c->platform = c->managers_platform = platform_of_engine(a, architecture);
-	c->podman_major = (int)versions.podman_major;
+	if (versions.podman_major)
+		c->kind = versions.podman_major < 5 ? DOCKERFILE_PODMAN_4 : DOCKERFILE_PODMAN_5;
 	return 0;
 }
 
@@ -138,8 +137,7 @@ static int check_classic_build(struct project *p, const struct stack_build *b, i
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "secrets, ssh, additional_contexts, cache_to and an inline file "
 				  "for a URL need BuildKit: " GET_BUILDKIT);
-	if (c->podman_major >= PODMAN_WITH_HEREDOCS ||
-	    (b->is_remote && !b->dockerfile_text && is_wished))
+	if (b->is_remote && !b->dockerfile_text && (is_wished || c->kind == DOCKERFILE_PODMAN_5))
 		return 0;
 	if (b->is_remote && !b->dockerfile_text)
 		return errmsg_set(
@@ -148,7 +146,7 @@ static int check_classic_build(struct project *p, const struct stack_build *b, i
 			"buildx here, or accept the classic builder with --builder manager");
 	if (context_read_dockerfile(p->cli, b, text, msg) < 0)
 		return ERR_IO;
-	if (dockerfile_check(*text, b->target, c->podman_major != 0, &why) < 0)
+	if (dockerfile_check(*text, b->target, c->kind, &why) < 0)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s, which needs BuildKit: " GET_BUILDKIT,
 				  why.text);
 	if (!c->is_users || b->dockerfile_text)
@@ -161,6 +159,19 @@ static int check_classic_build(struct project *p, const struct stack_build *b, i
 				  "--builder manager",
 				  rules);
 	return 0;
+}
+
+/* No refusal: most programs never write there. */
+static void warn_of_roots_workdir(struct cli *cli, struct slice dockerfile)
+{
+	const unsigned line = dockerfile_find_users_workdir(dockerfile);
+
+	if (line)
+		cli_printf(cli, CLI_ERR,
+			   "warning: without BuildKit, a new WORKDIR (line %u of the Dockerfile) "
+			   "belongs to root despite USER: create it before with RUN and chown, or "
+			   "install docker with buildx here\n",
+			   line);
 }
 
 /* Gives a classic builder the arguments that BuildKit sets. The user's own come later, and win.
@@ -270,7 +281,9 @@ static int build_with_docker(struct project *p, const struct stack_build *b,
 		return err;
 	if (!p->edge->finish(p->cli))
 		return errmsg_set(msg, ERR_IO, "'docker build' failed");
-	return bring_to_manager(p, b->tags.items[b->tags.count - 1], quiet, msg);
+	for (uint32_t i = b->tags.count; i > 0 && err == 0; i--)
+		err = bring_to_manager(p, b->tags.items[i - 1], quiet, msg);
+	return err;
 }
 
 /* Appends "&KEY=" and the texts as JSON: an object of "NAME=value", or else an array. */
@@ -390,8 +403,10 @@ static int run_build(struct project *p, struct stack_build b, const struct build
 	if (!c.has_buildkit &&
 	    check_classic_build(p, &b, o->builder.value != BUILDER_AUTO, &c, &text, msg) < 0)
 		return ERR_UNSUPPORTED;
-	if (!c.has_buildkit && !c.podman_major)
+	if (!c.has_buildkit && c.kind == DOCKERFILE_CLASSIC) {
+		warn_of_roots_workdir(p->cli, text);
 		add_buildkits_arguments(p->cli->arena, &c, text, &b);
+	}
 	return c.is_users ? build_with_docker(p, &b, &c, o->quiet > 0, msg) :
 			    build_with_manager(p, &b, o->quiet > 0, msg);
 }

@@ -139,10 +139,20 @@ const char *context_dockerfile(struct arena *a, const struct stack_build *b)
 int context_read_dockerfile(struct cli *cli, const struct stack_build *b, struct slice *text,
 			    struct errmsg *msg)
 {
-	if (!b->dockerfile_text)
-		return read_small_file(cli, context_dockerfile(cli->arena, b), text, msg);
-	*text = slice_of(b->dockerfile_text);
-	return 0;
+	const char *path = context_dockerfile(cli->arena, b);
+
+	if (b->dockerfile_text) {
+		*text = slice_of(b->dockerfile_text);
+		return 0;
+	}
+	const int err = read_small_file(cli, path, text, msg);
+
+	if (err == 0 && !slice_trim(*text).len)
+		return errmsg_set(msg, ERR_INVALID, "%s is empty: begin it with FROM", path);
+	if (err == 0 && slice_find(*text, '\0') < text->len)
+		return errmsg_set(msg, ERR_INVALID,
+				  "%s has NUL bytes, as in UTF-16: save it as UTF-8", path);
+	return err;
 }
 
 static int read_build_files(struct packer *x, const struct stack_build *b, struct errmsg *msg)

@@ -10,7 +10,6 @@
 #include "applets/compose/private.h"
 #include "docker/docker.h"
 #include "docker/image_version.h"
-#include "docker/processor.h"
 #include "docker/reference.h"
 #include "model/settings.h"
 
@@ -517,41 +516,6 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	return err;
 }
 
-/* An empty architecture suits all nodes. */
-static int has_node_for(struct arena *a, const struct json *nodes, const char *architecture)
-{
-	const char *wanted = processor_platform(architecture);
-
-	for (const struct json *n = json_first(nodes); n && architecture; n = json_next(n)) {
-		const struct json *platform = json_get(json_get(n, "Description"), "Platform");
-		const char *own = processor_platform(json_text(a, platform, "Architecture"));
-
-		if (!own || slice_is(slice_of(wanted), own))
-			return 1;
-	}
-	return !architecture || !*architecture;
-}
-
-/* A global service leaves a node that its platforms exclude, before any new task is prepared. */
-static int check_global_platforms(struct arena *a, const struct member *m, const struct json *nodes,
-				  struct errmsg *msg)
-{
-	const struct list *all = &m->spec->task_template.placement->platforms;
-
-	if (!m->spec->mode.global || !m->stored || !all->count ||
-	    slice_equal(image_version_short(m->stored->spec.task_template.container_spec),
-			image_version_short(m->container)))
-		return 0;
-	for (uint32_t i = 0; i < all->count; i++) {
-		if (has_node_for(a, nodes, LIST_AT(all, struct platform, i)->architecture))
-			return 0;
-	}
-	return errmsg_set(msg, ERR_UNSUPPORTED,
-			  "%s: the image is for %s, which no node has: build or choose one for "
-			  "the nodes' processor",
-			  m->details->place, LIST_AT(all, struct platform, 0)->architecture);
-}
-
 static void announce_images(const struct project *p)
 {
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
@@ -578,8 +542,6 @@ int images_prepare(struct project *p, const struct up_options *o, struct errmsg 
 			const char *name = m->container->image;
 
 			err = prepare_member_image(p, m, o, &all, msg);
-			if (err == 0)
-				err = check_global_platforms(p->cli->arena, m, all.nodes, msg);
 			if (err == 0)
 				record_engines(p, m, name, &all);
 		}

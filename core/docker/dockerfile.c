@@ -151,7 +151,8 @@ static int is_stage_named(struct slice words, const char *name)
 	return name && *name && slice_is_nocase(slice_word(&words), name);
 }
 
-int dockerfile_check(struct slice text, const char *target, int knows_options, struct errmsg *msg)
+int dockerfile_check(struct slice text, const char *target, enum dockerfile_builder builder,
+		     struct errmsg *msg)
 {
 	struct dockerfile_reader r = begin_dockerfile(text);
 	int err = 0, is_last_stage = 0;
@@ -160,11 +161,14 @@ int dockerfile_check(struct slice text, const char *target, int knows_options, s
 	if (r.syntax.len && !is_dockers_syntax(r.syntax))
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the Dockerfile has the syntax %.*s",
 				  SLICE_SHOWN(r.syntax));
+	if (builder == DOCKERFILE_PODMAN_5)
+		return 0;
 	buf_init(&instruction, text.len + 1);
 	while (r.rest.len && err == 0) {
 		const unsigned line = read_instruction(&r, &instruction);
 		struct slice words = buf_slice(&instruction);
-		const struct slice feature = find_new_feature(words, knows_options);
+		const struct slice feature =
+			find_new_feature(words, builder == DOCKERFILE_PODMAN_4);
 
 		if (feature.len)
 			err = errmsg_set(msg, ERR_UNSUPPORTED, "line %u of the Dockerfile has %.*s",
@@ -177,6 +181,35 @@ int dockerfile_check(struct slice text, const char *target, int knows_options, s
 	}
 	buf_done(&instruction);
 	return err;
+}
+
+unsigned dockerfile_find_users_workdir(struct slice text)
+{
+	struct dockerfile_reader r = begin_dockerfile(text);
+	int has_user = 0, has_chown = 0;
+	struct buf instruction;
+	unsigned found = 0;
+
+	buf_init(&instruction, text.len + 1);
+	while (r.rest.len && !found) {
+		const unsigned line = read_instruction(&r, &instruction);
+		struct slice words = buf_slice(&instruction);
+		const struct slice verb = slice_word(&words);
+
+		if (slice_is_nocase(verb, "from")) {
+			has_user = has_chown = 0;
+		} else if (slice_is_nocase(verb, "user")) {
+			const struct slice user = slice_trim(slice_cut(&words, ':'));
+
+			has_user = !slice_is(user, "root") && !slice_is(user, "0");
+		} else if (slice_is_nocase(verb, "workdir") && has_user && !has_chown) {
+			found = line;
+		}
+		while (words.len)
+			has_chown |= slice_is(slice_word(&words), "chown");
+	}
+	buf_done(&instruction);
+	return found;
 }
 
 static void add_platform_arguments(struct arena *a, const char *text, const char *prefix,

@@ -8,10 +8,19 @@
 #include "base/err.h"
 #include "model/table.h"
 
-/* Returns 0 if the classic builder builds the same as BuildKit; else ERR_UNSUPPORTED, with the line
- * and its feature in msg. target: the last stage, or NULL. knows_options: the builder is
- * Podman's, which judges an instruction's options itself. */
-int dockerfile_check(struct slice text, const char *target, int knows_options, struct errmsg *msg);
+enum dockerfile_builder {
+	DOCKERFILE_CLASSIC,
+	DOCKERFILE_PODMAN_4, /* judges an instruction's options itself */
+	DOCKERFILE_PODMAN_5, /* and later: reads all instructions, but ignores the syntax */
+};
+
+/* Returns 0 if that builder builds the same as BuildKit; else ERR_UNSUPPORTED, with the line and
+ * its feature in msg. target: the last stage, or NULL. */
+int dockerfile_check(struct slice text, const char *target, enum dockerfile_builder builder,
+		     struct errmsg *msg);
+/* Returns the line of a WORKDIR whose new folder only BuildKit would give to the stage's USER, or
+ * 0. After a `chown`, the author is trusted. */
+unsigned dockerfile_find_users_workdir(struct slice text);
 /* Returns "NAME=value" for BuildKit's TARGET* and BUILD* arguments, in a. A platform is
  * [OS/]ARCHITECTURE[/VARIANT]. text: only those that this Dockerfile mentions; NULL: all. */
 struct strings dockerfile_arguments(struct arena *a, const char *text, const char *target_platform,

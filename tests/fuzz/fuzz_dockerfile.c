@@ -17,9 +17,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const struct strings all = dockerfile_arguments(&a, text, "arm64", "linux/arm/v7");
 
 	(void)processor_emulated(bytes);
-	(void)dockerfile_check(bytes, NULL, 1, &why);
-	if (dockerfile_check(slice_of(text), "last", 0, &why) !=
-	    dockerfile_check(slice_of(dockerfile_declare(&a, text, &all)), "last", 0, &why))
+	(void)dockerfile_find_users_workdir(bytes);
+	(void)dockerfile_check(bytes, NULL, DOCKERFILE_PODMAN_4, &why);
+	if (dockerfile_check(slice_of(text), "last", DOCKERFILE_CLASSIC, &why) !=
+	    dockerfile_check(slice_of(dockerfile_declare(&a, text, &all)), "last",
+			     DOCKERFILE_CLASSIC, &why))
 		abort();
 	arena_done(&a);
 	return 0;

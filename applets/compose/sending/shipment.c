@@ -211,7 +211,7 @@ static int load_whole_export(struct shipment *s, struct errmsg *msg)
 	return load_archive(s, give_saved_piece, msg) == IMAGE_OFFER_LOADED ? 0 : ERR_IO;
 }
 
-/* After a load that has failed, the manager asks for all layers. */
+/* After a load that has failed, the manager asks for all layers. They travel only once. */
 static int offer_own_image(struct shipment *s, struct errmsg *msg)
 {
 	struct errmsg why = { "a layer is damaged: build the image again with --no-cache" };
@@ -226,7 +226,7 @@ static int offer_own_image(struct shipment *s, struct errmsg *msg)
 			return load_whole_export(s, msg);
 		if (err < 0 || !json_get(answer, "Offer"))
 			return err;
-		if (loads == 2)
+		if (loads == 2 || (loads && image_offer_cargo(&s->plan).count == s->plan.count))
 			break;
 		step = load_chosen_layers(s, json_get(answer, "Offer"), &why);
 	}

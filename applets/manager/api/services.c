@@ -10,6 +10,7 @@
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
@@ -468,6 +469,31 @@ static int check_unchangeable(struct call *c, const struct service_spec *old,
 	return 0;
 }
 
+static int has_node_of_platform(const struct state *s, const struct service_spec *spec)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		if (platforms_match(spec->task_template.placement, state_entry(e)))
+			return 1;
+	}
+	return 0;
+}
+
+/* A global service leaves a node that its platforms exclude, before any new task is prepared. */
+static int check_global_platforms(struct call *c, const struct service_spec *old,
+				  const struct service_spec *new)
+{
+	const struct state *s = c->before ? c->before : c->turn->state;
+
+	if (!new->mode.global || has_node_of_platform(s, new) || !has_node_of_platform(s, old))
+		return 0;
+	const struct platform *first = new->task_template.placement->platforms.items;
+
+	fail(c, 400, FAILED_PRECONDITION "service %s: the image is for %.*s/%.*s, which no node "
+	     "has: build or choose one for the nodes' processor", new->name,
+	     SLICE_SHOWN(slice_of(first->os)), SLICE_SHOWN(slice_of(first->architecture)));
+	return -1;
+}
+
 static int is_rotation_open(const struct call *c, const struct service *s)
 {
 	int is_updated = s->spec.mode.global ||
@@ -611,6 +637,7 @@ enum api_outcome service_update(struct call *c)
 	    check_update_options(c, stored, &rollback) < 0 ||
 	    wanted_spec(c, stored, &spec, rollback) < 0 ||
 	    check_unchangeable(c, &stored->spec, &spec) < 0 ||
+	    check_global_platforms(c, &stored->spec, &spec) < 0 ||
 	    service_endpoint(c, stored, &spec, &endpoint) < 0)
 		return API_REPLIED;
 	service = *stored;

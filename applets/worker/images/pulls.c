@@ -598,6 +598,21 @@ static int is_version_running(const struct pulls *pulls, const struct task *task
 	return 0;
 }
 
+/* An index may be right where its image's configuration is wrong. But a client may have kept the
+ * former image's platforms, so no old task stops for them. */
+static int is_vouched_by_platforms(const struct task *task, const char *own)
+{
+	const struct placement *p = task->replaces ? NULL : task->spec.placement;
+
+	for (uint32_t i = 0; p && i < p->platforms.count; i++) {
+		const char *listed = LIST_AT(&p->platforms, struct platform, i)->architecture;
+
+		if (processor_platform(listed) && processor_runs(own, 0, listed))
+			return 1;
+	}
+	return 0;
+}
+
 /* What has run here keeps running: an image may name the wrong processor. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture)
 {
@@ -607,7 +622,8 @@ void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *archite
 	if (!architecture)
 		architecture = pull_of_task(pulls, t->spec)->architecture;
 	if (processor_runs(own, emulated ? *emulated : 0, architecture) ||
-	    service_of_pull(pulls, t->spec)->is_served || is_version_running(pulls, t->spec))
+	    service_of_pull(pulls, t->spec)->is_served || is_version_running(pulls, t->spec) ||
+	    is_vouched_by_platforms(t->spec, own))
 		pulls_accept(pulls, t);
 	else
 		task_deny(pulls->tasks, t,

@@ -54,6 +54,15 @@ check "and a docker without BuildKit" gives "linux/$own linux $own 4 <<EOF" clas
 check "the user's own value wins" gives "linux/$own mine $own 4 <<EOF" build --builder manager --build-arg TARGETOS=mine
 sed -i 's/ TARGETOS TARGETARCH/ TARGETOS TARGETARCH=default/' Dockerfile
 check "so does a stage's default" gives "linux/$own linux default 4 <<EOF" build --builder manager
+printf 'FROM lab/box\nUSER 1000\nWORKDIR /app\n' >Dockerfile
+check "a folder that stays root's is named" has 'warning: .*WORKDIR \(line 3 ' build --builder manager
+echo 'services: {web: {build: {tags: ["me/web:1"]}}}' >compose.override.yaml
+check "further tags reach the manager" eval 'build && is 1000 d 1 run --rm --network none me/web:1 stat -c %u /app'
+rm compose.override.yaml
+echo 'FROM lab/box' | iconv -t UTF-16 >Dockerfile
+check "UTF-16 is named" fails 'site/Dockerfile has .* save it as UTF-8' build --builder manager
+: >Dockerfile
+check "so is an empty file" fails 'site/Dockerfile is empty' build --builder manager
 rm Dockerfile
 printf 'FROM lab/box\nRUN echo lower >/result\n' >dockerfile
 check "the file may be named dockerfile" gives lower classic build
@@ -63,7 +72,10 @@ echo 'services: {web: {network_mode: none, stop_signal: SIGKILL, restart: always
 check "a global service" laptop 2 up -d --build --wait
 printf 'FROM scratch\nCOPY dockerfile /\n' >dockerfile
 DOCKER_DEFAULT_PLATFORM=linux/s390x check "  is built for another processor" build
-check "  refuses that image" fails 'the image is for s390x, which no node has' laptop 2 up -d
+check "  refuses that image" fails 'the image is for linux/s390x, which no node has' laptop 2 up -d
+sb 1 service inspect -f '{{json .Spec}}' site_web | sed "s/\"$own\"/\"s390x\"/" >../spec
+check "  from any client" has 'which no node has' x 1 curl -s --unix-socket /run/swarmbox/docker.sock --json @../spec \
+	"http://swarm/services/site_web/update?version=$(sb 1 service inspect -f '{{.Version.Index}}' site_web)"
 check "  and runs on" is lower laptop 2 exec -T web cat /result
 check "  until its end" laptop 2 down
 rm compose.override.yaml

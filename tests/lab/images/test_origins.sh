@@ -92,14 +92,19 @@ check "  by its digest" is_pinned public_app 6 "$strict/base"
 
 own=$(dpkg --print-architecture)
 if [ "$own" = arm64 ]; then foreign=amd64 narrow=arm machine=3e; else foreign=arm64 narrow=386 machine=b7; fi
-# publish_for PROCESSOR: one OCI manifest that names it, with programs that run here.
+# publish_for PROCESSOR: one OCI manifest that names it, with programs that run here. The tag PROCESSOR-index
+# is an index that lists it for the host's processor.
 publish_for() {
 	x 0 env "PYTHONPATH=$LAB_TREE/tests/lab/shop" python3 -Bc 'from publish import *
 folder, repository = Path(os.environ["SHOP_IMAGES"], "base"), sys.argv[1]
 one = push_platform(repository, sys.argv[2], {"Env": ["EDITION=" + sys.argv[2]]}, (folder / "layer.tar.gz").read_bytes(),
                     "sha256:" + (folder / "diff_id").read_text().strip())
 text = urlopen(Request(repository + "/manifests/" + one["digest"], headers={"Accept": one["mediaType"]})).read()
-send("PUT", repository + "/manifests/" + sys.argv[2], text, one["mediaType"])' "http://$SHOP_REGISTRY/v2/base" "$1"
+send("PUT", repository + "/manifests/" + sys.argv[2], text, one["mediaType"])
+one["platform"]["architecture"] = sys.argv[3]
+index = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": [one]}
+send("PUT", f"{repository}/manifests/{sys.argv[2]}-index", json.dumps(index).encode(), index["mediaType"])
+' "http://$SHOP_REGISTRY/v2/base" "$1" "$own"
 }
 # emulate enabled|disabled: the host's binfmt_misc seems to have an emulator.
 emulate() {
@@ -131,6 +136,9 @@ check "  in a new task" is $foreign c exec -T app sh -c 'echo $EDITION'
 check "an image that runs is not checked again" eval 'emulate disabled &&
 	sb 1 service update -q --update-monitor 1s --env-add EDITION=again site_app'
 check "  for a new task" is again c exec -T app sh -c 'echo $EDITION'
+project site "$base:$foreign-index"
+check "after down, an index outweighs a wrong configuration" eval 'c down && c up -d --wait'
+check "  so that image runs" is $foreign c exec -T app sh -c 'echo $EDITION'
 check "all services end" eval 'sb 1 stack rm site public && sb 1 service rm public'
 
 # ---- restic and lego ----

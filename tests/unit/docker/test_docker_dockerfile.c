@@ -29,8 +29,9 @@ TEST(a_dockerfile_is_refused_for_what_the_classic_builder_misreads)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		const size_t len = strlen(cases[i][0]);
 		struct errmsg why = { "" };
-		const int err = dockerfile_check(
-			(struct slice){ unit_guard(cases[i][0], len), len }, "last", 0, &why);
+		const int err =
+			dockerfile_check((struct slice){ unit_guard(cases[i][0], len), len },
+					 "last", DOCKERFILE_CLASSIC, &why);
 
 		CHECK_STR(why.text, cases[i][1]);
 		CHECK_INT(err, *cases[i][1] ? ERR_UNSUPPORTED : 0);
@@ -41,9 +42,30 @@ TEST(a_dockerfile_for_podman_4_may_have_options_but_no_heredoc)
 {
 	struct errmsg why;
 
-	CHECK_INT(dockerfile_check(SLICE("RUN --mount=type=cache x"), NULL, 1, &why), 0);
-	CHECK_INT(dockerfile_check(SLICE("COPY --chmod=644 <<A a"), NULL, 1, &why),
+	CHECK_INT(dockerfile_check(SLICE("RUN --mount=type=cache x"), NULL, DOCKERFILE_PODMAN_4,
+				   &why),
+		  0);
+	CHECK_INT(
+		dockerfile_check(SLICE("COPY --chmod=644 <<A a"), NULL, DOCKERFILE_PODMAN_4, &why),
+		ERR_UNSUPPORTED);
+}
+
+TEST(a_dockerfile_for_podman_5_may_have_a_heredoc_but_no_other_syntax)
+{
+	struct errmsg why;
+
+	CHECK_INT(dockerfile_check(SLICE("RUN <<A"), NULL, DOCKERFILE_PODMAN_5, &why), 0);
+	CHECK_INT(dockerfile_check(SLICE("#syntax=me/other"), NULL, DOCKERFILE_PODMAN_5, &why),
 		  ERR_UNSUPPORTED);
+}
+
+TEST(a_dockerfile_tells_which_workdir_should_be_a_users)
+{
+	CHECK_INT(dockerfile_find_users_workdir(SLICE("FROM a\nuser node:0\r\n\nWORKDIR /a")), 4);
+	CHECK_INT(dockerfile_find_users_workdir(SLICE("WORKDIR /a\nUSER node")), 0);
+	CHECK_INT(dockerfile_find_users_workdir(SLICE("USER a\nUSER 0:1\nWORKDIR /a")), 0);
+	CHECK_INT(dockerfile_find_users_workdir(SLICE("USER a\nFROM b\nWORKDIR /a")), 0);
+	CHECK_INT(dockerfile_find_users_workdir(SLICE("RUN chown a /a\nUSER a\nWORKDIR /a")), 0);
 }
 
 TEST(a_dockerfile_gets_the_arguments_that_it_mentions_after_its_directives)
