@@ -34,7 +34,7 @@ static const struct {
 	const char *parents; /* NULL: any */
 	const char *words, *commands;
 } word_intentions[] = {
-	{ OF_PROJECTS, "up deploy redeploy release apply", "'swarmbox compose up --wait'" },
+	{ OF_PROJECTS, "up deploy redeploy release apply", "'swarmbox compose up --build --wait'" },
 	{ "compose", "update upgrade", "'swarmbox compose up --pull always --wait'" },
 	{ OF_PROJECTS, "rollback undo revert", "'swarmbox compose rollback'" },
 	{ OF_PROJECTS, "history releases revisions", "'swarmbox compose history'" },
@@ -42,11 +42,16 @@ static const struct {
 	{ OF_PROJECTS, "log", "'swarmbox compose logs'" },
 	{ "compose", "diff plan", "'swarmbox compose --dry-run up'" },
 	{ "swarmbox", "ps", "'swarmbox compose ps' or 'docker ps'" },
+	{ "swarmbox", "restart", "'swarmbox compose restart' or 'docker restart'" },
+	{ "swarmbox", "start", "'swarmbox compose start' or 'docker start'" },
+	{ "swarmbox", "stop", "'swarmbox compose stop' or 'docker stop'" },
+	{ "swarmbox", "exec", "'swarmbox compose exec SERVICE sh' or 'docker exec'" },
+	{ "swarmbox", "build", "'swarmbox compose build' or 'docker build'" },
+	{ "swarmbox", "rm remove", "'swarmbox compose down' or 'docker rm'" },
+	{ "swarmbox", "update", "'swarmbox compose up --pull always' or 'swarmbox upgrade'" },
 	{ "swarmbox", "ls list projects apps", "'swarmbox compose ls'" },
 	{ "swarmbox node", "drain", "'swarmbox node update --availability drain NODE'" },
 	{ "node", "add", "'swarmbox swarm join-token worker'" },
-	{ "stack", "up", "'swarmbox stack deploy'" },
-	{ "stack", "down", "'swarmbox stack rm'" },
 	{ "stack", "logs", "'swarmbox service logs SERVICE'" },
 	{ "volume", "backup save snapshot", "'swarmbox offsite run' or 'swarmbox volume export'" },
 	{ "volume", "restore", "'swarmbox offsite restore' or 'swarmbox volume import'" },

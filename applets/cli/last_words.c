@@ -111,10 +111,13 @@ static void print_container_fate(struct cli *cli, const char *key, const struct 
 {
 	const struct task_run *run = t->status.run;
 	const int64_t status = run ? run->exit_code : t->status.container_status->exit_code;
+	const int runs_unhealthy =
+		run && run->health == CHECKUP_UNHEALTHY && run->activity == ACTIVITY_UP;
 
-	if (status && task_has_begun(t) && (task_ended_by_itself(t) || task_is_active(t)))
+	if (status && !runs_unhealthy && task_has_begun(t) &&
+	    (task_ended_by_itself(t) || task_is_active(t)))
 		cli_printf(cli, CLI_ERR, "%s exited with status %jd\n", key, status);
-	else if (run && run->restarts)
+	else if (run && run->restarts && !runs_unhealthy)
 		cli_printf(cli, CLI_ERR, "%s keeps exiting\n", key);
 	else if (run && run->health == CHECKUP_UNHEALTHY)
 		cli_printf(cli, CLI_ERR, "%s is unhealthy\n", key);

@@ -4,6 +4,7 @@
 #include "applets/cli/task_table.h"
 #include "base/ascii.h"
 #include "docker/image_version.h"
+#include "model/condition.h"
 #include "model/doing.h"
 #include "model/node.h"
 #include "model/task.h"
@@ -225,6 +226,8 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 	row[4] = capitalise_word(a, task_state_names[t->desired_state]);
 	row[5] = state_since(a, t, list->now_ns);
 	row[6] = task_error_text(a, doing_complaint(t), o->no_trunc);
+	if (condition_of_port(t) == REFUSAL_OVERDUE)
+		row[6] = task_error_text(a, condition_reason_of_task(a, t), o->no_trunc);
 	row[7] = task_table_ports(a, &t->status.port_status.ports, 1);
 	row[VERSION_COLUMN] = arena_str(a, image_version_short(t->spec.container_spec));
 	row[COPY_COLUMN] = "";

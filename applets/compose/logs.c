@@ -34,6 +34,7 @@ struct printer {
 	int64_t until_ns, line_ns;
 	uint64_t watched_ms;
 	size_t width; /* of the names */
+	uint32_t hidden_count; /* of writers */
 	int is_over, is_repeat, is_garbled;
 };
 
@@ -109,8 +110,12 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 	w->slot = t.slot;
 	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;
 	if (s && known && is_task_replaced(x, s, known)) {
-		w->name = arena_printf(a, "%s (replaced)", w->name);
+		if (cli->out_is_tty)
+			w->name = arena_printf(a, "%s (replaced)", w->name);
 		w->is_hidden = x->o->tail && strcmp(x->o->tail, "all") != 0;
+		if (w->is_hidden && cli->err_is_tty && !x->hidden_count++)
+			cli_printf(cli, CLI_ERR,
+				   "Without --tail, the log also has replaced containers\n");
 	}
 	map_set(&x->writers, id, w);
 	return w;

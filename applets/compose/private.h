@@ -101,6 +101,8 @@ struct member *project_find(const struct project *p, const char *name);
 /* Returns the stack of the chosen members, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
+/* Returns 1 if the member's stored service has come from a checkout at this path. */
+int project_has_deployed(const struct project *p, const struct member *m);
 /* The same, in one round trip with what the checks of `up` ask for next. */
 int project_read_for_up(struct project *p, struct errmsg *msg);
 /* The same for p->state as it is. */

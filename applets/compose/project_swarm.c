@@ -275,3 +275,10 @@ void project_tell_task(const struct project *p, const struct service *s, const s
 {
 	project_tell(p, "Container", project_container_name(p, s, t), event);
 }
+
+int project_has_deployed(const struct project *p, const struct member *m)
+{
+	return m->stored &&
+	       slice_is(slice_of(labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL)),
+			p->folder);
+}

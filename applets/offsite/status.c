@@ -285,7 +285,8 @@ static void print_offsite_plan(struct cli *cli, const struct offsite_status *s)
 	if (s->plan.is_on && set->read_share)
 		cli_printf(cli, CLI_OUT, "Read share:  %s\n", set->read_share);
 	if (s->plan.is_on && s->plan.writer)
-		cli_printf(cli, CLI_OUT, "Writer:      %s\n", s->plan.writer);
+		cli_printf(cli, CLI_OUT, "Writer:      %s%s\n", s->plan.writer,
+			   cli->out_is_tty ? " (this swarm's name at the destination)" : "");
 	cli_printf(cli, CLI_OUT, "\n");
 }
 

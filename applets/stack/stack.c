@@ -291,7 +291,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		return ERR_UNSUPPORTED;
 	if (renames_check(cli, stack, state, o->prune == OPTION_YES ? NULL : "--prune", msg) < 0)
 		return ERR_INVALID;
-	if (strcmp(cli->command->name, "deploy") == 0 &&
+	if (strcmp(cli->command->name, "diff") != 0 &&
 	    conversion_confirm(cli, stack, state, o->agrees != OPTION_YES, msg) < 0)
 		return ERR_DENIED;
 	return o->resolve_image.value == RESOLVE_NEVER ? 0 :

@@ -121,7 +121,8 @@ static int had_same_bind(const struct member *m, const struct mount *bind)
 	for (uint32_t i = 0; had && i < had->count; i++) {
 		const struct mount *old = LIST_AT(had, struct mount, i);
 
-		if (old->read_only && slice_is(slice_of(old->source), bind->source))
+		if (old->read_only == bind->read_only &&
+		    slice_is(slice_of(old->source), bind->source))
 			return 1;
 	}
 	return 0;
@@ -339,6 +340,19 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 		change, kept_path(known), host);
 }
 
+static void tell_of_other_folder(const struct keeping *t, const struct member *m,
+				 const struct mount *bind, const struct json *v, int has_own_files)
+{
+	struct cli *cli = t->project->cli;
+	const char *unused = t->host->is_here ?
+				     ", and not the files here: --folders=checkout takes these" :
+				     ", and not the files here: see 'swarmbox volume ls'";
+
+	if (has_own_files || !had_same_bind(m, bind) || !project_has_deployed(t->project, m))
+		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
+			   json_text(cli->arena, v, "Host"), has_own_files ? unused : "");
+}
+
 /* name: the folder's on this host. */
 static int follow_known_folder(struct keeping *t, struct member *m, const struct stack_bind *b,
 			       const char *name, const struct json *v)
@@ -352,13 +366,9 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 				    bind->source + strlen(kept_path(name)));
 	if (!is_this_host(t, t->home) ||
 	    strcmp(resolve_path(t, kept_path(known)), resolve_path(t, kept_path(name))) != 0)
-		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
-			   json_text(cli->arena, v, "Host"),
-			   !b->is_users || look_at_source(t, kept_path(name)) != PATH_FILLED ?
-				   "" :
-			   t->host->is_here ?
-				   ", and not the files here: --folders=checkout takes these" :
-				   ", and not the files here: see 'swarmbox volume ls'");
+		tell_of_other_folder(t, m, bind, v,
+				     b->is_users &&
+					     look_at_source(t, kept_path(name)) == PATH_FILLED);
 	else if (!json_count(json_get(v, "Users")) && !is_folder_missed(v))
 		return check_bind_source(t, b, bind);
 	return 0;

@@ -14,10 +14,6 @@
  *
  * Errors are as in private.h. A path of the project is "." or begins with "./".
  *
- * Two applications may have the same project name, such as `shop/docker` and `blog/docker`. So `up`
- * refuses a checkout that shares neither its git origin nor an image's repository with the last
- * checkout; choose another name with `-p`.
- *
  * docs/reference/mounts.md has the rules that users can observe.
  */
 #ifndef SB_COMPOSE_RECORD_RECORD_H

@@ -83,14 +83,14 @@ void one_host_tie_gateways(struct project *p, const struct host *host, const str
 
 /* ---- eth0 ---- */
 
-static int has_ingress_port(const struct member *m)
+static int is_in_ingress(const struct service_spec *spec)
 {
-	const struct list *ports = &m->spec->endpoint_spec->ports;
+	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
 
-	for (uint32_t i = 0; i < ports->count; i++)
+	for (uint32_t i = 0; ports && i < ports->count; i++)
 		if (LIST_AT(ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
 			return 1;
-	return 0;
+	return labelled_has_routes(spec);
 }
 
 static int may_configure_network(struct arena *a, const struct container_spec *c)
@@ -100,6 +100,13 @@ static int may_configure_network(struct arena *a, const struct container_spec *c
 	return strings_have(&privileged, "true") ||
 	       strings_have(&c->capability_add, "CAP_NET_ADMIN") ||
 	       strings_have(&c->capability_add, "ALL");
+}
+
+/* Its remedy eth+ does not show, so the warning comes once. Clients before 0.6 gave none. */
+static int was_told_of_eth0(struct arena *a, const struct service *s)
+{
+	return s && labels_get(&s->spec.labels, PROJECT_PORTS_LABEL) && is_in_ingress(&s->spec) &&
+	       may_configure_network(a, s->spec.task_template.container_spec);
 }
 
 static int asks_for_bridge(const struct member *m)
@@ -115,7 +122,7 @@ void one_host_warn_of_eth0(const struct project *p)
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		const int has_routes = labelled_has_routes(m->spec);
 
-		if (!m->is_chosen || !(has_ingress_port(m) || has_routes))
+		if (!m->is_chosen || !is_in_ingress(m->spec))
 			continue;
 		if (asks_for_bridge(m))
 			cli_printf(p->cli, CLI_ERR,
@@ -123,7 +130,8 @@ void one_host_warn_of_eth0(const struct project *p)
 				   "network instead of \"bridge\", apart from other containers: "
 				   "if it needs them, remove network_mode from all of them\n",
 				   m->details->place, m->details->key);
-		else if (may_configure_network(p->cli->arena, m->container))
+		else if (may_configure_network(p->cli->arena, m->container) &&
+			 !was_told_of_eth0(p->cli->arena, m->stored))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s: eth0 is the swarm's ingress network, and not the "
 				   "project's: if %s names eth0, %swrite eth+ in its firewall "

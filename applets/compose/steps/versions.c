@@ -267,7 +267,7 @@ static int has_own_checkout_changed(const struct project *p, const struct member
 	const struct labels *labels = &m->stored->spec.labels;
 	const struct slice noted = slice_of(labels_get(labels, OWNERS_LABEL));
 
-	return slice_is(slice_of(labels_get(labels, PROJECT_FOLDER_LABEL)), p->folder) &&
+	return project_has_deployed(p, m) &&
 	       (!noted.len || (slice_has_prefix(noted, host->node_id) && !slice_is(noted, note)));
 }
 
@@ -300,7 +300,7 @@ static const char *settle_owners(const struct project *p, struct member *m, cons
 	}
 	if (!host->is_here)
 		open_to_user(p, m, &all);
-	else if (m->is_chosen && !p->is_quiet)
+	else if (m->is_chosen && !p->is_quiet && !project_has_deployed(p, m))
 		cli_printf(
 			p->cli, CLI_ERR,
 			"%s keeps the deployed owner and mode of %s: 'up --force-recreate' takes "

@@ -72,8 +72,8 @@ static int warn_of_unstopped(const struct project *p, const struct list *service
 			if (!task_is_active(t) && doing_is_up(t))
 				cli_printf(p->cli, CLI_ERR,
 					   "warning: %s may still run: its node has not confirmed "
-					   "the stop; see 'swarmbox service ps %s'\n",
-					   project_container_name(p, all[i], t), all[i]->spec.name);
+					   "the stop; see 'swarmbox health'\n",
+					   project_container_name(p, all[i], t));
 	return 0;
 }
 

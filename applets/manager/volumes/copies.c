@@ -26,8 +26,11 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 		    !(o && o->driver && labels_get(&o->driver->options, "device")))
 			continue;
 		if (m->is_of_slot || mounted_data(&spec->task_template) != DATA_OF_SLOT)
-			return errmsg_set(msg, ERR_INVALID, "a copied volume needs the same name "
-					  "on each node, and no device");
+			return errmsg_set(msg, ERR_INVALID, "volume %.100s cannot be copied, as "
+					  "%s: use an ordinary named volume, or no copies",
+					  m->mount->source, strstr(m->mount->source, ".Node.") ?
+					  "its name depends on the node" :
+					  "its option \"device\" puts the data elsewhere");
 	}
 	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job || !count)
 		return errmsg_set(msg, ERR_INVALID, "copies need a replicated service with a "

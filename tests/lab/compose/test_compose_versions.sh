@@ -61,6 +61,7 @@ check "a chmod in the project's own checkout" own up -d
 check "  counts" is "0 600" rights db /run/secrets/pw
 echo A=2 | tee own/.env laptop/.env >other/.env
 check "another checkout changes a variable" other up -d
+check "  says so no further time" not has 'keeps the deployed' other up -d
 check "  but no owner" is "0 600" rights db /run/secrets/pw
 check "  also at its next up" keeps "$ALL" other up -d
 chmod +x laptop/conf/app.ini

@@ -74,7 +74,10 @@ check "a dry rollback names the change" has '^  shop_web: ' sb 1 compose --dry-r
 check "  and changes nothing" is $'1\n2' sb 1 compose history -q
 check "the hint undoes the release" has 'rolled back to revision 1' from_hint
 check "  the log's tail is the present container's" is 'web-1  | serving' sb 1 compose logs --tail 3 web
-check "  the whole log marks the other" has '^web-1 \(replaced\) +\| Error' sb 1 compose logs web
+check "  as a terminal is told" eval 'typed compose logs --tail 3 web && shown "Without --tail"'
+check "  the whole log" typed compose logs web
+check "  marks the other" shown '^web-1 \(replaced\) +\| Error'
+check "  but not for scripts" has '^web-1 +\| Error' sb 1 compose logs web
 check "  a second rollback leads to the history" fails "'swarmbox compose -p shop history'" sb 1 compose rollback
 rm .env
 check "a service's other name" fails 'did you mean shop_web' sb 1 service logs web
@@ -106,6 +109,7 @@ check "  is in the audit log" has 'stack rm +blog' sb 1 audit -f action=down
 
 KEYS=$'n\n' check "stack deploy over a project asks" exits 1 typed stack deploy --resolve-image never -c compose.yaml shop
 check "  after a warning" shown "shop is a Compose project.*'swarmbox compose up'"
+KEYS=$'n\n' check "  so does stack up" exits 1 typed stack up --resolve-image never -c compose.yaml shop
 check "  and the project stays" is shop sb 1 compose ls -q
 check "  a script goes on" has '^Updating service shop_web' sb 1 stack deploy -d --resolve-image never -c compose.yaml shop
 check "  a stack gets no warning" not has 'Compose project' sb 1 stack deploy -d --resolve-image never -c compose.yaml shop
