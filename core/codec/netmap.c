@@ -166,6 +166,7 @@ static void build_tasks(const struct netmap *map, const struct netmap_service *s
 			json_put_u64(w, "mac", task->mac);
 		if (task->refused_ports)
 			json_put_str(w, "refused", task->refused_ports);
+		put_name_list(w, "former_ports", task->former_ports, task->former_port_count);
 		put_name_list(w, "names", task->names, task->name_count);
 		json_close_object(w);
 	}
@@ -496,6 +497,9 @@ static int parse_task(struct parse *p, const struct json *node, struct netmap_ta
 	task->closed = (uint8_t)json_is_true(json_get(node, "closed"));
 	(void)json_to_u64(json_get(node, "mac"), &task->mac);	/* it is optional */
 	(void)parse_text(p, json_get(node, "refused"), &task->refused_ports);	/* likewise */
+	if (parse_names(p, json_get(node, "former_ports"), &task->former_ports,
+			&task->former_port_count) < 0)
+		return ERR_INVALID;
 	return parse_names(p, json_get(node, "names"), &task->names, &task->name_count);
 }
 

@@ -95,6 +95,9 @@ struct netmap_task {
 	const char **names;	/* names of this task alone: its container's name, its hostname */
 	uint32_t name_count;
 	const char *refused_ports;	/* those of awaited_ports that it refuses; NULL: none */
+	/* "PORT ROUTE" for each route that has another port in the task's version of the service */
+	const char **former_ports;
+	uint32_t former_port_count;
 };
 
 /* A port on which the service's tasks listen; for SRV records. */

@@ -18,11 +18,18 @@ void auth_servers_done(struct map *servers)
 	map_done(servers);
 }
 
+static void add_peer_text(struct lb_auth_server *p, struct strings *to, const char *text)
+{
+	to->items = arena_grow(&p->arena, (void *)to->items, to->count, sizeof(text));
+	to->items[to->count++] = text;
+}
+
 static void take_peer_tasks(struct lb_auth_server *p, const struct netmap_service *s)
 {
 	p->name = arena_str(&p->arena, slice_of(s->name));
 	p->targets = arena_array(&p->arena, s->task_count, sizeof(*p->targets));
 	p->refused_ports = (const char **)arena_array(&p->arena, s->task_count, sizeof(char *));
+	p->former_ports = arena_array(&p->arena, s->task_count, sizeof(*p->former_ports));
 	p->target_count = 0;
 	for (const struct netmap_task *t = s->tasks; t < s->tasks + s->task_count; t++) {
 		if (t->closed)
@@ -30,18 +37,15 @@ static void take_peer_tasks(struct lb_auth_server *p, const struct netmap_servic
 		if (t->refused_ports)
 			p->refused_ports[p->target_count] =
 				arena_str(&p->arena, slice_of(t->refused_ports));
+		for (uint32_t i = 0; i < t->former_port_count; i++)
+			add_peer_text(p, &p->former_ports[p->target_count],
+				      arena_str(&p->arena, slice_of(t->former_ports[i])));
 		p->targets[p->target_count++] = (struct lb_target){
 			.task = arena_str(&p->arena, slice_of(t->id)),
 			.address = ip_of_v4(t->address),
 			.zone = route_hash(slice_of(t->node ? t->node->zone : NULL)),
 		};
 	}
-}
-
-static void add_peer_text(struct lb_auth_server *p, struct strings *to, const char *text)
-{
-	to->items = arena_grow(&p->arena, (void *)to->items, to->count, sizeof(text));
-	to->items[to->count++] = text;
 }
 
 const struct lb_auth_server *auth_servers_update(struct map *servers, const struct netmap *record)
@@ -108,24 +112,46 @@ const struct lb_auth_server *auth_servers_find(const struct map *servers, const 
 	return count == 1 ? found : NULL;
 }
 
+static uint16_t port_of_target(const struct lb_route *route, const struct lb_auth_server *peer,
+			       uint32_t target)
+{
+	const struct strings *former = &peer->former_ports[target];
+	uint64_t port;
+
+	for (uint32_t i = 0; i < former->count; i++) {
+		struct slice name = slice_of(former->items[i]);
+
+		if (slice_to_u64(slice_cut(&name, ' '), UINT16_MAX, &port) == 0 &&
+		    slice_equal(name, slice_of(route->set.name)))
+			return (uint16_t)port;
+	}
+	return (uint16_t)route->set.port.value;
+}
+
+static int is_refusing_target(struct lb_route *route, const struct lb_auth_server *peer, uint32_t i)
+{
+	return peer->refused_ports[i] &&
+	       http_list_has(slice_of(peer->refused_ports[i]),
+			     arena_printf(&route->arena, "%u", port_of_target(route, peer, i)));
+}
+
 void auth_servers_target(struct lb_route *route, const struct lb_auth_server *peer)
 {
-	const char *port = arena_printf(&route->arena, "%u", (unsigned)route->set.port.value);
 	const uint32_t count = peer ? peer->target_count : 0;
 	int has_choice = 0;
 
 	for (uint32_t i = 0; i < count && !route_port(route, LB_UDP); i++)
-		has_choice |= !http_list_has(slice_of(peer->refused_ports[i]), port);
+		has_choice |= !is_refusing_target(route, peer, i);
 	route->target_count = 0;
 	route->targets = arena_array(&route->arena, count, sizeof(*route->targets));
 	for (uint32_t i = 0; i < count; i++) {
-		if (has_choice && http_list_has(slice_of(peer->refused_ports[i]), port))
+		if (has_choice && is_refusing_target(route, peer, i))
 			continue;
 		struct lb_target *t = &route->targets[route->target_count++];
 
 		*t = peer->targets[i];
 		t->task = arena_str(&route->arena, slice_of(t->task));
-		t->port = (uint16_t)route->set.port.value;
+		t->port = port_of_target(route, peer, i);
 		t->backup = route->set.backup > 0;
 		t->weight = (uint16_t)route->set.weight.value;
 	}

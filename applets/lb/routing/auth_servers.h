@@ -9,6 +9,7 @@
 struct lb_auth_server {
 	struct lb_target *targets; /* its open tasks, without port and weight */
 	const char **refused_ports; /* of each target, as in struct netmap_task */
+	struct strings *former_ports; /* likewise */
 	uint32_t target_count;
 	const char *name; /* private, as are the following */
 	struct strings networks, aliases; /* ids; "ID ALIAS" */

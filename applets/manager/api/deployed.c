@@ -414,45 +414,6 @@ const char *deployed_excused_ports(const struct call *c, const struct service *b
 	return ports;
 }
 
-/* Returns the names of the routes of the spec's own labels, each with its tasks' port. */
-static struct labels list_route_ports(struct arena *a, const struct service_spec *spec)
-{
-	struct errmsg ignored = { "" };
-	struct strings texts = { 0 };
-	struct labels ports = { 0 };
-	struct lb_route *r;
-
-	(void)labelled_routes(a, spec, &texts, &ignored); /* warn_of_routes names a fault */
-	for (uint32_t i = 0; i < texts.count && route_parse(texts.items[i], &r, NULL) == 0; i++) {
-		ports = labels_with(a, &ports, arena_str(a, slice_of(r->set.name)),
-				    arena_printf(a, "%u", (unsigned)r->set.port.value));
-		route_free(r);
-	}
-	return ports;
-}
-
-/* A route has one port for all tasks, so start-first cannot bridge its change. */
-static void warn_of_changed_ports(struct call *c, const struct service_spec *before,
-				  const struct service_spec *after)
-{
-	if (!after->update_config || after->update_config->order != ORDER_START_FIRST ||
-	    model_equal(&task_spec_table, &before->task_template, &after->task_template))
-		return;
-	const struct labels had = list_route_ports(c->turn->arena, before);
-	const struct labels has = list_route_ports(c->turn->arena, after);
-
-	for (uint32_t i = 0; i < has.count; i++) {
-		const char *old = labels_get(&had, has.items[i].key);
-
-		if (old && strcmp(old, has.items[i].value) != 0)
-			warnings_add(
-				c,
-				"service %s: its route changes from port %s to %s at once, "
-				"also for the old tasks: requests fail until a task listens there",
-				after->name, old, has.items[i].value);
-	}
-}
-
 void deployed_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
@@ -461,8 +422,6 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 
 	if (!stored)
 		service->excused_ports = deployed_excused_ports(c, NULL, &service->spec);
-	else
-		warn_of_changed_ports(c, &stored->spec, &service->spec);
 	service->may_reverse_copies = state_level(state) >= LINEAGE_LEVEL &&
 				      settings_of_service(&service->spec).copy_every_ns;
 	int concerns_routers = has_traefik || labelled_is_traefik(&service->spec);

@@ -3,6 +3,7 @@
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
+#include "applets/routes/traefik/labels.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "http/parse.h"
@@ -105,11 +106,23 @@ void route_records_renew(struct route_records *r, const struct state *s, struct 
 	arena_done(&old_arena);
 }
 
-/* Beside a Traefik, visitors may come through that, and lb may only have guessed the port. */
-static int is_awaited_route(const struct route_records *r, const struct lb_route *route)
+/* Beside a Traefik, visitors may come through that, at another port than lb has guessed. */
+static int may_guess_port(const struct route_records *r, const struct service *s, struct arena *a)
+{
+	if (!r->has_traefik)
+		return 0;
+	const struct labels all = traefik_labels_of(a, &s->spec);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (labelled_key_ends(all.items[i].key, ".loadbalancer.server.port"))
+			return 0;
+	return 1;
+}
+
+static int is_awaited_route(const struct lb_route *route, int may_guess)
 {
 	return !route_port(route, LB_UDP) && route->set.weight.value &&
-	       !(r->has_traefik && strstr(route->set.name, LABELLED_TRAEFIK));
+	       !(may_guess && strstr(route->set.name, LABELLED_TRAEFIK));
 }
 
 /* Another runtime, such as gVisor, may keep its sockets from the host's kernel. */
@@ -119,6 +132,7 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	const struct strings *routes = &claims_find(r->claims, map->id)->served;
 	const struct settings set = settings_of_service(&s->spec);
 	const struct container_spec *c = s->spec.task_template.container_spec;
+	const int may_guess = may_guess_port(r, s, a);
 	const char *ports = "";
 	struct lb_route *route;
 
@@ -129,7 +143,7 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	     i++) {
 		const char *port = arena_printf(a, "%u", (unsigned)route->set.port.value);
 
-		if (is_awaited_route(r, route) && !http_list_has(slice_of(ports), port) &&
+		if (is_awaited_route(route, may_guess) && !http_list_has(slice_of(ports), port) &&
 		    strlen(ports) + 1 + strlen(port) < NETMAP_AWAITED_MAX)
 			ports = arena_printf(a, "%s%s%s", ports, *ports ? "," : "", port);
 		route_free(route);
@@ -139,6 +153,67 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	map->awaited_ports = ports;
 	map->excused_ports = s->excused_ports ? s->excused_ports : ports;
 	map->deadline_s = (uint64_t)(set.deadline_ns / SECOND_NS);
+}
+
+/* Returns the names of the routes that a version of the service has, each with its tasks' port. */
+static struct labels list_route_ports(const struct route_records *r, struct arena *a,
+				      struct service s, const struct service_spec *version)
+{
+	struct labels ports = { 0 };
+	struct lb_route *route;
+	struct labelled all;
+
+	s.spec = *version;
+	labelled_served(a, &s, r->shared, &all);
+	for (uint32_t i = 0;
+	     i < all.texts.count && route_parse(all.texts.items[i], &route, NULL) == 0; i++) {
+		ports = labels_with(a, &ports, arena_str(a, slice_of(route->set.name)),
+				    arena_printf(a, "%u", (unsigned)route->set.port.value));
+		route_free(route);
+	}
+	return ports;
+}
+
+/* Returns former_ports (struct netmap_task) for the tasks of that version. */
+static struct strings list_former_ports(const struct route_records *r, struct arena *a,
+					const struct service *s, const struct service_spec *former)
+{
+	const struct labels had = list_route_ports(r, a, *s, former);
+	const struct labels has = list_route_ports(r, a, *s, &s->spec);
+	struct strings changed = { 0 };
+
+	for (uint32_t i = 0; i < had.count; i++) {
+		const char *name = had.items[i].key, *port = had.items[i].value;
+
+		if (labels_get(&has, name) && strcmp(labels_get(&has, name), port) != 0)
+			changed = strings_with(a, &changed, arena_printf(a, "%s %s", port, name));
+	}
+	return changed;
+}
+
+/* Until an update has replaced them, the tasks of the last good version keep its ports. */
+static void fill_former_ports(const struct route_records *r, const struct state *state,
+			      struct arena *a, struct netmap *map)
+{
+	const struct service *s = state_service(state, map->id);
+	const struct service_spec *former = s->good_spec ? s->good_spec : s->previous_spec;
+	struct netmap_service *in = NULL;
+
+	for (uint32_t i = 0; i < map->network_count; i++)
+		if (map->networks[i].ingress && map->networks[i].service_count)
+			in = map->networks[i].services;
+	if (!in || !former || (s->update_status && s->update_status->completed_at) ||
+	    model_equal(&task_spec_table, &former->task_template, &s->spec.task_template))
+		return;
+	const struct strings ports = list_former_ports(r, a, s, former);
+
+	for (uint32_t i = 0; i < in->task_count && ports.count; i++) {
+		if (!model_equal(&task_spec_table, &former->task_template,
+				 &state_task(state, in->tasks[i].id)->spec))
+			continue;
+		in->tasks[i].former_ports = ports.items;
+		in->tasks[i].former_port_count = ports.count;
+	}
 }
 
 void route_records_fill(const struct route_records *r, const struct state *s, struct arena *a,
@@ -154,8 +229,10 @@ void route_records_fill(const struct route_records *r, const struct state *s, st
 	map->routes = texts.items;
 	map->route_count = texts.count;
 	map->route_defaults = texts.count ? r->defaults : NULL;
-	if (texts.count && r->awaits_ports)
+	if (texts.count && r->awaits_ports) {
 		fill_awaited_ports(r, state_service(s, map->id), a, map);
+		fill_former_ports(r, s, a, map);
+	}
 	for (const struct task *t = state_service_tasks(s, map->id, &it);
 	     t && r->claims->ports.count; t = state_tasks_next(&it))
 		for (uint32_t i = 0; i < t->ports.count && claims_is_holding(t); i++) {

@@ -22,8 +22,8 @@ void route_records_done(struct route_records *r);
 void route_records_note(struct route_records *r, const struct change *change);
 /* Follows the state, and adds to `due` the ids of the services whose records may change. */
 void route_records_renew(struct route_records *r, const struct state *s, struct map *due);
-/* Sets a record's routes, their defaults and its held and awaited ports. They borrow from r, s
- * and a. */
+/* Sets a record's routes, their defaults and its held, awaited and former ports. They borrow
+ * from r, s and a. The record must have its tasks. */
 void route_records_fill(const struct route_records *r, const struct state *s, struct arena *a,
 			struct netmap *map);
 #endif

@@ -46,17 +46,20 @@ write slow v1 80 : "$FIRST"
 write local v1 80 : "$FIRST" "$CHECK"
 write six v1 80 : "$FIRST"
 write typo v1 80 : "$CHECK"
+write moved v1 80 : "$FIRST"
+write wrong v1 80 : "$FIRST" "$CHECK"
 write deaf v1 127.0.0.1:80 :
 write named v1 '$$(hostname -i):80' :
 write long v1 80 "$SLOW_PAGE" "$FIRST" 'stop_grace_period: 5m'
 write migrate v1 80 : "$CHECK" 'scale: 2'
 check "a swarm of one" sb 1 init
-for name in slow local six typo named long migrate; do
+for name in slow local six typo moved wrong named long migrate; do
 	check "$name runs" c $name up --wait
 	check "  and serves" eventually 5 is v1 get $name
 done
 check "without --wait, up awaits no port" c deaf up -d
 
+serving=$(c slow ps -q)
 write slow v2 80 'sleep 90' "$FIRST"
 release slow --wait --rollback-on-failure
 kept=$(containers local)
@@ -66,6 +69,12 @@ write six v2 80 : "$FIRST" 'healthcheck: {test: "true", interval: 3s}' 'sysctls:
 release six --wait --rollback-on-failure
 PORT=81 write typo v1 80 : "$CHECK"
 release typo --wait
+PORT=3000 write moved v2 3000 'sleep 5' "$FIRST"
+release moved --wait
+PORT=81 write wrong v1 80 : "$FIRST" "$CHECK"
+release wrong --wait --rollback-on-failure
+check "a successor starts" eventually 30 said slow 'waiting: port 80'
+check "  while ps lists the container that serves" is "$serving" c slow ps -q
 
 get long cgi-bin/slow >"$LAB_TMP/long.page" 2>&1 &
 request=$!
@@ -104,8 +113,13 @@ check "  and says so" said six 'swarmbox: .*listens at \[::\]:80 without IPv4'
 check "  no request has failed" is v1 answers six
 check "a wrong port fails, although the old container refuses it, too" exits 1 ended typo
 check "  with the right one" said typo 'swarmbox: .*port 81 of its route refuses .* listens at .*:80 '
+check "  as service ps shows" has 'port 81 of its route refuses' sb 1 service ps typo_web
 write typo v1 80 : "$CHECK"
-check "  which mends it" c typo up --wait
+check "  the right port mends it" c typo up --wait
+check "it also fails with start-first" exits 1 ended wrong
+check "  and no request does" is v1 answers wrong
+check "a release may move to another port" ended moved
+check "  without a failed request" is "v1 v2" answers moved
 
 check "the release beside the long request succeeds" ended long
 wait $request
@@ -148,6 +162,7 @@ echo 'services: {vpn: {image: lab/box, privileged: true, ports: ["81:80"], scale
 is_tied() { has 'node.id' sb 1 service inspect -f '{{json .Spec}}' vpn_vpn; }
 check "the node takes no tasks" sb 1 node update --availability pause h1
 check "  up tells a privileged service of eth0" has 'eth0 is' c vpn up -d
+check "  only once" not has 'eth0 is' c vpn up -d
 check "  which is deployed" sb 1 service inspect vpn_vpn
 check "  without a tie for host-gateway" not is_tied
 for availability in active pause; do

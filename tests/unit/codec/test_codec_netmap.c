@@ -122,8 +122,8 @@ TEST(a_netmap_with_networks)
 		{ "http", NETMAP_TCP, 80 }, { NULL, NETMAP_UDP, 443 },
 	};
 	struct netmap_task tasks[] = {
-		{ "T1", 0x0a000103, &nodes[0], 0, 0, 0, (const char **)names, 1, NULL },
-		{ "T2", 0x0a000104, &nodes[1], 1, 0, 0, NULL, 0, NULL },
+		{ "T1", 0x0a000103, &nodes[0], 0, 0, 0, (const char **)names, 1, NULL, NULL, 0 },
+		{ "T2", 0x0a000104, &nodes[1], 1, 0, 0, NULL, 0, NULL, NULL, 0 },
 	};
 	struct netmap_service services[] = {
 		{ "s_web", (const char **)aliases, 2, 0x0a000102, ports, 2, tasks, 2 },
