@@ -93,7 +93,8 @@ check "unused images" eval 'make_image 1 rubbish-a 8 "LABEL keep=yes" && make_im
 check "a wrong filter is refused" fails "invalid filter 'name'" api 1 image prune -f --filter name=x
 check "a plain prune takes the nameless one" has '^deleted: (sha256:)?[0-9a-f]{64}$' api 1 image prune -f
 check "  and only that" is "rubbish-a rubbish-b rubbish-c" rubbish
-check "until" has 'space: 0B' api 1 image prune -af --filter until=1h
+# lab/box is as old as the whole run of tests.
+check "until" has 'space: 0B' api 1 image prune -af --filter until=24h
 check "label!" has '^untagged: (docker.io/library/)?rubbish-c' api 1 image prune -af --filter 'label!=keep'
 check "  spares its image" is rubbish-a rubbish
 for host in 1 2; do check "h$host prunes all" api $host system prune -af; done
