@@ -357,17 +357,20 @@ static const char warning[] =
 	"separately from the file:\n";
 
 /* Who types `backup ls` wants a list, but has named a file. */
+static int is_offsite_verb(const char *name)
+{
+	static const char *verbs[] = { "ls", "list", "status", "run", "enable", "verify",
+				       "restore" };
+
+	return strings_have(&(struct strings){ verbs, sizeof(verbs) / sizeof(*verbs) }, name);
+}
+
 static void tell_of_twin(struct cli *cli)
 {
-	static const char *const verbs[] = { "ls", "list", "status", "run", "enable", "verify",
-					     "restore" };
-
 	cli_printf(cli, CLI_ERR, "This backup has no volumes: 'swarmbox offsite' saves those.\n");
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
-		if (strcmp(cli->args[0], verbs[i]) == 0)
-			cli->warning = arena_printf(cli->arena, "this has made a backup in the "
-				"file ./%s: did you mean 'swarmbox offsite %s'", verbs[i],
-				verbs[i]);
+	if (is_offsite_verb(cli->args[0]))
+		cli->warning = arena_printf(cli->arena, "this has made a backup in the file ./%s: "
+			"did you mean 'swarmbox offsite %s'", cli->args[0], cli->args[0]);
 }
 
 /* Prints the result. to: CLI_OUT or CLI_ERR, wherever the user reads. */
@@ -413,6 +416,9 @@ static int save_backup(struct cli *cli)
 	if (err == 0)
 		tell_saved(cli, &seen, &key, is_stdout ? CLI_ERR : CLI_OUT);
 	mem_wipe(&key, sizeof(key));
+	if (err == ERR_EXISTS && is_offsite_verb(cli->args[0]))
+		return cli_fail(cli, "the file ./%s already exists: did you mean 'swarmbox offsite "
+				"%s'", cli->args[0], cli->args[0]);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 

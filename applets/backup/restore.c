@@ -5,10 +5,13 @@
  * entries that the backup does not contain, so no manager may use it again. The restored node can
  * only become its swarm's only manager; if others still run, a new manager joins them instead.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 #include "applets/backup/backup.h"
+#include "applets/cli/intentions.h"
 #include "applets/store/node_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -128,6 +131,9 @@ static int run_restore(struct cli *cli)
 	struct seal_key key;
 	int err;
 
+	if (!o->key_file && access(cli->args[0], F_OK) < 0)
+		return cli_fail(cli, "%.300s: %s%s", cli->args[0], strerror(errno),
+				intentions_of_misuse(cli->path));
 	(void)prctl(PR_SET_DUMPABLE, 0);	/* this process has keys in its memory */
 	err = backup_read_key(cli, o->key_file, backup_key_prompt, &key, &msg);
 	if (err == 0)

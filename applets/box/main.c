@@ -150,12 +150,14 @@ static int install_links(int argc, char **argv)
 	return 0;
 }
 
-static int refuse_unknown(const char *name)
+static int refuse_unknown(const char *name, int has_options)
 {
 	struct buf meant;
 
 	buf_init(&meant, CLI_TEXT_MAX);
 	applet_suggest(applets, "", name, &meant);
+	if (meant.len && has_options)
+		buf_add_str(&meant, APPLET_SAME_OPTIONS);
 	output_printf(OUTPUT_ERR, "swarmbox: \"%s\": there is no such command: %s %s\n", name,
 		      meant.len ? "did you mean" : "see",
 		      meant.len ? buf_str(&meant) : "'swarmbox --help'");
@@ -175,7 +177,7 @@ static int print_help_of(char **words)
 		return print_help("--all");
 	applet = find_typed_applet(words[0]);
 	if (!applet)
-		return refuse_unknown(words[0]);
+		return refuse_unknown(words[0], 0);
 	if (applet_is_single(applet) || !words[1] || words[1][0] == '-')
 		return run_applet(applet, 2, (char *[]){ words[0], help_option, NULL });
 	return run_applet(applet, 3, (char *[]){ words[0], words[1], help_option, NULL });
@@ -289,6 +291,8 @@ static int run_box(int argc, char **argv)
 		return status;
 	if (o.host)
 		setenv("SWARMBOX_HOST", o.host, 1);
+	if (at > 1)
+		cli_note_front_options();
 	argc -= at - 1;
 	argv += at - 1;
 	if (argc < 2) {
@@ -309,7 +313,7 @@ static int run_box(int argc, char **argv)
 		return output_printf(OUTPUT_OUT, "swarmbox %s\n", version_text) < 0 ||
 		       fflush(stdout) != 0;
 	applet = find_typed_applet(argv[1]);
-	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1]);
+	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1], at > 1);
 }
 
 /* As in docker, --tlsverify means TLS with any value. swarmbox always verifies the server. */

@@ -74,10 +74,12 @@ static void add_suggestion(struct buf *out, const char *program, const char *par
 		*parent ? " " : "", name);
 }
 
-/* Who types docker's "run" does not mean the "run" of one of the daemon's helpers. */
-static int may_be_meant(const struct applet *applet, const char *name)
+/* Who types docker's "run" does not mean the "run" of one of the daemon's helpers. Who has
+ * named one kind of object does not want to change another. */
+static int may_be_meant(const struct applet *applet, const char *parent, const char *name)
 {
 	return !applet_is_single(applet) && applet_command(applet, name) &&
+	       (!*parent || applet_command(applet, name)->shows) &&
 	       !((applet->flags & APPLET_HELPER) && is_dockers_command("", name));
 }
 
@@ -85,7 +87,7 @@ static void suggest_by_spelling(const struct applet *table, const char *parent, 
 				struct buf *out)
 {
 	const struct applet *own = applet_find(table, slice_of(parent));
-	struct typos meant = { .typed = slice_of(name) };
+	struct typos meant = { .typed = slice_of(strcmp(name, "delete") == 0 ? "rm" : name) };
 
 	for (const struct command *c = own ? own->commands : NULL; c && c->name; c++)
 		typos_offer(&meant, slice_of(c->name));
@@ -115,11 +117,11 @@ void applet_suggest(const struct applet *table, const char *parent, const char *
 		return;
 	}
 	for (const struct applet *a = table; a->name; a++)
-		found += may_be_meant(a, name);
+		found += may_be_meant(a, parent, name);
 	if (found > APPLET_SUGGESTIONS_MAX)
 		return;
 	for (const struct applet *a = table; a->name; a++)
-		if (may_be_meant(a, name))
+		if (may_be_meant(a, parent, name))
 			add_suggestion(out, "swarmbox", a->name, name);
 	if (!out->len)
 		suggest_by_spelling(table, parent, name, out);

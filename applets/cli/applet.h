@@ -56,6 +56,7 @@ enum { APPLET_SUGGESTIONS_MAX = 4 };	/* more would be no help */
  * the user has typed before the name, or "". */
 void applet_suggest(const struct applet *table, const char *parent, const char *name,
 		    struct buf *out);
+#define APPLET_SAME_OPTIONS ", with your options before the command"
 
 /*
  * Finds the applet's name in the name or path by which the program was started: "swarmbox-service",

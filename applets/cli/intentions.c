@@ -15,8 +15,8 @@ const char intentions_help[] =
 	"  swarmbox compose rollback              Undo a bad release\n"
 	"  swarmbox health                        Say what is wrong, and what to do\n"
 	"\n"
-	"Back up everything, with the volumes:\n"
-	"  swarmbox offsite enable DESTINATION    Save to a bucket or server each night\n"
+	"Back up everything each night, with the volumes:\n"
+	"  swarmbox offsite enable DESTINATION    Save to a bucket, server or folder\n"
 	"  swarmbox offsite run                   Save now\n"
 	"  swarmbox offsite restore --stack shop  Bring the project shop's data back\n"
 	"\n"
@@ -42,12 +42,12 @@ static const struct {
 	{ OF_PROJECTS, "log", "'swarmbox compose logs'" },
 	{ "compose", "diff plan", "'swarmbox compose --dry-run up'" },
 	{ "swarmbox", "ps", "'swarmbox compose ps' or 'docker ps'" },
-	{ "swarmbox", "restart", "'swarmbox compose restart' or 'docker restart'" },
-	{ "swarmbox", "start", "'swarmbox compose start' or 'docker start'" },
-	{ "swarmbox", "stop", "'swarmbox compose stop' or 'docker stop'" },
+	{ "swarmbox", "restart", "'swarmbox compose restart SERVICE' or 'docker restart'" },
+	{ "swarmbox", "start", "'swarmbox compose start SERVICE' or 'docker start'" },
+	{ "swarmbox", "stop", "'swarmbox compose stop SERVICE' or 'docker stop'" },
 	{ "swarmbox", "exec", "'swarmbox compose exec SERVICE sh' or 'docker exec'" },
 	{ "swarmbox", "build", "'swarmbox compose build' or 'docker build'" },
-	{ "swarmbox", "rm remove", "'swarmbox compose down' or 'docker rm'" },
+	{ "swarmbox", "rm remove delete", "'swarmbox compose down SERVICE' or 'docker rm'" },
 	{ "swarmbox", "update", "'swarmbox compose up --pull always' or 'swarmbox upgrade'" },
 	{ "swarmbox", "ls list projects apps", "'swarmbox compose ls'" },
 	{ "swarmbox node", "drain", "'swarmbox node update --availability drain NODE'" },
@@ -55,7 +55,10 @@ static const struct {
 	{ "stack", "logs", "'swarmbox service logs SERVICE'" },
 	{ "volume", "backup save snapshot", "'swarmbox offsite run' or 'swarmbox volume export'" },
 	{ "volume", "restore", "'swarmbox offsite restore' or 'swarmbox volume import'" },
-	{ "offsite", "init setup", "'swarmbox offsite enable'" },
+	{ "secret", "update edit set", "'swarmbox secret rotate'" },
+	{ "offsite", "stop off", "'swarmbox offsite cancel' or 'swarmbox offsite disable'" },
+	{ "offsite", "start", "'swarmbox offsite run' or 'swarmbox offsite enable'" },
+	{ "offsite", "init setup on", "'swarmbox offsite enable'" },
 	{ "offsite", "logs", "'swarmbox offsite status'" },
 	{ NULL, "backup snapshot", "'swarmbox offsite run'" },
 	{ NULL, "backups snapshots", "'swarmbox offsite ls'" },
@@ -69,7 +72,8 @@ static const struct {
 } misuse_intentions[] = {
 	{ "swarmbox logs", " (this is the node's own log; for a service's, use "
 			   "'swarmbox compose logs SERVICE' or 'swarmbox service logs SERVICE')" },
-	{ "swarmbox backup", " (this saves no volumes; 'swarmbox offsite run' does)" },
+	{ "swarmbox backup", " (this has no volumes: 'swarmbox offsite run' saves them, and "
+			     "'swarmbox offsite restore' brings them back)" },
 	{ "swarmbox restore", " (this brings no volumes back; 'swarmbox offsite restore' does)" },
 };
 

@@ -446,6 +446,13 @@ static int help_of(const struct applet *applet)
 	return print_and_free(&help);
 }
 
+static int has_front_options;
+
+void cli_note_front_options(void)
+{
+	has_front_options = 1;
+}
+
 static int refuse_command(const struct applet *applet, const char *name)
 {
 	struct buf meant;
@@ -456,7 +463,8 @@ static int refuse_command(const struct applet *applet, const char *name)
 		applet_suggest(suggestions, applet->name, name, &meant);
 	output_printf(OUTPUT_ERR, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
 	if (meant.len)
-		output_printf(OUTPUT_ERR, "did you mean %s\n", buf_str(&meant));
+		output_printf(OUTPUT_ERR, "did you mean %s%s\n", buf_str(&meant),
+			      has_front_options ? APPLET_SAME_OPTIONS : "");
 	else if (applet_typed)
 		output_printf(OUTPUT_ERR, "see '%s --help'\n", applet_typed);
 	else
@@ -483,6 +491,7 @@ int cli_main_edge(const struct applet *applet, void *edge, int argc, char **argv
 		return run_command(applet, applet->commands, edge, argc, argv);
 	while (argc > 2 && (strcmp(argv[1], "-H") == 0 || strcmp(argv[1], "--host") == 0)) {
 		setenv("SWARMBOX_HOST", argv[2], 1);
+		cli_note_front_options();
 		argc -= 2;
 		argv += 2;
 	}

@@ -17,6 +17,8 @@ int cli_exchange_at(const struct cli *cli, const struct cli_endpoint *to,
 		    const struct cli_request *r, struct cli_answer *answer, struct errmsg *msg);
 /* Names the applets among which cli_main looks for an unknown command; borrows the table. */
 void cli_suggest_from(const struct applet *table);
+/* Options such as -H or -p stood before the command, so a suggested command needs them, too. */
+void cli_note_front_options(void);
 /*
  * Makes help and hints follow the name under which the applet was started; borrows both texts.
  * title: for the help's heading, "docker-machine". typed: words that start it, "./docker-machine".

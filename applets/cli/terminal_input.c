@@ -145,7 +145,7 @@ int terminal_input_ask(struct cli *cli)
 	if (!cli->err_is_tty || tcgetpgrp(STDIN_FILENO) != getpgrp())
 		return 1;
 	ahead_forget(cli->ahead);
-	cli_printf(cli, CLI_ERR, "Continue? Without an answer, it does in %d s. [y/N] ", ANSWER_S);
+	cli_printf(cli, CLI_ERR, "Continue? Without an answer, it does in %d s. [y/n] ", ANSWER_S);
 	const int ready = poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, ANSWER_S * 1000);
 
 	if (ready > 0 && read(STDIN_FILENO, line, sizeof(line)) > 0)

@@ -417,6 +417,8 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		else
 			edge.overriding = overriding;
 		edge.globals = *(const struct compose_globals *)words.values;
+		if (argc > words.arg_count + 1)
+			cli_note_front_options();
 		/* The arguments are the end of argv. */
 		status = cli_main_edge(&applet, &edge, words.arg_count + 1,
 				       argv + argc - words.arg_count - 1);

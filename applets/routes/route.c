@@ -606,7 +606,8 @@ static int refuse_route_key(struct slice key, struct errmsg *msg)
 	for (const struct option *o = route_options + ROUTE_PROCESS_OPTIONS; o->name; o++)
 		typos_offer(&meant, slice_of(o->name));
 	return errmsg_set(msg, ERR_INVALID, "%.*s: no such setting: %s%.*s", SLICE_SHOWN(key),
-			  meant.nearest.len ? "did you mean " : "see 'swarmbox lb run --help'",
+			  meant.nearest.len ? "did you mean " :
+			  "each has the name of an option in 'swarmbox lb run --help'",
 			  SLICE_ARGS(meant.nearest));
 }
 

@@ -485,6 +485,9 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 		fewest = typos;
 		errmsg_set(hint, 0, " (did you mean %s%.*s?)", s->name, TYPED_MAX, key + typed.len);
 	}
+	if (!*hint->text && settings_find("swarmbox.http.host", place) &&
+	    (strcmp(key, "swarmbox.host") == 0 || strcmp(key, "swarmbox.port") == 0))
+		errmsg_set(hint, 0, " (did you mean swarmbox.http%s?)", strchr(key, '.'));
 }
 
 static int refuse_setting_name(const char *key, enum setting_place place, struct errmsg *msg)
@@ -560,6 +563,16 @@ int settings_check(const struct labels *labels, enum setting_place place,
 	return 0;
 }
 
+/* Two typos would include the labels of other programs. */
+static int resembles_own_label(const char *key)
+{
+	struct slice rest = slice_of(key);
+	struct typos prefix = { .typed = slice_cut(&rest, '.') };
+
+	typos_offer(&prefix, SLICE("swarmbox"));
+	return is_own_label(key) || (rest.len && prefix.nearest.len && prefix.cost <= 1);
+}
+
 int settings_find_ignored(const struct labels *labels, enum setting_place place, struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < labels->count; i++) {
@@ -569,7 +582,7 @@ int settings_find_ignored(const struct labels *labels, enum setting_place place,
 		if (s && s->type == SETTING_RUN && run_check_label(l->key, l->value, msg) < 0)
 			return 1;
 		if (s ? check_setting_value(s, l->value, labels, msg) < 0 :
-			is_own_label(l->key) && refuse_setting_name(l->key, place, msg) < 0)
+			resembles_own_label(l->key) && refuse_setting_name(l->key, place, msg) < 0)
 			return 1;
 	}
 	return 0;

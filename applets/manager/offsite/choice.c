@@ -292,7 +292,7 @@ static int refuse_unsaved_name(const struct chooser *x, const char *name)
 			  "no volume, folder or dump named %.255s has a backup%s" SEE_LIST "%s",
 			  name, up_to_then(x),
 			  records_find(x->state, arena_printf(x->arena, "stack-%s", name)) ?
-				  ", or add --stack" :
+				  ", or put --stack before the name" :
 				  "");
 }
 

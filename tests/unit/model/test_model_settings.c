@@ -87,3 +87,19 @@ TEST(a_misspelt_route_gets_its_nearest_name)
 	CHECK_INT(settings_check(&labels, SETTING_OF_SERVICE, NULL, &msg), ERR_INVALID);
 	CHECK(strstr(msg.text, "(did you mean swarmbox.http.host?)"));
 }
+
+TEST(a_route_with_a_wrong_prefix_is_named_but_not_another_programs_label)
+{
+	static const char *const keys[] = { "swarmbx.http.host", "swrambox.http.host",
+					    "swarmbox.host" };
+	const struct labels other = LABELS({ "swarmpit.http.host", "a" }, { "swarm.cronjob", "a" });
+	struct errmsg msg = { "" };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+		const struct labels labels = LABELS({ keys[i], "a" });
+
+		CHECK_INT(settings_find_ignored(&labels, SETTING_OF_CONTAINER, &msg), 1);
+		CHECK(strstr(msg.text, "(did you mean swarmbox.http.host?)"));
+	}
+	CHECK_INT(settings_find_ignored(&other, SETTING_OF_CONTAINER, &msg), 0);
+}
