@@ -1,4 +1,5 @@
-/* `compose ps`. A slot counts as Compose's container: only its newest task is listed. */
+/* `compose ps`. A slot counts as Compose's container: only one of its tasks is listed. --all adds
+ * a successor that fails beside it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -269,10 +270,13 @@ static struct list select_listed(const struct project *p, const struct list *ser
 		int rests = state == PS_EXITED ||
 			    (state == PS_CREATED && in_place_is_stopped(all[i].task));
 		int is_first = strcmp(previous, all[i].name) != 0;
+		const int is_failed_successor =
+			task_is_active(all[i].task) && condition_has_broken_down(all[i].task);
 
 		previous = all[i].name;
-		if (is_first && (o->states.count ? strings_have(&o->states, ps_states[state]) :
-						   o->all > 0 || !rests))
+		if ((is_first || (o->all > 0 && is_failed_successor)) &&
+		    (o->states.count ? strings_have(&o->states, ps_states[state]) :
+				       o->all > 0 || !rests))
 			all[kept++] = all[i];
 	}
 	return (struct list){ all, kept };

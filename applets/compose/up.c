@@ -693,7 +693,9 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 		project_mute(p, 1);
 	if (status == 0 && is_update && !p->is_dry)
 		status = stack_prune(cli, &p->stack);
-	if (status == 0 && u.has_board && !cli->wait(cli, 0))
+	if (status == 0 && cli->wait(cli, 0))
+		return PROJECT_INTERRUPTED;
+	if (status == 0 && u.has_board)
 		summary_print(p);
 	return status;
 }

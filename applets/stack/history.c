@@ -10,6 +10,7 @@
 #include "applets/stack/stack.h"
 #include "base/timefmt.h"
 #include "model/project.h"
+#include "model/settings.h"
 
 enum { HISTORY_LEVEL = 3, CELL_BYTES = 60, DIGEST_DIGITS = 12, COMMIT_DIGITS = 7 };
 
@@ -119,6 +120,12 @@ static const char *join_history_cell(struct arena *a, const struct strings *item
 	return text;
 }
 
+/* Another checkout changes this label of all services, which would hide the real change. */
+static int is_notable_change(const struct json *what)
+{
+	return what && !slice_is(json_string(what), "label " SOURCES_LABEL);
+}
+
 /* The images of changed services come first. */
 static struct strings images_of_revision(struct arena *a, const struct json *r, int is_whole)
 {
@@ -126,7 +133,8 @@ static struct strings images_of_revision(struct arena *a, const struct json *r, 
 
 	for (const struct json *e = json_first(json_get(r, "Images")); e; e = json_next(e)) {
 		struct slice digest = json_string(e), name = slice_cut(&digest, '@');
-		const int is_same = !json_get(json_get(r, "Changes"), arena_str(a, json_key(e)));
+		const int is_same = !is_notable_change(
+			json_get(json_get(r, "Changes"), arena_str(a, json_key(e))));
 		const char *image = arena_str(a, json_string(e));
 
 		slice_cut(&digest, ':');
@@ -148,6 +156,7 @@ static struct strings changes_of_revision(struct arena *a, const struct json *r)
 {
 	const char *prefix = arena_printf(a, "%s_", json_text(a, r, "Stack"));
 	struct strings all = { 0 };
+	int has_other_source = 0;
 
 	if (number_of_member(r, "Restores"))
 		all = strings_with(
@@ -156,13 +165,17 @@ static struct strings changes_of_revision(struct arena *a, const struct json *r)
 	for (const struct json *e = json_first(json_get(r, "Changes")); e; e = json_next(e)) {
 		struct slice name = json_key(e);
 
+		if (!is_notable_change(e)) {
+			has_other_source = 1;
+			continue;
+		}
 		if (slice_has_prefix(name, prefix))
 			name = slice_skip(name, strlen(prefix));
 		all = strings_with(a, &all,
 				   arena_printf(a, "%.*s: %.*s", SLICE_ARGS(name),
 						SLICE_ARGS(json_string(e))));
 	}
-	return all;
+	return has_other_source ? strings_with(a, &all, "another checkout") : all;
 }
 
 static const char *commit_of_revision(struct arena *a, const struct json *r, int is_whole)

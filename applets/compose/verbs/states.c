@@ -187,7 +187,7 @@ int states_remove(struct cli *cli)
 	struct strings keys = project_arguments(cli), stopped = { NULL, 0 };
 	struct list services, tasks, doomed = { NULL, 0 };
 	struct errmsg msg = { "" };
-	const char *names = "";
+	struct strings names = { NULL, 0 };
 	struct project p;
 	struct wishes stop = { .project = &p, .kind = WISH_STOP };
 
@@ -203,14 +203,21 @@ int states_remove(struct cli *cli)
 		if (!last || (o->stops <= 0 && (s->job_status || !wishes_all_rest(s, &tasks))))
 			continue;
 		project_add_service(&p, &doomed, s);
-		names = arena_printf(cli->arena, "%s%s%s", names, *names ? ", " : "",
-				     project_container_name(&p, s, last));
+		for (const struct task *t = NULL; project_next_task(&tasks, s, &t);) {
+			const char *name = project_container_name(&p, s, t);
+
+			if (!strings_have(&names, name))
+				names = strings_with(cli->arena, &names, name);
+		}
 	}
 	if (!doomed.count) {
 		cli_printf(cli, CLI_ERR, "No stopped containers\n");
 		return 0;
 	}
-	cli_printf(cli, CLI_OUT, "Going to remove %s\n", names);
+	strings_sort(&names);
+	for (uint32_t i = 0; i < names.count; i++)
+		cli_printf(cli, CLI_OUT, "%s %s", i ? "," : "Going to remove", names.items[i]);
+	cli_printf(cli, CLI_OUT, "\n");
 	if (o->force <= 0 && !p.edge->confirm(cli))
 		return 0;
 	project_mute(&p, 1);

@@ -7,8 +7,10 @@
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "model/doing.h"
+#include "model/kept.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 
@@ -201,6 +203,22 @@ static const char *describe_slow_start(const struct evidence *e)
 			    monitor_node_name(n), arena_str(e->look.arena, slice_cut(&image, '@')));
 }
 
+static const char *explain_pause(const struct evidence *e, const struct update_status *u)
+{
+	const struct labels *labels = &e->service->spec.labels;
+	const char *project = revisions_stack_of(e->service);
+
+	if (u->unprepared)
+		return arena_printf(e->look.arena,
+				    "the old tasks keep running, because a new one could not be "
+				    "prepared: %s",
+				    u->unprepared);
+	if (!project || !labels_get(labels, KEPT_COMPOSE_LABEL) || u->state != UPDATE_PAUSED)
+		return u->message;
+	return arena_printf(e->look.arena, "%s. To undo it: swarmbox compose -p %s rollback",
+			    u->message ? u->message : "it has paused", project);
+}
+
 /* Only the managers' own rollback leaves no previous spec. */
 static void judge_update(struct evidence *e, const struct update_status *u)
 {
@@ -214,12 +232,7 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 	if (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED)
 		tell_finding(e, HEALTH_WARNING, "update",
 			     arena_printf(a, "the roll-out of service %s has stopped", e->name),
-			     u->unprepared ?
-				     arena_printf(a,
-						  "the old tasks keep running, because a new "
-						  "one could not be prepared: %s",
-						  u->unprepared) :
-				     u->message);
+			     explain_pause(e, u));
 	else if (u->state >= UPDATE_ROLLBACK_STARTED && !s->previous_spec &&
 		 e->look.wall_ns - s->meta.updated_at < ROLLBACK_S * SECOND_NS)
 		tell_finding(e, HEALTH_WARNING, "update",

@@ -70,6 +70,7 @@ check "  begins with its cause" is "web exited with status 3
 web-1 | Error: Cannot find module express" sed -n 3,4p ../screen
 check "  below the services" shown '^ web  Failed '
 check "  in Compose's words" not grep -E 'shop_web|swarmbox (stack|service)|early termination' ../screen
+check "  and health has the same advice" has 'swarmbox compose -p shop rollback' sb 1 health
 check "a dry rollback names the change" has '^  shop_web: ' sb 1 compose --dry-run rollback
 check "  and changes nothing" is $'1\n2' sb 1 compose history -q
 check "the hint undoes the release" has 'rolled back to revision 1' from_hint
@@ -104,6 +105,17 @@ volumes: {v: {}}' >blog.yaml
 check "a note appears when it becomes true" is 2 eval 'other up -d 2>&1 | grep -cE "gets a copy|does not travel"'
 echo 2 >conf/a
 check "  and not at the next release" not has 'gets a copy|does not travel' other up -d
+echo 'services: {app: {image: lab/box, command: [sh, -c, "${RUN:-sleep 999}"], restart: always, stop_signal: KILL,
+  healthcheck: {test: "${TEST:-true}", interval: 1s, retries: 999}, deploy: {replicas: 2, update_config: {order: start-first}}},
+  a: {image: lab/box, scale: 0, volumes: ["./conf:/conf:ro"]}}' >blog.yaml
+check "two replicas" other up --wait
+mkdir ../second && cp -r blog.yaml conf ../second
+RUN='exit 3' check "  get a crash from a second checkout" exits 1 sb 1 compose -p blog -f ../second/blog.yaml up --wait
+check "  which the history names first" has '  app: [^;]*Args.*; another checkout' eval 'other history --no-trunc | grep failed'
+check "  and ps --all shows beside them" eventually 10 has '^blog-app-[12] .* restarts' other ps --all
+TEST=false check "Ctrl-C is no success" exits 130 \
+	x 1 timeout --preserve-status -s INT 5 "$SWARMBOX" compose -p blog -f blog.yaml up --wait
+check "rm names all replicas" has '^Going to remove blog-app-1, blog-app-2$' other rm -sf app
 check "down" other down
 check "  is in the audit log" has 'stack rm +blog' sb 1 audit -f action=down
 
