@@ -94,7 +94,7 @@ check "a migration outlasts its health check" has 'paused.*continues if it recov
 migrating=$(containers migrate)
 check "  a second up fails, too" exits 1 c migrate up -d
 check "  and keeps both containers" is "$migrating" containers migrate
-check "  the migration ends" d 1 exec "${migrating%%$'\n'*}" touch /db/done
+check "  the migration ends" d 1 exec "$(d 1 ps -q --filter volume=migrate_db)" touch /db/done
 check "  and the update continues" eventually 30 has '^2 +.*succeeded' c migrate history
 check "  to all replicas" always 1 is v2 get migrate
 
