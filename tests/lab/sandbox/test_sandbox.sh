@@ -173,7 +173,7 @@ check "the manager's engine is held up" x 1 sh -c \
 check "a service needs its image" sb 1 service create -d --name next --constraint node.hostname==h2 \
 	--stop-signal KILL lab/next sleep 1000
 disks=$(d 2 info -f '{{.DockerRootDir}}/{{.Driver}} {{.DockerRootDir}}/tmp')
-examine 2 "the receiver of an image has no capability" "0 filtered" "$disks $OUTPUT socket"
+examine 2 "the receiver of an image has no capability" "0 filtered" "$disks /var/lib/swarmbox/copies $OUTPUT socket"
 receiver=$(x 2 pgrep -f '^swarmbox transfer')
 x 2 kill -STOP "$receiver"
 check "the engine continues" x 1 timeout $((10 + PATIENCE_S)) sh -c \
