@@ -121,6 +121,16 @@ int labelled_has_routes(const struct service_spec *spec)
 	return has_first_routes(spec) || traefik_labels_need_ingress(spec);
 }
 
+int labelled_joins_ingress(const struct service_spec *spec)
+{
+	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
+
+	for (uint32_t i = 0; ports && i < ports->count; i++)
+		if (LIST_AT(ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
+			return 1;
+	return labelled_has_routes(spec);
+}
+
 int labelled_affects_routes(const struct service_spec *spec)
 {
 	return labelled_has_routes(spec) || labelled_is_traefik(spec) ||

@@ -39,6 +39,8 @@ int64_t labelled_http_port(const struct service_spec *spec);
 int labelled_has_routes(const struct service_spec *spec);
 /* Returns 1 if it may have them now: its tasks then need the ingress network. */
 int labelled_needs_ingress(const struct service *service);
+/* Returns 1 if the spec's routes or published ports will put its tasks into that network. */
+int labelled_joins_ingress(const struct service_spec *spec);
 /* Lists a service's routes, in a. shared: see applets/manager/state/routing.h. */
 void labelled_served(struct arena *a, const struct service *service,
 		     const struct traefik_shared *shared, struct labelled *out);

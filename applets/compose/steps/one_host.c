@@ -83,16 +83,6 @@ void one_host_tie_gateways(struct project *p, const struct host *host, const str
 
 /* ---- eth0 ---- */
 
-static int is_in_ingress(const struct service_spec *spec)
-{
-	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
-
-	for (uint32_t i = 0; ports && i < ports->count; i++)
-		if (LIST_AT(ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
-			return 1;
-	return labelled_has_routes(spec);
-}
-
 static int may_configure_network(struct arena *a, const struct container_spec *c)
 {
 	const struct strings privileged = run_get(a, &c->labels, RUN_PRIVILEGED);
@@ -105,7 +95,8 @@ static int may_configure_network(struct arena *a, const struct container_spec *c
 /* Its remedy eth+ does not show, so the warning comes once. Clients before 0.6 gave none. */
 static int was_told_of_eth0(struct arena *a, const struct service *s)
 {
-	return s && labels_get(&s->spec.labels, PROJECT_PORTS_LABEL) && is_in_ingress(&s->spec) &&
+	return s && labels_get(&s->spec.labels, PROJECT_PORTS_LABEL) &&
+	       labelled_joins_ingress(&s->spec) &&
 	       may_configure_network(a, s->spec.task_template.container_spec);
 }
 
@@ -122,7 +113,7 @@ void one_host_warn_of_eth0(const struct project *p)
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		const int has_routes = labelled_has_routes(m->spec);
 
-		if (!m->is_chosen || !is_in_ingress(m->spec))
+		if (!m->is_chosen || !labelled_joins_ingress(m->spec))
 			continue;
 		if (asks_for_bridge(m))
 			cli_printf(p->cli, CLI_ERR,

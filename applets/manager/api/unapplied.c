@@ -304,16 +304,6 @@ static void warn_of_interface(struct call *c, const struct network_target *n, in
 	}
 }
 
-static int is_in_ingress(const struct service_spec *spec)
-{
-	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
-
-	for (uint32_t i = 0; ports && i < ports->count; i++)
-		if (LIST_AT(ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
-			return 1;
-	return labelled_has_routes(spec);
-}
-
 static void warn_of_networks(struct call *c, const struct service_spec *spec)
 {
 	const struct list *targets = &spec->task_template.networks;
@@ -334,7 +324,7 @@ static void warn_of_networks(struct call *c, const struct service_spec *spec)
 			warn_if(c, has_settings, "TaskTemplate.Networks: a network's second entry",
 				"put all aliases and options into the first");
 		} else {
-			warn_of_interface(c, n, is_in_ingress(spec));
+			warn_of_interface(c, n, labelled_joins_ingress(spec));
 			map_set(&seen, slice_of(n->target), NULL);
 		}
 	}
@@ -400,7 +390,7 @@ static void warn_of_servers(struct call *c, const struct service_spec *spec)
 {
 	const struct dns_config *dns = spec->task_template.container_spec->dns_config;
 	const struct list *targets = &spec->task_template.networks;
-	int has_dns = is_in_ingress(spec);
+	int has_dns = labelled_joins_ingress(spec);
 
 	for (uint32_t i = 0; i < targets->count; i++)
 		has_dns |= !network_is_engines(LIST_AT(targets, struct network_target, i)->target);
