@@ -396,9 +396,15 @@ static int extend_once(struct loader *l, struct yaml *service, const struct yaml
 		return err;
 	base = name ? yaml_get(yaml_get(*where, "services"), arena_str(l->arena, name->text)) :
 		      NULL;
-	if (!base || (base->type != YAML_MAP && !yaml_is_null(base)))
-		return load_fail(l, at, "there is no service \"%.*s\"",
-				 SLICE_SHOWN(name ? name->text : SLICE("")));
+	if (!base || (base->type != YAML_MAP && !yaml_is_null(base))) {
+		const struct yaml *all = yaml_get(*where, "services");
+		struct typos meant = { .typed = name ? name->text : SLICE("") };
+
+		for (const struct yaml *e = all ? all->first : NULL; e; e = e->next)
+			if (e != service && e->key.len)
+				typos_offer(&meant, e->key);
+		return load_fail_mistyped(l, at, "there is no service", &meant);
+	}
 	merge_remove(service, at);
 	return yaml_is_null(base) ? 0 : extend_service(l, service, base);
 }

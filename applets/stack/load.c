@@ -6,7 +6,6 @@
 #include "applets/stack/interpolate.h"
 #include "applets/stack/private.h"
 #include "base/id.h"
-#include "base/typos.h"
 
 /* ---- messages ------------------------------------------------------------------ */
 
@@ -234,6 +233,38 @@ static int is_row_of(const struct key *row, struct slice key)
 	return 0;
 }
 
+int load_fail_mistyped(struct loader *l, const struct yaml *at, const char *what,
+		       const struct typos *meant)
+{
+	if (!meant->nearest.len || slice_equal(meant->nearest, meant->typed))
+		return load_fail(l, at, "%s \"%.*s\"", what, SLICE_SHOWN(meant->typed));
+	return load_fail(l, at, "%s \"%.*s\" (did you mean %.*s?)", what, SLICE_SHOWN(meant->typed),
+			 SLICE_SHOWN(meant->nearest));
+}
+
+int load_fail_undefined(struct loader *l, const struct yaml *at, const char *what,
+			struct slice name, const struct map *known)
+{
+	struct typos meant = { .typed = name };
+
+	for (const struct map_entry *e = map_first(known); e; e = map_next(e))
+		typos_offer(&meant, e->key);
+	return load_fail_mistyped(l, at, what, &meant);
+}
+
+int load_fail_no_service(struct loader *l, const struct yaml *at, struct slice name)
+{
+	const struct list *all = &l->stack->details;
+	struct typos meant = { .typed = name };
+
+	if (strings_have(&l->stack->inactive, arena_str(l->arena, name)))
+		return load_fail(l, at, "service \"%.*s\" is not active: choose its --profile",
+				 SLICE_SHOWN(name));
+	for (uint32_t i = 0; i < all->count; i++)
+		typos_offer(&meant, slice_of(LIST_AT(all, struct stack_service, i)->key));
+	return load_fail_mistyped(l, at, "there is no service", &meant);
+}
+
 static int refuse_unknown_key(struct loader *l, const struct yaml *child, const struct key *keys)
 {
 	struct typos meant = { .typed = child->key };
@@ -241,10 +272,7 @@ static int refuse_unknown_key(struct loader *l, const struct yaml *child, const 
 	for (; keys->name; keys++)
 		for (struct slice names = slice_of(keys->name); names.len;)
 			typos_offer(&meant, slice_cut(&names, ' '));
-	if (!meant.nearest.len)
-		return load_fail(l, child, "unknown key \"%.*s\"", SLICE_SHOWN(child->key));
-	return load_fail(l, child, "unknown key \"%.*s\" (did you mean %.*s?)",
-			 SLICE_SHOWN(child->key), SLICE_ARGS(meant.nearest));
+	return load_fail_mistyped(l, child, "unknown key", &meant);
 }
 
 int load_map(struct loader *l, const struct yaml *node, const struct key *keys, void *out)

@@ -279,8 +279,8 @@ static int use_volume(struct loader *l, const struct yaml *item, struct mount_dr
 	if (!entry && slice_is(slice_of(item->file), LOAD_TYPED))
 		return 0;
 	if (!entry)
-		return load_fail(l, item, "undefined volume \"%.*s\"",
-			SLICE_SHOWN(slice_of(d->source)));
+		return load_fail_undefined(l, item, "undefined volume", slice_of(d->source),
+			&l->volume_specs);
 	d->source = entry->name;
 	d->has_volume_options = 1;
 	if (entry->external)

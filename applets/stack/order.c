@@ -84,10 +84,7 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 		load_warn(o->l, at, "\"restart\" is ignored: tasks do not restart with the service "
 			  "that they depend on; " LOAD_COMPOSE_UP " applies it");
 	if (!other && d.required && load_is_compose(o->l))
-		return load_fail(o->l, at, strings_have(&o->l->stack->inactive,
-							arena_str(o->l->arena, name)) ?
-			"service \"%.*s\" is not active: choose its --profile" :
-			"there is no service \"%.*s\"", SLICE_SHOWN(name));
+		return load_fail_no_service(o->l, at, name);
 	if (!other && d.required)
 		load_warn(o->l, at, "there is no service \"%.*s\": starts without it",
 			  SLICE_SHOWN(name));

@@ -218,8 +218,9 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 		return load_fail(l, item, "\"source\" is missing");
 	entry = map_get(&l->payload_specs[kind], slice_of(d.source));
 	if (!entry)
-		return load_fail(l, item, "undefined %s \"%.*s\"", nouns[kind],
-			SLICE_SHOWN(slice_of(d.source)));
+		return load_fail_undefined(l, item,
+			arena_printf(l->arena, "undefined %s", nouns[kind]), slice_of(d.source),
+			&l->payload_specs[kind]);
 	err = entry->unread ? load_payload(l, entry->unread, kind, entry) : 0;
 	if (err < 0)
 		return err;

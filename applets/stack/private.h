@@ -3,6 +3,7 @@
 #define SB_STACK_PRIVATE_H
 #include "applets/stack/load.h"
 #include "base/map.h"
+#include "base/typos.h"
 #include "codec/tar.h"
 #include "codec/yaml.h"
 #include "model/run.h"
@@ -78,6 +79,14 @@ enum { LOAD_NAME_MAX = 255 };
 int load_error(struct loader *l, int err, const struct yaml *at, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 #define load_fail(l, at, ...) load_error(l, ERR_INVALID, at, __VA_ARGS__)
+/* Fails with `what`, the typed name in quotes, and the nearest name of the search, if any. */
+int load_fail_mistyped(struct loader *l, const struct yaml *at, const char *what,
+		       const struct typos *meant);
+/* The same for a name that is not a key of `known`. */
+int load_fail_undefined(struct loader *l, const struct yaml *at, const char *what,
+			struct slice name, const struct map *known);
+/* The same for a service that another one names, once all services are loaded. */
+int load_fail_no_service(struct loader *l, const struct yaml *at, struct slice name);
 /* Adds the position and the path in front of msg's text. Returns err. */
 int load_placed(struct loader *l, int err, const struct yaml *at);
 void load_warn(struct loader *l, const struct yaml *at, const char *format, ...)

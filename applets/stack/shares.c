@@ -75,11 +75,7 @@ static int load_one_share(struct loader *l, uint32_t index, enum share_kind kind
 				 kind == SHARE_VOLUMES ? ", and may end with :ro or :rw" : "");
 	other = find_shared_service(l, name, is_container);
 	if (other < 0 && !is_container)
-		return load_fail(l, at,
-				 strings_have(&l->stack->inactive, arena_str(l->arena, name)) ?
-					 "service \"%.*s\" is not active: choose its --profile" :
-					 "there is no service \"%.*s\"",
-				 SLICE_SHOWN(name));
+		return load_fail_no_service(l, at, name);
 	if (other == index)
 		return load_fail(l, at, "a service cannot share with itself");
 	owner = other < 0 ? stack_fit_name(l->arena, arena_str(l->arena, name)) :
