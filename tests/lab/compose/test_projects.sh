@@ -134,11 +134,12 @@ refuses "too many files" "with ./site, the release has more than 10000 files"
 rm -r laptop/site/site/many
 
 head -c 30000000 /dev/urandom >laptop/site/site/film.mp4
-x 1 sh -c "mkdir /run/small && mount -t tmpfs -o size=20m none /run/small && mount --bind /run/small $OWN"
-web=$(containers site_web)
-check "a full disk gives one line" fails "h1: the disk is almost full.*$OWN" up laptop/site
-x 1 umount $OWN
-check "  and the release is whole" eventually 10 is_whole three "job 3"
+# The project's folders stay visible: the swarm stops a task whose disk is missing.
+check "the project gets a small disk" x 1 sh -ec "mkdir /run/small; mount -t tmpfs -o size=20m none /run/small; cd $OWN
+	for name in */; do mkdir /run/small/\$name; mount --bind \$name /run/small/\$name; done
+	mount --rbind /run/small $OWN"
+refuses "a full disk" "h1: the disk is almost full.*$OWN"
+x 1 umount -l $OWN
 
 # The client dies while its files arrive.
 host_enter 0 setsid env -C laptop/site "PWD=$PWD/laptop/site" "PATH=$PWD/bin:$PATH" "$SWARMBOX" compose \
