@@ -59,7 +59,9 @@ TEST(an_image_that_ends_with_the_engines_error_is_not_saved)
 		save_test_image(folder, ends[1]);
 	}
 	close(ends[1]);
-	answer_after_blanks(listener, 2, "{}");
+	answer_after_blanks(listener, 2, "{}"); /* the image exists */
+	answer_after_blanks(listener, 2, "{}"); /* the engine's store */
+	answer_after_blanks(listener, 16, "{\"Size\":4096}");
 	answer_after_blanks(listener, 4096, "{\"error\":\"input/output error\"}\r\n");
 	close(listener);
 	CHECK(read(ends[0], said, sizeof(said) - 1) > 0 && waitpid(pid, NULL, 0) == pid);
