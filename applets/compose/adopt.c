@@ -45,7 +45,7 @@ static const char *volume_of_container(struct arena *a, const struct json *c, co
 	return NULL;
 }
 
-/* Returns the member's newest task that has had a container, or NULL. */
+/* Returns the member's newest task that has had a container, if possible an active one; or NULL. */
 static const struct task *find_last_task(struct adoption *t, const struct member *m)
 {
 	const struct task *last = NULL;
@@ -57,11 +57,12 @@ static const struct task *find_last_task(struct adoption *t, const struct member
 		return NULL;
 	for (uint32_t i = 0; i < t->tasks.count; i++) {
 		const struct task *one = LIST_AT(&t->tasks, struct task, i);
+		const int lead = last ? task_is_active(one) - task_is_active(last) : 1;
 
 		if (strcmp(one->service_id, m->stored->meta.id) == 0 &&
 		    one->status.container_status &&
 		    slice_of(one->status.container_status->container_id).len &&
-		    (!last || one->meta.created_at > last->meta.created_at))
+		    (lead > 0 || (lead == 0 && one->meta.created_at > last->meta.created_at)))
 			last = one;
 	}
 	return last;

@@ -144,7 +144,10 @@ int project_tasks(const struct project *p, struct arena *a, enum project_which w
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
-/* Returns the service's newest task among these, or NULL. */
+/* Returns 1 if the task is removed, or inactive beside an active one of its slot. That one may be
+ * older: a failed release with start-first leaves it running. */
+int project_is_displaced(const struct list *tasks, const struct service *s, const struct task *t);
+/* Returns the service's newest task among these that is not displaced, or NULL. */
 const struct task *project_last_task(const struct list *tasks, const struct service *s);
 /* Returns the task with this id among these, or NULL. */
 const struct task *project_find_task(const struct list *tasks, const char *id);

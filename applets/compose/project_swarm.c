@@ -240,13 +240,24 @@ int project_next_task(const struct list *tasks, const struct service *s, const s
 	return 0;
 }
 
+int project_is_displaced(const struct list *tasks, const struct service *s, const struct task *t)
+{
+	if (task_is_active(t))
+		return 0;
+	for (const struct task *o = NULL; project_next_task(tasks, s, &o);)
+		if (task_is_active(o) && o->slot == t->slot &&
+		    (t->slot || slice_equal(slice_of(o->node_id), slice_of(t->node_id))))
+			return 1;
+	return t->desired_state == TASK_REMOVE;
+}
+
 const struct task *project_last_task(const struct list *tasks, const struct service *s)
 {
 	const struct task *last = NULL;
 
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-		if (t->desired_state != TASK_REMOVE &&
-		    (!last || t->meta.created_at > last->meta.created_at))
+		if ((!last || t->meta.created_at > last->meta.created_at) &&
+		    !project_is_displaced(tasks, s, t))
 			last = t;
 	return last;
 }

@@ -52,7 +52,7 @@ int wishes_awaits_start(const struct service *s, const struct task *t, const str
 {
 	if (task_is_active(t))
 		return !task_is_dead(t) && wishes_is_resting(t);
-	if (!t->slot || t->desired_state == TASK_REMOVE || !in_place_is_at_rest(t))
+	if (!t->slot || !in_place_is_at_rest(t) || project_is_displaced(tasks, s, t))
 		return 0;
 	for (const struct task *o = NULL; project_next_task(tasks, s, &o);)
 		if (o->slot == t->slot && o->meta.created_at > t->meta.created_at)

@@ -51,7 +51,7 @@ static const struct task *find_first_replica(const struct list *tasks, const str
 	const struct task *found = NULL;
 
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
-		if (t->desired_state == TASK_REMOVE || (found && t->slot > found->slot))
+		if ((found && t->slot > found->slot) || project_is_displaced(tasks, s, t))
 			continue;
 		if (!found || t->slot < found->slot || t->meta.created_at > found->meta.created_at)
 			found = t;

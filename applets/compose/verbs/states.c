@@ -140,10 +140,12 @@ static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 		if (!wishes_all_rest(all[i], &tasks))
 			return 0;
 	for (uint32_t i = 0; i < x->services.count; i++) {
+		const struct task *last = project_last_task(&tasks, all[i]);
+
 		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);) {
 			const struct container_status *c = t->status.container_status;
 
-			if (!task_is_active(t) && t != project_last_task(&tasks, all[i]))
+			if (!task_is_active(t) && t != last)
 				continue;
 			cli_printf(p->cli, CLI_OUT, "container \"%s\" exited with status code %d\n",
 				   rows_id(p->cli->arena, c ? c->container_id : NULL, 1),

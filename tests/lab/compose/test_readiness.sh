@@ -108,6 +108,11 @@ check "a release at 127.0.0.1 fails" exits 1 ended local
 check "  and says where it listens" said local 'swarmbox: .*port 80 of its route refuses .* listens at 127.0.0.1:80'
 check "  no request has failed" is v1 answers local
 check "  the old container has stayed" eventually 10 is "$kept" containers local
+check "  ls counts only that one" has '^local +running\(1\)' sb 1 compose ls --all
+check "  it stops" c local stop -t 0
+check "  starts again" c local start --wait
+check "  and restarts" c local restart -t 0
+check "  as the same container" is "$kept" containers local
 check "a release that takes only IPv6 fails" exits 1 ended six
 check "  and says so" said six 'swarmbox: .*listens at \[::\]:80 without IPv4'
 check "  no request has failed" is v1 answers six
