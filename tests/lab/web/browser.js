@@ -209,6 +209,8 @@ const parts = {
 	},
 
 	async failures() {
+		// It has two replicas by now, and health would name the data that one of them leaves on h1.
+		sb("service", "update", "-q", "--container-label-add", "swarmbox.volume.keep=false", "shop_db");
 		await role("article", "Node h1").getByText("leader").waitFor();
 		lab("cut", 1);
 		await see("node h1 is down");
