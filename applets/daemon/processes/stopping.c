@@ -25,8 +25,8 @@ enum {
 	DISMISSED_MS = 5000,
 	VACATED_MS = 30000,
 	SHUTDOWN_LOOK_MS = 20,
-	LULL_MS = 200, /* without a request: no client is within a series of them */
-	LULL_WAIT_MS = 1000,
+	LULL_MS = 200, /* after the last answer: no client is within a series of requests */
+	LULL_WAIT_MS = 2000,
 };
 
 static void finish_stopping(struct stopping *s)
@@ -41,7 +41,7 @@ static void on_lull_time(struct loop_timer *t)
 {
 	struct stopping *s = t->context;
 	uint64_t now_ms = clock_now_ms();
-	uint64_t lull_ms = api_server_asked_ms(s->process->server) + LULL_MS;
+	uint64_t lull_ms = api_server_busy_ms(s->process->server) + LULL_MS;
 
 	if (now_ms < lull_ms && now_ms < s->until_ms) {
 		loop_timer_set(s->loop, t, lull_ms);

@@ -31,6 +31,7 @@
 
 enum {
 	FLUSH_STEP_MS = 10,
+	ANSWER_SOON_MS = 1500,	/* a request that stays open for longer is a stream or a wait */
 	SERVER_TAKEN = SERVER_LISTENERS,
 };
 
@@ -43,6 +44,7 @@ struct server_connection {
 	struct asker asker;
 	struct splice *relay;	/* set while the connection is relayed to the engine */
 	uint64_t id;		/* the request that waits for its reply; 0: none */
+	uint64_t asked_ms;	/* when its last request came */
 	size_t bytes;		/* this connection's part of api_server.bytes */
 	uint64_t gone_ms;	/* when this half-closed connection is considered gone; 0: it is not
 				 * half-closed */
@@ -144,8 +146,11 @@ static void close_connection(struct server_connection *c)
 
 static void on_api_relay_end(struct splice *r, int err)
 {
+	struct server_connection *c = r->context;
+
 	(void)err;	/* both ends have noticed it */
-	drop_connection(r->context);
+	c->server->answered_ms = loop_now_ms(c->server->loop);
+	drop_connection(c);
 }
 
 static void refuse_head(struct server_connection *c, int status, const struct errmsg *msg)
@@ -259,9 +264,15 @@ uint64_t api_server_draw(struct api_server *s)
 	return ++s->last_id;
 }
 
-uint64_t api_server_asked_ms(const struct api_server *s)
+uint64_t api_server_busy_ms(const struct api_server *s)
 {
-	return s->asked_ms;
+	const uint64_t now_ms = loop_now_ms(s->loop);
+
+	for (const struct server_connection *c = s->connections; c; c = c->next) {
+		if ((c->id || c->relay) && now_ms < c->asked_ms + ANSWER_SOON_MS)
+			return now_ms;
+	}
+	return s->answered_ms;
 }
 
 static void hand_over_request(struct server_connection *c, struct http_serve_event *ev)
@@ -270,7 +281,6 @@ static void hand_over_request(struct server_connection *c, struct http_serve_eve
 
 	if (c->origin == SERVER_READING)
 		ev->head.target = reading_target(ev->head.target);
-	s->asked_ms = loop_now_ms(s->loop);
 	c->id = api_server_draw(s);
 	map_set(&s->requests, map_id_key(&c->id), c);
 	s->handler->request(s->handler->context, c->id, &ev->head, ev->body);
@@ -375,6 +385,7 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 	struct api_server *s = c->server;
 	int place;
 
+	c->asked_ms = loop_now_ms(s->loop);
 	if ((c->origin == SERVER_TCP && http_check_page(head, &msg) < 0) ||
 	    (c->origin == SERVER_READING && reading_check(head, &msg) < 0)) {
 		refuse_head(c, 403, &msg);
@@ -747,6 +758,7 @@ static void finish_reply(struct server_connection *c, int err, int more)
 		(void)map_remove(&s->requests, map_id_key(&id));
 		c->id = 0;
 		c->gone_ms = 0;
+		s->answered_ms = loop_now_ms(s->loop);
 	}
 	if (!c->settling)
 		settle_connection(c);

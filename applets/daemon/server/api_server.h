@@ -84,7 +84,7 @@ struct api_server {		/* all private */
 	const struct server_connection *offered;	/* while `holds` decides about it */
 	uint64_t offered_id;
 	struct loop_timer accept_timer;
-	uint64_t last_id, asked_ms;
+	uint64_t last_id, answered_ms;
 	size_t bytes, bytes_max;	/* used by requests and replies, on all connections */
 	uint32_t connections_max;
 	uint32_t half_ms;
@@ -104,8 +104,9 @@ void api_server_init_public(struct api_server *s, struct loop *l,
 			    const struct api_server_handler *handler, struct slice headers);
 /* Sets the API versions that the engine accepts, numbered as by http_path_version. */
 void api_server_engine_versions(struct api_server *s, int lowest, int highest);
-/* Returns when the handler got its last request, or 0. */
-uint64_t api_server_asked_ms(const struct api_server *s);
+/* Returns the present time while a recent request awaits its answer, also the engine's. Otherwise
+ * returns when the last answer ended, or 0. */
+uint64_t api_server_busy_ms(const struct api_server *s);
 /* Closes all connections and listeners. */
 void api_server_done(struct api_server *s);
 /* Listens on a unix socket. 0, or an error of sock_listen_unix. */

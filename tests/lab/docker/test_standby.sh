@@ -37,7 +37,7 @@ check "the daemon is killed" end_daemon KILL
 sb 1 node ls >"$LAB_TMP/waited" 2>&1 &
 check "  lb serves" route
 check "  the next daemon starts" start 1
-check "  and answers a client that has waited" wait $!
+check "  and answers a client that has waited" wait $! || cat "$LAB_TMP/waited"
 check "  with the same helpers" is "$before" pids lb dns standby
 
 x 1 sh -c 'echo restart >/run/swarmbox/stopping'
@@ -46,18 +46,21 @@ check "  keeps lb" route
 check "  and the others" eval 'start 1 && is "$before" pids lb dns standby'
 
 before=$(pids dns standby)
-# As Traefik does: the services, and then the tasks of each.
+# As Traefik does: the services, the version, and then the tasks of each. The engine is slow.
 ask_through_stop() {
-	x 1 python3 - "$(daemon 1)" <<-END
-		import http.client, os, signal, socket, sys
-		api = http.client.HTTPConnection("d")
-		api.auto_open, api.sock = False, socket.socket(socket.AF_UNIX)
-		api.sock.connect("/run/swarmbox/docker.sock")
-		for path in ["/services"] + ["/tasks"] * 20:
+	x 1 python3 - "$(daemon 1)" "$(x 1 pgrep -ox dockerd)" <<-END
+		import http.client, os, signal, socket, sys, threading
+		api, engine = http.client.HTTPConnection("d"), int(sys.argv[2])
+		for path in ["/services", "/version"] + ["/tasks"] * 20:
+		    if not api.sock:
+		        api.sock = socket.socket(socket.AF_UNIX)
+		        api.sock.connect("/run/swarmbox/docker.sock")
 		    api.request("GET", path)
 		    answer = api.getresponse()
 		    assert answer.read() and answer.status == 200
 		    if path == "/services":
+		        os.kill(engine, signal.SIGSTOP)
+		        threading.Timer(0.4, os.kill, (engine, signal.SIGCONT)).start()
 		        os.kill(int(sys.argv[1]), signal.SIGTERM)
 	END
 }
