@@ -99,10 +99,11 @@ check "  so does a rollback" has "would get old files" far rollback
 check "  nor does the folder displace it" has "overlaps $DATA/up" sb 1 volume move -q $DATA h2
 check "  the advice works" eval 'sb 1 volume move -q $DATA/up h1 && up && is new inside "ls /data/up"'
 check "  the old subfolder goes" eval 'sb 1 volume rm --former --node h2 $DATA/up && sb 1 volume ls'
-check "the folder takes the subfolder along" eval 'sb 1 volume move -q $DATA h2 && inside "touch /data/up/newer" && far down && up'
+check "the folder takes the subfolder along" eval 'sb 1 volume move -q $DATA h2 && inside "touch /data/up/newer"'
+check "  a rollback refuses the subfolder's older data" has "would get old files.*volume move $DATA h1" far rollback 2
+check "  the history ends" eval 'far down && up'
 binds ./data/up:/data/up
-check "  up refuses the subfolder's older data" fails "bring the folder that has it now to h1" up
-check "  so does a rollback" has "would get old files.*volume move $DATA h1" far rollback 2
+check "  up still refuses that data" fails "bring the folder that has it now to h1" up
 check "  the advice works" eval 'sb 1 volume move -q $DATA h1 && up && is "new newer" inside "ls /data/up | xargs"'
 before=$(far ps -q)
 binds ./data/up:/data/up far:/far && echo 'volumes: {far: {external: true, name: r_app}}' >>compose.yml
