@@ -23,6 +23,8 @@ import time
 ANSWER_S = 0.005
 PATIENCE_S = int(os.environ.get("TRAFFIC_PATIENCE_S", 5))       # of a client, for each step
 DNS_AGAIN_S = 1         # when a resolver repeats its question
+ENGINE_PATIENCE_S = 4   # then Docker's resolver answers an open question with SERVFAIL
+SERVFAIL = 2
 CLIENTS = 8             # threads
 
 
@@ -70,10 +72,15 @@ def resolve(server, name):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
         s.settimeout(DNS_AGAIN_S)
         s.connect((server, 53))
+        begin = time.monotonic()
         for _ in range(PATIENCE_S // DNS_AGAIN_S):
             s.send(question)
             try:
                 answer = s.recv(4096)
+                # The engine has given the first question up. Resolvers then ask again.
+                if answer[3] & 15 == SERVFAIL and time.monotonic() - begin >= ENGINE_PATIENCE_S:
+                    s.send(question)
+                    answer = s.recv(4096)
             except socket.timeout:
                 continue
             if answer[:2] != number or answer[3] & 15 or not struct.unpack("!H", answer[6:8])[0]:

@@ -135,6 +135,10 @@ for kind in inside outside; do
 done
 phase outside "the engine restarts through whose node the clients connect" engine 1
 
+# If h2's engine has needed over 10 s to restart, all servers have moved to h3.
+check "the servers spread" sb 1 service rebalance web
+for i in 2 3; do check "  h$i has one" has healthy d $i ps -f name=web -f health=healthy; done
+
 # The nodes notice after 1 to 1.5 s that another one is silent.
 lose() { lost=${EPOCHREALTIME/[.,]/}; "$LAB" crash 3 && eventually 10 has "h3 .*Down" sb 1 node ls; }
 under_traffic outside "a host loses power" lose
