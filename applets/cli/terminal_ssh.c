@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@
 #include "io/spawn.h"
 
 enum { LOOK_AGAIN_MS = 10, HOST_MAX = 512, SOCKETS_TEXT_MAX = 16 << 20 };
+enum { SIGNAL_AGAIN_MS = 100, KILL_AFTER_MS = 1000 };
 
 #define SCHEME "ssh://"
 #define UNIX_SCHEME "unix://"
@@ -182,13 +184,22 @@ void terminal_ssh_renew(void)
 		dup2(own.socket_fd, old->socket_fd);
 }
 
+/* OpenSSH 9.2 misses a signal that arrives just before it waits for its sockets. */
+static void end_ssh(pid_t pid)
+{
+	for (int ms = 0; waitpid(pid, NULL, WNOHANG) == 0; ms++) {
+		if (ms % SIGNAL_AGAIN_MS == 0)
+			kill(pid, ms < KILL_AFTER_MS ? SIGTERM : SIGKILL);
+		(void)poll(NULL, 0, 1);
+	}
+}
+
 void terminal_ssh_close(struct terminal_ssh *t)
 {
 	if (first_open == t)
 		first_open = NULL;
 	if (t->pid > 0) {
-		kill(t->pid, SIGTERM);
-		waitpid(t->pid, NULL, 0);
+		end_ssh(t->pid);
 		if (t->socket_fd >= 0)
 			close(t->socket_fd);
 	}
