@@ -186,7 +186,7 @@ static int starts_first(const struct update_config *c)
 
 static void note_service(struct sim *sim, const struct change *change)
 {
-	const struct service *s = state_service(&sim->checks.shadow, change->id);
+	const struct service *s = state_service(&sim->checks.shadow, change->id), *old = change->old;
 	int state = s && s->update_status ? s->update_status->state : UPDATE_NONE;
 
 	if (!s)
@@ -199,8 +199,12 @@ static void note_service(struct sim *sim, const struct change *change)
 	for (int i = 0; i < SERVICES; i++) {
 		struct client_service *c = &sim->clients.services[i];
 
-		if (strcmp(c->id, change->id) == 0 && state >= UPDATE_ROLLBACK_STARTED)
-			c->rolls_back = 1;
+		if (strcmp(c->id, change->id) != 0 || state < UPDATE_ROLLBACK_STARTED)
+			continue;
+		c->rolls_back = 1;
+		if (old &&
+		    check_mark(&old->spec.task_template) != check_mark(&s->spec.task_template))
+			c->undone = check_mark(&old->spec.task_template);
 	}
 }
 
@@ -321,11 +325,13 @@ void check_step(struct host *host)
 void check_acked(struct sim *sim, const struct client_request *r, const char *id)
 {
 	const struct service *s = state_service(&sim->checks.shadow, id);
+	/* An update may fail and roll back before a slow manager has answered. */
+	const int is_undone = sim->clients.services[r->slot].undone == r->mark;
 
 	if (r->kind == REQUEST_REMOVE) {
 		if (s)
 			sim_fail(sim, "the removal of svc%d is acknowledged and not done", r->slot);
-	} else if (!s || check_mark(&s->spec.task_template) != r->mark) {
+	} else if (!s || (check_mark(&s->spec.task_template) != r->mark && !is_undone)) {
 		sim_fail(sim, "request %llu for svc%d is acknowledged and not done",
 			 (unsigned long long)r->id, r->slot);
 	}

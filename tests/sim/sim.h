@@ -313,6 +313,7 @@ enum { NETWORKS = 3, USER_REQUESTS = 64, REQUESTS = USER_REQUESTS + HOSTS };
 struct client_service {
 	char id[32];		/* "" = none acknowledged */
 	uint64_t acked;		/* mark of the last acknowledged spec */
+	uint64_t undone;	/* mark of the spec that the last rollback has replaced */
 	int removing;		/* its removal was requested */
 	int busy;		/* a request is under way */
 	int rolls_back;		/* a rollback may return to an older spec */
