@@ -5,9 +5,11 @@
 #include "applets/cli/stream.h"
 #include "applets/compose/config/config.h"
 #include "applets/compose/up.h"
+#include "applets/routes/labelled.h"
 #include "applets/stack/config.h"
 #include "codec/indent.h"
 #include "crypt/sha256.h"
+#include "model/settings.h"
 
 static void append_yaml_child(struct yaml *map, struct yaml ***end, struct yaml *child)
 {
@@ -245,6 +247,22 @@ static int save_config(struct cli *cli, const char *path, struct slice text, str
 	return cli->stream->close(err == 0, err == 0 ? msg : NULL) < 0 ? ERR_IO : err;
 }
 
+/* Only warns: the swarm may be newer than this client, and know the label. */
+static void warn_of_ignored_labels(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		struct strings routes = { NULL, 0 };
+		struct errmsg why = { "" };
+
+		if (m->is_chosen &&
+		    (settings_find_ignored(&m->spec->labels, SETTING_OF_SERVICE, &why) ||
+		     labelled_routes(p->cli->arena, m->spec, &routes, &why) < 0 ||
+		     settings_find_ignored(&m->container->labels, SETTING_OF_CONTAINER, &why)))
+			cli_printf(p->cli, CLI_ERR, "warning: service %s: %s\n", m->details->key,
+				   why.text);
+	}
+}
+
 static int load_shown_project(struct cli *cli, const struct strings *keys, struct up *u)
 {
 	const struct config_options *o = cli->options;
@@ -271,8 +289,12 @@ static int load_shown_project(struct cli *cli, const struct strings *keys, struc
 		return 0;
 	if (o->hash)
 		return up_preview(u, keys);
-	return project_choose(p, keys, 1, &u->msg) < 0 ? ERR_NOT_FOUND :
-							 project_check(p, 0, &u->msg);
+	if (project_choose(p, keys, 1, &u->msg) < 0)
+		return ERR_NOT_FOUND;
+	if (project_check(p, 0, &u->msg) < 0)
+		return ERR_INVALID;
+	warn_of_ignored_labels(p);
+	return 0;
 }
 
 int config_run(struct cli *cli)

@@ -85,6 +85,13 @@ check "a service's other name" fails 'did you mean shop_web' sb 1 service logs w
 check "  and the reverse" fails 'did you mean web' sb 1 compose logs shop_web
 check "a mistyped label" fails 'did you mean swarmbox.run.device' \
 	sb 1 service create -d --no-resolve-image --container-label swarmbox.run.devcie=/dev/null lab/box
+check "  config is silent on right labels" is '' sb 1 compose config -q
+sed 's/http.host/htp.host/; s/backup.exclude/backup.exlude/' compose.yaml >typos.yaml
+for meant in 'web: .*did you mean swarmbox.http.host' 'db: .*did you mean swarmbox.backup.exclude'; do
+	check "  and names a wrong one" has "^warning: service $meant" sb 1 compose -f typos.yaml config -q
+done
+sed 's/http.host/http.hots/' compose.yaml >typos.yaml
+check "  also of a route" has '^warning: service web: .*hots.*did you mean .*host' sb 1 compose -f typos.yaml config -q
 
 check "restic's image" restic_image 1
 check "some data" sb 1 compose exec -T db sh -c 'echo tea >/data/orders'
@@ -108,6 +115,8 @@ check "  and not at the next release" not has 'gets a copy|does not travel' othe
 echo 'services: {app: {image: lab/box, command: [sh, -c, "${RUN:-sleep 999}"], restart: always, stop_signal: KILL,
   healthcheck: {test: "${TEST:-true}", interval: 1s, retries: 999}, deploy: {replicas: 2, update_config: {order: start-first}}},
   a: {image: lab/box, scale: 0, volumes: ["./conf:/conf:ro"]}}' >blog.yaml
+RUN='sleep 998' check "three replicas" other up --wait --scale app=3
+check "  get a release" other up --wait --scale app=3
 check "two replicas" other up --wait
 mkdir ../second && cp -r blog.yaml conf ../second
 RUN='exit 3' check "  get a crash from a second checkout" exits 1 sb 1 compose -p blog -f ../second/blog.yaml up --wait
@@ -115,7 +124,7 @@ check "  which the history names first" has '  app: [^;]*Args.*; another checkou
 check "  and ps --all shows beside them" eventually 10 has '^blog-app-[12] .* restarts' other ps --all
 TEST=false check "Ctrl-C is no success" exits 130 \
 	x 1 timeout --preserve-status -s INT 5 "$SWARMBOX" compose -p blog -f blog.yaml up --wait
-check "rm names all replicas" has '^Going to remove blog-app-1, blog-app-2$' other rm -sf app
+check "rm names all replicas that are left" has '^Going to remove blog-app-1, blog-app-2$' other rm -sf app
 check "down" other down
 check "  is in the audit log" has 'stack rm +blog' sb 1 audit -f action=down
 
