@@ -173,15 +173,14 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 	return is_open ? 0 : errmsg_set(msg, err, "%s: %s", host, why.text);
 }
 
-void terminal_ssh_renew(void)
+void terminal_ssh_renew(struct terminal_ssh *own)
 {
-	static struct terminal_ssh own;
 	const struct terminal_ssh *old = first_open;
 	struct errmsg ignored = { "" };
 	const char *address;
 
-	if (old && !old->folder[0] && terminal_ssh_open(&own, old->host, &address, &ignored) == 0)
-		dup2(own.socket_fd, old->socket_fd);
+	if (old && !old->folder[0] && terminal_ssh_open(own, old->host, &address, &ignored) == 0)
+		dup2(own->socket_fd, old->socket_fd);
 }
 
 /* OpenSSH 9.2 misses a signal that arrives just before it waits for its sockets. */

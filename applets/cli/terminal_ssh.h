@@ -22,8 +22,9 @@ int terminal_ssh_wants(const char *host);
 int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **address,
 		      struct errmsg *msg);
 /* For a copy of this process that has outlived it, and so its ssh: logs in again, so that the same
- * address works. Does nothing without an open ssh, or if the login fails. */
-void terminal_ssh_renew(void);
+ * address works. Does nothing without an open ssh, or if the login fails.
+ * own: zeroed; close it afterwards. */
+void terminal_ssh_renew(struct terminal_ssh *own);
 /* Ends ssh. Does nothing if it is not open. */
 void terminal_ssh_close(struct terminal_ssh *t);
 #endif

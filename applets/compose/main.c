@@ -202,6 +202,7 @@ static int is_host_port_busy(const struct port_config *port)
 static int set_process_guard(void (*take)(void *context, int signal), void *context,
 			     struct errmsg *msg)
 {
+	struct terminal_ssh ssh = { .pid = 0 };
 	unsigned char number;
 	int ends[2];
 
@@ -221,8 +222,9 @@ static int set_process_guard(void (*take)(void *context, int signal), void *cont
 	while (read(ends[0], &number, 1) == 1)
 		take(context, number);
 	signal(SIGTERM, SIG_DFL); /* which ssh inherits */
-	terminal_ssh_renew();
+	terminal_ssh_renew(&ssh);
 	take(context, 0);
+	terminal_ssh_close(&ssh);
 	_exit(0);
 }
 
