@@ -40,7 +40,7 @@ static void finish_stopping(struct stopping *s)
 static void on_lull_time(struct loop_timer *t)
 {
 	struct stopping *s = t->context;
-	uint64_t now_ms = clock_now_ms();
+	uint64_t now_ms = loop_now_ms(s->loop); /* a slow turn is no pause of the clients */
 	uint64_t lull_ms = api_server_busy_ms(s->process->server) + LULL_MS;
 
 	if (now_ms < lull_ms && now_ms < s->until_ms) {

@@ -149,7 +149,7 @@ static void on_api_relay_end(struct splice *r, int err)
 	struct server_connection *c = r->context;
 
 	(void)err;	/* both ends have noticed it */
-	c->server->answered_ms = loop_now_ms(c->server->loop);
+	c->server->answered_ms = clock_now_ms();
 	drop_connection(c);
 }
 
@@ -758,7 +758,7 @@ static void finish_reply(struct server_connection *c, int err, int more)
 		(void)map_remove(&s->requests, map_id_key(&id));
 		c->id = 0;
 		c->gone_ms = 0;
-		s->answered_ms = loop_now_ms(s->loop);
+		s->answered_ms = clock_now_ms();
 	}
 	if (!c->settling)
 		settle_connection(c);
