@@ -56,8 +56,8 @@ static void send_tar_frame(struct peer *peer, enum frame_stream stream, struct s
 
 	for (int i = 0; i < 4; i++)
 		head[7 - i] = (unsigned char)(bytes.len >> 8 * i);
-	if (peer_put(peer, peer->fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
-	    peer_put(peer, peer->fd, bytes) < 0)
+	if (peer_put(peer, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
+	    peer_put(peer, bytes) < 0)
 		lose_client();
 }
 

@@ -33,26 +33,27 @@ static int await_socket(struct peer *peer, int fd, short events)
 				       peer->is_accepted ? max_ms : CHANNEL_SHAKE_MS) > 0;
 }
 
-int peer_put(struct peer *peer, int fd, struct slice bytes)
+int peer_put(struct peer *peer, struct slice bytes)
 {
 	while (bytes.len) {
-		ssize_t n = send(fd, bytes.data, bytes.len, MSG_NOSIGNAL);
+		ssize_t n = send(peer->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
 
 		if (n > 0)
 			bytes = slice_skip(bytes, (size_t)n);
-		else if (!await_socket(peer, fd, POLLOUT))
+		else if (!await_socket(peer, peer->fd, POLLOUT))
 			return ERR_IO;
 	}
 	return 0;
 }
 
-size_t peer_get(struct peer *peer, int fd, char *bytes, size_t size)
+/* Returns 0 at the socket's end, or after an error. */
+static size_t peer_get(struct peer *peer, char *bytes, size_t size)
 {
 	ssize_t n;
 
 	do
-		n = read(fd, bytes, size);
-	while (n < 0 && await_socket(peer, fd, POLLIN));
+		n = read(peer->fd, bytes, size);
+	while (n < 0 && await_socket(peer, peer->fd, POLLIN));
 	return n < 0 ? 0 : (size_t)n;
 }
 
@@ -66,14 +67,14 @@ static void move_records(struct peer *peer)
 	int err = 0;
 
 	if (out.len) {
-		err = peer_put(peer, peer->fd, out);
+		err = peer_put(peer, out);
 		tls_sent(tls, out.len);
 	} else {
 		size_t n;
 
 		if (!peer->unread.len)
-			peer->unread = (struct slice){ bytes, peer_get(peer, peer->fd, bytes,
-								       sizeof(bytes)) };
+			peer->unread =
+				(struct slice){ bytes, peer_get(peer, bytes, sizeof(bytes)) };
 		n = tls_feed(tls, peer->unread);
 		peer->unread = slice_skip(peer->unread, n);
 		err = n ? 0 : ERR_IO;

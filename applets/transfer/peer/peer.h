@@ -41,8 +41,6 @@ void peer_send(struct peer *peer, struct slice body);
 void peer_queue(struct peer *peer, struct slice body);
 /* Returns the next message, of at most max bytes; valid until the next call. */
 struct slice peer_receive(struct peer *peer, size_t max);
-/* Writes to a non-blocking socket. 0, or ERR_IO. */
-int peer_put(struct peer *peer, int fd, struct slice bytes);
-/* Reads from a non-blocking socket. Returns 0 at its end, or after an error. */
-size_t peer_get(struct peer *peer, int fd, char *bytes, size_t size);
+/* Writes to the peer's socket, without TLS. 0, or ERR_IO. */
+int peer_put(struct peer *peer, struct slice bytes);
 #endif
