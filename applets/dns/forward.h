@@ -63,8 +63,8 @@ struct forward {
 };
 
 /* Reads the servers and "options timeout:" of a resolv.conf(5). Accepts "nameserver ADDRESS:PORT".
- * Skips link-local addresses with an interface ("fe80::1%eth0"). Returns 1 if the list has
- * changed. */
+ * Skips link-local addresses unless they have an interface ("fe80::1%eth0"). Returns 1 if the list
+ * has changed. */
 int forward_read_servers(struct forward *f, struct slice text);
 
 /*
