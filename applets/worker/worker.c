@@ -32,7 +32,8 @@ static void connect_parts(struct worker *w)
 		.tasks = &w->tasks, .plane = &w->plane, .kernel = &w->kernel };
 	w->pulls = (struct pulls){ .step = &w->step, .engine = &w->engine, .tasks = &w->tasks };
 	w->retained = (struct retained){
-		.step = &w->step, .engine = &w->engine, .session = &w->session };
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks };
 	w->status = (struct status_reports){
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks, .ports = &w->ports, .kernel = &w->kernel,

@@ -184,6 +184,7 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 		.error = text_or_null(a, json_get(state, "Error")),
 		.ports = read_ports(a, json_get(net, "Ports")),
 		.name = arena_str(a, json_string(json_get(root, "Name"))),
+		.image_id = json_text(a, root, "Image"),
 	};
 	read_networks(a, json_get(net, "Networks"), out);
 	read_volume_paths(a, root, out);

@@ -113,6 +113,7 @@ struct container {
 					 * none */
 	struct list ports;		/* struct port_config, host mode, in the engine's order */
 	const char *name;
+	const char *image_id;		/* in this engine; "": not known */
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
 	struct strings macs;		/* likewise, its MAC address in each */

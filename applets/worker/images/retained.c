@@ -53,6 +53,18 @@ void retained_hold(struct retained *retained, const char *id)
 								  OWN_TAG_PUSHED, id)));
 }
 
+const char *retained_local_id(const struct retained *retained, const char *id)
+{
+	for (struct map_entry *e = map_first(&retained->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t->container[0] && t->image_id[0] && t->spec &&
+		    slice_is(slice_of(task_image_id(t->spec)), id))
+			return t->image_id;
+	}
+	return id;
+}
+
 void retained_assign(struct retained *retained, const struct list *transfers)
 {
 	struct map old = retained->needed;
@@ -279,9 +291,10 @@ static void make_retained_call(struct retained *retained)
 	struct arena *a = retained->step->arena;
 
 	if (take_retained_key(retained, &retained->to_tag)) {
+		const char *id = retained_local_id(retained, own_tags_id(a, retained->key));
+
 		ask_for_retained(retained, RETAINED_TAG,
-				 image_tag_request(a, own_tags_id(a, retained->key),
-						   own_tags_reference(a, retained->key)));
+				 image_tag_request(a, id, own_tags_reference(a, retained->key)));
 	} else if (take_retained_key(retained, &retained->to_remove)) {
 		if (own_tags_kind(slice_of(retained->key)) == OWN_TAG_NAMED ||
 		    (is_pulled_key(slice_of(retained->key)) && retained->session->prunes_images))

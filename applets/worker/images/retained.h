@@ -4,7 +4,7 @@
  * The node tells the leader which of them it has, and the leader answers with the images
  * services need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while.
  * The engine deletes an image with its last tag, unless a container uses it. Calls step/,
- * engine/ and session/.
+ * engine/ and session/, and reads tasks/.
  *
  * Nodes hold these images by tags of the repository `swarmbox.invalid/image`, which `docker images`
  * shows. About 90 seconds after the last need, a node removes its tags, and the name of an image
@@ -13,6 +13,7 @@
 #ifndef SB_APPLETS_WORKER_RETAINED_H
 #define SB_APPLETS_WORKER_RETAINED_H
 #include "applets/worker/session/session.h"
+#include "applets/worker/tasks/tasks.h"
 #include "crypt/sha256.h"
 #include "docker/image.h"
 #include "docker/own_tags.h"
@@ -38,6 +39,7 @@ struct retained {
 	struct step_context *step;
 	struct worker_engine *engine;
 	const struct worker_session *session;
+	const struct worker_tasks *tasks;
 	struct map tags; /* key -> what the last list has shown */
 	struct map needed; /* keys from the leader */
 	struct map to_tag, to_remove; /* keys */
@@ -58,6 +60,10 @@ void retained_done(struct retained *retained);
 void retained_assign(struct retained *retained, const struct list *transfers);
 /* Gives our tag to a pushed image that the engine knows only by its id. */
 void retained_hold(struct retained *retained, const char *id);
+/* Returns the engine's id of a pushed image, borrowed: that of a task's container, or else the
+ * pushed id. They differ if the image has travelled, and the engine's prune takes our tags even
+ * from an image in use. */
+const char *retained_local_id(const struct retained *retained, const char *id);
 /* Lists the tags again, and reports any change. */
 void retained_changed(struct retained *retained);
 /* Handles an engine's event about an image. */

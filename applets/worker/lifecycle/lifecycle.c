@@ -377,6 +377,7 @@ static void inspect_reply(struct lifecycle *life, struct worker_task *t,
 		task_fail(life->tasks, t, "the container name %s is in use", name_in_log(life, t));
 		return;
 	}
+	task_image_adopt(life, t, c.image_id);
 	if (keep_id(t, c.id) < 0)
 		task_fail(life->tasks, t, "the engine returned no container id");
 	else if (t->again)

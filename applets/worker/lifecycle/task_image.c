@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* Returns the name under which the engine may have the task's image. A pushed image has our tag,
- * unless a client or a node of level 1 has brought it. */
+ * unless a client or a node of level 1 has brought it, or the engine's prune has taken the tag. */
 static const char *image_to_inspect(struct lifecycle *life, const struct worker_task *t)
 {
 	const char *id = task_image_id(t->spec);
@@ -16,7 +16,7 @@ static const char *image_to_inspect(struct lifecycle *life, const struct worker_
 		key = own_tags_of_loan(life->step->arena, t->spec->service_id, &t->spec->spec);
 	if (key && !t->looks_for_id)
 		return own_tags_reference(life->step->arena, key);
-	return id ? id : t->spec->spec.container_spec->image;
+	return id ? retained_local_id(life->retained, id) : t->spec->spec.container_spec->image;
 }
 
 static enum readiness look_for_image(struct lifecycle *life, struct worker_task *t)
@@ -53,6 +53,14 @@ static void saw_pushed_image(struct lifecycle *life, struct worker_task *t,
 			 *found->id ? found->id : task_image_id(t->spec));
 		pulls_admit(life->pulls, t, found->architecture);
 	}
+}
+
+void task_image_adopt(struct lifecycle *life, struct worker_task *t, const char *image_id)
+{
+	if (t->image_id[0] || !*image_id || !t->spec || !task_image_id(t->spec))
+		return;
+	snprintf(t->image_id, sizeof(t->image_id), "%s", image_id);
+	retained_hold(life->retained, task_image_id(t->spec));
 }
 
 void task_image_reply(struct lifecycle *life, struct worker_task *t,

@@ -83,6 +83,10 @@ fi
 # ---- prunes ----
 check "the other service goes" sb 1 service rm theirs
 check "the stack goes" sb 1 stack rm s
+sed 's/deploy: {/&placement: {constraints: [node.hostname==h2]}, /' compose.yaml >worker.yaml
+for n in 31 32; do
+	COMPOSE_FILE=worker.yaml COMPOSE_PROJECT_NAME=built$n check "the worker runs a built image" release $n
+done
 check "a release" release 21
 check "  and another" release 22
 check "the project stops" c stop
@@ -113,6 +117,9 @@ fi
 prune_engine() { d "$1" container prune -f && d "$1" network prune -f && d "$1" image prune -af; }
 for host in 1 2; do prune_engine $host >/dev/null & pruning[host]=$!; done
 check "both engines prune" wait "${pruning[@]}"
+# The worker may know a built image by another id than its builder, and the prune may take our tag.
+check "  a new task gets the old one's built image" sb 1 service update -q --force built31_web
+check "  which runs" is 31 edition built31_web
 # With containerd's store, Docker 26 sends no event for that, so the node's next list must show it.
 check "  health names the lost release" \
 	eventually 40 has '^notice +service p_web cannot return to revision 2: no running node has the image p-web' sb 1 health
@@ -124,4 +131,11 @@ after_prune "a pulled image still serves a new task" sb 1 service update -q --fo
 after_prune "  also on another node" \
 	sb 1 service update -q --constraint-rm node.hostname==h2 --constraint-add node.hostname==h1 far
 check "  which runs" is 5 edition far
+
+check "the worker's daemon stops" sb_kill 2 TERM
+for host in 2 1; do check "  h$host's engine prunes" prune_engine $host; done
+check "  the daemon returns" start 2
+check "  and hands the last copy on" \
+	sb 1 service update -q --constraint-rm node.hostname==h2 --constraint-add node.hostname==h1 built32_web
+check "  which runs" is 32 edition built32_web
 lab_end
