@@ -186,7 +186,7 @@ static int starts_first(const struct update_config *c)
 
 static void note_service(struct sim *sim, const struct change *change)
 {
-	const struct service *s = state_service(&sim->checks.shadow, change->id), *old = change->old;
+	const struct service *s = state_service(&sim->checks.shadow, change->id);
 	int state = s && s->update_status ? s->update_status->state : UPDATE_NONE;
 
 	if (!s)
@@ -196,16 +196,6 @@ static void note_service(struct sim *sim, const struct change *change)
 		map_set(&sim->checks.services, slice_of(change->id), sim);
 	sim->marks[MARK_PAUSED] += state == UPDATE_PAUSED;
 	sim->marks[MARK_ROLLED_BACK] += state == UPDATE_ROLLBACK_STARTED;
-	for (int i = 0; i < SERVICES; i++) {
-		struct client_service *c = &sim->clients.services[i];
-
-		if (strcmp(c->id, change->id) != 0 || state < UPDATE_ROLLBACK_STARTED)
-			continue;
-		c->rolls_back = 1;
-		if (old &&
-		    check_mark(&old->spec.task_template) != check_mark(&s->spec.task_template))
-			c->undone = check_mark(&old->spec.task_template);
-	}
 }
 
 static void note_state_change(void *context, const struct change *change)

@@ -1,6 +1,7 @@
 /* Implements check_rollbacks.h. It judges by what tasks have done, and not by the managers' note of
  * the last good version. Its keys in checks.services begin with the service's id. */
 #include "check_rollbacks.h"
+#include <string.h>
 #include "applets/manager/orchestrate/last_good.h"
 
 /* The simulated users' versions differ in their image or their first variable. */
@@ -37,6 +38,22 @@ static void check_new_spec(struct sim *sim, const struct service *old, const str
 		sim_fail(sim, "%s is rolled back to a version that never ran", s->spec.name);
 }
 
+/* Tells the checks of acknowledged updates which of them a rollback has replaced. */
+static void note_undone_update(struct sim *sim, const struct service *old, const struct service *s)
+{
+	if (!s->update_status || s->update_status->state < UPDATE_ROLLBACK_STARTED)
+		return;
+	for (int i = 0; i < SERVICES; i++) {
+		struct client_service *c = &sim->clients.services[i];
+
+		if (strcmp(c->id, s->meta.id) != 0)
+			continue;
+		c->rolls_back = 1;
+		if (old && old->spec_version != s->spec_version)
+			c->undone = check_mark(&old->spec.task_template);
+	}
+}
+
 void check_rollbacks_note(struct sim *sim, const struct change *change)
 {
 	const struct service *old = change->old, *s = change->object;
@@ -47,4 +64,6 @@ void check_rollbacks_note(struct sim *sim, const struct change *change)
 		map_set(&sim->checks.services, key_of_version(sim, t->service_id, &t->spec), sim);
 	if (change->kind == OBJECT_SERVICE && old && s && old->spec_version != s->spec_version)
 		check_new_spec(sim, old, s);
+	if (change->kind == OBJECT_SERVICE && s)
+		note_undone_update(sim, old, s);
 }
