@@ -249,7 +249,9 @@ const char *release_version(struct arena *a, const char *path, const struct labe
 	struct release_hash hash = { 0 };
 
 	release_hash_add(&hash, (struct slice){ path, strlen(path) + 1 });
-	for (const struct label *f = files->items; f < files->items + files->count; f++) {
+	for (uint32_t i = 0; i < files->count; i++) {
+		const struct label *f = &files->items[i];
+
 		release_hash_add(&hash, (struct slice){ f->key, strlen(f->key) + 1 });
 		release_hash_add(&hash, (struct slice){ f->value, strlen(f->value) + 1 });
 	}

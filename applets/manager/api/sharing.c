@@ -168,7 +168,8 @@ const char *sharing_stale_folder(struct arena *a, const struct state *state,
 		stored ? kept_folders(a, stored->spec.task_template.container_spec) :
 			 (struct labels){ 0 };
 
-	for (const struct label *f = all.items; f < all.items + all.count; f++) {
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct label *f = &all.items[i];
 		const struct volume *v = state_volume(state, f->key);
 		const struct volume *newer =
 			labels_get(&had, f->key) ? NULL : nested_newer(state, v);
