@@ -437,7 +437,7 @@ int group_tasks_follow_lead(struct service_pass *sc)
 			next++;
 		if ((next == sc->slot_count || sc->slots[next].number != last) &&
 		    service_pass_room(sc, 1))
-			slot_add(sc, &fresh, TASK_RUNNING, 0);
+			slot_add_first(sc, &fresh);
 	}
 	return 1;
 }

@@ -8,6 +8,8 @@
 
 /* Creates a task in this slot, which may have no tasks yet. First call service_pass_room. */
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
+/* Likewise for a new replica, which may have to wait for a removed task (predecessors.h). */
+void slot_add_first(struct service_pass *sc, const struct slot *slot);
 /* Creates the staged successor of the slot's task `old` (replace.h). */
 void slot_add_staged(struct service_pass *sc, const struct slot *slot, const struct task *old,
 		     int starts_first);

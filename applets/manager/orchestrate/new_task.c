@@ -2,6 +2,7 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/last_good.h"
+#include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/legacy.h"
 
@@ -113,6 +114,13 @@ void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int
 
 	t->start_after = start_after;
 	txn_put(sc->turn->txn, OBJECT_TASK, t);
+}
+
+void slot_add_first(struct service_pass *sc, const struct slot *slot)
+{
+	const int waits = predecessors_find_removed(sc->turn, sc->service) != NULL;
+
+	slot_add(sc, slot, waits ? TASK_READY : TASK_RUNNING, 0);
 }
 
 void slot_add_staged(struct service_pass *sc, const struct slot *slot, const struct task *old,

@@ -1,7 +1,6 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
  * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/pass/predecessors.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/legacy.h"
 #include <stdlib.h>
@@ -119,10 +118,8 @@ static void scale_up(struct service_pass *sc, uint64_t missing)
 			return;
 		if (is_bulk)
 			slot_add_unwritten(sc, &fresh);
-		else if (predecessors_find_removed(sc->turn, sc->service))
-			slot_add(sc, &fresh, TASK_READY, 0);
 		else
-			slot_add(sc, &fresh, TASK_RUNNING, 0);
+			slot_add_first(sc, &fresh);
 		missing--;
 	}
 }
