@@ -13,6 +13,7 @@
 /* Faults of the product. Each is an excuse only while tests/known-faults.txt has its name. */
 #define JUDGE_KNOWN_FAULTS(X) \
 	X(FAULT_LATE_PARTIAL_COPY, "late-partial-copy") \
+	X(FAULT_EARLY_SCALE_UP, "early-scale-up") \
 	X(FAULT_FORGOTTEN_STOP, "forgotten-stop")
 
 #define JUDGE_EXCUSE_NAME(name, text) name,

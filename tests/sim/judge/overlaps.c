@@ -49,20 +49,34 @@ static void check_same_machine(struct judge *j, int machine, const struct contai
 	}
 }
 
+/* Returns 1 if `old` was scaled away before c was placed, and has no volume. */
+static int is_early_scale_up(const struct judge *j, const struct container *c,
+			     const struct container *old)
+{
+	const uint64_t shrunk_us = specs_of(j, old)->shrunk_us;
+
+	return !old->volume_count && shrunk_us > judge_placement(j, old).at_us &&
+	       shrunk_us <= old->told_us && shrunk_us < judge_placement(j, c).at_us &&
+	       specs_of(j, old)->regrouped_us > shrunk_us;
+}
+
 /* The leader counts the grace period from its order, which the engine gets a little later. */
 static void check_other_machine(struct judge *j, int machine, const struct container *c,
 				const struct container *old)
 {
 	const uint64_t stopping_us = j->world->now_us - old->told_us + 3 * NEWS_US;
+	enum excuse excuse = EXCUSE_NONE;
 
-	if (old->told_us && judge_placement(j, c).slot && is_stop_first_successor(j, c, old) &&
-	    stopping_us < old->grace_us - old->grace_us / DRIFT_PART &&
-	    judge_is_steady(j, machine, stopping_us + ACTION_US))
-		judge_rule(j,
-			   j->world->clock_jump_us + stopping_us > j->world->now_us ? EXCUSE_CLOCK :
-										      EXCUSE_NONE,
-			   "%s starts within the grace period of its predecessor on %s", c->name,
-			   j->world->machines[machine].name);
+	if (!old->told_us || !judge_placement(j, c).slot || !is_stop_first_successor(j, c, old) ||
+	    stopping_us >= old->grace_us - old->grace_us / DRIFT_PART ||
+	    !judge_is_steady(j, machine, stopping_us + ACTION_US))
+		return;
+	if (j->world->clock_jump_us + stopping_us > j->world->now_us)
+		excuse = EXCUSE_CLOCK;
+	else if (is_early_scale_up(j, c, old))
+		excuse = FAULT_EARLY_SCALE_UP;
+	judge_rule(j, excuse, "%s starts within the grace period of its predecessor on %s", c->name,
+		   j->world->machines[machine].name);
 }
 
 void overlaps_start(struct judge *j, int machine, const struct container *c)
