@@ -272,11 +272,23 @@ void log_stream_hook(struct log_streams *logs, const struct worker_task *t, stru
 	}
 }
 
+/* The engine may delete a log's file just after it has accepted the request. */
+static int is_log_being_removed(struct log_streams *logs, const struct log_stream *l)
+{
+	const struct worker_task *t = task_get(logs->tasks, slice_of(l->task_id));
+
+	return *l->task_id && (!t || !t->container[0] || t->phase == PHASE_REMOVE);
+}
+
 void log_stream_end(struct log_streams *logs, struct log_stream *l, const char *err)
 {
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		send_whole_lines(logs, l, i, 1);
-	status_log(logs->session, &(struct session_log){ .id = l->id, .end = 1, .err = err });
+	if (err && is_log_being_removed(logs, l))
+		report_no_container(logs, l->id);
+	else
+		status_log(logs->session,
+			   &(struct session_log){ .id = l->id, .end = 1, .err = err });
 	forget_log(logs, l);
 }
 

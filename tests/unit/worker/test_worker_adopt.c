@@ -648,6 +648,31 @@ TEST(logs_in_whole_lines)
 	fake_done(&f);
 }
 
+TEST(a_log_that_fails_during_its_removal_is_only_gone)
+{
+	struct session_logs logs = { .id = 5, .task_id = "t1", .stdout_too = 1 };
+	static const char error[] = "\3\0\0\0\0\0\0\7no file";
+
+	for (int is_removed = 0; is_removed < 2; is_removed++) {
+		fake_init(&f);
+		struct fake_status *t = fake_task(&f, "t1", TASK_RUNNING);
+
+		fake_start(&f);
+		fake_complete(&f);
+		fake_run(&f, 500);
+		t->desired = TASK_SHUTDOWN;
+		fake_complete(&f);
+		fake_run(&f, 20000);
+		fake_message(&f, &(struct session_order){ .logs = &logs });
+		if (is_removed)
+			fake_forget(&f, t);
+		CHECK_INT(f.call_count, 1 + is_removed);
+		fake_data(&f, f.calls[0].id, error, sizeof(error) - 1);
+		CHECK_STR(f.log_err, is_removed ? "the task has no container" : "no file");
+		fake_done(&f);
+	}
+}
+
 /* The last task on a network ends, and a new one arrives while the engine removes the network. */
 static void network_again(int turns)
 {
