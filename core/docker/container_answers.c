@@ -184,7 +184,6 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 		.error = text_or_null(a, json_get(state, "Error")),
 		.ports = read_ports(a, json_get(net, "Ports")),
 		.name = arena_str(a, json_string(json_get(root, "Name"))),
-		.image_id = json_text(a, root, "Image"),
 	};
 	read_networks(a, json_get(net, "Networks"), out);
 	read_volume_paths(a, root, out);
@@ -217,6 +216,7 @@ int container_list_parse(struct arena *a, struct slice body, struct list *out,
 	for (const struct json *n = json_first(root); n; n = json_next(n), items++) {
 		items->id = text_or_null(a, json_get(n, "Id"));
 		items->state = container_state_of(json_string(json_get(n, "State")));
+		items->image_id = json_text(a, n, "ImageID");
 		read_labels(a, json_get(n, "Labels"), items);
 		if (!items->id)
 			return errmsg_set(msg, ERR_INVALID, "a container of the engine has no id");

@@ -98,6 +98,7 @@ struct container {
 	const char *task_id;	/* from our labels; NULL if absent */
 	const char *node_id;
 	enum container_state state;
+	const char *image_id;		/* in this engine; only set from a list; "": not known */
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
 	struct slice checked;		/* when its last check began; empty: never */
@@ -113,7 +114,6 @@ struct container {
 					 * none */
 	struct list ports;		/* struct port_config, host mode, in the engine's order */
 	const char *name;
-	const char *image_id;		/* in this engine; "": not known */
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
 	struct strings macs;		/* likewise, its MAC address in each */

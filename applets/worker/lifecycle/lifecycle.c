@@ -61,6 +61,7 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 			task_to(life->tasks, t, PHASE_STOP);
 		return;
 	}
+	task_image_adopt(life, t);
 	if (t->container[0])
 		task_to(life->tasks, t,
 			task_has_failed(t) && !t->running ? PHASE_DEAD : PHASE_INSPECT);
@@ -377,7 +378,6 @@ static void inspect_reply(struct lifecycle *life, struct worker_task *t,
 		task_fail(life->tasks, t, "the container name %s is in use", name_in_log(life, t));
 		return;
 	}
-	task_image_adopt(life, t, c.image_id);
 	if (keep_id(t, c.id) < 0)
 		task_fail(life->tasks, t, "the engine returned no container id");
 	else if (t->again)

@@ -94,7 +94,7 @@ enum readiness task_image_need(struct lifecycle *life, struct worker_task *t);
 void task_image_reply(struct lifecycle *life, struct worker_task *t,
 		      const struct event_engine_reply *ev);
 /* Notes and holds the pushed image of a container that an earlier daemon has created. */
-void task_image_adopt(struct lifecycle *life, struct worker_task *t, const char *image_id);
+void task_image_adopt(struct lifecycle *life, struct worker_task *t);
 
 /* ---- ends.c: why a container has ended, and the end of its task ---- */
 

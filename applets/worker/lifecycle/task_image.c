@@ -55,11 +55,11 @@ static void saw_pushed_image(struct lifecycle *life, struct worker_task *t,
 	}
 }
 
-void task_image_adopt(struct lifecycle *life, struct worker_task *t, const char *image_id)
+void task_image_adopt(struct lifecycle *life, struct worker_task *t)
 {
-	if (t->image_id[0] || !*image_id || !t->spec || !task_image_id(t->spec))
+	if (t->image_id[0] || !t->listed_image[0] || !t->spec || !task_image_id(t->spec))
 		return;
-	snprintf(t->image_id, sizeof(t->image_id), "%s", image_id);
+	memcpy(t->image_id, t->listed_image, sizeof(t->image_id));
 	retained_hold(life->retained, task_image_id(t->spec));
 }
 

@@ -1,6 +1,7 @@
 /* Applies the engine's events and the timer to the tasks. See tasks.h. */
 #include "applets/worker/tasks/tasks.h"
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
@@ -184,6 +185,7 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 		return;
 	}
 	memcpy(t->container, c->id, strlen(c->id) + 1);
+	snprintf(t->listed_image, sizeof(t->listed_image), "%s", c->image_id);
 	t->listed = 1;
 	t->presence = PRESENCE_KNOWN;
 	t->is_sought = 0;

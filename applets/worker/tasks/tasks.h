@@ -142,6 +142,7 @@ struct worker_task {
 	enum own_tag_kind sought_tag; /* if the engine lacks the image's name even so */
 	int looks_for_id; /* its pushed image lacks our tag */
 	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
+	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
 	int is_restored; /* its volumes have the content of their copy */
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */

@@ -138,4 +138,14 @@ check "  the daemon returns" start 2
 check "  and hands the last copy on" \
 	sb 1 service update -q --constraint-rm node.hostname==h2 --constraint-add node.hostname==h1 built32_web
 check "  which runs" is 32 edition built32_web
+
+echo 'services: {web: {build: ., command: [sh, -c, "echo edition $$EDITION"],
+  deploy: {mode: replicated-job, placement: {constraints: [node.hostname==h2]}}}}' >job.yaml
+check "the base image returns" "$LAB" image
+COMPOSE_FILE=job.yaml COMPOSE_PROJECT_NAME=job check "a job with a built image ends" release 33
+check "  the worker's daemon stops" sb_kill 2 TERM
+for host in 2 1; do check "  h$host's engine prunes images" d $host image prune -af; done
+check "  the daemon returns" start 2
+check "  and the job runs again" sb 1 service update -q --force job_web
+check "  with the ended container's image" has '^edition 33 edition 33$' eval 'sb 1 service logs --raw job_web | xargs'
 lab_end
