@@ -216,7 +216,7 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 }
 
 /* Sorts by name. In a slot, a task that waits for a container comes first, as its status names
- * that container. Then comes the task that runs and serves, then the newest. */
+ * that container. Then comes the task that runs and serves, an active task, and the newest. */
 static int compare_listed(const void *a, const void *b)
 {
 	const struct listed *x = a, *y = b;
@@ -230,6 +230,8 @@ static int compare_listed(const void *a, const void *b)
 			(x->state == PS_RUNNING && x->task->status.state == TASK_RUNNING);
 	if (!order)
 		order = condition_is_serving(y->task) - condition_is_serving(x->task);
+	if (!order)
+		order = task_is_active(y->task) - task_is_active(x->task);
 	if (!order)
 		order = (y->task->meta.created_at > x->task->meta.created_at) -
 			(y->task->meta.created_at < x->task->meta.created_at);

@@ -113,8 +113,11 @@ enum { CONTAINER, REPOSITORY, TAG, PLATFORM, IMAGE_ID, SIZE, CREATED, TAGGED, IM
 static void name_containers_image(struct arena *a, const struct chosen *x, const char **cells)
 {
 	const char *written = labels_get(&x->service->spec.labels, STACK_IMAGE_LABEL);
-	struct slice rest = slice_of(
-		reference_familiar(a, written ? written : x->task->spec.container_spec->image));
+	const char *own = x->task->spec.container_spec->image;
+	/* During a release and after a failed one, the label is about another image. */
+	const int is_current =
+		strcmp(own, x->service->spec.task_template.container_spec->image) == 0;
+	struct slice rest = slice_of(reference_familiar(a, written && is_current ? written : own));
 	const char *name = arena_str(a, slice_cut(&rest, '@')), *colon = strrchr(name, ':');
 	const int has_tag = colon && !strchr(colon, '/');
 

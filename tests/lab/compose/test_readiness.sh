@@ -109,7 +109,11 @@ check "  and says where it listens" said local 'swarmbox: .*port 80 of its route
 check "  no request has failed" is v1 answers local
 check "  the old container has stayed" eventually 10 is "$kept" containers local
 check "  ls counts only that one" has '^local +running\(1\)' sb 1 compose ls --all
+check "  it pauses" c local pause
+check "  as ps shows" is paused c local ps --format '{{.State}}'
+check "  and goes on" c local unpause
 check "  it stops" c local stop -t 0
+check "  and ps --all still means it" has "^$kept" c local ps -aq
 check "  starts again" c local start --wait
 check "  and restarts" c local restart -t 0
 check "  as the same container" is "$kept" containers local
