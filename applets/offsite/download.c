@@ -225,6 +225,11 @@ int download_sources(struct cli *cli, const struct offsite_stack *stack, const c
 		if (err == 0)
 			cli_printf(cli, CLI_OUT, "%s\n", path_clean(a, to, json_key(f)));
 	}
+	if (err == 0 && stack->is_rolled_back)
+		cli_printf(
+			cli, CLI_ERR,
+			"warning: these are the files of the last 'up', which a rollback has "
+			"undone: correct them before the next 'up', or it repeats that release\n");
 	if (err == 0 && stack->secrets.count + stack->configs.count + stack->project->files.count) {
 		cli_printf(cli, CLI_ERR,
 			   "warning: the files of secrets, configs and binds are not among these. "

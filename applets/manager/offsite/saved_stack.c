@@ -1,6 +1,7 @@
 /* Reads one stack from a saved state. Implements saved_stack_read of offsite.h. */
 #include <string.h>
 #include "applets/manager/offsite/private.h"
+#include "applets/manager/state/revisions.h"
 #include "model/payload.h"
 #include "model/project.h"
 
@@ -50,5 +51,9 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 	if (state_find(s, OBJECT_PROJECT, id))
 		out.project =
 			model_copy(a, &project_record_table, state_find(s, OBJECT_PROJECT, id));
+	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;
+	     r = revisions_next(s, stack, r->number))
+		out.is_rolled_back |=
+			r->restores && r->meta.created_at > out.project->meta.updated_at;
 	return out;
 }
