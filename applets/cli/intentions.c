@@ -14,6 +14,7 @@ const char intentions_help[] =
 	"  swarmbox compose history               List its releases\n"
 	"  swarmbox compose rollback              Undo a bad release\n"
 	"  swarmbox health                        Say what is wrong, and what to do\n"
+	"The labels swarmbox.http.host and swarmbox.http.port give a service a domain.\n"
 	"\n"
 	"Back up everything each night, with the volumes:\n"
 	"  swarmbox offsite enable DESTINATION    Save to a bucket, server or folder\n"

@@ -408,8 +408,12 @@ int history_review(struct cli *cli, const char *stack, uint64_t revision, int st
 	const struct json *all, *r;
 	int can_return = 0;
 
-	if (!revision || get_stack_history(cli, cli->arena, stack, &all, &ignored) < 0)
+	if ((!revision && !status) || get_stack_history(cli, cli->arena, stack, &all, &ignored) < 0)
 		return status;
+	/* A repeated deploy makes no revision, and fails as the newest one has. */
+	for (r = json_first(all); r && !revision; r = json_next(r))
+		if (!json_next(r) && has_outcome(r, "failed"))
+			revision = number_of_member(r, "Revision");
 	for (r = json_first(all); r && number_of_member(r, "Revision") != revision;
 	     r = json_next(r))
 		can_return |= has_outcome(r, "succeeded");

@@ -458,9 +458,23 @@ static const char *name_of_place(unsigned places)
 	return places & SETTING_OF_NODE ? "a node" : "the swarm";
 }
 
+/* Returns what must follow the setting's name to make a label. */
+static const char *first_key_of(const struct setting *s)
+{
+	if (s->type == SETTING_ROUTES)
+		return strcmp(s->name, "swarmbox.http.") == 0 ? "host" : "listen";
+	return s->type == SETTING_RUN ? "OPTION" : "";
+}
+
 /* Writes in brackets where the label belongs, or the name that is nearest to it, if any. */
 static void hint_at_setting(const char *key, enum setting_place place, struct errmsg *hint)
 {
+	static const char *const guesses[][2] = {
+		{ "swarmbox.host", "swarmbox.http.host" },
+		{ "swarmbox.domain", "swarmbox.http.host" },
+		{ "swarmbox.route", "swarmbox.http.host" },
+		{ "swarmbox.port", "swarmbox.http.port" },
+	};
 	const struct setting *elsewhere = settings_find(key, ~0U);
 	struct slice rest = slice_of(key), prefix = rest;
 	unsigned fewest = TYPOS_MAX + 1;
@@ -483,11 +497,12 @@ static void hint_at_setting(const char *key, enum setting_place place, struct er
 		if (!(s->places & place) || typos >= fewest)
 			continue;
 		fewest = typos;
-		errmsg_set(hint, 0, " (did you mean %s%.*s?)", s->name, TYPED_MAX, key + typed.len);
+		errmsg_set(hint, 0, " (did you mean %s%.*s?)", s->name, TYPED_MAX,
+			   rest.len ? key + typed.len : first_key_of(s));
 	}
-	if (!*hint->text && settings_find("swarmbox.http.host", place) &&
-	    (strcmp(key, "swarmbox.host") == 0 || strcmp(key, "swarmbox.port") == 0))
-		errmsg_set(hint, 0, " (did you mean swarmbox.http%s?)", strchr(key, '.'));
+	for (size_t i = 0; !*hint->text && i < sizeof(guesses) / sizeof(*guesses); i++)
+		if (strcmp(key, guesses[i][0]) == 0 && settings_find(guesses[i][1], place))
+			errmsg_set(hint, 0, " (did you mean %s?)", guesses[i][1]);
 }
 
 static int refuse_setting_name(const char *key, enum setting_place place, struct errmsg *msg)

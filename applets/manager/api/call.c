@@ -232,22 +232,20 @@ int is_going(enum object_kind kind, const void *object)
 	       ((const struct payload *)object)->replaced;
 }
 
-/* Names the first service that has this name within its stack. */
-static void suggest_whole_name(const struct call *c, const char *ref, struct errmsg *msg)
+const char *find_whole_name(const struct call *c, enum object_kind kind, const char *ref)
 {
-	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
-	     e = map_next(e)) {
-		const struct service *s = state_entry(e);
-		const char *stack = scope_stack_of(c->turn->state, OBJECT_SERVICE, s);
-		const struct slice name = slice_of(s->spec.name);
+	if (c->author.via == AUTHOR_TOKEN)
+		return NULL;
+	for (struct map_entry *e = state_first(c->turn->state, kind); e; e = map_next(e)) {
+		const char *stack = scope_stack_of(c->turn->state, kind, state_entry(e));
+		const struct slice name = slice_of(scope_name_of(kind, state_entry(e)));
 
-		if (!stack || !slice_has_prefix(name, stack) || name.data[strlen(stack)] != '_' ||
-		    !slice_is(slice_skip(name, strlen(stack) + 1), ref) ||
-		    !scope_allows(&c->author.stacks, stack))
-			continue;
-		errmsg_set(msg, 0, "service %s not found (did you mean %s?)", ref, s->spec.name);
-		return;
+		if (stack && slice_has_prefix(name, stack) && name.data[strlen(stack)] == '_' &&
+		    slice_is(slice_skip(name, strlen(stack) + 1), ref) &&
+		    scope_allows(&c->author.stacks, stack))
+			return name.data;
 	}
+	return NULL;
 }
 
 const void *resolve(struct call *c, enum object_kind kind, const char *ref, int *status,
@@ -267,10 +265,12 @@ const void *resolve(struct call *c, enum object_kind kind, const char *ref, int 
 		return NULL;
 	}
 	if (err < 0 || is_going(kind, object)) {
+		const char *meant = kind == OBJECT_SERVICE ? find_whole_name(c, kind, ref) : NULL;
+
 		*status = 404;
 		errmsg_set(msg, err, "%s %s not found", noun, ref);
-		if (kind == OBJECT_SERVICE && c->author.via != AUTHOR_TOKEN)
-			suggest_whole_name(c, ref, msg);
+		if (meant)
+			errmsg_set(msg, err, "service %s not found (did you mean %s?)", ref, meant);
 		return NULL;
 	}
 	return object;

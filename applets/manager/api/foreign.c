@@ -11,17 +11,6 @@
 
 enum { HIDDEN_TEXT_MAX = 16 << 10 }; /* several times the longest problem or warning */
 
-static const char *name_in_stack(enum object_kind kind, const void *object)
-{
-	if (kind == OBJECT_SERVICE)
-		return ((const struct service *)object)->spec.name;
-	if (kind == OBJECT_NETWORK)
-		return ((const struct network *)object)->spec.name;
-	if (kind == OBJECT_VOLUME)
-		return ((const struct volume *)object)->name;
-	return ((const struct payload *)object)->spec.name;
-}
-
 /* A claim is a host, "host PATTERN", or a port, which is no name. */
 static void note_claimed_hosts(struct map *names, const struct service *s)
 {
@@ -49,7 +38,7 @@ void foreign_init(struct foreign *f, const struct state *s, const struct strings
 				map_set(names, slice_of(stack), NULL);
 			/* A network or secret without a stack is there for all stacks. */
 			if (stack || kinds[i] == OBJECT_SERVICE)
-				map_set(names, slice_of(name_in_stack(kinds[i], state_entry(e))),
+				map_set(names, slice_of(scope_name_of(kinds[i], state_entry(e))),
 					NULL);
 			if (kinds[i] == OBJECT_SERVICE)
 				note_claimed_hosts(names, state_entry(e));

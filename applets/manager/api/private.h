@@ -105,6 +105,9 @@ int is_going(enum object_kind kind, const void *object);
 /* Returns the object that c->ref names, and makes it the deed's. NULL after replying with an error,
  * also if the author may not reach it (scope.h). */
 const void *find_object(struct call *c, enum object_kind kind);
+/* Returns the whole name of the first object that the author may see, and that its stack calls
+ * `ref`; or NULL. */
+const char *find_whole_name(const struct call *c, enum object_kind kind, const char *ref);
 /* Like find_object for any text, but without a reply: NULL with *status and msg. */
 const void *resolve(struct call *c, enum object_kind kind, const char *ref, int *status,
 		    struct errmsg *msg);

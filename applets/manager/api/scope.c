@@ -56,6 +56,17 @@ const char *scope_stack_of(const struct state *s, enum object_kind kind, const v
 	return NULL;
 }
 
+const char *scope_name_of(enum object_kind kind, const void *object)
+{
+	if (kind == OBJECT_SERVICE)
+		return ((const struct service *)object)->spec.name;
+	if (kind == OBJECT_NETWORK)
+		return ((const struct network *)object)->spec.name;
+	if (kind == OBJECT_VOLUME)
+		return ((const struct volume *)object)->name;
+	return ((const struct payload *)object)->spec.name;
+}
+
 const char *scope_stack_of_repository(const char *name)
 {
 	const struct slice text = slice_of(name);

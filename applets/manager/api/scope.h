@@ -12,6 +12,8 @@ struct call;
 /* Returns the object's stack, borrowed; NULL if it has none, like a node. object may be NULL.
  * s may be NULL for a service, a network, a secret and a config. */
 const char *scope_stack_of(const struct state *s, enum object_kind kind, const void *object);
+/* Returns the name of a service, network, volume, secret or config; borrowed. */
+const char *scope_name_of(enum object_kind kind, const void *object);
 /* Returns the stack whose backups have a repository of that name, borrowed; or NULL. */
 const char *scope_stack_of_repository(const char *name);
 /* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */

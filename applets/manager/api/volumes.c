@@ -24,7 +24,11 @@ const struct volume *volumes_find(struct call *c)
 	if (volumes_check_level(c) < 0)
 		return NULL;
 	v = state_volume(c->turn->state, c->ref);
-	if (!v)
+	const char *meant = v ? NULL : find_whole_name(c, OBJECT_VOLUME, c->ref);
+
+	if (meant)
+		fail(c, 404, "volume %s not found (did you mean %s?)", c->ref, meant);
+	else if (!v)
 		fail(c, 404, "volume %s not found: see 'swarmbox volume ls'", c->ref);
 	return v;
 }

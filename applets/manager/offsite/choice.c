@@ -281,6 +281,9 @@ static struct found find_outer_folder(const struct chooser *x, const char *path)
 static int refuse_unsaved_name(const struct chooser *x, const char *name)
 {
 	const struct found outer = find_outer_folder(x, name);
+	const char *whole = records_whole_name(x->arena, x->state, name, x->query->at_ns);
+	const char *advice =
+		whole ? arena_printf(x->arena, " (did you mean %s?)", whole) : SEE_LIST;
 
 	if (outer.snapshot)
 		return errmsg_set(
@@ -288,12 +291,11 @@ static int refuse_unsaved_name(const struct chooser *x, const char *name)
 			"%s is saved within %s: restore that folder, or fetch this one with "
 			"'swarmbox offsite get'",
 			name, outer.part.name);
+	if (records_find(x->state, arena_printf(x->arena, "stack-%s", name)))
+		advice = SEE_LIST ", or put --stack before the name";
 	return errmsg_set(x->msg, ERR_NOT_FOUND,
-			  "no volume, folder or dump named %.255s has a backup%s" SEE_LIST "%s",
-			  name, up_to_then(x),
-			  records_find(x->state, arena_printf(x->arena, "stack-%s", name)) ?
-				  ", or put --stack before the name" :
-				  "");
+			  "no volume, folder or dump named %.255s has a backup%s%s", name,
+			  up_to_then(x), advice);
 }
 
 /* A volume often has the name of its service. If it has that database's data, the name means the

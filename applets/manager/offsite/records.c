@@ -75,6 +75,23 @@ const struct offsite_snapshot *records_search(const struct state *s, const struc
 	return best;
 }
 
+const char *records_whole_name(struct arena *a, const struct state *s, const char *name,
+			       int64_t at_ns)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		if (!slice_has_prefix(slice_of(r->name), "stack-"))
+			continue;
+		const char *whole = arena_printf(a, "%s_%s", r->name + strlen("stack-"), name);
+
+		if (records_newest(r, RESTIC_VOLUME, whole, at_ns) ||
+		    records_newest(r, RESTIC_DUMP, whole, at_ns))
+			return whole;
+	}
+	return NULL;
+}
+
 struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name)
 {
 	for (uint32_t i = 0; i < plan->verdicts.count; i++) {

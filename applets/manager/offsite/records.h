@@ -19,6 +19,10 @@ const struct offsite_snapshot *records_newest(const struct repository *r, int ki
 /* The same among all repositories; *in: its repository. */
 const struct offsite_snapshot *records_search(const struct state *s, const struct restic_part *part,
 					      int64_t at_ns, const struct repository **in);
+/* Returns the whole name of the first volume or dump that its stack calls `name`, and that has a
+ * backup up to at_ns; in a. NULL: there is no such part. */
+const char *records_whole_name(struct arena *a, const struct state *s, const char *name,
+			       int64_t at_ns);
 
 /* Returns the last result of `verify` for the repository of that name, or NULL. */
 struct offsite_verdict *records_verdict(const struct offsite_plan *plan, const char *name);

@@ -71,6 +71,8 @@ web-1 | Error: Cannot find module express" sed -n 3,4p ../screen
 check "  below the services" shown '^ web  Failed '
 check "  in Compose's words" not grep -E 'shop_web|swarmbox (stack|service)|early termination' ../screen
 check "  and health has the same advice" has 'swarmbox compose -p shop rollback' sb 1 health
+check "a second try fails, too" exits 1 typed compose up --wait
+check "  with the same hint" shown '^To undo the whole deploy: .* rollback'
 check "a dry rollback names the change" has '^  shop_web: ' sb 1 compose --dry-run rollback
 check "  and changes nothing" is $'1\n2' sb 1 compose history -q
 check "the hint undoes the release" has 'rolled back to revision 1' from_hint
@@ -97,6 +99,13 @@ check "restic's image" restic_image 1
 check "some data" sb 1 compose exec -T db sh -c 'echo tea >/data/orders'
 check "backups" from_help "Save to"
 check "  one now" from_help "Save now"
+check "  its files are those of the undone release" has '^warning: .*a rollback has undone' sb 1 offsite get --stack shop ../undone
+check "  until the next up" sb 1 compose up --wait
+check "  and run" sb 1 offsite run
+check "  have replaced them" not has 'rollback' sb 1 offsite get --stack shop ../good
+for command in 'offsite restore db' 'offsite get db ../db' 'volume export db ../db.tar' 'volume move db h1'; do
+	check "  '$command' gets the whole name" fails 'did you mean shop_db' eval "sb 1 $command"
+done
 check "  a mistake" sb 1 compose exec -T db rm /data/orders
 check "  the restore" from_help Bring
 check "  has the data" is tea sb 1 compose exec -T db cat /data/orders
@@ -112,16 +121,18 @@ volumes: {v: {}}' >blog.yaml
 check "a note appears when it becomes true" is 2 eval 'other up -d 2>&1 | grep -cE "gets a copy|does not travel"'
 echo 2 >conf/a
 check "  and not at the next release" not has 'gets a copy|does not travel' other up -d
-echo 'services: {app: {image: lab/box, command: [sh, -c, "${RUN:-sleep 999}"], restart: always, stop_signal: KILL,
+echo 'services: {app: {image: "lab/box:${TAG:-latest}", command: [sh, -c, "${RUN:-sleep 999}"], restart: always, stop_signal: KILL,
   healthcheck: {test: "${TEST:-true}", interval: 1s, retries: 999}, deploy: {replicas: 2, update_config: {order: start-first}}},
   a: {image: lab/box, scale: 0, volumes: ["./conf:/conf:ro"]}}' >blog.yaml
+check "another image" d 1 tag lab/box lab/box:next
 RUN='sleep 998' check "three replicas" other up --wait --scale app=3
 check "  get a release" other up --wait --scale app=3
 check "two replicas" other up --wait
 mkdir ../second && cp -r blog.yaml conf ../second
-RUN='exit 3' check "  get a crash from a second checkout" exits 1 sb 1 compose -p blog -f ../second/blog.yaml up --wait
+TAG=next RUN='exit 3' check "  get a crash from a second checkout" exits 1 sb 1 compose -p blog -f ../second/blog.yaml up --wait
 check "  which the history names first" has '  app: [^;]*Args.*; another checkout' eval 'other history --no-trunc | grep failed'
 check "  and ps --all shows beside them" eventually 10 has '^blog-app-[12] .* restarts' other ps --all
+check "  images names the release that a container has" has '^blog-app-[12] +lab/box +latest' other images
 TEST=false check "Ctrl-C is no success" exits 130 \
 	x 1 timeout --preserve-status -s INT 5 "$SWARMBOX" compose -p blog -f blog.yaml up --wait
 check "rm names all replicas that are left" has '^Going to remove blog-app-1, blog-app-2$' other rm -sf app

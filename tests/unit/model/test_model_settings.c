@@ -91,7 +91,9 @@ TEST(a_misspelt_route_gets_its_nearest_name)
 TEST(a_route_with_a_wrong_prefix_is_named_but_not_another_programs_label)
 {
 	static const char *const keys[] = { "swarmbx.http.host", "swrambox.http.host",
-					    "swarmbox.host" };
+					    "swarmbox.host",	 "swarmbox.http",
+					    "swarmbox.htp",	 "swarmbox.route",
+					    "swarmbox.domain" };
 	const struct labels other = LABELS({ "swarmpit.http.host", "a" }, { "swarm.cronjob", "a" });
 	struct errmsg msg = { "" };
 
