@@ -103,6 +103,7 @@ check "  its files are those of the undone release" has '^warning: .*a rollback 
 check "  until the next up" sb 1 compose up --wait
 check "  and run" sb 1 offsite run
 check "  have replaced them" not has 'rollback' sb 1 offsite get --stack shop ../good
+check "  without the crash" eval '[ -s ../undone/.env ] && [ ! -e ../good/.env ] && cmp compose.yaml ../good/compose.yaml'
 for command in 'offsite restore db' 'offsite get db ../db' 'volume export db ../db.tar' 'volume move db h1'; do
 	check "  '$command' gets the whole name" fails 'did you mean shop_db' eval "sb 1 $command"
 done
