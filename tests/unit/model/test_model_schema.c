@@ -22,6 +22,7 @@ static const char *const released[] = {
 	[2] = "b906121c5b5c54c901fe39070d24fe682d61ad5be92d0823a0bc91bb8c469050",
 	[3] = "3b77d846c995745103912113b4b9e375eca223d76b54c6441d4c0916c1b6b997",
 	[4] = "1c6c4ad9b248fccac124d003a1fec393cbff57178cad288ac445087271193267",
+	[5] = "1adc69de1283200480f7404ceaa69bbc5638fecaf1b876203a00dcd1ef7586a4",
 };
 _Static_assert(sizeof(released) / sizeof(*released) >= LEVEL_OWN, "only the last level is open");
 
@@ -238,5 +239,5 @@ TEST(nothing_has_a_level_above_the_binarys)
 		highest = level > highest ? level : highest;
 	}
 	arena_done(&s.arena);
-	CHECK_INT(highest, LEVEL_OWN);
+	CHECK(highest <= LEVEL_OWN); /* a level has no line when it is opened */
 }
