@@ -3,8 +3,6 @@
 #include "applets/cli/provenance.h"
 #include "docker/reference.h"
 
-enum { OFFER_TIMEOUT_MS = 3600000 }; /* the manager may have to export an image */
-
 enum image_store provenance_store(struct provenance *p)
 {
 	struct docker_versions versions;
@@ -36,30 +34,6 @@ struct list provenance_platforms(struct arena *a, const struct json *from)
 			all[n].architecture = NULL;
 	}
 	return (struct list){ all, n };
-}
-
-int provenance_post(struct cli *cli, enum image_offer_step step, const char *name,
-		    const struct image_offer *offer, const struct json **answer, struct errmsg *msg)
-{
-	struct cli_request r = { "POST", IMAGE_OFFER_PATH, .timeout_ms = OFFER_TIMEOUT_MS };
-	struct cli_answer got;
-	struct json_writer w;
-	struct buf body;
-
-	buf_init(&body, IMAGE_CONFIG_MAX);
-	json_begin(&w, &body);
-	json_open_object(&w);
-	json_printf(&w, "'Step':%d,'Name':%s", (int)step, name);
-	if (offer) {
-		json_write_key(&w, "Offer");
-		image_offer_write(&w, offer);
-	}
-	json_close_object(&w);
-	r.body = buf_slice(&body);
-	const int err = cli_call(cli, &r, cli->arena, &got, msg);
-
-	buf_done(&body);
-	return err < 0 ? err : json_parse(cli->arena, got.body, answer, msg);
 }
 
 /* Returns the status, as image_settle takes it. After a success, notes the platforms. */
@@ -140,23 +114,12 @@ enum image_origin provenance_find(struct provenance *p, struct provenance_query 
 {
 	struct arena *a = p->cli->arena;
 	struct image found = image_describe(a, q->about, q->name, IMAGE_STORE_DOCKER);
-	const struct json *answer;
-	struct errmsg ignored;
 
 	if (!found.with_digest)
 		return found.origin;
 	found = image_describe(a, q->about, q->name, provenance_store(p));
 	q->digest = strchr(found.with_digest, '@') + 1;
 	const int status = ask_for_digest(p, q, found.with_digest);
-	/* The verdict is stored, and a user's repository on Docker Hub may just be private. */
-	const int may_be_private =
-		(status == 401 || status == 403) && strchr(reference_familiar(a, q->name), '/');
-	const enum image_origin origin = image_settle(a, q->is_pulled ? IMAGE_PULLED : found.origin,
-						      q->name, may_be_private ? 0 : status);
 
-	if (origin != IMAGE_UNSURE || !q->may_export || p->store == IMAGE_STORE_PODMAN ||
-	    provenance_post(p->cli, IMAGE_OFFER_ORIGIN, q->name, NULL, &answer, &ignored) < 0 ||
-	    !json_get(answer, "IsPulled"))
-		return origin;
-	return json_is_true(json_get(answer, "IsPulled")) ? IMAGE_PULLED : IMAGE_FIXED;
+	return image_settle(a, q->is_pulled ? IMAGE_PULLED : found.origin, q->name, status);
 }

@@ -4,7 +4,6 @@
 #define SB_APPLETS_CLI_PROVENANCE_H
 #include "applets/cli/cli.h"
 #include "docker/image.h"
-#include "docker/image_offer.h"
 
 /* For one command. Zeroed at first, but for `cli`. */
 struct provenance {
@@ -20,7 +19,6 @@ struct provenance_query {
 	const char *login; /* as in the header X-Registry-Auth, or NULL */
 	uint64_t timeout_ms; /* for each question to the registry */
 	int is_pulled; /* by this command */
-	int may_export; /* if the registry does not tell, the engine may read the whole image */
 	/* Results: */
 	const char *digest; /* for IMAGE_PULLED; of an index if the image has one */
 	struct list platforms; /* struct platform; empty if the registry has not named them */
@@ -32,9 +30,4 @@ enum image_store provenance_store(struct provenance *p);
 enum image_origin provenance_find(struct provenance *p, struct provenance_query *q);
 /* Returns struct platform for an array of OCI's platforms, or of descriptors with one. In a. */
 struct list provenance_platforms(struct arena *a, const struct json *from);
-/* Sends a request to IMAGE_OFFER_PATH. offer may be NULL. Errors as cli_call; ERR_NOT_FOUND: the
- * manager is too old. */
-int provenance_post(struct cli *cli, enum image_offer_step step, const char *name,
-		    const struct image_offer *offer, const struct json **answer,
-		    struct errmsg *msg);
 #endif

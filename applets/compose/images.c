@@ -34,9 +34,10 @@ static void take_progress_line(struct engine_call *x, struct arena *a, struct sl
 
 	if (json_parse(a, json_shown(a, line, 1), &root, NULL) < 0)
 		return;
-	if (json_get(root, "error"))
-		errmsg_set(&x->error, 0, "%.*s",
-			   SLICE_ARGS(slice_trim(json_string(json_get(root, "error")))));
+	const struct slice error = slice_trim(image_message_error(root));
+
+	if (error.len)
+		errmsg_set(&x->error, 0, "%.*s", SLICE_ARGS(error));
 	if (x->quiet)
 		return;
 	x->cli->write(x->cli, CLI_ERR, json_string(json_get(root, "stream")));
@@ -253,7 +254,6 @@ static struct provenance_query ask_for_origin(struct project *p, const struct me
 		.about = m->image,
 		.timeout_ms = is_new ? RESOLVE_TIMEOUT_MS : RESOLVE_LOCAL_MS,
 		.is_pulled = all->origin == IMAGE_PULLED,
-		.may_export = is_new,
 	};
 
 	if (json_count(json_get(m->image, "RepoDigests")))

@@ -4,6 +4,7 @@
 #include "applets/transfer/backup/backup_job.h"
 #include "applets/transfer/capture/freezer.h"
 #include "applets/transfer/format/lookup.h"
+#include "applets/transfer/images/depot.h"
 #include "applets/transfer/images/layers.h"
 #include "applets/transfer/job/room.h"
 #include "applets/transfer/restore/restore.h"
@@ -22,6 +23,7 @@ static void end_failed_job(void *context, int err, const char *text)
 		freezer_release(&run->capture);
 	if (run->job.unfinished)
 		job_remove_tree(run->job.unfinished);
+	depot_abandon(&run->job);
 	blocks_abandon(&run->blocks, err);
 	job_fail_print(text, run->job.order.what->address);
 	peer_give_up(&run->peer, err, text);

@@ -2,6 +2,7 @@
  * window six times the memory, to shrink a text to 38 % in place of 46 %. */
 #include "codec/gzip.h"
 #include <assert.h>
+#include "base/err.h"
 #include "base/mem.h"
 #define ZLIB_CONST
 #include <zlib.h>
@@ -77,4 +78,53 @@ void gzip_pause(struct gzip *g, int is_paused, struct buf *out)
 		return;
 	(void)deflateParams(&g->z, is_paused ? 0 : g->level, Z_DEFAULT_STRATEGY); /* or it stays */
 	out->len += STEP_BYTES - g->z.avail_out;
+}
+
+struct gzip_reader {
+	z_stream z;
+	int is_whole;
+};
+
+struct gzip_reader *gzip_reader_new(void)
+{
+	struct gzip_reader *r = mem_new(sizeof(*r));
+
+	r->z.zalloc = allocate_for_zlib;
+	r->z.zfree = free_for_zlib;
+	const int result = inflateInit2(&r->z, MAX_WBITS + AS_GZIP);
+
+	assert(result == Z_OK);
+	(void)result;
+	return r;
+}
+
+void gzip_reader_free(struct gzip_reader *r)
+{
+	(void)inflateEnd(&r->z); /* it fails only for an invalid z_stream */
+	mem_free(r);
+}
+
+int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out, uint32_t size)
+{
+	assert(in->len <= UINT32_MAX && size <= INT32_MAX);
+	if (r->is_whole && !in->len)
+		return 0;
+	if (r->is_whole)
+		(void)inflateReset(&r->z); /* likewise */
+	r->z.next_in = (const Bytef *)in->data;
+	r->z.avail_in = (uInt)in->len;
+	r->z.next_out = (Bytef *)out;
+	r->z.avail_out = size;
+	const int result = inflate(&r->z, Z_NO_FLUSH);
+
+	*in = slice_skip(*in, in->len - r->z.avail_in);
+	r->is_whole = result == Z_STREAM_END;
+	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
+		return ERR_CORRUPT;
+	return (int)(size - r->z.avail_out);
+}
+
+int gzip_reader_is_whole(const struct gzip_reader *r)
+{
+	return r->is_whole;
 }

@@ -1,6 +1,11 @@
 /* Implements sha256.h with BearSSL. */
 #include "crypt/sha256.h"
 #include <bearssl.h>
+#include "base/mem.h"
+
+struct sha256_stream {
+	br_sha256_context context;
+};
 
 void sha256(struct slice bytes, uint8_t out[SHA256_LEN])
 {
@@ -31,4 +36,27 @@ void sha256_hex(const uint8_t hash[SHA256_LEN], char out[SHA256_HEX])
 		out[2 * i + 1] = digits[hash[i] & 15];
 	}
 	out[SHA256_HEX - 1] = '\0';
+}
+
+struct sha256_stream *sha256_new(void)
+{
+	struct sha256_stream *s = mem_new(sizeof(*s));
+
+	br_sha256_init(&s->context);
+	return s;
+}
+
+void sha256_free(struct sha256_stream *s)
+{
+	mem_free(s);
+}
+
+void sha256_feed(struct sha256_stream *s, struct slice bytes)
+{
+	br_sha256_update(&s->context, bytes.data, bytes.len);
+}
+
+void sha256_out(const struct sha256_stream *s, uint8_t out[SHA256_LEN])
+{
+	br_sha256_out(&s->context, out);
 }

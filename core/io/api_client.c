@@ -377,6 +377,15 @@ int api_client_send(struct api_client *c, struct slice bytes)
 	return send_all(c, bytes, 0, NULL);
 }
 
+void api_client_end_upload(struct api_client *c, uint64_t timeout_ms)
+{
+	const uint64_t deadline_ms = clock_now_ms() + timeout_ms;
+	char byte;
+
+	if (send_all(c, SLICE("0\r\n\r\n"), deadline_ms, NULL) == 0)
+		(void)receive_some(c, &byte, 1, deadline_ms); /* any answer will do */
+}
+
 /* Sends the body in chunks. A server that stops reading may have answered why, so a failure to
  * send is left to receive_answer. */
 static int send_upload(struct api_client *c, struct api_client_exchange *x, uint64_t deadline_ms,

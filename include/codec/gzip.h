@@ -1,4 +1,4 @@
-/* gzip.h - compresses a stream (RFC 1952) with zlib. Pure. */
+/* gzip.h - compresses and decompresses a stream (RFC 1952) with zlib. Pure. */
 #ifndef SB_CODEC_GZIP_H
 #define SB_CODEC_GZIP_H
 #include "base/buf.h"
@@ -19,4 +19,16 @@ void gzip_free(struct gzip *g);
 void gzip_feed(struct gzip *g, struct slice data, int is_last, struct buf *out);
 /* While paused, the stream takes data as it is: for what is compressed already. */
 void gzip_pause(struct gzip *g, int is_paused, struct buf *out);
+
+/* Reads a stream of one or more members. */
+struct gzip_reader;
+
+/* Returns a reader for gzip_reader_free. */
+struct gzip_reader *gzip_reader_new(void);
+void gzip_reader_free(struct gzip_reader *r);
+/* Takes bytes from the start of *in, which may be split anywhere, and writes at most `size` bytes.
+ * Returns their number, or ERR_CORRUPT. After a full `out`, more may come without further input. */
+int gzip_reader_next(struct gzip_reader *r, struct slice *in, char *out, uint32_t size);
+/* Returns 1 if the input so far ends with a whole member. */
+int gzip_reader_is_whole(const struct gzip_reader *r);
 #endif

@@ -23,7 +23,8 @@ struct image {
 	const char *architecture;	/* NULL or "": unknown */
 };
 
-/* What an engine shows of an image's origin. From API 1.53 on, Docker names all its pulls. */
+/* What an engine shows of an image's origin. From API 1.53 on, Docker shows that an image has
+ * met no registry. */
 enum image_store { IMAGE_STORE_DOCKER, IMAGE_STORE_PODMAN, IMAGE_STORE_NAMING };
 
 enum image_store image_store_of(const struct docker_versions *engine);
@@ -33,8 +34,12 @@ struct image image_parse(struct arena *a, struct slice body, const char *name,
 /* The same for a parsed answer. */
 struct image image_describe(struct arena *a, const struct json *about, const char *name,
 			    enum image_store store);
-/* Decides whether an image was built or pulled, from its description's origin and the status of
- * image_proof_request; 0: no answer. Only the registry's no makes an image built. */
+/*
+ * Decides whether an image was built or pulled, from its description's origin and the status of
+ * image_proof_request; 0: no answer. An image counts as pulled only by swarmbox's own pull, by the
+ * classic store's digest, or by the registry's yes. Treat IMAGE_UNSURE so that nothing is lost:
+ * hold and save the version as a built one, pull nothing over it, and ask again later.
+ */
 enum image_origin image_settle(struct arena *a, enum image_origin shown, const char *name,
 			       int status);
 /* Returns 1 if a request that has failed with a login deserves one try without it. A registry
@@ -61,6 +66,9 @@ struct docker_request image_proof_request(struct arena *a, const char *with_dige
 					  const char *registry_auth, enum image_store store);
 /* Lists the containers of an image, also the stopped ones. */
 struct docker_request image_users_request(struct arena *a, const char *name);
+/* Returns the failure that a message of a pull, push, build or load reports, as a part of root;
+ * empty if it reports none. */
+struct slice image_message_error(const struct json *root);
 /* Returns why the pull failed, if this line of the answer reports a failure; else NULL. In a. */
 const char *image_pull_error(struct arena *a, struct slice line);
 /* Returns why POST /images/load has failed, given its whole answer; else NULL. In a. */

@@ -41,8 +41,8 @@ void image_export_done(struct image_export *x);
 int image_export_feed(struct image_export *x, struct slice bytes, struct errmsg *msg);
 /* Describes the image at the export's end. 0, or ERR_CORRUPT with msg: it is not whole. */
 int image_export_end(struct image_export *x, struct image_offer *out, struct errmsg *msg);
-/* Then returns 1 if containerd's store notes that the repository of this name has had the image. */
-int image_export_is_pulled(const struct image_export *x, const char *name);
+/* Then gives the offer its manifests (manifest_chain.h), if a layer has zstd. */
+void image_export_add_manifests(const struct image_export *x, struct image_offer *o);
 
 /* Gives the layers of such an offer that travel, each once. Initialize it with `offer` and
  * tar_read_init, and end it with tar_read_done. */

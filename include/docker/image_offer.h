@@ -10,22 +10,26 @@
 #ifndef SB_DOCKER_IMAGE_OFFER_H
 #define SB_DOCKER_IMAGE_OFFER_H
 #include "codec/json.h"
+#include "model/table.h"
 
 /* A client posts {"Step", "Name", "Offer"} there. If the answer has an "Offer", the client loads
  * that and reports the result; otherwise the engine has the image under that name. */
 #define IMAGE_OFFER_PATH "/swarm/images/offer"
+/* With a number from 0 on: the annotations in which a receiver's manifest keeps `manifests`. */
+#define IMAGE_KEPT_MANIFEST "swarmbox.manifest."
 
 enum image_offer_step {
 	IMAGE_OFFER_NEW,
 	IMAGE_OFFER_LOADED, /* the engine has taken the archive */
 	IMAGE_OFFER_REFUSED,
-	IMAGE_OFFER_ORIGIN, /* offers nothing; answered with "IsPulled" if the store knows that */
+	/* 0.6 asks for an image's origin with the next number, and goes on after a refusal. */
 };
 
 enum {
 	IMAGE_OFFER_LEVEL = 5,
 	IMAGE_LAYERS_MAX = 256, /* the engines allow about 128 */
 	IMAGE_CONFIG_MAX = 1 << 20, /* also for an offer's text */
+	IMAGE_MANIFESTS_MAX = 4, /* an index and a manifest: the sender's own, and the kept ones */
 };
 #define IMAGE_LAYER_MAX (UINT64_C(1) << 40) /* so that no sum overflows */
 
@@ -37,7 +41,8 @@ struct image_blob {
 	enum image_packing packing;
 	uint64_t size;
 	uint64_t unpacked; /* an estimate, unless the blob is plain */
-	uint32_t head, tail; /* private: its first and last four bytes */
+	char head[4]; /* private: its first four bytes, */
+	uint32_t tail; /* and its last */
 };
 
 struct image_layer {
@@ -46,6 +51,10 @@ struct image_layer {
 	int travels;
 	const char *file; /* only for the sender: its name in the engine's export, */
 	struct slice kept; /* and its bytes; data NULL: only another export gives them */
+	const char *trusted_digest; /* only for the receiver: see manifest_chain.h; or NULL */
+	/* Only for the receiver, and equal in all layers: changes their names in the archive.
+	 * containerd continues an interrupted file of the same name, which may have been junk. */
+	uint64_t salt;
 };
 
 struct image_offer {
@@ -54,6 +63,7 @@ struct image_offer {
 	const char *architecture, *created;
 	struct image_layer *layers;
 	uint32_t count;
+	struct strings manifests; /* see manifest_chain.h */
 	int needs_layout; /* the receiver has containerd's store */
 	uint32_t common; /* only for the receiver: one of its images begins with so many of these */
 };
@@ -65,6 +75,8 @@ struct image_piece {
 	struct slice data;
 };
 
+/* Returns "sha256:HEX", in a. */
+const char *image_offer_digest(struct arena *a, struct slice bytes);
 /* Begins an offer in a, without blobs; it borrows config. 0, or ERR_CORRUPT with msg. */
 int image_offer_init(struct arena *a, struct slice config, struct image_offer *out,
 		     struct errmsg *msg);
@@ -72,10 +84,12 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o);
 /* Reads what that has written; `from` may be NULL. 0, or ERR_CORRUPT with msg. */
 int image_offer_read(struct arena *a, const struct json *from, struct image_offer *out,
 		     struct errmsg *msg);
-/* Takes the blobs and choices from the other end's offer, which must be of the same image. Errors
- * as above. */
+/* Takes the blobs, manifests and choices from the other end's offer, which must be of the same
+ * image. Errors as above. */
 int image_offer_adopt(struct arena *a, const struct json *from, struct image_offer *o,
 		      struct errmsg *msg);
+/* Returns the packing of a blob that begins so. */
+enum image_packing image_offer_packing(struct slice start);
 /* Learns a blob's packing and unpacked size from its next bytes. Its size must be set. */
 void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data);
 

@@ -81,4 +81,7 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 /* During such an upgraded exchange, sends bytes; no bytes end the sending. A copy of the process
  * may call this, so not with TLS. 0 or ERR_IO. */
 int api_client_send(struct api_client *c, struct slice bytes);
+/* During an upload, for a process that is about to end: ends the body there, and waits so long
+ * for the answer to begin. Not with TLS. A signal handler may call it. */
+void api_client_end_upload(struct api_client *c, uint64_t timeout_ms);
 #endif

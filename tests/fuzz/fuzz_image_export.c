@@ -59,7 +59,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	image_export_init(&x, &a);
 	if (image_export_feed(&x, text, &why) == 0 && image_export_end(&x, &o, &why) == 0)
 		pack_from_second_reading(&a, &o, text);
-	(void)image_export_is_pulled(&x, "shop:1");
 	image_export_done(&x);
 	if (json_parse(&a, text, &root, NULL) == 0 && image_offer_read(&a, root, &o, &why) == 0 &&
 	    image_offer_adopt(&a, root, &o, &why) < 0)

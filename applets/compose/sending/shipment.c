@@ -1,10 +1,12 @@
 /* Implements shipment.h. */
 #include "applets/compose/sending/shipment.h"
-#include "applets/cli/provenance.h"
 #include "applets/compose/compose.h"
 #include "applets/compose/sending/upload.h"
 #include "applets/volume/show.h"
+#include "docker/image.h"
 #include "docker/image_export.h"
+
+enum { OFFER_TIMEOUT_MS = 3600000 }; /* the manager may have to export an image */
 
 struct shipment {
 	struct cli *cli;
@@ -211,6 +213,29 @@ static int load_whole_export(struct shipment *s, struct errmsg *msg)
 	return load_archive(s, give_saved_piece, msg) == IMAGE_OFFER_LOADED ? 0 : ERR_IO;
 }
 
+/* Errors as cli_call; ERR_NOT_FOUND: the manager is too old. */
+static int post_offer(const struct shipment *s, int step, const struct json **answer,
+		      struct errmsg *msg)
+{
+	struct cli_request r = { "POST", IMAGE_OFFER_PATH, .timeout_ms = OFFER_TIMEOUT_MS };
+	struct cli_answer got;
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, IMAGE_CONFIG_MAX);
+	json_begin(&w, &body);
+	json_open_object(&w);
+	json_printf(&w, "'Step':%d,'Name':%s", step, s->name);
+	json_write_key(&w, "Offer");
+	image_offer_write(&w, &s->offer);
+	json_close_object(&w);
+	r.body = buf_slice(&body);
+	const int err = cli_call(s->cli, &r, s->cli->arena, &got, msg);
+
+	buf_done(&body);
+	return err < 0 ? err : json_parse(s->cli->arena, got.body, answer, msg);
+}
+
 /* After a load that has failed, the manager asks for all layers. They travel only once. */
 static int offer_own_image(struct shipment *s, struct errmsg *msg)
 {
@@ -219,8 +244,7 @@ static int offer_own_image(struct shipment *s, struct errmsg *msg)
 
 	for (int loads = 0; step >= 0; loads++) {
 		const struct json *answer;
-		const int err = provenance_post(s->cli, (enum image_offer_step)step, s->name,
-						&s->offer, &answer, msg);
+		const int err = post_offer(s, step, &answer, msg);
 
 		if (err == ERR_NOT_FOUND && !loads)
 			return load_whole_export(s, msg);

@@ -34,6 +34,13 @@ void transfers_add(struct transfer_plan *p, const char *node_id, const struct tr
 		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
 }
 
+static uint32_t shared_level(const struct state *s, const struct node *a, const struct node *b)
+{
+	const uint32_t of_nodes = node_level(a) < node_level(b) ? node_level(a) : node_level(b);
+
+	return of_nodes < state_level(s) ? of_nodes : state_level(s);
+}
+
 int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
 		       const char *to)
 {
@@ -47,9 +54,8 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 	address = netmap_cluster_address(fetcher, from);
 	if (!ip_is_set(address))
 		return 0;
-	if (x.image && state_level(p->state) >= IMAGE_OFFER_LEVEL &&
-	    node_level(from) >= IMAGE_OFFER_LEVEL && node_level(fetcher) >= IMAGE_OFFER_LEVEL)
-		x.level = IMAGE_OFFER_LEVEL;
+	if (x.image && shared_level(p->state, from, fetcher) >= IMAGE_OFFER_LEVEL)
+		x.level = shared_level(p->state, from, fetcher);
 	x.action = TRANSFER_SEND;
 	x.peer = to;
 	if (x.may_reverse && fetcher->status.state == NODE_READY &&

@@ -16,6 +16,7 @@
 enum {
 	DEPOT_MB = 1 << 20,
 	CONTAINERD_CONFIG_MAX = 1 << 20,
+	ABANDON_MS = 10000, /* for the engine to refuse half an archive */
 	BLOCKS_PART = 4, /* unpacked files fill whole blocks, which adds about a quarter */
 };
 
@@ -178,7 +179,10 @@ static struct slice call_depot(struct job *job, struct api_client_exchange x, in
 	buf_init(&body, CLIENT_BODY_MAX);
 	x.body = &body;
 	api_client_init(&engine, arena_printf(&job->arena, "unix://%s", job->runner.engine_path));
+	job->upload = x.upload ? &engine : NULL;
 	const int err = api_client_exchange(&engine, &x, &why);
+
+	job->upload = NULL;
 	const struct slice answer =
 		arena_copy(&job->arena, err < 0 ? slice_of(why.text) : buf_slice(&body));
 
@@ -258,6 +262,12 @@ const char *depot_load(struct job *job,
 	const struct slice answer = call_depot(job, x, &status);
 
 	return image_load_error(&job->arena, status, answer);
+}
+
+void depot_abandon(struct job *job)
+{
+	if (job->upload)
+		api_client_end_upload(job->upload, ABANDON_MS);
 }
 
 /* ---- tags ---- */

@@ -47,6 +47,9 @@ int depot_survey(struct job *job, const char *id, struct image_export *x, struct
 const char *depot_load(struct job *job,
 		       int (*give)(void *context, struct buf *out, struct errmsg *msg),
 		       void *context);
+/* For a job that fails during depot_load: ends the archive there. The engine then removes what it
+ * has stored. After a broken connection, containerd's store would keep that for a day. */
+void depot_abandon(struct job *job);
 
 /* Returns our tag of that kind, or NULL if the id is invalid. */
 const char *depot_name(struct job *job, enum own_tag_kind kind, const char *id);

@@ -108,11 +108,8 @@ static struct image_offer make_probe(struct arena *a, const struct image_offer *
 	return probe;
 }
 
-/* The engine does not compare such blobs with their layers, so a worker's word is not enough. */
 static int has_senders_blobs(struct job *job, const struct image_offer *o, uint32_t count)
 {
-	if (job->order.what->peer && !job->order.what->is_trusted)
-		return 0;
 	const struct image_offer probe = make_probe(&job->arena, o, count);
 	const char *name = depot_name(job, OWN_TAG_LOADING, probe.digest);
 	struct buf archive;
@@ -171,21 +168,23 @@ static int reuse_exported_blobs(struct job *job, const char *id, struct image_of
 
 /* ---- the plan ---- */
 
-/* Returns the engine's id of the offered image if the search finds it, else NULL. */
+/* Returns the engine's id of the offered image if the search finds it, else NULL. A layer of a
+ * worker stays only if this engine vouches for it: the offer's digests and sizes may be false. */
 static const char *reuse_layers(const struct depot *d, struct image_offer *o)
 {
 	const struct list bases = list_bases(d->job, o);
+	const int is_trusted = !d->job->order.what->peer || d->job->order.what->is_trusted;
 	uint32_t common = 0;
 
 	for (uint32_t n = 0; n < bases.count; n++) {
 		const struct base *b = LIST_AT(&bases, struct base, n);
 
 		common = b->common > common ? b->common : common;
-		for (uint32_t i = 0; i < o->count && d->kind == DEPOT_PODMAN; i++)
+		for (uint32_t i = 0; i < o->count && d->kind == DEPOT_PODMAN && is_trusted; i++)
 			o->layers[i].travels &= !b->has[i];
 	}
 	o->common = common;
-	if (o->needs_layout && common && !has_senders_blobs(d->job, o, common))
+	if (o->needs_layout && common && !(is_trusted && has_senders_blobs(d->job, o, common)))
 		common = 0;
 	for (uint32_t i = 0; i < common; i++)
 		o->layers[i].travels = 0;
@@ -235,22 +234,6 @@ int intake_settle(const struct depot *d, const struct image_offer *o, int is_loa
 
 /* ---- a client ---- */
 
-static void answer_origin(const struct depot *d, const char *name, struct json_writer *w)
-{
-	struct image_offer unused;
-	struct image_export x;
-	struct errmsg ignored;
-
-	if (d->kind != DEPOT_CONTAINERD)
-		return;
-	image_export_init(&x, &d->job->arena);
-	const int err = depot_survey(d->job, name, &x, &unused, &ignored);
-
-	if (err == 0 || image_export_is_pulled(&x, name))
-		json_put_bool(w, "IsPulled", image_export_is_pulled(&x, name));
-	image_export_done(&x);
-}
-
 static void answer_offer(const struct depot *d, const struct json *offer, uint64_t step,
 			 const char *name, struct json_writer *w)
 {
@@ -282,7 +265,7 @@ void intake_answer_client(struct job *job)
 	depot_init(&d, job);
 	rights_load_image(job);
 	if (json_parse(a, slice_of(job->order.request), &request, NULL) < 0 ||
-	    json_to_u64(json_get(request, "Step"), &step) < 0 || step > IMAGE_OFFER_ORIGIN ||
+	    json_to_u64(json_get(request, "Step"), &step) < 0 || step > IMAGE_OFFER_REFUSED ||
 	    !reference_is_valid(json_string(json_get(request, "Name"))))
 		job_fail(ERR_INVALID, "the request needs a valid Step and Name");
 	const char *name = reference_familiar(a, json_text(a, request, "Name"));
@@ -290,10 +273,7 @@ void intake_answer_client(struct job *job)
 	buf_init(&answer, JSON_TEXT_MAX);
 	json_begin(&w, &answer);
 	json_open_object(&w);
-	if (step == IMAGE_OFFER_ORIGIN)
-		answer_origin(&d, name, &w);
-	else
-		answer_offer(&d, json_get(request, "Offer"), step, name, &w);
+	answer_offer(&d, json_get(request, "Offer"), step, name, &w);
 	json_close_object(&w);
 	job->note = arena_str(a, buf_slice(&answer));
 	buf_done(&answer);

@@ -11,8 +11,8 @@
  * receiver sends the number of the first layer that it needs, u64.
  *
  * The receiver writes the archive for its engine itself, so the sender chooses no name and adds no
- * other image. It checks the SHA-256 of the configuration, which has the digest of each layer; the
- * engine checks those.
+ * other image. From a worker, it checks the SHA-256 of the configuration, which has the digest of
+ * each layer, and then each layer (docker/layer_check.h).
  */
 #include "applets/transfer/images/layers.h"
 #include <unistd.h>
@@ -22,8 +22,11 @@
 #include "applets/transfer/peer/peer.h"
 #include "applets/transfer/rights.h"
 #include "base/bytes.h"
+#include "docker/layer_check.h"
+#include "docker/manifest_chain.h"
 #include "docker/reference.h"
 #include "io/clock.h"
+#include "io/entropy.h"
 
 #define OFFER_MARK "offer "	/* no configuration begins so */
 
@@ -155,6 +158,8 @@ struct arrival {
 	struct image_offer offer;
 	uint32_t index;		/* of the layer that arrives, */
 	uint64_t at;		/* and its bytes so far */
+	struct layer_check *check;	/* of that layer; NULL from a manager */
+	uint64_t unpacked;	/* by the checks of the layers before it */
 };
 
 /* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
@@ -209,21 +214,52 @@ static void send_choice(struct arrival *r)
 		send_number(r->peer, first);
 	}
 	r->index = 0;
+	r->unpacked = 0;
 	limit_worker(r->peer->job, r->offered ? WORKER_START_S : WORKER_MB_S);
 }
 
-static void begin_arriving_layer(struct arrival *r, struct image_blob *blob)
+static void begin_arriving_layer(struct arrival *r, struct image_layer *l)
 {
 	const uint64_t size = receive_number(r->peer);
 
-	if (size > IMAGE_LAYER_MAX || (r->offered && size != blob->size))
+	if (size > IMAGE_LAYER_MAX || (r->offered && size != l->blob.size))
 		job_fail(ERR_CORRUPT, "invalid message");
-	blob->size = size;
+	l->blob.size = size;
 	limit_worker(r->peer->job, WORKER_MB_S);
+	r->check = r->peer->job->order.what->is_trusted ? NULL : layer_check_new(l);
 }
 
-/* Returns 0 after the last layer. The engine checks a layer only at its end. So a worker might send
- * junk: it may neither fill the engine's disk nor stall. Slow junk still takes an hour. */
+static void check_workers_piece(struct arrival *r, struct slice data)
+{
+	struct job *job = r->peer->job;
+	struct errmsg why;
+
+	for (int more = 1; more;) {
+		more = layer_check_next(r->check, &data, &why);
+		if (more < 0)
+			job_fail(more,
+				 "layer %u from the worker %s %s: build or pull the image on a manager",
+				 r->index + 1, job->order.what->peer, why.text);
+		depot_require_load(&r->depot, (struct image_cargo){
+			.unpacked = r->unpacked + layer_check_unpacked(r->check) });
+		if (more)	/* the worker is not the one that is slow */
+			limit_worker(job, WORKER_MB_S);
+	}
+}
+
+static void end_arriving_layer(struct arrival *r, struct image_blob *blob)
+{
+	if (r->check && blob->packing != IMAGE_ZSTD)
+		blob->unpacked = layer_check_unpacked(r->check);
+	r->unpacked += blob->unpacked;
+	layer_check_free(r->check);
+	r->check = NULL;
+	r->index++;
+	r->at = 0;
+}
+
+/* Returns 0 after the last layer. The engine gets a worker's piece only after its check, so never
+ * the end of a wrong layer. Slow junk still takes an hour. */
 static int receive_piece(struct arrival *r, struct image_piece *piece)
 {
 	struct job *job = r->peer->job;
@@ -235,7 +271,7 @@ static int receive_piece(struct arrival *r, struct image_piece *piece)
 	struct image_layer *l = &r->offer.layers[r->index];
 
 	if (!r->at)
-		begin_arriving_layer(r, &l->blob);
+		begin_arriving_layer(r, l);
 	const uint64_t left = l->blob.size - r->at;
 
 	*piece = (struct image_piece){ .layer = l, .at = r->at };
@@ -243,14 +279,14 @@ static int receive_piece(struct arrival *r, struct image_piece *piece)
 		piece->data = peer_receive(r->peer, left < IMAGE_CONFIG_MAX ? (size_t)left :
 									      IMAGE_CONFIG_MAX);
 	job_check_room(job, r->depot.archives.fd);
+	if (r->check)
+		check_workers_piece(r, piece->data);
 	image_offer_measure(&l->blob, r->at, piece->data);
 	r->at += piece->data.len;
 	if (r->at >> 20 != piece->at >> 20)
 		limit_worker(job, WORKER_MB_S);
-	if (r->at == l->blob.size) {
-		r->index++;
-		r->at = 0;
-	}
+	if (r->at == l->blob.size)
+		end_arriving_layer(r, &l->blob);
 	return 1;
 }
 
@@ -273,6 +309,25 @@ static int give_arrived_piece(void *arrival, struct buf *out, struct errmsg *msg
 	return 0;
 }
 
+/* Returns the digest by which a manager or a registry has named the image, or NULL. */
+static const char *trusted_digest_of(const struct transfer *x)
+{
+	const char *at = strchr(x->image, '@');
+
+	if (x->image_id)
+		return x->image_id;
+	return at ? at + 1 : NULL;
+}
+
+static void salt_layer_names(struct image_offer *o)
+{
+	uint64_t salt;
+
+	entropy_fill(&salt, sizeof(salt));
+	for (uint32_t i = 0; i < o->count; i++)
+		o->layers[i].salt = salt;
+}
+
 /* Gives the engine the image under OWN_TAG_CONFIG. Returns why that has failed, or NULL. */
 static const char *fetch_layers(struct arrival *r, int reuses)
 {
@@ -284,6 +339,9 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 
 	if (r->offered && image_offer_adopt(&job->arena, r->offered, o, &why) < 0)
 		job_fail(ERR_CORRUPT, "%s", why.text);
+	if (!job->order.what->is_trusted)
+		salt_layer_names(o);
+	manifest_chain_follow(&job->arena, o, trusted_digest_of(job->order.what));
 	if (!intake_plan(&r->depot, o, reuses))
 		return NULL;
 	if (!job->order.what->is_spare &&

@@ -5,8 +5,8 @@
  *
  * - The nodes may have different image stores. A version travels to a node once, and
  *   without the layers that the node can reuse (intake.h).
- * - A pushed image also comes from workers, and the receiver checks its digest. Such a worker gets
- *   five minutes to begin, and 30 seconds for each MB.
+ * - An image also comes from workers. The receiver checks each of their layers, and the digest of
+ *   a pushed image. Such a worker gets five minutes to begin, and 30 seconds for each MB.
  */
 #ifndef SB_APPLETS_TRANSFER_LAYERS_H
 #define SB_APPLETS_TRANSFER_LAYERS_H

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/transfer/job/room.h"
 #include "applets/transfer/rights.h"
+#include "docker/manifest_chain.h"
 #include "io/spawn.h"
 
 static int pass_exported_piece(void *fd, struct slice bytes)
@@ -82,6 +83,8 @@ void spool_init(struct spool *s, struct job *job, const char *id)
 	depot_done(&d);
 	if (err < 0)
 		job_fail(err, "%s", why.text);
+	if (job->order.what->level >= MANIFEST_CHAIN_LEVEL)
+		image_export_add_manifests(&s->export, &s->offer);
 	/* From this tag the leader learns how nodes can check the image. */
 	if (strcmp(s->offer.digest, id) != 0)
 		depot_tag(job, id, depot_name(job, OWN_TAG_CONFIG, s->offer.digest));

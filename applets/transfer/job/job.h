@@ -23,6 +23,7 @@ struct job {
 	struct arena arena;
 	struct runner runner;
 	const char *unfinished;		/* a folder to remove after a failure, or NULL */
+	struct api_client *upload;	/* see depot_abandon; or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
 	int is_frozen, is_in_slot;
 	/* For room.c. A disk is known by its size: the subvolumes of btrfs have their own ids. */

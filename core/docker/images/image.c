@@ -60,18 +60,15 @@ static int has_own_tag(const struct json *about, const char *key)
 	return 0;
 }
 
-/* Since API 1.53, containerd's store notes the repositories that have had an image. */
-static int is_known_from(struct arena *a, const struct json *about, const char *repository)
+/*
+ * Identity.Pull proves no pull: BuildKit notes one for each base of a build, also for a local
+ * image. Only its absence tells something. The entries omit a registry's port, and the engine drops
+ * those of an IPv6 address (moby, daemon/containerd/image_identity.go).
+ */
+static int has_met_no_registry(const struct json *about, const char *name, enum image_store store)
 {
-	const struct json *pulls = json_get(json_get(about, "Identity"), "Pull");
-
-	for (const struct json *e = json_first(pulls); e; e = json_next(e)) {
-		const char *tag, *name = reference_familiar(a, json_text(a, e, "Repository"));
-
-		if (strcmp(split_reference(a, name, &tag), repository) == 0)
-			return 1;
-	}
-	return 0;
+	return store == IMAGE_STORE_NAMING && name[0] != '[' &&
+	       !json_count(json_get(json_get(about, "Identity"), "Pull"));
 }
 
 enum image_store image_store_of(const struct docker_versions *engine)
@@ -118,9 +115,9 @@ struct image image_describe(struct arena *a, const struct json *about, const cha
 		found.with_digest = whole;
 		found.origin = is_podman || !strcmp(digest, found.id) ? IMAGE_UNSURE : IMAGE_PULLED;
 	}
-	if (found.origin == IMAGE_UNSURE && (found.is_ours || is_known_from(a, about, repository)))
+	if (found.origin == IMAGE_UNSURE && found.is_ours)
 		found.origin = IMAGE_PULLED;
-	else if (found.origin == IMAGE_UNSURE && store == IMAGE_STORE_NAMING)
+	else if (found.origin == IMAGE_UNSURE && has_met_no_registry(about, name, store))
 		found.origin = IMAGE_FIXED;
 	return found;
 }
@@ -209,6 +206,13 @@ struct docker_request image_users_request(struct arena *a, const char *name)
 			      "/containers/json?all=1&filters=%s", docker_escape(a, filter));
 }
 
+struct slice image_message_error(const struct json *root)
+{
+	const struct slice text = json_string(json_get(json_get(root, "errorDetail"), "message"));
+
+	return text.len ? text : json_string(json_get(root, "error")); /* deprecated in API 1.48 */
+}
+
 const char *image_pull_error(struct arena *a, struct slice line)
 {
 	const struct json *root;
@@ -216,9 +220,7 @@ const char *image_pull_error(struct arena *a, struct slice line)
 
 	if (json_parse(a, line, &root, NULL) < 0)
 		return NULL;
-	text = json_string(json_get(json_get(root, "errorDetail"), "message"));
-	if (text.len == 0)
-		text = json_string(json_get(root, "error"));	/* deprecated since API 1.48 */
+	text = image_message_error(root);
 	if (text.len == 0)
 		text = json_string(json_get(root, "message"));
 	if (text.len > DOCKER_ERROR_MAX)
@@ -240,9 +242,7 @@ const char *image_load_error(struct arena *a, int status, struct slice body)
 
 		if (json_parse_first(a, body, &root, &body, NULL) < 0)
 			return docker_error(a, status, body);
-		text = json_string(json_get(root, "error"));
-		if (!text.len)
-			text = json_string(json_get(json_get(root, "errorDetail"), "message"));
+		text = image_message_error(root);
 		if (text.len)
 			return docker_error(a, status, text);
 		text = json_string(json_get(root, "stream"));

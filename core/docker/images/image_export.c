@@ -2,10 +2,9 @@
  * Specification 1.2, but names the files in its own way. */
 #include "docker/image_export.h"
 #include "base/mem.h"
-#include "docker/reference.h"
+#include "docker/manifest_chain.h"
 
-#define BLOB_FOLDER   "blobs/sha256/"
-#define SOURCE_PREFIX "containerd.io/distribution.source."
+#define BLOB_FOLDER "blobs/sha256/"
 
 enum { EXPORTED_NAME_MAX = 255 }; /* the engines' longest has 77 bytes */
 
@@ -167,27 +166,25 @@ int image_export_end(struct image_export *x, struct image_offer *out, struct err
 	return 0;
 }
 
-/* The annotation's key ends with the registry's host, without a port, and its value lists paths
- * (containerd, docs/content-flow.md). */
-int image_export_is_pulled(const struct image_export *x, const char *name)
+void image_export_add_manifests(const struct image_export *x, struct image_offer *o)
 {
-	const struct json *top =
-		json_first(json_get(parse_exported_file(x, "index.json"), "manifests"));
-	const struct slice registry = reference_registry(x->arena, name);
-	struct slice port = registry;
-	const struct slice host = slice_cut(&port, ':');
-	const char *key = arena_printf(x->arena, SOURCE_PREFIX "%.*s", SLICE_ARGS(host));
-	struct slice paths = json_string(json_get(json_get(top, "annotations"), key));
+	struct arena *a = x->arena;
+	int has_zstd = 0;
 
-	while (paths.len) {
-		const struct slice path = slice_cut(&paths, ',');
-		const char *source =
-			arena_printf(x->arena, "%.*s/%.*s", SLICE_ARGS(registry), SLICE_ARGS(path));
+	for (uint32_t i = 0; i < o->count; i++)
+		has_zstd |= o->layers[i].blob.packing == IMAGE_ZSTD;
+	if (!has_zstd)
+		return;
+	const struct json *index = parse_exported_file(x, "index.json");
 
-		if (reference_is_same_repository(x->arena, source, name))
-			return 1;
+	for (const struct exported_file *f = x->files; f < x->files + x->count; f++) {
+		const struct slice text = kept_bytes_of(f);
+
+		if (text.len <= MANIFEST_CHAIN_TEXT_MAX && slice_has_prefix(slice_trim(text), "{"))
+			o->manifests = strings_with(a, &o->manifests, arena_str(a, text));
 	}
-	return 0;
+	manifest_chain_follow(a, o, json_text(a, json_first(json_get(index, "manifests")), "digest"));
+	manifest_chain_add_kept(a, o);
 }
 
 /* ---- the layers that travel ---- */

@@ -1,31 +1,24 @@
 /* Implements image_offer.h. The other end may be a worker, so none of its texts becomes a name in
  * the archive. */
 #include "docker/image_offer.h"
+#include "base/bytes.h"
 #include "codec/tar.h"
 #include "crypt/sha256.h"
 #include "docker/own_tags.h"
 
 #define OCI_TYPE   "application/vnd.oci.image."
-#define ZSTD_MAGIC UINT32_C(0x28b52ffd) /* RFC 8878, 3.1.1 */
+#define GZIP_MAGIC "\x1f\x8b\x08" /* RFC 1952, 2.3.1 */
+#define ZSTD_MAGIC "\x28\xb5\x2f\xfd" /* RFC 8878, 3.1.1 */
 
-enum {
-	GZIP_MAGIC = 0x1f8b08, /* RFC 1952, 2.3.1 */
-	ASSUMED_RATIO = 4, /* for a blob that does not tell its unpacked size */
-};
+enum { ASSUMED_RATIO = 4 }; /* for a blob that does not tell its unpacked size */
 
-static void hex_of_bytes(struct slice bytes, char hex[SHA256_HEX])
+const char *image_offer_digest(struct arena *a, struct slice bytes)
 {
 	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
 
 	sha256(bytes, hash);
 	sha256_hex(hash, hex);
-}
-
-static const char *digest_of_bytes(struct arena *a, struct slice bytes)
-{
-	char hex[SHA256_HEX];
-
-	hex_of_bytes(bytes, hex);
 	return arena_printf(a, "sha256:%s", hex);
 }
 
@@ -47,7 +40,7 @@ int image_offer_init(struct arena *a, struct slice config, struct image_offer *o
 		return refuse_offer(msg);
 	*out = (struct image_offer){
 		.config = config,
-		.digest = digest_of_bytes(a, config),
+		.digest = image_offer_digest(a, config),
 		.architecture = json_text(a, about, "architecture"),
 		.created = json_text(a, about, "created"),
 		.layers = arena_array(a, json_count(ids) + 1, sizeof(struct image_layer)),
@@ -79,6 +72,10 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o)
 		json_close_object(w);
 	}
 	json_close_array(w);
+	if (o->manifests.count) {
+		json_write_key(w, "Manifests");
+		json_write_strings(w, o->manifests.items, o->manifests.count);
+	}
 	json_close_object(w);
 }
 
@@ -104,6 +101,7 @@ int image_offer_read(struct arena *a, const struct json *from, struct image_offe
 		     struct errmsg *msg)
 {
 	const struct json *layers = json_get(from, "Layers");
+	const struct json *manifests = json_get(from, "Manifests");
 	struct image_offer o = {
 		.digest = json_text(a, from, "Config"),
 		.architecture = json_text(a, from, "Architecture"),
@@ -111,8 +109,11 @@ int image_offer_read(struct arena *a, const struct json *from, struct image_offe
 		.needs_layout = json_is_true(json_get(from, "NeedsLayout")),
 	};
 
-	if (!own_tags_of_id(a, OWN_TAG_CONFIG, o.digest) || json_count(layers) > IMAGE_LAYERS_MAX)
+	if (!own_tags_of_id(a, OWN_TAG_CONFIG, o.digest) || json_count(layers) > IMAGE_LAYERS_MAX ||
+	    json_count(manifests) > IMAGE_MANIFESTS_MAX)
 		return refuse_offer(msg);
+	for (const struct json *e = json_first(manifests); e; e = json_next(e))
+		o.manifests = strings_with(a, &o.manifests, arena_str(a, json_string(e)));
 	o.layers = arena_array(a, json_count(layers) + 1, sizeof(*o.layers));
 	for (const struct json *e = json_first(layers); e; e = json_next(e)) {
 		if (read_offered_layer(a, e, &o.layers[o.count++]) < 0)
@@ -131,6 +132,7 @@ int image_offer_adopt(struct arena *a, const struct json *from, struct image_off
 	    strcmp(other.digest, o->digest) != 0)
 		return refuse_offer(msg);
 	o->needs_layout = other.needs_layout;
+	o->manifests = other.manifests;
 	for (uint32_t i = 0; i < o->count; i++) {
 		o->layers[i].blob = other.layers[i].blob;
 		o->layers[i].travels = other.layers[i].travels;
@@ -140,6 +142,13 @@ int image_offer_adopt(struct arena *a, const struct json *from, struct image_off
 
 /* ---- sizes ---- */
 
+enum image_packing image_offer_packing(struct slice start)
+{
+	if (slice_has_prefix(start, ZSTD_MAGIC))
+		return IMAGE_ZSTD;
+	return slice_has_prefix(start, GZIP_MAGIC) ? IMAGE_GZIP : IMAGE_PLAIN;
+}
+
 /* gzip ends with the unpacked size modulo 4 GB, of its last member only. A number that is clearly
  * below the packed size must be such a remainder. */
 void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data)
@@ -147,22 +156,18 @@ void image_offer_measure(struct image_blob *blob, uint64_t at, struct slice data
 	const size_t word = sizeof(blob->head);
 
 	for (size_t i = 0; i < data.len && at + i < word; i++)
-		blob->head = blob->head << 8 | (uint8_t)data.data[i];
+		blob->head[at + i] = data.data[i];
 	for (size_t i = data.len > word ? data.len - word : 0; i < data.len; i++)
 		blob->tail = blob->tail >> 8 | (uint32_t)(uint8_t)data.data[i] << 24;
 	if (at + data.len < blob->size)
 		return;
-	blob->unpacked = ASSUMED_RATIO * blob->size;
-	if (blob->head == ZSTD_MAGIC) {
-		blob->packing = IMAGE_ZSTD;
-	} else if (blob->head >> 8 == GZIP_MAGIC) {
-		blob->packing = IMAGE_GZIP;
-		if (blob->tail >= blob->size - blob->size / 100)
-			blob->unpacked = blob->tail;
-	} else {
-		blob->packing = IMAGE_PLAIN;
+	blob->packing = image_offer_packing((struct slice){ blob->head, word });
+	if (blob->packing == IMAGE_PLAIN)
 		blob->unpacked = blob->size;
-	}
+	else if (blob->packing == IMAGE_GZIP && blob->tail >= blob->size - blob->size / 100)
+		blob->unpacked = blob->tail;
+	else
+		blob->unpacked = ASSUMED_RATIO * blob->size;
 }
 
 struct image_cargo image_offer_cargo(const struct image_offer *o)
@@ -185,7 +190,11 @@ struct image_cargo image_offer_cargo(const struct image_offer *o)
 /* containerd continues an interrupted file of the same name, so the name depends on the content. */
 static void name_layer_file(const struct image_layer *l, char name[SHA256_HEX])
 {
-	hex_of_bytes(slice_of(*l->blob.digest ? l->blob.digest : l->diff_id), name);
+	uint8_t hash[SHA256_LEN];
+
+	sha256(slice_of(*l->blob.digest ? l->blob.digest : l->diff_id), hash);
+	bytes_put(hash, sizeof(l->salt), bytes_get_u64(hash) ^ l->salt);
+	sha256_hex(hash, name);
 }
 
 static void begin_packed_file(struct buf *out, const char *name, uint64_t size)
@@ -221,7 +230,7 @@ static const char *path_of_blob(struct arena *a, const char *digest)
 	return arena_printf(a, "blobs/sha256/%s", digest + strlen("sha256:"));
 }
 
-static void write_oci_manifest(struct json_writer *w, const struct image_offer *o)
+static void write_oci_manifest(struct arena *a, struct json_writer *w, const struct image_offer *o)
 {
 	static const char *const types[] = {
 		[IMAGE_PLAIN] = OCI_TYPE "layer.v1.tar",
@@ -240,6 +249,14 @@ static void write_oci_manifest(struct json_writer *w, const struct image_offer *
 		json_printf(w, "{'mediaType':%s,'digest':%s,'size':%ju}", types[l->blob.packing],
 			    l->blob.digest, l->blob.size);
 	json_close_array(w);
+	if (o->manifests.count) {
+		json_write_key(w, "annotations");
+		json_open_object(w);
+		for (uint32_t i = 0; i < o->manifests.count; i++)
+			json_put_str(w, arena_printf(a, IMAGE_KEPT_MANIFEST "%u", i),
+				     o->manifests.items[i]);
+		json_close_object(w);
+	}
 	json_close_object(w);
 }
 
@@ -252,8 +269,8 @@ static void pack_oci_layout(struct arena *a, const struct image_offer *o, const 
 
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
-	write_oci_manifest(&w, o);
-	const char *digest = digest_of_bytes(a, buf_slice(&text));
+	write_oci_manifest(a, &w, o);
+	const char *digest = image_offer_digest(a, buf_slice(&text));
 	const int size = (int)text.len;
 
 	pack_whole_file(out, path_of_blob(a, digest), buf_slice(&text));

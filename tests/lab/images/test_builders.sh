@@ -46,7 +46,7 @@ cat >Dockerfile <<END
 FROM --platform=\$BUILDPLATFORM lab/box AS for-$own
 FROM for-\$TARGETARCH
 ARG TARGETPLATFORM TARGETOS TARGETARCH
-RUN echo \$TARGETPLATFORM \$TARGETOS \$TARGETARCH \$((1 << 2)) "<<EOF" >/result
+RUN echo \$TARGETPLATFORM \$TARGETOS \$TARGETARCH \$((1<<2)) "<<EOF" >/result
 END
 check "buildx sets the platform's arguments" gives "linux/$own linux $own 4 <<EOF" build
 check "so does the manager's builder" gives "linux/$own linux $own 4 <<EOF" build --builder manager

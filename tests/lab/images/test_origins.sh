@@ -48,13 +48,13 @@ check "a build with a registry's name" eval "printf 'FROM lab/box\nENV A=1\n' | 
 check "  runs during the outage" c up -d --wait
 check "  as built" is_built own_app
 project new "$base:2"
-if shop_is_on_podman; then
-	check "Podman cannot tell a pulled image, and says so" has "^warning: nodes get $base:2 from this manager" c up -d --wait
-	check "  until the registry is back" eval 'outage -D && c up -d --wait'
-else
-	check "a pulled image runs during the outage" eval 'c up -d --wait && outage -D'
-fi
-check "  by its digest" is_pinned new_app 2
+check "an image that was pulled by hand is in doubt, as a warning says" \
+	has "^warning: nodes get $base:2 from this manager" c up -d --wait
+check "  and is held for a rollback" has '^swarmbox.invalid/image:pushed-' d 1 image inspect -f '{{join .RepoTags "\n"}}' "$base:2"
+same=$(containers)
+check "  until the registry is back" eval 'outage -D && c up -d --wait'
+check "  which keeps its container" is "$same" containers
+check "  and gives it its digest" is_pinned new_app 2
 cd ../own && check "the build stays built when the registry answers" eval 'c up -d && is_built own_app && c down'
 
 cd ../old || exit 1

@@ -45,35 +45,47 @@ TEST(an_images_digests_and_tags_show_its_origin)
 	arena_done(&a);
 }
 
-TEST(an_images_identity_shows_that_its_registry_has_had_it)
+/* The answers of Docker 29.7.2 with containerd's store. */
+#define PULL_OF(repository) "\"Pull\":[{\"Repository\":\"" repository "\"}]"
+#define BUILD \
+	"\"Build\":[{\"Ref\":\"ww0h5dbi2xbktd7t74895t8j2\"," \
+	"\"CreatedAt\":\"2027-01-03T06:13:43.321811432Z\"}]"
+
+TEST(on_docker_29_only_the_registry_makes_an_image_pulled)
 {
 	static const struct {
 		const char *name, *identity;
-		enum image_origin origin;
+		int status; /* of the registry, if it is asked and can be reached */
+		enum image_origin shown, settled;
 	} cases[] = {
-		{ "shop", "\"Pull\":[{\"Repository\":\"docker.io/library/shop\"}]", IMAGE_PULLED },
-		{ "r.io:5000/shop",
-		  "\"Pull\":[{\"Repository\":\"a.io/b\"},{\"Repository\":\"r.io:5000/shop\"}]",
+		{ "10.85.0.1:5000/app", PULL_OF("10.85.0.1/app"), 200, IMAGE_UNSURE, IMAGE_PULLED },
+		{ "registry:5000/app", PULL_OF("docker.io/registry/app"), 200, IMAGE_UNSURE,
 		  IMAGE_PULLED },
-		{ "shop", "\"Pull\":[{\"Repository\":\"r.io/shop\"},{}]", IMAGE_UNSURE },
-		{ "shop", "\"Build\":[{\"Ref\":\"x\"}]", IMAGE_UNSURE },
+		{ "[fd77::1]:5000/app", NULL, 200, IMAGE_UNSURE, IMAGE_PULLED },
+		{ "nginx", PULL_OF("docker.io/library/nginx"), 200, IMAGE_UNSURE, IMAGE_PULLED },
+		/* Built; then also a base. */
+		{ "shop", BUILD, 401, IMAGE_FIXED, IMAGE_FIXED },
+		{ "shop", PULL_OF("docker.io/library/shop") "," BUILD, 401, IMAGE_UNSURE,
+		  IMAGE_FIXED },
+		/* Loaded, or built by the classic builder; then also a base. */
+		{ "lab/box", NULL, 401, IMAGE_FIXED, IMAGE_FIXED },
+		{ "lab/box", PULL_OF("docker.io/lab/box"), 401, IMAGE_UNSURE, IMAGE_FIXED },
+		{ "10.85.0.1:5000/app", PULL_OF("10.85.0.1/app"), 404, IMAGE_UNSURE, IMAGE_FIXED },
 	};
+	const enum image_store store = image_store_of(&(struct docker_versions){ .highest = 155 });
 	struct arena a;
 
 	arena_init(&a);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		const char *about = arena_printf(&a,
-						 "{\"Id\":\"sha256:" HEX_A "\",\"Identity\":{%s},"
-						 "\"RepoDigests\":[\"%s@sha256:" HEX_A "\"]}",
-						 cases[i].identity, cases[i].name);
+		const char *name = cases[i].name, *identity = cases[i].identity;
+		const char *about = arena_printf(
+			&a, "{\"Id\":\"sha256:" HEX_A "\",%s\"RepoDigests\":[\"%s@sha256:" HEX_A "\"]}",
+			identity ? arena_printf(&a, "\"Identity\":{%s},", identity) : "", name);
+		const enum image_origin shown = image_parse(&a, slice_of(about), name, store).origin;
 
-		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, 0).origin,
-			  cases[i].origin);
-		const enum image_store naming =
-			image_store_of(&(struct docker_versions){ .highest = 153 });
-
-		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, naming).origin,
-			  cases[i].origin == IMAGE_PULLED ? IMAGE_PULLED : IMAGE_FIXED);
+		CHECK_INT(shown, cases[i].shown);
+		CHECK_INT(image_settle(&a, shown, name, cases[i].status), cases[i].settled);
+		CHECK_INT(image_settle(&a, shown, name, 0), shown);
 	}
 	arena_done(&a);
 }

@@ -31,9 +31,6 @@ static void write_export(size_t first_bytes, const char *second_name)
 	tar_write_head(&reading.tar,
 		       &(struct tar_entry){ TAR_SYMLINK, SLICE("l/a"), .link = SLICE("../a") });
 	add_exported("c", SLICE(THREE_LAYERS));
-	add_exported("index.json",
-		     SLICE("{\"manifests\":[{\"annotations\":{\"containerd.io/"
-			   "distribution.source.docker.io\":\"me/a,library/db\"}}]}"));
 	add_exported("manifest.json",
 		     SLICE("[{\"Config\":\"c\",\"Layers\":[\"a\",\"blobs/sha256/ff\",\"l/a\"]}]"));
 	tar_write_end(&reading.tar);
@@ -87,10 +84,6 @@ TEST(an_image_export_is_described_wherever_it_is_split)
 		CHECK_STR(l[1].blob.digest, "sha256:ff");
 		CHECK_STR(l[2].blob.digest, "sha256:01");
 	}
-	CHECK(image_export_is_pulled(&reading.x, "db:16") &&
-	      image_export_is_pulled(&reading.x, "me/a"));
-	CHECK(!image_export_is_pulled(&reading.x, "a") &&
-	      !image_export_is_pulled(&reading.x, "r.io/me/a"));
 	end_reading();
 }
 

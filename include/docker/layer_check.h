@@ -1,0 +1,36 @@
+/* layer_check.h - checks a layer from a worker while it arrives. Pure.
+ *
+ * An engine is no such check. It unpacks a layer before it compares the diff id, and containerd's
+ * store compares nothing if it has unpacked that diff id already.
+ *
+ * A plain or gzip layer must be a tar archive with its diff id. There is no decoder for zstd, so
+ * such a layer must have the digest that a trusted manifest gives it (manifest_chain.h).
+ */
+#ifndef SB_DOCKER_LAYER_CHECK_H
+#define SB_DOCKER_LAYER_CHECK_H
+#include "docker/image_offer.h"
+
+/* A layer may unpack to so many bytes, plus LAYER_CHECK_RATIO times its own size. */
+#define LAYER_CHECK_FREE_BYTES (UINT64_C(4) << 30)
+
+enum { LAYER_CHECK_RATIO = 100 }; /* text reaches about 10, and zeros 1,000 */
+
+struct layer_check;
+
+/* Returns a check for layer_check_free. It borrows the layer, whose blob's size must be set. */
+struct layer_check *layer_check_new(const struct image_layer *l);
+/* Also takes NULL. */
+void layer_check_free(struct layer_check *c);
+/*
+ * Takes the blob's next bytes from *in, and unpacks at most 64 KB of them. The first slice must have
+ * four bytes, or the whole blob. Returns 1 if it must be called again with the rest of *in, and 0
+ * if it needs the next slice. After the blob's last byte, 0 means that the layer is right.
+ *
+ * ERR_CORRUPT, ERR_LIMIT or ERR_UNSUPPORTED, with msg, which continues "the layer ". After an error,
+ * only layer_check_free works.
+ */
+int layer_check_next(struct layer_check *c, struct slice *in, struct errmsg *msg);
+/* Returns the bytes that the layer's files need on a disk, as far as they are known. A file counts
+ * from its header on, and with its holes. 0 for zstd. */
+uint64_t layer_check_unpacked(const struct layer_check *c);
+#endif
