@@ -341,7 +341,9 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 		job_fail(ERR_CORRUPT, "%s", why.text);
 	if (!job->order.what->is_trusted)
 		salt_layer_names(o);
-	manifest_chain_follow(&job->arena, o, trusted_digest_of(job->order.what));
+	/* A manager may push later what it has sent by name: then its manifests are needed. */
+	if (!job->order.what->is_trusted || trusted_digest_of(job->order.what))
+		manifest_chain_follow(&job->arena, o, trusted_digest_of(job->order.what));
 	if (!intake_plan(&r->depot, o, reuses))
 		return NULL;
 	if (!job->order.what->is_spare &&
