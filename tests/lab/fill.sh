@@ -212,6 +212,49 @@ fill_level_4() {
 	check "a token that expires" sb 1 web token --expires 30d graphs
 }
 
+# fill_wiki RELEASE: commits and deploys the project `wiki`. Its replicas share a volume, it has a tracked
+# file in a writable folder and a writable single file, and its database has a built image with a VOLUME.
+fill_wiki() {
+	x 1 sh -c "mkdir -p /root/wiki/skin /root/wiki/db && cd /root/wiki && cat >compose.yaml &&
+		echo $1 >skin/style && echo default >settings && printf 'FROM lab/box\nVOLUME /pg\n' >db/Dockerfile &&
+		git init -q && git add . && git -c user.name=ann -c user.email=ann@example.org commit -qm $1" <<-'YAML' &&
+			x-quick: &quick {restart: always, stop_grace_period: 10ms}
+			x-deploy: &deploy {update_config: {monitor: 1ms}, placement: {constraints: [node.hostname==h1]}}
+			services:
+			  web:
+			    <<: *quick
+			    image: lab/box
+			    command: httpd -f -h /skin
+			    volumes: ["pages:/pages", "./skin:/skin", "./settings:/settings"]
+			    labels: {swarmbox.http.host: wiki.test, swarmbox.http.port: 80}
+			    deploy: {<<: *deploy, replicas: 2}
+			  db:
+			    <<: *quick
+			    build: db
+			    command: sh -c 'echo rows >/pg/rows; exec sleep 100000'
+			    environment: [PGDATA=/pg]
+			    volumes: ["db:/pg", "unused:/unused"]
+			    labels: [swarmbox.backup.dump=cat /pg/rows, swarmbox.backup.load=cat >/pg/loaded]
+			    deploy: *deploy
+			volumes: {pages: , db: , unused: }
+		YAML
+		wiki_up
+}
+wiki_up() { sb 1 compose -f /root/wiki/compose.yaml up -d --wait --folders=swarm; }
+wiki_files() { sb 1 service exec wiki_web sh -c 'cat /skin/style /settings /pages/home | xargs'; }
+
+# fill_level_5: what 0.6 has added, as checks.
+fill_level_5() {
+	local skin=/var/lib/swarmbox-projects/wiki/project/skin
+	check "a project with replicas, and files that it can change" fill_wiki one
+	check "  a task changes them" sb 1 service exec wiki_web sh -c 'echo edited >/settings && echo home >/pages/home'
+	check "  an import replaces its folder" eval "sb 1 volume export -q $skin | x 1 sh -c 'cat >/root/skin.tar' &&
+		sb 1 volume import -q $skin /root/skin.tar"
+	check "  a second release" fill_wiki two
+	check "  which succeeds" eventually 20 has '^2 .*succeeded' sb 1 stack history wiki
+	check "  with its file and the data" is "two edited home" wiki_files
+}
+
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
 fill_swarm() {
 	local part

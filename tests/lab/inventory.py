@@ -21,6 +21,8 @@ if int(sys.argv[2]) >= 3:
 if int(sys.argv[2]) >= 4:
     SOURCES |= {"audit": "/swarm/audit", "projects": "/swarm/projects",
                 "record": "/swarm/projects/blog", "releases": "/swarm/stacks/blog/history"}
+if int(sys.argv[2]) >= 5:
+    SOURCES |= {"wiki": "/swarm/projects/wiki"}
 NAMES = ("ID", "Id", "Key", "Name", "Revision", "Number")
 CHANGING = re.compile(
     r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"

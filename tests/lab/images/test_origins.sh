@@ -1,6 +1,7 @@
 #!/bin/bash
 # Whether an image was built or pulled, also without an answer from its registry; a refused login; the
-# images of restic and lego in a prune; and images for another processor.
+# images of restic and lego in a prune; and images for another processor. It begins with the last release,
+# or PREVIOUS_COMMIT: 0.5 took a pulled image for a built one during an outage.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/shop/shop.sh
@@ -37,7 +38,11 @@ SWARMBOX=$RELEASED check "  with a stopped project" eval 'c up -d && c stop'
 project old "$base:1"
 echo "  next: {extends: app, depends_on: {app: {condition: service_started, restart: true}}}" >>compose.yaml
 SWARMBOX=$RELEASED check "  and a running one" c up -d --wait
-check "  whose image counts as built" is_built old_app
+if [ "$RELEASE" = 5f01a2f4 ] || shop_is_on_podman; then
+	check "  whose image counts as built" is_built old_app
+else
+	check "  whose image counts as pulled" not is_built old_app
+fi
 before=$(containers)
 check "the upgrade" eval 'sb_kill 1 TERM && start 1'
 check "  raises the level" eventually 90 has "\"SwarmboxLevel\":$NEW_LEVEL" \
@@ -59,7 +64,7 @@ cd ../own && check "the build stays built when the registry answers" eval 'c up 
 
 cd ../old || exit 1
 check "the next up of the old project" c up -d --wait
-check "  corrects it" is_pinned old_app 1
+check "  has its digest" is_pinned old_app 1
 check "  for all platforms" has 'arm64.*amd64|amd64.*arm64' spec old_app Placement.Platforms
 check "  and keeps its containers" always 2 is "$before" containers
 check "a further up changes nothing" not has Updating c up -d --wait --pull always

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Swarms return from the destinations that 0.4 and 0.5 have written (tests/golden/record_offsite), although
-# their certificates have expired. Then the backups of the last release (or PREVIOUS_COMMIT)
-# then continue; so do those of an upgraded swarm.
+# Swarms return from the destinations that the last release (or PREVIOUS_COMMIT) and the one before it have
+# written (tests/golden/record_offsite), although their certificates have expired. Then the backups of that
+# release continue; so do those of an upgraded swarm.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh
@@ -27,13 +27,25 @@ recover() {
 }
 saves() {
 	must "  the database has new rows" eventually 30 in_task db 'echo rows >/db/rows'
+	[ "$RELEASE" = 04788534 ] || [ "$RELEASE" = 5f01a2f4 ] ||
+		must "  and the log new lines" eventually 30 in_task log 'echo lines >/log/lines'
 	must "  a backup succeeds" offsite run --read-all
 	must "  without a warning" eventually 30 sb 1 health
 }
 
-# returns COMMIT DUMP: the swarm of that release returns, and its database gets that text.
+# has_rows RUN: the database has the data of that run. From 0.6 on, its volume returns instead of its dump.
+has_rows() {
+	case $written_by in
+	04788534) is rows in_task db 'cat /db/loaded' ;;
+	5f01a2f4) is "$1-rows" in_task db 'cat /db/loaded' ;;
+	*) is "$1-rows" in_task db 'test ! -e /db/loaded && cat /db/rows' &&
+		is "$1-lines" in_task log 'test ! -e /log/lines && cat /log/loaded' ;;
+	esac
+}
+
+# returns COMMIT: the swarm of that release returns.
 returns() {
-	golden=$LAB_TREE/tests/golden/$1/offsite
+	written_by=$1 golden=$LAB_TREE/tests/golden/$1/offsite
 	install -m 600 "$golden.key" "$LAB_TMP/key"
 	must "restic's image" restic_image 1
 	must "the backups of $1" fill_bucket
@@ -41,27 +53,36 @@ returns() {
 	must "  with its volumes and its folder" has_data second
 	check "  a file's owner and mode" is '1:2 640' in_task app 'stat -c "%u:%g %a" /named/text'
 	check "  the secret" is sesame in_task app 'cat /run/secrets/word'
-	check "  the dump" is "$2" in_task db 'cat /db/loaded'
+	check "  the database" has_rows second
 	check "  the image" is tiny in_task app 'cat /file'
 	check "  and the history" has '^1 .*succeeded' sb 1 stack history notes
-}
-
-must "a bucket" s3_start 0
-returns 04788534 rows
-if [ "$RELEASE" != 04788534 ]; then
-	must "a blank host" host_clean 1
-	returns 5f01a2f4 second-rows
+	[ "$1" != 04788534 ] || return 0
 	check "  also a project's own folder" eventually 30 is $'page\nsecond-photo' \
 		sb 1 service exec blog_app cat /pages/home /uploads/photo
-	check "  its compose file" offsite get --stack blog "$LAB_TMP/blog"
-	check "    as it was" grep -F ./pages:/pages:ro "$LAB_TMP/blog/compose.yaml"
+	check "  its compose file" offsite get --stack blog "$LAB_TMP/$1"
+	check "    as it was" grep -F ./pages:/pages:ro "$LAB_TMP/$1/compose.yaml"
 	check "  and the audit log" has 'root@h1 +stack deploy +blog' sb 1 audit
+	[ "$1" != 5f01a2f4 ] || return 0
+	check "  also a file that a task has changed" is second-settings sb 1 service exec blog_app cat /settings
+	check "  and status names the empty volume" has notes_empty sb 1 offsite status
+}
+
+case $RELEASE in
+04788534) earlier= ;;
+5f01a2f4) earlier=04788534 ;;
+*) earlier=5f01a2f4 ;;
+esac
+must "a bucket" s3_start 0
+if [ -n "$earlier" ]; then
+	returns "$earlier"
+	must "a blank host" host_clean 1
 fi
+returns "$RELEASE"
 
 first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
 must "the project returns as of the first run" offsite restore --stack notes --at "$first"
 must "  with that data" has_data first
-[ "$RELEASE" = 04788534 ] || check "  and that dump" is first-rows in_task db 'cat /db/loaded'
+check "  and that database" has_rows first
 saves
 
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")

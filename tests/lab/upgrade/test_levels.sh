@@ -11,7 +11,8 @@ case $RELEASE in
 7f8de1ea) OLD_LEVEL=1 ;;
 47c62312) OLD_LEVEL=2 ;;
 04788534) OLD_LEVEL=3 ;;
-*) OLD_LEVEL=4 ;;
+5f01a2f4) OLD_LEVEL=4 ;;
+*) OLD_LEVEL=5 ;;
 esac
 unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
@@ -101,6 +102,10 @@ fi
 if [ $OLD_LEVEL -ge 4 ]; then
 	fill_level_4
 	kinds="audit ${kinds/nodes/nodes projects record releases}"
+fi
+if [ $OLD_LEVEL -ge 5 ]; then
+	fill_level_5
+	kinds+=" wiki"
 fi
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
@@ -202,6 +207,12 @@ if [ $OLD_LEVEL != 1 ]; then
 	for i in 1 4; do
 		check "  h$i serves its route" is ok x 0 curl -sSf -m 20 -H 'Host: app.test' "http://$("$LAB" ip $i)/"
 	done
+fi
+
+if [ $OLD_LEVEL -ge 5 ]; then
+	check "this version's up of the project with replicas and a built image" new 1 compose -f /root/wiki/compose.yaml up -d --wait
+	check "  replaces no container" eventually 10 is "$before" containers
+	check "  and keeps the changed file" is "two edited home" wiki_files
 fi
 
 if [ $OLD_LEVEL -ge 4 ]; then

@@ -444,6 +444,11 @@ static const struct marks_case {
 	  "5f01a2f4/copy",
 	  { "data.1", .generation = 0x1a2d423d7a1, .step = 65536, .line = 0x1a2d423d7a1 },
 	  { "/root/notes/data", .generation = 0x1a2d4277a42, .step = 5, .line = 0x1a2d4240e12 } },
+	{ "6b0127b3/volume.generation",
+	  "6b0127b3/manager",
+	  "6b0127b3/copy",
+	  { "data.1", .generation = 0x1a2da7ea9b2, .step = 65536, .line = 0x1a2da7ea9b2 },
+	  { "/root/notes/data", .generation = 0x1a2da85ec9b, .step = 5, .line = 0x1a2da7ecc56 } },
 };
 static const struct marks_case *marked;
 

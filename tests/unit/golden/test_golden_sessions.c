@@ -150,11 +150,30 @@ static void check_stream_orders(void)
 		.sha256 = "00ff" });
 }
 
+static void check_orders_of_level_5(void)
+{
+	struct restic_part folder = { RESTIC_VOLUME, "/srv/conf", .is_live = 1 };
+	struct restic_part trial = { RESTIC_DUMP, "db", .task_id = "task1" };
+
+	ORDER("node-mounts", .node = &(struct session_node){ .wants_mounts = 1 });
+	ORDER("assign-trial", .assign = &(struct session_assign){
+		.has_transfers = 1, .transfers = { (struct transfer[]){
+		{ .action = TRANSFER_BACKUP, .task_id = "job1", .slot = "trial1", .level = 5,
+		  .backup = &(struct restic_order){ RESTIC_COPY, .parts = { &folder, 1 } } },
+		{ .action = TRANSFER_BACKUP, .task_id = "job2", .level = 5,
+		  .backup = &(struct restic_order){ RESTIC_TAIL, .parts = { &trial, 1 } } } },
+		2 } });
+	ORDER("exec-discard", .exec = &(struct session_exec){
+		.id = "exec1", .archive = &(struct transfer){
+		.action = TRANSFER_DISCARD, .volumes = TEXTS("data"), .generation = 9 } });
+}
+
 TEST(each_order_has_its_golden_bytes)
 {
 	begin_session_test();
 	check_assignments();
 	check_stream_orders();
+	check_orders_of_level_5();
 	ORDER("node", .node = &(struct session_node){
 		.role = ROLE_MANAGER, .managers = TEXTS("192.0.2.1:2377"),
 		.manager_ids = TEXTS("node1"), .trust = "-----BEGIN CERTIFICATE-----\n",
@@ -200,10 +219,28 @@ static void check_state_reports(void)
 		.networks_attachments = { &network, 1 } }, 1 });
 }
 
+static void check_reports_of_level_5(void)
+{
+	REPORT("statuses-refusal", .statuses = { &(struct session_status){
+		.task_id = "task1", .status = { .state = TASK_RUNNING,
+		.container_status = &(struct container_status){
+			"c1", .image_volumes = TEXTS("/pg"), .anonymous = TEXTS("/scratch") },
+		.refusal = &(struct task_refusal){ REFUSAL_AWAITED, "80,81", "127.0.0.1:80" } } },
+		1 });
+	REPORT("holdings-edited", .holdings = &(struct session_holdings){
+		.items = { &(struct session_holding){ "data", .displaced = TEXTS("data.1"),
+		.former_bytes = 4096, .edited = TEXTS("0d890fd217c72e5e") }, 1 } });
+	REPORT("backup-trial", .backup = &(struct restic_report){ .id = "job", .is_over = 1,
+		.origins = { &(struct restic_origin){ .saved_at = 1800000000123456789 }, 1 },
+		.path = "/copy", .lines = TEXTS("no rows"), .empty = TEXTS("data"),
+		.upload_ms = 250, .image_volumes = TEXTS("/pg") });
+}
+
 TEST(each_report_has_its_golden_bytes)
 {
 	begin_session_test();
 	check_state_reports();
+	check_reports_of_level_5();
 	REPORT("gave-up", .node_message = "the engine does not answer", .gave_up = 1);
 	REPORT("log", .log = &(struct session_log){
 		.id = 1, .stream = "stderr", .data = "bGluZQo=", .end = 1, .err = "why" });
