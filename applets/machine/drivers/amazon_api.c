@@ -92,6 +92,31 @@ static int explain_patiently(struct machine *m, struct call *c, struct slice bod
 	return err;
 }
 
+struct partition {
+	const char *prefix; /* of its regions' names */
+	const char *domain;
+	const char *dual_stack_domain; /* or NULL */
+};
+
+/* Returns the region's partition, after botocore's data/partitions.json. */
+static const struct partition *find_partition(const char *region)
+{
+	static const struct partition partitions[] = {
+		{ "cn-", "amazonaws.com.cn", NULL },
+		{ "eusc-", "amazonaws.eu", "api.amazonwebservices.eu" },
+		{ "eu-isoe-", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk" },
+		{ "us-iso-", "c2s.ic.gov", "api.aws.ic.gov" },
+		{ "us-isob-", "sc2s.sgov.gov", "api.aws.scloud" },
+		{ "us-isof-", "csp.hci.ic.gov", "api.aws.hci.ic.gov" },
+		{ "", "amazonaws.com", "api.aws" }, /* all others, with GovCloud */
+	};
+	const struct partition *p = partitions;
+
+	while (!slice_has_prefix(slice_of(region), p->prefix))
+		p++;
+	return p;
+}
+
 static int find_amazon_url(struct machine *m, const char **url, struct errmsg *msg)
 {
 	const char *region = driver_text(m, "Region"), *endpoint = driver_text(m, "Endpoint");
@@ -104,8 +129,8 @@ static int find_amazon_url(struct machine *m, const char **url, struct errmsg *m
 		*url = arena_printf(m->arena, "%s%s", strstr(endpoint, "://") ? "" : scheme,
 				    endpoint);
 	else
-		*url = arena_printf(m->arena, "https://ec2.%s.amazonaws.com%s", region,
-				    strncmp(region, "cn-", 3) == 0 ? ".cn" : "");
+		*url = arena_printf(m->arena, "https://ec2.%s.%s", region,
+				    find_partition(region)->domain);
 	return 0;
 }
 
@@ -171,10 +196,10 @@ static int send_signed_call(struct machine *m, struct call *c, struct errmsg *ms
 static int send_to_either_endpoint(struct machine *m, struct call *c, struct errmsg *msg)
 {
 	const char *usual = c->url, *region = driver_text(m, "Region");
+	const char *domain = find_partition(region)->dual_stack_domain;
 
-	if (driver_flag(m, AMAZON_BY_IPV6) && !*driver_text(m, "Endpoint") &&
-	    strncmp(region, "cn-", 3) != 0) {
-		c->url = arena_printf(m->arena, "https://ec2.%s.api.aws", region);
+	if (domain && driver_flag(m, AMAZON_BY_IPV6) && !*driver_text(m, "Endpoint")) {
+		c->url = arena_printf(m->arena, "https://ec2.%s.%s", region, domain);
 		int err = send_signed_call(m, c, msg);
 
 		if (!c->is_unknown_host)

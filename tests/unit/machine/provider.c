@@ -249,6 +249,7 @@ static int is_provider_host(const struct provider *p, struct slice host)
 	if (strcmp(p->driver, "amazonec2") == 0)
 		return slice_is(host, "ec2.us-east-1.amazonaws.com") ||
 		       (slice_is(host, "ec2.us-east-1.api.aws") && !p->weather.lacks_dual_stack) ||
+		       (p->weather.other_endpoint && slice_is(host, p->weather.other_endpoint)) ||
 		       slice_is(host, "ec2.example");
 	return slice_is(host, *p->driver == 'h' ? "api.hetzner.cloud" : "api.digitalocean.com");
 }

@@ -39,6 +39,7 @@ struct provider_weather {
 	int is_read_only; /* 1: the token "good" may only ask DigitalOcean and Hetzner */
 	int has_narrow_policy; /* 1: Amazon's key may not ask for types and images */
 	int lacks_dual_stack; /* 1: Amazon's region has only the endpoint for IPv4 */
+	const char *other_endpoint; /* one more host name of Amazon that exists; or NULL */
 	uint32_t role_ms; /* the keys of the instance's role expire after this time */
 };
 

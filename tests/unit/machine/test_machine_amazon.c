@@ -1,4 +1,5 @@
 /* The flags and the credentials of the driver amazonec2, at the simulated EC2 of provider.h. */
+#include <stdio.h>
 #include <string.h>
 
 #include "applets/machine/drivers/amazon_keys.h"
@@ -273,6 +274,37 @@ TEST(a_region_without_a_dual_stack_endpoint_is_asked_at_its_usual_one)
 	expect_setting("IPAddress", "2001:db8::111");
 	expect_removed();
 	expect_part(amazon->last_request, "POST https://ec2.us-east-1.amazonaws.com ");
+}
+
+/* The hosts are those that botocore 1.43 resolves, except for China's with IPv6. */
+TEST(each_partition_is_asked_below_its_own_domain)
+{
+	static const char *const cases[][3] = {
+		{ "eu-west-3", "amazonaws.com", "api.aws" },
+		{ "us-gov-west-1", "amazonaws.com", "api.aws" },
+		{ "cn-north-1", "amazonaws.com.cn", "amazonaws.com.cn" },
+		{ "eusc-de-east-1", "amazonaws.eu", "api.amazonwebservices.eu" },
+		{ "eu-isoe-west-1", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk" },
+		{ "us-iso-east-1", "c2s.ic.gov", "api.aws.ic.gov" },
+		{ "us-isob-east-1", "sc2s.sgov.gov", "api.aws.scloud" },
+		{ "us-isof-south-1", "csp.hci.ic.gov", "api.aws.hci.ic.gov" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		for (int by_ipv6 = 0; by_ipv6 < 2; by_ipv6++) {
+			char host[64], flags[128], request[128];
+
+			(void)snprintf(host, sizeof(host), "ec2.%s.%s", cases[i][0],
+				       cases[i][1 + by_ipv6]);
+			(void)snprintf(flags, sizeof(flags), "--amazonec2-region %s%s", cases[i][0],
+				       by_ipv6 ? " " BY_IPV6 : "");
+			(void)snprintf(request, sizeof(request), "POST https://%s ", host);
+			begin_amazon("good");
+			amazon->weather.other_endpoint = host;
+			expect_refused(flags, "is refused in"); /* the key is for us-east-1 */
+			expect_part(amazon->last_request, request);
+		}
+	}
 }
 
 TEST(resume_keeps_the_family_of_an_instance)
