@@ -37,10 +37,10 @@ main() {
 	work=$(mktemp -d)
 	trap 'rm -r "$work"' EXIT
 	for name in SHA256SUMS SHA256SUMS.sig $file service.sh $unit; do get "$name"; done
-	cd "$work"
-	echo "swarmbox $key" >signers
+	cd "$work"; echo "swarmbox $key" >signers
 	ssh-keygen -Y verify -f signers -I swarmbox -n swarmbox-release -s SHA256SUMS.sig <SHA256SUMS >log 2>&1 ||
-		die "SHA256SUMS does not have the publisher's signature; nothing was installed"
+		case $? in 255) die "SHA256SUMS does not have the publisher's signature; nothing was installed" ;;
+		*) die "this ssh-keygen cannot check signatures: install OpenSSH 8.1 or later; nothing was installed" ;; esac
 	for name in $file service.sh $unit; do
 		grep -qxF "$(sha256sum "$name")" SHA256SUMS || die "$name has a wrong sum; nothing was installed"
 	done

@@ -50,6 +50,12 @@ check "another key" fails "publisher's signature" \
 check "a signature for another purpose" fails "publisher's signature" \
 	forged "rm *.sig; ssh-keygen -q -Y sign -n git -f ../key SHA256SUMS"
 check "no signature" has "SHA256SUMS.sig" forged "rm *.sig"
+check "a signature that is none" fails "publisher's signature" forged "echo junk >SHA256SUMS.sig"
+# Before OpenSSH 8.1, -Y was as unknown as -! is.
+mkdir old
+printf '#!/bin/sh\nexec %s -!\n' "$(command -v ssh-keygen)" >old/ssh-keygen
+chmod +x old/ssh-keygen
+PATH=$PWD/old:$PATH check "an old ssh-keygen is named" fails "install OpenSSH 8.1 or later" install_from good
 check "and has installed nothing" is "" ls local
 check "it installs the true release" has "no daemon runs" install_from good
 check "with its binary" cmp "$SWARMBOX" local/bin/swarmbox
