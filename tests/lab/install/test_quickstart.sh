@@ -1,5 +1,6 @@
 #!/bin/bash
-# tools/quickstart in a host: with an engine that runs, without one, twice, and back.
+# tools/quickstart in a host: with an engine that runs, without one, twice, and back. It ends only the
+# processes that it has started.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/install/quickstart.sh"
 lab_begin 1
@@ -27,6 +28,23 @@ check "nor state" is "" x 1 ls /var/lib/swarmbox
 check "nor the image" is "" d 1 images -q swarmbox-demo
 check "the engine is not its own" d 1 version
 
+# Another node of the same binary, with folders and a network of its own, as a lab's host has.
+check "a stranger's daemon" x 1 unshare -m -n sh -ec 'ip link set lo up; mount -t tmpfs own /var/lib/swarmbox
+	mount -t tmpfs own /run; setsid -f "$0" manager >/dev/null 2>&1' "$SWARMBOX"
+check "runs" eventually 10 has . daemon 1
+stranger=$(daemon 1)
+check "up beside it" up "a swarm of one"
+check "down" has "swarm +left" quick down
+check "ends its own processes, and no others" eventually 10 is "$stranger" x 1 pidof swarmbox
+sb_kill 1
+
+check "up" up "a swarm of one"
+sb_kill 1
+check "the user starts the daemon again" start 1
+own=$(daemon 1)
+check "down leaves the swarm" has "swarm +left" quick down
+check "but that daemon stays" is "$own" daemon 1
+
 check "a port of another program" x 1 busybox httpd -p 8081 -h /tmp
 check "is not taken for ours" has "8081 is taken" quick
 check "end of that program" x 1 sh -c 'kill $(pidof busybox)'
@@ -45,5 +63,13 @@ check "without an engine" up "started here"
 check "three containers" is 3 running 1
 check "down stops its engine" has "engine +stopped" quick down
 check "no engine" not x 1 pidof dockerd
+check "up once more" up "started here"
+check "the user stops the engine" "$LAB" stop 1
+rm "$("$LAB" dir 1)/etc-docker/daemon.json"
+check "and starts another" "$LAB" start 1
+# As if the new engine had got the number of the old one.
+x 1 sh -c 'sed -i "s/^[0-9]*/$(pidof dockerd)/" /run/swarmbox-quickstart/engine.process'
+check "down keeps that one" has "engine +kept" quick down
+check "which answers" d 1 version
 check "nothing to take down" has "nothing" quick down
 lab_end
