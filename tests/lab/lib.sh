@@ -273,8 +273,12 @@ token() { sb "$1" swarm join-token -q "${@:2}"; }
 join() { sb "$1" join --advertise-addr "$(address "$1")" "${@:2}"; }
 start() { sb "$1" manager --foreground=false; }
 
+# has_own_processes I: on the wire (0), a search would find the processes of the whole machine.
+has_own_processes() { [ "$1" -ge 1 ] || ! echo "host $1 has no processes of its own" >&2; }
+
 # daemon I: the pid of host I's daemon there, without lb and the others that it starts.
 daemon() {
+	has_own_processes "$1" || return
 	x "$1" sh -c 'for p in /proc/[0-9]*; do
 			case $(readlink $p/exe) in */swarmbox*) ;; *) continue ;; esac
 			tr "\0" " " <$p/cmdline | grep -qE " (lb|dns|tunnel|standby) " ||
@@ -285,6 +289,7 @@ daemon() {
 
 # sb_kill I [SIGNAL]: each swarmbox process of host I gets SIGNAL (KILL); returns when all are gone.
 sb_kill() {
+	has_own_processes "$1" || return
 	x "$1" sh -c 'pids() {
 			ls -l /proc/[0-9]*/exe 2>/dev/null |
 				sed -n "s,.* /proc/\([0-9]*\)/exe -> .*/swarmbox.*,\1,p"
@@ -307,6 +312,7 @@ sb_kill() {
 # sb_signal I SIGNAL REGEX: host I's swarmbox processes with such a command line get SIGNAL.
 DAEMON=' (init|join|manager|worker) '
 sb_signal() {
+	has_own_processes "$1" || return
 	x "$1" sh -c 'for p in /proc/[0-9]*; do
 			case $(readlink $p/exe) in */swarmbox*) ;; *) continue ;; esac
 			tr "\0" " " <$p/cmdline | grep -qE "'"$3"'" && kill -'"$2"' ${p#/proc/}

@@ -49,6 +49,12 @@ always 1 not has secret false
 PATIENCE_S=0 eventually 0 not has secret false
 END
 
+# Of a lab that is off, so that a broken guard ends nothing.
+for line in 'sb_kill 0' 'sb_signal 0 TERM .' 'daemon 0' "$LAB stop 0" "$LAB kill 0"; do
+	LAB_NAME=off$$ check "the wire's processes are not searched: ${line##*/}" \
+		fails 'no processes of its own|count from 1' eval "$line"
+done
+
 check "a missed goal is no failure" has '^0 passed, 0 failed' script 'BENCH=; goal ms 9 1'
 check "but in a benchmark" has '^1 passed, 1 failed' script 'BENCH=1; goal ms 9 1; goal ms 1 9'
 check "a missing program is a skip" has '0 failed, 1 skipped' script 'CI=; unavailable a b'
@@ -91,6 +97,9 @@ wrong() { not grep -nE --exclude=test_helpers.sh -- "$1" "$here"/*/test_*.sh; }
 check "no test negates a pipeline to grep" wrong '(^|[[:space:]'\''"])(!|not) [^|;&]*\| *grep'
 check "none hides the failure of a command that should print nothing" \
 	wrong 'is ("" |0 ).*(; *|\|\| *)(true|:)['\''"]*$'
+check "none searches for processes from the wire, which sees those of all labs" wrong \
+	'\bx 0 .*\b(pkill|pgrep|pidof|killall)\b'
+check "none mounts a loop device that /dev may lack" wrong 'mount .*-o *loop'
 check "none enters a host's network without its files" wrong \
 	'(^[[:space:]]*|["(;]|exec )(nsenter --net|ip netns exec)'
 lab_end

@@ -24,7 +24,7 @@ recovered() {
 
 truncate -s 80M "$LAB_TMP/disk" && mkfs.ext4 -q -N 3000 -E lazy_itable_init=0 "$LAB_TMP/disk"
 # Without this mount, the faults below would hit the machine's own disk.
-"$LAB" stop 2 && x 2 mount -o loop "$LAB_TMP/disk" $DISK && "$LAB" start 2 && "$LAB" image || exit 1
+"$LAB" stop 2 && "$LAB" mount 2 "$LAB_TMP/disk" $DISK && "$LAB" start 2 && "$LAB" image || exit 1
 check "init" sb 1 init
 check "join" join 2 --token "$(token 1 worker)" "$(address 1)"
 

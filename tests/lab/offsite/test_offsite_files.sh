@@ -31,7 +31,7 @@ fill() (
 
 VOLUMES=$(d 1 info -f '{{.DockerRootDir}}')/volumes
 has_reflinks=
-if truncate -s 1G btrfs && mkfs.btrfs -q btrfs >/dev/null && x 1 mount -o loop btrfs "$VOLUMES"; then
+if truncate -s 1G btrfs && mkfs.btrfs -q btrfs >/dev/null && "$LAB" mount 1 btrfs "$VOLUMES"; then
 	has_reflinks=yes
 else
 	skip "reflinks" "this machine cannot mount btrfs"

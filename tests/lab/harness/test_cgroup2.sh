@@ -1,0 +1,33 @@
+#!/bin/bash
+# The lab works under cgroup v2, whatever this computer has: test_kernel.sh passes in a Debian 13 machine
+# of tools/vms.
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/../lib.sh"
+if [ "$(uname -m)" != x86_64 ]; then
+	skip "a machine with cgroup v2" "tools/vms needs x86_64"
+	lab_end
+fi
+for program in qemu-system-x86_64 qemu-img mmdebstrap; do
+	command -v $program >/dev/null && continue
+	unavailable "a machine with cgroup v2" "no $program"
+	lab_end
+done
+lab_begin 0
+IMAGE=${BUILD:-$LAB_TREE/build}/vms/lab
+# The lab must not depend on what the machine's own engine has prepared.
+export VMS_NAME=$LAB_NAME-vms VMS_MB=2048 VMS_ARGS="systemd.mask=docker.service systemd.mask=containerd.service"
+
+vms() { "$LAB_TREE/tools/vms" "$@"; }
+trap 'vms down; lab_leave' EXIT
+copy_lab() {
+	(cd "$LAB_TREE" && tar -c tools/lab* tests/lab/lib.sh tests/lab/harness) | vms x 1 'mkdir -p /src && tar -C /src -xo'
+}
+
+check "a disk with the lab's programs" vms image "$IMAGE" docker.io docker-cli busybox-static tini e2fsprogs || lab_end
+vms down # a killed test may have left a machine with this name
+check "the machine starts" vms up "$IMAGE" || lab_end
+check "it has only cgroup v2" is cgroup2fs vms x 1 stat -fc %T /sys/fs/cgroup
+check "it gets the lab" copy_lab
+check "test_kernel.sh passes there" vms x 1 LAB_PATIENCE_S=600 LAB_WAIT_S=600 bash /src/tests/lab/harness/test_kernel.sh &&
+	sed 's/^/      /' "$LAB_TMP/out"
+lab_end
