@@ -16,6 +16,13 @@
 #define GET_BUILDKIT \
 	"install docker with buildx here, start it, and set neither DOCKER_BUILDKIT=0 nor --builder"
 
+enum {
+	PODMAN_HEREDOCS_MINOR = 8, /* of version 4 */
+	/* From the first version until the second, docker's client drives BuildKit by itself. */
+	OWN_BUILDKIT_FIRST = 19,
+	OWN_BUILDKIT_END = 23,
+};
+
 struct chosen_builder {
 	int is_users; /* the user's docker builds, and not the manager */
 	int has_buildkit;
@@ -40,6 +47,30 @@ static const char *ask_users_docker(struct project *p, const char *const *argv)
 	text = arena_str(p->cli->arena, slice_trim(buf_slice(&out)));
 	buf_done(&out);
 	return p->edge->finish(p->cli) ? text : NULL;
+}
+
+/* Returns the number at that index in a version such as "20.10.24", or 0. version may be NULL. */
+static uint64_t read_version_number(const char *version, int index)
+{
+	struct slice rest = slice_of(version);
+	uint64_t number = 0;
+
+	for (int i = 0; i < index; i++)
+		(void)slice_cut(&rest, '.');
+	(void)slice_to_u64(slice_cut(&rest, '.'), UINT32_MAX, &number); /* else it is unknown */
+	return number;
+}
+
+/* Returns 1 if the user's docker has BuildKit without buildx, and the user has not declined it. */
+static int can_switch_to_buildkit(struct project *p)
+{
+	const char *const argv[] = { "docker", "version", "--format", "{{.Client.Version}}", NULL };
+
+	if (slice_of(p->cli->env(p->cli, "DOCKER_BUILDKIT")).len)
+		return 0;
+	const uint64_t major = read_version_number(ask_users_docker(p, argv), 0);
+
+	return major >= OWN_BUILDKIT_FIRST && major < OWN_BUILDKIT_END;
 }
 
 static int has_users_buildkit(struct project *p)
@@ -91,6 +122,7 @@ static int read_managers_builder(struct cli *cli, struct chosen_builder *c, stru
 	    json_parse(a, answer.body, &about, msg) < 0)
 		return ERR_IO;
 	const char *architecture = json_text(a, about, "Arch");
+	const uint64_t minor = read_version_number(json_text(a, about, "Version"), 1);
 
 	if (strcmp(architecture, "arm") == 0 && cli_get(cli, a, "/info", &about, msg) == 0 &&
 	    slice_is(json_string(json_get(about, "Architecture")), "armv6l"))
@@ -98,6 +130,8 @@ static int read_managers_builder(struct cli *cli, struct chosen_builder *c, stru
 	c->platform = c->managers_platform = platform_of_engine(a, architecture);
 	if (versions.podman_major)
 		c->kind = versions.podman_major < 5 ? DOCKERFILE_PODMAN_4 : DOCKERFILE_PODMAN_5;
+	if (versions.podman_major == 4 && minor >= PODMAN_HEREDOCS_MINOR)
+		c->kind = DOCKERFILE_PODMAN_4_8;
 	return 0;
 }
 
@@ -123,13 +157,11 @@ static void consider_users_docker(struct project *p, int must, struct chosen_bui
 		*c = users;
 }
 
-/* Refuses what a classic builder would misread. is_wished: --builder has named it. */
-static int check_classic_build(struct project *p, const struct stack_build *b, int is_wished,
+/* Refuses what a classic builder would misread, with ERR_UNSUPPORTED. */
+static int check_classic_build(struct project *p, const struct stack_build *b,
 			       const struct chosen_builder *c, struct slice *text,
 			       struct errmsg *msg)
 {
-	struct arena *a = p->cli->arena;
-	struct tar_entry unused;
 	struct errmsg why;
 
 	if (b->secrets.count + b->ssh.count + b->contexts.count + b->cache_to.count ||
@@ -137,27 +169,59 @@ static int check_classic_build(struct project *p, const struct stack_build *b, i
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "secrets, ssh, additional_contexts, cache_to and an inline file "
 				  "for a URL need BuildKit: " GET_BUILDKIT);
-	if (b->is_remote && !b->dockerfile_text && (is_wished || c->kind == DOCKERFILE_PODMAN_5))
-		return 0;
 	if (b->is_remote && !b->dockerfile_text)
-		return errmsg_set(
-			msg, ERR_UNSUPPORTED,
-			"the Dockerfile at a URL may need BuildKit: install docker with "
-			"buildx here, or accept the classic builder with --builder manager");
+		return 0;
 	if (context_read_dockerfile(p->cli, b, text, msg) < 0)
 		return ERR_IO;
 	if (dockerfile_check(*text, b->target, c->kind, &why) < 0)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s, which needs BuildKit: " GET_BUILDKIT,
 				  why.text);
-	if (!c->is_users || b->dockerfile_text)
-		return 0;
+	return 0;
+}
+
+/* Returns the path of the Dockerfile's own rules for the context, or NULL. */
+static const char *find_own_rules(struct project *p, const struct stack_build *b)
+{
+	struct arena *a = p->cli->arena;
+	struct tar_entry unused;
+	struct errmsg why;
+
+	if (b->is_remote || b->dockerfile_text)
+		return NULL;
 	const char *rules = arena_printf(a, "%s.dockerignore", context_dockerfile(a, b));
 
-	if (p->edge->look(a, rules, 1, &unused, &why) == 0)
+	return p->edge->look(a, rules, 1, &unused, &why) == 0 ? rules : NULL;
+}
+
+/* Keeps a classic builder if it reads the build correctly; else takes a builder that does, or
+ * refuses. text: gets the Dockerfile for a classic builder. */
+static int settle_classic_builder(struct project *p, const struct stack_build *b, int is_wished,
+				  struct chosen_builder *c, struct slice *text, struct errmsg *msg)
+{
+	const char *rules = c->is_users ? find_own_rules(p, b) : NULL;
+	struct errmsg why = { "" };
+	int err = check_classic_build(p, b, c, text, &why);
+
+	if (c->is_users && (err == ERR_UNSUPPORTED || rules) && can_switch_to_buildkit(p)) {
+		c->has_buildkit = 1;
+		return 0;
+	}
+	if (err < 0)
+		return errmsg_set(msg, err, "%s", why.text);
+	if (rules && is_wished)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "a docker without buildx ignores %s: install buildx, or use "
 				  "--builder manager",
 				  rules);
+	if (rules) { /* context.c applies them */
+		*c = (struct chosen_builder){ 0 };
+		return read_managers_builder(p->cli, c, msg);
+	}
+	if (b->is_remote && !b->dockerfile_text && !is_wished && c->kind != DOCKERFILE_PODMAN_5)
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: the Dockerfile at a URL cannot be checked, and the classic "
+			   "builder may skip heredocs and ADD --checksum: install docker with "
+			   "buildx here\n");
 	return 0;
 }
 
@@ -401,7 +465,7 @@ static int run_build(struct project *p, struct stack_build b, const struct build
 	if (c.is_crossing && !b.platform)
 		b.platform = c.managers_platform;
 	if (!c.has_buildkit &&
-	    check_classic_build(p, &b, o->builder.value != BUILDER_AUTO, &c, &text, msg) < 0)
+	    settle_classic_builder(p, &b, o->builder.value != BUILDER_AUTO, &c, &text, msg) < 0)
 		return ERR_UNSUPPORTED;
 	if (!c.has_buildkit && c.kind == DOCKERFILE_CLASSIC) {
 		warn_of_roots_workdir(p->cli, text);

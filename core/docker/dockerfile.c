@@ -5,6 +5,8 @@
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
+enum { STAGES_MAX = 64 }; /* the bits of a set; with more, each stage counts as needed */
+
 struct dockerfile_reader {
 	struct slice rest;
 	unsigned line; /* the number of the last one */
@@ -62,8 +64,9 @@ static unsigned read_instruction(struct dockerfile_reader *r, struct buf *out)
 	return first;
 }
 
-/* A heredoc is a word that begins with [DIGITS]<<, outside of quotes and of $((1 << 2)). */
-static int has_heredoc(struct slice text)
+/* A heredoc is a word that begins with [DIGITS]<<, outside of quotes and of $((1 << 2)). Returns
+ * the text from the first one's << on, or the empty slice. */
+static struct slice find_heredoc(struct slice text)
 {
 	int is_word_start = 1, sums = 0;
 	char quote = 0;
@@ -84,10 +87,49 @@ static int has_heredoc(struct slice text)
 			sums--;
 		else if (is_word_start && !sums && slice_has_prefix(rest, "<<") &&
 			 !slice_has_prefix(rest, "<<<"))
-			return 1;
+			return rest;
 		is_word_start = c == ' ' || c == '\t' || (is_word_start && c >= '0' && c <= '9');
 	}
-	return 0;
+	return SLICE("");
+}
+
+/* Returns what follows a RUN, COPY or ADD, or else the empty slice. */
+static struct slice find_file_arguments(struct slice words, struct slice *verb)
+{
+	*verb = slice_word(&words);
+	if (slice_is_nocase(*verb, "onbuild"))
+		*verb = slice_word(&words);
+	return slice_is_nocase(*verb, "run") || slice_is_nocase(*verb, "copy") ||
+			       slice_is_nocase(*verb, "add") ?
+		       words :
+		       SLICE("");
+}
+
+/* Skips the lines of the instruction's heredocs. Returns 0 if the end of one is in doubt. */
+static int skip_heredocs(struct dockerfile_reader *r, struct slice instruction)
+{
+	struct slice verb;
+	struct slice rest = find_heredoc(find_file_arguments(instruction, &verb));
+
+	for (; rest.len; rest = find_heredoc(rest)) {
+		struct slice end = slice_after(slice_word(&rest), "<<");
+		const int strips_tabs = slice_has_prefix(end, "-");
+		int is_ended = 0;
+
+		end = slice_skip(end, (size_t)strips_tabs);
+		if (end.len > 2 && (*end.data == '"' || *end.data == '\''))
+			end = (struct slice){ end.data + 1, end.len - 2 };
+		while (end.len && r->rest.len && !is_ended) {
+			struct slice line = cut_dockerfile_line(r);
+
+			while (strips_tabs && slice_has_prefix(line, "\t"))
+				line = slice_skip(line, 1);
+			is_ended = slice_equal(slice_cut(&line, '\r'), end);
+		}
+		if (!is_ended)
+			return 0;
+	}
+	return 1;
 }
 
 /* The classic builder would download the repository's web page. */
@@ -112,15 +154,14 @@ static int has_git_source(struct slice words)
 }
 
 /* Returns the instruction's first feature that needs BuildKit, or the empty slice. */
-static struct slice find_new_feature(struct slice words, int knows_options)
+static struct slice find_new_feature(struct slice words, enum dockerfile_builder builder)
 {
-	struct slice verb = slice_word(&words);
+	struct slice verb;
+	const int knows_options = builder != DOCKERFILE_CLASSIC;
 
-	if (slice_is_nocase(verb, "onbuild"))
-		verb = slice_word(&words);
-	if (!slice_is_nocase(verb, "run") && !slice_is_nocase(verb, "copy") &&
-	    !slice_is_nocase(verb, "add"))
+	if (builder == DOCKERFILE_PODMAN_5)
 		return SLICE("");
+	words = find_file_arguments(words, &verb);
 	while (slice_has_prefix(slice_trim(words), "--")) {
 		struct slice value = slice_word(&words);
 		const struct slice option = slice_cut(&value, '=');
@@ -131,10 +172,11 @@ static struct slice find_new_feature(struct slice words, int knows_options)
 	}
 	if (slice_is_nocase(verb, "add") && has_git_source(words))
 		return SLICE("a git repository as a source");
-	return has_heredoc(words) ? SLICE("a heredoc") : SLICE("");
+	return builder != DOCKERFILE_PODMAN_4_8 && find_heredoc(words).len ? SLICE("a heredoc") :
+									     SLICE("");
 }
 
-/* Any other frontend has a language of its own. */
+/* Any other frontend may have a language of its own. */
 static int is_dockers_syntax(struct slice image)
 {
 	for (; image.len; (void)slice_cut(&image, '/')) {
@@ -144,42 +186,141 @@ static int is_dockers_syntax(struct slice image)
 	return 0;
 }
 
-static int is_stage_named(struct slice words, const char *name)
+static int is_dockers_instruction(struct slice words)
+{
+	static const char *const verbs[] = { "add",	    "arg",    "cmd",	    "copy",
+					     "entrypoint",  "env",    "expose",	    "from",
+					     "healthcheck", "label",  "maintainer", "onbuild",
+					     "run",	    "shell",  "stopsignal", "user",
+					     "volume",	    "workdir" };
+	const struct slice verb = slice_word(&words);
+	int is_known = !verb.len;
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+		is_known |= slice_is_nocase(verb, verbs[i]);
+	return is_known;
+}
+
+/* The stages up to the target. */
+struct dockerfile_stages {
+	uint32_t count;
+	const char *names[STAGES_MAX];
+	uint64_t needs[STAGES_MAX]; /* the earlier stages that each one takes something from */
+};
+
+/* Notes that the last stage uses an image or a stage. A variable may stand for any. */
+static void note_stage_source(struct dockerfile_stages *all, struct slice source)
+{
+	const uint32_t last = all->count - 1;
+	uint64_t number = UINT64_MAX;
+	int is_plain = 1;
+
+	for (const char *c = "$\"'\\"; *c; c++)
+		is_plain &= slice_find(source, *c) == source.len;
+	(void)slice_to_u64(source, STAGES_MAX, &number); /* else it is a name */
+	for (uint32_t i = 0; i < last; i++) {
+		if (!is_plain || i == number || slice_is_nocase(source, all->names[i]))
+			all->needs[last] |= (UINT64_C(1) << i) | all->needs[i];
+	}
+}
+
+/* Reads the values of --from=SOURCE and of --mount=...,from=SOURCE. */
+static void note_option_sources(struct dockerfile_stages *all, struct slice words)
+{
+	while (slice_has_prefix(slice_trim(words), "--")) {
+		struct slice value = slice_word(&words);
+		const struct slice option = slice_cut(&value, '=');
+
+		if (slice_is(option, "--from"))
+			note_stage_source(all, value);
+		while (slice_is(option, "--mount") && value.len) {
+			struct slice field = slice_cut(&value, ',');
+
+			if (slice_is_nocase(slice_cut(&field, '='), "from"))
+				note_stage_source(all, field);
+		}
+	}
+}
+
+/* words: those after FROM. Returns the stage's name, or the empty slice. */
+static struct slice find_stage_name(struct slice words)
 {
 	while (words.len && !slice_is_nocase(slice_word(&words), "as"))
 		;
-	return name && *name && slice_is_nocase(slice_word(&words), name);
+	return slice_word(&words);
+}
+
+static int is_target_stage(struct slice words, const char *target)
+{
+	return target && *target && slice_is_nocase(find_stage_name(words), target);
+}
+
+/* Returns the set of stages whose files or settings can reach the image. */
+static uint64_t find_needed_stages(struct arena *a, struct slice text, const char *target,
+				   struct buf *instruction)
+{
+	struct dockerfile_reader r = begin_dockerfile(text);
+	struct dockerfile_stages all = { 0 };
+	int is_last = 0;
+
+	while (r.rest.len) {
+		(void)read_instruction(&r, instruction);
+		struct slice words = buf_slice(instruction), verb;
+
+		if (!skip_heredocs(&r, words))
+			return UINT64_MAX;
+		if (all.count)
+			note_option_sources(&all, find_file_arguments(words, &verb));
+		if (!slice_is_nocase(slice_word(&words), "from"))
+			continue;
+		if (is_last)
+			break;
+		if (all.count == STAGES_MAX)
+			return UINT64_MAX;
+		is_last = is_target_stage(words, target);
+		all.names[all.count++] = arena_str(a, find_stage_name(words));
+		while (slice_has_prefix(slice_trim(words), "--"))
+			(void)slice_word(&words);
+		note_stage_source(&all, slice_word(&words));
+	}
+	return all.count ? all.needs[all.count - 1] | UINT64_C(1) << (all.count - 1) : UINT64_MAX;
 }
 
 int dockerfile_check(struct slice text, const char *target, enum dockerfile_builder builder,
 		     struct errmsg *msg)
 {
 	struct dockerfile_reader r = begin_dockerfile(text);
-	int err = 0, is_last_stage = 0;
+	const int has_own_syntax = r.syntax.len && !is_dockers_syntax(r.syntax);
+	int err = 0, is_last_stage = 0, is_needed = 1;
 	struct buf instruction;
+	struct arena names;
 
-	if (r.syntax.len && !is_dockers_syntax(r.syntax))
-		return errmsg_set(msg, ERR_UNSUPPORTED, "the Dockerfile has the syntax %.*s",
-				  SLICE_SHOWN(r.syntax));
-	if (builder == DOCKERFILE_PODMAN_5)
-		return 0;
+	arena_init(&names);
 	buf_init(&instruction, text.len + 1);
-	while (r.rest.len && err == 0) {
+	const uint64_t needed = find_needed_stages(&names, text, target, &instruction);
+
+	for (uint32_t stage = 0; r.rest.len && err == 0;) {
 		const unsigned line = read_instruction(&r, &instruction);
 		struct slice words = buf_slice(&instruction);
-		const struct slice feature =
-			find_new_feature(words, builder == DOCKERFILE_PODMAN_4);
+		const struct slice feature = find_new_feature(words, builder);
 
-		if (feature.len)
+		if (has_own_syntax && !is_dockers_instruction(words))
+			err = errmsg_set(msg, ERR_UNSUPPORTED, "the Dockerfile has the syntax %.*s",
+					 SLICE_SHOWN(r.syntax));
+		else if (feature.len && is_needed)
 			err = errmsg_set(msg, ERR_UNSUPPORTED, "line %u of the Dockerfile has %.*s",
 					 line, SLICE_SHOWN(feature));
+		(void)skip_heredocs(&r, words); /* after a doubt, all stages are needed */
 		if (!slice_is_nocase(slice_word(&words), "from"))
 			continue;
 		if (is_last_stage)
 			break;
-		is_last_stage = is_stage_named(words, target);
+		is_last_stage = is_target_stage(words, target);
+		is_needed = stage >= STAGES_MAX || (needed >> stage & 1);
+		stage++;
 	}
 	buf_done(&instruction);
+	arena_done(&names);
 	return err;
 }
 

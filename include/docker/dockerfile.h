@@ -11,11 +11,13 @@
 enum dockerfile_builder {
 	DOCKERFILE_CLASSIC,
 	DOCKERFILE_PODMAN_4, /* judges an instruction's options itself */
+	DOCKERFILE_PODMAN_4_8, /* also reads heredocs */
 	DOCKERFILE_PODMAN_5, /* and later: reads all instructions, but ignores the syntax */
 };
 
 /* Returns 0 if that builder builds the same as BuildKit; else ERR_UNSUPPORTED, with the line and
- * its feature in msg. target: the last stage, or NULL. */
+ * its feature in msg. A stage that the image does not need may be misread. Another frontend's file
+ * passes if it has only Docker's instructions. target: the last stage, or NULL. */
 int dockerfile_check(struct slice text, const char *target, enum dockerfile_builder builder,
 		     struct errmsg *msg);
 /* Returns the line of a WORKDIR whose new folder only BuildKit would give to the stage's USER, or

@@ -12,6 +12,8 @@ cat >../foreign/docker <<END
 #!/bin/sh
 echo "\$*" >>$LAB_TMP/calls
 case "\$1 \$2 \${OFFERED:-}" in
+version*old) case "\$*" in *Client*) echo 20.10.24 ;; *) echo $own ;; esac ;;
+buildx*old) exit 1 ;;
 version*) echo riscv64 ;;
 'buildx inspect '?*) echo "Platforms: \$OFFERED" ;;
 buildx*none) exit 1 ;;
@@ -38,6 +40,10 @@ check "also on another processor" gives built foreign build
 check "  for the manager's" has "^buildx build --load .*--platform=linux/$own " cat ../calls
 OFFERED="linux/riscv64*, linux/${own}x" check "unless it lacks that platform" needs_buildkit "$heredoc" foreign build
 OFFERED=none check "or is missing" needs_buildkit "$heredoc" foreign build
+OFFERED=old check "Docker 20.10 has BuildKit without buildx" gives built foreign build
+OFFERED=old check "  unless the user declines it" needs_buildkit "$heredoc" classic foreign build
+printf 'FROM lab/box\nRUN echo needed >/result\n' >>Dockerfile
+check "a stage that the image does not need may have a heredoc" gives needed build --builder manager
 printf 'FROM lab/box\nADD --checksum=sha256:00 http://127.0.0.1:1/f /\n' >Dockerfile
 check "a checksum is not ignored" needs_buildkit 'line 2 of the Dockerfile has --checksum' build --builder manager
 
@@ -86,10 +92,15 @@ sent=$(wire_bytes 2 tx)
 check "a context shows its bytes" has '^Sent [0-9.]+[kM]B$' laptop 2 build --builder manager
 check "  is compressed" test $(($(wire_bytes 2 tx) - sent)) -lt $(($(wc -c <numbers) / 2))
 check "  and arrives" gives "$(md5sum <numbers)" true
-echo secret >Dockerfile.dockerignore
-check "no rule for the context is ignored" fails 'without buildx ignores .*Dockerfile.dockerignore' classic build
+printf 'numbers\n*.yaml\n*ockerfile*\n' >Dockerfile.dockerignore && touch page
+printf 'FROM lab/box\nCOPY . /site\nRUN ls /site >/result\n' >Dockerfile
+check "no rule for the context is ignored" fails 'without buildx ignores .*Dockerfile.dockerignore' classic build --builder docker
+check "  so the manager builds" gives page classic build
 echo '{services: {web: {build: {context: ., secrets: [s]}}}, secrets: {s: {file: Dockerfile}}}' >compose.yaml
 check "a secret needs BuildKit" needs_buildkit secrets classic build
-echo 'services: {web: {build: "http://127.0.0.1:1/context.tar"}}' >compose.yaml
-check "an unseen Dockerfile needs consent" fails 'accept the classic builder with --builder manager' classic build
+printf 'FROM lab/box\nRUN echo fetched >/result\n' >Dockerfile && tar -cf context.tar Dockerfile
+check "a server has a context" d 2 run -d --network host -v "$PWD:/www" lab/box httpd -f -p 127.0.0.1:8099 -h /www
+echo 'services: {web: {build: {context: "http://127.0.0.1:8099/context.tar", network: none}}}' >compose.yaml
+check "an unseen Dockerfile gets a warning" has 'warning: the Dockerfile at a URL cannot be checked' classic build
+check "  and is built" gives fetched true
 lab_end

@@ -17,7 +17,9 @@ TEST(a_dockerfile_is_refused_for_what_the_classic_builder_misreads)
 		{ "COPY --from=a\t--parents a b", "line 1 of the Dockerfile has --parents" },
 		{ "ADD [\"https://h/r.git#v1\", \"/\"]",
 		  "line 1 of the Dockerfile has a git repository as a source" },
-		{ "\xef\xbb\xbf# syntax = me/other", "the Dockerfile has the syntax me/other" },
+		{ "\xef\xbb\xbf# syntax = me/other\nINCLUDE+ a",
+		  "the Dockerfile has the syntax me/other" },
+		{ "# syntax=mirror/dockerfile:1\nFROM a\n\nrun b\n", "" },
 		{ "# syntax=docker.io/docker/dockerfile:1\nCOPY --link --chown=1 a b", "" },
 		{ "# a comment\n# syntax=me/other", "" },
 		{ "RUN echo ' <<A' \" <<B\" \\<<C $((1 <<2)) <<<D --mount\n# RUN <<E", "" },
@@ -38,6 +40,55 @@ TEST(a_dockerfile_is_refused_for_what_the_classic_builder_misreads)
 	}
 }
 
+TEST(a_dockerfile_may_need_buildkit_in_a_stage_that_its_image_does_not_use)
+{
+	static const char head[] = "FROM a AS Dev\nRUN <<-'A' cat <<B\nfrom os import x\n\tA\nB\n";
+	static const struct {
+		const char *tail;
+		int err;
+	} cases[] = {
+		{ "FROM b", 0 },
+		{ "FROM dev\nFROM b AS last\nCOPY --from=c a b\nFROM dev", 0 },
+		{ "", ERR_UNSUPPORTED },
+		{ "FROM --platform=x dev", ERR_UNSUPPORTED },
+		{ "FROM $BASE", ERR_UNSUPPORTED },
+		{ "FROM b\nCOPY --link --from=0 a b", ERR_UNSUPPORTED },
+		{ "FROM dev AS b\nFROM c\nCOPY --from=b a b", ERR_UNSUPPORTED },
+		{ "RUN << C\nFROM b\nC\nFROM c", ERR_UNSUPPORTED },
+		{ "RUN <<C\nFROM b", ERR_UNSUPPORTED },
+	};
+	struct errmsg why;
+	struct buf text;
+
+	buf_init(&text, 4096);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		buf_reset(&text);
+		buf_printf(&text, "%s%s", head, cases[i].tail);
+		CHECK_INT(dockerfile_check(buf_slice(&text), "last", DOCKERFILE_CLASSIC, &why),
+			  cases[i].err);
+	}
+	buf_reset(&text);
+	buf_printf(&text, "%sFROM b\nRUN --mount=type=bind,from=dev x", head);
+	CHECK_INT(dockerfile_check(buf_slice(&text), NULL, DOCKERFILE_PODMAN_4, &why),
+		  ERR_UNSUPPORTED);
+	buf_reset(&text);
+	buf_add_str(&text, head);
+	for (int i = 0; i < 64; i++)
+		buf_add_str(&text, "FROM b\n");
+	CHECK_INT(dockerfile_check(buf_slice(&text), NULL, DOCKERFILE_CLASSIC, &why),
+		  ERR_UNSUPPORTED);
+	buf_done(&text);
+}
+
+TEST(a_dockerfile_for_podman_4_8_may_have_a_heredoc_but_no_git_source)
+{
+	struct errmsg why;
+
+	CHECK_INT(dockerfile_check(SLICE("RUN <<A\nA"), NULL, DOCKERFILE_PODMAN_4_8, &why), 0);
+	CHECK_INT(dockerfile_check(SLICE("ADD git@h:r /"), NULL, DOCKERFILE_PODMAN_4_8, &why),
+		  ERR_UNSUPPORTED);
+}
+
 TEST(a_dockerfile_for_podman_4_may_have_options_but_no_heredoc)
 {
 	struct errmsg why;
@@ -55,7 +106,7 @@ TEST(a_dockerfile_for_podman_5_may_have_a_heredoc_but_no_other_syntax)
 	struct errmsg why;
 
 	CHECK_INT(dockerfile_check(SLICE("RUN <<A"), NULL, DOCKERFILE_PODMAN_5, &why), 0);
-	CHECK_INT(dockerfile_check(SLICE("#syntax=me/other"), NULL, DOCKERFILE_PODMAN_5, &why),
+	CHECK_INT(dockerfile_check(SLICE("#syntax=me/a\nUSE b"), NULL, DOCKERFILE_PODMAN_5, &why),
 		  ERR_UNSUPPORTED);
 }
 
