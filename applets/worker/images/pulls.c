@@ -613,6 +613,39 @@ static int is_vouched_by_platforms(const struct task *task, const char *own)
 	return 0;
 }
 
+static void deny_for_processor(struct pulls *pulls, struct worker_task *t)
+{
+	task_deny(pulls->tasks, t,
+		  "the image is for %s, which this node cannot run: build it with "
+		  "--platform %s, or install an emulator",
+		  t->foreign_processor,
+		  processor_platform(pulls->engine->description.platform.architecture));
+}
+
+const char *pulls_running_image(const struct pulls *pulls, const struct worker_task *t)
+{
+	for (struct map_entry *e = map_first(&pulls->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *other = e->value;
+
+		if (!other->running || !other->spec ||
+		    strcmp(other->spec->service_id, t->spec->service_id) != 0)
+			continue;
+		if (other->listed_image[0])
+			return other->listed_image;
+		return other->image_id[0] ? other->image_id :
+					    other->spec->spec.container_spec->image;
+	}
+	return NULL;
+}
+
+void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *architecture)
+{
+	if (slice_is(slice_of(architecture), t->foreign_processor))
+		pulls_accept(pulls, t);
+	else
+		deny_for_processor(pulls, t);
+}
+
 /* What has run here keeps running: an image may name the wrong processor. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture)
 {
@@ -623,13 +656,12 @@ void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *archite
 		architecture = pull_of_task(pulls, t->spec)->architecture;
 	if (processor_runs(own, emulated ? *emulated : 0, architecture) ||
 	    service_of_pull(pulls, t->spec)->is_served || is_version_running(pulls, t->spec) ||
-	    is_vouched_by_platforms(t->spec, own))
+	    is_vouched_by_platforms(t->spec, own)) {
 		pulls_accept(pulls, t);
-	else
-		task_deny(pulls->tasks, t,
-			  "the image is for %s, which this node cannot run: build it with "
-			  "--platform %s, or install an emulator",
-			  architecture, processor_platform(own));
+		return;
+	}
+	snprintf(t->foreign_processor, sizeof(t->foreign_processor), "%s", architecture);
+	task_image_to(pulls->tasks, t, IMAGE_STEP_COMPARE);
 }
 
 void pulls_after_fetch(struct pulls *pulls, struct worker_task *t, const struct image *found)

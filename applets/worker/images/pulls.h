@@ -61,6 +61,12 @@ void pulls_accept(struct pulls *pulls, struct worker_task *t);
 /* The same, but rejects a new specification's task if this host cannot run programs for the image's
  * processor. architecture NULL: as the last pull has found it. */
 void pulls_admit(struct pulls *pulls, struct worker_task *t, const char *architecture);
+/* For IMAGE_STEP_COMPARE: returns the image of a container that runs here for the task's service,
+ * or NULL. */
+const char *pulls_running_image(const struct pulls *pulls, const struct worker_task *t);
+/* Ends that step with the processor which that image names, or NULL. If it is the task's foreign
+ * one, the service's builds have a wrong name and run. */
+void pulls_compare(struct pulls *pulls, struct worker_task *t, const char *architecture);
 /* Continues after a fetch, with the engine's answer. If the name is missing, the task looks for the
  * tag of our pull: Docker's prune leaves a container's image only one name. Then it looks for the
  * tag of a loan: only a pull gives an image its digest. */

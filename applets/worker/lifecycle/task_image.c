@@ -72,7 +72,9 @@ void task_image_reply(struct lifecycle *life, struct worker_task *t,
 		found = image_parse(life->step->arena, ev->body,
 				    t->spec->spec.container_spec->image,
 				    image_store_of(&life->engine->versions));
-	if (ev->status != 200 && ev->status != 404)
+	if (t->image_step == IMAGE_STEP_COMPARE)
+		pulls_compare(life->pulls, t, found.architecture);
+	else if (ev->status != 200 && ev->status != 404)
 		task_deny(life->tasks, t, "%s",
 			  docker_error(life->step->arena, ev->status, ev->body));
 	else if (task_image_id(t->spec))
@@ -101,6 +103,19 @@ static void ask_registry(struct lifecycle *life, struct worker_task *t)
 		pulls_admit(life->pulls, t, NULL);
 }
 
+static void look_at_running_image(struct lifecycle *life, struct worker_task *t)
+{
+	const char *image = pulls_running_image(life->pulls, t);
+
+	if (!image) {
+		pulls_compare(life->pulls, t, NULL);
+		return;
+	}
+	const struct docker_request request = image_inspect_request(life->step->arena, image);
+
+	t->call = call_start_task(life->engine, t, &request, 0);
+}
+
 enum readiness task_image_need(struct lifecycle *life, struct worker_task *t)
 {
 	switch (t->image_step) {
@@ -111,6 +126,9 @@ enum readiness task_image_need(struct lifecycle *life, struct worker_task *t)
 		return NEED_WAITS;
 	case IMAGE_STEP_FETCH:
 		duties_fetch(life->duties, t);
+		return NEED_WAITS;
+	case IMAGE_STEP_COMPARE:
+		look_at_running_image(life, t);
 		return NEED_WAITS;
 	case IMAGE_STEP_DONE:
 		break;

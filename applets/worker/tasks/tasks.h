@@ -48,6 +48,7 @@ enum image_step {
 	IMAGE_STEP_LOOK, /* asks whether the engine has it */
 	IMAGE_STEP_PULL, /* waits for a registry (pulls.h) */
 	IMAGE_STEP_FETCH, /* waits for another node (duties.c) */
+	IMAGE_STEP_COMPARE, /* asks which processor the image of the running version names */
 	IMAGE_STEP_DONE,
 };
 
@@ -143,6 +144,7 @@ struct worker_task {
 	int looks_for_id; /* its pushed image lacks our tag */
 	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
 	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
+	char foreign_processor[16]; /* for IMAGE_STEP_COMPARE: as its image names it */
 	int is_restored; /* its volumes have the content of their copy */
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */

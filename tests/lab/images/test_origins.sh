@@ -144,6 +144,10 @@ check "  for a new task" is again c exec -T app sh -c 'echo $EDITION'
 project site "$base:$foreign-index"
 check "after down, an index outweighs a wrong configuration" eval 'c down && c up -d --wait'
 check "  so that image runs" is $foreign c exec -T app sh -c 'echo $EDITION'
+before=$(containers)
+project site "$base:$foreign"
+check "a release with the running version's wrong name" c up -d --wait
+check "  replaces that version" not is "$before" containers
 check "all services end" eval 'sb 1 stack rm site public && sb 1 service rm public'
 
 # ---- restic and lego ----
