@@ -77,7 +77,8 @@ static int progress_reason(const struct progress *p, struct errmsg *why)
 		describe_delay(p, why);
 	else if (p->ports[REFUSAL_AWAITED] && strcmp(p->error, p->refusal) == 0)
 		errmsg_set(why, 0, "waiting: %s (by default, it has %d minutes, or %d seconds once "
-			"healthy)", p->error, CONDITION_PORT_S / 60, CONDITION_HEALTHY_PORT_S);
+			"it is healthy and listens)", p->error, CONDITION_PORT_S / 60,
+			CONDITION_HEALTHY_PORT_S);
 	else if (*p->error)
 		errmsg_set(why, 0, "%s%s", p->errors ? "a task failed: " : "waiting: ", p->error);
 	else if (is_watched(p))

@@ -20,7 +20,7 @@ enum {
 	CONDITION_DELAY_MS = 10000, /* with a longer restart delay, an exit with 0 is meant */
 	CONDITION_SETTLE_MS = 1000, /* without a check, a dependency is healthy after so long */
 	CONDITION_PORT_S = 600, /* then a refusing port is overdue, unless a deadline is longer */
-	CONDITION_HEALTHY_PORT_S = 30, /* the same after a health check has passed */
+	CONDITION_HEALTHY_PORT_S = 30, /* the same for a healthy task that listens elsewhere */
 	CONDITION_PORT_NEWS_MS = 2000, /* after a deploy, a report may be about the old route */
 };
 

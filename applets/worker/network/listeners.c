@@ -138,8 +138,10 @@ static void consider_task_look(struct worker_kernel *kernel, struct worker_task 
 
 	if (n->pid && n->pid != t->pid)
 		set_task_refusal(kernel, t, &(struct seen_refusal){ 0 });
-	if (n->pid != t->pid)
+	if (n->pid != t->pid) {
 		n->started_ms = now_ms;
+		n->has_listened = 0;
+	}
 	if (is_new || now_ms >= next_look_ms(n, t) ||
 	    (n->change != r->change && (is_named || t->refusal.stage))) {
 		add_task_question(kernel->plane, t, awaited, question);
@@ -232,6 +234,7 @@ static struct seen_refusal read_task_refusal(struct worker_kernel *kernel, struc
 			ip_family(address) == IP_V6 && http_list_has(without_ipv4, port);
 
 		count++;
+		n->has_listened = 1;
 		add_list_word(seen.listeners, sizeof(seen.listeners),
 			      arena_printf(a, "%s%s", ip_format_port(address, p.port, text),
 					   lacks_ipv4 ? " without IPv4" : ""));
@@ -256,9 +259,11 @@ static int are_ports_excused(struct arena *a, const struct plane_record *r, cons
 	return 1;
 }
 
-static uint64_t time_to_listen_s(const struct plane_record *r, const struct worker_task *t)
+/* A check that passes before the program listens anywhere says nothing about its start. */
+static uint64_t time_to_listen_s(const struct plane_record *r, const struct worker_task *t,
+				 const struct named_task *n)
 {
-	if (t->has_check)
+	if (t->has_check && n->has_listened)
 		return CONDITION_HEALTHY_PORT_S;
 	return r->deadline_s > CONDITION_PORT_S ? r->deadline_s : CONDITION_PORT_S;
 }
@@ -268,18 +273,20 @@ static void judge_task_ports(struct worker_kernel *kernel, struct worker_task *t
 			     struct named_task *n, struct slice lines)
 {
 	const struct plane_record *r = find_task_record(kernel, t);
+	const int had_listened = n->has_listened;
 	struct seen_refusal seen = read_task_refusal(kernel, n, lines);
 	const int is_same = strcmp(seen.ports, t->refusal.ports) == 0;
+	const int has_opened = t->has_check && n->has_listened && !had_listened;
 	const uint64_t now_ms = kernel->step->now_ms;
 
-	if (!is_same || !n->refused_ms)
+	if (!is_same || !n->refused_ms || has_opened)
 		n->refused_ms = now_ms;
 	if (!seen.ports[0])
 		n->refused_ms = 0;
 	else if (are_ports_excused(kernel->step->arena, r, seen.ports))
 		seen.stage = REFUSAL_EXCUSED;
 	else if ((is_same && t->refusal.stage == REFUSAL_OVERDUE) ||
-		 (now_ms - n->refused_ms) / 1000 >= time_to_listen_s(r, t))
+		 (now_ms - n->refused_ms) / 1000 >= time_to_listen_s(r, t, n))
 		seen.stage = REFUSAL_OVERDUE;
 	else
 		seen.stage = REFUSAL_AWAITED;

@@ -34,6 +34,7 @@ struct named_task {
 	uint64_t refused_ms; /* since when the task refuses the same ports; 0: it does not */
 	char awaited_ports[NETMAP_AWAITED_MAX]; /* at the last look */
 	int has_listener; /* at any address but the loopback's */
+	int has_listened; /* its process has had a TCP port at any look */
 };
 
 /* Reads a line of EVENT_SOCKETS. Returns 1 for a socket that takes new clients. *address: where it
