@@ -323,6 +323,19 @@ static int is_meant_to_end(const struct verifier *x, const struct service *s)
 	return last && (task_has_succeeded(last) || condition_has_long_delay(last));
 }
 
+/* Such a step may have a server's health check, as from a shared block of its file. */
+static int is_awaited_to_end(const struct verifier *x, const struct service *s)
+{
+	const struct list all = cover_services(x->k->arena, x->k->state, x->source->name);
+	const char *entry = arena_printf(x->k->arena, "%s:completed", s->spec.name);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (strings_have(&(*LIST_AT(&all, const struct service *, i))->start_after, entry))
+			return 1;
+	}
+	return 0;
+}
+
 static int has_passed_trial(const struct verifier *x, const struct service *s,
 			    const struct trial *trial, const struct task *t)
 {
@@ -331,7 +344,8 @@ static int has_passed_trial(const struct verifier *x, const struct service *s,
 			      (trial->takes_dump && cover_settings(s).backup_load);
 
 	if (task_has_succeeded(t))
-		return s->job_status || (!has_proof && is_meant_to_end(x, s));
+		return s->job_status ||
+		       (is_meant_to_end(x, s) && (!has_proof || is_awaited_to_end(x, s)));
 	return condition_of_task(t) == SLOT_READY &&
 	       x->k->turn->wall_ns >= t->running_at + (has_proof ? SETTLE_NS : UNCHECKED_SETTLE_NS);
 }
