@@ -282,6 +282,10 @@ static int check_volume_names(struct arena *a, const struct service_spec *spec, 
 
 		if (m->type && *m->type && strcmp(m->type, "volume") != 0)
 			continue;
+		/* A plugin has its own rules for names. */
+		if (m->volume_options && m->volume_options->driver &&
+		    !volume_is_local(slice_of(m->volume_options->driver->name), SLICE("")))
+			continue;
 		if (slice_has_prefix(source, "/") || slice_has_prefix(source, "./") ||
 		    slice_has_prefix(source, "../") || slice_has_prefix(source, "~/"))
 			return errmsg_set(why, ERR_INVALID, "ContainerSpec: invalid volume mount "
