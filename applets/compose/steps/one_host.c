@@ -1,5 +1,6 @@
 /* Implements one_host.h. */
 #include "applets/compose/steps/one_host.h"
+#include <string.h>
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
 #include "applets/routes/traefik/labels.h"
@@ -332,33 +333,84 @@ static int take_node_room(const struct list *rooms, const struct resource_limits
 	return 0;
 }
 
-/* The first round places the members that need Compose's host, as for their data. */
+/* Returns 1 if the member's data is in a volume of Compose's, or in a folder of that host. */
+static int has_data_on_host(const struct member *m)
+{
+	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
+		const struct driver_config *d =
+			one->volume_options ? one->volume_options->driver : NULL;
+
+		if (slice_is(slice_of(one->type), "volume") &&
+		    (!d || volume_is_local(slice_of(d->name),
+					   slice_of(labels_get(&d->options, "device")))))
+			return 1;
+	}
+	return kept_has_folders(m->container);
+}
+
+static int needs_composes_host(const struct member *m, const struct host *host)
+{
+	if (host->is_alone || m->is_tied)
+		return 1;
+	if (m->details->is_placed || (count_member_replicas(m) > 1 && kept_needs_spread(m->spec)))
+		return 0;
+	return m->spec->mode.global || has_data_on_host(m);
+}
+
+/* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
+static int place_member_replicas(struct arena *a, const struct list *rooms, const struct member *m,
+				 const char *only, int keeps)
+{
+	const struct task task = { .spec = m->spec->task_template };
+	struct list own = { arena_array(a, rooms->count + 1, sizeof(struct node_room)),
+			    rooms->count };
+	uint64_t left = count_member_replicas(m);
+
+	memcpy(own.items, rooms->items, rooms->count * sizeof(struct node_room));
+	while (left && take_node_room(keeps ? rooms : &own, task_reservations(&task), only))
+		left--;
+	return !left;
+}
+
+/* A refusal must be certain. The members that need Compose's host come first. The scheduler may
+ * pack the others better than this code, and a job gives its room back, so each of those must only
+ * fit by itself. The last round sums them, for a warning. */
 int one_host_check_reservations(const struct project *p, const struct host *host,
 				struct errmsg *msg)
 {
+	enum { ROUND_JOBS, ROUND_STAYING, ROUND_EACH, ROUND_SUM, ROUNDS };
 	struct list rooms = { NULL, 0 };
 
-	for (uint32_t i = 0; i < 2 * p->count; i++) {
+	for (uint32_t i = 0; i < ROUNDS * p->count; i++) {
 		const struct member *m = &p->members[i % p->count];
 		const struct task task = { .spec = m->spec->task_template };
 		const struct resource_limits *wanted = task_reservations(&task);
-		const int stays = m->is_tied || m->container->mounts.count || m->spec->mode.global;
-		uint64_t left = count_member_replicas(m);
+		const int round = (int)(i / p->count), stays = needs_composes_host(m, host);
+		const int is_job = m->spec->mode.replicated_job || m->spec->mode.global_job;
+		const int is_due = is_job ? round == ROUND_JOBS :
+				   stays  ? round == ROUND_STAYING :
+					    round >= ROUND_EACH;
 
-		if (!m->is_chosen || m->stored || stays != (i < p->count) ||
+		if (!m->is_chosen || m->stored || !is_due ||
 		    (wanted->nano_cpus <= 0 && wanted->memory_bytes <= 0))
 			continue;
 		if (!rooms.items && list_node_rooms(p->cli, &rooms, msg) < 0)
 			return ERR_IO;
-		while (left && take_node_room(&rooms, wanted, stays ? host->node_id : NULL))
-			left--;
-		if (left)
+		if (place_member_replicas(p->cli->arena, &rooms, m, stays ? host->node_id : NULL,
+					  round == ROUND_STAYING || round == ROUND_SUM))
+			continue;
+		if (round != ROUND_SUM)
 			return errmsg_set(msg, ERR_LIMIT,
 					  "%s: %s would not start: with its reservations, the "
 					  "services reserve more memory or CPUs than %s has; lower "
 					  "them (Compose's containers stay as they are)",
 					  m->details->place, m->details->key,
-					  stays || host->is_alone ? host->name : "any node");
+					  stays ? host->name : "any node");
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: %s: %s may not start: the services' reservations may exceed "
+			   "the nodes' memory or CPUs\n",
+			   m->details->place, m->details->key);
 	}
 	return 0;
 }

@@ -15,7 +15,8 @@ void one_host_warn_of_eth0(const struct project *p);
 int one_host_warn_of_routes(const struct project *p);
 /* Once the tasks have their nodes: warns of services that a Traefik does not see. */
 void one_host_warn_of_traefik(const struct project *p, const struct host *host);
-/* ERR_LIMIT: the nodes lack room for the new members' reservations, which Compose does not sum. */
+/* ERR_LIMIT: the nodes lack room for the new members' reservations, which Compose does not sum.
+ * In doubt, it only warns. */
 int one_host_check_reservations(const struct project *p, const struct host *host,
 				struct errmsg *msg);
 #endif
