@@ -32,8 +32,7 @@ struct member {
 	/* Of binds that travel; the host's own tasks read the live ones themselves. */
 	struct strings copied_sources, live_sources;
 	struct strings told_sources; /* of both: the stored service has them in the same way */
-	const char
-		*pointer; /* a file among those that only stands for a file in Git LFS, or NULL */
+	struct strings pointers; /* the files in these that only stand for files in Git LFS */
 	/* After neighbours_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all members that it shares a mount with. */
 	const char *data_node, *near_node;

@@ -383,7 +383,7 @@ static int prepare_binds(struct up *u)
 {
 	struct record *r = &u->record;
 
-	if (travel_check(&u->project, &u->msg) < 0 || places_choose(r, &u->msg) < 0)
+	if (travel_check(&u->project, r->is_one_off, &u->msg) < 0 || places_choose(r, &u->msg) < 0)
 		return ERR_INVALID;
 	replicas_gather(r, &u->before);
 	neighbours_locate(r);

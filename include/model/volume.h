@@ -31,6 +31,10 @@ enum {
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 
+/* The `err` of a holder whose folder has left a disk that is still there. Clients read them. */
+#define VANISHED_GONE "no longer has the data at that path"
+#define VANISHED_BARE "has another folder in its place, without files"
+
 /* A volume's loss is named for so long, unless the data that was left is removed before. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
 

@@ -14,6 +14,7 @@ struct keeping {
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources of the project's binds with data */
+	struct strings moved; /* keys of the folders that have come to this checkout */
 	struct strings *missing;
 	struct errmsg *msg;
 	struct errmsg unseen; /* about the first path that is not the host's; it ends the command */
@@ -279,6 +280,29 @@ static int may_exchange(struct keeping *t, const struct json *v, const char *nam
 	       (is_gone || (change && files_are_pristine(r, known, record_path(key))));
 }
 
+/* Returns 1 if the user has moved the known folder to this checkout's path, and says so once. */
+static int follow_moved_folder(struct keeping *t, const char *key, const char *known,
+			       const char *name)
+{
+	const struct record *r = t->record;
+	struct cli *cli = t->project->cli;
+
+	if (strings_have(&t->moved, key))
+		return 1;
+	if (r->options->folders.given || *t->unseen.text || !moved_is_here(r, key))
+		return 0;
+	t->moved = strings_with(cli->arena, &t->moved, key);
+	const struct place *x = places_find(r, record_local(t->project, record_path(key)));
+
+	if (files_has_own_data(r, x, record_path(key)))
+		cli_printf(cli, CLI_ERR, "%s has moved to %s\n", known, name);
+	else
+		cli_printf(cli, CLI_ERR,
+			   "warning: %s is gone, so the project uses %s, which has no data\n",
+			   known, name);
+	return 1;
+}
+
 /* Refuses to go on with the recorded folder if the data may have come to this checkout. */
 static int check_recorded_folder(struct keeping *t, const struct json *v, const char *local)
 {
@@ -325,7 +349,8 @@ static int choose_folder(struct keeping *t, const char *name, const char *local,
 			   "warning: %s takes the place of %s on %s, whose data stays there\n",
 			   name, known, host);
 	if (o->folders.value == FOLDERS_CHECKOUT ||
-	    (is_here && may_exchange(t, had, name, key, change)))
+	    (is_here &&
+	     (may_exchange(t, had, name, key, change) || follow_moved_folder(t, key, known, name))))
 		return 0;
 	*v = had;
 	if (is_here && check_recorded_folder(t, had, local) < 0)

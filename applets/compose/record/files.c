@@ -67,6 +67,22 @@ static const char *hash_local_file(const struct project *p, const char *local,
 					     e->mode & 0100 ? RELEASE_PROGRAM : RELEASE_FILE);
 }
 
+/* A folder may have files that no task reads, such as the sources of its pictures. */
+int files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past, int is_bound,
+			struct errmsg *msg)
+{
+	const char *text = arena_printf(cli->arena,
+					"%.150s is a Git LFS pointer, so tasks would lack its "
+					"content: run 'git lfs pull', or give actions/checkout "
+					"'lfs: true'",
+					path);
+
+	if (past == POINTER_REPLACES || (past == POINTER_IS_NEW && is_bound))
+		return errmsg_set(msg, ERR_INVALID, "%s", text);
+	cli_printf(cli, CLI_ERR, "warning: %s\n", text);
+	return 0;
+}
+
 /* Returns 1 if JSON can carry the name unchanged. */
 static int is_text(struct arena *a, struct slice name)
 {
@@ -319,9 +335,8 @@ static void list_place(struct lister *l, struct place *x)
 			(struct label){ path,
 					hash_local_file(l->project, record_local(l->project, path),
 							entry, &is_pointer, &l->why) };
-		if (is_pointer && !x->why_unsent &&
-		    !(l->record->is_one_off && record_locate(l->record, path)))
-			x->why_unsent = arena_printf(l->arena, FILES_POINTER_REFUSAL, path);
+		if (is_pointer && !(l->record->is_one_off && record_locate(l->record, path)))
+			x->pointers = strings_with(l->arena, &x->pointers, path);
 	}
 	map_done(&l->found);
 	if (!*l->why.text && !x->why_unsent && !l->record->is_one_off)
@@ -461,6 +476,26 @@ const char *files_find_data(const struct record *r, const struct place *x, int64
 	if (!x->is_written)
 		return NULL;
 	return find_other_file(r->project, x->local, x->path, &x->files, 0, since_s);
+}
+
+int files_has_own_data(const struct record *r, const struct place *x, const char *path)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	const char *local = record_local(p, path);
+	struct labels known = x->files;
+	struct tar_entry e;
+
+	if (x->why_unlisted ||
+	    (p->edge->look(a, local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER && !e.size))
+		return 0;
+	for (uint32_t i = 0; i < p->sources.count; i++) {
+		const char *key = record_key(p, p->sources.items[i].key);
+
+		if (key)
+			known = labels_with(a, &known, record_path(key), "");
+	}
+	return find_other_file(p, local, path, &known, 0, 0) != NULL;
 }
 
 int files_has_become_data(const struct project *p, const struct label *file)

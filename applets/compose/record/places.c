@@ -289,6 +289,21 @@ static void choose_source(const struct record *r, struct place *x, const struct 
 		x->source = last; /* a file that git no longer tracks is data now */
 }
 
+static int check_place_pointers(const struct record *r, const struct place *x, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < x->pointers.count; i++) {
+		const char *path = x->pointers.items[i];
+		const char *had = labels_get(&r->stored.files, path);
+		const int is_same = release_is_same(had, labels_get(&x->files, path));
+		const enum pointer_past past = is_same ? POINTER_IS_SAME : POINTER_REPLACES;
+
+		if (files_judge_pointer(r->project->cli, path, had ? past : POINTER_IS_NEW,
+					strings_have(&x->bound, path), msg) < 0)
+			return errmsg_prefix(msg, ERR_INVALID, "%s", x->bind->place);
+	}
+	return 0;
+}
+
 static int check_own_place(const struct record *r, const struct place *x, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -297,6 +312,8 @@ static int check_own_place(const struct record *r, const struct place *x, struct
 
 	if (x->why_unsent)
 		return errmsg_set(msg, ERR_INVALID, "%s: %s", x->bind->place, x->why_unsent);
+	if (check_place_pointers(r, x, msg) < 0)
+		return ERR_INVALID;
 	if (x->missing && !(r->is_one_off && labels_get(&r->folders, x->key)))
 		return errmsg_set(msg, ERR_NOT_FOUND,
 				  "%s: %s does not exist, and tasks would %s: create it",

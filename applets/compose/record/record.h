@@ -6,6 +6,7 @@
  *	record.c	reads and writes the record, and tells another application from this one
  *	places.c	chooses the swarm's own folder for a path, or leaves it to binds.c
  *	binds.c		chooses among the folders of checkouts, and keeps services with theirs
+ *	moved.c		finds that the user has moved a checkout's folder on its host
  *	files.c		tells a release's files from data, and finds what has changed
  *	delivery.c	brings those files, and a checkout's data, to the own folder
  *	earlier.c	knows what earlier releases have brought, for data that was replaced
@@ -41,6 +42,7 @@ struct place {
 	const char *missing; /* a bind whose files this checkout lacks, or NULL */
 	const char *why_unlisted; /* `files` is not known, or NULL */
 	const char *why_unsent; /* `files` cannot go to a node, or NULL */
+	struct strings pointers; /* the paths of `files` that only stand for files in Git LFS */
 	/* In the own folder; all NULL if a checkout has it: */
 	const char *source, *volume;
 	const char *node_id; /* of a new one, after delivery_check */
@@ -126,13 +128,21 @@ struct mount *binds_mount(const struct member *m, uint32_t index);
 /* Returns the id of a node that has one of the project's folders, or NULL. */
 const char *binds_find_home(const struct project *p);
 
+/* ---- moved.c ---- */
+
+/* Returns 1 if the key's recorded folder is on this host, has left a disk that is still there, and
+ * has come to this checkout. May wait for the node's next report. */
+int moved_is_here(const struct record *r, const char *key);
+
 /* ---- files.c ---- */
 
-/* With a file's path. */
-#define FILES_POINTER_REFUSAL \
-	"%.150s is a Git LFS pointer, so tasks would lack its content: run 'git lfs pull', or " \
-	"give actions/checkout 'lfs: true'"
+/* What the last release has had in the place of a Git LFS pointer. */
+enum pointer_past { POINTER_IS_NEW, POINTER_IS_SAME, POINTER_REPLACES };
 
+/* Judges such a pointer, which `up` would send. is_bound: a bind names the file itself, so tasks
+ * read it. Returns 0 after a warning, or ERR_INVALID with msg. */
+int files_judge_pointer(struct cli *cli, const char *path, enum pointer_past past, int is_bound,
+			struct errmsg *msg);
 /* Fills in the files of all places that are used. */
 void files_list(struct record *r);
 /* Returns those that lie within a path of the project; borrowed. */
@@ -142,6 +152,9 @@ const char *files_find_change(const struct record *r, const struct place *x, con
 /* Returns the first file of data that this checkout has in the place, or NULL. since_s: only a
  * file that was written after that Unix time; 0: any. */
 const char *files_find_data(const struct record *r, const struct place *x, int64_t since_s);
+/* Returns 1 if this checkout has a file within the path that no fresh one would have: neither a
+ * release's, nor a compose or env file, nor a single file that is empty. */
+int files_has_own_data(const struct record *r, const struct place *x, const char *path);
 /* For a file (path -> digest) that has left the release: returns 1 if the checkout keeps it. */
 int files_has_become_data(const struct project *p, const struct label *file);
 /* Returns 1 if a folder of this host has nothing but what the last `up` brought for that path. */

@@ -25,8 +25,8 @@ enum {
 };
 /* Turns read-only binds into secrets. The members' lists of binds keep the others. */
 void travel_prepare(struct project *p, const struct host *host);
-/* Afterwards: refuses a chosen member's file that only stands for a file in Git LFS. */
-int travel_check(const struct project *p, struct errmsg *msg);
+/* Afterwards: refuses, or warns of, a chosen member's file that only stands for one in Git LFS. */
+int travel_check(const struct project *p, int is_one_off, struct errmsg *msg);
 /* Says which of the chosen members' binds are copies. */
 void travel_tell(const struct project *p, const struct host *host);
 

@@ -1,12 +1,14 @@
 /* Read-only files of the user's travel as secrets, because they may be keys: each node keeps them
  * in memory, and new content replaces the tasks. See model/sent.h. Where that way is closed, a
  * folder becomes an empty tmpfs with its files mounted in it. */
+#include <assert.h>
 #include <string.h>
 
 #include "applets/compose/record/record.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/spec/mounts.h"
 #include "applets/spec/payloads.h"
+#include "applets/stack/send.h"
 #include "base/path.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
@@ -374,9 +376,9 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 						LIST_AT(&pieces, struct piece, i)->below));
 	if (why)
 		return why;
-	for (uint32_t i = 0; i < t->pointers.count && !m->pointer; i++)
+	for (uint32_t i = 0; i < t->pointers.count; i++)
 		if (kept_is_within(t->pointers.items[i], bind->source))
-			m->pointer = t->pointers.items[i];
+			m->pointers = strings_with(a, &m->pointers, t->pointers.items[i]);
 	const int fits = fits_in_tree(t, m, &plain, &pieces);
 	struct strings *told =
 		fits && is_source_live(t, bind->source) ? &m->live_sources : &m->copied_sources;
@@ -441,12 +443,48 @@ void travel_prepare(struct project *p, const struct host *host)
 	map_done(&t.secrets);
 }
 
-int travel_check(const struct project *p, struct errmsg *msg)
+/* Only the managers can compare a secret's content. */
+static int compare_sent_file(const struct project *p, const char *path, enum pointer_past *past,
+			     struct errmsg *msg)
+{
+	const struct list *all = &p->stack.payloads[PAYLOAD_SECRET];
+	const char *name = secret_name_of(p, path);
+	struct stack one = { .name = p->stack.name };
+	struct plan plan;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct stack_payload *file = LIST_AT(all, struct stack_payload, i);
+
+		if (strcmp(file->spec.name, name) == 0)
+			one.payloads[PAYLOAD_SECRET] = (struct list){ file, 1 };
+	}
+	if (plan_deploy(p->cli->arena, &one, 0, &p->state, &plan, msg) < 0 ||
+	    send_comparisons(p->cli, &plan, msg) < 0)
+		return ERR_IO;
+	const struct plan_step *step = plan.steps.items;
+
+	assert(plan.steps.count == 1);
+	*past = step->has_new_data ? POINTER_REPLACES : POINTER_IS_SAME;
+	*past = step->before ? *past : POINTER_IS_NEW;
+	return 0;
+}
+
+int travel_check(const struct project *p, int is_one_off, struct errmsg *msg)
 {
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (m->is_chosen && m->pointer)
-			return errmsg_set(msg, ERR_INVALID, "%s: " FILES_POINTER_REFUSAL,
-					  m->details->place, m->pointer);
+		for (uint32_t i = 0; i < m->pointers.count && m->is_chosen; i++) {
+			const char *path = m->pointers.items[i];
+			const int is_bound = strings_have(&m->copied_sources, path) ||
+					     strings_have(&m->live_sources, path);
+			enum pointer_past past = POINTER_IS_NEW;
+
+			if (compare_sent_file(p, path, &past, msg) < 0)
+				return ERR_IO;
+			if (is_one_off && m->stored && past != POINTER_IS_NEW)
+				continue; /* `run` uses the files of the last `up` */
+			if (files_judge_pointer(p->cli, path, past, is_bound, msg) < 0)
+				return errmsg_prefix(msg, ERR_INVALID, "%s", m->details->place);
+		}
 	}
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/volumes/facts/saved.h"
+#include "applets/manager/volumes/facts/origins.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
@@ -248,6 +249,12 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, HEALTH_WARNING, "volume-missing",
 			 volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name })
 				 .wait);
+	else if (vanished_is_holder(home) && (v->copy || v->former) && origins_is_superseded(s, v))
+		r->found(r->context, HEALTH_NOTICE, "volume-missing",
+			 arena_printf(a,
+				      "volume %s is gone, and its project uses another folder: "
+				      "'swarmbox volume rm %s' deletes its last copy",
+				      v->name, volume_argument(a, v->name)));
 	else if ((volume_is_missing(home) || is_loss_hidden(r, v)) && !v->arrival &&
 		 !volume_use_waiter(s, v))
 		r->found(r->context,

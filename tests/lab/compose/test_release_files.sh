@@ -86,14 +86,22 @@ check "  the list agrees" eventually 10 is '' former
 # ---- Git LFS ----
 
 mkdir small large && head -c 600000 /dev/zero >large/film
+pointer() { printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%064d\nsize 12345\n' 7 >"$1" && git add "$1"; }
+binds ./site:/site ./small:/small:ro ./large:/large:ro
+for folder in site small large; do echo picture >$folder/logo.png && pointer $folder/logo.psd; done
+commit site small large
+check "pointers that replace nothing are sent" up
+cp "$LAB_TMP/out" "$LAB_TMP/said"
 before=$(far ps -q app)
-for bind in site:/site small:/small:ro large:/large:ro; do
-	file=${bind%%:*}/logo.png
-	printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%064d\nsize 12345\n' 7 >"$file"
-	binds "./$bind" && git add "$file"
-	check "a pointer in ./$bind is refused" fails "$file is a Git LFS pointer.*git lfs pull" up
-	git rm -qf "$file"
+for folder in site small large; do
+	check "  with a warning for ./$folder" has "warning: .*$folder/logo.psd is a Git LFS pointer" cat "$LAB_TMP/said"
+	pointer $folder/logo.png
+	check "  where none replaces a picture" has "swarmbox: .*$folder/logo.png is a Git LFS pointer.*git lfs pull" exits 1 up
+	git checkout -q HEAD $folder
 done
+check "  the same pointers pass again" up
+pointer key && binds ./key:/key:ro
+check "a pointer that is bound by itself is refused" fails "swarmbox: .*key is a Git LFS pointer" up
 check "  and the site runs on" is "$before" far ps -q app
 
 # ---- other names ----
@@ -110,6 +118,5 @@ inside 'echo rows >/data/rows'
 clone there/moved
 check "another checkout gets the recorded folder" eval 'near up -d --wait && is rows inside "cat /data/rows"'
 check "the data is moved by hand" eval "near stop && mv $LAB_TMP/here/moved/data ."
-check "  up does not guess" fails "here/moved/data, which is missing.*--folders=checkout" near up -d
-check "  and follows the option" eval 'near up -d --wait --folders=checkout && is rows inside "cat /data/rows"'
+check "  up follows it" eval 'near up -d --wait && is rows inside "cat /data/rows"'
 lab_end

@@ -11,11 +11,7 @@
 
 enum { VANISHED_LEVEL = 4 };
 
-/* The `err` of such a folder's holder. */
-#define VANISHED_GONE "no longer has the data at that path"
-#define VANISHED_BARE "has another folder in its place, without files"
-
-/* Returns 1 for such a holder. h may be NULL. */
+/* Returns 1 for such a folder's holder. h may be NULL. */
 int vanished_is_holder(const struct volume_holder *h);
 /* Returns a task that should run, and still runs on the vanished folder of v's home; or NULL. */
 const struct task *vanished_find_task(const struct state *s, const struct volume *v);

@@ -1,0 +1,93 @@
+#!/bin/bash
+# A checkout that its user has moved with its data needs no option. Without the data, or if the old
+# folder may only be unmounted, `up` does not guess. Release 0.5 makes the first record.
+# shellcheck disable=SC2317,SC2329,SC2016 # functions are called through check
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lab/compose/checkout.sh
+. "$LAB_TREE/tests/lab/compose/checkout.sh"
+# shellcheck source=tests/lab/restic.sh
+. "$LAB_TREE/tests/lab/restic.sh"
+restic_find
+lab_begin 2
+NEW=$SWARMBOX SWARMBOX=${BUILD:-$LAB_TREE/build}/5f01a2f4/build/swarmbox
+[ -x "$SWARMBOX" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 5f01a2f4 || lab_end
+TOP=/var/lib/docker/users # the host's own
+DISK=$TOP/disk
+
+# at FOLDER ARG...: compose in that folder of host 1.
+at() { x 1 env -C "$TOP/$1" "PWD=$TOP/$1" timeout 200 "$SWARMBOX" compose --progress quiet "${@:2}"; }
+on_host() { x 1 env -C "$TOP" sh -ec "$1"; }
+fresh() { x 1 git clone -q "$PWD" "$TOP/$1"; }
+folders() { sb 1 volume ls --format '{{.Name}}' | sed "s,^$TOP/,," | sort | xargs; }
+# uses FOLDER: the container has the data, and writes to that checkout.
+uses() {
+	is "rows table" inside "echo $1 >/data/mark && cat /data/rows /db | xargs" && is "$1" on_host "cat $1/data/mark"
+}
+follows() { has "has moved to $TOP/$1/data" at "$1" up -d --wait && uses "$1"; }
+is_refused() { fails "which is $2: .*--folders=checkout" at "$1" up -d; }
+
+project origin/shop ./data:/data ./db:/db ./logs:/logs ./conf:/conf
+mkdir data && echo tracked | tee data/README conf >/dev/null && commit .
+x 1 mkdir -p $DISK && x 1 mount -t tmpfs disk $DISK
+check "0.5 makes a swarm" sb 1 init --advertise-addr "$(address 1)"
+check "  and runs a project" eval 'fresh a/shop && on_host "touch a/shop/db" && at a/shop up -d --wait'
+inside 'echo rows >/data/rows && echo table >/db'
+sb_kill 1 TERM
+SWARMBOX=$NEW
+check "the upgrade" start 1
+check "  keeps it" eventually 30 uses a/shop
+
+# ---- moves ----
+
+check "a stopped project goes to another disk" eval 'at a/shop stop && on_host "mv a/shop disk/"'
+check "  up follows" follows disk/shop
+check "  with all folders and files" eventually 20 is "disk/shop/conf disk/shop/data disk/shop/db disk/shop/logs" folders
+check "  and all is well" eventually 20 sb 1 health
+check "it moves back while it runs" on_host "mv disk/shop a/"
+check "  up follows" follows a/shop
+check "its parent is renamed while it runs" on_host "mv a b"
+check "  and the node has noticed" eventually 30 has "a/shop/data was deleted" sb 1 volume ls
+check "  up follows" follows b/shop
+check "it moves after down" eval 'at b/shop down && on_host "mv b c"'
+check "  up follows" eval 'at c/shop up -d --wait && uses c/shop'
+check "an empty folder takes the old place" eval 'at c/shop stop && on_host "mv c d && mkdir -p c/shop/data"'
+check "  run follows" is rows eval 'at d/shop run --rm -T app cat /data/rows 2>/dev/null'
+check "  and so does up" eval 'at d/shop up -d --wait && uses d/shop'
+
+# ---- no moves ----
+
+check "a copy" eval 'on_host "cp -a d copy" && has "uses $TOP/d/shop/data" at copy/shop up -d --wait'
+check "  leaves the project its folder" uses d/shop
+check "the checkout is set aside" eval 'at d/shop stop && on_host "mv d aside" && fresh clone/shop'
+on_host "touch clone/shop/db && mkdir clone/shop/logs"
+check "  a clone has only tracked and empty files" is_refused clone/shop missing
+check "  so the project keeps its folder" has "$TOP/d/shop/data" sb 1 service inspect shop_app
+check "  until the data comes" follows aside/shop
+
+check "it moves to the other disk" eval 'at aside/shop stop && on_host "mv aside/shop disk/" && follows disk/shop'
+check "  which is unmounted" eval 'at disk/shop stop && x 1 mkdir $TOP/away && x 1 mount --bind $DISK $TOP/away && x 1 umount $DISK'
+check "  an older copy is refused" is_refused copy/shop missing
+check "  and the disk returns" eval 'x 1 mount --bind $TOP/away $DISK && at disk/shop up -d --wait && uses disk/shop'
+check "down" at disk/shop down
+
+# ---- copies and backups ----
+
+check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
+project origin/blog ./data:/data
+sed -i 's/restart: always/&, deploy: {labels: {swarmbox.copy: 2s}}/' compose.yml && commit .
+copy_of() { sb 1 volume inspect "$TOP/$1/data" | grep -o '"CopiedAt"'; }
+check "a project with a copy" eval 'fresh e/blog && at e/blog up -d --wait && inside "echo rows >/data/rows"'
+check "  on the worker" eventually 30 copy_of e/blog
+check "  and with backups" eval 'restic_image 1 && folder_start && offsite_enable --schedule @yearly --image "$RESTIC_IMAGE"'
+check "  which rest" eventually 120 offsite_is_idle
+check "it moves" eval 'at e/blog stop && on_host "mv e f" && has "has moved" at f/blog up -d --wait'
+check "  the copy follows" eventually 30 copy_of f/blog
+check "  so does the backup" eval 'offsite run && has "$TOP/f/blog/data" sb 1 offsite ls'
+check "  and nothing is wrong" eventually 30 sb 1 health
+check "  a notice names the old copy" has "notice .*volume rm $TOP/e/blog/data" sb 1 health
+check "  which its advice deletes" eval 'sb 1 volume rm $TOP/e/blog/data && eventually 30 not has e/blog sb 1 volume ls'
+check "its data goes to the worker" sb 1 volume move "$TOP/f/blog/data" h2
+check "  where a moved checkout leaves it" eval 'on_host "mv f g" && has "uses $TOP/f/blog/data on h2" at g/blog up -d --wait'
+check "  with its rows" is rows inside 'cat /data/rows'
+lab_end
