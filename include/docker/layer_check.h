@@ -22,12 +22,12 @@ struct layer_check *layer_check_new(const struct image_layer *l);
 /* Also takes NULL. */
 void layer_check_free(struct layer_check *c);
 /*
- * Takes the blob's next bytes from *in, and unpacks at most 64 KB of them. The first slice must have
- * four bytes, or the whole blob. Returns 1 if it must be called again with the rest of *in, and 0
- * if it needs the next slice. After the blob's last byte, 0 means that the layer is right.
+ * Takes the blob's next bytes from *in, and unpacks at most 64 KB. The first slice must have four
+ * bytes, or the whole blob. Returns 1 if it must be called again with the rest of *in, and 0 if it
+ * needs the next slice. After the blob's last byte, 0 means that the layer is right.
  *
- * ERR_CORRUPT, ERR_LIMIT or ERR_UNSUPPORTED, with msg, which continues "the layer ". After an error,
- * only layer_check_free works.
+ * ERR_CORRUPT, ERR_LIMIT or ERR_UNSUPPORTED, with msg, which continues "the layer ". After an
+ * error, only layer_check_free works.
  */
 int layer_check_next(struct layer_check *c, struct slice *in, struct errmsg *msg);
 /* Returns the bytes that the layer's files need on a disk, as far as they are known. A file counts

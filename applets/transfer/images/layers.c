@@ -237,12 +237,12 @@ static void check_workers_piece(struct arrival *r, struct slice data)
 	for (int more = 1; more;) {
 		more = layer_check_next(r->check, &data, &why);
 		if (more < 0)
-			job_fail(more,
-				 "layer %u from the worker %s %s: build or pull the image on a manager",
+			job_fail(more, "layer %u from the worker %s %s: build or pull the image "
+				 "on a manager",
 				 r->index + 1, job->order.what->peer, why.text);
 		depot_require_load(&r->depot, (struct image_cargo){
 			.unpacked = r->unpacked + layer_check_unpacked(r->check) });
-		if (more)	/* the worker is not the one that is slow */
+		if (more)	/* our own time does not count against the worker */
 			limit_worker(job, WORKER_MB_S);
 	}
 }

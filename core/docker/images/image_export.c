@@ -183,7 +183,8 @@ void image_export_add_manifests(const struct image_export *x, struct image_offer
 		if (text.len <= MANIFEST_CHAIN_TEXT_MAX && slice_has_prefix(slice_trim(text), "{"))
 			o->manifests = strings_with(a, &o->manifests, arena_str(a, text));
 	}
-	manifest_chain_follow(a, o, json_text(a, json_first(json_get(index, "manifests")), "digest"));
+	manifest_chain_follow(a, o,
+			      json_text(a, json_first(json_get(index, "manifests")), "digest"));
 	manifest_chain_add_kept(a, o);
 }
 

@@ -9,7 +9,7 @@
 enum {
 	UNPACKED_STEP = 64 << 10,
 	DISK_BLOCK = 4096,
-	/* Between two files, and after the last: more than the headers and padding of any archive. */
+	/* Between two files, and after the last: more than any archive's headers and padding. */
 	GAP_MAX = 64 << 20,
 };
 

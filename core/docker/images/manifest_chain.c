@@ -52,7 +52,8 @@ void manifest_chain_add_kept(struct arena *a, struct image_offer *o)
 	const struct json *manifest;
 
 	if (!o->manifests.count ||
-	    json_parse(a, slice_of(o->manifests.items[o->manifests.count - 1]), &manifest, NULL) < 0)
+	    json_parse(a, slice_of(o->manifests.items[o->manifests.count - 1]), &manifest, NULL) <
+		    0)
 		return;
 	for (int i = 0; o->manifests.count < IMAGE_MANIFESTS_MAX; i++) {
 		const char *key = arena_printf(a, IMAGE_KEPT_MANIFEST "%d", i);

@@ -79,9 +79,11 @@ TEST(on_docker_29_only_the_registry_makes_an_image_pulled)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const char *name = cases[i].name, *identity = cases[i].identity;
 		const char *about = arena_printf(
-			&a, "{\"Id\":\"sha256:" HEX_A "\",%s\"RepoDigests\":[\"%s@sha256:" HEX_A "\"]}",
+			&a,
+			"{\"Id\":\"sha256:" HEX_A "\",%s\"RepoDigests\":[\"%s@sha256:" HEX_A "\"]}",
 			identity ? arena_printf(&a, "\"Identity\":{%s},", identity) : "", name);
-		const enum image_origin shown = image_parse(&a, slice_of(about), name, store).origin;
+		const enum image_origin shown =
+			image_parse(&a, slice_of(about), name, store).origin;
 
 		CHECK_INT(shown, cases[i].shown);
 		CHECK_INT(image_settle(&a, shown, name, cases[i].status), cases[i].settled);

@@ -1,4 +1,4 @@
-/* Tests of docker/layer_check.h and docker/manifest_chain.h. The lab false_layers has real nodes. */
+/* Tests of docker/layer_check.h and docker/manifest_chain.h. The lab false_layers has nodes. */
 #include "codec/gzip.h"
 #include "codec/tar.h"
 #include "docker/layer_check.h"
@@ -32,7 +32,7 @@ static struct slice keep_and_free(struct buf *b)
 	return kept;
 }
 
-static struct slice joined(struct slice a, struct slice b)
+static struct slice join_bytes(struct slice a, struct slice b)
 {
 	struct buf both;
 
@@ -59,7 +59,7 @@ static struct slice head_of_file(const char *name, uint64_t size)
 /* size: a multiple of TAR_BLOCK. */
 static struct slice archive_of(const char *name, size_t size)
 {
-	return joined(head_of_file(name, size), zeros_of(size + 2 * (size_t)TAR_BLOCK));
+	return join_bytes(head_of_file(name, size), zeros_of(size + 2 * (size_t)TAR_BLOCK));
 }
 
 static struct slice gzip_of(struct slice bytes)
@@ -106,7 +106,7 @@ TEST(an_honest_layer_passes_wherever_it_is_split)
 	begin_layer_test();
 	const struct slice tar = archive_of("a", TAR_BLOCK);
 	const struct slice members =
-		joined(gzip_of((struct slice){ tar.data, 700 }), gzip_of(slice_skip(tar, 700)));
+		join_bytes(gzip_of((struct slice){ tar.data, 700 }), gzip_of(slice_skip(tar, 700)));
 	const struct slice blobs[] = { tar, gzip_of(tar), members };
 
 	for (size_t i = 0; i < sizeof(blobs) / sizeof(*blobs); i++) {
@@ -153,7 +153,7 @@ TEST(a_layer_with_a_cut_or_continued_gzip_stream_is_refused)
 	const struct slice tar = archive_of("a", 0), blob = gzip_of(tar);
 
 	CHECK_INT(check_blob((struct slice){ blob.data, blob.len - 1 }, tar), ERR_CORRUPT);
-	CHECK_INT(check_blob(joined(blob, SLICE("junk")), tar), ERR_CORRUPT);
+	CHECK_INT(check_blob(join_bytes(blob, SLICE("junk")), tar), ERR_CORRUPT);
 	CHECK_STR(why.text, "is damaged");
 }
 
@@ -201,7 +201,7 @@ TEST(a_layer_of_endless_zeros_is_refused_early)
 	struct slice blob = SLICE("");
 
 	for (int i = 0; i < 70; i++)
-		blob = joined(blob, member);
+		blob = join_bytes(blob, member);
 	CHECK_INT(check_blob(blob, SLICE("")), ERR_CORRUPT);
 	CHECK_STR(why.text, "is no valid tar archive");
 	CHECK(unpacked < 65 * (uint64_t)MB);
@@ -229,7 +229,8 @@ static const char *digest_of_text(const char *text)
 
 static const char *manifest_of(const char *config, const char *layer)
 {
-	return arena_printf(&arena, "{\"config\":{\"digest\":\"%s\"},\"layers\":[{\"digest\":\"%s\"}]}",
+	return arena_printf(&arena,
+			    "{\"config\":{\"digest\":\"%s\"},\"layers\":[{\"digest\":\"%s\"}]}",
 			    config, layer);
 }
 
@@ -256,9 +257,9 @@ TEST(only_manifests_below_the_trusted_digest_give_a_layer_its_digest)
 	const char *config = offer_of_one_layer().digest;
 	const char *right = manifest_of(config, "right"), *forged = manifest_of(config, "forged");
 	const char *foreign = manifest_of("another platform's", "foreign");
-	const char *index =
-		arena_printf(&arena, "{\"manifests\":[{\"digest\":\"%s\"},{},{\"digest\":\"%s\"},{}]}",
-			     digest_of_text(foreign), digest_of_text(right));
+	const char *index = arena_printf(
+		&arena, "{\"manifests\":[{\"digest\":\"%s\"},{},{\"digest\":\"%s\"},{}]}",
+		digest_of_text(foreign), digest_of_text(right));
 	const char *texts[] = { forged, foreign, index, right };
 
 	CHECK_STR(trusted_by(digest_of_text(right), texts, 4), "right");
