@@ -105,7 +105,8 @@ def convert_to_zstd(archive, name):
         return {"mediaType": OCI + kind, "digest": digest(content), "size": len(content)}
 
     def add_document(kind, **members):
-        return add(kind, json.dumps({"schemaVersion": 2, "mediaType": OCI + kind, **members}).encode())
+        document = {"schemaVersion": 2, "mediaType": OCI + kind, **members}
+        return add(kind, json.dumps(document).encode())
 
     (image,) = json.loads(old["manifest.json"])
     config = json.loads(old[image["Config"]])
@@ -115,8 +116,8 @@ def convert_to_zstd(archive, name):
     manifest["platform"] = {"os": "linux", "architecture": config["architecture"]}
     index = add_document("index.v1+json", manifests=[manifest])
     index["annotations"] = {"io.containerd.image.name": name}
-    return pack(new | {"index.json": json.dumps({"schemaVersion": 2, "manifests": [index]}).encode(),
-                       "oci-layout": b'{"imageLayoutVersion": "1.0.0"}'})
+    new["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [index]}).encode()
+    return pack(new | {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'})
 
 
 def copy(read, to):
@@ -134,8 +135,10 @@ class FalseEngine(socketserver.StreamRequestHandler):
             while self.rfile.readline().strip():
                 pass
             url = "http://engine" + line.split()[1].decode()
-            archive = forge(subprocess.check_output(["curl", "-sf", "--unix-socket", sys.argv[2], url]), *order)
-            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(archive) + archive)
+            honest = subprocess.check_output(["curl", "-sf", "--unix-socket", sys.argv[2], url])
+            archive = forge(honest, *order)
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(archive))
+            self.wfile.write(archive)
             return
         with socket.socket(socket.AF_UNIX) as engine:
             engine.connect(sys.argv[2])
