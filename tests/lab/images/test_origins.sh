@@ -26,6 +26,7 @@ is_pinned() {
 		-H 'Accept: application/vnd.oci.image.index.v1+json' "http://$SHOP_REGISTRY/v2/base/manifests/$2")\"" \
 		spec "$1" ContainerSpec.Image && not is_built "$1"
 }
+has_platforms() { has 'arm64.*amd64|amd64.*arm64' spec "$1" Placement.Platforms; }
 containers() { d 1 ps -q --filter "label=com.docker.compose.project=${PWD##*/}" | sort | grep .; }
 prune_engine() { d 1 container prune -f && d 1 image prune -af && "$LAB" image; }
 
@@ -40,8 +41,10 @@ echo "  next: {extends: app, depends_on: {app: {condition: service_started, rest
 SWARMBOX=$RELEASED check "  and a running one" c up -d --wait
 if [ "$RELEASE" = 5f01a2f4 ] || shop_is_on_podman; then
 	check "  whose image counts as built" is_built old_app
+	is_corrected=yes
 else
 	check "  whose image counts as pulled" not is_built old_app
+	is_corrected=
 fi
 before=$(containers)
 check "the upgrade" eval 'sb_kill 1 TERM && start 1'
@@ -60,12 +63,13 @@ same=$(containers)
 check "  until the registry is back" eval 'outage -D && c up -d --wait'
 check "  which keeps its container" is "$same" containers
 check "  and gives it its digest" is_pinned new_app 2
+check "  for all platforms" has_platforms new_app
 cd ../own && check "the build stays built when the registry answers" eval 'c up -d && is_built own_app && c down'
 
 cd ../old || exit 1
 check "the next up of the old project" c up -d --wait
 check "  has its digest" is_pinned old_app 1
-check "  for all platforms" has 'arm64.*amd64|amd64.*arm64' spec old_app Placement.Platforms
+[ -z "$is_corrected" ] || check "  for all platforms" has_platforms old_app
 check "  and keeps its containers" always 2 is "$before" containers
 check "a further up changes nothing" not has Updating c up -d --wait --pull always
 check "  and keeps them, too" is "$before" containers
