@@ -262,13 +262,14 @@ static struct provenance_query ask_for_origin(struct project *p, const struct me
 	return q;
 }
 
-/* Returns 1 if the service names by its id what may be a registry's image. 0.5 did so whenever the
- * registry gave no answer. */
-static int is_origin_open(const struct member *m, const struct container_spec *c)
+/* Returns 1 if the service names by its id what may be a registry's image. For a name with its own
+ * registry, "built" is never final: that registry may get the image, and 0.6 erred on Docker 29. */
+static int is_origin_open(struct arena *a, const struct member *m, const struct container_spec *c)
 {
 	return m->details->has_own_image && !m->details->build &&
 	       settings_of_container(c).pushed_image && task_image_id_of(c) &&
-	       !strstr(stored_label_of(m, IMAGE_ENGINES_LABEL), IMAGE_ENGINES_BUILT);
+	       (!strstr(stored_label_of(m, IMAGE_ENGINES_LABEL), IMAGE_ENGINES_BUILT) ||
+		!slice_is(reference_registry(a, c->image), REFERENCE_HUB));
 }
 
 /* Gives a kept version its registry's digest. A job would run again for that. */
@@ -280,7 +281,7 @@ static void correct_kept_version(struct project *p, struct member *m, struct eng
 	uint64_t level;
 
 	if (p->is_dry || m->spec->mode.replicated_job || m->spec->mode.global_job || !m->image ||
-	    !is_origin_open(m, m->container) || !has_engines_version(a, m, m->container, 1))
+	    !is_origin_open(a, m, m->container) || !has_engines_version(a, m, m->container, 1))
 		return;
 	const struct provenance_query q = ask_for_origin(p, m, all, 0);
 
@@ -466,7 +467,7 @@ static int is_open_version_lost(struct project *p, const struct member *m,
 				const struct engines *all)
 {
 	return !m->image && json_count(all->nodes) == 1 &&
-	       is_origin_open(m, m->stored->spec.task_template.container_spec) &&
+	       is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec) &&
 	       !inspect_running_image(p, m);
 }
 

@@ -135,6 +135,15 @@ static int parse_tar_size(const char *field, size_t size, uint64_t max, uint64_t
 	return 1;
 }
 
+static int has_nonzero_digit(const char *field, size_t size)
+{
+	for (size_t i = 0; i < size; i++) {
+		if (field[i] >= '1' && field[i] <= '7')
+			return 1;
+	}
+	return 0;
+}
+
 /* Some old programs add the bytes as signed numbers. */
 static int has_right_checksum(const struct tar_header *h)
 {
@@ -246,6 +255,12 @@ static int take_extension(struct tar_reader *r, struct errmsg *msg)
 		to = r->extension == 'L' ? &r->long_path : &r->long_link;
 		text.len = slice_find(text, '\0');
 		buf_reset(to);
+	} else if (r->is_layer) {
+		buf_reset(&r->records);
+	}
+	if (r->is_layer && r->extension == 'g') {
+		buf_reset(&r->long_path);
+		return skip_to_header(r);
 	}
 	buf_add_slice(to, text);
 	if (to->failed)
@@ -255,7 +270,7 @@ static int take_extension(struct tar_reader *r, struct errmsg *msg)
 }
 
 /* Sets the entry's kind. Returns 0 for an unknown type. */
-static int find_tar_kind(char type, struct tar_entry *e)
+static int find_tar_kind(char type, int is_layer, struct tar_entry *e)
 {
 	static const char types[] = "07S12345D6";
 	static const uint8_t kinds[] = { TAR_FILE,    TAR_FILE,	  TAR_FILE,   TAR_HARD_LINK,
@@ -266,7 +281,8 @@ static int find_tar_kind(char type, struct tar_entry *e)
 	if (!found)
 		return 0;
 	e->kind = kinds[found - types];
-	if (e->kind == TAR_FILE && e->path.data[e->path.len - 1] == '/') /* as in v7 */
+	if (e->kind == TAR_FILE && e->path.len && e->path.data[e->path.len - 1] == '/' &&
+	    !(is_layer && type)) /* as in v7 */
 		e->kind = TAR_FOLDER;
 	return 1;
 }
@@ -309,6 +325,8 @@ static int apply_extensions(struct tar_reader *r, struct tar_pax *pax, struct er
 
 	if (err == 0)
 		err = tar_pax_apply(a, arena_copy(a, buf_slice(&r->records)), &r->entry, pax, msg);
+	if (r->is_layer)
+		memset(pax->acls, 0, sizeof(pax->acls));
 	if (err == 0)
 		err = tar_pax_finish(a, &r->entry, pax, msg);
 	buf_reset(&r->records);
@@ -331,10 +349,10 @@ static int take_entry_header(struct tar_reader *r, const struct tar_header *h, s
 	err = apply_extensions(r, &pax, msg);
 	if (err < 0)
 		return err;
-	if (!e->path.len || slice_find(e->path, '\0') < e->path.len ||
+	if ((!e->path.len && !r->is_layer) || slice_find(e->path, '\0') < e->path.len ||
 	    slice_find(e->link, '\0') < e->link.len)
 		return refuse_damaged_tar(r, "an entry has an invalid name", msg);
-	if (!find_tar_kind(h->type, e))
+	if (!find_tar_kind(h->type, r->is_layer, e))
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "%.*s has the unsupported type '%c': create the archive in one "
 				  "piece, with --format=pax",
@@ -343,7 +361,8 @@ static int take_entry_header(struct tar_reader *r, const struct tar_header *h, s
 	r->stored = e->kind == TAR_FILE ? pax.stored : 0;
 	if (e->kind != TAR_FILE) {
 		e->size = 0;
-		if (h->type < '1' || h->type > '6') /* such as the listing of GNU's type 'D' */
+		/* Such as the listing of GNU's type 'D'. */
+		if (!r->is_layer && (h->type < '1' || h->type > '6'))
 			r->skipped = pax.stored + tar_padding_of(pax.stored);
 	} else if (h->type == 'S') {
 		return take_gnu_map(r, (const char *)&h->sparse.extents, 4, msg);
@@ -372,7 +391,9 @@ static int take_tar_header(struct tar_reader *r, struct errmsg *msg)
 			"a header has a wrong checksum. A terminal, as with 'docker "
 			"run -t', changes the bytes",
 			msg);
-	if (!parse_tar_size(h->size, sizeof(h->size), INT64_MAX, &r->stored))
+	/* Go skips NULs before a number. */
+	if (!parse_tar_size(h->size, sizeof(h->size), INT64_MAX, &r->stored) ||
+	    (r->is_layer && !r->stored && has_nonzero_digit(h->size, sizeof(h->size))))
 		return refuse_damaged_tar(r, "a header has an invalid number", msg);
 	if (h->type == 'V') { /* the archive's label */
 		r->skipped = r->stored + tar_padding_of(r->stored);
@@ -440,7 +461,7 @@ static int step_tar_reader(struct tar_reader *r, struct slice *in, struct errmsg
 	case READS_END:
 		break;
 	}
-	if (is_all_zeros(cut_tar_input(r, in, in->len)))
+	if (is_all_zeros(cut_tar_input(r, in, in->len)) || r->is_layer)
 		return TAR_HUNGRY;
 	if (!r->entries)
 		return refuse_foreign(SLICE(""), msg);

@@ -57,6 +57,10 @@ struct tar_reader {
 	uint64_t data_at;
 	uint64_t offset; /* read: bytes taken so far */
 	uint64_t entries; /* read */
+	/* Set after tar_read_init: the archive is an image's layer, and is read as the engines read
+	 * it, with Go's archive/tar. They ignore ACLs' texts, global pax records, and all that
+	 * follows the end marker. */
+	int is_layer;
 	/* private: */
 	int state;
 	struct arena arena; /* for the entry */

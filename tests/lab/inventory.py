@@ -40,10 +40,6 @@ def flatten(value, path):
         yield f"{path} {json.dumps(value)}"
 
 
-def is_released_again(item):
-    return "PreviousSpec" in item and "com.docker.stack.namespace" in item["Spec"]["Labels"]
-
-
 unix.API = sys.argv[1]
 lines = []
 for kind, target in SOURCES.items():
@@ -59,9 +55,6 @@ for kind, target in SOURCES.items():
         if kind == "tasks" and item["Status"]["State"] == "shutdown":
             # Compose removes a replaced container, and its node may later report none.
             item["Status"].get("ContainerStatus", {}).pop("ContainerID", None)
-        if kind in ("revisions", "releases") or is_released_again(item):
-            # The end of a revision's trial writes these again, ten minutes after its deploy.
-            del item["Version"], item["UpdatedAt"]
         if not item.get("Link"):    # a link to log in expires
             name = next(item[key] for key in NAMES if key in item)
             lines += flatten(item, f"{kind} {name} ")

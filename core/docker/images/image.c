@@ -62,13 +62,16 @@ static int has_own_tag(const struct json *about, const char *key)
 
 /*
  * Identity.Pull proves no pull: BuildKit notes one for each base of a build, also for a local
- * image. Only its absence tells something. The entries omit a registry's port, and the engine drops
- * those of an IPv6 address (moby, daemon/containerd/image_identity.go).
+ * image. Only its absence tells something, with two exceptions: the engine drops the entries of an
+ * IPv6 address (moby, daemon/containerd/image_identity.go), and `docker build --push` makes none.
+ * No user can push a name without a slash.
  */
-static int has_met_no_registry(const struct json *about, const char *name, enum image_store store)
+static int has_met_no_registry(const struct json *about, const char *repository)
 {
-	return store == IMAGE_STORE_NAMING && name[0] != '[' &&
-	       !json_count(json_get(json_get(about, "Identity"), "Pull"));
+	const struct json *identity = json_get(about, "Identity");
+	const int may_be_pushed = json_count(json_get(identity, "Build")) && strchr(repository, '/');
+
+	return !json_count(json_get(identity, "Pull")) && repository[0] != '[' && !may_be_pushed;
 }
 
 enum image_store image_store_of(const struct docker_versions *engine)
@@ -117,7 +120,8 @@ struct image image_describe(struct arena *a, const struct json *about, const cha
 	}
 	if (found.origin == IMAGE_UNSURE && found.is_ours)
 		found.origin = IMAGE_PULLED;
-	else if (found.origin == IMAGE_UNSURE && has_met_no_registry(about, name, store))
+	else if (found.origin == IMAGE_UNSURE && store == IMAGE_STORE_NAMING &&
+		 has_met_no_registry(about, repository))
 		found.origin = IMAGE_FIXED;
 	return found;
 }

@@ -23,6 +23,7 @@ struct layer_check {
 	uint32_t tar_head; /* the archive's first four bytes */
 	uint64_t gap_at; /* in the archive: the end of the last header or data */
 	uint64_t files; /* their bytes on a disk */
+	struct buf last_path; /* of the entry before; a folder's ends with a slash */
 	char step[UNPACKED_STEP];
 };
 
@@ -35,6 +36,8 @@ struct layer_check *layer_check_new(const struct image_layer *l)
 	c->tar_hash = sha256_new();
 	c->gzip = gzip_reader_new();
 	tar_read_init(&c->tar);
+	c->tar.is_layer = 1;
+	buf_init(&c->last_path, TAR_EXTENSION_MAX + 1);
 	return c;
 }
 
@@ -46,6 +49,7 @@ void layer_check_free(struct layer_check *c)
 	sha256_free(c->tar_hash);
 	gzip_reader_free(c->gzip);
 	tar_read_done(&c->tar);
+	buf_done(&c->last_path);
 	mem_free(c);
 }
 
@@ -74,11 +78,23 @@ static int looks_compressed(uint32_t head)
 	return 0;
 }
 
-static uint64_t disk_bytes_of(const struct tar_entry *e)
+/* An engine also creates the folders that only a path names. Each one counts, unless the entry
+ * before lies in it, too. */
+static void count_disk_bytes(struct layer_check *c, const struct tar_entry *e)
 {
-	if (e->kind == TAR_FOLDER)
-		return DISK_BLOCK;
-	return e->size + -e->size % DISK_BLOCK;
+	const struct slice last = buf_slice(&c->last_path);
+	size_t shared = 0;
+
+	while (shared < last.len && shared < e->path.len &&
+	       last.data[shared] == e->path.data[shared])
+		shared++;
+	buf_reset(&c->last_path);
+	buf_add_slice(&c->last_path, e->path);
+	if (e->kind == TAR_FOLDER && e->path.len && e->path.data[e->path.len - 1] != '/')
+		buf_add_char(&c->last_path, '/');
+	for (size_t i = shared; i < c->last_path.len; i++)
+		c->files += c->last_path.data[i] == '/' ? DISK_BLOCK : 0;
+	c->files += e->size + -e->size % DISK_BLOCK;
 }
 
 static int check_unpacked_bytes(struct layer_check *c, struct slice bytes, struct errmsg *msg)
@@ -94,7 +110,7 @@ static int check_unpacked_bytes(struct layer_check *c, struct slice bytes, struc
 		if (event > TAR_HUNGRY)
 			c->gap_at = c->tar.offset;
 		if (event == TAR_ENTRY)
-			c->files += disk_bytes_of(&c->tar.entry);
+			count_disk_bytes(c, &c->tar.entry);
 		if (layer_check_unpacked(c) > limit)
 			return errmsg_set(msg, ERR_LIMIT, "unpacks from %ju MB to at least %ju MB",
 					  c->layer->blob.size >> 20, layer_check_unpacked(c) >> 20);

@@ -19,7 +19,7 @@ built() { in_host_build "$1" "$2" && as_base "$1"; }
 loaded() { build 2 "$1" "$2" && d 2 save "$1" | d 1 load && as_base "$1"; }
 in_host_build() {
 	printf 'FROM lab/box\nRUN echo %s >/version\nSTOPSIGNAL KILL\nCMD sleep 1000\n' "$2" |
-		x 1 docker buildx build -qt "$1" --network none -
+		x 1 docker buildx build -qt "$1" --network none "${@:3}" -
 }
 c() { x 1 timeout $((60 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 
@@ -43,11 +43,16 @@ check "  which a service runs" create app "$registry/app"
 check "an update gets the registry's next version" eval 'publish "$registry/app" 2 && sb 1 service update -q --force app'
 check "  and runs it" is 2 versions app 1
 
+check "the node builds and pushes in one step" in_host_build "$registry/api" 1 --push
+check "  and runs that" create api "$registry/api"
+check "an update gets the registry's next version" eval 'publish "$registry/api" 2 && sb 1 service update -q --force api'
+check "  and runs it" is 2 versions api 1
+
 check "the registry has an image" publish "$registry/blog" theirs
 check "  and the node a build of that name, which is a base" built "$registry/blog" ours
 check "a service runs the build" eval 'create blog "$registry/blog" && is ours versions blog 1'
 check "  also after an update" eval 'sb 1 service update -q --force blog && is ours versions blog 1'
-check "the services end" sb 1 service rm app blog
+check "the services end" sb 1 service rm app api blog
 
 rolls_back built blog
 rolls_back loaded me/wiki

@@ -67,6 +67,8 @@ TEST(on_docker_29_only_the_registry_makes_an_image_pulled)
 		{ "shop", BUILD, 401, IMAGE_FIXED, IMAGE_FIXED },
 		{ "shop", PULL_OF("docker.io/library/shop") "," BUILD, 401, IMAGE_UNSURE,
 		  IMAGE_FIXED },
+		/* By `docker build --push`. */
+		{ "10.85.0.1:5000/app", BUILD, 200, IMAGE_UNSURE, IMAGE_PULLED },
 		/* Loaded, or built by the classic builder; then also a base. */
 		{ "lab/box", NULL, 401, IMAGE_FIXED, IMAGE_FIXED },
 		{ "lab/box", PULL_OF("docker.io/lab/box"), 401, IMAGE_UNSURE, IMAGE_FIXED },

@@ -62,6 +62,29 @@ static struct slice archive_of(const char *name, size_t size)
 	return join_bytes(head_of_file(name, size), zeros_of(size + 2 * (size_t)TAR_BLOCK));
 }
 
+/* Returns a header block, and the content in whole blocks. size: as it stands in the header. */
+static struct slice raw_entry(char type, const char *name, struct slice size, const char *content)
+{
+	char *block = arena_new(&arena, TAR_BLOCK);
+	unsigned sum = 0;
+
+	memcpy(block, name, strlen(name) + 1);
+	memcpy(block + 124, size.data, size.len);
+	memset(block + 148, ' ', 8);
+	block[156] = type;
+	for (int at = 0; at < TAR_BLOCK; at++)
+		sum += (uint8_t)block[at];
+	memcpy(block + 148, arena_printf(&arena, "%06o", sum), 7);
+	return join_bytes(join_bytes((struct slice){ block, TAR_BLOCK }, slice_of(content)),
+			  zeros_of(-strlen(content) % TAR_BLOCK));
+}
+
+static struct slice plain_entry(char type, const char *name, const char *content)
+{
+	return raw_entry(type, name, slice_of(arena_printf(&arena, "%zo", strlen(content))),
+			 content);
+}
+
 static struct slice gzip_of(struct slice bytes)
 {
 	struct gzip *g = gzip_new(GZIP_THOROUGH);
@@ -164,15 +187,8 @@ TEST(a_layer_that_an_engine_would_decompress_further_is_refused_despite_its_diff
 
 	begin_layer_test();
 	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++) {
-		struct slice tar = archive_of("12345", 0);
-		char *head = (char *)(uintptr_t)tar.data;
-		unsigned sum = 0;
+		const struct slice tar = plain_entry('0', starts[i], "");
 
-		memcpy(head, starts[i], 4);
-		memset(head + 148, ' ', 8);
-		for (int at = 0; at < TAR_BLOCK; at++)
-			sum += (uint8_t)head[at];
-		memcpy(head + 148, arena_printf(&arena, "%06o", sum), 7);
 		CHECK_INT(check_blob(gzip_of(tar), tar), ERR_CORRUPT);
 		CHECK_STR(why.text, "is no valid tar archive");
 	}
@@ -192,6 +208,70 @@ TEST(a_bomb_is_refused_at_its_files_header)
 	CHECK_INT(unpacked, UINT64_C(3) << 30);
 	l.blob.size = UINT64_C(1) << 30;
 	CHECK_INT(check_split(l, gzip_of(bomb), 4), 0);
+}
+
+/* A file of 1 TB that is all hole. */
+static struct slice sparse_bomb(const char *name)
+{
+	const char *records = "22 GNU.sparse.major=1\n22 GNU.sparse.minor=0\n"
+			      "37 GNU.sparse.realsize=1099511627776\n";
+
+	return join_bytes(plain_entry('x', "pax", records),
+			  raw_entry('0', name, SLICE("1000"), "0\n"));
+}
+
+TEST(a_layer_passes_with_what_the_engines_ignore)
+{
+	begin_layer_test();
+	const struct slice tars[] = {
+		join_bytes(archive_of("a", 0), archive_of("stargz.index.json", TAR_BLOCK)),
+		join_bytes(plain_entry('x', "pax", "35 SCHILY.acl.access=group:adm:r-x\n"),
+			   archive_of("journal", 0)),
+		join_bytes(plain_entry('5', "", ""), archive_of("a", 0)),
+	};
+
+	for (size_t i = 0; i < sizeof(tars) / sizeof(*tars); i++)
+		CHECK_INT(check_blob(gzip_of(tars[i]), tars[i]), 0);
+}
+
+TEST(a_sparse_bomb_is_refused_wherever_an_engine_would_find_it)
+{
+	begin_layer_test();
+	const struct slice size = plain_entry('x', "pax", "13 size=2048\n");
+	const struct slice file = plain_entry('0', "a", "");
+	const struct slice covers[] = {
+		SLICE(""),
+		join_bytes(plain_entry('g', "pax", "13 size=2048\n"), file),
+		join_bytes(join_bytes(size, plain_entry('x', "pax", "11 mtime=1\n")), file),
+		join_bytes(join_bytes(size, plain_entry('g', "pax", "11 mtime=1\n")), file),
+		raw_entry('\0', "d/", SLICE("4000"), ""),
+	};
+	const struct slice hidden =
+		join_bytes(raw_entry('0', "a",
+				     (struct slice){ "\0"
+						     "1000",
+						     5 },
+				     ""),
+			   join_bytes(raw_entry('0', "b", SLICE("4000"), ""), sparse_bomb("c")));
+
+	for (size_t i = 0; i < sizeof(covers) / sizeof(*covers); i++) {
+		const struct slice tar = join_bytes(covers[i], sparse_bomb("c"));
+
+		CHECK_INT(check_blob(tar, tar), ERR_LIMIT);
+	}
+	CHECK_INT(check_blob(sparse_bomb("c/"), sparse_bomb("c/")), ERR_LIMIT);
+	CHECK_INT(check_blob(hidden, hidden), ERR_CORRUPT);
+}
+
+TEST(each_folder_of_a_layer_counts_once_even_without_an_entry)
+{
+	begin_layer_test();
+	const struct slice tar = join_bytes(
+		join_bytes(plain_entry('5', "a", ""), plain_entry('0', "a/b/c/1", "")),
+		join_bytes(plain_entry('0', "a/b/c/2", ""), plain_entry('0', "a/d/3", "")));
+
+	CHECK_INT(check_blob(tar, tar), 0);
+	CHECK_INT(unpacked, 4 * 4096);
 }
 
 TEST(a_layer_of_endless_zeros_is_refused_early)
