@@ -1,6 +1,7 @@
 /* Tests of docker/layer_check.h and docker/manifest_chain.h. The lab false_layers has nodes. */
 #include "codec/gzip.h"
 #include "codec/tar.h"
+#include "docker/image_export.h"
 #include "docker/layer_check.h"
 #include "docker/manifest_chain.h"
 #include "unit.h"
@@ -329,6 +330,45 @@ static const char *trusted_by(const char *root, const char **texts, uint32_t cou
 	o.manifests = (struct strings){ texts, count };
 	manifest_chain_follow(&arena, &o, root);
 	return o.layers[0].trusted_digest ? o.layers[0].trusted_digest : "none";
+}
+
+/* Returns the offer of a sender whose engine has loaded o, and sets that manifest's digest. */
+static struct image_offer offer_again(struct image_offer o, struct slice blob, const char **id)
+{
+	const char *file = arena_printf(&arena, "blobs/sha256/%s",
+					image_offer_digest(&arena, blob) + strlen("sha256:"));
+	const char *list =
+		arena_printf(&arena, "[{\"Config\":\"blobs/sha256/%s\",\"Layers\":[\"%s\"]}]",
+			     o.digest + strlen("sha256:"), file);
+	struct image_export x;
+	struct buf archive;
+
+	buf_init(&archive, BLOB_MAX);
+	buf_add_slice(&archive, plain_entry('0', file, arena_str(&arena, blob)));
+	buf_add_slice(&archive, plain_entry('0', "manifest.json", list));
+	o.needs_layout = 1;
+	image_offer_pack_end(&arena, &o, &archive);
+	image_export_init(&x, &arena);
+	if (image_export_feed(&x, keep_and_free(&archive), &why) == 0 &&
+	    image_export_end(&x, &o, &why) == 0)
+		image_export_add_manifests(&x, &o);
+	image_export_done(&x);
+	*id = o.manifests.count ? digest_of_text(o.manifests.items[0]) : NULL;
+	return o;
+}
+
+TEST(a_receiver_of_a_zstd_layer_can_show_the_senders_manifests_and_its_own)
+{
+	begin_layer_test();
+	struct image_offer o = offer_of_one_layer();
+	const char *blob = digest_of_text(ZSTD_BLOB), *first = manifest_of(o.digest, blob), *id;
+
+	o.layers[0].blob.digest = blob;
+	o.manifests = (struct strings){ &first, 1 };
+	o = offer_again(o, SLICE(ZSTD_BLOB), &id);
+	CHECK_INT(o.manifests.count, 2);
+	CHECK_STR(trusted_by(digest_of_text(first), o.manifests.items, 2), blob);
+	CHECK_STR(trusted_by(id, o.manifests.items, 2), blob);
 }
 
 TEST(only_manifests_below_the_trusted_digest_give_a_layer_its_digest)
