@@ -46,18 +46,18 @@ worker=$(sb 1 node inspect --format '{{.ID}}' h2)
 # ---- a pushed image: the manager knows its diff ids ----
 
 check "a pushed image runs on the worker" eval 'build 1 shop 1 && create shop shop && sb 1 image push shop'
-check "the manager keeps its layers in another image" eval "printf 'FROM shop\nENV A=1\n' | d 1 build -qt twin -"
 if [ "$STORE" = containerd ]; then
+	check "the manager keeps its layers in another image" eval "printf 'FROM shop\nENV A=1\n' | d 1 build -qt twin -"
 	forge unnamed
 	check "  and loses the pushed one" lose shop
 	before=$(stored)
 	check "junk for a layer that the engine has unpacked is refused" blames_worker shop "has the wrong digest"
 	check "  and leaves nothing" eventually 30 is "$before" stored
+	check "the manager loses those layers" eval 'd 1 rmi twin && d 1 image prune -f'
 else
 	forge gzip
-	lose shop >/dev/null
+	check "the manager loses it" lose shop
 fi
-check "the manager loses those layers" eval 'd 1 rmi twin && d 1 image prune -f'
 for kind in plain gzip zstd bomb; do
 	case $kind in
 	zstd) why="has zstd, and no manager or registry has given its digest" ;;
@@ -90,12 +90,13 @@ check "the service ends" sb 1 service rm blog
 check "a registry's image on the worker" eval 'build 2 "$registry/wiki:1" 3 && d 2 push "$registry/wiki:1" &&
 	x 1 iptables -F OUTPUT && create wiki "$registry/wiki:1" &&
 	x 1 iptables -I OUTPUT -p tcp --dport 5000 -j REJECT --reject-with tcp-reset'
-forge large lent
-check "the manager's engine has little room" shrink 1
-[ "$STORE" = classic ] ||
+if [ "$STORE" = containerd ]; then # the classic store's layers cannot move to a small disk
+	forge large lent
+	check "the manager's engine has little room" shrink 1
 	check "  so a layer with the right diff id is refused by its files' size" refuses wiki \
 		"the receiver's disk is almost full: the image needs 12[0-9] MB"
-check "  until it has room" grow 1
+	check "  until it has room" grow 1
+fi
 forge
 check "the honest image arrives" move wiki 1
 check "  and runs" is 3 versions wiki 1
