@@ -69,6 +69,10 @@ static int read_binaries(struct upgrade *u)
 		err = cli->read_file(cli, cli->args[i], BINARY_MAX, &file, &u->msg);
 		bytes = arena_copy(cli->arena, buf_slice(&file));
 		buf_done(&file);
+		if (err == ERR_LIMIT && cli->arg_count == 1)
+			return errmsg_set(&u->msg, err, "%s has more than %d MiB, so it is no "
+					  "release's binary: if you have built it, strip it",
+					  cli->args[0], BINARY_MAX >> 20);
 		if (err < 0 && err != ERR_LIMIT)
 			return err;
 		v = err == 0 && slice_has_prefix(bytes, "\177ELF") ? version_find(bytes) : NULL;

@@ -14,7 +14,6 @@ struct keeping {
 	struct project *project;
 	const struct host *host;
 	struct strings written; /* sources of the project's binds with data */
-	struct strings moved; /* keys of the folders that have come to this checkout */
 	struct strings *missing;
 	struct errmsg *msg;
 	struct errmsg unseen; /* about the first path that is not the host's; it ends the command */
@@ -284,14 +283,14 @@ static int may_exchange(struct keeping *t, const struct json *v, const char *nam
 static int follow_moved_folder(struct keeping *t, const char *key, const char *known,
 			       const char *name)
 {
-	const struct record *r = t->record;
+	struct record *r = t->record;
 	struct cli *cli = t->project->cli;
 
-	if (strings_have(&t->moved, key))
+	if (strings_have(&r->moved, known))
 		return 1;
 	if (r->options->folders.given || *t->unseen.text || !moved_is_here(r, key))
 		return 0;
-	t->moved = strings_with(cli->arena, &t->moved, key);
+	r->moved = strings_with(cli->arena, &r->moved, known);
 	const struct place *x = places_find(r, record_local(t->project, record_path(key)));
 
 	if (files_has_own_data(r, x, record_path(key)))

@@ -206,8 +206,9 @@ static void warn_of_two_hosts(const struct project *p, const struct member *m)
 	}
 }
 
-static void warn_of_member(const struct project *p, const struct member *m)
+static void warn_of_member(const struct record *r, const struct member *m)
 {
+	const struct project *p = r->project;
 	const struct list *mounts = &m->stored->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
@@ -217,7 +218,7 @@ static void warn_of_member(const struct project *p, const struct member *m)
 		const struct json *v = neighbours_find_volume(p, name);
 
 		if (v && !had->read_only && !json_get(v, "File") &&
-		    !is_still_mounted(m->container, had))
+		    !strings_have(&r->moved, name) && !is_still_mounted(m->container, had))
 			cli_printf(p->cli, CLI_ERR, "warning: " KEPT_DROPPED_WARNING "\n",
 				   m->spec->name, name, had->target);
 		if (is_dropped_file(m->container, had))
@@ -237,6 +238,6 @@ void neighbours_warn_of_dropped(const struct record *r)
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (m->is_chosen && m->stored && r->options->folders.value == FOLDERS_KEEP)
-			warn_of_member(p, m);
+			warn_of_member(r, m);
 	}
 }

@@ -65,6 +65,7 @@ struct record {
 	/* As in `stored`, but also what only the services and volumes tell, and without the folders
 	 * that the swarm has forgotten. */
 	struct labels folders;
+	struct strings moved; /* the old paths of folders that have come to this checkout */
 	struct project_record next;
 	const char *remote; /* of this checkout, or NULL */
 	uint32_t file_mode; /* of its first compose file, which shows its umask; or 0 */

@@ -86,6 +86,16 @@ static int refuse_new_name(const struct namesake *n, const char *place, int may_
 		may_run_both ? both : "");
 }
 
+/* Returns 1 if this project's own checkout has gone, too: then that is the moved one. */
+static int has_moved_itself(const struct namesake *n)
+{
+	const struct member *m = n->member;
+	const char *own =
+		m->stored ? labels_get(&m->stored->spec.labels, PROJECT_FOLDER_LABEL) : NULL;
+
+	return own && is_gone(n->project, n->host, own);
+}
+
 static int check_namesake(const struct namesake *n, struct errmsg *msg)
 {
 	const struct project *p = n->project;
@@ -106,7 +116,8 @@ static int check_namesake(const struct namesake *n, struct errmsg *msg)
 		int collides = 0;
 
 		if (!(moved || is_renamed) || !pair.next_place ||
-		    (moved && record_has_other_origin(n->record, n->stack)))
+		    (moved &&
+		     (record_has_other_origin(n->record, n->stack) || has_moved_itself(n))))
 			continue;
 		if (renames_find_collision(p->cli, &pair, &collides, msg) < 0)
 			return ERR_IO;

@@ -4,6 +4,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/former_spec.h"
+#include "applets/manager/volumes/facts/moved_folders.h"
 #include "model/kept.h"
 #include "model/project.h"
 
@@ -170,7 +171,9 @@ int rollback_mounts_adapt(struct call *c, uint64_t revision, const struct servic
 					   spec };
 
 	if (!now) {
+		*spec = *(struct service_spec *)model_copy(x.arena, &service_spec_table, spec);
 		spec->labels = labels_without(x.arena, &spec->labels, SOURCES_LABEL);
+		moved_folders_follow(x.arena, c->turn->state, NULL, spec);
 		return 0;
 	}
 	adapt_files(&x);

@@ -69,7 +69,7 @@ static int has_own_tag(const struct json *about, const char *key)
 static int has_met_no_registry(const struct json *about, const char *repository)
 {
 	const struct json *identity = json_get(about, "Identity");
-	const int may_be_pushed = json_count(json_get(identity, "Build")) && strchr(repository, '/');
+	const int may_be_pushed = json_get(identity, "Build") && strchr(repository, '/');
 
 	return !json_count(json_get(identity, "Pull")) && repository[0] != '[' && !may_be_pushed;
 }

@@ -24,7 +24,10 @@ folders() { sb 1 volume ls --format '{{.Name}}' | sed "s,^$TOP/,," | sort | xarg
 uses() {
 	is "rows table" inside "echo $1 >/data/mark && cat /data/rows /db | xargs" && is "$1" on_host "cat $1/data/mark"
 }
-follows() { has "has moved to $TOP/$1/data" at "$1" up -d --wait && uses "$1"; }
+follows() {
+	at "$1" up -d --wait >"$LAB_TMP/said" 2>&1
+	has "has moved to $TOP/$1/data" cat "$LAB_TMP/said" && not has "data remains" cat "$LAB_TMP/said" && uses "$1"
+}
 is_refused() { fails "which is $2: .*--folders=checkout" at "$1" up -d; }
 
 project origin/shop ./data:/data ./db:/db ./logs:/logs ./conf:/conf
@@ -44,6 +47,8 @@ check "a stopped project goes to another disk" eval 'at a/shop stop && on_host "
 check "  up follows" follows disk/shop
 check "  with all folders and files" eventually 20 is "disk/shop/conf disk/shop/data disk/shop/db disk/shop/logs" folders
 check "  and all is well" eventually 20 sb 1 health
+check "  a rollback keeps the new paths" eval 'at disk/shop rollback && uses disk/shop && not x 1 test -e $TOP/a/shop'
+check "  and up goes on there" eval 'at disk/shop up -d --wait && uses disk/shop'
 check "it moves back while it runs" on_host "mv disk/shop a/"
 check "  up follows" follows a/shop
 check "its parent is renamed while it runs" on_host "mv a b"
@@ -70,6 +75,21 @@ check "  which is unmounted" eval 'at disk/shop stop && x 1 mkdir $TOP/away && x
 check "  an older copy is refused" is_refused copy/shop missing
 check "  and the disk returns" eval 'x 1 mount --bind $TOP/away $DISK && at disk/shop up -d --wait && uses disk/shop'
 check "down" at disk/shop down
+
+# ---- two similar projects ----
+
+project origin/pair ./data:/data
+sed -i 's/restart: always/&, deploy: {update_config: {failure_action: rollback, monitor: 5s}}/' compose.yml && commit .
+rows_of() { at "$1" exec -T app cat /data/rows; }
+for name in one two; do
+	check "project $name" eval "fresh p/$name && at p/$name up -d --wait && on_host 'echo $name >p/$name/data/rows'"
+done
+check "both move while they run" on_host "mv p q"
+check "  one follows" eval 'at q/one up -d --wait && is one rows_of q/one'
+check "  the other's first release fails" eval 'on_host "sed -i s/sleep/missing/ q/two/compose.yml" && exits 1 at q/two up -d --wait'
+check "  and is undone on the moved data" eventually 30 is two rows_of q/two
+check "  not on a new folder" not x 1 test -e $TOP/p/two
+check "both end" eval 'at q/one down && at q/two down'
 
 # ---- copies and backups ----
 

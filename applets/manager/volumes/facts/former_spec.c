@@ -1,6 +1,7 @@
 /* Implements former_spec.h. */
 #include "applets/manager/volumes/facts/former_spec.h"
 #include <string.h>
+#include "applets/manager/volumes/facts/moved_folders.h"
 #include "model/kept.h"
 #include "model/project.h"
 #include "model/sent.h"
@@ -87,6 +88,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 	struct strings edited = { 0 };
 
 	*former = *(struct service_spec *)model_copy(a, &service_spec_table, former);
+	moved_folders_follow(a, s, now, former);
 	const struct container_spec *wanted = former->task_template.container_spec;
 
 	if (slice_of(together).len && !kept_needs_spread(now))

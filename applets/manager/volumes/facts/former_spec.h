@@ -18,9 +18,9 @@ const struct volume_holder *former_spec_home(struct arena *a, const struct state
 					     const struct mount *now);
 /* Returns 1 if both have the same small read-only files (model/sent.h). */
 int former_spec_has_same_files(const struct service_spec *now, const struct service_spec *former);
-/* Makes `former` a deep copy in a, and adapts that. Replicas stay together, and tasks read the
- * copies of a checkout's files that have changed since. Returns the targets of the files that stay
- * because a task has changed them. */
+/* Makes `former` a deep copy in a, and adapts that. Replicas stay together, a moved checkout
+ * keeps its new paths, and tasks read the copies of a checkout's files that have changed since.
+ * Returns the targets of the files that stay because a task has changed them. */
 struct strings former_spec_adapt(struct arena *a, const struct state *s,
 				 const struct service_spec *now, struct service_spec *former);
 #endif

@@ -1,0 +1,80 @@
+/* Implements moved_folders.h. A folder that is still there keeps its place in a rollback: the user
+ * may want to undo `up --folders=checkout`. */
+#include "applets/manager/volumes/facts/moved_folders.h"
+#include <string.h>
+#include "applets/manager/volumes/facts/vanished.h"
+#include "model/kept.h"
+#include "model/project.h"
+#include "model/settings.h"
+
+/* Returns the name that this key has in the present spec, or else in its project's record. */
+static const char *find_present_name(struct arena *a, const struct state *s,
+				     const struct service_spec *now, const char *key)
+{
+	const struct labels folders =
+		kept_folders(a, now ? now->task_template.container_spec : NULL);
+	char id[ID_LEN + 1];
+
+	for (uint32_t i = 0; i < folders.count; i++) {
+		if (strcmp(folders.items[i].value, key) == 0)
+			return folders.items[i].key;
+	}
+	volume_id(arena_str(a, (struct slice){ key, strcspn(key, ":") }), id);
+	const struct project_record *project = state_find(s, OBJECT_PROJECT, id);
+
+	return project ? labels_get(&project->folders, key) : NULL;
+}
+
+/* Returns the folder's or tie's present name, if that is another path in a checkout; else NULL. */
+static const char *find_new_name(struct arena *a, const struct state *s,
+				 const struct service_spec *now, const struct label *folder)
+{
+	const char *name = *folder->value ? find_present_name(a, s, now, folder->value) : NULL;
+
+	if (!name || !kept_path(name) || strcmp(name, folder->key) == 0 ||
+	    kept_is_tie(name) != kept_is_tie(folder->key))
+		return NULL;
+	return projects_is_own(kept_path(name)) || projects_is_own(kept_path(folder->key)) ? NULL :
+											     name;
+}
+
+/* The swarm forgets a vanished folder as soon as no service uses it. */
+static int is_folder_gone(const struct state *s, const char *name)
+{
+	const struct volume_holder *home = volume_home(state_volume(s, name));
+
+	return !kept_is_tie(name) && (!home || vanished_is_holder(home));
+}
+
+static void move_binds(struct arena *a, struct container_spec *c, const char *from, const char *to)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (m->source && *m->source == '/' && kept_is_within(m->source, from))
+			m->source = arena_printf(a, "%s%s", to, m->source + strlen(from));
+	}
+}
+
+void moved_folders_follow(struct arena *a, const struct state *s, const struct service_spec *now,
+			  struct service_spec *former)
+{
+	struct container_spec *c = former->task_template.container_spec;
+	const struct labels folders = kept_folders(a, c);
+	const struct label *end = folders.items ? folders.items + folders.count : NULL;
+	int has_moved = 0;
+
+	for (const struct label *f = folders.items; f != end; f++)
+		has_moved |= is_folder_gone(s, f->key) && find_new_name(a, s, now, f);
+	if (!has_moved)
+		return;
+	c->labels = labels_without(a, &c->labels, FOLDERS_LABEL);
+	for (const struct label *f = folders.items; f != end; f++) {
+		const int follows = kept_is_tie(f->key) || is_folder_gone(s, f->key);
+		const char *name = follows ? find_new_name(a, s, now, f) : NULL;
+
+		if (name)
+			move_binds(a, c, kept_path(f->key), kept_path(name));
+		kept_add_folder(a, c, name ? name : f->key, f->value);
+	}
+}
