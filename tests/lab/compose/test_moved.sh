@@ -78,7 +78,8 @@ check "down" at disk/shop down
 
 # ---- two similar projects ----
 
-project origin/pair ./data:/data
+project origin/pair ./data:/data ./pages:/pages:ro
+mkdir pages && echo page >pages/index && ln -s index pages/home # a link keeps the folder a bind
 sed -i 's/restart: always/&, deploy: {update_config: {failure_action: rollback, monitor: 5s}}/' compose.yml && commit .
 rows_of() { at "$1" exec -T app cat /data/rows; }
 for name in one two; do
@@ -88,6 +89,7 @@ check "both move while they run" on_host "mv p q"
 check "  one follows" eval 'at q/one up -d --wait && is one rows_of q/one'
 check "  the other's first release fails" eval 'on_host "sed -i s/sleep/missing/ q/two/compose.yml" && exits 1 at q/two up -d --wait'
 check "  and is undone on the moved data" eventually 30 is two rows_of q/two
+check "  with the moved files that it only reads" is page at q/two exec -T app cat /pages/home
 check "  not on a new folder" not x 1 test -e $TOP/p/two
 check "both end" eval 'at q/one down && at q/two down'
 
