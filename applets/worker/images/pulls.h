@@ -12,10 +12,9 @@
  * An update of the service repeats a failed pull at once. Until a pull succeeds, a task is rejected
  * if no node lends its image.
  *
- * Podman, and containerd's image store before Docker's API 1.53, do not show whether an image was
- * built or pulled. Unless the running swarmbox has pulled it, the node first asks the registry for
- * that image's digest, and pulls the tag only if the registry has it. image_settle judges the
- * answer.
+ * Podman and containerd's image store do not prove that an image was pulled. Unless swarmbox has
+ * pulled it, the node first asks the registry for that image's digest, and pulls the tag only if
+ * the registry has it. image_settle judges the answer.
  *
  * An image that remains in doubt serves, too, but the node asks again and `health` has a notice.
  * After about five minutes, the node stops asking until the next update, unless the engine answers
