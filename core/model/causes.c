@@ -40,8 +40,12 @@ int causes_await_timely_stop(uint64_t causes)
 
 uint64_t causes_to_store(uint64_t causes, uint32_t level)
 {
+	static const uint64_t known[] = { CAUSES_OF_LEVEL_2, CAUSES_OF_LEVEL_3, CAUSES_OF_LEVEL_5,
+					  CAUSES_OF_LEVEL_5 };
+
 	if (level < CAUSES_LEVEL || !causes)
 		return 0;
-	causes &= level == 2 ? CAUSES_OF_LEVEL_2 : level == 3 ? CAUSES_OF_LEVEL_3 : CAUSES_KNOWN;
+	level -= CAUSES_LEVEL;
+	causes &= level < sizeof(known) / sizeof(*known) ? known[level] : CAUSES_KNOWN;
 	return causes ? causes : CAUSE_OTHER;
 }

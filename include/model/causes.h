@@ -35,7 +35,10 @@ enum cause {
 	/* A task waits for the end of a container that may write to its volume or folder. */
 	CAUSE_WRITER_AWAITED = 1 << 12,
 	CAUSE_STOP_HANGS = 1 << 13, /* that container, or else the task's own, does not stop */
-	CAUSES_KNOWN = (1 << 14) - 1,
+	CAUSES_OF_LEVEL_5 = (1 << 14) - 1,
+	/* The scheduler's: it waits for the host or the neighbours that it needs (affinity.h). */
+	CAUSE_HOST_NEEDED = 1 << 14,
+	CAUSES_KNOWN = (1 << 15) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */

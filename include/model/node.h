@@ -98,6 +98,8 @@ struct node {
 	/* internal: the era in which the swarm has learned which volumes it holds; 0: never. An era
 	 * ends when the managers return to a backup, or continue without their majority. */
 	uint64_t counted_era;
+	/* Internal: during this drain, services that need the host may leave (model/affinity.h). */
+	int lifts_needs;
 };
 
 struct orchestration_config {

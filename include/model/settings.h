@@ -38,6 +38,7 @@
 #define TOGETHER_LABEL	       "swarmbox.volume.together"
 #define KEEP_LABEL	       "swarmbox.volume.keep"
 #define FOLDERS_LABEL	       "swarmbox.folders"
+#define NEEDS_LABEL	       "swarmbox.needs"
 #define ORIGIN_LABEL	       "swarmbox.origin"
 #define SOURCES_LABEL	       "swarmbox.sources"
 #define ONE_OFF_REMOVE_LABEL   "swarmbox.one-off.remove"
@@ -139,6 +140,7 @@ struct settings {
 	const char *schedule_zone;
 	int64_t volume_wait_ns; /* -1: no limit */
 	const char *together_volumes; /* see kept.h */
+	const char *needs; /* see affinity.h */
 	const char *origin; /* id of a node */
 	const char *sent_sources; /* see sent.h */
 	int64_t one_off_remove_ns; /* -1: never */

@@ -170,6 +170,9 @@ struct task {
 	/* struct mount, each with its volume's name as the source: it does not mount these volumes
 	 * itself, but must run where their data is */
 	struct list group_volumes;
+	/* Internal, for a project's tasks (model/affinity.h). Older tasks have neither. */
+	const char *needed_host;	/* id of the node that its service needs, or NULL */
+	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };
 

@@ -236,8 +236,11 @@ static uint64_t task_level(const struct pass *turn, const struct service *servic
 	uint32_t level = state_level(turn->state), needed = LEVEL_FIRST;
 	struct service_spec spec = service->spec;
 
-	if (labels_get(&spec.labels, TOGETHER_LABEL)) /* only the managers act on it */
+	/* Only the managers act on these two labels. */
+	if (labels_get(&spec.labels, TOGETHER_LABEL))
 		spec.labels = labels_without(turn->arena, &spec.labels, TOGETHER_LABEL);
+	if (labels_get(&spec.labels, NEEDS_LABEL))
+		spec.labels = labels_without(turn->arena, &spec.labels, NEEDS_LABEL);
 	if (level > LEVEL_FIRST)
 		needed = txn_spec_need(turn->arena, &spec).level;
 	if (needed == LEVEL_FIRST)

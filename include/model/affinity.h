@@ -1,0 +1,51 @@
+/* affinity.h - what a project's service needs of its place: the label NEEDS_LABEL. Pure.
+ *
+ * A compose file was written for one host, and no list has all the ways in which it relies on that.
+ * So a project stays on one host, its home, and `compose up` tells the managers which of a
+ * service's settings are not known to work elsewhere. Only the client reads a compose file, and
+ * only the managers place tasks (applets/manager/volumes/affinity/affinity.h).
+ *
+ * The label has a line for each need: the kind, what is shared, and the key with its value, with
+ * tabs between them. A service without a need has the line "nothing". A service without the label
+ * is placed as in Docker.
+ *
+ *	host		extra_hosts: dockerhost:172.17.0.1
+ *	neighbours	/var/log/proxy	volumes: /var/log/proxy:/log
+ *
+ * docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_MODEL_AFFINITY_H
+#define SB_MODEL_AFFINITY_H
+#include "model/service.h"
+
+enum { AFFINITY_LEVEL = 6 };
+
+enum affinity_kind {
+	AFFINITY_NOTHING,
+	AFFINITY_HOST, /* a single replica stays on its host; several each have their own */
+	AFFINITY_NETWORK, /* a network of the host: all replicas stay on that host */
+	AFFINITY_NEIGHBOURS, /* it runs with the services that share the same thing */
+	AFFINITY_ENGINE, /* it sees its host's containers or volumes, so it follows its project */
+	AFFINITY_KINDS,
+};
+
+struct affinity_need {
+	enum affinity_kind kind;
+	/* For AFFINITY_NEIGHBOURS, else "": an absolute path, which is also shared with the paths
+	 * within and around it; or any other name, such as "ipc" or "volume:shop_sockets". */
+	const char *shared;
+	const char *text; /* "KEY: VALUE", as in the file */
+};
+
+/* Returns 1 if the spec has the label. */
+int affinity_is_set(const struct service_spec *spec);
+/* Returns the spec's struct affinity_need, without AFFINITY_NOTHING; in a. An unknown kind counts
+ * as AFFINITY_HOST. */
+struct list affinity_read(struct arena *a, const struct service_spec *spec);
+/* Gives the spec the label with these needs, which may be none. */
+void affinity_write(struct arena *a, struct service_spec *spec, const struct list *needs);
+/* Returns the first need of that kind, or NULL. */
+const struct affinity_need *affinity_find(const struct list *needs, enum affinity_kind kind);
+/* Returns a need in `own` that shares something with one in `other`, or NULL. */
+const struct affinity_need *affinity_find_shared(const struct list *own, const struct list *other);
+#endif
