@@ -50,6 +50,7 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, fence_ms, "Fence", FIELD_U64, SINCE(3)),
 	ROW_TABLE(transfer, backup, "Backup", FIELD_POINTER, SINCE(3), &restic_order_table),
 	ROW(transfer, sources, "Sources", FIELD_STRINGS, SINCE(4)),
+	ROW(transfer, filled, "Filled", FIELD_STRINGS, SINCE(6)),
 	{ 0 },
 };
 const struct table transfer_table = {
@@ -72,6 +73,7 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, line, "Line", FIELD_U64, SINCE(4)),
 	ROW(session_holding, former_bytes, "FormerBytes", FIELD_U64, SINCE(5)),
 	ROW(session_holding, edited, "Edited", FIELD_STRINGS, SINCE(5)),
+	ROW_ENUM(session_holding, files, "Files", tie_files_names, SINCE(6)),
 	{ 0 },
 };
 const struct table session_holding_table = {

@@ -11,6 +11,7 @@ enum { ANONYMOUS_LEN = 64 }; /* hex digits */
 enum { DIGEST_SHIFT = 12 }; /* a JSON number holds the rest exactly */
 
 const char *const holder_standing_names[] = { "unsorted", "home", "own", "left", "doomed", NULL };
+const char *const tie_files_names[] = { "unknown", "filled", "bare", "unmounted", NULL };
 static const char *const loss_names[] = { "failover", "waited", "forgotten", "vanished", NULL };
 
 static const struct field holder_fields[] = {
@@ -29,6 +30,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, err, "Err", FIELD_STRING, OMIT),
 	ROW(volume_holder, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	ROW(volume_holder, edited, "Edited", FIELD_STRINGS, SINCE(5) | FIELD_INTERNAL),
+	ROW_ENUM(volume_holder, files, "Files", tie_files_names, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -116,6 +118,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, failed_at, "FailedAt", FIELD_TIME, OMIT),
 	ROW(volume, replaced, "Replaced", FIELD_U64, SINCE(5)),
 	ROW(volume, copy_wanted_at, "CopyWantedAt", FIELD_TIME, SINCE(5)),
+	ROW(volume, needs_files, "NeedsFiles", FIELD_BOOL, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,
@@ -353,6 +356,13 @@ void volume_strip_holding(struct session_holding *in)
 int volume_is_missing(const struct volume_holder *h)
 {
 	return h && h->err && h->standing < HOLDER_LEFT;
+}
+
+int volume_lacks_files(const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	return home && v->needs_files && home->files >= TIE_BARE;
 }
 
 int volume_is_rival(const struct volume_holder *h)

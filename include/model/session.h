@@ -92,11 +92,16 @@ struct transfer {
 	/* The peer is to become the home. Unless is_final, it gets only a draft, which it unpacks
 	 * beside the volumes by a TRANSFER_RESTORE of its own. */
 	int is_move;
-	struct list members;	/* struct transfer_member, for that job */
+	/* struct transfer_member, for that job. From level 6 also for the TRANSFER_RESTORE of a
+	 * folder or tie: the set's other folders that come from the same copy. */
+	struct list members;
 	int may_reverse;	/* the receiver may listen, and the sender dial */
 	struct strings kept;	/* TRANSFER_REMOVE: the node sets the slots that its duties need */
 	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
 	struct restic_order *backup;
+	/* The ties (kept.h) whose paths must have files on this node. In TRANSFER_KEEP: those that
+	 * have none yet. */
+	struct strings filled;
 };
 
 /* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
@@ -120,7 +125,8 @@ struct session_holding {
 	int is_refilled;	/* the user has replaced that folder by one with files */
 	uint64_t line;		/* of its mark */
 	uint64_t former_bytes;	/* the part of `bytes` in `displaced`; only in `stored` */
-	struct strings edited;	/* as in struct volume_holder */
+	struct strings edited;	/* as in struct volume_holder, like the next */
+	int files;
 };
 
 /* The last whole copy in a folder of the node's DATA/copies. */

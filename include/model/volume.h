@@ -22,6 +22,7 @@ enum {
 	VOLUME_OPTIONS_LEVEL = 3, /* likewise, the digests of their options */
 	FORMER_LEVEL = 4, /* likewise, a former copy beside the next one, and `line` */
 	REPLACED_LEVEL = 5, /* likewise, `replaced`, `copy_wanted_at` and `edited` */
+	TIE_FILES_LEVEL = 6, /* likewise, whether a tie's path has files; and nested folders move */
 	VOLUME_NAME_MAX = 255, /* a file's name */
 	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
 	VOLUME_HOLDERS_MAX = 2000,
@@ -47,6 +48,14 @@ enum holder_standing {
 	HOLDER_DOOMED, /* the node must delete it */
 };
 
+/* What a node finds at the path of a tie (kept.h). The swarm's own folders there do not count. */
+enum tie_files {
+	TIE_UNKNOWN, /* it is no tie, a boot empties it, or the node cannot tell */
+	TIE_FILLED,
+	TIE_BARE, /* it has no file, or is missing */
+	TIE_UNMOUNTED, /* likewise, and it leads to another disk than when it had files */
+};
+
 struct volume_holder {
 	const char *node_id; /* the node may have been removed */
 	const char *host; /* its hostname */
@@ -63,6 +72,7 @@ struct volume_holder {
 	uint64_t store; /* of the last list that had the volume: see struct session_holdings */
 	/* Of a project's `releases` (project.h): the versions whose file a task has changed. */
 	struct strings edited;
+	int files; /* enum tie_files */
 };
 
 /* The home must get its content before a task starts. */
@@ -147,10 +157,11 @@ struct volume {
 	 * its content; 0: never. */
 	uint64_t replaced;
 	int64_t copy_wanted_at; /* Unix ns: its set is copied at once until a copy is that new */
+	int needs_files; /* of a tie: its tasks have had files there, and start only with some */
 };
 
 extern const struct table volume_table, volume_find_table, volume_former_table, volume_holder_table;
-extern const char *const holder_standing_names[];
+extern const char *const holder_standing_names[], *const tie_files_names[];
 
 /* Writes the id of the volume with this name. */
 void volume_id(const char *name, char id[ID_LEN + 1]);
@@ -200,6 +211,8 @@ struct volume_mark volume_mark_of_holding(const struct session_holding *in);
 void volume_strip_holding(struct session_holding *in);
 /* Returns 1 if the holder's node lacks the data that the swarm counts on. h may be NULL. */
 int volume_is_missing(const struct volume_holder *h);
+/* Returns 1 for a tie whose home has no files, although its tasks need some. v may be NULL. */
+int volume_lacks_files(const struct volume *v);
 /* Returns 1 if the holder may have newer data than the home: the operator must choose. */
 int volume_is_rival(const struct volume_holder *h);
 /* Returns 1 if the holder is known to be empty. After a task has run there, the last report may be
