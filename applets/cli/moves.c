@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/placement_notes.h"
 #include "applets/cli/waiting.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -13,6 +14,7 @@ enum {
 	MOVE_BEGINS_MS = 3000,	/* the leader needs a moment to begin a volume's move */
 	MOVE_FAILS_MS = 20000,	/* after copies have failed for so long, the volume counts as
 				 * staying */
+	NEED_SETTLES_MS = 1000,	/* after a drain or a move, a task's cause may be an old one */
 };
 
 struct moves {
@@ -28,6 +30,8 @@ struct moves {
 	struct node_volumes volumes;	/* draining: the node's volumes, in `look` */
 	unsigned held;		/* draining: tasks that wait for one of them */
 	unsigned kept;		/* draining: tasks that run on, because such a volume cannot move */
+	struct strings needy;	/* draining: ids of the services that wait for a host, in `look` */
+	const char *runs_on;	/* rebalancing: the node of a task that should run, in `look` */
 	uint64_t copying_ms;	/* draining: when a volume was last on its way */
 	unsigned arrived, failed;	/* new tasks */
 	struct errmsg msg;
@@ -113,6 +117,11 @@ static int wait_for_moves(struct moves *m, int (*poll)(struct moves *m))
 
 /* ---- a drained node ---- */
 
+static int awaits_needed_host(const struct task *t)
+{
+	return task_is_active(t) && (causes_of_status(&t->status) & CAUSE_HOST_NEEDED);
+}
+
 /* Returns 1 if the slot of old has a newer task that should run and does not run yet; 0; or an
  * error. all: the n tasks of old's service. */
 static int awaits_successor(struct moves *m, const struct task *old, const struct task *all, int n)
@@ -130,7 +139,8 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 		if (t->slot != old->slot || t->meta.created_at <= old->meta.created_at ||
 		    (!task_is_active(t) && t->meta.updated_at < m->since_ns))
 			continue;	/* an earlier drain or update may have left failures */
-		show_new_task(m, t);
+		if (!awaits_needed_host(t))	/* the end of the drain names it */
+			show_new_task(m, t);
 		condition_add(&later, t);
 	}
 	const struct condition *c = later.slots;
@@ -141,6 +151,11 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 	    node_volumes_holds(&m->volumes, c->task)) {
 		m->held++;
 		return 0;
+	}
+	if (awaits_needed_host(c->task)) {
+		if (!strings_have(&m->needy, old->service_id))
+			m->needy = strings_with(&m->look, &m->needy, old->service_id);
+		return m->cli->now_ms(m->cli) < m->copying_ms + NEED_SETTLES_MS;
 	}
 	if (condition_has_failed(c) || m->failed > CONDITION_FAILURES * m->on_node)
 		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "
@@ -188,6 +203,7 @@ static int poll_drain(struct moves *m)
 	const int is_stuck = !moving && !is_down && (m->volumes.failing || m->volumes.copied);
 
 	m->held = m->kept = 0;
+	m->needy = (struct strings){ 0 };
 	if (count <= 0)
 		return count < 0 ? count : moving;
 	m->on_node = (unsigned)count;
@@ -226,6 +242,35 @@ static int is_leaving_data(struct moves *m)
 					     VOLUMES_LABEL)), "leave");
 }
 
+static void print_needy_services(struct moves *m)
+{
+	const struct json *all = m->needy.count ? placement_notes_read(m->cli) : NULL;
+
+	for (const struct json *s = json_first(all); s; s = json_next(s)) {
+		if (strings_have(&m->needy, json_text(&m->look, s, "ID")))
+			cli_printf(m->cli, CLI_ERR, "service %s waits: %s\n",
+				   json_text(&m->look, json_get(s, "Spec"), "Name"),
+				   placement_notes_hold(&m->look, s));
+	}
+}
+
+/* Names what the drained node still holds. Returns the exit status. */
+static int report_drain(struct moves *m)
+{
+	const int has_data = (m->volumes.count || m->held) && (m->kept || !is_leaving_data(m));
+
+	if (!has_data && !m->needy.count)
+		return 0;
+	if (has_data)
+		node_volumes_print(m->cli, &m->volumes);
+	print_needy_services(m);
+	(void)cli_fail(m->cli, "the node is drained, but services need %s: their tasks %s",
+		       has_data ? "the data on it" : "it",
+		       m->kept ? "run on there until it can move" :
+				 "wait until it is active again");
+	return MOVES_DATA_STAYS;
+}
+
 int moves_wait_drained(struct cli *cli, const char *node_id)
 {
 	struct moves m = { .cli = cli, .subject = node_id, .copying_ms = cli->now_ms(cli) };
@@ -236,13 +281,8 @@ int moves_wait_drained(struct cli *cli, const char *node_id)
 	if (cli_get(cli, &m.look, cli_path(&m.look, "/nodes/%s", node_id), &node, &m.msg) == 0)
 		(void)time_parse(json_string(json_get(node, "UpdatedAt")), &m.since_ns); /* or 0 */
 	status = wait_for_moves(&m, poll_drain);
-	if (status == 0 && (m.volumes.count || m.held) && (m.kept || !is_leaving_data(&m))) {
-		node_volumes_print(cli, &m.volumes);
-		(void)cli_fail(cli, "the node is drained, but services need the data on it: their "
-			       "tasks %s", m.kept ? "run on there until it can move" :
-						    "wait until it is active again");
-		status = MOVES_DATA_STAYS;
-	}
+	if (status == 0)
+		status = report_drain(&m);
 	arena_done(&m.look);
 	return status;
 }
@@ -260,7 +300,10 @@ static int poll_rebalancing(struct moves *m)
 		n = read_moving_tasks(m, "service", m->subject, &all);
 	if (n < 0)
 		return n;
+	m->runs_on = NULL;
 	for (int i = 0; i < n; i++) {
+		if (task_is_active(&all[i]))
+			m->runs_on = all[i].node_id;
 		if (all[i].meta.created_at > m->since_ns || all[i].status.state <= TASK_PENDING)
 			show_new_task(m, &all[i]);
 	}
@@ -268,6 +311,29 @@ static int poll_rebalancing(struct moves *m)
 		return errmsg_set(&m->msg, ERR_IO, "a new task of %s failed, so no further tasks "
 				  "move", m->subject);
 	return json_get(service, "RebalancingSince") != NULL;
+}
+
+/* "0 tasks moved" does not say why a project's single service stays. */
+static void explain_single(struct moves *m)
+{
+	const struct cli_request r = { .path = cli_path(&m->look, "/services/%s", m->subject) };
+	const struct json *service;
+	struct cli_answer answer;
+
+	if (cli_call(m->cli, &r, &m->look, &answer, &m->msg) < 0 ||
+	    cli_parse_shown(&m->look, answer.body, &service, &m->msg) < 0)
+		return;
+	const struct json *p = json_get(service, PLACEMENT_MEMBER);
+
+	if (!json_is_true(json_get(p, "IsSingle")))
+		return;
+	if (m->runs_on && slice_is(json_string(json_get(p, "HomeID")), m->runs_on))
+		cli_printf(m->cli, CLI_ERR, "%s is %s on %s, its project's home: %s\n", m->subject,
+			   m->arrived ? "now" : "already", json_text(&m->look, p, "Home"),
+			   json_text(&m->look, p, "HomeReason"));
+	else if (!m->arrived)
+		cli_printf(m->cli, CLI_ERR, "%s does not move: %s\n", m->subject,
+			   placement_notes_hold(&m->look, service));
 }
 
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
@@ -287,6 +353,8 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 		status = cli_failed(cli, &m.msg);
 	else if (!detach)
 		status = wait_for_moves(&m, poll_rebalancing);
+	if (status == 0 && !detach && !quiet)
+		explain_single(&m);
 	arena_done(&m.look);
 	if (status == 0 && detach)
 		cli_printf(cli, CLI_OUT, "%s\n", service);

@@ -247,7 +247,7 @@ static void note_waiting_tasks(const struct line *lines, size_t n, struct buf *n
 		const uint64_t causes = causes_of_status(&l->task.status);
 
 		if (!task_is_active(&l->task) || !l->task.status.err ||
-		    !(causes & (CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED)))
+		    !(causes & (CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_HOST_NEEDED)))
 			continue;
 		rows_add_text(notes, l->name);
 		buf_add_str(notes, " waits: ");

@@ -3,6 +3,7 @@
 
 #include "applets/cli/inspect.h"
 #include "applets/cli/moves.h"
+#include "applets/cli/placement_notes.h"
 #include "applets/cli/progress.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
@@ -169,7 +170,7 @@ struct remove_options {
 
 /* Reads the node's volumes, as far as the API tells. A dead manager that was just demoted needs a
  * moment to leave the Raft cluster. */
-static struct node_volumes prepare_removal(struct cli *cli, const char *name)
+static struct node_volumes prepare_removal(struct cli *cli, const char *name, const char **node_id)
 {
 	const uint64_t end_ms = cli->now_ms(cli) + WAITING_STALL_MS;
 	struct node_volumes volumes = { NULL };
@@ -181,6 +182,7 @@ static struct node_volumes prepare_removal(struct cli *cli, const char *name)
 			return volumes;
 	} while (n.spec.role == ROLE_WORKER && n.manager_status && n.status.state == NODE_DOWN &&
 		 cli->now_ms(cli) < end_ms && !cli->wait(cli, WAITING_PAUSE_MAX_MS));
+	*node_id = n.meta.id;
 	(void)node_volumes_read(cli, cli->arena, n.meta.id, &volumes, &ignored);
 	return volumes;
 }
@@ -197,7 +199,9 @@ static void print_node_warnings(struct cli *cli, struct slice body)
 
 static int remove_one_node(struct cli *cli, const char *name, int force)
 {
-	const struct node_volumes volumes = prepare_removal(cli, name);
+	const char *node_id = NULL;
+	const struct node_volumes volumes = prepare_removal(cli, name, &node_id);
+	const struct json *services = node_id ? placement_notes_read(cli) : NULL;
 	struct cli_request r = { .method = "DELETE" };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
@@ -208,6 +212,7 @@ static int remove_one_node(struct cli *cli, const char *name, int force)
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	print_node_warnings(cli, answer.body);
 	node_volumes_print_removed(cli, &volumes);
+	placement_notes_warn_lifted(cli, services, node_id, NULL);
 	return 0;
 }
 
@@ -254,7 +259,7 @@ static void apply_node_update(struct arena *a, const struct update_options *o,
 	}
 }
 
-static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
+static int send_spec(struct cli *cli, const struct node *n, int lifts_needs, struct errmsg *msg)
 {
 	struct cli_request r = { .method = "POST" };
 	struct cli_answer answer;
@@ -265,8 +270,9 @@ static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	model_encode(&w, &node_spec_table, MODEL_API, &n->spec);
-	r.path = arena_printf(cli->arena, "/nodes/%s/update?version=%llu", n->meta.id,
-			      (unsigned long long)n->meta.version);
+	r.path = arena_printf(cli->arena, "/nodes/%s/update?version=%llu%s", n->meta.id,
+			      (unsigned long long)n->meta.version,
+			      lifts_needs ? "&liftNeeds=1" : "");
 	r.body = buf_slice(&body);
 	err = cli_call(cli, &r, cli->arena, &answer, msg);
 	if (err == 0)
@@ -298,23 +304,31 @@ static int change_one_node(struct cli *cli, const char *name, const struct updat
 		if (has_role(o, &n))
 			return 1;
 		apply_node_update(cli->arena, o, &n.spec);
-		err = send_spec(cli, &n, msg);
+		err = send_spec(cli, &n, o->moves_volumes == OPTION_YES, msg);
 	}
 	return err;
 }
 
-/* Comes before the drain, so that the tasks run while their volumes are copied. Returns an exit
- * status. */
-static int move_volumes_away(struct cli *cli)
+/* The volumes move before the drain, so that the tasks run while their volumes are copied. A move
+ * takes its services' needs along, so these are read first. Returns an exit status. */
+static int evacuate_node(struct cli *cli, const struct update_options *o)
 {
+	const struct json *services = placement_notes_read(cli);
 	struct errmsg msg = { "" };
 	struct node n;
 	int result = get_node(cli, cli->args[0], &n, &msg);
 
 	if (result == 0)
 		result = node_volumes_move(cli, n.meta.id, &msg);
-	if (result <= 0)
-		return result < 0 ? cli_failed(cli, &msg) : 0;
+	if (result == 0)
+		result = change_one_node(cli, cli->args[0], o, &msg);
+	if (result == 0) {
+		placement_notes_warn_lifted(cli, services, n.meta.id, NULL);
+		return 0;
+	}
+	placement_notes_warn_left(cli, services);
+	if (result < 0)
+		return cli_failed(cli, &msg);
 	(void)cli_fail(cli, "the node is not drained, because services need data that cannot "
 		       "move: mend that, or omit --move-volumes");
 	return MOVES_DATA_STAYS;
@@ -333,12 +347,11 @@ static int update_node(struct cli *cli)
 	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count &&
 	    !o->heartbeat && !o->autonomous)
 		return cli_usage(cli, "no change is given: use at least one option");
-	const int status = o->moves_volumes == OPTION_YES ? move_volumes_away(cli) : 0;
+	const int status = o->moves_volumes == OPTION_YES ? evacuate_node(cli, o) :
+		change_one_node(cli, cli->args[0], o, &msg) < 0 ? cli_failed(cli, &msg) : 0;
 
 	if (status != 0)
 		return status;
-	if (change_one_node(cli, cli->args[0], o, &msg) < 0)
-		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
 	if (o->wait != OPTION_YES && o->moves_volumes != OPTION_YES)
 		return 0;
@@ -410,7 +423,7 @@ static const struct option update_options[] = {
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
 	ROW("move-volumes", OPTION_FLAG, moves_volumes,
-	    "With a drain: move the node's volumes and folders away, and wait", NULL),
+	    "With a drain: move all data and pinned services away, and wait", NULL),
 	ROW("role", OPTION_CHOICE, role, "Role of the node", roles),
 	ROW("wait", OPTION_FLAG, wait, "Wait until a drained node's tasks run elsewhere", NULL),
 	{ .name = NULL },

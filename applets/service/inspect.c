@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/cli/inspect.h"
+#include "applets/cli/placement_notes.h"
 #include "applets/service/run_flags.h"
 #include "applets/service/service.h"
 #include "base/cron.h"
@@ -224,6 +225,23 @@ static void put_next_run(struct buf *out, const struct service_spec *spec, int64
 	buf_printf(out, " Next run:\t%s\n", text);
 }
 
+static void put_affinity(struct arena *a, struct buf *out, const struct json *placement)
+{
+	static const struct {
+		char key[8], title[12];
+	} rows[] = { { "Hold", "Affinity:" }, { "WayOut", "Way out:" }, { "Apart", "Apart:\t" } };
+
+	if (json_get(placement, "Home"))
+		buf_printf(out, " Project home:\t%s (%s)\n", json_text(a, placement, "Home"),
+			   json_text(a, placement, "HomeReason"));
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		const char *text = json_text(a, placement, rows[i].key);
+
+		if (*text)
+			buf_printf(out, " %s\t%s\n", rows[i].title, text);
+	}
+}
+
 static int print_service(struct cli *cli, const struct json *object, struct buf *out,
 			 struct errmsg *msg)
 {
@@ -236,6 +254,8 @@ static int print_service(struct cli *cli, const struct json *object, struct buf 
 	t = &s.spec.task_template;
 	buf_printf(out, "ID:\t\t%s\nName:\t\t%s\n", s.meta.id ? s.meta.id : "",
 		s.spec.name ? s.spec.name : "");
+	/* Its lines are for the managers; "Placement" has what follows from them. */
+	s.spec.labels = labels_without(cli->arena, &s.spec.labels, NEEDS_LABEL);
 	print_labels(out, "Labels:", " ", &s.spec.labels);
 	put_mode(out, &s.spec.mode);
 	put_setting(out, "Autoscale", &s, AUTOSCALE_LABEL, "");
@@ -247,6 +267,7 @@ static int print_service(struct cli *cli, const struct json *object, struct buf 
 	buf_add_str(out, "Placement:\n");
 	if (t->placement)
 		print_strings(out, " Constraints:\t", &t->placement->constraints);
+	put_affinity(cli->arena, out, json_get(object, PLACEMENT_MEMBER));
 	put_update_config(out, "UpdateConfig", s.spec.update_config);
 	put_update_config(out, "RollbackConfig", s.spec.rollback_config);
 	if (t->container_spec)

@@ -3,6 +3,7 @@
 #include "applets/volume/change.h"
 #include <string.h>
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/placement_notes.h"
 #include "applets/cli/progress.h"
 #include "applets/volume/archive.h"
 #include "applets/volume/restarts.h"
@@ -163,6 +164,28 @@ static void tell_moved(struct cli *cli, const char *name, const char *to, const 
 			   name, to, from, name, from);
 }
 
+/* Follows a move that has begun. services: their placement before it. Returns the exit status. */
+static int follow_move(struct watch *w, const char *from, const struct json *services)
+{
+	struct cli *cli = w->cli;
+	const struct change_options *o = cli->options;
+	const struct strings users =
+		json_count(services) ? show_users_of_set(cli, w->name) : (struct strings){ 0 };
+	const int is_quiet = o->quiet == OPTION_YES;
+
+	placement_notes_warn_lifted(cli, services, NULL, &users);
+	const int status = o->detach == OPTION_YES ? 0 : watch_volume(w, judge_move);
+
+	if (status != 0 || o->detach == OPTION_YES)
+		return status;
+	for (uint32_t i = 0; !is_quiet && i <= w->others.count; i++)
+		tell_moved(cli, i ? w->others.items[i - 1] : w->name, w->host, from);
+	restarts_await_volume(cli, w->name, is_quiet);
+	if (!is_quiet)
+		placement_notes_name_away(cli, &users);
+	return 0;
+}
+
 int change_move(struct cli *cli)
 {
 	const struct change_options *o = cli->options;
@@ -170,10 +193,11 @@ int change_move(struct cli *cli)
 	int cancels = o->cancel == OPTION_YES, status = 0;
 	struct arena *a = cli->arena;
 	const struct json *answer = NULL;
-	const char *from;
 
 	if (cli->arg_count != (cancels ? 1 : 2))
 		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
+	const struct json *services = cancels ? NULL : placement_notes_read(cli);
+
 	if (post_wish(cli,
 		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1",
 					 node_volumes_ref(cli, a, w.name)) :
@@ -183,17 +207,10 @@ int change_move(struct cli *cli)
 		return cli_failed(cli, &w.msg);
 	w.node_id = json_text(a, answer, "NodeID");
 	w.host = json_text(a, answer, "Host");
-	from = json_text(a, answer, "From");
-	if (json_is_true(json_get(answer, "Unchanged"))) {
+	if (json_is_true(json_get(answer, "Unchanged")))
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
-	} else if (*w.node_id && o->detach != OPTION_YES) {
-		status = watch_volume(&w, judge_move);
-		for (uint32_t i = 0; status == 0 && o->quiet != OPTION_YES && i <= w.others.count;
-		     i++)
-			tell_moved(cli, i ? w.others.items[i - 1] : w.name, w.host, from);
-		if (status == 0)
-			restarts_await_volume(cli, w.name, o->quiet == OPTION_YES);
-	}
+	else if (*w.node_id)
+		status = follow_move(&w, json_text(a, answer, "From"), services);
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);
 	return status;

@@ -112,31 +112,10 @@ static void await_services(struct cli *cli, const struct strings *names, int is_
 	}
 }
 
-/* Adds the names of the volume's users. */
-static void add_users(struct arena *a, struct strings *names, const struct shown_volume *s)
-{
-	for (const struct json *u = json_first(json_get(s->json, "Users")); u; u = json_next(u)) {
-		const char *name = json_text(a, u, "Name");
-
-		if (!strings_have(names, name))
-			*names = strings_with(a, names, name);
-	}
-}
-
 void restarts_await_volume(struct cli *cli, const char *name, int is_quiet)
 {
-	struct errmsg ignored = { "" }; /* a volume that is gone has no users */
-	struct shown_volume s, other;
-	struct strings names = { 0 };
+	const struct strings names = show_users_of_set(cli, name);
 
-	if (show_read(cli, cli->arena, name, &s, &ignored) < 0)
-		return;
-	add_users(cli->arena, &names, &s);
-	for (uint32_t i = 0; i < s.v.set.count; i++) {
-		if (!slice_is(slice_of(s.v.name), s.v.set.items[i]) &&
-		    show_read(cli, cli->arena, s.v.set.items[i], &other, &ignored) == 0)
-			add_users(cli->arena, &names, &other);
-	}
 	await_services(cli, &names, is_quiet);
 }
 

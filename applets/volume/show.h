@@ -20,6 +20,9 @@ int show_details(struct cli *cli);
 /* Reads one volume into a. Errors as cli_get: ERR_NOT_FOUND for an unknown name. */
 int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
 	      struct errmsg *msg);
+/* Returns the names of the services that use the volume or the rest of its set, in the command's
+ * arena; none if the volume cannot be read. */
+struct strings show_users_of_set(struct cli *cli, const char *name);
 /* Returns ERR_UNSUPPORTED with msg if the managers lack the routes of volumes, which is another
  * cause of ERR_NOT_FOUND. Else returns 0 and leaves msg as it is. */
 int show_check_version(struct cli *cli, struct errmsg *msg);

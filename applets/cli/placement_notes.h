@@ -1,0 +1,26 @@
+/* placement_notes.h - prints why the managers keep a project's services where they are. Pure.
+ *
+ * The source is a service's member "SwarmboxPlacement" (docs/reference/api.md); no client decides a
+ * placement. The functions print on stderr, and nothing for a service without that member. `all`
+ * comes from placement_notes_read.
+ */
+#ifndef SB_APPLETS_CLI_PLACEMENT_NOTES_H
+#define SB_APPLETS_CLI_PLACEMENT_NOTES_H
+#include "applets/cli/cli.h"
+
+#define PLACEMENT_MEMBER "SwarmboxPlacement"
+
+/* Returns all services with their placement, ready to print, in the command's arena. Returns NULL
+ * if the managers do not answer: the command's own request then has the error. */
+const struct json *placement_notes_read(struct cli *cli);
+/* Returns "Hold: WayOut" of a service, in a; "" without the member. */
+const char *placement_notes_hold(struct arena *a, const struct json *service);
+/* Warns of each need that a node meets and that a service now loses. all: from before the change.
+ * node_id NULL: any node. names: the services that leave; NULL: all. */
+void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,
+				 const struct strings *names);
+/* Warns of each need whose service has left its node since `all` was read. */
+void placement_notes_warn_left(struct cli *cli, const struct json *all);
+/* Names the command that brings the other services of these services' projects home. */
+void placement_notes_name_away(struct cli *cli, const struct strings *names);
+#endif
