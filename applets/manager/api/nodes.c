@@ -6,6 +6,7 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/api/warnings.h"
+#include "model/affinity.h"
 
 /* The status message of a manager with OUTDATED_BINARY. */
 #define EARLY_MANAGER_MESSAGE "its swarmbox is too old: install this version there, and restart it"
@@ -259,6 +260,9 @@ enum api_outcome node_update(struct call *c)
 	audit_add_labels(c, &stored->spec.labels, &spec.labels);
 	node = *stored;
 	node.spec = spec;
+	node.lifts_needs = spec.availability == AVAILABILITY_DRAIN &&
+			   state_level(c->turn->state) >= AFFINITY_LEVEL &&
+			   (stored->lifts_needs || http_query_bool(c->query, "liftNeeds"));
 	node.manager_status = NULL;	/* older versions stored it */
 	txn_put(c->turn->txn, OBJECT_NODE, &node);
 	return warnings_reply(c, 200, "");

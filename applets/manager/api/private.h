@@ -56,6 +56,7 @@ struct call {
 	const struct traefik_shared *shared;	/* see deployed_shared */
 	const struct claims *claims;	/* see deployed_claims */
 	struct list covered;	/* cover_all, once a list of volumes has needed it */
+	struct pass *placement;	/* see placement_view */
 	/* For a part of a batch; else NULL: */
 	const struct state *before;	/* the state without the batch's changes */
 	const char *about;		/* precedes each error text */

@@ -3,6 +3,7 @@
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
+#include "applets/manager/api/placement.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/wishes.h"
@@ -120,6 +121,13 @@ static struct slice status_member(struct call *c, const struct service *s)
 				     n.desired, n.completed));
 }
 
+static struct slice join_members(struct call *c, struct slice a, struct slice b)
+{
+	if (!a.len || !b.len)
+		return a.len ? a : b;
+	return slice_of(arena_printf(c->turn->arena, "%.*s,%.*s", SLICE_ARGS(a), SLICE_ARGS(b)));
+}
+
 /* Writes the service with further members, or an empty slice. As in Docker, a service without ports
  * and networks has an endpoint without any settings. */
 static void put_service(struct call *c, struct body *b, const struct service *s, struct slice more)
@@ -130,8 +138,7 @@ static void put_service(struct call *c, struct body *b, const struct service *s,
 		e->spec.mode == ENDPOINT_VIP && !e->spec.extra.len;
 
 	if (is_empty)
-		more = slice_of(arena_printf(c->turn->arena, "\"Endpoint\":{\"Spec\":{}}%s%.*s",
-					     more.len ? "," : "", SLICE_ARGS(more)));
+		more = join_members(c, SLICE("\"Endpoint\":{\"Spec\":{}}"), more);
 	if (!knows_old_networks(c))
 		shown.spec.networks.count = 0;
 	body_object(b, &service_table, &shown, more);
@@ -159,6 +166,14 @@ static void write_with_status(struct call *c, struct body *b, const void *object
 		put_service(c, b, object, status_member(c, object));
 }
 
+static void write_with_placement(struct call *c, struct body *b, const void *object,
+				 const struct filters *f)
+{
+	if (is_service_listed(object, f))
+		put_service(c, b, object, join_members(c, status_member(c, object),
+						       placement_member(c, object)));
+}
+
 enum api_outcome service_list(struct call *c)
 {
 	static const char *const keys[] = { "name", "id", "label", "mode", "runtime", NULL };
@@ -166,6 +181,8 @@ enum api_outcome service_list(struct call *c)
 
 	if (filters_read(c, keys, &f) < 0)
 		return API_REPLIED;
+	if (http_query_bool(c->query, "placement"))
+		return listing_of(c, OBJECT_SERVICE, &f, write_with_placement);
 	return listing_of(c, OBJECT_SERVICE, &f, http_query_bool(c->query, "status") ?
 			    write_with_status : write_service);
 }
@@ -182,7 +199,7 @@ enum api_outcome service_inspect(struct call *c)
 	if (http_query_bool(c->query, "insertDefaults"))
 		service_spec_show_defaults(c->turn->arena, &shown->spec);
 	body_begin(&b);
-	put_service(c, &b, shown, (struct slice){ NULL, 0 });
+	put_service(c, &b, shown, placement_member(c, s));
 	return body_send(c, 200, &b);
 }
 

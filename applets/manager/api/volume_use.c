@@ -149,7 +149,7 @@ const struct task *volume_use_waiter(const struct state *s, const struct volume 
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
 
-	while (t && !volume_use_is_awaited(t))
+	while (t && (!volume_use_is_awaited(t) || mounted_is_followed(t, v->name)))
 		t = state_tasks_next(&it);
 	return t;
 }

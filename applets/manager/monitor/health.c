@@ -9,6 +9,7 @@
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/foreign.h"
 #include "applets/manager/api/level_rise.h"
+#include "applets/manager/api/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/monitor/affected.h"
 #include "applets/manager/monitor/backup_status.h"
@@ -365,8 +366,13 @@ static void judge_objects(struct findings *f, struct call *c)
 	identities_judge(c->turn, add_node_problem, f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f->object = e->key.data;
-		if (is_object_shown(f))
-			judge_service(f, c->api->monitor, state_entry(e));
+		if (!is_object_shown(f))
+			continue;
+		judge_service(f, c->api->monitor, state_entry(e));
+		const char *apart = affinity_report_apart(placement_view(c), state_entry(e));
+
+		if (apart)
+			f->volumes.found(f->volumes.context, HEALTH_NOTICE, "neighbours", apart);
 	}
 	if (!is_recovering)
 		image_rules_judge(&f->volumes, &f->object);

@@ -11,6 +11,7 @@
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
+#include "model/affinity.h"
 
 #define GRACE_NS	 (60 * SECOND_NS) /* for a copy that is due */
 #define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
@@ -140,7 +141,8 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 
 	if (other)
 		r->found(r->context, HEALTH_WARNING, "volume-options", other);
-	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count)
+	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count &&
+	    !affinity_is_set(&s->spec))
 		return 0;
 	settings = settings_of_service(&s->spec);
 	for (const struct task *t = state_service_tasks(r->turn->state, s->meta.id, &it); t;
@@ -155,7 +157,8 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
 		    !is_overdue && is_data_coming(r, t))
 			severity = HEALTH_NOTICE;
-		r->found(r->context, severity, "volume",
+		r->found(r->context, severity,
+			 t->status.causes & CAUSE_HOST_NEEDED ? "placement" : "volume",
 			 arena_printf(r->turn->arena, "%s.%ju waits: %s%s", s->spec.name, t->slot,
 				      t->status.err ? t->status.err : "its volume is elsewhere",
 				      describe_ages(r, t)));

@@ -4,6 +4,7 @@
  * will really go, and on which the asking task will fit; else the group would move forever. */
 #include "applets/manager/orchestrate/group_placing.h"
 #include <string.h>
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 
 /* ---- what all members need ---- */
@@ -66,6 +67,19 @@ static int add_member_needs(struct arena *a, struct task *whole, const struct ta
 	return fits;
 }
 
+/* A member that needs its host holds the whole group there. */
+static void confine_group(const struct placing *all, const struct group_needs *n)
+{
+	for (uint32_t i = 0; i < n->view->group.count; i++) {
+		const char *host = affinity_held_on(all->turn, n->view->group.members[i].service);
+
+		for (uint32_t k = 0; host && k < all->node_count; k++) {
+			if (strcmp(all->nodes[k].node->meta.id, host) != 0)
+				n->unfit[k].filter = FILTER_CONSTRAINT;
+		}
+	}
+}
+
 struct group_needs group_placing_begin(struct placing *all, const struct task *t)
 {
 	struct pass *turn = all->turn;
@@ -82,6 +96,8 @@ struct group_needs group_placing_begin(struct placing *all, const struct task *t
 	n.unfit = arena_array(a, all->node_count, sizeof(*n.unfit));
 	for (uint32_t k = 0; k < all->node_count; k++)
 		n.unfit[k].filter = FILTER_NONE;
+	if (!t->group_volumes.count)
+		confine_group(all, &n);
 	for (uint32_t i = 1; i < n.view->group.count; i++) {
 		const struct group_member *m = &n.view->group.members[i];
 		const struct service_pass sc = { .turn = turn, .service = m->service };
@@ -365,7 +381,8 @@ struct group_choice group_placing_narrow(struct placing *all, const struct group
 	struct arena *a = all->turn->arena;
 	const struct list shares = share_list(a, t->spec.container_spec);
 	struct joining j = { .all = all, .needs = needs, .task = t };
-	const struct list volumes = group_tasks_volumes(needs->view, t);
+	const struct list volumes =
+		group_tasks_volumes(all->turn, needs->view, t, &t->group_volumes);
 	const char *why;
 
 	if (!model_equal_lists(&mount_table, &volumes, &t->group_volumes))

@@ -1,5 +1,6 @@
 /* The places of a group, and what the control loops do for them. Implements group_tasks.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include <stdlib.h>
 #include <string.h>
@@ -289,7 +290,7 @@ static int compare_sources(const void *left, const void *right)
 	return strcmp(((const struct mount *)left)->source, ((const struct mount *)right)->source);
 }
 
-struct list group_tasks_volumes(const struct group_view *v, const struct task *t)
+static struct list list_member_volumes(const struct group_view *v, const struct task *t)
 {
 	struct list all = { NULL, 0 }, own;
 	struct task bare = *t;
@@ -317,6 +318,15 @@ struct list group_tasks_volumes(const struct group_view *v, const struct task *t
 				add_group_volume(a, &all, one->mount, one->name);
 		}
 	}
+	return all;
+}
+
+struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
+				const struct list *before)
+{
+	struct list all = list_member_volumes(v, t);
+
+	affinity_add_volumes(turn, t, before, &all);
 	if (all.count)
 		qsort(all.items, all.count, sizeof(struct mount), compare_sources);
 	return all;
@@ -340,7 +350,7 @@ static int is_home_of(struct service_pass *sc, const struct task *t, const char 
  * for the home of any other. */
 static void update_group_volumes(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	const struct list wanted = group_tasks_volumes(sc->group, t);
+	const struct list wanted = group_tasks_volumes(sc->turn, sc->group, t, &t->group_volumes);
 	struct task changed = *t;
 
 	changed.group_volumes = wanted;
@@ -401,8 +411,8 @@ void group_tasks_tend_slot(struct service_pass *sc, struct slot *slot)
 		slot_add(sc, slot, TASK_READY, sc->turn->wall_ns);
 		slot->move_to = NULL;
 		slot->busy = 1;
-	} else if (t && (sc->group || t->group_volumes.count) && !task_is_dead(t) &&
-		   !group_tasks_must_stop(sc->turn, sc->group, t)) {
+	} else if (t && (sc->group || t->group_volumes.count || sc->settings.needs) &&
+		   !task_is_dead(t) && !group_tasks_must_stop(sc->turn, sc->group, t)) {
 		update_group_volumes(sc, slot, t);
 	}
 }

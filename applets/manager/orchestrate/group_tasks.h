@@ -53,8 +53,10 @@ int group_tasks_can_lend(const struct task *t, int must_run);
 int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const struct task *t);
 /* Returns 1 if the member has tasks to place. */
 int group_tasks_is_counted(const struct group_member *m);
-/* Returns task.group_volumes for a task of the view's service. v may be NULL. */
-struct list group_tasks_volumes(const struct group_view *v, const struct task *t);
+/* Returns task.group_volumes for a task of the view's service, with those of its neighbours
+ * (volumes/affinity/affinity.h). v may be NULL. before: the volumes of its slot so far. */
+struct list group_tasks_volumes(struct pass *turn, const struct group_view *v, const struct task *t,
+				const struct list *before);
 
 /* These take a service pass, whose `group` may be NULL. */
 

@@ -11,6 +11,7 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/dependencies.h"
 #include "applets/manager/state/kept_specs.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 
 static int state_of_update(const struct service *s)
@@ -98,7 +99,7 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
-		if (!mounted_is_bound(s, spec, m) || !volume_home(v))
+		if (!mounted_is_bound(s, spec, m) || !volume_home(v) || m->is_followed)
 			continue;
 		if (v->copy || v->former || v->move || v->arrival)
 			return 0;
@@ -133,6 +134,8 @@ static int is_tied_by_service(struct pass *turn, const struct service *s, const 
 			 (state_of_update(s) == UPDATE_PAUSED && s->good_version);
 	const struct service_spec *fallback = may_return ? kept_specs_fallback(s) : NULL;
 
+	if (affinity_holds(turn, s, n) && (!fallback || affinity_may_hold(turn->arena, fallback)))
+		return 1;
 	return is_tied_by_spec(turn, &s->spec, n, t) &&
 	       (!fallback || is_tied_by_spec(turn, fallback, n, t));
 }
@@ -251,12 +254,16 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 			slot_desire(sc, slot, &changed, TASK_SHUTDOWN);
 			continue;
 		}
+		if (sc->settings.needs && !task_is_dirty(sc, t))
+			affinity_mark(sc->turn, &changed);
 		changed.may_restart_alone = keeping_may_restart_alone(sc, t);
 		changed.is_held = must_be_held(sc, t);
 		changed.dependencies = dependencies_of_task(sc->turn->state, sc->service, &changed,
 							    sc->turn->arena);
 		if ((changed.wish != t->wish || changed.is_held != t->is_held ||
 		     !strings_equal(&changed.dependencies, &t->dependencies) ||
+		     changed.follows_home != t->follows_home ||
+		     !slice_equal(slice_of(changed.needed_host), slice_of(t->needed_host)) ||
 		     changed.may_restart_alone != t->may_restart_alone) &&
 		    service_pass_room(sc, 1))
 			slot_put(sc, slot, &changed);

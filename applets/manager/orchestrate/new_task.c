@@ -4,6 +4,7 @@
 #include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/legacy.h"
 
 /* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
@@ -95,7 +96,9 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	t->desired_state = desired;
 	id_new(sc->turn->rng, id);
 	t->meta.id = id;
-	t->group_volumes = group_tasks_volumes(sc->group, t);
+	t->group_volumes = group_tasks_volumes(sc->turn, sc->group, t,
+					       &(slot->count ? slot->tasks[0] : t)->group_volumes);
+	affinity_mark(sc->turn, t);
 	if (state_level(sc->turn->state) >= IN_PLACE_LEVEL)
 		t->attempts_used = count_used_attempts(slot, t);
 	t->replaces = old ? old->meta.id : NULL;

@@ -7,6 +7,7 @@
 #include "applets/manager/pass/one_off.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/legacy.h"
 #include <stdio.h>
 #include <string.h>
@@ -118,6 +119,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	reconcile_note(&c->volumes, change, c->groups.has_groups);
 	group_changes_note(&c->groups, change);
+	c->affinity_due |= affinity_is_affected(change);
 	switch (change->kind) {
 	case OBJECT_SERVICE:
 		service_changed(c, change->id);
@@ -372,6 +374,7 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	turn->awaited = NULL;
 	turn->knows_awaited = 0;
 	turn->volume_users = NULL;
+	turn->residents = NULL;
 	turn->set_faults = &c->volumes.faults;
 	group_changes_flush(&c->groups, &c->queue, turn);
 	if (reconcile_run(&c->volumes, turn)) {
@@ -380,7 +383,9 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	}
 	if (c->nodes_changed)
 		all_services(c, turn->state);
-	c->nodes_changed = 0;
+	else if (c->affinity_due)
+		affinity_wake(turn, &c->queue);
+	c->nodes_changed = c->affinity_due = 0;
 	/* Of very many tasks, the first ones start while the others are still being created. */
 	if (c->queue.placeable && c->queue.waiting.count >= TXN_CHANGES_MAX / 2) {
 		uint32_t before = turn->txn->count;

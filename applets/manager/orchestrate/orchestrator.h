@@ -42,6 +42,7 @@ struct orchestrator {
 	char next_service[ID_LEN + 1];	/* private: the service to start with; "" = the first */
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */
+	int affinity_due;	/* private: see affinity_is_affected */
 	int nodes_changed;	/* private: check every service */
 	int networks_due;	/* private: a network may have lost its last task */
 	int payloads_due;	/* private: a secret or config may have lost its last task */

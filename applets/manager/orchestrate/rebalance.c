@@ -4,12 +4,14 @@
  *
  * A move is a start-first replacement (replace.h). Every move narrows a difference of two or more
  * between two branches of the placement preferences, or between two nodes of one branch, so the
- * moves end.
+ * moves end. A project's task that belongs on one node moves there instead (affinity.h).
  */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/placement/placing.h"
+#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/facts/bound.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 
@@ -32,6 +34,12 @@ struct past_moves {
 static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 {
 	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *staged = slot->staged;
+
+		if (replace_find_staged(slot))
+			return 0;
+		if (staged && staged->move_to && staged->meta.created_at > past->failed_ns)
+			past->failed_ns = staged->meta.created_at;
 		for (uint32_t i = 0; i < slot->count; i++) {
 			const struct task *t = slot->tasks[i];
 			int64_t moved_ns = t->move_to ? t->meta.created_at : 0;
@@ -100,6 +108,51 @@ static struct slot *choose_move(struct service_pass *sc, const struct placing *p
 	return slot;
 }
 
+/* Returns a slot whose task belongs on another node, with its move_to; or NULL. */
+static struct slot *choose_homing(struct service_pass *sc, int is_asked)
+{
+	for (struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *t = slot_active(slot);
+		const char *to = t ? affinity_destination(sc->turn, t, is_asked) : NULL;
+
+		if (!to || task_is_dirty(sc, t) || !bound_is_open(state_node(sc->turn->state, t->node_id)))
+			continue;
+		struct placing p;
+
+		placing_init(&p, sc->turn);
+		placing_group(&p, t);
+		const struct candidate *c = placing_find(&p, to);
+
+		placing_done(&p);
+		if (c->filter == FILTER_NONE && c->failures < FAILURES_MAX && !c->has_unfit_disk) {
+			slot->move_to = to;
+			return slot;
+		}
+		service_pass_wake(sc, sc->turn->wall_ns + MINUTE_NS);
+	}
+	return NULL;
+}
+
+/* Returns 0 if no task can go where it belongs. A single replica may not expect a twin, so the move
+ * has the order of the service's updates. */
+static int bring_task_home(struct service_pass *sc, int is_asked)
+{
+	const struct update_config *config = sc->service->spec.update_config;
+	struct slot *slot = choose_homing(sc, is_asked);
+
+	if (!slot)
+		return 0;
+	const int starts_first = config && config->order == ORDER_START_FIRST &&
+				 replace_may_start_first(sc->service, NULL) &&
+				 !affinity_is_confined(sc->turn, sc->service);
+
+	effects_log(sc->turn->fx, LOG_INFO, "rebalance: %s.%u goes home to node %s",
+		    sc->service->spec.name, (unsigned)slot->number, slot->move_to);
+	if (service_pass_room(sc, slot->count + 2))
+		replace_begin(sc, slot, starts_first ? ORDER_START_FIRST : ORDER_STOP_FIRST);
+	return 1;
+}
+
 /* Returns 0 if no move would spread the tasks more evenly. */
 static int move_one_task(struct service_pass *sc)
 {
@@ -109,6 +162,10 @@ static int move_one_task(struct service_pass *sc)
 	struct placing p;
 
 	if (sc->group)	/* it has joined one since the API's check */
+		return 0;
+	if (bring_task_home(sc, 1))
+		return 1;
+	if (affinity_is_confined(sc->turn, sc->service))
 		return 0;
 	placing_init(&p, sc->turn);
 	placing_group(&p, &model);
@@ -132,7 +189,7 @@ void rebalance_run(struct service_pass *sc)
 	int64_t rate = sc->settings.moves_per_minute, due;
 	struct past_moves past = { 0 };
 
-	if ((!rate && !s.rebalancing_since) ||
+	if ((!rate && !s.rebalancing_since && !sc->settings.needs) ||
 	    rebalance_check(&s.spec, NULL) < 0 ||
 	    update == UPDATE_UPDATING || update == UPDATE_ROLLBACK_STARTED ||
 	    txn_touches(sc->turn->txn, OBJECT_SERVICE, s.meta.id) || !is_at_rest(sc, &past) ||
@@ -145,9 +202,13 @@ void rebalance_run(struct service_pass *sc)
 		txn_put(sc->turn->txn, OBJECT_SERVICE, &s);
 		return;
 	}
-	due = time_after(past.last_ns, MINUTE_NS / (past.failed_ns == past.last_ns ? 1 : rate));
+	due = time_after(past.failed_ns, MINUTE_NS);
+	if (rate && past.last_ns > past.failed_ns)
+		due = time_after(past.last_ns, MINUTE_NS / rate);
 	if (sc->turn->wall_ns < due)
 		service_pass_wake(sc, due);
-	else
+	else if (rate)
 		(void)move_one_task(sc);
+	else
+		(void)bring_task_home(sc, 0);
 }

@@ -9,12 +9,19 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "model/doing.h"
 #include "model/interface.h"
 
 /* Why a slot needs another task. */
-enum replace_need { REPLACE_NOTHING, REPLACE_OUTDATED, REPLACE_LEAVER, REPLACE_STALLED };
+enum replace_need {
+	REPLACE_NOTHING,
+	REPLACE_OUTDATED,
+	REPLACE_LEAVER,
+	REPLACE_STALLED,
+	REPLACE_HOMING, /* rebalance.c has staged a successor where the task belongs */
+};
 
 /* ---- the old task ---- */
 
@@ -118,6 +125,15 @@ static int64_t stalls_at_ns(const struct service_pass *sc, const struct task *t)
 	return time_after(since_ns, REPLACE_STALL_NS);
 }
 
+static int is_homing(const struct service_pass *sc, const struct slot *slot, const struct task *t)
+{
+	const int is_asked = sc->service->rebalancing_since || sc->settings.moves_per_minute;
+
+	return slot->staged && slot->staged->move_to && !task_is_dirty(sc, t) &&
+	       slice_is(slice_of(affinity_destination(sc->turn, t, is_asked)),
+			slot->staged->move_to);
+}
+
 static enum replace_need find_need(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct update_status *update = sc->service->update_status;
@@ -138,6 +154,8 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 	if (stalls_at_ns(sc, t) && sc->turn->wall_ns >= stalls_at_ns(sc, t) &&
 	    !(slot->staged && task_is_dirty(sc, t)))
 		return REPLACE_STALLED;
+	if (is_homing(sc, slot, t))
+		return REPLACE_HOMING;
 	if (update && (update->state == UPDATE_PAUSED || update->state == UPDATE_ROLLBACK_PAUSED))
 		return REPLACE_NOTHING;
 	return task_is_dirty(sc, t) ? REPLACE_OUTDATED : REPLACE_NOTHING;
@@ -275,6 +293,8 @@ static const char *find_other_node(struct service_pass *sc, const struct task *t
 	const struct candidate *best = NULL;
 	struct placing p;
 
+	if (affinity_is_confined(sc->turn, sc->service))
+		return NULL;
 	placing_init(&p, sc->turn);
 	placing_group(&p, t);
 	for (const struct candidate *c = p.nodes; c < p.nodes + p.node_count; c++) {

@@ -9,6 +9,7 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/legacy.h"
 #include "model/interface.h"
@@ -106,24 +107,42 @@ static int is_freed_soon(const struct candidate *c, const struct task *former, c
 	       model_equal_lists(&port_config_table, &former->ports, &t->ports);
 }
 
-/* The same, but a project's task stays on its slot's node while that is fit: a compose file may
- * expect more of its host than it says. */
+/* Returns the last task of a project's slot if t may follow it on its node, now or soon. */
+static const struct task *find_former(struct scheduler *p, const struct task *t)
+{
+	const struct task *former = t->slot ? map_get(&p->former, key_of_slot(t)) : NULL;
+	const struct candidate *c = former ? placing_find(&p->nodes, former->node_id) : NULL;
+
+	if (!c || c->failures >= FAILURES_MAX || c->has_unfit_disk ||
+	    (t->move_to && strcmp(t->move_to, former->node_id) != 0))
+		return NULL;
+	return c->filter == FILTER_NONE || is_freed_soon(c, former, t) ? former : NULL;
+}
+
+/* The same, but a project's task goes where its needs say. Else it stays on its slot's node while
+ * that is fit: a compose file may expect more of its host than it says. */
 static struct candidate *choose_node(struct scheduler *p, struct task *t, const char **why,
 				     uint64_t *causes)
 {
-	const struct task *former = t->slot ? map_get(&p->former, key_of_slot(t)) : NULL;
-	struct candidate *c = former ? placing_find(&p->nodes, former->node_id) : NULL;
+	const struct task *former = find_former(p, t);
 	const char *asked = t->move_to;
+	struct candidate *c = placing_find(&p->nodes, former ? former->node_id : asked);
+	const struct affinity_choice choice =
+		affinity_choose(&p->nodes, t, former || (c && c->filter == FILTER_NONE) ? c : NULL);
 
-	if (!c || c->failures >= FAILURES_MAX || c->has_unfit_disk ||
-	    (asked && strcmp(asked, former->node_id) != 0))
-		return choose_any_node(p, t, why, causes);
-	if (is_freed_soon(c, former, t) && !mounted_has_any(t)) {
+	if (choice.why) {
+		*why = choice.why;
+		*causes = choice.causes;
+		return NULL;
+	}
+	if (!choice.node && former && c->filter != FILTER_NONE && !mounted_has_any(t)) {
 		*why = placing_explain(&p->nodes, c, 1);
 		*causes = placing_causes(c, 1);
 		return NULL;
 	}
-	t->move_to = former->node_id;	/* not stored: rebalancing would take it for a move */
+	/* Not stored: rebalancing would take it for a move. */
+	if (choice.node || former)
+		t->move_to = choice.node ? choice.node->node->meta.id : former->node_id;
 	c = choose_any_node(p, t, why, causes);
 	t->move_to = asked;
 	return c;
@@ -263,6 +282,7 @@ static const char *assign_task(struct scheduler *p, struct task *t, struct candi
 	t->status.message = t->node_id ? "scheduler confirmed task can run on preassigned node" :
 					 "scheduler assigned task to node";
 	placing_assign(&p->nodes, c, t);
+	affinity_note_assigned(p->turn, t);
 	if (t->home && strcmp(t->home, t->node_id) != 0 && !t->replaces &&
 	    !bound_volumes(p->turn->arena, p->turn->state, t).count)
 		effects_log(p->turn->fx, LOG_WARNING, "%s.%u leaves its volume on node %s",

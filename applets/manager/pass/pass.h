@@ -32,6 +32,7 @@ struct pass {
 	const struct node *awaited;	/* private, at first zero: see inventory_awaited */
 	int knows_awaited;
 	struct volume_users *volume_users;	/* likewise: see volumes/facts/users.h */
+	struct residents *residents;	/* likewise: see volumes/affinity/affinity.h */
 	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };
 

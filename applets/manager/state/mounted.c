@@ -63,6 +63,11 @@ static void add_mounted(struct arena *a, struct list *all, struct mounted one)
 	*LIST_AT(all, struct mounted, all->count++) = one;
 }
 
+static int is_followed_mount(const struct mount *m)
+{
+	return slice_is(slice_of(m->type), MOUNTED_FOLLOWED);
+}
+
 struct list mounted_by_task(struct arena *a, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
@@ -92,9 +97,21 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 
 		if (m->source)
 			add_mounted(a, &all,
-				    (struct mounted){ m->source, .mount = m, .is_of_group = 1 });
+				    (struct mounted){ m->source, .mount = m, .is_of_group = 1,
+						      .is_followed = is_followed_mount(m) });
 	}
 	return all;
+}
+
+int mounted_is_followed(const struct task *t, const char *name)
+{
+	for (uint32_t i = 0; i < t->group_volumes.count; i++) {
+		const struct mount *m = LIST_AT(&t->group_volumes, struct mount, i);
+
+		if (is_followed_mount(m) && slice_is(slice_of(m->source), name))
+			return 1;
+	}
+	return 0;
 }
 
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot)

@@ -11,12 +11,18 @@
 
 struct state;
 
+/* The type of a mount in task.group_volumes that the task only follows. */
+#define MOUNTED_FOLLOWED "followed"
+
 struct mounted {
 	const char *name; /* with its template evaluated */
 	char id[ID_LEN + 1]; /* volume_id(name) */
 	const struct mount *mount; /* borrowed from the task */
 	int is_of_slot; /* each slot has its own */
-	int is_of_group; /* only another member of its group mounts it (task.group_volumes) */
+	int is_of_group; /* only its group or a neighbour mounts it (task.group_volumes) */
+	/* Such a volume whose set does not know the task: the task stops, waits and starts for the
+	 * volume, but has no say in its copies, moves and failovers. */
+	int is_followed;
 };
 
 /* What the tasks of a spec leave on their nodes. */
@@ -34,7 +40,9 @@ const char *mounted_expand(struct arena *a, const struct task *t, const char *so
 int mounted_has_any(const struct task *t);
 /* Returns a list of struct mounted, each name once; in a. */
 struct list mounted_by_task(struct arena *a, const struct task *t);
-/* The same for the task that this slot of the service would get. */
+/* Returns 1 if the task only follows the volume with this name. */
+int mounted_is_followed(const struct task *t, const char *name);
+/* Like mounted_by_task, for the task that this slot of the service would get. */
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns the volume with this name in such a list, or NULL. */
 const struct mounted *mounted_find(const struct list *all, const char *name);

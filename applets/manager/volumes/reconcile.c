@@ -72,7 +72,7 @@ void reconcile_note(struct volume_control *c, const struct change *change, int h
 /* The scheduler has waited for this check, and restart.c may have to stop a task. */
 static void end_check(struct volume_control *c, struct pass *turn, const char *id)
 {
-	struct bound_tasks it = { 0 };
+	struct bound_tasks it = { .with_followers = 1 };
 	const struct task *t;
 
 	while ((t = bound_next(turn->arena, turn->state, id, &it))) {

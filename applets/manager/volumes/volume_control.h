@@ -8,6 +8,7 @@
  *	pinning.c    asks where a task with local data can start, and chooses a first home
  *	orders.c     adds the nodes' jobs to the plan of transfers
  *	legacy.c     the records of level 1, which has no volumes, and their adoption
+ *	affinity/    keeps a project on one host, and adds its neighbours to the sets
  *	facts/       questions that only read the state
  *
  * This folder calls only placement/, transfers/, pass/ and state/.

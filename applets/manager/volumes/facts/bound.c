@@ -196,6 +196,18 @@ int bound_to(struct arena *a, const struct state *s, const struct task *t, const
 	return has_volume(&all, id);
 }
 
+static void drop_followed(struct list *volumes)
+{
+	struct mounted *all = volumes->items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		if (!all[i].is_followed)
+			all[count++] = all[i];
+	}
+	volumes->count = count;
+}
+
 const struct task *bound_next(struct arena *a, const struct state *s, const char *volume_id,
 			      struct bound_tasks *it)
 {
@@ -204,6 +216,8 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 
 	for (it->has_begun = 1; t; t = state_tasks_next(&it->all)) {
 		it->volumes = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
+		if (!it->with_followers)
+			drop_followed(&it->volumes);
 		if (has_volume(&it->volumes, volume_id))
 			break;
 	}

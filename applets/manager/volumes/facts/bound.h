@@ -47,6 +47,7 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 					 const struct task *t, int *is_open);
 /* Visits the tasks that should run and are bound to the volume. `it` begins as { 0 }. */
 struct bound_tasks {
+	int with_followers; /* set: followed volumes count, too (struct mounted) */
 	struct list volumes; /* read: bound_volumes of the present task */
 	struct state_tasks all;
 	int has_begun;

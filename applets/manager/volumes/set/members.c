@@ -69,7 +69,8 @@ const char *members_own_user(const struct set_step *x, const struct volume *v, c
 		while (n < x->set->task_count && x->set->tasks[n] != t)
 			n++;
 		if (n == x->set->task_count && task_is_active(t) && task_occupies_node(t) &&
-		    strcmp(t->node_id, node_id) == 0 && state_service(x->state, t->service_id))
+		    strcmp(t->node_id, node_id) == 0 && state_service(x->state, t->service_id) &&
+		    !mounted_is_followed(t, v->name))
 			return arena_printf(x->arena, "service %s uses it on each node",
 					    t->service_name);
 	}

@@ -1,0 +1,47 @@
+/* Implements placement.h. */
+#include "applets/manager/api/placement.h"
+#include "applets/manager/volumes/facts/bound.h"
+
+struct pass *placement_view(struct call *c)
+{
+	if (!c->placement) {
+		c->placement = arena_new(c->turn->arena, sizeof(*c->placement));
+		*c->placement = (struct pass){ c->turn->state, .arena = c->turn->arena,
+					       .wall_ns = c->turn->wall_ns };
+	}
+	return c->placement;
+}
+
+struct slice placement_member(struct call *c, const struct service *s)
+{
+	struct affinity_report r;
+	struct body b;
+
+	if (!affinity_report(placement_view(c), s, &r))
+		return (struct slice){ NULL, 0 };
+	const struct label texts[] = {
+		{ "HomeID", r.home_id },
+		{ "Home", r.home_id ? bound_node_name(c->turn->state, r.home_id) : NULL },
+		{ "HomeReason", r.home_reason },
+		{ "Hold", r.hold },
+		{ "WayOut", r.way_out },
+		{ "HostNeed", r.host_need },
+		{ "NeededNodeID", r.needed_id },
+		{ "Apart", affinity_report_apart(placement_view(c), s) },
+	};
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		if (texts[i].value)
+			json_put_str(&b.w, texts[i].key, texts[i].value);
+	}
+	json_put_bool(&b.w, "IsSingle", r.is_single);
+	json_put_bool(&b.w, "Away", r.is_away);
+	json_close_object(&b.w);
+	const char *member = arena_printf(c->turn->arena, "\"SwarmboxPlacement\":%.*s",
+					  SLICE_ARGS(buf_slice(&b.text)));
+
+	buf_done(&b.text);
+	return slice_of(member);
+}

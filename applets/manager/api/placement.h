@@ -1,0 +1,12 @@
+/* placement.h - what the API says of a service's place (volumes/affinity/affinity.h). Pure. */
+#ifndef SB_APPLETS_MANAGER_API_PLACEMENT_H
+#define SB_APPLETS_MANAGER_API_PLACEMENT_H
+#include "applets/manager/api/private.h"
+#include "applets/manager/volumes/affinity/affinity.h"
+
+/* Returns the view for the questions of affinity.h. One view serves a whole request. */
+struct pass *placement_view(struct call *c);
+/* Returns the member "SwarmboxPlacement" as JSON text, in the call's arena; or the empty slice for
+ * a service without needs. */
+struct slice placement_member(struct call *c, const struct service *s);
+#endif

@@ -1,0 +1,92 @@
+/* affinity.h - keeps a project on one host, and its services with what they need. Pure.
+ *
+ * The problem. A compose file was written for one host. Its services may rely on that host, and on
+ * each other's files, in more ways than any list has. And a project on three hosts fails with each.
+ *
+ * The design. `compose up` stores each service's needs (model/affinity.h), and these files answer
+ * every question about them, from the state alone. The first of these that applies decides a
+ * task's node:
+ *
+ *	1. its data		as for any service: ../set/volume_set.h. A copy or a move takes the
+ *				service along, whatever else it needs of its host
+ *	2. its host		where it has first run with that need (task.needed_host)
+ *	3. its neighbours	the services with which it shares something
+ *	4. its last node	while that is fit
+ *	5. its project's home	only a preference, and only for a single replica or a job
+ *
+ * Neighbours need no mechanism of their own where they have data. Each task is also bound to the
+ * others' volumes (task.group_volumes), so all are one set, and wait and move together. But a set
+ * that fails over must not come to depend on a set that does not: the latter's tasks only follow
+ * its volumes (struct mounted), and wait if they cannot.
+ *
+ * A project's home is not stored, so it follows the data without anyone's help.
+ *
+ *	residents.c	the services with needs, and where each one is
+ *	home.c		a project's home
+ *	neighbours.c	who runs together, and the volumes that this adds to a task
+ *	choice.c	the node for a new task, and where a running task belongs
+ *	explain.c	the same in words
+ *
+ * A service without the label gets NULL, 0 or an empty result from each function. Results are in
+ * the turn's arena. This folder calls only ../facts/, placement/, pass/ and state/.
+ *
+ * docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_AFFINITY_H
+#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_AFFINITY_H
+#include "applets/manager/pass/pass.h"
+#include "applets/manager/pass/work_queue.h"
+
+struct placing;
+
+struct affinity_choice {
+	const struct candidate *node; /* NULL: the scheduler's other rules decide */
+	const char *why; /* the task must wait; else NULL */
+	uint64_t causes;
+};
+
+/* Chooses among the nodes as they are rated for t. kept: the node that t gets without these rules,
+ * because its slot is there or was sent there; or NULL. */
+struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
+				       const struct candidate *kept);
+/* Completes a task that has just got its node. The rest of the pass takes that node into
+ * account. */
+void affinity_note_assigned(struct pass *turn, struct task *t);
+/* Sets needed_host and follows_home of a new task, or of a running task of the present spec. */
+void affinity_mark(struct pass *turn, struct task *t);
+/* Returns the id of the host that the service needs, and leaves only after a command; or NULL. */
+const char *affinity_held_on(struct pass *turn, const struct service *s);
+/* Returns 1 if that, or a neighbour's such need, holds a service without data on this node. */
+int affinity_holds(struct pass *turn, const struct service *s, const struct node *n);
+/* Returns 1 if a service with this spec has a need that could. a: scratch memory. */
+int affinity_may_hold(struct arena *a, const struct service_spec *spec);
+/* Returns 1 if the service has a need of its host, or has neighbours. */
+int affinity_is_confined(struct pass *turn, const struct service *s);
+/* Returns the id of the node to which a running task without data should move, or NULL. is_asked:
+ * by an operator's rebalancing. */
+const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked);
+/* Adds the neighbours' volumes to those of t's group (struct mount). before: what t, or else the
+ * last task of its slot, is bound to so far. */
+void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+			  struct list *volumes);
+/* Returns 1 if the change may concern other services than its own. */
+int affinity_is_affected(const struct change *change);
+/* After such a change, adds those services to the queue. */
+void affinity_wake(struct pass *turn, struct work_queue *queue);
+
+/* What users read. Each text may be NULL, except `hold`. */
+struct affinity_report {
+	const char *home_id, *home_reason;
+	const char *hold; /* what decides the service's node, with the key and its value */
+	const char *way_out;
+	const char *host_need, *needed_id; /* a need that is not data, and the node that meets it */
+	int is_single;
+	int is_away; /* from its home, to which a rebalancing would bring it */
+};
+
+/* Returns 0 for a service without the label. */
+int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out);
+/* Returns a sentence with the command that brings the service to a neighbour from which it runs
+ * apart; or NULL. */
+const char *affinity_report_apart(struct pass *turn, const struct service *s);
+#endif

@@ -1,0 +1,293 @@
+/* The node for a new task, and where a running task belongs. Implements a part of affinity.h. */
+#include "applets/manager/volumes/affinity/private.h"
+
+static struct resident *resident_of(struct pass *turn, const struct task *t)
+{
+	return t->slot ? residents_find(turn, state_service(turn->state, t->service_id)) : NULL;
+}
+
+/* ---- a node that the task must have ---- */
+
+static const char *describe_closed(const struct node *n)
+{
+	if (!n)
+		return "that node was removed";
+	if (n->spec.availability == AVAILABILITY_DRAIN)
+		return "that node is drained";
+	if (n->spec.availability != AVAILABILITY_ACTIVE)
+		return "that node is paused";
+	return n->status.state == NODE_DOWN ? "that node is down" : "that node is not ready";
+}
+
+/* other: the neighbour that is there; NULL: the task needs the host itself. */
+static struct affinity_choice require_node(const struct placing *all, const struct resident *r,
+					   const char *node_id, const struct resident *other)
+{
+	const struct candidate *c = placing_find(all, node_id);
+	const int is_closed = !c || c->filter == FILTER_CLOSED;
+
+	if (c && c->filter == FILTER_NONE)
+		return (struct affinity_choice){ .node = c };
+	const char *what =
+		is_closed ? describe_closed(c ? c->node : NULL) : placing_explain(all, c, 1);
+
+	return (struct affinity_choice){
+		.why = other ? explain_neighbour(all->turn, r, other, what) :
+			       explain_host(all->turn, r, node_id, what),
+		.causes = is_closed ? CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED : placing_causes(c, 1),
+	};
+}
+
+/* The neighbour's data has failed over, or has followed a drain. */
+static struct affinity_choice stay_behind(struct pass *turn, const struct resident *r,
+					  const struct list *volumes, const char *pin)
+{
+	const struct mounted *m = volumes->items;
+
+	while (!m->is_followed)
+		m++;
+	const char *what = arena_printf(
+		turn->arena,
+		"its neighbour has gone to %s with volume %s; run 'swarmbox volume move %s %s'",
+		bound_node_name(turn->state, residents_locate(turn->state, volumes, 1)), m->name,
+		volume_argument(turn->arena, m->name), bound_node_name(turn->state, pin));
+
+	return (struct affinity_choice){ .why = explain_host(turn, r, pin, what),
+					 .causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED };
+}
+
+/* ---- a node that the task should have ---- */
+
+static int is_usable(const struct candidate *c)
+{
+	return c && c->filter == FILTER_NONE && c->failures < FAILURES_MAX && !c->has_unfit_disk;
+}
+
+/* A project's data that is yet to be placed should not come to lie on another node. */
+static uint32_t count_fitting_data(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	uint32_t count = 0;
+
+	for (const struct resident *o = r->first; o < r->end; o++)
+		count += o->volumes.count && !o->data_id && residents_fit(turn, o, node_id);
+	return count;
+}
+
+/* Returns a number that is higher for a better node. wanted may be NULL. */
+static uint64_t rate_candidate(struct pass *turn, struct resident *r, const struct candidate *c,
+			       const char *wanted)
+{
+	const char *id = c->node->meta.id;
+	const struct cluster *cluster = state_cluster(turn->state);
+	uint64_t rating = neighbours_count_fitting(turn, neighbours_find(turn, r), id);
+
+	rating = 2 * rating + (uint64_t)is_usable(c);
+	rating = 2 * rating + (uint64_t)is_same_node(id, wanted);
+	rating = (rating << 20) + count_fitting_data(turn, r, id);
+	return 2 * rating + !node_is_autonomous(c->node, &cluster->spec);
+}
+
+/* Returns the wanted node, unless another fits more neighbours or the task cannot run there. */
+static const struct candidate *choose_best(const struct placing *all, struct resident *r,
+					   const char *wanted)
+{
+	const struct candidate *best = placing_find(all, wanted);
+	uint64_t best_rating = 0;
+
+	if (is_usable(best) && neighbours_find(all->turn, r)->count == 1)
+		return best;
+	best = NULL;
+	for (const struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
+		if (c->filter != FILTER_NONE)
+			continue;
+		const uint64_t rating = rate_candidate(all->turn, r, c, wanted);
+
+		if (!best || rating > best_rating ||
+		    (rating == best_rating && placing_is_better(all, c, best))) {
+			best = c;
+			best_rating = rating;
+		}
+	}
+	return best;
+}
+
+static int fits_party(struct pass *turn, struct resident *r, const char *node_id)
+{
+	const struct party *p = neighbours_find(turn, r);
+
+	return neighbours_count_fitting(turn, p, node_id) == p->count;
+}
+
+/* For a task that nothing holds so far. */
+static struct affinity_choice choose_freely(const struct placing *all, struct resident *r,
+					    const struct task *t, const struct candidate *kept)
+{
+	struct pass *turn = all->turn;
+	const struct project_home *home = home_find(turn, r);
+	const struct candidate *at_home = placing_find(all, home->node_id);
+	const int is_alone = neighbours_find(turn, r)->count == 1;
+	const int has_new_need = r->host_need && !r->needed_id && !t->home;
+
+	if (has_new_need && residents_needs_host(r) && at_home && at_home->unfit == FILTER_NONE &&
+	    !residents_is_lifted(turn->state, home->node_id) && fits_party(turn, r, home->node_id))
+		return require_node(all, r, home->node_id, NULL);
+	if (kept && !(home->is_watched && r->is_single && is_usable(at_home)))
+		return (struct affinity_choice){ .node = NULL };
+	if (has_new_need && !home->refuge_id) /* a constraint only narrows its nodes */
+		return (struct affinity_choice){
+			.node = choose_best(all, r, settings_of_service(&r->service->spec).origin)
+		};
+	if (is_alone && !r->is_single && !r->host_need && !r->volumes.count)
+		return (struct affinity_choice){ .node = NULL };
+	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
+}
+
+/* Returns 1 if rebalance.c has sent the task to its move_to. */
+static int is_sent(struct pass *turn, const struct resident *r, const struct task *t)
+{
+	const char *home_id = home_find(turn, r)->node_id;
+
+	if (t->replaces && t->move_to && r->service->rebalancing_since)
+		return 1;
+	return is_same_node(t->move_to, home_id) && !neighbours_is_fixed(turn->state, r);
+}
+
+struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
+				       const struct candidate *kept)
+{
+	struct pass *turn = all->turn;
+	const struct state *s = turn->state;
+	struct resident *r = resident_of(turn, t);
+	const struct list volumes = r ? bound_volumes(turn->arena, s, t) : (struct list){ 0 };
+
+	if (!r || residents_locate(s, &volumes, 0))
+		return (struct affinity_choice){ .node = NULL };
+	const char *pin = residents_pin(s, r), *followed = residents_locate(s, &volumes, 1);
+	const struct resident *other = neighbours_beside(turn, r);
+	const int is_held = other && neighbours_is_fixed(s, other);
+
+	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since)
+		return stay_behind(turn, r, &volumes, pin);
+	if (followed)
+		return (struct affinity_choice){ .node = NULL };
+	if (is_sent(turn, r, t) && is_usable(placing_find(all, t->move_to)) && (pin || !is_held))
+		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
+	if (pin)
+		return require_node(all, r, pin, NULL);
+	/* An operator has given this service's data up, so that it runs again. */
+	if (other && !(t->home && !bound_is_open(state_node(s, neighbours_place(s, other)))))
+		return require_node(all, r, neighbours_place(s, other), other);
+	if (r->has_replicas && r->site_id && neighbours_find(turn, r)->count > 1)
+		return (struct affinity_choice){ .node = choose_best(all, r, r->site_id) };
+	return choose_freely(all, r, t, kept);
+}
+
+/* ---- the task's marks ---- */
+
+static void mark_at_node(const struct resident *r, struct task *t)
+{
+	t->needed_host = r->host_need ? t->node_id : NULL;
+	t->follows_home = !r->host_need;
+}
+
+void affinity_note_assigned(struct pass *turn, struct task *t)
+{
+	struct resident *r = resident_of(turn, t);
+
+	if (!r)
+		return;
+	mark_at_node(r, t);
+	r->needed_id = t->needed_host;
+	r->site_id = t->node_id;
+	r->lead_rating = 0;
+	if (r->volumes.count && !r->data_id && !t->replaces)
+		r->data_id = t->node_id;
+	home_forget(r);
+}
+
+/* A task from before the label follows its home only once it has been there. */
+void affinity_mark(struct pass *turn, struct task *t)
+{
+	struct resident *r = resident_of(turn, t);
+
+	if (!r)
+		return;
+	if (t->status.state < TASK_ASSIGNED)
+		t->needed_host = t->needed_host ? t->needed_host : r->needed_id;
+	else if (r->host_need || t->needed_host ||
+		 (!t->follows_home && is_same_node(t->node_id, home_find(turn, r)->node_id) &&
+		  !neighbours_apart(turn, r, t->node_id)))
+		mark_at_node(r, t);
+}
+
+/* ---- running tasks ---- */
+
+const char *affinity_held_on(struct pass *turn, const struct service *s)
+{
+	const struct resident *r = residents_find(turn, s);
+
+	return r ? residents_pin(turn->state, r) : NULL;
+}
+
+int affinity_holds(struct pass *turn, const struct service *s, const struct node *n)
+{
+	struct resident *r = residents_find(turn, s);
+
+	if (!r || r->volumes.count)
+		return 0;
+	const struct resident *held = residents_pin(turn->state, r) ? r : neighbours_lead(turn, r);
+
+	return held && is_same_node(residents_pin(turn->state, held), n->meta.id);
+}
+
+int affinity_may_hold(struct arena *a, const struct service_spec *spec)
+{
+	const struct list needs = affinity_read(a, spec);
+
+	return affinity_find(&needs, AFFINITY_HOST) || affinity_find(&needs, AFFINITY_NETWORK) ||
+	       affinity_find(&needs, AFFINITY_NEIGHBOURS);
+}
+
+int affinity_is_confined(struct pass *turn, const struct service *s)
+{
+	struct resident *r = residents_find(turn, s);
+
+	return r && (residents_needs_host(r) || neighbours_find(turn, r)->count > 1);
+}
+
+static const char *find_destination(struct pass *turn, struct resident *r, const struct task *t,
+				    int is_asked)
+{
+	const struct state *s = turn->state;
+	const struct resident *apart = neighbours_apart(turn, r, t->node_id);
+	const struct resident *beside = neighbours_beside(turn, r);
+	const char *pin = residents_pin(s, r);
+
+	if (apart)
+		return neighbours_place(s, apart);
+	if (pin && !is_same_node(pin, t->node_id)) /* its successor is prepared there */
+		return pin;
+	if (!r->is_single || (beside && neighbours_is_fixed(s, beside)))
+		return NULL;
+	const struct project_home *home = home_find(turn, r);
+
+	/* A service that needs its host only returns to the host that it was deployed to. */
+	if (pin && !is_same_node(home->node_id, settings_of_service(&r->service->spec).origin))
+		return NULL;
+	return (is_asked || home->is_watched) && fits_party(turn, r, home->node_id) ?
+		       home->node_id :
+		       NULL;
+}
+
+const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
+{
+	struct resident *r = t->follows_home || is_asked ? resident_of(turn, t) : NULL;
+
+	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
+	    r->group.count || mounted_has_any(t))
+		return NULL;
+	const char *to = find_destination(turn, r, t, is_asked);
+
+	return bound_is_open(state_node(turn->state, to)) && !is_same_node(to, t->node_id) ? to :
+											     NULL;
+}

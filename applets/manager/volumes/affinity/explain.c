@@ -1,0 +1,193 @@
+/* Says what decides a service's node. Implements the reports of affinity.h, and the explain part of
+ * private.h. A waiting task, a drain, `health`, `inspect` and the page all get these words. */
+#include "applets/manager/volumes/affinity/private.h"
+
+static const char *hold_of_host(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	return arena_printf(turn->arena, "it stays on %s for \"%.200s\"",
+			    bound_node_name(turn->state, node_id), r->host_need->text);
+}
+
+static const char *way_out_of_host(struct pass *turn, const char *node_id)
+{
+	const char *host = bound_node_name(turn->state, node_id);
+
+	return arena_printf(turn->arena,
+			    "if it can run elsewhere, drain %s with --move-volumes, or give it a "
+			    "placement constraint",
+			    host);
+}
+
+static const char *hold_of_neighbour(struct pass *turn, const struct resident *r,
+				     const struct resident *other)
+{
+	return arena_printf(turn->arena, "it stays with %s on %s for \"%.200s\"",
+			    other->service->spec.name,
+			    bound_node_name(turn->state, neighbours_place(turn->state, other)),
+			    neighbours_reason(r, other)->text);
+}
+
+static const char *way_out_of_data(struct pass *turn, const struct resident *r, const char *to)
+{
+	const struct state *s = turn->state;
+	const char *name = LIST_AT(&r->volumes, struct mounted, 0)->name;
+	const struct volume *v = state_volume(s, name);
+	const struct strings names = v && v->set.count ? v->set : (struct strings){ &name, 1 };
+	struct volume **members = arena_array(turn->arena, names.count, sizeof(struct volume *));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < names.count; i++) {
+		members[count] = (struct volume *)(uintptr_t)state_volume(s, names.items[i]);
+		count += members[count] != NULL;
+	}
+	return volume_advise_move(turn->arena, members, count,
+				  v ? v : &(struct volume){ .name = name }, to);
+}
+
+static const char *way_out_of_neighbour(struct pass *turn, const struct resident *other)
+{
+	if (other->data_id)
+		return way_out_of_data(turn, other, "NODE");
+	if (residents_pin(turn->state, other))
+		return arena_printf(turn->arena,
+				    "if both can run elsewhere, drain %s with --move-volumes",
+				    bound_node_name(turn->state, other->needed_id));
+	return "if they can run apart, give each a placement constraint";
+}
+
+const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,
+			 const char *what)
+{
+	return arena_printf(turn->arena, "%s: %s; %s", hold_of_host(turn, r, node_id), what,
+			    way_out_of_host(turn, node_id));
+}
+
+const char *explain_neighbour(struct pass *turn, const struct resident *r,
+			      const struct resident *other, const char *what)
+{
+	return arena_printf(turn->arena, "%s: %s; %s", hold_of_neighbour(turn, r, other), what,
+			    way_out_of_neighbour(turn, other));
+}
+
+static const char *hold_of_data(struct pass *turn, const struct resident *r)
+{
+	const struct mounted *m = r->volumes.items;
+	const char *path = kept_path(m->name), *target = m->mount->target;
+
+	return arena_printf(turn->arena, "it stays with its data%s%s for \"volumes: %s%s%s\"",
+			    r->data_id ? " on " : "",
+			    r->data_id ? bound_node_name(turn->state, r->data_id) : "",
+			    path ? path : m->name, target ? ":" : "", target ? target : "");
+}
+
+static const char *describe_free(struct pass *turn, const struct resident *r)
+{
+	const struct affinity_need *engine = affinity_find(&r->needs, AFFINITY_ENGINE);
+
+	if (r->service->spec.mode.global || r->service->spec.mode.global_job)
+		return "it runs on each node that fits";
+	if (r->has_replicas)
+		return "its replicas spread over the nodes";
+	if (!r->is_single)
+		return "its \"deploy.placement\" chooses its node";
+	if (engine)
+		return arena_printf(turn->arena, "it follows its project's home for \"%.200s\"",
+				    engine->text);
+	return "it needs nothing of its host, so it goes on elsewhere in a drain or an outage";
+}
+
+/* The order is that of affinity.h. */
+static void report_hold(struct pass *turn, struct resident *r, struct affinity_report *out)
+{
+	const struct resident *other = neighbours_beside(turn, r);
+	const char *pin = residents_pin(turn->state, r);
+
+	if (r->volumes.count) {
+		out->hold = hold_of_data(turn, r);
+		out->way_out = way_out_of_data(turn, r, "NODE");
+	} else if (pin) {
+		out->hold = hold_of_host(turn, r, pin);
+		out->way_out = way_out_of_host(turn, pin);
+	} else if (other) {
+		out->hold = hold_of_neighbour(turn, r, other);
+		out->way_out = way_out_of_neighbour(turn, other);
+	} else {
+		out->hold = describe_free(turn, r);
+	}
+}
+
+/* Returns the service's oldest task that runs, or NULL. */
+static const struct task *find_running_task(const struct state *state, const struct service *s)
+{
+	const struct task *found = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && task_occupies_node(t) && !in_place_is_at_rest(t) &&
+		    (!found || t->meta.created_at < found->meta.created_at))
+			found = t;
+	}
+	return found;
+}
+
+int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out)
+{
+	struct resident *r = residents_find(turn, s);
+
+	if (!r)
+		return 0;
+	const struct project_home *home = home_find(turn, r);
+	const struct task *t = find_running_task(turn->state, s);
+
+	*out = (struct affinity_report){ home->node_id, home->reason, .is_single = r->is_single };
+	report_hold(turn, r, out);
+	if (residents_needs_host(r)) {
+		out->host_need = r->host_need->text;
+		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;
+	}
+	out->is_away = t && is_same_node(affinity_destination(turn, t, 1), home->node_id);
+	return 1;
+}
+
+static const char *advise_gathering(struct pass *turn, const struct resident *r, const char *host)
+{
+	if (r->volumes.count)
+		return way_out_of_data(turn, r, host);
+	if (r->group.count || mounted_data(&r->service->spec.task_template) != DATA_NONE ||
+	    !r->service->spec.mode.replicated)
+		return arena_printf(turn->arena, "give it the constraint node.hostname==%s", host);
+	return arena_printf(turn->arena, "run 'swarmbox service rebalance %s'",
+			    r->service->spec.name);
+}
+
+/* Replicas may be apart from each other, too, so each task counts. */
+const char *affinity_report_apart(struct pass *turn, const struct service *s)
+{
+	struct resident *r = residents_find(turn, s);
+	struct state_tasks it;
+
+	if (!r || r->is_one_off || neighbours_find(turn, r)->count == 1)
+		return NULL;
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_is_active(t) || !task_occupies_node(t) || t->leaves_at ||
+		    in_place_is_at_rest(t))
+			continue;
+		const struct resident *other = neighbours_apart(turn, r, t->node_id);
+
+		if (!other)
+			continue;
+		const char *host =
+			bound_node_name(turn->state, neighbours_place(turn->state, other));
+
+		return arena_printf(turn->arena,
+				    "%s runs on %s, apart from %s on %s, although they share "
+				    "\"%.200s\": to gather them, %s",
+				    s->spec.name, bound_node_name(turn->state, t->node_id),
+				    other->service->spec.name, host,
+				    neighbours_reason(r, other)->text,
+				    advise_gathering(turn, r, host));
+	}
+	return NULL;
+}

@@ -1,0 +1,173 @@
+/* A project's home. Implements the home part of private.h.
+ *
+ * Easy to get wrong: tasks move to the home, and the home depends on where tasks are. So each rule
+ * must give the same node after such a move, and no two projects may follow each other. */
+#include "applets/manager/volumes/affinity/private.h"
+
+/* Each returns the node that one service speaks for, or NULL. */
+typedef const char *home_vote(struct pass *turn, const struct resident *r);
+
+static const struct volume *first_volume(const struct state *s, const struct resident *r)
+{
+	return r->volumes.count ?
+		       state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, 0)->id) :
+		       NULL;
+}
+
+static const char *vote_by_data(struct pass *turn, const struct resident *r)
+{
+	const struct volume *v = first_volume(turn->state, r);
+
+	if (v && v->move && v->move->to)
+		return v->move->to;
+	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
+}
+
+static const char *vote_by_need(struct pass *turn, const struct resident *r)
+{
+	return residents_pin(turn->state, r);
+}
+
+static const char *vote_by_origin(struct pass *turn, const struct resident *r)
+{
+	const char *origin = settings_of_service(&r->service->spec).origin;
+
+	if (!residents_needs_host(r) || !bound_is_open(state_node(turn->state, origin)))
+		return NULL;
+	return residents_fit(turn, r, origin) ? origin : NULL;
+}
+
+static int is_watcher(const struct resident *r)
+{
+	return affinity_find(&r->needs, AFFINITY_ENGINE) && r->service->spec.mode.replicated &&
+	       group_replicas(r->service) == 1 &&
+	       !labels_get(&r->service->spec.task_template.container_spec->labels, ONE_OFF_LABEL);
+}
+
+static int share_network(const struct service *a, const struct service *b)
+{
+	const struct list *own = &a->spec.task_template.networks;
+	const struct list *other = &b->spec.task_template.networks;
+
+	for (uint32_t i = 0; i < own->count * other->count; i++) {
+		if (strcmp(LIST_AT(own, struct network_target, i / other->count)->target,
+			   LIST_AT(other, struct network_target, i % other->count)->target) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Only an older watcher than the project's own counts. */
+static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
+{
+	const struct residents *x = residents_all(turn);
+	const struct resident *found = NULL;
+	int64_t oldest_ns = INT64_MAX;
+
+	for (const struct resident *own = r->first; own < r->end; own++) {
+		if (is_watcher(own) && own->service->meta.created_at < oldest_ns)
+			oldest_ns = own->service->meta.created_at;
+	}
+	for (struct resident *w = x->all; w < x->all + x->count; w++) {
+		if (w->service->meta.created_at >= oldest_ns || !is_watcher(w) ||
+		    !share_network(r->service, w->service) ||
+		    !neighbours_place(turn->state, residents_study(turn, w)))
+			continue;
+		found = w;
+		oldest_ns = w->service->meta.created_at;
+	}
+	return found ? neighbours_place(turn->state, found) : NULL;
+}
+
+static const char *vote_by_site(struct pass *turn, const struct resident *r)
+{
+	(void)turn;
+	return r->is_single ? r->site_id : NULL;
+}
+
+/* Only there do tasks see the changes of a read-only bind (model/sent.h). */
+static const char *vote_by_source(struct pass *turn, const struct resident *r)
+{
+	struct slice lines = slice_of(settings_of_service(&r->service->spec).sent_sources);
+	const struct node *n =
+		state_node(turn->state, arena_str(turn->arena, slice_cut(&lines, '\n')));
+
+	return bound_is_open(n) ? n->meta.id : NULL;
+}
+
+static const char *vote_by_peer(struct pass *turn, const struct resident *r)
+{
+	const struct volume *v = first_volume(turn->state, r);
+
+	return v && v->copy ? v->copy->peer : NULL;
+}
+
+/* Returns the node with the most votes, an open one first; or NULL. Of equal nodes, that with more
+ * of the project's tasks wins. */
+static const char *count_votes(struct pass *turn, const struct resident *r, home_vote *vote)
+{
+	const uint32_t count = (uint32_t)(r->end - r->first);
+	const char **votes = arena_array(turn->arena, count, sizeof(*votes));
+	const char *best = NULL;
+	uint64_t best_score = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		votes[i] = r->first[i].is_one_off ? NULL : vote(turn, &r->first[i]);
+	for (uint32_t i = 0; i < count; i++) {
+		uint64_t same = 0, tasks = 0;
+
+		if (!votes[i] || is_same_node(votes[i], best))
+			continue;
+		for (uint32_t k = 0; k < count; k++) {
+			same += is_same_node(votes[i], votes[k]);
+			tasks += is_same_node(votes[i], r->first[k].site_id);
+		}
+		same += bound_is_open(state_node(turn->state, votes[i])) ? count : 0;
+		if (same * (count + 1) + tasks > best_score) {
+			best = votes[i];
+			best_score = same * (count + 1) + tasks;
+		}
+	}
+	return best;
+}
+
+static const struct {
+	home_vote *vote;
+	const char *reason; /* NULL: it gives only a refuge */
+} home_rules[] = {
+	{ vote_by_data, "it has the project's data" },
+	{ vote_by_peer, NULL },
+	{ vote_by_need, "a service needs that host" },
+	{ vote_by_origin, "a service needs the host that you have deployed to" },
+	{ vote_by_watcher,
+	  "a service with the engine's socket shares the project's network there" },
+	{ vote_by_site, "the project runs there, and needs nothing of a host" },
+	{ vote_by_source, "it has the originals of the project's files" },
+};
+
+const struct project_home *home_find(struct pass *turn, const struct resident *r)
+{
+	if (r->first->home)
+		return r->first->home;
+	struct project_home *home = r->first->home = arena_new(turn->arena, sizeof(*home));
+
+	for (struct resident *one = r->first; one < r->end; one++)
+		home->is_watched |= is_watcher(residents_study(turn, one));
+	for (size_t i = 0; i < sizeof(home_rules) / sizeof(*home_rules) && !home->refuge_id; i++) {
+		const char *node_id = count_votes(turn, r, home_rules[i].vote);
+
+		if (!home->node_id && node_id && home_rules[i].reason) {
+			home->node_id = node_id;
+			home->reason = home_rules[i].reason;
+			home->is_watched |= home_rules[i].vote == vote_by_watcher;
+		}
+		if (bound_is_open(state_node(turn->state, node_id)))
+			home->refuge_id = node_id;
+	}
+	return home;
+}
+
+void home_forget(struct resident *r)
+{
+	r->first->home = NULL;
+}

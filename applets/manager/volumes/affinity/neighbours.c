@@ -1,0 +1,310 @@
+/* Who runs together, and the volumes that this adds to a task. Implements the neighbours part of
+ * private.h.
+ *
+ * Easy to get wrong: neighbours may be apart already, each with its data. To bind a task to both
+ * would stop it for good. So a task gains only the volumes on its own node, and keeps what it has. */
+#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/volumes/facts/users.h"
+
+/* ---- the party ---- */
+
+/* To gather replicas that have a volume on each node would hide data. */
+static int may_join(struct pass *turn, struct resident *r)
+{
+	const struct service_spec *spec = &residents_study(turn, r)->service->spec;
+
+	if (spec->mode.global || spec->mode.global_job || r->has_loose_data)
+		return 0;
+	return !kept_is_declined(spec->task_template.container_spec) &&
+	       !(r->has_replicas && kept_needs_spread(spec));
+}
+
+static void add_neighbour(struct pass *turn, struct party *p, struct resident *r)
+{
+	p->members = arena_grow(turn->arena, p->members, p->count, sizeof(struct resident *));
+	p->members[p->count++] = r;
+}
+
+static int is_member(const struct party *p, const struct resident *r)
+{
+	uint32_t i = 0;
+
+	while (i < p->count && p->members[i] != r)
+		i++;
+	return i < p->count;
+}
+
+/* The service of a `compose run` joins a party, but the party does not know it. */
+const struct party *neighbours_find(struct pass *turn, struct resident *r)
+{
+	if (r->party)
+		return r->party;
+	const struct residents *x = residents_all(turn);
+	struct party *p = r->party = arena_new(turn->arena, sizeof(*p));
+
+	add_neighbour(turn, p, r);
+	if (!affinity_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(turn, r))
+		return p;
+	for (uint32_t i = 0; i < p->count; i++) {
+		for (struct resident *o = x->all; o < x->all + x->count; o++) {
+			if (affinity_find_shared(&p->members[i]->needs, &o->needs) &&
+			    may_join(turn, o) && !o->is_one_off && !is_member(p, o))
+				add_neighbour(turn, p, o);
+		}
+	}
+	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
+		p->members[i]->party = p;
+	return p;
+}
+
+uint32_t neighbours_count_fitting(struct pass *turn, const struct party *p, const char *node_id)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < p->count; i++)
+		count += residents_fit(turn, p->members[i], node_id) != 0;
+	return count;
+}
+
+const struct affinity_need *neighbours_reason(const struct resident *r,
+					      const struct resident *other)
+{
+	const struct affinity_need *direct = affinity_find_shared(&r->needs, &other->needs);
+
+	for (uint32_t i = 0; i < r->party->count && !direct; i++) {
+		if (r->party->members[i] != r)
+			direct = affinity_find_shared(&r->needs, &r->party->members[i]->needs);
+	}
+	return direct ? direct : affinity_find(&r->needs, AFFINITY_NEIGHBOURS);
+}
+
+/* ---- who leads ---- */
+
+/* Of two neighbours, the one of lower rank goes to the other. */
+enum rank { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
+
+/* The label of any service of a volume counts for all of them. */
+static enum rank rank_data(struct pass *turn, const struct resident *r)
+{
+	int is_copied = 0, is_expendable = 1;
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const struct list users =
+			users_tasks(turn, LIST_AT(&r->volumes, struct mounted, i)->name);
+
+		for (uint32_t k = 0; k < users.count; k++) {
+			const struct task *t = *LIST_AT(&users, const struct task *, k);
+			const struct settings set = settings_of_service(
+				&state_service(turn->state, t->service_id)->spec);
+
+			is_copied |= set.copy_every_ns != 0;
+			is_expendable &= set.volume_wait_ns >= 0;
+		}
+	}
+	if (is_copied)
+		return RANK_COPIED_DATA;
+	return r->volumes.count && is_expendable ? RANK_EXPENDABLE_DATA : RANK_DATA;
+}
+
+const char *neighbours_place(const struct state *s, const struct resident *r)
+{
+	if (r->data_id)
+		return r->data_id;
+	return residents_pin(s, r) ? residents_pin(s, r) : r->site_id;
+}
+
+int neighbours_is_fixed(const struct state *s, const struct resident *r)
+{
+	return r->data_id || residents_pin(s, r);
+}
+
+/* Each member must arrive at the same order, or two of them would swap their nodes without end. */
+static uint64_t rate_lead(struct pass *turn, const struct party *p, const struct resident *r)
+{
+	const char *place = neighbours_place(turn->state, r);
+	const int is_home = is_same_node(place, home_find(turn, r)->node_id);
+	enum rank rank = residents_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
+
+	if (r->data_id)
+		rank = rank_data(turn, r);
+	return ((uint64_t)rank << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
+	       (uint64_t)is_home;
+}
+
+const struct resident *neighbours_lead(struct pass *turn, struct resident *r)
+{
+	const struct party *p = neighbours_find(turn, r);
+	const struct resident *best = NULL;
+	uint64_t best_rating = 0;
+
+	for (uint32_t i = 0; i < p->count && p->count > 1; i++) {
+		struct resident *o = p->members[i];
+
+		if (!residents_fit(turn, r, neighbours_place(turn->state, o)))
+			continue;
+		if (!o->lead_rating)
+			o->lead_rating = 1 + rate_lead(turn, neighbours_find(turn, o), o);
+		if (o->lead_rating > best_rating || (o->lead_rating == best_rating && o < best)) {
+			best = o;
+			best_rating = o->lead_rating;
+		}
+	}
+	return best;
+}
+
+const struct resident *neighbours_beside(struct pass *turn, struct resident *r)
+{
+	const struct resident *lead = neighbours_lead(turn, r);
+
+	for (uint32_t i = 0; lead == r && i < r->party->count; i++) {
+		const struct resident *o = r->party->members[i];
+
+		if (o != r && is_same_node(neighbours_place(turn->state, o),
+					   neighbours_place(turn->state, r)))
+			return o;
+	}
+	return lead == r ? NULL : lead;
+}
+
+const struct resident *neighbours_apart(struct pass *turn, struct resident *r, const char *node_id)
+{
+	const struct resident *lead = neighbours_lead(turn, r);
+
+	if (lead != r)
+		return lead && !is_same_node(neighbours_place(turn->state, lead), node_id) ? lead :
+											     NULL;
+	/* The lead itself must move if only another node fits all. */
+	for (uint32_t i = 0; i < r->party->count; i++) {
+		const struct resident *o = r->party->members[i];
+		const char *place = neighbours_place(turn->state, o);
+
+		if (!residents_fit(turn, o, node_id) &&
+		    neighbours_count_fitting(turn, r->party, place) == r->party->count)
+			return o;
+	}
+	return NULL;
+}
+
+/* ---- volumes ---- */
+
+static int share_volume(const struct resident *a, const struct resident *b)
+{
+	for (uint32_t i = 0; i < a->volumes.count; i++) {
+		if (mounted_find(&b->volumes, LIST_AT(&a->volumes, struct mounted, i)->name))
+			return 1;
+	}
+	return 0;
+}
+
+struct lending {
+	struct pass *turn;
+	const struct resident *borrower;
+	const struct list *before;
+	const char *node_id; /* from which the task may gain volumes, or NULL */
+	struct list *volumes;
+};
+
+static void lend_volumes(const struct lending *x, const struct resident *owner, int is_followed)
+{
+	for (uint32_t i = 0; i < owner->volumes.count; i++) {
+		const struct mounted *m = LIST_AT(&owner->volumes, struct mounted, i);
+		const struct volume_holder *home =
+			volume_home(state_find(x->turn->state, OBJECT_VOLUME, m->id));
+		struct mount lent = *m->mount;
+
+		if (!home || group_has_volume(x->volumes, m->name) ||
+		    !residents_fit(x->turn, x->borrower, home->node_id) ||
+		    !(is_same_node(home->node_id, x->node_id) ||
+		      group_has_volume(x->before, m->name)))
+			continue;
+		lent.source = m->name;
+		if (is_followed)
+			lent.type = MOUNTED_FOLLOWED;
+		x->volumes->items = arena_grow(x->turn->arena, x->volumes->items, x->volumes->count,
+					       sizeof(lent));
+		*LIST_AT(x->volumes, struct mount, x->volumes->count++) = lent;
+	}
+}
+
+/* Returns the node whose volumes the task may gain, or NULL. */
+static const char *find_lending_node(struct pass *turn, struct resident *r, const struct task *t,
+				     const struct list *of_group)
+{
+	const struct resident *lead = neighbours_lead(turn, r);
+	struct task bare = *t;
+
+	bare.group_volumes = *of_group;
+	const struct list own = bound_volumes(turn->arena, turn->state, &bare);
+
+	if (t->status.state >= TASK_ASSIGNED)
+		return t->node_id;
+	if (residents_locate(turn->state, &own, 0))
+		return residents_locate(turn->state, &own, 0);
+	if (neighbours_is_fixed(turn->state, r))
+		return neighbours_place(turn->state, r);
+	return lead ? lead->data_id : NULL;
+}
+
+void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
+			  struct list *volumes)
+{
+	struct resident *r = residents_find(turn, state_service(turn->state, t->service_id));
+
+	if (!r || !t->slot || r->is_one_off || neighbours_find(turn, r)->count == 1)
+		return;
+	const struct lending x = { turn, r, before, find_lending_node(turn, r, t, volumes),
+				   volumes };
+	const enum rank own = rank_data(turn, r);
+
+	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
+	for (enum rank rank = RANK_COPIED_DATA; rank >= own; rank--) {
+		const uint32_t count = volumes->count;
+
+		for (uint32_t i = 0; i < r->party->count; i++) {
+			const struct resident *o = r->party->members[i];
+
+			if (o != r && o->volumes.count && !share_volume(r, o) &&
+			    rank_data(turn, o) == rank)
+				lend_volumes(&x, o, rank > own);
+		}
+		if (volumes->count > count)
+			return;
+	}
+}
+
+/* ---- changes ---- */
+
+static const char *home_of_volume(const struct volume *v)
+{
+	return volume_home(v) ? volume_home(v)->node_id : "";
+}
+
+static int is_settled_task(const struct task *t)
+{
+	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
+	       task_occupies_node(t);
+}
+
+int affinity_is_affected(const struct change *change)
+{
+	const struct service *old = change->old, *s = change->object;
+
+	if (change->kind == OBJECT_VOLUME)
+		return strcmp(home_of_volume(change->old), home_of_volume(change->object)) != 0;
+	if (change->kind == OBJECT_TASK)
+		return is_settled_task(change->old) != is_settled_task(change->object);
+	return change->kind == OBJECT_SERVICE &&
+	       ((old && affinity_is_set(&old->spec)) || (s && affinity_is_set(&s->spec))) &&
+	       (!old || !s || old->spec_version != s->spec_version);
+}
+
+void affinity_wake(struct pass *turn, struct work_queue *queue)
+{
+	const struct residents *x = residents_all(turn);
+
+	for (struct resident *r = x->all; r < x->all + x->count; r++) {
+		if (residents_study(turn, r)->has_group_volumes ||
+		    neighbours_find(turn, r)->count > 1 || home_find(turn, r)->is_watched)
+			work_queue_add(queue, r->service->meta.id);
+	}
+}

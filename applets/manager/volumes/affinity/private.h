@@ -1,0 +1,114 @@
+/* private.h - shared by the files of this folder (affinity.h has the list). Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_PRIVATE_H
+#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_PRIVATE_H
+#include <stdbool.h>
+#include <string.h>
+#include "applets/manager/placement/placing.h"
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "model/affinity.h"
+#include "model/settings.h"
+
+struct project_home {
+	const char *node_id; /* NULL: the project has none yet. The node may be closed */
+	const char *reason;
+	const char *refuge_id; /* an open node for its services while that is closed; or NULL */
+	int is_watched; /* a service with the engine's socket must see all its containers */
+};
+
+/* A service with needs, in one pass. */
+struct resident {
+	const struct service *service;
+	const char *project;
+	struct list needs; /* struct affinity_need */
+	/* Its project's residents, which lie side by side. */
+	struct resident *first, *end;
+	struct project_home *home; /* of `first`; NULL until home_find */
+	struct party *party; /* NULL until neighbours_find */
+	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
+	/* The rest is zero until residents_study. */
+	int is_studied;
+	struct group group;
+	int is_one_off;
+	int has_replicas; /* several, or an autoscaled number */
+	int is_single; /* one replica or a job, and the file does not place it */
+	struct list volumes; /* struct mounted: its group's, with which all its replicas stay */
+	int has_loose_data; /* it has a volume on each node */
+	const char *data_id; /* the node of these volumes, or NULL */
+	const struct affinity_need *host_need; /* that all its replicas have; or NULL */
+	const char *needed_id; /* the node that has met this need so far, or NULL */
+	const char *site_id; /* of its newest task, unless that must leave; or NULL */
+	int has_group_volumes; /* one of its tasks has */
+};
+
+struct residents {
+	struct resident *all; /* sorted by project and name */
+	uint32_t count;
+};
+
+/* Neighbours, theirs, and so on. */
+struct party {
+	struct resident **members;
+	uint32_t count;
+};
+
+static inline bool is_same_node(const char *a, const char *b)
+{
+	return a && b && strcmp(a, b) == 0;
+}
+
+/* ---- residents.c ---- */
+
+const struct residents *residents_all(struct pass *turn);
+/* Returns the studied resident, or NULL. s may be NULL. */
+struct resident *residents_find(struct pass *turn, const struct service *s);
+/* Returns r. */
+struct resident *residents_study(struct pass *turn, struct resident *r);
+/* Returns 1 if the service has a need of its host that no constraint has lifted. */
+int residents_needs_host(const struct resident *r);
+/* Returns the node on which that need holds a service without data, or NULL. */
+const char *residents_pin(const struct state *s, const struct resident *r);
+/* Returns 1 if an operator lets services leave that node although they need it. */
+int residents_is_lifted(const struct state *s, const char *node_id);
+/* Returns 1 if the node has the labels, platform and devices for the service and its group. */
+int residents_fit(struct pass *turn, const struct resident *r, const char *node_id);
+/* Returns the node of the first of these volumes (struct mounted) that has data, or NULL.
+ * followed: 1 judges by the volumes that the task only follows, 0 by the others. */
+const char *residents_locate(const struct state *s, const struct list *volumes, int followed);
+
+/* ---- home.c ---- */
+
+const struct project_home *home_find(struct pass *turn, const struct resident *r);
+/* Lets home_find judge the project again. */
+void home_forget(struct resident *r);
+
+/* ---- neighbours.c ---- */
+
+/* Returns r's party, of which r is a member. */
+const struct party *neighbours_find(struct pass *turn, struct resident *r);
+/* Returns how many of its members the node fits. */
+uint32_t neighbours_count_fitting(struct pass *turn, const struct party *p, const char *node_id);
+/* Returns the node of a member's data, else of its pin, else its site; or NULL. */
+const char *neighbours_place(const struct state *s, const struct resident *r);
+/* Returns 1 if that place is more than a site. */
+int neighbours_is_fixed(const struct state *s, const struct resident *r);
+/* Returns the member, perhaps r itself, whose place r should have. NULL: r has no neighbours, or
+ * no member has a place that fits r. */
+const struct resident *neighbours_lead(struct pass *turn, struct resident *r);
+/* Returns another member at the lead's place, or NULL. */
+const struct resident *neighbours_beside(struct pass *turn, struct resident *r);
+/* Returns a neighbour at another place than node_id, to which r could come; or NULL. */
+const struct resident *neighbours_apart(struct pass *turn, struct resident *r, const char *node_id);
+/* Returns the need for which r runs with the other member. */
+const struct affinity_need *neighbours_reason(const struct resident *r,
+					      const struct resident *other);
+
+/* ---- explain.c ---- */
+
+/* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */
+const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,
+			 const char *what);
+const char *explain_neighbour(struct pass *turn, const struct resident *r,
+			      const struct resident *other, const char *what);
+#endif

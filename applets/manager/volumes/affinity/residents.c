@@ -1,0 +1,221 @@
+/* The services with needs, and where each one is. Implements the residents part of private.h.
+ *
+ * The state has no index of projects, so the first question of a pass lists them all. */
+#include <stdlib.h>
+#include "applets/manager/placement/needs.h"
+#include "applets/manager/volumes/affinity/private.h"
+#include "applets/manager/volumes/facts/origins.h"
+
+static const char *project_of(const struct service *s)
+{
+	const char *name = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+
+	return name ? name : s->meta.id;
+}
+
+static int compare_residents(const void *left, const void *right)
+{
+	const struct resident *a = left, *b = right;
+	const int order = strcmp(a->project, b->project);
+
+	return order ? order : strcmp(a->service->spec.name, b->service->spec.name);
+}
+
+static int has_needs(const struct state *state, const struct service *s)
+{
+	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec &&
+	       state_level(state) >= AFFINITY_LEVEL;
+}
+
+const struct residents *residents_all(struct pass *turn)
+{
+	if (turn->residents)
+		return turn->residents;
+	struct residents *x = turn->residents = arena_new(turn->arena, sizeof(*x));
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!has_needs(turn->state, s))
+			continue;
+		x->all = arena_grow(turn->arena, x->all, x->count, sizeof(*x->all));
+		x->all[x->count++] =
+			(struct resident){ s, project_of(s),
+					   .needs = affinity_read(turn->arena, &s->spec) };
+	}
+	if (x->count)
+		qsort(x->all, x->count, sizeof(*x->all), compare_residents);
+	for (uint32_t first = 0, end = 0; first < x->count; first = end) {
+		while (end < x->count && strcmp(x->all[end].project, x->all[first].project) == 0)
+			end++;
+		for (uint32_t i = first; i < end; i++) {
+			x->all[i].first = &x->all[first];
+			x->all[i].end = &x->all[end];
+		}
+	}
+	return x;
+}
+
+struct resident *residents_find(struct pass *turn, const struct service *s)
+{
+	if (!has_needs(turn->state, s) || !residents_all(turn)->count)
+		return NULL;
+	const struct resident key = { .service = s, .project = project_of(s) };
+	struct resident *r = bsearch(&key, turn->residents->all, turn->residents->count,
+				     sizeof(key), compare_residents);
+
+	return r ? residents_study(turn, r) : NULL;
+}
+
+/* ---- one service ---- */
+
+static int has_constraints(const struct service_spec *spec)
+{
+	return spec->task_template.placement && spec->task_template.placement->constraints.count;
+}
+
+static void study_spec(struct resident *r)
+{
+	const struct service_spec *spec = &r->service->spec;
+	const struct placement *p = spec->task_template.placement;
+
+	if (spec->mode.global || spec->mode.global_job)
+		return;
+	r->is_one_off = settings_of_container(spec->task_template.container_spec).is_one_off;
+	r->has_replicas = group_replicas(r->service) > 1 || settings_of_service(spec).autoscale.max;
+	r->is_single = !r->has_replicas && !has_constraints(spec) &&
+		       !(p && (p->preferences.count || p->max_replicas));
+	r->host_need = affinity_find(&r->needs, AFFINITY_NETWORK);
+	if (!r->host_need && !r->has_replicas)
+		r->host_need = affinity_find(&r->needs, AFFINITY_HOST);
+}
+
+/* s: the service itself, or another member of its group. */
+static void study_volumes(struct pass *turn, struct resident *r, const struct service *s)
+{
+	const struct list all = mounted_by_slot(turn->arena, s, 1);
+	const int slots_spread =
+		r->has_replicas && !kept_has_folders(s->spec.task_template.container_spec);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
+
+		if (!mounted_is_bound(turn->state, &s->spec, m)) {
+			r->has_loose_data |= !volume_is_shared(v);
+			continue;
+		}
+		if ((m->is_of_slot && slots_spread) || mounted_find(&r->volumes, m->name))
+			continue;
+		r->volumes.items =
+			arena_grow(turn->arena, r->volumes.items, r->volumes.count, sizeof(*m));
+		*LIST_AT(&r->volumes, struct mounted, r->volumes.count++) = *m;
+		if (!r->data_id && kept_path(m->name)) /* a new folder has its place already */
+			r->data_id = origins_first_home(
+				turn, s, v ? v : &(struct volume){ .name = m->name });
+	}
+}
+
+static int is_newer_task(const struct task *t, const struct task *other)
+{
+	return !other || t->meta.created_at > other->meta.created_at;
+}
+
+/* A task from before the label has neither mark: its node has met all its needs. */
+static int tells_of_host(const struct task *t)
+{
+	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))
+		return 0;
+	return t->needed_host || t->follows_home ||
+	       (t->node_id && !t->replaces && (bound_has_started(t) || task_occupies_node(t)));
+}
+
+static void study_tasks(struct pass *turn, struct resident *r)
+{
+	const struct task *told = NULL, *placed = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const int is_wanted =
+			task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
+
+		r->has_group_volumes |= t->group_volumes.count > 0;
+		if (t->desired_state != TASK_REMOVE && tells_of_host(t) && is_newer_task(t, told))
+			told = t;
+		if (is_wanted && task_occupies_node(t) && is_newer_task(t, placed) &&
+		    node_fitness(turn, t->node_id) == NODE_FITS)
+			placed = t;
+	}
+	if (told && r->host_need && !told->follows_home)
+		r->needed_id = told->needed_host ? told->needed_host : told->node_id;
+	r->site_id = placed ? placed->node_id : NULL;
+}
+
+struct resident *residents_study(struct pass *turn, struct resident *r)
+{
+	if (r->is_studied)
+		return r;
+	r->is_studied = 1;
+	r->group = group_find(turn->arena, turn->state, r->service);
+	study_spec(r);
+	study_volumes(turn, r, r->service);
+	for (uint32_t i = 1; i < r->group.count; i++)
+		study_volumes(turn, r, r->group.members[i].service);
+	if (residents_locate(turn->state, &r->volumes, 0))
+		r->data_id = residents_locate(turn->state, &r->volumes, 0);
+	study_tasks(turn, r);
+	return r;
+}
+
+const char *residents_locate(const struct state *s, const struct list *volumes, int followed)
+{
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const struct mounted *m = LIST_AT(volumes, struct mounted, i);
+		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
+		int is_open;
+		const struct volume_holder *h =
+			volume_home(v) ? volume_home(v) : bound_target(s, v, NULL, &is_open);
+
+		if (h && m->is_followed == followed)
+			return h->node_id;
+	}
+	return NULL;
+}
+
+int residents_needs_host(const struct resident *r)
+{
+	return r->host_need && !has_constraints(&r->service->spec);
+}
+
+int residents_is_lifted(const struct state *s, const char *node_id)
+{
+	return !state_node(s, node_id) || state_node(s, node_id)->lifts_needs;
+}
+
+const char *residents_pin(const struct state *s, const struct resident *r)
+{
+	if (!residents_needs_host(r) || r->volumes.count || r->has_loose_data)
+		return NULL;
+	return residents_is_lifted(s, r->needed_id) ? NULL : r->needed_id;
+}
+
+static int fits_service(struct pass *turn, const struct service *s, const struct node *n)
+{
+	const struct task_spec *spec = &s->spec.task_template;
+	const struct needs needs = needs_read(turn->arena, spec);
+
+	return bound_fits(turn->state, spec, n) && platforms_match(&needs.platform, n) &&
+	       !needs_missing(&needs, n) &&
+	       !needs_missing_network(turn->arena, turn->state, spec, n);
+}
+
+int residents_fit(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	const struct node *n = state_node(turn->state, node_id);
+	int fits = n && fits_service(turn, r->service, n);
+
+	for (uint32_t i = 1; i < r->group.count && fits; i++)
+		fits = fits_service(turn, r->group.members[i].service, n);
+	return fits;
+}
