@@ -115,7 +115,8 @@ static struct slot *choose_homing(struct service_pass *sc, int is_asked)
 		const struct task *t = slot_active(slot);
 		const char *to = t ? affinity_destination(sc->turn, t, is_asked) : NULL;
 
-		if (!to || task_is_dirty(sc, t) || !bound_is_open(state_node(sc->turn->state, t->node_id)))
+		if (!to || task_is_dirty(sc, t) ||
+		    !bound_is_open(state_node(sc->turn->state, t->node_id)))
 			continue;
 		struct placing p;
 

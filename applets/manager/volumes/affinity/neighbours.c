@@ -2,7 +2,8 @@
  * private.h.
  *
  * Easy to get wrong: neighbours may be apart already, each with its data. To bind a task to both
- * would stop it for good. So a task gains only the volumes on its own node, and keeps what it has. */
+ * would stop it for good. So a task gains only the volumes on its own node, and keeps what it
+ * has. */
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/users.h"
 
