@@ -1,6 +1,88 @@
 /* Implements peers.h. */
 #include "applets/manager/volumes/facts/peers.h"
+#include <string.h>
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "model/affinity.h"
+#include "model/settings.h"
+
+/* The other copied sets of a project that have the same home. */
+struct kin {
+	const struct task **tasks;
+	uint32_t count;
+	struct strings peers; /* ids of their nodes */
+	int has_changed; /* in this pass, so the state may not have a peer that was chosen */
+};
+
+/* Returns NULL for a service that is placed as in Docker. */
+static const char *project_of(const struct service *s)
+{
+	return s && affinity_is_set(&s->spec) ? revisions_stack_of(s) : NULL;
+}
+
+static int is_of_kin(const struct state *s, const struct service *other,
+		     const struct task *const *tasks, uint32_t count)
+{
+	int is_kin = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const char *project = project_of(state_service(s, tasks[i]->service_id));
+
+		if (strcmp(tasks[i]->service_id, other->meta.id) == 0)
+			return 0;
+		is_kin |= project && slice_is(slice_of(project_of(other)), project);
+	}
+	return is_kin;
+}
+
+static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
+		       const struct node *home)
+{
+	const struct list all = bound_volumes(turn->arena, turn->state, t);
+	const struct volume *v =
+		all.count ? state_volume(turn->state, LIST_AT(&all, struct mounted, 0)->name) :
+			    NULL;
+
+	if (!volume_home(v) || volume_home(v) != volume_holder(v, home->meta.id))
+		return;
+	k->tasks = arena_grow(turn->arena, k->tasks, k->count, sizeof(struct task *));
+	k->tasks[k->count++] = t;
+	k->has_changed |= turn->txn && txn_touches(turn->txn, OBJECT_VOLUME, v->meta.id);
+	if (v->copy && v->copy->peer)
+		k->peers = strings_with(turn->arena, &k->peers, v->copy->peer);
+}
+
+static struct kin find_kin(struct pass *turn, const struct node *home,
+			   const struct task *const *tasks, uint32_t count)
+{
+	const struct state *s = turn->state;
+	struct kin k = { .count = 0 };
+	struct state_tasks it;
+	int has_project = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		has_project |= project_of(state_service(s, tasks[i]->service_id)) != NULL;
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && has_project;
+	     e = map_next(e)) {
+		const struct service *other = state_entry(e);
+
+		if (!is_of_kin(s, other, tasks, count) ||
+		    !settings_of_service(&other->spec).copy_every_ns)
+			continue;
+		for (const struct task *t = state_service_tasks(s, other->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (task_is_active(t))
+				add_to_kin(turn, &k, t, home);
+		}
+	}
+	return k;
+}
+
+int peers_must_wait(struct pass *turn, const struct node *home, const struct task *const *tasks,
+		    uint32_t count)
+{
+	return find_kin(turn, home, tasks, count).has_changed;
+}
 
 int peers_need_another(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
 		       const struct volume_copy *copy, int64_t *wake_ns)
@@ -30,17 +112,34 @@ static int may_be_peer(const struct placing *all, const struct candidate *c,
 	       bound_all_fit(all->turn->state, tasks, count, c->node);
 }
 
+/* Room for the task counts most; then that the project could fail over whole. */
+static int rate_peer(const struct placing *all, const struct candidate *c, const struct kin *k)
+{
+	enum { FITS_KIN = 1, HAS_KIN = 2, PER_FILTER = 4 };
+
+	return (int)c->filter * PER_FILTER +
+	       (strings_have(&k->peers, c->node->meta.id) ? HAS_KIN : 0) +
+	       (bound_all_fit(all->turn->state, k->tasks, k->count, c->node) ? FITS_KIN : 0);
+}
+
 void peers_choose(struct placing *all, const struct node *home, const struct task *const *tasks,
 		  uint32_t count, struct volume_copy *copy)
 {
 	struct candidate *old = placing_find(all, copy->peer), *best = NULL;
+	const struct kin k = find_kin(all->turn, home, tasks, count);
+	int best_rating = 0;
 
 	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
-		if (c->node != home && may_be_peer(all, c, tasks, count) &&
-		    c->filter != FILTER_CLOSED &&
-		    (!best || c->filter > best->filter ||
-		     (c->filter == best->filter && placing_is_better(all, c, best))))
+		if (c->node == home || !may_be_peer(all, c, tasks, count) ||
+		    c->filter == FILTER_CLOSED)
+			continue;
+		const int rating = rate_peer(all, c, &k);
+
+		if (!best || rating > best_rating ||
+		    (rating == best_rating && placing_is_better(all, c, best))) {
 			best = c;
+			best_rating = rating;
+		}
 	}
 	if (!best && may_be_peer(all, old, tasks, count) && old->node != home)
 		return;

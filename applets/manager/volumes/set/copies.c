@@ -190,6 +190,10 @@ static void keep_peer(struct set_step *x, const struct node *home, uint32_t coun
 		(void)members_is_due(x, wake_ns); /* only for the next check */
 		return;
 	}
+	if (peers_must_wait(x->event->turn, home, set->tasks, count)) {
+		x->result.wake_ns = x->wall_ns;
+		return;
+	}
 	copies_retire(x);
 	placing_init(&all, x->event->turn);
 	placing_group(&all, &next);
