@@ -110,7 +110,8 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 enum api_outcome volumes_move(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
-	const char *ref = query_text(c, "node"), *why;
+	const char *trial = query_text(c, "try"), *why;
+	const char *ref = *trial ? trial : query_text(c, "node");
 	const struct volume_holder *from;
 	struct errmsg msg = { "" };
 	const struct node *to;
@@ -125,6 +126,9 @@ enum api_outcome volumes_move(struct call *c)
 	to = resolve(c, OBJECT_NODE, ref, &status, &msg);
 	if (!to)
 		return fail_text(c, status, "", &msg);
+	why = *trial ? refuse_move(c->turn->arena, c->turn->state, v, to) : NULL;
+	if (*trial)
+		return why ? fail(c, 409, "%s", why) : reply_to_move(c, v, to, 0);
 	from = volume_source(v);
 	if (from && strcmp(from->node_id, to->meta.id) == 0 && !v->move)
 		return reply_to_move(c, v, to, 0);

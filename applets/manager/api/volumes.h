@@ -34,7 +34,8 @@ enum api_outcome volumes_inspect(struct call *c);
  * also of a removed node. */
 
 /* POST /swarm/volumes/NAME/move?node=NODE -> {NodeID, Host, From, Unchanged}; or ?cancel=1. The
- * move has ended when the volume has neither Move nor Arrival; Err says why it has failed. */
+ * move has ended when the volume has neither Move nor Arrival; Err says why it has failed.
+ * ?try=NODE gives the same refusals, and begins no move. */
 enum api_outcome volumes_move(struct call *c);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
