@@ -228,6 +228,8 @@ void survey_volumes(struct job_volumes *volumes)
 		items[count] = (struct session_holding){ .name = folders.items[i] };
 		listed[count] = folders_find(volumes, folders.items[i]);
 		items[count].is_off_disk = folders_is_off_disk(volumes, folders.items[i]);
+		if (!job->order.measures)
+			items[count].files = folders_find_files(volumes, folders.items[i]);
 		folders_judge_replacement(volumes, &listed[count], &items[count]);
 		count += listed[count].exists || items[count].is_off_disk;
 	}

@@ -152,7 +152,7 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 		/* After a task has run there, the last report may be too old to tell. */
 		int is_marked = json_to_u64(json_get(h, "Generation"), &mark) == 0 && mark;
 		int has_data = (is_marked || !json_is_true(json_get(h, "Empty"))) &&
-			       !json_is_true(json_get(h, "Shared"));
+			       !json_is_true(json_get(h, "Shared")) && !kept_is_tie(s->v.name);
 
 		if (!is_home && member_is(h, "NodeState", "removed"))
 			continue;

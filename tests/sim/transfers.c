@@ -115,7 +115,10 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
 	if (!err && !job->what->image)
 		err = volume_jobs_receive(job->host, &job->order, job->sent);
-	end_sim_job(job, err, slice_of(arena_printf(&sim->data, "%ju", job->sent->step)));
+	const char *obstacle = volume_jobs_lack_files(job->host, job->what) ? " no files" : "";
+
+	end_sim_job(job, err,
+		    slice_of(arena_printf(&sim->data, "%ju%s", job->sent->step, obstacle)));
 }
 
 static uint64_t step_of_copy(const struct host *host, const struct transfer *x)

@@ -1,7 +1,7 @@
 /* Implements volume_jobs.h. */
 #include "volume_jobs.h"
 #include <string.h>
-#include "model/volume.h"
+#include "model/kept.h"
 #include "scenario.h"
 #include "witness.h"
 
@@ -27,6 +27,25 @@ static void raise_mark(const struct host *host, const struct transfer *x, struct
 {
 	volume->line = lineage_next_line(x, whole_mark(host, volume->name));
 	volume->mark = x->generation;
+}
+
+/* A tie's writes stand for the files at its path, which no job carries. */
+static int files_of_tie(const struct content *c)
+{
+	if (!kept_is_tie(c->name))
+		return TIE_UNKNOWN;
+	return c->last ? TIE_FILLED : TIE_BARE;
+}
+
+int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->filled.count; i++) {
+		const struct content *c = contents_find(host, x->filled.items[i]);
+
+		if (!c || !c->last)
+			return 1;
+	}
+	return 0;
 }
 
 static int has_older_mark(const struct host *host, const struct transfer *x)
@@ -126,6 +145,8 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 		return ERR_STALE;
 	if (!copy || copy->generation != job->what->generation)
 		return copy == sent ? ERR_CORRUPT : ERR_NO_COPY;
+	if (job->what->is_move && volume_jobs_lack_files(host, job->what))
+		return ERR_EXISTS;
 	if (host->is_full)
 		return ERR_FULL;
 	if (job->what->is_move && !job->what->is_final)
@@ -178,7 +199,8 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.step = whole_mark(host, volume->name).step,
 			.identity = whole_mark(host, volume->name).identity,
 			.line = volume->line,
-			.is_empty = !volume->last,
+			.is_empty = !volume->last || kept_is_tie(volume->name),
+			.files = files_of_tie(volume),
 			.is_shared = volume->is_shared,
 			.options = volume->options,
 			.bytes = job->measures ? bytes : NULL,
@@ -216,6 +238,11 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	if (contents_are_used(host, name, 1))
 		return ERR_IN_USE;
 	volume = contents_create(host, name);
+	if (kept_is_tie(name)) {
+		volume->mark = x->generation;
+		volume->step = volume->line = 0;
+		return 0;
+	}
 	struct displaced *former = arena_new(&host->sim->data, sizeof(*former));
 
 	*former = (struct displaced){ volume->displaced, x->generation, volume->last };
@@ -336,11 +363,19 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 	const struct transfer *x = job->what;
 
 	if (x->action == TRANSFER_LIST) {
+		for (uint32_t i = 0; i < x->marks.count; i++) {
+			const char *name = LIST_AT(&x->marks, struct volume_mark, i)->name;
+
+			if (kept_is_tie(name))
+				contents_create(host, name);
+		}
 		list_contents(host, job, out);
 		return 0;
 	}
 	if (has_newer_mark(host, job) || has_newer_copy(host, job))
 		return ERR_STALE;
+	if (volume_jobs_lack_files(host, x))
+		return x->action == TRANSFER_CHECK ? ERR_NO_VOLUME : ERR_EXISTS;
 	if (x->action == TRANSFER_CHECK)
 		return check_marks(host, x);
 	if (x->is_move)

@@ -14,4 +14,6 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 			const struct content_copy *sent);
 /* Any other action. TRANSFER_LIST appends its result to out. */
 int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out);
+/* Returns 1 if the host has no files for a tie that must have some. */
+int volume_jobs_lack_files(const struct host *host, const struct transfer *x);
 #endif

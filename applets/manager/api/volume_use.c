@@ -33,7 +33,20 @@ static int compare_users(const void *left, const void *right)
 	return strcmp(a->service->spec.name, b->service->spec.name);
 }
 
-struct list volume_use_users(struct arena *a, const struct state *s, const char *name)
+/* Returns 1 if the spec mounts a volume with just that name, of any driver. */
+static int has_plain_mount(const struct task_spec *spec, const char *name)
+{
+	const struct container_spec *c = spec->container_spec;
+
+	for (uint32_t i = 0; c && !kept_path(name) && i < c->mounts.count; i++) {
+		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->source), name))
+			return 1;
+	}
+	return 0;
+}
+
+static struct list list_users(struct arena *a, const struct state *s, const char *name,
+			      int of_any_driver)
 {
 	struct volume_user *all = NULL;
 	uint32_t count = 0;
@@ -45,7 +58,8 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 		uint64_t slot = 0;
 
 		if (!may_mount(&service->spec.task_template, name) ||
-		    !mounted_by_service(a, service, name, &slot))
+		    !(mounted_by_service(a, service, name, &slot) ||
+		      (of_any_driver && has_plain_mount(&service->spec.task_template, name))))
 			continue;
 		volume_id(name, m.id);
 		m.is_of_slot = slot != 0;
@@ -61,6 +75,33 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 	if (count > 1)
 		qsort(all, count, sizeof(*all), compare_users);
 	return (struct list){ all, count };
+}
+
+struct list volume_use_users(struct arena *a, const struct state *s, const char *name)
+{
+	return list_users(a, s, name, 0);
+}
+
+struct list volume_use_shown_users(struct arena *a, const struct state *s, const struct volume *v)
+{
+	return list_users(a, s, v->name, volume_is_shared(v));
+}
+
+/* The state has no index for the tasks of a volume whose data is on no node. */
+static int has_running_user(const struct state *s, const struct volume *v, const struct list *users)
+{
+	struct state_tasks it;
+
+	for (uint32_t i = 0; i < users->count && volume_is_shared(v); i++) {
+		const struct service *service = LIST_AT(users, struct volume_user, i)->service;
+
+		for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (task_occupies_node(t) && has_plain_mount(&t->spec, v->name))
+				return 1;
+		}
+	}
+	return 0;
 }
 
 const char *volume_use_names(struct arena *a, const struct list *users)
@@ -97,7 +138,8 @@ const char *volume_use_reason(struct arena *a, const struct state *s, const stru
 
 	if (t && t->status.err)
 		return t->status.err;
-	if (volume_home(v) && v->holders.count == 1 && !bound_is_lost(s, volume_home(v)))
+	if (volume_home(v) && v->holders.count == 1 && !bound_is_lost(s, volume_home(v)) &&
+	    !volume_lacks_files(v))
 		return NULL; /* the usual case, without loading the set */
 	return volume_use_ask(a, s, (struct set_event){ SET_WAIT, .volume = v->name }).wait;
 }
@@ -133,7 +175,8 @@ struct task_status volume_use_status(struct arena *a, const struct state *s, con
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 		const struct set_event event = { SET_WAIT, .volume = v ? v->name : NULL,
 						 .task = t };
-		const char *why = volume_is_missing(h) ? volume_use_ask(a, s, event).wait : NULL;
+		const int is_amiss = volume_is_missing(h) || volume_lacks_files(v);
+		const char *why = is_amiss ? volume_use_ask(a, s, event).wait : NULL;
 
 		if (!why)
 			continue;
@@ -178,7 +221,7 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 		return "waiting";
 	if (volume_is_missing(volume_home(v)))
 		return "lost";
-	if (bound_writer(s, v, NULL))
+	if (bound_writer(s, v, NULL) || has_running_user(s, v, users))
 		return "in use";
 	return users->count ? "stopped" : "unused";
 }

@@ -17,6 +17,8 @@ struct volume_user {
 /* Returns the services that mount the volume, or would after scaling up: struct volume_user,
  * sorted by name. */
 struct list volume_use_users(struct arena *a, const struct state *s, const char *name);
+/* The same for a list of volumes: also with the services that mount v by NFS, tmpfs or a driver. */
+struct list volume_use_shown_users(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns "db, etcd.2" for a list of struct volume_user; at most a few names. */
 const char *volume_use_names(struct arena *a, const struct list *users);
 /* Returns 1 if the task should run, and waits for the data of a volume. */

@@ -269,7 +269,7 @@ static void write_listed_volume(struct call *c, struct body *b, const void *obje
 
 	if (!filters_prefix(f, "name", v->name) || !is_on_listed_node(c->turn->state, v, f))
 		return;
-	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	users = volume_use_shown_users(c->turn->arena, c->turn->state, v);
 	if (has_listed_user(&users, f))
 		write_volume(c, b, v, &users);
 }
@@ -294,7 +294,7 @@ enum api_outcome volumes_inspect(struct call *c)
 	if (!v)
 		return API_REPLIED;
 	order_measuring(c, v);
-	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	users = volume_use_shown_users(c->turn->arena, c->turn->state, v);
 	body_begin(&b);
 	write_volume(c, &b, v, &users);
 	return body_send(c, 200, &b);

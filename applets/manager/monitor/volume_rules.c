@@ -8,6 +8,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/origins.h"
+#include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set_faults.h"
 #include "base/ascii.h"
@@ -52,6 +53,25 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
 	return 0;
 }
 
+/* Returns 1 if some of the tasks that share t's volumes mount a tie with files, and others do not.
+ * The others fail over even if the peer lacks those files. */
+static int may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
+{
+	const struct state *s = r->turn->state;
+	struct arena *a = r->turn->arena;
+	const struct list all = bound_volumes(a, s, t);
+	const struct volume *v =
+		all.count ? state_volume(s, LIST_AT(&all, struct mounted, 0)->name) : NULL;
+
+	for (uint32_t i = 0; v && i < v->set.count; i++) {
+		const struct volume *tie = state_volume(s, v->set.items[i]);
+
+		if (tie && tie->needs_files && users_do_without(a, s, &v->set, tie))
+			return 1;
+	}
+	return 0;
+}
+
 /* A copy may be late by one interval; after an error, only by the grace period. */
 static void judge_task_copy(const struct volume_rules *r, const struct service *s,
 			    const struct task *t, int64_t every_ns)
@@ -72,7 +92,10 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      give_copy_error(r, is_late ? "on" : "to", c)));
 	else if (c->obstacle && c->peer)
 		r->found(r->context, HEALTH_WARNING, "copy",
-			 arena_printf(r->turn->arena, "%s.%ju cannot fail over to %s%s",
+			 arena_printf(r->turn->arena, "%s%s.%ju cannot fail over to %s%s",
+				      may_fail_over_in_part(r, t) ?
+					      "a service that shares the volumes of " :
+					      "",
 				      s->spec.name, t->slot,
 				      volume_use_host(r->turn->state, NULL, c->peer),
 				      give_reason(r, c->obstacle)));
@@ -263,6 +286,9 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context,
 			 bound_writer(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
 			 "volume-missing", volume_use_reason(a, s, v));
+	else if (volume_lacks_files(v) && !v->arrival && !v->is_released &&
+		 !volume_use_waiter(s, v))
+		r->found(r->context, HEALTH_WARNING, "volume-missing", volume_use_reason(a, s, v));
 	if (v->holders.count > 1 && !volume_is_shared(v) && !question)
 		judge_replicas(r, v);
 	if (v->loss)

@@ -166,6 +166,8 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 			in->line = 0;
 		if (state_level(s) < REPLACED_LEVEL)
 			in->edited.count = 0;
+		if (state_level(s) < TIE_FILES_LEVEL || !kept_is_tie(in->name))
+			in->files = TIE_UNKNOWN;
 		event.volume = in->name;
 		event.holding = in;
 		agrees &= sort_holding(c, state_volume(s, in->name), event);

@@ -42,6 +42,8 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		if (x.level && v->copy && !x.fence_ms)
 			x.fence_ms = find_fence_ms(p, s, v);
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
+		if (v->needs_files && x.level >= TIE_FILES_LEVEL)
+			x.filled = strings_with(&p->arena, &x.filled, v->name);
 		if (!x.restores && v->generation > x.generation)
 			x.generation = v->generation;
 		legacy_complete_check(&p->arena, t, v, &x);
@@ -66,6 +68,8 @@ static void merge_keep(struct arena *a, struct map *kept, const struct set_order
 			arena_grow(a, all->volumes.items, all->volumes.count, sizeof(char *));
 		all->volumes.items[all->volumes.count++] = o->job.volumes.items[i];
 	}
+	for (uint32_t i = 0; i < o->job.filled.count; i++)
+		all->filled = strings_with(a, &all->filled, o->job.filled.items[i]);
 	for (uint32_t i = 0; i < o->job.marks.count; i++)
 		lineage_add(a, &all->marks, *LIST_AT(&o->job.marks, struct volume_mark, i));
 }

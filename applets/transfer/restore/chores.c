@@ -55,6 +55,20 @@ static void refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
 	}
 }
 
+/* A user may have emptied the path on purpose. The managers then withdraw their demand, so a start
+ * without them, which has no step, stops only at a missing disk. */
+static void require_tie_files(struct job_volumes *volumes)
+{
+	const struct transfer *x = volumes->job->order.what;
+
+	for (uint32_t i = 0; i < x->filled.count; i++) {
+		const int files = folders_find_files(volumes, x->filled.items[i]);
+
+		if (files == TIE_UNMOUNTED || (files == TIE_BARE && x->step))
+			job_fail(ERR_NO_VOLUME, "%s has no files", kept_path(x->filled.items[i]));
+	}
+}
+
 void chores_check(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
@@ -70,6 +84,7 @@ void chores_check(struct job_volumes *volumes)
 			folders_note_disk(volumes, x->volumes.items[i]);
 		}
 	}
+	require_tie_files(volumes);
 	rights_mark(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		struct job_volume *v = &volumes->items[i];

@@ -18,6 +18,7 @@
 #include "applets/transfer/restore/mirror.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/rights.h"
+#include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "io/file.h"
@@ -125,7 +126,8 @@ static void create_moving_volumes(struct job_volumes *volumes)
 	for (uint32_t i = 0; i < x->members.count; i++) {
 		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
 
-		chores_create(volumes, m->name, &m->labels);
+		if (!folders_find_outer(volumes, m->name))
+			chores_create(volumes, m->name, &m->labels);
 	}
 	job_volumes_find(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
@@ -156,7 +158,7 @@ void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		const char *name = unpack_volume_of(job, &e);
 
-		if (name)
+		if (name && !folders_find_outer(volumes, name))
 			prepare_volume(volumes, blocks, name, at, draft);
 	}
 }

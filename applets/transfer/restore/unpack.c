@@ -4,6 +4,7 @@
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/rights.h"
+#include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
 #include "base/bytes.h"
 #include "model/project.h"
@@ -84,6 +85,19 @@ static int is_wanted_copy(struct job_volumes *volumes, struct slice manifest)
 	return 0;
 }
 
+/* The outer folder has brought the content, from the same copy. */
+static void mark_carried_folder(struct job_volumes *volumes, const char *name)
+{
+	struct errmsg why;
+
+	job_volumes_find(volumes);
+	rights_mark(volumes);
+	const char *root = chores_outdated(volumes, name);
+
+	if (root && marks_write(volumes, root, 0, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 {
 	const struct transfer *x = volumes->job->order.what;
@@ -94,6 +108,10 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 
 	blocks_enter(blocks);
 	manifest = blocks_open(blocks);
+	if (is_alone && folders_is_carried(volumes, x->volumes.items[0])) {
+		mark_carried_folder(volumes, x->volumes.items[0]);
+		return;
+	}
 	if (is_alone && single_file_place(volumes, x->volumes.items[0]))
 		return;
 	if (is_alone && is_wanted_copy(volumes, manifest))

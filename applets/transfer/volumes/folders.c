@@ -18,6 +18,7 @@
 #include "applets/transfer/release/release_paths.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/probe.h"
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
@@ -28,6 +29,8 @@
 #include "model/project.h"
 
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
+/* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */
+enum { LIST_LOOK_MS = 1000, OTHER_LOOK_MS = 15000 };
 
 static int64_t quiet_ns; /* for has_just_changed */
 
@@ -139,23 +142,113 @@ static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
 
 void folders_note_disk(struct job_volumes *volumes, const char *name)
 {
-	const uint64_t disk = disks_identify(volumes->job, name);
+	const uint64_t disk = disks_identify(volumes->job, kept_path(name));
 	char bytes[sizeof(disk)];
 
 	bytes_put(bytes, sizeof(bytes), disk);
 	/* A full disk must not prevent the start. */
-	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(name))
+	if (disk != read_noted_disk(volumes, name) && !is_folder_hidden(kept_path(name)))
 		(void)file_write(path_in_record(volumes, name, "disk"),
 				 (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, NULL);
 }
 
 int folders_is_off_disk(struct job_volumes *volumes, const char *name)
 {
-	if (!read_noted_disk(volumes, name))
+	if (kept_is_tie(name) || !read_noted_disk(volumes, name))
 		return 0;
 	if (is_folder_hidden(name))
 		return host_root_find(name, NULL) == ERR_NOT_FOUND;
 	return read_noted_disk(volumes, name) != disks_identify(volumes->job, name);
+}
+
+struct tie_look {
+	struct job_volumes *volumes;
+	const char *name;
+};
+
+/* A container that sees the path only in the host's root cannot follow each link there. */
+static int look_at_tie(const void *context)
+{
+	const struct tie_look *look = context;
+	struct job_volumes *volumes = look->volumes;
+	struct arena *a = &volumes->job->arena;
+	const char *path = kept_path(look->name);
+	const int is_hidden = is_folder_hidden(path);
+	const char *root = is_hidden ? host_root_path() : "";
+	const char *seen = arena_printf(a, "%s%s", root, path);
+	const struct strings known = folders_names(volumes);
+	struct strings ours = { 0 };
+
+	if (is_hidden && (!*root || access(seen, F_OK) < 0))
+		return host_root_find(path, NULL) == ERR_NOT_FOUND ? TIE_BARE : TIE_UNKNOWN;
+	for (uint32_t i = 0; i < known.count; i++) {
+		if (*known.items[i] == '/')
+			ours = strings_with(a, &ours,
+					    arena_printf(a, "%s%s", root, known.items[i]));
+	}
+	if (probe_has_files(a, seen, &ours)) {
+		folders_note_disk(volumes, look->name);
+		return TIE_FILLED;
+	}
+	const uint64_t disk = is_hidden ? 0 : read_noted_disk(volumes, look->name);
+
+	return disk && disk != disks_identify(volumes->job, path) ? TIE_UNMOUNTED : TIE_BARE;
+}
+
+int folders_find_files(struct job_volumes *volumes, const char *name)
+{
+	const int is_list = volumes->job->order.what->action == TRANSFER_LIST;
+
+	if (!kept_is_tie(name) || kept_is_volatile(kept_path(name)))
+		return TIE_UNKNOWN;
+	return probe_within(is_list ? LIST_LOOK_MS : OTHER_LOOK_MS, look_at_tie,
+			    &(struct tie_look){ volumes, name });
+}
+
+/* Returns the order's volumes, and those that arrive with them. */
+static struct strings list_companions(struct job_volumes *volumes)
+{
+	const struct transfer *x = volumes->job->order.what;
+	struct strings all = x->volumes;
+
+	for (uint32_t i = 0; i < x->members.count && !x->is_move; i++)
+		all = strings_with(&volumes->job->arena, &all,
+				   LIST_AT(&x->members, struct transfer_member, i)->name);
+	return all;
+}
+
+const char *folders_find_outer(struct job_volumes *volumes, const char *name)
+{
+	const struct strings all = list_companions(volumes);
+
+	for (uint32_t i = 0; i < all.count && kept_path(name); i++) {
+		if (*all.items[i] == '/' && strcmp(all.items[i], name) != 0 &&
+		    kept_is_within(kept_path(name), all.items[i]))
+			return all.items[i];
+	}
+	return NULL;
+}
+
+/* Returns the folders that come with the order, and lie within that path. */
+static struct strings list_inner_folders(struct job_volumes *volumes, const char *path)
+{
+	const struct strings all = list_companions(volumes);
+	struct strings inner = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (kept_is_within(all.items[i], path) && strcmp(all.items[i], path) != 0)
+			inner = strings_with(&volumes->job->arena, &inner, all.items[i]);
+	}
+	return inner;
+}
+
+int folders_is_carried(struct job_volumes *volumes, const char *name)
+{
+	const char *outer = *name == '/' ? folders_find_outer(volumes, name) : NULL;
+	char real[FILE_PATH_MAX], real_outer[FILE_PATH_MAX];
+
+	return outer && realpath(name, real) && realpath(outer, real_outer) &&
+	       kept_is_within(real, real_outer);
 }
 
 static int is_users_file(const char *path, const struct stat *st, int kind, struct FTW *at)
@@ -263,19 +356,41 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 	return NULL;
 }
 
-static const char *find_tie_obstacle(struct job_volumes *volumes, const char *path)
+static const char *find_tie_obstacle(struct job_volumes *volumes, const char *name)
 {
+	const char *path = kept_path(name);
+	const int needs_files = strings_have(&volumes->job->order.what->filled, name);
 	struct errmsg why;
 
 	if (kept_is_volatile(path) && !kept_is_within(path, "/tmp"))
 		return NULL;
 	const int err = host_root_find(path, &why);
 
+	if (err == ERR_NOT_FOUND && !needs_files && list_inner_folders(volumes, path).count)
+		return NULL;
 	if (err == ERR_NOT_FOUND)
 		return arena_printf(&volumes->job->arena,
 				    "its tasks use %s, which the target lacks: copy it there",
 				    path);
+	if (err == 0 && needs_files && folders_find_files(volumes, name) >= TIE_BARE)
+		return arena_printf(&volumes->job->arena,
+				    "its tasks read %s, which has no files on the target: copy "
+				    "them there, or mount their disk",
+				    path);
 	return err < 0 ? arena_str(&volumes->job->arena, slice_of(why.text)) : NULL;
+}
+
+/* Returns 1 if all files in the folder are in the order's inner folders, and of the swarm. */
+static int has_only_members(struct job_volumes *volumes, const char *path)
+{
+	const struct strings inner = list_inner_folders(volumes, path);
+	struct strings ours = { 0 };
+
+	for (uint32_t i = 0; i < inner.count; i++) {
+		if (marks_covers_content(volumes, path_in_record(volumes, inner.items[i], "_data")))
+			ours = strings_with(&volumes->job->arena, &ours, inner.items[i]);
+	}
+	return inner.count && !probe_has_files(&volumes->job->arena, path, &ours);
 }
 
 /* Returns why the folder cannot come to this node, or NULL. */
@@ -284,8 +399,11 @@ static const char *find_folder_obstacle(struct job_volumes *volumes, const char 
 	const char *path = kept_path(name), *place = path_in_record(volumes, name, "_data");
 	const struct transfer *x = volumes->job->order.what;
 
+	if (folders_find_outer(volumes, name) &&
+	    (!session_is_volume_duty(x) || folders_is_carried(volumes, name)))
+		return NULL; /* the outer folder brings it, or has brought it */
 	if (kept_is_tie(name))
-		return find_tie_obstacle(volumes, path);
+		return find_tie_obstacle(volumes, name);
 	/* A restore may only confirm, before a task's start, that the data is here. */
 	const int may_be_start = x->action == TRANSFER_RESTORE && !x->is_move;
 	const char *unseen = may_be_start && !is_folder_hidden(path) ?
@@ -297,11 +415,28 @@ static const char *find_folder_obstacle(struct job_volumes *volumes, const char 
 	marks_follow_link(volumes, place);
 	/* What the swarm itself has left is renamed when the new content comes. */
 	if (projects_is_own(path) || marks_covers_content(volumes, place) ||
-	    marks_is_replacing(volumes, place) ||
+	    marks_is_replacing(volumes, place) || has_only_members(volumes, path) ||
 	    (x->action == TRANSFER_RESTORE && marks_read(volumes, place) == x->generation))
 		return NULL;
 	return arena_printf(&volumes->job->arena,
 			    "%s has files on the target: rename or remove it there", path);
+}
+
+/* The outer folder would bring only the link. */
+static void refuse_linked_members(struct job_volumes *volumes)
+{
+	const struct strings *names = &volumes->job->order.what->volumes;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		const char *name = names->items[i], *outer = folders_find_outer(volumes, name);
+
+		if (outer && *name == '/' && access(name, F_OK) == 0 &&
+		    !folders_is_carried(volumes, name))
+			job_fail(ERR_UNSUPPORTED,
+				 "a link leads from %s to %s, so they cannot move together: let "
+				 "the service mount the link's target",
+				 outer, name);
+	}
 }
 
 void folders_begin(struct job_volumes *volumes)
@@ -318,6 +453,8 @@ void folders_begin(struct job_volumes *volumes)
 					slash ? (int)(slash + 1 - copies) : 0, copies);
 	if (*volumes->records != '/' && getcwd(here, sizeof(here)))
 		volumes->records = arena_printf(&job->arena, "%s/%s", here, volumes->records);
+	if (x->action == TRANSFER_SEND && x->is_move)
+		refuse_linked_members(volumes);
 	for (uint32_t i = 0; i < x->volumes.count && arrives; i++) {
 		if (kept_path(x->volumes.items[i]) && !volumes->obstacle)
 			volumes->obstacle = find_folder_obstacle(volumes, x->volumes.items[i]);

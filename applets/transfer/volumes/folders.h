@@ -15,6 +15,9 @@
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
  *
+ * A folder within another one of its set has no content of its own to unpack. It comes with the
+ * outer folder, and then only gets its mark.
+ *
  * After `volume forget --keep NODE`, the tasks of a single file wait until that node has the file.
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
@@ -39,6 +42,12 @@ const char *folders_find_fixture(struct job_volumes *volumes, const char *path);
 void folders_note_disk(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the path leads to another disk now, or may: the host lacks a hidden folder. */
 int folders_is_off_disk(struct job_volumes *volumes, const char *name);
+/* Returns the enum tie_files for any volume's name. Call it before the job is confined. */
+int folders_find_files(struct job_volumes *volumes, const char *name);
+/* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
+const char *folders_find_outer(struct job_volumes *volumes, const char *name);
+/* Returns 1 if the folder exists within that outer one, and no link leads out of it. */
+int folders_is_carried(struct job_volumes *volumes, const char *name);
 /* If the managers know another folder of h's name, says in h whether this one is empty but for
  * placeholders, or may follow it: it has files, they have stopped changing, and no container runs
  * on the former folder. */

@@ -206,6 +206,15 @@ static int is_unlisted_removal(const struct transfer *x)
 	       (x->level || volume_name_is_anonymous(x->volumes.items[0]));
 }
 
+/* What a move demands of its target depends on the files that its ties have here now. */
+static void list_moving_ties(struct duties *duties, const struct transfer *x)
+{
+	for (uint32_t i = 0; x->is_move && i < x->volumes.count; i++) {
+		if (x->action == TRANSFER_SEND && kept_is_tie(x->volumes.items[i]))
+			volume_report_changed(duties->volumes, 0);
+	}
+}
+
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session)
 {
 	struct arena old = duties->arena;
@@ -226,6 +235,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 			d = mem_new(sizeof(*d));
 			d->is_change = session_is_volume_duty(x);
 			map_set(&duties->all, key, d);
+			list_moving_ties(duties, x);
 		}
 		if (d->what && (x->action == TRANSFER_CHECK || x->action == TRANSFER_REMOVE) &&
 		    !model_equal(&transfer_table, d->what, x))

@@ -17,6 +17,7 @@ struct volume_report {
 	struct status_reports *status;
 	int is_wanted; /* in this session */
 	int wants_options; /* likewise */
+	int awaits_files; /* tasks wait until the path of a tie has some */
 	int has_sent_copies; /* likewise */
 	uint64_t list_job, measure_job; /* 0: none runs */
 	int is_outdated; /* the result of list_job may miss a change of ours */

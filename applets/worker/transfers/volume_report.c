@@ -66,12 +66,16 @@ static int differs_from_list(const struct volume_report *volumes, struct volume_
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers)
 {
 	struct map old = volumes->known;
+	const int awaited_files = volumes->awaits_files;
 	int must_list = 0;
 
 	map_init(&volumes->known);
+	volumes->awaits_files = 0;
 	for (uint32_t i = 0; i < transfers->count; i++) {
-		const struct list *marks = &LIST_AT(transfers, struct transfer, i)->marks;
+		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
+		const struct list *marks = &x->marks;
 
+		volumes->awaits_files |= x->action == TRANSFER_KEEP && x->filled.count;
 		for (uint32_t n = 0; n < marks->count; n++) {
 			const struct volume_mark *mark = LIST_AT(marks, struct volume_mark, n);
 			struct volume_mark *was = map_remove(&old, slice_of(mark->name));
@@ -83,7 +87,7 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 			mem_free(was);
 		}
 	}
-	if (must_list || old.count)
+	if (must_list || old.count || volumes->awaits_files > awaited_files)
 		volume_report_changed(volumes, 1);
 	map_done_with_values(&old);
 }
@@ -209,9 +213,10 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 	for (uint32_t i = 0; i < items->count; i++) {
 		const struct session_holding *v = LIST_AT(items, struct session_holding, i);
 
-		buf_printf(&text, "%s %ju %d %d %ju %ju %ju %d %u %d %d\n", v->name, v->generation,
-			   v->is_empty, v->is_shared, v->options, v->step, v->identity,
-			   v->is_behind, v->displaced.count, v->is_off_disk, v->is_refilled);
+		buf_printf(&text, "%s %ju %d %d %ju %ju %ju %d %u %d %d %d\n", v->name,
+			   v->generation, v->is_empty, v->is_shared, v->options, v->step,
+			   v->identity, v->is_behind, v->displaced.count, v->is_off_disk,
+			   v->is_refilled, v->files);
 		for (uint32_t n = 0; n < v->edited.count; n++)
 			buf_printf(&text, "%s\n", v->edited.items[n]);
 	}
@@ -340,6 +345,8 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		if (v->is_empty || kept_path(v->name)) /* no event tells of a folder */
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
+	if (volumes->awaits_files)
+		list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);
 	found.store = volumes->wants_options ? found.store : 0;
 	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)
 		LIST_AT(&found.copies, struct session_stored, i)->step = 0;

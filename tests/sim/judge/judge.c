@@ -272,7 +272,11 @@ void judge_written(struct judge *j, int machine, const struct container *c,
 
 void judge_sent(struct judge *j, int machine, const char *volume)
 {
-	spares_sent(j, judge_history(j, volume), machine);
+	struct history *h = judge_history(j, volume);
+
+	if (!h->admitted) /* no container has written to a tie, so its history may be new */
+		spares_look(j, h);
+	spares_sent(j, h, machine);
 }
 
 void judge_received(struct judge *j, int machine, const struct content_copy *old,

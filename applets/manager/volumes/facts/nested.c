@@ -20,11 +20,35 @@ const struct volume *nested_overlap(const struct state *s, const struct volume *
 	return NULL;
 }
 
+int nested_is_within(const struct volume *inner, const struct volume *outer)
+{
+	return *outer->name == '/' && kept_is_within(inner->name, outer->name) &&
+	       strcmp(inner->name, outer->name) != 0;
+}
+
+const struct volume *nested_left_behind(const struct state *s, const struct volume *tie,
+					const struct strings *moving)
+{
+	const struct volume_holder *home = volume_home(tie);
+
+	if (!kept_is_tie(tie->name) || home->files != TIE_BARE)
+		return NULL;
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+		const struct volume_holder *h = volume_holder(other, home->node_id);
+
+		if (h && h == volume_home(other) && !h->is_empty && !h->err &&
+		    kept_is_within(other->name, kept_path(tie->name)) &&
+		    !strings_have(moving, other->name))
+			return other;
+	}
+	return NULL;
+}
+
 /* Returns 1 if one folder lies within the other, and their homes differ. */
 static int are_apart(const struct volume *inner, const struct volume *outer)
 {
-	return *outer->name == '/' && kept_is_within(inner->name, outer->name) &&
-	       strcmp(inner->name, outer->name) != 0 && volume_home(inner) && volume_home(outer) &&
+	return nested_is_within(inner, outer) && volume_home(inner) && volume_home(outer) &&
 	       strcmp(volume_home(inner)->node_id, volume_home(outer)->node_id) != 0;
 }
 

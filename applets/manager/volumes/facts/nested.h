@@ -7,6 +7,12 @@
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_NESTED_H
 #include "applets/manager/state/state.h"
 
+/* Returns 1 for two folders of which the first lies below the second. */
+int nested_is_within(const struct volume *inner, const struct volume *outer);
+/* Returns a folder within a tie that has no other files at its home, unless that folder is among
+ * the moving ones; else NULL, also for any other volume with a home. */
+const struct volume *nested_left_behind(const struct state *s, const struct volume *tie,
+					const struct strings *moving);
 /* Returns another folder within or around v whose data on that node counts, or NULL. */
 const struct volume *nested_overlap(const struct state *s, const struct volume *v,
 				    const char *node_id);

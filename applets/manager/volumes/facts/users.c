@@ -4,7 +4,8 @@
 #include <string.h>
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/state/mounted.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "model/settings.h"
 
 struct use {
 	const struct mounted *volume;
@@ -133,4 +134,23 @@ struct list users_tasks(struct pass *turn, const char *name)
 int users_strand(struct pass *turn, const struct volume *v)
 {
 	return required_volumes_strands(turn, &index_users(turn)->remote, v);
+}
+
+int users_do_without(struct arena *a, const struct state *s, const struct strings *set,
+		     const struct volume *tie)
+{
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct volume *v = state_volume(s, set->items[i]);
+		struct bound_tasks it = { 0 };
+		const struct task *t;
+
+		while (v && (t = bound_next(a, s, v->meta.id, &it))) {
+			const struct mounted *m = mounted_find(&it.volumes, tie->name);
+			const struct service_spec *spec = &state_service(s, t->service_id)->spec;
+
+			if (!m || m->is_of_group || settings_of_service(spec).volume_wait_ns >= 0)
+				return 1;
+		}
+	}
+	return 0;
 }

@@ -30,6 +30,11 @@ static int is_loss_of_arrival(const struct volume *v)
 	return v->loss && !(v->arrival->loss && v->arrival->loss->at == v->loss->at);
 }
 
+int arrivals_is_failover(const struct volume *v)
+{
+	return v->arrival->from && is_loss_of_arrival(v);
+}
+
 static void finish_arrival(struct set_step *x, struct volume *v)
 {
 	if (volume_unpacks_import(v) || is_loss_of_arrival(v))

@@ -197,6 +197,7 @@ static void give_up_holder(struct set_step *x, struct volume *v, struct volume_h
 {
 	if (h->standing == HOLDER_HOME) {
 		operation_detach(x, v);
+		v->needs_files = 0;
 		v->loss = arena_new(x->arena, sizeof(*v->loss));
 		*v->loss = (struct volume_loss){ LOSS_FORGOTTEN, x->wall_ns,
 						 bound_host(x->state, h), 0 };
@@ -235,6 +236,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 		if (h != kept || (h->err && !is_answer))
 			give_up_holder(x, v, h);
 	}
+	v->needs_files = 0;
 	if (!is_answer)
 		members_accept(kept);
 	if (kept->standing != HOLDER_HOME)

@@ -232,6 +232,7 @@ void failover_end_waiting(struct set_step *x)
 		    bound_whole_copy(x->state, v, NULL) || !is_mounted(x, v))
 			continue;
 		members_note_loss(x, v, LOSS_WAITED, 0);
+		v->needs_files = 0;
 		copies_drop(x, v);
 		x->set = set;
 		volume_home(v)->standing = HOLDER_LEFT;

@@ -40,6 +40,7 @@ static void take_holding(const struct volume *v, struct volume_holder *h,
 	h->options = in->options;
 	h->displaced = in->displaced;
 	h->edited = in->edited;
+	h->files = in->files;
 }
 
 /* Returns the holding, unless the node lists a folder only to say that its disk is missing. */
@@ -180,6 +181,8 @@ void holders_report(struct set_step *x, struct volume *v)
 			v->is_released = 0; /* the data has changed for a service that exists */
 		if (kept_path(v->name) && is_home && h.generation < old->generation)
 			members_begin_generation(x, v); /* the new folder must repeat no mark */
+		if (is_home && !v->arrival && old->files == TIE_FILLED && h.files == TIE_BARE)
+			v->needs_files = 0; /* the disk is there: the user has emptied the path */
 		if (is_home)
 			follow_line(x, v, &h);
 		h.host = bound_host(x->state, &h);

@@ -370,6 +370,8 @@ void homes_check(struct set_step *x, struct volume *v)
 	if (kept_path(v->name) ||
 	    (volume_name_is_anonymous(v->name) && state_level(x->state) >= KEPT_LEVEL))
 		follow_origin(x, v);
+	if (kept_is_tie(v->name))
+		ties_check(x, v);
 	check_users(x, v);
 	check_warnings(x, v);
 	legacy_begin_line(x, v);

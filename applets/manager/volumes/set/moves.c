@@ -69,13 +69,34 @@ static const char *find_obstacle(const struct set_step *x, const char *node_id)
 	return why;
 }
 
-static const struct volume *find_tenant(const struct set_step *x, const char *node_id)
+/* Returns why the folders within or around the members keep the set from that node, or NULL. */
+static const char *find_nesting(const struct set_step *x, const char *node_id)
 {
-	const struct volume *found = NULL;
+	const struct volume_set *set = x->set;
+	const int may_nest = bound_level(x->state, node_id) >= TIE_FILES_LEVEL;
 
-	for (uint32_t i = 0; i < x->set->count && !found; i++)
-		found = nested_tenant(x->state, x->set->members[i], node_id);
-	return found;
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct volume *v = set->members[i];
+		const struct volume *tenant = nested_tenant(x->state, v, node_id);
+		const struct volume *left = nested_left_behind(x->state, v, &set->names);
+
+		if (tenant)
+			return arena_printf(x->arena, "it overlaps %s there: move that away first",
+					    tenant->name);
+		if (left)
+			return arena_printf(x->arena,
+					    "all files of %s are in %s, which would stay: move "
+					    "that first",
+					    kept_path(v->name), left->name);
+		for (uint32_t n = 0; n < set->count && !may_nest; n++) {
+			if (nested_is_within(v, set->members[n]))
+				return arena_printf(x->arena,
+						    "%s lies within %s: first upgrade the managers "
+						    "and that node",
+						    v->name, set->members[n]->name);
+		}
+	}
+	return NULL;
 }
 
 /* Returns why the move has failed, or NULL. Each move takes its own final copy: a container outside
@@ -83,7 +104,7 @@ static const struct volume *find_tenant(const struct set_step *x, const char *no
 static const char *advance_move(struct set_step *x, struct volume_move *move)
 {
 	const struct volume *rival = find_rival(x->set, move->to);
-	const struct volume *tenant = find_tenant(x, move->to);
+	const char *nesting = find_nesting(x, move->to);
 
 	if (!bound_is_up(x->state, move->to))
 		return state_node(x->state, move->to) ? "that node is down" :
@@ -92,9 +113,8 @@ static const char *advance_move(struct set_step *x, struct volume_move *move)
 		return find_obstacle(x, move->to);
 	if (rival)
 		return arena_printf(x->arena, "that node has other data named %s", rival->name);
-	if (tenant)
-		return arena_printf(x->arena, "it overlaps %s there: move that away first",
-				    tenant->name);
+	if (nesting)
+		return nesting;
 	copies_need_folder(x);
 	if (!move->copy.peer)
 		members_note_failure(x, NULL);

@@ -1,6 +1,7 @@
 /* Derives from a set what each node must do with it. Implements the orders part of private.h.
  *
  * A node deletes a copy that no order names, so each copy that may be needed has one. */
+#include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/set/private.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
@@ -82,10 +83,43 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 		job.level && (set->operation.kind == OPERATION_MOVE || set->policy.may_reverse);
 	if (job.is_move)
 		job.members = list_members(x);
+	if (job.level >= TIE_FILES_LEVEL)
+		job.filled = ties_list_filled(x);
 	if (!copy->is_final && (runner || job.is_final) && job.every_ms && may_copy(set) &&
 	    (!first->era || first->era == x->event->era || job.is_final))
 		job.action = TRANSFER_SEND;
 	add_order(x, members_home_id(set), job);
+}
+
+static int is_unpacked(const struct volume *v)
+{
+	return !v->arrival || volume_home(v)->generation >= v->generation;
+}
+
+/* Lists the folders within and around v that come from the same copy. Returns 0 if v must wait: an
+ * outer folder replaces all that lies within it, and a failover that lacks a tie's files would
+ * unpack the other members again at each attempt. */
+static int list_nested(struct set_step *x, const struct volume *v, struct list *nested)
+{
+	for (uint32_t i = 0; i < x->set->count; i++) {
+		const struct volume *other = x->set->members[i];
+
+		if (!kept_is_tie(v->name) && !is_unpacked(other) &&
+		    ties_plan_arrival(x, other) == TIE_NEEDS_FILES)
+			return 0;
+		if (!other->arrival || !v->arrival->folder ||
+		    !slice_is(slice_of(other->arrival->folder), v->arrival->folder))
+			continue;
+		if (nested_is_within(v, other) && !is_unpacked(other))
+			return 0;
+		if (!nested_is_within(v, other) && !nested_is_within(other, v))
+			continue;
+		nested->items = arena_grow(x->arena, nested->items, nested->count,
+					   sizeof(struct transfer_member));
+		*LIST_AT(nested, struct transfer_member, nested->count++) =
+			(struct transfer_member){ .name = other->name };
+	}
+	return 1;
 }
 
 static void order_unpacking(struct set_step *x, const struct volume *v)
@@ -95,17 +129,23 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 
 	if (!n || node_level(n) < VOLUMES_LEVEL || (bound_unpacks(t, v) && task_is_active(t)))
 		return;
-	add_order(
-		x, n->meta.id,
-		(struct transfer){ .action = v->arrival->folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
-				   .task_id = v->meta.id,
-				   .slot = v->arrival->folder,
-				   .restores = v->arrival->generation,
-				   .level = bound_level(x->state, n->meta.id),
-				   .step = bound_level(x->state, n->meta.id) ? v->arrival->step : 0,
-				   .volumes = list_name(x, v),
-				   .generation = v->generation,
-				   .labels = v->labels });
+	const enum tie_arrival need = ties_plan_arrival(x, v);
+	/* A tie has no content, so to clear it differs only in that the node checks no path. */
+	const char *folder = need == TIE_NEEDS_NOTHING ? NULL : v->arrival->folder;
+	struct transfer job = { .action = folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
+				.task_id = v->meta.id,
+				.slot = folder,
+				.restores = v->arrival->generation,
+				.level = bound_level(x->state, n->meta.id),
+				.volumes = list_name(x, v),
+				.generation = v->generation,
+				.labels = v->labels };
+
+	job.step = job.level && folder ? v->arrival->step : 0;
+	if (need == TIE_NEEDS_FILES)
+		job.filled = job.volumes;
+	if (job.level < TIE_FILES_LEVEL || list_nested(x, v, &job.members))
+		add_order(x, n->meta.id, job);
 }
 
 /* Returns 1 if a prune must spare the holder's data. A volume is still released while the first
@@ -145,6 +185,8 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 		mark.line = 0;
 	if (level)
 		lineage_add(x->arena, &keep->marks, mark);
+	if (level >= TIE_FILES_LEVEL && h == volume_home(v) && volume_lacks_files(v))
+		keep->filled = keep->volumes;
 }
 
 /* Asks a lost home's host for the folder, if it has joined again: it may have lost its marks. */

@@ -133,6 +133,20 @@ void failover_run(struct set_step *x);
 /* Gives up data for which the tasks have waited as long as their settings demand. */
 void failover_end_waiting(struct set_step *x);
 
+/* ---- ties.c: v is any member ---- */
+
+/* What a new home must have at a tie's path; else the whole set returns. */
+enum tie_arrival { TIE_NEEDS_NOTHING, TIE_NEEDS_PATH, TIE_NEEDS_FILES };
+
+/* Notes that v's tasks need files, and ends their wait for these when their labels allow that. */
+void ties_check(struct set_step *x, struct volume *v);
+/* Returns the ties whose files a move's target or a peer must have, too. */
+struct strings ties_list_filled(const struct set_step *x);
+/* Returns TIE_NEEDS_PATH also if v is no tie, or does not arrive. */
+enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume *v);
+/* Returns why the event's task waits for v's files, with the ways out; or NULL. */
+const char *ties_explain(const struct set_step *x, const struct volume *v);
+
 /* ---- the other files, by their names ---- */
 
 /* Returns 1 if the operator has named the holder for a single file that it has yet to list. */
@@ -157,6 +171,8 @@ void moves_run_imports(struct set_step *x);
 /* Makes the node with this copy the home. Unless the copy is final, the last writes are lost. */
 void arrivals_hand_over(struct set_step *x, const char *folder, struct volume_copy copy);
 void arrivals_run(struct set_step *x);
+/* Returns 1 if v arrives from a copy in place of a lost home, to which it may yet return. */
+int arrivals_is_failover(const struct volume *v);
 /* Ends an arrival that was over before the managers were restored. With a new generation, the home
  * would unpack the copy again, over all that tasks have written since. */
 void arrivals_end_past(struct set_step *x, struct volume *v);

@@ -27,6 +27,7 @@
  *	moves.c     MOVE and IMPORT            arrivals.c  UNPACK
  *	failover.c  a lost home                commands.c  what operators and backups ask for
  *	waits.c     the reason to wait         orders.c    the nodes' jobs
+ *	ties.c      paths that must have files
  *
  * A failed check is a bug, which each leader would meet again. So the product only discards that
  * step (checks.c), and the set waits (../set_faults.h). Tests abort.

@@ -292,5 +292,7 @@ void waits_explain(struct set_step *x, const struct volume *v)
 	else if (e->beside && strcmp(e->beside->target->node_id, h->node_id) != 0)
 		r->wait =
 			explain_apart(x, e->beside, &(struct set_result){ x->set, v, .target = h });
+	else
+		r->wait = ties_explain(x, v);
 	r->target = h;
 }
