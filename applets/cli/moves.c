@@ -147,15 +147,15 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 
 	if (!later.count || !task_is_active(c->task) || c->task->status.state == TASK_RUNNING)
 		return 0;
-	if ((causes_of_status(&c->task->status) & CAUSE_HOME_AWAITED) &&
-	    node_volumes_holds(&m->volumes, c->task)) {
-		m->held++;
-		return 0;
-	}
 	if (awaits_needed_host(c->task)) {
 		if (!strings_have(&m->needy, old->service_id))
 			m->needy = strings_with(&m->look, &m->needy, old->service_id);
 		return m->cli->now_ms(m->cli) < m->copying_ms + NEED_SETTLES_MS;
+	}
+	if ((causes_of_status(&c->task->status) & CAUSE_HOME_AWAITED) &&
+	    node_volumes_holds(&m->volumes, c->task)) {
+		m->held++;
+		return 0;
 	}
 	if (condition_has_failed(c) || m->failed > CONDITION_FAILURES * m->on_node)
 		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "

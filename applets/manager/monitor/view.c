@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/redact.h"
@@ -472,11 +473,32 @@ void view_run(struct api *api, struct api_context *turn)
 	}
 }
 
+/* ?placement=SERVICE gives only its member of GET /services/ID, whose other members the page must
+ * not get. A stream would miss changes: a placement depends on many objects. */
+static enum api_outcome reply_with_placement(struct call *c, const char *ref)
+{
+	struct body b;
+
+	c->ref = ref;
+	const struct service *s = find_object(c, OBJECT_SERVICE);
+
+	if (!s)
+		return API_REPLIED;
+	const struct slice member = placement_member(c, s);
+
+	body_begin(&b);
+	buf_printf(&b.text, "{%.*s}", SLICE_ARGS(member));
+	return body_send(c, 200, &b);
+}
+
 enum api_outcome view_open(struct call *c)
 {
+	const char *service = query_text(c, "placement");
 	struct map *viewers = &c->api->monitor->viewers;
 	struct viewer *v;
 
+	if (*service)
+		return reply_with_placement(c, service);
 	if (viewers->count >= VIEWERS_MAX)
 		return fail(c, 429, "%d views are open: close one first", VIEWERS_MAX);
 	v = mem_new(sizeof(*v));

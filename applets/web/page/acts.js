@@ -168,7 +168,7 @@ function nodeButtons(n) {
 					n,
 					"Drain",
 					"drain",
-					"The node's tasks move to other nodes. A task whose volume has no copy waits for it."
+					"The node's tasks move to other nodes. A task that needs this host, or whose volume has no copy, waits for it."
 				)
 		]
 	);

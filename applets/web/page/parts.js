@@ -118,7 +118,7 @@ function labelsOf(object) {
 	const lines = Object.entries(object.labels)
 		.filter(([key]) => !key.startsWith("com.docker.stack."))
 		.map(([key, value]) => `${key}=${value}`);
-	const isFolded = line => line.startsWith("com.docker.compose.");
+	const isFolded = line => /^(com\.docker\.compose\.|swarmbox\.needs=)/.test(line);
 	const folded = lines.filter(isFolded).map(line => h("pre", line));
 	return [
 		...lines.filter(line => !isFolded(line)).map(line => h("pre", line)),

@@ -114,8 +114,11 @@ const details = {
 		const {poller, value: usage = {}} = polled(`swarm/usage/${s.id}`);
 		const total = key => Object.values(usage).reduce((sum, task) => sum + task[key], 0);
 		const isWhole = s.running > 0 && Object.keys(usage).length >= s.running;
+		const placement = s.labels["swarmbox.needs"] ? polled(`swarm/view?placement=${s.id}`) : {};
+		const {Home, HomeID, HomeReason, Hold, WayOut, Apart} = placement.value?.SwarmboxPlacement ?? {};
 		return [
 			poller,
+			placement.poller,
 			history.poller,
 			title(s, replicas(s), serviceButtons(s, history.value)),
 			causeBanner(s, tasks, history.value?.at(-1)),
@@ -125,6 +128,10 @@ const details = {
 				Stack: stackLink(stackOf(s)),
 				Mode: s.mode,
 				Constraints: s.constraints.map(text => h("pre", text)),
+				"Project home": Home && [link(swarm.node.get(HomeID)) ?? Home, ` (${HomeReason})`],
+				Affinity: Hold,
+				"Way out": WayOut,
+				Apart,
 				Routes: routesOf(s).map(routeLink),
 				Ports: ports(s),
 				Uses: usedBy(s).map(link),

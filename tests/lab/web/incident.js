@@ -135,9 +135,13 @@ const parts = {
 	async texts() {
 		const markup = "<img src=x onerror=alert(1)>", text = `${markup}\x1b[2J\u202e!`, shown = `${markup}\\u001b[2J\\u202e!`;
 		lab("x", 2, "env", `SWARMBOX_USER=${text}`, swarmbox, "service", "create", "-d", "--name", `odd${width}`, "--label", "com.docker.stack.namespace=store",
-			"--label", `note=${text}`, "--restart-condition", "none", "lab/box", "sh", "-c", 'echo "log $0"; exit 1', text);
+			"--label", `note=${text}`, "--label", `swarmbox.needs=host\t\tkey: ${markup}`,
+			"--restart-condition", "none", "lab/box", "sh", "-c", 'echo "log $0"; exit 1', text);
 		await go(`odd${width}`);
 		await see(`note=${shown}`);
+		await see(/it stays on h\d for "key: <img src=x onerror=alert\(1\)>"/);
+		await see(/drain h\d with --move-volumes/);
+		await see(/a service needs that host/);
 		await logs().getByText(`log ${shown}`).waitFor();
 		await role("log", "Last lines").getByText(`log ${shown}`).waitFor();
 		assert.equal(await page.locator("main img").count(), 0);

@@ -38,7 +38,7 @@
 #define NEXT(more) \
 	"[{'ID':'t2','CreatedAt':'2026-11-24T00:00:06Z','ServiceID':'app','Slot':1," \
 	"'DesiredState':'running'," more "}]"
-#define CAUSE	      "'SwarmboxCauses':16384"
+#define CAUSE	      "'SwarmboxCauses':16448"
 #define WAITING	      NEXT("'Status':{'State':'pending','Err':'it stays for x'," CAUSE "}")
 #define RUNS_ON(node) NEXT("'NodeID':'" node "','Status':{'State':'running'}")
 #define TASKS_OF_NODE ALWAYS("GET /tasks?filters=%7B%22node", "[" STOPPED "]")

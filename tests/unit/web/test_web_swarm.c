@@ -120,6 +120,26 @@ TEST(a_link_works_once_in_the_whole_swarm)
 	scenario_free(s);
 }
 
+TEST(a_page_gets_the_placement_of_a_service_without_its_settings)
+{
+	const char *answer;
+
+	begin_watched_swarm();
+	ask_host("host2", "POST", "/services/create",
+		 "{\"Name\":\"shop_app\",\"Labels\":{\"swarmbox.needs\":\"host\\t\\tkey: value\","
+		 "\"com.docker.stack.namespace\":\"shop\"},\"TaskTemplate\":{\"ContainerSpec\":"
+		 "{\"Image\":\"app0\",\"Env\":[\"WORD=hidden\"]}}}");
+	scenario_do(s, "after 3 s");
+	answer = ask_host("host2", "GET", "/swarm/view?placement=shop_app", "");
+	CHECK(strstr(answer, "{\"SwarmboxPlacement\":{\"HomeID\":") == answer);
+	CHECK(strstr(answer, "key: value") && !strstr(answer, "hidden"));
+	CHECK(!strstr(ask_host("host2", "GET", "/swarm/view?placement=web", ""), "Placement"));
+	CHECK_INT(status, 200);
+	ask_host("host2", "GET", "/swarm/view?placement=none", "");
+	CHECK_INT(status, 404);
+	scenario_free(s);
+}
+
 TEST(a_page_gets_the_usage_of_tasks_and_the_authors_of_changes)
 {
 	const char *changes;
