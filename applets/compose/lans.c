@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "applets/compose/private.h"
+#include "applets/stack/needs.h"
 #include "model/interface.h"
 #include "model/settings.h"
 
 struct lans {
 	struct project *project;
-	const struct host *host;
 	const struct json *nodes, *engines; /* engines: the manager's networks */
 	struct labels drivers; /* of the project's networks, by name; also of local networks */
 };
@@ -113,26 +113,84 @@ static void warn_of_lan_names(const struct lans *l, const struct member *m)
 	}
 }
 
+static int is_direct_network(const struct lans *l, const char *name)
+{
+	return interface_is_direct_driver(labels_get(&l->drivers, name));
+}
+
+/* Another manager's engine may have other networks, so the stored service keeps its answer. */
+static void note_local_bridges(const struct lans *l, struct member *m)
+{
+	const struct list *targets = &m->spec->task_template.networks;
+	const struct service_spec *had = m->stored ? &m->stored->spec : NULL;
+	struct arena *a = l->project->cli->arena;
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		const struct network_target *t = LIST_AT(targets, struct network_target, i);
+		const char *text = arena_printf(a, "networks: %s", t->target);
+
+		if (!interface_is_local(t) || is_direct_network(l, t->target))
+			continue;
+		int is_needed = driver_in_list(a, l->engines, t->target) != NULL;
+
+		if (had && affinity_is_set(had) && project_has_network(had, t->target)) {
+			const struct list stored = affinity_read(a, had);
+
+			is_needed = affinity_find(&stored, AFFINITY_NETWORK) != NULL;
+		}
+		if (is_needed)
+			needs_add(a, &m->lan_needs,
+				  (struct affinity_need){ AFFINITY_NETWORK, "", text });
+	}
+}
+
+/* Returns 1 if other projects are meant to use the network, too. */
+static int is_common_network(const struct project *p, const char *name)
+{
+	return strings_have(&p->stack.externals, name) ||
+	       (!network_is_engines(name) &&
+		!slice_has_prefix(slice_of(name), arena_printf(p->cli->arena, "%s_", p->name)));
+}
+
+/* Only a host with a task in a network reaches its addresses. So the members in the host's network
+ * share "address:NETWORK", and the owner of an address shares a name within that. Two such owners
+ * are no neighbours by themselves. */
+static void note_fixed_address(const struct lans *l, struct member *m,
+			       const struct network_target *t)
+{
+	const struct project *p = l->project;
+	struct arena *a = p->cli->arena;
+	const char *v4 = labels_get(&t->driver_opts, IP_OPTION);
+	const char *address = v4 ? v4 : labels_get(&t->driver_opts, IP6_OPTION);
+	const char *shared = arena_printf(a, "address:%s", t->target);
+	int is_sought = is_common_network(p, t->target);
+
+	if (is_direct_network(l, t->target) || interface_is_local(t) || !(address || is_sought))
+		return;
+	for (struct member *o = p->members; o < p->members + p->count; o++) {
+		if (!project_has_network(o->spec, "host"))
+			continue;
+		needs_add(a, &o->lan_needs,
+			  (struct affinity_need){ AFFINITY_NEIGHBOURS, shared,
+						  "network_mode: host" });
+		is_sought = 1;
+	}
+	if (address && is_sought)
+		needs_add(a, &m->lan_needs,
+			  (struct affinity_need){
+				  AFFINITY_NEIGHBOURS, arena_printf(a, "%s/%s", shared, address),
+				  arena_printf(a, "ipv%c_address: %s", v4 ? '4' : '6', address) });
+}
+
 static void fit_member_to_lans(const struct lans *l, struct member *m)
 {
 	const struct list *targets = &m->spec->task_template.networks;
 	struct list *ports = &m->spec->endpoint_spec->ports;
 	uint32_t direct = 0;
-	int is_of_host = 0;
 
-	for (uint32_t i = 0; i < targets->count; i++) {
-		const struct network_target *t = LIST_AT(targets, struct network_target, i);
-		const int is_direct =
-			interface_is_direct_driver(labels_get(&l->drivers, t->target));
-
-		direct += is_direct != 0;
-		is_of_host |= strcmp(t->target, "host") == 0 ||
-			      (interface_is_local(t) && !is_direct &&
-			       driver_in_list(l->project->cli->arena, l->engines, t->target));
-	}
-	if (is_of_host && !m->details->is_placed && !m->spec->mode.global &&
-	    !m->spec->mode.global_job)
-		binds_tie(l->project->cli, m, l->host);
+	for (uint32_t i = 0; i < targets->count; i++)
+		if (is_direct_network(l, LIST_AT(targets, struct network_target, i)->target))
+			direct++;
 	if (!direct)
 		return;
 	warn_of_lan_names(l, m);
@@ -155,17 +213,23 @@ static int needs_nodes_networks(const struct project *p)
 	return p->stack.externals.count > 0;
 }
 
-int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg)
+int lans_prepare(struct project *p, struct errmsg *msg)
 {
-	struct lans l = { .project = p, .host = host };
+	struct lans l = { .project = p };
 
 	if (needs_nodes_networks(p) &&
 	    (cli_get(p->cli, p->cli->arena, "/nodes", &l.nodes, msg) < 0 ||
 	     cli_get(p->cli, p->cli->arena, "/networks", &l.engines, msg) < 0))
 		return ERR_IO;
 	find_network_drivers(&l);
-	for (struct member *m = p->members; m < p->members + p->count; m++)
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		const struct list *targets = &m->spec->task_template.networks;
+
+		note_local_bridges(&l, m);
+		for (uint32_t i = 0; i < targets->count; i++)
+			note_fixed_address(&l, m, LIST_AT(targets, struct network_target, i));
 		if (m->is_chosen)
 			fit_member_to_lans(&l, m);
+	}
 	return 0;
 }

@@ -36,6 +36,7 @@ struct member {
 	/* After neighbours_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all members that it shares a mount with. */
 	const char *data_node, *near_node;
+	struct list lan_needs; /* after lans_prepare: struct affinity_need, of its networks */
 	const char *checkout_files; /* after binds_prepare: for PROJECTS_FILES_LABEL, or NULL */
 };
 
@@ -218,15 +219,18 @@ int build_chosen(struct project *p, const struct build_options *o, struct errmsg
 int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
 		  struct errmsg *msg);
 
+/* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
+ * removed does not count, nor this host's former node. */
+const char *binds_find_tied_node(struct cli *cli, const struct member *m, const struct host *host);
 /* Keeps a member on the host of its earlier tie, or else on this host. */
 void binds_tie(struct cli *cli, struct member *m, const struct host *host);
 /* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
  * is one in use, or else the newest. */
 const struct json *binds_find_volume(const struct project *p, const char *member, const char *text);
 
-/* Finds the external networks that are local networks of nodes, and ties a member in the host's
- * network, or in a local bridge, to the host. Changes nothing outside of p. */
-int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg);
+/* Finds the external networks that are local networks of nodes, and sets each member's lan_needs.
+ * Changes nothing outside of p. */
+int lans_prepare(struct project *p, struct errmsg *msg);
 
 /* Returns the chosen member for a container of Docker's Compose, or NULL. */
 struct member *adopt_member_of(const struct project *p, const struct json *container);

@@ -4,8 +4,10 @@
 
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
+#include "applets/compose/record/homes.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/fetched.h"
+#include "applets/compose/steps/legacy.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/steps/summary.h"
@@ -420,9 +422,10 @@ int up_check(struct up *u, const struct strings *keys)
 	travel_prepare(p, &u->host);
 	stack = project_chosen_stack(p);
 	if ((u->host.is_here && externals_check_paths(p->cli, &stack, p->folder, &u->msg) < 0) ||
-	    prepare_binds(u) < 0 || lans_prepare(p, &u->host, &u->msg) < 0)
+	    prepare_binds(u) < 0 || lans_prepare(p, &u->msg) < 0)
 		return ERR_INVALID;
-	one_host_tie_gateways(p, &u->host, &u->before);
+	homes_label(p, &u->host, u->one_off);
+	legacy_tie_members(p, &u->host, &u->before);
 	stack = project_chosen_stack(p);
 	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
 	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0 ||
@@ -449,6 +452,9 @@ static int prepare_project(struct up *u)
 	if (versions_check_volumes(p, &u->msg) < 0)
 		return ERR_INVALID;
 	label_restarts(p);
+	for (struct member *m = p->members; m < p->members + p->count; m++)
+		if (!is_member_changed(m))
+			legacy_keep_jobs_tie(p->cli, m, &u->host);
 	binds_label_checkout(&u->record, has_changed_member(p));
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);
@@ -681,10 +687,14 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 
 	if (status != 0)
 		return status;
-	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry)
+	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry) {
+		homes_tell(p, &u.host, !is_update);
 		return u.has_busy_port && rewire_check_ports(p, &u.host, 1) ? CLI_FAILED :
 									      attach_project(&u);
+	}
 	status = up_wait(&u);
+	if (!cli->wait(cli, 0))
+		homes_tell(p, &u.host, !is_update);
 	if (o->rolls_back > 0)
 		status = history_conclude(cli, p->name, u.revision, status);
 	else

@@ -4,7 +4,10 @@
 #include "model/condition.h"
 
 /* With these causes, a task's error says what it waits for. */
-enum { CAUSES_OF_WAIT = CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS };
+enum {
+	CAUSES_OF_WAIT =
+		CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS
+};
 
 struct wish_entry {
 	const struct service *service;

@@ -6,7 +6,7 @@
 
 #define DOCKERS_SOCKET "/var/run/docker.sock"
 
-static int is_bind_of_socket(const struct mount *m)
+int api_mounts_is_socket(const struct mount *m)
 {
 	struct slice rest = slice_of(m->source), name = rest;
 
@@ -20,8 +20,8 @@ static int is_bind_of_socket(const struct mount *m)
 
 static int is_redirected_bind(const struct container_spec *spec, const struct mount *m)
 {
-	return is_bind_of_socket(m) && (slice_is(slice_of(m->source), DOCKERS_SOCKET) ||
-					settings_of_container(spec).only_reads_api);
+	return api_mounts_is_socket(m) && (slice_is(slice_of(m->source), DOCKERS_SOCKET) ||
+					   settings_of_container(spec).only_reads_api);
 }
 
 int api_mounts_exist(const struct container_spec *spec)
@@ -95,7 +95,7 @@ int api_mounts_check(struct arena *a, const struct service_spec *spec, struct er
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if ((is_bind_of_socket(m) || is_sockets_folder(a, m->source)) &&
+		if ((api_mounts_is_socket(m) || is_sockets_folder(a, m->source)) &&
 		    !labels_get(&c->labels, SOCKET_LABEL) &&
 		    (check_socket_spelling(&c->labels, msg) < 0 ||
 		     check_socket_spelling(&spec->labels, msg) < 0))

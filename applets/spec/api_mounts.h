@@ -3,6 +3,8 @@
 #define SB_APPLETS_SPEC_API_MOUNTS_H
 #include "model/service.h"
 
+/* Returns 1 for a bind of the socket of swarmbox or of an engine. */
+int api_mounts_is_socket(const struct mount *m);
 /* Returns 1 if the container gets one of swarmbox's sockets. spec may be NULL. */
 int api_mounts_exist(const struct container_spec *spec);
 /* Gives these binds their sources on the node, and borrows the paths. With SOCKET_LABEL, each bind

@@ -4,6 +4,7 @@
 
 #include "applets/stack/changes.h"
 #include "base/map.h"
+#include "model/settings.h"
 
 enum { PATH_SHOWN = 1024 };	/* bytes of a member's path */
 
@@ -73,6 +74,10 @@ static void add_member_line(struct walk *w, size_t length, const struct json *no
 	/* Without a number, a service has one replica. */
 	if ((is_nothing(node) && !ends_with(w->path, length, ".Replicas")) ||
 	    (is_data && w->hides_data))
+		return;
+	/* These two only repeat other settings. */
+	if (ends_with(w->path, length, "Labels." NEEDS_LABEL) ||
+	    ends_with(w->path, length, "Labels." ORIGIN_LABEL))
 		return;
 	/* The manager adds the ids. After a rollback a service has an id that no list shows. */
 	if (text.data && (ends_with(w->path, length, "ConfigID") ||

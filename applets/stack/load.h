@@ -144,7 +144,6 @@ struct stack {
 	struct list details;	/* struct stack_service, one for each service */
 	struct strings inactive;	/* keys of services whose profiles are not active */
 	struct strings inactive_binds;	/* sources of their writable binds in the project */
-	struct strings inactive_volumes;	/* keys of the volumes that they write to */
 	struct strings profiles;	/* of all services */
 	struct strings spared;	/* for the caller: names of other services that a prune leaves */
 	struct strings volumes;	/* names of active services' volumes, except external */

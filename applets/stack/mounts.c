@@ -363,13 +363,9 @@ void mounts_note_inactive(struct loader *l, const struct yaml *service)
 		else if (m->type != YAML_SCALAR ||
 			 mounts_parse(l->arena, m->text, &d, &ignored, &why) < 0)
 			continue;
-		if (!d.source || strlen(d.source) > PATH_MAX_LEN / 2 || d.read_only ||
-		    (read_only && slice_is_nocase(read_only->text, "true")))
+		if (!d.source || !strspn(d.source, "./") || strlen(d.source) > PATH_MAX_LEN / 2 ||
+		    d.read_only || (read_only && slice_is_nocase(read_only->text, "true")))
 			continue;
-		if (!strspn(d.source, "./")) {
-			load_string(l, &l->stack->inactive_volumes, d.source);
-			continue;
-		}
 		const char *path = files_path(l, l->source->dir, slice_of(d.source));
 
 		if (kept_is_within(path, l->source->dir) && strcmp(path, l->source->dir) != 0)

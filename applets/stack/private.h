@@ -217,6 +217,8 @@ int run_load(struct loader *l, const struct yaml *value, void *to);
 int run_load_blkio(struct loader *l, const struct yaml *value, void *to);
 /* Loads `gpus`, or the `devices` of a reservation. */
 int run_load_gpus(struct loader *l, const struct yaml *value, void *to);
+/* Returns the key for an option, as a file would have it; in a. */
+const char *run_key_of_option(struct arena *a, enum run_id id);
 /* Checks a value and adds it. 0 or an error. */
 int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value);
 /* Loads a service's `memswap_limit` and `mem_swappiness` into r, which has its limits. */
@@ -273,6 +275,7 @@ int mounts_load(struct loader *l, const struct yaml *value, void *to);	/* struct
 int mounts_add_folder(struct loader *l, const struct yaml *at, const char *source,
 		      const char *target, struct list *to);
 int ports_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
+extern const struct key service_keys[];
 int services_load(struct loader *l, const struct yaml *node);
 /* Returns 1 for the value "service:NAME" or "container:NAME". value may be NULL. */
 int shares_is_reference(const struct yaml *value);

@@ -33,6 +33,18 @@ static enum run_id option_of_key(struct loader *l, struct slice key)
 	return id;
 }
 
+const char *run_key_of_option(struct arena *a, enum run_id id)
+{
+	char *key = arena_str(a, slice_of(run_options[id].name));
+
+	for (size_t i = 0; i < sizeof(renamed_keys) / sizeof(*renamed_keys); i++)
+		if (renamed_keys[i].id == id)
+			return renamed_keys[i].key;
+	for (char *c = strchr(key, '-'); c; c = strchr(c, '-'))
+		*c = '_';
+	return key;
+}
+
 int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
 {
 	if (run_check(id, value, l->msg) < 0)

@@ -146,7 +146,8 @@ static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
 	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED }
 #define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED }
 
-static const struct key service_keys[] = {
+/* Each key also needs a class in needs.c. */
+const struct key service_keys[] = {
 	KEY("image", value_text, c.image),
 	KEY("command", value_command, c.args),
 	KEY("entrypoint", value_command, c.command),

@@ -78,8 +78,6 @@ static int share_something(const struct affinity_need *a, const struct affinity_
 {
 	if (a->kind != AFFINITY_NEIGHBOURS || b->kind != AFFINITY_NEIGHBOURS)
 		return 0;
-	if (*a->shared != '/' || *b->shared != '/')
-		return strcmp(a->shared, b->shared) == 0;
 	return kept_is_within(a->shared, b->shared) || kept_is_within(b->shared, a->shared);
 }
 

@@ -31,8 +31,8 @@ enum affinity_kind {
 
 struct affinity_need {
 	enum affinity_kind kind;
-	/* For AFFINITY_NEIGHBOURS, else "": an absolute path, which is also shared with the paths
-	 * within and around it; or any other name, such as "ipc" or "volume:shop_sockets". */
+	/* For AFFINITY_NEIGHBOURS, else "": an absolute path, or any other name, such as "ipc" or
+	 * "volume:shop_sockets". It is also shared with those within and around it, by slashes. */
 	const char *shared;
 	const char *text; /* "KEY: VALUE", as in the file */
 };

@@ -6,6 +6,7 @@
 
 #include "applets/compose/record/record.h"
 #include "base/path.h"
+#include "model/affinity.h"
 #include "model/kept.h"
 #include "model/settings.h"
 
@@ -33,9 +34,7 @@ struct mount *binds_mount(const struct member *m, uint32_t index)
 	return mount_of_bind(m, LIST_AT(&m->details->binds, struct stack_bind, index));
 }
 
-/* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
- * removed does not count, nor this host's former node. */
-static const char *find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
+const char *binds_find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
 {
 	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
 	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
@@ -58,7 +57,7 @@ void binds_tie(struct cli *cli, struct member *m, const struct host *host)
 
 	if (m->is_tied)
 		return;
-	const char *id = find_tied_node(cli, m, host);
+	const char *id = binds_find_tied_node(cli, m, host);
 	const char *tie = arena_printf(cli->arena, KEPT_CONSTRAINT "%s", id ? id : host->node_id);
 
 	m->is_tied = 1;
@@ -398,6 +397,48 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 	return 0;
 }
 
+static int is_held_here(const struct keeping *t, const struct json *v)
+{
+	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h))
+		if (slice_is(json_string(json_get(h, "NodeID")), t->host->node_id))
+			return 1;
+	return 0;
+}
+
+/* Returns 1 if a new bind means the files of a folder or tie, on whichever host these are: they
+ * have moved away from here, or this host has none. Two writers of one path stay apart, though:
+ * each host may have its own /srv/db. */
+static int means_folder(struct keeping *t, const struct member *m, const struct stack_bind *b,
+			const struct json *v)
+{
+	struct arena *a = t->project->cli->arena;
+	const struct mount *bind = mount_of_bind(m, b);
+	const char *name = json_text(a, v, "Name"), *path = kept_path(name);
+	const char *node = json_text(a, v, "NodeID");
+
+	if (t->host->swarm_level < AFFINITY_LEVEL || !path || !*node || b->is_users ||
+	    !(kept_is_within(bind->source, path) || kept_is_within(path, bind->source)) ||
+	    t->tied_to || m->details->is_placed || (m->near_node && strcmp(m->near_node, node)))
+		return 0;
+	if (strcmp(node, t->host->node_id) == 0 ||
+	    (is_held_here(t, v) && kept_is_within(bind->source, path)))
+		return 1;
+	return (bind->read_only || strcmp(name, bind->source) != 0) &&
+	       (!t->host->is_here || look_at_source(t, bind->source) != PATH_FILLED);
+}
+
+/* Returns the id of the node with such a folder, if possible this host; or NULL. */
+static const char *find_overlapping_home(struct keeping *t, const struct member *m,
+					 const struct stack_bind *b)
+{
+	const char *node = NULL;
+
+	for (const struct json *v = json_first(t->project->volumes); v; v = json_next(v))
+		if (!slice_is(slice_of(node), t->host->node_id) && means_folder(t, m, b, v))
+			node = json_text(t->project->cli->arena, v, "NodeID");
+	return node;
+}
+
 /* Returns 1 if another project has that path on another host: these are two folders. */
 static int is_other_folder(const struct keeping *t, const struct member *m, const struct json *v)
 {
@@ -418,21 +459,28 @@ static int is_folder_in_doubt(struct keeping *t, const struct json *v, const cha
 {
 	if (!v || json_string(json_get(v, "Key")).len || json_count(json_get(v, "Users")))
 		return 0;
-	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h))
-		if (slice_is(json_string(json_get(h, "NodeID")), t->host->node_id))
-			return 0;
-	return t->host->is_here && look_at_source(t, path) == PATH_FILLED;
+	return !is_held_here(t, v) && t->host->is_here && look_at_source(t, path) == PATH_FILLED;
 }
 
 /* Another host's engine creates only a writable folder (kept_creates_source). */
-static void note_new_path(struct keeping *t, const char *name, const struct mount *bind)
+static void note_new_path(struct keeping *t, const struct member *m, const struct stack_bind *b,
+			  const char *name)
 {
-	if (!t->host->is_here || kept_is_tie(name) || bind->bind_options ||
-	    t->record->options->folders.value == FOLDERS_CHECKOUT ||
-	    look_at_source(t, bind->source) == PATH_FILLED)
-		t->local_path = bind->source;
-	else
+	const struct mount *bind = mount_of_bind(m, b);
+	const char *beside = find_overlapping_home(t, m, b);
+
+	if (beside && strcmp(beside, t->host->node_id) != 0) {
+		t->home = beside;
 		t->empty_path = bind->source;
+	} else if (!b->is_users && kept_is_volatile(bind->source)) {
+		t->home = beside ? beside : t->home;
+	} else if (beside || !t->host->is_here || kept_is_tie(name) || bind->bind_options ||
+		   t->record->options->folders.value == FOLDERS_CHECKOUT ||
+		   look_at_source(t, bind->source) == PATH_FILLED) {
+		t->local_path = bind->source;
+	} else {
+		t->empty_path = bind->source;
+	}
 }
 
 /* Returns 1 if only a constraint can keep the member with this bind, else 0 or an error. */
@@ -460,7 +508,7 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 	if (*t->unseen.text)
 		return ERR_UNSUPPORTED;
 	if (t->host->level < KEPT_LEVEL || m->spec->mode.global || m->spec->mode.global_job ||
-	    !kept_path(name) || is_other_folder(t, m, v))
+	    !kept_path(name) || (is_other_folder(t, m, v) && !means_folder(t, m, b, v)))
 		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
 	bind->source = source;
 	if (*key && !labels_get(&t->record->stored.folders, key) && is_folder_in_doubt(t, v, path))
@@ -476,8 +524,8 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 				  json_get(inner, "MoveByHand") ?
 					  json_text(a, inner, "MoveByHand") :
 					  "use 'swarmbox volume move'");
-	if (!v && (b->is_users || !kept_is_volatile(source)))
-		note_new_path(t, name, bind);
+	if (!v)
+		note_new_path(t, m, b, name);
 	int err = v ? follow_known_folder(t, m, b, name, v) : check_new_bind(t, m, b);
 
 	name = v ? json_text(a, v, "Name") : name;
@@ -567,8 +615,10 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 	struct cli *cli = t->project->cli;
 	int needs_tie = 0;
 
-	t->tied_to = find_tied_node(cli, m, t->host);
+	t->tied_to = binds_find_tied_node(cli, m, t->host);
 	t->home = m->near_node ? m->near_node : binds_find_home(t->project);
+	if (!t->home && !m->details->is_placed)
+		t->home = neighbours_find_home(t->record);
 	t->local_path = t->empty_path = NULL;
 	for (uint32_t i = 0; i < m->details->binds.count; i++) {
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);

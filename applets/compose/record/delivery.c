@@ -4,6 +4,7 @@
  * lacks, before anything is built or changed; then with those files. */
 #include <string.h>
 #include "applets/cli/stream.h"
+#include "applets/compose/record/homes.h"
 #include "applets/compose/record/record.h"
 #include "applets/compose/wishes.h"
 #include "applets/volume/archive.h"
@@ -430,6 +431,15 @@ static void take_news(struct shipment *s, struct slice lines)
 	}
 }
 
+/* Returns the node for a project's first folder, if that node meets the constraints. */
+static const char *find_preferred_node(const struct record *r)
+{
+	const char *home = homes_find(r->project, r->host);
+
+	home = home ? home : neighbours_find_home(r);
+	return home ? home : r->host->node_id;
+}
+
 static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 {
 	const struct project *p = s->record->project;
@@ -437,7 +447,7 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 	struct archive_exchange x = {
 		.title = p->name,
 		.path = cli_path(p->cli->arena, "/swarm/projects/%s/files?node=%s&any=%s", p->name,
-				 s->node_id ? s->node_id : s->record->host->node_id,
+				 s->node_id ? s->node_id : find_preferred_node(s->record),
 				 s->node_id ? "0" : "1"),
 		.body = describe_shipment(s),
 		.read = give_piece,

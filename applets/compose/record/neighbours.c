@@ -4,6 +4,7 @@
  * anywhere else would keep them from starting. */
 #include <string.h>
 #include "applets/compose/record/record.h"
+#include "model/affinity.h"
 
 static int has_text(const struct json *object, const char *key, const char *text)
 {
@@ -148,6 +149,18 @@ void neighbours_locate(const struct record *r)
 			is_news |= share_node(&p->members[i], &names[i], &nodes);
 	}
 	map_done(&nodes);
+}
+
+const char *neighbours_find_home(const struct record *r)
+{
+	const struct project *p = r->project;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (r->host->swarm_level >= AFFINITY_LEVEL && m->data_node &&
+		    !m->details->is_placed && !kept_needs_spread(m->spec))
+			return m->data_node;
+	}
+	return NULL;
 }
 
 /* ---- data that a member no longer mounts ---- */

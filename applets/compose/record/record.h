@@ -12,6 +12,7 @@
  *	earlier.c	knows what earlier releases have brought, for data that was replaced
  *	neighbours.c	finds the host of a member's data, where its new folders belong
  *	replicas.c	keeps replicas with their named volumes
+ *	homes.c		tells the managers what a member needs of its place (homes.h)
  *
  * Errors are as in private.h. A path of the project is "." or begins with "./".
  *
@@ -183,6 +184,9 @@ void neighbours_add_nodes(struct arena *a, const struct json *v, struct strings 
 void neighbours_add_slots(const struct project *p, const struct member *m, struct strings *nodes);
 /* Sets each member's data_node and near_node, after places_choose. */
 void neighbours_locate(const struct record *r);
+/* After that: returns the id of a node with data of a member that lives at the project's home, or
+ * NULL. */
+const char *neighbours_find_home(const struct record *r);
 /* Returns the name of a node that has a volume; else its id. */
 const char *neighbours_host(const struct project *p, const char *node_id);
 /* Names the data that the chosen members have mounted so far, and will not have. */

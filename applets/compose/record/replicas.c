@@ -29,54 +29,14 @@ int replicas_mount(const struct container_spec *c, const char *name, int writes)
 	return 0;
 }
 
-/* Returns 1 if the service writes to the volume, and on one host only. */
-static int is_writer(const struct service_spec *spec, const char *name)
+/* Returns 1 for a named volume on a host's disk. Also without a writer, it has data. */
+static int is_data_volume(const struct mount *m)
 {
-	const struct replicated_mode *mode = spec->mode.replicated;
-	const int is_single = mode && (!mode->replicas || *mode->replicas <= 1);
+	const struct driver_config *d = m->volume_options ? m->volume_options->driver : NULL;
 
-	return spec->task_template.container_spec &&
-	       replicas_mount(spec->task_template.container_spec, name, 1) &&
-	       (is_single || !kept_needs_spread(spec));
-}
-
-static int has_outside_writer(const struct project *p, const char *name)
-{
-	const struct json *users = json_get(neighbours_find_volume(p, name), "Users");
-	struct arena *a = p->cli->arena;
-
-	for (const struct json *u = json_first(users); u; u = json_next(u)) {
-		const struct json *s =
-			plan_find_listed(p->state.services, json_text(a, u, "ServiceID"));
-		struct errmsg ignored = { "" };
-		struct service_spec spec;
-
-		if (s &&
-		    model_decode(a, &service_spec_table, MODEL_API, json_get(s, "Spec"), &spec,
-				 &ignored) == 0 &&
-		    is_writer(&spec, name))
-			return 1;
-	}
-	return 0;
-}
-
-/* Returns 1 for a named volume on a host's disk, to which any service writes. */
-static int is_data_volume(const struct project *p, const struct mount *m)
-{
-	const struct volume_options *o = m->volume_options;
-	const char *key = o ? labels_get(&o->labels, STACK_VOLUME_LABEL) : NULL;
-
-	if (!volume_name_is_valid(m->source) ||
-	    (o && o->driver &&
-	     !volume_is_local(slice_of(o->driver->name),
-			      slice_of(labels_get(&o->driver->options, "device")))))
-		return 0;
-	for (const struct member *other = p->members; other < p->members + p->count; other++) {
-		if (is_writer(other->spec, m->source))
-			return 1;
-	}
-	return strings_have(&p->stack.inactive_volumes, key ? key : m->source) ||
-	       has_outside_writer(p, m->source);
+	return volume_name_is_valid(m->source) &&
+	       (!d ||
+		volume_is_local(slice_of(d->name), slice_of(labels_get(&d->options, "device"))));
 }
 
 /* A node's last list may be older than a task's first write, so each task counts as data. */
@@ -128,7 +88,7 @@ static void label_member(const struct project *p, struct member *m, const struct
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
 
-		if (is_data_volume(p, mount) && !strings_have(&names, mount->source))
+		if (is_data_volume(mount) && !strings_have(&names, mount->source))
 			names = strings_with(a, &names, mount->source);
 	}
 	if (needs_spread(p, m) || (!is_together && has_split_data(p, m, &names, tasks)))

@@ -1,12 +1,13 @@
 /* Implements one_host.h. */
 #include "applets/compose/steps/one_host.h"
 #include <string.h>
+#include "applets/compose/record/homes.h"
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
 #include "applets/routes/traefik/labels.h"
+#include "model/affinity.h"
 #include "model/kept.h"
 #include "model/run.h"
-#include "model/settings.h"
 
 static uint64_t count_member_replicas(const struct member *m)
 {
@@ -19,67 +20,6 @@ static int is_open_to_tasks(const struct json *node)
 {
 	return slice_is(json_string(json_get(json_get(node, "Status"), "State")), "ready") &&
 	       slice_is(json_string(json_get(json_get(node, "Spec"), "Availability")), "active");
-}
-
-/* ---- host-gateway ---- */
-
-/* Who asks for copies wants the service to go on elsewhere. */
-static int needs_own_host(const struct member *m)
-{
-	if (m->details->is_placed || m->spec->mode.global || m->spec->mode.global_job ||
-	    count_member_replicas(m) > 1 || settings_of_service(m->spec).copy_every_ns)
-		return 0;
-	for (uint32_t i = 0; i < m->container->hosts.count; i++)
-		if (slice_has_prefix(slice_of(m->container->hosts.items[i]), "host-gateway "))
-			return 1;
-	return 0;
-}
-
-static int may_start_on_node(struct cli *cli, const char *id)
-{
-	struct errmsg ignored = { "" };
-	const struct json *node;
-
-	return slice_of(id).len &&
-	       cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &node, &ignored) >=
-		       0 &&
-	       is_open_to_tasks(node);
-}
-
-/* Returns the newest task of the first replica, or NULL. Further replicas have spread. */
-static const struct task *find_first_replica(const struct list *tasks, const struct service *s)
-{
-	const struct task *found = NULL;
-
-	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
-		if ((found && t->slot > found->slot) || project_is_displaced(tasks, s, t))
-			continue;
-		if (!found || t->slot < found->slot || t->meta.created_at > found->meta.created_at)
-			found = t;
-	}
-	return found;
-}
-
-/* A tie outlasts a drain, but none begins on a node that takes no tasks. */
-void one_host_tie_gateways(struct project *p, const struct host *host, const struct list *tasks)
-{
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
-		if (!m->is_chosen || !needs_own_host(m))
-			continue;
-		const struct task *t = m->stored ? find_first_replica(tasks, m->stored) : NULL;
-		struct host own = *host;
-
-		if (m->near_node)
-			own.node_id = m->near_node;
-		else if (kept_has_folders(m->container))
-			own.node_id = m->origin;
-		else if (t && t->node_id &&
-			 (task_is_active(t) || may_start_on_node(p->cli, t->node_id)))
-			own.node_id = t->node_id;
-		if ((m->stored && kept_find_constraint(&m->stored->spec, m->spec)) ||
-		    may_start_on_node(p->cli, own.node_id))
-			binds_tie(p->cli, m, &own);
-	}
 }
 
 /* ---- eth0 ---- */
@@ -227,19 +167,23 @@ static int has_default_routers(const struct member *m)
 	return reads_containers;
 }
 
+static int may_leave_home(const struct member *m)
+{
+	return !affinity_is_set(m->spec) || count_member_replicas(m) > 1;
+}
+
 /* Without any labels, `health` cannot tell which services are meant for visitors. */
 static void warn_of_default_routers(const struct project *p, const struct host *host)
 {
 	const struct member *traefik = NULL;
 	int may_spread = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (has_default_routers(m))
-			traefik = m;
-		else
-			may_spread |= m->is_chosen && !m->details->is_placed && !m->is_tied;
-	}
-	if (traefik && may_spread)
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		traefik = has_default_routers(m) ? m : traefik;
+	for (const struct member *m = p->members; traefik && m < p->members + p->count; m++)
+		may_spread |= m != traefik && m->is_chosen && !m->details->is_placed &&
+			      !m->is_tied && (may_leave_home(m) || traefik->details->is_placed);
+	if (may_spread)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: Traefik (%s) sees only the containers of its own host: "
 			   "give it and the services behind it deploy.placement.constraints: "
@@ -349,13 +293,14 @@ static int has_data_on_host(const struct member *m)
 	return kept_has_folders(m->container);
 }
 
-static int needs_composes_host(const struct member *m, const struct host *host)
+static int needs_composes_host(struct arena *a, const struct member *m, const struct host *host)
 {
 	if (host->is_alone || m->is_tied)
 		return 1;
 	if (m->details->is_placed || (count_member_replicas(m) > 1 && kept_needs_spread(m->spec)))
 		return 0;
-	return m->spec->mode.global || has_data_on_host(m);
+	return m->spec->mode.global || has_data_on_host(m) ||
+	       (count_member_replicas(m) <= 1 && homes_needs_host(a, m));
 }
 
 /* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
@@ -386,7 +331,8 @@ int one_host_check_reservations(const struct project *p, const struct host *host
 		const struct member *m = &p->members[i % p->count];
 		const struct task task = { .spec = m->spec->task_template };
 		const struct resource_limits *wanted = task_reservations(&task);
-		const int round = (int)(i / p->count), stays = needs_composes_host(m, host);
+		const int round = (int)(i / p->count);
+		const int stays = needs_composes_host(p->cli->arena, m, host);
 		const int is_job = m->spec->mode.replicated_job || m->spec->mode.global_job;
 		const int is_due = is_job ? round == ROUND_JOBS :
 				   stays  ? round == ROUND_STAYING :

@@ -4,9 +4,6 @@
 #define SB_COMPOSE_STEPS_ONE_HOST_H
 #include "applets/compose/private.h"
 
-/* After binds_prepare: ties each single replica with `host-gateway` to its host, unless the file
- * places it. tasks: those before the deploy. */
-void one_host_tie_gateways(struct project *p, const struct host *host, const struct list *tasks);
 /* Warns of chosen members that may configure eth0, or expect the engine's bridge there, although
  * that is the ingress network. */
 void one_host_warn_of_eth0(const struct project *p);

@@ -180,8 +180,8 @@ static void label_one_off(const struct project *p, struct member *m)
 		{ PROJECT_ONE_OFF_LABEL, "True" },
 		{ PROJECT_VERSION_LABEL, PROJECT_VERSION },
 	};
-	const char *sources = labels_get(&m->spec->labels, SOURCES_LABEL);
-	const char *origin = labels_get(&m->spec->labels, ORIGIN_LABEL);
+	static const char *const kept[] = { SOURCES_LABEL, ORIGIN_LABEL, NEEDS_LABEL };
+	const struct labels had = m->spec->labels;
 	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
 	struct arena *a = p->cli->arena;
 
@@ -192,10 +192,9 @@ static void label_one_off(const struct project *p, struct member *m)
 		*inner = labels_with(a, inner, both[i].key, both[i].value);
 	}
 	*own = labels_with(a, own, PROBE_LABEL, "off");
-	if (sources)
-		*own = labels_with(a, own, SOURCES_LABEL, sources);
-	if (origin)
-		*own = labels_with(a, own, ORIGIN_LABEL, origin);
+	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
+		if (labels_get(&had, kept[i]))
+			*own = labels_with(a, own, kept[i], labels_get(&had, kept[i]));
 	if (o->removes > 0)
 		*own = labels_with(a, own, ONE_OFF_REMOVE_LABEL,
 				   o->up.detach > 0 ? "2s" : REMOVE_AFTER);

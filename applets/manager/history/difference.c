@@ -34,6 +34,7 @@ static void name_other_labels(struct difference *d, const struct labels *a, cons
 
 		if ((!other || strcmp(other, a->items[i].value) != 0) &&
 		    !slice_is(key, PUSHED_LABEL) && !slice_has_prefix(key, PROJECT_LABELS) &&
+		    !slice_is(key, NEEDS_LABEL) && !slice_is(key, ORIGIN_LABEL) &&
 		    !slice_has_prefix(key, "com.docker.stack."))
 			name_difference(d, "label", key);
 	}

@@ -1,0 +1,137 @@
+/* Implements homes.h.
+ *
+ * Easy to get wrong: a label that changes makes a revision. So it must depend neither on the
+ * manager that answers, nor on the services that the command names. */
+#include "applets/compose/record/homes.h"
+#include <string.h>
+#include "applets/stack/needs.h"
+#include "model/settings.h"
+
+/* is_final: the member has the settings that its service gets; else that counts as it is. */
+static struct list find_own_needs(const struct project *p, const struct member *m, int is_final)
+{
+	struct arena *a = p->cli->arena;
+	struct list needs = { 0 };
+
+	if (is_final || m->stored)
+		needs = needs_find(a, &p->stack, m->details, is_final ? m->spec : &m->stored->spec);
+	for (uint32_t i = 0; i < m->lan_needs.count; i++)
+		needs_add(a, &needs, *LIST_AT(&m->lan_needs, struct affinity_need, i));
+	return needs;
+}
+
+static int is_of_host(const struct affinity_need *need)
+{
+	return need->kind == AFFINITY_HOST || need->kind == AFFINITY_NETWORK;
+}
+
+static void add_groups_needs(const struct project *p, const struct member *m,
+			     const struct member *one_off, struct list *needs)
+{
+	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+		if (o == m || o->details->group != m->details->group)
+			continue;
+		const struct list theirs = find_own_needs(p, o, o->is_chosen && o != one_off);
+
+		for (uint32_t i = 0; i < theirs.count; i++) {
+			const struct affinity_need *need =
+				LIST_AT(&theirs, struct affinity_need, i);
+
+			if (is_of_host(need))
+				needs_add(p->cli->arena, needs, *need);
+		}
+	}
+}
+
+int homes_needs_host(struct arena *a, const struct member *m)
+{
+	const struct list needs = affinity_read(a, m->spec);
+
+	return affinity_find(&needs, AFFINITY_HOST) || affinity_find(&needs, AFFINITY_NETWORK);
+}
+
+/* Until the service has needs, a constraint on a node's id may be the tie of an older `up`. */
+static const char *choose_origin(struct cli *cli, const struct member *m, const struct host *host)
+{
+	const char *origin = NULL;
+
+	if (m->stored && !affinity_is_set(&m->stored->spec))
+		origin = binds_find_tied_node(cli, m, host);
+	if (m->stored && !origin)
+		origin = labels_get(&m->stored->spec.labels, ORIGIN_LABEL);
+	return origin ? origin : host->node_id;
+}
+
+void homes_label(struct project *p, const struct host *host, const struct member *one_off)
+{
+	struct arena *a = p->cli->arena;
+
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || host->swarm_level < AFFINITY_LEVEL)
+			continue;
+		struct list needs = find_own_needs(p, m, 1);
+
+		add_groups_needs(p, m, one_off, &needs);
+		affinity_write(a, m->spec, &needs);
+		if (homes_needs_host(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
+			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
+						      choose_origin(p->cli, m, host));
+	}
+}
+
+/* Returns the project's services with their placement; NULL also if the managers do not answer. */
+static const struct json *list_placed_services(const struct project *p, const struct host *host)
+{
+	struct arena *a = p->cli->arena;
+	const char *filters = arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}}", p->name);
+	const struct json *services = NULL;
+	struct errmsg ignored = { "" };
+
+	if (host->is_alone || host->swarm_level < AFFINITY_LEVEL ||
+	    cli_get(p->cli, a, cli_path(a, "/services?placement=1&filters=%s", filters), &services,
+		    &ignored) < 0)
+		return NULL;
+	return services;
+}
+
+static const struct json *find_homed_placement(const struct json *services)
+{
+	for (const struct json *s = json_first(services); s; s = json_next(s)) {
+		if (json_get(json_get(s, "SwarmboxPlacement"), "HomeID"))
+			return json_get(s, "SwarmboxPlacement");
+	}
+	return NULL;
+}
+
+const char *homes_find(const struct project *p, const struct host *host)
+{
+	const struct json *home =
+		p->service_count ? find_homed_placement(list_placed_services(p, host)) : NULL;
+
+	return home ? json_text(p->cli->arena, home, "HomeID") : NULL;
+}
+
+void homes_tell(const struct project *p, const struct host *host, int is_first)
+{
+	const struct json *services = p->is_dry ? NULL : list_placed_services(p, host);
+	const struct json *home = find_homed_placement(services);
+	struct arena *a = p->cli->arena;
+	struct strings told = { 0 };
+	int has_single = 0;
+
+	for (const struct json *s = json_first(services); s; s = json_next(s)) {
+		const struct json *placement = json_get(s, "SwarmboxPlacement");
+		const char *apart = json_text(a, placement, "Apart");
+
+		has_single |= json_is_true(json_get(placement, "IsSingle"));
+		if (!*apart || strings_have(&told, apart))
+			continue;
+		told = strings_with(a, &told, apart);
+		cli_printf(p->cli, CLI_ERR, "warning: %s\n", apart);
+	}
+	if (is_first && home && has_single && !p->is_quiet)
+		cli_printf(p->cli, CLI_ERR,
+			   "%s lives on %s: %s. To use further hosts, give a service replicas or "
+			   "deploy.placement\n",
+			   p->name, json_text(a, home, "Home"), json_text(a, home, "HomeReason"));
+}

@@ -1,0 +1,16 @@
+/* homes.h - tells the managers what a project's services need of their place (model/affinity.h),
+ * and tells the user where the project lives. Pure. Below AFFINITY_LEVEL, these do nothing. */
+#ifndef SB_COMPOSE_RECORD_HOMES_H
+#define SB_COMPOSE_RECORD_HOMES_H
+#include "applets/compose/private.h"
+
+/* After binds_prepare and lans_prepare: gives the chosen members NEEDS_LABEL, and ORIGIN_LABEL if
+ * they need their host. one_off: the member of `run`, or NULL. */
+void homes_label(struct project *p, const struct host *host, const struct member *one_off);
+/* Returns 1 if a labelled member cannot start on any host, whatever its data. */
+int homes_needs_host(struct arena *a, const struct member *m);
+/* Returns the id of the node where the deployed project lives, or NULL. */
+const char *homes_find(const struct project *p, const struct host *host);
+/* After the deploy: warns of neighbours that run apart. is_first: also names the home. */
+void homes_tell(const struct project *p, const struct host *host, int is_first);
+#endif

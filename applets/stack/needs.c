@@ -1,0 +1,601 @@
+/* Implements needs.h.
+ *
+ * Easy to get wrong: values are read from the spec, and not from the file. There they have one
+ * form, also if a label has set them, and a bind has the source that tasks get. */
+#include "applets/stack/needs.h"
+#include <string.h>
+
+#include "applets/spec/api_mounts.h"
+#include "applets/stack/private.h"
+#include "base/ip.h"
+#include "base/path.h"
+#include "model/kept.h"
+#include "model/project.h"
+
+enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error has room for that and for the way out */
+
+struct finding {
+	struct arena *arena;
+	const struct stack *stack;
+	const struct stack_service *details;
+	const struct service_spec *spec;
+	const struct container_spec *container;
+	struct list needs;
+};
+
+void needs_add(struct arena *a, struct list *needs, struct affinity_need need)
+{
+	for (uint32_t i = 0; i < needs->count; i++) {
+		const struct affinity_need *had = LIST_AT(needs, struct affinity_need, i);
+
+		if (had->kind == need.kind && strcmp(had->shared, need.shared) == 0 &&
+		    strcmp(had->text, need.text) == 0)
+			return;
+	}
+	needs->items = arena_grow(a, needs->items, needs->count, sizeof(need));
+	*LIST_AT(needs, struct affinity_need, needs->count++) = need;
+}
+
+static void add_need(struct finding *f, enum affinity_kind kind, const char *shared,
+		     const char *key, const char *value)
+{
+	const struct slice text = slice_of(arena_printf(f->arena, "%s: %s", key, value));
+
+	needs_add(
+		f->arena, &f->needs,
+		(struct affinity_need){
+			kind, shared, arena_str(f->arena, slice_head_utf8(text, NEED_TEXT_MAX)) });
+}
+
+static void need_host(struct finding *f, const char *key, const char *value)
+{
+	add_need(f, AFFINITY_HOST, "", key, value);
+}
+
+/* words: with blanks between them. */
+static int is_one_of(struct slice word, const char *words)
+{
+	for (struct slice rest = slice_of(words); rest.len;) {
+		if (slice_equal(slice_cut(&rest, ' '), word))
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- addresses ---- */
+
+#define DEFAULT_GATEWAYS "172.17.0.1 10.88.0.1 host.containers.internal"
+#define NAMES_OF_HOST \
+	"host-gateway localhost localhost.localdomain ip6-localhost host.docker.internal " \
+	"gateway.docker.internal"
+
+static int is_projects_gateway(const struct finding *f, struct ip address)
+{
+	for (uint32_t i = 0; i < f->stack->networks.count; i++) {
+		const struct network_spec *n = LIST_AT(&f->stack->networks, struct network_spec, i);
+
+		for (uint32_t k = 0; k < n->ipam.config.count && !strcmp(n->driver, "overlay");
+		     k++) {
+			const struct ipam_config *c =
+				LIST_AT(&n->ipam.config, struct ipam_config, k);
+			struct ip_subnet subnet = { 0 };
+
+			(void)ip_parse_subnet(slice_of(c->subnet), &subnet); /* else it has none */
+			subnet.first.bytes[sizeof(subnet.first.bytes) - 1]++;
+			(void)ip_parse(slice_of(c->gateway),
+				       &subnet.first); /* else the first one */
+			if (ip_equal(subnet.first, address))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* Docker's pools are 172.17-31.0.0/16 and 192.168.0.0/16 in parts of /20, and Podman's is
+ * 10.89.0.0/16. 192.168.0.1 is mostly a router. */
+static int is_bridges_gateway(struct ip address)
+{
+	const uint8_t *b = address.bytes + IPV4_AT;
+
+	return ip_family(address) == IP_V4 && b[3] == 1 &&
+	       ((b[0] == 172 && b[1] >= 17 && b[1] <= 31) || (b[0] == 10 && b[1] == 89) ||
+		(b[0] == 192 && b[1] == 168 && b[2] && b[2] % 16 == 0));
+}
+
+/* Returns 1 if a name or an address without a port means another machine on each host. */
+static int is_host_itself(const struct finding *f, struct slice host)
+{
+	struct ip address;
+
+	if (is_one_of(host, NAMES_OF_HOST " " DEFAULT_GATEWAYS))
+		return 1;
+	return ip_parse(slice_cut(&host, '%'), &address) == 0 &&
+	       (ip_is_loopback(address) || ip_is_link_local(address) ||
+		is_bridges_gateway(address) || is_projects_gateway(f, address));
+}
+
+/* Returns the next "HOST[:PORT]" or other word of a URL, a command or a list of options. */
+static struct slice cut_address(struct slice *rest, struct slice *host)
+{
+	struct slice word = { rest->data, 0 };
+	uint16_t port = 0;
+
+	while (word.len < rest->len && !strchr(" ,;=/@?\"'()", rest->data[word.len]))
+		word.len++;
+	*rest = slice_skip(*rest, word.len + (word.len < rest->len));
+	if (word.len && word.data[word.len - 1] == ':') /* as before the path of an export */
+		word.len--;
+	if (ip_split(word, host, &port) < 0)
+		*host = word;
+	return word;
+}
+
+/* A daemon takes "0.0.0.0", and a port alone, for its own host. */
+static int is_daemons_host(const struct finding *f, struct slice host)
+{
+	uint64_t port;
+
+	return is_host_itself(f, host) || slice_is(host, "0.0.0.0") ||
+	       (slice_has_prefix(host, ":") &&
+		slice_to_u64(slice_skip(host, 1), UINT16_MAX, &port) == 0);
+}
+
+/* Options may have passwords, so a need shows only the word that has decided, and its scheme. */
+static void judge_addresses(struct finding *f, const char *prefix, const struct labels *options)
+{
+	for (const struct label *o = options->items; o < options->items + options->count; o++) {
+		const char *key = arena_printf(f->arena, "%s%s", prefix, o->key);
+		const char *end = o->value + strspn(o->value, "abcdefghijklmnopqrstuvwxyz+");
+		const int scheme_len = strncmp(end, "://", 3) ? 0 : (int)(end - o->value) + 3;
+		struct slice host;
+
+		if (scheme_len && slice_has_prefix(slice_of(o->value), "unix"))
+			need_host(f, key, o->value);
+		for (struct slice rest = slice_of(o->value); rest.len;) {
+			const struct slice word = cut_address(&rest, &host);
+
+			if (is_daemons_host(f, host))
+				need_host(f, key,
+					  arena_printf(f->arena, "%.*s%.*s", scheme_len, o->value,
+						       SLICE_ARGS(word)));
+		}
+	}
+}
+
+static void judge_extra_hosts(struct finding *f)
+{
+	for (uint32_t i = 0; i < f->container->hosts.count; i++) {
+		struct slice name = slice_of(f->container->hosts.items[i]);
+		const struct slice address = slice_cut(&name, ' ');
+
+		if (is_host_itself(f, address))
+			need_host(f, "extra_hosts",
+				  arena_printf(f->arena, "%.*s:%.*s", SLICE_ARGS(name),
+					       SLICE_ARGS(address)));
+	}
+}
+
+static void judge_dns(struct finding *f)
+{
+	const struct dns_config *dns = f->container->dns_config;
+
+	for (uint32_t i = 0; dns && i < dns->nameservers.count; i++) {
+		if (is_host_itself(f, slice_of(dns->nameservers.items[i])))
+			need_host(f, "dns", dns->nameservers.items[i]);
+	}
+}
+
+/* To a program, the loopback is its container's. A subnet only says whom the program trusts. */
+static void judge_words(struct finding *f, const char *key, const struct strings *texts)
+{
+	for (uint32_t i = 0; i < texts->count; i++) {
+		const char *text = texts->items[i];
+		const int name_len = texts == &f->container->env ? (int)strcspn(text, "=") + 1 : 0;
+		struct slice host;
+
+		for (struct slice rest = slice_of(text); rest.len;) {
+			const struct slice word = cut_address(&rest, &host);
+			const char *end = word.data + word.len;
+
+			if (is_one_of(host, DEFAULT_GATEWAYS) &&
+			    !(word.len == host.len && *end == '/' && strspn(end + 1, "0123456789")))
+				need_host(f, key,
+					  arena_printf(f->arena, "%.*s%.*s", name_len, text,
+						       SLICE_ARGS(word)));
+		}
+	}
+}
+
+static void judge_program(struct finding *f)
+{
+	judge_words(f, "entrypoint", &f->container->command);
+	judge_words(f, "command", &f->container->args);
+	judge_words(f, "environment", &f->container->env);
+}
+
+/* ---- logs, ports and the host's network ---- */
+
+#define LOCAL_LOGS  "json-file local none"
+#define REMOTE_LOGS "fluentd-address gelf-address loki-url splunk-url syslog-address"
+
+static void judge_logging(struct finding *f)
+{
+	const struct driver_config *log = f->spec->task_template.log_driver;
+	int has_address = 0;
+
+	if (!log || !slice_of(log->name).len || is_one_of(slice_of(log->name), LOCAL_LOGS))
+		return;
+	judge_addresses(f, "", &log->options);
+	for (uint32_t i = 0; i < log->options.count; i++) {
+		const struct label *o = &log->options.items[i];
+
+		has_address |= *o->value && is_one_of(slice_of(o->key), REMOTE_LOGS);
+		/* The engine reads a certificate's file on its host. */
+		if (*o->value == '/' && (strstr(o->key, "-tls-") || strstr(o->key, "path")))
+			need_host(f, o->key, o->value);
+	}
+	if (!has_address)
+		need_host(f, "logging.driver", log->name);
+}
+
+/* A range has many ports, and one says it all. */
+static void judge_ports(struct finding *f)
+{
+	const struct endpoint_spec *e = f->spec->endpoint_spec;
+
+	for (uint32_t i = 0; e && i < e->ports.count; i++) {
+		const struct port_config *p = LIST_AT(&e->ports, struct port_config, i);
+
+		if (p->publish_mode != PUBLISH_HOST)
+			continue;
+		need_host(f, "ports",
+			  arena_printf(f->arena, "%ju, with mode: host",
+				       p->published_port ? p->published_port : p->target_port));
+		return;
+	}
+}
+
+static void judge_networks(struct finding *f)
+{
+	const struct list *targets = &f->spec->task_template.networks;
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		if (strcmp(LIST_AT(targets, struct network_target, i)->target, "host") == 0)
+			add_need(f, AFFINITY_NETWORK, "", "network_mode", "host");
+	}
+}
+
+static void judge_hooks(struct finding *f)
+{
+	for (int stage = 0; stage < HOOK_STAGES; stage++) {
+		const struct list *hooks = &f->details->hooks.at[stage];
+
+		for (uint32_t i = 0; i < hooks->count; i++) {
+			if (LIST_AT(hooks, struct hook, i)->privileged)
+				need_host(f, hooks_stage_names[stage], "privileged: true");
+		}
+	}
+}
+
+/* ---- mounts ---- */
+
+/* In these lists, a folder that ends with a slash includes what lies in it. */
+#define HARMLESS_PATHS \
+	"/etc/localtime /etc/timezone /etc/TZ /usr/share/zoneinfo/ /etc/ssl/certs " \
+	"/etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-bundle.crt /etc/ssl/cert.pem " \
+	"/etc/pki/tls/certs/ca-bundle.crt /etc/pki/ca-trust/extracted/ " \
+	"/usr/share/ca-certificates/ /lib/modules/ /usr/lib/modules/ /dev/null /dev/zero " \
+	"/dev/full /dev/random /dev/urandom /dev/net /dev/net/tun /dev/fuse"
+#define ENGINE_PATHS \
+	"/var/lib/docker/ /var/lib/containers/ /run/containerd/ /run/docker/ /run/podman/ " \
+	"/run/swarmbox/"
+#define KERNEL_PATHS "/proc/ /sys/"
+#define REMOTE_TYPES "nfs nfs4 cifs smb3 ceph glusterfs"
+
+static int is_listed_path(const char *path, const char *list)
+{
+	for (struct slice rest = slice_of(list); rest.len;) {
+		const struct slice one = slice_cut(&rest, ' ');
+		const size_t n = one.len - (one.data[one.len - 1] == '/');
+
+		if (strncmp(path, one.data, n) == 0 &&
+		    (!path[n] || (n < one.len && path[n] == '/')))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 for the folder of one volume that does not follow the project. */
+static int is_strangers_volume(const struct finding *f, const char *path)
+{
+	const char *name = strstr(path, "/volumes/");
+
+	return name && !slice_has_prefix(slice_of(name + strlen("/volumes/")),
+					 arena_printf(f->arena, "%s_", f->stack->name));
+}
+
+/* is_kept: the managers hold the service with that path, as with data. */
+static void judge_path(struct finding *f, const struct mount *m, const char *path, int is_kept,
+		       const char *text)
+{
+	if (kept_is_within(path, "/var/run"))
+		path += strlen("/var");
+	if (is_listed_path(path, HARMLESS_PATHS) || projects_version_of(path).len)
+		return;
+	if (api_mounts_is_socket(m) ||
+	    (is_listed_path(path, ENGINE_PATHS) && !is_strangers_volume(f, path))) {
+		add_need(f, AFFINITY_ENGINE, "", "volumes", text);
+	} else if (kept_is_within(path, "/dev/shm")) {
+		add_need(f, AFFINITY_NEIGHBOURS, "ipc", "volumes", text);
+	} else {
+		if (!is_kept)
+			need_host(f, "volumes", text);
+		if (!is_listed_path(path, KERNEL_PATHS) && (path[1] || !m->read_only))
+			add_need(f, AFFINITY_NEIGHBOURS, path, "volumes", text);
+	}
+}
+
+static const char *describe_mount(struct arena *a, const char *source, const struct mount *m)
+{
+	return arena_printf(a, "%s:%s%s", source, m->target, m->read_only ? ":ro" : "");
+}
+
+static void judge_bind(struct finding *f, const struct mount *m, const struct labels *folders)
+{
+	const char *written = m->source;
+	int is_kept = 0;
+
+	for (const struct label *k = folders->items; k < folders->items + folders->count; k++) {
+		const char *folder = kept_path(k->key), *own = strstr(k->value, ":.");
+
+		if (!kept_is_within(m->source, folder))
+			continue;
+		is_kept = 1;
+		if (own)
+			written =
+				arena_printf(f->arena, "%s%s", own + 1, m->source + strlen(folder));
+	}
+	judge_path(f, m, m->source, is_kept, describe_mount(f->arena, written, m));
+}
+
+/* The managers hold a service with a plain volume, which is data. */
+static void judge_volume(struct finding *f, const struct mount *m)
+{
+	const struct driver_config *d = m->volume_options->driver;
+	const char *key = labels_get(&m->volume_options->labels, STACK_VOLUME_LABEL);
+	const char *with = arena_printf(f->arena, "%s, with",
+					describe_mount(f->arena, key ? key : m->source, m));
+	const int is_plugin = !volume_is_local(slice_of(d->name), SLICE(""));
+	const char *option = is_plugin ? "mountpoint" : "device";
+	const struct slice device = slice_of(labels_get(&d->options, option));
+	const struct slice type = slice_of(labels_get(&d->options, "type"));
+
+	judge_addresses(f, arena_printf(f->arena, "volumes: %s ", with), &d->options);
+	if (!device.len || is_one_of(type, REMOTE_TYPES))
+		return;
+	if (volume_is_local(SLICE(""), device)) {
+		const char *path = path_clean(f->arena, "/", device);
+
+		judge_path(f, m, path, 0, arena_printf(f->arena, "%s %s: %s", with, option, path));
+	} else if (!is_plugin) {
+		const char *text = arena_printf(f->arena, "%s type: %.*s", with, SLICE_SHOWN(type));
+
+		if (!is_one_of(type, "tmpfs ramfs"))
+			need_host(f, "volumes", text);
+		add_need(f, AFFINITY_NEIGHBOURS, arena_printf(f->arena, "volume:%s", m->source),
+			 "volumes", text);
+	}
+}
+
+static void judge_mounts(struct finding *f)
+{
+	const struct labels folders = kept_folders(f->arena, f->container);
+
+	for (uint32_t i = 0; i < f->container->mounts.count && !kept_is_declined(f->container);
+	     i++) {
+		const struct mount *m = LIST_AT(&f->container->mounts, struct mount, i);
+
+		if (slice_is(slice_of(m->type), "bind") &&
+		    slice_has_prefix(slice_of(m->source), "/"))
+			judge_bind(f, m, &folders);
+		else if (m->source && m->volume_options && m->volume_options->driver)
+			judge_volume(f, m);
+	}
+}
+
+/* ---- the options of model/run.h ---- */
+
+static int is_harmless_value(enum run_id id, struct slice value)
+{
+	if (id != RUN_SECURITY)
+		return is_one_of(value, "false none private shareable");
+	return !slice_has_prefix(value, "apparmor") ||
+	       is_one_of(slice_skip(value, value.len > strlen("apparmor") ? sizeof("apparmor") : 0),
+			 "unconfined docker-default");
+}
+
+static void judge_options(struct finding *f)
+{
+	for (enum run_id id = 0; id < RUN_IDS && run_is_used(&f->container->labels); id++) {
+		const struct strings values = run_get(f->arena, &f->container->labels, id);
+		const char *key = run_key_of_option(f->arena, id);
+		const enum needs_class class = needs_class_of(NULL, slice_of(key));
+
+		for (uint32_t i = 0; i < values.count && class != NEEDS_NOTHING; i++) {
+			if (is_harmless_value(id, slice_of(values.items[i])))
+				continue;
+			if (class == NEEDS_NEIGHBOURS)
+				add_need(f, AFFINITY_NEIGHBOURS, key, key, values.items[i]);
+			else
+				need_host(f, key, values.items[i]);
+		}
+	}
+}
+
+/* ---- the table ---- */
+
+struct needs_row {
+	const char *mapping; /* as for needs_class_of; a volume's or network's begins with "/" */
+	const char *keys; /* with blanks between them */
+	enum needs_class class;
+	void (*judge)(
+		struct finding *f); /* NULL: a row with NEEDS_NOTHING, or another's mechanism */
+};
+
+/* The text is for the manual, where {NAME} stands for the words of that macro. */
+#ifndef NEEDS_ROW
+#define NEEDS_ROW(mapping, keys, class, judge, text) { mapping, keys, NEEDS_##class, judge }
+#endif
+#define HARMLESS(mapping, keys) NEEDS_ROW(mapping, keys, NOTHING, NULL, "")
+
+/* A key without rows for its own mapping has its class with all that it contains. */
+static const struct needs_row needs_rows[] = {
+	NEEDS_ROW("", "network_mode networks", BY_VALUE, judge_networks,
+		  "`host`, and a local bridge of the manager, need the host for all replicas. "
+		  "`service:NAME` makes a group, whose members share their needs of the host."),
+	NEEDS_ROW("networks.*", "ipv4_address ipv6_address", BY_VALUE, NULL,
+		  "Needs as neighbours the services in the host's network, of each project that "
+		  "uses this network."),
+	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` needs the host."),
+	NEEDS_ROW("ports", "mode", BY_VALUE, NULL, ""),
+	NEEDS_ROW("", "extra_hosts", BY_VALUE, judge_extra_hosts,
+		  "An *address of the host* needs the host: one of the loopback, a link-local one, "
+		  "the gateway of one of the project's networks or of an engine's bridge, such as "
+		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, "
+		  "{NAMES_OF_HOST}."),
+	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host needs the host."),
+	NEEDS_ROW("", "command entrypoint env_file environment", BY_VALUE, judge_program,
+		  "{DEFAULT_GATEWAYS} need the host, except as a subnet."),
+	NEEDS_ROW("", "logging", BY_VALUE, judge_logging,
+		  "The drivers {LOCAL_LOGS} need nothing. Others need the host, unless one of "
+		  "{REMOTE_LOGS} names another machine, and no option names a file."),
+	NEEDS_ROW("logging", "driver options", BY_VALUE, NULL, ""),
+	NEEDS_ROW("", "volumes", BY_VALUE, judge_mounts,
+		  "A named volume, and a folder that the swarm keeps, are data. Each other bind "
+		  "needs the host. Binds of one path, or of a path within another, are neighbours, "
+		  "except {KERNEL_PATHS} and a read-only `/`. `/dev/shm` counts as `ipc: host`."),
+	NEEDS_ROW("volumes", "read_only source type", BY_VALUE, NULL,
+		  "Nothing is needed by a tmpfs, by files that travel, by any mount with "
+		  "`swarmbox.volume.keep=false`, and by {HARMLESS_PATHS}. An engine's socket and "
+		  "{ENGINE_PATHS} follow the project's home."),
+	NEEDS_ROW("/volumes", "driver driver_opts", BY_VALUE, NULL,
+		  "Plugins and the types {REMOTE_TYPES} need nothing, unless they have an address "
+		  "of the host. A path as `device` or `mountpoint` counts as a bind. Services that "
+		  "share another type are neighbours, and need the host unless it is `tmpfs`."),
+	NEEDS_ROW("", "security_opt", BY_VALUE, judge_options,
+		  "An AppArmor profile of your own needs the host."),
+	NEEDS_ROW("", "labels label_file", BY_VALUE, judge_options,
+		  "A label `swarmbox.run.*` counts as its key."),
+	NEEDS_ROW("", "post_start pre_start pre_stop", BY_VALUE, judge_hooks,
+		  "`privileged` needs the host."),
+	NEEDS_ROW(
+		"",
+		"cgroup cgroup_parent cpu_rt_period cpu_rt_runtime cpuset device_cgroup_rules pid "
+		"privileged storage_opt userns_mode uts",
+		HOST, judge_options, "Except for `false`, `private` and a group."),
+	NEEDS_ROW(
+		"blkio_config",
+		"device_read_bps device_read_iops device_write_bps device_write_iops weight_device",
+		HOST, judge_options, "They name a disk."),
+	NEEDS_ROW("swarmbox.run", "cpuset_mems", HOST, judge_options, ""),
+	NEEDS_ROW("", "ipc volumes_from", NEIGHBOURS, judge_options,
+		  "All services with `ipc: host` are neighbours. A service's name makes a group."),
+	NEEDS_ROW("", "devices gpus platform runtime", NOTHING, NULL,
+		  "The service runs only on nodes that have them."),
+	NEEDS_ROW("",
+		  "cgroupns_mode credential_spec develop external_links models provider "
+		  "pull_refresh_after use_api_socket volume_driver",
+		  NOTHING, NULL, "They are ignored."),
+	HARMLESS("",
+		 "annotations attach blkio_config build cap_add cap_drop configs container_name "
+		 "cpu_count cpu_percent cpu_period cpu_quota cpu_shares cpus depends_on deploy "
+		 "dns_opt dns_search domainname expose group_add healthcheck hostname image init "
+		 "isolation links mac_address mem_limit mem_reservation mem_swappiness "
+		 "memswap_limit oom_kill_disable oom_score_adj pids_limit profiles pull_policy "
+		 "read_only restart scale secrets shm_size stdin_open stop_grace_period "
+		 "stop_signal sysctls tmpfs tty ulimits user working_dir"),
+	HARMLESS("blkio_config", "weight"),
+	HARMLESS("deploy", "endpoint_mode labels mode placement replicas resources restart_policy "
+			   "rollback_config update_config"),
+	HARMLESS("networks.*", "aliases driver_opts gw_priority interface_name link_local_ips "
+			       "mac_address priority"),
+	HARMLESS("ports", "app_protocol host_ip name protocol published target"),
+	HARMLESS("volumes", "bind consistency target tmpfs volume"),
+	HARMLESS("volumes.bind", "create_host_path propagation recursive selinux"),
+	HARMLESS("volumes.volume", "labels nocopy slot subpath"),
+	HARMLESS("swarmbox.run", "relabel"),
+	HARMLESS("/volumes", "external labels name x-cluster-spec"),
+	HARMLESS("/networks", "attachable driver driver_opts enable_ipv4 enable_ipv6 external "
+			      "internal ipam labels name"),
+	{ .mapping = NULL },
+};
+
+enum needs_class needs_class_of(const char *mapping, struct slice key)
+{
+	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
+		if ((!mapping || strcmp(r->mapping, mapping) == 0) && is_one_of(key, r->keys))
+			return r->class;
+	}
+	return NEEDS_UNKNOWN;
+}
+
+/* A mapping, or a list of them, with the path to it. */
+struct unjudged {
+	const char *mapping;
+	const struct yaml *node;
+};
+
+static void add_unjudged(struct arena *a, struct list *queue, const char *mapping,
+			 const struct yaml *node)
+{
+	const struct needs_row *r = needs_rows;
+
+	while (r->mapping && strcmp(r->mapping, mapping) != 0)
+		r++;
+	if (!r->mapping || !node)
+		return;
+	queue->items = arena_grow(a, queue->items, queue->count, sizeof(struct unjudged));
+	*LIST_AT(queue, struct unjudged, queue->count++) = (struct unjudged){ mapping, node };
+}
+
+/* The value of such a key may be a password. */
+static void judge_unknown_keys(struct finding *f)
+{
+	struct arena *a = f->arena;
+	struct list queue = { 0 };
+
+	add_unjudged(a, &queue, "",
+		     yaml_get(yaml_get(f->stack->tree, "services"), f->details->key));
+	for (uint32_t i = 0; i < queue.count; i++) {
+		const struct unjudged at = *LIST_AT(&queue, struct unjudged, i);
+
+		for (const struct yaml *e = at.node->first; e; e = e->next) {
+			const char *path =
+				arena_printf(a, "%s%s%.*s", at.mapping, *at.mapping ? "." : "",
+					     SLICE_SHOWN(e->key));
+
+			if (at.node->type == YAML_LIST)
+				add_unjudged(a, &queue, at.mapping, e);
+			else if (needs_class_of(at.mapping, e->key) != NEEDS_UNKNOWN)
+				add_unjudged(a, &queue, path, e);
+			else if (!slice_has_prefix(e->key, "x-"))
+				need_host(f, path, "...");
+			for (const struct yaml *n = e->type == YAML_MAP ? e->first : NULL; n;
+			     n = n->next)
+				add_unjudged(a, &queue, arena_printf(a, "%s.*", path), n);
+		}
+	}
+}
+
+struct list needs_find(struct arena *a, const struct stack *stack,
+		       const struct stack_service *details, const struct service_spec *spec)
+{
+	struct finding f = { a, stack, details, spec, spec->task_template.container_spec, { 0 } };
+
+	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
+		if (r->judge)
+			r->judge(&f);
+	}
+	judge_unknown_keys(&f);
+	return f.needs;
+}
