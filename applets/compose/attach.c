@@ -2,6 +2,7 @@
  * dependencies. The logs go on while it starts and stops them. */
 #include <string.h>
 
+#include "applets/compose/record/homes.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/up.h"
 
@@ -185,8 +186,10 @@ static int look_at_members(struct attachment *x, struct arena *a)
 		is_placed &= last ? task_has_begun(last) : !fates[i].is_live;
 		has_live |= fates[i].is_live && is_member_watched(p, &p->members[i]);
 	}
-	if (is_placed && !x->is_placed)
+	if (is_placed && !x->is_placed) {
 		one_host_warn_of_traefik(p, &x->up->host);
+		homes_tell(p, &x->up->host, x->up->is_first);
+	}
 	x->is_placed |= is_placed;
 	if (!x->must_stop)
 		check_dependencies(x, fates, &tasks);

@@ -679,29 +679,26 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 	if (one_host_warn_of_routes(p) && o->agrees <= 0 && !p->is_dry && cli->may_continue &&
 	    !cli->may_continue(cli))
 		return cli_fail(cli, "cancelled: nothing has changed");
-	const int is_update = p->service_count > 0;
-
+	u.is_first = !p->service_count;
 	u.has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&
 		      o->no_start <= 0 && !p->is_dry && !p->is_quiet && !wants_plain_progress(p);
 	int status = up_deploy(&u);
 
 	if (status != 0)
 		return status;
-	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry) {
-		homes_tell(p, &u.host, !is_update);
+	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry)
 		return u.has_busy_port && rewire_check_ports(p, &u.host, 1) ? CLI_FAILED :
 									      attach_project(&u);
-	}
 	status = up_wait(&u);
 	if (!cli->wait(cli, 0))
-		homes_tell(p, &u.host, !is_update);
+		homes_tell(p, &u.host, u.is_first);
 	if (o->rolls_back > 0)
 		status = history_conclude(cli, p->name, u.revision, status);
 	else
 		status = history_review(cli, p->name, u.revision, status);
 	if (u.has_board)
 		project_mute(p, 1);
-	if (status == 0 && is_update && !p->is_dry)
+	if (status == 0 && !u.is_first && !p->is_dry)
 		status = stack_prune(cli, &p->stack);
 	if (status == 0 && cli->wait(cli, 0))
 		return PROJECT_INTERRUPTED;

@@ -19,6 +19,7 @@ struct up {
 	struct strings folders; /* to create */
 	struct strings changed_networks;
 	struct strings proving; /* services whose start is no success yet */
+	int is_first; /* the swarm had no service of the project */
 	int has_busy_port;
 	int has_board; /* one line for each service replaces the usual progress */
 	int has_new_route; /* of a service that may keep its tasks */

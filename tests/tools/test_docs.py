@@ -29,7 +29,8 @@ class Scratch(unittest.TestCase):
             shutil.copytree(TREE / folder, self.tree / folder)
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
-        pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose-files"}
+        pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose-files",
+                 "needs": "placement"}
         for name, page in pages.items():
             self.write(f"docs/reference/{page}.md",
                        f"# It's `{name}`\n## All settings\n"
@@ -55,10 +56,14 @@ class Scratch(unittest.TestCase):
                      '{ SETTING("swarmbox.new", NODE, 2, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
         self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
+        self.assertEqual(docs(self.tree, "--check"),
+                         (1, "give the key aa of `ports[]` a class in needs.c\n"))
+        self.add_row("applets/stack/needs.c", "needs_rows",
+                     'NEEDS_ROW("ports", "aa ab", HOST, NULL, "Like {KERNEL_PATHS}.")')
         self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
-        self.assertEqual((status, said.count("stale: run tools/docs")), (1, 3))
+        self.assertEqual((status, said.count("stale: run tools/docs")), (1, 4))
         self.assertNotIn("swarmbox.new", self.read("docs/reference/labels.md"))
 
         self.assertEqual(docs(self.tree), (0, ""))
@@ -66,6 +71,8 @@ class Scratch(unittest.TestCase):
                       self.read("docs/reference/labels.md"))
         self.assertRegex(self.read("docs/reference/compose-files.md"),
                          r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
+        self.assertIn("| `ports[]` | `aa`, `ab` | its host | Like `/proc/`, `/sys/`. |",
+                      self.read("docs/reference/placement.md"))
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
                       self.read("docs/reference/load-balancer.md"))
         self.assertTrue(self.read("docs/reference/labels.md").endswith("<!-- end -->\nThe end.\n"))
