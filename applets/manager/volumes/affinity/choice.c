@@ -118,6 +118,21 @@ static int fits_party(struct pass *turn, struct resident *r, const char *node_id
 	return neighbours_count_fitting(turn, p, node_id) == p->count;
 }
 
+/* Returns 1 if r's neighbours will come along by themselves when r goes to that node. */
+static int would_follow(struct pass *turn, struct resident *r, const char *node_id)
+{
+	const struct party *p = neighbours_find(turn, r);
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct resident *o = p->members[i];
+
+		if (o != r && (o->group.count || residents_pin(turn->state, o) ||
+			       mounted_data(&o->service->spec.task_template) != DATA_NONE))
+			return 0;
+	}
+	return fits_party(turn, r, node_id);
+}
+
 /* For a task that nothing holds so far. */
 static struct affinity_choice choose_freely(const struct placing *all, struct resident *r,
 					    const struct task *t, const struct candidate *kept)
@@ -168,12 +183,16 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 
 	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since)
 		return stay_behind(turn, r, &volumes, pin);
-	if (followed)
+	/* In a drain, the volumes' rules would prepare it where the data is about to go. */
+	if (followed && (!is_same_node(pin, followed) || bound_is_open(state_node(s, pin))))
 		return (struct affinity_choice){ .node = NULL };
 	if (is_sent(turn, r, t) && is_usable(placing_find(all, t->move_to)) && (pin || !is_held))
 		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
 	if (pin)
 		return require_node(all, r, pin, NULL);
+	if (other && residents_needs_host(r) && !r->needed_id &&
+	    would_follow(turn, r, home_find(turn, r)->node_id))
+		return choose_freely(all, r, t, kept);
 	/* An operator has given this service's data up, so that it runs again. */
 	if (other && !(t->home && !bound_is_open(state_node(s, neighbours_place(s, other)))))
 		return require_node(all, r, neighbours_place(s, other), other);
@@ -187,7 +206,7 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 static void mark_at_node(const struct resident *r, struct task *t)
 {
 	t->needed_host = r->host_need ? t->node_id : NULL;
-	t->follows_home = !r->host_need;
+	t->follows_home = !residents_needs_host(r);
 }
 
 void affinity_note_assigned(struct pass *turn, struct task *t)
@@ -205,7 +224,18 @@ void affinity_note_assigned(struct pass *turn, struct task *t)
 	home_forget(r);
 }
 
-/* A task from before the label follows its home only once it has been there. */
+static int is_party_rebalanced(struct pass *turn, struct resident *r)
+{
+	const struct party *p = neighbours_find(turn, r);
+	uint32_t i = 0;
+
+	while (i < p->count && !p->members[i]->service->rebalancing_since)
+		i++;
+	return p->count > 1 && i < p->count;
+}
+
+/* A task from before the label follows its home only once it has been there, or once an operator
+ * rebalances a neighbour. */
 void affinity_mark(struct pass *turn, struct task *t)
 {
 	struct resident *r = resident_of(turn, t);
@@ -214,7 +244,7 @@ void affinity_mark(struct pass *turn, struct task *t)
 		return;
 	if (t->status.state < TASK_ASSIGNED)
 		t->needed_host = t->needed_host ? t->needed_host : r->needed_id;
-	else if (r->host_need || t->needed_host ||
+	else if (r->host_need || t->needed_host || is_party_rebalanced(turn, r) ||
 		 (!t->follows_home && is_same_node(t->node_id, home_find(turn, r)->node_id) &&
 		  !neighbours_apart(turn, r, t->node_id)))
 		mark_at_node(r, t);
@@ -274,7 +304,9 @@ static const char *find_destination(struct pass *turn, struct resident *r, const
 	/* A service that needs its host only returns to the host that it was deployed to. */
 	if (pin && !is_same_node(home->node_id, settings_of_service(&r->service->spec).origin))
 		return NULL;
-	return (is_asked || home->is_watched) && fits_party(turn, r, home->node_id) ?
+	if (!is_same_node(home->node_id, home_of_party(turn, r->party)->node_id))
+		return NULL;
+	return (is_asked || home->is_watched) && would_follow(turn, r, home->node_id) ?
 		       home->node_id :
 		       NULL;
 }

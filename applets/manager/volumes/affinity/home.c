@@ -159,12 +159,34 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 		if (!home->node_id && node_id && home_rules[i].reason) {
 			home->node_id = node_id;
 			home->reason = home_rules[i].reason;
+			home->is_firm = home_rules[i].vote != vote_by_site;
 			home->is_watched |= home_rules[i].vote == vote_by_watcher;
 		}
 		if (bound_is_open(state_node(turn->state, node_id)))
 			home->refuge_id = node_id;
 	}
 	return home;
+}
+
+/* Other projects follow a watcher, so the oldest watcher must follow none of them. */
+static int64_t rate_claim(struct pass *turn, const struct resident *r)
+{
+	if (is_watcher(r))
+		return INT64_MAX - r->service->meta.created_at;
+	return r->is_single ? 1 + home_find(turn, r)->is_firm : 0;
+}
+
+const struct project_home *home_of_party(struct pass *turn, const struct party *p)
+{
+	const struct resident *best = p->members[0];
+
+	for (uint32_t i = 1; i < p->count; i++) {
+		const int64_t lead = rate_claim(turn, p->members[i]) - rate_claim(turn, best);
+
+		if (lead > 0 || (lead == 0 && p->members[i] < best))
+			best = p->members[i];
+	}
+	return home_find(turn, best);
 }
 
 void home_forget(struct resident *r)

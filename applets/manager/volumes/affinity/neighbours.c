@@ -123,7 +123,7 @@ int neighbours_is_fixed(const struct state *s, const struct resident *r)
 static uint64_t rate_lead(struct pass *turn, const struct party *p, const struct resident *r)
 {
 	const char *place = neighbours_place(turn->state, r);
-	const int is_home = is_same_node(place, home_find(turn, r)->node_id);
+	const int is_home = is_same_node(place, home_of_party(turn, p)->node_id);
 	enum rank rank = residents_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
 
 	if (r->data_id)
@@ -174,6 +174,9 @@ const struct resident *neighbours_apart(struct pass *turn, struct resident *r, c
 	if (lead != r)
 		return lead && !is_same_node(neighbours_place(turn->state, lead), node_id) ? lead :
 											     NULL;
+	/* The lead's place is that of its newest task: another replica, or a staged successor. */
+	if (!is_same_node(neighbours_place(turn->state, r), node_id) && neighbours_beside(turn, r))
+		return neighbours_beside(turn, r);
 	/* The lead itself must move if only another node fits all. */
 	for (uint32_t i = 0; i < r->party->count; i++) {
 		const struct resident *o = r->party->members[i];
@@ -256,6 +259,7 @@ void affinity_add_volumes(struct pass *turn, const struct task *t, const struct 
 	const struct lending x = { turn, r, before, find_lending_node(turn, r, t, volumes),
 				   volumes };
 	const enum rank own = rank_data(turn, r);
+	const int may_stay = residents_needs_host(r) && !r->volumes.count;
 
 	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
 	for (enum rank rank = RANK_COPIED_DATA; rank >= own; rank--) {
@@ -266,7 +270,7 @@ void affinity_add_volumes(struct pass *turn, const struct task *t, const struct 
 
 			if (o != r && o->volumes.count && !share_volume(r, o) &&
 			    rank_data(turn, o) == rank)
-				lend_volumes(&x, o, rank > own);
+				lend_volumes(&x, o, rank > own || may_stay);
 		}
 		if (volumes->count > count)
 			return;

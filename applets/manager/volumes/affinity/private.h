@@ -14,6 +14,7 @@ struct project_home {
 	const char *node_id; /* NULL: the project has none yet. The node may be closed */
 	const char *reason;
 	const char *refuge_id; /* an open node for its services while that is closed; or NULL */
+	int is_firm; /* it does not depend on where the services happen to run */
 	int is_watched; /* a service with the engine's socket must see all its containers */
 };
 
@@ -80,6 +81,8 @@ const char *residents_locate(const struct state *s, const struct list *volumes, 
 /* ---- home.c ---- */
 
 const struct project_home *home_find(struct pass *turn, const struct resident *r);
+/* Returns the one home that counts for neighbours of several projects. */
+const struct project_home *home_of_party(struct pass *turn, const struct party *p);
 /* Lets home_find judge the project again. */
 void home_forget(struct resident *r);
 

@@ -147,7 +147,7 @@ static void study_tasks(struct pass *turn, struct resident *r)
 		    node_fitness(turn, t->node_id) == NODE_FITS)
 			placed = t;
 	}
-	if (told && r->host_need && !told->follows_home)
+	if (told && r->host_need && (told->needed_host || !told->follows_home))
 		r->needed_id = told->needed_host ? told->needed_host : told->node_id;
 	r->site_id = placed ? placed->node_id : NULL;
 }
