@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/manager/state/mounted.h"
 #include "base/timefmt.h"
+#include "check_affinity.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "contents.h"
@@ -357,10 +358,13 @@ static int is_lasting_fact(struct sim *sim, struct arena *a, const struct json *
 
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (*host->node_id && problem_has(p, "object", host->node_id))
-			return host->exited;
+			return host->exited ||
+			       (sim->plan.has_projects && problem_has(p, "rule", "movable"));
 	}
 	if (problem_has(p, "rule", "update"))
 		return !is_rolling_out(s) && s->update_status->state != UPDATE_COMPLETED;
+	if (problem_has(p, "rule", "neighbours"))
+		return check_affinity_is_parted(sim, json_text(a, p, "object"));
 	if (problem_has(p, "rule", "quorum"))
 		return sim->checks.config.count == 2;
 	/* The judge demands a copy if any other node meets the constraints. */

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/mounted.h"
+#include "check_affinity.h"
 #include "model/settings.h"
 
 /* Docker's back-off allows ten restarts in a minute. Each has an end, a start and a health. */
@@ -54,7 +55,7 @@ static int has_been_movable(struct sim *sim, const struct task *t)
 	const struct placement *p = t->spec.placement;
 
 	if (!s || !t->slot || s->spec_version != t->spec_version ||
-	    group_find(&sim->data, state, s).count)
+	    group_find(&sim->data, state, s).count || check_affinity_was_held(sim, t->service_id))
 		return 0;
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		if (strstr(p->constraints.items[i], "node.hostname==") ||

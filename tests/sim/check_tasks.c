@@ -1,6 +1,7 @@
 /* Implements check_tasks.h. The checks read the state after a whole entry, so they skip a decision
  * if the same entry has changed what the decision was based on. */
 #include "check_tasks.h"
+#include "check_affinity.h"
 #include "check_restarts.h"
 #include "check_volumes.h"
 #include "witness.h"
@@ -199,6 +200,20 @@ static int was_freed_by_scaling(struct sim *sim, const struct service *s, const 
 	       s->meta.updated_at > t->meta.created_at;
 }
 
+/* Returns 1 if a project's task makes way for a successor on another node, at home or with its
+ * neighbours. check_affinity.h says where it may go. */
+static int is_going_home(struct sim *sim, const struct service *s, const struct task *old)
+{
+	struct state_tasks it;
+
+	EACH_TASK(t, sim, old->service_id, &it) {
+		if (t->slot == old->slot && (task_is_active(t) || t->replaces) && t->move_to &&
+		    strcmp(t->move_to, old->node_id) != 0)
+			return labels_get(&s->spec.labels, NEEDS_LABEL) != NULL;
+	}
+	return 0;
+}
+
 /* A lost task stays when its node returns. If that node may restart it alone, only a user's change
  * gives it a successor elsewhere. */
 static void check_lost_predecessor(struct sim *sim, const struct service *s, const struct task *t)
@@ -218,7 +233,8 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 		    old->spec_version == s->spec_version && state_node(state, old->node_id) &&
 		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
 		    host && !host->exited && !has_forgotten_data(sim, old) &&
-		    !was_freed_by_scaling(sim, s, old))
+		    !was_freed_by_scaling(sim, s, old) && !check_affinity_is_lifted(host) &&
+		    !(s->rebalancing_since && is_going_home(sim, s, old)))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);
 	}
@@ -258,7 +274,7 @@ void check_tasks_change(struct sim *sim, const struct change *change, int state,
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
 	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)) &&
 	    !loses_volume(sim, t) && !group_find(&sim->data, &sim->checks.shadow, s).count &&
-	    !t->owners.count && !is_back_too_late(sim, change->old))
+	    !t->owners.count && !is_back_too_late(sim, change->old) && !is_going_home(sim, s, t))
 		check_parallelism(sim, s, t);
 	if (t->may_restart_alone && t->job_iteration)
 		sim_fail(sim, "a node may run the job's task %s again", t->meta.id);

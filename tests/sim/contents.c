@@ -2,6 +2,7 @@
 #include "contents.h"
 #include <assert.h>
 #include <string.h>
+#include "check_affinity.h"
 #include "witness.h"
 
 /* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
@@ -130,6 +131,7 @@ void contents_started(struct host *host, const struct container *c)
 			  c->name, c->volumes[i], host->name, last ? last->at_us / MS : 0);
 	}
 	judge_start(witness_look(host->sim), host->number, c);
+	check_affinity_start(host, c);
 	for (int i = 0; i < c->volume_count; i++)
 		add_write(host, c, contents_find(host, c->volumes[i]), 1);
 }

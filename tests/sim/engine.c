@@ -8,6 +8,7 @@
 #include "images.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "project_users.h"
 #include "contents.h"
 #include "shares.h"
 #include "volume_users.h"
@@ -704,7 +705,8 @@ void engine_started(struct host *host, struct container *c)
 	c->started_ns = (uint64_t)host_wall_ns(host);
 	if (sim_fault(sim, OPT_DEATH, 10000))
 		sim_at_host(host, 1, some_time(host), container_dies, NULL)->id = c->serial;
-	if (check_tasks_is_of(c, SERVICE_JOB))
+	if (check_tasks_is_of(c, SERVICE_JOB) ||
+	    (sim->plan.has_projects && project_users_is_job(c)))
 		sim_at_host(host, 1, sim_between(sim, 1 * MS, 5 * SECOND), container_ends,
 			    NULL)->id = c->serial;
 	if (end)

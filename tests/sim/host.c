@@ -11,6 +11,7 @@
 #include "raft/record.h"
 #include "autonomous.h"
 #include "check_restarts.h"
+#include "check_affinity.h"
 #include "witness.h"
 #include "homing.h"
 #include "container_steps.h"
@@ -354,9 +355,11 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 		check_nodes_heard(host, &ev->peer_message);
 		seen_receive(host, &ev->peer_message);
 	}
-	if (ev->kind == EVENT_REQUEST)
+	if (ev->kind == EVENT_REQUEST) {
 		judge_asked(witness_judge(sim), ev->request.id, ev->request.method,
 			    ev->request.target);
+		check_affinity_asked(sim, ev->request.target);
+	}
 	if (ev->kind == EVENT_PEER_DOWN)
 		seen_down(host, ev->peer_down.id);
 	versions_enter(host);

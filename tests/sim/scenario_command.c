@@ -3,6 +3,7 @@
  * time passes only while they wait. Implements the command part of scenario.h.
  *
  *	host1$ swarmbox service create --name web app1
+ *	host1$ up shop_web --needs host	a project's service (projects.h)
  *	host2$ PUT /v1/kv/color red	a single request
  *	host2$ PUT /v1/kv/color red &	does not wait: the answer is an event, "[1] 200 true"
  *	host2$ 50 times GET /nodes	several at once
@@ -25,6 +26,7 @@
 #include "applets/web/commands.h"
 #include "base/mem.h"
 #include "bucket.h"
+#include "projects.h"
 #include "scenario.h"
 
 enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8 };
@@ -455,6 +457,8 @@ void scenario_command(struct scenario *s, struct host *host, char **words, int c
 		errmsg_set(&s->error, 0, "no command");
 	else if (strcmp(words[0], "swarmbox") != 0 && !host_runs(host))
 		errmsg_set(&s->error, 0, "%s does not run", host->name);
+	else if (strcmp(words[0], "up") == 0)
+		projects_up(s, host, words + 1, count - 1);
 	else if (strcmp(words[0], "swarmbox") == 0)
 		run_swarmbox(&shell, words + 1, count - 1);
 	else

@@ -7,6 +7,7 @@
 #include "check_health.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
+#include "project_users.h"
 #include "transfers.h"
 #include "versions.h"
 #include "volume_users.h"
@@ -254,8 +255,10 @@ static void draw_plan(struct sim *sim)
 	p->piece_bytes = (size_t)sim_between(sim, 200, 4000);
 	p->segment_bytes = UINT32_C(16384) << rng_below(&sim->rng, 5);
 	p->user_us = 5 * SECOND;
-	if (sim->seed > VOLUME_SEEDS ||
-	    (sim->seed <= ORCHESTRATION_SEEDS && kind >= 31 && kind < 41)) {
+	if (sim->seed > PROJECT_SEEDS && sim->seed <= VOLUME_SEEDS) {
+		project_users_plan(sim);
+	} else if (sim->seed > VOLUME_SEEDS ||
+		   (sim->seed <= ORCHESTRATION_SEEDS && kind >= 31 && kind < 41)) {
 		volume_users_plan(sim);
 	} else if (sim->seed > ORCHESTRATION_SEEDS || kind >= 98) {
 		plan_orchestration(sim);
@@ -382,6 +385,7 @@ static int has_converged(struct sim *sim, char why[256])
 	if (clients_quiet(sim))
 		clients_push(sim);
 	volume_users_follow(sim);
+	project_users_follow(sim);
 	stops_start_forgotten(sim);
 	return witness_is_settled(sim, why) && check_converged(sim, 1, why) &&
 	       check_volumes_settled(sim, why) && shares_have_settled(sim, why);
@@ -439,11 +443,13 @@ static void phase_two(struct sim *sim)
 	versions_end(sim);
 	volume_users_end(sim);
 	converge_to(sim, &agree);
+	if (sim->plan.has_projects)
+		project_users_rest(sim);
 	if (sim->plan.has_volumes) {
 		converge_to(sim, &all);
 		converge_to(sim, &well);
 		if (!sim->failed)
-			volume_users_drill(sim);
+			(sim->plan.has_projects ? project_users_drill : volume_users_drill)(sim);
 		return;
 	}
 	if (!sim->failed && !sim->plan.services && sim->plan.hosts > 1 && sim->seed % 4 == 0)
@@ -495,7 +501,7 @@ void sim_run(struct sim *sim)
 	witness_init(sim);
 	versions_start(sim);
 	clients_start(sim);
-	volume_users_start(sim);
+	(sim->plan.has_projects ? project_users_start : volume_users_start)(sim);
 	kv_users_start(sim);
 	admins_start(sim);
 	faults_start(sim);

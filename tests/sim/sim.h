@@ -23,6 +23,7 @@
  *	transfers.c     jobs (transfers.h); volume_jobs.c: those with volumes
  *	backups.c       a backup and its restore; machines that join again (backups.h)
  *	volume_users.c  runs about volumes: users, faults, the operator (volume_users.h)
+ *	project_users.c runs about projects; check_affinity.c has their invariants
  *	clients.c       users of services and networks
  *	kv_users.c      users of the key-value store, and checks of their answers
  *	check.c         invariants of the state, and conditions at the end
@@ -426,6 +427,7 @@ struct plan {
 	int services;		/* with users of services */
 	int has_volumes;	/* with the users of volume_users.c */
 	uint64_t habits;	/* of those users, as bits */
+	int has_projects;	/* project_users.c stands in for them */
 	uint64_t user_us;	/* longest pause between two of their requests */
 	uint64_t kv_us;		/* pause between two requests; 0 = no users of the key-value
 				 * store */
@@ -443,6 +445,7 @@ struct sim {
 	uint64_t accepted_job;
 	struct arena data;	/* for contents.c and the checks */
 	struct witness *witness;
+	struct needs *needs;	/* check_affinity.c; NULL at first */
 	struct backup *backup;	/* NULL: no backup was made */
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */

@@ -215,7 +215,7 @@ static void operate_versions(struct sim *sim, struct happening *h)
 
 void versions_start(struct sim *sim)
 {
-	if (sim->seed % 4 != 3)
+	if (sim->seed % 4 != 3 || sim->plan.has_projects)
 		return;
 	versions_mix(sim, LEVEL_FIRST + (uint32_t)(sim->seed / 4 % (LEVEL_OWN - LEVEL_FIRST)));
 	for (int i = 1; i < HOSTS; i++)

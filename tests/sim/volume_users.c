@@ -527,6 +527,15 @@ static void crash_some_task(struct sim *sim)
 	prune_machine(host);
 }
 
+void volume_users_strike(struct sim *sim)
+{
+	static void (*const faults[])(struct sim *) = { switch_machine_off, switch_machine_off,
+							cut_for_long, crash_some_task };
+
+	tend_former_hosts(sim);
+	faults[rng_below(&sim->rng, sizeof(faults) / sizeof(*faults))](sim);
+}
+
 static void volume_user_acts(struct sim *sim, struct happening *h)
 {
 	static void (*const acts[])(struct sim *) = {

@@ -9,6 +9,8 @@ enum { VOLUME_SEEDS = 2000000 }; /* all higher seeds are such runs */
 /* Makes this such a run. */
 void volume_users_plan(struct sim *sim);
 void volume_users_start(struct sim *sim);
+/* Switches a machine off, parts the network or crashes tasks; lets former hosts join again. */
+void volume_users_strike(struct sim *sim);
 /* Draws how a container that starts will stop (stops.h). */
 void volume_users_slow_down(struct sim *sim, struct container *c);
 /* Phase 2: starts the machines that are off. */

@@ -2,6 +2,7 @@
 #include "witness.h"
 #include <assert.h>
 #include "base/mem.h"
+#include "check_affinity.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "engine.h"
@@ -254,6 +255,8 @@ static void show_new_copy(struct sim *sim, const struct volume *old, const struc
 
 void witness_changed(struct sim *sim, const struct change *change)
 {
+	if (!sim->witness->is_dismissed)
+		check_affinity_changed(sim, change);
 	if (change->kind == OBJECT_TASK) {
 		const struct task *old = change->old, *t = change->object;
 
@@ -306,6 +309,8 @@ static void witness_each_second(struct sim *sim, struct happening *h)
 			contents_write(host, c);
 	}
 	judge_read_health(witness_look(sim));
+	if (!sim->witness->is_dismissed)
+		check_affinity_look(sim);
 	sim_at(sim, SECOND, witness_each_second, NULL);
 }
 

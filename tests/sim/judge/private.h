@@ -36,12 +36,13 @@ struct spec {
 	const struct json *constraints;
 	const char *image;
 	int updates_first; /* starts_first, of updates alone */
-	int fits_anywhere; /* it has no placement, reservation, host port, network or volume */
+	int fits_anywhere; /* no placement, reservation, host port, network, volume or need */
 	uint64_t changed_us, changed_before_us; /* the last two changes */
 	uint64_t shrunk_us; /* when it last lost replicas */
 	const char *owners; /* the services with which it runs, between commas */
 	struct use *uses;
 	struct slice slotted; /* how the names of its slots' volumes begin; empty: it has none */
+	int has_neighbours; /* their copies may contain its volumes */
 	int party; /* equal for services that a volume or a group ties together */
 	uint64_t regrouped_us; /* when its volumes, owners or replicas last changed */
 	/* Its labels swarmbox.copy*, and swarmbox.volume.wait: */
@@ -175,6 +176,8 @@ struct use *specs_use(const struct spec *s, const struct history *h);
 int specs_need(const struct spec *s, const struct history *h);
 /* Returns the party of the services that may use the volume; 0: none may. */
 int specs_party(const struct judge *j, const struct history *h);
+/* Returns 1 if both volumes are of one party, or of services with copies and neighbours. */
+int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b);
 /* Returns 1 if the service's limits for a failover guard the volume, also while it has no
  * replicas. */
 int specs_limit(const struct judge *j, const struct spec *s, const struct history *h);

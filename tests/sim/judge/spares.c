@@ -64,12 +64,12 @@ static void add_spare(struct judge *j, struct history *h, int machine,
 /* A copy also stands for the party's volumes that had no data yet. */
 static void add_empty_spares(struct judge *j, int machine, const struct content_copy *copy)
 {
-	const int party = specs_party(j, judge_history(j, copy->volumes[0].name));
+	const struct history *first = judge_history(j, copy->volumes[0].name);
 
 	for (struct map_entry *e = map_first(&j->histories); e; e = map_next(e)) {
 		struct history *h = e->value;
 
-		if (!content_in_copy(copy, h->name) && specs_party(j, h) == party &&
+		if (!content_in_copy(copy, h->name) && specs_may_share_copy(j, h, first) &&
 		    (!h->is_followed || h->grants[PERMIT_AFRESH].at_us ||
 		     h->grants[PERMIT_COMMAND].at_us || h->forked_us >= copy->at_us))
 			add_spare(j, h, machine, copy);

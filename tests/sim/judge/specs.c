@@ -23,6 +23,12 @@ static void read_spec_labels(struct spec *s, const struct json *labels)
 	s->age_max_us = read_label_us(labels, "swarmbox.copy.max-age", 0);
 	s->is_fenced = slice_is(json_string(json_get(labels, "swarmbox.copy.fence")), "true");
 	s->together = json_string(json_get(labels, "swarmbox.volume.together"));
+	for (struct slice rest = json_string(json_get(labels, "swarmbox.needs")); rest.len;) {
+		const struct slice need = slice_cut(&rest, '\n');
+
+		s->has_neighbours |= slice_has_prefix(need, "neighbours");
+		s->fits_anywhere &= slice_is(need, "nothing") || slice_has_prefix(need, "engine");
+	}
 	s->gives_up_waiting = json_get(labels, "swarmbox.volume.wait") != NULL;
 }
 
@@ -306,6 +312,21 @@ int specs_party(const struct judge *j, const struct history *h)
 	while (s && !may_use_volume(s, h))
 		s = s->next;
 	return s ? s->party : 0;
+}
+
+static int is_copied_with_neighbours(const struct judge *j, const struct history *h)
+{
+	const struct spec *s = j->specs;
+
+	while (s && !(s->has_neighbours && s->every_us && may_use_volume(s, h)))
+		s = s->next;
+	return s != NULL;
+}
+
+int specs_may_share_copy(const struct judge *j, const struct history *a, const struct history *b)
+{
+	return specs_party(j, a) == specs_party(j, b) ||
+	       (is_copied_with_neighbours(j, a) && is_copied_with_neighbours(j, b));
 }
 
 int specs_limit(const struct judge *j, const struct spec *s, const struct history *h)

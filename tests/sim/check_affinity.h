@@ -1,0 +1,43 @@
+/* check_affinity.h - the invariants of a project's placement, in seeds and scenarios. Pure.
+ *
+ * They know the operator's specs and commands, the engines and the disks, and what `node ls` and
+ * `service ps` show. They read no home, no set and no other record of the managers.
+ *
+ * No service runs away from a host that it needs. That is the host on which it has run with the
+ * need. Allowed are:
+ *   - a service with a constraint, or with data: the judge has the rules of data;
+ *   - a task that is placed after `node rm` of that host, or while a drain has lifted the needs;
+ *   - after `service rebalance` of that service, a neighbour's host or the host of its deploy;
+ *   - a task that was placed before the service had run there.
+ *
+ * No neighbours run apart, and no replicas that need a network of their host. Allowed are:
+ *   - a container on a host that is cut off, or whose daemon or engine fails;
+ *   - a container that has got its signal to stop;
+ *   - APART_MAX_S seconds beyond that, for a move;
+ *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours;
+ *   - neighbours whose constraints or devices leave them no common node, or exclude the host that
+ *     holds one of them.
+ * The last two excuses end when all have run on one host.
+ */
+#ifndef SB_TESTS_SIM_CHECK_AFFINITY_H
+#define SB_TESTS_SIM_CHECK_AFFINITY_H
+#include "sim.h"
+
+enum { APART_MAX_S = 15 };
+
+/* To be called each second, after the witness has looked. */
+void check_affinity_look(struct sim *sim);
+/* Observe a request to a manager, a committed change, and a container that is about to start. */
+void check_affinity_asked(struct sim *sim, struct slice target);
+void check_affinity_changed(struct sim *sim, const struct change *change);
+void check_affinity_start(struct host *host, const struct container *c);
+/* Returns 1 if one of the last two excuses holds for the service. */
+int check_affinity_is_parted(const struct sim *sim, const char *service_id);
+/* Returns 1 if the service or a neighbour has needed its host at some time. */
+int check_affinity_was_held(const struct sim *sim, const char *service_id);
+/* Returns 1 during a drain that has lifted the needs of the host. */
+int check_affinity_is_lifted(const struct host *host);
+/* Returns a bit for each host on which a container of the service runs, or of its neighbours. */
+unsigned check_affinity_hosts(const struct sim *sim, const char *service_id);
+unsigned check_affinity_neighbour_hosts(const struct sim *sim, const char *service_id);
+#endif

@@ -1,0 +1,22 @@
+/* project_users.h - runs about projects: services with needs, an operator who deploys, drains and
+ * moves them, and the faults of volume_users.h. The invariants are in check_affinity.h. Pure. */
+#ifndef SB_TESTS_SIM_PROJECT_USERS_H
+#define SB_TESTS_SIM_PROJECT_USERS_H
+#include "sim.h"
+
+enum { PROJECT_SEEDS = 1900000 }; /* all higher seeds, up to VOLUME_SEEDS, are such runs */
+
+/* Makes this such a run. */
+void project_users_plan(struct sim *sim);
+void project_users_start(struct sim *sim);
+/* Returns 1 if the container is of the projects' job. */
+int project_users_is_job(const struct container *c);
+/* Phase 2, before the operator acts: checks that the swarm comes to rest, and that `health` names
+ * each service whose task waits. */
+void project_users_rest(struct sim *sim);
+/* Phase 2, each second: takes the way out for a neighbour that cannot follow. */
+void project_users_follow(struct sim *sim);
+/* Ends a run in which all is well: checks that the projects can be gathered, and that they go on
+ * when a worker is lost for good. */
+void project_users_drill(struct sim *sim);
+#endif
