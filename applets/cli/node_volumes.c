@@ -314,13 +314,22 @@ static int share_project(const struct strings *a, const struct strings *b)
 	return i < a->count;
 }
 
-/* Only a path can meet an obstacle that shows during its move, so paths go first. A tie may have
- * all its files in a folder, which must leave before it. */
-static int rank_of(const char *name)
+/* The highest rank moves first: what a target most likely cannot take, which shows only during the
+ * move. But a tie may have all its files in a folder, which must leave before it. */
+static int rank_of(const struct evacuation *e, const char *name)
 {
-	if (!kept_path(name))
-		return 0;
-	return kept_is_tie(name) ? 1 : 2;
+	enum { VOLUME, NESTED_TIE, FOLDER, TIE };
+
+	if (!kept_is_tie(name))
+		return kept_path(name) ? FOLDER : VOLUME;
+	for (const struct json *v = json_first(e->volumes); v; v = json_next(v)) {
+		const char *folder = json_text(e->cli->arena, v, "Name"), *path = kept_path(name);
+
+		if (*folder == '/' &&
+		    (kept_is_within(folder, path) || kept_is_within(path, folder)))
+			return NESTED_TIE;
+	}
+	return TIE;
 }
 
 static int is_in_set(const struct leaving_set *set, const char *name)
@@ -350,10 +359,11 @@ static struct list list_leaving_sets(const struct evacuation *e)
 		while (set < all + count && !is_in_set(set, name))
 			set++;
 		if (set == all + count)
-			all[count++] = (struct leaving_set){
-				v, .node_id = e->node_id, .why = { "no other node takes tasks" }
-			};
-		set->rank = rank_of(name) > set->rank ? rank_of(name) : set->rank;
+			all[count++] =
+				(struct leaving_set){ v, .node_id = e->node_id,
+						      .why = { "no other node takes tasks" } };
+		if (rank_of(e, name) > set->rank)
+			set->rank = rank_of(e, name);
 		add_projects(e, v, &set->projects);
 	}
 	return (struct list){ all, count };

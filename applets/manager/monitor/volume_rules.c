@@ -53,8 +53,8 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
 	return 0;
 }
 
-/* Returns 1 if some of the tasks that share t's volumes mount a tie with files, and others do not.
- * The others fail over even if the peer lacks those files. */
+/* Returns 1 if some of the tasks that share t's volumes mount a tie, and others do not. The others
+ * fail over whatever the peer has at that path. */
 static int may_fail_over_in_part(const struct volume_rules *r, const struct task *t)
 {
 	const struct state *s = r->turn->state;
@@ -66,7 +66,7 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 	for (uint32_t i = 0; v && i < v->set.count; i++) {
 		const struct volume *tie = state_volume(s, v->set.items[i]);
 
-		if (tie && tie->needs_files && users_do_without(a, s, &v->set, tie))
+		if (tie && kept_is_tie(tie->name) && users_do_without(a, s, &v->set, tie))
 			return 1;
 	}
 	return 0;

@@ -24,6 +24,35 @@ host_of() { sb 1 service ps -f desired-state=running --format '{{.Node}}' "$@" |
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "a worker joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
+
+# Two projects on h1. The third service of the first one reads a path that only h3 has, too.
+x 1 install -D /dev/null /usr/books/one && x 3 install -D /dev/null /usr/books/one && x 2 mkdir -p /usr/books
+x 1 install -D /dev/stdin $TOP/shop/compose.yml <<END
+x-box: &box {image: lab/box, command: sleep 1000, stop_signal: SIGKILL}
+services:
+  one: {<<: *box, volumes: ["one:/data"]}
+  write: {<<: *box, volumes: ["/usr/srv:/srv"]}
+  read: {<<: *box, volumes: ["/usr/books:/books:ro"]}
+volumes: {one: {}}
+END
+x 1 install -D /dev/stdin $TOP/blog/compose.yml <<END
+x-box: &box {image: lab/box, command: sleep 1000, stop_signal: SIGKILL}
+services:
+  write: {<<: *box, volumes: ["/usr/srv/blog:/blog"]}
+  read: {<<: *box, volumes: ["/usr/srv/pages:/pages:ro"]}
+END
+x 1 install -D /dev/null /usr/srv/pages/index
+for project in shop blog; do check "up" sb 1 compose -f $TOP/$project/compose.yml up -d || lab_end; done
+inside blog_write 'touch /blog/post'
+check "a drain moves two projects that share a tree" sb 1 node update --availability drain --move-volumes h1
+check "  to the one host that takes all" eventually 30 is h3 host_of shop_one shop_write shop_read blog_write blog_read
+check "  without a detour" not x 2 test -e /usr/srv
+check "  with their files" eventually 20 is "./blog/post ./pages/index" files shop_write /srv
+check "  also where they are only read" eventually 20 is ./index files blog_read /pages
+inside blog_write 'touch /blog/next'
+check "  in one tree" is "./blog/next ./blog/post ./pages/index" files shop_write /srv
+for project in shop blog; do check "down" sb 1 compose -f $TOP/$project/compose.yml down; done
+
 H2=$(sb 1 node inspect -f '{{.ID}}' h2)
 
 x 2 install -D /dev/null $TOP/media/films/old
@@ -65,10 +94,16 @@ check "  until the disk is back" eventually 30 is ./cat files gallery /photos
 
 check "copies" sb 1 service update -d --copy-every 1s --label-add swarmbox.copy.wait=1s nest
 check "  get a warning" eventually 30 has "shares the volumes of nest.1 cannot fail over to h3: its tasks read $TOP/photos" sb 1 health
+x 2 rm -r $TOP/a/b
+check "a deleted inner folder returns from the copy" eventually 90 eval \
+	'sb 1 volume ls && x 2 test -e $TOP/a/b/second && is ./cat files gallery /photos'
+inside nest 'touch /b/third'
+check "  and is copied again" eventually 30 has "$TOP/a +h2 .* h3, (less|[0-9] sec)" sb 1 volume ls
+check "  without a new obstacle" always 4 has "its tasks read $TOP/photos" sb 1 health
 "$LAB" crash 2
-check "the other service fails over" eventually 60 is "./b/inner ./b/linked ./b/second ./outer" files nest /a
+check "the other service fails over" eventually 60 is "./b/inner ./b/linked ./b/second ./b/third ./outer" files nest /a
 check "  and the gallery waits" eventually 10 has "gallery.1 waits: $TOP/photos has no files on h3: copy them" sb 1 health
 x 3 touch $TOP/photos/cat
 check "  until it has files" eventually 30 is ./cat files gallery /photos
-check "  beside the other one" is "./inner ./linked ./second" files gallery /b
+check "  beside the other one" is "./inner ./linked ./second ./third" files gallery /b
 lab_end

@@ -43,7 +43,7 @@ static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
 		all.count ? state_volume(turn->state, LIST_AT(&all, struct mounted, 0)->name) :
 			    NULL;
 
-	if (!volume_home(v) || volume_home(v) != volume_holder(v, home->meta.id))
+	if (!v || !volume_home(v) || volume_home(v) != volume_holder(v, home->meta.id))
 		return;
 	k->tasks = arena_grow(turn->arena, k->tasks, k->count, sizeof(struct task *));
 	k->tasks[k->count++] = t;

@@ -5,7 +5,6 @@
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "model/settings.h"
 
 struct use {
 	const struct mounted *volume;
@@ -142,13 +141,11 @@ int users_do_without(struct arena *a, const struct state *s, const struct string
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = state_volume(s, set->items[i]);
 		struct bound_tasks it = { 0 };
-		const struct task *t;
 
-		while (v && (t = bound_next(a, s, v->meta.id, &it))) {
+		while (v && bound_next(a, s, v->meta.id, &it)) {
 			const struct mounted *m = mounted_find(&it.volumes, tie->name);
-			const struct service_spec *spec = &state_service(s, t->service_id)->spec;
 
-			if (!m || m->is_of_group || settings_of_service(spec).volume_wait_ns >= 0)
+			if (!m || m->is_of_group)
 				return 1;
 		}
 	}

@@ -15,8 +15,7 @@ const struct service *users_find(struct pass *turn, const char *name);
 struct list users_tasks(struct pass *turn, const char *name);
 /* Returns 1 if the volume has data that a service's mount of NFS or another driver would strand. */
 int users_strand(struct pass *turn, const struct volume *v);
-/* Returns 1 if a task that is bound to one of these volumes would start on a host without the tie's
- * files: at once, or after its swarmbox.volume.wait. */
+/* Returns 1 if a task that is bound to one of these volumes does not mount the tie. */
 int users_do_without(struct arena *a, const struct state *s, const struct strings *set,
 		     const struct volume *tie);
 #endif

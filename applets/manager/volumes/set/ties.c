@@ -13,10 +13,25 @@ static int is_mounted_by(const struct list *volumes, const struct volume *v)
 	return m && !m->is_of_group;
 }
 
-/* Returns the task's swarmbox.volume.wait; less than 0: it has none. */
-static int64_t patience_of(const struct set_step *x, const struct task *t)
+/* Returns when swarmbox.volume.wait lets all tasks that mount v start without files; 0: never. */
+static int64_t find_end_of_wait(const struct set_step *x, const struct volume *v)
 {
-	return settings_of_service(&state_service(x->state, t->service_id)->spec).volume_wait_ns;
+	struct bound_tasks it = { 0 };
+	const struct task *t;
+	int64_t end_ns = 0;
+
+	while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+		const struct service *s = state_service(x->state, t->service_id);
+		const int64_t wait_ns = settings_of_service(&s->spec).volume_wait_ns;
+
+		if (!is_mounted_by(&it.volumes, v))
+			continue;
+		if (wait_ns < 0)
+			return 0;
+		if (time_after(t->meta.created_at, wait_ns) > end_ns)
+			end_ns = time_after(t->meta.created_at, wait_ns);
+	}
+	return end_ns;
 }
 
 /* Returns 1 if a member's folder lies around v's path; with or_within, also for one within it. */
@@ -35,25 +50,13 @@ static int has_overlap(const struct volume_set *set, const struct volume *v, int
 void ties_check(struct set_step *x, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	struct bound_tasks it = { 0 };
-	const struct task *t;
-	int64_t end_ns = 0;
 
 	if (v->arrival && has_overlap(x->set, v, 0))
 		v->needs_files = 0; /* that folder brings whatever the path has */
 	else if (home && !v->arrival && home->files == TIE_FILLED)
 		v->needs_files = 1;
-	if (v->arrival || !volume_lacks_files(v))
-		return;
-	while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
-		if (!is_mounted_by(&it.volumes, v))
-			continue;
-		if (patience_of(x, t) < 0)
-			return;
-		const int64_t own_ns = time_after(t->meta.created_at, patience_of(x, t));
+	const int64_t end_ns = !v->arrival && volume_lacks_files(v) ? find_end_of_wait(x, v) : 0;
 
-		end_ns = own_ns > end_ns ? own_ns : end_ns;
-	}
 	if (!end_ns || !members_is_due(x, end_ns))
 		return;
 	v->needs_files = 0;
@@ -79,13 +82,13 @@ enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume
 	if (!kept_is_tie(v->name) || !v->arrival ||
 	    bound_level(x->state, members_home_id(x->set)) < TIE_FILES_LEVEL)
 		return TIE_NEEDS_PATH;
-	if (!v->needs_files)
-		return has_overlap(x->set, v, 1) ? TIE_NEEDS_NOTHING : TIE_NEEDS_PATH;
-	/* A move has checked its target before the tasks stopped. */
-	if (!arrivals_is_failover(v) || has_overlap(x->set, v, 0) ||
-	    users_do_without(x->arena, x->state, &x->set->names, v))
+	if (has_overlap(x->set, v, !v->needs_files))
+		return TIE_NEEDS_NOTHING; /* that folder brings the path */
+	if (!arrivals_is_failover(v)) /* a move has checked its target before the tasks stopped */
+		return v->needs_files ? TIE_NEEDS_NOTHING : TIE_NEEDS_PATH;
+	if (users_do_without(x->arena, x->state, &x->set->names, v))
 		return TIE_NEEDS_NOTHING;
-	return TIE_NEEDS_FILES;
+	return v->needs_files && !find_end_of_wait(x, v) ? TIE_NEEDS_FILES : TIE_NEEDS_PATH;
 }
 
 const char *ties_explain(const struct set_step *x, const struct volume *v)
