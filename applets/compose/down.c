@@ -6,6 +6,7 @@
 #include "applets/compose/record/record.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/wishes.h"
+#include "applets/volume/change.h"
 #include "applets/volume/volume.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
@@ -103,14 +104,27 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	}
 }
 
+/* Runs `volume rm`, and returns its exit status. */
+static int run_volume_removal(struct cli *cli, const struct strings *names, int force)
+{
+	const struct applet volume = { .name = "volume", .commands = volume_commands };
+	const struct change_options options = { .force = force };
+	struct cli inner = *cli;
+
+	inner.command = applet_command(&volume, "rm");
+	inner.options = &options;
+	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat each name */
+	inner.args = (char *const *)(uintptr_t)names->items;
+	inner.arg_count = (int)names->count;
+	return names->count ? inner.command->run(&inner) : 0;
+}
+
 static int delete_own_volumes(const struct project *p, const struct strings *names)
 {
 	struct cli *cli = p->cli;
-	const struct applet volume = { .name = "volume", .commands = volume_commands };
+	struct strings plain = { NULL, 0 }, mounting = { NULL, 0 };
 	struct errmsg msg = { "" };
-	struct cli inner = *cli;
 	const struct json *all;
-	char **words;
 
 	if (!names->count)
 		return 0;
@@ -118,12 +132,6 @@ static int delete_own_volumes(const struct project *p, const struct strings *nam
 		return CLI_FAILED;
 	if (cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
 		return cli_failed(cli, &msg);
-	words = arena_array(cli->arena, json_count(all) + 1, sizeof(*words));
-	inner.command = applet_command(&volume, "rm");
-	inner.options = arena_new(cli->arena, inner.command->size);
-	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat each name */
-	inner.args = words;
-	inner.arg_count = 0;
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
 		char *name = arena_str(cli->arena, json_string(json_get(e, "Name")));
 
@@ -139,9 +147,14 @@ static int delete_own_volumes(const struct project *p, const struct strings *nam
 			continue;
 		}
 		cli_printf(cli, CLI_ERR, "Removing volume %s\n", name);
-		words[inner.arg_count++] = name;
+		if (strings_have(&p->stack.mounting_volumes, name))
+			mounting = strings_with(cli->arena, &mounting, name);
+		else
+			plain = strings_with(cli->arena, &plain, name);
 	}
-	if (inner.command->run(&inner) == 0)
+	const int status = run_volume_removal(cli, &plain, 0);
+
+	if (run_volume_removal(cli, &mounting, OPTION_YES) == 0 && status == 0)
 		return 0;
 	return cli_fail(cli, "the services are gone: use 'swarmbox volume rm' for what remains");
 }

@@ -89,6 +89,9 @@ static int load_volume(struct loader *l, const struct yaml *node, int is_used)
 		return ERR_INVALID;
 	if (!entry->external && is_used)
 		load_string(l, &l->stack->volumes, entry->name);
+	if (volume_is_local(slice_of(d.driver), SLICE("")) &&
+	    !volume_is_local(SLICE(""), slice_of(labels_get(&d.options, "device"))))
+		load_string(l, &l->stack->mounting_volumes, entry->name);
 	if (load_is_compose(l)) {
 		entry->labels = labels_with(l->arena, &entry->labels, STACK_PROJECT_LABEL,
 					    l->stack->name);
