@@ -62,7 +62,7 @@ static struct candidate *choose_any_node(struct scheduler *p, struct task *t, co
 		struct pinning h = has_objects ? pinning_place(p->volumes, all, t, &volumes) :
 						legacy_place(all, t);
 
-		*why = h.why;
+		*why = h.why ? affinity_explain_wait(p->turn, t, h.why) : NULL;
 		*causes = h.causes;
 		return h.node;
 	}

@@ -7,7 +7,7 @@
  * This folder writes nothing, and calls only pass/ and state/. orchestrate/schedule.c assigns the
  * tasks; volumes/pinning.c chooses the node for a task that is bound to a volume.
  *
- * docs/reference/services.md has the rules that users see.
+ * docs/reference/placement.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_PLACING_H
 #define SB_APPLETS_MANAGER_PLACEMENT_PLACING_H

@@ -86,6 +86,8 @@ struct affinity_report {
 
 /* Returns 0 for a service without the label. */
 int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out);
+/* Returns why a task waits for its volumes; if one is a neighbour's, after the reason for that. */
+const char *affinity_explain_wait(struct pass *turn, const struct task *t, const char *why);
 /* Returns a sentence with the command that brings the service to a neighbour from which it runs
  * apart; or NULL. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s);

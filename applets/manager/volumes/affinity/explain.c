@@ -8,14 +8,22 @@ static const char *hold_of_host(struct pass *turn, const struct resident *r, con
 			    bound_node_name(turn->state, node_id), r->host_need->text);
 }
 
-static const char *way_out_of_host(struct pass *turn, const char *node_id)
+/* No data can move away from a node that is down. */
+static const char *advise_lifting(struct pass *turn, const char *node_id)
 {
 	const char *host = bound_node_name(turn->state, node_id);
 
+	if (!bound_is_up(turn->state, node_id))
+		return arena_printf(turn->arena, "give the node up with 'swarmbox node rm %s'",
+				    host);
+	return arena_printf(turn->arena, "drain %s with --move-volumes", host);
+}
+
+static const char *way_out_of_host(struct pass *turn, const char *node_id)
+{
 	return arena_printf(turn->arena,
-			    "if it can run elsewhere, drain %s with --move-volumes, or give it a "
-			    "placement constraint",
-			    host);
+			    "if it can run elsewhere, %s, or give it a placement constraint",
+			    advise_lifting(turn, node_id));
 }
 
 static const char *hold_of_neighbour(struct pass *turn, const struct resident *r,
@@ -49,9 +57,8 @@ static const char *way_out_of_neighbour(struct pass *turn, const struct resident
 	if (other->data_id)
 		return way_out_of_data(turn, other, "NODE");
 	if (residents_pin(turn->state, other))
-		return arena_printf(turn->arena,
-				    "if both can run elsewhere, drain %s with --move-volumes",
-				    bound_node_name(turn->state, other->needed_id));
+		return arena_printf(turn->arena, "if both can run elsewhere, %s",
+				    advise_lifting(turn, other->needed_id));
 	return "if they can run apart, give each a placement constraint";
 }
 
@@ -67,6 +74,23 @@ const char *explain_neighbour(struct pass *turn, const struct resident *r,
 {
 	return arena_printf(turn->arena, "%s: %s; %s", hold_of_neighbour(turn, r, other), what,
 			    way_out_of_neighbour(turn, other));
+}
+
+const char *affinity_explain_wait(struct pass *turn, const struct task *t, const char *why)
+{
+	struct resident *r = residents_find(turn, state_service(turn->state, t->service_id));
+	const struct party *p = r && t->group_volumes.count ? neighbours_find(turn, r) : NULL;
+
+	for (uint32_t i = 0; p && i < p->count; i++) {
+		const struct resident *other = p->members[i];
+		const struct mounted *m = other->volumes.items;
+
+		if (other != r && other->data_id && group_has_volume(&t->group_volumes, m->name) &&
+		    !mounted_find(&r->volumes, m->name))
+			return arena_printf(turn->arena, "%s: %s",
+					    hold_of_neighbour(turn, r, other), why);
+	}
+	return why;
 }
 
 static const char *hold_of_data(struct pass *turn, const struct resident *r)
