@@ -35,13 +35,14 @@ const char *placement_notes_hold(struct arena *a, const struct json *service)
 {
 	const char *way_out = read_placement(a, service, "WayOut");
 
-	return arena_printf(a, "%s%s%s", read_placement(a, service, "Hold"), *way_out ? ": " : "",
+	return arena_printf(a, "%s%s%s", read_placement(a, service, "Hold"), *way_out ? "; " : "",
 			    way_out);
 }
 
 static void warn_of_lost_need(struct cli *cli, const struct json *service)
 {
-	cli_printf(cli, CLI_ERR, "warning: service %s leaves its host, although it has \"%s\"\n",
+	cli_printf(cli, CLI_ERR,
+		   "warning: service %s has \"%s\": check that this works on its next host\n",
 		   name_of_service(cli->arena, service),
 		   read_placement(cli->arena, service, "HostNeed"));
 }
@@ -60,7 +61,7 @@ void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const 
 	}
 }
 
-void placement_notes_warn_left(struct cli *cli, const struct json *all)
+void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told)
 {
 	const struct json *now = placement_notes_read(cli);
 	struct arena *a = cli->arena;
@@ -68,7 +69,9 @@ void placement_notes_warn_left(struct cli *cli, const struct json *all)
 	for (const struct json *s = json_first(all); s; s = json_next(s)) {
 		const struct slice needed = slice_of(read_placement(a, s, "NeededNodeID"));
 
-		for (const struct json *n = json_first(now); n && needed.len; n = json_next(n)) {
+		if (!needed.len || strings_have(told, name_of_service(a, s)))
+			continue;
+		for (const struct json *n = json_first(now); n; n = json_next(n)) {
 			if (slice_equal(json_string(json_get(n, "ID")),
 					json_string(json_get(s, "ID"))) &&
 			    !slice_is(needed, read_placement(a, n, "NeededNodeID")))

@@ -13,14 +13,15 @@
 /* Returns all services with their placement, ready to print, in the command's arena. Returns NULL
  * if the managers do not answer: the command's own request then has the error. */
 const struct json *placement_notes_read(struct cli *cli);
-/* Returns "Hold: WayOut" of a service, in a; "" without the member. */
+/* Returns "Hold; WayOut" of a service, in a; "" without the member. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
 /* Warns of each need that a node meets and that a service now loses. all: from before the change.
  * node_id NULL: any node. names: the services that leave; NULL: all. */
 void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,
 				 const struct strings *names);
-/* Warns of each need whose service has left its node since `all` was read. */
-void placement_notes_warn_left(struct cli *cli, const struct json *all);
+/* Warns of each need whose service has left its node since `all` was read. told: the names
+ * of the services that have had their warning. */
+void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told);
 /* Names the command that brings the other services of these services' projects home. */
 void placement_notes_name_away(struct cli *cli, const struct strings *names);
 #endif

@@ -326,7 +326,7 @@ static int evacuate_node(struct cli *cli, const struct update_options *o)
 		placement_notes_warn_lifted(cli, services, n.meta.id, NULL);
 		return 0;
 	}
-	placement_notes_warn_left(cli, services);
+	placement_notes_warn_left(cli, services, &(struct strings){ 0 });
 	if (result < 0)
 		return cli_failed(cli, &msg);
 	(void)cli_fail(cli, "the node is not drained, because services need data that cannot "

@@ -28,7 +28,8 @@
 #define APP(node)   SERVICE("shop", "app", NEEDS(node))
 #define OTHER	    SERVICE("blog", "other", NEEDS("n1"))
 #define LIST	    "GET /services?placement=1"
-#define LIFTED	    "warning: service shop_app leaves its host, although it has \"key: a?b\"\n"
+#define LIFTED \
+	"warning: service shop_app has \"key: a?b\": check that this works on its next host\n"
 #define NODE_H2 \
 	ALWAYS("GET /nodes/n2", "{'ID':'n2','Status':{'State':'ready'}}"), \
 		ALWAYS("POST /nodes/n2/update", "")
@@ -85,7 +86,7 @@ TEST(a_drain_names_a_service_that_needs_the_node_even_if_the_swarm_leaves_data)
 	CHECK(f.now_ms < 2000);
 	CHECK(!strstr(buf_str(&f.log), "liftNeeds"));
 	expect_end(MOVES_DATA_STAYS, "n2\n",
-		   "service shop_app waits: it stays for x: lift x\n"
+		   "service shop_app waits: it stays for x; lift x\n"
 		   "swarmbox: test update: the node is drained, but services need it: their tasks "
 		   "wait until it is active again\n");
 	run_fake(node_commands, DRAIN "n2", answers);
@@ -99,9 +100,10 @@ TEST(a_drain_that_moves_volumes_lifts_the_needs_of_its_node_and_outlasts_their_o
 			 ALWAYS("GET /nodes", "[]"), ALWAYS("GET /swarm/volumes", "[]"),
 			 TASKS_OF_NODE, ONCE("GET /tasks", WAITING),
 			 ALWAYS("GET /tasks", RUNS_ON("n3")),
-			 ONCE(LIST, "[" APP("n2") "," OTHER "]")));
+			 ONCE(LIST, "[" APP("n2") "," OTHER "]"),
+			 ALWAYS("GET /services/app", APP("n3")), ALWAYS("GET /services", "[]")));
 	CHECK(strstr(buf_str(&f.log), "POST /nodes/n2/update?version=0&liftNeeds=1\n"));
-	expect_end(0, "n2\n", LIFTED "app.1 runs on h3\n");
+	expect_end(0, "n2\n", LIFTED "shop_app.1 runs on h3\n");
 }
 
 TEST(a_drain_that_fails_names_only_the_needs_that_moves_have_left_behind)
@@ -112,7 +114,8 @@ TEST(a_drain_that_fails_names_only_the_needs_that_moves_have_left_behind)
 		run_fake(node_commands, DRAIN "--move-volumes n2",
 			 ANSWERS({ "POST", 500, "{'message':'no'}", 0, 0 }, NODE_H2,
 				 ALWAYS("GET /nodes", "[]"), ALWAYS("GET /swarm/volumes", "[]"),
-				 ONCE(LIST, later[0]), ALWAYS(LIST, later[has_left])));
+				 ONCE(LIST, later[0]), ALWAYS(LIST, later[has_left]),
+				 ALWAYS("GET /services", "[]")));
 		expect_end(CLI_FAILED, "",
 			   has_left ? LIFTED "swarmbox: test update: no\n" :
 				      "swarmbox: test update: no\n");
@@ -153,6 +156,17 @@ TEST(a_move_names_the_needs_of_its_services_and_the_rest_of_their_project)
 	expect_end(0, "data\n", LIFTED);
 }
 
+TEST(a_move_names_the_need_of_a_neighbour_that_has_come_along)
+{
+	run_fake(volume_commands, "move -q data h3",
+		 ANSWERS(ALWAYS("POST", "{'NodeID':'n3','Host':'h3','From':'h2'}"),
+			 ALWAYS("GET /swarm/volumes/data",
+				"{'Holders':[{'NodeID':'n3','Standing':'home'}]}"),
+			 ONCE(LIST, "[" APP("n2") "," OTHER "]"),
+			 ALWAYS(LIST, "[" APP("n3") "," OTHER "]")));
+	expect_end(0, "data\n", LIFTED);
+}
+
 static void rebalance_app(const char *words, const char *before, const char *after)
 {
 	run_fake(service_commands, words,
@@ -170,7 +184,7 @@ TEST(rebalancing_says_where_a_single_service_is_and_why)
 	expect_end(0, "app: 0 tasks moved\n",
 		   "app is already on h2, its project's home: it has the data\n");
 	rebalance_app("rebalance app", RUNS_ON("n1"), RUNS_ON("n1"));
-	expect_end(0, "app: 0 tasks moved\n", "app does not move: it stays for x: lift x\n");
+	expect_end(0, "app: 0 tasks moved\n", "app does not move: it stays for x; lift x\n");
 	rebalance_app("rebalance -q app", RUNS_ON("n1"), RUNS_ON("n1"));
 	expect_end(0, "app: 0 tasks moved\n", "");
 }
