@@ -80,9 +80,10 @@ static void show_new_task(struct moves *m, const struct task *t)
 	m->arrived += runs != 0;
 	m->failed += failed != 0;
 	if (!m->quiet)
-		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n",
+		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%s%.*s\n",
 			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
-			   (unsigned)t->slot, runs ? "runs on " : failed ? "failed on " : "waits",
+			   (unsigned)t->slot, runs ? "runs" : failed ? "failed" : "waits",
+			   t->node_id ? " on " : "",
 			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
 			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
 }

@@ -70,9 +70,15 @@ int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 int node_volumes_holds(const struct node_volumes *s, const struct task *t)
 {
 	for (const struct json *v = json_first(s->volumes); v; v = json_next(v)) {
-		const struct json *users =
-			is_needed_on(v, s->node_id) ? json_get(v, "Users") : NULL;
+		const struct json *users = json_get(v, "Users");
+		const struct json *others = json_get(v, "GroupTaskIDs");
 
+		if (!is_needed_on(v, s->node_id))
+			continue;
+		for (const struct json *id = json_first(others); id; id = json_next(id)) {
+			if (slice_is(json_string(id), t->meta.id))
+				return 1;
+		}
 		for (const struct json *u = json_first(users); u; u = json_next(u)) {
 			uint64_t slot = 0;
 

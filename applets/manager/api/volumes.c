@@ -6,6 +6,7 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/cover.h"
+#include "applets/manager/state/group.h"
 
 int volumes_check_level(struct call *c)
 {
@@ -169,6 +170,21 @@ static void write_users(struct json_writer *w, const struct list *users)
 	json_close_array(w);
 }
 
+/* These tasks wait and move with the volume, although only their group or a neighbour mounts it. */
+static void write_group_tasks(struct call *c, struct json_writer *w, const struct volume *v)
+{
+	struct bound_tasks it = { .with_followers = 1 };
+	const struct task *t;
+
+	json_write_key(w, "GroupTaskIDs");
+	json_open_array(w);
+	while ((t = bound_next(c->turn->arena, c->turn->state, v->meta.id, &it))) {
+		if (group_has_volume(&t->group_volumes, v->name))
+			json_write_str(w, t->meta.id);
+	}
+	json_close_array(w);
+}
+
 static void write_volume_backup(struct call *c, struct json_writer *w, const struct volume *v)
 {
 	const struct offsite_plan *plan = records_plan(c->turn->state);
@@ -205,6 +221,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	if (home)
 		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id, bound_host(s, home));
 	write_users(&more.w, users);
+	write_group_tasks(c, &more.w, v);
 	write_holders(c, &more.w, v);
 	write_stored_bytes(c, &more.w, v);
 	write_volume_backup(c, &more.w, v);
