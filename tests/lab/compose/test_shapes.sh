@@ -1,28 +1,19 @@
 #!/bin/bash
 # Everyday compose files (shapes/) give their clients the same under Docker's Compose, on one node, and
 # after a second node has joined and a release. Where they do not, `up` names a remedy that works.
+# test_shapes_needs.sh has the files that rely on their host.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329,SC2016
 . "$(dirname "$0")/../lib.sh"
-. "$LAB_TREE/tests/lab/dumps.sh"
 COMPOSE=''
 pinned_find COMPOSE docker-compose
 pinned_find TRAEFIK traefik
 lab_begin 2
-export TRAEFIK VERSION=v1
-IP=$("$LAB" ip 1)
+# shellcheck source=tests/lab/compose/shapes.sh
+. "$LAB_TREE/tests/lab/compose/shapes.sh"
+export TRAEFIK
 SHAPES=(traefik nginx resolver gateway vpn uploads migration loopback hostnet hostport sidecar named)
-cp -r "$LAB_TREE/tests/lab/compose/shapes" "$LAB_TMP/shapes"
 
-theirs() { x 1 "$COMPOSE" -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
-ours() { sb 1 compose -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
-get() { x 0 curl -fsS -m 3 "$@"; }
 container() { d 1 ps -q --filter "label=com.docker.compose.project=$1" --filter "label=com.docker.compose.service=$2"; }
-
-make_image() {
-	pack_programs /usr/sbin/{nginx,dnsmasq,nft} && mkdir -p "$LAB_TMP"/root/var/lib/nginx &&
-		cp -L /lib/*-linux-gnu/lib{dl.so.2,pthread.so.0,resolv.so.2} "$LAB_TMP"/root/lib/*-linux-gnu &&
-		tar -C "$LAB_TMP/root" -c . | image_import 1 -c 'STOPSIGNAL SIGKILL' - lab/apps
-}
 
 # ---- what clients get ----
 
@@ -56,21 +47,7 @@ visit_hostport() { get "$IP:8010"; }
 visit_sidecar() { get "$IP:8011"; }
 visit_named() { get "$IP:8012"; }
 
-record() { "visit_$1" >"$LAB_TMP/$1.got" && [ -s "$LAB_TMP/$1.got" ]; }
-is_as_recorded() { eventually 15 is "$(sed "s/^v1$/$VERSION/" "$LAB_TMP/$1.got")" "visit_$1"; }
-# each CMD ARG...: for all shapes at once.
-each() {
-	local shape jobs=() job status=0
-	for shape in "${SHAPES[@]}"; do
-		"$1" "$shape" "${@:2}" >"$LAB_TMP/$shape.said" 2>&1 || { cat "$LAB_TMP/$shape.said"; false; } &
-		jobs+=($!)
-	done
-	for job in "${jobs[@]}"; do wait "$job" || status=1; done
-	return "$status"
-}
-compare_all() { for shape in "${SHAPES[@]}"; do check "  $shape is as under Compose" is_as_recorded "$shape"; done; }
-
-check "an image with nginx, dnsmasq and nft" make_image || lab_end
+check "an image with nginx, dnsmasq and nft" make_image /usr/sbin/{nginx,dnsmasq,nft} || lab_end
 echo "the host" >"$LAB_TMP/index.html"
 check "a program of the host" x 1 busybox httpd -p 11434 -h "$LAB_TMP"
 
@@ -104,21 +81,15 @@ check "host-gateway: down" ours gateway down
 check "  and up" ours gateway up -d
 check "  finds its host" is_as_recorded gateway
 
-cat >"$LAB_TMP/shapes/blog.yaml" <<'END'
-services:
-  app:
-    extends: {file: common.yaml, service: app}
-    expose: [80]
-    labels: [traefik.enable=true, "traefik.http.routers.blog.rule=Host(`blog.test`)"]
-    deploy: {placement: {constraints: []}}
-networks: {default: {name: traefik_default, external: true}}
-END
+check "a new project in Traefik's network gets no warning" not has Traefik ours blog up -d
+check "  and answers" eventually 15 is v2 get -H 'Host: blog.test' "$IP"
+sed -i 's/^    expose:/    deploy: {placement: {constraints: [node.hostname==h2]}}\n&/' "$LAB_TMP/shapes/blog.yaml"
 unseen='sees only the containers of h1, and blog_app runs on h2: .*\[node.hostname==h1\]'
-check "up names a service that Traefik does not see" has "$unseen" ours blog up -d
+check "up names a service that a constraint hides from Traefik" has "$unseen" ours blog up -d
 check "  and so does health" has "$unseen" sb 1 health
 check "  and up in the foreground" says "$unseen" TERM "$LAB" x 1 "$SWARMBOX" compose -p blog -f "$LAB_TMP/shapes/blog.yaml" up
-sed -i 's/constraints: \[/&node.hostname==h1/' "$LAB_TMP/shapes/blog.yaml"
-check "  the constraint ends the warning" not has Traefik ours blog up -d
+sed -i 's/hostname==h2/hostname==h1/' "$LAB_TMP/shapes/blog.yaml"
+check "  the advice ends the warning" not has Traefik ours blog up -d
 check "  and the blog answers" eventually 15 is v2 get -H 'Host: blog.test' "$IP"
 
 cat >"$LAB_TMP/stack.yaml" <<'END'
@@ -152,6 +123,6 @@ services:
   app: {image: lab/box}
 END
 check "up names a bridge that a port takes away" has 'proxy is in the ingress network instead' ours plain up -d
-check "  and the host of Traefik's default routers" has 'plain_proxy. sees only .*hostname==h1' ours plain up -d
+check "  Traefik's default routers find all services on its host" has '^h[12]$' hosts_of_project plain
 check "  down" ours plain down
 lab_end

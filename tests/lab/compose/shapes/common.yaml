@@ -1,7 +1,14 @@
-# The server of most shapes. It answers with its version.
+# The servers of most shapes.
 services:
+  # Answers with its version.
   app:
     image: lab/box
     command: [sh, -c, 'echo $$VERSION >/www/index.html; exec httpd -f -p $${AT:-80} -h /www']
     environment: [VERSION]
+    restart: unless-stopped
+  # Answers each request with the output of the shell command ANSWER.
+  answer:
+    image: lab/box
+    command: [sh, -c, 'printf "#!/bin/sh\necho\n%s\n" "$$ANSWER" >/www/cgi-bin/a; chmod +x /www/cgi-bin/a;
+      exec httpd -f -p $${AT:-80} -h /www']
     restart: unless-stopped

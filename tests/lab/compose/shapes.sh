@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# Runs the projects of shapes/, and compares what their clients get with what they got under Docker's
+# Compose. The test sets COMPOSE and SHAPES, and has a function visit_SHAPE for each. Sourced after lab_begin.
+# shellcheck source=tests/lab/dumps.sh
+. "$LAB_TREE/tests/lab/dumps.sh"
+export VERSION=v1
+# shellcheck disable=SC2034 # the tests read it
+IP=$("$LAB" ip 1)
+cp -r "$LAB_TREE/tests/lab/compose/shapes" "$LAB_TMP/shapes"
+
+theirs() { x 1 "$COMPOSE" -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
+ours() { sb 1 compose -p "$1" -f "$LAB_TMP/shapes/$1.yaml" "${@:2}"; }
+get() { x 0 curl -fsS -m 3 "$@"; }
+# hosts_of_project NAME: the hosts that run its tasks, each once.
+hosts_of_project() { sb 1 stack ps --format '{{.CurrentState}} {{.Node}}' "$1" | awk '$1 == "Running" { print $NF }' | sort -u | xargs; }
+
+# make_image PROGRAM...: gives host 1 the image lab/apps, with these and busybox.
+make_image() {
+	pack_programs "$@" && mkdir -p "$LAB_TMP"/root/{var/lib/nginx,www/cgi-bin} &&
+		cp -L /lib/*-linux-gnu/lib{dl.so.2,pthread.so.0,resolv.so.2} "$LAB_TMP"/root/lib/*-linux-gnu &&
+		tar -C "$LAB_TMP/root" -c . | image_import 1 -c 'STOPSIGNAL SIGKILL' - lab/apps
+}
+
+record() { "visit_$1" >"$LAB_TMP/$1.got" && [ -s "$LAB_TMP/$1.got" ]; }
+is_as_recorded() { eventually 15 is "$(sed "s/^v1$/$VERSION/" "$LAB_TMP/$1.got")" "visit_$1"; }
+# each CMD ARG...: for all shapes at once.
+each() {
+	local shape jobs=() job status=0
+	for shape in "${SHAPES[@]}"; do
+		"$1" "$shape" "${@:2}" >"$LAB_TMP/$shape.said" 2>&1 || { cat "$LAB_TMP/$shape.said"; false; } &
+		jobs+=($!)
+	done
+	for job in "${jobs[@]}"; do wait "$job" || status=1; done
+	return "$status"
+}
+compare_all() { for shape in "${SHAPES[@]}"; do check "  $shape is as under Compose" is_as_recorded "$shape"; done; }
