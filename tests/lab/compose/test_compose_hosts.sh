@@ -111,7 +111,7 @@ services:
     ports: ["5432:5432"]
     volumes: [/usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro, /etc/passwd:/etc/passwd:ro, "db:/data"]
     stop_signal: SIGINT
-    deploy: {placement: {constraints: [node.role == worker]}}
+    deploy: {placement: {constraints: [node.hostname == h2]}}
     healthcheck: {test: [CMD, $BIN/pg_isready, -h, 127.0.0.1], interval: 1s, start_period: 5m}
     command:
       - sh
@@ -134,7 +134,8 @@ services:
     command: [sleep, "10000"]
     devices: [/dev/net/tun]
     ports: ["8080:80"]
-  worker: {image: lab/box, restart: always, volumes: ["uploads:/uploads"]}
+    deploy: &apart {placement: {constraints: [node.hostname == h3]}}
+  worker: {image: lab/box, restart: always, volumes: ["uploads:/uploads"], deploy: *apart}
 volumes: {db: , uploads: }
 Y
 printf 'FROM lab/box\nRUN echo built >/www/build\n' >Dockerfile
@@ -143,7 +144,7 @@ sql() { x 0 env PGCONNECT_TIMEOUT=2 "$BIN/psql" -U postgres -h "$("$LAB" ip 1)" 
 pages() { x 0 curl -sm 2 "http://$("$LAB" ip 3):8080/"{build,conf,"uploads/[1-$1]"} | xargs; }
 whole() {
 	check "a whole project comes up by one command" c up --wait
-	check "  on several hosts" has ' ' nodes_of
+	check "  on several hosts" is "h2 h3" nodes_of
 	check "  with its device" c exec -T tunnel test -c /dev/net/tun
 	check "a table" eventually 5 sql 'create table boots (host int primary key)'
 	for i in 1 2 3; do

@@ -73,7 +73,8 @@ project q
 } >compose.yml
 check "a new project on two hosts" up
 check "  has its replicas together" has '^h[12]$' hosts_of q_app
-for service in cache port most liked read slot; do check "  but not those of $service" is "h1 h2" hosts_of q_$service; done
+check "  also those that only read" has '^h[12]$' hosts_of q_read
+for service in cache port most liked slot; do check "  but not those of $service" is "h1 h2" hosts_of q_$service; done
 printf '%s\n' 'volumes: {app: {}}' services: "$(pair app)" >stack.yml
 check "a stack" sb 1 stack deploy -q --detach=false --resolve-image never -c "$PWD/stack.yml" s
 check "  spreads them, as Docker does" is "h1 h2" hosts_of s_app
