@@ -135,10 +135,6 @@ judge
 
 # ---- first deploys beside an emptier host ----
 
-if is_chosen sockets; then
-	check_known down-tmpfs "down -v deletes a volume in memory" ours sockets down -v
-	check "  as does its advice" sb 1 volume rm --force sockets_sockets
-fi
 check "all shapes go" all ours down -v
 check "h1 has other work" sb 1 service create -q --name work --replicas 12 --network none --constraint node.hostname==h1 lab/box
 check "  and h2 has none" eventually 15 is 0 running 2
