@@ -118,10 +118,12 @@ static struct slot *choose_homing(struct service_pass *sc, int is_asked)
 		if (!to || task_is_dirty(sc, t) ||
 		    !bound_is_open(state_node(sc->turn->state, t->node_id)))
 			continue;
+		/* The task may still have a constraint that its service has lost. */
+		const struct task model = service_pass_task(sc);
 		struct placing p;
 
 		placing_init(&p, sc->turn);
-		placing_group(&p, t);
+		placing_group(&p, &model);
 		const struct candidate *c = placing_find(&p, to);
 
 		placing_done(&p);
