@@ -64,10 +64,9 @@ static int is_one_of(struct slice word, const char *words)
 
 /* ---- addresses ---- */
 
-#define DEFAULT_GATEWAYS "172.17.0.1 10.88.0.1 host.containers.internal"
-#define NAMES_OF_HOST \
-	"host-gateway localhost localhost.localdomain ip6-localhost host.docker.internal " \
-	"gateway.docker.internal"
+#define DEFAULT_GATEWAYS  "172.17.0.1 10.88.0.1 host.containers.internal"
+#define NAMES_OF_HOST	  "host-gateway host.docker.internal gateway.docker.internal"
+#define NAMES_OF_LOOPBACK "localhost localhost.localdomain ip6-localhost 0.0.0.0"
 
 static int is_projects_gateway(const struct finding *f, struct ip address)
 {
@@ -102,7 +101,8 @@ static int is_bridges_gateway(struct ip address)
 		(b[0] == 192 && b[1] == 168 && b[2] && b[2] % 16 == 0));
 }
 
-/* Returns 1 if a name or an address without a port means another machine on each host. */
+/* Returns 1 if, to a container, a name or an address without a port means its host. The loopback
+ * does not: it is the container's own. */
 static int is_host_itself(const struct finding *f, struct slice host)
 {
 	struct ip address;
@@ -110,11 +110,11 @@ static int is_host_itself(const struct finding *f, struct slice host)
 	if (is_one_of(host, NAMES_OF_HOST " " DEFAULT_GATEWAYS))
 		return 1;
 	return ip_parse(slice_cut(&host, '%'), &address) == 0 &&
-	       (ip_is_loopback(address) || ip_is_link_local(address) ||
-		is_bridges_gateway(address) || is_projects_gateway(f, address));
+	       (ip_is_link_local(address) || is_bridges_gateway(address) ||
+		is_projects_gateway(f, address));
 }
 
-/* Returns the next "HOST[:PORT]" or other word of a URL, a command or a list of options. */
+/* Returns the next "HOST[:PORT]" or other word of a URL or a list of options. */
 static struct slice cut_address(struct slice *rest, struct slice *host)
 {
 	struct slice word = { rest->data, 0 };
@@ -130,14 +130,21 @@ static struct slice cut_address(struct slice *rest, struct slice *host)
 	return word;
 }
 
-/* A daemon takes "0.0.0.0", and a port alone, for its own host. */
 static int is_daemons_host(const struct finding *f, struct slice host)
+{
+	struct ip address;
+
+	return is_host_itself(f, host) || is_one_of(host, NAMES_OF_LOOPBACK) ||
+	       (ip_parse(host, &address) == 0 && ip_is_loopback(address));
+}
+
+/* A daemon takes that for its own host. Within a longer value, it may be a part of a password. */
+static int is_port_alone(struct slice value)
 {
 	uint64_t port;
 
-	return is_host_itself(f, host) || slice_is(host, "0.0.0.0") ||
-	       (slice_has_prefix(host, ":") &&
-		slice_to_u64(slice_skip(host, 1), UINT16_MAX, &port) == 0);
+	return slice_has_prefix(value, ":") &&
+	       slice_to_u64(slice_skip(value, 1), UINT16_MAX, &port) == 0;
 }
 
 /* Options may have passwords, so a need shows only the word that has decided, and its scheme. */
@@ -149,7 +156,8 @@ static void judge_addresses(struct finding *f, const char *prefix, const struct 
 		const int scheme_len = strncmp(end, "://", 3) ? 0 : (int)(end - o->value) + 3;
 		struct slice host;
 
-		if (scheme_len && slice_has_prefix(slice_of(o->value), "unix"))
+		if ((scheme_len && slice_has_prefix(slice_of(o->value), "unix")) ||
+		    is_port_alone(slice_of(o->value + scheme_len)))
 			need_host(f, key, o->value);
 		for (struct slice rest = slice_of(o->value); rest.len;) {
 			const struct slice word = cut_address(&rest, &host);
@@ -185,23 +193,30 @@ static void judge_dns(struct finding *f)
 	}
 }
 
-/* To a program, the loopback is its container's. A subnet only says whom the program trusts. */
+#define DIGITS	     "0123456789"
+#define NAME_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ._-"
+
+/* A subnet, and mostly a further bridge's gateway without a port, only say whom a program trusts.
+ * Programs put all kinds of signs around an address, as in "tcp:HOST:80" and "HOST#53". */
 static void judge_words(struct finding *f, const char *key, const struct strings *texts)
 {
 	for (uint32_t i = 0; i < texts->count; i++) {
 		const char *text = texts->items[i];
 		const int name_len = texts == &f->container->env ? (int)strcspn(text, "=") + 1 : 0;
-		struct slice host;
 
-		for (struct slice rest = slice_of(text); rest.len;) {
-			const struct slice word = cut_address(&rest, &host);
-			const char *end = word.data + word.len;
+		for (const char *at = text; *at; at += strcspn(at, NAME_LETTERS)) {
+			const struct slice host = { at, strspn(at, NAME_LETTERS) };
 
-			if (is_one_of(host, DEFAULT_GATEWAYS) &&
-			    !(word.len == host.len && *end == '/' && strspn(end + 1, "0123456789")))
+			at += host.len;
+			const size_t digits = strspn(at, ":#/") == 1 ? strspn(at + 1, DIGITS) : 0;
+			const int len = (int)(host.len + (digits ? 1 + digits : 0));
+
+			if (digits ? *at != '/' && !is_one_of(host, NAMES_OF_HOST) &&
+					     is_host_itself(f, host) :
+				     is_one_of(host, DEFAULT_GATEWAYS))
 				need_host(f, key,
-					  arena_printf(f->arena, "%.*s%.*s", name_len, text,
-						       SLICE_ARGS(word)));
+					  arena_printf(f->arena, "%.*s%.*s", name_len, text, len,
+						       host.data));
 		}
 	}
 }
@@ -215,7 +230,7 @@ static void judge_program(struct finding *f)
 
 /* ---- logs, ports and the host's network ---- */
 
-#define LOCAL_LOGS  "json-file local none"
+#define LOCAL_LOGS  "json-file k8s-file local none"
 #define REMOTE_LOGS "fluentd-address gelf-address loki-url splunk-url syslog-address"
 
 static void judge_logging(struct finding *f)
@@ -281,16 +296,21 @@ static void judge_hooks(struct finding *f)
 
 /* In these lists, a folder that ends with a slash includes what lies in it. */
 #define HARMLESS_PATHS \
-	"/etc/localtime /etc/timezone /etc/TZ /usr/share/zoneinfo/ /etc/ssl/certs " \
-	"/etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-bundle.crt /etc/ssl/cert.pem " \
-	"/etc/pki/tls/certs/ca-bundle.crt /etc/pki/ca-trust/extracted/ " \
-	"/usr/share/ca-certificates/ /lib/modules/ /usr/lib/modules/ /dev/null /dev/zero " \
-	"/dev/full /dev/random /dev/urandom /dev/net /dev/net/tun /dev/fuse"
+	"/etc/localtime /etc/timezone /usr/share/zoneinfo/ /etc/ssl/certs " \
+	"/etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-bundle.crt /lib/modules/ " \
+	"/sys/fs/cgroup /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/net " \
+	"/dev/net/tun /dev/fuse"
 #define ENGINE_PATHS \
 	"/var/lib/docker/ /var/lib/containers/ /run/containerd/ /run/docker/ /run/podman/ " \
 	"/run/swarmbox/"
-#define KERNEL_PATHS "/proc/ /sys/"
-#define REMOTE_TYPES "nfs nfs4 cifs smb3 ceph glusterfs"
+/* The host fills these, so services pass nothing to each other there. */
+#define UNSHARED_PATHS \
+	"/proc/ /sys/ /dev/disk/ /dev/dri/ /dev/log /run/udev/ /run/dbus/ /etc/machine-id " \
+	"/etc/os-release /etc/hostname /etc/hosts /etc/resolv.conf /etc/passwd /etc/group " \
+	"/etc/TZ /etc/ssl/cert.pem /etc/pki/tls/certs/ca-bundle.crt " \
+	"/etc/pki/ca-trust/extracted/ /usr/share/ca-certificates/ /usr/lib/modules/"
+#define LOCAL_PLUGINS "btrfs buttervolume lvm zfs"
+#define REMOTE_TYPES  "nfs nfs4 cifs smb3 ceph glusterfs"
 
 static int is_listed_path(const char *path, const char *list)
 {
@@ -308,10 +328,15 @@ static int is_listed_path(const char *path, const char *list)
 /* Returns 1 for the folder of one volume that does not follow the project. */
 static int is_strangers_volume(const struct finding *f, const char *path)
 {
-	const char *name = strstr(path, "/volumes/");
+	struct slice rest = slice_of(strstr(path, "/volumes/"));
 
-	return name && !slice_has_prefix(slice_of(name + strlen("/volumes/")),
-					 arena_printf(f->arena, "%s_", f->stack->name));
+	if (!rest.len)
+		return 0;
+	rest = slice_skip(rest, strlen("/volumes/"));
+	const struct slice name = slice_cut(&rest, '/');
+
+	return !slice_has_prefix(name, arena_printf(f->arena, "%s_", f->stack->name)) &&
+	       !strings_have(&f->stack->volumes, arena_str(f->arena, name));
 }
 
 /* is_kept: the managers hold the service with that path, as with data. */
@@ -325,14 +350,18 @@ static void judge_path(struct finding *f, const struct mount *m, const char *pat
 	if (api_mounts_is_socket(m) ||
 	    (is_listed_path(path, ENGINE_PATHS) && !is_strangers_volume(f, path))) {
 		add_need(f, AFFINITY_ENGINE, "", "volumes", text);
-	} else if (kept_is_within(path, "/dev/shm")) {
-		add_need(f, AFFINITY_NEIGHBOURS, "ipc", "volumes", text);
-	} else {
-		if (!is_kept)
-			need_host(f, "volumes", text);
-		if (!is_listed_path(path, KERNEL_PATHS) && (path[1] || !m->read_only))
-			add_need(f, AFFINITY_NEIGHBOURS, path, "volumes", text);
+		return;
 	}
+	if (kept_is_declined(f->container))
+		return;
+	if (kept_is_within(path, "/dev/shm")) {
+		add_need(f, AFFINITY_NEIGHBOURS, "ipc", "volumes", text);
+		return;
+	}
+	if (!is_kept)
+		need_host(f, "volumes", text);
+	if (!is_listed_path(path, UNSHARED_PATHS) && (path[1] || !m->read_only))
+		add_need(f, AFFINITY_NEIGHBOURS, path, "volumes", text);
 }
 
 static const char *describe_mount(struct arena *a, const char *source, const struct mount *m)
@@ -358,6 +387,15 @@ static void judge_bind(struct finding *f, const struct mount *m, const struct la
 	judge_path(f, m, m->source, is_kept, describe_mount(f->arena, written, m));
 }
 
+static int is_local_plugin(struct arena *a, const char *name)
+{
+	for (struct slice rest = SLICE(LOCAL_PLUGINS); rest.len;) {
+		if (strstr(name, arena_str(a, slice_cut(&rest, ' '))))
+			return 1;
+	}
+	return 0;
+}
+
 /* The managers hold a service with a plain volume, which is data. */
 static void judge_volume(struct finding *f, const struct mount *m)
 {
@@ -369,8 +407,16 @@ static void judge_volume(struct finding *f, const struct mount *m)
 	const char *option = is_plugin ? "mountpoint" : "device";
 	const struct slice device = slice_of(labels_get(&d->options, option));
 	const struct slice type = slice_of(labels_get(&d->options, "type"));
+	const char *shared = arena_printf(f->arena, "volume:%s", m->source);
 
 	judge_addresses(f, arena_printf(f->arena, "volumes: %s ", with), &d->options);
+	if (is_plugin && is_local_plugin(f->arena, d->name)) {
+		const char *text = arena_printf(f->arena, "%s driver: %s", with, d->name);
+
+		need_host(f, "volumes", text);
+		add_need(f, AFFINITY_NEIGHBOURS, shared, "volumes", text);
+		return;
+	}
 	if (!device.len || is_one_of(type, REMOTE_TYPES))
 		return;
 	if (volume_is_local(SLICE(""), device)) {
@@ -382,8 +428,7 @@ static void judge_volume(struct finding *f, const struct mount *m)
 
 		if (!is_one_of(type, "tmpfs ramfs"))
 			need_host(f, "volumes", text);
-		add_need(f, AFFINITY_NEIGHBOURS, arena_printf(f->arena, "volume:%s", m->source),
-			 "volumes", text);
+		add_need(f, AFFINITY_NEIGHBOURS, shared, "volumes", text);
 	}
 }
 
@@ -391,14 +436,14 @@ static void judge_mounts(struct finding *f)
 {
 	const struct labels folders = kept_folders(f->arena, f->container);
 
-	for (uint32_t i = 0; i < f->container->mounts.count && !kept_is_declined(f->container);
-	     i++) {
+	for (uint32_t i = 0; i < f->container->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&f->container->mounts, struct mount, i);
 
 		if (slice_is(slice_of(m->type), "bind") &&
 		    slice_has_prefix(slice_of(m->source), "/"))
 			judge_bind(f, m, &folders);
-		else if (m->source && m->volume_options && m->volume_options->driver)
+		else if (m->source && m->volume_options && m->volume_options->driver &&
+			 !kept_is_declined(f->container))
 			judge_volume(f, m);
 	}
 }
@@ -459,13 +504,14 @@ static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "ports", BY_VALUE, judge_ports, "`mode: host` needs the host."),
 	NEEDS_ROW("ports", "mode", BY_VALUE, NULL, ""),
 	NEEDS_ROW("", "extra_hosts", BY_VALUE, judge_extra_hosts,
-		  "An *address of the host* needs the host: one of the loopback, a link-local one, "
+		  "An *address of the host* needs the host: a link-local one, "
 		  "the gateway of one of the project's networks or of an engine's bridge, such as "
-		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, "
-		  "{NAMES_OF_HOST}."),
+		  "`172.18.0.1`, {DEFAULT_GATEWAYS}, {NAMES_OF_HOST}. The loopback is one only for "
+		  "logs and volumes, which the engine connects."),
 	NEEDS_ROW("", "dns", BY_VALUE, judge_dns, "An address of the host needs the host."),
 	NEEDS_ROW("", "command entrypoint env_file environment", BY_VALUE, judge_program,
-		  "{DEFAULT_GATEWAYS} need the host, except as a subnet."),
+		  "{DEFAULT_GATEWAYS} need the host, except as a subnet. Further addresses of "
+		  "the host do so if they are numeric and have a port."),
 	NEEDS_ROW("", "logging", BY_VALUE, judge_logging,
 		  "The drivers {LOCAL_LOGS} need nothing. Others need the host, unless one of "
 		  "{REMOTE_LOGS} names another machine, and no option names a file."),
@@ -473,15 +519,16 @@ static const struct needs_row needs_rows[] = {
 	NEEDS_ROW("", "volumes", BY_VALUE, judge_mounts,
 		  "A named volume, and a folder that the swarm keeps, are data. Each other bind "
 		  "needs the host. Binds of one path, or of a path within another, are neighbours, "
-		  "except {KERNEL_PATHS} and a read-only `/`. `/dev/shm` counts as `ipc: host`."),
+		  "except a read-only `/` and {UNSHARED_PATHS}. `/dev/shm` counts as `ipc: host`."),
 	NEEDS_ROW("volumes", "read_only source type", BY_VALUE, NULL,
-		  "Nothing is needed by a tmpfs, by files that travel, by any mount with "
-		  "`swarmbox.volume.keep=false`, and by {HARMLESS_PATHS}. An engine's socket and "
-		  "{ENGINE_PATHS} follow the project's home."),
+		  "Nothing is needed by a tmpfs, by files that travel, and by {HARMLESS_PATHS}. "
+		  "An engine's socket and {ENGINE_PATHS} follow the project's home. With "
+		  "`swarmbox.volume.keep=false`, other mounts need nothing."),
 	NEEDS_ROW("/volumes", "driver driver_opts", BY_VALUE, NULL,
 		  "Plugins and the types {REMOTE_TYPES} need nothing, unless they have an address "
 		  "of the host. A path as `device` or `mountpoint` counts as a bind. Services that "
-		  "share another type are neighbours, and need the host unless it is `tmpfs`."),
+		  "share another type are neighbours, and need the host unless it is `tmpfs`. "
+		  "So it is with a plugin whose name contains one of {LOCAL_PLUGINS}."),
 	NEEDS_ROW("", "security_opt", BY_VALUE, judge_options,
 		  "An AppArmor profile of your own needs the host."),
 	NEEDS_ROW("", "labels label_file", BY_VALUE, judge_options,
