@@ -168,15 +168,15 @@ check "    after the question" said greedy 'Continue\?'
 # ---- what a file expects of its host ----
 
 echo 'services: {vpn: {image: lab/box, privileged: true, ports: ["81:80"], scale: 0, extra_hosts: ["h:host-gateway"]}}' >"$LAB_TMP/vpn.yaml"
-is_tied() { has 'node.id' sb 1 service inspect -f '{{json .Spec}}' vpn_vpn; }
+is_pinned() { has 'stays on h1 for "extra_hosts: h:host-gateway"' sb 1 service inspect --pretty vpn_vpn; }
 check "the node takes no tasks" sb 1 node update --availability pause h1
 check "  up tells a privileged service of eth0" has 'eth0 is' c vpn up -d
 check "  only once" not has 'eth0 is' c vpn up -d
 check "  which is deployed" sb 1 service inspect vpn_vpn
-check "  without a tie for host-gateway" not is_tied
+check "  but not pinned for host-gateway" not is_pinned
 for availability in active pause; do
 	check "the node is set to $availability" sb 1 node update --availability $availability h1
-	check "  up" c vpn up -d
-	check "  leaves the service tied" is_tied
+	check "  up" c vpn up -d --scale vpn=1
+	check "  leaves the service pinned" is_pinned
 done
 lab_end
