@@ -4,6 +4,7 @@
  * Easy to get wrong: neighbours may be apart already, each with its data. To bind a task to both
  * would stop it for good. So a task gains only the volumes on its own node, and keeps what it
  * has. */
+#include <stdlib.h>
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/users.h"
 
@@ -35,6 +36,13 @@ static int is_member(const struct party *p, const struct resident *r)
 	return i < p->count;
 }
 
+static int compare_members(const void *left, const void *right)
+{
+	const struct resident *const *a = left, *const *b = right;
+
+	return strcmp((*a)->service->spec.name, (*b)->service->spec.name);
+}
+
 /* The service of a `compose run` joins a party, but the party does not know it. */
 const struct party *neighbours_find(struct pass *turn, struct resident *r)
 {
@@ -55,6 +63,8 @@ const struct party *neighbours_find(struct pass *turn, struct resident *r)
 	}
 	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
 		p->members[i]->party = p;
+	/* A message must name the same neighbour, whichever member has asked first. */
+	qsort(p->members, p->count, sizeof(struct resident *), compare_members);
 	return p;
 }
 
