@@ -218,6 +218,15 @@ struct lending {
 	struct list *volumes;
 };
 
+/* The data of a removed node may yet arrive elsewhere, and a fixed service could not gain it
+ * there. */
+static int may_borrow_at(const struct lending *x, const char *node_id)
+{
+	if (!state_node(x->turn->state, node_id))
+		return neighbours_is_fixed(x->turn->state, x->borrower);
+	return residents_fit(x->turn, x->borrower, node_id);
+}
+
 static void lend_volumes(const struct lending *x, const struct resident *owner, int is_followed)
 {
 	for (uint32_t i = 0; i < owner->volumes.count; i++) {
@@ -227,7 +236,7 @@ static void lend_volumes(const struct lending *x, const struct resident *owner, 
 		struct mount lent = *m->mount;
 
 		if (!home || group_has_volume(x->volumes, m->name) ||
-		    !residents_fit(x->turn, x->borrower, home->node_id) ||
+		    !may_borrow_at(x, home->node_id) ||
 		    !(is_same_node(home->node_id, x->node_id) ||
 		      group_has_volume(x->before, m->name)))
 			continue;
