@@ -61,21 +61,31 @@ void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const 
 	}
 }
 
+/* was, is: one service, before and after a move. */
+static void warn_of_move(struct cli *cli, const struct json *was, const struct json *is,
+			 const struct strings *told)
+{
+	struct arena *a = cli->arena;
+	const struct slice needed = slice_of(read_placement(a, was, "NeededNodeID"));
+	const char *left = read_placement(a, is, "LeftBehind");
+
+	if (*left && !*read_placement(a, was, "LeftBehind"))
+		cli_printf(cli, CLI_ERR, "warning: service %s cannot follow, and waits: %s\n",
+			   name_of_service(a, is), left);
+	else if (needed.len && !strings_have(told, name_of_service(a, was)) &&
+		 !slice_is(needed, read_placement(a, is, "NeededNodeID")))
+		warn_of_lost_need(cli, was);
+}
+
 void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told)
 {
 	const struct json *now = placement_notes_read(cli);
-	struct arena *a = cli->arena;
 
 	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		const struct slice needed = slice_of(read_placement(a, s, "NeededNodeID"));
-
-		if (!needed.len || strings_have(told, name_of_service(a, s)))
-			continue;
 		for (const struct json *n = json_first(now); n; n = json_next(n)) {
 			if (slice_equal(json_string(json_get(n, "ID")),
-					json_string(json_get(s, "ID"))) &&
-			    !slice_is(needed, read_placement(a, n, "NeededNodeID")))
-				warn_of_lost_need(cli, s);
+					json_string(json_get(s, "ID"))))
+				warn_of_move(cli, s, n, told);
 		}
 	}
 }

@@ -19,8 +19,8 @@ const char *placement_notes_hold(struct arena *a, const struct json *service);
  * node_id NULL: any node. names: the services that leave; NULL: all. */
 void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,
 				 const struct strings *names);
-/* Warns of each need whose service has left its node since `all` was read. told: the names
- * of the services that have had their warning. */
+/* Warns of each need whose service has left its node since `all` was read, and of each service that
+ * could not follow its neighbour. told: the names of the services that have had their warning. */
 void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told);
 /* Names the command that brings the other services of these services' projects home. */
 void placement_notes_name_away(struct cli *cli, const struct strings *names);

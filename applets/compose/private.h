@@ -60,6 +60,7 @@ struct project {
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
 	const struct json *volumes; /* after record_read, from KEPT_LEVEL on: the swarm's */
+	struct strings new_needs; /* after homes_label: the services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
 

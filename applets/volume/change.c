@@ -181,7 +181,7 @@ static int follow_move(struct watch *w, const char *from, const struct json *ser
 	for (uint32_t i = 0; !is_quiet && i <= w->others.count; i++)
 		tell_moved(cli, i ? w->others.items[i - 1] : w->name, w->host, from);
 	restarts_await_volume(cli, w->name, is_quiet);
-	placement_notes_warn_left(cli, services, &users); /* the neighbours that have come along */
+	placement_notes_warn_left(cli, services, &users);
 	if (!is_quiet)
 		placement_notes_name_away(cli, &users);
 	return 0;

@@ -551,6 +551,7 @@ static const struct field service_fields[] = {
 		  &service_spec_table),
 	ROW(service, reserve_version, "ReserveVersion", FIELD_U64, SINCE(4) | FIELD_INTERNAL),
 	ROW(service, is_reserve_stable, "ReserveStable", FIELD_BOOL, SINCE(4) | FIELD_INTERNAL),
+	ROW(service, needed_host, "NeededHost", FIELD_STRING, SINCE(6) | FIELD_INTERNAL),
 	ROW(service, excused_ports, "ExcusedPorts", FIELD_STRING, SINCE(5) | FIELD_INTERNAL),
 	ROW(service, start_after, "StartAfter", FIELD_STRINGS, OMIT),
 	ROW(service, start_only, "StartAfterStarted", FIELD_STRINGS, OMIT | SINCE(2)),

@@ -370,6 +370,8 @@ struct service {
 	 * volume, or "" */
 	struct strings homes;
 	struct list copies;	/* internal: their struct volume_copy; generation 0: none */
+	/* internal: task.needed_host of its last task, after scaling to 0; or NULL */
+	const char *needed_host;
 	/* internal: id of a pushed image -> digest of its configuration, where the two differ */
 	struct labels image_configs;
 	/* internal: deployed with Traefik's labels at level 2, so lb reads all of them

@@ -613,6 +613,7 @@ static int choose_origin(const struct keeping *t, struct member *m)
 static int prepare_member_binds(struct keeping *t, struct member *m)
 {
 	struct cli *cli = t->project->cli;
+	const uint32_t missing_before = t->missing->count;
 	int needs_tie = 0;
 
 	t->tied_to = binds_find_tied_node(cli, m, t->host);
@@ -643,6 +644,9 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 		binds_tie(cli, m, t->host);
 	if (choose_origin(t, m) < 0)
 		return ERR_EXISTS;
+	/* That host's engine makes the new folders. Here they would pass for other data. */
+	if (!needs_tie && !is_this_host(t, m->origin))
+		t->missing->count = missing_before;
 	if (kept_has_folders(m->container))
 		m->spec->labels =
 			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, m->origin);

@@ -62,6 +62,17 @@ static const char *choose_origin(struct cli *cli, const struct member *m, const 
 	return origin ? origin : host->node_id;
 }
 
+/* A service from before the label runs where it has always run. */
+static int had_host_need(struct arena *a, const struct member *m)
+{
+	if (!m->stored)
+		return 0;
+	const struct list had = affinity_read(a, &m->stored->spec);
+
+	return !affinity_is_set(&m->stored->spec) || affinity_find(&had, AFFINITY_HOST) ||
+	       affinity_find(&had, AFFINITY_NETWORK);
+}
+
 void homes_label(struct project *p, const struct host *host, const struct member *one_off)
 {
 	struct arena *a = p->cli->arena;
@@ -73,6 +84,8 @@ void homes_label(struct project *p, const struct host *host, const struct member
 
 		add_groups_needs(p, m, one_off, &needs);
 		affinity_write(a, m->spec, &needs);
+		if (homes_needs_host(a, m) && !had_host_need(a, m))
+			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
 		if (homes_needs_host(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
 			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
 						      choose_origin(p->cli, m, host));
@@ -111,6 +124,22 @@ const char *homes_find(const struct project *p, const struct host *host)
 	return home ? json_text(p->cli->arena, home, "HomeID") : NULL;
 }
 
+/* The user has looked at this host, for example for a socket's path. */
+static void tell_of_other_host(const struct project *p, const struct host *host,
+			       const struct json *service)
+{
+	struct arena *a = p->cli->arena;
+	const struct json *placement = json_get(service, "SwarmboxPlacement");
+	const char *name = json_text(a, json_get(service, "Spec"), "Name");
+	const char *needed = json_text(a, placement, "NeededNodeID");
+
+	if (*needed && strcmp(needed, host->node_id) != 0 && strings_have(&p->new_needs, name))
+		cli_printf(p->cli, CLI_ERR,
+			   "%s does not run on %s: %s. If it needs %s, give it "
+			   "deploy.placement.constraints: [node.hostname==%s]\n",
+			   name, host->name, json_text(a, placement, "Hold"), host->name, host->name);
+}
+
 void homes_tell(const struct project *p, const struct host *host, int is_first)
 {
 	const struct json *services = p->is_dry ? NULL : list_placed_services(p, host);
@@ -123,6 +152,7 @@ void homes_tell(const struct project *p, const struct host *host, int is_first)
 		const struct json *placement = json_get(s, "SwarmboxPlacement");
 		const char *apart = json_text(a, placement, "Apart");
 
+		tell_of_other_host(p, host, s);
 		has_single |= json_is_true(json_get(placement, "IsSingle"));
 		if (!*apart || strings_have(&told, apart))
 			continue;

@@ -27,6 +27,7 @@ struct slice placement_member(struct call *c, const struct service *s)
 		{ "WayOut", r.way_out },
 		{ "HostNeed", r.host_need },
 		{ "NeededNodeID", r.needed_id },
+		{ "LeftBehind", r.left_behind },
 		{ "Apart", affinity_report_apart(placement_view(c), s) },
 	};
 

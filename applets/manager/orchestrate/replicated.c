@@ -1,6 +1,7 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
  * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/legacy.h"
 #include <stdlib.h>
@@ -80,6 +81,19 @@ static void number_copies(struct candidate *list, uint32_t count)
 	map_done(&copies);
 }
 
+/* Without tasks, only the service can tell which host it needs. Returns 0 until it does. */
+static int remember_needed_host(struct service_pass *sc)
+{
+	struct service changed = *sc->service;
+
+	changed.needed_host = affinity_held_on(sc->turn, sc->service);
+	if (slice_equal(slice_of(changed.needed_host), slice_of(sc->service->needed_host)))
+		return 1;
+	if (!txn_touches(sc->turn->txn, OBJECT_SERVICE, changed.meta.id))
+		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
+	return 0;
+}
+
 /* Removes slots from the nodes with most copies first, then those that do not run, then high
  * numbers. Slots with a volume of their own, or that restart in place, go by their numbers. */
 static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t wanted)
@@ -91,6 +105,8 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 		if (slot_is_occupied(sc, &sc->slots[i]))
 			describe_candidate(sc, &list[n++], &sc->slots[i]);
 	}
+	if (!wanted && !remember_needed_host(sc))
+		return;
 	home_remember(sc);
 	number_copies(list, occupied);
 	if (sc->data != DATA_OF_SLOT)

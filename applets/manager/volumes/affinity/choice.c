@@ -13,9 +13,9 @@ static const char *describe_closed(const struct node *n)
 	if (!n)
 		return "that node was removed";
 	if (n->spec.availability == AVAILABILITY_DRAIN)
-		return "that node is drained";
+		return "that node is drained, until you activate it";
 	if (n->spec.availability != AVAILABILITY_ACTIVE)
-		return "that node is paused";
+		return "that node is paused, until you activate it";
 	return n->status.state == NODE_DOWN ? "that node is down" : "that node is not ready";
 }
 

@@ -86,7 +86,7 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 		const struct mounted *m = other->volumes.items;
 
 		if (other != r && other->data_id && group_has_volume(&t->group_volumes, m->name) &&
-		    !mounted_find(&r->volumes, m->name))
+		    !mounted_find(&r->volumes, m->name) && !is_same_node(r->data_id, other->data_id))
 			return arena_printf(turn->arena, "%s: %s",
 					    hold_of_neighbour(turn, r, other), why);
 	}
@@ -110,10 +110,14 @@ static const char *describe_free(struct pass *turn, const struct resident *r)
 
 	if (r->service->spec.mode.global || r->service->spec.mode.global_job)
 		return "it runs on each node that fits";
-	if (r->has_replicas)
+	if (r->has_replicas && !residents_needs_host(r))
 		return "its replicas spread over the nodes";
-	if (!r->is_single)
+	if (!r->is_single && !residents_needs_host(r))
 		return "its \"deploy.placement\" chooses its node";
+	if (residents_needs_host(r))
+		return arena_printf(turn->arena,
+				    "it has \"%.200s\", and stays on the next host where it runs",
+				    r->host_need->text);
 	if (engine)
 		return arena_printf(turn->arena, "it follows its project's home for \"%.200s\"",
 				    engine->text);
@@ -155,6 +159,24 @@ static const struct task *find_running_task(const struct state *state, const str
 	return found;
 }
 
+/* Returns the error of a task that follows a volume on another host than its own; or NULL. */
+static const char *find_left_behind(struct pass *turn, const struct resident *r)
+{
+	const struct state *s = turn->state;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(s, r->service->meta.id, &it);
+	     t && neighbours_is_fixed(s, r); t = state_tasks_next(&it)) {
+		const struct list volumes = bound_volumes(turn->arena, s, t);
+		const char *followed = residents_locate(s, &volumes, 1);
+
+		if (task_is_active(t) && !t->node_id && followed &&
+		    !is_same_node(followed, neighbours_place(s, r)))
+			return t->status.err;
+	}
+	return NULL;
+}
+
 int affinity_report(struct pass *turn, const struct service *s, struct affinity_report *out)
 {
 	struct resident *r = residents_find(turn, s);
@@ -171,6 +193,11 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;
 	}
 	out->is_away = t && is_same_node(affinity_destination(turn, t, 1), home->node_id);
+	if (out->is_away && residents_pin(turn->state, r))
+		out->way_out = arena_printf(turn->arena,
+					    "'swarmbox service rebalance %s' brings it to %s",
+					    s->spec.name, bound_node_name(turn->state, home->node_id));
+	out->left_behind = find_left_behind(turn, r);
 	return 1;
 }
 
@@ -185,14 +212,34 @@ static const char *advise_gathering(struct pass *turn, const struct resident *r,
 			    r->service->spec.name);
 }
 
+/* Its data holds a service that would else follow its project's home by itself. */
+static const char *report_blind_watcher(struct pass *turn, const struct resident *r)
+{
+	const char *home_id = home_find(turn, r)->node_id;
+
+	if (!residents_is_watcher(r) || !r->data_id || is_same_node(r->data_id, home_id) ||
+	    !find_running_task(turn->state, r->service) || !residents_fit(turn, r, home_id))
+		return NULL;
+	const char *host = bound_node_name(turn->state, home_id);
+
+	return arena_printf(turn->arena,
+			    "%s runs on %s, apart from its project on %s, and \"%.200s\" shows it "
+			    "only its own host: to gather them, %s",
+			    r->service->spec.name, bound_node_name(turn->state, r->data_id), host,
+			    affinity_find(&r->needs, AFFINITY_ENGINE)->text,
+			    way_out_of_data(turn, r, host));
+}
+
 /* Replicas may be apart from each other, too, so each task counts. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s)
 {
 	struct resident *r = residents_find(turn, s);
 	struct state_tasks it;
 
-	if (!r || r->is_one_off || neighbours_find(turn, r)->count == 1)
+	if (!r || r->is_one_off)
 		return NULL;
+	if (report_blind_watcher(turn, r) || neighbours_find(turn, r)->count == 1)
+		return report_blind_watcher(turn, r);
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!task_is_active(t) || !task_occupies_node(t) || t->leaves_at ||

@@ -23,6 +23,12 @@ static const char *vote_by_data(struct pass *turn, const struct resident *r)
 	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
 }
 
+/* Such a service follows its project, also if it has data. */
+static const char *vote_by_main_data(struct pass *turn, const struct resident *r)
+{
+	return residents_is_watcher(r) ? NULL : vote_by_data(turn, r);
+}
+
 static const char *vote_by_need(struct pass *turn, const struct resident *r)
 {
 	return residents_pin(turn->state, r);
@@ -35,13 +41,6 @@ static const char *vote_by_origin(struct pass *turn, const struct resident *r)
 	if (!residents_needs_host(r) || !bound_is_open(state_node(turn->state, origin)))
 		return NULL;
 	return residents_fit(turn, r, origin) ? origin : NULL;
-}
-
-static int is_watcher(const struct resident *r)
-{
-	return affinity_find(&r->needs, AFFINITY_ENGINE) && r->service->spec.mode.replicated &&
-	       group_replicas(r->service) == 1 &&
-	       !labels_get(&r->service->spec.task_template.container_spec->labels, ONE_OFF_LABEL);
 }
 
 static int share_network(const struct service *a, const struct service *b)
@@ -65,11 +64,13 @@ static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
 	int64_t oldest_ns = INT64_MAX;
 
 	for (const struct resident *own = r->first; own < r->end; own++) {
-		if (is_watcher(own) && own->service->meta.created_at < oldest_ns)
+		if (residents_is_watcher(own) && own->service->meta.created_at < oldest_ns)
 			oldest_ns = own->service->meta.created_at;
 	}
-	for (struct resident *w = x->all; w < x->all + x->count; w++) {
-		if (w->service->meta.created_at >= oldest_ns || !is_watcher(w) ||
+	for (uint32_t i = 0; i < x->watchers.count; i++) {
+		struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);
+
+		if (w->service->meta.created_at >= oldest_ns ||
 		    !share_network(r->service, w->service) ||
 		    !neighbours_place(turn->state, residents_study(turn, w)))
 			continue;
@@ -135,6 +136,7 @@ static const struct {
 	home_vote *vote;
 	const char *reason; /* NULL: it gives only a refuge */
 } home_rules[] = {
+	{ vote_by_main_data, "it has the project's data" },
 	{ vote_by_data, "it has the project's data" },
 	{ vote_by_peer, NULL },
 	{ vote_by_need, "a service needs that host" },
@@ -152,7 +154,7 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 	struct project_home *home = r->first->home = arena_new(turn->arena, sizeof(*home));
 
 	for (struct resident *one = r->first; one < r->end; one++)
-		home->is_watched |= is_watcher(residents_study(turn, one));
+		home->is_watched |= residents_is_watcher(residents_study(turn, one));
 	for (size_t i = 0; i < sizeof(home_rules) / sizeof(*home_rules) && !home->refuge_id; i++) {
 		const char *node_id = count_votes(turn, r, home_rules[i].vote);
 
@@ -171,7 +173,7 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 /* Other projects follow a watcher, so the oldest watcher must follow none of them. */
 static int64_t rate_claim(struct pass *turn, const struct resident *r)
 {
-	if (is_watcher(r))
+	if (residents_is_watcher(r))
 		return INT64_MAX - r->service->meta.created_at;
 	return r->is_single ? 1 + home_find(turn, r)->is_firm : 0;
 }

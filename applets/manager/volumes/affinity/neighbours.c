@@ -23,17 +23,53 @@ static int may_join(struct pass *turn, struct resident *r)
 
 static void add_neighbour(struct pass *turn, struct party *p, struct resident *r)
 {
+	r->found_for = p;
 	p->members = arena_grow(turn->arena, p->members, p->count, sizeof(struct resident *));
 	p->members[p->count++] = r;
 }
 
-static int is_member(const struct party *p, const struct resident *r)
+/* Adds the neighbours of r among those whose shared name is `name`; with is_prefix, begins so. */
+static void add_sharers(struct pass *turn, struct party *p, const struct resident *r,
+			struct slice name, int is_prefix)
 {
-	uint32_t i = 0;
+	const struct list *sharers = &residents_all(turn)->sharers;
+	const struct sharer *all = sharers->items;
+	uint32_t first = 0, end = sharers->count;
 
-	while (i < p->count && p->members[i] != r)
-		i++;
-	return i < p->count;
+	while (first < end) {
+		const uint32_t middle = first + (end - first) / 2;
+
+		if (slice_compare(all[middle].shared, name) < 0)
+			first = middle + 1;
+		else
+			end = middle;
+	}
+	for (const struct sharer *s = all + first; s < all + sharers->count; s++) {
+		struct resident *o = s->resident;
+
+		if (s->shared.len < name.len || memcmp(s->shared.data, name.data, name.len) != 0 ||
+		    (!is_prefix && s->shared.len > name.len))
+			return;
+		if (o->found_for != p && affinity_find_shared(&r->needs, &o->needs) &&
+		    may_join(turn, o) && !o->is_one_off)
+			add_neighbour(turn, p, o);
+	}
+}
+
+/* Looks up the names within each of r's, and those around it. */
+static void add_neighbours_of(struct pass *turn, struct party *p, const struct resident *r)
+{
+	for (uint32_t i = 0; i < r->needs.count; i++) {
+		const struct affinity_need *need = LIST_AT(&r->needs, struct affinity_need, i);
+		const char *name = need->shared;
+
+		if (need->kind != AFFINITY_NEIGHBOURS)
+			continue;
+		add_sharers(turn, p, r, slice_of(name), 1);
+		for (const char *at = strchr(name, '/'); at; at = strchr(at + 1, '/'))
+			add_sharers(turn, p, r,
+				    (struct slice){ name, at == name ? 1 : (size_t)(at - name) }, 0);
+	}
 }
 
 static int compare_members(const void *left, const void *right)
@@ -48,19 +84,13 @@ const struct party *neighbours_find(struct pass *turn, struct resident *r)
 {
 	if (r->party)
 		return r->party;
-	const struct residents *x = residents_all(turn);
 	struct party *p = r->party = arena_new(turn->arena, sizeof(*p));
 
 	add_neighbour(turn, p, r);
 	if (!affinity_find(&r->needs, AFFINITY_NEIGHBOURS) || !may_join(turn, r))
 		return p;
-	for (uint32_t i = 0; i < p->count; i++) {
-		for (struct resident *o = x->all; o < x->all + x->count; o++) {
-			if (affinity_find_shared(&p->members[i]->needs, &o->needs) &&
-			    may_join(turn, o) && !o->is_one_off && !is_member(p, o))
-				add_neighbour(turn, p, o);
-		}
-	}
+	for (uint32_t i = 0; i < p->count; i++)
+		add_neighbours_of(turn, p, p->members[i]);
 	for (uint32_t i = 1; i < p->count && !r->is_one_off; i++)
 		p->members[i]->party = p;
 	/* A message must name the same neighbour, whichever member has asked first. */

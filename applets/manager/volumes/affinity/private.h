@@ -27,6 +27,7 @@ struct resident {
 	struct resident *first, *end;
 	struct project_home *home; /* of `first`; NULL until home_find */
 	struct party *party; /* NULL until neighbours_find */
+	const struct party *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
 	/* The rest is zero until residents_study. */
 	int is_studied;
@@ -46,6 +47,14 @@ struct resident {
 struct residents {
 	struct resident *all; /* sorted by project and name */
 	uint32_t count;
+	struct list sharers; /* struct sharer, sorted by what they share */
+	struct list watchers; /* struct resident *: see residents_is_watcher */
+};
+
+/* A need of the kind AFFINITY_NEIGHBOURS. */
+struct sharer {
+	struct slice shared;
+	struct resident *resident;
 };
 
 /* Neighbours, theirs, and so on. */
@@ -64,6 +73,8 @@ static inline bool is_same_node(const char *a, const char *b)
 const struct residents *residents_all(struct pass *turn);
 /* Returns the studied resident, or NULL. s may be NULL. */
 struct resident *residents_find(struct pass *turn, const struct service *s);
+/* Returns 1 for a single container that sees the containers of its host. */
+int residents_is_watcher(const struct resident *r);
 /* Returns r. */
 struct resident *residents_study(struct pass *turn, struct resident *r);
 /* Returns 1 if the service has a need of its host that no constraint has lifted. */

@@ -27,6 +27,42 @@ static int has_needs(const struct state *state, const struct service *s)
 	       state_level(state) >= AFFINITY_LEVEL;
 }
 
+int residents_is_watcher(const struct resident *r)
+{
+	const struct service_spec *spec = &r->service->spec;
+
+	return affinity_find(&r->needs, AFFINITY_ENGINE) && spec->mode.replicated &&
+	       group_replicas(r->service) == 1 &&
+	       !labels_get(&spec->task_template.container_spec->labels, ONE_OFF_LABEL);
+}
+
+static int compare_sharers(const void *left, const void *right)
+{
+	const struct sharer *a = left, *b = right;
+	const int order = slice_compare(a->shared, b->shared);
+
+	return order ? order : compare_residents(a->resident, b->resident);
+}
+
+static void index_needs(struct arena *a, struct residents *x, struct resident *r)
+{
+	if (residents_is_watcher(r)) {
+		x->watchers.items =
+			arena_grow(a, x->watchers.items, x->watchers.count, sizeof(void *));
+		*LIST_AT(&x->watchers, struct resident *, x->watchers.count++) = r;
+	}
+	for (uint32_t i = 0; i < r->needs.count; i++) {
+		const struct affinity_need *need = LIST_AT(&r->needs, struct affinity_need, i);
+
+		if (need->kind != AFFINITY_NEIGHBOURS)
+			continue;
+		x->sharers.items =
+			arena_grow(a, x->sharers.items, x->sharers.count, sizeof(struct sharer));
+		*LIST_AT(&x->sharers, struct sharer, x->sharers.count++) =
+			(struct sharer){ slice_of(need->shared), r };
+	}
+}
+
 const struct residents *residents_all(struct pass *turn)
 {
 	if (turn->residents)
@@ -51,8 +87,11 @@ const struct residents *residents_all(struct pass *turn)
 		for (uint32_t i = first; i < end; i++) {
 			x->all[i].first = &x->all[first];
 			x->all[i].end = &x->all[end];
+			index_needs(turn->arena, x, &x->all[i]);
 		}
 	}
+	if (x->sharers.count)
+		qsort(x->sharers.items, x->sharers.count, sizeof(struct sharer), compare_sharers);
 	return x;
 }
 
@@ -147,6 +186,8 @@ static void study_tasks(struct pass *turn, struct resident *r)
 		    node_fitness(turn, t->node_id) == NODE_FITS)
 			placed = t;
 	}
+	if (!told && r->host_need)
+		r->needed_id = r->service->needed_host;
 	if (told && r->host_need && (told->needed_host || !told->follows_home))
 		r->needed_id = told->needed_host ? told->needed_host : told->node_id;
 	r->site_id = placed ? placed->node_id : NULL;
@@ -195,7 +236,7 @@ int residents_is_lifted(const struct state *s, const char *node_id)
 
 const char *residents_pin(const struct state *s, const struct resident *r)
 {
-	if (!residents_needs_host(r) || r->volumes.count || r->has_loose_data)
+	if (!residents_needs_host(r) || r->volumes.count)
 		return NULL;
 	return residents_is_lifted(s, r->needed_id) ? NULL : r->needed_id;
 }
