@@ -340,6 +340,7 @@ static void explain_single(struct moves *m)
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 {
 	struct moves m = { .cli = cli, .subject = service, .quiet = quiet };
+	const struct json *before = detach ? NULL : placement_notes_read(cli);
 	struct task *all = NULL;
 	int n, status = 0;
 
@@ -356,6 +357,8 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 		status = wait_for_moves(&m, poll_rebalancing);
 	if (status == 0 && !detach && !quiet)
 		explain_single(&m);
+	if (m.arrived)
+		placement_notes_warn_left(cli, before, &(struct strings){ NULL, 0 });
 	arena_done(&m.look);
 	if (status == 0 && detach)
 		cli_printf(cli, CLI_OUT, "%s\n", service);

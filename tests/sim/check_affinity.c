@@ -337,8 +337,7 @@ static void notice_needed_host(struct sim *sim, struct needy *n)
 /* Returns the hosts to which a rebalancing may take a service that needs another. */
 static unsigned find_gathering_hosts(struct sim *sim, const struct needy *n)
 {
-	const struct service *s = state_service(&sim->checks.shadow, n->id);
-	unsigned hosts = bit_of(check_volumes_host(sim, labels_get(&s->spec.labels, ORIGIN_LABEL)));
+	unsigned hosts = 0;
 
 	for (struct needy *other = first_needy(sim); other; other = other->next)
 		hosts |= other != n && other->party == n->party ? find_roots(sim, other) : 0;

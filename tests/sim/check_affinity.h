@@ -7,7 +7,7 @@
  * need. Allowed are:
  *   - a service with a constraint, or with data: the judge has the rules of data;
  *   - a task that is placed after `node rm` of that host, or while a drain has lifted the needs;
- *   - after `service rebalance` of that service, a neighbour's host or the host of its deploy;
+ *   - after `service rebalance` of that service, a neighbour's host;
  *   - a task that was placed before the service had run there.
  *
  * No neighbours run apart, and no replicas that need a network of their host. Allowed are:

@@ -83,6 +83,11 @@ void homes_label(struct project *p, const struct host *host, const struct member
 		struct list needs = find_own_needs(p, m, 1);
 
 		add_groups_needs(p, m, one_off, &needs);
+		if (affinity_is_set(m->spec))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s: 'up' replaces the label " NEEDS_LABEL
+				   ": to choose a host, use deploy.placement.constraints\n",
+				   m->details->place);
 		affinity_write(a, m->spec, &needs);
 		if (homes_needs_host(a, m) && !had_host_need(a, m))
 			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);

@@ -2,15 +2,16 @@
  * needs --force, and submit an event to the volume's set. */
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/facts/successor.h"
 #include "applets/manager/api/volumes.h"
 #include "base/timefmt.h"
 
 /* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
  * with an error. A host that has joined again has two holders: the name means the present node.
- * may_be_new: any other node counts, too. */
+ * is_kept: a node that has the data without listing it counts, too. */
 static const struct volume_holder *resolve_holder(struct call *c, const struct volume *v,
-						  const char *ref, int may_be_new)
+						  const char *ref, int is_kept)
 {
 	enum { BY_PREFIX = 1, BY_OLD_NAME, BY_NAME, BY_ID };
 	const struct state *s = c->turn->state;
@@ -32,11 +33,11 @@ static const struct volume_holder *resolve_holder(struct call *c, const struct v
 			ties = 0;
 		}
 	}
-	if (!found && may_be_new && (state_node_named(s, ref) || state_node(s, ref))) {
+	const struct node *n = state_node(s, ref) ? state_node(s, ref) : state_node_named(s, ref);
+
+	if (!found && is_kept && n && (volume_fixed_kind(v) || nested_carrier(s, v, n->meta.id))) {
 		found = arena_new(c->turn->arena, sizeof(*found));
-		found->node_id =
-			(state_node(s, ref) ? state_node(s, ref) : state_node_named(s, ref))
-				->meta.id;
+		found->node_id = n->meta.id;
 		return found;
 	}
 	if (!found)
@@ -174,7 +175,7 @@ enum api_outcome volumes_forget(struct call *c)
 	}
 	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
 	h = *node || *keep ?
-		    resolve_holder(c, v, *node ? node : keep, *keep && volume_fixed_kind(v)) :
+		    resolve_holder(c, v, *node ? node : keep, *keep) :
 		    volume_source(v);
 	if (!h && (*node || *keep))
 		return API_REPLIED;

@@ -34,6 +34,8 @@ enum api_outcome monitor_targets(struct call *c);
  * With ?brief, a task that is otherwise like the last object is [id, slot, node, created, changed,
  * started, since], with its times counted from that object's: a quarter of the bytes.
  *
+ * With ?placement=SERVICE, the answer has only that service's member of api/placement.h.
+ *
  * A login for some stacks gets the nodes, and only what belongs to these stacks (api/scope.h).
  */
 enum api_outcome view_open(struct call *c);

@@ -38,24 +38,6 @@ static struct affinity_choice require_node(const struct placing *all, const stru
 	};
 }
 
-/* The neighbour's data has failed over, or has followed a drain. */
-static struct affinity_choice stay_behind(struct pass *turn, const struct resident *r,
-					  const struct list *volumes, const char *pin)
-{
-	const struct mounted *m = volumes->items;
-
-	while (!m->is_followed)
-		m++;
-	const char *what = arena_printf(
-		turn->arena,
-		"its neighbour has gone to %s with volume %s; run 'swarmbox volume move %s %s'",
-		bound_node_name(turn->state, residents_locate(turn->state, volumes, 1)), m->name,
-		volume_argument(turn->arena, m->name), bound_node_name(turn->state, pin));
-
-	return (struct affinity_choice){ .why = explain_host(turn, r, pin, what),
-					 .causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED };
-}
-
 /* ---- a node that the task should have ---- */
 
 static int is_usable(const struct candidate *c)
@@ -182,7 +164,8 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 	const int is_held = other && neighbours_is_fixed(s, other);
 
 	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since)
-		return stay_behind(turn, r, &volumes, pin);
+		return (struct affinity_choice){ .why = explain_left_behind(turn, r, &volumes),
+						 .causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED };
 	/* In a drain, the volumes' rules would prepare it where the data is about to go. */
 	if (followed && (!is_same_node(pin, followed) || bound_is_open(state_node(s, pin))))
 		return (struct affinity_choice){ .node = NULL };
@@ -297,13 +280,10 @@ static const char *find_destination(struct pass *turn, struct resident *r, const
 		return neighbours_place(s, apart);
 	if (pin && !is_same_node(pin, t->node_id)) /* its successor is prepared there */
 		return pin;
-	if (!r->is_single || (beside && neighbours_is_fixed(s, beside)))
+	if (pin || !r->is_single || (beside && neighbours_is_fixed(s, beside)))
 		return NULL;
 	const struct project_home *home = home_find(turn, r);
 
-	/* A service that needs its host only returns to the host that it was deployed to. */
-	if (pin && !is_same_node(home->node_id, settings_of_service(&r->service->spec).origin))
-		return NULL;
 	if (!is_same_node(home->node_id, home_of_party(turn, r->party)->node_id))
 		return NULL;
 	return (is_asked || home->is_watched) && would_follow(turn, r, home->node_id) ?

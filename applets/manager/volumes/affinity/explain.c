@@ -76,6 +76,28 @@ const char *explain_neighbour(struct pass *turn, const struct resident *r,
 			    way_out_of_neighbour(turn, other));
 }
 
+const char *explain_left_behind(struct pass *turn, struct resident *r, const struct list *volumes)
+{
+	const struct party *p = neighbours_find(turn, r);
+	const struct mounted *m = volumes->items;
+	const char *what = "its neighbour has left";
+
+	while (!m->is_followed)
+		m++;
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct resident *other = p->members[i];
+
+		if (other->data_id && mounted_find(&other->volumes, m->name))
+			what = arena_printf(
+				turn->arena, "%s, with which it shares \"%.200s\", has gone to %s; %s",
+				other->service->spec.name, neighbours_reason(r, other)->text,
+				bound_node_name(turn->state, other->data_id),
+				way_out_of_data(turn, other,
+						bound_node_name(turn->state, r->needed_id)));
+	}
+	return explain_host(turn, r, r->needed_id, what);
+}
+
 const char *affinity_explain_wait(struct pass *turn, const struct task *t, const char *why)
 {
 	struct resident *r = residents_find(turn, state_service(turn->state, t->service_id));
@@ -193,11 +215,11 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;
 	}
 	out->is_away = t && is_same_node(affinity_destination(turn, t, 1), home->node_id);
-	if (out->is_away && residents_pin(turn->state, r))
-		out->way_out = arena_printf(turn->arena,
-					    "'swarmbox service rebalance %s' brings it to %s",
-					    s->spec.name, bound_node_name(turn->state, home->node_id));
 	out->left_behind = find_left_behind(turn, r);
+	if (out->left_behind) {
+		out->hold = out->left_behind;
+		out->way_out = NULL;
+	}
 	return 1;
 }
 

@@ -125,7 +125,7 @@ const struct affinity_need *neighbours_reason(const struct resident *r,
 enum rank { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
 
 /* The label of any service of a volume counts for all of them. */
-static enum rank rank_data(struct pass *turn, const struct resident *r)
+static enum rank rank_by_labels(struct pass *turn, const struct resident *r)
 {
 	int is_copied = 0, is_expendable = 1;
 
@@ -145,6 +145,47 @@ static enum rank rank_data(struct pass *turn, const struct resident *r)
 	if (is_copied)
 		return RANK_COPIED_DATA;
 	return r->volumes.count && is_expendable ? RANK_EXPENDABLE_DATA : RANK_DATA;
+}
+
+static int has_folder_within(const struct resident *r, const struct resident *outer)
+{
+	const struct mounted *own = r->volumes.items, *other = outer->volumes.items;
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		for (uint32_t k = 0; k < outer->volumes.count; k++) {
+			if (*other[k].name == '/' && kept_is_within(own[i].name, other[k].name))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* Returns 1 if the service would hinder no failover of a set. */
+static int may_fail_over(const struct state *s, const struct resident *r)
+{
+	const struct placement *p = r->service->spec.task_template.placement;
+
+	for (uint32_t i = 0; i < r->volumes.count; i++) {
+		const struct volume *v =
+			state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, i)->id);
+
+		if (v && volume_fixed_kind(v))
+			return 0;
+	}
+	return !p || !p->constraints.count;
+}
+
+/* A copy takes all that lies in its folders along, so the inner folders must go with their set. */
+static enum rank rank_data(struct pass *turn, const struct resident *r)
+{
+	for (uint32_t i = 0; r->party && i < r->party->count; i++) {
+		const struct resident *outer = r->party->members[i];
+
+		if (has_folder_within(r, outer) && rank_by_labels(turn, outer) == RANK_COPIED_DATA &&
+		    may_fail_over(turn->state, r))
+			return RANK_COPIED_DATA;
+	}
+	return rank_by_labels(turn, r);
 }
 
 const char *neighbours_place(const struct state *s, const struct resident *r)

@@ -125,4 +125,7 @@ const char *explain_host(struct pass *turn, const struct resident *r, const char
 			 const char *what);
 const char *explain_neighbour(struct pass *turn, const struct resident *r,
 			      const struct resident *other, const char *what);
+/* Returns why a task waits for the host that it needs, which the volumes that it follows have left.
+ * volumes: its bound ones. */
+const char *explain_left_behind(struct pass *turn, struct resident *r, const struct list *volumes);
 #endif

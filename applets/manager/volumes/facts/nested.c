@@ -78,6 +78,20 @@ const struct volume *nested_tenant(const struct state *s, const struct volume *v
 	return NULL;
 }
 
+const struct volume *nested_carrier(const struct state *s, const struct volume *v,
+				    const char *node_id)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e && *v->name == '/';
+	     e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+
+		if (are_apart(v, other) && strcmp(volume_home(other)->node_id, node_id) == 0 &&
+		    volume_holder(other, volume_home(v)->node_id) && !volume_home(v)->is_empty)
+			return other;
+	}
+	return NULL;
+}
+
 const struct volume *nested_newer(const struct state *s, const struct volume *v)
 {
 	if (!v || *v->name != '/')

@@ -19,6 +19,9 @@ const struct volume *nested_overlap(const struct state *s, const struct volume *
 /* Returns a folder whose present data v would displace on that node, or NULL. */
 const struct volume *nested_tenant(const struct state *s, const struct volume *v,
 				   const char *node_id);
+/* Returns a folder around v that has left v's home for that node, with v's files; or NULL. */
+const struct volume *nested_carrier(const struct state *s, const struct volume *v,
+				    const char *node_id);
 /* Returns a folder of the same project with newer data of v on another node, or NULL. v may be
  * NULL. */
 const struct volume *nested_newer(const struct state *s, const struct volume *v);

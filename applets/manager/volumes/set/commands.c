@@ -2,6 +2,7 @@
  *
  * A command only notes a wish or a choice; the next check acts on it. Refused here is what would
  * hide data or could not finish. The API adds its own guards, such as --force. */
+#include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
 
@@ -63,6 +64,12 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 		return arena_printf(x->arena,
 				    "%s is still deleting its old %s: try again afterwards", host,
 				    v->name);
+	if (nested_carrier(x->state, v, to))
+		return arena_printf(x->arena,
+				    "%s has come to %s within %s, and may have newer files there: "
+				    "to use those, run 'swarmbox volume forget %s --keep %s'",
+				    v->name, host, nested_carrier(x->state, v, to)->name,
+				    volume_argument(x->arena, v->name), host);
 	if (h == volume_source(v) || !bound_bars_move(x->state, v, h))
 		return NULL;
 	return arena_printf(x->arena,
@@ -308,7 +315,8 @@ void commands_run(struct set_step *x, struct volume *v)
 	} else if (kind == SET_IMPORT) {
 		x->result.refusal = begin_import(x, v);
 	} else if (!h && (kind == SET_FORGET || kind == SET_RETURN ||
-			  (kind == SET_KEEP && !volume_fixed_kind(v)))) {
+			  (kind == SET_KEEP && !volume_fixed_kind(v) &&
+			   !nested_carrier(x->state, v, x->event->node_id)))) {
 		x->result.refusal =
 			"that node has no volume of this name: see 'swarmbox volume ls'";
 	} else if (kind == SET_RETURN) {
