@@ -347,6 +347,22 @@ static int is_in_set(const struct leaving_set *set, const char *name)
 	return m != NULL;
 }
 
+/* Returns 1 for an unused folder whose files leave within another folder. To move it by itself
+ * would fork them. */
+static int is_carried_along(const struct evacuation *e, const struct json *inner)
+{
+	const char *name = json_text(e->cli->arena, inner, "Name");
+
+	for (const struct json *v = json_first(e->volumes); v; v = json_next(v)) {
+		const char *folder = json_text(e->cli->arena, v, "Name");
+
+		if (v != inner && *folder == '/' && kept_is_within(name, folder) &&
+		    is_needed_on(v, e->node_id))
+			return !json_count(json_get(inner, "Users"));
+	}
+	return 0;
+}
+
 /* Returns the sets whose home is the node: struct leaving_set. */
 static struct list list_leaving_sets(const struct evacuation *e)
 {
@@ -360,7 +376,8 @@ static struct list list_leaving_sets(const struct evacuation *e)
 
 		if (kept_is_tie(name) && !json_count(json_get(v, "Users")))
 			continue; /* it has no data, and no task to take along */
-		if (!slice_is(json_string(json_get(v, "NodeID")), e->node_id))
+		if (!slice_is(json_string(json_get(v, "NodeID")), e->node_id) ||
+		    is_carried_along(e, v))
 			continue;
 		while (set < all + count && !is_in_set(set, name))
 			set++;

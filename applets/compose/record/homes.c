@@ -142,7 +142,8 @@ static void tell_of_other_host(const struct project *p, const struct host *host,
 		cli_printf(p->cli, CLI_ERR,
 			   "%s does not run on %s: %s. If it needs %s, give it "
 			   "deploy.placement.constraints: [node.hostname==%s]\n",
-			   name, host->name, json_text(a, placement, "Hold"), host->name, host->name);
+			   name, host->name, json_text(a, placement, "Hold"), host->name,
+			   host->name);
 }
 
 void homes_tell(const struct project *p, const struct host *host, int is_first)

@@ -174,9 +174,7 @@ enum api_outcome volumes_forget(struct call *c)
 		return reply_later(c, 200, "{}");
 	}
 	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
-	h = *node || *keep ?
-		    resolve_holder(c, v, *node ? node : keep, *keep) :
-		    volume_source(v);
+	h = *node || *keep ? resolve_holder(c, v, *node ? node : keep, *keep) : volume_source(v);
 	if (!h && (*node || *keep))
 		return API_REPLIED;
 	if (users.count && !has_bound_user(&users) &&

@@ -1,5 +1,6 @@
 /* The node for a new task, and where a running task belongs. Implements a part of affinity.h. */
 #include "applets/manager/volumes/affinity/private.h"
+#include "docker/project_labels.h"
 
 static struct resident *resident_of(struct pass *turn, const struct task *t)
 {
@@ -207,6 +208,20 @@ void affinity_note_assigned(struct pass *turn, struct task *t)
 	home_forget(r);
 }
 
+/* A `compose run` needs the host of the service that it is made from. */
+static const char *find_needed_host(struct pass *turn, const struct resident *r)
+{
+	const char *key = labels_get(&r->service->spec.labels, PROJECT_SERVICE_LABEL);
+
+	for (struct resident *o = r->first; r->is_one_off && key && o < r->end; o++) {
+		if (slice_is(slice_of(labels_get(&o->service->spec.labels, PROJECT_SERVICE_LABEL)),
+			     key) &&
+		    !residents_study(turn, o)->is_one_off)
+			return residents_pin(turn->state, o);
+	}
+	return r->needed_id;
+}
+
 static int is_party_rebalanced(struct pass *turn, struct resident *r)
 {
 	const struct party *p = neighbours_find(turn, r);
@@ -226,7 +241,7 @@ void affinity_mark(struct pass *turn, struct task *t)
 	if (!r)
 		return;
 	if (t->status.state < TASK_ASSIGNED)
-		t->needed_host = t->needed_host ? t->needed_host : r->needed_id;
+		t->needed_host = t->needed_host ? t->needed_host : find_needed_host(turn, r);
 	else if (r->host_need || t->needed_host || is_party_rebalanced(turn, r) ||
 		 (!t->follows_home && is_same_node(t->node_id, home_find(turn, r)->node_id) &&
 		  !neighbours_apart(turn, r, t->node_id)))

@@ -89,7 +89,8 @@ const char *explain_left_behind(struct pass *turn, struct resident *r, const str
 
 		if (other->data_id && mounted_find(&other->volumes, m->name))
 			what = arena_printf(
-				turn->arena, "%s, with which it shares \"%.200s\", has gone to %s; %s",
+				turn->arena,
+				"%s, with which it shares \"%.200s\", has gone to %s; %s",
 				other->service->spec.name, neighbours_reason(r, other)->text,
 				bound_node_name(turn->state, other->data_id),
 				way_out_of_data(turn, other,
@@ -108,7 +109,8 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 		const struct mounted *m = other->volumes.items;
 
 		if (other != r && other->data_id && group_has_volume(&t->group_volumes, m->name) &&
-		    !mounted_find(&r->volumes, m->name) && !is_same_node(r->data_id, other->data_id))
+		    !mounted_find(&r->volumes, m->name) &&
+		    !is_same_node(r->data_id, other->data_id))
 			return arena_printf(turn->arena, "%s: %s",
 					    hold_of_neighbour(turn, r, other), why);
 	}

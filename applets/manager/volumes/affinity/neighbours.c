@@ -68,7 +68,8 @@ static void add_neighbours_of(struct pass *turn, struct party *p, const struct r
 		add_sharers(turn, p, r, slice_of(name), 1);
 		for (const char *at = strchr(name, '/'); at; at = strchr(at + 1, '/'))
 			add_sharers(turn, p, r,
-				    (struct slice){ name, at == name ? 1 : (size_t)(at - name) }, 0);
+				    (struct slice){ name, at == name ? 1 : (size_t)(at - name) },
+				    0);
 	}
 }
 
@@ -181,7 +182,8 @@ static enum rank rank_data(struct pass *turn, const struct resident *r)
 	for (uint32_t i = 0; r->party && i < r->party->count; i++) {
 		const struct resident *outer = r->party->members[i];
 
-		if (has_folder_within(r, outer) && rank_by_labels(turn, outer) == RANK_COPIED_DATA &&
+		if (has_folder_within(r, outer) &&
+		    rank_by_labels(turn, outer) == RANK_COPIED_DATA &&
 		    may_fail_over(turn->state, r))
 			return RANK_COPIED_DATA;
 	}
