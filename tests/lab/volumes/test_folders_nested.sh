@@ -51,7 +51,22 @@ check "  with their files" eventually 20 is "./blog/post ./pages/index" files sh
 check "  also where they are only read" eventually 20 is ./index files blog_read /pages
 inside blog_write 'touch /blog/next'
 check "  in one tree" is "./blog/next ./blog/post ./pages/index" files shop_write /srv
-for project in shop blog; do check "down" sb 1 compose -f $TOP/$project/compose.yml down; done
+x 1 install -D /dev/stdin $TOP/wiki/compose.yml <<END
+services:
+  write: {image: lab/box, command: sleep 1000, stop_signal: SIGKILL, volumes: ["/usr/srv/wiki:/wiki"]}
+END
+check "a third project begins in that tree" sb 1 compose -f $TOP/wiki/compose.yml up -d
+check "  and gets no folder on the host of its deploy" not x 1 test -e /usr/srv/wiki
+inside wiki_write 'touch /wiki/page'
+check "the outer folder gets a copy" sb 1 service update -d --copy-every 1s shop_write
+check "  with the inner ones" eventually 30 has "/usr/srv/wiki +h3 .* h2, (less|[0-9] sec)" sb 1 volume ls
+check "  so a plain drain" sb 1 node update --availability drain h3
+check "  takes their services along" eventually 60 is ./page eval 'is h2 host_of wiki_write && files wiki_write /wiki'
+inside wiki_write 'touch /wiki/later'
+check "  in one tree" eventually 30 is "./blog/next ./blog/post ./pages/index ./wiki/later ./wiki/page" files shop_write /srv
+check "  also where it is only read" eventually 30 is ./index files blog_read /pages
+check "the host is active again" sb 1 node update --availability active h3
+for project in shop blog wiki; do check "down" sb 1 compose -f $TOP/$project/compose.yml down; done
 
 H2=$(sb 1 node inspect -f '{{.ID}}' h2)
 

@@ -153,8 +153,10 @@ static int has_folder_within(const struct resident *r, const struct resident *ou
 	const struct mounted *own = r->volumes.items, *other = outer->volumes.items;
 
 	for (uint32_t i = 0; i < r->volumes.count; i++) {
-		for (uint32_t k = 0; k < outer->volumes.count; k++) {
-			if (*other[k].name == '/' && kept_is_within(own[i].name, other[k].name))
+		const char *path = kept_path(own[i].name);
+
+		for (uint32_t k = 0; path && k < outer->volumes.count; k++) {
+			if (*other[k].name == '/' && kept_is_within(path, other[k].name))
 				return 1;
 		}
 	}
