@@ -39,6 +39,16 @@ const char *placement_notes_hold(struct arena *a, const struct json *service)
 			    way_out);
 }
 
+int placement_notes_is_needed(struct cli *cli, const struct json *all, const char *node_id)
+{
+	const struct json *s = json_first(all);
+
+	while (s && !(json_is_true(json_get(json_get(s, PLACEMENT_MEMBER), "HasNeighbours")) &&
+		      slice_is(slice_of(read_placement(cli->arena, s, "NeededNodeID")), node_id)))
+		s = json_next(s);
+	return s != NULL;
+}
+
 static void warn_of_lost_need(struct cli *cli, const struct json *service)
 {
 	cli_printf(cli, CLI_ERR,

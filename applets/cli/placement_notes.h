@@ -15,6 +15,8 @@
 const struct json *placement_notes_read(struct cli *cli);
 /* Returns "Hold; WayOut" of a service, in a; "" without the member. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
+/* Returns 1 if a neighbour of other services needs that node. */
+int placement_notes_is_needed(struct cli *cli, const struct json *all, const char *node_id);
 /* Warns of each need that a node meets and that a service now loses. all: from before the change.
  * node_id NULL: any node. names: the services that leave; NULL: all. */
 void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,

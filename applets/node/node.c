@@ -317,7 +317,13 @@ static int evacuate_node(struct cli *cli, const struct update_options *o)
 	struct errmsg msg = { "" };
 	struct node n;
 	int result = get_node(cli, cli->args[0], &n, &msg);
+	/* A neighbour that needs this host must not wait until all other volumes have moved. */
+	const int lifts_early = result == 0 && placement_notes_is_needed(cli, services, n.meta.id);
 
+	if (lifts_early)
+		result = change_one_node(cli, cli->args[0],
+					 &(struct update_options){ .moves_volumes = OPTION_YES },
+					 &msg);
 	if (result == 0)
 		result = node_volumes_move(cli, n.meta.id, &msg);
 	if (result == 0)
@@ -327,6 +333,9 @@ static int evacuate_node(struct cli *cli, const struct update_options *o)
 		return 0;
 	}
 	placement_notes_warn_left(cli, services, &(struct strings){ 0 });
+	if (lifts_early)	/* else the node's next update ends that */
+		(void)change_one_node(cli, cli->args[0], &(struct update_options){ 0 },
+				      &(struct errmsg){ "" });
 	if (result < 0)
 		return cli_failed(cli, &msg);
 	(void)cli_fail(cli, "the node is not drained, because services need data that cannot "

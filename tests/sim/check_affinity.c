@@ -472,10 +472,10 @@ static void note_needed_node(struct sim *sim, const struct change *change)
 
 	if (!host || !old)
 		return;
-	if (!n || n->spec.availability != AVAILABILITY_DRAIN)
-		sim->needs->lifted &= ~bit_of(host);
-	else if (sim->needs->lift_versions[host->number] == old->meta.version)
+	if (n && sim->needs->lift_versions[host->number] == old->meta.version)
 		sim->needs->lifted |= bit_of(host);
+	else if (!n || n->spec.availability != AVAILABILITY_DRAIN)
+		sim->needs->lifted &= ~bit_of(host);
 }
 
 static void forget_needy(struct sim *sim, const struct needy *n)

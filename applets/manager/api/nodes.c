@@ -260,9 +260,10 @@ enum api_outcome node_update(struct call *c)
 	audit_add_labels(c, &stored->spec.labels, &spec.labels);
 	node = *stored;
 	node.spec = spec;
-	node.lifts_needs = spec.availability == AVAILABILITY_DRAIN &&
-			   state_level(c->turn->state) >= AFFINITY_LEVEL &&
-			   (stored->lifts_needs || http_query_bool(c->query, "liftNeeds"));
+	node.lifts_needs = stored->lifts_needs && stored->spec.availability == AVAILABILITY_DRAIN &&
+			   spec.availability == AVAILABILITY_DRAIN;
+	if (state_level(c->turn->state) >= AFFINITY_LEVEL && http_query_bool(c->query, "liftNeeds"))
+		node.lifts_needs = 1;
 	node.manager_status = NULL;	/* older versions stored it */
 	txn_put(c->turn->txn, OBJECT_NODE, &node);
 	return warnings_reply(c, 200, "");

@@ -38,6 +38,7 @@ struct slice placement_member(struct call *c, const struct service *s)
 			json_put_str(&b.w, texts[i].key, texts[i].value);
 	}
 	json_put_bool(&b.w, "IsSingle", r.is_single);
+	json_put_bool(&b.w, "HasNeighbours", r.has_neighbours);
 	json_put_bool(&b.w, "Away", r.is_away);
 	json_close_object(&b.w);
 	const char *member = arena_printf(c->turn->arena, "\"SwarmboxPlacement\":%.*s",

@@ -81,7 +81,7 @@ struct affinity_report {
 	const char *way_out;
 	const char *host_need, *needed_id; /* a need that is not data, and the node that meets it */
 	const char *left_behind; /* why it waits for a neighbour whose data is elsewhere */
-	int is_single;
+	int is_single, has_neighbours;
 	int is_away; /* from its home, to which a rebalancing would bring it */
 };
 

@@ -164,7 +164,9 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 	const struct resident *other = neighbours_beside(turn, r);
 	const int is_held = other && neighbours_is_fixed(s, other);
 
-	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since)
+	/* `--move-volumes` moves the data first, and drains the node afterwards. */
+	if (pin && followed && !is_same_node(pin, followed) && !r->service->rebalancing_since &&
+	    !state_node(s, pin)->lifts_needs)
 		return (struct affinity_choice){ .why = explain_left_behind(turn, r, &volumes),
 						 .causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED };
 	/* In a drain, the volumes' rules would prepare it where the data is about to go. */

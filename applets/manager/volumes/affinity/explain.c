@@ -212,6 +212,7 @@ int affinity_report(struct pass *turn, const struct service *s, struct affinity_
 
 	*out = (struct affinity_report){ home->node_id, home->reason, .is_single = r->is_single };
 	report_hold(turn, r, out);
+	out->has_neighbours = neighbours_find(turn, r)->count > 1;
 	if (residents_needs_host(r)) {
 		out->host_need = r->host_need->text;
 		out->needed_id = state_node(turn->state, r->needed_id) ? r->needed_id : NULL;

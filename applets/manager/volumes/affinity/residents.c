@@ -231,7 +231,9 @@ int residents_needs_host(const struct resident *r)
 
 int residents_is_lifted(const struct state *s, const char *node_id)
 {
-	return !state_node(s, node_id) || state_node(s, node_id)->lifts_needs;
+	const struct node *n = state_node(s, node_id);
+
+	return !n || (n->lifts_needs && n->spec.availability == AVAILABILITY_DRAIN);
 }
 
 const char *residents_pin(const struct state *s, const struct resident *r)
