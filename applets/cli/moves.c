@@ -83,7 +83,7 @@ static void show_new_task(struct moves *m, const struct task *t)
 		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%s%.*s\n",
 			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
 			   (unsigned)t->slot, runs ? "runs" : failed ? "failed" : "waits",
-			   t->node_id ? " on " : "",
+			   runs || failed || t->node_id ? " on " : "",
 			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
 			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
 }

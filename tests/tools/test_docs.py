@@ -59,7 +59,7 @@ class Scratch(unittest.TestCase):
         self.assertEqual(docs(self.tree, "--check"),
                          (1, "give the key aa of `ports[]` a class in needs.c\n"))
         self.add_row("applets/stack/needs.c", "needs_rows",
-                     'NEEDS_ROW("ports", "aa ab", HOST, NULL, "Like {KERNEL_PATHS}.")')
+                     'NEEDS_ROW("ports", "aa ab", HOST, NULL, "Like {LOCAL_LOGS}.")')
         self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
@@ -71,7 +71,8 @@ class Scratch(unittest.TestCase):
                       self.read("docs/reference/labels.md"))
         self.assertRegex(self.read("docs/reference/compose-files.md"),
                          r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
-        self.assertIn("| `ports[]` | `aa`, `ab` | its host | Like `/proc/`, `/sys/`. |",
+        self.assertIn("| `ports[]` | `aa`, `ab` | its host | "
+                      "Like `json-file`, `k8s-file`, `local`, `none`. |",
                       self.read("docs/reference/placement.md"))
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
                       self.read("docs/reference/load-balancer.md"))
