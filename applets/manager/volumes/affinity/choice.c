@@ -140,6 +140,18 @@ static struct affinity_choice choose_freely(const struct placing *all, struct re
 	return (struct affinity_choice){ .node = choose_best(all, r, home->refuge_id) };
 }
 
+/* Clients reach a service in the host's network at that host's address. So it begins on the home,
+ * even if a constraint keeps a neighbour away from there. */
+static int is_bound_for_home(struct pass *turn, struct resident *r)
+{
+	const char *home_id = home_find(turn, r)->node_id;
+
+	if (!residents_needs_host(r) || r->host_need->kind != AFFINITY_NETWORK || r->needed_id)
+		return 0;
+	return bound_is_open(state_node(turn->state, home_id)) && residents_fit(turn, r, home_id) &&
+	       !fits_party(turn, r, home_id);
+}
+
 /* Returns 1 if rebalance.c has sent the task to its move_to. */
 static int is_sent(struct pass *turn, const struct resident *r, const struct task *t)
 {
@@ -176,6 +188,8 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
 	if (pin)
 		return require_node(all, r, pin, NULL);
+	if (is_bound_for_home(turn, r))
+		return require_node(all, r, home_find(turn, r)->node_id, NULL);
 	if (other && residents_needs_host(r) && !r->needed_id &&
 	    would_follow(turn, r, home_find(turn, r)->node_id))
 		return choose_freely(all, r, t, kept);
