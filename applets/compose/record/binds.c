@@ -420,6 +420,8 @@ static int means_folder(struct keeping *t, const struct member *m, const struct 
 	    !(kept_is_within(bind->source, path) || kept_is_within(path, bind->source)) ||
 	    t->tied_to || m->details->is_placed || (m->near_node && strcmp(m->near_node, node)))
 		return 0;
+	if (kept_is_tie(name) && !json_count(json_get(v, "Users")))
+		return 0; /* it has neither data nor a service to be with */
 	if (strcmp(node, t->host->node_id) == 0 ||
 	    (is_held_here(t, v) && kept_is_within(bind->source, path)))
 		return 1;

@@ -151,6 +151,17 @@ void neighbours_locate(const struct record *r)
 	map_done(&nodes);
 }
 
+int neighbours_takes_tasks(struct cli *cli, const char *id)
+{
+	struct errmsg ignored = { "" };
+	const struct json *n;
+
+	return slice_of(id).len &&
+	       cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &n, &ignored) >= 0 &&
+	       slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready") &&
+	       slice_is(json_string(json_get(json_get(n, "Spec"), "Availability")), "active");
+}
+
 const char *neighbours_find_home(const struct record *r)
 {
 	const struct project *p = r->project;
@@ -158,7 +169,7 @@ const char *neighbours_find_home(const struct record *r)
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (r->host->swarm_level >= AFFINITY_LEVEL && m->data_node &&
 		    !m->details->is_placed && !kept_needs_spread(m->spec))
-			return m->data_node;
+			return neighbours_takes_tasks(p->cli, m->data_node) ? m->data_node : NULL;
 	}
 	return NULL;
 }

@@ -187,6 +187,8 @@ void neighbours_locate(const struct record *r);
 /* After that: returns the id of a node with data of a member that lives at the project's home, or
  * NULL. */
 const char *neighbours_find_home(const struct record *r);
+/* Returns 1 if the node is ready and active. id may be NULL. */
+int neighbours_takes_tasks(struct cli *cli, const char *id);
 /* Returns the name of a node that has a volume; else its id. */
 const char *neighbours_host(const struct project *p, const char *node_id);
 /* Names the data that the chosen members have mounted so far, and will not have. */

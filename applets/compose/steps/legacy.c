@@ -1,5 +1,6 @@
 /* Implements legacy.h. */
 #include "applets/compose/steps/legacy.h"
+#include "applets/compose/record/record.h"
 #include "model/affinity.h"
 #include "model/kept.h"
 #include "model/settings.h"
@@ -35,17 +36,6 @@ static int has_stored_tie(const struct member *m)
 	return m->stored && kept_find_constraint(&m->stored->spec, m->spec);
 }
 
-static int may_start_on_node(struct cli *cli, const char *id)
-{
-	struct errmsg ignored = { "" };
-	const struct json *n;
-
-	return slice_of(id).len &&
-	       cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &n, &ignored) >= 0 &&
-	       slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready") &&
-	       slice_is(json_string(json_get(json_get(n, "Spec"), "Availability")), "active");
-}
-
 /* Returns the newest task of the first replica, or NULL. Further replicas have spread. */
 static const struct task *find_first_replica(const struct list *tasks, const struct service *s)
 {
@@ -70,9 +60,9 @@ static void tie_to_gateway(struct cli *cli, struct member *m, struct host own,
 		own.node_id = m->near_node;
 	else if (kept_has_folders(m->container))
 		own.node_id = m->origin;
-	else if (t && t->node_id && (task_is_active(t) || may_start_on_node(cli, t->node_id)))
+	else if (t && t->node_id && (task_is_active(t) || neighbours_takes_tasks(cli, t->node_id)))
 		own.node_id = t->node_id;
-	if (has_stored_tie(m) || may_start_on_node(cli, own.node_id))
+	if (has_stored_tie(m) || neighbours_takes_tasks(cli, own.node_id))
 		binds_tie(cli, m, &own);
 }
 

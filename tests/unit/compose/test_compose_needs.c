@@ -425,7 +425,8 @@ TEST(a_new_folder_begins_beside_the_data_that_it_belongs_to)
 	static const char *const cases[][3] = {
 		{ BIND("/media/tv:/tv"), ON_N2("/media", ""), "n2" },
 		{ BIND("/media:/m:ro"), ON_N2("/media/tv", ""), "n2" },
-		{ BIND("/media/tv:/tv"), ON_N2("q:/media", ""), "n2" },
+		{ BIND("/media/tv:/tv"), ON_N2("q:/media", ",'Users':[{}]"), "n2" },
+		{ BIND("/media/tv:/tv"), ON_N2("q:/media", ""), "n1" },
 		{ BIND("/media:/m:ro"), ON_N2("/media", ""), "n2" },
 		{ BIND("/media2:/m"), ON_N2("/media", ""), "n1" },
 		{ BIND("/full/tv:/tv"), ON_N2("/full", ""), "n1" },
