@@ -197,39 +197,34 @@ const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
 
 /* ---- measuring ---- */
 
-enum { POLL_FIRST_MS = 20, POLL_MAX_MS = 400 };
+struct measurement {
+	struct cli *cli;
+	const char *path, *query; /* only the first request has a query */
+};
 
-/* answer: a volume, or an array of them. */
-static int is_measuring(const struct json *answer)
+/* The answer is a volume, or an array of them. */
+static int look_at_measurement(void *context, struct arena *a, struct errmsg *msg)
 {
-	int found = json_is_true(json_get(answer, "Measuring"));
+	struct measurement *m = context;
+	const struct json *answer = NULL;
+	const int err =
+		cli_get(m->cli, a, arena_printf(a, "%s%s", m->path, m->query), &answer, msg);
+	int is_measuring = json_is_true(json_get(answer, "Measuring"));
 
+	m->query = "";
 	for (const struct json *e = json_first(answer); e; e = json_next(e))
-		found |= json_is_true(json_get(e, "Measuring"));
-	return found;
+		is_measuring |= json_is_true(json_get(e, "Measuring"));
+	return err < 0 ? err : !is_measuring;
 }
 
 int node_volumes_measure(struct cli *cli, const char *path)
 {
-	const char *asked = arena_printf(cli->arena, "%s?measure=1", path);
-	uint64_t end_ms = cli->now_ms(cli) + NODE_VOLUMES_MEASURE_MS, pause_ms = POLL_FIRST_MS;
-	const struct json *answer = NULL;
-	struct errmsg ignored = { "" };
-	struct arena look;
-	int err;
+	struct measurement m = { cli, path, "?measure=1" };
+	const struct waiting loop = { cli, look_at_measurement, &m,
+				      .limit_ms = NODE_VOLUMES_MEASURE_MS };
+	const int result = waiting_run(&loop, &(struct errmsg){ "" });
 
-	arena_init(&look);
-	for (;;) {
-		err = cli_get(cli, &look, asked, &answer, &ignored);
-		if (err < 0 || !is_measuring(answer) || cli->now_ms(cli) >= end_ms ||
-		    cli->wait(cli, pause_ms))
-			break;
-		arena_reset(&look);
-		asked = path;
-		pause_ms = 2 * pause_ms < POLL_MAX_MS ? 2 * pause_ms : POLL_MAX_MS;
-	}
-	arena_done(&look);
-	return err;
+	return result < 0 ? result : 0;
 }
 
 /* ---- moving all ---- */
@@ -251,24 +246,8 @@ struct evacuation {
 	uint32_t turn; /* index of the target after which the next project begins */
 	const struct json *volumes, *services; /* the volumes of which the node has data */
 	int has_failed; /* a volume that tasks use cannot move */
-	struct arena look;
 	struct errmsg *msg;
 };
-
-/* Waits until the volume rests, and gives it in e->look. */
-static int await_rest(struct evacuation *e, const char *path, const struct json **v)
-{
-	for (;;) {
-		arena_reset(&e->look);
-		int err = cli_get(e->cli, &e->look, path, v, e->msg);
-
-		if (err < 0 || (!json_get(*v, "Move") && !json_get(*v, "Arrival")))
-			return err;
-		if (e->cli->wait(e->cli, WAITING_PAUSE_MAX_MS))
-			return errmsg_set(e->msg, ERR_UNAVAILABLE,
-					  "interrupted (the present move continues)");
-	}
-}
 
 static void print_moved_set(struct cli *cli, const char *name, const struct json *v)
 {
@@ -463,30 +442,55 @@ static const char *path_of_set(struct cli *cli, const struct leaving_set *set)
 	return cli_path(cli->arena, "/swarm/volumes/%s", node_volumes_ref(cli, cli->arena, name));
 }
 
+struct awaited_set {
+	struct cli *cli;
+	struct leaving_set *set;
+	const char *name, *path;
+	int has_moved;
+};
+
+static int look_at_set(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct awaited_set *x = context;
+	const struct json *v = NULL;
+	const int err = cli_get(x->cli, a, x->path, &v, msg);
+
+	if (err < 0 || json_get(v, "Move") || json_get(v, "Arrival"))
+		return err;
+	x->has_moved = !slice_is(json_string(json_get(v, "NodeID")), x->set->node_id);
+	x->set->node_id = json_text(x->cli->arena, v, "NodeID");
+	if (x->has_moved)
+		print_moved_set(x->cli, x->name, v);
+	else
+		errmsg_set(&x->set->why, 0, "%s", json_text(a, v, "Err"));
+	return 1;
+}
+
 /* Returns 1 if the set is on that node afterwards, else 0 or ERR_UNAVAILABLE. */
 static int move_set(struct evacuation *e, struct leaving_set *set, const char *to)
 {
 	struct cli *cli = e->cli;
 	struct arena *a = cli->arena;
-	const char *name = json_text(a, set->volume, "Name"), *path = path_of_set(cli, set);
-	const struct json *v = NULL;
+	struct awaited_set x = { cli, set, json_text(a, set->volume, "Name"),
+				 .path = path_of_set(cli, set) };
+	const struct waiting loop = { cli, look_at_set, &x, .outlasts_elections = 1,
+				      .pause_ms = WAITING_PAUSE_MAX_MS };
 
 	if (strcmp(set->node_id, to) == 0 || strings_have(&set->failed, to))
 		return strcmp(set->node_id, to) == 0;
-	if (cli_send(cli, "POST", arena_printf(a, "%s/move?node=%s", path, to), SLICE(""),
+	if (cli_send(cli, "POST", arena_printf(a, "%s/move?node=%s", x.path, to), SLICE(""),
 		     &set->why) == 0) {
-		cli_printf(cli, CLI_ERR, "%s: moving\n", name);
-		if (await_rest(e, path, &v) < 0)
+		cli_printf(cli, CLI_ERR, "%s: moving\n", x.name);
+		const int result = waiting_run(&loop, e->msg);
+
+		if (result == 0)
+			errmsg_set(e->msg, 0, "interrupted (the present move continues)");
+		if (result <= 0)
 			return ERR_UNAVAILABLE;
-		if (!slice_is(json_string(json_get(v, "NodeID")), set->node_id)) {
-			set->node_id = json_text(a, v, "NodeID");
-			print_moved_set(cli, name, v);
-			return 1;
-		}
-		errmsg_set(&set->why, 0, "%s", json_text(a, v, "Err"));
 	}
-	set->failed = strings_with(a, &set->failed, to);
-	return 0;
+	if (!x.has_moved)
+		set->failed = strings_with(a, &set->failed, to);
+	return x.has_moved;
 }
 
 /* Older managers do not know the question, and refuse it with another status. */
@@ -585,7 +589,6 @@ int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg)
 	}
 	const struct list all = list_leaving_sets(&e);
 
-	arena_init(&e.look);
 	for (uint32_t at = 0; at < all.count && err == 0;) {
 		const struct list project =
 			gather_project(LIST_AT(&all, struct leaving_set, at), all.count - at);
@@ -593,6 +596,5 @@ int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg)
 		err = move_project(&e, &project);
 		at += project.count;
 	}
-	arena_done(&e.look);
 	return err < 0 ? err : e.has_failed;
 }

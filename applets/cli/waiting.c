@@ -33,7 +33,8 @@ int waiting_run(const struct waiting *w, struct errmsg *msg)
 		else if (w->outlasts_elections && cli->now_ms(cli) < answered_ms + WAITING_STALL_MS)
 			result = 0;
 		if (result != 0 || (w->limit_ms && cli->now_ms(cli) >= begin_ms + w->limit_ms) ||
-		    (w->is_eager ? pause_eagerly(cli, begin_ms) : cli->wait(cli, pause_ms)))
+		    (w->is_eager ? pause_eagerly(cli, begin_ms) :
+				   cli->wait(cli, w->pause_ms ? w->pause_ms : pause_ms)))
 			break;
 		pause_ms =
 			2 * pause_ms < WAITING_PAUSE_MAX_MS ? 2 * pause_ms : WAITING_PAUSE_MAX_MS;

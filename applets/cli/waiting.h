@@ -1,4 +1,4 @@
-/* waiting.h - the loop in which commands wait for services. Pure.
+/* waiting.h - the one loop in which commands wait for the swarm. Pure.
  *
  * A command only watches. When it gives up, the managers go on as they would have without it.
  */
@@ -21,6 +21,7 @@ struct waiting {
 	int is_eager; /* looks more often during the first seconds */
 	int outlasts_elections; /* ignores ERR_UNAVAILABLE for WAITING_STALL_MS */
 	uint64_t limit_ms; /* gives up after so long; 0: never */
+	uint64_t pause_ms; /* between two looks; 0: it grows up to WAITING_PAUSE_MAX_MS */
 };
 
 /* Returns 1 when the waiting is over, 0 after Ctrl-C or the limit, or the error of a look. */

@@ -168,22 +168,37 @@ struct remove_options {
 	int force;
 };
 
-/* Reads the node's volumes, as far as the API tells. A dead manager that was just demoted needs a
- * moment to leave the Raft cluster. */
+struct removed_node {
+	struct cli *cli;
+	const char *name;
+	struct node node;
+};
+
+/* A dead manager that was just demoted needs a moment to leave the Raft cluster. */
+static int look_at_demotion(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct removed_node *x = context;
+	const struct node *n = &x->node;
+	const int err = get_node(x->cli, x->name, &x->node, msg);
+
+	(void)a;
+	return err < 0 ? err :
+		n->spec.role != ROLE_WORKER || !n->manager_status || n->status.state != NODE_DOWN;
+}
+
+/* Reads the node's volumes, as far as the API tells. */
 static struct node_volumes prepare_removal(struct cli *cli, const char *name, const char **node_id)
 {
-	const uint64_t end_ms = cli->now_ms(cli) + WAITING_STALL_MS;
+	struct removed_node x = { cli, .name = name };
+	const struct waiting loop = { cli, look_at_demotion, &x, .limit_ms = WAITING_STALL_MS,
+				      .pause_ms = WAITING_PAUSE_MAX_MS };
 	struct node_volumes volumes = { NULL };
 	struct errmsg ignored = { "" };
-	struct node n;
 
-	do {
-		if (get_node(cli, name, &n, &ignored) < 0)
-			return volumes;
-	} while (n.spec.role == ROLE_WORKER && n.manager_status && n.status.state == NODE_DOWN &&
-		 cli->now_ms(cli) < end_ms && !cli->wait(cli, WAITING_PAUSE_MAX_MS));
-	*node_id = n.meta.id;
-	(void)node_volumes_read(cli, cli->arena, n.meta.id, &volumes, &ignored);
+	if (waiting_run(&loop, &ignored) < 0)
+		return volumes;
+	*node_id = x.node.meta.id;
+	(void)node_volumes_read(cli, cli->arena, *node_id, &volumes, &ignored);
 	return volumes;
 }
 

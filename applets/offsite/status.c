@@ -2,6 +2,7 @@
 #include "applets/offsite/status.h"
 #include <string.h>
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/waiting.h"
 #include "applets/offsite/verdicts.h"
 #include "applets/stack/send.h"
 #include "applets/volume/restarts.h"
@@ -157,38 +158,46 @@ static void tell_backup_jobs(struct cli *cli, struct arena *a, const struct offs
 	}
 }
 
+struct followed_goal {
+	struct cli *cli;
+	enum offsite_goal goal;
+	const char *repository;
+	struct map told;
+	uint64_t looks;
+	int status; /* the exit status; negative while the goal is open */
+};
+
+static int look_at_goal(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct followed_goal *x = context;
+	const struct offsite_options *o = x->cli->options;
+	const char *only = x->goal == GOAL_VERIFY ? OFFSITE_TRIAL_REPOSITORY : x->repository;
+	struct offsite_status s = { 0 };
+
+	if (status_fetch(x->cli, a, &s, msg) < 0)
+		return ERR_UNAVAILABLE; /* the manager may be restarting, and lack its socket */
+	if (o->rows.quiet != OPTION_YES)
+		tell_backup_jobs(x->cli, a, &s, only, &x->told,
+				 ++x->looks % (PROGRESS_MS / POLL_MS) == 0);
+	x->status = judge_offsite_goal(x->cli, &s, x->goal, x->repository);
+	if (x->status >= 0 && x->goal == GOAL_RESTORE)
+		tell_restore_warnings(x->cli, &s, x->repository);
+	return x->status >= 0;
+}
+
 int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
-	const struct offsite_options *o = cli->options;
-	const char *only = goal == GOAL_VERIFY ? OFFSITE_TRIAL_REPOSITORY : repository;
-	uint64_t heard_ms = cli->now_ms(cli);
-	struct map told = { 0 };
-	int status = -1;
-	struct arena a;
+	struct followed_goal x = { cli, goal, .repository = repository };
+	const struct waiting loop = { cli, look_at_goal, &x, .outlasts_elections = 1,
+				      .pause_ms = POLL_MS };
+	struct errmsg msg = { "" };
+	const int result = waiting_run(&loop, &msg);
 
-	arena_init(&a);
-	for (uint64_t polls = 1; status < 0; polls++, arena_reset(&a)) {
-		struct errmsg msg = { "" };
-		struct offsite_status s = { 0 };
-
-		if (status_fetch(cli, &a, &s, &msg) == 0) {
-			heard_ms = cli->now_ms(cli);
-			if (o->rows.quiet != OPTION_YES)
-				tell_backup_jobs(cli, &a, &s, only, &told,
-						 polls % (PROGRESS_MS / POLL_MS) == 0);
-			status = judge_offsite_goal(cli, &s, goal, repository);
-			if (status >= 0 && goal == GOAL_RESTORE)
-				tell_restore_warnings(cli, &s, repository);
-		} else if (cli->now_ms(cli) > heard_ms + CLI_TIMEOUT_MS) {
-			status = cli_failed(cli, &msg);
-		}
-		if (status < 0 && cli->wait(cli, POLL_MS))
-			status = cli_fail(cli, "the swarm goes on with it: see 'swarmbox offsite "
-					       "status', or 'cancel'");
-	}
-	arena_done(&a);
-	map_done(&told);
-	return status;
+	map_done(&x.told);
+	if (result == 0)
+		return cli_fail(cli, "the swarm goes on with it: see 'swarmbox offsite status', or "
+				     "'cancel'");
+	return result < 0 ? cli_failed(cli, &msg) : x.status;
 }
 
 static void await_restored_services(struct cli *cli, const char *repository, int is_quiet)

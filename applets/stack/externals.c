@@ -2,13 +2,14 @@
  * the node some time to report that. */
 #include "applets/stack/externals.h"
 #include <string.h>
+#include "applets/cli/waiting.h"
 #include "model/kept.h"
 #include "model/same_path.h"
 #include "model/volume.h"
 
 #define SLOT_ENDING "{{" SLOT_TEMPLATE "}}"
 
-enum { REPORT_POLLS = 20, REPORT_POLL_MS = 100 };
+enum { REPORT_WAIT_MS = 2000, REPORT_POLL_MS = 100 };
 
 /* Adds the names; of a slot's volume, that of the first slot. Other templates need a task. */
 static void add_external_names(struct arena *a, const struct container_spec *c,
@@ -31,34 +32,42 @@ static void add_external_names(struct arena *a, const struct container_spec *c,
 	}
 }
 
-/* 0 if a node has the volume or a copy; else ERR_NOT_FOUND, or another error of cli_get. */
-static int find_in_swarm(struct cli *cli, const char *name, struct errmsg *msg)
-{
-	const struct json *v = NULL;
-	int err =
-		cli_get(cli, cli->arena, cli_path(cli->arena, "/swarm/volumes/%s", name), &v, msg);
+struct external {
+	struct cli *cli;
+	const char *name;
+	uint64_t end_ms; /* until then, a node may yet report the volume */
+};
 
-	if (err < 0 || json_get(v, "CopyHost") || json_get(v, "Arrival"))
+/* Returns 1 if a node has the volume or a copy; else 0, later ERR_NOT_FOUND; or another error of
+ * cli_get. */
+static int look_at_external(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct external *x = context;
+	const struct json *v = NULL;
+	const int err = cli_get(x->cli, a, cli_path(a, "/swarm/volumes/%s", x->name), &v, msg);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
+	if (json_get(v, "CopyHost") || json_get(v, "Arrival"))
+		return 1;
 	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h)) {
 		if (json_is_true(json_get(h, "Seen")) &&
 		    !slice_is(json_string(json_get(h, "Standing")), "doomed"))
-			return 0;
+			return 1;
 	}
-	return ERR_NOT_FOUND;
+	return x->cli->now_ms(x->cli) < x->end_ms ? 0 : ERR_NOT_FOUND;
 }
 
-/* The same with patience. The manager's engine also knows volumes that no node lists. */
-static int find_external(struct cli *cli, const char *name, int *polls, struct errmsg *msg)
+/* The manager's engine also knows volumes that no node lists. */
+static int find_external(struct cli *cli, const char *name, uint64_t end_ms, struct errmsg *msg)
 {
+	struct external x = { cli, name, end_ms };
+	const struct waiting loop = { cli, look_at_external, &x, .pause_ms = REPORT_POLL_MS };
+	const int err = waiting_run(&loop, msg);
 	const struct json *v;
-	int err = find_in_swarm(cli, name, msg);
 
-	for (; err == ERR_NOT_FOUND && *polls < REPORT_POLLS; ++*polls) {
-		if (cli->wait(cli, REPORT_POLL_MS) != 0)
-			return errmsg_set(msg, ERR_IO, "interrupted");
-		err = find_in_swarm(cli, name, msg);
-	}
+	if (err >= 0)
+		return err ? 0 : errmsg_set(msg, ERR_IO, "interrupted");
 	if (err != ERR_NOT_FOUND && err != ERR_INVALID)
 		return err;
 	return cli_get(cli, cli->arena, cli_path(cli->arena, "/volumes/%s", name), &v, msg) == 0 ?
@@ -71,13 +80,13 @@ int externals_check(struct cli *cli, const struct stack *stack, enum dialect dia
 {
 	const struct service_spec *specs = stack->services.items;
 	struct strings names = { NULL, 0 };
-	int polls = 0;
+	const uint64_t end_ms = cli->now_ms(cli) + REPORT_WAIT_MS;
 
 	for (uint32_t i = 0; i < stack->services.count; i++)
 		add_external_names(cli->arena, specs[i].task_template.container_spec, &names);
 	for (uint32_t i = 0; i < names.count; i++) {
 		struct slice name = slice_of(names.items[i]);
-		int err = find_external(cli, names.items[i], &polls, msg);
+		int err = find_external(cli, names.items[i], end_ms, msg);
 
 		if (err == ERR_NOT_FOUND && dialect == DIALECT_COMPOSE)
 			return errmsg_set(

@@ -1,6 +1,7 @@
 /* Waits until the tasks of removed services are gone. Implements a part of stack.h. */
 #include <string.h>
 
+#include "applets/cli/waiting.h"
 #include "applets/stack/stack.h"
 #include "docker/docker.h"
 
@@ -54,6 +55,9 @@ struct remains {
 };
 
 struct wait_for_end {
+	struct cli *cli;
+	const char *stack;
+	const struct strings *services;
 	uint64_t begin_ms;
 	struct errmsg told;	/* the hosts named last */
 };
@@ -98,19 +102,16 @@ static int find_remains(struct cli *cli, struct arena *a, const char *stack,
 	return 0;
 }
 
-/* Looks once at what remains. Returns 1 with *status when the waiting is over. */
-static int look_at_remains(struct cli *cli, struct arena *a, const char *stack,
-			   const struct strings *services, struct wait_for_end *w, int *status)
+static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 {
+	struct wait_for_end *w = context;
+	struct cli *cli = w->cli;
 	uint64_t waited_ms = cli->now_ms(cli) - w->begin_ms;
-	struct errmsg msg = { { 0 } };
 	struct remains r;
+	const int err = find_remains(cli, a, w->stack, w->services, &r, msg);
 
-	*status = 0;
-	if (find_remains(cli, a, stack, services, &r, &msg) < 0) {
-		*status = cli_failed(cli, &msg);
-		return 1;
-	}
+	if (err < 0)
+		return err;
 	if (r.tasks + r.containers == 0)
 		return 1;
 	if (r.tasks && r.tasks == r.lost) {
@@ -124,21 +125,16 @@ static int look_at_remains(struct cli *cli, struct arena *a, const char *stack,
 	}
 	if (waited_ms < STACK_GONE_MS)
 		return 0;
-	*status = cli_fail(cli, "%s: its tasks have not ended after %d s%s%s", stack,
+	return errmsg_set(msg, ERR_TIMEOUT, "%s: its tasks have not ended after %d s%s%s", w->stack,
 		STACK_GONE_MS / 1000, *r.hosts ? " on " : "", r.hosts);
-	return 1;
 }
 
 int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)
 {
-	struct wait_for_end w = { .begin_ms = cli->now_ms(cli) };
-	struct arena look;
-	int status;
+	struct wait_for_end w = { cli, stack, services, .begin_ms = cli->now_ms(cli) };
+	const struct waiting loop = { cli, look_at_remains, &w, .outlasts_elections = 1,
+				      .pause_ms = STACK_POLL_MS };
+	struct errmsg msg = { "" };
 
-	arena_init(&look);
-	while (!look_at_remains(cli, &look, stack, services, &w, &status) &&
-	       !cli->wait(cli, STACK_POLL_MS))
-		arena_reset(&look);
-	arena_done(&look);
-	return status;
+	return waiting_run(&loop, &msg) < 0 ? cli_failed(cli, &msg) : 0;
 }

@@ -6,14 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "applets/cli/waiting.h"
 #include "applets/swarm/private.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"
 
 enum {
-	POLL_FIRST_MS = 10,	/* a small swarm needs only a few of these */
-	POLL_MAX_MS = 200,	/* as in docker */
-	SILENCE_MS = 60000,	/* stop waiting after so long without an answer */
 	STILL_MS = 3000,	/* without progress for so long: say which nodes are missing */
 	NAMES_MAX = 3,		/* names shown of nodes that are not ready */
 };
@@ -28,7 +26,6 @@ struct rotation {
 
 struct wait {
 	struct cli *cli;
-	struct arena look;		/* emptied before each request */
 	struct rotation last;
 	uint64_t answered_ms, moved_ms;	/* the last answer, and the last progress */
 	int named;			/* the missing nodes were named since then */
@@ -145,17 +142,15 @@ static void show_rotation(struct wait *w, const struct rotation *r)
 	w->shown = 1;
 }
 
-/* Reads the state once. 1: the rotation is complete. 0: it continues. Or an error of cli_call. */
-static int read_rotation(struct wait *w, struct errmsg *msg)
+static int look_at_rotation(void *context, struct arena *a, struct errmsg *msg)
 {
+	struct wait *w = context;
 	const struct json *swarm, *nodes;
 	struct rotation now;
-	int err;
+	int err = cli_get(w->cli, a, CLI_SWARM, &swarm, msg);
 
-	arena_reset(&w->look);
-	err = cli_get(w->cli, &w->look, CLI_SWARM, &swarm, msg);
 	if (err == 0)
-		err = cli_get(w->cli, &w->look, "/nodes", &nodes, msg);
+		err = cli_get(w->cli, a, "/nodes", &nodes, msg);
 	if (err < 0)
 		return err;
 	w->answered_ms = w->cli->now_ms(w->cli);
@@ -169,41 +164,20 @@ static int read_rotation(struct wait *w, struct errmsg *msg)
 	return !now.busy && now.away == 0;
 }
 
-/* Waits for the end. Returns 1 after Ctrl-C; 0 when the rotation is complete; or an error of
- * cli_call. */
-static int follow_rotation(struct wait *w, struct errmsg *msg)
-{
-	for (uint64_t pause_ms = POLL_FIRST_MS;; pause_ms = 2 * pause_ms) {
-		int err = read_rotation(w, msg);
-
-		if (err > 0)
-			return 0;
-		/* The managers' certificates change as well, so a manager may not answer for a
-		 * moment. */
-		if (err < 0 && (err != ERR_UNAVAILABLE ||
-				w->cli->now_ms(w->cli) - w->answered_ms >= SILENCE_MS))
-			return err;
-		if (pause_ms > POLL_MAX_MS)
-			pause_ms = POLL_MAX_MS;
-		if (w->cli->wait(w->cli, pause_ms))
-			return 1;
-	}
-}
-
+/* Returns 1 after Ctrl-C; 0 when the rotation is complete; or an error of cli_call. The managers'
+ * certificates change as well, so a manager may not answer for a moment. */
 static int wait_for_rotation(struct cli *cli, struct errmsg *msg)
 {
-	struct wait w = { .cli = cli, .answered_ms = cli->now_ms(cli) };
-	int err;
+	struct wait w = { .cli = cli };
+	const struct waiting loop = { cli, look_at_rotation, &w, .outlasts_elections = 1 };
+	const int result = waiting_run(&loop, msg);
 
-	arena_init(&w.look);
-	err = follow_rotation(&w, msg);
 	end_rotation_line(&w);
-	if (err == 1)
+	if (result == 0)
 		cli_printf(cli, CLI_ERR, "The rotation continues in the background%s%s%s.\n",
 			   w.last.away ? ": it waits for " : "", w.last.names,
 			   w.last.away > NAMES_MAX ? " and others" : "");
-	arena_done(&w.look);
-	return err;
+	return result < 0 ? result : !result;
 }
 
 static int rotate_swarm_root(struct cli *cli)

@@ -3,7 +3,7 @@
  * rest. */
 #include "applets/upgrade/upgrade.h"
 #include <string.h>
-#include "applets/cli/cli.h"
+#include "applets/cli/waiting.h"
 #include "applets/swarm/swarm.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
@@ -235,27 +235,36 @@ static int plan_level(struct upgrade *u)
 	return 0;
 }
 
+struct recheck {
+	struct upgrade *upgrade;
+	uint32_t done, checks;
+	int err;
+};
+
+static int look_at_nodes(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct recheck *x = context;
+	struct upgrade now = *x->upgrade;
+
+	now.arena = a;
+	now.count = 0;
+	x->err = plan_upgrade(&now);
+	if (x->err == 0 && now.count > x->upgrade->count - x->done)
+		x->err = errmsg_set(&now.msg, ERR_UNAVAILABLE, "a node has returned to its old "
+				    "version, or has joined with another version");
+	*msg = now.msg;
+	x->upgrade->absent = now.absent;
+	return x->err == 0 || x->checks++ == CHECKS_MAX;
+}
+
 /* Checks the nodes again: the new version may have failed on a node after its trial. */
 static int check_nodes_again(struct upgrade *u, uint32_t done)
 {
-	for (int i = 0;; i++) {
-		struct upgrade now = *u;
-		struct arena a;
-		int err;
+	struct recheck x = { u, .done = done };
+	const struct waiting loop = { u->cli, look_at_nodes, &x, .pause_ms = AGAIN_MS };
 
-		arena_init(&a);
-		now.arena = &a;
-		now.count = 0;
-		err = plan_upgrade(&now);
-		if (err == 0 && now.count > u->count - done)
-			err = errmsg_set(&now.msg, ERR_UNAVAILABLE, "a node has returned to its "
-					 "old version, or has joined with another version");
-		arena_done(&a);
-		u->msg = now.msg;
-		u->absent = now.absent;
-		if (err == 0 || i == CHECKS_MAX || u->cli->wait(u->cli, AGAIN_MS))
-			return err;
-	}
+	(void)waiting_run(&loop, &u->msg); /* the last check counts */
+	return x.err;
 }
 
 /* Sends the piece at offset; after the last piece, the checksum. Errors as cli_call. */

@@ -9,6 +9,7 @@
 #include "applets/cli/feed.h"
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/stream.h"
+#include "applets/cli/waiting.h"
 #include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/mem.h"
@@ -20,9 +21,6 @@
 enum {
 	REDRAW_MS = 200,
 	LINE_MS = 10000, /* between two lines of progress, without a terminal */
-	POLL_FIRST_MS = 20,
-	POLL_MAX_MS = 500,
-	UNANSWERED_MS = 60000, /* the managers may elect a leader while the import goes on */
 };
 
 #define ROW(letter_, name_, kind_, member, placeholder_, help_) \
@@ -335,50 +333,37 @@ int archive_export_run(struct cli *cli)
 
 /* ---- import ---- */
 
-/* Returns 1 while the import goes on, 0 when the volume has the content, or an error with x->why.
- * ERR_UNAVAILABLE: there is no answer. */
-static int look_at_import(struct archive_run *x, struct arena *a)
+static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 {
+	const struct archive_run *x = context;
 	struct shown_volume s;
-	int err = show_read(x->cli, a, x->volume, &s, &x->why), is_away = 0;
+	int err = show_read(x->cli, a, x->volume, &s, msg), is_away = 0;
 
 	if (err < 0)
 		return err;
 	if (!s.v.import && !s.v.arrival)
-		return s.v.err ? errmsg_set(&x->why, ERR_INVALID, "%s", s.v.err) : 0;
+		return s.v.err ? errmsg_set(msg, ERR_INVALID, "%s", s.v.err) : 1;
 	for (const struct json *h = json_first(json_get(s.json, "Holders")); h; h = json_next(h)) {
 		if (slice_is(json_string(json_get(h, "NodeID")), x->node_id))
 			is_away = slice_is(json_string(json_get(h, "NodeState")), "down");
 	}
 	if (is_away)
 		return errmsg_set(
-			&x->why, ERR_IO,
+			msg, ERR_IO,
 			"%s is down, and has the old or the new content, never a mix: when "
 			"it is back, see 'swarmbox volume inspect %s'",
 			x->host, volume_argument(a, x->volume));
-	return 1;
+	return 0;
 }
 
 static int await_import(struct archive_run *x, struct errmsg *msg)
 {
 	struct cli *cli = x->cli;
-	uint64_t heard_ms = cli->now_ms(cli), pause_ms = POLL_FIRST_MS;
-	int got;
-	struct arena a;
+	const struct waiting loop = { cli, look_at_import, x, .outlasts_elections = 1 };
+	int got = waiting_run(&loop, &x->why);
 
-	arena_init(&a);
-	do {
-		arena_reset(&a);
-		got = look_at_import(x, &a);
-		if (got != ERR_UNAVAILABLE)
-			heard_ms = cli->now_ms(cli);
-		else if (cli->now_ms(cli) - heard_ms < UNANSWERED_MS)
-			got = 1;
-		if (got > 0 && cli->wait(cli, pause_ms))
-			got = errmsg_set(&x->why, ERR_UNAVAILABLE, "interrupted");
-		pause_ms = 2 * pause_ms < POLL_MAX_MS ? 2 * pause_ms : POLL_MAX_MS;
-	} while (got > 0);
-	arena_done(&a);
+	if (got == 0)
+		got = errmsg_set(&x->why, ERR_UNAVAILABLE, "interrupted");
 	if (got == ERR_UNAVAILABLE)
 		return errmsg_set(msg, got,
 				  "%s; the import goes on: see 'swarmbox volume inspect %s'",

@@ -19,7 +19,9 @@ struct watch {
 	const char *name;
 	const char *node_id, *host; /* of a move's target */
 	struct strings others; /* the volumes that move with it */
-	struct arena look; /* emptied before each request */
+	/* Gets NULL if the volume is gone. Returns as a look of struct waiting, with w->msg. */
+	int (*judge)(struct watch *w, struct arena *a, const struct shown_volume *s);
+	const char *removal; /* the path of the request that deletes the volume */
 	uint64_t begin_ms, told_ms;
 	struct errmsg told, msg;
 };
@@ -43,37 +45,26 @@ static void tell_step(struct watch *w, const char *text)
 		cli_printf(w->cli, CLI_ERR, "%s: %s (%s so far)\n", w->name, text, spent);
 }
 
-/* judge gets NULL if the volume is gone. It returns 1 to continue, 0, or an error with w->msg. */
-static int watch_volume(struct watch *w, int (*judge)(struct watch *, const struct shown_volume *))
+static int look_at_volume(void *context, struct arena *a, struct errmsg *msg)
 {
-	struct cli *cli = w->cli;
-	uint64_t pause_ms = WAITING_PAUSE_FIRST_MS, answered_ms = cli->now_ms(cli);
-	int result = 1;
+	struct watch *w = context;
+	struct shown_volume s;
+	const int err = show_read(w->cli, a, w->name, &s, msg);
 
-	w->begin_ms = answered_ms;
-	arena_init(&w->look);
-	while (result > 0) {
-		struct shown_volume s;
+	return err < 0 && err != ERR_NOT_FOUND ? err : w->judge(w, a, err == 0 ? &s : NULL);
+}
 
-		arena_reset(&w->look);
-		result = show_read(cli, &w->look, w->name, &s, &w->msg);
-		if (result == 0 || result == ERR_NOT_FOUND) {
-			answered_ms = cli->now_ms(cli);
-			result = judge(w, result == 0 ? &s : NULL);
-		} else if (result == ERR_UNAVAILABLE &&
-			   cli->now_ms(cli) < answered_ms + WAITING_STALL_MS) {
-			result = 1;
-		}
-		if (result > 0 && cli->wait(cli, pause_ms))
-			result = errmsg_set(
-				&w->msg, ERR_UNAVAILABLE,
-				"interrupted (the managers continue: see 'swarmbox volume "
-				"ls')");
-		pause_ms =
-			2 * pause_ms < WAITING_PAUSE_MAX_MS ? 2 * pause_ms : WAITING_PAUSE_MAX_MS;
-	}
-	arena_done(&w->look);
-	return result < 0 ? cli_failed(cli, &w->msg) : 0;
+static int watch_volume(struct watch *w)
+{
+	const struct waiting loop = { w->cli, look_at_volume, w, .outlasts_elections = 1 };
+
+	w->begin_ms = w->cli->now_ms(w->cli);
+	const int result = waiting_run(&loop, &w->msg);
+
+	if (result == 0)
+		errmsg_set(&w->msg, 0,
+			   "interrupted (the managers continue: see 'swarmbox volume ls')");
+	return result <= 0 ? cli_failed(w->cli, &w->msg) : 0;
 }
 
 static int post_wish(struct cli *cli, const char *path, const struct json **answer,
@@ -93,15 +84,15 @@ static int post_wish(struct cli *cli, const char *path, const struct json **answ
 
 /* ---- move ---- */
 
-static const char *describe_move(struct watch *w, const struct shown_volume *s)
+static const char *describe_move(struct watch *w, struct arena *a, const struct shown_volume *s)
 {
 	const struct volume_copy *copy = &s->v.move->copy;
 
 	if (copy->err && *copy->err)
-		return arena_printf(&w->look, "a copy has failed, trying again: %s", copy->err);
+		return arena_printf(a, "a copy has failed, trying again: %s", copy->err);
 	if (copy->copied_at)
 		return "stopping its tasks, and copying the last changes";
-	return arena_printf(&w->look, "copying to %s", w->host);
+	return arena_printf(a, "copying to %s", w->host);
 }
 
 /* On the target, the set may gain members that were there before. */
@@ -118,7 +109,7 @@ static void note_others(struct watch *w, const struct volume *v)
 	}
 }
 
-static int judge_move(struct watch *w, const struct shown_volume *s)
+static int judge_move(struct watch *w, struct arena *a, const struct shown_volume *s)
 {
 	const struct volume_holder *home = s ? volume_home(&s->v) : NULL;
 	int is_there = home && slice_is(slice_of(home->node_id), w->node_id);
@@ -127,18 +118,17 @@ static int judge_move(struct watch *w, const struct shown_volume *s)
 		return errmsg_set(&w->msg, ERR_IO, "%s has vanished", w->name);
 	if (s->v.move && slice_is(slice_of(s->v.move->to), w->node_id)) {
 		note_others(w, &s->v);
-		tell_step(w, describe_move(w, s));
-		return 1;
+		tell_step(w, describe_move(w, a, s));
+		return 0;
 	}
 	if (is_there && s->v.arrival) {
-		tell_step(w, arena_printf(&w->look, "unpacking on %s", w->host));
-		return 1;
+		tell_step(w, arena_printf(a, "unpacking on %s", w->host));
+		return 0;
 	}
 	if (is_there)
-		return 0;
+		return 1;
 	return errmsg_set(&w->msg, ERR_IO, "%s %s%s: %s", w->name,
-			  home ? "stays on " : "has not moved",
-			  json_text(&w->look, s->json, "Host"),
+			  home ? "stays on " : "has not moved", json_text(a, s->json, "Host"),
 			  s->v.err ? s->v.err : "the move was cancelled");
 }
 
@@ -174,7 +164,7 @@ static int follow_move(struct watch *w, const char *from, const struct json *ser
 	const int is_quiet = o->quiet == OPTION_YES;
 
 	placement_notes_warn_lifted(cli, services, NULL, &users);
-	const int status = o->detach == OPTION_YES ? 0 : watch_volume(w, judge_move);
+	const int status = o->detach == OPTION_YES ? 0 : watch_volume(w);
 
 	if (status != 0 || o->detach == OPTION_YES)
 		return status;
@@ -190,7 +180,7 @@ static int follow_move(struct watch *w, const char *from, const struct json *ser
 int change_move(struct cli *cli)
 {
 	const struct change_options *o = cli->options;
-	struct watch w = { .cli = cli, .name = cli->args[0] };
+	struct watch w = { .cli = cli, .name = cli->args[0], .judge = judge_move };
 	int cancels = o->cancel == OPTION_YES, status = 0;
 	struct arena *a = cli->arena;
 	const struct json *answer = NULL;
@@ -272,7 +262,7 @@ static int is_addressed(const struct change_options *o, const struct volume_hold
 	       slice_has_prefix(slice_of(h->node_id), o->node);
 }
 
-static int judge_removal(struct watch *w, const struct shown_volume *s)
+static int judge_removal(struct watch *w, struct arena *a, const struct shown_volume *s)
 {
 	const struct json *shown = s ? json_first(json_get(s->json, "Holders")) : NULL;
 	const struct volume_holder *busy = NULL, *failed = NULL;
@@ -288,58 +278,52 @@ static int judge_removal(struct watch *w, const struct shown_volume *s)
 		else if (slice_is(json_string(json_get(shown, "NodeState")), "ready"))
 			busy = h;
 		else
-			later = arena_printf(&w->look, "%s%s%s", later, *later ? ", " : "",
-					     h->host);
+			later = arena_printf(a, "%s%s%s", later, *later ? ", " : "", h->host);
 	}
 	if (busy && w->cli->now_ms(w->cli) >= w->begin_ms + PROGRESS_STABLE_MS)
-		tell_step(w, arena_printf(&w->look, "deleting on %s", busy->host));
+		tell_step(w, arena_printf(a, "deleting on %s", busy->host));
 	if (busy)
-		return 1;
+		return 0;
 	if (failed)
 		return errmsg_set(&w->msg, ERR_IO, "%s remains on %s: %s", w->name, failed->host,
 				  failed->err);
 	if (*later)
-		tell_step(w, arena_printf(&w->look, "remains on %s until the host returns", later));
-	return 0;
+		tell_step(w, arena_printf(a, "remains on %s until the host returns", later));
+	return 1;
 }
 
-/* Waits for the tasks of a service that was just removed. Errors as cli_call. */
-static int send_removal(struct watch *w, const char *path)
+/* The volume is locked while the tasks of a service that was just removed end. */
+static int try_removal(void *context, struct arena *a, struct errmsg *msg)
 {
 	enum { LOCKED = 423 };
-	const struct cli_request r = { .method = "DELETE", .path = path };
-	struct cli *cli = w->cli;
+	struct watch *w = context;
+	const struct cli_request r = { .method = "DELETE", .path = w->removal };
 	struct cli_answer answer = { 0 };
-	int err;
+	const int err = cli_call(w->cli, &r, a, &answer, msg);
 
-	w->begin_ms = cli->now_ms(cli);
-	for (;;) {
-		err = cli_call(cli, &r, cli->arena, &answer, &w->msg);
-		if (err == ERR_NOT_FOUND)
-			(void)show_check_version(cli, &w->msg); /* only improves the message */
-		if (err != ERR_INVALID || answer.status != LOCKED ||
-		    cli->now_ms(cli) >= w->begin_ms + WAITING_STALL_MS)
-			return err;
-		tell_step(w, "waiting for its tasks to end");
-		if (cli->wait(cli, WAITING_PAUSE_MAX_MS))
-			return err;
-	}
+	if (err == ERR_NOT_FOUND)
+		(void)show_check_version(w->cli, msg); /* only improves the message */
+	if (err != ERR_INVALID || answer.status != LOCKED)
+		return err < 0 ? err : 1;
+	tell_step(w, "waiting for its tasks to end");
+	return 0;
 }
 
 static int remove_volume(struct cli *cli, const char *name)
 {
 	const struct change_options *o = cli->options;
 	const char *force = o->force == OPTION_YES ? "1" : "0";
-	struct watch w = { .cli = cli, .name = name };
-	const char *path =
-		o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
-				   node_volumes_ref(cli, cli->arena, name), force, o->node) :
-			  cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
-				   node_volumes_ref(cli, cli->arena, name), force);
+	struct watch w = { cli, name, .judge = judge_removal, .begin_ms = cli->now_ms(cli) };
+	const struct waiting loop = { cli, try_removal, &w, .limit_ms = WAITING_STALL_MS,
+				      .pause_ms = WAITING_PAUSE_MAX_MS };
 
-	if (send_removal(&w, path) < 0)
+	w.removal = o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
+				       node_volumes_ref(cli, cli->arena, name), force, o->node) :
+			      cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
+				       node_volumes_ref(cli, cli->arena, name), force);
+	if (waiting_run(&loop, &w.msg) <= 0)
 		return cli_failed(cli, &w.msg);
-	if (watch_volume(&w, judge_removal) != 0)
+	if (watch_volume(&w) != 0)
 		return CLI_FAILED;
 	if (strchr(name, '/'))
 		tell_step(&w, "the swarm has forgotten the folder; its files remain");

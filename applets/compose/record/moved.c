@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/waiting.h"
 #include "applets/compose/record/record.h"
 
 enum {
@@ -70,35 +71,47 @@ static const struct json *find_hosts_holder(const struct record *r, const struct
 	return h;
 }
 
-/* Returns 1 if the folder's node says that the folder has left a disk that is still there. */
-static int ask_if_vanished(const struct record *r, const char *known)
+struct left_folder {
+	const struct record *record;
+	const char *known, *api_path;
+	int has_vanished; /* its node says that it has left a disk that is still there */
+};
+
+static int look_at_left_folder(void *context, struct arena *a, struct errmsg *msg)
 {
-	struct cli *cli = r->project->cli;
-	struct arena *a = cli->arena;
-	const char *path = cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, known));
-	const uint64_t end_ms = cli->now_ms(cli) + REPORT_WAIT_MS;
-	struct errmsg ignored = { "" }; /* then the user is asked */
+	struct left_folder *x = context;
+	const struct project *p = x->record->project;
+	const struct json *v = NULL;
+	int err = node_volumes_measure(p->cli, x->api_path);
 
-	do {
-		const struct json *v = NULL;
+	if (err == 0)
+		err = cli_get(p->cli, a, x->api_path, &v, msg);
+	if (err < 0)
+		return err;
+	const struct json *h = find_hosts_holder(x->record, v);
+	const struct slice why = json_string(json_get(h, "Err"));
 
-		if (node_volumes_measure(cli, path) < 0 || cli_get(cli, a, path, &v, &ignored) < 0)
-			return 0;
-		const struct json *h = find_hosts_holder(r, v);
-		const struct slice err = json_string(json_get(h, "Err"));
-
-		if (err.len)
-			return slice_is(err, VANISHED_GONE) || slice_is(err, VANISHED_BARE);
-		/* A folder that was only emptied gets no such report. */
-		if (!json_is_true(json_get(h, "Seen")) || !is_path_missing(r->project, known) ||
-		    !slice_is(json_string(json_get(h, "NodeState")), "ready"))
-			return 0;
-	} while (cli->now_ms(cli) < end_ms && !cli->wait(cli, REPORT_PAUSE_MS));
-	return 0;
+	x->has_vanished = slice_is(why, VANISHED_GONE) || slice_is(why, VANISHED_BARE);
+	/* A folder that was only emptied gets no such report. */
+	return why.len || !json_is_true(json_get(h, "Seen")) || !is_path_missing(p, x->known) ||
+	       !slice_is(json_string(json_get(h, "NodeState")), "ready");
 }
 
 int moved_is_here(const struct record *r, const char *key)
 {
-	return r->host->is_here && find_left_place(r, key) && has_data_arrived(r) &&
-	       ask_if_vanished(r, labels_get(&r->folders, key));
+	struct cli *cli = r->project->cli;
+	struct left_folder x = { r, .known = labels_get(&r->folders, key) };
+	const struct waiting loop = { cli,
+				      look_at_left_folder,
+				      &x,
+				      .outlasts_elections = 1,
+				      .limit_ms = REPORT_WAIT_MS,
+				      .pause_ms = REPORT_PAUSE_MS };
+
+	if (!r->host->is_here || !find_left_place(r, key) || !has_data_arrived(r))
+		return 0;
+	x.api_path = cli_path(cli->arena, "/swarm/volumes/%s",
+			      node_volumes_ref(cli, cli->arena, x.known));
+	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* without a report, the user is asked */
+	return x.has_vanished;
 }

@@ -162,35 +162,40 @@ static int has_chosen_port(const struct project *p, const char *name)
 	return 0;
 }
 
-/* Returns the text of the host's problem with a port of the chosen members, or NULL. */
-static const char *find_port_problem(const struct project *p, const struct host *host)
-{
-	struct arena *a = p->cli->arena;
-	struct errmsg ignored = { "" };
-	const struct json *health;
+struct port_report {
+	const struct project *project;
+	const struct host *host;
+	int was_busy;
+	const char *problem; /* of the host, with a port of the chosen members; or NULL */
+};
 
-	if (!has_chosen_port(p, NULL) || cli_get(p->cli, a, "/swarm/health", &health, &ignored) < 0)
-		return NULL;
+/* The report lags either way: it may yet come, or be about a port that the user has just freed. */
+static int look_at_ports(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct port_report *x = context;
+	const struct project *p = x->project;
+	const struct json *health = NULL;
+
+	x->problem = NULL;
+	if (!has_chosen_port(p, NULL) || cli_get(p->cli, a, "/swarm/health", &health, msg) < 0)
+		return !x->was_busy;
 	for (const struct json *e = json_first(json_get(health, "problems")); e; e = json_next(e)) {
 		const char *subject = json_text(a, e, "subject"), *colon = strrchr(subject, ':');
 
-		if (strcmp(json_text(a, e, "rule"), "listen") == 0 &&
-		    strcmp(json_text(a, e, "object"), host->node_id) == 0 &&
+		if (!x->problem && strcmp(json_text(a, e, "rule"), "listen") == 0 &&
+		    strcmp(json_text(a, e, "object"), x->host->node_id) == 0 &&
 		    has_chosen_port(p, colon ? colon + 1 : subject))
-			return json_text(a, e, "text");
+			x->problem = json_text(p->cli->arena, e, "text");
 	}
-	return NULL;
+	return (x->problem != NULL) == x->was_busy;
 }
 
-/* The report lags either way: it may yet come, or be about a port that the user has just freed. */
 int rewire_check_ports(const struct project *p, const struct host *host, int was_busy)
 {
-	struct cli *cli = p->cli;
-	uint64_t end_ms = cli->now_ms(cli) + PORT_REPORT_MS;
-	const char *problem = find_port_problem(p, host);
+	struct port_report x = { p, host, .was_busy = was_busy };
+	const struct waiting loop = { p->cli, look_at_ports, &x, .limit_ms = PORT_REPORT_MS,
+				      .pause_ms = PORT_POLL_MS };
 
-	while ((problem != NULL) != was_busy && cli->now_ms(cli) < end_ms &&
-	       !cli->wait(cli, PORT_POLL_MS))
-		problem = find_port_problem(p, host);
-	return problem ? cli_fail(cli, "%s", problem) : 0;
+	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* the last report counts */
+	return x.problem ? cli_fail(p->cli, "%s", x.problem) : 0;
 }

@@ -106,6 +106,23 @@ TEST(a_drain_that_moves_volumes_lifts_the_needs_of_its_node_and_outlasts_their_o
 	expect_end(0, "n2\n", LIFTED "shop_app.1 runs on h3\n");
 }
 
+#define VOLUME_ON(node, host) \
+	"{'Name':'data','NodeID':'" node "','Host':'" host "','Users':[{'Bound':true}]}"
+#define TARGET "{'ID':'n3','Status':{'State':'ready'},'Spec':{'Availability':'active'}}"
+
+TEST(a_drain_follows_a_move_through_an_election)
+{
+	run_fake(node_commands, DRAIN "--move-volumes n2",
+		 ANSWERS(NODE_H2, ALWAYS("GET /nodes", "[" TARGET "]"),
+			 ALWAYS("POST /swarm/volumes/data/move", "{}"),
+			 { "GET /swarm/volumes/data", 503, "{}", 1, 0 },
+			 ALWAYS("GET /swarm/volumes/data", VOLUME_ON("n3", "h3")),
+			 ONCE("GET /swarm/volumes", "[" VOLUME_ON("n2", "h2") "]"),
+			 ALWAYS("GET /swarm/volumes", "[]"), ALWAYS("GET /tasks", "[]"),
+			 ALWAYS("GET /services", "[]")));
+	expect_end(0, "n2\n", "data: moving\ndata: is on h3\n");
+}
+
 TEST(a_drain_that_fails_names_only_the_needs_that_moves_have_left_behind)
 {
 	const char *const later[] = { "[" APP("n2") "," OTHER "]", "[" APP("n3") "," OTHER "]" };

@@ -325,6 +325,19 @@ TEST(remove_does_not_wait_for_a_host_that_is_down)
 	cli_fake_done(&fake);
 }
 
+TEST(remove_waits_through_an_election)
+{
+	static const struct fake_answer answers[] = {
+		{ .request = "GET /tasks", .status = 503, .body = "{}", .once = 1 },
+		TASK_REMAINS("down"),
+	};
+
+	run_stack(answers, NULL, "rm s");
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, 1);
+	cli_fake_done(&fake);
+}
+
 TEST(remove_does_not_wait_forever)
 {
 	static const struct fake_answer answers[] = {
