@@ -88,7 +88,7 @@ UNIT := $(sort $(wildcard tests/unit/*.c tests/unit/*/*.c tests/unit/*/*/*.c))
 MAIN := applets/box/main.c
 PURE := $(filter-out $(call with,edge),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
-SIM := $(sort $(wildcard tests/sim/*.c tests/sim/judge/*.c))
+SIM := $(sort $(wildcard tests/sim/*.c tests/sim/*/*.c))
 # Unit tests can use the simulated swarm, too (tests/sim/scenario.h).
 UNIT += $(filter-out tests/sim/main.c tests/sim/replay.c tests/sim/verify.c,$(SIM))
 # With ONLY or TESTS, a smaller program has those tests and the files that they need.

@@ -6,7 +6,7 @@
 enum life { CREATED, RUNNING, EXITED };
 enum health { NO_CHECK, STARTING, HEALTHY, UNHEALTHY };
 
-enum { CONTAINER_NETWORKS = 4, CONTAINER_VOLUMES = 4, TEXT = 64, CONTAINER_PID = 1000 };
+enum { CONTAINER_NETWORKS = 4, CONTAINER_VOLUMES = 6, TEXT = 64, CONTAINER_PID = 1000 };
 
 struct attachment {
 	char network[TEXT]; /* name of its network */
@@ -32,7 +32,7 @@ struct container {
 	uint64_t serial, owners[3], owner_pids[3], restarts, is_in_doubt; /* see shares.c */
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
-	char volumes[CONTAINER_VOLUMES][TEXT]; /* names */
+	char volumes[CONTAINER_VOLUMES][2 * TEXT]; /* names */
 	char targets[CONTAINER_VOLUMES][TEXT]; /* where they are mounted */
 	int is_read_only[CONTAINER_VOLUMES];
 	int volume_count;
@@ -45,5 +45,6 @@ struct container {
 	int was_fenced; /* its worker has kept a fence for it */
 	char listens[TEXT]; /* its variable LISTEN, see container_steps.h */
 	int runs_cat; /* the last command that a user ran in it */
+	struct program *program; /* compose/programs.h; NULL in a run without files */
 };
 #endif

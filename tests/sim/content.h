@@ -34,6 +34,7 @@ struct content {
 	uint64_t options; /* volume_digest */
 	const struct displaced *displaced;
 	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
+	const struct memfs_tree *files; /* only in a copy, and if the run has files (compose/) */
 };
 
 /* A folder of DATA/copies. */

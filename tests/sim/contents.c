@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <string.h>
 #include "check_affinity.h"
+#include "compose/computers.h"
+#include "model/kept.h"
 #include "witness.h"
 
 /* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
@@ -54,6 +56,41 @@ int contents_are_used(const struct host *host, const char *name, int runs)
 	return 0;
 }
 
+const char *contents_root(struct arena *a, const char *name)
+{
+	if (kept_path(name))
+		return kept_path(name);
+	return arena_printf(a, "/var/lib/docker/volumes/%s/_data", name);
+}
+
+int contents_have_files(const struct host *host, const char *name)
+{
+	const struct memfs *fs = computers_disk(host);
+
+	return fs && memfs_has_content(fs, contents_root(&host->sim->data, name));
+}
+
+static void notice_folder(struct host *host, const char *name)
+{
+	if (*name == '/' && memfs_find(computers_disk(host), name))
+		contents_create(host, name);
+}
+
+void contents_notice(struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->marks.count && computers_disk(host); i++)
+		notice_folder(host, LIST_AT(&x->marks, struct volume_mark, i)->name);
+	for (uint32_t i = 0; i < x->volumes.count && computers_disk(host); i++)
+		notice_folder(host, x->volumes.items[i]);
+}
+
+void contents_unpack(struct host *host, const char *name, const struct content *copied)
+{
+	if (computers_disk(host))
+		memfs_unpack(computers_disk(host), contents_root(&host->sim->data, name),
+			     copied ? copied->files : NULL);
+}
+
 struct content *contents_create(struct host *host, const char *name)
 {
 	struct content *volume = contents_find(host, name);
@@ -75,6 +112,8 @@ void contents_remove(struct host *host, const char *name)
 	witness_look(host->sim);
 	if (!map_remove(&host->volumes, slice_of(name)))
 		return;
+	if (computers_disk(host) && !kept_path(name)) /* nothing deletes a user's files */
+		memfs_remove(computers_disk(host), contents_root(&host->sim->data, name));
 	witness_look(host->sim);
 	engine_volume_event(host, name, "destroy");
 }
@@ -163,7 +202,11 @@ void contents_load(struct host *host, const struct container *c, uint64_t runs, 
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy)
 {
 	assert(copy->count < COPY_VOLUMES);
-	copy->volumes[copy->count++] = *volume;
+	copy->volumes[copy->count] = *volume;
+	if (computers_disk(host))
+		copy->volumes[copy->count].files = memfs_pack(
+			computers_disk(host), contents_root(&host->sim->data, volume->name));
+	copy->count++;
 	for (const struct container *c = host->engine.containers; c; c = c->next) {
 		if (content_is_written_by(c, volume->name))
 			add_write(host, c, volume, 0);

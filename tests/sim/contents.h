@@ -17,6 +17,15 @@ struct content_copy *contents_copy(const struct host *host, const char *folder);
 /* Returns 1 if a container of the host mounts the volume. runs: only running containers count. */
 int contents_are_used(const struct host *host, const char *name, int runs);
 
+/* Returns the path of a volume's or folder's files (compose/memfs.h), in a or borrowed. */
+const char *contents_root(struct arena *a, const char *name);
+/* Returns 1 if that path, or a tie's, has files on the host. */
+int contents_have_files(const struct host *host, const char *name);
+/* A job finds the folders that its order names, if the host has them. */
+void contents_notice(struct host *host, const struct transfer *x);
+/* Gives the volume the files of `copied`, which may be NULL. */
+void contents_unpack(struct host *host, const char *name, const struct content *copied);
+
 /* The engine creates the volume if it does not exist, and removes it. */
 struct content *contents_create(struct host *host, const char *name);
 void contents_remove(struct host *host, const char *name);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "bucket.h"
+#include "compose/programs.h"
 #include "engine.h"
 #include "images.h"
 #include "scenario.h"
@@ -713,10 +714,12 @@ void engine_started(struct host *host, struct container *c)
 		sim_at_host(host, 1, end->after_us, container_ends, NULL)->id = c->serial;
 	if (bucket_is_unreadable(host, c))
 		sim_at_host(host, 1, 40 * MS, container_ends, NULL)->id = c->serial;
+	const int is_ill = programs_start(host, c);
+
 	if (c->health == NO_CHECK)
 		return;
 	c->health = STARTING;
-	if (sim->scenario && slice_is(slice_of(sim->scenario->ill_image), c->image)) {
+	if (is_ill || (sim->scenario && slice_is(slice_of(sim->scenario->ill_image), c->image))) {
 		sim_at_host(host, 1, 3 * SECOND, gets_ill, NULL)->id = c->serial;
 		return;
 	}

@@ -4,9 +4,11 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "http/url.h"
+#include "model/project.h"
 #include "bucket.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "compose/programs.h"
 #include "contents.h"
 #include "images.h"
 #include "shares.h"
@@ -41,8 +43,8 @@ static int reply_version(struct answer *r)
 static int reply_info(struct answer *r)
 {
 	buf_add_str(r->out, "{\"ServerVersion\":\"20.10\",\"NCPU\":4,\"MemTotal\":8000000000,"
-		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\",\"Name\":\"host1\"");
-	buf_printf(r->out, ",\"LiveRestoreEnabled\":%s",
+		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\"");
+	buf_printf(r->out, ",\"Name\":\"%s\",\"LiveRestoreEnabled\":%s", r->host->name,
 		   r->host->engine.was_cold ? "false" : "true");
 	if (r->host->runtimes.count)
 		buf_printf(r->out, ",\"Runtimes\":{\"%s\":{}}", r->host->runtimes.items[0]);
@@ -198,7 +200,10 @@ static void mount_volumes(struct answer *r, struct container *c)
 	for (; m && c->volume_count < CONTAINER_VOLUMES; m = json_next(m)) {
 		struct slice rest = json_string(m), source = slice_cut(&rest, ':');
 		struct slice target = slice_cut(&rest, ':');
+		const char *path = arena_str(r->a, source);
 
+		if (projects_version_of(path).len)	/* all versions are one volume */
+			source.len = (size_t)(projects_version_of(path).data - path) - 1;
 		COPY(c->volumes[c->volume_count], source);
 		COPY(c->targets[c->volume_count], target);
 		c->is_read_only[c->volume_count] = slice_has_prefix(rest, "ro");
@@ -241,13 +246,20 @@ static int container_create(struct answer *r)
 	(void)http_query_find(r->query, "name", r->a, &name);
 	COPY(c->name, name);
 	c->serial = ++e->serial;
-	snprintf(c->id, sizeof(c->id), "%064llx", (unsigned long long)c->serial);
+	/* Ids differ between hosts, and in the 12 digits that users see. */
+	snprintf(c->id, sizeof(c->id), "%x%011x%052d", (r->host->number + 1) & 0xf,
+		 (unsigned)c->serial, 0);
 	read_container_spec(r, c);
+	const char *missing = programs_create(r->host, c, r->body);
+
 	if (engine_find(r->host, name))
 		status = reply_message(r, 409, "Conflict. The container name is in use:", name);
 	else if (find_path_as_volume(r).len)
 		status = reply_message(r, 400, "invalid characters for a local volume name:",
 				       find_path_as_volume(r));
+	else if (missing)
+		status = reply_message(r, 400, "bind source path does not exist:",
+				       slice_of(missing));
 	else if (find_unplugged(r).len)
 		status = reply_message(r, 500, "no such device:", find_unplugged(r));
 	else if (!shares_create(r->host, c, json_get(r->body, "HostConfig")))

@@ -14,6 +14,7 @@
 #include "check_affinity.h"
 #include "witness.h"
 #include "homing.h"
+#include "compose/programs.h"
 #include "container_steps.h"
 #include "scenario.h"
 #include "sim.h"
@@ -249,8 +250,15 @@ static void finish_task_files(struct host *host, const struct effect_task_files 
 		scenario_event(host->sim, "%.*s gets the %s \"%.*s\"", SLICE_ARGS(x->task_id),
 			       x->files[i].is_secret ? "secret" : "config", SLICE_ARGS(line));
 	}
+	programs_take_files(host, x);
 	if (x->count)
 		host_deliver(host, 0, WORKER, &done);
+}
+
+static void pass_flow_on(struct host *host, const struct effect_engine_flow *x)
+{
+	if (!transfers_flow(host, x))
+		engine_flow_sim(host, x);
 }
 
 static void finish_firewall(struct host *host)
@@ -638,7 +646,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_SESSION_DROP: drop_sim_session(host, &x->session_drop); break;
 	case EFFECT_ENGINE_CALL: engine_call_sim(host, &x->engine_call); break;
 	case EFFECT_ENGINE_CANCEL: engine_cancel_sim(host, x->engine_cancel.id); break;
-	case EFFECT_ENGINE_FLOW: engine_flow_sim(host, &x->engine_flow); break;
+	case EFFECT_ENGINE_FLOW: pass_flow_on(host, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: break;
 	case EFFECT_TRAFFIC: scenario_traffic(host); break;
 	case EFFECT_PROCESSES: engine_processes(host, x->processes.lines); break;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/mem.h"
+#include "compose/computers.h"
 #include "io/file.h"
 
 /* ---- words ---- */
@@ -29,21 +30,37 @@ static int split_words(struct scenario *s, struct slice line, char *words[SCENAR
 	return count;
 }
 
-static void play_line(struct scenario *s, struct slice line)
+/* Returns the length of the step at the text's start: a line, and the lines of its input. */
+static size_t measure_step(struct slice text)
+{
+	struct slice rest = text;
+
+	do
+		(void)slice_cut(&rest, '\n');
+	while (rest.len && *rest.data == '>');
+	return text.len - rest.len;
+}
+
+static void play_line(struct scenario *s, struct slice step)
 {
 	char *words[SCENARIO_WORDS];
-	int count = split_words(s, line, words);
+	int count = split_words(s, slice_cut(&step, '\n'), words);
 	size_t n = strlen(words[0]);
-	struct host *host;
+	const char *input = "";
 
+	while (step.len) {
+		const struct slice line = slice_cut(&step, '\n');
+
+		input = arena_printf(&s->arena, "%s%.*s\n", input,
+				     SLICE_ARGS(slice_skip(line, line.len > 1 ? 2 : 1)));
+	}
+	s->input = slice_of(input);
 	if (words[0][n - 1] != '$') {
 		scenario_step(s, words, count);
 		return;
 	}
 	words[0][n - 1] = '\0';
-	host = scenario_host(s, words[0]);
-	if (host)
-		scenario_command(s, host, words + 1, count - 1);
+	scenario_type(s, words[0], words + 1, count - 1);
 }
 
 /* ---- what happened ---- */
@@ -82,7 +99,7 @@ static void write_happened(struct scenario *s, struct buf *out)
 			buf_printf(out, "\t%.*s\n", SLICE_ARGS(line));
 	}
 	sort_events(s);
-	for (uint32_t i = 0; i < s->event_count; i++)
+	for (uint32_t i = 0; i < s->event_count && !s->hides_events; i++)
 		buf_printf(out, "\t%s\n", s->events[i]);
 	if (s->error.text[0])
 		buf_printf(out, "\tERROR: %s\n", s->error.text);
@@ -109,10 +126,14 @@ static int play_all(struct scenario *s, const char *path, struct slice text, str
 	int number = 0, different = 0;
 
 	while (text.len && !s->sim->failed && !s->error.text[0]) {
-		struct slice line = slice_cut(&text, '\n'), expected;
+		struct slice line = { text.data, measure_step(text) }, expected;
 		size_t begin;
 
+		text = slice_skip(text, line.len);
+		line.len -= line.data[line.len - 1] == '\n';
 		number++;
+		for (size_t i = 0; i < line.len; i++)
+			number += line.data[i] == '\n';
 		buf_printf(out, "%.*s\n", SLICE_ARGS(line));
 		if (!line.len || *line.data == '#')
 			continue;
@@ -155,6 +176,7 @@ void scenario_free(struct scenario *s)
 {
 	sim_done(s->sim);
 	scenario_calls_done(s);
+	computers_done(s);
 	mem_free(s->sim);
 	map_done(&s->seen);
 	map_done(&s->members);

@@ -5,14 +5,17 @@
  * command on a host ("host1$ swarmbox node ls"), or an event from outside ("host2 is killed"). The
  * indented lines after a step are what the simulator must observe between this step and the next:
  * the command's output, then events, sorted by their first word. A file always gives the same run.
+ * Lines that begin with > are the input of the command before them.
  *
  *	scenario.c		reads the file, compares
  *	scenario_steps.c	events from outside
  *	scenario_command.c	commands: the real ones of applets/, and single requests
  *	scenario_events.c	events that are observed
+ *	compose/		laptops, files and programs, for `swarmbox compose` (computers.h)
  */
 #ifndef SB_SIM_SCENARIO_H
 #define SB_SIM_SCENARIO_H
+#include "applets/cli/cli.h"
 #include "applets/manager/peer_message.h"
 #include "sim.h"
 
@@ -59,6 +62,11 @@ struct scenario {
 	const char *asked_service;	/* its name: each host receives requests for it */
 	uint64_t request_rate;		/* a second, at each host */
 	struct bucket *bucket;		/* of bucket.c; NULL at first */
+	struct computers *computers;	/* compose/computers.h; NULL at first */
+	struct slice input;		/* of the current step's command */
+	int hides_events, draws_times;
+	uint64_t last_of_client;	/* the next command gets so many requests through; 0: all */
+	int is_client_killed;		/* then; else it only loses its link */
 	struct scenario_call *calls;
 	uint64_t last_request;
 	int backgrounds;		/* number of calls in the background so far */
@@ -72,7 +80,7 @@ int scenario_play(const char *path, int write, int trace);
 /* For tests in C: begins a scenario without a file. */
 struct scenario *scenario_new(int trace);
 void scenario_free(struct scenario *s);
-/* Plays a step. Returns what happened, by line, in s->arena. */
+/* Plays a step, with the lines of its input. Returns what happened, by line, in s->arena. */
 const char *scenario_do(struct scenario *s, const char *step);
 
 /* ---- scenario_steps.c ---- */
@@ -86,6 +94,11 @@ struct host *scenario_host(struct scenario *s, const char *name);
 
 /* Runs a command on a host. Errors: s->error. */
 void scenario_command(struct scenario *s, struct host *host, char **words, int count);
+/* The same for a line with a prompt: on a laptop, or on a host. */
+void scenario_type(struct scenario *s, const char *name, char **words, int count);
+/* As cli->exchange, straight to the host's manager or worker. */
+int scenario_exchange(struct host *host, const struct cli_request *r, struct arena *a,
+		      struct cli_answer *answer, struct errmsg *msg);
 /* For tests in C: sends a request, and returns the answer's body, in s->arena; *status 0: no
  * answer. */
 const char *scenario_ask(struct scenario *s, struct host *host, const char *method,

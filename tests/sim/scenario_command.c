@@ -8,12 +8,14 @@
  *	host2$ PUT /v1/kv/color red &	does not wait: the answer is an event, "[1] 200 true"
  *	host2$ 50 times GET /nodes	several at once
  *	host1$ swarmbox node demote host2 ^C	as soon as the command waits, its user stops it
+ *	laptop$ swarmbox compose up -d	in a folder with files (compose/computers.h)
  */
 #include <stdio.h>
 #include <string.h>
 #include "applets/cli/applet.h"
 #include "model/version.h"
 #include "applets/cli/cli.h"
+#include "applets/compose/compose.h"
 #include "applets/network/network.h"
 #include "applets/node/node.h"
 #include "applets/offsite/commands.h"
@@ -26,6 +28,8 @@
 #include "applets/web/commands.h"
 #include "base/mem.h"
 #include "bucket.h"
+#include "compose/computers.h"
+#include "compose/socket.h"
 #include "projects.h"
 #include "scenario.h"
 
@@ -33,6 +37,7 @@ enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8
 
 /* Those of applets/box/applets.c that are no daemons. */
 static const struct applet commands[] = {
+	{ .name = "compose", .commands = compose_commands },
 	{ .name = "config", .commands = config_commands },
 	{ .name = "demote", .commands = node_demote_commands },
 	{ .name = "audit", .commands = audit_commands },
@@ -59,7 +64,16 @@ struct shell {
 	struct scenario *s;
 	struct host *host;
 	int is_stopped;		/* ^C */
+	struct computer *computer;	/* NULL: the command sees no files */
+	uint64_t requests_left;	/* until the link is lost; 0: it never is */
+	int is_cut, is_killed;	/* the second: from then on, the command has no effect at all */
 };
+
+/* What a command has left with edge->guard; `take` may be NULL. */
+static struct {
+	void (*take)(void *context, int signal);
+	void *context;
+} guard;
 
 /* ---- requests ---- */
 
@@ -276,45 +290,75 @@ void scenario_say(struct host *to, uint64_t raft_id, const struct peer_message *
 
 /* ---- commands ---- */
 
+/* Returns 1 if the client wants no more. */
+static int pass_answer_on(struct scenario_call *call, const struct cli_request *r, struct arena *a)
+{
+	if (!r->piece || call->statuses[0] / 100 != 2 || (!call->body.len && call->open))
+		return 0;
+	const struct slice bytes = arena_copy(a, buf_slice(&call->body));
+
+	buf_reset(&call->body);
+	return r->piece(r->context, bytes) != 0;
+}
+
+int scenario_exchange(struct host *host, const struct cli_request *r, struct arena *a,
+		      struct cli_answer *answer, struct errmsg *msg)
+{
+	struct sim *sim = host->sim;
+	struct shell shell = { .s = sim->scenario, .host = host };
+	const uint64_t end_us = sim->now_us + CLI_TIMEOUT_MS * MS;
+	struct scenario_call *call =
+		send_step_call(&shell, r->method ? r->method : "GET", r->path, r->body, 1);
+	struct event gone = { .kind = EVENT_REQUEST_GONE, .request_gone.id = call->first };
+	int has_left = 0;
+
+	while ((call->open || (r->piece && call->body.len && call->statuses[0] / 100 == 2)) &&
+	       !has_left && !sim->failed && sim->now_us < end_us) {
+		if (call->open)
+			sim_pass(sim, LOOK_US);
+		has_left = pass_answer_on(call, r, a);
+	}
+	if (has_left && call->open)
+		host_deliver(host, 0, MANAGER, &gone);
+	answer->status = call->statuses[0];
+	answer->body = arena_copy(a, buf_slice(&call->body));
+	end_call(shell.s, call);
+	return answer->status ? 0 : errmsg_set(msg, ERR_UNAVAILABLE, "%s does not answer",
+					       host->name);
+}
+
+/* The guard is another process, with a connection of its own. */
+static void lose_link(struct shell *shell)
+{
+	shell->is_killed = shell->s->is_client_killed;
+	if (shell->is_killed && guard.take)
+		guard.take(guard.context, 0);
+	shell->is_stopped |= shell->is_killed;
+	shell->is_cut = 1;
+}
+
+/* The last request takes effect, but its answer is lost. A stream is not even opened. */
 static int exchange_in_sim(struct cli *cli, const struct cli_request *r, struct arena *a,
 			   struct cli_answer *answer, struct errmsg *msg)
 {
 	struct shell *shell = cli->world;
-	struct scenario_call *call;
+	const int is_last = shell->requests_left && --shell->requests_left == 0;
+	int err = 0;
 
-	if (!host_runs(shell->host))
-		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not run", shell->host->name);
-	if (strncmp(r->path, "/distribution/", 14) == 0) {	/* there is no registry */
-		*answer = (struct cli_answer){ .status = 200, .body = SLICE("{}") };
-		return 0;
-	}
-	if (strncmp(r->path, "/images/", 8) == 0) {	/* the daemon passes these on */
-		struct call_seen request = { .method = slice_of(r->method ? r->method : "GET"),
-					     .target = slice_of(r->path) };
-		struct buf body;
-
-		buf_init(&body, ANSWER_MAX);
-		answer->status = engine_carry_out(shell->host, &request, &body);
-		answer->body = arena_copy(a, buf_slice(&body));
-		buf_done(&body);
-		return 0;
-	}
-	call = send_step_call(shell, r->method ? r->method : "GET", r->path, r->body, 1);
-	wait_for_answer(shell->s, call);
-	answer->status = call->statuses[0];
-	answer->body = arena_copy(a, buf_slice(&call->body));
-	end_call(shell->s, call);
-	if (!answer->status)
-		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not answer", shell->host->name);
-	if (r->piece && answer->status / 100 == 2)
-		r->piece(r->context, answer->body);
-	return 0;
+	if (!shell->is_cut && (!is_last || !r->piece || r->upload))
+		err = socket_exchange(shell->host, r, a, answer, msg);
+	if (is_last)
+		lose_link(shell);
+	return shell->is_cut ? errmsg_set(msg, ERR_IO, "%s: the connection broke", cli->host) : err;
 }
 
 static void write_output(struct cli *cli, int to, struct slice text)
 {
+	const struct shell *shell = cli->world;
+
 	(void)to;
-	buf_add_slice(&((struct shell *)cli->world)->s->output, text);
+	if (!shell->is_killed)
+		buf_add_slice(&shell->s->output, text);
 }
 
 static uint64_t sim_now_ms(struct cli *cli)
@@ -411,44 +455,103 @@ static const char *root_folder(struct cli *cli)
 	return "/";
 }
 
-/* words: without "swarmbox". */
+static int keep_guard(void (*take)(void *context, int signal), void *context, struct errmsg *msg)
+{
+	(void)msg;
+	guard.take = take;
+	guard.context = context;
+	return 0;
+}
+
+static void pass_no_signals(void)
+{
+}
+
+static int confirm_nothing(struct cli *cli)
+{
+	(void)cli;
+	return 0;
+}
+
+/* words: the command's name, and what follows it. Returns its exit status. */
+static int run_in_shell(struct shell *shell, struct cli *cli, char **words, int count)
+{
+	struct option_result result;
+
+	if (option_parse(cli->command, cli->arena, count, words, &result, &shell->s->error) < 0)
+		return 0;
+	cli->options = result.values;
+	cli->args = result.args;
+	cli->arg_count = result.arg_count;
+	shell->requests_left = shell->s->last_of_client;
+	shell->s->last_of_client = 0;
+	guard.take = NULL;
+	const int status = cli->command->run(cli);
+
+	if (guard.take && !shell->is_killed)
+		guard.take(guard.context, 0);
+	return status;
+}
+
+/* Returns the index of the command's name, after the options of `compose`; 0 after an error. */
+static int skip_front_options(struct shell *shell, struct cli *cli, char **words, int count)
+{
+	struct option_result front;
+
+	if (!shell->computer)
+		return errmsg_set(&shell->s->error, 0, "`compose` needs a `cd` first");
+	if (option_parse(&compose_front, cli->arena, count, words, &front, &shell->s->error) < 0)
+		return 0;
+	((struct compose_edge *)cli->edge)->globals = *(const struct compose_globals *)front.values;
+	return count - front.arg_count;
+}
+
+/* words: without "swarmbox". Only a scenario with files shows exit statuses. */
 static void run_swarmbox(struct shell *shell, char **words, int count)
 {
 	const struct applet *applet = applet_find(commands, slice_of(words[0]));
-	int is_single = applet && applet_is_single(applet);
-	const struct command *command = !applet || (!is_single && count < 2) ? NULL :
-		applet_command(applet, is_single ? "" : words[1]);
-	struct errmsg *error = &shell->s->error;
-	struct option_result result;
+	int first = applet && !applet_is_single(applet), status = 0;
+	struct compose_edge edge = { .pause = pass_time, .confirm = confirm_nothing,
+				     .guard = keep_guard, .pass_signals = pass_no_signals };
 	struct arena a;
-	struct cli cli = { .command = command, .arena = &a, .host = shell->host->name,
+	struct cli cli = { .arena = &a, .host = shell->host->name, .edge = &edge,
 		.world = shell, .exchange = exchange_in_sim, .write = write_output,
 		.now_ms = sim_now_ms, .wall_ns = sim_wall_ns, .wait = pass_time,
 		.read_file = read_named_file, .read_secret = read_no_secret,
 		.window = has_no_window, .pass_input = pass_no_input,
 		.env = no_variable, .folder = root_folder };
 
-	if (!command) {
-		errmsg_set(error, 0, "a scenario has no such command");
-		return;
-	}
 	arena_init(&a);
-	cli.path = arena_printf(&a, "swarmbox %s%s%s", words[0], is_single ? "" : " ",
-				command->name);
-	if (option_parse(command, &a, count - !is_single, words + !is_single, &result,
-			 error) == 0) {
-		cli.options = result.values;
-		cli.args = result.args;
-		cli.arg_count = result.arg_count;
-		(void)command->run(&cli);	/* it has printed its errors */
+	if (shell->computer)
+		computers_equip(shell->computer, &cli, &edge);
+	if (applet && applet->commands == compose_commands)
+		first = skip_front_options(shell, &cli, words, count);
+	else
+		cli.edge = NULL;
+	if (applet && first < count && !shell->s->error.text[0])
+		cli.command = applet_command(applet, first ? words[first] : "");
+	if (cli.command) {
+		cli.path = arena_printf(&a, "swarmbox %s%s%s", words[0], first ? " " : "",
+					cli.command->name);
+		status = run_in_shell(shell, &cli, words + first, count - first);
+	} else if (!shell->s->error.text[0]) {
+		errmsg_set(&shell->s->error, 0, "a scenario has no such command");
 	}
+	if (shell->is_killed)
+		buf_add_str(&shell->s->output, "killed\n");
+	else if (shell->computer && status)
+		buf_printf(&shell->s->output, "exit status %d\n", status);
+	else if (shell->computer && cli.warning)
+		buf_printf(&shell->s->output, "warning: %s\n", cli.warning);
 	arena_done(&a);
 }
 
-void scenario_command(struct scenario *s, struct host *host, char **words, int count)
+static void run_on_host(struct shell shell, char **words, int count)
 {
-	struct shell shell = { s, host, strcmp(words[count ? count - 1 : 0], "^C") == 0 };
+	struct scenario *s = shell.s;
+	struct host *host = shell.host;
 
+	shell.is_stopped = strcmp(words[count ? count - 1 : 0], "^C") == 0;
 	count -= shell.is_stopped;
 	if (count == 4 && strcmp(words[1], "offsite") == 0 && strcmp(words[2], "forget") == 0)
 		bucket_permit_deletion(s, words[3]);
@@ -463,4 +566,25 @@ void scenario_command(struct scenario *s, struct host *host, char **words, int c
 		run_swarmbox(&shell, words + 1, count - 1);
 	else
 		send_words(&shell, words, count);
+}
+
+void scenario_command(struct scenario *s, struct host *host, char **words, int count)
+{
+	run_on_host((struct shell){ s, host, .computer = computers_find(s, host->name) }, words,
+		    count);
+}
+
+void scenario_type(struct scenario *s, const char *name, char **words, int count)
+{
+	struct computer *computer = computers_find(s, name);
+	const char *first = count ? words[0] : "";
+	struct host *host;
+
+	if (*first >= 'a' && strcmp(first, "swarmbox") != 0 && strcmp(first, "up") != 0) {
+		computers_run(s, name, (struct strings){ (const char **)words, (uint32_t)count });
+		return;
+	}
+	host = computer ? computers_manager(s, computer) : scenario_host(s, name);
+	if (host)
+		run_on_host((struct shell){ s, host, .computer = computer }, words, count);
 }

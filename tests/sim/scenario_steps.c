@@ -9,6 +9,7 @@
 #include "contents.h"
 #include "homing.h"
 #include "images.h"
+#include "run_steps.h"
 #include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
@@ -644,6 +645,10 @@ static const struct {
 	{ "* is installed with level *", host_gets_level },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },
+	{ "the next command is killed after * requests", run_steps_lose_client },
+	{ "the next command loses its * after * requests", run_steps_lose_client },	/* link */
+	{ "events are not shown", run_steps_hide_events },
+	{ "delays follow the seed *", run_steps_draw_times },
 	{ "* joins as *", join_as },
 	{ "* is killed", host_is_killed },
 	{ "* loses power", host_loses_power },
@@ -770,6 +775,10 @@ static int is_step(const char *text, char *const *words, int count, char *args[4
 
 void scenario_step(struct scenario *s, char *const *words, int count)
 {
+	if (count > 3 && strcmp(words[0], "in") == 0) {	/* "in 300 ms STEP" */
+		run_steps_put_off(s, duration_of(s, words[1], words[2]), words + 3, count - 3);
+		return;
+	}
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		char *args[4] = { NULL };
 

@@ -8,6 +8,7 @@
 #include "check_tasks.h"
 #include "check_volumes.h"
 #include "project_users.h"
+#include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
 #include "volume_users.h"
@@ -192,7 +193,9 @@ int sim_fault(struct sim *sim, enum sim_option option, uint64_t of)
 
 uint64_t sim_between(struct sim *sim, uint64_t low, uint64_t high)
 {
-	return sim->scenario ? low : low + rng_below(&sim->rng, high - low + 1);
+	if (sim->scenario && !sim->scenario->draws_times)
+		return low;
+	return low + rng_below(&sim->rng, high - low + 1);
 }
 
 int sim_is_one_node(const struct sim *sim)

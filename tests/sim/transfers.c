@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include "base/mem.h"
 #include "bucket.h"
+#include "compose/deliveries.h"
 #include "images.h"
 #include "scenario.h"
 #include "volume_jobs.h"
@@ -19,6 +20,7 @@ struct sim_job {
 	struct effect_transfer order;	/* without the writers */
 	const struct transfer *what;
 	struct content_copy *sent;
+	struct slice input;		/* of TRANSFER_RELEASE, so far */
 };
 
 static struct sim_job *job_of_host(struct host *host, uint64_t id)
@@ -235,6 +237,50 @@ static void local_job_ends(struct sim *sim, struct happening *h)
 	buf_done(&result);
 }
 
+/* The job's connection is a call to the engine for the worker, with frames as output. */
+static void delivery_ends(struct sim *sim, struct happening *h)
+{
+	struct sim_job *job = job_of_host(h->host, h->id);
+	struct event data = { .kind = EVENT_ENGINE_DATA, .engine_data.id = h->id };
+	struct event end = { .kind = EVENT_ENGINE_REPLY, .engine_reply = { h->id, 101 } };
+	struct event done = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = h->id };
+	struct errmsg why = { "" };
+	struct buf out;
+
+	if (job->is_cancelled)
+		return;
+	buf_init(&out, RESULT_MAX);
+	buf_add(&out, "\1\0\0\0\0\0\0", 8);
+	done.transfer_done.err = deliveries_run(h->host, job->what, job->input, &out, &why);
+	done.transfer_done.why = slice_of(why.text);
+	sim_trace(sim, "%s: job %ju delivers: %s", h->host->name, h->id, why.text);
+	out.data[6] = (char)((out.len - 8) >> 8);
+	out.data[7] = (char)(out.len - 8);
+	data.engine_data.body = buf_slice(&out);
+	if (out.len > 8)
+		host_deliver(h->host, 1, WORKER, &data);
+	host_deliver(h->host, 2, WORKER, &end);
+	host_deliver(h->host, 3, WORKER, &done);
+	buf_done(&out);
+}
+
+int transfers_flow(struct host *host, const struct effect_engine_flow *x)
+{
+	struct sim_job *job = job_of_host(host, x->id);
+	struct event written = { .kind = EVENT_ENGINE_DATA, .engine_data.id = x->id };
+
+	if (!job->what || job->what->action != TRANSFER_RELEASE)
+		return 0;
+	job->input = slice_of(arena_printf(&host->sim->data, "%.*s%.*s", SLICE_ARGS(job->input),
+					   SLICE_ARGS(x->input)));
+	if (x->input.len)
+		host_deliver(host, 0, WORKER, &written);
+	if (x->closes)
+		sim_at_host(host, 0, time_of_job(host->sim, 10 * MS), delivery_ends, NULL)->id =
+			x->id;
+	return 1;
+}
+
 void transfers_effect(struct host *host, const struct effect_transfer *x)
 {
 	struct sim_job *job = job_of_host(host, x->id);
@@ -249,6 +295,9 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 	job->order = (struct effect_transfer){ .what = job->what, .is_ordered = x->is_ordered,
 					       .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
+	if (x->what->action == TRANSFER_RELEASE)
+		return;		/* transfers_flow brings its input */
+	contents_notice(host, x->what);
 	if (x->what->address) {
 		sim_at_host(host, 0, 1 * MS,
 			    x->what->action == TRANSFER_FETCH ? fetch_begins : call_begins, NULL)

@@ -30,11 +30,11 @@ static void raise_mark(const struct host *host, const struct transfer *x, struct
 }
 
 /* A tie's writes stand for the files at its path, which no job carries. */
-static int files_of_tie(const struct content *c)
+static int files_of_tie(const struct host *host, const struct content *c)
 {
 	if (!kept_is_tie(c->name))
 		return TIE_UNKNOWN;
-	return c->last ? TIE_FILLED : TIE_BARE;
+	return c->last || contents_have_files(host, c->name) ? TIE_FILLED : TIE_BARE;
 }
 
 int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
@@ -42,7 +42,7 @@ int volume_jobs_lack_files(const struct host *host, const struct transfer *x)
 	for (uint32_t i = 0; i < x->filled.count; i++) {
 		const struct content *c = contents_find(host, x->filled.items[i]);
 
-		if (!c || !c->last)
+		if ((!c || !c->last) && !contents_have_files(host, x->filled.items[i]))
 			return 1;
 	}
 	return 0;
@@ -199,8 +199,9 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.step = whole_mark(host, volume->name).step,
 			.identity = whole_mark(host, volume->name).identity,
 			.line = volume->line,
-			.is_empty = !volume->last || kept_is_tie(volume->name),
-			.files = files_of_tie(volume),
+			.is_empty = (!volume->last && !contents_have_files(host, volume->name)) ||
+				    kept_is_tie(volume->name),
+			.files = files_of_tie(host, volume),
 			.is_shared = volume->is_shared,
 			.options = volume->options,
 			.bytes = job->measures ? bytes : NULL,
@@ -248,6 +249,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	*former = (struct displaced){ volume->displaced, x->generation, volume->last };
 	volume->displaced = former;
 	volume->last = copied ? copied->last : NULL;
+	contents_unpack(host, name, copied);
 	if (!copied && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER))
 		volume->last = contents_import(host, 0);
 	volume->mark = x->generation;

@@ -1,0 +1,14 @@
+/* deliveries.h - the job that writes a release's files, on a simulated disk. Pure.
+ *
+ * release_decide (model/release.h) decides, as for the real job. A file that versions share is
+ * copied, and no node reports an edited version: the labs test writable single files.
+ */
+#ifndef SB_TESTS_SIM_COMPOSE_DELIVERIES_H
+#define SB_TESTS_SIM_COMPOSE_DELIVERIES_H
+#include "../sim.h"
+
+/* Runs TRANSFER_RELEASE on its whole input, and appends its output to out. 0, or an error with
+ * msg. */
+int deliveries_run(struct host *host, const struct transfer *x, struct slice input, struct buf *out,
+		   struct errmsg *msg);
+#endif

@@ -1,0 +1,45 @@
+/* memfs.h - the files of a simulated computer, in memory. Pure.
+ *
+ * There are only folders and text files: no links, owners or modes. Paths are absolute and clean.
+ * Texts live until the run ends, so a caller may keep them.
+ */
+#ifndef SB_TESTS_SIM_COMPOSE_MEMFS_H
+#define SB_TESTS_SIM_COMPOSE_MEMFS_H
+#include "../sim.h"
+
+struct memfs_file {
+	const char *text; /* NULL: it is a folder */
+	int64_t written_s; /* Unix time */
+};
+
+struct memfs {
+	struct sim *sim;
+	struct map all; /* private: path -> struct memfs_file */
+};
+
+/* What a path has had, with all below it. Parents come first. */
+struct memfs_tree {
+	const struct memfs_tree *next;
+	const char *below; /* "" or "/path" */
+	struct memfs_file *file;
+};
+
+/* Returns the present time, as a file gets it. */
+int64_t memfs_now_s(const struct memfs *fs);
+/* Returns NULL if the path is missing. */
+const struct memfs_file *memfs_find(const struct memfs *fs, const char *path);
+/* Returns a file's text; NULL for a folder or a missing path. */
+const char *memfs_read(const struct memfs *fs, const char *path);
+/* Creates the folders above it, too. text NULL: a folder, unless the path exists. */
+void memfs_write(struct memfs *fs, const char *path, const char *text);
+/* Removes the path with all below it. */
+void memfs_remove(struct memfs *fs, const char *path);
+/* Returns the names in a folder, sorted; in a. */
+struct strings memfs_list(const struct memfs *fs, struct arena *a, const char *path);
+/* Returns 1 for a file, and for a folder with anything in it. */
+int memfs_has_content(const struct memfs *fs, const char *path);
+/* Returns NULL if the path is missing. */
+const struct memfs_tree *memfs_pack(const struct memfs *fs, const char *path);
+/* Replaces the path with the tree; with an empty folder for NULL. */
+void memfs_unpack(struct memfs *fs, const char *path, const struct memfs_tree *tree);
+#endif

@@ -1,0 +1,32 @@
+/* programs.h - what runs in a container once a scenario has files (computers.h). Pure.
+ *
+ * A command of tools.h runs and exits. Any other program is a server at port 80. At each start it
+ * reads its variables and its mounted files, and obeys these words in them:
+ *
+ *	CRASH	it exits with 1 after 100 ms
+ *	DEAF	it runs and is healthy, but does not listen
+ *	ILL	its health check fails
+ *
+ * `curl SERVICE` asks each container to which the host would lead a request, for its variable
+ * RELEASE; `curl SERVICE/PATH` asks for that file. `curl -v` names the containers by their ids.
+ *
+ * A task always reads the copies of its read-only files, also on the host that has the originals.
+ */
+#ifndef SB_TESTS_SIM_COMPOSE_PROGRAMS_H
+#define SB_TESTS_SIM_COMPOSE_PROGRAMS_H
+#include "../scenario.h"
+
+/* Carries out the files' part of EFFECT_TASK_FILES. */
+void programs_take_files(struct host *host, const struct effect_task_files *x);
+/* Gives a new container its program. Returns a bind's source that is missing, or NULL. */
+const char *programs_create(struct host *host, struct container *c, const struct json *body);
+/* The container has started. Returns 1 if its health check will fail. */
+int programs_start(struct host *host, struct container *c);
+/* Appends what the container's command has printed, as the engine's stream. */
+void programs_output(const struct container *c, struct buf *out);
+/* Carries out a client's request for a container: like engine_carry_out, with exec, kill, pause,
+ * unpause and top. */
+int programs_call(struct host *host, const struct call_seen *request, struct buf *out);
+/* entry: may be NULL after an error. */
+void programs_curl(struct scenario *s, const struct host *entry, struct slice url, int shows_ids);
+#endif
