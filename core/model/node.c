@@ -171,7 +171,6 @@ static const struct field node_fields[] = {
 		  &manager_status_table),
 	ROW(node, join_key, "JoinKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(node, lifts_needs, "LiftsNeeds", FIELD_BOOL, SINCE(6) | FIELD_INTERNAL),
-	ROW(node, troubled_until, "TroubledUntil", FIELD_I64, SINCE(6) | FIELD_INTERNAL),
 	ROW(node, counted_era, "CountedEra", FIELD_U64, SINCE(2) | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -162,7 +162,6 @@ static const struct field task_fields[] = {
 	ROW(task, is_trial, "Trial", FIELD_BOOL, SINCE(4) | FIELD_INTERNAL),
 	ROW(task, starts_first, "StartsFirst", FIELD_BOOL, SINCE(4) | FIELD_INTERNAL),
 	ROW(task, needed_host, "NeededHost", FIELD_STRING, SINCE(6) | FIELD_INTERNAL),
-	ROW(task, ran_well_on, "RanWellOn", FIELD_STRING, SINCE(6) | FIELD_INTERNAL),
 	ROW(task, follows_home, "FollowsHome", FIELD_BOOL, SINCE(6) | FIELD_INTERNAL),
 	ROW(task, leaves_at, "LeavesAt", FIELD_TIME, SINCE(4) | FIELD_INTERNAL),
 	ROW(task, dependencies, "Dependencies", FIELD_STRINGS, SINCE(4) | FIELD_INTERNAL),

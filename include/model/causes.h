@@ -38,9 +38,7 @@ enum cause {
 	CAUSES_OF_LEVEL_5 = (1 << 14) - 1,
 	/* The scheduler's: it waits for the host or the neighbours that it needs (affinity.h). */
 	CAUSE_HOST_NEEDED = 1 << 14,
-	/* A task has failed after `docker stop` or `docker kill`. */
-	CAUSE_SIGNALLED = 1 << 15,
-	CAUSES_KNOWN = (1 << 16) - 1,
+	CAUSES_KNOWN = (1 << 15) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */

@@ -100,8 +100,6 @@ struct node {
 	uint64_t counted_era;
 	/* Internal: during this drain, services that need the host may leave (model/affinity.h). */
 	int lifts_needs;
-	/* Internal: Unix ns until which it was last down, or its disk unfit; 0: never. */
-	int64_t troubled_until;
 };
 
 struct orchestration_config {

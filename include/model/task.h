@@ -173,14 +173,10 @@ struct task {
 	/* Internal, for a project's tasks (model/affinity.h). Older tasks have neither. */
 	const char *needed_host;	/* id of the node that its service needs, or NULL */
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
-	/* Internal: id of the node on which its version ran well before this task, or NULL
-	 * (manager/orchestrate/fault.h). */
-	const char *ran_well_on;
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };
 
 enum { STAGED_LEVEL = 4 };	/* of the fields from replaces to leaves_at */
-enum { FAULT_LEVEL = 6 };	/* of ran_well_on, node.troubled_until and revision.culprits */
 
 extern const struct table task_table, task_status_table, volume_copy_table;
 extern const char *const task_state_names[];

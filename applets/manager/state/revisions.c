@@ -35,7 +35,6 @@ static const struct field revision_fields[] = {
 	{ MEMBER(only_images, "OnlyImages", BOOL, UNSHOWN) },
 	{ MEMBER(has_started, "Started", BOOL, UNSHOWN) },
 	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN | 4 << FIELD_LEVEL_SHIFT) },
-	{ MEMBER(culprits, "Culprits", STRINGS, UNSHOWN | FAULT_LEVEL << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(one_offs, "OneOffs", STRINGS, UNSHOWN) },
 	{ MEMBER(spared, "Spared", STRINGS, UNSHOWN) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },

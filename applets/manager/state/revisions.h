@@ -40,7 +40,6 @@ struct revision {
 	int only_images; /* of a deploy token: its automatic rollback has no more rights */
 	int has_started; /* it was superseded while its tasks ran, within their monitor period */
 	int is_on_trial; /* it has succeeded, and that can still be withdrawn, or has been */
-	struct strings culprits; /* names of the services for which its success is withdrawn */
 	struct strings one_offs; /* names of its services that run once; set by its successor */
 	struct strings spared; /* names of one-off services that a rollback has left as they were */
 	/* struct service, with only spec, start order, login and digests. Empty: too large. */
