@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
+#include "model/answer.h"
 #include "model_private.h"
 
 /* Bytes of a wrong value in a message; more would leave no room for the allowed values. */
@@ -339,6 +340,7 @@ static int decode_lenient(struct decoder *d, const struct field *f, const struct
 			  struct slice text, void *at)
 {
 	struct errmsg *msg = d->msg;
+	const int forgives = d->forgives;
 	int err = 0;
 
 	assert(!d->within);
@@ -351,7 +353,8 @@ static int decode_lenient(struct decoder *d, const struct field *f, const struct
 		d->forgives = 1;
 		(void)decode_field(d, f, node, at);	/* a wrong value counts as absent */
 		d->msg = msg;
-		d->forgives = err = d->path.text[0] = 0;
+		d->forgives = forgives;
+		err = d->path.text[0] = 0;
 	}
 	d->within = 0;
 	return err;
@@ -509,6 +512,19 @@ int model_decode(struct arena *a, const struct table *table, enum model_form for
 	struct decoder d = { .arena = a, .form = form, .msg = msg };
 
 	return decode_root(&d, table, node, out);
+}
+
+int model_decode_answer(struct arena *a, const struct table *table, const struct json *node,
+			void *out, struct errmsg *msg)
+{
+	const int err = model_decode(a, table, MODEL_API, node, out, msg);
+
+	if (err < 0) {
+		struct decoder d = { .arena = a, .form = MODEL_API, .forgives = 1 };
+
+		(void)decode_root(&d, table, node, out);	/* the first error counts */
+	}
+	return err;
 }
 
 int model_decode_request(struct arena *a, const struct table *table, const struct json *node,

@@ -1,0 +1,151 @@
+/* Implements objects.h. */
+#include "applets/cli/objects.h"
+#include <assert.h>
+#include <string.h>
+#include "applets/cli/cli.h"
+#include "model/answer.h"
+
+struct object_source {
+	const struct json *json;
+	const char *unread; /* the error about a value that counts as absent, or NULL */
+};
+
+static void *item_at(const struct objects *all, uint32_t i)
+{
+	return (char *)all->items + i * all->table->size;
+}
+
+/* Returns the member with the object's name; for other kinds, that with its id. */
+static const char **name_member(const struct table *table, void *object)
+{
+	if (table == &service_table)
+		return &((struct service *)object)->spec.name;
+	if (table == &node_table)
+		return &((struct node *)object)->description.hostname;
+	if (table == &secret_table || table == &config_table)
+		return &((struct payload *)object)->spec.name;
+	return &((struct meta *)object)->id;
+}
+
+/* Fills *out also if it returns an error, as model_decode_answer does. */
+static int decode_object(struct arena *a, const struct table *table, const struct json *json,
+			 void *out, struct errmsg *msg)
+{
+	assert(table->fields->table == &meta_table);
+	const int err = model_decode_answer(a, table, json, out, msg);
+	const char **name = name_member(table, out);
+	struct meta *meta = out;
+
+	meta->id = meta->id ? meta->id : "";
+	*name = *name ? *name : "";
+	if (err < 0 && table == &node_table) {
+		const struct json *text = json_get(json_get(json, "Spec"), "Availability");
+		int *availability = &((struct node *)out)->spec.availability;
+
+		if (availability_parse(json_string(text), availability) < 0)
+			*availability = AVAILABILITY_PAUSE; /* absent, it would be active */
+	}
+	return err;
+}
+
+void objects_decode(struct arena *a, const struct table *table, const struct json *json, void *out)
+{
+	(void)decode_object(a, table, json, out, NULL); /* the caller accepts absent values */
+}
+
+struct objects objects_of(struct arena *a, const struct table *table, const struct json *array)
+{
+	const size_t room = json_count(array) + 1;
+	struct objects all = { arena_array(a, room, table->size), 0, table,
+			       arena_array(a, room, sizeof(*all.sources)) };
+	struct errmsg why = { "" };
+
+	for (const struct json *e = json_first(array); e; e = json_next(e), all.count++) {
+		all.sources[all.count].json = e;
+		if (decode_object(a, table, e, item_at(&all, all.count), &why) < 0)
+			all.sources[all.count].unread = arena_str(a, slice_of(why.text));
+	}
+	return all;
+}
+
+int objects_get(struct cli *cli, struct arena *a, const char *path, const struct table *table,
+		void *out, struct errmsg *msg)
+{
+	const struct json *json = NULL;
+	const int err = cli_get(cli, a, path, &json, msg ? msg : &(struct errmsg){ "" });
+
+	objects_decode(a, table, json, out);
+	return err;
+}
+
+int objects_get_exact(struct cli *cli, struct arena *a, const char *path, const struct table *table,
+		      void *out, struct errmsg *msg)
+{
+	const struct json *json = NULL;
+	const int err = cli_get(cli, a, path, &json, msg ? msg : &(struct errmsg){ "" });
+	const int unread = decode_object(a, table, json, out, err < 0 ? NULL : msg);
+
+	return err < 0 ? err : unread;
+}
+
+int objects_list(struct cli *cli, struct arena *a, const char *path, const struct table *table,
+		 struct objects *out, struct errmsg *msg)
+{
+	const struct json *array = NULL;
+	const int err = cli_get(cli, a, path, &array, msg ? msg : &(struct errmsg){ "" });
+
+	*out = objects_of(a, table, array);
+	return err;
+}
+
+int objects_list_exact(struct cli *cli, struct arena *a, const char *path,
+		       const struct table *table, struct objects *out, struct errmsg *msg)
+{
+	const int err = objects_list(cli, a, path, table, out, msg);
+
+	return err < 0 ? err : objects_check(out, NULL, msg);
+}
+
+int objects_check(const struct objects *all, const void *item, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->sources[i].unread && (!item || item == item_at(all, i)))
+			return errmsg_set(msg, ERR_INVALID, "%s", all->sources[i].unread);
+	return 0;
+}
+
+const struct json *objects_json(const struct objects *all, const void *item)
+{
+	const size_t i = (size_t)((const char *)item - (const char *)all->items) / all->table->size;
+
+	assert(i < all->count);
+	return all->sources[i].json;
+}
+
+const void *objects_find(const struct objects *all, const char *id)
+{
+	for (uint32_t i = 0; id && i < all->count; i++)
+		if (strcmp(((const struct meta *)item_at(all, i))->id, id) == 0)
+			return item_at(all, i);
+	return NULL;
+}
+
+const void *objects_find_named(const struct objects *all, const char *name)
+{
+	for (uint32_t i = 0; name && i < all->count; i++)
+		if (strcmp(*name_member(all->table, item_at(all, i)), name) == 0)
+			return item_at(all, i);
+	return NULL;
+}
+
+const char *objects_label(const struct labels *labels, const char *key)
+{
+	const char *value = labels_get(labels, key);
+
+	return value ? value : "";
+}
+
+int objects_is_usable(const struct node *n)
+{
+	return n->status.state == NODE_READY && n->spec.availability == AVAILABILITY_ACTIVE;
+}
