@@ -247,8 +247,8 @@ static int container_create(struct answer *r)
 	COPY(c->name, name);
 	c->serial = ++e->serial;
 	/* Ids differ between hosts, and in the 12 digits that users see. */
-	snprintf(c->id, sizeof(c->id), "%x%011x%052d", (r->host->number + 1) & 0xf,
-		 (unsigned)c->serial, 0);
+	snprintf(c->id, sizeof(c->id), "%x%011x%052x", (r->host->number + 1) & 0xf,
+		 (unsigned)c->serial, (unsigned)(c->serial >> 32));
 	read_container_spec(r, c);
 	const char *missing = programs_create(r->host, c, r->body);
 

@@ -197,16 +197,19 @@ TEST(composes_name_follows_its_slot_and_two_owners_are_refused)
 	scenario_do(s, "host1$ swarmbox service update -d --label-add com.docker.compose.project=p "
 		    "--label-add com.docker.compose.service=web web");
 	CHECK_STR(reach_by("p-web-1").node_id, scenario_host(s, "host3")->node_id);
-	CHECK(slice_has_prefix(slice_of(reach_by("p-web-1").target), "/v1.41/containers/0000"));
+	CHECK(slice_has_prefix(slice_of(reach_by("p-web-1").target), "/v1.41/containers/3000"));
 	CHECK(strstr(reach_by("p-web-1").target, "/top?a=b"));
-	CHECK(!reach_by("p-web-2").node_id && !reach_by("0000").node_id);
+	CHECK(!reach_by("p-web-2").node_id && !reach_by("3000").node_id);
 	scenario_do(s, "host1$ swarmbox service update -d --constraint-rm node.hostname==host3 "
 		    "--constraint-add node.hostname==host1 web");
 	CHECK_STR(reach_by("p-web-1").node_id, scenario_host(s, "host1")->node_id);
 	CHECK(!reach_by("p-web-1").refusal);
-	CHECK(reach_by("000000000000").refusal);	/* all simulated ids begin so */
+	CHECK(reach_by("100000000001").node_id && !reach_by("100000000001").refusal);
+	scenario_host(s, "host1")->engine.serial += UINT32_MAX;	/* the next id begins alike */
 	scenario_do(s, "host1$ swarmbox service create -q -l com.docker.compose.project=p "
-		    "-l com.docker.compose.service=web --name twin app0");
+		    "-l com.docker.compose.service=web --constraint node.hostname==host1 "
+		    "--name twin app0");
+	CHECK(reach_by("100000000001").refusal);
 	CHECK(reach_by("p-web-1").refusal);
 	scenario_free(s);
 }
