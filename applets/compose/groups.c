@@ -38,18 +38,14 @@ void groups_scale(struct project *p, const struct member *m)
 }
 
 /* A project's service has its container's name as an alias in its networks. */
-static int has_container_named(struct arena *a, const struct json *spec, const char *name)
+static int has_container_named(struct arena *a, const struct service_spec *spec, const char *name)
 {
-	const struct json *networks = json_get(json_get(spec, "TaskTemplate"), "Networks");
-	const char *key = json_text(a, json_get(spec, "Labels"), STACK_SERVICE_LABEL);
-
-	for (const struct json *n = json_first(networks); n && *key; n = json_next(n)) {
-		const struct json *aliases = json_get(n, "Aliases");
-
-		for (const struct json *e = json_first(aliases); e; e = json_next(e)) {
-			if (strcmp(stack_fit_name(a, arena_str(a, json_string(e))), name) == 0)
+	if (!*objects_label(&spec->labels, STACK_SERVICE_LABEL))
+		return 0;
+	OBJECTS_EACH(network_target, n, &spec->task_template.networks) {
+		for (uint32_t i = 0; i < n->aliases.count; i++)
+			if (strcmp(stack_fit_name(a, n->aliases.items[i]), name) == 0)
 				return 1;
-		}
 	}
 	return 0;
 }
@@ -61,14 +57,11 @@ static int find_outside_owner(const struct project *p, const struct member *m, c
 	struct arena *a = p->cli->arena;
 	struct strings all = { NULL, 0 };
 
-	for (const struct json *s = json_first(p->state.services); s; s = json_next(s)) {
-		const struct json *spec = json_get(s, "Spec");
-
-		if (strcmp(json_text(a, spec, "Name"), *found) == 0)
+	OBJECTS_EACH(service, s, &p->state.services) {
+		if (strcmp(s->spec.name, *found) == 0)
 			return 0;
-		if (!project_find(p, json_text(a, spec, "Name")) &&
-		    has_container_named(a, spec, *found))
-			all = strings_with(a, &all, json_text(a, spec, "Name"));
+		if (!project_find(p, s->spec.name) && has_container_named(a, &s->spec, *found))
+			all = strings_with(a, &all, s->spec.name);
 	}
 	if (all.count > 1)
 		return errmsg_set(

@@ -174,7 +174,7 @@ int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *m
 
 struct engines {
 	const char *self; /* id of this manager's node */
-	const struct json *nodes;
+	struct objects nodes;
 	struct strings silent; /* ids of managers that are not asked again */
 	struct provenance provenance;
 	enum image_origin origin; /* of the present member's image, as far as it is known */
@@ -383,7 +383,7 @@ static int has_engine_changed(struct project *p, const struct member *m, const s
 
 	if (strstr(record, all->self))
 		return !strstr(record, entry_of_engine(a, all->self, m->image));
-	if (json_count(all->nodes) == 1)
+	if (all->nodes.count == 1)
 		return 1;
 	const struct json *running = inspect_running_image(p, m);
 
@@ -398,13 +398,13 @@ static const char *survey_engines(struct project *p, const struct member *m, con
 	struct arena *a = p->cli->arena;
 	const char *record = entry_of_engine(a, all->self, m->image);
 
-	for (const struct json *n = json_first(all->nodes); n; n = json_next(n)) {
-		const char *id = json_text(a, n, "ID");
+	OBJECTS_EACH(node, n, &all->nodes) {
+		const char *id = n->meta.id;
 		const struct json *image = NULL;
 		struct errmsg ignored = { "" };
 		struct cli_answer answer;
 
-		if (!json_get(n, "ManagerStatus") || strcmp(id, all->self) == 0 ||
+		if (!n->manager_status || strcmp(id, all->self) == 0 ||
 		    strings_have(&all->silent, id))
 			continue;
 		const struct cli_request r = {
@@ -466,7 +466,7 @@ static int keeps_running_version(struct project *p, const struct member *m,
 static int is_open_version_lost(struct project *p, const struct member *m,
 				const struct engines *all)
 {
-	return !m->image && json_count(all->nodes) == 1 &&
+	return !m->image && all->nodes.count == 1 &&
 	       is_origin_open(p->cli->arena, m, m->stored->spec.task_template.container_spec) &&
 	       !inspect_running_image(p, m);
 }
@@ -534,7 +534,7 @@ int images_prepare(struct project *p, const struct up_options *o, struct errmsg 
 	int err = cli_self(p->cli, &all.self, msg);
 
 	if (err == 0)
-		err = cli_get(p->cli, p->cli->arena, "/nodes", &all.nodes, msg);
+		err = objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &all.nodes, msg);
 	/* Builds come first: another service may use their image. */
 	for (int has_build = 1; has_build >= 0; has_build--) {
 		for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {

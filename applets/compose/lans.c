@@ -9,7 +9,8 @@
 
 struct lans {
 	struct project *project;
-	const struct json *nodes, *engines; /* engines: the manager's networks */
+	struct objects nodes;
+	const struct json *engines; /* the manager's networks */
 	struct labels drivers; /* of the project's networks, by name; also of local networks */
 };
 
@@ -27,11 +28,8 @@ static const char *driver_of_local(const struct lans *l, const char *name)
 	struct arena *a = l->project->cli->arena;
 	const char *driver = driver_in_list(a, l->engines, name);
 
-	for (const struct json *e = json_first(l->nodes); e && !driver; e = json_next(e)) {
-		const struct json *all = json_get(json_get(e, "Description"), "SwarmboxNetworks");
-
-		driver = json_get(all, name) ? json_text(a, all, name) : NULL;
-	}
+	OBJECTS_EACH(node, n, &l->nodes)
+		driver = driver ? driver : labels_get(&n->description.networks, name);
 	return driver;
 }
 
@@ -102,7 +100,7 @@ static int share_only_a_lan(const struct lans *l, const struct member *a, const 
 
 static void warn_of_lan_names(const struct lans *l, const struct member *m)
 {
-	for (const struct member *o = l->project->members; o < m && json_count(l->nodes) > 1; o++) {
+	for (const struct member *o = l->project->members; o < m && l->nodes.count > 1; o++) {
 		if (!share_only_a_lan(l, m, o))
 			continue;
 		cli_printf(l->project->cli, CLI_ERR,
@@ -218,7 +216,7 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 	struct lans l = { .project = p };
 
 	if (needs_nodes_networks(p) &&
-	    (cli_get(p->cli, p->cli->arena, "/nodes", &l.nodes, msg) < 0 ||
+	    (objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &l.nodes, msg) < 0 ||
 	     cli_get(p->cli, p->cli->arena, "/networks", &l.engines, msg) < 0))
 		return ERR_IO;
 	find_network_drivers(&l);

@@ -36,26 +36,26 @@ void project_announce_review(const struct project *p, uint64_t revision)
 int project_take_state(struct project *p, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
-	int err;
 
 	for (uint32_t i = 0; i < p->count; i++)
 		p->members[i].stored = NULL;
-	p->services = arena_array(a, json_count(p->state.services) + 1, sizeof(*p->services));
+	p->services = arena_array(a, p->state.services.count + 1, sizeof(*p->services));
 	p->service_count = 0;
 	p->one_offs = (struct list){ NULL, 0 };
-	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
-		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
+	OBJECTS_EACH(service, listed, &p->state.services) {
+		const struct labels *labels = &listed->spec.labels;
 		struct service *s = &p->services[p->service_count];
 		struct member *m;
 
-		if (!slice_is(json_string(json_get(labels, STACK_LABEL)), p->name))
+		if (strcmp(objects_label(labels, STACK_LABEL), p->name) != 0)
 			continue;
-		err = model_decode(a, &service_table, MODEL_API, e, s, msg);
-		if (err < 0 || !s->meta.id || !s->spec.name ||
-		    !s->spec.task_template.container_spec)
+		model_copy_to(a, &service_table, listed,
+			      s); /* the plan compares with the original */
+		if (objects_check(&p->state.services, listed, msg) < 0 || !*s->meta.id ||
+		    !*s->spec.name || !s->spec.task_template.container_spec)
 			return errmsg_set(msg, ERR_INVALID,
 					  "the API's answer has no valid service");
-		if (slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True")) {
+		if (strcmp(objects_label(labels, PROJECT_ONE_OFF_LABEL), "True") == 0) {
 			p->one_offs.items =
 				arena_grow(a, p->one_offs.items, p->one_offs.count, sizeof(*s));
 			*LIST_AT(&p->one_offs, struct service, p->one_offs.count++) = *s;

@@ -90,12 +90,14 @@ static int apply_up_scales(struct up *u)
 		       0;
 }
 
-static int64_t find_second_join(const struct json *nodes)
+static int64_t find_second_join(const struct objects *nodes)
 {
-	int64_t first_ns = INT64_MAX, second_ns = INT64_MAX, ns;
+	int64_t first_ns = INT64_MAX, second_ns = INT64_MAX;
 
-	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
-		if (time_parse(json_string(json_get(n, "CreatedAt")), &ns) < 0 || ns >= second_ns)
+	OBJECTS_EACH(node, n, nodes) {
+		const int64_t ns = n->meta.created_at;
+
+		if (!ns || ns >= second_ns)
 			continue;
 		second_ns = ns > first_ns ? ns : first_ns;
 		first_ns = ns < first_ns ? ns : first_ns;
@@ -107,26 +109,22 @@ static int64_t find_second_join(const struct json *nodes)
 static int find_common_level(struct up *u)
 {
 	struct cli *cli = u->project.cli;
-	const struct json *swarm, *nodes;
+	struct cluster swarm;
+	struct objects nodes;
 	int has_risen = 0;
 
-	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &u->msg) < 0 ||
-	    cli_get(cli, cli->arena, "/nodes", &nodes, &u->msg) < 0)
+	if (objects_get(cli, cli->arena, CLI_SWARM, &cluster_table, &swarm, &u->msg) < 0 ||
+	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &u->msg) < 0)
 		return ERR_IO;
-	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &u->host.level); /* absent at level 1 */
-	u->host.swarm_level = u->host.level;
-	u->host.is_alone = json_count(nodes) == 1;
-	u->host.grown_ns = find_second_join(nodes);
+	u->host.level = u->host.swarm_level = swarm.level;
+	u->host.is_alone = nodes.count == 1;
+	u->host.grown_ns = find_second_join(&nodes);
 	for (uint32_t i = 0; i < u->project.service_count; i++)
 		has_risen |= in_place_is_set(&u->project.services[i].spec.task_template);
-	for (const struct json *n = json_first(nodes); n && !has_risen; n = json_next(n)) {
-		const struct json *description = json_get(n, "Description");
-		uint64_t level = 0;
-
-		(void)json_to_u64(json_get(description, "SwarmboxLevel"), &level); /* likewise */
-		if (level < u->host.level && json_string(json_get(description, "Hostname")).len &&
-		    slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready"))
-			u->host.level = level;
+	OBJECTS_EACH(node, n, &nodes) {
+		if (!has_risen && n->description.level < u->host.level &&
+		    *n->description.hostname && n->status.state == NODE_READY)
+			u->host.level = n->description.level;
 	}
 	return 0;
 }
@@ -517,7 +515,7 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	struct buf out;
 
 	if (plan_deploy(real.arena, stack, prunes, &p->state, &plan, &u->msg) < 0 ||
-	    plan_check_labels(real.arena, stack, &p->state, &u->msg) < 0 ||
+	    plan_check_labels(stack, &p->state, &u->msg) < 0 ||
 	    send_comparisons(&real, &plan, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
 	buf_init(&out, CLI_TEXT_MAX);

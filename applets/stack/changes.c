@@ -82,8 +82,8 @@ static void add_member_line(struct walk *w, size_t length, const struct json *no
 	/* The manager adds the ids. After a rollback a service has an id that no list shows. */
 	if (text.data && (ends_with(w->path, length, "ConfigID") ||
 			  ends_with(w->path, length, "SecretID")) &&
-	    (plan_find_listed(w->state->payloads[PAYLOAD_SECRET], text.data) ||
-	     plan_find_listed(w->state->payloads[PAYLOAD_CONFIG], text.data)))
+	    (objects_find(&w->state->payloads[PAYLOAD_SECRET], text.data) ||
+	     objects_find(&w->state->payloads[PAYLOAD_CONFIG], text.data)))
 		return;
 	buf_init(&line, JSON_TEXT_MAX);
 	buf_printf(&line, "%.*s: ", (int)length, w->path);
@@ -181,8 +181,11 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 	map_init(&had);
 	map_init(&gets);
 	buf_init(&lines, JSON_TEXT_MAX);
-	flatten_tree(&w, json_get(step->before, "Spec"));
-	w.hides_data = !json_get(json_get(step->before, "Spec"), "Data");
+	/* tidy: typed: the difference also shows what only a newer manager knows */
+	const struct json *stored = json_get(step->before, "Spec");
+
+	flatten_tree(&w, stored);
+	w.hides_data = !json_get(stored, "Data");
 	for (const struct json *e = json_first(json_get(step->before, "StartAfter")); e;
 	     e = json_next(e))
 		add_order_line(&w, arena_str(a, json_string(e)));

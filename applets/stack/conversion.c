@@ -4,17 +4,12 @@
 
 static int replaces_composed_service(const struct stack *stack, const struct plan_state *state)
 {
-	const struct service_spec *wanted = stack->services.items;
+	OBJECTS_EACH(service_spec, wanted, &stack->services) {
+		const struct service *s = objects_find_named(&state->services, wanted->name);
 
-	for (const struct json *e = json_first(state->services); e; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec");
-
-		if (!json_get(json_get(spec, "Labels"), KEPT_COMPOSE_LABEL))
-			continue;
-		for (uint32_t i = 0; i < stack->services.count; i++)
-			if (slice_is(json_string(json_get(spec, "Name")), wanted[i].name) &&
-			    !labels_get(&wanted[i].labels, KEPT_COMPOSE_LABEL))
-				return 1;
+		if (s && labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) &&
+		    !labels_get(&wanted->labels, KEPT_COMPOSE_LABEL))
+			return 1;
 	}
 	return 0;
 }

@@ -15,8 +15,7 @@ struct planner {
 	struct plan *plan;
 	struct errmsg *msg;
 	const char *stack;
-	struct service *services;	/* all services of the swarm */
-	size_t count;
+	const struct objects *services;	/* all services of the swarm */
 };
 
 /* verb: "Creating"; noun: "network". */
@@ -33,22 +32,17 @@ static struct plan_step *add_step(struct planner *p, const char *path, const cha
 	return step;
 }
 
-static int begin_plan(struct planner *p, const struct json *services, size_t steps)
+static int begin_plan(struct planner *p, const struct objects *services, size_t steps)
 {
-	int err = 0;
-
 	*p->plan = (struct plan){ .steps = { NULL, 0 } };
-	p->services = arena_array(p->arena, json_count(services) + 1, sizeof(*p->services));
+	p->services = services;
 	p->plan->steps.items = arena_array(p->arena, steps + 1, sizeof(struct plan_step));
-	p->plan->services.items = arena_array(p->arena, json_count(services) + 1, sizeof(char *));
-	for (const struct json *e = json_first(services); e && err == 0; e = json_next(e)) {
-		struct service *s = &p->services[p->count++];
-
-		err = model_decode(p->arena, &service_table, MODEL_API, e, s, p->msg);
-		if (err == 0 && (!s->meta.id || !s->spec.name))
-			err = errmsg_set(p->msg, ERR_INVALID, "a service without ID or name");
-	}
-	return err < 0 ? errmsg_prefix(p->msg, ERR_INVALID, "the API's answer") : 0;
+	p->plan->services.items = arena_array(p->arena, services->count + 1, sizeof(char *));
+	OBJECTS_EACH(service, s, services)
+		if (!*s->meta.id || !*s->spec.name)
+			return errmsg_set(p->msg, ERR_INVALID,
+					  "the API's answer: a service without ID or name");
+	return 0;
 }
 
 static int is_ours(const struct planner *p, const struct labels *labels)
@@ -146,14 +140,6 @@ static int check_externals(struct planner *p, const struct stack *stack,
 	return 0;
 }
 
-static const struct service *find_service(const struct planner *p, const char *name)
-{
-	for (size_t i = 0; i < p->count; i++)
-		if (strcmp(p->services[i].spec.name, name) == 0)
-			return &p->services[i];
-	return NULL;
-}
-
 /* Checks that the stack takes nothing from other owners. */
 static int check_plan(struct planner *p, const struct stack *stack, const struct json *networks)
 {
@@ -169,11 +155,13 @@ static int check_plan(struct planner *p, const struct stack *stack, const struct
 	}
 	for (uint32_t i = 0; i < stack->services.count && err == 0; i++) {
 		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
-		const struct service *s = find_service(p, want->name);
+		const struct service *s = objects_find_named(p->services, want->name);
 
 		if (s && !is_ours(p, &s->spec.labels))
 			err = errmsg_set(p->msg, ERR_EXISTS, "service %s already exists, but does "
 				"not belong to stack %s", want->name, p->stack);
+		else if (s && objects_check(p->services, s, p->msg) < 0)
+			err = errmsg_prefix(p->msg, ERR_INVALID, "the API's answer");
 	}
 	return err;
 }
@@ -187,21 +175,6 @@ static const struct {
 	{ "config", "/configs/create", "/configs/" },
 };
 
-static const struct json *find_payload(const struct json *all, const char *name)
-{
-	for (const struct json *e = json_first(all); e; e = json_next(e))
-		if (slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
-			return e;
-	return NULL;
-}
-
-static int is_payload_ours(const struct planner *p, const struct json *payload)
-{
-	const struct json *labels = json_get(json_get(payload, "Spec"), "Labels");
-
-	return slice_is(json_string(json_get(labels, STACK_LABEL)), p->stack);
-}
-
 static int check_payloads_plan(struct planner *p, const struct stack *stack,
 			       const struct plan_state *state)
 {
@@ -209,15 +182,15 @@ static int check_payloads_plan(struct planner *p, const struct stack *stack,
 		for (uint32_t i = 0; i < stack->payloads[kind].count; i++) {
 			const struct stack_payload *want =
 				LIST_AT(&stack->payloads[kind], struct stack_payload, i);
-			const struct json *have = find_payload(state->payloads[kind],
-							       want->spec.name);
+			const struct payload *have =
+				objects_find_named(&state->payloads[kind], want->spec.name);
 			const char *noun = payload_kinds[kind].noun;
 
 			if (want->external && !have)
 				return errmsg_set(p->msg, ERR_NOT_FOUND, "%s \"%s\" is declared as "
 					"external, but could not be found: create it first", noun,
 					want->spec.name);
-			if (!want->external && have && !is_payload_ours(p, have))
+			if (!want->external && have && !is_ours(p, &have->spec.labels))
 				return errmsg_set(p->msg, ERR_EXISTS, "%s %s already exists, but "
 					"does not belong to stack %s",
 					noun, want->spec.name, p->stack);
@@ -234,28 +207,25 @@ static void create_payloads(struct planner *p, const struct stack *stack,
 	for (uint32_t i = 0; i < stack->payloads[kind].count; i++) {
 		const struct stack_payload *want =
 			LIST_AT(&stack->payloads[kind], struct stack_payload, i);
-		const struct json *have = find_payload(state->payloads[kind], want->spec.name);
+		const struct payload *have =
+			objects_find_named(&state->payloads[kind], want->spec.name);
 		struct plan_step *step;
 		const char *path;
-		uint64_t version = 0;
 
 		if (want->external)
 			continue;
-		(void)json_to_u64(json_get(json_get(have, "Version"), "Index"), &version);
 		path = payload_kinds[kind].create;
 		if (want->original)
 			path = arena_printf(p->arena, "%s?original=%s", path, want->original);
 		if (have)
-			path = arena_printf(p->arena,
-					    "%s%.*s/update?version=%llu&rotate=1&deploy=1",
-					    payload_kinds[kind].folder,
-					    SLICE_ARGS(json_string(json_get(have, "ID"))),
-					    (unsigned long long)version);
+			path = arena_printf(p->arena, "%s%s/update?version=%ju&rotate=1&deploy=1",
+					    payload_kinds[kind].folder, have->meta.id,
+					    have->meta.version);
 		step = add_step(p, path, have ? "Updating" : "Creating", payload_kinds[kind].noun,
 				want->spec.name);
 		step->payload = &want->spec;
 		step->kind = (enum payload_kind)kind;
-		step->before = have;
+		step->before = have ? objects_json(&state->payloads[kind], have) : NULL;
 		/* Both kinds have the same members, but a secret's table omits the data. */
 		step->body = plan_encode(p->arena, &config_spec_table, &want->spec);
 	}
@@ -338,36 +308,23 @@ static void keep_image(struct task_spec *t, const struct service_spec *want,
 		t->placement->platforms = stored->placement->platforms;
 }
 
-static const struct json *find_stored_spec(const struct plan_state *state, const char *name)
-{
-	const struct json *e = json_first(state->services);
-
-	while (e && !slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
-		e = json_next(e);
-	return json_get(e, "Spec");
-}
-
 int plan_keeps_image(const struct plan_state *state, const struct service_spec *want)
 {
-	const struct json *spec = find_stored_spec(state, want->name);
+	const struct service *s = objects_find_named(&state->services, want->name);
 
-	return spec && slice_is(json_string(json_get(json_get(spec, "Labels"), STACK_IMAGE_LABEL)),
-				labels_get(&want->labels, STACK_IMAGE_LABEL));
+	return s && strcmp(objects_label(&s->spec.labels, STACK_IMAGE_LABEL),
+			   labels_get(&want->labels, STACK_IMAGE_LABEL)) == 0;
 }
 
-int plan_check_labels(struct arena *a, const struct stack *stack, const struct plan_state *state,
+int plan_check_labels(const struct stack *stack, const struct plan_state *state,
 		      struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
-		const struct json *stored = find_stored_spec(state, want->name);
-		struct service_spec old = { 0 };
-		struct errmsg why = { "" };
-
-		if (stored &&
-		    model_decode(a, &service_spec_table, MODEL_API, stored, &old, msg) < 0)
-			return ERR_INVALID;
+		const struct service *stored = objects_find_named(&state->services, want->name);
+		const struct service_spec old = stored ? stored->spec : (struct service_spec){ 0 };
 		const struct container_spec *was = old.task_template.container_spec;
+		struct errmsg why = { "" };
 
 		if (settings_check(&want->labels, SETTING_OF_SERVICE, &old.labels, &why) < 0 ||
 		    settings_check(&want->task_template.container_spec->labels,
@@ -404,7 +361,7 @@ static const char *start_order_query(struct planner *p, const struct plan_step *
 
 static struct plan_step *update_service(struct planner *p, const struct service_spec *want,
 					const struct stack_service *details,
-					const struct service *s, const struct json *services)
+					const struct service *s)
 {
 	const struct container_spec *old = s->spec.task_template.container_spec;
 	const char *pushed = old && old->image ? settings_of_container(old).pushed_image : NULL;
@@ -436,7 +393,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 	step->line = arena_printf(p->arena, "%s (id: %s)", step->line, s->meta.id);
 	step->body = plan_encode(p->arena, &service_spec_table, &spec);
 	step->service = want->name;
-	step->before = plan_find_listed(services, s->meta.id);
+	step->before = objects_json(p->services, s);
 	return step;
 }
 
@@ -444,7 +401,7 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		const struct plan_state *state, struct plan *out, struct errmsg *msg)
 {
 	struct planner p = { .arena = a, .plan = out, .msg = msg, .stack = stack->name };
-	int err = begin_plan(&p, state->services, json_count(state->services) +
+	int err = begin_plan(&p, &state->services, state->services.count +
 		stack->networks.count + stack->services.count +
 		stack->payloads[PAYLOAD_SECRET].count + stack->payloads[PAYLOAD_CONFIG].count);
 
@@ -457,20 +414,19 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 		create_payloads(&p, stack, state, kind);
 	/* Before others are created, which may take their ports. */
-	for (size_t i = 0; i < p.count && prune; i++)
-		if (is_ours(&p, &p.services[i].spec.labels) &&
-		    plan_is_orphan(stack, p.services[i].spec.name))
-			remove_service(&p, &p.services[i]);
+	OBJECTS_EACH(service, s, p.services)
+		if (prune && is_ours(&p, &s->spec.labels) && plan_is_orphan(stack, s->spec.name))
+			remove_service(&p, s);
 	create_networks(&p, stack, state->networks);
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
 		const struct stack_service *details =
 			LIST_AT(&stack->details, struct stack_service, i);
-		const struct service *s = find_service(&p, want->name);
+		const struct service *s = objects_find_named(p.services, want->name);
 		struct plan_step *step;
 
 		if (s) {
-			step = update_service(&p, want, details, s, state->services);
+			step = update_service(&p, want, details, s);
 		} else {
 			step = add_step(&p, "/services/create", "Creating", "service", want->name);
 			step->body = plan_encode(a, &service_spec_table, want);
@@ -518,17 +474,15 @@ static int has_network(const struct stack *stack, struct slice name)
 }
 
 /* keep: a stack whose secrets or configs stay, or NULL. */
-static void remove_payloads(struct planner *p, const struct json *all, int kind,
+static void remove_payloads(struct planner *p, const struct objects *all, int kind,
 			    const struct stack *keep)
 {
-	for (const struct json *e = json_first(all); e; e = json_next(e)) {
-		struct slice name = json_string(json_get(json_get(e, "Spec"), "Name"));
-
-		if (!is_payload_ours(p, e) || (keep && has_payload(keep, kind, name)))
+	OBJECTS_EACH(payload, x, all) {
+		if (!is_ours(p, &x->spec.labels) ||
+		    (keep && has_payload(keep, kind, slice_of(x->spec.name))))
 			continue;
-		add_step(p, encoded_path(p, payload_kinds[kind].folder,
-					 json_text(p->arena, e, "ID")),
-			 "Removing", payload_kinds[kind].noun, arena_str(p->arena, name));
+		add_step(p, encoded_path(p, payload_kinds[kind].folder, x->meta.id), "Removing",
+			 payload_kinds[kind].noun, x->spec.name);
 	}
 }
 
@@ -537,7 +491,7 @@ static void remove_all_but(struct planner *p, const struct plan_state *state,
 			   const struct stack *keep)
 {
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
-		remove_payloads(p, state->payloads[kind], kind, keep);
+		remove_payloads(p, &state->payloads[kind], kind, keep);
 	for (const struct json *e = json_first(state->networks); e; e = json_next(e)) {
 		const char *name = json_text(p->arena, e, "Name");
 
@@ -550,9 +504,9 @@ static void remove_all_but(struct planner *p, const struct plan_state *state,
 
 static int begin_removal(struct planner *p, const struct plan_state *state)
 {
-	return begin_plan(p, state->services, json_count(state->services) +
-		json_count(state->networks) + json_count(state->payloads[PAYLOAD_SECRET]) +
-		json_count(state->payloads[PAYLOAD_CONFIG]));
+	return begin_plan(p, &state->services, state->services.count +
+		json_count(state->networks) + state->payloads[PAYLOAD_SECRET].count +
+		state->payloads[PAYLOAD_CONFIG].count);
 }
 
 int plan_prune(struct arena *a, const struct stack *stack, const struct plan_state *state,
@@ -574,10 +528,15 @@ int plan_remove(struct arena *a, const char *stack, const struct plan_state *sta
 
 	if (err < 0)
 		return err;
-	qsort(p.services, p.count, sizeof(*p.services), compare_services);
-	for (size_t i = 0; i < p.count; i++)
-		if (is_ours(&p, &p.services[i].spec.labels))
-			remove_service(&p, &p.services[i]);
+	struct service *ours = arena_array(a, p.services->count + 1, sizeof(*ours));
+	size_t count = 0;
+
+	OBJECTS_EACH(service, s, p.services)
+		if (is_ours(&p, &s->spec.labels))
+			ours[count++] = *s;
+	qsort(ours, count, sizeof(*ours), compare_services);
+	for (size_t i = 0; i < count; i++)
+		remove_service(&p, &ours[i]);
 	remove_all_but(&p, state, NULL);
 	return 0;
 }

@@ -1,6 +1,7 @@
 /* plan.h - computes the API requests that deploy or remove a stack. Pure. */
 #ifndef SB_STACK_PLAN_H
 #define SB_STACK_PLAN_H
+#include "applets/cli/objects.h"
 #include "applets/stack/load.h"
 #include "codec/json.h"
 
@@ -29,8 +30,8 @@ struct plan {
 
 /* All objects that the API lists, not only the stack's. */
 struct plan_state {
-	const struct json *services, *networks;
-	const struct json *payloads[PAYLOAD_KINDS];
+	struct objects services, payloads[PAYLOAD_KINDS];
+	const struct json *networks;
 };
 
 /*
@@ -44,7 +45,7 @@ struct plan_state {
 int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		const struct plan_state *state, struct plan *out, struct errmsg *msg);
 /* For a dry run: returns ERR_INVALID with msg if the manager would refuse a label; else 0. */
-int plan_check_labels(struct arena *a, const struct stack *stack, const struct plan_state *state,
+int plan_check_labels(const struct stack *stack, const struct plan_state *state,
 		      struct errmsg *msg);
 
 /* Returns the path to which a step's secret or config can be sent before the other steps. */

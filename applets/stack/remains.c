@@ -1,28 +1,19 @@
 /* Waits until the tasks of removed services are gone. Implements a part of stack.h. */
 #include <string.h>
 
+#include "applets/cli/objects.h"
 #include "applets/cli/waiting.h"
 #include "applets/stack/stack.h"
 #include "docker/docker.h"
 
-static int is_service_in(const struct strings *services, const struct json *task)
-{
-	struct slice id = json_string(json_get(task, "ServiceID"));
-
-	for (uint32_t i = 0; i < services->count; i++)
-		if (slice_is(id, services->items[i]))
-			return 1;
-	return 0;
-}
-
-static size_t count_tasks(const struct json *tasks, const struct strings *services,
-			  struct slice node)
+static size_t count_tasks(const struct objects *tasks, const struct strings *services,
+			  const char *node_id)
 {
 	size_t n = 0;
 
-	for (const struct json *e = json_first(tasks); e; e = json_next(e))
-		n += is_service_in(services, e) &&
-			(!node.data || slice_equal(json_string(json_get(e, "NodeID")), node));
+	OBJECTS_EACH(task, t, tasks)
+		n += t->service_id && strings_have(services, t->service_id) &&
+		     (!node_id || slice_is(slice_of(t->node_id), node_id));
 	return n;
 }
 
@@ -49,9 +40,9 @@ static size_t count_containers(struct cli *cli, struct arena *a, const char *sta
 
 /* What `rm` waits for. */
 struct remains {
-	size_t tasks, containers;	/* containers: on this host */
-	size_t lost;			/* tasks on hosts that are down */
-	const char *hosts;		/* "h1, h3 (down)"; "" without an answer */
+	size_t tasks, containers; /* containers: on this host */
+	size_t lost; /* tasks on hosts that are down */
+	const char *hosts; /* "h1, h3 (down)"; "" without an answer */
 };
 
 struct wait_for_end {
@@ -59,44 +50,40 @@ struct wait_for_end {
 	const char *stack;
 	const struct strings *services;
 	uint64_t begin_ms;
-	struct errmsg told;	/* the hosts named last */
+	struct errmsg told; /* the hosts named last */
 };
 
-static void find_hosts(struct cli *cli, struct arena *a, const struct json *tasks,
+static void find_hosts(struct cli *cli, struct arena *a, const struct objects *tasks,
 		       const struct strings *services, struct remains *r)
 {
-	struct errmsg ignored = { { 0 } };
-	const struct json *nodes = NULL;
+	struct objects nodes;
 
-	r->hosts = "";
-	if (cli_get(cli, a, "/nodes", &nodes, &ignored) < 0)
+	if (objects_list(cli, a, "/nodes", &node_table, &nodes, NULL) < 0)
 		return;
-	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
-		size_t count = count_tasks(tasks, services, json_string(json_get(n, "ID")));
-		int is_down = slice_is(json_string(json_get(json_get(n, "Status"), "State")),
-				       "down");
+	OBJECTS_EACH(node, n, &nodes) {
+		size_t count = count_tasks(tasks, services, n->meta.id);
+		int is_down = n->status.state == NODE_DOWN;
 
 		if (!count)
 			continue;
 		r->lost += is_down ? count : 0;
-		r->hosts = arena_printf(a, "%s%s%.*s%s", r->hosts, *r->hosts ? ", " : "",
-			SLICE_ARGS(json_string(json_get(json_get(n, "Description"), "Hostname"))),
-			is_down ? " (down)" : "");
+		r->hosts = arena_printf(a, "%s%s%s%s", r->hosts, *r->hosts ? ", " : "",
+					n->description.hostname, is_down ? " (down)" : "");
 	}
 }
 
 static int find_remains(struct cli *cli, struct arena *a, const char *stack,
 			const struct strings *services, struct remains *r, struct errmsg *msg)
 {
-	const struct json *tasks;
-	int err = cli_get(cli, a, "/tasks", &tasks, msg);
+	struct objects tasks;
+	int err = objects_list(cli, a, "/tasks", &task_table, &tasks, msg);
 
 	*r = (struct remains){ .hosts = "" };
 	if (err < 0)
 		return err;
-	r->tasks = count_tasks(tasks, services, (struct slice){ NULL, 0 });
+	r->tasks = count_tasks(&tasks, services, NULL);
 	if (r->tasks)
-		find_hosts(cli, a, tasks, services, r);
+		find_hosts(cli, a, &tasks, services, r);
 	else
 		r->containers = count_containers(cli, a, stack, services);
 	return 0;
@@ -115,8 +102,10 @@ static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 	if (r.tasks + r.containers == 0)
 		return 1;
 	if (r.tasks && r.tasks == r.lost) {
-		cli_printf(cli, CLI_ERR, "Tasks remain on %s: they end when the host returns, or "
-			   "after 'swarmbox node rm'\n", r.hosts);
+		cli_printf(cli, CLI_ERR,
+			   "Tasks remain on %s: they end when the host returns, or "
+			   "after 'swarmbox node rm'\n",
+			   r.hosts);
 		return 1;
 	}
 	if (waited_ms >= STACK_SILENT_MS && strcmp(w->told.text, r.hosts) != 0) {
@@ -126,7 +115,7 @@ static int look_at_remains(void *context, struct arena *a, struct errmsg *msg)
 	if (waited_ms < STACK_GONE_MS)
 		return 0;
 	return errmsg_set(msg, ERR_TIMEOUT, "%s: its tasks have not ended after %d s%s%s", w->stack,
-		STACK_GONE_MS / 1000, *r.hosts ? " on " : "", r.hosts);
+			  STACK_GONE_MS / 1000, *r.hosts ? " on " : "", r.hosts);
 }
 
 int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)

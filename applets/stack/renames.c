@@ -38,24 +38,20 @@ static int ask_for_writing(struct cli *cli, const char *service, const char *pla
 			   const char *node_id, enum writing *out, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	const struct json *tasks = NULL;
-	int err = cli_get(cli, a, progress_tasks_path(cli, service, 0), &tasks, msg);
+	struct objects tasks;
+	int err = objects_list_exact(cli, a, progress_tasks_path(cli, service, 0), &task_table,
+				     &tasks, msg);
 
 	*out = WRITES_NOT;
 	if (err < 0)
 		return err == ERR_NOT_FOUND ? 0 : err;
-	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
-		struct task t;
-
-		err = model_decode(a, &task_table, MODEL_API, e, &t, msg);
-		if (err < 0)
-			return err;
+	OBJECTS_EACH(task, t, &tasks) {
 		const struct strings places = writable_of_service(
-			a, &(struct service_spec){ .name = service, .task_template = t.spec });
+			a, &(struct service_spec){ .name = service, .task_template = t->spec });
 
-		if (writable_has(&places, place) && rate_writing(&t) > *out &&
-		    (!node_id || slice_is(slice_of(t.node_id), node_id)))
-			*out = rate_writing(&t);
+		if (writable_has(&places, place) && rate_writing(t) > *out &&
+		    (!node_id || slice_is(slice_of(t->node_id), node_id)))
+			*out = rate_writing(t);
 	}
 	return 0;
 }
@@ -184,15 +180,12 @@ int renames_check(struct cli *cli, const struct stack *stack, const struct plan_
 	struct arena *a = cli->arena;
 	int err = 0;
 
-	for (const struct json *e = json_first(state->services); e && err == 0; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec");
-		struct former_writer f = { .cli = cli };
+	OBJECTS_EACH(service, s, &state->services) {
+		struct former_writer f = { .cli = cli, .spec = s->spec };
+		const char *name = s->spec.name;
 
-		if (!slice_is(json_string(json_get(json_get(spec, "Labels"), STACK_LABEL)),
-			      stack->name))
+		if (strcmp(objects_label(&s->spec.labels, STACK_LABEL), stack->name) != 0)
 			continue;
-		const char *name = json_text(a, spec, "Name");
-
 		f.updated = find_late_update(stack, name);
 		if (f.updated)
 			f.remedy = arena_printf(a, "first run 'swarmbox service rm %s'", name);
@@ -200,7 +193,6 @@ int renames_check(struct cli *cli, const struct stack *stack, const struct plan_
 			f.remedy = arena_printf(a, "add %s, which removes %s", flag, name);
 		else
 			continue;
-		err = model_decode(a, &service_spec_table, MODEL_API, spec, &f.spec, msg);
 		for (uint32_t i = 0; i < stack->services.count && err == 0; i++)
 			err = check_next_writer(&f, &wanted[i], msg);
 	}

@@ -43,14 +43,16 @@ void stack_announce_state(struct cli *cli)
 int stack_get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
 {
 	stack_announce_state(cli);
-	int err = cli_get(cli, cli->arena, "/services", &s->services, msg);
+	int err = objects_list(cli, cli->arena, "/services", &service_table, &s->services, msg);
 
 	if (err == 0)
 		err = cli_get(cli, cli->arena, "/networks" SWARM_SCOPE, &s->networks, msg);
 	if (err == 0)
-		err = cli_get(cli, cli->arena, "/secrets", &s->payloads[PAYLOAD_SECRET], msg);
+		err = objects_list(cli, cli->arena, "/secrets", &secret_table,
+				   &s->payloads[PAYLOAD_SECRET], msg);
 	if (err == 0)
-		err = cli_get(cli, cli->arena, "/configs", &s->payloads[PAYLOAD_CONFIG], msg);
+		err = objects_list(cli, cli->arena, "/configs", &config_table,
+				   &s->payloads[PAYLOAD_CONFIG], msg);
 	return err;
 }
 
@@ -207,40 +209,23 @@ static const char *folder_of_checkout(struct cli *cli)
 }
 
 /* After updates that could not be prepared, the tasks still have an earlier spec. */
-static const struct task_spec *find_running_version(struct cli *cli, const struct json *service,
-						    const struct service_spec *wanted,
-						    const struct task_spec *stored)
+static const struct task_spec *find_running_version(struct cli *cli, const struct service *stored,
+						    const struct service_spec *wanted)
 {
 	struct arena *a = cli->arena;
-	const struct json *state = json_get(json_get(service, "UpdateStatus"), "State");
 	const char *filters = arena_printf(a,
-		"{\"service\":[\"%s\"],\"desired-state\":[\"running\"]}",
-		json_text(a, service, "ID"));
-	struct errmsg ignored = { { 0 } };
-	const struct json *tasks;
+		"{\"service\":[\"%s\"],\"desired-state\":[\"running\"]}", stored->meta.id);
+	struct objects tasks;
 
-	if (!slice_is(json_string(state), "paused") ||
-	    cli_get(cli, a, cli_path(a, "/tasks?filters=%s", filters), &tasks, &ignored) < 0)
-		return stored;
-	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
-		struct task_spec *running = arena_new(a, sizeof(*running));
-
-		if (model_decode(a, &task_spec_table, MODEL_API, json_get(e, "Spec"), running,
-				 &ignored) == 0 &&
-		    image_version_keep(a, running,
+	if (!stored->update_status || stored->update_status->state != UPDATE_PAUSED ||
+	    objects_list(cli, a, cli_path(a, "/tasks?filters=%s", filters), &task_table, &tasks,
+			 NULL) < 0)
+		return &stored->spec.task_template;
+	OBJECTS_EACH(task, t, &tasks)
+		if (image_version_keep(a, &t->spec,
 				       model_copy(a, &task_spec_table, &wanted->task_template)))
-			return running;
-	}
-	return stored;
-}
-
-static const struct json *find_stored_service(const struct plan_state *state, const char *name)
-{
-	const struct json *e = json_first(state->services);
-
-	while (e && !slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
-		e = json_next(e);
-	return e;
+			return &t->spec;
+	return &stored->spec.task_template;
 }
 
 /* The managers do the same for any client; here it keeps the plan free of false changes. Returns
@@ -248,18 +233,13 @@ static const struct json *find_stored_service(const struct plan_state *state, co
 static const struct task_spec *keep_stored_data(struct cli *cli, const struct plan_state *state,
 						struct service_spec *s)
 {
-	const struct json *spec = json_get(find_stored_service(state, s->name), "Spec");
-	const char *checkout = folder_of_checkout(cli);
-	struct errmsg ignored = { { 0 } };
-	struct service_spec *stored = arena_new(cli->arena, sizeof(*stored));
+	const struct service *stored = objects_find_named(&state->services, s->name);
 	const struct task_spec *task = NULL;
 
-	if (spec && model_decode(cli->arena, &service_spec_table, MODEL_API, spec, stored,
-				 &ignored) == 0) {
-		kept_follow_project(cli->arena, stored, s, checkout);
-		kept_inherit(cli->arena, stored, s);
-		task = find_running_version(cli, find_stored_service(state, s->name), s,
-					    &stored->task_template);
+	if (stored) {
+		kept_follow_project(cli->arena, &stored->spec, s, folder_of_checkout(cli));
+		kept_inherit(cli->arena, &stored->spec, s);
+		task = find_running_version(cli, stored, s);
 	}
 	image_volumes_apply(cli, s);
 	return task;
@@ -300,21 +280,22 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 }
 
 /* Returns 1 if the stored service mounts the same volume without one of the user's labels. */
-static int has_new_labels(const struct json *service, const struct mount *m)
+static int has_new_labels(const struct service *s, const struct mount *m)
 {
-	const struct json *task = json_get(json_get(service, "Spec"), "TaskTemplate");
-	const struct json *old = json_first(json_get(json_get(task, "ContainerSpec"), "Mounts"));
+	const struct container_spec *c = s ? s->spec.task_template.container_spec : NULL;
+	const struct mount *old = NULL;
 
-	while (old && !slice_equal(json_string(json_get(old, "Source")), slice_of(m->source)))
-		old = json_next(old);
+	for (uint32_t i = 0; c && !old && i < c->mounts.count; i++)
+		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->source), m->source))
+			old = LIST_AT(&c->mounts, struct mount, i);
 	for (uint32_t i = 0; old && i < m->volume_options->labels.count; i++) {
 		const struct label *l = &m->volume_options->labels.items[i];
-		const struct json *had =
-			json_get(json_get(json_get(old, "VolumeOptions"), "Labels"), l->key);
+		const struct volume_options *options = old->volume_options;
+		const char *had = options ? labels_get(&options->labels, l->key) : NULL;
 
 		if (!slice_has_prefix(slice_of(l->key), "com.docker.") &&
 		    !slice_has_prefix(slice_of(l->key), "swarmbox.") &&
-		    (!had || !slice_equal(json_string(had), slice_of(l->value))))
+		    (!had || !slice_is(slice_of(l->value), had)))
 			return 1;
 	}
 	return 0;
@@ -329,7 +310,7 @@ static void warn_of_volume_labels(struct cli *cli, const struct stack *stack,
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		const struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
 		const struct list *mounts = &s->task_template.container_spec->mounts;
-		const struct json *stored = find_stored_service(state, s->name);
+		const struct service *stored = objects_find_named(&state->services, s->name);
 
 		for (uint32_t k = 0; k < mounts->count; k++) {
 			const struct mount *m = LIST_AT(mounts, struct mount, k);
@@ -563,11 +544,10 @@ static int remove_stacks(struct cli *cli)
 /* ---- lists --------------------------------------------------------------------- */
 
 /* Counts each stack's services: map from name to uint64_t. */
-static void count_stacks(struct cli *cli, const struct json *services, struct map *counts)
+static void count_stacks(struct cli *cli, const struct objects *services, struct map *counts)
 {
-	for (const struct json *e = json_first(services); e; e = json_next(e)) {
-		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
-		struct slice stack = json_string(json_get(labels, STACK_LABEL));
+	OBJECTS_EACH(service, s, services) {
+		struct slice stack = slice_of(labels_get(&s->spec.labels, STACK_LABEL));
 		uint64_t *n = map_get(counts, stack);
 
 		if (stack.len == 0)
@@ -584,7 +564,7 @@ static int list_stacks(struct cli *cli)
 {
 	static const struct column columns[] = { { "NAME", "Name" }, { "SERVICES", "Services" } };
 	const struct rows_options *o = cli->options;
-	const struct json *services;
+	struct objects services;
 	struct errmsg msg = { { 0 } };
 	enum rows_form form;
 	struct map counts;
@@ -594,11 +574,12 @@ static int list_stacks(struct cli *cli)
 
 	if (rows_form(o, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (cli_get(cli, cli->arena, cli_path(cli->arena, "/services?filters=%s",
-			"{\"label\":{\"" STACK_LABEL "\":true}}"), &services, &msg) < 0)
+	if (objects_list(cli, cli->arena, cli_path(cli->arena, "/services?filters=%s",
+			"{\"label\":{\"" STACK_LABEL "\":true}}"), &service_table, &services,
+			&msg) < 0)
 		return cli_failed(cli, &msg);
 	map_init(&counts);
-	count_stacks(cli, services, &counts);
+	count_stacks(cli, &services, &counts);
 	rows_init(&rows, cli->arena, columns, 2);
 	for (struct map_entry *e = map_first(&counts); e; e = map_next(e)) {
 		const char **row = rows_add(&rows);

@@ -38,15 +38,14 @@ const char *binds_find_tied_node(struct cli *cli, const struct member *m, const 
 {
 	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
 	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
-	const struct json *n = NULL;
-	struct errmsg ignored = { "" };
+	struct arena *a = cli->arena;
+	struct node n;
 
 	if (!id || strcmp(id, host->node_id) == 0 || host->level < KEPT_LEVEL)
 		return id;
-	if (cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &n, &ignored) ==
+	if (objects_get(cli, a, cli_path(a, "/nodes/%s", id), &node_table, &n, NULL) ==
 		    ERR_NOT_FOUND ||
-	    (slice_is(json_string(json_get(json_get(n, "Description"), "Hostname")), host->name) &&
-	     slice_is(json_string(json_get(json_get(n, "Status"), "State")), "down")))
+	    (strcmp(n.description.hostname, host->name) == 0 && n.status.state == NODE_DOWN))
 		return NULL;
 	return id;
 }

@@ -130,12 +130,10 @@ const char *homes_find(const struct project *p, const struct host *host)
 }
 
 /* The user has looked at this host, for example for a socket's path. */
-static void tell_of_other_host(const struct project *p, const struct host *host,
-			       const struct json *service)
+static void tell_of_other_host(const struct project *p, const struct host *host, const char *name,
+			       const struct json *placement)
 {
 	struct arena *a = p->cli->arena;
-	const struct json *placement = json_get(service, "SwarmboxPlacement");
-	const char *name = json_text(a, json_get(service, "Spec"), "Name");
 	const char *needed = json_text(a, placement, "NeededNodeID");
 
 	if (*needed && strcmp(needed, host->node_id) != 0 && strings_have(&p->new_needs, name))
@@ -151,14 +149,15 @@ void homes_tell(const struct project *p, const struct host *host, int is_first)
 	const struct json *services = p->is_dry ? NULL : list_placed_services(p, host);
 	const struct json *home = find_homed_placement(services);
 	struct arena *a = p->cli->arena;
+	const struct objects all = objects_of(a, &service_table, services);
 	struct strings told = { 0 };
 	int has_single = 0;
 
-	for (const struct json *s = json_first(services); s; s = json_next(s)) {
-		const struct json *placement = json_get(s, "SwarmboxPlacement");
+	OBJECTS_EACH(service, s, &all) {
+		const struct json *placement = json_get(objects_json(&all, s), "SwarmboxPlacement");
 		const char *apart = json_text(a, placement, "Apart");
 
-		tell_of_other_host(p, host, s);
+		tell_of_other_host(p, host, s->spec.name, placement);
 		has_single |= json_is_true(json_get(placement, "IsSingle"));
 		if (!*apart || strings_have(&told, apart))
 			continue;

@@ -153,13 +153,12 @@ void neighbours_locate(const struct record *r)
 
 int neighbours_takes_tasks(struct cli *cli, const char *id)
 {
-	struct errmsg ignored = { "" };
-	const struct json *n;
+	struct arena *a = cli->arena;
+	struct node n;
 
 	return slice_of(id).len &&
-	       cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &n, &ignored) >= 0 &&
-	       slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready") &&
-	       slice_is(json_string(json_get(json_get(n, "Spec"), "Availability")), "active");
+	       objects_get(cli, a, cli_path(a, "/nodes/%s", id), &node_table, &n, NULL) == 0 &&
+	       objects_is_usable(&n);
 }
 
 const char *neighbours_find_home(const struct record *r)

@@ -130,21 +130,20 @@ static int check_namesake(const struct namesake *n, struct errmsg *msg)
 int former_name_check(const struct record *r, const struct strings *created, struct errmsg *msg)
 {
 	struct project *p = r->project;
-	struct arena *a = p->cli->arena;
 	int err = 0;
 
-	for (const struct json *e = json_first(p->state.services); e && !err; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec"), *labels = json_get(spec, "Labels");
-		const struct slice key = json_string(json_get(labels, STACK_SERVICE_LABEL));
+	OBJECTS_EACH(service, s, &p->state.services) {
+		const struct labels *labels = &s->spec.labels;
+		const struct slice key = slice_of(labels_get(labels, STACK_SERVICE_LABEL));
 		struct namesake n = { r, p, r->host, created, .member = project_member(p, key) };
 
 		if (!n.member || !n.member->is_chosen)
 			continue;
-		n.stack = json_text(a, labels, STACK_LABEL);
-		n.folder = json_text(a, labels, PROJECT_FOLDER_LABEL);
+		n.stack = objects_label(labels, STACK_LABEL);
+		n.folder = objects_label(labels, PROJECT_FOLDER_LABEL);
 		if (!*n.folder || strcmp(n.stack, p->name) == 0)
 			continue;
-		err = model_decode(a, &service_spec_table, MODEL_API, spec, &n.spec, msg);
+		n.spec = s->spec;
 		if (err == 0 && n.spec.task_template.container_spec)
 			err = check_namesake(&n, msg);
 	}

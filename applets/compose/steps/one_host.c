@@ -133,18 +133,15 @@ int one_host_warn_of_routes(const struct project *p)
 	struct arena *a = p->cli->arena;
 	int is_displaced = 0;
 
-	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
+	OBJECTS_EACH(service, s, &p->state.services) {
 		struct errmsg ignored = { "" };
 		struct strings texts = { 0 };
-		struct service_spec spec;
 
-		if (model_decode(a, &service_spec_table, MODEL_API, json_get(e, "Spec"), &spec,
-				 &ignored) < 0 ||
-		    slice_is(slice_of(labels_get(&spec.labels, STACK_LABEL)), p->name))
+		if (strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0)
 			continue;
-		(void)labelled_routes(a, &spec, &texts, &ignored); /* lb serves the valid ones */
+		(void)labelled_routes(a, &s->spec, &texts, &ignored); /* lb serves the valid ones */
 		for (uint32_t i = 0; i < texts.count; i++)
-			is_displaced |= warn_of_displaced_route(p, spec.name, texts.items[i]);
+			is_displaced |= warn_of_displaced_route(p, s->spec.name, texts.items[i]);
 	}
 	return is_displaced;
 }

@@ -26,17 +26,15 @@ static const struct service *find_ended_one_off(const struct project *p, const s
 static const char *add_network_users(const struct project *p, const struct list *tasks,
 				     const char *id, struct list *users)
 {
-	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec");
-		const struct json *n =
-			json_first(json_get(json_get(spec, "TaskTemplate"), "Networks"));
-		const char *name = json_text(p->cli->arena, spec, "Name");
+	OBJECTS_EACH(service, s, &p->state.services) {
+		const char *name = s->spec.name;
 		const struct member *m = project_find(p, name);
 		const struct service *ended = find_ended_one_off(p, tasks, name);
+		int is_user = 0;
 
-		while (n && !slice_is(json_string(json_get(n, "Target")), id))
-			n = json_next(n);
-		if (!n)
+		OBJECTS_EACH(network_target, n, &s->spec.task_template.networks)
+			is_user |= slice_is(slice_of(n->target), id);
+		if (!is_user)
 			continue;
 		if (ended) {
 			project_add_service(p, users, ended);

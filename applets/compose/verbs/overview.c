@@ -93,16 +93,15 @@ int overview_projects(struct cli *cli)
 			return cli_usage(cli, "the only filter is name=TEXT");
 	if (rows_form(&o->rows, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (cli_get(cli, cli->arena, "/services", &p.state.services, &msg) < 0)
+	if (objects_list(cli, cli->arena, "/services", &service_table, &p.state.services, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (const struct json *e = json_first(p.state.services); e; e = json_next(e)) {
-		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
-		const char *name = json_text(cli->arena, labels, STACK_PROJECT_LABEL);
+	OBJECTS_EACH(service, s, &p.state.services) {
+		const char *name = objects_label(&s->spec.labels, STACK_PROJECT_LABEL);
 
 		if (*name && !slice_of(labels_get(&files, name)).len &&
 		    fits_name_filters(cli->arena, &o->rows.filter, name))
 			files = labels_with(cli->arena, &files, name,
-					    json_text(cli->arena, labels, PROJECT_FILES_LABEL));
+					    objects_label(&s->spec.labels, PROJECT_FILES_LABEL));
 	}
 	rows_init(&rows, cli->arena, columns, 3);
 	for (uint32_t i = 0; i < files.count; i++) {

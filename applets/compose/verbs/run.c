@@ -273,12 +273,11 @@ static int check_one_off(struct up *u, const char *name)
 			&u->msg, ERR_UNSUPPORTED,
 			"this needs level %d: upgrade all nodes, or see 'swarmbox health'",
 			IN_PLACE_LEVEL);
-	for (const struct json *e = json_first(u->project.state.services); e; e = json_next(e))
-		if (slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
-			return errmsg_set(&u->msg, ERR_EXISTS,
-					  "the name %s is in use: choose another, or run "
-					  "'swarmbox service rm %s'",
-					  name, name);
+	if (objects_find_named(&u->project.state.services, name))
+		return errmsg_set(&u->msg, ERR_EXISTS,
+				  "the name %s is in use: choose another, or run "
+				  "'swarmbox service rm %s'",
+				  name, name);
 	return 0;
 }
 

@@ -45,7 +45,8 @@ static const char *plan_text(const struct world *w, const char *remove, const ch
 		.file = "F", .text = slice_of(file), .dir = "/", .env = no_env,
 	};
 	struct errmsg msg = { { 0 } };
-	struct plan_state state = { NULL };
+	const struct json *services = NULL, *secrets = NULL;
+	struct plan_state state = { 0 };
 	struct stack stack;
 	struct plan p = { .steps = { NULL, 0 } };
 	struct arena a;
@@ -56,14 +57,15 @@ static const char *plan_text(const struct world *w, const char *remove, const ch
 	buf_init(&out, sizeof(text) - 1);
 	err = stack_load(&a, "s", &source, &stack, &msg);
 	if (err == 0)
-		err = json_parse(&a, slice_of(w->services ? w->services : "[]"), &state.services,
-			&msg);
+		err = json_parse(&a, slice_of(w->services ? w->services : "[]"), &services, &msg);
 	if (err == 0)
 		err = json_parse(&a, slice_of(w->networks ? w->networks :
 			"[{\"Name\":\"theirs\",\"Id\":\"t\",\"Scope\":\"swarm\"}]"),
 			&state.networks, &msg);
 	if (err == 0 && w->secrets)
-		err = json_parse(&a, slice_of(w->secrets), &state.payloads[PAYLOAD_SECRET], &msg);
+		err = json_parse(&a, slice_of(w->secrets), &secrets, &msg);
+	state.services = objects_of(&a, &service_table, services);
+	state.payloads[PAYLOAD_SECRET] = objects_of(&a, &secret_table, secrets);
 	if (err == 0)
 		err = remove ? plan_remove(&a, remove, &state, &p, &msg) :
 			w->after ? plan_prune(&a, &stack, &state, &p, &msg) :
