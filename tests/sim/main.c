@@ -4,6 +4,7 @@
  *
  *	sim --seeds 1-300	runs these seeds; prints failures, then statistics
  *	sim --seeds 7 --trace	runs one seed and prints every step
+ *	sim --seeds 1500007 --write	prints a run of compose/operator.h as a scenario
  *	sim --scenario FILE...	plays files of tests/sim/scenario (scenario.h); with --write, it
  *				updates what they expect; with --only-judge, no other check counts
  *	sim --replay FILE	replays a recording of a real manager (replay.c)
@@ -23,6 +24,8 @@
 #include "base/mem.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "compose/operator.h"
+#include "project_users.h"
 #include "witness.h"
 
 enum { COVERED_FROM = 1000 };	/* from this number of seeds on, every event of coverage.h must have
@@ -41,11 +44,26 @@ static const char *const option_names[OPTIONS] = {
 };
 
 static struct sim *running;	/* for the signal handler of failed assertions */
+static struct buf transcript;	/* of a run that types commands */
+
+static void print_last_commands(const struct sim *sim, const char *why)
+{
+	size_t from = transcript.len;
+
+	for (int lines = 0; from > 0 && lines <= SIM_TRACE_LINES / 2;)
+		lines += transcript.data[--from] == '\n';
+	printf("seed %ju fails at %.3f s: %s\n%s  all steps: build/sim --seeds %ju --write\n",
+	       sim->seed, (double)sim->now_us / 1e6, why, buf_str(&transcript) + from, sim->seed);
+}
 
 static void print_failure(const struct sim *sim, const char *why)
 {
 	uint64_t first = sim->line_count > SIM_TRACE_LINES ? sim->line_count - SIM_TRACE_LINES : 0;
 
+	if (sim->scenario) {
+		print_last_commands(sim, why);
+		return;
+	}
 	printf("seed %llu fails at %.3f s: %s\n  options:", (unsigned long long)sim->seed,
 	       (double)sim->now_us / 1e6, why);
 	for (int i = 0; i < OPTIONS; i++)
@@ -64,7 +82,7 @@ static void on_abort(int signal)
 	sigset_t none;
 
 	(void)signal;
-	if (!running->tracing) {
+	if (!running->tracing && !running->scenario) {
 		sigemptyset(&none);
 		sigprocmask(SIG_SETMASK, &none, NULL);	/* else the same signal ends the new run */
 		snprintf(seed, sizeof(seed), "%llu", (unsigned long long)running->seed);
@@ -83,10 +101,24 @@ struct totals {
 
 enum lines { LINES_NONE, LINES_LAST, LINES_ALL };
 
+static struct sim *run_commands(uint64_t seed, enum lines lines)
+{
+	struct scenario *s = scenario_new(lines == LINES_ALL);
+
+	running = s->sim;
+	running->seed = seed;
+	buf_reset(&transcript);
+	operator_play(&(struct console){ s, &s->arena, .transcript = &transcript }, seed);
+	return s->sim;
+}
+
 static struct sim *run_whole_sim(uint64_t seed, enum lines lines)
 {
-	struct sim *sim = mem_new(sizeof(*sim));
+	struct sim *sim;
 
+	if (seed > COMPOSE_SEEDS && seed <= PROJECT_SEEDS)
+		return run_commands(seed, lines);
+	sim = mem_new(sizeof(*sim));
 	sim->seed = seed;
 	sim->trace = lines == LINES_ALL;
 	sim->tracing = lines != LINES_NONE;
@@ -97,6 +129,10 @@ static struct sim *run_whole_sim(uint64_t seed, enum lines lines)
 
 static void free_sim(struct sim *sim)
 {
+	if (sim->scenario) {
+		scenario_free(sim->scenario);
+		return;
+	}
 	sim_done(sim);
 	mem_free(sim);
 }
@@ -105,7 +141,7 @@ static void show_failure(struct sim *sim)
 {
 	struct sim *again;
 
-	if (sim->tracing) {
+	if (sim->tracing || sim->scenario) {
 		print_failure(sim, sim->why);
 		return;
 	}
@@ -258,6 +294,12 @@ int main(int argc, char **argv)
 
 		t.passed += passed != 0;
 		t.failed += !passed;
+	}
+	buf_init(&transcript, SCENARIO_TEXT_MAX);
+	if (o.write && o.first > COMPOSE_SEEDS && o.first <= PROJECT_SEEDS) {
+		free_sim(run_commands(o.first, o.lines));
+		printf("%s", buf_str(&transcript));
+		return 0;
 	}
 	signal(SIGABRT, on_abort);
 	signal(SIGSEGV, on_abort);

@@ -1,0 +1,38 @@
+/* console.h - all that the seeded operator and its judge have of a swarm: they type a scenario's
+ * steps, and read what comes back. Pure.
+ *
+ * The transcript is a scenario, which plays the same run without the judge.
+ */
+#ifndef SB_TESTS_SIM_COMPOSE_CONSOLE_H
+#define SB_TESTS_SIM_COMPOSE_CONSOLE_H
+#include "../judge/excuses.h"
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/slice.h"
+
+struct scenario;
+
+struct console {
+	struct scenario *scenario;
+	struct arena *arena; /* lasts for the run */
+	struct buf *transcript;
+	const char *computer; /* at which the operator sits */
+	int has_stopped; /* the operator wants services to be down, so that is no problem */
+};
+
+#define CONSOLE_FORMAT(n) __attribute__((format(printf, n, n + 1)))
+
+/* Plays a step. Returns its output, each line after a tab; "" once the run has failed. */
+const char *console_step(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+/* The same for a command on the operator's computer. */
+const char *console_type(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+/* The same for a command that must exit with 0. */
+const char *console_demand(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+/* Returns 1 if a command with that output has exited with 0. */
+int console_has_succeeded(const char *output);
+/* Takes an output's next line, without its tab. */
+const char *console_line(struct console *c, struct slice *output);
+/* Fails the run, unless tests/known-faults.txt has the excuse. */
+void console_object(struct console *c, enum excuse excuse, const char *format, ...)
+	CONSOLE_FORMAT(3);
+#endif

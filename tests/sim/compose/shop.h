@@ -1,0 +1,44 @@
+/* shop.h - the project that the seeded operator runs: a site and its database. Pure. */
+#ifndef SB_TESTS_SIM_COMPOSE_SHOP_H
+#define SB_TESTS_SIM_COMPOSE_SHOP_H
+#include "base/rng.h"
+#include "console.h"
+
+/* What a release gives the site. */
+enum shop_part {
+	PART_VARIABLE,
+	PART_PAGE, /* in a read-only folder */
+	PART_INI, /* a writable file */
+	PART_SETTINGS, /* in a writable folder, which also gets uploads */
+	PART_PLUGIN, /* beside it, in some releases only */
+	SHOP_PARTS,
+};
+
+enum shop_storage { STORAGE_VOLUME, STORAGE_FOLDER, STORAGE_ANONYMOUS, SHOP_STORAGES };
+
+struct shop_release {
+	/* The same in all releases of a run: */
+	int starts_first, has_check, has_route, needs_db, restarts_always;
+	enum shop_storage storage;
+
+	int number;
+	const char *parts[SHOP_PARTS]; /* their texts; NULL: it lacks that part */
+	const char *flaw; /* NULL, or the word of programs.h that a part has */
+	const char *site, *db; /* the services' names */
+	int replicas; /* of the site */
+	int db_version, volume; /* each new number replaces the database's container; its volume */
+};
+
+/* Returns the path at which the site serves a part; "" for the variable. */
+const char *shop_path(enum shop_part part);
+struct shop_release shop_draw_first(struct rng *rng);
+/* Returns a good release with that number, which differs from the last one. */
+struct shop_release shop_draw_next(struct arena *a, struct rng *rng, struct shop_release last,
+				   int number);
+/* Gives the release a flaw that swarmbox can notice. */
+void shop_spoil(struct arena *a, struct rng *rng, struct shop_release *r);
+/* Edits the checkout, which has `last` or else is empty, and commits. */
+void shop_commit(struct console *c, const struct shop_release *last, const struct shop_release *r);
+/* Returns a name for the place of the database's data. Releases with equal names share that. */
+const char *shop_store(struct arena *a, const struct shop_release *r);
+#endif
