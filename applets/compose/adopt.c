@@ -45,7 +45,7 @@ static const char *volume_of_container(struct arena *a, const struct json *c, co
 	return NULL;
 }
 
-/* Returns the member's newest task that has had a container, if possible an active one; or NULL. */
+/* Returns the task of the replicas' newest container, if possible an active one; or NULL. */
 static const struct task *find_last_task(struct adoption *t, const struct member *m)
 {
 	const struct task *last = NULL;
@@ -55,14 +55,11 @@ static const struct task *find_last_task(struct adoption *t, const struct member
 	    (!t->tasks.count &&
 	     project_tasks(t->project, t->project->cli->arena, TASKS_ALL, &t->tasks, &ignored) < 0))
 		return NULL;
-	for (uint32_t i = 0; i < t->tasks.count; i++) {
-		const struct task *one = LIST_AT(&t->tasks, struct task, i);
+	for (const struct task *one = NULL; project_next_task(&t->tasks, m->stored, &one);) {
 		const int lead = last ? task_is_active(one) - task_is_active(last) : 1;
 
-		if (strcmp(one->service_id, m->stored->meta.id) == 0 &&
-		    one->status.container_status &&
-		    slice_of(one->status.container_status->container_id).len &&
-		    (lead > 0 || (lead == 0 && one->meta.created_at > last->meta.created_at)))
+		if ((lead > 0 || (lead == 0 && condition_is_newer(one, last))) &&
+		    project_slot(&t->tasks, one).with_container == one)
 			last = one;
 	}
 	return last;

@@ -280,7 +280,7 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	if (status == 0 && plan.services.count && !p->is_dry)
 		status = stack_wait_until_gone(p->cli, p->name, &plan.services);
 	for (uint32_t i = 0; i < wave->count && status == 0; i++)
-		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);)
+		for (const struct task *t = NULL; project_next_current(&tasks, all[i], &t);)
 			if (task_is_active(t))
 				project_tell_task(p, all[i], t, "Removed");
 	return status;

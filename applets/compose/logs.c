@@ -69,15 +69,10 @@ static const char *name_of_writer(const struct project *p, const struct service 
 }
 
 /* Returns 1 for an ended task whose replica has another container by now. */
-static int is_task_replaced(const struct printer *x, const struct service *s, const struct task *t)
+static int is_task_replaced(const struct condition *c, const struct task *t)
 {
-	if (task_is_active(t) || !task_is_dead(t) || !in_place_is_set(&t->spec))
-		return 0;
-	for (const struct task *o = NULL; project_next_task(&x->tasks, s, &o);)
-		if (task_is_active(o) && task_has_begun(o) && o->slot == t->slot &&
-		    (t->slot || slice_equal(slice_of(o->node_id), slice_of(t->node_id))))
-			return 1;
-	return 0;
+	return !task_is_active(t) && task_is_dead(t) && in_place_is_set(&t->spec) && c->current &&
+	       task_is_active(c->current) && task_has_begun(c->current);
 }
 
 static struct writer *find_writer(struct printer *x, struct slice details)
@@ -89,7 +84,6 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 	struct errmsg ignored = { "" };
 	struct task t = { .slot = 0 };
 	const struct service *s;
-	const struct json *task;
 
 	if (w)
 		return w;
@@ -99,17 +93,22 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 	if (!x->watch && !find_stored_by_id(x->project, service_id))
 		(void)project_read_swarm(x->project, &ignored); /* else the line lacks the name */
 	s = find_stored_by_id(x->project, service_id);
-	t.node_id = arena_str(a, detail_of_line(details, LABEL_NODE_ID));
 	const struct task *known = project_find_task(&x->tasks, arena_str(a, id));
 
 	if (known)
-		t.slot = known->slot;
-	else if (cli_get(cli, a, cli_path(a, "/tasks/%s", arena_str(a, id)), &task, &ignored) == 0)
-		(void)json_to_u64(json_get(task, "Slot"), &t.slot); /* absent for global tasks */
+		t = *known;
+	else /* after an error, the line lacks the slot */
+		(void)objects_get(cli, a, cli_path(a, "/tasks/%s", arena_str(a, id)), &task_table,
+				  &t, NULL);
+	t.node_id = arena_str(a, detail_of_line(details, LABEL_NODE_ID));
+	const struct condition c = project_slot(&x->tasks, &t);
+
 	w->name = name_of_writer(x->project, s, &t);
 	w->slot = t.slot;
 	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;
-	if (s && known && is_task_replaced(x, s, known)) {
+	if (known && known == c.successor && !x->watch)
+		w->name = arena_printf(a, "%s (new)", w->name);
+	if (known && is_task_replaced(&c, known)) {
 		if (cli->out_is_tty)
 			w->name = arena_printf(a, "%s (replaced)", w->name);
 		w->is_hidden = x->o->tail && strcmp(x->o->tail, "all") != 0;

@@ -5,8 +5,10 @@
  */
 #ifndef SB_COMPOSE_PRIVATE_H
 #define SB_COMPOSE_PRIVATE_H
+#include "applets/cli/objects.h"
 #include "applets/compose/compose.h"
 #include "applets/stack/stack.h"
+#include "model/condition.h"
 #include "model/kept.h"
 
 /* ---- project.c ---- */
@@ -135,6 +137,7 @@ void project_tell(const struct project *p, const char *kind, const char *name, c
 /* A staged task prepares to replace another one, or has failed to: it has never run. */
 enum project_which {
 	TASKS_ALL, /* but the staged ones */
+	TASKS_WITH_STAGED, /* all; `replaces` of a staged one is "" */
 	TASKS_NEWEST, /* of their service's spec, also staged ones */
 	TASKS_SERVING, /* the same, with the old task in place of each staged one */
 };
@@ -145,10 +148,13 @@ int project_tasks(const struct project *p, struct arena *a, enum project_which w
 void project_announce_tasks(const struct project *p, enum project_which which);
 /* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
 int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
-/* Returns 1 if the task is removed, or inactive beside an active one of its slot. That one may be
- * older: a failed release with start-first leaves it running. */
-int project_is_displaced(const struct list *tasks, const struct service *s, const struct task *t);
-/* Returns the service's newest task among these that is not displaced, or NULL. */
+/* The same for the current task of each slot (model/condition.h). */
+int project_next_current(const struct list *tasks, const struct service *s, const struct task **t);
+/* Returns the slot of t, with those of these tasks that belong to it. The slot may be empty. */
+struct condition project_slot(const struct list *tasks, const struct task *t);
+/* Returns the current task of the service's lowest slot, or NULL. */
+const struct task *project_first_task(const struct list *tasks, const struct service *s);
+/* Returns the newest of the service's current tasks, or NULL. */
 const struct task *project_last_task(const struct list *tasks, const struct service *s);
 /* Returns the task with this id among these, or NULL. */
 const struct task *project_find_task(const struct list *tasks, const char *id);

@@ -176,6 +176,7 @@ static const char *path_of_tasks(const struct project *p, struct arena *a, enum 
 {
 	static const char *const narrowings[] = {
 		[TASKS_ALL] = "",
+		[TASKS_WITH_STAGED] = "",
 		[TASKS_NEWEST] = ",\"_up-to-date\":{\"true\":true}",
 		[TASKS_SERVING] = ",\"_up-to-date\":{\"serving\":true}",
 	};
@@ -200,9 +201,11 @@ int project_tasks(const struct project *p, struct arena *a, enum project_which w
 	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
 		struct task *t = LIST_AT(to, struct task, to->count);
 
-		if (which != TASKS_NEWEST && json_get(e, "Staged"))
+		if ((which == TASKS_ALL || which == TASKS_SERVING) && json_get(e, "Staged"))
 			continue;
 		err = model_decode(a, &task_table, MODEL_API, e, t, msg);
+		if (which == TASKS_WITH_STAGED && json_get(e, "Staged"))
+			t->replaces = "";
 		to->count += err == 0 && t->meta.id && t->service_id && t->spec.container_spec;
 	}
 	return err;
@@ -240,15 +243,32 @@ int project_next_task(const struct list *tasks, const struct service *s, const s
 	return 0;
 }
 
-int project_is_displaced(const struct list *tasks, const struct service *s, const struct task *t)
+struct condition project_slot(const struct list *tasks, const struct task *t)
 {
-	if (task_is_active(t))
-		return 0;
-	for (const struct task *o = NULL; project_next_task(tasks, s, &o);)
-		if (task_is_active(o) && o->slot == t->slot &&
-		    (t->slot || slice_equal(slice_of(o->node_id), slice_of(t->node_id))))
+	struct condition c = { 0 };
+
+	for (uint32_t i = 0; i < tasks->count; i++)
+		if (condition_shares_slot(LIST_AT(tasks, struct task, i), t))
+			condition_add_to_slot(&c, LIST_AT(tasks, struct task, i), 0);
+	return c;
+}
+
+int project_next_current(const struct list *tasks, const struct service *s, const struct task **t)
+{
+	while (project_next_task(tasks, s, t))
+		if (project_slot(tasks, *t).current == *t)
 			return 1;
-	return t->desired_state == TASK_REMOVE;
+	return 0;
+}
+
+const struct task *project_first_task(const struct list *tasks, const struct service *s)
+{
+	const struct task *first = NULL;
+
+	for (const struct task *t = NULL; project_next_current(tasks, s, &t);)
+		if (!first || t->slot < first->slot)
+			first = t;
+	return first;
 }
 
 const struct task *project_last_task(const struct list *tasks, const struct service *s)
@@ -256,8 +276,7 @@ const struct task *project_last_task(const struct list *tasks, const struct serv
 	const struct task *last = NULL;
 
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-		if ((!last || t->meta.created_at > last->meta.created_at) &&
-		    !project_is_displaced(tasks, s, t))
+		if (condition_is_newer(t, last) && project_slot(tasks, t).current == t)
 			last = t;
 	return last;
 }

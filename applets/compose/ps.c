@@ -1,9 +1,10 @@
-/* `compose ps`. A slot counts as Compose's container: only one of its tasks is listed. --all adds
- * a successor that fails beside it. */
+/* `compose ps`. A slot counts as Compose's container: its current task is listed. --all adds
+ * the successor. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/task_table.h"
 #include "applets/compose/private.h"
@@ -48,21 +49,21 @@ struct listed {
 	const struct service *service;
 	const char *name;
 	const struct task *ended; /* the task that it waits to restart, or NULL */
-	const struct json *node; /* NULL: none */
+	const struct node *node; /* NULL: none */
 	enum ps_state state;
+	int is_current;
 };
 
 static enum ps_state listed_state_of(const struct listed *l)
 {
 	const struct task *t = l->task;
 	const struct task_run *run = t->status.run;
-	const struct slice node = json_string(json_get(json_get(l->node, "Status"), "State"));
 
 	if (task_is_dead(t))
 		return PS_EXITED;
 	if (run && (run->activity == ACTIVITY_ENDED || run->activity == ACTIVITY_STOPPED))
 		return run->started_at ? PS_EXITED : PS_CREATED;
-	if (t->node_id && (!l->node || slice_is(node, node_state_names[NODE_DOWN])))
+	if (t->node_id && (!l->node || l->node->status.state == NODE_DOWN))
 		return PS_DEAD;
 	if (l->ended || (run && run->started_at && !doing_is_up(t)))
 		return PS_RESTARTING;
@@ -199,7 +200,7 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 	cells[IMAGE] =
 		task_table_image(a, l->task->spec.container_spec->image, o->rows.no_trunc > 0);
 	cells[SERVICE] = project_key_of(p, l->service);
-	cells[NODE] = json_text(a, json_get(l->node, "Description"), "Hostname");
+	cells[NODE] = l->node ? l->node->description.hostname : "";
 	cells[CREATED] = rows_ago(a, l->task->meta.created_at, p->cli->wall_ns(p->cli));
 	cells[STATUS] = status_text_of(p->cli, l, code);
 	if (restarts)
@@ -215,73 +216,58 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 	cells[PROJECT] = p->name;
 }
 
-/* Sorts by name. In a slot, a task that waits for a container comes first, as its status names
- * that container. Then comes the task that runs and serves, an active task, and the newest. */
 static int compare_listed(const void *a, const void *b)
 {
 	const struct listed *x = a, *y = b;
 	int order = rows_compare_names(x->name, y->name);
 
 	if (!order)
-		order = !(x->task->status.causes & CAUSE_WRITER_AWAITED) -
-			!(y->task->status.causes & CAUSE_WRITER_AWAITED);
-	if (!order)
-		order = (y->state == PS_RUNNING && y->task->status.state == TASK_RUNNING) -
-			(x->state == PS_RUNNING && x->task->status.state == TASK_RUNNING);
-	if (!order)
-		order = condition_is_serving(y->task) - condition_is_serving(x->task);
-	if (!order)
-		order = task_is_active(y->task) - task_is_active(x->task);
-	if (!order)
-		order = (y->task->meta.created_at > x->task->meta.created_at) -
-			(y->task->meta.created_at < x->task->meta.created_at);
+		order = y->is_current - x->is_current;
 	return order ? order : strcmp(x->task->meta.id, y->task->meta.id);
+}
+
+static int is_state_selected(const struct ps_options *o, const struct listed *l)
+{
+	const int rests =
+		l->state == PS_EXITED || (l->state == PS_CREATED && in_place_is_stopped(l->task));
+
+	return o->states.count ? strings_have(&o->states, ps_states[l->state]) :
+				 o->all > 0 || !rests;
 }
 
 /* Returns struct listed for the tasks that the options select. */
 static struct list select_listed(const struct project *p, const struct list *services,
-				 const struct list *tasks, const struct json *nodes)
+				 const struct list *tasks, const struct objects *nodes)
 {
 	const struct ps_options *o = p->cli->options;
 	struct listed *all = arena_array(p->cli->arena, tasks->count + 1, sizeof(*all));
-	const char *previous = "";
-	uint32_t n = 0, kept = 0;
+	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < tasks->count; i++) {
-		const struct task *t = LIST_AT(tasks, struct task, i);
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
 
-		for (uint32_t k = 0; k < services->count; k++) {
-			const struct service *s = *LIST_AT(services, const struct service *, k);
+		for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
+			const struct condition c = project_slot(tasks, t);
+			/* A replica that scaling has dropped is listed until it has stopped. */
+			const int is_current = c.current ? t == c.current : !task_is_dead(t);
 
-			if (strcmp(s->meta.id, t->service_id) != 0)
+			if (!is_current && !(o->all > 0 && (t == c.successor || task_is_active(t))))
 				continue;
 			all[n] = (struct listed){
 				.task = t,
 				.service = s,
 				.name = project_container_name(p, s, t),
 				.ended = condition_find_ended(tasks->items, tasks->count, t),
-				.node = t->node_id ? plan_find_listed(nodes, t->node_id) : NULL,
+				.node = objects_find(nodes, t->node_id),
+				.is_current = is_current,
 			};
 			all[n].state = listed_state_of(&all[n]);
-			n++;
+			if (is_state_selected(o, &all[n]))
+				n++;
 		}
 	}
 	qsort(all, n, sizeof(*all), compare_listed);
-	for (uint32_t i = 0; i < n; i++) {
-		const enum ps_state state = all[i].state;
-		int rests = state == PS_EXITED ||
-			    (state == PS_CREATED && in_place_is_stopped(all[i].task));
-		int is_first = strcmp(previous, all[i].name) != 0;
-		const int is_failed_successor =
-			task_is_active(all[i].task) && condition_has_broken_down(all[i].task);
-
-		previous = all[i].name;
-		if ((is_first || (o->all > 0 && is_failed_successor)) &&
-		    (o->states.count ? strings_have(&o->states, ps_states[state]) :
-				       o->all > 0 || !rests))
-			all[kept++] = all[i];
-	}
-	return (struct list){ all, kept };
+	return (struct list){ all, n };
 }
 
 /* Returns 1 if the service has, or last had, another version of the task's tag. */
@@ -389,7 +375,7 @@ int ps_run(struct cli *cli)
 	struct strings keys = project_arguments(cli);
 	struct list services, tasks, listed;
 	struct errmsg msg = { "" };
-	const struct json *nodes;
+	struct objects nodes;
 	enum rows_form form;
 	struct project p;
 	struct buf out;
@@ -401,12 +387,12 @@ int ps_run(struct cli *cli)
 		return cli_usage(cli, "%s", msg.text);
 	ahead_announce(cli, "/nodes");
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
-	    project_tasks(&p, cli->arena, TASKS_ALL, &tasks, &msg) < 0 ||
-	    cli_get(cli, cli->arena, "/nodes", &nodes, &msg) < 0)
+	    project_tasks(&p, cli->arena, TASKS_WITH_STAGED, &tasks, &msg) < 0 ||
+	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->all > 0)
 		add_one_offs(&p, &keys, &services);
-	listed = select_listed(&p, &services, &tasks, nodes);
+	listed = select_listed(&p, &services, &tasks, &nodes);
 	buf_init(&out, CLI_TEXT_MAX);
 	write_listed(&p, &listed, form, &out);
 	err = o->services > 0 ? 0 : rows_finish(&o->rows, cli->arena, &out, &msg);

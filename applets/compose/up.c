@@ -554,7 +554,7 @@ static int needs_start_wish(const struct up *u, const struct service *s, const s
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
 		if ((task_is_active(t) && in_place_is_stopped(t)) ||
-		    (wishes_awaits_start(s, t, newest) && project_find_task(newest, t->meta.id)))
+		    (wishes_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))
 			return in_place_is_set(&s->spec.task_template);
 	return wishes_is_stopped(s);
 }

@@ -24,14 +24,12 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 {
 	const struct project *p = &u->project;
 	const struct task *old = project_find_task(&u->before, t->meta.id);
-	int had_slot = 0;
+	const int had_slot = project_slot(&u->before, t).current != NULL;
 
 	if (t->status.state < TASK_ASSIGNED && u->o.no_start <= 0) {
 		project_tell_task(p, m->stored, t, "Waiting");
 		return;
 	}
-	for (const struct task *o = NULL; project_next_task(&u->before, m->stored, &o);)
-		had_slot |= o->slot == t->slot && o->desired_state != TASK_REMOVE;
 	if (!old && had_slot)
 		project_tell_task(p, m->stored, t, "Stopped");
 	if (!old)
@@ -63,8 +61,7 @@ static void remove_replaced_containers(const struct up *u, const struct member *
 		const struct container_status *c = t ? t->status.container_status : NULL;
 
 		if (c && slice_of(c->container_id).len && task_is_active(old) && task_is_dead(t) &&
-		    in_place_is_set(&t->spec) && t->slot == successor->slot &&
-		    (t->slot || slice_equal(slice_of(t->node_id), slice_of(successor->node_id))))
+		    in_place_is_set(&t->spec) && condition_shares_slot(t, successor))
 			(void)cli_send(cli, "DELETE",
 				       cli_path(cli->arena, "/containers/%s", c->container_id),
 				       SLICE(""), &ignored);

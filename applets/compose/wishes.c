@@ -51,16 +51,14 @@ int wishes_all_rest(const struct service *s, const struct list *tasks)
 	return 1;
 }
 
-int wishes_awaits_start(const struct service *s, const struct task *t, const struct list *tasks)
+int wishes_awaits_start(const struct task *t, const struct list *tasks)
 {
 	if (task_is_active(t))
 		return !task_is_dead(t) && wishes_is_resting(t);
-	if (!t->slot || !in_place_is_at_rest(t) || project_is_displaced(tasks, s, t))
-		return 0;
-	for (const struct task *o = NULL; project_next_task(tasks, s, &o);)
-		if (o->slot == t->slot && o->meta.created_at > t->meta.created_at)
-			return 0;
-	return 1;
+	const struct task *current = project_slot(tasks, t).current;
+
+	return t->slot && in_place_is_at_rest(t) && current &&
+	       strcmp(current->meta.id, t->meta.id) == 0;
 }
 
 int wishes_exit_code(const struct task *t)
@@ -77,10 +75,8 @@ int wishes_exit_code(const struct task *t)
 static int read_service_again(struct cli *cli, struct arena *a, const struct service *s,
 			      struct service *now, struct errmsg *msg)
 {
-	const struct json *found;
-	int err = cli_get(cli, a, cli_path(a, "/services/%s", s->meta.id), &found, msg);
-
-	return err < 0 ? err : model_decode(a, &service_table, MODEL_API, found, now, msg);
+	return objects_get_exact(cli, a, cli_path(a, "/services/%s", s->meta.id), &service_table,
+				 now, msg);
 }
 
 int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
@@ -125,7 +121,7 @@ static void tell_of_wish(const struct wishes *w, const struct wish_entry *e,
 			 const struct list *tasks, const char *event)
 {
 	for (const struct task *t = NULL;
-	     project_next_task(tasks, e->service, &t) && !w->is_silent;)
+	     project_next_current(tasks, e->service, &t) && !w->is_silent;)
 		if (task_is_active(t) && !strings_have(&e->running, t->meta.id))
 			project_tell_task(w->project, e->service, t, event);
 }

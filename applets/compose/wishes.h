@@ -37,7 +37,7 @@ int wishes_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */
 int wishes_all_rest(const struct service *s, const struct list *tasks);
 /* Returns 1 if only a wish starts the replica of t, and t has no successor among these tasks. */
-int wishes_awaits_start(const struct service *s, const struct task *t, const struct list *tasks);
+int wishes_awaits_start(const struct task *t, const struct list *tasks);
 /* Returns the exit status of the task's last end; 1 if it has failed without one. */
 int wishes_exit_code(const struct task *t);
 /* Sets a replicated service's replicas, and changes nothing else. */

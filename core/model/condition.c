@@ -104,9 +104,12 @@ enum refusal_stage condition_of_port(const struct task *t)
 	return (enum refusal_stage)t->status.refusal->stage;
 }
 
+/* Unlike condition_of_port, this heeds the refusal of a task that is about to stop. */
 int condition_is_serving(const struct task *t)
 {
-	return in_place_is_well(t) && condition_of_port(t) < REFUSAL_AWAITED;
+	const struct task_refusal *refusal = t->status.refusal;
+
+	return in_place_is_well(t) && (!refusal || refusal->stage < REFUSAL_AWAITED);
 }
 
 int condition_may_recover(const struct task *t)
@@ -116,6 +119,13 @@ int condition_may_recover(const struct task *t)
 }
 
 /* ---- slots ---- */
+
+int condition_shares_slot(const struct task *a, const struct task *b)
+{
+	return a->slot == b->slot &&
+	       slice_equal(slice_of(a->service_id), slice_of(b->service_id)) &&
+	       (a->slot || slice_equal(slice_of(a->node_id), slice_of(b->node_id)));
+}
 
 /* The API does not show a task's start time. But the change that creates a restart also gives up
  * its predecessor, while an update finds the tasks that ended earlier given up already. */
@@ -130,9 +140,7 @@ const struct task *condition_find_ended(const struct task *tasks, size_t n, cons
 	if (t->status.run && t->status.run->activity == ACTIVITY_RESTARTING && is_meant_to_run(t))
 		return t;
 	for (const struct task *o = tasks; o < tasks + n; o++)
-		if (is_restart_of(t, o) && o->slot == t->slot &&
-		    slice_equal(slice_of(o->service_id), slice_of(t->service_id)) &&
-		    (t->slot || slice_equal(slice_of(o->node_id), slice_of(t->node_id))))
+		if (is_restart_of(t, o) && condition_shares_slot(o, t))
 			return o;
 	return NULL;
 }
@@ -182,9 +190,70 @@ static int rank_in_slot(const struct task *t)
 	return condition_is_serving(t) ? 4 : in_place_is_well(t) ? 3 : 2;
 }
 
-static int is_newer_task(const struct task *t, const struct task *other)
+int condition_is_newer(const struct task *t, const struct task *other)
 {
 	return !other || t->meta.created_at > other->meta.created_at;
+}
+
+/* A task's observed state stays RUNNING through pauses, stops and restarts in place. */
+enum claim { CLAIM_STAGED, CLAIM_GIVEN_UP, CLAIM_WANTED, CLAIM_ESTABLISHED };
+
+static enum claim claim_of_task(const struct task *t)
+{
+	if (!task_is_active(t))
+		return t->replaces ? CLAIM_STAGED : CLAIM_GIVEN_UP;
+	return t->status.state == TASK_RUNNING ? CLAIM_ESTABLISHED : CLAIM_WANTED;
+}
+
+static int keeps_its_slot(const struct task *older, const struct task *newer)
+{
+	const enum claim claim = claim_of_task(older);
+
+	if (claim != claim_of_task(newer))
+		return claim > claim_of_task(newer);
+	/* A lost or stopped task may have outlasted a release that was rolled back. The end of any
+	 * other task says nothing: a node that was down reports it late. */
+	if (claim == CLAIM_GIVEN_UP)
+		return (!task_is_dead(older) || in_place_is_at_rest(older)) &&
+		       older->meta.updated_at >= newer->meta.updated_at;
+	return claim == CLAIM_ESTABLISHED;
+}
+
+/* holder may be NULL. */
+static int takes_slot_from(const struct task *t, const struct task *holder)
+{
+	if (!condition_is_newer(t, holder))
+		return keeps_its_slot(t, holder);
+	return !holder || !keeps_its_slot(holder, t);
+}
+
+static int has_task_container(const struct task *t)
+{
+	return t->status.container_status && slice_of(t->status.container_status->container_id).len;
+}
+
+/* Beside a third release that fails, the second may serve for long while the first is down. The
+ * newest task must wait for the managers: without a check, it seems to serve between crashes. */
+static int is_incumbent_relieved(const struct condition *c)
+{
+	return c->task != c->wanted && task_is_active(c->task) && condition_is_serving(c->task) &&
+	       !condition_is_serving(c->incumbent) &&
+	       condition_of_task(c->incumbent) != SLOT_PAUSED;
+}
+
+/* t: the task that was just added. */
+static void choose_current_task(struct condition *c, const struct task *t)
+{
+	if (is_meant_to_run(t) && condition_is_newer(t, c->wanted))
+		c->wanted = t;
+	if (takes_slot_from(t, c->incumbent))
+		c->incumbent = t;
+	c->current = is_incumbent_relieved(c) ? c->task : c->incumbent;
+	if (has_task_container(c->current))
+		c->with_container = c->current;
+	else if (has_task_container(t) && takes_slot_from(t, c->with_container))
+		c->with_container = t;
+	c->successor = c->wanted != c->current ? c->wanted : NULL;
 }
 
 static void count_slot_failures(struct condition *c, const struct task *t, int64_t since_ns)
@@ -204,18 +273,24 @@ static void count_slot_failures(struct condition *c, const struct task *t, int64
 
 void condition_add(struct conditions *all, const struct task *t)
 {
+	if (t->desired_state != TASK_REMOVE)
+		condition_add_to_slot(find_or_add_slot(all, t), t, all->since_ns);
+}
+
+void condition_add_to_slot(struct condition *c, const struct task *t, int64_t since_ns)
+{
 	if (t->desired_state == TASK_REMOVE)
 		return;
-	struct condition *c = find_or_add_slot(all, t);
 	const int lead = c->task ? rank_in_slot(t) - rank_in_slot(c->task) : 1;
 
-	if (lead > 0 || (lead == 0 && is_newer_task(t, c->task)))
+	if (lead > 0 || (lead == 0 && condition_is_newer(t, c->task)))
 		c->task = t;
-	if (is_newer_task(t, c->newest))
+	if (condition_is_newer(t, c->newest))
 		c->newest = t;
-	if (task_ended_by_itself(t) && is_newer_task(t, c->ended))
+	if (task_ended_by_itself(t) && condition_is_newer(t, c->ended))
 		c->ended = t;
-	count_slot_failures(c, t, all->since_ns);
+	choose_current_task(c, t);
+	count_slot_failures(c, t, since_ns);
 	c->is = condition_of_task(c->task);
 	if (c->is != SLOT_STOPPED && c->ended && is_restart_of(c->task, c->ended) &&
 	    (c->is == SLOT_PREPARED || condition_has_long_delay(c->task)))

@@ -7,6 +7,12 @@
  * A slot may have several tasks at once. The task that has come furthest speaks for it, so a slot
  * is ready while its old task serves, whatever happens to the successor.
  *
+ * That task changes with each pause or crash, so it cannot be the replica's container: `unpause`
+ * would miss what `pause` has frozen. Whatever shows or enters a replica takes its current task,
+ * which serves or has served last. The managers end an old task only when its successor serves.
+ * So the oldest task that has been healthy and should still run is current, in whatever state its
+ * container is. That needs no history, and holds for the tasks of older managers, too.
+ *
  * A ready task serves unless it refuses the connections of one of lb's routes (task_refusal). Only
  * that route, the old task's stop and the verdict on a release wait for that. Names, virtual IPs
  * and depends_on do not, because a program may need its peers before it listens.
@@ -48,6 +54,12 @@ struct condition {
 	enum condition_kind is;
 	const struct task *task; /* speaks for the slot */
 	const struct task *newest; /* that task, or a successor that has not come so far */
+	const struct task *current; /* stands for the replica */
+	const struct task *successor; /* the newest that prepares or runs to replace it, or NULL */
+	/* The current task; while that has no container, the last that has one; or NULL. */
+	const struct task *with_container;
+	const struct task *incumbent; /* private: current, unless another serves in its place */
+	const struct task *wanted; /* private: the newest that prepares or should run */
 	const struct task *ended; /* the newest that has ended by itself, or NULL */
 	const struct task *failed; /* had the last of the failures, or NULL */
 	uint64_t failures; /* ends that were not meant, also those before restarts in place */
@@ -68,6 +80,12 @@ void condition_init(struct conditions *all, struct arena *a, const struct servic
 		    size_t tasks_max, int64_t since_ns);
 /* Adds a task to its slot, in any order. Ignores a task that is being removed. */
 void condition_add(struct conditions *all, const struct task *t);
+/* The same for a single slot, which begins zeroed: in an empty slot, all tasks are NULL. */
+void condition_add_to_slot(struct condition *c, const struct task *t, int64_t since_ns);
+/* Returns 1 if both are tasks of the same replica; in a global service, of the same node. */
+int condition_shares_slot(const struct task *a, const struct task *b);
+/* Returns 1 if t was created after the other task, or if that is NULL. */
+int condition_is_newer(const struct task *t, const struct task *other);
 /* Returns the condition of a slot that has only this task. */
 enum condition_kind condition_of_task(const struct task *t);
 /* Returns how a ready task answers its routes; REFUSAL_NONE for any other task. */

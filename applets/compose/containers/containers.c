@@ -10,19 +10,12 @@ static int is_container_up(const struct task *t)
 	return !task_is_dead(t) && (t->status.run ? doing_is_up(t) : task_has_begun(t));
 }
 
-/* In a slot the task that should run comes first, then a healthy task, then the newest. */
 static int compare_chosen(const void *a, const void *b)
 {
 	const struct chosen *x = a, *y = b;
 	int order = x->is_one_off - y->is_one_off;
 
-	if (!order)
-		order = rows_compare_names(x->name, y->name);
-	if (!order)
-		order = task_is_active(y->task) - task_is_active(x->task);
-	if (!order)
-		order = in_place_is_well(y->task) - in_place_is_well(x->task);
-	return order ? order : y->task->meta.created_at > x->task->meta.created_at ? 1 : -1;
+	return order ? order : rows_compare_names(x->name, y->name);
 }
 
 static void add_services_containers(struct containers *c, const struct service *s,
@@ -35,7 +28,7 @@ static void add_services_containers(struct containers *c, const struct service *
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
 		const struct container_status *own = t->status.container_status;
 
-		if (!own || !slice_of(own->container_id).len || t->desired_state == TASK_REMOVE ||
+		if (project_slot(tasks, t).with_container != t ||
 		    (index && (is_one_off || index != t->slot)) ||
 		    (!(kinds & WITH_RESTING) && !(task_is_active(t) && is_container_up(t))))
 			continue;
@@ -76,7 +69,6 @@ int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 {
 	struct project *p = &c->project;
 	struct list tasks;
-	uint32_t kept = 0;
 
 	*c = (struct containers){ .count = 0 };
 	if (project_load(cli, PROJECT_OUTLINE, keys, p, &c->msg) < 0)
@@ -96,10 +88,6 @@ int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 			add_services_containers(c, s, &tasks, kinds, 1);
 	}
 	qsort(c->items, c->count, sizeof(*c->items), compare_chosen);
-	for (uint32_t i = 0; i < c->count; i++)
-		if (!kept || strcmp(c->items[kept - 1].name, c->items[i].name) != 0)
-			c->items[kept++] = c->items[i];
-	c->count = kept;
 	return check_service_keys(c, keys);
 }
 

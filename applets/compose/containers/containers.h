@@ -39,7 +39,7 @@ struct containers {
 };
 
 /* Gives the running containers of these services, or of all without keys; with --index only that
- * replica's. kinds: of enum containers_kind. */
+ * replica's. A successor is never among them. kinds: of enum containers_kind. */
 int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 		    struct containers *c);
 /* The same for one service; no container is an error. */

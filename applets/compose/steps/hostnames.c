@@ -48,7 +48,7 @@ static int inherit_from_tasks(struct project *p, const struct member *m, struct 
 	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) < 0)
 		return ERR_IO;
 	/* Under Docker's rule, a task that has ended has lost its name already. */
-	for (const struct task *t = NULL; project_next_task(&tasks, m->stored, &t);)
+	for (const struct task *t = NULL; project_next_current(&tasks, m->stored, &t);)
 		if (task_is_active(t) && has_started_container(t))
 			offer_container_id(p->cli, m, *t, t->status.container_status->container_id);
 	return 0;

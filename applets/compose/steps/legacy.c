@@ -36,25 +36,11 @@ static int has_stored_tie(const struct member *m)
 	return m->stored && kept_find_constraint(&m->stored->spec, m->spec);
 }
 
-/* Returns the newest task of the first replica, or NULL. Further replicas have spread. */
-static const struct task *find_first_replica(const struct list *tasks, const struct service *s)
-{
-	const struct task *found = NULL;
-
-	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
-		if ((found && t->slot > found->slot) || project_is_displaced(tasks, s, t))
-			continue;
-		if (!found || t->slot < found->slot || t->meta.created_at > found->meta.created_at)
-			found = t;
-	}
-	return found;
-}
-
 /* A tie outlasts a drain, but none begins on a node that takes no tasks. */
 static void tie_to_gateway(struct cli *cli, struct member *m, struct host own,
 			   const struct list *tasks)
 {
-	const struct task *t = m->stored ? find_first_replica(tasks, m->stored) : NULL;
+	const struct task *t = m->stored ? project_first_task(tasks, m->stored) : NULL;
 
 	if (m->near_node)
 		own.node_id = m->near_node;

@@ -16,12 +16,6 @@ static uint64_t count_member_replicas(const struct member *m)
 	return mode && mode->replicas ? *mode->replicas : 1;
 }
 
-static int is_open_to_tasks(const struct json *node)
-{
-	return slice_is(json_string(json_get(json_get(node, "Status"), "State")), "ready") &&
-	       slice_is(json_string(json_get(json_get(node, "Spec"), "Availability")), "active");
-}
-
 /* ---- eth0 ---- */
 
 static int may_configure_network(struct arena *a, const struct container_spec *c)
@@ -220,40 +214,32 @@ struct node_room {
 	int64_t nano_cpus, memory_bytes;
 };
 
-static struct node_room measure_node_room(struct arena *a, const struct json *node,
-					  const struct json *tasks)
+static struct node_room measure_node_room(const struct node *n, const struct objects *tasks)
 {
-	const struct json *all = json_get(json_get(node, "Description"), "Resources");
-	struct node_room room = { .id = json_text(a, node, "ID") };
+	struct node_room room = { n->meta.id, n->description.resources.nano_cpus,
+				  n->description.resources.memory_bytes };
 
-	(void)json_to_i64(json_get(all, "NanoCPUs"), &room.nano_cpus); /* else it has no room */
-	(void)json_to_i64(json_get(all, "MemoryBytes"), &room.memory_bytes);
-	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
-		struct errmsg ignored = { "" };
-		struct task t;
-
-		if (!slice_is(json_string(json_get(e, "NodeID")), room.id) ||
-		    model_decode(a, &task_table, MODEL_API, e, &t, &ignored) < 0 ||
-		    !task_occupies_node(&t))
+	OBJECTS_EACH(task, t, tasks) {
+		if (!task_occupies_node(t) || strcmp(t->node_id, room.id) != 0)
 			continue;
-		room.nano_cpus -= task_reservations(&t)->nano_cpus;
-		room.memory_bytes -= task_reservations(&t)->memory_bytes;
+		room.nano_cpus -= task_reservations(t)->nano_cpus;
+		room.memory_bytes -= task_reservations(t)->memory_bytes;
 	}
 	return room;
 }
 
 static int list_node_rooms(struct cli *cli, struct list *rooms, struct errmsg *msg)
 {
-	const struct json *nodes, *tasks;
+	struct objects nodes, tasks;
 
-	if (cli_get(cli, cli->arena, "/nodes", &nodes, msg) < 0 ||
-	    cli_get(cli, cli->arena, "/tasks", &tasks, msg) < 0)
+	if (objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, msg) < 0 ||
+	    objects_list(cli, cli->arena, "/tasks", &task_table, &tasks, msg) < 0)
 		return ERR_IO;
-	rooms->items = arena_array(cli->arena, json_count(nodes) + 1, sizeof(struct node_room));
-	for (const struct json *n = json_first(nodes); n; n = json_next(n))
-		if (is_open_to_tasks(n))
+	rooms->items = arena_array(cli->arena, nodes.count + 1, sizeof(struct node_room));
+	OBJECTS_EACH(node, n, &nodes)
+		if (objects_is_usable(n))
 			*LIST_AT(rooms, struct node_room, rooms->count++) =
-				measure_node_room(cli->arena, n, tasks);
+				measure_node_room(n, &tasks);
 	return 0;
 }
 

@@ -77,18 +77,20 @@ static int check_one_off_stage(struct follower *f, enum stage stage)
 
 static int check_one_off_node(struct follower *f)
 {
-	const struct json *node = NULL;
 	struct arena *a = &f->look;
-	int err = f->task.node_id ? cli_get(f->cli, a, cli_path(a, "/nodes/%s", f->task.node_id),
-					    &node, &f->msg) :
-				    0;
+	struct node node;
 
-	if (!slice_is(json_string(json_get(json_get(node, "Status"), "State")), "down"))
+	if (!f->task.node_id)
+		return 0;
+	const int err = objects_get(f->cli, a, cli_path(a, "/nodes/%s", f->task.node_id),
+				    &node_table, &node, &f->msg);
+
+	if (err < 0 || node.status.state != NODE_DOWN)
 		return err;
 	return errmsg_set(&f->msg, ERR_IO,
 			  "its node %s is down, and the command will not run again: "
 			  "check how far it has come",
-			  json_text(a, json_get(node, "Description"), "Hostname"));
+			  node.description.hostname);
 }
 
 static int poll_one_off(void *context, struct arena *unused, struct errmsg *msg)

@@ -28,12 +28,9 @@ static const char *count_project_states(const struct project *p, const struct li
 	unsigned counts[STATES] = { 0 };
 	const char *text = "";
 
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const struct task *last = project_last_task(tasks, s);
-
-		for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-			counts[counted_state_of(t)] += task_is_active(t) || t == last;
-	}
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
+		for (const struct task *t = NULL; project_next_current(tasks, s, &t);)
+			counts[counted_state_of(t)]++;
 	for (int i = all ? CREATED : PAUSED; i < STATES; i++)
 		if (counts[i])
 			text = arena_printf(p->cli->arena, "%s%s%s(%u)", text, *text ? ", " : "",

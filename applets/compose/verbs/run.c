@@ -230,7 +230,7 @@ static void join_first_replica(const struct up *u, const struct member *m)
 		has_volume |= slice_is(slice_of(v->type), "volume") && v->source;
 	}
 	for (const struct task *t = NULL;
-	     m->stored && project_next_task(&u->before, m->stored, &t);) {
+	     m->stored && project_next_current(&u->before, m->stored, &t);) {
 		if (!task_is_active(t) || !t->node_id)
 			continue;
 		count++;

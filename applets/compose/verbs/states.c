@@ -142,7 +142,7 @@ static int look_at_ends(void *context, struct arena *a, struct errmsg *msg)
 	for (uint32_t i = 0; i < x->services.count; i++) {
 		const struct task *last = project_last_task(&tasks, all[i]);
 
-		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);) {
+		for (const struct task *t = NULL; project_next_current(&tasks, all[i], &t);) {
 			const struct container_status *c = t->status.container_status;
 
 			if (!task_is_active(t) && t != last)
@@ -205,12 +205,8 @@ int states_remove(struct cli *cli)
 		if (!last || (o->stops <= 0 && (s->job_status || !wishes_all_rest(s, &tasks))))
 			continue;
 		project_add_service(&p, &doomed, s);
-		for (const struct task *t = NULL; project_next_task(&tasks, s, &t);) {
-			const char *name = project_container_name(&p, s, t);
-
-			if (!strings_have(&names, name))
-				names = strings_with(cli->arena, &names, name);
-		}
+		for (const struct task *t = NULL; project_next_current(&tasks, s, &t);)
+			names = strings_with(cli->arena, &names, project_container_name(&p, s, t));
 	}
 	if (!doomed.count) {
 		cli_printf(cli, CLI_ERR, "No stopped containers\n");

@@ -5,6 +5,7 @@
  * Implements the containers part of private.h. */
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/reach.h"
+#include "applets/manager/pass/current.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
 #include "model/doing.h"
@@ -52,6 +53,18 @@ static const char *listed_project_name(struct call *c, const struct task *t)
 	return name ? arena_printf(c->turn->arena, "/%s", name) : NULL;
 }
 
+/* Returns the name under which the list shows a project's container, or NULL if it does not. */
+static const char *name_in_list(struct call *c, const struct task *t, const char *slots_name)
+{
+	const struct condition slot = current_slot(c->turn->state, t);
+
+	if (slot.current ? t == slot.current || t == slot.with_container : !task_is_dead(t))
+		return slots_name;
+	if (!task_is_active(t) || !http_query_bool(c->query, "all"))
+		return NULL;
+	return arena_printf(c->turn->arena, "/%s", task_name(c->turn->arena, t));
+}
+
 static void write_near_container(struct call *c, struct json_writer *w, const struct json *e)
 {
 	const char *id = json_text(c->turn->arena, json_get(e, "Labels"), LABEL_TASK_ID);
@@ -60,7 +73,10 @@ static void write_near_container(struct call *c, struct json_writer *w, const st
 
 	if (!name) {
 		json_write_node(w, e);
-	} else if (!task_is_dead(t) || reach_is_current(c->turn->state, t)) {
+		return;
+	}
+	name = name_in_list(c, t, name);
+	if (name) {
 		docker_open_copy(w, e, (const char *const[]){ "Names", NULL });
 		json_printf(w, "'Names':[%s]", name);
 		json_close_object(w);
@@ -100,7 +116,8 @@ static void write_far_container(struct call *c, struct json_writer *w, const str
 	struct arena *a = c->turn->arena;
 	struct labels labels;
 
-	if (!node || !reach_is_current(c->turn->state, t))
+	name = node && reach_container(t) ? name_in_list(c, t, name) : NULL;
+	if (!name)
 		return;
 	if (node->status.state == NODE_DOWN)
 		state = "dead";

@@ -14,6 +14,7 @@
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
+#include "applets/manager/pass/current.h"
 #include "model/window.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
@@ -350,10 +351,12 @@ enum api_outcome exec_in_task(struct call *c)
 }
 
 /* Prefers a task that is not about to stop, then a healthy one, then the lowest slot. */
-static int is_better_task(const struct task *a, const struct task *b)
+static int is_better_task(const struct state *state, const struct task *a, const struct task *b)
 {
 	if (task_is_active(a) != task_is_active(b))
 		return task_is_active(a);
+	if (condition_shares_slot(a, b))
+		return current_slot(state, a).current == a;
 	return a->status.state != b->status.state ? a->status.state == TASK_RUNNING :
 	       a->slot < b->slot;
 }
@@ -377,7 +380,7 @@ enum api_outcome exec_in_service(struct call *c)
 		if (!can_exec(c, t) || (rest.data && !slice_is(rest, t->node_id) &&
 		    (slice_to_u64(rest, UINT64_MAX, &slot) < 0 || slot != t->slot)))
 			continue;
-		if (!best || is_better_task(t, best))
+		if (!best || is_better_task(c->turn->state, t, best))
 			best = t;
 	}
 	if (!best)

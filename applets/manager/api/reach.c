@@ -2,6 +2,7 @@
 #include "applets/manager/api/reach.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/pass/current.h"
 #include "docker/docker.h"
 #include "docker/project_labels.h"
 #include "docker/reference.h"
@@ -36,41 +37,21 @@ const char *reach_container(const struct task *t)
 	return t->node_id && !task_is_attachment(t) && reach_is_id(id) ? id.data : NULL;
 }
 
-int reach_is_current(const struct state *state, const struct task *t)
-{
-	struct state_tasks it;
-
-	if (!reach_container(t) || task_is_active(t) || t->desired_state == TASK_REMOVE)
-		return reach_container(t) && task_is_active(t);
-	for (const struct task *o = state_service_tasks(state, t->service_id, &it); o;
-	     o = state_tasks_next(&it))
-		if (o->slot == t->slot && reach_container(o) &&
-		    (t->slot || strcmp(o->node_id, t->node_id) == 0) &&
-		    (task_is_active(o) || o->meta.created_at > t->meta.created_at))
-			return 0;
-	return 1;
-}
-
 struct claims {
 	const struct task *task;
 	int count;
 };
 
-/* During a start-first update, the older task keeps the name. */
 static void claim_by_name(struct arena *a, const struct state *state, const struct service *s,
 			  const char *name, struct claims *found)
 {
-	const struct task *best = NULL;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it))
-		if (slice_is(slice_of(project_labels_name(a, s, t)), name) &&
-		    reach_is_current(state, t) &&
-		    (!best || t->meta.created_at < best->meta.created_at))
-			best = t;
-	if (best)
-		*found = (struct claims){ best, found->count + 1 };
+		if (slice_is(slice_of(project_labels_name(a, s, t)), name) && reach_container(t) &&
+		    current_slot(state, t).with_container == t)
+			*found = (struct claims){ t, found->count + 1 };
 }
 
 static struct claims find_name_claims(struct arena *a, const struct state *state, const char *name)

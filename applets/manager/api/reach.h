@@ -9,7 +9,7 @@
  * A list with a filter for a name or a label `com.docker.compose.*` has one container for each
  * slot, under Compose's name. With only the filters `label`, `name` and `status`, it includes those
  * of other nodes, without their ports, mounts and networks. For Compose's names, `name` is a part
- * of the name, which `^` and `$` can anchor.
+ * of the name, which `^` and `$` can anchor. `all` adds a successor, under its task's name.
  *
  * `GET /nodes/{id}/events?since=T&until=T` gives that engine's events of tasks, and
  * `GET /nodes/{id}/images/{id}/json` describes an image by its full id, or a manager's image by its
@@ -54,7 +54,4 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 int reach_is_id(struct slice text);
 /* Returns the id of the task's container, or NULL. */
 const char *reach_container(const struct task *t);
-/* Returns 1 if the task's container stands for its slot: of those with a container, the task that
- * should run, or else the newest. */
-int reach_is_current(const struct state *state, const struct task *t);
 #endif

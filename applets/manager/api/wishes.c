@@ -1,6 +1,7 @@
 /* Implements wishes.h. A service may have more tasks than a transaction can change, so it stores
  * the wish itself, and orchestrate/keeping.c passes that on. */
 #include "applets/manager/api/wishes.h"
+#include "applets/manager/pass/current.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
 {
@@ -44,31 +45,27 @@ int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
 	return 0;
 }
 
-/* Gives the service's wish only to the newest task of one slot. */
+/* Gives the service's wish only to the current task of one slot, whose other tasks follow. */
 static enum api_outcome wish_for_replica(struct call *c, const struct service *service,
 					 struct slice slot, struct slice node)
 {
-	const struct task *newest = NULL;
-	struct state_tasks it;
 	uint64_t number = 0;
 
 	if (c->before)
 		return fail(c, 400, "a batch cannot stop or start a single replica");
 	if (slot.len && (node.len || slice_to_u64(slot, UINT32_MAX, &number) < 0 || !number))
 		return fail(c, 400, INVALID_ARGUMENT "give either a slot from 1, or a node's id");
-	for (const struct task *t = state_service_tasks(c->turn->state, service->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (t->slot == number && (number || slice_is(node, t->node_id)) &&
-		    t->desired_state != TASK_REMOVE &&
-		    (!newest || t->meta.created_at > newest->meta.created_at))
-			newest = t;
-	}
-	if (!newest)
+	const struct task place = { .service_id = service->meta.id,
+				    .slot = number,
+				    .node_id = arena_str(c->turn->arena, node) };
+	const struct task *t = current_slot(c->turn->state, &place).current;
+
+	if (!t)
 		return fail(c, 404, "service %s has no such replica: see 'swarmbox service ps %s'",
 			    service->spec.name, service->spec.name);
-	if (!in_place_is_set(&newest->spec))
+	if (!in_place_is_set(&t->spec))
 		return fail(c, 409, "that replica restarts in place only after its update");
-	struct task changed = *newest;
+	struct task changed = *t;
 
 	changed.wish = service->wish;
 	txn_put(c->turn->txn, OBJECT_TASK, &changed);

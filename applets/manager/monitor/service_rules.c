@@ -453,6 +453,8 @@ void service_rules_judge(const struct volume_rules *out, const struct monitor *m
 		weigh_task(&e, c, c->task);
 		if (c->newest != c->task && !is_needless_successor(c, c->newest))
 			weigh_task(&e, c, c->newest);
+		if (c->successor && c->current != c->task)
+			weigh_task(&e, c, c->current);
 	}
 	e.explained += volume_rules_service(out, s, e.n.running,
 					    !s->job_status && rate_shortfall(&e) != HEALTH_NOTICE);

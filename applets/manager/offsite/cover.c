@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/pass/current.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/bound.h"
@@ -77,19 +78,21 @@ struct list cover_services(struct arena *a, const struct state *state, const cha
 	return all;
 }
 
+static int has_run_on_node(const struct state *state, const struct task *t)
+{
+	return bound_has_started(t) && state_node(state, t->node_id);
+}
+
+static int is_well_on_node(const struct state *state, const struct task *t)
+{
+	return task_is_active(t) && in_place_is_well(t) && state_node(state, t->node_id);
+}
+
 const struct task *cover_task(const struct state *state, const struct service *s, int must_run)
 {
-	const struct task *last = NULL;
-	struct state_tasks it;
-
-	for (const struct task *t = s ? state_service_tasks(state, s->meta.id, &it) : NULL; t;
-	     t = state_tasks_next(&it)) {
-		if ((must_run ? task_is_active(t) && in_place_is_well(t) : bound_has_started(t)) &&
-		    state_node(state, t->node_id) &&
-		    (!last || t->meta.created_at > last->meta.created_at))
-			last = t;
-	}
-	return last;
+	if (!s)
+		return NULL;
+	return current_newest(state, s->meta.id, must_run ? is_well_on_node : has_run_on_node);
 }
 
 struct strings cover_dependencies(struct arena *a, const struct state *state,

@@ -86,7 +86,7 @@ const char *cover_repository(struct arena *a, const struct service *s);
 struct list cover_services(struct arena *a, const struct state *state, const char *repository);
 /* Returns the service's labels about backups; those of its container count, too. */
 struct settings cover_settings(const struct service *s);
-/* Returns the service's last task that has run, or NULL.
+/* Returns the service's last task that has run, but no successor beside it; or NULL.
  * must_run: it is well now. s may be NULL. */
 const struct task *cover_task(const struct state *state, const struct service *s, int must_run);
 /* Returns "volume data", "image shop:1" and the like. c: knows an image's name; may be NULL. */

@@ -17,6 +17,7 @@
 #include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/private.h"
+#include "applets/manager/pass/current.h"
 #include "model/condition.h"
 #include "model/session.h"
 
@@ -366,19 +367,6 @@ static void begin_switch(struct offsite_pass *k, struct repository *r)
 	r->restore_at = k->turn->wall_ns;
 }
 
-static const struct task *find_newest_task(const struct state *state, const struct service *s)
-{
-	const struct task *newest = NULL;
-	struct state_tasks it;
-
-	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (!newest || t->meta.created_at > newest->meta.created_at)
-			newest = t;
-	}
-	return newest;
-}
-
 /* A database that was stopped, or has crashed for good, would get no task for its next content.
  * Call this only while it is held. Returns 1 until each has a task. */
 static int wake_databases(struct offsite_pass *k, const struct repository *r)
@@ -388,7 +376,7 @@ static int wake_databases(struct offsite_pass *k, const struct repository *r)
 	for (uint32_t i = 0; i < r->wishes.count; i++) {
 		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
 		const struct service *db = w->part.kind == RESTIC_DUMP ? find_database(k, w) : NULL;
-		const struct task *t = db ? find_newest_task(k->state, db) : NULL;
+		const struct task *t = db ? current_newest(k->state, db->meta.id, NULL) : NULL;
 		const struct task_wish start = { .serial = (uint64_t)(k->turn->wall_ns / MS_NS) };
 
 		if (!t || !in_place_is_set(&db->spec.task_template) || !in_place_is_at_rest(t) ||
@@ -410,7 +398,7 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 {
 	const struct service *db = find_database(k, w);
 	const struct task *t = cover_task(k->state, db, 1);
-	const struct task *last = db ? find_newest_task(k->state, db) : NULL;
+	const struct task *last = db ? current_newest(k->state, db->meta.id, NULL) : NULL;
 	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
 	const char *err = errands_obstacle(k, w->node_id);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "applets/manager/offsite/runs.h"
 #include "applets/manager/offsite/trial.h"
+#include "applets/manager/pass/current.h"
 #include "model/condition.h"
 
 enum {
@@ -52,19 +53,10 @@ static int can_serve_trial(const struct verifier *x, const char *node_id)
 	return node_id && bound_level(x->k->state, node_id) >= OFFSITE_TRIALS_LEVEL;
 }
 
-/* Returns the trial's newest task, or NULL. */
-static const struct task *find_trial_task(const struct verifier *x, int needs_container)
+static struct condition find_trial_slot(const struct verifier *x)
 {
-	const struct task *t = NULL;
-	struct state_tasks it;
-
-	for (const struct task *each = state_service_tasks(x->k->state, x->v->service_id, &it);
-	     each; each = state_tasks_next(&it)) {
-		if ((!needs_container || each->status.container_status) &&
-		    (!t || each->meta.created_at > t->meta.created_at))
-			t = each;
-	}
-	return t;
+	return current_slot(x->k->state,
+			    &(struct task){ .service_id = x->v->service_id, .slot = 1 });
 }
 
 static void begin_reading_lines(struct verifier *x, const struct task *t)
@@ -114,7 +106,7 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 	struct offsite_verdict *verdict = &x->v->verdict;
 	const struct offsite_result result = { x->v->services.items[0], (int)outcome,
 					       .reason = reason };
-	const struct task *t = find_trial_task(x, 1);
+	const struct task *t = find_trial_slot(x).with_container;
 	struct arena *a = x->k->arena;
 
 	if (has_results(x))
@@ -397,7 +389,7 @@ static void end_passed_trial(struct verifier *x, const struct service *s, const 
 static void follow_trial(struct verifier *x, const struct service *s, const struct trial *trial)
 {
 	struct offsite_pass *k = x->k;
-	const struct task *t = find_trial_task(x, 0);
+	const struct task *t = find_trial_slot(x).current;
 	const enum condition_kind is = t ? condition_of_task(t) : SLOT_VACANT;
 	const char *reason = t ? condition_reason_of_task(k->arena, t) : NULL;
 	const int is_restored = !x->wishes->wishes.count;

@@ -2,8 +2,6 @@
 #include "applets/compose/wishes.h"
 #include "unit.h"
 
-static const struct service web = { .meta.id = "s" };
-
 static struct task replica_with(int desired, struct task_run *run)
 {
 	return (struct task){ .service_id = "s",
@@ -18,7 +16,7 @@ TEST(up_starts_a_container_that_was_killed_or_has_ended)
 	struct task t = replica_with(TASK_RUNNING, &run);
 
 	for (; run.activity <= ACTIVITY_PAUSED; run.activity++)
-		CHECK_INT(wishes_awaits_start(&web, &t, &(struct list){ &t, 1 }),
+		CHECK_INT(wishes_awaits_start(&t, &(struct list){ &t, 1 }),
 			  run.activity == ACTIVITY_STOPPED || run.activity == ACTIVITY_ENDED);
 }
 
@@ -28,8 +26,9 @@ TEST(up_starts_a_stopped_replica_whose_container_is_gone)
 	struct task all[] = { replica_with(TASK_SHUTDOWN, &run), replica_with(TASK_RUNNING, NULL) };
 	const struct list tasks = { all, 2 };
 
-	all[1].meta.created_at = 1;
-	CHECK(!wishes_awaits_start(&web, all, &tasks));
+	all[0].meta.id = "old";
+	all[1].meta = (struct meta){ .id = "new", .created_at = 1 };
+	CHECK(!wishes_awaits_start(all, &tasks));
 	all[1].slot = 2;
-	CHECK(wishes_awaits_start(&web, all, &tasks));
+	CHECK(wishes_awaits_start(all, &tasks));
 }

@@ -32,8 +32,10 @@ static struct condition judge_slot(const struct task *tasks, size_t n, int64_t s
 	const struct condition *other = backward.slots;
 
 	if (forward.count != 1 || c.is != other->is || c.task != other->task ||
-	    c.failed != other->failed || c.failures != other->failures)
-		c.is = SLOT_KINDS;
+	    c.failed != other->failed || c.failures != other->failures ||
+	    c.current != other->current || c.successor != other->successor ||
+	    c.with_container != other->with_container)
+		c = (struct condition){ .is = SLOT_KINDS };
 	arena_done(&a);
 	return c;
 }
@@ -166,4 +168,119 @@ TEST(a_global_service_has_a_slot_on_each_node_and_none_for_a_removed_task)
 	for (uint32_t i = 0; i < all.count; i++)
 		CHECK_INT(all.slots[i].task->meta.created_at, 2 * i + 1);
 	arena_done(&a);
+}
+
+/* ---- the current task ---- */
+
+static struct container_status container = { .container_id = "c" };
+static struct task_refusal deaf = { .stage = REFUSAL_AWAITED };
+static struct task_run paused = { .activity = ACTIVITY_PAUSED };
+static struct task_run killed = { .activity = ACTIVITY_STOPPED };
+
+TEST(the_old_task_stays_current_in_any_state_beside_a_successor_that_does_not_serve)
+{
+	struct task_run runs[] = {
+		{ .activity = ACTIVITY_UP },
+		paused,
+		killed,
+		{ .activity = ACTIVITY_RESTARTING },
+		{ .activity = ACTIVITY_ENDED },
+		{ .health = CHECKUP_STARTING },
+		{ .health = CHECKUP_UNHEALTHY },
+	};
+	const size_t n = sizeof(runs) / sizeof(*runs);
+
+	for (int state = TASK_PENDING; state <= TASK_RUNNING; state++) {
+		for (size_t i = 0; i < n * n; i++) {
+			struct task tasks[] = { make_task(10, TASK_RUNNING, TASK_RUNNING, NULL),
+						make_task(20, TASK_RUNNING, state, NULL) };
+
+			tasks[0].status.run = &runs[i / n];
+			tasks[1].status.run = &runs[i % n];
+			tasks[1].status.refusal = &deaf;
+			const struct condition c = judge_slot(tasks, 2, 0);
+
+			CHECK(c.current == &tasks[0] && c.successor == &tasks[1]);
+		}
+	}
+}
+
+TEST(a_successor_that_serves_is_current_after_the_old_task_or_beside_a_third_release)
+{
+	struct task tasks[] = { make_task(10, TASK_RUNNING, TASK_RUNNING, NULL),
+				make_task(20, TASK_RUNNING, TASK_RUNNING, NULL),
+				make_task(30, TASK_RUNNING, TASK_STARTING, NULL) };
+
+	CHECK(judge_slot(tasks, 3, 0).current == &tasks[0]);
+	tasks[0].status.run = &paused;
+	CHECK(judge_slot(tasks, 3, 0).current == &tasks[0]);
+	tasks[0].status.run = &killed;
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
+	CHECK(judge_slot(tasks, 3, 0).current == &tasks[1]);
+	CHECK(judge_slot(tasks, 3, 0).successor == &tasks[2]);
+	tasks[0] = make_task(10, TASK_SHUTDOWN, TASK_RUNNING, NULL);
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
+	CHECK(!judge_slot(tasks, 2, 0).successor);
+}
+
+TEST(a_task_that_was_never_healthy_yields_to_its_successor_unless_that_is_staged)
+{
+	struct task tasks[] = { make_task(10, TASK_RUNNING, TASK_STARTING, NULL),
+				make_task(20, TASK_READY, TASK_READY, NULL) };
+
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
+	tasks[1].replaces = "old";
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
+	CHECK(judge_slot(tasks, 2, 0).successor == &tasks[1]);
+}
+
+TEST(a_release_that_was_rolled_back_is_not_current_even_after_the_node_is_lost)
+{
+	struct task tasks[] = { make_task(10, TASK_RUNNING, TASK_RUNNING, NULL),
+				make_task(20, TASK_SHUTDOWN, TASK_SHUTDOWN, NULL) };
+
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
+	CHECK(!judge_slot(tasks, 2, 0).successor);
+	tasks[0].meta.updated_at = 30;
+	tasks[0].is_lost = 1;
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
+	tasks[0].is_lost = 0; /* as the API shows it */
+	tasks[0].desired_state = TASK_SHUTDOWN;
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[0]);
+}
+
+TEST(a_lost_task_of_a_job_does_not_displace_the_one_that_has_done_its_work)
+{
+	struct task tasks[] = { make_task(10, TASK_SHUTDOWN, TASK_RUNNING, NULL),
+				make_task(20, TASK_COMPLETE, TASK_COMPLETE, NULL) };
+
+	tasks[0].job_iteration = tasks[1].job_iteration = &(uint64_t){ 1 };
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
+	tasks[0].status.state = TASK_SHUTDOWN;
+	tasks[0].meta.updated_at = 30;
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
+}
+
+TEST(the_last_container_stands_for_a_current_task_that_has_none_yet)
+{
+	struct task tasks[] = { make_task(10, TASK_SHUTDOWN, TASK_FAILED, NULL),
+				make_task(20, TASK_RUNNING, TASK_PENDING, NULL) };
+
+	tasks[0].status.container_status = &container;
+	CHECK(judge_slot(tasks, 2, 0).current == &tasks[1]);
+	CHECK(judge_slot(tasks, 2, 0).with_container == &tasks[0]);
+	tasks[1].status.container_status = &container;
+	CHECK(judge_slot(tasks, 2, 0).with_container == &tasks[1]);
+}
+
+TEST(the_node_parts_only_the_slots_of_a_global_service)
+{
+	struct task a = { .service_id = "s", .node_id = "1" };
+	struct task b = { .service_id = "s", .node_id = "2" };
+
+	CHECK(!condition_shares_slot(&a, &b));
+	a.slot = b.slot = 1;
+	CHECK(condition_shares_slot(&a, &b));
+	b.service_id = "other";
+	CHECK(!condition_shares_slot(&a, &b));
 }
