@@ -518,6 +518,8 @@ static void apply_goal(const struct waits *w, const struct wait *s, struct progr
 	} else {
 		now->ports[REFUSAL_OVERDUE] = 0;
 	}
+	if (now->update == UPDATE_ROLLBACK_COMPLETED && strings_have(&w->goal->kept, s->service))
+		now->update = UPDATE_NONE;
 	if (s->must_complete && now->is_unfinished) {
 		now->moving += now->running;
 		now->running = 0;
@@ -539,6 +541,15 @@ static int is_superseded(const struct waits *w, const struct wait *s)
 	return strcmp(w->cli->command->name, "update") == 0 && strcmp(s->image, s->last.image) != 0;
 }
 
+/* Returns 1 if the tasks that run have done so for long enough. */
+static int has_lasted(const struct waits *w, const struct wait *s, uint64_t now_ms)
+{
+	if (s->last.errors)
+		return now_ms >= s->changed_ms + PROGRESS_STABLE_MS;
+	return !s->last.unchecked || !strings_have(&w->goal->fresh, s->service) ||
+		now_ms >= s->changed_ms + PROGRESS_SETTLE_MS;
+}
+
 /* Ends the waiting for a service if its last progress is enough, or hopeless. */
 static void judge_progress(struct waits *w, struct wait *s, uint64_t now_ms)
 {
@@ -548,7 +559,7 @@ static void judge_progress(struct waits *w, struct wait *s, uint64_t now_ms)
 
 	s->was_moving |= !is_paused(now);
 	s->is_done = progress_is_done(now) && !(s->was_moving && is_paused(now)) &&
-		(!now->errors || now_ms >= s->changed_ms + PROGRESS_STABLE_MS);
+		has_lasted(w, s, now_ms);
 	if (!s->is_done)
 		s->busy_ms = now_ms - w->begin_ms + 1;
 	if (is_same_error(now->error, s->told))

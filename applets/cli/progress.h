@@ -7,6 +7,7 @@
 enum {
 	PROGRESS_STABLE_MS = 5000,	/* after a failure, tasks must run for so long, as in
 					 * docker */
+	PROGRESS_SETTLE_MS = 500,	/* Compose first looks at a container after so long */
 	PROGRESS_LINES = 20,		/* drawn on a terminal: it must fit them */
 };
 
@@ -16,6 +17,7 @@ struct progress {
 	uint64_t running, desired;	/* running: also slots that are stopped or have completed */
 	uint64_t started;		/* slots whose task exists and should run */
 	uint64_t begun;			/* their program has started, and may have ended for good */
+	uint64_t unchecked;		/* they are ready without a health check */
 	uint64_t moving;		/* they go on by themselves, or a job works in them */
 	uint64_t ports[REFUSAL_OVERDUE + 1];	/* slots by their condition_of_port */
 	char refusal[ERRMSG_MAX];	/* the reason of such a slot, or "" */
@@ -78,6 +80,9 @@ struct progress_goal {
 				 * waits for each completion that they need */
 	struct strings optional;	/* services whose failure gives only a warning */
 	struct strings healthy;	/* services that must keep running while others start */
+	struct strings kept;	/* services without a new spec: a past rollback is no failure */
+	struct strings fresh;	/* services that begin to run, and that no update watches: without a
+				 * health check, they must last for PROGRESS_SETTLE_MS */
 	int awaits_ports;	/* of routes, also in a service without an update */
 	int is_judged;		/* the managers undo a failure: allows as many starts as they do */
 	int ends_at_failure;	/* does not wait for the others, nor through a long restart delay */

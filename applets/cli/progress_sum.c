@@ -70,6 +70,8 @@ static void count_slot_progress(const struct service *s, const struct condition 
 	if (c->is == SLOT_VACANT || c->is == SLOT_FAILED)
 		return;
 	out->started++;
+	out->unchecked += c->is == SLOT_READY && c->task->status.run &&
+			  c->task->status.run->health == CHECKUP_NONE;
 	if (c->is == SLOT_PUT_OFF || c->is == SLOT_RESTING)
 		out->delay_ns = *c->task->spec.restart_policy->delay;
 	if (c->is == SLOT_COMPLETED || c->is == SLOT_STOPPED ||

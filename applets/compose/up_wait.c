@@ -204,6 +204,10 @@ int up_wait(struct up *u)
 		names = strings_with(a, &names, m->spec->name);
 		if (up_is_awaited(u, m, "") && u->o.no_start <= 0)
 			goal.healthy = strings_with(a, &goal.healthy, m->spec->name);
+		if (m->is_kept)
+			goal.kept = strings_with(a, &goal.kept, m->spec->name);
+		if (u->o.wait > 0 && wishes_all_rest(m->stored, &u->before))
+			goal.fresh = strings_with(a, &goal.fresh, m->spec->name);
 		if (is_only_optional(u, m))
 			goal.optional = strings_with(a, &goal.optional, m->spec->name);
 		if (u->o.wait <= 0 && u->o.rolls_back <= 0 && !is_awaited_fully(u, m) &&

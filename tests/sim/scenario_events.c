@@ -81,6 +81,10 @@ const char *scenario_readable(struct scenario *s, const char *text)
 			buf_add(&out, text, n);	/* a writer of backups */
 			buf_add_str(&out, "-RANDOM");
 			n += strlen("-RANDOM");
+		} else if (slice_has_prefix(slice_of(text), "run-") &&
+			   strspn(text + n + 1, marks) == strlen("0123456789ab")) {
+			buf_add_str(&out, "run-RANDOM");	/* of `compose run` */
+			n = strlen("run-0123456789ab");
 		} else if (n == ID_LEN) {
 			buf_add_str(&out, readable_name(s, arena_printf(&s->arena, "%.*s", ID_LEN,
 									text)));

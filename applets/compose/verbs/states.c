@@ -92,7 +92,7 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 		return cli_fail(cli, "project %s has no container to start: use 'up -d'", p.name);
 	if (kind != WISH_STOP && o->no_deps <= 0)
 		add_related_services(&p, kind, &services);
-	const struct progress_goal goal = up_goal(&p, &o->wait_timeout);
+	struct progress_goal goal = up_goal(&p, &o->wait_timeout);
 
 	w.limit_ms = goal.timeout_ms;
 	if (wish_for_services(&w, &services, &names, &msg) < 0 ||
@@ -100,6 +100,7 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 		return cli_failed(cli, &msg);
 	if (kind != WISH_STOP)
 		stale_warn(&p, &services);
+	goal.kept = goal.fresh = names;
 	return o->wait <= 0 || p.is_dry ? 0 :
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }

@@ -20,7 +20,7 @@ struct shop_release shop_draw_first(struct rng *rng)
 	r.has_check = rng_chance(rng, 1, 2);
 	r.has_route = rng_chance(rng, 1, 2);
 	r.needs_db = rng_chance(rng, 1, 2);
-	r.restarts_always = rng_chance(rng, 2, 3);
+	r.restarts = rng_chance(rng, 2, 3);
 	r.storage = (enum shop_storage)rng_below(rng, SHOP_STORAGES);
 	for (int i = 0; i < PART_PLUGIN; i++)
 		r.parts[i] = i == PART_VARIABLE || rng_chance(rng, 1, 2) ? "v1" : NULL;
@@ -89,8 +89,8 @@ static void describe_site(const struct shop_release *r, struct buf *out)
 	buf_add_str(out, r->parts[PART_PAGE] ? "./static:/static:ro, " : "");
 	buf_add_str(out, r->parts[PART_INI] ? "./app.ini:/app.ini, " : "");
 	buf_add_str(out, r->parts[PART_SETTINGS] ? "./conf:/conf]\n" : "]\n");
-	if (r->restarts_always)
-		buf_add_str(out, ">     restart: always\n");
+	if (r->restarts)
+		buf_add_str(out, ">     restart: unless-stopped\n");
 	if (r->has_check)
 		buf_add_str(out, ">     healthcheck: {test: [CMD, check]}\n");
 	if (r->needs_db)
