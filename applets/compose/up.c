@@ -5,6 +5,7 @@
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
 #include "applets/compose/record/homes.h"
+#include "applets/compose/record/leftovers.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/fetched.h"
 #include "applets/compose/steps/legacy.h"
@@ -636,6 +637,7 @@ int up_deploy(struct up *u)
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen && up_is_awaited(u, m, ""))
 			images_warn_of_missing_check(p, m);
+	leftovers_warn(&u->record, how.prunes);
 	neighbours_warn_of_dropped(&u->record);
 	stack = project_chosen_stack(p);
 	if (renames_check(p->cli, &stack, &p->state, how.prunes ? NULL : "--remove-orphans",

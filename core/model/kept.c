@@ -292,6 +292,17 @@ const char *kept_anonymous_name(struct arena *a, const char *service, const char
 	return arena_printf(a, "%s" ANONYMOUS_PART "%.12s", service, hex);
 }
 
+const char *kept_anonymous_owner(struct arena *a, const struct volume *v)
+{
+	const char *part = strstr(v->name, ANONYMOUS_PART);
+
+	if (kept_path(v->name) || (!part && !v->key))
+		return NULL;
+	if (v->key)
+		return arena_str(a, (struct slice){ v->key, strcspn(v->key, ":") });
+	return arena_str(a, (struct slice){ v->name, (size_t)(part - v->name) });
+}
+
 const char *kept_for_slots(struct arena *a, const char *name, uint64_t slot)
 {
 	if (strchr(name, '{'))

@@ -35,8 +35,6 @@ enum { KEPT_LEVEL = 3, KEPT_TOGETHER_LEVEL = 5 };
 	"the container label swarmbox.volume.keep=true keeps it; =false ends this warning"
 /* With the service's name and the target. */
 #define KEPT_VOLUME_WARNING "each new task of %s starts without the data in %s: " KEPT_ADVICE
-/* With the service's name, the source and the target. */
-#define KEPT_DROPPED_WARNING "%s no longer has %s at %s: that data remains"
 
 /* Returns the path in the name of a folder or tie; NULL for any other text, and for NULL. */
 const char *kept_path(const char *name);
@@ -75,6 +73,8 @@ const char *kept_anonymous_key(struct arena *a, const char *service, const char 
 /* Returns a name that depends only on the arguments. */
 const char *kept_anonymous_name(struct arena *a, const char *service, const char *target,
 				int64_t salt);
+/* Returns the name of the service that has had this anonymous volume; NULL for any other volume. */
+const char *kept_anonymous_owner(struct arena *a, const struct volume *v);
 /* Returns a mount's source that gives this slot that volume, and each other slot one of its own. */
 const char *kept_for_slots(struct arena *a, const char *name, uint64_t slot);
 /* Returns the key of the task's volume with this name, or NULL. */

@@ -175,19 +175,6 @@ const char *neighbours_find_home(const struct record *r)
 
 /* ---- data that a member no longer mounts ---- */
 
-static int is_still_mounted(const struct container_spec *c, const struct mount *had)
-{
-	const struct mount *next = kept_find_mount(c, had->target);
-
-	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
-
-		if (slice_of(source).len && record_is_within(had->source, source))
-			return 1;
-	}
-	return next && kept_is_anonymous(had) && kept_is_anonymous(next); /* for `up -V` */
-}
-
 /* Returns 1 for a writable single file that no version and no folder has taken over. */
 static int is_dropped_file(const struct container_spec *c, const struct mount *had)
 {
@@ -236,14 +223,7 @@ static void warn_of_member(const struct record *r, const struct member *m)
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *had = LIST_AT(mounts, struct mount, i);
-		struct slice source = slice_of(had->source);
-		const char *name = arena_str(p->cli->arena, slice_cut(&source, '{'));
-		const struct json *v = neighbours_find_volume(p, name);
 
-		if (v && !had->read_only && !json_get(v, "File") &&
-		    !strings_have(&r->moved, name) && !is_still_mounted(m->container, had))
-			cli_printf(p->cli, CLI_ERR, "warning: " KEPT_DROPPED_WARNING "\n",
-				   m->spec->name, name, had->target);
 		if (is_dropped_file(m->container, had))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: %s no longer has its writable file %s: if a task "

@@ -11,6 +11,7 @@
  *	delivery.c	brings those files, and a checkout's data, to the own folder
  *	earlier.c	knows what earlier releases have brought, for data that was replaced
  *	neighbours.c	finds the host of a member's data, where its new folders belong
+ *	leftovers.c	names the data that the release leaves behind (leftovers.h)
  *	replicas.c	keeps replicas with their named volumes
  *	homes.c		tells the managers what a member needs of its place (homes.h)
  *
@@ -191,7 +192,7 @@ const char *neighbours_find_home(const struct record *r);
 int neighbours_takes_tasks(struct cli *cli, const char *id);
 /* Returns the name of a node that has a volume; else its id. */
 const char *neighbours_host(const struct project *p, const char *node_id);
-/* Names the data that the chosen members have mounted so far, and will not have. */
+/* Names the writable files that the chosen members lose, and their data on different hosts. */
 void neighbours_warn_of_dropped(const struct record *r);
 
 /* ---- replicas.c ---- */

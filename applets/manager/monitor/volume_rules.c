@@ -6,6 +6,7 @@
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/origins.h"
 #include "applets/manager/volumes/facts/users.h"
@@ -261,6 +262,52 @@ static int is_loss_hidden(const struct volume_rules *r, const struct volume *v)
 	return 0;
 }
 
+/* Returns 1 if the stack of a service with that name has services. Both names may contain "_". */
+static int is_stack_deployed(struct arena *a, const struct state *s, const char *service)
+{
+	for (const char *end = strchr(service, '_'); end; end = strchr(end + 1, '_')) {
+		if (revisions_newest(s, arena_printf(a, "%.*s", (int)(end - service), service)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the service has another anonymous volume in v's place, as after `up -V`. Only the
+ * first replica's volume has a key, which tells that place. */
+static int is_renewed(struct arena *a, const struct service *s, const struct volume *v)
+{
+	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct mount *m = LIST_AT(mounts, struct mount, i);
+
+		if (kept_is_anonymous(m) &&
+		    (!v->key ||
+		     strcmp(v->key, kept_anonymous_key(a, s->spec.name, m->target)) == 0))
+			return 1;
+	}
+	return 0;
+}
+
+/* No file names an anonymous volume, so a user may never look for it. After `down`, its replica
+ * finds it again. */
+static void judge_released(const struct volume_rules *r, const struct volume *v)
+{
+	const struct state *s = r->turn->state;
+	struct arena *a = r->turn->arena;
+	const char *name = kept_anonymous_owner(a, v);
+	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
+
+	if (!name || (owner && is_renewed(a, owner, v)) || !is_stack_deployed(a, s, name) ||
+	    volume_use_users(a, s, v->name).count)
+		return;
+	r->found(r->context, HEALTH_NOTICE, "volume-unused",
+		 arena_printf(a,
+			      "%s has left data in an anonymous volume: 'swarmbox volume export %s "
+			      "FILE' saves it, and 'swarmbox volume rm %s' deletes it",
+			      name, v->name, v->name));
+}
+
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 {
 	const struct state *s = r->turn->state;
@@ -291,6 +338,8 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, HEALTH_WARNING, "volume-missing", volume_use_reason(a, s, v));
 	if (v->holders.count > 1 && !volume_is_shared(v) && !question)
 		judge_replicas(r, v);
+	if (v->is_released && home && !home->is_empty)
+		judge_released(r, v);
 	if (v->loss)
 		r->found(r->context, HEALTH_WARNING, "volume-loss", volume_use_loss(a, s, v));
 	if (v->move && v->move->copy.err)

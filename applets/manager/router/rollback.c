@@ -22,6 +22,7 @@
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
+#include "docker/dropped.h"
 #include "docker/image_version.h"
 #include "docker/project_labels.h"
 #include "model/condition.h"
@@ -460,6 +461,45 @@ static int restore_service(struct rollback *x, const struct service *kept)
 	return 0;
 }
 
+static void warn_of_dropped_data(const struct rollback *x)
+{
+	const struct state *state = x->call->turn->state;
+	const struct rollback_change *all = x->changes.items;
+	struct dropped_change change = { 0 };
+	struct strings changed = { 0 };
+
+	for (uint32_t i = 0; i < x->changes.count; i++) {
+		if (all[i].wanted)
+			dropped_add(x->arena, &change.after, &all[i].wanted->spec);
+		if (all[i].now)
+			changed = strings_with(x->arena, &changed, all[i].now->spec.name);
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!slice_is(slice_of(revisions_stack_of(s)), x->target->stack))
+			continue;
+		dropped_add(x->arena, &change.before, &s->spec);
+		if (!strings_have(&changed, s->spec.name))
+			dropped_add(x->arena, &change.after, &s->spec);
+	}
+	for (uint32_t i = 0; i < change.before.count; i++) {
+		const struct list left = dropped_find(
+			x->arena, &change, LIST_AT(&change.before, struct service_spec, i));
+
+		for (uint32_t k = 0; k < left.count; k++) {
+			const struct dropped *d = LIST_AT(&left, struct dropped, k);
+			const int is_kept = state_volume(state, d->name) != NULL;
+
+			/* No import is advised: it would replace the data that returns. */
+			if (is_kept || (d->heir && !kept_is_of_system(d->name)))
+				warnings_add(x->call, "%s. %s", d->fact,
+					     is_kept ? dropped_advise(x->arena, d->name, NULL) :
+						       "Copy it on its host");
+		}
+	}
+}
+
 /* Removals come first: restored services may need their ports. */
 static int plan_rollback(struct rollback *x)
 {
@@ -482,6 +522,7 @@ static int plan_rollback(struct rollback *x)
 		if (restore_service(x, LIST_AT(&x->target->services, struct service, i)) < 0)
 			return -1;
 	json_close_array(&x->parts.w);
+	warn_of_dropped_data(x);
 	return 0;
 }
 

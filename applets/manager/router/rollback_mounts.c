@@ -100,9 +100,6 @@ static int keep_mounted_data(const struct mounts_rollback *x, const struct mount
 	}
 	if (former_spec_has_other_version(has, m))
 		warn_of_late_change(x, has);
-	else
-		warnings_add(x->call, KEPT_DROPPED_WARNING, x->wanted->name, has->source,
-			     has->target);
 	return 0;
 }
 

@@ -120,9 +120,8 @@ void verdicts_names_left_data(struct console *c, const struct shop_release *last
 		if (strstr(line, "warning: ") && strstr(line, store) && strstr(line, "remains"))
 			return;
 	}
-	console_object(c, strcmp(last->db, next->db) != 0 ? FAULT_RENAME_LEAVES_DATA : EXCUSE_NONE,
-		       "no message names the data in %s, which release %d leaves", store,
-		       next->number);
+	console_object(c, EXCUSE_NONE, "no message names the data in %s, which release %d leaves",
+		       store, next->number);
 }
 
 static void find_listed(struct console *c, const char *service, const struct answers *all)

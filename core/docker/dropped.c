@@ -1,0 +1,154 @@
+/* Implements dropped.h. */
+#include "docker/dropped.h"
+#include <string.h>
+#include "docker/template.h"
+#include "model/kept.h"
+#include "model/project.h"
+
+enum { SLOTS_NAMED = 20 }; /* `volume ls` has the volumes of further replicas */
+
+void dropped_add(struct arena *a, struct list *side, const struct service_spec *spec)
+{
+	if (!spec->task_template.container_spec)
+		return;
+	side->items = arena_grow(a, side->items, side->count, sizeof(*spec));
+	*LIST_AT(side, struct service_spec, side->count++) = *spec;
+}
+
+static const struct service_spec *find_on_side(const struct list *side, const char *name)
+{
+	for (uint32_t i = 0; i < side->count; i++) {
+		if (strcmp(LIST_AT(side, struct service_spec, i)->name, name) == 0)
+			return LIST_AT(side, struct service_spec, i);
+	}
+	return NULL;
+}
+
+static int may_have_data(const struct mount *m)
+{
+	return m && !m->read_only && slice_of(m->source).len && !projects_version_of(m->source).len;
+}
+
+/* A folder around the source counts. */
+static int mounts_source(const struct service_spec *s, const char *source)
+{
+	const struct list *mounts = &s->task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const char *own = LIST_AT(mounts, struct mount, i)->source;
+
+		if (slice_is(slice_of(own), source) ||
+		    (kept_path(own) && own[1] && *source == '/' && kept_is_within(source, own)))
+			return 1;
+	}
+	return 0;
+}
+
+static int is_mounted_on_side(const struct list *side, const char *source)
+{
+	for (uint32_t i = 0; i < side->count; i++) {
+		if (mounts_source(LIST_AT(side, struct service_spec, i), source))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns the service's mount at that target if its data is new to the stack, else NULL: an import
+ * must not replace data that is in use. */
+static const struct mount *find_new_mount(const struct dropped_change *change,
+					  const struct service_spec *s, const char *target)
+{
+	const struct mount *m = kept_find_mount(s->task_template.container_spec, target);
+
+	return may_have_data(m) && !is_mounted_on_side(&change->before, m->source) ? m : NULL;
+}
+
+/* Returns the only new service with new data at that target, or NULL. */
+static const struct service_spec *find_renamed(const struct dropped_change *change,
+					       const char *target)
+{
+	const struct service_spec *found = NULL;
+
+	for (uint32_t i = 0; i < change->after.count; i++) {
+		const struct service_spec *s = LIST_AT(&change->after, struct service_spec, i);
+
+		if (find_on_side(&change->before, s->name) || !find_new_mount(change, s, target))
+			continue;
+		if (found)
+			return NULL;
+		found = s;
+	}
+	return found;
+}
+
+/* Returns the name that the mount's data has in a slot. Of the slots that share one name, only the
+ * first gets it; NULL also for a slot that the service lacks. */
+static const char *name_in_slot(struct arena *a, const struct service_spec *s,
+				const struct mount *m, uint64_t slot)
+{
+	static const struct template_node any = { "NODE", "HOST", "OS", "ARCH" };
+	const struct replicated_mode *mode = s->mode.replicated;
+	const struct task t = { .meta.id = "",
+				.service_id = "",
+				.service_name = s->name,
+				.service_labels = s->labels,
+				.slot = slot };
+
+	if (slot > 1 && (!strstr(m->source, SLOT_TEMPLATE) || !mode || !mode->replicas ||
+			 slot > *mode->replicas))
+		return NULL;
+	return template_expand(a, &(struct template_values){ .task = &t, .node = &any }, m->source,
+			       NULL);
+}
+
+const char *dropped_advise(struct arena *a, const char *name, const char *heir)
+{
+	const char *word = volume_argument(a, name);
+
+	if (!heir)
+		return arena_printf(a, "Mount it again, or save it: swarmbox volume export %s FILE",
+				    word);
+	return arena_printf(a,
+			    "To carry it over afterwards: swarmbox volume export %s | swarmbox "
+			    "volume import %s",
+			    word, volume_argument(a, heir));
+}
+
+static void add_if_dropped(struct arena *a, const struct dropped_change *change,
+			   const struct service_spec *former, const struct mount *had,
+			   struct list *all)
+{
+	const struct service_spec *same = find_on_side(&change->after, former->name);
+
+	if (same ? mounts_source(same, had->source) :
+		   is_mounted_on_side(&change->after, had->source))
+		return;
+	const struct service_spec *next = same ? same : find_renamed(change, had->target);
+	const struct mount *heir = next ? find_new_mount(change, next, had->target) : NULL;
+
+	if (same && heir && kept_is_anonymous(had) && kept_is_anonymous(heir))
+		return; /* the user has asked for a new one, with `up -V` */
+	for (uint64_t slot = 1; slot <= SLOTS_NAMED && name_in_slot(a, former, had, slot); slot++) {
+		struct dropped d = { .name = name_in_slot(a, former, had, slot),
+				     .heir = heir ? name_in_slot(a, next, heir, slot) : NULL };
+
+		d.fact = arena_printf(
+			a, "%s %s %s at %s: that data remains", (next ? next : former)->name,
+			next == same ? "no longer has" : "starts without", d.name, had->target);
+		all->items = arena_grow(a, all->items, all->count, sizeof(d));
+		*LIST_AT(all, struct dropped, all->count++) = d;
+	}
+}
+
+struct list dropped_find(struct arena *a, const struct dropped_change *change,
+			 const struct service_spec *former)
+{
+	const struct list *mounts = &former->task_template.container_spec->mounts;
+	struct list all = { 0 };
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		if (may_have_data(LIST_AT(mounts, struct mount, i)))
+			add_if_dropped(a, change, former, LIST_AT(mounts, struct mount, i), &all);
+	}
+	return all;
+}
