@@ -1,37 +1,30 @@
 /* Implements absent_logs.h. */
 #include "applets/cli/absent_logs.h"
+#include "applets/cli/objects.h"
 
 enum { QUERY_MAX = 64 << 10 };
 
-static const struct json *list_for_warning(struct cli *cli, const char *path)
+static struct objects list_selected_tasks(struct cli *cli, const struct strings *filters)
 {
-	struct errmsg ignored = { "" };
-	const struct json *list = NULL;
-
-	return cli_get(cli, cli->arena, path, &list, &ignored) < 0 ? NULL : list;
-}
-
-static const struct json *list_selected_tasks(struct cli *cli, const struct strings *filters)
-{
+	struct objects tasks;
 	struct buf path;
 
 	buf_init(&path, QUERY_MAX);
 	buf_add_str(&path, "/tasks");
 	cli_filters(&path, filters, NULL, NULL);
-	const struct json *tasks = list_for_warning(cli, buf_str(&path));
-
+	/* Without an answer, there is no warning. */
+	(void)objects_list(cli, cli->arena, buf_str(&path), &task_table, &tasks, NULL);
 	buf_done(&path);
 	return tasks;
 }
 
-static int has_container_on(const struct json *tasks, const struct json *node)
+static int has_container_on(const struct objects *tasks, const struct node *n)
 {
-	for (const struct json *t = json_first(tasks); t; t = json_next(t)) {
-		const struct json *container = json_get(json_get(t, "Status"), "ContainerStatus");
+	OBJECTS_EACH(task, t, tasks) {
+		const struct container_status *c = t->status.container_status;
 
-		if (json_string(json_get(container, "ContainerID")).len &&
-		    slice_equal(json_string(json_get(t, "NodeID")),
-				json_string(json_get(node, "ID"))))
+		if (c && slice_of(c->container_id).len &&
+		    slice_is(slice_of(t->node_id), n->meta.id))
 			return 1;
 	}
 	return 0;
@@ -39,23 +32,22 @@ static int has_container_on(const struct json *tasks, const struct json *node)
 
 void absent_logs_warn(struct cli *cli, const struct strings *filters)
 {
-	const struct json *tasks = NULL;
+	struct objects nodes, tasks = { 0 };
 	struct errmsg line = { "" };
 
-	for (const struct json *n = json_first(list_for_warning(cli, "/nodes")); n;
-	     n = json_next(n)) {
-		struct slice name = json_string(json_get(json_get(n, "Description"), "Hostname"));
-
-		if (slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready"))
+	if (objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, NULL) < 0)
+		return;
+	OBJECTS_EACH(node, n, &nodes) {
+		if (n->status.state == NODE_READY)
 			continue;
-		tasks = tasks ? tasks : list_selected_tasks(cli, filters);
-		if (!has_container_on(tasks, n))
+		tasks = tasks.items ? tasks : list_selected_tasks(cli, filters);
+		if (!has_container_on(&tasks, n))
 			continue;
 		/* This replaces control characters in the name. */
 		errmsg_set(&line, 0,
-			   "the logs of the tasks on %.*s are missing: that node is not "
+			   "the logs of the tasks on %s are missing: that node is not "
 			   "ready; see 'swarmbox health'",
-			   SLICE_ARGS(name));
+			   n->description.hostname);
 		cli_printf(cli, CLI_ERR, "warning: %s\n", line.text);
 	}
 }

@@ -1,5 +1,6 @@
 /* Implements global_nodes.h. */
 #include "applets/cli/global_nodes.h"
+#include "applets/cli/objects.h"
 
 static void add_node_id(struct arena *a, struct strings *ids, const char *id)
 {
@@ -7,31 +8,24 @@ static void add_node_id(struct arena *a, struct strings *ids, const char *id)
 	ids->items[ids->count++] = id;
 }
 
-static int is_usable_node(const struct json *node)
-{
-	return slice_is(json_string(json_get(json_get(node, "Status"), "State")), "ready") &&
-	       slice_is(json_string(json_get(json_get(node, "Spec"), "Availability")), "active");
-}
-
 int global_nodes_read(struct cli *cli, struct arena *a, const char *tasks_path,
 		      struct global_nodes *out, struct errmsg *msg)
 {
-	const struct json *nodes = NULL, *tasks = NULL;
-	int err = cli_get(cli, a, "/nodes", &nodes, msg);
+	struct objects nodes, tasks = { 0 };
+	int err = objects_list(cli, a, "/nodes", &node_table, &nodes, msg);
 
 	if (err == 0)
-		err = cli_get(cli, a, tasks_path, &tasks, msg);
+		err = objects_list(cli, a, tasks_path, &task_table, &tasks, msg);
 	if (err < 0)
 		return err;
 	*out = (struct global_nodes){ 0 };
-	for (const struct json *n = json_first(nodes); n; n = json_next(n))
-		if (is_usable_node(n))
-			add_node_id(a, &out->usable, json_text(a, n, "ID"));
-	for (const struct json *t = json_first(tasks); t; t = json_next(t)) {
-		const struct slice desire = json_string(json_get(t, "DesiredState"));
-		const char *node = json_text(a, t, "NodeID");
+	OBJECTS_EACH(node, n, &nodes)
+		if (objects_is_usable(n))
+			add_node_id(a, &out->usable, n->meta.id);
+	OBJECTS_EACH(task, t, &tasks) {
+		const char *node = t->node_id;
 
-		if ((slice_is(desire, "running") || slice_is(desire, "ready")) &&
+		if (node && (t->desired_state == TASK_RUNNING || t->desired_state == TASK_READY) &&
 		    strings_have(&out->usable, node) && !strings_have(&out->occupied, node))
 			add_node_id(a, &out->occupied, node);
 	}

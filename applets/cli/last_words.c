@@ -1,5 +1,6 @@
 /* Implements last_words.h. The text is a program's, so it passes the filter for terminals. */
 #include "applets/cli/last_words.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/wording.h"
 #include "docker/logmux.h"
 #include "model/task.h"
@@ -145,20 +146,18 @@ void last_words_print(struct cli *cli, const char *project, const char *service,
 		      const char *tasks_path, int64_t since_ns)
 {
 	struct arena *a = cli->arena;
-	struct task worst = { 0 }, t;
-	struct errmsg ignored = { "" };
-	const struct json *all;
+	struct task worst = { 0 };
+	struct objects all;
 	int worst_rank = 0;
 
-	if (cli_get(cli, a, tasks_path, &all, &ignored) < 0)
+	if (objects_list(cli, a, tasks_path, &task_table, &all, NULL) < 0)
 		return;
-	for (const struct json *e = json_first(all);
-	     e && model_decode(a, &task_table, MODEL_API, e, &t, &ignored) == 0; e = json_next(e)) {
-		int rank = rank_troubled_task(&t, since_ns);
+	OBJECTS_EACH(task, t, &all) {
+		int rank = rank_troubled_task(t, since_ns);
 
 		if (rank > worst_rank ||
-		    (rank == worst_rank && t.meta.created_at > worst.meta.created_at)) {
-			worst = t;
+		    (rank == worst_rank && t->meta.created_at > worst.meta.created_at)) {
+			worst = *t;
 			worst_rank = rank;
 		}
 	}

@@ -6,7 +6,6 @@
 #include "applets/cli/placement_notes.h"
 #include "applets/cli/waiting.h"
 #include "base/map.h"
-#include "base/timefmt.h"
 #include "model/condition.h"
 #include "model/settings.h"
 
@@ -41,28 +40,33 @@ struct moves {
 static int read_moving_tasks(struct moves *m, const char *key, const char *value, struct task **out)
 {
 	const char *filter = arena_printf(&m->look, "{\"%s\":[\"%s\"]}", key, value);
-	const struct json *all;
-	int n = 0, err = cli_get(m->cli, &m->look, cli_path(&m->look, "/tasks?filters=%s", filter),
-				 &all, &m->msg);
+	struct objects all;
+	int err = objects_list_exact(m->cli, &m->look,
+				     cli_path(&m->look, "/tasks?filters=%s", filter), &task_table,
+				     &all, &m->msg);
 
-	if (err < 0)
-		return err;
-	*out = arena_array(&m->look, json_count(all), sizeof(**out));
-	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e))
-		err = model_decode(&m->look, &task_table, MODEL_API, e, &(*out)[n++], &m->msg);
-	return err < 0 ? err : n;
+	*out = all.items;
+	return err < 0 ? err : (int)all.count;
 }
 
-/* Returns the text at part.key of a service or node; the id if that object cannot be read. */
-static const char *read_object_text(struct moves *m, const char *kind, const char *id,
-				    const char *part, const char *key)
+/* Returns a node. If it cannot be read, it has only the id as its host's name. */
+static struct node read_node(struct moves *m, const char *id)
 {
-	const struct json *object;
+	struct node n;
 
-	if (!id || cli_get(m->cli, &m->look, cli_path(&m->look, "/%s/%s", kind, id), &object,
-			   &m->msg) < 0)
-		return id ? id : "";
-	return arena_str(&m->look, json_string(json_get(json_get(object, part), key)));
+	if (objects_get(m->cli, &m->look, cli_path(&m->look, "/nodes/%s", id), &node_table, &n,
+			NULL) < 0)
+		n.description.hostname = id;
+	return n;
+}
+
+/* Returns the id if the service cannot be read. */
+static const char *read_service_name(struct moves *m, const char *id)
+{
+	struct service s;
+
+	return objects_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", id), &service_table,
+			   &s, NULL) < 0 ? id : s.spec.name;
 }
 
 /* Shows a new task once when it waits, runs or has failed. */
@@ -81,10 +85,10 @@ static void show_new_task(struct moves *m, const struct task *t)
 	m->failed += failed != 0;
 	if (!m->quiet)
 		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%s%.*s\n",
-			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
+			   t->service_id ? read_service_name(m, t->service_id) : "",
 			   (unsigned)t->slot, runs ? "runs" : failed ? "failed" : "waits",
 			   runs || failed || t->node_id ? " on " : "",
-			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
+			   t->node_id ? read_node(m, t->node_id).description.hostname : "",
 			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
 }
 
@@ -196,8 +200,7 @@ static int poll_drained_volumes(struct moves *m, int is_down)
 
 static int poll_drain(struct moves *m)
 {
-	int is_down = strcmp(read_object_text(m, "nodes", m->subject, "Status", "State"),
-			     "down") == 0;
+	int is_down = read_node(m, m->subject).status.state == NODE_DOWN;
 	struct task *old = NULL, *all = NULL;
 	int moving = poll_drained_volumes(m, is_down), n = 0;
 	int count = moving < 0 ? moving : read_moving_tasks(m, "node", m->subject, &old);
@@ -236,22 +239,20 @@ static int poll_drain(struct moves *m)
 
 static int is_leaving_data(struct moves *m)
 {
-	const struct json *swarm;
+	struct cluster swarm;
 
-	return cli_get(m->cli, &m->look, CLI_SWARM, &swarm, &m->msg) == 0 &&
-	       slice_is(json_string(json_get(json_get(json_get(swarm, "Spec"), "Labels"),
-					     VOLUMES_LABEL)), "leave");
+	return objects_get(m->cli, &m->look, CLI_SWARM, &cluster_table, &swarm, NULL) == 0 &&
+	       strcmp(objects_label(&swarm.spec.labels, VOLUMES_LABEL), "leave") == 0;
 }
 
 static void print_needy_services(struct moves *m)
 {
-	const struct json *all = m->needy.count ? placement_notes_read(m->cli) : NULL;
+	const struct objects all = placement_notes_read(m->cli);
 
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		if (strings_have(&m->needy, json_text(&m->look, s, "ID")))
-			cli_printf(m->cli, CLI_ERR, "service %s waits: %s\n",
-				   json_text(&m->look, json_get(s, "Spec"), "Name"),
-				   placement_notes_hold(&m->look, s));
+	OBJECTS_EACH(service, s, &all) {
+		if (strings_have(&m->needy, s->meta.id))
+			cli_printf(m->cli, CLI_ERR, "service %s waits: %s\n", s->spec.name,
+				   placement_notes_hold(&m->look, objects_json(&all, s)));
 	}
 }
 
@@ -264,7 +265,8 @@ static int report_drain(struct moves *m)
 		return 0;
 	if (has_data)
 		node_volumes_print(m->cli, &m->volumes);
-	print_needy_services(m);
+	if (m->needy.count)
+		print_needy_services(m);
 	(void)cli_fail(m->cli, "the node is drained, but services need %s: their tasks %s",
 		       has_data ? "the data on it" : "it",
 		       m->kept ? "run on there until it can move" :
@@ -275,12 +277,10 @@ static int report_drain(struct moves *m)
 int moves_wait_drained(struct cli *cli, const char *node_id)
 {
 	struct moves m = { .cli = cli, .subject = node_id, .copying_ms = cli->now_ms(cli) };
-	const struct json *node;
 	int status;
 
 	arena_init(&m.look);
-	if (cli_get(cli, &m.look, cli_path(&m.look, "/nodes/%s", node_id), &node, &m.msg) == 0)
-		(void)time_parse(json_string(json_get(node, "UpdatedAt")), &m.since_ns); /* or 0 */
+	m.since_ns = read_node(&m, node_id).meta.updated_at;
 	status = wait_for_moves(&m, poll_drain);
 	if (status == 0)
 		status = report_drain(&m);
@@ -292,10 +292,10 @@ int moves_wait_drained(struct cli *cli, const char *node_id)
 
 static int poll_rebalancing(struct moves *m)
 {
-	const struct json *service;
+	struct service service;
 	struct task *all = NULL;
-	int n = cli_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject), &service,
-			&m->msg);
+	int n = objects_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject),
+			    &service_table, &service, &m->msg);
 
 	if (n == 0)
 		n = read_moving_tasks(m, "service", m->subject, &all);
@@ -311,7 +311,7 @@ static int poll_rebalancing(struct moves *m)
 	if (m->failed)
 		return errmsg_set(&m->msg, ERR_IO, "a new task of %s failed, so no further tasks "
 				  "move", m->subject);
-	return json_get(service, "RebalancingSince") != NULL;
+	return service.rebalancing_since != 0;
 }
 
 /* "0 tasks moved" does not say why a project's single service stays. */
@@ -340,7 +340,7 @@ static void explain_single(struct moves *m)
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 {
 	struct moves m = { .cli = cli, .subject = service, .quiet = quiet };
-	const struct json *before = detach ? NULL : placement_notes_read(cli);
+	const struct objects before = detach ? (struct objects){ 0 } : placement_notes_read(cli);
 	struct task *all = NULL;
 	int n, status = 0;
 
@@ -358,7 +358,7 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 	if (status == 0 && !detach && !quiet)
 		explain_single(&m);
 	if (m.arrived)
-		placement_notes_warn_left(cli, before, &(struct strings){ NULL, 0 });
+		placement_notes_warn_left(cli, &before, &(struct strings){ NULL, 0 });
 	arena_done(&m.look);
 	if (status == 0 && detach)
 		cli_printf(cli, CLI_OUT, "%s\n", service);
@@ -372,14 +372,11 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 
 static int poll_wish(struct moves *m)
 {
-	const struct json *object;
 	struct service service;
 	struct task *all = NULL;
-	int n = cli_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject), &object,
-			&m->msg), waits = 0;
+	int n = objects_get_exact(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject),
+				  &service_table, &service, &m->msg), waits = 0;
 
-	if (n == 0)
-		n = model_decode(&m->look, &service_table, MODEL_API, object, &service, &m->msg);
 	if (n == 0)
 		n = read_moving_tasks(m, "service", m->subject, &all);
 	for (int i = 0; i < n; i++) {

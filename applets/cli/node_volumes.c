@@ -1,5 +1,6 @@
 /* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/progress.h"
 #include "base/path.h"
 #include "model/kept.h"
@@ -244,7 +245,8 @@ struct evacuation {
 	const char *node_id;
 	struct strings targets; /* ids of the nodes that take tasks */
 	uint32_t turn; /* index of the target after which the next project begins */
-	const struct json *volumes, *services; /* the volumes of which the node has data */
+	const struct json *volumes; /* of which the node has data */
+	struct objects services;
 	int has_failed; /* a volume that tasks use cannot move */
 	struct errmsg *msg;
 };
@@ -276,14 +278,9 @@ static void add_projects(const struct evacuation *e, const struct json *v, struc
 	if (*own && !json_count(users))
 		*all = strings_with(a, all, own);
 	for (const struct json *u = json_first(users); u; u = json_next(u)) {
-		const struct json *s = json_first(e->services);
+		const struct service *s = objects_find(&e->services, json_text(a, u, "ServiceID"));
+		const char *stack = s ? objects_label(&s->spec.labels, VOLUME_STACK_LABEL) : "";
 		uint64_t slot = 0;
-
-		while (s && !slice_equal(json_string(json_get(s, "ID")),
-					 json_string(json_get(u, "ServiceID"))))
-			s = json_next(s);
-		const char *stack =
-			json_text(a, json_get(json_get(s, "Spec"), "Labels"), VOLUME_STACK_LABEL);
 
 		if (*stack && (json_to_u64(json_get(u, "Slot"), &slot) < 0 || slot <= 1))
 			*all = strings_with(a, all, stack);
@@ -574,19 +571,16 @@ int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	struct evacuation e = { cli, node_id, .turn = 1, .msg = msg };
-	const struct json *nodes = NULL;
-	int err = cli_get(cli, a, "/nodes", &nodes, msg);
+	struct objects nodes;
+	int err = objects_list(cli, a, "/nodes", &node_table, &nodes, msg);
 
 	if (err == 0)
 		err = read_volume_list(cli, a, node_id, &e.volumes, msg);
 	if (err == 0)
-		err = cli_get(cli, a, "/services", &e.services, msg);
-	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
-		if (!slice_is(json_string(json_get(n, "ID")), node_id) &&
-		    slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready") &&
-		    slice_is(json_string(json_get(json_get(n, "Spec"), "Availability")), "active"))
-			e.targets = strings_with(a, &e.targets, json_text(a, n, "ID"));
-	}
+		err = objects_list(cli, a, "/services", &service_table, &e.services, msg);
+	OBJECTS_EACH(node, n, &nodes)
+		if (strcmp(n->meta.id, node_id) != 0 && objects_is_usable(n))
+			e.targets = strings_with(a, &e.targets, n->meta.id);
 	const struct list all = list_leaving_sets(&e);
 
 	for (uint32_t at = 0; at < all.count && err == 0;) {

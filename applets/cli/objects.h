@@ -28,11 +28,11 @@ struct objects {
 
 /* Loops over a struct objects or a struct list: OBJECTS_EACH(node, n, &nodes) */
 #define OBJECTS_EACH(type, x, all) \
-	for (const struct type *x = (all)->items; \
+	for (const struct type *(x) = (all)->items; \
 	     (x) && (x) < LIST_AT(all, const struct type, (all)->count); (x)++)
 
 /* Each sends GET path. Returns 0, or an error of cli_get with msg, which may be NULL. The exact
- * ones also return the errors of objects_check. */
+ * ones also return the errors of objects_check, and then fill *out as the others do. */
 int objects_get(struct cli *cli, struct arena *a, const char *path, const struct table *table,
 		void *out, struct errmsg *msg);
 int objects_get_exact(struct cli *cli, struct arena *a, const char *path, const struct table *table,

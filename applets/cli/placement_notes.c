@@ -3,22 +3,12 @@
 #include "applets/cli/placement_notes.h"
 #include "model/volume.h"
 
-static const char *name_of_service(struct arena *a, const struct json *service)
+static const struct json *placement_of(const struct objects *all, const struct service *s)
 {
-	return json_text(a, json_get(service, "Spec"), "Name");
+	return json_get(objects_json(all, s), PLACEMENT_MEMBER);
 }
 
-static const char *project_of_service(struct arena *a, const struct json *service)
-{
-	return json_text(a, json_get(json_get(service, "Spec"), "Labels"), VOLUME_STACK_LABEL);
-}
-
-static const char *read_placement(struct arena *a, const struct json *service, const char *key)
-{
-	return json_text(a, json_get(service, PLACEMENT_MEMBER), key);
-}
-
-const struct json *placement_notes_read(struct cli *cli)
+struct objects placement_notes_read(struct cli *cli)
 {
 	const struct cli_request r = { .path = "/services?placement=1" };
 	struct errmsg ignored = { "" };
@@ -27,90 +17,90 @@ const struct json *placement_notes_read(struct cli *cli)
 
 	if (cli_call(cli, &r, cli->arena, &answer, &ignored) < 0 ||
 	    cli_parse_shown(cli->arena, answer.body, &all, &ignored) < 0)
-		return NULL;
-	return all;
+		return (struct objects){ 0 };
+	return objects_of(cli->arena, &service_table, all);
 }
 
 const char *placement_notes_hold(struct arena *a, const struct json *service)
 {
-	const char *way_out = read_placement(a, service, "WayOut");
+	const struct json *p = json_get(service, PLACEMENT_MEMBER);
+	const char *way_out = json_text(a, p, "WayOut");
 
-	return arena_printf(a, "%s%s%s", read_placement(a, service, "Hold"), *way_out ? "; " : "",
-			    way_out);
+	return arena_printf(a, "%s%s%s", json_text(a, p, "Hold"), *way_out ? "; " : "", way_out);
 }
 
-int placement_notes_is_needed(struct cli *cli, const struct json *all, const char *node_id)
+int placement_notes_is_needed(const struct objects *all, const char *node_id)
 {
-	const struct json *s = json_first(all);
-
-	while (s && !(json_is_true(json_get(json_get(s, PLACEMENT_MEMBER), "HasNeighbours")) &&
-		      slice_is(slice_of(read_placement(cli->arena, s, "NeededNodeID")), node_id)))
-		s = json_next(s);
-	return s != NULL;
+	OBJECTS_EACH(service, s, all)
+		if (json_is_true(json_get(placement_of(all, s), "HasNeighbours")) &&
+		    slice_is(json_string(json_get(placement_of(all, s), "NeededNodeID")), node_id))
+			return 1;
+	return 0;
 }
 
-static void warn_of_lost_need(struct cli *cli, const struct json *service)
+static void warn_of_lost_need(struct cli *cli, const char *name, const struct json *placement)
 {
 	cli_printf(cli, CLI_ERR,
-		   "warning: service %s has \"%s\": check that this works on its next host\n",
-		   name_of_service(cli->arena, service),
-		   read_placement(cli->arena, service, "HostNeed"));
+		   "warning: service %s has \"%s\": check that this works on its next host\n", name,
+		   json_text(cli->arena, placement, "HostNeed"));
 }
 
-void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,
+void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, const char *node_id,
 				 const struct strings *names)
 {
 	struct arena *a = cli->arena;
 
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		const char *needed = read_placement(a, s, "NeededNodeID");
+	OBJECTS_EACH(service, s, all) {
+		const char *needed = json_text(a, placement_of(all, s), "NeededNodeID");
 
 		if (*needed && (!node_id || slice_is(slice_of(needed), node_id)) &&
-		    (!names || strings_have(names, name_of_service(a, s))))
-			warn_of_lost_need(cli, s);
+		    (!names || strings_have(names, s->spec.name)))
+			warn_of_lost_need(cli, s->spec.name, placement_of(all, s));
 	}
 }
 
-/* was, is: one service, before and after a move. */
-static void warn_of_move(struct cli *cli, const struct json *was, const struct json *is,
-			 const struct strings *told)
+/* was, is: the service's placement before and after a move. */
+static void warn_of_move(struct cli *cli, const char *name, const struct json *was,
+			 const struct json *is, const struct strings *told)
 {
 	struct arena *a = cli->arena;
-	const struct slice needed = slice_of(read_placement(a, was, "NeededNodeID"));
-	const char *left = read_placement(a, is, "LeftBehind");
+	const struct slice needed = slice_of(json_text(a, was, "NeededNodeID"));
+	const char *left = json_text(a, is, "LeftBehind");
 
-	if (*left && !*read_placement(a, was, "LeftBehind"))
-		cli_printf(cli, CLI_ERR, "warning: service %s cannot follow, and waits: %s\n",
-			   name_of_service(a, is), left);
-	else if (needed.len && !strings_have(told, name_of_service(a, was)) &&
-		 !slice_is(needed, read_placement(a, is, "NeededNodeID")))
-		warn_of_lost_need(cli, was);
+	if (*left && !*json_text(a, was, "LeftBehind"))
+		cli_printf(cli, CLI_ERR, "warning: service %s cannot follow, and waits: %s\n", name,
+			   left);
+	else if (needed.len && !strings_have(told, name) &&
+		 !slice_is(needed, json_text(a, is, "NeededNodeID")))
+		warn_of_lost_need(cli, name, was);
 }
 
-void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told)
+void placement_notes_warn_left(struct cli *cli, const struct objects *all,
+			       const struct strings *told)
 {
-	const struct json *now = placement_notes_read(cli);
+	const struct objects now = placement_notes_read(cli);
 
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		for (const struct json *n = json_first(now); n; n = json_next(n)) {
-			if (slice_equal(json_string(json_get(n, "ID")),
-					json_string(json_get(s, "ID"))))
-				warn_of_move(cli, s, n, told);
-		}
+	OBJECTS_EACH(service, s, all) {
+		const struct service *n = objects_find(&now, s->meta.id);
+
+		if (n)
+			warn_of_move(cli, s->spec.name, placement_of(all, s), placement_of(&now, n),
+				     told);
 	}
 }
 
-static void name_away_of_project(struct cli *cli, const struct json *all, const char *project)
+static void name_away_of_project(struct cli *cli, const struct objects *all, const char *project)
 {
 	struct arena *a = cli->arena;
 	const char *away = "", *home = "";
 
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		if (!json_is_true(json_get(json_get(s, PLACEMENT_MEMBER), "Away")) ||
-		    !slice_is(slice_of(project), project_of_service(a, s)))
+	OBJECTS_EACH(service, s, all) {
+		if (!json_is_true(json_get(placement_of(all, s), "Away")) ||
+		    !slice_is(slice_of(project),
+			      objects_label(&s->spec.labels, VOLUME_STACK_LABEL)))
 			continue;
-		away = arena_printf(a, "%s %s", away, name_of_service(a, s));
-		home = read_placement(a, s, "Home");
+		away = arena_printf(a, "%s %s", away, s->spec.name);
+		home = json_text(a, placement_of(all, s), "Home");
 	}
 	if (*away)
 		cli_printf(cli, CLI_ERR,
@@ -121,16 +111,16 @@ static void name_away_of_project(struct cli *cli, const struct json *all, const 
 
 void placement_notes_name_away(struct cli *cli, const struct strings *names)
 {
-	const struct json *all = placement_notes_read(cli);
+	const struct objects all = placement_notes_read(cli);
 	struct arena *a = cli->arena;
 	struct strings projects = { 0 };
 
-	for (const struct json *s = json_first(all); s; s = json_next(s)) {
-		const char *project = project_of_service(a, s);
+	OBJECTS_EACH(service, s, &all) {
+		const char *project = objects_label(&s->spec.labels, VOLUME_STACK_LABEL);
 
-		if (!strings_have(names, name_of_service(a, s)) || strings_have(&projects, project))
+		if (!strings_have(names, s->spec.name) || strings_have(&projects, project))
 			continue;
 		projects = strings_with(a, &projects, project);
-		name_away_of_project(cli, all, project);
+		name_away_of_project(cli, &all, project);
 	}
 }

@@ -7,23 +7,25 @@
 #ifndef SB_APPLETS_CLI_PLACEMENT_NOTES_H
 #define SB_APPLETS_CLI_PLACEMENT_NOTES_H
 #include "applets/cli/cli.h"
+#include "applets/cli/objects.h"
 
 #define PLACEMENT_MEMBER "SwarmboxPlacement"
 
-/* Returns all services with their placement, ready to print, in the command's arena. Returns NULL
+/* Returns all services with their placement, ready to print, in the command's arena. Returns none
  * if the managers do not answer: the command's own request then has the error. */
-const struct json *placement_notes_read(struct cli *cli);
+struct objects placement_notes_read(struct cli *cli);
 /* Returns "Hold; WayOut" of a service, in a; "" without the member. */
 const char *placement_notes_hold(struct arena *a, const struct json *service);
 /* Returns 1 if a neighbour of other services needs that node. */
-int placement_notes_is_needed(struct cli *cli, const struct json *all, const char *node_id);
+int placement_notes_is_needed(const struct objects *all, const char *node_id);
 /* Warns of each need that a node meets and that a service now loses. all: from before the change.
  * node_id NULL: any node. names: the services that leave; NULL: all. */
-void placement_notes_warn_lifted(struct cli *cli, const struct json *all, const char *node_id,
+void placement_notes_warn_lifted(struct cli *cli, const struct objects *all, const char *node_id,
 				 const struct strings *names);
 /* Warns of each need whose service has left its node since `all` was read, and of each service that
  * could not follow its neighbour. told: the names of the services that have had their warning. */
-void placement_notes_warn_left(struct cli *cli, const struct json *all, const struct strings *told);
+void placement_notes_warn_left(struct cli *cli, const struct objects *all,
+			       const struct strings *told);
 /* Names the command that brings the other services of these services' projects home. */
 void placement_notes_name_away(struct cli *cli, const struct strings *names);
 #endif

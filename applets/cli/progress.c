@@ -168,40 +168,31 @@ struct waits {
 	unsigned lines;			/* of the terminal, that are drawn again after a change */
 };
 
-static int64_t updated_at(struct arena *a, const struct json *service)
-{
-	struct errmsg ignored = { "" };
-	struct service s;
-
-	return model_decode(a, &service_table, MODEL_API, service, &s, &ignored) < 0 ? 0 :
-		s.meta.updated_at;
-}
-
 static int read_progress(struct waits *w, struct wait *s, const char *tasks_path,
 			 struct progress *now, struct errmsg *msg)
 {
-	const struct json *service, *tasks;
+	struct progress_look look = { 0 };
 	struct global_nodes nodes;
 	int err;
 
 	arena_reset(&w->look);
-	err = cli_get(w->cli, &w->look, s->service_path, &service, msg);
+	err = objects_get_exact(w->cli, &w->look, s->service_path, &service_table, &look.service,
+				msg);
 	if (err == 0)
-		err = cli_get(w->cli, &w->look, tasks_path, &tasks, msg);
+		err = objects_list_exact(w->cli, &w->look, tasks_path, &task_table, &look.tasks,
+					 msg);
 	if (err < 0)
 		return err;
-	const struct json *mode = json_get(json_get(service, "Spec"), "Mode");
-
-	s->is_global = json_get(mode, "Global") || json_get(mode, "GlobalJob");
+	s->is_global = look.service.spec.mode.global || look.service.spec.mode.global_job;
 	if (s->is_global)
 		err = global_nodes_read(w->cli, &w->look, s->all_tasks_path, &nodes, msg);
 	if (err < 0)
 		return err;
 	if (!s->since_ns)
-		s->since_ns = updated_at(&w->look, service);
-	const struct progress_look look = { service, tasks, s->is_global ? &nodes : NULL };
-
-	return progress_sum(&w->look, &look, s->since_ns, now, msg);
+		s->since_ns = look.service.meta.updated_at;
+	look.nodes = s->is_global ? &nodes : NULL;
+	progress_sum(&w->look, &look, s->since_ns, now);
+	return 0;
 }
 
 /* Counts failures over time: the swarm may keep only one ended task of each slot. */

@@ -1,6 +1,7 @@
 /* progress.h - waits until services run as requested. Pure. */
 #ifndef SB_APPLETS_CLI_PROGRESS_H
 #define SB_APPLETS_CLI_PROGRESS_H
+#include "applets/cli/objects.h"
 #include "applets/cli/waiting.h"
 #include "model/condition.h"
 
@@ -40,24 +41,17 @@ struct progress {
 	int64_t failed_ns;		/* when the newest of them failed */
 };
 
-/*
- * Computes the progress. service: the API's object. tasks: its tasks of the newest spec (filter
- * _up-to-date). since_ns: when the service was changed; earlier failures do not count. 0, or an
- * error of model_decode with msg.
- */
-int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
-		  int64_t since_ns, struct progress *out, struct errmsg *msg);
-
 struct global_nodes;
 /* The answers of one look at a service. */
 struct progress_look {
-	const struct json *service, *tasks;
+	struct service service;
+	struct objects tasks;	/* of its newest spec (filter _up-to-date) */
 	const struct global_nodes *nodes;	/* NULL unless the service is global */
 };
 
-/* As progress_read, with the nodes of a global service. */
-int progress_sum(struct arena *a, const struct progress_look *look, int64_t since_ns,
-		 struct progress *out, struct errmsg *msg);
+/* Computes the progress. since_ns: when the service was changed; earlier failures do not count. */
+void progress_sum(struct arena *a, const struct progress_look *look, int64_t since_ns,
+		  struct progress *out);
 /* Copies the first line of a text, which may be NULL. */
 void progress_copy_line(char out[ERRMSG_MAX], const char *text);
 /* Returns the path for a service's tasks; newest: only those of its newest spec. */

@@ -118,28 +118,19 @@ static void count_global_nodes(const struct conditions *all, const struct global
 	out->begun = begun;
 }
 
-int progress_sum(struct arena *a, const struct progress_look *look, int64_t since_ns,
-		 struct progress *out, struct errmsg *msg)
+void progress_sum(struct arena *a, const struct progress_look *look, int64_t since_ns,
+		  struct progress *out)
 {
-	const struct json *tasks = look->tasks;
+	const struct service s = look->service;
 	struct conditions all;
-	struct service s;
-	int err = model_decode(a, &service_table, MODEL_API, look->service, &s, msg);
 
 	memset(out, 0, sizeof(*out));
-	if (err < 0)
-		return err;
 	if (s.spec.task_template.container_spec)
 		out->is_one_off =
 			settings_of_container(s.spec.task_template.container_spec).is_one_off;
-	condition_init(&all, a, &s, json_count(tasks), since_ns);
-	for (const struct json *e = json_first(tasks); e; e = json_next(e)) {
-		struct task *t = arena_new(a, sizeof(*t));
-
-		err = model_decode(a, &task_table, MODEL_API, e, t, msg);
-		if (err < 0)
-			return err;
-		if (json_get(e, "AwaitedNode"))
+	condition_init(&all, a, &s, look->tasks.count, since_ns);
+	OBJECTS_EACH(task, t, &look->tasks) {
+		if (json_get(objects_json(&look->tasks, t), "AwaitedNode"))
 			out->deferred++;
 		else
 			condition_add(&all, t);
@@ -167,11 +158,4 @@ int progress_sum(struct arena *a, const struct progress_look *look, int64_t sinc
 	if (s.spec.task_template.container_spec)
 		progress_copy_line(out->image, s.spec.task_template.container_spec->image);
 	out->deadline_ms = (uint64_t)(settings_of_service(&s.spec).deadline_ns / MS_NS);
-	return 0;
-}
-
-int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
-		  int64_t since_ns, struct progress *out, struct errmsg *msg)
-{
-	return progress_sum(a, &(struct progress_look){ service, tasks, NULL }, since_ns, out, msg);
 }

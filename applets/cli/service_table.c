@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "applets/cli/service_table.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/task_table.h"
 #include "model/service.h"
 #include "model/settings.h"
@@ -19,9 +20,8 @@ struct line {
 static int compare_service_lines(const void *a, const void *b)
 {
 	const struct line *x = a, *y = b;
-	const char *left = x->service.spec.name, *right = y->service.spec.name;
 
-	return rows_compare_names(left ? left : "", right ? right : "");
+	return rows_compare_names(x->service.spec.name, y->service.spec.name);
 }
 
 /* Returns "replicated", "global", "replicated job" or "global job". */
@@ -63,60 +63,45 @@ static void fill_service_row(struct arena *a, const struct line *l, const struct
 	const struct container_spec *c = s->spec.task_template.container_spec;
 
 	row[0] = rows_id(a, s->meta.id, o->no_trunc);
-	row[1] = s->spec.name ? s->spec.name : "";
+	row[1] = s->spec.name;
 	row[2] = service_mode_words(&s->spec.mode);
 	row[3] = replicas_text(a, l);
 	row[4] = task_table_image(a, c ? c->image : NULL, o->no_trunc);
 	row[5] = task_table_ports(a, &s->endpoint.ports, 0);
 }
 
-static int decode_service_line(struct arena *a, const struct json *from, struct line *l,
-			       struct errmsg *msg)
+static uint64_t read_task_count(const struct json *service, const char *key)
 {
-	const struct json *status = json_get(from, "ServiceStatus");
-	int err = model_decode(a, &service_table, MODEL_API, from, &l->service, msg);
+	uint64_t n;
 
-	if (err < 0)
-		return err;
-	if (json_to_u64(json_get(status, "RunningTasks"), &l->running) < 0)
-		l->running = 0;
-	if (json_to_u64(json_get(status, "DesiredTasks"), &l->desired) < 0)
-		l->desired = 0;
-	if (json_to_u64(json_get(status, "CompletedTasks"), &l->completed) < 0)
-		l->completed = 0;
-	return 0;
+	return json_to_u64(json_get(json_get(service, "ServiceStatus"), key), &n) < 0 ? 0 : n;
 }
 
-/* Writes the API's array of services (requested with status=true), sorted by name. 0, or an error
- * of model_decode or rows_form with msg. */
-static int service_table_write(struct arena *a, const struct json *services,
-			       const struct rows_options *o, struct buf *out, struct errmsg *msg)
+/* Writes the services (requested with status=true), sorted by name. */
+static void service_table_write(struct arena *a, const struct objects *services,
+				const struct rows_options *o, enum rows_form form, struct buf *out)
 {
-	struct line *lines = arena_array(a, json_count(services) + 1, sizeof(*lines));
-	enum rows_form form;
+	struct line *lines = arena_array(a, services->count + 1, sizeof(*lines));
 	struct rows rows;
 	size_t n = 0;
-	int err = rows_form(o, &form, msg);
 
-	if (err < 0)
-		return err;
-	for (const struct json *e = json_first(services); e; e = json_next(e), n++) {
-		err = decode_service_line(a, e, &lines[n], msg);
-		if (err < 0)
-			return err;
+	OBJECTS_EACH(service, s, services) {
+		const struct json *e = objects_json(services, s);
+
+		lines[n++] = (struct line){ *s, read_task_count(e, "RunningTasks"),
+			read_task_count(e, "DesiredTasks"), read_task_count(e, "CompletedTasks") };
 	}
 	qsort(lines, n, sizeof(*lines), compare_service_lines);
 	rows_init(&rows, a, columns, COLUMNS);
 	for (size_t i = 0; i < n; i++)
 		fill_service_row(a, &lines[i], o, rows_add(&rows));
 	rows_write(&rows, form, out);
-	return 0;
 }
 
 int service_table_print(struct cli *cli, const char *path, const struct rows_options *o,
 			const char *empty)
 {
-	const struct json *services;
+	struct objects services;
 	struct errmsg msg = { "" };
 	enum rows_form form;
 	struct buf out;
@@ -124,16 +109,15 @@ int service_table_print(struct cli *cli, const char *path, const struct rows_opt
 
 	if (rows_form(o, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (cli_get(cli, cli->arena, path, &services, &msg) < 0)
+	if (objects_list_exact(cli, cli->arena, path, &service_table, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (empty && form == ROWS_TABLE && json_count(services) == 0) {
+	if (empty && form == ROWS_TABLE && services.count == 0) {
 		cli_printf(cli, CLI_ERR, "%s", empty);
 		return 0;
 	}
 	buf_init(&out, CLI_TEXT_MAX);
-	err = service_table_write(cli->arena, services, o, &out, &msg);
-	if (err == 0)
-		err = rows_finish(o, cli->arena, &out, &msg);
+	service_table_write(cli->arena, &services, o, form, &out);
+	err = rows_finish(o, cli->arena, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
 	return err < 0 ? cli_failed(cli, &msg) : 0;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/cli/task_table.h"
+#include "applets/cli/objects.h"
 #include "base/ascii.h"
 #include "docker/image_version.h"
 #include "model/condition.h"
@@ -23,9 +24,8 @@ static const struct column columns[] = {
 enum { COPY_COLUMN = 8, RESTARTS_COLUMN, EXIT_COLUMN, VERSION_COLUMN, COLUMNS };
 
 struct tasklist {
-	const struct json *tasks;	/* the API's arrays */
-	const struct json *services;	/* for names; NULL: ids */
-	const struct json *nodes;	/* for host names; NULL: ids */
+	struct objects tasks;
+	struct objects services, nodes;	/* for names; empty: ids */
 	int64_t now_ns;			/* Unix time */
 };
 
@@ -35,43 +35,25 @@ struct line {
 	const char *node;
 };
 
-/* Returns the member at a path of keys, from the element whose ID is id, or NULL. */
-static const char *find_name(struct arena *a, const struct json *array, const char *id,
-			     const char *outer, const char *inner)
+static const char *service_name(const struct tasklist *list, const char *id)
 {
-	for (const struct json *e = json_first(array); e; e = json_next(e)) {
-		struct slice name;
+	const struct service *s = objects_find(&list->services, id);
 
-		if (!slice_is(json_string(json_get(e, "ID")), id))
-			continue;
-		name = json_string(json_get(json_get(e, outer), inner));
-		return name.len ? arena_str(a, name) : NULL;
-	}
-	return NULL;
+	return s && *s->spec.name ? s->spec.name : id ? id : "";
 }
 
-static const char *service_name(struct arena *a, const struct tasklist *list, const char *id)
+static const char *node_name(const struct tasklist *list, const char *id)
 {
-	const char *name = id ? find_name(a, list->services, id, "Spec", "Name") : NULL;
+	const struct node *n = objects_find(&list->nodes, id);
 
-	return name ? name : id ? id : "";
-}
-
-static const char *node_name(struct arena *a, const struct tasklist *list, const char *id)
-{
-	const char *name;
-
-	if (!id)
-		return "";
-	name = find_name(a, list->nodes, id, "Spec", "Name");
-	if (!name)
-		name = find_name(a, list->nodes, id, "Description", "Hostname");
-	return name ? name : id;
+	if (n && slice_of(n->spec.name).len)
+		return n->spec.name;
+	return n && *n->description.hostname ? n->description.hostname : id ? id : "";
 }
 
 static const char *slot_name(struct arena *a, const struct tasklist *list, const struct task *t)
 {
-	const char *service = service_name(a, list, t->service_id);
+	const char *service = service_name(list, t->service_id);
 
 	if (t->slot)
 		return arena_printf(a, "%s.%llu", service, (unsigned long long)t->slot);
@@ -209,7 +191,7 @@ static const char *copy_cell(struct arena *a, const struct tasklist *list,
 			     const struct volume_copy *c)
 {
 	return c->restores ? "restoring" : !c->copied_at ? "none" :
-	       arena_printf(a, "on %s, %s", node_name(a, list, c->peer),
+	       arena_printf(a, "on %s, %s", node_name(list, c->peer),
 			    rows_ago(a, c->copied_at, list->now_ns));
 }
 
@@ -256,33 +238,25 @@ static void note_waiting_tasks(const struct line *lines, size_t n, struct buf *n
 	}
 }
 
-/* Writes the list in the form that o requests: sorted by name, the newest task of a slot first. 0,
- * or an error of model_decode or rows_form with msg. notes: for stderr. */
-static int task_table_write(struct arena *a, const struct tasklist *list,
-			    const struct rows_options *o, struct buf *out, struct buf *notes,
-			    struct errmsg *msg)
+/* Writes the list, sorted by name, the newest task of a slot first. notes: for stderr. */
+static void task_table_write(struct arena *a, const struct tasklist *list,
+			     const struct rows_options *o, enum rows_form form, struct buf *out,
+			     struct buf *notes)
 {
-	size_t count = json_count(list->tasks), n = 0;
-	struct line *lines = arena_array(a, count + 1, sizeof(*lines));
-	enum rows_form form;
+	struct line *lines = arena_array(a, list->tasks.count + 1, sizeof(*lines));
+	size_t n = 0;
 	struct rows rows;
 	struct column shown[COLUMNS];
 	unsigned chosen[COLUMNS], width = 0;
 	struct labels seen = { NULL, 0 };
 	int has_copy = 0, has_run = 0, is_mixed = 0;
-	int err = rows_form(o, &form, msg);
 
-	if (err < 0)
-		return err;
-	for (const struct json *e = json_first(list->tasks); e; e = json_next(e), n++) {
-		err = model_decode(a, &task_table, MODEL_API, e, &lines[n].task, msg);
-		if (err < 0)
-			return err;
-		lines[n].name = slot_name(a, list, &lines[n].task);
-		lines[n].node = node_name(a, list, lines[n].task.node_id);
-		is_mixed |= task_table_note_version(a, &seen, lines[n].task.spec.container_spec);
-		has_copy |= lines[n].task.copy != NULL;
-		has_run |= in_place_is_set(&lines[n].task.spec) || lines[n].task.status.run;
+	OBJECTS_EACH(task, t, &list->tasks) {
+		lines[n++] =
+			(struct line){ *t, slot_name(a, list, t), node_name(list, t->node_id) };
+		is_mixed |= task_table_note_version(a, &seen, t->spec.container_spec);
+		has_copy |= t->copy != NULL;
+		has_run |= in_place_is_set(&t->spec) || t->status.run;
 	}
 	for (unsigned k = 0; k < COLUMNS; k++) {
 		if (k < COPY_COLUMN ||
@@ -306,12 +280,12 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 	rows_write(&rows, form, out);
 	if (form == ROWS_TABLE && o->no_trunc <= 0)
 		note_waiting_tasks(lines, n, notes);
-	return 0;
 }
 
 int task_table_print(struct cli *cli, const char *path, const struct rows_options *o,
 		     const char *empty)
 {
+	struct arena *a = cli->arena;
 	struct tasklist list = { .now_ns = cli->wall_ns(cli) };
 	struct errmsg msg = { "" };
 	enum rows_form form;
@@ -320,23 +294,22 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 
 	if (rows_form(o, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	err = cli_get(cli, cli->arena, path, &list.tasks, &msg);
-	if (err == 0 && o->no_resolve <= 0 && form != ROWS_QUIET && json_count(list.tasks)) {
-		err = cli_get(cli, cli->arena, "/services", &list.services, &msg);
+	err = objects_list_exact(cli, a, path, &task_table, &list.tasks, &msg);
+	if (err == 0 && o->no_resolve <= 0 && form != ROWS_QUIET && list.tasks.count) {
+		err = objects_list(cli, a, "/services", &service_table, &list.services, &msg);
 		if (err == 0)
-			err = cli_get(cli, cli->arena, "/nodes", &list.nodes, &msg);
+			err = objects_list(cli, a, "/nodes", &node_table, &list.nodes, &msg);
 	}
 	if (err < 0)
 		return cli_failed(cli, &msg);
-	if (empty && form == ROWS_TABLE && json_count(list.tasks) == 0) {
+	if (empty && form == ROWS_TABLE && list.tasks.count == 0) {
 		cli_printf(cli, CLI_ERR, "%s", empty);
 		return 0;
 	}
 	buf_init(&out, CLI_TEXT_MAX);
 	buf_init(&notes, CLI_TEXT_MAX);
-	err = task_table_write(cli->arena, &list, o, &out, &notes, &msg);
-	if (err == 0)
-		err = rows_finish(o, cli->arena, &out, &msg);
+	task_table_write(a, &list, o, form, &out, &notes);
+	err = rows_finish(o, a, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
 	if (notes.len)
 		cli_write(cli, CLI_ERR, &notes);

@@ -1,5 +1,6 @@
 /* `swarmbox network doctor`: every node checks its connections to the others. Says in words what
  * they have found, or what `swarmbox doctor` has, and what to do. */
+#include "applets/cli/objects.h"
 #include "applets/network/network.h"
 #include "base/map.h"
 #include "model/problem_causes.h"
@@ -8,34 +9,29 @@ static const struct column columns[] = {
 	{ "NODE", "Node" }, { "PROBLEM", "Problem" }, { "WHAT TO DO", "Advice" },
 };
 
-struct checkup {
+struct findings {
 	struct cli *cli;
-	const struct json *nodes;	/* NULL: only this host was checked */
+	struct objects nodes;		/* zeroed: only this host was checked */
 	struct rows rows;
 	struct map answered;		/* id of a node -> its struct problems, without details */
 	struct map shown;		/* a check may find what the node knew already */
 };
 
 /* Returns the node with that id, or NULL. */
-static const struct json *find_checked_node(const struct checkup *c, struct slice id)
+static const struct node *find_checked_node(const struct findings *c, struct slice id)
 {
-	const struct json *node = json_first(c->nodes);
-
-	while (node && !slice_equal(json_string(json_get(node, "ID")), id))
-		node = json_next(node);
-	return node;
+	return objects_find(&c->nodes, arena_str(c->cli->arena, id));
 }
 
-static const char *host_of_id(const struct checkup *c, struct slice id)
+static const char *host_of_id(const struct findings *c, struct slice id)
 {
-	const struct json *node = find_checked_node(c, id);
+	const struct node *node = find_checked_node(c, id);
 
-	return node ? json_text(c->cli->arena, json_get(node, "Description"), "Hostname") :
-		      arena_str(c->cli->arena, id);
+	return node ? node->description.hostname : arena_str(c->cli->arena, id);
 }
 
 /* rest: of the problem's line, after its kind. */
-static void add_finding(struct checkup *c, const char *host, struct slice kind, struct slice rest)
+static void add_finding(struct findings *c, const char *host, struct slice kind, struct slice rest)
 {
 	struct arena *a = c->cli->arena;
 	const struct problem_words *words = problem_words(arena_str(a, kind));
@@ -52,7 +48,7 @@ static void add_finding(struct checkup *c, const char *host, struct slice kind, 
 	row[2] = problem_fill(a, words->remedy, subject, detail);
 }
 
-static void note_problem_kind(struct checkup *c, struct slice line)
+static void note_problem_kind(struct findings *c, struct slice line)
 {
 	struct slice id = slice_cut(&line, ' '), kind = slice_cut(&line, ' ');
 	struct problems *kinds = map_get(&c->answered, id);
@@ -68,7 +64,7 @@ static void note_problem_kind(struct checkup *c, struct slice line)
 
 /* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'
  * findings about it say nothing new. */
-static void read_findings(struct checkup *c, struct slice lines)
+static void read_findings(struct findings *c, struct slice lines)
 {
 	struct slice rest = lines;
 
@@ -91,16 +87,14 @@ static void read_findings(struct checkup *c, struct slice lines)
 		if (!find_checked_node(c, subject) || map_find(&c->answered, subject))
 			add_finding(c, host_of_id(c, id), check, detail);
 	}
-	for (const struct json *node = json_first(c->nodes); node; node = json_next(node)) {
-		struct slice id = json_string(json_get(node, "ID"));
-
-		if (!map_find(&c->answered, id))
-			add_finding(c, host_of_id(c, id), SLICE("down"),
-				    json_string(json_get(json_get(node, "Status"), "State")));
+	OBJECTS_EACH(node, n, &c->nodes) {
+		if (!map_find(&c->answered, slice_of(n->meta.id)))
+			add_finding(c, n->description.hostname, SLICE("down"),
+				    slice_of(node_state_names[n->status.state]));
 	}
 }
 
-static void read_own_findings(struct checkup *c, struct slice lines)
+static void read_own_findings(struct findings *c, struct slice lines)
 {
 	struct arena *a = c->cli->arena;
 	struct problems own = { .changes = 0 };
@@ -117,7 +111,7 @@ static void read_own_findings(struct checkup *c, struct slice lines)
 	problems_done(&own);
 }
 
-static void write_findings(const struct checkup *c, struct buf *out)
+static void write_findings(const struct findings *c, struct buf *out)
 {
 	for (uint32_t i = 0; i < c->rows.count; i++) {
 		const char **row = &c->rows.cells[i * 3];
@@ -133,7 +127,7 @@ static void write_findings(const struct checkup *c, struct buf *out)
 		}
 		buf_add_char(out, '\n');
 	}
-	if (c->nodes)
+	if (c->nodes.items)
 		buf_printf(out, "%zu nodes", c->answered.count);
 	else
 		buf_add_str(out, "Engine, folders, disk, memory, clock and kernel");
@@ -142,7 +136,7 @@ static void write_findings(const struct checkup *c, struct buf *out)
 }
 
 /* Prints what the lines say, and returns the exit status. */
-static int print_checkup(struct checkup *c, struct slice lines)
+static int print_checkup(struct findings *c, struct slice lines)
 {
 	struct cli *cli = c->cli;
 	struct errmsg msg = { "" };
@@ -154,7 +148,7 @@ static int print_checkup(struct checkup *c, struct slice lines)
 		return cli_failed(cli, &msg);
 	rows_init(&c->rows, cli->arena, columns, sizeof(columns) / sizeof(columns[0]));
 	map_init(&c->answered);
-	(c->nodes ? read_findings : read_own_findings)(c, lines);
+	(c->nodes.items ? read_findings : read_own_findings)(c, lines);
 	buf_init(&out, CLI_TEXT_MAX);
 	if (form == ROWS_TABLE)
 		write_findings(c, &out);
@@ -173,17 +167,17 @@ static int print_checkup(struct checkup *c, struct slice lines)
 
 int network_doctor_host(struct cli *cli, struct slice lines)
 {
-	return print_checkup(&(struct checkup){ .cli = cli }, lines);
+	return print_checkup(&(struct findings){ .cli = cli }, lines);
 }
 
 int network_doctor(struct cli *cli)
 {
 	struct cli_request check = { .path = "/swarm/check" };
-	struct checkup c = { .cli = cli };
+	struct findings c = { .cli = cli };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
 
-	if (cli_get(cli, cli->arena, "/nodes", &c.nodes, &msg) < 0 ||
+	if (objects_list(cli, cli->arena, "/nodes", &node_table, &c.nodes, &msg) < 0 ||
 	    cli_call(cli, &check, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return print_checkup(&c, answer.body);

@@ -24,11 +24,11 @@ static void print_node_labels(struct buf *out, const struct labels *l)
 		buf_printf(out, " - %s=%s\n", l->items[i].key, l->items[i].value);
 }
 
-static void put_tls(struct buf *out, const struct json *tls)
+static void put_tls(struct buf *out, const struct tls_info *tls)
 {
-	struct slice root = slice_trim(json_string(json_get(tls, "TrustRoot")));
-	struct slice subject = json_string(json_get(tls, "CertIssuerSubject"));
-	struct slice key = json_string(json_get(tls, "CertIssuerPublicKey"));
+	struct slice root = slice_trim(slice_of(tls->trust_root));
+	struct slice subject = slice_of(tls->cert_issuer_subject);
+	struct slice key = slice_of(tls->cert_issuer_public_key);
 
 	if (!root.len && !subject.len && !key.len)
 		return;
@@ -76,7 +76,7 @@ static int print_node(struct cli *cli, const struct json *object, struct buf *ou
 		buf_printf(out, "Swarmbox Version:\t%s\n", d->swarmbox_version);
 	if (d->level)
 		buf_printf(out, "Swarmbox Level:\t\t%u\n", level_of_number(d->level));
-	put_tls(out, json_get(json_get(object, "Description"), "TLSInfo"));
+	put_tls(out, &d->tls_info);
 	return 0;
 }
 

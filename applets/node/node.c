@@ -71,8 +71,7 @@ static int has_mixed_versions(const struct node *all, size_t n)
 static int compare_nodes(const void *a, const void *b)
 {
 	const struct node *x = a, *y = b;
-	const char *left = x->description.hostname, *right = y->description.hostname;
-	int order = rows_compare_names(left ? left : "", right ? right : "");
+	int order = rows_compare_names(x->description.hostname, y->description.hostname);
 
 	return order ? order : slice_compare(slice_of(x->meta.id), slice_of(y->meta.id));
 }
@@ -80,14 +79,13 @@ static int compare_nodes(const void *a, const void *b)
 static int write_node_list(struct cli *cli, const struct json *array, enum rows_form form,
 			   struct buf *out, struct errmsg *msg)
 {
-	struct node *all = arena_array(cli->arena, json_count(array) + 1, sizeof(*all));
+	const struct objects nodes = objects_of(cli->arena, &node_table, array);
+	struct node *all = nodes.items;
+	const size_t n = nodes.count;
 	const char *self = NULL;
 	struct rows rows;
-	size_t n = 0;
-	int err = 0, has_version;
+	int err = objects_check(&nodes, NULL, msg), has_version;
 
-	for (const struct json *e = json_first(array); err == 0 && e; e = json_next(e))
-		err = model_decode(cli->arena, &node_table, MODEL_API, e, &all[n++], msg);
 	if (err == 0 && form == ROWS_TABLE)
 		err = cli_self(cli, &self, msg);
 	if (err < 0)
@@ -120,16 +118,11 @@ static int list_node_rows(struct cli *cli)
 
 static int get_node(struct cli *cli, const char *name, struct node *out, struct errmsg *msg)
 {
-	const struct json *object;
-	int err = 0;
+	struct arena *a = cli->arena;
+	const int err = strcmp(name, "self") == 0 ? cli_self(cli, &name, msg) : 0;
 
-	if (strcmp(name, "self") == 0)
-		err = cli_self(cli, &name, msg);
-	if (err == 0)
-		err = cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", name), &object,
-			msg);
 	return err < 0 ? err :
-		model_decode(cli->arena, &node_table, MODEL_API, object, out, msg);
+		objects_get_exact(cli, a, cli_path(a, "/nodes/%s", name), &node_table, out, msg);
 }
 
 static int list_node_tasks(struct cli *cli)
@@ -216,7 +209,7 @@ static int remove_one_node(struct cli *cli, const char *name, int force)
 {
 	const char *node_id = NULL;
 	const struct node_volumes volumes = prepare_removal(cli, name, &node_id);
-	const struct json *services = node_id ? placement_notes_read(cli) : NULL;
+	const struct objects services = node_id ? placement_notes_read(cli) : (struct objects){ 0 };
 	struct cli_request r = { .method = "DELETE" };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
@@ -227,7 +220,7 @@ static int remove_one_node(struct cli *cli, const char *name, int force)
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	print_node_warnings(cli, answer.body);
 	node_volumes_print_removed(cli, &volumes);
-	placement_notes_warn_lifted(cli, services, node_id, NULL);
+	placement_notes_warn_lifted(cli, &services, node_id, NULL);
 	return 0;
 }
 
@@ -328,12 +321,12 @@ static int change_one_node(struct cli *cli, const char *name, const struct updat
  * takes its services' needs along, so these are read first. Returns an exit status. */
 static int evacuate_node(struct cli *cli, const struct update_options *o)
 {
-	const struct json *services = placement_notes_read(cli);
+	const struct objects services = placement_notes_read(cli);
 	struct errmsg msg = { "" };
 	struct node n;
 	int result = get_node(cli, cli->args[0], &n, &msg);
 	/* A neighbour that needs this host must not wait until all other volumes have moved. */
-	const int lifts_early = result == 0 && placement_notes_is_needed(cli, services, n.meta.id);
+	const int lifts_early = result == 0 && placement_notes_is_needed(&services, n.meta.id);
 
 	if (lifts_early)
 		result = change_one_node(cli, cli->args[0],
@@ -344,10 +337,10 @@ static int evacuate_node(struct cli *cli, const struct update_options *o)
 	if (result == 0)
 		result = change_one_node(cli, cli->args[0], o, &msg);
 	if (result == 0) {
-		placement_notes_warn_lifted(cli, services, n.meta.id, NULL);
+		placement_notes_warn_lifted(cli, &services, n.meta.id, NULL);
 		return 0;
 	}
-	placement_notes_warn_left(cli, services, &(struct strings){ 0 });
+	placement_notes_warn_left(cli, &services, &(struct strings){ 0 });
 	if (lifts_early)	/* else the node's next update ends that */
 		(void)change_one_node(cli, cli->args[0], &(struct update_options){ 0 },
 				      &(struct errmsg){ "" });

@@ -49,6 +49,7 @@ static int must_create(struct revival *x, const struct json *all, const char *pa
 	const char *key = arena_printf(x->cli->arena, "%s %s", path, name);
 
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+		/* tidy: typed: this also reads networks, whose form in the API has no table */
 		const struct json *spec = json_get(e, "Spec") ? json_get(e, "Spec") : e;
 
 		if (slice_is_nocase(json_string(json_get(spec, "Name")), name))

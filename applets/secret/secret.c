@@ -14,17 +14,15 @@
 /* The differences between both. */
 struct noun {
 	const char *name, *list_path, *create_path, *object_path;
-	const char *references, *reference_name;	/* in a service's ContainerSpec */
+	const struct table *table;
 	size_t data_max;
 };
 
 static const struct noun secret_noun = {
-	"secret", "/secrets", "/secrets/create", "/secrets/%s", "Secrets", "SecretName",
-	SECRET_DATA_MAX,
+	"secret", "/secrets", "/secrets/create", "/secrets/%s", &secret_table, SECRET_DATA_MAX,
 };
 static const struct noun config_noun = {
-	"config", "/configs", "/configs/create", "/configs/%s", "Configs", "ConfigName",
-	CONFIG_DATA_MAX,
+	"config", "/configs", "/configs/create", "/configs/%s", &config_table, CONFIG_DATA_MAX,
 };
 
 /* ---- ls -------------------------------------------------------------------------- */
@@ -43,12 +41,12 @@ static int compare_payload_rows(const void *a, const void *b)
 }
 
 /* Returns "3 hours ago". */
-static const char *age_of(struct cli *cli, const struct json *object, const char *key)
+static const char *age_of(struct cli *cli, int64_t then)
 {
 	char words[TIME_TEXT_MAX];
-	int64_t then, now = cli->wall_ns(cli);
+	int64_t now = cli->wall_ns(cli);
 
-	if (time_parse(json_string(json_get(object, key)), &then) < 0)
+	if (!then)
 		return "";
 	duration_words(now > then ? now - then : 0, words);
 	return arena_printf(cli->arena, "%s ago", words);
@@ -58,19 +56,20 @@ static int write_list(struct cli *cli, const struct json *array, enum rows_form 
 		      struct buf *out, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
+	const struct objects all = objects_of(a, &config_table, array);	/* it reads both kinds */
 	unsigned width = form == ROWS_TABLE ? TABLE_COLUMNS : COLUMNS;
 	struct rows rows;
 
 	rows_init(&rows, a, columns, width);
-	for (const struct json *e = json_first(array); e; e = json_next(e)) {
+	OBJECTS_EACH(payload, p, &all) {
 		const char **row = rows_add(&rows);
 
-		row[0] = arena_str(a, json_string(json_get(e, "ID")));
-		row[1] = arena_str(a, json_string(json_get(json_get(e, "Spec"), "Name")));
-		row[2] = age_of(cli, e, "CreatedAt");
-		row[3] = age_of(cli, e, "UpdatedAt");
-		if (form != ROWS_TABLE)
-			row[4] = rows_labels(a, json_get(e, "Spec"));
+		row[0] = p->meta.id;
+		row[1] = p->spec.name;
+		row[2] = age_of(cli, p->meta.created_at);
+		row[3] = age_of(cli, p->meta.updated_at);
+		if (form != ROWS_TABLE)	/* tidy: typed: rows_labels also serves networks */
+			row[4] = rows_labels(a, json_get(objects_json(&all, p), "Spec"));
 	}
 	if (rows.count)
 		qsort(rows.cells, rows.count, width * sizeof(*rows.cells), compare_payload_rows);
@@ -180,7 +179,7 @@ static int send_rotation(struct cli *cli, const struct noun *noun, struct slice 
 			 const char **name, struct errmsg *msg)
 {
 	const struct json *object, *spec;
-	uint64_t version = 0;
+	struct payload p;
 	struct json_writer w;
 	struct buf body;
 	int err = cli_get(cli, cli->arena, cli_path(cli->arena, noun->object_path, cli->args[0]),
@@ -188,12 +187,13 @@ static int send_rotation(struct cli *cli, const struct noun *noun, struct slice 
 
 	if (err < 0)
 		return err;
+	objects_decode(cli->arena, noun->table, object, &p);
+	/* tidy: typed: the spec goes back whole, with all that only a newer manager knows */
 	spec = json_get(object, "Spec");
-	(void)json_to_u64(json_get(json_get(object, "Version"), "Index"), &version);
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	json_open_object(&w);
-	*name = json_text(cli->arena, spec, "Name");
+	*name = p.spec.name;
 	put_name_and_data(&w, *name, data);
 	for (const struct json *m = json_first(spec); m; m = json_next(m)) {
 		if (slice_is(json_key(m), "Name") || slice_is(json_key(m), "Data"))
@@ -206,7 +206,7 @@ static int send_rotation(struct cli *cli, const struct noun *noun, struct slice 
 	struct cli_answer answer;
 
 	r.path = arena_printf(cli->arena, "%s/%s/update?version=%llu&rotate=1", noun->list_path,
-			      json_text(cli->arena, object, "ID"), (unsigned long long)version);
+			      p.meta.id, (unsigned long long)p.meta.version);
 	err = cli_call(cli, &r, cli->arena, &answer, msg);
 	if (body.len)
 		mem_wipe(body.data, body.len);
@@ -219,30 +219,31 @@ static int send_rotation(struct cli *cli, const struct noun *noun, struct slice 
 }
 
 /* Returns 1 if the service uses the object with that name. */
-static int service_has(const struct json *service, const struct noun *noun, const char *name)
+static int service_has(const struct service *s, const struct noun *noun, const char *name)
 {
-	const struct json *task = json_get(json_get(service, "Spec"), "TaskTemplate");
-	const struct json *all = json_get(json_get(task, "ContainerSpec"), noun->references);
+	const struct container_spec *c = s->spec.task_template.container_spec;
 
-	for (const struct json *r = json_first(all); r; r = json_next(r))
-		if (slice_is(json_string(json_get(r, noun->reference_name)), name))
+	if (!c)
+		return 0;
+	OBJECTS_EACH(payload_reference, r, noun == &secret_noun ? &c->secrets : &c->configs)
+		if (slice_is(slice_of(r->name), name))
 			return 1;
 	return 0;
 }
 
 static int wait_for_users(struct cli *cli, const struct noun *noun, const char *name, int quiet)
 {
-	const struct json *services;
+	struct objects services;
 	struct errmsg msg = { "" };
 	const char **names;
 	uint32_t n = 0;
 
-	if (cli_get(cli, cli->arena, "/services", &services, &msg) < 0)
+	if (objects_list(cli, cli->arena, "/services", &service_table, &services, &msg) < 0)
 		return cli_failed(cli, &msg);
-	names = arena_array(cli->arena, json_count(services) + 1, sizeof(*names));
-	for (const struct json *s = json_first(services); s; s = json_next(s))
+	names = arena_array(cli->arena, services.count + 1, sizeof(*names));
+	OBJECTS_EACH(service, s, &services)
 		if (service_has(s, noun, name))
-			names[n++] = json_text(cli->arena, json_get(s, "Spec"), "Name");
+			names[n++] = s->spec.name;
 	return progress_wait(cli, names, n, quiet);
 }
 
@@ -273,22 +274,20 @@ static int rotate_noun(struct cli *cli, const struct noun *noun)
 static int write_pretty(struct cli *cli, const struct json *object, struct buf *out,
 			struct errmsg *msg)
 {
-	const struct json *spec = json_get(object, "Spec"), *labels = json_get(spec, "Labels");
-	const struct json *data = json_get(spec, "Data");
+	struct payload p;
 	int err = 0;
 
-	buf_printf(out, "ID:              %.*s\n", SLICE_ARGS(json_string(json_get(object, "ID"))));
-	buf_printf(out, "Name:            %.*s\n", SLICE_ARGS(json_string(json_get(spec, "Name"))));
-	if (json_count(labels))
+	objects_decode(cli->arena, &config_table, object, &p);	/* it reads both kinds */
+	buf_printf(out, "ID:              %s\nName:            %s\n", p.meta.id, p.spec.name);
+	if (p.spec.labels.count)
 		buf_add_str(out, "Labels:\n");
-	for (const struct json *l = json_first(labels); l; l = json_next(l))
-		buf_printf(out, " - %.*s=%.*s\n", SLICE_ARGS(json_key(l)),
-			   SLICE_ARGS(json_string(l)));
-	buf_printf(out, "Created:         %s\n", age_of(cli, object, "CreatedAt"));
-	buf_printf(out, "Updated:         %s\n", age_of(cli, object, "UpdatedAt"));
-	if (data) {
+	OBJECTS_EACH(label, l, &p.spec.labels)
+		buf_printf(out, " - %s=%s\n", l->key, l->value);
+	buf_printf(out, "Created:         %s\n", age_of(cli, p.meta.created_at));
+	buf_printf(out, "Updated:         %s\n", age_of(cli, p.meta.updated_at));
+	if (p.spec.data) {
 		buf_add_str(out, "Data:\n");
-		err = base64_decode(json_string(data), out);
+		err = base64_decode(slice_of(p.spec.data), out);
 		buf_add_char(out, '\n');
 	}
 	return err < 0 ? errmsg_set(msg, err, "the data is not base64") : 0;

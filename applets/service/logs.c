@@ -6,6 +6,7 @@
 
 #include "applets/cli/absent_logs.h"
 #include "applets/cli/log_order.h"
+#include "applets/cli/objects.h"
 #include "applets/cli/rows.h"
 #include "applets/service/service.h"
 #include "base/map.h"
@@ -73,23 +74,23 @@ static const char *head_of(struct logs *l, const char *task_id, const char *node
 	char *known = map_get(&l->heads, slice_of(task_id));
 	const struct json *node;
 	const char *where = rows_id(a, node_id, l->flags->no_trunc), *id = "", *dot = "";
-	uint64_t slot = 0;
+	struct task t;
+	struct node n;
 
 	if (known)
 		return known;
-	if (json_to_u64(json_get(look_up(l, cli_path(a, "/tasks/%s", task_id)), "Slot"), &slot) < 0)
-		slot = 0;
+	objects_decode(a, &task_table, look_up(l, cli_path(a, "/tasks/%s", task_id)), &t);
 	node = l->flags->no_resolve > 0 ? NULL : look_up(l, cli_path(a, "/nodes/%s", node_id));
+	objects_decode(a, &node_table, node, &n);
 	if (node)
-		where = arena_str(a, json_string(json_get(json_get(node, "Description"),
-			"Hostname")));
+		where = n.description.hostname;
 	if (l->flags->no_task_ids <= 0) {
 		id = rows_id(a, task_id, l->flags->no_trunc);
 		dot = ".";
 	}
-	if (slot)
+	if (t.slot)
 		known = arena_printf(a, "%s.%llu%s%s@%s    | ", l->service,
-			(unsigned long long)slot, dot, id, where);
+			(unsigned long long)t.slot, dot, id, where);
 	else
 		known = arena_printf(a, "%s.%s%s%s@%s    | ", l->service, node_id, dot, id,
 			where);
@@ -228,40 +229,37 @@ struct source {
 	int tty;
 };
 
-static int is_tty(const struct json *task_spec)
+static int is_tty(const struct task_spec *spec)
 {
-	return json_is_true(json_get(json_get(task_spec, "ContainerSpec"), "TTY"));
+	return spec->container_spec && spec->container_spec->tty;
 }
 
 static int find_source(struct cli *cli, struct source *from, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
-	const struct json *object, *spec;
-	struct errmsg ignored = { "" };
-	const char *service_id;
-	int err = cli_get(cli, a, cli_path(a, "/services/%s", cli->args[0]), &object, msg);
+	const char *name = cli->args[0];
+	struct service s;
+	struct task t;
+	int err = objects_get(cli, a, cli_path(a, "/services/%s", name), &service_table, &s, msg);
 
 	if (err == 0) {
-		spec = json_get(object, "Spec");
-		from->path = arena_printf(a, "/services/%.*s",
-			SLICE_ARGS(json_string(json_get(object, "ID"))));
-		from->filter = arena_printf(a, "service=%s", strrchr(from->path, '/') + 1);
-		from->name = arena_str(a, json_string(json_get(spec, "Name")));
-		from->tty = is_tty(json_get(spec, "TaskTemplate"));
+		from->path = arena_printf(a, "/services/%s", s.meta.id);
+		from->filter = arena_printf(a, "service=%s", s.meta.id);
+		from->name = s.spec.name;
+		from->tty = is_tty(&s.spec.task_template);
 		return 0;
 	}
 	/* If it is not a task either, keep the message about the service. */
-	if (err != ERR_NOT_FOUND || cli_get(cli, a, cli_path(a, "/tasks/%s", cli->args[0]),
-			&object, &ignored) < 0)
+	if (err != ERR_NOT_FOUND ||
+	    objects_get(cli, a, cli_path(a, "/tasks/%s", name), &task_table, &t, NULL) < 0)
 		return err;
-	from->path = arena_printf(a, "/tasks/%.*s",
-		SLICE_ARGS(json_string(json_get(object, "ID"))));
-	from->filter = arena_printf(a, "id=%s", strrchr(from->path, '/') + 1);
-	from->tty = is_tty(json_get(object, "Spec"));
-	service_id = arena_str(a, json_string(json_get(object, "ServiceID")));
-	from->name = service_id;
-	if (cli_get(cli, a, cli_path(a, "/services/%s", service_id), &object, &ignored) == 0)
-		from->name = arena_str(a, json_string(json_get(json_get(object, "Spec"), "Name")));
+	from->path = arena_printf(a, "/tasks/%s", t.meta.id);
+	from->filter = arena_printf(a, "id=%s", t.meta.id);
+	from->tty = is_tty(&t.spec);
+	from->name = t.service_id ? t.service_id : "";
+	if (objects_get(cli, a, cli_path(a, "/services/%s", from->name), &service_table, &s,
+			NULL) == 0)
+		from->name = s.spec.name;
 	return 0;
 }
 

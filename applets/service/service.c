@@ -207,12 +207,8 @@ static int create_service(struct cli *cli)
 
 static int get_service(struct cli *cli, const char *name, struct service *out, struct errmsg *msg)
 {
-	const struct json *object;
-	int err = cli_get(cli, cli->arena, cli_path(cli->arena, "/services/%s", name), &object,
-		msg);
-
-	return err < 0 ? err :
-		model_decode(cli->arena, &service_table, MODEL_API, object, out, msg);
+	return objects_get_exact(cli, cli->arena, cli_path(cli->arena, "/services/%s", name),
+				 &service_table, out, msg);
 }
 
 /* Changes a spec. 0, or an error with msg; CLI_USAGE: the user's input is wrong. */
@@ -253,14 +249,12 @@ static int change_service(struct cli *cli, const char *name, const struct change
 /* A service stores the name of a node's local network. */
 static int has_local_network(struct cli *cli, const char *name)
 {
-	const struct json *service = NULL, *task;
+	struct service s;
 
 	/* Without the service, the caller reports the network. */
-	(void)cli_get(cli, cli->arena, cli_path(cli->arena, "/services/%s", cli->args[0]), &service,
-		      &(struct errmsg){ "" });
-	task = json_get(json_get(service, "Spec"), "TaskTemplate");
-	for (const struct json *e = json_first(json_get(task, "Networks")); e; e = json_next(e))
-		if (slice_is(json_string(json_get(e, "Target")), name))
+	(void)get_service(cli, cli->args[0], &s, NULL);
+	OBJECTS_EACH(network_target, n, &s.spec.task_template.networks)
+		if (slice_is(slice_of(n->target), name))
 			return 1;
 	return 0;
 }
@@ -382,29 +376,29 @@ static int push_image(struct cli *cli)
 	struct arena *a = cli->arena;
 	const char *name = reference_familiar(a, cli->args[0]), *id;
 	struct change change = { apply_push, NULL, "" };
-	const struct json *image, *all;
+	const struct json *image;
+	struct objects all;
 	struct strings names = { 0 };
 	struct errmsg msg = { "" };
 
 	if (!reference_is_valid(slice_of(name)) || strchr(name, '@'))
 		return cli_usage(cli, "\"%s\" is not NAME[:TAG]", name);
-	if (cli_get(cli, a, "/services", &all, &msg) < 0 ||
+	if (objects_list(cli, a, "/services", &service_table, &all, &msg) < 0 ||
 	    cli_get(cli, a, arena_printf(a, "/images/%s/json", name), &image, &msg) < 0)
 		return cli_failed(cli, &msg);
 	change.context = arena_printf(a, "%s@%s", name, json_text(a, image, "Id"));
-	for (const struct json *e = json_first(all); e; e = json_next(e)) {
-		const struct json *spec = json_get(e, "Spec");
-		struct slice used = json_string(json_get(json_get(json_get(spec, "TaskTemplate"),
-								  "ContainerSpec"), "Image"));
+	OBJECTS_EACH(service, s, &all) {
+		const struct container_spec *c = s->spec.task_template.container_spec;
+		struct slice used = slice_of(c ? c->image : NULL);
 
 		if (strcmp(reference_familiar(a, arena_str(a, slice_cut(&used, '@'))), name) != 0)
 			continue;
 		if (!names.count && resolve_hold(cli, json_text(a, image, "Id"), &msg) < 0)
 			return cli_failed(cli, &msg);
-		if (change_service(cli, json_text(a, e, "ID"), &change, &id, &msg) < 0)
+		if (change_service(cli, s->meta.id, &change, &id, &msg) < 0)
 			return cli_failed(cli, &msg);
-		cli_printf(cli, CLI_OUT, "%s\n", json_text(a, spec, "Name"));
-		names = strings_with(a, &names, json_text(a, spec, "Name"));
+		cli_printf(cli, CLI_OUT, "%s\n", s->spec.name);
+		names = strings_with(a, &names, s->spec.name);
 	}
 	if (!names.count)
 		cli_printf(cli, CLI_ERR, "No service uses %s yet. Nodes fetch it when they need "

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "applets/cli/objects.h"
 #include "applets/cli/waiting.h"
 #include "applets/swarm/private.h"
 #include "crypt/token.h"
@@ -43,34 +44,33 @@ static struct slice tls_text(const struct json *object, const char *key)
 	return json_string(json_get(json_get(object, "TLSInfo"), key));
 }
 
-static int has_same_tls(const struct json *swarm, const struct json *node, const char *key)
+static int has_same_tls(const struct json *swarm, const char *key, const char *of_node)
 {
-	return slice_equal(tls_text(swarm, key), tls_text(json_get(node, "Description"), key));
+	return slice_equal(tls_text(swarm, key), slice_of(of_node));
 }
 
-static void add_name(struct rotation *r, const struct json *node)
+static void add_name(struct rotation *r, const struct node *n)
 {
-	struct slice host = json_string(json_get(json_get(node, "Description"), "Hostname"));
-	struct slice state = json_string(json_get(json_get(node, "Status"), "State"));
 	size_t len = strlen(r->names);
-	int ready = slice_is(state, "ready");
+	int ready = n->status.state == NODE_READY;
 
 	if (r->away < NAMES_MAX)
-		snprintf(r->names + len, sizeof(r->names) - len, "%s%.*s%s%.*s%s",
-			 r->away ? ", " : "", SLICE_ARGS(host), ready ? "" : " (",
-			 ready ? 0 : (int)state.len, state.data, ready ? "" : ")");
+		snprintf(r->names + len, sizeof(r->names) - len, "%s%s%s%s%s",
+			 r->away ? ", " : "", n->description.hostname, ready ? "" : " (",
+			 ready ? "" : node_state_names[n->status.state], ready ? "" : ")");
 	r->away++;
 }
 
-static void count_rotated(const struct json *swarm, const struct json *nodes, struct rotation *r)
+static void count_rotated(const struct json *swarm, const struct objects *nodes, struct rotation *r)
 {
-	*r = (struct rotation){ .nodes = json_count(nodes) };
+	*r = (struct rotation){ .nodes = nodes->count };
 	r->busy = json_is_true(json_get(swarm, "RootRotationInProgress"));
-	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
-		int cert = has_same_tls(swarm, n, "CertIssuerPublicKey") &&
-			   has_same_tls(swarm, n, "CertIssuerSubject");
+	OBJECTS_EACH(node, n, nodes) {
+		const struct tls_info *t = &n->description.tls_info;
+		int cert = has_same_tls(swarm, "CertIssuerPublicKey", t->cert_issuer_public_key) &&
+			   has_same_tls(swarm, "CertIssuerSubject", t->cert_issuer_subject);
 		/* Until the rotation ends, the API reports the old root. */
-		int root = !r->busy && has_same_tls(swarm, n, "TrustRoot");
+		int root = !r->busy && has_same_tls(swarm, "TrustRoot", t->trust_root);
 
 		r->certs += (size_t)cert;
 		r->roots += (size_t)root;
@@ -145,16 +145,17 @@ static void show_rotation(struct wait *w, const struct rotation *r)
 static int look_at_rotation(void *context, struct arena *a, struct errmsg *msg)
 {
 	struct wait *w = context;
-	const struct json *swarm, *nodes;
+	const struct json *swarm;
+	struct objects nodes;
 	struct rotation now;
 	int err = cli_get(w->cli, a, CLI_SWARM, &swarm, msg);
 
 	if (err == 0)
-		err = cli_get(w->cli, a, "/nodes", &nodes, msg);
+		err = objects_list(w->cli, a, "/nodes", &node_table, &nodes, msg);
 	if (err < 0)
 		return err;
 	w->answered_ms = w->cli->now_ms(w->cli);
-	count_rotated(swarm, nodes, &now);
+	count_rotated(swarm, &nodes, &now);
 	if (!is_quiet(w->cli)) {
 		if (!now.busy && !w->told)
 			tell_digest(w, swarm);

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "applets/cli/objects.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 #include "base/mem.h"
@@ -15,15 +16,16 @@ static const struct swarm_edit no_edits[] = { { .section = NULL } };
 /* Returns HOST:PORT of the manager that serves the API. */
 static int own_address(struct cli *cli, struct slice *address, struct errmsg *msg)
 {
-	const struct json *node;
+	struct node n = { 0 };
 	const char *id;
 	int err = cli_self(cli, &id, msg);
 
 	if (err == 0)
-		err = cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &node, msg);
+		err = objects_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id),
+				  &node_table, &n, msg);
 	if (err < 0)
 		return err;
-	*address = json_string(json_get(json_get(node, "ManagerStatus"), "Addr"));
+	*address = slice_of(n.manager_status ? n.manager_status->addr : NULL);
 	return address->len ? 0 : errmsg_set(msg, ERR_UNAVAILABLE,
 		"swarm join-token: the node that serves the API has no manager's address: ask "
 		"another node");

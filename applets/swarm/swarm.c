@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "applets/cli/format.h"
+#include "applets/cli/objects.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 #include "model/level.h"
@@ -59,33 +60,22 @@ static void print_managers(struct buf *out, const struct json *list)
 		buf_printf(out, "   %.*s\n", SLICE_ARGS(member_text(e, "Addr")));
 }
 
-static void print_level(struct buf *out, const struct json *cluster)
-{
-	struct cluster c;
-	struct arena a;
-
-	arena_init(&a);
-	if (model_decode(&a, &cluster_table, MODEL_API, cluster, &c, NULL) == 0)
-		buf_printf(out, "  Level: %u%s\n", level_of_number(c.level),
-			   cluster_holds_level(&c.spec) ? " (held)" : "");
-	arena_done(&a);
-}
-
 /* An update replaces such a list as a whole, so its user needs the present one. */
-static void print_list_setting(struct buf *out, const struct json *swarm, const char *title,
+static void print_list_setting(struct buf *out, const struct cluster *c, const char *title,
 			       const char *key)
 {
-	const struct json *spec = json_get(json_get(swarm, "Cluster"), "Spec");
-	struct slice list = member_text(json_get(spec, "Labels"), key);
+	const char *list = objects_label(&c->spec.labels, key);
 
-	if (list.len)
-		buf_printf(out, "  %s: %.*s\n", title, SLICE_ARGS(list));
+	if (*list)
+		buf_printf(out, "  %s: %s\n", title, list);
 }
 
-static void put_swarm(struct buf *out, const struct json *swarm)
+static void put_swarm(struct arena *a, struct buf *out, const struct json *swarm)
 {
 	int is_manager = json_is_true(json_get(swarm, "ControlAvailable"));
+	struct cluster c;
 
+	objects_decode(a, &cluster_table, json_get(swarm, "Cluster"), &c);
 	buf_printf(out, "Swarm: %.*s\n", SLICE_ARGS(member_text(swarm, "LocalNodeState")));
 	if (slice_is(member_text(swarm, "LocalNodeState"), "locked"))
 		buf_add_str(out, "  Error: the node's data is encrypted: 'swarmbox swarm unlock' "
@@ -98,19 +88,19 @@ static void put_swarm(struct buf *out, const struct json *swarm)
 		   SLICE_ARGS(member_text(swarm, "NodeID")),
 		is_manager ? "true" : "false");
 	if (is_manager)
-		buf_printf(out, "  ClusterID: %.*s\n  Managers: %lld\n  Nodes: %lld\n",
-			SLICE_ARGS(member_text(json_get(swarm, "Cluster"), "ID")),
+		buf_printf(out, "  ClusterID: %s\n  Managers: %lld\n  Nodes: %lld\n", c.meta.id,
 			member_number(swarm, "Managers"), member_number(swarm, "Nodes"));
-	if (is_manager)
-		print_level(out, json_get(swarm, "Cluster"));
-	print_list_setting(out, swarm, "Route Defaults", ROUTE_DEFAULTS_LABEL);
-	print_list_setting(out, swarm, "Traefik Configs", TRAEFIK_CONFIG_LABEL);
-	print_list_setting(out, swarm, "Traefik ACME", TRAEFIK_ACME_LABEL);
+	if (is_manager && json_type(json_get(swarm, "Cluster")) == JSON_OBJECT)
+		buf_printf(out, "  Level: %u%s\n", level_of_number(c.level),
+			   cluster_holds_level(&c.spec) ? " (held)" : "");
+	print_list_setting(out, &c, "Route Defaults", ROUTE_DEFAULTS_LABEL);
+	print_list_setting(out, &c, "Traefik Configs", TRAEFIK_CONFIG_LABEL);
+	print_list_setting(out, &c, "Traefik ACME", TRAEFIK_ACME_LABEL);
 	buf_printf(out, "  Node Address: %.*s\n", SLICE_ARGS(member_text(swarm, "NodeAddr")));
 	print_managers(out, json_get(swarm, "RemoteManagers"));
 }
 
-static void put_info(struct buf *out, const struct json *info)
+static void put_info(struct arena *a, struct buf *out, const struct json *info)
 {
 	const struct json *ours = json_get(info, "Swarmbox");
 
@@ -124,7 +114,7 @@ static void put_info(struct buf *out, const struct json *info)
 		buf_printf(out, "Host: %lld CPUs, %lld MiB, %.*s\n", member_number(info, "NCPU"),
 			   member_number(info, "MemTotal") >> 20,
 			   SLICE_ARGS(member_text(info, "Architecture")));
-	put_swarm(out, json_get(info, "Swarm"));
+	put_swarm(a, out, json_get(info, "Swarm"));
 	for (const struct json *e = json_first(json_get(info, "Warnings")); e; e = json_next(e))
 		buf_printf(out, "%.*s\n", SLICE_ARGS(json_string(e)));
 }
@@ -167,7 +157,7 @@ static int print_info(struct cli *cli)
 		json_write_node(&w, root);
 		buf_add_char(&out, '\n');
 	} else {
-		put_info(&out, root);
+		put_info(cli->arena, &out, root);
 		put_log(cli, &out);
 	}
 	cli_write(cli, CLI_OUT, &out);

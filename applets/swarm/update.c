@@ -2,6 +2,7 @@
  * Changes the swarm's settings. The API accepts only a complete spec, so this sends back everything
  * as received, unknown members too, and changes only the requested members.
  */
+#include "applets/cli/objects.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 #include "model/settings.h"
@@ -107,6 +108,7 @@ static int send_swarm_edits(struct cli *cli, const struct swarm_edit *edits,
 		return errmsg_set(msg, ERR_IO, "the API's answer: the swarm has no version");
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
+	/* tidy: typed: the spec goes back whole, with all that only a newer manager knows */
 	put_spec(&w, edits, json_get(swarm, "Spec"));
 	r.path = arena_printf(cli->arena, "/swarm/update?version=%llu"
 		"&rotateWorkerToken=%s&rotateManagerToken=%s&rotateManagerUnlockKey=%s",
@@ -195,7 +197,8 @@ int swarm_run_update(struct cli *cli)
 	const struct update_options *o = cli->options;
 	struct swarm_edit edits[EDITS_MAX + 1] = { { .section = NULL } };
 	struct errmsg msg = { "" };
-	const struct json *before, *encryption;
+	const struct json *before;
+	struct cluster was;
 
 	if (collect_edits(cli->arena, o, edits) == 0)
 		return cli_usage(cli, "no change is given: use at least one option");
@@ -204,8 +207,8 @@ int swarm_run_update(struct cli *cli)
 	cli_printf(cli, CLI_OUT, "Swarm updated.\n");
 	if (o->web.is_on == OPTION_YES)
 		cli_printf(cli, CLI_OUT, "'swarmbox web' prints a link to the page.\n");
-	encryption = json_get(json_get(before, "Spec"), "EncryptionConfig");
-	if (o->autolock != OPTION_YES || json_is_true(json_get(encryption, "AutoLockManagers")))
+	objects_decode(cli->arena, &cluster_table, before, &was);
+	if (o->autolock != OPTION_YES || was.spec.encryption.auto_lock_managers)
 		return 0;
 	return swarm_print_unlock_key(cli, 0, &msg) < 0 ? cli_failed(cli, &msg) : 0;
 }

@@ -128,7 +128,7 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 
 	if (err < 0)
 		return err;
-	t.name = d->hostname ? d->hostname : json_text(u->arena, object, "ID");
+	t.name = d->hostname ? d->hostname : arena_str(u->arena, slice_of(t.node.meta.id));
 	t.with_openssl = find_build(u, processor, 1);
 	t.binary = find_build(u, processor, 0);
 	if (d->has_openssl || !t.binary.len)

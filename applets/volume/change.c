@@ -155,12 +155,12 @@ static void tell_moved(struct cli *cli, const char *name, const char *to, const 
 }
 
 /* Follows a move that has begun. services: their placement before it. Returns the exit status. */
-static int follow_move(struct watch *w, const char *from, const struct json *services)
+static int follow_move(struct watch *w, const char *from, const struct objects *services)
 {
 	struct cli *cli = w->cli;
 	const struct change_options *o = cli->options;
 	const struct strings users =
-		json_count(services) ? show_users_of_set(cli, w->name) : (struct strings){ 0 };
+		services->count ? show_users_of_set(cli, w->name) : (struct strings){ 0 };
 	const int is_quiet = o->quiet == OPTION_YES;
 
 	placement_notes_warn_lifted(cli, services, NULL, &users);
@@ -187,7 +187,7 @@ int change_move(struct cli *cli)
 
 	if (cli->arg_count != (cancels ? 1 : 2))
 		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
-	const struct json *services = cancels ? NULL : placement_notes_read(cli);
+	const struct objects services = cancels ? (struct objects){ 0 } : placement_notes_read(cli);
 
 	if (post_wish(cli,
 		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1",
@@ -201,7 +201,7 @@ int change_move(struct cli *cli)
 	if (json_is_true(json_get(answer, "Unchanged")))
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	else if (*w.node_id)
-		status = follow_move(&w, json_text(a, answer, "From"), services);
+		status = follow_move(&w, json_text(a, answer, "From"), &services);
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s\n", w.name);
 	return status;

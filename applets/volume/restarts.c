@@ -32,24 +32,23 @@ static int is_starting(const struct progress *p)
 static int look_at_service(struct restarts *r, struct awaited_service *s, struct arena *a,
 			   struct errmsg *msg)
 {
-	const struct json *service = NULL, *tasks = NULL;
+	struct progress_look look = { 0 };
 	struct progress now = { 0 };
-	int err = cli_get(r->cli, a, s->path, &service, msg);
+	int err = objects_get_exact(r->cli, a, s->path, &service_table, &look.service, msg);
 
-	if (err == ERR_NOT_FOUND || (err == 0 && json_get(service, "JobStatus"))) {
+	if (err == ERR_NOT_FOUND || look.service.job_status) {
 		s->is_over = 1;
 		return 0;
 	}
 	if (err == 0)
-		err = cli_get(r->cli, a, s->tasks_path, &tasks, msg);
-	if (err == 0 && !s->since_ns) {
-		err = progress_read(a, service, tasks, 0, &now, msg);
-		s->since_ns = now.failed_ns + 1;
-	}
-	if (err == 0)
-		err = progress_read(a, service, tasks, s->since_ns, &now, msg);
+		err = objects_list_exact(r->cli, a, s->tasks_path, &task_table, &look.tasks, msg);
 	if (err < 0)
 		return err;
+	if (!s->since_ns) {
+		progress_sum(a, &look, 0, &now);
+		s->since_ns = now.failed_ns + 1;
+	}
+	progress_sum(a, &look, s->since_ns, &now);
 	s->is_over = now.is_one_off ||
 		     now.running + now.left_stopped + now.slots[SLOT_RESTING] >= now.desired;
 	if (is_starting(&now) && !now.errors && !s->is_over)
@@ -123,14 +122,14 @@ void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet)
 {
 	struct arena *a = cli->arena;
 	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");
-	const struct json *all = NULL;
+	struct objects all;
 	struct errmsg msg = { "" };
 	struct buf path;
 
 	buf_init(&path, ERRMSG_MAX * 4);
 	buf_add_str(&path, "/services");
 	(void)cli_filters(&path, &(struct strings){ &filter, stack != NULL }, NULL, NULL);
-	const int err = cli_get(cli, a, arena_str(a, buf_slice(&path)), &all, &msg);
+	const int err = objects_list(cli, a, buf_str(&path), &service_table, &all, &msg);
 
 	buf_done(&path);
 	if (err < 0) {
@@ -138,10 +137,10 @@ void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet)
 			   msg.text);
 		return;
 	}
-	struct strings names = { arena_array(a, json_count(all) + 1, sizeof(*names.items)), 0 };
+	struct strings names = { arena_array(a, all.count + 1, sizeof(*names.items)), 0 };
 
-	for (const struct json *s = json_first(all); s; s = json_next(s))
-		names.items[names.count++] = json_text(a, json_get(s, "Spec"), "Name");
+	OBJECTS_EACH(service, s, &all)
+		names.items[names.count++] = s->spec.name;
 	await_services(cli, &names, is_quiet);
 }
 

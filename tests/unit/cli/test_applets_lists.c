@@ -615,15 +615,16 @@ TEST(only_a_run_that_has_begun_is_waited_for)
 TEST(a_global_service_waits_for_its_first_tasks)
 {
 	struct progress p = { .running = 0 };
-	const struct json *service, *none;
+	struct progress_look look = { 0 };
+	const struct json *service;
 	struct errmsg msg = { { 0 } };
 	struct arena a;
 
 	arena_init(&a);
 	CHECK_INT(json_parse(&a, slice_of(quotes(&a,
 		SERVICE_OF("s", "g", "'Mode':{'Global':{}}}}"))), &service, &msg), 0);
-	CHECK_INT(json_parse(&a, SLICE("[]"), &none, &msg), 0);
-	CHECK_INT(progress_read(&a, service, none, 0, &p, &msg), 0);
+	objects_decode(&a, &service_table, service, &look.service);
+	progress_sum(&a, &look, 0, &p);
 	CHECK_INT(p.desired, 1);
 	CHECK(!progress_is_done(&p));
 	arena_done(&a);
