@@ -319,6 +319,15 @@ int cli_parse_shown(struct arena *a, struct slice body, const struct json **root
 	return json_parse(a, json_shown(a, body, 0), root, msg);
 }
 
+int cli_call_shown(struct cli *cli, const struct cli_request *r, struct arena *a,
+		   const struct json **root, struct errmsg *msg)
+{
+	struct cli_answer answer;
+	int err = cli_call(cli, r, a, &answer, msg);
+
+	return err < 0 ? err : cli_parse_shown(a, answer.body, root, msg);
+}
+
 int cli_self(struct cli *cli, const char **id, struct errmsg *msg)
 {
 	const struct json *info;

@@ -172,6 +172,9 @@ int cli_get(struct cli *cli, struct arena *a, const char *path, const struct jso
  */
 int cli_parse_shown(struct arena *a, struct slice body, const struct json **root,
 		    struct errmsg *msg);
+/* Sends a request, and parses its answer in that way. Errors as cli_call and json_parse. */
+int cli_call_shown(struct cli *cli, const struct cli_request *r, struct arena *a,
+		   const struct json **root, struct errmsg *msg);
 /* Returns the id of the node that serves the API, in the command's arena. Errors as cli_get. */
 int cli_self(struct cli *cli, const char **id, struct errmsg *msg);
 /*

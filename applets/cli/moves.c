@@ -319,10 +319,8 @@ static void explain_single(struct moves *m)
 {
 	const struct cli_request r = { .path = cli_path(&m->look, "/services/%s", m->subject) };
 	const struct json *service;
-	struct cli_answer answer;
 
-	if (cli_call(m->cli, &r, &m->look, &answer, &m->msg) < 0 ||
-	    cli_parse_shown(&m->look, answer.body, &service, &m->msg) < 0)
+	if (cli_call_shown(m->cli, &r, &m->look, &service, &m->msg) < 0)
 		return;
 	const struct json *p = json_get(service, PLACEMENT_MEMBER);
 

@@ -40,10 +40,8 @@ static int read_volume_list(struct cli *cli, struct arena *a, const char *node,
 	const struct cli_request r = {
 		.path = node ? cli_path(a, "/swarm/volumes?filters=%s", filter) : "/swarm/volumes"
 	};
-	struct cli_answer answer;
-	int err = cli_call(cli, &r, a, &answer, msg);
 
-	return err < 0 ? err : cli_parse_shown(a, answer.body, list, msg);
+	return cli_call_shown(cli, &r, a, list, msg);
 }
 
 int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,

@@ -13,11 +13,8 @@ struct objects placement_notes_read(struct cli *cli)
 	const struct cli_request r = { .path = "/services?placement=1" };
 	struct errmsg ignored = { "" };
 	const struct json *all = NULL;
-	struct cli_answer answer;
 
-	if (cli_call(cli, &r, cli->arena, &answer, &ignored) < 0 ||
-	    cli_parse_shown(cli->arena, answer.body, &all, &ignored) < 0)
-		return (struct objects){ 0 };
+	(void)cli_call_shown(cli, &r, cli->arena, &all, &ignored); /* else there are none */
 	return objects_of(cli->arena, &service_table, all);
 }
 

@@ -276,17 +276,16 @@ static int is_origin_open(struct arena *a, const struct member *m, const struct 
 static void correct_kept_version(struct project *p, struct member *m, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
-	struct errmsg ignored = { "" };
-	const struct json *swarm;
-	uint64_t level;
+	struct cluster swarm;
 
 	if (p->is_dry || m->spec->mode.replicated_job || m->spec->mode.global_job || !m->image ||
 	    !is_origin_open(a, m, m->container) || !has_engines_version(a, m, m->container, 1))
 		return;
 	const struct provenance_query q = ask_for_origin(p, m, all, 0);
 
-	if (all->origin != IMAGE_PULLED || cli_get(p->cli, a, CLI_SWARM, &swarm, &ignored) < 0 ||
-	    json_to_u64(json_get(swarm, "SwarmboxLevel"), &level) < 0 || level < IMAGE_FORMER_LEVEL)
+	if (all->origin != IMAGE_PULLED ||
+	    objects_get(p->cli, a, CLI_SWARM, &cluster_table, &swarm, NULL) < 0 ||
+	    swarm.level < IMAGE_FORMER_LEVEL)
 		return;
 	image_version_correct(a, m->container, q.digest);
 	m->spec->task_template.placement->platforms = q.platforms;

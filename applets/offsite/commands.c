@@ -148,13 +148,11 @@ static int run_offsite_verify(struct cli *cli)
 							      cli->arg_count ? cli->args[0] : "") };
 	const struct json *root = NULL;
 	struct errmsg msg = { "" };
-	struct cli_answer answer;
 	enum rows_form form;
 
 	if (rows_form(cli->options, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (cli_call(cli, &request, cli->arena, &answer, &msg) < 0 ||
-	    cli_parse_shown(cli->arena, answer.body, &root, &msg) < 0)
+	if (cli_call_shown(cli, &request, cli->arena, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
 	return status_await(cli, GOAL_VERIFY,
 			    cli->arg_count ? json_text(cli->arena, root, "Repository") : NULL);

@@ -56,10 +56,8 @@ static int ask_for_restore(struct cli *cli, const char *method, const char *quer
 		.method = method,
 		.path = arena_printf(cli->arena, "/swarm/offsite/restore?%s", query)
 	};
-	struct cli_answer raw;
-	const int err = cli_call(cli, &request, cli->arena, &raw, msg);
 
-	return err < 0 ? err : cli_parse_shown(cli->arena, raw.body, answer, msg);
+	return cli_call_shown(cli, &request, cli->arena, answer, msg);
 }
 
 /* The restore's wish holds the services from their first moment, so it comes before them. */

@@ -22,8 +22,8 @@ const char *status_volume_name(struct cli *cli, const char *typed)
 
 int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, struct errmsg *msg)
 {
-	struct cli_answer answer;
-	int err = cli_call(cli, &(struct cli_request){ .path = "/swarm/offsite" }, a, &answer, msg);
+	const struct cli_request request = { .path = "/swarm/offsite" };
+	const int err = cli_call_shown(cli, &request, a, &out->json, msg);
 
 	if (err == ERR_NOT_FOUND) {
 		*msg = (struct errmsg){
@@ -31,8 +31,6 @@ int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, s
 		};
 		return err;
 	}
-	if (err == 0)
-		err = cli_parse_shown(a, answer.body, &out->json, msg);
 	return err < 0 ? err :
 			 model_decode(a, &offsite_plan_table, MODEL_API,
 				      json_get(out->json, "Plan"), &out->plan, msg);

@@ -56,15 +56,10 @@ struct logs {
 static const struct json *look_up(struct logs *l, const char *path)
 {
 	struct cli_request r = { .path = path };
-	struct arena *a = l->cli->arena;
-	struct cli_answer answer;
 	const struct json *object;
 	struct errmsg ignored = { "" };
 
-	if (cli_call(l->cli, &r, a, &answer, &ignored) < 0 ||
-	    cli_parse_shown(a, answer.body, &object, &ignored) < 0)
-		return NULL;
-	return object;
+	return cli_call_shown(l->cli, &r, l->cli->arena, &object, &ignored) < 0 ? NULL : object;
 }
 
 /* Returns "web.1.k2j...@node". Requests the names only once for each task. */

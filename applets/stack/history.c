@@ -46,12 +46,9 @@ static int get_stack_history(struct cli *cli, struct arena *a, const char *stack
 {
 	const struct cli_request request = { .path = cli_path(a, "/swarm/stacks/%s/history",
 							      stack) };
-	struct cli_answer answer = { 0 };
-	int err = stack_check_name(stack, msg);
+	const int err = stack_check_name(stack, msg);
 
-	if (err == 0)
-		err = cli_call(cli, &request, a, &answer, msg);
-	return err < 0 ? err : cli_parse_shown(a, answer.body, all, msg);
+	return err < 0 ? err : cli_call_shown(cli, &request, a, all, msg);
 }
 
 /* Returns "&by=NAME", or "": then the manager names the user of its socket. */
@@ -95,11 +92,11 @@ void history_warn_of_message(struct cli *cli, const char *message, uint64_t revi
 int history_check_level(struct cli *cli)
 {
 	struct errmsg msg = { "" };
-	const struct json *swarm;
+	struct cluster swarm;
 
-	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
+	if (objects_get(cli, cli->arena, CLI_SWARM, &cluster_table, &swarm, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (number_of_member(swarm, "SwarmboxLevel") < HISTORY_LEVEL)
+	if (swarm.level < HISTORY_LEVEL)
 		return cli_fail(cli, "--rollback-on-failure needs level %d: upgrade all managers",
 				HISTORY_LEVEL);
 	return 0;
@@ -449,7 +446,6 @@ int history_roll_back(struct cli *cli, const char *stack, const char *revision)
 				     cli_path(cli->arena, "/swarm/stacks/%s/rollback", stack),
 				     query, author_parameter(cli)),
 	};
-	struct cli_answer reply;
 	struct following f = { .cli = cli, .stack = stack, .is_quiet = o->quiet > 0 };
 	const struct json *answer = NULL;
 	struct errmsg msg = { "" };
@@ -459,8 +455,7 @@ int history_roll_back(struct cli *cli, const char *stack, const char *revision)
 		return cli_usage(cli, "the revision is empty: give its number, or omit it");
 	if (err == 0)
 		refresh_versions(cli, stack);
-	if (err < 0 || cli_call(cli, &request, cli->arena, &reply, &msg) < 0 ||
-	    cli_parse_shown(cli->arena, reply.body, &answer, &msg) < 0)
+	if (err < 0 || cli_call_shown(cli, &request, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
 	f.number = number_of_member(answer, "Revision");
 	cli_printf(cli, CLI_OUT, "Rolling back %s\n", stack);

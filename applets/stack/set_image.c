@@ -27,7 +27,6 @@ static int post_images(struct cli *cli, const char *message, const struct json *
 	const char *query = history_query(cli, stack, 0, &(struct provenance){ .note = message });
 	struct cli_request request = { .method = "POST" };
 	struct arena *a = cli->arena;
-	struct cli_answer answer;
 
 	request.path = arena_printf(
 		a,
@@ -36,9 +35,7 @@ static int post_images(struct cli *cli, const char *message, const struct json *
 	for (int i = 1; i < cli->arg_count; i++)
 		request.path = arena_printf(a, "%s%s", request.path,
 					    cli_path(a, "&image=%s", cli->args[i]));
-	const int err = cli_call(cli, &request, a, &answer, msg);
-
-	return err < 0 ? err : cli_parse_shown(a, answer.body, root, msg);
+	return cli_call_shown(cli, &request, a, root, msg);
 }
 
 int set_image_run(struct cli *cli)

@@ -158,10 +158,7 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 /* Nodes choose their own texts, and this command prints them. Errors as cli_call. */
 static int call_shown(struct upgrade *u, const struct cli_request *r, const struct json **root)
 {
-	struct cli_answer answer;
-	int err = cli_call(u->cli, r, u->arena, &answer, &u->msg);
-
-	return err < 0 ? err : cli_parse_shown(u->arena, answer.body, root, &u->msg);
+	return cli_call_shown(u->cli, r, u->arena, root, &u->msg);
 }
 
 static int read_upgraded_swarm(struct upgrade *u)

@@ -49,12 +49,9 @@ int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_v
 {
 	struct cli_request r = { .path = cli_path(a, "/swarm/volumes/%s",
 						  node_volumes_ref(cli, a, name)) };
-	struct cli_answer answer;
 	const struct json *object = NULL;
-	int err = cli_call(cli, &r, a, &answer, msg);
+	const int err = cli_call_shown(cli, &r, a, &object, msg);
 
-	if (err == 0)
-		err = cli_parse_shown(a, answer.body, &object, msg);
 	return err < 0 ? err : decode_volume(a, object, out, msg);
 }
 
