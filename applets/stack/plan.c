@@ -334,14 +334,6 @@ int plan_check_labels(const struct stack *stack, const struct plan_state *state,
 	return 0;
 }
 
-const struct json *plan_find_listed(const struct json *list, const char *id)
-{
-	for (const struct json *e = json_first(list); e; e = json_next(e))
-		if (slice_is(json_string(json_get(e, "ID")), id))
-			return e;
-	return NULL;
-}
-
 /* Returns the query that names the services to wait for. */
 static const char *start_order_query(struct planner *p, const struct plan_step *step)
 {

@@ -55,8 +55,6 @@ void plan_use_staged(struct arena *a, struct plan_step *step, const char *id);
 
 /* Returns an object as the body of a request, in a. */
 struct slice plan_encode(struct arena *a, const struct table *table, const void *object);
-/* Returns the service, secret or config with this id in a list of the API, or NULL. */
-const struct json *plan_find_listed(const struct json *list, const char *id);
 /* Returns 1 if a prune would remove the stack's stored service of that name. */
 int plan_is_orphan(const struct stack *stack, const char *service);
 /* Returns 1 if the service exists and the file still names the same image. */

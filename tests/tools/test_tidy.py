@@ -153,6 +153,10 @@ class Tidy(unittest.TestCase):
         for call in ("txn_put(txn, OBJECT_VOLUME, v)", "txn_remove(txn, OBJECT_VOLUME, id, 1)"):
             self.assert_refused("applets/lb/x.c", function("x_run", f"\t{call};\n"), "volumes")
 
+    def test_a_command_picks_no_part_of_an_object_by_name(self):
+        for call in ('json_get(e, "Spec")', 'json_get(json_first(all),\n\t\t "Status")'):
+            self.assert_refused("applets/cli/x.c", function("x_run", f"\t{call};\n"), "typed")
+
     def test_the_allowed_direction_passes(self):
         done = self.tidy()
         self.assertEqual(done.stdout, f"{len(CLEAN) + len(TOOLS)} passed, 0 failed\n")
