@@ -126,7 +126,7 @@ static const char *want_copy(struct set_step *x, struct volume *v)
 		return "no node takes its copy";
 	if (members_are_lost(x) || x->set->operation.kind != OPERATION_NONE)
 		return "it is lost, moving or getting new content";
-	if (members_writer(x) && !members_runner(x->set))
+	if (members_writer(x) && !members_runner(x))
 		return "its tasks are starting or stopping";
 	copies_outdate(x->set);
 	v->copy_wanted_at = x->wall_ns;

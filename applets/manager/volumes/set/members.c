@@ -38,12 +38,29 @@ const struct task *members_writer(const struct set_step *x)
 	return t;
 }
 
-const struct task *members_runner(const struct volume_set *set)
+static int runs_on_home(const struct volume_set *set, const struct task *t)
 {
+	return t->status.state == TASK_RUNNING && strcmp(t->node_id, members_home_id(set)) == 0;
+}
+
+const struct task *members_runner(const struct set_step *x)
+{
+	const struct volume_set *set = x->set;
+
 	for (uint32_t i = 0; i < set->task_count; i++) {
-		if (set->tasks[i]->status.state == TASK_RUNNING &&
-		    strcmp(set->tasks[i]->node_id, members_home_id(set)) == 0)
+		if (runs_on_home(set, set->tasks[i]))
 			return set->tasks[i];
+	}
+	/* A follower prevents a final copy, and a move stops it only after a first copy. */
+	for (uint32_t i = 0; i < set->count; i++) {
+		const struct volume *v = set->members[i];
+		struct bound_tasks it = { .with_followers = 1 };
+		const struct task *t;
+
+		while ((t = bound_next(x->arena, x->state, v->meta.id, &it))) {
+			if (mounted_is_followed(t, v->name) && runs_on_home(set, t))
+				return t;
+		}
 	}
 	return NULL;
 }

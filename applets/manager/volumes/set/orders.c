@@ -62,7 +62,7 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 {
 	const struct volume_set *set = x->set;
 	const struct volume *first = set->members[0];
-	const struct task *runner = members_runner(set);
+	const struct task *runner = members_runner(x);
 	const int is_move = copy != set->copy;
 	const uint32_t home_level = bound_level(x->state, members_home_id(set));
 	const uint32_t peer_level = bound_level(x->state, copy->peer);

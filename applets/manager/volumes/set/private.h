@@ -62,8 +62,8 @@ int members_are_lost(const struct set_step *x);
 int members_fit(const struct set_step *x, const struct node *n);
 /* Returns a task on the home that may write to a member, or NULL. */
 const struct task *members_writer(const struct set_step *x);
-/* Returns one of the set's tasks that runs on the home, or NULL. */
-const struct task *members_runner(const struct volume_set *set);
+/* Returns one of the set's tasks that runs on the home, else such a follower; or NULL. */
+const struct task *members_runner(const struct set_step *x);
 /* Returns 1 if the state has a task of v on its home, even an ended task. */
 int members_had_task(const struct set_step *x, const struct volume *v);
 /* Returns why the node cannot give up or replace its data of v's name, or NULL. */
