@@ -19,7 +19,10 @@ struct needy {
 	struct strings shared, data, constraints;
 	int has_other_filter; /* such as a device: it may fit no node */
 	int is_wanted, needs_host, needs_network;
+	int has_host_key; /* as a single, it needs its host */
 	const struct host *needed; /* NULL: it is not held, or has not run with its need */
+	const struct host *needed_before; /* before it got replicas; or NULL */
+	uint64_t freed_us; /* when a user last changed or removed a neighbour in a held party */
 	uint64_t needed_us; /* when `needed` last changed */
 	uint64_t template_us; /* when an update last had to replace its containers */
 	int party; /* equal for services that share something, also through others */
@@ -106,13 +109,13 @@ static void read_wishes(struct arena *a, struct needy *n, const struct service_s
 
 	n->wishes = "";
 	n->shared = n->data = n->constraints = (struct strings){ 0 };
-	n->needs_host = n->needs_network = 0;
+	n->has_host_key = n->needs_network = 0;
 	n->is_wanted = spec->mode.replicated && replicas;
 	for (struct slice rest = slice_of(labels_get(&spec->labels, NEEDS_LABEL)); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 		const struct slice kind = slice_cut(&line, '\t');
 
-		n->needs_host |= slice_is(kind, "host") && replicas == 1;
+		n->has_host_key |= slice_is(kind, "host");
 		n->needs_network |= slice_is(kind, "network") && replicas;
 		if (slice_is(kind, "neighbours") && !joins_nobody(spec, replicas))
 			add_wish(a, n, &n->shared, slice_cut(&line, '\t'));
@@ -125,7 +128,8 @@ static void read_wishes(struct arena *a, struct needy *n, const struct service_s
 	}
 	read_filters(a, n, &spec->task_template);
 	n->needs_network &= !n->constraints.count;
-	n->needs_host = n->needs_network || (n->needs_host && !n->constraints.count);
+	n->needs_host =
+		n->needs_network || (n->has_host_key && replicas == 1 && !n->constraints.count);
 	n->wishes = arena_printf(a, "%s %d %d", n->wishes, n->needs_host, n->needs_network);
 }
 
@@ -181,18 +185,24 @@ static int is_one_host(unsigned hosts)
 	return hosts && !(hosts & (hosts - 1));
 }
 
-unsigned check_affinity_hosts(const struct sim *sim, const char *service_id)
+static unsigned find_container_hosts(const struct sim *sim, const char *service_id, int with_paused)
 {
 	unsigned hosts = 0;
 
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->engine.containers; c && !host->exited;
 		     c = c->next) {
-			if (c->state == RUNNING && !c->told_us && !strcmp(c->service, service_id))
+			if (c->state == RUNNING && !c->told_us && !strcmp(c->service, service_id) &&
+			    (with_paused || !c->is_paused))
 				hosts |= bit_of(host);
 		}
 	}
 	return hosts;
+}
+
+unsigned check_affinity_hosts(const struct sim *sim, const char *service_id)
+{
+	return find_container_hosts(sim, service_id, 1);
 }
 
 unsigned check_affinity_neighbour_hosts(const struct sim *sim, const char *service_id)
@@ -251,17 +261,27 @@ static unsigned find_admitted_hosts(const struct sim *sim, const struct needy *n
 	return hosts;
 }
 
+/* waiting: the bits for a task that has no node. */
+static unsigned find_task_hosts(struct sim *sim, const struct needy *n, unsigned waiting)
+{
+	unsigned hosts = check_affinity_hosts(sim, n->id);
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(&sim->checks.shadow, n->id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t))
+			hosts |= t->node_id ? bit_of(check_volumes_host(sim, t->node_id)) : waiting;
+	}
+	return hosts;
+}
+
 /* Returns the hosts on which the service has a task, its data, or what else it needs. */
 static unsigned find_roots(struct sim *sim, const struct needy *n)
 {
 	const struct state *state = &sim->checks.shadow;
 	const struct service *s = state_service(state, n->id);
-	unsigned hosts = bit_of(n->needed) | check_affinity_hosts(sim, n->id);
-	struct state_tasks it;
+	unsigned hosts = bit_of(n->needed) | find_task_hosts(sim, n, 0);
 
-	for (const struct task *t = state_service_tasks(state, n->id, &it); t;
-	     t = state_tasks_next(&it))
-		hosts |= task_is_active(t) ? bit_of(check_volumes_host(sim, t->node_id)) : 0;
 	for (uint32_t i = 0; i < n->data.count; i++) {
 		for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)
 			hosts |= contents_find(host, n->data.items[i]) ? bit_of(host) : 0;
@@ -295,6 +315,10 @@ int check_affinity_is_lifted(const struct host *host)
 static void release_needs(struct sim *sim)
 {
 	for (struct needy *n = first_needy(sim); n; n = n->next) {
+		if (n->needed && !n->needs_host && n->has_host_key && !n->needed_before)
+			n->needed_before = n->needed;
+		if (n->needed_before && check_affinity_is_lifted(n->needed_before))
+			n->needed_before = NULL;
 		if (n->needed && !may_hold(sim, n, n->needed))
 			set_needed(sim, n, NULL);
 	}
@@ -325,7 +349,7 @@ static void notice_needed_host(struct sim *sim, struct needy *n)
 {
 	const unsigned hosts = check_affinity_hosts(sim, n->id);
 
-	if (n->needed || !is_one_host(hosts) ||
+	if (n->needed || !is_one_host(find_task_hosts(sim, n, ~0U)) ||
 	    !(hosts & find_steady_hosts(sim) & find_open_hosts(sim)))
 		return;
 	const struct host *host = &sim->hosts[__builtin_ctz(hosts)];
@@ -349,6 +373,10 @@ void check_affinity_start(struct host *host, const struct container *c)
 	struct sim *sim = host->sim;
 	struct needy *n = find_needy(sim, c->service);
 
+	if (n && host == n->needed_before && may_hold(sim, n, host)) {
+		n->needed_before = NULL;
+		set_needed(sim, n, host);
+	}
 	if (!n || host == n->needed || !state_node(&sim->checks.shadow, host->node_id))
 		return;
 	if (placed_us_of(sim, c->task) <= n->needed_us ||
@@ -389,6 +417,13 @@ int check_affinity_was_held(const struct sim *sim, const char *service_id)
 	return n && n->was_held;
 }
 
+int check_affinity_was_freed(const struct sim *sim, const struct task *t)
+{
+	const struct needy *n = find_needy(sim, t->service_id);
+
+	return n && n->freed_us > placed_us_of(sim, t->meta.id);
+}
+
 static void review_party(struct sim *sim, const struct needy *first)
 {
 	unsigned admitted = ~0U, held = 0, hosts = 0;
@@ -400,8 +435,8 @@ static void review_party(struct sim *sim, const struct needy *first)
 		const unsigned own = check_affinity_hosts(sim, n->id);
 
 		admitted &= find_admitted_hosts(sim, n);
-		held |= n->needs_host || n->data.count ? own : 0;
-		hosts |= find_roots(sim, n) && !own ? find_roots(sim, n) : own;
+		held |= n->needs_host || n->data.count ? own | bit_of(n->needed) : 0;
+		hosts |= own ? find_task_hosts(sim, n, 0) : find_roots(sim, n);
 		is_parted |= n->is_parted;
 		is_whole &= own || !n->is_wanted;
 	}
@@ -415,11 +450,11 @@ static void review_party(struct sim *sim, const struct needy *first)
 static void check_together(struct sim *sim, struct needy *n)
 {
 	const unsigned steady = find_steady_hosts(sim);
-	const unsigned own = check_affinity_hosts(sim, n->id) & steady;
+	const unsigned own = find_container_hosts(sim, n->id, 0) & steady;
 	const struct needy *apart = NULL;
 
 	for (struct needy *other = first_needy(sim); other; other = other->next) {
-		const unsigned hosts = check_affinity_hosts(sim, other->id) & steady;
+		const unsigned hosts = find_container_hosts(sim, other->id, 0) & steady;
 
 		if (own && hosts && !is_one_host(own | hosts) &&
 		    (other == n ? n->needs_network : have_in_common(&n->shared, &other->shared)))
@@ -487,6 +522,14 @@ static void forget_needy(struct sim *sim, const struct needy *n)
 	*link = n->next;
 }
 
+static void note_changed_neighbour(struct sim *sim, const struct needy *n)
+{
+	for (struct needy *other = first_needy(sim); other; other = other->next) {
+		if (other != n && other->party == n->party && other->was_held)
+			other->freed_us = sim->now_us;
+	}
+}
+
 static void note_needy_service(struct sim *sim, const struct change *change)
 {
 	const struct service *old = change->old, *s = change->object;
@@ -497,8 +540,10 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 
 	if (!s || !labels_get(&s->spec.labels, NEEDS_LABEL) ||
 	    !s->spec.task_template.container_spec) {
-		if (n)
+		if (n) {
+			note_changed_neighbour(sim, n);
 			forget_needy(sim, n);
+		}
 		form_needy_parties(sim);
 		return;
 	}
@@ -514,6 +559,7 @@ static void note_needy_service(struct sim *sim, const struct change *change)
 	read_wishes(&sim->data, n, &s->spec);
 	if (strcmp(had, n->wishes) == 0)
 		return;
+	note_changed_neighbour(sim, n);
 	if (!n->needed)
 		set_needed(sim, n, NULL);
 	release_needs(sim);

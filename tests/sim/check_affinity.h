@@ -8,11 +8,12 @@
  *   - a service with a constraint, or with data: the judge has the rules of data;
  *   - a task that is placed after `node rm` of that host, or while a drain has lifted the needs;
  *   - after `service rebalance` of that service, a neighbour's host;
+ *   - the return to the host that it needed before it had replicas;
  *   - a task that was placed before the service had run there.
  *
  * No neighbours run apart, and no replicas that need a network of their host. Allowed are:
  *   - a container on a host that is cut off, or whose daemon or engine fails;
- *   - a container that has got its signal to stop;
+ *   - a container that has got its signal to stop, or that a user has paused;
  *   - APART_MAX_S seconds beyond that, for a move;
  *   - neighbours that had tasks, data or needed hosts in two places when they became neighbours;
  *   - neighbours whose constraints or devices leave them no common node, or exclude the host that
@@ -35,6 +36,8 @@ void check_affinity_start(struct host *host, const struct container *c);
 int check_affinity_is_parted(const struct sim *sim, const char *service_id);
 /* Returns 1 if the service or a neighbour has needed its host at some time. */
 int check_affinity_was_held(const struct sim *sim, const char *service_id);
+/* Returns 1 if a user has changed or removed such a neighbour since the task was placed. */
+int check_affinity_was_freed(const struct sim *sim, const struct task *t);
 /* Returns 1 during a drain that has lifted the needs of the host. */
 int check_affinity_is_lifted(const struct host *host);
 /* Returns a bit for each host on which a container of the service runs, or of its neighbours. */

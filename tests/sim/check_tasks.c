@@ -234,6 +234,7 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
 		    host && !host->exited && !has_forgotten_data(sim, old) &&
 		    !was_freed_by_scaling(sim, s, old) && !check_affinity_is_lifted(host) &&
+		    !check_affinity_was_freed(sim, old) &&
 		    !(s->rebalancing_since && is_going_home(sim, s, old)))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);

@@ -407,14 +407,16 @@ static void wait_for_rest(struct sim *sim)
 	}
 }
 
-static int has_waiting_task(const struct sim *sim, const struct service *s)
+/* or_staged: also a successor, beside which the old task still runs. */
+static int has_waiting_task(const struct sim *sim, const struct service *s, int or_staged)
 {
 	struct state_tasks it;
 
 	for (const struct task *t = s ? state_service_tasks(&sim->checks.shadow, s->meta.id, &it) :
 					NULL;
 	     t; t = state_tasks_next(&it)) {
-		if (task_is_active(t) && t->status.state < TASK_ASSIGNED)
+		if ((task_is_active(t) || (or_staged && t->replaces)) &&
+		    t->status.state < TASK_ASSIGNED)
 			return 1;
 	}
 	return 0;
@@ -430,7 +432,7 @@ void project_users_rest(struct sim *sim)
 	     member++) {
 		const struct service *s = find_member(sim, member);
 
-		if (!has_waiting_task(sim, s) || strstr(buf_str(&health), s->meta.id))
+		if (!has_waiting_task(sim, s, 0) || strstr(buf_str(&health), s->meta.id))
 			continue;
 		check_tasks_trace(sim);
 		sim_fail(sim, "a task of %s waits, and health has no word of it", s->spec.name);
@@ -481,7 +483,7 @@ void project_users_follow(struct sim *sim)
 		return;
 	followed_us = sim->now_us;
 	for (int member = 0; member < MEMBERS; member++) {
-		if (!has_waiting_task(sim, find_member(sim, member)))
+		if (!has_waiting_task(sim, find_member(sim, member), 1))
 			continue;
 		drop_constraints(sim);
 		if (clients_quiet(sim) && take_way_out(sim, member))
@@ -586,8 +588,22 @@ static struct host *draw_busy_worker(struct sim *sim)
 	return drawn;
 }
 
+/* If no task has waited, nobody has ended the drains. But the survivors need a node. */
+static void end_all_drains(struct sim *sim)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		const struct node *n = state_node(&sim->checks.shadow, host->node_id);
+
+		if (!n || n->spec.availability == AVAILABILITY_ACTIVE)
+			continue;
+		set_drain(sim, n, 0, 0);
+		wait_for_rest(sim);
+	}
+}
+
 void project_users_drill(struct sim *sim)
 {
+	end_all_drains(sim);
 	sim_trace(sim, "==== the projects are gathered");
 	gather_projects(sim);
 	struct host *host = sim->failed ? NULL : draw_busy_worker(sim);
