@@ -194,12 +194,16 @@ void rebalance_run(struct service_pass *sc)
 
 	if ((!rate && !s.rebalancing_since && !sc->settings.needs) ||
 	    rebalance_check(&s.spec, NULL) < 0 ||
-	    update == UPDATE_UPDATING || update == UPDATE_ROLLBACK_STARTED ||
-	    txn_touches(sc->turn->txn, OBJECT_SERVICE, s.meta.id) || !is_at_rest(sc, &past) ||
-	    !service_pass_room(sc, 1))
+	    txn_touches(sc->turn->txn, OBJECT_SERVICE, s.meta.id))
+		return;
+	/* A request lifts a need of the host, so it must not linger until a neighbour leaves. */
+	const int is_done = s.rebalancing_since && affinity_is_in_place(sc->turn, sc->service);
+	const int is_updating = update == UPDATE_UPDATING || update == UPDATE_ROLLBACK_STARTED;
+
+	if ((!is_done && (is_updating || !is_at_rest(sc, &past))) || !service_pass_room(sc, 1))
 		return;
 	if (s.rebalancing_since) {
-		if (past.failed_ns < s.rebalancing_since && move_one_task(sc))
+		if (!is_done && past.failed_ns < s.rebalancing_since && move_one_task(sc))
 			return;
 		s.rebalancing_since = 0;
 		txn_put(sc->turn->txn, OBJECT_SERVICE, &s);

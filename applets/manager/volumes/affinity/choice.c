@@ -203,8 +203,22 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 
 /* ---- the task's marks ---- */
 
-static void mark_at_node(const struct resident *r, struct task *t)
+/* Replicas spread, but remember the host that their service has needed as a single. The last one
+ * keeps those marks until it has returned there. */
+static int remembers_host(struct pass *turn, struct resident *r, const struct task *t)
 {
+	if (r->host_need && (!t->follows_home || is_same_node(t->node_id, r->needed_id)))
+		return 0;
+	return residents_may_be_pinned(turn->state, r) && would_follow(turn, r, r->needed_id);
+}
+
+static void mark_at_node(struct pass *turn, struct resident *r, struct task *t)
+{
+	if (remembers_host(turn, r, t)) {
+		t->needed_host = r->needed_id;
+		t->follows_home = 1;
+		return;
+	}
 	t->needed_host = r->host_need ? t->node_id : NULL;
 	t->follows_home = !residents_needs_host(r);
 }
@@ -215,7 +229,7 @@ void affinity_note_assigned(struct pass *turn, struct task *t)
 
 	if (!r)
 		return;
-	mark_at_node(r, t);
+	mark_at_node(turn, r, t);
 	r->needed_id = t->needed_host;
 	r->site_id = t->node_id;
 	r->lead_rating = 0;
@@ -261,7 +275,7 @@ void affinity_mark(struct pass *turn, struct task *t)
 	else if (r->host_need || t->needed_host || is_party_rebalanced(turn, r) ||
 		 (!t->follows_home && is_same_node(t->node_id, home_find(turn, r)->node_id) &&
 		  !neighbours_apart(turn, r, t->node_id)))
-		mark_at_node(r, t);
+		mark_at_node(turn, r, t);
 }
 
 /* ---- running tasks ---- */
@@ -271,6 +285,21 @@ const char *affinity_held_on(struct pass *turn, const struct service *s)
 	const struct resident *r = residents_find(turn, s);
 
 	return r ? residents_pin(turn->state, r) : NULL;
+}
+
+int affinity_is_in_place(struct pass *turn, const struct service *s)
+{
+	const char *pin = affinity_held_on(turn, s);
+	struct state_tasks it;
+
+	if (!pin)
+		return 0;
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && t->node_id && !is_same_node(t->node_id, pin))
+			return 0;
+	}
+	return !neighbours_apart(turn, residents_find(turn, s), pin);
 }
 
 int affinity_holds(struct pass *turn, const struct service *s, const struct node *n)

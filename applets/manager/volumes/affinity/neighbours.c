@@ -293,12 +293,12 @@ struct lending {
 	struct list *volumes;
 };
 
-/* The data of a removed node may yet arrive elsewhere, and a fixed service could not gain it
- * there. */
+/* The data of a removed node may yet arrive elsewhere, and a service that is fixed, or will be once
+ * it runs, could not gain it there. */
 static int may_borrow_at(const struct lending *x, const char *node_id)
 {
 	if (!state_node(x->turn->state, node_id))
-		return neighbours_is_fixed(x->turn->state, x->borrower);
+		return x->borrower->data_id || residents_needs_host(x->borrower);
 	return residents_fit(x->turn, x->borrower, node_id);
 }
 

@@ -39,7 +39,8 @@ struct resident {
 	int has_loose_data; /* it has a volume on each node */
 	const char *data_id; /* the node of these volumes, or NULL */
 	const struct affinity_need *host_need; /* that all its replicas have; or NULL */
-	const char *needed_id; /* the node that has met this need so far, or NULL */
+	/* The node that has met this need so far, also before the service got replicas; or NULL. */
+	const char *needed_id;
 	const char *site_id; /* of its newest task, unless that must leave; or NULL */
 	int has_group_volumes; /* one of its tasks has */
 };
@@ -81,6 +82,8 @@ struct resident *residents_study(struct pass *turn, struct resident *r);
 int residents_needs_host(const struct resident *r);
 /* Returns the node on which that need holds a service without data, or NULL. */
 const char *residents_pin(const struct state *s, const struct resident *r);
+/* Returns 1 if needed_id would be that node for a single replica. */
+int residents_may_be_pinned(const struct state *s, const struct resident *r);
 /* Returns 1 if an operator lets services leave that node although they need it. */
 int residents_is_lifted(const struct state *s, const char *node_id);
 /* Returns 1 if the node has the labels, platform and devices for the service and its group. */

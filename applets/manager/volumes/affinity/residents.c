@@ -169,6 +169,19 @@ static int tells_of_host(const struct task *t)
 	       (t->node_id && !t->replaces && (bound_has_started(t) || task_occupies_node(t)));
 }
 
+static int is_wanted_task(const struct task *t)
+{
+	return task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
+}
+
+/* The newest task knows the host. But a successor that has failed leaves the old task running. */
+static int knows_host_better(const struct task *t, const struct task *other)
+{
+	if (other && is_wanted_task(t) != is_wanted_task(other))
+		return is_wanted_task(t);
+	return is_newer_task(t, other);
+}
+
 static void study_tasks(struct pass *turn, struct resident *r)
 {
 	const struct task *told = NULL, *placed = NULL;
@@ -176,20 +189,18 @@ static void study_tasks(struct pass *turn, struct resident *r)
 
 	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		const int is_wanted =
-			task_is_active(t) || (t->replaces && t->desired_state == TASK_READY);
-
 		r->has_group_volumes |= t->group_volumes.count > 0;
-		if (t->desired_state != TASK_REMOVE && tells_of_host(t) && is_newer_task(t, told))
+		if (t->desired_state != TASK_REMOVE && tells_of_host(t) &&
+		    knows_host_better(t, told))
 			told = t;
-		if (is_wanted && task_occupies_node(t) && is_newer_task(t, placed) &&
+		if (is_wanted_task(t) && task_occupies_node(t) && is_newer_task(t, placed) &&
 		    node_fitness(turn, t->node_id) == NODE_FITS)
 			placed = t;
 	}
-	if (!told && r->host_need)
-		r->needed_id = r->service->needed_host;
-	if (told && r->host_need && (told->needed_host || !told->follows_home))
-		r->needed_id = told->needed_host ? told->needed_host : told->node_id;
+	if (r->host_need || affinity_find(&r->needs, AFFINITY_HOST))
+		r->needed_id = told ? told->needed_host : r->service->needed_host;
+	if (told && r->host_need && !told->needed_host && !told->follows_home)
+		r->needed_id = told->node_id;
 	r->site_id = placed ? placed->node_id : NULL;
 }
 
@@ -236,11 +247,15 @@ int residents_is_lifted(const struct state *s, const char *node_id)
 	return !n || (n->lifts_needs && n->spec.availability == AVAILABILITY_DRAIN);
 }
 
+int residents_may_be_pinned(const struct state *s, const struct resident *r)
+{
+	return !has_constraints(&r->service->spec) && !r->volumes.count &&
+	       !residents_is_lifted(s, r->needed_id);
+}
+
 const char *residents_pin(const struct state *s, const struct resident *r)
 {
-	if (!residents_needs_host(r) || r->volumes.count)
-		return NULL;
-	return residents_is_lifted(s, r->needed_id) ? NULL : r->needed_id;
+	return r->host_need && residents_may_be_pinned(s, r) ? r->needed_id : NULL;
 }
 
 static int fits_service(struct pass *turn, const struct service *s, const struct node *n)
