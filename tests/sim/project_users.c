@@ -155,7 +155,7 @@ static void put_member_labels(struct sim *sim, struct json_writer *w, int member
 	json_put_str(w, ALERT_AFTER_LABEL, CHECK_HEALTH_AFTER);
 	if (s->has_copy) {
 		json_put_str(w, COPY_LABEL, "5s");
-		json_put_str(w, COPY_WAIT_LABEL, "3s");
+		json_put_str(w, COPY_WAIT_LABEL, member == SHOP_DB && sim->seed % 2 ? "12s" : "3s");
 	}
 	json_close_object(w);
 }
@@ -588,7 +588,7 @@ static struct host *draw_busy_worker(struct sim *sim)
 	return drawn;
 }
 
-/* If no task has waited, nobody has ended the drains. But the survivors need a node. */
+/* If no task has waited, the operator has left the drains. But the survivors need a node. */
 static void end_all_drains(struct sim *sim)
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {

@@ -23,6 +23,7 @@
  *
  *	residents.c	the services with needs, and where each one is
  *	home.c		a project's home
+ *	ranks.c		whose data leads among neighbours
  *	neighbours.c	who runs together, and the volumes that this adds to a task
  *	choice.c	the node for a new task, and where a running task belongs
  *	explain.c	the same in words

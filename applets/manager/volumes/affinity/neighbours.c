@@ -6,7 +6,6 @@
  * has. */
 #include <stdlib.h>
 #include "applets/manager/volumes/affinity/private.h"
-#include "applets/manager/volumes/facts/users.h"
 
 /* ---- the party ---- */
 
@@ -122,76 +121,6 @@ const struct affinity_need *neighbours_reason(const struct resident *r,
 
 /* ---- who leads ---- */
 
-/* Of two neighbours, the one of lower rank goes to the other. */
-enum rank { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
-
-/* The label of any service of a volume counts for all of them. */
-static enum rank rank_by_labels(struct pass *turn, const struct resident *r)
-{
-	int is_copied = 0, is_expendable = 1;
-
-	for (uint32_t i = 0; i < r->volumes.count; i++) {
-		const struct list users =
-			users_tasks(turn, LIST_AT(&r->volumes, struct mounted, i)->name);
-
-		for (uint32_t k = 0; k < users.count; k++) {
-			const struct task *t = *LIST_AT(&users, const struct task *, k);
-			const struct settings set = settings_of_service(
-				&state_service(turn->state, t->service_id)->spec);
-
-			is_copied |= set.copy_every_ns != 0;
-			is_expendable &= set.volume_wait_ns >= 0;
-		}
-	}
-	if (is_copied)
-		return RANK_COPIED_DATA;
-	return r->volumes.count && is_expendable ? RANK_EXPENDABLE_DATA : RANK_DATA;
-}
-
-static int has_folder_within(const struct resident *r, const struct resident *outer)
-{
-	const struct mounted *own = r->volumes.items, *other = outer->volumes.items;
-
-	for (uint32_t i = 0; i < r->volumes.count; i++) {
-		const char *path = kept_path(own[i].name);
-
-		for (uint32_t k = 0; path && k < outer->volumes.count; k++) {
-			if (*other[k].name == '/' && kept_is_within(path, other[k].name))
-				return 1;
-		}
-	}
-	return 0;
-}
-
-/* Returns 1 if the service would hinder no failover of a set. */
-static int may_fail_over(const struct state *s, const struct resident *r)
-{
-	const struct placement *p = r->service->spec.task_template.placement;
-
-	for (uint32_t i = 0; i < r->volumes.count; i++) {
-		const struct volume *v =
-			state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, i)->id);
-
-		if (v && volume_fixed_kind(v))
-			return 0;
-	}
-	return !p || !p->constraints.count;
-}
-
-/* A copy takes all that lies in its folders along, so the inner folders must go with their set. */
-static enum rank rank_data(struct pass *turn, const struct resident *r)
-{
-	for (uint32_t i = 0; r->party && i < r->party->count; i++) {
-		const struct resident *outer = r->party->members[i];
-
-		if (has_folder_within(r, outer) &&
-		    rank_by_labels(turn, outer) == RANK_COPIED_DATA &&
-		    may_fail_over(turn->state, r))
-			return RANK_COPIED_DATA;
-	}
-	return rank_by_labels(turn, r);
-}
-
 const char *neighbours_place(const struct state *s, const struct resident *r)
 {
 	if (r->data_id)
@@ -205,14 +134,14 @@ int neighbours_is_fixed(const struct state *s, const struct resident *r)
 }
 
 /* Each member must arrive at the same order, or two of them would swap their nodes without end. */
-static uint64_t rate_lead(struct pass *turn, const struct party *p, const struct resident *r)
+static uint64_t rate_lead(struct pass *turn, const struct party *p, struct resident *r)
 {
 	const char *place = neighbours_place(turn->state, r);
 	const int is_home = is_same_node(place, home_of_party(turn, p)->node_id);
-	enum rank rank = residents_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
+	uint32_t rank = residents_pin(turn->state, r) ? RANK_PINNED : RANK_MOVABLE;
 
 	if (r->data_id)
-		rank = rank_data(turn, r);
+		rank = ranks_of_data(turn, r);
 	return ((uint64_t)rank << 33) + 2 * (uint64_t)neighbours_count_fitting(turn, p, place) +
 	       (uint64_t)is_home;
 }
@@ -291,6 +220,7 @@ struct lending {
 	const struct list *before;
 	const char *node_id; /* from which the task may gain volumes, or NULL */
 	struct list *volumes;
+	int has_node; /* the task is assigned */
 };
 
 /* The data of a removed node may yet arrive elsewhere, and a service that is fixed, or will be once
@@ -302,18 +232,23 @@ static int may_borrow_at(const struct lending *x, const char *node_id)
 	return residents_fit(x->turn, x->borrower, node_id);
 }
 
+/* A task would have to stop for a volume that is still being unpacked. */
+static int may_gain_volume(const struct lending *x, const struct volume *v)
+{
+	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
+}
+
 static void lend_volumes(const struct lending *x, const struct resident *owner, int is_followed)
 {
 	for (uint32_t i = 0; i < owner->volumes.count; i++) {
 		const struct mounted *m = LIST_AT(&owner->volumes, struct mounted, i);
-		const struct volume_holder *home =
-			volume_home(state_find(x->turn->state, OBJECT_VOLUME, m->id));
+		const struct volume *v = state_find(x->turn->state, OBJECT_VOLUME, m->id);
+		const struct volume_holder *home = volume_home(v);
 		struct mount lent = *m->mount;
 
 		if (!home || group_has_volume(x->volumes, m->name) ||
 		    !may_borrow_at(x, home->node_id) ||
-		    !(is_same_node(home->node_id, x->node_id) ||
-		      group_has_volume(x->before, m->name)))
+		    !(may_gain_volume(x, v) || group_has_volume(x->before, m->name)))
 			continue;
 		lent.source = m->name;
 		if (is_followed)
@@ -350,20 +285,21 @@ void affinity_add_volumes(struct pass *turn, const struct task *t, const struct 
 
 	if (!r || !t->slot || r->is_one_off || neighbours_find(turn, r)->count == 1)
 		return;
-	const struct lending x = { turn, r, before, find_lending_node(turn, r, t, volumes),
-				   volumes };
-	const enum rank own = rank_data(turn, r);
+	const struct lending x = { turn,    r,
+				   before,  find_lending_node(turn, r, t, volumes),
+				   volumes, t->status.state >= TASK_ASSIGNED };
+	const uint32_t own = ranks_of_data(turn, r);
 	const int may_stay = residents_needs_host(r) && !r->volumes.count;
 
 	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
-	for (enum rank rank = RANK_COPIED_DATA; rank >= own; rank--) {
+	for (uint32_t rank = RANK_COPIED_DATA + r->party->count; rank >= own; rank--) {
 		const uint32_t count = volumes->count;
 
 		for (uint32_t i = 0; i < r->party->count; i++) {
-			const struct resident *o = r->party->members[i];
+			struct resident *o = r->party->members[i];
 
-			if (o != r && o->volumes.count && !share_volume(r, o) &&
-			    rank_data(turn, o) == rank)
+			if (o != r && o->volumes.count && ranks_of_data(turn, o) == rank &&
+			    !share_volume(r, o))
 				lend_volumes(&x, o, rank > own || may_stay);
 		}
 		if (volumes->count > count)
@@ -378,6 +314,12 @@ static const char *home_of_volume(const struct volume *v)
 	return volume_home(v) ? volume_home(v)->node_id : "";
 }
 
+static int has_volume_moved(const struct volume *old, const struct volume *v)
+{
+	return strcmp(home_of_volume(old), home_of_volume(v)) != 0 ||
+	       (old && v && old->arrival && !v->arrival);
+}
+
 static int is_settled_task(const struct task *t)
 {
 	return t && (t->follows_home || t->needed_host) && task_is_active(t) &&
@@ -389,7 +331,7 @@ int affinity_is_affected(const struct change *change)
 	const struct service *old = change->old, *s = change->object;
 
 	if (change->kind == OBJECT_VOLUME)
-		return strcmp(home_of_volume(change->old), home_of_volume(change->object)) != 0;
+		return has_volume_moved(change->old, change->object);
 	if (change->kind == OBJECT_TASK)
 		return is_settled_task(change->old) != is_settled_task(change->object);
 	return change->kind == OBJECT_SERVICE &&

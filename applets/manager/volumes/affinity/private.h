@@ -29,6 +29,8 @@ struct resident {
 	struct party *party; /* NULL until neighbours_find */
 	const struct party *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
+	struct failover_terms *terms; /* private to ranks.c; NULL: not known */
+	uint32_t data_rank; /* private to ranks.c; 0: not known */
 	/* The rest is zero until residents_study. */
 	int is_studied;
 	struct group group;
@@ -99,6 +101,15 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 const struct project_home *home_of_party(struct pass *turn, const struct party *p);
 /* Lets home_find judge the project again. */
 void home_forget(struct resident *r);
+
+/* ---- ranks.c ---- */
+
+/* Of two neighbours, the one of lower rank goes to the other. Copied data gains a rank for each
+ * neighbour whose copied data would hinder its failover. */
+enum { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
+
+/* Returns at least RANK_DATA. r has its party. */
+uint32_t ranks_of_data(struct pass *turn, struct resident *r);
 
 /* ---- neighbours.c ---- */
 
