@@ -182,6 +182,17 @@ static int knows_host_better(const struct task *t, const struct task *other)
 	return is_newer_task(t, other);
 }
 
+/* Returns 1 if the task's container stays as it gains a need of all replicas. New replicas may be
+ * placed before it has its mark. */
+static int draws_replicas(const struct resident *r, const struct task *t)
+{
+	struct task_spec wanted = r->service->spec.task_template;
+
+	wanted.placement = t->spec.placement;
+	return r->has_replicas && task_is_active(t) &&
+	       model_equal(&task_spec_table, &wanted, &t->spec);
+}
+
 static void study_tasks(struct pass *turn, struct resident *r)
 {
 	const struct task *told = NULL, *placed = NULL;
@@ -199,7 +210,8 @@ static void study_tasks(struct pass *turn, struct resident *r)
 	}
 	if (r->host_need || affinity_find(&r->needs, AFFINITY_HOST))
 		r->needed_id = told ? told->needed_host : r->service->needed_host;
-	if (told && r->host_need && !told->needed_host && !told->follows_home)
+	if (told && r->host_need && !told->needed_host &&
+	    (!told->follows_home || draws_replicas(r, told)))
 		r->needed_id = told->node_id;
 	r->site_id = placed ? placed->node_id : NULL;
 }
