@@ -5,7 +5,7 @@
  * for its stricter labels from the loss of their home until they are together again. Until that
  * loss they are one set, so both find their copy on one peer.
  *
- * Easy to get wrong: the order must not depend on who has left, or the one that waits would start
+ * Easy to get wrong: the order must not depend on who has left, or a waiting neighbour would start
  * apart from the other. */
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/users.h"
