@@ -359,7 +359,10 @@ int condition_has_broken_down(const struct task *t)
 
 int64_t condition_ready_since(const struct task *t)
 {
-	return t->status.run && t->status.run->restarts ? t->status.timestamp : t->running_at;
+	const struct task_run *run = t->status.run;
+
+	/* A user's start and a boot reset the count of restarts. */
+	return run && (run->restarts || run->ended_at) ? t->status.timestamp : t->running_at;
 }
 
 int64_t condition_serving_since(const struct task *t)

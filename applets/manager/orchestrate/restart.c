@@ -260,7 +260,10 @@ static int is_relieved(struct service_pass *sc, const struct slot *slot, const s
 	/* A task of the same version that refuses, too, has no reason to stay. */
 	if (!condition_is_serving(newest) && (task_is_dirty(sc, t) || condition_is_serving(t)))
 		return 0;
-	if (!in_place_is_well(t) || !task_is_dirty(sc, t) || (is_wanted && sc->service->is_good))
+	if (!task_is_dirty(sc, t) || (is_wanted && sc->service->is_good))
+		return 1;
+	/* After a pause, a restart or a boot, a task that has served may serve again. */
+	if (t->status.state != TASK_RUNNING || (!in_place_is_well(t) && !in_place_is_set(&t->spec)))
 		return 1;
 	int64_t shown_at = is_wanted ? last_good_shown_at(sc) :
 				       last_good_task_shown_at(sc->service, newest);

@@ -1,8 +1,9 @@
 /* Implements kept.h. */
 #include "applets/worker/tasks/kept.h"
 #include "applets/worker/tasks/tasks.h"
+#include "base/timefmt.h"
 
-enum { REPORT_COST_MS = 5000, REPORT_CREDIT_MS = 8 * REPORT_COST_MS };
+enum { REPORT_COST_MS = 5000, REPORT_CREDIT_MS = 8 * REPORT_COST_MS, REPORT_LASTING_MS = 1000 };
 enum { RANK_DOWN, RANK_UP, RANK_WELL };
 
 int kept_applies(const struct worker_task *t)
@@ -85,6 +86,27 @@ static int has_run_to_tell(const struct worker_task *t)
 	       !task_has_failed(t);
 }
 
+/* Returns when the task's news may be sent. Each report is a write on all managers, so a container
+ * that keeps changing must wait for credit. But the managers must never take an ended container for
+ * a serving one: they would lead clients to it, and end its predecessor. So its start waits instead,
+ * until it has lasted for a moment. */
+static uint64_t find_report_time(const struct worker_tasks *tasks, const struct worker_task *t)
+{
+	const struct kept *k = &t->kept;
+	const uint64_t now = tasks->step->now_ms;
+	const int64_t ran_ms = (tasks->step->wall_ns - k->run.started_at) / MS_NS;
+	const int rank = rank_of_run(&k->run);
+
+	if (k->paid_ms <= now + REPORT_CREDIT_MS || kept_is_at_rest(t) ||
+	    (rank == RANK_DOWN && k->told_rank == RANK_WELL))
+		return now;
+	if (rank <= k->told_rank)
+		return k->paid_ms - REPORT_CREDIT_MS;
+	if (k->run.health != CHECKUP_NONE || ran_ms < 0 || ran_ms >= REPORT_LASTING_MS)
+		return now;
+	return now + REPORT_LASTING_MS - (uint64_t)ran_ms;
+}
+
 void kept_report(struct worker_tasks *tasks, struct worker_task *t)
 {
 	struct kept *k = &t->kept;
@@ -96,13 +118,15 @@ void kept_report(struct worker_tasks *tasks, struct worker_task *t)
 	t->timestamp = tasks->step->wall_ns;
 	if (t->dirty)
 		return;
-	if (k->paid_ms > now + REPORT_CREDIT_MS && rank_of_run(&k->run) <= k->told_rank &&
-	    !kept_is_at_rest(t)) {
+	const uint64_t due_ms = find_report_time(tasks, t);
+
+	if (due_ms > now) {
 		k->is_report_owed = 1;
-		worker_retry_at(tasks->step, k->paid_ms - REPORT_CREDIT_MS);
+		worker_retry_at(tasks->step, due_ms);
 		return;
 	}
-	k->paid_ms = (k->paid_ms > now ? k->paid_ms : now) + REPORT_COST_MS;
+	if (k->paid_ms <= now + REPORT_CREDIT_MS + REPORT_COST_MS)
+		k->paid_ms = (k->paid_ms > now ? k->paid_ms : now) + REPORT_COST_MS;
 	task_changed(tasks, t);
 }
 

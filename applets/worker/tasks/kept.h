@@ -89,8 +89,8 @@ uint64_t kept_restarts_alone(const struct worker_task *t);
 void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
 /* Returns the end of a command's output as one line, in the step's arena. */
 const char *kept_one_line(struct worker_tasks *tasks, struct slice output);
-/* Reports a change of `run`. After a burst, bad news waits, so that a crash loop or a flapping
- * check causes twelve reports a minute. While is_report_owed, call it again at each retry. */
+/* Reports a change of `run`. After a burst, news waits, so that a crash loop or a flapping check
+ * causes about twelve reports a minute. While is_report_owed, call it again at each retry. */
 void kept_report(struct worker_tasks *tasks, struct worker_task *t);
 /* Returns the run for a status that is sent now, in the step's arena; NULL if it needs none. */
 struct task_run *kept_tell(struct worker_tasks *tasks, struct worker_task *t);

@@ -173,11 +173,20 @@ static void act_failed_release(struct operator_run *o)
 	struct console *c = o->console;
 
 	deploy_flaw(o, UP " --wait --wait-timeout 40");
+	const int is_harmless = o->newest->starts_first && !o->has_had_mishap &&
+				strcmp(o->newest->site, o->serving->site) == 0;
+
 	console_step(c, "after %ju ms", 1000 + rng_below(&o->rng, 20000));
 	verdicts_health(c);
 	verdicts_same_containers(c, o->serving->site);
 	if (rng_chance(&o->rng, 1, 2))
 		verdicts_pause(c, o->serving->site);
+	if (is_harmless && !has_flaw_in_folder(o->newest) && rng_chance(&o->rng, 1, 3)) {
+		console_type(c, "swarmbox compose -p shop restart %s", o->serving->site);
+		console_step(c, "after 20 s");
+	}
+	if (is_harmless)
+		verdicts_serves_on(c, o->serving);
 	if (o->has_had_mishap || rng_chance(&o->rng, 1, 3))
 		deploy_correction(o);
 	else

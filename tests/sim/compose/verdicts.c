@@ -65,6 +65,15 @@ int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse
 	return 0;
 }
 
+void verdicts_serves_on(struct console *c, const struct shop_release *r)
+{
+	const struct answers all = ask_service(c, r->site, "");
+
+	if (!all.count || strcmp(all.items[0].text, r->parts[PART_VARIABLE]) != 0)
+		console_object(c, EXCUSE_NONE, "in spite of start-first, release %d has ended",
+			       r->number);
+}
+
 void verdicts_is_down(struct console *c, const struct shop_release *r)
 {
 	if (ask_service(c, r->site, "").count)
@@ -177,8 +186,12 @@ void verdicts_pause(struct console *c, const char *service)
 	if (!all.count)
 		return;
 	console_type(c, "swarmbox compose -p shop pause %s", service);
-	if (ask_service(c, service, "").count)
-		console_object(c, EXCUSE_NONE, "%s answers after `pause`", service);
+	const struct answers rest = ask_service(c, service, ""); /* an ill successor may answer */
+
+	for (int i = 0; i < all.count * rest.count; i++) {
+		if (strcmp(all.items[i % all.count].id, rest.items[i / all.count].id) == 0)
+			console_object(c, EXCUSE_NONE, "%s answers after `pause`", service);
+	}
 	console_step(c, "after 5 s");
 	find_listed(c, service, &all);
 	verdicts_health(c);

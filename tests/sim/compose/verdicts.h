@@ -19,6 +19,8 @@ struct ledger {
 /* Exactly the release's replicas answer, each with the release's variable and files. excuse: for
  * the files of the writable folder. Returns 1 if all is so. */
 int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse);
+/* Beside a release that fails, a replica of this one still answers. */
+void verdicts_serves_on(struct console *c, const struct shop_release *r);
 /* No request to the site is answered. */
 void verdicts_is_down(struct console *c, const struct shop_release *r);
 /* The release's services find all that was written to their stores. */
