@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
+#include "model/condition.h"
 #include "model/problem_causes.h"
 #include "model/settings.h"
 
@@ -257,6 +258,21 @@ static void gather_shown_problems(const struct node_problems *p, const struct st
 	}
 }
 
+/* A task's own report names the replica, so service_rules.c tells it. Probes add what no task
+ * reports: published ports, other runtimes, and the tasks of older nodes. */
+static bool is_reported_by_task(const struct state *state, const struct problem *problem)
+{
+	struct state_tasks it;
+
+	if (!is_refusal_problem(problem))
+		return false;
+	const struct task *t = state_service_tasks(state, problem->subject, &it);
+
+	while (t && condition_of_port(t) == REFUSAL_NONE)
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
 void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
 			 void (*found)(void *context, const struct node_finding *f), void *context)
 {
@@ -267,7 +283,8 @@ void node_problems_judge(const struct node_problems *p, const struct api_context
 	for (struct map_entry *e = map_first(&shared); e; e = map_next(e)) {
 		struct node_finding finding = word_finding(p, turn, e->value);
 
-		found(context, &finding);
+		if (!is_reported_by_task(turn->state, finding.problem))
+			found(context, &finding);
 	}
 	map_done(&shared);
 }

@@ -14,7 +14,15 @@
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 
-enum ailment { AIL_LOOP, AIL_UNHEALTHY, AIL_PAUSED, AIL_STARTING, AIL_UNHEARD, AIL_NONE };
+enum ailment {
+	AIL_LOOP,
+	AIL_UNHEALTHY,
+	AIL_PAUSED,
+	AIL_STARTING,
+	AIL_REFUSING,
+	AIL_UNHEARD,
+	AIL_NONE,
+};
 
 /* A service, and what its tasks tell. Times are the swarm's; 0: there is no such task. */
 struct evidence {
@@ -32,6 +40,8 @@ struct evidence {
 	const struct node *absent; /* an autonomous node that a task waits for, or NULL */
 	int is_serving; /* a task works, and is in no quick crash loop */
 	int is_long_unheard; /* of a task, for alert-after */
+	int is_long_refusing; /* likewise */
+	int may_listen; /* a task is not known to refuse a route */
 	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
 	int64_t advanced_ns; /* the last start of a task of the current spec */
 	int64_t changed_ns; /* the last change of a task */
@@ -77,11 +87,21 @@ static enum ailment ailment_of(const struct evidence *e, const struct task *t)
 {
 	const enum condition_kind is = condition_of_task(t);
 
+	if (is == SLOT_READY && is_task_unheard(e, t))
+		return AIL_UNHEARD;
 	if (is == SLOT_READY)
-		return is_task_unheard(e, t) ? AIL_UNHEARD : AIL_NONE;
+		return condition_of_port(t) == REFUSAL_NONE ? AIL_NONE : AIL_REFUSING;
 	if (is == SLOT_WAITING || !doing_is_up(t))
 		return AIL_NONE;
 	return is == SLOT_PAUSED ? AIL_PAUSED : is == SLOT_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
+}
+
+/* The state has only the time of the last report. The report of an overdue port must not turn a
+ * warning into a notice again. */
+static int is_refusal_late(const struct evidence *e, const struct task *t)
+{
+	return is_overdue_since(e, condition_of_port(t) == REFUSAL_OVERDUE ? t->running_at :
+									     t->meta.updated_at);
 }
 
 /* t: a task of the slot c. */
@@ -91,6 +111,8 @@ static void note_ailment(struct evidence *e, const struct condition *c, const st
 	const enum ailment ailment = loop ? AIL_LOOP : ailment_of(e, t);
 
 	e->is_serving |= loop ? loop == LOOP_SLOW : condition_of_task(t) == SLOT_READY;
+	e->may_listen |= condition_of_port(t) == REFUSAL_NONE;
+	e->is_long_refusing |= ailment == AIL_REFUSING && is_refusal_late(e, t);
 	if (ailment == AIL_NONE)
 		return;
 	const int64_t *absent_ns = map_get(&e->monitor->absences, slice_of(t->node_id));
@@ -271,6 +293,21 @@ static int has_restarted_in_place(const struct task *t)
 	return t->status.run && t->status.run->restarts && in_place_is_set(&t->spec);
 }
 
+/* If all tasks refuse, the words are those of the nodes' probes, which scripts may match. */
+static void tell_refusal(const struct evidence *e, const struct task_refusal *r, const char *who)
+{
+	const struct problem_words *words = &problem_kinds[PROBLEM_NOT_LISTENING];
+	const char *ports = r->ports ? r->ports : "";
+	struct arena *a = e->look.arena;
+	const char *text = problem_fill(a, words->cause, e->name, ports);
+
+	if (e->may_listen)
+		text = arena_printf(a, "%s refuses connections to its port %s", who, ports);
+	tell_finding(e, e->is_long_refusing ? HEALTH_WARNING : HEALTH_NOTICE, words->name, text,
+		     arena_printf(a, "the program listens at %s",
+				  slice_of(r->listeners).len ? r->listeners : "no TCP port"));
+}
+
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
 {
 	const enum health_severity severity =
@@ -300,6 +337,8 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 	else if (ailment == AIL_PAUSED)
 		tell_finding(e, HEALTH_WARNING, "paused", arena_printf(a, "%s is paused", who),
 			     NULL);
+	else if (ailment == AIL_REFUSING)
+		tell_refusal(e, t->status.refusal, who);
 	else if (ailment == AIL_STARTING)
 		tell_finding(e, rate_shortfall(e), "starting",
 			     arena_printf(a, "%s waits for its health check", who), NULL);

@@ -172,7 +172,8 @@ int programs_start(struct host *host, struct container *c)
 	p->output = arena_str(&host->sim->data, buf_slice(&out));
 	buf_done(&out);
 	p->is_deaf = !is_server || crashes || is_program_told(p, "DEAF");
-	snprintf(c->listens, sizeof(c->listens), "0.0.0.0:80%s", p->is_deaf ? "/0/0" : "");
+	if (!c->listens[0] || p->is_deaf)
+		snprintf(c->listens, sizeof(c->listens), "0.0.0.0:80%s", p->is_deaf ? "/0/0" : "");
 	if (!is_server || crashes) {
 		struct happening *end =
 			sim_at_host(host, 1, is_server ? CRASH_US : COMMAND_US, end_program, NULL);
