@@ -2,6 +2,14 @@
 #include "model/problem.h"
 
 /* clang-format off */
+/* A probe knows only that no answer came, so its remedy must not state a cause as a fact. */
+#define MAY_BE_FILTERED \
+	"A firewall rule on one of both may drop the packets: see 'nft list ruleset', " \
+	"'iptables -vnL'"
+#define DNS_MAY_BE_FILTERED \
+	"If that host has a firewall, allow port 53 from its interfaces sb-*. Otherwise see " \
+	"'swarmbox logs' there"
+
 const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* The host, before it runs a node */
 	[PROBLEM_SOCKET] = { "socket", PROBLEM_WARNING, HITS_NOTHING,
@@ -268,30 +276,30 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* What a node's probes find */
 	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING, HITS_NOTHING,
 		"it cannot connect to the manager at $1",
-		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
+		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp), "
+		"if that manager runs" },
 	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives no packets of the swarm's networks from $1",
 		"Open UDP port 4789, or init's --data-path-port, between the hosts, in both "
 		"directions: ufw allow 4789/udp. On VMware, run 'ethtool -K DEVICE "
-		"tx-checksum-ip-generic off' on each host" },
+		"tx-checksum-ip-generic off' on each host. That node may also be offline" },
 	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives small packets from $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
 	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING, HITS_NETWORKS,
 		"its containers cannot reach those on $1",
-		"A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables "
-		"-vnL'" },
+		MAY_BE_FILTERED },
 	[PROBLEM_ENCRYPTED] = { "encrypted", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its containers in encrypted networks cannot reach those on $1",
 		"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow "
 		"2377/udp). Rules of your own in nftables must also accept 4790/udp from the "
-		"interface swarmbox0" },
+		"interface swarmbox0. That node may also be offline" },
 	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING, HITS_NETWORK,
 		"its containers get no answer from dns in the network $1",
-		"A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
+		DNS_MAY_BE_FILTERED },
 	[PROBLEM_PORT_UNREACHED] = { "port_unreached", PROBLEM_WARNING, HITS_PORT,
 		"at $1 it cannot reach $2",
-		"A firewall drops them there, on the way, or on a task's node: see 'nft list "
+		"A firewall may drop them there, on the way, or on a task's node: see 'nft list "
 		"ruleset', 'iptables -vnL'. If that is wanted, give the service the label "
 		"swarmbox.probes=off" },
 	[PROBLEM_ROUTE_UNREACHED] = { "route_unreached", PROBLEM_WARNING, HITS_PORT,
@@ -300,8 +308,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"stay closed, give the routes' services the label swarmbox.probes=off" },
 	[PROBLEM_NETWORK_UNREACHED] = { "network_unreached", PROBLEM_WARNING, HITS_PEER_NETWORK,
 		"it cannot reach the tasks on $1 in the network $2",
-		"A firewall rule on one of both drops the packets: see 'nft list ruleset', "
-		"'iptables -vnL'" },
+		MAY_BE_FILTERED },
 	[PROBLEM_FULL_UNREACHED] = { "full_unreached", PROBLEM_WARNING, HITS_NETWORKS,
 		"its small packets reach $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again. "
@@ -309,8 +316,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"each older node once" },
 	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING, HITS_PEER,
 		"dns on $1 does not answer tasks in the network $2",
-		"A firewall rule there drops their questions: allow port 53 from its interfaces "
-		"sb-*" },
+		DNS_MAY_BE_FILTERED },
 	[PROBLEM_NOT_LISTENING] = { "not_listening", PROBLEM_NOTICE, HITS_SERVICE,
 		"the tasks of service $1 refuse connections to their port $2",
 		"Publish or route the port at which the program listens, and let it listen at "

@@ -15,6 +15,9 @@ enum {
 	 * firewalls let known connections pass. */
 	ASKING_PORT_FIRST = 225,
 	ASKING_PORTS = 17,
+	/* Unassigned ports, for this node's own dns. All gateways have one address, so a question
+	 * from a port that a peer has answered would pass for a reply, and go to that peer. */
+	OWN_ASKING_PORT_FIRST = 288,
 	CALLING_PORT_FIRST = 61000, /* likewise for TCP; above those that Linux chooses */
 	CALLING_PORTS = 4096,
 	PORTS_OF_VISIT = 4, /* the service's first ones */
@@ -299,8 +302,9 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	if (!c)
 		return;
 	add_round_try(p->r, c, TRY_NAME, ip_of_v4(network->gateway), DNS_PORT_OF_TASKS);
-	send_try_as_task(p, overlay, asker->address,
-			 ASKING_PORT_FIRST + p->r->number % ASKING_PORTS);
+	const uint64_t first_port = p->node == p->own ? OWN_ASKING_PORT_FIRST : ASKING_PORT_FIRST;
+
+	send_try_as_task(p, overlay, asker->address, first_port + p->r->number % ASKING_PORTS);
 }
 
 static bool begin_round_visit(struct round_planning *p, const char *service_id,

@@ -346,3 +346,40 @@ TEST(a_lasting_fault_is_tried_rarely_and_stays_a_problem_meanwhile)
 	CHECK_STR(play_rounds(1), "");
 	end_rounds();
 }
+
+static bool leads_to_peer[UINT16_MAX + 1]; /* by the asker's port */
+static unsigned own_questions;
+
+/* Plays conntrack on a busy host, where each answer comes before the next question is sent. */
+static enum try_outcome answer_as_busy_host(const struct round_try *t)
+{
+	if (t->kind != TRY_NAME)
+		return TRY_ACCEPTED;
+	if (!t->vxlan_id) {
+		leads_to_peer[t->from_port] = true;
+		return TRY_ACCEPTED;
+	}
+	own_questions++;
+	return leads_to_peer[t->from_port] ? TRY_UNANSWERED : TRY_ACCEPTED;
+}
+
+TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
+{
+	begin_rounds(1, 2);
+	data_plane_record(
+		&tried_plane,
+		SLICE("{\"id\":\"S\",\"nodes\":[{\"id\":\"N1\",\"address\":\"192.0.2.1\"},"
+		      "{\"id\":\"N2\",\"address\":\"192.0.2.2\"}],\"networks\":[{\"id\":\"NET\","
+		      "\"name\":\"shop\",\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\","
+		      "\"services\":[{\"name\":\"web\",\"tasks\":["
+		      "{\"id\":\"T1\",\"address\":\"10.0.1.3\",\"node\":0},"
+		      "{\"id\":\"T2\",\"address\":\"10.0.1.4\",\"node\":1}]}]}]}"));
+	((struct plane_network *)map_get(&tried_plane.networks, SLICE("NET")))->bridge = 1;
+	answer_of = answer_as_busy_host;
+	for (int i = 0; i < 40; i++) {
+		tried.pace.is_invited = true; /* a crashing replica begins a pass as often */
+		CHECK_STR(play_rounds(1), "");
+	}
+	CHECK_INT(own_questions, 40);
+	end_rounds();
+}
