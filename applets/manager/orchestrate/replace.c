@@ -281,6 +281,7 @@ static void begin_leaving(struct service_pass *sc, struct slot *slot, const stru
 	const struct update_config *config = sc->service->spec.update_config;
 	const int starts_first = config && config->order == ORDER_START_FIRST && !sc->group &&
 				 replace_may_start_first(sc->service, NULL) &&
+				 !affinity_has_neighbours(sc->turn, sc->service) &&
 				 !bound_volumes(sc->turn->arena, sc->turn->state, t).count;
 
 	if (!must_pause_attempts(sc, slot, t))

@@ -63,6 +63,8 @@ int affinity_holds(struct pass *turn, const struct service *s, const struct node
 int affinity_may_hold(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if the service is held on a host, and has neither a task nor a neighbour to gather. */
 int affinity_is_in_place(struct pass *turn, const struct service *s);
+/* Returns 1 if the service must run with another. */
+int affinity_has_neighbours(struct pass *turn, const struct service *s);
 /* Returns 1 if the service has a need of its host, or has neighbours. */
 int affinity_is_confined(struct pass *turn, const struct service *s);
 /* Returns the id of the node to which a running task without data should move, or NULL. is_asked:

@@ -321,6 +321,13 @@ int affinity_may_hold(struct arena *a, const struct service_spec *spec)
 	       affinity_find(&needs, AFFINITY_NEIGHBOURS);
 }
 
+int affinity_has_neighbours(struct pass *turn, const struct service *s)
+{
+	struct resident *r = residents_find(turn, s);
+
+	return r && neighbours_find(turn, r)->count > 1;
+}
+
 int affinity_is_confined(struct pass *turn, const struct service *s)
 {
 	struct resident *r = residents_find(turn, s);
