@@ -69,6 +69,8 @@ struct cli_input {
 	int is_raw;	/* pass each key on, also Ctrl-C, and do not echo it */
 };
 
+enum cli_consent { CLI_DECLINED, CLI_UNANSWERED, CLI_AGREED };
+
 struct cli {
 	const struct command *command;
 	const char *path;	/* "swarmbox service create" */
@@ -108,8 +110,8 @@ struct cli {
 	 */
 	int (*read_secret)(struct cli *cli, const char *prompt, struct buf *out,
 			   struct errmsg *msg);
-	/* Asks "Continue?" on a terminal. Returns 1 for yes, without a terminal, and after half a
-	 * minute without an answer: a script may have a terminal, too. May be NULL. */
+	/* Asks "Continue?" on a terminal. Returns an enum cli_consent: CLI_UNANSWERED without a
+	 * terminal, and after half a minute, as a script may have one, too. May be NULL. */
 	int (*may_continue)(struct cli *cli);
 	/* Returns 1 and the window's size if standard input is a terminal, else 0. */
 	int (*window)(struct cli *cli, uint64_t *height, uint64_t *width);

@@ -143,13 +143,13 @@ int terminal_input_ask(struct cli *cli)
 	char line[64];
 
 	if (!cli->err_is_tty || tcgetpgrp(STDIN_FILENO) != getpgrp())
-		return 1;
+		return CLI_UNANSWERED;
 	ahead_forget(cli->ahead);
 	cli_printf(cli, CLI_ERR, "Continue? Without an answer, it does in %d s. [y/n] ", ANSWER_S);
 	const int ready = poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, ANSWER_S * 1000);
 
 	if (ready > 0 && read(STDIN_FILENO, line, sizeof(line)) > 0)
-		return *line == 'y' || *line == 'Y';
+		return *line == 'y' || *line == 'Y' ? CLI_AGREED : CLI_DECLINED;
 	cli_printf(cli, CLI_ERR, "\n");
-	return ready >= 0;
+	return ready >= 0 ? CLI_UNANSWERED : CLI_DECLINED;
 }

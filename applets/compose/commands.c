@@ -89,7 +89,7 @@ const struct command compose_front = {
 		ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, \
 		       "The number of replicas"), \
 		UP('y', "yes", agrees, \
-		   "Do not ask before taking a port from other stacks' routes")
+		   "Do not ask before taking a port from routes, nor fail for ending one")
 #define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
 
 static const struct option up_rows[] = {

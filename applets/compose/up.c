@@ -624,6 +624,7 @@ int up_deploy(struct up *u)
 	struct project *p = &u->project;
 	const struct stack_deploy how = { .prunes = project_removes_orphans(p, u->o.remove_orphans),
 					  .rolls_back = u->o.rolls_back > 0,
+					  .routes = u->routes,
 					  .folder = p->folder,
 					  .message = u->o.message,
 					  .login = u->o.with_logins < 0 ? NULL : images_login };
@@ -676,8 +677,7 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 	if (o->rolls_back > 0 && history_check_level(cli) != 0)
 		return CLI_FAILED;
 	one_host_warn_of_eth0(p);
-	if (one_host_warn_of_routes(p) && o->agrees <= 0 && !p->is_dry && cli->may_continue &&
-	    !cli->may_continue(cli))
+	if (!one_host_confirm_routes(p, o, &u.routes))
 		return cli_fail(cli, "cancelled: nothing has changed");
 	u.is_first = !p->service_count;
 	u.has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&

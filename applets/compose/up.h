@@ -23,6 +23,7 @@ struct up {
 	int has_busy_port;
 	int has_board; /* one line for each service replaces the usual progress */
 	int has_new_route; /* of a service that may keep its tasks */
+	const char *routes; /* as in struct stack_deploy */
 	uint64_t revision; /* that the deploy has made; 0: none */
 	struct list before; /* struct task: the newest ones, before the deploy */
 	struct wishes starts; /* of the services that the deploy has left at rest */

@@ -343,6 +343,15 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 			j->has_closed_routers = 1;
 }
 
+int labelled_takes_port(const struct port_config *published, const struct lb_listen *route)
+{
+	struct lb_listen at = { .port = (uint16_t)published->published_port,
+				.kind = published->protocol == PROTOCOL_UDP ? LB_UDP : LB_TCP };
+
+	(void)ip_parse(slice_of(published->host_ip), &at.address); /* or all addresses */
+	return published->protocol != PROTOCOL_SCTP && route_is_same_socket(*route, at);
+}
+
 void labelled_served(struct arena *a, const struct service *service,
 		     const struct traefik_shared *shared, struct labelled *out)
 {

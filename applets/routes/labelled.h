@@ -16,6 +16,7 @@ enum { LABELLED_JOINED_LEVEL = 3 };	/* of has_joined_labels and has_near_auth */
 /* Ends the name of a route from Traefik's labels. */
 #define LABELLED_TRAEFIK ".traefik"
 
+struct lb_listen;
 struct traefik_shared;
 
 /* What lb makes of a service's labels. */
@@ -41,6 +42,8 @@ int labelled_has_routes(const struct service_spec *spec);
 int labelled_needs_ingress(const struct service *service);
 /* Returns 1 if the spec's routes or published ports will put its tasks into that network. */
 int labelled_joins_ingress(const struct service_spec *spec);
+/* Returns 1 if a program that publishes the port takes it from a route that listens there. */
+int labelled_takes_port(const struct port_config *published, const struct lb_listen *route);
 /* Lists a service's routes, in a. shared: see applets/manager/state/routing.h. */
 void labelled_served(struct arena *a, const struct service *service,
 		     const struct traefik_shared *shared, struct labelled *out);

@@ -59,13 +59,15 @@ static const char *author_parameter(struct cli *cli)
 	return name ? cli_path(cli->arena, "&by=%s", name) : "";
 }
 
-const char *history_query(struct cli *cli, const char *stack, int rolls_back,
+const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin)
 {
 	struct arena *a = cli->arena;
 	const char *query = arena_printf(
-		a, "%s%s%s%s%s", author_parameter(cli),
-		rolls_back ? cli_path(a, "&rollback-on-failure=1&stack=%s", stack) : "",
+		a, "%s%s%s%s%s%s%s", author_parameter(cli),
+		how->rolls_back ? "&rollback-on-failure=1" : "",
+		how->routes ? cli_path(a, "&routes=%s", how->routes) : "",
+		how->rolls_back || how->routes ? cli_path(a, "&stack=%s", stack) : "",
 		origin->commit ? cli_path(a, "&commit=%s", origin->commit) : "",
 		origin->is_modified ? "&modified=1" : "",
 		slice_of(origin->note).len ? cli_path(a, "&message=%s", origin->note) : "");
@@ -273,6 +275,7 @@ struct following {
 	int status;
 	uint64_t give_up_ms; /* then it leaves a revision that has no outcome; 0: never */
 	struct errmsg told;
+	struct strings warned;
 };
 
 static int fail_as_superseded(struct cli *cli, const char *stack, uint64_t revision)
@@ -293,6 +296,19 @@ static void print_failed_tasks(struct cli *cli, struct arena *a, const struct js
 
 		last_words_print(cli, project, service, progress_tasks_path(cli, service, 0),
 				 since_ns);
+	}
+}
+
+/* Prints the warnings of an array that `told` lacks, and adds them to it. all may be NULL. */
+static void print_new_warnings(struct cli *cli, const struct json *all, struct strings *told)
+{
+	for (const struct json *w = json_first(all); w; w = json_next(w)) {
+		const char *text = arena_str(cli->arena, json_string(w));
+
+		if (strings_have(told, text))
+			continue;
+		cli_printf(cli, CLI_ERR, "warning: %s\n", text);
+		*told = strings_with(cli->arena, told, text);
 	}
 }
 
@@ -326,6 +342,8 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 		print_failed_tasks(cli, a, r);
 		f->status = CLI_FAILED;
 	}
+	if (has_outcome(r, "failed") && json_is_true(json_get(r, "RollsBack")))
+		print_new_warnings(cli, json_get(r, "Skips"), &f->warned);
 	if (has_outcome(r, "deploying") || json_is_true(json_get(r, "RollsBack"))) {
 		if (restored && !f->is_quiet && *message && strcmp(message, f->told.text) != 0)
 			cli_printf(cli, CLI_ERR, "waiting for %s\n", message);
@@ -341,7 +359,7 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 	f->number++;
 	f->give_up_ms = 0;
 	cli_printf(cli, CLI_OUT, "Rolling back %s\n", f->stack);
-	send_print_warnings(cli, next);
+	print_new_warnings(cli, json_get(next, "Warnings"), &f->warned);
 	return 0;
 }
 
@@ -416,6 +434,8 @@ int history_review(struct cli *cli, const char *stack, uint64_t revision, int st
 		can_return |= has_outcome(r, "succeeded");
 	if (!has_outcome(r, "succeeded") && was_outrun(cli->arena, r))
 		return fail_as_superseded(cli, stack, revision);
+	if (!status && json_get(r, "EndedRoute"))
+		status = cli_fail(cli, "%s", json_text(cli->arena, r, "EndedRoute"));
 	if (status && can_return && r && !json_next(r))
 		cli_printf(cli, CLI_ERR, "To undo the whole deploy: %s\n",
 			   wording_command(cli, stack, "rollback"));
@@ -433,6 +453,20 @@ static void refresh_versions(struct cli *cli, const char *stack)
 	/* Most stacks have no such volume, and a deploy token may not ask. */
 	(void)node_volumes_measure(
 		cli, cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name)));
+}
+
+/* Names the revisions that a rollback without a number would skip. Returns 0 if the user declines.
+ * The rollback reports an error itself, and its answer names what it has skipped beyond these. */
+static int confirm_skips(struct following *f)
+{
+	struct errmsg ignored = { "" };
+	const struct json *all;
+
+	if (get_stack_history(f->cli, f->cli->arena, f->stack, &all, &ignored) < 0)
+		return 1;
+	for (const struct json *r = json_first(all); r; r = json_next(r))
+		print_new_warnings(f->cli, json_get(r, "Skips"), &f->warned);
+	return !f->warned.count || !f->cli->may_continue || f->cli->may_continue(f->cli);
 }
 
 int history_roll_back(struct cli *cli, const char *stack, const char *revision)
@@ -453,12 +487,14 @@ int history_roll_back(struct cli *cli, const char *stack, const char *revision)
 
 	if (revision && !*revision)
 		return cli_usage(cli, "the revision is empty: give its number, or omit it");
+	if (!revision && !confirm_skips(&f))
+		return cli_fail(cli, "cancelled: nothing has changed");
 	if (err == 0)
 		refresh_versions(cli, stack);
 	if (err < 0 || cli_call_shown(cli, &request, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
 	f.number = number_of_member(answer, "Revision");
 	cli_printf(cli, CLI_OUT, "Rolling back %s\n", stack);
-	send_print_warnings(cli, answer);
+	print_new_warnings(cli, json_get(answer, "Warnings"), &f.warned);
 	return o->detach > 0 || !f.number ? 0 : follow_to_outcome(&f);
 }

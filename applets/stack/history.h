@@ -22,6 +22,8 @@
 #include "applets/cli/cli.h"
 #include "model/provenance.h"
 
+struct stack_deploy;
+
 struct rollback_options {
 	int detach, force, quiet;
 };
@@ -32,7 +34,7 @@ extern const struct option history_rows[], history_rollback_rows[];
 #define HISTORY_MESSAGE_HELP "A note for the history, of at most 500 bytes"
 
 /* Returns the query of a deploy's batch with its '?', or "". In the command's arena. */
-const char *history_query(struct cli *cli, const char *stack, int rolls_back,
+const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin);
 /* Returns why this cannot be a --message, or NULL. message may be NULL, as for the next. */
 const char *history_refuse_message(const char *message);
@@ -52,6 +54,6 @@ int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int 
  * failed, or has none. */
 int history_await(struct cli *cli, const char *stack, uint64_t revision);
 /* Ends a deploy that does not wait for its revision. Fails if the services that it has waited for
- * run a later one. After a failure, it names the way back. */
+ * run a later one, or if it has ended a route. After a failure, it names the way back. */
 int history_review(struct cli *cli, const char *stack, uint64_t revision, int status);
 #endif

@@ -24,7 +24,8 @@ static int post_images(struct cli *cli, const char *message, const struct json *
 {
 	const struct set_image_options *o = cli->options;
 	const char *stack = cli->args[0];
-	const char *query = history_query(cli, stack, 0, &(struct provenance){ .note = message });
+	const char *query = history_query(cli, stack, &(struct stack_deploy){ 0 },
+					  &(struct provenance){ .note = message });
 	struct cli_request request = { .method = "POST" };
 	struct arena *a = cli->arena;
 

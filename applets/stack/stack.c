@@ -405,7 +405,7 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 		if (how->login && add_logins(cli, stack, how, plan, &msg) < 0)
 			return cli_failed(cli, &msg);
 		plan->query = how->is_interim ? "?interim=1" :
-			history_query(cli, stack->name, how->rolls_back, &origin);
+			history_query(cli, stack->name, how, &origin);
 		err = plan->steps.count ? send_plan(cli, plan, &msg) : 0;
 	}
 	if (err == 0 && !plan->is_noted)

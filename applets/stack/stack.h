@@ -33,6 +33,7 @@ void stack_announce_state(struct cli *cli);
 struct stack_deploy {
 	int prunes;
 	int rolls_back;	/* --rollback-on-failure */
+	const char *routes;	/* "keep" or "end" the working routes; NULL: only warn */
 	int is_interim;	/* a step before the real deploy: it makes no revision */
 	const char *folder;	/* whose commit the revision names; or NULL */
 	const char *message;	/* --message, or NULL */

@@ -69,20 +69,14 @@ void one_host_warn_of_eth0(const struct project *p)
 	}
 }
 
-/* ---- other stacks' routes ---- */
+/* ---- routes ---- */
 
 static int takes_route_port(const struct service_spec *spec, struct lb_listen route)
 {
-	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++) {
-		const struct port_config *port =
-			LIST_AT(&spec->endpoint_spec->ports, struct port_config, i);
-		struct lb_listen at = { .port = (uint16_t)port->published_port,
-					.kind = port->protocol == PROTOCOL_UDP ? LB_UDP : LB_TCP };
-
-		(void)ip_parse(slice_of(port->host_ip), &at.address); /* or all addresses */
-		if (port->protocol != PROTOCOL_SCTP && route_is_same_socket(route, at))
+	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
+		if (labelled_takes_port(LIST_AT(&spec->endpoint_spec->ports, struct port_config, i),
+					&route))
 			return 1;
-	}
 	return 0;
 }
 
@@ -122,22 +116,44 @@ static int warn_of_displaced_route(const struct project *p, const char *service,
 	return is_displaced;
 }
 
-int one_host_warn_of_routes(const struct project *p)
+/* Returns 1 after a warning about the routes of the project itself, or else about all others. */
+static int warn_of_displaced_routes(const struct project *p, int are_own)
 {
 	struct arena *a = p->cli->arena;
 	int is_displaced = 0;
 
 	OBJECTS_EACH(service, s, &p->state.services) {
+		const int is_own =
+			strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0;
+		const struct member *m = is_own ? project_find(p, s->spec.name) : NULL;
 		struct errmsg ignored = { "" };
 		struct strings texts = { 0 };
 
-		if (strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0)
+		if (is_own != are_own || (is_own && !m))
 			continue;
-		(void)labelled_routes(a, &s->spec, &texts, &ignored); /* lb serves the valid ones */
+		/* lb serves the valid routes. */
+		(void)labelled_routes(a, m && m->is_chosen ? m->spec : &s->spec, &texts, &ignored);
 		for (uint32_t i = 0; i < texts.count; i++)
 			is_displaced |= warn_of_displaced_route(p, s->spec.name, texts.items[i]);
 	}
 	return is_displaced;
+}
+
+int one_host_confirm_routes(const struct project *p, const struct up_options *o,
+			    const char **routes)
+{
+	const int is_judged = o->wait > 0 || o->rolls_back > 0;
+	const int takes_own = is_judged && warn_of_displaced_routes(p, 1);
+	const int takes_any = warn_of_displaced_routes(p, 0) || takes_own;
+	int answer = CLI_UNANSWERED;
+
+	if (takes_any && o->agrees <= 0 && !p->is_dry && p->cli->may_continue)
+		answer = p->cli->may_continue(p->cli);
+	if (o->agrees > 0 || (takes_own && answer == CLI_AGREED))
+		*routes = "end";
+	else
+		*routes = is_judged ? "keep" : NULL;
+	return answer != CLI_DECLINED;
 }
 
 /* ---- Traefik ---- */

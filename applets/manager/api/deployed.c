@@ -1,11 +1,11 @@
 /* Implements deployed.h. An answer has room for few warnings, so refusals come before notes. */
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
-#include "applets/routes/keyring.h"
 #include "applets/routes/subjects.h"
 #include "applets/routes/traefik/labels.h"
 #include "http/parse.h"
@@ -237,7 +237,6 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 			       const char *text)
 {
 	struct lb_route *r;
-	struct buf names;
 
 	if (route_parse(text, &r, NULL) < 0)
 		return;
@@ -246,15 +245,12 @@ static void warn_of_dead_route(struct call *c, const struct state *after, const 
 			warnings_add(c,
 				     "service %s: no request matches \"%s\": remove its last dot",
 				     s->spec.name, r->set.host.items[i]);
-	if (r->subjects.count) {
+	if (r->subjects.count)
 		warn_of_missing_secret(c, after, s, subjects_dns_secret(&r->set));
-		r->set.certificate.count = 0; /* the leader will create those secrets */
-	}
-	buf_init(&names, KEYRING_MAX);
-	keyring_names(r, &names);
-	for (struct slice rest = buf_slice(&names); rest.len;)
-		warn_of_missing_secret(c, after, s, arena_str(&r->arena, slice_cut(&rest, '\n')));
-	buf_done(&names);
+	const struct labels lacking = route_faults_of_secrets(&r->arena, after, r, 1);
+
+	for (uint32_t i = 0; i < lacking.count; i++)
+		warn_of_missing_secret(c, after, s, lacking.items[i].key);
 	route_free(r);
 }
 

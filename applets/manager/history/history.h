@@ -6,6 +6,7 @@
  *	record.c      makes, lists and removes revisions
  *	difference.c  compares two versions of a service
  *	verdict.c     finds how a revision has ended
+ *	blame.c       tells a version's own failures from those of its surroundings
  *
  * This folder calls api/ and the folders below it. router/rollback.c restores a revision.
  *
@@ -13,8 +14,8 @@
  * come within seconds and change different services.
  *
  * A success on trial can be withdrawn. That also fails earlier revisions on trial with the same
- * version of that service. If the cause was elsewhere, the newest revision succeeds again when its
- * services work. After three failures, they must first run for ten minutes.
+ * version of that service. Each revision stores these culprits, and succeeds again when they
+ * work. After three failures, they must first run for ten minutes.
  *
  * The next deploy ends a trial. If it finds a replica that is down after a failure, or has failed
  * for the second time within the last minute, the revision on trial becomes `superseded`. After a
@@ -25,7 +26,8 @@
  *
  * - `GET /swarm/stacks/{name}/history`: The revisions, oldest first, with `Revision`, `CreatedAt`,
  *   `By`, `Outcome`, `Message`, `Images` and `Changes`. A rollback has `Restores`. From level 4, a
- *   revision may have `Commit`, `Modified`, `Note` and `Author`.
+ *   revision may have `Commit`, `Modified`, `Note` and `Author`. The newest may have `Skips`, as
+ *   from record_list_skips, and `EndedRoute`, for which it fails once its services are ready.
  * - `POST /swarm/stacks/{name}/images?image=IMAGE`: The outcome of a deploy of other tags, as with
  *   a token. After `message=TEXT`, `Noted` says whether the new revision has that text.
  * - `POST /swarm/stacks/{name}/rollback?to=N&from=M`: The new `Revision`, and `Warnings`, after the
@@ -42,12 +44,18 @@ struct call;
 
 /* Adds revisions to the call's finished transaction, and "Revision" to a batch's answer. Reads
  * ?by=NAME, ?rollback-on-failure and a batch's origin (model/provenance.h); ?interim marks a step
- * before a deploy, and makes none. */
+ * before a deploy, and makes none. With ?routes=keep, a batch's revision fails if it ends a working
+ * route of its stack; ?routes=end confirms that, also for the revision before. */
 void record_changes(struct call *c);
 /* Checks the origin in a batch's query. Returns 0, or -1 after replying with an error. */
 int record_check_origin(struct call *c);
 /* Returns the newest revision of the stack in the path; NULL after replying with an error. */
 const struct revision *record_find_newest(struct call *c);
+/* Returns the revision to which a rollback without a number goes, or NULL. */
+const struct revision *record_find_target(const struct state *s, const struct revision *newest);
+/* Returns a sentence for each revision that this rollback skips, with the reason; in a. */
+struct strings record_list_skips(struct arena *a, const struct state *s,
+				 const struct revision *newest);
 /* GET /swarm/stacks/NAME/history: the revisions, oldest first, each with "Images". */
 enum api_outcome record_list(struct call *c);
 

@@ -6,6 +6,7 @@
 #include "applets/manager/history/history.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/scope.h"
 
 /* Between two requests of one deploy, the client asks a registry. */
@@ -172,6 +173,12 @@ static struct provenance read_origin(struct call *c)
 				    .note = *note ? note : NULL };
 }
 
+/* Returns why a revision fails for a route, or NULL. r may be NULL. */
+static const char *find_ended_route(const struct api_context *turn, const struct revision *r)
+{
+	return r ? route_faults_find_ended(turn->arena, turn->state, r->stack, &r->routes) : NULL;
+}
+
 /* Returns the number of the revision that it has put, or 0. */
 static uint64_t record_stack(struct call *c, const char *stack)
 {
@@ -199,9 +206,15 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	describe_transaction(c, last, &r);
 	const int is_retry = is_followed(c, &r) && last &&
 			     (last->outcome != REVISION_SUCCEEDED || last->spared.count);
+	const char *routes = turn->is_batch ? query_text(c, "routes") : "";
 
-	if (!r.changes.count && !r.restores && !is_retry)
+	if (!r.changes.count && !r.restores && !is_retry &&
+	    !(*routes && find_ended_route(turn, last)))
 		return 0;
+	/* A route that a failed release has ended still counts. */
+	if (last && strcmp(routes, "keep") == 0 &&
+	    state_level(turn->state) >= REVISIONS_FAULTS_LEVEL)
+		r.routes = route_faults_add_working(turn->arena, turn->state, stack, last->routes);
 	if (last)
 		follow_revision(c, last, &r);
 	r.meta.id = revisions_id(turn->arena, stack, r.number);
@@ -260,6 +273,70 @@ const struct revision *record_find_newest(struct call *c)
 	return newest;
 }
 
+/* `compose up -d` returns before the monitor period ends, so a user may mean a revision that has
+ * only started. If that fails, the leader continues to the last success. */
+const struct revision *record_find_target(const struct state *s, const struct revision *newest)
+{
+	const struct revision *good = revisions_before(s, newest, REVISION_SUCCEEDED);
+	const struct revision *open = revisions_before(s, newest, REVISION_SUPERSEDED);
+
+	if (newest->restores && newest->outcome != REVISION_FAILED)
+		return NULL;
+	if (good && open && open->number > good->number && open->has_started &&
+	    !(newest->rolls_back && newest->restores))
+		return open;
+	return good ? good : open;
+}
+
+struct strings record_list_skips(struct arena *a, const struct state *s,
+				 const struct revision *newest)
+{
+	struct strings all = { 0 };
+
+	for (const struct revision *r = record_find_target(s, newest); r && r != newest;) {
+		const uint64_t first = r->number + 1;
+
+		r = revisions_next(s, r->stack, r->number);
+		const char *why = r->outcome == REVISION_FAILED ?
+					  arena_printf(a, "has failed: %.200s", r->message) :
+					  "was superseded before it had proved itself";
+
+		if (r->number > first)
+			all = strings_with(
+				a, &all,
+				arena_printf(
+					a,
+					"the rollback skips all between revisions %ju and %ju: "
+					"the history no longer has them",
+					first - 1, r->number));
+		if (r != newest)
+			all = strings_with(a, &all,
+					   arena_printf(a,
+							"the rollback skips revision %ju, which %s",
+							r->number, why));
+	}
+	return all;
+}
+
+/* Appends the members that only the newest revision has. */
+static void add_newest_members(const struct api_context *turn, const struct revision *r,
+			       struct body *b)
+{
+	const struct strings skips = record_list_skips(turn->arena, turn->state, r);
+	const char *ended = find_ended_route(turn, r);
+
+	if (skips.count) {
+		buf_add_str(&b->text, ",\"Skips\":");
+		json_begin(&b->w, &b->text);
+		json_write_strings(&b->w, skips.items, skips.count);
+	}
+	if (ended) {
+		buf_add_str(&b->text, ",\"EndedRoute\":");
+		json_begin(&b->w, &b->text);
+		json_write_str(&b->w, ended);
+	}
+}
+
 enum api_outcome record_list(struct call *c)
 {
 	struct body b, images;
@@ -281,6 +358,8 @@ enum api_outcome record_list(struct call *c)
 		for (uint32_t i = 0; i < r->services.count; i++)
 			json_put_str(&images.w, all[i].spec.name, difference_image(&all[i]));
 		json_close_object(&images.w);
+		if (!revisions_next(c->turn->state, c->ref, r->number))
+			add_newest_members(c->turn, r, &images);
 		body_object(&b, &revisions_table, &shown, buf_slice(&images.text));
 		buf_done(&images.text);
 	}

@@ -7,8 +7,9 @@
  * A success is on trial (orchestrate/last_good.h). Its withdrawal undoes nothing: the client has
  * left, and the new version may have written data. */
 #include "applets/manager/history/history.h"
+#include "applets/manager/api/route_faults.h"
+#include "applets/manager/history/blame.h"
 #include "applets/manager/orchestrate/keeping.h"
-#include "applets/manager/orchestrate/last_good.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/routes/labelled.h"
 #include "docker/project_labels.h"
@@ -24,7 +25,7 @@ struct hearing {
 	int is_working; /* a task is starting, or a one-off service runs */
 	int64_t stall_ns; /* when the roll-out has failed without further progress */
 	const char *failure, *wait; /* NULL: no service has failed, or is unfinished */
-	const struct service *culprit; /* of a withdrawal, as the revision has it */
+	struct labels culprits; /* name of a service that fails its trial -> the message */
 };
 
 /* The slots of one service. */
@@ -274,6 +275,11 @@ static struct revision judge_revision(struct hearing *x)
 			x->failure = arena_printf(x->turn->arena, "no progress for 10 minutes: %s",
 						  x->wait);
 	}
+	/* Last, because ports in host mode follow the tasks, and this reads all routes' labels. */
+	if (!x->failure && !x->wait)
+		x->failure = route_faults_find_ended(x->turn->arena, state, r.stack, &r.routes);
+	if (!x->failure && !x->wait)
+		r.routes.count = 0;
 	if (x->failure ? r.outcome != REVISION_FAILED : !x->wait) {
 		r.outcome = x->failure ? REVISION_FAILED : REVISION_SUCCEEDED;
 		r.message = x->failure;
@@ -317,7 +323,7 @@ static struct trial try_service(const struct hearing *x, const struct service *w
 	/* A step before the next deploy may have changed the spec, too. */
 	if (difference_is_release(&wanted->spec, &s->spec))
 		return (struct trial){ .failure = is_undone ? "its update was rolled back" : NULL };
-	struct trial trial = last_good_try(x->turn, s, since_ns);
+	struct trial trial = blame_try(x->turn, s, since_ns);
 
 	trial.has_passed |= trial.is_idle && x->turn->wall_ns >= time_after(since_ns, TRIAL_NS);
 	trial.has_passed &= !has_latecomers(x->turn, s);
@@ -325,10 +331,18 @@ static struct trial try_service(const struct hearing *x, const struct service *w
 	return trial;
 }
 
-static const char *describe_withdrawal(const struct hearing *x, const struct service *s,
-				       const char *failure)
+static void note_culprit(struct hearing *x, const char *name, const char *failure)
 {
-	return arena_printf(x->turn->arena, "after its success: %s: %.300s", s->spec.name, failure);
+	struct arena *a = x->turn->arena;
+
+	x->culprits = labels_with(a, &x->culprits, name,
+				  arena_printf(a, "after its success: %s: %.300s", name, failure));
+}
+
+static void store_culprit(const struct pass *turn, struct revision *r, const char *name)
+{
+	if (state_level(turn->state) >= REVISIONS_FAULTS_LEVEL && !strings_have(&r->culprits, name))
+		r->culprits = strings_with(turn->arena, &r->culprits, name);
 }
 
 /* Returns a revision on trial, with its present outcome. A stop does not mend a withdrawn one. */
@@ -347,18 +361,21 @@ static struct revision try_revision(struct hearing *x)
 			continue;
 		const struct trial trial = try_service(x, wanted, s);
 
-		if (trial.failure) {
-			x->culprit = wanted;
-			r.outcome = REVISION_FAILED;
-			r.rolls_back = 0;
-			r.message = describe_withdrawal(x, s, trial.failure);
-			return r;
-		}
+		if (trial.failure)
+			note_culprit(x, s->spec.name, trial.failure);
+		if (trial.failure || (trial.is_shaky && x->is_hasty))
+			store_culprit(x->turn, &r, s->spec.name);
 		if (trial.has_stumbled && x->is_hasty)
 			stumbler = s->spec.name;
 		all.is_shaky |= trial.is_shaky;
 		all.has_passed &= trial.has_passed;
 		all.is_working &= trial.is_working;
+	}
+	if (x->culprits.count) {
+		r.outcome = REVISION_FAILED;
+		r.rolls_back = 0;
+		r.message = x->culprits.items[0].value;
+		return r;
 	}
 	if (r.outcome == REVISION_FAILED && (!all.is_working || all.is_shaky))
 		return r;
@@ -366,43 +383,113 @@ static struct revision try_revision(struct hearing *x)
 	r.outcome = x->is_hasty && all.is_shaky && r.is_on_trial ? REVISION_SUPERSEDED :
 								   REVISION_SUCCEEDED;
 	r.message = NULL;
+	if (r.outcome == REVISION_SUCCEEDED)
+		r.culprits.count = 0;
 	if (stumbler && r.is_on_trial && r.outcome == REVISION_SUCCEEDED)
 		r.message =
 			arena_printf(x->turn->arena, "a task of %s failed soon after", stumbler);
 	return r;
 }
 
-/* Earlier revisions with the same version of the service only did not last long enough to fail. */
-static void withdraw_equal_revisions(const struct hearing *x, const char *message)
+/* Returns 1 if the revision has the service in this version. s may be NULL. */
+static int has_same_version(const struct revision *r, const struct service *s)
 {
-	const struct state *state = x->turn->state;
+	const struct service *kept = s ? revisions_service(r, s->spec.name) : NULL;
 
-	for (const struct revision *r = revisions_next(state, x->revision->stack, 0);
-	     r != x->revision; r = revisions_next(state, r->stack, r->number)) {
-		const struct service *kept = revisions_service(r, x->culprit->spec.name);
-		struct revision failed = *r;
+	return kept && !difference_is_release(&kept->spec, &s->spec);
+}
 
-		if (!(r->has_started || (r->is_on_trial && r->outcome == REVISION_SUCCEEDED)) ||
-		    !kept || difference_is_release(&kept->spec, &x->culprit->spec))
+/* The transaction may be full, or be refused, so the leader looks again. */
+static void store_outcome(struct pass *turn, const struct revision *r)
+{
+	judge_again_at(turn, turn->wall_ns);
+	if (txn_has_room(turn->txn, 1) && !txn_touches(turn->txn, OBJECT_REVISION, r->meta.id))
+		txn_put(turn->txn, OBJECT_REVISION, r);
+}
+
+/* An earlier revision with the same version of a culprit only did not last long enough to fail. */
+static void withdraw_if_equal(const struct hearing *x, const struct revision *r)
+{
+	struct revision failed = *r;
+
+	if (!r->has_started && !r->culprits.count &&
+	    !(r->is_on_trial && r->outcome == REVISION_SUCCEEDED))
+		return;
+	for (uint32_t i = 0; i < x->culprits.count; i++) {
+		const struct label *culprit = &x->culprits.items[i];
+
+		if (!has_same_version(r, revisions_service(x->revision, culprit->key)))
 			continue;
 		failed.outcome = REVISION_FAILED;
-		failed.message = message;
-		failed.has_started = 0;
-		txn_put(x->turn->txn, OBJECT_REVISION, &failed);
+		failed.message = culprit->value;
+		store_culprit(x->turn, &failed, culprit->key);
 	}
+	if (failed.outcome != r->outcome || failed.culprits.count != r->culprits.count)
+		store_outcome(x->turn, &failed);
+}
+
+static void withdraw_equal_revisions(const struct hearing *x)
+{
+	const struct state *state = x->turn->state;
+	const struct revision *newest = revisions_newest(state, x->revision->stack);
+
+	for (const struct revision *r = revisions_next(state, newest->stack, 0); r != newest;
+	     r = revisions_next(state, r->stack, r->number))
+		withdraw_if_equal(x, r);
+}
+
+/* Returns 1 if a deploy since r's withdrawal has changed the service or a dependency. That deploy
+ * may be the cure, so the service's recovery says nothing about r. */
+static int is_corrected_since(const struct state *state, const struct revision *r,
+			      const struct service *s)
+{
+	for (const struct revision *later = revisions_next(state, r->stack, r->number); later;
+	     later = revisions_next(state, r->stack, later->number)) {
+		if (later->meta.created_at < r->meta.updated_at)
+			continue;
+		if (labels_get(&later->changes, s->spec.name))
+			return 1;
+		for (uint32_t i = 0; i < s->start_after.count; i++)
+			if (labels_get(&later->changes, s->start_after.items[i]))
+				return 1;
+	}
+	return 0;
+}
+
+/* Gives an earlier revision its outcome back when all its culprits work again. */
+static void restore_if_recovered(struct pass *turn, const struct revision *r)
+{
+	struct revision restored = *r;
+
+	for (uint32_t i = 0; i < r->culprits.count; i++) {
+		const struct service *s =
+			state_find_name(turn->state, OBJECT_SERVICE, r->culprits.items[i]);
+
+		if (!has_same_version(r, s) || is_corrected_since(turn->state, r, s))
+			return;
+		const struct trial trial = blame_try(turn, s, r->meta.created_at);
+
+		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
+		if (trial.failure || trial.is_shaky || !trial.is_working)
+			return;
+	}
+	restored.outcome = r->has_started ? REVISION_SUPERSEDED : REVISION_SUCCEEDED;
+	restored.message = NULL;
+	restored.culprits.count = 0;
+	store_outcome(turn, &restored);
 }
 
 /* A failed revision may have returned a service to the version of the last success, whose trial
- * then goes on. Returns why that has failed, and sets x->culprit; or NULL. */
-static const char *try_former_success(struct hearing *x)
+ * then goes on. */
+static void try_former_success(struct pass *turn, const struct revision *failed)
 {
-	const struct state *state = x->turn->state;
-	const struct revision *good = revisions_before(state, x->revision, REVISION_SUCCEEDED);
+	const struct state *state = turn->state;
+	const struct revision *good = revisions_before(state, failed, REVISION_SUCCEEDED);
 
 	if (!good || !good->is_on_trial ||
-	    x->turn->wall_ns >= time_after(x->revision->meta.updated_at, TRIAL_NS))
-		return NULL;
-	struct hearing former = { .turn = x->turn, .revision = good };
+	    turn->wall_ns >= time_after(failed->meta.updated_at, TRIAL_NS))
+		return;
+	struct hearing former = { .turn = turn, .revision = good };
 
 	for (uint32_t i = 0; i < good->services.count; i++) {
 		const struct service *kept = LIST_AT(&good->services, struct service, i);
@@ -411,14 +498,12 @@ static const char *try_former_success(struct hearing *x)
 
 		if (!s || difference_is_release(&kept->spec, &s->spec))
 			continue;
-		const struct trial trial = last_good_try(x->turn, s, good->meta.created_at);
+		const struct trial trial = blame_try(turn, s, good->meta.created_at);
 
-		if (trial.failure && !trial.has_passed) {
-			x->culprit = kept;
-			return describe_withdrawal(x, s, trial.failure);
-		}
+		if (trial.failure && !trial.has_passed)
+			note_culprit(&former, s->spec.name, trial.failure);
 	}
-	return NULL;
+	withdraw_equal_revisions(&former);
 }
 
 /* ---- the callers ---- */
@@ -435,6 +520,7 @@ struct revision verdict_close(const struct api_context *turn, const struct revis
 	if (closed.outcome == REVISION_DEPLOYING || closed.has_started)
 		closed.outcome = REVISION_SUPERSEDED;
 	closed.rolls_back = 0;
+	closed.routes.count = 0;
 	for (uint32_t i = 0; i < r->services.count; i++) {
 		const struct service *kept = LIST_AT(&r->services, struct service, i);
 		const struct service *s = state_service(turn->state, kept->meta.id);
@@ -500,23 +586,13 @@ static int tend_revision(struct pass *turn, const struct revision *r)
 	struct hearing x = { .turn = turn, .revision = r };
 	const struct revision judged = r->is_on_trial ? try_revision(&x) : judge_revision(&x);
 
-	if (judged.is_on_trial)
+	if (judged.is_on_trial || judged.routes.count)
 		judge_again_at(turn, time_after(turn->wall_ns, SHAKY_NS));
-	const int has_changed =
-		judged.outcome != r->outcome || judged.is_on_trial != r->is_on_trial;
-	const char *withdrawal = judged.message;
-
-	if (!has_changed)
-		withdrawal = r->outcome == REVISION_FAILED ? try_former_success(&x) : NULL;
-	if (!has_changed && !withdrawal)
-		return 0;
-	judge_again_at(turn, turn->wall_ns); /* the transaction may be full, or be refused */
-	if (!txn_has_room(turn->txn, REVISIONS_KEPT + 2))
-		return 0;
-	if (has_changed)
-		txn_put(turn->txn, OBJECT_REVISION, &judged);
-	if (x.culprit)
-		withdraw_equal_revisions(&x, withdrawal);
+	if (judged.outcome != r->outcome || judged.is_on_trial != r->is_on_trial)
+		store_outcome(turn, &judged);
+	else if (r->outcome == REVISION_FAILED)
+		try_former_success(turn, r);
+	withdraw_equal_revisions(&x);
 	return 0;
 }
 
@@ -539,11 +615,18 @@ const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn)
 		     e = map_next(e)) {
 			const struct revision *r = state_entry(e);
 
-			if ((r->outcome == REVISION_SUCCEEDED && !r->is_on_trial) || !r->stack ||
-			    revisions_next(turn->state, r->stack, r->number))
+			if ((r->outcome == REVISION_SUCCEEDED && !r->is_on_trial) || !r->stack)
 				continue;
-			if (r->is_on_trial && turn->wall_ns < try_ns)
+			const int is_newest = !revisions_next(turn->state, r->stack, r->number);
+			const int may_last = r->is_on_trial || (r->outcome == REVISION_FAILED &&
+								r->routes.count && !r->rolls_back);
+
+			if (!is_newest && !r->culprits.count)
+				continue;
+			if (may_last && turn->wall_ns < try_ns)
 				judge_again_at(&own, try_ns);
+			else if (!is_newest)
+				restore_if_recovered(&own, r);
 			else if (tend_revision(&own, r))
 				failed = r;
 		}

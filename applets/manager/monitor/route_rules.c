@@ -1,11 +1,9 @@
 /* Implements route_rules.h. */
 #include "applets/manager/monitor/route_rules.h"
 #include "applets/manager/api/deployed.h"
-#include "applets/manager/state/claims.h"
+#include "applets/manager/api/route_faults.h"
 #include "applets/routes/defaults.h"
-#include "applets/routes/keyring.h"
 #include "applets/routes/traefik/labels.h"
-#include "model/payload.h"
 #include "model/settings.h"
 #include "model/version.h"
 
@@ -17,25 +15,12 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 	unsigned level = settings_of_swarm(&state_cluster(state)->spec).route_defaults ?
 				 DEFAULTS_LEVEL :
 				 route_level(route);
-	struct buf names;
+	const struct labels lacking = route_faults_of_secrets(&route->arena, state, route, 0);
 
-	buf_init(&names, KEYRING_MAX);
-	keyring_names(route, &names);
-	for (struct slice rest = buf_slice(&names); rest.len && !why->text[0];) {
-		const char *name = arena_str(&route->arena, slice_cut(&rest, '\n'));
-		const struct payload *p = state_find_name(state, OBJECT_SECRET, name);
-		const char *what =
-			strings_have(&route->set.basic_auth, name) ? "users" : "certificate";
-
-		if (strings_have(&route->rules.header_secrets, name))
-			what = "header";
-		if (!p && !strings_have(&spare, name))
-			errmsg_set(why, 0, "no %s: secret %s does not exist", what, name);
-		else if (p && strlen(p->spec.data) > KEYRING_SECRET_MAX)
-			errmsg_set(why, 0, "no %s: secret %s has more than %d KiB", what, name,
-				   KEYRING_SECRET_MAX / 4 * 3 >> 10);
-	}
-	buf_done(&names);
+	for (uint32_t i = 0; i < lacking.count && !why->text[0]; i++)
+		if (!strings_have(&spare, lacking.items[i].key) ||
+		    state_find_name(state, OBJECT_SECRET, lacking.items[i].key))
+			errmsg_set(why, 0, "%s", lacking.items[i].value);
 	for (struct map_entry *e = level > LEVEL_FIRST ? state_first(state, OBJECT_NODE) : NULL;
 	     e && !why->text[0]; e = map_next(e)) {
 		const struct node *n = state_entry(e);
@@ -43,28 +28,6 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 		if (*node_version(n) && node_level(n) < level)
 			errmsg_set(why, 0, "node %s is too old for its settings: upgrade that node",
 				   monitor_node_name(n));
-	}
-}
-
-/* Sets `why` if a service publishes one of the ports on all nodes. */
-static void find_published_rival(const struct state *state, const struct claims_ports *ports,
-				 struct errmsg *why)
-{
-	for (uint32_t i = 0; i < ports->count; i++) {
-		struct lb_listen *at = &ports->items[i];
-		int protocol = at->kind == LB_UDP ? PROTOCOL_UDP : PROTOCOL_TCP;
-
-		for (const struct map_entry *e = state_port_from(state, protocol, at->port);
-		     state_port_of(e, protocol) == at->port; e = map_next(e)) {
-			const struct service *s = state_entry(e);
-			const struct port_config *p = s->endpoint.ports.items;
-
-			for (uint32_t k = 0; k < s->endpoint.ports.count; k++)
-				if (p[k].publish_mode == PUBLISH_INGRESS &&
-				    claims_has_port(&(struct claims_ports){ at, 1 }, &p[k]))
-					errmsg_set(why, 0, "service %s publishes port %u",
-						   s->spec.name, at->port);
-		}
 	}
 }
 
@@ -110,7 +73,12 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 		find_route_problem(r->turn->state, route, &why);
 		route_free(route);
 	}
-	find_published_rival(r->turn->state, &by->ports, &why);
+	for (uint32_t i = 0; i < by->ports.count; i++) {
+		const char *taken = route_faults_of_port(a, r->turn->state, by->ports.items[i], 0);
+
+		if (taken)
+			errmsg_set(&why, 0, "%s", taken);
+	}
 	if (why.text[0])
 		r->found(r->context, HEALTH_WARNING, "route",
 			 arena_printf(a, "a route of service %s does not work: %s", s->spec.name,

@@ -57,17 +57,15 @@ static int refuse_rollback(const struct rollback *x, const char *noun, const cha
 	return -1;
 }
 
-/* `compose up -d` returns before the monitor period ends, so a user may mean a revision that has
- * only started. If that fails, the leader continues to the last success. */
 static void choose_default_target(struct rollback *x)
 {
 	const struct state *s = x->call->turn->state;
 	const struct revision *good = revisions_before(s, x->newest, REVISION_SUCCEEDED);
-	const struct revision *open = revisions_before(s, x->newest, REVISION_SUPERSEDED);
+	const struct strings skips = record_list_skips(x->arena, s, x->newest);
 
-	x->result->rolls_back = good && open && open->number > good->number && open->has_started &&
-				!(x->newest->rolls_back && x->newest->restores);
-	x->target = good && !x->result->rolls_back ? good : open;
+	x->target = record_find_target(s, x->newest);
+	x->result->rolls_back = good && x->target != good;
+	warnings_add_all(x->call, NULL, &skips);
 	if (x->target && x->target == good && good->message && revisions_stable(s, good))
 		warnings_add(x->call,
 			     "revision %ju has succeeded, but %s: if that repeats, roll back to "

@@ -497,12 +497,8 @@ static void add_claimed_port(struct arena *a, struct claims_ports *ports, struct
 
 int claims_has_port(const struct claims_ports *ports, const struct port_config *published)
 {
-	struct lb_listen at = { .port = (uint16_t)published->published_port,
-				.kind = published->protocol == PROTOCOL_UDP ? LB_UDP : LB_TCP };
-
-	(void)ip_parse(slice_of(published->host_ip), &at.address); /* or all addresses */
-	for (uint32_t i = 0; i < ports->count && published->protocol != PROTOCOL_SCTP; i++)
-		if (route_is_same_socket(ports->items[i], at))
+	for (uint32_t i = 0; i < ports->count; i++)
+		if (labelled_takes_port(published, &ports->items[i]))
 			return 1;
 	return 0;
 }

@@ -14,6 +14,7 @@ static const char *const outcome_names[] = { "deploying", "succeeded", "failed",
 	.name = (json), .kind = FIELD_##kind_, .flags = (flags_), \
 	.offset = offsetof(struct revision, member)
 #define UNSHOWN (FIELD_OMIT_EMPTY | FIELD_INTERNAL)
+#define FAULTS	(UNSHOWN | REVISIONS_FAULTS_LEVEL << FIELD_LEVEL_SHIFT)
 #define ORIGIN	(FIELD_OMIT_EMPTY | PROVENANCE_LEVEL << FIELD_LEVEL_SHIFT)
 
 static const struct field revision_fields[] = {
@@ -35,6 +36,8 @@ static const struct field revision_fields[] = {
 	{ MEMBER(only_images, "OnlyImages", BOOL, UNSHOWN) },
 	{ MEMBER(has_started, "Started", BOOL, UNSHOWN) },
 	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN | 4 << FIELD_LEVEL_SHIFT) },
+	{ MEMBER(culprits, "Culprits", STRINGS, FAULTS) },
+	{ MEMBER(routes, "Routes", STRINGS, FAULTS) },
 	{ MEMBER(one_offs, "OneOffs", STRINGS, UNSHOWN) },
 	{ MEMBER(spared, "Spared", STRINGS, UNSHOWN) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },

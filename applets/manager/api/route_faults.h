@@ -1,0 +1,25 @@
+/* route_faults.h - why lb cannot serve a route. Pure.
+ *
+ * A deploy's warnings, `health` and the verdict on a release ask here. Whether the tasks answer is
+ * another question (model/condition.h). state/claims.h says which routes a service gets at all.
+ */
+#ifndef SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
+#define SB_APPLETS_MANAGER_API_ROUTE_FAULTS_H
+#include "applets/manager/state/claims.h"
+
+/* Returns the names of the secrets that the route needs and lb does not get, each with the reason;
+ * in a. With trusts_orders, omits the certificates that the leader will order. */
+struct labels route_faults_of_secrets(struct arena *a, const struct state *s,
+				      struct lb_route *route, int trusts_orders);
+/* Returns why lb has that port on no node, in a; or NULL. Ports in host mode count only with
+ * counts_tasks. */
+const char *route_faults_of_port(struct arena *a, const struct state *s, struct lb_listen at,
+				 int counts_tasks);
+/* Returns `keys` with further ones for the stack's routes that work now; in a. */
+struct strings route_faults_add_working(struct arena *a, const struct state *s, const char *stack,
+					struct strings keys);
+/* Returns a sentence about a route with one of these keys that the stack's labels still ask for,
+ * and that works on no node; in a. NULL: there is none. */
+const char *route_faults_find_ended(struct arena *a, const struct state *s, const char *stack,
+				    const struct strings *keys);
+#endif

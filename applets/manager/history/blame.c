@@ -1,0 +1,105 @@
+/* Implements blame.h. */
+#include "applets/manager/history/blame.h"
+#include "applets/manager/orchestrate/loops.h"
+#include "docker/project_labels.h"
+
+#define WARM_UP_NS (10 * SECOND_NS) /* a dependency may run before it answers */
+
+/* Returns since when a service has served: INT64_MAX while it is down, 0 if it need not run. */
+static int64_t find_serving_since(struct pass *turn, const struct service *s)
+{
+	int64_t since_ns = INT64_MAX;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const enum condition_kind is = condition_of_task(t);
+
+		if (is == SLOT_COMPLETED || is == SLOT_RESTING)
+			return 0;
+		if (is == SLOT_READY && t->status.timestamp < since_ns)
+			since_ns = t->status.timestamp;
+	}
+	return since_ns;
+}
+
+/* Returns since when all required dependencies have served, or INT64_MAX. */
+static int64_t find_outage_end(struct pass *turn, const struct service *s)
+{
+	int64_t end_ns = 0;
+
+	for (uint32_t i = 0; i < s->start_after.count; i++) {
+		const char *name = s->start_after.items[i];
+		const struct service *needed = state_find_name(turn->state, OBJECT_SERVICE, name);
+
+		if (!needed || project_labels_is_optional(&s->spec, name))
+			continue;
+		const int64_t since_ns = find_serving_since(turn, needed);
+
+		end_ns = since_ns > end_ns ? since_ns : end_ns;
+	}
+	return end_ns;
+}
+
+/* Returns how long the task's container had run at its last report; 0 if it was never ready. */
+static int64_t measure_last_run(const struct task *t)
+{
+	if (!t->running_at)
+		return 0;
+	return t->status.timestamp - (t->status.run ? t->status.run->started_at : t->running_at);
+}
+
+/* Returns 1 if the replica ran longer, and without a failure, on the node that it has left. A
+ * version that crashes late may only have left in time. */
+static int has_run_better_before(struct pass *turn, const struct service *s,
+				 const struct task *failed)
+{
+	const struct service_pass sc = { .turn = turn, .service = s };
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!t->slot || t->slot != failed->slot || !t->running_at ||
+		    t->meta.created_at >= failed->meta.created_at ||
+		    slice_equal(slice_of(t->node_id), slice_of(failed->node_id)) ||
+		    condition_has_broken_down(t) || task_is_dirty(&sc, t))
+			continue;
+		const int64_t left_ns = task_is_active(t) ? turn->wall_ns : failed->meta.created_at;
+
+		if (left_ns - t->running_at > measure_last_run(failed))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if a host is to blame for each slot that has had a failure. */
+static int is_fault_of_hosts(struct pass *turn, const struct service *s, int64_t since_ns)
+{
+	const struct conditions all = last_good_slots(turn, s, since_ns);
+
+	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
+		const int is_ill =
+			c->is == SLOT_UNHEALTHY || condition_of_port(c->task) == REFUSAL_OVERDUE;
+		const struct task *failed = is_ill ? c->task : c->failed;
+
+		if (failed && !(failed->status.causes & CAUSE_INTERRUPTED) &&
+		    !has_run_better_before(turn, s, failed))
+			return 0;
+	}
+	return 1;
+}
+
+struct trial blame_try(struct pass *turn, const struct service *s, int64_t since_ns)
+{
+	const struct trial trial = last_good_try(turn, s, since_ns);
+	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
+
+	if ((!trial.failure && !trial.is_shaky) || state == UPDATE_PAUSED ||
+	    state == UPDATE_ROLLBACK_PAUSED)
+		return trial;
+	const int64_t calm_ns = time_after(find_outage_end(turn, s), WARM_UP_NS);
+
+	if (turn->wall_ns < calm_ns || is_fault_of_hosts(turn, s, since_ns))
+		return (struct trial){ .has_stumbled = trial.has_stumbled };
+	return trial.is_working && calm_ns > since_ns ? last_good_try(turn, s, calm_ns) : trial;
+}

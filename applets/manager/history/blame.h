@@ -1,0 +1,14 @@
+/* blame.h - tells a version's own failures from those of its surroundings. Pure.
+ *
+ * Nothing is stored for that: the tasks show whether a dependency is down, a host has stopped, or
+ * the version ran better on another node. A cause that they do not show counts against the version,
+ * until the version works again.
+ */
+#ifndef SB_APPLETS_MANAGER_HISTORY_BLAME_H
+#define SB_APPLETS_MANAGER_HISTORY_BLAME_H
+#include "applets/manager/orchestrate/last_good.h"
+
+/* Like last_good_try, without the failures that have another cause. While that cause lasts, the
+ * version neither fails nor works, so its revisions keep their outcomes. */
+struct trial blame_try(struct pass *turn, const struct service *s, int64_t since_ns);
+#endif
