@@ -578,14 +578,29 @@ static void put_begin(struct update *u)
 	put_status(u, &changed, UPDATE_UPDATING, "update in progress");
 }
 
+/* Returns 1 if the task serves, and nothing speaks against it. A user's start or a boot lets a
+ * container forget its crashes, so without a health check it must last for the monitor period. */
+static int is_sound(struct service_pass *sc, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+	const int64_t shown_at = last_good_task_shown_at(sc->service, t);
+
+	if (!condition_is_serving(t) || condition_has_broken_down(t))
+		return 0;
+	if (!run || !run->ended_at || run->health == CHECKUP_HEALTHY ||
+	    sc->turn->wall_ns >= shown_at)
+		return 1;
+	service_pass_wake(sc, shown_at);
+	return 0;
+}
+
 /* Returns 1 if the current spec has succeeded in each slot, at whichever attempt. So has a
  * container that was only slow to get healthy. */
-static int has_succeeded_everywhere(const struct service_pass *sc)
+static int has_succeeded_everywhere(struct service_pass *sc)
 {
 	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
 		const struct task *t = slot->tasks[0], *active = slot_active(slot);
-		int is_well = active && t->status.run && condition_is_serving(t) &&
-			      !condition_has_broken_down(t);
+		int is_well = active && t->status.run && is_sound(sc, t);
 
 		if (slot->busy || (active && active != t) || task_is_dirty(sc, t) ||
 		    !(is_well || is_success(sc, slot, t)))
@@ -596,7 +611,7 @@ static int has_succeeded_everywhere(const struct service_pass *sc)
 
 /* Returns 1 if a container has begun to serve since the update paused, as after a long migration,
  * and no other task of the current spec has failed. */
-static int has_recovered(const struct service_pass *sc)
+static int has_recovered(struct service_pass *sc)
 {
 	int is_news = 0;
 
@@ -605,8 +620,7 @@ static int has_recovered(const struct service_pass *sc)
 
 		if (task_is_dirty(sc, t) || in_place_is_stopped(t))
 			continue;
-		if (!in_place_is_set(&t->spec) || !condition_is_serving(t) ||
-		    condition_has_broken_down(t))
+		if (!in_place_is_set(&t->spec) || !is_sound(sc, t))
 			return 0;
 		is_news |= t->meta.updated_at > sc->service->meta.updated_at;
 	}

@@ -84,7 +84,8 @@ static void set_task_refusal(struct worker_kernel *kernel, struct worker_task *t
 	    strcmp(t->refusal.listeners, now->listeners) == 0)
 		return;
 	t->refusal = *now;
-	task_changed(kernel->tasks, t);
+	if (!t->kept.is_report_owed) /* else a crash loop would bypass its budget */
+		task_changed(kernel->tasks, t);
 }
 
 static int is_ingress_address(const struct data_plane *d, struct ip address)
