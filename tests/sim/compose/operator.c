@@ -13,7 +13,7 @@ struct operator_run {
 	struct rng rng;
 	int managers;
 	struct shop_release releases[RELEASES_MAX], *newest; /* the checkout has the newest */
-	const struct shop_release *serving;
+	const struct shop_release *serving; /* within an act, NULL: unknown */
 	const struct shop_release *former; /* what a plain rollback must bring; NULL: unknown */
 	const struct shop_release *revisions[REVISIONS_MAX]; /* of the whole, successful deploys */
 	struct ledger ledger;
@@ -40,6 +40,8 @@ static const char *type_until_done(struct operator_run *o, const char *command)
 		return output;
 	if (!o->has_had_mishap)
 		console_object(c, EXCUSE_NONE, "`%s` fails without a cause", command);
+	if (o->serving && strstr(command, UP))
+		verdicts_is_whole(c, o->serving, o->newest);
 	verdicts_health(c);
 	return arena_printf(c->arena, "%s%s", output, console_demand(c, "%s", command));
 }
@@ -100,6 +102,7 @@ static const char *deploy_checkout(struct operator_run *o)
 
 static void deploy_correction(struct operator_run *o)
 {
+	o->serving = NULL;
 	commit_release(o, 0);
 	deploy_checkout(o);
 }
@@ -147,7 +150,7 @@ static void conclude_rollback(struct operator_run *o, const char *output,
 			       has_flaw_in_folder(o->newest) ? FAULT_FOLDER_KEEPS_RELEASE :
 							       EXCUSE_NONE,
 			       "the rollback to release %d fails without a cause", r->number);
-	verdicts_health(o->console);
+	verdicts_is_whole(o->console, o->serving, r);
 	deploy_correction(o);
 }
 
@@ -274,6 +277,7 @@ static void act_scale(struct operator_run *o)
 	console_step(c, "after 15 s");
 	(void)verdicts_serves(c, &scaled, EXCUSE_NONE); /* else the run has failed */
 	verdicts_has_data(c, &scaled, &o->ledger);
+	o->serving = NULL;
 	deploy_checkout(o);
 }
 
@@ -300,11 +304,17 @@ static void act_write(struct operator_run *o)
 	const int is_upload = r->parts[PART_SETTINGS] && rng_chance(&o->rng, 1, 2);
 	const int runs = r == o->newest && (is_upload || r->storage != STORAGE_ANONYMOUS) &&
 			 rng_chance(&o->rng, 1, 2);
+	const char *command =
+		arena_printf(a, "swarmbox compose -p shop %s %s sh -c 'echo %d >> %s'",
+			     runs ? "run --rm" : "exec", is_upload ? r->site : r->db,
+			     o->ledger.count, is_upload ? "/conf/uploads" : "/data/orders");
 
-	type_for_project(o, runs ? "run --rm" : "exec",
-			 arena_printf(a, "%s sh -c 'echo %d >> %s'", is_upload ? r->site : r->db,
-				      o->ledger.count,
-				      is_upload ? "/conf/uploads" : "/data/orders"));
+	if (r->has_copy) { /* a failover loses what the copy lacks */
+		console_demand(o->console, "%s", command);
+		console_step(o->console, "after 25 s");
+	} else {
+		type_until_done(o, command);
+	}
 	o->ledger.stores[o->ledger.count++] = is_upload ? LEDGER_UPLOADS : shop_store(a, r);
 }
 
@@ -321,10 +331,13 @@ static void begin_shop(struct operator_run *o, uint64_t seed)
 	console_step(c, "events are not shown");
 	if (rng_chance(&o->rng, 2, 3))
 		console_step(c, "delays follow the seed %ju", seed);
-	c->computer = "laptop";
-	console_demand(c, "cd /home/laptop/shop");
 	o->newest = o->releases;
 	*o->newest = shop_draw_first(&o->rng);
+	/* No rollback writes into a checkout on a manager. */
+	const int may_be_local = !o->newest->parts[PART_INI] && !o->newest->parts[PART_SETTINGS];
+
+	c->computer = may_be_local && rng_chance(&o->rng, 1, 2) ? "host1" : "laptop";
+	console_demand(c, "cd /home/%s/shop", c->computer);
 	shop_commit(c, NULL, o->newest);
 	deploy_checkout(o);
 	act_write(o);

@@ -21,6 +21,7 @@ struct shop_release shop_draw_first(struct rng *rng)
 	r.has_route = rng_chance(rng, 1, 2);
 	r.needs_db = rng_chance(rng, 1, 2);
 	r.restarts = rng_chance(rng, 2, 3);
+	r.has_copy = rng_chance(rng, 1, 4);
 	r.storage = (enum shop_storage)rng_below(rng, SHOP_STORAGES);
 	for (int i = 0; i < PART_PLUGIN; i++)
 		r.parts[i] = i == PART_VARIABLE || rng_chance(rng, 1, 2) ? "v1" : NULL;
@@ -114,6 +115,10 @@ static const char *describe_shop(struct arena *a, const struct shop_release *r)
 	describe_site(r, &out);
 	buf_printf(&out, ">   %s:\n>     image: app1\n>     environment: {RELEASE: d%d}\n", r->db,
 		   r->db_version);
+	if (r->has_copy)
+		buf_add_str(
+			&out,
+			">     deploy: {labels: {swarmbox.copy: 10s, swarmbox.copy.wait: 10s}}\n");
 	if (r->storage == STORAGE_VOLUME)
 		buf_printf(&out, ">     volumes: [data%d:/data]\n> volumes: {data%d: {}}",
 			   r->volume, r->volume);

@@ -45,7 +45,8 @@ static int is_all_answered(struct answers all, int replicas, const char *text)
 	return all.count == replicas && !all.errors;
 }
 
-int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse)
+/* Returns what is wrong if the release does not serve, else NULL. */
+static const char *find_difference(struct console *c, const struct shop_release *r, int *is_folder)
 {
 	for (enum shop_part i = PART_VARIABLE; i < SHOP_PARTS; i++) {
 		const char *text = r->parts[i] ? r->parts[i] : "404 Not Found";
@@ -53,16 +54,43 @@ int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse
 		if (!r->parts[i == PART_PLUGIN ? PART_SETTINGS : i] ||
 		    is_all_answered(ask_service(c, r->site, shop_path(i)), r->replicas, text))
 			continue;
-		console_object(c, i >= PART_SETTINGS ? excuse : EXCUSE_NONE,
-			       "release %d does not serve: %d replicas of %s%s must answer %s",
-			       r->number, r->replicas, r->site, shop_path(i), text);
-		return 0;
+		*is_folder |= i >= PART_SETTINGS;
+		return arena_printf(c->arena, "%d replicas of %s%s must answer %s", r->replicas,
+				    r->site, shop_path(i), text);
 	}
-	if (is_all_answered(ask_service(c, r->db, ""), 1,
-			    arena_printf(c->arena, "d%d", r->db_version)))
-		return 1;
-	console_object(c, EXCUSE_NONE, "the database of release %d does not serve", r->number);
-	return 0;
+	const char *text = arena_printf(c->arena, "d%d", r->db_version);
+
+	if (is_all_answered(ask_service(c, r->db, ""), 1, text))
+		return NULL;
+	return arena_printf(c->arena, "%s must answer %s", r->db, text);
+}
+
+int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse)
+{
+	int is_folder = 0;
+	const char *wrong = find_difference(c, r, &is_folder);
+
+	if (wrong)
+		console_object(c, is_folder ? excuse : EXCUSE_NONE, "release %d does not serve: %s",
+			       r->number, wrong);
+	return !wrong;
+}
+
+static int is_called_well(struct console *c)
+{
+	return strstr(console_type(c, "swarmbox health"), "\tAll is well") && !c->has_stopped;
+}
+
+void verdicts_is_whole(struct console *c, const struct shop_release *a,
+		       const struct shop_release *b)
+{
+	int is_folder = 0;
+
+	if (is_called_well(c) && find_difference(c, a, &is_folder) &&
+	    find_difference(c, b, &is_folder))
+		console_object(c, is_folder ? FAULT_FOLDER_KEEPS_RELEASE : EXCUSE_NONE,
+			       "all is well, but neither release %d nor %d serves whole", a->number,
+			       b->number);
 }
 
 void verdicts_serves_on(struct console *c, const struct shop_release *r)
@@ -202,7 +230,7 @@ void verdicts_pause(struct console *c, const char *service)
 
 void verdicts_health(struct console *c)
 {
-	if (!strstr(console_type(c, "swarmbox health"), "\tAll is well") || c->has_stopped)
+	if (!is_called_well(c))
 		return;
 	struct slice rest = slice_of(
 		console_demand(c, "swarmbox service ls --format '{{.Name}} {{.Replicas}}'"));

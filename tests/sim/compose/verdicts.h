@@ -19,6 +19,9 @@ struct ledger {
 /* Exactly the release's replicas answer, each with the release's variable and files. excuse: for
  * the files of the writable folder. Returns 1 if all is so. */
 int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse);
+/* If `health` finds nothing wrong, one of the two serves in that way. */
+void verdicts_is_whole(struct console *c, const struct shop_release *a,
+		       const struct shop_release *b);
 /* Beside a release that fails, a replica of this one still answers. */
 void verdicts_serves_on(struct console *c, const struct shop_release *r);
 /* No request to the site is answered. */

@@ -3,8 +3,9 @@
 #include "base/timefmt.h"
 #include "private.h"
 
-#define DEFAULT_WAIT_US (120 * SECOND_US)
-#define SLOT_TEMPLATE	"{{.Task.Slot}}"
+#define DEFAULT_WAIT_US	   (120 * SECOND_US)
+#define SLOT_TEMPLATE	   "{{.Task.Slot}}"
+#define ANONYMOUS_TEMPLATE "{{if ne .Task.Slot \"1\"}}"
 
 /* ---- reading ---- */
 
@@ -87,6 +88,17 @@ static void add_spec_use(struct judge *j, struct spec *s, const char *name, uint
 	u->is_over = 0;
 }
 
+/* A project's first replica has the bare name, and the others add their numbers. */
+static void add_anonymous_uses(struct judge *j, struct spec *s, const char *source, uint64_t slots)
+{
+	s->slotted = (struct slice){ source, strcspn(source, "{") };
+	add_spec_use(j, s, arena_str(&j->arena, s->slotted), 1);
+	for (uint64_t slot = 2; slot <= slots; slot++)
+		add_spec_use(j, s,
+			     arena_printf(&j->arena, "%.*s.%ju", SLICE_ARGS(s->slotted), slot),
+			     slot);
+}
+
 /* The volume of a slot stays the service's when that is scaled down. */
 static void read_spec_mounts(struct judge *j, struct spec *s, const struct json *mounts)
 {
@@ -100,6 +112,10 @@ static void read_spec_mounts(struct judge *j, struct spec *s, const struct json 
 		const char *source = arena_str(&j->arena, json_string(json_get(m, "Source")));
 		const char *place = strstr(source, SLOT_TEMPLATE);
 
+		if (strstr(source, ANONYMOUS_TEMPLATE)) {
+			add_anonymous_uses(j, s, source, slots);
+			continue;
+		}
 		if (place)
 			s->slotted = (struct slice){ source, (size_t)(place - source) };
 		if (*source && !place)
