@@ -207,6 +207,8 @@ static void describe_listed(const struct project *p, const struct listed *l, con
 		cells[STATUS] = arena_printf(a, "%s, %ju restart%s%s", cells[STATUS], restarts,
 					     restarts == 1 ? "" : "s",
 					     is_up ? arena_printf(a, ", last exit %jd", last) : "");
+	if (!l->is_current)
+		cells[STATUS] = arena_printf(a, "%s (new)", cells[STATUS]);
 	cells[PORTS] = arena_printf(a, "%s%s%s", ingress, *ingress && *host ? ", " : "", host);
 	cells[STATE] = ps_states[l->state];
 	cells[HEALTH] = listed_health_of(l) ? checkup_names[listed_health_of(l)] : "";

@@ -146,6 +146,19 @@ static void put_routes(struct call *c, struct json_writer *w, const struct servi
 	json_close_array(w);
 }
 
+/* A task's own row is not sent again when another task of its slot changes. */
+static void put_successors(struct call *c, struct json_writer *w, const struct service *s)
+{
+	const struct conditions all = service_slots(c->turn->arena, c->turn->state, s);
+
+	json_write_key(w, "successors");
+	json_open_array(w);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.slots[i].successor)
+			json_write_str(w, all.slots[i].successor->meta.id);
+	json_close_array(w);
+}
+
 static void put_service_row(struct call *c, struct json_writer *w, const struct service *s)
 {
 	const struct service_counts n = service_count(c->turn->state, s);
@@ -163,6 +176,7 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	put_image(w, t);
 	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);
+	put_successors(c, w, s);
 	if (mounted_data(t) != DATA_NONE)
 		json_put_bool(w, "volumes", 1);
 	if (u)

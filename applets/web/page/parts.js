@@ -64,6 +64,7 @@ const usedBy = service =>
 const nameOf = object =>
 	object.name ??
 	`${serviceOf(object)?.name ?? object.id.slice(0, 12)}${object.slot ? `.${object.slot}` : ""}`;
+const isSuccessor = task => Boolean(serviceOf(task)?.successors?.includes(task.id));
 const taskMatches = task =>
 	!filter || matches(nameOf(task), stateOf(task), task.image, task.error, nodeOf(task)?.name);
 
@@ -205,7 +206,7 @@ const ports = service =>
 		const nodes =
 			PublishMode === "host"
 				? all("task")
-						.filter(t => t.service === service.id && t.active)
+						.filter(t => t.service === service.id && t.active && !isSuccessor(t))
 						.map(nodeOf)
 				: all("node");
 		const host =
@@ -308,10 +309,12 @@ const taskTable = (tasks, usage) =>
 			.filter(taskMatches)
 			.sort(
 				(a, b) =>
-					b.active - a.active || (a.active && a.slot - b.slot) || b.created - a.created
+					b.active - a.active ||
+					(a.active && (a.slot - b.slot || isSuccessor(a) - isSuccessor(b))) ||
+					b.created - a.created
 			),
 		{
-			Task: link,
+			Task: t => [link(t), isSuccessor(t) && " (new)"],
 			State: t => badge(stateOf(t)),
 			Node: t => link(nodeOf(t)),
 			...(usage && {
