@@ -88,8 +88,8 @@ static int has_run_to_tell(const struct worker_task *t)
 
 /* Returns when the task's news may be sent. Each report is a write on all managers, so a container
  * that keeps changing must wait for credit. But the managers must never take an ended container for
- * a serving one: they would lead clients to it, and end its predecessor. So its start waits instead,
- * until it has lasted for a moment. */
+ * a serving one: they would lead clients to it, and end its predecessor. So its start waits
+ * instead, until it has lasted for a moment. */
 static uint64_t find_report_time(const struct worker_tasks *tasks, const struct worker_task *t)
 {
 	const struct kept *k = &t->kept;
