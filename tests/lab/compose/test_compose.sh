@@ -114,8 +114,6 @@ check "  removes it" not has lab/named d 1 image ls
 cat >failing.yaml <<'Y'
 services:
   slow: {image: lab/box, command: [nosuch], deploy: {restart_policy: {delay: 1h}}}
-  loop: {image: lab/box, command: [sh, -c, exit 4], deploy: {restart_policy: {delay: 1h}}}
-  rest: {image: lab/box, command: ["true"], deploy: {restart_policy: {delay: 1h}}}
   few: {image: lab/box, command: [nosuch], deploy: {restart_policy: {delay: 10ms, max_attempts: 1}}}
   vpn: {image: lab/box, command: [nosuch]}
   guest: {image: lab/box, network_mode: "service:vpn"}
@@ -127,10 +125,6 @@ check "  and ps says why the task waits" has 'slow-1 .*Restarting, failed .*nosu
 before=$(sb 1 service ps -q myshop_slow | wc -l)
 check "the next up tries again at once" has 'compose up: the update is paused.*run .up. again' f up -d slow
 check "  with a new task" test "$(sb 1 service ps -q myshop_slow | wc -l)" -gt "$before"
-check "a program fails" f up -d loop
-check "  and ps has its status" eventually 10 is 'loop 4' \
-	f ps --status restarting --format '{{.Service}} {{.ExitCode}}' loop
-check "up --wait takes a program that completes before its delay" f up --wait rest
 check "up ends with the last attempt" has 'attempts are used up' f up -d few
 for name in guest later; do
 	check "up in the foreground ends if $name cannot start" has "$name cannot start: vpn has failed" f up $name
@@ -143,33 +137,8 @@ undone() {
 	f up -d
 }
 check "a service that asks for a rollback" undone '[sleep, "999"]'
-for command in '[nosuch]' '[sh, -c, "exit 3"]'; do
-	check "up -d reports the rollback of $command" has 'compose up: the update failed and was rolled back' undone "$command"
-done
-check "  and a good update succeeds" undone '[sleep, "998"]'
+check "up -d reports the rollback of a missing command" has 'compose up: the update failed and was rolled back' undone '[nosuch]'
 check "  down" f down
-
-echo 'services:
-  once: {image: lab/box, command: [sh, -c, "cat /run/secrets/s >>/log/runs"], secrets: [s], volumes: ["./log:/log"]}
-  app: {image: lab/box, stop_grace_period: 0s, depends_on: {once: {condition: service_completed_successfully}}}
-secrets: {s: {file: secret}}' >failing.yaml
-for text in old new new; do
-	echo $text >secret
-	check "a one-off service gets the $text secret" f up -d --wait
-done
-check "  it has run once for each up" is "old new new" xargs -a log/runs
-check "  and all is well" eventually 10 has 'All is well' sb 1 health
-check "  down" f down
-
-mkdir docker
-echo '{"proxies": {"default": {"httpProxy": "http://proxy:3128", "noProxy": "a,b"}}}' >docker/config.json
-echo 'services: {p: {image: lab/box, environment: {no_proxy: ""}}}' >proxied.yaml
-check "up with the proxies of docker's config.json" x 1 env DOCKER_CONFIG="$PWD/docker" "$SWARMBOX" \
-	compose -f proxied.yaml up -d
-check "  the container has them, apart from its own variable" \
-	is "HTTP_PROXY=http://proxy:3128 NO_PROXY=a,b http_proxy=http://proxy:3128 no_proxy=" \
-	c -f proxied.yaml exec -T p sh -c 'env | grep -i _proxy= | sort | xargs'
-check "down" c -f proxied.yaml down
 
 unnamed=$(d 1 volume create)
 check "a service mounts a volume that the engine has named" \

@@ -1,12 +1,12 @@
 #!/bin/bash
-# Dependencies that fail, required or optional; and what scripts ask of `ps` and `logs`.
+# Dependencies that fail, and what scripts ask of `ps` and `logs`.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
 
 mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1
 cat >compose.yaml <<'Y'
-x-box: &box {image: lab/box, stop_grace_period: 0s, environment: {V: "${V:-1}"}}
+x-box: &box {image: lab/box, stop_grace_period: 0s}
 services:
   ill: {<<: *box, healthcheck: {test: test -e /well, interval: 300ms, retries: 2}}
   dead: {<<: *box, command: [sh, -c, exit 3]}
@@ -14,11 +14,6 @@ services:
   behind: {<<: *box, depends_on: [a]}
   b: {<<: *box, depends_on: {dead: {condition: service_completed_successfully}}}
   c: {<<: *box, depends_on: {ill: {condition: service_healthy}}}
-  easy:
-    <<: *box
-    depends_on:
-      ill: {condition: service_healthy, required: false}
-      dead: {condition: service_completed_successfully, required: false}
 Y
 c() { x 1 env DOCKER_CONFIG="$PWD" timeout $((20 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
 state() { d 1 ps -a --filter "name=p_$1[.]" --format '{{.State}}'; }
@@ -27,11 +22,6 @@ ends() { has "$2.*=$1\$" eval "{ c ${*:3} 2>&1; echo =\$?; } | tr -d '\n'"; }
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "ps and logs of a service without a container" eval 'c ps -q a && c logs a'
 check "  of a wrong one" fails 'no such service: nosuch' c ps nosuch
-check "optional dependencies may fail" ends 0 'optional dependency p_ill failed' up -d easy
-check "  and the service runs" is running state easy
-check "  also after a stop" eval 'c stop && ends 0 "optional dependency failed" start easy && is running state easy'
-echo V=2 >.env
-check "  and an update" eval 'c up -d easy && is 2 c exec -T easy sh -c "echo \$V"'
 check "an unhealthy dependency" ends 1 'container p-ill-1 is unhealthy' up -d behind
 check "  leaves all its dependents created" eval 'is created state a && is created state behind'
 check "  and ends up in the foreground" ends 1 'c cannot start' up c

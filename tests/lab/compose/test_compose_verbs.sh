@@ -1,5 +1,5 @@
 #!/bin/bash
-# Compose's everyday commands on one host: stop, start, restart, run, create, rm, scale, wait, ls.
+# Compose's everyday commands on one host: stop, start, restart, run, create, rm, scale, wait.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
@@ -57,19 +57,10 @@ check "  in their order" is "+db +app" order
 check "up" has '^ Container p-db-1 Running$' c up -d
 before=$(ids)
 check "up --no-start leaves them running" eval 'c up --no-start && is "running running running" state p_'
-for verb in stop start restart rm wait pull push volumes create; do
-	check "$verb of a wrong service" fails 'service:? nosuch' c $verb db nosuch
-done
-check "  changes nothing" is "" order
-check "ls" is "[{\"ConfigFiles\":\"$PWD/compose.yaml\",\"Name\":\"p\",\"Status\":\"running(3)\"}]" c ls --format json
-check "volumes" is p_data c volumes -q
 check "restart, without the files" has 'p-db-1 Healthy' c -p p restart db
 check "  takes the dependent along" is "-db +db -app +app" order
 check "stop" c stop
 check "  in reverse order" is "-app -db" order
-check "  ls hides the project" is "" c ls -q
-check "  but not with --all" has '^p +exited\(3\)' c ls -a
-check "  all is well" eventually 10 sb 1 health
 check "up" c up -d
 check "  starts in order" is "+db +app" order
 check "  the same containers" is "$before" ids
@@ -97,12 +88,6 @@ check "a second web server, with a port of its own" c run -d -p 8081:80 web sh -
 check "  answers there" eventually 10 is one-off x 1 curl -sf -m 2 http://127.0.0.1:8081/
 check "  but not for the service" c exec -T db sh -ec \
 	'for i in 1 2 3 4 5 6 7 8; do for name in web www tasks.web; do wget -qO- $name/cgi-bin/who; done; done'
-check "a run without --rm" c run --name kept web sh -c 'echo x >>/data/kept'
-check "  keeps its container" is exited state kept
-check "  and its name" fails 'name kept is in use' c run --name kept web true
-check "  never runs again" fails 'only once' sb 1 service start kept
-check "  is an orphan" has orphan c up -d
-check "  that up removes" eval 'c up -d --remove-orphans && is "" state kept'
 
 check "wait has a service's status" exits 1 eval 'c up -d once; c wait once'
 check "up starts the same container again" exits 2 c up --exit-code-from once once

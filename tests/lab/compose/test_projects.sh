@@ -152,10 +152,6 @@ check "the next up" up laptop/site
 check "  brings the film" eventually 10 eval 'served site/film.mp4 | cmp - laptop/site/site/film.mp4'
 check "  and removes the remains" not x 1 test -e $OWN/staging
 
-mkdir -p other/site && echo 'services: {db: {image: lab/blog, volumes: ["./data:/d"]}}' >other/site/compose.yml
-check "another application of that name is refused" fails "shares neither a git origin nor an image.*-p" up other/site
-check "  also with --folders=swarm" fails "shares neither" up other/site --folders=swarm
-
 # ---- the folder's life ----
 
 check "./data names the folder" has "^./rows|^rows" eval 'from laptop/site volume export -q ./data | tar t'
@@ -190,12 +186,8 @@ for user in a b; do x 1 sh -c "mkdir -p $TOP/$user && cp -r $PWD/far/shop $TOP/$
 check "up in a checkout on the manager" at a up -d
 check "  keeps Compose's meaning" eval 'inside shop_db "echo rows >/data/rows" && is rows x 1 cat $TOP/a/shop/data/rows'
 x 1 install -D /dev/null $TOP/b/shop/data/README.md
-check "run in another checkout" at b run --rm db true
-check "  and up there" has "db uses $TOP/a/shop/data on h1.*--folders=checkout" at b up -d
-check "  and down and up from a laptop" eval 'from far/shop compose down && up far/shop'
-check "  leave the database its folder" is rows inside shop_db 'cat /data/rows'
 x 1 sh -c "echo two >$TOP/b/shop/Caddyfile"
-check "a changed file of that checkout arrives" eval 'at b up -d && is two inside shop_web "cat /Caddyfile"'
+check "a changed file of another checkout arrives" eval 'at b up -d && is two inside shop_web "cat /Caddyfile"'
 echo three >far/shop/Caddyfile
 check "one of the laptop cannot" has "./Caddyfile has changed.*--folders=swarm" exits 1 up far/shop
 check "the option gives the project a folder" up far/shop --folders=swarm

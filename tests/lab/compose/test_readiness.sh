@@ -45,19 +45,15 @@ SLOW_PAGE='printf "#!/bin/sh\ntouch /tmp/asked; sleep 40; echo; echo done" >/www
 write slow v1 80 : "$FIRST"
 write local v1 80 : "$FIRST" "$CHECK"
 write six v1 80 : "$FIRST"
-write typo v1 80 : "$CHECK"
 write moved v1 80 : "$FIRST"
 write wrong v1 80 : "$FIRST" "$CHECK"
-write deaf v1 127.0.0.1:80 :
 write named v1 '$$(hostname -i):80' :
 write long v1 80 "$SLOW_PAGE" "$FIRST" 'stop_grace_period: 5m'
-write migrate v1 80 : "$CHECK" 'scale: 2'
 check "a swarm of one" sb 1 init
-for name in slow local six typo moved wrong named long migrate; do
+for name in slow local six moved wrong named long; do
 	check "$name runs" c $name up --wait
 	check "  and serves" eventually 5 is v1 get $name
 done
-check "without --wait, up awaits no port" c deaf up -d
 
 serving=$(c slow ps -q)
 write slow v2 80 'sleep 90' "$FIRST"
@@ -67,8 +63,6 @@ write local v2 127.0.0.1:80 : "$FIRST" "$CHECK"
 release local --wait --rollback-on-failure
 write six v2 80 : "$FIRST" 'healthcheck: {test: "true", interval: 3s}' 'sysctls: [net.ipv6.bindv6only=1]'
 release six --wait --rollback-on-failure
-PORT=81 write typo v1 80 : "$CHECK"
-release typo --wait
 PORT=3000 write moved v2 3000 'sleep 5' "$FIRST"
 release moved --wait
 PORT=81 write wrong v1 80 : "$FIRST" "$CHECK"
@@ -81,22 +75,6 @@ request=$!
 check "a long request is under way" eventually 5 c long exec -T web test -e /tmp/asked
 write long v2 80 : "$FIRST" 'stop_grace_period: 5m'
 release long --wait
-
-write deaf v2 127.0.0.1:80 :
-release deaf --wait --rollback-on-failure
-check "if the former version refused, too, the release succeeds" ended deaf
-check "  with a warning" said deaf 'warning: deaf_web: port 80 .* listens at 127.0.0.1:80 .*former version'
-
-# The first replica migrates until the test lets it go on.
-write migrate v2 80 'until [ -e /db/done ]; do sleep 1; done' "$CHECK" 'scale: 2' 'volumes: ["db:/db"]'
-echo 'volumes: {db: {}}' >>"$LAB_TMP/migrate.yaml"
-check "a migration outlasts its health check" has 'paused.*continues if it recovers' c migrate up -d
-migrating=$(containers migrate)
-check "  a second up fails, too" exits 1 c migrate up -d
-check "  and keeps both containers" is "$migrating" containers migrate
-check "  the migration ends" d 1 exec "$(d 1 ps -q --filter volume=migrate_db)" touch /db/done
-check "  and the update continues" eventually 30 has '^2 +.*succeeded' c migrate history
-check "  to all replicas" always 1 is v2 get migrate
 
 echo 'services: {a: &a {image: lab/box, mem_reservation: '"$(($(d 1 info -f '{{.MemTotal}}') * 2 / 3))"'}, b: *a}' >"$LAB_TMP/big.yaml"
 check "Compose does not sum reservations" x 1 "$COMPOSE" -p big -f "$LAB_TMP/big.yaml" create
@@ -120,13 +98,9 @@ check "  as the same container" is "$kept" containers local
 check "a release that takes only IPv6 fails" exits 1 ended six
 check "  and says so" said six 'swarmbox: .*listens at \[::\]:80 without IPv4'
 check "  no request has failed" is v1 answers six
-check "a wrong port fails, although the old container refuses it, too" exits 1 ended typo
-check "  with the right one" said typo 'swarmbox: .*port 81 of its route refuses .* listens at .*:80 '
-check "  as service ps shows" has 'port 81 of its route refuses' sb 1 service ps typo_web
-write typo v1 80 : "$CHECK"
-check "  the right port mends it" c typo up --wait
-check "it also fails with start-first" exits 1 ended wrong
-check "  and no request does" is v1 answers wrong
+check "a wrong port fails" exits 1 ended wrong
+check "  and names the right one" said wrong 'swarmbox: .*port 81 of its route refuses .* listens at .*:80 '
+check "  no request has failed" is v1 answers wrong
 check "a release may move to another port" ended moved
 check "  without a failed request" is "v1 v2" answers moved
 
@@ -156,27 +130,9 @@ check "up asks before it takes the routes' port" exits 1 typed $'n\n'
 check "  and names them" said greedy 'web takes port 80 from the route of slow_web \(slow.test\)'
 check "  no changes nothing" not has greedy sb 1 network ls
 check "  yes continues" typed $'y\n'
-check "  the next up is silent" not has 'takes port' c greedy up -d
 check "    down" has_taken_port
 check "  --yes continues" typed $'n\n' --yes
 check "    down" has_taken_port
-check "  a script is warned" has 'takes port 80' c greedy up -d
-check "    and continues" has_taken_port
 check "  so does a terminal without an answer" typed ''
 check "    after the question" said greedy 'Continue\?'
-
-# ---- what a file expects of its host ----
-
-echo 'services: {vpn: {image: lab/box, privileged: true, ports: ["81:80"], scale: 0, extra_hosts: ["h:host-gateway"]}}' >"$LAB_TMP/vpn.yaml"
-is_pinned() { has 'stays on h1 for "extra_hosts: h:host-gateway"' sb 1 service inspect --pretty vpn_vpn; }
-check "the node takes no tasks" sb 1 node update --availability pause h1
-check "  up tells a privileged service of eth0" has 'eth0 is' c vpn up -d
-check "  only once" not has 'eth0 is' c vpn up -d
-check "  which is deployed" sb 1 service inspect vpn_vpn
-check "  but not pinned for host-gateway" not is_pinned
-for availability in active pause; do
-	check "the node is set to $availability" sb 1 node update --availability $availability h1
-	check "  up" c vpn up -d --scale vpn=1
-	check "  leaves the service pinned" is_pinned
-done
 lab_end

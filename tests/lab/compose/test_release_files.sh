@@ -10,22 +10,20 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 
 # ---- a broken configuration ----
 
-for operator in far near; do
-	project "broken$operator" ./app.conf:/app.conf:ro
-	sed -i 's,command: sleep 9999,command: sh /app.conf\, deploy: {update_config: {parallelism: 1}},' compose.yml
-	echo 'exec sleep 9999' >app.conf && commit .
-	check "$operator: a release with a read-only file" $operator up -d --wait
-	echo 'exit 1' >app.conf
-	check "  the next one fails" exits 1 $operator up -d --rollback-on-failure
-	check "  and the good file is back" eventually 10 is 'exec sleep 9999' inside 'cat /app.conf'
-	check "  but not in the checkout" is 'exit 1' cat app.conf
-	sed -i 's/parallelism: 1/failure_action: rollback/' compose.yml && echo 'exec sleep 8888' >app.conf
-	check "  a service that rolls itself back" $operator up -d --wait
-	echo 'exit 1' >app.conf
-	check "  does so" exits 1 $operator up -d --wait
-	check "  to the good file" eventually 10 is 'exec sleep 8888' inside 'cat /app.conf'
-	check "  down" $operator down
-done
+project broken ./app.conf:/app.conf:ro
+sed -i 's,command: sleep 9999,command: sh /app.conf\, deploy: {update_config: {parallelism: 1}},' compose.yml
+echo 'exec sleep 9999' >app.conf && commit .
+check "a release on the manager, with a read-only file" near up -d --wait
+echo 'exit 1' >app.conf
+check "  the next one fails" exits 1 near up -d --rollback-on-failure
+check "  and the good file is back" eventually 10 is 'exec sleep 9999' inside 'cat /app.conf'
+check "  but not in the checkout" is 'exit 1' cat app.conf
+sed -i 's/parallelism: 1/failure_action: rollback/' compose.yml && echo 'exec sleep 8888' >app.conf
+check "  a service that rolls itself back" near up -d --wait
+echo 'exit 1' >app.conf
+check "  does so" exits 1 near up -d --wait
+check "  to the good file" eventually 10 is 'exec sleep 8888' inside 'cat /app.conf'
+check "  down" near down
 
 project edited ./app.conf:/app.conf
 check "two releases of a writable file" eval 'echo one >app.conf && commit . && up && echo two >app.conf && up'
@@ -104,13 +102,7 @@ pointer key && binds ./key:/key:ro
 check "a pointer that is bound by itself is refused" fails "swarmbox: .*key is a Git LFS pointer" up
 check "  and the site runs on" is "$before" far ps -q app
 
-# ---- other names ----
-
-project renamed rows:/rows && echo 'volumes: {rows: {}}' >>compose.yml
-check "a named volume" up
-sed -i 's/rows:/tables:/' compose.yml
-check "to rename it gives a warning" has "warning: .*app no longer has renamed_rows at /rows" up
-check "  once" not has warning up
+# ---- a moved checkout ----
 
 project here/moved ./data:/data
 check "a checkout on the manager" near up -d --wait

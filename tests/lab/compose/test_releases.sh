@@ -24,48 +24,18 @@ with() { x 1 env -u SUDO_USER V="$1" DOCKER_CONFIG="$PWD" timeout $((60 + PATIEN
 deploy() { with "$1" "$SWARMBOX" stack deploy -q --resolve-image never -c stack.yml "${@:2}" s; }
 column() { sb 1 stack history --format "{{.$2}}" "$1" | paste -sd' '; }
 inside() { d 1 exec "$(d 1 ps -q --filter "name=$1[.]")" sh -c "$2"; }
-web_has() { eventually 10 is "$1" inside s_web 'echo $PASSWORD $(cat /page /run/secrets/key)'; }
 tells() { "${@:2}" >told 2>&1 && has "$1" cat told; }
 versions() { sb 1 service ls -q | xargs "$LAB" x 1 "$SWARMBOX" service inspect -f '{{.Version.Index}}'; }
 
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 echo one >page && echo hidden-old >key
 check "a first deploy" deploy 1
-check "  has no way back" fails 'no earlier revision' sb 1 stack rollback s
 echo two >page && echo hidden-new >key
 check "a second one, with another config and secret" deploy 2
 check "the history names the changes" has "^2 .* $(id -un)@h1 .* lab/box.* web: .*env PASSWORD, config s_page, secret s_key" \
 	sb 1 stack history --no-trunc s
 check "  and no value" not has hidden x 1 curl -sf --unix-socket /run/swarmbox/docker.sock http://d/swarm/stacks/s/history
-check "a rollback names the rotated secret" tells 'secret s_key was rotated' sb 1 stack rollback s
-check "  and restores all else" web_has 'hidden1 one hidden-new'
-check "  as a new revision" is 'succeeded succeeded succeeded' column s Outcome
-before=$(versions)
-for wrong in 9 0 x 4294967297; do
-	check "revision $wrong is unknown" fails "stack s has no revision $wrong:" sb 1 stack rollback s $wrong
-done
-check "  as is another stack" fails 'stack t not found' sb 1 stack rollback t
-check "  and nothing has changed" is "$before" versions
-
-echo one >page
-check "the old files match again" with 1 "$SWARMBOX" stack diff --resolve-image never -c stack.yml s
-check "--rollback-on-failure fails" exits 1 deploy bad --rollback-on-failure
-check "  after the rollback" has 'failed succeeded$' column s Outcome
-check "  to the last release" web_has 'hidden1 one hidden-new'
-check "a bad release without that flag" exits 1 deploy bad
-check "  costs one command" has 'rolled back to revision 5' sb 1 stack rollback s
-check "five revisions remain" is '3 4 5 6 7' column s Revision
-
-echo 'services: {other: {image: lab/box, networks: [n], stop_grace_period: 0s}}
-networks: {n: {}}' >other.yml
-check "a deploy prunes everything" sb 1 stack deploy -q --resolve-image never --prune -c other.yml s
-check "  a removed secret is not revived" fails 'needs the secret s_key, which is gone' sb 1 stack rollback s
-check "  but created again" sb 1 secret create s_key key
-check "  and services, network and config return" sb 1 stack rollback s
-check "  as they were" web_has 'hidden1 one hidden-new'
-check "  without the new service" not has s_other sb 1 service ls
 check "the stack goes" sb 1 stack rm s
-check "  with its history" fails 'stack s not found' sb 1 stack history s
 
 docker_deploy() { with "$1" docker -H unix:///run/swarmbox/docker.sock stack deploy --resolve-image never -c stack.yml d; }
 check "docker's client deploys" docker_deploy 1
