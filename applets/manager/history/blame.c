@@ -82,8 +82,7 @@ static int is_fault_of_hosts(struct pass *turn, const struct service *s, int64_t
 			c->is == SLOT_UNHEALTHY || condition_of_port(c->task) == REFUSAL_OVERDUE;
 		const struct task *failed = is_ill ? c->task : c->failed;
 
-		if (failed && !(failed->status.causes & CAUSE_INTERRUPTED) &&
-		    !has_run_better_before(turn, s, failed))
+		if (failed && !has_run_better_before(turn, s, failed))
 			return 0;
 	}
 	return 1;

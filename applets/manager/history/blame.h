@@ -1,8 +1,8 @@
 /* blame.h - tells a version's own failures from those of its surroundings. Pure.
  *
- * Nothing is stored for that: the tasks show whether a dependency is down, a host has stopped, or
- * the version ran better on another node. A cause that they do not show counts against the version,
- * until the version works again.
+ * Nothing is stored for that: the tasks show whether a dependency is down, or the version ran
+ * better on another node. A cause that they do not show counts against the version, until the
+ * version works again. A reboot is no failure in the first place (task_ended_by_itself).
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_BLAME_H
 #define SB_APPLETS_MANAGER_HISTORY_BLAME_H
