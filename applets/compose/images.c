@@ -149,7 +149,7 @@ void images_warn_of_missing_check(const struct project *p, const struct member *
 			   m->details->key);
 }
 
-int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+static int pull_member_image(struct project *p, struct member *m, int quiet, struct errmsg *msg)
 {
 	struct cli_request r = {
 		.path = cli_path(p->cli->arena, "/images/create?fromImage=%s", m->container->image),
@@ -157,9 +157,6 @@ int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *m
 	};
 	int err;
 
-	project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulling");
-	if (!quiet && !p->is_dry)
-		cli_printf(p->cli, CLI_ERR, "Pulling %s\n", m->container->image);
 	err = images_post(p->cli, &r, NULL, quiet, msg);
 	if (err < 0 && r.registry_auth) { /* see image_may_blame_login */
 		r.registry_auth = NULL;
@@ -170,12 +167,31 @@ int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *m
 	return err < 0 ? err : images_inspect(p, m, msg);
 }
 
+int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+{
+	project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulling");
+	if (!quiet && !p->is_dry)
+		cli_printf(p->cli, CLI_ERR, "Pulling %s\n", m->container->image);
+	return pull_member_image(p, m, quiet, msg);
+}
+
+/* As in Compose, a registry's image spares the build. Usually there is none to pull. */
+static int pull_before_build(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+{
+	if (!quiet && !p->is_dry)
+		cli_printf(p->cli, CLI_ERR, "Asking the registry for %s before building it\n",
+			   m->container->image);
+	return pull_member_image(p, m, quiet, msg);
+}
+
 /* ---- versions ------------------------------------------------------------------ */
 
 struct engines {
 	const char *self; /* id of this manager's node */
 	struct objects nodes;
 	struct strings silent; /* ids of managers that are not asked again */
+	struct strings
+		built; /* names that are not pulled, because a service's build supplies them */
 	struct provenance provenance;
 	enum image_origin origin; /* of the present member's image, as far as it is known */
 };
@@ -492,13 +508,16 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 		return 0;
 	}
 	if (!builds && m->details->has_own_image &&
+	    !strings_have(&all->built, m->container->image) &&
 	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && !m->image))) {
-		err = images_pull(p, m, o->quiet_pull > 0, msg);
+		err = (can_build ? pull_before_build : images_pull)(p, m, o->quiet_pull > 0, msg);
 		all->origin = err == 0 ? IMAGE_PULLED : IMAGE_UNSURE;
 	}
 	if (err < 0 && !can_build)
 		return leave_to_nodes(p, m, msg);
 	builds |= can_build && !m->image;
+	if (builds || err < 0)
+		all->built = strings_with(p->cli->arena, &all->built, m->container->image);
 	err = builds ? build_member(p, m, &o->build, msg) : 0;
 	if (err == 0 && builds)
 		err = images_inspect(p, m, msg);

@@ -276,13 +276,12 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* What a node's probes find */
 	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING, HITS_NOTHING,
 		"it cannot connect to the manager at $1",
-		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp), "
-		"if that manager runs" },
+		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
 	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives no packets of the swarm's networks from $1",
 		"Open UDP port 4789, or init's --data-path-port, between the hosts, in both "
 		"directions: ufw allow 4789/udp. On VMware, run 'ethtool -K DEVICE "
-		"tx-checksum-ip-generic off' on each host. That node may also be offline" },
+		"tx-checksum-ip-generic off' on each host" },
 	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING, HITS_NETWORKS,
 		"it receives small packets from $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
@@ -293,7 +292,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its containers in encrypted networks cannot reach those on $1",
 		"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow "
 		"2377/udp). Rules of your own in nftables must also accept 4790/udp from the "
-		"interface swarmbox0. That node may also be offline" },
+		"interface swarmbox0" },
 	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING, HITS_NETWORK,
 		"its containers get no answer from dns in the network $1",
 		DNS_MAY_BE_FILTERED },

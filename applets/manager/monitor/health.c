@@ -136,12 +136,6 @@ static void add_node_problem(void *context, const struct node_finding *n)
 	write_problem(f, (enum severity)n->severity, n->kind, n->text, n);
 }
 
-/* Returns ": text", or "" without a text. */
-static const char *as_reason(const struct findings *f, const char *text)
-{
-	return text && *text ? arena_printf(f->turn->arena, ": %.300s", text) : "";
-}
-
 /* The API accepts some wrong labels, because earlier versions did. */
 static void judge_labels(struct findings *f, const struct labels *labels, enum setting_place place,
 			 const char *owner)
@@ -159,22 +153,25 @@ static void judge_managers(struct findings *f)
 	int all, reachable;
 
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
-		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found", secret);
+		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found. Run "
+			    "'swarmbox secret create %s FILE'", secret, secret);
 	f->is_for_all = 1;
 	if (f->turn->lacks_level)
 		add_problem(f, CRITICAL, "version", "%s", level_rise_lacking(f->turn));
 	else if (f->turn->disk_error)
-		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s",
-			    f->turn->disk_error);
+		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s. Make room on this "
+			    "manager's disk, or repair it", f->turn->disk_error);
 	count_managers(f->turn, &all, &reachable);
 	if (reachable < all)
 		add_problem(f, reachable > all / 2 ? WARNING : CRITICAL, "quorum",
-			    "only %d of %d managers answer%s (missing: %s)%s", reachable, all,
+			    "only %d of %d managers answer%s (missing: %s)%s. Check the missing "
+			    "hosts, and 'swarmbox logs' there", reachable, all,
 			    reachable == 1 ? "s" : "", managers_away(f->turn),
 			    reachable <= all / 2 ? ": the swarm accepts no changes" :
 			    reachable - 1 <= all / 2 ? ": one more failure stops all changes" : "");
 	else if (!monitor_leader(f->turn))
-		add_problem(f, CRITICAL, "quorum", "the managers have no leader");
+		add_problem(f, CRITICAL, "quorum", "the managers have no leader. If that lasts, "
+			    "see 'swarmbox logs' on each");
 	else if (all == 2)
 		add_problem(f, WARNING, "quorum", "the swarm has two managers, and needs both: "
 			    "promote a third node");
@@ -186,7 +183,7 @@ static void judge_versions(struct findings *f)
 	const char *mixed = versions_mixed(f->turn), *waiting = versions_waiting(f->turn);
 
 	if (mixed)
-		add_problem(f, NOTICE, "version", "%s", mixed);
+		add_problem(f, NOTICE, "version", "%s. See 'swarmbox upgrade --help'", mixed);
 	if (waiting)
 		add_problem(f, NOTICE, "level", "%s", waiting);
 }
@@ -241,9 +238,10 @@ static void judge_node(struct findings *f, const struct node *n)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
 			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
 			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :
-			    "is not ready", as_reason(f, identities_absence(f->turn, n)));
+			    "is not ready", identities_absence(f->turn, n));
 	else if (f->turn->dispatch && !assignments_session(f->turn->dispatch, n->meta.id).id)
-		add_problem(f, NOTICE, "node", "node %s is not connected to the leader", name);
+		add_problem(f, NOTICE, "node", "node %s is not connected to the leader. %s", name,
+			    HEALTH_CHECK_HOST);
 }
 
 static void judge_load(struct findings *f, const struct monitor *m, const struct node *n)
@@ -257,12 +255,12 @@ static void judge_load(struct findings *f, const struct monitor *m, const struct
 		return;
 	if (used[LOAD_DISK] >= DISK_WARNING)
 		add_problem(f, used[LOAD_DISK] >= DISK_CRITICAL ? CRITICAL : WARNING, "disk",
-			    "the disk of node %s is %d %% full: %ju MB are left", name,
-			    used[LOAD_DISK],
+			    "the disk of node %s is %d %% full: %ju MB are left. Make room there: "
+			    "see 'docker system df'", name, used[LOAD_DISK],
 			    (l->last.disk_bytes - l->last.disk_used) >> 20);
 	if (used[LOAD_MEMORY] >= MEMORY_WARNING)
-		add_problem(f, WARNING, "memory", "node %s uses %d %% of its memory", name,
-			    used[LOAD_MEMORY]);
+		add_problem(f, WARNING, "memory", "node %s uses %d %% of its memory. See 'docker "
+			    "stats' there", name, used[LOAD_MEMORY]);
 	if (!l->last.cert_left_s)
 		return;
 	duration_format((int64_t)l->last.cert_left_s * SECOND_NS, left);

@@ -24,6 +24,13 @@ static bool may_know_a_manager(const struct api_context *turn, const struct stri
 	return !contacts->count;
 }
 
+static const char *word_node_message(struct arena *a, const struct node *n)
+{
+	const char *message = n->status.message ? n->status.message : "";
+
+	return arena_printf(a, "%s%.300s. %s", *message ? ": " : "", message, HEALTH_CHECK_HOST);
+}
+
 const char *identities_absence(const struct api_context *turn, const struct node *n)
 {
 	const struct node_description *d = &n->description;
@@ -32,18 +39,18 @@ const char *identities_absence(const struct api_context *turn, const struct node
 	const char *cause;
 
 	if (!turn->dispatch || assignments_session(turn->dispatch, n->meta.id).id)
-		return n->status.message;
+		return word_node_message(turn->arena, n);
 	if (d->cert_ends_s > 0 && d->cert_ends_s < turn->clock_ns / SECOND_NS) {
 		time_format(d->cert_ends_s * SECOND_NS, ended);
 		cause = arena_printf(turn->arena, "its certificate expired at %s", ended);
 	} else if (!is_member && !may_know_a_manager(turn, &d->contacts)) {
 		cause = "it knows only former addresses of managers";
 	} else {
-		return n->status.message;
+		return word_node_message(turn->arena, n);
 	}
 	return arena_printf(turn->arena,
-			    "%s. On that host, run what 'swarmbox swarm join-token %s' prints: the "
-			    "node keeps its containers and volumes",
+			    ": %s. On that host, run what 'swarmbox swarm join-token %s' prints: "
+			    "the node keeps its containers and volumes",
 			    cause, role_names[n->spec.role]);
 }
 

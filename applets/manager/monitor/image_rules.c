@@ -69,7 +69,8 @@ static void judge_former_image(struct image_search *x, const struct service *s,
 		x->out->found(x->out->context, HEALTH_NOTICE, "image",
 			      arena_printf(a,
 					   "service %s cannot return to %s: %s. Only prunes at "
-					   "swarmbox's socket spare such images",
+					   "swarmbox's socket spare such images. To return there, "
+					   "build and deploy that version again",
 					   s->spec.name,
 					   r ? arena_printf(a, "revision %ju", r->number) :
 					       "an earlier version",

@@ -53,6 +53,8 @@ void view_free_all(struct monitor *m);
  * that it affects (affected.h).
  */
 enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
+/* The next step if a node is silent. The managers do not know why it is. */
+#define HEALTH_CHECK_HOST "Check that host, and 'swarmbox logs' there"
 enum api_outcome health_read(struct call *c);
 void health_write(struct call *c, struct json_writer *w);
 /* On a worker: writes the problems of its own load, and returns their worst severity. */

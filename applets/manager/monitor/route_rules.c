@@ -7,6 +7,17 @@
 #include "model/settings.h"
 #include "model/version.h"
 
+/* lb creates the secret of an automatic certificate itself. */
+static const char *advise_on_secret(const struct state *state, struct lb_route *route,
+				    const char *name)
+{
+	if (slice_has_prefix(slice_of(name), "acme-"))
+		return "If that lasts, see 'swarmbox logs' on the managers";
+	return arena_printf(&route->arena, "Run 'swarmbox secret %s %s FILE'",
+			    state_find_name(state, OBJECT_SECRET, name) ? "rotate" : "create",
+			    name);
+}
+
 /* Sets `why` if the route lacks a secret, or a node cannot serve it. */
 static void find_route_problem(const struct state *state, struct lb_route *route,
 			       struct errmsg *why)
@@ -20,7 +31,8 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 	for (uint32_t i = 0; i < lacking.count && !why->text[0]; i++)
 		if (!strings_have(&spare, lacking.items[i].key) ||
 		    state_find_name(state, OBJECT_SECRET, lacking.items[i].key))
-			errmsg_set(why, 0, "%s", lacking.items[i].value);
+			errmsg_set(why, 0, "%s. %s", lacking.items[i].value,
+				   advise_on_secret(state, route, lacking.items[i].key));
 	for (struct map_entry *e = level > LEVEL_FIRST ? state_first(state, OBJECT_NODE) : NULL;
 	     e && !why->text[0]; e = map_next(e)) {
 		const struct node *n = state_entry(e);
@@ -52,12 +64,13 @@ static void judge_held_port(const struct volume_rules *r, const struct service *
 			 nodes.count < state->objects[OBJECT_NODE].count ? HEALTH_NOTICE :
 									   HEALTH_WARNING,
 			 "route_port",
-			 arena_printf(r->turn->arena,
-				      "service %s publishes port %ju on %s%s, "
-				      "so lb serves no route at that port there",
-				      s->spec.name, p->published_port,
-				      monitor_node_name(state_node(state, nodes.items[0])),
-				      nodes.count > 1 ? " and further nodes" : ""));
+			 arena_printf(
+				 r->turn->arena,
+				 "service %s publishes port %ju on %s%s, "
+				 "so lb serves no route at that port there. Publish another port",
+				 s->spec.name, p->published_port,
+				 monitor_node_name(state_node(state, nodes.items[0])),
+				 nodes.count > 1 ? " and further nodes" : ""));
 }
 
 /* shared: NULL while lb leaves Traefik's labels to Traefik. */
@@ -77,7 +90,7 @@ static void judge_routes(const struct volume_rules *r, const struct service *s,
 		const char *taken = route_faults_of_port(a, r->turn->state, by->ports.items[i], 0);
 
 		if (taken)
-			errmsg_set(&why, 0, "%s", taken);
+			errmsg_set(&why, 0, "%s. Give one of them another port", taken);
 	}
 	if (why.text[0])
 		r->found(r->context, HEALTH_WARNING, "route",

@@ -9,6 +9,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "docker/project_labels.h"
 #include "model/doing.h"
 #include "model/kept.h"
 
@@ -41,6 +42,7 @@ struct evidence {
 	int is_serving; /* a task works, and is in no quick crash loop */
 	int is_long_unheard; /* of a task, for alert-after */
 	int is_long_refusing; /* likewise */
+	int has_failed_container; /* of the current spec */
 	int may_listen; /* a task is not known to refuse a route */
 	int64_t waiting_ns; /* since when a task lacks a node; in a job, its start */
 	int64_t advanced_ns; /* the last start of a task of the current spec */
@@ -49,13 +51,72 @@ struct evidence {
 	int64_t error_ns;
 };
 
-/* reason may be NULL. */
-static void tell_finding(const struct evidence *e, enum health_severity severity, const char *rule,
-			 const char *text, const char *reason)
+/* Returns the project that `compose` has made the service for, or NULL. */
+static const char *find_compose_project(const struct service *s)
+{
+	return labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) ? revisions_stack_of(s) : NULL;
+}
+
+/* Returns the command of `compose` for this service, which works in any folder; or NULL. */
+static const char *word_compose_command(const struct evidence *e, const char *verb)
+{
+	const char *project = find_compose_project(e->service);
+	const char *key = labels_get(&e->service->spec.labels, PROJECT_SERVICE_LABEL);
+
+	if (!project || !key)
+		return NULL;
+	return arena_printf(e->look.arena, "swarmbox compose -p %s %s %s", project, verb, key);
+}
+
+static const char *advise_logs(const struct evidence *e)
+{
+	const char *command = word_compose_command(e, "logs");
+
+	if (command)
+		return arena_printf(e->look.arena, "See '%s'", command);
+	return arena_printf(e->look.arena, "See 'swarmbox service logs %s'", e->name);
+}
+
+static const char *advise_placement(const struct evidence *e)
+{
+	return arena_printf(e->look.arena,
+			    "See 'swarmbox service inspect --pretty %s' and 'swarmbox node ls'",
+			    e->name);
+}
+
+static const char *advise_unpause(const struct evidence *e, const struct task *t)
+{
+	const char *command = word_compose_command(e, "unpause");
+	const struct container_status *c = t->status.container_status;
+
+	if (command)
+		return arena_printf(e->look.arena, "Run '%s'", command);
+	return arena_printf(e->look.arena, "Run 'docker unpause %.12s' there",
+			    c && c->container_id ? c->container_id : "CONTAINER");
+}
+
+/* reason may be NULL. step: what the user can do next. */
+static void tell_with_step(const struct evidence *e, enum health_severity severity,
+			   const char *rule, const char *text, const char *reason, const char *step)
 {
 	if (reason && *reason)
 		text = arena_printf(e->look.arena, "%s: %.300s", text, reason);
-	e->out->found(e->out->context, severity, rule, text);
+	e->out->found(e->out->context, severity, rule,
+		      arena_printf(e->look.arena, "%s. %s", text, step));
+}
+
+/* Chooses the next step by how far the tasks have come: only a container has a log. */
+static void tell_finding(const struct evidence *e, enum health_severity severity, const char *rule,
+			 const char *text, const char *reason)
+{
+	const char *step =
+		arena_printf(e->look.arena, "See 'swarmbox service ps --no-trunc %s'", e->name);
+
+	if (e->waiting_ns)
+		step = advise_placement(e);
+	else if (e->has_failed_container)
+		step = advise_logs(e);
+	tell_with_step(e, severity, rule, text, reason, step);
 }
 
 static int is_overdue_since(const struct evidence *e, int64_t since_ns)
@@ -165,8 +226,10 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 	e->changed_ns = later_time(e->changed_ns, t->meta.updated_at);
 	if (t->spec_version == e->service->spec_version)
 		e->advanced_ns = later_time(e->advanced_ns, t->running_at);
-	if (c->failed && c->failed->spec_version == e->service->spec_version)
+	if (c->failed && c->failed->spec_version == e->service->spec_version) {
 		e->advanced_ns = later_time(e->advanced_ns, c->failed->running_at);
+		e->has_failed_container |= c->failed->status.container_status != NULL;
+	}
 	if (absent && !in_place_is_at_rest(t)) {
 		e->absent = absent;
 		e->explained += t->slot && t == c->task;
@@ -225,20 +288,23 @@ static const char *describe_slow_start(const struct evidence *e)
 			    monitor_node_name(n), arena_str(e->look.arena, slice_cut(&image, '@')));
 }
 
-static const char *explain_pause(const struct evidence *e, const struct update_status *u)
+static void tell_stopped_rollout(const struct evidence *e, const struct update_status *u)
 {
-	const struct labels *labels = &e->service->spec.labels;
-	const char *project = revisions_stack_of(e->service);
+	struct arena *a = e->look.arena;
+	const char *text = arena_printf(a, "the roll-out of service %s has stopped", e->name);
+	const char *project = find_compose_project(e->service), *reason = u->message;
 
 	if (u->unprepared)
-		return arena_printf(e->look.arena,
-				    "the old tasks keep running, because a new one could not be "
-				    "prepared: %s",
-				    u->unprepared);
-	if (!project || !labels_get(labels, KEPT_COMPOSE_LABEL) || u->state != UPDATE_PAUSED)
-		return u->message;
-	return arena_printf(e->look.arena, "%s. To undo it: swarmbox compose -p %s rollback",
-			    u->message ? u->message : "it has paused", project);
+		reason = arena_printf(a,
+				      "the old tasks keep running, because a new one could not be "
+				      "prepared: %s",
+				      u->unprepared);
+	if (project && u->state == UPDATE_PAUSED)
+		tell_with_step(
+			e, HEALTH_WARNING, "update", text, reason,
+			arena_printf(a, "To undo it: swarmbox compose -p %s rollback", project));
+	else
+		tell_finding(e, HEALTH_WARNING, "update", text, reason);
 }
 
 /* Only the managers' own rollback leaves no previous spec. */
@@ -252,9 +318,7 @@ static void judge_update(struct evidence *e, const struct update_status *u)
 	struct arena *a = e->look.arena;
 
 	if (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED)
-		tell_finding(e, HEALTH_WARNING, "update",
-			     arena_printf(a, "the roll-out of service %s has stopped", e->name),
-			     explain_pause(e, u));
+		tell_stopped_rollout(e, u);
 	else if (u->state >= UPDATE_ROLLBACK_STARTED && !s->previous_spec &&
 		 e->look.wall_ns - s->meta.updated_at < ROLLBACK_S * SECOND_NS)
 		tell_finding(e, HEALTH_WARNING, "update",
@@ -303,9 +367,11 @@ static void tell_refusal(const struct evidence *e, const struct task_refusal *r,
 
 	if (e->may_listen)
 		text = arena_printf(a, "%s refuses connections to its port %s", who, ports);
-	tell_finding(e, e->is_long_refusing ? HEALTH_WARNING : HEALTH_NOTICE, words->name, text,
-		     arena_printf(a, "the program listens at %s",
-				  slice_of(r->listeners).len ? r->listeners : "no TCP port"));
+	tell_with_step(e, e->is_long_refusing ? HEALTH_WARNING : HEALTH_NOTICE, words->name, text,
+		       arena_printf(a, "the program listens at %s",
+				    slice_of(r->listeners).len ? r->listeners : "no TCP port"),
+		       slice_of(r->listeners).len && !e->may_listen ? words->remedy :
+								      advise_logs(e));
 }
 
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
@@ -323,29 +389,31 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 				       more ? arena_printf(a, " (and %ju more)", more) : "");
 
 	if (ailment == AIL_LOOP && has_restarted_in_place(t))
-		tell_finding(e, severity, "restarts",
-			     arena_printf(a, "%s keeps failing: %ju restarts, last exit status %jd",
-					  who, t->status.run->restarts, t->status.run->exit_code),
-			     t->status.err);
+		tell_with_step(e, severity, "restarts",
+			       arena_printf(a,
+					    "%s keeps failing: %ju restarts, last exit status %jd",
+					    who, t->status.run->restarts, t->status.run->exit_code),
+			       t->status.err, advise_logs(e));
 	else if (ailment == AIL_LOOP)
 		tell_finding(e, severity, "replicas",
 			     arena_printf(a, "the tasks of service %s keep failing", e->name),
 			     e->error);
 	else if (ailment == AIL_UNHEALTHY)
-		tell_finding(e, severity, "unhealthy", arena_printf(a, "%s is unhealthy", who),
-			     t->status.run->health_output);
+		tell_with_step(e, severity, "unhealthy", arena_printf(a, "%s is unhealthy", who),
+			       t->status.run->health_output, advise_logs(e));
 	else if (ailment == AIL_PAUSED)
-		tell_finding(e, HEALTH_WARNING, "paused", arena_printf(a, "%s is paused", who),
-			     NULL);
+		tell_with_step(e, HEALTH_WARNING, "paused", arena_printf(a, "%s is paused", who),
+			       NULL, advise_unpause(e, t));
 	else if (ailment == AIL_REFUSING)
 		tell_refusal(e, t->status.refusal, who);
 	else if (ailment == AIL_STARTING)
-		tell_finding(e, rate_shortfall(e), "starting",
-			     arena_printf(a, "%s waits for its health check", who), NULL);
+		tell_with_step(e, rate_shortfall(e), "starting",
+			       arena_printf(a, "%s waits for its health check", who), NULL,
+			       advise_logs(e));
 	else
-		tell_finding(e, e->is_long_unheard ? HEALTH_WARNING : HEALTH_NOTICE, "unheard",
-			     arena_printf(a, "%s may have stopped", who),
-			     "its node does not report it");
+		tell_with_step(e, e->is_long_unheard ? HEALTH_WARNING : HEALTH_NOTICE, "unheard",
+			       arena_printf(a, "%s may have stopped", who),
+			       "its node does not report it", HEALTH_CHECK_HOST);
 }
 
 /* Returns 1 if the slot's task must leave its node, and has no successor. */
@@ -361,10 +429,10 @@ static int judge_leaver(const struct evidence *e, const struct condition *c)
 	    !(has_failed || is_overdue_since(e, t->leaves_at - REPLACE_LEAVE_NS)))
 		return 0;
 	if (bound_awaits_target(a, e->look.state, t)) {
-		tell_finding(e, HEALTH_WARNING, "leaving",
-			     arena_printf(a, "%s.%ju still runs on the drained node %s", e->name,
-					  t->slot, monitor_node_name(n)),
-			     "no other host is ready for its data; see 'swarmbox volume ls'");
+		tell_with_step(e, HEALTH_WARNING, "leaving",
+			       arena_printf(a, "%s.%ju still runs on the drained node %s", e->name,
+					    t->slot, monitor_node_name(n)),
+			       "no other host is ready for its data", "See 'swarmbox volume ls'");
 		return 1;
 	}
 	time_format(t->leaves_at / SECOND_NS * SECOND_NS, at);
@@ -383,10 +451,12 @@ static void tell_absence(const struct evidence *e)
 	const int is_late = rate_shortfall(e) != HEALTH_NOTICE ||
 			    is_overdue_since(e, e->absent->meta.updated_at);
 
-	tell_finding(e, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "absent",
-		     arena_printf(e->look.arena, "service %s is out of reach on autonomous node %s",
-				  e->name, monitor_node_name(e->absent)),
-		     "if only the link has failed, the node runs the tasks that it has");
+	tell_with_step(e, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "absent",
+		       arena_printf(e->look.arena,
+				    "service %s is out of reach on autonomous node %s", e->name,
+				    monitor_node_name(e->absent)),
+		       "if only the link has failed, the node runs the tasks that it has",
+		       HEALTH_CHECK_HOST);
 }
 
 /* Returns 1 if it has named missing replicas. */
@@ -399,9 +469,9 @@ static int judge_replicas(const struct evidence *e)
 	if (e->first[AIL_LOOP] && !has_restarted_in_place(e->first[AIL_LOOP]))
 		return 1;
 	if (e->service->spec.mode.global && !n->due && !n->succeeded && !n->stopped && !e->absent)
-		tell_finding(e, HEALTH_NOTICE, "replicas",
-			     arena_printf(a, "service %s runs nowhere", e->name),
-			     "no node suits it");
+		tell_with_step(e, HEALTH_NOTICE, "replicas",
+			       arena_printf(a, "service %s runs nowhere", e->name),
+			       "no node suits it", advise_placement(e));
 	if (n->well + e->explained >= n->due)
 		return 0;
 	tell_finding(e, rate_shortfall(e), "replicas",

@@ -23,14 +23,24 @@ static const char *give_reason(const struct volume_rules *r, const char *text)
 	return text && *text ? arena_printf(r->turn->arena, ": %.300s", text) : "";
 }
 
+/* Returns the reason why a copy on another host fails, and the next step. */
+static const char *give_peer_reason(const struct volume_rules *r, const char *text)
+{
+	return arena_printf(r->turn->arena, "%s. See 'swarmbox logs' on both hosts",
+			    give_reason(r, text));
+}
+
 /* A node's error names no host. word: "to" or "on". */
 static const char *give_copy_error(const struct volume_rules *r, const char *word,
 				   const struct volume_copy *c)
 {
 	if (!c->err || !c->peer)
-		return give_reason(r, c->err);
+		return arena_printf(r->turn->arena,
+				    "%s. See 'swarmbox volume ls' and 'swarmbox node ls'",
+				    give_reason(r, c->err));
 	return arena_printf(r->turn->arena, " %s %s%s", word,
-			    volume_use_host(r->turn->state, NULL, c->peer), give_reason(r, c->err));
+			    volume_use_host(r->turn->state, NULL, c->peer),
+			    give_peer_reason(r, c->err));
 }
 
 /* Returns 1 if a move or an import is bringing one of the task's volumes and has not failed, or if
@@ -93,7 +103,8 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      give_copy_error(r, is_late ? "on" : "to", c)));
 	else if (c->obstacle && c->peer)
 		r->found(r->context, HEALTH_WARNING, "copy",
-			 arena_printf(r->turn->arena, "%s%s.%ju cannot fail over to %s%s",
+			 arena_printf(r->turn->arena,
+				      "%s%s.%ju cannot fail over to %s%s. Correct that there",
 				      may_fail_over_in_part(r, t) ?
 					      "a service that shares the volumes of " :
 					      "",
@@ -346,7 +357,7 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 		r->found(r->context, HEALTH_WARNING, "volume-move",
 			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,
 				      volume_use_host(s, v, v->move->to),
-				      give_reason(r, v->move->copy.err)));
+				      give_peer_reason(r, v->move->copy.err)));
 	else if (v->err && r->turn->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
 		r->found(r->context, HEALTH_WARNING, "volume-move",
 			 arena_printf(

@@ -40,6 +40,15 @@ static const char *trouble_of_task(const struct worker_task *t)
 	return t->running && t->state == TASK_RUNNING ? NULL : "is not running";
 }
 
+/* A worker has no commands for services, so the next step names the container. */
+static const char *advise_on_task(struct arena *a, const struct worker_task *t)
+{
+	if (!t->container[0])
+		return "See 'swarmbox logs'";
+	return arena_printf(a, "Run 'docker %s %.12s'", t->kept.is_paused ? "unpause" : "logs",
+			    t->container);
+}
+
 uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_findings *f)
 {
 	uint32_t running = 0;
@@ -60,9 +69,10 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 		if (trouble)
 			f->add(f->context, is_starting ? PROBLEM_NOTICE : PROBLEM_WARNING, "task",
 			       t->id,
-			       arena_printf(f->arena, "task %s %s%s%s",
+			       arena_printf(f->arena, "task %s %s%s%s. %s",
 					    task_name(f->arena, t->spec), trouble,
-					    t->err.text[0] ? ": " : "", t->err.text));
+					    t->err.text[0] ? ": " : "", t->err.text,
+					    advise_on_task(f->arena, t)));
 	}
 	return running;
 }

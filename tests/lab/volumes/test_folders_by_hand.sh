@@ -33,7 +33,7 @@ check "start says why it waits" waits "another folder" start
 check "  and so does up" waits "another folder" up -d
 check "  and ps" has "Waiting: .*another folder" shop compose ps -a
 check "  and service ps" has "another folder" sb 1 service ps --no-trunc shop_db
-check "  and health blames no engine" has "shop_db runs 0 of 1 replicas$" sb 1 health
+check "  and health blames no engine" has "shop_db runs 0 of 1 replicas\. See" sb 1 health
 shell 'while [ ! -e finished ]; do echo >>data/monday; sleep 0.2; done' &
 writer=$!
 check "a slow restore starts no task" always 8 is 0 running 1

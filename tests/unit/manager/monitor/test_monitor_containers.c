@@ -106,10 +106,12 @@ TEST(unhealthy_containers_are_named_once_with_the_output_of_a_check)
 	put_replica(1, "starting", UNHEALTHY);
 	put_replica(2, "running", UNHEALTHY);
 	CHECK_STR(service_problems(),
-		  "critical: web.1 on host1 (and 1 more) is unhealthy: no answer\n");
+		  "critical: web.1 on host1 (and 1 more) is unhealthy: no answer. "
+		  "See 'swarmbox service logs web'\n");
 	put_replica(3, "running", HEALTHY);
 	CHECK_STR(service_problems(),
-		  "warning: web.1 on host1 (and 1 more) is unhealthy: no answer\n");
+		  "warning: web.1 on host1 (and 1 more) is unhealthy: no answer. "
+		  "See 'swarmbox service logs web'\n");
 	api_fake_done(&f);
 }
 
@@ -117,7 +119,8 @@ TEST(a_container_before_its_first_check_is_no_missing_replica)
 {
 	begin_replicas(1);
 	put_replica(1, "starting", STARTING);
-	CHECK_STR(service_problems(), "notice: web.1 on host1 waits for its health check\n");
+	CHECK_STR(service_problems(), "notice: web.1 on host1 waits for its health check. "
+				      "See 'swarmbox service logs web'\n");
 	api_fake_done(&f);
 }
 

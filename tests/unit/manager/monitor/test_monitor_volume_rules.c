@@ -99,16 +99,19 @@ TEST(a_failed_move_is_a_warning_for_an_hour)
 	api_fake_done(&f);
 }
 
+#define SEE_LISTS ". See 'swarmbox volume ls' and 'swarmbox node ls'\n"
+#define SEE_LOGS  ". See 'swarmbox logs' on both hosts\n"
+
 TEST(an_old_or_failing_copy_is_a_problem)
 {
 	begin_service(HOME(2), COPY(""), COPIED_EVERY_10, 2);
 	CHECK_STR(problems_at(80), "");
-	CHECK_STR(problems_at(82), "warning copy: the volume of db.1 has no recent copy\n");
+	CHECK_STR(problems_at(82), "warning copy: the volume of db.1 has no recent copy" SEE_LISTS);
 	volume_fake_volume(&f, "data", HOME(2), COPY(",'Err':'full'"));
 	CHECK_STR(problems_at(70),
-		  "notice copy: the volume of db.1 could not be copied to host3: full\n");
+		  "notice copy: the volume of db.1 could not be copied to host3: full" SEE_LOGS);
 	CHECK_STR(problems_at(72),
-		  "warning copy: the volume of db.1 has no recent copy on host3: full\n");
+		  "warning copy: the volume of db.1 has no recent copy on host3: full" SEE_LOGS);
 	api_fake_done(&f);
 }
 
@@ -117,7 +120,7 @@ TEST(a_stopped_volume_needs_its_last_copy)
 	begin_service(HOME(2), COPY(""), COPIED_EVERY_10, -1);
 	CHECK_STR(problems_at(59), "");
 	CHECK_STR(problems_at(61),
-		  "warning copy: the stopped volume data has no copy of its last writes\n");
+		  "warning copy: the stopped volume data has no copy of its last writes" SEE_LISTS);
 	volume_fake_volume(&f, "data", HOME(2), COPY(",'Final':true"));
 	CHECK_STR(problems_at(9999), "");
 	api_fake_done(&f);
