@@ -279,6 +279,7 @@ int cli_call(struct cli *cli, const struct cli_request *r, struct arena *a,
 	int err = cli->no_leader ? exchange_old(cli, r, a, answer, msg) :
 		cli->exchange(cli, r, a, answer, msg);
 
+	cli->is_cut_off = err < 0;
 	/* With ssh, ERR_NOT_FOUND is about that program. */
 	answer->is_outside = err == ERR_UNAVAILABLE ||
 		(err == ERR_NOT_FOUND && !slice_has_prefix(slice_of(cli->host), "ssh://"));

@@ -90,6 +90,7 @@ struct cli {
 	int forgives;		/* set by a command: cli_delete skips what does not exist */
 	struct ahead *ahead;	/* applets/cli/ahead.h; NULL: each request travels alone */
 	void *world;		/* for the functions below */
+	int is_cut_off;		/* the last cli_call has got no answer */
 
 	/* Sends a request. 0 with any status, or an error of api_client_exchange with msg. */
 	int (*exchange)(struct cli *cli, const struct cli_request *r, struct arena *a,

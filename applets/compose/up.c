@@ -599,7 +599,12 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 	struct project *p = &u->project;
 	struct plan plan = { 0 };
 
-	if (delivery_run(&u->record, &u->msg) < 0 || stop_changed_members(u) < 0)
+	if (delivery_is_visible(&u->record))
+		u->stage = UP_DELIVERING;
+	if (delivery_run(&u->record, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	u->stage = UP_SWITCHING;
+	if (stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how->prunes) != 0 ||
 	    (!u->one_off && u->o.no_start <= 0 && rewire_networks(p, &u->changed_networks) != 0))
@@ -651,6 +656,7 @@ int up_deploy(struct up *u)
 		delivery_give_up(&u->record);
 		return CLI_FAILED;
 	}
+	u->stage = UP_SWITCHED;
 	travel_tell(p, &u->host);
 	takeover_remove_containers(p, u->containers);
 	if (record_save(&u->record, 1, &u->msg) < 0 || choose_starts(u) < 0)
@@ -665,45 +671,64 @@ static int wants_plain_progress(const struct project *p)
 	return slice_is(slice_of(kind ? kind : p->cli->env(p->cli, "COMPOSE_PROGRESS")), "plain");
 }
 
-int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys)
+/* Returns the exit status. */
+static int run_release(struct cli *cli, struct up *u, const struct strings *keys)
 {
-	struct up u = { .o = *o };
-	struct project *p = &u.project;
+	const struct up_options *o = &u->o;
+	struct project *p = &u->project;
 
 	if (find_option_conflict(o, keys))
 		return cli_usage(cli, "%s", find_option_conflict(o, keys));
-	if (project_load(cli, PROJECT_WHOLE, keys, p, &u.msg) < 0 || up_check(&u, keys) < 0)
-		return cli_failed(cli, &u.msg);
+	if (project_load(cli, PROJECT_WHOLE, keys, p, &u->msg) < 0 || up_check(u, keys) < 0)
+		return cli_failed(cli, &u->msg);
 	if (o->rolls_back > 0 && history_check_level(cli) != 0)
 		return CLI_FAILED;
 	one_host_warn_of_eth0(p);
-	if (!one_host_confirm_routes(p, o, &u.routes))
+	if (!one_host_confirm_routes(p, o, &u->routes))
 		return cli_fail(cli, "cancelled: nothing has changed");
-	u.is_first = !p->service_count;
-	u.has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&
-		      o->no_start <= 0 && !p->is_dry && !p->is_quiet && !wants_plain_progress(p);
-	int status = up_deploy(&u);
+	u->is_first = !p->service_count;
+	u->has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&
+		       o->no_start <= 0 && !p->is_dry && !p->is_quiet && !wants_plain_progress(p);
+	int status = up_deploy(u);
 
 	if (status != 0)
 		return status;
 	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry)
-		return u.has_busy_port && rewire_check_ports(p, &u.host, 1) ? CLI_FAILED :
-									      attach_project(&u);
-	status = up_wait(&u);
+		return u->has_busy_port && rewire_check_ports(p, &u->host, 1) ? CLI_FAILED :
+										attach_project(u);
+	status = up_wait(u);
 	if (!cli->wait(cli, 0))
-		homes_tell(p, &u.host, u.is_first);
+		homes_tell(p, &u->host, u->is_first);
 	if (o->rolls_back > 0)
-		status = history_conclude(cli, p->name, u.revision, status);
+		status = history_conclude(cli, p->name, u->revision, status);
 	else
-		status = history_review(cli, p->name, u.revision, status);
-	if (u.has_board)
+		status = history_review(cli, p->name, u->revision, status);
+	if (u->has_board)
 		project_mute(p, 1);
-	if (status == 0 && !u.is_first && !p->is_dry)
+	if (status == 0 && !u->is_first && !p->is_dry)
 		status = stack_prune(cli, &p->stack);
 	if (status == 0 && cli->wait(cli, 0))
 		return PROJECT_INTERRUPTED;
-	if (status == 0 && u.has_board)
+	if (status == 0 && u->has_board)
 		summary_print(p);
+	return status;
+}
+
+int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys)
+{
+	static const char *const stages[] = {
+		[UP_PREPARING] = "has not begun, and the services are as before",
+		[UP_DELIVERING] = "has reached no service, but its files may be in their folders",
+		[UP_SWITCHING] = "may have reached some services and their folders",
+		[UP_SWITCHED] = "is with the managers, which go on without this command",
+	};
+	struct up u = { .o = *o };
+	const int status = run_release(cli, &u, keys);
+
+	if (status == CLI_FAILED && cli->is_cut_off && u.host.node_id && !u.project.is_dry)
+		cli_printf(cli, CLI_ERR,
+			   "The link is lost. The release %s: run 'up' again to finish it.\n",
+			   stages[u.stage]);
 	return status;
 }
 

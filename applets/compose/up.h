@@ -8,6 +8,9 @@
 #include "applets/compose/record/record.h"
 #include "applets/compose/wishes.h"
 
+/* How far a release has come. */
+enum up_stage { UP_PREPARING, UP_DELIVERING, UP_SWITCHING, UP_SWITCHED };
+
 struct up {
 	struct project project; /* loaded as a whole */
 	struct up_options o;
@@ -15,6 +18,7 @@ struct up {
 	/* The parts fill in the rest, which is at first zero. */
 	struct host host;
 	struct record record;
+	enum up_stage stage;
 	const struct json *containers; /* of Docker's Compose */
 	struct strings folders; /* to create */
 	struct strings changed_networks;

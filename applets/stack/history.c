@@ -312,6 +312,31 @@ static void print_new_warnings(struct cli *cli, const struct json *all, struct s
 	}
 }
 
+static int look_at_files(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct following *f = context;
+	const struct json *files;
+	const int err =
+		cli_get(f->cli, a, cli_path(a, "/swarm/projects/%s/files", f->stack), &files, msg);
+
+	if (err < 0)
+		return err;
+	if (json_is_true(json_get(files, "Pending")) && f->cli->now_ms(f->cli) < f->give_up_ms)
+		return 0;
+	send_print_warnings(f->cli, files);
+	return 1;
+}
+
+/* Waits until a project's nodes have taken its files back, and names those that stay. */
+static void await_files(struct following f)
+{
+	enum { FILES_MS = 10000 };
+	struct errmsg ignored = { "" }; /* of an older manager, or for a deploy token */
+
+	f.give_up_ms = f.cli->now_ms(f.cli) + FILES_MS;
+	(void)waiting_run(&(struct waiting){ f.cli, look_at_files, .context = &f }, &ignored);
+}
+
 /* Returns 1 when the waiting is over. r: the revision, or NULL if later ones have displaced it. */
 static int look_at_revision(struct following *f, struct arena *a, const struct json *r)
 {
@@ -333,6 +358,8 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 	if (f->is_brief && !has_outcome(r, "deploying") && !has_outcome(r, "failed"))
 		return 1;
 	if (has_outcome(r, "succeeded")) {
+		if (restored && wording_is_compose(cli))
+			await_files(*f);
 		if (restored)
 			cli_printf(cli, CLI_OUT, "%s is rolled back to revision %ju\n", f->stack,
 				   restored);

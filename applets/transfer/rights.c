@@ -12,6 +12,8 @@
 #include "applets/transfer/volumes/marks.h"
 #include "io/file.h"
 #include "io/sandbox.h"
+#include "model/project.h"
+#include "model/tracked.h"
 
 /* Returns the right that a file of another user needs, or 0. */
 static unsigned right_for_owner(const char *path)
@@ -64,14 +66,28 @@ void rights_send_image(void)
 	sandbox_confine(0);
 }
 
+/* Adds the rule for a volume's store (model/tracked.h), if it may have one. Returns the number of
+ * added rules. The store may be created or replaced, so the rule is for the folder above. */
+static size_t allow_store(struct job *job, const char *volume, int only_reads,
+			  struct sandbox_folder *rule)
+{
+	const char *store = tracked_store(&job->arena, volume);
+
+	if (store)
+		*rule = (struct sandbox_folder){ folder_above(job, store),
+						 only_reads ? SANDBOX_READ : SANDBOX_ALL };
+	return store != NULL;
+}
+
 /* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs. */
 static void limit_to_volumes(struct job_volumes *volumes, int captures)
 {
 	struct job *job = volumes->job;
 	enum { OTHER_FOLDERS = 4 };
 	uint32_t count = job->order.what->volumes.count;
-	struct sandbox_folder *folders =
-		arena_array(&job->arena, 3 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
+	const struct list *tracked = &job->order.what->tracked;
+	struct sandbox_folder *folders = arena_array(
+		&job->arena, 4 * (size_t)count + tracked->count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
 	if (job->is_in_slot)
@@ -82,6 +98,7 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 
 		if (!root)
 			continue;
+		n += allow_store(job, job->order.what->volumes.items[i], captures, &folders[n]);
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(job, root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
@@ -90,6 +107,9 @@ static void limit_to_volumes(struct job_volumes *volumes, int captures)
 			folders[n++] =
 				(struct sandbox_folder){ folder_above(job, target), SANDBOX_ALL };
 	}
+	for (uint32_t i = 0; i < tracked->count; i++)
+		n += allow_store(job, LIST_AT(tracked, struct tracked_folder, i)->volume, 0,
+				 &folders[n]);
 	if (captures) {
 		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };
 		folders[n++] = (struct sandbox_folder){ "/sys/fs/cgroup", SANDBOX_WRITE };
@@ -108,12 +128,16 @@ void rights_capture(struct job_volumes *volumes)
 void rights_stream(struct job_volumes *volumes)
 {
 	uint32_t count = volumes->job->order.what->volumes.count;
-	struct sandbox_folder *folders = arena_array(&volumes->job->arena, count, sizeof(*folders));
+	struct sandbox_folder *folders =
+		arena_array(&volumes->job->arena, 2 * (size_t)count, sizeof(*folders));
 	size_t n = 0;
 
 	for (const struct job_volume *v = volumes->items; v < volumes->items + count; v++) {
 		if (v->root)
 			folders[n++] = (struct sandbox_folder){ v->root, SANDBOX_READ };
+		n += allow_store(volumes->job,
+				 volumes->job->order.what->volumes.items[v - volumes->items], 1,
+				 &folders[n]);
 	}
 	sandbox_limit_files(folders, n);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
@@ -139,12 +163,20 @@ void rights_mark(struct job_volumes *volumes)
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);
 }
 
+void rights_fit(struct job_volumes *volumes)
+{
+	umask(0);
+	limit_to_volumes(volumes, 0);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
+}
+
 void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count)
 {
 	struct job *job = volumes->job;
-	struct sandbox_folder *folders = arena_array(&job->arena, 3 * count + 1, sizeof(*folders));
+	struct sandbox_folder *folders = arena_array(&job->arena, 3 * count + 2, sizeof(*folders));
 	size_t n = 0;
 
+	folders[n++] = (struct sandbox_folder){ PROJECTS_FOLDER, SANDBOX_READ };
 	if (job->order.what->is_copied || job->order.measures)
 		folders[n++] = (struct sandbox_folder){ job->folder, SANDBOX_READ };
 	for (const struct job_volume *v = listed; v < listed + count; v++) {

@@ -40,7 +40,9 @@ void rights_remove(struct job *job);
 void rights_restore(struct job_volumes *volumes);
 /* Only the folders of the order's volumes, with files of any owner. */
 void rights_mark(struct job_volumes *volumes);
-/* Reads these volumes' folders, and the copies if the order lists them; nothing else. */
+/* The same, and it may create files in the own folders of the order's `tracked`. */
+void rights_fit(struct job_volumes *volumes);
+/* Reads these volumes' and the projects' own folders, and the copies if the order lists them. */
 void rights_survey(struct job_volumes *volumes, const struct job_volume *listed, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(struct job *job);

@@ -11,6 +11,7 @@
 #include "applets/transfer/blocks/shelf.h"
 #include "applets/transfer/job/measure.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/rights.h"
@@ -69,6 +70,7 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	if (!v->root)
 		return;
 	h->is_empty |= measure_is_empty(v->root) && !marks_is_replacing(volumes, v->root);
+	release_store_report(job, h);
 	if (projects_is_releases(h->name))
 		h->edited = release_versions_edited(job, v->root);
 	if (job->order.measures)

@@ -488,7 +488,11 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 
 static void transfer_ended(struct worker *w, const struct event_transfer_done *ev)
 {
-	if (!volume_report_ended(&w->volumes, ev) && !commands_job_ended(&w->commands, ev))
+	if (volume_report_ended(&w->volumes, ev))
+		return;
+	if (commands_job_ended(&w->commands, ev))
+		volume_report_changed(&w->volumes, 0);	/* it may have been a delivery */
+	else
 		duties_ended(&w->duties, ev);
 }
 

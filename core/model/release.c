@@ -3,6 +3,7 @@
 #include <string.h>
 #include "crypt/sha256.h"
 #include "model/project.h"
+#include "model/tracked.h"
 #include "model_private.h"
 
 enum { DIGEST_DIGITS = 32, POINTER_MAX = 1023 };
@@ -12,6 +13,8 @@ static const struct field head_fields[] = {
 	ROW(release_head, writes, "Write", FIELD_BOOL, OMIT),
 	ROW(release_head, keeps, "Keep", FIELD_BOOL, OMIT),
 	ROW(release_head, stamp, "Stamp", FIELD_U64, SINCE(5)),
+	ROW_TABLE(release_head, folders, "Folders", FIELD_LIST, SINCE(6), &tracked_folder_table),
+	ROW(release_head, takes_back, "TakeBack", FIELD_BOOL, SINCE(6)),
 	{ 0 },
 };
 const struct table release_head_table = { "ReleaseHead", sizeof(struct release_head),

@@ -1,6 +1,7 @@
 /* The tables of session.h. */
 #include "model/session.h"
 #include "codec/json_plain.h"
+#include "model/tracked.h"
 #include "model/volume.h"
 #include "model_private.h"
 
@@ -51,6 +52,7 @@ static const struct field transfer_fields[] = {
 	ROW_TABLE(transfer, backup, "Backup", FIELD_POINTER, SINCE(3), &restic_order_table),
 	ROW(transfer, sources, "Sources", FIELD_STRINGS, SINCE(4)),
 	ROW(transfer, filled, "Filled", FIELD_STRINGS, SINCE(6)),
+	ROW_TABLE(transfer, tracked, "Tracked", FIELD_LIST, SINCE(6), &tracked_folder_table),
 	{ 0 },
 };
 const struct table transfer_table = {
@@ -73,6 +75,7 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, line, "Line", FIELD_U64, SINCE(4)),
 	ROW(session_holding, former_bytes, "FormerBytes", FIELD_U64, SINCE(5)),
 	ROW(session_holding, edited, "Edited", FIELD_STRINGS, SINCE(5)),
+	ROW(session_holding, tracked, "Tracked", FIELD_STRINGS, SINCE(6)),
 	ROW_ENUM(session_holding, files, "Files", tie_files_names, SINCE(6)),
 	{ 0 },
 };

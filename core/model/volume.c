@@ -30,6 +30,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, err, "Err", FIELD_STRING, OMIT),
 	ROW(volume_holder, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	ROW(volume_holder, edited, "Edited", FIELD_STRINGS, SINCE(5) | FIELD_INTERNAL),
+	ROW(volume_holder, tracked, "Tracked", FIELD_STRINGS, SINCE(6) | FIELD_INTERNAL),
 	ROW_ENUM(volume_holder, files, "Files", tie_files_names, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -9,6 +9,7 @@
  *	project/PATH		a folder to which tasks write. It is a volume of its own (kept.h)
  *	releases/VERSION/NAME	a read-only folder, or a single file. New content gets a new
  *				version, so a rollback finds the old one. `releases` is one volume
+ *	tracked-HASH		the releases' files of a folder to which tasks write (tracked.h)
  */
 #ifndef SB_MODEL_PROJECT_H
 #define SB_MODEL_PROJECT_H
@@ -18,9 +19,12 @@
 #define PROJECTS_WRITTEN  "project"
 #define PROJECTS_RELEASES "releases"
 
-/* "./conf=VERSION,..." for the binds with a release's files that no rollback can bring back: on a
+/* "./conf=VERSION,..." for the binds with a release's files that have no version's path: on a
  * container for writable folders in the own folder, on a service for binds in a checkout. */
 #define PROJECTS_FILES_LABEL "com.docker.compose.files"
+/* On a service, until the next `up`: that label of the release to which it has rolled back, if its
+ * checkout has other files. */
+#define PROJECTS_WANTED_LABEL "com.docker.compose.files.wanted"
 
 enum { PROJECTS_LEVEL = 4, PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 

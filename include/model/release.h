@@ -47,6 +47,8 @@ struct release_head {
 	int writes; /* 0: the job only checks */
 	int keeps; /* in a conflict, the host's file stays */
 	uint64_t stamp; /* Unix ms, see RELEASE_ASIDE */
+	struct list folders; /* with `writes`: struct tracked_folder (tracked.h) */
+	int takes_back; /* the job only gives the folders the files of their services */
 };
 
 struct release_entry {

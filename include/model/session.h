@@ -102,6 +102,9 @@ struct transfer {
 	/* The ties (kept.h) whose paths must have files on this node. In TRANSFER_KEEP: those that
 	 * have none yet. */
 	struct strings filled;
+	/* struct tracked_folder (tracked.h). TRANSFER_CHECK gives them their files, also without
+	 * `volumes`; for TRANSFER_RELEASE, all of the project's on this node. */
+	struct list tracked;
 };
 
 /* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
@@ -125,8 +128,9 @@ struct session_holding {
 	int is_refilled;	/* the user has replaced that folder by one with files */
 	uint64_t line;		/* of its mark */
 	uint64_t former_bytes;	/* the part of `bytes` in `displaced`; only in `stored` */
-	struct strings edited;	/* as in struct volume_holder, like the next */
+	struct strings edited;	/* as in struct volume_holder, like the next two */
 	int files;
+	struct strings tracked;
 };
 
 /* The last whole copy in a folder of the node's DATA/copies. */

@@ -70,9 +70,11 @@ struct volume_holder {
 	const char *err;
 	struct strings displaced; /* folders on that host with content that was replaced */
 	uint64_t store; /* of the last list that had the volume: see struct session_holdings */
-	/* Of a project's `releases` (project.h): the versions whose file a task has changed. */
+	/* Of a project's `releases` (project.h): the versions whose file a task has changed.
+	 * Of its writable folders: `left` of struct tracked_state (tracked.h). */
 	struct strings edited;
 	int files; /* enum tie_files */
+	struct strings tracked; /* `versions` of that struct */
 };
 
 /* The home must get its content before a task starts. */

@@ -225,6 +225,7 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 	else
 		staged.volumes[staged.count++] =
 			(struct content){ .name = part->target,
+					  .files = saved->files,
 					  .last = contents_import(host, runs) };
 	contents_store(host, x->slot, &staged);
 	return 0;

@@ -35,6 +35,7 @@ struct content {
 	const struct displaced *displaced;
 	uint64_t returned_to; /* the generation of the last ARCHIVE_FORMER, plus 1 */
 	const struct memfs_tree *files; /* only in a copy, and if the run has files (compose/) */
+	const struct memfs_tree *store; /* likewise, those of model/tracked.h */
 };
 
 /* A folder of DATA/copies. */

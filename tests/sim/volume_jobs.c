@@ -1,7 +1,9 @@
 /* Implements volume_jobs.h. */
 #include "volume_jobs.h"
 #include <string.h>
+#include "compose/deliveries.h"
 #include "model/kept.h"
+#include "model/tracked.h"
 #include "scenario.h"
 #include "witness.h"
 
@@ -125,6 +127,8 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 			continue;
 		raise_mark(host, x, volume);
 		contents_capture(host, volume, sent);
+		if (x->level >= TRACKED_LEVEL)
+			deliveries_pack_store(host, &sent->volumes[sent->count - 1]);
 	}
 	if (!sent->count)
 		return ERR_IO;
@@ -206,6 +210,7 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.options = volume->options,
 			.bytes = job->measures ? bytes : NULL,
 		};
+		deliveries_report(host, &items[all.items.count - 1]);
 	}
 	if (job->what->is_copied)
 		all.copies = list_stored(&a, host);
@@ -226,6 +231,7 @@ static int check_marks(struct host *host, const struct transfer *x)
 		raise_mark(host, x, volume);
 		volume->step += x->step;
 	}
+	deliveries_fit(host, x);
 	return 0;
 }
 
@@ -250,6 +256,8 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	volume->displaced = former;
 	volume->last = copied ? copied->last : NULL;
 	contents_unpack(host, name, copied);
+	if (copied)
+		deliveries_unpack_store(host, x, copied);
 	if (!copied && slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER))
 		volume->last = contents_import(host, 0);
 	volume->mark = x->generation;

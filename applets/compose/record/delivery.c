@@ -18,12 +18,12 @@ struct shipment {
 	struct list parcels; /* struct parcel */
 	struct strings sources; /* files and folders to adopt */
 	int is_trial; /* it checks folders before their copy */
-	int writes;
 	int replaces; /* a parcel may win a conflict */
-	uint64_t stamp; /* as in struct release_head */
+	int is_due; /* even without a parcel */
+	struct release_head head;
 	/* While it is sent: */
 	struct buf piece;
-	int has_head;
+	struct slice unsent_head;
 	uint32_t lines, next; /* that are sent; the next parcel whose bytes may follow */
 	const char *open; /* the file that is being read, or NULL */
 	uint64_t left; /* its bytes */
@@ -246,7 +246,9 @@ static void add_place(struct shipment *s, const struct place *x, int is_whole)
 		return;
 	if (x->adopted && (x->is_file || s->is_trial))
 		s->sources = strings_with(r->project->cli->arena, &s->sources, x->adopted);
-	is_whole = (is_whole && is_version) || x->is_new || is_moved || x->is_replaced;
+	is_whole = (is_whole && is_version) || x->is_new || is_moved || x->is_replaced ||
+		   x->is_off_record;
+	s->is_due |= x->is_off_record;
 	if ((x->is_new || is_moved || x->is_replaced) && !s->is_trial)
 		add_data_paths(s, x);
 	if (is_set_back)
@@ -342,12 +344,9 @@ static int give_piece(void *shipment, size_t max, struct slice *bytes, struct er
 	int err = 0;
 
 	buf_reset(&s->piece);
-	if (!s->has_head)
-		add_json_line(&s->piece, &release_head_table,
-			      &(struct release_head){ s->parcels.count, s->writes,
-						      s->record->options->keeps_host_files > 0,
-						      s->stamp });
-	s->has_head = 1;
+	buf_add(&s->piece, s->unsent_head.data,
+		s->unsent_head.len < max ? s->unsent_head.len : max);
+	s->unsent_head = slice_skip(s->unsent_head, s->piece.len);
 	while (err == 0 && s->piece.len + RELEASE_BLOCK <= max) {
 		if (s->lines < s->parcels.count)
 			add_json_line(&s->piece, &release_entry_table,
@@ -402,7 +401,7 @@ static void tell_replaced(const struct shipment *s, const struct parcel *parcel)
 	const char *kept = e->from;
 
 	if (!kept)
-		kept = arena_printf(a, "%s" RELEASE_ASIDE "%ju%s", e->top, s->stamp,
+		kept = arena_printf(a, "%s" RELEASE_ASIDE "%ju%s", e->top, s->head.stamp,
 				    e->path + strlen(e->top));
 	cli_printf(p->cli, CLI_ERR, "warning: %s had other content on %s, which is kept in %s%s\n",
 		   e->name, neighbours_host(p, s->node_id),
@@ -412,7 +411,7 @@ static void tell_replaced(const struct shipment *s, const struct parcel *parcel)
 /* Takes the job's output (model/release.h). */
 static void take_news(struct shipment *s, struct slice lines)
 {
-	while (lines.len) {
+	while (lines.len && s->parcels.count) {
 		const struct slice line = slice_cut(&lines, '\n');
 		const int is_replaced = line.len && *line.data == RELEASE_HAS_REPLACED;
 		const int has_letter =
@@ -443,7 +442,7 @@ static const char *find_preferred_node(const struct record *r)
 static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 {
 	const struct project *p = s->record->project;
-	struct buf output;
+	struct buf head, output;
 	struct archive_exchange x = {
 		.title = p->name,
 		.path = cli_path(p->cli->arena, "/swarm/projects/%s/files?node=%s&any=%s", p->name,
@@ -464,10 +463,14 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 	}
 	if (s->replaces) {
 		x.path = arena_printf(p->cli->arena, "%s&replace=1", x.path);
-		s->stamp = (uint64_t)(p->cli->wall_ns(p->cli) / MS_NS);
+		s->head.stamp = (uint64_t)(p->cli->wall_ns(p->cli) / MS_NS);
 	}
-	s->writes = writes;
-	s->has_head = 0;
+	s->head.count = s->parcels.count;
+	s->head.writes = writes;
+	s->head.keeps = s->record->options->keeps_host_files > 0;
+	buf_init(&head, JSON_TEXT_MAX);
+	add_json_line(&head, &release_head_table, &s->head);
+	s->unsent_head = buf_slice(&head);
 	s->lines = s->next = 0;
 	buf_init(&output, CLI_TEXT_MAX);
 	buf_init(&s->piece, CLI_TEXT_MAX);
@@ -479,6 +482,7 @@ static int send_shipment(struct shipment *s, int writes, struct errmsg *msg)
 	take_news(s, buf_slice(&output));
 	buf_done(&s->piece);
 	buf_done(&output);
+	buf_done(&head);
 	return err;
 }
 
@@ -648,13 +652,46 @@ static int wish_for_adopters(const struct record *r, enum wish_kind kind, struct
 	return wishes_finish(&w, msg);
 }
 
+/* Lists the writable folders with tracked files, if the node can take such files back. */
+static int list_tracked_folders(struct shipment *s, struct errmsg *msg)
+{
+	const struct record *r = s->record;
+	struct cli *cli = r->project->cli;
+	struct arena *a = cli->arena;
+	struct tracked_folder *all = arena_array(a, r->places.count, sizeof(*all));
+	uint32_t count = 0;
+	struct node n;
+
+	RECORD_EACH_PLACE(r, x)
+	{
+		struct tracked_folder f = { x->source, .next = x->files };
+
+		if (!tracked_path(a, x->source) || !slice_is(slice_of(x->node_id), s->node_id) ||
+		    is_lost(r->project, x) || (r->is_one_off && labels_get(&r->folders, x->key)))
+			continue;
+		f.last = files_within(a, &r->stored.files, x->path);
+		for (uint32_t i = 0; i < x->bound.count; i++)
+			f.versions = strings_with(a, &f.versions,
+						  tracked_version(a, x->bound.items[i], &x->files));
+		if (f.last.count || f.next.count || x->tracked.count)
+			all[count++] = f;
+	}
+	if (!count || r->host->swarm_level < TRACKED_LEVEL)
+		return 0;
+	if (objects_get(cli, a, cli_path(a, "/nodes/%s", s->node_id), &node_table, &n, msg) < 0)
+		return ERR_IO;
+	if (n.description.level >= TRACKED_LEVEL)
+		s->head.folders = (struct list){ all, count };
+	return 0;
+}
+
 /* If the deploy fails, the next `up` must still know what this one has written. */
 static int deliver_shipment(struct shipment *s, struct errmsg *msg)
 {
 	struct record *r = s->record;
 	int is_in_place = 0;
 
-	if (send_shipment(s, 1, msg) < 0)
+	if (list_tracked_folders(s, msg) < 0 || send_shipment(s, 1, msg) < 0)
 		return ERR_IO;
 	RECORD_EACH_PLACE(r, x)
 	{
@@ -686,7 +723,7 @@ static int copy_and_send(struct record *r, struct errmsg *msg)
 	for (uint32_t i = 0; i < r->shipments.count && err == 0; i++) {
 		struct shipment *s = LIST_AT(&r->shipments, struct shipment, i);
 
-		err = s->parcels.count ? deliver_shipment(s, msg) : 0;
+		err = s->parcels.count || s->is_due ? deliver_shipment(s, msg) : 0;
 	}
 	return err;
 }
@@ -746,10 +783,17 @@ int delivery_run(struct record *r, struct errmsg *msg)
 	return 0;
 }
 
-void delivery_give_up(const struct record *r)
+void delivery_give_up(struct record *r)
 {
 	struct errmsg ignored = { "" }; /* the first error counts */
 
 	if (!r->project->is_dry)
 		(void)wish_for_adopters(r, WISH_START, &ignored);
+	for (uint32_t i = 0; i < r->shipments.count; i++) {
+		const struct shipment *s = LIST_AT(&r->shipments, struct shipment, i);
+		struct shipment back = { r, s->node_id, .head.takes_back = 1 };
+
+		if (s->head.folders.count)
+			(void)send_shipment(&back, 0, &ignored); /* else `health` warns */
+	}
 }

@@ -386,6 +386,26 @@ static int check_changed_bind(const struct record *r, const struct place *x,
 		x->bind->place, x->path, past->root);
 }
 
+/* v: its volume, or NULL. */
+static void read_tracked(const struct record *r, struct place *x, const struct json *v)
+{
+	struct arena *a = r->project->cli->arena;
+	const struct json *h = json_first(json_get(v, "Holders"));
+
+	while (h && !slice_is(json_string(json_get(h, "NodeID")), x->node_id))
+		h = json_next(h);
+	if (r->is_one_off || !slice_is(json_string(json_get(h, "NodeState")), "ready"))
+		return;
+	x->is_off_record = json_is_true(json_get(h, "HasChangedFiles"));
+	for (const struct json *e = json_first(json_get(h, "Tracked")); e; e = json_next(e)) {
+		const char *version = arena_str(a, json_string(e));
+
+		x->tracked = strings_with(a, &x->tracked, version);
+		x->is_off_record |= strcmp(version, tracked_version(a, tracked_bind(a, version),
+								    &r->stored.files)) != 0;
+	}
+}
+
 static int choose_place(struct record *r, struct place *x, struct errmsg *msg)
 {
 	const struct project *p = r->project;
@@ -413,6 +433,7 @@ static int choose_place(struct record *r, struct place *x, struct errmsg *msg)
 				  json_text(p->cli->arena, v, "Host"));
 	if (v)
 		x->node_id = json_text(p->cli->arena, v, "NodeID");
+	read_tracked(r, x, v);
 	tell_of_place(r, x);
 	record_note(r, x->key, x->source);
 	return 0;
@@ -464,7 +485,7 @@ static void label_files(const struct record *r, const struct place *x, struct me
 	const struct labels files =
 		files_within(a, is_recorded ? &r->stored.files : &x->files, path);
 	const char *before = labels_get(&m->container->labels, PROJECTS_FILES_LABEL);
-	const char *entry = arena_printf(a, "%s=%s", path, release_version(a, path, &files));
+	const char *entry = tracked_version(a, path, &files);
 	const char *had = m->stored ?
 				  labels_get(&m->stored->spec.task_template.container_spec->labels,
 					     PROJECTS_FILES_LABEL) :
@@ -477,7 +498,8 @@ static void label_files(const struct record *r, const struct place *x, struct me
 			    before ? arena_printf(a, "%s,%s", before, entry) : entry);
 	/* A rollback has restored the label, but not the files; or a restore the reverse. */
 	if (!r->is_one_off && had && strstr(had, entry) &&
-	    (files_find_change(r, x, path) || (x->is_replaced && x->is_outdated)))
+	    ((files_find_change(r, x, path) && !strings_have(&x->tracked, entry)) ||
+	     (x->is_replaced && x->is_outdated)))
 		m->spec->task_template.force_update = 1;
 }
 

@@ -23,7 +23,7 @@
 #define SB_COMPOSE_RECORD_RECORD_H
 #include "applets/compose/private.h"
 #include "model/project.h"
-#include "model/release.h"
+#include "model/tracked.h"
 
 /* An outermost path of the project that is bound, and does not travel as secrets. */
 struct place {
@@ -56,6 +56,9 @@ struct place {
 	int is_delivered; /* its node has written the files */
 	int is_replaced; /* since the last `up`, as by a restore; also in a checkout */
 	int is_outdated; /* after delivery_check: its node has something to write */
+	/* Of a writable folder, by its node's last report (model/tracked.h): */
+	struct strings tracked; /* the versions that it has */
+	int is_off_record; /* these are not the last `up`'s, or a changed file has stayed */
 };
 
 struct record {
@@ -209,8 +212,9 @@ int replicas_mount(const struct container_spec *c, const char *name, int writes)
 int delivery_check(struct record *r, const struct list *tasks, struct errmsg *msg);
 /* Sends them. For data to adopt, it first stops its services; the deploy starts them again. */
 int delivery_run(struct record *r, struct errmsg *msg);
-/* Starts those services, after delivery_run or the deploy has failed. */
-void delivery_give_up(const struct record *r);
+/* After delivery_run or the deploy has failed: starts those services, and gives the writable
+ * folders the files of the services as they are now. */
+void delivery_give_up(struct record *r);
 /* Returns 1 if that would change what running tasks see. */
 int delivery_is_visible(const struct record *r);
 #endif

@@ -3,6 +3,8 @@
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/kept_specs.h"
+#include "applets/manager/volumes/facts/unfit_files.h"
+#include "applets/manager/volumes/facts/wanted_files.h"
 #include "model/kept.h"
 #include "model/project.h"
 #include "model/release.h"
@@ -102,6 +104,37 @@ enum api_outcome projects_remove(struct call *c)
 
 /* ---- the own folder ---- */
 
+enum api_outcome projects_files(struct call *c)
+{
+	const struct state *s = c->turn->state;
+	const char *folder = projects_folder(c->turn->arena, c->ref, "");
+	int is_pending = 0;
+	struct body b;
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_write_key(&b.w, "Warnings");
+	json_open_array(&b.w);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (!kept_is_within(v->name, folder))
+			continue;
+		const struct unfit_files found = unfit_files_of_volume(c->turn->arena, s, v);
+
+		if (found.other && found.has_store) { /* else the rollback itself has warned */
+			json_write_str(&b.w, found.other);
+			is_pending = 1;
+		}
+		if (found.changed)
+			json_write_str(&b.w, found.changed);
+	}
+	json_close_array(&b.w);
+	json_put_bool(&b.w, "Pending", is_pending);
+	json_close_object(&b.w);
+	return body_send(c, 200, &b);
+}
+
 static int can_take_folder(struct call *c, const struct node *n, const struct placement *placement)
 {
 	return n && assignments_session(c->turn->dispatch, n->meta.id).id &&
@@ -186,6 +219,8 @@ static struct strings find_needed_versions(struct call *c, const char *folder)
 		const struct service_spec *spec = LIST_AT(&specs, struct kept_spec, i)->spec;
 
 		note_mounted_versions(a, spec->task_template.container_spec, folder, &versions);
+		if (state_level(c->turn->state) >= TRACKED_LEVEL)
+			wanted_files_of_spec(a, spec, folder, &versions);
 	}
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
@@ -227,5 +262,13 @@ enum api_outcome projects_deliver(struct call *c)
 			      .sources = wished.sources,
 			      .kept = find_needed_versions(c, folder) };
 
-	return n ? exec_archive(c, n, &x) : API_REPLIED;
+	if (!n)
+		return API_REPLIED;
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (kept_is_within(v->name, folder))
+			wanted_files_order(a, c->turn->state, v, n->meta.id, &x.tracked);
+	}
+	return exec_archive(c, n, &x);
 }

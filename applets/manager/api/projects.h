@@ -21,6 +21,9 @@ enum api_outcome projects_list(struct call *c);
 enum api_outcome projects_inspect(struct call *c);
 enum api_outcome projects_store(struct call *c);
 enum api_outcome projects_remove(struct call *c);
+/* GET /swarm/projects/NAME/files: what is not its release's in the own folder, as `Warnings`.
+ * `Pending`: a node may still be taking files back. */
+enum api_outcome projects_files(struct call *c);
 /* POST /swarm/projects/NAME/files: starts TRANSFER_RELEASE on the node ?node. With ?any=1, another
  * node will do if that one does not meet the body's "Constraints". */
 enum api_outcome projects_deliver(struct call *c);

@@ -120,6 +120,11 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 			json_put_i64(w, "Bytes", bytes);
 		if (h->err)
 			json_put_str(w, "Err", h->err);
+		if (h->tracked.count) {
+			json_write_key(w, "Tracked");
+			json_write_strings(w, h->tracked.items, h->tracked.count);
+			json_put_bool(w, "HasChangedFiles", h->edited.count > 0);
+		}
 		if (h->displaced.count) {
 			json_write_key(w, "Displaced");
 			json_write_strings(w, h->displaced.items, h->displaced.count);

@@ -21,6 +21,7 @@
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/volumes/facts/unfit_files.h"
 #include "model/doing.h"
 #include "model/payload.h"
 #include "model/settings.h"
@@ -342,6 +343,25 @@ static size_t count_shown_services(struct findings *f)
 	return count;
 }
 
+static void judge_checkout(struct findings *f, const struct service *s)
+{
+	const char *text = unfit_files_of_checkout(f->turn->arena, s);
+
+	if (text)
+		add_problem(f, WARNING, "release-files", "%s", text);
+}
+
+static void judge_files(struct findings *f, const struct volume *v)
+{
+	const struct unfit_files found = unfit_files_of_volume(f->turn->arena, f->turn->state, v);
+
+	if (found.other)
+		add_problem(f, found.has_store ? WARNING : NOTICE, "release-files", "%s",
+			    found.other);
+	if (found.changed)
+		add_problem(f, NOTICE, "changed-files", "%s", found.changed);
+}
+
 static void judge_objects(struct findings *f, struct call *c)
 {
 	const struct state *state = c->turn->state;
@@ -367,6 +387,7 @@ static void judge_objects(struct findings *f, struct call *c)
 		if (!is_object_shown(f))
 			continue;
 		judge_service(f, c->api->monitor, state_entry(e));
+		judge_checkout(f, state_entry(e));
 		const char *apart = affinity_report_apart(placement_view(c), state_entry(e));
 
 		if (apart)
@@ -377,8 +398,10 @@ static void judge_objects(struct findings *f, struct call *c)
 	route_rules_judge(c, &f->volumes, &f->object);
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		f->object = e->key.data;
-		if (!is_recovering)
-			volume_rules_volume(&f->volumes, state_entry(e));
+		if (is_recovering)
+			continue;
+		volume_rules_volume(&f->volumes, state_entry(e));
+		judge_files(f, state_entry(e));
 	}
 	volume_rules_faults(&f->volumes, &f->object);
 	logins_judge(&f->volumes, &f->object);

@@ -67,6 +67,7 @@ static const struct route routes[] = {
 	{ "DELETE", "/swarm/volumes/{}", volumes_remove, API_CHANGE, "volume rm" },
 	{ "GET", "/swarm/projects", projects_list, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
+	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },

@@ -2,11 +2,13 @@
 #include "applets/manager/router/rollback_mounts.h"
 #include <string.h>
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/former_spec.h"
 #include "applets/manager/volumes/facts/moved_folders.h"
 #include "model/kept.h"
 #include "model/project.h"
+#include "model/tracked.h"
 
 struct mounts_rollback {
 	struct call *call;
@@ -114,7 +116,24 @@ static int has_files_entry(struct slice label, struct slice entry)
 	return 0;
 }
 
-/* Names each bind whose entry in PROJECTS_FILES_LABEL differs. */
+/* Returns 1 if the bind's node takes its files back (model/tracked.h). */
+static int has_store(const struct mounts_rollback *x, const char *bind)
+{
+	const struct labels folders =
+		kept_folders(x->arena, x->wanted->task_template.container_spec);
+
+	for (uint32_t i = 0; i < folders.count; i++) {
+		const char *name = folders.items[i].key, *path = tracked_path(x->arena, name);
+		const struct volume_holder *home =
+			volume_home(state_volume(x->call->turn->state, name));
+
+		if (path && kept_is_within(bind, path) && home && home->tracked.count)
+			return 1;
+	}
+	return 0;
+}
+
+/* Names each other bind whose entry in PROJECTS_FILES_LABEL differs. */
 static void warn_of_left_files(const struct mounts_rollback *x, const struct labels *now,
 			       const struct labels *wanted, const char *why)
 {
@@ -128,7 +147,7 @@ static void warn_of_left_files(const struct mounts_rollback *x, const struct lab
 		const char *path =
 			arena_str(x->arena, (struct slice){ entry.data, slice_find(entry, '=') });
 
-		if (!entry.len || strings_have(&named, path) ||
+		if (!entry.len || strings_have(&named, path) || has_store(x, path) ||
 		    (has_files_entry(files, entry) && has_files_entry(then, entry)))
 			continue;
 		named = strings_with(x->arena, &named, path);
@@ -139,23 +158,47 @@ static void warn_of_left_files(const struct mounts_rollback *x, const struct lab
 	}
 }
 
-static void take_present_label(const struct mounts_rollback *x, const char *key)
+static int has_wanted_files(const struct mounts_rollback *x, const struct task_spec *spec)
 {
-	const char *value = labels_get(&x->now->labels, key);
-	struct labels *labels = &x->wanted->labels;
+	const struct labels *wanted = &x->wanted->task_template.container_spec->labels;
 
-	*labels = value ? labels_with(x->arena, labels, key, value) :
-			  labels_without(x->arena, labels, key);
+	return slice_equal(
+		slice_of(labels_get(&spec->container_spec->labels, PROJECTS_FILES_LABEL)),
+		slice_of(labels_get(wanted, PROJECTS_FILES_LABEL)));
 }
 
-/* A task of the revision may have outlived a failed update, and see a checkout's newer files. */
-static void adapt_files(const struct mounts_rollback *x)
+/* Returns 1 if a task of the revision may have started on a later release's tracked files. */
+static int has_read_later_files(const struct mounts_rollback *x, const struct service *now)
+{
+	const struct state *s = x->call->turn->state;
+	const char *stack = revisions_stack_of(now);
+	const struct revision *later = stack ? revisions_next(s, stack, x->revision) : NULL;
+	struct state_tasks it;
+
+	if (!later || state_level(s) < TRACKED_LEVEL ||
+	    has_wanted_files(x, &now->spec.task_template))
+		return 0;
+	for (const struct task *t = state_service_tasks(s, now->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const int64_t started_at =
+			t->status.run ? t->status.run->started_at : t->running_at;
+
+		if (task_is_active(t) && started_at > later->meta.created_at &&
+		    has_wanted_files(x, &t->spec))
+			return 1;
+	}
+	return 0;
+}
+
+/* A task of the revision may have outlived a failed update, and have seen its files. */
+static void adapt_files(const struct mounts_rollback *x, const struct service *now)
 {
 	const int had_originals = labels_get(&x->wanted->labels, SOURCES_LABEL) != NULL;
 	const struct strings edited =
 		former_spec_adapt(x->arena, x->call->turn->state, x->now, x->wanted);
 
-	if (had_originals && !former_spec_has_same_files(x->now, x->wanted))
+	if ((had_originals && !former_spec_has_same_files(x->now, x->wanted)) ||
+	    has_read_later_files(x, now))
 		x->wanted->task_template.force_update = x->now->task_template.force_update + 1;
 	for (uint32_t i = 0; i < edited.count; i++)
 		warnings_add(x->call, FORMER_SPEC_EDITED, x->wanted->name, edited.items[i]);
@@ -173,7 +216,9 @@ int rollback_mounts_adapt(struct call *c, uint64_t revision, const struct servic
 		moved_folders_follow(x.arena, c->turn->state, NULL, spec);
 		return 0;
 	}
-	adapt_files(&x);
+	const struct labels of_revision = spec->labels;
+
+	adapt_files(&x, now);
 	const struct container_spec *present = now->spec.task_template.container_spec;
 	struct container_spec *wanted = spec->task_template.container_spec;
 
@@ -182,8 +227,7 @@ int rollback_mounts_adapt(struct call *c, uint64_t revision, const struct servic
 			return -1;
 	}
 	warn_of_left_files(&x, &present->labels, &wanted->labels, "tasks write there");
-	warn_of_left_files(&x, &now->spec.labels, &spec->labels, "they lie in a checkout");
-	take_present_label(&x, PROJECTS_FILES_LABEL);
+	warn_of_left_files(&x, &now->spec.labels, &of_revision, "they lie in a checkout");
 	if (wanted->mounts.count && present->mounts.count) {
 		spec->labels = with_present_care(x.arena, spec->labels, &now->spec.labels);
 		wanted->labels = with_present_care(x.arena, wanted->labels, &present->labels);

@@ -1,7 +1,7 @@
 /* rollback_mounts.h - what a rollback does with a service's mounts. Pure.
  *
  * What the service writes is data, and stays as it is. What a release has brought returns. Where
- * one bind has both, or lies in a checkout, it stays, and a warning names it.
+ * no node can take it back, as in a checkout, it stays, and a warning names it.
  */
 #ifndef SB_APPLETS_MANAGER_ROUTER_ROLLBACK_MOUNTS_H
 #define SB_APPLETS_MANAGER_ROUTER_ROLLBACK_MOUNTS_H

@@ -5,6 +5,7 @@
 #include "applets/manager/volumes/private.h"
 #include <string.h>
 #include "base/mem.h"
+#include "model/tracked.h"
 
 enum {
 	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
@@ -107,6 +108,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
 		struct session_holding h = *LIST_AT(&in->items, struct session_holding, i);
 
+		limit_displaced(l, &h.tracked, VOLUME_EDITED_MAX);
 		limit_displaced(l, &h.edited, VOLUME_EDITED_MAX);
 		limit_displaced(l, &h.displaced, VOLUME_DISPLACED_MAX);
 		if (kept_name_is_valid(h.name) &&
@@ -166,6 +168,8 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 			in->line = 0;
 		if (state_level(s) < REPLACED_LEVEL)
 			in->edited.count = 0;
+		if (state_level(s) < TRACKED_LEVEL)
+			in->tracked.count = 0;
 		if (state_level(s) < TIE_FILES_LEVEL || !kept_is_tie(in->name))
 			in->files = TIE_UNKNOWN;
 		event.volume = in->name;

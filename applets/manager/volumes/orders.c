@@ -2,6 +2,7 @@
 #include "applets/manager/volumes/orders.h"
 #include <string.h>
 #include "applets/manager/state/group.h"
+#include "applets/manager/volumes/facts/wanted_files.h"
 #include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/private.h"
 
@@ -35,6 +36,7 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		if (!home || v->era != p->era ||
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
+		wanted_files_order(&p->arena, s, v, t->node_id, &x.tracked);
 		if (strcmp(home->node_id, t->node_id) != 0 ||
 		    !bound_is_listed(s, v->name, t->node_id) ||
 		    group_has_volume(&t->group_volumes, v->name))

@@ -14,6 +14,7 @@
 #include "applets/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "model/tracked.h"
 
 enum {
 	STAT_BLOCK = 512, /* the unit of st_blocks */
@@ -38,6 +39,7 @@ struct walk {
 	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
 	dev_t device; /* of its folder */
 	int pool; /* see shadow_pool */
+	const char *store; /* see source_find_store */
 	uint32_t depth; /* the number of open levels */
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf data;
@@ -294,6 +296,9 @@ static void step_by_base(struct walk *w, struct level *l)
 	char name[NAME_MAX + 1];
 
 	l->next = w->scan->base->nodes[known].end;
+	if (w->store && w->depth == 1 &&
+	    slice_is(outline_entry(w->scan->base, known).name, TRACKED_IN_COPY))
+		return; /* capture_tree has added it */
 	if (!l->has_moved && is_assumed_entry(w, known)) {
 		assume_tree(w, known);
 		return;
@@ -326,6 +331,10 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 	w->pool = shadow_pool(w->capture, slice_of(name));
 	w->volume = outline_volume(w->scan->base, name);
 	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
+	w->store = source_find_store(w->capture->job, name);
+	if (w->store)
+		capture_entry(w, job_check(open(w->store, O_PATH | O_CLOEXEC), w->store),
+			      TRACKED_IN_COPY);
 	while (w->depth) {
 		struct level *l = &w->levels[w->depth - 1];
 		const struct dirent *found;
@@ -392,6 +401,7 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 	uint64_t depth = 0;
 	uint32_t doubts = 0;
 	dev_t device = 0;
+	const char *store = NULL;
 
 	while (spans.len) {
 		size_t at = s->out.len - r.rest.len;
@@ -413,6 +423,11 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 		if (!depth) {
 			folders[depth++] = open_volume_root(job, s, name);
 			device = folders[0] >= 0 && fstat(folders[0], &st) == 0 ? st.st_dev : 0;
+			store = source_find_store(job, name);
+			continue;
+		}
+		if (store && depth == 1 && strcmp(name, TRACKED_IN_COPY) == 0) {
+			folders[depth++] = open(store, O_PATH | O_CLOEXEC);
 			continue;
 		}
 		fd = folders[depth - 1];

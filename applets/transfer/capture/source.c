@@ -12,6 +12,7 @@
 #include "applets/transfer/capture/capture.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "model/tracked.h"
 
 /* Two changes within this time may have the same ctime. */
 #define SETTLED_NS (2 * SECOND_NS)
@@ -27,6 +28,18 @@ int capture_keeps(const char *attribute)
 {
 	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0 ||
 	       strcmp(attribute, CAPTURE_CAPABILITY) == 0;
+}
+
+const char *source_find_store(struct job *job, const char *volume)
+{
+	const struct transfer *x = job->order.what;
+	const char *store = tracked_store(&job->arena, volume);
+	struct stat st;
+
+	if (!store || x->action != TRANSFER_SEND || x->level < TRACKED_LEVEL ||
+	    lstat(arena_printf(&job->arena, "%s/" TRACKED_IN_COPY, volume), &st) == 0)
+		return NULL;
+	return lstat(store, &st) == 0 && S_ISDIR(st.st_mode) ? store : NULL;
 }
 
 int source_is_in_memory(int fd)

@@ -48,4 +48,7 @@ struct source_reader source_open(struct job *job, const struct source_file *f, u
  * end it returns nothing, and closes the file. */
 struct slice source_next(struct source_reader *r);
 struct slice source_zeros(void);
+/* Returns the path of the store that the job sends with this volume, as TRACKED_IN_COPY
+ * (model/tracked.h); or NULL. */
+const char *source_find_store(struct job *job, const char *volume);
 #endif

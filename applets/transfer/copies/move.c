@@ -15,6 +15,7 @@
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/rights.h"
 #include "base/mem.h"
+#include "model/tracked.h"
 
 enum {
 	/* Each of the first three ends an offer, which costs a round trip. */
@@ -150,6 +151,31 @@ static uint32_t widest_batch(void)
 						    1;
 }
 
+struct store_walk {
+	void *sender;
+	struct stat volume;
+};
+
+static void add_stored_file(void *context, const struct source_file *f)
+{
+	const struct store_walk *w = context;
+	struct source_file inner = *f;
+
+	inner.depth++;
+	inner.volume_device = w->volume.st_dev;
+	add_to_batch(w->sender, &inner);
+}
+
+static void add_volume(struct job *job, const char *name, const char *root, void *sender)
+{
+	const char *store = source_find_store(job, name);
+	struct store_walk w = { .sender = sender };
+
+	source_walk(name, root, add_to_batch, sender);
+	if (store && stat(root, &w.volume) == 0)
+		source_walk(TRACKED_IN_COPY, store, add_stored_file, &w);
+}
+
 void move_send(struct copy_job *copy)
 {
 	const struct strings names = copy->job->order.what->volumes;
@@ -172,7 +198,7 @@ void move_send(struct copy_job *copy)
 	steps_send(copy);
 	for (uint32_t i = 0; i < names.count; i++) {
 		if (roots[i])
-			source_walk(names.items[i], roots[i], add_to_batch, m);
+			add_volume(copy->job, names.items[i], roots[i], m);
 	}
 	offer_batch(m);
 	exchange_offer(m, 0);

@@ -8,13 +8,13 @@
 #include "applets/transfer/job/room.h"
 #include "applets/transfer/job/selinux.h"
 #include "applets/transfer/release/release_paths.h"
+#include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
 #include "io/sandbox.h"
 #include "model/kept.h"
 #include "model/project.h"
 
 #define STAGING "staging"
-#define BESIDE	".swarmbox-part" /* a file on its way to another disk */
 
 enum { LINE_MAX_BYTES = 64 << 10, MB = 1000000, CONFLICT_NAMES_MAX = 200 };
 
@@ -34,6 +34,7 @@ struct release_job {
 	int *source_fds; /* one for each of the order's sources */
 	struct release_head head;
 	struct item *items;
+	struct tracked *stores, *stores_end;
 	int input_fd;
 	struct slice unread;
 	char input[RELEASE_BLOCK];
@@ -59,7 +60,7 @@ static void read_line(struct release_job *r, const struct table *table, void *ou
 	struct errmsg why = { "a line is too long" };
 	struct buf line;
 
-	buf_init(&line, LINE_MAX_BYTES);
+	buf_init(&line, table == &release_head_table ? JSON_TEXT_MAX : LINE_MAX_BYTES);
 	do {
 		r->unread = peek_input(r);
 		buf_add_slice(&line, slice_cut(&r->unread, '\n'));
@@ -115,8 +116,13 @@ static void stage_all_bytes(struct release_job *r)
 	const uint64_t left = room_left(r->job, r->staging_fd);
 	uint64_t needed = 0;
 
-	for (const struct item *x = r->items; x < r->items + r->head.count; x++)
-		needed += x->e.has_bytes ? x->e.size : 0;
+	for (const struct item *x = r->items; x < r->items + r->head.count; x++) {
+		const int is_stored =
+			r->head.folders.count && kept_is_within(x->e.path, PROJECTS_WRITTEN);
+
+		if (x->e.has_bytes)
+			needed += is_stored ? 2 * x->e.size : x->e.size;
+	}
 	if (needed > left)
 		job_fail(
 			ERR_FULL,
@@ -153,6 +159,8 @@ static void decide_item(struct release_job *r, struct item *x)
 	else if (from)
 		at_from = release_paths_look(r->job, r->top_fd, from, &x->former);
 	x->has_own_content = !release_is_same(at_from, x->e.next);
+	for (struct tracked *t = r->stores; t < r->stores_end; t++)
+		tracked_note(t, &x->e, at_path);
 	x->step = release_decide(&x->e, at_path, at_from, r->head.keeps);
 	if (x->step != RELEASE_CONFLICT || !x->e.top)
 		return;
@@ -184,10 +192,32 @@ static _Noreturn void refuse_conflicts(struct release_job *r)
 		 names, more ? arena_printf(a, " and %u more", more) : "");
 }
 
+static void open_stores(struct release_job *r)
+{
+	struct arena *a = &r->job->arena;
+	const struct list all = tracked_list(a, &r->head, &r->job->order.what->tracked);
+	const enum release_store_use use =
+		r->head.writes ? RELEASE_STORE_CHANGE : RELEASE_STORE_READ;
+
+	r->stores = arena_array(a, all.count + 1, sizeof(*r->stores));
+	r->stores_end = r->stores + all.count;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct tracked_folder *f = LIST_AT(&all, struct tracked_folder, i);
+		const int is_listed = r->head.writes && i < r->head.folders.count;
+
+		if (!kept_is_within(f->volume, r->folder))
+			job_fail(ERR_INVALID, "%s is no folder of the project", f->volume);
+		r->stores[i] =
+			release_store_open(r->job, f, is_listed ? RELEASE_STORE_CREATE : use);
+		tracked_open(&r->stores[i], is_listed);
+	}
+}
+
 static void decide_items(struct release_job *r)
 {
 	int has_conflict = 0;
 
+	open_stores(r);
 	for (struct item *x = r->items; x < r->items + r->head.count; x++) {
 		decide_item(r, x);
 		has_conflict |= x->step == RELEASE_CONFLICT;
@@ -273,17 +303,9 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 		return;
 	if (errno != EXDEV) /* the operator may have mounted a disk there */
 		job_check(-1, x->e.name);
-	(void)unlinkat(above, BESIDE, 0); /* of a killed job */
-	if (x->step == RELEASE_WRITE && *x->e.next == RELEASE_LINK) {
-		job_check(symlinkat(x->e.target, above, BESIDE), x->e.name);
-	} else {
-		const int fd = job_check(release_paths_open(r->job, r->staging_fd, staged), staged);
-
-		release_paths_copy(r->job, fd, above, BESIDE);
-		close(fd);
-		job_check(syncfs(above), x->e.name);
-	}
-	job_check(renameat(above, BESIDE, above, name), x->e.name);
+	release_paths_copy_part(r->job, r->staging_fd, staged, above);
+	job_check(syncfs(above), x->e.name);
+	job_check(renameat(above, RELEASE_PATHS_PART, above, name), x->e.name);
 }
 
 static void change_path(struct release_job *r, const struct item *x)
@@ -370,6 +392,8 @@ static void write_release(struct release_job *r)
 	for (const struct item *x = r->items; x < end; x++)
 		finish_staged(r, x);
 	job_check(syncfs(r->staging_fd), staging);
+	for (struct tracked *t = r->stores; t < r->stores_end; t++)
+		tracked_begin(t, &r->head);
 	for (const struct item *x = r->items; x < end; x++) {
 		if (x->sets_aside)
 			set_aside(r, x);
@@ -383,6 +407,8 @@ static void write_release(struct release_job *r)
 			release_versions_seal(r->job, r->top_fd, x->e.path,
 					      x->step == RELEASE_CARRY && x->has_own_content);
 	}
+	for (struct tracked *t = r->stores; t < r->stores_end; t++)
+		tracked_finish(t, &r->job->order.what->kept);
 	job_remove_tree(staging);
 	job_check(syncfs(r->top_fd), r->folder);
 }
@@ -453,7 +479,9 @@ void release_job_run(struct job *job, int input_fd, struct buf *out)
 	sandbox_limit_files(folders, x->sources.count + 1);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_RESTORE);
 	read_list(r);
-	if (r->head.writes) {
+	if (r->head.takes_back) {
+		release_store_fit(job);
+	} else if (r->head.writes) {
 		write_release(r);
 		prune_versions(r);
 	} else {

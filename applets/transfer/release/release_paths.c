@@ -159,3 +159,19 @@ void release_paths_copy(struct job *job, int from_fd, int above_fd, const char *
 	job_check(fchownat(fd, "", st.st_uid, st.st_gid, AT_EMPTY_PATH), name);
 	job_check(close(fd), name);
 }
+
+void release_paths_copy_part(struct job *job, int from_fd, const char *name, int to_fd)
+{
+	const ssize_t n = readlinkat(from_fd, name, block, sizeof(block) - 1);
+
+	(void)unlinkat(to_fd, RELEASE_PATHS_PART, 0); /* of a killed job */
+	if (n >= 0) {
+		block[n] = '\0';
+		job_check(symlinkat(block, to_fd, RELEASE_PATHS_PART), name);
+		return;
+	}
+	const int fd = job_check(release_paths_open(job, from_fd, name), name);
+
+	release_paths_copy(job, fd, to_fd, RELEASE_PATHS_PART);
+	close(fd);
+}

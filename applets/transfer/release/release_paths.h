@@ -8,6 +8,8 @@
 #include "applets/transfer/job/job.h"
 #include "model/release.h"
 
+#define RELEASE_PATHS_PART ".swarmbox-part" /* a file on its way to another name */
+
 /* Returns a descriptor of the folder above the path, or -1 with errno. owner: if not NULL, missing
  * folders are created for it. */
 int release_paths_open_above(struct job *job, int top_fd, const char *path,
@@ -31,4 +33,6 @@ void release_paths_give(struct job *job, int above_fd, const char *name,
 			const struct release_entry *owner);
 /* Copies an open file with its owner and mode. The name must be free. */
 void release_paths_copy(struct job *job, int from_fd, int above_fd, const char *name);
+/* Copies a file or link of one folder to RELEASE_PATHS_PART in another. */
+void release_paths_copy_part(struct job *job, int from_fd, const char *name, int to_fd);
 #endif

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/transfer/blocks/shelf.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/release/release_store.h"
 #include "applets/transfer/restore/mirror.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/rights.h"
@@ -85,7 +86,10 @@ void chores_check(struct job_volumes *volumes)
 		}
 	}
 	require_tie_files(volumes);
-	rights_mark(volumes);
+	if (x->tracked.count)
+		rights_fit(volumes);
+	else
+		rights_mark(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		struct job_volume *v = &volumes->items[i];
 		const char *name = x->volumes.items[i];
@@ -107,6 +111,7 @@ void chores_check(struct job_volumes *volumes)
 			job->note = arena_printf(&job->arena, "cannot mark the volume %s: %s",
 						 x->volumes.items[i], why.text);
 	}
+	release_store_fit(job);
 }
 
 void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels)

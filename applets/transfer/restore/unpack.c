@@ -1,5 +1,6 @@
 /* Writes the last whole copy into the volumes. Implements the unpack part of restore.h. */
 #include "applets/transfer/blocks/blocks.h"
+#include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/restore/single_file.h"
@@ -53,6 +54,7 @@ static void restore_volume(struct job_volumes *volumes, struct blocks *blocks,
 
 	if (projects_is_releases(name))
 		release_versions_carry(job, root, marks_fresh(volumes, root));
+	release_store_arrive(job, name, marks_fresh(volumes, root));
 	job->note = arena_printf(&job->arena, "volume %s is restored", name);
 	marks_replace(volumes, root);
 	if (warning)

@@ -40,6 +40,7 @@ struct archive_job *archives_new(const struct session_exec *order)
 				   .generation = x->generation,
 				   .sources = x->sources,
 				   .kept = x->kept,
+				   .tracked = x->tracked,
 				   .strip = x->strip,
 				   .backup = x->backup };
 	return j;

@@ -2,7 +2,10 @@
  * (model/lineage.h). See duty.h.
  *
  * A task's first start also waits until the managers have stored the new marks, so that it writes
- * nothing that they could overlook. A restart needs no manager. */
+ * nothing that they could overlook. A restart needs no manager.
+ *
+ * The job also gives writable folders their release's files (model/tracked.h). A task may outlive a
+ * failed release, so a job for only those files runs whenever the managers name others. */
 #include "applets/worker/transfers/duty.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -11,6 +14,7 @@ enum {
 	CHECK_TRIES = 5, /* then the task is rejected */
 	CHECK_FIRST_MS = 100,
 	CHECK_AGAIN_MAX_MS = 2000,
+	FILES_AGAIN_MAX_MS = 30000,
 };
 
 int checks_is_first(struct duties *duties, const struct duty *d)
@@ -18,6 +22,24 @@ int checks_is_first(struct duties *duties, const struct duty *d)
 	const struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 
 	return t && t->state < TASK_STARTING;
+}
+
+void checks_begin(struct duties *duties, struct duty *d, struct transfer *what)
+{
+	const struct worker_task *t = task_get(duties->tasks, slice_of(what->task_id));
+
+	d->is_for_files = t->phase != PHASE_READY;
+	if (d->is_for_files)
+		what->volumes = what->filled = (struct strings){ 0 };
+}
+
+static void retry_files(struct duties *duties, struct duty *d, struct slice why)
+{
+	if (!d->failures)
+		effects_log(duties->step->fx, LOG_WARNING, "cannot bring a release's files: %.*s",
+			    SLICE_ARGS(why));
+	d->due_ms = duties->step->now_ms +
+		    worker_backoff(duties->step, ++d->failures, CHECK_FIRST_MS, FILES_AGAIN_MAX_MS);
 }
 
 void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
@@ -28,6 +50,12 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 		d->what->level && (ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
 				   duties->session->is_recalled);
 
+	d->needs_files &= ev->err < 0;
+	if (d->is_for_files) {
+		if (ev->err < 0)
+			retry_files(duties, d, ev->why);
+		return;
+	}
 	d->is_over = ev->err == 0;
 	d->is_passed = 0;
 	d->checked_id = duties->step->last_id;

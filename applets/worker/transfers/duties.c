@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include "base/mem.h"
 #include "model/kept.h"
+#include "model/tracked.h"
 #include "model/volume.h"
 
 enum {
@@ -106,6 +107,8 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 	if (what->action == TRANSFER_CHECK && !duties->session->is_recalled)
 		what->step = what->level &&
 			     (!session_is_alone(duties->session) || checks_is_first(duties, d));
+	if (what->action == TRANSFER_CHECK)
+		checks_begin(duties, d, what);
 	if (what->action == TRANSFER_REMOVE)
 		what->kept = list_kept_slots(duties);
 	if (d->is_unpacking)
@@ -240,6 +243,13 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 		if (d->what && (x->action == TRANSFER_CHECK || x->action == TRANSFER_REMOVE) &&
 		    !model_equal(&transfer_table, d->what, x))
 			d->is_over = 0;
+		if (x->tracked.count &&
+		    !(d->what &&
+		      model_equal_lists(&tracked_folder_table, &d->what->tracked, &x->tracked))) {
+			cancel_duty_job(duties, d);	/* it would bring other files */
+			d->job = 0;
+			d->needs_files = 1;
+		}
 		if (is_new_session && is_unlisted_removal(x))
 			d->is_over = 0;		/* the last leader may have lost the report */
 		int is_fresh = !d->what || is_new_session || d->what->every_ms != x->every_ms;
@@ -720,7 +730,8 @@ static int may_start_job(struct duties *duties, const struct duty *d)
 	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CHECK)
 		return x->action == TRANSFER_FETCH;
 	t = task_get(duties->tasks, slice_of(x->task_id));
-	if (!t || !t->spec || t->phase != PHASE_READY)
+	if (!t || !t->spec ||
+	    (t->phase != PHASE_READY && !(d->needs_files && t->state >= TASK_STARTING)))
 		return 0;
 	return x->action == TRANSFER_CHECK ? !awaits_content(duties, t) :
 	       !t->is_restored && !writers_block(duties->tasks, x);

@@ -19,6 +19,8 @@ struct duty {
 	uint64_t checked_id; /* each job with a higher id has begun after the last check */
 	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
 	int is_passed; /* with is_over: the check's task may start */
+	int needs_files; /* no job has had the check's present `tracked` yet */
+	int is_for_files; /* the job has only those, because its task is not about to start */
 	int is_unpacking; /* the job is the second of a draft's two */
 	unsigned drafts; /* that the target has unpacked */
 	int is_dialling; /* the job has not accepted its connection */
@@ -51,6 +53,8 @@ void backup_duty_repeat(struct duties *duties, struct duty *d, int is_new_sessio
 
 /* ---- checks.c: for TRANSFER_CHECK ---- */
 
+/* Completes the order of the duty's next job. */
+void checks_begin(struct duties *duties, struct duty *d, struct transfer *what);
 void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev);
 /* Returns 1 if the check is for a task's first start, which waits for the managers. */
 int checks_is_first(struct duties *duties, const struct duty *d);

@@ -219,6 +219,8 @@ static int note_holdings(struct volume_report *volumes, const struct session_hol
 			   v->is_refilled, v->files);
 		for (uint32_t n = 0; n < v->edited.count; n++)
 			buf_printf(&text, "%s\n", v->edited.items[n]);
+		for (uint32_t n = 0; n < v->tracked.count; n++)
+			buf_printf(&text, "%s\n", v->tracked.items[n]);
 	}
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
@@ -286,7 +288,8 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 		uint32_t n = 0;
 
 		for (uint32_t names = 0; at + n < items->count && names < PIECE_ITEMS; n++)
-			names += 1 + all[at + n].displaced.count + all[at + n].edited.count;
+			names += 1 + all[at + n].displaced.count + all[at + n].edited.count +
+				 all[at + n].tracked.count;
 		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
 						  .more = at + n < items->count,
 						  .store = found->store,

@@ -35,7 +35,7 @@ expected() {
 	while read -r name _ _ _ files rules; do
 		[[ $rules != data* ]] || for row in "${rows[@]}"; do echo "$(row_file "$name" "$files"):$row"; done
 		case ${rules#*,} in
-		revision) release=$revision ;; delivered) release=${delivered[$1]} ;; left) release=$left ;; *) continue ;;
+		revision) release=$revision ;; delivered | tracked) release=${delivered[$1]} ;; left) release=$left ;; *) continue ;;
 		esac
 		if [ "$files" = file ]; then echo "$name:$release"; else printf "$name/%s:$release\n" index "part-$release/page"; fi
 	done < <(mounts "$1")
@@ -67,6 +67,14 @@ judge() {
 		[ "$service" != "${1:-}" ] || continue
 		must "  $service has its mounts" eventually 30 is "$(expected "$service" | LC_ALL=C sort)" answers "$service"
 	done
+}
+
+# After a rollback, a checkout has the files of another release, and only that is a warning.
+is_well() {
+	[ "$PLACE" = checkout ] && [ "$revision" != "$left" ] || { sb 1 health; return; }
+	sb 1 health >"$LAB_TMP/health"
+	has 'files of another release in its checkout' cat "$LAB_TMP/health" &&
+		! grep -E '^(warning|critical)' "$LAB_TMP/health" | grep -v 'files of another release in its checkout'
 }
 
 write_row() {
@@ -113,10 +121,12 @@ do_add() {
 }
 
 do_rollback() {
-	local target name rules
+	local target name rules undone
 	[ -n "$way_back" ] || do_release || return
 	[ -n "$way_back" ] || do_add || return
+	undone=$revision
 	eval "$way_back"
+	[ "$PLACE" != laptop ] || [ "$revision" = "$undone" ] || delivered[site]=$revision
 	way_back=''
 	compose rollback "$target" >"$LAB_TMP/said" 2>&1 || { cat "$LAB_TMP/said" && return 1; }
 	[ "$revision" = "$left" ] || [ "$last" != release ] || while read -r name _ _ _ _ rules; do
@@ -197,7 +207,7 @@ run() {
 	judge "$absent"
 	[ -z "$lost" ] || { must "  the host returns" after_failover && judge; }
 	must "  all data takes a row" write_row
-	must "  all is well" eventually 60 sb 1 health
+	must "  all is well" eventually 60 is_well
 	last=$1
 }
 

@@ -96,7 +96,8 @@ inside site_web 'echo upload >/www/conf/upload'
 git -C laptop/site rm -q conf/old.ini && edit laptop/site conf/app.ini two
 check "a release changes and removes tracked files" up laptop/site
 check "  and leaves the data" is "app.ini upload two" inside site_web 'cd /www/conf; echo * $(cat app.ini)'
-check "a rollback names them" has "site_web keeps the present files in ./conf" from laptop/site compose rollback
+check "a rollback" from laptop/site compose rollback
+check "  takes them back" is "app.ini old.ini upload one" inside site_web 'cd /www/conf; echo * $(cat app.ini)'
 check "up again" up laptop/site
 check "  serves all" eventually 10 is_whole three "job 3"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "computers.h"
 #include "model/project.h"
-#include "model/release.h"
+#include "model/tracked.h"
 
 enum { FRESH_S = 120 }; /* so long, a version may wait for the deploy that names it */
 
@@ -20,6 +20,7 @@ struct delivery {
 	const char *folder;
 	struct release_head head;
 	struct delivered *items, *end;
+	struct tracked *stores, *stores_end;
 	struct errmsg *msg;
 };
 
@@ -55,21 +56,156 @@ static int read_delivery(struct delivery *d, struct slice input)
 	return 0;
 }
 
-static const char *digest_on_disk(const struct delivery *d, const char *path)
+static const char *digest_on_disk(const struct memfs *fs, const char *path)
 {
-	const struct memfs_file *file = path ? memfs_find(d->fs, path) : NULL;
+	const struct memfs_file *file = path ? memfs_find(fs, path) : NULL;
 
 	if (!file)
 		return NULL;
-	return file->text ? release_digest(d->arena, RELEASE_FILE, slice_of(file->text)) :
+	return file->text ? release_digest(&fs->sim->data, RELEASE_FILE, slice_of(file->text)) :
 			    RELEASE_OF_FOLDER;
+}
+
+/* ---- struct tracked_disk ---- */
+
+static const char *path_in_store(const struct tracked *t, const char *name)
+{
+	return arena_printf(t->arena, "%s/%s", tracked_store(t->arena, t->folder->volume), name);
+}
+
+static const char *path_in_folder(const struct tracked *t, const char *path)
+{
+	const char *volume = t->folder->volume;
+
+	return arena_printf(t->arena, "%.*s%s",
+			    (int)(strlen(volume) - strlen(tracked_path(t->arena, volume) + 1)),
+			    volume, path + 1);
+}
+
+static struct slice read_stored(const struct tracked *t, const char *name)
+{
+	return slice_of(memfs_read(t->context, path_in_store(t, name)));
+}
+
+static void write_stored(const struct tracked *t, const char *name, struct slice text)
+{
+	memfs_write(t->context, path_in_store(t, name), arena_str(t->arena, text));
+}
+
+static void sweep_stored(const struct tracked *t, const struct map *needed)
+{
+	const struct strings names =
+		memfs_list(t->context, t->arena, tracked_store(t->arena, t->folder->volume));
+
+	for (uint32_t i = 0; i < names.count; i++) {
+		if (!map_find(needed, slice_of(names.items[i])))
+			memfs_remove(t->context, path_in_store(t, names.items[i]));
+	}
+}
+
+static const char *look_at_tracked(const struct tracked *t, const char *path)
+{
+	return digest_on_disk(t->context, path_in_folder(t, path));
+}
+
+static void keep_tracked(const struct tracked *t, struct label file)
+{
+	if (release_is_same(look_at_tracked(t, file.key), file.value))
+		write_stored(t, tracked_name(t->arena, file),
+			     slice_of(memfs_read(t->context, path_in_folder(t, file.key))));
+}
+
+static int put_tracked(const struct tracked *t, struct label file, const char *present)
+{
+	const char *path = path_in_folder(t, file.key);
+	const char *text = file.value ? read_stored(t, tracked_name(t->arena, file)).data : NULL;
+
+	if (strlen(path) <= strlen(t->folder->volume) || (release_is_file(file.value) && !text))
+		return 0;
+	if (file.value)
+		memfs_write(t->context, path, text);
+	else if (release_is_file(present) || !memfs_has_content(t->context, path))
+		memfs_remove(t->context, path);
+	return 1;
+}
+
+static struct tracked open_store(struct memfs *fs, const struct tracked_folder *folder)
+{
+	static const struct tracked_disk disk = { read_stored,	   write_stored, sweep_stored,
+						  look_at_tracked, keep_tracked, put_tracked };
+
+	return (struct tracked){ &disk, fs, &fs->sim->data, .folder = folder };
+}
+
+void deliveries_fit(const struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->tracked.count && computers_disk(host); i++) {
+		struct tracked t = open_store(computers_disk(host),
+					      LIST_AT(&x->tracked, struct tracked_folder, i));
+
+		tracked_fit(&t);
+	}
+}
+
+void deliveries_report(const struct host *host, struct session_holding *h)
+{
+	const struct tracked_folder folder = { .volume = h->name };
+
+	if (!computers_disk(host) || !tracked_store(&host->sim->data, h->name))
+		return;
+	struct tracked t = open_store(computers_disk(host), &folder);
+
+	tracked_read(&t);
+	h->tracked = t.state.versions;
+	h->edited = t.state.left;
+}
+
+void deliveries_pack_store(const struct host *host, struct content *copied)
+{
+	const char *store = tracked_store(&host->sim->data, copied->name);
+
+	if (store && computers_disk(host))
+		copied->store = memfs_pack(computers_disk(host), store);
+}
+
+void deliveries_unpack_store(const struct host *host, const struct transfer *x,
+			     const struct content *copied)
+{
+	const char *store = tracked_store(&host->sim->data, copied->name);
+
+	if (!store || !computers_disk(host))
+		return;
+	const struct tracked_folder folder = { .volume = copied->name };
+	struct tracked t = open_store(computers_disk(host), &folder);
+
+	if (slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER))
+		tracked_doubt(&t);
+	else
+		memfs_unpack(computers_disk(host), store, copied->store);
+}
+
+/* ---- a delivery ---- */
+
+static void open_stores(struct delivery *d, const struct transfer *x)
+{
+	const struct list all = tracked_list(d->arena, &d->head, &x->tracked);
+
+	d->stores = arena_array(d->arena, all.count + 1, sizeof(*d->stores));
+	d->stores_end = d->stores + all.count;
+	for (uint32_t i = 0; i < all.count; i++) {
+		d->stores[i] = open_store(d->fs, LIST_AT(&all, struct tracked_folder, i));
+		tracked_open(&d->stores[i], i < d->head.folders.count);
+	}
 }
 
 static int decide_delivered(const struct delivery *d, struct delivered *x)
 {
 	const char *from = x->e.from ? below_top(d, d->folder, x->e.from) : NULL;
-	const char *at_path = digest_on_disk(d, x->path), *at_from = digest_on_disk(d, from);
+	const char *at_path = digest_on_disk(d->fs, x->path),
+		   *at_from = digest_on_disk(d->fs, from);
 
+	for (struct tracked *t = d->stores; t < d->stores_end; t++)
+		tracked_note(t, &x->e, at_path);
 	x->step = release_decide(&x->e, at_path, at_from, d->head.keeps);
 	if (x->step == RELEASE_CONFLICT && x->e.top) {
 		x->step = release_overrule(&x->e, at_path, at_from);
@@ -143,12 +279,19 @@ int deliveries_run(struct host *host, const struct transfer *x, struct slice inp
 			      .msg = msg };
 	int err = read_delivery(&d, input);
 
+	open_stores(&d, x);
 	for (struct delivered *one = d.items; one < d.end && err == 0; one++)
 		err = decide_delivered(&d, one);
 	if (err < 0)
 		return err;
-	if (d.head.writes) {
+	if (d.head.takes_back) {
+		deliveries_fit(host, x);
+	} else if (d.head.writes) {
+		for (struct tracked *t = d.stores; t < d.stores_end; t++)
+			tracked_begin(t, &d.head);
 		write_delivery(&d, out);
+		for (struct tracked *t = d.stores; t < d.stores_end; t++)
+			tracked_finish(t, &x->kept);
 		prune_delivered(&d, x->kept);
 	} else {
 		report_needs(&d, out);

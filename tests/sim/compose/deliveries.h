@@ -5,10 +5,17 @@
  */
 #ifndef SB_TESTS_SIM_COMPOSE_DELIVERIES_H
 #define SB_TESTS_SIM_COMPOSE_DELIVERIES_H
-#include "../sim.h"
+#include "../contents.h"
 
 /* Runs TRANSFER_RELEASE on its whole input, and appends its output to out. 0, or an error with
  * msg. */
 int deliveries_run(struct host *host, const struct transfer *x, struct slice input, struct buf *out,
 		   struct errmsg *msg);
+/* As their namesakes of applets/transfer/release/release_store.h. */
+void deliveries_fit(const struct host *host, const struct transfer *x);
+void deliveries_report(const struct host *host, struct session_holding *h);
+/* Bring a folder's store (model/tracked.h) into a copy, and out of it. */
+void deliveries_pack_store(const struct host *host, struct content *copied);
+void deliveries_unpack_store(const struct host *host, const struct transfer *x,
+			     const struct content *copied);
 #endif

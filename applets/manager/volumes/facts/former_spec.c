@@ -6,6 +6,7 @@
 #include "model/project.h"
 #include "model/sent.h"
 #include "model/settings.h"
+#include "model/tracked.h"
 
 int former_spec_has_other_version(const struct mount *now, const struct mount *former)
 {
@@ -80,6 +81,22 @@ static void set_service_label(struct arena *a, struct service_spec *spec, const 
 		spec->labels = labels_without(a, &spec->labels, key);
 }
 
+/* A checkout keeps its files. A job gets no further label, because each update would run it. */
+static void label_checkout(struct arena *a, const struct state *s, const struct service_spec *now,
+			   struct service_spec *former)
+{
+	const char *present = labels_get(&now->labels, PROJECTS_FILES_LABEL);
+	const char *wanted = labels_get(&former->labels, PROJECTS_WANTED_LABEL);
+
+	if (!wanted)
+		wanted = labels_get(&former->labels, PROJECTS_FILES_LABEL);
+	if (!present || slice_is(slice_of(wanted), present) || state_level(s) < TRACKED_LEVEL ||
+	    !(former->mode.replicated || former->mode.global))
+		wanted = NULL;
+	set_service_label(a, former, PROJECTS_FILES_LABEL, present);
+	set_service_label(a, former, PROJECTS_WANTED_LABEL, wanted);
+}
+
 struct strings former_spec_adapt(struct arena *a, const struct state *s,
 				 const struct service_spec *now, struct service_spec *former)
 {
@@ -89,6 +106,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 
 	*former = *(struct service_spec *)model_copy(a, &service_spec_table, former);
 	moved_folders_follow(a, s, now, former);
+	label_checkout(a, s, now, former);
 	const struct container_spec *wanted = former->task_template.container_spec;
 
 	if (slice_of(together).len && !kept_needs_spread(now))

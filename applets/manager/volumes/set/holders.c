@@ -40,6 +40,7 @@ static void take_holding(const struct volume *v, struct volume_holder *h,
 	h->options = in->options;
 	h->displaced = in->displaced;
 	h->edited = in->edited;
+	h->tracked = in->tracked;
 	h->files = in->files;
 }
 

@@ -1,0 +1,26 @@
+/* release_store.h - the store of a writable folder (model/tracked.h). I/O; an error ends the job.
+ *
+ * A store may come from another node. So none of its paths may leave the folder, and no link is
+ * followed.
+ */
+#ifndef SB_APPLETS_TRANSFER_RELEASE_STORE_H
+#define SB_APPLETS_TRANSFER_RELEASE_STORE_H
+#include "applets/transfer/job/job.h"
+#include "model/tracked.h"
+
+enum release_store_use {
+	RELEASE_STORE_READ,
+	RELEASE_STORE_CHANGE, /* locks the store */
+	RELEASE_STORE_CREATE, /* likewise, and creates it if it is missing */
+};
+
+/* Opens the store, until the job ends. The folder must have a tracked_store. */
+struct tracked release_store_open(struct job *job, const struct tracked_folder *folder,
+				  enum release_store_use use);
+/* Gives each of the order's tracked folders the files of its versions. */
+void release_store_fit(struct job *job);
+/* Adds what its store says to a holding of any kind. */
+void release_store_report(struct job *job, struct session_holding *h);
+/* Takes the store out of a volume's next content; for an import, tells the present store. */
+void release_store_arrive(struct job *job, const char *volume, const char *next);
+#endif

@@ -1,0 +1,527 @@
+/* Implements tracked.h. Lists are sorted by path. In a list of changes, a path without a digest
+ * goes. */
+#include "model/tracked.h"
+#include <stdlib.h>
+#include <string.h>
+#include "model/kept.h"
+#include "model/project.h"
+#include "model_private.h"
+
+#define STATE_FILE "state"
+
+static const struct field folder_fields[] = {
+	ROW(tracked_folder, volume, "Volume", FIELD_STRING, OMIT),
+	ROW(tracked_folder, versions, "Versions", FIELD_STRINGS, OMIT),
+	ROW(tracked_folder, is_return, "Return", FIELD_BOOL, OMIT),
+	ROW(tracked_folder, last, "Last", FIELD_LABELS, OMIT),
+	ROW(tracked_folder, next, "Next", FIELD_LABELS, OMIT),
+	{ 0 },
+};
+const struct table tracked_folder_table = { "TrackedFolder", sizeof(struct tracked_folder),
+					    TABLE_NO_EXTRA, folder_fields };
+
+static const struct field state_fields[] = {
+	ROW(tracked_state, lists, "Lists", FIELD_STRINGS, OMIT),
+	ROW(tracked_state, delivered, "Delivered", FIELD_STRING, OMIT),
+	ROW(tracked_state, present, "Present", FIELD_STRING, OMIT),
+	ROW(tracked_state, pending, "Pending", FIELD_STRING, OMIT),
+	ROW(tracked_state, is_replaced, "Replaced", FIELD_BOOL, OMIT),
+	ROW(tracked_state, data, "Data", FIELD_LABELS, OMIT),
+	ROW(tracked_state, versions, "Versions", FIELD_STRINGS, OMIT),
+	ROW(tracked_state, left, "Left", FIELD_STRINGS, OMIT),
+	{ 0 },
+};
+static const struct table index_table = { "TrackedState", sizeof(struct tracked_state),
+					  TABLE_NO_EXTRA, state_fields };
+
+/* ---- lists ---- */
+
+static int compare_paths(const void *a, const void *b)
+{
+	return strcmp(((const struct label *)a)->key, ((const struct label *)b)->key);
+}
+
+static const char *find_digest(const struct labels *files, const char *path)
+{
+	const struct label key = { path, NULL };
+
+	if (!files->count)
+		return NULL;
+	const struct label *f =
+		bsearch(&key, files->items, files->count, sizeof(key), compare_paths);
+
+	return f ? f->value : NULL;
+}
+
+static void append_file(struct arena *a, struct labels *files, const char *path, const char *digest)
+{
+	files->items = arena_grow(a, files->items, files->count, sizeof(struct label));
+	files->items[files->count++] = (struct label){ path, digest };
+}
+
+/* The changes may have any order, and the last one of a path counts. */
+static struct labels apply_changes(struct arena *a, struct labels files, struct labels changes)
+{
+	struct labels result = { 0 };
+	struct map all = { 0 };
+
+	for (uint32_t i = 0; i < files.count; i++)
+		map_set(&all, slice_of(files.items[i].key), &files.items[i]);
+	for (uint32_t i = 0; i < changes.count; i++)
+		map_set(&all, slice_of(changes.items[i].key), &changes.items[i]);
+	for (const struct map_entry *e = map_first(&all); e; e = map_next(e)) {
+		const struct label *f = e->value;
+
+		if (f->value)
+			append_file(a, &result, f->key, f->value);
+	}
+	map_done(&all);
+	return result;
+}
+
+/* Returns the changes within the bind. Removals come first, and a folder's after its files'. */
+static struct labels list_changes(struct arena *a, struct labels from, struct labels to,
+				  const char *bind)
+{
+	struct labels changes = { 0 };
+
+	for (uint32_t i = from.count; i-- > 0;) {
+		if (kept_is_within(from.items[i].key, bind) && !find_digest(&to, from.items[i].key))
+			append_file(a, &changes, from.items[i].key, NULL);
+	}
+	for (uint32_t i = 0; i < to.count; i++) {
+		const struct label f = to.items[i];
+
+		if (kept_is_within(f.key, bind) &&
+		    !slice_is(slice_of(find_digest(&from, f.key)), f.value))
+			append_file(a, &changes, f.key, f.value);
+	}
+	return changes;
+}
+
+/* Either digest may be NULL. */
+static int is_same_content(const char *a, const char *b)
+{
+	return (!a && !b) || release_is_same(a, b);
+}
+
+/* ---- names ---- */
+
+const char *tracked_path(struct arena *a, const char *source)
+{
+	const char *below =
+		projects_is_own(source) ? strchr(source + strlen(PROJECTS_FOLDER "/"), '/') : NULL;
+
+	if (!below || !kept_is_within(below, "/" PROJECTS_WRITTEN))
+		return NULL;
+	return arena_printf(a, ".%s", below + strlen("/" PROJECTS_WRITTEN));
+}
+
+const char *tracked_store(struct arena *a, const char *volume)
+{
+	const char *path = tracked_path(a, volume);
+
+	if (!path || !kept_path(volume))
+		return NULL;
+	const size_t top_len = strlen(volume) - strlen(path + 1) - strlen(PROJECTS_WRITTEN);
+
+	return arena_printf(a, "%.*stracked-%s", (int)top_len, volume,
+			    release_version(a, path, &(struct labels){ 0 }));
+}
+
+const char *tracked_name(struct arena *a, struct label file)
+{
+	return release_version(a, "file", &(struct labels){ &file, 1 });
+}
+
+const char *tracked_version(struct arena *a, const char *bind, const struct labels *files)
+{
+	struct arena scratch;
+
+	arena_init(&scratch);
+	const struct labels part = list_changes(&scratch, (struct labels){ 0 }, *files, bind);
+	const char *version = arena_printf(a, "%s=%s", bind, release_version(a, bind, &part));
+
+	arena_done(&scratch);
+	return version;
+}
+
+const char *tracked_bind(struct arena *a, const char *version)
+{
+	const char *end = strrchr(version, '=');
+
+	return arena_str(a, (struct slice){ version, end ? (size_t)(end - version) : 0 });
+}
+
+/* ---- the store ---- */
+
+static void write_object(const struct tracked *t, const char *name, const struct table *table,
+			 const void *object)
+{
+	struct json_writer w;
+	struct buf text;
+
+	buf_init(&text, JSON_TEXT_MAX);
+	json_begin(&w, &text);
+	model_encode(&w, table, MODEL_STORE, object);
+	t->disk->write(t, name, buf_slice(&text));
+	buf_done(&text);
+}
+
+/* Returns its name. */
+static const char *write_list(const struct tracked *t, struct labels files)
+{
+	const char *name = release_version(t->arena, "list", &files);
+
+	if (!t->disk->read(t, name).len)
+		write_object(t, name, &tracked_folder_table,
+			     &(struct tracked_folder){ .next = files });
+	return name;
+}
+
+/* Returns 0 if the list is missing or damaged. name may be NULL. */
+static int read_list(const struct tracked *t, const char *name, struct labels *files)
+{
+	struct tracked_folder list;
+
+	if (!name || model_parse(t->arena, &tracked_folder_table, MODEL_STORE,
+				 t->disk->read(t, name), &list, NULL) < 0)
+		return 0;
+	*files = list.next;
+	return 1;
+}
+
+static void put_list_first(struct tracked *t, const char *name)
+{
+	struct strings all = strings_with(t->arena, &(struct strings){ 0 }, name);
+
+	for (uint32_t i = 0; i < t->state.lists.count; i++) {
+		if (strcmp(t->state.lists.items[i], name) != 0)
+			all = strings_with(t->arena, &all, t->state.lists.items[i]);
+	}
+	t->state.lists = all;
+}
+
+/* pending: as in the state. The binds of earlier releases stay, because a rollback may ask. */
+static void save_state(struct tracked *t, const char *pending)
+{
+	const struct strings known[] = { t->folder->versions, t->state.versions };
+	struct strings *versions = &t->state.versions;
+
+	*versions = (struct strings){ 0 };
+	for (const struct strings *s = known; s < known + 2; s++) {
+		for (uint32_t i = 0; i < s->count; i++) {
+			const char *bind = tracked_bind(t->arena, s->items[i]);
+			const char *version = pending ?
+						      arena_printf(t->arena, "%s=", bind) :
+						      tracked_version(t->arena, bind, &t->present);
+
+			if (!strings_have(versions, version))
+				*versions = strings_with(t->arena, versions, version);
+		}
+	}
+	t->state.present = write_list(t, t->present);
+	t->state.pending = pending;
+	t->state.is_replaced = 0;
+	write_object(t, STATE_FILE, &index_table, &t->state);
+}
+
+void tracked_read(struct tracked *t)
+{
+	if (model_parse(t->arena, &index_table, MODEL_STORE, t->disk->read(t, STATE_FILE),
+			&t->state, NULL) < 0)
+		t->state = (struct tracked_state){ 0 };
+}
+
+void tracked_doubt(struct tracked *t)
+{
+	tracked_read(t);
+	t->state.is_replaced = 1;
+	if (t->state.present)
+		write_object(t, STATE_FILE, &index_table, &t->state);
+}
+
+/* Corrects the present list wherever the folder agrees with that one instead. */
+static void recognise_files(struct tracked *t, struct labels files)
+{
+	const struct labels changes = list_changes(t->arena, t->present, files, ".");
+	struct labels found = { 0 };
+
+	for (uint32_t i = 0; i < changes.count; i++) {
+		const struct label f = changes.items[i];
+
+		if (slice_equal(slice_of(t->disk->look(t, f.key)), slice_of(f.value)))
+			append_file(t->arena, &found, f.key, f.value);
+	}
+	t->present = apply_changes(t->arena, t->present, found);
+}
+
+/* Returns 0 if there is no present list. */
+static int read_present(struct tracked *t)
+{
+	struct labels files;
+
+	if (!read_list(t, t->state.present, &t->present)) {
+		t->state = (struct tracked_state){ 0 };
+		return 0;
+	}
+	if (read_list(t, t->state.pending, &files))
+		recognise_files(t, files);
+	for (uint32_t i = 0; i < t->state.lists.count && t->state.is_replaced; i++) {
+		if (read_list(t, t->state.lists.items[i], &files))
+			recognise_files(t, files);
+	}
+	return 1;
+}
+
+/* Returns the binds of those versions that the list has, and takes the versions out. */
+static struct strings take_versions(struct arena *a, struct labels files, struct strings *versions)
+{
+	struct strings binds = { 0 }, rest = { 0 };
+
+	for (uint32_t i = 0; i < versions->count; i++) {
+		const char *version = versions->items[i], *bind = tracked_bind(a, version);
+
+		if (*bind && strcmp(tracked_version(a, bind, &files), version) == 0)
+			binds = strings_with(a, &binds, bind);
+		else
+			rest = strings_with(a, &rest, version);
+	}
+	*versions = rest;
+	return binds;
+}
+
+/* ---- from one list to another ---- */
+
+/* Stores the present files of the paths that change. */
+static void keep_present(const struct tracked *t, struct labels changes)
+{
+	for (uint32_t i = 0; i < changes.count; i++) {
+		const char *path = changes.items[i].key, *digest = find_digest(&t->present, path);
+
+		if (digest && *digest != RELEASE_FOLDER)
+			t->disk->keep(t, (struct label){ path, digest });
+	}
+}
+
+static int is_bound_folder(const struct tracked *t, const char *path)
+{
+	for (uint32_t i = 0; i < t->folder->versions.count; i++) {
+		if (strcmp(tracked_bind(t->arena, t->folder->versions.items[i]), path) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* A folder goes with its last file, as in a checkout. */
+static void remove_empty_folders(const struct tracked *t, const char *file, struct labels wanted)
+{
+	char *path = arena_str(t->arena, slice_of(file));
+
+	for (char *end = strrchr(path, '/'); end; end = strrchr(path, '/')) {
+		*end = '\0';
+		if (find_digest(&wanted, path) || is_bound_folder(t, path) ||
+		    !t->disk->put(t, (struct label){ path, NULL }, RELEASE_OF_FOLDER))
+			return;
+	}
+}
+
+/* Returns 0 if the path keeps the file of another release. */
+static int change_file(struct tracked *t, struct label f, struct labels wanted)
+{
+	const char *present = t->disk->look(t, f.key);
+
+	if (slice_equal(slice_of(present), slice_of(f.value)))
+		return 1;
+	if (!f.value && (find_digest(&t->state.data, f.key) || is_bound_folder(t, f.key)))
+		return 1;
+	if (!is_same_content(present, find_digest(&t->present, f.key))) {
+		if (t->state.left.count < TRACKED_LEFT_MAX)
+			t->state.left = strings_with(t->arena, &t->state.left, f.key);
+		return 1;
+	}
+	if (!t->disk->put(t, f, present))
+		return 0;
+	if (!f.value)
+		remove_empty_folders(t, f.key, wanted);
+	return 1;
+}
+
+/* Returns 0 if the lists are equal. */
+static int change_files(struct tracked *t, struct labels wanted)
+{
+	const struct labels changes = list_changes(t->arena, t->present, wanted, ".");
+	struct labels done = { 0 };
+
+	if (!changes.count)
+		return 0;
+	keep_present(t, changes);
+	t->state.left.count = 0;
+	save_state(t, write_list(t, wanted));
+	for (const struct label *f = changes.items; f < changes.items + changes.count; f++) {
+		if (change_file(t, *f, wanted))
+			append_file(t->arena, &done, f->key, f->value);
+	}
+	t->present = apply_changes(t->arena, t->present, done);
+	return 1;
+}
+
+static struct labels find_wanted(const struct tracked *t)
+{
+	struct arena *a = t->arena;
+	struct labels wanted = t->present;
+	struct strings versions = t->folder->versions;
+	struct found_list {
+		struct labels files;
+		struct strings binds;
+	} *all = arena_array(a, t->state.lists.count, sizeof(*all));
+	uint32_t n = 0;
+
+	for (; n < t->state.lists.count && versions.count; n++) {
+		if (read_list(t, t->state.lists.items[n], &all[n].files))
+			all[n].binds = take_versions(a, all[n].files, &versions);
+	}
+	while (n-- > 0) {
+		for (uint32_t i = 0; i < all[n].binds.count; i++)
+			wanted = apply_changes(
+				a, wanted,
+				list_changes(a, wanted, all[n].files, all[n].binds.items[i]));
+	}
+	return wanted;
+}
+
+void tracked_fit(struct tracked *t)
+{
+	const struct strings *versions = &t->folder->versions;
+	uint32_t fitting = 0;
+
+	tracked_read(t);
+	while (fitting < versions->count &&
+	       strings_have(&t->state.versions, versions->items[fitting]))
+		fitting++;
+	if (fitting == versions->count || !read_present(t))
+		return;
+	const struct labels wanted = find_wanted(t);
+
+	if (t->folder->is_return)
+		put_list_first(t, write_list(t, wanted));
+	if (change_files(t, wanted) || t->state.pending || t->state.is_replaced)
+		save_state(t, NULL);
+}
+
+/* ---- a delivery ---- */
+
+struct list tracked_list(struct arena *a, const struct release_head *head,
+			 const struct list *ordered)
+{
+	const struct list both[] = { head->folders, *ordered };
+	struct tracked_folder *all = arena_array(a, both[0].count + both[1].count, sizeof(*all));
+	struct strings names = { 0 };
+
+	for (const struct list *l = both; l < both + 2; l++) {
+		for (uint32_t i = 0; i < l->count; i++) {
+			const struct tracked_folder *f = LIST_AT(l, struct tracked_folder, i);
+
+			if (!f->volume || strings_have(&names, f->volume))
+				continue;
+			all[names.count] = *f;
+			names = strings_with(a, &names, f->volume);
+		}
+	}
+	return (struct list){ all, names.count };
+}
+
+void tracked_open(struct tracked *t, int is_listed)
+{
+	t->is_listed = is_listed;
+	tracked_read(t);
+	if (!read_present(t) && is_listed) {
+		t->present = t->folder->last;
+		t->state.present = write_list(t, t->present);
+		put_list_first(t, t->state.present);
+	}
+	/* What leaves the release becomes data, unless an entry removes it. */
+	for (uint32_t i = 0; i < t->folder->last.count; i++) {
+		if (!find_digest(&t->folder->next, t->folder->last.items[i].key))
+			append_file(t->arena, &t->data, t->folder->last.items[i].key, "");
+	}
+}
+
+void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path)
+{
+	if (!t->state.present || e->root || !kept_is_within(e->path, PROJECTS_WRITTEN) ||
+	    !kept_is_within(e->name, tracked_path(t->arena, t->folder->volume)))
+		return;
+	const char *had = find_digest(&t->present, e->name);
+	const int is_repeated = e->next && slice_is(slice_of(e->last), e->next);
+
+	if (is_repeated && (!e->was_there || slice_is(slice_of(had), e->next)))
+		return;
+	append_file(t->arena, &t->changes, e->name, e->next);
+	if (!e->next)
+		append_file(t->arena, &t->data, e->name, NULL);
+	else if (!had && release_is_same(at_path, e->next))
+		append_file(t->arena, &t->data, e->name, "");
+	if (!e->from && (is_repeated || is_same_content(at_path, had))) {
+		e->last = had;
+		e->was_there = had != NULL;
+	}
+}
+
+void tracked_begin(struct tracked *t, const struct release_head *head)
+{
+	if (!t->is_listed && t->changes.count && head->folders.count) {
+		/* A wider or narrower bind has the files now, with a store of its own. */
+		t->disk->sweep(t, &(struct map){ 0 });
+		t->changes.count = 0;
+	}
+	if (!t->is_listed && !t->changes.count)
+		return;
+	keep_present(t, t->changes);
+	t->state.data = apply_changes(t->arena, t->state.data, t->data);
+	save_state(t, write_list(t, apply_changes(t->arena, t->present, t->changes)));
+}
+
+/* Saves the state without the lists that no kept version needs, and then removes their files. */
+static void forget_versions(struct tracked *t, struct strings kept)
+{
+	const struct strings lists = t->state.lists;
+	struct map needed = { 0 };
+	struct labels files;
+
+	t->state.lists = (struct strings){ 0 };
+	for (uint32_t i = 0; i < lists.count; i++) {
+		if (!read_list(t, lists.items[i], &files) ||
+		    (!take_versions(t->arena, files, &kept).count && i > 0))
+			continue;
+		t->state.lists = strings_with(t->arena, &t->state.lists, lists.items[i]);
+		map_set(&needed, slice_of(lists.items[i]), NULL);
+		for (uint32_t k = 0; k < files.count; k++)
+			map_set(&needed, slice_of(tracked_name(t->arena, files.items[k])), NULL);
+	}
+	save_state(t, NULL);
+	map_set(&needed, slice_of(t->state.present), NULL);
+	map_set(&needed, SLICE(STATE_FILE), NULL);
+	t->disk->sweep(t, &needed);
+	map_done(&needed);
+}
+
+void tracked_finish(struct tracked *t, const struct strings *kept)
+{
+	struct labels next = t->folder->next;
+
+	if (!t->is_listed && !t->changes.count)
+		return;
+	if (!t->is_listed) { /* an older `up` names only its changes */
+		if (!read_list(t, t->state.delivered, &next))
+			next = t->present;
+		next = apply_changes(t->arena, next, t->changes);
+	}
+	t->present = apply_changes(t->arena, t->present, t->changes);
+	keep_present(t, t->changes);
+	t->state.left.count = 0;
+	t->state.delivered = write_list(t, next);
+	put_list_first(t, t->state.delivered);
+	(void)change_files(t, next); /* the state is saved in any case */
+	forget_versions(t, *kept);
+}
