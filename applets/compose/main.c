@@ -1,6 +1,5 @@
 /* Gives `swarmbox compose` its edge, and reads the options before the command: -f means a file
  * there, and --follow after `logs`. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -19,6 +18,7 @@
 #include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
 #include "applets/compose/compose.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"
 #include "io/sock.h"
@@ -57,25 +57,6 @@ static int look_at_path(struct arena *a, const char *path, int follows, struct t
 		.size = S_ISREG(s.st_mode) ? (uint64_t)s.st_size : 0,
 		.mtime_s = s.st_mtime,
 	};
-	return 0;
-}
-
-static int list_folder_names(struct arena *a, const char *path, struct strings *names,
-			     struct errmsg *msg)
-{
-	DIR *dir = opendir(path);
-
-	*names = (struct strings){ NULL, 0 };
-	if (!dir)
-		return fail_with_errno(path, msg);
-	for (const struct dirent *d = readdir(dir); d; d = readdir(dir)) {
-		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
-			continue;
-		names->items = arena_grow(a, names->items, names->count, sizeof(char *));
-		names->items[names->count++] = arena_str(a, slice_of(d->d_name));
-	}
-	closedir(dir);
-	strings_sort(names);
 	return 0;
 }
 
@@ -376,7 +357,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.is_stand_in = strstr(program_invocation_short_name, "docker-compose") != NULL,
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
-		.list = list_folder_names,
+		.list = dir_list,
 		.resolve = resolve_path_links,
 		.make_folder = make_bind_folder,
 		.start = start_helper_program,

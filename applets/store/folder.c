@@ -1,13 +1,13 @@
 /* Implements folder.h. First the operating system's calls; the functions below them work with any
  * folder_ops. */
 #include "applets/store/folder.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "io/dir.h"
 
 enum { NEW_NAME_MAX = 64, READ_PIECE = 16 << 10 };
 
@@ -83,26 +83,13 @@ static int system_sync_names(void *context)
 
 static int system_each(void *context, int (*each)(void *arg, const char *name), void *arg)
 {
-	int fd = openat(folder_fd(context), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	struct dirent *entry;
+	struct dir d = dir_open_at(folder_fd(context), ".");
 	int err = 0;
 
-	if (!dir) {
-		if (fd >= 0)
-			close(fd);
+	while (err >= 0 && dir_next(&d))
+		err = each(arg, d.name);
+	if (dir_close(&d) < 0)
 		return -1;
-	}
-	errno = 0;
-	while (err >= 0 && (entry = readdir(dir)) != NULL) {
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			err = each(arg, entry->d_name);
-		if (err >= 0)
-			errno = 0;
-	}
-	if (err >= 0 && errno != 0)
-		err = -1;
-	closedir(dir);
 	return err < 0 ? err : 0;
 }
 

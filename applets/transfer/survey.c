@@ -3,7 +3,6 @@
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
  * not empty. */
 #include "applets/transfer/survey.h"
-#include <dirent.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "io/host_root.h"
 #include "model/kept.h"
 #include "model/problem.h"
@@ -115,22 +115,19 @@ static int look_at_copy(struct job_volumes *volumes, const char *name, struct se
 static struct list list_copies(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
-	DIR *folder = job->order.what->is_copied ? opendir(job->folder) : NULL;
 	struct session_stored *all = NULL;
 	uint32_t count = 0;
 
-	if (!folder)
+	if (!job->order.what->is_copied)
 		return (struct list){ 0 };
-	for (const char *name = measure_next_name(folder); name && count < VOLUMES_OF_NODE_MAX;
-	     name = measure_next_name(folder)) {
+	for (struct dir d = dir_open(job->folder); job_next_name(&d, job->folder);) {
 		struct session_stored copy;
 
-		if (!look_at_copy(volumes, name, &copy))
+		if (count == VOLUMES_OF_NODE_MAX || !look_at_copy(volumes, d.name, &copy))
 			continue;
 		all = arena_grow(&job->arena, all, count, sizeof(*all));
 		all[count++] = copy;
 	}
-	closedir(folder);
 	return (struct list){ all, count };
 }
 

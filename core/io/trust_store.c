@@ -1,9 +1,9 @@
 /* Implements trust_store.h. A place may exist and be empty, or be a link that leads nowhere. */
 #include "io/trust_store.h"
-#include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/host_root.h"
 
@@ -38,17 +38,12 @@ static void add_bundle_folders(struct web_trust *trust, struct slice folders)
 	while (folders.len) {
 		struct slice name = slice_cut(&folders, ':');
 		char path[PATH_MAX];
-		DIR *folder;
 
 		(void)snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(name));
-		folder = opendir(path);
-		if (!folder)
-			continue;
-		for (const struct dirent *e = readdir(folder); e; e = readdir(folder))
-			if (snprintf(path, sizeof(path), "%.*s/%s", SLICE_ARGS(name), e->d_name) <
+		for (struct dir d = dir_open(path); dir_next(&d);)
+			if (snprintf(path, sizeof(path), "%.*s/%s", SLICE_ARGS(name), d.name) <
 			    PATH_MAX)
 				(void)add_bundle(trust, path, NULL);
-		closedir(folder);
 	}
 }
 

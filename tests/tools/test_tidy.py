@@ -243,3 +243,8 @@ class Tidy(unittest.TestCase):
     def test_only_one_file_prints(self):
         for text in ("printf(s)", "fprintf(stderr, s)", "puts(s)", "fwrite(s, 1, 1, stdout)"):
             self.assert_refused("applets/daemon/x.c", function("x_run", f"\t{text};\n"), "output")
+
+    def test_only_one_file_reads_folders(self):
+        for text in ("opendir(s)", "fdopendir(1)", "next = readdir64", "nftw(s, f, 1, 0)",
+                     "scandir(s)", "glob(s)", "syscall(SYS_getdents64, 1)"):
+            self.assert_refused("applets/daemon/x.c", function("x_run", f"\t{text};\n"), "listing")

@@ -1,11 +1,12 @@
 /* Implements adverts.h. */
 #include "applets/daemon/host/adverts.h"
-#include <dirent.h>
+#include <errno.h>
 #include <net/if.h>
 #include <netinet/icmp6.h>
 #include <unistd.h>
 #include "applets/store/datadir.h"
 #include "docker/bridge.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "io/sock.h"
@@ -55,30 +56,27 @@ static void solicit_routers(const char *interface)
 void adverts_keep(const char *settings, const char *data_dir)
 {
 	struct errmsg msg = { "" };
-	const struct dirent *e;
 	struct buf names;
 	struct arena a;
-	DIR *all = NULL;
+	struct dir all = { .error = ENOENT };
 
 	arena_init(&a);
 	buf_init(&names, NAMES_BYTES_MAX);
 	if (has_setting(arena_printf(&a, IPV6_SETTING, settings, "all", "forwarding"), "0"))
-		all = opendir(arena_printf(&a, "%s/ipv6/conf", settings));
-	for (e = all ? readdir(all) : NULL; e; e = readdir(all)) {
-		const char *path = arena_printf(&a, IPV6_SETTING, settings, e->d_name, "accept_ra");
-		const struct slice name = slice_of(e->d_name);
+		all = dir_open(arena_printf(&a, "%s/ipv6/conf", settings));
+	while (dir_next(&all)) {
+		const char *path = arena_printf(&a, IPV6_SETTING, settings, all.name, "accept_ra");
+		const struct slice name = slice_of(all.name);
 
 		/* Containers must not become the host's router. */
 		if (slice_is(name, "default") || slice_is(name, "all") ||
 		    slice_has_prefix(name, BRIDGE_INTERFACE_PREFIX))
 			continue;
 		if (raise_accept_ra(path) || has_setting(path, "2"))
-			buf_printf(&names, "%s\n", e->d_name);
+			buf_printf(&names, "%s\n", all.name);
 	}
-	if (all)
-		closedir(all);
-	if (all && file_write(arena_printf(&a, ADVERTS_FILE, data_dir), buf_slice(&names), 0600,
-			      FILE_DURABLE, &msg) < 0)
+	if (!all.error && file_write(arena_printf(&a, ADVERTS_FILE, data_dir), buf_slice(&names),
+				     0600, FILE_DURABLE, &msg) < 0)
 		log_printf(LOG_ERROR, "%s; after a boot, the host may lack its IPv6 default route",
 			   msg.text);
 	buf_done(&names);

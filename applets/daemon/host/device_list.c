@@ -1,10 +1,10 @@
 /* Implements device_list.h. It runs every few seconds, so it reads only folders, and opens no
  * device. Folders are read level by level: a list that is full lacks the deepest paths. */
 #include "applets/daemon/host/device_list.h"
-#include <dirent.h>
 #include <string.h>
 
 #include "codec/yaml.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "model/devices.h"
 
@@ -38,17 +38,13 @@ static void add_device_name(struct device_list *l, const char *name)
 static int visit_entries(struct device_list *l, const char *folder,
 			 void (*visit)(struct device_list *l, const char *path, int is_folder))
 {
-	DIR *dir = opendir(arena_printf(l->arena, "%s%s", l->root, folder));
+	struct dir d = dir_open(arena_printf(l->arena, "%s%s", l->root, folder));
 
-	if (!dir)
-		return 0;
-	for (const struct dirent *e = readdir(dir); e && !l->is_incomplete; e = readdir(dir)) {
-		if (e->d_name[0] != '.')
-			visit(l, arena_printf(l->arena, "%s/%s", folder, e->d_name),
-			      e->d_type == DT_DIR);
+	while (!l->is_incomplete && dir_next(&d)) {
+		if (d.name[0] != '.')
+			visit(l, arena_printf(l->arena, "%s/%s", folder, d.name), d.is_folder);
 	}
-	closedir(dir);
-	return 1;
+	return dir_close(&d) == 0;
 }
 
 /* Returns the empty slice if the file cannot be read. */

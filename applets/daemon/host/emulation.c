@@ -1,8 +1,8 @@
 /* Implements emulation.h. */
 #include "applets/daemon/host/emulation.h"
-#include <dirent.h>
 #include <stdio.h>
 #include "docker/processor.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/host_root.h"
 
@@ -29,12 +29,10 @@ uint32_t emulation_read(void)
 	buf_init(&text, BINFMT_ENTRY_MAX);
 	const struct slice status = read_binfmt_entry("status", &text);
 	uint32_t set = !status.len && host_root_is_apart() ? UINT32_MAX : 0;
-	DIR *names = slice_has_prefix(status, "enabled") ? opendir(path) : NULL;
 
-	if (names) {
-		for (const struct dirent *e = readdir(names); e; e = readdir(names))
-			set |= processor_emulated(read_binfmt_entry(e->d_name, &text));
-		closedir(names);
+	if (slice_has_prefix(status, "enabled")) {
+		for (struct dir d = dir_open(path); dir_next(&d);)
+			set |= processor_emulated(read_binfmt_entry(d.name, &text));
 	}
 	buf_done(&text);
 	return set;

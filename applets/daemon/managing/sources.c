@@ -1,7 +1,6 @@
 /* Implements sources.h. The engine resolves a link at each start, so only the kernel's list of a
  * process's mounts tells what a running task reads. */
 #include "applets/daemon/managing/sources.h"
-#include <dirent.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "applets/manager/manager.h"
 #include "base/mem.h"
 #include "codec/base64.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/host_root.h"
 #include "io/log.h"
@@ -58,16 +58,12 @@ static int has_sent_content(const struct watched *w, const char *path, uint32_t 
 
 static uint32_t count_source_names(const char *path)
 {
-	DIR *dir = opendir(path);
+	struct dir d = dir_open(path);
 	uint32_t n = 0;
 
-	if (!dir)
-		return 0;
-	for (const struct dirent *d = readdir(dir); d && n < SENT_ENTRIES_MAX; d = readdir(dir))
-		n += strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0 &&
-		     strcmp(d->d_name, ".git") != 0;
-	closedir(dir);
-	return n;
+	while (n < SENT_ENTRIES_MAX && dir_next(&d))
+		n += strcmp(d.name, ".git") != 0;
+	return dir_close(&d) < 0 ? 0 : n;
 }
 
 static const struct sent_entry *find_sent_entry(const struct list *all, enum sent_kind kind,

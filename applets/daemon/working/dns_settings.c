@@ -64,6 +64,7 @@ static int podman_limits_logs(void)
 
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
 		(void)snprintf(path, sizeof(path), "%s%s", host_root_path(), patterns[i]);
+		/* tidy: listing: the C library expands the pattern */
 		(void)glob(path, i ? GLOB_APPEND : 0, NULL, &files);
 	}
 	for (size_t i = 0; i < files.gl_pathc; i++) {

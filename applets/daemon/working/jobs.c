@@ -1,6 +1,5 @@
 /* Runs each transfer in a process of its own (applets/transfer/launch.h), so that neither disks
  * nor encryption delay the loop. See working.h. */
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -18,6 +17,7 @@
 #include "applets/transfer/launch.h"
 #include "applets/transfer/restore/restore.h"
 #include "base/mem.h"
+#include "io/dir.h"
 #include "io/log.h"
 #include "io/spawn.h"
 
@@ -235,18 +235,14 @@ void jobs_asked(struct jobs *j, struct channel *c, struct slice request)
 static int visit_folder(const struct jobs *j, const char *folder, const char *prefix,
 			int (*visit)(const struct jobs *j, const char *path))
 {
-	DIR *names = opendir(folder);
 	char path[JOB_PATH_MAX];
 	int found = 0;
 
-	if (!names)
-		return 0;
-	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
-		snprintf(path, sizeof(path), "%s/%s", folder, e->d_name);
-		if (*e->d_name != '.' && slice_has_prefix(slice_of(e->d_name), prefix))
+	for (struct dir d = dir_open(folder); dir_next(&d);) {
+		snprintf(path, sizeof(path), "%s/%s", folder, d.name);
+		if (*d.name != '.' && slice_has_prefix(slice_of(d.name), prefix))
 			found |= visit(j, path);
 	}
-	closedir(names);
 	return found;
 }
 

@@ -1,7 +1,6 @@
 /* Implements task_files.h. File names consist of a task's id and a number, never of text that a
  * client chose; but see task_tree.h. */
 #include "applets/daemon/working/task_files.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -18,6 +17,7 @@
 #include "applets/daemon/working/task_tree.h"
 #include "base/mem.h"
 #include "applets/routes/keyring.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/log.h"
@@ -49,17 +49,11 @@ static int need_memory(const char *folder, struct errmsg *msg)
 
 static void remove_folder(const char *folder)
 {
-	DIR *dir = opendir(folder);
-	char path[PATH_MAX_LEN + 64];
-
 	task_tree_remove(folder);
-	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
-		snprintf(path, sizeof(path), "%s/%.32s", folder, d->d_name);
-		if (d->d_name[0] != '.')
-			(void)unlink(path);
+	for (struct dir d = dir_open(folder); dir_next(&d);) {
+		if (d.name[0] != '.')
+			(void)unlinkat(d.fd, d.name, 0);
 	}
-	if (dir)
-		closedir(dir);
 	(void)rmdir(folder);	/* fails if it contains files that are not ours */
 }
 
@@ -274,32 +268,24 @@ void task_files_remove_shared(const char *netmap)
 void task_files_list(const char *run_dir, struct buf *ids)
 {
 	char all[PATH_MAX_LEN];
-	DIR *dir;
 
 	snprintf(all, sizeof(all), "%s/tasks", run_dir);
-	dir = opendir(all);
-	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
-		if (d->d_name[0] != '.')
-			buf_printf(ids, "%s\n", d->d_name);
+	for (struct dir d = dir_open(all); dir_next(&d);) {
+		if (d.name[0] != '.')
+			buf_printf(ids, "%s\n", d.name);
 	}
-	if (dir)
-		closedir(dir);
 }
 
 void task_files_remove_all(const char *run_dir)
 {
 	char all[PATH_MAX_LEN], folder[PATH_MAX_LEN + 80];
-	DIR *dir;
 
 	snprintf(all, sizeof(all), "%s/tasks", run_dir);
-	dir = opendir(all);
-	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
-		snprintf(folder, sizeof(folder), "%s/%.64s", all, d->d_name);
-		if (d->d_name[0] != '.')
+	for (struct dir d = dir_open(all); dir_next(&d);) {
+		snprintf(folder, sizeof(folder), "%s/%.64s", all, d.name);
+		if (d.name[0] != '.')
 			remove_folder(folder);
 	}
-	if (dir)
-		closedir(dir);
 	(void)task_files_keyring(run_dir, SLICE(""), NULL);	/* only removes */
 	(void)umount2(all, MNT_DETACH);		/* nothing is mounted if /run is in memory */
 	(void)rmdir(all);

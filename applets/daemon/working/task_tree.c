@@ -1,16 +1,14 @@
 /* Implements task_tree.h. The tree has only folders and files, so no path leads through a link. */
 #include "applets/daemon/working/task_tree.h"
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "io/dir.h"
 #include "io/file.h"
 #include "model/sent.h"
-
-enum { TREE_DEPTH_MAX = FILE_PATH_MAX / 2 };
 
 /* Returns 0, or -1 with errno. */
 static int make_tree_entry(struct arena *a, const char *folder, const char *path,
@@ -56,20 +54,10 @@ int task_tree_build(const char *folder, const struct effect_task_files *x,
 	return err;
 }
 
-static int remove_sent_entry(const char *path, const struct stat *s, int type, struct FTW *at)
-{
-	(void)s;
-	(void)type;
-	(void)at;
-	(void)remove(path); /* the others must go, too */
-	return 0;
-}
-
 void task_tree_remove(const char *folder)
 {
 	char path[FILE_PATH_MAX];
 
 	if (snprintf(path, sizeof(path), "%s/" SENT_TREE, folder) < (int)sizeof(path))
-		(void)nftw(path, remove_sent_entry, TREE_DEPTH_MAX,
-			   FTW_DEPTH | FTW_PHYS | FTW_MOUNT); /* most tasks have none */
+		(void)dir_remove(path); /* most tasks have none */
 }

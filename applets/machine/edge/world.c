@@ -1,8 +1,6 @@
 /* Implements the functions of struct world that do not start processes, see world.h. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,11 +10,10 @@
 #include "applets/machine/edge/edge.h"
 #include "io/api_client.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "io/entropy.h"
 #include "io/file.h"
 #include "io/output.h"
-
-enum { REMOVE_TRIES = 3, TREE_DEPTH = 16 };
 
 static struct edge *edge_of(struct world *w)
 {
@@ -109,39 +106,14 @@ static int write_world_file(struct world *w, const char *path, struct slice cont
 static int list_folder(struct world *w, const char *path, struct arena *a, struct strings *names,
 		       struct errmsg *msg)
 {
-	struct dirent *entry;
-	DIR *folder = opendir(path);
-
 	(void)w;
-	if (!folder)
-		return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
-	*names = (struct strings){ NULL, 0 };
-	while ((entry = readdir(folder)) != NULL) {
-		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-			continue;
-		names->items = arena_grow(a, names->items, names->count, sizeof(*names->items));
-		names->items[names->count++] = arena_str(a, slice_of(entry->d_name));
-	}
-	closedir(folder);
-	return 0;
-}
-
-static int remove_tree_entry(const char *path, const struct stat *s, int kind, struct FTW *place)
-{
-	(void)s;
-	(void)kind;
-	(void)place;
-	return remove(path) < 0 && errno != ENOENT;
+	return dir_list(a, path, names, msg);
 }
 
 static int remove_tree(struct world *w, const char *path, struct errmsg *msg)
 {
 	(void)w;
-	/* A file that disappears meanwhile, like QEMU's pid file, ends the walk. */
-	for (int i = 0; i < REMOVE_TRIES; i++)
-		if (nftw(path, remove_tree_entry, TREE_DEPTH, FTW_DEPTH | FTW_PHYS) == 0)
-			return 0;
-	return errno == ENOENT ? 0 :
+	return dir_remove(path) == 0 ? 0 :
 		errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
 }
 

@@ -1,7 +1,6 @@
 /* Implements backup_save of backup_job.h. Each part is whole on this host's disk before restic
  * starts: restic would save a pipe that breaks as if it had ended. */
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -21,12 +20,12 @@
 #include "docker/own_tags.h"
 #include "docker/reference.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "io/spawn.h"
 #include "model/kept.h"
 #include "model/origin.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
-enum { WALK_FDS_MAX = 64 };
 
 /* ---- volumes ---- */
 
@@ -156,10 +155,10 @@ static const char *plan_saved_volume(struct capture *capture, struct transfer *x
 	return own_mount_path(job, arena_printf(&job->arena, "%s/tree", shadow));
 }
 
-static int stop_at_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int stop_at_file(void *context, const struct dir_entry *e)
 {
-	(void)path, (void)st, (void)at;
-	return kind != FTW_D;
+	(void)context;
+	return e->error || !S_ISDIR(e->st.st_mode);
 }
 
 /* Returns the saved volumes that have nothing but folders, such as the mount point of another. */
@@ -178,7 +177,7 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 					   arena_printf(a, "%s/tree", shadows[n++]) :
 					   find_saved_root(capture->volumes, x, part);
 
-		if (root && nftw(root, stop_at_file, WALK_FDS_MAX, FTW_PHYS) == 0)
+		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
 	}
 	return empty;

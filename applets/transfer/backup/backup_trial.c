@@ -2,7 +2,6 @@
  *
  * Easy to get wrong: a task may change a folder while root copies it. So each name is opened below
  * its open folder, and no link is followed. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include "applets/transfer/job/job.h"
 #include "applets/transfer/job/own_mount.h"
 #include "docker/logmux.h"
+#include "io/dir.h"
 #include "io/file.h"
 
 enum {
@@ -26,14 +26,13 @@ enum {
 struct copier {
 	struct job *job;
 	const char *source; /* for messages */
+	const char *to;
+	int with_content;
 	int is_dry; /* it only counts */
 	int has_socket;
 	uint64_t bytes;
 	uint32_t depth;
-	struct {
-		DIR *from;
-		int to_fd;
-	} folders[COPY_DEPTH_MAX];
+	int to_fds[COPY_DEPTH_MAX]; /* the copies of the folders that the walk is in */
 };
 
 const char *backup_trial_folder(struct job *job, const struct transfer *x)
@@ -82,59 +81,47 @@ static int create_copy(struct copier *c, int in, const struct stat *st, int to_f
 	return out;
 }
 
-/* Copies a file or link, or enters a folder. A socket, pipe or device leads to something live, so
- * it is left out. path_fd: of O_PATH. */
-static void copy_entry(struct copier *c, int path_fd, int to_fd, const char *name)
+static void close_copies(struct copier *c, uint32_t depth)
+{
+	while (c->depth > depth)
+		close(c->to_fds[--c->depth]);
+}
+
+static void copy_entry(struct copier *c, const struct dir_entry *e)
 {
 	char again[32];
-	struct stat st;
 
-	job_check(fstat(path_fd, &st), c->source);
-	c->bytes += (uint64_t)st.st_size + COPY_ENTRY_BYTES;
-	if (c->bytes > COPY_BYTES_MAX || c->depth == COPY_DEPTH_MAX)
-		job_fail(ERR_LIMIT, "%s is too large to copy for a trial", c->source);
-	c->has_socket |= S_ISSOCK(st.st_mode);
-	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode) && !S_ISLNK(st.st_mode))
-		return;
-	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", path_fd); /* it fits */
+	close_copies(c, e->depth);
+	(void)snprintf(again, sizeof(again), "/proc/self/fd/%d", e->fd); /* it fits */
 	const int in =
-		job_check(S_ISLNK(st.st_mode) ? dup(path_fd) : open(again, O_RDONLY), c->source);
-	const int out = c->is_dry ? -1 : create_copy(c, in, &st, to_fd, name);
+		job_check(S_ISREG(e->st.st_mode) ? open(again, O_RDONLY) : dup(e->fd), c->source);
+	const int out = e->depth ? create_copy(c, in, &e->st, c->to_fds[e->depth - 1], e->name) :
+				   create_copy(c, in, &e->st, AT_FDCWD, c->to);
 
-	if (S_ISDIR(st.st_mode)) {
-		c->folders[c->depth].to_fd = out;
-		c->folders[c->depth].from = fdopendir(in);
-		job_check(c->folders[c->depth++].from ? 0 : -1, c->source);
-		return;
-	}
 	close(in);
-	if (out >= 0)
+	if (S_ISDIR(e->st.st_mode))
+		c->to_fds[c->depth++] = out;
+	else if (out >= 0)
 		close(out);
 }
 
-static void copy_tree(struct copier *c, int top_fd, const char *to, int with_content)
+/* A socket, pipe or device leads to something live, so it is left out. */
+static int visit_original(void *context, const struct dir_entry *e)
 {
-	copy_entry(c, top_fd, AT_FDCWD, to);
-	while (c->depth) {
-		DIR *from = c->folders[c->depth - 1].from;
-		const int to_fd = c->folders[c->depth - 1].to_fd;
-		const struct dirent *e = with_content ? readdir(from) : NULL;
+	struct copier *c = context;
+	const mode_t mode = e->st.st_mode;
 
-		if (!e) {
-			closedir(from);
-			if (to_fd >= 0)
-				close(to_fd);
-			c->depth--;
-		} else if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0) {
-			const int fd = openat(job_check(dirfd(from), c->source), e->d_name,
-					      O_PATH | O_NOFOLLOW);
-
-			if (fd < 0 && errno == ENOENT)
-				continue;
-			copy_entry(c, job_check(fd, c->source), to_fd, e->d_name);
-			close(fd);
-		}
-	}
+	if (e->error == ENOENT && e->depth)
+		return 0;
+	job_check_entry(e);
+	c->bytes += (uint64_t)e->st.st_size + COPY_ENTRY_BYTES;
+	if (c->bytes > COPY_BYTES_MAX || e->depth == COPY_DEPTH_MAX)
+		job_fail(ERR_LIMIT, "%s is too large to copy for a trial", c->source);
+	c->has_socket |= S_ISSOCK(mode);
+	if (!c->is_dry && (S_ISREG(mode) || S_ISDIR(mode) || S_ISLNK(mode)))
+		copy_entry(c, e);
+	close(e->fd);
+	return !c->with_content;
 }
 
 struct restic_report backup_trial_copy(struct job *job, const struct transfer *x)
@@ -144,15 +131,16 @@ struct restic_report backup_trial_copy(struct job *job, const struct transfer *x
 	struct stat st;
 
 	job_refuse_unseen(job_check_path(job, part->name));
-	const int fd = job_check(open(part->name, O_PATH), part->name);
-
-	job_check(fstat(fd, &st), part->name);
+	job_check(stat(part->name, &st), part->name);
 	if (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode))
 		job_fail(ERR_UNSUPPORTED, "%s is neither a file nor a folder", part->name);
-	struct copier counted = { job, part->name, .is_dry = 1 };
+	struct copier counted = { job, part->name, to, part->is_live, .is_dry = 1 };
+	struct copier c = { job, part->name, to, part->is_live, .is_dry = 0 };
 
-	copy_tree(&counted, fd, to, part->is_live);
-	copy_tree(&(struct copier){ job, part->name, .is_dry = 0 }, fd, to, part->is_live);
+	/* An error ends the job. */
+	(void)dir_walk(part->name, DIR_FOLLOW_TOP | DIR_PINNED, visit_original, &counted);
+	(void)dir_walk(part->name, DIR_FOLLOW_TOP | DIR_PINNED, visit_original, &c);
+	close_copies(&c, 0);
 	return (struct restic_report){ .path = own_mount_path(job, to),
 				       .err = counted.has_socket ? "a socket cannot be copied" :
 								   NULL,

@@ -1,6 +1,5 @@
 /* Implements shadow.h. */
 #include "applets/transfer/backup/shadow.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -10,6 +9,7 @@
 #include "applets/transfer/format/outline.h"
 #include "applets/transfer/restore/mirror.h"
 #include "base/bytes.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "model/volume.h"
 
@@ -50,19 +50,18 @@ static void open_volume_shadow(struct job *job, struct shadow *c, const char *fo
 
 static void sweep_shadow_pool(const struct shadow *c, const struct outline *all, uint32_t volume)
 {
-	DIR *names = fdopendir(c->pool);
+	struct dir d = dir_open_at(c->pool, ".");
 	struct manifest_entry e;
 	uint64_t inode;
 
-	if (!names)
-		job_fail(ERR_IO, "%s cannot be listed", c->folder);
-	for (const struct dirent *d = readdir(names); d; d = readdir(names)) {
-		if (slice_to_u64(slice_of(d->d_name), UINT64_MAX, &inode) == 0 &&
+	while (dir_next(&d)) {
+		if (slice_to_u64(slice_of(d.name), UINT64_MAX, &inode) == 0 &&
 		    (outline_find(all, volume, inode, &e) == LOOKUP_NONE ||
 		     !S_ISREG(e.numbers[ENTRY_MODE])))
-			job_check(unlinkat(c->pool, d->d_name, 0), c->folder);
+			job_check(unlinkat(c->pool, d.name, 0), c->folder);
 	}
-	closedir(names);
+	job_check(dir_close(&d), c->folder);
+	close(c->pool);
 }
 
 static void finish_volume_shadow(struct blocks *blocks, struct shadow *c, const struct outline *all,

@@ -4,7 +4,6 @@
  * manifest is replaced last. So the folder has a whole copy at every moment. Implements blocks.h.
  */
 #include "applets/transfer/blocks/blocks.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -17,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/mem_spill.h"
 #include "io/clock.h"
+#include "io/dir.h"
 
 enum {
 	SYNC_MS = 5000,		/* a broken transfer loses the blocks of so long */
@@ -110,20 +110,19 @@ static size_t *loose_flags(struct blocks *blocks, const char *hash)
 /* Removes the files that are unfinished, or of an unknown format. */
 static void list_stored_blocks(struct blocks *blocks)
 {
-	DIR *folder = opendir(".");
+	struct dir d = dir_open(".");
 	char hash[SHA256_LEN];
 
-	job_check(folder ? 0 : -1, blocks->job->folder);
 	ledger_done(&blocks->loose);
-	for (const struct dirent *e = readdir(folder); e; e = readdir(folder)) {
-		if (strlen(e->d_name) < 2 * SHA256_LEN || packs_is_name(e->d_name))
+	while (dir_next(&d)) {
+		if (strlen(d.name) < 2 * SHA256_LEN || packs_is_name(d.name))
 			continue;
-		if (parse_block_name(e->d_name, hash))
+		if (parse_block_name(d.name, hash))
 			*loose_flags(blocks, hash) = BLOCK_STORED;
 		else
-			(void)unlink(e->d_name);
+			(void)unlink(d.name);
 	}
-	closedir(folder);
+	job_check(dir_close(&d), blocks->job->folder);
 	packs_open(&blocks->packs, blocks->folder_fd);
 }
 

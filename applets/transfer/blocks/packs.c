@@ -1,7 +1,6 @@
 /* Implements packs.h. Easy to get wrong: after a crash in a rewrite, two packs have one block.
  * Only the first that was read counts, so a sweep removes the other. */
 #include "applets/transfer/blocks/packs.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/mem_spill.h"
+#include "io/dir.h"
 #include "io/entropy.h"
 
 #define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
@@ -121,11 +121,9 @@ int packs_is_name(const char *name)
 
 void packs_open(struct packs *packs, int folder_fd)
 {
-	DIR *names = opendir(".");
+	struct dir d = dir_open(".");
 	char *tail;
 
-	if (!names)
-		job_fail(ERR_IO, "%s cannot be listed", packs->job->folder);
 	if (packs->reading)
 		close(packs->reading_fd);
 	if (packs->table.len)
@@ -140,12 +138,12 @@ void packs_open(struct packs *packs, int folder_fd)
 	buf_init(&packs->blocks, INDEX_MAX);
 	buf_init(&packs->table, PACK_TAIL_MAX);
 	tail = mem_new(PACK_TAIL_MAX);
-	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
-		if (packs_is_name(e->d_name))
-			read_pack_table(packs, e->d_name, tail);
+	while (dir_next(&d)) {
+		if (packs_is_name(d.name))
+			read_pack_table(packs, d.name, tail);
 	}
 	mem_free(tail);
-	closedir(names);
+	job_check(dir_close(&d), packs->job->folder);
 }
 
 unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags)

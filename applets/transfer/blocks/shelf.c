@@ -2,13 +2,13 @@
  *
  * Easy to get wrong: one copy may have several volumes, which share its blocks. */
 #include "applets/transfer/blocks/shelf.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
 #include "applets/transfer/blocks/blocks.h"
 #include "applets/transfer/job/measure.h"
 #include "base/bytes.h"
+#include "io/dir.h"
 
 enum { WEIGHT_BYTES = 4096 };
 
@@ -51,19 +51,17 @@ static void list_shelved_volumes(struct job *job, struct shelved *s, struct slic
 }
 
 /* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
-static int next_shelved(struct job *job, DIR *folders, struct shelved *s)
+static int next_shelved(struct job *job, struct dir *folders, struct shelved *s)
 {
 	struct arena *a = &job->arena;
-	const struct dirent *e;
 
 	stored_done(&s->file);
-	do
-		e = readdir(folders);
-	while (e && *e->d_name == '.');
-	if (!e)
-		return 0;
-	s->slot = e->d_name;
-	s->path = arena_printf(a, "%s/%s", job->folder, e->d_name);
+	do {
+		if (!job_next_name(folders, job->folder))
+			return 0;
+	} while (*folders->name == '.');
+	s->slot = folders->name;
+	s->path = arena_printf(a, "%s/%s", job->folder, folders->name);
 	s->file = stored_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
 	if (!s->file.digest)
 		s->file = stored_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
@@ -73,12 +71,10 @@ static int next_shelved(struct job *job, DIR *folders, struct shelved *s)
 
 void shelf_measure(struct job *job, struct list *sizes)
 {
-	DIR *folders = opendir(job->folder);
+	struct dir folders = dir_open(job->folder);
 	struct shelved s = { 0 };
 
-	if (!folders)
-		return;
-	while (next_shelved(job, folders, &s)) {
+	while (next_shelved(job, &folders, &s)) {
 		const uint64_t bytes = s.count ? measure_bytes(job, s.path) : 0;
 
 		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
@@ -86,7 +82,6 @@ void shelf_measure(struct job *job, struct list *sizes)
 				    bytes / s.weight * v->weight +
 					    bytes % s.weight * v->weight / s.weight);
 	}
-	closedir(folders);
 }
 
 static int has_shelved_volume(const struct shelved *s, const char *name)
@@ -113,16 +108,13 @@ static void remove_shelved(const char *path)
 void shelf_free(struct job *job, const char *name)
 {
 	const struct transfer *x = job->order.what;
-	DIR *folders = opendir(job->folder);
+	struct dir folders = dir_open(job->folder);
 	struct shelved s = { 0 };
 
-	if (!folders)
-		return;
-	while (next_shelved(job, folders, &s)) {
+	while (next_shelved(job, &folders, &s)) {
 		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
 		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
 		    bytes_get_u64(s.file.manifest.data) <= x->generation)
 			remove_shelved(s.path);
 	}
-	closedir(folders);
 }

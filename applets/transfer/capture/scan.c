@@ -1,6 +1,5 @@
 /* Implements scan.h. A name that has changed is opened only once, as source.h demands. */
 #include "applets/transfer/capture/scan.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -14,6 +13,7 @@
 #include "applets/transfer/job/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "io/dir.h"
 #include "model/tracked.h"
 
 enum {
@@ -25,8 +25,8 @@ enum {
 /* A folder that the pass is in. */
 struct level {
 	int fd;
-	DIR *names; /* NULL: the folder is unchanged, so the base has its names */
-	uint32_t next, end; /* those entries of the base */
+	struct dir names; /* zeroed: the folder is unchanged, so the base has its names */
+	uint32_t next, end; /* those entries of the base; else 0 */
 	int has_moved; /* they have another depth there */
 	size_t path_length;
 	dev_t device;
@@ -180,19 +180,17 @@ static void enter_folder(struct walk *w, int fd, dev_t device, const char *name,
 			outline_entry(w->scan->base, known).numbers[ENTRY_DEPTH] + 1 != w->depth;
 		return;
 	}
-	l->fd = job_check(openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), name);
+	l->names = dir_open_at(fd, ".");
+	l->fd = job_check(l->names.fd, name);
 	close(fd);
-	l->names = fdopendir(l->fd);
-	job_check(l->names ? 0 : -1, name);
 }
 
-static void leave_folder(struct walk *w)
+static void leave_folder(struct walk *w, const char *root)
 {
-	const struct level *l = &w->levels[--w->depth];
+	struct level *l = &w->levels[--w->depth];
 
-	if (l->names)
-		closedir(l->names);
-	else
+	job_check(dir_close(&l->names), root);
+	if (l->end) /* else the listing has owned the descriptor */
 		close(l->fd);
 	if (!w->depth)
 		ledger_done(&w->firsts);
@@ -308,22 +306,19 @@ static void step_by_base(struct walk *w, struct level *l)
 	visit_name(w, name, &old);
 }
 
-static void step_by_listing(struct walk *w, const struct dirent *found)
+static void step_by_listing(struct walk *w, const struct dir *found)
 {
-	uint64_t inode = manifest_inode(w->device, w->levels[w->depth - 1].device, found->d_ino);
+	uint64_t inode = manifest_inode(w->device, w->levels[w->depth - 1].device, found->inode);
 	struct manifest_entry old;
-	uint32_t known;
+	uint32_t known = outline_find(w->scan->base, w->volume, inode, &old);
 
-	if (strcmp(found->d_name, ".") == 0 || strcmp(found->d_name, "..") == 0)
-		return;
-	known = outline_find(w->scan->base, w->volume, inode, &old);
 	if (known == LOOKUP_NONE)
-		visit_name(w, found->d_name, NULL);
+		visit_name(w, found->name, NULL);
 	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
-		 slice_is(old.name, found->d_name))
+		 slice_is(old.name, found->name))
 		assume_tree(w, known);
 	else
-		visit_name(w, found->d_name, &old);
+		visit_name(w, found->name, &old);
 }
 
 static void capture_tree(struct walk *w, const char *name, const char *root)
@@ -337,17 +332,13 @@ static void capture_tree(struct walk *w, const char *name, const char *root)
 			      TRACKED_IN_COPY);
 	while (w->depth) {
 		struct level *l = &w->levels[w->depth - 1];
-		const struct dirent *found;
 
-		errno = 0;
-		found = l->names ? readdir(l->names) : NULL;
-		job_check(found ? 0 : -errno, root);
-		if (found)
-			step_by_listing(w, found);
+		if (!l->end && dir_next(&l->names))
+			step_by_listing(w, &l->names);
 		else if (l->next < l->end)
 			step_by_base(w, l);
 		else
-			leave_folder(w);
+			leave_folder(w, root);
 	}
 }
 

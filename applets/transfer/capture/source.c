@@ -1,6 +1,5 @@
 /* Implements source.h, and capture_keeps of capture.h. */
 #include "applets/transfer/capture/source.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,6 +11,7 @@
 #include "applets/transfer/capture/capture.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "model/tracked.h"
 
 /* Two changes within this time may have the same ctime. */
@@ -191,70 +191,50 @@ struct slice source_next(struct source_reader *r)
 
 /* ---- the walk ---- */
 
-struct source_folder {
-	DIR *names;
-	int fd;
-	size_t path_length;
-	int is_in_memory;
+struct source_visitor {
+	const char *volume;
+	size_t root_length;
+	void (*visit)(void *context, const struct source_file *f);
+	void *context;
+	struct source_file file;
+	int is_in_memory[MANIFEST_DEPTH_MAX + 1]; /* of the entries at each depth */
 };
 
-static void open_source_folder(struct source_folder *d, const struct source_file *f)
+static int visit_source(void *context, const struct dir_entry *e)
 {
-	if (f->depth == MANIFEST_DEPTH_MAX)
-		job_fail(ERR_LIMIT, "%s: the folders are too deep", f->name);
-	d->fd = job_check(openat(f->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), f->name);
-	d->names = fdopendir(d->fd);
-	if (!d->names)
-		job_fail(ERR_IO, "%s cannot be listed", f->name);
-	d->path_length = f->depth ? d[-1].path_length + 1 + strlen(f->name) : 0;
-	d->is_in_memory = source_is_in_memory(d->fd);
-}
+	struct source_visitor *v = context;
+	struct source_file *f = &v->file;
 
-/* Returns 0 at the folder's end. */
-static int open_next_source(const struct source_folder *d, struct source_file *f)
-{
-	for (;;) {
-		errno = 0;
-		const struct dirent *e = readdir(d->names);
-
-		job_check(e ? 0 : -errno, "readdir");
-		if (!e)
-			return 0;
-		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
-			continue;
-		if (d->path_length + 1 + strlen(e->d_name) > SOURCE_PATH_MAX)
-			job_fail(ERR_LIMIT, "a path is too long");
-		f->fd = openat(d->fd, e->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-		if (f->fd < 0 && errno == ENOENT)
-			continue;
-		if (f->fd < 0 || fstat(f->fd, &f->st) < 0)
-			job_fail(ERR_IO, "%s: %s", e->d_name, strerror(errno));
-		(void)snprintf(f->name, sizeof(f->name), "%s", e->d_name);
-		f->is_in_memory = d->is_in_memory;
-		if (manifest_keeps(f->st.st_mode))
-			return 1;
-		close(f->fd);
+	if (e->error == ENOENT && e->depth)
+		return 0;
+	job_check_entry(e);
+	if (strlen(e->path + v->root_length) > SOURCE_PATH_MAX)
+		job_fail(ERR_LIMIT, "a path is too long");
+	if (S_ISDIR(e->st.st_mode)) {
+		if (e->depth == MANIFEST_DEPTH_MAX)
+			job_fail(ERR_LIMIT, "%s: the folders are too deep", e->name);
+		v->is_in_memory[e->depth + 1] = source_is_in_memory(e->fd);
+	} else if (!e->depth) {
+		job_fail(ERR_IO, "%s: %s", e->path, strerror(ENOTDIR));
 	}
+	if (!e->depth)
+		f->volume_device = e->st.st_dev;
+	f->fd = e->fd;
+	f->st = e->st;
+	f->depth = e->depth;
+	f->is_in_memory = v->is_in_memory[e->depth];
+	(void)snprintf(f->name, sizeof(f->name), "%s", e->depth ? e->name : v->volume);
+	if (manifest_keeps(f->st.st_mode))
+		v->visit(v->context, f);
+	else
+		close(f->fd);
+	return 0;
 }
 
 void source_walk(const char *volume, const char *root,
 		 void (*visit)(void *context, const struct source_file *f), void *context)
 {
-	struct source_folder folders[MANIFEST_DEPTH_MAX] = { 0 };
-	struct source_file f = { .fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC) };
+	struct source_visitor v = { volume, strlen(root), visit, .context = context };
 
-	if (f.fd < 0 || fstat(f.fd, &f.st) < 0)
-		job_fail(ERR_IO, "%s: %s", root, strerror(errno));
-	f.volume_device = f.st.st_dev;
-	(void)snprintf(f.name, sizeof(f.name), "%s", volume);
-	size_t depth = 0;
-
-	do {
-		f.depth = depth;
-		if (S_ISDIR(f.st.st_mode))
-			open_source_folder(&folders[depth++], &f);
-		visit(context, &f);
-		while (depth && !open_next_source(&folders[depth - 1], &f))
-			closedir(folders[--depth].names);
-	} while (depth);
+	(void)dir_walk(root, DIR_FOLLOW_TOP | DIR_PINNED, visit_source, &v); /* or the job fails */
 }

@@ -1,12 +1,10 @@
 /* Implements job.h. */
 #include "applets/transfer/job/job.h"
-#include <dirent.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/format/manifest.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "io/host_root.h"
 
 enum { PROGRESS_MS = 2000 };
@@ -19,25 +17,20 @@ void job_write(struct job *job, int fd, struct slice bytes)
 							    "write"));
 }
 
-/* On an overlay file system, files have another device than their folder, so FTW_MOUNT passes over
- * them. Each folder is therefore emptied here; unlink leaves what is really mounted. */
-static int remove_visited(const char *path, const struct stat *st, int kind, struct FTW *at)
+int job_next_name(struct dir *d, const char *path)
 {
-	DIR *names = kind == FTW_DP ? opendir(path) : NULL;
+	return d->fd >= 0 && (dir_next(d) || job_check(dir_close(d), path));
+}
 
-	(void)st, (void)at;
-	if (names) {
-		for (const struct dirent *e = readdir(names); e; e = readdir(names))
-			(void)unlinkat(dirfd(names), e->d_name, 0);
-		closedir(names);
-	}
-	(void)remove(path);
-	return 0;
+void job_check_entry(const struct dir_entry *e)
+{
+	if (e->error)
+		job_fail(ERR_IO, "%s: %s", e->path, strerror(e->error));
 }
 
 void job_remove_tree(const char *path)
 {
-	(void)nftw(path, remove_visited, MANIFEST_DEPTH_MAX + 1, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+	(void)dir_remove(path); /* a caller that depends on it looks at the path */
 }
 
 const char *job_check_path(struct job *job, const char *path)

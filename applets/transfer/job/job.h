@@ -13,6 +13,9 @@
 #include "model/session.h"
 #include "step/step.h"
 
+struct dir;
+struct dir_entry;
+
 /* launch.c sets the fields up to `progress_fd`, and the runner's engine_path. */
 struct job {
 	struct effect_transfer order;
@@ -34,6 +37,10 @@ struct job {
 void job_check_room(struct job *job, int fd);
 /* Writes to a file, after job_check_room. */
 void job_write(struct job *job, int fd, struct slice bytes);
+/* Like dir_next, but fails if reading does. A folder that could not be opened has no names. */
+int job_next_name(struct dir *d, const char *path);
+/* Fails if the entry of a walk has an error. */
+void job_check_entry(const struct dir_entry *e);
 /* Removes a folder with its content, as far as possible. Works outside a job, too. */
 void job_remove_tree(const char *path);
 

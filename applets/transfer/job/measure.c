@@ -1,86 +1,51 @@
-/* Implements measure.h. Containers change their files during a walk, and may replace any name by
- * a link. */
+/* Implements measure.h. Containers change their files during a walk. */
 #include "applets/transfer/job/measure.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/stat.h>
 #include "applets/transfer/job/job.h"
 #include "base/timefmt.h"
+#include "io/dir.h"
 #include "model/volume.h"
 
-enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512 };
-
-const char *measure_next_name(DIR *folder)
-{
-	const struct dirent *e;
-
-	do {
-		errno = 0;
-		e = readdir(folder);
-	} while (e && (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0));
-	return e ? e->d_name : NULL;
-}
+enum { STAT_BLOCK = 512 };
 
 int measure_is_empty(const char *path)
 {
-	DIR *folder = opendir(path);
+	struct dir d = dir_open(path);
+	const int has_name = dir_next(&d);
 
-	if (!folder)
-		return 0;
-	int is_empty = !measure_next_name(folder) && errno == 0;
-
-	closedir(folder);
-	return is_empty;
+	return dir_close(&d) == 0 && !has_name;
 }
 
-/* Adds to *bytes, and raises *newest_ns to each name's last change. Returns 1 if it saw all. */
-static int walk_folder(const char *path, uint64_t *bytes, int64_t *newest_ns)
+/* A size is an estimate, so it may lack what cannot be read below the top. */
+static int add_entry_bytes(void *context, const struct dir_entry *e)
 {
-	DIR *folders[WALK_DEPTH_MAX] = { opendir(path) };
-	int is_whole = folders[0] != NULL;
+	const struct stat *st = &e->st;
 
-	for (int depth = is_whole; depth;) {
-		int fd = dirfd(folders[depth - 1]);
-		const char *name = measure_next_name(folders[depth - 1]);
-		struct stat st;
-
-		if (!name || fd < 0) {
-			closedir(folders[--depth]);
-			continue;
-		}
-		if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-			continue;
-		const int64_t changed_ns = st.st_ctim.tv_sec * SECOND_NS + st.st_ctim.tv_nsec;
-
-		*newest_ns = changed_ns > *newest_ns ? changed_ns : *newest_ns;
-		*bytes += (uint64_t)st.st_blocks * STAT_BLOCK /
-			  (S_ISDIR(st.st_mode) || !st.st_nlink ? 1 : st.st_nlink);
-		if (!S_ISDIR(st.st_mode))
-			continue;
-		is_whole &= depth < WALK_DEPTH_MAX;
-		if (depth == WALK_DEPTH_MAX)
-			continue;
-		fd = openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-		folders[depth] = fd < 0 ? NULL : fdopendir(fd);
-		depth += folders[depth] != NULL;
-	}
-	return is_whole;
+	if (!e->depth)
+		return e->error || !S_ISDIR(st->st_mode);
+	*(uint64_t *)context += (uint64_t)st->st_blocks * STAT_BLOCK /
+				(S_ISDIR(st->st_mode) || !st->st_nlink ? 1 : st->st_nlink);
+	return e->error == ENAMETOOLONG;
 }
 
 uint64_t *measure_folder(struct job *job, const char *path)
 {
 	uint64_t *bytes = arena_new(&job->arena, sizeof(*bytes));
-	int64_t newest_ns = 0;
 
-	return walk_folder(path, bytes, &newest_ns) ? bytes : NULL;
+	return dir_walk(path, DIR_FOLLOW_TOP, add_entry_bytes, bytes) ? NULL : bytes;
+}
+
+static int is_entry_newer(void *context, const struct dir_entry *e)
+{
+	const int64_t changed_ns = e->st.st_ctim.tv_sec * SECOND_NS + e->st.st_ctim.tv_nsec;
+
+	return e->error || (e->depth ? changed_ns > *(int64_t *)context : !S_ISDIR(e->st.st_mode));
 }
 
 int measure_is_newer(const char *path, int64_t since_ns)
 {
-	uint64_t bytes = 0;
-	int64_t newest_ns = 0;
-
-	return !walk_folder(path, &bytes, &newest_ns) || newest_ns > since_ns;
+	return dir_walk(path, DIR_FOLLOW_TOP, is_entry_newer, &since_ns);
 }
 
 uint64_t measure_bytes(struct job *job, const char *path)

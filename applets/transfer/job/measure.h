@@ -1,13 +1,10 @@
 /* measure.h - measures folders. I/O. */
 #ifndef SB_APPLETS_TRANSFER_MEASURE_H
 #define SB_APPLETS_TRANSFER_MEASURE_H
-#include <dirent.h>
 #include "model/table.h"
 
 struct job;
 
-/* Returns the next name but "." and "..". NULL: the end, or an error with errno. */
-const char *measure_next_name(DIR *folder);
 /* Returns the bytes on the disk, or NULL. Each name of a file counts its share. */
 uint64_t *measure_folder(struct job *job, const char *path);
 /* Returns 1 if anything in the folder has changed after that time, or cannot be read. */

@@ -1,11 +1,11 @@
 /* Implements room.h. */
 #include "applets/transfer/job/room.h"
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include "applets/store/wal.h"
 #include "applets/transfer/job/job.h"
+#include "io/dir.h"
 
 enum {
 	MB = 1 << 20,
@@ -27,33 +27,29 @@ void room_init(struct job *job)
 {
 	const char *copies = job->folder;
 	const char *slash = strrchr(copies, '/');
-	DIR *names = opendir(arena_printf(&job->arena, "%.*sraft",
-					  slash ? (int)(slash + 1 - copies) : 0, copies));
+	const char *raft = arena_printf(&job->arena, "%.*sraft",
+					slash ? (int)(slash + 1 - copies) : 0, copies);
 	uint64_t log_bytes = 0;
 	uint64_t snapshot_bytes = 0;
-	int fd = names ? dirfd(names) : -1;
 	struct statvfs disk;
 
-	if (!names)
-		return;
-	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
+	for (struct dir d = dir_open(raft); dir_next(&d);) {
 		struct stat st;
 
-		if (fd < 0 || fstatat(fd, e->d_name, &st, 0) < 0)
+		if (fstatat(d.fd, d.name, &st, 0) < 0)
 			continue;
-		if (slice_has_prefix(slice_of(e->d_name), "wal-"))
+		if (slice_has_prefix(slice_of(d.name), "wal-"))
 			log_bytes += (uint64_t)st.st_size;
-		else if (slice_has_prefix(slice_of(e->d_name), "snapshot-"))
+		else if (slice_has_prefix(slice_of(d.name), "snapshot-"))
 			snapshot_bytes += (uint64_t)st.st_size;
 	}
-	if (log_bytes + snapshot_bytes > 0 && fstatvfs(fd, &disk) == 0) {
+	if (log_bytes + snapshot_bytes > 0 && statvfs(raft, &disk) == 0) {
 		uint64_t growth = LOG_BYTES - smaller_of(log_bytes, LOG_BYTES - LOG_GROWTH_MIN);
 
 		job->manager_disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
 		job->manager_reserve_bytes =
 			smaller_of(growth, job->manager_disk_bytes / LOG_PART) + 2 * snapshot_bytes;
 	}
-	closedir(names);
 }
 
 uint64_t room_left(struct job *job, int fd)

@@ -2,12 +2,11 @@
 #include "applets/transfer/job/selinux.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "applets/runner/job_fail.h"
-#include "applets/transfer/format/manifest.h"
+#include "applets/transfer/job/job.h"
+#include "io/dir.h"
 
 #define ATTRIBUTE "security.selinux"
 
@@ -18,7 +17,7 @@ struct selinux_label {
 	char text[LABEL_MAX];
 };
 
-static struct selinux_label wanted; /* for nftw */
+static struct selinux_label wanted; /* the model's */
 
 static void read_label(const char *path, struct selinux_label *label)
 {
@@ -40,9 +39,8 @@ static int needs_label(const char *model, const char *path)
 
 /* On a mount with the option context=, all files have one label (ENOTSUP). If SELinux is off, old
  * labels remain on the disk, and only CAP_SYS_ADMIN could set new ones (EPERM). */
-static int set_label(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int set_label(const char *path)
 {
-	(void)st, (void)kind, (void)at;
 	if (lsetxattr(path, ATTRIBUTE, wanted.text, (size_t)wanted.size, 0) == 0)
 		return 0;
 	if (errno != ENOTSUP && errno != EPERM)
@@ -54,14 +52,21 @@ static int set_label(const char *path, const struct stat *st, int kind, struct F
 void selinux_copy(const char *model, const char *path)
 {
 	if (needs_label(model, path))
-		(void)set_label(path, NULL, 0, NULL); /* else labels do not matter there */
+		(void)set_label(path); /* else labels do not matter there */
+}
+
+static int label_entry(void *context, const struct dir_entry *e)
+{
+	(void)context;
+	job_check_entry(e);
+	return set_label(e->path);
 }
 
 void selinux_relabel(const char *model, const char *path)
 {
 	if (!needs_label(model, path))
 		return;
-	job_check(nftw(path, set_label, MANIFEST_DEPTH_MAX + 1, FTW_DEPTH | FTW_PHYS), path);
+	(void)dir_walk(path, DIR_FOLDERS_LAST, label_entry, NULL); /* as in selinux_copy */
 	const int fd = job_check(open(path, O_RDONLY | O_CLOEXEC), path);
 
 	job_check(syncfs(fd), path);

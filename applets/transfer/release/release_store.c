@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include "applets/transfer/job/measure.h"
 #include "applets/transfer/job/selinux.h"
 #include "applets/transfer/release/release_paths.h"
+#include "io/dir.h"
 #include "model/kept.h"
 #include "model/project.h"
 
@@ -70,15 +70,11 @@ static void write_stored(const struct tracked *t, const char *name, struct slice
 static void sweep_stored(const struct tracked *t, const struct map *needed)
 {
 	const struct open_store *s = t->context;
-	DIR *names = opendir(s->path);
 
-	if (!names)
-		return;
-	for (const char *name = measure_next_name(names); name; name = measure_next_name(names)) {
-		if (!map_find(needed, slice_of(name)))
-			(void)unlinkat(s->fd, name, 0); /* else it only takes room */
+	for (struct dir d = dir_open(s->path); dir_next(&d);) {
+		if (!map_find(needed, slice_of(d.name)))
+			(void)unlinkat(s->fd, d.name, 0); /* else it only takes room */
 	}
-	closedir(names);
 }
 
 static const char *look_at_tracked(const struct tracked *t, const char *path)

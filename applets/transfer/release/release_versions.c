@@ -3,13 +3,11 @@
 #include "applets/transfer/release/release_versions.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <unistd.h>
-#include "applets/transfer/format/manifest.h"
-#include "applets/transfer/job/measure.h"
 #include "applets/transfer/release/release_paths.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "model/project.h"
 #include "model/volume.h"
 
@@ -22,13 +20,12 @@ struct version {
 	struct stat of_file;
 };
 
-/* For the callbacks of nftw. */
-static struct {
+struct carrier {
 	struct job *job;
 	const struct version *version;
 	int next_fd;
 	int has_added;
-} walk;
+};
 
 static int64_t written_ns(const struct stat *st)
 {
@@ -37,38 +34,31 @@ static int64_t written_ns(const struct stat *st)
 
 static void find_single_file(struct arena *a, struct version *v)
 {
-	DIR *names = opendir(v->path);
+	struct dir d = dir_open(v->path);
 
-	if (!names)
-		return;
-	const char *name = measure_next_name(names);
-
-	if (name && lstat(arena_printf(a, "%s/%s", v->path, name), &v->of_file) == 0 &&
+	if (job_next_name(&d, v->path) &&
+	    fstatat(d.fd, d.name, &v->of_file, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    S_ISREG(v->of_file.st_mode))
-		v->file = arena_printf(a, "%s/%s", v->name, name);
-	closedir(names);
+		v->file = arena_printf(a, "%s/%s", v->name, d.name);
+	(void)dir_close(&d); /* the first name decides */
 }
 
 /* Returns struct version. */
 static struct list list_versions(struct arena *a, const char *releases)
 {
-	DIR *names = opendir(releases);
 	struct list all = { 0 };
 
-	if (!names)
-		return all;
-	for (const char *name = measure_next_name(names); name; name = measure_next_name(names)) {
-		struct version v = { .name = arena_str(a, slice_of(name)),
-				     .path = arena_printf(a, "%s/%s", releases, name) };
+	for (struct dir d = dir_open(releases); job_next_name(&d, releases);) {
+		struct version v = { .name = arena_str(a, slice_of(d.name)),
+				     .path = arena_printf(a, "%s/%s", releases, d.name) };
 
-		if (strlen(name) != PROJECTS_VERSION_LEN || lstat(v.path, &v.folder) < 0 ||
+		if (strlen(d.name) != PROJECTS_VERSION_LEN || lstat(v.path, &v.folder) < 0 ||
 		    !S_ISDIR(v.folder.st_mode))
 			continue;
 		find_single_file(a, &v);
 		all.items = arena_grow(a, all.items, all.count, sizeof(v));
 		*LIST_AT(&all, struct version, all.count++) = v;
 	}
-	closedir(names);
 	return all;
 }
 
@@ -106,11 +96,9 @@ struct strings release_versions_edited(struct job *job, const char *releases)
 	return edited;
 }
 
-static int has_changed(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int has_changed(void *folder, const struct dir_entry *e)
 {
-	(void)path, (void)at;
-	return kind == FTW_NS || kind == FTW_DNR ||
-	       (kind != FTW_D && written_ns(st) > written_ns(&walk.version->folder));
+	return e->error || (!S_ISDIR(e->st.st_mode) && written_ns(&e->st) > written_ns(folder));
 }
 
 void release_versions_prune(struct job *job, const char *releases, const struct strings *kept)
@@ -118,52 +106,57 @@ void release_versions_prune(struct job *job, const char *releases, const struct 
 	const struct list all = list_versions(&job->arena, releases);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct version *v = LIST_AT(&all, struct version, i);
+		struct version *v = LIST_AT(&all, struct version, i);
 
-		walk.version = v;
 		if (!strings_have(kept, v->name) &&
 		    written_ns(&v->folder) + FRESH_S * SECOND_NS < clock_wall_ns() &&
-		    nftw(v->path, has_changed, MANIFEST_DEPTH_MAX, FTW_PHYS) == 0)
+		    dir_walk(v->path, 0, has_changed, &v->folder) == 0)
 			job_remove_tree(v->path);
 	}
 }
 
 /* ---- into the next content ---- */
 
-static int carry_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int carry_entry(void *context, const struct dir_entry *e)
 {
-	const char *below = path + strlen(walk.version->path) - PROJECTS_VERSION_LEN;
-	const char *name = path + at->base;
+	struct carrier *c = context;
+	const struct stat *st = &e->st;
+	const char *path = e->path;
+	const char *below = path + strlen(c->version->path) - PROJECTS_VERSION_LEN;
+	const char *name = e->depth ? e->name : below;
+
+	job_check_entry(e);
 	const int above =
-		job_check(release_paths_open_above(walk.job, walk.next_fd, below, NULL), below);
-	const int err =
-		kind == FTW_D ? mkdirat(above, name, 0700) : linkat(AT_FDCWD, path, above, name, 0);
+		job_check(release_paths_open_above(c->job, c->next_fd, below, NULL), below);
+	const int err = S_ISDIR(st->st_mode) ? mkdirat(above, name, 0700) :
+					       linkat(e->folder_fd, e->name, above, name, 0);
 
 	if (err < 0 && errno != EEXIST)
 		job_check(err, path);
-	if (err == 0 && kind == FTW_D) {
+	if (err == 0 && S_ISDIR(st->st_mode)) {
 		job_check(fchownat(above, name, st->st_uid, st->st_gid, 0), path);
 		job_check(fchmodat(above, name, st->st_mode & 07777, 0), path);
 	}
-	walk.has_added |= err == 0;
+	c->has_added |= err == 0;
 	close(above);
 	return 0;
 }
 
 /* A changed file is data, which its versions share. If the next content has its own state of that
  * file under another version, this version gets that state, too. */
-static void share_restored_file(struct job *job, const struct list *all, const struct version *v)
+static void share_restored_file(struct job *job, int next_fd, const struct list *all,
+				const struct version *v)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct version *twin = LIST_AT(all, struct version, i);
 		struct stat st;
 
 		if (!twin->file || twin->of_file.st_ino != v->of_file.st_ino ||
-		    !release_is_file(release_paths_look(job, walk.next_fd, twin->file, &st)) ||
+		    !release_is_file(release_paths_look(job, next_fd, twin->file, &st)) ||
 		    st.st_ino == v->of_file.st_ino)
 			continue;
-		job_check(unlinkat(walk.next_fd, v->file, 0), v->file);
-		job_check(linkat(walk.next_fd, twin->file, walk.next_fd, v->file, 0), v->file);
+		job_check(unlinkat(next_fd, v->file, 0), v->file);
+		job_check(linkat(next_fd, twin->file, next_fd, v->file, 0), v->file);
 		return;
 	}
 }
@@ -171,22 +164,20 @@ static void share_restored_file(struct job *job, const struct list *all, const s
 void release_versions_carry(struct job *job, const char *releases, const char *next)
 {
 	const struct list all = list_versions(&job->arena, releases);
+	const int next_fd = job_check(open(next, O_RDONLY | O_DIRECTORY | O_CLOEXEC), next);
 
-	walk.job = job;
-	walk.next_fd = job_check(open(next, O_RDONLY | O_DIRECTORY | O_CLOEXEC), next);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct version *v = LIST_AT(&all, struct version, i);
 		const struct timespec sealed[2] = { v->folder.st_mtim, v->folder.st_mtim };
+		struct carrier c = { job, v, next_fd, .has_added = 0 };
 
-		walk.version = v;
-		walk.has_added = 0;
-		job_check(nftw(v->path, carry_entry, MANIFEST_DEPTH_MAX, FTW_PHYS), v->path);
-		if (!walk.has_added)
+		(void)dir_walk(v->path, 0, carry_entry, &c); /* an error ends the job */
+		if (!c.has_added)
 			continue;
 		if (is_edited_file(v))
-			share_restored_file(job, &all, v);
-		job_check(utimensat(walk.next_fd, v->name, sealed, AT_SYMLINK_NOFOLLOW), v->path);
+			share_restored_file(job, next_fd, &all, v);
+		job_check(utimensat(next_fd, v->name, sealed, AT_SYMLINK_NOFOLLOW), v->path);
 	}
-	job_check(syncfs(walk.next_fd), next);
-	close(walk.next_fd);
+	job_check(syncfs(next_fd), next);
+	close(next_fd);
 }

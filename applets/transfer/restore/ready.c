@@ -5,7 +5,6 @@
  *	_data.ready/manifest	describes that tree; it is missing while the tree changes
  *	DATA/copies/move.SLOT/	links to these folders, so that the daemon finds what is left
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -21,6 +20,7 @@
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
 #include "base/bytes.h"
+#include "io/dir.h"
 #include "io/file.h"
 
 const char *ready_folder(struct job_volumes *volumes, const char *root)
@@ -166,15 +166,11 @@ void ready_prepare(struct job_volumes *volumes, struct blocks *blocks)
 /* The manifest goes first: a later move must not trust half a tree. */
 static void remove_ready_folders(const char *note)
 {
-	DIR *links = opendir(note);
-
-	if (!links)
-		return;
-	for (const struct dirent *e = readdir(links); e; e = readdir(links)) {
-		char name[2 * FILE_PATH_MAX], path[FILE_PATH_MAX + 1] = "";
-
-		(void)snprintf(name, sizeof(name), "%s/%s", note, e->d_name);
-		int fd = readlink(name, path, FILE_PATH_MAX) > 0 ? open_ready_folder(path) : -1;
+	for (struct dir d = dir_open(note); dir_next(&d);) {
+		char path[FILE_PATH_MAX + 1] = "";
+		int fd = readlinkat(d.fd, d.name, path, FILE_PATH_MAX) > 0 ?
+				 open_ready_folder(path) :
+				 -1;
 
 		if (fd < 0)
 			continue;
@@ -183,7 +179,6 @@ static void remove_ready_folders(const char *note)
 			job_remove_tree(path);
 		close(fd);
 	}
-	closedir(links);
 }
 
 void ready_sweep(const char *note, const char *slot_folder)

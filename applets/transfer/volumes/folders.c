@@ -3,17 +3,14 @@
  * Easy to get wrong: only new content creates a folder. A node in a container may not see the
  * host's, and an empty one of its own would pass for the data. */
 #include "applets/transfer/volumes/folders.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/store/datadir.h"
-#include "applets/transfer/format/manifest.h"
 #include "applets/transfer/job/measure.h"
 #include "applets/transfer/release/release_paths.h"
 #include "applets/transfer/volumes/disks.h"
@@ -23,6 +20,7 @@
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/host_root.h"
 #include "model/kept.h"
@@ -31,8 +29,6 @@
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
 /* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */
 enum { LIST_LOOK_MS = 1000, OTHER_LOOK_MS = 15000 };
-
-static int64_t quiet_ns; /* for has_just_changed */
 
 static const char *path_in_record(struct job_volumes *volumes, const char *name, const char *file)
 {
@@ -111,26 +107,22 @@ struct strings folders_names(struct job_volumes *volumes)
 	struct arena *a = &volumes->job->arena;
 	const struct list *marks = &volumes->job->order.what->marks;
 	struct strings all = { 0 };
-	DIR *folder = opendir(volumes->records);
 	struct errmsg ignored;
 
 	for (uint32_t i = 0; i < marks->count; i++) {
 		if (kept_path(LIST_AT(marks, struct volume_mark, i)->name))
 			all = strings_with(a, &all, LIST_AT(marks, struct volume_mark, i)->name);
 	}
-	if (!folder)
-		return all;
-	for (const struct dirent *e = readdir(folder); e; e = readdir(folder)) {
+	for (struct dir d = dir_open(volumes->records); job_next_name(&d, volumes->records);) {
 		struct buf name;
 
 		buf_init(&name, FILE_PATH_MAX);
-		if (file_read(arena_printf(a, "%s/%s/name", volumes->records, e->d_name),
+		if (file_read(arena_printf(a, "%s/%s/name", volumes->records, d.name),
 			      FILE_PATH_MAX - 1, &name, &ignored) == 0 &&
 		    kept_path(buf_str(&name)) && !strings_have(&all, buf_str(&name)))
 			all = strings_with(a, &all, arena_str(a, buf_slice(&name)));
 		buf_done(&name);
 	}
-	closedir(folder);
 	return all;
 }
 
@@ -251,16 +243,18 @@ int folders_is_carried(struct job_volumes *volumes, const char *name)
 	       kept_is_within(real, real_outer);
 }
 
-static int is_users_file(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int is_users_file(void *context, const struct dir_entry *e)
 {
-	(void)st;
-	return kind == FTW_F && !kept_is_placeholder(path + at->base);
+	(void)context;
+	if (e->error)
+		return -1;
+	return !S_ISDIR(e->st.st_mode) && !S_ISLNK(e->st.st_mode) && !kept_is_placeholder(e->name);
 }
 
-static int has_just_changed(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int has_just_changed(void *quiet_ns, const struct dir_entry *e)
 {
-	(void)path, (void)at;
-	return kind == FTW_NS || st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec > quiet_ns;
+	return e->error ||
+	       e->st.st_ctim.tv_sec * SECOND_NS + e->st.st_ctim.tv_nsec > *(int64_t *)quiet_ns;
 }
 
 /* Returns 1 if the managers know another folder on this disk. */
@@ -285,12 +279,12 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 
 	if (!is_replaced_folder(volumes, h->name, v))
 		return;
-	const int has_files = nftw(top, is_users_file, MANIFEST_DEPTH_MAX, FTW_PHYS);
+	const int has_files = dir_walk(top, 0, is_users_file, NULL);
+	int64_t quiet_ns = clock_wall_ns() - QUIET_MS * MS_NS;
 
 	h->is_empty = has_files == 0;
-	quiet_ns = clock_wall_ns() - QUIET_MS * MS_NS;
 	h->is_refilled = has_files == 1 && !*job_volumes_users(volumes, h->name, 0) &&
-			 nftw(top, has_just_changed, MANIFEST_DEPTH_MAX, FTW_PHYS) == 0;
+			 dir_walk(top, 0, has_just_changed, &quiet_ns) == 0;
 }
 
 int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name)

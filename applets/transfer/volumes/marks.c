@@ -20,7 +20,6 @@
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
 #include "applets/transfer/volumes/marks.h"
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -33,6 +32,7 @@
 #include "applets/transfer/volumes/disks.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "model/release.h"
 #include "model/volume.h"
@@ -194,15 +194,16 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 {
 	struct strings all = { 0 };
 	const char *content = content_folder(volumes, place), *name = strrchr(content, '/');
-	int fd = open_parent(volumes, content);
-	DIR *folder = fd < 0 || !name ? NULL : fdopendir(fd);
 
-	if (!folder)
+	if (!name)
 		return all;
-	for (const struct dirent *e = readdir(folder); e && all.count < max; e = readdir(folder)) {
-		if (!slice_has_prefix(slice_of(e->d_name), name + 1))
+	struct dir d = dir_open(
+		arena_printf(&volumes->job->arena, "%.*s/", (int)(name - content), content));
+
+	while (all.count < max && dir_next(&d)) {
+		if (!slice_has_prefix(slice_of(d.name), name + 1))
 			continue;
-		const struct slice end = slice_of(e->d_name + strlen(name + 1));
+		const struct slice end = slice_of(d.name + strlen(name + 1));
 
 		/* The user may have a folder such as data.before-upgrade. */
 		if ((slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-") ||
@@ -212,7 +213,7 @@ struct strings marks_displaced(struct job_volumes *volumes, const char *place, u
 			all = strings_with(&volumes->job->arena, &all,
 					   path_beside(volumes, content, end.data + 1));
 	}
-	closedir(folder);
+	(void)dir_close(&d); /* a folder that the list lacks merely stays */
 	strings_sort(&all);
 	return all;
 }

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/transfer/job/measure.h"
+#include "io/dir.h"
 #include "io/file.h"
 #include "io/spawn.h"
 #include "model/kept.h"
@@ -69,16 +69,12 @@ static int visit_name(struct probe_walk *w, const char *folder, const char *name
 
 static int visit_folder(struct probe_walk *w, const char *path)
 {
-	DIR *folder = opendir(path);
+	struct dir d = dir_open(path);
+	int is_over = 0;
 
-	if (!folder)
-		return errno != ENOENT;
-	const char *name = measure_next_name(folder);
-
-	while (name && !visit_name(w, path, name))
-		name = measure_next_name(folder);
-	closedir(folder);
-	return name != NULL;
+	while (!is_over && dir_next(&d))
+		is_over = visit_name(w, path, d.name);
+	return dir_close(&d) < 0 ? errno != ENOENT : is_over;
 }
 
 int probe_has_files(struct arena *a, const char *path, const struct strings *ours)
