@@ -347,25 +347,26 @@ TEST(a_lasting_fault_is_tried_rarely_and_stays_a_problem_meanwhile)
 	end_rounds();
 }
 
-static bool leads_to_peer[UINT16_MAX + 1]; /* by the asker's port */
+static uint16_t answered_port; /* the asker's, in the peer's last answer */
 static unsigned own_questions;
 
-/* Plays conntrack on a busy host, where each answer comes before the next question is sent. */
+/* Plays conntrack on a busy host, where each answer comes before the next question is sent. The
+ * peer's task is dead, so that each round repeats the peer's visit before this node's. */
 static enum try_outcome answer_as_busy_host(const struct round_try *t)
 {
 	if (t->kind != TRY_NAME)
-		return TRY_ACCEPTED;
+		return TRY_UNANSWERED;
 	if (!t->vxlan_id) {
-		leads_to_peer[t->from_port] = true;
+		answered_port = t->from_port;
 		return TRY_ACCEPTED;
 	}
 	own_questions++;
-	return leads_to_peer[t->from_port] ? TRY_UNANSWERED : TRY_ACCEPTED;
+	return t->from_port == answered_port ? TRY_UNANSWERED : TRY_ACCEPTED;
 }
 
 TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
 {
-	begin_rounds(1, 2);
+	begin_rounds(2, 2);
 	data_plane_record(
 		&tried_plane,
 		SLICE("{\"id\":\"S\",\"nodes\":[{\"id\":\"N1\",\"address\":\"192.0.2.1\"},"
@@ -378,7 +379,7 @@ TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
 	answer_of = answer_as_busy_host;
 	for (int i = 0; i < 40; i++) {
 		tried.pace.is_invited = true; /* a crashing replica begins a pass as often */
-		CHECK_STR(play_rounds(1), "");
+		CHECK(!strstr(play_rounds(1), "dns_unreached"));
 	}
 	CHECK_INT(own_questions, 40);
 	end_rounds();
