@@ -335,7 +335,7 @@ static void show_reason(struct waits *w, struct wait *s, const struct progress *
 static void end_wait(struct waits *w, struct wait *s)
 {
 	s->is_over = 1;
-	if (s->last.ports[REFUSAL_EXCUSED] && !w->quiet &&
+	if (s->last.ports[REFUSAL_EXCUSED] && (!w->quiet || w->goal->project) &&
 	    (w->goal->awaits_ports || s->last.update != UPDATE_NONE)) {
 		erase_lines(w);
 		cli_printf(w->cli, CLI_ERR, "warning: %s: %s (not awaited: the former version "

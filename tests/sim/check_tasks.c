@@ -69,6 +69,8 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 				    stopped->status.run->activity == ACTIVITY_RESTARTING ||
 				    stopped->status.run->health == CHECKUP_UNHEALTHY))
 		return;		/* its slot was missing already */
+	if (stopped->status.refusal && stopped->status.refusal->stage == REFUSAL_OVERDUE)
+		return;		/* likewise: it has never listened */
 	if (allowed && state != UPDATE_NONE &&
 	    (uint64_t)__builtin_popcountll(wanted & ~excused) > allowed)
 		sim_fail(sim, "an update of %s leaves %d slots without a task", s->spec.name,

@@ -590,6 +590,22 @@ static void note_checkout_files(const struct keeping *t, const struct place *x, 
 			record_locate(t->record, path));
 }
 
+/* Returns the member's ORIGIN_LABEL. That counts only for new folders, so it stays when the old
+ * ones have moved: a new value would make a revision without a release. */
+static const char *name_origin(const struct keeping *t, const struct member *m)
+{
+	if (!m->stored || m->origin != t->home)
+		return m->origin;
+	const struct service_spec *had = &m->stored->spec;
+	const char *folders = labels_get(&had->task_template.container_spec->labels, FOLDERS_LABEL);
+	const char *origin = labels_get(&had->labels, ORIGIN_LABEL);
+
+	return origin && slice_is(slice_of(folders),
+				  labels_get(&m->container->labels, FOLDERS_LABEL)) ?
+		       origin :
+		       m->origin;
+}
+
 /* Sets m->origin: new folders begin beside the member's other data. */
 static int choose_origin(const struct keeping *t, struct member *m)
 {
@@ -650,7 +666,7 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 		t->missing->count = missing_before;
 	if (kept_has_folders(m->container))
 		m->spec->labels =
-			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, m->origin);
+			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, name_origin(t, m));
 	return 0;
 }
 

@@ -247,6 +247,9 @@ static const struct service *find_judged_service(const struct hearing *x,
 	if (!s || strings_have(&x->revision->spared, s->spec.name) ||
 	    (s->job_status && settings_of_service(&s->spec).schedule.is_set))
 		return NULL;
+	/* A rollback also resumes a service whose own rollback has paused. */
+	if (x->revision->restores && s->meta.updated_at >= x->revision->meta.created_at)
+		return s;
 	if (!proven || labels_get(&x->revision->changes, s->spec.name) ||
 	    (s->update_status && s->update_status->state == UPDATE_ROLLBACK_STARTED) ||
 	    difference_is_release(&proven->spec, &wanted->spec) || is_prerequisite(x, s))

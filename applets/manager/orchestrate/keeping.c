@@ -36,13 +36,18 @@ int keeping_is_at_rest(const struct slot *slot)
 }
 
 /* An outdated container, such as the last release's migration, must not start: the updater replaces
- * it. */
-static int is_wish_due(struct service_pass *sc, const struct task_wish *wish, const struct task *t)
+ * it. But one whose successor ran before the wish has stayed because that does not serve. */
+static int is_wish_due(struct service_pass *sc, const struct slot *slot,
+		       const struct task_wish *wish, const struct task *t)
 {
+	const struct task *next = slot_active(slot);
 	int update = state_of_update(sc->service);
 
 	if (wish->is_ordered && start_order_holds_wish(sc))
 		return 0;
+	if (next && next != t && next->running_at && !task_is_dirty(sc, next) &&
+	    wish->serial > (uint64_t)(next->running_at / MS_NS))
+		return 1;
 	return wish->kind != WISH_START || update == UPDATE_PAUSED ||
 	       update == UPDATE_ROLLBACK_PAUSED || !task_is_dirty(sc, t);
 }
@@ -56,7 +61,7 @@ int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
 	       (!slot->node_id || node_fitness(sc->turn, slot->node_id) == NODE_FITS) &&
 	       wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
 	       (!last->status.run || last->status.run->fulfilled < wish->serial) &&
-	       is_wish_due(sc, wish, last);
+	       is_wish_due(sc, slot, wish, last);
 }
 
 static int has_left_its_stop(const struct task *t)
@@ -247,7 +252,7 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 		struct task changed = *t;
 
 		if (in_place_newer_wish(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
-		    is_wish_due(sc, wish, t) &&
+		    is_wish_due(sc, slot, wish, t) &&
 		    (wish->kind == WISH_STOP || !holds_find(sc->turn, t).must_rest))
 			changed.wish = wish;
 		if (holds_room_in_vain(sc, &changed) && service_pass_room(sc, 1)) {

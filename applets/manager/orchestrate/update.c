@@ -170,6 +170,13 @@ static int is_serving(const struct slot *slot)
 	return 0;
 }
 
+/* Returns 1 if the task may not listen yet. Its node cannot tell while it is paused. */
+static int is_port_awaited(const struct task *t)
+{
+	return condition_of_port(t) == REFUSAL_AWAITED ||
+	       (condition_of_task(t) == SLOT_PAUSED && t->refused_until);
+}
+
 /* Returns 1 if the slot serves, or its restarted container only awaits its first health check. */
 static int has_much_to_lose(const struct slot *slot)
 {
@@ -223,7 +230,7 @@ static void count_done(struct update *u, const struct slot *slot, const struct t
 	if (in_place_is_stopped(first))
 		return;
 	if ((!first->running_at && !task_is_dead(first) && !condition_has_broken_down(first)) ||
-	    condition_of_port(first) == REFUSAL_AWAITED ||
+	    is_port_awaited(first) ||
 	    group_tasks_are_starting(u->scene, first) || is_on_trial(slot, first)) {
 		u->in_flight++;
 		return;
@@ -304,7 +311,7 @@ static int is_returning(const struct update *u, const struct slot *slot)
 	if (!active || has_much_to_lose(slot) || in_place_is_stopped(active) ||
 	    slot_is_leaving(slot))
 		return 0;
-	return condition_has_broken_down(active) &&
+	return (condition_has_broken_down(active) || is_port_awaited(active)) &&
 	       (!staged || (!task_is_dead(staged) && !slice_of(staged->status.err).len));
 }
 
@@ -346,7 +353,7 @@ static void count_slot(struct update *u, const struct slot *slot)
 		u->stranded++;
 	else if (first)
 		count_done(u, slot, first);
-	else if (condition_of_port(current_task(u->scene, slot)) == REFUSAL_AWAITED)
+	else if (is_port_awaited(current_task(u->scene, slot)))
 		u->in_flight++;
 }
 
@@ -532,6 +539,11 @@ static void switch_prepared(struct update *u, int serving)
 			u->held++;
 			continue;
 		}
+		/* A paused one comes first, but may serve again: it does not go beside another. */
+		if (u->config.parallelism && slot_active(slot) &&
+		    condition_of_task(slot_active(slot)) == SLOT_PAUSED &&
+		    u->in_flight - u->staged >= u->config.parallelism)
+			continue;
 		if (!service_pass_room(sc, slot->count + 2))
 			return;
 		replace_switch(sc, slot);

@@ -78,6 +78,26 @@ static const struct mount *find_other_shape(const struct mounts_rollback *x,
 	return NULL;
 }
 
+/* Returns 1 if the project has the former folder under another path than the present one, and has
+ * not copied it elsewhere since. */
+static int is_other_folder(const struct mounts_rollback *x, const char *former, const char *present)
+{
+	const struct state *s = x->call->turn->state;
+	const struct volume *v = state_volume(s, former);
+	const struct labels keys = kept_folders(x->arena, x->now->task_template.container_spec);
+	const struct slice key = slice_of(labels_get(&keys, present));
+
+	if (!v || !v->key || !key.len || slice_is(key, v->key))
+		return 0;
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+
+		if (other != v && slice_is(slice_of(other->key), v->key))
+			return 0;
+	}
+	return 1;
+}
+
 /* has: one of the present mounts. Returns as rollback_mounts_adapt. */
 static int keep_mounted_data(const struct mounts_rollback *x, const struct mount *has)
 {
@@ -93,7 +113,8 @@ static int keep_mounted_data(const struct mounts_rollback *x, const struct mount
 	const struct mount *other = m ? NULL : find_other_shape(x, has);
 
 	if (other || (kept_path(source) && kept_path(has->source) &&
-		      projects_is_own(source) != projects_is_own(has->source))) {
+		      projects_is_own(source) != projects_is_own(has->source) &&
+		      !is_other_folder(x, source, has->source))) {
 		fail(x->call, 409,
 		     "revision %ju has the data of %s in %s, but it is in %s now: run 'swarmbox "
 		     "compose up' with that revision's files",
