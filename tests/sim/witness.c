@@ -75,11 +75,6 @@ static void hear_verdict(void *context, enum excuse excuse, const char *text)
 		scenario_event(sim, "judge: %s (known fault %s)", text, reason);
 }
 
-void witness_object(struct sim *sim, enum excuse excuse, const char *verdict)
-{
-	hear_verdict(sim, excuse, verdict);
-}
-
 static const char *show_health(void *context)
 {
 	struct sim *sim = context;

@@ -31,8 +31,6 @@ int witness_was_troubled(const struct host *host, uint64_t within_us);
 
 /* Returns 1 if the judge finds nothing amiss in a swarm without faults; else fills why. */
 int witness_is_settled(struct sim *sim, char why[256]);
-/* Carries out the verdict of another judge. */
-void witness_object(struct sim *sim, enum excuse excuse, const char *verdict);
 /* Returns an excuse's text, or a known fault's name. */
 const char *witness_excuse_text(enum excuse excuse);
 #endif

@@ -306,7 +306,11 @@ static int list_present(struct arena *a, const char *path, struct strings *names
 			struct errmsg *msg)
 {
 	*names = memfs_list(&present->fs, a, tools_locate(&present->view, path));
-	return find_present_file(path, msg) ? 0 : ERR_NOT_FOUND;
+	const struct memfs_file *file = find_present_file(path, msg);
+
+	if (file && file->text)
+		return errmsg_set(msg, ERR_IO, "%s: Not a directory", path);
+	return file ? 0 : ERR_NOT_FOUND;
 }
 
 static const char *resolve_present(struct arena *a, const char *path)

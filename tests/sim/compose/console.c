@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "../scenario.h"
-#include "../witness.h"
 
 enum { STEP_MAX = 4096 };
 
@@ -50,7 +49,7 @@ const char *console_demand(struct console *c, const char *format, ...)
 	const char *output = console_type(c, "%s", command);
 
 	if (!console_has_succeeded(output))
-		console_object(c, EXCUSE_NONE, "`%s` fails without a cause", command);
+		console_object(c, "`%s` fails without a cause", command);
 	return output;
 }
 
@@ -64,7 +63,7 @@ const char *console_line(struct console *c, struct slice *output)
 	return arena_str(c->arena, slice_trim(slice_cut(output, '\n')));
 }
 
-void console_object(struct console *c, enum excuse excuse, const char *format, ...)
+void console_object(struct console *c, const char *format, ...)
 {
 	char verdict[STEP_MAX];
 
@@ -72,5 +71,5 @@ void console_object(struct console *c, enum excuse excuse, const char *format, .
 		return;
 	FORMAT_INTO(verdict, format);
 	buf_printf(c->transcript, "# judge: %s\n", verdict);
-	witness_object(c->scenario->sim, excuse, verdict);
+	sim_convict(c->scenario->sim, arena_printf(c->arena, "judge: %s", verdict));
 }

@@ -5,7 +5,6 @@
  */
 #ifndef SB_TESTS_SIM_COMPOSE_CONSOLE_H
 #define SB_TESTS_SIM_COMPOSE_CONSOLE_H
-#include "../judge/excuses.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/slice.h"
@@ -32,7 +31,6 @@ const char *console_demand(struct console *c, const char *format, ...) CONSOLE_F
 int console_has_succeeded(const char *output);
 /* Takes an output's next line, without its tab. */
 const char *console_line(struct console *c, struct slice *output);
-/* Fails the run, unless tests/known-faults.txt has the excuse. */
-void console_object(struct console *c, enum excuse excuse, const char *format, ...)
-	CONSOLE_FORMAT(3);
+/* Fails the run with a verdict. */
+void console_object(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
 #endif

@@ -39,7 +39,7 @@ static const char *type_until_done(struct operator_run *o, const char *command)
 	if (console_has_succeeded(output))
 		return output;
 	if (!o->has_had_mishap)
-		console_object(c, EXCUSE_NONE, "`%s` fails without a cause", command);
+		console_object(c, "`%s` fails without a cause", command);
 	if (o->serving && strstr(command, UP))
 		verdicts_is_whole(c, o->serving, o->newest);
 	verdicts_health(c);
@@ -92,7 +92,7 @@ static const char *deploy_checkout(struct operator_run *o)
 
 	/* Only --wait promises health. Even then, the node of entry must hear of it first. */
 	console_step(c, command == ways[0] ? "after 30 s" : "after 200 ms");
-	(void)verdicts_serves(c, o->newest, EXCUSE_NONE); /* else the run has failed */
+	verdicts_serves(c, o->newest);
 	o->serving = o->revisions[draw_revision(o, 1)] = o->newest;
 	o->former = NULL;
 	if (rng_chance(&o->rng, 1, 3))
@@ -124,14 +124,14 @@ static void expect_return(struct operator_run *o, const struct shop_release *r)
 	o->serving = r;
 	o->former = NULL;
 	console_step(c, "after 200 ms");
-	if (!verdicts_serves(c, r, FAULT_FOLDER_KEEPS_RELEASE)) {
-		deploy_correction(o);
-	} else if (rng_chance(&o->rng, 1, 2)) {
+	verdicts_serves(c, r);
+	if (rng_chance(&o->rng, 1, 2)) {
 		type_for_project(o, "restart", "");
 		console_step(c, "after 10 s");
 	}
 }
 
+/* Until a rollback, the former release reads that file, too. */
 static int has_flaw_in_folder(const struct shop_release *r)
 {
 	return r->flaw && r->parts[PART_SETTINGS] && strstr(r->parts[PART_SETTINGS], r->flaw);
@@ -146,10 +146,8 @@ static void conclude_rollback(struct operator_run *o, const char *output,
 		return;
 	}
 	if (!o->has_had_mishap)
-		console_object(o->console,
-			       has_flaw_in_folder(o->newest) ? FAULT_FOLDER_KEEPS_RELEASE :
-							       EXCUSE_NONE,
-			       "the rollback to release %d fails without a cause", r->number);
+		console_object(o->console, "the rollback to release %d fails without a cause",
+			       r->number);
 	verdicts_is_whole(o->console, o->serving, r);
 	deploy_correction(o);
 }
@@ -160,8 +158,8 @@ static const char *deploy_flaw(struct operator_run *o, const char *command)
 	const char *output = type_at_risk(o, command);
 
 	if (console_has_succeeded(output))
-		console_object(o->console, EXCUSE_NONE, "release %d succeeds in spite of %s",
-			       o->newest->number, o->newest->flaw);
+		console_object(o->console, "release %d succeeds in spite of %s", o->newest->number,
+			       o->newest->flaw);
 	return output;
 }
 
@@ -275,7 +273,7 @@ static void act_scale(struct operator_run *o)
 	type_until_done(o, arena_printf(c->arena, "swarmbox compose scale %s=%d", scaled.site,
 					scaled.replicas));
 	console_step(c, "after 15 s");
-	(void)verdicts_serves(c, &scaled, EXCUSE_NONE); /* else the run has failed */
+	verdicts_serves(c, &scaled);
 	verdicts_has_data(c, &scaled, &o->ledger);
 	o->serving = NULL;
 	deploy_checkout(o);
@@ -358,7 +356,7 @@ void operator_play(struct console *c, uint64_t seed)
 	for (int i = 0; i < ACTS; i++) {
 		acts[rng_below(&o.rng, sizeof(acts) / sizeof(*acts))](&o);
 		c->has_stopped = 0;
-		(void)verdicts_serves(c, o.serving, EXCUSE_NONE); /* else the run has failed */
+		verdicts_serves(c, o.serving);
 		verdicts_has_data(c, o.serving, &o.ledger);
 		if (rng_chance(&o.rng, 1, 3))
 			verdicts_same_containers(c, o.serving->site);

@@ -46,7 +46,7 @@ static int is_all_answered(struct answers all, int replicas, const char *text)
 }
 
 /* Returns what is wrong if the release does not serve, else NULL. */
-static const char *find_difference(struct console *c, const struct shop_release *r, int *is_folder)
+static const char *find_difference(struct console *c, const struct shop_release *r)
 {
 	for (enum shop_part i = PART_VARIABLE; i < SHOP_PARTS; i++) {
 		const char *text = r->parts[i] ? r->parts[i] : "404 Not Found";
@@ -54,7 +54,6 @@ static const char *find_difference(struct console *c, const struct shop_release 
 		if (!r->parts[i == PART_PLUGIN ? PART_SETTINGS : i] ||
 		    is_all_answered(ask_service(c, r->site, shop_path(i)), r->replicas, text))
 			continue;
-		*is_folder |= i >= PART_SETTINGS;
 		return arena_printf(c->arena, "%d replicas of %s%s must answer %s", r->replicas,
 				    r->site, shop_path(i), text);
 	}
@@ -65,15 +64,12 @@ static const char *find_difference(struct console *c, const struct shop_release 
 	return arena_printf(c->arena, "%s must answer %s", r->db, text);
 }
 
-int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse)
+void verdicts_serves(struct console *c, const struct shop_release *r)
 {
-	int is_folder = 0;
-	const char *wrong = find_difference(c, r, &is_folder);
+	const char *wrong = find_difference(c, r);
 
 	if (wrong)
-		console_object(c, is_folder ? excuse : EXCUSE_NONE, "release %d does not serve: %s",
-			       r->number, wrong);
-	return !wrong;
+		console_object(c, "release %d does not serve: %s", r->number, wrong);
 }
 
 static int is_called_well(struct console *c)
@@ -84,13 +80,9 @@ static int is_called_well(struct console *c)
 void verdicts_is_whole(struct console *c, const struct shop_release *a,
 		       const struct shop_release *b)
 {
-	int is_folder = 0;
-
-	if (is_called_well(c) && find_difference(c, a, &is_folder) &&
-	    find_difference(c, b, &is_folder))
-		console_object(c, is_folder ? FAULT_FOLDER_KEEPS_RELEASE : EXCUSE_NONE,
-			       "all is well, but neither release %d nor %d serves whole", a->number,
-			       b->number);
+	if (is_called_well(c) && find_difference(c, a) && find_difference(c, b))
+		console_object(c, "all is well, but neither release %d nor %d serves whole",
+			       a->number, b->number);
 }
 
 void verdicts_serves_on(struct console *c, const struct shop_release *r)
@@ -98,14 +90,13 @@ void verdicts_serves_on(struct console *c, const struct shop_release *r)
 	const struct answers all = ask_service(c, r->site, "");
 
 	if (!all.count || strcmp(all.items[0].text, r->parts[PART_VARIABLE]) != 0)
-		console_object(c, EXCUSE_NONE, "in spite of start-first, release %d has ended",
-			       r->number);
+		console_object(c, "in spite of start-first, release %d has ended", r->number);
 }
 
 void verdicts_is_down(struct console *c, const struct shop_release *r)
 {
 	if (ask_service(c, r->site, "").count)
-		console_object(c, EXCUSE_NONE, "%s still answers", r->site);
+		console_object(c, "%s still answers", r->site);
 }
 
 static int has_writes(const struct ledger *l, const char *store)
@@ -123,7 +114,7 @@ static void find_writes(struct console *c, const struct ledger *l, const char *s
 	for (int i = 0; i < l->count; i++) {
 		if (strcmp(l->stores[i], store) == 0 &&
 		    !strstr(output, arena_printf(c->arena, "\t%d\n", i)))
-			console_object(c, EXCUSE_NONE, "write %d to %s is lost", i, store);
+			console_object(c, "write %d to %s is lost", i, store);
 	}
 }
 
@@ -157,8 +148,8 @@ void verdicts_names_left_data(struct console *c, const struct shop_release *last
 		if (strstr(line, "warning: ") && strstr(line, store) && strstr(line, "remains"))
 			return;
 	}
-	console_object(c, EXCUSE_NONE, "no message names the data in %s, which release %d leaves",
-		       store, next->number);
+	console_object(c, "no message names the data in %s, which release %d leaves", store,
+		       next->number);
 }
 
 static void find_listed(struct console *c, const char *service, const struct answers *all)
@@ -172,7 +163,7 @@ static void find_listed(struct console *c, const char *service, const struct ans
 
 		if (!row || strncmp(row + strlen(name), x->id, SHORT_ID) != 0 ||
 		    strstr(row + 1, name))
-			console_object(c, EXCUSE_NONE, "`ps` does not list %sas %s", name, x->id);
+			console_object(c, "`ps` does not list %sas %s", name, x->id);
 	}
 }
 
@@ -187,11 +178,11 @@ void verdicts_same_containers(struct console *c, const char *service)
 
 	for (const struct answer *x = all.items; x < all.items + all.count; x++) {
 		if (!strstr(top, x->id))
-			console_object(c, EXCUSE_NONE, "`top` does not show %s", x->id);
+			console_object(c, "`top` does not show %s", x->id);
 		if (!strstr(console_type(c, "swarmbox compose -p shop exec --index %c %s hostname",
 					 x->replica, service),
 			    x->id))
-			console_object(c, EXCUSE_NONE, "`exec` does not enter %s", x->id);
+			console_object(c, "`exec` does not enter %s", x->id);
 	}
 }
 
@@ -202,8 +193,8 @@ static void find_again(struct console *c, const char *service, const struct answ
 
 	for (int i = 0; i < before->count; i++) {
 		if (now.count != before->count || strcmp(now.items[i].id, before->items[i].id) != 0)
-			console_object(c, EXCUSE_NONE, "after %s, %s does not answer as before",
-				       command, before->items[i].id);
+			console_object(c, "after %s, %s does not answer as before", command,
+				       before->items[i].id);
 	}
 }
 
@@ -218,7 +209,7 @@ void verdicts_pause(struct console *c, const char *service)
 
 	for (int i = 0; i < all.count * rest.count; i++) {
 		if (strcmp(all.items[i % all.count].id, rest.items[i / all.count].id) == 0)
-			console_object(c, EXCUSE_NONE, "%s answers after `pause`", service);
+			console_object(c, "%s answers after `pause`", service);
 	}
 	console_step(c, "after 5 s");
 	find_listed(c, service, &all);
@@ -245,8 +236,7 @@ void verdicts_health(struct console *c)
 
 		(void)slice_cut(&line, '/');
 		if (!line.len || all.count < *line.data - '0' || all.errors)
-			console_object(c, EXCUSE_NONE, "all is well, but a replica of %s is not",
-				       name);
+			console_object(c, "all is well, but a replica of %s is not", name);
 	}
 }
 
@@ -259,5 +249,5 @@ void verdicts_second_up(struct console *c, const struct shop_release *r)
 	find_again(c, r->site, &site, "a second `up`");
 	find_again(c, r->db, &db, "a second `up`");
 	if (strcmp(revisions, console_demand(c, "swarmbox compose history -q")) != 0)
-		console_object(c, EXCUSE_NONE, "a second `up` makes a revision");
+		console_object(c, "a second `up` makes a revision");
 }

@@ -16,9 +16,8 @@ struct ledger {
 
 #define LEDGER_UPLOADS "uploads"
 
-/* Exactly the release's replicas answer, each with the release's variable and files. excuse: for
- * the files of the writable folder. Returns 1 if all is so. */
-int verdicts_serves(struct console *c, const struct shop_release *r, enum excuse excuse);
+/* Exactly the release's replicas answer, each with the release's variable and files. */
+void verdicts_serves(struct console *c, const struct shop_release *r);
 /* If `health` finds nothing wrong, one of the two serves in that way. */
 void verdicts_is_whole(struct console *c, const struct shop_release *a,
 		       const struct shop_release *b);

@@ -12,7 +12,6 @@
 
 /* Faults of the product. Each is an excuse only while tests/known-faults.txt has its name. */
 #define JUDGE_KNOWN_FAULTS(X) \
-	X(FAULT_FOLDER_KEEPS_RELEASE, "folder-keeps-release") \
 	X(FAULT_LATE_PARTIAL_COPY, "late-partial-copy") \
 	X(FAULT_EARLY_SCALE_UP, "early-scale-up") \
 	X(FAULT_FORGOTTEN_STOP, "forgotten-stop")
