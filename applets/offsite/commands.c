@@ -333,6 +333,7 @@ static const struct option restore_options[] = {
 	TEXT("as", as, "NEW", NULL, "Restore into this new volume, or this other service or stack"),
 	AT,
 	DETACH,
+	FLAG("force", 0, force, "Restore a stack although a service has swapped a volume since"),
 	FROM,
 	FLAG("no-services", 0, no_services, "Bring back only the data of a removed stack"),
 	QUIET,

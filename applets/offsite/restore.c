@@ -106,7 +106,8 @@ int restore_run(struct cli *cli)
 				    o->no_services == OPTION_YES ? "0" : "1") :
 			   cli_path(a, "name=%s&as=%s", status_volume_name(cli, cli->args[0]),
 				    o->as ? status_volume_name(cli, o->as) : "");
-	const char *query = arena_printf(a, "%s&%s&from=%s", what, time, from ? o->from : "");
+	const char *query = arena_printf(a, "%s&%s&from=%s%s", what, time, from ? o->from : "",
+					 o->force == OPTION_YES ? "&force=1" : "");
 	int err = 0;
 
 	/* Managers of 0.4 would ignore the other stack, and restore the original. Those of 0.5

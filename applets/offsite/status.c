@@ -63,6 +63,9 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 				   "warning: %s is saved, but could not be restored in place: %s\n",
 				   json_text(cli->arena, p, "Title"),
 				   json_text(cli->arena, p, "Obstacle"));
+		if (json_get(p, "HadFiles"))
+			cli_printf(cli, CLI_ERR, "warning: " OFFSITE_EMPTIED "\n",
+				   json_text(cli->arena, p, "Title"));
 		if (json_get(p, "Excused"))
 			cli_printf(cli, CLI_ERR, "warning: %s was saved only as a dump: %s\n",
 				   json_text(cli->arena, p, "Title"),

@@ -156,6 +156,7 @@ static const struct field part_fields[] = {
 	ROW(offsite_part, captured_at, "CapturedAt", FIELD_TIME, SINCE(5)),
 	ROW(offsite_part, excused, "Excused", FIELD_STRING, SINCE(5)),
 	ROW(offsite_part, is_empty, "Empty", FIELD_BOOL, SINCE(5)),
+	ROW(offsite_part, had_files, "HadFiles", FIELD_BOOL, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table offsite_part_table = { "OffsitePart", sizeof(struct offsite_part),
@@ -196,6 +197,7 @@ static const struct field run_fields[] = {
 	ROW(offsite_run, run_at, "RunAt", FIELD_TIME, OMIT),
 	ROW_TABLE(offsite_run, parts, "Parts", FIELD_LIST, OMIT, &run_part_table),
 	ROW(offsite_run, has_services, "Services", FIELD_BOOL, OMIT),
+	ROW(offsite_run, mounts, "Mounts", FIELD_LABELS, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_table = { "OffsiteRun", sizeof(struct offsite_run), TABLE_NO_EXTRA,
@@ -266,6 +268,7 @@ static const struct field repository_fields[] = {
 	ROW(repository, restore_warnings, "RestoreWarnings", FIELD_STRINGS, SINCE(5)),
 	ROW(repository, swept_at, "SweptAt", FIELD_TIME, SINCE(5)),
 	ROW(repository, image_volumes, "ImageVolumes", FIELD_LABELS, SINCE(5) | FIELD_INTERNAL),
+	ROW(repository, forgotten, "Forgotten", FIELD_U64, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table repository_table = { "Repository", sizeof(struct repository), TABLE_NO_EXTRA,

@@ -74,6 +74,7 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, empty, "Empty", FIELD_STRINGS, SINCE(5)),
 	ROW(restic_report, upload_ms, "Upload", FIELD_U64, SINCE(5)),
 	ROW(restic_report, image_volumes, "ImageVolumes", FIELD_STRINGS, SINCE(5)),
+	ROW(restic_report, unmounted, "Unmounted", FIELD_STRINGS, SINCE(6)),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),

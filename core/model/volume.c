@@ -120,6 +120,8 @@ static const struct field volume_fields[] = {
 	ROW(volume, replaced, "Replaced", FIELD_U64, SINCE(5)),
 	ROW(volume, copy_wanted_at, "CopyWantedAt", FIELD_TIME, SINCE(5)),
 	ROW(volume, needs_files, "NeedsFiles", FIELD_BOOL, SINCE(6) | FIELD_INTERNAL),
+	ROW(volume, project, "Project", FIELD_STRING, SINCE(6) | FIELD_INTERNAL),
+	ROW(volume, writers, "Writers", FIELD_LABELS, SINCE(6) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,

@@ -18,6 +18,8 @@
 #define OFFSITE_TRIAL		 "swarmbox-trial"
 #define OFFSITE_TRIAL_REPOSITORY "service-" OFFSITE_TRIAL /* has its wishes */
 #define OFFSITE_UNVERIFIED	 "the backup is not verified, as no service has started on its data"
+/* With a volume's title. */
+#define OFFSITE_EMPTIED "%s had files, and was now saved without any"
 /* `offsite get --stack` writes this file beside a project's compose files. Its lines are the
  * files that the release had in folders; `compose up` reads it. */
 #define OFFSITE_FETCHED_FILE ".swarmbox-fetched"
@@ -28,6 +30,7 @@ enum {
 	OFFSITE_TRIALS_LEVEL = 5, /* trials get copies of binds, and each service has a result */
 	/* A database's volumes are saved beside its dump. The fields "of level 5" need it, too. */
 	OFFSITE_BESIDE_LEVEL = 5,
+	OFFSITE_WRITERS_LEVEL = 6, /* volumes know their writers, and runs their mounts */
 	OFFSITE_DEADLINE_S = 12 * 3600,
 };
 
@@ -168,6 +171,7 @@ struct offsite_part {
 	int64_t captured_at; /* with captured_on */
 	const char *excused; /* in the place of `err`: the run has a dump of this volume's data */
 	int is_empty; /* the volume had no files */
+	int had_files; /* of level 6, with is_empty: its backup before had some */
 };
 
 struct offsite_snapshot {
@@ -201,6 +205,8 @@ struct offsite_run {
 	int64_t run_at;
 	struct list parts; /* struct offsite_run_part */
 	int has_services; /* 0: they were removed, and have left volumes */
+	struct labels
+		mounts; /* of level 6: "SERVICE:TARGET" -> the volume that was written there */
 };
 
 struct offsite_job {
@@ -279,6 +285,8 @@ struct repository {
 	int64_t swept_at; /* run_at of the last run that has deleted the expired snapshots */
 	struct labels
 		image_volumes; /* a service -> its image's VOLUMEs at its last dump, as lines */
+	/* Of level 6: the log index of `offsite forget`. Only later tasks count as writers. */
+	uint64_t forgotten;
 };
 
 /* What a saved state has of one stack. */

@@ -115,6 +115,7 @@ struct restic_report {
 	uint64_t upload_ms; /* RESTIC_SAVE: how long before its end it has last read live data */
 	struct strings
 		image_volumes; /* RESTIC_CAPTURE of a dump: the VOLUMEs of its task's image */
+	struct strings unmounted; /* RESTIC_SAVE: the folders whose files lie on an absent disk */
 };
 
 /* Returns 1 for a verb for which restic writes a snapshot's files. */

@@ -4,6 +4,7 @@
 #include "applets/manager/offsite/cover.h"
 #include "base/timefmt.h"
 #include "model/origin.h"
+#include "compose/computers.h"
 #include "contents.h"
 
 enum {
@@ -196,6 +197,15 @@ static int save_in_bucket(struct host *host, struct bucket *b, const struct tran
 	struct save *n = add_save(host->sim, b, x->backup, &copy);
 
 	report->snapshots = (struct strings){ &n->id, 1 };
+	for (uint32_t i = 0; i < x->volumes.count && computers_disk(host); i++) {
+		const struct memfs_tree *files = content_in_copy(&copy, x->volumes.items[i])->files;
+
+		while (files && !files->file->text)
+			files = files->next;
+		if (!files)
+			report->empty =
+				strings_with(&host->sim->data, &report->empty, x->volumes.items[i]);
+	}
 	return 0;
 }
 

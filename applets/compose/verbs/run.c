@@ -180,7 +180,9 @@ static void label_one_off(const struct project *p, struct member *m)
 		{ PROJECT_ONE_OFF_LABEL, "True" },
 		{ PROJECT_VERSION_LABEL, PROJECT_VERSION },
 	};
-	static const char *const kept[] = { SOURCES_LABEL, ORIGIN_LABEL, NEEDS_LABEL };
+	static const char *const kept[] = { SOURCES_LABEL,	  ORIGIN_LABEL,
+					    NEEDS_LABEL,	  BACKUP_LABEL,
+					    BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL };
 	const struct labels had = m->spec->labels;
 	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
 	struct arena *a = p->cli->arena;

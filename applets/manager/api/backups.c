@@ -338,6 +338,8 @@ enum api_outcome backups_forget(struct call *c)
 					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
 	name_backup_deed(c, name);
 	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
+	if (data_writers_has_project(c->turn->state, records_stack(r)))
+		r->forgotten = c->turn->state->applied + 1;
 	return store_repository(c, r);
 }
 
@@ -400,7 +402,8 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 				    INT64_MAX,
 				    http_query_bool(c->query, "services"),
 				    *run != '\0',
-				    .wants_file = *query_text(c, "path") != '\0' };
+				    .wants_file = *query_text(c, "path") != '\0',
+				    .is_forced = http_query_bool(c->query, "force") };
 	const int is_dump = slice_has_prefix(slice_of(q->name), "dump:");
 
 	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)

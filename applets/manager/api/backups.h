@@ -25,8 +25,8 @@ enum api_outcome backups_verify(struct call *c);
 /* POST /swarm/offsite/forget?name=STACK */
 enum api_outcome backups_forget(struct call *c);
 /* POST /swarm/offsite/restore, with the members of struct choice_query: ?name or ?stack, ?as,
- * ?services, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers {"Repository", "Notes":
- * [TEXT]}, with "State" if the client must now create the services from that snapshot.
+ * ?services, ?force, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers {"Repository",
+ * "Notes": [TEXT]}, with "State" if the client must now create the services from that snapshot.
  * With ?nodes=N instead, a recovery waits only for so many. */
 enum api_outcome backups_bring_back(struct call *c);
 /* GET of the same: only the answer. */

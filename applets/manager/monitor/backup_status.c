@@ -279,6 +279,14 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 			     "backup-cover",
 			     arena_printf(a, "%s of %s is not in the backups: %s", title,
 					  c->service->spec.name, cover_reasons[c->omission]));
+	else if (c->omission > OMITS_UNUSED &&
+		 cover_services(a, rules->turn->state, c->repository).count)
+		rules->found(rules->context, HEALTH_NOTICE, "backup-cover",
+			     arena_printf(a,
+					  "%s is not in the backups: %s; or give it up with "
+					  "'swarmbox volume rm %s'",
+					  title, cover_reasons[c->omission],
+					  volume_argument(a, c->part.name)));
 	else if (c->omission || is.is_needless)
 		return;
 	else if (is.excused)
@@ -295,10 +303,17 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 		rules->found(rules->context, HEALTH_WARNING, "backup",
 			     arena_printf(a, "%s is saved, but could not be restored in place: %s",
 					  title, is.obstacle));
+	else if (is.had_files)
+		rules->found(rules->context, HEALTH_NOTICE, "backup",
+			     arena_printf(a,
+					  OFFSITE_EMPTIED
+					  ": restore an earlier backup, or accept that with "
+					  "'swarmbox offsite run'",
+					  title));
 	else if (!is.saved_at && !c->part.target && !c->earlier)
 		add_cause(a, unsaved, title, (struct shared_cause){ c->part.name, .title = title },
 			  user);
-	else if (c->part.kind == RESTIC_DUMP && !cover_settings(c->service).backup_load)
+	else if (c->part.kind == RESTIC_DUMP && !data_writers_settings(c->service).backup_load)
 		rules->found(
 			rules->context, HEALTH_NOTICE, "backup",
 			arena_printf(a, "%s returns only by hand: add the label " BACKUP_LOAD_LABEL,

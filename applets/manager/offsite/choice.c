@@ -8,6 +8,7 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/saved.h"
+#include "applets/manager/volumes/facts/swaps.h"
 
 #define SEE_LIST ": see 'swarmbox offsite ls'"
 
@@ -207,7 +208,7 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 	const enum offsite_from from = x->query->from;
 	const char *why = explain_dump(x, run, dump, db);
 	const int is_dump_only = state_level(x->state) < OFFSITE_BESIDE_LEVEL ||
-				 (db && cover_settings(db).is_dump_only);
+				 (db && data_writers_settings(db).is_dump_only);
 
 	if (why && from == OFFSITE_FROM_VOLUMES)
 		return errmsg_set(x->msg, ERR_INVALID,
@@ -533,7 +534,9 @@ static int wish_present_parts(struct chooser *x, const struct offsite_run *run)
 		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
 		const struct restic_part *part = &c->part;
 
-		if (!c->service || c->omission || part->kind > RESTIC_DUMP ||
+		if ((!c->service &&
+		     (!run->serial || runs_find_part(run, part->kind, part->name))) ||
+		    c->omission || part->kind > RESTIC_DUMP ||
 		    strcmp(c->repository, x->source->name) != 0 ||
 		    is_wished(x, part->kind, part->name) ||
 		    (part->kind == RESTIC_VOLUME && strings_have(&x->emptied, part->name)))
@@ -606,6 +609,10 @@ static int wish_stack(struct chooser *x, const char **target)
 				    *target);
 	if (err == 0 && !*as)
 		err = wish_present_parts(x, run);
+	const struct swaps_restore restore = { x->query->stack, run, x->wishes, x->emptied };
+
+	if (err == 0 && !*as && !x->query->is_forced)
+		err = swaps_check(x->arena, x->state, &restore, x->msg);
 	if (err == 0 && !is_deployed)
 		note_newer_backups(x, run);
 	if (err == 0 && !x->wishes.count && !x->revived)

@@ -17,6 +17,7 @@ struct choice_query {
 	int is_exact; /* only the run that began at at_ns counts */
 	int wants_file; /* a fetch names a path within the part */
 	enum offsite_from from;
+	int is_forced; /* a stack returns although a service has swapped a volume since */
 };
 
 struct choice {

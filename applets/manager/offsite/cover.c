@@ -4,9 +4,9 @@
 #include <string.h>
 #include "applets/manager/offsite/runs.h"
 #include "applets/manager/pass/current.h"
-#include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/vanished.h"
 #include "base/path.h"
 #include "docker/own_tags.h"
 #include "model/project.h"
@@ -15,6 +15,7 @@ const char *const cover_reasons[] = {
 	[OMITS_DUMPED] = "a dump takes its place",
 	[OMITS_EXCLUDED] = "a label excludes it",
 	[OMITS_UNUSED] = "no service writes to it",
+	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once, at level 6",
 	[OMITS_UNFOLLOWED] = "each node has its own",
 	[OMITS_FOLDER] = ("a folder outside a project needs the label " BACKUP_INCLUDE_LABEL),
 	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
@@ -46,22 +47,6 @@ const char *cover_repository(struct arena *a, const struct service *s)
 					     arena_printf(a, "service-%s", s->spec.name);
 }
 
-struct settings cover_settings(const struct service *s)
-{
-	const struct settings inner = settings_of_container(s->spec.task_template.container_spec);
-	struct settings set = settings_of_service(&s->spec);
-
-	set.backup_mode = set.backup_mode ? set.backup_mode : inner.backup_mode;
-	set.backup_exclude = set.backup_exclude ? set.backup_exclude : inner.backup_exclude;
-	set.backup_include = set.backup_include ? set.backup_include : inner.backup_include;
-	set.backup_dump = set.backup_dump ? set.backup_dump : inner.backup_dump;
-	set.backup_load = set.backup_load ? set.backup_load : inner.backup_load;
-	if (!labels_get(&s->spec.labels, BACKUP_DUMP_ONLY_LABEL))
-		set.is_dump_only = inner.is_dump_only;
-	set.is_one_off = inner.is_one_off;
-	return set;
-}
-
 struct list cover_services(struct arena *a, const struct state *state, const char *repository)
 {
 	struct list all = { 0 };
@@ -71,7 +56,7 @@ struct list cover_services(struct arena *a, const struct state *state, const cha
 
 		if (s->spec.task_template.container_spec &&
 		    strcmp(cover_repository(a, s), repository) == 0 &&
-		    !cover_settings(s).is_one_off)
+		    !data_writers_settings(s).is_one_off)
 			*(const struct service **)records_add(a, &all,
 							      sizeof(const struct service *)) = s;
 	}
@@ -197,20 +182,10 @@ static void add_covered(struct survey *y, struct covered c)
 		*known = c;
 }
 
-/* Returns 1 if the list has the data's name, or a path at which the container mounts it. source:
- * as its mount has it. */
 static int is_in_label(const struct survey *y, const char *list, const char *name,
 		       const char *source)
 {
-	for (struct slice rest = slice_of(list); rest.len;) {
-		const char *word = arena_str(y->arena, slice_trim(slice_cut(&rest, ',')));
-		const struct mount *m =
-			kept_find_mount(y->service->spec.task_template.container_spec, word);
-
-		if (slice_is(slice_of(name), word) || (m && slice_is(slice_of(m->source), source)))
-			return 1;
-	}
-	return 0;
+	return data_writers_is_listed(y->arena, y->service, list, name, source);
 }
 
 /* Returns 1 if one task's dump cannot stand for the data of the others. */
@@ -422,22 +397,14 @@ static void cover_service(struct survey *y, const struct service *s)
 		cover_images(y);
 }
 
-/* Returns 1 if a service uses another volume in this one's place, as after `up -V`. */
-static int has_used_successor(const struct survey *y, const struct volume *v)
+/* A volume stays covered after its last service, until it is replaced or its node is removed. */
+static int is_still_kept(const struct survey *y, const struct volume *v)
 {
-	for (struct map_entry *e = v->key ? map_first(&y->found) : NULL; e; e = map_next(e)) {
-		const struct covered *c = e->value;
-		const struct volume *other = c->service && c->part.kind == RESTIC_VOLUME ?
-						     state_volume(y->state, c->part.name) :
-						     NULL;
-
-		if (other && slice_is(slice_of(other->key), v->key))
-			return 1;
-	}
-	return 0;
+	return state_node(y->state, volume_home(v)->node_id) &&
+	       !data_writers_have_replaced(y->arena, y->state, v);
 }
 
-/* A volume stays covered after its last service, until it is replaced or its node is removed. */
+/* Adds the volumes without a service that the repository has saved so far. */
 static void cover_unused(struct survey *y, const struct repository *r)
 {
 	y->repository = r->name;
@@ -450,9 +417,43 @@ static void cover_unused(struct survey *y, const struct repository *r)
 		    map_find(&y->found, key_of_covered(y, p->kind, p->name)))
 			continue;
 		if (records_find_wish(r, p->kind, p->name) ||
-		    (state_node(y->state, volume_home(v)->node_id) && !has_used_successor(y, v)))
-			add_covered(y, (struct covered){ .part = { p->kind, .name = p->name } });
+		    (is_still_kept(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED))
+			add_covered(y, (struct covered){ .part.name = p->name,
+							 .part.is_live = data_writers_claim(v) ==
+									 CLAIM_LIVE });
 	}
+}
+
+/* Adds any other volume, as its former writers have asked. A service that only reads a volume
+ * cannot exclude it against them. */
+static void cover_written(struct survey *y, const struct volume *v)
+{
+	static const enum omission omissions[] = {
+		[CLAIM_DUMPED] = OMITS_UNUSED,
+		[CLAIM_EXCLUDED] = OMITS_EXCLUDED,
+		[CLAIM_OUTSIDE] = OMITS_FOLDER,
+		[CLAIM_NONE] = OMITS_UNCLAIMED,
+	};
+	struct covered *known = map_get(&y->found, key_of_covered(y, RESTIC_VOLUME, v->name));
+
+	if (known && (known->omission != OMITS_EXCLUDED || data_writers_include(v, known->service)))
+		return;
+	const enum writer_claim claim = data_writers_claim(v);
+	const char *project = data_writers_project(y->arena, v);
+	struct covered c = { .part = { .name = v->name, .is_live = claim == CLAIM_LIVE },
+			     .omission = omissions[claim] };
+
+	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
+	const struct repository *r = records_find(y->state, y->repository);
+
+	if (!project || !is_still_kept(y, v) || volume_is_shared(v) ||
+	    vanished_is_holder(volume_home(v)) || (r && v->turn < r->forgotten)) {
+		c.omission = OMITS_UNUSED;
+		y->repository = "";
+	}
+	if (known && !c.omission && strcmp(known->repository, y->repository) == 0)
+		known->omission = OMITS_NOTHING;
+	add_covered(y, c);
 }
 
 struct list cover_all(struct arena *a, const struct state *s)
@@ -465,7 +466,7 @@ struct list cover_all(struct arena *a, const struct state *s)
 		y.service = state_entry(e);
 		if (!y.service->spec.task_template.container_spec)
 			continue;
-		y.set = cover_settings(y.service);
+		y.set = data_writers_settings(y.service);
 		y.repository = cover_repository(a, y.service);
 		if (!y.set.is_one_off && !offsite_is_trial(y.service->spec.name))
 			cover_service(&y, y.service);
@@ -473,45 +474,17 @@ struct list cover_all(struct arena *a, const struct state *s)
 	y.service = NULL;
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
 		cover_unused(&y, state_entry(e));
-	y.repository = "";
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
 		if (volume_home(v) && !kept_is_tie(v->name) && !offsite_is_trial(v->name))
-			add_covered(&y, (struct covered){ .part.name = v->name,
-							  .omission = OMITS_UNUSED });
+			cover_written(&y, v);
 	}
 	all.items = arena_array(a, y.found.count, sizeof(struct covered));
 	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e))
 		*LIST_AT(&all, struct covered, all.count++) = *(struct covered *)e->value;
 	map_done(&y.found);
 	return all;
-}
-
-static int has_other_writer(struct arena *a, const struct state *state, const struct service *s,
-			    const char *name)
-{
-	struct state_guests guests;
-
-	for (const struct service *g = state_guests(state, s->spec.name, &guests); g;
-	     g = state_guests_next(&guests)) {
-		if (labels_get(&g->spec.task_template.container_spec->labels, SHARE_VOLUMES_LABEL))
-			return 1;
-	}
-	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *other = state_entry(e);
-		uint64_t slot = 0;
-
-		if (other == s || !other->spec.task_template.container_spec ||
-		    cover_settings(other).is_one_off || !mounted_by_service(a, other, name, &slot))
-			continue;
-		const struct list all = mounted_by_slot(a, other, slot ? slot : 1);
-		const struct mounted *m = mounted_find(&all, name);
-
-		if (!m || !m->mount->read_only)
-			return 1;
-	}
-	return 0;
 }
 
 /* Returns the volumes that a load may empty, as far as labels and other services are concerned. */
@@ -521,9 +494,12 @@ static struct strings list_replaceable(struct arena *a, const struct state *stat
 	const struct task *t = cover_task(state, s, 0);
 	const struct list all = mounted_by_slot(a, s, t && t->slot ? t->slot : 1);
 	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
-	struct survey y = {
-		a, state, .service = s, .set = cover_settings(s), .repository = "", .omits_all = 1
-	};
+	struct survey y = { a,
+			    state,
+			    .service = s,
+			    .set = data_writers_settings(s),
+			    .repository = "",
+			    .omits_all = 1 };
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++)
@@ -533,7 +509,7 @@ static struct strings list_replaceable(struct arena *a, const struct state *stat
 		const struct volume *v = state_volume(state, c->part.name);
 
 		if (c->omission == OMITS_DUMPED && !(v && volume_fixed_kind(v)) &&
-		    !has_other_writer(a, state, s, c->part.name))
+		    !data_writers_has_other(a, state, s, c->part.name))
 			names = strings_with(a, &names, c->part.name);
 	}
 	map_done(&y.found);
@@ -544,7 +520,7 @@ int cover_can_load(const struct service *s)
 {
 	const struct replicated_mode *mode = s ? s->spec.mode.replicated : NULL;
 
-	return s && cover_settings(s).backup_load && !(mode && !*mode->replicas) &&
+	return s && data_writers_settings(s).backup_load && !(mode && !*mode->replicas) &&
 	       !has_several_shards(s);
 }
 
@@ -747,6 +723,7 @@ struct backup_standing cover_standing(const struct state *s, const struct covere
 				      .obstacle = p ? p->doubt : NULL,
 				      .is_needless = p && p->is_needless,
 				      .is_empty = p && p->is_empty,
+				      .had_files = p && p->had_files,
 				      .excused = p ? p->excused : NULL };
 
 	is.is_dumped = c->omission == OMITS_DUMPED ||
@@ -780,6 +757,8 @@ void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
 		json_put_str(w, "Excused", is.excused);
 	if (is.is_empty)
 		json_put_bool(w, "Empty", 1);
+	if (is.had_files)
+		json_put_bool(w, "HadFiles", 1);
 	if (is.obstacle)
 		json_put_str(w, "Obstacle", is.obstacle);
 	json_close_object(w);

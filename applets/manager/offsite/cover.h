@@ -6,7 +6,7 @@
 #define SB_APPLETS_MANAGER_OFFSITE_COVER_H
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/volumes/facts/database.h"
-#include "model/settings.h"
+#include "applets/manager/volumes/facts/data_writers.h"
 
 #define COVER_DUMP_CAVEAT "a dump may lack other databases, users and settings"
 
@@ -17,6 +17,7 @@ enum omission {
 	OMITS_EXCLUDED,
 	OMITS_UNUSED,
 	/* No user has asked for these: */
+	OMITS_UNCLAIMED, /* a project's volume without known writers */
 	OMITS_UNFOLLOWED,
 	OMITS_FOLDER,
 	OMITS_NAMELESS,
@@ -84,8 +85,6 @@ struct strings cover_dependencies(struct arena *a, const struct state *state,
 const char *cover_repository(struct arena *a, const struct service *s);
 /* Returns the services of the repository with that name: const struct service *. */
 struct list cover_services(struct arena *a, const struct state *state, const char *repository);
-/* Returns the service's labels about backups; those of its container count, too. */
-struct settings cover_settings(const struct service *s);
 /* Returns the service's last task that has run, but no successor beside it; or NULL.
  * must_run: it is well now. s may be NULL. */
 const struct task *cover_task(const struct state *state, const struct service *s, int must_run);
@@ -97,15 +96,15 @@ struct backup_standing {
 	uint64_t bytes;
 	const char *err, *doubt; /* of its last attempt, and of its repository; or NULL */
 	const char *obstacle; /* to a restore, or NULL */
-	int is_needless, is_empty; /* as in struct offsite_part, like the next */
+	int is_needless, is_empty, had_files; /* as in struct offsite_part, like the next */
 	const char *excused;
 	int is_dumped; /* a dump has the volume's newest data */
 };
 
 struct backup_standing cover_standing(const struct state *s, const struct covered *c);
 /* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
- * that does not apply is empty. "Dumped", "Obstacle", "Excused" and "Empty" are there only if they
- * apply. */
+ * that does not apply is empty. "Dumped", "Obstacle", "Excused", "Empty" and "HadFiles" are there
+ * only if they apply. */
 void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
 		 const struct covered *c);
 #endif

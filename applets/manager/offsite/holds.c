@@ -95,7 +95,8 @@ static const struct service *find_held_service(const struct state *state,
 
 	if (!s || !t->spec.container_spec)
 		return NULL;
-	return !cover_settings(s).is_one_off || (is_replacing && t->status.state < TASK_ASSIGNED) ?
+	return !data_writers_settings(s).is_one_off ||
+			       (is_replacing && t->status.state < TASK_ASSIGNED) ?
 		       s :
 		       NULL;
 }

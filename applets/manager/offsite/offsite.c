@@ -213,6 +213,7 @@ static int is_repository_spent(const struct offsite_pass *k, const struct reposi
 	return !r->plan && !r->parts.count && !r->snapshots.count && !r->elsewhere.count &&
 	       !r->runs.count && !r->expired.count && !r->wishes.count && !r->job &&
 	       !r->restore.awaits_services &&
+	       !(r->forgotten && data_writers_has_project(k->state, records_stack(r))) &&
 	       !(r->restore_err && k->turn->wall_ns < r->restore_at + OFFSITE_SHOWN_NS);
 }
 
@@ -281,7 +282,7 @@ static void survey_repositories(struct offsite_pass *k, struct map *names)
 	for (struct map_entry *e = state_first(k->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!s->spec.task_template.container_spec || cover_settings(s).is_one_off)
+		if (!s->spec.task_template.container_spec || data_writers_settings(s).is_one_off)
 			continue;
 		const struct slice name = slice_of(cover_repository(k->arena, s));
 

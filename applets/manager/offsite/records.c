@@ -34,6 +34,12 @@ struct offsite_part *records_part(const struct repository *r, int kind, const ch
 	return NULL;
 }
 
+const char *records_stack(const struct repository *r)
+{
+	return r && slice_has_prefix(slice_of(r->name), "stack-") ? r->name + strlen("stack-") :
+								    NULL;
+}
+
 const char *records_dump_for(const struct repository *r, const char *volume)
 {
 	for (uint32_t i = 0; r && i < r->parts.count; i++) {

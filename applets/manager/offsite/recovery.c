@@ -73,7 +73,7 @@ static const char *find_load_command(const struct service *s)
 
 	if ((mode && !*mode->replicas) || (s->wish && s->wish->kind == WISH_STOP))
 		return NULL;
-	return cover_settings(s).backup_load;
+	return data_writers_settings(s).backup_load;
 }
 
 /* r has the wishes for the database's dump and for its volumes; only one of them may stay. */
@@ -420,7 +420,8 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 		const struct offsite_wish *w = records_find_wish(r, RESTIC_DUMP, s->spec.name);
 
 		if (w && w->stage != OFFSITE_RESTORED && !w->is_spare &&
-		    records_is_recovering(records_plan(state), r) && cover_settings(s).backup_load)
+		    records_is_recovering(records_plan(state), r) &&
+		    data_writers_settings(s).backup_load)
 			return s->spec.name;
 	}
 	return NULL;

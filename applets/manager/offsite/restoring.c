@@ -229,7 +229,7 @@ static const char *find_dump_obstacle(const struct offsite_pass *k, const struct
 
 	if (!db)
 		return "its service was removed";
-	if (!cover_settings(db).backup_load)
+	if (!data_writers_settings(db).backup_load)
 		return "its service needs a command in the label " BACKUP_LOAD_LABEL;
 	if (bound_level(k->state, node_id) < OFFSITE_RUNS_LEVEL)
 		return arena_printf(
@@ -419,8 +419,8 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 					    w->part.name,
 					    offsite_target(w),
 					    .task_id = t->meta.id,
-					    .command = cover_settings(db).backup_load,
-					    .probe = cover_settings(db).backup_dump };
+					    .command = data_writers_settings(db).backup_load,
+					    .probe = data_writers_settings(db).backup_dump };
 
 		w->had_data = k->has_runs && !cover_emptied(k->arena, k->state, db).count;
 		errands_begin_now(k, r, w->node_id,

@@ -106,9 +106,8 @@ struct list retention_pin_removed(struct arena *a, const struct state *s)
 
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
-		const struct offsite_run *last = slice_has_prefix(slice_of(r->name), "stack-") ?
-							 runs_choose(a, s, r, INT64_MAX) :
-							 NULL;
+		const struct offsite_run *last =
+			records_stack(r) ? runs_choose(a, s, r, INT64_MAX) : NULL;
 
 		if (last && last->has_services && last->run_at != records_plan(s)->run_at &&
 		    !cover_services(a, s, r->name).count)
@@ -166,7 +165,11 @@ static const struct offsite_snapshot *find_successor_snapshot(const struct repos
 		const struct offsite_run_part *parts = run->parts.items;
 
 		for (uint32_t k = 0; own && own->key && k < run->parts.count; k++) {
-			if (slice_is(slice_of(parts[k].key), own->key) &&
+			const struct slice mounted = slice_of(labels_get(&run->mounts, own->key));
+			const int is_named_successor =
+				parts[k].kind == RESTIC_VOLUME && slice_is(mounted, parts[k].name);
+
+			if ((is_named_successor || slice_is(slice_of(parts[k].key), own->key)) &&
 			    runs_snapshot(r, run, &parts[k]))
 				return runs_snapshot(r, run, &parts[k]);
 		}

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/volumes/facts/swaps.h"
 #include "docker/own_tags.h"
 #include "model/condition.h"
 
@@ -142,7 +143,7 @@ static int is_to_be_saved(const struct repository *r, const struct covered *c)
 static const char *find_dump_beside(const struct offsite_pass *k, const struct covered *c)
 {
 	if (!k->saves_beside || !c || !c->service || c->part.kind != RESTIC_VOLUME ||
-	    !cover_settings(c->service).backup_dump)
+	    !data_writers_settings(c->service).backup_dump)
 		return NULL;
 	const struct strings emptied = cover_emptied(k->arena, k->state, c->service);
 
@@ -227,8 +228,10 @@ static void note_run(struct offsite_pass *k, struct repository *r)
 			*(struct offsite_run_part *)records_add(k->arena, &run.parts,
 								sizeof(part)) = part;
 	}
+	if (run.parts.count && records_stack(r) && state_level(k->state) >= OFFSITE_WRITERS_LEVEL)
+		run.mounts = swaps_mounts(k->arena, k->state, records_stack(r));
 	r->runs.count -= !is_first;
-	if (run.parts.count || (run.has_services && slice_has_prefix(slice_of(r->name), "stack-")))
+	if (run.parts.count || (run.has_services && records_stack(r)))
 		*(struct offsite_run *)records_add(k->arena, &r->runs, sizeof(run)) = run;
 }
 
@@ -372,6 +375,24 @@ static int set_databases_apart(struct offsite_pass *k, struct repository *r)
 	return is_shared;
 }
 
+/* Returns 1 if the volume's last snapshot has files. Runs below level 5 do not tell. */
+static int was_saved_with_files(const struct offsite_pass *k, const struct repository *r,
+				const char *name)
+{
+	const struct offsite_snapshot *last = records_newest(r, RESTIC_VOLUME, name, INT64_MAX);
+
+	for (uint32_t i = 0; last && last->captured_at && i < r->runs.count; i++) {
+		const struct offsite_run *run = LIST_AT(&r->runs, struct offsite_run, i);
+		const struct offsite_run_part *p = runs_find_part(run, RESTIC_VOLUME, name);
+
+		if (p && run->run_at == last->run_at)
+			return !p->is_empty && state_level(k->state) >= OFFSITE_WRITERS_LEVEL;
+	}
+	return 0;
+}
+
+/* A folder without its disk fails alone. The snapshot does not count for that folder, so its last
+ * backup stays the newest. */
 static void take_save(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
@@ -396,6 +417,13 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 		struct offsite_part *p = need_part(k, r, &parts[i]);
 		const char *doubt = k->has_runs ? labels_get(&in->doubts, p->name) : NULL;
 
+		if (strings_have(&in->unmounted, p->name)) {
+			close_part(k, p,
+				   "its disk is absent: mount it, or put a file into "
+				   "the folder to do without",
+				   0);
+			continue;
+		}
 		made.names = strings_with(k->arena, &made.names, p->name);
 		if (is_image && in->is_absent)
 			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
@@ -403,8 +431,11 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 			close_part(k, p, err, !err && !id);
 		p->doubt = doubt ? arena_printf(k->arena, "%.300s", doubt) : NULL;
 		p->is_empty = k->saves_beside && strings_have(&in->empty, p->name);
+		p->had_files = p->is_empty && was_saved_with_files(k, r, p->name);
 	}
-	if (id && !err)
+	if (id && !err && !made.names.count)
+		r->expired = strings_with(k->arena, &r->expired, id);
+	else if (id && !err)
 		*(struct offsite_snapshot *)records_add(k->arena, &r->snapshots, sizeof(made)) =
 			made;
 }

@@ -255,7 +255,8 @@ static void note_gaps(struct builder *b)
 						  strings_have(&b->trial.emptied, c->part.name))
 			continue;
 		if (!runs_find_part(b->run, c->part.kind, c->part.name) ||
-		    (c->part.kind == RESTIC_DUMP && !cover_settings(b->original).backup_load))
+		    (c->part.kind == RESTIC_DUMP &&
+		     !data_writers_settings(b->original).backup_load))
 			note_gap(b, cover_title(b->arena, &c->part, c));
 	}
 }
@@ -352,7 +353,7 @@ static struct placement *copy_placement(const struct builder *b)
 
 static struct labels build_labels(struct arena *a, const struct service *s)
 {
-	const struct settings set = cover_settings(s);
+	const struct settings set = data_writers_settings(s);
 	struct labels all = labels_with(a, &(struct labels){ 0 }, BACKUP_LABEL, "off");
 
 	if (set.backup_dump)
@@ -376,7 +377,7 @@ static void choose_trial_way(struct builder *b)
 
 	b->trial.takes_dump = b->v->is_second ||
 			      cover_why_dump(b->arena, state, s, dump, &saved, OFFSITE_FROM_BEST);
-	b->trial.has_second = !b->trial.takes_dump && cover_settings(s).backup_load;
+	b->trial.has_second = !b->trial.takes_dump && data_writers_settings(s).backup_load;
 	if (b->trial.takes_dump)
 		b->trial.emptied = cover_emptied(b->arena, state, s);
 }
@@ -427,7 +428,7 @@ const char *trial_target(const struct trial *t, const struct service *s,
 		return strings_have(&t->emptied, part->name) ? NULL :
 							       labels_get(&t->volumes, part->name);
 	return t->takes_dump && strcmp(part->name, s->spec.name) == 0 &&
-			       cover_settings(s).backup_load ?
+			       data_writers_settings(s).backup_load ?
 		       OFFSITE_TRIAL :
 		       NULL;
 }

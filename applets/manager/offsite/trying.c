@@ -333,7 +333,7 @@ static int has_passed_trial(const struct verifier *x, const struct service *s,
 {
 	const struct health_config *check = t->spec.container_spec->healthcheck;
 	const int has_proof = (check && check->test.count > 1) ||
-			      (trial->takes_dump && cover_settings(s).backup_load);
+			      (trial->takes_dump && data_writers_settings(s).backup_load);
 
 	if (task_has_succeeded(t))
 		return s->job_status ||
@@ -346,7 +346,7 @@ static int has_passed_trial(const struct verifier *x, const struct service *s,
 static int is_data_server(const struct verifier *x, const struct service *s)
 {
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
-	int writes = cover_settings(s).backup_dump != NULL;
+	int writes = data_writers_settings(s).backup_dump != NULL;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);

@@ -20,7 +20,8 @@ struct strings verifying_choose(struct arena *a, const struct state *s, const ch
 	for (uint32_t i = 0; i < covered.count; i++) {
 		const struct covered *c = LIST_AT(&covered, struct covered, i);
 
-		if (c->service && !c->omission && !cover_standing(s, c).is_needless &&
+		if (!c->omission && (c->service || cover_services(a, s, c->repository).count) &&
+		    !cover_standing(s, c).is_needless &&
 		    (!repository || strcmp(repository, c->repository) == 0) &&
 		    !strings_have(&names, c->repository))
 			names = strings_with(a, &names, c->repository);
@@ -123,14 +124,15 @@ static void wish_data_checked(struct verifier *x)
 			LIST_AT(&x->run->parts, struct offsite_run_part, i);
 		const struct restic_part part = { p->kind, p->name, .is_only_checked = 1 };
 		const enum part_use use = add_part_users(x, &services, p);
+		const struct covered *c = cover_find(&x->k->covered, p->kind, p->name);
 
 		if (p->is_empty && x->v->verdict.empty.count < EMPTY_MAX)
 			x->v->verdict.empty =
 				strings_with(a, &x->v->verdict.empty, cover_title(a, &part, NULL));
 		if (use != PART_RESTORED)
 			records_wish(a, x->wishes, &part, runs_snapshot(x->source, x->run, p));
-		if (use != PART_UNUSED)
-			continue;
+		if (use != PART_UNUSED || (p->kind == RESTIC_VOLUME && !(c && c->service)))
+			continue; /* without a service, reading it leaves nothing untried */
 		trying_note(x,
 			    arena_printf(a, "%s was only read: %s", cover_title(a, &part, NULL),
 					 p->kind == RESTIC_DUMP ?

@@ -51,24 +51,30 @@ static void thaw_same_writers(struct capture *capture)
 	}
 }
 
+/* Returns 1 if tasks follow the volume. Its mark then tells whether its data is there. */
+static int is_followed(const struct transfer *x, const char *name)
+{
+	for (uint32_t i = 0; i < x->marks.count; i++) {
+		const struct volume_mark *m = LIST_AT(&x->marks, struct volume_mark, i);
+
+		if (m->generation && slice_is(slice_of(m->name), name))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns the volume's folder, if it has the newest data. NULL: only the engine can mount it. */
 static const char *find_saved_root(struct job_volumes *volumes, const struct transfer *x,
 				   const struct restic_part *part)
 {
 	struct job *job = volumes->job;
 	const char *name = part->name, *path = kept_path(name);
-	int is_followed = 0;
 
-	for (uint32_t i = 0; i < x->marks.count; i++) {
-		const struct volume_mark *m = LIST_AT(&x->marks, struct volume_mark, i);
-
-		is_followed |= m->generation && slice_is(slice_of(m->name), name);
-	}
 	if (path) {
 		job_refuse_unseen(job_check_path(job, path));
 		job_check(access(path, F_OK), path);
 	}
-	if (path && !is_followed)
+	if (path && !is_followed(x, name))
 		return path;
 	const struct json *about = path ? NULL : runner_ask(&job->runner, "/volumes/%s", name, 0);
 	const struct job_volume v =
@@ -88,6 +94,15 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 	if (path || v.root)
 		return path ? path : v.root;
 	return v.place ? device : NULL;
+}
+
+/* A followed volume's disk is noted, too: it loses its mark with its last service. */
+static int is_disk_absent(struct job_volumes *volumes, const struct transfer *x,
+			  const struct restic_part *part)
+{
+	const char *root = find_saved_root(volumes, x, part);
+
+	return root && folders_has_lost_disk(volumes, root) && !is_followed(x, part->name);
 }
 
 /* A reflink must be on the volume's disk. Nothing is put beside a user's folder. */
@@ -287,6 +302,8 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 
 		if (is_captured && access(stamp_of_capture(job, part), F_OK) < 0)
 			job_fail(ERR_STALE, "the capture of %s is gone: try again", part->name);
+		if (part->kind == RESTIC_VOLUME && is_disk_absent(capture->volumes, x, part))
+			report->unmounted = strings_with(a, &report->unmounted, part->name);
 		if (part->kind != RESTIC_VOLUME && !is_captured &&
 		    !write_saved_file(job, part, file, report))
 			return (struct labels){ 0 };
@@ -359,7 +376,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 	struct restic_report report = { 0 };
 	const struct labels mounts =
 		read_parts(capture, x, order->is_captured ? NULL : folder, &report);
-	const struct strings empty = report.empty;
+	const struct strings empty = report.empty, unmounted = report.unmounted;
 	const uint64_t read_ms = clock_now_ms();
 	struct strings words = { 0 };
 	char began[TIME_TEXT_MAX];
@@ -382,6 +399,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 	if (order->is_captured)
 		remove_captures(job, &order->parts);
 	report.empty = empty;
+	report.unmounted = unmounted;
 	report.upload_ms = clock_now_ms() - read_ms;
 	for (uint32_t i = 0; i < order->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);

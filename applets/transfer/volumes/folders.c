@@ -197,6 +197,15 @@ int folders_find_files(struct job_volumes *volumes, const char *name)
 			    &(struct tie_look){ volumes, name });
 }
 
+/* The record is that of a tie without a project. It has no name, so the node does not report it. */
+int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
+{
+	const char *name = arena_printf(&volumes->job->arena, ":%s", path);
+
+	return file_mkdirs(path_in_record(volumes, name, "."), 0700, NULL) == 0 &&
+	       folders_find_files(volumes, name) == TIE_UNMOUNTED;
+}
+
 /* Returns the order's volumes, and those that arrive with them. */
 static struct strings list_companions(struct job_volumes *volumes)
 {

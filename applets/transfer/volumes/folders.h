@@ -44,6 +44,9 @@ void folders_note_disk(struct job_volumes *volumes, const char *name);
 int folders_is_off_disk(struct job_volumes *volumes, const char *name);
 /* Returns the enum tie_files for any volume's name. Call it before the job is confined. */
 int folders_find_files(struct job_volumes *volumes, const char *name);
+/* Returns 1 if the folder has no files, and had some on another disk at an earlier call.
+ * Call it before the job is confined. */
+int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 /* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the folder exists within that outer one, and no link leads out of it. */

@@ -3,6 +3,7 @@
 #include "applets/manager/volumes/facts/origins.h"
 #include "applets/manager/volumes/facts/successor.h"
 #include "applets/manager/volumes/facts/users.h"
+#include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/set/private.h"
 
 /* After a deploy, a node has so long to report that the user had removed the volume. */
@@ -288,6 +289,8 @@ static void check_users(struct set_step *x, struct volume *v)
 			continue;
 		if (task_is_active(t) && (!first || strcmp(t->service_id, first->service_id) < 0))
 			first = t;
+		if (task_is_active(t) && t->node_id && !t->replaces && volume_home(v))
+			data_writers_note(x->arena, x->state, t, v);
 		if (bound_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = 0;
 	}

@@ -1,0 +1,213 @@
+/* Implements data_writers.h. A writer has its name in the compose file, so that each `compose run`
+ * replaces the claim of the run before. */
+#include "applets/manager/volumes/facts/data_writers.h"
+#include <string.h>
+#include "applets/manager/state/group.h"
+#include "applets/manager/state/mounted.h"
+#include "docker/project_labels.h"
+#include "model/offsite.h"
+#include "model/project.h"
+
+static const char *const claim_names[CLAIM_NONE] = { "live", "saved", "dumped", "excluded",
+						     "outside" };
+
+struct settings data_writers_settings(const struct service *s)
+{
+	const struct settings inner = settings_of_container(s->spec.task_template.container_spec);
+	struct settings set = settings_of_service(&s->spec);
+
+	set.backup_mode = set.backup_mode ? set.backup_mode : inner.backup_mode;
+	set.backup_exclude = set.backup_exclude ? set.backup_exclude : inner.backup_exclude;
+	set.backup_include = set.backup_include ? set.backup_include : inner.backup_include;
+	set.backup_dump = set.backup_dump ? set.backup_dump : inner.backup_dump;
+	set.backup_load = set.backup_load ? set.backup_load : inner.backup_load;
+	if (!labels_get(&s->spec.labels, BACKUP_DUMP_ONLY_LABEL))
+		set.is_dump_only = inner.is_dump_only;
+	set.is_one_off = inner.is_one_off;
+	return set;
+}
+
+int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
+			   const char *name, const char *source)
+{
+	for (struct slice rest = slice_of(list); rest.len;) {
+		const char *word = arena_str(a, slice_trim(slice_cut(&rest, ',')));
+		const struct mount *m = kept_find_mount(s->spec.task_template.container_spec, word);
+
+		if (slice_is(slice_of(name), word) || (m && slice_is(slice_of(m->source), source)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns the volume or folder with a writable mount's data, or NULL. kept: struct mounted. */
+static const char *name_written_data(struct arena *a, const struct list *kept,
+				     const struct mount *m)
+{
+	if (m->read_only || !slice_of(m->source).len)
+		return NULL;
+	for (uint32_t i = 0; i < kept->count; i++) {
+		const struct mounted *one = LIST_AT(kept, struct mounted, i);
+
+		if (strcmp(m->source, one->mount->source) == 0 ||
+		    (*m->source == '/' && kept_is_within(m->source, one->mount->source)))
+			return one->name;
+	}
+	return *m->source == '/' ? kept_bind_name(a, m) : m->source;
+}
+
+struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+	const struct list kept = mounted_by_slot(a, s, slot);
+	struct labels all = { 0 };
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const char *name = name_written_data(a, &kept, m);
+
+		if (name)
+			all = labels_with(a, &all, kept_anonymous_key(a, s->spec.name, m->target),
+					  name);
+	}
+	return all;
+}
+
+int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
+			   const char *name)
+{
+	struct state_guests guests;
+
+	for (const struct service *g = state_guests(state, s->spec.name, &guests); g;
+	     g = state_guests_next(&guests)) {
+		if (labels_get(&g->spec.task_template.container_spec->labels, SHARE_VOLUMES_LABEL))
+			return 1;
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *other = state_entry(e);
+		uint64_t slot = 0;
+
+		if (other == s || !other->spec.task_template.container_spec ||
+		    data_writers_settings(other).is_one_off ||
+		    !mounted_by_service(a, other, name, &slot))
+			continue;
+		const struct list all = mounted_by_slot(a, other, slot ? slot : 1);
+		const struct mounted *m = mounted_find(&all, name);
+
+		if (!m || !m->mount->read_only)
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- what a volume remembers ---- */
+
+/* source: as the service's mount has it. */
+static enum writer_claim read_claim(struct arena *a, const struct service *s, const char *name,
+				    const char *source)
+{
+	const struct settings set = data_writers_settings(s);
+	const struct labels folders = kept_folders(a, s->spec.task_template.container_spec);
+	const char *key = labels_get(&folders, name);
+	const int is_included = data_writers_is_listed(a, s, set.backup_include, name, source);
+
+	if (set.backup_mode == BACKUP_OFF ||
+	    data_writers_is_listed(a, s, set.backup_exclude, name, source))
+		return CLAIM_EXCLUDED;
+	if (!is_included && key && !strstr(key, ":."))
+		return CLAIM_OUTSIDE;
+	if (!is_included && set.backup_dump && set.is_dump_only)
+		return CLAIM_DUMPED;
+	return set.backup_mode == BACKUP_LIVE ? CLAIM_LIVE : CLAIM_SAVED;
+}
+
+void data_writers_note(struct arena *a, const struct state *state, const struct task *t,
+		       struct volume *v)
+{
+	const struct service *s = state_service(state, t->service_id);
+	const struct container_spec *c = s->spec.task_template.container_spec;
+	const char *project = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+	const char *writer = c ? labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL) : NULL;
+
+	if (!writer || !volume_name_is_valid(project) ||
+	    state_level(state) < OFFSITE_WRITERS_LEVEL ||
+	    (v->writers.count >= WRITERS_MAX && !data_writers_include(v, s)))
+		return;
+	const struct list kept = mounted_by_slot(a, s, t->slot);
+	const struct mounted *own = mounted_find(&kept, v->name);
+
+	for (uint32_t i = 0; own && i < c->mounts.count; i++) {
+		const char *name =
+			name_written_data(a, &kept, LIST_AT(&c->mounts, struct mount, i));
+
+		if (!slice_is(slice_of(name), v->name))
+			continue;
+		v->project = project;
+		v->writers =
+			labels_with(a, &v->writers, writer,
+				    claim_names[read_claim(a, s, v->name, own->mount->source)]);
+	}
+}
+
+int data_writers_include(const struct volume *v, const struct service *s)
+{
+	const char *writer = labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL);
+
+	return writer && labels_get(&v->writers, writer);
+}
+
+enum writer_claim data_writers_claim(const struct volume *v)
+{
+	for (enum writer_claim claim = 0; claim < CLAIM_NONE; claim++) {
+		for (uint32_t i = 0; i < v->writers.count; i++) {
+			if (strcmp(v->writers.items[i].value, claim_names[claim]) == 0)
+				return claim;
+		}
+	}
+	return CLAIM_NONE;
+}
+
+const char *data_writers_project(struct arena *a, const struct volume *v)
+{
+	struct slice key = slice_of(v->key);
+
+	if (v->project)
+		return v->project;
+	if (*v->name == '/' && key.len && !projects_is_releases(v->name))
+		return arena_str(a, slice_cut(&key, ':'));
+	return labels_get(&v->labels, PROJECT_NAME_LABEL);
+}
+
+int data_writers_has_project(const struct state *state, const char *project)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (v->project && slice_is(slice_of(project), v->project))
+			return 1;
+	}
+	return 0;
+}
+
+int data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v)
+{
+	if (!v->key)
+		return 0;
+	struct slice key = slice_of(v->key);
+	const struct service *s =
+		state_find_name(state, OBJECT_SERVICE, arena_str(a, slice_cut(&key, ':')));
+	const struct labels mounts = s ? data_writers_mounts(a, s, 1) : (struct labels){ 0 };
+	const char *present = labels_get(&mounts, v->key);
+
+	if (present)
+		return strcmp(present, v->name) != 0;
+	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+
+		if (other != v && !kept_is_tie(other->name) &&
+		    slice_is(slice_of(other->key), v->key) &&
+		    (!other->is_released || other->turn > v->turn))
+			return 1;
+	}
+	return 0;
+}

@@ -1,0 +1,49 @@
+/* data_writers.h - a volume's writers, and what their labels ask of the backups. Pure.
+ *
+ * The service of a `compose run`, or of a profile, may be gone long before the next backup. So a
+ * volume remembers its project's writers. Results are in `a`, or borrowed from the arguments.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
+#define SB_APPLETS_MANAGER_VOLUMES_FACTS_DATA_WRITERS_H
+#include "applets/manager/state/state.h"
+#include "model/settings.h"
+#include "model/volume.h"
+
+enum { WRITERS_MAX = 50 }; /* that a volume remembers; each renamed service adds one */
+
+/* What a writer asks for. If writers differ, the first of these counts. */
+enum writer_claim {
+	CLAIM_LIVE,
+	CLAIM_SAVED,
+	CLAIM_DUMPED, /* its dump may stand for the volume */
+	CLAIM_EXCLUDED,
+	CLAIM_OUTSIDE, /* a folder outside the project, which no label includes */
+	CLAIM_NONE,
+};
+
+/* Returns the service's labels about backups; those of its container count, too. */
+struct settings data_writers_settings(const struct service *s);
+/* Returns 1 if a label's list, which may be NULL, has the data's name, or a path at which the
+ * service mounts it. source: as its mount has it. */
+int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
+			   const char *name, const char *source);
+/* Returns the writable mounts of the service's slot: "SERVICE:TARGET" -> the volume or folder. */
+struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
+/* Returns 1 if a lasting service other than s can write to the volume of that name. */
+int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
+			   const char *name);
+
+/* Adds the task's service to v->writers, if it belongs to a project and can write to v. */
+void data_writers_note(struct arena *a, const struct state *state, const struct task *t,
+		       struct volume *v);
+/* Returns 1 if the service is among v->writers. */
+int data_writers_include(const struct volume *v, const struct service *s);
+/* Returns the claim that counts. */
+enum writer_claim data_writers_claim(const struct volume *v);
+/* Returns the volume's project, or NULL. Without writers, its labels or its key may tell. */
+const char *data_writers_project(struct arena *a, const struct volume *v);
+/* Returns 1 if any volume has writers of that project. */
+int data_writers_has_project(const struct state *state, const char *project);
+/* Returns 1 if an unused anonymous volume or folder has another in its place, as after `up -V`. */
+int data_writers_have_replaced(struct arena *a, const struct state *state, const struct volume *v);
+#endif

@@ -1,0 +1,178 @@
+/* Implements swaps.h. It compares two lists of mounts, "SERVICE:TARGET" -> volume. A swap may also
+ * change the service's name, or the target, as PostgreSQL 18 does. */
+#include "applets/manager/volumes/facts/swaps.h"
+#include <string.h>
+#include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/facts/data_writers.h"
+#include "model/kept.h"
+
+struct swap {
+	const struct label *saved, *present; /* both NULL: there is no swap */
+};
+
+static void add_service_mounts(struct arena *a, const struct service *s, struct labels *all)
+{
+	const struct labels own = data_writers_mounts(a, s, 1);
+
+	for (uint32_t i = 0; i < own.count; i++)
+		*all = labels_with(a, all, own.items[i].key, own.items[i].value);
+}
+
+struct labels swaps_mounts(struct arena *a, const struct state *state, const char *stack)
+{
+	struct labels all = { 0 };
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		if (slice_is(slice_of(revisions_stack_of(state_entry(e))), stack))
+			add_service_mounts(a, state_entry(e), &all);
+	}
+	return all;
+}
+
+static struct labels list_revision_mounts(struct arena *a, const struct revision *r)
+{
+	struct labels all = { 0 };
+
+	for (uint32_t i = 0; i < r->services.count; i++)
+		add_service_mounts(a, LIST_AT(&r->services, struct service, i), &all);
+	return all;
+}
+
+static struct slice service_of_mount(const struct label *mount)
+{
+	return (struct slice){ mount->key, strcspn(mount->key, ":") };
+}
+
+/* Returns 1 if the mount's service has that volume in the list, at any target. */
+static int has_same_volume(const struct labels *all, const struct label *mount)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (slice_equal(service_of_mount(&all->items[i]), service_of_mount(mount)) &&
+		    strcmp(all->items[i].value, mount->value) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static int has_volume(const struct labels *all, const char *name)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strcmp(all->items[i].value, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static int is_volume_of_run(const struct offsite_run *run, const char *name)
+{
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+
+		if (p->kind == RESTIC_VOLUME && strcmp(p->name, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the volume gets data of the run's moment. A volume that lay unused then has older
+ * data. name may be NULL. */
+static int is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
+{
+	const char *saved = name;
+
+	if (!name)
+		return 0;
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
+			saved = w->part.name;
+	}
+	return (has_volume(then, saved) && is_volume_of_run(x->run, saved)) ||
+	       strings_have(&x->emptied, name);
+}
+
+/* Returns the new mount that stands for a saved mount, or NULL. That is a mount at, above or below
+ * its target; else any new mount of a service that has dropped the saved volume. */
+static const struct label *find_replacement(const struct labels *then, const struct labels *now,
+					    const struct label *saved)
+{
+	const char *former = saved->key + service_of_mount(saved).len;
+	const int is_dropped = !has_same_volume(now, saved);
+	const struct label *best = NULL;
+	int best_rank = 0;
+
+	for (uint32_t i = 0; i < now->count; i++) {
+		const struct label *present = &now->items[i];
+		const char *target = present->key + service_of_mount(present).len;
+		const int is_near =
+			kept_is_within(target, former) || kept_is_within(former, target);
+		const int is_own = slice_equal(service_of_mount(present), service_of_mount(saved));
+		const int is_same_volume = strcmp(present->value, saved->value) == 0;
+		const int is_new_volume = !has_volume(then, present->value);
+		const int is_candidate = is_dropped ? is_near || is_own : is_near && is_own;
+		const int rank = 8 * is_own + 4 * is_near + 2 * is_same_volume + is_new_volume;
+
+		if (is_candidate && rank > best_rank && !has_same_volume(then, present)) {
+			best = present;
+			best_rank = rank;
+		}
+	}
+	return best;
+}
+
+static struct swap find_swap(const struct swaps_restore *x, const struct labels *then,
+			     const struct labels *now)
+{
+	for (uint32_t i = 0; i < then->count; i++) {
+		const struct label *saved = &then->items[i];
+
+		if (!is_volume_of_run(x->run, saved->value) ||
+		    is_set_back(x, then, labels_get(now, saved->key)))
+			continue;
+		const struct label *present = find_replacement(then, now, saved);
+
+		if (present && !is_set_back(x, then, present->value))
+			return (struct swap){ saved, present };
+	}
+	return (struct swap){ 0 };
+}
+
+/* A run below level 6 has no mounts, but the history may still have the revision of its time. */
+static struct labels recall_mounts(struct arena *a, const struct state *state,
+				   const struct swaps_restore *x)
+{
+	const struct revision *last = NULL;
+
+	for (const struct revision *r = revisions_next(state, x->stack, 0);
+	     r && r->meta.created_at <= x->run->run_at;
+	     r = revisions_next(state, x->stack, r->number))
+		last = r;
+	return last && !x->run->mounts.count ? list_revision_mounts(a, last) : x->run->mounts;
+}
+
+int swaps_check(struct arena *a, const struct state *state, const struct swaps_restore *restore,
+		struct errmsg *msg)
+{
+	const char *stack = restore->stack, *remedy = "deploy the former mount";
+	const struct labels then = recall_mounts(a, state, restore);
+	const struct labels now = swaps_mounts(a, state, stack);
+	const struct swap swap = find_swap(restore, &then, &now);
+
+	if (!swap.saved)
+		return 0;
+	for (const struct revision *r = revisions_next(state, stack, 0); r;
+	     r = revisions_next(state, stack, r->number)) {
+		const struct labels mounts = list_revision_mounts(a, r);
+
+		if (r->outcome == REVISION_SUCCEEDED && has_same_volume(&mounts, swap.saved) &&
+		    !find_swap(restore, &then, &mounts).saved)
+			remedy = arena_printf(a, "run 'swarmbox stack rollback %s %ju'", stack,
+					      r->number);
+	}
+	return errmsg_set(msg, ERR_INVALID,
+			  "%.*s has swapped %.100s for %.100s since that backup, so the data "
+			  "would be of two moments: first %s, or add --force to restore anyway",
+			  SLICE_ARGS(service_of_mount(swap.present)), swap.saved->value,
+			  swap.present->value, remedy);
+}

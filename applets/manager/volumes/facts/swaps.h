@@ -1,0 +1,25 @@
+/* swaps.h - finds a service that has swapped a saved volume since the backup. Pure.
+ *
+ * A restore would set the stack's other data back, while that service keeps its present data.
+ * A mount that was only added is no swap. Results are in `a`, or borrowed from the state.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
+#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SWAPS_H
+#include "applets/manager/state/state.h"
+#include "model/offsite.h"
+
+/* Returns the present data_writers_mounts of the stack's services, for a run's record. */
+struct labels swaps_mounts(struct arena *a, const struct state *state, const char *stack);
+
+/* A restore of a stack into itself. */
+struct swaps_restore {
+	const char *stack;
+	const struct offsite_run *run;
+	struct list wishes; /* struct offsite_wish */
+	struct strings emptied; /* the volumes that a dump fills */
+};
+
+/* Returns 0, or ERR_INVALID with a msg that names a swap and the rollback that undoes it. */
+int swaps_check(struct arena *a, const struct state *state, const struct swaps_restore *restore,
+		struct errmsg *msg);
+#endif
