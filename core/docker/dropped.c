@@ -101,17 +101,18 @@ static const char *name_in_slot(struct arena *a, const struct service_spec *s,
 			       NULL);
 }
 
-const char *dropped_advise(struct arena *a, const char *name, const char *heir)
+const char *dropped_advise(struct arena *a, const char *name)
 {
-	const char *word = volume_argument(a, name);
+	return arena_printf(a, "Mount it again, or save it: swarmbox volume export %s FILE",
+			    volume_argument(a, name));
+}
 
-	if (!heir)
-		return arena_printf(a, "Mount it again, or save it: swarmbox volume export %s FILE",
-				    word);
-	return arena_printf(a,
-			    "To carry it over afterwards: swarmbox volume export %s | swarmbox "
-			    "volume import %s",
-			    word, volume_argument(a, heir));
+/* Returns 1 if the user has asked for a new anonymous volume, with `up -V`. */
+static int is_mount_renewed(const struct service_spec *s, const struct mount *had)
+{
+	const struct mount *m = kept_find_mount(s->task_template.container_spec, had->target);
+
+	return m && kept_is_anonymous(had) && kept_is_anonymous(m);
 }
 
 static void add_if_dropped(struct arena *a, const struct dropped_change *change,
@@ -120,17 +121,16 @@ static void add_if_dropped(struct arena *a, const struct dropped_change *change,
 {
 	const struct service_spec *same = find_on_side(&change->after, former->name);
 
-	if (same ? mounts_source(same, had->source) :
+	if (same ? mounts_source(same, had->source) || is_mount_renewed(same, had) :
 		   is_mounted_on_side(&change->after, had->source))
 		return;
 	const struct service_spec *next = same ? same : find_renamed(change, had->target);
 	const struct mount *heir = next ? find_new_mount(change, next, had->target) : NULL;
 
-	if (same && heir && kept_is_anonymous(had) && kept_is_anonymous(heir))
-		return; /* the user has asked for a new one, with `up -V` */
 	for (uint64_t slot = 1; slot <= SLOTS_NAMED && name_in_slot(a, former, had, slot); slot++) {
 		struct dropped d = { .name = name_in_slot(a, former, had, slot),
-				     .heir = heir ? name_in_slot(a, next, heir, slot) : NULL };
+				     .heir = heir ? name_in_slot(a, next, heir, slot) : NULL,
+				     .user = next };
 
 		d.fact = arena_printf(
 			a, "%s %s %s at %s: that data remains", (next ? next : former)->name,

@@ -16,6 +16,7 @@ struct dropped_change {
 struct dropped {
 	const char *name; /* of the volume, or the folder's path; the swarm may not have it */
 	const char *heir; /* the same for the new data in its place, or NULL */
+	const struct service_spec *user; /* of the heir */
 	const char *fact; /* a sentence that says so */
 };
 
@@ -25,7 +26,6 @@ void dropped_add(struct arena *a, struct list *side, const struct service_spec *
  * a. A release's single files (model/project.h) are not among them. */
 struct list dropped_find(struct arena *a, const struct dropped_change *change,
 			 const struct service_spec *former);
-/* Returns a sentence with the command that saves the data, or gives it to the heir; in a. heir
- * may be NULL. */
-const char *dropped_advise(struct arena *a, const char *name, const char *heir);
+/* Returns a sentence with the command that saves the data; in a. */
+const char *dropped_advise(struct arena *a, const char *name);
 #endif

@@ -29,38 +29,62 @@ static void add_removed_services(const struct project *p, struct list *before)
 	}
 }
 
-/* heirs: those for which a warning has advised an import. */
-static void warn_of_former(const struct record *r, const struct dropped_change *change,
-			   const struct service_spec *former, int needs_heir, struct strings *heirs)
+/* Another program, or a database's next version, may be unable to read the files. */
+static void warn_with_remedy(const struct project *p, const struct service_spec *former,
+			     const struct dropped *d)
+{
+	struct arena *a = p->cli->arena;
+	const char *image = labels_get(&former->labels, STACK_IMAGE_LABEL);
+	const char *lead = "To carry it over afterwards";
+
+	if (!d->heir) {
+		cli_printf(p->cli, CLI_ERR, "warning: %s. %s\n", d->fact,
+			   dropped_advise(a, d->name));
+		return;
+	}
+	if (image && !slice_is(slice_of(labels_get(&d->user->labels, STACK_IMAGE_LABEL)), image))
+		lead = "Only if the new image can read it, carry it over afterwards";
+	cli_printf(p->cli, CLI_ERR,
+		   "warning: %s. %s%s: swarmbox volume export %s | swarmbox volume import %s\n",
+		   d->fact, lead,
+		   neighbours_find_volume(p, d->heir) ? ", in place of what is there" : "",
+		   volume_argument(a, d->name), volume_argument(a, d->heir));
+}
+
+/* A service that the files lack and that this command does not remove loses nothing now. It counts
+ * only if another service begins in its place; if it is gone, only at the other's first start. */
+enum former_state { FORMER_CHANGES, FORMER_STAYS, FORMER_IS_GONE };
+
+/* Returns the number of warnings. */
+static int warn_of_former(const struct record *r, const struct dropped_change *change,
+			  const struct service_spec *former, enum former_state state)
 {
 	const struct project *p = r->project;
 	const struct list all = dropped_find(p->cli->arena, change, former);
+	int count = 0;
 
+	if (project_find(p, former->name))
+		state = FORMER_CHANGES;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct dropped *d = LIST_AT(&all, struct dropped, i);
 		const struct json *v = neighbours_find_volume(p, d->name);
-		/* An import into an older volume would replace its data. */
-		const int has_new_heir = d->heir && !neighbours_find_volume(p, d->heir) &&
-					 !strings_have(heirs, d->heir);
 
 		if (!v || json_get(v, "File") || strings_have(&r->moved, d->name) ||
-		    (needs_heir && !has_new_heir))
+		    (state != FORMER_CHANGES && !d->heir) ||
+		    (state == FORMER_IS_GONE && neighbours_find_volume(p, d->heir)))
 			continue;
-		if (has_new_heir)
-			*heirs = strings_with(p->cli->arena, heirs, d->heir);
-		cli_printf(p->cli, CLI_ERR, "warning: %s. %s\n", d->fact,
-			   dropped_advise(p->cli->arena, d->name, has_new_heir ? d->heir : NULL));
+		warn_with_remedy(p, former, d);
+		count++;
 	}
+	return count;
 }
 
-/* An orphan that stays, and a service that was removed earlier, lose nothing by this command. They
- * count only if another service begins empty in their place. */
 void leftovers_warn(const struct record *r, int prunes)
 {
 	const struct project *p = r->project;
 	struct arena *a = p->cli->arena;
 	struct dropped_change change = { 0 };
-	struct strings heirs = { 0 };
+	int count = 0;
 
 	if (r->options->folders.value != FOLDERS_KEEP)
 		return; /* that option has its own messages */
@@ -75,18 +99,15 @@ void leftovers_warn(const struct record *r, int prunes)
 		if (m ? !m->is_chosen : strings_have(&p->stack.inactive, project_key_of(p, s)))
 			dropped_add(a, &change.after, &s->spec);
 	}
-	for (uint32_t i = 0; i < change.before.count; i++) {
-		const struct service_spec *s = LIST_AT(&change.before, struct service_spec, i);
-
-		warn_of_former(r, &change, s, !prunes && !project_find(p, s->name), &heirs);
-	}
 	const uint32_t stored = change.before.count;
 
+	for (uint32_t i = 0; i < stored; i++)
+		count += warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
+					prunes ? FORMER_CHANGES : FORMER_STAYS);
+	if (count)
+		return; /* `health` has the older data, whose import would replace the newer */
 	add_removed_services(p, &change.before);
-	for (uint32_t i = stored; i < change.before.count; i++) {
-		struct strings taken = heirs; /* of several removed ones, the user must choose */
-
-		warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i), 1,
-			       &taken);
-	}
+	for (uint32_t i = stored; i < change.before.count; i++)
+		warn_of_former(r, &change, LIST_AT(&change.before, struct service_spec, i),
+			       FORMER_IS_GONE);
 }

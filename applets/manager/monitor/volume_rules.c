@@ -285,16 +285,21 @@ static int is_stack_deployed(struct arena *a, const struct state *s, const char 
 
 /* Returns 1 if the service has another anonymous volume in v's place, as after `up -V`. Only the
  * first replica's volume has a key, which tells that place. */
-static int is_renewed(struct arena *a, const struct service *s, const struct volume *v)
+static int is_renewed(struct arena *a, const struct state *state, const struct service *s,
+		      const struct volume *v)
 {
+	const char *end = v->key ? NULL : strrchr(v->name, '.');
+	const struct volume *first =
+		end ? state_volume(state, arena_printf(a, "%.*s", (int)(end - v->name), v->name)) :
+		      v;
+	const char *key = first ? first->key : NULL;
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < mounts->count; i++) {
 		const struct mount *m = LIST_AT(mounts, struct mount, i);
 
 		if (kept_is_anonymous(m) &&
-		    (!v->key ||
-		     strcmp(v->key, kept_anonymous_key(a, s->spec.name, m->target)) == 0))
+		    (!key || strcmp(key, kept_anonymous_key(a, s->spec.name, m->target)) == 0))
 			return 1;
 	}
 	return 0;
@@ -309,7 +314,7 @@ static void judge_released(const struct volume_rules *r, const struct volume *v)
 	const char *name = kept_anonymous_owner(a, v);
 	const struct service *owner = name ? state_find_name(s, OBJECT_SERVICE, name) : NULL;
 
-	if (!name || (owner && is_renewed(a, owner, v)) || !is_stack_deployed(a, s, name) ||
+	if (!name || (owner && is_renewed(a, s, owner, v)) || !is_stack_deployed(a, s, name) ||
 	    volume_use_users(a, s, v->name).count)
 		return;
 	r->found(r->context, HEALTH_NOTICE, "volume-unused",

@@ -492,7 +492,7 @@ static void warn_of_dropped_data(const struct rollback *x)
 			/* No import is advised: it would replace the data that returns. */
 			if (is_kept || (d->heir && !kept_is_of_system(d->name)))
 				warnings_add(x->call, "%s. %s", d->fact,
-					     is_kept ? dropped_advise(x->arena, d->name, NULL) :
+					     is_kept ? dropped_advise(x->arena, d->name) :
 						       "Copy it on its host");
 		}
 	}
