@@ -505,6 +505,17 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 		add_note(x, arena_printf(x->arena, "%s is left out: no service uses it", title));
 	if (is_passed_over(x, part, target) || has_newer_release(x, run, c))
 		return 0;
+	if (target && !*x->query->as &&
+	    cover_is_unused_root(x->arena, x->state, repository, run, part,
+				 cover_find(&x->covered, part->kind, target))) {
+		add_note(x, arena_printf(x->arena,
+					 "%s stays as it is: it has the whole project, and no "
+					 "service uses it. To set it back: swarmbox offsite "
+					 "restore --at %s %s",
+					 title, time_as_text(x->arena, run->run_at),
+					 volume_argument(x->arena, part->name)));
+		return 0;
+	}
 	if (!runs_snapshot(x->source, run, part))
 		return refuse_partial_run(x, run, part);
 	if (!target && *x->query->as && part->kind == RESTIC_VOLUME && c && !c->service) {
@@ -624,39 +635,6 @@ static int wish_stack(struct chooser *x, const char **target)
 
 /* ---- the requests ---- */
 
-/* A database that cannot start would hold its stack until the restore gives up. */
-static int check_databases_can_start(const struct chooser *x)
-{
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
-		const struct service *db =
-			state_find_name(x->state, OBJECT_SERVICE, w->part.target);
-
-		if (w->part.kind != RESTIC_DUMP || !db)
-			continue;
-		const struct list mounted = mounted_by_slot(x->arena, db, 1);
-		const struct strings emptied = cover_emptied(x->arena, x->state, db);
-		const struct strings gone = cover_lost_for_dump(x->arena, x->state, db);
-
-		for (uint32_t n = 0; n < mounted.count; n++) {
-			const char *name = LIST_AT(&mounted, struct mounted, n)->name;
-			const struct volume *v = state_volume(x->state, name);
-
-			if (v && bound_is_lost(x->state, volume_home(v)) &&
-			    !strings_have(&emptied, name) &&
-			    (w->is_spare || !strings_have(&gone, name)) &&
-			    !is_wished(x, RESTIC_VOLUME, name))
-				return errmsg_set(x->msg, ERR_INVALID,
-						  "%s also needs %s, which is lost and not in this "
-						  "backup: start its node, or give it up with "
-						  "'swarmbox volume forget %s'",
-						  db->spec.name, title_of(x, RESTIC_VOLUME, name),
-						  volume_argument(x->arena, name));
-		}
-	}
-	return 0;
-}
-
 /* A repeated command only shows the progress. */
 static int is_wished_already(const struct chooser *x, const struct repository *r)
 {
@@ -738,7 +716,8 @@ int choice_restore(struct arena *a, const struct state *s, const struct choice_q
 	const char *target = NULL;
 	int err = *q->stack ? wish_stack(&x, &target) : wish_name(&x, &target);
 
-	err = err < 0 ? err : check_databases_can_start(&x);
+	if (err == 0)
+		err = holds_check_databases(a, s, &(struct repository){ .wishes = x.wishes }, msg);
 	if (err < 0)
 		return err;
 	if (strcmp(target, x.source->name) != 0 && state_level(s) < OFFSITE_RUNS_LEVEL)

@@ -6,6 +6,7 @@
 #include "applets/manager/pass/current.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/swaps.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "base/path.h"
 #include "docker/own_tags.h"
@@ -429,7 +430,6 @@ static void cover_unused(struct survey *y, const struct repository *r)
 static void cover_written(struct survey *y, const struct volume *v)
 {
 	static const enum omission omissions[] = {
-		[CLAIM_DUMPED] = OMITS_UNUSED,
 		[CLAIM_EXCLUDED] = OMITS_EXCLUDED,
 		[CLAIM_OUTSIDE] = OMITS_FOLDER,
 		[CLAIM_NONE] = OMITS_UNCLAIMED,
@@ -633,6 +633,23 @@ int cover_is_release_folder(struct arena *a, const struct state *state, const ch
 	/* After a recovery, it is a kept folder without a tie. */
 	return state_volume(state, arena_printf(a, "%s:%s", stack, name)) ||
 	       database_has_release_files(a, state, c->service, name);
+}
+
+int cover_is_unused_root(struct arena *a, const struct state *s, const char *repository,
+			 const struct offsite_run *run, const struct offsite_run_part *part,
+			 const struct covered *c)
+{
+	const char *path = part->key ? strstr(part->key, ":.") : NULL;
+
+	if (!path || path[strspn(path, ":./")])
+		return 0;
+	const struct volume *v = state_volume(s, part->name);
+
+	if (cover_services(a, s, repository).count)
+		return !c || !c->service;
+	const int knows_users = run->mounts.count || (v && v->writers.count);
+
+	return knows_users && !swaps_has_volume(&run->mounts, part->name);
 }
 
 static int compare_covered(const void *left, const void *right)

@@ -59,6 +59,12 @@ const char *cover_counterpart(struct arena *a, const struct list *all, const str
 /* Returns 1 for a checkout's folder that has a release's files, and that the stack only reads. */
 int cover_is_release_folder(struct arena *a, const struct state *state, const char *stack,
 			    const struct covered *c);
+/* Returns 1 for the project's root, or a folder above it, that no service has: a tool such as a
+ * linter has bound the whole checkout. For a removed stack, the run's services count.
+ * c: the folder that would get the part; may be NULL. */
+int cover_is_unused_root(struct arena *a, const struct state *s, const char *repository,
+			 const struct offsite_run *run, const struct offsite_run_part *part,
+			 const struct covered *c);
 /* Returns 1 if the service, which may be NULL, has a command and one task for a dump. */
 int cover_can_load(const struct service *s);
 /* Returns where the service has the data of its dump. */

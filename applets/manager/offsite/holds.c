@@ -156,3 +156,36 @@ const struct task *holds_find_running(const struct pass *turn, const struct repo
 	}
 	return NULL;
 }
+
+int holds_check_databases(struct arena *a, const struct state *s, const struct repository *r,
+			  struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&r->wishes, struct offsite_wish, i);
+		const struct service *db = state_find_name(s, OBJECT_SERVICE, w->part.target);
+
+		if (w->part.kind != RESTIC_DUMP || !db)
+			continue;
+		const struct list mounted = mounted_by_slot(a, db, 1);
+		const struct strings emptied = cover_emptied(a, s, db);
+		const struct strings gone = cover_lost_for_dump(a, s, db);
+
+		for (uint32_t n = 0; n < mounted.count; n++) {
+			const char *name = LIST_AT(&mounted, struct mounted, n)->name;
+			const struct restic_part part = { RESTIC_VOLUME, .name = name };
+			const struct volume *v = state_volume(s, name);
+
+			if (v && bound_is_lost(s, volume_home(v)) &&
+			    !strings_have(&emptied, name) &&
+			    (w->is_spare || !strings_have(&gone, name)) &&
+			    !records_find_wish(r, RESTIC_VOLUME, name))
+				return errmsg_set(msg, ERR_INVALID,
+						  "%s also needs %s, which is lost and not in this "
+						  "backup: start its node, or give it up with "
+						  "'swarmbox volume forget %s'",
+						  db->spec.name, cover_title(a, &part, NULL),
+						  volume_argument(a, name));
+		}
+	}
+	return 0;
+}

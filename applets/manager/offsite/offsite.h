@@ -92,4 +92,8 @@ struct recovery_request {
 int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg);
 /* Returns the name of a service that would be empty if the recovery ended now, or NULL. */
 const char *recovery_awaited_dump(struct arena *a, const struct state *state);
+/* Returns 0, or ERR_INVALID with msg if a database among r's wishes could not start. It would hold
+ * its stack until the restore gives up. */
+int holds_check_databases(struct arena *a, const struct state *s, const struct repository *r,
+			  struct errmsg *msg);
 #endif

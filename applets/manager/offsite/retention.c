@@ -165,11 +165,7 @@ static const struct offsite_snapshot *find_successor_snapshot(const struct repos
 		const struct offsite_run_part *parts = run->parts.items;
 
 		for (uint32_t k = 0; own && own->key && k < run->parts.count; k++) {
-			const struct slice mounted = slice_of(labels_get(&run->mounts, own->key));
-			const int is_named_successor =
-				parts[k].kind == RESTIC_VOLUME && slice_is(mounted, parts[k].name);
-
-			if ((is_named_successor || slice_is(slice_of(parts[k].key), own->key)) &&
+			if (slice_is(slice_of(parts[k].key), own->key) &&
 			    runs_snapshot(r, run, &parts[k]))
 				return runs_snapshot(r, run, &parts[k]);
 		}

@@ -8,8 +8,7 @@
 #include "model/offsite.h"
 #include "model/project.h"
 
-static const char *const claim_names[CLAIM_NONE] = { "live", "saved", "dumped", "excluded",
-						     "outside" };
+static const char *const claim_names[CLAIM_NONE] = { "live", "saved", "excluded", "outside" };
 
 struct settings data_writers_settings(const struct service *s)
 {
@@ -116,8 +115,6 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 		return CLAIM_EXCLUDED;
 	if (!is_included && key && !strstr(key, ":."))
 		return CLAIM_OUTSIDE;
-	if (!is_included && set.backup_dump && set.is_dump_only)
-		return CLAIM_DUMPED;
 	return set.backup_mode == BACKUP_LIVE ? CLAIM_LIVE : CLAIM_SAVED;
 }
 

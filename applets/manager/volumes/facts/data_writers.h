@@ -14,8 +14,7 @@ enum { WRITERS_MAX = 50 }; /* that a volume remembers; each renamed service adds
 /* What a writer asks for. If writers differ, the first of these counts. */
 enum writer_claim {
 	CLAIM_LIVE,
-	CLAIM_SAVED,
-	CLAIM_DUMPED, /* its dump may stand for the volume */
+	CLAIM_SAVED, /* also with `dump-only`: without its service, there is no dump */
 	CLAIM_EXCLUDED,
 	CLAIM_OUTSIDE, /* a folder outside the project, which no label includes */
 	CLAIM_NONE,

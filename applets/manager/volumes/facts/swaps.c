@@ -54,7 +54,7 @@ static int has_same_volume(const struct labels *all, const struct label *mount)
 	return 0;
 }
 
-static int has_volume(const struct labels *all, const char *name)
+int swaps_has_volume(const struct labels *all, const char *name)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		if (strcmp(all->items[i].value, name) == 0)
@@ -88,7 +88,7 @@ static int is_set_back(const struct swaps_restore *x, const struct labels *then,
 		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
 			saved = w->part.name;
 	}
-	return (has_volume(then, saved) && is_volume_of_run(x->run, saved)) ||
+	return (swaps_has_volume(then, saved) && is_volume_of_run(x->run, saved)) ||
 	       strings_have(&x->emptied, name);
 }
 
@@ -109,7 +109,7 @@ static const struct label *find_replacement(const struct labels *then, const str
 			kept_is_within(target, former) || kept_is_within(former, target);
 		const int is_own = slice_equal(service_of_mount(present), service_of_mount(saved));
 		const int is_same_volume = strcmp(present->value, saved->value) == 0;
-		const int is_new_volume = !has_volume(then, present->value);
+		const int is_new_volume = !swaps_has_volume(then, present->value);
 		const int is_candidate = is_dropped ? is_near || is_own : is_near && is_own;
 		const int rank = 8 * is_own + 4 * is_near + 2 * is_same_volume + is_new_volume;
 
