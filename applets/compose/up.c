@@ -627,12 +627,12 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 int up_deploy(struct up *u)
 {
 	struct project *p = &u->project;
-	const struct stack_deploy how = { .prunes = project_removes_orphans(p, u->o.remove_orphans),
-					  .rolls_back = u->o.rolls_back > 0,
-					  .routes = u->routes,
-					  .folder = p->folder,
-					  .message = u->o.message,
-					  .login = u->o.with_logins < 0 ? NULL : images_login };
+	struct stack_deploy how = { .prunes = project_removes_orphans(p, u->o.remove_orphans),
+				    .rolls_back = u->o.rolls_back > 0,
+				    .routes = u->routes,
+				    .folder = p->folder,
+				    .message = u->o.message,
+				    .login = u->o.with_logins < 0 ? NULL : images_login };
 	struct stack stack;
 
 	if ((how.prunes || u->o.renews_volumes > 0 || project_scales_down(p)) &&
@@ -652,6 +652,7 @@ int up_deploy(struct up *u)
 	    (delivery_is_visible(&u->record) && !p->is_dry &&
 	     takeover_rehearse(p, how.prunes, &u->msg) < 0))
 		return cli_failed(p->cli, &u->msg);
+	how.files = places_list_versions(&u->record);
 	if (switch_release(u, &how) != 0) {
 		delivery_give_up(&u->record);
 		return CLI_FAILED;

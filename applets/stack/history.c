@@ -64,10 +64,11 @@ const char *history_query(struct cli *cli, const char *stack, const struct stack
 {
 	struct arena *a = cli->arena;
 	const char *query = arena_printf(
-		a, "%s%s%s%s%s%s%s", author_parameter(cli),
+		a, "%s%s%s%s%s%s%s%s", author_parameter(cli),
 		how->rolls_back ? "&rollback-on-failure=1" : "",
 		how->routes ? cli_path(a, "&routes=%s", how->routes) : "",
-		how->rolls_back || how->routes ? cli_path(a, "&stack=%s", stack) : "",
+		how->files ? cli_path(a, "&files=%s", how->files) : "",
+		how->rolls_back || how->routes || how->files ? cli_path(a, "&stack=%s", stack) : "",
 		origin->commit ? cli_path(a, "&commit=%s", origin->commit) : "",
 		origin->is_modified ? "&modified=1" : "",
 		slice_of(origin->note).len ? cli_path(a, "&message=%s", origin->note) : "");

@@ -34,6 +34,7 @@ struct stack_deploy {
 	int prunes;
 	int rolls_back;	/* --rollback-on-failure */
 	const char *routes;	/* "keep" or "end" the working routes; NULL: only warn */
+	const char *files;	/* versions of writable folders (tracked.h), as lines; or NULL */
 	int is_interim;	/* a step before the real deploy: it makes no revision */
 	const char *folder;	/* whose commit the revision names; or NULL */
 	const char *message;	/* --message, or NULL */

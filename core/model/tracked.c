@@ -7,12 +7,10 @@
 #include "model/project.h"
 #include "model_private.h"
 
-#define STATE_FILE "state"
-
 static const struct field folder_fields[] = {
 	ROW(tracked_folder, volume, "Volume", FIELD_STRING, OMIT),
 	ROW(tracked_folder, versions, "Versions", FIELD_STRINGS, OMIT),
-	ROW(tracked_folder, is_return, "Return", FIELD_BOOL, OMIT),
+	ROW(tracked_folder, unsure_at, "UnsureAt", FIELD_U64, OMIT),
 	ROW(tracked_folder, last, "Last", FIELD_LABELS, OMIT),
 	ROW(tracked_folder, next, "Next", FIELD_LABELS, OMIT),
 	{ 0 },
@@ -26,6 +24,8 @@ static const struct field state_fields[] = {
 	ROW(tracked_state, present, "Present", FIELD_STRING, OMIT),
 	ROW(tracked_state, pending, "Pending", FIELD_STRING, OMIT),
 	ROW(tracked_state, is_replaced, "Replaced", FIELD_BOOL, OMIT),
+	ROW(tracked_state, is_compared, "Compared", FIELD_BOOL, OMIT),
+	ROW(tracked_state, unsure_at, "UnsureAt", FIELD_U64, OMIT),
 	ROW(tracked_state, data, "Data", FIELD_LABELS, OMIT),
 	ROW(tracked_state, versions, "Versions", FIELD_STRINGS, OMIT),
 	ROW(tracked_state, left, "Left", FIELD_STRINGS, OMIT),
@@ -223,12 +223,12 @@ static void save_state(struct tracked *t, const char *pending)
 	t->state.present = write_list(t, t->present);
 	t->state.pending = pending;
 	t->state.is_replaced = 0;
-	write_object(t, STATE_FILE, &index_table, &t->state);
+	write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
 void tracked_read(struct tracked *t)
 {
-	if (model_parse(t->arena, &index_table, MODEL_STORE, t->disk->read(t, STATE_FILE),
+	if (model_parse(t->arena, &index_table, MODEL_STORE, t->disk->read(t, TRACKED_INDEX),
 			&t->state, NULL) < 0)
 		t->state = (struct tracked_state){ 0 };
 }
@@ -237,8 +237,10 @@ void tracked_doubt(struct tracked *t)
 {
 	tracked_read(t);
 	t->state.is_replaced = 1;
+	t->state.is_compared = 0;
+	t->state.left.count = 0;
 	if (t->state.present)
-		write_object(t, STATE_FILE, &index_table, &t->state);
+		write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
 /* Corrects the present list wherever the folder agrees with that one instead. */
@@ -274,21 +276,19 @@ static int read_present(struct tracked *t)
 	return 1;
 }
 
-/* Returns the binds of those versions that the list has, and takes the versions out. */
-static struct strings take_versions(struct arena *a, struct labels files, struct strings *versions)
+/* Takes out those versions that the list has. Returns 0 if it has none. */
+static int take_versions(struct arena *a, struct labels files, struct strings *versions)
 {
-	struct strings binds = { 0 }, rest = { 0 };
+	const struct strings all = *versions;
 
-	for (uint32_t i = 0; i < versions->count; i++) {
-		const char *version = versions->items[i], *bind = tracked_bind(a, version);
+	*versions = (struct strings){ 0 };
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *version = all.items[i], *bind = tracked_bind(a, version);
 
-		if (*bind && strcmp(tracked_version(a, bind, &files), version) == 0)
-			binds = strings_with(a, &binds, bind);
-		else
-			rest = strings_with(a, &rest, version);
+		if (!*bind || strcmp(tracked_version(a, bind, &files), version) != 0)
+			*versions = strings_with(a, versions, version);
 	}
-	*versions = rest;
-	return binds;
+	return versions->count < all.count;
 }
 
 /* ---- from one list to another ---- */
@@ -326,6 +326,12 @@ static void remove_empty_folders(const struct tracked *t, const char *file, stru
 	}
 }
 
+static void name_left_file(struct tracked *t, const char *path)
+{
+	if (t->state.left.count < TRACKED_LEFT_MAX)
+		t->state.left = strings_with(t->arena, &t->state.left, path);
+}
+
 /* Returns 0 if the path keeps the file of another release. */
 static int change_file(struct tracked *t, struct label f, struct labels wanted)
 {
@@ -336,8 +342,7 @@ static int change_file(struct tracked *t, struct label f, struct labels wanted)
 	if (!f.value && (find_digest(&t->state.data, f.key) || is_bound_folder(t, f.key)))
 		return 1;
 	if (!is_same_content(present, find_digest(&t->present, f.key))) {
-		if (t->state.left.count < TRACKED_LEFT_MAX)
-			t->state.left = strings_with(t->arena, &t->state.left, f.key);
+		name_left_file(t, f.key);
 		return 1;
 	}
 	if (!t->disk->put(t, f, present))
@@ -366,45 +371,94 @@ static int change_files(struct tracked *t, struct labels wanted)
 	return 1;
 }
 
-static struct labels find_wanted(const struct tracked *t)
+/* Finds the last delivered list that has a wanted version of the bind. Returns 0 if none has. */
+static int find_list(const struct tracked *t, const char *bind, struct labels *files)
+{
+	for (uint32_t i = 0; i < t->state.lists.count; i++) {
+		if (read_list(t, t->state.lists.items[i], files) &&
+		    strings_have(&t->folder->versions, tracked_version(t->arena, bind, files)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 0 if the store lacks a version, whose bind then keeps its files. */
+static int find_wanted(const struct tracked *t, struct labels *wanted)
 {
 	struct arena *a = t->arena;
-	struct labels wanted = t->present;
-	struct strings versions = t->folder->versions;
-	struct found_list {
-		struct labels files;
-		struct strings binds;
-	} *all = arena_array(a, t->state.lists.count, sizeof(*all));
-	uint32_t n = 0;
+	struct labels files;
+	int is_whole = 1;
 
-	for (; n < t->state.lists.count && versions.count; n++) {
-		if (read_list(t, t->state.lists.items[n], &all[n].files))
-			all[n].binds = take_versions(a, all[n].files, &versions);
+	*wanted = t->present;
+	for (uint32_t i = t->folder->versions.count; i-- > 0;) { /* "./a/b=" sorts before "./a=" */
+		const char *bind = tracked_bind(a, t->folder->versions.items[i]);
+
+		if (find_list(t, bind, &files))
+			*wanted = apply_changes(a, *wanted, list_changes(a, *wanted, files, bind));
+		else
+			is_whole = 0;
 	}
-	while (n-- > 0) {
-		for (uint32_t i = 0; i < all[n].binds.count; i++)
-			wanted = apply_changes(
-				a, wanted,
-				list_changes(a, wanted, all[n].files, all[n].binds.items[i]));
+	return is_whole;
+}
+
+/* What leaves the release becomes data, unless an entry of a delivery removes it. */
+static void note_data(struct tracked *t, struct labels last, struct labels next)
+{
+	for (uint32_t i = 0; i < last.count; i++) {
+		if (!find_digest(&next, last.items[i].key))
+			append_file(t->arena, &t->data, last.items[i].key, "");
 	}
-	return wanted;
+}
+
+/* An import's files stay until the next `up` or rollback. They may be older than all lists. */
+static void name_imported_files(struct tracked *t)
+{
+	struct labels files;
+
+	if (!t->state.is_replaced || t->state.is_compared ||
+	    !read_list(t, t->state.present, &files))
+		return;
+	for (uint32_t i = 0; i < files.count; i++) {
+		const struct label *f = &files.items[i];
+
+		if (*f->value != RELEASE_FOLDER &&
+		    !release_is_same(t->disk->look(t, f->key), f->value))
+			name_left_file(t, f->key);
+	}
+	t->state.is_compared = 1;
+	write_object(t, TRACKED_INDEX, &index_table, &t->state);
 }
 
 void tracked_fit(struct tracked *t)
 {
 	const struct strings *versions = &t->folder->versions;
+	struct labels wanted, delivered;
 	uint32_t fitting = 0;
 
 	tracked_read(t);
 	while (fitting < versions->count &&
 	       strings_have(&t->state.versions, versions->items[fitting]))
 		fitting++;
-	if (fitting == versions->count || !read_present(t))
+	if (fitting == versions->count) {
+		name_imported_files(t);
 		return;
-	const struct labels wanted = find_wanted(t);
+	}
+	if (!read_present(t))
+		return;
+	const int is_known = find_wanted(t, &wanted);
 
-	if (t->folder->is_return)
-		put_list_first(t, write_list(t, wanted));
+	if (t->folder->unsure_at > t->state.unsure_at &&
+	    read_list(t, t->state.delivered, &delivered)) {
+		if (!is_known) { /* any file may be data now, so no rollback may touch one */
+			(void)change_files(t, delivered); /* as that client assumes */
+			t->disk->sweep(t, &(struct map){ 0 });
+			return;
+		}
+		note_data(t, delivered, wanted);
+		t->state.data = apply_changes(t->arena, t->state.data, t->data);
+	}
+	if (t->state.is_replaced)
+		t->state.left.count = 0;
 	if (change_files(t, wanted) || t->state.pending || t->state.is_replaced)
 		save_state(t, NULL);
 }
@@ -416,23 +470,29 @@ struct list tracked_list(struct arena *a, const struct release_head *head,
 {
 	const struct list both[] = { head->folders, *ordered };
 	struct tracked_folder *all = arena_array(a, both[0].count + both[1].count, sizeof(*all));
-	struct strings names = { 0 };
+	uint32_t count = 0;
 
 	for (const struct list *l = both; l < both + 2; l++) {
 		for (uint32_t i = 0; i < l->count; i++) {
 			const struct tracked_folder *f = LIST_AT(l, struct tracked_folder, i);
+			uint32_t k = 0;
 
-			if (!f->volume || strings_have(&names, f->volume))
+			if (!f->volume)
 				continue;
-			all[names.count] = *f;
-			names = strings_with(a, &names, f->volume);
+			while (k < count && strcmp(all[k].volume, f->volume) != 0)
+				k++;
+			if (k == count)
+				all[count++] = *f;
+			all[k].unsure_at = f->unsure_at;
 		}
 	}
-	return (struct list){ all, names.count };
+	return (struct list){ all, count };
 }
 
 void tracked_open(struct tracked *t, int is_listed)
 {
+	struct labels delivered;
+
 	t->is_listed = is_listed;
 	tracked_read(t);
 	if (!read_present(t) && is_listed) {
@@ -440,11 +500,10 @@ void tracked_open(struct tracked *t, int is_listed)
 		t->state.present = write_list(t, t->present);
 		put_list_first(t, t->state.present);
 	}
-	/* What leaves the release becomes data, unless an entry removes it. */
-	for (uint32_t i = 0; i < t->folder->last.count; i++) {
-		if (!find_digest(&t->folder->next, t->folder->last.items[i].key))
-			append_file(t->arena, &t->data, t->folder->last.items[i].key, "");
-	}
+	t->state.unsure_at = t->folder->unsure_at;
+	note_data(t, t->folder->last, t->folder->next);
+	if (is_listed && read_list(t, t->state.delivered, &delivered))
+		note_data(t, delivered, t->folder->next);
 }
 
 void tracked_note(struct tracked *t, struct release_entry *e, const char *at_path)
@@ -460,7 +519,7 @@ void tracked_note(struct tracked *t, struct release_entry *e, const char *at_pat
 	append_file(t->arena, &t->changes, e->name, e->next);
 	if (!e->next)
 		append_file(t->arena, &t->data, e->name, NULL);
-	else if (!had && release_is_same(at_path, e->next))
+	else if (!had && at_path)
 		append_file(t->arena, &t->data, e->name, "");
 	if (!e->from && (is_repeated || is_same_content(at_path, had))) {
 		e->last = had;
@@ -492,7 +551,7 @@ static void forget_versions(struct tracked *t, struct strings kept)
 	t->state.lists = (struct strings){ 0 };
 	for (uint32_t i = 0; i < lists.count; i++) {
 		if (!read_list(t, lists.items[i], &files) ||
-		    (!take_versions(t->arena, files, &kept).count && i > 0))
+		    (!take_versions(t->arena, files, &kept) && i > 0))
 			continue;
 		t->state.lists = strings_with(t->arena, &t->state.lists, lists.items[i]);
 		map_set(&needed, slice_of(lists.items[i]), NULL);
@@ -501,7 +560,7 @@ static void forget_versions(struct tracked *t, struct strings kept)
 	}
 	save_state(t, NULL);
 	map_set(&needed, slice_of(t->state.present), NULL);
-	map_set(&needed, SLICE(STATE_FILE), NULL);
+	map_set(&needed, SLICE(TRACKED_INDEX), NULL);
 	t->disk->sweep(t, &needed);
 	map_done(&needed);
 }

@@ -1,8 +1,8 @@
-/* tracked.h - keeps the tracked files of a writable folder at its services' release. Pure.
+/* tracked.h - keeps the tracked files of a writable folder at the wanted release. Pure.
  *
  * A rollback has no client, and tasks write beside these files. So the folder's node keeps a store
  * outside of the folder, with the list of each release and a copy of each file. The managers only
- * name the versions that the services have (PROJECTS_FILES_LABEL). The node goes from the present
+ * name the versions that the last `up` or rollback has chosen. The node goes from the present
  * list to that one, and touches a path only if it still has what the present list says.
  *
  * A job may end at any step. It first stores the list that it aims at, so the next job can tell
@@ -20,14 +20,18 @@ enum { TRACKED_LEVEL = 6, TRACKED_LEFT_MAX = 20 /* further files stay without be
 
 /* The store's name at the top of its folder, within a copy. */
 #define TRACKED_IN_COPY ".swarmbox-tracked"
+/* The file with its index. A folder without it is no store. */
+#define TRACKED_INDEX "swarmbox-index"
 
 /* What a job is told about a folder. A version is written "./BIND=VERSION". */
 struct tracked_folder {
 	const char *volume;
-	/* From the managers: of the services. Where they differ, the last delivered one wins.
+	/* From the managers: sorted. An inner bind wins, and then the last delivered version.
 	 * From `up`: of the new release. */
 	struct strings versions;
-	int is_return; /* a service has rolled itself back: its versions count as delivered last */
+	/* The log's index when an older `up` has chosen them; else 0. Such a client does not tell
+	 * the node that a file has become data. */
+	uint64_t unsure_at;
 	struct labels last, next; /* from `up`: "./path" -> digest, of its record and its release */
 };
 
@@ -37,9 +41,11 @@ struct tracked_state {
 	const char *delivered, *present; /* the lists of the last `up`, and of the folder */
 	const char *pending; /* that of an unfinished job, or NULL */
 	int is_replaced; /* since `present`, by an import: it may have the files of any list */
+	int is_compared; /* with is_replaced: `left` has the import's differences */
+	uint64_t unsure_at; /* the folder's, at the last delivery */
 	struct labels data; /* its keys: paths that have been data, which only `up` may remove */
 	struct strings versions; /* of `present` */
-	struct strings left; /* paths that the last change has left, for their other content */
+	struct strings left; /* paths that the last change or import has left with other content */
 };
 
 extern const struct table tracked_folder_table;

@@ -19,7 +19,7 @@ struct shipment {
 	struct strings sources; /* files and folders to adopt */
 	int is_trial; /* it checks folders before their copy */
 	int replaces; /* a parcel may win a conflict */
-	int is_due; /* even without a parcel */
+	int is_due; /* even without a parcel: a store must learn that a file has become data */
 	struct release_head head;
 	/* While it is sent: */
 	struct buf piece;
@@ -248,7 +248,8 @@ static void add_place(struct shipment *s, const struct place *x, int is_whole)
 		s->sources = strings_with(r->project->cli->arena, &s->sources, x->adopted);
 	is_whole = (is_whole && is_version) || x->is_new || is_moved || x->is_replaced ||
 		   x->is_off_record;
-	s->is_due |= x->is_off_record;
+	s->is_due |= x->is_off_record || (!is_version && r->host->swarm_level >= TRACKED_LEVEL &&
+					  files_find_change(r, x, x->path));
 	if ((x->is_new || is_moved || x->is_replaced) && !s->is_trial)
 		add_data_paths(s, x);
 	if (is_set_back)

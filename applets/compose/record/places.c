@@ -474,6 +474,26 @@ int places_choose(struct record *r, struct errmsg *msg)
 	return 0;
 }
 
+const char *places_list_versions(const struct record *r)
+{
+	enum {
+		LINES_MAX = 3000
+	}; /* fits a query; for further folders, the services' labels tell */
+	struct arena *a = r->project->cli->arena;
+	const char *lines = "";
+
+	if (r->is_one_off || r->host->swarm_level < TRACKED_LEVEL)
+		return NULL;
+	RECORD_EACH_PLACE(r, x)
+	{
+		if (tracked_path(a, x->source) && (x->files.count || x->tracked.count) &&
+		    strlen(lines) + strlen(x->path) < LINES_MAX)
+			lines = arena_printf(a, "%s%s\n", lines,
+					     tracked_version(a, x->path, &x->files));
+	}
+	return *lines ? lines : NULL;
+}
+
 /* ---- in a member ---- */
 
 /* A changed file replaces the tasks, as it does in a read-only bind. */

@@ -120,6 +120,8 @@ struct place *places_find(const struct record *r, const char *local);
 /* Points a member's bind to its place in the own folder. */
 void places_mount(const struct record *r, const struct place *x, struct member *m,
 		  struct mount *bind);
+/* Returns `files` of struct stack_deploy. */
+const char *places_list_versions(const struct record *r);
 
 /* ---- binds.c; private.h has more ---- */
 

@@ -219,8 +219,14 @@ static struct strings find_needed_versions(struct call *c, const char *folder)
 		const struct service_spec *spec = LIST_AT(&specs, struct kept_spec, i)->spec;
 
 		note_mounted_versions(a, spec->task_template.container_spec, folder, &versions);
-		if (state_level(c->turn->state) >= TRACKED_LEVEL)
-			wanted_files_of_spec(a, spec, folder, &versions);
+		if (state_level(c->turn->state) >= TRACKED_LEVEL &&
+		    slice_is(slice_of(labels_get(&spec->labels, VOLUME_STACK_LABEL)), c->ref))
+			wanted_files_of_spec(a, spec, &versions);
+	}
+	for (const struct revision *v = revisions_next(c->turn->state, c->ref, 0); v;
+	     v = revisions_next(c->turn->state, c->ref, v->number)) {
+		for (uint32_t i = 0; i < v->files.count; i++)
+			versions = strings_with(a, &versions, v->files.items[i].key);
 	}
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);

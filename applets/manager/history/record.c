@@ -8,6 +8,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/scope.h"
+#include "applets/manager/volumes/facts/wanted_files.h"
 
 /* Between two requests of one deploy, the client asks a registry. */
 #define JOIN_DEPLOYING_NS (15 * SECOND_NS)
@@ -207,8 +208,11 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	const int is_retry = is_followed(c, &r) && last &&
 			     (last->outcome != REVISION_SUCCEEDED || last->spared.count);
 	const char *routes = turn->is_batch ? query_text(c, "routes") : "";
+	const char *delivered = turn->is_batch && !r.only_images ? query_text(c, "files") : "";
+	const int changes_files = wanted_files_revise(
+		turn->arena, turn->state, &turn->txn->services, slice_of(delivered), &r);
 
-	if (!r.changes.count && !r.restores && !is_retry &&
+	if (!r.changes.count && !r.restores && !is_retry && !changes_files &&
 	    !(*routes && find_ended_route(turn, last)))
 		return 0;
 	/* A route that a failed release has ended still counts. */

@@ -38,6 +38,7 @@ static const struct field revision_fields[] = {
 	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN | 4 << FIELD_LEVEL_SHIFT) },
 	{ MEMBER(culprits, "Culprits", STRINGS, FAULTS) },
 	{ MEMBER(routes, "Routes", STRINGS, FAULTS) },
+	{ MEMBER(files, "Files", LABELS, FAULTS) },
 	{ MEMBER(one_offs, "OneOffs", STRINGS, UNSHOWN) },
 	{ MEMBER(spared, "Spared", STRINGS, UNSHOWN) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },

@@ -11,7 +11,7 @@
 
 enum {
 	REVISIONS_LEVEL = 3,
-	REVISIONS_FAULTS_LEVEL = 6, /* of culprits and routes */
+	REVISIONS_FAULTS_LEVEL = 6, /* of culprits, routes and files */
 	REVISIONS_KEPT = 5, /* of a stack; its last success and its last stable one stay, too */
 	REVISION_BYTES_MAX = 3 << 20, /* fits a line of a snapshot */
 };
@@ -43,6 +43,8 @@ struct revision {
 	int is_on_trial; /* it has succeeded, and that can still be withdrawn, or has been */
 	struct strings culprits; /* names of the services for which its success is withdrawn */
 	struct strings routes; /* until its success: those that it must not end (route_faults.h) */
+	/* Of writable folders: version -> its unsure_at in decimal, or "" (tracked.h). */
+	struct labels files;
 	struct strings one_offs; /* names of its services that run once; set by its successor */
 	struct strings spared; /* names of one-off services that a rollback has left as they were */
 	/* struct service, with only spec, start order, login and digests. Empty: too large. */

@@ -37,7 +37,8 @@ const char *source_find_store(struct job *job, const char *volume)
 	struct stat st;
 
 	if (!store || x->action != TRANSFER_SEND || x->level < TRACKED_LEVEL ||
-	    lstat(arena_printf(&job->arena, "%s/" TRACKED_IN_COPY, volume), &st) == 0)
+	    lstat(arena_printf(&job->arena, "%s/" TRACKED_IN_COPY, volume), &st) == 0 ||
+	    lstat(arena_printf(&job->arena, "%s/" TRACKED_INDEX, store), &st) < 0)
 		return NULL;
 	return lstat(store, &st) == 0 && S_ISDIR(st.st_mode) ? store : NULL;
 }

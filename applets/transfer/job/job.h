@@ -29,6 +29,7 @@ struct job {
 	struct api_client *upload;	/* see depot_abandon; or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
 	int is_frozen, is_in_slot;
+	int may_use_reserve;		/* of room.h */
 	/* For room.c. A disk is known by its size: the subvolumes of btrfs have their own ids. */
 	uint64_t manager_disk_bytes, manager_reserve_bytes;
 };

@@ -104,6 +104,6 @@ void room_require(struct job *job, int fd, uint64_t bytes)
 
 void job_check_room(struct job *job, int fd)
 {
-	if (!room_left(job, fd))
+	if (!job->may_use_reserve && !room_left(job, fd))
 		job_fail(ERR_FULL, "the %s disk is almost full", room_name_owner(job));
 }

@@ -199,6 +199,7 @@ void release_store_fit(struct job *job)
 {
 	const struct list *all = &job->order.what->tracked;
 
+	job->may_use_reserve = 1; /* the services may be down until the files are back */
 	for (uint32_t i = 0; i < all->count; i++) {
 		struct tracked t = release_store_open(job, LIST_AT(all, struct tracked_folder, i),
 						      RELEASE_STORE_CHANGE);
@@ -240,8 +241,9 @@ void release_store_arrive(struct job *job, const char *volume, const char *next)
 		return;
 	}
 	job_remove_tree(store); /* of an earlier stay on this host */
-	if (lstat(carried, &st) < 0 || !S_ISDIR(st.st_mode))
-		return;
+	if (lstat(carried, &st) < 0 || !S_ISDIR(st.st_mode) ||
+	    lstat(arena_printf(&job->arena, "%s/" TRACKED_INDEX, carried), &st) < 0)
+		return; /* a task may have made a folder of that name */
 	if (rename(carried, store) < 0) /* to another disk: only later releases can return */
 		job_remove_tree(carried);
 }

@@ -5,13 +5,15 @@
  * nothing that they could overlook. A restart needs no manager.
  *
  * The job also gives writable folders their release's files (model/tracked.h). A task may outlive a
- * failed release, so a job for only those files runs whenever the managers name others. */
+ * failed release, so a job for only those files runs whenever the managers name others. If the
+ * files cannot be brought, the task starts all the same, and that job keeps trying. */
 #include "applets/worker/transfers/duty.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 
 enum {
 	CHECK_TRIES = 5, /* then the task is rejected */
+	FILES_TRIES = 2, /* then it may start without its release's files */
 	CHECK_FIRST_MS = 100,
 	CHECK_AGAIN_MAX_MS = 2000,
 	FILES_AGAIN_MAX_MS = 30000,
@@ -31,6 +33,8 @@ void checks_begin(struct duties *duties, struct duty *d, struct transfer *what)
 	d->is_for_files = t->phase != PHASE_READY;
 	if (d->is_for_files)
 		what->volumes = what->filled = (struct strings){ 0 };
+	else if (d->skips_files)
+		what->tracked.count = 0;
 }
 
 static void retry_files(struct duties *duties, struct duty *d, struct slice why)
@@ -56,6 +60,9 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 			retry_files(duties, d, ev->why);
 		return;
 	}
+	d->needs_files |= d->skips_files;
+	d->skips_files = !d->skips_files && d->what->tracked.count && d->tries + 1 >= FILES_TRIES &&
+			 ev->err < 0 && ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE;
 	d->is_over = ev->err == 0;
 	d->is_passed = 0;
 	d->checked_id = duties->step->last_id;
@@ -157,6 +164,8 @@ void checks_pump(struct duties *duties, struct duty *d)
 		d->is_over = 0; /* a check serves one start */
 		return;
 	}
+	if (d->is_for_files)
+		d->due_ms = 0; /* the pause after such a job delays no start */
 	if (!d->is_over || d->is_passed ||
 	    (x->level && checks_is_first(duties, d) &&
 	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))

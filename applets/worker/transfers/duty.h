@@ -21,6 +21,7 @@ struct duty {
 	int is_passed; /* with is_over: the check's task may start */
 	int needs_files; /* no job has had the check's present `tracked` yet */
 	int is_for_files; /* the job has only those, because its task is not about to start */
+	int skips_files; /* the job lacks them, because they may have failed the last one */
 	int is_unpacking; /* the job is the second of a draft's two */
 	unsigned drafts; /* that the target has unpacked */
 	int is_dialling; /* the job has not accepted its connection */

@@ -53,9 +53,11 @@ must "the corrected release has no conflict" release
 second=$(files)
 check "  and is whole" is 'link new settings state theme two' web 'echo * $(cat link)'
 
+must "the application uses a store's name" web 'cd /data/media && mkdir .swarmbox-tracked && echo own >.swarmbox-tracked/a'
 must "a second host" join 2 --token "$(token 1 worker)" "$(address 1)"
 must "the folder moves" eval 'sb 1 volume move -q "$CONF" h2 && shop_await 1'
 check "  as it is" is "$second" files
+check "  and so does the application's" is own web 'cat /data/media/.swarmbox-tracked/a'
 must "a rollback there" far rollback 1
 check "  brings the first files" is "$first" files
 

@@ -175,6 +175,28 @@ TEST(tracked_files_of_an_older_client_are_whole_after_a_rollback)
 	arena_done(&d.arena);
 }
 
+/* It sends nothing then. The store knows the new version only if an earlier release had it. */
+TEST(tracked_files_that_an_older_client_turns_into_data_stay)
+{
+	for (int is_known = 0; is_known <= 1; is_known++) {
+		struct test_disk d;
+
+		begin_disk(&d);
+		const struct labels all = labels_with(&d.arena, &first, "./c/new", "f2");
+		const struct labels rest = is_known ? first : (struct labels){ first_files, 1 };
+		const char *version = tracked_version(&d.arena, "./c", &rest);
+		const struct tracked_folder f = { VOLUME, { &version, 1 }, .unsure_at = 1 };
+
+		deliver_files(&d, first, all, 1);
+		tracked_fit(&(struct tracked){ &disk, &d, &d.arena, .folder = &f });
+		CHECK(has_files(&d, all));
+		CHECK(!fit_to(&d, first) && has_files(&d, all));
+		deliver_files(&d, rest, rest, 1);
+		CHECK(has_files(&d, all));
+		arena_done(&d.arena);
+	}
+}
+
 TEST(tracked_files_that_no_kept_version_has_leave_the_store)
 {
 	struct test_disk d;

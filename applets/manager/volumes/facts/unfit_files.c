@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/wanted_files.h"
+#include "model/condition.h"
 #include "model/kept.h"
 #include "model/project.h"
 
@@ -10,8 +11,8 @@
 	"%s has files of another release in %s: run 'swarmbox " \
 	"compose up' with the files that you want"
 
-/* Returns a bind whose present version no service wants, by itself or with a folder around it; or
- * NULL. */
+/* Returns a bind whose present version is not wanted, or NULL. One with another release in a part
+ * of it has no version to compare. */
 static const char *find_unfit_bind(struct arena *a, struct strings wanted, struct strings present)
 {
 	for (uint32_t i = 0; i < present.count; i++) {
@@ -22,8 +23,10 @@ static const char *find_unfit_bind(struct arena *a, struct strings wanted, struc
 			const char *other = tracked_bind(a, wanted.items[k]);
 
 			is_bound |= strcmp(bind, other) == 0;
-			fits |= kept_is_within(bind, other) &&
-				strings_have(&present, wanted.items[k]);
+			if (strcmp(bind, other) == 0)
+				fits |= strings_have(&present, wanted.items[k]);
+			else
+				fits |= kept_is_within(other, bind);
 		}
 		if (is_bound && !fits)
 			return bind;
@@ -48,17 +51,29 @@ static struct strings list_recorded(struct arena *a, const struct state *s, cons
 	return all;
 }
 
+/* Without such a task, the node waits for the next start. */
+static int has_unstopped_task(const struct state *s, const struct volume *v, const char *node_id)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
+		    condition_of_task(t) != SLOT_STOPPED && condition_of_task(t) != SLOT_HALTED)
+			return 1;
+	}
+	return 0;
+}
+
 struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,
 					 const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	/* Without a task, the node waits for the next start. */
 	if (!home || !tracked_path(a, v->name) || v->arrival || !bound_is_up(s, home->node_id) ||
-	    !bound_writer(s, v, home->node_id))
+	    !has_unstopped_task(s, v, home->node_id))
 		return (struct unfit_files){ 0 };
-	struct slice below = slice_of(v->name + strlen(PROJECTS_FOLDER "/"));
-	const char *project = arena_str(a, slice_cut(&below, '/'));
+	const char *project = wanted_files_project(a, v);
 	const struct strings wanted = wanted_files_find(a, s, v).versions;
 	struct unfit_files found = { .has_store = home->tracked.count > 0 };
 	const char *bind = find_unfit_bind(
@@ -66,17 +81,27 @@ struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,
 
 	if (bind && (found.has_store || !v->replaced))
 		found.other = arena_printf(a, "project " OTHER_FILES, project, bind);
-	if (!home->edited.count)
+	if (!home->edited.count || !wanted.count)
 		return found;
 	const char *names = home->edited.items[0];
 
 	for (uint32_t i = 1; i < home->edited.count; i++)
 		names = arena_printf(a, "%s, %s", names, home->edited.items[i]);
-	found.changed = arena_printf(
-		a,
-		"project %s keeps what has changed on its host, in place of its release's "
-		"%s%s: the next 'swarmbox compose up' ends this notice",
-		project, names, home->edited.count < TRACKED_LEFT_MAX ? "" : ", and perhaps more");
+	if (home->edited.count >= TRACKED_LEFT_MAX)
+		names = arena_printf(a, "%s, and perhaps more", names);
+	if (wanted_files_is_replaced(a, s, v))
+		found.changed = arena_printf(
+			a,
+			"project %s differs from its release in %s, since its data was replaced: "
+			"'swarmbox compose up' brings the release's files",
+			project, names);
+	else
+		found.changed = arena_printf(
+			a,
+			"project %s keeps what has changed on its host, in place of its release's "
+			"%s: run 'swarmbox compose up' with --keep-host-files or "
+			"--replace-host-files",
+			project, names);
 	return found;
 }
 

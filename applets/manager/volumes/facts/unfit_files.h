@@ -8,7 +8,7 @@
 
 struct unfit_files {
 	const char *other; /* names a bind with the files of another release; or NULL */
-	const char *changed; /* names the files that a rollback has left to a task; or NULL */
+	const char *changed; /* names the files that a task or a restore has changed; or NULL */
 	int has_store; /* the node can take files back (model/tracked.h) */
 };
 

@@ -18,21 +18,20 @@ static const char *find_version(struct arena *a, const struct container_spec *c,
 	return arena_printf(a, "%.*s", (int)strlen(bind) + 1 + PROJECTS_VERSION_LEN, entry + 1);
 }
 
-void wanted_files_of_spec(struct arena *a, const struct service_spec *spec, const char *folder,
+void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 			  struct strings *versions)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
 	const char *project = labels_get(&spec->labels, VOLUME_STACK_LABEL);
 
 	if (!c || !project || !labels_get(&spec->labels, KEPT_COMPOSE_LABEL) ||
-	    labels_get(&spec->labels, ONE_OFF_LABEL) ||
-	    !kept_is_within(folder, projects_folder(a, project, "")))
+	    labels_get(&spec->labels, ONE_OFF_LABEL))
 		return;
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 		const char *bind = tracked_path(a, source);
 
-		if (!bind || !kept_is_within(source, folder))
+		if (!bind || !kept_is_within(source, projects_folder(a, project, "")))
 			continue;
 		const char *version = find_version(a, c, bind);
 
@@ -41,30 +40,187 @@ void wanted_files_of_spec(struct arena *a, const struct service_spec *spec, cons
 	}
 }
 
+/* Adds the versions that a service has gained. old may be NULL. */
+static void add_gained(struct arena *a, const struct service *old, const struct service *now,
+		       struct strings *gained)
+{
+	struct strings had = { 0 };
+
+	if (old)
+		wanted_files_of_spec(a, &old->spec, &had);
+	const uint32_t count = had.count;
+
+	wanted_files_of_spec(a, &now->spec, &had);
+	for (uint32_t i = count; i < had.count; i++)
+		*gained = strings_with(a, gained, had.items[i]);
+}
+
+static int is_version_within(struct arena *a, const char *inner, const char *outer)
+{
+	return kept_is_within(tracked_bind(a, inner), tracked_bind(a, outer));
+}
+
+/* Puts the versions in the place of all within their binds. unsure_at: as in a revision's files. */
+static void overlay_versions(struct arena *a, struct labels *files, struct strings versions,
+			     const char *unsure_at)
+{
+	const struct labels before = *files;
+
+	for (uint32_t i = 0; i < before.count; i++) {
+		for (uint32_t k = 0; k < versions.count; k++) {
+			if (is_version_within(a, before.items[i].key, versions.items[k]))
+				*files = labels_without(a, files, before.items[i].key);
+		}
+	}
+	for (uint32_t k = 0; k < versions.count; k++)
+		*files = labels_with(a, files, versions.items[k], unsure_at);
+}
+
+/* Within one release, a bind's version covers the binds inside it. */
+static struct strings list_outermost(struct arena *a, struct strings versions)
+{
+	struct strings outermost = { 0 };
+
+	for (uint32_t i = 0; i < versions.count; i++) {
+		int is_inner = 0;
+
+		for (uint32_t k = 0; k < versions.count; k++)
+			is_inner |= is_version_within(a, versions.items[i], versions.items[k]) &&
+				    !is_version_within(a, versions.items[k], versions.items[i]);
+		if (!is_inner)
+			outermost = strings_with(a, &outermost, versions.items[i]);
+	}
+	return outermost;
+}
+
+static struct strings list_versions(struct arena *a, struct labels files)
+{
+	struct strings all = { 0 };
+
+	for (uint32_t i = 0; i < files.count; i++)
+		all = strings_with(a, &all, files.items[i].key);
+	return all;
+}
+
+/* Returns the project's present `files`. folders: gets the volumes of its services' binds. */
+static struct labels find_files(struct arena *a, const struct state *s, const char *project,
+				struct strings *folders)
+{
+	const struct revision *newest = revisions_newest(s, project);
+	struct labels files = newest ? newest->files : (struct labels){ 0 };
+	struct strings gained = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *now = state_entry(e);
+
+		if (!slice_is(slice_of(revisions_stack_of(now)), project))
+			continue;
+		const struct labels kept = kept_folders(a, now->spec.task_template.container_spec);
+		const struct service *old = revisions_service(newest, now->spec.name);
+
+		for (uint32_t i = 0; i < kept.count; i++)
+			*folders = strings_with(a, folders, kept.items[i].key);
+		if (!files.count) /* a revision from below TRACKED_LEVEL */
+			add_gained(a, NULL, now, &gained);
+		else if (old)
+			add_gained(a, old, now, &gained);
+	}
+	overlay_versions(a, &files, list_outermost(a, gained), "");
+	return files;
+}
+
+static int is_in_folder(struct arena *a, const char *version, const char *folder)
+{
+	const char *path = tracked_path(a, folder);
+
+	return path && kept_is_within(tracked_bind(a, version), path);
+}
+
+/* Returns the present `files`, without the folders that no service binds. */
+static struct labels find_bound_files(struct arena *a, const struct state *s, const char *project)
+{
+	struct strings folders = { 0 };
+	const struct labels all = find_files(a, s, project, &folders);
+	struct labels bound = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		for (uint32_t k = 0; k < folders.count; k++) {
+			if (is_in_folder(a, all.items[i].key, folders.items[k]))
+				bound = labels_with(a, &bound, all.items[i].key,
+						    all.items[i].value);
+		}
+	}
+	return bound;
+}
+
+int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
+			struct slice delivered, struct revision *r)
+{
+	if (state_level(s) < TRACKED_LEVEL)
+		return 0;
+	const struct labels before = find_bound_files(a, s, r->stack);
+	const struct revision *target =
+		state_find(s, OBJECT_REVISION, revisions_id(a, r->stack, r->restores));
+	struct strings gained = { 0 }, named = { 0 };
+	int is_rollback = target != NULL;
+
+	for (const struct map_entry *e = map_first(changed); e; e = map_next(e)) {
+		const struct service *now = e->value;
+
+		if (!slice_is(slice_of(revisions_stack_of(now)), r->stack))
+			continue;
+		add_gained(a, state_service(s, e->key.data), now, &gained);
+		is_rollback |= !now->spec_version && now->update_status &&
+			       now->update_status->state == UPDATE_ROLLBACK_STARTED;
+	}
+	while (delivered.len)
+		named = strings_with(a, &named, arena_str(a, slice_cut(&delivered, '\n')));
+	r->files = before;
+	overlay_versions(a, &r->files, list_outermost(a, gained),
+			 is_rollback ? "" : arena_printf(a, "%ju", s->applied));
+	overlay_versions(a, &r->files, target ? list_versions(a, target->files) : named, "");
+	int differs = r->files.count != before.count;
+
+	for (uint32_t i = 0; i < before.count; i++)
+		differs |= !labels_get(&r->files, before.items[i].key);
+	return differs;
+}
+
+const char *wanted_files_project(struct arena *a, const struct volume *v)
+{
+	struct slice below = slice_of(v->name + strlen(PROJECTS_FOLDER "/"));
+
+	return arena_str(a, slice_cut(&below, '/'));
+}
+
+int wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v)
+{
+	char id[ID_LEN + 1];
+
+	volume_id(wanted_files_project(a, v), id);
+	const struct project_record *record = state_find(s, OBJECT_PROJECT, id);
+
+	return v->replaced && v->key && record &&
+	       !slice_is(slice_of(labels_get(&record->replaced, v->key)),
+			 arena_printf(a, "%ju", v->replaced));
+}
+
 struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
 					const struct volume *v)
 {
 	struct tracked_folder f = { .volume = v->name };
-	const struct service *newest = NULL;
-	struct strings seen = { 0 };
-	struct state_tasks it;
+	struct strings folders = { 0 };
+	const struct labels files = find_files(a, s, wanted_files_project(a, v), &folders);
 
-	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		const struct service *user = state_service(s, t->service_id);
+	for (uint32_t i = 0; i < files.count && strings_have(&folders, v->name); i++) {
+		uint64_t at;
 
-		if (!user || strings_have(&seen, t->service_id))
+		if (!is_in_folder(a, files.items[i].key, v->name))
 			continue;
-		seen = strings_with(a, &seen, t->service_id);
-		wanted_files_of_spec(a, &user->spec, v->name, &f.versions);
-		if (!newest || user->spec_version > newest->spec_version)
-			newest = user;
-	}
-	f.is_return = newest && newest->update_status &&
-		      newest->update_status->state >= UPDATE_ROLLBACK_STARTED;
-	if (f.is_return) {
-		f.versions.count = 0;
-		wanted_files_of_spec(a, &newest->spec, v->name, &f.versions);
+		f.versions = strings_with(a, &f.versions, files.items[i].key);
+		if (slice_to_u64(slice_of(files.items[i].value), UINT64_MAX, &at) == 0 &&
+		    at > f.unsure_at)
+			f.unsure_at = at;
 	}
 	strings_sort(&f.versions);
 	return f;

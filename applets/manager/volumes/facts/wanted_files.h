@@ -1,19 +1,32 @@
 /* wanted_files.h - which release's files a writable folder should have (model/tracked.h). Pure.
  *
- * Only the services' specs say so. Each kind of rollback thus takes the files back, and the
- * managers store nothing more. Results are in `a`.
+ * The last `up` or rollback that has changed a folder's files decides, and nothing else does. Each
+ * revision stores the result as `files`. Only a service's own automatic rollback makes no revision,
+ * so its spec counts until the next one. Results are in `a`.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
-#include "applets/manager/state/state.h"
+#include "applets/manager/state/revisions.h"
 #include "model/tracked.h"
 
-/* Adds the versions of the spec's binds within that folder, if `compose up` has made the spec. */
-void wanted_files_of_spec(struct arena *a, const struct service_spec *spec, const char *folder,
+/* Adds the versions of the spec's writable binds, if `compose up` has made the spec. */
+void wanted_files_of_spec(struct arena *a, const struct service_spec *spec,
 			  struct strings *versions);
-/* Returns what the services want of a volume that has a tracked_path. */
+/* Sets the `files` of a new revision, and returns 1 if they differ from the present ones. changed:
+ * the `services` of its transaction. delivered: the versions that `up` names, one in each line. */
+int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
+			struct slice delivered, struct revision *r);
+
+/* The next three take a volume that has a tracked_path. */
+
+/* Returns the name of its project. */
+const char *wanted_files_project(struct arena *a, const struct volume *v);
+/* Returns 1 if a restore, an import or a failover has replaced its data since the last `up`. */
+int wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v);
+/* Returns what it should have: nothing, unless it is the folder of a service. */
 struct tracked_folder wanted_files_find(struct arena *a, const struct state *s,
 					const struct volume *v);
+
 /* Appends that to the `tracked` of a job on this node, if the volume and the node qualify. */
 void wanted_files_order(struct arena *a, const struct state *s, const struct volume *v,
 			const char *node_id, struct list *tracked);

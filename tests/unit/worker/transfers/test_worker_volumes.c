@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "docker/docker.h"
+#include "model/tracked.h"
 #include "model/volume.h"
 #include "worker_rig.h"
 #include "unit.h"
@@ -161,6 +162,25 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	rig_advance(r, SOON_MS);
 	CHECK_STR(r->states[0], "created");
 	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
+	CHECK_INT(r->statuses[0].state, TASK_RUNNING);
+	rig_free(r);
+}
+
+TEST(a_task_starts_although_its_releases_files_cannot_be_brought)
+{
+	struct tracked_folder folder = { .volume = "a" };
+	struct rig *r = rig_new(1);
+
+	rig_add_task(r, "db", "a")->awaits_check = 1;
+	rig_add_duty(r, TRANSFER_CHECK, "0", "a")->tracked = (struct list){ &folder, 1 };
+	rig_assign(r);
+	for (int i = 0; i < 4; i++) {
+		const struct rig_job *job = rig_open_job(r, TRANSFER_CHECK, 0);
+
+		CHECK(job && job->tracked == (i != 2));
+		CHECK(rig_end_duty(r, TRANSFER_CHECK, i == 2 ? 0 : ERR_FULL));
+		rig_advance(r, SOON_MS);
+	}
 	CHECK_INT(r->statuses[0].state, TASK_RUNNING);
 	rig_free(r);
 }
