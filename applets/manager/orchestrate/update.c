@@ -49,6 +49,7 @@ struct update {
 	const char *cause;	/* of the first failure */
 	const char *obstacle;	/* the error of an unprepared slot */
 	int64_t moved_at;	/* its last progress, or the end of a wait that it has planned */
+	int has_leaver;		/* a dirty slot gets its turn when it has left its node */
 	int64_t last_done;	/* when the newest of these first tasks started to run, or failed */
 };
 
@@ -343,6 +344,7 @@ static void count_slot(struct update *u, const struct slot *slot)
 	u->has_latecomer |= first && !slot->busy && !first->running_at &&
 			    !condition_has_broken_down(first) &&
 			    !in_place_is_stopped(first) && is_catching_up(u, slot);
+	u->has_leaver |= is_dirty && slot_is_leaving(slot);
 	if (slot->busy || (is_dirty && slot_is_leaving(slot)))
 		u->in_flight++;
 	else if (is_dirty)
@@ -715,6 +717,9 @@ void update_run(struct service_pass *sc)
 	if (u.dirty == 0 && u.unprepared)
 		retry_unprepared(&u);
 	if (u.dirty == 0 && u.has_latecomer && state == UPDATE_COMPLETED)
+		put_begin(&u);
+	/* Else the failures of new replicas would precede the update, and not stop it. */
+	if (u.dirty == 0 && u.has_leaver && state == UPDATE_NONE)
 		put_begin(&u);
 	if (u.dirty == 0 || must_update_later(&u))
 		return;
