@@ -47,7 +47,7 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 	int state = s->update_status ? s->update_status->state : UPDATE_NONE;
 	const struct update_config *config = state == UPDATE_ROLLBACK_STARTED ?
 		s->spec.rollback_config : s->spec.update_config;
-	uint64_t allowed = config ? config->parallelism : 1, wanted = 0, excused = 0;
+	uint64_t allowed = config ? config->parallelism : 1, wanted = 0, excused = 0, have_run = 0;
 	struct state_tasks it;
 
 	EACH_TASK(t, sim, s->meta.id, &it) {
@@ -56,6 +56,8 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 		/* The same entry may add slots, whose first tasks have no start time. */
 		if (task_is_active(t) && (t->start_after || t->status.state > TASK_NEW))
 			wanted |= bit;
+		if (t->running_at)
+			have_run |= bit;
 		if (is_up_and_wanted(t) || task_ended_by_itself(t) || t->status.err ||
 		    in_place_is_stopped(t) || is_tolerated_in_place(config, t))
 			excused |= bit;
@@ -69,8 +71,9 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 				    stopped->status.run->activity == ACTIVITY_RESTARTING ||
 				    stopped->status.run->health == CHECKUP_UNHEALTHY))
 		return;		/* its slot was missing already */
-	if (stopped->status.refusal && stopped->status.refusal->stage == REFUSAL_OVERDUE)
-		return;		/* likewise: it has never listened */
+	/* A task that does not listen need not wait for the slots that have never served. */
+	if (stopped->status.refusal && stopped->status.refusal->stage >= REFUSAL_AWAITED)
+		wanted &= have_run;
 	if (allowed && state != UPDATE_NONE &&
 	    (uint64_t)__builtin_popcountll(wanted & ~excused) > allowed)
 		sim_fail(sim, "an update of %s leaves %d slots without a task", s->spec.name,
