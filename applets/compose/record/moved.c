@@ -12,6 +12,7 @@
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */
 	REPORT_PAUSE_MS = 250,
+	EMPTY_LOOKS = 8, /* the managers store a report a moment after they have its sizes */
 };
 
 static int is_path_missing(const struct project *p, const char *path)
@@ -75,6 +76,7 @@ struct left_folder {
 	const struct record *record;
 	const char *known, *api_path;
 	int has_vanished; /* its node says that it has left a disk that is still there */
+	int looks; /* that have found an empty folder, and no report */
 };
 
 static int look_at_left_folder(void *context, struct arena *a, struct errmsg *msg)
@@ -93,7 +95,8 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 
 	x->has_vanished = slice_is(why, VANISHED_GONE) || slice_is(why, VANISHED_BARE);
 	/* A folder that was only emptied gets no such report. */
-	return why.len || !json_is_true(json_get(h, "Seen")) || !is_path_missing(p, x->known) ||
+	return why.len || !json_is_true(json_get(h, "Seen")) ||
+	       (!is_path_missing(p, x->known) && ++x->looks >= EMPTY_LOOKS) ||
 	       !slice_is(json_string(json_get(h, "NodeState")), "ready");
 }
 
