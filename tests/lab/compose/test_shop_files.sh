@@ -68,4 +68,15 @@ must "  the copy takes over" eventually 90 is "$first" files
 must "a container changes a tracked file" web 'echo own >theme'
 check "a rollback names it" has 'warning: .*/conf/theme' far rollback 4
 check "  and brings only the others" is 'link new settings state theme two own mine' web 'echo * $(cat link theme state)'
+
+store=$("$LAB" x 1 sh -c "dirname $OWN/shop/tracked-*/swarmbox-index")
+must "the store's disk has only its reserve" "$LAB" x 1 sh -c "cd ${store:?} && mount -t tmpfs -o size=10m none $store &&
+	cp -a . $store && fallocate -l 9800K $store/ballast"
+must "  a rollback" far rollback 5
+check "  brings its files" is one web 'cat link'
+"$LAB" x 1 sh -c "cat /dev/zero >>$store/ballast" 2>/dev/null
+check "on a full disk, a rollback warns" has 'files of another release' far rollback 6
+must "  the site serves" shop_await 1
+"$LAB" x 1 rm "$store/ballast"
+check "  and the files follow once there is room" eventually 60 is two web 'cat link'
 lab_end

@@ -92,7 +92,7 @@ struct unfit_files unfit_files_of_volume(struct arena *a, const struct state *s,
 	if (wanted_files_is_replaced(a, s, v))
 		found.changed = arena_printf(
 			a,
-			"project %s differs from its release in %s, since its data was replaced: "
+			"project %s has had its data replaced, and differs from its release in %s: "
 			"'swarmbox compose up' brings the release's files",
 			project, names);
 	else
