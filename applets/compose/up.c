@@ -698,6 +698,8 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 		return u->has_busy_port && rewire_check_ports(p, &u->host, 1) ? CLI_FAILED :
 										attach_project(u);
 	status = up_wait(u);
+	if (status != 0 && cli->is_cut_off)
+		return status;
 	if (!cli->wait(cli, 0))
 		homes_tell(p, &u->host, u->is_first);
 	if (o->rolls_back > 0)
@@ -727,9 +729,10 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 	const int status = run_release(cli, &u, keys);
 
 	if (status == CLI_FAILED && cli->is_cut_off && u.host.node_id && !u.project.is_dry)
-		cli_printf(cli, CLI_ERR,
-			   "The link is lost. The release %s: run 'up' again to finish it.\n",
-			   stages[u.stage]);
+		cli_printf(cli, CLI_ERR, "The link is lost. The release %s: %s.\n", stages[u.stage],
+			   u.stage == UP_SWITCHED ?
+				   "'history' shows its outcome, and another 'up' finishes it" :
+				   "run 'up' again to finish it");
 	return status;
 }
 

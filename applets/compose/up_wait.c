@@ -189,6 +189,15 @@ static int hold_dependents(struct up *u)
 	return status;
 }
 
+/* A container that has restarted may only be between two crashes. */
+static int was_running_well(const struct up *u, const struct member *m)
+{
+	for (const struct task *t = NULL; project_next_task(&u->before, m->stored, &t);)
+		if (task_is_active(t) && t->status.run && t->status.run->restarts)
+			return 0;
+	return !wishes_all_rest(m->stored, &u->before);
+}
+
 int up_wait(struct up *u)
 {
 	struct project *p = &u->project;
@@ -206,7 +215,7 @@ int up_wait(struct up *u)
 			goal.healthy = strings_with(a, &goal.healthy, m->spec->name);
 		if (m->is_kept)
 			goal.kept = strings_with(a, &goal.kept, m->spec->name);
-		if (u->o.wait > 0 && wishes_all_rest(m->stored, &u->before))
+		if (u->o.wait > 0 && !was_running_well(u, m))
 			goal.fresh = strings_with(a, &goal.fresh, m->spec->name);
 		if (is_only_optional(u, m))
 			goal.optional = strings_with(a, &goal.optional, m->spec->name);

@@ -358,6 +358,9 @@ static int look_at_revision(struct following *f, struct arena *a, const struct j
 	}
 	if (f->is_brief && !has_outcome(r, "deploying") && !has_outcome(r, "failed"))
 		return 1;
+	if (restored && wording_is_compose(cli) && !json_is_true(json_get(r, "RollsBack")) &&
+	    has_outcome(r, "failed"))
+		await_files(*f); /* a file that has stayed may be the cause */
 	if (has_outcome(r, "succeeded")) {
 		if (restored && wording_is_compose(cli))
 			await_files(*f);

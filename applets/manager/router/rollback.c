@@ -84,6 +84,17 @@ static const char *name_history_command(const struct rollback *x)
 	return arena_printf(x->arena, "swarmbox stack history %s", x->call->ref);
 }
 
+/* Returns the last earlier revision whose success is withdrawn, or NULL. */
+static const struct revision *find_withdrawn(const struct rollback *x)
+{
+	const struct revision *r = x->newest;
+
+	do
+		r = revisions_before(x->call->turn->state, r, REVISION_FAILED);
+	while (r && !(r->is_on_trial && r->message));
+	return r;
+}
+
 /* Sets x->target. After a rollback, the default could be the release that it has undone. */
 static int choose_rollback_target(struct rollback *x)
 {
@@ -108,6 +119,11 @@ static int choose_rollback_target(struct rollback *x)
 	else if (!x->target && *to)
 		fail(c, 404, "stack %s has no revision %.40s: see '%s'", c->ref, to,
 		     name_history_command(x));
+	else if (!x->target && find_withdrawn(x))
+		fail(c, 404,
+		     "revision %ju has run, but has failed since (%s): to return to it anyway, "
+		     "name its number",
+		     find_withdrawn(x)->number, find_withdrawn(x)->message);
 	else if (!x->target)
 		fail(c, 404,
 		     "stack %s has no earlier revision that has run: deploy a corrected one",

@@ -286,6 +286,13 @@ static int list_program_processes(const struct program_call *x)
 	return 200;
 }
 
+/* Only a container whose task is gone comes here: socket.c follows the others. */
+static int wait_for_program(const struct program_call *x)
+{
+	buf_printf(x->out, "{\"StatusCode\":%d}", x->container->exit_code);
+	return 200;
+}
+
 static int remove_program(const struct program_call *x)
 {
 	if (x->container->state == RUNNING)
@@ -305,6 +312,7 @@ static const struct program_route {
 	{ "POST", "/containers/{}/pause", 1, pause_program },
 	{ "POST", "/containers/{}/unpause", 0, unpause_program },
 	{ "GET", "/containers/{}/top", 1, list_program_processes },
+	{ "POST", "/containers/{}/wait", 0, wait_for_program },
 	{ "DELETE", "/containers/{}", 0, remove_program },
 };
 
