@@ -69,6 +69,15 @@ struct shell {
 	int is_cut, is_killed;	/* the second: from then on, the command has no effect at all */
 };
 
+static int read_no_stack(struct cli *cli, const char *query, const char *name,
+			 struct offsite_stack *out, struct errmsg *msg)
+{
+	(void)cli, (void)query, (void)name, (void)out;
+	return errmsg_set(msg, ERR_UNSUPPORTED, "the simulator's commands read no saved state");
+}
+
+static struct offsite_edge offsite_edge = { .read_stack = read_no_stack };
+
 /* What a command has left with edge->guard; `take` may be NULL. */
 static struct {
 	void (*take)(void *context, int signal);
@@ -527,7 +536,7 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 	if (applet && applet->commands == compose_commands)
 		first = skip_front_options(shell, &cli, words, count);
 	else
-		cli.edge = NULL;
+		cli.edge = applet && applet->commands == offsite_commands ? &offsite_edge : NULL;
 	if (applet && first < count && !shell->s->error.text[0])
 		cli.command = applet_command(applet, first ? words[first] : "");
 	if (cli.command) {

@@ -10,6 +10,7 @@
 #define HOUR_NS	  (3600 * SECOND_NS) /* a backup may be so late */
 #define SLOW_NS	  (30 * SECOND_NS) /* for the start of a database */
 #define WARNED_NS (24 * HOUR_NS) /* the other stacks of a recovery may take long */
+#define RUN_AGAIN ". 'swarmbox offsite run' tries again"
 
 static int is_readable(const struct strings *stacks, const char *repository)
 {
@@ -296,7 +297,9 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 					  "the label " BACKUP_DUMP_ONLY_LABEL "=true",
 					  title, is.excused));
 	else if (is.err || (!is.is_dumped && is_backup_old(plan, &is, rules->turn->wall_ns)))
-		add_cause(a, causes, is.err ? is.err : "see 'swarmbox offsite status'",
+		add_cause(a, causes,
+			  is.err ? arena_printf(a, "%s" RUN_AGAIN, is.err) :
+				   "see 'swarmbox offsite status'",
 			  (struct shared_cause){ c->part.name, title, .saved_at = is.saved_at },
 			  user);
 	else if (is.obstacle)
@@ -382,6 +385,11 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 			"the swarm is returning from its backup: see 'swarmbox offsite status'");
 	if (r->plan && ownership_judge(r) == OWNERSHIP_DRILL)
 		rules->found(rules->context, HEALTH_NOTICE, "backup-drill", ownership_drill_text);
+	if (*restore && records_is_recovering(plan, r))
+		restore = arena_printf(a, "%s. See 'swarmbox offsite status'", restore);
+	else if (*restore && r->restore.phase != RESTORE_STUCK)
+		restore = arena_printf(a, "%s. To try again, repeat 'swarmbox offsite restore'",
+				       restore);
 	if (*restore)
 		rules->found(rules->context, HEALTH_WARNING, "restore", restore);
 	for (uint32_t i = 0; i < list_restore_warnings(rules->turn, r).count; i++)
@@ -396,8 +404,10 @@ static void judge_repository(const struct volume_rules *rules, const struct offs
 				     r->name));
 	if (verdict->err)
 		rules->found(rules->context, HEALTH_WARNING, "backup-verify",
-			     arena_printf(a, "the verification of %s has failed: %s", r->name,
-					  verdict->err));
+			     arena_printf(a,
+					  "the verification of %s has failed: %s. See "
+					  "'swarmbox offsite status', then verify again",
+					  r->name, verdict->err));
 }
 
 void backup_status_judge(const struct volume_rules *rules, const char **object)
@@ -428,7 +438,8 @@ void backup_status_judge(const struct volume_rules *rules, const char **object)
 		*rules->also = c->ids;
 		rules->found(
 			rules->context, HEALTH_WARNING, "backup-check",
-			arena_printf(a, "repository %s%s: %s", c->title,
+			arena_printf(a, "repository %s%s: %s. 'swarmbox offsite run' checks again",
+				     c->title,
 				     c->others ? arena_printf(a, " and %u more", c->others) : "",
 				     e->key.data));
 	}

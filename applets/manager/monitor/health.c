@@ -200,8 +200,8 @@ static void judge_binary(struct findings *f, const struct node *n)
 	const char *lacks = n->status.state == NODE_DOWN ? NULL : versions_unit_lacks(f->turn, n);
 
 	if (missed)
-		add_problem(f, NOTICE, "behind", "node %s is behind: %s", monitor_node_name(n),
-			    missed);
+		add_problem(f, NOTICE, "behind", "node %s is behind: %s. Check that host's link",
+			    monitor_node_name(n), missed);
 	if (too_old)
 		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
 			    "version there, or demote it", monitor_node_name(n), too_old);

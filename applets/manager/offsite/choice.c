@@ -22,6 +22,7 @@ struct chooser {
 	struct list wishes; /* struct offsite_wish, before their first step */
 	struct strings emptied; /* the volumes that begin empty for a dump */
 	struct strings unloaded; /* the services that get no dump */
+	const char *unloadable; /* one of them that needs its dump, or NULL */
 	struct strings notes;
 	const struct offsite_run *revived; /* the run whose services the client creates, or NULL */
 };
@@ -215,6 +216,13 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 				  "%s cannot return from its volumes: %s; omit --from, or restore "
 				  "a volume by its name",
 				  target, why);
+	if (why && from == OFFSITE_FROM_BEST && db && !cover_can_load(db) && *x->query->stack &&
+	    !*x->query->as) {
+		add_note(x, arena_printf(x->arena, "%s cannot load its dump, and %s", target, why));
+		x->unloaded = strings_with(x->arena, &x->unloaded, target);
+		x->unloadable = target;
+		return 0;
+	}
 	if (!why && from == OFFSITE_FROM_BEST && *x->query->as && cover_can_load(db))
 		why = "another stack keeps its own users and passwords";
 	if (why && (dump->has_volumes || !is_dump_only) && from == OFFSITE_FROM_BEST)
@@ -624,6 +632,8 @@ static int wish_stack(struct chooser *x, const char **target)
 
 	if (err == 0 && !*as && !x->query->is_forced)
 		err = swaps_check(x->arena, x->state, &restore, x->msg);
+	if (err == 0 && x->unloadable && !x->query->is_forced) /* a swap has the better remedy */
+		err = check_dump_target(x, x->unloadable);
 	if (err == 0 && !is_deployed)
 		note_newer_backups(x, run);
 	if (err == 0 && !x->wishes.count && !x->revived)

@@ -140,7 +140,7 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 {
 	struct restic_order order = r->job->order;
 	struct transfer x = { TRANSFER_BACKUP, r->job->id, .backup = &order,
-			      .level = OFFSITE_LEVEL };
+			      .level = bound_level(s, r->job->node_id) };
 
 	order.repository =
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;

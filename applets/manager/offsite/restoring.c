@@ -560,6 +560,10 @@ static void finish_restore(struct offsite_pass *k, struct repository *r)
 	r->restore_err = NULL;
 	r->restore_at = k->turn->wall_ns;
 	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		struct offsite_part *p = records_part(r, all[i].part.kind, offsite_target(&all[i]));
+
+		if (p)
+			p->had_files = 0;
 		r->restore_err = all[i].err ? all[i].err : r->restore_err;
 		if (all[i].err && is_recovering && !is_only_for_rollback(k, &all[i].part))
 			all[count++] = all[i];

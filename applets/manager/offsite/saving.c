@@ -419,8 +419,8 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 
 		if (strings_have(&in->unmounted, p->name)) {
 			close_part(k, p,
-				   "its disk is absent: mount it, or put a file into "
-				   "the folder to do without",
+				   "it or its disk is absent: mount the disk, or put a "
+				   "file into the folder to do without",
 				   0);
 			continue;
 		}

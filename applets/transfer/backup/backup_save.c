@@ -1,5 +1,6 @@
 /* Implements backup_save of backup_job.h. Each part is whole on this host's disk before restic
  * starts: restic would save a pipe that breaks as if it had ended. */
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -23,6 +24,7 @@
 #include "io/dir.h"
 #include "io/spawn.h"
 #include "model/kept.h"
+#include "model/offsite.h"
 #include "model/origin.h"
 
 enum { WRITEBACK_S = 60 }; /* writes through mmap change the ctime only once for each writeback */
@@ -94,6 +96,16 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 	if (path || v.root)
 		return path ? path : v.root;
 	return v.place ? device : NULL;
+}
+
+/* Returns 1 for a folder that does not exist, as below a disk that is not mounted. The job goes on
+ * without it, except below level 6: a leader of 0.6 would take the folder for saved. */
+static int is_left_out(struct job *job, const struct restic_part *part)
+{
+	const char *path = part->kind == RESTIC_VOLUME ? kept_path(part->name) : NULL;
+
+	return path && job->order.what->level >= OFFSITE_WRITERS_LEVEL &&
+	       !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
 
 /* A followed volume's disk is noted, too: it loses its mark with its last service. */
@@ -178,7 +190,7 @@ static int stop_at_file(void *context, const struct dir_entry *e)
 
 /* Returns the saved volumes that have nothing but folders, such as the mount point of another. */
 static struct strings list_empty_volumes(struct capture *capture, const struct transfer *x,
-					 const char *const *shadows)
+					 const char *const *shadows, const struct labels *mounts)
 {
 	struct arena *a = &capture->job->arena;
 	struct strings empty = { 0 };
@@ -186,7 +198,7 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 	for (uint32_t i = 0, n = 0; i < x->backup->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&x->backup->parts, struct restic_part, i);
 
-		if (part->kind != RESTIC_VOLUME)
+		if (part->kind != RESTIC_VOLUME || !labels_get(mounts, restic_path(a, part)))
 			continue;
 		const char *root = strings_have(&x->volumes, part->name) ?
 					   arena_printf(a, "%s/tree", shadows[n++]) :
@@ -300,6 +312,10 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 					   arena_printf(a, "%s/%u", folder, i) :
 					   arena_printf(a, "%s/file", folder_of_capture(job, part));
 
+		if (is_left_out(job, part)) {
+			report->unmounted = strings_with(a, &report->unmounted, part->name);
+			continue;
+		}
 		if (is_captured && access(stamp_of_capture(job, part), F_OK) < 0)
 			job_fail(ERR_STALE, "the capture of %s is gone: try again", part->name);
 		if (part->kind == RESTIC_VOLUME && is_disk_absent(capture->volumes, x, part))
@@ -316,7 +332,7 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 		shadow_volumes(capture, shadows,
 			       &(struct capture_pause){ freeze_present_writers, thaw_same_writers,
 							CAPTURE_RECENT_MAX });
-	report->empty = list_empty_volumes(capture, x, shadows);
+	report->empty = list_empty_volumes(capture, x, shadows, &mounts);
 	return mounts;
 }
 
@@ -353,10 +369,14 @@ struct restic_report backup_save_capture(struct capture *capture, struct transfe
 	job->unfinished = folder_of_capture(job, parts->items);
 	job_check(chdir(job->unfinished), job->unfinished);
 	spill_init(job);
-	(void)read_parts(capture, x, NULL,
-			 &(struct restic_report){ 0 }); /* the upload mounts them */
+	const struct labels captured = read_parts(capture, x, NULL, &(struct restic_report){ 0 });
+
 	for (uint32_t i = 0; i < parts->count; i++) {
-		const char *stamp = stamp_of_capture(job, LIST_AT(parts, struct restic_part, i));
+		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
+
+		if (!labels_get(&captured, restic_path(&job->arena, part)))
+			continue;
+		const char *stamp = stamp_of_capture(job, part);
 		const char *file = beside_path(job, stamp, "file");
 		const int fd = open(file, O_RDONLY | O_CLOEXEC);
 
@@ -403,13 +423,17 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 	report.upload_ms = clock_now_ms() - read_ms;
 	for (uint32_t i = 0; i < order->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);
+		const char *mount = labels_get(&mounts, restic_path(a, part));
+
+		if (!mount)
+			continue;
 		const char *why = *part->name == '/' ?
 					  folders_find_fixture(capture->volumes, part->name) :
 					  NULL;
 
 		if (why)
 			report.doubts = labels_with(a, &report.doubts, part->name, why);
-		if (part->is_live || *labels_get(&mounts, restic_path(a, part)) != '/')
+		if (part->is_live || *mount != '/')
 			report.upload_ms = 0; /* restic has read the volume itself */
 	}
 	return report;

@@ -54,7 +54,9 @@ uint32_t own_health_judge(const struct worker_tasks *tasks, const struct own_fin
 	uint32_t running = 0;
 
 	if (tasks->engine->why.text[0])
-		f->add(f->context, PROBLEM_CRITICAL, "engine", "", tasks->engine->why.text);
+		f->add(f->context, PROBLEM_CRITICAL, "engine", "",
+		       arena_printf(f->arena, "%s. Check Docker or Podman on this host",
+				    tasks->engine->why.text));
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 

@@ -27,8 +27,8 @@ services:
     image: lab/box
     command: sleep 999
     stop_signal: KILL
-    volumes: ['$TOP/photos:/photos:ro', 'rows:/rows', '/notes']
-    labels: {swarmbox.backup.include: /photos, swarmbox.backup.exclude: image}
+    volumes: ['$TOP/photos:/photos:ro', '$TOP/films/old:/films:ro', 'rows:/rows', '/notes']
+    labels: {swarmbox.backup.include: '/photos,/films', swarmbox.backup.exclude: image}
   admin:
     image: lab/box
     profiles: [tools]
@@ -38,9 +38,9 @@ volumes: {rows: , keys: , notes: , scans: {driver_opts: {type: none, o: bind, de
 END
 folder_start
 must "restic" restic_image 1
-must "three disks" x 1 sh -ec "mkdir -p $TOP; cd $TOP; mkdir photos mail disk-photos disk-mail scans disk-scans
-	echo cat >disk-photos/1"
-must "  are mounted" eval 'plug photos && plug mail && plug scans'
+must "four disks" x 1 sh -ec "mkdir -p $TOP; cd $TOP; mkdir photos mail disk-photos disk-mail scans disk-scans
+	mkdir -p films disk-films/old; echo cat | tee disk-photos/1 disk-films/old/1"
+must "  are mounted" eval 'plug photos && plug films && plug mail && plug scans'
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
 must "a project" sb 1 compose up --wait
 must "a one-off command writes" admin 'echo one | tee /keys/1 /out/1 /mail/1 /scans/1'
@@ -54,14 +54,15 @@ must "a named volume replaces an anonymous one" sb 1 compose up --wait
 check "a run names the emptied volume" has 'warning: volume site_keys had files' run_aloud
 check "  and keeps the last backup of the replaced one" has anonymous sb 1 offsite ls site
 
-must "the read-only folder loses its disk" x 1 umount $TOP/photos
+must "two read-only folders lose their disks" x 1 umount $TOP/photos $TOP/films
 must "  a row is written" sb 1 service exec site_web sh -c 'echo new >/rows/1'
 check "  the run fails" exits 1 offsite run --prune
-check "  health warns" has '^warning .*photos was last saved .*its disk is absent' sb 1 health
+check "  health warns" has '^warning .*films/old and 1 more were last saved .*its disk is absent' sb 1 health
 check "  the last backup has its files" is cat offsite get $TOP/photos:/1 -
-check "  and the volume beside it was saved" is new offsite get site_rows:/1 -
+check "  also below the mount point" is cat offsite get $TOP/films/old:/1 -
+check "  and the volume beside them was saved" is new offsite get site_rows:/1 -
 
-must "a written folder and a volume lose theirs instead" eval "plug photos && x 1 umount $TOP/mail $TOP/scans"
+must "a written folder and a volume lose theirs instead" eval "plug photos && plug films && x 1 umount $TOP/mail $TOP/scans"
 check "  the run fails" exits 1 offsite run --prune
 check "  health warns" has '^warning .*/mail' sb 1 health
 check "  the last backup has its files" is one offsite get $TOP/mail:/1 -

@@ -118,6 +118,33 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 	return set.backup_mode == BACKUP_LIVE ? CLAIM_LIVE : CLAIM_SAVED;
 }
 
+/* Returns 1 if the last run of backups has covered the volume. */
+static int is_in_backups(const struct state *state, const struct volume *v)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		for (uint32_t i = 0; i < r->parts.count; i++) {
+			const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
+
+			if (p->kind == RESTIC_VOLUME && strcmp(p->name, v->name) == 0)
+				return 1;
+		}
+	}
+	return 0;
+}
+
+static void drop_absent_writers(struct arena *a, const struct state *state, struct volume *v)
+{
+	const struct labels all = v->writers;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!state_find_name(state, OBJECT_SERVICE,
+				     arena_printf(a, "%s_%s", v->project, all.items[i].key)))
+			v->writers = labels_without(a, &v->writers, all.items[i].key);
+	}
+}
+
 void data_writers_note(struct arena *a, const struct state *state, const struct task *t,
 		       struct volume *v)
 {
@@ -139,10 +166,20 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 
 		if (!slice_is(slice_of(name), v->name))
 			continue;
+		const enum writer_claim claim = read_claim(a, s, v->name, own->mount->source);
+		const int is_one_off = data_writers_settings(s).is_one_off;
+		const int is_new_exclusion =
+			claim == CLAIM_EXCLUDED &&
+			!slice_is(slice_of(labels_get(&v->writers, writer)), claim_names[claim]);
+
+		/* A tool does not speak for the unknown writers from below level 6. */
+		if (is_new_exclusion && is_one_off && !v->writers.count && is_in_backups(state, v))
+			return;
 		v->project = project;
-		v->writers =
-			labels_with(a, &v->writers, writer,
-				    claim_names[read_claim(a, s, v->name, own->mount->source)]);
+		/* A deployed service overrules the absent ones, such as its own former name. */
+		if (is_new_exclusion && !is_one_off)
+			drop_absent_writers(a, state, v);
+		v->writers = labels_with(a, &v->writers, writer, claim_names[claim]);
 	}
 }
 

@@ -54,6 +54,15 @@ static int has_same_volume(const struct labels *all, const struct label *mount)
 	return 0;
 }
 
+static int has_service(const struct labels *all, struct slice name)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (slice_equal(service_of_mount(&all->items[i]), name))
+			return 1;
+	}
+	return 0;
+}
+
 int swaps_has_volume(const struct labels *all, const char *name)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
@@ -92,6 +101,18 @@ static int is_set_back(const struct swaps_restore *x, const struct labels *then,
 	       strings_have(&x->emptied, name);
 }
 
+/* Returns 1 if the restore gives the volume any data. */
+static int is_filled(const struct swaps_restore *x, const char *name)
+{
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+
+		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
+			return 1;
+	}
+	return strings_have(&x->emptied, name);
+}
+
 /* Returns the new mount that stands for a saved mount, or NULL. That is a mount at, above or below
  * its target; else any new mount of a service that has dropped the saved volume. */
 static const struct label *find_replacement(const struct labels *then, const struct labels *now,
@@ -121,19 +142,84 @@ static const struct label *find_replacement(const struct labels *then, const str
 	return best;
 }
 
+/* Returns a new service's mount at the saved target, if that keeps its data; or NULL. The saved
+ * mount's service may be an orphan, which the swarm cannot tell. */
+static const struct label *find_heir(const struct swaps_restore *x, const struct labels *then,
+				     const struct labels *now, const struct label *saved)
+{
+	for (uint32_t i = 0; i < now->count; i++) {
+		const struct label *present = &now->items[i];
+
+		if (strcmp(present->key + service_of_mount(present).len,
+			   saved->key + service_of_mount(saved).len) == 0 &&
+		    !has_service(then, service_of_mount(present)) && !is_filled(x, present->value))
+			return present;
+	}
+	return NULL;
+}
+
 static struct swap find_swap(const struct swaps_restore *x, const struct labels *then,
 			     const struct labels *now)
 {
 	for (uint32_t i = 0; i < then->count; i++) {
 		const struct label *saved = &then->items[i];
 
-		if (!is_volume_of_run(x->run, saved->value) ||
-		    is_set_back(x, then, labels_get(now, saved->key)))
+		if (!is_volume_of_run(x->run, saved->value))
 			continue;
-		const struct label *present = find_replacement(then, now, saved);
+		const struct label *present = is_set_back(x, then, labels_get(now, saved->key)) ?
+						      find_heir(x, then, now, saved) :
+						      find_replacement(then, now, saved);
 
 		if (present && !is_set_back(x, then, present->value))
 			return (struct swap){ saved, present };
+	}
+	return (struct swap){ 0 };
+}
+
+/* Returns a restored volume that the writer has not used since it got v, or NULL. */
+static const char *find_left_volume(const struct state *state, const struct swaps_restore *x,
+				    const struct volume *v, const char *writer)
+{
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+		const struct volume *left = w->part.kind == RESTIC_VOLUME ?
+						    state_volume(state, offsite_target(w)) :
+						    NULL;
+
+		if (left && left->turn < v->turn && labels_get(&left->writers, writer))
+			return left->name;
+	}
+	return NULL;
+}
+
+/* The lists lack a service that was not deployed, then or now. Its volumes still know it, but not
+ * its targets. A removed stack returns with the run's mounts. */
+static struct swap find_swap_of_writer(struct arena *a, const struct state *state,
+				       const struct swaps_restore *x, const struct labels *then,
+				       const struct labels *now)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (!slice_is(slice_of(v->project), x->stack) ||
+		    data_writers_claim(v) > CLAIM_SAVED || is_volume_of_run(x->run, v->name) ||
+		    is_filled(x, v->name))
+			continue;
+		for (uint32_t i = 0; i < v->writers.count; i++) {
+			const char *writer = v->writers.items[i].key;
+			const char *name = arena_printf(a, "%s_%s", x->stack, writer);
+			const char *left = find_left_volume(state, x, v, writer);
+			const int is_listed = has_service(then, slice_of(name)) &&
+					      (has_service(now, slice_of(name)) || !now->count);
+
+			if (!left || is_listed)
+				continue;
+			struct label *pair = arena_array(a, 2, sizeof(*pair));
+
+			pair[0] = (struct label){ name, left };
+			pair[1] = (struct label){ name, v->name };
+			return (struct swap){ &pair[0], &pair[1] };
+		}
 	}
 	return (struct swap){ 0 };
 }
@@ -157,8 +243,14 @@ int swaps_check(struct arena *a, const struct state *state, const struct swaps_r
 	const char *stack = restore->stack, *remedy = "deploy the former mount";
 	const struct labels then = recall_mounts(a, state, restore);
 	const struct labels now = swaps_mounts(a, state, stack);
-	const struct swap swap = find_swap(restore, &then, &now);
+	struct swap swap = find_swap(restore, &then, &now);
+	const int is_sure = swap.saved && slice_equal(service_of_mount(swap.saved),
+						      service_of_mount(swap.present));
 
+	if (!swap.saved) {
+		swap = find_swap_of_writer(a, state, restore, &then, &now);
+		remedy = "run it with the former mount";
+	}
 	if (!swap.saved)
 		return 0;
 	for (const struct revision *r = revisions_next(state, stack, 0); r;
@@ -171,8 +263,8 @@ int swaps_check(struct arena *a, const struct state *state, const struct swaps_r
 					      r->number);
 	}
 	return errmsg_set(msg, ERR_INVALID,
-			  "%.*s has swapped %.100s for %.100s since that backup, so the data "
+			  "%.*s %s swapped %.100s for %.100s since that backup, so the data "
 			  "would be of two moments: first %s, or add --force to restore anyway",
-			  SLICE_ARGS(service_of_mount(swap.present)), swap.saved->value,
-			  swap.present->value, remedy);
+			  SLICE_ARGS(service_of_mount(swap.present)), is_sure ? "has" : "may have",
+			  swap.saved->value, swap.present->value, remedy);
 }
