@@ -25,6 +25,7 @@ struct shop_release shop_draw_first(struct rng *rng)
 	r.storage = (enum shop_storage)rng_below(rng, SHOP_STORAGES);
 	for (int i = 0; i < PART_PLUGIN; i++)
 		r.parts[i] = i == PART_VARIABLE || rng_chance(rng, 1, 2) ? "v1" : NULL;
+	r.has_step = r.parts[PART_SETTINGS] && rng_chance(rng, 1, 3);
 	return r;
 }
 
@@ -113,6 +114,9 @@ static const char *describe_shop(struct arena *a, const struct shop_release *r)
 	buf_init(&out, FILE_MAX);
 	buf_add_str(&out, "> services:\n");
 	describe_site(r, &out);
+	if (r->has_step)
+		buf_add_str(&out,
+			    ">   step: {image: app0, command: [echo], volumes: [./conf:/conf]}\n");
 	buf_printf(&out, ">   %s:\n>     image: app1\n>     environment: {RELEASE: d%d}\n", r->db,
 		   r->db_version);
 	if (r->has_copy)

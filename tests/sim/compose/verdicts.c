@@ -230,7 +230,8 @@ void verdicts_health(struct console *c)
 		struct slice line = slice_of(console_line(c, &rest));
 		const char *name = arena_str(c->arena, slice_word(&line));
 
-		if (!slice_has_prefix(slice_of(name), "shop_") || strstr(name, "-run-"))
+		if (!slice_has_prefix(slice_of(name), "shop_") || strstr(name, "-run-") ||
+		    strcmp(name, "shop_step") == 0)
 			continue;
 		const struct answers all = ask_service(c, name + strlen("shop_"), "");
 
