@@ -319,6 +319,7 @@ static int has_deployed_replicas(const struct rollback *x, const char *name)
 			revisions_next(x->call->turn->state, x->target->stack, n);
 
 		if ((r->number != n + 1 && !*query_text(x->call, "only")) ||
+		    (r->services.count && !revisions_service(r, name)) || /* it came back later */
 		    slice_has_prefix(slice_of(labels_get(&r->changes, name)), "replicas"))
 			return 1;
 	}
