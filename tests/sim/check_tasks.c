@@ -69,6 +69,7 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 		sim_fail(sim, "task %s is stopped before its successor runs", stopped->meta.id);
 	if (stopped->status.run && (stopped->status.run->activity == ACTIVITY_PAUSED ||
 				    stopped->status.run->activity == ACTIVITY_RESTARTING ||
+				    stopped->status.run->activity == ACTIVITY_HELD ||
 				    stopped->status.run->health == CHECKUP_UNHEALTHY))
 		return;		/* its slot was missing already */
 	/* A task that does not listen need not wait for the slots that have never served. */
