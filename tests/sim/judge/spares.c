@@ -275,8 +275,14 @@ static int has_given_up(struct judge *j, const struct history *h)
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (specs_need(s, h) && !s->may_give_up)
 			return 0;
+		for (uint64_t slot = 1; specs_need(s, h) && slot <= s->replicas; slot++) {
+			if (judge_health_says(
+				    j, NULL,
+				    arena_printf(&j->arena, "%s.%ju waits: ", s->name, slot)))
+				return 0;
+		}
 	}
-	return !judge_health_says(j, NULL, " waits: ");
+	return 1;
 }
 
 static void demand_failover(struct judge *j, struct history *h)
