@@ -19,18 +19,18 @@ struct console {
 	int has_stopped; /* the operator wants services to be down, so that is no problem */
 };
 
-#define CONSOLE_FORMAT(n) __attribute__((format(printf, n, n + 1)))
+#define CONSOLE_FORMAT __attribute__((format(printf, 2, 3)))
 
 /* Plays a step. Returns its output, each line after a tab; "" once the run has failed. */
-const char *console_step(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+const char *console_step(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 /* The same for a command on the operator's computer. */
-const char *console_type(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+const char *console_type(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 /* The same for a command that must exit with 0. */
-const char *console_demand(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+const char *console_demand(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 /* Returns 1 if a command with that output has exited with 0. */
 int console_has_succeeded(const char *output);
 /* Takes an output's next line, without its tab. */
 const char *console_line(struct console *c, struct slice *output);
 /* Fails the run with a verdict. */
-void console_object(struct console *c, const char *format, ...) CONSOLE_FORMAT(2);
+void console_object(struct console *c, const char *format, ...) CONSOLE_FORMAT;
 #endif
