@@ -321,8 +321,24 @@ static void remove_empty_folders(const struct tracked *t, const char *file, stru
 	for (char *end = strrchr(path, '/'); end; end = strrchr(path, '/')) {
 		*end = '\0';
 		if (find_digest(&wanted, path) || is_bound_folder(t, path) ||
-		    !t->disk->put(t, (struct label){ path, NULL }, RELEASE_OF_FOLDER))
+		    (t->disk->look(t, path) &&
+		     !t->disk->put(t, (struct label){ path, NULL }, RELEASE_OF_FOLDER)))
 			return;
+	}
+}
+
+/* A job may have ended between the removal of a file and that of its folders. */
+static void finish_removals(const struct tracked *t, struct labels wanted)
+{
+	struct labels before;
+
+	if (!t->state.pending || !read_list(t, t->state.present, &before))
+		return;
+	for (uint32_t i = 0; i < before.count; i++) {
+		const char *path = before.items[i].key;
+
+		if (!find_digest(&t->present, path) && !find_digest(&wanted, path))
+			remove_empty_folders(t, path, wanted);
 	}
 }
 
@@ -459,6 +475,7 @@ void tracked_fit(struct tracked *t)
 	}
 	if (t->state.is_replaced)
 		t->state.left.count = 0;
+	finish_removals(t, wanted);
 	if (change_files(t, wanted) || t->state.pending || t->state.is_replaced)
 		save_state(t, NULL);
 }

@@ -222,3 +222,22 @@ TEST(tracked_files_that_were_data_before_outlast_a_rollback)
 	CHECK(!fit_to(&d, first) && has_files(&d, before));
 	arena_done(&d.arena);
 }
+
+TEST(tracked_files_leave_no_folder_after_a_rollback_has_died_at_any_step)
+{
+	for (int steps = 0, is_whole = 0; !is_whole; steps++) {
+		struct test_disk d;
+
+		begin_disk(&d);
+		set_file(&d, &d.folder, "./c/x/y/page", "f2");
+		deliver_files(&d, first, d.folder, 1);
+		set_file(&d, &d.folder, "./c/x", RELEASE_OF_FOLDER);
+		set_file(&d, &d.folder, "./c/x/y", RELEASE_OF_FOLDER);
+		d.changes_left = steps;
+		(void)fit_to(&d, first);
+		is_whole = d.changes_left > 0;
+		d.changes_left = -1;
+		CHECK(fit_to(&d, first));
+		arena_done(&d.arena);
+	}
+}
