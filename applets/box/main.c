@@ -101,15 +101,6 @@ static int print_help(const char *option)
 	return print_text(&text);
 }
 
-static int print_candidates(int count, char **words)
-{
-	struct buf text;
-
-	buf_init(&text, HELP_MAX);
-	applet_complete(applets, words, count, &text);
-	return text.len ? print_text(&text) : 0;
-}
-
 static int put_link(const char *self, const char *folder, const char *name, int symbolic)
 {
 	char path[PATH_MAX];
@@ -252,6 +243,49 @@ static int read_box_options(int argc, char **argv, bool is_plugin, struct box_op
 	if (o->config)
 		setenv("DOCKER_CONFIG", o->config, 1);
 	return at;
+}
+
+/* As applet_complete. Returns 1 if a file's name may stand there, too. */
+static int list_candidates(int count, char **words, struct buf *out)
+{
+	int is_link, at = read_box_options(count - 1, words, true, &(struct box_options){ NULL });
+
+	buf_init(out, HELP_MAX);
+	at += at < count - 1 && strcmp(words[at], "swarmbox") == 0;	/* the plug-in's name */
+	if (at < count - 1 && strcmp(words[at], "compose") == 0)
+		return compose_main_complete(words + at, count - at, out);
+	if (slice_is(applet_called(words[0], &is_link), "compose"))
+		return compose_main_complete(words, count, out);
+	applet_complete(applets, words, count, out);
+	return 1;
+}
+
+static int print_candidates(int count, char **words)
+{
+	struct buf text;
+
+	(void)list_candidates(count, words, &text);	/* our scripts fall back to files */
+	return text.len ? print_text(&text) : 0;
+}
+
+/* Answers "__complete WORD..." and "__completeNoDesc WORD...", as docker asks a plug-in (the
+ * protocol of spf13/cobra): the matching candidates, then ":0" to offer files, or else ":4". */
+static int answer_cobra(int argc, char **argv)
+{
+	int has_help = strcmp(argv[1], "__complete") == 0, takes_file;
+	struct buf text;
+
+	argv[1] = argv[0];
+	takes_file = list_candidates(argc - 1, argv + 1, &text) && !text.len;
+	for (struct slice rest = buf_slice(&text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		line.len = has_help ? line.len : slice_find(line, '\t');
+		if (slice_has_prefix(line, argv[argc - 1]))
+			output_printf(OUTPUT_OUT, "%.*s\n", SLICE_ARGS(line));
+	}
+	buf_done(&text);
+	return output_printf(OUTPUT_OUT, ":%d\n", takes_file ? 0 : 4) < 0;
 }
 
 /* Returns 1 for a command that works on this host: a daemon would listen at another address. */
@@ -449,6 +483,8 @@ static int run_by_name(int argc, char **argv)
 		return 1;
 	}
 	cli_suggest_from(applets);
+	if (argc > 2 && slice_has_prefix(slice_of(argv[1]), "__complete"))
+		return answer_cobra(argc, argv);
 	if (applet && slice_is(name, "compose") && strstr(argv[0], "docker-compose"))
 		return run_as_compose(applet, argc, argv);
 	if (applet)

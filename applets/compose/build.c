@@ -11,6 +11,7 @@
 #include "docker/docker.h"
 #include "docker/dockerfile.h"
 #include "docker/processor.h"
+#include "docker/reference.h"
 #include "http/url.h"
 
 #define GET_BUILDKIT \
@@ -29,7 +30,8 @@ struct chosen_builder {
 	int is_crossing; /* buildx builds for another processor than its own */
 	enum dockerfile_builder kind; /* without BuildKit */
 	const char *platform; /* of the engine that builds */
-	const char *managers_platform;
+	const char *managers_platform, *managers_processor;
+	const char *name; /* of a builder of buildx that the user has chosen, or NULL */
 };
 
 /* Runs docker with these words, and returns its output; NULL if it fails or is missing. */
@@ -82,20 +84,22 @@ static int has_users_buildkit(struct project *p)
 	return ask_users_docker(p, (const char *[]){ "docker", "buildx", "version", NULL }) != NULL;
 }
 
-/* buildx lists "linux/amd64*, linux/386" for each of its nodes. */
-static int is_offered_by_buildx(struct project *p, const char *platform)
+/* Returns 1 if buildx describes the builder with that value: "Platforms: linux/amd64*, linux/386". */
+static int has_buildx_value(struct project *p, const struct chosen_builder *c, const char *key,
+			    const char *value)
 {
-	struct slice lines = slice_of(ask_users_docker(
-		p, (const char *[]){ "docker", "buildx", "inspect", "--bootstrap", NULL }));
+	struct slice lines =
+		slice_of(ask_users_docker(p, (const char *[]){ "docker", "buildx", "inspect",
+							       "--bootstrap", c->name, NULL }));
 
 	while (lines.len) {
 		struct slice list = slice_cut(&lines, '\n');
-		const int has_platforms = slice_is(slice_cut(&list, ':'), "Platforms");
+		const int has_key = slice_is(slice_cut(&list, ':'), key);
 
-		while (has_platforms && list.len) {
+		while (has_key && list.len) {
 			struct slice offered = slice_trim(slice_cut(&list, ','));
 
-			if (slice_is(slice_cut(&offered, '*'), platform))
+			if (slice_is(slice_cut(&offered, '*'), value))
 				return 1;
 		}
 	}
@@ -127,6 +131,7 @@ static int read_managers_builder(struct cli *cli, struct chosen_builder *c, stru
 	if (strcmp(architecture, "arm") == 0 && cli_get(cli, a, "/info", &about, msg) == 0 &&
 	    slice_is(json_string(json_get(about, "Architecture")), "armv6l"))
 		architecture = "armv6l";
+	c->managers_processor = architecture;
 	c->platform = c->managers_platform = platform_of_engine(a, architecture);
 	if (versions.podman_major)
 		c->kind = versions.podman_major < 5 ? DOCKERFILE_PODMAN_4 : DOCKERFILE_PODMAN_5;
@@ -141,17 +146,20 @@ static void consider_users_docker(struct project *p, int must, struct chosen_bui
 	const char *own = ask_users_docker(
 		p, (const char *[]){ "docker", "version", "--format", "{{.Server.Arch}}", NULL });
 	struct chosen_builder users = { 1, .platform = c->platform,
-					.managers_platform = c->platform };
+					.managers_platform = c->platform,
+					.managers_processor = c->managers_processor,
+					.name = c->name };
 	struct slice managers = slice_after(slice_of(c->platform), "linux/");
 
 	if (!own && !must)
 		return;
 	const int fits = !own || slice_is(slice_cut(&managers, '/'), own);
 
-	users.has_buildkit = has_users_buildkit(p);
+	users.has_buildkit = c->name || has_users_buildkit(p);
 	if (!fits) {
 		users.platform = platform_of_engine(p->cli->arena, own);
-		users.is_crossing = users.has_buildkit && is_offered_by_buildx(p, c->platform);
+		users.is_crossing =
+			users.has_buildkit && has_buildx_value(p, c, "Platforms", c->platform);
 	}
 	if (must || fits || users.is_crossing)
 		*c = users;
@@ -275,14 +283,27 @@ static void add_docker_flags(struct arena *a, struct strings *argv, const char *
 		add_docker_flag(a, argv, flag, values->items[i]);
 }
 
+static struct strings ulimit_words(struct arena *a, const struct stack_build *b)
+{
+	const struct ulimit *all = b->ulimits.items;
+	struct strings words = { 0 };
+
+	for (uint32_t i = 0; i < b->ulimits.count; i++)
+		words = strings_with(a, &words,
+				     arena_printf(a, "%s=%lld:%lld", all[i].name,
+						  (long long)all[i].soft, (long long)all[i].hard));
+	return words;
+}
+
 static const char *const *docker_build_words(struct arena *a, const struct stack_build *b,
-					     int is_crossing, int quiet)
+					     const struct chosen_builder *c, int quiet)
 {
 	/* `docker build` would not take the builder that has offered the platform. */
 	const struct strings crossing = { (const char *[]){ "docker", "buildx", "build", "--load" },
 					  4 };
 	const struct strings usual = { (const char *[]){ "docker", "build" }, 2 };
-	struct strings argv = is_crossing ? crossing : usual;
+	struct strings argv = c->is_crossing || c->name ? crossing : usual;
+	const struct strings ulimits = ulimit_words(a, b);
 	const char *file = b->dockerfile;
 
 	if (file && !b->is_remote)
@@ -290,7 +311,14 @@ static const char *const *docker_build_words(struct arena *a, const struct stack
 	add_docker_flags(a, &argv, "tag", &b->tags);
 	add_docker_flag(a, &argv, "file", b->dockerfile_text ? "-" : file);
 	add_docker_flag(a, &argv, "target", b->target);
-	add_docker_flag(a, &argv, "platform", b->platform);
+	add_docker_flag(a, &argv, "builder", c->name);
+	add_docker_flag(a, &argv, "platform", b->platforms.count ? NULL : b->platform);
+	add_docker_flags(a, &argv, "platform", &b->platforms);
+	add_docker_flag(a, &argv, "provenance", b->provenance);
+	add_docker_flag(a, &argv, "sbom", b->sbom);
+	add_docker_flags(a, &argv, "allow", &b->entitlements);
+	add_docker_flags(a, &argv, "no-cache-filter", &b->uncached_stages);
+	add_docker_flags(a, &argv, "ulimit", &ulimits);
 	add_docker_flag(a, &argv, "network", b->network);
 	add_docker_flag(a, &argv, "no-cache", b->no_cache ? "true" : NULL);
 	add_docker_flag(a, &argv, "pull", b->pulls ? "true" : NULL);
@@ -326,15 +354,42 @@ static int bring_to_manager(struct project *p, const char *name, int quiet, stru
 	return shipment_send(p->cli, name, json_first(all), quiet, msg);
 }
 
+/* BuildKit writes both steps and errors to its standard error. A step's line begins with "#", or as
+ * JSON with "{". */
+static void sort_builders_lines(struct project *p)
+{
+	int to = CLI_OUT, is_line_start = 1;
+	struct buf piece;
+
+	buf_init(&piece, CLI_FILE_MAX);
+	for (; p->edge->read(&piece); buf_reset(&piece)) {
+		for (struct slice rest = buf_slice(&piece); rest.len;) {
+			const size_t end = slice_find(rest, '\n'), n = end + (end < rest.len);
+
+			if (is_line_start && end)
+				to = *rest.data == '#' || *rest.data == '{' ? CLI_OUT : CLI_ERR;
+			p->cli->write(p->cli, to, (struct slice){ rest.data, n });
+			is_line_start = end < rest.len;
+			rest = slice_skip(rest, n);
+		}
+	}
+	buf_done(&piece);
+}
+
 static int build_with_docker(struct project *p, const struct stack_build *b,
 			     const struct chosen_builder *c, int quiet, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
+	/* BuildKit draws only if its standard error is the terminal. */
+	const int draws = p->cli->err_is_tty &&
+			  (p->cli->out_is_tty ||
+			   slice_is(slice_of(p->cli->env(p->cli, "BUILDKIT_PROGRESS")), "tty"));
 	/* An attestation has the time of its build, and would change the image's id each time. */
 	struct compose_program build = {
-		.argv = docker_build_words(a, b, c->is_crossing, quiet),
+		.argv = docker_build_words(a, b, c, quiet),
 		.variables = strings_with(a, &b->variables, "BUILDX_NO_DEFAULT_ATTESTATIONS=1"),
 		.input = slice_of(b->dockerfile_text),
+		.is_shown = !quiet && project_steps_stream(p->cli) == CLI_OUT && !draws,
 	};
 
 	if (c->has_buildkit) /* before version 23, docker would not use it unasked */
@@ -343,6 +398,8 @@ static int build_with_docker(struct project *p, const struct stack_build *b,
 
 	if (err < 0)
 		return err;
+	if (build.is_shown)
+		sort_builders_lines(p);
 	if (!p->edge->finish(p->cli))
 		return errmsg_set(msg, ERR_IO, "'docker build' failed");
 	for (uint32_t i = b->tags.count; i > 0 && err == 0; i--)
@@ -379,8 +436,41 @@ static void add_json_parameter(struct arena *a, struct buf *query, const char *k
 	buf_done(&text);
 }
 
-static int build_with_manager(struct project *p, const struct stack_build *b, int quiet,
-			      struct errmsg *msg)
+/* Docker and Podman take the limits and the hosts in different forms. */
+static void add_engines_parameters(struct arena *a, struct buf *query, const struct stack_build *b,
+				   int is_podman)
+{
+	const struct strings words = ulimit_words(a, b);
+	const struct ulimit *all = b->ulimits.items;
+
+	if (is_podman) {
+		add_json_parameter(a, query, "ulimits", &words, 0);
+		add_json_parameter(a, query, "extrahosts", &b->hosts, 0);
+		return;
+	}
+	for (uint32_t i = 0; i < b->hosts.count; i++)
+		buf_add_str(query, cli_path(a, "&extrahosts=%s", b->hosts.items[i]));
+	struct json_writer w;
+	struct buf text;
+
+	buf_init(&text, CLI_TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_array(&w);
+	for (uint32_t i = 0; i < b->ulimits.count; i++) {
+		json_open_object(&w);
+		json_put_str(&w, "Name", all[i].name);
+		json_put_i64(&w, "Soft", all[i].soft);
+		json_put_i64(&w, "Hard", all[i].hard);
+		json_close_object(&w);
+	}
+	json_close_array(&w);
+	if (b->ulimits.count)
+		buf_add_str(query, cli_path(a, "&ulimits=%s", buf_str(&text)));
+	buf_done(&text);
+}
+
+static int build_with_manager(struct project *p, const struct stack_build *b,
+			      const struct chosen_builder *c, int quiet, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	struct buf query;
@@ -391,8 +481,7 @@ static int build_with_manager(struct project *p, const struct stack_build *b, in
 		   (long long)b->shm_bytes, b->pulls ? "&pull=1" : "");
 	for (uint32_t i = 0; i < b->tags.count; i++)
 		buf_add_str(&query, cli_path(a, "&t=%s", b->tags.items[i]));
-	for (uint32_t i = 0; i < b->hosts.count; i++)
-		buf_add_str(&query, cli_path(a, "&extrahosts=%s", b->hosts.items[i]));
+	add_engines_parameters(a, &query, b, c->kind != DOCKERFILE_CLASSIC);
 	if (b->target)
 		buf_add_str(&query, cli_path(a, "&target=%s", b->target));
 	if (b->platform)
@@ -408,17 +497,17 @@ static int build_with_manager(struct project *p, const struct stack_build *b, in
 }
 
 /* Returns the file's settings with those of the command line. The image's name is the last tag. */
-static struct stack_build settings_of_build(struct cli *cli, const struct member *m,
+static struct stack_build settings_of_build(struct cli *cli, const struct stack_build *file,
 					    const struct build_options *o)
 {
-	struct stack_build b = *m->details->build;
+	struct stack_build b = *file;
 	struct arena *a = cli->arena;
 
 	b.no_cache |= o->no_cache > 0;
 	b.pulls |= o->pulls > 0;
-	b.tags = strings_with(a, &b.tags, m->container->image);
+	b.tags = strings_with(a, &b.tags, reference_familiar(a, b.image));
 	for (uint32_t i = 0; i < o->ssh.count; i++)
-		b.ssh = strings_with(a, &b.ssh, o->ssh.items[i]);
+		b.ssh = strings_with(a, &b.ssh, *o->ssh.items[i] ? o->ssh.items[i] : "default");
 	for (uint32_t i = 0; i < o->args.count; i++) {
 		const char *arg = o->args.items[i];
 		const char *value = strchr(arg, '=') ? NULL : cli->env(cli, arg);
@@ -429,8 +518,8 @@ static struct stack_build settings_of_build(struct cli *cli, const struct member
 				value ? environment_join(a, slice_of(arg), slice_of(value)) : arg);
 	}
 	b.hosts.count = 0;
-	for (uint32_t i = 0; i < m->details->build->hosts.count; i++) {
-		struct slice name = slice_of(m->details->build->hosts.items[i]);
+	for (uint32_t i = 0; i < file->hosts.count; i++) {
+		struct slice name = slice_of(file->hosts.items[i]);
 		struct slice address = slice_cut(&name, ' ');
 
 		b.hosts = strings_with(
@@ -449,62 +538,206 @@ static int has_context_file(struct project *p, const struct stack_build *b, cons
 	return p->edge->look(a, path_clean(a, b->context, slice_of(name)), 1, &unused, &why) == 0;
 }
 
+static void warn_of_omission(struct project *p, const struct stack_build *b, const char *what,
+			     const char *why)
+{
+	cli_printf(p->cli, CLI_ERR, "warning: %s: building without %s: %s\n", b->place, what, why);
+}
+
+/* Leaves the platforms to build for. An image that is about to run needs only one. */
+static void settle_platforms(struct project *p, struct stack_build *b,
+			     const struct chosen_builder *c, int is_whole)
+{
+	const char *own = b->platform ? b->platform : c->managers_platform;
+	struct slice first = slice_after(slice_of(b->platforms.items[0]), "linux/");
+	const char *processor = arena_str(p->cli->arena, slice_cut(&first, '/'));
+	const int has_own = strings_have(&b->platforms, own), is_one = b->platforms.count == 1;
+
+	if (b->platform && !has_own)
+		warn_of_omission(p, b, "platforms", "they lack the service's platform");
+	else if (is_whole && !is_one && !c->has_buildkit)
+		warn_of_omission(p, b, "platforms", "several need BuildKit");
+	else if (is_whole || (is_one && processor_runs(c->managers_processor, 0, processor)))
+		return;
+	else if (!has_own)
+		warn_of_omission(
+			p, b, "platforms",
+			"they lack the manager's: choose one with the service's \"platform\"");
+	b->platforms.count = 0;
+}
+
+static const char *attestation_if_wanted(const char *value, int is_whole)
+{
+	return is_whole && value && *value && !slice_is_nocase(slice_of(value), "false") ? value :
+											   NULL;
+}
+
+/* Removes what this builder lacks, and what the user has not allowed. */
+static void settle_optional_keys(struct project *p, struct stack_build *b,
+				 const struct chosen_builder *c, const struct build_options *o)
+{
+	const struct strings asked = b->entitlements;
+
+	b->entitlements.count = 0;
+	for (uint32_t i = 0; i < asked.count; i++)
+		if (strings_have(&o->allowed, asked.items[i]))
+			b->entitlements =
+				strings_with(p->cli->arena, &b->entitlements, asked.items[i]);
+		else
+			warn_of_omission(p, b, asked.items[i], "grant it with --allow");
+	if (b->platforms.count)
+		settle_platforms(p, b, c, o->is_whole);
+	b->provenance = attestation_if_wanted(b->provenance, o->is_whole);
+	b->sbom = attestation_if_wanted(b->sbom, o->is_whole);
+	if (b->no_cache) /* buildx refuses both together */
+		b->uncached_stages.count = 0;
+	if (c->has_buildkit ||
+	    !(b->provenance || b->sbom || b->uncached_stages.count || b->entitlements.count))
+		return;
+	warn_of_omission(p, b, "entitlements, no_cache_filter, provenance and sbom",
+			 "they need BuildKit");
+	b->provenance = b->sbom = NULL;
+	b->uncached_stages.count = b->entitlements.count = 0;
+}
+
+/* Removes the likeliest cause of a failure among the keys that 0.6 ignored, and returns its name;
+ * NULL if there is none. Only a build tells what a builder's store, emulators and limits allow. */
+static const char *drop_optional_keys(struct stack_build *b)
+{
+	if (b->provenance || b->sbom) {
+		b->provenance = b->sbom = NULL;
+		return "provenance and sbom";
+	}
+	if (b->platforms.count) {
+		b->platforms.count = 0;
+		return "platforms";
+	}
+	if (!b->ulimits.count && !b->uncached_stages.count)
+		return NULL;
+	b->ulimits.count = b->uncached_stages.count = 0;
+	return "ulimits and no_cache_filter";
+}
+
+/* A base is in docker's own store. A registry could have another image of that name. */
+static int keep_bases_local(struct project *p, struct stack_build *b,
+			    const struct chosen_builder *c, struct errmsg *msg)
+{
+	if ((c->is_crossing || c->name || slice_of(p->cli->env(p->cli, "BUILDX_BUILDER")).len) &&
+	    !has_buildx_value(p, c, "Driver", "docker"))
+		return errmsg_set(
+			msg, ERR_UNSUPPORTED,
+			"this builder does not see the image of service:NAME: choose one with the driver docker from 'docker buildx ls'");
+	if (b->pulls)
+		warn_of_omission(p, b, "pull", "it would also pull the image of service:NAME");
+	b->pulls = 0;
+	return 0;
+}
+
+static int attempt_build(struct project *p, struct stack_build b, const struct chosen_builder *c,
+			 struct slice dockerfile, int quiet, struct errmsg *msg)
+{
+	if (b.platforms.count == 1)
+		b.platform = b.platforms.items[0];
+	if (c->is_crossing && !b.platform)
+		b.platform = c->managers_platform;
+	if (!c->has_buildkit && c->kind == DOCKERFILE_CLASSIC) {
+		warn_of_roots_workdir(p->cli, dockerfile);
+		add_buildkits_arguments(p->cli->arena, c, dockerfile, &b);
+	}
+	return (c->is_users ? build_with_docker : build_with_manager)(p, &b, c, quiet, msg);
+}
+
 static int run_build(struct project *p, struct stack_build b, const struct build_options *o,
 		     struct errmsg *msg)
 {
+	const struct slice wish = slice_of(o->builder);
+	const int is_wished = wish.len && !slice_is(wish, "auto");
 	struct chosen_builder c = { 0 };
 	struct slice text = { NULL, 0 };
 
 	if (read_managers_builder(p->cli, &c, msg) < 0)
 		return ERR_IO;
-	if (o->builder.value != BUILDER_MANAGER)
-		consider_users_docker(p, o->builder.value == BUILDER_DOCKER, &c);
+	if (!slice_is(wish, "manager")) {
+		c.name = is_wished && !slice_is(wish, "docker") ? o->builder : NULL;
+		consider_users_docker(p, is_wished, &c);
+	}
 	if (!b.is_remote && !b.dockerfile && !has_context_file(p, &b, "Dockerfile") &&
 	    has_context_file(p, &b, "dockerfile"))
 		b.dockerfile = "dockerfile";
-	if (c.is_crossing && !b.platform)
-		b.platform = c.managers_platform;
-	if (!c.has_buildkit &&
-	    settle_classic_builder(p, &b, o->builder.value != BUILDER_AUTO, &c, &text, msg) < 0)
+	if ((!c.has_buildkit && settle_classic_builder(p, &b, is_wished, &c, &text, msg) < 0) ||
+	    (b.bases.count && keep_bases_local(p, &b, &c, msg) < 0))
 		return ERR_UNSUPPORTED;
-	if (!c.has_buildkit && c.kind == DOCKERFILE_CLASSIC) {
-		warn_of_roots_workdir(p->cli, text);
-		add_buildkits_arguments(p->cli->arena, &c, text, &b);
+	settle_optional_keys(p, &b, &c, o);
+	for (;;) {
+		const int err = attempt_build(p, b, &c, text, o->quiet > 0 || p->is_quiet, msg);
+		const char *keys = err < 0 ? drop_optional_keys(&b) : NULL;
+
+		if (!keys || p->cli->wait(p->cli, 0))
+			return err;
+		warn_of_omission(p, &b, keys,
+				 arena_printf(p->cli->arena, "with them, %s", msg->text));
 	}
-	return c.is_users ? build_with_docker(p, &b, &c, o->quiet > 0, msg) :
-			    build_with_manager(p, &b, o->quiet > 0, msg);
 }
 
-int build_member(struct project *p, const struct member *m, const struct build_options *o,
-		 struct errmsg *msg)
+static int build_one_image(struct project *p, const struct stack_build *file,
+			   const struct build_options *o, struct errmsg *msg)
 {
-	const struct stack_build b = settings_of_build(p->cli, m, o);
+	const struct stack_build b = settings_of_build(p->cli, file, o);
+	const char *name = b.tags.items[b.tags.count - 1];
 	struct tar_entry folder = { .kind = TAR_FOLDER };
 	int err = b.is_remote ? 0 : p->edge->look(p->cli->arena, b.context, 1, &folder, msg);
 
 	if (err == 0 && folder.kind != TAR_FOLDER)
 		err = errmsg_set(msg, ERR_INVALID, "%s is not a folder", b.context);
 	if (err == 0 && p->is_dry) {
-		project_tell(p, "Image", m->container->image, "Built");
+		project_tell(p, "Image", name, "Built");
 		return 0;
 	}
 	if (err == 0 && o->quiet <= 0)
-		cli_printf(p->cli, CLI_ERR, "Building %s\n", m->container->image);
+		cli_printf(p->cli, CLI_ERR, "Building %s\n", name);
 	if (err == 0)
 		err = run_build(p, b, o, msg);
 	if (err == 0 && o->quiet <= 0)
-		project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Built");
-	return err < 0 ? errmsg_prefix(msg, err, "%s: build", m->details->place) : 0;
+		project_tell(p, "Image", b.image, "Built");
+	return err < 0 ? errmsg_prefix(msg, err, "%s: build", b.place) : 0;
+}
+
+/* Returns 1 if `up` has already chosen an existing image for this base, and the builder has one. */
+static int is_base_settled(struct project *p, const struct stack_build *b)
+{
+	const char *const argv[] = { "docker", "image", "inspect", b->image, NULL };
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		if (m->details->build == b && m->image)
+			return ask_users_docker(p, argv) != NULL;
+	return 0;
+}
+
+int build_member(struct project *p, const struct member *m, const struct build_options *o,
+		 struct errmsg *msg)
+{
+	int err = 0;
+
+	while (err == 0 && m->details->build->state != BUILD_DONE) {
+		struct stack_build *next = build_find_next(m->details->build, BUILD_DONE);
+
+		if (next == m->details->build || !is_base_settled(p, next))
+			err = build_one_image(p, next, o, msg);
+		next->state = BUILD_DONE;
+	}
+	return err;
 }
 
 int build_chosen(struct project *p, const struct build_options *o, struct errmsg *msg)
 {
+	struct build_options whole = *o;
 	int count = 0;
 
+	whole.is_whole = 1;
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (!m->is_chosen || !m->details->build)
 			continue;
-		if (build_member(p, m, o, msg) < 0)
+		if (build_member(p, m, &whole, msg) < 0)
 			return ERR_IO;
 		count++;
 	}

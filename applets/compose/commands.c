@@ -18,11 +18,12 @@
 #define TIMEOUT(type) \
 	ROW_OF(type, 't', "timeout", COUNT, "seconds", timeout, \
 	       "Kill a container so long after its stop signal (default: stop_grace_period)")
-#define BUILDER(type, member) \
-	CHOICE_OF(type, "builder", member, builder_names, \
-		  "Build with your docker or the manager's engine (auto: docker if it works)")
+#define BUILDER(type, builder, allowed) \
+	ROW_OF(type, 0, "allow", LIST, "entitlement", allowed, \
+	       "Grant this to the builds that ask for it, such as security.insecure"), \
+		ROW_OF(type, 0, "builder", STRING, "name", builder, \
+		       "docker (yours), manager, auto (docker if it works), or a builder of buildx")
 
-static const char *const builder_names[] = { "auto", "docker", "manager", NULL };
 /* In the order of enum stack_pull. */
 static const char *const pull_names[] = { "missing", "always", "never", "build", "policy", NULL };
 /* In the order of enum folders_choice. */
@@ -67,7 +68,7 @@ const struct command compose_front = {
 
 #define PREPARING_ROWS \
 	UP(0, "build", builds, "Build images even if they exist"), \
-		BUILDER(up_options, build.builder), \
+		BUILDER(up_options, build.builder, build.allowed), \
 		CHOICE_OF(up_options, "pull", pull, pull_names, \
 			  "Use this in place of each pull_policy"), \
 		UP(0, "quiet-build", build.quiet, "Do not show the output of builds"), \
@@ -125,7 +126,7 @@ static const struct option up_rows[] = {
 
 static const struct option build_rows[] = {
 	ROW_OF(build_options, 0, "build-arg", LIST, "name=value", args, "A variable of the build"),
-	BUILDER(build_options, builder),
+	BUILDER(build_options, builder, allowed),
 	FLAG_OF(build_options, 0, "force-rm", unused, "No effect, as in Compose"),
 	FLAG_OF(build_options, 0, "parallel", unused, "No effect, as in Compose"),
 	ROW_OF(build_options, 0, "progress", STRING, "kind", progress, "No effect: see --quiet"),

@@ -59,6 +59,7 @@ struct compose_program {
 	struct slice input;
 	int is_read; /* `read` gets its output, which else goes to our standard error */
 	int is_silent; /* discards its standard error */
+	int is_shown; /* instead: its output is ours, and `read` gets its standard error */
 };
 
 /* What the commands find in cli->edge. A msg names the path or the program. */
@@ -106,6 +107,9 @@ extern const struct command compose_commands[];
 /* Its options are struct compose_globals, its arguments the command with its words. */
 extern const struct command compose_front;
 
+/* As applet_complete, with the project's services and profiles. words[0] stands for "compose".
+ * Returns 1 if a file's name may stand there, too. */
+int compose_main_complete(char **words, int count, struct buf *out);
 int compose_main(int argc, char **argv);
 /* The same under docker's name. overriding: see struct compose_edge. */
 int compose_main_over(const char *overriding, int argc, char **argv);

@@ -40,7 +40,7 @@ static void take_progress_line(struct engine_call *x, struct arena *a, struct sl
 		errmsg_set(&x->error, 0, "%.*s", SLICE_ARGS(error));
 	if (x->quiet)
 		return;
-	x->cli->write(x->cli, CLI_ERR, json_string(json_get(root, "stream")));
+	x->cli->write(x->cli, project_steps_stream(x->cli), json_string(json_get(root, "stream")));
 	status = json_string(json_get(root, "status"));
 	if (status.len && !json_count(json_get(root, "progressDetail")) &&
 	    !json_get(root, "progress"))
@@ -492,7 +492,8 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	int policy = o->pull.given && o->pull.value != PULL_BY_POLICY ? (int)o->pull.value :
 									m->details->pull;
 	int can_build = m->details->build && o->no_build <= 0;
-	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD);
+	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD ||
+				   m->details->build->state == BUILD_DONE);
 	const struct task_spec *had = stored_with_same_image(m);
 	int err = builds ? 0 : images_inspect(p, m, msg);
 

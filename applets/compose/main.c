@@ -17,7 +17,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
-#include "applets/compose/compose.h"
+#include "applets/compose/config/completion.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"
@@ -109,12 +109,15 @@ static int start_helper_program(struct arena *a, const struct compose_program *p
 		close(input);
 		return fail_with_errno(p->argv[0], msg);
 	}
+	const int shown[] = { input, SPAWN_OURS, ends[1] };
+	const int usual[] = { input, p->is_read ? ends[1] : STDERR_FILENO,
+			      p->is_silent ? SPAWN_NULL : SPAWN_OURS };
+
 	child = spawn_start(
 		&(struct spawn_program){
 			.argv = p->argv,
 			.environment = environment_with(a, &p->variables),
-			.streams = (int[]){ input, p->is_read ? ends[1] : STDERR_FILENO,
-					    p->is_silent ? SPAWN_NULL : SPAWN_OURS },
+			.streams = p->is_shown ? shown : usual,
 			.default_signal = SIGPIPE,
 		},
 		msg);
@@ -339,6 +342,19 @@ static const char *ask_docker_context(struct cli *cli, const char *name,
 		to.host = CLI_HOST_DEFAULT;
 	(void)cli_exchange_at(cli, &to, r, answer, &ignored); /* the status tells */
 	return to.host;
+}
+
+int compose_main_complete(char **words, int count, struct buf *out)
+{
+	static const struct command commands[] = {
+		{ .name = "", .arguments = "", .run = completion_list, .alone = 1 },
+		{ .name = NULL },
+	};
+	struct completion c = { { .look = look_at_path }, words, count, out, 0 };
+
+	(void)cli_main_edge(&(struct applet){ .name = "compose", .commands = commands }, &c, 1,
+			    words);
+	return c.takes_file;
 }
 
 int compose_main(int argc, char **argv)

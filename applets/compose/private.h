@@ -114,6 +114,8 @@ int project_take_state(struct project *p, struct errmsg *msg);
 void project_announce_review(const struct project *p, uint64_t revision);
 /* Discards standard output, or ends that. */
 void project_mute(const struct project *p, int is_on);
+/* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while that is discarded. */
+int project_steps_stream(const struct cli *cli);
 /* For lists of const struct service *; a list that grows must have begun empty. */
 void project_add_service(const struct project *p, struct list *to, const struct service *s);
 int project_lists_service(const struct list *services, const struct service *s);
@@ -179,13 +181,11 @@ struct host {
 	uint64_t swarm_level; /* for what only the managers must know */
 };
 
-enum builder { BUILDER_AUTO, BUILDER_DOCKER, BUILDER_MANAGER };
-
 struct build_options {
-	struct strings args, ssh;
+	struct strings args, ssh, allowed;
 	int no_cache, pulls, pushes, quiet, with_dependencies, unused;
-	const char *progress;
-	struct option_number builder;
+	int is_whole; /* for `build`: with all platforms, and with attestations */
+	const char *progress, *builder;
 };
 
 enum folders_choice { FOLDERS_KEEP, FOLDERS_SWARM, FOLDERS_CHECKOUT };
@@ -217,7 +217,7 @@ int images_login(struct cli *cli, const char *image, const char **query, struct 
  * source: the context for r's upload. */
 int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
 		struct errmsg *msg);
-/* Builds a member's image, and leaves it in the manager's engine. */
+/* Builds a member's image after its bases, each once, and leaves them in the manager's engine. */
 int build_member(struct project *p, const struct member *m, const struct build_options *o,
 		 struct errmsg *msg);
 /* Does so for all chosen members that have `build`. */

@@ -388,6 +388,11 @@ void project_mute(const struct project *p, int is_on)
 	p->cli->write = is_on ? write_errors_only : p->edge->plain.write;
 }
 
+int project_steps_stream(const struct cli *cli)
+{
+	return cli->write == write_errors_only ? CLI_ERR : CLI_OUT;
+}
+
 int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
 		 struct project *p, struct errmsg *msg)
 {

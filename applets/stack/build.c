@@ -91,7 +91,45 @@ static int load_build_secrets(struct loader *l, const struct yaml *value, void *
 	return err;
 }
 
+static int load_build_privilege(struct loader *l, const struct yaml *value, void *to)
+{
+	int is_privileged = 0;
+	const int err = value_bool(l, value, &is_privileged);
+
+	if (is_privileged)
+		load_string(l, to, "security.insecure");
+	return err;
+}
+
+static int load_build_words(struct loader *l, const struct yaml *value, void *to)
+{
+	struct strings words = { 0 };
+	const int err = value_string_or_list(l, value, &words);
+
+	for (uint32_t i = 0; i < words.count && err == 0; i++)
+		if (*words.items[i] && !strings_have(to, words.items[i]))
+			load_string(l, to, words.items[i]);
+	return err;
+}
+
+static int load_build_ulimits(struct loader *l, const struct yaml *value, void *to)
+{
+	const int err = services_load_ulimits(l, value, to);
+
+	if (err < 0)
+		*(struct list *)to = (struct list){ 0 };
+	return err;
+}
+
+static int load_build_isolation(struct loader *l, const struct yaml *value, void *to)
+{
+	(void)to;
+	return slice_is(value->text, "default") ? 0 : load_fail(l, value, "Linux has only default");
+}
+
 #define BUILD(name_, load_, member) { name_, load_, offsetof(struct stack_build, member), KEY_LOAD }
+#define LATE(name_, load_, member) \
+	{ name_, load_, offsetof(struct stack_build, member), KEY_LENIENT }
 
 static const struct key build_keys[] = {
 	BUILD("context", value_text, context),
@@ -111,8 +149,14 @@ static const struct key build_keys[] = {
 	BUILD("additional_contexts", load_build_paths, contexts),
 	BUILD("ssh", load_build_paths, ssh),
 	{ "secrets", load_build_secrets, 0, KEY_LOAD },
-	{ "entitlements isolation no_cache_filter platforms privileged provenance sbom ulimits",
-	  NULL, 0, KEY_IGNORED },
+	LATE("entitlements", load_build_words, entitlements),
+	LATE("privileged", load_build_privilege, entitlements),
+	LATE("isolation", load_build_isolation, context),
+	LATE("no_cache_filter", load_build_words, uncached_stages),
+	LATE("platforms", load_build_words, platforms),
+	LATE("provenance", value_text, provenance),
+	LATE("sbom", value_text, sbom),
+	LATE("ulimits", load_build_ulimits, ulimits),
 	{ .name = NULL },
 };
 
@@ -131,6 +175,113 @@ int build_load(struct loader *l, const struct yaml *value, void *to)
 	if (!b->is_remote)
 		b->context = files_path(l, l->source->dir, slice_of(b->context));
 	return 0;
+}
+
+struct stack_build *build_find_next(struct stack_build *b, enum build_state state)
+{
+	for (uint32_t i = 0, depth = 0; i < b->bases.count;) {
+		struct stack_build *base = *LIST_AT(&b->bases, struct stack_build *, i++);
+
+		if (base->state >= state)
+			continue;
+		if (++depth > YAML_NODES_MAX) /* more than a file has services */
+			return NULL;
+		b = base;
+		i = 0;
+	}
+	return b;
+}
+
+struct linker {
+	struct map builds; /* a service's key -> struct stack_build */
+	struct list services; /* const struct yaml *: of these builds, in the order of discovery */
+};
+
+static void add_linked_build(struct loader *l, struct linker *k, const struct yaml *service,
+			     struct stack_build *b)
+{
+	b->image = services_built_image(l, service);
+	map_set(&k->builds, service->key, b);
+	*(const struct yaml **)load_item(l, &k->services, sizeof(void *)) = service;
+}
+
+/* Replaces each "service:NAME" by that service's image. Loads the build of an inactive service. */
+static int link_build_contexts(struct loader *l, struct linker *k, const struct yaml *service)
+{
+	const struct yaml *at = yaml_get(yaml_get(service, "build"), "additional_contexts");
+	struct stack_build *b = map_get(&k->builds, service->key);
+
+	b->place = load_place(l, service);
+	for (uint32_t i = 0; i < b->contexts.count; i++) {
+		struct slice key = slice_of(b->contexts.items[i]), name = slice_cut(&key, '=');
+
+		if (!slice_is(slice_cut(&key, ':'), "service"))
+			continue;
+		const struct yaml *other = map_get(&l->service_nodes, key);
+		const struct yaml *platform = yaml_get(other, "platform");
+		struct stack_build *base = map_get(&k->builds, key);
+
+		if (!other)
+			return load_fail_no_service(l, at, key);
+		if (!yaml_get(other, "build"))
+			return load_fail(
+				l, at, "service %.*s has no \"build\": write docker-image://IMAGE",
+				SLICE_SHOWN(key));
+		if (!base) {
+			l->path[l->depth - 1] = key;
+			if (build_load(l, yaml_get(other, "build"), (void *)&base) < 0)
+				return ERR_INVALID;
+			l->path[l->depth - 1] = service->key;
+			base->platform =
+				platform ? arena_str(l->arena, platform->text) : b->platform;
+			add_linked_build(l, k, other, base);
+		}
+		*(struct stack_build **)load_item(l, &b->bases, sizeof(void *)) = base;
+		b->contexts.items[i] = arena_printf(l->arena, "%.*s=docker-image://%s",
+						    SLICE_ARGS(name), base->image);
+		if (load_spend(l, at, strlen(base->image)) < 0)
+			return ERR_LIMIT;
+	}
+	return 0;
+}
+
+static int check_build_circles(struct loader *l, struct stack_build *b)
+{
+	while (b->state < BUILD_CHECKED) {
+		struct stack_build *next = build_find_next(b, BUILD_CHECKED);
+
+		if (!next)
+			return errmsg_set(
+				l->msg, ERR_INVALID,
+				"%s: the services in additional_contexts need each other in a circle",
+				b->place);
+		next->state = BUILD_CHECKED;
+	}
+	return 0;
+}
+
+int build_link(struct loader *l)
+{
+	const struct stack_service *all = l->stack->details.items;
+	struct linker k = { .services.count = 0 };
+	int err = 0;
+
+	map_init(&k.builds);
+	for (uint32_t i = 0; i < l->stack->details.count; i++)
+		if (all[i].build)
+			add_linked_build(l, &k, map_get(&l->service_nodes, slice_of(all[i].key)),
+					 all[i].build);
+	for (uint32_t i = 0; i < k.services.count && err == 0; i++) {
+		const struct yaml *service = *LIST_AT(&k.services, const struct yaml *, i);
+
+		load_enter(l, service->key);
+		err = link_build_contexts(l, &k, service);
+		load_leave(l);
+	}
+	for (struct map_entry *e = map_first(&k.builds); e && err == 0; e = map_next(e))
+		err = check_build_circles(l, e->value);
+	map_done(&k.builds);
+	return err;
 }
 
 int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)

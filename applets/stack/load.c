@@ -205,6 +205,7 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	switch (key->load && load_is_compose(l) ? KEY_LOAD : key->support) {
 	case KEY_IGNORED:
 		load_warn(l, child, "\"%.*s\" is ignored: %s%s", SLICE_ARGS(child->key),
+			  load_is_compose(l) ? "swarmbox does not support it" :
 			  advice_for(child->key), other);
 		return 0;
 	case KEY_DEPRECATED:
@@ -215,12 +216,16 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 			  other);
 		return 0;
 	case KEY_LOAD:
+	case KEY_LENIENT:
 		break;
 	}
 	load_enter(l, child->key);
 	err = key->load(l, child, (char *)out + key->offset);
 	load_leave(l);
-	return err;
+	if (err != ERR_INVALID || key->support != KEY_LENIENT)
+		return err;
+	load_add_warning(l, arena_printf(l->arena, "%s: ignored", l->msg ? l->msg->text : ""));
+	return 0;
 }
 
 static int is_row_of(const struct key *row, struct slice key)
@@ -503,6 +508,7 @@ static void drop_profiles(struct loader *l, struct yaml *services)
 		add_profiles(l, yaml_get(services, l->source->named.items[i]), &active);
 	while (link && *link) {
 		add_profiles(l, *link, &all);
+		map_set(&l->service_nodes, (*link)->key, *link);
 		if (has_profile(&active, *link)) {
 			link = &(*link)->next;
 		} else {
@@ -613,7 +619,7 @@ int stack_load(struct arena *a, const char *name, const struct stack_source *sou
 	struct map *const maps[] = {
 		&l.variables, &l.included_variables, &l.network_specs, &l.volume_specs,
 		&l.published, &l.payload_specs[PAYLOAD_SECRET], &l.payload_specs[PAYLOAD_CONFIG],
-		&l.names,
+		&l.names, &l.service_nodes,
 	};
 	struct yaml *root = NULL;
 	int err;

@@ -82,6 +82,8 @@ struct stack_payload {
 	const char *original;		/* for the caller: name of the copied object, or NULL */
 };
 
+enum build_state { BUILD_LOADED, BUILD_CHECKED, BUILD_DONE };
+
 /* `build:`. A text that the file lacks is NULL. */
 struct stack_build {
 	const char *context;	/* an absolute path, or with is_remote a URL */
@@ -94,7 +96,19 @@ struct stack_build {
 	struct strings tags, cache_from, cache_to;
 	struct strings secrets;	/* as docker's --secret takes them */
 	struct strings variables;	/* "NAME=value": what these secrets read */
+	struct strings platforms, uncached_stages, entitlements;
+	struct list ulimits;	/* struct ulimit */
+	const char *provenance, *sbom;
+	const char *image, *place;	/* the service's, with the image as written */
+	/* struct stack_build *: of the services that `additional_contexts` names, whatever their
+	 * profiles. `contexts` has their images. */
+	struct list bases;
+	enum build_state state;	/* the caller sets BUILD_DONE */
 };
+
+/* Returns b or a direct or indirect base of it, whose own bases have all reached that state. In a
+ * loaded stack, that is never NULL, which stands for a circle. */
+struct stack_build *build_find_next(struct stack_build *b, enum build_state state);
 
 enum stack_pull { PULL_MISSING, PULL_ALWAYS, PULL_NEVER, PULL_BUILD };
 

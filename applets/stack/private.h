@@ -26,6 +26,7 @@ struct loader {
 	struct map volume_specs;	/* key in the file -> struct volume_entry */
 	struct map payload_specs[PAYLOAD_KINDS];	/* key -> struct payload_entry */
 	struct map published;	/* "8080/tcp" -> name of the service that publishes it */
+	struct map service_nodes;	/* key -> struct yaml, also of inactive services */
 	struct map names;	/* for names_claim */
 	struct stack_service *service;	/* the details of the service being loaded */
 	const struct map *own_environment;	/* while its env files are read; else NULL */
@@ -53,10 +54,11 @@ struct volume_entry {
 	struct labels labels, options;
 };
 
-/* How a stack handles a key. All but KEY_LOAD cause a warning. Compose's dialect loads every key
+/* How a stack handles a key. The last three cause a warning. Compose's dialect loads every key
  * whose row has a function, and a stack's warning then names `compose up`. */
 enum key_support {
 	KEY_LOAD,
+	KEY_LENIENT,	/* loaded; a wrong value only warns, because a release ignored the key */
 	KEY_IGNORED,	/* ignored, like in Docker's stacks */
 	KEY_DEPRECATED,
 	KEY_NOT_YET,	/* not supported yet, but Docker's stacks have it */
@@ -229,6 +231,11 @@ void run_finish(struct loader *l, struct labels *labels);
 /* ---- the sections of a file ---- */
 
 int build_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
+/* Gives all builds their bases, once the services are loaded. */
+int build_link(struct loader *l);
+/* Returns the name of the image that a service's `build` makes. */
+const char *services_built_image(struct loader *l, const struct yaml *service);
+int services_load_ulimits(struct loader *l, const struct yaml *value, void *to);	/* list */
 int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
 int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/* struct strings */
 

@@ -120,7 +120,7 @@ static int load_ulimit(struct loader *l, const struct yaml *child, struct ulimit
 	return load_map(l, child, ulimit_keys, u);
 }
 
-static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
+int services_load_ulimits(struct loader *l, const struct yaml *value, void *to)
 {
 	int err = 0;
 
@@ -184,7 +184,7 @@ const struct key service_keys[] = {
 	KEY("configs", value_node, configs),
 	KEY("logging", load_logging, logging),
 	KEY("sysctls", value_labels, c.sysctls),
-	KEY("ulimits", load_ulimits, c.ulimits),
+	KEY("ulimits", services_load_ulimits, c.ulimits),
 	KEY("oom_score_adj", value_integer, c.oom_score_adj),
 	KEY("cpus", value_nano, limits.nano_cpus),
 	KEY("mem_limit", value_size, limits.memory_bytes),
@@ -361,6 +361,14 @@ static const char *built_image_name(struct loader *l, struct slice key)
 	for (char *c = name; *c; c++)
 		*c = ascii_lower(*c);
 	return name;
+}
+
+const char *services_built_image(struct loader *l, const struct yaml *service)
+{
+	const struct yaml *image = yaml_get(service, "image");
+
+	return yaml_is_null(image) || !image->text.len ? built_image_name(l, service->key) :
+		arena_str(l->arena, image->text);
 }
 
 static int finish_container(struct loader *l, const struct yaml *node, struct draft *d)
@@ -589,5 +597,7 @@ int services_load(struct loader *l, const struct yaml *node)
 	}
 	if (err == 0 && load_is_compose(l))
 		err = shares_load(l, node);
+	if (err == 0)
+		err = build_link(l);
 	return err == 0 ? order_load(l, node) : err;
 }

@@ -19,6 +19,7 @@
 #define LINE  "2026-01-01T00:00:00Z com.docker.swarm.service.id=web,com.docker.swarm.task.id=t hi\n"
 
 static struct cli_fake fake;
+static int is_failing, has_steps; /* of the docker that runs; it cannot make an SBOM */
 
 static int look_at_case_path(struct arena *a, const char *path, int follows, struct tar_entry *out,
 			     struct errmsg *msg)
@@ -31,13 +32,22 @@ static int look_at_case_path(struct arena *a, const char *path, int follows, str
 static int start_fake_docker(struct arena *a, const struct compose_program *p, struct errmsg *msg)
 {
 	(void)a, (void)msg;
-	for (const char *const *word = p->argv; *word; word++)
+	is_failing = 0;
+	has_steps = p->is_shown;
+	for (const char *const *word = p->argv; *word; word++) {
 		buf_printf(&fake.log, "%s ", *word);
+		is_failing |= strcmp(*word, "--sbom=true") == 0;
+	}
 	return 0;
 }
 
 static int read_fake_docker(struct buf *out)
 {
+	if (has_steps) {
+		buf_add_str(out, "#1 RUN make\n\nWARNING: old\n");
+		has_steps = 0;
+		return 1;
+	}
 	if (strstr(buf_str(&fake.log), "docker image inspect "))
 		buf_add_str(out, "[" BUILT "]");
 	return 0;
@@ -46,7 +56,7 @@ static int read_fake_docker(struct buf *out)
 static int finish_fake_docker(struct cli *cli)
 {
 	(void)cli;
-	return 1;
+	return !is_failing;
 }
 
 static void run_in_project(const char *file, const char *services, const char *words)
@@ -133,5 +143,44 @@ TEST(compose_build_says_what_it_has_built_and_passes_a_label_without_a_value)
 	CHECK_INT(fake.status, 0);
 	CHECK(strstr(buf_str(&fake.log), " --label=TAG= --label=bare= "));
 	CHECK(strstr(buf_str(&fake.err), " Image p-web Built\n"));
+	cli_fake_done(&fake);
+}
+
+TEST(compose_build_prints_only_the_steps_on_standard_output)
+{
+	run_in_project("services: {web: {build: .}}", "[]", "build --builder docker");
+	CHECK_STR(buf_str(&fake.out), "#1 RUN make\n\n");
+	CHECK(strstr(buf_str(&fake.err), "WARNING: old\n"));
+	cli_fake_done(&fake);
+}
+
+TEST(compose_build_begins_with_a_base_of_any_profile_and_builds_it_once)
+{
+	run_in_project("services: {web: {build: {additional_contexts: [a=service:web0, "
+		       "b=service:web0]}}, web0: {build: ., profiles: [x]}}",
+		       "[]", "build --builder docker");
+	CHECK_INT(fake.status, 0);
+	CHECK_STR(buf_str(&fake.out), "#1 RUN make\n\n#1 RUN make\n\n");
+	CHECK(strstr(buf_str(&fake.err), "p-web0 Built\nBuilding p-web:"));
+	CHECK(strstr(buf_str(&fake.log), " --build-context=a=docker-image://p-web0 "));
+	cli_fake_done(&fake);
+}
+
+TEST(compose_build_goes_on_without_a_key_that_the_builder_fails_at)
+{
+	run_in_project("services: {web: {build: {sbom: true, ulimits: {nproc: 5}}}}", "[]",
+		       "build --builder docker");
+	CHECK_INT(fake.status, 0);
+	CHECK(strstr(buf_str(&fake.err), "without provenance and sbom"));
+	CHECK(strstr(buf_str(&fake.log), " --tag=p-web:latest --ulimit=nproc=5:5 "));
+	cli_fake_done(&fake);
+}
+
+TEST(compose_build_grants_only_what_both_file_and_command_name)
+{
+	run_in_project("services: {web: {build: {privileged: true, entitlements: [device]}}}", "[]",
+		       "build --builder docker --allow device --allow network.host");
+	CHECK(strstr(buf_str(&fake.log), " --tag=p-web:latest --allow=device -- "));
+	CHECK(strstr(buf_str(&fake.err), "without security.insecure: grant it with --allow"));
 	cli_fake_done(&fake);
 }

@@ -1,0 +1,16 @@
+/* completion.h - what Tab offers after `compose`. Pure. */
+#ifndef SB_COMPOSE_COMPLETION_H
+#define SB_COMPOSE_COMPLETION_H
+#include "applets/compose/compose.h"
+
+struct completion {
+	struct compose_edge edge; /* needs only `look` */
+	char **words; /* "compose", and all that follows up to the cursor */
+	int count; /* at least 2 */
+	struct buf *out; /* gets the candidates, as from applet_complete */
+	int takes_file; /* result: a file's name may stand at the cursor */
+};
+
+/* A command whose cli->edge is that struct. It asks no manager, prints nothing, and returns 0. */
+int completion_list(struct cli *cli);
+#endif
