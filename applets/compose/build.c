@@ -84,7 +84,7 @@ static int has_users_buildkit(struct project *p)
 	return ask_users_docker(p, (const char *[]){ "docker", "buildx", "version", NULL }) != NULL;
 }
 
-/* Returns 1 if buildx describes the builder with that value: "Platforms: linux/amd64*, linux/386". */
+/* Looks for a value in a line of buildx such as "Platforms: linux/amd64*, linux/386". */
 static int has_buildx_value(struct project *p, const struct chosen_builder *c, const char *key,
 			    const char *value)
 {
@@ -626,7 +626,8 @@ static int keep_bases_local(struct project *p, struct stack_build *b,
 	    !has_buildx_value(p, c, "Driver", "docker"))
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
-			"this builder does not see the image of service:NAME: choose one with the driver docker from 'docker buildx ls'");
+			"this builder does not see the image of service:NAME: choose one with "
+			"the driver docker from 'docker buildx ls'");
 	if (b->pulls)
 		warn_of_omission(p, b, "pull", "it would also pull the image of service:NAME");
 	b->pulls = 0;

@@ -17,7 +17,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
-#include "applets/compose/config/completion.h"
+#include "applets/compose/completion/completion.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"

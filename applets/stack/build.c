@@ -251,10 +251,10 @@ static int check_build_circles(struct loader *l, struct stack_build *b)
 		struct stack_build *next = build_find_next(b, BUILD_CHECKED);
 
 		if (!next)
-			return errmsg_set(
-				l->msg, ERR_INVALID,
-				"%s: the services in additional_contexts need each other in a circle",
-				b->place);
+			return errmsg_set(l->msg, ERR_INVALID,
+					  "%s: the services in additional_contexts need "
+					  "each other in a circle",
+					  b->place);
 		next->state = BUILD_CHECKED;
 	}
 	return 0;

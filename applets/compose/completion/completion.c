@@ -1,6 +1,6 @@
 /* Implements completion.h. The files are only merged, so an unset variable or a missing env_file
  * hides no service. */
-#include "applets/compose/config/completion.h"
+#include "applets/compose/completion/completion.h"
 #include <string.h>
 #include "applets/cli/applet.h"
 #include "applets/compose/private.h"
