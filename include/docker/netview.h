@@ -25,7 +25,7 @@ struct netview {
 	struct list networks; /* struct netview_network: those of this node */
 	struct list aliases; /* struct netview_aliases */
 	int is_ingress_open; /* tasks reach each other in the ingress network */
-	struct labels records; /* id of a service with published ports -> its netmap record */
+	struct labels records; /* id of a service -> its netmap record */
 };
 
 /* Two changes depend on facts that only the engine of the client's host has. */

@@ -78,6 +78,8 @@ static void free_question(struct engine_question *q)
 	mem_free(q);
 }
 
+static void ask_for_answer(struct engine_calls *c, uint64_t id, const struct http_head *head);
+
 /* Without an answer, the engine gets the request itself: its answer may be too long for us. */
 static void answer_from_engine(struct engine_calls *c, struct engine_question *q, int status,
 			       struct slice body)
@@ -87,6 +89,13 @@ static void answer_from_engine(struct engine_calls *c, struct engine_question *q
 
 	if (!status) {
 		api_server_pass(c->server, q->id);
+		return;
+	}
+	const struct slice again = status == 404 ? netview_whole_id(&view, q->target) : SLICE("");
+
+	if (again.len) {
+		ask_for_answer(c, q->id,
+			       &(struct http_head){ .method = q->method, .target = again });
 		return;
 	}
 	reply.body = netview_answer(&view, q->target, body, &reply.status);
@@ -159,8 +168,6 @@ static int is_own_engine(const struct engine_calls *c, const struct reach *r)
 {
 	return slice_is(slice_of(r->node_id), c->config->node.node_id);
 }
-
-static void ask_for_answer(struct engine_calls *c, uint64_t id, const struct http_head *head);
 
 static void pass_to_own_engine(struct engine_calls *c, const struct engine_question *q,
 			       struct slice target)

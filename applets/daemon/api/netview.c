@@ -209,6 +209,35 @@ static struct slice target_with(struct arena *a, const struct view_request *r, c
 	return end_view_text(a, &t);
 }
 
+static void name_other_network(struct arena *a, struct view_request *r, const char *name)
+{
+	r->path = slice_of(arena_printf(a, "%.*s/networks/%s", (int)(r->path.len - r->bare.len),
+					r->path.data, docker_escape(a, name)));
+}
+
+struct slice netview_whole_id(const struct netview *v, struct slice target)
+{
+	const struct netview_network *all = v->networks.items;
+	struct view_request r = read_view_request(v->arena, target);
+	const char *id = NULL;
+	int matches = 0;
+
+	if (r.kind != NETVIEW_NETWORK || r.part.len >= SHORT_ID_BYTES)
+		return SLICE("");
+	for (uint32_t i = 0; i < v->networks.count; i++) {
+		if (all[i].is_gone ||
+		    !slice_has_prefix(slice_of(all[i].id), arena_str(v->arena, r.part)))
+			continue;
+		id = all[i].id;
+		matches++;
+	}
+	if (matches != 1 || slice_is(r.part, id))
+		return SLICE("");
+	name_other_network(v->arena, &r, id);
+	return slice_of(
+		arena_printf(v->arena, "%.*s?%.*s", SLICE_ARGS(r.path), SLICE_ARGS(r.query)));
+}
+
 struct slice netview_target(const struct netview *v, struct slice target)
 {
 	struct arena *a = v->arena;
@@ -220,9 +249,7 @@ struct slice netview_target(const struct netview *v, struct slice target)
 		const struct netview_network *n = find_by_reference(v, r.part);
 
 		if (n)
-			r.path = slice_of(arena_printf(a, "%.*s/networks/%s",
-						       (int)(r.path.len - r.bare.len), r.path.data,
-						       docker_escape(a, n->bridge)));
+			name_other_network(a, &r, n->bridge);
 		return target_with(a, &r, "scope", changed);
 	}
 	if (r.kind == NETVIEW_NETWORKS && filters)
@@ -513,8 +540,75 @@ static struct slice driver_of_network(const struct json *network)
 		       driver;
 }
 
+static void put_ipv4_member(struct json_writer *w, const char *key, uint32_t address)
+{
+	char text[IPV4_TEXT_MAX];
+
+	ipv4_format(address, text);
+	json_put_str(w, key, text);
+}
+
+static void write_serving_task(struct json_writer *w, const struct netmap_task *t)
+{
+	char text[IP_TEXT_MAX];
+
+	json_open_object(w);
+	json_put_str(w, "Name", t->name_count ? t->names[0] : t->id);
+	put_ipv4_member(w, "EndpointIP", t->address);
+	if (t->node)
+		json_printf(w, "'Info':{'Host IP':%s}",
+			    ip_format(netmap_main_address(t->node), text));
+	json_close_object(w);
+}
+
+/* A user's container has a record, too, under the id of its only task. */
+static void write_recorded_service(struct arena *a, struct json_writer *w, const struct netmap *map,
+				   const struct netmap_network *n)
+{
+	const struct netmap_service *s = n->services;
+
+	if (!n->service_count || (s->task_count && strcmp(s->tasks->id, map->id) == 0))
+		return;
+	json_write_key(w, s->name);
+	json_open_object(w);
+	if (s->vip)
+		put_ipv4_member(w, "VIP", s->vip);
+	json_write_key(w, "Ports");
+	json_open_array(w);
+	for (uint32_t i = 0; n->ingress && i < map->port_count; i++)
+		json_write_str(w, arena_printf(a, "Target: %d, Publish: %d",
+					       target_of_port(&map->ports[i]),
+					       map->ports[i].published));
+	json_close_array(w);
+	json_write_key(w, "Tasks");
+	json_open_array(w);
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (!s->tasks[i].closed)
+			write_serving_task(w, &s->tasks[i]);
+	json_close_array(w);
+	json_close_object(w);
+}
+
+/* For ?verbose: the network's services, with their serving tasks on all nodes. */
+static void write_recorded_services(const struct netview *v, struct json_writer *w, const char *id)
+{
+	json_write_key(w, "Services");
+	json_open_object(w);
+	for (uint32_t i = 0; i < v->records.count; i++) {
+		const char *text = v->records.items[i].value;
+		struct netmap map;
+
+		if (!strstr(text, id) || netmap_parse(v->arena, slice_of(text), &map, NULL) < 0)
+			continue;
+		for (uint32_t k = 0; k < map.network_count; k++)
+			if (strcmp(map.networks[k].id, id) == 0)
+				write_recorded_service(v->arena, w, &map, &map.networks[k]);
+	}
+	json_close_object(w);
+}
+
 static void write_viewed_network(const struct netview *v, struct json_writer *w,
-				 const struct json *network)
+				 const struct json *network, int is_verbose)
 {
 	/* The engine's Status counts only its own addresses. The spec has the members after it. */
 	const char *replaced[] = { "Id",      "Scope", "Driver",  "Status", "Name", "Attachable",
@@ -535,6 +629,8 @@ static void write_viewed_network(const struct netview *v, struct json_writer *w,
 	json_put_slice(w, "Driver", driver_of_network(network));
 	if (known)
 		write_network_spec(w, &known->spec);
+	if (is_verbose)
+		write_recorded_services(v, w, arena_str(v->arena, id_in_swarm(network)));
 	json_close_object(w);
 }
 
@@ -588,7 +684,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 			     arena_printf(v->arena, "network %.*s not found", SLICE_SHOWN(r.part)));
 		json_close_object(w);
 	} else if (r.kind == NETVIEW_NETWORK) {
-		write_viewed_network(v, w, root);
+		write_viewed_network(v, w, root, http_query_bool(r.query, "verbose"));
 	} else if (json_type(root) != JSON_ARRAY) {
 		write_viewed_container(v, w, root);
 	} else {
@@ -597,7 +693,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 			if (r.kind != NETVIEW_NETWORKS)
 				write_viewed_container(v, w, e);
 			else if (passes_identity_filters(filters, e))
-				write_viewed_network(v, w, e);
+				write_viewed_network(v, w, e, 0);
 		}
 		json_close_array(w);
 	}

@@ -31,7 +31,10 @@ enum netview_kind netview_kind(struct slice method, struct slice target);
 /* Returns the target of a GET for the engine. Filters that the engine would get wrong are left to
  * netview_answer. */
 struct slice netview_target(const struct netview *v, struct slice target);
-/* Returns the engine's answer to that request for the client, whose target this is. *status: the
+/* For an inspection that the engine has not found: returns the target with the whole id, if the
+ * client has named the start of one network's id; else an empty slice. So names come first. */
+struct slice netview_whole_id(const struct netview *v, struct slice target);
+/* Returns the engine's answer to a GET for the client, whose target this is. *status: the
  * engine's; becomes 404 if the network is not in the scope that the client has asked for. */
 struct slice netview_answer(const struct netview *v, struct slice target, struct slice body,
 			    int *status);

@@ -55,7 +55,7 @@ struct netview shown_networks_view(const struct bridges *bridges, struct arena *
 		.node_id = bridges->step->config.node_id,
 		.networks = { all, count },
 		.is_ingress_open = bridges->plane->nodes.is_ingress_open,
-		.records = kernel_port_records(bridges->kernel, a),
+		.records = kernel_records(bridges->kernel, a),
 		.aliases =
 			with_aliases ? aliases_of_containers(bridges, a) : (struct list){ NULL, 0 },
 	};

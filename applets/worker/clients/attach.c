@@ -5,6 +5,9 @@
  * (task_is_attachment). Then the engine gets the request with that address. Such a task lasts as
  * long as the container has that address: lifecycle.c.
  *
+ * The engine ignores a request to connect a stopped container to a network that it already has. For
+ * a network of the swarm, Docker takes the new settings. So such a container is disconnected first.
+ *
  * A request to disconnect a container waits for nothing. Only the network's id is replaced by its
  * name, because the engine does not know the swarm's ids.
  *
@@ -33,6 +36,8 @@ enum {
 	WARN_AGAIN_MS = 60000,	/* most runs of "docker compose up" get one warning */
 };
 
+enum rejoining { REJOIN_NONE, REJOIN_LEAVING, REJOIN_LEFT };
+
 /* A client's request. */
 struct attach_request {
 	struct attach_request *next;
@@ -49,6 +54,8 @@ struct attach_request {
 	struct strings wanted;		/* the same, as the managers know them */
 	struct strings tasks;		/* ids of their tasks */
 	uint32_t looked;		/* how many of `named` are known to be the swarm's */
+	struct strings resting_in;	/* that container's networks, if it is stopped */
+	enum rejoining rejoining;
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
@@ -351,6 +358,32 @@ static const char *limit_target(struct attach_requests *attach, struct slice tar
 	return limited;
 }
 
+/* Returns 1 until the container to connect has left the network, and its task there has ended. */
+static int leave_former_place(struct attach_requests *attach, struct attach_request *r,
+			      const struct attached_network *n)
+{
+	int has_task = 0;
+
+	if (!strings_have(&r->resting_in, n->spec.name))
+		return 0;
+	if (r->rejoining == REJOIN_NONE) {
+		r->rejoining = REJOIN_LEAVING;
+		ask_attach(attach, r, container_disconnect_request(attach->step->arena,
+								   r->container, n->spec.name));
+		return 1;
+	}
+	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+		const struct network_attachment *in =
+			t->spec ? t->spec->networks_attachments.items : NULL;
+
+		has_task |= in && task_is_attachment(t->spec) &&
+			    strcmp(t->container, r->container) == 0 &&
+			    strcmp(in->network.id, n->id) == 0;
+	}
+	return has_task;
+}
+
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct attach_requests *attach, struct attach_request *r)
 {
@@ -366,6 +399,8 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 			return;
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
 	}
+	if (r->container && leave_former_place(attach, r, &items->network))
+		return;
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		items[i].asked = asked_endpoint(r, i);
 		items[i].mac = granted_mac(attach, r, i, items[i].addresses.items[0]);
@@ -472,6 +507,9 @@ static void saw_attached_name(struct attach_requests *attach, struct attach_requ
 	}
 	r->container = arena_str(&r->arena, slice_of(c.id));
 	r->name = arena_str(&r->arena, slice_of(c.name + (*c.name == '/')));
+	for (uint32_t i = 0; i < c.networks.count && c.state != CONTAINER_RUNNING; i++)
+		r->resting_in = strings_with(&r->arena, &r->resting_in,
+					     arena_str(&r->arena, slice_of(c.networks.items[i])));
 }
 
 /* Returns the engine's answer with our warnings. */
@@ -560,6 +598,18 @@ static void connect_later(struct attach_requests *attach, struct attach_request 
 		finish_attach(attach, r, &r->answer);
 }
 
+/* Not every engine has an event for a stopped container that leaves a network. After a refusal, the
+ * client gets the engine's reason. */
+static void saw_leaving(struct attach_requests *attach, struct attach_request *r,
+			const struct event_engine_reply *ev)
+{
+	r->rejoining = REJOIN_LEFT;
+	if (ev->status >= 300)
+		finish_attach(attach, r, ev);
+	else
+		attach_event(attach, &(struct docker_event){ .container = slice_of(r->container) });
+}
+
 void attach_reply(struct attach_requests *attach, struct attach_request *r,
 		  const struct event_engine_reply *ev)
 {
@@ -568,6 +618,8 @@ void attach_reply(struct attach_requests *attach, struct attach_request *r,
 		saw_network(attach, r, ev);
 	else if (!r->name)
 		saw_attached_name(attach, r, ev);
+	else if (r->rejoining == REJOIN_LEAVING)
+		saw_leaving(attach, r, ev);
 	else if (r->splits)
 		connect_later(attach, r, ev);
 	else
@@ -581,7 +633,7 @@ void attach_lost(struct attach_requests *attach)
 	for (struct attach_request *r = attach->first; r; r = next) {
 		next = r->next;
 		r->call = 0;
-		if (r->passed)	/* the engine may have carried it out */
+		if (r->passed || r->rejoining)	/* the engine may have carried it out */
 			refuse_attach(attach, r, 503, "the engine has failed during this request");
 	}
 }

@@ -454,7 +454,7 @@ int kernel_is_rebuild_due(const struct worker_kernel *kernel)
 	return kernel->rebuild_ms && kernel->step->now_ms >= kernel->rebuild_ms;
 }
 
-struct labels kernel_port_records(const struct worker_kernel *kernel, struct arena *a)
+struct labels kernel_records(const struct worker_kernel *kernel, struct arena *a)
 {
 	const struct data_plane *d = kernel->plane;
 	struct labels all = { arena_array(a, d->records.count + 1, sizeof(struct label)), 0 };
@@ -462,7 +462,7 @@ struct labels kernel_port_records(const struct worker_kernel *kernel, struct are
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
 		const struct plane_record *r = e->value;
 
-		if (r->has_ports)
+		if (*r->text)
 			all.items[all.count++] = (struct label){ r->id, r->text };
 	}
 	return all;

@@ -87,8 +87,8 @@ void kernel_run(struct worker_kernel *kernel, struct list bridges);
 int kernel_is_clean(const struct worker_kernel *kernel);
 /* Returns 1 if it is time to look for bridges that another program has removed. */
 int kernel_is_rebuild_due(const struct worker_kernel *kernel);
-/* Returns the netmap's records with published ports, by their ids; the texts are borrowed. */
-struct labels kernel_port_records(const struct worker_kernel *kernel, struct arena *a);
+/* Returns the netmap's records of services, by their ids; the texts are borrowed. */
+struct labels kernel_records(const struct worker_kernel *kernel, struct arena *a);
 void kernel_done(struct worker_kernel *kernel);
 
 /* ---- listeners.c: where the tasks' programs listen ---- */

@@ -229,3 +229,59 @@ TEST(a_running_container_of_a_project_shows_its_published_ports)
 		CHECK(strstr(view_of_container(&v, cases[i][0]), quotes(&view_arena, cases[i][1])));
 	arena_done(&view_arena);
 }
+
+TEST(the_start_of_one_networks_id_leads_to_that_network)
+{
+	static const char *const cases[][2] = {
+		{ "/v1.44/networks/open5678901?verbose=1",
+		  "/v1.44/networks/" OPEN_ID "?verbose=1" },
+		{ "/networks/o", "/networks/" OPEN_ID "?" },
+		{ "/networks/" OPEN_ID, "" },
+		{ "/networks/gone", "" },
+		{ "/networks/x", "" },
+		{ "/containers/o/json", "" },
+	};
+	struct netview_network twins[] = { { "ab1", "a", NULL, 0 }, { "ab2", "b", NULL, 0 } };
+	struct netview v = begin_test_view();
+
+	for (size_t i = 0; i < COUNT(cases); i++)
+		CHECK_STR(arena_str(&view_arena, netview_whole_id(&v, slice_of(cases[i][0]))),
+			  cases[i][1]);
+	v.networks = (struct list){ twins, COUNT(twins) };
+	CHECK(!netview_whole_id(&v, SLICE("/networks/ab")).len);
+	arena_done(&view_arena);
+}
+
+#define RECORD(id, network, service) \
+	"{'id':'" id "','nodes':[{'id':'n1','address':'192.0.2.1'}],'networks':[{'id':'" network \
+	"','name':'a','subnet':'10.0.1.0/24','gateway':'10.0.1.1','services':[" service "]}]}"
+
+TEST(a_verbose_inspection_has_the_networks_services_with_their_serving_tasks)
+{
+	static const char *const texts[] = {
+		RECORD("s1", "a1",
+		       "{'name':'web','vip':'10.0.1.2','tasks':["
+		       "{'id':'t1','address':'10.0.1.3','node':0,'names':['web.1.t1']},"
+		       "{'id':'t2','address':'10.0.1.4','node':0,'closed':true}]}"),
+		RECORD("s2", "a12", "{'name':'elsewhere','vip':'10.0.1.2'}"),
+		RECORD("t3", "a1",
+		       "{'name':'box','tasks':[{'id':'t3','address':'10.0.1.5','node':0}]}"),
+	};
+	struct netview v = begin_test_view();
+	struct label records[COUNT(texts)];
+
+	for (size_t i = 0; i < COUNT(texts); i++)
+		records[i] = (struct label){ "id", quotes(&view_arena, texts[i]) };
+	v.records = (struct labels){ records, COUNT(records) };
+	const struct slice engines = quoted_slice("{" BRIDGE("a1") "}");
+	const struct slice got =
+		netview_answer(&v, SLICE("/networks/a?verbose=true"), engines, &(int){ 200 });
+	const struct slice plain = netview_answer(&v, SLICE("/networks/a"), engines, &(int){ 200 });
+
+	CHECK(strstr(arena_str(&view_arena, got),
+		     quotes(&view_arena, "'Services':{'web':{'VIP':'10.0.1.2','Ports':[],'Tasks':[{"
+					 "'Name':'web.1.t1','EndpointIP':'10.0.1.3',"
+					 "'Info':{'Host IP':'192.0.2.1'}}]}}}")));
+	CHECK(!strstr(arena_str(&view_arena, plain), "Services"));
+	arena_done(&view_arena);
+}
