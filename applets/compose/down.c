@@ -330,6 +330,16 @@ static int add_doomed_one_offs(struct project *p, const struct strings *keys, in
 	return err;
 }
 
+/* The files count, too: `rm` may have removed the services that had joined a network. */
+static struct strings list_joined_networks(const struct project *p)
+{
+	struct strings names = plan_joined_networks(p->cli->arena, p->name, &p->state);
+
+	for (uint32_t i = 0; i < p->stack.joined.count; i++)
+		names = strings_with(p->cli->arena, &names, p->stack.joined.items[i]);
+	return names;
+}
+
 int down_project(struct project *p, const struct strings *keys, const struct down_options *o)
 {
 	struct strings volumes = keys->count ? (struct strings){ NULL, 0 } : p->stack.volumes;
@@ -344,7 +354,9 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 				&msg) < 0)
 		return cli_failed(cli, &msg);
 	down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
-	const struct stack rest = stack_without(p, &doomed);
+	struct stack rest = stack_without(p, &doomed);
+
+	rest.joined = list_joined_networks(p);
 	int status = down_services(p, &doomed, &(struct down_options){ .timeout = o->timeout });
 
 	/* Only the manager knows what the other services still use. */

@@ -432,6 +432,7 @@ int up_check(struct up *u, const struct strings *keys)
 	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
 		return ERR_INVALID;
 	u->changed_networks = plan.old_networks;
+	p->stack.joined = plan_joined_networks(a, p->name, &p->state);
 	return 0;
 }
 
@@ -519,6 +520,7 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	    plan_check_labels(stack, &p->state, &u->msg) < 0 ||
 	    send_comparisons(&real, &plan, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
+	send_print_plan_warnings(p->cli, &plan);
 	buf_init(&out, CLI_TEXT_MAX);
 	changes_write(real.arena, &plan, &p->state, 1, &out);
 	cli_write(p->cli, CLI_OUT, &out);

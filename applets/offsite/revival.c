@@ -2,6 +2,7 @@
 #include "applets/offsite/revival.h"
 #include <string.h>
 #include "applets/stack/send.h"
+#include "docker/shared_network.h"
 #include "model/node.h"
 #include "model/payload.h"
 #include "model/project.h"
@@ -10,6 +11,7 @@ struct revival {
 	struct cli *cli;
 	struct plan *plan;
 	struct strings created; /* paths and names, so that each object comes once */
+	const struct json *networks; /* of the swarm */
 };
 
 /* Unlike the API's form, this one has all that the state has stored. */
@@ -106,17 +108,16 @@ static int is_subnet_taken(const struct json *networks, const struct network_spe
 static int add_networks(struct revival *x, const struct list *networks, struct errmsg *msg)
 {
 	struct arena *a = x->cli->arena;
-	const struct json *present = NULL;
 	const int err =
 		cli_get(x->cli, a, cli_path(a, "/networks?filters=%s", "{\"scope\":[\"swarm\"]}"),
-			&present, msg);
+			&x->networks, msg);
 
 	for (uint32_t i = 0; i < networks->count && err == 0; i++) {
 		struct network_spec spec = LIST_AT(networks, struct network, i)->spec;
 
-		if (!must_create(x, present, "/networks", spec.name))
+		if (!must_create(x, x->networks, "/networks", spec.name))
 			continue;
-		if (is_subnet_taken(present, &spec))
+		if (is_subnet_taken(x->networks, &spec))
 			spec.ipam.config.count = 0;
 		add_request(x, "network", spec.name, "/networks/create",
 			    encode_stored(a, &network_spec_table, &spec));
@@ -139,6 +140,20 @@ static const char *join_names(struct arena *a, const struct strings *names)
 	return text;
 }
 
+/* Returns 1 if the network was the service's project's own, and now has another owner. */
+static int has_changed_owner(const struct revival *x, const struct network_spec *saved,
+			     const struct service_spec *s)
+{
+	const char *stack = objects_label(&s->labels, STACK_LABEL);
+
+	for (const struct json *n = json_first(x->networks); n; n = json_next(n))
+		if (slice_is(json_string(json_get(n, "Name")), saved->name))
+			return strcmp(objects_label(&saved->labels, STACK_LABEL), stack) == 0 &&
+			       !slice_is(json_string(json_get(json_get(n, "Labels"), STACK_LABEL)),
+					 stack);
+	return 0;
+}
+
 static void add_service(struct revival *x, const struct list *networks, struct service *s)
 {
 	struct task_spec *task = &s->spec.task_template;
@@ -151,8 +166,11 @@ static void add_service(struct revival *x, const struct list *networks, struct s
 			LIST_AT(&task->networks, struct network_target, i / networks->count);
 		const struct network *n = LIST_AT(networks, struct network, i % networks->count);
 
-		if (strcmp(t->target, n->meta.id) == 0)
-			t->target = n->spec.name;
+		if (strcmp(t->target, n->meta.id) != 0)
+			continue;
+		t->target = n->spec.name;
+		if (has_changed_owner(x, &n->spec, &s->spec))
+			shared_network_mark(a, &s->spec, t->target, SHARED_NETWORK_JOINED);
 	}
 	s->spec.networks.count = 0; /* the task's template has them, too */
 	add_request(x, "service", s->spec.name,

@@ -168,6 +168,9 @@ struct stack {
 				 * prefix in their names */
 	struct list payloads[PAYLOAD_KINDS];	/* struct stack_payload */
 	struct strings externals;	/* names of networks that must already exist */
+	/* Names of networks that a prune removes, even if another project has created them. With
+	 * skip_services, those that the files declare; else for the caller. */
+	struct strings joined;
 	struct list faults;	/* struct stack_fault */
 	struct strings warnings;	/* "FILE:LINE:COLUMN: path: what is ignored" */
 };

@@ -178,6 +178,8 @@ static int load_network(struct loader *l, const struct yaml *node)
 	}
 	adapt_to_compose(l, node->key, entry);
 	map_set(&l->network_specs, node->key, entry);
+	if (l->source->skip_services && !entry->external)
+		load_string(l, &l->stack->joined, entry->spec.name);
 	return load_is_compose(l) && !entry->external ?
 		names_claim(l, node, "network", entry->spec.name) : 0;
 }

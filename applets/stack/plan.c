@@ -4,6 +4,8 @@
 
 #include "applets/spec/ports.h"
 #include "applets/stack/plan.h"
+#include "base/ip.h"
+#include "docker/shared_network.h"
 #include "http/url.h"
 #include "model/kept.h"
 #include "model/payload.h"
@@ -65,6 +67,37 @@ static int is_stacks(const struct planner *p, const struct json *network)
 	return slice_is(json_string(json_get(json_get(network, "Labels"), STACK_LABEL)), p->stack);
 }
 
+static struct shared_network describe_network(struct planner *p, const struct json *network)
+{
+	return (struct shared_network){
+		json_text(p->arena, network, "Id"), json_text(p->arena, network, "Name"),
+		json_text(p->arena, json_get(network, "Labels"), STACK_LABEL),
+	};
+}
+
+/* Returns the key by which a project's file has declared the network; "": no project has. */
+static const char *key_of_network(struct planner *p, const struct json *network)
+{
+	return json_text(p->arena, json_get(network, "Labels"), PROJECT_NETWORK_LABEL);
+}
+
+/* Returns a service by which another stack shares the network, or NULL. A user of our own network
+ * that has it as external shares nothing. */
+static const struct service *find_sharer(struct planner *p, const struct shared_network *n)
+{
+	OBJECTS_EACH(service, s, p->services)
+		if (!is_ours(p, &s->spec.labels) && shared_network_find(&s->spec, n) &&
+		    (strcmp(n->owner, p->stack) != 0 ||
+		     shared_network_is_joined(&s->spec, n->name)))
+			return s;
+	return NULL;
+}
+
+static void add_plan_warning(struct planner *p, const char *text)
+{
+	p->plan->warnings = strings_with(p->arena, &p->plan->warnings, text);
+}
+
 static const char *encoded_path(struct planner *p, const char *front, const char *name)
 {
 	struct buf out;
@@ -116,6 +149,17 @@ int plan_is_orphan(const struct stack *stack, const char *service)
 	return !find_wanted(stack, service) && !strings_have(&stack->spared, service);
 }
 
+static int has_network(const struct stack *stack, struct slice name)
+{
+	for (uint32_t i = 0; i < stack->networks.count; i++)
+		if (slice_is(name, LIST_AT(&stack->networks, struct network_spec, i)->name))
+			return 1;
+	for (uint32_t i = 0; i < stack->externals.count; i++)
+		if (slice_is(name, stack->externals.items[i]))
+			return 1;
+	return 0;
+}
+
 static int check_externals(struct planner *p, const struct stack *stack,
 			   const struct json *networks)
 {
@@ -140,18 +184,127 @@ static int check_externals(struct planner *p, const struct stack *stack,
 	return 0;
 }
 
+/* Returns the network's entry for that subnet, or NULL. IPv6 has several spellings. */
+static const struct json *find_subnet(const struct json *have, const char *subnet)
+{
+	const struct json *e = json_first(json_get(json_get(have, "IPAM"), "Config"));
+	struct ip_subnet parsed;
+	char text[IP_TEXT_MAX];
+
+	if (subnet && ipv6_parse_subnet(slice_of(subnet), &parsed) == 0)
+		subnet = ip_format_subnet(&parsed, text);
+	while (e && !slice_equal(json_string(json_get(e, "Subnet")), slice_of(subnet)))
+		e = json_next(e);
+	return e;
+}
+
+static int has_other_parent(const struct json *have, const struct network_spec *want)
+{
+	return !slice_equal(json_string(json_get(json_get(have, "Options"), "parent")),
+			    slice_of(labels_get(&want->options, "parent")));
+}
+
+/* Returns the wanted setting without which a project cannot share the network, or NULL. */
+static const char *find_lacking_setting(struct planner *p, const struct json *have,
+					const struct network_spec *want)
+{
+	const struct json *its = json_get(json_get(have, "IPAM"), "Config");
+	const struct ipam_config *subnets = want->ipam.config.items;
+
+	if (!slice_is(json_string(json_get(have, "Driver")), want->driver))
+		return arena_printf(p->arena, "the driver %s (it has %s)", want->driver,
+				    json_text(p->arena, have, "Driver"));
+	if (has_other_parent(have, want))
+		return "the same parent";
+	for (uint32_t i = 0; i < want->ipam.config.count; i++)
+		if (subnets[i].subnet && !find_subnet(have, subnets[i].subnet))
+			return arena_printf(p->arena, "the subnet %s (it has %s)",
+				subnets[i].subnet, json_text(p->arena, json_first(its), "Subnet"));
+	if (want->internal && !json_is_true(json_get(have, "Internal")))
+		return "\"internal\"";
+	if (labels_get(&want->options, "encrypted") &&
+	    !json_get(json_get(have, "Options"), "encrypted"))
+		return "encryption";
+	return NULL;
+}
+
+/* Returns 1 if a file has chosen the name of a project's network. key: NULL or "" in a stack. */
+static int has_chosen_name(struct arena *a, const char *name, const char *stack, const char *key)
+{
+	return key && *key && strcmp(name, stack_fit_name(a, arena_printf(a, "%s_%s", stack, key)));
+}
+
+/* Stacks share no network. Two generated names are equal only by accident. */
+static int may_join_network(struct planner *p, const struct json *have,
+			    const struct network_spec *want)
+{
+	const char *key = labels_get(&want->labels, PROJECT_NETWORK_LABEL);
+	const char *owner = describe_network(p, have).owner, *its_key = key_of_network(p, have);
+
+	if (!key || !*owner || !*its_key)
+		return key && !*owner;
+	return has_chosen_name(p->arena, want->name, p->stack, key) ||
+	       has_chosen_name(p->arena, want->name, owner, its_key);
+}
+
+static int check_existing_network(struct planner *p, const struct json *have,
+				  const struct network_spec *want)
+{
+	const struct shared_network n = describe_network(p, have);
+	const int is_project = labels_get(&want->labels, PROJECT_NETWORK_LABEL) != NULL;
+
+	if (!is_stacks(p, have) && !may_join_network(p, have, want))
+		return errmsg_set(p->msg, ERR_EXISTS, "network %s already exists, but does not "
+			"belong to stack %s%s", n.name, p->stack,
+			is_project ? ": set `external: true` to use it" : "");
+	const struct service *sharer = find_sharer(p, &n);
+	const char *lack = find_lacking_setting(p, have, want);
+
+	if (!is_project || !lack || (is_stacks(p, have) && !sharer))
+		return 0;
+	return errmsg_set(p->msg, ERR_EXISTS, "network %s, which %s, does not have %s: declare it "
+		"as it is, give it another name, or set `external: true`", n.name,
+		sharer ? arena_printf(p->arena, "service %s uses", sharer->spec.name) :
+			 "exists already", lack);
+}
+
+/* Gives a copy of a service the labels of its shared networks, and checks its names there. */
+static int share_networks(struct planner *p, const struct stack *stack, const struct json *networks,
+			  struct service_spec *spec)
+{
+	const struct network_target *targets = spec->task_template.networks.items;
+
+	for (uint32_t i = 0; i < spec->task_template.networks.count; i++) {
+		const struct json *have = find_network(networks, targets[i].target);
+
+		if (!have || !has_network(stack, slice_of(targets[i].target)))
+			continue;
+		const struct shared_network n = describe_network(p, have);
+		const int is_external = strings_have(&stack->externals, n.name);
+
+		if (is_external == is_stacks(p, have))
+			shared_network_mark(p->arena, spec, n.name, is_external ?
+					    SHARED_NETWORK_EXTERNAL : SHARED_NETWORK_JOINED);
+		OBJECTS_EACH(service, s, p->services) {
+			const char *clash = shared_network_clash(p->arena, &n, spec, &s->spec);
+
+			if (clash)
+				return errmsg_set(p->msg, ERR_EXISTS, "%s", clash);
+		}
+	}
+	return 0;
+}
+
 /* Checks that the stack takes nothing from other owners. */
 static int check_plan(struct planner *p, const struct stack *stack, const struct json *networks)
 {
 	int err = check_externals(p, stack, networks);
 
 	for (uint32_t i = 0; i < stack->networks.count && err == 0; i++) {
-		const char *name = LIST_AT(&stack->networks, struct network_spec, i)->name;
-		const struct json *network = find_network(networks, name);
+		const struct network_spec *want = LIST_AT(&stack->networks, struct network_spec, i);
+		const struct json *have = find_network(networks, want->name);
 
-		if (network && !is_stacks(p, network))
-			err = errmsg_set(p->msg, ERR_EXISTS, "network %s already exists, but does "
-				"not belong to stack %s", name, p->stack);
+		err = have ? check_existing_network(p, have, want) : 0;
 	}
 	for (uint32_t i = 0; i < stack->services.count && err == 0; i++) {
 		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
@@ -250,10 +403,8 @@ static int has_other_addresses(const struct json *have, const struct network_spe
 {
 	for (uint32_t i = 0; i < want->ipam.config.count; i++) {
 		const struct ipam_config *c = LIST_AT(&want->ipam.config, struct ipam_config, i);
-		const struct json *e = json_first(json_get(json_get(have, "IPAM"), "Config"));
+		const struct json *e = find_subnet(have, c->subnet);
 
-		while (e && !slice_equal(json_string(json_get(e, "Subnet")), slice_of(c->subnet)))
-			e = json_next(e);
 		if (c->subnet && !e)
 			return 1;
 		if (c->ip_range && !slice_is(json_string(json_get(e, "IPRange")), c->ip_range))
@@ -264,14 +415,26 @@ static int has_other_addresses(const struct json *have, const struct network_spe
 
 static int has_other_settings(const struct json *have, const struct network_spec *want)
 {
-	return has_other_addresses(have, want) ||
-	       !slice_equal(json_string(json_get(json_get(have, "Options"), "parent")),
-			    slice_of(labels_get(&want->options, "parent"))) ||
+	return has_other_addresses(have, want) || has_other_parent(have, want) ||
 	       json_is_true(json_get(have, "Internal")) != want->internal ||
 	       json_is_true(json_get(have, "Attachable")) != want->attachable ||
 	       json_is_true(json_get(have, "EnableIPv6")) != want->enable_ipv6 ||
 	       !json_get(json_get(have, "Options"), "encrypted") !=
 	       !labels_get(&want->options, "encrypted");
+}
+
+/* The first warning has Compose's words. */
+static void warn_of_joining(struct planner *p, const struct json *have, struct network_spec want)
+{
+	const char *by = *key_of_network(p, have) ?
+		arena_printf(p->arena, "for project \"%s\"", p->stack) : "by compose";
+
+	add_plan_warning(p, arena_printf(p->arena, "a network with name %s exists but was not "
+		"created %s. Set `external: true` to use an existing network", want.name, by));
+	want.attachable &= json_is_true(json_get(have, "Attachable"));	/* a project's default */
+	if (has_other_settings(have, &want))
+		add_plan_warning(p, arena_printf(p->arena, "network %s keeps its settings, which "
+			"differ from the file's", want.name));
 }
 
 static void create_networks(struct planner *p, const struct stack *stack,
@@ -281,11 +444,15 @@ static void create_networks(struct planner *p, const struct stack *stack,
 		const struct network_spec *want = LIST_AT(&stack->networks, struct network_spec, i);
 		const struct json *have = find_network(networks, want->name);
 
-		if (have && has_other_settings(have, want))
+		if (have && !is_stacks(p, have))
+			warn_of_joining(p, have, *want);
+		else if (have && has_other_settings(have, want))
 			p->plan->old_networks = strings_with(p->arena, &p->plan->old_networks,
 							     want->name);
 		if (have)
 			continue;
+		p->plan->may_lose_race |= has_chosen_name(p->arena, want->name, p->stack,
+			labels_get(&want->labels, PROJECT_NETWORK_LABEL));
 		add_step(p, "/networks/create", "Creating", "network", want->name)->body =
 			plan_encode(p->arena, &network_spec_table, want);
 	}
@@ -411,18 +578,20 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 			remove_service(&p, s);
 	create_networks(&p, stack, state->networks);
 	for (uint32_t i = 0; i < stack->services.count; i++) {
-		const struct service_spec *want = LIST_AT(&stack->services, struct service_spec, i);
+		struct service_spec want = *LIST_AT(&stack->services, struct service_spec, i);
 		const struct stack_service *details =
 			LIST_AT(&stack->details, struct stack_service, i);
-		const struct service *s = objects_find_named(p.services, want->name);
+		const struct service *s = objects_find_named(p.services, want.name);
 		struct plan_step *step;
 
+		if (share_networks(&p, stack, state->networks, &want) < 0)
+			return ERR_EXISTS;
 		if (s) {
-			step = update_service(&p, want, details, s);
+			step = update_service(&p, &want, details, s);
 		} else {
-			step = add_step(&p, "/services/create", "Creating", "service", want->name);
-			step->body = plan_encode(a, &service_spec_table, want);
-			step->service = want->name;
+			step = add_step(&p, "/services/create", "Creating", "service", want.name);
+			step->body = plan_encode(a, &service_spec_table, &want);
+			step->service = want.name;
 		}
 		step->after = *LIST_AT(&stack->after, struct strings, i);
 		step->started = details->started;
@@ -454,17 +623,6 @@ static int has_payload(const struct stack *stack, int kind, struct slice name)
 	return 0;
 }
 
-static int has_network(const struct stack *stack, struct slice name)
-{
-	for (uint32_t i = 0; i < stack->networks.count; i++)
-		if (slice_is(name, LIST_AT(&stack->networks, struct network_spec, i)->name))
-			return 1;
-	for (uint32_t i = 0; i < stack->externals.count; i++)
-		if (slice_is(name, stack->externals.items[i]))
-			return 1;
-	return 0;
-}
-
 /* keep: a stack whose secrets or configs stay, or NULL. */
 static void remove_payloads(struct planner *p, const struct objects *all, int kind,
 			    const struct stack *keep)
@@ -485,13 +643,33 @@ static void remove_all_but(struct planner *p, const struct plan_state *state,
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
 		remove_payloads(p, &state->payloads[kind], kind, keep);
 	for (const struct json *e = json_first(state->networks); e; e = json_next(e)) {
-		const char *name = json_text(p->arena, e, "Name");
+		const struct shared_network n = describe_network(p, e);
+		const int is_joined =
+			keep && *key_of_network(p, e) && strings_have(&keep->joined, n.name);
 
-		if (!is_stacks(p, e) || (keep && has_network(keep, slice_of(name))))
+		if (!(is_stacks(p, e) || is_joined) ||
+		    (keep && has_network(keep, slice_of(n.name))))
 			continue;
-		add_step(p, encoded_path(p, "/networks/", json_text(p->arena, e, "Id")), "Removing",
-			 "network", name);
+		const struct service *sharer = find_sharer(p, &n);
+
+		if (!sharer)
+			add_step(p, encoded_path(p, "/networks/", n.id), "Removing", "network",
+				 n.name);
+		else if (!keep || !(keep->services.count + keep->spared.count))
+			add_plan_warning(p, arena_printf(p->arena, "network %s is still in use by "
+				"service %s, so it stays", n.name, sharer->spec.name));
 	}
+}
+
+struct strings plan_joined_networks(struct arena *a, const char *stack,
+				    const struct plan_state *state)
+{
+	struct strings names = { NULL, 0 };
+
+	OBJECTS_EACH(service, s, &state->services)
+		if (is_ours(&(struct planner){ .stack = stack }, &s->spec.labels))
+			shared_network_list(a, &s->spec, &names);
+	return names;
 }
 
 static int begin_removal(struct planner *p, const struct plan_state *state)

@@ -26,6 +26,8 @@ struct plan {
 	uint64_t revision;		/* that send_plan has made; 0: none */
 	int is_noted;			/* that revision has the query's message */
 	struct strings old_networks;	/* names: they differ from the file, and cannot change */
+	struct strings warnings;	/* about networks that projects share */
+	int may_lose_race;		/* another project may create its new network, too */
 };
 
 /* All objects that the API lists, not only the stack's. */
@@ -36,7 +38,8 @@ struct plan_state {
 
 /*
  * Plans a deploy. prune: also remove the stack's services that are not in the file. An update
- * adds the spec's ForceUpdate to the stored one.
+ * adds the spec's ForceUpdate to the stored one. A project joins a network that it declares, and
+ * that another project or a user has created (docker/shared_network.h).
  * Like Docker's client with --resolve-image changed or never, it keeps the stored image if the
  * file still names the same one, without a digest. 0, or an error with msg: a required object
  * does not exist (ERR_NOT_FOUND), another owner has the name (ERR_EXISTS), an invalid answer
@@ -60,12 +63,17 @@ int plan_is_orphan(const struct stack *stack, const char *service);
 /* Returns 1 if the service exists and the file still names the same image. */
 int plan_keeps_image(const struct plan_state *state, const struct service_spec *want);
 
+/* Returns the names of the networks that the stack's services have joined, in a. */
+struct strings plan_joined_networks(struct arena *a, const char *stack,
+				    const struct plan_state *state);
 /* Plans what follows a deploy with prune: the removal of the stack's networks, secrets and configs
- * that are not in the file. The manager refuses each that is still in use. Errors as above. */
+ * that are not in the file, and likewise of the other projects' networks in stack->joined. The
+ * manager refuses each that is still in use. Errors as above. */
 int plan_prune(struct arena *a, const struct stack *stack, const struct plan_state *state,
 	       struct plan *out, struct errmsg *msg);
 
-/* Plans a removal: services by name, then networks. No steps: no such stack. Errors as above. */
+/* Plans a removal: services by name, then the stack's networks, except those that another project
+ * has joined. No steps: no such stack. Errors as above. */
 int plan_remove(struct arena *a, const char *stack, const struct plan_state *state,
 		struct plan *out, struct errmsg *msg);
 #endif

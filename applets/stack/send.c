@@ -31,6 +31,12 @@ void send_print_warnings(struct cli *cli, const struct json *root)
 		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
 }
 
+void send_print_plan_warnings(struct cli *cli, const struct plan *plan)
+{
+	for (uint32_t i = 0; i < plan->warnings.count; i++)
+		cli_printf(cli, CLI_ERR, "warning: %s\n", plan->warnings.items[i]);
+}
+
 /* plan: gives the query, and gets the revision. */
 static int send_batch(struct cli *cli, const struct plan_step *steps, uint32_t n,
 		      struct plan *plan, struct errmsg *msg)

@@ -20,4 +20,6 @@ int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg);
 int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg);
 /* Prints the member "Warnings" of an answer. root may be NULL. */
 void send_print_warnings(struct cli *cli, const struct json *root);
+/* Prints the plan's own warnings. */
+void send_print_plan_warnings(struct cli *cli, const struct plan *plan);
 #endif

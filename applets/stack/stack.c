@@ -340,6 +340,7 @@ static int plan_stack(struct cli *cli, const struct stack *stack, const struct s
 	for (uint32_t i = 0; i < plan->old_networks.count; i++)
 		cli_printf(cli, CLI_ERR, "warning: network %s keeps its old settings: give it "
 			   "another name\n", plan->old_networks.items[i]);
+	send_print_plan_warnings(cli, plan);
 	warn_of_volume_labels(cli, stack, state);
 	return 0;
 }
@@ -378,6 +379,7 @@ int stack_prune(struct cli *cli, const struct stack *stack)
 	if (stack_get_state(cli, &state, &msg) < 0 ||
 	    plan_prune(cli->arena, stack, &state, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
+	send_print_plan_warnings(cli, &plan);
 	for (uint32_t i = 0; i < plan.steps.count; i++) {
 		int err = send_steps(cli, LIST_AT(&plan.steps, struct plan_step, i), 1, &msg);
 
@@ -407,6 +409,8 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 		plan->query = how->is_interim ? "?interim=1" :
 			history_query(cli, stack->name, how, &origin);
 		err = plan->steps.count ? send_plan(cli, plan, &msg) : 0;
+		if (err == ERR_EXISTS && plan->may_lose_race)
+			err = ERR_STALE;
 	}
 	if (err == 0 && !plan->is_noted)
 		history_warn_of_message(cli, how->message, plan->revision);
@@ -502,6 +506,7 @@ struct remove_options {
 
 static int remove_stack(struct cli *cli, const char *name, struct plan *plan, struct errmsg *msg)
 {
+	struct stack rest = { .name = name };
 	struct plan_state state;
 	int err = ERR_STALE;
 
@@ -515,9 +520,15 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 			cli_printf(cli, CLI_ERR, "Nothing found in stack: %s\n", name);
 			return 0;
 		}
+		rest.joined = plan_joined_networks(cli->arena, name, &state);
 		err = send_plan(cli, plan, msg);
 	}
-	return err < 0 ? cli_failed(cli, msg) : 0;
+	if (err < 0)
+		return cli_failed(cli, msg);
+	if (rest.joined.count)	/* that repeats the plan's warnings */
+		return stack_prune(cli, &rest);
+	send_print_plan_warnings(cli, plan);
+	return 0;
 }
 
 static int remove_stacks(struct cli *cli)

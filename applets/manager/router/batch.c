@@ -7,7 +7,9 @@
  * ones. The answer says for each request whether its object has kept its settings:
  * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/foreign.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
@@ -15,6 +17,7 @@
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
+#include "docker/shared_network.h"
 
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
  * largest change that fits into a log entry needs half of this. */
@@ -117,6 +120,55 @@ static int check_groups(struct call *c, struct draft *draft)
 			draft_put(draft, OBJECT_SERVICE, &settled);
 	}
 	return 0;
+}
+
+/* Returns why a service that has joined a network cannot be there after the batch, or NULL. A clash
+ * that the batch has not caused must not block a release. */
+static const char *find_new_clash(struct call *c, const struct state *after,
+				  const struct service *s, const struct network *joined)
+{
+	const char *owner = scope_stack_of(after, OBJECT_NETWORK, joined);
+	const struct shared_network n = { joined->meta.id, joined->spec.name, owner ? owner : "" };
+	const struct service *was = state_service(c->turn->state, s->meta.id);
+	struct arena *a = c->turn->arena;
+
+	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *other = state_entry(e);
+		const struct service *old = state_service(c->turn->state, other->meta.id);
+		const char *clash = s == was && other == old ? NULL :
+			shared_network_clash(a, &n, &s->spec, &other->spec);
+
+		if (clash && !(was && old && shared_network_clash(a, &n, &was->spec, &old->spec)))
+			return clash;
+	}
+	return NULL;
+}
+
+/* `up` checks this, too, but not a rollback, a restore, or the later of two deploys at once.
+ * Returns 0, or -1 after replying with an error. */
+static int check_shared_networks(struct call *c, const struct state *after)
+{
+	const char *clash = NULL;
+	struct foreign foreign;
+
+	for (struct map_entry *e = state_first(after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		struct strings names = { NULL, 0 };
+
+		shared_network_list(c->turn->arena, &s->spec, &names);
+		for (uint32_t i = 0; i < names.count && !clash; i++) {
+			const struct network *n =
+				state_find_name(after, OBJECT_NETWORK, names.items[i]);
+
+			clash = n ? find_new_clash(c, after, s, n) : NULL;
+		}
+	}
+	if (!clash)
+		return 0;
+	foreign_init(&foreign, after, &c->author.stacks);
+	fail(c, 400, "%s", foreign_hide(&foreign, c->turn->arena, clash));
+	foreign_done(&foreign);
+	return -1;
 }
 
 /* Returns the revision in which a deploy token gave the service its present image, or NULL. */
@@ -240,7 +292,8 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
 				       BATCH_BYTES_MAX);
 	}
-	if (outcome == API_PROPOSED && check_groups(c, draft) < 0)
+	if (outcome == API_PROPOSED &&
+	    (check_groups(c, draft) < 0 || check_shared_networks(c, &draft->state) < 0))
 		outcome = API_REPLIED;
 	if (outcome == API_PROPOSED &&
 	    (parts > TXN_CHANGES_MAX || draft->changed.count > TXN_CHANGES_MAX))

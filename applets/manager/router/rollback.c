@@ -14,6 +14,7 @@
  * Implements the rollback part of router.h. */
 #include <string.h>
 #include "applets/manager/api/audit.h"
+#include "applets/manager/api/scope.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/router/rollback_mounts.h"
@@ -23,6 +24,7 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
 #include "docker/dropped.h"
+#include "docker/shared_network.h"
 #include "docker/image_version.h"
 #include "docker/project_labels.h"
 #include "model/condition.h"
@@ -257,6 +259,10 @@ static void warn_of_network_settings(struct rollback *x, const struct network_sp
 	const int is_composed =
 		labels_get(&now.labels, PROJECT_HASH_LABEL) && belongs_to_target(x, &now.labels);
 
+	if (labels_get(&now.labels, PROJECT_NETWORK_LABEL) &&
+	    !slice_equal(slice_of(labels_get(&now.labels, VOLUME_STACK_LABEL)),
+			 slice_of(labels_get(&then->labels, VOLUME_STACK_LABEL))))
+		now.labels = then->labels; /* an owner is no setting */
 	if (is_composed) /* the hash covers a chosen subnet, and any other is no setting */
 		now.ipam.config = then->ipam.config;
 	if (model_equal(&network_spec_table, then, &now))
@@ -269,8 +275,45 @@ static void warn_of_network_settings(struct rollback *x, const struct network_sp
 				   "remove it and its services, and create them as they were");
 }
 
-/* Finds a removed network again by its name, or creates it if it was the stack's. */
-static int restore_network(struct rollback *x, struct network_target *t)
+static int is_in_network(const struct rollback *x, const struct network *n)
+{
+	const struct shared_network shared = { n->meta.id, n->spec.name, "" };
+
+	for (struct map_entry *e = state_first(x->call->turn->state, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (belongs_to_target(x, &s->spec.labels) && shared_network_find(&s->spec, &shared))
+			return 1;
+	}
+	return 0;
+}
+
+/* The name of a network that the revision declared may have passed to another owner. Only an
+ * author who may reach that owner takes the stack there. */
+static int join_present_network(struct rollback *x, struct service_spec *service,
+				const struct network *then, const struct network *now)
+{
+	const struct strings *stacks = &x->call->author.stacks;
+	const char *name = now->spec.name;
+
+	if (belongs_to_target(x, &now->spec.labels) || strcmp(then->meta.id, now->meta.id) == 0 ||
+	    !(belongs_to_target(x, &then->spec.labels) || shared_network_is_joined(service, name)))
+		return 0;
+	shared_network_mark(x->arena, service, name, SHARED_NETWORK_JOINED);
+	if (scope_allows(stacks, scope_stack_of(NULL, OBJECT_NETWORK, now)) ||
+	    is_in_network(x, now))
+		return 0;
+	fail(x->call, 403,
+	     "revision %ju needs the network %s, which now has another owner: roll "
+	     "back on a manager",
+	     x->target->number, name);
+	return -1;
+}
+
+/* Finds a removed network again by its name, or creates it if the stack declared it. */
+static int restore_network(struct rollback *x, struct service_spec *service,
+			   struct network_target *t)
 {
 	const struct network *all = x->target->networks.items;
 	uint32_t i = 0;
@@ -286,11 +329,20 @@ static int restore_network(struct rollback *x, struct network_target *t)
 	if (now)
 		warn_of_network_settings(x, spec, now->spec);
 	if (now || strings_have(&x->networks, spec->name))
-		return 0;
-	if (!belongs_to_target(x, &spec->labels))
+		return now ? join_present_network(x, service, &all[i], now) : 0;
+	if (!belongs_to_target(x, &spec->labels) &&
+	    !(shared_network_is_joined(service, spec->name) &&
+	      labels_get(&spec->labels, PROJECT_NETWORK_LABEL)))
 		return refuse_rollback(x, "network", spec->name, "create it again");
 	struct network_spec again = *spec;
 
+	if (!belongs_to_target(x, &spec->labels)) {
+		again.labels = labels_without(x->arena, &again.labels, PROJECT_HASH_LABEL);
+		again.labels =
+			labels_with(x->arena, &again.labels, VOLUME_STACK_LABEL, x->target->stack);
+		again.labels =
+			labels_with(x->arena, &again.labels, PROJECT_NAME_LABEL, x->target->stack);
+	}
 	/* A subnet of the swarm's pool may have gone to another network. */
 	for (struct map_entry *e = state_first(&x->draft.state, OBJECT_NETWORK); e;
 	     e = map_next(e)) {
@@ -448,7 +500,8 @@ static int restore_service(struct rollback *x, const struct service *kept)
 	if (restore_payloads(x, now, task->container_spec) < 0)
 		return -1;
 	for (uint32_t i = 0; i < task->networks.count; i++)
-		if (restore_network(x, LIST_AT(&task->networks, struct network_target, i)) < 0)
+		if (restore_network(x, &wanted->spec,
+				    LIST_AT(&task->networks, struct network_target, i)) < 0)
 			return -1;
 	if (rollback_mounts_adapt(x->call, x->target->number, now, &wanted->spec) < 0)
 		return -1;

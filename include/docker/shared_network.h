@@ -1,0 +1,37 @@
+/* shared_network.h - a network that several projects declare. Pure.
+ *
+ * A network keeps the labels of the project that has created it, its owner. So only services can
+ * say who else declares it: each service of such a project has a label for that network. The label
+ * follows its service through revisions and backups, and `down` needs no file to read it.
+ *
+ * A project that names the network as external does not declare it: it never removes another's
+ * network, and its names may be those of other projects.
+ */
+#ifndef SB_DOCKER_SHARED_NETWORK_H
+#define SB_DOCKER_SHARED_NETWORK_H
+#include "model/service.h"
+
+/* The values of the label. */
+#define SHARED_NETWORK_JOINED	"shared" /* the project declares a network that it does not own */
+#define SHARED_NETWORK_EXTERNAL "external" /* the owner no longer declares its network */
+
+struct shared_network {
+	const char *id, *name;
+	const char *owner; /* "": no stack */
+};
+
+/* Gives a project's service the label for a network, in a. A stack's service stays as it is. */
+void shared_network_mark(struct arena *a, struct service_spec *spec, const char *name,
+			 const char *value);
+/* Returns 1 if the service has joined the network. */
+int shared_network_is_joined(const struct service_spec *spec, const char *name);
+/* Adds the names of all networks that the service has joined, borrowed, to a list in a. */
+void shared_network_list(struct arena *a, const struct service_spec *spec, struct strings *names);
+/* Returns the service's place in the network, by its id or name; or NULL. */
+const struct network_target *shared_network_find(const struct service_spec *spec,
+						 const struct shared_network *n);
+/* Returns a refusal, in a, if the services are of two projects that declare the network, and have a
+ * name in common there; else NULL. */
+const char *shared_network_clash(struct arena *a, const struct shared_network *n,
+				 const struct service_spec *own, const struct service_spec *other);
+#endif
