@@ -4,6 +4,7 @@
 
 #include "applets/compose/private.h"
 #include "applets/stack/needs.h"
+#include "applets/stack/send.h"
 #include "model/interface.h"
 #include "model/settings.h"
 
@@ -14,12 +15,19 @@ struct lans {
 	struct labels drivers; /* of the project's networks, by name; also of local networks */
 };
 
-static const char *driver_in_list(struct arena *a, const struct json *networks, const char *name)
+static const struct json *find_in_list(const struct json *networks, const char *name)
 {
 	for (const struct json *e = json_first(networks); e; e = json_next(e))
 		if (slice_is(json_string(json_get(e, "Name")), name))
-			return json_text(a, e, "Driver");
+			return e;
 	return NULL;
+}
+
+static const char *driver_in_list(struct arena *a, const struct json *networks, const char *name)
+{
+	const struct json *found = find_in_list(networks, name);
+
+	return found ? json_text(a, found, "Driver") : NULL;
 }
 
 /* The manager's engine knows a new network before its node has reported it. */
@@ -202,11 +210,41 @@ static void fit_member_to_lans(const struct lans *l, struct member *m)
 	*ports = (struct list){ NULL, 0 };
 }
 
+/* Returns 1 if a declared network is not the swarm's yet, and its name may be a local network's. */
+static int may_be_local(const struct project *p, const char *name)
+{
+	return is_common_network(p, name) && !find_in_list(p->state.networks, name);
+}
+
+/* A declared network that a user or Docker's Compose has made on the manager becomes an external
+ * one: the swarm's own would need its name there. The project's former network is taken over. */
+static int join_local_networks(const struct lans *l, struct errmsg *msg)
+{
+	struct project *p = l->project;
+	struct network_spec *all = p->stack.networks.items;
+
+	for (uint32_t i = p->stack.networks.count; i-- > 0;) {
+		const char *name = all[i].name;
+		const struct json *have = find_in_list(l->engines, name);
+		const struct json *maker = json_get(json_get(have, "Labels"), PROJECT_NAME_LABEL);
+		struct plan plan;
+
+		if (!have || !may_be_local(p, name) || slice_is(json_string(maker), p->name) ||
+		    slice_is(json_string(json_get(have, "Scope")), "swarm"))
+			continue;
+		if (plan_join_local(p->cli->arena, &p->stack, &p->state, have, &plan, msg) < 0)
+			return ERR_EXISTS;
+		send_print_plan_warnings(p->cli, &plan);
+		p->stack.externals = strings_with(p->cli->arena, &p->stack.externals, name);
+		memmove(&all[i], &all[i + 1], (--p->stack.networks.count - i) * sizeof(*all));
+	}
+	return 0;
+}
+
 static int needs_nodes_networks(const struct project *p)
 {
-	for (uint32_t i = 0; i < p->stack.networks.count; i++)
-		if (interface_is_direct_driver(
-			    LIST_AT(&p->stack.networks, struct network_spec, i)->driver))
+	OBJECTS_EACH(network_spec, n, &p->stack.networks)
+		if (interface_is_direct_driver(n->driver) || may_be_local(p, n->name))
 			return 1;
 	return p->stack.externals.count > 0;
 }
@@ -219,6 +257,8 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 	    (objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &l.nodes, msg) < 0 ||
 	     cli_get(p->cli, p->cli->arena, "/networks", &l.engines, msg) < 0))
 		return ERR_IO;
+	if (join_local_networks(&l, msg) < 0)
+		return ERR_EXISTS;
 	find_network_drivers(&l);
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		const struct list *targets = &m->spec->task_template.networks;

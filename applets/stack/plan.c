@@ -210,10 +210,10 @@ static const char *find_lacking_setting(struct planner *p, const struct json *ha
 {
 	const struct json *its = json_get(json_get(have, "IPAM"), "Config");
 	const struct ipam_config *subnets = want->ipam.config.items;
+	const char *driver = json_text(p->arena, have, "Driver");
 
-	if (!slice_is(json_string(json_get(have, "Driver")), want->driver))
-		return arena_printf(p->arena, "the driver %s (it has %s)", want->driver,
-				    json_text(p->arena, have, "Driver"));
+	if (strcmp(strcmp(driver, "bridge") == 0 ? "overlay" : driver, want->driver) != 0)
+		return arena_printf(p->arena, "the driver %s (it has %s)", want->driver, driver);
 	if (has_other_parent(have, want))
 		return "the same parent";
 	for (uint32_t i = 0; i < want->ipam.config.count; i++)
@@ -268,6 +268,18 @@ static int check_existing_network(struct planner *p, const struct json *have,
 			 "exists already", lack);
 }
 
+static int check_network_names(struct planner *p, const struct shared_network *n,
+			       const struct service_spec *spec)
+{
+	OBJECTS_EACH(service, s, p->services) {
+		const char *clash = shared_network_clash(p->arena, n, spec, &s->spec);
+
+		if (clash)
+			return errmsg_set(p->msg, ERR_EXISTS, "%s", clash);
+	}
+	return 0;
+}
+
 /* Gives a copy of a service the labels of its shared networks, and checks its names there. */
 static int share_networks(struct planner *p, const struct stack *stack, const struct json *networks,
 			  struct service_spec *spec)
@@ -285,12 +297,8 @@ static int share_networks(struct planner *p, const struct stack *stack, const st
 		if (is_external == is_stacks(p, have))
 			shared_network_mark(p->arena, spec, n.name, is_external ?
 					    SHARED_NETWORK_EXTERNAL : SHARED_NETWORK_JOINED);
-		OBJECTS_EACH(service, s, p->services) {
-			const char *clash = shared_network_clash(p->arena, &n, spec, &s->spec);
-
-			if (clash)
-				return errmsg_set(p->msg, ERR_EXISTS, "%s", clash);
-		}
+		if (check_network_names(p, &n, spec) < 0)
+			return ERR_EXISTS;
 	}
 	return 0;
 }
@@ -435,6 +443,30 @@ static void warn_of_joining(struct planner *p, const struct json *have, struct n
 	if (has_other_settings(have, &want))
 		add_plan_warning(p, arena_printf(p->arena, "network %s keeps its settings, which "
 			"differ from the file's", want.name));
+}
+
+int plan_join_local(struct arena *a, struct stack *stack, const struct plan_state *state,
+		    const struct json *have, struct plan *out, struct errmsg *msg)
+{
+	struct planner p = { a, out, msg, stack->name, &state->services };
+	const struct shared_network n = describe_network(&p, have);
+	int err = 0;
+
+	*out = (struct plan){ .query = NULL };
+	OBJECTS_EACH(network_spec, want, &stack->networks) {
+		if (strcmp(want->name, n.name) != 0)
+			continue;
+		err = check_existing_network(&p, have, want);
+		warn_of_joining(&p, have, *want);
+	}
+	for (uint32_t i = 0; i < stack->services.count && err == 0; i++) {
+		struct service_spec *spec = LIST_AT(&stack->services, struct service_spec, i);
+
+		if (shared_network_find(spec, &n))
+			shared_network_mark(a, spec, n.name, SHARED_NETWORK_JOINED);
+		err = check_network_names(&p, &n, spec);
+	}
+	return err;
 }
 
 static void create_networks(struct planner *p, const struct stack *stack,

@@ -47,6 +47,11 @@ struct plan_state {
  */
 int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		const struct plan_state *state, struct plan *out, struct errmsg *msg);
+/* Lets a project's services join `have`, a local network of the manager's engine, in place of the
+ * declared network. It labels them, and the plan gets only warnings. 0, or ERR_EXISTS with msg as
+ * above. */
+int plan_join_local(struct arena *a, struct stack *stack, const struct plan_state *state,
+		    const struct json *have, struct plan *out, struct errmsg *msg);
 /* For a dry run: returns ERR_INVALID with msg if the manager would refuse a label; else 0. */
 int plan_check_labels(const struct stack *stack, const struct plan_state *state,
 		      struct errmsg *msg);

@@ -101,8 +101,17 @@ check "  and goes" api 2 rm -f box
 check "both projects go" eval 'ours edge down && ours shop down'
 check "  and the network with the last" is '' network
 
-folder_start
 project shop web
+check "a network of the manager's engine" eventually 15 d 1 network create --subnet 10.91.0.0/24 proxy
+check "  is used with a warning" has "$foreign by compose" ours edge up -d
+check "  and shared" eval 'ours shop up -d && reaches edge front shop web'
+check "  also by run" is edge quietly ours shop run --rm -T web wget -qO- http://front
+project preview web
+check "  but not with a preview" fails 'external: true' ours preview up -d
+check "  or another subnet" fails 'does not have the subnet' ours blog up -d
+check "  and outlasts down" eval 'ours edge down && ours shop down && d 1 network rm proxy'
+
+folder_start
 check "backups of a creator and a guest" eval 'restic_image 1 2 && ours edge up -d && ours shop up -d && offsite_enable'
 check "  are made" eventually 120 offsite_is_idle
 check "  both go" eval 'ours edge down && ours shop down'
