@@ -38,7 +38,10 @@ enum cause {
 	CAUSES_OF_LEVEL_5 = (1 << 14) - 1,
 	/* The scheduler's: it waits for the host or the neighbours that it needs (affinity.h). */
 	CAUSE_HOST_NEEDED = 1 << 14,
-	CAUSES_KNOWN = (1 << 15) - 1,
+	/* Another program has removed an ended task's container, and has started a copy of it. The
+	 * node has stopped that copy. */
+	CAUSE_TWIN = 1 << 15,
+	CAUSES_KNOWN = (1 << 16) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */

@@ -4,6 +4,7 @@
  * reports. */
 #include <string.h>
 #include "codec/netmap.h"
+#include "container_steps.h"
 #include "model/settings.h"
 #include "sim.h"
 #include "shares.h"
@@ -97,6 +98,8 @@ void check_stop(struct host *host, const struct container *c)
 {
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
+	if (c->id[0] == TWIN_ID_MARK)
+		return;		/* it only has the task's labels */
 	if (t && c->health == UNHEALTHY && in_place_is_set(&t->spec) && task_is_active(t) &&
 	    !in_place_is_pending(t) && !in_place_is_stopped(t) &&
 	    !t->owners.count && !c->disowned && !host->sim->checks.restored_ns &&

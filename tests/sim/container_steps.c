@@ -1,15 +1,48 @@
 /* Implements container_steps.h. */
 #include "container_steps.h"
 #include <endian.h>
+#include <stdio.h>
 #include <string.h>
+#include "base/mem.h"
 #include "shares.h"
 
 enum { KILLED_EXIT = 137 };
+
+/* Gives the engine a new container with the settings and labels of c. */
+static struct container *create_twin(struct host *host, const struct container *c)
+{
+	struct container *twin = mem_new(sizeof(*twin));
+
+	*twin = *c;
+	twin->serial = ++host->engine.serial;
+	snprintf(twin->id, sizeof(twin->id), "%c%011x%052x", TWIN_ID_MARK, (unsigned)twin->serial,
+		 0U);
+	twin->state = CREATED;
+	twin->started_ns = twin->ended_ns = twin->starts = 0;
+	twin->is_hidden = twin->exit_code = 0;
+	twin->next = host->engine.containers;
+	host->engine.containers = twin;
+	engine_event(host, twin, "create");
+	return twin;
+}
 
 static void act_on_container(struct host *host, struct container *c, const char *what)
 {
 	if (strcmp(what, "crashes") == 0) {
 		engine_ended(host, c, 1);
+	} else if (strcmp(what, "removed") == 0) {
+		engine_event(host, c, "destroy");
+		c->is_hidden = 1; /* its settings stay for "recreated" */
+	} else if (strcmp(what, "recreated") == 0) {
+		create_twin(host, c);
+		engine_free(host, c);
+	} else if (strcmp(what, "copied") == 0) {
+		struct container *twin = create_twin(host, c);
+
+		snprintf(twin->name, sizeof(twin->name), "copy.%s", c->task);
+		twin->network_count = 0;
+		engine_started(host, twin);
+		engine_event(host, twin, "start");
 	} else if (strcmp(what, "stopped") == 0 || strcmp(what, "killed") == 0) {
 		engine_event(host, c, "kill");
 		engine_ended(host, c, strcmp(what, "killed") == 0 ? KILLED_EXIT : 0);
@@ -35,14 +68,23 @@ static void act_on_container(struct host *host, struct container *c, const char 
 	}
 }
 
+static int suits_action(const struct container *c, const char *what)
+{
+	if (strcmp(what, "recreated") == 0)
+		return c->is_hidden;
+	if (strcmp(what, "started") == 0 || strcmp(what, "removed") == 0)
+		return c->state != RUNNING && !c->is_hidden;
+	return c->state == RUNNING || strcmp(what, "copied") == 0;
+}
+
 static void act_on_task(struct scenario *s, const char *task, const char *what)
 {
 	const char *prefix = arena_printf(&s->arena, "%s.", task);
-	enum life state = strcmp(what, "started") == 0 ? EXITED : RUNNING;
 
 	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
-		for (struct container *c = host->engine.containers; c; c = c->next) {
-			if (c->state == state && slice_has_prefix(slice_of(c->name), prefix))
+		for (struct container *c = host->engine.containers, *next; c; c = next) {
+			next = c->next;
+			if (suits_action(c, what) && slice_has_prefix(slice_of(c->name), prefix))
 				act_on_container(host, c, what);
 		}
 	}

@@ -4,7 +4,11 @@
 #define SB_TESTS_SIM_CONTAINER_STEPS_H
 #include "scenario.h"
 
-/* args: the task, and "killed", "stopped", "started", "restarted", "healthy" or "unhealthy". */
+enum { TWIN_ID_MARK = 'f' }; /* begins a twin's id; the others begin with their host's number */
+
+/* args: the task, and "killed", "stopped", "started", "restarted", "healthy" or "unhealthy". As an
+ * updater does: "removed", and then "recreated", which makes a twin with the container's name and
+ * labels. "copied" starts another container with those labels, named copy.TASK. */
 void container_steps_act(struct scenario *s, char *const *args);
 /* args: the task. Its program exits with 1. */
 void container_steps_crash(struct scenario *s, char *const *args);

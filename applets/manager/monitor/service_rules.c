@@ -14,6 +14,7 @@
 #include "model/kept.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
+enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */
 
 enum ailment {
 	AIL_LOOP,
@@ -459,6 +460,39 @@ static void tell_absence(const struct evidence *e)
 		       HEALTH_CHECK_HOST);
 }
 
+/* Returns 1 if the node has stopped a twin of t, and no user has dealt with the service since. */
+static int had_twin_lately(const struct evidence *e, const struct task *t)
+{
+	const struct task_wish *wish = e->service->wish;
+
+	return (t->status.causes & CAUSE_TWIN) && t->spec_version == e->service->spec_version &&
+	       e->look.wall_ns - t->meta.updated_at < TWIN_S * SECOND_NS &&
+	       !(wish && wish->serial > (uint64_t)(t->meta.updated_at / MS_NS));
+}
+
+static void judge_twins(const struct evidence *e)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(e->look.state, e->service->meta.id, &it);
+	struct arena *a = e->look.arena;
+
+	while (t && !had_twin_lately(e, t))
+		t = state_tasks_next(&it);
+	if (!t)
+		return;
+	const struct node *n = state_node(e->look.state, t->node_id);
+	const char *command = find_compose_project(e->service) ? "compose up -d --pull always" :
+								 "service update --image";
+
+	tell_with_step(e, HEALTH_WARNING, "updater",
+		       arena_printf(a, "a program on %s has replaced a container of service %s",
+				    n ? monitor_node_name(n) : "a removed node", e->name),
+		       "the node has stopped that copy, so the service is not updated",
+		       arena_printf(a,
+				    "Turn off updaters such as Watchtower, and use 'swarmbox %s'",
+				    command));
+}
+
 /* Returns 1 if it has named missing replicas. */
 static int judge_replicas(const struct evidence *e)
 {
@@ -581,6 +615,7 @@ void service_rules_judge(const struct volume_rules *out, const struct monitor *m
 	}
 	if (e.absent)
 		tell_absence(&e);
+	judge_twins(&e);
 	if (s->job_status && e.settings.schedule.is_set)
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)) && e.waiting_ns)

@@ -57,9 +57,14 @@ int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
 	const struct task_wish *wish = keeping_wish(sc, slot);
 	const struct task *last = slot->tasks[0];
 
-	return wish && wish->kind != WISH_STOP && !slot->busy && !slot_active(slot) &&
-	       (!slot->node_id || node_fitness(sc->turn, slot->node_id) == NODE_FITS) &&
-	       wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
+	if ((wish && wish->kind == WISH_STOP) || slot->busy || slot_active(slot) ||
+	    (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS))
+		return 0;
+	/* The start of a twin counts like `docker start`. */
+	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
+	    !sc->service->job_status)
+		return 1;
+	return wish && wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
 	       (!last->status.run || last->status.run->fulfilled < wish->serial) &&
 	       is_wish_due(sc, slot, wish, last);
 }

@@ -29,7 +29,8 @@
 const struct task_wish *keeping_wish(const struct service_pass *sc, const struct slot *slot);
 /* Returns 1 if the slot rests, as far as its newest task knows. */
 int keeping_is_at_rest(const struct slot *slot);
-/* Returns 1 if a wish to start needs a new task, because the slot's last task is gone. */
+/* Returns 1 if a wish to start, or a twin (CAUSE_TWIN), needs a new task, because the slot's last
+ * task is gone. */
 int keeping_needs_task(struct service_pass *sc, const struct slot *slot);
 /* Returns task.may_restart_alone for a task of the service. */
 int keeping_may_restart_alone(const struct service_pass *sc, const struct task *t);

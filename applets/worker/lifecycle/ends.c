@@ -26,6 +26,7 @@ void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *w
 
 void ends_without_container(struct lifecycle *life, struct worker_task *t)
 {
+	twins_await(life->tasks, t);
 	t->kept.run.stays_stopped |= t->kept.run.activity == ACTIVITY_STOPPED;
 	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || kept_is_at_rest(t))
 		ends_as_asked(life, t);

@@ -322,6 +322,10 @@ static void saw_container(struct lifecycle *life, struct worker_task *t, const s
 		attached_inspected(life->bridges, t, c);
 		return;
 	}
+	if (twins_is_other(t, slice_of(t->container))) {
+		twins_inspected(life->tasks, t, c);
+		return;
+	}
 	restarts_saw_start(life, t, c);
 	/* After a reboot, old versions of Podman call each container created. */
 	switch (c->state == CONTAINER_CREATED && t->kept.run.started_at ? CONTAINER_EXITED :
@@ -564,7 +568,10 @@ static void dead_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (is_attachment(t))
 		t->container[0] = '\0';		/* it is the user's */
-	payloads_remove_files(life->payloads, t);
+	if (twins_settle(life->tasks, t))
+		return;
+	if (!t->twins.awaited_ms || t->removed)
+		payloads_remove_files(life->payloads, t);
 	if (t->container[0] && (task_desired(t) >= TASK_REMOVE || !t->ran ||
 				group_members_block_removal(life->tasks, t))) {
 		task_to(life->tasks, t, PHASE_REMOVE);
@@ -588,7 +595,7 @@ static void remove_reply(struct lifecycle *life, struct worker_task *t,
 		lifecycle_retry(life, t, PHASE_REMOVE);	/* 409: the engine is already removing it */
 		return;
 	}
-	t->container[0] = '\0';
+	t->container[0] = t->twins.other[0] = '\0';
 	t->tries = 0;
 	if (t->spec && !t->removed && !task_has_failed(t))
 		container_vanished(life, t);	/* restored managers have assigned it meanwhile */

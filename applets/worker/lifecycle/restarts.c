@@ -4,6 +4,7 @@
  * Docker's rule that the node may restart alone ends only when the managers have answered the
  * report of its container's end. */
 #include "applets/worker/lifecycle/lifecycle.h"
+#include <string.h>
 #include "base/timefmt.h"
 #include "model/doing.h"
 #include "model/settings.h"
@@ -61,6 +62,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 
 	if (c->started_at == k->run.started_at || c->state == CONTAINER_CREATED)
 		return;
+	memcpy(t->twins.own, t->container, sizeof(t->twins.own));
 	if (k->run.started_at)
 		group_members_owner_restarted(life->tasks, t);
 	k->hook = (struct hook_progress){ 0 };

@@ -152,7 +152,8 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 		/* The manager has orphaned it, as it does with the tasks of a dead node. */
 		t->state = t->spec->status.state;
 	}
-	t->end_known = task_is_dead(t->spec);
+	t->end_known =
+		task_is_dead(t->spec) && !(t->err_causes & ~spec->status.causes & CAUSE_TWIN);
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD; /* it was considered a container without a task */
 	/* Restored managers want the task again. Its end must not pass for a `docker stop`. */

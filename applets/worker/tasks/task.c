@@ -279,7 +279,7 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 
 	t->state = status->state;
 	t->timestamp = status->timestamp;
-	t->err_causes = causes_of_status(status) & CAUSE_OWNER_ENDED;
+	t->err_causes = causes_of_status(status) & (CAUSE_OWNER_ENDED | CAUSE_TWIN);
 	if (messages[status->state])
 		t->message = messages[status->state];
 	if (status->refusal) {	/* until the first look: else the task would pass for ready */
@@ -297,6 +297,8 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 		errmsg_set(&t->kept.health_output, 0, "%s",
 			   status->run->health_output ? status->run->health_output : "");
 	}
+	if (status->run && status->run->started_at)
+		twins_recall(t, c && c->container_id ? c->container_id : "");
 	if (!c)
 		return;
 	t->is_unverified = c->pid && t->phase == PHASE_HELD;

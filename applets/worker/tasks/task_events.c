@@ -29,6 +29,7 @@ void task_retry(struct worker_tasks *tasks)
 			task_run(tasks, t);
 		if (t->kept.is_report_owed)
 			kept_report(tasks, t);
+		twins_review(tasks, t);
 		if (t->signalled_ms > tasks->step->now_ms)
 			worker_retry_at(tasks->step, t->signalled_ms);
 		else
@@ -123,11 +124,37 @@ static int is_before_start(const struct step_context *step, const struct docker_
 	return event->time_ns && event->time_ns < step->started_ns && !is_clock_set_back;
 }
 
+static void inspect_again(struct worker_tasks *tasks, struct worker_task *t)
+{
+	if (t->call)
+		t->again = t->phase == PHASE_INSPECT;
+	else if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING ||
+		 t->phase == PHASE_CONNECT || t->phase == PHASE_KEPT)
+		task_to(tasks, t, PHASE_INSPECT);
+}
+
+/* The task's own container may be gone without an event, as on Podman. */
+static void note_twin(struct worker_tasks *tasks, struct worker_task *t, struct slice container)
+{
+	if (!slice_is(container, t->container))
+		twins_note(t, container);
+	if (t->phase == PHASE_DEAD && !t->call)
+		task_to(tasks, t, t->container[0] ? PHASE_INSPECT : PHASE_DEAD);
+	else
+		inspect_again(tasks, t);
+}
+
 void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 {
 	struct worker_task *t = task_get(tasks, event->task);
+	const int is_create = slice_is(event->action, "create");
 
-	if (slice_is(event->action, "create")) {
+	if (t && twins_is_other(t, event->container) &&
+	    (is_create || slice_is(event->action, "start"))) {
+		note_twin(tasks, t, event->container);
+		return;
+	}
+	if (is_create) {
 		if (!strstr(arena_str(tasks->step->arena, event->task), HOOK_ID_ENDING))
 			created_late(tasks, event);
 		return;
@@ -158,13 +185,7 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 		task_run(tasks, t);
 		return;
 	}
-	if (t->call) {
-		t->again = t->phase == PHASE_INSPECT;
-		return;
-	}
-	if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING || t->phase == PHASE_CONNECT ||
-	    t->phase == PHASE_KEPT)
-		task_to(tasks, t, PHASE_INSPECT);
+	inspect_again(tasks, t);
 }
 
 static void adopt_container(struct worker_tasks *tasks, const struct container *c)
@@ -172,15 +193,13 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	struct slice id = slice_of(c->task_id ? c->task_id : c->id);
 	struct worker_task *t = task_get(tasks, id);
 
-	/* Two containers with the label of one task. Their names prevent that, so a user has
-	 * renamed this one. */
-	if (t && t->listed)
-		t = NULL;
-	else if (!t)
-		t = task_add(tasks, id);
+	if (t && (t->listed || twins_is_other(t, slice_of(c->id)))) {
+		twins_note(t, slice_of(c->id));
+		return;
+	}
+	t = task_add(tasks, id);
 	if (!t || strlen(c->id) > WORKER_ID_MAX) {
-		effects_log(tasks->step->fx, LOG_WARNING,
-			    "ignoring container %.12s: %.*s has another one", c->id,
+		effects_log(tasks->step->fx, LOG_WARNING, "ignoring container %.12s of %.*s", c->id,
 			    SLICE_ARGS(id));
 		return;
 	}

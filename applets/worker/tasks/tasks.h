@@ -10,6 +10,7 @@
 #define SB_APPLETS_WORKER_TASKS_H
 #include "applets/worker/session/session.h"
 #include "applets/worker/tasks/kept.h"
+#include "applets/worker/tasks/twins.h"
 #include "docker/image.h"
 #include "docker/own_tags.h"
 
@@ -108,6 +109,7 @@ struct worker_task {
 	int is_new; /* this process has created or started it */
 	int is_unverified; /* only the managers say that it runs: inspect before reporting */
 	struct kept kept;
+	struct twins twins;
 	struct task_writes writes;
 	int listed; /* the engine's last list had its container */
 	int again; /* an event arrived during the inspection: inspect again */
