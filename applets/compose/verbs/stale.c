@@ -1,6 +1,6 @@
 /* Names the copies that differ from the checkout's files. Implements a part of verbs.h.
  *
- * The containers have started by now, so an error here only means that nothing is named. */
+ * The containers have started by now, so an error here fails no command. */
 #include <string.h>
 
 #include "applets/compose/record/record.h"
@@ -191,6 +191,24 @@ static void warn_of_service_copy(const struct comparison *x, const struct servic
 			   m->details->key, path, m->details->key);
 }
 
+/* Without the files, any secret that `up` has made may be outdated. */
+static void note_unchecked_secret(const struct project *p, const struct service *s)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+	const struct payload_reference *r = c->secrets.items;
+	const char *prefix = arena_printf(p->cli->arena, "%s_", p->name);
+	uint32_t i = 0;
+
+	while (i < c->secrets.count &&
+	       (sent_path_of(c, &r[i]) || !slice_has_prefix(slice_of(r[i].name), prefix)))
+		i++;
+	if (i < c->secrets.count)
+		cli_printf(p->cli, CLI_ERR,
+			   "%s keeps its secrets: if a file has changed, run 'swarmbox compose up "
+			   "-d %s' in the project's folder\n",
+			   project_key_of(p, s), project_key_of(p, s));
+}
+
 void stale_warn(const struct project *p, const struct list *services)
 {
 	const struct service *const *all = services->items;
@@ -206,11 +224,15 @@ void stale_warn(const struct project *p, const struct list *services)
 		files += c->secrets.count + c->configs.count;
 		has_own_folder |= uses_own_folder(c);
 	}
-	if (!(files || has_own_folder) || !p->has_files ||
-	    strings_have(&p->edge->globals.files, "-") ||
-	    load_checkout(p->cli, &x, has_own_folder) < 0 ||
-	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &ignored) < 0)
+	if (!files && !has_own_folder)
 		return;
+	if (!p->has_files || strings_have(&p->edge->globals.files, "-") ||
+	    load_checkout(p->cli, &x, has_own_folder) < 0 ||
+	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &ignored) < 0) {
+		for (uint32_t i = 0; i < services->count; i++)
+			note_unchecked_secret(p, all[i]);
+		return;
+	}
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < services->count; i++)
 			add_file_digests(&x, all[i], kind);

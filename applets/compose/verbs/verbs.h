@@ -67,6 +67,6 @@ int overview_version(struct cli *cli);
 int overview_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array);
 
 /* Warns of each of these services (const struct service *) whose copy of a file differs from the
- * checkout's. */
+ * checkout's. Without the checkout's files, names the services with secrets. */
 void stale_warn(const struct project *p, const struct list *services);
 #endif
