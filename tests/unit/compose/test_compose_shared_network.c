@@ -1,4 +1,5 @@
 /* Shared networks where the simulator has none: in a manager's engine, and in a backup. */
+#include <assert.h>
 #include <string.h>
 
 #include "applets/offsite/revival.h"
