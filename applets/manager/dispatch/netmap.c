@@ -315,6 +315,7 @@ static void add_service_task(struct derivation *d, const struct service *service
 		task_names_fill(d->arena, t, home, &task);
 		if (is_sole)
 			task_names_make_sole(&n->aliases, &task);
+		task_names_add_replica(d->arena, service, t, &n->aliases, &task);
 		add_aliases(d, to, &n->aliases);
 		to->tasks = arena_grow(d->arena, to->tasks, to->task_count, sizeof(*to->tasks));
 		to->tasks[to->task_count++] = task;

@@ -3,11 +3,14 @@
 #include <string.h>
 #include "docker/container.h"
 #include "docker/hostname.h"
+#include "docker/project_labels.h"
 #include "docker/template.h"
 #include "model/doing.h"
 #include "model/node.h"
 #include "model/settings.h"
 #include "model/task.h"
+
+enum { NAMES_OF_TASK = 3 }; /* the task's, the host name, and Compose's */
 
 /* Returns the hostname of the task's container, or NULL. The engines' default is the beginning of
  * the container's id, which the task's node reports. */
@@ -79,13 +82,23 @@ void task_names_make_sole(const struct strings *aliases, struct netmap_task *to)
 		to->name_count--;
 }
 
+void task_names_add_replica(struct arena *a, const struct service *s, const struct task *t,
+			    const struct strings *aliases, struct netmap_task *to)
+{
+	const char *name = t->slot > 1 ? project_labels_name(a, s, t) : NULL;
+
+	if (name && !strings_have(aliases, name) &&
+	    strcmp(to->names[to->name_count - 1], name) != 0)
+		to->names[to->name_count++] = name;
+}
+
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to)
 {
 	const struct container_spec *spec = t->spec.container_spec;
 	const char *hostname = task_hostname(a, t, home);
 
-	to->names = (const char **)arena_array(a, 2, sizeof(*to->names));
+	to->names = (const char **)arena_array(a, NAMES_OF_TASK, sizeof(*to->names));
 	to->names[to->name_count++] = task_name(a, t);
 	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
 		to->names[to->name_count++] = hostname;

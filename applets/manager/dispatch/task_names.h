@@ -4,6 +4,7 @@
 #include "codec/netmap.h"
 
 struct node;
+struct service;
 struct strings;
 struct task;
 
@@ -14,6 +15,10 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * `home`. to->address must be set. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
+/* Gives a filled task of a project Compose's name for its container, such as "shop-web-2". That of
+ * the first replica is among the service's aliases. */
+void task_names_add_replica(struct arena *a, const struct service *s, const struct task *t,
+			    const struct strings *aliases, struct netmap_task *to);
 /* Marks a filled task as its service's only replica. A host name that is also an alias then gives
  * only the virtual IP, which outlives the task. */
 void task_names_make_sole(const struct strings *aliases, struct netmap_task *to);
