@@ -64,20 +64,17 @@ static int check_service_keys(struct containers *c, const struct strings *keys)
 	return project_stored(p, &unmet, &services, &c->msg);
 }
 
-int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
-		    struct containers *c)
+int containers_read(const struct strings *keys, unsigned kinds, struct containers *c)
 {
 	struct project *p = &c->project;
 	struct list tasks;
 
-	*c = (struct containers){ .count = 0 };
-	if (project_load(cli, PROJECT_OUTLINE, keys, p, &c->msg) < 0)
-		return ERR_INVALID;
 	project_announce_tasks(p, TASKS_ALL);
 	if (project_read_swarm(p, &c->msg) < 0 ||
-	    project_tasks(p, cli->arena, TASKS_ALL, &tasks, &c->msg) < 0)
+	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &c->msg) < 0)
 		return ERR_INVALID;
-	c->items = arena_array(cli->arena, tasks.count + 1, sizeof(*c->items));
+	c->count = 0;
+	c->items = arena_array(p->cli->arena, tasks.count + 1, sizeof(*c->items));
 	for (uint32_t i = 0; i < p->service_count; i++)
 		if (is_service_meant(p, &p->services[i], keys, kinds))
 			add_services_containers(c, &p->services[i], &tasks, kinds, 0);
@@ -88,6 +85,16 @@ int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 			add_services_containers(c, s, &tasks, kinds, 1);
 	}
 	qsort(c->items, c->count, sizeof(*c->items), compare_chosen);
+	return 0;
+}
+
+int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
+		    struct containers *c)
+{
+	*c = (struct containers){ .count = 0 };
+	if (project_load(cli, PROJECT_OUTLINE, keys, &c->project, &c->msg) < 0 ||
+	    containers_read(keys, kinds, c) < 0)
+		return ERR_INVALID;
 	return check_service_keys(c, keys);
 }
 

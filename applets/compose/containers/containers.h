@@ -42,7 +42,9 @@ struct containers {
  * replica's. A successor is never among them. kinds: of enum containers_kind. */
 int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
 		    struct containers *c);
-/* The same for one service; no container is an error. */
+/* Gives them again for the project in c, as they are now. A key without a service is no error. */
+int containers_read(const struct strings *keys, unsigned kinds, struct containers *c);
+/* As containers_find, for one service. No container is an error. */
 int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
 
 /* ---- the commands: each returns its exit status ---- */

@@ -10,6 +10,13 @@ struct cpu_sample {
 	uint64_t own_ns, host_ns;
 };
 
+/* The containers at one time. */
+struct round {
+	struct arena arena;
+	struct containers containers;
+	struct cpu_sample *samples; /* one for each container */
+};
+
 static uint64_t read_counter(const struct json *object, const char *key)
 {
 	uint64_t n = 0;
@@ -69,8 +76,16 @@ static void add_usage_row(struct rows *rows, struct arena *a, const struct chose
 	*last = now;
 }
 
+static struct cpu_sample find_last_sample(const struct round *before, const struct chosen *x)
+{
+	for (uint32_t i = 0; i < before->containers.count; i++)
+		if (strcmp(before->containers.items[i].path, x->path) == 0)
+			return before->samples[i];
+	return (struct cpu_sample){ 0, 0 };
+}
+
 /* Returns the exit status. */
-static int sample_containers(struct containers *c, struct cpu_sample *last, enum rows_form form,
+static int sample_containers(struct round *now, const struct round *before, enum rows_form form,
 			     int prints)
 {
 	static const struct column columns[] = {
@@ -79,53 +94,70 @@ static int sample_containers(struct containers *c, struct cpu_sample *last, enum
 		{ "MEM %", "MemPerc" },	    { "NET I/O", "NetIO" },
 		{ "BLOCK I/O", "BlockIO" }, { "PIDS", "PIDs" },
 	};
-	struct cli round = *c->project.cli;
-	const struct containers_options *o = round.options;
+	struct containers *c = &now->containers;
+	struct cli *cli = c->project.cli;
+	const struct containers_options *o = cli->options;
+	struct arena *a = &now->arena;
 	struct rows rows;
-	struct arena a;
 	int status = 0;
 
-	arena_init(&a);
-	round.arena = &a;
-	rows_init(&rows, &a, columns, sizeof(columns) / sizeof(*columns));
+	rows_init(&rows, a, columns, sizeof(columns) / sizeof(*columns));
+	now->samples = arena_array(a, c->count + 1, sizeof(*now->samples));
 	for (uint32_t i = 0; i < c->count; i++) {
 		const char *path =
-			arena_printf(&a, "%s/stats?stream=0&one-shot=1", c->items[i].path);
+			arena_printf(a, "%s/stats?stream=0&one-shot=1", c->items[i].path);
 		const struct json *stats;
-		const int err = cli_get(&round, &a, path, &stats, &c->msg);
+		const int err = cli_get(cli, a, path, &stats, &c->msg);
 
+		now->samples[i] = find_last_sample(before, &c->items[i]);
 		if (err == 0)
-			add_usage_row(&rows, &a, &c->items[i], stats, &last[i]);
+			add_usage_row(&rows, a, &c->items[i], stats, &now->samples[i]);
 		else if (err != ERR_NOT_FOUND && prints)
-			status = cli_fail(&round, "%s: %s", c->items[i].name, c->msg.text);
+			status = cli_fail(cli, "%s: %s", c->items[i].name, c->msg.text);
 	}
-	if (prints && status == 0 && round.out_is_tty && o->no_stream <= 0)
-		cli_printf(&round, CLI_OUT | CLI_RAW, "\033[H\033[J");
-	if (prints)
-		status |= overview_print(&round, &rows, form, 0);
-	arena_done(&a);
-	return status;
+	if (prints && status == 0 && cli->out_is_tty && o->no_stream <= 0)
+		cli_printf(cli, CLI_OUT | CLI_RAW, "\033[H\033[J");
+	return prints ? status | overview_print(cli, &rows, form, 0) : status;
 }
 
 int usage_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
+	const unsigned kinds = WITH_ONE_OFFS | WITH_ORPHANS | (o->all > 0 ? WITH_RESTING : 0);
 	const struct strings keys = project_arguments(cli);
-	struct containers c = { .count = 0 };
+	struct round rounds[2] = { { .samples = NULL } };
+	struct containers first = { .count = 0 };
 	enum rows_form form;
+	int status = 0;
 
-	if (rows_form(&o->rows, &form, &c.msg) < 0)
-		return cli_usage(cli, "%s", c.msg.text);
-	if (containers_find(cli, &keys,
-			    WITH_ONE_OFFS | WITH_ORPHANS | (o->all > 0 ? WITH_RESTING : 0), &c) < 0)
-		return cli_failed(cli, &c.msg);
-	struct cpu_sample *last = arena_array(cli->arena, c.count + 1, sizeof(*last));
+	if (rows_form(&o->rows, &form, &first.msg) < 0)
+		return cli_usage(cli, "%s", first.msg.text);
+	if (containers_find(cli, &keys, kinds, &first) < 0)
+		return cli_failed(cli, &first.msg);
+	struct cli brief = *cli; /* with the arena of a round */
 
-	for (int prints = 0; !prints || !cli->wait(cli, SAMPLE_MS); prints = 1) {
-		const int status = sample_containers(&c, last, form, prints);
+	arena_init(&rounds[0].arena);
+	arena_init(&rounds[1].arena);
+	for (uint64_t n = 0; n < 2 || o->no_stream <= 0; n++) {
+		struct round *now = &rounds[n % 2];
 
-		if (prints && o->no_stream > 0)
-			return status;
+		if (n && cli->wait(cli, SAMPLE_MS)) {
+			status = PROJECT_INTERRUPTED;
+			break;
+		}
+		arena_done(&now->arena);
+		arena_init(&now->arena);
+		brief.arena = &now->arena;
+		now->containers = first;
+		now->containers.project.cli = &brief;
+		if (n > 1 && containers_read(&keys, kinds, &now->containers) < 0) {
+			now->containers.count = 0;
+			status = cli_failed(cli, &now->containers.msg);
+		} else {
+			status = sample_containers(now, &rounds[!(n % 2)], form, n > 0);
+		}
 	}
-	return PROJECT_INTERRUPTED;
+	arena_done(&rounds[0].arena);
+	arena_done(&rounds[1].arena);
+	return status;
 }

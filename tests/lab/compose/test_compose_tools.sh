@@ -39,9 +39,14 @@ check "stats" has '^p-web-1 [0-9.]+% [1-9].* / .* [12]$' c stats --no-stream --f
 
 "${outside[@]}" logs -f >followed 2>&1 &
 follower=$!
+"${outside[@]}" stats --format '{{.Name}}' >sampled 2>&1 &
+sampler=$!
 check "logs -f" eventually 10 has hello cat followed
+check "  beside stats" eventually 5 has '^p-web-1$' cat sampled
 check "  a later service" c up -d reader ticker
 check "  joins it" eventually 10 has '^reader-1 +\| ready' cat followed
+check "  and stats" eventually 5 has '^p-reader-1$' cat sampled
+kill "$sampler"
 check "a file in an anonymous volume" c exec -T web touch /anonymous/kept
 echo V=2 >.env
 check "a change has another hash" not is "$hash" c config --hash web
