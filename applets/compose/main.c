@@ -25,7 +25,7 @@
 #include "io/spawn.h"
 
 static pid_t child, guard;
-static int child_output = -1, guard_input = -1;
+static int child_output = -1, guard_input = -1, is_plugin;
 
 static int fail_with_errno(const char *path, struct errmsg *msg)
 {
@@ -150,10 +150,21 @@ static int finish_helper_program(struct cli *cli)
 	return status == 0;
 }
 
+static void exit_as_interrupted(int number)
+{
+	_exit(128 + number);
+}
+
+/* Lets Ctrl-C end the process. docker gives status 255 if a signal kills its plug-in. */
+static void end_at_interrupt(void)
+{
+	signal(SIGINT, is_plugin ? exit_as_interrupted : SIG_DFL);
+}
+
 static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 {
 	ahead_forget(cli->ahead);
-	signal(SIGINT, SIG_DFL);
+	end_at_interrupt();
 	poll(NULL, 0, (int)ms);
 	return 0;
 }
@@ -220,7 +231,7 @@ static void on_passed_signal(int number)
 	(void)!write(guard_input, &(unsigned char){ (unsigned char)number }, 1);
 	interrupts += number == SIGINT;
 	if (interrupts == 2)
-		signal(SIGINT, SIG_DFL);
+		end_at_interrupt();
 	errno = before;
 }
 
@@ -391,6 +402,9 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 	struct arena a;
 	int status = CLI_USAGE;
 
+	is_plugin = getenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND") != NULL;
+	if (is_plugin)
+		end_at_interrupt();
 	arena_init(&a);
 	if (argc == 2 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0))
 		argv[1] = arena_str(&a, SLICE("version"));

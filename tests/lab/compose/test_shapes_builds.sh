@@ -99,9 +99,21 @@ ln -s "$COMPOSE" ../theirs/cli-plugins/docker-compose && ln -s "$SWARMBOX" ../ou
 echo 'services: {web: {image: i, env_file: none}, worker: {image: i, profiles: [jobs]}, db: {image: i}}' >other.yaml
 offers() { DOCKER_CONFIG=$LAB_TMP/$1 output x 1 docker __complete compose -f other.yaml "${@:2}" | cut -f1 | sort | xargs; }
 touch none
+ln -s "$BUILDX" ../ours/cli-plugins
+project 'network: none' 'FROM lab/box' 'RUN echo asleep && sleep 999'
+# As a terminal does, it signals the command's process group.
+interrupted() {
+	DOCKER_CONFIG=$LAB_TMP/$1 x 1 python3 -c 'import os, signal, subprocess, sys
+signal.signal(signal.SIGINT, signal.SIG_DFL)
+build = subprocess.Popen(["docker", "compose", "build"], stdout=subprocess.PIPE, start_new_session=True)
+next(line for line in build.stdout if line.endswith(b" asleep\n"))
+os.killpg(build.pid, signal.SIGINT)
+sys.exit(build.wait())'
+}
 for by in theirs ours; do
 	check "$by: Tab offers services" is ':4 web worker' offers "$by" exec w
 	check "  commands" is ':4 restart' offers "$by" rest
 	check "  and profiles" is ':4 jobs' offers "$by" --profile ''
+	check "  Ctrl-C ends a build with status 130" exits 130 interrupted "$by"
 done
 lab_end
