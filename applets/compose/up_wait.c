@@ -26,8 +26,11 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 	const struct task *old = project_find_task(&u->before, t->meta.id);
 	const int had_slot = project_slot(&u->before, t).current != NULL;
 
-	if (t->status.state < TASK_ASSIGNED && u->o.no_start <= 0) {
+	if (t->status.state < TASK_ASSIGNED && (u->o.no_start <= 0 || t->status.err)) {
 		project_tell_task(p, m->stored, t, "Waiting");
+		if (u->o.no_start > 0)
+			cli_printf(p->cli, CLI_ERR, "warning: %s has no container yet: %s\n",
+				   m->details->key, t->status.err);
 		return;
 	}
 	if (!old && had_slot)
