@@ -14,29 +14,7 @@
  *	containers/	the commands that work on containers
  *	down.c, ps.c, logs.c, config.c, config/, verbs/	the other commands
  *
- * `stop`, `start` and `restart` leave jobs alone. `ps` shows the containers of a node that is down
- * as `dead`. There is no `commit`, because its image would be on only one node.
- *
- * COMPOSE_REMOVE_ORPHANS, COMPOSE_IGNORE_ORPHANS and DOCKER_DEFAULT_PLATFORM apply as in Compose.
- * Containers on every node get the `proxies` of the user's ~/.docker/config.json as variables.
- *
- * In these cases, `up` differs from Compose and says so:
- *
- * - A volume keeps its labels, even with `up --yes`, and `up` warns if the file has others. Compose
- *   would delete the volume and create it again.
- * - `up` refuses a file without services, because a volume is created on the node where its first
- *   task runs.
- *
- * - With `network_mode: bridge`, `links` gives no names and causes a warning, because each host has
- *   its own bridge. Use a network.
- * - `container:NAME` in `ipc` must name a service's container. The managers do not know other
- *   containers.
- *
- * - `service_healthy` without a health check, and `start_interval` without `start_period`, cause a
- *   warning instead of an error. Earlier versions have accepted the first, and the image may have a
- *   start period.
- *
- * Without a health check, `service_healthy` holds from one second after the dependency's start.
+ * docs/reference/projects.md says where the commands differ from Compose's, and why.
  */
 #ifndef SB_COMPOSE_COMPOSE_H
 #define SB_COMPOSE_COMPOSE_H
