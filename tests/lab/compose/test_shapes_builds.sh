@@ -40,6 +40,7 @@ for by in "${builders[@]}"; do
 	check "$by: build has its steps on standard output" has 'RUN echo' output "$by" build
 	check "  applies the keys" is '321 654 b 1 1' result
 	check "  with labels and tags" is m d 1 image inspect -f '{{.Config.Labels.l}}' more
+	sed -i 's/network: host/network: none/' compose.yaml # for a quiet build, Docker's Compose needs an entitlement
 	check "  is quiet on request" is '' output "$by" build -q
 	check "  up --build has the steps there, too" has 'RUN echo' output "$by" up -d --build
 	[ "$by" = theirs ] || check "  run has only its command's output" is hi output "$by" run --build --rm -T web echo hi
