@@ -465,7 +465,7 @@ static int prepare_project(struct up *u)
 		return ERR_INVALID;
 	for (uint32_t i = 0; i < u->folders.count; i++) {
 		err = p->edge->make_folder(u->folders.items[i], &u->msg);
-		if (err < 0)
+		if (err < 0 && !(err == ERR_DENIED && sources_is_engines(p, u->folders.items[i])))
 			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
 	}
 	u->has_busy_port = u->o.no_start <= 0 && rewire_has_busy_port(p, &u->host);

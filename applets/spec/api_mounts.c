@@ -18,7 +18,7 @@ int api_mounts_is_socket(const struct mount *m)
 	       slice_is(name, "balena-engine.sock") || slice_is(name, "swarmbox-engine.sock");
 }
 
-static int is_redirected_bind(const struct container_spec *spec, const struct mount *m)
+int api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m)
 {
 	return api_mounts_is_socket(m) && (slice_is(slice_of(m->source), DOCKERS_SOCKET) ||
 					   settings_of_container(spec).only_reads_api);
@@ -27,7 +27,7 @@ static int is_redirected_bind(const struct container_spec *spec, const struct mo
 int api_mounts_exist(const struct container_spec *spec)
 {
 	for (uint32_t i = 0; spec && i < spec->mounts.count; i++) {
-		if (is_redirected_bind(spec, LIST_AT(&spec->mounts, struct mount, i)))
+		if (api_mounts_is_redirected(spec, LIST_AT(&spec->mounts, struct mount, i)))
 			return 1;
 	}
 	return 0;
@@ -39,7 +39,7 @@ void api_mounts_redirect(struct container_spec *spec, const char *full_path,
 	for (uint32_t i = 0; i < spec->mounts.count; i++) {
 		struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
 
-		if (!is_redirected_bind(spec, m))
+		if (!api_mounts_is_redirected(spec, m))
 			continue;
 		if (settings_of_container(spec).only_reads_api)
 			m->source = reading_path;

@@ -5,6 +5,8 @@
 
 /* Returns 1 for a bind of the socket of swarmbox or of an engine. */
 int api_mounts_is_socket(const struct mount *m);
+/* Returns 1 if the bind gets one of swarmbox's sockets, whatever its source has. */
+int api_mounts_is_redirected(const struct container_spec *spec, const struct mount *m);
 /* Returns 1 if the container gets one of swarmbox's sockets. spec may be NULL. */
 int api_mounts_exist(const struct container_spec *spec);
 /* Gives these binds their sources on the node, and borrows the paths. With SOCKET_LABEL, each bind

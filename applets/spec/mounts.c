@@ -193,6 +193,13 @@ static int write_options(struct arena *a, const struct table *table, const void 
 	return err;
 }
 
+void mounts_set_bind_options(struct arena *a, struct mount *m, const struct bind_options *o)
+{
+	m->bind_options = model_copy(a, &bind_options_table, o);
+	/* A checked propagation is short. */
+	(void)write_options(a, &bind_options_table, o, &m->bind_options_text, NULL);
+}
+
 static int set_mount_options(struct arena *a, const struct mount_draft *d, struct mount *m,
 			     struct errmsg *msg)
 {
@@ -206,8 +213,8 @@ static int set_mount_options(struct arena *a, const struct mount_draft *d, struc
 					 d->driver || d->driver_options.count ? &driver : NULL };
 
 	if (d->type == MOUNT_BIND) {
-		m->bind_options = model_copy(a, &bind_options_table, &bind);
-		return write_options(a, &bind_options_table, &bind, &m->bind_options_text, msg);
+		mounts_set_bind_options(a, m, &bind);
+		return 0;
 	}
 	if (d->type == MOUNT_TMPFS) {
 		m->tmpfs_options = model_copy(a, &tmpfs_options_table, &tmpfs);

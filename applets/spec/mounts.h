@@ -42,4 +42,6 @@ int mounts_parse_flag(struct arena *a, const char *text, struct mount *out, stru
 /* 0, ERR_INVALID (the target is missing, or parts do not go together) or ERR_LIMIT, with msg. */
 int mounts_finish(struct arena *a, const struct mount_draft *draft, struct mount *out,
 		  struct errmsg *msg);
+/* Gives a bind a copy of these options. */
+void mounts_set_bind_options(struct arena *a, struct mount *m, const struct bind_options *o);
 #endif

@@ -124,6 +124,7 @@ void job_run(struct job_run *run)
 	seal_init();
 	entropy_fill(&seed, sizeof(seed));
 	lookup_seed(seed);
+	guests_begin(&run->job);
 	folders_begin(&run->volumes);
 	room_init(&run->job);
 	peer_begin(&run->peer);

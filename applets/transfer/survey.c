@@ -3,8 +3,10 @@
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
  * not empty. */
 #include "applets/transfer/survey.h"
+#include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/transfer/blocks/blocks.h"
 #include "applets/transfer/blocks/shelf.h"
@@ -17,6 +19,7 @@
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
+#include "applets/transfer/volumes/probe.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -28,6 +31,7 @@
 #include "model/volume.h"
 
 enum { NICEST = 19 };
+enum { GUEST_LOOK_MS = 100 }; /* a dead mount answers at once, and all starts wait for the list */
 
 static struct list measure_stored(struct job_volumes *volumes, const struct job_volume *listed,
 				  const struct session_holding *items, uint32_t count)
@@ -69,7 +73,8 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	h->line = mark.line;
 	if (!v->root)
 		return;
-	h->is_empty |= measure_is_empty(v->root) && !marks_is_replacing(volumes, v->root);
+	h->is_empty |= !v->is_covered && measure_is_empty(v->root) &&
+		       !marks_is_replacing(volumes, v->root);
 	release_store_report(job, h);
 	if (projects_is_releases(h->name))
 		h->edited = release_versions_edited(job, v->root);
@@ -168,8 +173,29 @@ static uint64_t identify_volume_store(struct job *job)
 	return disks_identify_folder(job, arena_printf(&job->arena, "%s/volumes", root));
 }
 
-/* Returns the lines of problems_write for the mounts that the node's container lacks. */
-static const char *list_missing_mounts(struct job *job, const struct strings *folders)
+static int is_mount_dead(const void *path)
+{
+	return statfs(path, &(struct statfs){ 0 }) < 0 && errno == ENOTCONN;
+}
+
+static void add_guest_problems(struct job *job, struct problems *found)
+{
+	const struct list all = guests_list(job);
+
+	for (uint32_t i = 0; i < all.count && !job->order.measures; i++) {
+		const char *path = LIST_AT(&all, struct guest, i)->path;
+
+		problems_set(found,
+			     probe_within(GUEST_LOOK_MS, is_mount_dead, path) ?
+				     PROBLEM_DEAD_MOUNT :
+				     PROBLEM_GUEST_MOUNT,
+			     path, NULL);
+	}
+}
+
+/* Returns the lines of problems_write for the mounts that the node's container lacks, and for those
+ * that containers have made. */
+static const char *list_mount_problems(struct job *job, const struct strings *folders)
 {
 	struct arena *a = &job->arena;
 	const char *root = job->order.request, *option = NULL;
@@ -190,6 +216,7 @@ static const char *list_missing_mounts(struct job *job, const struct strings *fo
 		else if (err < 0)
 			problems_set(&found, PROBLEM_UNSEEN_FOLDER, name, option);
 	}
+	add_guest_problems(job, &found);
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&found, &lines);
 	const char *text = arena_str(a, buf_slice(&lines));
@@ -207,7 +234,8 @@ void survey_volumes(struct job_volumes *volumes)
 	const struct json *list = json_get(answer, "Volumes");
 	const struct strings folders = folders_names(volumes);
 	const uint64_t store = identify_volume_store(job);
-	const char *own = own_mount_volume(job), *unseen = list_missing_mounts(job, &folders);
+	const char *own = own_mount_volume(job), *unseen = list_mount_problems(job, &folders);
+	const uint32_t changes = job->guests.changes;
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *listed = arena_array(a, most, sizeof(*listed));
 	struct session_holding *items = arena_array(a, most, sizeof(*items));
@@ -237,6 +265,9 @@ void survey_volumes(struct job_volumes *volumes)
 			items[i].displaced =
 				marks_former(volumes, listed[i].place, VOLUME_DISPLACED_MAX);
 	}
+	guests_prune(job);
+	if (job->guests.changes != changes && !job->order.measures)
+		job_fail(ERR_UNAVAILABLE, "a container's mount has changed meanwhile");
 	if (job->order.measures)
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */
 	rights_survey(volumes, listed, count);

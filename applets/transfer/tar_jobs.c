@@ -174,8 +174,8 @@ static void pass_idle_folder(struct peer *peer, struct tar_tree *tree, const cha
 
 	tar_walk_init(&x.walk);
 	buf_init(&x.out, OUTPUT_MAX);
-	source_walk(name, root, send_idle_entry, &x);
-	source_walk(name, root, add_fingerprint, &after);
+	source_walk(peer->job, name, root, send_idle_entry, &x);
+	source_walk(peer->job, name, root, add_fingerprint, &after);
 	if (after.sum != x.sent.sum)
 		refuse_changed_volume();
 	tar_write_end(&x.out);

@@ -145,8 +145,11 @@ static int enter_entry(struct tree_walk *w)
 
 	e.error = stat_entry(&e, w->flags, follows);
 	/* Only a folder's device counts: on an overlay file system, the files have another. */
-	if (!S_ISDIR(e.st.st_mode))
-		return w->visit(w->context, &e);
+	if (!S_ISDIR(e.st.st_mode)) {
+		const int result = w->visit(w->context, &e);
+
+		return result == DIR_SKIP ? 0 : result;
+	}
 	if (!w->depth)
 		w->device = e.st.st_dev;
 	if ((w->flags & IS_REMOVAL) && e.st.st_dev != w->device)
@@ -162,7 +165,12 @@ static int enter_entry(struct tree_walk *w)
 	else
 		*names = follows ? dir_open(e.name) : dir_open_at(e.folder_fd, e.name);
 	w->levels[++w->depth].path_length = w->path.len;
-	return w->flags & DIR_FOLDERS_LAST ? 0 : w->visit(w->context, &e);
+	const int result = w->flags & DIR_FOLDERS_LAST ? 0 : w->visit(w->context, &e);
+
+	if (result != DIR_SKIP)
+		return result;
+	(void)dir_close(&w->levels[w->depth--].names); /* the visitor needs no names */
+	return 0;
 }
 
 static int leave_level(struct tree_walk *w)

@@ -106,6 +106,16 @@ int kept_is_volatile(const char *path)
 	return is_within_any(path, folders) && !kept_is_within(path, "/run/media");
 }
 
+int kept_is_socket(const char *path)
+{
+	const char *name = strrchr(path, '/') + 1, *end = strrchr(name, '.');
+
+	if (end && (strcmp(end, ".sock") == 0 || strcmp(end, ".socket") == 0))
+		return 1;
+	return slice_has_prefix(slice_of(name), ".s.PGSQL.") ||
+	       (kept_is_of_system(path) && strstr(name, "socket"));
+}
+
 /* ---- folders ---- */
 
 static int is_path_bind(const struct mount *m)
@@ -216,9 +226,7 @@ int kept_creates_source(struct arena *a, const struct labels *labels, const stru
 	if (!is_path_bind(m) || m->bind_options || strchr(m->source, ':') || !m->target ||
 	    strchr(m->target, ':') || !settings_of_container(&c).kept_folders)
 		return 0;
-	const struct labels all = kept_folders(a, &c);
-
-	return all.count && (!kept_is_tie(all.items[0].key) || kept_is_volatile(m->source));
+	return kept_folders(a, &c).count && !kept_is_socket(m->source);
 }
 
 /* ---- anonymous volumes ---- */

@@ -94,6 +94,14 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its container lacks '$2', so the folder $1 can neither move nor be saved",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
+	[PROBLEM_GUEST_MOUNT] = { "container-mount", PROBLEM_NOTICE, HITS_NOTHING,
+		"copies and backups omit the file system that a container has mounted on $1, and "
+		"cannot read the files that it hides",
+		"If that is a disk with data, run 'swarmbox compose down', 'swarmbox volume rm' "
+		"for its folder, and 'swarmbox compose up -d'" },
+	[PROBLEM_DEAD_MOUNT] = { "dead-mount", PROBLEM_WARNING, HITS_FOLDER,
+		"a container has left its mount on $1, which no longer answers",
+		"Run 'umount -l $1' on that host, and restart the services that use it" },
 	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING, HITS_SERVICE,
 		"$2 has changed, but a task of service $1 reads an older copy",
 		"Run 'swarmbox compose up -d' in the project's folder" },

@@ -45,6 +45,9 @@ enum dir_flag {
 	DIR_PINNED = 4,
 };
 
+/* A visitor's result: the walk goes on without the entry's content. Not with DIR_FOLDERS_LAST. */
+enum { DIR_SKIP = INT16_MAX };
+
 /* Valid during one visit. */
 struct dir_entry {
 	/* Check this errno first. If it is set, the walk misses the entry or a part of its content,
@@ -60,7 +63,7 @@ struct dir_entry {
 
 /* Visits the path and all below it. Follows no link, even if one replaces a folder meanwhile. A
  * folder that cannot be listed to its end gets an additional visit with the error. Stops at the
- * first result other than 0, and returns it. flags: of enum dir_flag. */
+ * first result other than 0 and DIR_SKIP, and returns it. flags: of enum dir_flag. */
 int dir_walk(const char *path, unsigned flags,
 	     int (*visit)(void *context, const struct dir_entry *e), void *context);
 /* Removes a file, a link, or as much of a tree as it can. Follows no link, and leaves other file

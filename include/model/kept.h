@@ -46,6 +46,8 @@ int kept_is_within(const char *path, const char *folder);
 /* Return 1 for a path that each host has of its own, and for a path that a boot may empty. */
 int kept_is_of_system(const char *path);
 int kept_is_volatile(const char *path);
+/* Returns 1 if the name at the end of an absolute path is that of a socket. */
+int kept_is_socket(const char *path);
 /* Returns 1 for the name of a file that only makes Git store a folder, in the place of the data. */
 int kept_is_placeholder(const char *name);
 

@@ -5,6 +5,8 @@
 #include "base/timefmt.h"
 #include "http/url.h"
 #include "model/project.h"
+#include "model/settings.h"
+#include "model/kept.h"
 #include "bucket.h"
 #include "scenario.h"
 #include "check_tasks.h"
@@ -175,6 +177,21 @@ static uint64_t digest_of_driver(const struct json *driver)
 	return digest;
 }
 
+/* Returns 1 for a path that has no data of the container's, and that outlasts a boot. */
+static int is_path_of_tie(const struct answer *r, const char *path)
+{
+	struct slice rest = json_string(json_get(json_get(r->body, "Labels"), FOLDERS_LABEL));
+
+	while (rest.len && !kept_is_volatile(path)) {
+		struct slice line = slice_cut(&rest, '\n');
+		const char *name = arena_str(r->a, slice_cut(&line, '\t'));
+
+		if (kept_is_tie(name) && strcmp(kept_path(name), path) == 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* The engine creates the named volumes, and the folders of short binds, with the container. */
 static void mount_volumes(struct answer *r, struct container *c)
 {
@@ -202,6 +219,8 @@ static void mount_volumes(struct answer *r, struct container *c)
 		struct slice target = slice_cut(&rest, ':');
 		const char *path = arena_str(r->a, source);
 
+		if (is_path_of_tie(r, path))
+			continue;
 		if (projects_version_of(path).len)	/* all versions are one volume */
 			source.len = (size_t)(projects_version_of(path).data - path) - 1;
 		COPY(c->volumes[c->volume_count], source);

@@ -92,37 +92,28 @@ static int is_this_host(const struct keeping *t, const char *node_id)
 	return t->host->is_here && (!node_id || strcmp(node_id, t->host->node_id) == 0);
 }
 
-/* Notes a missing source, which becomes a folder. */
-static int check_bind_source(struct keeping *t, const struct stack_bind *b,
-			     const struct mount *bind)
+/* Returns 1 for a path that any host can make for the project, and that holds no data. */
+static int is_hosts_path(const char *path)
 {
+	return kept_is_volatile(path) || kept_is_of_system(path);
+}
+
+/* Notes a missing source, which becomes a folder. */
+static int check_bind_source(struct keeping *t, const struct member *m, const struct stack_bind *b)
+{
+	const struct mount *bind = mount_of_bind(m, b);
 	const char *source = bind->source;
 	/* The engine creates such a folder, as after each boot. */
 	const int is_engines = b->may_create && !b->is_users && !bind->bind_options &&
-			       kept_is_volatile(source) && t->host->level >= KEPT_LEVEL;
+			       is_hosts_path(source) && t->host->level >= KEPT_LEVEL;
 
+	if (kept_is_socket(source))
+		return sources_check_socket(t->record, m, b, t->home, t->msg);
 	if (is_engines || look_at_source(t, source) != PATH_MISSING)
 		return 0;
 	if (!b->may_create)
-		return errmsg_set(t->msg, ERR_NOT_FOUND,
-				  "%s: %s does not exist: create it, or set bind.create_host_path",
-				  b->place, source);
+		return sources_refuse(b, source, t->msg);
 	*t->missing = strings_with(t->project->cli->arena, t->missing, source);
-	return 0;
-}
-
-static int had_same_bind(const struct member *m, const struct mount *bind)
-{
-	const struct list *had =
-		m->stored ? &m->stored->spec.task_template.container_spec->mounts : NULL;
-
-	for (uint32_t i = 0; had && i < had->count; i++) {
-		const struct mount *old = LIST_AT(had, struct mount, i);
-
-		if (old->read_only == bind->read_only &&
-		    slice_is(slice_of(old->source), bind->source))
-			return 1;
-	}
 	return 0;
 }
 
@@ -151,9 +142,9 @@ static int check_new_bind(struct keeping *t, const struct member *m, const struc
 				  "%s: the node that had %s has left: run this command on a host "
 				  "that has it, or run 'swarmbox compose down %s' to start afresh",
 				  b->place, bind->source, m->details->key);
-	const int err = is_this_host(t, t->tied_to) ? check_bind_source(t, b, bind) : 0;
+	const int err = is_this_host(t, t->tied_to) ? check_bind_source(t, m, b) : 0;
 
-	if (b->is_users && bind->read_only && !*t->unseen.text && !had_same_bind(m, bind))
+	if (b->is_users && bind->read_only && !*t->unseen.text && !sources_find_stored(m, bind))
 		cli_printf(t->project->cli, CLI_ERR,
 			   "%s runs on %s, because %s does not travel: %s\n", m->details->key,
 			   t->host->name, bind->source, b->why_kept);
@@ -370,7 +361,7 @@ static void tell_of_other_folder(const struct keeping *t, const struct member *m
 				     ", and not the files here: --folders=checkout takes these" :
 				     ", and not the files here: see 'swarmbox volume ls'";
 
-	if (has_own_files || !had_same_bind(m, bind) || !project_has_deployed(t->project, m))
+	if (has_own_files || !sources_find_stored(m, bind) || !project_has_deployed(t->project, m))
 		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
 			   json_text(cli->arena, v, "Host"), has_own_files ? unused : "");
 }
@@ -392,7 +383,7 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 				     b->is_users &&
 					     look_at_source(t, kept_path(name)) == PATH_FILLED);
 	else if (!json_count(json_get(v, "Users")) && !is_folder_missed(v))
-		return check_bind_source(t, b, bind);
+		return check_bind_source(t, m, b);
 	return 0;
 }
 
@@ -463,7 +454,7 @@ static int is_folder_in_doubt(struct keeping *t, const struct json *v, const cha
 	return !is_held_here(t, v) && t->host->is_here && look_at_source(t, path) == PATH_FILLED;
 }
 
-/* Another host's engine creates only a writable folder (kept_creates_source). */
+/* A path that is only read means this host's files, even if they have yet to come. */
 static void note_new_path(struct keeping *t, const struct member *m, const struct stack_bind *b,
 			  const char *name)
 {
@@ -473,7 +464,7 @@ static void note_new_path(struct keeping *t, const struct member *m, const struc
 	if (beside && strcmp(beside, t->host->node_id) != 0) {
 		t->home = beside;
 		t->empty_path = bind->source;
-	} else if (!b->is_users && kept_is_volatile(bind->source)) {
+	} else if (!b->is_users && is_hosts_path(bind->source)) {
 		t->home = beside ? beside : t->home;
 	} else if (beside || !t->host->is_here || kept_is_tie(name) || bind->bind_options ||
 		   t->record->options->folders.value == FOLDERS_CHECKOUT ||
@@ -627,6 +618,16 @@ static int choose_origin(const struct keeping *t, struct member *m)
 	return 0;
 }
 
+static int check_nodes_source(struct keeping *t, const struct member *m, const struct stack_bind *b)
+{
+	const int result = sources_check_own(t->record, m, b, t->home, t->msg);
+
+	if (result > 0)
+		*t->missing = strings_with(t->project->cli->arena, t->missing,
+					   mount_of_bind(m, b)->source);
+	return result < 0 ? result : 0;
+}
+
 static int prepare_member_binds(struct keeping *t, struct member *m)
 {
 	struct cli *cli = t->project->cli;
@@ -646,10 +647,13 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 		if (x && x->source) {
 			places_mount(t->record, x, m, binds_mount(m, i));
 			t->home = x->node_id;
-		} else if (!is_of_each_node(t, m, b)) {
+		} else if (!is_of_each_node(t, m, b) ||
+			   sources_needs_tie(t->record, m, b, &t->home)) {
 			if (x)
 				note_checkout_files(t, x, m, binds_mount(m, i)->source);
 			result = keep_bind(t, m, b);
+		} else {
+			result = check_nodes_source(t, m, b);
 		}
 		if (*t->unseen.text)
 			return errmsg_set(t->msg, ERR_INVALID, "%s: %s", b->place, t->unseen.text);
@@ -664,6 +668,7 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 	/* That host's engine makes the new folders. Here they would pass for other data. */
 	if (!needs_tie && !is_this_host(t, m->origin))
 		t->missing->count = missing_before;
+	sources_finish(t->record, m);
 	if (kept_has_folders(m->container))
 		m->spec->labels =
 			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, name_origin(t, m));

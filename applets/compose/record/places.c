@@ -242,6 +242,16 @@ static int choose_data_to_adopt(const struct record *r, struct place *x, const s
 	return 0;
 }
 
+static int is_folder_empty(const struct json *v)
+{
+	const struct json *h = json_first(json_get(v, "Holders"));
+
+	while (h && !slice_equal(json_string(json_get(h, "NodeID")),
+				 json_string(json_get(v, "NodeID"))))
+		h = json_next(h);
+	return json_is_true(json_get(h, "Empty"));
+}
+
 /* The checkout may lack a file of data, so the swarm knows best what a place is. */
 static int choose_kind(const struct record *r, struct place *x, struct errmsg *msg)
 {
@@ -259,7 +269,9 @@ static int choose_kind(const struct record *r, struct place *x, struct errmsg *m
 		x->is_file = was_file;
 		return 0;
 	}
-	if (!projects_version_of(was).len && !binds_find_volume(p, "Name", was))
+	if (!projects_version_of(was).len &&
+	    (!binds_find_volume(p, "Name", was) ||
+	     (x->is_file && !x->adopted && is_folder_empty(binds_find_volume(p, "Name", was)))))
 		return 0;
 	return errmsg_set(msg, ERR_EXISTS,
 			  "%s: %s is a %s here, but a %s in the swarm, and tasks may have written "
@@ -332,9 +344,7 @@ static int check_own_place(const struct record *r, const struct place *x, struct
 				  "has special characters: rename it",
 				  x->bind->place);
 	if (!v && !x->bind->may_create && p->edge->look(p->cli->arena, x->local, 1, &e, NULL) < 0)
-		return errmsg_set(msg, ERR_NOT_FOUND,
-				  "%s: %s does not exist: create it, or set bind.create_host_path",
-				  x->bind->place, x->local);
+		return sources_refuse(x->bind, x->local, msg);
 	return 0;
 }
 

@@ -6,6 +6,7 @@
  *	record.c	reads and writes the record, and tells another application from this one
  *	places.c	chooses the swarm's own folder for a path, or leaves it to binds.c
  *	binds.c		chooses among the folders of checkouts, and keeps services with theirs
+ *	sources.c	decides whether a missing source is created, refused or left to its node
  *	moved.c		finds that the user has moved a checkout's folder on its host
  *	files.c		tells a release's files from data, and finds what has changed
  *	delivery.c	brings those files, and a checkout's data, to the own folder
@@ -135,6 +136,30 @@ void binds_label_checkout(const struct record *r, int is_release);
 struct mount *binds_mount(const struct member *m, uint32_t index);
 /* Returns the id of a node that has one of the project's folders, or NULL. */
 const char *binds_find_home(const struct project *p);
+
+/* ---- sources.c ---- */
+
+/* Returns the stored service's bind with that source and access, or NULL. */
+const struct mount *sources_find_stored(const struct member *m, const struct mount *bind);
+/* Returns ERR_NOT_FOUND for a missing source with `create_host_path: false`. */
+int sources_refuse(const struct stack_bind *b, const char *source, struct errmsg *msg);
+/* Refuses a new bind of a socket that this host lacks, if that is the node; NULL means it, too. */
+int sources_check_socket(const struct record *r, const struct member *m, const struct stack_bind *b,
+			 const char *node_id, struct errmsg *msg);
+/* Returns 1 if one of the system's paths is the project's to create. As a tie (model/kept.h), it
+ * then has a home, which knows whether it has had files. *home: id of the node with the project's
+ * data, or NULL; it becomes the tie's. */
+int sources_needs_tie(const struct record *r, const struct member *m, const struct stack_bind *b,
+		      const char **home);
+/* Checks a path of which each node has its own. Returns 1 if the caller must create it here, else 0
+ * or an error. */
+int sources_check_own(const struct record *r, const struct member *m, const struct stack_bind *b,
+		      const char *home, struct errmsg *msg);
+/* Once the member has its origin: tells that node's engine what to create, and changes the spec if
+ * a file has replaced an empty folder. */
+void sources_finish(const struct record *r, const struct member *m);
+/* Returns 1 if the engine creates that source of a chosen member, should the caller fail to. */
+int sources_is_engines(const struct project *p, const char *path);
 
 /* ---- moved.c ---- */
 

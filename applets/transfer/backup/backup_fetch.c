@@ -135,6 +135,7 @@ static void check_fetch_target(struct job_volumes *volumes, const struct restic_
 		return;
 	if (*name == '/') {
 		job_refuse_unseen(folders_check_target(volumes, name));
+		job_volumes_refuse_guest(volumes->job, name);
 		if (folders_find_fixture(volumes, name))
 			job_fail(ERR_UNSUPPORTED, "%s", folders_find_fixture(volumes, name));
 	}

@@ -74,7 +74,8 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 
 	if (path) {
 		job_refuse_unseen(job_check_path(job, path));
-		job_check(access(path, F_OK), path);
+		if (!guests_find(job, AT_FDCWD, path))
+			job_check(access(path, F_OK), path);
 	}
 	if (path && !is_followed(x, name))
 		return path;
@@ -164,7 +165,9 @@ static const char *plan_saved_volume(struct capture *capture, struct transfer *x
 		   *shadow = choose_shadow_folder(capture->volumes, part->name);
 	struct stat st = { 0 };
 
-	if (root && !part->is_live)
+	if (root && guests_find(job, AT_FDCWD, root))
+		st.st_mode = S_IFDIR;
+	else if (root && !part->is_live)
 		job_check(stat(root, &st), root);
 	if (S_ISREG(st.st_mode)) {
 		if (!x->backup->is_captured)
@@ -204,6 +207,8 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 					   arena_printf(a, "%s/tree", shadows[n++]) :
 					   find_saved_root(capture->volumes, x, part);
 
+		if (*part->name == '/' && guests_find(capture->job, AT_FDCWD, part->name))
+			continue; /* the node's notice names it */
 		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
 	}
@@ -387,6 +392,26 @@ struct restic_report backup_save_capture(struct capture *capture, struct transfe
 	return report;
 }
 
+/* restic reads a live folder itself. Its patterns take a backslash before any character. */
+static void exclude_guests(struct job *job, const struct restic_part *part, struct strings *words)
+{
+	const struct list all = guests_list(job);
+	struct arena *a = &job->arena;
+
+	for (uint32_t i = 0; i < all.count && part->is_live && kept_path(part->name); i++) {
+		const char *folder = guests_resolve(job, kept_path(part->name));
+		const char *path = LIST_AT(&all, struct guest, i)->path, *word = "--exclude=";
+
+		if (!kept_is_within(path, folder) || !path[strlen(folder)])
+			continue;
+		path = arena_printf(a, "%s%s", restic_path(a, part), path + strlen(folder));
+		for (; *path; path++)
+			word = arena_printf(a, strchr("*?[\\", *path) ? "%s\\%c" : "%s%c", word,
+					    *path);
+		*words = strings_with(a, words, word);
+	}
+}
+
 struct restic_report backup_save(struct capture *capture, struct repository_client *repository,
 				 struct transfer *x, const char *folder)
 {
@@ -407,6 +432,8 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 		words = strings_with(a, &words, mounts.items[i].key);
 	for (uint32_t i = 0; i < order->tags.count; i++)
 		words = strings_with(a, &words, arena_printf(a, "--tag=%s", order->tags.items[i]));
+	for (uint32_t i = 0; i < order->parts.count; i++)
+		exclude_guests(job, LIST_AT(&order->parts, struct restic_part, i), &words);
 	if (order->upload_rate)
 		words = strings_with(
 			a, &words, arena_printf(a, "--limit-upload=%ju", order->upload_rate >> 10));
@@ -427,7 +454,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 
 		if (!mount)
 			continue;
-		const char *why = *part->name == '/' ?
+		const char *why = *part->name == '/' && !guests_find(job, AT_FDCWD, part->name) ?
 					  folders_find_fixture(capture->volumes, part->name) :
 					  NULL;
 

@@ -70,7 +70,9 @@ static int may_exceed_room(const struct passes *c, uint64_t room_bytes)
 	uint64_t used_bytes = 0;
 
 	for (uint32_t i = 0; i < c->capture->job->order.what->volumes.count; i++) {
-		int fd = c->roots[i] ? open(c->roots[i], O_PATH | O_CLOEXEC) : -1;
+		if (!c->roots[i] || guests_find(c->capture->job, AT_FDCWD, c->roots[i]))
+			continue;
+		int fd = open(c->roots[i], O_PATH | O_CLOEXEC);
 		struct statvfs disk;
 
 		if (fstatvfs(fd, &disk) == 0)

@@ -35,6 +35,7 @@ struct frozen {
 	const struct freezer *kind;
 	const char *control, *status;
 	int locked_fd;
+	int may_mount;
 };
 
 static long write_control(const char *path, const char *text)
@@ -116,6 +117,14 @@ static const char *find_cgroup(struct arena *a, const struct freezer *f,
 	return arena_printf(a, "/sys/fs/cgroup%s%s", f->root, path + strlen(f->line));
 }
 
+/* Returns 1 if the container may have CAP_SYS_ADMIN: bit 21 of 16 hexadecimal digits. */
+static int may_writer_mount(struct arena *a, const struct volume_writer *w)
+{
+	const char *line = find_in_file(arena_printf(a, "/proc/%jd/status", w->pid), "CapBnd:\t");
+
+	return line && strchr("2367abef", line[strlen("CapBnd:\t") + 10]);
+}
+
 static struct frozen find_freezer(struct capture *capture, const struct volume_writer *w)
 {
 	struct arena *a = &capture->job->arena;
@@ -126,16 +135,21 @@ static struct frozen find_freezer(struct capture *capture, const struct volume_w
 
 		if (access(control, W_OK) == 0)
 			return (struct frozen){ f, control,
-						arena_printf(a, "%s/%s", cgroup, f->status), -1 };
+						arena_printf(a, "%s/%s", cgroup, f->status), -1,
+						may_writer_mount(a, w) };
 	}
 	if (access(arena_printf(a, "/proc/%jd", w->pid), F_OK) < 0)
 		job_fail(ERR_IO, "container %.12s has ended before it was frozen", w->container);
 	job_fail(ERR_UNSUPPORTED, "the container's cgroup cannot be frozen");
 }
 
+/* A process that waits for a FUSE server cannot be frozen, so such servers come last. */
 static int compare_controls(const void *a, const void *b)
 {
-	return strcmp(((const struct frozen *)a)->control, ((const struct frozen *)b)->control);
+	const struct frozen *x = a, *y = b;
+
+	return x->may_mount != y->may_mount ? x->may_mount - y->may_mount :
+					      strcmp(x->control, y->control);
 }
 
 static void lock_controls(struct capture *capture, uint32_t count)

@@ -255,8 +255,37 @@ static int is_assumed_entry(const struct walk *w, uint32_t known)
 	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
 }
 
-/* Adds a name of the open folder. old: what the base probably has for it, or NULL. */
-static void visit_name(struct walk *w, const char *name, struct manifest_entry *old)
+/* Returns 1 if a container's mount hides that file of the folder fd, and adds it under `name`. What
+ * lies there cannot change, so the base's entry stays. Without one, the copy gets a mount point. */
+static int keep_hidden_tree(struct walk *w, int fd, const char *file, const char *name,
+			    uint32_t known)
+{
+	const struct guest *g = guests_find(w->capture->job, fd, file);
+	struct manifest_entry e = { 0 };
+
+	if (!g)
+		return 0;
+	if (known != LOOKUP_NONE)
+		e = outline_entry(w->scan->base, known);
+	if (e.numbers[ENTRY_DEPTH] == w->depth && slice_is(e.name, name)) {
+		manifest_append(&w->scan->out, outline_tree(w->scan->base, known));
+	} else {
+		const struct source_file f = {
+			.st = { .st_mode = S_IFDIR | g->mode, .st_uid = g->uid, .st_gid = g->gid },
+			.depth = w->depth,
+		};
+
+		e = source_describe(w->capture->job, &f);
+		e.name = slice_of(name);
+		manifest_add(&w->scan->out, &e);
+	}
+	check_manifest_limits(w);
+	return 1;
+}
+
+/* Adds a name of the open folder. known: the entry that the base probably has for it, or
+ * LOOKUP_NONE; old: its content, or NULL. */
+static void visit_name(struct walk *w, const char *name, uint32_t known, struct manifest_entry *old)
 {
 	const struct level *l = &w->levels[w->depth - 1];
 	uint64_t mode = old ? old->numbers[ENTRY_MODE] : 0;
@@ -267,6 +296,8 @@ static void visit_name(struct walk *w, const char *name, struct manifest_entry *
 
 	if (l->path_length + 1 + strlen(name) > SOURCE_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
+	if (keep_hidden_tree(w, l->fd, name, name, known))
+		return;
 	if (old && !S_ISDIR(mode) && !may_lack_attributes &&
 	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
 		old->name = slice_of(name);
@@ -303,7 +334,7 @@ static void step_by_base(struct walk *w, struct level *l)
 	}
 	old = outline_entry(w->scan->base, known);
 	copy_entry_name(&old, name);
-	visit_name(w, name, &old);
+	visit_name(w, name, known, &old);
 }
 
 static void step_by_listing(struct walk *w, const struct dir *found)
@@ -313,18 +344,20 @@ static void step_by_listing(struct walk *w, const struct dir *found)
 	uint32_t known = outline_find(w->scan->base, w->volume, inode, &old);
 
 	if (known == LOOKUP_NONE)
-		visit_name(w, found->name, NULL);
+		visit_name(w, found->name, known, NULL);
 	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
 		 slice_is(old.name, found->name))
 		assume_tree(w, known);
 	else
-		visit_name(w, found->name, &old);
+		visit_name(w, found->name, known, &old);
 }
 
 static void capture_tree(struct walk *w, const char *name, const char *root)
 {
 	w->pool = shadow_pool(w->capture, slice_of(name));
 	w->volume = outline_volume(w->scan->base, name);
+	if (keep_hidden_tree(w, AT_FDCWD, root, name, w->volume))
+		return;
 	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
 	w->store = source_find_store(w->capture->job, name);
 	if (w->store)
@@ -372,13 +405,18 @@ void scan_run(struct capture *capture, struct scan *s)
 
 /* ---- after the thaw ---- */
 
+enum { HIDDEN_FD = -2 }; /* for a folder under a container's mount, where nothing changes */
+
 static int open_volume_root(struct job *job, const struct scan *s, const char *name)
 {
 	const struct strings *names = &job->order.what->volumes;
 
 	for (uint32_t i = 0; i < names->count; i++) {
-		if (s->roots[i] && strcmp(names->items[i], name) == 0)
-			return open(s->roots[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
+		if (!s->roots[i] || strcmp(names->items[i], name) != 0)
+			continue;
+		if (guests_find(job, AT_FDCWD, s->roots[i]))
+			return HIDDEN_FD;
+		return open(s->roots[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
 	}
 	return -1;
 }
@@ -422,12 +460,14 @@ uint32_t scan_doubts(struct job *job, struct scan *s)
 			continue;
 		}
 		fd = folders[depth - 1];
-		if (at >= span.from)
+		if (fd >= 0 && guests_find(job, fd, name))
+			fd = HIDDEN_FD;
+		if (at >= span.from && fd != HIDDEN_FD)
 			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 				  !matches_stamp(&e, &st, device);
 		if (S_ISDIR(e.numbers[ENTRY_MODE]))
 			folders[depth++] =
-				fd < 0 ? -1 :
+				fd < 0 ? fd :
 					 openat(fd, name,
 						O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	}

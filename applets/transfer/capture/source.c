@@ -193,6 +193,7 @@ struct slice source_next(struct source_reader *r)
 /* ---- the walk ---- */
 
 struct source_visitor {
+	struct job *job;
 	const char *volume;
 	size_t root_length;
 	void (*visit)(void *context, const struct source_file *f);
@@ -208,6 +209,15 @@ static int visit_source(void *context, const struct dir_entry *e)
 
 	if (e->error == ENOENT && e->depth)
 		return 0;
+	const struct guest *g = guests_find(v->job, e->folder_fd, e->name);
+
+	if (g && !e->depth)
+		job_fail(ERR_UNSUPPORTED, "a container's mount hides %s: unmount it first",
+			 g->path);
+	if (g && !e->error)
+		close(e->fd);
+	if (g)
+		return DIR_SKIP;
 	job_check_entry(e);
 	if (strlen(e->path + v->root_length) > SOURCE_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
@@ -232,10 +242,10 @@ static int visit_source(void *context, const struct dir_entry *e)
 	return 0;
 }
 
-void source_walk(const char *volume, const char *root,
+void source_walk(struct job *job, const char *volume, const char *root,
 		 void (*visit)(void *context, const struct source_file *f), void *context)
 {
-	struct source_visitor v = { volume, strlen(root), visit, .context = context };
+	struct source_visitor v = { job, volume, strlen(root), visit, .context = context };
 
 	(void)dir_walk(root, DIR_FOLLOW_TOP | DIR_PINNED, visit_source, &v); /* or the job fails */
 }

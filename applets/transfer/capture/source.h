@@ -23,8 +23,8 @@ struct source_file {
 };
 
 /* Visits all that a copy keeps, each folder before its content, in constant memory. `visit` must
- * close the file's descriptor. */
-void source_walk(const char *volume, const char *root,
+ * close the file's descriptor. Omits what containers have mounted. */
+void source_walk(struct job *job, const char *volume, const char *root,
 		 void (*visit)(void *context, const struct source_file *f), void *context);
 /* Returns 1 if the folder is in tmpfs or ramfs. */
 int source_is_in_memory(int fd);

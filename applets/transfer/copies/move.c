@@ -171,9 +171,9 @@ static void add_volume(struct job *job, const char *name, const char *root, void
 	const char *store = source_find_store(job, name);
 	struct store_walk w = { .sender = sender };
 
-	source_walk(name, root, add_to_batch, sender);
+	source_walk(job, name, root, add_to_batch, sender);
 	if (store && stat(root, &w.volume) == 0)
-		source_walk(TRACKED_IN_COPY, store, add_stored_file, &w);
+		source_walk(job, TRACKED_IN_COPY, store, add_stored_file, &w);
 }
 
 void move_send(struct copy_job *copy)

@@ -8,6 +8,7 @@
 #define SB_APPLETS_TRANSFER_JOB_H
 #include "applets/runner/job_fail.h"
 #include "applets/runner/runner.h"
+#include "applets/transfer/job/guests.h"
 #include "applets/transfer/job/owners.h"
 #include "model/lineage.h"
 #include "model/session.h"
@@ -25,6 +26,7 @@ struct job {
 	int progress_fd;		/* a backup's socket to the daemon, or -1 */
 	struct arena arena;
 	struct runner runner;
+	struct guests guests;
 	const char *unfinished;		/* a folder to remove after a failure, or NULL */
 	struct api_client *upload;	/* see depot_abandon; or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */

@@ -17,23 +17,32 @@ int measure_is_empty(const char *path)
 	return dir_close(&d) == 0 && !has_name;
 }
 
+struct measured {
+	struct job *job;
+	uint64_t bytes;
+};
+
 /* A size is an estimate, so it may lack what cannot be read below the top. */
 static int add_entry_bytes(void *context, const struct dir_entry *e)
 {
 	const struct stat *st = &e->st;
+	struct measured *m = context;
 
+	if (guests_find(m->job, e->folder_fd, e->name))
+		return DIR_SKIP;
 	if (!e->depth)
 		return e->error || !S_ISDIR(st->st_mode);
-	*(uint64_t *)context += (uint64_t)st->st_blocks * STAT_BLOCK /
-				(S_ISDIR(st->st_mode) || !st->st_nlink ? 1 : st->st_nlink);
+	m->bytes += (uint64_t)st->st_blocks * STAT_BLOCK /
+		    (S_ISDIR(st->st_mode) || !st->st_nlink ? 1 : st->st_nlink);
 	return e->error == ENAMETOOLONG;
 }
 
 uint64_t *measure_folder(struct job *job, const char *path)
 {
-	uint64_t *bytes = arena_new(&job->arena, sizeof(*bytes));
+	struct measured *m = arena_new(&job->arena, sizeof(*m));
 
-	return dir_walk(path, DIR_FOLLOW_TOP, add_entry_bytes, bytes) ? NULL : bytes;
+	m->job = job;
+	return dir_walk(path, DIR_FOLLOW_TOP, add_entry_bytes, m) ? NULL : &m->bytes;
 }
 
 static int is_entry_newer(void *context, const struct dir_entry *e)

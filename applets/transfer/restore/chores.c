@@ -32,17 +32,20 @@ static struct slice label_of_container(const struct json *container, const char 
 }
 
 /* A host that has joined again, or comes from Docker's swarm, may still run a task of its earlier
- * node. No worker stops that container, and two databases on one folder destroy it. */
-static void refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
+ * node. No worker stops that container, and two databases on one folder destroy it. Returns the
+ * container of the order's task, or NULL. */
+static const struct json *refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
 {
 	const struct json **users = job_volumes_users(volumes, name, 1);
-	struct slice own = { NULL, 0 };
+	const struct json *starting = NULL;
 
 	for (const struct json **c = users; *c; c++) {
 		if (slice_is(label_of_container(*c, LABEL_TASK_ID),
 			     volumes->job->order.what->task_id))
-			own = label_of_container(*c, LABEL_NODE_ID);
+			starting = *c;
 	}
+	const struct slice own = label_of_container(starting, LABEL_NODE_ID);
+
 	for (const struct json **c = users; *c && own.len; c++) {
 		struct slice node = label_of_container(*c, LABEL_NODE_ID);
 		struct slice state = json_string(json_get(*c, "State"));
@@ -54,6 +57,7 @@ static void refuse_earlier_tasks(struct job_volumes *volumes, const char *name)
 				 "'docker stop %s'",
 				 name, job_volumes_user_name(volumes, *c));
 	}
+	return starting;
 }
 
 /* A user may have emptied the path on purpose. The managers then withdraw their demand, so a start
@@ -70,6 +74,28 @@ static void require_tie_files(struct job_volumes *volumes)
 	}
 }
 
+static void check_folders(struct job_volumes *volumes)
+{
+	const struct strings *names = &volumes->job->order.what->volumes;
+	const struct json *starting = NULL;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		const struct job_volume *v = &volumes->items[i];
+		const char *name = names->items[i];
+		const struct json *own =
+			v->exists || *name == '/' ? refuse_earlier_tasks(volumes, name) : NULL;
+
+		starting = own ? own : starting;
+		if (kept_is_tie(name))
+			folders_require_path(volumes, name);
+		if (*name == '/' && v->exists) {
+			marks_require(volumes, name, v);
+			folders_note_disk(volumes, name);
+		}
+	}
+	folders_expect_guests(volumes, starting);
+}
+
 void chores_check(struct job_volumes *volumes)
 {
 	struct job *job = volumes->job;
@@ -77,15 +103,8 @@ void chores_check(struct job_volumes *volumes)
 	struct errmsg why;
 
 	job_volumes_find(volumes);
-	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		if (volumes->items[i].exists)
-			refuse_earlier_tasks(volumes, x->volumes.items[i]);
-		if (*x->volumes.items[i] == '/' && volumes->items[i].exists) {
-			marks_require(volumes, x->volumes.items[i], &volumes->items[i]);
-			folders_note_disk(volumes, x->volumes.items[i]);
-		}
-	}
 	require_tie_files(volumes);
+	check_folders(volumes);
 	if (x->tracked.count)
 		rights_fit(volumes);
 	else

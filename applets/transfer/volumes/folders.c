@@ -5,10 +5,12 @@
 #include "applets/transfer/volumes/folders.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/store/datadir.h"
 #include "applets/transfer/job/measure.h"
@@ -94,6 +96,14 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 		(void)write_folder_record(volumes, name, place); /* another job may be faster */
 	marks_follow_link(volumes, place);
 	v.generation = marks_read(volumes, place);
+	const struct guest *cover = guests_find(volumes->job, AT_FDCWD, place);
+
+	if (cover) {
+		v.is_covered = 1;
+		if (strcmp(cover->path, guests_resolve(volumes->job, name)) == 0)
+			v.identity = cover->identity;
+		return v;
+	}
 	v.identity = kept_is_tie(name) ? 0 : marks_identify(volumes, place);
 	if (stat(place, &st) < 0)
 		return marks_is_replacing(volumes, place) ? v : (struct job_volume){ 0 };
@@ -132,8 +142,15 @@ static uint64_t read_noted_disk(struct job_volumes *volumes, const char *name)
 	return marks_load(volumes, path_in_record(volumes, name, "disk")).generation;
 }
 
+static int is_folder_covered(struct job_volumes *volumes, const char *name)
+{
+	return *name == '/' && guests_find(volumes->job, AT_FDCWD, name);
+}
+
 void folders_note_disk(struct job_volumes *volumes, const char *name)
 {
+	if (is_folder_covered(volumes, name))
+		return;
 	const uint64_t disk = disks_identify(volumes->job, kept_path(name));
 	char bytes[sizeof(disk)];
 
@@ -146,7 +163,8 @@ void folders_note_disk(struct job_volumes *volumes, const char *name)
 
 int folders_is_off_disk(struct job_volumes *volumes, const char *name)
 {
-	if (kept_is_tie(name) || !read_noted_disk(volumes, name))
+	if (kept_is_tie(name) || !read_noted_disk(volumes, name) ||
+	    is_folder_covered(volumes, name))
 		return 0;
 	if (is_folder_hidden(name))
 		return host_root_find(name, NULL) == ERR_NOT_FOUND;
@@ -202,8 +220,26 @@ int folders_has_lost_disk(struct job_volumes *volumes, const char *path)
 {
 	const char *name = arena_printf(&volumes->job->arena, ":%s", path);
 
-	return file_mkdirs(path_in_record(volumes, name, "."), 0700, NULL) == 0 &&
+	return !is_folder_covered(volumes, path) &&
+	       file_mkdirs(path_in_record(volumes, name, "."), 0700, NULL) == 0 &&
 	       folders_find_files(volumes, name) == TIE_UNMOUNTED;
+}
+
+/* Each boot empties a disk in memory, and nothing can bring those files back. */
+void folders_require_path(struct job_volumes *volumes, const char *name)
+{
+	const char *path = kept_path(name), *above = path;
+	struct statfs disk;
+
+	if (!read_noted_disk(volumes, name) || host_root_find(path, NULL) != ERR_NOT_FOUND)
+		return;
+	while (statfs(above, &disk) < 0 && above[1])
+		above = path_clean(&volumes->job->arena, above, SLICE(".."));
+	if ((uint32_t)disk.f_type != TMPFS_MAGIC ||
+	    read_noted_disk(volumes, name) != disks_identify(volumes->job, path))
+		job_fail(ERR_NOT_FOUND,
+			 "%s has had files, and is missing: bring it back, or create it empty",
+			 path);
 }
 
 /* Returns the order's volumes, and those that arrive with them. */
@@ -274,7 +310,7 @@ static int is_replaced_folder(struct job_volumes *volumes, const char *name,
 	struct volume_mark found = marks_of_volume(volumes, v);
 
 	found.name = name;
-	if (!v->root || lineage_allows(job->order.what, found))
+	if (!v->exists || v->unseen || v->is_covered || lineage_allows(job->order.what, found))
 		return 0;
 	found.identity = 0;
 	return lineage_allows(job->order.what, found) &&
@@ -284,7 +320,8 @@ static int is_replaced_folder(struct job_volumes *volumes, const char *name,
 void folders_judge_replacement(struct job_volumes *volumes, const struct job_volume *v,
 			       struct session_holding *h)
 {
-	const char *top = arena_printf(&volumes->job->arena, "%s/.", h->name);
+	const char *top = v->root ? arena_printf(&volumes->job->arena, "%s/.", h->name) :
+				    guests_resolve(volumes->job, h->name);
 
 	if (!is_replaced_folder(volumes, h->name, v))
 		return;
@@ -294,6 +331,42 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 	h->is_empty = has_files == 0;
 	h->is_refilled = has_files == 1 && !*job_volumes_users(volumes, h->name, 0) &&
 			 dir_walk(top, 0, has_just_changed, &quiet_ns) == 0;
+}
+
+static int may_mount(const struct json *host_config)
+{
+	int may = json_is_true(json_get(host_config, "Privileged"));
+
+	for (const struct json *c = json_first(json_get(host_config, "CapAdd")); c;
+	     c = json_next(c)) {
+		const struct slice name = json_string(c);
+
+		may |= slice_is(name, "CAP_SYS_ADMIN") || slice_is(name, "SYS_ADMIN") ||
+		       slice_is(name, "ALL");
+	}
+	return may;
+}
+
+/* A bind of one of the system's paths, such as /, would make a guest of each later disk. */
+void folders_expect_guests(struct job_volumes *volumes, const struct json *container)
+{
+	struct job *job = volumes->job;
+	const struct strings shared = guests_shared_binds(job, container);
+
+	if (!shared.count ||
+	    !may_mount(json_get(runner_ask(&job->runner, "/containers/%s/json",
+					   json_text(&job->arena, container, "Id"), 0),
+				"HostConfig")))
+		return;
+	for (uint32_t i = 0; i < shared.count; i++) {
+		const char *source = shared.items[i];
+
+		if (kept_is_of_system(source) || is_folder_covered(volumes, source))
+			continue;
+		const uint64_t identity = disks_identify_folder(job, source);
+
+		guests_expect(job, source, identity == LINEAGE_NO_FOLDER ? 0 : identity);
+	}
 }
 
 int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name)
@@ -321,6 +394,8 @@ void folders_forget(struct job_volumes *volumes, const char *name)
 	const char *place = path_in_record(volumes, name, "_data");
 
 	marks_refuse_newer(volumes, place);
+	if (!kept_is_tie(name))
+		guests_forget(volumes->job, name);
 	if (!kept_is_tie(name) && unlink(place) < 0 && errno != ENOENT)
 		job_check(-1, place);
 	job_remove_tree(path_in_record(volumes, name, ""));

@@ -15,6 +15,9 @@
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
  *
+ * A file may replace a folder in the same way. A container's own mount (job/guests.h) replaces
+ * nothing: the folder under it keeps its identity.
+ *
  * A folder within another one of its set has no content of its own to unpack. It comes with the
  * outer folder, and then only gets its mark.
  *
@@ -47,6 +50,10 @@ int folders_find_files(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the folder has no files, and had some on another disk at an earlier call.
  * Call it before the job is confined. */
 int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
+/* Fails if a tie's path has had files and is missing, because the engine would create it. */
+void folders_require_path(struct job_volumes *volumes, const char *name);
+/* Prepares for the mounts of a container in the engine's list, before its start. */
+void folders_expect_guests(struct job_volumes *volumes, const struct json *container);
 /* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);
 /* Returns 1 if the folder exists within that outer one, and no link leads out of it. */

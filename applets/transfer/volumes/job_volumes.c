@@ -1,6 +1,7 @@
 /* Implements job_volumes.h. */
 #include "applets/transfer/volumes/job_volumes.h"
 #include <assert.h>
+#include <fcntl.h>
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
@@ -75,6 +76,18 @@ const char *job_volumes_user_name(struct job_volumes *volumes, const struct json
 			 slice_skip(name, slice_has_prefix(name, "/") ? 1 : 0));
 }
 
+void job_volumes_refuse_guest(struct job *job, const char *folder)
+{
+	const struct guest *g = guests_find(job, AT_FDCWD, folder);
+
+	g = g ? g : guests_find_within(job, guests_resolve(job, folder));
+	if (g)
+		job_fail(ERR_UNSUPPORTED,
+			 "a container has mounted %s, so its folder can neither move nor be "
+			 "replaced: stop that service first, and unmount what it leaves there",
+			 g->path);
+}
+
 void job_volumes_refuse_mount(const struct job_volume *v)
 {
 	if (v->inner_mount)
@@ -118,8 +131,12 @@ void job_volumes_find(struct job_volumes *volumes)
 		if (v->place && replaces)
 			user = *job_volumes_users(volumes, name, 0);
 		v->user = user ? job_volumes_user_name(volumes, user) : NULL;
+		if (v->root && begins)
+			job_volumes_refuse_guest(job, v->root);
 		if (v->root && (replaces || begins))
 			v->inner_mount = disks_find_inner_mount(job, v->root);
+		if (v->is_covered && replaces)
+			v->inner_mount = name;
 		if (begins) /* an import or a move, before it stops a task */
 			job_volumes_refuse_mount(v);
 	}

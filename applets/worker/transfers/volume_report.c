@@ -302,7 +302,7 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 		forget_sizes(volumes);
 }
 
-/* Makes the lines after a list the worker's problems of these two kinds. */
+/* Makes the lines after a list the worker's problems of these kinds. */
 static void note_missing_mounts(struct volume_report *volumes, struct slice result)
 {
 	struct problems *all = &volumes->step->problems, found = { 0 };
@@ -311,6 +311,8 @@ static void note_missing_mounts(struct volume_report *volumes, struct slice resu
 	problems_read(&found, result);
 	problems_clear(all, PROBLEM_IMAGE_OPTION, NULL);
 	problems_clear(all, PROBLEM_UNSEEN_FOLDER, NULL);
+	problems_clear(all, PROBLEM_GUEST_MOUNT, NULL);
+	problems_clear(all, PROBLEM_DEAD_MOUNT, NULL);
 	for (struct map_entry *e = map_first(&found.items); e; e = map_next(e))
 		problems_add(all, e->value);
 	problems_done(&found);

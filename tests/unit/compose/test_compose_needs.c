@@ -7,6 +7,7 @@
 #include "applets/stack/changes.h"
 #include "cli_fake.h"
 #include "model/affinity.h"
+#include "model/kept.h"
 #include "model/settings.h"
 #include "quotes.h"
 #include "unit.h"
@@ -20,13 +21,13 @@ struct deploying {
 	struct errmsg msg;
 };
 
-/* The manager has files in each path that contains "full", and lacks all others. */
+/* The manager has the system's paths and each path that contains "full", and lacks all others. */
 static int look_at_full_paths(struct arena *a, const char *path, int follows, struct tar_entry *out,
 			      struct errmsg *msg)
 {
 	(void)a, (void)follows, (void)msg;
 	*out = (struct tar_entry){ .kind = TAR_FOLDER };
-	return strstr(path, "full") ? 0 : ERR_NOT_FOUND;
+	return strstr(path, "full") || kept_is_of_system(path) ? 0 : ERR_NOT_FOUND;
 }
 
 static int list_one_file(struct arena *a, const char *path, struct strings *names,

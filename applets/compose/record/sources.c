@@ -1,0 +1,256 @@
+/* What becomes of a bind's source that is missing. Implements that part of record.h.
+ *
+ * Easy to get wrong: a source that is missing here may exist where the task runs, and a running
+ * service outlives its source. So only a new bind is refused, and only on its own host. And what
+ * goes into a spec must stay there, or the next `up` would replace the tasks for nothing. */
+#include <string.h>
+
+#include "applets/compose/record/homes.h"
+#include "applets/compose/record/record.h"
+#include "applets/spec/api_mounts.h"
+#include "applets/spec/mounts.h"
+#include "model/affinity.h"
+#include "model/kept.h"
+
+/* The targets of the binds whose source was an empty folder at first, each before a line end. */
+#define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"
+
+static const struct container_spec *stored_container(const struct member *m)
+{
+	return m->stored ? m->stored->spec.task_template.container_spec : NULL;
+}
+
+const struct mount *sources_find_stored(const struct member *m, const struct mount *bind)
+{
+	const struct container_spec *had = stored_container(m);
+
+	for (uint32_t i = 0; had && i < had->mounts.count; i++) {
+		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);
+
+		if (old->read_only == bind->read_only &&
+		    slice_is(slice_of(old->source), bind->source))
+			return old;
+	}
+	return NULL;
+}
+
+/* Returns 1 if this command sees the path as that node's engine does. node_id NULL: this host. */
+static int can_see_source(const struct record *r, const char *node_id, const char *path)
+{
+	const struct cli *cli = r->project->cli;
+
+	return r->host->is_here && (!node_id || strcmp(node_id, r->host->node_id) == 0) &&
+	       (!cli->check_path || cli->check_path(path, NULL) == 0);
+}
+
+static int is_source_missing(const struct record *r, const char *path)
+{
+	struct tar_entry unused;
+
+	return r->project->edge->look(r->project->cli->arena, path, 1, &unused, NULL) ==
+	       ERR_NOT_FOUND;
+}
+
+/* Returns 1 if a task may create the path through a bind of a folder around it. */
+static int is_made_by_task(const struct project *p, const char *path)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; i < m->details->binds.count; i++) {
+			const struct mount *bind = binds_mount(m, i);
+
+			if (!bind->read_only && kept_is_within(path, bind->source) &&
+			    strcmp(path, bind->source) != 0)
+				return 1;
+		}
+	}
+	return 0;
+}
+
+static struct mount *mount_of_source(const struct member *m, const struct stack_bind *b)
+{
+	return LIST_AT(&m->container->mounts, struct mount, b->mount);
+}
+
+int sources_check_socket(const struct record *r, const struct member *m, const struct stack_bind *b,
+			 const char *node_id, struct errmsg *msg)
+{
+	const struct mount *bind = mount_of_source(m, b);
+
+	if (!can_see_source(r, node_id, bind->source) || !is_source_missing(r, bind->source) ||
+	    sources_find_stored(m, bind) || is_made_by_task(r->project, bind->source))
+		return 0;
+	return errmsg_set(msg, ERR_NOT_FOUND,
+			  "%s: the socket %s does not exist, and a folder there would keep its "
+			  "program from starting: start that program first, or correct the path",
+			  b->place, bind->source);
+}
+
+int sources_refuse(const struct stack_bind *b, const char *source, struct errmsg *msg)
+{
+	return errmsg_set(msg, ERR_NOT_FOUND,
+			  "%s: %s does not exist: create it, or set bind.create_host_path",
+			  b->place, source);
+}
+
+static int has_one_replica(const struct service_spec *spec)
+{
+	const struct service_mode *mode = &spec->mode;
+
+	return !mode->global && !mode->global_job &&
+	       (!mode->replicated || !mode->replicated->replicas ||
+		*mode->replicated->replicas <= 1);
+}
+
+/* Returns the id of the node that the member's tasks will use; "" if that is not known. */
+static const char *find_likely_home(const struct record *r, const char *data_node)
+{
+	const char *home = data_node ? data_node : homes_find(r->project, r->host);
+
+	if (home)
+		return home;
+	return r->host->is_alone || neighbours_takes_tasks(r->project->cli, r->host->node_id) ?
+		       r->host->node_id :
+		       "";
+}
+
+/* Returns 1 below the folders in which programs have paths of their own. */
+static int is_programs_path(const char *path)
+{
+	return slice_has_prefix(slice_of(path), "/var/log/") ||
+	       slice_has_prefix(slice_of(path), "/dev/shm/");
+}
+
+int sources_needs_tie(const struct record *r, const struct member *m, const struct stack_bind *b,
+		      const char **home)
+{
+	const struct mount *bind = mount_of_source(m, b);
+	struct arena *a = r->project->cli->arena;
+	const char *name = arena_printf(a, "%s:%s", r->project->name, bind->source);
+	const struct labels had = kept_folders(a, stored_container(m));
+
+	if (r->host->level < AFFINITY_LEVEL || !kept_is_of_system(bind->source) || !b->may_create ||
+	    kept_is_socket(bind->source) || !kept_path(name) || m->details->is_placed ||
+	    kept_is_declined(m->container) ||
+	    (!has_one_replica(m->spec) && kept_needs_spread(m->spec)))
+		return 0;
+	if (sources_find_stored(m, bind))
+		return labels_get(&had, name) != NULL;
+	if (binds_find_volume(r->project, "Name", name))
+		return 1;
+	if (!is_programs_path(bind->source) &&
+	    !(r->host->is_here && is_source_missing(r, bind->source)))
+		return 0;
+	const char *node_id = find_likely_home(r, *home);
+
+	if (can_see_source(r, node_id, bind->source) ?
+		    !is_source_missing(r, bind->source) :
+		    !is_programs_path(bind->source) || !has_one_replica(m->spec))
+		return 0;
+	*home = *node_id ? node_id : *home;
+	return 1;
+}
+
+int sources_check_own(const struct record *r, const struct member *m, const struct stack_bind *b,
+		      const char *home, struct errmsg *msg)
+{
+	const struct mount *bind = mount_of_source(m, b);
+	const int runs_on_home =
+		!m->details->is_placed &&
+		(has_one_replica(m->spec) || m->spec->mode.global || m->spec->mode.global_job);
+
+	if (!r->host->is_here || !(runs_on_home || r->host->is_alone) ||
+	    api_mounts_is_redirected(m->container, bind) || !is_source_missing(r, bind->source) ||
+	    !can_see_source(r, find_likely_home(r, home), bind->source))
+		return 0;
+	if (kept_is_socket(bind->source))
+		return sources_check_socket(r, m, b, NULL, msg);
+	if (sources_find_stored(m, bind)) {
+		cli_printf(r->project->cli, CLI_ERR,
+			   "warning: %s: %s is missing, and may have had content: bring it back, "
+			   "or create it empty\n",
+			   b->place, bind->source);
+		return 0;
+	}
+	if (b->may_create)
+		return 1;
+	return is_made_by_task(r->project, bind->source) ? 0 : sources_refuse(b, bind->source, msg);
+}
+
+/* The engine creates a source only if the bind has no options (kept_creates_source), or has this
+ * one. So options that say nothing stand for `create_host_path: false`. */
+static void tell_engine(const struct record *r, const struct member *m, const struct stack_bind *b)
+{
+	struct mount *bind = mount_of_source(m, b);
+	const struct mount *old = sources_find_stored(m, bind);
+	struct mount told = *bind;
+	struct bind_options o = { 0 };
+
+	if (b->is_users || b->may_create != (bind->bind_options != NULL) ||
+	    kept_is_socket(bind->source))
+		return;
+	if (b->may_create)
+		o = *bind->bind_options;
+	o.create_mountpoint = b->may_create;
+	mounts_set_bind_options(r->project->cli->arena, &told, &o);
+	if (old ? old->bind_options && old->bind_options->create_mountpoint == b->may_create :
+		  !can_see_source(r, m->origin, bind->source))
+		*bind = told;
+}
+
+/* Returns 1 if the container gets, or has got, a folder that a file may replace. */
+static int is_placeholder_bind(const struct record *r, const struct member *m,
+			       const struct mount *bind, const char *line)
+{
+	const struct container_spec *had = stored_container(m);
+	const char *before = had ? labels_get(&had->labels, PLACEHOLDERS_LABEL) : NULL;
+	const struct compose_edge *edge = r->project->edge;
+	struct arena *a = r->project->cli->arena;
+	const int sees = can_see_source(r, m->origin, bind->source);
+	struct strings names = { 0 };
+	struct tar_entry e;
+
+	if (sources_find_stored(m, bind))
+		return before && strstr(arena_printf(a, "\n%s", before), line) &&
+		       !(sees && edge->look(a, bind->source, 1, &e, NULL) == 0 &&
+			 e.kind != TAR_FOLDER);
+	return sees && (is_source_missing(r, bind->source) ||
+			(edge->list(a, bind->source, &names, NULL) == 0 && !names.count));
+}
+
+void sources_finish(const struct record *r, const struct member *m)
+{
+	struct arena *a = r->project->cli->arena;
+	const struct labels kept = kept_folders(a, m->container);
+	const char *all = "";
+
+	for (uint32_t i = 0; i < m->details->binds.count; i++) {
+		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
+		const struct mount *bind = mount_of_source(m, b);
+		const char *line = arena_printf(a, "\n%s\n", bind->target);
+		int is_kept = 0;
+
+		for (uint32_t n = 0; n < kept.count; n++)
+			is_kept |= kept_is_within(bind->source, kept_path(kept.items[n].key));
+		if (is_kept)
+			tell_engine(r, m, b);
+		if (!projects_is_own(bind->source) && !kept_is_socket(bind->source) &&
+		    is_placeholder_bind(r, m, bind, line))
+			all = arena_printf(a, "%s%s", all, line + 1);
+	}
+	if (*all)
+		m->container->labels =
+			labels_with(a, &m->container->labels, PLACEHOLDERS_LABEL, all);
+}
+
+int sources_is_engines(const struct project *p, const char *path)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; m->is_chosen && i < m->details->binds.count; i++) {
+			if (strcmp(binds_mount(m, i)->source, path) == 0 &&
+			    kept_creates_source(p->cli->arena, &m->container->labels,
+						binds_mount(m, i)))
+				return 1;
+		}
+	}
+	return 0;
+}

@@ -1,0 +1,315 @@
+/* Implements guests.h. A note has the bind's source, a NUL, and then lines: the folder's identity,
+ * mode and owners, the number of mounts under the source, and the `key` of each mount under
+ * or within it.
+ *
+ * Easy to get wrong: a mount has another id in each namespace, and systemd gives each start of the
+ * daemon a new one. So a note has no ids. */
+#include "applets/transfer/job/guests.h"
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+#include "applets/transfer/job/job.h"
+#include "io/dir.h"
+#include "io/file.h"
+#include "model/kept.h"
+#include "model/volume.h"
+
+enum { HAS_MOUNT_ID = 0x1000, MOUNT_ID_AT = 0x90 }; /* statx(2), since Linux 5.8 */
+enum { TABLE_MAX = 64 << 20, PIECE_BYTES = 4096 }; /* a namespace has at most 100,000 mounts */
+
+struct guests_note {
+	const char *file, *source, *keys;
+	struct guest folder; /* its identity, mode and owners */
+	uint64_t under_count;
+};
+
+/* A line of proc_pid_mountinfo(5). */
+struct table_row {
+	struct guest mount;
+	const char *key; /* its device, root and mount point, between two line ends */
+};
+
+static uint64_t cut_number(struct slice *rest, char end)
+{
+	uint64_t n = 0;
+
+	(void)slice_to_u64(slice_cut(rest, end), UINT64_MAX, &n); /* else it is 0 */
+	return n;
+}
+
+/* The table has a backslash and three octal digits for some characters. */
+static const char *unescape_point(struct arena *a, struct slice point)
+{
+	char *path = arena_str(a, point), *to = path;
+
+	for (const char *c = path; *c; c++, to++) {
+		*to = *c;
+		if (*c == '\\' && strlen(c) > 3) {
+			*to = (char)((c[1] & 3) << 6 | (c[2] & 7) << 3 | (c[3] & 7));
+			c += 3;
+		}
+	}
+	*to = '\0';
+	return path;
+}
+
+static struct table_row parse_row(struct arena *a, struct slice line)
+{
+	struct table_row row = { .mount.mount_id = cut_number(&line, ' ') };
+
+	(void)cut_number(&line, ' '); /* the parent's id */
+	const uint64_t high = cut_number(&line, ':'), low = cut_number(&line, ' ');
+	const struct slice root = slice_cut(&line, ' '), point = slice_cut(&line, ' ');
+
+	row.mount.path = unescape_point(a, point);
+	row.mount.device = slice_is(root, "/") ? makedev((unsigned)high, (unsigned)low) : 0;
+	row.key = arena_printf(a, "\n%ju:%ju %.*s %.*s\n", high, low, SLICE_ARGS(root),
+			       SLICE_ARGS(point));
+	return row;
+}
+
+/* Returns the struct table_row of each mount, in a. */
+static struct list read_mount_table(struct arena *a, int fd)
+{
+	char piece[PIECE_BYTES];
+	struct list rows = { 0 };
+	struct buf text;
+
+	buf_init(&text, TABLE_MAX);
+	(void)lseek(fd, 0, SEEK_SET); /* else no mount shows */
+	for (ssize_t n = read(fd, piece, sizeof(piece)); n > 0; n = read(fd, piece, sizeof(piece)))
+		buf_add(&text, piece, (size_t)n);
+	for (struct slice rest = buf_slice(&text); rest.len; rows.count++) {
+		rows.items = arena_grow(a, rows.items, rows.count, sizeof(struct table_row));
+		*LIST_AT(&rows, struct table_row, rows.count) =
+			parse_row(a, slice_cut(&rest, '\n'));
+	}
+	buf_done(&text);
+	return rows;
+}
+
+static void add_noted_guests(struct job *job, const struct guests_note *note,
+			     const struct list *rows)
+{
+	struct list *found = &job->guests.found;
+	const uint32_t before = found->count;
+	uint64_t under_count = 0;
+	int is_void = 0;
+
+	for (uint32_t i = 0; i < rows->count; i++) {
+		const struct table_row *row = LIST_AT(rows, struct table_row, i);
+		const int is_under = kept_is_within(note->source, row->mount.path);
+		struct guest g = note->folder;
+
+		if (strstr(note->keys, row->key)) {
+			under_count += (uint64_t)is_under;
+		} else if (kept_is_within(row->mount.path, note->source)) {
+			g.path = arena_str(&job->arena, slice_of(row->mount.path));
+			g.mount_id = row->mount.mount_id;
+			g.device = row->mount.device;
+			g.identity = is_under ? g.identity : 0;
+			found->items =
+				arena_grow(&job->arena, found->items, found->count, sizeof(g));
+			*LIST_AT(found, struct guest, found->count++) = g;
+		} else {
+			is_void |= is_under;
+		}
+	}
+	if (is_void || under_count < note->under_count)
+		found->count = before;
+}
+
+static void find_all_guests(struct job *job)
+{
+	struct guests *all = &job->guests;
+	const uint32_t before = all->found.count;
+	struct arena a;
+
+	arena_init(&a);
+	const struct list rows = read_mount_table(&a, all->table_fd);
+
+	all->found = (struct list){ 0 };
+	for (uint32_t i = 0; i < all->notes.count; i++)
+		add_noted_guests(job, LIST_AT(&all->notes, struct guests_note, i), &rows);
+	all->changes += all->found.count != before;
+	arena_done(&a);
+}
+
+static const char *folder_of_notes(struct job *job)
+{
+	const char *slash = strrchr(job->frozen_link, '/');
+
+	return arena_printf(&job->arena, "%.*sshared-binds",
+			    slash ? (int)(slash + 1 - job->frozen_link) : 0, job->frozen_link);
+}
+
+static int open_mount_table(void)
+{
+	return open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+}
+
+void guests_begin(struct job *job)
+{
+	struct list *notes = &job->guests.notes;
+	const char *folder = folder_of_notes(job);
+	struct arena *a = &job->arena;
+
+	for (struct dir d = dir_open(folder); dir_next(&d);) {
+		struct guests_note note = { .file = arena_printf(a, "%s/%s", folder, d.name) };
+		struct buf text;
+
+		buf_init(&text, TABLE_MAX);
+		(void)file_read(note.file, TABLE_MAX, &text, NULL); /* it may have been dropped */
+		struct slice rest = buf_slice(&text);
+
+		note.source = arena_str(a, slice_cut(&rest, '\0'));
+		note.folder.identity = cut_number(&rest, ' ');
+		note.folder.mode = (uint32_t)cut_number(&rest, ' ');
+		note.folder.uid = (uint32_t)cut_number(&rest, ' ');
+		note.folder.gid = (uint32_t)cut_number(&rest, '\n');
+		note.under_count = cut_number(&rest, '\n');
+		note.keys = arena_str(a, rest);
+		buf_done(&text);
+		if (!note.under_count || strlen(d.name) != ID_LEN)
+			continue; /* file_write's temporary file */
+		notes->items = arena_grow(a, notes->items, notes->count, sizeof(note));
+		*LIST_AT(notes, struct guests_note, notes->count++) = note;
+	}
+	if (!notes->count)
+		return;
+	job->guests.table_fd = open_mount_table();
+	find_all_guests(job);
+}
+
+struct list guests_list(struct job *job)
+{
+	struct pollfd changed = { job->guests.table_fd, POLLPRI, 0 };
+
+	if (job->guests.notes.count && poll(&changed, 1, 0) == 1)
+		find_all_guests(job);
+	return job->guests.found;
+}
+
+/* Without a mask, FUSE answers to any user, and asks no server. */
+const struct guest *guests_find(struct job *job, int fd, const char *name)
+{
+	const int how = AT_STATX_DONT_SYNC | (fd == AT_FDCWD ? 0 : AT_SYMLINK_NOFOLLOW);
+	struct statx st;
+	uint64_t mount_id;
+
+	if (!guests_list(job).count || statx(fd, name, how | AT_NO_AUTOMOUNT, 0, &st) < 0)
+		return NULL;
+	memcpy(&mount_id, (const char *)&st + MOUNT_ID_AT, sizeof(mount_id));
+	for (uint32_t i = 0; i < job->guests.found.count; i++) {
+		const struct guest *g = LIST_AT(&job->guests.found, struct guest, i);
+
+		if (st.stx_mask & HAS_MOUNT_ID ?
+			    g->mount_id == mount_id :
+			    g->device == makedev(st.stx_dev_major, st.stx_dev_minor))
+			return g;
+	}
+	return NULL;
+}
+
+const struct guest *guests_find_within(struct job *job, const char *path)
+{
+	const struct list all = guests_list(job);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (kept_is_within(LIST_AT(&all, struct guest, i)->path, path))
+			return LIST_AT(&all, struct guest, i);
+	}
+	return NULL;
+}
+
+const char *guests_resolve(struct job *job, const char *path)
+{
+	char real[FILE_PATH_MAX];
+
+	return realpath(path, real) ? arena_str(&job->arena, slice_of(real)) : path;
+}
+
+struct strings guests_shared_binds(struct job *job, const struct json *container)
+{
+	struct arena *a = &job->arena;
+	struct strings all = { 0 };
+
+	for (const struct json *m = json_first(json_get(container, "Mounts")); m;
+	     m = json_next(m)) {
+		const char *source = json_text(a, m, "Source");
+
+		if (*source == '/' && strstr(json_text(a, m, "Propagation"), "shared"))
+			all = strings_with(a, &all, guests_resolve(job, source));
+	}
+	return all;
+}
+
+void guests_expect(struct job *job, const char *source, uint64_t identity)
+{
+	if (guests_find_within(job, source))
+		return;
+	const int fd = job_check(open_mount_table(), "/proc/self/mountinfo");
+	struct arena *a = &job->arena;
+	const struct list rows = read_mount_table(a, fd);
+	uint32_t under_count = 0;
+	struct stat st = { .st_mode = 0755 };
+	char id[ID_LEN + 1];
+	struct errmsg why;
+	struct buf text;
+
+	close(fd);
+	for (uint32_t i = 0; i < rows.count; i++)
+		under_count += (uint32_t)kept_is_within(
+			source, LIST_AT(&rows, struct table_row, i)->mount.path);
+	buf_init(&text, TABLE_MAX);
+	buf_add(&text, source, strlen(source) + 1);
+	(void)stat(source, &st); /* else the engine creates it */
+	buf_printf(&text, "%ju %u %u %u\n%u\n", identity, st.st_mode & 07777, st.st_uid, st.st_gid,
+		   under_count);
+	for (uint32_t i = 0; i < rows.count; i++) {
+		const struct table_row *row = LIST_AT(&rows, struct table_row, i);
+
+		if (kept_is_within(source, row->mount.path) ||
+		    kept_is_within(row->mount.path, source))
+			buf_add_slice(&text, slice_of(row->key));
+	}
+	volume_id(source, id);
+	if (file_mkdirs(folder_of_notes(job), 0700, &why) < 0 ||
+	    file_write(arena_printf(a, "%s/%s", folder_of_notes(job), id), buf_slice(&text), 0600,
+		       0, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	buf_done(&text);
+}
+
+void guests_prune(struct job *job)
+{
+	const struct list *notes = &job->guests.notes;
+	const struct json *all =
+		notes->count ? runner_ask(&job->runner, "/containers/json?all=%s", "1", 0) : NULL;
+
+	for (uint32_t i = 0; i < notes->count; i++) {
+		const struct guests_note *note = LIST_AT(notes, struct guests_note, i);
+		int is_needed = guests_find_within(job, note->source) != NULL;
+
+		for (const struct json *c = json_first(all); c && !is_needed; c = json_next(c)) {
+			const struct strings shared = guests_shared_binds(job, c);
+
+			is_needed = strings_have(&shared, note->source);
+		}
+		if (!is_needed)
+			(void)unlink(note->file); /* another job may be faster */
+	}
+}
+
+void guests_forget(struct job *job, const char *folder)
+{
+	for (uint32_t i = 0; i < job->guests.notes.count; i++) {
+		const struct guests_note *note = LIST_AT(&job->guests.notes, struct guests_note, i);
+
+		if (kept_is_within(note->source, guests_resolve(job, folder)))
+			(void)unlink(note->file); /* as above */
+	}
+}

@@ -1,0 +1,55 @@
+/* guests.h - finds the file systems that containers have mounted on their binds. I/O.
+ *
+ * Through a bind with shared propagation, a container's mount shows on the host, as rclone's does.
+ * Such a *guest* is no data of the folder, and hides what the folder has there. It may outlast its
+ * container, hang while that is frozen, or refuse even root. So nothing here sends it a request.
+ *
+ * The kernel does not say who has made a mount. So each start of a container that may mount notes
+ * the host's mounts at its shared binds, and a later mount there is a guest. The note lies in the
+ * run folder, so a boot ends it. It is void while the mounts under the bind differ from the noted
+ * ones: a disk that has vanished has no guests.
+ */
+#ifndef SB_APPLETS_TRANSFER_JOB_GUESTS_H
+#define SB_APPLETS_TRANSFER_JOB_GUESTS_H
+#include "model/table.h"
+
+struct job;
+struct json;
+
+struct guest {
+	const char *path; /* its mount point */
+	uint64_t identity; /* of the bind's folder, if the guest lies directly on that; else 0 */
+	uint32_t mode, uid, gid; /* of that folder, for a mount point in a copy */
+	uint64_t mount_id, device; /* device: 0 if it shows only a part of a file system */
+};
+
+/* Zeroed, it has no guests. */
+struct guests {
+	struct list notes; /* private */
+	struct list found; /* struct guest, as of the last call; read it through guests_list */
+	int table_fd; /* the kernel's table of mounts, if there are notes */
+	uint32_t changes; /* read: of the guests, as far as the calls have seen them */
+};
+
+/* Reads the notes. Comes first in each job; the next three also work in a confined job. */
+void guests_begin(struct job *job);
+/* Returns the present guests, as struct guest. */
+struct list guests_list(struct job *job);
+/* Returns the guest that has the file of that name in the folder fd, or NULL. Follows a link only
+ * with AT_FDCWD. */
+const struct guest *guests_find(struct job *job, int fd, const char *name);
+/* Returns the first guest at or below a path without links, or NULL. */
+const struct guest *guests_find_within(struct job *job, const char *path);
+
+/* Returns the path without links; if it is missing, the path itself. */
+const char *guests_resolve(struct job *job, const char *path);
+/* Returns the sources, without links, of the binds with shared propagation in the engine's
+ * description of a container. */
+struct strings guests_shared_binds(struct job *job, const struct json *container);
+/* Notes the host's mounts at such a source, and its identity, unless it has guests already. */
+void guests_expect(struct job *job, const char *source, uint64_t identity);
+/* Drops the notes of the binds that have neither a guest nor a container. */
+void guests_prune(struct job *job);
+/* Drops the notes within a folder, so that its present mounts count as the host's. */
+void guests_forget(struct job *job, const char *folder);
+#endif
