@@ -20,6 +20,7 @@
 #include "io/file.h"
 
 enum { FROZEN_MAX_S = 20 };	/* then the task matters more than its copy */
+enum { FIRST_LOOKS = 50 };	/* most freezes need one or two */
 
 static const struct freezer {
 	const char *line;	/* in /proc/PID/cgroup, before the path */
@@ -167,6 +168,25 @@ static void lock_controls(struct capture *capture, uint32_t count)
 	}
 }
 
+/* Returns 0 if a container still runs after so many looks, which are a millisecond apart. */
+static int freeze_within(struct capture *capture, uint32_t count, uint32_t looks)
+{
+	const char *link = capture->job->frozen_link;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const struct frozen *f = &capture->frozen[i];
+		uint32_t n = 0;
+
+		job_check(symlink(f->control, numbered_link(link, i)), link);
+		do {		/* version 1 may need the order again */
+			if (n++ == looks)
+				return 0;
+			job_check(write_control(f->control, f->kind->order), f->control);
+		} while (!find_in_file(f->status, f->kind->frozen) && poll(NULL, 0, 1) == 0);
+	}
+	return 1;
+}
+
 void freezer_freeze(struct capture *capture)
 {
 	struct job *job = capture->job;
@@ -179,13 +199,11 @@ void freezer_freeze(struct capture *capture)
 	lock_controls(capture, count);
 	alarm(FROZEN_MAX_S);
 	job->is_frozen = 1;
-	for (uint32_t i = 0; i < count; i++) {
-		const struct frozen *f = &capture->frozen[i];
+	/* A FUSE server may be frozen while a process waits for it, such as its own health check. */
+	uint32_t looks = guests_list(job).count ? FIRST_LOOKS : UINT32_MAX;
 
-		job_check(symlink(f->control, numbered_link(job->frozen_link, i)),
-			  job->frozen_link);
-		do		/* version 1 may need the order again */
-			job_check(write_control(f->control, f->kind->order), f->control);
-		while (!find_in_file(f->status, f->kind->frozen) && poll(NULL, 0, 1) == 0);
+	for (; !freeze_within(capture, count, looks); looks += FIRST_LOOKS) {
+		freezer_thaw(job->frozen_link);
+		(void)poll(NULL, 0, FIRST_LOOKS); /* a pause, in which the server answers */
 	}
 }
