@@ -153,5 +153,5 @@ check "  and the next one" offsite run
 check "  have the hidden file" is 2 eval 'saved_files | grep -c disk/hidden'
 check "a live backup" eval 'sb 1 service update -d --label-add swarmbox.backup=live submount_ram && offsite run'
 check "  omits the mount, too" not has '/guest"' saved_files
-check "a restore names the mount" fails 'a container has mounted /srv/disk' offsite restore /srv/disk
+check "a restore names the mount" has 'not restored.*a container has mounted /srv/disk' offsite restore /srv/disk
 lab_end
