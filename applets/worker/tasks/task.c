@@ -298,7 +298,7 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 			   status->run->health_output ? status->run->health_output : "");
 	}
 	if (status->run && status->run->started_at)
-		twins_recall(t, c && c->container_id ? c->container_id : "");
+		twins_recall(tasks, t, c && c->container_id ? c->container_id : "");
 	if (!c)
 		return;
 	t->is_unverified = c->pid && t->phase == PHASE_HELD;

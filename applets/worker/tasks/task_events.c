@@ -137,7 +137,7 @@ static void inspect_again(struct worker_tasks *tasks, struct worker_task *t)
 static void note_twin(struct worker_tasks *tasks, struct worker_task *t, struct slice container)
 {
 	if (!slice_is(container, t->container))
-		twins_note(t, container);
+		twins_note(tasks, t, container);
 	if (t->phase == PHASE_DEAD && !t->call)
 		task_to(tasks, t, t->container[0] ? PHASE_INSPECT : PHASE_DEAD);
 	else
@@ -180,6 +180,8 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 			note_signal(tasks, t, event->signal);
 		return;
 	}
+	if (slice_is(event->action, "destroy"))
+		twins_saw_removal(tasks, t);
 	if (slice_is(event->action, "destroy") && t->phase == PHASE_DEAD && !t->call) {
 		t->container[0] = '\0';
 		task_run(tasks, t);
@@ -194,7 +196,7 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	struct worker_task *t = task_get(tasks, id);
 
 	if (t && (t->listed || twins_is_other(t, slice_of(c->id)))) {
-		twins_note(t, slice_of(c->id));
+		twins_note(tasks, t, slice_of(c->id));
 		return;
 	}
 	t = task_add(tasks, id);

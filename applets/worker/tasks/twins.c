@@ -14,13 +14,14 @@ bool twins_is_other(const struct worker_task *t, struct slice container)
 	return t->twins.own[0] && container.len && !slice_is(container, t->twins.own);
 }
 
-void twins_note(struct worker_task *t, struct slice container)
+void twins_note(const struct worker_tasks *tasks, struct worker_task *t, struct slice container)
 {
+	t->twins.noted_ms = tasks->step->now_ms;
 	if (container.len < TWINS_ID_SIZE)
 		snprintf(t->twins.other, TWINS_ID_SIZE, "%.*s", SLICE_ARGS(container));
 }
 
-void twins_recall(struct worker_task *t, const char *id)
+void twins_recall(const struct worker_tasks *tasks, struct worker_task *t, const char *id)
 {
 	snprintf(t->twins.own, TWINS_ID_SIZE, "%s", *id ? id : OWN_IS_GONE);
 	if (!twins_is_other(t, slice_of(t->container)))
@@ -28,9 +29,15 @@ void twins_recall(struct worker_task *t, const char *id)
 	/* The engine's list has come first, and may have had both containers. */
 	const bool has_both = strcmp(t->twins.other, id) == 0;
 
-	twins_note(t, slice_of(t->container));
+	twins_note(tasks, t, slice_of(t->container));
 	snprintf(t->container, sizeof(t->container), "%s", has_both ? id : "");
 	t->running = has_both && *id; /* until its inspection */
+}
+
+void twins_saw_removal(const struct worker_tasks *tasks, struct worker_task *t)
+{
+	if (tasks->step->now_ms > t->twins.noted_ms + TWINS_EARLY_MS)
+		t->twins.other[0] = '\0';
 }
 
 void twins_await(struct worker_tasks *tasks, struct worker_task *t)

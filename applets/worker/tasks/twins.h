@@ -16,11 +16,14 @@ enum {
 	TWINS_ID_SIZE = 65, /* of a container's id, with its NUL */
 	/* An updater stops all outdated containers before it creates the first twin. */
 	TWINS_WAIT_MS = 5 * 60 * 1000,
+	/* Some start the twin first, and then remove the task's container at once. */
+	TWINS_EARLY_MS = 60 * 1000,
 };
 
 struct twins {
 	char own[TWINS_ID_SIZE]; /* the container that the task has started; "": none yet */
 	char other[TWINS_ID_SIZE]; /* a twin that the task has not taken yet, or "" */
+	uint64_t noted_ms; /* when the engine has last told of that one */
 	bool has_run; /* the twin that it has taken */
 	uint64_t awaited_ms; /* until then its files stay, without which no twin starts; 0: over */
 };
@@ -31,11 +34,13 @@ struct worker_tasks;
 /* Returns true if that container, which has the task's labels, is not the task's own. */
 bool twins_is_other(const struct worker_task *t, struct slice container);
 /* Remembers such a container. A longer id than the engines' is ignored. */
-void twins_note(struct worker_task *t, struct slice container);
+void twins_note(const struct worker_tasks *tasks, struct worker_task *t, struct slice container);
 /* Learns the task's own container from its stored status, which has a start. id: "" if that
  * container is gone. */
-void twins_recall(struct worker_task *t, const char *id);
-/* Notes that another program has removed the task's container. */
+void twins_recall(const struct worker_tasks *tasks, struct worker_task *t, const char *id);
+/* Handles the event of the own container's removal: one that was beside it for long is no twin. */
+void twins_saw_removal(const struct worker_tasks *tasks, struct worker_task *t);
+/* Begins to wait for a twin, as the task ends without its container. */
 void twins_await(struct worker_tasks *tasks, struct worker_task *t);
 /* Ends that wait when it is due, or sets the timer. */
 void twins_review(struct worker_tasks *tasks, struct worker_task *t);
