@@ -216,8 +216,17 @@ static int may_be_local(const struct project *p, const char *name)
 	return is_common_network(p, name) && !find_in_list(p->state.networks, name);
 }
 
+static int is_used_by_service(const struct project *p, const char *network)
+{
+	OBJECTS_EACH(service, s, &p->state.services)
+		if (project_has_network(&s->spec, network))
+			return 1;
+	return 0;
+}
+
 /* A declared network that a user or Docker's Compose has made on the manager becomes an external
- * one: the swarm's own would need its name there. The project's former network is taken over. */
+ * one: the swarm's own would need its name there. The project's former network is taken over,
+ * unless another project has joined it first. */
 static int join_local_networks(const struct lans *l, struct errmsg *msg)
 {
 	struct project *p = l->project;
@@ -229,7 +238,8 @@ static int join_local_networks(const struct lans *l, struct errmsg *msg)
 		const struct json *maker = json_get(json_get(have, "Labels"), PROJECT_NAME_LABEL);
 		struct plan plan;
 
-		if (!have || !may_be_local(p, name) || slice_is(json_string(maker), p->name) ||
+		if (!have || !may_be_local(p, name) ||
+		    (slice_is(json_string(maker), p->name) && !is_used_by_service(p, name)) ||
 		    slice_is(json_string(json_get(have, "Scope")), "swarm"))
 			continue;
 		if (plan_join_local(p->cli->arena, &p->stack, &p->state, have, &plan, msg) < 0)

@@ -111,6 +111,13 @@ check "  but not with a preview" fails 'external: true' ours preview up -d
 check "  or another subnet" fails 'does not have the subnet' ours blog up -d
 check "  and outlasts down" eval 'ours edge down && ours shop down && d 1 network rm proxy'
 
+check "two projects of Docker's Compose stop" eval 'theirs edge up -d && theirs shop up -d && theirs shop stop && theirs edge stop'
+check "  the guest is taken over first" ours shop up -d
+check "  and then the creator" ours edge up -d
+check "  they still share the network" reaches edge front shop web
+check "  also after the guest's absence" eval 'ours shop down && ours edge up -d && ours shop up -d && reaches shop web edge front'
+check "  down" eval 'ours edge down && ours shop down && d 1 network rm proxy'
+
 folder_start
 check "backups of a creator and a guest" eval 'restic_image 1 2 && ours edge up -d && ours shop up -d && offsite_enable'
 check "  are made" eventually 120 offsite_is_idle
