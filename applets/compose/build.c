@@ -714,6 +714,18 @@ static int is_base_settled(struct project *p, const struct stack_build *b)
 	return 0;
 }
 
+int build_is_foreign(struct project *p, const struct member *m)
+{
+	const struct stack_build *b = m->details->build;
+	struct chosen_builder c = { 0 };
+	struct errmsg ignored = { "" };
+
+	return m->image && b->platforms.count && !b->platform &&
+	       read_managers_builder(p->cli, &c, &ignored) == 0 &&
+	       !processor_runs(c.managers_processor, 0,
+			       json_text(p->cli->arena, m->image, "Architecture"));
+}
+
 int build_member(struct project *p, const struct member *m, const struct build_options *o,
 		 struct errmsg *msg)
 {

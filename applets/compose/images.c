@@ -500,6 +500,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	if (err < 0)
 		return err;
 	all->origin = IMAGE_UNSURE;
+	builds |= can_build && build_is_foreign(p, m);
 	if (!builds && had && policy != PULL_ALWAYS && !is_open_version_lost(p, m, all) &&
 	    ((!m->image && !can_build && runs_written_image(p->cli->arena, m)) ||
 	     keeps_running_version(p, m, all))) {

@@ -217,6 +217,8 @@ int images_login(struct cli *cli, const char *image, const char **query, struct 
  * source: the context for r's upload. */
 int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
 		struct errmsg *msg);
+/* Returns 1 if `build` has left the manager an image for other `platforms`, which it cannot run. */
+int build_is_foreign(struct project *p, const struct member *m);
 /* Builds a member's image after its bases, each once, and leaves them in the manager's engine. */
 int build_member(struct project *p, const struct member *m, const struct build_options *o,
 		 struct errmsg *msg);

@@ -89,6 +89,10 @@ done
 project 'network: none, provenance: true, platforms: [linux/s390x]' 'FROM lab/box' 'RUN echo runs >/result'
 check "up builds for the manager" has "without platforms: they lack the manager's" ours up -d --build
 check "  and an unchanged build keeps the container" is "$(output ours ps -q)" eval 'errors ours up -d --build >../said && ours ps -q'
+project 'platforms: [linux/s390x]' 'FROM scratch' 'COPY busybox /sleep' 'CMD ["/sleep", "600"]'
+cp "$(command -v busybox)" .
+check "build leaves an image for another processor" eval 'ours build && is linux/s390x platform'
+check "  and up builds one that runs" eval 'ours up -d --wait && is "$own" platform'
 project 'network: none, privileged: true' 'FROM lab/box'
 check "a file grants no entitlement" has 'without security.insecure: grant it with --allow' ours build
 check "  and --allow asks the engine, which refuses" has 'security.insecure is not allowed' exits 1 ours build --allow security.insecure
