@@ -114,7 +114,8 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 	kept_report(life->tasks, t);
 }
 
-static void back_off(struct lifecycle *life, struct worker_task *t)
+/* past_ms: how much of the pause is over already. */
+static void back_off(struct lifecycle *life, struct worker_task *t, int64_t past_ms)
 {
 	const struct restart_policy *p = t->spec->spec.restart_policy;
 	int64_t delay = p && p->delay ? *p->delay : RESTART_DELAY_DEFAULT;
@@ -123,12 +124,14 @@ static void back_off(struct lifecycle *life, struct worker_task *t)
 	k->backoff_ms = k->backoff_ms ? 2 * k->backoff_ms : BACKOFF_FIRST_MS;
 	if (k->backoff_ms > BACKOFF_MAX_MS)
 		k->backoff_ms = BACKOFF_MAX_MS;
+	int64_t pause_ms = (int64_t)k->backoff_ms;
+
 	/* Clients fill in the default. */
-	if (delay / MS_NS < (int64_t)k->backoff_ms ||
-	    (k->is_in_place && delay == RESTART_DELAY_DEFAULT))
-		k->due_ms = life->step->now_ms + k->backoff_ms;
-	else
-		k->due_ms = life->step->now_ms + (uint64_t)(delay / MS_NS);
+	if (delay / MS_NS > pause_ms && !(k->is_in_place && delay == RESTART_DELAY_DEFAULT))
+		pause_ms = delay / MS_NS;
+	if (past_ms > 0) /* else the clock was set back */
+		pause_ms -= past_ms;
+	k->due_ms = life->step->now_ms + (uint64_t)(pause_ms > 0 ? pause_ms : 0);
 }
 
 /* Returns 1 if the restart policy has another attempt for the program's own end. */
@@ -171,7 +174,8 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 		if (!take_attempt(life, t))
 			return ACTIVITY_ENDED;
 		t->kept.run.restarts++;
-		back_off(life, t);
+		/* The engine tells of an end only after it has removed the interfaces. */
+		back_off(life, t, (life->step->wall_ns - t->kept.run.ended_at) / MS_NS);
 		break;
 	case END_NONE:
 	case END_ORDERED:
@@ -223,7 +227,7 @@ void restarts_refused(struct lifecycle *life, struct worker_task *t, const char 
 		errmsg_set(&t->err, 0, "%s", why);
 	if (is_start_wished(t))
 		note_wish_done(life, t);
-	back_off(life, t);
+	back_off(life, t, 0);
 	kept_report(life->tasks, t);
 	task_to(life->tasks, t, PHASE_INSPECT);
 }

@@ -1,5 +1,6 @@
 /* Tells a program's own end from an end with its engine or host, by the engine's answer. */
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "base/timefmt.h"
 #include "unit.h"
 
 static struct worker_session session;
@@ -75,4 +76,42 @@ TEST(a_stop_by_hand_holds_only_for_a_task_that_restarts_in_place)
 	CHECK_INT(judge_end(seen, AFTER, 137, ""), END_BY_HAND);
 	seen.is_in_place = 0;
 	CHECK_INT(judge_end(seen, AFTER, 137, ""), END_OWN);
+}
+
+/* Returns the wait for the next start, if the node learns of a crash so long after it. */
+static uint64_t wait_after_crash(int64_t late_ms, uint64_t last_pause_ms, int64_t delay_ms)
+{
+	static struct worker_engine engine;
+	const struct container c = { .started_at = 9000 * MS_NS, .finished_at = 10000 * MS_NS };
+	struct step_context step = { .now_ms = 500, .wall_ns = c.finished_at + late_ms * MS_NS };
+	struct worker_tasks tasks = { .step = &step };
+	struct lifecycle life = { .step = &step, .engine = &engine, .tasks = &tasks };
+	int64_t delay = delay_ms * MS_NS;
+	struct task spec = {
+		.desired_state = TASK_RUNNING,
+		.spec.container_spec = &(struct container_spec){ 0 },
+		.spec.restart_policy =
+			&(struct restart_policy){ .condition = RESTART_ANY, .delay = &delay },
+	};
+	struct worker_task t = {
+		.spec = &spec,
+		.state = TASK_RUNNING,
+		.kept = { .is_in_place = 1, .end = END_OWN, .backoff_ms = last_pause_ms },
+	};
+
+	return restarts_keep(&life, &t, &c) ? t.kept.due_ms - step.now_ms : UINT64_MAX;
+}
+
+TEST(the_pause_after_a_crash_counts_from_the_programs_end)
+{
+	CHECK_INT(wait_after_crash(0, 0, 0), 100);
+	CHECK_INT(wait_after_crash(70, 0, 5000), 30);
+	CHECK_INT(wait_after_crash(250, 0, 0), 0);
+	CHECK_INT(wait_after_crash(250, 400, 0), 550);
+	CHECK_INT(wait_after_crash(250, 0, 3000), 2750);
+}
+
+TEST(a_clock_that_was_set_back_does_not_lengthen_that_pause)
+{
+	CHECK_INT(wait_after_crash(-5000, 0, 0), 100);
 }
