@@ -549,6 +549,8 @@ int images_prepare(struct project *p, const struct up_options *o, struct errmsg 
 	struct engines all = { .provenance.cli = p->cli };
 
 	ahead_announce(p->cli, "/nodes");
+	if (o->builds > 0)
+		ahead_announce(p->cli, "/version"); /* for the choice of a builder */
 	announce_images(p);
 	stack_announce_state(p->cli); /* for the deploy */
 	int err = cli_self(p->cli, &all.self, msg);

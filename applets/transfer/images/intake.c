@@ -242,9 +242,10 @@ static void answer_offer(const struct depot *d, const struct json *offer, uint64
 
 	if (image_offer_read(&d->job->arena, offer, &o, &why) < 0)
 		job_fail(ERR_INVALID, "%s", why.text);
-	if (step != IMAGE_OFFER_NEW) /* the plan finds a whole image by its tag */
-		(void)intake_settle(d, &o, step == IMAGE_OFFER_LOADED);
-	if (intake_plan(d, &o, step == IMAGE_OFFER_NEW)) {
+	const int is_whole =
+		step != IMAGE_OFFER_NEW && intake_settle(d, &o, step == IMAGE_OFFER_LOADED);
+
+	if (!is_whole && intake_plan(d, &o, step == IMAGE_OFFER_NEW)) {
 		json_write_key(w, "Offer");
 		image_offer_write(w, &o);
 	} else {
