@@ -3,8 +3,9 @@
  *
  *	sender		OFFER_MARK and the offer (docker/image_offer.h)
  *	sender		the image's configuration
- *	receiver	a byte for each layer: 1 if it must travel
- *	sender		for each such layer: its size, u64, then its bytes in pieces
+ *	receiver	a byte for each layer: enum layer_choice
+ *	sender		for each layer that travels: its size, u64, then its bytes in pieces. An
+ *			empty message says that the next piece is compressed (squeeze.h).
  *
  * If the image is not whole then, the last two steps repeat with all layers. Otherwise the receiver
  * closes the connection, which ends the sender. Below IMAGE_OFFER_LEVEL there is no offer, and the
@@ -16,7 +17,6 @@
  */
 #include "applets/transfer/images/layers.h"
 #include <unistd.h>
-#include "applets/transfer/format/manifest.h"
 #include "applets/transfer/images/intake.h"
 #include "applets/transfer/images/spool.h"
 #include "applets/transfer/peer/peer.h"
@@ -25,6 +25,7 @@
 #include "docker/layer_check.h"
 #include "docker/manifest_chain.h"
 #include "docker/reference.h"
+#include "docker/squeeze.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 
@@ -34,6 +35,9 @@ enum {
 	WORKER_START_S = 300,	/* for a worker to read the image from its engine, */
 	WORKER_MB_S = 30,	/* and to send each MB */
 };
+
+/* The third has SQUEEZE_LEVEL. The receiver asks for it, because a worker can go back to 0.6. */
+enum layer_choice { LAYER_STAYS, LAYER_TRAVELS, LAYER_MAY_SHRINK };
 
 static uint64_t receive_number(struct peer *peer)
 {
@@ -93,19 +97,34 @@ static void send_offer(struct peer *peer, const struct image_offer *o)
 	buf_done(&text);
 }
 
-static void receive_choice(struct peer *peer, struct image_offer *o)
+/* Returns true if the receiver takes compressed pieces. */
+static bool receive_choice(struct peer *peer, struct image_offer *o)
 {
 	const struct slice choice = peer_receive(peer, o->count);
 
 	if (choice.len != o->count)
 		job_fail(ERR_CORRUPT, "invalid message");
 	for (uint32_t i = 0; i < o->count; i++)
-		o->layers[i].travels = choice.data[i] != 0;
+		o->layers[i].travels = choice.data[i] != LAYER_STAYS;
+	return slice_find(choice, LAYER_MAY_SHRINK) < choice.len;
 }
 
-static void send_layer(struct peer *peer, const struct spool *s, uint32_t index)
+static void send_squeezed_piece(struct peer *peer, struct squeeze *q, struct slice piece)
 {
-	static char bytes[MANIFEST_BLOCK];
+	const uint64_t before_us = clock_used_us();
+
+	if (squeeze_piece(q, &piece))
+		peer_queue(peer, SLICE(""));
+	const uint64_t used_us = clock_used_us() - before_us, begin_us = clock_now_us();
+
+	peer_send(peer, piece);
+	squeeze_note_sent(q, piece.len, used_us, clock_now_us() - begin_us);
+}
+
+/* q: NULL if the receiver takes no compressed piece. */
+static void send_layer(struct peer *peer, const struct spool *s, uint32_t index, struct squeeze *q)
+{
+	static char bytes[SQUEEZE_PIECE_MAX];
 	const uint64_t size = s->offer.layers[index].blob.size;
 
 	send_number(peer, size);
@@ -113,7 +132,10 @@ static void send_layer(struct peer *peer, const struct spool *s, uint32_t index)
 		const size_t n = size - at < sizeof(bytes) ? (size_t)(size - at) : sizeof(bytes);
 
 		spool_read(s, index, at, bytes, n);
-		peer_send(peer, (struct slice){ bytes, n });
+		if (q && s->offer.layers[index].blob.packing == IMAGE_PLAIN)
+			send_squeezed_piece(peer, q, (struct slice){ bytes, n });
+		else
+			peer_send(peer, (struct slice){ bytes, n });
 	}
 }
 
@@ -124,8 +146,10 @@ void layers_send(struct peer *peer)
 	/* An older receiver does not wait for a worker's second export. */
 	const int spools_ahead = !has_offer && !x->is_trusted;
 	const char *id = find_ordered_image(peer->job);
+	struct squeeze q;
 	struct spool s;
 
+	squeeze_init(&q);
 	alarm(DEPOT_IMAGE_MAX_S);
 	spool_init(&s, peer->job, id);
 	if (has_offer)
@@ -136,17 +160,18 @@ void layers_send(struct peer *peer)
 	}
 	peer_send(peer, s.offer.config);
 	for (int round = 0; round < SPOOL_ROUNDS; round++) {
-		if (has_offer)
-			receive_choice(peer, &s.offer);
-		else
+		const bool may_shrink = has_offer && receive_choice(peer, &s.offer);
+
+		if (!has_offer)
 			choose_layers_from(&s.offer, receive_number(peer));
 		if (!spools_ahead)
 			spool_fill(&s);
 		for (uint32_t i = 0; i < s.offer.count; i++) {
 			if (s.offer.layers[i].travels)
-				send_layer(peer, &s, i);
+				send_layer(peer, &s, i, may_shrink ? &q : NULL);
 		}
 	}
+	squeeze_done(&q);
 }
 
 /* ---- the receiver ---- */
@@ -160,6 +185,7 @@ struct arrival {
 	uint64_t at;		/* and its bytes so far */
 	struct layer_check *check;	/* of that layer; NULL from a manager */
 	uint64_t unpacked;	/* by the checks of the layers before it */
+	struct squeeze squeeze;
 };
 
 /* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
@@ -200,11 +226,13 @@ static void receive_offer(struct arrival *r)
 static void send_choice(struct arrival *r)
 {
 	struct image_offer *o = &r->offer;
+	const bool may_shrink = r->peer->job->order.what->level >= SQUEEZE_LEVEL;
+	const char travels = may_shrink ? LAYER_MAY_SHRINK : LAYER_TRAVELS;
 	char choice[IMAGE_LAYERS_MAX];
 	uint32_t first = 0;
 
 	for (uint32_t i = 0; i < o->count; i++) {
-		choice[i] = (char)o->layers[i].travels;
+		choice[i] = o->layers[i].travels ? travels : LAYER_STAYS;
 		first += first == i && !choice[i];
 	}
 	if (r->offered) {
@@ -258,6 +286,20 @@ static void end_arriving_layer(struct arrival *r, struct image_blob *blob)
 	r->at = 0;
 }
 
+/* Returns the layer's next bytes, at most `left`. */
+static struct slice receive_layer_bytes(struct arrival *r, uint64_t left)
+{
+	const size_t max = left < IMAGE_CONFIG_MAX ? (size_t)left : IMAGE_CONFIG_MAX;
+	struct slice bytes = peer_receive(r->peer, max);
+
+	if (bytes.len || !r->offered)
+		return bytes;
+	bytes = peer_receive(r->peer, IMAGE_CONFIG_MAX);
+	if (squeeze_undo(&r->squeeze, max, &bytes) < 0)
+		job_fail(ERR_CORRUPT, "invalid message");
+	return bytes;
+}
+
 /* Returns 0 after the last layer. The engine gets a worker's piece only after its check, so never
  * the end of a wrong layer. Slow junk still takes an hour. */
 static int receive_piece(struct arrival *r, struct image_piece *piece)
@@ -276,8 +318,7 @@ static int receive_piece(struct arrival *r, struct image_piece *piece)
 
 	*piece = (struct image_piece){ .layer = l, .at = r->at };
 	while (left && !piece->data.len)
-		piece->data = peer_receive(r->peer, left < IMAGE_CONFIG_MAX ? (size_t)left :
-									      IMAGE_CONFIG_MAX);
+		piece->data = receive_layer_bytes(r, left);
 	job_check_room(job, r->depot.archives.fd);
 	if (r->check)
 		check_workers_piece(r, piece->data);
@@ -371,6 +412,7 @@ static const char *receive_image(struct peer *peer)
 {
 	struct arrival r = { .peer = peer };
 
+	squeeze_init(&r.squeeze);
 	depot_init(&r.depot, peer->job);
 	peer_connect(peer);
 	rights_load_image(peer->job);
@@ -381,6 +423,7 @@ static const char *receive_image(struct peer *peer)
 	/* A prune may have taken the other layers. */
 	if (error && image_offer_cargo(&r.offer).count < r.offer.count)
 		error = fetch_layers(&r, 0);
+	squeeze_done(&r.squeeze);
 	if (error)
 		job_fail(ERR_IO, "%s", error);
 	return depot_name(peer->job, OWN_TAG_CONFIG, r.offer.digest);

@@ -4,7 +4,8 @@
  * the receiver needs. Calls rights.c, peer/, job/, format/ and applets/runner.
  *
  * - The nodes may have different image stores. A version travels to a node once, and
- *   without the layers that the node can reuse (intake.h).
+ *   without the layers that the node can reuse (intake.h). On a slow link, layers that the
+ *   engine exports plain are compressed (docker/squeeze.h).
  * - An image also comes from workers. The receiver checks each of their layers, and the digest of
  *   a pushed image. Such a worker gets five minutes to begin, and 30 seconds for each MB.
  */

@@ -17,17 +17,21 @@ layers() {
 	check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 	check "  with a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
 	{ random_text 3000000; head -c $VENDOR_BYTES /dev/zero; } >vendor
+	"$LAB" delay 2 1 20
 	check "the first release" release 1 || return
+	"$LAB" delay 2 0
+	echo "# on a slow link, the worker has got $GOT bytes"
 	check "  runs" serves 1
 	check "  without the base, which all have" said '^Sending shop-web:latest to the manager: 2 of 3 layers'
 	check "  was compressed" test "$SENT" -lt 2500000
+	check "  also for the worker" test "$GOT" -lt $((VENDOR_BYTES / 2))
 	check "  and shows its bytes" said '^Sent [12]\.[0-9]MB$'
 
 	check "one changed line" release 2
 	echo "# the laptop has sent $SENT bytes, and the worker has got $GOT"
 	check "  runs" serves 2
 	check "  the laptop has sent the code, compressed" test "$SENT" -lt $((CODE_BYTES * 6 / 10 + TALK_BYTES))
-	check "  the worker has got only the code" test "$GOT" -lt $((CODE_BYTES + TALK_BYTES))
+	check "  the worker has got only that" test "$GOT" -lt $((CODE_BYTES * 6 / 10 + TALK_BYTES))
 	for i in 1 2; do check "  h$i can save the image" is_whole $i; done
 
 	tasks=$(laptop 3 ps -q)

@@ -270,10 +270,16 @@ static void transfer_offered_image(void)
 	transfer_image_at(5, "image-level-5");
 }
 
+static void transfer_compressed_image(void)
+{
+	transfer_image_at(6, "image-level-6");
+}
+
 TEST(an_images_transfer_has_its_golden_bytes)
 {
 	with_bench(transfer_image);
 	with_bench(transfer_offered_image);
+	with_bench(transfer_compressed_image);
 }
 
 static void transfer_no_image(void)
