@@ -23,7 +23,8 @@ struct engine_connection {
 	int status;
 	int hijacks, is_hijacked;
 	int closes, pauses;	/* see struct effect_engine_flow */
-	struct buf input;	/* of a hijacked connection, not written yet */
+	struct buf input;	/* of a hijacked connection; emptied when all is written */
+	size_t written;		/* of that input */
 	struct buf error;	/* the body of a streaming call that failed */
 	struct errmsg failed;	/* connecting failed: the timer reports it */
 	int is_timeout;
@@ -180,11 +181,14 @@ static void watch_hijacked(struct engine_connection *c)
 static void write_input(struct engine_connection *c)
 {
 	const struct engine_client_handler *handler = c->engine->handler;
-	ssize_t n = send(c->watch.fd, c->input.data, c->input.len, MSG_NOSIGNAL | MSG_DONTWAIT);
+	ssize_t n = send(c->watch.fd, c->input.data + c->written, c->input.len - c->written,
+			 MSG_NOSIGNAL | MSG_DONTWAIT);
 
 	if (n < 0 && errno == EAGAIN)
 		return;
-	buf_consume(&c->input, n < 0 ? c->input.len : (size_t)n);
+	c->written = n < 0 ? c->input.len : c->written + (size_t)n;
+	if (c->written == c->input.len)
+		c->input.len = c->written = 0;
 	watch_hijacked(c);
 	if (!c->input.len)
 		handler->data(handler->context, c->id, SLICE(""));
