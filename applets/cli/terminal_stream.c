@@ -12,12 +12,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { READ_BYTES_MAX = 256 << 10 };
+enum { READ_BYTES_MAX = 256 << 10, WRITE_BEHIND_BYTES = 4 << 20 };
 
 static struct {
 	int fd;
 	const char *name; /* for messages */
 	enum cli_stream_mode mode;
+	size_t unstarted; /* bytes that the disk was not yet asked to write */
 	char final[PATH_MAX], partial[PATH_MAX + 16]; /* partial "": there is no such file */
 } stream;
 
@@ -129,6 +130,11 @@ static int read_cli_stream(size_t max, struct slice *bytes, struct errmsg *msg)
 
 static int write_cli_stream(struct slice bytes, struct errmsg *msg)
 {
+	stream.unstarted += bytes.len;
+	if (stream.partial[0] && stream.unstarted >= WRITE_BEHIND_BYTES) {
+		stream.unstarted = 0;
+		(void)sync_file_range(stream.fd, 0, 0, SYNC_FILE_RANGE_WRITE); /* fsync follows */
+	}
 	while (bytes.len) {
 		ssize_t n = write(stream.fd, bytes.data, bytes.len);
 

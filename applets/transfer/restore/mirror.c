@@ -14,6 +14,8 @@
 #include "applets/transfer/format/outline.h"
 #include "base/mem_spill.h"
 
+enum { WRITE_BEHIND_BYTES = 32 * MANIFEST_BLOCK };
+
 /* The current entry, or a folder above it. */
 struct tree_level {
 	struct manifest_entry entry, old;
@@ -126,6 +128,8 @@ static void write_tree_file(struct mirror *t, const struct tree_level *l)
 			job_check(-1, t->path);
 		job_write(t->blocks->job, fd, block);
 		position = offset + (off_t)block.len;
+		if (position % WRITE_BEHIND_BYTES == 0) /* else the sync at the end does it all */
+			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	}
 	if (old.len || (uint64_t)position != l->entry.numbers[ENTRY_SIZE])
 		job_check(ftruncate(fd, (off_t)l->entry.numbers[ENTRY_SIZE]), t->path);
