@@ -3,11 +3,21 @@
 #include "applets/cli/stream.h"
 #include "model/session.h"
 
-int feed_is_offered(struct arena *a, struct slice line)
+static int has_offer(struct arena *a, struct slice line, const char *name)
 {
 	const struct json *first = NULL;
 
-	return json_parse(a, line, &first, NULL) == 0 && json_is_true(json_get(first, "Streams"));
+	return json_parse(a, line, &first, NULL) == 0 && json_is_true(json_get(first, name));
+}
+
+int feed_is_offered(struct arena *a, struct slice line)
+{
+	return has_offer(a, line, "Streams");
+}
+
+int feed_is_raw(struct arena *a, struct slice line)
+{
+	return has_offer(a, line, "Raw");
 }
 
 static int give_feed_piece(void *context, struct buf *out, struct errmsg *unused)
@@ -41,7 +51,8 @@ int feed_run(struct feed *f)
 {
 	/* With `piece` there is no time limit: the command reads its input when it wants to. */
 	const struct cli_request r = { .method = "POST",
-				       .path = arena_printf(f->cli->arena, "%s/input", f->path),
+				       .path = arena_printf(f->cli->arena, "%s/input%s", f->path,
+							    f->is_raw ? "?raw=1" : ""),
 				       .piece = ignore_feed_answer,
 				       .upload = give_feed_piece,
 				       .context = f };

@@ -11,11 +11,14 @@ struct feed {
 	int (*read)(void *context, size_t max, struct slice *bytes, struct errmsg *msg);
 	void (*count)(void *context, size_t bytes); /* called for each piece; or NULL */
 	void *context;
+	int is_raw; /* see feed_is_raw */
 	struct errmsg why; /* out */
 };
 
 /* Returns 1 if the first line of a command's answer allows feed_run. */
 int feed_is_offered(struct arena *a, struct slice line);
+/* Returns 1 if that line says that the input needs no base64 on its way to the node. */
+int feed_is_raw(struct arena *a, struct slice line);
 /* Sends all input, and its end. ERR_NOT_FOUND: the command has ended, and its output tells how.
  * Other errors as cli_call, or of the stream; all with f->why. */
 int feed_run(struct feed *f);

@@ -381,15 +381,18 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	struct session_report report;
 	struct api_context turn;
 	struct errmsg msg = { "it has too many values" };
+	struct slice bytes = { NULL, 0 };
 	int err = ERR_LIMIT;
 
 	if (!r->to && !rivals_find(&m->lead->assignments.rivals, r->at))
 		return;
 	m->lead->has_report = 1;
 	/* Docker's client prints a node's texts as they are. Line breaks occur in certificates. */
-	if (session_report_fits(body))
+	if (session_report_fits(body)) {
+		bytes = session_cut_bytes(&body);
 		err = model_parse(&m->scratch, &session_report_table, MODEL_STORE,
 				  json_shown(&m->scratch, body, 1), &report, &msg);
+	}
 	if (err < 0) {
 		effects_log(s->fx, LOG_ERROR, "node %s: invalid report, so its session ends: %s",
 			    r->node_id, msg.text);
@@ -401,6 +404,11 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (report.load || report.problems) {
 		if (state_node(&m->state, r->node_id))
 			take_node_condition(s, r->node_id, &report);
+		return;
+	}
+	if (report.output) {
+		report.output->bytes = bytes;
+		api_output(&m->api, s->fx, r->at, report.output);
 		return;
 	}
 	limit_times(&report, s->ev->wall_ns);
@@ -416,8 +424,6 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		step_api_turn(s, &turn, NULL);
 		api_log(&m->api, &turn, r->at, report.log);
 	}
-	if (report.output)
-		api_output(&m->api, s->fx, r->at, report.output);
 	if (!m->config->is_safe_mode)
 		feed_control_loops(s, r, &report);
 }

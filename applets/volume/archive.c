@@ -60,6 +60,7 @@ struct archive_run {
 		*exchange; /* has the input, in place of the stream; or NULL */
 	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
 	struct lines lines;
+	uint64_t raw_left; /* bytes of output that come before the next line */
 	struct buf bytes; /* of one piece, encoded or decoded */
 	struct tar_reader reader; /* of an export */
 	uint64_t done, size; /* bytes; size 0: not known */
@@ -178,8 +179,12 @@ static int send_piece_by_piece(struct archive_run *x, struct errmsg *msg)
 static int send_whole_input(struct archive_run *x, struct slice first_line)
 {
 	struct arena *a = x->cli->arena;
-	struct feed f = { x->cli, cli_path(a, "/swarm/exec/%s", x->id), .read = read_archive_input,
-			  .count = count_archive_bytes, .context = x };
+	struct feed f = { x->cli,
+			  cli_path(a, "/swarm/exec/%s", x->id),
+			  .read = read_archive_input,
+			  .count = count_archive_bytes,
+			  .context = x,
+			  .is_raw = feed_is_raw(a, first_line) };
 	const int err =
 		feed_is_offered(a, first_line) ? feed_run(&f) : send_piece_by_piece(x, &f.why);
 
@@ -222,11 +227,24 @@ static void show_remarks(struct archive_run *x, struct slice text)
 	}
 }
 
+static int take_archive_output(struct archive_run *x, struct slice bytes)
+{
+	if (!x->imports)
+		return write_archive_piece(x, bytes);
+	if (x->exchange)
+		buf_add_slice(x->exchange->output, bytes);
+	return 0;
+}
+
 static int take_archive_line(struct archive_run *x, struct arena *a, struct slice line)
 {
-	struct session_output output;
-	int err = model_parse(a, &session_output_table, MODEL_STORE, line, &output, &x->why);
+	struct session_output output = { .id = NULL };
+	const struct json *root = NULL;
+	int err = json_parse(a, line, &root, &x->why);
 
+	if (err < 0 || json_to_u64(json_get(root, "Length"), &x->raw_left) == 0)
+		return err;
+	err = model_decode(a, &session_output_table, MODEL_STORE, root, &output, &x->why);
 	if (err < 0)
 		return err;
 	if (output.err)
@@ -235,11 +253,9 @@ static int take_archive_line(struct archive_run *x, struct arena *a, struct slic
 	buf_reset(&x->bytes);
 	if (base64_decode(slice_of(output.data), &x->bytes) < 0)
 		return errmsg_set(&x->why, ERR_CORRUPT, "%s: the answer is not base64", x->host);
-	if (!x->imports && slice_is(slice_of(output.stream), "stdout"))
-		return write_archive_piece(x, buf_slice(&x->bytes));
-	if (x->exchange && slice_is(slice_of(output.stream), "stdout"))
-		buf_add_slice(x->exchange->output, buf_slice(&x->bytes));
-	else if (x->bytes.len && !x->is_copy)
+	if (slice_is(slice_of(output.stream), "stdout"))
+		return take_archive_output(x, buf_slice(&x->bytes));
+	if (x->bytes.len && !x->is_copy)
 		show_remarks(x, buf_slice(&x->bytes));
 	return 0;
 }
@@ -252,9 +268,20 @@ static int take_archive_answer(void *context, struct slice bytes)
 	int err = 0;
 
 	arena_init(&a);
-	lines_feed(&x->lines, bytes);
-	while (err == 0 && lines_next(&x->lines, &line))
-		err = x->id ? take_archive_line(x, &a, line) : take_first_line(x, line);
+	while (err == 0 && bytes.len) {
+		const uint64_t n = x->raw_left ? x->raw_left : slice_find(bytes, '\n') + 1;
+		const struct slice part = { bytes.data, n < bytes.len ? (size_t)n : bytes.len };
+
+		bytes = slice_skip(bytes, part.len);
+		if (x->raw_left) {
+			x->raw_left -= part.len;
+			err = take_archive_output(x, part);
+			continue;
+		}
+		lines_feed(&x->lines, part);
+		if (lines_next(&x->lines, &line))
+			err = x->id ? take_archive_line(x, &a, line) : take_first_line(x, line);
+	}
 	arena_done(&a);
 	return err;
 }
@@ -262,9 +289,11 @@ static int take_archive_answer(void *context, struct slice bytes)
 /* Runs the node's job to its end. Returns 0, or an error with x->why. */
 static int run_archive_job(struct archive_run *x, const char *path)
 {
-	struct cli_request r = {
-		.method = "POST", .path = path, .piece = take_archive_answer, .context = x
-	};
+	struct cli_request r = { .method = "POST",
+				 .path = arena_printf(x->cli->arena, "%s%craw=1", path,
+						      strchr(path, '?') ? '&' : '?'),
+				 .piece = take_archive_answer,
+				 .context = x };
 	struct errmsg msg = { "the connection to the manager broke" };
 	struct cli_answer answer;
 

@@ -337,11 +337,13 @@ static void session_message(struct worker *w, const struct event_session_message
 	struct arena *a = w->step.arena;
 	struct session_order order;
 	struct errmsg msg = { { 0 } };
+	struct slice object = ev->body;
+	const struct slice bytes = session_cut_bytes(&object);
 
 	if (!w->session.is_up || ev->id != w->session.id)
 		return;
-	if (model_parse(a, &session_order_table, MODEL_STORE, ev->body, &order, &msg) < 0) {
-		if (legacy_order_is_early(a, ev->body)) {
+	if (model_parse(a, &session_order_table, MODEL_STORE, object, &order, &msg) < 0) {
+		if (legacy_order_is_early(a, object)) {
 			legacy_order_refuse(&w->session);
 			return;
 		}
@@ -367,8 +369,10 @@ static void session_message(struct worker *w, const struct event_session_message
 	take_standing_order(w, &order);
 	if (order.logs)
 		log_stream_order(&w->logs, order.logs);
-	if (order.exec)
+	if (order.exec) {
+		order.exec->bytes = bytes;
 		commands_order(&w->commands, order.exec);
+	}
 	if (order.upgrade)
 		binary_order(&w->upgrade, order.upgrade);
 	if (order.count_requests)

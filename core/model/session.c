@@ -238,6 +238,7 @@ static const struct field session_exec_fields[] = {
 	ROW_TABLE(session_exec, archive, "Archive", FIELD_POINTER, SINCE(2) | FIELD_INTERNAL,
 		  &transfer_table),
 	ROW(session_exec, is_engine, "Engine", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
+	ROW(session_exec, is_raw, "Raw", FIELD_BOOL, SINCE(EXEC_RAW_LEVEL) | FIELD_INTERNAL),
 	ROW(session_exec, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_exec, close, "Close", FIELD_BOOL, OMIT),
 	ROW(session_exec, height, "Height", FIELD_U64, OMIT),
@@ -419,8 +420,24 @@ const struct table session_report_table = {
 	"SessionReport", sizeof(struct session_report), TABLE_NO_EXTRA, report_fields,
 };
 
+void session_add_bytes(struct buf *message, struct slice bytes)
+{
+	if (bytes.len)
+		buf_add_char(message, '\0');
+	buf_add_slice(message, bytes);
+}
+
+struct slice session_cut_bytes(struct slice *message)
+{
+	struct slice bytes = *message;
+
+	*message = slice_cut(&bytes, '\0');
+	return bytes;
+}
+
 int session_report_fits(struct slice report)
 {
+	const size_t bytes = session_cut_bytes(&report).len;
 	size_t values = 1;
 
 	for (size_t i = 0; i < report.len; i++) {
@@ -436,7 +453,7 @@ int session_report_fits(struct slice report)
 				i++;
 		}
 	}
-	return report.len <= SESSION_REPORT_MAX && values <= SESSION_VALUES_MAX;
+	return report.len + bytes <= SESSION_REPORT_MAX && values <= SESSION_VALUES_MAX;
 }
 
 int session_is_volume_duty(const struct transfer *x)

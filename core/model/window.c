@@ -32,6 +32,8 @@ int window_is_piece(struct slice message)
 	if (message.len <= PIECE_HEAD_BYTES ||
 	    !(has_member(message, "\"Output\":{") || has_member(message, "\"Exec\":{")))
 		return 0;
+	if (memchr(message.data, '\0', PIECE_HEAD_BYTES)) /* see session_add_bytes */
+		return 1;
 	const struct slice data = slice_skip(message, PIECE_HEAD_BYTES);
 
 	return !memchr(data.data, ',', data.len) && !memchr(data.data, '\\', data.len);

@@ -2,7 +2,7 @@
  *
  * Both directions are JSON objects, one for each message, encoded by the tables (MODEL_STORE). The
  * manager sends struct session_order with one member set beside `assign`. The agent sends struct
- * session_report.
+ * session_report. In a stream that is_raw, a NUL and a piece's bytes may follow the object.
  *
  * Assignments begin with one complete message; incremental ones follow. Each names the version that
  * it applies to and the version that it results in. An agent that detects a gap reports `resync`
@@ -248,6 +248,7 @@ struct exec_command {
 enum {
 	EXEC_DETACH_LEVEL = 2,
 	EXEC_ENGINE_LEVEL = 3,
+	EXEC_RAW_LEVEL = 6,
 	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
 	EXEC_WINDOW = 8,	/* pieces of output, of up to 64 KB, that may wait for the client */
 };
@@ -274,9 +275,11 @@ struct session_exec {
 	struct exec_command command;
 	struct transfer *archive;	/* internal */
 	int is_engine;		/* internal: input and output are a connection to the engine */
+	int is_raw;		/* internal: both ends may send `bytes` in place of `data` */
 	const char *data;	/* base64 of standard input */
 	int close;		/* standard input ends after the data */
 	uint64_t height, width;	/* of the terminal; 0: unchanged */
+	struct slice bytes;	/* of standard input; they follow the object */
 };
 
 /* A piece of a new swarmbox: the body of POST /nodes/ID/upgrade. The agent answers with the
@@ -300,6 +303,7 @@ struct session_output {
 	int64_t *exit_code;	/* with end, unless there is an error */
 	const char *err;
 	uint64_t offset;
+	struct slice bytes;	/* of "stdout"; they follow the object */
 };
 
 /* The node's role, the managers' addresses and the trusted roots. Sent first in each session, and
@@ -405,7 +409,7 @@ struct session_report {
 	struct session_log *log;
 	const struct session_load *load;	/* such a report has nothing else */
 	struct session_problems *problems;	/* likewise */
-	struct session_output *output;
+	struct session_output *output;		/* likewise */
 	struct session_usage *usage;
 	struct session_copied *copied;
 	struct restic_report *backup;
@@ -439,6 +443,10 @@ enum {
 
 /* Returns 1 if a report is within these limits. Reads the text only once, and does not parse it. */
 int session_report_fits(struct slice report);
+/* Appends a piece's bytes, which may be empty, to a message's object. */
+void session_add_bytes(struct buf *message, struct slice bytes);
+/* Shortens a message to its object, and returns the bytes that have followed it. */
+struct slice session_cut_bytes(struct slice *message);
 
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;

@@ -28,12 +28,13 @@ struct passage {
 	char stream[ID_LEN + 1]; /* the leader's id; "": not open yet */
 	struct passage_exec exec; /* without an instance, only its node */
 	struct relayed answer;
+	size_t sent; /* of answer.out, which grows by at most a window before it is empty again */
 	struct window window; /* of the input that goes ahead of input_request's answer */
 	uint64_t inputs, asked_ms; /* all that were sent; the time of input_request */
 	uint32_t ahead, full_ahead; /* pieces since input_request; those of them that are full */
 	uint32_t full_before; /* the full pieces that its answer confirms */
 	struct http_body body; /* of a feed, once it has_head */
-	bool is_feed, has_head, takes_ahead;
+	bool is_feed, has_head, takes_ahead, is_raw;
 	bool creates_exec, owes_credit, has_all_input, has_ended;
 };
 
@@ -113,25 +114,30 @@ static void post_for_passage(struct passage *p, uint64_t *id, const char *target
 	daemon_deliver(p->all->queue, MANAGER, &ev);
 }
 
-/* Leaves only the request's body in `in`, and notes its end. The relay writes a whole head at once.
- * Returns false if the request is malformed or cut off. */
-static bool unwrap_feed(struct passage *p, char *in, size_t *len)
+/* Replaces `in` by its part of the request's body, and notes its end. The relay writes a whole head
+ * at once. Returns false if the request is malformed or cut off. */
+static bool unwrap_feed(struct passage *p, struct slice *in)
 {
-	struct slice rest = { in, *len }, piece;
+	static char body[WINDOW_PIECE_MAX]; /* memmove within the input is several times slower */
+	struct slice rest = *in, piece;
 	struct http_head head;
 	size_t used;
 	int got = p->has_head ? 0 : http_parse_request(rest, 0, &head);
 
-	if (got < 0 || !*len)
+	if (got < 0 || !in->len)
 		return false;
-	if (!p->has_head)
+	if (!p->has_head) {
 		http_body_init(&p->body, http_request_body(&head), head.content_length);
+		(void)slice_cut(&head.target, '?'); /* leaves the query */
+		p->is_raw = http_query_bool(head.target, "raw");
+	}
 	p->has_head = true;
 	rest = slice_skip(rest, (size_t)got);
-	for (*len = 0; (got = http_body_read(&p->body, rest, &used, &piece)) == 1;
+	for (*in = (struct slice){ body, 0 };
+	     (got = http_body_read(&p->body, rest, &used, &piece)) == 1;
 	     rest = slice_skip(rest, used)) {
-		memmove(in + *len, piece.data, piece.len);
-		*len += piece.len;
+		memcpy(body + in->len, piece.data, piece.len);
+		in->len += piece.len;
 	}
 	p->has_all_input = got == 0;
 	return got == 0 || got == ERR_MORE;
@@ -154,8 +160,11 @@ static void post_input_piece(struct passage *p, struct slice bytes)
 	}
 	buf_init(&body, ARCHIVE_REQUEST_MAX);
 	buf_add_str(&body, "{\"Data\":\"");
-	base64_encode(bytes, &body);
+	if (!p->is_raw)
+		base64_encode(bytes, &body);
 	buf_add_str(&body, p->has_all_input ? "\",\"Close\":true}" : "\"}");
+	if (p->is_raw)
+		session_add_bytes(&body, bytes);
 	snprintf(target, sizeof(target), "/swarm/exec/%s?number=%ju&ahead=%d", p->stream,
 		 (uintmax_t)++p->inputs, is_ahead);
 	post_for_passage(p, is_ahead ? NULL : &p->input_request, target, buf_slice(&body));
@@ -172,18 +181,18 @@ static bool pass_clients_input(struct passage *p)
 	    (p->input_request && (!p->takes_ahead || p->ahead >= p->window.size)))
 		return false;
 	const ssize_t n = p->has_all_input ? -1 : recv(p->watch.fd, bytes, room, 0);
-	size_t len = n < 0 ? 0 : (size_t)n;
+	struct slice piece = { bytes, n < 0 ? 0 : (size_t)n };
 
 	/* Pieces that went ahead need a request that waits, even an empty one. */
 	if (n < 0 && (p->input_request || !p->ahead))
 		return false;
-	if (n >= 0 && p->is_feed && !unwrap_feed(p, bytes, &len)) {
+	if (n >= 0 && p->is_feed && !unwrap_feed(p, &piece)) {
 		end_passage(p, 400, "the request's body is malformed or incomplete");
 		loop_timer_set(p->all->loop, &p->timer, loop_now_ms(p->all->loop));
 		return false;
 	}
 	p->has_all_input |= n == 0;
-	post_input_piece(p, (struct slice){ bytes, len });
+	post_input_piece(p, piece);
 	return true;
 }
 
@@ -202,11 +211,12 @@ static void continue_passage(struct loop_timer *timer)
 	struct passage *p = timer->context;
 	struct buf *out = &p->answer.out;
 	/* The client must not learn of an instance before we do. */
-	const size_t due = p->creates_exec && !p->has_ended ? 0 : out->len;
-	const ssize_t n = due ? send(p->watch.fd, out->data, due, MSG_NOSIGNAL) : 0;
+	const size_t due = p->creates_exec && !p->has_ended ? 0 : out->len - p->sent;
+	const ssize_t n = due ? send(p->watch.fd, out->data + p->sent, due, MSG_NOSIGNAL) : 0;
 
-	if (n > 0)
-		buf_consume(out, (size_t)n);
+	p->sent += n > 0 ? (size_t)n : 0;
+	if (p->sent == out->len)
+		out->len = p->sent = 0;
 	if ((n < 0 && errno != EAGAIN) || (p->has_ended && !out->len) || has_client_left(p)) {
 		close_passage(p);
 		return;
@@ -258,6 +268,7 @@ struct slice passage_fed_command(struct slice method, struct slice target)
 {
 	struct slice id = { NULL, 0 };
 
+	target.len = slice_find(target, '?');
 	(void)http_path_version(&target); /* only removes it */
 	if (!slice_is(method, "POST") || !http_path_match(target, "/swarm/exec/{}/input", &id) ||
 	    id.len != ID_LEN || !name_is_valid(id))
@@ -281,7 +292,7 @@ int passage_open_feed(struct passages *all, struct slice command, int client)
 
 int passage_open(struct passages *all, const struct reach *to, int client)
 {
-	char target[sizeof("/nodes//engine") + ID_LEN];
+	char target[sizeof("/nodes//engine?raw=1") + ID_LEN];
 	struct buf marked;
 	int other;
 	struct passage *p = new_passage(all, client, &other);
@@ -291,7 +302,7 @@ int passage_open(struct passages *all, const struct reach *to, int client)
 	p->creates_exec = to->creates_exec;
 	snprintf(p->exec.id, sizeof(p->exec.id), "%s", to->exec ? to->exec : "");
 	snprintf(p->exec.node_id, sizeof(p->exec.node_id), "%s", to->node_id);
-	snprintf(target, sizeof(target), "/nodes/%s/engine", p->exec.node_id);
+	snprintf(target, sizeof(target), "/nodes/%s/engine?raw=1", p->exec.node_id);
 	buf_init(&marked, ERRMSG_MAX);
 	(void)asker_mark(all->port, client, slice_of(target), &marked); /* it is a stream */
 	post_for_passage(p, &p->request, buf_str(&marked), SLICE(""));
@@ -299,9 +310,10 @@ int passage_open(struct passages *all, const struct reach *to, int client)
 	return other;
 }
 
-/* Each piece of the leader's answer is one line, a struct session_output. */
-static void take_passage_line(struct passage *p, struct slice line)
+/* Each piece of the leader's answer is one line, a struct session_output, and any raw bytes. */
+static void take_passage_line(struct passage *p, struct slice piece)
 {
+	const struct slice line = slice_cut(&piece, '\n');
 	struct session_output output = { .id = NULL };
 	struct errmsg ignored = { "" };
 	struct buf bytes;
@@ -311,11 +323,12 @@ static void take_passage_line(struct passage *p, struct slice line)
 	buf_init(&bytes, SESSION_REPORT_MAX);
 	if (model_parse(&a, &session_output_table, MODEL_STORE, line, &output, &ignored) < 0 ||
 	    base64_decode(slice_of(output.data), &bytes) < 0 ||
-	    relayed_feed(&p->answer, buf_slice(&bytes)) < 0)
+	    relayed_feed(&p->answer, piece.len ? piece : buf_slice(&bytes)) < 0)
 		end_passage(p, 502, "the answer of the task's node is not valid");
 	if (output.id && !p->stream[0]) {
 		snprintf(p->stream, sizeof(p->stream), "%s", output.id);
 		p->takes_ahead = feed_is_offered(&a, line);
+		p->is_raw = feed_is_raw(&a, line);
 	}
 	if (output.end && p->creates_exec)
 		read_created_exec(p, &a);

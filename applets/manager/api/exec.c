@@ -34,6 +34,7 @@ struct exec {
 	uint32_t round_pieces;
 	int adapts;		/* all managers say how many pieces their client has */
 	int takes_ahead;	/* and the node takes input before it has written the last */
+	int is_raw;		/* the client, all managers and the node need no base64 */
 	int is_upgrade, is_archive, is_engine;
 	/* A terminal of the web page is hung up when its client has gone: see hang_up_further. */
 	int hangs_up, is_hanging_up;
@@ -44,6 +45,7 @@ struct exec {
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
 {
 	order->id = x->way.id;
+	order->is_raw = x->is_raw;
 	order_node(fx, x->way.session, &(struct session_order){ .exec = order });
 }
 
@@ -83,8 +85,13 @@ static void send_output(struct api *api, struct effects *fx, struct exec *x,
 	struct body b;
 
 	body_begin(&b);
-	model_encode(&b.w, &session_output_table, MODEL_API, output);
-	buf_add_char(&b.text, '\n');
+	if (x->is_raw && output->bytes.len && !output->end) {
+		buf_printf(&b.text, "{\"Length\":%zu}\n", output->bytes.len);
+		buf_add_slice(&b.text, output->bytes);
+	} else {
+		model_encode(&b.w, &session_output_table, MODEL_API, output);
+		buf_add_char(&b.text, '\n');
+	}
 	if (x->is_upgrade)
 		api_applied(fx, x->way.client, &(struct outcome){ 200, buf_slice(&b.text) });
 	else if (!x->is_hanging_up)	/* its client has gone */
@@ -111,7 +118,7 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 			hang_up_further(api, fx, x);
 		return;
 	}
-	x->round_pieces += slice_of(output->data).len >= WINDOW_PIECE_FULL;
+	x->round_pieces += slice_of(output->data).len + output->bytes.len >= WINDOW_PIECE_FULL;
 	send_output(api, fx, x, output->end || ++x->pieces <= x->credit ? output : &flood);
 }
 
@@ -239,6 +246,8 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 
 	x->adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
 	x->takes_ahead = x->adapts && node_level(to) >= WINDOW_LEVEL;
+	x->is_raw = http_query_bool(c->query, "raw") && node_level(to) >= EXEC_RAW_LEVEL &&
+		    state_level(c->turn->state) >= EXEC_RAW_LEVEL;
 	x->window.size = x->adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
 	return x;
 }
@@ -247,8 +256,9 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 static enum api_outcome reply_first_line(struct call *c, const struct exec *x, const char *more)
 {
 	struct effects *fx = c->turn->fx;
-	const char *line = arena_printf(&fx->arena, "{\"ID\":\"%s\"%s%s}\n", x->way.id, more,
-					x->takes_ahead ? ",\"Streams\":true" : "");
+	const char *line = arena_printf(&fx->arena, "{\"ID\":\"%s\"%s%s%s}\n", x->way.id, more,
+					x->takes_ahead ? ",\"Streams\":true" : "",
+					x->is_raw ? ",\"Raw\":true" : "");
 
 	effects_add(fx, EFFECT_REPLY)->reply = (struct effect_reply){
 		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1,
@@ -389,6 +399,26 @@ enum api_outcome exec_in_service(struct call *c)
 	return begin_exec(c, best);
 }
 
+/* Returns 0, or -1 after replying with an error. */
+static int read_exec_input(struct call *c, const struct exec *x, int max,
+			   struct session_exec *order)
+{
+	const struct event_request *whole = c->request;
+	struct event_request object = *whole;
+	const struct slice bytes = x->is_raw ? session_cut_bytes(&object.body) : SLICE("");
+
+	if (bytes.len > WINDOW_PIECE_MAX) {
+		fail(c, 413, "the input is longer than %d bytes", WINDOW_PIECE_MAX);
+		return -1;
+	}
+	c->request = &object;
+	const int err = read_order(c, &session_exec_table, bytes.len ? ERRMSG_MAX : max, order);
+
+	c->request = whole;
+	order->bytes = bytes;
+	return err;
+}
+
 /* Input with ?ahead is answered at once. Its sender ignores that answer: if the input is lost, the
  * next ?number shows the gap. */
 enum api_outcome exec_input(struct call *c)
@@ -409,9 +439,9 @@ enum api_outcome exec_input(struct call *c)
 	if (is_ahead ? !x->takes_ahead || x->inputs - x->written >= WINDOW_INPUTS_MAX :
 		       x->input.id != 0)
 		return fail(c, 409, "the command has not read its last input yet");
-	if (read_order(c, &session_exec_table, is_ahead ? WINDOW_REQUEST_MAX :
-		       x->is_archive || x->is_engine ? ARCHIVE_REQUEST_MAX : EXEC_REQUEST_MAX,
-		       &order) < 0)
+	if (read_exec_input(c, x, is_ahead ? WINDOW_REQUEST_MAX :
+			    x->is_archive || x->is_engine ? ARCHIVE_REQUEST_MAX : EXEC_REQUEST_MAX,
+			    &order) < 0)
 		return API_REPLIED;
 	x->numbered += number.len > 0;
 	x->inputs++;

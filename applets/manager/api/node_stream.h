@@ -32,6 +32,11 @@
  *
  *	POST /swarm/exec/6v2.../input
  *
+ * A client that adds `?raw=1` to its first request gets `"Raw":true` in the first line, if the
+ * swarm and the node have level 6. Then a line `{"Length":N}` announces that N bytes of "stdout"
+ * follow it. The object of a request with input may be followed by a NUL and up to 64 KB of input;
+ * `?raw=1` after `/input` makes the client's daemon pass the input on like that.
+ *
  * `GET /swarm/logs?services=NAME,NAME` takes the parameters of `GET /services/{id}/logs`, and gives
  * one stream for up to 500 tasks. The stream has frames, also for tasks with a terminal. With
  * `follow=1&project=NAME`, that Compose project's later services join the stream.

@@ -31,6 +31,8 @@ static int send_report(const struct worker_session *session, struct session_repo
 	buf_init(&b, SESSION_REPORT_MAX);
 	json_begin(&writer, &b);
 	model_encode(&writer, &session_report_table, MODEL_STORE, report);
+	if (report->output)
+		session_add_bytes(&b, report->output->bytes);
 	fits = !b.failed && session_report_fits(buf_slice(&b));
 	if (!fits && report->statuses.count > 1)
 		err = ERR_LIMIT;

@@ -32,7 +32,7 @@ struct task_command {
 	uint64_t call, resize_call;	/* in progress, or 0 */
 	struct logmux mux;
 	uint64_t pieces, credit;	/* of output: sent, and allowed */
-	int is_paused, is_detached, is_engine;
+	int is_paused, is_detached, is_engine, is_raw;
 	int has_request;	/* with is_engine: its first input has come */
 	struct buf input;
 	uint32_t unconfirmed;	/* orders with input */
@@ -193,6 +193,7 @@ static struct task_command *add_command(struct task_commands *commands,
 	snprintf(c->id, sizeof(c->id), "%s", order->id);
 	logmux_init(&c->mux, order->command.tty || order->is_engine);
 	c->is_engine = order->is_engine;
+	c->is_raw = order->is_raw;
 	buf_init(&c->input, ARCHIVE_REQUEST_MAX + (size_t)WINDOW_INPUTS_MAX * WINDOW_REQUEST_MAX);
 	map_set(&commands->all, slice_of(c->id), c);
 	return c;
@@ -281,6 +282,8 @@ void commands_order(struct task_commands *commands, const struct session_exec *o
 {
 	struct task_command *c = map_get(&commands->all, slice_of(order->id));
 
+	if (c)
+		buf_add_slice(&c->input, order->bytes);
 	if (!c) {
 		if ((order->task_id || order->archive || order->is_engine) &&
 		    slice_of(order->id).len == ID_LEN)
@@ -321,11 +324,18 @@ void commands_data(struct task_commands *commands, struct task_command *c, struc
 	while ((got = logmux_next(&c->mux, &bytes, &stream, &run)) > 0)
 		buf_add_slice(&runs[stream], run);
 	for (int i = 0; i < LOGMUX_STREAMS; i++) {
+		struct session_output piece = { c->id, .stream = "stdout" };
+
 		if (!runs[i].len)
 			continue;
-		base64_encode(buf_slice(&runs[i]), &text);
-		status_output(commands->session, &(struct session_output){
-			c->id, i == LOGMUX_STDOUT ? "stdout" : "stderr", .data = buf_str(&text) });
+		if (i == LOGMUX_STDERR)
+			piece.stream = "stderr";
+		if (c->is_raw && i == LOGMUX_STDOUT)
+			piece.bytes = buf_slice(&runs[i]);
+		else
+			base64_encode(buf_slice(&runs[i]), &text);
+		piece.data = buf_str(&text);
+		status_output(commands->session, &piece);
 		c->pieces++;
 		buf_done(&runs[i]);
 		buf_done(&text);

@@ -6,6 +6,7 @@
 #include "codec/base64.h"
 #include "computers.h"
 #include "http/url.h"
+#include "model/window.h"
 #include "programs.h"
 
 enum { BODY_MAX = 64 << 20, LOOK_US = 10 * MS, PASSAGE_US = 2 * MS };
@@ -114,7 +115,7 @@ static int pass_to_node(struct socket_call *x, const struct reach *r)
 }
 
 /* The leader takes a stream's input in requests of their own. */
-static int feed_in_pieces(const struct socket_call *x, struct slice id)
+static int feed_in_pieces(const struct socket_call *x, struct slice id, int is_raw)
 {
 	struct cli_request one = {
 		.method = "POST", .path = arena_printf(x->arena, "/swarm/exec/%.*s", SLICE_ARGS(id))
@@ -129,8 +130,13 @@ static int feed_in_pieces(const struct socket_call *x, struct slice id)
 		buf_reset(&body);
 		more = x->request->upload(x->request->context, &bytes, x->msg);
 		buf_add_str(&body, "{\"Data\":\"");
-		base64_encode(buf_slice(&bytes), &body);
+		const int fits_raw = is_raw && bytes.len <= WINDOW_PIECE_MAX;
+
+		if (!fits_raw)
+			base64_encode(buf_slice(&bytes), &body);
 		buf_add_str(&body, more ? "\"}" : "\",\"Close\":true}");
+		if (fits_raw)
+			session_add_bytes(&body, buf_slice(&bytes));
 		one.body = buf_slice(&body);
 		err = more < 0 ? more :
 				 scenario_exchange(x->host, &one, x->arena, x->answer, x->msg);
@@ -181,14 +187,15 @@ int socket_exchange(struct host *host, const struct cli_request *r, struct arena
 	const struct call_seen seen = { slice_of(r->method ? r->method : "GET"), slice_of(r->path),
 					r->body };
 	struct socket_call x = { host, r, seen, a, answer, msg };
-	struct slice id;
+	struct slice query = seen.target, id;
+	const struct slice path = slice_cut(&query, '?');
 
 	if (!host_runs(host))
 		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not run", host->name);
 	if (slice_has_prefix(seen.target, "/distribution/")) /* there is no registry */
 		return answer_socket_call(&x, 200, SLICE("{}"));
-	if (r->upload && http_path_match(seen.target, "/swarm/exec/{}/input", &id))
-		return feed_in_pieces(&x, id);
+	if (r->upload && http_path_match(path, "/swarm/exec/{}/input", &id))
+		return feed_in_pieces(&x, id, http_query_bool(query, "raw"));
 	const struct reach reach = find_call_reach(&x);
 
 	if (reach.node_id || reach.exec)

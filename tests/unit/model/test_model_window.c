@@ -75,6 +75,19 @@ static int is_piece_when_encoded(const struct table *table, const void *message)
 	return is_piece;
 }
 
+TEST(raw_bytes_are_a_piece_only_after_a_short_object_with_output)
+{
+	char text[WINDOW_PIECE_FULL] = "{\"Output\":{\"Stream\":\"stdout\"}}";
+	const struct slice message = { text, sizeof(text) };
+	const size_t object_length = strlen(text);
+
+	memset(text + object_length + 1, ',', sizeof(text) - object_length - 1);
+	CHECK(window_is_piece(message));
+	text[object_length] = ',';
+	text[sizeof(text) / 2] = '\0';
+	CHECK(!window_is_piece(message));
+}
+
 TEST(only_a_message_with_nothing_but_a_commands_data_is_a_piece)
 {
 	char data[WINDOW_PIECE_FULL] = "";

@@ -176,6 +176,66 @@ TEST(a_connection_to_an_engine_passes_bytes_and_ends_with_its_node)
 	scenario_free(s);
 }
 
+static int post_raw_input(const char *stream, struct slice bytes)
+{
+	struct cli_request r = { .method = "POST", .path =
+		arena_printf(&s->arena, "/swarm/exec/%.25s", stream + strlen("{\"ID\":\"")) };
+	struct cli_answer answer = { 0 };
+	struct errmsg msg;
+	struct buf body;
+
+	buf_init(&body, SESSION_REPORT_MAX);
+	buf_add_str(&body, "{}");
+	session_add_bytes(&body, bytes);
+	r.body = buf_slice(&body);
+	const int err = scenario_exchange(scenario_host(s, "host2"), &r, &s->arena, &answer, &msg);
+
+	buf_done(&body);
+	return err < 0 ? err : answer.status;
+}
+
+/* Returns the bytes of all pieces after the first line; the engine may have split them. */
+static struct slice received_bytes(void)
+{
+	scenario_do(s, "after 2 s");
+	char *all = arena_new(&s->arena, s->calls->body.len);
+	struct slice rest = buf_slice(&s->calls->body);
+	size_t len = 0;
+
+	for ((void)slice_cut(&rest, '\n'); rest.len;) {
+		const struct json *line = NULL;
+		uint64_t n = 0;
+
+		if (json_parse(&s->arena, slice_cut(&rest, '\n'), &line, NULL) < 0 ||
+		    json_to_u64(json_get(line, "Length"), &n) < 0 || n > rest.len)
+			return SLICE("a piece is not raw");
+		memcpy(all + len, rest.data, n);
+		len += n;
+		rest = slice_skip(rest, n);
+	}
+	return (struct slice){ all, len };
+}
+
+TEST(only_a_client_that_asks_sends_and_gets_bytes_without_base64)
+{
+	static const char much[WINDOW_PIECE_MAX + 1];
+	const char *first;
+
+	begin_streams();
+	scenario_do(s, "host2$ POST /nodes/host3/engine?raw=1 &");
+	first = arena_str(&s->arena, slice_of(received_text()));
+	CHECK(strstr(first, "\"Raw\":true"));
+	CHECK_INT(post_raw_input(first, SLICE("\"\n\xff\0}")), 204);
+	CHECK_INT(post_input(first, "{\"Data\":\"eA==\"}"), 204);
+	CHECK_INT(post_raw_input(first, (struct slice){ much, sizeof(much) }), 413);
+	CHECK(slice_equal(received_bytes(), SLICE("\"\n\xff\0}x")));
+	scenario_do(s, "host2$ POST /nodes/host3/engine &");
+	first = arena_str(&s->arena, slice_of(received_text()));
+	CHECK(!strstr(first, "Raw"));
+	CHECK_INT(post_raw_input(first, SLICE("x")), 400);
+	scenario_free(s);
+}
+
 static struct reach_origin origin_at(const char *host)
 {
 	return (struct reach_origin){ .state = manager_state(scenario_host(s, host)->manager) };

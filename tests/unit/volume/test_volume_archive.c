@@ -151,7 +151,7 @@ static void import_with(const char *staging, const char *result)
 TEST(an_import_stages_then_wishes_and_waits_through_an_election)
 {
 	import_with(FIRST_LINE LAST_LINE, "{}");
-	CHECK_STR(buf_str(&run.log), "POST /swarm/volumes/v/stage?node=&strip=1\n"
+	CHECK_STR(buf_str(&run.log), "POST /swarm/volumes/v/stage?node=&strip=1&raw=1\n"
 				     "POST /swarm/exec/" JOB "\n{\"Data\":\"dGFy\"}\n"
 				     "POST /swarm/exec/" JOB "\n{\"Data\":\"\",\"Close\":true}\n"
 				     "POST /swarm/volumes/v/import?node=n2&staged=" JOB "\n"
