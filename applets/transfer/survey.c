@@ -178,25 +178,28 @@ static int is_mount_dead(const void *path)
 	return statfs(path, &(struct statfs){ 0 }) < 0 && errno == ENOTCONN;
 }
 
-static void add_guest_problems(struct job *job, struct problems *found)
+static void add_guest_problems(struct job_volumes *volumes, struct problems *found)
 {
+	struct job *job = volumes->job;
 	const struct list all = guests_list(job);
 
 	for (uint32_t i = 0; i < all.count && !job->order.measures; i++) {
-		const char *path = LIST_AT(&all, struct guest, i)->path;
+		const struct guest *g = LIST_AT(&all, struct guest, i);
+		enum problem_kind kind = PROBLEM_GUEST_MOUNT;
 
-		problems_set(found,
-			     probe_within(GUEST_LOOK_MS, is_mount_dead, path) ?
-				     PROBLEM_DEAD_MOUNT :
-				     PROBLEM_GUEST_MOUNT,
-			     path, NULL);
+		if (probe_within(GUEST_LOOK_MS, is_mount_dead, g->path))
+			kind = PROBLEM_DEAD_MOUNT;
+		else if (folders_has_guest_data(volumes, g))
+			kind = PROBLEM_GUEST_DATA;
+		problems_set(found, kind, g->path, g->bind);
 	}
 }
 
 /* Returns the lines of problems_write for the mounts that the node's container lacks, and for those
  * that containers have made. */
-static const char *list_mount_problems(struct job *job, const struct strings *folders)
+static const char *list_mount_problems(struct job_volumes *volumes, const struct strings *folders)
 {
+	struct job *job = volumes->job;
 	struct arena *a = &job->arena;
 	const char *root = job->order.request, *option = NULL;
 	struct problems found = { 0 };
@@ -216,7 +219,7 @@ static const char *list_mount_problems(struct job *job, const struct strings *fo
 		else if (err < 0)
 			problems_set(&found, PROBLEM_UNSEEN_FOLDER, name, option);
 	}
-	add_guest_problems(job, &found);
+	add_guest_problems(volumes, &found);
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&found, &lines);
 	const char *text = arena_str(a, buf_slice(&lines));
@@ -234,7 +237,7 @@ void survey_volumes(struct job_volumes *volumes)
 	const struct json *list = json_get(answer, "Volumes");
 	const struct strings folders = folders_names(volumes);
 	const uint64_t store = identify_volume_store(job);
-	const char *own = own_mount_volume(job), *unseen = list_mount_problems(job, &folders);
+	const char *own = own_mount_volume(job), *unseen = list_mount_problems(volumes, &folders);
 	const uint32_t changes = job->guests.changes;
 	const size_t most = json_count(list) + folders.count;
 	struct job_volume *listed = arena_array(a, most, sizeof(*listed));

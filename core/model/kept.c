@@ -113,7 +113,8 @@ int kept_is_socket(const char *path)
 	if (end && (strcmp(end, ".sock") == 0 || strcmp(end, ".socket") == 0))
 		return 1;
 	return slice_has_prefix(slice_of(name), ".s.PGSQL.") ||
-	       (kept_is_of_system(path) && strstr(name, "socket"));
+	       (kept_is_of_system(path) &&
+		(strcmp(name, "socket") == 0 || strcmp(name, "system_bus_socket") == 0));
 }
 
 /* ---- folders ---- */
@@ -215,6 +216,12 @@ void kept_add_folder(struct arena *a, struct container_spec *c, const char *name
 						 before ? "\n" : "", name, *key ? "\t" : "", key));
 }
 
+static int asks_only_creation(const struct bind_options *o)
+{
+	return o->create_mountpoint && !slice_of(o->propagation).len && !o->non_recursive &&
+	       !o->read_only_non_recursive && !o->read_only_force_recursive;
+}
+
 int kept_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
 {
 	struct mount only = *m;
@@ -223,10 +230,14 @@ int kept_creates_source(struct arena *a, const struct labels *labels, const stru
 	/* An empty folder must not pass for a release's files, as after a restore. */
 	if (projects_version_of(m->source).len)
 		return 0;
-	if (!is_path_bind(m) || m->bind_options || strchr(m->source, ':') || !m->target ||
-	    strchr(m->target, ':') || !settings_of_container(&c).kept_folders)
+	if (!is_path_bind(m) || strchr(m->source, ':') || !m->target || strchr(m->target, ':') ||
+	    !settings_of_container(&c).kept_folders)
 		return 0;
-	return kept_folders(a, &c).count && !kept_is_socket(m->source);
+	if (m->bind_options) /* so that engines before Docker 23 create it, too */
+		return asks_only_creation(m->bind_options);
+	const struct labels all = kept_folders(a, &c);
+
+	return all.count && (!kept_is_tie(all.items[0].key) || kept_is_volatile(m->source));
 }
 
 /* ---- anonymous volumes ---- */

@@ -10,6 +10,10 @@
 	"If that host has a firewall, allow port 53 from its interfaces sb-*. Otherwise see " \
 	"'swarmbox logs' there"
 
+#define GUEST_ADVICE \
+	"If it is the host's disk, run 'swarmbox compose down' for the project that shares $2, " \
+	"'swarmbox volume rm $2', and 'up'"
+
 const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* The host, before it runs a node */
 	[PROBLEM_SOCKET] = { "socket", PROBLEM_WARNING, HITS_NOTHING,
@@ -97,8 +101,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_GUEST_MOUNT] = { "container-mount", PROBLEM_NOTICE, HITS_NOTHING,
 		"copies and backups omit the file system that a container has mounted on $1, and "
 		"cannot read the files that it hides",
-		"If that is a disk with data, run 'swarmbox compose down', 'swarmbox volume rm' "
-		"for its folder, and 'swarmbox compose up -d'" },
+		GUEST_ADVICE },
+	[PROBLEM_GUEST_DATA] = { "mount-unsaved", PROBLEM_WARNING, HITS_FOLDER,
+		"a service writes to $1, but copies and backups omit that mount as a container's",
+		GUEST_ADVICE ". Else add :ro, or name the target in swarmbox.backup.exclude" },
 	[PROBLEM_DEAD_MOUNT] = { "dead-mount", PROBLEM_WARNING, HITS_FOLDER,
 		"a container has left its mount on $1, which no longer answers",
 		"Run 'umount -l $1' on that host, and restart the services that use it" },

@@ -108,7 +108,8 @@ struct restic_report {
 	 * state: of each writer's last ones. */
 	struct list origins;
 	uint64_t bytes, added_bytes; /* of the saved files; that the repository has grown by */
-	struct labels doubts; /* RESTIC_SAVE: a folder -> why no restore could replace it */
+	/* RESTIC_SAVE: a folder -> why no restore could replace it, or why it is in `unmounted`. */
+	struct labels doubts;
 	const char *path; /* RESTIC_COPY: of the copy, on the host; NULL: there is none */
 	struct strings lines; /* RESTIC_TAIL */
 	struct strings empty; /* RESTIC_SAVE: the volumes without files */

@@ -11,6 +11,7 @@
 #include "applets/spec/mounts.h"
 #include "model/affinity.h"
 #include "model/kept.h"
+#include "model/project.h"
 
 /* The targets of the binds whose source was an empty folder at first, each before a line end. */
 #define PLACEHOLDERS_LABEL "com.docker.compose.bind.placeholders"
@@ -176,25 +177,34 @@ int sources_check_own(const struct record *r, const struct member *m, const stru
 	return is_made_by_task(r->project, bind->source) ? 0 : sources_refuse(b, bind->source, msg);
 }
 
-/* The engine creates a source only if the bind has no options (kept_creates_source), or has this
- * one. So options that say nothing stand for `create_host_path: false`. */
+static int is_made_by_engine(struct arena *a, const struct member *m, const struct mount *bind)
+{
+	return bind->bind_options ? bind->bind_options->create_mountpoint :
+				    kept_creates_source(a, &m->container->labels, bind);
+}
+
+/* Gives a bind options where kept_creates_source would decide otherwise than the file. Options that
+ * say nothing forbid the creation. A stored bind without such options gets none. */
 static void tell_engine(const struct record *r, const struct member *m, const struct stack_bind *b)
 {
+	struct arena *a = r->project->cli->arena;
 	struct mount *bind = mount_of_source(m, b);
-	const struct mount *old = sources_find_stored(m, bind);
-	struct mount told = *bind;
-	struct bind_options o = { 0 };
+	const char *path = bind->source;
+	const struct mount *old = sources_find_stored(m, bind) ?
+					  kept_find_mount(stored_container(m), bind->target) :
+					  NULL;
+	struct bind_options o =
+		bind->bind_options ? *bind->bind_options : (struct bind_options){ 0 };
 
-	if (b->is_users || b->may_create != (bind->bind_options != NULL) ||
-	    kept_is_socket(bind->source))
+	o.create_mountpoint = b->may_create && !kept_is_socket(path);
+	if ((b->is_users && !kept_is_socket(path)) || projects_version_of(path).len ||
+	    o.create_mountpoint == is_made_by_engine(a, m, bind))
 		return;
-	if (b->may_create)
-		o = *bind->bind_options;
-	o.create_mountpoint = b->may_create;
-	mounts_set_bind_options(r->project->cli->arena, &told, &o);
-	if (old ? old->bind_options && old->bind_options->create_mountpoint == b->may_create :
-		  !can_see_source(r, m->origin, bind->source))
-		*bind = told;
+	if (old ? old->bind_options &&
+			    (!bind->bind_options || old->bind_options->create_mountpoint) :
+		  !o.create_mountpoint || kept_is_of_system(path) ||
+			    !can_see_source(r, m->origin, path) || is_source_missing(r, path))
+		mounts_set_bind_options(a, bind, &o);
 }
 
 /* Returns 1 if the container gets, or has got, a folder that a file may replace. */
@@ -247,8 +257,7 @@ int sources_is_engines(const struct project *p, const char *path)
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		for (uint32_t i = 0; m->is_chosen && i < m->details->binds.count; i++) {
 			if (strcmp(binds_mount(m, i)->source, path) == 0 &&
-			    kept_creates_source(p->cli->arena, &m->container->labels,
-						binds_mount(m, i)))
+			    is_made_by_engine(p->cli->arena, m, binds_mount(m, i)))
 				return 1;
 		}
 	}

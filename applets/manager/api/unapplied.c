@@ -9,6 +9,7 @@
 #include "codec/netmap.h"
 #include "docker/container.h"
 #include "model/interface.h"
+#include "model/kept.h"
 #include "model/run.h"
 #include "model/settings.h"
 #include "net/device.h"
@@ -118,14 +119,15 @@ static void warn_of_confinement(struct call *c, const struct privileges *p)
 		"Docker's API has no profiles for AppArmor");
 }
 
-static void warn_of_mount(struct call *c, const struct mount *m)
+static void warn_of_mount(struct call *c, const struct labels *labels, const struct mount *m)
 {
 	const struct bind_options *bind = m->bind_options;
 	const struct volume_options *volume = m->volume_options;
+	const int is_short = kept_creates_source(c->turn->arena, labels, m);
 
 	warn_if(c, m->image_options && is_given(m->image_options->subpath),
 		CONTAINER_PATH "Mounts.ImageOptions", "it is for mounts of images");
-	warn_of_engines(c, bind && bind->create_mountpoint,
+	warn_of_engines(c, bind && bind->create_mountpoint && !is_short,
 			CONTAINER_PATH "Mounts.BindOptions.CreateMountpoint", 23);
 	warn_of_engines(c, bind && bind->read_only_force_recursive,
 			CONTAINER_PATH "Mounts.BindOptions.ReadOnlyForceRecursive", 25);
@@ -219,7 +221,7 @@ static void warn_of_container(struct call *c, const struct container_spec *s)
 				(h->interval || h->timeout || h->retries || h->start_period),
 			CONTAINER_PATH "Healthcheck without a Test", ANY_DOCKER);
 	for (uint32_t i = 0; i < s->mounts.count; i++)
-		warn_of_mount(c, LIST_AT(&s->mounts, struct mount, i));
+		warn_of_mount(c, &s->labels, LIST_AT(&s->mounts, struct mount, i));
 	warn_of_file_modes(c, &s->secrets, "Secrets");
 	warn_of_file_modes(c, &s->configs, "Configs");
 	warn_of_names(c, s);

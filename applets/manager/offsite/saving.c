@@ -419,8 +419,9 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 
 		if (strings_have(&in->unmounted, p->name)) {
 			close_part(k, p,
-				   "it or its disk is absent: mount the disk, or put a "
-				   "file into the folder to do without",
+				   doubt ? arena_printf(k->arena, "%.300s", doubt) :
+					   "it or its disk is absent: mount the disk, or put a "
+					   "file into the folder to do without",
 				   0);
 			continue;
 		}

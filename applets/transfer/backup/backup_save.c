@@ -208,7 +208,7 @@ static struct strings list_empty_volumes(struct capture *capture, const struct t
 					   find_saved_root(capture->volumes, x, part);
 
 		if (*part->name == '/' && guests_find(capture->job, AT_FDCWD, part->name))
-			continue; /* the node's notice names it */
+			continue; /* the node's notice names it, or its part fails */
 		if (root && dir_walk(root, 0, stop_at_file, NULL) == 0)
 			empty = strings_with(a, &empty, part->name);
 	}
@@ -298,6 +298,45 @@ static const char *stamp_of_capture(struct job *job, const struct restic_part *p
 			    job->order.what->backup->run_at);
 }
 
+/* Returns a guest that may have data of the folder's, or NULL. Only the folder of the container
+ * that has mounted it is expected under a guest. */
+static const struct guest *find_guest_with_data(struct job_volumes *volumes, const char *folder)
+{
+	struct job *job = volumes->job;
+	const struct guest *cover = guests_find(job, AT_FDCWD, folder);
+	const struct list all = guests_list(job);
+	const char *real = all.count ? guests_resolve(job, folder) : folder;
+
+	if (cover && (cover->may_be_disk || strcmp(cover->bind, real) != 0))
+		return cover;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct guest *g = LIST_AT(&all, struct guest, i);
+
+		if (kept_is_within(g->path, real) && folders_has_guest_data(volumes, g))
+			return g;
+	}
+	return NULL;
+}
+
+/* Notes a volume whose backup must fail, because it would lack the files. */
+static void note_unread_volume(struct job_volumes *volumes, const struct transfer *x,
+			       const struct restic_part *part, struct restic_report *report)
+{
+	struct arena *a = &volumes->job->arena;
+	const struct guest *g =
+		*part->name == '/' ? find_guest_with_data(volumes, part->name) : NULL;
+
+	if (g || is_disk_absent(volumes, x, part))
+		report->unmounted = strings_with(a, &report->unmounted, part->name);
+	if (g)
+		report->doubts =
+			labels_with(a, &report->doubts, part->name,
+				    arena_printf(a,
+						 "its data may lie in %s, which counts as a "
+						 "container's mount: see 'swarmbox health'",
+						 g->path));
+}
+
 /* Reads the parts, unless a capture has. Returns restic's mounts; none if there is nothing to save.
  * folder: for files that are uploaded at once; NULL for a capture and its upload. */
 static struct labels read_parts(struct capture *capture, struct transfer *x, const char *folder,
@@ -323,8 +362,8 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 		}
 		if (is_captured && access(stamp_of_capture(job, part), F_OK) < 0)
 			job_fail(ERR_STALE, "the capture of %s is gone: try again", part->name);
-		if (part->kind == RESTIC_VOLUME && is_disk_absent(capture->volumes, x, part))
-			report->unmounted = strings_with(a, &report->unmounted, part->name);
+		if (part->kind == RESTIC_VOLUME)
+			note_unread_volume(capture->volumes, x, part, report);
 		if (part->kind != RESTIC_VOLUME && !is_captured &&
 		    !write_saved_file(job, part, file, report))
 			return (struct labels){ 0 };
@@ -421,7 +460,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 	struct restic_report report = { 0 };
 	const struct labels mounts =
 		read_parts(capture, x, order->is_captured ? NULL : folder, &report);
-	const struct strings empty = report.empty, unmounted = report.unmounted;
+	const struct restic_report read = report;
 	const uint64_t read_ms = clock_now_ms();
 	struct strings words = { 0 };
 	char began[TIME_TEXT_MAX];
@@ -445,8 +484,9 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 		job_fail(ERR_IO, "restic has named no snapshot: use version 0.18 or later");
 	if (order->is_captured)
 		remove_captures(job, &order->parts);
-	report.empty = empty;
-	report.unmounted = unmounted;
+	report.empty = read.empty;
+	report.unmounted = read.unmounted;
+	report.doubts = read.doubts;
 	report.upload_ms = clock_now_ms() - read_ms;
 	for (uint32_t i = 0; i < order->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);
@@ -458,7 +498,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 					  folders_find_fixture(capture->volumes, part->name) :
 					  NULL;
 
-		if (why)
+		if (why && !strings_have(&read.unmounted, part->name))
 			report.doubts = labels_with(a, &report.doubts, part->name, why);
 		if (part->is_live || *mount != '/')
 			report.upload_ms = 0; /* restic has read the volume itself */

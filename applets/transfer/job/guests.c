@@ -56,6 +56,13 @@ static const char *unescape_point(struct arena *a, struct slice point)
 	return path;
 }
 
+/* Returns 1 for the types that containers usually mount. Not for fuseblk, which is a disk. */
+static int is_usual_guest(struct slice type)
+{
+	return slice_is(type, "fuse") || slice_has_prefix(type, "fuse.") ||
+	       slice_is(type, "tmpfs") || slice_is(type, "ramfs");
+}
+
 static struct table_row parse_row(struct arena *a, struct slice line)
 {
 	struct table_row row = { .mount.mount_id = cut_number(&line, ' ') };
@@ -64,6 +71,9 @@ static struct table_row parse_row(struct arena *a, struct slice line)
 	const uint64_t high = cut_number(&line, ':'), low = cut_number(&line, ' ');
 	const struct slice root = slice_cut(&line, ' '), point = slice_cut(&line, ' ');
 
+	while (line.len && !slice_is(slice_cut(&line, ' '), "-"))
+		continue; /* the options and the optional fields */
+	row.mount.may_be_disk = !is_usual_guest(slice_cut(&line, ' '));
 	row.mount.path = unescape_point(a, point);
 	row.mount.device = slice_is(root, "/") ? makedev((unsigned)high, (unsigned)low) : 0;
 	row.key = arena_printf(a, "\n%ju:%ju %.*s %.*s\n", high, low, SLICE_ARGS(root),
@@ -106,7 +116,10 @@ static void add_noted_guests(struct job *job, const struct guests_note *note,
 
 		if (strstr(note->keys, row->key)) {
 			under_count += (uint64_t)is_under;
-		} else if (kept_is_within(row->mount.path, note->source)) {
+		} else if (kept_is_within(row->mount.path, note->source) &&
+			   (is_under || !row->mount.may_be_disk)) {
+			g.bind = note->source;
+			g.may_be_disk = row->mount.may_be_disk;
 			g.path = arena_str(&job->arena, slice_of(row->mount.path));
 			g.mount_id = row->mount.mount_id;
 			g.device = row->mount.device;

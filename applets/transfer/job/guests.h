@@ -5,9 +5,13 @@
  * container, hang while that is frozen, or refuse even root. So nothing here sends it a request.
  *
  * The kernel does not say who has made a mount. So each start of a container that may mount notes
- * the host's mounts at its shared binds, and a later mount there is a guest. The note lies in the
- * run folder, so a boot ends it. It is void while the mounts under the bind differ from the noted
- * ones: a disk that has vanished has no guests.
+ * the host's mounts at its shared binds. A later mount there is a guest if it is FUSE or in memory.
+ * Any other type is the host's disk, unless it lies directly on the bind: a container that has
+ * mounted it would be stopped without end. The note lies in the run folder, so a boot ends it. It
+ * is void while the mounts under the bind differ from the noted ones: a disk that has vanished has
+ * no guests.
+ *
+ * The guess may be wrong, so a guest that may have data must not go unreported (folders.h).
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_GUESTS_H
 #define SB_APPLETS_TRANSFER_JOB_GUESTS_H
@@ -18,6 +22,8 @@ struct json;
 
 struct guest {
 	const char *path; /* its mount point */
+	const char *bind; /* the source of the shared bind */
+	int may_be_disk; /* it is neither FUSE nor in memory */
 	uint64_t identity; /* of the bind's folder, if the guest lies directly on that; else 0 */
 	uint32_t mode, uid, gid; /* of that folder, for a mount point in a copy */
 	uint64_t mount_id, device; /* device: 0 if it shows only a part of a file system */

@@ -21,12 +21,14 @@
 #include "base/bytes.h"
 #include "base/path.h"
 #include "base/timefmt.h"
+#include "docker/docker.h"
 #include "io/clock.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/host_root.h"
 #include "model/kept.h"
 #include "model/project.h"
+#include "model/settings.h"
 
 enum { QUIET_MS = 3000 }; /* without a change, after which a copy or a build counts as finished */
 /* For a look at a tie's path. All starts on the node wait for the list, but a disk may sleep. */
@@ -333,8 +335,12 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 			 dir_walk(top, 0, has_just_changed, &quiet_ns) == 0;
 }
 
-static int may_mount(const struct json *host_config)
+static int may_mount(struct job *job, const struct json *container)
 {
+	const struct json *host_config =
+		json_get(runner_ask(&job->runner, "/containers/%s/json",
+				    json_text(&job->arena, container, "Id"), 0),
+			 "HostConfig");
 	int may = json_is_true(json_get(host_config, "Privileged"));
 
 	for (const struct json *c = json_first(json_get(host_config, "CapAdd")); c;
@@ -353,10 +359,7 @@ void folders_expect_guests(struct job_volumes *volumes, const struct json *conta
 	struct job *job = volumes->job;
 	const struct strings shared = guests_shared_binds(job, container);
 
-	if (!shared.count ||
-	    !may_mount(json_get(runner_ask(&job->runner, "/containers/%s/json",
-					   json_text(&job->arena, container, "Id"), 0),
-				"HostConfig")))
+	if (!shared.count || !may_mount(job, container))
 		return;
 	for (uint32_t i = 0; i < shared.count; i++) {
 		const char *source = shared.items[i];
@@ -367,6 +370,52 @@ void folders_expect_guests(struct job_volumes *volumes, const struct json *conta
 
 		guests_expect(job, source, identity == LINEAGE_NO_FOLDER ? 0 : identity);
 	}
+}
+
+static int is_backup_declined(const struct json *labels, const char *target)
+{
+	for (struct slice rest = json_string(json_get(labels, BACKUP_EXCLUDE_LABEL)); rest.len;) {
+		if (slice_is(slice_trim(slice_cut(&rest, ',')), target))
+			return 1;
+	}
+	return slice_is(json_string(json_get(labels, BACKUP_LABEL)), "off");
+}
+
+static int writes_to_guest(struct job *job, const struct json *container, const struct guest *g)
+{
+	const struct json *labels = json_get(container, "Labels");
+
+	for (const struct json *m = json_first(json_get(container, "Mounts")); m;
+	     m = json_next(m)) {
+		const char *source = json_text(&job->arena, m, "Source");
+
+		if (!json_is_true(json_get(m, "RW")) || !json_get(labels, LABEL_TASK_ID) ||
+		    is_backup_declined(labels, json_text(&job->arena, m, "Destination")))
+			continue;
+		if (kept_is_within(source, g->path))
+			return 1;
+		const struct guest *linked = guests_find(job, AT_FDCWD, source);
+
+		if (linked && linked->mount_id == g->mount_id)
+			return 1;
+	}
+	return 0;
+}
+
+int folders_has_guest_data(struct job_volumes *volumes, const struct guest *g)
+{
+	struct job *job = volumes->job;
+	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
+
+	for (const struct json *c = json_first(all); c; c = json_next(c)) {
+		if (!writes_to_guest(job, c, g))
+			continue;
+		const struct strings shared = guests_shared_binds(job, c);
+
+		if (g->may_be_disk || !strings_have(&shared, g->bind) || !may_mount(job, c))
+			return 1;
+	}
+	return 0;
 }
 
 int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name)

@@ -312,6 +312,7 @@ static void note_missing_mounts(struct volume_report *volumes, struct slice resu
 	problems_clear(all, PROBLEM_IMAGE_OPTION, NULL);
 	problems_clear(all, PROBLEM_UNSEEN_FOLDER, NULL);
 	problems_clear(all, PROBLEM_GUEST_MOUNT, NULL);
+	problems_clear(all, PROBLEM_GUEST_DATA, NULL);
 	problems_clear(all, PROBLEM_DEAD_MOUNT, NULL);
 	for (struct map_entry *e = map_first(&found.items); e; e = map_next(e))
 		problems_add(all, e->value);

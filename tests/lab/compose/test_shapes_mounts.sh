@@ -154,4 +154,11 @@ check "  have the hidden file" is 2 eval 'saved_files | grep -c disk/hidden'
 check "a live backup" eval 'sb 1 service update -d --label-add swarmbox.backup=live submount_ram && offsite run'
 check "  omits the mount, too" not has '/guest"' saved_files
 check "a restore names the mount" has 'not restored.*a container has mounted /srv/disk' offsite restore /srv/disk
+
+check "another project writes into a container's mount" alone db 'volumes: ["/srv/library/in ram/db:/db"]'
+check "  and health warns" eventually 30 has 'warning.*a service writes to /srv/library/in ram' health
+check "  and a backup fails" exits 1 offsite run
+check "  with that reason" has 'its data may lie in /srv/library/in ram' offsite status
+check "  until it declines backups" alone db 'labels: {swarmbox.backup: "off"}, volumes: ["/srv/library/in ram/db:/db"]'
+check "  which ends the warning" eventually 30 not has 'a service writes to' health
 lab_end

@@ -108,6 +108,24 @@ TEST(a_mount_in_the_place_of_a_vanished_disk_is_no_guest)
 	CHECK_INT(run_guest_case(exchange_disk), 0);
 }
 
+/* proc stands for each type that is neither FUSE nor in memory. */
+static void mount_late_disks(void)
+{
+	const uint64_t identity = start_mounter();
+
+	REQUIRE(mkdir("v/nas", 0755) == 0 && mount("test", "v/nas", "proc", 0, NULL) == 0);
+	REQUIRE(!guests_list(&tested.job).count);
+	REQUIRE(!folders_find(&tested.volumes, "/mnt/v/nas/sys").is_covered);
+	REQUIRE(mount("test", "v", "proc", 0, NULL) == 0);
+	REQUIRE(folders_find(&tested.volumes, bound).identity == identity);
+	REQUIRE(guests_find(&tested.job, AT_FDCWD, bound)->may_be_disk);
+}
+
+TEST(a_later_disk_is_the_hosts_unless_it_lies_directly_on_the_bind)
+{
+	CHECK_INT(run_guest_case(mount_late_disks), 0);
+}
+
 /* Returns the names in a new copy, with a blank before each. */
 static const char *copy_names(struct slice *manifest)
 {
@@ -155,9 +173,10 @@ TEST(a_copy_omits_a_containers_mount_and_keeps_what_that_hides)
 	CHECK_INT(run_guest_case(copy_around_mounts), 0);
 }
 
-/* Stands for an engine without containers, for one request. */
-static void start_idle_engine(void)
+/* Stands for an engine with these containers, for one request. */
+static void start_listing_engine(const char *containers)
 {
+	(void)unlink("/mnt/engine"); /* of an earlier call */
 	const int listener = sock_listen_unix("/mnt/engine", 0600, NULL);
 	char request[4096];
 
@@ -169,8 +188,40 @@ static void start_idle_engine(void)
 	const int fd = accept(listener, NULL, NULL);
 
 	if (read(fd, request, sizeof(request)) > 0)
-		dprintf(fd, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n[]");
+		dprintf(fd, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s",
+			strlen(containers), containers);
 	_exit(0);
+}
+
+/* Returns whether a task with that bind has data in the only guest. labels: members of JSON. */
+static int has_data_with(const char *source, const char *is_writable, const char *labels)
+{
+	const struct list all = guests_list(&tested.job);
+
+	start_listing_engine(
+		arena_printf(&tested.job.arena,
+			     "[{\"Labels\":{%s\"com.docker.swarm.task.id\":\"t\"},\"Mounts\":"
+			     "[{\"Source\":\"%s\",\"Destination\":\"/data\",\"RW\":%s}]}]",
+			     labels, source, is_writable));
+	return folders_has_guest_data(&tested.volumes, LIST_AT(&all, struct guest, 0));
+}
+
+static void write_into_guest(void)
+{
+	(void)start_mounter();
+	REQUIRE(mkdir("v/nas", 0755) == 0 && symlink("v/nas", "link") == 0);
+	mount_with_file("v/nas");
+	REQUIRE(has_data_with("/mnt/v/nas/db", "true", ""));
+	REQUIRE(has_data_with("/mnt/link", "true", ""));
+	REQUIRE(!has_data_with("/mnt/v/nas", "false", ""));
+	REQUIRE(!has_data_with("/mnt/v/nas2", "true", ""));
+	REQUIRE(!has_data_with("/mnt/v/nas", "true",
+			       "\"swarmbox.backup.exclude\":\"image, /data\","));
+}
+
+TEST(a_guest_has_data_if_another_task_writes_there)
+{
+	CHECK_INT(run_guest_case(write_into_guest), 0);
 }
 
 static void supply_file(void)
@@ -185,7 +236,7 @@ static void supply_file(void)
 		    (struct volume_mark){ bound, order.generation, .identity = v.identity });
 	REQUIRE(rmdir("v") == 0);
 	scratch_write("v", "1", 1);
-	start_idle_engine();
+	start_listing_engine("[]");
 	(void)poll(NULL, 0, SETTLED_MS);
 	v = folders_find(&tested.volumes, bound);
 	folders_judge_replacement(&tested.volumes, &v, &h);
