@@ -158,7 +158,7 @@ check "a restore names the mount" has 'not restored.*a container has mounted /sr
 check "another project writes into a container's mount" alone db 'volumes: ["/srv/library/in ram/db:/db"]'
 check "  and health warns" eventually 30 has 'warning.*a service writes to /srv/library/in ram' health
 check "  and a backup fails" exits 1 offsite run
-check "  with that reason" has 'its data may lie in /srv/library/in ram' offsite status
+check "  with that reason" has 'its data may lie in /srv/library/in ram' health
 check "  until it declines backups" alone db 'labels: {swarmbox.backup: "off"}, volumes: ["/srv/library/in ram/db:/db"]'
-check "  which ends the warning" eventually 30 not has 'a service writes to' health
+check "  which ends the warning" eventually 30 is 3 notices
 lab_end
