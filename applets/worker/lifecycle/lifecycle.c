@@ -583,7 +583,9 @@ static void dead_go(struct lifecycle *life, struct worker_task *t)
 
 static void remove_go(struct lifecycle *life, struct worker_task *t)
 {
-	ask_for_task(life, t, !(t->spec && t->spec->replaces) && writers_has_heir(life->tasks, t) ?
+	const int has_heir = !(t->spec && t->spec->replaces) && writers_has_heir(life->tasks, t);
+
+	ask_for_task(life, t, has_heir || t->twins.has_run ?
 		     container_release_request(life->step->arena, t->container) :
 		     container_remove_request(life->step->arena, t->container));
 }

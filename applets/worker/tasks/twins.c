@@ -76,7 +76,12 @@ bool twins_settle(struct worker_tasks *tasks, struct worker_task *t)
 		task_to(tasks, t, PHASE_INSPECT);
 		return true;
 	}
-	if (t->twins.has_run && !(t->err_causes & CAUSE_TWIN)) {
+	if (t->twins.has_run && t->container[0]) {
+		task_to(tasks, t, PHASE_REMOVE);
+		return true;
+	}
+	if (t->twins.has_run) {
+		t->twins.has_run = false;
 		errmsg_set(&t->err, 0, "another program has replaced its container");
 		t->err_causes |= CAUSE_TWIN;
 		t->twins.awaited_ms = 0;

@@ -4,9 +4,10 @@
  * labels. That twin is in no netmap, and no fence or move would stop it, yet it writes to the
  * task's volumes. And the stop looks like a user's, after which the service would stay down.
  *
- * So the ended task takes the twin as its container, stops it, and then reports CAUSE_TWIN, for
- * which the managers give the slot a new task. While the task's own container exists, others with
- * its labels are left alone: an image of `docker commit` has them, too. */
+ * So the ended task takes the twin as its container, and stops it. It removes the twin, which a
+ * restart policy would start with the engine, and then reports CAUSE_TWIN, for which the managers
+ * give the slot a new task. While the task's own container exists, others with its labels are left
+ * alone: an image of `docker commit` has them, too. */
 #ifndef SB_APPLETS_WORKER_TASKS_TWINS_H
 #define SB_APPLETS_WORKER_TASKS_TWINS_H
 #include <stdbool.h>
@@ -23,8 +24,8 @@ enum {
 struct twins {
 	char own[TWINS_ID_SIZE]; /* the container that the task has started; "": none yet */
 	char other[TWINS_ID_SIZE]; /* a twin that the task has not taken yet, or "" */
-	uint64_t noted_ms; /* when the engine has last told of that one */
-	bool has_run; /* the twin that it has taken */
+	uint64_t noted_ms; /* when the engine has last told of that twin */
+	bool has_run; /* the twin that it has taken, and has yet to report */
 	uint64_t awaited_ms; /* until then its files stay, without which no twin starts; 0: over */
 };
 
@@ -38,7 +39,7 @@ void twins_note(const struct worker_tasks *tasks, struct worker_task *t, struct 
 /* Learns the task's own container from its stored status, which has a start. id: "" if that
  * container is gone. */
 void twins_recall(const struct worker_tasks *tasks, struct worker_task *t, const char *id);
-/* Handles the event of the own container's removal: one that was beside it for long is no twin. */
+/* Handles the event of the own container's removal. A long-standing neighbour is no twin. */
 void twins_saw_removal(const struct worker_tasks *tasks, struct worker_task *t);
 /* Begins to wait for a twin, as the task ends without its container. */
 void twins_await(struct worker_tasks *tasks, struct worker_task *t);
@@ -46,7 +47,7 @@ void twins_await(struct worker_tasks *tasks, struct worker_task *t);
 void twins_review(struct worker_tasks *tasks, struct worker_task *t);
 /* Handles the inspection of a twin: it is stopped if it runs. */
 void twins_inspected(struct worker_tasks *tasks, struct worker_task *t, const struct container *c);
-/* For PHASE_DEAD: reports a twin that has run. Returns true if the task has taken another twin, and
- * is in another phase. */
+/* For PHASE_DEAD: takes a twin, removes it if it has run, and then reports it. Returns true if the
+ * task is in another phase now. */
 bool twins_settle(struct worker_tasks *tasks, struct worker_task *t);
 #endif

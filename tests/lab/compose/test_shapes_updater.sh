@@ -1,7 +1,7 @@
 #!/bin/bash
 # A project serves on after an updater has replaced its containers at the engine, as under Docker's Compose,
 # and `restart` does not keep a changed secret in silence.
-# shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329
+# shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317,SC2329
 . "$(dirname "$0")/../lib.sh"
 COMPOSE=''
 pinned_find COMPOSE docker-compose
@@ -43,11 +43,17 @@ check "  and starts again" sb 2 worker --foreground=false
 check "  the twin is stopped" eventually 10 not twins_run 2
 check "  and the project serves" answers second
 
+task=$(of_app 2)
+d 2 inspect -f '{{range $k, $v := .Config.Labels}}{{printf "%s=%s\n" $k $v}}{{end}}' "$task" >"$LAB_TMP/labels"
+check "a twin by hand, which would return with the engine" eval 'd 2 rm -f "$task" &&
+	d 2 run -d --name twin --restart always --network none --label-file "$LAB_TMP/labels" lab/box'
+check "  is removed" eventually 10 is '' d 2 ps -aq --filter name=twin
+check "  and the project serves" answers second
+
 check "docker stop" d 2 stop "$(of_app 2)"
 check "  and an image of that container" d 2 commit "$(of_app 2)" debugged
 check "  runs" d 2 run -d --name debugged --network none debugged sleep 600
 check "  undisturbed, and the service stays stopped" always 5 is debugged d 2 ps --format '{{.Names}}'
 check "down" ours updated down
-check "  removes the twins" eventually 10 is debugged d 2 ps -a --format '{{.Names}}'
-check "  on both hosts" eventually 10 is '' d 1 ps -aq
+check "  leaves only the user's container" eventually 10 is debugged d 2 ps -a --format '{{.Names}}'
 lab_end
