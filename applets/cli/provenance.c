@@ -110,6 +110,37 @@ static int ask_for_digest(struct provenance *p, struct provenance_query *q, cons
 	return ask_with_either_login(p, q, r.method, r.target);
 }
 
+struct digest_answer {
+	const char *with_digest;
+	int status;
+	struct provenance_query results;
+};
+
+static int ask_once_for_digest(struct provenance *p, struct provenance_query *q,
+			       const char *with_digest)
+{
+	struct list *all = &p->answers;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct digest_answer *known = LIST_AT(all, struct digest_answer, i);
+
+		if (strcmp(known->with_digest, with_digest) != 0 ||
+		    known->results.is_pulled != q->is_pulled)
+			continue;
+		q->digest = known->results.digest;
+		q->platforms = known->results.platforms;
+		q->why = known->results.why;
+		return known->status;
+	}
+	const int status = ask_for_digest(p, q, with_digest);
+
+	all->items =
+		arena_grow(p->cli->arena, all->items, all->count, sizeof(struct digest_answer));
+	*LIST_AT(all, struct digest_answer, all->count++) =
+		(struct digest_answer){ with_digest, status, *q };
+	return status;
+}
+
 enum image_origin provenance_find(struct provenance *p, struct provenance_query *q)
 {
 	struct arena *a = p->cli->arena;
@@ -119,7 +150,7 @@ enum image_origin provenance_find(struct provenance *p, struct provenance_query 
 		return found.origin;
 	found = image_describe(a, q->about, q->name, provenance_store(p));
 	q->digest = strchr(found.with_digest, '@') + 1;
-	const int status = ask_for_digest(p, q, found.with_digest);
+	const int status = ask_once_for_digest(p, q, found.with_digest);
 	/* The verdict is stored, and a user's repository on Docker Hub may just be private. */
 	const int may_be_private =
 		(status == 401 || status == 403) && strchr(reference_familiar(a, q->name), '/');

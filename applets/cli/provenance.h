@@ -11,6 +11,7 @@ struct provenance {
 	int knows_store; /* private, as the following */
 	enum image_store store;
 	struct strings silent; /* registries that are not asked again */
+	struct list answers; /* for services with the same image */
 };
 
 struct provenance_query {

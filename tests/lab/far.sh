@@ -7,9 +7,9 @@ project() {
 	mkdir -p "$LAB_TMP/$1"
 	echo hello >"$LAB_TMP/$1/greeting"
 	for i in $(seq "$2"); do
-		d 1 tag lab/box "lab/box:$i" || return
+		d 1 tag lab/box "${IMAGE:-box}:$i" || return
 		echo "  s$i:
-    image: lab/box:$i
+    image: ${IMAGE:-box}:$i
     command: sh -c 'echo started; exec sleep 9999'
     deploy: {replicas: $((i <= $3)), placement: {constraints: [node.hostname==h1]}}"
 		[ "$i" != 1 ] || echo "    ports: ['$((8000 + $2)):80']

@@ -22,6 +22,11 @@ for name in six sixty; do
 	check "an unchanged up of $name takes few round trips" takes_at_most 11 $name up -d
 	echo "# $(wc -l <"$LAB_TMP/turns") round trips"
 done
+# A local image with a user's name may be a private one of Docker Hub, so each up asks for it.
+IMAGE=lab/box project doubted 20 1
+check "services with such an image run" compose 1 doubted up -d
+check "... and ask for it once" takes_at_most 13 doubted up -d
+compose 1 doubted down >/dev/null 2>&1
 check "ps takes a connection and one round trip" takes_at_most 2 six ps
 check "logs takes none for each task" takes_at_most 4 six logs
 check "... and names them" has '^s6-1 +\| started' compose 1 six logs
@@ -75,7 +80,7 @@ check "... and exports" is "$sum" exported_sum 2 far
 rm -r "$("$LAB" dir 3)/swarmbox"
 "$LAB" boot 3
 SWARMBOX=$previous sb 3 init --advertise-addr "$(address 3)" >/dev/null
-for i in 1 2 3; do d 3 tag lab/box "lab/box:$i"; done
+for i in 1 2 3; do d 3 tag lab/box "box:$i"; done
 project old 3 3
 sed -i s/==h1/==h3/ "$LAB_TMP/old/compose.yaml"
 check "an old manager runs a project" compose 3 old up -d
