@@ -247,7 +247,8 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 	x->adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
 	x->takes_ahead = x->adapts && node_level(to) >= WINDOW_LEVEL;
 	x->is_raw = http_query_bool(c->query, "raw") && node_level(to) >= EXEC_RAW_LEVEL &&
-		    state_level(c->turn->state) >= EXEC_RAW_LEVEL;
+		    state_level(c->turn->state) >= EXEC_RAW_LEVEL &&
+		    assignments_is_described(c->turn->dispatch, to->meta.id); /* it may be older now */
 	x->window.size = x->adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
 	return x;
 }

@@ -223,11 +223,15 @@ static void receive_offer(struct arrival *r)
 	alarm(DEPOT_IMAGE_MAX_S);	/* for the engine */
 }
 
+static bool takes_squeezed(const struct arrival *r)
+{
+	return r->offered && r->peer->job->order.what->level >= SQUEEZE_LEVEL;
+}
+
 static void send_choice(struct arrival *r)
 {
 	struct image_offer *o = &r->offer;
-	const bool may_shrink = r->peer->job->order.what->level >= SQUEEZE_LEVEL;
-	const char travels = may_shrink ? LAYER_MAY_SHRINK : LAYER_TRAVELS;
+	const char travels = takes_squeezed(r) ? LAYER_MAY_SHRINK : LAYER_TRAVELS;
 	char choice[IMAGE_LAYERS_MAX];
 	uint32_t first = 0;
 
@@ -292,7 +296,7 @@ static struct slice receive_layer_bytes(struct arrival *r, uint64_t left)
 	const size_t max = left < IMAGE_CONFIG_MAX ? (size_t)left : IMAGE_CONFIG_MAX;
 	struct slice bytes = peer_receive(r->peer, max);
 
-	if (bytes.len || !r->offered)
+	if (bytes.len || !takes_squeezed(r) || r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
 		return bytes;
 	bytes = peer_receive(r->peer, IMAGE_CONFIG_MAX);
 	if (squeeze_undo(&r->squeeze, max, &bytes) < 0)
