@@ -505,6 +505,8 @@ static struct stack_build settings_of_build(struct cli *cli, const struct stack_
 
 	b.no_cache |= o->no_cache > 0;
 	b.pulls |= o->pulls > 0;
+	b.provenance = o->provenance ? o->provenance : b.provenance;
+	b.sbom = o->sbom ? o->sbom : b.sbom;
 	b.tags = strings_with(a, &b.tags, reference_familiar(a, b.image));
 	for (uint32_t i = 0; i < o->ssh.count; i++)
 		b.ssh = strings_with(a, &b.ssh, *o->ssh.items[i] ? o->ssh.items[i] : "default");

@@ -185,7 +185,7 @@ struct build_options {
 	struct strings args, ssh, allowed;
 	int no_cache, pulls, pushes, quiet, with_dependencies, unused;
 	int is_whole; /* for `build`: with all platforms, and with attestations */
-	const char *progress, *builder;
+	const char *progress, *builder, *provenance, *sbom;
 };
 
 enum folders_choice { FOLDERS_KEEP, FOLDERS_SWARM, FOLDERS_CHECKOUT };

@@ -84,6 +84,7 @@ END
 	check "  several platforms and an attestation" eval '$by build >../steps 2>../said && not grep warning ../said'
 	check "  are built" is 2 grep -c 'exporting attestation manifest.* done' ../steps
 	check "  and the manager has its own" is "$own" platform
+	check "  an option wins over the file" not has 'exporting attestation' "$by" build --provenance=false
 done
 
 project 'network: none, provenance: true, platforms: [linux/s390x]' 'FROM lab/box' 'RUN echo runs >/result'
