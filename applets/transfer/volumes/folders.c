@@ -381,6 +381,15 @@ static int is_backup_declined(const struct json *labels, const char *target)
 	return slice_is(json_string(json_get(labels, BACKUP_LABEL)), "off");
 }
 
+/* Returns 1 for the bind of the container that has mounted the guest, or of a dependent. */
+static int expects_guest(struct arena *a, const struct json *mount, const struct guest *g)
+{
+	const char *propagation = json_text(a, mount, "Propagation");
+
+	return !g->may_be_disk && (strcmp(json_text(a, mount, "Source"), g->bind) == 0 ||
+				   strstr(propagation, "shared") || strstr(propagation, "slave"));
+}
+
 static int writes_to_guest(struct job *job, const struct json *container, const struct guest *g)
 {
 	const struct json *labels = json_get(container, "Labels");
@@ -390,6 +399,7 @@ static int writes_to_guest(struct job *job, const struct json *container, const 
 		const char *source = json_text(&job->arena, m, "Source");
 
 		if (!json_is_true(json_get(m, "RW")) || !json_get(labels, LABEL_TASK_ID) ||
+		    expects_guest(&job->arena, m, g) ||
 		    is_backup_declined(labels, json_text(&job->arena, m, "Destination")))
 			continue;
 		if (kept_is_within(source, g->path))
@@ -408,11 +418,7 @@ int folders_has_guest_data(struct job_volumes *volumes, const struct guest *g)
 	const struct json *all = runner_ask(&job->runner, "/containers/json?all=%s", "0", 0);
 
 	for (const struct json *c = json_first(all); c; c = json_next(c)) {
-		if (!writes_to_guest(job, c, g))
-			continue;
-		const struct strings shared = guests_shared_binds(job, c);
-
-		if (g->may_be_disk || !strings_have(&shared, g->bind) || !may_mount(job, c))
+		if (writes_to_guest(job, c, g))
 			return 1;
 	}
 	return 0;

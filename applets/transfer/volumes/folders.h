@@ -54,8 +54,8 @@ int folders_has_lost_disk(struct job_volumes *volumes, const char *path);
 void folders_require_path(struct job_volumes *volumes, const char *name);
 /* Prepares for the mounts of a container in the engine's list, before its start. */
 void folders_expect_guests(struct job_volumes *volumes, const struct json *container);
-/* Returns 1 if a running task writes on or in the guest, and has not declined backups of that. The
- * container that may have mounted it counts only if it may be a disk. Asks the engine. */
+/* Returns 1 if a running task writes on or in the guest, and has not declined backups of that. A
+ * bind that expects a mount counts only if the guest may be a disk. Asks the engine. */
 int folders_has_guest_data(struct job_volumes *volumes, const struct guest *g);
 /* Returns another folder that comes with the order, and contains this folder or tie; or NULL. */
 const char *folders_find_outer(struct job_volumes *volumes, const char *name);

@@ -217,6 +217,11 @@ static void write_into_guest(void)
 	REQUIRE(!has_data_with("/mnt/v/nas2", "true", ""));
 	REQUIRE(!has_data_with("/mnt/v/nas", "true",
 			       "\"swarmbox.backup.exclude\":\"image, /data\","));
+	REQUIRE(!has_data_with("/mnt/v/nas", "true,\"Propagation\":\"rslave\"", ""));
+	REQUIRE(umount("v/nas") == 0);
+	mount_with_file("v");
+	REQUIRE(!has_data_with("/mnt/v", "true", ""));
+	REQUIRE(has_data_with("/mnt/v/db", "true", ""));
 }
 
 TEST(a_guest_has_data_if_another_task_writes_there)
