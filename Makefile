@@ -146,13 +146,14 @@ ifeq ($(origin LTO),undefined)
 LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nostdlib -shared -x c -o $$t - \
 	2>/dev/null && echo -flto=auto; rm -f $$t)
 endif
+# The symbols have functions and lines, but no variables, which would take a fifth longer.
 # The build id is a hash of the debugging information, too: that must not name this folder.
-flags_product := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
+flags_product := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -g1 -ffile-prefix-map=$(CURDIR)=. \
 	$(shell CC=$(call quote,$(CC)) tools/flags)
 flags_release := $(flags_product) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
 cc_dev = $(CC)
-flags_dev := $(flags_product) -Og
+flags_dev = $(flags_product) -Og $(DEBUG)
 last_dev = $(last_release)
 $(foreach f,release host,$(patsubst %.c,$(BUILD)/obj/$f/%.o,$(call with,fast))): speed := -O2
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
@@ -196,10 +197,10 @@ all: $(BUILD)/swarmbox
 # flavour NAME: objects and one archive of its parts that are no program's entry. It is
 # appended to (q), as r would take two files of one name for the same member. The lists of headers
 # name the variable BUILD, so they also hold when a later make spells that path in another way.
+# Of a thousand objects, few start a program besides the compiler.
 define flavour
 $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
-	$$(call say,CC,$(1)/$$*)
-	@mkdir -p $$(@D)
+	$$(if $(V),,$$(info CC      $(1)/$$*))$$(if $$(realpath $$(@D)),,@mkdir -p $$(@D))
 	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) $(LIBS_INCLUDE) $$(last_$(1)) \
 		-MMD -MP -MT '$$$$(BUILD)/obj/$(1)/$$*.o' -c $$< -o $$@
 $(BUILD)/obj/$(1)/core/model/version.o: $(BUILD)/obj/version
@@ -500,5 +501,5 @@ clean:
 		$(BUILD)/check* $(BUILD)/lint $(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock \
 		$(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
--include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
-	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(PLANTED) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))
+-include $(wildcard $(foreach f,$(flavours),$(patsubst %.o,%.d, \
+	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(PLANTED) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c)))))
