@@ -246,9 +246,10 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 
 	x->adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
 	x->takes_ahead = x->adapts && node_level(to) >= WINDOW_LEVEL;
+	/* Until a session has described its node, that may have gone back to an older version. */
 	x->is_raw = http_query_bool(c->query, "raw") && node_level(to) >= EXEC_RAW_LEVEL &&
 		    state_level(c->turn->state) >= EXEC_RAW_LEVEL &&
-		    assignments_is_described(c->turn->dispatch, to->meta.id); /* it may be older now */
+		    assignments_is_described(c->turn->dispatch, to->meta.id);
 	x->window.size = x->adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
 	return x;
 }

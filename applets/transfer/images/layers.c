@@ -296,7 +296,8 @@ static struct slice receive_layer_bytes(struct arrival *r, uint64_t left)
 	const size_t max = left < IMAGE_CONFIG_MAX ? (size_t)left : IMAGE_CONFIG_MAX;
 	struct slice bytes = peer_receive(r->peer, max);
 
-	if (bytes.len || !takes_squeezed(r) || r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
+	if (bytes.len || !takes_squeezed(r) ||
+	    r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
 		return bytes;
 	bytes = peer_receive(r->peer, IMAGE_CONFIG_MAX);
 	if (squeeze_undo(&r->squeeze, max, &bytes) < 0)
