@@ -85,6 +85,8 @@ static const char *name_odd_indent(struct slice text, size_t line)
 		text = slice_skip(text, 1);
 	if (slice_has_prefix(text, "\t"))
 		return ": indent with spaces, not with a tab";
+	if (slice_has_prefix(text, "```"))
+		return ": remove the lines with ```, which are Markdown's";
 	text.len = slice_find(text, '\n');
 	return (text.len && memmem(text.data, text.len, "\xc2\xa0", 2)) ||
 	       (before.len && memmem(before.data, before.len, "\xc2\xa0", 2)) ?

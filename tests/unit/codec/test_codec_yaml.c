@@ -112,6 +112,8 @@ static const struct pair refused[] = {
 	  "(while parsing a flow sequence)" },
 	{ "a:\n\t- 1\n", "f.yml:2:1: found character that cannot start any token "
 	  "(while scanning for the next token): indent with spaces, not with a tab" },
+	{ "```yaml\na: 1\n```\n", "f.yml:1:1: found character that cannot start any token "
+	  "(while scanning for the next token): remove the lines with ```, which are Markdown's" },
 	{ "a: b: c\n", "f.yml:1:5: mapping values are not allowed in this context" },
 	{ "a: 'x\n", "f.yml:2:1: found unexpected end of stream "
 	  "(while scanning a quoted scalar)" },
