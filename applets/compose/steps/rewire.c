@@ -51,6 +51,21 @@ static const char *add_network_users(const struct project *p, const struct list 
 	return NULL;
 }
 
+/* A network without the hash is older than this rule: an upgrade must not replace it. */
+static int lacks_wanted_label(const struct network_spec *want, const struct json *labels)
+{
+	for (uint32_t i = 0; i < want->labels.count; i++) {
+		const struct label *l = &want->labels.items[i];
+
+		if (!slice_has_prefix(slice_of(l->key), PROJECT_LABELS) &&
+		    !slice_is(json_string(json_get(labels, l->key)), l->value))
+			return json_get(labels, PROJECT_HASH_LABEL) &&
+			       slice_is(json_string(json_get(labels, STACK_LABEL)),
+					labels_get(&want->labels, STACK_LABEL));
+	}
+	return 0;
+}
+
 static int remove_changed_network(struct project *p, const struct network_spec *want,
 				  const struct json *have)
 {
@@ -73,6 +88,10 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 			   "warning: network %s stays attachable, because %s uses it: run 'up' for "
 			   "all of its services, or remove that one\n",
 			   want->name, other);
+	if (other && lacks_wanted_label(want, json_get(have, "Labels")))
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: network %s keeps its labels, because %s uses it\n", want->name,
+			   other);
 	if (other)
 		return 0;
 	cli_printf(p->cli, CLI_ERR,
@@ -83,21 +102,6 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 		     &msg) < 0)
 		cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg.text);
 	return project_read_swarm(p, &msg) < 0 ? cli_failed(p->cli, &msg) : 0;
-}
-
-/* A network without the hash is older than this rule: an upgrade must not replace it. */
-static int lacks_wanted_label(const struct network_spec *want, const struct json *labels)
-{
-	for (uint32_t i = 0; i < want->labels.count; i++) {
-		const struct label *l = &want->labels.items[i];
-
-		if (!slice_has_prefix(slice_of(l->key), PROJECT_LABELS) &&
-		    !slice_is(json_string(json_get(labels, l->key)), l->value))
-			return json_get(labels, PROJECT_HASH_LABEL) &&
-			       slice_is(json_string(json_get(labels, STACK_LABEL)),
-					labels_get(&want->labels, STACK_LABEL));
-	}
-	return 0;
 }
 
 int rewire_networks(struct project *p, const struct strings *changed)
