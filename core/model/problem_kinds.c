@@ -101,7 +101,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_GUEST_MOUNT] = { "container-mount", PROBLEM_NOTICE, HITS_NOTHING,
 		"copies and backups omit the file system that a container has mounted on $1, and "
 		"cannot read the files that it hides",
-		GUEST_ADVICE },
+		"If its container has gone, run 'umount $1' there. " GUEST_ADVICE },
 	[PROBLEM_GUEST_DATA] = { "mount-unsaved", PROBLEM_WARNING, HITS_FOLDER,
 		"a service writes to $1, but copies and backups omit that mount as a container's",
 		GUEST_ADVICE ". Else add :ro, or name the target in swarmbox.backup.exclude" },
