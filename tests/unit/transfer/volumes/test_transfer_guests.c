@@ -276,7 +276,7 @@ static void lose_tied_disk(void)
 	REQUIRE(mkdir("v/log", 0755) == 0);
 	scratch_write("v/log/lines", "1", 1);
 	REQUIRE(folders_find_files(&tested.volumes, tie) == TIE_FILLED && umount("v") == 0);
-	close(STDERR_FILENO); /* a job's error has no line end, and would spoil the tests' sum */
+	close(STDOUT_FILENO); /* a job's error has no line end, and would spoil the tests' sum */
 	folders_require_path(&tested.volumes, tie);
 }
 
