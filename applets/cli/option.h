@@ -45,7 +45,7 @@ struct option {
 	const char *default_text;	/* for the help; NULL: not mentioned */
 	const char *help;
 	size_t offset;			/* in the command's struct */
-	const char *const *choices;	/* OPTION_CHOICE: ended by NULL */
+	const char *const *choices;	/* ended by NULL; unless OPTION_CHOICE, only suggestions */
 };
 
 struct cli;

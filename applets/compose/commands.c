@@ -9,6 +9,8 @@
 	{ name, letter, OPTION_##kind, value, NULL, help, offsetof(struct type, member), NULL }
 #define CHOICE_OF(type, name, member, choices, help) \
 	{ name, 0, OPTION_CHOICE, NULL, NULL, help, offsetof(struct type, member), choices }
+#define HINTED_OF(type, name, member, choices, help) \
+	{ name, 0, OPTION_STRING, NULL, NULL, help, offsetof(struct type, member), choices }
 #define FLAG_OF(type, letter, name, member, help) \
 	ROW_OF(type, letter, name, FLAG, NULL, member, help)
 
@@ -21,9 +23,10 @@
 #define BUILDER(type, builder, allowed) \
 	ROW_OF(type, 0, "allow", LIST, "entitlement", allowed, \
 	       "Grant this to the builds that ask for it, such as security.insecure"), \
-		ROW_OF(type, 0, "builder", STRING, "name", builder, \
-		       "docker (yours), manager, auto (docker if it works), or a builder of buildx")
+		HINTED_OF(type, "builder", builder, builder_names, \
+			  "A builder of buildx, or one of these (auto: your docker if it works)")
 
+static const char *const builder_names[] = { "auto", "docker", "manager", NULL };
 /* In the order of enum stack_pull. */
 static const char *const pull_names[] = { "missing", "always", "never", "build", "policy", NULL };
 /* In the order of enum folders_choice. */
