@@ -246,8 +246,8 @@ static int is_folder_empty(const struct json *v)
 {
 	const struct json *h = json_first(json_get(v, "Holders"));
 
-	while (h && !slice_equal(json_string(json_get(h, "NodeID")),
-				 json_string(json_get(v, "NodeID"))))
+	while (h &&
+	       !slice_equal(json_string(json_get(h, "NodeID")), json_string(json_get(v, "NodeID"))))
 		h = json_next(h);
 	return json_is_true(json_get(h, "Empty"));
 }
