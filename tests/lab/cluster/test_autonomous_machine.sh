@@ -3,30 +3,17 @@
 # It loses its uplink, then its power, and boots in 1970. Its manager is a host of the lab.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-if [ "$(uname -m)" != x86_64 ]; then
-	skip "an autonomous machine" "it runs this computer's binary, and is x86_64"
-	lab_end
-fi
-for program in qemu-system-x86_64 qemu-img mmdebstrap; do
-	command -v $program >/dev/null && continue
-	unavailable "an autonomous machine" "no $program"
-	lab_end
-done
-lab_begin 1
-IMAGE=${BUILD:-$LAB_TREE/build}/vms/edge
+# shellcheck source=tests/lab/machines.sh
+. "$(dirname "$0")/../machines.sh"
+machines_begin "an autonomous machine" 1
+IMAGE=$IMAGES/edge
 SECRET=secret-$RANDOM-$RANDOM
-export VMS_NAME=$LAB_NAME.vms VMS_MB=256 VMS_ARGS=systemd.hostname=edge
+export VMS_MB=256 VMS_ARGS=systemd.hostname=edge
 
-vms() { "$LAB_TREE/tools/vms" "$@"; }
-trap 'vms down; lab_leave' EXIT
-edge() { vms x 1 "timeout 600 $(printf '%q ' "$@")"; }
-# Asking more often would keep the emulated machine from its work.
-soon() { eventually 300 paced "$@"; }
-paced() { "$@" || ! sleep 2; }
-needed() {
-	check "$@" && return
-	{ sb 1 node ps --no-trunc edge; edge journalctl -q -b -n 40 -u swarmbox -u docker; } 2>&1 | sed 's/^/      /'
-	lab_end
+edge() { on 1 "$@"; }
+evidence() {
+	sb 1 node ps --no-trunc edge
+	edge journalctl -q -b -n 40 -u swarmbox -u docker
 }
 
 # The machine's network becomes a site: its router has an uplink to the lab's wire, and lets nothing in.
@@ -79,7 +66,6 @@ engine() { edge curl -sSf --unix-socket /run/docker.sock "${@:2}" "http://engine
 
 check "the package" "$LAB_TREE/tools/release/pack" "$LAB_TMP/release" 1.0.0 "amd64=$SWARMBOX" || lab_end
 check "a disk with Docker" vms image "$IMAGE" docker.io docker-cli || lab_end
-vms down # a killed test may have left a machine with this name
 check "the machine starts" vms up "$IMAGE" || lab_end
 needed "its router" make_router
 needed "its swap file" add_swap

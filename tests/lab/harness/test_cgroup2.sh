@@ -3,28 +3,18 @@
 # of tools/vms.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-if [ "$(uname -m)" != x86_64 ]; then
-	skip "a machine with cgroup v2" "tools/vms needs x86_64"
-	lab_end
-fi
-for program in qemu-system-x86_64 qemu-img mmdebstrap; do
-	command -v $program >/dev/null && continue
-	unavailable "a machine with cgroup v2" "no $program"
-	lab_end
-done
-lab_begin 0
-IMAGE=${BUILD:-$LAB_TREE/build}/vms/lab
+# shellcheck source=tests/lab/machines.sh
+. "$(dirname "$0")/../machines.sh"
+machines_begin "a machine with cgroup v2" 0
+IMAGE=$IMAGES/lab
 # The lab must not depend on what the machine's own engine has prepared.
-export VMS_NAME=$LAB_NAME-vms VMS_MB=2048 VMS_ARGS="systemd.mask=docker.service systemd.mask=containerd.service"
+export VMS_MB=2048 VMS_ARGS="systemd.mask=docker.service systemd.mask=containerd.service"
 
-vms() { "$LAB_TREE/tools/vms" "$@"; }
-trap 'vms down; lab_leave' EXIT
 copy_lab() {
 	(cd "$LAB_TREE" && tar -c tools/lab* tests/lab/lib.sh tests/lab/harness) | vms x 1 'mkdir -p /src && tar -C /src -xo'
 }
 
 check "a disk with the lab's programs" vms image "$IMAGE" docker.io docker-cli busybox-static tini e2fsprogs || lab_end
-vms down # a killed test may have left a machine with this name
 check "the machine starts" vms up "$IMAGE" || lab_end
 check "it has only cgroup v2" is cgroup2fs vms x 1 stat -fc %T /sys/fs/cgroup
 check "it gets the lab" copy_lab

@@ -4,43 +4,20 @@
 # rebooted, and lose their power. Their processors are emulated, so no check says how soon something happens.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-if [ "$(uname -m)" != x86_64 ]; then
-	skip "whole Debian 13 machines" "they run this computer's binary, and are x86_64"
-	lab_end
-fi
-for program in qemu-system-x86_64 qemu-img mmdebstrap; do
-	command -v $program >/dev/null && continue
-	unavailable "whole Debian 13 machines" "no $program"
-	lab_end
-done
-lab_begin 0
-IMAGES=${BUILD:-$LAB_TREE/build}/vms
+# shellcheck source=tests/lab/machines.sh
+. "$(dirname "$0")/../machines.sh"
+machines_begin "whole Debian 13 machines" 0
 ENGINES=('' docker podman)
-export VMS_NAME=${LAB_NAME:-labtest}-vms
 
-vms() { "$LAB_TREE/tools/vms" "$@"; }
-trap 'vms down; lab_leave' EXIT
-
-# on I WORD...: runs a command on machine I. box WORD...: swarmbox on the manager.
-on() { vms x "$1" "timeout 600 $(printf '%q ' "${@:2}")"; }
+# box WORD...: swarmbox on the manager.
 box() { on 1 swarmbox "$@"; }
-put() { on "$1" tee "$3" <"$2" >/dev/null; }
 # in_web I WORD...: runs a command in machine I's task of the service web.
 in_web() { on "$1" sh -c "${ENGINES[$1]} exec \$(${ENGINES[$1]} ps -q --filter name=shop_web) \"\$@\"" - "${@:2}"; }
 
-# soon CMD...: waits for CMD to succeed. Asking more often would keep the machines from their work.
-soon() { eventually 300 paced "$@"; }
-paced() { "$@" || ! sleep 3; }
-
-# needed NAME CMD...: a check without which the later ones would only wait for their deadlines.
-needed() { check "$@" || finish; }
-finish() {
+evidence() {
 	local i
-	[ "$lab_failed" = 0 ] || {
-		box stack ps --no-trunc shop
-		for i in 1 2; do on $i journalctl -q -n 60 -u swarmbox; done
-	} 2>&1 | sed 's/^/      /'
-	lab_end
+	box stack ps --no-trunc shop
+	for i in 1 2; do on $i journalctl -q -n 60 -u swarmbox; done
 }
 
 # ---- what an operator asks ----
@@ -83,9 +60,8 @@ serves() {
 # ---- installation ----
 
 SECRET=secret-$RANDOM-$RANDOM
-mkdir -p "$LAB_TMP/box/bin" "$LAB_TMP/box/www/cgi-bin"
-cp "$(command -v busybox)" "$LAB_TMP/box/bin"
-for program in $(busybox --list | grep -vx busybox); do ln -s busybox "$LAB_TMP/box/bin/$program"; done
+make_box
+mkdir -p "$LAB_TMP/box/www/cgi-bin"
 install /dev/stdin "$LAB_TMP/box/www/cgi-bin/who" <<'END'
 #!/bin/sh
 from=${REMOTE_ADDR#[[]::ffff:}
@@ -136,7 +112,6 @@ deploy() {
 check "the package" "$LAB_TREE/tools/release/pack" "$LAB_TMP/release" 1.0.0 "amd64=$SWARMBOX" || lab_end
 check "a disk with Docker" vms image "$IMAGES/docker" docker.io docker-cli || lab_end
 check "a disk with Podman" vms image "$IMAGES/podman" podman aardvark-dns nftables || lab_end
-vms down # a killed test may have left machines with this name
 check "the machines start" vms up "$IMAGES/docker" "$IMAGES/podman" || lab_end
 for i in 1 2; do
 	check "h$i is Debian 13 with cgroup v2" has '^13\.[0-9]+ cgroup2fs$' \
