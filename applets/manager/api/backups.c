@@ -26,7 +26,7 @@ static void name_backup_deed(struct call *c, const char *repository)
 {
 	const char *name = query_text(c, "name");
 
-	c->deed.stack = scope_stack_of_repository(repository);
+	c->deed.stack = records_stack(repository);
 	c->deed.object = *name ? name : c->deed.stack;
 }
 
@@ -338,7 +338,7 @@ enum api_outcome backups_forget(struct call *c)
 					  LIST_AT(&r->snapshots, struct offsite_snapshot, i)->id);
 	name_backup_deed(c, name);
 	*r = (struct repository){ r->meta, r->name, .expired = r->expired, .job = r->job };
-	if (data_writers_has_project(c->turn->state, records_stack(r)))
+	if (data_writers_has_project(c->turn->state, records_stack(r->name)))
 		r->forgotten = c->turn->state->applied + 1;
 	return store_repository(c, r);
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 #include "applets/manager/api/scope.h"
 #include "base/ascii.h"
-#include "model/payload.h"
 
 #define HIDDEN_NAME "(hidden)"
 

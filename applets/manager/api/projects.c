@@ -31,11 +31,6 @@ static const char *id_of_project(struct call *c)
 	return id;
 }
 
-static const struct project_record *find_record(struct call *c)
-{
-	return state_find(c->turn->state, OBJECT_PROJECT, id_of_project(c));
-}
-
 static void write_listed_record(struct call *c, struct body *b, const void *object,
 				const struct filters *f)
 {
@@ -53,7 +48,7 @@ enum api_outcome projects_list(struct call *c)
 
 enum api_outcome projects_inspect(struct call *c)
 {
-	const struct project_record *r = find_record(c);
+	const struct project_record *r = state_project(c->turn->state, c->ref);
 	struct body b;
 
 	if (!r)
@@ -65,7 +60,7 @@ enum api_outcome projects_inspect(struct call *c)
 
 enum api_outcome projects_store(struct call *c)
 {
-	const struct project_record *old = find_record(c);
+	const struct project_record *old = state_project(c->turn->state, c->ref);
 	struct errmsg msg = { "" };
 	struct project_record r;
 	const struct json *root;
@@ -94,7 +89,7 @@ enum api_outcome projects_store(struct call *c)
 
 enum api_outcome projects_remove(struct call *c)
 {
-	const struct project_record *r = find_record(c);
+	const struct project_record *r = state_project(c->turn->state, c->ref);
 
 	if (!r)
 		return fail(c, 404, "project %.80s not found", c->ref);
@@ -209,7 +204,7 @@ static void note_mounted_versions(struct arena *a, const struct container_spec *
 static struct strings find_needed_versions(struct call *c, const char *folder)
 {
 	struct arena *a = c->turn->arena;
-	const struct project_record *r = find_record(c);
+	const struct project_record *r = state_project(c->turn->state, c->ref);
 	const struct list specs = kept_specs_all(a, c->turn->state);
 	struct strings versions = { 0 };
 

@@ -18,7 +18,7 @@ static int is_id_prefix(struct slice text)
 	return text.len >= SHORT_ID_LEN;
 }
 
-int reach_is_id(struct slice text)
+static int is_full_id(struct slice text)
 {
 	return text.len == REACH_ID_LEN && is_id_prefix(text);
 }
@@ -34,7 +34,7 @@ const char *reach_container(const struct task *t)
 {
 	const struct slice id = reported_container(t);
 
-	return t->node_id && !task_is_attachment(t) && reach_is_id(id) ? id.data : NULL;
+	return t->node_id && !task_is_attachment(t) && is_full_id(id) ? id.data : NULL;
 }
 
 struct claims {
@@ -319,7 +319,7 @@ static int inspects_nodes_image(struct arena *a, const struct state *state, stru
 {
 	struct slice parts[3];
 
-	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && reach_is_id(parts[1]))
+	if (http_path_match(path, "/nodes/{}/images/{}/json", parts) && is_full_id(parts[1]))
 		return 1;
 	if (!http_path_match(path, "/nodes/{}/images/{}/...", parts))
 		return 0;
@@ -358,7 +358,7 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 		reach_for_creation(a, o, &r);
 	else if (slice_is(path, "/containers/json"))
 		r.refusal = refuse_dockers_compose(a, o.state, head, url.query);
-	else if (http_path_match(path, "/exec/{}/{}", parts) && reach_is_id(parts[0]))
+	else if (http_path_match(path, "/exec/{}/{}", parts) && is_full_id(parts[0]))
 		r = (struct reach){ .exec = arena_str(a, parts[0]), .target = arena_str(a, path) };
 	else if (slice_is(head->method, "GET") &&
 		 (http_path_match(path, "/nodes/{}/events", parts) ||

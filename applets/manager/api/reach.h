@@ -50,8 +50,6 @@ struct reach_origin {
 };
 
 struct reach reach_find(struct arena *a, struct reach_origin o, const struct http_head *head);
-/* Returns 1 for an engine's full id. */
-int reach_is_id(struct slice text);
 /* Returns the id of the task's container, or NULL. */
 const char *reach_container(const struct task *t);
 #endif

@@ -1,7 +1,7 @@
 /* Implements scope.h. */
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/private.h"
-#include "model/offsite.h"
+#include "applets/manager/offsite/records.h"
 #include "model/payload.h"
 
 static const char *stack_in_labels(const struct labels *labels)
@@ -45,7 +45,7 @@ const char *scope_stack_of(const struct state *s, enum object_kind kind, const v
 	case OBJECT_VOLUME:
 		return stack_of_volume(s, object);
 	case OBJECT_REPOSITORY:
-		return scope_stack_of_repository(((const struct repository *)object)->name);
+		return records_stack(((const struct repository *)object)->name);
 	case OBJECT_CLUSTER:
 	case OBJECT_NODE:
 	case OBJECT_REVISION:
@@ -65,13 +65,6 @@ const char *scope_name_of(enum object_kind kind, const void *object)
 	if (kind == OBJECT_VOLUME)
 		return ((const struct volume *)object)->name;
 	return ((const struct payload *)object)->spec.name;
-}
-
-const char *scope_stack_of_repository(const char *name)
-{
-	const struct slice text = slice_of(name);
-
-	return slice_has_prefix(text, "stack-") ? slice_after(text, "stack-").data : NULL;
 }
 
 int scope_allows(const struct strings *stacks, const char *stack)

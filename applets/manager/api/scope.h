@@ -14,8 +14,6 @@ struct call;
 const char *scope_stack_of(const struct state *s, enum object_kind kind, const void *object);
 /* Returns the name of a service, network, volume, secret or config; borrowed. */
 const char *scope_name_of(enum object_kind kind, const void *object);
-/* Returns the stack whose backups have a repository of that name, borrowed; or NULL. */
-const char *scope_stack_of_repository(const char *name);
 /* Returns 1 if an author with these stacks may reach what belongs to `stack`, which may be NULL. */
 int scope_allows(const struct strings *stacks, const char *stack);
 /* The same for the call's author. Returns 0, or -1 after replying with an error. */

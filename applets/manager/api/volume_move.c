@@ -3,7 +3,6 @@
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/volumes.h"
-#include "model/project.h"
 
 /* The functions below return why the move is refused, or NULL. */
 

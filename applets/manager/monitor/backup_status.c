@@ -14,7 +14,7 @@
 
 static int is_readable(const struct strings *stacks, const char *repository)
 {
-	return scope_allows(stacks, scope_stack_of_repository(repository));
+	return scope_allows(stacks, records_stack(repository));
 }
 
 /* Returns what a login for some stacks may know of the plan: the schedule, and the verifications

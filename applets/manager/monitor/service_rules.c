@@ -542,7 +542,7 @@ static int judge_job(const struct evidence *e)
 		const struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
 		const struct task *other = map_get(&last, place);
 
-		if (is_job_result(e, t) && (!other || other->meta.created_at < t->meta.created_at))
+		if (is_job_result(e, t) && condition_is_newer(t, other))
 			map_set(&last, place, (void *)(uintptr_t)t);
 	}
 	for (struct map_entry *entry = map_first(&last); entry; entry = map_next(entry)) {

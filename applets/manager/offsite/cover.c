@@ -524,17 +524,22 @@ int cover_can_load(const struct service *s)
 	       !has_several_shards(s);
 }
 
-struct strings cover_emptied(struct arena *a, const struct state *state, const struct service *s)
+static struct strings list_common(struct arena *a, struct strings all, struct strings others)
 {
-	const struct strings all = list_replaceable(a, state, s);
-	const struct strings data = all.count ? list_plain_data(a, state, s) : all;
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		if (strings_have(&data, all.items[i]))
+		if (strings_have(&others, all.items[i]))
 			names = strings_with(a, &names, all.items[i]);
 	}
 	return names;
+}
+
+struct strings cover_emptied(struct arena *a, const struct state *state, const struct service *s)
+{
+	const struct strings all = list_replaceable(a, state, s);
+
+	return all.count ? list_common(a, all, list_plain_data(a, state, s)) : all;
 }
 
 struct strings cover_lost_for_dump(struct arena *a, const struct state *state,
@@ -555,15 +560,7 @@ struct strings cover_lost_for_dump(struct arena *a, const struct state *state,
 struct strings cover_dump_substitutes(struct arena *a, const struct state *state,
 				      const struct service *s)
 {
-	const struct strings all = list_replaceable(a, state, s);
-	const struct strings needed = cover_database(a, state, s).needed;
-	struct strings names = { 0 };
-
-	for (uint32_t i = 0; i < all.count; i++) {
-		if (strings_have(&needed, all.items[i]))
-			names = strings_with(a, &names, all.items[i]);
-	}
-	return names;
+	return list_common(a, list_replaceable(a, state, s), cover_database(a, state, s).needed);
 }
 
 const char *cover_why_dump(struct arena *a, const struct state *state, const struct service *s,

@@ -213,7 +213,7 @@ static int is_repository_spent(const struct offsite_pass *k, const struct reposi
 	return !r->plan && !r->parts.count && !r->snapshots.count && !r->elsewhere.count &&
 	       !r->runs.count && !r->expired.count && !r->wishes.count && !r->job &&
 	       !r->restore.awaits_services &&
-	       !(r->forgotten && data_writers_has_project(k->state, records_stack(r))) &&
+	       !(r->forgotten && data_writers_has_project(k->state, records_stack(r->name))) &&
 	       !(r->restore_err && k->turn->wall_ns < r->restore_at + OFFSITE_SHOWN_NS);
 }
 
@@ -287,7 +287,7 @@ static void survey_repositories(struct offsite_pass *k, struct map *names)
 		const struct slice name = slice_of(cover_repository(k->arena, s));
 
 		map_set(&k->deployed, name, NULL);
-		if (slice_has_prefix(name, "stack-")) /* also without data, it can return */
+		if (records_stack(name.data)) /* also without data, it can return */
 			map_set(names, name, NULL);
 	}
 	k->covered = cover_all(k->arena, k->state);

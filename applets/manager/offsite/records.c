@@ -34,10 +34,11 @@ struct offsite_part *records_part(const struct repository *r, int kind, const ch
 	return NULL;
 }
 
-const char *records_stack(const struct repository *r)
+const char *records_stack(const char *repository)
 {
-	return r && slice_has_prefix(slice_of(r->name), "stack-") ? r->name + strlen("stack-") :
-								    NULL;
+	const struct slice name = slice_of(repository);
+
+	return slice_has_prefix(name, "stack-") ? slice_after(name, "stack-").data : NULL;
 }
 
 const char *records_dump_for(const struct repository *r, const char *volume)
@@ -87,9 +88,9 @@ const char *records_whole_name(struct arena *a, const struct state *s, const cha
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 
-		if (!slice_has_prefix(slice_of(r->name), "stack-"))
+		if (!records_stack(r->name))
 			continue;
-		const char *whole = arena_printf(a, "%s_%s", r->name + strlen("stack-"), name);
+		const char *whole = arena_printf(a, "%s_%s", records_stack(r->name), name);
 
 		if (records_newest(r, RESTIC_VOLUME, whole, at_ns) ||
 		    records_newest(r, RESTIC_DUMP, whole, at_ns))

@@ -11,8 +11,8 @@
 const struct repository *records_find(const struct state *s, const char *name);
 const struct offsite_plan *records_plan(const struct state *s);
 struct offsite_part *records_part(const struct repository *r, int kind, const char *name);
-/* The stack whose repository it is. */
-const char *records_stack(const struct repository *r);
+/* The stack whose repository has that name. */
+const char *records_stack(const char *repository);
 /* The service whose dump has newer data of the volume than its own backup. */
 const char *records_dump_for(const struct repository *r, const char *volume);
 /* The part's last snapshot from a run that began up to at_ns. */

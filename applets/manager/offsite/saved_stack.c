@@ -33,7 +33,6 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 {
 	const struct list services = cover_services(a, s, arena_printf(a, "stack-%s", stack));
 	struct offsite_stack out = { 0 };
-	char id[ID_LEN + 1];
 
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *service = *LIST_AT(&services, const struct service *, i);
@@ -47,10 +46,8 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 				   LIST_AT(&task->networks, struct network_target, n)->target,
 				   &out.networks);
 	}
-	volume_id(stack, id);
-	if (state_find(s, OBJECT_PROJECT, id))
-		out.project =
-			model_copy(a, &project_record_table, state_find(s, OBJECT_PROJECT, id));
+	if (state_project(s, stack))
+		out.project = model_copy(a, &project_record_table, state_project(s, stack));
 	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;
 	     r = revisions_next(s, stack, r->number))
 		out.is_rolled_back |=

@@ -228,10 +228,11 @@ static void note_run(struct offsite_pass *k, struct repository *r)
 			*(struct offsite_run_part *)records_add(k->arena, &run.parts,
 								sizeof(part)) = part;
 	}
-	if (run.parts.count && records_stack(r) && state_level(k->state) >= OFFSITE_WRITERS_LEVEL)
-		run.mounts = swaps_mounts(k->arena, k->state, records_stack(r));
+	if (run.parts.count && records_stack(r->name) &&
+	    state_level(k->state) >= OFFSITE_WRITERS_LEVEL)
+		run.mounts = swaps_mounts(k->arena, k->state, records_stack(r->name));
 	r->runs.count -= !is_first;
-	if (run.parts.count || (run.has_services && records_stack(r)))
+	if (run.parts.count || (run.has_services && records_stack(r->name)))
 		*(struct offsite_run *)records_add(k->arena, &r->runs, sizeof(run)) = run;
 }
 

@@ -5,6 +5,7 @@
 #include "applets/manager/offsite/trial.h"
 #include <string.h>
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/group.h"
 #include "base/path.h"
 #include "crypt/sha256.h"
@@ -46,19 +47,6 @@ static void note_gap(struct builder *b, const char *what)
 
 /* ---- other services ---- */
 
-static int has_common_network(const struct task_spec *a, const struct task_spec *b)
-{
-	const struct network_target *of_a = a->networks.items, *of_b = b->networks.items;
-
-	for (uint32_t i = 0; i < a->networks.count; i++) {
-		for (uint32_t n = 0; n < b->networks.count; n++) {
-			if (slice_equal(slice_of(of_a[i].target), slice_of(of_b[n].target)))
-				return 1;
-		}
-	}
-	return 0;
-}
-
 /* What a one-time step has done to saved data is in the backup, so the trial does not lack it. */
 static int is_step_done(const struct builder *b, const struct service *step)
 {
@@ -91,7 +79,7 @@ static void note_lacking_services(struct builder *b)
 		const struct service *other = state_entry(e);
 
 		if (other->job_status || offsite_is_trial(other->spec.name) ||
-		    !has_common_network(&s->spec.task_template, &other->spec.task_template))
+		    !service_shares_network(s, other))
 			continue;
 		if (s->job_status)
 			note_lack(b, "the services that a job works on");
@@ -395,12 +383,7 @@ struct trial trial_build(const struct offsite_pass *k, const struct service *s,
 			     s,	     .run = run,
 			     .v = v, .container = copy_container(k->arena, from->container_spec) };
 
-	b.first = (struct task){ .meta.id = "",
-				 .spec = *from,
-				 .service_id = s->meta.id,
-				 .service_name = s->spec.name,
-				 .service_labels = s->spec.labels,
-				 .slot = 1 };
+	b.first = mounted_slot_task(s, 1);
 	b.trial.service = (struct service){ .meta.id = v->service_id ? v->service_id : "",
 					    .registry_auth = s->registry_auth,
 					    .image_configs = s->image_configs };

@@ -60,7 +60,7 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 static void find_targets(struct service_pass *sc, const struct placing *p, struct branch *root)
 {
 	for (const struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
-		if (c->filter != FILTER_NONE || c->failures >= FAILURES_MAX || c->has_unfit_disk) {
+		if (!placing_is_usable(c)) {
 			/* Only time, or a change of another service, will let this node fit. */
 			if (c->filter != FILTER_CLOSED && c->unfit == FILTER_NONE)
 				service_pass_wake(sc, sc->turn->wall_ns + MINUTE_NS);
@@ -124,10 +124,10 @@ static struct slot *choose_homing(struct service_pass *sc, int is_asked)
 
 		placing_init(&p, sc->turn);
 		placing_group(&p, &model);
-		const struct candidate *c = placing_find(&p, to);
+		const int is_usable = placing_is_usable(placing_find(&p, to));
 
 		placing_done(&p);
-		if (c->filter == FILTER_NONE && c->failures < FAILURES_MAX && !c->has_unfit_disk) {
+		if (is_usable) {
 			slot->move_to = to;
 			return slot;
 		}

@@ -12,6 +12,7 @@
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/legacy.h"
+#include "model/condition.h"
 #include "model/interface.h"
 #include "model/kept.h"
 #include <stdlib.h>
@@ -351,7 +352,7 @@ static void index_slot_tasks(struct scheduler *p, const char *service_id)
 			map_set(&p->staged, key_of_slot(t), (void *)(uintptr_t)t);
 		else if (is_project && t->desired_state != TASK_REMOVE &&
 			 (t->running_at || t->status.run || task_has_begun(t)) &&
-			 (!other || other->meta.created_at < t->meta.created_at))
+			 condition_is_newer(t, other))
 			map_set(&p->former, key_of_slot(t), (void *)(uintptr_t)t);
 	}
 }

@@ -63,6 +63,8 @@ int slot_is_leaving(const struct slot *slot);
 
 /* Checks the service again when the lost node counts as gone. */
 void service_pass_wake_when_gone(struct service_pass *sc, const char *node_id);
+/* Returns 1 if the two services have a network in common. */
+int service_shares_network(const struct service *a, const struct service *b);
 /* Returns the host ports that the service's tasks publish on their nodes; in a. */
 struct list service_host_ports(struct arena *a, const struct service *service);
 /* Returns the number of replicas within the label's range; without the label, replicas. */

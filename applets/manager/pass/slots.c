@@ -215,6 +215,20 @@ void slot_drop(struct service_pass *sc, struct slot *slot)
 		drop_task(sc, slot->staged);
 }
 
+int service_shares_network(const struct service *a, const struct service *b)
+{
+	const struct network_target *of_a = a->spec.task_template.networks.items;
+	const struct network_target *of_b = b->spec.task_template.networks.items;
+
+	for (uint32_t i = 0; i < a->spec.task_template.networks.count; i++) {
+		for (uint32_t n = 0; n < b->spec.task_template.networks.count; n++) {
+			if (slice_equal(slice_of(of_a[i].target), slice_of(of_b[n].target)))
+				return 1;
+		}
+	}
+	return 0;
+}
+
 struct list service_host_ports(struct arena *a, const struct service *service)
 {
 	const struct list *all = &service->endpoint.ports;

@@ -221,6 +221,11 @@ static enum filter run_filters(struct placing *p, struct candidate *c)
 	return FILTER_NONE;
 }
 
+int placing_is_usable(const struct candidate *c)
+{
+	return c && c->filter == FILTER_NONE && c->failures < FAILURES_MAX && !c->has_unfit_disk;
+}
+
 int placing_is_better(const struct placing *p, const struct candidate *a, const struct candidate *b)
 {
 	if (a->has_unfit_disk != b->has_unfit_disk)

@@ -82,6 +82,8 @@ void placing_narrow(struct placing *p, const struct task *whole, const struct un
 struct candidate *placing_find(const struct placing *p, const char *id);
 /* Returns the best node that fits, or NULL. */
 struct candidate *placing_best(const struct placing *p);
+/* Returns 1 if the node fits, and the scheduler has no reason to avoid it. c may be NULL. */
+int placing_is_usable(const struct candidate *c);
 /* Returns 1 if a is a better node than b. */
 int placing_is_better(const struct placing *p, const struct candidate *a,
 		      const struct candidate *b);

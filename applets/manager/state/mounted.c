@@ -114,14 +114,19 @@ int mounted_is_followed(const struct task *t, const char *name)
 	return 0;
 }
 
+struct task mounted_slot_task(const struct service *s, uint64_t slot)
+{
+	return (struct task){ .meta.id = "",
+			      .spec = s->spec.task_template,
+			      .service_id = s->meta.id ? s->meta.id : "",
+			      .service_name = s->spec.name,
+			      .service_labels = s->spec.labels,
+			      .slot = slot };
+}
+
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot)
 {
-	const struct task t = { .meta.id = "",
-				.spec = s->spec.task_template,
-				.service_id = s->meta.id ? s->meta.id : "",
-				.service_name = s->spec.name,
-				.service_labels = s->spec.labels,
-				.slot = slot };
+	const struct task t = mounted_slot_task(s, slot);
 
 	return mounted_by_task(a, &t);
 }

@@ -42,7 +42,9 @@ int mounted_has_any(const struct task *t);
 struct list mounted_by_task(struct arena *a, const struct task *t);
 /* Returns 1 if the task only follows the volume with this name. */
 int mounted_is_followed(const struct task *t, const char *name);
-/* Like mounted_by_task, for the task that this slot of the service would get. */
+/* Returns the task that this slot of the service would get, as far as templates read it. */
+struct task mounted_slot_task(const struct service *s, uint64_t slot);
+/* Like mounted_by_task, for that task. */
 struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
 /* Returns the volume with this name in such a list, or NULL. */
 const struct mounted *mounted_find(const struct list *all, const char *name);

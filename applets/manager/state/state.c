@@ -508,6 +508,14 @@ const struct service *state_service(const struct state *s, const char *id)
 	return state_find(s, OBJECT_SERVICE, id);
 }
 
+const struct project_record *state_project(const struct state *s, const char *name)
+{
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	return state_find(s, OBJECT_PROJECT, id);
+}
+
 const struct volume *state_volume(const struct state *s, const char *name)
 {
 	char id[ID_LEN + 1];

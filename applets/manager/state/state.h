@@ -100,6 +100,8 @@ const struct node *state_node(const struct state *s, const char *id);
 const struct network *state_network(const struct state *s, const char *id);
 /* Finds a volume by its name, in exactly that case. */
 const struct volume *state_volume(const struct state *s, const char *name);
+/* Likewise a project's record (model/project.h). */
+const struct project_record *state_project(const struct state *s, const char *name);
 /* Returns the node with that hostname (in any case) or address, or NULL. A node may report the
  * hostname or address of another node; then the node that joined first wins. */
 const struct node *state_node_named(const struct state *s, const char *hostname);

@@ -41,11 +41,6 @@ static struct affinity_choice require_node(const struct placing *all, const stru
 
 /* ---- a node that the task should have ---- */
 
-static int is_usable(const struct candidate *c)
-{
-	return c && c->filter == FILTER_NONE && c->failures < FAILURES_MAX && !c->has_unfit_disk;
-}
-
 /* A project's data that is yet to be placed should not come to lie on another node. */
 static uint32_t count_fitting_data(struct pass *turn, const struct resident *r, const char *node_id)
 {
@@ -64,7 +59,7 @@ static uint64_t rate_candidate(struct pass *turn, struct resident *r, const stru
 	const struct cluster *cluster = state_cluster(turn->state);
 	uint64_t rating = neighbours_count_fitting(turn, neighbours_find(turn, r), id);
 
-	rating = 2 * rating + (uint64_t)is_usable(c);
+	rating = 2 * rating + (uint64_t)placing_is_usable(c);
 	rating = 2 * rating + (uint64_t)is_same_node(id, wanted);
 	rating = (rating << 20) + count_fitting_data(turn, r, id);
 	return 2 * rating + !node_is_autonomous(c->node, &cluster->spec);
@@ -77,7 +72,7 @@ static const struct candidate *choose_best(const struct placing *all, struct res
 	const struct candidate *best = placing_find(all, wanted);
 	uint64_t best_rating = 0;
 
-	if (is_usable(best) && neighbours_find(all->turn, r)->count == 1)
+	if (placing_is_usable(best) && neighbours_find(all->turn, r)->count == 1)
 		return best;
 	best = NULL;
 	for (const struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
@@ -129,7 +124,7 @@ static struct affinity_choice choose_freely(const struct placing *all, struct re
 	if (has_new_need && residents_needs_host(r) && at_home && at_home->unfit == FILTER_NONE &&
 	    !residents_is_lifted(turn->state, home->node_id) && fits_party(turn, r, home->node_id))
 		return require_node(all, r, home->node_id, NULL);
-	if (kept && !(home->is_watched && r->is_single && is_usable(at_home)))
+	if (kept && !(home->is_watched && r->is_single && placing_is_usable(at_home)))
 		return (struct affinity_choice){ .node = NULL };
 	if (has_new_need && !home->refuge_id) /* a constraint only narrows its nodes */
 		return (struct affinity_choice){
@@ -184,7 +179,8 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 	/* In a drain, the volumes' rules would prepare it where the data is about to go. */
 	if (followed && (!is_same_node(pin, followed) || bound_is_open(state_node(s, pin))))
 		return (struct affinity_choice){ .node = NULL };
-	if (is_sent(turn, r, t) && is_usable(placing_find(all, t->move_to)) && (pin || !is_held))
+	if (is_sent(turn, r, t) && placing_is_usable(placing_find(all, t->move_to)) &&
+	    (pin || !is_held))
 		return (struct affinity_choice){ .node = placing_find(all, t->move_to) };
 	if (pin)
 		return require_node(all, r, pin, NULL);

@@ -2,6 +2,7 @@
  *
  * Easy to get wrong: tasks move to the home, and the home depends on where tasks are. So each rule
  * must give the same node after such a move, and no two projects may follow each other. */
+#include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
 
 /* Each returns the node that one service speaks for, or NULL. */
@@ -43,19 +44,6 @@ static const char *vote_by_origin(struct pass *turn, const struct resident *r)
 	return residents_fit(turn, r, origin) ? origin : NULL;
 }
 
-static int share_network(const struct service *a, const struct service *b)
-{
-	const struct list *own = &a->spec.task_template.networks;
-	const struct list *other = &b->spec.task_template.networks;
-
-	for (uint32_t i = 0; i < own->count * other->count; i++) {
-		if (strcmp(LIST_AT(own, struct network_target, i / other->count)->target,
-			   LIST_AT(other, struct network_target, i % other->count)->target) == 0)
-			return 1;
-	}
-	return 0;
-}
-
 /* Only an older watcher than the project's own counts. */
 static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
 {
@@ -71,7 +59,7 @@ static const char *vote_by_watcher(struct pass *turn, const struct resident *r)
 		struct resident *w = *LIST_AT(&x->watchers, struct resident *, i);
 
 		if (w->service->meta.created_at >= oldest_ns ||
-		    !share_network(r->service, w->service) ||
+		    !service_shares_network(r->service, w->service) ||
 		    !neighbours_place(turn->state, residents_study(turn, w)))
 			continue;
 		found = w;

@@ -5,6 +5,7 @@
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/volumes/affinity/private.h"
 #include "applets/manager/volumes/facts/origins.h"
+#include "model/condition.h"
 
 static const char *project_of(const struct service *s)
 {
@@ -155,11 +156,6 @@ static void study_volumes(struct pass *turn, struct resident *r, const struct se
 	}
 }
 
-static int is_newer_task(const struct task *t, const struct task *other)
-{
-	return !other || t->meta.created_at > other->meta.created_at;
-}
-
 /* A task from before the label has neither mark: its node has met all its needs. */
 static int tells_of_host(const struct task *t)
 {
@@ -179,7 +175,7 @@ static int knows_host_better(const struct task *t, const struct task *other)
 {
 	if (other && is_wanted_task(t) != is_wanted_task(other))
 		return is_wanted_task(t);
-	return is_newer_task(t, other);
+	return condition_is_newer(t, other);
 }
 
 /* Returns 1 if the task's container stays as it gains a need of all replicas. New replicas may be
@@ -204,7 +200,7 @@ static void study_tasks(struct pass *turn, struct resident *r)
 		if (t->desired_state != TASK_REMOVE && tells_of_host(t) &&
 		    knows_host_better(t, told))
 			told = t;
-		if (is_wanted_task(t) && task_occupies_node(t) && is_newer_task(t, placed) &&
+		if (is_wanted_task(t) && task_occupies_node(t) && condition_is_newer(t, placed) &&
 		    node_fitness(turn, t->node_id) == NODE_FITS)
 			placed = t;
 	}

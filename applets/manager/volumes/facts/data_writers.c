@@ -2,7 +2,6 @@
  * replaces the claim of the run before. */
 #include "applets/manager/volumes/facts/data_writers.h"
 #include <string.h>
-#include "applets/manager/state/group.h"
 #include "applets/manager/state/mounted.h"
 #include "docker/project_labels.h"
 #include "model/offsite.h"

@@ -7,6 +7,7 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "base/path.h"
+#include "model/condition.h"
 #include "model/project.h"
 #include "model/settings.h"
 
@@ -21,7 +22,7 @@ static const struct task *find_telling_task(const struct state *state, const str
 		const struct container_status *c = t->status.container_status;
 
 		if (c && (t->running_at || c->image_volumes.count || c->anonymous.count) &&
-		    (!last || t->meta.created_at > last->meta.created_at))
+		    condition_is_newer(t, last))
 			last = t;
 	}
 	return last;
@@ -125,12 +126,7 @@ static const char *name_written_mount(struct arena *a, const struct task *t, con
 static struct list list_written_mounts(struct arena *a, const struct state *state,
 				       const struct service *s, const struct task *last)
 {
-	const struct task t = { .meta.id = "",
-				.spec = s->spec.task_template,
-				.service_id = s->meta.id,
-				.service_name = s->spec.name,
-				.service_labels = s->spec.labels,
-				.slot = last && last->slot ? last->slot : 1 };
+	const struct task t = mounted_slot_task(s, last && last->slot ? last->slot : 1);
 	const struct list *mounts = &t.spec.container_spec->mounts;
 	struct written_mount *all = arena_array(a, mounts->count + 1, sizeof(*all));
 	uint32_t count = 0;

@@ -13,14 +13,13 @@ static const char *find_present_name(struct arena *a, const struct state *s,
 {
 	const struct labels folders =
 		kept_folders(a, now ? now->task_template.container_spec : NULL);
-	char id[ID_LEN + 1];
 
 	for (uint32_t i = 0; i < folders.count; i++) {
 		if (strcmp(folders.items[i].value, key) == 0)
 			return folders.items[i].key;
 	}
-	volume_id(arena_str(a, (struct slice){ key, strcspn(key, ":") }), id);
-	const struct project_record *project = state_find(s, OBJECT_PROJECT, id);
+	const struct project_record *project =
+		state_project(s, arena_str(a, (struct slice){ key, strcspn(key, ":") }));
 
 	return project ? labels_get(&project->folders, key) : NULL;
 }

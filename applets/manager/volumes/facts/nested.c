@@ -111,10 +111,8 @@ const struct volume *nested_newer(const struct state *s, const struct volume *v)
 int nested_has_release_files(struct arena *a, const struct state *s, const char *key)
 {
 	struct slice path = slice_of(key);
-	char id[ID_LEN + 1];
-
-	volume_id(arena_str(a, slice_cut(&path, ':')), id);
-	const struct project_record *project = path.len ? state_find(s, OBJECT_PROJECT, id) : NULL;
+	const char *name = arena_str(a, slice_cut(&path, ':'));
+	const struct project_record *project = path.len ? state_project(s, name) : NULL;
 
 	for (uint32_t i = 0; project && i < project->files.count; i++) {
 		if (kept_is_within(project->files.items[i].key, path.data))

@@ -83,20 +83,26 @@ static int is_volume_of_run(const struct offsite_run *run, const char *name)
 	return 0;
 }
 
-/* Returns 1 if the volume gets data of the run's moment. A volume that lay unused then has older
- * data. name may be NULL. */
-static int is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
+/* Returns the saved volume that the restore puts into this one, or NULL. */
+static const char *find_saved_name(const struct swaps_restore *x, const char *name)
 {
-	const char *saved = name;
-
-	if (!name)
-		return 0;
 	for (uint32_t i = 0; i < x->wishes.count; i++) {
 		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
 
 		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
-			saved = w->part.name;
+			return w->part.name;
 	}
+	return NULL;
+}
+
+/* Returns 1 if the volume gets data of the run's moment. A volume that lay unused then has older
+ * data. name may be NULL. */
+static int is_set_back(const struct swaps_restore *x, const struct labels *then, const char *name)
+{
+	if (!name)
+		return 0;
+	const char *saved = find_saved_name(x, name) ? find_saved_name(x, name) : name;
+
 	return (swaps_has_volume(then, saved) && is_volume_of_run(x->run, saved)) ||
 	       strings_have(&x->emptied, name);
 }
@@ -104,13 +110,7 @@ static int is_set_back(const struct swaps_restore *x, const struct labels *then,
 /* Returns 1 if the restore gives the volume any data. */
 static int is_filled(const struct swaps_restore *x, const char *name)
 {
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
-
-		if (w->part.kind == RESTIC_VOLUME && strcmp(name, offsite_target(w)) == 0)
-			return 1;
-	}
-	return strings_have(&x->emptied, name);
+	return find_saved_name(x, name) || strings_have(&x->emptied, name);
 }
 
 /* Returns the new mount that stands for a saved mount, or NULL. That is a mount at, above or below

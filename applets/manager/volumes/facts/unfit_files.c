@@ -38,11 +38,8 @@ static const char *find_unfit_bind(struct arena *a, struct strings wanted, struc
 static struct strings list_recorded(struct arena *a, const struct state *s, const char *project,
 				    struct strings wanted)
 {
+	const struct project_record *record = state_project(s, project);
 	struct strings all = { 0 };
-	char id[ID_LEN + 1];
-
-	volume_id(project, id);
-	const struct project_record *record = state_find(s, OBJECT_PROJECT, id);
 
 	for (uint32_t i = 0; record && i < wanted.count; i++)
 		all = strings_with(

@@ -195,10 +195,7 @@ const char *wanted_files_project(struct arena *a, const struct volume *v)
 
 int wanted_files_is_replaced(struct arena *a, const struct state *s, const struct volume *v)
 {
-	char id[ID_LEN + 1];
-
-	volume_id(wanted_files_project(a, v), id);
-	const struct project_record *record = state_find(s, OBJECT_PROJECT, id);
+	const struct project_record *record = state_project(s, wanted_files_project(a, v));
 
 	return v->replaced && v->key && record &&
 	       !slice_is(slice_of(labels_get(&record->replaced, v->key)),
