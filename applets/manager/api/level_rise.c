@@ -54,12 +54,14 @@ const char *level_rise_obstacle(const struct api_context *turn, uint32_t level)
 	struct blockers b = { 0 };
 
 	find_blockers(turn, level, &b);
+	const char *then = is_held ? arena_printf(turn->arena, ", then %s", release) : "";
+
+	if (b.old.count > 1)
+		return arena_printf(turn->arena, "managers %s run an older version: upgrade them%s",
+				    b.old.text, then);
 	if (b.old.count)
-		return arena_printf(turn->arena, "%s %s %s an older version: upgrade %s%s%s",
-				    b.old.count > 1 ? "managers" : "manager", b.old.text,
-				    b.old.count > 1 ? "run" : "runs",
-				    b.old.count > 1 ? "them" : "it", is_held ? ", then " : "",
-				    is_held ? release : "");
+		return arena_printf(turn->arena, "manager %s runs an older version: upgrade it%s",
+				    b.old.text, then);
 	if (is_held)
 		return arena_printf(turn->arena,
 				    "the level is held, so that the managers can return to their "

@@ -77,11 +77,13 @@ static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint
 	}
 	if (!first)
 		return;
-	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path,
-		     first->description.hostname ? first->description.hostname : first->meta.id,
-		     count > 1 ? arena_printf(a, " and %u more", count - 1) : "",
-		     node_level(first) < level ? "a newer swarmbox there" :
-						 name_needed_engine(a, docker));
+	const char *host =
+		first->description.hostname ? first->description.hostname : first->meta.id;
+	const char *more = count > 1 ? arena_printf(a, " and %u more", count - 1) : "";
+	const char *need = node_level(first) < level ? "a newer swarmbox there" :
+						       name_needed_engine(a, docker);
+
+	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path, host, more, need);
 }
 
 static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)

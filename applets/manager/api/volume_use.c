@@ -291,22 +291,23 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 	};
 	const struct list users = volume_use_users(a, s, v->name);
 	const struct volume_holder *home = volume_home(v);
-	const char *host = v->loss->host ? v->loss->host : "its host";
-	int is_unknown = !v->loss->host && v->loss->cause == LOSS_VANISHED;
+	const char *cause = arena_printf(a, "%s %s", v->loss->host ? v->loss->host : "its host",
+					 causes[v->loss->cause]);
+	const char *who = users.count ? volume_use_names(a, &users) : "the next task";
+	const char *where = home ? arena_printf(a, " on %s", bound_host(s, home)) : "";
 	const char *from =
 		v->loss->cause == LOSS_FORGOTTEN ? "without that data" : "with an empty volume";
 	char when[TIME_TEXT_MAX];
 
+	if (!v->loss->host && v->loss->cause == LOSS_VANISHED)
+		cause = "no node has its newest data";
 	if (volume_fixed_kind(v))
 		from = "with what that host has";
 	if (v->loss->copied_at) {
 		time_format(v->loss->copied_at / SECOND_NS * SECOND_NS, when);
 		from = arena_printf(a, "from the copy of %s", when);
 	}
-	return arena_printf(a, "volume %s: %s %s, so %s %s%s%s %s. %s", v->name,
-			    is_unknown ? "no node" : host,
-			    is_unknown ? "has its newest data" : causes[v->loss->cause],
-			    users.count ? volume_use_names(a, &users) : "the next task",
-			    users.count > 1 ? "continue" : "continues", home ? " on " : "",
-			    home ? bound_host(s, home) : "", from, tell_remains(a, s, v));
+	return arena_printf(a, "volume %s: %s, so %s %s%s %s. %s", v->name, cause, who,
+			    users.count > 1 ? "continue" : "continues", where, from,
+			    tell_remains(a, s, v));
 }

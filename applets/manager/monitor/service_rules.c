@@ -365,14 +365,15 @@ static void tell_refusal(const struct evidence *e, const struct task_refusal *r,
 	const char *ports = r->ports ? r->ports : "";
 	struct arena *a = e->look.arena;
 	const char *text = problem_fill(a, words->cause, e->name, ports);
+	const int has_listeners = slice_of(r->listeners).len > 0;
+	const char *reason = arena_printf(a, "the program listens at %s",
+					  has_listeners ? r->listeners : "no TCP port");
+	const char *step = has_listeners && !e->may_listen ? words->remedy : advise_logs(e);
 
 	if (e->may_listen)
 		text = arena_printf(a, "%s refuses connections to its port %s", who, ports);
 	tell_with_step(e, e->is_long_refusing ? HEALTH_WARNING : HEALTH_NOTICE, words->name, text,
-		       arena_printf(a, "the program listens at %s",
-				    slice_of(r->listeners).len ? r->listeners : "no TCP port"),
-		       slice_of(r->listeners).len && !e->may_listen ? words->remedy :
-								      advise_logs(e));
+		       reason, step);
 }
 
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
@@ -384,11 +385,12 @@ static void tell_ailment(const struct evidence *e, enum ailment ailment)
 	const struct node *node = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
 	const uint64_t more = e->ailing[ailment] - 1;
 	struct arena *a = e->look.arena;
-	const char *who = arena_printf(a, "%s%s on %s%s", e->name,
-				       t->slot ? arena_printf(a, ".%ju", t->slot) : "",
-				       node ? monitor_node_name(node) : "a removed node",
-				       more ? arena_printf(a, " (and %ju more)", more) : "");
+	const char *replica = t->slot ? arena_printf(a, "%s.%ju", e->name, t->slot) : e->name;
+	const char *who = arena_printf(a, "%s on %s", replica,
+				       node ? monitor_node_name(node) : "a removed node");
 
+	if (more)
+		who = arena_printf(a, "%s (and %ju more)", who, more);
 	if (ailment == AIL_LOOP && has_restarted_in_place(t))
 		tell_with_step(e, severity, "restarts",
 			       arena_printf(a,

@@ -95,12 +95,14 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 		return;
 	is_late = c->copied_at ? (late_ns - c->copied_at) / (c->err ? 1 : 2) > every_ns :
 				 t->running_at < late_ns;
-	if (is_late || c->err)
-		r->found(r->context, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "copy",
-			 arena_printf(r->turn->arena, "the volume of %s.%ju %s%s", s->spec.name,
-				      t->slot,
-				      is_late ? "has no recent copy" : "could not be copied",
-				      give_copy_error(r, is_late ? "on" : "to", c)));
+	if (is_late)
+		r->found(r->context, HEALTH_WARNING, "copy",
+			 arena_printf(r->turn->arena, "the volume of %s.%ju has no recent copy%s",
+				      s->spec.name, t->slot, give_copy_error(r, "on", c)));
+	else if (c->err)
+		r->found(r->context, HEALTH_NOTICE, "copy",
+			 arena_printf(r->turn->arena, "the volume of %s.%ju could not be copied%s",
+				      s->spec.name, t->slot, give_copy_error(r, "to", c)));
 	else if (c->obstacle && c->peer)
 		r->found(r->context, HEALTH_WARNING, "copy",
 			 arena_printf(r->turn->arena,

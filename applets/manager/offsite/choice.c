@@ -140,14 +140,17 @@ static int refuse_partial_run(const struct chooser *x, const struct offsite_run 
 			      const struct offsite_run_part *missing)
 {
 	const struct offsite_run *whole = run;
+	const char *earlier = "";
 
 	while (whole && runs_find_missing(x->source, whole))
 		whole = runs_choose(x->arena, x->state, x->source, whole->run_at - 1);
-	return errmsg_set(
-		x->msg, ERR_INVALID, "the backup of %s lacks %s: %s%s%srestore its parts by name",
-		time_as_text(x->arena, run->run_at), title_of(x, missing->kind, missing->name),
-		whole ? "take the last whole one with --at " : "",
-		whole ? time_as_text(x->arena, whole->run_at) : "", whole ? ", or " : "");
+	if (whole)
+		earlier = arena_printf(x->arena, "take the last whole one with --at %s, or ",
+				       time_as_text(x->arena, whole->run_at));
+	return errmsg_set(x->msg, ERR_INVALID,
+			  "the backup of %s lacks %s: %srestore its parts by name",
+			  time_as_text(x->arena, run->run_at),
+			  title_of(x, missing->kind, missing->name), earlier);
 }
 
 /* Returns the name under which the part returns, or NULL. */

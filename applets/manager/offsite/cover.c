@@ -732,14 +732,16 @@ struct backup_standing cover_standing(const struct state *s, const struct covere
 	const struct offsite_part *p = records_part(r, c->part.kind, c->part.name);
 	const struct offsite_snapshot *last =
 		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
-	struct backup_standing is = { .err = p ? p->err : NULL,
-				      .doubt = r ? r->err : NULL,
-				      .obstacle = p ? p->doubt : NULL,
-				      .is_needless = p && p->is_needless,
-				      .is_empty = p && p->is_empty,
-				      .had_files = p && p->had_files,
-				      .excused = p ? p->excused : NULL };
+	struct backup_standing is = { .doubt = r ? r->err : NULL };
 
+	if (p) {
+		is.err = p->err;
+		is.obstacle = p->doubt;
+		is.is_needless = p->is_needless;
+		is.is_empty = p->is_empty;
+		is.had_files = p->had_files;
+		is.excused = p->excused;
+	}
 	is.is_dumped = c->omission == OMITS_DUMPED ||
 		       (c->part.kind == RESTIC_VOLUME && records_dump_for(r, c->part.name));
 	if (is.err && records_plan(s)->outage)

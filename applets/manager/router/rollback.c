@@ -594,6 +594,19 @@ static int plan_rollback(struct rollback *x)
 	return 0;
 }
 
+static void write_previewed_change(struct arena *a, struct json_writer *w,
+				   const struct rollback_change *one)
+{
+	const struct service *named = one->now ? one->now : one->wanted;
+	const char *what = difference_describe(a, one->now, one->wanted);
+
+	if (!*what)
+		what = "its paused roll-out starts again";
+	json_printf(w, "{'Service':%s,'What':%s,'Image':%s,'NewImage':%s}", named->spec.name, what,
+		    one->now ? difference_image(one->now) : "",
+		    one->wanted ? difference_image(one->wanted) : "");
+}
+
 static enum api_outcome reply_with_preview(const struct rollback *x)
 {
 	struct body b;
@@ -605,16 +618,9 @@ static enum api_outcome reply_with_preview(const struct rollback *x)
 	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
 	json_write_key(&b.w, "Changes");
 	json_open_array(&b.w);
-	for (uint32_t i = 0; i < x->changes.count; i++) {
-		const struct rollback_change *one = LIST_AT(&x->changes, struct rollback_change, i);
-		const char *what = difference_describe(x->arena, one->now, one->wanted);
-
-		json_printf(&b.w, "{'Service':%s,'What':%s,'Image':%s,'NewImage':%s}",
-			    (one->now ? one->now : one->wanted)->spec.name,
-			    *what ? what : "its paused roll-out starts again",
-			    one->now ? difference_image(one->now) : "",
-			    one->wanted ? difference_image(one->wanted) : "");
-	}
+	for (uint32_t i = 0; i < x->changes.count; i++)
+		write_previewed_change(x->arena, &b.w,
+				       LIST_AT(&x->changes, struct rollback_change, i));
 	json_close_array(&b.w);
 	json_write_key(&b.w, "Warnings");
 	json_write_strings(&b.w, x->call->warnings.items, x->call->warnings.count);

@@ -186,10 +186,14 @@ struct pinning legacy_place(struct placing *all, struct task *t)
 			t->copy->lost_at = t->copy->is_final = 0;
 		return (struct pinning){ .node = c };
 	}
-	why = !n					 ? "that node was removed" :
-	      n->status.state == NODE_DOWN		 ? "that node is down" :
-	      n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
-							   placing_explain(all, c, 1);
+	if (!n)
+		why = "that node was removed";
+	else if (n->status.state == NODE_DOWN)
+		why = "that node is down";
+	else if (n->spec.availability == AVAILABILITY_DRAIN)
+		why = "that node is drained";
+	else
+		why = placing_explain(all, c, 1);
 	why = arena_printf(a,
 			   MOUNTS_AWAITED "%s: %s; volumes move only when the swarm's level has "
 					  "risen, see 'swarmbox health'",

@@ -120,12 +120,14 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 static const char *hold_of_data(struct pass *turn, const struct resident *r)
 {
 	const struct mounted *m = r->volumes.items;
-	const char *path = kept_path(m->name), *target = m->mount->target;
+	struct arena *a = turn->arena;
+	const char *line = kept_path(m->name) ? kept_path(m->name) : m->name, *where = "";
 
-	return arena_printf(turn->arena, "it stays with its data%s%s for \"volumes: %s%s%s\"",
-			    r->data_id ? " on " : "",
-			    r->data_id ? bound_node_name(turn->state, r->data_id) : "",
-			    path ? path : m->name, target ? ":" : "", target ? target : "");
+	if (m->mount->target)
+		line = arena_printf(a, "%s:%s", line, m->mount->target);
+	if (r->data_id)
+		where = arena_printf(a, " on %s", bound_node_name(turn->state, r->data_id));
+	return arena_printf(a, "it stays with its data%s for \"volumes: %s\"", where, line);
 }
 
 static const char *describe_free(struct pass *turn, const struct resident *r)

@@ -256,16 +256,20 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 }
 
 /* A node that has only a copy becomes a holder until it has deleted that. */
+static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
+{
+	if (bound_level(x->state, node_id) && bound_is_up(x->state, node_id))
+		(void)members_holder(x, v, node_id); /* doomed with the others */
+}
+
 static void remove_copies(struct set_step *x, struct volume *v)
 {
-	const char *const nodes[] = { x->set->copy ? x->set->copy->peer : NULL,
-				      v->former ? v->former->copy.peer : NULL,
-				      v->displaced ? v->displaced->node_id : NULL };
-
-	for (size_t i = 0; i < sizeof(nodes) / sizeof(*nodes); i++) {
-		if (bound_level(x->state, nodes[i]) && bound_is_up(x->state, nodes[i]))
-			(void)members_holder(x, v, nodes[i]); /* doomed with the others */
-	}
+	if (x->set->copy)
+		add_copy_holder(x, v, x->set->copy->peer);
+	if (v->former)
+		add_copy_holder(x, v, v->former->copy.peer);
+	if (v->displaced)
+		add_copy_holder(x, v, v->displaced->node_id);
 	uint32_t unused = 0;
 
 	while (unused < x->set->count && x->set->members[unused]->is_released)

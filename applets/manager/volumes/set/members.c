@@ -193,17 +193,19 @@ void members_note_replaced(struct set_step *x, struct volume *v)
 void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t copied_at)
 {
 	const struct volume_holder *home = volume_home(v);
-	const char *host = home ? bound_host(x->state, home) : v->loss ? v->loss->host : NULL;
+	const char *host = v->loss ? v->loss->host : NULL, *start = "empty";
 	char time[TIME_TEXT_MAX];
 
+	if (home)
+		host = bound_host(x->state, home);
 	v->loss = arena_new(x->arena, sizeof(*v->loss));
 	*v->loss = (struct volume_loss){ cause, x->wall_ns, host, copied_at };
 	time_format(copied_at, time);
+	if (copied_at)
+		start = arena_printf(x->arena, "from its copy of %.19sZ", time);
 	effects_log(x->event->turn->fx, LOG_WARNING,
-		    "volume %s continues without its data on %s: %s%.19s%s", v->name,
-		    host ? host : "its node",
-		    copied_at ? "it starts from its copy of " : "it starts empty",
-		    copied_at ? time : "", copied_at ? "Z" : "");
+		    "volume %s continues without its data on %s: it starts %s", v->name,
+		    host ? host : "its node", start);
 }
 
 void members_note_failure(struct set_step *x, const char *err)

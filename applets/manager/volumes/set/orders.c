@@ -75,9 +75,9 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 		.is_copied = copy->copied_at != 0,
 		.is_final = !members_writer(x),
 		.level = peer_level < home_level ? peer_level : home_level,
-		.every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set),
 	};
 
+	job.every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
 	job.is_move = is_move && job.level;
 	job.may_reverse =
 		job.level && (set->operation.kind == OPERATION_MOVE || set->policy.may_reverse);
