@@ -1,9 +1,6 @@
 /* serving.h - what requests.c needs of serving.c, which runs requests at this manager. Pure.
  *
- * Each read costs the manager a round trip with the other managers. A client that sends a series of
- * reads to one manager may add `?confirmed` to all but the first. From version 0.5 on, the manager
- * answers these at once, from a state at least as new as that of the first. If the first fails,
- * discard the others.
+ * docs/reference/api.md describes `?confirmed`, which spares a read its round trip.
  */
 #ifndef SB_APPLETS_MANAGER_SERVING_H
 #define SB_APPLETS_MANAGER_SERVING_H

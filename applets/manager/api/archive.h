@@ -3,15 +3,7 @@
  * An archive travels like the output or input of a command in a task (exec.c). Each request takes
  * ?node, a hostname or an id.
  *
- * node_stream.h describes the answers. Their first line also has `NodeID` and `Host`.
- *
- * - `POST /swarm/volumes/{name}/export`: The stream `stdout` is the tar archive.
- * - `POST /swarm/volumes/{name}/stage?strip=N`: The input is a tar archive, in pieces of up to 192
- *   KB before base64. The stream `stderr` has warnings. After `"ExitCode":0`, the node has stored
- *   it durably, for 10 minutes. With `from=PATH`, the node reads that folder instead.
- * - `POST /swarm/volumes/{name}/import?node=NODE-ID&staged=ID`: Answers 202, and replaces the
- *   volume's content by that archive. It has ended when `GET /swarm/volumes/{name}` has neither
- *   `Import` nor `Arrival`; then `Err` says if it has failed.
+ * docs/reference/api.md describes these requests.
  */
 #ifndef SB_APPLETS_MANAGER_API_ARCHIVE_H
 #define SB_APPLETS_MANAGER_API_ARCHIVE_H

@@ -7,21 +7,13 @@
  * no transaction, so its entry is committed first, and then the request runs again. What a manager
  * does without a leader, or below AUDIT_LEVEL, goes only to its log, like all refusals.
  *
- * Each accepted request that changes the swarm has one entry, so a command that sends several
- * requests has several: `compose down -v` appears as `service stop`, `stack rm` and `volume rm`,
- * and a `compose up` with new files adds `project update` for the project's record.
- *
- * Some requests run at once: `swarmbox backup`, and Docker's own commands for a task's container or
- * volume, such as `docker exec`, `cp`, `stop`, `volume rm` and `volume prune`. These do not wait
- * for their entry, whose result `passed to the engine` does not say whether they have worked.
+ * Some requests run at once, and do not wait for their entry: `swarmbox backup`, and Docker's own
+ * commands for a task's container or volume.
  *
  * Docker's clients get the join tokens whenever they inspect the swarm, and Portainer does that all
- * the time. Such readings leave one entry an hour for each author. `swarmbox swarm join-token` has
- * an entry each time.
+ * the time. So such readings share an entry.
  *
- * `GET /swarm/audit` takes `filters` in Docker's form, `since` and `until` as Unix times, `tail`,
- * and `before` with an entry's `Number`. A client may claim a name in the header `X-Swarmbox-User`,
- * percent-encoded. `GET /swarm?tokens=0` omits the join tokens, and leaves no entry.
+ * docs/reference/audit.md has the rules that users see, and api.md the requests.
  */
 #ifndef SB_APPLETS_MANAGER_API_AUDIT_H
 #define SB_APPLETS_MANAGER_API_AUDIT_H

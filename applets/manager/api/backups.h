@@ -2,12 +2,7 @@
  *
  * Each stores a wish. GET /swarm/offsite (monitor/backup_status.h) tells what became of it.
  *
- * `swarmbox offsite` uses `GET` and `POST /swarm/offsite`, and below it `GET /repositories` and
- * `/key`, and `POST /run`, `/cancel`, `/restore`, `/verify` and `/forget`. These answer 202; the
- * first `GET` shows the result. `GET /restore` tells what the same `POST` would do, and `POST /get`
- * answers like an export.
- *
- * A restore goes on without its client; the same command shows the progress again.
+ * docs/reference/api.md describes these requests.
  */
 #ifndef SB_APPLETS_MANAGER_API_BACKUPS_H
 #define SB_APPLETS_MANAGER_API_BACKUPS_H

@@ -3,15 +3,7 @@
  * A deploy gives new data only to the services that it names, so the stack's other services keep
  * an object that has lost its name. Data that was rotated by hand stays until the file changes.
  *
- * A task may fail with new data. A one-off service that had ended pauses, so that its old version
- * does not run again.
- *
- * `POST /secrets/compare` and `/configs/compare` take `{"ID": "DIGEST"}`, with the SHA-256 of a
- * file's base64 in hex, for up to 16 MB of content. The answer `{"Changed": ["ID"]}` lists the
- * objects that are not from that file.
- *
- * The managers delete old content when its last task has ended. A config's old content stays while
- * a rollback may need it.
+ * docs/reference/secrets.md has the rules that users see, and api.md the requests.
  */
 #ifndef SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H
 #define SB_APPLETS_MANAGER_API_PAYLOAD_VERSIONS_H

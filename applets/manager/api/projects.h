@@ -1,10 +1,9 @@
 /* projects.h - the records of projects, and their own folders (model/project.h). Pure. Only for the
  * API.
  *
- * `compose up` keeps its record with these requests, from level 4.
+ * docs/reference/api.md describes the requests that read. From level 4, `compose up` keeps its
+ * record with these:
  *
- * - `GET /swarm/projects`, `GET /swarm/projects/{name}`: `Computer`, `Checkout`, `Remote` and
- *   `Images` of the last `up`, and its `Folders`. Only the second has the `Files`.
  * - `POST /swarm/projects/{name}?version=N`, `DELETE`: Replaces or removes the record. A new one
  *   has the version 0.
  * - `POST /swarm/projects/{name}/files?node=NODE-ID`: Like `stage` in archive.h, with a release as
@@ -21,8 +20,7 @@ enum api_outcome projects_list(struct call *c);
 enum api_outcome projects_inspect(struct call *c);
 enum api_outcome projects_store(struct call *c);
 enum api_outcome projects_remove(struct call *c);
-/* GET /swarm/projects/NAME/files: what is not its release's in the own folder, as `Warnings`.
- * `Pending`: a node may still be taking files back. */
+/* GET /swarm/projects/NAME/files: reports unfit_files.h for the own folder. */
 enum api_outcome projects_files(struct call *c);
 /* POST /swarm/projects/NAME/files: starts TRANSFER_RELEASE on the node ?node. With ?any=1, another
  * node will do if that one does not meet the body's "Constraints". */

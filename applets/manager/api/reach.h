@@ -3,20 +3,9 @@
  * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
  * and an id that two tasks claim leads nowhere.
  *
- * A request for a task's container goes to its node's engine. The answer is that engine's, with its
- * own ids of networks. A change of the leader ends open streams, and `docker exec` then fails.
+ * The answer is that engine's, with its own ids of networks.
  *
- * A list with a filter for a name or a label `com.docker.compose.*` has one container for each
- * slot, under Compose's name. With only the filters `label`, `name` and `status`, it includes those
- * of other nodes, without their ports, mounts and networks. For Compose's names, `name` is a part
- * of the name, which `^` and `$` can anchor. `all` adds a successor, under its task's name.
- *
- * `GET /nodes/{id}/events?since=T&until=T` gives that engine's events of tasks, and
- * `GET /nodes/{id}/images/{id}/json` describes an image by its full id, or a manager's image by its
- * name.
- *
- * `docker run` accepts the same names in `--volumes-from` and after `container:`, if the task is on
- * the manager's own node.
+ * docs/reference/api.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_API_REACH_H
 #define SB_APPLETS_MANAGER_API_REACH_H

@@ -3,10 +3,9 @@
  * Each function adds warnings to the call (warnings.h). tests/unit/manager/api/test_api_effects.c
  * fails for a field of the model that has neither an effect nor a warning.
  *
- * The API warns if a node's engine is too old for an option. It also warns of what Podman may
- * ignore: GPUs, a runtime, a domain name, a cgroup namespace, a swappiness, unlimited swap, a
- * volume's subpath, `nocopy` with a subpath or a colon in its target, the options of a volume
- * without a name, and a health check's times without its command.
+ * What Podman may ignore: GPUs, a runtime, a domain name, a cgroup namespace, a swappiness,
+ * unlimited swap, a volume's subpath, `nocopy` with a subpath or a colon in its target, the options
+ * of a volume without a name, and a health check's times without its command.
  */
 #ifndef SB_APPLETS_MANAGER_API_UNAPPLIED_H
 #define SB_APPLETS_MANAGER_API_UNAPPLIED_H

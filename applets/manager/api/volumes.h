@@ -14,10 +14,7 @@
  *	Question, LossText	sentences for the operator; absent if there is nothing to say
  *	Reason, MoveByHand	likewise: see volume_use_reason and volume_use_by_hand
  *
- * The API has the commands of `swarmbox volume` as `GET /swarm/volumes`, `GET` and
- * `DELETE /swarm/volumes/NAME`, and `POST /swarm/volumes/NAME/move` and `/forget`. The options are
- * query parameters, such as `?node=h3&force=1`. A folder's NAME is percent-encoded twice:
- * `%252Fsrv%252Fdata`.
+ * docs/reference/api.md says how requests name a volume.
  */
 #ifndef SB_APPLETS_MANAGER_API_VOLUMES_H
 #define SB_APPLETS_MANAGER_API_VOLUMES_H

@@ -3,25 +3,7 @@
  * A request is applied, refused, or named here: the API drops nothing in silence. Each warning
  * about a member begins with that member's path.
  *
- * A warning names these things, with examples:
- *
- * - a member that swarmbox does not know, unless it is empty, 0 or false: a misspelt name; a
- *   mount's `Consistency`.
- * - a setting that swarmbox lacks: `CredentialSpec`; a network's options other than `encrypted` and
- *   the MTU; the swarm's `Raft`.
- * - a value without a meaning: a seccomp profile that is not JSON; swap without a memory limit; an
- *   alias that is no DNS name.
- * - a setting that some nodes ignore, with the first such node: a volume's `Subpath` before Docker
- *   26; what Podman ignores.
- * - what exceeds a fixed limit: more than 4,096 published ports, or tasks behind one; more than 3
- *   DNS servers, or 2 in a network of the swarm.
- *
- * Docker's client does not print the warnings for a network (`Warning`), a node, a secret, a config
- * or the swarm. `docker info` repeats those for the swarm's settings. What the engine says when it
- * creates a task's container, such as a limit that the kernel lacks, is in that node's log. It is
- * also a notice in `health`, until the service leaves that node, gets a container without a
- * warning, or the node's daemon restarts. On Podman, a task whose `Privileges` have a custom
- * seccomp profile runs with the engine's default profile.
+ * docs/reference/api.md says what a warning names, and where users see it.
  */
 #ifndef SB_APPLETS_MANAGER_API_WARNINGS_H
 #define SB_APPLETS_MANAGER_API_WARNINGS_H

@@ -1,8 +1,6 @@
 /* wishes.h - stops, starts and restarts the containers of a service (model/in_place.h). Pure.
  *
- * For a service that restarts in place, the routes are `POST /services/ID/stop`, `/start` and
- * `/restart`. They take `t=SECONDS`, and `slot=N` or `node=ID`. With `rerun=1`, `/start` and
- * `/update` start the containers once the service's dependencies are ready.
+ * docs/reference/api.md describes these requests.
  */
 #ifndef SB_APPLETS_MANAGER_API_WISHES_H
 #define SB_APPLETS_MANAGER_API_WISHES_H

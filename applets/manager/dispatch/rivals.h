@@ -5,9 +5,6 @@
  * the first session answers a probe that was sent after the second began, there are two agents.
  * Until then the second waits, and gets nothing. A session with WAITING_ADDRESS never wins.
  *
- * The first session has 10 seconds to answer. The clone stops the node's containers and gets no
- * tasks, and `health` names both hosts. A clone stays refused, even while the original is off.
- *
  * docs/reference/nodes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_RIVALS_H

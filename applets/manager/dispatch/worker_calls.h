@@ -1,8 +1,9 @@
 /* worker_calls.h - the leader calls the workers that have no session, which may not know its
  * address. Pure.
  *
- * Workers follow a manager to a new address. For that, a worker without a leader listens at port
- * 2377, and the leader calls it at its last address at least every 20 seconds.
+ * For that, a worker without a leader listens at port 2377.
+ *
+ * docs/reference/nodes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_WORKER_CALLS_H
 #define SB_APPLETS_MANAGER_DISPATCH_WORKER_CALLS_H

@@ -10,29 +10,10 @@
  *
  * This folder calls api/ and the folders below it. router/rollback.c restores a revision.
  *
- * `docker stack deploy` sends one request for each service, so requests share a revision if they
- * come within seconds and change different services.
+ * In a stack's history, the newest revision may have `Skips`, as from record_list_skips, and
+ * `EndedRoute`, for which it fails once its services are ready.
  *
- * A success on trial can be withdrawn. That also fails earlier revisions on trial with the same
- * version of that service. Each revision stores these culprits, and succeeds again when they
- * work. After three failures, they must first run for ten minutes.
- *
- * The next deploy ends a trial. If it finds a replica that is down after a failure, or has failed
- * for the second time within the last minute, the revision on trial becomes `superseded`. After a
- * single failure the revision keeps its success, but a rollback to it warns. If the new deploy
- * fails and a service runs the earlier version again, the trial goes on.
- *
- * The requests, and their answers:
- *
- * - `GET /swarm/stacks/{name}/history`: The revisions, oldest first, with `Revision`, `CreatedAt`,
- *   `By`, `Outcome`, `Message`, `Images` and `Changes`. A rollback has `Restores`. From level 4, a
- *   revision may have `Commit`, `Modified`, `Note` and `Author`. The newest may have `Skips`, as
- *   from record_list_skips, and `EndedRoute`, for which it fails once its services are ready.
- * - `POST /swarm/stacks/{name}/images?image=IMAGE`: The outcome of a deploy of other tags, as with
- *   a token. After `message=TEXT`, `Noted` says whether the new revision has that text.
- * - `POST /swarm/stacks/{name}/rollback?to=N&from=M`: The new `Revision`, and `Warnings`, after the
- *   roll-out or, with `detach=1`, at once. All parameters are optional. 404: no such revision. 409:
- *   M is no longer the newest, or something that N needs is gone.
+ * docs/reference/revisions.md has the rules that users see, and api.md the requests.
  */
 #ifndef SB_APPLETS_MANAGER_HISTORY_HISTORY_H
 #define SB_APPLETS_MANAGER_HISTORY_HISTORY_H

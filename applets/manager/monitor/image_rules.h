@@ -1,8 +1,9 @@
 /* image_rules.h - the rule `image` of health: a built image that the swarm keeps is on no node.
  * Pure.
  *
- * If a built or pushed image is gone from all running nodes, `health` names it, and a rollback to
- * it is refused. `health` does not check images from a registry, or plain tags.
+ * A rollback to such an image is refused.
+ *
+ * docs/reference/health.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_IMAGE_RULES_H
 #define SB_APPLETS_MANAGER_MONITOR_IMAGE_RULES_H

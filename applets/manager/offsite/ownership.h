@@ -7,12 +7,9 @@
  * `r` is always the state's repository, and `origins` are its struct restic_origin. Below
  * ORIGIN_LEVEL, r->checked_at alone says which backups are accepted.
  *
- * A recovery takes over all backups that exist at that moment. Whatever `--keep` says, the run that
- * it has come from stays until it is a week old, or until `--take-over`. A recovery with `--drill`
- * takes nothing over, and saves nothing. With an empty destination, a drill becomes a swarm like
- * any other.
+ * A recovery takes over only the backups that exist at that moment.
  *
- * A swarm that has become the owner saves everything again.
+ * docs/reference/backups.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H
 #define SB_APPLETS_MANAGER_OFFSITE_OWNERSHIP_H

@@ -1,13 +1,8 @@
 /* group_placing.h - narrows the nodes for a task of a group (group_tasks.h). Pure.
  *
- * If a new or changed guest does not fit its owner's node, the group moves to a node that fits all.
- * Without such a node the guest waits, and the others keep running. The API refuses constraints
- * that exclude each other.
+ * A new member gets the group's number of replicas, and autoscaling of one member changes all.
  *
- * A group's node meets the constraints of all members, and has their devices and room for the sum
- * of their reservations. A global guest runs on the nodes that fit both it and its owners.
- * `service scale`, `--scale` and autoscaling of one member change all members, and a new member
- * gets the group's number of replicas.
+ * docs/reference/groups.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H

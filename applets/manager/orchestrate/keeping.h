@@ -4,22 +4,10 @@
  * A slot rests if a user has stopped it, or if its container has ended for good. If its task must
  * leave its node, it gets no successor until the next wish to start.
  *
- * After `service stop`, the restart policy decides whether a container returns with its engine. The
- * same rules hold after `docker stop` and `docker kill`, and decide whether such a task is replaced
- * after a drain or the loss of its node. In the pause between two runs, only `service stop` has an
- * effect.
+ * A container that is down keeps its reservations and host ports. An update of such a service fails
+ * if a new container restarts or turns unhealthy.
  *
- * A container that is down keeps its reservations and host ports. A completed container frees them,
- * unless it is in a group; its next start then makes a new container. Scaling down removes the
- * highest slots first.
- *
- * An update of such a service fails if a new container restarts or turns unhealthy. A paused update
- * completes by itself when all replicas are new and healthy, and have never restarted.
- *
- * With `restart: always`, a stopped container returns with its engine. With `on-failure`, it
- * returns if its exit status was not 0, and with `unless-stopped` it stays stopped.
- *
- * Without a manager, a node starts no new task that still waits for its restart delay.
+ * docs/reference/services.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H

@@ -7,8 +7,7 @@
  * The result is stored with the end of an update, or with the next change of the spec: a write of
  * its own makes clients' versions of the service outdated.
  *
- * A failed update returns to the last good version. While an update is paused or waits for a
- * dependency, the replicas that it has not reached also get their new tasks in that version.
+ * docs/reference/services.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_LAST_GOOD_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_LAST_GOOD_H

@@ -16,19 +16,9 @@
  * REPLACE_LEAVE_NS, unless the target of its data is not ready (bound_awaits_target). A task that
  * its node does not start gets a staged rival on another node.
  *
- * With start-first, old tasks also stay until a task of the new version has run for the monitor
- * period. If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
+ * If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
  *
- * An update's deadline also runs while the update waits for a dependency. When it passes, the
- * update rolls back or pauses. For a new service, only the waiting command fails.
- *
- * If a node has not started a replica within two minutes, another node prepares it too, and the
- * node that is ready first keeps it. That does not apply to jobs, `compose run`, groups, or tasks
- * with a volume or a fixed address.
- *
- * In a drain with start-first, a replica serves until the successor is healthy, unless it follows a
- * volume or belongs to a group. It stops anyway if the successor finds no node, or after five
- * minutes. The same rules apply when a node's labels no longer meet a service's constraints.
+ * docs/reference/services.md and nodes.md have the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_REPLACE_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_REPLACE_H

@@ -7,9 +7,10 @@
  * container does not keep a service down. The wait without a limit is the node's own
  * (worker/tasks/one_writer.h).
  *
- * The new task starts when the old task has ended or its node is down. If the stop hangs, the new
- * task starts 10 seconds after the grace period and the time for `pre_stop` hooks; on the same
- * node, it waits at least a minute. If both tasks write to one volume, it waits without a limit.
+ * The wait also ends when the predecessor's node is down. On the same node, a hanging stop holds
+ * the new task for at least a minute.
+ *
+ * docs/reference/services.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_PREDECESSORS_H
 #define SB_APPLETS_MANAGER_PASS_PREDECESSORS_H

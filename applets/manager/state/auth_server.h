@@ -4,13 +4,7 @@
  * first one of the same stack. A service elsewhere counts only if there is no such service, and if
  * the last deploy has relied on that: else any new service could replace a removed server.
  *
- * In a swarm, `lb` asks no DNS server, so the host in the address must be one of these:
- *
- * - A service that has a route or a published port. A service elsewhere needs its full name.
- * - The `host` of another route, whose backends are then asked directly.
- * - An IP address, as in `http://[fd00::1]:9000/auth`. Loopback and link-local addresses are
- *   refused, and so are the IPv6 addresses of the metadata servers of Amazon, Google, Scaleway,
- *   Akamai, Oracle and Alibaba.
+ * If the host is that of another route, lb asks that route's backends directly.
  *
  * docs/reference/middlewares.md has the rules that users see.
  */

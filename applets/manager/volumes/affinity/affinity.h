@@ -1,7 +1,7 @@
 /* affinity.h - keeps a project on one host, and its services with what they need. Pure.
  *
- * The problem. A compose file was written for one host. Its services may rely on that host, and on
- * each other's files, in more ways than any list has. And a project on three hosts fails with each.
+ * The problem. The services of a compose file may rely on their host, and on each other's files, in
+ * more ways than any list has. And a project on three hosts fails with each.
  *
  * The design. `compose up` stores each service's needs (model/affinity.h), and these files answer
  * every question about them, from the state alone. The first of these that applies decides a

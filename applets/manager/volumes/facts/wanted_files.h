@@ -1,8 +1,10 @@
 /* wanted_files.h - which release's files a writable folder should have (model/tracked.h). Pure.
  *
- * The last `up` or rollback that has changed a folder's files decides, and nothing else does. Each
- * revision stores the result as `files`. Only a service's own automatic rollback makes no revision,
- * so its spec counts until the next one. Results are in `a`.
+ * Each revision stores the answer as `files`, because the services' specs may disagree. Only a
+ * service's own automatic rollback makes no revision, so its spec counts until the next one.
+ * Results are in `a`.
+ *
+ * docs/reference/revisions.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_WANTED_FILES_H

@@ -34,15 +34,11 @@
  *
  * This folder calls only ../facts/, placement/, pass/ and state/.
  *
- * A volume whose task stops gets a last copy. A full peer is replaced if another node fits, and its
- * copy stays usable until the new copy is whole. If a home lacks the newest data of one member, the
- * set waits and fails over as if the home were down, and the other members keep their newest data.
- * The labels of a stopped service begin no first copy while a service without `swarmbox.copy` uses
- * the set.
+ * A full peer is replaced if another node fits, and its copy stays usable until the new copy is
+ * whole. Under `--volumes leave`, `health` warns if a slot's volume is left behind. After a restore
+ * of the managers, it asks which data counts when a disk with unknown data returns.
  *
- * `health` names the data of a node that was cut off during a failover as diverged. Under
- * `--volumes leave`, it warns if a slot's volume is left behind. After a restore of the managers,
- * it asks which data counts when a disk with unknown data returns.
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_VOLUME_SET_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_VOLUME_SET_H
