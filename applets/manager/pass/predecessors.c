@@ -32,12 +32,24 @@ static struct strings places_of_service(struct arena *a, const struct service *s
 	return writable_of_service(a, &s->spec);
 }
 
+/* Returns a task that was scaled away and still stops, unless the service's tasks may overlap. */
+static const struct task *find_scaled_away(const struct pass *turn, const struct service *s)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(turn->state, s->meta.id, &it);
+
+	if (s->spec.update_config && s->spec.update_config->order == ORDER_START_FIRST)
+		return NULL;
+	while (t && (t->desired_state != TASK_REMOVE || task_has_ended(turn, t)))
+		t = state_tasks_next(&it);
+	return t;
+}
+
 const struct task *predecessors_find_removed(const struct pass *turn, const struct service *s)
 {
-	const struct task *slowest = NULL;
-
 	if (!s->spec.mode.replicated || group_replicas(s) != 1)
 		return NULL;
+	const struct task *slowest = find_scaled_away(turn, s);
 	const struct strings wanted = places_of_service(turn->arena, s);
 
 	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e && wanted.count;

@@ -1,7 +1,8 @@
 /* predecessors.h - the ending tasks that a stop-first task waits for, on any node. Pure.
  *
- * These are the older tasks of its slot. A single replica also succeeds the removed tasks that
- * write where it does, as after a rename: on NFS, its own node would not see them.
+ * These are the older tasks of its slot. A single replica also succeeds the tasks that were scaled
+ * away, and removed tasks that write where it does, as after a rename: on NFS, its own node would
+ * not see them.
  *
  * This wait ends with the predecessor's time to stop (model/stop_time.h), so that one hanging
  * container does not keep a service down. The wait without a limit is the node's own

@@ -49,14 +49,16 @@ static void check_same_machine(struct judge *j, int machine, const struct contai
 	}
 }
 
-/* Returns 1 if `old` was scaled away before c was placed, and has no volume. */
+/* Returns 1 if `old` was scaled away before c was placed as one of several replicas, and has no
+ * volume. */
 static int is_early_scale_up(const struct judge *j, const struct container *c,
 			     const struct container *old)
 {
 	const uint64_t shrunk_us = specs_of(j, old)->shrunk_us;
 
-	return !old->volume_count && shrunk_us > judge_placement(j, old).at_us &&
-	       shrunk_us <= old->told_us && shrunk_us < judge_placement(j, c).at_us &&
+	return !old->volume_count && specs_of(j, c)->replicas > 1 &&
+	       shrunk_us > judge_placement(j, old).at_us && shrunk_us <= old->told_us &&
+	       shrunk_us < judge_placement(j, c).at_us &&
 	       specs_of(j, old)->regrouped_us > shrunk_us;
 }
 
