@@ -15,13 +15,23 @@ enum {
 	EVENTS_OVERLAP_S = 2,	/* an old event causes an inspection, or a short "stopping" */
 };
 
+static int keeps_containers(const struct worker *w, const struct json *info)
+{
+	return w->engine.versions.is_podman || json_is_true(json_get(info, "LiveRestoreEnabled"));
+}
+
 void engine_sync_info(struct worker *w, const struct event_engine_reply *ev)
 {
 	struct node_description d;
+	const struct json *info;
 
-	if (ev->status == 200 &&
-	    docker_info_parse(w->step.arena, ev->body, w->step.config.hostname, &d, NULL) == 0)
-		status_describe(&w->status, &d);
+	if (ev->status != 200 ||
+	    docker_info_parse(w->step.arena, ev->body, w->step.config.hostname, &d, NULL) < 0 ||
+	    json_parse(w->step.arena, ev->body, &info, NULL) < 0)
+		return;
+	status_describe(&w->status, &d);
+	w->engine.keeps_containers = keeps_containers(w, info);	/* a reload changes that */
+	w->engine.ends_containers = !w->engine.keeps_containers;
 }
 
 static void forget_calls(struct worker *w)
@@ -120,8 +130,7 @@ static void got_info(struct worker *w, const struct event_engine_reply *ev)
 			effects_log(w->step.fx, LOG_WARNING, "this node: %s",
 				    problem_kinds[PROBLEM_ROOTLESS].cause);
 		}
-		w->engine.keeps_containers = w->engine.versions.is_podman ||
-					     json_is_true(json_get(info, "LiveRestoreEnabled"));
+		w->engine.keeps_containers = keeps_containers(w, info);
 		w->engine.lacks_memory_limits = json_get(info, "MemoryLimit") &&
 						!json_is_true(json_get(info, "MemoryLimit"));
 	}
@@ -149,8 +158,11 @@ static void got_networks(struct worker *w, const struct event_engine_reply *ev)
 
 static void engine_up(struct worker *w)
 {
-	if (w->engine.has_left && !w->engine.keeps_containers)
+	/* The restart that turns live-restore on still ends the containers, and so does the one that
+	 * turns it off. */
+	if (w->engine.has_left && (w->engine.ends_containers || !w->engine.keeps_containers))
 		w->engine.since_ns = w->step.wall_ns;
+	w->engine.ends_containers = !w->engine.keeps_containers;
 	w->engine.has_left = 0;
 	w->engine.state = ENGINE_UP;
 	w->strays.is_current = 0;

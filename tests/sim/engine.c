@@ -547,6 +547,7 @@ void engine_leave(struct host *host, uint64_t for_us, int cold)
 	witness_mishap(host);
 	sim->marks[cold ? MARK_COLD : MARK_LIVE]++;
 	e->was_cold = cold || (e->away && e->was_cold);
+	e->gets_live_restore = 0;
 	e->away = 1;
 	e->told_us = 0;
 	e->events_call = 0;

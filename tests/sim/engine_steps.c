@@ -17,6 +17,15 @@ void engine_steps_restart(struct scenario *s, char *const *args)
 		engine_leave(host, 12 * SECOND, 1);
 }
 
+void engine_steps_turn_live_restore_on(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	engine_steps_restart(s, args);
+	if (host)
+		host->engine.gets_live_restore = 1;
+}
+
 void engine_steps_switch_store(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

@@ -7,6 +7,8 @@
 void engine_steps_stop(struct scenario *s, char *const *args);
 /* It ends its containers, and refuses connections for 12 s. */
 void engine_steps_restart(struct scenario *s, char *const *args);
+/* The same, and it returns with live-restore. */
+void engine_steps_turn_live_restore_on(struct scenario *s, char *const *args);
 /* It restarts with live-restore, and knows only the containers of its other store. */
 void engine_steps_switch_store(struct scenario *s, char *const *args);
 /* The operator ends the processes of the containers that it does not know. */

@@ -98,6 +98,7 @@ struct engine {
 	struct bridge_net *networks;
 	struct map calls;	/* life and id of the call, as one number -> struct ecall */
 	int away, was_cold;	/* was_cold: its last outage ended the containers */
+	int gets_live_restore;	/* it has it after that outage all the same */
 	uint64_t told_us;	/* when a worker first learned that the engine is away */
 	unsigned told_life;	/* life of that worker's process */
 	int ignores_changes;	/* it answers no POST or DELETE below /containers/ */

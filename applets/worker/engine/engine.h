@@ -73,6 +73,7 @@ struct worker_engine {
 	int remaps_users; /* userns-remap */
 	int lacks_memory_limits; /* the engine accepts and discards them */
 	int keeps_containers; /* they outlive its process: live-restore, or Podman */
+	int ends_containers; /* the opposite, as of the last time that it was up */
 	int has_left; /* it has closed its connections, and is not back yet */
 	int64_t since_ns; /* Unix ns of its last start that may have ended the containers */
 	uint64_t retry_ms, up_ms;
