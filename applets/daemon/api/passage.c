@@ -36,6 +36,7 @@ struct passage {
 	struct http_body body; /* of a feed, once it has_head */
 	bool is_feed, has_head, takes_ahead, is_raw;
 	bool creates_exec, owes_credit, has_all_input, has_ended;
+	bool is_whole; /* the engine has ended its answer */
 };
 
 const struct passage_exec *passage_find_exec(const struct passages *all, const char *id)
@@ -74,6 +75,7 @@ static void end_passage(struct passage *p, int status, const char *why)
 	if (p->has_ended)
 		return;
 	p->has_ended = true;
+	p->is_whole = !why;
 	p->exec.is_cut = why && p->answer.has_head;
 	relayed_end(&p->answer, status,
 		    why ? why : "the engine of the task's node does not answer");
@@ -206,6 +208,20 @@ static bool has_client_left(struct passage *p)
 	return poll(&(struct pollfd){ .fd = p->client }, 1, 0) > 0;
 }
 
+/* To close a socket with unread input would reset it, and `docker exec -i` would fail after all its
+ * output. So a whole answer ends with a half-close. Returns false once the client has closed. */
+static bool await_clients_close(struct passage *p)
+{
+	char dropped[1 << 14];
+
+	(void)shutdown(p->watch.fd, SHUT_WR);
+	const ssize_t n = recv(p->watch.fd, dropped, sizeof(dropped), 0);
+
+	if (n > 0)
+		loop_timer_set(p->all->loop, &p->timer, loop_now_ms(p->all->loop));
+	return n > 0 || (n < 0 && errno == EAGAIN);
+}
+
 static void continue_passage(struct loop_timer *timer)
 {
 	struct passage *p = timer->context;
@@ -217,6 +233,8 @@ static void continue_passage(struct loop_timer *timer)
 	p->sent += n > 0 ? (size_t)n : 0;
 	if (p->sent == out->len)
 		out->len = p->sent = 0;
+	if (p->is_whole && !out->len && await_clients_close(p))
+		return;
 	if ((n < 0 && errno != EAGAIN) || (p->has_ended && !out->len) || has_client_left(p)) {
 		close_passage(p);
 		return;

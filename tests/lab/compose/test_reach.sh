@@ -39,6 +39,7 @@ for i in 1 2; do
 	done
 	check "  exec has the command's status" exits 7 api $i exec p-web-2 sh -c 'exit 7'
 	check "  and passes bytes both ways" eval 'api $i exec -i shop_db cat <random | cmp - random'
+	check "  and succeeds if the command leaves its input unread" is y eval 'api $i exec -i shop_db head -n 1 < <(yes)'
 	check "  logs" is ready api $i logs shop_db
 	check "  top" has 'sleep 9999' api $i top shop_db
 	check "  cp" eval 'api $i cp random shop_db:/r$i && api $i cp shop_db:/r$i back$i && cmp random back$i'
