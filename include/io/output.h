@@ -6,13 +6,7 @@
  *
  * `to` is OUTPUT_OUT or OUTPUT_ERR. Functions with a result return 0 or ERR_IO.
  *
- * On a terminal, all commands keep a text's colours up to the end of its line. They drop sequences
- * that conceal text, move the cursor or clear the screen, and print `?` for other control
- * characters and for bytes that are not UTF-8.
- *
- * `exec`, `run` and `attach` pass everything on if the container's program has a terminal, so that
- * editors and shells work. Other programs that swarmbox starts, such as `ssh` and `docker build`,
- * write to the terminal themselves.
+ * docs/reference/connecting.md has the rules that users see.
  */
 #ifndef SB_IO_OUTPUT_H
 #define SB_IO_OUTPUT_H

@@ -2,10 +2,8 @@
  *
  * For cloud providers, certificate authorities and web hooks. Each request has its own connection.
  *
- * The client speaks TLS 1.2 with ECDHE and AES-GCM or ChaCha20, over IPv4 or else IPv6. It accepts
- * RSA up to 4096 bits and ECDSA, with intermediate certificates in any order, and enforces their
- * name constraints. Only the binary with OpenSSL also has TLS 1.3. The client follows no redirect,
- * and checks no revocation. Its `User-Agent` is `swarmbox/VERSION`.
+ * The client follows no redirect. docs/reference/machines.md has the versions of TLS and the
+ * certificates that it accepts.
  */
 #ifndef SB_IO_REMOTE_CLIENT_H
 #define SB_IO_REMOTE_CLIENT_H

@@ -1,8 +1,9 @@
 /* trust_store.h - finds the certificates that this host trusts. I/O.
  *
  * The system's list is found where Debian, Ubuntu, Alpine, Arch, Fedora, the RHEL family and SUSE
- * keep it. swarmbox's container image has none, so mount the host's at
- * `/etc/ssl/certs/ca-certificates.crt`.
+ * keep it. swarmbox's container image has none.
+ *
+ * docs/reference/machines.md has the rules that users see.
  */
 #ifndef SB_IO_TRUST_STORE_H
 #define SB_IO_TRUST_STORE_H

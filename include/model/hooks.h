@@ -4,22 +4,7 @@
  * HOOKS_LABEL has them as JSON, for tasks that restart in place. As in Compose, no hook runs when
  * the node restarts a container by itself.
  *
- * `pre_start` runs before a new container starts, also after a move, and at `start`. It has its own
- * container, made from its `image` or the service's, with the service's mounts, networks and
- * variables. Only replica 1 runs it, unless it has `per_replica: true` or the service is global.
- * New replicas wait for that run, but stopped replicas do not. After a failure, the service's
- * container stays down until the next `up` or `start`.
- *
- * `post_start` runs in the service's container, after the same starts and after `restart`. `up` and
- * dependent services wait for it. After a failure, the container keeps running.
- *
- * `pre_stop` runs in the container before `stop`, `restart`, `down`, an update or a drain. It may
- * take a minute, or `stop_grace_period` if that is longer. Unlike in Compose, the container also
- * stops after a failure, and an update goes on.
- *
- * A hook runs again if the daemon or the engine restarts in the middle of it. The output of
- * `post_start` and `pre_stop` is not stored; `up` and `logs -f` show up to 32 KiB of it while they
- * follow the container.
+ * docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_MODEL_HOOKS_H
 #define SB_MODEL_HOOKS_H

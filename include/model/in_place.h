@@ -5,11 +5,6 @@
  * and to RUNNING when it is first healthy. Beside that, struct task_run says what the container
  * does now, and struct task_wish what a user has last asked of it.
  *
- * When the program ends, the node follows the `--restart-*` options. As in Docker, the pause
- * doubles from 100 ms to a minute. If the service has a `--restart-delay` other than the default of
- * 5 seconds, that is the shortest pause. A start by a user, or with the engine, resets the count of
- * attempts.
- *
  * docs/reference/services.md has the rules that users see.
  */
 #ifndef SB_MODEL_IN_PLACE_H

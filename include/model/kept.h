@@ -14,9 +14,10 @@
  * KEEP_LABEL keeps all writable binds. FOLDERS_LABEL lists the kept ones instead, a line for each:
  * the name, and perhaps a tab and the key. Results are in `a`, or borrowed from the arguments.
  *
- * A `stack deploy` over a project keeps what `compose up` has kept, unless the file names another
- * source. Docker's client sends only absolute paths, so there any source that ends in `/data` is
- * taken for `./data`, with a warning.
+ * Docker's client sends only absolute paths. So in its `stack deploy` over a project, any source
+ * that ends in `/data` is taken for `./data`, with a warning.
+ *
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_MODEL_KEPT_H
 #define SB_MODEL_KEPT_H

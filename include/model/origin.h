@@ -10,8 +10,9 @@
  * A swarm's time never goes back, and each time is compared only with those of the same writer.
  * So wrong clocks do not matter, once the writers have names.
  *
- * `offsite status` shows the writer's name, such as h1-k3x9qa; below ORIGIN_LEVEL it is `unnamed`.
- * `init --force-new-cluster` draws a new name, too.
+ * Below ORIGIN_LEVEL, the writer is shown as `unnamed`.
+ *
+ * docs/reference/backups.md has the rules that users see.
  */
 #ifndef SB_MODEL_ORIGIN_H
 #define SB_MODEL_ORIGIN_H
