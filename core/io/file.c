@@ -1,11 +1,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/arena.h"
 #include "io/file.h"
 
 int file_code(int error)
@@ -32,6 +34,13 @@ int file_code(int error)
 static int refuse_path(struct errmsg *msg, const char *path)
 {
 	return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+}
+
+const char *file_resolve(struct arena *a, const char *path)
+{
+	char real[FILE_PATH_MAX];
+
+	return realpath(path, real) ? arena_str(a, slice_of(real)) : path;
 }
 
 int file_read(const char *path, size_t max, struct buf *out, struct errmsg *msg)

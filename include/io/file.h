@@ -11,11 +11,15 @@
 #include "base/slice.h"
 #include "io/loop.h"
 
+struct arena;
+
 enum { FILE_PATH_MAX = 4096 };	/* with the final NUL; Linux's PATH_MAX */
 
 /* Returns the error code for an errno of a file operation: those above, or ERR_LIMIT for a name
  * that is too long. */
 int file_code(int error);
+/* Returns the absolute path without links, in a; after any error, the path itself. */
+const char *file_resolve(struct arena *a, const char *path);
 /* Appends the file's content to out. ERR_LIMIT: larger than max bytes or out's maximum. */
 int file_read(const char *path, size_t max, struct buf *out, struct errmsg *msg);
 

@@ -11,6 +11,7 @@
 #include "applets/daemon/host/config.h"
 #include "applets/manager/manager.h"
 #include "base/mem.h"
+#include "base/path.h"
 #include "codec/base64.h"
 #include "io/dir.h"
 #include "io/file.h"
@@ -167,23 +168,6 @@ void sources_link(struct sources *s, const struct effect_task_files *x)
 
 /* ---- what a task reads now ---- */
 
-/* proc_pid_mountinfo(5) writes a blank and a backslash as three octal digits. */
-static const char *decode_mount_path(struct arena *a, struct slice text)
-{
-	char *path = arena_new(a, text.len + 1);
-
-	for (size_t i = 0, n = 0; i < text.len; i++, n++) {
-		const char *c = &text.data[i];
-
-		path[n] = *c;
-		if (*c != '\\' || i + 3 >= text.len)
-			continue;
-		path[n] = (char)((c[1] & 3) << 6 | (c[2] & 7) << 3 | (c[3] & 7));
-		i += 3;
-	}
-	return path;
-}
-
 /* The text lasts until the end of the round. */
 static struct slice read_process_mounts(const struct watched *w, int64_t pid)
 {
@@ -213,9 +197,9 @@ static const char *find_mounted_root(const struct watched *w, int64_t pid)
 
 		for (int i = 0; i < 4; i++)
 			root = slice_word(&line);
-		point = decode_mount_path(w->arena, slice_word(&line));
+		point = path_unescape(w->arena, slice_word(&line));
 		if (slice_is(slice_of(strrchr(point, '/')), strrchr(w->target, '/')))
-			found = decode_mount_path(w->arena, root);
+			found = path_unescape(w->arena, root);
 		if (strcmp(point, w->target) == 0)
 			break;
 	}

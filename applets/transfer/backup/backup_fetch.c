@@ -35,16 +35,23 @@ static const char *pattern_of_path(struct job *job, const char *path)
 	return pattern;
 }
 
+/* Returns 1 if the path exists, and no link leads to it. */
+static int is_without_links(const char *path)
+{
+	char real[FILE_PATH_MAX];
+
+	return realpath(path, real) && strcmp(real, path) == 0;
+}
+
 /* Returns the part's path on this host: a regular file, or a volume's folder. */
 static const char *find_fetched_part(struct job *job, const char *folder,
 				     const struct restic_part *part, struct stat *st)
 {
 	const char *inside = restic_path(&job->arena, part);
-	char real[FILE_PATH_MAX];
 	const char *path =
-		arena_printf(&job->arena, "%s%s", realpath(folder, real) ? real : folder, inside);
+		arena_printf(&job->arena, "%s%s", file_resolve(&job->arena, folder), inside);
 
-	if (!realpath(path, real) || strcmp(real, path) != 0 || stat(path, st) < 0 ||
+	if (!is_without_links(path) || stat(path, st) < 0 ||
 	    !(S_ISREG(st->st_mode) || (S_ISDIR(st->st_mode) && part->kind == RESTIC_VOLUME)))
 		job_fail(ERR_NOT_FOUND, "that backup lacks %s: choose another one", inside);
 	return path;
@@ -222,14 +229,13 @@ struct restic_report backup_fetch_copy(struct repository_client *repository,
 	const char *wanted = arena_printf(a, "%s%s", restic_path(a, x->backup->parts.items),
 					  x->backup->inside ? x->backup->inside : "");
 	const char *copy = arena_printf(a, "%s/copy", folder);
-	char real[FILE_PATH_MAX];
 	struct stat st;
 
 	fetch_paths(repository, &(struct strings){ &wanted, 1 }, folder);
-	const char *path = arena_printf(a, "%s%s", realpath(folder, real) ? real : folder, wanted);
+	const char *path = arena_printf(a, "%s%s", file_resolve(a, folder), wanted);
 
 	/* The engine would follow a link, perhaps to live data. */
-	if (!realpath(path, real) || strcmp(real, path) != 0 || stat(path, &st) < 0 ||
+	if (!is_without_links(path) || stat(path, &st) < 0 ||
 	    !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
 		return (struct restic_report){ .is_absent = 1 };
 	job_check(rename(path, copy), path);
@@ -245,14 +251,13 @@ const char *backup_fetch_inside(struct capture *capture, struct repository_clien
 	const char *inside = x->backup->inside ? x->backup->inside : "";
 	const char *wanted = arena_printf(a, "%s%s", restic_path(a, part), inside);
 	const char *folder = enter_fetch_slot(capture, x->slot);
-	char real[FILE_PATH_MAX];
 	struct stat st;
 
 	fetch_paths(repository, &(struct strings){ &wanted, 1 }, folder);
-	const char *path = arena_printf(a, "%s%s", realpath(folder, real) ? real : folder, wanted);
+	const char *path = arena_printf(a, "%s%s", file_resolve(a, folder), wanted);
 	const char *above = arena_printf(a, "%.*s", (int)(strrchr(path, '/') - path), path);
 
-	if (!realpath(above, real) || strcmp(real, above) != 0 || lstat(path, &st) < 0)
+	if (!is_without_links(above) || lstat(path, &st) < 0)
 		job_fail(ERR_NOT_FOUND, "that backup of %s has no %s: check the path, or add --at",
 			 part->name, *inside ? inside : "content");
 	capture->job->owners = (struct owners){ 0 };

@@ -22,6 +22,7 @@
 #include "docker/reference.h"
 #include "io/clock.h"
 #include "io/dir.h"
+#include "io/file.h"
 #include "io/spawn.h"
 #include "model/kept.h"
 #include "model/offsite.h"
@@ -305,7 +306,7 @@ static const struct guest *find_guest_with_data(struct job_volumes *volumes, con
 	struct job *job = volumes->job;
 	const struct guest *cover = guests_find(job, AT_FDCWD, folder);
 	const struct list all = guests_list(job);
-	const char *real = all.count ? guests_resolve(job, folder) : folder;
+	const char *real = all.count ? file_resolve(&job->arena, folder) : folder;
 
 	if (cover && (cover->may_be_disk || strcmp(cover->bind, real) != 0))
 		return cover;
@@ -438,7 +439,7 @@ static void exclude_guests(struct job *job, const struct restic_part *part, stru
 	struct arena *a = &job->arena;
 
 	for (uint32_t i = 0; i < all.count && part->is_live && kept_path(part->name); i++) {
-		const char *folder = guests_resolve(job, kept_path(part->name));
+		const char *folder = file_resolve(a, kept_path(part->name));
 		const char *path = LIST_AT(&all, struct guest, i)->path, *word = "--exclude=";
 
 		if (!kept_is_within(path, folder) || !path[strlen(folder)])

@@ -7,11 +7,11 @@
 #include "applets/transfer/job/guests.h"
 #include <fcntl.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 #include "applets/transfer/job/job.h"
+#include "base/path.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "model/kept.h"
@@ -40,22 +40,6 @@ static uint64_t cut_number(struct slice *rest, char end)
 	return n;
 }
 
-/* The table has a backslash and three octal digits for some characters. */
-static const char *unescape_point(struct arena *a, struct slice point)
-{
-	char *path = arena_str(a, point), *to = path;
-
-	for (const char *c = path; *c; c++, to++) {
-		*to = *c;
-		if (*c == '\\' && strlen(c) > 3) {
-			*to = (char)((c[1] & 3) << 6 | (c[2] & 7) << 3 | (c[3] & 7));
-			c += 3;
-		}
-	}
-	*to = '\0';
-	return path;
-}
-
 /* Returns 1 for the types that containers usually mount. Not for fuseblk, which is a disk. */
 static int is_usual_guest(struct slice type)
 {
@@ -74,7 +58,7 @@ static struct table_row parse_row(struct arena *a, struct slice line)
 	while (line.len && !slice_is(slice_cut(&line, ' '), "-"))
 		continue; /* the options and the optional fields */
 	row.mount.may_be_disk = !is_usual_guest(slice_cut(&line, ' '));
-	row.mount.path = unescape_point(a, point);
+	row.mount.path = path_unescape(a, point);
 	row.mount.device = slice_is(root, "/") ? makedev((unsigned)high, (unsigned)low) : 0;
 	row.key = arena_printf(a, "\n%ju:%ju %.*s %.*s\n", high, low, SLICE_ARGS(root),
 			       SLICE_ARGS(point));
@@ -238,13 +222,6 @@ const struct guest *guests_find_within(struct job *job, const char *path)
 	return NULL;
 }
 
-const char *guests_resolve(struct job *job, const char *path)
-{
-	char real[FILE_PATH_MAX];
-
-	return realpath(path, real) ? arena_str(&job->arena, slice_of(real)) : path;
-}
-
 struct strings guests_shared_binds(struct job *job, const struct json *container)
 {
 	struct arena *a = &job->arena;
@@ -255,7 +232,7 @@ struct strings guests_shared_binds(struct job *job, const struct json *container
 		const char *source = json_text(a, m, "Source");
 
 		if (*source == '/' && strstr(json_text(a, m, "Propagation"), "shared"))
-			all = strings_with(a, &all, guests_resolve(job, source));
+			all = strings_with(a, &all, file_resolve(a, source));
 	}
 	return all;
 }
@@ -322,7 +299,7 @@ void guests_forget(struct job *job, const char *folder)
 	for (uint32_t i = 0; i < job->guests.notes.count; i++) {
 		const struct guests_note *note = LIST_AT(&job->guests.notes, struct guests_note, i);
 
-		if (kept_is_within(note->source, guests_resolve(job, folder)))
+		if (kept_is_within(note->source, file_resolve(&job->arena, folder)))
 			(void)unlink(note->file); /* as above */
 	}
 }

@@ -47,8 +47,6 @@ const struct guest *guests_find(struct job *job, int fd, const char *name);
 /* Returns the first guest at or below a path without links, or NULL. */
 const struct guest *guests_find_within(struct job *job, const char *path);
 
-/* Returns the path without links; if it is missing, the path itself. */
-const char *guests_resolve(struct job *job, const char *path);
 /* Returns the sources, without links, of the binds with shared propagation in the engine's
  * description of a container. */
 struct strings guests_shared_binds(struct job *job, const struct json *container);

@@ -102,7 +102,7 @@ struct job_volume folders_find(struct job_volumes *volumes, const char *name)
 
 	if (cover) {
 		v.is_covered = 1;
-		if (strcmp(cover->path, guests_resolve(volumes->job, name)) == 0)
+		if (strcmp(cover->path, file_resolve(&volumes->job->arena, name)) == 0)
 			v.identity = cover->identity;
 		return v;
 	}
@@ -323,7 +323,7 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 			       struct session_holding *h)
 {
 	const char *top = v->root ? arena_printf(&volumes->job->arena, "%s/.", h->name) :
-				    guests_resolve(volumes->job, h->name);
+				    file_resolve(&volumes->job->arena, h->name);
 
 	if (!is_replaced_folder(volumes, h->name, v))
 		return;
@@ -469,8 +469,7 @@ const char *folders_check_target(struct job_volumes *volumes, const char *path)
 const char *folders_find_fixture(struct job_volumes *volumes, const char *path)
 {
 	struct arena *a = &volumes->job->arena;
-	char real[FILE_PATH_MAX];
-	const char *own = realpath(path, real) ? arena_str(a, slice_of(real)) : path;
+	const char *own = file_resolve(a, path);
 	const char *above = path_clean(a, own, SLICE(".."));
 
 	while (access(above, F_OK) < 0 && above[1])

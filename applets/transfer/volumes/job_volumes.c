@@ -7,6 +7,7 @@
 #include "applets/transfer/volumes/marks.h"
 #include "base/path.h"
 #include "docker/docker.h"
+#include "io/file.h"
 #include "io/host_root.h"
 #include "model/kept.h"
 #include "model/volume.h"
@@ -80,7 +81,7 @@ void job_volumes_refuse_guest(struct job *job, const char *folder)
 {
 	const struct guest *g = guests_find(job, AT_FDCWD, folder);
 
-	g = g ? g : guests_find_within(job, guests_resolve(job, folder));
+	g = g ? g : guests_find_within(job, file_resolve(&job->arena, folder));
 	if (g)
 		job_fail(ERR_UNSUPPORTED,
 			 "a container has mounted %s, so its folder can neither move nor be "

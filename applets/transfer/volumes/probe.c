@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,13 +21,6 @@ struct probe_walk {
 	const char **folders; /* all that were found, in the order of the walk */
 	uint32_t folder_count, name_count;
 };
-
-static const char *resolve_links(struct arena *a, const char *path)
-{
-	char real[FILE_PATH_MAX];
-
-	return realpath(path, real) ? arena_str(a, slice_of(real)) : path;
-}
 
 static int is_of_swarm(const struct probe_walk *w, const char *path)
 {
@@ -82,8 +74,8 @@ int probe_has_files(struct arena *a, const char *path, const struct strings *our
 	struct probe_walk w = { .arena = a };
 
 	for (uint32_t i = 0; i < ours->count; i++)
-		w.ours = strings_with(a, &w.ours, resolve_links(a, ours->items[i]));
-	int has_files = visit_folder(&w, resolve_links(a, path));
+		w.ours = strings_with(a, &w.ours, file_resolve(a, ours->items[i]));
+	int has_files = visit_folder(&w, file_resolve(a, path));
 
 	for (uint32_t i = 0; i < w.folder_count && !has_files; i++)
 		has_files = visit_folder(&w, w.folders[i]);

@@ -16,6 +16,7 @@
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
+#include "io/file.h"
 #include "io/sandbox.h"
 #include "io/sock.h"
 #include "model/volume.h"
@@ -54,7 +55,7 @@ static int run_guest_case(void (*run)(void))
 		/* A path below /tmp counts as emptied by each boot. */
 		REQUIRE(mount(folder, "/mnt", "", MS_BIND, NULL) == 0);
 		REQUIRE(chdir("/mnt") == 0 && mkdir("v", 0755) == 0);
-		bound = guests_resolve(&tested.job, "v");
+		bound = file_resolve(&tested.job.arena, "v");
 		folders_begin(&tested.volumes);
 		run();
 		_exit(0);
