@@ -209,11 +209,12 @@ void kept_add_folder(struct arena *a, struct container_spec *c, const char *name
 	const char *before = settings_of_container(c).kept_folders;
 	const struct labels all = kept_folders(a, c);
 
-	if (!before || !labels_get(&all, name))
-		c->labels =
-			labels_with(a, &c->labels, FOLDERS_LABEL,
-				    arena_printf(a, "%s%s%s%s%s", before ? before : "",
-						 before ? "\n" : "", name, *key ? "\t" : "", key));
+	if (before && labels_get(&all, name))
+		return;
+	const char *line = arena_printf(a, "%s%s%s", name, *key ? "\t" : "", key);
+
+	c->labels = labels_with(a, &c->labels, FOLDERS_LABEL,
+				before ? arena_printf(a, "%s\n%s", before, line) : line);
 }
 
 static int asks_only_creation(const struct bind_options *o)

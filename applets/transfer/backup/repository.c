@@ -69,11 +69,12 @@ static _Noreturn void fail_stuck_run(struct repository_client *repository)
 	const struct restic_output *o = &repository->output;
 	const char *advice =
 		restic_output_advice(o, repository->job->order.what->backup->destination);
+	const char *error = *o->last.text ? o->last.text : o->first.text;
 
+	if (!advice)
+		advice = "check its address, credentials and room";
 	job_fail(ERR_TIMEOUT, "the destination %s%s; %s",
-		 *o->first.text ? "keeps failing: " : "does not answer",
-		 *o->last.text ? o->last.text : o->first.text,
-		 advice ? advice : "check its address, credentials and room");
+		 *o->first.text ? "keeps failing: " : "does not answer", error, advice);
 }
 
 static void take_restic_traffic(void *context, uint64_t bytes)
@@ -166,6 +167,9 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 	struct arena *a = &job->arena;
 	const char *folder = shadow_keep(
 		job, "restic", arena_printf(a, "%s/%s", order->destination, order->repository));
+	const char *capabilities = restic_is_restore(order->verb) ?
+					   "DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
+					   "DAC_OVERRIDE";
 	char host[HOST_NAME_MAX + 1] = "";
 
 	repository->own_folder_fd = job_check(open(folder, O_RDONLY | O_CLOEXEC), folder);
@@ -178,11 +182,8 @@ const char *repository_open(struct repository_client *repository, struct job_vol
 	repository->restic = (struct outside_program){
 		.image = order->image ? order->image : RESTIC_IMAGE,
 		.hostname = arena_printf(a, "%jx-%.40s", marks_identify(volumes, folder), host),
-		.capabilities = with_blank_separated(
-			repository, (struct strings){ 0 },
-			restic_is_restore(order->verb) ?
-				"DAC_OVERRIDE CHOWN FOWNER FSETID SETFCAP MKNOD" :
-				"DAC_OVERRIDE"),
+		.capabilities =
+			with_blank_separated(repository, (struct strings){ 0 }, capabilities),
 		.line = take_restic_line,
 		/* A person waits for `enable`, which sends almost nothing. */
 		.traffic = order->verb == RESTIC_INIT ? NULL : take_restic_traffic,
