@@ -570,7 +570,6 @@ static void stop_worker(struct worker *w)
 	effects_add(w->step.fx, EFFECT_EXIT);
 }
 
-/* Makes the calls and sends the reports that an event has made possible. */
 static void await_first_assignment(struct worker *w)
 {
 	struct worker_session *s = &w->session;
@@ -580,6 +579,7 @@ static void await_first_assignment(struct worker *w)
 	s->is_unanswered = s->unanswered_ms && w->step.now_ms >= s->unanswered_ms;
 }
 
+/* Makes the calls and sends the reports that an event has made possible. */
 static void continue_work(struct worker *w)
 {
 	await_first_assignment(w);
