@@ -1,7 +1,4 @@
-/* create_flags.h - stores the flags of `create`, or their variables, in the config. Pure.
- *
- * A flag that takes a list, such as `--digitalocean-tags`, adds up when it is repeated.
- */
+/* create_flags.h - stores the flags of `create`, or their variables, in the config. Pure. */
 #ifndef SB_MACHINE_CREATE_FLAGS_H
 #define SB_MACHINE_CREATE_FLAGS_H
 #include "applets/machine/commands.h"

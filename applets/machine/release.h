@@ -1,15 +1,7 @@
 /* release.h - finds the swarmbox that runs on a host's processor. Pure.
  *
- * `create --swarm`, `join` and `upgrade` take the first of these that runs on the host:
- *
- * 1. A file in `--swarm-binary`, or `swarmbox-linux-ARCH` in a folder there. The flag may be
- *    repeated.
- * 2. This program.
- * 3. `swarmbox-linux-ARCH` beside this program. It must have the same version.
- * 4. The host's own `/usr/local/bin/swarmbox`, if that has the same version.
- *
- * ARCH is `amd64`, `arm64`, `armv7`, `riscv64` or `386`. A file in a folder must match the
- * `SHA256SUMS` there, if that lists it. The signature is not checked, and nothing is downloaded.
+ * docs/reference/machines.md lists the places in their order. The signature is not checked, and
+ * nothing is downloaded.
  */
 #ifndef SB_MACHINE_RELEASE_H
 #define SB_MACHINE_RELEASE_H

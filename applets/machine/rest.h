@@ -2,8 +2,9 @@
  *
  * Such a driver has the settings "AccessToken" and "APIURL", and a struct cloud with a prefix.
  *
- * The default image is the newest stable Debian in the provider's list, for the type's processor.
- * At Hetzner, the default location is where the type has its lowest price.
+ * The default image comes from the provider's list, for the type's processor.
+ *
+ * docs/reference/machines.md has the rules that users see.
  */
 #ifndef SB_MACHINE_REST_H
 #define SB_MACHINE_REST_H

@@ -1,22 +1,10 @@
 /* rights.h - confines each kind of job (io/sandbox.h). I/O.
  *
- * Each transfer is a new process, `swarmbox transfer`, of the daemon's own binary. It has neither
- * the key of the swarm's authority nor that of the data folder. It gets only the keys of its
- * connection; if it dials, it gets the node's key, and wipes it after the TLS handshake. The
- * process stays root, but before it reads from the other node it gives up all capabilities and
- * system calls that its job does not need.
+ * Each transfer is a new process, `swarmbox transfer`, of the daemon's own binary. Before it reads
+ * from the other node, it gives up what its job does not need. A sender that dials leaves its TLS
+ * handshake to a child process without rights.
  *
- * A job that sends or receives a volume's copy keeps no capability, and sees only that copy's
- * folder. A job that reads volumes keeps at most `DAC_OVERRIDE` and `SYS_CHROOT`, and a job that
- * writes them keeps `CHOWN`, `DAC_OVERRIDE`, `FOWNER`, `FSETID` and `SETFCAP`. None of these jobs
- * can open a new connection. Only the job that runs restic keeps the daemon's rights, and it talks
- * to no node.
- *
- * The jobs that read or write volumes are kept from other files only on Linux 5.19 or newer with
- * Landlock, which does not cover changes of a file's owner or mode. A job also keeps `DAC_OVERRIDE`
- * if the copy's folder or the engine's socket belongs to another user. The receiver of an image can
- * send any request to the engine, and the engine obeys as root. A sender that dials leaves its TLS
- * handshake to a child process without any of these rights.
+ * docs/reference/security.md lists the keys and rights that each kind of job keeps.
  */
 #ifndef SB_APPLETS_TRANSFER_RIGHTS_H
 #define SB_APPLETS_TRANSFER_RIGHTS_H

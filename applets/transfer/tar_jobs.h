@@ -1,10 +1,5 @@
 /* tar_jobs.h - from a volume to a tar archive, and from an archive to a copy. I/O.
  *
- * `export` captures the volume at one moment, like a power cut. It briefly freezes all containers
- * that use the volume, also those outside the swarm, and fails if a task of the volume starts
- * during the capture. A volume that no container uses streams straight from its disk, and that
- * export fails if a file changes meanwhile.
- *
  * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_TRANSFER_TAR_JOBS_H

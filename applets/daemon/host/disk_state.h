@@ -1,11 +1,6 @@
 /* disk_state.h - finds out whether a disk takes writes, without writing to it. I/O.
  *
- * Each node watches the file systems of `/`, of its data folder, and of the engine's folder and
- * volumes, without writing to them. A file system is unfit if it
- *
- * - has at most 3 % of its room left and less than 1 GB, or 3 % of its inodes and fewer than
- *   100,000. It recovers with twice as much;
- * - is read-only, or the kernel has given it up after an error. `/` alone may be mounted read-only.
+ * docs/reference/monitoring.md has the rules that users see.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_DISK_STATE_H
 #define SB_APPLETS_DAEMON_HOST_DISK_STATE_H

@@ -5,10 +5,10 @@
  * (standby.h). When the engine or its socket unit creates a new socket, the standby repeats that.
  * The file `docker-socket` in the data folder says that the user wants it; `leave` spares the file.
  *
- * A container keeps the socket that it has mounted until it restarts. At a boot with systemd,
- * `swarmbox-docker-socket.service` takes the socket before the engine starts containers. With other
- * init systems, those containers reach the bare engine until they restart. A container that mounts
- * all of `/var/run` reaches swarmbox, too, but only where `/var/run` is `/run`.
+ * At a boot with systemd, `swarmbox-docker-socket.service` takes the socket before the engine
+ * starts containers.
+ *
+ * docs/reference/install.md has the rules that users see.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
 #define SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H

@@ -1,24 +1,6 @@
 /* in_image.h - finds what the container of swarmbox's own image lacks for a full node. I/O.
  *
- * What each option of `docker run` is needed for:
- *
- * - `NET_ADMIN`, `NET_RAW`: Networks across hosts, virtual IPs and encryption.
- * - `--device /dev/net/tun`: Encrypted networks, if the kernel has no WireGuard.
- * - `-v /:/host:ro`, `SYS_CHROOT`: Checking a project's paths, noticing a shutdown, the host's
- *   `iptables` for virtual IPs, its trusted authorities, and its DNS settings.
- * - `-v /proc/sys/net:/host-net`: Keeping `ip_forward` on, and half-closed connections for more
- *   than a minute.
- * - `SYS_MODULE`: Loading `br_netfilter`, for virtual IPs. Omit it if the host loads that module.
- * - `NET_BIND_SERVICE`: `dns`, and ports below 1024.
- * - `SYS_CHROOT`, `SETUID`, `SETGID`, `KILL`: Without them `lb` and `dns` stay root, and `lb` can
- *   read the tasks' secrets.
- * - `--stop-timeout 40`: At a shutdown, outliving the tasks whose storage other hosts may share, so
- *   that the node can hand its tasks over.
- * - `CHOWN`: Secrets and configs with an owner.
- * - `DAC_OVERRIDE`, `FOWNER`, `FSETID`, `SETFCAP`, `/var/lib/docker`, `--cgroupns host`,
- *   `/sys/fs/cgroup`: Moves and copies of volumes.
- *
- * docs/reference/install.md has the rules that users see.
+ * docs/reference/install.md says what each option of `docker run` is needed for.
  */
 #ifndef SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
 #define SB_APPLETS_DAEMON_HOST_IN_IMAGE_H

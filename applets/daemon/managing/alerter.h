@@ -1,8 +1,8 @@
 /* alerter.h - runs the process that posts the alerts, and learns whether they arrive. I/O.
  *
- * The leader first posts a trial alert, and then each change of `health` within 10 seconds. It
- * repeats the request until the hook accepts it; from the second failure on, `health` names the
- * hook's answer. It heeds a `Retry-After` of up to an hour.
+ * The leader first posts a trial alert to a new hook.
+ *
+ * docs/reference/monitoring.md has the rules that users see.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_ALERTER_H
 #define SB_APPLETS_DAEMON_MANAGING_ALERTER_H

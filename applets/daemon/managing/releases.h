@@ -5,9 +5,7 @@
  * the change (router/stack_images.h), and reads the history until the revision has ended. It stores
  * nothing: if the client leaves, the managers continue.
  *
- * A rollback needs its images. The manager looks for a pulled image in its own engine, and then in
- * the registry with the service's login; Podman cannot ask a registry. If only other nodes have the
- * image, skip that check with `--force`. Automatic rollbacks check only built images.
+ * docs/reference/revisions.md says where a rollback looks for its images.
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_RELEASES_H
 #define SB_APPLETS_DAEMON_MANAGING_RELEASES_H

@@ -2,24 +2,16 @@
  *
  * The worker decides. This folder calls processes/, working/ and the folders below them.
  *
- * lb may relay the IPv6 clients of a published port. `health` names such a port, if a firewall
- * closes it, on nodes whose main address is IPv6, or that have a public IPv6 address. With
- * `IPV6=no`, ufw refuses all IPv6 clients of the host, and `health` takes that as intended. With
- * Podman, a node also relays while none of its containers is in the service's network with IPv6.
+ * Docker gives a task its default route in a network with IPv6, or in one whose name sorts before
+ * `0-ingress`. So such a task sees that network's gateway in place of a client that has connected
+ * to another node. It still sees the client if that node has the network, too, and the network and
+ * ingress are both plain or both encrypted.
  *
- * To decide whether a firewall closes a port, `health` looks at the zone of the node's interface,
- * or else at the default zone. Some rules admit only certain hosts, so they count for the ports
- * between nodes but not for clients. These are zones with sources, rules that trust hosts without
- * naming a port, and `ufw allow in on INTERFACE` for an interface without the default route.
+ * With firewalld, the tunnel's interface is trusted. So swarmbox's own rules let only the packets
+ * of encrypted networks through that interface.
  *
- * A service may be in a network with IPv6, or in a network whose name sorts before `0-ingress`.
- * Docker gives its tasks their default route in that network. If a client connects to one node and
- * reaches a task on another node, the task then sees the network's gateway. It still sees the
- * client if the first node has that network, too, and that network and ingress are both plain or
- * both encrypted.
- *
- * With firewalld, the tunnel's interface is in the zone `trusted`. swarmbox's own rules let only
- * the packets of encrypted networks through that interface.
+ * docs/reference/health.md says when a firewall counts as closing a port, and ipv6.md when lb
+ * relays a port's IPv6 clients.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
 #define SB_APPLETS_DAEMON_NETWORK_NETWORK_H

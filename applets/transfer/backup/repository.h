@@ -1,16 +1,9 @@
 /* repository.h - runs restic on the repository of the job's order. I/O; an error ends the job.
  *
  * If a file cannot be read, the job deletes its snapshot. At the disk's reserve (room.h), it frees
- * what it has taken. A lock that a power cut has left is removed when that host next writes to the
- * repository, and by other hosts after 30 minutes. A restore ignores locks.
+ * what it has taken. The job has the daemon's rights, and the engine must run as root.
  *
- * restic's container has the host's network, a read-only root, and only the job's files, which a
- * backup mounts read-only. It has the capability `DAC_OVERRIDE`; for a restore also `CHOWN`,
- * `FOWNER`, `FSETID`, `SETFCAP` and `MKNOD`. The password and the credentials reach it through its
- * standard input, so `docker inspect` and the worker's disk have neither.
- *
- * The process that starts it, `swarmbox transfer`, has the daemon's rights. The engine must run as
- * root.
+ * docs/reference/restic.md has the rules for locks, and the rights of restic's container.
  */
 #ifndef SB_APPLETS_TRANSFER_REPOSITORY_H
 #define SB_APPLETS_TRANSFER_REPOSITORY_H

@@ -8,10 +8,9 @@
  * The capture (capture.h) fills the pool in place of blocks. A shadow stays for the next backup,
  * and its unchanged files stay untouched, so that restic does not read them again.
  *
- * A bind of a single file is copied whole each time. A volume's shadow is `_data.backup` beside its
- * folder; a folder's is in `/var/lib/swarmbox/copies`. It consists of reflinks if it shares a Btrfs
- * or XFS file system with the data. The node deletes it eight days after its last backup, or at a
- * backup of live files.
+ * A bind of a single file is copied whole each time. A backup of live files deletes the shadow.
+ *
+ * docs/reference/restic.md says where a shadow lies, and for how long.
  */
 #ifndef SB_APPLETS_TRANSFER_SHADOW_H
 #define SB_APPLETS_TRANSFER_SHADOW_H

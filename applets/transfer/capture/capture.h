@@ -5,8 +5,9 @@
  * Calls blocks/, volumes/, job/, format/ and applets/runner.
  *
  * After the thaw, the capture checks that no other file has changed meanwhile, and otherwise tries
- * again. No write is missed, not even a write through `mmap` or a hard link, or while swarmbox was
- * off.
+ * again.
+ *
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_TRANSFER_CAPTURE_H
 #define SB_APPLETS_TRANSFER_CAPTURE_H

@@ -1,10 +1,9 @@
 /* freezer.h - stops the containers that write to volumes. I/O; an error ends the job.
  *
- * If no file has changed, there is no freeze. The pause is longer for a task that keeps writing to
- * files which had long been idle, because swarmbox must then look at every file. On tmpfs, each
- * freeze reads all files.
+ * A task that keeps writing to files which had long been idle makes a freeze look at every file. On
+ * tmpfs, each freeze reads all files.
  *
- * After 20 seconds in one freeze, a copy fails, and the next attempt follows five minutes later.
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_TRANSFER_FREEZER_H
 #define SB_APPLETS_TRANSFER_FREEZER_H

@@ -2,8 +2,8 @@
  *
  * The numbers are identities (model/lineage.h). Call the functions before the job is confined.
  *
- * The swarm recognises outdated data by its mark. If a volume binds a folder or is a symbolic link,
- * it also checks that folder's inode and time of creation.
+ * A mark cannot tell that the folder behind a bind or a symbolic link was replaced. The folder's
+ * inode and time of creation can.
  */
 #ifndef SB_APPLETS_TRANSFER_DISKS_H
 #define SB_APPLETS_TRANSFER_DISKS_H

@@ -7,21 +7,19 @@
  * On the disk of its last start, only the user can have replaced a folder. On any other disk, the
  * data may merely be unmounted.
  *
- * A user may replace a folder. If the path then leads to another folder with files on the same
- * disk, the task uses that folder. It starts once no container runs on that path and no file has
- * changed for 3 seconds; a running task is replaced within a minute.
+ * A task starts on a folder or file that has replaced its own once no container runs on that path,
+ * and no file has changed for 3 seconds.
  *
  * If the folder is missing or empty, a running task keeps running, and `health` warns. With a copy,
  * or a setting that ends the waiting, the task stops at once. If the path leads to another disk,
  * the task waits even after `compose down`.
  *
- * A file may replace a folder in the same way. A container's own mount (job/guests.h) replaces
- * nothing: the folder under it keeps its identity.
+ * A container's own mount (job/guests.h) replaces nothing: the folder under it keeps its identity.
  *
  * A folder within another one of its set has no content of its own to unpack. It comes with the
  * outer folder, and then only gets its mark.
  *
- * After `volume forget --keep NODE`, the tasks of a single file wait until that node has the file.
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_TRANSFER_FOLDERS_H
 #define SB_APPLETS_TRANSFER_FOLDERS_H

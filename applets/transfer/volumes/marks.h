@@ -1,11 +1,9 @@
 /* marks.h - keeps a volume's generation, and replaces its content. I/O; an error ends the job.
  *
- * If a volume's `_data` is a symbolic link, the link stays. New content replaces the link's target,
- * and the older content stays in `TARGET.before-GENERATION`. Removing the volume deletes neither
- * folder. The target must exist, and be neither a mount point nor directly in `/`.
- *
  * A container starts only on data with the newest mark, also for a restart in place or without a
  * manager.
+ *
+ * docs/reference/volumes.md has the rules for a `_data` that is a symbolic link.
  */
 #ifndef SB_APPLETS_TRANSFER_MARKS_H
 #define SB_APPLETS_TRANSFER_MARKS_H

@@ -9,11 +9,6 @@
  *
  * Calls step/, and reads tasks/, network/, bridges/ and transfers/.
  *
- * If no manager answers within 5 seconds of the daemon's start, the node starts the containers of
- * the tasks that can run nowhere else. A manager without a majority does so after 12 seconds. A
- * constraint on labels that no other node has also ties a task to the node. `health` names a stack
- * of which a worker would start only a part.
- *
  * docs/reference/nodes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_AUTONOMY_H

@@ -1,8 +1,7 @@
 /* host_networks.h - a node's local networks, and tasks' interfaces in networks that are no
  * overlays (model/interface.h). Pure. Only for applets/worker.
  *
- * `node inspect` shows up to 256 local networks of a node as SwarmboxNetworks, and up to 64
- * interfaces as SwarmboxInterfaces. A node with Podman needs up to 20 seconds to see a new network.
+ * docs/reference/addresses.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_HOST_NETWORKS_H
 #define SB_APPLETS_WORKER_HOST_NETWORKS_H

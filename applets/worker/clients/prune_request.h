@@ -1,18 +1,11 @@
 /* prune_request.h - what the prunes of volumes and of images share: filters, calls and answers.
  * Pure.
  *
- * A prune of volumes spares those that services need. A node refuses such a prune while it is
- * locked, or has not heard from the managers since its start.
+ * A prune spares what services need. So a node refuses a prune of volumes while it is locked, or
+ * has not heard from the managers since its start. For a prune of images it asks the leader; below
+ * level 4 it spares only its own tasks' images, and those with swarmbox's tags.
  *
- * On Podman, a prune that must spare volumes takes the filters `all`, `until`, `label` and
- * `label!`, without `*`. On Podman 6, named volumes go only with `--all`.
- *
- * A prune of images has these rules:
- *
- * - The node asks the leader first, and refuses the prune if none answers within 10 seconds. Below
- *   level 4 it spares only its own tasks' images, and those with swarmbox's tags.
- * - The filters are `dangling`, `until`, `label` and `label!`. A time without a zone is UTC.
- * - Before API 1.42, the reclaimed space counts a shared layer once for each image.
+ * docs/reference/volumes.md and images.md have the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_CLIENTS_PRUNE_REQUEST_H
 #define SB_APPLETS_WORKER_CLIENTS_PRUNE_REQUEST_H

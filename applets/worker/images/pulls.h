@@ -4,22 +4,13 @@
  * get a new specification, unless the pull would replace an image that was made on this host.
  * Calls step/, engine/ and tasks/.
  *
- * If the node has a tag from a manager and the pull fails, it fetches the manager's present
- * version. A task waits at most 5 seconds for a silent registry, if its node or a manager has the
- * tag. The node then finishes the pull in the background, and `health` has a notice while that
- * fails. Running tasks stay as they are.
- *
- * An update of the service repeats a failed pull at once. Until a pull succeeds, a task is rejected
- * if no node lends its image.
- *
  * Podman and containerd's image store do not prove that an image was pulled. Unless swarmbox has
  * pulled it, the node first asks the registry for that image's digest, and pulls the tag only if
- * the registry has it. image_settle judges the answer.
+ * the registry has it. image_settle judges the answer. An image that remains in doubt serves, too,
+ * and the node asks again: up to PULLS_DOUBTS_MAX times, or as long as the engine answers 429.
+ * `swarmbox image push` ends the doubt at once.
  *
- * An image that remains in doubt serves, too, but the node asks again and `health` has a notice.
- * After about five minutes, the node stops asking until the next update, unless the engine answers
- * 429. So a host without a network loses that notice by itself, or at once with
- * `swarmbox image push`.
+ * docs/reference/images.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_PULLS_H
 #define SB_APPLETS_WORKER_PULLS_H

@@ -6,9 +6,7 @@
  * The engine deletes an image with its last tag, unless a container uses it. Calls step/,
  * engine/ and session/, and reads tasks/.
  *
- * Nodes hold these images by tags of the repository `swarmbox.invalid/image`, which `docker images`
- * shows. About 90 seconds after the last need, a node removes its tags, and the name of an image
- * that it has fetched. That name stays while a user's container uses the image.
+ * docs/reference/images.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_RETAINED_H
 #define SB_APPLETS_WORKER_RETAINED_H

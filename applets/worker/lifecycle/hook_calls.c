@@ -1,7 +1,7 @@
 /* Runs a task's hooks (model/hooks.h), one engine call at a time. See lifecycle.h.
  *
- * A hook runs again if the daemon or the engine ends in the middle of it. A pre_start's container
- * has the label of a task that no manager assigns, so the node then removes it like any other. */
+ * A pre_start's container has the label of a task that no manager assigns. So after an interrupted
+ * hook, the node removes that container like any other. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"

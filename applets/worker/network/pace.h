@@ -3,19 +3,9 @@
  * The rests grow with the heartbeat and with the number of nodes. So an idle node's traffic does
  * not grow with the swarm, even if all others try that one node.
  *
- * A node may have a longer heartbeat. Probes between nodes become rarer by the same factor, but
- * each change of a service or of the host's firewall still costs some tens of KB. Managers, and
- * nodes with a fenced task, keep probing each second.
+ * Whatever the heartbeat, each change of a service or of the host's firewall costs some tens of KB.
  *
- * The nodes probe after each change of a service or of a host's firewall, and with a few services
- * they report a fault within 25 seconds. A path that carries traffic is probed constantly, and
- * after a second without an answer, new connections avoid that node.
- *
- * Without a change, probes are rare, and rarer with more nodes or a longer heartbeat. An idle path
- * is probed every 35 seconds in a swarm of up to four nodes, and a lasting fault at least every 10
- * minutes. With five services, a node probes all of them every 15 minutes in a swarm of two, and
- * daily in a swarm of thirty. So a change outside the hosts may show late;
- * `swarmbox network doctor` probes at once.
+ * docs/reference/health.md and nodes.md have the resulting times.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_PACE_H
 #define SB_APPLETS_WORKER_NETWORK_PACE_H

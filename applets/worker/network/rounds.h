@@ -13,19 +13,9 @@
  * No task notices a try: a connection is reset before its handshake is complete. A published port
  * gets as many tries as it has tasks, so each task is tried and the clients' order stays.
  *
- * A node also probes its own ports and `dns`, but not from an encrypted network, and not if its
- * firewall closes VXLAN on the loopback; run `swarmbox network doctor` in those cases.
+ * Ports in host mode are not tried, because the engine serves them.
  *
- * The rules of `health`, and what a node cannot reach on another node:
- *
- * - `port_unreached`: One of a service's first four published TCP ports, or a task behind it.
- * - `route_unreached`: A TCP port of `lb`; for HTTPS, only on nodes that have the certificates.
- * - `network_unreached`: A task's address in a network that both nodes have.
- * - `dns_unreached`: `dns`, in a network where a service has tasks on both nodes.
- * - `udp`, `encrypted`: Anything in the plain networks; anything in the encrypted networks.
- * - `full_unreached`: Anything with packets of the full size.
- *
- * Ports in host mode are not tried either, because the engine serves them.
+ * docs/reference/health.md lists what is tried, with the rules of `health`.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
 #define SB_APPLETS_WORKER_NETWORK_ROUNDS_H

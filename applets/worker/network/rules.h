@@ -1,11 +1,6 @@
 /* rules.h - shared by the files that write the nftables rules. Pure.
  *
- * The address that a task sees depends on who connects:
- *
- * - A task, to a service's name in a common network: the calling task's address, or the network's
- *   gateway if the task reaches itself.
- * - A node, to a published port: the node's address, or the network's gateway for 127.0.0.1.
- * - A container, to a published port: the network's gateway, or its node's address.
+ * docs/reference/networks.md says which address a task sees for each kind of client.
  */
 #ifndef SB_APPLETS_WORKER_RULES_H
 #define SB_APPLETS_WORKER_RULES_H

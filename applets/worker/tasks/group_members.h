@@ -5,23 +5,7 @@
  * it knows first, and may have no manager: a guest in a dead namespace only seems to work. If the
  * owner restarts in place, a guest that may do so follows it.
  *
- * If a guest fails or is updated, its owner keeps running. The other direction has more effects:
- *
- * - If the owner restarts in place, guests that also restart in place stop before it, or at its
- *   crash, and start after it. Other guests get new tasks.
- * - If the owner's task fails, is updated, or gets a `docker restart`, its guests get new tasks,
- *   whatever their restart policy says. So does a guest that has completed. A node stops the guests
- *   in a dead namespace even without a manager.
- * - If a user stops the owner, its clients leave first, then its guests stop, and then the owner
- *   stops.
- * - If the owner is removed or has ended for good, its guests stop and wait for it.
- * - If an owner that only lends its volumes has completed, its guests keep running. The owner runs
- *   again if they must move, or if its container was removed. Each `compose up` also runs it again,
- *   and so replaces its guests.
- *
- * An update of an owner with several replicas goes on when the new task's guests run or have
- * failed, or after five minutes. Owners, and guests in their network, always update with
- * `stop-first`.
+ * docs/reference/groups.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_GROUP_MEMBERS_H
 #define SB_APPLETS_WORKER_GROUP_MEMBERS_H

@@ -13,12 +13,9 @@
  *
  * No timer ends the wait. Timers only decide when the node reports a slow or hanging stop.
  *
- * If the container outlasts its grace period by 10 seconds, `health` warns, and a waiting command
- * gives up a minute later.
+ * The node compares names and paths, and follows no symbolic link.
  *
- * The node compares names and paths, and follows no symbolic link. To be safe, a new task waits for
- * any folder of an ending container with the same project, image and command. Binds of the host's
- * own paths, such as `/var/log` and the engine's socket, do not count.
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_APPLETS_WORKER_TASKS_ONE_WRITER_H
 #define SB_APPLETS_WORKER_TASKS_ONE_WRITER_H
