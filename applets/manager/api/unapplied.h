@@ -3,9 +3,7 @@
  * Each function adds warnings to the call (warnings.h). tests/unit/manager/api/test_api_effects.c
  * fails for a field of the model that has neither an effect nor a warning.
  *
- * What Podman may ignore: GPUs, a runtime, a domain name, a cgroup namespace, a swappiness,
- * unlimited swap, a volume's subpath, `nocopy` with a subpath or a colon in its target, the options
- * of a volume without a name, and a health check's times without its command.
+ * docs/reference/containers.md lists what Podman may ignore.
  */
 #ifndef SB_APPLETS_MANAGER_API_UNAPPLIED_H
 #define SB_APPLETS_MANAGER_API_UNAPPLIED_H
