@@ -380,10 +380,10 @@ static void tell_saved(struct cli *cli, const struct backup_seen *seen, const st
 	const struct backup_options *o = cli->options;
 	char text[UNLOCK_TEXT_LEN + 1];
 
-	if (o->quiet != OPTION_YES)
+	if (o->quiet != OPTION_YES) {
 		cli_printf(cli, to, "Backed up %s.\n", backup_seen_text(seen, cli->arena));
-	if (o->quiet != OPTION_YES)
 		tell_of_twin(cli);
+	}
 	if (o->key_file)
 		return;
 	unlock_build(key, text);

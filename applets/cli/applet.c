@@ -3,6 +3,7 @@
 
 #include "applets/cli/applet.h"
 #include "applets/cli/intentions.h"
+#include "applets/cli/words.h"
 #include "base/typos.h"
 
 const struct applet *applet_find(const struct applet *table, struct slice name)
@@ -58,11 +59,9 @@ static const struct {
 static int is_dockers_command(const char *parent, const char *name)
 {
 	for (size_t i = 0; i < sizeof(docker_commands) / sizeof(*docker_commands); i++) {
-		struct slice rest = slice_of(docker_commands[i].names);
-
-		while (rest.len && strcmp(parent, docker_commands[i].parent) == 0)
-			if (slice_is(slice_cut(&rest, ' '), name))
-				return 1;
+		if (strcmp(parent, docker_commands[i].parent) == 0 &&
+		    words_have(docker_commands[i].names, slice_of(name)))
+			return 1;
 	}
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* Implements intentions.h. tests/cli/help.tests checks that each command in this file exists. */
 #include "applets/cli/intentions.h"
 #include <string.h>
-#include "base/slice.h"
+#include "applets/cli/words.h"
 
 const char intentions_help[] =
 	"Usage:  swarmbox [-H ADDRESS] COMMAND\n"
@@ -78,21 +78,13 @@ static const struct {
 	{ "swarmbox restore", " (this brings no volumes back; 'swarmbox offsite restore' does)" },
 };
 
-static int lists_word(const char *words, const char *word)
-{
-	for (struct slice rest = slice_of(words); rest.len;)
-		if (slice_is(slice_cut(&rest, ' '), word))
-			return 1;
-	return 0;
-}
-
 const char *intentions_of_word(const char *parent, const char *word)
 {
 	for (size_t i = 0; i < sizeof(word_intentions) / sizeof(*word_intentions); i++) {
 		const char *parents = word_intentions[i].parents;
 
-		if ((!parents || lists_word(parents, *parent ? parent : "swarmbox")) &&
-		    lists_word(word_intentions[i].words, word))
+		if ((!parents || words_have(parents, slice_of(*parent ? parent : "swarmbox"))) &&
+		    words_have(word_intentions[i].words, slice_of(word)))
 			return word_intentions[i].commands;
 	}
 	return NULL;

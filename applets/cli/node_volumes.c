@@ -44,6 +44,15 @@ static int read_volume_list(struct cli *cli, struct arena *a, const char *node,
 	return cli_call_shown(cli, &r, a, list, msg);
 }
 
+const struct json *node_volumes_holder(const struct json *v, const char *node_id)
+{
+	const struct json *h = json_first(json_get(v, "Holders"));
+
+	while (h && !slice_is(json_string(json_get(h, "NodeID")), node_id))
+		h = json_next(h);
+	return h;
+}
+
 int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 		      struct node_volumes *out, struct errmsg *msg)
 {
@@ -147,11 +156,10 @@ static void print_removed_holder(struct cli *cli, const struct json *v, const st
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
 {
 	for (const struct json *v = json_first(s->volumes); v; v = json_next(v)) {
-		for (const struct json *h = json_first(json_get(v, "Holders")); h;
-		     h = json_next(h)) {
-			if (slice_is(json_string(json_get(h, "NodeID")), s->node_id))
-				print_removed_holder(cli, v, h);
-		}
+		const struct json *h = node_volumes_holder(v, s->node_id);
+
+		if (h)
+			print_removed_holder(cli, v, h);
 	}
 }
 

@@ -17,6 +17,8 @@ struct node_volumes {
 	unsigned copied; /* of `count`: not moving, but with a copy, so they may still begin to */
 };
 
+/* Returns a node's entry in the "Holders" of a volume of the API, or NULL. v may be NULL. */
+const struct json *node_volumes_holder(const struct json *v, const char *node_id);
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
 int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 		      struct node_volumes *out, struct errmsg *msg);
@@ -26,8 +28,8 @@ int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);
 /* After `node rm`: prints on stderr what stays on the host. s: from before the removal. */
 void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
-/* Moves each volume whose home the node is to the first other node that takes it, and prints what
- * happens. Returns 1 if a volume that tasks use cannot move, else 0 or an error of cli_get. */
+/* Moves the volumes whose home the node is, those of one project to one node if it can, and prints
+ * what happens. Returns 1 if a volume that tasks use cannot move, else 0 or an error of cli_get. */
 int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg);
 /* Returns what stands for a volume's name among the arguments of cli_path. A relative path, such
  * as "./data", "data/" or "..", begins in the working directory. */
@@ -36,6 +38,6 @@ const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
 enum { NODE_VOLUMES_MEASURE_MS = 3000 };
 
 /* Has the nodes list and measure the volumes at that path of the API, and waits at most so long for
- * them. Returns the last result of cli_get. */
+ * them. Returns 0, or an error of cli_get. */
 int node_volumes_measure(struct cli *cli, const char *path);
 #endif

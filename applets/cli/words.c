@@ -179,6 +179,14 @@ void words_put_pairs(struct json_writer *w, const char *key, const struct string
 	json_close_object(w);
 }
 
+int words_have(const char *list, struct slice word)
+{
+	for (struct slice rest = slice_of(list); rest.len;)
+		if (slice_equal(slice_cut(&rest, ' '), word))
+			return 1;
+	return 0;
+}
+
 const char *words_quote(struct arena *a, const char *text)
 {
 	struct buf out;

@@ -18,6 +18,9 @@ int words_split(struct arena *a, struct slice text, struct strings *out, struct 
  * ERR_INVALID (an unclosed quote, text after a quoted field) or ERR_LIMIT, with msg. */
 int words_csv(struct arena *a, const char *text, struct strings *out, struct errmsg *msg);
 
+/* Returns 1 if the list, whose words have one blank between them, has this word. */
+int words_have(const char *list, struct slice word);
+
 /* Splits "key=value" ("key" has an empty value). Returns the key in a; *value points into text. */
 const char *words_key(struct arena *a, const char *text, const char **value);
 

@@ -198,9 +198,7 @@ struct engines {
 
 static const char *stored_label_of(const struct member *m, const char *key)
 {
-	const char *value = m->stored ? labels_get(&m->stored->spec.labels, key) : NULL;
-
-	return value ? value : "";
+	return m->stored ? objects_label(&m->stored->spec.labels, key) : "";
 }
 
 static const struct task_spec *stored_with_same_image(const struct member *m)

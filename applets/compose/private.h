@@ -104,14 +104,18 @@ struct member *project_find(const struct project *p, const char *name);
 /* Returns the stack of the chosen members, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
-/* Returns 1 if the member's stored service has come from a checkout at this path. */
-int project_has_deployed(const struct project *p, const struct member *m);
 /* The same, in one round trip with what the checks of `up` ask for next. */
 int project_read_for_up(struct project *p, struct errmsg *msg);
 /* The same for p->state as it is. */
 int project_take_state(struct project *p, struct errmsg *msg);
 /* Announces what `up` reads after its tasks run: the history, and the state for its prune. */
 void project_announce_review(const struct project *p, uint64_t revision);
+/* Returns 1 if the member's stored service has come from a checkout at this path. */
+int project_has_deployed(const struct project *p, const struct member *m);
+/* Returns 1 if this computer has nothing at that path; a link counts as its target. */
+int project_is_missing(const struct project *p, const char *path);
+/* Returns the number of replicas; 1 in another mode. */
+uint64_t project_replicas(const struct service_spec *spec);
 /* Discards standard output, or ends that. */
 void project_mute(const struct project *p, int is_on);
 /* Returns the stream for a build's steps: CLI_OUT, or CLI_ERR while that is discarded. */

@@ -61,6 +61,13 @@ static int look_at_project_file(void *context, const char *path, struct tar_entr
 	return p->edge->look(p->cli->arena, path, 1, out, NULL);
 }
 
+int project_is_missing(const struct project *p, const char *path)
+{
+	struct tar_entry unused;
+
+	return p->edge->look(p->cli->arena, path, 1, &unused, NULL) == ERR_NOT_FOUND;
+}
+
 static int is_plain_file(const struct project *p, const char *path)
 {
 	struct tar_entry found;

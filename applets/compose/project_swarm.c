@@ -149,7 +149,7 @@ int project_open_lazily(struct cli *cli, const struct strings *keys, struct proj
 	return project_stored(p, keys, to, msg) == 0 ? 0 : project_open(cli, keys, p, to, msg);
 }
 
-static uint64_t replicas_in_spec(const struct service_spec *spec)
+uint64_t project_replicas(const struct service_spec *spec)
 {
 	const struct replicated_mode *mode = spec->mode.replicated;
 
@@ -160,7 +160,7 @@ int project_scales_down(const struct project *p)
 {
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen && m->stored &&
-		    replicas_in_spec(m->spec) < replicas_in_spec(&m->stored->spec))
+		    project_replicas(m->spec) < project_replicas(&m->stored->spec))
 			return 1;
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "applets/cli/words.h"
 #include "applets/stack/interpolate.h"
 #include "applets/stack/private.h"
 #include "base/id.h"
@@ -232,10 +233,7 @@ static int is_row_of(const struct key *row, struct slice key)
 {
 	if (row->support != KEY_IGNORED)
 		return key.len && key.data[0] == row->name[0] && slice_is(key, row->name);
-	for (struct slice names = slice_of(row->name); names.len;)
-		if (slice_equal(slice_cut(&names, ' '), key))
-			return 1;
-	return 0;
+	return words_have(row->name, key);
 }
 
 int load_fail_mistyped(struct loader *l, const struct yaml *at, const char *what,

@@ -5,6 +5,7 @@
 #include "applets/stack/needs.h"
 #include <string.h>
 
+#include "applets/cli/words.h"
 #include "applets/spec/api_mounts.h"
 #include "applets/stack/private.h"
 #include "base/ip.h"
@@ -52,16 +53,6 @@ static void need_host(struct finding *f, const char *key, const char *value)
 	add_need(f, AFFINITY_HOST, "", key, value);
 }
 
-/* words: with blanks between them. */
-static int is_one_of(struct slice word, const char *words)
-{
-	for (struct slice rest = slice_of(words); rest.len;) {
-		if (slice_equal(slice_cut(&rest, ' '), word))
-			return 1;
-	}
-	return 0;
-}
-
 /* ---- addresses ---- */
 
 #define DEFAULT_GATEWAYS  "172.17.0.1 10.88.0.1 host.containers.internal"
@@ -107,7 +98,7 @@ static int is_host_itself(const struct finding *f, struct slice host)
 {
 	struct ip address;
 
-	if (is_one_of(host, NAMES_OF_HOST " " DEFAULT_GATEWAYS))
+	if (words_have(NAMES_OF_HOST " " DEFAULT_GATEWAYS, host))
 		return 1;
 	return ip_parse(slice_cut(&host, '%'), &address) == 0 &&
 	       (ip_is_link_local(address) || is_bridges_gateway(address) ||
@@ -134,7 +125,7 @@ static int is_daemons_host(const struct finding *f, struct slice host)
 {
 	struct ip address;
 
-	return is_host_itself(f, host) || is_one_of(host, NAMES_OF_LOOPBACK) ||
+	return is_host_itself(f, host) || words_have(NAMES_OF_LOOPBACK, host) ||
 	       (ip_parse(host, &address) == 0 && ip_is_loopback(address));
 }
 
@@ -211,9 +202,9 @@ static void judge_words(struct finding *f, const char *key, const struct strings
 			const size_t digits = strspn(at, ":#/") == 1 ? strspn(at + 1, DIGITS) : 0;
 			const int len = (int)(host.len + (digits ? 1 + digits : 0));
 
-			if (digits ? *at != '/' && !is_one_of(host, NAMES_OF_HOST) &&
+			if (digits ? *at != '/' && !words_have(NAMES_OF_HOST, host) &&
 					     is_host_itself(f, host) :
-				     is_one_of(host, DEFAULT_GATEWAYS))
+				     words_have(DEFAULT_GATEWAYS, host))
 				need_host(f, key,
 					  arena_printf(f->arena, "%.*s%.*s", name_len, text, len,
 						       host.data));
@@ -238,13 +229,13 @@ static void judge_logging(struct finding *f)
 	const struct driver_config *log = f->spec->task_template.log_driver;
 	int has_address = 0;
 
-	if (!log || !slice_of(log->name).len || is_one_of(slice_of(log->name), LOCAL_LOGS))
+	if (!log || !slice_of(log->name).len || words_have(LOCAL_LOGS, slice_of(log->name)))
 		return;
 	judge_addresses(f, "", &log->options);
 	for (uint32_t i = 0; i < log->options.count; i++) {
 		const struct label *o = &log->options.items[i];
 
-		has_address |= *o->value && is_one_of(slice_of(o->key), REMOTE_LOGS);
+		has_address |= *o->value && words_have(REMOTE_LOGS, slice_of(o->key));
 		/* The engine reads a certificate's file on its host. */
 		if (*o->value == '/' && (strstr(o->key, "-tls-") || strstr(o->key, "path")))
 			need_host(f, o->key, o->value);
@@ -417,7 +408,7 @@ static void judge_volume(struct finding *f, const struct mount *m)
 		add_need(f, AFFINITY_NEIGHBOURS, shared, "volumes", text);
 		return;
 	}
-	if (!device.len || is_one_of(type, REMOTE_TYPES))
+	if (!device.len || words_have(REMOTE_TYPES, type))
 		return;
 	if (volume_is_local(SLICE(""), device)) {
 		const char *path = path_clean(f->arena, "/", device);
@@ -426,7 +417,7 @@ static void judge_volume(struct finding *f, const struct mount *m)
 	} else if (!is_plugin) {
 		const char *text = arena_printf(f->arena, "%s type: %.*s", with, SLICE_SHOWN(type));
 
-		if (!is_one_of(type, "tmpfs ramfs"))
+		if (!words_have("tmpfs ramfs", type))
 			need_host(f, "volumes", text);
 		add_need(f, AFFINITY_NEIGHBOURS, shared, "volumes", text);
 	}
@@ -453,10 +444,11 @@ static void judge_mounts(struct finding *f)
 static int is_harmless_value(enum run_id id, struct slice value)
 {
 	if (id != RUN_SECURITY)
-		return is_one_of(value, "false none private shareable");
+		return words_have("false none private shareable", value);
 	return !slice_has_prefix(value, "apparmor") ||
-	       is_one_of(slice_skip(value, value.len > strlen("apparmor") ? sizeof("apparmor") : 0),
-			 "unconfined docker-default");
+	       words_have(
+		       "unconfined docker-default",
+		       slice_skip(value, value.len > strlen("apparmor") ? sizeof("apparmor") : 0));
 }
 
 static void judge_options(struct finding *f)
@@ -464,7 +456,8 @@ static void judge_options(struct finding *f)
 	for (enum run_id id = 0; id < RUN_IDS && run_is_used(&f->container->labels); id++) {
 		const struct strings values = run_get(f->arena, &f->container->labels, id);
 		const char *key = run_key_of_option(f->arena, id);
-		const enum needs_class class = needs_class_of(NULL, slice_of(key));
+		const enum needs_class class =
+			needs_class_of(NULL, (struct slice){ key, strlen(key) });
 
 		for (uint32_t i = 0; i < values.count && class != NEEDS_NOTHING; i++) {
 			if (is_harmless_value(id, slice_of(values.items[i])))
@@ -580,7 +573,7 @@ static const struct needs_row needs_rows[] = {
 enum needs_class needs_class_of(const char *mapping, struct slice key)
 {
 	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
-		if ((!mapping || strcmp(r->mapping, mapping) == 0) && is_one_of(key, r->keys))
+		if ((!mapping || strcmp(r->mapping, mapping) == 0) && words_have(r->keys, key))
 			return r->class;
 	}
 	return NEEDS_UNKNOWN;

@@ -366,17 +366,15 @@ static int look_at_import(void *context, struct arena *a, struct errmsg *msg)
 {
 	const struct archive_run *x = context;
 	struct shown_volume s;
-	int err = show_read(x->cli, a, x->volume, &s, msg), is_away = 0;
+	const int err = show_read(x->cli, a, x->volume, &s, msg);
 
 	if (err < 0)
 		return err;
 	if (!s.v.import && !s.v.arrival)
 		return s.v.err ? errmsg_set(msg, ERR_INVALID, "%s", s.v.err) : 1;
-	for (const struct json *h = json_first(json_get(s.json, "Holders")); h; h = json_next(h)) {
-		if (slice_is(json_string(json_get(h, "NodeID")), x->node_id))
-			is_away = slice_is(json_string(json_get(h, "NodeState")), "down");
-	}
-	if (is_away)
+	const struct json *h = node_volumes_holder(s.json, x->node_id);
+
+	if (slice_is(json_string(json_get(h, "NodeState")), "down"))
 		return errmsg_set(
 			msg, ERR_IO,
 			"%s is down, and has the old or the new content, never a mix: when "

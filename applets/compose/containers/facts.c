@@ -55,10 +55,8 @@ int facts_top(struct cli *cli)
 
 	for (uint32_t i = 0; i < c.count; i++) {
 		const struct cli_request r = { .path = arena_printf(a, "%s/top", c.items[i].path) };
-		struct cli_answer answer;
 
-		if (cli_call(cli, &r, a, &answer, &c.msg) < 0 ||
-		    cli_parse_shown(a, answer.body, &tops[i], &c.msg) < 0)
+		if (cli_call_shown(cli, &r, a, &tops[i], &c.msg) < 0)
 			status = cli_fail(cli, "%s: %s", c.items[i].name, c.msg.text);
 		for (const struct json *e = json_first(json_get(tops[i], "Titles"));
 		     e && width < TOP_COLUMNS_MAX; e = json_next(e))

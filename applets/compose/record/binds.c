@@ -4,6 +4,7 @@
  * record says which folder a path stands for. */
 #include <string.h>
 
+#include "applets/cli/node_volumes.h"
 #include "applets/compose/record/record.h"
 #include "base/path.h"
 #include "model/affinity.h"
@@ -24,14 +25,14 @@ struct keeping {
 	const char *local_path, *empty_path;
 };
 
-static struct mount *mount_of_bind(const struct member *m, const struct stack_bind *b)
+struct mount *binds_mount_of(const struct member *m, const struct stack_bind *b)
 {
 	return LIST_AT(&m->container->mounts, struct mount, b->mount);
 }
 
 struct mount *binds_mount(const struct member *m, uint32_t index)
 {
-	return mount_of_bind(m, LIST_AT(&m->details->binds, struct stack_bind, index));
+	return binds_mount_of(m, LIST_AT(&m->details->binds, struct stack_bind, index));
 }
 
 const char *binds_find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
@@ -71,12 +72,11 @@ static enum presence look_at_source(struct keeping *t, const char *path)
 	const struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
 	struct strings names = { 0 };
-	struct tar_entry found;
 
 	if (*t->unseen.text ||
 	    (t->host->is_here && cli->check_path && cli->check_path(path, &t->unseen) < 0))
 		return PATH_EMPTY; /* for which nothing is printed or created */
-	if (t->project->edge->look(a, path, 1, &found, NULL) == ERR_NOT_FOUND)
+	if (project_is_missing(t->project, path))
 		return PATH_MISSING;
 	if (t->project->edge->list(a, path, &names, NULL) < 0)
 		return PATH_FILLED;
@@ -101,7 +101,7 @@ static int is_hosts_path(const char *path)
 /* Notes a missing source, which becomes a folder. */
 static int check_bind_source(struct keeping *t, const struct member *m, const struct stack_bind *b)
 {
-	const struct mount *bind = mount_of_bind(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 	const char *source = bind->source;
 	/* The engine creates such a folder, as after each boot. */
 	const int is_engines = b->may_create && !b->is_users && !bind->bind_options &&
@@ -120,7 +120,7 @@ static int check_bind_source(struct keeping *t, const struct member *m, const st
 /* Checks a bind that the managers do not know. */
 static int check_new_bind(struct keeping *t, const struct member *m, const struct stack_bind *b)
 {
-	const struct mount *bind = mount_of_bind(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 
 	if (b->is_users && !t->host->is_here)
 		return errmsg_set(t->msg, ERR_UNSUPPORTED,
@@ -371,7 +371,7 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 			       const char *name, const struct json *v)
 {
 	struct cli *cli = t->project->cli;
-	struct mount *bind = mount_of_bind(m, b);
+	struct mount *bind = binds_mount_of(m, b);
 	const char *known = json_text(cli->arena, v, "Name");
 
 	t->home = json_text(cli->arena, v, "NodeID");
@@ -387,14 +387,6 @@ static int follow_known_folder(struct keeping *t, struct member *m, const struct
 	return 0;
 }
 
-static int is_held_here(const struct keeping *t, const struct json *v)
-{
-	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h))
-		if (slice_is(json_string(json_get(h, "NodeID")), t->host->node_id))
-			return 1;
-	return 0;
-}
-
 /* Returns 1 if a new bind means the files of a folder or tie, on whichever host these are: they
  * have moved away from here, or this host has none. Two writers of one path stay apart, though:
  * each host may have its own /srv/db. */
@@ -402,7 +394,7 @@ static int means_folder(struct keeping *t, const struct member *m, const struct 
 			const struct json *v)
 {
 	struct arena *a = t->project->cli->arena;
-	const struct mount *bind = mount_of_bind(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 	const char *name = json_text(a, v, "Name"), *path = kept_path(name);
 	const char *node = json_text(a, v, "NodeID");
 
@@ -413,7 +405,7 @@ static int means_folder(struct keeping *t, const struct member *m, const struct 
 	if (kept_is_tie(name) && !json_count(json_get(v, "Users")))
 		return 0; /* it has neither data nor a service to be with */
 	if (strcmp(node, t->host->node_id) == 0 ||
-	    (is_held_here(t, v) && kept_is_within(bind->source, path)))
+	    (node_volumes_holder(v, t->host->node_id) && kept_is_within(bind->source, path)))
 		return 1;
 	return (bind->read_only || strcmp(name, bind->source) != 0) &&
 	       (!t->host->is_here || look_at_source(t, bind->source) != PATH_FILLED);
@@ -451,14 +443,15 @@ static int is_folder_in_doubt(struct keeping *t, const struct json *v, const cha
 {
 	if (!v || json_string(json_get(v, "Key")).len || json_count(json_get(v, "Users")))
 		return 0;
-	return !is_held_here(t, v) && t->host->is_here && look_at_source(t, path) == PATH_FILLED;
+	return !node_volumes_holder(v, t->host->node_id) && t->host->is_here &&
+	       look_at_source(t, path) == PATH_FILLED;
 }
 
 /* A path that is only read means this host's files, even if they have yet to come. */
 static void note_new_path(struct keeping *t, const struct member *m, const struct stack_bind *b,
 			  const char *name)
 {
-	const struct mount *bind = mount_of_bind(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 	const char *beside = find_overlapping_home(t, m, b);
 
 	if (beside && strcmp(beside, t->host->node_id) != 0) {
@@ -480,7 +473,7 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 {
 	const struct project *p = t->project;
 	struct arena *a = p->cli->arena;
-	struct mount *bind = mount_of_bind(m, b);
+	struct mount *bind = binds_mount_of(m, b);
 	const char *outer = find_outer_folder(t, bind->source);
 	const char *local = outer ? outer : bind->source, *path = local,
 		   *key = record_key(p, local);
@@ -533,7 +526,7 @@ static int is_of_each_node(const struct keeping *t, const struct member *m,
 			   const struct stack_bind *b)
 {
 	const struct project *p = t->project;
-	const char *path = mount_of_bind(m, b)->source;
+	const char *path = binds_mount_of(m, b)->source;
 	struct tar_entry e;
 
 	if (b->is_users)
@@ -624,7 +617,7 @@ static int check_nodes_source(struct keeping *t, const struct member *m, const s
 
 	if (result > 0)
 		*t->missing = strings_with(t->project->cli->arena, t->missing,
-					   mount_of_bind(m, b)->source);
+					   binds_mount_of(m, b)->source);
 	return result < 0 ? result : 0;
 }
 
@@ -686,7 +679,7 @@ int binds_prepare(struct record *r, struct strings *missing, struct errmsg *msg)
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
 			const struct stack_bind *b =
 				LIST_AT(&m->details->binds, struct stack_bind, i);
-			const struct mount *bind = mount_of_bind(m, b);
+			const struct mount *bind = binds_mount_of(m, b);
 
 			if (!bind->read_only && !b->is_passing && !is_of_each_node(&t, m, b) &&
 			    (b->is_users || !kept_is_volatile(bind->source)))

@@ -4,6 +4,7 @@
  * manager that answers, nor on the services that the command names. */
 #include "applets/compose/record/homes.h"
 #include <string.h>
+#include "applets/cli/placement_notes.h"
 #include "applets/stack/needs.h"
 #include "model/settings.h"
 
@@ -43,9 +44,9 @@ static void add_groups_needs(const struct project *p, const struct member *m,
 	}
 }
 
-int homes_needs_host(struct arena *a, const struct member *m)
+int homes_needs_host(struct arena *a, const struct service_spec *spec)
 {
-	const struct list needs = affinity_read(a, m->spec);
+	const struct list needs = affinity_read(a, spec);
 
 	return affinity_find(&needs, AFFINITY_HOST) || affinity_find(&needs, AFFINITY_NETWORK);
 }
@@ -65,12 +66,8 @@ static const char *choose_origin(struct cli *cli, const struct member *m, const 
 /* A service from before the label runs where it has always run. */
 static int had_host_need(struct arena *a, const struct member *m)
 {
-	if (!m->stored)
-		return 0;
-	const struct list had = affinity_read(a, &m->stored->spec);
-
-	return !affinity_is_set(&m->stored->spec) || affinity_find(&had, AFFINITY_HOST) ||
-	       affinity_find(&had, AFFINITY_NETWORK);
+	return m->stored &&
+	       (!affinity_is_set(&m->stored->spec) || homes_needs_host(a, &m->stored->spec));
 }
 
 void homes_label(struct project *p, const struct host *host, const struct member *one_off)
@@ -89,9 +86,9 @@ void homes_label(struct project *p, const struct host *host, const struct member
 				   ": to choose a host, use deploy.placement.constraints\n",
 				   m->details->place);
 		affinity_write(a, m->spec, &needs);
-		if (homes_needs_host(a, m) && !had_host_need(a, m))
+		if (homes_needs_host(a, m->spec) && !had_host_need(a, m))
 			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
-		if (homes_needs_host(a, m) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
+		if (homes_needs_host(a, m->spec) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
 			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
 						      choose_origin(p->cli, m, host));
 	}
@@ -115,8 +112,8 @@ static const struct json *list_placed_services(const struct project *p, const st
 static const struct json *find_homed_placement(const struct json *services)
 {
 	for (const struct json *s = json_first(services); s; s = json_next(s)) {
-		if (json_get(json_get(s, "SwarmboxPlacement"), "HomeID"))
-			return json_get(s, "SwarmboxPlacement");
+		if (json_get(json_get(s, PLACEMENT_MEMBER), "HomeID"))
+			return json_get(s, PLACEMENT_MEMBER);
 	}
 	return NULL;
 }
@@ -154,7 +151,7 @@ void homes_tell(const struct project *p, const struct host *host, int is_first)
 	int has_single = 0;
 
 	OBJECTS_EACH(service, s, &all) {
-		const struct json *placement = json_get(objects_json(&all, s), "SwarmboxPlacement");
+		const struct json *placement = json_get(objects_json(&all, s), PLACEMENT_MEMBER);
 		const char *apart = json_text(a, placement, "Apart");
 
 		tell_of_other_host(p, host, s->spec.name, placement);

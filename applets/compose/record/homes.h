@@ -7,8 +7,8 @@
 /* After binds_prepare and lans_prepare: gives the chosen members NEEDS_LABEL, and ORIGIN_LABEL if
  * they need their host. one_off: the member of `run`, or NULL. */
 void homes_label(struct project *p, const struct host *host, const struct member *one_off);
-/* After that: returns 1 if the member needs its host or a network of that host. */
-int homes_needs_host(struct arena *a, const struct member *m);
+/* After that: returns 1 if the service needs its host or a network of that host. */
+int homes_needs_host(struct arena *a, const struct service_spec *spec);
 /* Returns the id of the node where the deployed project lives, or NULL. */
 const char *homes_find(const struct project *p, const struct host *host);
 /* After the deploy: warns of neighbours that run apart. is_first: also names the home. */

@@ -15,19 +15,12 @@ enum {
 	EMPTY_LOOKS = 8, /* the managers store a report a moment after they have its sizes */
 };
 
-static int is_path_missing(const struct project *p, const char *path)
-{
-	struct tar_entry unused;
-
-	return p->edge->look(p->cli->arena, path, 1, &unused, NULL) == ERR_NOT_FOUND;
-}
-
 /* An engine creates a missing source again when it restarts a container. */
 static int is_path_vacant(const struct project *p, const char *path)
 {
 	struct strings names = { 0 };
 
-	return is_path_missing(p, path) ||
+	return project_is_missing(p, path) ||
 	       (p->edge->list(p->cli->arena, path, &names, NULL) == 0 && !names.count);
 }
 
@@ -45,7 +38,7 @@ static const struct place *find_left_place(const struct record *r, const char *k
 	const struct place *x = places_find(r, local);
 
 	return x && x->is_used && slice_is(json_string(json_get(v, "NodeID")), r->host->node_id) &&
-			       is_path_vacant(p, known) && !is_path_missing(p, local) ?
+			       is_path_vacant(p, known) && !project_is_missing(p, local) ?
 		       x :
 		       NULL;
 }
@@ -61,15 +54,6 @@ static int has_data_arrived(const struct record *r)
 			return 1;
 	}
 	return 0;
-}
-
-static const struct json *find_hosts_holder(const struct record *r, const struct json *v)
-{
-	const struct json *h = json_first(json_get(v, "Holders"));
-
-	while (h && !slice_is(json_string(json_get(h, "NodeID")), r->host->node_id))
-		h = json_next(h);
-	return h;
 }
 
 struct left_folder {
@@ -90,13 +74,13 @@ static int look_at_left_folder(void *context, struct arena *a, struct errmsg *ms
 		err = cli_get(p->cli, a, x->api_path, &v, msg);
 	if (err < 0)
 		return err;
-	const struct json *h = find_hosts_holder(x->record, v);
+	const struct json *h = node_volumes_holder(v, x->record->host->node_id);
 	const struct slice why = json_string(json_get(h, "Err"));
 
 	x->has_vanished = slice_is(why, VANISHED_GONE) || slice_is(why, VANISHED_BARE);
 	/* A folder that was only emptied gets no such report. */
 	return why.len || !json_is_true(json_get(h, "Seen")) ||
-	       (!is_path_missing(p, x->known) && ++x->looks >= EMPTY_LOOKS) ||
+	       (!project_is_missing(p, x->known) && ++x->looks >= EMPTY_LOOKS) ||
 	       !slice_is(json_string(json_get(h, "NodeState")), "ready");
 }
 

@@ -3,6 +3,7 @@
  * A task needs all its mounts on one host, and so do all tasks that share one. A new folder
  * anywhere else would keep them from starting. */
 #include <string.h>
+#include "applets/cli/node_volumes.h"
 #include "applets/compose/record/record.h"
 #include "model/affinity.h"
 
@@ -59,11 +60,10 @@ void neighbours_add_slots(const struct project *p, const struct member *m, struc
 const char *neighbours_host(const struct project *p, const char *node_id)
 {
 	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
-		for (const struct json *h = json_first(json_get(v, "Holders")); h;
-		     h = json_next(h)) {
-			if (has_text(h, "NodeID", node_id))
-				return json_text(p->cli->arena, h, "Host");
-		}
+		const struct json *h = node_id ? node_volumes_holder(v, node_id) : NULL;
+
+		if (h)
+			return json_text(p->cli->arena, h, "Host");
 	}
 	return node_id;
 }

@@ -3,6 +3,7 @@
  * A path stays where the record has it. A new one goes to the own folder, unless `up` runs in a
  * checkout on a manager, where it has Compose's meaning. Only --folders moves data. */
 #include <string.h>
+#include "applets/cli/node_volumes.h"
 #include "applets/compose/record/record.h"
 #include "base/timefmt.h"
 
@@ -107,9 +108,7 @@ static void add_bind(struct record *r, const struct member *m, uint32_t index)
 		x->is_file = p->edge->look(a, x->local, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER;
 		x->is_written = overlaps_inactive_bind(p, x->local);
 	}
-	if (!x->member ||
-	    (LIST_AT(&x->member->container->mounts, struct mount, x->bind->mount)->read_only &&
-	     !bind->read_only)) {
+	if (!x->member || (binds_mount_of(x->member, x->bind)->read_only && !bind->read_only)) {
 		x->member = m;
 		x->bind = LIST_AT(&m->details->binds, struct stack_bind, index);
 	}
@@ -242,14 +241,9 @@ static int choose_data_to_adopt(const struct record *r, struct place *x, const s
 	return 0;
 }
 
-static int is_folder_empty(const struct json *v)
+static int is_folder_empty(struct arena *a, const struct json *v)
 {
-	const struct json *h = json_first(json_get(v, "Holders"));
-
-	while (h &&
-	       !slice_equal(json_string(json_get(h, "NodeID")), json_string(json_get(v, "NodeID"))))
-		h = json_next(h);
-	return json_is_true(json_get(h, "Empty"));
+	return json_is_true(json_get(node_volumes_holder(v, json_text(a, v, "NodeID")), "Empty"));
 }
 
 /* The checkout may lack a file of data, so the swarm knows best what a place is. */
@@ -271,7 +265,8 @@ static int choose_kind(const struct record *r, struct place *x, struct errmsg *m
 	}
 	if (!projects_version_of(was).len &&
 	    (!binds_find_volume(p, "Name", was) ||
-	     (x->is_file && !x->adopted && is_folder_empty(binds_find_volume(p, "Name", was)))))
+	     (x->is_file && !x->adopted &&
+	      is_folder_empty(p->cli->arena, binds_find_volume(p, "Name", was)))))
 		return 0;
 	return errmsg_set(msg, ERR_EXISTS,
 			  "%s: %s is a %s here, but a %s in the swarm, and tasks may have written "
@@ -400,10 +395,8 @@ static int check_changed_bind(const struct record *r, const struct place *x,
 static void read_tracked(const struct record *r, struct place *x, const struct json *v)
 {
 	struct arena *a = r->project->cli->arena;
-	const struct json *h = json_first(json_get(v, "Holders"));
+	const struct json *h = node_volumes_holder(v, x->node_id);
 
-	while (h && !slice_is(json_string(json_get(h, "NodeID")), x->node_id))
-		h = json_next(h);
 	if (r->is_one_off || !slice_is(json_string(json_get(h, "NodeState")), "ready"))
 		return;
 	x->is_off_record = json_is_true(json_get(h, "HasChangedFiles"));

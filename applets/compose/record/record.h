@@ -132,7 +132,8 @@ int binds_prepare(struct record *r, struct strings *missing, struct errmsg *msg)
 /* Lets the revision say which files the binds in a checkout have. is_release: a member has changed.
  * What only tasks have written must make no revision. */
 void binds_label_checkout(const struct record *r, int is_release);
-/* Returns the mount of a member's bind. */
+/* Both return the mount of a member's bind. */
+struct mount *binds_mount_of(const struct member *m, const struct stack_bind *b);
 struct mount *binds_mount(const struct member *m, uint32_t index);
 /* Returns the id of a node that has one of the project's folders, or NULL. */
 const char *binds_find_home(const struct project *p);

@@ -44,14 +44,6 @@ static int can_see_source(const struct record *r, const char *node_id, const cha
 	       (!cli->check_path || cli->check_path(path, NULL) == 0);
 }
 
-static int is_source_missing(const struct record *r, const char *path)
-{
-	struct tar_entry unused;
-
-	return r->project->edge->look(r->project->cli->arena, path, 1, &unused, NULL) ==
-	       ERR_NOT_FOUND;
-}
-
 /* Returns 1 if a task may create the path through a bind of a folder around it. */
 static int is_made_by_task(const struct project *p, const char *path)
 {
@@ -67,18 +59,14 @@ static int is_made_by_task(const struct project *p, const char *path)
 	return 0;
 }
 
-static struct mount *mount_of_source(const struct member *m, const struct stack_bind *b)
-{
-	return LIST_AT(&m->container->mounts, struct mount, b->mount);
-}
-
 int sources_check_socket(const struct record *r, const struct member *m, const struct stack_bind *b,
 			 const char *node_id, struct errmsg *msg)
 {
-	const struct mount *bind = mount_of_source(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 
-	if (!can_see_source(r, node_id, bind->source) || !is_source_missing(r, bind->source) ||
-	    sources_find_stored(m, bind) || is_made_by_task(r->project, bind->source))
+	if (!can_see_source(r, node_id, bind->source) ||
+	    !project_is_missing(r->project, bind->source) || sources_find_stored(m, bind) ||
+	    is_made_by_task(r->project, bind->source))
 		return 0;
 	return errmsg_set(msg, ERR_NOT_FOUND,
 			  "%s: the socket %s does not exist, and a folder there would keep its "
@@ -95,11 +83,7 @@ int sources_refuse(const struct stack_bind *b, const char *source, struct errmsg
 
 static int has_one_replica(const struct service_spec *spec)
 {
-	const struct service_mode *mode = &spec->mode;
-
-	return !mode->global && !mode->global_job &&
-	       (!mode->replicated || !mode->replicated->replicas ||
-		*mode->replicated->replicas <= 1);
+	return !spec->mode.global && !spec->mode.global_job && project_replicas(spec) <= 1;
 }
 
 /* Returns the id of the node that the member's tasks will use; "" if that is not known. */
@@ -124,7 +108,7 @@ static int is_programs_path(const char *path)
 int sources_needs_tie(const struct record *r, const struct member *m, const struct stack_bind *b,
 		      const char **home)
 {
-	const struct mount *bind = mount_of_source(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 	struct arena *a = r->project->cli->arena;
 	const char *name = arena_printf(a, "%s:%s", r->project->name, bind->source);
 	const struct labels had = kept_folders(a, stored_container(m));
@@ -139,12 +123,12 @@ int sources_needs_tie(const struct record *r, const struct member *m, const stru
 	if (binds_find_volume(r->project, "Name", name))
 		return 1;
 	if (!is_programs_path(bind->source) &&
-	    !(r->host->is_here && is_source_missing(r, bind->source)))
+	    !(r->host->is_here && project_is_missing(r->project, bind->source)))
 		return 0;
 	const char *node_id = find_likely_home(r, *home);
 
 	if (can_see_source(r, node_id, bind->source) ?
-		    !is_source_missing(r, bind->source) :
+		    !project_is_missing(r->project, bind->source) :
 		    !is_programs_path(bind->source) || !has_one_replica(m->spec))
 		return 0;
 	*home = *node_id ? node_id : *home;
@@ -154,13 +138,14 @@ int sources_needs_tie(const struct record *r, const struct member *m, const stru
 int sources_check_own(const struct record *r, const struct member *m, const struct stack_bind *b,
 		      const char *home, struct errmsg *msg)
 {
-	const struct mount *bind = mount_of_source(m, b);
+	const struct mount *bind = binds_mount_of(m, b);
 	const int runs_on_home =
 		!m->details->is_placed &&
 		(has_one_replica(m->spec) || m->spec->mode.global || m->spec->mode.global_job);
 
 	if (!r->host->is_here || !(runs_on_home || r->host->is_alone) ||
-	    api_mounts_is_redirected(m->container, bind) || !is_source_missing(r, bind->source) ||
+	    api_mounts_is_redirected(m->container, bind) ||
+	    !project_is_missing(r->project, bind->source) ||
 	    !can_see_source(r, find_likely_home(r, home), bind->source))
 		return 0;
 	if (kept_is_socket(bind->source))
@@ -188,7 +173,7 @@ static int is_made_by_engine(struct arena *a, const struct member *m, const stru
 static void tell_engine(const struct record *r, const struct member *m, const struct stack_bind *b)
 {
 	struct arena *a = r->project->cli->arena;
-	struct mount *bind = mount_of_source(m, b);
+	struct mount *bind = binds_mount_of(m, b);
 	const char *path = bind->source;
 	const struct mount *old = sources_find_stored(m, bind) ?
 					  kept_find_mount(stored_container(m), bind->target) :
@@ -203,7 +188,8 @@ static void tell_engine(const struct record *r, const struct member *m, const st
 	if (old ? old->bind_options &&
 			    (!bind->bind_options || old->bind_options->create_mountpoint) :
 		  !o.create_mountpoint || kept_is_of_system(path) ||
-			    !can_see_source(r, m->origin, path) || is_source_missing(r, path))
+			    !can_see_source(r, m->origin, path) ||
+			    project_is_missing(r->project, path))
 		mounts_set_bind_options(a, bind, &o);
 }
 
@@ -223,7 +209,7 @@ static int is_placeholder_bind(const struct record *r, const struct member *m,
 		return before && strstr(arena_printf(a, "\n%s", before), line) &&
 		       !(sees && edge->look(a, bind->source, 1, &e, NULL) == 0 &&
 			 e.kind != TAR_FOLDER);
-	return sees && (is_source_missing(r, bind->source) ||
+	return sees && (project_is_missing(r->project, bind->source) ||
 			(edge->list(a, bind->source, &names, NULL) == 0 && !names.count));
 }
 
@@ -235,7 +221,7 @@ void sources_finish(const struct record *r, const struct member *m)
 
 	for (uint32_t i = 0; i < m->details->binds.count; i++) {
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
-		const struct mount *bind = mount_of_source(m, b);
+		const struct mount *bind = binds_mount_of(m, b);
 		const char *line = arena_printf(a, "\n%s\n", bind->target);
 		int is_kept = 0;
 

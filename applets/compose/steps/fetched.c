@@ -50,7 +50,7 @@ int fetched_check(const struct project *p, struct errmsg *msg)
 			const char *source = binds_mount(m, i)->source;
 
 			if (!LIST_AT(&m->details->binds, struct stack_bind, i)->is_users ||
-			    p->edge->look(a, source, 1, &found, NULL) != ERR_NOT_FOUND ||
+			    !project_is_missing(p, source) ||
 			    !had_release_files(p, buf_slice(&files), source))
 				continue;
 			cli_printf(p->cli, CLI_ERR, "%s needs %s\n", m->details->key, source);

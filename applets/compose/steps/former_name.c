@@ -26,10 +26,7 @@ struct namesake {
 /* A path may also be merely hidden from the node's container. */
 static int is_gone(const struct project *p, const struct host *host, const char *path)
 {
-	struct tar_entry found;
-
-	return host->is_here &&
-	       p->edge->look(p->cli->arena, path, 1, &found, NULL) == ERR_NOT_FOUND &&
+	return host->is_here && project_is_missing(p, path) &&
 	       !(p->cli->check_path && p->cli->check_path(path, NULL) == ERR_UNSUPPORTED);
 }
 

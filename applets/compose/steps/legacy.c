@@ -20,10 +20,7 @@ static int has_hosts_network(const struct member *m)
 /* Who asks for copies wants the service to go on elsewhere. */
 static int needs_hosts_gateway(const struct member *m)
 {
-	const struct replicated_mode *mode = m->spec->mode.replicated;
-
-	if ((mode && mode->replicas && *mode->replicas > 1) ||
-	    settings_of_service(m->spec).copy_every_ns)
+	if (project_replicas(m->spec) > 1 || settings_of_service(m->spec).copy_every_ns)
 		return 0;
 	for (uint32_t i = 0; i < m->container->hosts.count; i++)
 		if (slice_has_prefix(slice_of(m->container->hosts.items[i]), "host-gateway "))

@@ -9,13 +9,6 @@
 #include "model/kept.h"
 #include "model/run.h"
 
-static uint64_t count_member_replicas(const struct member *m)
-{
-	const struct replicated_mode *mode = m->spec->mode.replicated;
-
-	return mode && mode->replicas ? *mode->replicas : 1;
-}
-
 /* ---- eth0 ---- */
 
 static int may_configure_network(struct arena *a, const struct container_spec *c)
@@ -176,7 +169,7 @@ static int has_default_routers(const struct member *m)
 
 static int may_leave_home(const struct member *m)
 {
-	return !affinity_is_set(m->spec) || count_member_replicas(m) > 1;
+	return !affinity_is_set(m->spec) || project_replicas(m->spec) > 1;
 }
 
 /* Without any labels, `health` cannot tell which services are meant for visitors. */
@@ -296,10 +289,10 @@ static int needs_composes_host(struct arena *a, const struct member *m, const st
 {
 	if (host->is_alone || m->is_tied)
 		return 1;
-	if (m->details->is_placed || (count_member_replicas(m) > 1 && kept_needs_spread(m->spec)))
+	if (m->details->is_placed || (project_replicas(m->spec) > 1 && kept_needs_spread(m->spec)))
 		return 0;
 	return m->spec->mode.global || has_data_on_host(m) ||
-	       (count_member_replicas(m) <= 1 && homes_needs_host(a, m));
+	       (project_replicas(m->spec) <= 1 && homes_needs_host(a, m->spec));
 }
 
 /* Returns 1 if all replicas have got room. keeps: they take it from `rooms`. */
@@ -309,7 +302,7 @@ static int place_member_replicas(struct arena *a, const struct list *rooms, cons
 	const struct task task = { .spec = m->spec->task_template };
 	struct list own = { arena_array(a, rooms->count + 1, sizeof(struct node_room)),
 			    rooms->count };
-	uint64_t left = count_member_replicas(m);
+	uint64_t left = project_replicas(m->spec);
 
 	memcpy(own.items, rooms->items, rooms->count * sizeof(struct node_room));
 	while (left && take_node_room(keeps ? rooms : &own, task_reservations(&task), only))

@@ -16,18 +16,14 @@ static int ask_for_preview(const struct project *p, const char *revision, const 
 		.path = cli_path(real.arena, "/swarm/stacks/%s/rollback?check=1&to=%s&force=%s",
 				 p->name, revision ? revision : "", o->force > 0 ? "1" : "0"),
 	};
-	struct cli_answer answer;
-	const struct json *swarm;
-	uint64_t level = 0;
+	struct cluster swarm;
 
-	if (cli_get(&real, real.arena, CLI_SWARM, &swarm, msg) < 0)
+	if (objects_get(&real, real.arena, CLI_SWARM, &cluster_table, &swarm, msg) < 0)
 		return ERR_IO;
-	if (json_to_u64(json_get(swarm, "SwarmboxLevel"), &level) < 0 || level < PREVIEW_LEVEL)
+	if (swarm.level < PREVIEW_LEVEL)
 		return errmsg_set(msg, ERR_UNSUPPORTED,
 				  "--dry-run needs level %d: upgrade all managers", PREVIEW_LEVEL);
-	const int err = cli_call(&real, &request, real.arena, &answer, msg);
-
-	return err < 0 ? err : cli_parse_shown(real.arena, answer.body, plan, msg);
+	return cli_call_shown(&real, &request, real.arena, plan, msg);
 }
 
 int preview_rollback(const struct project *p, const char *revision)
