@@ -113,13 +113,14 @@ void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 		why = *why ? why : json_text(a, v, "Err");
 		why = *why ? why : json_text(a, v, "Question");
 		why = *why ? why : json_text(a, json_get(v, "Copy"), "Obstacle");
-		cli_printf(cli, CLI_ERR, "volume %s of %s stays on %s%s%s%s: %s\n", name,
-			   name_bound_users(a, v), json_text(a, v, "Host"), *why ? " (" : "", why,
-			   *why ? ")" : "",
-			   json_get(v, "MoveByHand") ?
-				   json_text(a, v, "MoveByHand") :
-				   arena_printf(a, "'swarmbox volume move %s NODE' moves it",
-						volume_argument(a, name)));
+		const char *way_out = json_text(a, v, "MoveByHand");
+
+		if (!json_get(v, "MoveByHand"))
+			way_out = arena_printf(a, "'swarmbox volume move %s NODE' moves it",
+					       volume_argument(a, name));
+		cli_printf(cli, CLI_ERR, "volume %s of %s stays on %s%s: %s\n", name,
+			   name_bound_users(a, v), json_text(a, v, "Host"),
+			   *why ? arena_printf(a, " (%s)", why) : "", way_out);
 	}
 }
 

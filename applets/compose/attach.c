@@ -88,11 +88,13 @@ static void note_task_end(struct attachment *x, struct arena *a, const struct me
 		x->status = code;
 	if (!has_run && !x->must_stop)
 		x->status = CLI_FAILED;
-	tell_once(x, end,
-		  has_run ? arena_printf(a, "%s exited with code %d", name, code) :
-			    arena_printf(a, "%s failed: %s", name,
-					 t->status.err ? t->status.err : ""),
-		  has_run ? CLI_OUT : CLI_ERR);
+	if (has_run)
+		tell_once(x, end, arena_printf(a, "%s exited with code %d", name, code), CLI_OUT);
+	else
+		tell_once(
+			x, end,
+			arena_printf(a, "%s failed: %s", name, t->status.err ? t->status.err : ""),
+			CLI_ERR);
 }
 
 /* What a service's tasks have come to. */

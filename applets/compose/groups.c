@@ -121,9 +121,9 @@ int groups_find_outside(struct project *p, struct errmsg *msg)
 						  shared[s->kind], owner->details->key);
 			if (!owner && find_outside_owner(p, m, &s->owner, msg) < 0)
 				return ERR_NOT_FOUND;
-			text = arena_printf(a, "%s%s%s%s", is_further ? text : "",
-					    is_further ? "," : "", s->owner,
-					    s->is_read_only ? ":ro" : "");
+			text = is_further ? arena_printf(a, "%s,%s", text, s->owner) : s->owner;
+			if (s->is_read_only)
+				text = arena_printf(a, "%s:ro", text);
 			m->container->labels =
 				labels_with(a, &m->container->labels, share_labels[s->kind], text);
 		}

@@ -32,6 +32,15 @@ static int fail_with_errno(const char *path, struct errmsg *msg)
 	return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
 }
 
+static enum tar_kind kind_of_mode(mode_t mode)
+{
+	if (S_ISREG(mode))
+		return TAR_FILE;
+	if (S_ISDIR(mode))
+		return TAR_FOLDER;
+	return S_ISLNK(mode) ? TAR_SYMLINK : TAR_FIFO;
+}
+
 static int look_at_path(struct arena *a, const char *path, int follows, struct tar_entry *out,
 			struct errmsg *msg)
 {
@@ -46,10 +55,7 @@ static int look_at_path(struct arena *a, const char *path, int follows, struct t
 	if (n < 0)
 		return fail_with_errno(path, msg);
 	*out = (struct tar_entry){
-		.kind = S_ISREG(s.st_mode) ? TAR_FILE :
-			S_ISDIR(s.st_mode) ? TAR_FOLDER :
-			S_ISLNK(s.st_mode) ? TAR_SYMLINK :
-					     TAR_FIFO,
+		.kind = kind_of_mode(s.st_mode),
 		.link = arena_copy(a, (struct slice){ target, (size_t)n }),
 		.mode = s.st_mode & 07777,
 		.uid = s.st_uid,

@@ -88,6 +88,17 @@ static int restore_stack(struct cli *cli, const char *query, const struct json *
 	return err;
 }
 
+static const char *build_subject_query(struct cli *cli)
+{
+	const struct offsite_options *o = cli->options;
+
+	if (o->stack)
+		return cli_path(cli->arena, "stack=%s&as=%s&services=%s", o->stack,
+				o->as ? o->as : "", o->no_services == OPTION_YES ? "0" : "1");
+	return cli_path(cli->arena, "name=%s&as=%s", status_volume_name(cli, cli->args[0]),
+			o->as ? status_volume_name(cli, o->as) : "");
+}
+
 int restore_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
@@ -101,11 +112,7 @@ int restore_run(struct cli *cli)
 		return cli_usage(cli, "give either a NAME or --stack, perhaps with --as NEW");
 	if (build_time_query(cli, &time, &msg) < 0 || offsite_parse_from(o->from, &from, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	const char *what =
-		o->stack ? cli_path(a, "stack=%s&as=%s&services=%s", o->stack, o->as ? o->as : "",
-				    o->no_services == OPTION_YES ? "0" : "1") :
-			   cli_path(a, "name=%s&as=%s", status_volume_name(cli, cli->args[0]),
-				    o->as ? status_volume_name(cli, o->as) : "");
+	const char *what = build_subject_query(cli);
 	const char *query = arena_printf(a, "%s&%s&from=%s%s", what, time, from ? o->from : "",
 					 o->force == OPTION_YES ? "&force=1" : "");
 	int err = 0;

@@ -61,11 +61,13 @@ int states_choose(const struct states_query *q, uint32_t *index, struct errmsg *
 			exact_index = i;
 		}
 	}
-	if (!writers)
+	if (!writers) {
+		const char *advice = q->origins.count ? ": see --list" : "";
+
 		return errmsg_set(msg, ERR_NOT_FOUND, "the destination has no backup%s%s%s",
 				  q->writer ? " of that writer" : "",
-				  q->at_ns < INT64_MAX ? " up to then" : "",
-				  q->origins.count ? ": see --list" : "");
+				  q->at_ns < INT64_MAX ? " up to then" : "", advice);
+	}
 	if (exact != 1 && owners != 1)
 		return errmsg_set(msg, ERR_INVALID,
 				  "several swarms have saved there side by side: see --list, and "

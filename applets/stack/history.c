@@ -59,20 +59,30 @@ static const char *author_parameter(struct cli *cli)
 	return name ? cli_path(cli->arena, "&by=%s", name) : "";
 }
 
+/* Adds nothing for a value that is NULL. */
+static const char *add_query_parameter(struct arena *a, const char *query, const char *key,
+				       const char *value)
+{
+	return value ? arena_printf(a, "%s&%s=%s", query, key, cli_path(a, "%s", value)) : query;
+}
+
 const char *history_query(struct cli *cli, const char *stack, const struct stack_deploy *how,
 			  const struct provenance *origin)
 {
 	struct arena *a = cli->arena;
-	const char *query = arena_printf(
-		a, "%s%s%s%s%s%s%s%s", author_parameter(cli),
-		how->rolls_back ? "&rollback-on-failure=1" : "",
-		how->routes ? cli_path(a, "&routes=%s", how->routes) : "",
-		how->files ? cli_path(a, "&files=%s", how->files) : "",
-		how->rolls_back || how->routes || how->files ? cli_path(a, "&stack=%s", stack) : "",
-		origin->commit ? cli_path(a, "&commit=%s", origin->commit) : "",
-		origin->is_modified ? "&modified=1" : "",
-		slice_of(origin->note).len ? cli_path(a, "&message=%s", origin->note) : "");
+	const char *query = author_parameter(cli);
 
+	if (how->rolls_back)
+		query = add_query_parameter(a, query, "rollback-on-failure", "1");
+	query = add_query_parameter(a, query, "routes", how->routes);
+	query = add_query_parameter(a, query, "files", how->files);
+	if (how->rolls_back || how->routes || how->files)
+		query = add_query_parameter(a, query, "stack", stack);
+	query = add_query_parameter(a, query, "commit", origin->commit);
+	if (origin->is_modified)
+		query = add_query_parameter(a, query, "modified", "1");
+	if (slice_of(origin->note).len)
+		query = add_query_parameter(a, query, "message", origin->note);
 	return *query ? arena_printf(a, "?%s", query + 1) : "";
 }
 

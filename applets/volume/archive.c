@@ -99,8 +99,9 @@ static void count_archive_bytes(void *context, size_t n)
 	x->shown_ms = cli->now_ms(cli);
 	erase_progress(x);
 	arena_init(&a);
-	cli_printf(cli, CLI_ERR, "%s: %s%s%s%s", x->volume, show_size(&a, x->done),
-		   x->size ? " of " : "", x->size ? show_size(&a, x->size) : "",
+	const char *total = x->size ? arena_printf(&a, " of %s", show_size(&a, x->size)) : "";
+
+	cli_printf(cli, CLI_ERR, "%s: %s%s%s", x->volume, show_size(&a, x->done), total,
 		   cli->err_is_tty ? "" : "\n");
 	arena_done(&a);
 	x->is_drawn = cli->err_is_tty;

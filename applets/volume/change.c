@@ -214,15 +214,15 @@ static int forget_volume(struct cli *cli, const char *name, struct errmsg *msg)
 	const struct change_options *o = cli->options;
 	const char *key = o->node ? "node" : "keep", *value = o->node ? o->node : o->keep;
 	const struct json *answer = NULL;
-	const int err =
-		post_wish(cli,
-			  cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s",
-				   node_volumes_ref(cli, cli->arena, name),
-				   o->force == OPTION_YES ? "1" : "0", value ? key : "warnings",
-				   value		     ? value :
-				   o->warnings == OPTION_YES ? "1" :
-							       "0"),
-			  &answer, msg);
+
+	if (!value) {
+		key = "warnings";
+		value = o->warnings == OPTION_YES ? "1" : "0";
+	}
+	const char *path = cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s",
+				    node_volumes_ref(cli, cli->arena, name),
+				    o->force == OPTION_YES ? "1" : "0", key, value);
+	const int err = post_wish(cli, path, &answer, msg);
 	const char *text = json_text(cli->arena, answer, "Text");
 
 	if (err < 0)

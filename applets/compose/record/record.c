@@ -240,10 +240,11 @@ static int check_application(const struct record *r, struct errmsg *msg)
 	if (has_remotes ? shares_origin && (is_shared || !has_images || is_same_checkout) :
 			  is_shared || is_same_checkout)
 		return 0;
-	const char *from = arena_printf(
-		p->cli->arena, "%.100s%s%.64s", first.checkout ? first.checkout : "another folder",
-		first.computer ? " on " : "", first.computer ? first.computer : "");
+	const char *from = arena_printf(p->cli->arena, "%.100s",
+					first.checkout ? first.checkout : "another folder");
 
+	if (first.computer)
+		from = arena_printf(p->cli->arena, "%s on %.64s", from, first.computer);
 	if (!is_shared && (has_remotes ? !may_be_one_remote(first.remote, r->remote) : has_images))
 		return errmsg_set(
 			msg, ERR_EXISTS,
