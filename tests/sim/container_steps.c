@@ -111,11 +111,14 @@ static const char *describe_stored_run(struct scenario *s, const struct task *t)
 
 	if (!run)
 		return "";
-	return arena_printf(&s->arena, "; stored: %s, restarts %u%s%s%s%s",
-			    activity_names[run->activity], (unsigned)run->restarts,
-			    run->health ? ", " : "", run->health ? checkup_names[run->health] : "",
-			    run->health_output ? ": " : "",
-			    run->health_output ? run->health_output : "");
+	const char *text = arena_printf(&s->arena, "; stored: %s, restarts %u",
+					activity_names[run->activity], (unsigned)run->restarts);
+
+	if (run->health)
+		text = arena_printf(&s->arena, "%s, %s", text, checkup_names[run->health]);
+	if (run->health_output)
+		text = arena_printf(&s->arena, "%s: %s", text, run->health_output);
+	return text;
 }
 
 void container_steps_show(struct scenario *s, char *const *args)

@@ -98,16 +98,22 @@ int project_users_is_job(const struct container *c)
 	return slice_has_prefix(slice_of(c->name), member_names[SHOP_JOB]);
 }
 
+static const char *draw_own_need(struct sim *sim, int member)
+{
+	if (member == WATCH_AGENT && !is_one_of(sim, 4))
+		return "engine";
+	if (is_one_of(sim, 5))
+		return "host";
+	return is_one_of(sim, 10) ? "network" : NULL;
+}
+
 static void draw_needs(struct sim *sim, int member)
 {
 	static const char *const shared[] = { "/srv/logs", "/srv/logs/app", "/srv/logs/db",
 					      "/srv/logs2", "ipc" };
 	struct shape *s = &shapes[member];
 
-	s->need = member == WATCH_AGENT && !is_one_of(sim, 4) ? "engine" :
-		  is_one_of(sim, 5)			      ? "host" :
-		  is_one_of(sim, 10)			      ? "network" :
-								NULL;
+	s->need = draw_own_need(sim, member);
 	s->shared = is_one_of(sim, 2) ?
 			    shared[rng_below(&sim->rng, sizeof(shared) / sizeof(*shared))] :
 			    NULL;
@@ -165,21 +171,23 @@ static const char *member_template(struct arena *a, int member, uint64_t mark)
 {
 	const struct shape *s = &shapes[member];
 	const int is_folder = s->data && *s->data == '/';
+	const char *placement = "null", *mount = "", *folders = "";
 
+	if (s->excluded)
+		placement =
+			arena_printf(a, "{\"Constraints\":[\"node.hostname!=%s\"]}", s->excluded);
+	if (s->data)
+		mount = arena_printf(a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/d\"}",
+				     is_folder ? "bind" : "volume", s->data);
+	if (is_folder)
+		folders = arena_printf(a, ",\"" FOLDERS_LABEL "\":\"%s\"", s->data);
 	return arena_printf(
 		a,
 		"{\"RestartPolicy\":{\"Delay\":1000000000},\"Placement\":%s,\"Networks\":[%s],"
 		"\"ContainerSpec\":{\"Image\":\"app0\",\"Env\":[\"SIM_MARK=%ju\"],\"Mounts\":[%s],"
 		"\"Labels\":{\"kind\":\"member\"%s%s}}}",
-		s->excluded ?
-			arena_printf(a, "{\"Constraints\":[\"node.hostname!=%s\"]}", s->excluded) :
-			"null",
-		s->joins_network ? "{\"Target\":\"watch_default\"}" : "", mark,
-		s->data ? arena_printf(a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/d\"}",
-				       is_folder ? "bind" : "volume", s->data) :
-			  "",
-		member == SHOP_JOB ? "" : ",\"" RESTART_LABEL "\":\"in-place\"",
-		is_folder ? arena_printf(a, ",\"" FOLDERS_LABEL "\":\"%s\"", s->data) : "");
+		placement, s->joins_network ? "{\"Target\":\"watch_default\"}" : "", mark, mount,
+		member == SHOP_JOB ? "" : ",\"" RESTART_LABEL "\":\"in-place\"", folders);
 }
 
 static void deploy_member(struct sim *sim, int member, int is_release)
@@ -307,11 +315,12 @@ static void move_some_data(struct sim *sim)
 
 static void set_drain(struct sim *sim, const struct node *n, int is_drained, int lifts)
 {
+	const char *role = n->spec.role == ROLE_MANAGER ? "manager" : "worker";
+
 	send_order(sim, "POST",
 		   arena_printf(&sim->data, "/nodes/%s/update?version=%ju%s", n->meta.id,
 				n->meta.version, lifts ? "&liftNeeds=1" : ""),
-		   arena_printf(&sim->data, "{\"Role\":\"%s\",\"Availability\":\"%s\"}",
-				n->spec.role == ROLE_MANAGER ? "manager" : "worker",
+		   arena_printf(&sim->data, "{\"Role\":\"%s\",\"Availability\":\"%s\"}", role,
 				is_drained ? "drain" : "active"));
 }
 

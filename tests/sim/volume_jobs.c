@@ -301,9 +301,10 @@ static int restore_for_task(struct host *host, const struct transfer *x)
 	const struct content_copy *copy = contents_copy(host, x->slot);
 	int err = 0;
 
-	if (!copy ||
-	    (x->restores ? copy->generation < x->restores : copy->generation != x->generation))
-		return x->restores ? ERR_NO_COPY : has_lost_content(host, x) ? ERR_NO_VOLUME : 0;
+	if (x->restores && (!copy || copy->generation < x->restores))
+		return ERR_NO_COPY;
+	if (!x->restores && (!copy || copy->generation != x->generation))
+		return has_lost_content(host, x) ? ERR_NO_VOLUME : 0;
 	for (uint32_t i = 0; i < x->volumes.count && err == 0; i++) {
 		const char *name = x->volumes.items[i];
 		uint64_t mark = mark_of_content(host, name);

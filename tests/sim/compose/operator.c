@@ -302,10 +302,10 @@ static void act_write(struct operator_run *o)
 	const int is_upload = r->parts[PART_SETTINGS] && rng_chance(&o->rng, 1, 2);
 	const int runs = r == o->newest && (is_upload || r->storage != STORAGE_ANONYMOUS) &&
 			 rng_chance(&o->rng, 1, 2);
-	const char *command =
-		arena_printf(a, "swarmbox compose -p shop %s %s sh -c 'echo %d >> %s'",
-			     runs ? "run --rm" : "exec", is_upload ? r->site : r->db,
-			     o->ledger.count, is_upload ? "/conf/uploads" : "/data/orders");
+	const char *file = is_upload ? "/conf/uploads" : "/data/orders";
+	const char *command = arena_printf(
+		a, "swarmbox compose -p shop %s %s sh -c 'echo %d >> %s'",
+		runs ? "run --rm" : "exec", is_upload ? r->site : r->db, o->ledger.count, file);
 
 	if (r->has_copy) { /* a failover loses what the copy lacks */
 		console_demand(o->console, "%s", command);

@@ -365,10 +365,14 @@ void provider_use_secret(struct provider *p, const char *secret)
 					       "AWS_SECRET_ACCESS_KEY";
 
 	provider_set(p, secret ? arena_printf(&p->fake.cli.arena, "%s=%s", name, secret) : name);
-	provider_set(p, !secret			       ? "AWS_ACCESS_KEY_ID" :
-			strcmp(secret, "other") == 0   ? "AWS_ACCESS_KEY_ID=OTHER" :
-			strcmp(secret, "rotated") == 0 ? "AWS_ACCESS_KEY_ID=ROTATED" :
-							 "AWS_ACCESS_KEY_ID=AKID");
+	if (!secret)
+		provider_set(p, "AWS_ACCESS_KEY_ID");
+	else if (strcmp(secret, "other") == 0)
+		provider_set(p, "AWS_ACCESS_KEY_ID=OTHER");
+	else if (strcmp(secret, "rotated") == 0)
+		provider_set(p, "AWS_ACCESS_KEY_ID=ROTATED");
+	else
+		provider_set(p, "AWS_ACCESS_KEY_ID=AKID");
 }
 
 int provider_run(struct provider *p, const char *format, ...)

@@ -96,33 +96,31 @@ static void list_hetzner_images(struct provider *p, struct provider_call *c)
 static const char *write_hetzner_object(struct provider *p, struct provider_call *c,
 					const struct provider_object *o)
 {
-	int is_busy = o->busy_ms > p->now_ms;
+	const char *status = o->is_off || o->is_doomed ? "off" : "running";
 
+	if (o->busy_ms > p->now_ms && !o->has_started)
+		status = "initializing";
 	if (o->kind == PROVIDER_KEY)
 		return arena_printf(c->arena, "{\"id\":%d,\"name\":\"%s\",\"public_key\":\"%s\"}",
 				    o->id, o->name, o->text);
 	return arena_printf(c->arena,
 			    "{\"id\":%d,\"name\":\"%s\",\"status\":\"%s\",\"labels\":{%s},"
 			    "\"public_net\":{\"ipv4\":{\"ip\":\"192.0.2.%d\"}}}",
-			    o->id, o->name,
-			    is_busy && !o->has_started ? "initializing" :
-			    o->is_off || o->is_doomed  ? "off" :
-							 "running",
-			    o->is_foreign ? "" : o->text, o->id);
+			    o->id, o->name, status, o->is_foreign ? "" : o->text, o->id);
 }
 
 static const char *write_hetzner_action(struct provider *p, struct provider_call *c,
 					const struct provider_object *o)
 {
-	int has_failed = o->is_doomed && !o->has_started && o->busy_ms <= p->now_ms;
+	const char *status = o->busy_ms > p->now_ms ? "running" : "success", *error = "null";
 
-	return arena_printf(
-		c->arena, "{\"id\":%d,\"command\":\"%s\",\"status\":\"%s\",\"error\":%s}", o->id,
-		o->has_started ? "change_server" : "create_server",
-		has_failed	       ? "error" :
-		o->busy_ms > p->now_ms ? "running" :
-					 "success",
-		has_failed ? "{\"code\":\"action_failed\",\"message\":\"no disk\"}" : "null");
+	if (o->is_doomed && !o->has_started && o->busy_ms <= p->now_ms) {
+		status = "error";
+		error = "{\"code\":\"action_failed\",\"message\":\"no disk\"}";
+	}
+	return arena_printf(c->arena,
+			    "{\"id\":%d,\"command\":\"%s\",\"status\":\"%s\",\"error\":%s}", o->id,
+			    o->has_started ? "change_server" : "create_server", status, error);
 }
 
 static void list_hetzner_objects(struct provider *p, struct provider_call *c,

@@ -64,6 +64,11 @@ static void reach_table(struct schema *s, const struct table *table, uint32_t le
 	}
 }
 
+static const char *word_of_bit(unsigned bits, unsigned bit, const char *word)
+{
+	return bits & bit ? word : "";
+}
+
 /* level: the table's. */
 static void list_field(struct schema *s, const struct table *table, const struct field *f,
 		       uint32_t level)
@@ -82,9 +87,9 @@ static void list_field(struct schema *s, const struct table *table, const struct
 	list_line(s, higher_level(level, level_of_field(f)),
 		  arena_printf(&s->arena, "field %s %s%s%s%s%s%s", name, kinds[f->kind],
 			       inner ? " " : "", inner ? inner->name : "",
-			       f->flags & FIELD_INTERNAL ? " internal" : "",
-			       f->flags & FIELD_HIDDEN ? " hidden" : "",
-			       f->flags & FIELD_CARRIED ? " carried" : ""));
+			       word_of_bit(f->flags, FIELD_INTERNAL, " internal"),
+			       word_of_bit(f->flags, FIELD_HIDDEN, " hidden"),
+			       word_of_bit(f->flags, FIELD_CARRIED, " carried")));
 	for (int i = 0; f->kind == FIELD_ENUM && f->names[i]; i++)
 		list_line(s, higher_level(level, level_of_value(f, i)),
 			  arena_printf(&s->arena, "value %s \"%s\"%s", name, f->names[i],
@@ -98,11 +103,11 @@ static void add_labels(struct schema *s)
 	for (const struct setting *l = settings_table; l->name; l++) {
 		list_line(s, l->level,
 			  arena_printf(&s->arena, "label %s%s%s%s%s%s", l->name,
-				       l->places & SETTING_OF_INTERFACE ? " interface" : "",
-				       l->places & SETTING_OF_SERVICE ? " service" : "",
-				       l->places & SETTING_OF_CONTAINER ? " container" : "",
-				       l->places & SETTING_OF_NODE ? " node" : "",
-				       l->places & SETTING_OF_SWARM ? " swarm" : ""));
+				       word_of_bit(l->places, SETTING_OF_INTERFACE, " interface"),
+				       word_of_bit(l->places, SETTING_OF_SERVICE, " service"),
+				       word_of_bit(l->places, SETTING_OF_CONTAINER, " container"),
+				       word_of_bit(l->places, SETTING_OF_NODE, " node"),
+				       word_of_bit(l->places, SETTING_OF_SWARM, " swarm")));
 		for (int i = 0; l->type == SETTING_RUN && i < RUN_IDS; i++)
 			list_line(s, l->level,
 				  arena_printf(&s->arena, "label %s%s container", l->name,
