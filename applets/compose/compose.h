@@ -4,6 +4,7 @@
  *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
  *	up.c		prepares the stack with the next three, and deploys it (stack/stack.h)
  *	images.c	chooses each image; build.c, context.c and ignore.c build it
+ *	sending/	brings a built image to the manager
  *	record/		says which folder a path stands for, and sends the files of larger binds
  *	adopt.c		keeps volumes without a name
  *	steps/		sends files; takes over from Docker's Compose; replaces networks
@@ -12,6 +13,7 @@
  *	up_wait.c	waits for the services
  *	attach.c	`up` in the foreground
  *	containers/	the commands that work on containers
+ *	completion/	what Tab offers
  *	down.c, ps.c, logs.c, config.c, config/, verbs/	the other commands
  *
  * docs/reference/projects.md says where the commands differ from Compose's, and why.

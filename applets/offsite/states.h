@@ -4,8 +4,7 @@
  * (model/origin.h). If there is no such writer, only the operator knows which swarm was the real
  * one.
  *
- * `recover` then needs `--writer NAME`, or an `--at` with the exact time of one backup. `--list`
- * prints the times and the writers.
+ * docs/reference/backups.md has the rules that users see.
  */
 #ifndef SB_APPLETS_OFFSITE_STATES_H
 #define SB_APPLETS_OFFSITE_STATES_H

@@ -4,12 +4,6 @@
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
  * for browsers. applets/manager/state/claims.h decides who is a guest.
  *
- * Such backends have their own `weight`, `backup`, `backend-protocol` and request headers. A route
- * whose conditions win, such as a longer path, inherits the first stack's guards, `trust`, TLS
- * settings, CORS and response headers for all its hosts. It keeps stricter limits of its own, and
- * keeps its own certificate only if it has further hosts. If a protection would still be lost, or
- * only one of the two routes has `passthrough`, none of the second service's routes is served.
- *
  * docs/reference/load-balancer.md has the rules that users see.
  */
 #ifndef SB_APPLETS_ROUTES_GUEST_H

@@ -4,23 +4,8 @@
  * turns requests away. Guards always apply, or are named; all else that is joined here waits for a
  * deploy (has_joined_labels), as an upgrade must serve no new route.
  *
- * A group may have a condition, `listen`, `priority` or `passthrough`. Labels with one of those
- * keys make a route of their own. If `host` is their only such key, the route's guards also apply
- * to the routers for the same hosts. Beside routers with guards, an unprotected route for all hosts
- * and paths is not served.
- *
- * Such a route opens nothing that the service's routers deny on the same host. For an exception
- * from a guard, write a router. In detail:
- *
- * - A route that lies within a router's hosts and path prefixes also gets that router's guards and
- *   `redirectRegex`.
- * - Otherwise, a router that has a guard which the route lacks takes the request. If each lacks a
- *   guard of the other, the answer is 404.
- * - If the routers for that host and path turn a request away by `!`, `ClientIP`, `Header`, `Query`
- *   or `Method`, the answer is 404.
- * - A route is not served if it has `passthrough` for a guarded host, or if `lb` refuses that
- *   host's routers with their middlewares.
- * - If only the route has protection, a router wins only by a longer path.
+ * A group with a condition, `listen`, `priority` or `passthrough` is a route of its own, which must
+ * open nothing that the service's routers deny. docs/reference/traefik.md has the cases.
  */
 #ifndef SB_APPLETS_ROUTES_JOINED_H
 #define SB_APPLETS_ROUTES_JOINED_H

@@ -3,10 +3,7 @@
  * Each subject gets a certificate of its own. The subjects are the names of acme-domain, and the
  * hosts that these do not cover.
  *
- * The secret of *.home.example.org is `acme-_.home.example.org`. All routes with that wildcard
- * share it, and the first stack's authority and provider apply. Until the wildcard's certificate
- * exists, a host keeps its earlier automatic certificate. A wrong token shows only at the next
- * order.
+ * docs/reference/load-balancer.md says how routes share a wildcard.
  */
 #ifndef SB_APPLETS_ROUTES_SUBJECTS_H
 #define SB_APPLETS_ROUTES_SUBJECTS_H

@@ -7,10 +7,7 @@
  *
  * Only LF ends a line. Source: compose-spec/compose-go, the package dotenv.
  *
- * A stack's env_file keeps quotes, comments, variables and "$$" as text, and has neither escapes
- * nor values of several lines. "V = a" and "V: a" are errors there, but such an --env-file is read
- * as by Compose. Lines may end with CRLF; a CR alone causes a warning. A byte order mark does not
- * matter.
+ * docs/reference/compose-files.md says how a stack's env_file differs.
  */
 #ifndef SB_STACK_DOTENV_H
 #define SB_STACK_DOTENV_H

@@ -3,19 +3,7 @@
  * The managers decide everything (applets/manager/history/), so these commands may end at any time.
  * The functions that return an int print their messages, and that int is an exit status.
  *
- * The column `COMMIT` has the git commit of the deploy's folder; a rollback shows the commit that
- * it restores. `(modified)` follows if a tracked file differed, and `--format json` has `Modified`
- * instead. The column is empty if git is missing, tracks nothing in that folder, or distrusts the
- * repository's owner. `COMMIT` and `NOTE` need level 4.
- *
- * `BY` is the login or token that made the change, or else the user of the manager's socket. A name
- * from `$SWARMBOX_USER` or `$SUDO_USER` is only a claim, and appears as
- * `alice (claimed by root@host1)`. In JSON, `By` has the claimed name, and `Author` the proven one.
- *
- * `rollback` takes a revision's number. Without a number, the command goes to the last success
- * before the newest revision. If a later revision was superseded while all its tasks ran, it tries
- * that revision first. After a rollback, the next rollback needs a number, so that repeating the
- * command undoes nothing.
+ * docs/reference/revisions.md has the columns and a rollback's target, and audit.md the authors.
  */
 #ifndef SB_STACK_HISTORY_H
 #define SB_STACK_HISTORY_H

@@ -5,11 +5,7 @@
  * cannot object, because neither container is told to end. The same holds for a service that hands
  * its volume to another, if its own update may come late or be undone.
  *
- * A new service counts as renamed if it has the command, the image and a writable volume of an
- * orphan. A service can also hand its volume to another service in one deploy, and the new user
- * waits until that update is done. If the old user has `depends_on`, `start-first` or an automatic
- * rollback, its container may outlast the deploy, so the user is asked to remove that service
- * first.
+ * docs/reference/volumes.md says what counts as either case.
  */
 #ifndef SB_APPLETS_STACK_RENAMES_H
 #define SB_APPLETS_STACK_RENAMES_H

@@ -1,8 +1,7 @@
 /* archive.h - `volume export` and `volume import`. Pure.
  *
- * A node runs up to 8 exports and imports at once, and gives one up after 10 minutes without
- * progress. An archive passes through the leader, and grows by a third on the way. Over `ssh://`,
- * OpenSSH passes at most 2 MiB in each round trip.
+ * An archive passes through the leader. Over `ssh://`, OpenSSH passes at most 2 MiB in each round
+ * trip. docs/reference/volumes.md has the limits.
  */
 #ifndef SB_APPLETS_VOLUME_ARCHIVE_H
 #define SB_APPLETS_VOLUME_ARCHIVE_H

@@ -3,14 +3,7 @@
  * The services' manuals: Slack's incoming webhooks, Discord's "Execute Webhook", Teams' "When a
  * Teams webhook request is received", and ntfy's "Publishing".
  *
- * Each format, the URLs that choose it, and its body:
- *
- * - `slack`: `hooks.slack.com`, `/services/T...`: `text`.
- * - `discord`: `/api/webhooks/ID/TOKEN`: `content`, without mentions.
- * - `teams`: `/triggers/manual/paths/invoke`, `/webhookb2/`: An Adaptive Card.
- * - `ntfy`: A host with `ntfy` in its name, unless the URL has a template: Plain text; a critical
- *   alert has high priority.
- * - `json`: All others: See docs/reference/monitoring.md.
+ * docs/reference/monitoring.md has the formats, the URLs that choose them, and their bodies.
  */
 #ifndef SB_APPLETS_WEB_WEBHOOK_H
 #define SB_APPLETS_WEB_WEBHOOK_H

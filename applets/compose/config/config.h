@@ -2,8 +2,7 @@
  *
  * All nodes live in the command's arena.
  *
- * The command needs no swarm, except for --hash, which covers the image's version. --normalize
- * leaves hooks, health checks and durations as written.
+ * docs/reference/projects.md has the rules that users see.
  */
 #ifndef SB_COMPOSE_CONFIG_CONFIG_H
 #define SB_COMPOSE_CONFIG_CONFIG_H

@@ -1,18 +1,10 @@
 /* steps.h - the steps of `up`. Pure. Results and errors are as in private.h.
  *
- * A deploy from another checkout or computer leaves the owners and modes of deployed files alone,
- * except for the executable bit. To change them, run `chmod` and `up` in the checkout on a manager
- * that last changed the service. In any other checkout on a manager, add `--force-recreate`. A new
- * file from another computer belongs to the service's user, if that user is a number and could not
- * read the file otherwise.
+ * The owners and modes of deployed files follow only the checkout on a manager that last changed
+ * the service, or `--force-recreate`. The first replica prefers the manager that has the originals
+ * of its read-only binds, because tasks there mount these.
  *
- * Without `hostname`, each replica has a host name of 12 hex digits, which stays through moves,
- * updates and `down`. A replica with a writable mount that takes over from Docker's Compose or from
- * `stack deploy` keeps its old host name until `down`, and `up` prints that name. A container that
- * mounts `docker.sock` has its id as its host name, so that it can inspect itself.
- *
- * Tasks on the manager that has the original files of a read-only bind usually mount the originals,
- * so the first replica prefers that node. `health` names a copy whose original has changed.
+ * docs/reference/mounts.md has the rules for files, and projects.md those for host names.
  */
 #ifndef SB_COMPOSE_STEPS_STEPS_H
 #define SB_COMPOSE_STEPS_STEPS_H

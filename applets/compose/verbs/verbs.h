@@ -4,17 +4,11 @@
  *	run.c		makes a one-off service; follow.c: connects the user with its task
  *	registry.c	build, pull, push
  *	overview.c	ls, volumes, version
+ *	preview.c	a dry rollback
+ *	stale.c		names the copies that differ from the checkout's files
  *
- * The task of `run` gets the checkout's present files, while a running dependency keeps its files
- * unless other settings replace it. The task gets none of the service's names, host name, ports,
- * fixed addresses or routes.
- *
- * Without `--rm`, the ended task stays until `down` or `up --remove-orphans`. With `--rm`, it is
- * also stopped and removed if the client is killed; through SSH, that needs a login without a
- * password. If the client's computer or connection fails, the task is removed 30 seconds after its
- * end.
- *
- * docs/reference/projects.md has the rules that users see.
+ * The task of `run` gets the checkout's present files. docs/reference/projects.md has the rules
+ * that users see.
  */
 #ifndef SB_COMPOSE_VERBS_VERBS_H
 #define SB_COMPOSE_VERBS_VERBS_H

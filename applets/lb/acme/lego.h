@@ -3,9 +3,7 @@
  * lego keeps nothing between two runs. It gets the account that acme.h has registered, and prints
  * the chain and a new key.
  *
- * The leader runs lego as a container in the host's network, for one name at a time and at most 90
- * minutes. Only managers get the secret, and errors show the variables' names in place of their
- * values.
+ * docs/reference/load-balancer.md says where and for how long it runs.
  */
 #ifndef SB_APPLETS_LB_ACME_LEGO_H
 #define SB_APPLETS_LB_ACME_LEGO_H

@@ -4,15 +4,7 @@
  *
  * This folder decides what edge/main_acme.c asks an authority. It calls no other folder of lb.
  *
- * The leader renews a certificate when the authority asks for that, or else after two thirds of its
- * lifetime, or half of a lifetime under ten days.
- *
- * After a failure, `swarmbox health` has the authority's reason. The leader tries again with
- * growing waits of up to a day, or up to a week if the authority demands that. With `acme-dns`,
- * each attempt is a new order, and an interrupted attempt may leave its TXT record. An old
- * `LEGO_IMAGE` may not pass the authority's wait on.
- *
- * docs/reference/load-balancer.md has the rules that users see.
+ * docs/reference/load-balancer.md has the times of renewals and retries.
  */
 #ifndef SB_APPLETS_LB_ACME_RENEWAL_H
 #define SB_APPLETS_LB_ACME_RENEWAL_H

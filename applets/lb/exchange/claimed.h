@@ -1,7 +1,6 @@
 /* claimed.h - what a request claims about its client, and how far lb believes it. Pure.
  *
- * A client in a network of `trust` keeps its headers. If it sends no `X-Real-IP`, that header gets
- * the last address in `X-Forwarded-For` that is not trusted.
+ * docs/reference/load-balancer.md has the rules of `trust`.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_CLAIMED_H
 #define SB_APPLETS_LB_EXCHANGE_CLAIMED_H

@@ -15,16 +15,8 @@
  *
  * This folder may call routing/, report/ and http/.
  *
- * When a client leaves, `lb` closes the request's connection to the backend within about a second,
- * and logs `client_gone`.
- *
- * Upgrades always use HTTP/1.1 to the backend. A request that a backend refuses unseen, as when it
- * stops, goes to another one, also a POST with up to 64 KiB sent. So a backend may have any limit
- * on streams.
- *
- * An idempotent request is repeated, with a new time limit, if its backend closes the connection or
- * fails its checks before it responds. A backend that pauses within a body does not count as
- * failed.
+ * A request that is repeated gets a new time limit. docs/reference/load-balancer.md says which
+ * requests are repeated, and when a backend counts as failed.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H

@@ -4,22 +4,7 @@
  * each chunk's size from what the reader has understood. So the receiver cannot find another end of
  * the message than the reader did (request smuggling, RFC 9112 11.2).
  *
- * What lb does with an unusual message:
- *
- * - A head of up to 64 KiB and 256 fields: Passes it. A larger request gets 431, a larger
- *   response 502.
- * - A response with a common fault of form: Repairs it.
- * - A request with folded lines, bare LF, blanks before a colon, or both a length and chunks:
- *   Answers 400: a proxy in front of `lb` could find another end of that request.
- * - A path with the segment `..`, also encoded: Answers 400: the path would lead out of its route.
- * - `Upgrade`, also with a body: Passes it, unless it asks for HTTP/2, whose requests would bypass
- *   the routes.
- * - A login with NTLM, Negotiate, Kerberos or CredSSP: Keeps that connection to the backend for
- *   this client's connection alone.
- *
- * In a response, `lb` repairs folded lines, bare LF in the head or between chunks, control bytes in
- * a value, a line without a colon, and more blanks than allowed. It also repairs both a length and
- * chunks, chunks in HTTP/1.0, a repeated length or `chunked`, and the coding `identity`.
+ * docs/reference/load-balancer.md lists the unusual messages that lb passes, repairs or refuses.
  */
 #ifndef SB_APPLETS_LB_HTTP_HTTP1_H
 #define SB_APPLETS_LB_HTTP_HTTP1_H

@@ -10,12 +10,7 @@
  * A client has a budget for frames that cost us work and bring no response, such as resets, pings
  * and oversized heads. Responses, data and time refill it.
  *
- * A connection may have 128 open streams, or `client-limit` if that is lower. All connections of an
- * address share that limit, but each can have one stream; further streams wait.
- *
- * The budget allows about 400 early resets of streams or 5,000 pings at once, and then a tenth of
- * that each second. A client that exceeds the budget, or sends a head above 128 KiB, loses its
- * connection, with the reason `client_flood`.
+ * docs/reference/load-balancer.md has that budget, and the limits of streams and heads.
  */
 #ifndef SB_APPLETS_LB_HTTP_HTTP2_H
 #define SB_APPLETS_LB_HTTP_HTTP2_H

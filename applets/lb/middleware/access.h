@@ -2,14 +2,7 @@
  *
  * Protection comes from the pool's guard (router.h). Whatever fails, the request is refused.
  *
- * A route with protection or `request-header` passes no trailers of a request, as some servers take
- * them for headers.
- *
- * The server of `forward-auth` gets the host in lower case, and without a dot at its end. If that
- * server does not answer, the client gets `503 (auth_unavailable)`.
- *
- * If a body exceeds `body-limit` and comes without a length, the backend sees its start and then a
- * broken request.
+ * docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_ACCESS_H
 #define SB_APPLETS_LB_MIDDLEWARE_ACCESS_H

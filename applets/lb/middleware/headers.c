@@ -1,9 +1,7 @@
 /* Implements headers.h. A response that depends on a request's header says so in Vary, also if
  * that header is missing: a cache must not give it to other clients.
  *
- * Event streams, gRPC, ranges, encoded responses and those with `no-transform` or a digest are not
- * compressed. A compressed response has a weak `ETag` and no `Accept-Ranges`, and each piece is
- * sent at once. `lb` compresses 256 responses at a time; further ones pass as they are. */
+ * docs/reference/middlewares.md says which responses are compressed. */
 #include "applets/lb/middleware/headers.h"
 #include "applets/lb/middleware/notes.h"
 #include "codec/gzip.h"

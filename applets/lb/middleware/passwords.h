@@ -3,8 +3,6 @@
  * A hash may take seconds, so the edge computes it in a thread. Clients take turns there, and a
  * right password is remembered: wrong passwords delay only the first request of other users.
  *
- * An address gets 429 if it has 256 waiting requests, or 2 while 2,048 wait in all.
- *
  * docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H

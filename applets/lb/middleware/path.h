@@ -1,6 +1,6 @@
 /* path.h - the middlewares that change a request's path: a hook of middleware.h. Pure.
  *
- * A request gets 400 if its new path has the segment `..`.
+ * docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LB_MIDDLEWARE_PATH_H
 #define SB_APPLETS_LB_MIDDLEWARE_PATH_H

@@ -1,22 +1,14 @@
 /* match.h - whether a route takes a request, and how specific it is then. Pure.
  *
- * Servers read a path in different ways: for some, "/ADMIN", "/;x/admin" and "/%2561dmin" are
- * "/admin". Routing follows the usual reading. The others keep a request from passing a
- * protected route by its spelling.
+ * Servers read a path in different ways: for some, "/ADMIN", "/;x/admin", "/%2561dmin", "/admin.",
+ * "//x/admin" and "/\admin" are "/admin". Routing follows the usual reading. The others keep a
+ * request from passing a protected route by its spelling.
  *
  * A protected route may lack a port of the open route whose requests it takes, as when only the
  * open route has a certificate. The protected route then also takes those requests by HTTPS, or
- * redirects them there; if it cannot, they get `400 (ambiguous_path)`. To leave a port open, give
- * that port a route of its own.
+ * redirects them there; if it cannot, they get `400 (ambiguous_path)`.
  *
- * A request also gets `400 (ambiguous_path)` if it leads to an open route, but a server could read
- * its path as a protected path.
- *
- * With `/admin` protected and `/` open, that rule refuses `/ADMIN`, `/;x/admin`, `/%2561dmin`,
- * `/admin.`, `//x/admin` and `/\admin`. With `/` protected and `/public` open, only the plain
- * spelling is open, and not `//public` or `/public;x`. To protect `/admin.php` or `/admin.json`,
- * too, write `path: /admin*`. A router's `PathPrefix` in another case counts only as a whole word,
- * so `/Administration` stays open, as in Traefik.
+ * docs/reference/middlewares.md has the rules that users see.
  */
 #ifndef SB_APPLETS_LB_ROUTING_MATCH_H
 #define SB_APPLETS_LB_ROUTING_MATCH_H

@@ -2,26 +2,7 @@
  *
  * Beyond RFC 3986, 6.2.2, it has no empty segment. ".." stays: lb refuses such a path.
  *
- * `redirect-regex` and `replace-path` try the client's spelling first, and then the normal path. A
- * port in `Host` avoids no redirect.
- *
- * Backends usually get the client's spelling. They get the normal path, with `%2F` and other
- * reserved characters still encoded, in two cases:
- *
- * - Only the normal path meets a `when`, or a router's rule.
- * - The route has `forward-auth`, and the path has `//`, `/./`, or needless encoding such as `%61`.
- *   `lb` does not know that server's rules.
- *
- * `lb` answers `400 (ambiguous_path)` in these cases:
- *
- * - Encoding hides the path's start or a whole folder from `redirect-regex` or `replace-path`, as
- *   in `/%2Fadmin` or `/admin%2Fx`.
- * - A server could read the path as a path that `!path` excludes, such as `/;x/admin`. To exclude a
- *   path in upper and lower case, write `(?i)` there.
- * - A server could read the path as a path with a rate limit in another route, such as `/LOGIN` for
- *   `/login`.
- * - Traefik would choose another router, because `%2F` is no slash there. Or a router's path ends
- *   with `/.`, or has a stray `%`.
+ * docs/reference/middlewares.md says when backends get that form, and which paths are ambiguous.
  */
 #ifndef SB_APPLETS_LB_ROUTING_NORMAL_PATH_H
 #define SB_APPLETS_LB_ROUTING_NORMAL_PATH_H

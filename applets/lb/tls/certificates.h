@@ -2,11 +2,8 @@
  *
  * This folder chooses by the name that a client asks for. It calls no other folder of lb.
  *
- * A port shows only the certificates of its own routes. If several of them cover the client's name,
- * `lb` prefers, in this order: a key that the client can check, a certificate that is valid now, an
- * exact name over a wildcard, ECDSA over RSA, and the later expiry.
- *
- * For `health`, an expired certificate is critical.
+ * For `health`, an expired certificate is critical. docs/reference/load-balancer.md has the order
+ * of preference.
  */
 #ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
 #define SB_APPLETS_LB_TLS_CERTIFICATES_H

@@ -1,7 +1,6 @@
 /* client_hello.h - finds the server's name in the first bytes of TLS, without decrypting. Pure.
  *
- * That name chooses a route with `passthrough`. A request for such a host on a connection that `lb`
- * has decrypted gets 421, after which a browser opens a new connection.
+ * That name chooses a route with `passthrough` (docs/reference/load-balancer.md).
  */
 #ifndef SB_APPLETS_LB_TLS_CLIENT_HELLO_H
 #define SB_APPLETS_LB_TLS_CLIENT_HELLO_H

@@ -2,11 +2,11 @@
  *
  * As in Traefik, the names in one router's tls.domains also serve the hosts of other routers.
  *
- * A host that the default secret covers gets no first order, as in Traefik.
+ * With the swarm's dns=, a router without Host needs tls.domains, domain= or the default secret.
+ * Without dns=, a router with a wildcard takes the default secret; otherwise lb orders the rule's
+ * hosts, with a warning.
  *
- * With the swarm's dns=, each name in tls.domains gets a certificate, and a router without Host
- * needs tls.domains, domain= or the default secret. Without dns=, a router with a wildcard takes
- * the default secret; otherwise lb orders the rule's hosts, with a warning.
+ * docs/reference/traefik.md has the rules that users see.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H

@@ -4,16 +4,7 @@
  * refused, and so is every middleware and option that this module does not know.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/http/middlewares/overview/
  *
- * `lb` applies middlewares in its own order: it checks the client, redirects, authenticates, and
- * then changes headers and the path. So it refuses a chain that:
- *
- * - changes the credentials before a check;
- * - changes the path before `forwardAuth`, or a header that its server gets, except those about the
- *   scheme and port;
- * - limits the rate by a header that an earlier middleware sets;
- * - strips a prefix after another change of the path;
- * - has two different middlewares of one of these kinds: `basicAuth`, `forwardAuth`, `ipAllowList`,
- *   `buffering`, `stripPrefix`, `addPrefix`, CORS.
+ * docs/reference/traefik.md lists the refused chains, and middlewares.md the order.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H
 #define SB_APPLETS_ROUTES_TRAEFIK_CHAIN_H

@@ -4,10 +4,6 @@
  * both. Its names get the suffix "@file". lb serves none of the file's own routers.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/other-providers/file/
  *
- * `lb` refuses only the routers that use a refused definition. It also refuses a value with a
- * template (`{{`), and a comma inside an item of a list of expressions or prefixes. The server of a
- * `forwardAuth` needs a route or a published port.
- *
  * docs/reference/traefik.md has the rules that users see.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_FILE_H

@@ -4,7 +4,7 @@
  * in the caller's arena, and borrow the texts of the labels.
  * Source: doc.traefik.io/traefik/reference/routing-configuration/other-providers/swarm/
  *
- * Keys count on the service and on the container. A key with two different values is refused.
+ * docs/reference/traefik.md has the rules that users see.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
 #define SB_APPLETS_ROUTES_TRAEFIK_LABELS_H

@@ -4,8 +4,6 @@
  * protected one. docs/reference/traefik.md has the rules for entry points, TLS and ports.
  *
  * This folder converts Traefik's settings for labelled.h. It may call route.h and all below that.
- *
- * docs/reference/traefik.md has the rules that users see.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
 #define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
