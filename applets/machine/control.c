@@ -49,6 +49,7 @@ static int stop_machine(struct cli *cli, struct machine *m, enum driver_act act)
 {
 	struct errmsg msg = { { 0 } };
 	enum machine_state state = MACHINE_NONE;
+	int err;
 
 	if (read_certain_state(m, &state, &msg) < 0)
 		return commands_failed(cli, m, &msg);
@@ -56,7 +57,13 @@ static int stop_machine(struct cli *cli, struct machine *m, enum driver_act act)
 		return cli_fail(cli, "Machine \"%s\" is already stopped.", m->name);
 	cli_printf(cli, CLI_OUT, "%s \"%s\"...\n", act == DRIVER_KILL ? "Killing" : "Stopping",
 		m->name);
-	if (m->driver->act(m, act, &msg) < 0 || wait_and_save(m, MACHINE_STOPPED, &msg) < 0)
+	if (m->driver->act(m, act, &msg) < 0)
+		return commands_failed(cli, m, &msg);
+	err = wait_and_save(m, MACHINE_STOPPED, &msg);
+	if (err == ERR_TIMEOUT && act == DRIVER_STOP && !m->driver->existing)
+		return cli_fail(cli, "%s: %s. '%s kill %s' switches it off", m->name, msg.text,
+			m->world->program, m->name);
+	if (err < 0)
 		return commands_failed(cli, m, &msg);
 	cli_printf(cli, CLI_OUT, "Machine \"%s\" was %s.\n", m->name,
 		act == DRIVER_KILL ? "killed" : "stopped");

@@ -19,8 +19,10 @@ enum {
 	FIRST_HOST = 2, HOSTS = 98,	/* VirtualBox's DHCP server has 100 and above */
 	PROCESSORS_MAX = 32,		/* for "as many as this computer has" */
 	MOUNT_MS = 60000, IMAGE_HEAD_MAX = 16 << 10,
-	CLAIMS_MAX = 500, UNLOCK_TRIES = 10, UNLOCK_PAUSE_MS = 500,
+	CLAIMS_MAX = 500, UNLOCK_TRIES = 20, UNLOCK_PAUSE_MS = 500,
 };
+
+#define DISK_NAME "disk.vdi"
 
 static const struct setting settings[] = {
 	{ "virtualbox-boot2docker-url", NULL, "Boot2DockerURL", SETTING_TEXT, 0, NULL,
@@ -82,7 +84,9 @@ static int explain_failure(struct slice output, struct errmsg *msg)
 		line = slice_after(line, prefix);
 		if (memmem(line.data, line.len, "(0x80bb0001)", 12))	/* OBJECT_NOT_FOUND */
 			err = ERR_NOT_FOUND;
-		if (slice_has_prefix(line, "Details:") || err == ERR_NOT_FOUND)
+		if (memmem(line.data, line.len, "(0x80bb0007)", 12))	/* INVALID_OBJECT_STATE */
+			err = ERR_LOCKED;
+		if (slice_has_prefix(line, "Details:") || err != ERR_IO)
 			break;
 		buf_printf(&text, "%s%.*s", text.len ? ": " : "", SLICE_ARGS(line));
 	}
@@ -91,9 +95,8 @@ static int explain_failure(struct slice output, struct errmsg *msg)
 	return err;
 }
 
-/* Runs VBoxManage. answer may be NULL. ERR_NOT_FOUND: no such machine or other object. */
-static int run_vbox(struct machine *m, const char *const *words, const char **answer,
-		    struct errmsg *msg)
+static int run_vbox_once(struct machine *m, const char *const *words, const char **answer,
+			 struct errmsg *msg)
 {
 	struct world_program p = { .argv = words, .timeout_ms = RUN_MS };
 	struct buf output;
@@ -110,6 +113,25 @@ static int run_vbox(struct machine *m, const char *const *words, const char **an
 		*answer = arena_str(m->arena, buf_slice(&output));
 	buf_done(&output);
 	return err;
+}
+
+/*
+ * Runs VBoxManage. answer may be NULL. ERR_NOT_FOUND: no such machine or other object.
+ *
+ * A machine that is off stays locked until its process has ended. At that moment, showvminfo may
+ * fail with one of several codes.
+ */
+static int run_vbox(struct machine *m, const char *const *words, const char **answer,
+		    struct errmsg *msg)
+{
+	for (int i = 0;; i++) {
+		int err = run_vbox_once(m, words, answer, msg);
+		int may_pass = err == ERR_LOCKED ||
+			       (err == ERR_IO && strcmp(words[1], "showvminfo") == 0);
+
+		if (!may_pass || i == UNLOCK_TRIES || m->world->wait(m->world, UNLOCK_PAUSE_MS))
+			return err;
+	}
 }
 
 /* Returns the path of the machine's settings, where docker-machine has them, too. */
@@ -388,9 +410,16 @@ static int mount_share(struct machine *m, struct errmsg *msg)
 		"image whose kernel has vboxsf");
 }
 
+/* VirtualBox remembers a file that no machine uses, and refuses a new disk at its path. The command
+ * fails for a file that VirtualBox does not know. */
+static void forget_medium(struct machine *m, const char *kind, const char *name)
+{
+	(void)run_vbox_once(m, WORDS("closemedium", kind, machine_path(m, name)), NULL, NULL);
+}
+
 static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 {
-	const char *path = settings_path(m), *disk = machine_path(m, "disk.vdi");
+	const char *path = settings_path(m), *disk = machine_path(m, DISK_NAME);
 	const char *disk_bytes = arena_printf(m->arena, "%lld",
 		(long long)driver_number(m, "DiskSize") << 20);
 	struct network n;
@@ -407,6 +436,7 @@ static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 		err = m->world->remove(m->world, disk, msg);
 	if (err < 0)
 		return err;
+	forget_medium(m, "disk", DISK_NAME);
 	machine_say(m, "Copying the image...");
 	const char *const *const steps[] = {
 		WORDS("convertfromraw", driver_text(m, "Image"), disk, "--format", "VDI"),
@@ -422,7 +452,9 @@ static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 		WORDS("modifyvm", path, "--nic1", "nat", "--nictype1",
 			driver_text_or_default(m, "NatNicType"), "--cableconnected1", "on",
 			"--natdnshostresolver1", driver_flag(m, "HostDNSResolver") ? "on" : "off"),
-		WORDS("storagectl", path, "--name", "SATA", "--add", "sata", "--hostiocache", "on"),
+		/* The BIOS would wait for each of 30 ports. */
+		WORDS("storagectl", path, "--name", "SATA", "--add", "sata", "--hostiocache", "on",
+			"--portcount", "2"),
 		WORDS("storageattach", path, "--storagectl", "SATA", "--port", "1", "--device", "0",
 			"--type", "hdd", "--medium", disk),
 	};
@@ -580,6 +612,10 @@ static int act_on_virtualbox(struct machine *m, enum driver_act act, struct errm
 		return run_vbox(m, WORDS("discardstate", settings_path(m)), NULL, msg);
 	if (act == DRIVER_KILL)
 		return control_vm(m, "poweroff", msg);
+	if (act == DRIVER_START && (state == MACHINE_ERROR || state == MACHINE_STOPPING))
+		return errmsg_set(msg, ERR_UNAVAILABLE, "its state is %s: wait until it has "
+			"stopped, or run '%s kill %s'", machine_states[state], m->world->program,
+			m->name);
 	/* Only a running system can shut down. */
 	if (state == MACHINE_SAVED || state == MACHINE_PAUSED ||
 	    (state == MACHINE_STOPPED && act != DRIVER_STOP))
@@ -596,16 +632,16 @@ static int remove_virtualbox(struct machine *m, struct errmsg *msg)
 	enum machine_state state = MACHINE_NONE;
 	int err = get_virtualbox_state(m, &state, msg);
 
+	/* It may have stopped meanwhile. If it still runs, the next command fails. */
 	if (err == 0 && state != MACHINE_STOPPED && state != MACHINE_SAVED)
-		err = control_vm(m, "poweroff", msg);
-	/* The process that ran the machine may keep its lock for a moment. */
-	for (int i = 0; err == 0; i++) {
+		(void)control_vm(m, "poweroff", NULL);
+	if (err == 0)
 		err = run_vbox(m, WORDS("unregistervm", settings_path(m), "--delete"), NULL, msg);
-		if (err != ERR_IO || i == UNLOCK_TRIES)
-			break;
-		err = m->world->wait(m->world, UNLOCK_PAUSE_MS) ? ERR_IO : 0;
-	}
-	return err == ERR_NOT_FOUND ? 0 : err;
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	forget_medium(m, "disk", DISK_NAME);
+	forget_medium(m, "dvd", SEED_NAME);
+	return 0;
 }
 
 static int create_virtualbox(struct machine *m, struct errmsg *msg)

@@ -40,6 +40,10 @@
 #define NO_MACHINE { INFO, 1, ERROR "Could not find a registered machine named '" SETTINGS "'\n" \
 	ERROR "Details: code VBOX_E_OBJECT_NOT_FOUND (0x80bb0001), component VirtualBoxWrap, " \
 	"interface IVirtualBox, callee nsISupports\n", 1, 0 }
+#define LOCKED(command, text) { VBOX command, 1, ERROR text "\n" ERROR "Details: code " \
+	"VBOX_E_INVALID_OBJECT_STATE (0x80bb0007), component MachineWrap, interface IMachine, " \
+	"callee nsISupports\n", 1, 0 }
+#define FORGET(kind, file) VBOX "closemedium " kind " /s/machines/m/" file "\n"
 #define NETWORK { VBOX "list hostonlyifs", 0, INTERFACE("vboxnet0", "192.168.56.1"), 0, 0 }
 #define KEY { "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }
 #define BUILT \
@@ -101,7 +105,7 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 		{ INFO, 0, COMPLETE("running"), 0, 0 }, HOST, LAST,
 	};
 	static const char *const commands[] = {
-		VBOX "--version\n" INFO "\n" VBOX "list hostonlyifs\n"
+		VBOX "--version\n" INFO "\n" VBOX "list hostonlyifs\n" FORGET("disk", "disk.vdi")
 		VBOX "convertfromraw /i/debian.raw /s/machines/m/disk.vdi --format VDI\n"
 		VBOX "modifymedium disk /s/machines/m/disk.vdi --resizebyte 20971520000\n"
 		VBOX "createvm --basefolder /s/machines/m --name m --register\n"
@@ -111,7 +115,8 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 		"/s/machines/m/console.log\n"
 		VBOX "modifyvm " SETTINGS " --nic1 nat --nictype1 82540EM --cableconnected1 on "
 		"--natdnshostresolver1 off\n"
-		VBOX "storagectl " SETTINGS " --name SATA --add sata --hostiocache on\n"
+		VBOX "storagectl " SETTINGS " --name SATA --add sata --hostiocache on "
+		"--portcount 2\n"
 		VBOX "storageattach " SETTINGS " --storagectl SATA --port 1 --device 0 --type hdd "
 		"--medium /s/machines/m/disk.vdi\n"
 		CONNECT INFO "\n",
@@ -139,19 +144,22 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 TEST(a_virtualbox_machine_is_stopped_killed_started_and_removed)
 {
 	static const struct fake_answer answers[] = {
-		ONCE("running"), ONCE("running"), ONCE("poweroff"),
+		ONCE("running"), ONCE("running"),
+		{ INFO, 1, ERROR "The object is not ready\n" ERROR "Details: code E_ACCESSDENIED "
+		  "(0x80070005), callee nsISupports\n", 1, 0 }, ONCE("poweroff"),
 		ONCE("running"), ONCE("running"), ONCE("poweroff"),
 		{ INFO, 0, COMPLETE("poweroff"), 1, 0 }, { INFO, 0, COMPLETE("poweroff"), 1, 0 },
 		{ INFO, 0, COMPLETE("running"), 0, 0 }, { VBOX "controlvm", 0, PROGRESS, 0, 0 },
+		LOCKED("modifyvm", "The machine 'm' is already locked for a session (or being "
+		       "unlocked)"),
 		NETWORK, { VBOX "modifyvm", 0, "", 0, 0 }, STARTED, KEY, HOST,
-		{ VBOX "unregistervm", 1, ERROR "Cannot unregister the machine 'm' while it is "
-		  "locked\n", 1, 0 },
+		LOCKED("unregistervm", "Cannot unregister the machine 'm' while it is locked"),
 		{ VBOX "unregistervm", 0, PROGRESS, 0, 0 }, LAST,
 	};
 	static const char *const commands[] = {
 		VBOX "controlvm " SETTINGS " acpipowerbutton\n",
 		VBOX "controlvm " SETTINGS " poweroff\n",
-		CONNECT VBOX "startvm " SETTINGS " --type headless\n",
+		CONNECT, VBOX "startvm " SETTINGS " --type headless\n",
 		VBOX "controlvm " SETTINGS " poweroff\n",
 		VBOX "unregistervm " SETTINGS " --delete\n",
 		VBOX "unregistervm " SETTINGS " --delete\n", NULL,
@@ -214,7 +222,8 @@ TEST(a_failed_virtualbox_create_removes_the_machine)
 		{ VBOX "unregistervm", 0, PROGRESS, 0, 0 }, LAST,
 	};
 	static const char *const commands[] = {
-		VBOX "startvm", VBOX "unregistervm " SETTINGS " --delete\n", NULL,
+		VBOX "startvm", VBOX "unregistervm " SETTINGS " --delete\n"
+		FORGET("disk", "disk.vdi") FORGET("dvd", "seed.iso"), NULL,
 	};
 
 	machine_fake_init(&fake, answers);
@@ -336,6 +345,35 @@ TEST(an_address_that_virtualbox_forbids_leaves_no_interface)
 	CHECK(strstr(buf_str(&fake.cli.log), VBOX "hostonlyif remove vboxnet1\n"));
 	CHECK(!strstr(buf_str(&fake.cli.log), "convertfromraw"));
 	machine_fake_done(&fake);
+}
+
+TEST(a_virtualbox_machine_that_does_not_obey_gets_advice_and_can_be_removed)
+{
+	static const char *const cases[][3] = {
+		{ COMPLETE("running"), "stop m", "still Running. 'swarmbox machine kill m' " },
+		{ COMPLETE("gurumeditation"), "start m", "its state is Error: " },
+		{ COMPLETE("stopping"), "start m", "its state is Stopping: " },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct fake_answer answers[] = {
+			{ INFO, 0, cases[i][0], 0, 0 },
+			{ VBOX "controlvm " SETTINGS " poweroff", 1, ERROR "Machine 'm' is not "
+			  "currently running.\n", 0, 0 }, { VBOX, 0, "", 0, 0 }, LAST,
+		};
+		const char *said;
+		struct machine m;
+
+		machine_fake_init(&fake, answers);
+		machine_fake_new(&fake, "virtualbox", &m);
+		CHECK_INT(machine_save(&m, NULL), 0);
+		machine_fake_run(&fake, cases[i][1]);
+		said = buf_str(&fake.cli.err);
+		CHECK_STR(strstr(said, cases[i][2]) ? cases[i][2] : said, cases[i][2]);
+		machine_fake_run(&fake, "rm -y m");
+		CHECK_INT(fake.cli.status, 0);
+		machine_fake_done(&fake);
+	}
 }
 
 TEST(paused_and_saved_machines_get_the_commands_that_their_state_allows)
