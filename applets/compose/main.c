@@ -66,13 +66,6 @@ static int look_at_path(struct arena *a, const char *path, int follows, struct t
 	return 0;
 }
 
-static const char *resolve_path_links(struct arena *a, const char *path)
-{
-	char resolved[PATH_MAX];
-
-	return realpath(path, resolved) ? arena_str(a, slice_of(resolved)) : path;
-}
-
 static int make_bind_folder(const char *path, struct errmsg *msg)
 {
 	return file_mkdirs(path, 0755, msg);
@@ -391,7 +384,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
 		.list = dir_list,
-		.resolve = resolve_path_links,
+		.resolve = file_resolve,
 		.make_folder = make_bind_folder,
 		.start = start_helper_program,
 		.read = read_helper_program,

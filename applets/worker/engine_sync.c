@@ -158,8 +158,7 @@ static void got_networks(struct worker *w, const struct event_engine_reply *ev)
 
 static void engine_up(struct worker *w)
 {
-	/* The restart that turns live-restore on still ends the containers, and so does the one that
-	 * turns it off. */
+	/* A restart that turns live-restore on or off ends the containers, too. */
 	if (w->engine.has_left && (w->engine.ends_containers || !w->engine.keeps_containers))
 		w->engine.since_ns = w->step.wall_ns;
 	w->engine.ends_containers = !w->engine.keeps_containers;

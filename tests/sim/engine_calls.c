@@ -47,7 +47,8 @@ static int reply_info(struct answer *r)
 	buf_add_str(r->out, "{\"ServerVersion\":\"20.10\",\"NCPU\":4,\"MemTotal\":8000000000,"
 		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\"");
 	buf_printf(r->out, ",\"Name\":\"%s\",\"LiveRestoreEnabled\":%s", r->host->name,
-		   r->host->engine.was_cold && !r->host->engine.gets_live_restore ? "false" : "true");
+		   r->host->engine.was_cold && !r->host->engine.gets_live_restore ? "false"
+										  : "true");
 	if (r->host->runtimes.count)
 		buf_printf(r->out, ",\"Runtimes\":{\"%s\":{}}", r->host->runtimes.items[0]);
 	buf_add_char(r->out, '}');
