@@ -308,6 +308,15 @@ static void rename_staged(struct release_job *r, const struct item *x, int above
 	job_check(renameat(above, RELEASE_PATHS_PART, above, name), x->e.name);
 }
 
+/* The store's index must not get ahead of a folder. Its syncs cover only the own folder's disk. */
+static void sync_other_disk(const struct release_job *r, int fd, const char *name)
+{
+	struct stat top, other;
+
+	if (fstat(r->top_fd, &top) < 0 || fstat(fd, &other) < 0 || top.st_dev != other.st_dev)
+		job_check(fsync(fd), name);
+}
+
 static void change_path(struct release_job *r, const struct item *x)
 {
 	const int removes = x->step == RELEASE_REMOVE;
@@ -324,6 +333,7 @@ static void change_path(struct release_job *r, const struct item *x)
 		release_paths_make_folder(r->job, above, name, &x->e);
 	else
 		rename_staged(r, x, above);
+	sync_other_disk(r, above, x->e.name);
 	close(above);
 }
 
