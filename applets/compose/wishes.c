@@ -315,6 +315,9 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 		return wishes_scale(cli, s, 0, msg);
 	if (w->timeout.given)
 		path = arena_printf(cli->arena, "%s?t=%lld", path, (long long)w->timeout.value);
+	if (w->is_temporary)
+		path = arena_printf(cli->arena, "%s%ctemporary=1", path,
+				    w->timeout.given ? '&' : '?');
 	const struct member *m = project_find(w->project, s->spec.name);
 	const int is_deployed = w->kind == WISH_START && m && m->details->is_rerun;
 

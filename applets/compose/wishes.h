@@ -15,6 +15,7 @@ struct wishes {
 	uint64_t limit_ms; /* for wishes_finish; 0: none */
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
+	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
 	struct list entries; /* private, at first zero */
 	uint64_t begin_ms; /* private */
 };

@@ -17,6 +17,7 @@ static const struct field wish_fields[] = {
 	ROW_ENUM(task_wish, kind, "Kind", wish_names, ADDED),
 	ROW(task_wish, timeout, "Timeout", FIELD_I64_OPT, ADDED),
 	ROW(task_wish, is_ordered, "Ordered", FIELD_BOOL, ADDED),
+	ROW(task_wish, is_temporary, "Temporary", FIELD_BOOL, SINCE(WISH_TEMPORARY_LEVEL)),
 	{ 0 },
 };
 const struct table wish_table = { "Wish", sizeof(struct task_wish), TABLE_NO_EXTRA, wish_fields };

@@ -11,7 +11,7 @@
 #define SB_MODEL_IN_PLACE_H
 #include "model/table.h"
 
-enum { IN_PLACE_LEVEL = 3 };
+enum { IN_PLACE_LEVEL = 3, WISH_TEMPORARY_LEVEL = 6 };
 
 enum wish_kind {
 	WISH_START, /* starts a container that is stopped or has ended; leaves any other alone */
@@ -28,6 +28,7 @@ struct task_wish {
 	 * spec's grace period */
 	int64_t *timeout;
 	int is_ordered; /* a start that waits for the service's dependencies, also stopped ones */
+	int is_temporary; /* a stop that ends with its engine, whatever the restart policy says */
 };
 
 enum activity {

@@ -646,10 +646,10 @@ static int wish_for_adopters(const struct record *r, enum wish_kind kind, struct
 	struct project *p = r->project;
 	struct wishes w = { .project = p, .kind = kind, .is_final = kind == WISH_STOP };
 
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+	w.is_temporary = r->options->no_start <= 0 && r->host->level >= WISH_TEMPORARY_LEVEL;
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (uses_adopted_data(r, s) && !wishes_is_stopped(s))
 			wishes_add(&w, s);
-	}
 	return wishes_finish(&w, msg);
 }
 

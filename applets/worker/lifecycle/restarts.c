@@ -316,20 +316,23 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->kept.run;
+	const bool is_temporary = t->spec->wish && t->spec->wish->is_temporary;
 
 	if (!kept_find_wish(t)) {
-		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped || !t->ran ||
-		    run->ended_at >= life->engine->since_ns ||
-		    !doing_returns_with_engine(&t->spec->spec, &t->kept.run))
+		const bool returns =
+			is_temporary || (t->ran && doing_returns_with_engine(&t->spec->spec, run));
+
+		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped || !returns ||
+		    run->ended_at >= life->engine->since_ns)
 			return;
-		run->activity = ACTIVITY_HELD;
+		run->activity = t->ran ? ACTIVITY_HELD : ACTIVITY_UP;
 		task_changed(life->tasks, t);
 	} else if (in_place_is_stopped(t->spec) || (t->ran && settings_of_kept(t).is_one_off)) {
 		if (run->activity != ACTIVITY_ENDED) {
 			run->activity = ACTIVITY_STOPPED;
 			t->err.text[0] = '\0';
 			/* Only a later start of the engine ends this stop. */
-			if (t->ran && run->ended_at < life->engine->since_ns)
+			if ((t->ran || is_temporary) && run->ended_at < life->engine->since_ns)
 				run->ended_at = life->engine->since_ns;
 		}
 		task_observe(life->tasks, t, TASK_READY);
