@@ -9,6 +9,7 @@
 #include "applets/cli/resolve.h"
 #include "applets/compose/private.h"
 #include "docker/docker.h"
+#include "docker/image_flush.h"
 #include "docker/image_version.h"
 #include "docker/reference.h"
 #include "model/settings.h"
@@ -149,19 +150,71 @@ void images_warn_of_missing_check(const struct project *p, const struct member *
 			   m->details->key);
 }
 
-static int pull_member_image(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+/* Returns the answer's "Torn". Without an answer, the release is as safe as under Compose. */
+static const char *ask_for_flush(struct cli *cli, enum image_flush_step step, const char *name)
+{
+	struct cli_request r = { .method = "POST", .path = IMAGE_FLUSH_PATH };
+	const struct json *answer = NULL;
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, JSON_TEXT_MAX);
+	json_begin(&w, &body);
+	json_printf(&w, "{'Step':%d,'Name':%s}", step, name);
+	r.body = buf_slice(&body);
+	(void)cli_call_shown(cli, &r, cli->arena, &answer, &(struct errmsg){ "" });
+	buf_done(&body);
+	return json_text(cli->arena, answer, "Torn");
+}
+
+void images_flush(struct project *p, const struct host *host)
+{
+	(void)ask_for_flush(p->cli, IMAGE_FLUSH_RELEASE, host->is_here ? p->folder : "");
+}
+
+static int post_image_pull(struct cli *cli, const char *name, int quiet, struct errmsg *msg)
 {
 	struct cli_request r = {
-		.path = cli_path(p->cli->arena, "/images/create?fromImage=%s", m->container->image),
-		.registry_auth = images_login_header(p->cli, m->container->image),
+		.path = cli_path(cli->arena, "/images/create?fromImage=%s", name),
+		.registry_auth = images_login_header(cli, name),
 	};
-	int err;
+	int err = images_post(cli, &r, NULL, quiet, msg);
 
-	err = images_post(p->cli, &r, NULL, quiet, msg);
 	if (err < 0 && r.registry_auth) { /* see image_may_blame_login */
 		r.registry_auth = NULL;
-		err = images_post(p->cli, &r, NULL, quiet, &(struct errmsg){ "" }) < 0 ? err : 0;
+		err = images_post(cli, &r, NULL, quiet, &(struct errmsg){ "" }) < 0 ? err : 0;
 	}
+	return err;
+}
+
+/* An engine deletes a layer only with an image, and may have lost the torn image's name. So whole
+ * pulls come first, which also show that the registry has the images. The engine keeps an image
+ * that a container uses; a container's creation has synced that one. */
+static void remove_torn_layers(struct cli *cli, const char *torn, const char *pulled)
+{
+	struct errmsg ignored = { "" };
+
+	cli_printf(cli, CLI_ERR, "Pulling %s again: the host went down during a pull of %s\n",
+		   pulled, torn);
+	if (strcmp(torn, pulled) != 0 && post_image_pull(cli, torn, 1, &ignored) == 0)
+		(void)cli_send(cli, "DELETE", arena_printf(cli->arena, "/images/%s", torn),
+			       SLICE(""), &ignored);
+	(void)cli_send(cli, "DELETE", arena_printf(cli->arena, "/images/%s", pulled), SLICE(""),
+		       &ignored);
+}
+
+static int pull_member_image(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+{
+	const char *name = m->container->image;
+	const char *torn = ask_for_flush(p->cli, IMAGE_FLUSH_PULLING, name);
+	int err = post_image_pull(p->cli, name, quiet, msg);
+
+	if (err == 0 && *torn) {
+		remove_torn_layers(p->cli, torn, name);
+		err = post_image_pull(p->cli, name, quiet, msg);
+	}
+	if (err == 0 || !*torn)
+		(void)ask_for_flush(p->cli, IMAGE_FLUSH_PULLED, name);
 	if (err == 0)
 		project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulled");
 	return err < 0 ? err : images_inspect(p, m, msg);
@@ -484,6 +537,15 @@ static int is_open_version_lost(struct project *p, const struct member *m,
 	       !inspect_running_image(p, m);
 }
 
+/* Returns 1 if the engine lacks the member's image, or has it from a pull that was not synced. */
+static int is_image_lacking(struct project *p, const struct member *m)
+{
+	const char *name = m->container->image;
+
+	return !m->image || (json_count(json_get(m->image, "RepoDigests")) &&
+			     strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0);
+}
+
 static int prepare_member_image(struct project *p, struct member *m, const struct up_options *o,
 				struct engines *all, struct errmsg *msg)
 {
@@ -509,7 +571,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	}
 	if (!builds && m->details->has_own_image &&
 	    !strings_have(&all->built, m->container->image) &&
-	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && !m->image))) {
+	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && is_image_lacking(p, m)))) {
 		err = (can_build ? pull_before_build : images_pull)(p, m, o->quiet_pull > 0, msg);
 		all->origin = err == 0 ? IMAGE_PULLED : IMAGE_UNSURE;
 	}

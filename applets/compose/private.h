@@ -207,6 +207,8 @@ struct up_options {
 
 /* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
 int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg);
+/* Lets the manager sync its images, and the checkout if that is on its host. */
+void images_flush(struct project *p, const struct host *host);
 /* Sets m->image; to NULL if the manager's engine lacks it. */
 int images_inspect(struct project *p, struct member *m, struct errmsg *msg);
 /* For a member that others await with service_healthy, after images_prepare. */

@@ -534,9 +534,12 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 static int stop_changed_members(struct up *u)
 {
 	struct project *p = &u->project;
-	struct wishes stop = {
-		.project = p, .kind = WISH_STOP, .timeout = u->o.timeout, .is_final = 1
-	};
+	struct wishes stop = { .project = p,
+			       .kind = WISH_STOP,
+			       .timeout = u->o.timeout,
+			       .is_final = 1,
+			       .is_temporary = u->o.no_start <= 0 &&
+					       u->host.level >= WISH_TEMPORARY_LEVEL };
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (!m->is_chosen || !m->stored || !is_member_changed(m) ||
@@ -601,6 +604,8 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 	struct project *p = &u->project;
 	struct plan plan = { 0 };
 
+	if (has_changed_member(p))
+		images_flush(p, &u->host);
 	if (delivery_is_visible(&u->record))
 		u->stage = UP_DELIVERING;
 	if (delivery_run(&u->record, &u->msg) < 0)

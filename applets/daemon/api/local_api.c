@@ -16,6 +16,7 @@
 #include "applets/web/commands.h"
 #include "codec/json.h"
 #include "applets/daemon/api/netview.h"
+#include "docker/image_flush.h"
 #include "docker/image_offer.h"
 #include "io/log.h"
 
@@ -173,6 +174,11 @@ static void take_image_offer(struct local_api *l, uint64_t id, struct slice body
 	jobs_offer(l->jobs, body, (struct jobs_client){ answer_image_offer, l, id });
 }
 
+static void take_image_flush(struct local_api *l, uint64_t id, struct slice body)
+{
+	jobs_flush(l->jobs, body, (struct jobs_client){ answer_image_offer, l, id });
+}
+
 static const struct local_route {
 	const char *method, *path;
 	void (*answer)(struct local_api *l, uint64_t id, struct slice body);
@@ -184,6 +190,7 @@ static const struct local_route {
 	{ "GET", "/v1/web", send_page_status, 1 },
 	{ "POST", ALERTS_TRIAL_PATH, send_trial_alert, 1 },
 	{ "POST", IMAGE_OFFER_PATH, take_image_offer, 1 },
+	{ "POST", IMAGE_FLUSH_PATH, take_image_flush, 1 },
 	{ "GET", "/v1/log", send_log, 0 },
 	{ "GET", "/v1/log/level", send_level, 0 },
 	{ "PUT", "/v1/log/level", set_level, 0 },

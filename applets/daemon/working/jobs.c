@@ -10,6 +10,7 @@
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/capture.h"
 #include "applets/daemon/node/own_node.h"
+#include "applets/daemon/working/flush.h"
 #include "applets/daemon/working/working.h"
 #include "applets/store/datadir.h"
 #include "applets/transfer/capture/freezer.h"
@@ -195,14 +196,31 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 	}
 }
 
-void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client)
+/* As fork_job, for a job that answers a client. */
+static const struct job_process *fork_for_client(struct jobs *j, struct jobs_client client)
 {
-	const struct transfer what = { .action = TRANSFER_FETCH, .image = "offered" };
 	uint64_t id = UINT64_MAX - OFFERS_MAX;
 
 	while (id < UINT64_MAX && map_get(&j->running, map_id_key(&id)))
 		id++;
 	const struct job_process *p = id < UINT64_MAX ? fork_job(j, id, -1, 1) : NULL;
+
+	if (p)
+		return p;
+	struct job_process *started = map_get(&j->running, map_id_key(&id));
+
+	if (started && id < UINT64_MAX)
+		started->client = client;
+	else
+		client.answer(client.context, client.id, ERR_LIMIT,
+			      "the manager can start no further transfer now: try again");
+	return NULL;
+}
+
+void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client)
+{
+	const struct transfer what = { .action = TRANSFER_FETCH, .image = "offered" };
+	const struct job_process *p = fork_for_client(j, client);
 
 	if (p)
 		launch_job(&(struct launch){
@@ -211,13 +229,23 @@ void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client)
 			.folder = j->copies_dir, .frozen_link = p->frozen_link,
 			.engine_path = j->config->engine_path, .result_fd = p->result_fd,
 			.fd = -1 });
-	struct job_process *started = map_get(&j->running, map_id_key(&id));
+}
 
-	if (started && id < UINT64_MAX)
-		started->client = client;
-	else
-		client.answer(client.context, client.id, ERR_LIMIT,
-			      "the manager can start no further transfer now: try again");
+void jobs_flush(struct jobs *j, struct slice body, struct jobs_client client)
+{
+	const struct flush_folders folders = { worker_engine_dir(j->working->worker), j->copies_dir,
+					       j->config->run_dir };
+	const struct job_process *p = fork_for_client(j, client);
+	struct errmsg msg;
+	struct buf answer;
+
+	if (!p)
+		return;
+	buf_init(&answer, JSON_TEXT_MAX);
+	const int err = flush_answer(&folders, body, &answer, &msg);
+
+	(void)dprintf(p->result_fd, "%s", err < 0 ? msg.text : buf_str(&answer));
+	_exit(-err);
 }
 
 void jobs_asked(struct jobs *j, struct channel *c, struct slice request)

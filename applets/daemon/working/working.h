@@ -72,6 +72,8 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x);
 void jobs_asked(struct jobs *j, struct channel *c, struct slice request);
 /* Starts the job for a request to IMAGE_OFFER_PATH. There is no answer after jobs_done. */
 void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client);
+/* The same for IMAGE_FLUSH_PATH. */
+void jobs_flush(struct jobs *j, struct slice body, struct jobs_client client);
 /* Also thaws the containers that a killed daemon has left frozen. */
 void jobs_init(struct jobs *j);
 void jobs_done(struct jobs *j);

@@ -1,0 +1,74 @@
+/* Implements flush.h. */
+#include "applets/daemon/working/flush.h"
+#include <fcntl.h>
+#include <unistd.h>
+#include "codec/json.h"
+#include "crypt/sha256.h"
+#include "docker/image_flush.h"
+#include "docker/reference.h"
+#include "io/file.h"
+
+/* A node in a container may not see the folder. Its own data then lies on the engine's disk. */
+static void sync_disk_of(const char *folder)
+{
+	const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)syncfs(fd); /* the error may be that of any other file */
+	close(fd);
+}
+
+static int take_flush_step(struct arena *a, const struct flush_folders *folders, uint64_t step,
+			   const char *name, struct buf *torn, struct errmsg *msg)
+{
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(reference_repository(name), hash);
+	sha256_hex(hash, hex);
+	const char *note = arena_printf(a, "%s/.pull.%s", folders->copies, hex);
+	const char *twin = arena_printf(a, "%s/.pull.%s", folders->run, hex);
+
+	if (step == IMAGE_FLUSH_RELEASE)
+		sync_disk_of(name);
+	if (step >= IMAGE_FLUSH_PULLED) {
+		sync_disk_of(folders->engine);
+		sync_disk_of(folders->copies);
+	}
+	if (step == IMAGE_FLUSH_PULLED && unlink(note) == 0) {
+		(void)unlink(twin); /* a boot may have removed it */
+		sync_disk_of(folders->copies);
+	}
+	if ((access(twin, F_OK) < 0 && file_read(note, FILE_PATH_MAX, torn, NULL) == 0) ||
+	    step != IMAGE_FLUSH_PULLING)
+		return 0;
+	const int err = file_write(twin, SLICE(""), 0600, FILE_VOLATILE, msg);
+
+	return err < 0 ? err : file_write(note, slice_of(name), 0600, FILE_DURABLE, msg);
+}
+
+int flush_answer(const struct flush_folders *folders, struct slice body, struct buf *out,
+		 struct errmsg *msg)
+{
+	const struct json *request;
+	uint64_t step;
+	struct json_writer w;
+	struct arena a;
+	struct buf torn;
+	int err = file_mkdirs(folders->copies, 0700, msg);
+
+	arena_init(&a);
+	buf_init(&torn, FILE_PATH_MAX);
+	if (json_parse(&a, body, &request, NULL) < 0 ||
+	    json_to_u64(json_get(request, "Step"), &step) < 0 || step > IMAGE_FLUSH_RELEASE)
+		err = errmsg_set(msg, ERR_INVALID, "the request has no valid step");
+	else if (err == 0)
+		err = take_flush_step(&a, folders, step, json_text(&a, request, "Name"), &torn,
+				      msg);
+	json_begin(&w, out);
+	json_printf(&w, "{'Torn':%s}", buf_str(&torn));
+	buf_done(&torn);
+	arena_done(&a);
+	return err;
+}
