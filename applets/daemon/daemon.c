@@ -322,6 +322,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_NETWORK: network_tell(&d->network, &x->network); break;
 	case EFFECT_FIREWALL: firewall_set(&d->firewall, x->firewall.families); break;
 	case EFFECT_PROBE: network_probe(&d->network, &x->probe); break;
+	case EFFECT_ANNOUNCE: network_announce(&x->announce); break;
 	case EFFECT_SOCKETS: sockets_report(d->network.queue, &x->sockets); break;
 	case EFFECT_CONNECTIONS:
 		connections_search(&d->network.connections, &x->connections);

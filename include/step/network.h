@@ -54,6 +54,13 @@ struct effect_sockets {		/* ask the kernel where these tasks listen */
 	struct slice lines;	/* "TASK-ID PID" */
 };
 
+/* Tell the hosts of a LAN that an address is here now (net/neighbours.h). Has no answer. */
+struct effect_announce {
+	int link;		/* index of the interface to the LAN */
+	uint8_t mac[6];
+	struct ip address;
+};
+
 struct probe_peer {
 	int link;		/* index of the interface to the network */
 	uint32_t address;	/* of the node's gateway there, in host byte order */

@@ -181,6 +181,7 @@ enum effect_kind {
 	EFFECT_TRANSFER,
 	EFFECT_TRANSFERS,
 	EFFECT_STORE,
+	EFFECT_ANNOUNCE,
 };
 
 struct effect_timer {		/* one timer for each step machine; replaces the previous
@@ -242,6 +243,7 @@ struct effect {
 		struct effect_transfer transfer;
 		struct effect_transfers transfers;
 		struct effect_store store;
+		struct effect_announce announce;
 	};
 };
 

@@ -654,6 +654,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;
 	case EFFECT_SOCKETS: container_steps_sockets(host, x->sockets.lines); break;
 	case EFFECT_NETWORK:
+	case EFFECT_ANNOUNCE:
 	case EFFECT_PROBE: break;
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
 	case EFFECT_UPGRADE: try_version(host, x->upgrade.binary); break;

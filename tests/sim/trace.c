@@ -38,7 +38,7 @@ static const char *const effect_names[] = {
 	[EFFECT_TRAFFIC] = "traffic",
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
-	[EFFECT_SOCKETS] = "sockets",
+	[EFFECT_SOCKETS] = "sockets", [EFFECT_ANNOUNCE] = "announce",
 	[EFFECT_RESOLVER] = "resolver", [EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
 	[EFFECT_TRANSFER] = "transfer", [EFFECT_TRANSFERS] = "transfers", [EFFECT_STORE] = "store",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",

@@ -1,7 +1,9 @@
 /* The node's network: passes changes of its interfaces to the worker, and the worker's messages to
  * the kernel, lb and dns. Implements the network part of network.h. */
 #include <errno.h>
+#include <netpacket/packet.h>
 #include <stdio.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/adverts.h"
@@ -13,6 +15,7 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
 #include "applets/worker/network/data_plane.h"
+#include "net/neighbours.h"
 #include "net/tunnel_rules.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/routes/redact.h"
@@ -135,6 +138,24 @@ void network_tell(struct daemon_network *n, const struct effect_network *x)
 	if (err < 0)
 		ev.network_done.why = slice_of(msg.text);
 	daemon_deliver(n->queue, WORKER, &ev);
+}
+
+void network_announce(const struct effect_announce *x)
+{
+	const struct sockaddr_ll lan = { .sll_family = AF_PACKET, .sll_ifindex = x->link };
+	uint8_t bytes[NEIGHBOURS_FRAME_MAX];
+	struct mac mac;
+
+	memcpy(mac.bytes, x->mac, sizeof(mac.bytes));
+	const struct slice frame = neighbours_build_announcement(mac, x->address, bytes);
+	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 ||
+	    sendto(fd, frame.data, frame.len, 0, (const struct sockaddr *)&lan, sizeof(lan)) < 0)
+		log_printf(LOG_WARNING, "cannot announce a task's address in its LAN: %s",
+			   strerror(errno));
+	if (fd >= 0)
+		close(fd);
 }
 
 int network_start_program(struct daemon_network *n, struct loop_child *child, const char *path,

@@ -54,6 +54,8 @@ int network_start_program(struct daemon_network *n, struct loop_child *child, co
 			  const char *const *argv, int out);
 /* Gives lb the certificates of an EFFECT_NODE, and starts or stops acme. */
 void network_keyring(struct daemon_network *n, const struct effect_node *x);
+/* Carries out EFFECT_ANNOUNCE. */
+void network_announce(const struct effect_announce *x);
 /* Carries out EFFECT_TUNNEL. */
 void network_tunnel(struct daemon_network *n, int is_needed);
 /* Carries out EFFECT_CHECK. */

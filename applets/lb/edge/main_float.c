@@ -20,6 +20,7 @@
 #include "io/netlink.h"
 #include "io/sock.h"
 #include "net/link.h"
+#include "net/neighbours.h"
 
 enum { INTERFACES_MAX = 256, CONNECT_MS = 100 };
 
@@ -64,18 +65,14 @@ static void set_floating_address(struct floater *f, uint32_t lifetime_s)
 	}
 }
 
-/* Sends a gratuitous ARP request (RFC 5227 3). */
 static void announce_floating_address(struct floater *f)
 {
-	struct sockaddr_ll all = { .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP),
-		.sll_ifindex = f->index, .sll_halen = 6, .sll_addr = "\xff\xff\xff\xff\xff\xff" };
-	uint8_t arp[28] = { 0, 1, 8, 0, 6, 4, 0, 1 };
-	uint32_t address = htonl(f->vrrp.address);
+	struct sockaddr_ll lan = { .sll_family = AF_PACKET, .sll_ifindex = f->index };
+	uint8_t bytes[NEIGHBOURS_FRAME_MAX];
+	struct slice frame =
+		neighbours_build_announcement(f->mac, ip_of_v4(f->vrrp.address), bytes);
 
-	memcpy(arp + 8, &f->mac, sizeof(f->mac));
-	memcpy(arp + 14, &address, sizeof(address));
-	memcpy(arp + 24, &address, sizeof(address));
-	sendto(f->arp_fd, arp, sizeof(arp), 0, (struct sockaddr *)&all, sizeof(all));
+	sendto(f->arp_fd, frame.data, frame.len, 0, (struct sockaddr *)&lan, sizeof(lan));
 }
 
 static void step_floater(struct floater *f, struct slice packet)
@@ -173,7 +170,7 @@ static int open_floater(struct floater *f, struct errmsg *msg)
 	struct ip_mreqn group = { .imr_multiaddr.s_addr = htonl(VRRP_GROUP) };
 	char name[IFNAMSIZ];
 
-	f->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	f->arp_fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK, 0);
 	if (fd < 0 || f->arp_fd < 0)
 		return errmsg_set(msg, ERR_DENIED, "raw sockets: %s: run it as root",
 				  strerror(errno));

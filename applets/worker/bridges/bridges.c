@@ -169,6 +169,7 @@ void bridge_started(struct bridges *bridges, const struct task *t)
 {
 	const struct network_attachment *a = t->networks_attachments.items;
 
+	host_networks_announce(bridges, t);
 	for (uint32_t i = 0;
 	     bridges->engine->versions.is_podman && i < t->networks_attachments.count; i++) {
 		struct task_bridge *n = bridge_get(bridges, slice_of(a[i].network.id));

@@ -69,8 +69,9 @@ void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 int bridge_need(struct bridges *bridges, struct slice id);
 /* Checks the task's networks again before the next use, after a container could not be created. */
 void bridge_doubt(struct bridges *bridges, const struct task *t);
-/* Handles the start of a container. For a network's first container, Podman sets the bridge's MAC
- * address, which removes our neighbour entries even if the address stays the same. */
+/* Handles the start of a container, and announces it in its LANs. For a network's first container,
+ * Podman sets the bridge's MAC address, which removes our neighbour entries even if the address
+ * stays the same. */
 void bridge_started(struct bridges *bridges, const struct task *t);
 /* Handles a network's event: if a user has removed the network, perhaps with "docker system prune",
  * it is created again when it is needed. */

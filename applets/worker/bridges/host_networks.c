@@ -2,6 +2,7 @@
  * worker's copy gets one, whose id is the network's name. */
 #include "applets/worker/bridges/bridges.h"
 #include <string.h>
+#include "applets/worker/network/private.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
 #include "model/settings.h"
@@ -183,5 +184,50 @@ void host_networks_complete(const struct bridges *bridges, struct worker_task *t
 			bridge_describe(t, &all[i], bridge);
 		if (!all[0].gateway)
 			all[0].gateway = all[i].gateway;
+	}
+}
+
+static void announce_address(struct bridges *bridges, struct effect_announce x, const char *text)
+{
+	struct slice rest = slice_of(text);
+
+	if (ip_parse(slice_cut(&rest, '/'), &x.address) == 0)
+		effects_add(bridges->step->fx, EFFECT_ANNOUNCE)->announce = x;
+}
+
+static void announce_attachment(struct bridges *bridges, const struct network_attachment *n,
+				const struct link *parent)
+{
+	const char *fixed_ipv6 = settings_of_interface(&n->driver_opts).ip6;
+	struct effect_announce x = { .link = parent->index };
+	struct slice ipv4 = slice_of(n->addresses.items[0]);
+	uint32_t number = 0;
+
+	(void)ipv4_parse(slice_cut(&ipv4, '/'), &number); /* the managers have chosen it */
+	if (n->shares_mac)
+		memcpy(x.mac, parent->address, sizeof(x.mac));
+	else
+		container_mac_bytes(n->mac ? n->mac : container_mac_derived(number), x.mac);
+	announce_address(bridges, x, n->addresses.items[0]);
+	if (fixed_ipv6 || n->addresses.count > 1)
+		announce_address(bridges, x, fixed_ipv6 ? fixed_ipv6 : n->addresses.items[1]);
+}
+
+void host_networks_announce(struct bridges *bridges, const struct task *t)
+{
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		struct network_attachment n =
+			*LIST_AT(&t->networks_attachments, struct network_attachment, i);
+		const struct task_bridge *bridge = bridge_get(bridges, slice_of(n.network.id));
+
+		if (!bridge || !bridge->spec || !n.addresses.count ||
+		    !interface_is_direct_driver(bridge->spec->spec.driver))
+			continue;
+		const char *name = labels_get(&bridge->spec->spec.options, INTERFACE_PARENT_OPTION);
+		const struct link *parent = name ? find_link(bridges->plane, name) : NULL;
+
+		host_networks_describe(bridges, &n);
+		if (parent)
+			announce_attachment(bridges, &n, parent);
 	}
 }

@@ -11,6 +11,7 @@ struct bridges;
 struct docker_event;
 struct event_engine_reply;
 struct network_attachment;
+struct task;
 struct worker_task;
 
 enum { HOST_NETWORKS_MAX = 256 }; /* the managers store them with the node */
@@ -36,6 +37,9 @@ void host_networks_describe(const struct bridges *bridges, struct network_attach
 /* Completes the attachments for a request to create the container. That may contain only the first
  * network, so a network without dns gets the gateway of another. */
 void host_networks_complete(const struct bridges *bridges, struct worker_task *t);
+/* Tells the LANs of a container that has just started its addresses in direct networks. Their hosts
+ * and switches may still know an address at another node. */
+void host_networks_announce(struct bridges *bridges, const struct task *t);
 /* Returns 1 if the engine sets only the MAC address in a new container's first network. */
 int host_networks_has_one_mac(const struct bridges *bridges);
 #endif

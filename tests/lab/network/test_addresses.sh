@@ -91,7 +91,10 @@ check "only h2 has an interface" add_lan 2 cam0
 check "  and another" add_lan 2 own0
 check "  with a local macvlan network" d 2 network create -d macvlan -o parent=own0 --subnet 192.168.78.0/24 own
 check "  which its node reports" eventually 25 has '"own": *"macvlan"' sb 1 node inspect h2
+check "h2 knows the fixed address at another host" x 2 \
+	ip neighbour replace "$net.201" lladdr 02:00:00:aa:bb:ff dev "$lan" nud stale
 check "up" eval 'c up -d 2>said'
+check "  tells the LAN where it is now" eventually 10 has 02:00:00:aa:bb:02 x 2 ip neighbour show "$net.201"
 check "  names the port without an effect" has '"ports" has no effect' cat said
 check "the task has its address in the LAN" has "inet $net.201/24" in_task p_one 'ip a'
 check "  and its MAC address" has 'ether 02:00:00:aa:bb:02' in_task p_one 'ip a'
