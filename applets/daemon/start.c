@@ -137,16 +137,23 @@ static int wait_manager(struct arena *a, const char **manager, struct errmsg *ms
 	return err;
 }
 
-/* Runs the daemon in its own session, without a terminal. Its messages and lb's go to the log file,
- * including those of failed assertions. */
-static int run_detached(struct daemon_config *c)
+/* The daemon's messages and lb's go to that file, including those of failed assertions. */
+static int open_log_file(const struct daemon_config *c, struct errmsg *msg)
 {
 	char path[FILE_PATH_MAX + 32];
+	int err = file_mkdirs(c->run_dir, 0755, msg);
+
+	snprintf(path, sizeof(path), "%s/swarmbox.log", c->run_dir);
+	return err < 0 ? err : log_open(path, msg);
+}
+
+/* Runs the daemon in its own session, without a terminal. */
+static int run_detached(struct daemon_config *c)
+{
 	struct errmsg msg = { { 0 } };
 	int null;
 
-	snprintf(path, sizeof(path), "%s/swarmbox.log", c->run_dir);
-	if (file_mkdirs(c->run_dir, 0755, &msg) < 0 || log_open(path, &msg) < 0) {
+	if (open_log_file(c, &msg) < 0) {
 		(void)!write(c->ready_fd, msg.text, strlen(msg.text));
 		return 1;
 	}
@@ -580,6 +587,9 @@ static int start_with(const struct command *command, const struct option_result 
 	struct errmsg msg = { { 0 } };
 	const char *manager = NULL;
 
+	/* OpenRC discards a service's output. If the file fails, `swarmbox logs` still works. */
+	if (detached_is_service() && log_is_discarded())
+		(void)open_log_file(c, NULL);
 	if (c->core_dumps)
 		daemon_allow_dumps();
 	if (safe_mode_choose(o->safe_mode, &c->node.is_safe_mode, &msg) < 0)

@@ -89,19 +89,15 @@ void log_place(char *place, size_t size)
 			 "standard error");
 }
 
-/* ---- lines -------------------------------------------------------------------------- */
-
-int log_open(const char *path, struct errmsg *msg)
+int log_is_discarded(void)
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-	int err = 0;
+	struct stat own, null;
 
-	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
-		err = errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
-	if (fd > STDERR_FILENO)
-		close(fd);
-	return err;
+	return fstat(STDERR_FILENO, &own) == 0 && stat("/dev/null", &null) == 0 &&
+	       S_ISCHR(own.st_mode) && own.st_rdev == null.st_rdev;
 }
+
+/* ---- lines -------------------------------------------------------------------------- */
 
 /* Keeps the newer half, from the beginning of a line. */
 static void shorten_file(size_t size)
@@ -124,6 +120,19 @@ static void shorten_if_long(void)
 	    fstat(STDERR_FILENO, &st) < 0 || !S_ISREG(st.st_mode) || st.st_size <= LOG_FILE_MAX)
 		return;
 	shorten_file((size_t)st.st_size);
+}
+
+int log_open(const char *path, struct errmsg *msg)
+{
+	int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+	int err = 0;
+
+	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
+		err = errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
+	if (fd > STDERR_FILENO)
+		close(fd);
+	shorten_if_long();	/* a program that cannot start writes no line that does this */
+	return err;
 }
 
 /* Writes "2026-11-24T00:22:22.123Z info ". Returns its length. */

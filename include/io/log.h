@@ -43,6 +43,8 @@ enum log_level log_level_now(void);
 /* Redirects stdout and stderr to the end of the file, also for programs that this process starts.
  * ERR_IO with msg. */
 int log_open(const char *path, struct errmsg *msg);
+/* Returns 1 if stderr is /dev/null. */
+int log_is_discarded(void);
 /* Writes a line. kind: from effects_log_kind (base/log_level.h). */
 void log_write(enum log_level level, uint64_t kind, struct slice text);
 /* Formats and writes a line (printf rules). */

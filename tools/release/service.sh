@@ -41,8 +41,13 @@ service_confirm() {
 	echo "swarmbox: $problem"
 }
 
+# The .deb has no script for OpenRC, so the binary writes its own, and later removes it.
 service_enable() {
-	service_at_boot enable add && service_do start || true
+	if [ -e /run/openrc/softlevel ] && [ ! -e /etc/init.d/swarmbox ]; then
+		SWARMBOX_HOST='' "${bin:-/usr/bin}/swarmbox" daemon install || true
+	else
+		service_at_boot enable add && service_do start || true
+	fi
 	service_confirm
 }
 
@@ -59,4 +64,5 @@ service_disable() {
 	service_do stop || true
 	SWARMBOX_HOST='' "$box" standby end 2>/dev/null || true	# else they notice the missing binary
 	service_at_boot disable del || true
+	[ ! -e /run/openrc/softlevel ] || SWARMBOX_HOST='' "$box" daemon uninstall >/dev/null || true
 }

@@ -81,7 +81,7 @@ struct detached detached_find(struct arena *a, const char *run_dir)
 	return found;
 }
 
-static bool is_started_as_service(void)
+bool detached_is_service(void)
 {
 	const char *starter = getenv(DETACHED_STARTED_BY);
 
@@ -122,7 +122,7 @@ static bool drops_api_address(struct arena *a, const struct daemon_config *c,
 
 int detached_take_over(struct daemon_config *c, struct arena *a, struct errmsg *msg)
 {
-	if (!is_started_as_service())
+	if (!detached_is_service())
 		return 0;
 	struct detached other = detached_find(a, c->run_dir);
 

@@ -27,6 +27,8 @@ void detached_mark(const struct daemon_config *c);
 /* Returns the daemon that has this runtime folder, in a. That daemon itself must not call this
  * function, which would release its lock. */
 struct detached detached_find(struct arena *a, const char *run_dir);
+/* Returns true if an init system has started this process as a service. */
+bool detached_is_service(void);
 /* If this process is a service, stops that daemon as for a restart, waits for its end, and sets
  * c->has_taken_over. With msg: ERR_IN_USE (it has another data folder, or serves an address that
  * this process lacks), ERR_DENIED, ERR_TIMEOUT. */

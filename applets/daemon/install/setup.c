@@ -31,7 +31,7 @@ const struct setup_system setup_systems[INIT_SYSTEMS] = {
 		.restart = SCRIPT " restart",
 		.stop = SCRIPT " stop",
 		.status = SCRIPT " status",
-		.log = "swarmbox manager",
+		.log = "tail " DAEMON_RUN_DIR "/swarmbox.log",
 	},
 	[INIT_PROCD] = {
 		.folders = { "/usr/bin", "/opt/bin" },

@@ -44,7 +44,7 @@ check "without a known init system" fails "name one with --init" x 1 $copy daemo
 for package in "$packages"/*.deb; do dpkg-deb --fsys-tarfile "$package" | x 1 tar -x --keep-directory-symlink -C /; done
 run 'mkdir -p /run/openrc /etc/runlevels/default; touch /etc/insserv.conf
 	cd /run/openrc; mkdir starting started stopping inactive wasinactive failed daemons options exclusive scheduled tmp
-	echo "rc_need=\"!net\" rc_cgroup_mode=none" >>/etc/rc.conf'
+	echo rc_cgroup_mode=none >>/etc/rc.conf'
 enabled='test -L /etc/runlevels/default/swarmbox'
 check "--init names one that has not booted" has "starts when" x 1 $copy daemon install --init openrc
 check "  and enables the service" run "$enabled"
@@ -53,6 +53,21 @@ check "  until uninstall" x 1 $copy daemon uninstall --init openrc
 run 'echo default >/run/openrc/softlevel'
 check "OpenRC refuses another runtime folder" fails "omit --run-dir" x 1 $copy daemon install --run-dir /run/other
 takes_over OpenRC /usr/local/bin "$enabled"
+
+# The script's own answer to a stop, while Debian's init is in this runlevel.
+stop_note() {
+	run "rm -f /run/swarmbox/stopping; yesno() { false; }; runlevel() { echo 2 $1; }
+		. /etc/init.d/swarmbox; stop_pre; cat /run/swarmbox/stopping 2>/dev/null || true"
+}
+put "$LAB_TREE/tools/release/service.sh" /root/service.sh
+put_binary /usr/bin/swarmbox
+check "OpenRC: the .deb's script" run '. /root/service.sh; service_enable'
+check "  gives it a service" run "$enabled"
+check "  which logs into a file" eventually 10 has "in no swarm" run cat /run/swarmbox/swarmbox.log
+for level in 0 6; do check "  takes runlevel $level for a shutdown" is shutdown stop_note $level; done
+check "  but no other" is "" stop_note 3
+check "the .deb's removal" run '. /root/service.sh; service_disable; rm /usr/bin/swarmbox'
+check "  takes the service along" not run test -e /etc/init.d/swarmbox
 
 run 'ln -s /bin/true /sbin/procd; cat >/etc/rc.common' <<-'END'
 	procd_open_instance() { words=; }

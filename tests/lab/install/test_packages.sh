@@ -70,7 +70,7 @@ sb_kill 1 TERM
 run 'for p in /opt/*.deb; do dpkg-deb --fsys-tarfile $p | tar -x --keep-directory-symlink -C /; done
 	rm -r /run/systemd/system /etc/init.d/*; mkdir -p /run/openrc /etc/runlevels/default; touch /etc/insserv.conf
 	cd /run/openrc; mkdir starting started stopping inactive wasinactive failed daemons options exclusive scheduled tmp
-	echo "rc_need=\"!net\" rc_cgroup_mode=none" >>/etc/rc.conf; echo default >/run/openrc/softlevel'
+	echo rc_cgroup_mode=none >>/etc/rc.conf; echo default >/run/openrc/softlevel'
 life "install.sh, OpenRC" 'busybox sh /tmp/$v/install.sh /tmp/$v' \
 	"rc-service swarmbox stop && rc-update del swarmbox default && rm /usr/local/bin/swarmbox* /etc/init.d/swarmbox" \
 	"rc-update show default | grep swarmbox"

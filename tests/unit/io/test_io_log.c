@@ -41,6 +41,22 @@ static char *read_logged(struct logged *l, size_t *len)
 	return text;
 }
 
+TEST(only_a_log_to_dev_null_is_discarded)
+{
+	struct logged l;
+	size_t len;
+
+	log_begin(&l);
+	const int of_file = log_is_discarded();
+	const int err = log_open("/dev/null", NULL);
+	const int of_null = log_is_discarded();
+
+	free(read_logged(&l, &len));
+	CHECK_INT(err, 0);
+	CHECK_INT(of_file, 0);
+	CHECK_INT(of_null, 1);
+}
+
 TEST(lines_of_one_kind_are_limited_and_others_are_written)
 {
 	struct logged l;
