@@ -44,7 +44,7 @@ static const char functions[] =
 "		s,manager,& --host tcp://0.0.0.0:" SWARM_API_PORT " $tls,\"\n"
 "}\n"
 "service() {\n"
-"	if has systemctl; then\n"
+"	if has_systemd; then\n"
 "		put /etc/systemd/system/swarmbox.service 644 \"$(adapt \"$systemd_file\")\"\n"
 "		systemctl -q enable swarmbox\n"
 "	else\n"

@@ -115,7 +115,7 @@ check "create with dbclient" x 0 env PATH="$LAB_TMP/bin" HOME="$LAB_TMP" "$SWARM
 	--generic-ip-address "$("$LAB" ip 1)" --generic-ssh-key "$LAB_TMP/dropbear" small
 
 pose alpine '' ''
-x 1 sh -c 'systemctl stop docker.socket docker; rm -f /usr/bin/systemctl /bin/systemctl
+x 1 sh -c 'systemctl stop docker.socket docker; rm -r /run/systemd/system /etc/init.d/docker
 	for p in sh sed tr seq mktemp grep; do ln -s "$(command -v busybox)" /usr/local/bin/$p; done'
 program rc-update </dev/null
 program rc-service <<'END'
@@ -123,4 +123,19 @@ program rc-service <<'END'
 [ "$2" = start ] || eval "setsid -f dockerd $DOCKER_OPTS" >/dev/null 2>&1
 END
 provisioned "Alpine, with busybox" 'apk add .*docker'
+
+# Debian's script for the engine, which OpenRC runs there. It does not wait for the engine.
+x 1 sh -c 'echo ". /etc/default/docker" >/etc/init.d/docker'
+program rc-service <<'END'
+[ "$2" = restart ] || exit 0
+while pidof dockerd >/dev/null; do kill $(pidof dockerd); sleep 0.2; done
+. /etc/init.d/docker
+setsid -f dockerd $DOCKER_OPTS >>/var/log/docker.log 2>&1
+END
+check "Debian with OpenRC refuses an option that its script would split" has "cannot pass an option" create
+odd=plain
+check "it takes others" create
+check "which reach the engine" got_odd_values
+check "an engine that fails there is noticed" has "old settings again: .*nonsense" create --engine-opt nonsense
+check "and runs as before" got_odd_values
 lab_end
