@@ -325,6 +325,8 @@ static int attach_seed(struct machine *m, const struct network *n, struct errmsg
 			format_mac(m, find_value(m, info, "macaddress1=")),
 			format_mac(m, find_value(m, info, "macaddress2=")),
 			driver_text(m, MACHINE_ADDRESS), (int)n->bits), msg);
+	if (err == 0)	/* --resume needs the new key's path */
+		err = machine_save(m, msg);
 	return err < 0 ? err : run_vbox(m, WORDS("storageattach", settings_path(m), "--storagectl",
 		"SATA", "--port", "0", "--device", "0", "--type", "dvddrive", "--medium",
 		machine_path(m, SEED_NAME)), NULL, msg);

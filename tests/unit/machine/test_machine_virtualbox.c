@@ -237,6 +237,20 @@ TEST(a_failed_virtualbox_create_removes_the_machine)
 	machine_fake_done(&fake);
 }
 
+TEST(a_virtualbox_machine_that_is_kept_after_a_failure_knows_its_key)
+{
+	static const struct fake_answer answers[] = {
+		VERSION, NO_MACHINE, NETWORK, BUILT, KEY, { INFO, 0, COMPLETE("poweroff"), 0, 0 },
+		{ VBOX "startvm", 1, "", 0, 0 }, LAST,
+	};
+
+	machine_fake_init(&fake, answers);
+	machine_fake_run(&fake, CREATE " --keep");
+	CHECK_INT(fake.cli.status, 1);
+	CHECK(strstr(machine_fake_file(&fake, "/s/machines/m/config.json"), "/m/id_ed25519"));
+	machine_fake_done(&fake);
+}
+
 TEST(virtualbox_without_its_kernel_module_is_refused_before_anything_is_created)
 {
 	static const struct fake_answer answers[] = {
