@@ -43,6 +43,7 @@
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/daemon/working/working.h"
+#include "applets/transfer/job/selinux.h"
 #include "applets/store/assignment_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -520,6 +521,8 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 {
 	int err = file_mkdirs(d->config->run_dir, 0755, msg);
 
+	selinux_open_to_engine(d->config->run_dir);
+	selinux_open_to_engine(d->config->data_dir); /* for the folders of restic */
 	if (err == 0)
 		err = process_raise_files(FDS_WANTED, FDS_LEAST, msg);
 	if (err == 0)

@@ -48,6 +48,16 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its engine is Docker's snap, which runs neither backups off site nor acme-dns",
 		"Install the engine from the distribution's packages, or from Docker's. The snap's "
 		"volumes stay in $1: copy them before you remove it" },
+	[PROBLEM_SELINUX] = { "selinux", PROBLEM_WARNING, HITS_SERVICE,
+		"SELinux denies service $1 its mount of $2",
+		"For the service's own files, run 'chcon -R -t container_file_t -l s0 $2', and "
+		"let no mount share them with :Z. For a socket or the system's files, give the "
+		"service 'security_opt: [label=disable]'" },
+	[PROBLEM_SELINUX_RANGE] = { "selinux_range", PROBLEM_WARNING, HITS_TASKS,
+		"its SELinux policy keeps a container's new files from all other containers, such "
+		"as replicas and later tasks",
+		"Run: echo '(defaultrange (file dir lnk_file sock_file fifo_file) target low)' "
+		">shared.cil && semodule -i shared.cil" },
 	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE, HITS_NOTHING,
 		"its disk needs $1 ms for a sync",
 		"Use it as a worker, or a faster disk: each change waits for most managers' "

@@ -61,7 +61,7 @@ enum {
 	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
 
 static const char closing_script[] =
-	"(eval \"$4\"); "
+	"exec >/dev/null; (eval \"$4\"); "
 	"t() { $T -w 10 \"$@\" 2>/dev/null; }; for T in iptables ip6tables; do "
 	EACH_RULE "for chain in DOCKER-USER FORWARD; do "
 	"while t -D $chain $match -j ACCEPT; do :; done; done; done; "
@@ -74,7 +74,8 @@ static const char closing_script[] =
 /* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. $2: the
  * node's two interfaces. $3: not empty if a network has IPv6. $4: see nft_scripts.h. */
 static const char opening_script[] =
-	"T=iptables; t() { $T -w 10 \"$@\"; }; interfaces=$2; "
+	/* SELinux lets iptables write to a pipe, but not to the file that takes our output. */
+	"T=iptables; t() { o=$($T -w 10 \"$@\") && printf %s \"${o:+$o\n}\"; }; interfaces=$2; "
 	/* Adds a rule at the end of FORWARD, but before what logs or refuses all the rest. */
 	"append() { n=$(t -S FORWARD | grep '^-A' | grep -nE -m1 '^-A FORWARD "
 	"(-m comment --comment (\"[^\"]*\"|[^ ]*) )?"
@@ -94,7 +95,7 @@ static const char opening_script[] =
 	"sed -n 's/.*<include service=\"\\([^\"]*\\)\".*/\\1/p'); do "
 	"xml $part; echo; done; done; }; "
 	/* The module has bridged packets pass netfilter. */
-	"modprobe -q br_netfilter; "
+	"modprobe -q br_netfilter >/dev/null; "
 	/* A table may change between its listing and our rules. */
 	"(eval \"$4\") || (eval \"$4\") || exit 1; "
 	"command -v iptables >/dev/null || { firewalld; exit 3; }; "
@@ -107,7 +108,7 @@ static const char opening_script[] =
 	 * moves that jump, too, and adds one if it finds none: so it must move in one step. */
 	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
 	"m() { printf '*filter\\n-D %s\\n-I %s\\nCOMMIT\\n' \"$j\" \"$j\" | "
-	"$T-restore -w 10 -n; }; "
+	"$T-restore -w 10 -n >/dev/null; }; "
 	"m || { sleep 1; m; } || { t -D $j; t -I $j; }; fi; "
 	EACH_RULE "t -C $chain $match -j ACCEPT && continue; "
 	"last=$(t -S $chain | grep -c '^-A'); "
@@ -127,7 +128,7 @@ static const char opening_script[] =
 	"echo ${interfaces%% *}; }; "
 	"t -S ufw-user-input && t -S INPUT | grep '^-P' && "
 	"echo \"" FIREWALL_CLIENTS "$(clients)\" && "
-	"ip6tables -w 10 -S ufw6-user-input; firewalld";
+	"T=ip6tables && t -S ufw6-user-input; firewalld";
 /* clang-format on */
 
 /* Raises a setting of the kernel. Returns 1 if it was lower, 0 if not, or an error with msg. */

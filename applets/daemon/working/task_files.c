@@ -9,7 +9,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/resolver_line.h"
@@ -17,6 +16,7 @@
 #include "applets/daemon/working/task_tree.h"
 #include "base/mem.h"
 #include "applets/routes/keyring.h"
+#include "applets/transfer/job/selinux.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/helper.h"
@@ -72,30 +72,17 @@ static int write_all(int fd, struct slice content)
 	return 0;
 }
 
-/* With SELinux every file has a label, and containers cannot read files with that of /run. The
- * folder keeps its label and its mode, so a container reaches only the files that it mounts. EINVAL
- * means that the policy does not know containers, and so does not confine them. */
-static void label_for_containers(int fd, const char *path, const char *folder)
-{
-	static const char key[] = "security.selinux";
-	static const char label[] = "system_u:object_r:container_file_t:s0";
-
-	if (getxattr(folder, key, NULL, 0) > 0 && fsetxattr(fd, key, label, sizeof(label), 0) < 0 &&
-	    errno != EINVAL && errno != ENOTSUP)
-		log_printf(LOG_WARNING, "%s: cannot set the SELinux label %s, so its container may "
-			   "be unable to read it: %s", path, label, strerror(errno));
-}
-
 /* Creates a file. The owner is set last: changing another user's file would need CAP_FOWNER. */
-static int write_file(const char *path, const struct task_file *file, const char *all,
-		      struct errmsg *msg)
+static int write_file(const char *path, const struct task_file *file, struct errmsg *msg)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	int err = 0;
 
 	if (fd < 0)
 		return fail_path(msg, path);
-	label_for_containers(fd, path, all);
+	if (selinux_share(path) < 0)
+		log_printf(LOG_WARNING, "%s: cannot set its SELinux label, so its container may be "
+			   "unable to read it: %s", path, strerror(errno));
 	if (write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
 		err = fail_path(msg, path);
 	else if (fchown(fd, file->uid, file->gid) < 0)
@@ -135,7 +122,7 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x,
 		snprintf(path, sizeof(path), "%s/%u", folder, (unsigned)i);
 		file.uid = owners_map(owners, OWNERS_TO_HOST, OWNERS_USER, file.uid);
 		file.gid = owners_map(owners, OWNERS_TO_HOST, OWNERS_GROUP, file.gid);
-		err = write_file(path, &file, all, msg);
+		err = write_file(path, &file, msg);
 		buf_done(&text);
 	}
 	for (uint32_t i = 0; i < x->count; i++)

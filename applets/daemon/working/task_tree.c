@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/job/selinux.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "model/sent.h"
@@ -14,8 +14,6 @@
 static int make_tree_entry(struct arena *a, const char *folder, const char *path,
 			   const struct sent_entry *e, const struct owners *owners)
 {
-	static const char label[] = "system_u:object_r:container_file_t:s0";
-
 	switch (e->kind) {
 	case SENT_BIND:
 		return symlink(path, arena_printf(a, "%s/" SENT_LINK "%u", folder, e->number));
@@ -26,8 +24,7 @@ static int make_tree_entry(struct arena *a, const char *folder, const char *path
 	}
 	if (mkdir(path, 0700) < 0)
 		return -1;
-	if (getxattr(folder, "security.selinux", NULL, 0) > 0) /* the files report a failure */
-		(void)setxattr(path, "security.selinux", label, sizeof(label), 0);
+	(void)selinux_share(path); /* the files report a failure */
 	if (chmod(path, e->mode) < 0)
 		return -1;
 	return chown(path, owners_map(owners, OWNERS_TO_HOST, OWNERS_USER, e->uid),

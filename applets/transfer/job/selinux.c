@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "applets/transfer/job/job.h"
 #include "io/dir.h"
+#include "io/file.h"
 
 #define ATTRIBUTE "security.selinux"
 
@@ -22,6 +23,34 @@ static struct selinux_label wanted; /* the model's */
 static void read_label(const char *path, struct selinux_label *label)
 {
 	label->size = getxattr(path, ATTRIBUTE, label->text, sizeof(label->text));
+}
+
+/* EINVAL means that the policy does not know the type, and so does not confine containers. */
+static int give_label(const char *path, const char *label)
+{
+	if (lsetxattr(path, ATTRIBUTE, label, strlen(label) + 1, 0) == 0)
+		return 0;
+	return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
+}
+
+int selinux_share(const char *path)
+{
+	if (getxattr("/run", ATTRIBUTE, NULL, 0) <= 0) /* a disk may have labels of earlier times */
+		return 0;
+	return give_label(path, "system_u:object_r:container_file_t:s0");
+}
+
+/* The reference policy, which Debian uses, runs an unknown service as initrc_t. Its files would
+ * get types that the engines must not mount. Fedora does not confine engines. */
+void selinux_open_to_engine(const char *folder)
+{
+	struct buf own;
+
+	buf_init(&own, LABEL_MAX);
+	if (file_read("/proc/self/attr/current", LABEL_MAX, &own, NULL) == 0 &&
+	    strstr(buf_str(&own), ":initrc_t:")) /* after a failure, the engine names the path */
+		(void)give_label(folder, "system_u:object_r:container_runtime_t:s0");
+	buf_done(&own);
 }
 
 /* Sets `wanted`. Returns 1 if the model has a label, and the path has another. */

@@ -1,4 +1,4 @@
-/* selinux.h - gives new content the SELinux label of what it replaces. I/O; an error ends the job.
+/* selinux.h - gives new files the SELinux labels that containers and engines need. I/O.
  *
  * An engine labels a volume when it creates it. A folder that a job builds beside the volume
  * inherits another label, with which no container could use it. The label is the attribute
@@ -7,8 +7,13 @@
 #ifndef SB_APPLETS_TRANSFER_SELINUX_H
 #define SB_APPLETS_TRANSFER_SELINUX_H
 
-/* Gives the path the label of `model`, which may be missing. New files in a folder inherit that
- * label's type. */
+/* Lets all containers use the path, and what is later created in it. Returns 0, also without
+ * SELinux, or -1 with errno. */
+int selinux_share(const char *path);
+/* Lets the engine mount what this process will create in the folder. */
+void selinux_open_to_engine(const char *folder);
+/* For a job, which an error ends: gives the path the label of `model`, which may be missing. New
+ * files in a folder inherit that label's type. */
 void selinux_copy(const char *model, const char *path);
 /* The same, durably, for the path and all below it, unless the path has that label already. */
 void selinux_relabel(const char *model, const char *path);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
+#include "applets/transfer/job/selinux.h"
 #include "model/project.h"
 
 enum { OPEN_FOLDER = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
@@ -48,8 +49,10 @@ void release_paths_make_top(struct job *job, const char *path)
 
 	if (mkdir(PROJECTS_FOLDER, 0755) < 0 && errno != EEXIST)
 		job_check(-1, PROJECTS_FOLDER);
-	if (mkdir(top, 0700) == 0)
-		release_paths_give(job, AT_FDCWD, top, &(struct release_entry){ .name = top });
+	if (mkdir(top, 0700) < 0)
+		return;
+	(void)selinux_share(top); /* else `doctor` names the mounts */
+	release_paths_give(job, AT_FDCWD, top, &(struct release_entry){ .name = top });
 }
 
 int release_paths_open_above(struct job *job, int top_fd, const char *path,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/transfer/blocks/shelf.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/release/release_paths.h"
 #include "applets/transfer/release/release_store.h"
 #include "applets/transfer/restore/mirror.h"
 #include "applets/transfer/restore/restore.h"
@@ -91,6 +92,8 @@ static void check_folders(struct job_volumes *volumes)
 		if (*name == '/' && v->exists) {
 			marks_require(volumes, name, v);
 			folders_note_disk(volumes, name);
+		} else if (!v->unseen) { /* the engine creates the rest */
+			release_paths_make_top(volumes->job, name);
 		}
 	}
 	folders_expect_guests(volumes, starting);

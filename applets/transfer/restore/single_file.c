@@ -7,7 +7,6 @@
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
-#include "io/file.h"
 #include "model/kept.h"
 #include "model/volume.h"
 
@@ -41,15 +40,11 @@ const char *single_file_name(struct job *job, const char *volume)
 int single_file_place(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
-	struct errmsg why;
 
 	if (*name != '/' || access(single_file_name(job, name), F_OK) < 0)
 		return 0;
-	if (file_mkdirs(arena_printf(&job->arena, "%.*s/.", (int)(strrchr(name, '/') - name), name),
-			0755, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
 	if (!folders_find(volumes, name).exists)
-		job_check(mkdir(name, 0700), name); /* the exchange removes an empty folder */
+		folders_create(volumes, name); /* the exchange removes an empty folder */
 	job_volumes_find(volumes);
 	struct job_volume *v = volumes->items;
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "applets/store/datadir.h"
 #include "applets/transfer/job/measure.h"
+#include "applets/transfer/job/selinux.h"
 #include "applets/transfer/release/release_paths.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/marks.h"
@@ -440,8 +441,11 @@ void folders_create(struct job_volumes *volumes, const char *name)
 
 	job_refuse_unseen(v.unseen);
 	release_paths_make_top(volumes->job, name);
-	if (!v.exists && file_mkdirs(kept_path(name), 0755, &why) < 0)
+	if (v.exists || access(kept_path(name), F_OK) == 0)
+		return;
+	if (file_mkdirs(kept_path(name), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
+	(void)selinux_share(kept_path(name)); /* else `doctor` names the mount */
 }
 
 void folders_forget(struct job_volumes *volumes, const char *name)

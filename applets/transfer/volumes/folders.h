@@ -66,7 +66,7 @@ void folders_judge_replacement(struct job_volumes *volumes, const struct job_vol
 			       struct session_holding *h);
 /* Returns 1 if a container of the engine's list binds the folder, or something below it. */
 int folders_is_user(struct job_volumes *volumes, const struct json *container, const char *name);
-/* Creates the folder if it is missing. */
+/* Creates the folder if it is missing, with the SELinux label for containers. */
 void folders_create(struct job_volumes *volumes, const char *name);
 /* Removes the mark, so that the node no longer reports the folder. */
 void folders_forget(struct job_volumes *volumes, const char *name);

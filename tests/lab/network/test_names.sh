@@ -107,7 +107,7 @@ labels() {
 echo x | sb 1 secret create key - >/dev/null
 echo x | sb 1 config create settings - >/dev/null
 check "the host's files have SELinux labels" x 1 python3 -c \
-	'import os; os.setxattr("/run/swarmbox/tasks", "security.selinux", b"system_u:object_r:var_run_t:s0")'
+	'import os; os.setxattr("/run", "security.selinux", b"system_u:object_r:var_run_t:s0")'
 on 1 labelled --network a -p 8086:80 --secret key --config settings lab/box
 files="container_file_t container_file_t"
 is_podman || files+=" container_file_t"
