@@ -522,7 +522,6 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 	int err = file_mkdirs(d->config->run_dir, 0755, msg);
 
 	selinux_open_to_engine(d->config->run_dir);
-	selinux_open_to_engine(d->config->data_dir); /* for the folders of restic */
 	if (err == 0)
 		err = process_raise_files(FDS_WANTED, FDS_LEAST, msg);
 	if (err == 0)

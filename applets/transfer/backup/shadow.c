@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "applets/transfer/capture/shadow_pool.h"
 #include "applets/transfer/format/outline.h"
+#include "applets/transfer/job/selinux.h"
 #include "applets/transfer/restore/mirror.h"
 #include "base/bytes.h"
 #include "io/dir.h"
@@ -22,6 +23,8 @@ const char *shadow_keep(struct job *job, const char *kind, const char *name)
 	struct errmsg why;
 
 	volume_id(name, id);
+	(void)mkdir(job->folder, 0700); /* it may exist */
+	selinux_open_to_engine(job->folder);
 	const char *folder = arena_printf(&job->arena, "%s/%s.%s", job->folder, kind, id);
 	const int err = file_mkdirs(arena_printf(&job->arena, "%s/own", folder), 0700, &why);
 

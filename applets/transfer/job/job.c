@@ -1,5 +1,6 @@
 /* Implements job.h. */
 #include "applets/transfer/job/job.h"
+#include "applets/transfer/job/selinux.h"
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,6 +52,7 @@ void job_refuse_unseen(const char *refusal)
 void job_enter_copies(struct job *job)
 {
 	(void)mkdir(job->folder, 0700);	/* it may exist */
+	selinux_open_to_engine(job->folder);	/* restic and trials mount what jobs put there */
 	job_check(chdir(job->folder), job->folder);
 }
 

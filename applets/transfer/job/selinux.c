@@ -33,11 +33,14 @@ static int give_label(const char *path, const char *label)
 	return errno == EINVAL || errno == ENOTSUP ? 0 : -1;
 }
 
+int selinux_is_on(void)
+{
+	return getxattr("/run", ATTRIBUTE, NULL, 0) > 0; /* a disk may have labels of past times */
+}
+
 int selinux_share(const char *path)
 {
-	if (getxattr("/run", ATTRIBUTE, NULL, 0) <= 0) /* a disk may have labels of earlier times */
-		return 0;
-	return give_label(path, "system_u:object_r:container_file_t:s0");
+	return selinux_is_on() ? give_label(path, "system_u:object_r:container_file_t:s0") : 0;
 }
 
 /* The reference policy, which Debian uses, runs an unknown service as initrc_t. Its files would

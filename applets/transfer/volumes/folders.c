@@ -445,7 +445,9 @@ void folders_create(struct job_volumes *volumes, const char *name)
 		return;
 	if (file_mkdirs(kept_path(name), 0755, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	(void)selinux_share(kept_path(name)); /* else `doctor` names the mount */
+	/* That label would close a folder such as /var/www to the host's own services. */
+	if (!volumes->is_unconfined || slice_has_prefix(slice_of(name), PROJECTS_FOLDER "/"))
+		(void)selinux_share(kept_path(name)); /* else `doctor` names the mount */
 }
 
 void folders_forget(struct job_volumes *volumes, const char *name)

@@ -2,6 +2,7 @@
 #include "applets/transfer/volumes/job_volumes.h"
 #include <assert.h>
 #include <fcntl.h>
+#include "applets/transfer/job/selinux.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
 #include "applets/transfer/volumes/marks.h"
@@ -117,6 +118,9 @@ void job_volumes_find(struct job_volumes *volumes)
 	const int begins =
 		x->action == TRANSFER_STAGE || (x->action == TRANSFER_SEND && x->is_move);
 
+	if (replaces && selinux_is_on())
+		volumes->is_unconfined = !docker_has_security_option(
+			runner_ask(&job->runner, "/info%s", "", 0), "name=selinux");
 	volumes->items = arena_array(&job->arena, x->volumes.count, sizeof(*volumes->items));
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *name = x->volumes.items[i];

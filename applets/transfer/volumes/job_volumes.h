@@ -32,6 +32,7 @@ struct job_volumes {
 	struct job *job;
 	struct job_volume *items; /* one for each of the order's volumes; see job_volumes_find */
 	struct map link_targets; /* place -> the folder to which it is a link */
+	int is_unconfined; /* the host has SELinux, but its engine does not use it */
 	int locked_fd; /* see marks_settle; -1: none */
 	const char *records; /* DATA/folders, as an absolute path */
 	const char *obstacle; /* as in struct volume_copy */

@@ -46,7 +46,7 @@ doctor() {
 check "the host has labels" x 1 python3 -ISc 'import os; os.setxattr("/run", "security.selinux", b"system_u:object_r:var_run_t:s0")'
 check "the daemon starts as under Debian's policy" start_as_initrc
 check "  and lets the engine into its runtime folder" is container_runtime_t type_of /run/swarmbox
-check "  and into its data folder" is container_runtime_t type_of /var/lib/swarmbox
+check "  but not to its keys" fails . type_of /var/lib/swarmbox
 check "init" sb 1 init --advertise-addr "$(address 1)"
 
 project site ./data:/data
