@@ -316,14 +316,17 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->kept.run;
-	const bool is_temporary = t->spec->wish && t->spec->wish->is_temporary;
+	const bool is_temporary = t->spec && t->spec->wish && t->spec->wish->is_temporary;
 
 	if (!kept_find_wish(t)) {
-		const bool returns =
-			is_temporary || (t->ran && doing_returns_with_engine(&t->spec->spec, run));
+		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
+			return;
+		/* If only the engine has restarted, the command may still be copying the data. */
+		const bool has_booted = run->ended_at < life->step->config.engine_since_ns;
+		const bool returns = t->ran && run->ended_at < life->engine->since_ns &&
+				     doing_returns_with_engine(&t->spec->spec, run);
 
-		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped || !returns ||
-		    run->ended_at >= life->engine->since_ns)
+		if (!returns && !(is_temporary && has_booted))
 			return;
 		run->activity = t->ran ? ACTIVITY_HELD : ACTIVITY_UP;
 		task_changed(life->tasks, t);
