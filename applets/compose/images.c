@@ -215,6 +215,11 @@ static int pull_member_image(struct project *p, struct member *m, int quiet, str
 	}
 	if (err == 0 || !*torn)
 		(void)ask_for_flush(p->cli, IMAGE_FLUSH_PULLED, name);
+	else if (m->image)
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: the host went down during a pull of %s, "
+			   "which may have empty files: '--pull never' uses it anyway\n",
+			   torn);
 	if (err == 0)
 		project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulled");
 	return err < 0 ? err : images_inspect(p, m, msg);

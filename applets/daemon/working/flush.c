@@ -6,6 +6,7 @@
 #include "crypt/sha256.h"
 #include "docker/image_flush.h"
 #include "docker/reference.h"
+#include "io/dir.h"
 #include "io/file.h"
 
 /* A node in a container may not see the folder. Its own data then lies on the engine's disk. */
@@ -17,6 +18,24 @@ static void sync_disk_of(const char *folder)
 		return;
 	(void)syncfs(fd); /* the error may be that of any other file */
 	close(fd);
+}
+
+static void sync_engines_disks(const struct flush_folders *folders)
+{
+	sync_disk_of(folders->engine);
+	sync_disk_of("/var/lib/containerd"); /* the layers of containerd's store */
+	sync_disk_of(folders->copies);
+}
+
+void flush_at_exit(struct arena *a, const struct flush_folders *folders)
+{
+	for (struct dir d = dir_open(folders->run); dir_next(&d);) {
+		if (!slice_has_prefix(slice_of(d.name), ".pull."))
+			continue;
+		sync_engines_disks(folders);
+		(void)unlink(arena_printf(a, "%s/%s", folders->copies, d.name));
+		(void)unlinkat(d.fd, d.name, 0); /* without the note, it means nothing */
+	}
 }
 
 static int take_flush_step(struct arena *a, const struct flush_folders *folders, uint64_t step,
@@ -32,10 +51,8 @@ static int take_flush_step(struct arena *a, const struct flush_folders *folders,
 
 	if (step == IMAGE_FLUSH_RELEASE)
 		sync_disk_of(name);
-	if (step >= IMAGE_FLUSH_PULLED) {
-		sync_disk_of(folders->engine);
-		sync_disk_of(folders->copies);
-	}
+	if (step >= IMAGE_FLUSH_PULLED)
+		sync_engines_disks(folders);
 	if (step == IMAGE_FLUSH_PULLED && unlink(note) == 0) {
 		(void)unlink(twin); /* a boot may have removed it */
 		sync_disk_of(folders->copies);

@@ -5,6 +5,7 @@
  */
 #ifndef SB_DAEMON_WORKING_FLUSH_H
 #define SB_DAEMON_WORKING_FLUSH_H
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
 
@@ -16,4 +17,6 @@ struct flush_folders {
  * error of file_write; with msg. */
 int flush_answer(const struct flush_folders *folders, struct slice body, struct buf *out,
 		 struct errmsg *msg);
+/* Syncs the pulls whose clients have left, and drops their notes: an orderly stop tears nothing. */
+void flush_at_exit(struct arena *a, const struct flush_folders *folders);
 #endif

@@ -231,10 +231,17 @@ void jobs_offer(struct jobs *j, struct slice body, struct jobs_client client)
 			.fd = -1 });
 }
 
+static struct flush_folders folders_to_flush(const struct jobs *j)
+{
+	const struct worker *w = j->working->worker;
+
+	return (struct flush_folders){ w ? worker_engine_dir(w) : "", j->copies_dir,
+				       j->config->run_dir };
+}
+
 void jobs_flush(struct jobs *j, struct slice body, struct jobs_client client)
 {
-	const struct flush_folders folders = { worker_engine_dir(j->working->worker), j->copies_dir,
-					       j->config->run_dir };
+	const struct flush_folders folders = folders_to_flush(j);
 	const struct job_process *p = fork_for_client(j, client);
 	struct errmsg msg;
 	struct buf answer;
@@ -423,6 +430,9 @@ void jobs_done(struct jobs *j)
 		(void)waitpid(p->child.pid, NULL, 0);
 		on_job_ended(&p->child, SIGKILL);
 	}
+	const struct flush_folders folders = folders_to_flush(j);
+
+	flush_at_exit(j->arena, &folders);
 }
 
 void jobs_wipe(struct jobs *j)

@@ -72,6 +72,18 @@ TEST(a_pull_that_only_its_client_has_left_is_not_torn)
 	CHECK_STR(post_step(IMAGE_FLUSH_PULLING, "web:1"), TORN(""));
 }
 
+TEST(an_orderly_stop_ends_a_left_pull_but_keeps_a_torn_one)
+{
+	make_host();
+	CHECK_STR(post_step(IMAGE_FLUSH_PULLING, "db:1"), TORN(""));
+	boot_host();
+	CHECK_STR(post_step(IMAGE_FLUSH_PULLING, "web:1"), TORN(""));
+	flush_at_exit(&arena, &folders);
+	boot_host();
+	CHECK_STR(post_step(IMAGE_FLUSH_LOOK, "web:1"), TORN(""));
+	CHECK_STR(post_step(IMAGE_FLUSH_LOOK, "db:1"), TORN("db:1"));
+}
+
 TEST(a_flush_refuses_an_unknown_step)
 {
 	make_host();
