@@ -1,9 +1,12 @@
 # What the packages and install.sh do with swarmbox's service, under systemd, procd or OpenRC. While an
 # image of a system is built, no init system runs: then the service is only enabled.
 
+# Debian's way to forbid an action.
+service_is_forbidden() { [ -x /usr/sbin/policy-rc.d ] && { /usr/sbin/policy-rc.d swarmbox "$1"; [ $? = 101 ]; }; }
+
 service_do() {
-	if [ -x /usr/sbin/policy-rc.d ] && { /usr/sbin/policy-rc.d swarmbox "$1"; [ $? = 101 ]; }; then
-		return 0	# Debian's way to forbid it
+	if service_is_forbidden "$1"; then
+		return 0
 	elif [ -d /run/systemd/system ]; then
 		systemctl daemon-reload && systemctl "$1" swarmbox
 	elif [ -x /etc/init.d/swarmbox ] && { [ -x /sbin/procd ] || [ -e /run/openrc/softlevel ]; }; then
@@ -43,7 +46,7 @@ service_confirm() {
 
 # The .deb has no script for OpenRC, so the binary writes its own, and later removes it.
 service_enable() {
-	if [ -e /run/openrc/softlevel ] && [ ! -e /etc/init.d/swarmbox ]; then
+	if [ -e /run/openrc/softlevel ] && [ ! -e /etc/init.d/swarmbox ] && ! service_is_forbidden start; then
 		SWARMBOX_HOST='' "${bin:-/usr/bin}/swarmbox" daemon install || true
 	else
 		service_at_boot enable add && service_do start || true
