@@ -27,6 +27,12 @@ extern const struct command doctor_commands[];
 
 /* Appends the lines about the kernel and the clock. */
 void doctor_check_kernel(struct buf *found);
+/* Appends the lines about mounts that SELinux denies. The paths are the sockets of the engine and
+ * of the daemon. */
+void doctor_check_selinux(struct arena *a, const char *path, const char *api_path,
+			  struct buf *found);
+/* Returns the answer to a GET at that socket; NULL after any failure. */
+const struct json *doctor_ask_for(struct arena *a, const char *path, const char *target);
 /* The applet. The daemon's arguments: DOCTOR_OF_DAEMON, the netmap file, "TASK-ID PID ..." (running
  * containers of this node) and the managers' addresses; then the exit status is 0, also if it finds
  * problems. */

@@ -2,14 +2,12 @@
  * before `init` and when the daemon cannot start. Implements the command of doctor.h. */
 #include "applets/doctor/doctor.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/engine_socket.h"
@@ -21,18 +19,12 @@
 #include "io/clock.h"
 #include "io/file.h"
 #include "io/host_root.h"
-#include "model/kept.h"
-
-#define SELINUX_FS "/sys/fs/selinux/"
-#define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"
-#define SELINUX_SHARED "system_u:object_r:container_file_t:s0"
 
 enum {
 	FREE_MB_LEAST = 64,	/* some segments of the log, and a snapshot */
 	MEMORY_MB_LEAST = 128,	/* what an engine needs; swarmbox itself needs some MB */
 	SYNC_MS_MAX = 100,
 	SYNCS = 3,		/* the fastest counts: a busy disk is not a slow disk */
-	SELINUX_TEXT_MAX = 512,	/* a container's label has two categories */
 };
 
 struct doctor_options {
@@ -128,8 +120,7 @@ static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
 	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
 }
 
-/* Returns NULL after any failure. */
-static const struct json *ask_engine_for(struct arena *a, const char *path, const char *target)
+const struct json *doctor_ask_for(struct arena *a, const char *path, const char *target)
 {
 	const struct json *root = NULL;
 	struct errmsg ignored = { "" };
@@ -144,118 +135,19 @@ static const struct json *ask_engine_for(struct arena *a, const char *path, cons
 static int has_unlimited_log(struct arena *a, const char *path, const char *id)
 {
 	const char *target = arena_printf(a, "/v4.0.0/libpod/containers/%s/json", id);
-	const struct json *log = ask_engine_for(a, path, target);
+	const struct json *log = doctor_ask_for(a, path, target);
 
 	if (!log)
-		log = ask_engine_for(a, path, strstr(target, "/containers/"));
+		log = doctor_ask_for(a, path, strstr(target, "/containers/"));
 	log = json_get(json_get(log, "HostConfig"), "LogConfig");
 	return strstr(json_text(a, log, "Type"), "-file") && *json_text(a, log, "Size") <= '0' &&
 	       !json_get(json_get(log, "Config"), "max-size");
 }
 
-/* Returns "" if the kernel has no such file. */
-static const char *read_selinux_file(struct arena *a, const char *name)
-{
-	struct buf text;
-
-	buf_init(&text, SELINUX_TEXT_MAX);
-	(void)file_read(arena_printf(a, SELINUX_FS "%s", name), SELINUX_TEXT_MAX, &text, NULL);
-	const char *copy = arena_str(a, buf_slice(&text));
-
-	buf_done(&text);
-	return copy;
-}
-
-/* Asks the policy about a process and a file, by their labels. Returns "" after a failure. */
-static const char *ask_selinux(struct arena *a, const char *name, const char *process,
-			       const char *file)
-{
-	const char *question = arena_printf(a, "%s %s %s", process, file,
-					    read_selinux_file(a, "class/file/index"));
-	char *answer = arena_new(a, SELINUX_TEXT_MAX);
-	const int fd = open(arena_printf(a, SELINUX_FS "%s", name), O_RDWR | O_CLOEXEC);
-
-	if (fd < 0)
-		return "";
-	if (write(fd, question, strlen(question)) > 0)
-		(void)!read(fd, answer, SELINUX_TEXT_MAX - 1);
-	close(fd);
-	return answer;
-}
-
-/* The answer begins with the allowed permissions as a hexadecimal number; 2 is "read", and 4 is
- * "write". */
-static int is_denied_by_selinux(struct arena *a, const char *process, const char *path, int writes)
-{
-	char label[SELINUX_TEXT_MAX] = "";
-
-	if (getxattr(path, "security.selinux", label, sizeof(label) - 1) <= 0)
-		return 0;
-	const char *answer = ask_selinux(a, "access", process, label);
-	const size_t digits = strcspn(answer, " ");
-
-	return digits && !strchr(writes ? "67ef" : "2367abef", answer[digits - 1]);
-}
-
-/* Takes the mounts of a container or of a service's spec. The system's folders have files with many
- * labels, of which a monitor may need only some. */
-static void check_selinux_mounts(struct arena *a, const char *service, const char *process,
-				 const struct json *owner, struct buf *found)
-{
-	for (const struct json *m = json_first(json_get(owner, "Mounts")); m; m = json_next(m)) {
-		const char *source = json_text(a, m, "Source");
-		const int writes = json_get(m, "RW") ? json_is_true(json_get(m, "RW")) :
-						       !json_is_true(json_get(m, "ReadOnly"));
-		struct stat st;
-
-		if (*source == '/' && stat(source, &st) == 0 &&
-		    (S_ISSOCK(st.st_mode) || !kept_is_of_system(source)) &&
-		    is_denied_by_selinux(a, process, source, writes))
-			buf_printf(found, "selinux %s\t%s\n", service, source);
-	}
-}
-
-/* A task that the engine could not start leaves no container, so a manager also checks the services
- * that lack tasks. */
-static void check_selinux(struct cli *cli, const char *path, struct buf *found)
-{
-	struct arena *a = cli->arena;
-
-	if (*read_selinux_file(a, "enforce") != '1' ||
-	    !docker_has_security_option(ask_engine_for(a, path, "/info"), "name=selinux"))
-		return;
-	const struct json *c = json_first(ask_engine_for(a, path, "/containers/json"));
-
-	for (; c; c = json_next(c)) {
-		const char *service = json_text(a, json_get(c, "Labels"), LABEL_SERVICE_NAME);
-		const char *target = arena_printf(a, "/containers/%s/json", json_text(a, c, "Id"));
-		const struct json *whole = *service ? ask_engine_for(a, path, target) : NULL;
-
-		check_selinux_mounts(a, service, json_text(a, whole, "ProcessLabel"), whole, found);
-	}
-	if (strstr(ask_selinux(a, "create", SELINUX_CONTAINER, SELINUX_SHARED), ":s0:c"))
-		buf_add_str(found, "selinux_range\n");
-	c = json_first(ask_engine_for(a, find_api_path(cli), "/services?status=true"));
-	for (; c; c = json_next(c)) {
-		/* tidy: typed: objects.h asks $SWARMBOX_HOST, which may be another host */
-		const struct json *spec = json_get(c, "Spec");
-		const struct json *status = json_get(c, "ServiceStatus");
-		const struct json *own = json_get(json_get(spec, "TaskTemplate"), "ContainerSpec");
-		uint64_t running, desired;
-
-		if (json_to_u64(json_get(status, "RunningTasks"), &running) == 0 &&
-		    json_to_u64(json_get(status, "DesiredTasks"), &desired) == 0 &&
-		    running < desired &&
-		    !json_first(json_get(json_get(own, "Privileges"), "SELinuxContext")))
-			check_selinux_mounts(a, json_text(a, spec, "Name"), SELINUX_CONTAINER, own,
-					     found);
-	}
-}
-
 static void check_engine_settings(struct arena *a, const char *path, struct slice info,
 				  struct buf *found)
 {
-	const struct json *root = NULL, *all = ask_engine_for(a, path, "/containers/json");
+	const struct json *root = NULL, *all = doctor_ask_for(a, path, "/containers/json");
 
 	(void)json_parse(a, info, &root, NULL);	/* or it says nothing */
 	if (json_get(root, "MemoryLimit") && !json_is_true(json_get(root, "MemoryLimit")))
@@ -286,7 +178,7 @@ static void advise_docker_socket(struct cli *cli, const char *engine_path)
 	if (in_image() || stat(engine_path, &engine) < 0 ||
 	    stat(DAEMON_DOCKER_SOCKET, &dockers) < 0 || engine.st_dev != dockers.st_dev ||
 	    engine.st_ino != dockers.st_ino ||
-	    !json_first(ask_engine_for(cli->arena, find_api_path(cli), target)))
+	    !json_first(doctor_ask_for(cli->arena, find_api_path(cli), target)))
 		return;
 	cli_printf(cli, CLI_ERR,
 		   "advice: Docker's own Compose reaches the bare engine here, and can stop the "
@@ -318,7 +210,8 @@ static int doctor_run(struct cli *cli)
 		buf_add_str(&found, "swarm\n");
 	else
 		check_engine_settings(cli->arena, engine + strlen("unix://"), info, &found);
-	check_selinux(cli, engine + strlen("unix://"), &found);
+	doctor_check_selinux(cli->arena, engine + strlen("unix://"), find_api_path(cli),
+			     &found);
 	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
 	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
 	(void)sysinfo(&host);	/* it fails only for a wrong pointer */

@@ -1,0 +1,115 @@
+/* Asks the loaded SELinux policy what it denies to tasks. Implements that check of doctor.h. */
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/doctor/doctor.h"
+#include "docker/docker.h"
+#include "docker/project_labels.h"
+#include "io/file.h"
+#include "model/kept.h"
+
+#define SELINUX_FS	  "/sys/fs/selinux/"
+#define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"
+#define SELINUX_SHARED	  "system_u:object_r:container_file_t:s0"
+
+enum { SELINUX_TEXT_MAX = 512 }; /* a container's label has two categories */
+
+/* Returns "" if the kernel has no such file. */
+static const char *read_selinux_file(struct arena *a, const char *name)
+{
+	struct buf text;
+
+	buf_init(&text, SELINUX_TEXT_MAX);
+	(void)file_read(arena_printf(a, SELINUX_FS "%s", name), SELINUX_TEXT_MAX, &text, NULL);
+	const char *copy = arena_str(a, buf_slice(&text));
+
+	buf_done(&text);
+	return copy;
+}
+
+/* Asks the policy about a process and a file, by their labels. Returns "" after a failure. */
+static const char *ask_selinux(struct arena *a, const char *name, const char *process,
+			       const char *file)
+{
+	const char *question = arena_printf(a, "%s %s %s", process, file,
+					    read_selinux_file(a, "class/file/index"));
+	char *answer = arena_new(a, SELINUX_TEXT_MAX);
+	const int fd = open(arena_printf(a, SELINUX_FS "%s", name), O_RDWR | O_CLOEXEC);
+
+	if (fd < 0)
+		return "";
+	if (write(fd, question, strlen(question)) > 0)
+		(void)!read(fd, answer, SELINUX_TEXT_MAX - 1);
+	close(fd);
+	return answer;
+}
+
+/* The answer begins with the allowed permissions as a hexadecimal number; 2 is "read", and 4 is
+ * "write". */
+static int is_denied_by_selinux(struct arena *a, const char *process, const char *path, int writes)
+{
+	char label[SELINUX_TEXT_MAX] = "";
+
+	if (getxattr(path, "security.selinux", label, sizeof(label) - 1) <= 0)
+		return 0;
+	const char *answer = ask_selinux(a, "access", process, label);
+	const size_t digits = strcspn(answer, " ");
+
+	return digits && !strchr(writes ? "67ef" : "2367abef", answer[digits - 1]);
+}
+
+/* Takes the mounts of a container or of a service's spec. The system's folders have files with many
+ * labels, of which a monitor may need only some. */
+static void check_selinux_mounts(struct arena *a, const char *service, const char *process,
+				 const struct json *owner, struct buf *found)
+{
+	for (const struct json *m = json_first(json_get(owner, "Mounts")); m; m = json_next(m)) {
+		const char *source = json_text(a, m, "Source");
+		const int writes = json_get(m, "RW") ? json_is_true(json_get(m, "RW")) :
+						       !json_is_true(json_get(m, "ReadOnly"));
+		struct stat st;
+
+		if (*source == '/' && stat(source, &st) == 0 &&
+		    (S_ISSOCK(st.st_mode) || !kept_is_of_system(source)) &&
+		    is_denied_by_selinux(a, process, source, writes))
+			buf_printf(found, "selinux %s\t%s\n", service, source);
+	}
+}
+
+/* A task that the engine could not start leaves no container, so a manager also checks the services
+ * that lack tasks. */
+void doctor_check_selinux(struct arena *a, const char *path, const char *api_path,
+			  struct buf *found)
+{
+	if (*read_selinux_file(a, "enforce") != '1' ||
+	    !docker_has_security_option(doctor_ask_for(a, path, "/info"), "name=selinux"))
+		return;
+	const struct json *c = json_first(doctor_ask_for(a, path, "/containers/json"));
+
+	for (; c; c = json_next(c)) {
+		const char *service = json_text(a, json_get(c, "Labels"), LABEL_SERVICE_NAME);
+		const char *target = arena_printf(a, "/containers/%s/json", json_text(a, c, "Id"));
+		const struct json *whole = *service ? doctor_ask_for(a, path, target) : NULL;
+
+		check_selinux_mounts(a, service, json_text(a, whole, "ProcessLabel"), whole, found);
+	}
+	if (strstr(ask_selinux(a, "create", SELINUX_CONTAINER, SELINUX_SHARED), ":s0:c"))
+		buf_add_str(found, "selinux_range\n");
+	c = json_first(doctor_ask_for(a, api_path, "/services?status=true"));
+	for (; c; c = json_next(c)) {
+		/* tidy: typed: objects.h asks $SWARMBOX_HOST, which may be another host */
+		const struct json *spec = json_get(c, "Spec");
+		const struct json *status = json_get(c, "ServiceStatus");
+		const struct json *own = json_get(json_get(spec, "TaskTemplate"), "ContainerSpec");
+		uint64_t running, desired;
+
+		if (json_to_u64(json_get(status, "RunningTasks"), &running) == 0 &&
+		    json_to_u64(json_get(status, "DesiredTasks"), &desired) == 0 &&
+		    running < desired &&
+		    !json_first(json_get(json_get(own, "Privileges"), "SELinuxContext")))
+			check_selinux_mounts(a, json_text(a, spec, "Name"), SELINUX_CONTAINER, own,
+					     found);
+	}
+}
