@@ -126,9 +126,10 @@ static int run_vbox(struct machine *m, const char *const *words, const char **an
 {
 	for (int i = 0;; i++) {
 		int err = run_vbox_once(m, words, answer, msg);
+		/* `ls` must still have time to show the error. */
 		int may_pass = err == ERR_LOCKED ||
 			       (err == ERR_IO && strcmp(words[1], "showvminfo") == 0 &&
-				i < UNLOCK_TRIES / 3);	/* `ls` must still have time for the error */
+				i < UNLOCK_TRIES / 3);
 
 		if (!may_pass || i == UNLOCK_TRIES || m->world->wait(m->world, UNLOCK_PAUSE_MS))
 			return err;
