@@ -13,8 +13,8 @@ machines_begin "machines with SELinux" 0
 export VMS_ARGS=security=selinux VMS_PREPARE=$LAB_TREE/tests/lab/install/selinux_image.sh
 ENGINES=('' docker 'docker -H unix:///run/podman/podman.sock')
 CONFINED='^system_u:system_r:container_t:s0:c[0-9]+,c[0-9]+'
-# The lab's two tries; and what Podman and systemd are denied also without swarmbox.
-EXPECTED='/:c1\.c3 /d; /relabelfrom.*name="data"/d; /podman_t.*etc_runtime_t/d; /scontext=[^ ]*:systemd_/d'
+# The lab's two tries; and what Podman and systemd are denied also without swarmbox. Only Podman runs nft.
+EXPECTED='/:c1\.c3 /d; /relabelfrom.*name="data"/d; /podman_t.*etc_runtime_t/d; /scontext=[^ ]*:systemd_/d; /comm="nft"/d'
 
 box() { on 1 swarmbox "$@"; }
 engine() { vms x "$1" "${ENGINES[$1]} $(printf '%q ' "${@:2}")"; }
