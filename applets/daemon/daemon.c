@@ -460,6 +460,7 @@ static void make_worker(struct daemon *d)
 		.contacts = d->node.is_manager ? NULL : &d->config->node.contacts,
 		.named_address = address_named(&d->config->node),
 		.tunnel_key = d->network.tunnel_key, .load = &d->exporter.load,
+		.oom_kill_ms = &d->exporter.oom_kill_ms,
 		.devices = &d->exporter.devices, .problems = &d->own_problems.all });
 }
 

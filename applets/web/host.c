@@ -75,6 +75,19 @@ void host_load(const struct host_files *f, struct host_ticks *ticks, struct sess
 	load->memory_used = (uint64_t)(total - sum_after(memory, "MemAvailable")) << 10;
 }
 
+static int64_t oom_kills_in(const struct host_files *f, const char *slice)
+{
+	const char *path = arena_printf(f->arena, "/sys/fs/cgroup/%s.slice/memory.events", slice);
+	int64_t kills = sum_after(f->read(f->arena, path), "oom_kill");
+
+	return kills < 0 ? 0 : kills;
+}
+
+int64_t host_oom_kills(const struct host_files *f)
+{
+	return oom_kills_in(f, "system") + oom_kills_in(f, "machine");
+}
+
 /* ---- the host ---- */
 
 static void write_cpu_metrics(const struct host_files *f, struct metrics *m)

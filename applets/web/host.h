@@ -30,6 +30,9 @@ struct host_container {
 
 /* Sets the load's memory, and its CPU since *ticks, which it advances. */
 void host_load(const struct host_files *f, struct host_ticks *ticks, struct session_load *load);
+/* Returns how many processes the kernel has killed for lack of memory in the slices where systemd
+ * puts containers; 0 without systemd or cgroup v2. */
+int64_t host_oom_kills(const struct host_files *f);
 /* Writes the node_* families about CPUs, memory, disks and network interfaces. */
 void host_metrics(const struct host_files *f, struct metrics *m);
 /* Begins the container_* families; each needs a buf of its own. */

@@ -59,7 +59,13 @@ static void act_on_container(struct host *host, struct container *c, const char 
 		c->is_paused = strcmp(what, "paused") == 0;
 		engine_event(host, c, c->is_paused ? "pause" : "unpause");
 	} else if (strcmp(what, "oom") == 0) {
+		host->oom_kill_ms = host_now_ms(host);
 		engine_event(host, c, what);
+	} else if (strcmp(what, "starved") == 0) {
+		host->oom_kill_ms = host_now_ms(host);
+		engine_ended(host, c, KILLED_EXIT);
+	} else if (strcmp(what, "killed-outside") == 0) {
+		engine_ended(host, c, KILLED_EXIT);
 	} else if (strcmp(what, "restarted") == 0) {
 		shares_restart(host, c);
 	} else {
@@ -103,6 +109,11 @@ void container_steps_crash(struct scenario *s, char *const *args)
 void container_steps_starve(struct scenario *s, char *const *args)
 {
 	act_on_task(s, args[0], "oom");
+}
+
+void container_steps_starve_unnoticed(struct scenario *s, char *const *args)
+{
+	act_on_task(s, args[0], "starved");
 }
 
 static const char *describe_stored_run(struct scenario *s, const struct task *t)

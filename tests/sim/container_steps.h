@@ -8,11 +8,13 @@ enum { TWIN_ID_MARK = 'f' }; /* begins a twin's id; the others begin with their 
 
 /* args: the task, and "killed", "stopped", "started", "restarted", "healthy" or "unhealthy". As an
  * updater does: "removed", and then "recreated", which makes a twin with the container's name and
- * labels. "copied" starts another container with those labels, named copy.TASK. */
+ * labels. "copied" starts another container with those labels, named copy.TASK. "killed-outside" is
+ * a SIGKILL that does not pass through the engine. */
 void container_steps_act(struct scenario *s, char *const *args);
 /* args: the task. Its program exits with 1. */
 void container_steps_crash(struct scenario *s, char *const *args);
 void container_steps_starve(struct scenario *s, char *const *args);
+void container_steps_starve_unnoticed(struct scenario *s, char *const *args);
 /* Shows each container that the engines have, and what the managers know of its run. */
 void container_steps_show(struct scenario *s, char *const *args);
 /* Answers EFFECT_SOCKETS. A container with the variable LISTEN=0.0.0.0:80/90/200 listens there from

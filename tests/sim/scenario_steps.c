@@ -732,6 +732,7 @@ static const struct {
 	{ "* shows its ports and problems", autonomous_show_ports },
 	{ "* crashes", container_steps_crash },
 	{ "a child of * is killed for memory", container_steps_starve },
+	{ "* is killed for memory, and its engine misses why", container_steps_starve_unnoticed },
 	{ "* is * by hand", container_steps_act },
 	{ "* turns *", container_steps_act },
 	{ "the machines show their containers", container_steps_show },

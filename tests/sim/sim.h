@@ -229,6 +229,7 @@ struct host {
 	struct manager_config config;
 	int is_worker;		/* since its last start */
 	struct strings devices, runtimes;	/* that a scenario has given it */
+	uint64_t oom_kill_ms;			/* for its worker */
 	/* the process: */
 	unsigned life;		/* counts starts, from 1 */
 	int used;		/* this run uses the host */

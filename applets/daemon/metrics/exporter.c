@@ -143,10 +143,15 @@ static void measure_load(struct loop_timer *t)
 	struct disk_room disks[FOLDERS];
 	uint64_t fullest = 0;
 	struct arena a;
+	const struct host_files files = { &a, read_kernel_file };
+	const int64_t oom_kills_before = x->oom_kills;
 
 	arena_init(&a);
-	host_load(&(struct host_files){ &a, read_kernel_file }, &x->ticks, load);
+	host_load(&files, &x->ticks, load);
+	x->oom_kills = host_oom_kills(&files);
 	arena_done(&a);
+	if (load->number && x->oom_kills > oom_kills_before)
+		x->oom_kill_ms = loop_now_ms(x->loop);
 	/* As in df, the blocks that are reserved for root do not count. */
 	for (int i = measure_disks(x, disks); i--;) {
 		uint64_t used = disks[i].amounts[SIZE] - disks[i].amounts[FREE];

@@ -21,10 +21,12 @@ struct exporter {
 	struct own_problems *own_problems;
 	struct session_load load;		/* for worker_config */
 	struct strings devices;			/* likewise; in devices_arena */
+	uint64_t oom_kill_ms;			/* likewise */
 	struct arena devices_arena;
 	struct metrics_histogram commits;	/* private, as all below */
 	uint64_t timed_index, timed_us;		/* the entry whose commit is being timed */
 	struct host_ticks ticks;
+	int64_t oom_kills;
 	struct loop_timer timer;
 	struct scrape *scrape;			/* NULL: none is under way */
 };

@@ -68,6 +68,13 @@ enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task 
 		       END_OWN;
 }
 
+void ends_note(const struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	t->kept.end = ends_judge(life, t, c);
+	if (t->kept.end == END_OWN && c->exit_code == KILLED_EXIT && !t->kept.is_signalled)
+		t->sigkill_ms = life->step->now_ms;
+}
+
 const char *ends_describe(struct lifecycle *life, const struct container *c)
 {
 	const char *more = !c->error && c->out_of_memory ? "out of memory" : c->error;

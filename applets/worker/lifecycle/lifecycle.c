@@ -286,7 +286,7 @@ static void saw_exited(struct lifecycle *life, struct worker_task *t, const stru
 	}
 	bridge_recheck(life->bridges);
 	if (!t->kept.end)
-		t->kept.end = ends_judge(life, t, c);
+		ends_note(life, t, c);
 	if (restarts_keep(life, t, c))
 		task_to(life->tasks, t, PHASE_KEPT);
 	else

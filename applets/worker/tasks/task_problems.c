@@ -1,7 +1,10 @@
 /* Lists what the engine does not do for tasks among the node's problems. See tasks.h. */
 #include "applets/worker/tasks/tasks.h"
 
-enum { OOM_SHOWN_MS = 3600 * 1000 };
+enum {
+	OOM_SHOWN_MS = 3600 * 1000,
+	OOM_DELAY_MS = 60 * 1000, /* a host without memory reports a container's end so late */
+};
 
 void task_problems_created(struct worker_tasks *tasks, const struct worker_task *t,
 			   const char *warnings)
@@ -66,12 +69,27 @@ static bool has_other_limit_now(const struct worker_tasks *tasks, const struct w
 	return false;
 }
 
+/* systemd may remove a container's cgroup before the engine has read why its last process ended
+ * (opencontainers/runc#5071). Then only the kernel's count tells. */
+static bool was_killed_unnoticed(const struct worker_tasks *tasks, const struct worker_task *t)
+{
+	const uint64_t *counted_ms = tasks->step->config.oom_kill_ms;
+
+	return t->sigkill_ms && counted_ms && *counted_ms &&
+	       *counted_ms < t->sigkill_ms + OOM_DELAY_MS &&
+	       t->sigkill_ms < *counted_ms + OOM_DELAY_MS;
+}
+
 /* The tasks of a service share one problem, so those that keep it come last. */
 static void review_kills(struct worker_tasks *tasks)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
+		if (was_killed_unnoticed(tasks, t)) {
+			t->sigkill_ms = 0;
+			task_problems_killed(tasks, t);
+		}
 		if (t->oom_ms && (t->oom_ms <= tasks->step->now_ms || t->state == TASK_SHUTDOWN ||
 				  has_other_limit_now(tasks, t))) {
 			t->oom_ms = 0;

@@ -114,6 +114,7 @@ struct worker_task {
 	int listed; /* the engine's last list had its container */
 	int again; /* an event arrived during the inspection: inspect again */
 	uint64_t oom_ms; /* until then, a kill for memory is a problem of the node; 0: none is */
+	uint64_t sigkill_ms; /* when it ended by a SIGKILL that its engine does not explain; or 0 */
 	int unhealthy; /* it is being stopped for being unhealthy */
 	int is_evicted; /* it is being stopped because the host shuts down, or leaves */
 	int awaits_guests; /* it must stop, but its guests do so first (group_members.h) */

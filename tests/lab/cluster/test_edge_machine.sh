@@ -1,7 +1,6 @@
 #!/bin/bash
 # A lone manager on a whole Debian 13 machine with 256 MB and no swap: a project, a release, a reboot, and
-# a container that exhausts its limit. It prints the figures of docs/reference/install.md. Without a limit, the
-# emulated machine thrashes for minutes before its kernel kills anything, so the test leaves that out.
+# containers that exhaust their limit, or the host's memory. It prints the figures of docs/reference/install.md.
 #
 # Then the machine loses its power during releases and copies. Each time, it must come back with one whole
 # release, and with each row that the application has acknowledged.
@@ -27,11 +26,11 @@ memory() { echo "kB    $1: $(on 1 grep -E '^(MemTotal|MemAvailable|SwapTotal):' 
 # All that must outlast a lack of memory.
 processes() { on 1 pidof swarmbox dockerd containerd httpd | xargs -n 1 | sort | xargs; }
 
-# hog NAME SETTING: a project whose program keeps all that it reads.
+# hog NAME SETTINGS: a project with one service.
 hog() {
 	cat >"$LAB_TMP/hog.yaml" <<-END
 		services:
-		  hog: {image: "$SHOP_REGISTRY/kiosk:2", command: "sh -c 'yes | sort'", $2}
+		  hog: {image: "$SHOP_REGISTRY/kiosk:2", $2}
 	END
 	laptop compose -p "$1" -f "$LAB_TMP/hog.yaml" up -d
 }
@@ -103,7 +102,9 @@ check "all is well" soon has '^All is well' laptop health
 memory "with two containers"
 
 PROCESSES=$(processes)
-exhaust limited 'mem_limit: 16m'
+exhaust limited "command: sh -c 'yes | sort', mem_limit: 16m"
+# A program that grows slowly would make the emulated machine thrash for minutes. The pause lets `up` end first.
+exhaust unlimited "command: sh -c 'sleep 30; exec dd if=/dev/zero of=/dev/null bs=150M'"
 check "the kiosk has its rows" kiosk_has_rows
 
 # With more memory, the emulation is faster. But it stays so slow that the kernel's own writeback would hide a

@@ -17,6 +17,8 @@ static struct slice read_prepared(struct arena *a, const char *path)
 		  "usage_usec 1500000\nuser_usec 1\n" },
 		{ "/sys/fs/cgroup//docker-abc.scope/io.stat", "8:0 rios=3 wios=9\n8:16 rios=4\n" },
 		{ "/proc/3/cgroup", "0::/user.slice\n" },
+		{ "/sys/fs/cgroup/system.slice/memory.events",
+		  "low 0\nhigh 0\nmax 56449\noom 1\noom_kill 3\noom_group_kill 2\n" },
 	};
 
 	(void)a;
@@ -75,6 +77,15 @@ TEST(the_load_is_that_since_the_last_measurement)
 	host_load(&(struct host_files){ NULL, read_prepared }, &ticks, &load);
 	CHECK_INT(load.cpu_percent, 30);
 	CHECK_INT(load.memory_used, 600 * 1024);
+}
+
+TEST(kills_for_memory_are_counted_in_the_slices_that_exist)
+{
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(host_oom_kills(&(struct host_files){ &a, read_prepared }), 3);
+	arena_done(&a);
 }
 
 TEST(a_histograms_buckets_include_the_smaller_ones)
