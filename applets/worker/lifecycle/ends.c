@@ -54,8 +54,8 @@ static int was_interrupted(const struct lifecycle *life, const struct worker_tas
 	       (c->started_at && c->started_at < since && (c->finished_at <= since || is_killed));
 }
 
-enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task *t,
-			 const struct container *c)
+static enum end_kind judge(const struct lifecycle *life, const struct worker_task *t,
+			   const struct container *c)
 {
 	if (t->unhealthy)
 		return END_UNHEALTHY;
@@ -70,7 +70,7 @@ enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task 
 
 void ends_note(const struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	t->kept.end = ends_judge(life, t, c);
+	t->kept.end = judge(life, t, c);
 	if (t->kept.end == END_OWN && c->exit_code == KILLED_EXIT && !t->kept.is_signalled)
 		t->sigkill_ms = life->step->now_ms;
 }

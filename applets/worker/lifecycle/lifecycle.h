@@ -104,10 +104,8 @@ void ends_as_asked(struct lifecycle *life, struct worker_task *t);
 void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *why);
 /* Ends a task whose container the engine does not have. */
 void ends_without_container(struct lifecycle *life, struct worker_task *t);
-/* Returns why the container has ended; never END_NONE. */
-enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task *t,
-			 const struct container *c);
-/* Stores that in the task, and the time of a kill that may have been for lack of memory. */
+/* Sets kept.end to why the container has ended, never END_NONE, and notes the time of a kill that
+ * may have been for lack of memory. */
 void ends_note(const struct lifecycle *life, struct worker_task *t, const struct container *c);
 /* Returns the error text for an exit status other than 0, in the step's arena. */
 const char *ends_describe(struct lifecycle *life, const struct container *c);

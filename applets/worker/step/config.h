@@ -85,7 +85,7 @@ struct worker_config {
 	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
 	const uint32_t *emulated; /* a set of docker/processor.h; may be NULL */
 	const struct session_load *load; /* reported when its number changes; may be NULL */
-	/* When the driver last saw the kernel's count of kills for memory rise, or 0; may be NULL */
+	/* When the kernel's count of kills for memory was last seen to rise, or 0; may be NULL */
 	const uint64_t *oom_kill_ms;
 	const struct problems *problems; /* of the driver, likewise; may be NULL */
 	const struct worker_program *program; /* NULL: no upgrades */

@@ -14,8 +14,7 @@ static enum end_kind judge_end(struct kept kept, const char *finished, int code,
 	static struct worker_engine engine = { .since_ns = INT64_C(30000000000) };
 	struct step_context step = { 0 };
 	const struct lifecycle life = { .step = &step, .engine = &engine, .session = &session };
-	const struct worker_task t = { .kept = kept };
-	enum end_kind end = END_NONE;
+	struct worker_task t = { .kept = kept };
 	struct container c;
 	struct arena a;
 
@@ -27,9 +26,9 @@ static enum end_kind judge_end(struct kept kept, const char *finished, int code,
 			     code, more, finished);
 
 	if (container_parse(&a, slice_of(answer), &c, NULL) == 0)
-		end = ends_judge(&life, &t, &c);
+		ends_note(&life, &t, &c);
 	arena_done(&a);
-	return end;
+	return t.kept.end;
 }
 
 TEST(an_unseen_end_before_the_engines_start_is_an_interruption)
