@@ -16,8 +16,8 @@ kiosk_begin() {
 	machines_begin "$1" 0
 	kiosk_prepare
 	check "the package" "$LAB_TREE/tools/release/pack" "$LAB_TMP/release" 1.0.0 "amd64=$SWARMBOX" || lab_end
-	check "a disk with Docker" vms image "$IMAGES/docker" docker.io docker-cli || lab_end
-	check "the machine starts" vms up "$IMAGES/docker" || lab_end
+	check "a disk with Docker and git" vms image "$IMAGES/kiosk" docker.io docker-cli git || lab_end
+	check "the machine starts" vms up "$IMAGES/kiosk" || lab_end
 	needed "a registry" kiosk_start_registry
 	needed "the machine installs the package" kiosk_install
 	needed "init" on 1 swarmbox init
@@ -43,7 +43,7 @@ kiosk_prepare() {
 	END
 	install -D /dev/stdin "$LAB_TMP/bin/ssh" <<-END
 		#!/bin/sh
-		exec $(command -v ssh) -F /dev/null -i '$IMAGES/docker/key' -o StrictHostKeyChecking=no \\
+		exec $(command -v ssh) -F /dev/null -i '$IMAGES/kiosk/key' -o StrictHostKeyChecking=no \\
 			-o UserKnownHostsFile=/dev/null -o LogLevel=error "\$@"
 	END
 	git init -q "$KIOSK"
