@@ -36,7 +36,7 @@ void ends_without_container(struct lifecycle *life, struct worker_task *t)
 }
 
 static int was_interrupted(const struct lifecycle *life, const struct worker_task *t,
-			   const struct container *c)
+			       const struct container *c)
 {
 	int is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
 	int64_t since = life->engine->since_ns;
@@ -54,8 +54,8 @@ static int was_interrupted(const struct lifecycle *life, const struct worker_tas
 	       (c->started_at && c->started_at < since && (c->finished_at <= since || is_killed));
 }
 
-static enum end_kind judge(const struct lifecycle *life, const struct worker_task *t,
-			   const struct container *c)
+static enum end_kind judge_end(const struct lifecycle *life, const struct worker_task *t,
+			       const struct container *c)
 {
 	if (t->unhealthy)
 		return END_UNHEALTHY;
@@ -70,7 +70,7 @@ static enum end_kind judge(const struct lifecycle *life, const struct worker_tas
 
 void ends_note(const struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	t->kept.end = judge(life, t, c);
+	t->kept.end = judge_end(life, t, c);
 	if (t->kept.end == END_OWN && c->exit_code == KILLED_EXIT && !t->kept.is_signalled)
 		t->sigkill_ms = life->step->now_ms;
 }
