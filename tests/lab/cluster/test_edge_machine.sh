@@ -47,7 +47,7 @@ exhaust() {
 # ---- power ----
 
 # seen CONDITION: returns as soon as it holds on the machine. It starts no process, which would take long.
-seen() { on 1 bash -c "exec 3<> <(:); until $1; do read -t 0.03 -u 3; done 2>/dev/null"; }
+seen() { on 1 bash -c "exec 3<> <(:); until $1; do read -t 0.03 -u 3; done 2>/dev/null; true"; }
 said() { eventually 300 grep -q "$1" "$LAB_TMP/said"; }
 answers() { soon has "^$2$" kiosk_ask "$1" release; }
 
