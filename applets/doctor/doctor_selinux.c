@@ -13,6 +13,7 @@
 #define SELINUX_FS	  "/sys/fs/selinux/"
 #define SELINUX_CONTAINER "system_u:system_r:container_t:s0:c1,c2"
 #define SELINUX_SHARED	  "system_u:object_r:container_file_t:s0"
+#define SELINUX_PROGRAM	  "system_u:object_r:bin_t:s0" /* as the engines' init has */
 
 enum { SELINUX_TEXT_MAX = 512 }; /* a container's label has two categories */
 
@@ -46,18 +47,29 @@ static const char *ask_selinux(struct arena *a, const char *name, const char *pr
 	return answer;
 }
 
-/* The answer begins with the allowed permissions as a hexadecimal number; 2 is "read", and 4 is
- * "write". */
-static int is_denied_by_selinux(struct arena *a, const char *process, const char *path, int writes)
+/* The answer begins with the allowed permissions as a hexadecimal number. Its bits count from 1. */
+static int is_denied_by_selinux(struct arena *a, const char *process, const char *file,
+				const char *permission)
+{
+	const char *name = arena_printf(a, "class/file/perms/%s", permission);
+	const char *answer = ask_selinux(a, "access", process, file);
+	const size_t digits = strcspn(answer, " ");
+	uint64_t bit;
+
+	if (!digits || slice_to_u64(slice_of(read_selinux_file(a, name)), 32, &bit) < 0 || !bit--)
+		return 0;
+	const int digit = bit / 4 < digits ? answer[digits - 1 - bit / 4] : '0';
+
+	return !((digit <= '9' ? digit - '0' : digit - 'a' + 10) & 1 << bit % 4);
+}
+
+static int is_mount_denied(struct arena *a, const char *process, const char *path, int writes)
 {
 	char label[SELINUX_TEXT_MAX] = "";
 
-	if (getxattr(path, "security.selinux", label, sizeof(label) - 1) <= 0)
-		return 0;
-	const char *answer = ask_selinux(a, "access", process, label);
-	const size_t digits = strcspn(answer, " ");
-
-	return digits && !strchr(writes ? "67ef" : "2367abef", answer[digits - 1]);
+	return getxattr(path, "security.selinux", label, sizeof(label) - 1) > 0 &&
+	       (is_denied_by_selinux(a, process, label, "read") ||
+		(writes && is_denied_by_selinux(a, process, label, "write")));
 }
 
 /* Takes the mounts of a container or of a service's spec. The system's folders have files with many
@@ -73,7 +85,7 @@ static void check_selinux_mounts(struct arena *a, const char *service, const cha
 
 		if (*source == '/' && stat(source, &st) == 0 &&
 		    (S_ISSOCK(st.st_mode) || !kept_is_of_system(source)) &&
-		    is_denied_by_selinux(a, process, source, writes))
+		    is_mount_denied(a, process, source, writes))
 			buf_printf(found, "selinux %s\t%s\n", service, source);
 	}
 }
@@ -105,11 +117,14 @@ void doctor_check_selinux(struct arena *a, const char *path, const char *api_pat
 		const struct json *own = json_get(json_get(spec, "TaskTemplate"), "ContainerSpec");
 		uint64_t running, desired;
 
-		if (json_to_u64(json_get(status, "RunningTasks"), &running) == 0 &&
-		    json_to_u64(json_get(status, "DesiredTasks"), &desired) == 0 &&
-		    running < desired &&
-		    !json_first(json_get(json_get(own, "Privileges"), "SELinuxContext")))
-			check_selinux_mounts(a, json_text(a, spec, "Name"), SELINUX_CONTAINER, own,
-					     found);
+		if (json_to_u64(json_get(status, "RunningTasks"), &running) < 0 ||
+		    json_to_u64(json_get(status, "DesiredTasks"), &desired) < 0 ||
+		    running >= desired ||
+		    json_first(json_get(json_get(own, "Privileges"), "SELinuxContext")))
+			continue;
+		check_selinux_mounts(a, json_text(a, spec, "Name"), SELINUX_CONTAINER, own, found);
+		if (json_is_true(json_get(own, "Init")) &&
+		    is_denied_by_selinux(a, SELINUX_CONTAINER, SELINUX_PROGRAM, "entrypoint"))
+			buf_printf(found, "selinux_init %s\n", json_text(a, spec, "Name"));
 	}
 }

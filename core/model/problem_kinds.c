@@ -58,6 +58,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"as replicas and later tasks",
 		"Run: echo '(defaultrange (file dir lnk_file sock_file fifo_file) target low)' "
 		">shared.cil && semodule -i shared.cil" },
+	[PROBLEM_SELINUX_INIT] = { "selinux_init", PROBLEM_WARNING, HITS_SERVICE,
+		"SELinux denies service $1 the engine's program for 'init: true'",
+		"Run: echo '(allow container_t bin_t (file (entrypoint execute map read)))' "
+		">init.cil && semodule -i init.cil" },
 	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE, HITS_NOTHING,
 		"its disk needs $1 ms for a sync",
 		"Use it as a worker, or a faster disk: each change waits for most managers' "
