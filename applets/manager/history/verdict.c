@@ -105,6 +105,14 @@ static enum refusal_stage judge_port(const struct hearing *x, const struct servi
 	return REFUSAL_AWAITED;
 }
 
+/* Returns 1 if a stop after the deploy only hides that the slot cannot run. */
+static int was_stopped_in_trouble(const struct hearing *x, const struct condition *c)
+{
+	return c->is == SLOT_STOPPED &&
+	       c->task->wish->serial > (uint64_t)(x->revision->meta.created_at / MS_NS) &&
+	       (c->task->status.state == TASK_PENDING || condition_has_failed(c));
+}
+
 static void tally_slot(struct hearing *x, const struct service *s, const struct condition *c,
 		       int must_end, struct tally *n)
 {
@@ -115,6 +123,12 @@ static void tally_slot(struct hearing *x, const struct service *s, const struct 
 	n->running += is_ready != 0;
 	n->succeeded += c->is == SLOT_COMPLETED;
 	n->failures += c->failures;
+	if (was_stopped_in_trouble(x, c)) {
+		n->unfinished++;
+		n->error = "stopped before it was ready";
+		x->is_working = 1; /* a failure might roll back, and so end the stop */
+		return;
+	}
 	if (c->is == SLOT_COMPLETED || c->is == SLOT_RESTING || c->is == SLOT_STOPPED ||
 	    c->is == SLOT_HALTED || (is_ready && has_kept_running(x, s, c))) {
 		n->done++;
@@ -257,6 +271,14 @@ static const struct service *find_judged_service(const struct hearing *x,
 	return NULL;
 }
 
+/* A step before the next deploy has removed the service, which proves nothing. A failure would
+ * start a rollback beside that deploy. */
+static void await_next_deploy(struct hearing *x, const struct service *wanted)
+{
+	x->wait = arena_printf(x->turn->arena, "%s: removed by the next deploy", wanted->spec.name);
+	x->is_working = 1;
+}
+
 /* Returns a revision that has not succeeded yet, with its present outcome. */
 static struct revision judge_revision(struct hearing *x)
 {
@@ -270,6 +292,8 @@ static struct revision judge_revision(struct hearing *x)
 
 		if (s)
 			weigh_service(x, wanted, s);
+		else if (!state_service(state, wanted->meta.id))
+			await_next_deploy(x, wanted);
 	}
 	if (!x->failure && x->wait && !x->is_working) {
 		if (x->turn->wall_ns < x->stall_ns)
