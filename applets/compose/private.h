@@ -59,6 +59,7 @@ struct project {
 	uint32_t count;
 	/* After project_read_swarm: */
 	struct plan_state state;
+	struct strings replaced; /* after rewire_prepare: as in struct plan_state */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
 	const struct json *volumes; /* after record_read, from KEPT_LEVEL on: the swarm's */

@@ -436,6 +436,11 @@ int up_check(struct up *u, const struct strings *keys)
 	return 0;
 }
 
+static int replaces_networks(const struct up *u)
+{
+	return !u->one_off && u->o.no_start <= 0;
+}
+
 static int prepare_project(struct up *u)
 {
 	struct project *p = &u->project;
@@ -458,9 +463,11 @@ static int prepare_project(struct up *u)
 	binds_label_checkout(&u->record, has_changed_member(p));
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);
+	if (replaces_networks(u) && rewire_prepare(p, &u->host, &u->changed_networks, &u->msg) < 0)
+		return ERR_INVALID;
 	if (p->is_dry)
 		return 0;
-	if (json_count(u->containers) && u->host.level >= IN_PLACE_LEVEL &&
+	if ((json_count(u->containers) || p->replaced.count) && u->host.level >= IN_PLACE_LEVEL &&
 	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
 		return ERR_INVALID;
 	for (uint32_t i = 0; i < u->folders.count; i++) {
@@ -614,7 +621,7 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 	if (stop_changed_members(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	if (tend_orphans(u, how->prunes) != 0 ||
-	    (!u->one_off && u->o.no_start <= 0 && rewire_networks(p, &u->changed_networks) != 0))
+	    (replaces_networks(u) && rewire_networks(p, &u->changed_networks) != 0))
 		return CLI_FAILED;
 	struct stack stack = project_chosen_stack(p);
 	/* Only the deploy's own lines name the orphans that it removes. */

@@ -7,6 +7,7 @@
 #include "base/ip.h"
 #include "docker/shared_network.h"
 #include "http/url.h"
+#include "model/interface.h"
 #include "model/kept.h"
 #include "model/payload.h"
 #include "model/service.h"
@@ -407,13 +408,25 @@ void plan_use_staged(struct arena *a, struct plan_step *step, const char *id)
 				  strchr(step->path, '?') ? '&' : '?', id);
 }
 
+/* The managers store an IPv4 gateway without a prefix length, and choose an overlay's of IPv6. */
+static int has_other_gateway(const struct json *have, const struct network_spec *want,
+			     const char *gateway)
+{
+	struct slice stored = json_string(json_get(have, "Gateway")), given = slice_of(gateway);
+
+	if (!have || !gateway ||
+	    (strchr(gateway, ':') && !interface_is_direct_driver(want->driver)))
+		return 0;
+	return !slice_equal(slice_cut(&stored, '/'), slice_cut(&given, '/'));
+}
+
 static int has_other_addresses(const struct json *have, const struct network_spec *want)
 {
 	for (uint32_t i = 0; i < want->ipam.config.count; i++) {
 		const struct ipam_config *c = LIST_AT(&want->ipam.config, struct ipam_config, i);
 		const struct json *e = find_subnet(have, c->subnet);
 
-		if (c->subnet && !e)
+		if ((c->subnet && !e) || has_other_gateway(e, want, c->gateway))
 			return 1;
 		if (c->ip_range && !slice_is(json_string(json_get(e, "IPRange")), c->ip_range))
 			return 1;
@@ -421,9 +434,25 @@ static int has_other_addresses(const struct json *have, const struct network_spe
 	return 0;
 }
 
+/* Such as ipvlan_mode. A mode that the file has dropped counts, too. */
+static int has_other_driver_options(const struct json *have, const struct network_spec *want)
+{
+	const struct json *options = json_get(have, "Options");
+
+	if (!interface_is_direct_driver(want->driver))
+		return 0;
+	for (uint32_t i = 0; i < want->options.count; i++)
+		if (!slice_is(json_string(json_get(options, want->options.items[i].key)),
+			      want->options.items[i].value))
+			return 1;
+	return json_count(options) != want->options.count ||
+	       !slice_is(json_string(json_get(have, "Driver")), want->driver);
+}
+
 static int has_other_settings(const struct json *have, const struct network_spec *want)
 {
 	return has_other_addresses(have, want) || has_other_parent(have, want) ||
+	       has_other_driver_options(have, want) ||
 	       json_is_true(json_get(have, "Internal")) != want->internal ||
 	       json_is_true(json_get(have, "Attachable")) != want->attachable ||
 	       json_is_true(json_get(have, "EnableIPv6")) != want->enable_ipv6 ||
@@ -470,12 +499,18 @@ int plan_join_local(struct arena *a, struct stack *stack, const struct plan_stat
 }
 
 static void create_networks(struct planner *p, const struct stack *stack,
-			    const struct json *networks)
+			    const struct plan_state *state)
 {
 	for (uint32_t i = 0; i < stack->networks.count; i++) {
 		const struct network_spec *want = LIST_AT(&stack->networks, struct network_spec, i);
-		const struct json *have = find_network(networks, want->name);
+		const struct json *have = find_network(state->networks, want->name);
+		const char *id = json_text(p->arena, have, "Id");
 
+		if (strings_have(&state->replaced, id)) {
+			add_step(p, encoded_path(p, "/networks/", id), "Removing", "network",
+				 want->name);
+			have = NULL;
+		}
 		if (have && !is_stacks(p, have))
 			warn_of_joining(p, have, *want);
 		else if (have && has_other_settings(have, want))
@@ -593,7 +628,7 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 {
 	struct planner p = { .arena = a, .plan = out, .msg = msg, .stack = stack->name };
 	int err = begin_plan(&p, &state->services, state->services.count +
-		stack->networks.count + stack->services.count +
+		state->replaced.count + stack->networks.count + stack->services.count +
 		stack->payloads[PAYLOAD_SECRET].count + stack->payloads[PAYLOAD_CONFIG].count);
 
 	if (err == 0)
@@ -606,9 +641,10 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		create_payloads(&p, stack, state, kind);
 	/* Before others are created, which may take their ports. */
 	OBJECTS_EACH(service, s, p.services)
-		if (prune && is_ours(&p, &s->spec.labels) && plan_is_orphan(stack, s->spec.name))
+		if (strings_have(&state->replaced, s->meta.id) ||
+		    (prune && is_ours(&p, &s->spec.labels) && plan_is_orphan(stack, s->spec.name)))
 			remove_service(&p, s);
-	create_networks(&p, stack, state->networks);
+	create_networks(&p, stack, state);
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		struct service_spec want = *LIST_AT(&stack->services, struct service_spec, i);
 		const struct stack_service *details =
@@ -618,6 +654,8 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 
 		if (share_networks(&p, stack, state->networks, &want) < 0)
 			return ERR_EXISTS;
+		if (s && strings_have(&state->replaced, s->meta.id))
+			s = NULL;
 		if (s) {
 			step = update_service(&p, &want, details, s);
 		} else {

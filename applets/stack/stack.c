@@ -43,6 +43,7 @@ void stack_announce_state(struct cli *cli)
 int stack_get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
 {
 	stack_announce_state(cli);
+	s->replaced = (struct strings){ NULL, 0 };
 	int err = objects_list(cli, cli->arena, "/services", &service_table, &s->services, msg);
 
 	if (err == 0)

@@ -17,7 +17,7 @@ put() { mkdir -p "${3%/*}"; cat "$work/$2" >"$3.new"; chmod "$1" "$3.new"; sync;
 main() {
 	from=${1:-@URL@} key=${SWARMBOX_KEY:-@KEY@} bin=/usr/local/bin unit=
 	[ -n "$from" ] || die "name the release: sh install.sh URL or FOLDER"
-	[ -n "$key" ] || die "set SWARMBOX_KEY to the publisher's public key"
+	[ -n "$key" ] || die "this release names no key: if it is signed, set SWARMBOX_KEY to the publisher's public key"
 	[ "$(id -u)" = 0 ] || die "only root can install swarmbox"
 	[ ! -e /usr/share/doc/swarmbox/copyright ] || die "swarmbox is from a package: upgrade the package"
 	has ssh-keygen || die "the signature's check needs ssh-keygen: install openssh-client or openssh-keygen"

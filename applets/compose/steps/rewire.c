@@ -4,6 +4,7 @@
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/wishes.h"
 #include "applets/spec/ports.h"
+#include "model/interface.h"
 #include "model/session.h"
 #include "model/settings.h"
 
@@ -66,6 +67,74 @@ static int lacks_wanted_label(const struct network_spec *want, const struct json
 	return 0;
 }
 
+/* Returns the swarm's network that `want` should replace, or NULL. */
+static const struct json *find_outdated_network(const struct project *p,
+						const struct strings *changed,
+						const struct network_spec *want)
+{
+	const struct json *have = json_first(p->state.networks);
+
+	while (have && !slice_is(json_string(json_get(have, "Name")), want->name))
+		have = json_next(have);
+	const struct json *labels = json_get(have, "Labels");
+
+	/* The manager may store a setting in another form than the file has. */
+	if (slice_is(json_string(json_get(labels, PROJECT_HASH_LABEL)),
+		     labels_get(&want->labels, PROJECT_HASH_LABEL)))
+		return NULL;
+	return strings_have(changed, want->name) || lacks_wanted_label(want, labels) ? have : NULL;
+}
+
+/* The managers accept any parent, since a node that has it may come later. */
+static int check_new_parent(const struct project *p, const struct network_spec *want,
+			    struct errmsg *msg)
+{
+	const char *parent = labels_get(&want->options, INTERFACE_PARENT_OPTION);
+	struct objects nodes;
+
+	if (!interface_is_direct_driver(want->driver))
+		return 0;
+	if (objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &nodes, msg) < 0)
+		return ERR_IO;
+	OBJECTS_EACH(node, n, &nodes)
+		if (interface_has_parent(&n->description, want))
+			return 0;
+	return errmsg_set(msg, ERR_NOT_FOUND,
+			  "network %s: no node has the interface %s, so its services could not "
+			  "start again: correct driver_opts.parent, see 'ip link' on the hosts",
+			  want->name, parent);
+}
+
+int rewire_prepare(struct project *p, const struct host *host, const struct strings *changed,
+		   struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+
+	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
+		const char *id = json_text(a, find_outdated_network(p, changed, want), "Id");
+		struct list users = { NULL, 0 }, tasks;
+
+		if (!*id)
+			continue;
+		if (project_tasks(p, a, TASKS_ALL, &tasks, msg) < 0)
+			return ERR_IO;
+		if (add_network_users(p, &tasks, id, &users))
+			continue;
+		const int err = users.count ? check_new_parent(p, want, msg) : 0;
+
+		if (err < 0)
+			return err;
+		if (host->level < REWIRE_REHEARSAL_LEVEL)
+			continue;
+		p->replaced = strings_with(a, &p->replaced, id);
+		for (uint32_t i = 0; i < users.count; i++)
+			p->replaced = strings_with(
+				a, &p->replaced,
+				(*LIST_AT(&users, const struct service *, i))->meta.id);
+	}
+	return 0;
+}
+
 static int remove_changed_network(struct project *p, const struct network_spec *want,
 				  const struct json *have)
 {
@@ -73,10 +142,6 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 	struct list users = { NULL, 0 }, tasks;
 	struct errmsg msg = { "" };
 
-	/* The manager may store a setting in another form than the file has. */
-	if (slice_is(json_string(json_get(json_get(have, "Labels"), PROJECT_HASH_LABEL)),
-		     labels_get(&want->labels, PROJECT_HASH_LABEL)))
-		return 0;
 	/* --remove-orphans may have just removed some users. */
 	if (project_read_swarm(p, &msg) < 0 ||
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &msg) < 0)
@@ -111,12 +176,9 @@ int rewire_networks(struct project *p, const struct strings *changed)
 	for (uint32_t i = 0; i < p->stack.networks.count && status == 0; i++) {
 		const struct network_spec *want =
 			LIST_AT(&p->stack.networks, struct network_spec, i);
-		const struct json *have = json_first(p->state.networks);
+		const struct json *have = find_outdated_network(p, changed, want);
 
-		while (have && !slice_is(json_string(json_get(have, "Name")), want->name))
-			have = json_next(have);
-		if (have && (strings_have(changed, want->name) ||
-			     lacks_wanted_label(want, json_get(have, "Labels"))))
+		if (have)
 			status = remove_changed_network(p, want, have);
 	}
 	return status;

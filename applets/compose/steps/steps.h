@@ -60,6 +60,11 @@ int former_name_check(const struct record *r, const struct strings *created, str
  * containers, or to tasks that did not restart in place. */
 int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg);
 
+enum { REWIRE_REHEARSAL_LEVEL = 6 };
+/* Sets p->replaced to what rewire_networks will remove, for takeover_rehearse. ERR_NOT_FOUND: no
+ * node has a new parent interface. */
+int rewire_prepare(struct project *p, const struct host *host, const struct strings *changed,
+		   struct errmsg *msg);
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);

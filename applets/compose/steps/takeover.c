@@ -130,8 +130,11 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 {
 	const struct stack stack = project_chosen_stack(p);
+	struct plan_state state = p->state;
 	struct plan plan;
-	int err = plan_deploy(p->cli->arena, &stack, prunes, &p->state, &plan, msg);
+
+	state.replaced = p->replaced;
+	int err = plan_deploy(p->cli->arena, &stack, prunes, &state, &plan, msg);
 
 	err = err < 0 ? err : send_rehearsal(p->cli, &plan, msg);
 	return err == ERR_STALE ? 0 : err; /* the deploy reads the swarm again */

@@ -273,10 +273,21 @@ static void release_ports(struct arena *a, struct draft *draft, const struct jso
 	}
 }
 
+/* A rehearsal may replace a network. The deploy does that with several requests, between which the
+ * old one goes and frees its subnet. */
+static void drop_removed_network(struct arena *a, struct draft *draft, const struct json *part)
+{
+	const struct network *n = state_network(&draft->state, id_of_part(a, part));
+
+	if (n && n->pending_delete)
+		draft_remove(draft, OBJECT_NETWORK, id_of_part(a, part));
+}
+
 enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests)
 {
 	enum api_outcome outcome = API_PROPOSED;
 	size_t used_before = c->turn->arena->used;
+	const int is_rehearsal = http_query_bool(c->query, "check");
 	uint32_t parts = 0;
 
 	c->turn->is_batch = 1;
@@ -288,6 +299,8 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 	     part && outcome == API_PROPOSED && parts <= TXN_CHANGES_MAX; part = json_next(part)) {
 		outcome = run_part(c, draft, part);
 		parts++;
+		if (is_rehearsal)
+			drop_removed_network(c->turn->arena, draft, part);
 		if (outcome == API_PROPOSED && is_batch_over(c, draft, used_before))
 			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
 				       BATCH_BYTES_MAX);
@@ -299,7 +312,7 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 	    (parts > TXN_CHANGES_MAX || draft->changed.count > TXN_CHANGES_MAX))
 		outcome = fail(c, 413, "one request cannot change more than %d objects",
 			       TXN_CHANGES_MAX);
-	if (outcome == API_PROPOSED && http_query_bool(c->query, "check"))
+	if (outcome == API_PROPOSED && is_rehearsal)
 		outcome = reply_to_check(c, draft);
 	if (outcome == API_PROPOSED)
 		outcome = reply_to_batch(c, draft, requests);

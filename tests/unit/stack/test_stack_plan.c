@@ -199,3 +199,34 @@ TEST(remove_is_by_name_then_networks)
 		"gone: id1\n");
 	CHECK_STR(plan_text(&w, "nobody", NULL), "");
 }
+
+/* Returns 1 if the swarm's network with this driver and these options differs from the file's. */
+static int is_lan_outdated(const char *driver, const char *options)
+{
+	struct label wanted[] = { { "ipvlan_mode", "l3" }, { "parent", "eth0" } };
+	struct network_spec lan = { .name = "s_lan", .driver = "ipvlan", .options = { wanted, 2 } };
+	const struct stack stack = { .name = "s", .networks = { &lan, 1 } };
+	struct plan_state state = { 0 };
+	struct plan plan;
+	struct arena a;
+
+	arena_init(&a);
+	const char *list = arena_printf(&a, "[{\"Name\":\"s_lan\",\"Id\":\"n\",\"Driver\":\"%s\","
+		"\"Labels\":{\"" STACK_LABEL "\":\"s\"},\"Options\":{\"parent\":\"eth0\"%s}}]",
+		driver, options);
+	const int count = json_parse(&a, slice_of(list), &state.networks, NULL) == 0 &&
+		plan_deploy(&a, &stack, 0, &state, &plan, NULL) == 0 ?
+		(int)plan.old_networks.count : -1;
+
+	arena_done(&a);
+	return count;
+}
+
+TEST(a_direct_network_is_outdated_by_its_driver_and_each_option)
+{
+	CHECK_INT(is_lan_outdated("ipvlan", ",\"ipvlan_mode\":\"l3\""), 0);
+	CHECK_INT(is_lan_outdated("macvlan", ",\"ipvlan_mode\":\"l3\""), 1);
+	CHECK_INT(is_lan_outdated("ipvlan", ",\"ipvlan_mode\":\"l2\""), 1);
+	CHECK_INT(is_lan_outdated("ipvlan", ""), 1);
+	CHECK_INT(is_lan_outdated("ipvlan", ",\"ipvlan_mode\":\"l3\",\"ipvlan_flag\":\"vepa\""), 1);
+}
