@@ -36,7 +36,7 @@ void ends_without_container(struct lifecycle *life, struct worker_task *t)
 }
 
 static int was_interrupted(const struct lifecycle *life, const struct worker_task *t,
-			       const struct container *c)
+			   const struct container *c)
 {
 	int is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
 	int64_t since = life->engine->since_ns;
