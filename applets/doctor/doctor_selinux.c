@@ -54,10 +54,12 @@ static int is_denied_by_selinux(struct arena *a, const char *process, const char
 	const char *name = arena_printf(a, "class/file/perms/%s", permission);
 	const char *answer = ask_selinux(a, "access", process, file);
 	const size_t digits = strcspn(answer, " ");
-	uint64_t bit;
+	uint64_t number;
 
-	if (!digits || slice_to_u64(slice_of(read_selinux_file(a, name)), 32, &bit) < 0 || !bit--)
+	if (!digits || slice_to_u64(slice_of(read_selinux_file(a, name)), 32, &number) < 0 ||
+	    !number)
 		return 0;
+	const uint64_t bit = number - 1;
 	const int digit = bit / 4 < digits ? answer[digits - 1 - bit / 4] : '0';
 
 	return !((digit <= '9' ? digit - '0' : digit - 'a' + 10) & 1 << bit % 4);

@@ -34,7 +34,7 @@ struct plan {
 struct plan_state {
 	struct objects services, payloads[PAYLOAD_KINDS];
 	const struct json *networks;
-	struct strings replaced;	/* ids of services and networks to remove and create again */
+	struct strings replaced;	/* ids: services and networks to remove and create again */
 };
 
 /*

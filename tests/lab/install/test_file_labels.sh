@@ -37,16 +37,17 @@ while True:
 # doctor ENFORCES ALLOWED [LEVEL]: with a policy that allows this hexadecimal set of permissions, and gives
 # new files that level. Each question takes one answer of 511 bytes from a pipe.
 doctor() {
-	x 1 unshare -m sh -ec 'mount -t tmpfs policy /sys/fs; mkdir -p /sys/fs/selinux/class/file; cd /sys/fs/selinux
+	x 1 unshare -m sh -ec 'mount -t tmpfs policy /sys/fs; mkdir -p /sys/fs/selinux/class/file/perms; cd /sys/fs/selinux
 		printf $1 >enforce; printf 6 >class/file/index; mkfifo access create; exec 3<>access 4<>create
-		printf %-511s $2 $2 >&3; printf %-511s u:r:t:${3:-s0} >&4
+		printf 2 >class/file/perms/read; printf 3 >class/file/perms/write; printf 27 >class/file/perms/entrypoint
+		printf %-511s $2 $2 $2 $2 $2 >&3; printf %-511s u:r:t:${3:-s0} >&4
 		"$0" doctor --engine unix:///run/selinux.sock || [ $? = 2 ]' "$SWARMBOX" "$@"
 }
 
 check "the host has labels" x 1 python3 -ISc 'import os; os.setxattr("/run", "security.selinux", b"system_u:object_r:var_run_t:s0")'
 check "the daemon starts as under Debian's policy" start_as_initrc
 check "  and lets the engine into its runtime folder" is container_runtime_t type_of /run/swarmbox
-check "  but not to its keys" fails . type_of /var/lib/swarmbox
+check "  but not to its keys" has "No data available" type_of /var/lib/swarmbox
 check "init" sb 1 init --advertise-addr "$(address 1)"
 
 project site ./data:/data
@@ -63,7 +64,9 @@ check "the doctor names a mount that a task may only read" has "SELinux denies s
 check "  but none that it may write" not has SELinux doctor 1 40057
 check "  and none if SELinux is permissive" not has SELinux doctor 0 0
 check "it names a policy that gives new files their writer's categories" has "semodule -i" doctor 1 7 s0:c1,c2
-check "a service that lacks its task" sb 1 service create -d --name waits --constraint node.hostname==none \
+check "a service that lacks its task" sb 1 service create -d --name waits --init --constraint node.hostname==none \
 	--mount type=bind,src=$DATA,dst=/data,ro lab/box
-check "  has its mount named, too" eventually 10 has "SELinux denies service waits" doctor 1 0
+check "  has its mount named, too" eventually 10 has "SELinux denies service waits its mount" doctor 1 0
+check "  and its init" has "SELinux denies service waits .*'init: true'" doctor 1 3ffffff
+check "  unless the policy allows that" not has SELinux doctor 1 4000007
 lab_end
