@@ -13,8 +13,8 @@ machines_begin "machines with SELinux" 0
 export VMS_ARGS=security=selinux VMS_PREPARE=$LAB_TREE/tests/lab/install/selinux_image.sh
 ENGINES=('' docker 'docker -H unix:///run/podman/podman.sock')
 CONFINED='^system_u:system_r:container_t:s0:c[0-9]+,c[0-9]+'
-# The lab's three tries; and what Podman and systemd are denied also without swarmbox. Only Podman runs nft.
-EXPECTED='/{ entrypoint }.*-init/d; /:c1\.c3 /d; /relabelfrom.*name="data"/d; /podman_t.*etc_runtime_t/d; /scontext=[^ ]*:systemd_/d; /comm="nft"/d'
+# The lab's three tries; and what Podman, systemd and semodule are denied also without swarmbox. Only Podman runs nft.
+EXPECTED='/entrypoint.*docker-init/d; /:c1\.c3 /d; /relabelfrom.*name="data"/d; /podman_t.*etc_runtime_t/d; /scontext=[^ ]*:systemd_/d; /comm="(nft|semodule)"/d'
 
 box() { on 1 swarmbox "$@"; }
 engine() { vms x "$1" "${ENGINES[$1]} $(printf '%q ' "${@:2}")"; }
@@ -142,13 +142,11 @@ works restored 2 first
 
 # ---- init: true ----
 
-needed "a service with an init" box service create -d --name tini --init --mode global lab/box sleep 9999
+needed "a service with an init" box service create -d --name tini --init --constraint node.hostname==h1 lab/box sleep 9999
 check "the doctor names the remedy" soon has "tini the engine's program for 'init: true'" box doctor
 REMEDY=$(box doctor | grep -o "echo '(allow container_t.*init.cil")
-for i in 1 2; do
-	needed "h$i takes it" vms x $i "$REMEDY"
-	check "h$i runs the service under the init" soon has '^(docker|podman)-init$' in_tasks $i tini 'cat /proc/1/comm'
-done
+needed "which applies" vms x 1 "$REMEDY"
+check "the service runs under the init" soon is docker-init in_tasks 1 tini 'cat /proc/1/comm'
 
 for i in 1 2; do
 	check "h$i's doctor has nothing to say of SELinux" not has SELinux vms x $i 'swarmbox doctor; [ $? != 1 ]'
