@@ -59,6 +59,7 @@ stop_note() {
 	run "rm -f /run/swarmbox/stopping; yesno() { false; }; runlevel() { echo 2 $1; }
 		. /etc/init.d/swarmbox; stop_pre; cat /run/swarmbox/stopping 2>/dev/null || true"
 }
+run 'rm -f /usr/sbin/policy-rc.d' # as in containers, where it forbids each start
 put "$LAB_TREE/tools/release/service.sh" /root/service.sh
 put_binary /usr/bin/swarmbox
 check "OpenRC: the .deb's script" run '. /root/service.sh; service_enable'

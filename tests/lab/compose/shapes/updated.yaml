@@ -11,5 +11,6 @@ services:
     image: lab/box
     command: [sh, -c, 'echo start >>/data/starts; exec httpd -f -h /data']
     volumes: ["data:/data"]
+    deploy: {placement: {constraints: ["node.hostname==h1"]}}
 volumes: {data: {}}
 secrets: {key: {file: ./key.txt}}
