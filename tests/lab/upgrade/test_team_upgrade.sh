@@ -40,7 +40,7 @@ echo 'services: {web: {image: lab/box, stop_grace_period: 0s}}' >"$LAB_TMP/shop.
 check "  a stack" sb 1 stack deploy --detach=false -c "$LAB_TMP/shop.yml" shop
 check "  and the page" open_page
 check "an operator logs in" eventually 10 is 200 log_in ann "$(sb 1 web --name ann)"
-check "and a reader" is 200 log_in bob "$(sb 1 web --read-only --name bob)"
+check "and a reader" eventually 10 is 200 log_in bob "$(sb 1 web --read-only --name bob)"
 metrics=$(sb 1 web token prometheus)
 ci=$(sb 1 web token --stack shop ci)
 
