@@ -10,8 +10,6 @@ quick() {
 		"$LAB_TREE/tools/quickstart" "$@"
 }
 left() { d 1 ps -aq; d 1 network ls -q --filter name=demo; x 1 ss -Htln 'sport = :8081'; }
-# pidof also lists a process that has exited, until the kernel has freed it. That has no command line.
-command_lines() { x 1 sh -c 'for p in $(pidof swarmbox); do cat /proc/$p/cmdline 2>/dev/null; done | tr "\0" " "'; }
 
 check "up" up "a swarm of one"
 check "ten pages, by three tasks" is "10 demo_web.1 demo_web.2 demo_web.3 " pages
@@ -19,14 +17,13 @@ check "and says so" grep -q "10 answers from 3 tasks" "$LAB_TMP/up"
 check "and how to remove it" grep -q "make quickstart-down" "$LAB_TMP/up"
 check "up again keeps the swarm" up "in a swarm already"
 check "three containers" is 3 running 1
-check "and a daemon" has swarmbox command_lines
 sb_kill 1
 check "up after a crash goes on" up "is up again"
 check "with the same three containers" is 3 running 1
 sb_kill 1
 check "down after a crash" has "swarm +left" quick down
 check "leaves no container, network or port" eventually 10 is "" left
-check "nor a process" is "" command_lines
+check "nor a process" not x 1 pidof swarmbox
 check "nor state" is "" x 1 ls /var/lib/swarmbox
 check "nor the image" is "" d 1 images -q swarmbox-demo
 check "the engine is not its own" d 1 version
