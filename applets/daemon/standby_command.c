@@ -13,9 +13,12 @@
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/standby.h"
 #include "io/clock.h"
+#include "io/helper.h"
 
 enum {
 	START_WAIT_MS = 80000, /* less than systemd's limit for a start */
+	IDLE_END_MS = 2000, /* a helper without open connections ends sooner */
+	DRAIN_WAIT_MS = 10000, /* as long as a stopping lb gives its connections */
 	END_WAIT_MS = 5000,
 	LOOK_AGAIN_MS = 10,
 	COMMAND_LINE_MAX = 64 << 10,
@@ -115,19 +118,33 @@ static int wait_for_daemon(struct cli *cli)
 			START_WAIT_MS / 1000);
 }
 
-static bool has_running_helper(const struct daemon_config *c)
+static pid_t find_any_helper(const struct daemon_config *c)
 {
-	for (int i = 0; i < HELPER_APPLETS; i++) {
-		if (helper_process_find(c->run_dir, helper_process_applets[i]))
-			return true;
+	char netmap[FILE_PATH_MAX + 16];
+	pid_t pid = helper_process_find(c->run_dir, "standby");
+
+	for (int i = 0; !pid && i < HELPER_APPLETS; i++)
+		pid = helper_process_find(c->run_dir, helper_process_applets[i]);
+	helper_process_netmap(c->run_dir, netmap);
+	return pid ? pid : helper_find_alive(netmap);
+}
+
+/* Returns true if no helper is left within that time. Each look sends one the signal, unless 0. */
+static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, int signal)
+{
+	uint64_t end_ms = clock_now_ms() + wait_ms;
+	pid_t pid;
+
+	while ((pid = find_any_helper(c)) != 0 && clock_now_ms() < end_ms) {
+		(void)kill(pid, signal); /* it may have ended already */
+		(void)poll(NULL, 0, LOOK_AGAIN_MS);
 	}
-	return helper_process_find(c->run_dir, "standby") != 0;
+	return !pid;
 }
 
 static int end_all_helpers(struct cli *cli)
 {
 	struct daemon_config *c = find_standby_places(cli);
-	uint64_t end_ms = clock_now_ms() + END_WAIT_MS;
 
 	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
@@ -136,11 +153,18 @@ static int end_all_helpers(struct cli *cli)
 	helper_process_end(c->run_dir, "standby");
 	for (int i = 0; i < HELPER_APPLETS; i++)
 		helper_process_end(c->run_dir, helper_process_applets[i]);
-	while (has_running_helper(c) && clock_now_ms() < end_ms)
-		(void)poll(NULL, 0, LOOK_AGAIN_MS);
+	if (!wait_for_helpers(c, IDLE_END_MS, 0)) {
+		cli_printf(cli, CLI_ERR, "Waiting up to %d s for open connections to finish\n",
+			   DRAIN_WAIT_MS / 1000);
+		if (!wait_for_helpers(c, DRAIN_WAIT_MS, 0) && daemon_is_served(c->api_path))
+			return cli_fail(cli, "a daemon has started meanwhile: stop it first");
+	}
+	/* An lb that has handed its ports over would wait for minutes. A second signal ends it. */
+	bool has_ended = wait_for_helpers(c, END_WAIT_MS, SIGTERM);
+
 	docker_socket_give_back(c);
 	standby_unlink(c->api_path);
-	return has_running_helper(c) ? cli_fail(cli, "a process does not end: see 'ps ax'") : 0;
+	return has_ended ? 0 : cli_fail(cli, "a process does not end: see 'ps ax'");
 }
 
 #define STANDBY_OPTION(member, ...) \

@@ -249,6 +249,30 @@ int file_mkdirs(const char *path, mode_t mode, struct errmsg *msg)
 	return 0;
 }
 
+int file_hold(const char *path, struct errmsg *msg)
+{
+	int err, fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW, 0600);
+
+	if (fd >= 0 && fcntl(fd, F_SETLK, &(struct flock){ .l_type = F_RDLCK }) == 0)
+		return 0;
+	err = errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return err;
+}
+
+pid_t file_find_holder(const char *path)
+{
+	struct flock lock = { .l_type = F_WRLCK };
+	int is_held, fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+
+	if (fd < 0)
+		return 0;
+	is_held = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	close(fd);
+	return is_held && lock.l_pid > 0 ? lock.l_pid : 0;
+}
+
 static void folder_changed(struct loop_watch *lw, uint32_t events)
 {
 	struct file_watch *w = lw->context;

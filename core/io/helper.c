@@ -15,6 +15,8 @@
 #include "io/helper_problems.h"
 #include "io/log.h"
 
+#define ALIVE_PATH "%s.alive"
+
 /* The content of a lock file. Older versions write and read only the first field. */
 struct holder {
 	char pid[24];		/* decimal */
@@ -77,6 +79,10 @@ int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg)
 	char path[HELPER_PATH_MAX];
 	int fd, writer, err;
 
+	snprintf(path, sizeof(path), ALIVE_PATH, netmap);
+	err = file_hold(path, msg);
+	if (err < 0)
+		return err;
 	name_lock(netmap, applet, path);
 	fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
@@ -110,6 +116,14 @@ pid_t helper_find(const char *netmap, const char *applet, int *is_same_program)
 	*is_same_program = pid > 0 && ours.program[1] &&
 			   memcmp(ours.program, its.program, sizeof(its.program)) == 0;
 	return pid;
+}
+
+pid_t helper_find_alive(const char *netmap)
+{
+	char path[HELPER_PATH_MAX];
+
+	snprintf(path, sizeof(path), ALIVE_PATH, netmap);
+	return file_find_holder(path);
 }
 
 /* Passes on one line. The record of the nodes names the receiving node, for all records. */

@@ -57,6 +57,14 @@ void file_tail_close(struct file_tail *t);
  * is. ERR_EXISTS: something else has that name. */
 int file_mkdirs(const char *path, mode_t mode, struct errmsg *msg);
 
+/* Marks this process as alive: takes a read lock (fcntl) on the file, which it creates if needed.
+ * The lock lasts until the process ends, or closes any descriptor of that file. It stays through an
+ * exec, and does not pass to children. Several processes may hold one file. */
+int file_hold(const char *path, struct errmsg *msg);
+/* Returns a process that holds the file, or 0; also 0 for one in another pid namespace. A holder
+ * must not call it, which would release its lock. */
+pid_t file_find_holder(const char *path);
+
 /* Watches one path: calls `call` whenever a file there was replaced, written and closed, or
  * removed. Lives in the caller's memory. The folder must exist, and stay. */
 struct file_watch {

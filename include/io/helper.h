@@ -24,13 +24,17 @@ enum {
 /*
  * Locks the file NETMAP.APPLET.lock and writes our process id into it. Sends SIGTERM to a process
  * that holds the lock: that process should close its listeners and the lock's descriptor, and may
- * then finish its work. Returns the descriptor, which the caller closes. ERR_IO, or ERR_LOCKED (the
- * old process does not end), with msg.
+ * then finish its work. Returns the descriptor, which the caller closes. Also holds NETMAP.alive
+ * (file_hold) until this process ends. An error of io/file.h, or ERR_LOCKED (the old process does
+ * not end), with msg.
  */
 int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg);
 /* Returns the pid of the process that holds that lock, or 0. *is_same_program: 1 if it runs the
  * same program file as we do; after an upgrade it does not. */
 pid_t helper_find(const char *netmap, const char *applet, int *is_same_program);
+/* Returns the pid of any living helper, even one that only finishes its work, or 0. It misses those
+ * of 0.6 and before. A helper must not call it. */
+pid_t helper_find_alive(const char *netmap);
 
 /* The netmap file that a helper serves: one record (codec/netmap.h) a line. The worker appends new
  * records, and replaces the file when most of it is outdated. The caller sets the first seven

@@ -1,7 +1,6 @@
 /* Implements detached.h. */
 #include "applets/daemon/host/detached.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -38,35 +37,17 @@ void detached_mark(const struct daemon_config *c)
 	const char *path = arena_printf(&a, MARK_PATH, c->run_dir);
 	int err = file_write(path, buf_slice(&text), 0600, FILE_VOLATILE, &msg);
 
-	/* The descriptor stays open, also for the next program. */
-	if (err == 0 &&
-	    fcntl(open(path, O_RDONLY), F_SETLK, &(struct flock){ .l_type = F_RDLCK }) < 0)
-		err = errmsg_set(&msg, ERR_IO, "%s: %s", path, strerror(errno));
-	if (err < 0)
+	if (err < 0 || file_hold(path, &msg) < 0)
 		log_printf(LOG_WARNING, "no service can take over from this daemon: %s", msg.text);
 	buf_done(&text);
 	arena_done(&a);
-}
-
-/* Returns 0 also for a process in another pid namespace. */
-static pid_t find_mark_holder(const char *path)
-{
-	struct flock lock = { .l_type = F_WRLCK };
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-
-	if (fd < 0)
-		return 0;
-	bool is_held = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-
-	close(fd);
-	return is_held && lock.l_pid > 0 ? lock.l_pid : 0;
 }
 
 struct detached detached_find(struct arena *a, const char *run_dir)
 {
 	const char *path = arena_printf(a, MARK_PATH, run_dir);
 	struct detached found = { 0 };
-	pid_t pid = find_mark_holder(path);
+	pid_t pid = file_find_holder(path);
 	struct buf text;
 
 	buf_init(&text, MARK_MAX);
@@ -99,7 +80,7 @@ static int end_background_daemon(struct arena *a, const char *run_dir, pid_t pid
 		return errmsg_set(msg, ERR_DENIED,
 				  "cannot stop the daemon with pid %d: %s: stop it", (int)pid,
 				  strerror(errno));
-	while (find_mark_holder(path) == pid) {
+	while (file_find_holder(path) == pid) {
 		if (clock_now_ms() >= end_ms)
 			return errmsg_set(
 				msg, ERR_TIMEOUT,

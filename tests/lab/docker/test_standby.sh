@@ -86,13 +86,52 @@ check "docker-socket off" has '^off' sb 1 docker-socket off
 check "  docker sees the bare engine" fails "not a swarm manager" x 1 docker service ls
 check "  and the daemon does" has tool api 1 ps
 check "standby end spares a running daemon's helpers" fails "stop it first" sb 1 standby end
+
+# ask_slowly SECONDS: a request that takes so long is under way. Its answer goes to $LAB_TMP/slow.
+ask_slowly() {
+	tool sh -c "rm -f /tmp/asked; cd /www/cgi-bin
+		echo '#!/bin/sh' >slow; echo 'touch /tmp/asked; sleep $1; echo; echo done' >>slow; chmod +x slow"
+	x 1 curl -sS -H Host:x http://127.0.0.1/cgi-bin/slow >"$LAB_TMP/slow" 2>&1 &
+	eventually 5 tool test -e /tmp/asked
+}
+ends_all() { x 1 sh -c '"$0" standby end && ! pgrep -af "^swarmbox "' "$SWARMBOX"; }
+is_replaced() { not is "$container" x 1 docker ps -q -f name=tool && asks_swarm; }
+starts_again() {
+	start 1 && eventually 20 is_replaced && eventually 5 route && container=$(x 1 docker ps -q -f name=tool)
+}
+has_second_lb() {
+	is 2 x 1 pgrep -cf '^swarmbox lb ' &&
+		is "$(x 1 pgrep -nf '^swarmbox lb ')" x 1 head -n 1 /run/swarmbox/netmap.json.lb.lock
+}
+check "a stop during a request" eval 'ask_slowly 4 && end_daemon TERM'
+check "  standby end leaves no process" ends_all
+check "  and lets the request finish" eval 'wait $! && is done cat "$LAB_TMP/slow"'
+check "  the next daemon serves" starts_again
+check "a crash during a long request" eval 'ask_slowly 300 && end_daemon KILL'
+check "  another lb takes the ports" x 1 setsid -f bash -c \
+	'exec -a swarmbox "$0" lb --netmap /run/swarmbox/netmap.json >/dev/null 2>&1' "$SWARMBOX"
+check "  while the first keeps the request" eventually 5 has_second_lb
+check "  standby end ends both" eval 'ends_all >"$LAB_TMP/ended" 2>&1' || cat "$LAB_TMP/ended"
+check "  and says why it waits" has "open connections" cat "$LAB_TMP/ended"
+check "  the next daemon serves" starts_again
+check "a stop during a long request" eval 'ask_slowly 300 && end_daemon TERM'
+ends_all >"$LAB_TMP/ended" 2>&1 &
+ending=$!
+check "  a daemon starts while standby end waits" eval \
+	'eventually 5 has "open connections" cat "$LAB_TMP/ended" && starts_again'
+before=$(pids dns standby)
+wait $ending
+check "  which fails" is 1 echo $?
+check "  says why" has "started meanwhile" cat "$LAB_TMP/ended"
+check "  and ends none of its helpers" eval 'route && is "$before" pids dns standby'
+
 check "on again" sb 1 docker-socket on
 check "a stop, and the binary is deleted" eval 'end_daemon TERM && mv "$SWARMBOX" "$LAB_TMP/away"'
 check "  all processes end" eventually 10 not x 1 pgrep -f '^swarmbox '
 check "  the engine has its socket" fails "not a swarm manager" x 1 docker service ls
 mv "$LAB_TMP/away" "$SWARMBOX"
 check "with a new socket" start 1
-check "  the task is replaced" eventually 20 eval 'not is "$container" x 1 docker ps -q -f name=tool && asks_swarm'
+check "  the task is replaced" eventually 20 is_replaced
 check "leave" sb 1 leave --force
 check "  ends all helpers" eventually 10 not x 1 pgrep -f '^swarmbox (lb|dns|tunnel|standby) '
 lab_end

@@ -1,8 +1,10 @@
 /* Whole files on a real file system. */
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "io/file.h"
@@ -171,6 +173,50 @@ TEST(a_reader_gets_only_the_new_lines)
 	CHECK_STR(buf_str(&b), "only");
 	file_tail_close(&t);
 	buf_done(&b);
+	close_place(&p);
+}
+
+/* Returns a process that holds the file, and waits to be killed. */
+static pid_t start_holder(const char *path)
+{
+	int ready[2];
+	char byte;
+	pid_t pid;
+
+	if (pipe(ready) < 0 || (pid = fork()) < 0)
+		abort();
+	if (pid == 0) {
+		if (file_hold(path, NULL) == 0 && write(ready[1], "+", 1) == 1)
+			pause();
+		_exit(1);
+	}
+	close(ready[1]);
+	(void)!read(ready[0], &byte, 1);
+	close(ready[0]);
+	return pid;
+}
+
+TEST(each_holder_of_a_file_is_found_until_it_ends)
+{
+	struct errmsg msg = { { 0 } };
+	pid_t first, second, found[2];
+	struct place p;
+
+	open_place(&p);
+	CHECK_INT(file_find_holder(p.path), 0);
+	first = start_holder(p.path);
+	found[0] = file_find_holder(p.path);
+	second = start_holder(p.path);
+	kill(first, SIGKILL);
+	waitpid(first, NULL, 0);
+	found[1] = file_find_holder(p.path);
+	kill(second, SIGKILL);
+	waitpid(second, NULL, 0);
+	CHECK_INT(found[0], first);
+	CHECK_INT(found[1], second);
+	CHECK_INT(file_find_holder(p.path), 0);
+	CHECK_INT(file_hold("/nowhere/at/all", &msg), ERR_NOT_FOUND);
+	CHECK(strstr(msg.text, "/nowhere/at/all") == msg.text);
 	close_place(&p);
 }
 
