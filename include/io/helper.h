@@ -32,8 +32,8 @@ int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg)
 /* Returns the pid of the process that holds that lock, or 0. *is_same_program: 1 if it runs the
  * same program file as we do; after an upgrade it does not. */
 pid_t helper_find(const char *netmap, const char *applet, int *is_same_program);
-/* Returns the pid of any living helper, even one that only finishes its work, or 0. It misses those
- * of 0.6 and before. A helper must not call it. */
+/* Returns the pid of any living helper, also after it has released its lock, or 0. It misses
+ * helpers of 0.6 and before. A helper must not call it. */
 pid_t helper_find_alive(const char *netmap);
 
 /* The netmap file that a helper serves: one record (codec/netmap.h) a line. The worker appends new

@@ -1,7 +1,7 @@
 /* detached.h - lets a service take over from a daemon that runs in the background. I/O.
  *
- * `init`, `join` and `manager --foreground=false` start such a daemon. It holds (file_hold) the file
- * `background` in the runtime folder, which has its data folder, a NUL, and its options.
+ * `init`, `join` and `manager --foreground=false` start such a daemon. It holds (file_hold) the
+ * file `background` in the runtime folder, which has its data folder, a NUL, and its options.
  *
  * Only a service takes over, and only from such a daemon. So no two daemons end each other in turn.
  * Two versions share the file and the variable SWARMBOX_STARTED_BY: keep them.
