@@ -356,6 +356,34 @@ static int is_left_to_engine(const struct network_spec *spec)
 	       !slice_is(slice_of(spec->scope), "swarm");
 }
 
+/* The engines would refuse another value only when a task starts, after the old one has gone. */
+static int check_driver_modes(struct call *c, const struct network_spec *spec)
+{
+	static const struct {
+		char key[16], values[32];
+	} modes[] = {
+		{ "macvlan_mode", "bridge, private, vepa, passthru" },
+		{ "ipvlan_mode", "l2, l3, l3s" },
+		{ "ipvlan_flag", "bridge, private, vepa" },
+	};
+
+	for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
+		const char *value = labels_get(&spec->options, modes[i].key);
+		struct slice rest = slice_of(modes[i].values);
+		int is_valid = !value || !*value ||
+			       !slice_has_prefix(slice_of(modes[i].key), spec->driver);
+
+		while (!is_valid && rest.len)
+			is_valid = slice_is(slice_trim(slice_cut(&rest, ',')), value);
+		if (!is_valid) {
+			fail(c, 400, "invalid %s \"%.32s\": use one of %s", modes[i].key, value,
+			     modes[i].values);
+			return -1;
+		}
+	}
+	return 0;
+}
+
 /* Refuses unsupported options instead of ignoring them. */
 static int check_network_options(struct call *c, const struct network_spec *spec)
 {
@@ -382,7 +410,7 @@ static int check_network_options(struct call *c, const struct network_spec *spec
 		return refuse_network(c, NETWORK_MTU_OPTION " must be a number from 576 to 65000");
 	if (spec->ipam.driver && *spec->ipam.driver && strcmp(spec->ipam.driver, "default") != 0)
 		return refuse_network(c, "IPAM drivers other than default are not supported");
-	return 0;
+	return check_driver_modes(c, spec);
 }
 
 static int check_name_free(struct call *c, const struct network_spec *spec)

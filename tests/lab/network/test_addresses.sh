@@ -114,6 +114,10 @@ check "service create takes a local network" sb 1 service create -q --name flags
 check "  with its addresses" has '02:00:00:aa:bb:03' in_task flags 'ip a | grep -B1 192.168.78.10/'
 check "  and update removes it" sb 1 service update -d --network-rm own flags
 before=$(c ps -q)
+sed 's/{parent: cam0}/{parent: cam0, macvlan_mode: brigde}/' compose.yaml >typo.yaml
+check "a typo in a network's mode" eval 'not c -f typo.yaml up -d 2>said'
+check "  is named" has 'network p_cameras: invalid macvlan_mode "brigde"' tail -n 1 said
+check "  stops no container" is "$before" c ps -q
 check "the daemon of h2 is killed" sb_kill 2
 check "  and starts again" start 2
 check "  and all is well" eventually 20 sb 1 health

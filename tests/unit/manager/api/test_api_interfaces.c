@@ -134,6 +134,39 @@ TEST(a_direct_network_needs_a_parent_and_the_second_level)
 	api_fake_done(&fake);
 }
 
+TEST(a_direct_network_has_only_modes_that_the_engines_know)
+{
+	static const struct {
+		const char *driver, *key, *value;
+		int status;
+	} cases[] = {
+		{ "macvlan", "macvlan_mode", "bridge", 201 },
+		{ "macvlan", "macvlan_mode", "passthru", 201 },
+		{ "macvlan", "macvlan_mode", "", 201 },
+		{ "macvlan", "macvlan_mode", "brigde", 400 },
+		{ "macvlan", "macvlan_mode", "bridge, private", 400 },
+		{ "macvlan", "ipvlan_mode", "other", 201 },
+		{ "ipvlan", "ipvlan_mode", "l3s", 201 },
+		{ "ipvlan", "ipvlan_mode", "L3", 400 },
+		{ "ipvlan", "ipvlan_mode", "l", 400 },
+		{ "ipvlan", "ipvlan_flag", "vepa", 201 },
+		{ "ipvlan", "ipvlan_flag", "passthru", 400 },
+	};
+
+	begin_with_networks();
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const char *body = arena_printf(
+			&fake.arena,
+			"{'Name':'n%zu','Driver':'%s','Scope':'swarm','Options':{'parent':'eth0',"
+			"'%s':'%s'},'IPAM':{'Config':[{'Subnet':'10.20.%zu.0/24'}]}}",
+			i, cases[i].driver, cases[i].key, cases[i].value, i);
+
+		CHECK_INT(post_json("/networks/create", body), cases[i].status);
+		CHECK(cases[i].status == 201 || strstr(fake.body, cases[i].key));
+	}
+	api_fake_done(&fake);
+}
+
 TEST(a_node_has_a_vlan_if_it_has_its_trunk)
 {
 	const struct network *lan;
