@@ -21,11 +21,13 @@
  * Records are written and synced once in each iteration of the loop, before it sleeps: that is the
  * group commit.
  */
+#include <stdio.h>
 #include "applets/daemon/api/api.h"
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/daemon.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
+#include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/detached.h"
 #include "applets/daemon/host/process.h"
 #include "applets/daemon/host/safe_mode.h"
@@ -372,14 +374,17 @@ static void announce_if_ready(void *context)
 static int listen_for_clients(struct daemon *d, struct errmsg *msg)
 {
 	int err = loop_signals(&d->loop, on_daemon_signal, d, msg);
+	char alive[FILE_PATH_MAX + 16];
 
 	if (err < 0)
 		return err;
 	working_init(&d->working);
 	err = daemon_listen(&d->api.clients, msg);
-	if (err == 0)
-		detached_mark(d->config);
-	return err;
+	if (err < 0)
+		return err;
+	detached_mark(d->config);
+	snprintf(alive, sizeof(alive), DAEMON_ALIVE_PATH, d->config->run_dir);
+	return file_hold(alive, msg);
 }
 
 static int create_node(struct daemon *d, struct errmsg *msg)

@@ -118,6 +118,12 @@ static int wait_for_daemon(struct cli *cli)
 			START_WAIT_MS / 1000);
 }
 
+static bool has_daemon(struct cli *cli, const struct daemon_config *c)
+{
+	return file_find_holder(arena_printf(cli->arena, DAEMON_ALIVE_PATH, c->run_dir)) ||
+	       daemon_is_served(c->api_path);
+}
+
 static pid_t find_any_helper(const struct daemon_config *c)
 {
 	char netmap[FILE_PATH_MAX + 16];
@@ -148,7 +154,7 @@ static int end_all_helpers(struct cli *cli)
 
 	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
-	if (daemon_is_served(c->api_path))
+	if (has_daemon(cli, c))
 		return cli_fail(cli, "the daemon runs, and would start them again: stop it first");
 	helper_process_end(c->run_dir, "standby");
 	for (int i = 0; i < HELPER_APPLETS; i++)
@@ -156,7 +162,7 @@ static int end_all_helpers(struct cli *cli)
 	if (!wait_for_helpers(c, IDLE_END_MS, 0)) {
 		cli_printf(cli, CLI_ERR, "Waiting up to %d s for open connections to finish\n",
 			   DRAIN_WAIT_MS / 1000);
-		if (!wait_for_helpers(c, DRAIN_WAIT_MS, 0) && daemon_is_served(c->api_path))
+		if (!wait_for_helpers(c, DRAIN_WAIT_MS, 0) && has_daemon(cli, c))
 			return cli_fail(cli, "a daemon has started meanwhile: stop it first");
 	}
 	/* An lb that has handed its ports over would wait for minutes. A second signal ends it. */
@@ -187,7 +193,7 @@ static const struct option standby_run_options[] = {
 
 const struct command standby_commands[] = {
 	{ .name = "end",
-	  .summary = "End dns, the tunnel and the standby of a stopped daemon",
+	  .summary = "End the processes that have outlived a stopped daemon",
 	  .arguments = "",
 	  .options = standby_place_options,
 	  .size = sizeof(struct standby_options),

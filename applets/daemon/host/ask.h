@@ -6,6 +6,9 @@
 
 /* Returns 1 if a program answers at this unix socket, and is no standby without a daemon. */
 int daemon_is_served(const char *path);
+/* The daemon holds (file_hold) this file in its runtime folder, wherever its socket is. Those of
+ * 0.6 and before do not. */
+#define DAEMON_ALIVE_PATH "%s/daemon.alive"
 struct http_request;
 /* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
  * of api_client_exchange with msg. */

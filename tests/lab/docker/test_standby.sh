@@ -86,6 +86,9 @@ check "docker-socket off" has '^off' sb 1 docker-socket off
 check "  docker sees the bare engine" fails "not a swarm manager" x 1 docker service ls
 check "  and the daemon does" has tool api 1 ps
 check "standby end spares a running daemon's helpers" fails "stop it first" sb 1 standby end
+for host in unix:///run/none.sock tcp://127.0.0.1:1; do
+	check "  also with -H $host" fails "the daemon runs" sb 1 standby end -H $host
+done
 
 # ask_slowly SECONDS: a request that takes so long is under way. Its answer goes to $LAB_TMP/slow.
 ask_slowly() {
