@@ -115,7 +115,8 @@ check "  with its addresses" has '02:00:00:aa:bb:03' in_task flags 'ip a | grep 
 check "  and update removes it" sb 1 service update -d --network-rm own flags
 before=$(c ps -q)
 sed 's/{parent: cam0}/{parent: cam0, macvlan_mode: brigde}/' compose.yaml >typo.yaml
-check "a typo in a network's mode" eval 'not c -f typo.yaml up -d 2>said'
+c -f typo.yaml up -d 2>said
+check "a typo in a network's mode is refused" is 1 echo $?
 check "  is named" has 'network p_cameras: invalid macvlan_mode "brigde"' tail -n 1 said
 check "  stops no container" is "$before" c ps -q
 check "the daemon of h2 is killed" sb_kill 2
