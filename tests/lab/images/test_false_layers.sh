@@ -24,6 +24,8 @@ stored() {
 	d 1 images -aq --no-trunc | sort -u
 	x 1 find /var/lib/docker -type f '(' -path '*.content/*' -o -path '/var/lib/docker/tmp/*' ')' | sort
 }
+# note_stored: sets $before, unless a refused task's next try is just writing to the engine.
+note_stored() { before=$(stored) && not grep -E '/ingest/|/docker/tmp/' <<<"$before"; }
 # refuses SERVICE WHY: the manager cannot run it, for that reason.
 refuses() {
 	exits 1 move "$1" 1 >"$LAB_TMP/said" 2>&1 && has "from $(address 2): $2" cat "$LAB_TMP/said" && return
@@ -65,7 +67,7 @@ for kind in plain gzip zstd bomb; do
 	*) why="has the wrong digest" ;;
 	esac
 	forge $kind
-	[ $kind != plain ] || { lab_pause 3 && before=$(stored); }
+	[ $kind != plain ] || { lab_pause 3 && check "the engine is at rest" eventually 30 note_stored; }
 	check "$kind is refused" blames_worker shop "$why"
 	check "  and leaves nothing" eventually 30 is "$before" stored
 done
