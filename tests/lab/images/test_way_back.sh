@@ -20,7 +20,9 @@ echo "{version: 0.1, storage: {filesystem: {rootdirectory: '$LAB_TMP/images'}},
   http: {addr: '$registry'}}" >registry.yml
 host_enter 0 docker-registry serve registry.yml >/dev/null 2>&1 &
 server=$!
-trap 'kill $server 2>/dev/null; lab_leave' EXIT
+# Only once: soon afterwards, a process of another lab may have that id.
+end_registry() { [ -z "$server" ] || kill -KILL "$server"; server=; }
+trap 'end_registry; lab_leave' EXIT
 mkdir p && cd p || exit 1
 echo 'services: {web: {build: ., deploy: {update_config: {monitor: 1s}}}}' >compose.yaml
 echo "{version: '3.8', services: {web: {image: '$registry/app', deploy: {update_config: {monitor: 1s}}}}}" >../s.yml
@@ -46,7 +48,7 @@ keeps_digest() {
 	kept='keeps the version that it has'
 	kill -STOP $server
 	check "with a silent registry, our update keeps the digest" has "$kept" sb 1 service update --image "$registry/app" w
-	kill -KILL $server
+	end_registry
 	check "without the registry, our update says what it keeps" has "$kept" sb 1 service update --image "$registry/app" w
 	check "  the digest" is "$pinned" image_of w
 	check "so does docker's update" \
@@ -75,7 +77,7 @@ keeps_digest() {
 pinned=
 if [[ $(engine_words 1) == *podman* ]]; then
 	skip "a service keeps its digest" "Podman cannot ask a registry for one"
-	kill -KILL $server
+	end_registry
 else
 	keeps_digest
 fi
