@@ -64,7 +64,7 @@ static struct strings read_last_lines(struct cli *cli, const struct task *t)
 /* A container that keeps crashing prints the same lines in each run. Returns their number. */
 static uint32_t count_lines_of_run(const struct strings *lines)
 {
-	for (uint32_t period = 1; period < lines->count && period <= LINES_SHOWN; period++) {
+	for (uint32_t period = 1; period < lines->count; period++) {
 		uint32_t i = period;
 
 		while (i < lines->count && strcmp(lines->items[i], lines->items[i - period]) == 0)
@@ -91,9 +91,13 @@ static int looks_like_error(const char *line)
 /* A long trace must not push its error out of sight. */
 static void print_last_lines(struct cli *cli, const char *who, const struct task *t)
 {
-	const struct strings lines = read_last_lines(cli, t);
+	struct strings lines = read_last_lines(cli, t);
 	const uint32_t of_run =
 		t->status.run && t->status.run->restarts ? count_lines_of_run(&lines) : lines.count;
+
+	/* The next run may have printed only its first lines. A longer log has lost its start. */
+	if (of_run && lines.count < LINES_READ)
+		lines.count -= lines.count % of_run;
 	const uint32_t first = lines.count - (of_run < LINES_SHOWN ? of_run : LINES_SHOWN);
 	uint32_t after_error = lines.count;
 
