@@ -9,7 +9,7 @@ store=/var/lib/docker/network/files/local-kv.db
 in_web() { sb 1 compose exec -T web sh -c "$1"; }
 serves() { is kept x 1 curl -sSf -m 2 http://127.0.0.1:8080/data/file; }
 # tear ID: renames the network's own record, and leaves the driver's, as that crash does.
-tear() { x 1 env LC_ALL=C sed -i "s,/v1.0/network/$1/,/v1.0/networl/$1/,g" $store; }
+tear() { x 1 env LC_ALL=C sed -i "s,/v1.0/network/$1/,/v1.0/networl/$1/,g" "$store"; }
 
 mkdir "$LAB_TMP/shop" && cd "$LAB_TMP/shop" || exit 1
 cat >compose.yaml <<'Y'
@@ -30,7 +30,7 @@ check "health has the words that the manual lists" eventually 60 has 'networks h
 check_known engine-torn-network "the project serves" eventually 5 serves
 
 check "the engine stops" "$LAB" stop 1
-check "  its store of networks is set aside" x 1 mv $store $store.old
+check "  its store of networks is set aside" x 1 mv "$store" "$store.old"
 check "  and it starts" "$LAB" start 1
 check "the project serves its data" eventually 60 serves
 check "  and all is well" eventually 120 sb 1 health
