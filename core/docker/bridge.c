@@ -73,10 +73,9 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 				const char *interface, const char *mtu, int version)
 {
 	const int is_direct = interface_is_direct_driver(n->spec.driver);
-	const char *mode = labels_get(&n->spec.options, "macvlan_mode");
+	const int is_ipvlan = slice_is(slice_of(n->spec.driver), "ipvlan");
+	const char *mode = labels_get(&n->spec.options, is_ipvlan ? "ipvlan_mode" : "macvlan_mode");
 
-	if (!mode)
-		mode = labels_get(&n->spec.options, "ipvlan_mode");
 	if (is_direct)
 		interface = labels_get(&n->spec.options, INTERFACE_PARENT_OPTION);
 	json_put_bool(w, "dns_enabled", 0);
@@ -86,7 +85,7 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 	json_open_object(w);
 	if (!is_direct)
 		json_put_str(w, "mtu", mtu);
-	else if (mode)
+	else if (mode && *mode)
 		json_put_str(w, "mode", mode);
 	if (n->spec.ingress && version >= PODMAN_METRICS)
 		json_put_str(w, "metric", "50");	/* other networks have 100 */

@@ -4,6 +4,7 @@
 #include "applets/worker/bridges/bridges.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
+#include "quotes.h"
 #include "unit.h"
 
 static struct api_fake fake;
@@ -165,6 +166,35 @@ TEST(a_direct_network_has_only_modes_that_the_engines_know)
 		CHECK(cases[i].status == 201 || strstr(fake.body, cases[i].key));
 	}
 	api_fake_done(&fake);
+}
+
+/* As under Docker, an empty mode and the other driver's mode mean the default. */
+TEST(podman_gets_only_the_mode_of_the_networks_driver)
+{
+	static const struct {
+		const char *driver, *ipvlan_mode, *macvlan_mode, *sent;
+	} cases[] = {
+		{ "ipvlan", "l3", "vepa", "'options':{'mode':'l3'}" },
+		{ "macvlan", "l3", "vepa", "'options':{'mode':'vepa'}" },
+		{ "ipvlan", "", "vepa", "'options':{}" },
+		{ "macvlan", "l3", "", "'options':{}" },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct label options[] = { { "ipvlan_mode", cases[i].ipvlan_mode },
+					   { "macvlan_mode", cases[i].macvlan_mode },
+					   { "parent", "eth0" } };
+		const struct network n = {
+			.meta.id = "n1",
+			.spec = { .name = "lan", .driver = cases[i].driver, .options = { options, 3 } }
+		};
+
+		CHECK(strstr(arena_str(&a, bridge_create_request(&a, &n, "n", 1450, 5).body),
+			     quotes(&a, cases[i].sent)));
+	}
+	arena_done(&a);
 }
 
 TEST(a_node_has_a_vlan_if_it_has_its_trunk)
