@@ -384,7 +384,9 @@ static int listen_for_clients(struct daemon *d, struct errmsg *msg)
 		return err;
 	detached_mark(d->config);
 	snprintf(alive, sizeof(alive), DAEMON_ALIVE_PATH, d->config->run_dir);
-	return file_hold(alive, msg);
+	if (file_hold(alive, msg) < 0)
+		log_printf(LOG_WARNING, "'standby end' may overlook this daemon: %s", msg->text);
+	return 0;
 }
 
 static int create_node(struct daemon *d, struct errmsg *msg)

@@ -133,8 +133,10 @@ check "a stop, and the binary is deleted" eval 'end_daemon TERM && mv "$SWARMBOX
 check "  all processes end" eventually 10 not x 1 pgrep -f '^swarmbox '
 check "  the engine has its socket" fails "not a swarm manager" x 1 docker service ls
 mv "$LAB_TMP/away" "$SWARMBOX"
-check "with a new socket" start 1
+x 1 sh -c 'cd /run/swarmbox && rm daemon.alive && mkdir daemon.alive'
+check "with a new socket, and no place for its mark" start 1
 check "  the task is replaced" eventually 20 is_replaced
+check "  standby end still sees the daemon" fails "the daemon runs" sb 1 standby end
 check "leave" sb 1 leave --force
 check "  ends all helpers" eventually 10 not x 1 pgrep -f '^swarmbox (lb|dns|tunnel|standby) '
 lab_end
