@@ -186,11 +186,10 @@ TEST(podman_gets_only_the_mode_of_the_networks_driver)
 		struct label options[] = { { "ipvlan_mode", cases[i].ipvlan_mode },
 					   { "macvlan_mode", cases[i].macvlan_mode },
 					   { "parent", "eth0" } };
-		const struct network n = {
-			.meta.id = "n1",
-			.spec = { .name = "lan", .driver = cases[i].driver, .options = { options, 3 } }
-		};
+		struct network n = { .meta.id = "n1", .spec.name = "lan" };
 
+		n.spec.driver = cases[i].driver;
+		n.spec.options = (struct labels){ options, 3 };
 		CHECK(strstr(arena_str(&a, bridge_create_request(&a, &n, "n", 1450, 5).body),
 			     quotes(&a, cases[i].sent)));
 	}
