@@ -23,6 +23,7 @@
 #include "crypt/token.h"
 #include "io/clock.h"
 #include "io/entropy.h"
+#include "io/file.h"
 
 #define DATA_DIR "/var/lib/swarmbox"
 
@@ -314,11 +315,8 @@ static int write_to_stdout(int fd, struct errmsg *msg)
 
 	do {
 		n = pread(fd, bytes, sizeof(bytes), at);
-		for (ssize_t done = 0; done < n && put >= 0; done += put > 0 ? put : 0) {
-			put = write(STDOUT_FILENO, bytes + done, (size_t)(n - done));
-			if (put < 0 && errno == EINTR)
-				put = 0;
-		}
+		if (n > 0)
+			put = file_write_all(STDOUT_FILENO, (struct slice){ bytes, (size_t)n });
 		at += n;
 	} while (n > 0 && put >= 0);
 	return n < 0 || put < 0 ?

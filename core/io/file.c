@@ -66,7 +66,7 @@ int file_read(const char *path, size_t max, struct buf *out, struct errmsg *msg)
 	return err;
 }
 
-static int write_whole(int fd, struct slice content)
+int file_write_all(int fd, struct slice content)
 {
 	while (content.len > 0) {
 		ssize_t n = write(fd, content.data, content.len);
@@ -107,7 +107,7 @@ static int write_new(const char *path, struct slice content, mode_t mode, enum f
 
 	if (fd < 0)
 		return -1;
-	if (fchmod(fd, mode) == 0 && write_whole(fd, content) == 0 &&
+	if (fchmod(fd, mode) == 0 && file_write_all(fd, content) == 0 &&
 	    (durable == FILE_VOLATILE || fsync(fd) == 0)) {
 		if (close(fd) == 0)
 			return 0;
@@ -150,7 +150,7 @@ int file_append(const char *path, struct slice lines, struct errmsg *msg)
 
 	if (fd < 0)
 		return refuse_path(msg, path);
-	if (write_whole(fd, lines) < 0)
+	if (file_write_all(fd, lines) < 0)
 		err = refuse_path(msg, path);
 	if (close(fd) < 0 && err == 0)
 		err = refuse_path(msg, path);

@@ -24,6 +24,9 @@ const char *file_resolve(struct arena *a, const char *path);
 int file_read(const char *path, size_t max, struct buf *out, struct errmsg *msg);
 
 enum file_durable { FILE_VOLATILE, FILE_DURABLE };
+/* Writes all of it to a blocking descriptor. 0, or -1 with errno. */
+int file_write_all(int fd, struct slice content);
+
 /*
  * Replaces path by a file with this content and mode: a reader sees either the old or the new
  * content. With FILE_DURABLE, the file and its name are on disk when the function returns; use

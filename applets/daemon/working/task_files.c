@@ -57,21 +57,6 @@ static void remove_folder(const char *folder)
 	(void)rmdir(folder);	/* fails if it contains files that are not ours */
 }
 
-static int write_all(int fd, struct slice content)
-{
-	while (content.len) {
-		ssize_t n = write(fd, content.data, content.len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -1;
-		content.data += n;
-		content.len -= (size_t)n;
-	}
-	return 0;
-}
-
 /* Creates a file. The owner is set last: changing another user's file would need CAP_FOWNER. */
 static int write_file(const char *path, const struct task_file *file, struct errmsg *msg)
 {
@@ -83,7 +68,7 @@ static int write_file(const char *path, const struct task_file *file, struct err
 	if (selinux_share(path) < 0)
 		log_printf(LOG_WARNING, "%s: cannot set its SELinux label, so its container may be "
 			   "unable to read it: %s", path, strerror(errno));
-	if (write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
+	if (file_write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
 		err = fail_path(msg, path);
 	else if (fchown(fd, file->uid, file->gid) < 0)
 		err = errmsg_set(msg, ERR_DENIED, "%s: another owner needs CAP_CHOWN: %s",
@@ -149,7 +134,8 @@ void task_files_resolver(const char *run_dir, const struct effect_resolver *x)
 	dns_settings_complete(run_dir, x->text, &text);
 	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));
 	fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0 || write_all(fd, buf_slice(&text)) < 0 || ftruncate(fd, (off_t)text.len) < 0)
+	if (fd < 0 || file_write_all(fd, buf_slice(&text)) < 0 ||
+	    ftruncate(fd, (off_t)text.len) < 0)
 		log_printf(LOG_WARNING, "%s: %s: that container finds no new tasks by name until "
 			   "'swarmbox service update --force' replaces it", path, strerror(errno));
 	if (fd >= 0)

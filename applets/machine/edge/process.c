@@ -14,6 +14,7 @@
 #include "applets/machine/edge/edge.h"
 #include "base/mem.h"
 #include "io/clock.h"
+#include "io/file.h"
 #include "io/spawn.h"
 
 enum { READ_MAX = 16384, JOBS_MAX = 200 };	/* 200 jobs need one descriptor each, of the usual
@@ -192,20 +193,6 @@ struct job {
 	int from;
 };
 
-static void write_all_text(int fd, struct slice text)
-{
-	while (text.len) {
-		ssize_t n = write(fd, text.data, text.len);
-
-		if (n < 0 && errno != EINTR)
-			return;
-		if (n > 0) {
-			text.data += n;
-			text.len -= (size_t)n;
-		}
-	}
-}
-
 static void read_jobs(struct job *jobs, struct pollfd *fds, uint32_t count, uint64_t deadline_ms,
 		      struct buf *outs)
 {
@@ -243,7 +230,7 @@ static void start_job(const struct world_jobs *jobs, uint32_t i, struct job *job
 	job->pid = spawn_fork(&(struct spawn_copy){ 0 }, NULL);
 	if (job->pid == 0) {
 		result = jobs->call(jobs->context, i, &jobs->outs[i]);
-		write_all_text(pipes[1], buf_slice(&jobs->outs[i]));
+		(void)file_write_all(pipes[1], buf_slice(&jobs->outs[i]));
 		_exit(result);
 	}
 	close(pipes[1]);
