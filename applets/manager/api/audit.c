@@ -13,15 +13,7 @@ const char *audit_name_of(struct arena *a, enum object_kind kind, const void *ob
 {
 	if (kind == OBJECT_NODE)
 		return monitor_node_name(object);
-	if (kind == OBJECT_SERVICE)
-		return ((const struct service *)object)->spec.name;
-	if (kind == OBJECT_TASK)
-		return task_name(a, object);
-	if (kind == OBJECT_NETWORK)
-		return ((const struct network *)object)->spec.name;
-	if (kind == OBJECT_VOLUME)
-		return ((const struct volume *)object)->name;
-	return ((const struct payload *)object)->spec.name;
+	return kind == OBJECT_TASK ? task_name(a, object) : scope_name_of(kind, object);
 }
 
 void audit_about(struct call *c, enum object_kind kind, const void *object)

@@ -3,7 +3,6 @@
  * (controlapi/service.go, common.go). Where swarmkit leaves a check to the agent, this file checks
  * early and uses the text that the engine would return much later.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
@@ -26,24 +25,9 @@ enum {
 	GENERIC_KINDS_MAX = 64,			/* each task repeats them */
 };
 
-#define INVALID(msg, ...) refuse_spec(msg, 400, INVALID_ARGUMENT __VA_ARGS__)
+#define INVALID(msg, ...) errmsg_set(msg, 400, INVALID_ARGUMENT __VA_ARGS__)
 
 /* Sets the error text and returns the HTTP status. */
-static int refuse_spec(struct errmsg *msg, int status, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static int refuse_spec(struct errmsg *msg, int status, const char *format, ...)
-{
-	char text[ERRMSG_MAX];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	errmsg_set(msg, ERR_INVALID, "%s", text);
-	return status;
-}
-
 int validate_name(const char *name, struct errmsg *msg)
 {
 	if (!name || !*name)
@@ -351,8 +335,8 @@ static int check_placement(struct call *c, const struct placement *p, struct err
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		if (constraint_check(p->constraints.items[i], &why) < 0 &&
 		    !(had && strings_have(&had->constraints, p->constraints.items[i])))
-			return refuse_spec(msg, 500, UNKNOWN "%s: %s", why.text,
-					   p->constraints.items[i]);
+			return errmsg_set(msg, 500, UNKNOWN "%s: %s", why.text,
+					  p->constraints.items[i]);
 	}
 	if (p && p->preferences.count > SPREAD_LEVELS_MAX &&
 	    !(had && p->preferences.count <= had->preferences.count))
@@ -365,15 +349,15 @@ static int check_task(struct call *c, const struct task_spec *t, struct errmsg *
 	int status;
 
 	if (t->runtime && *t->runtime && strcmp(t->runtime, "container") != 0)
-		return refuse_spec(msg, 501,
-				   UNIMPLEMENTED "TaskSpec: runtime \"%s\" is not supported: "
-				   "must be container", t->runtime);
+		return errmsg_set(msg, 501,
+				  UNIMPLEMENTED "TaskSpec: runtime \"%s\" is not supported: "
+				  "must be container", t->runtime);
 	if ((t->plugin_spec && t->plugin_spec->extra.len) ||
 	    (t->attachment_spec && t->attachment_spec->extra.len))
-		return refuse_spec(msg, 501,
-				   UNIMPLEMENTED "TaskSpec: only containers are supported");
+		return errmsg_set(msg, 501,
+				  UNIMPLEMENTED "TaskSpec: only containers are supported");
 	if (!t->container_spec)
-		return refuse_spec(msg, 400, "mismatched Runtime and *Spec fields");
+		return errmsg_set(msg, 400, "mismatched Runtime and *Spec fields");
 	if ((status = check_container(t->container_spec, msg)) ||
 	    (status = check_resources(c, t->resources, msg)) ||
 	    (status = check_restart(t->restart_policy, msg)))
@@ -402,9 +386,9 @@ static int check_job(const struct service_spec *spec, struct errmsg *msg)
 static int check_service_mode(const struct service_mode *m, struct errmsg *msg)
 {
 	if (!!m->replicated + !!m->global + !!m->replicated_job + !!m->global_job > 1)
-		return refuse_spec(msg, 400, "must specify only one service mode");
+		return errmsg_set(msg, 400, "must specify only one service mode");
 	if (m->extra.len)
-		return refuse_spec(msg, 501, UNIMPLEMENTED "this service mode is not supported");
+		return errmsg_set(msg, 501, UNIMPLEMENTED "this service mode is not supported");
 	if (m->replicated && m->replicated->replicas &&
 	    *m->replicated->replicas > REPLICAS_MAX)
 		return INVALID(msg, "Number of replicas must not be larger than %d",
@@ -441,9 +425,9 @@ static int check_port_config(const struct endpoint_spec *e, const struct port_co
 		return INVALID(msg, "EndpointSpec: port published with ingress mode can't be "
 				   "used with dnsrr mode");
 	if (p->protocol == PROTOCOL_SCTP)
-		return refuse_spec(msg, 501,
-				   UNIMPLEMENTED "EndpointSpec: sctp ports can only be published "
-				   "in host mode");
+		return errmsg_set(msg, 501,
+				  UNIMPLEMENTED "EndpointSpec: sctp ports can only be published "
+				  "in host mode");
 	return 0;
 }
 
