@@ -14,6 +14,7 @@
 #include "applets/daemon/processes/standby.h"
 #include "io/clock.h"
 #include "io/helper.h"
+#include "io/sock.h"
 
 enum {
 	START_WAIT_MS = 80000, /* less than systemd's limit for a start */
@@ -148,10 +149,28 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
+/* SWARMBOX_HOST does not count: a worker's shell may name a manager there for other commands. */
+static bool names_other_host(struct cli *cli)
+{
+	struct slice rest = slice_of(cli->host);
+	const struct slice scheme = slice_cut(&rest, ':');
+	struct ip address;
+
+	if (slice_is(scheme, "unix") || slice_has_prefix(rest, "//localhost:") ||
+	    slice_is(slice_of(cli->env(cli, "SWARMBOX_HOST")), cli->host))
+		return false;
+	return !slice_has_prefix(rest, "//") ||
+	       ip_parse_port(slice_skip(rest, 2), &address, &(uint16_t){ 1 }) < 0 ||
+	       !sock_is_local(address);
+}
+
 static int end_all_helpers(struct cli *cli)
 {
 	struct daemon_config *c = find_standby_places(cli);
 
+	if (names_other_host(cli))
+		return cli_fail(cli, "this ends only local processes: run it on that host, "
+				     "without -H");
 	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
 	if (has_daemon(cli, c))
