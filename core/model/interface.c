@@ -7,6 +7,8 @@
 #include "model/service.h"
 #include "model/settings.h"
 
+enum { VLAN_ID_MAX = 4094 };
+
 int interface_is_direct_driver(const char *driver)
 {
 	return driver && (strcmp(driver, "macvlan") == 0 || strcmp(driver, "ipvlan") == 0);
@@ -45,10 +47,12 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 		slice_of(labels_get(&network->options, INTERFACE_PARENT_OPTION));
 	struct slice vlan = parent;
 	const struct slice trunk = slice_cut(&vlan, '.');
+	uint64_t id = 0;
+	const int is_vlan = slice_to_u64(vlan, VLAN_ID_MAX, &id) == 0 && id;
 
 	for (uint32_t i = 0; i < node->interfaces.count; i++)
 		if (slice_is(parent, node->interfaces.items[i]) ||
-		    slice_is(trunk, node->interfaces.items[i]))
+		    (is_vlan && slice_is(trunk, node->interfaces.items[i])))
 			return 1;
 	return 0;
 }

@@ -119,6 +119,9 @@ c -f typo.yaml up -d 2>said
 check "a typo in a network's mode is refused" is 1 echo $?
 check "  is named" has 'network p_cameras: invalid macvlan_mode "brigde"' tail -n 1 said
 check "  stops no container" is "$before" c ps -q
+sed 's/{parent: cam0}/{parent: cam0.5000}/' compose.yaml >typo.yaml
+check "so is a VLAN that cannot exist" has 'no node has the interface cam0.5000' c -f typo.yaml up -d
+check "  and it stops no container" is "$before" c ps -q
 check "the daemon of h2 is killed" sb_kill 2
 check "  and starts again" start 2
 check "  and all is well" eventually 20 sb 1 health

@@ -211,6 +211,20 @@ TEST(a_node_has_a_vlan_if_it_has_its_trunk)
 	api_fake_done(&fake);
 }
 
+TEST(a_trunk_gives_only_vlans_from_1_to_4094)
+{
+	static const char *const parents[] = { "eth0.1", "eth0.4094", "eth0.4095", "eth0.0",
+					       "eth0.",	 "eth0.x",    "eth0.1.2" };
+	const struct node_description node = { .interfaces = { (const char *[]){ "eth0" }, 1 } };
+
+	for (size_t i = 0; i < sizeof(parents) / sizeof(parents[0]); i++) {
+		struct label parent = { "parent", parents[i] };
+		const struct network_spec lan = { .options = { &parent, 1 } };
+
+		CHECK_INT(interface_has_parent(&node, &lan), i < 2);
+	}
+}
+
 /* The lab's kernel may lack ipvlan, so this checks the requests against the Engine API. */
 TEST(the_engine_gets_ipvlan_with_its_options_and_no_mac_address)
 {
