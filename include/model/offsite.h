@@ -294,7 +294,7 @@ struct offsite_stack {
 	struct list services, networks; /* struct service, struct network */
 	struct list secrets, configs; /* struct payload */
 	struct project_record *project; /* may be NULL */
-	int is_rolled_back; /* since the last `up` has changed that record */
+	int is_rolled_back; /* since the last `up` */
 };
 
 extern const struct table repository_table, offsite_settings_table, offsite_plan_table;

@@ -48,9 +48,13 @@ struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, co
 	}
 	if (state_project(s, stack))
 		out.project = model_copy(a, &project_record_table, state_project(s, stack));
+	/* A later deploy of the same files changes no record. */
 	for (const struct revision *r = revisions_next(s, stack, 0); r && out.project;
-	     r = revisions_next(s, stack, r->number))
-		out.is_rolled_back |=
-			r->restores && r->meta.created_at > out.project->meta.updated_at;
+	     r = revisions_next(s, stack, r->number)) {
+		if (r->restores)
+			out.is_rolled_back = r->meta.created_at > out.project->meta.updated_at;
+		else if (!r->extended_at && !r->only_images)
+			out.is_rolled_back = 0;
+	}
 	return out;
 }

@@ -104,6 +104,13 @@ check "  until the next up" sb 1 compose up --wait
 check "  and run" sb 1 offsite run
 check "  have replaced them" not has 'rollback' sb 1 offsite get --stack shop ../good
 check "  without the crash" eval '[ -s ../undone/.env ] && [ ! -e ../good/.env ] && cmp compose.yaml ../good/compose.yaml'
+sed -i 's/echo serving/echo again/' compose.yaml
+check "an edit" sb 1 compose up --wait
+check "  is rolled back" sb 1 compose rollback
+check "  and deployed again" sb 1 compose up --wait
+check "  and saved" sb 1 offsite run
+check "  without a word of the rollback" not has 'rollback' sb 1 offsite get --stack shop ../again
+check "  with its files" cmp compose.yaml ../again/compose.yaml
 for command in 'offsite restore db' 'offsite get db ../db' 'volume export db ../db.tar' 'volume move db h1'; do
 	check "  '$command' gets the whole name" fails 'did you mean shop_db' eval "sb 1 $command"
 done
