@@ -34,6 +34,7 @@ struct member {
 	/* Of binds that travel; the host's own tasks read the live ones themselves. */
 	struct strings copied_sources, live_sources;
 	struct strings told_sources; /* of both: the stored service has them in the same way */
+	const char *regained_source; /* a live one, of which the stored service had only a copy */
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
 	/* After neighbours_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all members that it shares a mount with. */
@@ -60,6 +61,7 @@ struct project {
 	/* After project_read_swarm: */
 	struct plan_state state;
 	struct strings replaced; /* after rewire_prepare: as in struct plan_state */
+	const char *new_network; /* after rewire_networks: a replaced network's name, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
 	const struct json *volumes; /* after record_read, from KEPT_LEVEL on: the swarm's */

@@ -719,7 +719,7 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	if (o->rolls_back > 0)
 		status = history_conclude(cli, p->name, u->revision, status);
 	else
-		status = history_review(cli, p->name, u->revision, status);
+		status = history_review(cli, p->name, u->revision, p->new_network, status);
 	if (u->has_board)
 		project_mute(p, 1);
 	if (status == 0 && !u->is_first && !p->is_dry)

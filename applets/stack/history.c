@@ -458,7 +458,8 @@ static int was_outrun(struct arena *a, const struct json *r)
 	return 0;
 }
 
-int history_review(struct cli *cli, const char *stack, uint64_t revision, int status)
+int history_review(struct cli *cli, const char *stack, uint64_t revision, const char *network,
+		   int status)
 {
 	struct errmsg ignored = { "" };
 	const struct json *all, *r;
@@ -477,7 +478,12 @@ int history_review(struct cli *cli, const char *stack, uint64_t revision, int st
 		return fail_as_superseded(cli, stack, revision);
 	if (!status && json_get(r, "EndedRoute"))
 		status = cli_fail(cli, "%s", json_text(cli->arena, r, "EndedRoute"));
-	if (status && can_return && r && !json_next(r))
+	if (status && network)
+		cli_printf(cli, CLI_ERR,
+			   "To undo the deploy, run 'up' with the former files: a rollback keeps "
+			   "the new settings of network %s\n",
+			   network);
+	else if (status && can_return && r && !json_next(r))
 		cli_printf(cli, CLI_ERR, "To undo the whole deploy: %s\n",
 			   wording_command(cli, stack, "rollback"));
 	return status;

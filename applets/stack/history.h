@@ -42,6 +42,8 @@ int history_conclude(struct cli *cli, const char *stack, uint64_t revision, int 
  * failed, or has none. */
 int history_await(struct cli *cli, const char *stack, uint64_t revision);
 /* Ends a deploy that does not wait for its revision. Fails if the services that it has waited for
- * run a later one, or if it has ended a route. After a failure, it names the way back. */
-int history_review(struct cli *cli, const char *stack, uint64_t revision, int status);
+ * run a later one, or if it has ended a route. After a failure, it names the way back.
+ * network: a replaced network's name, or NULL. A rollback would keep its new settings. */
+int history_review(struct cli *cli, const char *stack, uint64_t revision, const char *network,
+		   int status);
 #endif

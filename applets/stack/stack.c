@@ -181,7 +181,7 @@ static int wait_for_services(struct cli *cli, const char *stack, const struct pl
 		return history_conclude(cli, stack, plan->revision, status);
 	if (status == 0 && creates)
 		status = history_await(cli, stack, plan->revision);
-	return history_review(cli, stack, plan->revision, status);
+	return history_review(cli, stack, plan->revision, NULL, status);
 }
 
 /* Loads the command's files. 0, or -1 with the exit status. */

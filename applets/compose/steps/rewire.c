@@ -161,6 +161,7 @@ static int remove_changed_network(struct project *p, const struct network_spec *
 		return 0;
 	cli_printf(p->cli, CLI_ERR,
 		   "Network %s has new settings: replacing it and its containers\n", want->name);
+	p->new_network = want->name;
 	if (down_services(p, &users, &(struct down_options){ .is_interim = 1 }) != 0)
 		return CLI_FAILED;
 	if (cli_send(p->cli, "DELETE", cli_path(p->cli->arena, "/networks/%s", id), SLICE(""),

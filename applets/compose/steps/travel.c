@@ -330,19 +330,23 @@ static int has_sent_files(const struct container_spec *c, const char *target)
 	return 0;
 }
 
-/* Returns 1 if the note about the bind was as true for the stored service. A live source gets its
- * note only with a second node. */
-static int was_copy_told(const struct travel *t, const struct member *m, const char *target,
-			 int is_live)
+/* Notes whether the stored service has the bind in the same way. A live source gets its note only
+ * with a second node. */
+static void compare_stored_bind(const struct travel *t, struct member *m, const struct mount *bind,
+				int is_live)
 {
-	if (!m->stored || !has_sent_files(m->stored->spec.task_template.container_spec, target))
-		return 0;
-	const struct labels live =
-		sent_sources(t->project->cli->arena, &m->stored->spec, t->host->node_id);
+	struct arena *a = t->project->cli->arena;
 
-	if (!labels_get(&live, target))
-		return !is_live;
-	return is_live && m->stored->meta.updated_at > t->host->grown_ns;
+	if (!m->stored ||
+	    !has_sent_files(m->stored->spec.task_template.container_spec, bind->target))
+		return;
+	const struct labels live = sent_sources(a, &m->stored->spec, t->host->node_id);
+	const int was_live = labels_get(&live, bind->target) != NULL;
+
+	if (is_live && !was_live)
+		m->regained_source = bind->source;
+	if (is_live == was_live && (!is_live || m->stored->meta.updated_at > t->host->grown_ns))
+		m->told_sources = strings_with(a, &m->told_sources, bind->source);
 }
 
 /* Adds what replaces the bind to the member's secrets and to mounts. Returns why the bind cannot
@@ -388,8 +392,7 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	else
 		mount_each_piece(t, m, &plain, &pieces, mounts);
 	*told = strings_with(a, told, bind->source);
-	if (was_copy_told(t, m, plain.target, told == &m->live_sources))
-		m->told_sources = strings_with(a, &m->told_sources, bind->source);
+	compare_stored_bind(t, m, &plain, told == &m->live_sources);
 	return NULL;
 }
 
