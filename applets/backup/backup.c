@@ -426,13 +426,9 @@ static int check_backup(struct cli *cli, enum rows_form form)
 	const struct backup_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 	struct folder folder;
-	struct seal_key key;
 	struct buf out;
-	int err = backup_read_key(cli, o->key_file, backup_key_prompt, &key, &msg);
+	int err = backup_open_argument(&b, cli, o->key_file, &folder, &msg);
 
-	if (err == 0)
-		err = backup_open_path(&b, cli->args[0], &key, cli->arena, &folder, &msg);
-	mem_wipe(&key, sizeof(key));
 	if (err < 0)
 		return cli_failed(cli, &msg);
 	backup_close_path(&b, &folder);

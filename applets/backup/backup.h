@@ -64,6 +64,9 @@ int backup_place(const char *path, struct folder *folder, struct sealed_place *p
 /* Opens the file at path like backup_open. After success, call backup_close_path. */
 int backup_open_path(struct backup *b, const char *path, const struct seal_key *key,
 		     struct arena *a, struct folder *folder, struct errmsg *msg);
+/* The same for the command's first argument, with the key of backup_read_key. */
+int backup_open_argument(struct backup *b, struct cli *cli, const char *key_file,
+			 struct folder *folder, struct errmsg *msg);
 void backup_close_path(struct backup *b, struct folder *folder);
 /* Reads a key from the file; with NULL, from the terminal after the prompt, or from standard input.
  * 0, or an error with msg. */

@@ -382,6 +382,18 @@ int backup_open_path(struct backup *b, const char *path, const struct seal_key *
 	return err;
 }
 
+int backup_open_argument(struct backup *b, struct cli *cli, const char *key_file,
+			 struct folder *folder, struct errmsg *msg)
+{
+	struct seal_key key;
+	int err = backup_read_key(cli, key_file, backup_key_prompt, &key, msg);
+
+	if (err == 0)
+		err = backup_open_path(b, cli->args[0], &key, cli->arena, folder, msg);
+	mem_wipe(&key, sizeof(key));
+	return err;
+}
+
 void backup_close_path(struct backup *b, struct folder *folder)
 {
 	backup_close(b);

@@ -128,17 +128,13 @@ static int run_restore(struct cli *cli)
 	const char *data_dir = o->data_dir ? o->data_dir : DATA_DIR;
 	struct errmsg msg = { { 0 } };
 	struct folder folder;
-	struct seal_key key;
 	int err;
 
 	if (!o->key_file && access(cli->args[0], F_OK) < 0)
 		return cli_fail(cli, "%.300s: %s%s", cli->args[0], strerror(errno),
 				intentions_of_misuse(cli->path));
 	(void)prctl(PR_SET_DUMPABLE, 0);	/* this process has keys in its memory */
-	err = backup_read_key(cli, o->key_file, backup_key_prompt, &key, &msg);
-	if (err == 0)
-		err = backup_open_path(&b, cli->args[0], &key, cli->arena, &folder, &msg);
-	mem_wipe(&key, sizeof(key));
+	err = backup_open_argument(&b, cli, o->key_file, &folder, &msg);
 	if (err < 0)
 		return cli_failed(cli, &msg);
 	err = restore_node(&b, data_dir, NULL, &msg);
