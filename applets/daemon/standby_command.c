@@ -149,15 +149,13 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
-/* SWARMBOX_HOST does not count: a worker's shell may name a manager there for other commands. */
-static bool names_other_host(struct cli *cli)
+static bool names_other_host(const struct cli *cli)
 {
 	struct slice rest = slice_of(cli->host);
 	const struct slice scheme = slice_cut(&rest, ':');
 	struct ip address;
 
-	if (slice_is(scheme, "unix") || slice_has_prefix(rest, "//localhost:") ||
-	    slice_is(slice_of(cli->env(cli, "SWARMBOX_HOST")), cli->host))
+	if (slice_is(scheme, "unix") || slice_has_prefix(rest, "//localhost:"))
 		return false;
 	return !slice_has_prefix(rest, "//") ||
 	       ip_parse_port(slice_skip(rest, 2), &address, &(uint16_t){ 1 }) < 0 ||
@@ -170,7 +168,7 @@ static int end_all_helpers(struct cli *cli)
 
 	if (names_other_host(cli))
 		return cli_fail(cli, "this ends only local processes: run it on that host, "
-				     "without -H");
+				     "without -H or SWARMBOX_HOST");
 	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
 	if (has_daemon(cli, c))

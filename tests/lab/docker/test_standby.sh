@@ -110,6 +110,7 @@ check "a stop during a request" eval 'ask_slowly 4 && end_daemon TERM'
 for host in ssh://root@h2 tcp://h2:2376 "tcp://$(address 2):2376"; do
 	check "  standby end refuses -H $host" fails "run it on that host" sb 1 standby end -H "$host"
 done
+check "  also before the verb" fails "run it on that host" sb 1 -H ssh://root@h2 standby end
 check "  and ends nothing" pid '(lb|dns)'
 check "  standby end leaves no process" ends_all
 check "  and lets the request finish" eval 'wait $! && is done cat "$LAB_TMP/slow"'
