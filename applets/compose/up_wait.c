@@ -79,8 +79,8 @@ static void warn_of_kept_copy(const struct up *u, const struct member *m, const 
 	if (m->regained_source && m->live_sources.count && old && !wishes_is_resting(old) &&
 	    slice_is(slice_of(t->node_id), u->host.node_id))
 		cli_printf(u->project.cli, CLI_ERR,
-			   "warning: %s may read a copy of %s until it restarts: after an edit, "
-			   "run 'up', not a reload\n",
+			   "warning: %s may read a copy of %s: after an edit, run 'up', not a "
+			   "reload\n",
 			   project_container_name(&u->project, m->stored, t), m->regained_source);
 }
 

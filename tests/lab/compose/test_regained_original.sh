@@ -28,7 +28,7 @@ before=$(c ps -q)
 echo one >conf
 check "up with the former file" up
 check "  keeps the container" is "$before" c ps -q
-check "  and warns" has '^warning: shop-web-1 may read a copy of .*/conf until it restarts' cat said
+check "  and warns" has '^warning: shop-web-1 may read a copy of .*/conf: after an edit' cat said
 check "  only once" eval 'up && not grep -q copy said'
 echo three >conf
 check "  of a copy" reads one
