@@ -7,7 +7,7 @@
 #include "model/service.h"
 #include "model/settings.h"
 
-enum { VLAN_ID_MAX = 4094 };
+enum { VLAN_ID_MAX = 4094, VLAN_NAME_MAX = 15 };
 
 int interface_is_direct_driver(const char *driver)
 {
@@ -48,11 +48,13 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 	struct slice vlan = parent;
 	const struct slice trunk = slice_cut(&vlan, '.');
 	uint64_t id = 0;
-	const int is_vlan = slice_to_u64(vlan, VLAN_ID_MAX, &id) == 0 && id;
+	const int is_creatable = slice_to_u64(vlan, VLAN_ID_MAX, &id) == 0 && id &&
+				 parent.len <= VLAN_NAME_MAX &&
+				 !engine_is_older(&node->engine, ANY_DOCKER);
 
 	for (uint32_t i = 0; i < node->interfaces.count; i++)
 		if (slice_is(parent, node->interfaces.items[i]) ||
-		    (is_vlan && slice_is(trunk, node->interfaces.items[i])))
+		    (is_creatable && slice_is(trunk, node->interfaces.items[i])))
 			return 1;
 	return 0;
 }

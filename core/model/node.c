@@ -385,3 +385,11 @@ int network_is_engines(const char *name)
 	return name && (strcmp(name, "bridge") == 0 || strcmp(name, "host") == 0 ||
 		strcmp(name, "none") == 0);
 }
+
+int engine_is_older(const struct engine_description *engine, uint64_t docker)
+{
+	struct slice version = slice_of(engine->engine_version);
+	uint64_t major = 0;
+
+	return slice_to_u64(slice_cut(&version, '.'), UINT16_MAX, &major) == 0 && major < docker;
+}

@@ -29,7 +29,7 @@ const char *interface_address(const struct network_target *target);
 /* Returns 1 if the spec has an address of any kind that two tasks cannot share. */
 int interface_is_fixed(const struct task_spec *spec);
 /* Returns 1 if the node has the parent of a direct network. Docker itself creates a VLAN such as
- * eth0.10. */
+ * eth0.10; Podman does not. */
 int interface_has_parent(const struct node_description *node, const struct network_spec *network);
 /* Returns the option for a field of `docker run --network`, such as "ip"; or NULL. */
 const char *interface_option(struct arena *a, const char *field);

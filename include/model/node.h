@@ -49,6 +49,10 @@ struct tls_info {
 	const char *cert_issuer_public_key;	/* SubjectPublicKeyInfo */
 };
 
+enum { ANY_DOCKER = 17 };	/* only Podman has lower versions */
+/* Returns 1 if the engine has a major version below `docker`. Podman's count as lower. */
+int engine_is_older(const struct engine_description *engine, uint64_t docker);
+
 struct node_description {
 	const char *hostname;
 	struct platform platform;

@@ -20,7 +20,6 @@
 
 enum {
 	PROFILES_LEVEL = 2, /* its workers apply seccomp profiles and options of interfaces */
-	ANY_DOCKER = 17, /* only Podman has lower versions */
 	RESOLVERS_MAX = 3, /* that a C library, or the engine's DNS server, asks */
 	FILE_MODE_MAX = 0777,
 };
@@ -43,15 +42,6 @@ static void warn_if(struct call *c, int is_set, const char *path, const char *wh
 
 /* ---- what only some nodes apply ---- */
 
-/* Returns 1 if the node's engine has a major version below `docker`. Podman's count as lower. */
-static int has_older_engine(const struct node *n, uint64_t docker)
-{
-	struct slice version = slice_of(n->description.engine.engine_version);
-	uint64_t major = 0;
-
-	return slice_to_u64(slice_cut(&version, '.'), UINT16_MAX, &major) == 0 && major < docker;
-}
-
 static const char *name_needed_engine(struct arena *a, uint64_t docker)
 {
 	if (docker == ANY_DOCKER)
@@ -70,7 +60,7 @@ static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint
 		const struct node *n = state_entry(e);
 
 		if (!n->description.engine.engine_version ||
-		    (node_level(n) >= level && !has_older_engine(n, docker)))
+		    (node_level(n) >= level && !engine_is_older(&n->description.engine, docker)))
 			continue;
 		first = first ? first : n;
 		count++;

@@ -27,7 +27,6 @@ enum {
 
 #define INVALID(msg, ...) errmsg_set(msg, 400, INVALID_ARGUMENT __VA_ARGS__)
 
-/* Sets the error text and returns the HTTP status. */
 int validate_name(const char *name, struct errmsg *msg)
 {
 	if (!name || !*name)

@@ -225,6 +225,23 @@ TEST(a_trunk_gives_only_vlans_from_1_to_4094)
 	}
 }
 
+static int has_parent(const char *engine, const char *present, const char *parent)
+{
+	const struct node_description node = { .engine.engine_version = engine,
+					       .interfaces = { &present, 1 } };
+	struct label option = { "parent", parent };
+
+	return interface_has_parent(&node, &(struct network_spec){ .options = { &option, 1 } });
+}
+
+TEST(only_docker_creates_a_vlan_and_only_with_a_name_that_fits)
+{
+	CHECK(has_parent("26.1.5", "enp0s31f6abc", "enp0s31f6abc.10"));
+	CHECK(!has_parent("26.1.5", "enp0s31f6abc", "enp0s31f6abc.100"));
+	CHECK(!has_parent("5.4.2", "eth0", "eth0.10"));
+	CHECK(has_parent("5.4.2", "eth0.10", "eth0.10"));
+}
+
 /* The lab's kernel may lack ipvlan, so this checks the requests against the Engine API. */
 TEST(the_engine_gets_ipvlan_with_its_options_and_no_mac_address)
 {
