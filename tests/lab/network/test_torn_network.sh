@@ -8,8 +8,15 @@ store=/var/lib/docker/network/files/local-kv.db
 
 in_web() { sb 1 compose exec -T web sh -c "$1"; }
 serves() { is kept x 1 curl -sSf -m 2 http://127.0.0.1:8080/data/file; }
-# tear ID: renames the network's own record, and leaves the driver's, as that crash does.
-tear() { x 1 env LC_ALL=C sed -i "s,/v1.0/network/$1/,/v1.0/networl/$1/,g" "$store"; }
+# tear ID: has Docker delete the network's own record at its start, and leave the bridge driver's, as
+# that crash does. Only a value changes, at the same length: an edited key would damage the store's tree.
+tear() { x 1 python3 -c '
+import pathlib, re, sys
+store = pathlib.Path(sys.argv[1])
+record = rb"(%s.,.inDelete.:)false(.*?networkType.:).bridge." % sys.argv[2].encode()
+torn, count = re.subn(record, rb"\1true \2" + b"\"null\"  ", store.read_bytes())
+store.write_bytes(torn)
+sys.exit(not count)' "$store" "$1"; }
 
 mkdir "$LAB_TMP/shop" && cd "$LAB_TMP/shop" || exit 1
 cat >compose.yaml <<'Y'
