@@ -100,10 +100,12 @@ check "  the service is removed" sb 1 service rm play
 x 2 mkdir -p $TOP/photos $TOP/disk && x 2 touch $TOP/disk/cat && x 2 mount --bind $TOP/disk $TOP/photos
 x 3 mkdir -p $TOP/photos
 check "a gallery reads a disk" start gallery /a/b=/b shop:/photos=/photos || lab_end
+first=$(x 2 docker ps -q -f name=gallery)
 x 2 umount $TOP/photos
 check "  which is missing at its next start" sb 1 service update -d --force gallery
 check "  so it waits" eventually 30 has "$TOP/photos has no files on h2: mount its disk" sb 1 health
-check "  and does not start" always 3 is "" x 2 docker ps -q -f name=gallery
+check "  and does not start" always 3 is "" x 2 sh -c "docker ps -q -f name=gallery | sed /$first/d"
+check "  after its first container has ended" is "" x 2 docker ps -q -f name=gallery
 x 2 mount --bind $TOP/disk $TOP/photos
 check "  until the disk is back" eventually 30 is ./cat files gallery /photos
 
