@@ -206,11 +206,7 @@ static void answer_image_prune(struct pruner *pruner)
 			json_write_node(&writer, e);
 	}
 	json_close_array(&writer);
-	json_put_u64(&writer, "SpaceReclaimed", p->reclaimed_bytes);
-	json_close_object(&writer);
-	client_reply_json(pruner->step, p->client, 200, buf_slice(&text));
-	buf_done(&text);
-	prune_done(pruner);
+	prune_send_answer(pruner, &writer, &text);
 }
 
 /* Without the query, the engine also deletes the nameless images below this one. */

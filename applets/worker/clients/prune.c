@@ -252,6 +252,15 @@ static void note_sizes(struct prune *p, const struct json *volumes)
 	map_done(&sizes);
 }
 
+void prune_send_answer(struct pruner *pruner, struct json_writer *writer, struct buf *text)
+{
+	json_put_u64(writer, "SpaceReclaimed", pruner->prune->reclaimed_bytes);
+	json_close_object(writer);
+	client_reply_json(pruner->step, pruner->prune->client, 200, buf_slice(text));
+	buf_done(text);
+	prune_done(pruner);
+}
+
 static void answer_prune(struct pruner *pruner)
 {
 	const struct prune *p = pruner->prune;
@@ -263,11 +272,7 @@ static void answer_prune(struct pruner *pruner)
 	json_open_object(&writer);
 	json_write_key(&writer, "VolumesDeleted");
 	json_write_strings(&writer, p->removed.items, p->removed.count);
-	json_put_u64(&writer, "SpaceReclaimed", p->reclaimed_bytes);
-	json_close_object(&writer);
-	client_reply_json(pruner->step, p->client, 200, buf_slice(&text));
-	buf_done(&text);
-	prune_done(pruner);
+	prune_send_answer(pruner, &writer, &text);
 }
 
 /* Asks what is needed before each removal: a service may have been deployed meanwhile. */
