@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
 #include "applets/daemon/commands.h"
@@ -149,17 +150,24 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
+/* Names are compared without their domains, and not resolved: dns may be what has stopped. */
 static bool names_other_host(const struct cli *cli)
 {
-	struct slice rest = slice_of(cli->host);
-	const struct slice scheme = slice_cut(&rest, ':');
+	const char *name = cli->host;
+	struct utsname own;
 	struct ip address;
 
-	if (slice_is(scheme, "unix") || slice_has_prefix(rest, "//localhost:"))
+	if (strncmp(name, "unix:", strlen("unix:")) == 0)
 		return false;
-	return !slice_has_prefix(rest, "//") ||
-	       ip_parse_port(slice_skip(rest, 2), &address, &(uint16_t){ 1 }) < 0 ||
-	       !sock_is_local(address);
+	for (const char *c = name; (c = strpbrk(c, "/@")) != NULL;)
+		name = ++c;
+	if (ip_parse_port(slice_of(name), &address, &(uint16_t){ 1 }) == 0)
+		return !sock_is_local(address);
+	const struct slice label = { name, strcspn(name, ".:") };
+
+	(void)uname(&own); /* it cannot fail */
+	own.nodename[strcspn(own.nodename, ".")] = '\0';
+	return !slice_is(label, "localhost") && !slice_is_nocase(label, own.nodename);
 }
 
 static int end_all_helpers(struct cli *cli)

@@ -86,7 +86,7 @@ check "docker-socket off" has '^off' sb 1 docker-socket off
 check "  docker sees the bare engine" fails "not a swarm manager" x 1 docker service ls
 check "  and the daemon does" has tool api 1 ps
 check "standby end spares a running daemon's helpers" fails "stop it first" sb 1 standby end
-for host in unix:///run/none.sock tcp://127.0.0.1:1; do
+for host in unix:///run/none.sock tcp://127.0.0.1:1 tcp://localhost tcp://h1.test:2376 ssh://root@h1; do
 	check "  also with -H $host" fails "the daemon runs" sb 1 standby end -H $host
 done
 
