@@ -28,12 +28,6 @@ const struct option network_prune_options[] = {
 	{ .name = NULL },
 };
 
-static void put_flag_list(struct json_writer *w, const char *key, const struct strings *list)
-{
-	json_write_key(w, key);
-	json_write_strings(w, list->items, list->count);
-}
-
 /* Each of the two requests ignores the other's members. */
 int network_connect_run(struct cli *cli)
 {
@@ -52,15 +46,15 @@ int network_connect_run(struct cli *cli)
 	json_put_bool(&w, "Force", f->force > 0);
 	json_write_key(&w, "EndpointConfig");
 	json_open_object(&w);
-	put_flag_list(&w, "Aliases", &f->aliases);
-	put_flag_list(&w, "Links", &f->links);
+	json_put_strings(&w, "Aliases", f->aliases.items, f->aliases.count);
+	json_put_strings(&w, "Links", f->links.items, f->links.count);
 	words_put_pairs(&w, "DriverOpts", &f->options);
 	json_put_i64(&w, "GwPriority", f->priority.value);
 	json_write_key(&w, "IPAMConfig");
 	json_open_object(&w);
 	json_put_str(&w, "IPv4Address", f->ipv4);
 	json_put_str(&w, "IPv6Address", f->ipv6);
-	put_flag_list(&w, "LinkLocalIPs", &f->link_local);
+	json_put_strings(&w, "LinkLocalIPs", f->link_local.items, f->link_local.count);
 	json_close_object(&w);
 	json_close_object(&w);
 	json_close_object(&w);

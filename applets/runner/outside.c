@@ -240,8 +240,7 @@ static const char *create_outside_container(const struct runner *runner,
 		    "'OpenStdin':true,'StdinOnce':true,'AttachStdin':true,"
 		    "'Entrypoint':['sh','-s']",
 		    p->image, p->hostname, p->command.items[0]);
-	json_write_key(&w, "Cmd");
-	json_write_strings(&w, p->command.items, p->command.count);
+	json_put_strings(&w, "Cmd", p->command.items, p->command.count);
 	json_write_key(&w, "HostConfig");
 	json_open_object(&w);
 	json_printf(&w,
@@ -250,8 +249,7 @@ static const char *create_outside_container(const struct runner *runner,
 		    "'OomScoreAdj':1000,'CapDrop':['ALL'],"
 		    "'SecurityOpt':['no-new-privileges','label=disable']",
 		    p->is_offline ? "none" : "host");
-	json_write_key(&w, "CapAdd");
-	json_write_strings(&w, p->capabilities.items, p->capabilities.count);
+	json_put_strings(&w, "CapAdd", p->capabilities.items, p->capabilities.count);
 	json_write_key(&w, "Mounts");
 	json_open_array(&w);
 	write_outside_mounts(&w, &p->readable, 1);

@@ -65,12 +65,6 @@ int node_file_load(struct arena *a, const char *data_dir, struct manager_config 
 	return err;
 }
 
-static void put_contacts(struct json_writer *w, const struct strings *contacts)
-{
-	json_write_key(w, "Managers");
-	json_write_strings(w, contacts->items, contacts->count);
-}
-
 void node_file_build(const struct manager_config *node, int founder, struct buf *out)
 {
 	struct json_writer w;
@@ -96,7 +90,7 @@ void node_file_build(const struct manager_config *node, int founder, struct buf 
 		json_put_bool(&w, "FollowsManager", 1);
 	if (node->is_clone)
 		json_put_bool(&w, "Clone", 1);
-	put_contacts(&w, &node->contacts);
+	json_put_strings(&w, "Managers", node->contacts.items, node->contacts.count);
 	json_close_object(&w);
 	buf_add_char(out, '\n');
 }

@@ -322,6 +322,13 @@ void json_put_bool(struct json_writer *w, const char *key, int value)
 	json_write_bool(w, value);
 }
 
+void json_put_strings(struct json_writer *w, const char *key, const char *const *items,
+		      size_t count)
+{
+	json_write_key(w, key);
+	json_write_strings(w, items, count);
+}
+
 /* Appends the format up to its next conversion, and returns that length. */
 static size_t add_format_text(struct buf *out, const char *format)
 {

@@ -142,8 +142,7 @@ static void put_name_list(struct json_writer *w, const char *key, const char *co
 {
 	if (count == 0)
 		return;
-	json_write_key(w, key);
-	json_write_strings(w, names, count);
+	json_put_strings(w, key, names, count);
 }
 
 static void build_tasks(const struct netmap *map, const struct netmap_service *service,

@@ -61,8 +61,7 @@ static void put_filled_strings(struct create *c, const char *key, const struct s
 {
 	if (s->count == 0)
 		return;
-	json_write_key(c->w, key);
-	json_write_strings(c->w, s->items, s->count);
+	json_put_strings(c->w, key, s->items, s->count);
 }
 
 static void put_container_labels(struct create *c, const char *key, const struct labels *labels)

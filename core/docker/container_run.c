@@ -43,8 +43,7 @@ static void put_gpus_request(struct json_writer *w, const struct run_gpus *g)
 	json_open_object(w);
 	json_put_str(w, "Driver", g->driver);
 	json_put_i64(w, "Count", g->count);
-	json_write_key(w, "DeviceIDs");
-	json_write_strings(w, g->ids.items, g->ids.count);
+	json_put_strings(w, "DeviceIDs", g->ids.items, g->ids.count);
 	if (g->capabilities.count) {
 		json_write_key(w, "Capabilities");
 		json_open_array(w);
@@ -121,8 +120,7 @@ static void put_run_option(struct arena *a, struct json_writer *w, enum run_id i
 		put_disk_limits(w, id, values);
 		break;
 	case RUN_AS_RULE:
-		json_write_key(w, o->member);
-		json_write_strings(w, values->items, values->count);
+		json_put_strings(w, o->member, values->items, values->count);
 		break;
 	case RUN_AS_PLATFORM: /* only for the scheduler */
 	case RUN_AS_DEVICE:

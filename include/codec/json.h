@@ -106,4 +106,6 @@ void json_put_slice(struct json_writer *w, const char *key, struct slice s);
 void json_put_i64(struct json_writer *w, const char *key, int64_t value);
 void json_put_u64(struct json_writer *w, const char *key, uint64_t value);
 void json_put_bool(struct json_writer *w, const char *key, int value);
+void json_put_strings(struct json_writer *w, const char *key, const char *const *items,
+		      size_t count);
 #endif

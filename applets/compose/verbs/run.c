@@ -17,8 +17,7 @@ static void put_typed_list(struct json_writer *w, const char *key, const struct 
 {
 	if (!list->count)
 		return;
-	json_write_key(w, key);
-	json_write_strings(w, list->items, list->count);
+	json_put_strings(w, key, list->items, list->count);
 }
 
 static const char *find_run_variable(void *cli, const char *name)

@@ -106,8 +106,7 @@ enum api_outcome payload_versions_compare(struct call *c)
 	}
 	body_begin(&b);
 	json_open_object(&b.w);
-	json_write_key(&b.w, "Changed");
-	json_write_strings(&b.w, changed.items, changed.count);
+	json_put_strings(&b.w, "Changed", changed.items, changed.count);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);
 }

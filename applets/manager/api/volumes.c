@@ -121,13 +121,11 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 		if (h->err)
 			json_put_str(w, "Err", h->err);
 		if (h->tracked.count) {
-			json_write_key(w, "Tracked");
-			json_write_strings(w, h->tracked.items, h->tracked.count);
+			json_put_strings(w, "Tracked", h->tracked.items, h->tracked.count);
 			json_put_bool(w, "HasChangedFiles", h->edited.count > 0);
 		}
 		if (h->displaced.count) {
-			json_write_key(w, "Displaced");
-			json_write_strings(w, h->displaced.items, h->displaced.count);
+			json_put_strings(w, "Displaced", h->displaced.items, h->displaced.count);
 			if (sizes_find_former(sizes, h->node_id, v->name))
 				json_printf(w, "'FormerBytes':%ju",
 					    sizes_find_former(sizes, h->node_id, v->name));

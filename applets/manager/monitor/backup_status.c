@@ -153,8 +153,7 @@ static void write_repository_status(struct call *c, struct json_writer *w,
 	if (r->restore.phase == RESTORE_REVERTING)
 		json_put_bool(w, "Reverting", 1);
 	if (warnings.count) {
-		json_write_key(w, "Warnings");
-		json_write_strings(w, warnings.items, warnings.count);
+		json_put_strings(w, "Warnings", warnings.items, warnings.count);
 	}
 	json_close_object(w);
 }

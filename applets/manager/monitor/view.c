@@ -95,8 +95,7 @@ static void put_payload_ids(struct json_writer *w, const struct list *references
 
 static void put_words(struct json_writer *w, const char *key, const struct strings *words)
 {
-	json_write_key(w, key);
-	json_write_strings(w, words->items, words->count);
+	json_put_strings(w, key, words->items, words->count);
 }
 
 static void put_route_row(const struct state *state, struct json_writer *w, struct lb_route *route)

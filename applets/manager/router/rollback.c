@@ -613,8 +613,7 @@ static enum api_outcome reply_with_preview(const struct rollback *x)
 
 	body_begin(&b);
 	json_open_object(&b.w);
-	json_write_key(&b.w, "Pulls");
-	json_write_strings(&b.w, x->pulls.items, x->pulls.count);
+	json_put_strings(&b.w, "Pulls", x->pulls.items, x->pulls.count);
 	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
 	json_write_key(&b.w, "Changes");
 	json_open_array(&b.w);
@@ -622,8 +621,7 @@ static enum api_outcome reply_with_preview(const struct rollback *x)
 		write_previewed_change(x->arena, &b.w,
 				       LIST_AT(&x->changes, struct rollback_change, i));
 	json_close_array(&b.w);
-	json_write_key(&b.w, "Warnings");
-	json_write_strings(&b.w, x->call->warnings.items, x->call->warnings.count);
+	json_put_strings(&b.w, "Warnings", x->call->warnings.items, x->call->warnings.count);
 	json_close_object(&b.w);
 	return body_send(x->call, 200, &b);
 }

@@ -270,8 +270,7 @@ static void answer_prune(struct pruner *pruner)
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
 	json_open_object(&writer);
-	json_write_key(&writer, "VolumesDeleted");
-	json_write_strings(&writer, p->removed.items, p->removed.count);
+	json_put_strings(&writer, "VolumesDeleted", p->removed.items, p->removed.count);
 	prune_send_answer(pruner, &writer, &text);
 }
 

@@ -73,8 +73,7 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o)
 	}
 	json_close_array(w);
 	if (o->manifests.count) {
-		json_write_key(w, "Manifests");
-		json_write_strings(w, o->manifests.items, o->manifests.count);
+		json_put_strings(w, "Manifests", o->manifests.items, o->manifests.count);
 	}
 	json_close_object(w);
 }

@@ -352,6 +352,8 @@ TEST(golden_output)
 	json_write_raw(&w, SLICE("{\"raw\":1}"));
 	json_write_str(&w, "x");
 	json_close_array(&w);
+	json_put_strings(&w, "Two", (const char *[]){ "a", "\"" }, 2);
+	json_put_strings(&w, "No", NULL, 0);
 	json_close_object(&w);
 	CHECK_INT(out.failed, 0);
 	CHECK_STR(buf_str(&out),
@@ -359,7 +361,7 @@ TEST(golden_output)
 		  "\xef\xbf\xbd" "b\xef\xbf\xbd\xef\xbf\xbd\",\"Low\":-9223372036854775808,"
 		  "\"High\":18446744073709551615,\"Yes\":true,\"Nanos\":[0,0.5,-0.000000001,"
 		  "12.000000034,-9223372036.854775808],\"Empty\":{},\"List\":[[],null,{\"raw\":1},"
-		  "\"x\"]}");
+		  "\"x\"],\"Two\":[\"a\",\"\\\"\"],\"No\":[]}");
 	buf_done(&out);
 }
 
