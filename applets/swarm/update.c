@@ -55,8 +55,7 @@ static void put_section(struct json_writer *w, const struct swarm_edit *edits,
 	for (const struct json *m = json_first(old); m; m = json_next(m)) {
 		if (has_edit(edits, section, json_key(m)))
 			continue;
-		json_write_key_slice(w, json_key(m));
-		json_write_node(w, m);
+		json_put_member(w, m);
 	}
 	for (const struct swarm_edit *e = edits; e->section; e++)
 		if (slice_is(section, e->section))
@@ -82,8 +81,7 @@ static void put_spec(struct json_writer *w, const struct swarm_edit *edits,
 			put_section(w, edits, json_key(m), m);
 			continue;
 		}
-		json_write_key_slice(w, json_key(m));
-		json_write_node(w, m);
+		json_put_member(w, m);
 	}
 	for (const struct swarm_edit *e = edits; e->section; e++)
 		if (!json_get(spec, e->section) && !is_section_written(edits, e))

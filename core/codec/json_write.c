@@ -329,6 +329,12 @@ void json_put_strings(struct json_writer *w, const char *key, const char *const 
 	json_write_strings(w, items, count);
 }
 
+void json_put_member(struct json_writer *w, const struct json *member)
+{
+	json_write_key_slice(w, json_key(member));
+	json_write_node(w, member);
+}
+
 /* Appends the format up to its next conversion, and returns that length. */
 static size_t add_format_text(struct buf *out, const char *format)
 {

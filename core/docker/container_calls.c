@@ -137,8 +137,7 @@ struct list container_split_request(struct arena *a, struct docker_request *crea
 	json_open_object(&w);
 	json_write_key(&w, "EndpointsConfig");
 	json_open_object(&w);
-	json_write_key_slice(&w, json_key(kept));
-	json_write_node(&w, kept);
+	json_put_member(&w, kept);
 	for (int i = 0; i < 3; i++)
 		json_close_object(&w);
 	create->body = arena_copy(a, buf_slice(&b));

@@ -74,8 +74,7 @@ void docker_open_copy(struct json_writer *w, const struct json *object, const ch
 			key++;
 		if (*key)
 			continue;
-		json_write_key_slice(w, json_key(m));
-		json_write_node(w, m);
+		json_put_member(w, m);
 	}
 }
 

@@ -433,8 +433,7 @@ static int decode_extra(struct decoder *d, const struct table *table, const stru
 
 		if (json_type(c) == JSON_NULL || (f && !(f->flags & FIELD_IN_EXTRA)))
 			continue;
-		json_write_key_slice(&w, json_key(c));
-		json_write_node(&w, c);
+		json_put_member(&w, c);
 	}
 	json_close_object(&w);
 	err = keep_text(d, &b, 1, out);

@@ -108,4 +108,6 @@ void json_put_u64(struct json_writer *w, const char *key, uint64_t value);
 void json_put_bool(struct json_writer *w, const char *key, int value);
 void json_put_strings(struct json_writer *w, const char *key, const char *const *items,
 		      size_t count);
+/* Writes a member of a parsed object, with its key. */
+void json_put_member(struct json_writer *w, const struct json *member);
 #endif

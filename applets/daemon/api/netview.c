@@ -416,8 +416,7 @@ static void write_port_members(struct arena *a, struct json_writer *w, const str
 	for (const struct json *e = json_first(own); e; e = json_next(e)) {
 		if (map_find(&firsts, json_key(e)))
 			continue;
-		json_write_key_slice(w, json_key(e));
-		json_write_node(w, e);
+		json_put_member(w, e);
 	}
 	for (struct map_entry *e = map_first(&firsts); e; e = map_next(e)) {
 		json_write_key_slice(w, e->key);

@@ -25,8 +25,7 @@ struct slice containers_engines_query(struct arena *a, struct slice query)
 	for (const struct json *m = json_first(filters); m; m = json_next(m)) {
 		if (slice_is(json_key(m), "is-task"))
 			continue;
-		json_write_key_slice(&b.w, json_key(m));
-		json_write_node(&b.w, m);
+		json_put_member(&b.w, m);
 	}
 	json_close_object(&b.w);
 	text = arena_copy(a, buf_slice(&b.text));

@@ -77,10 +77,8 @@ static void write_engines_members(struct json_writer *w, const struct json *engi
 
 		for (size_t i = 0; i < sizeof(ours) / sizeof(ours[0]); i++)
 			is_ours |= slice_is(json_key(e), ours[i]);
-		if (!is_ours) {
-			json_write_key_slice(w, json_key(e));
-			json_write_node(w, e);
-		}
+		if (!is_ours)
+			json_put_member(w, e);
 	}
 }
 

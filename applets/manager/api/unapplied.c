@@ -472,8 +472,7 @@ static struct slice stored_members(struct arena *a, struct slice members, struct
 	for (const struct json *m = json_first(parse_members(a, members)); m; m = json_next(m)) {
 		if (!map_find(&names, json_key(m)))
 			continue;
-		json_write_key_slice(&b.w, json_key(m));
-		json_write_node(&b.w, m);
+		json_put_member(&b.w, m);
 	}
 	members = arena_copy(a, slice_skip(buf_slice(&b.text), 1));
 	buf_done(&b.text);

@@ -366,6 +366,26 @@ TEST(golden_output)
 }
 
 /* Inserting a deep value into another one causes an error of the buffer, not a failed assertion. */
+TEST(a_member_is_copied_with_its_key)
+{
+	const struct json *root;
+	struct json_writer w;
+	struct arena a;
+	struct buf out;
+
+	arena_init(&a);
+	buf_init(&out, 4096);
+	CHECK_INT(json_parse(&a, SLICE("{\"a\":1,\"b\\n\":{\"c\":[null]}}"), &root, NULL), 0);
+	json_begin(&w, &out);
+	json_open_object(&w);
+	json_put_member(&w, json_next(json_first(root)));
+	json_put_member(&w, json_first(root));
+	json_close_object(&w);
+	CHECK_STR(buf_str(&out), "{\"b\\n\":{\"c\":[null]},\"a\":1}");
+	buf_done(&out);
+	arena_done(&a);
+}
+
 TEST(a_node_written_too_deep)
 {
 	char *text = nest_text("[", JSON_DEPTH_MAX, "", "]");
