@@ -159,8 +159,7 @@ const char *words_key(struct arena *a, const char *text, const char **value)
 
 void words_put_pairs(struct json_writer *w, const char *key, const struct strings *pairs)
 {
-	json_write_key(w, key);
-	json_open_object(w);
+	json_put_object(w, key);
 	for (uint32_t i = 0; i < pairs->count; i++) {
 		struct slice value = slice_of(pairs->items[i]);
 		struct slice name = slice_cut(&value, '=');

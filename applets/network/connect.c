@@ -44,14 +44,12 @@ int network_connect_run(struct cli *cli)
 	json_open_object(&w);
 	json_put_str(&w, "Container", cli->args[1]);
 	json_put_bool(&w, "Force", f->force > 0);
-	json_write_key(&w, "EndpointConfig");
-	json_open_object(&w);
+	json_put_object(&w, "EndpointConfig");
 	json_put_strings(&w, "Aliases", f->aliases.items, f->aliases.count);
 	json_put_strings(&w, "Links", f->links.items, f->links.count);
 	words_put_pairs(&w, "DriverOpts", &f->options);
 	json_put_i64(&w, "GwPriority", f->priority.value);
-	json_write_key(&w, "IPAMConfig");
-	json_open_object(&w);
+	json_put_object(&w, "IPAMConfig");
 	json_put_str(&w, "IPv4Address", f->ipv4);
 	json_put_str(&w, "IPv6Address", f->ipv6);
 	json_put_strings(&w, "LinkLocalIPs", f->link_local.items, f->link_local.count);

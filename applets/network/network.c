@@ -130,8 +130,7 @@ static void write_create_request(struct buf *out, struct arena *a, const char *n
 	if (o->config_only > 0)
 		json_put_bool(&w, "ConfigOnly", 1);
 	if (o->config_from) {
-		json_write_key(&w, "ConfigFrom");
-		json_open_object(&w);
+		json_put_object(&w, "ConfigFrom");
 		json_put_str(&w, "Network", o->config_from);
 		json_close_object(&w);
 	}
@@ -141,13 +140,11 @@ static void write_create_request(struct buf *out, struct arena *a, const char *n
 	json_put_bool(&w, "Attachable", o->attachable > 0);
 	json_put_bool(&w, "Ingress", o->ingress > 0);
 	json_put_bool(&w, "EnableIPv6", o->ipv6 > 0);
-	json_write_key(&w, "IPAM");
-	json_open_object(&w);
+	json_put_object(&w, "IPAM");
 	json_put_str(&w, "Driver", o->ipam_driver ? o->ipam_driver : "default");
 	if (o->ipam_opt.count)
 		words_put_pairs(&w, "Options", &o->ipam_opt);
-	json_write_key(&w, "Config");
-	json_open_array(&w);
+	json_put_array(&w, "Config");
 	for (uint32_t i = 0; i < o->subnet.count; i++)
 		write_subnet_config(&w, a, o, i);
 	json_close_array(&w);

@@ -241,8 +241,7 @@ static const char *create_outside_container(const struct runner *runner,
 		    "'Entrypoint':['sh','-s']",
 		    p->image, p->hostname, p->command.items[0]);
 	json_put_strings(&w, "Cmd", p->command.items, p->command.count);
-	json_write_key(&w, "HostConfig");
-	json_open_object(&w);
+	json_put_object(&w, "HostConfig");
 	json_printf(&w,
 		    "'AutoRemove':true,'ReadonlyRootfs':true,'NetworkMode':%s,"
 		    "'UsernsMode':'host','Tmpfs':{'/tmp':''},'LogConfig':{'Type':'none'},"
@@ -250,8 +249,7 @@ static const char *create_outside_container(const struct runner *runner,
 		    "'SecurityOpt':['no-new-privileges','label=disable']",
 		    p->is_offline ? "none" : "host");
 	json_put_strings(&w, "CapAdd", p->capabilities.items, p->capabilities.count);
-	json_write_key(&w, "Mounts");
-	json_open_array(&w);
+	json_put_array(&w, "Mounts");
 	write_outside_mounts(&w, &p->readable, 1);
 	write_outside_mounts(&w, &p->writable, 0);
 	json_close_array(&w);

@@ -128,8 +128,7 @@ static void write_payload(struct cli *cli, struct slice data, struct buf *out)
 	put_name_and_data(&w, cli->args[0], data);
 	words_put_pairs(&w, "Labels", &o->label);
 	if (o->template_driver) {
-		json_write_key(&w, "Templating");
-		json_open_object(&w);
+		json_put_object(&w, "Templating");
 		json_put_str(&w, "Name", o->template_driver);
 		json_close_object(&w);
 	}

@@ -8,8 +8,7 @@ static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *o
 
 	json_begin(&w, out);
 	json_open_object(&w);
-	json_write_key(&w, "Requests");
-	json_open_array(&w);
+	json_put_array(&w, "Requests");
 	for (uint32_t i = 0; i < n; i++) {
 		json_open_object(&w);
 		json_put_str(&w, "About", steps[i].about);

@@ -227,8 +227,7 @@ static void put_alerts(struct json_writer *w, enum news kind, const struct healt
 {
 	static const char keys[NEWS][9] = { "new", "resolved", "problems" };
 
-	json_write_key(w, keys[kind]);
-	json_open_array(w);
+	json_put_array(w, keys[kind]);
 	for (int is_posted = 0; is_posted < 2; is_posted++) {
 		const struct json *p = first_problem(is_posted ? told : now);
 
@@ -304,8 +303,7 @@ static int post_trial(struct cli *cli, enum alerts_order order, const struct hea
 	json_open_object(&w);
 	json_printf(&w, "'trial':true,'new':[],'resolved':[],'text':%s,'leader':%s", TRIAL_TEXT,
 		    json_text(&now->arena, now->root, "leader"));
-	json_write_key(&w, "problems");
-	json_open_array(&w);
+	json_put_array(&w, "problems");
 	copy_problems(&w, told->root, 0);
 	json_close_array(&w);
 	json_close_object(&w);

@@ -329,6 +329,18 @@ void json_put_strings(struct json_writer *w, const char *key, const char *const 
 	json_write_strings(w, items, count);
 }
 
+void json_put_array(struct json_writer *w, const char *key)
+{
+	json_write_key(w, key);
+	json_open_array(w);
+}
+
+void json_put_object(struct json_writer *w, const char *key)
+{
+	json_write_key(w, key);
+	json_open_object(w);
+}
+
 void json_put_member(struct json_writer *w, const struct json *member)
 {
 	json_write_key_slice(w, json_key(member));

@@ -77,8 +77,7 @@ static void put_address(struct json_writer *w, const char *key, uint32_t address
 
 static void build_nodes(const struct netmap *map, struct json_writer *w)
 {
-	json_write_key(w, "nodes");
-	json_open_array(w);
+	json_put_array(w, "nodes");
 	for (uint32_t i = 0; i < map->node_count; i++) {
 		json_open_object(w);
 		json_put_str(w, "id", map->nodes[i].id);
@@ -119,8 +118,7 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 	json_put_str(w, "service", port->service);
 	if (port->target && !port->backend_count)
 		json_put_u64(w, "target", port->target);
-	json_write_key(w, "backends");
-	json_open_array(w);
+	json_put_array(w, "backends");
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		const struct netmap_backend *backend = &port->backends[i];
 
@@ -148,8 +146,7 @@ static void put_name_list(struct json_writer *w, const char *key, const char *co
 static void build_tasks(const struct netmap *map, const struct netmap_service *service,
 			struct json_writer *w)
 {
-	json_write_key(w, "tasks");
-	json_open_array(w);
+	json_put_array(w, "tasks");
 	for (uint32_t i = 0; i < service->task_count; i++) {
 		const struct netmap_task *task = &service->tasks[i];
 
@@ -174,8 +171,7 @@ static void build_tasks(const struct netmap *map, const struct netmap_service *s
 
 static void build_service_ports(const struct netmap_service *service, struct json_writer *w)
 {
-	json_write_key(w, "ports");
-	json_open_array(w);
+	json_put_array(w, "ports");
 	for (uint32_t i = 0; i < service->port_count; i++) {
 		json_open_object(w);
 		if (service->ports[i].name)
@@ -226,8 +222,7 @@ static void build_network(const struct netmap *map, const struct netmap_network 
 	if (network->gateway)
 		put_address(w, "gateway", network->gateway);
 	if (network->service_count) {
-		json_write_key(w, "services");
-		json_open_array(w);
+		json_put_array(w, "services");
 		for (uint32_t i = 0; i < network->service_count; i++)
 			build_service(map, &network->services[i], w);
 		json_close_array(w);
@@ -244,8 +239,7 @@ static void build_port_list(const struct netmap *map, const char *key, int is_bo
 		if (ip_is_set(map->ports[i].address) != is_bound)
 			continue;
 		if (count++ == 0) {
-			json_write_key(w, key);
-			json_open_array(w);
+			json_put_array(w, key);
 		}
 		build_port(map, &map->ports[i], w);
 	}
@@ -296,8 +290,7 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	build_port_list(map, "ports", 0, &w);
 	build_port_list(map, "bound_ports", 1, &w);
 	if (map->network_count) {
-		json_write_key(&w, "networks");
-		json_open_array(&w);
+		json_put_array(&w, "networks");
 		for (uint32_t i = 0; i < map->network_count; i++)
 			build_network(map, &map->networks[i], &w);
 		json_close_array(&w);

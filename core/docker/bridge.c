@@ -18,8 +18,7 @@ static void put_label_members(struct json_writer *w, const struct labels *labels
  * address of a task on another node. */
 static void put_subnets(struct json_writer *w, const char *key, const struct ipam *ipam)
 {
-	json_write_key(w, key);
-	json_open_array(w);
+	json_put_array(w, key);
 	for (uint32_t i = 0; i < ipam->config.count; i++) {
 		const struct ipam_config *c = LIST_AT(&ipam->config, struct ipam_config, i);
 		struct slice gateway = slice_of(c->gateway);
@@ -54,8 +53,7 @@ static void put_docker_settings(struct json_writer *w, const struct network *n,
 {
 	json_put_bool(w, "CheckDuplicate", 1);
 	json_put_bool(w, "EnableIPv6", n->spec.enable_ipv6);
-	json_write_key(w, "Options");
-	json_open_object(w);
+	json_put_object(w, "Options");
 	if (interface_is_direct_driver(n->spec.driver)) {
 		put_label_members(w, &n->spec.options);
 	} else {
@@ -63,8 +61,7 @@ static void put_docker_settings(struct json_writer *w, const struct network *n,
 		json_put_str(w, "com.docker.network.driver.mtu", mtu);
 	}
 	json_close_object(w);
-	json_write_key(w, "IPAM");
-	json_open_object(w);
+	json_put_object(w, "IPAM");
 	put_subnets(w, "Config", &n->spec.ipam);
 	json_close_object(w);
 }
@@ -81,8 +78,7 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 	json_put_bool(w, "dns_enabled", 0);
 	json_put_bool(w, "ipv6_enabled", n->spec.enable_ipv6);
 	json_put_str(w, "network_interface", interface);
-	json_write_key(w, "options");
-	json_open_object(w);
+	json_put_object(w, "options");
 	if (!is_direct)
 		json_put_str(w, "mtu", mtu);
 	else if (mode && *mode)
@@ -117,8 +113,7 @@ struct docker_request bridge_create_request(struct arena *a, const struct networ
 		put_podman_settings(&w, n, interface, arena_printf(a, "%u", mtu), podman);
 	else
 		put_docker_settings(&w, n, interface, arena_printf(a, "%u", mtu));
-	json_write_key(&w, "Labels");
-	json_open_object(&w);
+	json_put_object(&w, "Labels");
 	put_label_members(&w, &labels);
 	json_close_object(&w);
 	json_close_object(&w);

@@ -66,8 +66,7 @@ static void put_filled_strings(struct create *c, const char *key, const struct s
 
 static void put_container_labels(struct create *c, const char *key, const struct labels *labels)
 {
-	json_write_key(c->w, key);
-	json_open_object(c->w);
+	json_put_object(c->w, key);
 	for (uint32_t i = 0; i < labels->count; i++)
 		json_put_str(c->w, labels->items[i].key, labels->items[i].value);
 	json_close_object(c->w);
@@ -104,8 +103,7 @@ static void put_container_env(struct create *c)
 {
 	if (c->spec->env.count + c->task->generic_resources.count == 0)
 		return;
-	json_write_key(c->w, "Env");
-	json_open_array(c->w);
+	json_put_array(c->w, "Env");
 	for (uint32_t i = 0; i < c->spec->env.count; i++)
 		json_write_str(c->w, fill_template(c, c->spec->env.items[i], 0));
 	put_resources_env(c);
@@ -135,8 +133,7 @@ static void put_health(struct create *c)
 
 	if (!h)
 		return;
-	json_write_key(c->w, "Healthcheck");
-	json_open_object(c->w);
+	json_put_object(c->w, "Healthcheck");
 	put_filled_strings(c, "Test", &h->test);
 	put_nonzero(c, "Interval", h->interval);
 	put_nonzero(c, "Timeout", h->timeout);
@@ -163,8 +160,7 @@ static void put_port_members(struct create *c, const char *key, int bind)
 {
 	const struct list *ports = &c->task->ports;
 
-	json_write_key(c->w, key);
-	json_open_object(c->w);
+	json_put_object(c->w, key);
 	for (uint32_t i = 0; i < ports->count; i++) {
 		const struct port_config *p = LIST_AT(ports, struct port_config, i);
 		uint32_t before = 0;
@@ -251,8 +247,7 @@ static void put_mounts(struct create *c)
 
 	if (c->spec->mounts.count + c->spec->secrets.count + c->spec->configs.count == 0)
 		return;
-	json_write_key(c->w, "Mounts");
-	json_open_array(c->w);
+	json_put_array(c->w, "Mounts");
 	for (uint32_t i = 0; i < c->spec->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->spec->mounts, struct mount, i);
 		const char *options = container_run_bind_options(c->a, &c->spec->labels, m);
@@ -289,8 +284,7 @@ static void put_hosts(struct create *c)
 {
 	if (c->spec->hosts.count == 0)
 		return;
-	json_write_key(c->w, "ExtraHosts");
-	json_open_array(c->w);
+	json_put_array(c->w, "ExtraHosts");
 	for (uint32_t i = 0; i < c->spec->hosts.count; i++) {
 		struct slice names = slice_of(c->spec->hosts.items[i]), ip = slice_word(&names);
 
@@ -305,8 +299,7 @@ static void put_ulimits(struct create *c)
 {
 	if (c->spec->ulimits.count == 0)
 		return;
-	json_write_key(c->w, "Ulimits");
-	json_open_array(c->w);
+	json_put_array(c->w, "Ulimits");
 	for (uint32_t i = 0; i < c->spec->ulimits.count; i++) {
 		const struct ulimit *u = LIST_AT(&c->spec->ulimits, struct ulimit, i);
 
@@ -379,8 +372,7 @@ static void put_security(struct create *c)
 		put_filled_strings(c, "SecurityOpt", &more);
 		return;
 	}
-	json_write_key(c->w, "SecurityOpt");
-	json_open_array(c->w);
+	json_put_array(c->w, "SecurityOpt");
 	if (p->selinux) {
 		if (p->selinux->disable)
 			json_write_str(c->w, "label=disable");
@@ -408,8 +400,7 @@ static void put_log_driver(struct create *c)
 
 	if (!d)
 		return;
-	json_write_key(c->w, "LogConfig");
-	json_open_object(c->w);
+	json_put_object(c->w, "LogConfig");
 	json_put_str(c->w, "Type", d->name);
 	put_container_labels(c, "Config", &d->options);
 	json_close_object(c->w);
@@ -468,8 +459,7 @@ static void put_host_config(struct create *c)
 	const struct container_spec *s = c->spec;
 	const struct list *nets = &c->task->networks_attachments;
 
-	json_write_key(c->w, "HostConfig");
-	json_open_object(c->w);
+	json_put_object(c->w, "HostConfig");
 	json_write_key(c->w, "RestartPolicy");
 	json_write_raw(c->w, SLICE("{\"Name\":\"no\"}"));
 	if (nets->count)
@@ -522,8 +512,7 @@ static void put_hidden_names(struct create *c, const struct strings *names)
 {
 	if (!names->count)
 		return;
-	json_write_key(c->w, "Links");
-	json_open_array(c->w);
+	json_put_array(c->w, "Links");
 	for (uint32_t i = 0; i < names->count; i++)
 		json_write_str(c->w, arena_printf(c->a, "_swarmbox:%s", names->items[i]));
 	json_close_array(c->w);
@@ -551,8 +540,7 @@ static void put_endpoint_addresses(struct create *c, const struct network_attach
 					  arena_str(c->a, slice_cut(&rest, ',')));
 	if (!ipv4.len && !ipv6.len && !link_local.count)
 		return;
-	json_write_key(c->w, "IPAMConfig");
-	json_open_object(c->w);
+	json_put_object(c->w, "IPAMConfig");
 	if (ipv4.len)
 		json_put_slice(c->w, "IPv4Address", slice_cut(&ipv4, '/'));
 	if (ipv6.len)
@@ -608,10 +596,8 @@ static void put_networking(struct create *c)
 		return;
 	if (first->mac && first->has_one_mac)
 		put_mac(c, first);
-	json_write_key(c->w, "NetworkingConfig");
-	json_open_object(c->w);
-	json_write_key(c->w, "EndpointsConfig");
-	json_open_object(c->w);
+	json_put_object(c->w, "NetworkingConfig");
+	json_put_object(c->w, "EndpointsConfig");
 	put_endpoints(c);
 	json_close_object(c->w);
 	json_close_object(c->w);
@@ -757,8 +743,7 @@ struct docker_request container_attach_request(struct arena *a, struct slice que
 			put_mac(&c, LIST_AT(attachments, struct network_attachment, i));
 	}
 	put_attached_host(&c, json_get(body, "HostConfig"), named);
-	json_write_key(&w, "NetworkingConfig");
-	json_open_object(&w);
+	json_put_object(&w, "NetworkingConfig");
 	json_write_key(&w, "EndpointsConfig");
 	docker_open_copy(&w, json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig"),
 			 ours);

@@ -133,10 +133,8 @@ struct list container_split_request(struct arena *a, struct docker_request *crea
 	buf_init(&b, DOCKER_BODY_MAX);
 	json_begin(&w, &b);
 	docker_open_copy(&w, body, (const char *const[]){ "NetworkingConfig", NULL });
-	json_write_key(&w, "NetworkingConfig");
-	json_open_object(&w);
-	json_write_key(&w, "EndpointsConfig");
-	json_open_object(&w);
+	json_put_object(&w, "NetworkingConfig");
+	json_put_object(&w, "EndpointsConfig");
 	json_put_member(&w, kept);
 	for (int i = 0; i < 3; i++)
 		json_close_object(&w);

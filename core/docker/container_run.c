@@ -45,8 +45,7 @@ static void put_gpus_request(struct json_writer *w, const struct run_gpus *g)
 	json_put_i64(w, "Count", g->count);
 	json_put_strings(w, "DeviceIDs", g->ids.items, g->ids.count);
 	if (g->capabilities.count) {
-		json_write_key(w, "Capabilities");
-		json_open_array(w);
+		json_put_array(w, "Capabilities");
 		json_write_strings(w, g->capabilities.items, g->capabilities.count);
 		json_close_array(w);
 	}
@@ -64,8 +63,7 @@ static void put_run_devices(struct arena *a, struct json_writer *w, const struct
 
 	if (!devices.count && !gpus.count)
 		return;
-	json_write_key(w, run_options[RUN_DEVICE].member);
-	json_open_array(w);
+	json_put_array(w, run_options[RUN_DEVICE].member);
 	for (uint32_t i = 0; i < devices.count; i++) {
 		(void)run_parse_device(slice_of(devices.items[i]), &d);
 		if (d.is_cdi) {
@@ -79,8 +77,7 @@ static void put_run_devices(struct arena *a, struct json_writer *w, const struct
 		json_close_object(w);
 	}
 	json_close_array(w);
-	json_write_key(w, run_options[RUN_GPUS].member);
-	json_open_array(w);
+	json_put_array(w, run_options[RUN_GPUS].member);
 	if (request.ids.count)
 		put_gpus_request(w, &request);
 	for (uint32_t i = 0; i < gpus.count; i++) {

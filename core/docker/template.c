@@ -7,8 +7,7 @@ enum { TEMPLATE_MAX = 64 * 1024 };
 
 static void put_template_service(struct json_writer *w, const struct task *t)
 {
-	json_write_key(w, "Service");
-	json_open_object(w);
+	json_put_object(w, "Service");
 	json_put_str(w, "ID", t->service_id);
 	json_put_str(w, "Name", t->service_name);
 	model_write_labels(w, "Labels", &t->service_labels);
@@ -17,12 +16,10 @@ static void put_template_service(struct json_writer *w, const struct task *t)
 
 static void put_template_node(struct json_writer *w, const struct template_node *n)
 {
-	json_write_key(w, "Node");
-	json_open_object(w);
+	json_put_object(w, "Node");
 	json_put_str(w, "ID", n->id);
 	json_put_str(w, "Hostname", n->hostname);
-	json_write_key(w, "Platform");
-	json_open_object(w);
+	json_put_object(w, "Platform");
 	json_put_str(w, "Architecture", n->architecture);
 	json_put_str(w, "OS", n->os);
 	json_close_object(w);
@@ -40,8 +37,7 @@ const struct json *template_task(struct arena *a, const struct template_values *
 	json_open_object(&w);
 	put_template_service(&w, v->task);
 	put_template_node(&w, v->node);
-	json_write_key(&w, "Task");
-	json_open_object(&w);
+	json_put_object(&w, "Task");
 	json_put_str(&w, "ID", v->task->meta.id);
 	json_put_str(&w, "Name", v->task_name);
 	/* Tasks of global services have no slot: like Docker, write the node's id instead. */

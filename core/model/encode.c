@@ -181,8 +181,7 @@ void model_field_text(struct buf *out, const struct field *f, const void *at)
 
 void model_write_labels(struct json_writer *w, const char *key, const struct labels *labels)
 {
-	json_write_key(w, key);
-	json_open_object(w);
+	json_put_object(w, key);
 	for (uint32_t i = 0; i < labels->count; i++)
 		json_put_str(w, labels->items[i].key, labels->items[i].value);
 	json_close_object(w);

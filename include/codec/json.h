@@ -108,6 +108,9 @@ void json_put_u64(struct json_writer *w, const char *key, uint64_t value);
 void json_put_bool(struct json_writer *w, const char *key, int value);
 void json_put_strings(struct json_writer *w, const char *key, const char *const *items,
 		      size_t count);
+/* Write a key and open its value, which the caller fills and closes. */
+void json_put_array(struct json_writer *w, const char *key);
+void json_put_object(struct json_writer *w, const char *key);
 /* Writes a member of a parsed object, with its key. */
 void json_put_member(struct json_writer *w, const struct json *member);
 #endif

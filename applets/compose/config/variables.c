@@ -51,8 +51,7 @@ static void write_variables_json(struct map *all, struct buf *out)
 	for (struct map_entry *e = map_first(all); e; e = map_next(e)) {
 		const struct used_variable *v = e->value;
 
-		json_write_key(&w, v->name);
-		json_open_object(&w);
+		json_put_object(&w, v->name);
 		json_printf(&w, "'Name':%s,'DefaultValue':%s,'PresenceValue':%s", v->name,
 			    v->fallback, v->alternate);
 		json_put_bool(&w, "Required", v->is_required);

@@ -374,13 +374,11 @@ static struct slice describe_shipment(const struct shipment *s)
 	buf_init(&text, CLI_TEXT_MAX);
 	json_begin(&w, &text);
 	json_open_object(&w);
-	json_write_key(&w, "Sources");
-	json_open_array(&w);
+	json_put_array(&w, "Sources");
 	for (uint32_t i = 0; i < s->sources.count; i++)
 		json_write_str(&w, s->sources.items[i]);
 	json_close_array(&w);
-	json_write_key(&w, "Constraints");
-	json_open_array(&w);
+	json_put_array(&w, "Constraints");
 	RECORD_EACH_PLACE(r, x)
 	{
 		for (uint32_t i = 0; i < x->constraints.count && x->source && !x->node_id; i++)

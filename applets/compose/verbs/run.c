@@ -78,10 +78,8 @@ static struct slice write_typed_options(struct cli *cli, const struct strings *e
 	buf_init(&out, YAML_TEXT_MAX);
 	json_begin(&w, &out);
 	json_open_object(&w);
-	json_write_key(&w, "services");
-	json_open_object(&w);
-	json_write_key(&w, cli->args[0]);
-	json_open_object(&w);
+	json_put_object(&w, "services");
+	json_put_object(&w, cli->args[0]);
 	put_typed_list(&w, "environment", env);
 	put_typed_list(&w, "labels", &o->labels);
 	put_typed_list(&w, "volumes", &volumes);

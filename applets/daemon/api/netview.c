@@ -468,8 +468,7 @@ static void write_viewed_settings(const struct netview *v, struct json_writer *w
 		json_write_key(w, "Ports");
 		write_port_members(v->arena, w, json_get(settings, "Ports"), ports, 1);
 	}
-	json_write_key(w, "Networks");
-	json_open_object(w);
+	json_put_object(w, "Networks");
 	for (const struct json *e = json_first(networks); e; e = json_next(e)) {
 		if (!is_hidden_network(v, networks, json_key(e)))
 			write_viewed_endpoint(v, w, container, e);
@@ -568,19 +567,16 @@ static void write_recorded_service(struct arena *a, struct json_writer *w, const
 
 	if (!n->service_count || (s->task_count && strcmp(s->tasks->id, map->id) == 0))
 		return;
-	json_write_key(w, s->name);
-	json_open_object(w);
+	json_put_object(w, s->name);
 	if (s->vip)
 		put_ipv4_member(w, "VIP", s->vip);
-	json_write_key(w, "Ports");
-	json_open_array(w);
+	json_put_array(w, "Ports");
 	for (uint32_t i = 0; n->ingress && i < map->port_count; i++)
 		json_write_str(w, arena_printf(a, "Target: %d, Publish: %d",
 					       target_of_port(&map->ports[i]),
 					       map->ports[i].published));
 	json_close_array(w);
-	json_write_key(w, "Tasks");
-	json_open_array(w);
+	json_put_array(w, "Tasks");
 	for (uint32_t i = 0; i < s->task_count; i++)
 		if (!s->tasks[i].closed)
 			write_serving_task(w, &s->tasks[i]);
@@ -591,8 +587,7 @@ static void write_recorded_service(struct arena *a, struct json_writer *w, const
 /* For ?verbose: the network's services, with their serving tasks on all nodes. */
 static void write_recorded_services(const struct netview *v, struct json_writer *w, const char *id)
 {
-	json_write_key(w, "Services");
-	json_open_object(w);
+	json_put_object(w, "Services");
 	for (uint32_t i = 0; i < v->records.count; i++) {
 		const char *text = v->records.items[i].value;
 		struct netmap map;
@@ -723,8 +718,7 @@ struct slice netview_event(const struct netview *v, struct slice line)
 	struct json_writer *w = begin_view_text(&t);
 
 	docker_open_copy(w, event, (const char *const[]){ "Actor", NULL });
-	json_write_key(w, "Actor");
-	json_open_object(w);
+	json_put_object(w, "Actor");
 	json_put_str(w, "ID", n->id);
 	json_write_key(w, "Attributes");
 	docker_open_copy(w, attributes, (const char *const[]){ "name", "type", NULL });

@@ -53,8 +53,7 @@ void local_health_answer(struct call *c, const struct worker *w)
 
 	body_begin(&f.body);
 	json_open_object(&f.body.w);
-	json_write_key(&f.body.w, "problems");
-	json_open_array(&f.body.w);
+	json_put_array(&f.body.w, "problems");
 	if (worker_load(w))
 		f.worst =
 			(enum problem_severity)health_write_own_load(c, &f.body.w, worker_load(w));

@@ -452,8 +452,7 @@ static void write_choice(struct body *b, const struct choice *chosen)
 	json_put_bool(&b->w, "KnowsFrom", 1);
 	if (chosen->state)
 		json_put_str(&b->w, "State", chosen->state);
-	json_write_key(&b->w, "Notes");
-	json_open_array(&b->w);
+	json_put_array(&b->w, "Notes");
 	for (uint32_t i = 0; i < chosen->notes.count && bytes < NOTES_BYTES_MAX; i++) {
 		bytes += strlen(chosen->notes.items[i]) + sizeof("\"\",");
 		json_write_str(&b->w,

@@ -18,8 +18,7 @@ enum {
 
 static void write_manager_addresses(struct call *c, struct json_writer *w)
 {
-	json_write_key(w, "Managers");
-	json_open_array(w);
+	json_put_array(w, "Managers");
 	for (uint32_t i = 0; i < c->turn->manager_count; i++)
 		json_write_str(w, c->turn->managers[i].addr);
 	json_close_array(w);

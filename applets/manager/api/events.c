@@ -105,11 +105,9 @@ static void write_swarm_event(struct arena *a, const struct change *c, struct bo
 	json_open_object(w);
 	json_put_str(w, "Type", object_kind_names[c->kind]);
 	json_put_str(w, "Action", !old.name ? "create" : now.name ? "update" : "remove");
-	json_write_key(w, "Actor");
-	json_open_object(w);
+	json_put_object(w, "Actor");
 	json_put_str(w, "ID", c->id);
-	json_write_key(w, "Attributes");
-	json_open_object(w);
+	json_put_object(w, "Attributes");
 	json_put_str(w, "name",
 		     arena_printf(a, "%.*s", NAME_SHOWN, now.name ? now.name : old.name));
 	if (c->kind == OBJECT_TASK) {

@@ -39,12 +39,10 @@ static void write_ipam_config(struct json_writer *w, const struct ipam_config *c
 
 static void write_ipam(struct json_writer *w, const struct ipam *ipam)
 {
-	json_write_key(w, "IPAM");
-	json_open_object(w);
+	json_put_object(w, "IPAM");
 	json_put_str(w, "Driver", ipam->driver && *ipam->driver ? ipam->driver : "default");
 	model_write_labels(w, "Options", &ipam->options);
-	json_write_key(w, "Config");
-	json_open_array(w);
+	json_put_array(w, "Config");
 	for (uint32_t i = 0; i < ipam->config.count; i++)
 		write_ipam_config(w, LIST_AT(&ipam->config, struct ipam_config, i));
 	json_close_array(w);
@@ -55,8 +53,7 @@ static void write_ipam(struct json_writer *w, const struct ipam *ipam)
 static void write_container(struct arena *a, struct json_writer *w, const struct task *t,
 			    const struct network_attachment *n, const struct json *endpoint)
 {
-	json_write_key(w, t->status.container_status->container_id);
-	json_open_object(w);
+	json_put_object(w, t->status.container_status->container_id);
 	json_put_str(w, "Name", task_is_attachment(t) ? t->service_name : task_name(a, t));
 	json_put_str(w, "EndpointID", json_text(a, endpoint, "EndpointID"));
 	json_put_str(w, "MacAddress", json_text(a, endpoint, "MacAddress"));
@@ -117,15 +114,11 @@ static void write_network_status(struct call *c, struct json_writer *w, const st
 {
 	const struct address_use use = allocate_use(c->turn->state, c->turn->arena, n);
 
-	json_write_key(w, "Status");
-	json_open_object(w);
-	json_write_key(w, "IPAM");
-	json_open_object(w);
-	json_write_key(w, "Subnets");
-	json_open_object(w);
+	json_put_object(w, "Status");
+	json_put_object(w, "IPAM");
+	json_put_object(w, "Subnets");
 	for (uint32_t i = 0; i < n->spec.ipam.config.count; i++) {
-		json_write_key(w, LIST_AT(&n->spec.ipam.config, struct ipam_config, i)->subnet);
-		json_open_object(w);
+		json_put_object(w, LIST_AT(&n->spec.ipam.config, struct ipam_config, i)->subnet);
 		json_put_u64(w, "IPsInUse", use.taken);
 		json_put_u64(w, "DynamicIPsAvailable", use.free);
 		json_close_object(w);
@@ -157,8 +150,7 @@ static void write_service_tasks(struct call *c, struct json_writer *w, const str
 		json_open_object(w);
 		json_put_str(w, "Name", task_name(c->turn->arena, t));
 		put_bare_address(w, "EndpointIP", in->addresses.items[0]);
-		json_write_key(w, "Info");
-		json_open_object(w);
+		json_put_object(w, "Info");
 		json_put_str(w, "Host IP", node->status.addr);
 		json_close_object(w);
 		json_close_object(w);
@@ -171,8 +163,7 @@ static int uses_network(const struct service *s, const struct network *n);
 /* For ?verbose: the network's services, with their tasks on all nodes. */
 static void write_network_services(struct call *c, struct json_writer *w, const struct network *n)
 {
-	json_write_key(w, "Services");
-	json_open_object(w);
+	json_put_object(w, "Services");
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
@@ -181,14 +172,12 @@ static void write_network_services(struct call *c, struct json_writer *w, const 
 
 		if (!uses_network(s, n))
 			continue;
-		json_write_key(w, s->spec.name);
-		json_open_object(w);
+		json_put_object(w, s->spec.name);
 		for (uint32_t i = 0; i < s->endpoint.virtual_ips.count; i++) {
 			if (strcmp(vips[i].network_id, n->meta.id) == 0)
 				put_bare_address(w, "VIP", vips[i].addr);
 		}
-		json_write_key(w, "Ports");
-		json_open_array(w);
+		json_put_array(w, "Ports");
 		for (uint32_t i = 0; n->spec.ingress && i < s->endpoint.ports.count; i++)
 			json_write_str(w, arena_printf(c->turn->arena, "Target: %d, Publish: %d",
 				(int)ports[i].target_port, (int)ports[i].published_port));
@@ -220,8 +209,7 @@ static void write_network(struct body *b, const struct network *n, struct call *
 	json_put_bool(w, "Internal", n->spec.internal);
 	json_put_bool(w, "Attachable", n->spec.attachable);
 	json_put_bool(w, "Ingress", n->spec.ingress);
-	json_write_key(w, "ConfigFrom");
-	json_open_object(w);
+	json_put_object(w, "ConfigFrom");
 	json_put_str(w, "Network", "");
 	json_close_object(w);
 	json_put_bool(w, "ConfigOnly", 0);
@@ -659,8 +647,7 @@ enum api_outcome network_prune(struct call *c)
 		return API_REPLIED;
 	body_begin(&b);
 	json_open_object(&b.w);
-	json_write_key(&b.w, "NetworksDeleted");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "NetworksDeleted");
 	write_pruned_by_engine(c, &b);
 	for (struct map_entry *e = state_first(state, OBJECT_NETWORK);
 	     e && b.text.len < PRUNED_TEXT_MAX && txn_has_room(c->turn->txn, 1); e = map_next(e)) {

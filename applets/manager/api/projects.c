@@ -108,8 +108,7 @@ enum api_outcome projects_files(struct call *c)
 
 	body_begin(&b);
 	json_open_object(&b.w);
-	json_write_key(&b.w, "Warnings");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "Warnings");
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 

@@ -229,8 +229,7 @@ static void reach_for_creation(struct arena *a, struct reach_origin o, struct re
 		return;
 	body_begin(&b);
 	docker_open_copy(&b.w, root, (const char *const[]){ "HostConfig", NULL });
-	json_write_key(&b.w, "HostConfig");
-	json_open_object(&b.w);
+	json_put_object(&b.w, "HostConfig");
 	for (const struct json *m = json_first(json_get(root, "HostConfig")); m; m = json_next(m)) {
 		if (slice_is(json_key(m), "Binds") || slice_is(json_key(m), "Mounts"))
 			refuse_far_mounts(a, o, m, r);

@@ -104,8 +104,7 @@ enum api_outcome system_version(struct call *c)
 		write_engines_members(w, engine);
 	else
 		json_put_str(w, "Version", this_node(c)->description.engine.engine_version);
-	json_write_key(w, "Components");
-	json_open_array(w);
+	json_put_array(w, "Components");
 	for (const struct json *e = json_first(json_get(engine, "Components")); e; e = json_next(e))
 		json_write_node(w, e);
 	json_open_object(w);
@@ -143,8 +142,7 @@ static void write_remote_managers(struct call *c, struct json_writer *w)
 {
 	const struct strings *contacts = &c->api->config->contacts;
 
-	json_write_key(w, "RemoteManagers");
-	json_open_array(w);
+	json_put_array(w, "RemoteManagers");
 	for (uint32_t i = 0; !c->turn->state && i < contacts->count; i++)
 		write_remote_manager(w, "", contacts->items[i]);
 	for (uint32_t i = 0; i < c->turn->manager_count; i++) {
@@ -165,8 +163,7 @@ static void write_swarm_info(struct call *c, struct body *b)
 	int managers, reachable;
 
 	count_managers(c->turn, &managers, &reachable);
-	json_write_key(w, "Swarm");
-	json_open_object(w);
+	json_put_object(w, "Swarm");
 	json_put_str(w, "NodeID", config->node_id);
 	json_put_slice(w, "NodeAddr", host_of_manager(config->advertise_addr));
 	json_put_str(w, "LocalNodeState", local_state(c));
@@ -215,8 +212,7 @@ static void write_warnings(struct call *c, struct json_writer *w, const struct j
 	int managers, reachable;
 
 	count_managers(c->turn, &managers, &reachable);
-	json_write_key(w, "Warnings");
-	json_open_array(w);
+	json_put_array(w, "Warnings");
 	if (message)
 		json_write_str(w, arena_printf(c->turn->arena, "WARNING: %s", message));
 	if (api_without_leader(c))
@@ -253,8 +249,7 @@ static void write_known_engine(struct call *c, struct json_writer *w)
 	json_put_str(w, "Architecture", text_or(d->platform.architecture, ""));
 	json_put_i64(w, "NCPU", d->resources.nano_cpus / 1000000000);
 	json_put_i64(w, "MemTotal", d->resources.memory_bytes);
-	json_write_key(w, "Labels");
-	json_open_array(w);
+	json_put_array(w, "Labels");
 	for (uint32_t i = 0; i < d->engine.labels.count; i++)
 		json_write_str(w, arena_printf(c->turn->arena, "%s=%s",
 					       d->engine.labels.items[i].key,
@@ -278,8 +273,7 @@ enum api_outcome system_info(struct call *c)
 		write_engines_members(w, engine);
 	else
 		write_known_engine(c, w);
-	json_write_key(w, "Swarmbox");
-	json_open_object(w);
+	json_put_object(w, "Swarmbox");
 	json_put_str(w, "Version", version_text);
 	json_put_str(w, "DataDir", config->data_dir);
 	json_put_str(w, "Engine", config->engine_socket);
@@ -320,8 +314,7 @@ void write_cluster(struct call *c, struct body *b, const struct cluster *cluster
 		     cluster->data_path_port ? cluster->data_path_port : VXLAN_PORT);
 	write_tls_info(c, &w, cluster);
 	if (with_tokens) {
-		json_write_key(&w, "JoinTokens");
-		json_open_object(&w);
+		json_put_object(&w, "JoinTokens");
 		json_put_str(&w, "Worker", text_or(cluster->worker_token, ""));
 		json_put_str(&w, "Manager", text_or(cluster->manager_token, ""));
 		json_close_object(&w);

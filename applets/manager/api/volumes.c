@@ -101,8 +101,7 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 	const struct sizes *sizes = &c->api->sizes;
 	const struct volume_holder *all = sort_holders(c, v);
 
-	json_write_key(w, "Holders");
-	json_open_array(w);
+	json_put_array(w, "Holders");
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = &all[i];
 		const struct node *n = state_node(c->turn->state, h->node_id);
@@ -158,8 +157,7 @@ static void write_stored_bytes(struct call *c, struct json_writer *w, const stru
 
 static void write_users(struct json_writer *w, const struct list *users)
 {
-	json_write_key(w, "Users");
-	json_open_array(w);
+	json_put_array(w, "Users");
 	for (uint32_t i = 0; i < users->count; i++) {
 		const struct volume_user *u = LIST_AT(users, struct volume_user, i);
 
@@ -179,8 +177,7 @@ static void write_group_tasks(struct call *c, struct json_writer *w, const struc
 	struct bound_tasks it = { .with_followers = 1 };
 	const struct task *t;
 
-	json_write_key(w, "GroupTaskIDs");
-	json_open_array(w);
+	json_put_array(w, "GroupTaskIDs");
 	while ((t = bound_next(c->turn->arena, c->turn->state, v->meta.id, &it))) {
 		if (group_has_volume(&t->group_volumes, v->name))
 			json_write_str(w, t->meta.id);

@@ -175,8 +175,7 @@ enum api_outcome backup_status_read(struct call *c)
 	json_put_str(&b.w, "NextRun", plan->is_on ? next : NULL);
 	if (ownership_judge(records_find(s, OFFSITE_STATE)) == OWNERSHIP_DRILL)
 		json_put_str(&b.w, "Drill", ownership_drill_text);
-	json_write_key(&b.w, "Parts");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "Parts");
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct covered *part = LIST_AT(&all, struct covered, i);
 
@@ -185,8 +184,7 @@ enum api_outcome backup_status_read(struct call *c)
 			cover_write(c->turn->arena, &b.w, s, part);
 	}
 	json_close_array(&b.w);
-	json_write_key(&b.w, "Repositories");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "Repositories");
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e))
 		if (is_readable(&c->author.stacks,
 				((const struct repository *)state_entry(e))->name))

@@ -58,8 +58,7 @@ static struct labels tags_of_service(struct call *c, const struct service *s,
 
 static void put_tags(struct call *c, struct json_writer *w, const char *key, struct labels tags)
 {
-	json_write_key(w, key);
-	json_open_array(w);
+	json_put_array(w, key);
 	for (uint32_t i = 0; i < tags.count; i++)
 		json_write_str(w, as_tag(c, &tags.items[i]));
 	json_close_array(w);
@@ -195,8 +194,7 @@ static void list_catalog_entry(struct call *c, struct body *b, const void *task,
 static void put_service_object(struct call *c, struct json_writer *w, const char *key,
 			       const struct instance *in)
 {
-	json_write_key(w, key);
-	json_open_object(w);
+	json_put_object(w, key);
 	put_consul_service(c, w, in, 0);
 	json_close_object(w);
 }
@@ -213,8 +211,7 @@ static void list_health_entry(struct call *c, struct body *b, const void *task,
 	json_write_key(w, "Node");
 	list_consul_node(c, b, in.node, f);
 	put_service_object(c, w, "Service", &in);
-	json_write_key(w, "Checks");
-	json_open_array(w);
+	json_put_array(w, "Checks");
 	write_consul_check(c, w, &in);
 	json_close_array(w);
 	json_close_object(w);
@@ -240,8 +237,7 @@ static void write_node_services(struct call *c, struct body *b, const struct nod
 	json_open_object(&b->w);
 	json_write_key(&b->w, "Node");
 	list_consul_node(c, b, n, f);
-	json_write_key(&b->w, "Services");
-	json_open_object(&b->w);
+	json_put_object(&b->w, "Services");
 	for (const struct task *t = state_node_tasks(c->turn->state, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (find_instance(c, t, f, &in))

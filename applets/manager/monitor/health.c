@@ -98,8 +98,7 @@ static void write_problem(struct findings *f, enum severity severity, const char
 	if (n)	/* alerts tell such problems apart by their subject, too */
 		json_put_str(f->w, "subject", foreign_hide_name(&f->foreign, a, n->subject));
 	json_put_str(f->w, "text", foreign_hide(&f->foreign, a, text));
-	json_write_key(f->w, "services");
-	json_open_array(f->w);
+	json_put_array(f->w, "services");
 	for (struct map_entry *e = map_first(&f->affected.names); e; e = map_next(e)) {
 		json_write_string(f->w, e->key);
 		if (++f->name_count >= NAMES_MAX)
@@ -420,8 +419,7 @@ void health_write(struct call *c, struct json_writer *w)
 					   &f.also };
 	foreign_init(&f.foreign, state, &c->author.stacks);
 	json_open_object(w);
-	json_write_key(w, "problems");
-	json_open_array(w);
+	json_put_array(w, "problems");
 	judge_managers(&f);
 	const size_t services = count_shown_services(&f);
 

@@ -62,8 +62,7 @@ static void write_usage(struct call *c, struct json_writer *w, const struct task
 		ask_for_usage(c, t, u);
 	if (!u->at_ms || c->turn->now_ms - u->at_ms >= USAGE_OLD_MS)
 		return;
-	json_write_key(w, t->meta.id);
-	json_open_object(w);
+	json_put_object(w, t->meta.id);
 	json_put_i64(w, "memory", u->memory_bytes);
 	if (u->cpu_thousandths >= 0)
 		json_put_i64(w, "cpu", u->cpu_thousandths);

@@ -92,8 +92,7 @@ static void put_route_host(struct call *c, struct json_writer *w, struct lb_rout
 	struct strings chains = routes_chains(c->turn->state, route, host);
 
 	json_printf(w, "'route':%s,'host':%s", route->set.name, host);
-	json_write_key(w, "certificates");
-	json_open_array(w);
+	json_put_array(w, "certificates");
 	for (uint32_t i = 0; i < chains.count; i++)
 		json_printf(w, "{'secret':%s,'expires':%jd}", chains.items[i],
 			    routes_expiry_ms(state_find_name(c->turn->state, OBJECT_SECRET,
@@ -103,8 +102,7 @@ static void put_route_host(struct call *c, struct json_writer *w, struct lb_rout
 
 void routes_write(struct call *c, struct json_writer *w)
 {
-	json_write_key(w, "routes");
-	json_open_array(w);
+	json_put_array(w, "routes");
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);

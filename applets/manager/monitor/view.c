@@ -67,8 +67,7 @@ static void put_node_row(struct call *c, struct json_writer *w, const struct nod
 		return;
 	json_printf(w, "'memory':%ju,'disk':%ju,'reports':%ju", l->last.memory_bytes,
 		    l->last.disk_bytes, l->count);
-	json_write_key(w, "load");
-	json_open_array(w);
+	json_put_array(w, "load");
 	for (uint64_t i = l->count > history ? l->count - history : 0; i < l->count; i++) {
 		const uint8_t *p = l->percents[i % LOAD_HISTORY];
 
@@ -115,8 +114,7 @@ static void put_route_row(const struct state *state, struct json_writer *w, stru
 		json_write_strings(w, chains.items, chains.count);
 	}
 	json_close_array(w);
-	json_write_key(w, "listens");
-	json_open_array(w);
+	json_put_array(w, "listens");
 	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
 	     l++) {
 		if (l->kind <= LB_HTTPS)
@@ -134,8 +132,7 @@ static void put_routes(struct call *c, struct json_writer *w, const struct servi
 	if (!labelled_needs_ingress(s))
 		return;
 	texts = claims_find(deployed_claims(c), s->meta.id)->routes.texts;
-	json_write_key(w, "routes");
-	json_open_array(w);
+	json_put_array(w, "routes");
 	for (uint32_t i = 0; i < texts.count; i++) {
 		if (route_parse(texts.items[i], &route, NULL) < 0)
 			continue;
@@ -150,8 +147,7 @@ static void put_successors(struct call *c, struct json_writer *w, const struct s
 {
 	const struct conditions all = service_slots(c->turn->arena, c->turn->state, s);
 
-	json_write_key(w, "successors");
-	json_open_array(w);
+	json_put_array(w, "successors");
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.slots[i].successor)
 			json_write_str(w, all.slots[i].successor->meta.id);
@@ -182,16 +178,14 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		json_printf(w, "'update':%s,'message':%s,'started':%jd,'ended':%jd",
 			    update_state_names[u->state], u->message, u->started_at / MS_NS,
 			    u->completed_at / MS_NS);
-	json_write_key(w, "ports");
-	json_open_array(w);
+	json_put_array(w, "ports");
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		model_encode(w, &port_config_table, MODEL_API,
 			     LIST_AT(&s->endpoint.ports, struct port_config, i));
 	json_close_array(w);
 	put_words(w, "constraints", t->placement ? &t->placement->constraints :
 		  &(struct strings){ 0 });
-	json_write_key(w, "uses");
-	json_open_array(w);
+	json_put_array(w, "uses");
 	for (uint32_t i = 0; i < t->networks.count; i++)
 		json_write_str(w, LIST_AT(&t->networks, struct network_target, i)->target);
 	if (t->container_spec) {

@@ -615,8 +615,7 @@ static enum api_outcome reply_with_preview(const struct rollback *x)
 	json_open_object(&b.w);
 	json_put_strings(&b.w, "Pulls", x->pulls.items, x->pulls.count);
 	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
-	json_write_key(&b.w, "Changes");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "Changes");
 	for (uint32_t i = 0; i < x->changes.count; i++)
 		write_previewed_change(x->arena, &b.w,
 				       LIST_AT(&x->changes, struct rollback_change, i));

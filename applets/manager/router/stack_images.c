@@ -203,8 +203,7 @@ enum api_outcome stack_images_set(struct call *c)
 		return API_REPLIED;
 	body_begin(&b);
 	json_open_object(&b.w);
-	json_write_key(&b.w, "Requests");
-	json_open_array(&b.w);
+	json_put_array(&b.w, "Requests");
 	for (uint32_t i = 0; i < chosen.count; i++)
 		write_image_update(c, &b.w, &chosen.items[i]);
 	json_close_array(&b.w);

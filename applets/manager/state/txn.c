@@ -32,8 +32,7 @@ void txn_init(struct txn *t, int64_t wall_ns)
 	json_begin(&t->writer, &t->text);
 	json_open_object(&t->writer);
 	json_put_i64(&t->writer, "Time", wall_ns);
-	json_write_key(&t->writer, "Changes");
-	json_open_array(&t->writer);
+	json_put_array(&t->writer, "Changes");
 }
 
 void txn_done(struct txn *t)

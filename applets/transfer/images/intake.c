@@ -90,11 +90,9 @@ static struct image_offer make_probe(struct arena *a, const struct image_offer *
 	json_begin(&w, &config);
 	json_open_object(&w);
 	json_printf(&w, "'architecture':%s,'os':'linux','author':%s", o->architecture, o->digest);
-	json_write_key(&w, "rootfs");
-	json_open_object(&w);
+	json_put_object(&w, "rootfs");
 	json_put_str(&w, "type", "layers");
-	json_write_key(&w, "diff_ids");
-	json_open_array(&w);
+	json_put_array(&w, "diff_ids");
 	for (uint32_t i = 0; i < count; i++)
 		json_write_str(&w, o->layers[i].diff_id);
 	json_close_array(&w);

@@ -523,8 +523,7 @@ static struct slice answer_with_warnings(struct attach_request *r, struct slice 
 	buf_init(&text, DOCKER_BODY_MAX);
 	json_begin(&writer, &text);
 	docker_open_copy(&writer, root, (const char *const[]){ "Warnings", NULL });
-	json_write_key(&writer, "Warnings");
-	json_open_array(&writer);
+	json_put_array(&writer, "Warnings");
 	for (const struct json *e = json_first(json_get(root, "Warnings")); e; e = json_next(e))
 		json_write_node(&writer, e);
 	for (uint32_t i = 0; i < r->warnings.count; i++)

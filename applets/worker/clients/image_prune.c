@@ -199,8 +199,7 @@ static void answer_image_prune(struct pruner *pruner)
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
 	json_open_object(&writer);
-	json_write_key(&writer, "ImagesDeleted");
-	json_open_array(&writer);
+	json_put_array(&writer, "ImagesDeleted");
 	for (uint32_t i = 0; i < p->chosen.count; i++) {
 		for (const struct json *e = json_first(p->answers[i]); e; e = json_next(e))
 			json_write_node(&writer, e);

@@ -61,8 +61,7 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o)
 	json_printf(w, "'Config':%s,'Architecture':%s,'Created':%s", o->digest, o->architecture,
 		    o->created);
 	json_put_bool(w, "NeedsLayout", o->needs_layout);
-	json_write_key(w, "Layers");
-	json_open_array(w);
+	json_put_array(w, "Layers");
 	for (const struct image_layer *l = o->layers; l < o->layers + o->count; l++) {
 		json_open_object(w);
 		json_printf(w, "'DiffID':%s,'Digest':%s,'Packing':%d,'Size':%ju,'Unpacked':%ju",
@@ -242,15 +241,13 @@ static void write_oci_manifest(struct arena *a, struct json_writer *w, const str
 		    "'schemaVersion':2,'mediaType':'" OCI_TYPE "manifest.v1+json',"
 		    "'config':{'mediaType':'" OCI_TYPE "config.v1+json','digest':%s,'size':%d}",
 		    o->digest, (int)o->config.len);
-	json_write_key(w, "layers");
-	json_open_array(w);
+	json_put_array(w, "layers");
 	for (const struct image_layer *l = o->layers; l < o->layers + o->count; l++)
 		json_printf(w, "{'mediaType':%s,'digest':%s,'size':%ju}", types[l->blob.packing],
 			    l->blob.digest, l->blob.size);
 	json_close_array(w);
 	if (o->manifests.count) {
-		json_write_key(w, "annotations");
-		json_open_object(w);
+		json_put_object(w, "annotations");
 		for (uint32_t i = 0; i < o->manifests.count; i++)
 			json_put_str(w, arena_printf(a, IMAGE_KEPT_MANIFEST "%u", i),
 				     o->manifests.items[i]);

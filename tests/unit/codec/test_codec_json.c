@@ -341,11 +341,9 @@ TEST(golden_output)
 	json_write_nano(&w, 12000000034);
 	json_write_nano(&w, INT64_MIN);
 	json_close_array(&w);
-	json_write_key(&w, "Empty");
-	json_open_object(&w);
+	json_put_object(&w, "Empty");
 	json_close_object(&w);
-	json_write_key(&w, "List");
-	json_open_array(&w);
+	json_put_array(&w, "List");
 	json_open_array(&w);
 	json_close_array(&w);
 	json_write_null(&w);
