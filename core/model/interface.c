@@ -7,7 +7,7 @@
 #include "model/service.h"
 #include "model/settings.h"
 
-enum { VLAN_ID_MAX = 4094, VLAN_NAME_MAX = 15 };
+enum { VLAN_ID_MAX = 4094 };
 
 int interface_is_direct_driver(const char *driver)
 {
@@ -49,7 +49,7 @@ int interface_has_parent(const struct node_description *node, const struct netwo
 	const struct slice trunk = slice_cut(&vlan, '.');
 	uint64_t id = 0;
 	const int is_creatable = slice_to_u64(vlan, VLAN_ID_MAX, &id) == 0 && id &&
-				 parent.len <= VLAN_NAME_MAX &&
+				 parent.len <= LINK_NAME_MAX &&
 				 !engine_is_older(&node->engine, ANY_DOCKER);
 
 	for (uint32_t i = 0; i < node->interfaces.count; i++)

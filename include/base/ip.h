@@ -15,6 +15,7 @@ enum {
 	IP_TEXT_MAX = 48, /* 8 groups of 4 digits, with a prefix length or brackets and a port */
 	IPV4_TEXT_MAX = 16,
 	IPV4_AT = 12, /* the offset of an IPv4 address in struct ip */
+	LINK_NAME_MAX = 15, /* the kernel's limit for the name of a network interface */
 };
 
 enum ip_family { IP_V4, IP_V6, IP_FAMILIES };

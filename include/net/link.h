@@ -9,7 +9,6 @@
 #include "net/netlink.h"
 
 enum {
-	LINK_NAME_MAX = 15,
 	VXLAN_PORT = 4789,	/* UDP, RFC 7348, section 5 */
 };
 
