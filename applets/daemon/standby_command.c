@@ -1,4 +1,5 @@
 /* `swarmbox standby`: the standby's process, and what service files and packages need. */
+#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -150,24 +151,41 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
-/* Names are compared without their domains, and not resolved: dns may be what has stopped. */
-static bool names_other_host(const struct cli *cli)
+/* Without an address for the name, its first label decides: dns may be what has stopped. */
+static bool is_own_name(const char *name)
 {
-	const char *name = cli->host;
+	struct addrinfo *found = NULL;
 	struct utsname own;
-	struct ip address;
+	bool is_own = false;
 
-	if (strncmp(name, "unix:", strlen("unix:")) == 0)
-		return false;
-	for (const char *c = name; (c = strpbrk(c, "/@")) != NULL;)
-		name = ++c;
-	if (ip_parse_port(slice_of(name), &address, &(uint16_t){ 1 }) == 0)
-		return !sock_is_local(address);
-	const struct slice label = { name, strcspn(name, ".:") };
+	/* tidy: banned: this program does nothing else while it waits */
+	if (getaddrinfo(name, NULL, NULL, &found) == 0) {
+		for (const struct addrinfo *a = found; a && !is_own; a = a->ai_next)
+			is_own = sock_is_local(sock_address_ip(a->ai_addr));
+		freeaddrinfo(found);
+		return is_own;
+	}
+	const struct slice label = { name, strcspn(name, ".") };
 
 	(void)uname(&own); /* it cannot fail */
 	own.nodename[strcspn(own.nodename, ".")] = '\0';
-	return !slice_is(label, "localhost") && !slice_is_nocase(label, own.nodename);
+	return slice_is(label, "localhost") || slice_is_nocase(label, own.nodename);
+}
+
+/* The address is "unix://PATH", or "SCHEME://[USER@]HOST[:PORT][/PATH]". */
+static bool names_other_host(const struct cli *cli)
+{
+	const char *slashes = strstr(cli->host, "//");
+	struct slice rest = slice_of(slashes ? slashes + 2 : cli->host);
+	struct slice login = slice_cut(&rest, '/');
+	struct slice host = login;
+
+	if (slice_has_prefix(slice_of(cli->host), "unix:"))
+		return false;
+	while (login.len)
+		host = slice_cut(&login, '@');
+	return ip_split(host, &host, &(uint16_t){ 0 }) < 0 ||
+	       !is_own_name(arena_str(cli->arena, host));
 }
 
 static int end_all_helpers(struct cli *cli)
