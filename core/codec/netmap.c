@@ -238,9 +238,8 @@ static void build_port_list(const struct netmap *map, const char *key, int is_bo
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		if (ip_is_set(map->ports[i].address) != is_bound)
 			continue;
-		if (count++ == 0) {
+		if (count++ == 0)
 			json_put_array(w, key);
-		}
 		build_port(map, &map->ports[i], w);
 	}
 	if (count)
