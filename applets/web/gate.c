@@ -136,9 +136,8 @@ static const char *describe_session(struct arena *a, const struct web_login *l)
 	json_open_object(&w);
 	json_printf(&w, "'name':%s,'role':%s,'expires':%jd", l->name, web_role_names[l->role],
 		    l->expires_at / MS_NS);
-	if (l->stacks.count) {
+	if (l->stacks.count)
 		json_put_strings(&w, "stacks", l->stacks.items, l->stacks.count);
-	}
 	json_close_object(&w);
 	const char *copy = arena_str(a, buf_slice(&text));
 

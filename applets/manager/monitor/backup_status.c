@@ -152,9 +152,8 @@ static void write_repository_status(struct call *c, struct json_writer *w,
 		    explain_failed_restore(c->turn, r), r->err);
 	if (r->restore.phase == RESTORE_REVERTING)
 		json_put_bool(w, "Reverting", 1);
-	if (warnings.count) {
+	if (warnings.count)
 		json_put_strings(w, "Warnings", warnings.items, warnings.count);
-	}
 	json_close_object(w);
 }
 

@@ -71,9 +71,8 @@ void image_offer_write(struct json_writer *w, const struct image_offer *o)
 		json_close_object(w);
 	}
 	json_close_array(w);
-	if (o->manifests.count) {
+	if (o->manifests.count)
 		json_put_strings(w, "Manifests", o->manifests.items, o->manifests.count);
-	}
 	json_close_object(w);
 }
 

@@ -363,7 +363,6 @@ TEST(golden_output)
 	buf_done(&out);
 }
 
-/* Inserting a deep value into another one causes an error of the buffer, not a failed assertion. */
 TEST(a_member_is_copied_with_its_key)
 {
 	const struct json *root;
@@ -384,6 +383,7 @@ TEST(a_member_is_copied_with_its_key)
 	arena_done(&a);
 }
 
+/* Inserting a deep value into another one causes an error of the buffer, not a failed assertion. */
 TEST(a_node_written_too_deep)
 {
 	char *text = nest_text("[", JSON_DEPTH_MAX, "", "]");
