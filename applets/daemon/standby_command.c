@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -151,25 +152,26 @@ static bool wait_for_helpers(const struct daemon_config *c, uint64_t wait_ms, in
 	return !pid;
 }
 
-/* Without an address for the name, its first label decides: dns may be what has stopped. */
+/* The host's own names need no lookup: dns may be what has stopped. */
 static bool is_own_name(const char *name)
 {
 	struct addrinfo *found = NULL;
 	struct utsname own;
 	bool is_own = false;
 
-	/* tidy: banned: this program does nothing else while it waits */
-	if (getaddrinfo(name, NULL, NULL, &found) == 0) {
-		for (const struct addrinfo *a = found; a && !is_own; a = a->ai_next)
-			is_own = sock_is_local(sock_address_ip(a->ai_addr));
-		freeaddrinfo(found);
-		return is_own;
-	}
-	const struct slice label = { name, strcspn(name, ".") };
-
 	(void)uname(&own); /* it cannot fail */
-	own.nodename[strcspn(own.nodename, ".")] = '\0';
-	return slice_is(label, "localhost") || slice_is_nocase(label, own.nodename);
+	const struct slice label = { own.nodename, strcspn(own.nodename, ".") };
+
+	if (strcasecmp(name, "localhost") == 0 || strcasecmp(name, own.nodename) == 0 ||
+	    slice_is_nocase(label, name))
+		return true;
+	/* tidy: banned: this program does nothing else while it waits */
+	if (getaddrinfo(name, NULL, NULL, &found) != 0)
+		return false;
+	for (const struct addrinfo *a = found; a && !is_own; a = a->ai_next)
+		is_own = sock_is_local(sock_address_ip(a->ai_addr));
+	freeaddrinfo(found);
+	return is_own;
 }
 
 /* The address is "unix://PATH", or "SCHEME://[USER@]HOST[:PORT][/PATH]". */

@@ -88,7 +88,7 @@ check "  and the daemon does" has tool api 1 ps
 check "standby end spares a running daemon's helpers" fails "stop it first" sb 1 standby end
 x 1 sh -c "echo $("$LAB" ip 1) alias.test >>/etc/hosts"
 x 1 sh -c "echo $("$LAB" ip 2) h1.other.test >>/etc/hosts"
-for host in unix:///run/none.sock tcp://127.0.0.1:1 tcp://localhost tcp://h1.test:2376 ssh://root@h1 \
+for host in unix:///run/none.sock tcp://127.0.0.1:1 tcp://localhost tcp://H1:2376 ssh://root@h1 \
 	tcp://alias.test:2376/ ssh://root@h1:22/run/swarmbox/docker.sock; do
 	check "  also with -H $host" fails "the daemon runs" sb 1 standby end -H $host
 done
@@ -110,7 +110,8 @@ has_second_lb() {
 		is "$(x 1 pgrep -nf '^swarmbox lb ')" x 1 head -n 1 /run/swarmbox/netmap.json.lb.lock
 }
 check "a stop during a request" eval 'ask_slowly 4 && end_daemon TERM'
-for host in ssh://root@h2 tcp://h2:2376 "tcp://$(address 2)" tcp://h1.other.test ssh://h1@h2/run/h1; do
+for host in ssh://root@h2 tcp://h2:2376 "tcp://$(address 2)" tcp://h1.other.test ssh://h1@h2/run/h1 \
+	ssh://h1.unknown.test tcp://localhost.unknown.test; do
 	check "  standby end refuses -H $host" fails "run it on that host" sb 1 standby end -H "$host"
 done
 check "  also before the verb" fails "run it on that host" sb 1 -H ssh://root@h2 standby end
