@@ -35,6 +35,7 @@ struct member {
 	struct strings copied_sources, live_sources;
 	struct strings told_sources; /* of both: the stored service has them in the same way */
 	const char *regained_source; /* a live one, of which the stored service had only a copy */
+	const struct task_spec *copy_readers; /* with it: that service's template */
 	struct strings pointers; /* the files in these that only stand for files in Git LFS */
 	/* After neighbours_locate, each perhaps NULL: id of the node that has its data so far, and
 	 * the same with the data of all members that it shares a mount with. */

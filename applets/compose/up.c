@@ -676,6 +676,7 @@ int up_deploy(struct up *u)
 	takeover_remove_containers(p, u->containers);
 	if (record_save(&u->record, 1, &u->msg) < 0 || choose_starts(u) < 0)
 		return cli_failed(p->cli, &u->msg);
+	travel_warn_of_kept_copies(p);
 	return 0;
 }
 

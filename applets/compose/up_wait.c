@@ -71,19 +71,6 @@ static void remove_replaced_containers(const struct up *u, const struct member *
 	}
 }
 
-/* A container gets the original only when it starts, and `up` restarts none for equal files. */
-static void warn_of_kept_copy(const struct up *u, const struct member *m, const struct task *t)
-{
-	const struct task *old = project_find_task(&u->before, t->meta.id);
-
-	if (m->regained_source && m->live_sources.count && old && !wishes_is_resting(old) &&
-	    slice_is(slice_of(t->node_id), u->host.node_id))
-		cli_printf(u->project.cli, CLI_ERR,
-			   "warning: %s may read a copy of %s: after an edit, run 'up', not a "
-			   "reload\n",
-			   project_container_name(&u->project, m->stored, t), m->regained_source);
-}
-
 /* An earlier command has told of the hooks of a task that it has made. */
 static int conclude_task(struct up *u, const struct member *m, const struct task *t,
 			 const struct list *tasks)
@@ -92,7 +79,6 @@ static int conclude_task(struct up *u, const struct member *m, const struct task
 	    wishes_check_hooks(&u->project, m->stored, t, &u->msg) < 0)
 		return ERR_IO;
 	remove_replaced_containers(u, m, t, tasks);
-	warn_of_kept_copy(u, m, t);
 	if (!u->has_board)
 		tell_of_member(u, m, t);
 	return 0;

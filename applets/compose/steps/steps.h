@@ -21,6 +21,9 @@ void travel_prepare(struct project *p, const struct host *host);
 int travel_check(const struct project *p, int is_one_off, struct errmsg *msg);
 /* Says which of the chosen members' binds are copies. */
 void travel_tell(const struct project *p, const struct host *host);
+/* After the deploy and project_read_swarm: warns of each member whose containers have stayed with
+ * a copy, although new ones would get the original. */
+void travel_warn_of_kept_copies(const struct project *p);
 
 enum { VERSIONS_LEVEL = 4 };
 /* Comes last before the members get their hashes. Keeps the deployed owners and modes of the chosen

@@ -343,8 +343,10 @@ static void compare_stored_bind(const struct travel *t, struct member *m, const 
 	const struct labels live = sent_sources(a, &m->stored->spec, t->host->node_id);
 	const int was_live = labels_get(&live, bind->target) != NULL;
 
-	if (is_live && !was_live)
+	if (is_live && !was_live) {
 		m->regained_source = bind->source;
+		m->copy_readers = &m->stored->spec.task_template;
+	}
 	if (is_live == was_live && (!is_live || m->stored->meta.updated_at > t->host->grown_ns))
 		m->told_sources = strings_with(a, &m->told_sources, bind->source);
 }
@@ -510,4 +512,24 @@ void travel_tell(const struct project *p, const struct host *host)
 					   "change\n",
 					   m->details->key, m->live_sources.items[i], host->name);
 	}
+}
+
+/* Another placement alone replaces no container that fits it. */
+static int keeps_copy_readers(const struct member *m)
+{
+	struct task_spec now = m->stored->spec.task_template;
+
+	now.placement = m->copy_readers->placement;
+	return model_equal(&task_spec_table, m->copy_readers, &now);
+}
+
+void travel_warn_of_kept_copies(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count && !p->is_dry; m++)
+		if (m->is_chosen && m->regained_source && m->live_sources.count &&
+		    keeps_copy_readers(m))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s may read a copy of %s: after an edit, run 'up', "
+				   "not a reload\n",
+				   m->details->key, m->regained_source);
 }

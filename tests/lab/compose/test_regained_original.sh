@@ -26,9 +26,10 @@ check "  and is rolled back" c rollback
 check "  to a copy" reads one
 before=$(c ps -q)
 echo one >conf
+check "a dry run warns of no copy" eval 'c up --dry-run >said 2>&1 && not grep -q "may read" said'
 check "up with the former file" up
 check "  keeps the container" is "$before" c ps -q
-check "  and warns" has '^warning: shop-web-1 may read a copy of .*/conf: after an edit' cat said
+check "  and warns" has '^warning: web may read a copy of .*/conf: after an edit' cat said
 check "  only once" eval 'up && not grep -q copy said'
 echo three >conf
 check "  of a copy" reads one
@@ -36,5 +37,16 @@ check "up with the next edit" up
 check "  brings the original" reads three
 echo four >conf
 check "  and its edits" reads four
+
+# regain: rolls an edit back, and gives the file its former content.
+regain() { up && echo five >conf && up && c rollback && echo four >conf; }
+warns() { has '^warning: web may read a copy of .*/conf: after an edit' cat said; }
+check "another rollback" regain
+check "  and a stop" c stop
+check "  up starts the container, and warns" eval 'up && warns'
+check "a third rollback" regain
+x 1 timeout -s INT 5 "$SWARMBOX" compose up >said 2>&1 &
+check "  an attached up warns" eventually 10 warns
+wait $!
 cd / || exit 1
 lab_end
