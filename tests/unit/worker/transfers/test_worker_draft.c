@@ -10,7 +10,6 @@ static void unpack_draft(struct rig *r, const char *volume, int err)
 	x->every_ms = SOON_MS;
 	CHECK(rig_end_list(r, ""));
 	rig_assign(r);
-	rig_advance(r, SOON_MS);
 	CHECK(rig_end_duty(r, TRANSFER_FETCH, 0));
 	CHECK(rig_end_duty(r, TRANSFER_RESTORE, err));
 }
