@@ -694,6 +694,7 @@ static const struct {
 	{ "* loses power when it restores a volume", host_dies_restoring },
 	{ "* loses its copies", host_loses_copies },
 	{ "* has data in volume *", volume_steps_fill },
+	{ "* gets the empty volume *", volume_steps_add_empty },
 	{ "* gets the NFS volume *", volume_steps_add_nfs },
 	{ "volume * of * is pruned", volume_steps_prune },
 	{ "the data disk of * is *", volume_steps_change_disk },

@@ -13,6 +13,14 @@ void volume_steps_fill(struct scenario *s, char *const *args)
 		contents_fill(host, args[1]);
 }
 
+void volume_steps_add_empty(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		contents_create(host, args[1]);
+}
+
 void volume_steps_add_nfs(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);

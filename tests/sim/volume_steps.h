@@ -5,6 +5,8 @@
 
 /* "HOST has data in volume NAME" */
 void volume_steps_fill(struct scenario *s, char *const *args);
+/* "HOST gets the empty volume NAME" */
+void volume_steps_add_empty(struct scenario *s, char *const *args);
 /* "HOST gets the NFS volume NAME" */
 void volume_steps_add_nfs(struct scenario *s, char *const *args);
 /* "volume NAME of HOST is pruned" */

@@ -26,6 +26,7 @@ struct node_list {
 	size_t displaced_bytes;
 	uint64_t store;
 	int is_whole;
+	int is_unread; /* it is whole, and the sets have yet to get all of it */
 };
 
 void inventory_forget(struct volume_control *c, const char *node_id)
@@ -118,7 +119,14 @@ void inventory_report(struct volume_control *c, const char *node_id,
 				model_copy(&l->arena, &session_holding_table, &h));
 	}
 	l->store = in->store < LINEAGE_NUMBER_MAX ? in->store : 0;
-	l->is_whole = !in->more;
+	l->is_whole = l->is_unread = !in->more;
+}
+
+int inventory_is_unread(const struct volume_control *c, const char *node_id)
+{
+	const struct node_list *l = map_get(&c->lists, slice_of(node_id));
+
+	return l && l->is_unread;
 }
 
 struct inventory {
@@ -299,9 +307,10 @@ int inventory_run(struct volume_control *c, struct pass *turn)
 		e = NULL;
 	for (; e && all.looks < LOOKS_PER_PASS; e = next) {
 		const struct node *n = state_node(turn->state, e->key.data);
-		const struct node_list *l = e->value;
+		struct node_list *l = e->value;
 
 		next = map_next(e);
+		l->is_unread = 0;
 		/* A manager's first report may come before its node is stored. */
 		if (!n || !l->is_whole)
 			continue;
@@ -310,6 +319,7 @@ int inventory_run(struct volume_control *c, struct pass *turn)
 		if (n->counted_era && n->counted_era != c->era) /* the managers were restored */
 			agrees = sort_copies(&all, n->meta.id, l, c->era);
 		agrees &= sort_list(&all, n->meta.id, l);
+		l->is_unread = all.weight > WEIGHT_PER_PASS;
 		if (agrees && mark_counted(&all, n, c->era))
 			inventory_forget(c, n->meta.id);
 	}

@@ -14,6 +14,8 @@ struct set_event volume_control_event(struct volume_control *c, struct pass *tur
 
 /* Writes what nodes have reported. Returns 1 if more must follow in the next pass. */
 int inventory_run(struct volume_control *c, struct pass *turn);
+/* Returns 1 if the node has sent a whole list that inventory_run has yet to write. */
+int inventory_is_unread(const struct volume_control *c, const char *node_id);
 /* Returns a node that may hold data which the state does not know, or NULL. If the wait for it ends
  * at some time, asks for a pass then. */
 const struct node *inventory_awaited(struct volume_control *c, struct pass *turn);

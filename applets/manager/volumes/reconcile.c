@@ -101,6 +101,7 @@ static const char *name_of_volume(struct pass *turn, const char *id)
 /* Checks a volume with its set. They stay due until a check changes nothing. */
 static void check_volume(struct volume_control *c, struct pass *turn, const char *id)
 {
+	const struct volume *v = state_find(turn->state, OBJECT_VOLUME, id);
 	const char *name = name_of_volume(turn, id);
 	struct set_store r = { .turn = turn };
 
@@ -108,6 +109,10 @@ static void check_volume(struct volume_control *c, struct pass *turn, const char
 		end_check(c, turn, id);
 		return;
 	}
+	/* The tasks stop at a draft's report, which must not overtake the target's list. */
+	if (v && v->move && v->move->copy.peer && !v->move->copy.copied_at &&
+	    inventory_is_unread(c, v->move->copy.peer))
+		return;
 	const struct set_result result =
 		set_store_submit(&r, volume_control_event(c, turn, SET_CHECK, name));
 

@@ -371,6 +371,8 @@ static int may_accept(struct duties *duties, const struct duty *d)
 	const int sends = d->what->action == TRANSFER_SEND;
 	const int is_early = duties->step->now_ms < d->due_ms;
 
+	if (d->awaits_list)
+		return 0;
 	if (sends ? is_early || !may_send_now(duties, d) :
 		    !reverse_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
 		return 0;
@@ -639,10 +641,12 @@ static void fetching_ended(struct duties *duties, struct duty *d,
 {
 	const int is_quiet = reverse_ended(duties, d, ev->err);
 
-	/* The engine's events tell of a new volume, but not of a new folder. */
-	for (uint32_t i = 0; d->is_unpacking && !d->drafts && i < d->what->volumes.count; i++) {
-		if (kept_path(d->what->volumes.items[i]))
-			volume_report_changed(duties->volumes, 0);
+	/* No event tells of new files. The leader must know of other data under these names before
+	 * the draft's report, at which it stops the tasks. */
+	if (d->is_unpacking) {
+		volume_report_changed(duties->volumes, 0);
+		d->checked_id = duties->step->last_id;
+		d->awaits_list = ev->err == 0;
 	}
 	d->is_unpacking = !d->is_unpacking && ev->err == 0 && is_draft_duty(d->what);
 	if (d->is_unpacking) {
@@ -654,7 +658,7 @@ static void fetching_ended(struct duties *duties, struct duty *d,
 				   ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
 	if (d->what->image && ev->err != ERR_DENIED)
 		retained_changed(duties->retained);
-	if (!is_quiet)
+	if (!is_quiet && !d->awaits_list)
 		(d->what->is_spare ? spare_job_ended :
 		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
 }
@@ -716,7 +720,8 @@ static int may_start_job(struct duties *duties, const struct duty *d)
 	const struct transfer *x = d->what;
 	const struct worker_task *t;
 
-	if (d->job || d->is_over || *jobs_like(duties, d) >= (x->image ? 1 : JOBS_MAX))
+	if (d->job || d->is_over || d->awaits_list ||
+	    *jobs_like(duties, d) >= (x->image ? 1 : JOBS_MAX))
 		return 0;
 	if (x->is_spare && (duties->fetcher[0] || duties->engine->state != ENGINE_UP))
 		return 0;
@@ -760,6 +765,10 @@ void duties_pump(struct duties *duties)
 		}
 		if (d->what->action == TRANSFER_CHECK)
 			checks_pump(duties, d);
+		if (d->awaits_list && volume_report_is_sent(duties->volumes, d->checked_id)) {
+			d->awaits_list = 0;
+			volume_job_ended(duties, d, &(struct event_transfer_done){ .err = 0 });
+		}
 		if (!may_start_job(duties, d))
 			continue;
 		if (duties->step->now_ms < d->due_ms)

@@ -16,13 +16,14 @@ struct duty {
 	int has_failed; /* the last report had an error, which says more than a
 					 * refusal */
 	uint64_t step; /* for its next job, see struct transfer */
-	uint64_t checked_id; /* each job with a higher id has begun after the last check */
+	uint64_t checked_id; /* each job with a higher id has begun after the last check or draft */
 	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
 	int is_passed; /* with is_over: the check's task may start */
 	int needs_files; /* no job has had the check's present `tracked` yet */
 	int is_for_files; /* the job has only those, because its task is not about to start */
 	int skips_files; /* the job lacks them, because they may have failed the last one */
 	int is_unpacking; /* the job is the second of a draft's two */
+	int awaits_list; /* a draft is unpacked, and its report waits for a list after checked_id */
 	unsigned drafts; /* that the target has unpacked */
 	int is_dialling; /* the job has not accepted its connection */
 	uint64_t

@@ -110,8 +110,10 @@ void volume_report_want_options(struct volume_report *volumes, int is_wanted);
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
 /* Returns the newest mark that the managers know of this volume; zeros: none. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
-/* Returns 1 if the managers have stored these volumes' marks, from a job with an id above after_id.
- * Also 1 if the node keeps failing to list its volumes, or that job hangs. */
+/* Returns 1 if a job with an id above after_id has listed the volumes for the leader. Also 1 if the
+ * node keeps failing to list them, or that job hangs. */
+int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id);
+/* The same, but the managers must also have stored these volumes' marks from that list. */
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id);
 /* Handles measure_volumes. */

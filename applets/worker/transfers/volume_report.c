@@ -92,12 +92,21 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 	map_done_with_values(&old);
 }
 
+static int is_listing_hopeless(const struct volume_report *volumes)
+{
+	return volumes->tries >= HOPELESS_TRIES ||
+	       (volumes->list_job && volumes->step->now_ms >= volumes->listed_ms + HUNG_MS);
+}
+
+int volume_report_is_sent(const struct volume_report *volumes, uint64_t after_id)
+{
+	return volumes->listed_id > after_id || is_listing_hopeless(volumes);
+}
+
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id)
 {
-	if (volumes->list_job && volumes->step->now_ms >= volumes->listed_ms + HUNG_MS)
-		return 1;
-	for (uint32_t i = 0; i < names->count && volumes->tries < HOPELESS_TRIES; i++) {
+	for (uint32_t i = 0; i < names->count && !is_listing_hopeless(volumes); i++) {
 		const struct volume_mark listed = get_mark(&volumes->listed, names->items[i]);
 
 		if (volumes->listed_id <= after_id ||

@@ -89,6 +89,7 @@ static void take_rig_report(struct rig *r, struct slice body)
 		r->backup = *report.backup;
 	if (report.copied)
 		r->copy_err = report.copied->err;
+	r->drafts += report.copied && report.copied->is_draft && !report.copied->causes;
 	for (uint32_t i = 0; i < report.statuses.count; i++) {
 		const struct session_status *s =
 			LIST_AT(&report.statuses, struct session_status, i);

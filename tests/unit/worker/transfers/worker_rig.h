@@ -43,6 +43,7 @@ struct rig {
 	int pieces, gave_up;
 	uint64_t asks_images; /* the last such question */
 	const char *copy_err;
+	int drafts; /* reported as ready */
 	struct restic_report backup; /* the last one */
 	struct session_output output; /* the last one */
 };
