@@ -132,16 +132,17 @@ int inventory_is_unread(const struct volume_control *c, const char *node_id)
 struct inventory {
 	struct set_store store;
 	size_t looks, weight;
+	int is_full; /* an event must wait for the next pass */
 };
 
-/* An event that does not fit must wait for the next pass. */
 static void submit_event(struct inventory *c, const struct volume *stored, struct set_event event)
 {
 	const uint32_t count = (uint32_t)c->store.sets.count,
 		       holders = stored ? stored->holders.count : 0;
 
-	if (c->weight > WEIGHT_PER_PASS ||
-	    !txn_has_room(c->store.turn->txn, count + SET_MEMBERS_MAX))
+	c->is_full = c->weight > WEIGHT_PER_PASS ||
+		     !txn_has_room(c->store.turn->txn, count + SET_MEMBERS_MAX);
+	if (c->is_full)
 		return;
 	(void)set_store_submit(&c->store, event); /* no set refuses it */
 	c->weight +=
@@ -319,7 +320,7 @@ int inventory_run(struct volume_control *c, struct pass *turn)
 		if (n->counted_era && n->counted_era != c->era) /* the managers were restored */
 			agrees = sort_copies(&all, n->meta.id, l, c->era);
 		agrees &= sort_list(&all, n->meta.id, l);
-		l->is_unread = all.weight > WEIGHT_PER_PASS;
+		l->is_unread = all.is_full;
 		if (agrees && mark_counted(&all, n, c->era))
 			inventory_forget(c, n->meta.id);
 	}
