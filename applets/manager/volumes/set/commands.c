@@ -202,6 +202,8 @@ static void inherit_volume(struct set_step *x, struct volume *v)
 
 static void give_up_holder(struct set_step *x, struct volume *v, struct volume_holder *h)
 {
+	if (volume_is_rival(h))
+		members_note_failure(x, NULL); /* a move that it has undone may begin again */
 	if (h->standing == HOLDER_HOME) {
 		operation_detach(x, v);
 		v->needs_files = 0;
