@@ -6,6 +6,7 @@
 lab_begin 3
 
 TOP=/var/lib/docker/mnt # each host has its own
+FRESH='(less than a|[0-9]) seconds? ago +[^ (]' # a copy in `volume ls` that is recent, and not "(former)"
 # start NAME VOLUME=TARGET...: a service on h2, with folders and ties whose paths lie below $TOP.
 start() {
 	local kept='' mounts=() mount volume
@@ -59,7 +60,7 @@ check "a third project begins in that tree" sb 1 compose -f $TOP/wiki/compose.ym
 check "  and gets no folder on the host of its deploy" not x 1 test -e /usr/srv/wiki
 inside wiki_write 'touch /wiki/page'
 check "the outer folder gets a copy" sb 1 service update -d --copy-every 1s shop_write
-check "  with the inner ones" eventually 30 has "/usr/srv/wiki +h3 .* h2, (less|[0-9] sec)" sb 1 volume ls
+check "  with the inner ones" eventually 30 has "/usr/srv/wiki +h3 .* h2, $FRESH" sb 1 volume ls
 check "  so a plain drain" sb 1 node update --availability drain h3
 check "  takes their services along" eventually 60 is ./page eval 'is h2 host_of wiki_write && files wiki_write /wiki'
 inside wiki_write 'touch /wiki/later'
@@ -115,7 +116,7 @@ x 2 rm -r $TOP/a/b
 check "a deleted inner folder returns from the copy" eventually 90 eval \
 	'sb 1 volume ls && x 2 test -e $TOP/a/b/second && is ./cat files gallery /photos'
 inside nest 'touch /b/third'
-check "  and is copied again" eventually 30 has "$TOP/a +h2 .* h3, (less|[0-9] sec)" sb 1 volume ls
+check "  and is copied again" eventually 30 has "$TOP/a +h2 .* h3, $FRESH" sb 1 volume ls
 check "  without a new obstacle" always 4 has "its tasks read $TOP/photos" sb 1 health
 "$LAB" crash 2
 check "the other service fails over" eventually 60 is "./b/inner ./b/linked ./b/second ./b/third ./outer" files nest /a
