@@ -1,4 +1,5 @@
 /* What the managers store of a node's list of volumes. */
+#include "applets/manager/volumes/private.h"
 #include "control_fixture.h"
 #include "model/session.h"
 #include "model/volume.h"
@@ -32,5 +33,37 @@ TEST(a_nodes_displaced_paths_are_limited_in_number_and_size)
 	CHECK_INT(count_stored_paths(w, large), 2);
 	CHECK_INT(count_stored_paths(w, many), VOLUME_DISPLACED_MAX);
 	arena_done(&a);
+	world_free(w);
+}
+
+/* Reads the lists in a pass that has room for so many changes, and discards the changes. */
+static void read_lists(struct world *w, uint32_t room)
+{
+	struct txn txn;
+	struct pass turn = { &w->state, &w->rng, &w->arena, w->now_ns, .txn = &txn, .fx = &w->fx };
+
+	txn_init(&txn, w->now_ns);
+	for (uint32_t i = room; i < TXN_CHANGES_MAX; i++)
+		txn_remove(&txn, OBJECT_TASK, arena_printf(&w->arena, "t%u", i), 1);
+	(void)inventory_run(&w->control.volumes, &turn);
+	txn_done(&txn);
+}
+
+/* A move's tasks stop only after the target's list is read: it may name other data. */
+TEST(a_list_stays_unread_while_the_pass_has_no_room_for_it)
+{
+	struct world *w = world_new(1);
+	struct session_holding h = { .name = "data" };
+	struct cluster c = *state_cluster(&w->state);
+
+	c.level = LINEAGE_LEVEL;
+	world_put(w, OBJECT_CLUSTER, &c);
+	world_node(w, "n1");
+	inventory_report(&w->control.volumes, "n1",
+			 &(struct session_holdings){ .items = { &h, 1 } }, w->now_ns);
+	read_lists(w, 0);
+	CHECK_INT(inventory_is_unread(&w->control.volumes, "n1"), 1);
+	read_lists(w, TXN_CHANGES_MAX);
+	CHECK_INT(inventory_is_unread(&w->control.volumes, "n1"), 0);
 	world_free(w);
 }
