@@ -16,7 +16,7 @@
 
 enum {
 	LEVEL_FIRST = 1, /* of the versions that report no level */
-	LEVEL_OWN = 6, /* of this binary */
+	LEVEL_OWN = 7, /* of this binary */
 	LEVEL_MAX = 255, /* a byte holds it */
 };
 

@@ -23,6 +23,7 @@ static const char *const released[] = {
 	[3] = "3b77d846c995745103912113b4b9e375eca223d76b54c6441d4c0916c1b6b997",
 	[4] = "1c6c4ad9b248fccac124d003a1fec393cbff57178cad288ac445087271193267",
 	[5] = "1adc69de1283200480f7404ceaa69bbc5638fecaf1b876203a00dcd1ef7586a4",
+	[6] = "4d61167f9d8c7c983dec266a5783922aa5ed7d9a73979e4abbfd8dd869767b24",
 };
 _Static_assert(sizeof(released) / sizeof(*released) >= LEVEL_OWN, "only the last level is open");
 
