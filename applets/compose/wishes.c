@@ -35,6 +35,14 @@ int wishes_is_stopped(const struct service *s)
 	return s && s->wish && s->wish->kind == WISH_STOP;
 }
 
+int wishes_is_settled(const struct project *p, const struct service *s)
+{
+	const struct objects *all = &p->state.services;
+	const struct service *listed = objects_find(all, s->meta.id);
+
+	return listed && json_is_true(json_get(objects_json(all, listed), "Settled"));
+}
+
 int wishes_is_resting(const struct task *t)
 {
 	return task_is_dead(t) || !task_is_active(t) || in_place_has_ended(t) ||
@@ -252,6 +260,8 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, const 
 				other = &all[i];
 		s = other ? other->service : s;
 		if (!s || strings_have(&e->service->start_only, s->spec.name))
+			continue;
+		if (!other && wishes_is_settled(p, s))
 			continue;
 		const int holds = m ? check_newest_tasks(p, s, how.len > 0, msg) :
 				      check_dependency(p, s, how.len > 0, tasks, msg);

@@ -33,6 +33,8 @@ int wishes_finish(struct wishes *w, struct errmsg *msg);
 int wishes_depends_on(const struct service *s, const struct service *other);
 /* Returns 1 if a wish has stopped the service. s may be NULL. */
 int wishes_is_stopped(const struct service *s);
+/* Returns 1 if a one-off service has not completed, and a rollback has ended the wait for it. */
+int wishes_is_settled(const struct project *p, const struct service *s);
 /* Returns 1 if the task neither runs nor will by itself. */
 int wishes_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */

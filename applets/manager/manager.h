@@ -20,8 +20,7 @@
  *   and commands in tasks. audit.c records who has done what, and scope.c decides what a login for
  *   some stacks reaches.
  * - monitor/: health, metrics, the page's stream and logins, Consul's catalog.
- * - history/: makes the revisions of stacks, and finds their outcomes; router/rollback.c restores
- *   one.
+ * - history/: makes the revisions of stacks, finds their outcomes, and plans rollbacks.
  * - orchestrate/: compares services with their tasks: replicas, jobs, groups, updates, scaling.
  *   restart.c replaces a task that has ended, and schedule.c assigns tasks to nodes.
  * - dispatch/: what each node is told: assignments and the netmap.

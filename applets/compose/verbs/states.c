@@ -31,6 +31,26 @@ static void add_related_services(const struct project *p, enum wish_kind kind,
 				all[services->count++] = s;
 }
 
+/* A migration that a rollback has settled would fail again, and keep the others from starting. */
+static void drop_settled_services(const struct project *p, const struct strings *keys,
+				  struct list *services)
+{
+	const struct service **all = services->items;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		const char *key = project_key_of(p, all[i]);
+
+		if (wishes_is_settled(p, all[i]) && !strings_have(keys, key))
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s does not run again: its release was rolled back\n",
+				   key);
+		else
+			all[kept++] = all[i];
+	}
+	services->count = kept;
+}
+
 /* Checks all services before the first wish. names: of the services that got it. */
 static int wish_for_services(struct wishes *w, const struct list *services, struct strings *names,
 			     struct errmsg *msg)
@@ -92,6 +112,8 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 		return cli_fail(cli, "project %s has no container to start: use 'up -d'", p.name);
 	if (kind != WISH_STOP && o->no_deps <= 0)
 		add_related_services(&p, kind, &services);
+	if (kind != WISH_STOP)
+		drop_settled_services(&p, &keys, &services);
 	struct progress_goal goal = up_goal(&p, &o->wait_timeout);
 
 	w.limit_ms = goal.timeout_ms;

@@ -12,6 +12,7 @@
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/placement/constraint.h"
+#include "applets/manager/pass/settled.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
@@ -139,6 +140,8 @@ static void put_service(struct call *c, struct body *b, const struct service *s,
 
 	if (is_empty)
 		more = join_members(c, SLICE("\"Endpoint\":{\"Spec\":{}}"), more);
+	if (settled_find_unfinished(c->turn->state, s))
+		more = join_members(c, SLICE("\"Settled\":true"), more);
 	if (!knows_old_networks(c))
 		shown.spec.networks.count = 0;
 	body_object(b, &service_table, &shown, more);

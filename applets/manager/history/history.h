@@ -7,8 +7,9 @@
  *	difference.c  compares two versions of a service
  *	verdict.c     finds how a revision has ended
  *	blame.c       tells a version's own failures from those of its surroundings
+ *	rollback_plan.c  decides whether and how a revision can return
  *
- * This folder calls api/ and the folders below it. router/rollback.c restores a revision.
+ * This folder calls api/ and the folders below it. router/rollback.c carries a plan out.
  *
  * In a stack's history, the newest revision may have `Skips`, as from record_list_skips, and
  * `EndedRoute`, for which it fails once its services are ready.

@@ -303,15 +303,16 @@ static void judge_stopped(struct findings *f, const struct monitor *m, const str
 		    "start more managers%s", s->spec.name, monitor_node_name(n), advice);
 }
 
-static void judge_service(struct findings *f, const struct monitor *m, const struct service *s)
+static void judge_service(struct findings *f, struct api *api, const struct service *s)
 {
+	const struct monitor *m = api->monitor;
 	const struct container_spec *container = s->spec.task_template.container_spec;
 
 	if (offsite_is_trial(s->spec.name))
 		return; /* its verification tells */
 	if (m->stopped.count && !monitor_leader(f->turn))
 		judge_stopped(f, m, s);
-	service_rules_judge(&f->volumes, m, s);
+	service_rules_judge(&f->volumes, api, s);
 	if (container && settings_of_container(container).is_one_off)
 		return;
 	judge_labels(f, &s->spec.labels, SETTING_OF_SERVICE, s->spec.name);
@@ -385,7 +386,7 @@ static void judge_objects(struct findings *f, struct call *c)
 		f->object = e->key.data;
 		if (!is_object_shown(f))
 			continue;
-		judge_service(f, c->api->monitor, state_entry(e));
+		judge_service(f, c->api, state_entry(e));
 		judge_checkout(f, state_entry(e));
 		const char *apart = affinity_report_apart(placement_view(c), state_entry(e));
 

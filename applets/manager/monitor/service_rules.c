@@ -2,11 +2,13 @@
 #include "applets/manager/monitor/service_rules.h"
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/history/rollback_plan.h"
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/shortfalls.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/pass/settled.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "docker/project_labels.h"
@@ -29,7 +31,7 @@ enum ailment {
 /* A service, and what its tasks tell. Times are the swarm's; 0: there is no such task. */
 struct evidence {
 	const struct volume_rules *out;
-	const struct monitor *monitor;
+	struct api *api;
 	const struct service *service;
 	const char *name;
 	struct pass look; /* changes nothing */
@@ -169,7 +171,8 @@ static int is_refusal_late(const struct evidence *e, const struct task *t)
 /* t: a task of the slot c. */
 static void note_ailment(struct evidence *e, const struct condition *c, const struct task *t)
 {
-	const enum crash_loop loop = crashes_find_loop(&e->monitor->crashes, t, e->look.wall_ns);
+	const enum crash_loop loop =
+		crashes_find_loop(&e->api->monitor->crashes, t, e->look.wall_ns);
 	const enum ailment ailment = loop ? AIL_LOOP : ailment_of(e, t);
 
 	e->is_serving |= loop ? loop == LOOP_SLOW : condition_of_task(t) == SLOT_READY;
@@ -177,7 +180,7 @@ static void note_ailment(struct evidence *e, const struct condition *c, const st
 	e->is_long_refusing |= ailment == AIL_REFUSING && is_refusal_late(e, t);
 	if (ailment == AIL_NONE)
 		return;
-	const int64_t *absent_ns = map_get(&e->monitor->absences, slice_of(t->node_id));
+	const int64_t *absent_ns = map_get(&e->api->monitor->absences, slice_of(t->node_id));
 	const struct node *n = state_node(e->look.state, t->node_id);
 
 	/* A node that is not ready may keep its session, and still tell nothing. */
@@ -300,7 +303,8 @@ static void tell_stopped_rollout(const struct evidence *e, const struct update_s
 				      "the old tasks keep running, because a new one could not be "
 				      "prepared: %s",
 				      u->unprepared);
-	if (project && u->state == UPDATE_PAUSED)
+	if (project && u->state == UPDATE_PAUSED &&
+	    rollback_plan_exists(e->api, e->out->turn, project))
 		tell_with_step(
 			e, HEALTH_WARNING, "update", text, reason,
 			arena_printf(a, "To undo it: swarmbox compose -p %s rollback", project));
@@ -343,7 +347,7 @@ static enum health_severity rate_shortfall(const struct evidence *e)
 	const struct update_config *rollout = find_rollout(e->service);
 
 	if (e->n.well >= e->n.due ||
-	    !is_overdue_since(e, shortfalls_since(&e->monitor->shortfalls, e->service)))
+	    !is_overdue_since(e, shortfalls_since(&e->api->monitor->shortfalls, e->service)))
 		return HEALTH_NOTICE;
 	if (!e->n.well)
 		return HEALTH_CRITICAL;
@@ -579,13 +583,27 @@ static void judge_schedule(const struct evidence *e)
 		     e->n.active ? "the run before has not ended" : NULL);
 }
 
-void service_rules_judge(const struct volume_rules *out, const struct monitor *m,
-			 const struct service *s)
+static void judge_settled(const struct evidence *e)
+{
+	const struct task *t = settled_find_unfinished(e->look.state, e->service);
+	struct arena *a = e->look.arena;
+
+	if (!t)
+		return;
+	tell_finding(e, HEALTH_NOTICE, "settled",
+		     arena_printf(a,
+				  "since the rollback, no service waits for %s, which has not "
+				  "completed",
+				  e->name),
+		     t->status.err ? t->status.err : e->error);
+}
+
+void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s)
 {
 	const struct container_spec *container = s->spec.task_template.container_spec;
 	const struct api_context *turn = out->turn;
 	const struct conditions all = service_slots(turn->arena, turn->state, s);
-	struct evidence e = { .out = out, .monitor = m, .service = s, .name = s->spec.name };
+	struct evidence e = { .out = out, .api = api, .service = s, .name = s->spec.name };
 
 	e.look = (struct pass){ .state = turn->state,
 				.arena = turn->arena,
@@ -600,6 +618,10 @@ void service_rules_judge(const struct volume_rules *out, const struct monitor *m
 			weigh_task(&e, c, c->newest);
 		if (c->successor && c->current != c->task)
 			weigh_task(&e, c, c->current);
+	}
+	if (settled_applies(turn->state, s)) {
+		judge_settled(&e);
+		return;
 	}
 	e.explained += volume_rules_service(out, s, e.n.running,
 					    !s->job_status && rate_shortfall(&e) != HEALTH_NOTICE);

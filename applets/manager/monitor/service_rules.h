@@ -11,6 +11,5 @@
 #include "applets/manager/monitor/volume_rules.h"
 
 /* Passes the service's problems to out->found, also those of volume_rules_service. */
-void service_rules_judge(const struct volume_rules *out, const struct monitor *m,
-			 const struct service *s);
+void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s);
 #endif

@@ -9,6 +9,7 @@
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/legacy.h"
+#include "applets/manager/state/revisions.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
@@ -115,6 +116,17 @@ static uint32_t count_fallbacks(const struct repository *r)
 	return count;
 }
 
+/* A rollback settles these services without changing them. r may be NULL. */
+static void note_spared_services(struct orchestrator *c, const struct revision *r)
+{
+	for (uint32_t i = 0; r && i < r->spared.count; i++) {
+		const struct service *s = revisions_service(r, r->spared.items[i]);
+
+		if (s)
+			service_changed(c, s->meta.id);
+	}
+}
+
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	reconcile_note(&c->volumes, change, c->groups.has_groups);
@@ -151,7 +163,10 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		break;
 	case OBJECT_SECRET:
 	case OBJECT_CONFIG:
+		c->payloads_due = 1;
+		break;
 	case OBJECT_REVISION:
+		note_spared_services(c, change->object);
 		c->payloads_due = 1;
 		break;
 	case OBJECT_VOLUME:

@@ -13,6 +13,7 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/pass/settled.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include <assert.h>
 
@@ -62,6 +63,8 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 
 	assert(slot->count > 0);
 	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) || keeping_is_at_rest(slot))
+		return 1;
+	if (settled_applies(sc->turn->state, sc->service))
 		return 1;
 	/* A global task that had to leave its node gets its successor when the node fits again. */
 	return task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest) &&
@@ -150,6 +153,8 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 		slot_desire(sc, slot, t, TASK_SHUTDOWN);
 	if (t != slot_active(slot) || has_stand_in(sc, slot, t) || keeping_is_at_rest(slot) ||
 	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
+		return;
+	if (task_ended_by_itself(t) && settled_applies(sc->turn->state, sc->service))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
@@ -283,6 +288,16 @@ static void stop_relieved_task(struct service_pass *sc, struct slot *slot, const
 	stop_task(sc, slot, &relieved);
 }
 
+/* Returns 1 if t waits for another attempt of its restart policy, and no user has asked for it. */
+static int awaits_retry(const struct slot *slot, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (in_place_is_set(&t->spec))
+		return run && run->activity == ACTIVITY_RESTARTING && !in_place_is_pending(t);
+	return t->desired_state == TASK_READY && restarts_until(slot, t, 0) > 0;
+}
+
 void restart_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *newest = slot_active(slot);
@@ -302,6 +317,8 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 			stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
+		else if (awaits_retry(slot, t) && settled_applies(sc->turn->state, sc->service))
+			stop_task(sc, slot, t);
 		else if (t != newest ? is_relieved(sc, slot, t) : is_overtaken(sc, slot, t))
 			stop_relieved_task(sc, slot, t);
 		else if (t->desired_state == TASK_READY)

@@ -3,8 +3,8 @@
  * What the service writes is data, and stays as it is. What a release has brought returns. Where
  * no node can take it back, as in a checkout, it stays, and a warning names it.
  */
-#ifndef SB_APPLETS_MANAGER_ROUTER_ROLLBACK_MOUNTS_H
-#define SB_APPLETS_MANAGER_ROUTER_ROLLBACK_MOUNTS_H
+#ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_MOUNTS_H
+#define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_MOUNTS_H
 #include "applets/manager/api/private.h"
 
 /* Adapts the spec of that revision to the service as it is now, which may be NULL. Returns 0, or -1

@@ -1,5 +1,5 @@
 /* Implements rollback_mounts.h. */
-#include "applets/manager/router/rollback_mounts.h"
+#include "applets/manager/history/rollback_mounts.h"
 #include <string.h>
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/state/revisions.h"

@@ -1,0 +1,674 @@
+/* Implements rollback_plan.h. */
+#include "applets/manager/history/rollback_plan.h"
+#include <string.h>
+#include "applets/manager/api/scope.h"
+#include "applets/manager/api/warnings.h"
+#include "applets/manager/history/history.h"
+#include "applets/manager/history/rollback_mounts.h"
+#include "applets/manager/state/draft.h"
+#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/transfers/pushed.h"
+#include "docker/dropped.h"
+#include "docker/shared_network.h"
+#include "docker/image_version.h"
+#include "docker/project_labels.h"
+#include "docker/reference.h"
+#include "model/condition.h"
+#include "model/kept.h"
+#include "model/payload.h"
+#include "model/sent.h"
+
+/* One of the two may be NULL. */
+struct rollback_change {
+	const struct service *now, *wanted;
+};
+
+struct rollback {
+	struct call *call;
+	struct arena *arena;
+	const struct revision *newest, *target;
+	struct revision *result;
+	struct draft *draft;
+	struct body parts; /* of the batch */
+	struct strings networks; /* names of those that the batch creates */
+	struct strings pulls;
+	struct list changes; /* struct rollback_change */
+};
+
+/* Replies that the target cannot be restored. Returns -1, as all functions here after a reply. */
+static int refuse_rollback(const struct rollback *x, const char *noun, const char *name,
+			   const char *advice)
+{
+	fail(x->call, 409,
+	     "revision %ju needs the %s %s, which is gone: %s, or name another revision",
+	     x->target->number, noun, name, advice);
+	return -1;
+}
+
+static void choose_default_target(struct rollback *x)
+{
+	const struct state *s = x->call->turn->state;
+	const struct revision *good = revisions_before(s, x->newest, REVISION_SUCCEEDED);
+	const struct strings skips = record_list_skips(x->arena, s, x->newest);
+
+	x->target = record_find_target(s, x->newest);
+	x->result->rolls_back = good && x->target != good;
+	warnings_add_all(x->call, NULL, &skips);
+	if (x->target && x->target == good && good->message && revisions_stable(s, good))
+		warnings_add(x->call,
+			     "revision %ju has succeeded, but %s: if that repeats, roll back to "
+			     "revision %ju, which has run stably",
+			     good->number, good->message, revisions_stable(s, good)->number);
+}
+
+/* A deploy token has only the commands of stacks. */
+static const char *name_history_command(const struct rollback *x)
+{
+	const struct service *first = x->newest->services.items;
+
+	if (x->newest->services.count && labels_get(&first->spec.labels, PROJECT_HASH_LABEL) &&
+	    x->call->author.via != AUTHOR_TOKEN)
+		return arena_printf(x->arena, "swarmbox compose -p %s history", x->call->ref);
+	return arena_printf(x->arena, "swarmbox stack history %s", x->call->ref);
+}
+
+/* Returns the last earlier revision whose success is withdrawn, or NULL. */
+static const struct revision *find_withdrawn(const struct rollback *x)
+{
+	const struct revision *r = x->newest;
+
+	do
+		r = revisions_before(x->call->turn->state, r, REVISION_FAILED);
+	while (r && !(r->is_on_trial && r->message));
+	return r;
+}
+
+/* Sets x->target. After a rollback, the default could be the release that it has undone. */
+static int choose_rollback_target(struct rollback *x)
+{
+	struct call *c = x->call;
+	const struct state *s = c->turn->state;
+	const char *to = query_text(c, "to"), *from = query_text(c, "from");
+	uint64_t number = 0;
+
+	if (!*to) {
+		choose_default_target(x);
+	} else if (slice_to_u64(slice_of(to), UINT32_MAX, &number) == 0) {
+		x->target = state_find(s, OBJECT_REVISION, revisions_id(x->arena, c->ref, number));
+	}
+	if (*from && strcmp(from, arena_printf(x->arena, "%ju", x->newest->number)) != 0)
+		fail(c, 409, "stack %s is at revision %ju by now: see its history", c->ref,
+		     x->newest->number);
+	else if (!*to && x->newest->restores && x->newest->outcome != REVISION_FAILED)
+		fail(c, 409,
+		     "the last change was a rollback already, to revision %ju: for another one, "
+		     "name a revision of '%s'",
+		     x->newest->restores, name_history_command(x));
+	else if (!x->target && *to)
+		fail(c, 404, "stack %s has no revision %.40s: see '%s'", c->ref, to,
+		     name_history_command(x));
+	else if (!x->target && find_withdrawn(x))
+		fail(c, 404,
+		     "revision %ju has run, but has failed since (%s): to return to it anyway, "
+		     "name its number",
+		     find_withdrawn(x)->number, find_withdrawn(x)->message);
+	else if (!x->target)
+		fail(c, 404,
+		     "stack %s has no earlier revision that has run: deploy a corrected one",
+		     c->ref);
+	else if (!x->target->services.count)
+		fail(c, 409, "revision %ju was too large to keep: deploy its files again",
+		     x->target->number);
+	else
+		return 0;
+	return -1;
+}
+
+/* body: NULL for a removal. */
+static void add_rollback_part(struct rollback *x, const char *name, const char *path,
+			      const struct table *table, const void *body)
+{
+	json_open_object(&x->parts.w);
+	json_printf(&x->parts.w, "'About':%s,'Method':%s,'Path':%s", name, body ? "POST" : "DELETE",
+		    path);
+	if (body) {
+		json_write_key(&x->parts.w, "Body");
+		model_encode(&x->parts.w, table, MODEL_API, body);
+	}
+	json_close_object(&x->parts.w);
+}
+
+static void note_service_change(struct rollback *x, const struct service *now,
+				const struct service *wanted)
+{
+	struct list *all = &x->changes;
+
+	all->items = arena_grow(x->arena, all->items, all->count, sizeof(struct rollback_change));
+	*LIST_AT(all, struct rollback_change, all->count++) =
+		(struct rollback_change){ now, wanted };
+}
+
+static int belongs_to_target(const struct rollback *x, const struct labels *labels)
+{
+	return slice_is(slice_of(labels_get(labels, VOLUME_STACK_LABEL)), x->target->stack);
+}
+
+/* Gives the stack's own config or file its name back, so that the revision's files match again. */
+static void restore_name(struct rollback *x, enum object_kind kind,
+			 const struct payload_reference *r)
+{
+	const struct payload *old = state_find(&x->draft->state, kind, r->id);
+	const struct payload *now = state_find_name(&x->draft->state, kind, r->name);
+	struct payload changed;
+
+	if (!old || !old->replaced || !belongs_to_target(x, &(now ? now : old)->spec.labels) ||
+	    *query_text(x->call, "only"))
+		return;
+	if (now) {
+		changed = *now;
+		changed.replaced = 1;
+		draft_put(x->draft, kind, &changed);
+	}
+	changed = *old;
+	changed.replaced = 0;
+	draft_put(x->draft, kind, &changed);
+}
+
+/* Returns the secret that the service has in the same file, or NULL. s may be NULL. */
+static const struct payload *find_secret_in_file(const struct state *state, const struct service *s,
+						 const char *file)
+{
+	const struct list *all = s ? &s->spec.task_template.container_spec->secrets : NULL;
+
+	for (uint32_t i = 0; all && i < all->count; i++) {
+		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
+
+		if (strcmp(r->file->name, file) == 0)
+			return state_find(state, OBJECT_SECRET, r->id);
+	}
+	return NULL;
+}
+
+/* Replaces a rotated secret by its successor: the old value may have leaked. file: its path in the
+ * container if it is a bind's file, which older versions did not keep; else NULL. */
+static int renew_secret(struct rollback *x, const struct service *now, struct payload_reference *r,
+			const char *file)
+{
+	const struct state *state = x->call->turn->state;
+	const struct payload *used = find_secret_in_file(state, now, r->file->name);
+	const struct payload *next = used ? used : state_find_name(state, OBJECT_SECRET, r->name);
+
+	if (!next && file)
+		return refuse_rollback(x, "file", file, "run 'swarmbox compose up' with its files");
+	if (!next)
+		return refuse_rollback(x, "secret", r->name, "create it again");
+	if (strcmp(next->meta.id, r->id) == 0)
+		return 0;
+	if (file)
+		warnings_add(x->call,
+			     "the present %s stays, because that of revision %ju is gone: run "
+			     "'swarmbox compose up' with that revision's files",
+			     file, x->target->number);
+	else
+		warnings_add(x->call,
+			     "secret %s was rotated after revision %ju: the services keep the "
+			     "present value of %s",
+			     r->name, x->target->number, next->spec.name);
+	r->id = next->meta.id;
+	r->name = next->spec.name;
+	return 0;
+}
+
+static int restore_payloads(struct rollback *x, const struct service *now,
+			    const struct container_spec *c)
+{
+	const struct state *state = x->call->turn->state;
+
+	for (uint32_t i = 0; i < c->configs.count; i++)
+		restore_name(x, OBJECT_CONFIG, LIST_AT(&c->configs, struct payload_reference, i));
+	for (uint32_t i = 0; i < c->secrets.count; i++) {
+		struct payload_reference *r = LIST_AT(&c->secrets, struct payload_reference, i);
+		const char *in_tree = sent_path_of(c, r);
+
+		if (kept_specs_is_file(state, c, r) && state_find(state, OBJECT_SECRET, r->id))
+			restore_name(x, OBJECT_SECRET, r);
+		else if (renew_secret(x, now, r, in_tree ? strchr(in_tree, '/') : NULL) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Settings change only with a new network, which would stop all of its services. */
+static void warn_of_network_settings(struct rollback *x, const struct network_spec *then,
+				     struct network_spec now)
+{
+	const int is_composed =
+		labels_get(&now.labels, PROJECT_HASH_LABEL) && belongs_to_target(x, &now.labels);
+
+	if (labels_get(&now.labels, PROJECT_NETWORK_LABEL) &&
+	    !slice_equal(slice_of(labels_get(&now.labels, VOLUME_STACK_LABEL)),
+			 slice_of(labels_get(&then->labels, VOLUME_STACK_LABEL))))
+		now.labels = then->labels; /* an owner is no setting */
+	if (is_composed) /* the hash covers a chosen subnet, and any other is no setting */
+		now.ipam.config = then->ipam.config;
+	if (model_equal(&network_spec_table, then, &now))
+		return;
+	warnings_add(x->call,
+		     "network %s keeps its present settings%s: for those of revision %ju, %s",
+		     now.name, now.attachable && !then->attachable ? ", and stays attachable" : "",
+		     x->target->number,
+		     is_composed ? "run 'swarmbox compose up' with that revision's files" :
+				   "remove it and its services, and create them as they were");
+}
+
+static int is_in_network(const struct rollback *x, const struct network *n)
+{
+	const struct shared_network shared = { n->meta.id, n->spec.name, "" };
+
+	for (struct map_entry *e = state_first(x->call->turn->state, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (belongs_to_target(x, &s->spec.labels) && shared_network_find(&s->spec, &shared))
+			return 1;
+	}
+	return 0;
+}
+
+/* The name of a network that the revision declared may have passed to another owner. Only an
+ * author who may reach that owner takes the stack there. */
+static int join_present_network(struct rollback *x, struct service_spec *service,
+				const struct network *then, const struct network *now)
+{
+	const struct strings *stacks = &x->call->author.stacks;
+	const char *name = now->spec.name;
+
+	if (belongs_to_target(x, &now->spec.labels) || strcmp(then->meta.id, now->meta.id) == 0 ||
+	    !(belongs_to_target(x, &then->spec.labels) || shared_network_is_joined(service, name)))
+		return 0;
+	shared_network_mark(x->arena, service, name, SHARED_NETWORK_JOINED);
+	if (scope_allows(stacks, scope_stack_of(NULL, OBJECT_NETWORK, now)) ||
+	    is_in_network(x, now))
+		return 0;
+	fail(x->call, 403,
+	     "revision %ju needs the network %s, which now has another owner: roll "
+	     "back on a manager",
+	     x->target->number, name);
+	return -1;
+}
+
+/* Finds a removed network again by its name, or creates it if the stack declared it. */
+static int restore_network(struct rollback *x, struct service_spec *service,
+			   struct network_target *t)
+{
+	const struct network *all = x->target->networks.items;
+	uint32_t i = 0;
+
+	while (i < x->target->networks.count && strcmp(all[i].meta.id, t->target) != 0)
+		i++;
+	if (i == x->target->networks.count)
+		return 0;
+	const struct network_spec *spec = &all[i].spec;
+	const struct network *now = state_find_name(&x->draft->state, OBJECT_NETWORK, spec->name);
+
+	t->target = now ? now->meta.id : spec->name;
+	if (now)
+		warn_of_network_settings(x, spec, now->spec);
+	if (now || strings_have(&x->networks, spec->name))
+		return now ? join_present_network(x, service, &all[i], now) : 0;
+	if (!belongs_to_target(x, &spec->labels) &&
+	    !(shared_network_is_joined(service, spec->name) &&
+	      labels_get(&spec->labels, PROJECT_NETWORK_LABEL)))
+		return refuse_rollback(x, "network", spec->name, "create it again");
+	struct network_spec again = *spec;
+
+	if (!belongs_to_target(x, &spec->labels)) {
+		again.labels = labels_without(x->arena, &again.labels, PROJECT_HASH_LABEL);
+		again.labels =
+			labels_with(x->arena, &again.labels, VOLUME_STACK_LABEL, x->target->stack);
+		again.labels =
+			labels_with(x->arena, &again.labels, PROJECT_NAME_LABEL, x->target->stack);
+	}
+	/* A subnet of the swarm's pool may have gone to another network. */
+	for (struct map_entry *e = state_first(&x->draft->state, OBJECT_NETWORK); e;
+	     e = map_next(e)) {
+		const struct ipam_config *ours = again.ipam.config.items;
+		const struct list *taken =
+			&((const struct network *)state_entry(e))->spec.ipam.config;
+
+		if (again.ipam.config.count && taken->count &&
+		    slice_equal(slice_of(ours->subnet),
+				slice_of(LIST_AT(taken, struct ipam_config, 0)->subnet)))
+			again.ipam.config.count = 0;
+	}
+	if (!again.ipam.config.count)
+		warnings_add(x->call, "network %s returns with another subnet", spec->name);
+	x->networks = strings_with(x->arena, &x->networks, spec->name);
+	add_rollback_part(x, spec->name, "/networks/create", &network_spec_table, &again);
+	return 0;
+}
+
+/* Returns 1 if a deploy after the target may have set the replicas, and not only scaling. A
+ * forgotten revision may have, but that doubt must not block a token. */
+static int has_deployed_replicas(const struct rollback *x, const char *name)
+{
+	for (uint64_t n = x->target->number; n < x->newest->number; n++) {
+		const struct revision *r =
+			revisions_next(x->call->turn->state, x->target->stack, n);
+
+		if ((r->number != n + 1 && !*query_text(x->call, "only")) ||
+		    (r->services.count && !revisions_service(r, name)) || /* it came back later */
+		    slice_has_prefix(slice_of(labels_get(&r->changes, name)), "replicas"))
+			return 1;
+	}
+	return 0;
+}
+
+static void keep_present_scale(struct rollback *x, const struct service_mode *now,
+			       struct service_spec *spec)
+{
+	if (!now->replicated != !spec->mode.replicated || !now->global != !spec->mode.global ||
+	    !now->global_job != !spec->mode.global_job)
+		warnings_add(x->call,
+			     "%s keeps its present mode: only a new service can have another",
+			     spec->name);
+	else if (has_deployed_replicas(x, spec->name))
+		return;
+	spec->mode = *now;
+}
+
+static int has_same_repository(const struct rollback *x, const struct service *a,
+			       const struct service *b)
+{
+	return a && b &&
+	       reference_is_same_repository(x->arena, a->spec.task_template.container_spec->image,
+					    b->spec.task_template.container_spec->image);
+}
+
+/* Applies ?only=images. One of the services may be NULL. */
+static int check_rollback_scope(const struct rollback *x, const char *name,
+				const struct service *now, const struct service *wanted)
+{
+	const char *what = difference_describe(x->arena, now, wanted);
+
+	if (!*query_text(x->call, "only") || !*what ||
+	    (strcmp(what, "image") == 0 && has_same_repository(x, now, wanted)))
+		return 0;
+	fail(x->call, 403,
+	     "revision %ju differs in more than tags (%s: %s): roll back on a manager",
+	     x->target->number, name, what);
+	return -1;
+}
+
+/* A built image exists only on nodes. The leader cannot ask a registry, but the daemon can. */
+static int check_restored_image(struct rollback *x, const struct service *now,
+				const struct service *wanted)
+{
+	const struct container_spec *c = wanted->spec.task_template.container_spec;
+	const struct api_context *turn = x->call->turn;
+	struct state_tasks it;
+
+	if (now && strcmp(difference_image(now), difference_image(wanted)) == 0)
+		return 0;
+	for (const struct task *t = state_service_tasks(turn->state, wanted->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		if (task_is_active(t) && t->status.state == TASK_RUNNING &&
+		    strcmp(t->spec.container_spec->image, c->image) == 0 &&
+		    slice_equal(slice_of(task_image_id(t)), slice_of(task_image_id_of(c))))
+			return 0;
+	if (turn->dispatch &&
+	    pushed_is_lost(turn->dispatch->transfers.pushed, turn->state, wanted->meta.id, c))
+		return refuse_rollback(x, "image", difference_image(wanted),
+				       "start a node that has it, deploy that version again");
+	if (!task_image_id_of(c) && !strings_have(&x->pulls, c->image))
+		x->pulls = strings_with(x->arena, &x->pulls, c->image);
+	return 0;
+}
+
+static void add_list_parameter(struct buf *out, const char *name, const struct strings *items)
+{
+	buf_printf(out, "&%s=", name);
+	for (uint32_t i = 0; i < items->count; i++) {
+		buf_add_str(out, i ? "," : "");
+		http_url_encode(out, slice_of(items->items[i]));
+	}
+}
+
+static void add_service_part(struct rollback *x, const struct service *now, struct service *wanted)
+{
+	struct buf path;
+
+	buf_init(&path, API_BODY_MAX);
+	if (now)
+		buf_printf(&path, "/services/%s/update?version=%ju", now->meta.id,
+			   now->meta.version);
+	else
+		buf_add_str(&path, "/services/create?");
+	add_list_parameter(&path, "after", &wanted->start_after);
+	add_list_parameter(&path, "started", &wanted->start_only);
+	if (!has_same_repository(x, now, wanted)) /* else the present login is the newer one */
+		add_list_parameter(&path, "registryAuth",
+				   &(struct strings){ &wanted->registry_auth, 1 });
+	add_rollback_part(x, wanted->spec.name, buf_str(&path), &service_spec_table, &wanted->spec);
+	buf_done(&path);
+}
+
+static void warn_of_stopped_tasks(struct rollback *x, const struct service *now)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(x->call->turn->state, now->meta.id, &it);
+
+	while (t && condition_of_task(t) != SLOT_STOPPED && condition_of_task(t) != SLOT_HALTED)
+		t = state_tasks_next(&it);
+	if (t)
+		warnings_add(x->call,
+			     "%s has a container that was stopped by hand: "
+			     "'swarmbox compose restart --no-deps SERVICE' starts it",
+			     now->spec.name);
+}
+
+static int restore_service(struct rollback *x, const struct service *kept)
+{
+	const char *name = kept->spec.name;
+	const struct service *now = state_find_name(x->call->turn->state, OBJECT_SERVICE, name);
+	struct service *wanted = model_copy(x->arena, &service_table, kept);
+	struct task_spec *task = &wanted->spec.task_template;
+
+	if (now && !belongs_to_target(x, &now->spec.labels))
+		now = NULL; /* the batch refuses that name */
+	if (strings_have(&x->target->one_offs, name)) {
+		x->result->spared = strings_with(x->arena, &x->result->spared, name);
+		if (!now || difference_is_release(&now->spec, &kept->spec))
+			warnings_add(x->call, "%s runs once: it is neither repeated nor undone",
+				     name);
+		return 0;
+	}
+	if (restore_payloads(x, now, task->container_spec) < 0)
+		return -1;
+	for (uint32_t i = 0; i < task->networks.count; i++)
+		if (restore_network(x, &wanted->spec,
+				    LIST_AT(&task->networks, struct network_target, i)) < 0)
+			return -1;
+	if (rollback_mounts_adapt(x->call, x->target->number, now, &wanted->spec) < 0)
+		return -1;
+	if (now) {
+		const int state = now->update_status ? now->update_status->state : UPDATE_NONE;
+		const int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
+
+		warn_of_stopped_tasks(x, now);
+		/* After the leader's own rollback, a retry must meet the failed image again. */
+		if (!x->newest->rolls_back || x->newest->outcome != REVISION_FAILED)
+			image_version_carry(x->arena, &now->spec, &wanted->spec);
+		keep_present_scale(x, &now->spec.mode, &wanted->spec);
+		/* Another number would run a scheduled job, or restart an unchanged service. */
+		if (now->job_status ||
+		    (!is_paused && !difference_is_release(&now->spec, &wanted->spec)))
+			task->force_update = now->spec.task_template.force_update;
+		if (!is_paused && !*difference_describe(x->arena, now, wanted))
+			return 0;
+	}
+	if (check_rollback_scope(x, name, now, wanted) < 0 ||
+	    check_restored_image(x, now, wanted) < 0)
+		return -1;
+	note_service_change(x, now, wanted);
+	add_service_part(x, now, wanted);
+	return 0;
+}
+
+static void warn_of_dropped_data(const struct rollback *x)
+{
+	const struct state *state = x->call->turn->state;
+	const struct rollback_change *all = x->changes.items;
+	struct dropped_change change = { 0 };
+	struct strings changed = { 0 };
+
+	for (uint32_t i = 0; i < x->changes.count; i++) {
+		if (all[i].wanted)
+			dropped_add(x->arena, &change.after, &all[i].wanted->spec);
+		if (all[i].now)
+			changed = strings_with(x->arena, &changed, all[i].now->spec.name);
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!slice_is(slice_of(revisions_stack_of(s)), x->target->stack))
+			continue;
+		dropped_add(x->arena, &change.before, &s->spec);
+		if (!strings_have(&changed, s->spec.name))
+			dropped_add(x->arena, &change.after, &s->spec);
+	}
+	for (uint32_t i = 0; i < change.before.count; i++) {
+		const struct list left = dropped_find(
+			x->arena, &change, LIST_AT(&change.before, struct service_spec, i));
+
+		for (uint32_t k = 0; k < left.count; k++) {
+			const struct dropped *d = LIST_AT(&left, struct dropped, k);
+			const int is_kept = state_volume(state, d->name) != NULL;
+
+			/* No import is advised: it would replace the data that returns. */
+			if (is_kept || (d->heir && !kept_is_of_system(d->name)))
+				warnings_add(x->call, "%s. %s", d->fact,
+					     is_kept ? dropped_advise(x->arena, d->name) :
+						       "Copy it on its host");
+		}
+	}
+}
+
+/* Removals come first: restored services may need their ports. */
+static int plan_rollback(struct rollback *x)
+{
+	const struct state *state = x->call->turn->state;
+
+	json_open_array(&x->parts.w);
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!slice_is(slice_of(revisions_stack_of(s)), x->target->stack) ||
+		    revisions_service(x->target, s->spec.name))
+			continue;
+		if (check_rollback_scope(x, s->spec.name, s, NULL) < 0)
+			return -1;
+		note_service_change(x, s, NULL);
+		add_rollback_part(x, s->spec.name,
+				  arena_printf(x->arena, "/services/%s", s->meta.id), NULL, NULL);
+	}
+	for (uint32_t i = 0; i < x->target->services.count; i++)
+		if (restore_service(x, LIST_AT(&x->target->services, struct service, i)) < 0)
+			return -1;
+	json_close_array(&x->parts.w);
+	warn_of_dropped_data(x);
+	return 0;
+}
+
+static void write_previewed_change(struct arena *a, struct json_writer *w,
+				   const struct rollback_change *one)
+{
+	const struct service *named = one->now ? one->now : one->wanted;
+	const char *what = difference_describe(a, one->now, one->wanted);
+
+	if (!*what)
+		what = "its paused roll-out starts again";
+	json_printf(w, "{'Service':%s,'What':%s,'Image':%s,'NewImage':%s}", named->spec.name, what,
+		    one->now ? difference_image(one->now) : "",
+		    one->wanted ? difference_image(one->wanted) : "");
+}
+
+static void reply_with_preview(const struct rollback *x)
+{
+	struct body b;
+
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_put_strings(&b.w, "Pulls", x->pulls.items, x->pulls.count);
+	json_printf(&b.w, "'From':%ju,'To':%ju", x->newest->number, x->target->number);
+	json_put_array(&b.w, "Changes");
+	for (uint32_t i = 0; i < x->changes.count; i++)
+		write_previewed_change(x->arena, &b.w,
+				       LIST_AT(&x->changes, struct rollback_change, i));
+	json_close_array(&b.w);
+	json_put_strings(&b.w, "Warnings", x->call->warnings.items, x->call->warnings.count);
+	json_close_object(&b.w);
+	body_send(x->call, 200, &b);
+}
+
+static const struct json *finish_rollback(struct rollback *x)
+{
+	struct call *c = x->call;
+	struct errmsg msg = { "" };
+	const struct json *parts;
+
+	if (http_query_bool(c->query, "check")) {
+		reply_with_preview(x);
+		return NULL;
+	}
+	if (json_parse(x->arena, buf_slice(&x->parts.text), &parts, &msg) < 0) {
+		fail_text(c, 413, "the revision is too large to restore: ", &msg);
+		return NULL;
+	}
+	x->result->restores = x->target->number;
+	x->result->origin = x->target->origin;
+	x->result->origin.note = NULL; /* it says why that deploy was made */
+	x->result->warnings = c->warnings;
+	c->turn->rollback = x->result;
+	return parts;
+}
+
+const struct json *rollback_plan_make(struct call *c, struct draft *draft)
+{
+	struct rollback x = { .call = c, .arena = c->turn->arena, .draft = draft };
+
+	x.newest = record_find_newest(c);
+	x.result = arena_new(x.arena, sizeof(*x.result));
+	if (!x.newest || choose_rollback_target(&x) < 0)
+		return NULL;
+	const struct revision closed = verdict_close(c->turn, x.newest);
+
+	if (x.target == x.newest)
+		x.target = &closed;
+	body_begin(&x.parts);
+	const struct json *parts = plan_rollback(&x) < 0 ? NULL : finish_rollback(&x);
+
+	buf_done(&x.parts.text);
+	return parts;
+}
+
+bool rollback_plan_exists(struct api *api, const struct api_context *turn, const char *stack)
+{
+	const struct event_request request = { .method = SLICE("POST") };
+	struct api_context own = *turn;
+	struct call c = { .api = api, .turn = &own, .request = &request, .ref = stack };
+	struct arena scratch;
+	struct draft draft;
+
+	arena_init(&scratch);
+	own.arena = &scratch;
+	own.fx = arena_new(&scratch, sizeof(*own.fx)); /* takes the refusal */
+	effects_init(own.fx);
+	draft_begin(&draft, turn->state);
+	const bool exists = rollback_plan_make(&c, &draft) != NULL;
+
+	draft_done(&draft);
+	effects_done(own.fx);
+	arena_done(&scratch);
+	return exists;
+}

@@ -1,0 +1,27 @@
+/* rollback_plan.h - decides whether a stack can return to a revision, and by which requests. Pure.
+ *
+ * The call names the stack, and its query the rollback:
+ *
+ *	to=N		the revision; default: the last success before the newest revision
+ *	from=N		refuses unless N is still the newest revision
+ *	only=images	refuses to change more than tags and digests
+ *	check=1		changes nothing, and answers what would happen:
+ *
+ *	{"Pulls": the images that a registry must supply, "From": the newest revision,
+ *	 "To": the target, "Changes": [{"Service", "What", "Image", "NewImage"}], "Warnings"}
+ *
+ * "What" names settings, never their values. A service that is absent has the image "".
+ */
+#ifndef SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H
+#define SB_APPLETS_MANAGER_HISTORY_ROLLBACK_PLAN_H
+#include "applets/manager/api/api.h"
+
+struct call;
+struct draft;
+
+/* Returns the requests of a batch, in the turn's arena, and sets the turn's `rollback`. The batch
+ * must run against the draft, which has begun. Returns NULL after a refusal or a check's answer. */
+const struct json *rollback_plan_make(struct call *c, struct draft *draft);
+/* Returns true if a rollback without a number has a plan now. Changes nothing. */
+bool rollback_plan_exists(struct api *api, const struct api_context *turn, const char *stack);
+#endif

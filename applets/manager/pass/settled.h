@@ -1,0 +1,15 @@
+/* settled.h - the one-off services that a rollback has settled. Pure.
+ *
+ * A rollback cannot undo a migration, so it leaves that service as it is (state/revisions.h). Until
+ * the next deploy, nothing needs its success: it gets no further attempt, `health` has only a
+ * notice, and a start of its project passes it over.
+ */
+#ifndef SB_APPLETS_MANAGER_PASS_SETTLED_H
+#define SB_APPLETS_MANAGER_PASS_SETTLED_H
+#include <stdbool.h>
+#include "applets/manager/state/state.h"
+
+bool settled_applies(const struct state *state, const struct service *s);
+/* Returns the newest task of a settled service's slot that has not completed, or NULL. Borrowed. */
+const struct task *settled_find_unfinished(const struct state *state, const struct service *s);
+#endif
