@@ -255,6 +255,35 @@ fill_level_5() {
 	check "  with its file and the data" is "two edited home" wiki_files
 }
 
+# fill_album RELEASE: deploys the project `album`, whose file chooses no host. One service needs its host,
+# one reads a path there, one needs nothing, and only `compose run` writes to the volume.
+fill_album() {
+	x 1 sh -c 'mkdir -p /root/album /srv/photos && echo photo >/srv/photos/first &&
+		cat >/root/album/compose.yaml' <<-YAML && album_compose up -d --wait
+			x-quick: &quick
+			  image: lab/box
+			  restart: always
+			  stop_grace_period: 10ms
+			  deploy: {update_config: {monitor: 1ms}}
+			services:
+			  mail: {<<: *quick, extra_hosts: ["relay:host-gateway"]}
+			  viewer: {<<: *quick, volumes: ["/srv/photos:/library:ro"]}
+			  cache: {<<: *quick, environment: [RELEASE=$1], labels: {swarmbox.http.host: album.test, swarmbox.http.port: 80}}
+			  tool: {image: lab/box, profiles: [tools], volumes: ["keys:/keys"]}
+			volumes: {keys: }
+		YAML
+}
+album_compose() { sb 1 compose -f /root/album/compose.yaml "$@"; }
+album_tool() { album_compose run --rm -T tool sh -c "$1"; }
+
+# fill_level_6: what 0.7 has added, as checks. The stores of tracked files come with fill_level_5.
+fill_level_6() {
+	check "a project with needs" fill_album one
+	check "  its tool writes" album_tool 'echo key >/keys/first'
+	check "  a second release" fill_album two
+	check "  which succeeds" eventually 20 has '^2 .*succeeded' sb 1 stack history album
+}
+
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
 fill_swarm() {
 	local part

@@ -23,6 +23,8 @@ if int(sys.argv[2]) >= 4:
                 "record": "/swarm/projects/blog", "releases": "/swarm/stacks/blog/history"}
 if int(sys.argv[2]) >= 5:
     SOURCES |= {"wiki": "/swarm/projects/wiki"}
+if int(sys.argv[2]) >= 6:
+    SOURCES |= {"album": "/swarm/stacks/album/history"}
 NAMES = ("ID", "Id", "Key", "Name", "Revision", "Number")
 CHANGING = re.compile(
     r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"

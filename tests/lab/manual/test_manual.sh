@@ -19,7 +19,7 @@ export LAB_INIT=systemd LAB_NET=192.0.2
 lab_begin 4
 . "$LAB_TREE/tests/lab/team.sh"
 cd "$LAB_TMP" || exit 1
-SWARMBOX=$(version_new 0.7)
+SWARMBOX=$(version_new 0.8)
 pages=(docs/start.md docs/guides/remote.md docs/guides/password.md docs/guides/release.md
 	docs/guides/restore.md docs/guides/updates.md docs/guides/previews.md
 	docs/guides/postgres.md docs/guides/stack.md docs/guides/from-compose.md

@@ -65,12 +65,15 @@ returns() {
 	[ "$1" != 5f01a2f4 ] || return 0
 	check "  also a file that a task has changed" is second-settings sb 1 service exec blog_app cat /settings
 	check "  and status names the empty volume" has notes_empty sb 1 offsite status
+	[ "$1" != 6b0127b3 ] || return 0
+	check "  also what only a tool has written" is second-key eval 'sb 1 volume export -q notes_keys | tar -xO'
 }
 
 case $RELEASE in
 04788534) earlier= ;;
 5f01a2f4) earlier=04788534 ;;
-*) earlier=5f01a2f4 ;;
+6b0127b3) earlier=5f01a2f4 ;;
+*) earlier=6b0127b3 ;;
 esac
 must "a bucket" s3_start 0
 if [ -n "$earlier" ]; then

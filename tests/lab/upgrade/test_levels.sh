@@ -12,7 +12,8 @@ case $RELEASE in
 47c62312) OLD_LEVEL=2 ;;
 04788534) OLD_LEVEL=3 ;;
 5f01a2f4) OLD_LEVEL=4 ;;
-*) OLD_LEVEL=5 ;;
+6b0127b3) OLD_LEVEL=5 ;;
+*) OLD_LEVEL=6 ;;
 esac
 unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
@@ -106,6 +107,10 @@ fi
 if [ $OLD_LEVEL -ge 5 ]; then
 	fill_level_5
 	kinds+=" wiki"
+fi
+if [ $OLD_LEVEL -ge 6 ]; then
+	fill_level_6
+	kinds="album $kinds"
 fi
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
@@ -209,6 +214,12 @@ if [ $OLD_LEVEL != 1 ]; then
 	done
 fi
 
+if [ $OLD_LEVEL -ge 6 ]; then
+	check "this version's up of the project with needs" new 1 compose -f /root/album/compose.yaml up -d --wait
+	check "  replaces no container" eventually 10 is "$before" containers
+	check "  and its service still needs its host" has host-gateway new 1 service inspect -f '{{json .SwarmboxPlacement}}' album_mail
+fi
+
 if [ $OLD_LEVEL -ge 5 ]; then
 	check "this version's up of the project with replicas and a built image" new 1 compose -f /root/wiki/compose.yaml up -d --wait
 	check "  replaces no container" eventually 10 is "$before" containers
@@ -224,6 +235,11 @@ if [ $OLD_LEVEL -ge 4 ]; then
 	check "a rollback" new 1 stack rollback blog
 	check "  finds the files that the release has stored" eventually 10 is "two logo photo" blog_files
 	check "the audit log continues" has 'stack rollback +blog' old 2 audit
+fi
+
+if [ $OLD_LEVEL -ge 6 ]; then
+	check "a rollback of tracked files" new 1 stack rollback wiki
+	check "  finds them in the release's store" eventually 10 is "one edited home" wiki_files
 fi
 
 if [ $OLD_LEVEL -ge 3 ]; then

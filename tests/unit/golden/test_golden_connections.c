@@ -455,6 +455,11 @@ static const struct marks_case {
 	  "6b0127b3/copy",
 	  { "data.1", .generation = 0x1a2da7ea9b2, .step = 65536, .line = 0x1a2da7ea9b2 },
 	  { "/root/notes/data", .generation = 0x1a2da85ec9b, .step = 5, .line = 0x1a2da7ecc56 } },
+	{ "25d82f3d/volume.generation",
+	  "25d82f3d/manager",
+	  "25d82f3d/copy",
+	  { "data.1", .generation = 0x1a2e5925717, .step = 65536, .line = 0x1a2e5925717 },
+	  { "/root/notes/data", .generation = 0x1a2e59672b4, .step = 5, .line = 0x1a2e59267f4 } },
 };
 static const struct marks_case *marked;
 

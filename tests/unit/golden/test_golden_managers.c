@@ -273,6 +273,7 @@ TEST(the_level_is_where_the_releases_read_it)
 	check_released_level("04788534/version", "04788534", 3);
 	check_released_level("5f01a2f4/version", "5f01a2f4", 4);
 	check_released_level("6b0127b3/version", "6b0127b3", 5);
+	check_released_level("25d82f3d/version", "25d82f3d", 6);
 }
 
 /* The release takes no binary with other protocol numbers. */

@@ -7,6 +7,7 @@
 #include "codec/frames.h"
 #include "golden.h"
 #include "model/session.h"
+#include "model/tracked.h"
 #include "place.h"
 #include "model/volume.h"
 #include "unit.h"
@@ -168,12 +169,27 @@ static void check_orders_of_level_5(void)
 		.action = TRANSFER_DISCARD, .volumes = TEXTS("data"), .generation = 9 } });
 }
 
+static void check_orders_of_level_6(void)
+{
+	struct tracked_folder folder = { "/shop/project/skin", TEXTS("./skin=afe0a8cc6d8a2b07"), 7,
+		.last = { &(struct label){ "./skin/style", "f01" }, 1 },
+		.next = { &(struct label){ "./skin/style", "f02" }, 1 } };
+
+	ORDER("assign-tracked", .assign = &(struct session_assign){
+		.has_transfers = 1, .transfers = { &(struct transfer){
+		.action = TRANSFER_CHECK, .task_id = "task1", .level = 6,
+		.filled = TEXTS("/srv/photos"), .tracked = { &folder, 1 } }, 1 } });
+	ORDER("exec-raw", .exec = &(struct session_exec){
+		.id = "exec1", .is_engine = 1, .is_raw = 1 });
+}
+
 TEST(each_order_has_its_golden_bytes)
 {
 	begin_session_test();
 	check_assignments();
 	check_stream_orders();
 	check_orders_of_level_5();
+	check_orders_of_level_6();
 	ORDER("node", .node = &(struct session_node){
 		.role = ROLE_MANAGER, .managers = TEXTS("192.0.2.1:2377"),
 		.manager_ids = TEXTS("node1"), .trust = "-----BEGIN CERTIFICATE-----\n",
@@ -236,11 +252,40 @@ static void check_reports_of_level_5(void)
 		.upload_ms = 250, .image_volumes = TEXTS("/pg") });
 }
 
+static void check_reports_of_level_6(void)
+{
+	REPORT("holdings-tracked", .holdings = &(struct session_holdings){
+		.items = { (struct session_holding[]){
+		{ "/shop/project/skin", .tracked = TEXTS("./skin=afe0a8cc6d8a2b07") },
+		{ "/srv/photos", .files = TIE_FILLED }, { "/srv/films", .files = TIE_BARE },
+		{ "/mnt/music", .files = TIE_UNMOUNTED } }, 4 } });
+	REPORT("backup-unmounted", .backup = &(struct restic_report){ .id = "job", .is_over = 1,
+		.unmounted = TEXTS("/mnt/data") });
+}
+
+TEST(a_raw_piece_follows_its_object_as_in_the_release)
+{
+	const struct slice piece = SLICE("a\0\n\xff");
+	struct buf message;
+
+	begin_session_test();
+	buf_init(&message, GOLDEN_MAX);
+	buf_add_slice(&message, golden_read(golden_of_agents("order-exec-raw.json")));
+	session_add_bytes(&message, piece);
+	struct slice golden = golden_check(golden_of_agents("order-exec-raw.piece"),
+					   buf_slice(&message));
+
+	buf_done(&message);
+	CHECK(slice_equal(session_cut_bytes(&golden), piece));
+	CHECK(slice_equal(golden, golden_read(golden_of_agents("order-exec-raw.json"))));
+}
+
 TEST(each_report_has_its_golden_bytes)
 {
 	begin_session_test();
 	check_state_reports();
 	check_reports_of_level_5();
+	check_reports_of_level_6();
 	REPORT("gave-up", .node_message = "the engine does not answer", .gave_up = 1);
 	REPORT("log", .log = &(struct session_log){
 		.id = 1, .stream = "stderr", .data = "bGluZQo=", .end = 1, .err = "why" });

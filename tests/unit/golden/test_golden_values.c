@@ -140,6 +140,7 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	check_assignments("04788534/worker");
 	check_assignments("5f01a2f4/worker");
 	check_assignments("6b0127b3/worker");
+	check_assignments("25d82f3d/worker");
 }
 
 TEST(a_copy_to_a_released_worker_is_ordered_at_that_workers_level)
