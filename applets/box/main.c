@@ -503,6 +503,12 @@ int main(int argc, char **argv)
 {
 	int status;
 
+	if (start_open_streams() < 0) {
+		output_printf(OUTPUT_ERR,
+			      "swarmbox: a standard descriptor is closed, and nothing can take its "
+			      "place: %s: redirect it to a file\n", strerror(errno));
+		return 1;
+	}
 	output_init();
 	volume_set_discard_failures();
 	status = run_by_name(argc, argv);

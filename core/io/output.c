@@ -3,19 +3,23 @@
 #include "io/output.h"
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "base/err.h"
 #include "codec/escapes.h"
 
 static struct {
-	bool is_terminal;
+	bool is_terminal, is_discarded;
 	struct escapes filter;
 } streams[OUTPUT_ERR + 1];
 
 static int write_to_stream(int to, struct slice bytes)
 {
+	if (streams[to].is_discarded)
+		return 0;
 	while (bytes.len) {
 		const ssize_t n = write(to, bytes.data, bytes.len);
 
@@ -43,10 +47,20 @@ static int write_filtered(int to, struct slice text, bool is_end)
 	return err;
 }
 
+static bool is_reading_end(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISFIFO(st.st_mode) &&
+	       (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY;
+}
+
 void output_init(void)
 {
-	for (int to = OUTPUT_OUT; to <= OUTPUT_ERR; to++)
+	for (int to = OUTPUT_OUT; to <= OUTPUT_ERR; to++) {
 		streams[to].is_terminal = isatty(to);
+		streams[to].is_discarded = is_reading_end(to);
+	}
 }
 
 void output_done(void)
@@ -71,7 +85,7 @@ int output_printf(int to, const char *format, ...)
 	buf_vprintf(&text, format, args);
 	va_end(args);
 	/* Unbuffered, a reader such as `grep -q` would end `init` by SIGPIPE between two lines. */
-	if (to != OUTPUT_OUT || streams[to].is_terminal)
+	if (to != OUTPUT_OUT || streams[to].is_terminal || streams[to].is_discarded)
 		err = output_write(to, buf_slice(&text));
 	else if (fputs(buf_str(&text), stdout) < 0)
 		err = ERR_IO;

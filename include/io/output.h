@@ -14,7 +14,8 @@
 
 enum { OUTPUT_OUT = 1, OUTPUT_ERR = 2 };
 
-/* Notes which streams are terminals. Comes first in the process: a sandbox may forbid asking. */
+/* Notes which streams are terminals, and which are the reading end of a pipe: that stands in for a
+ * missing /dev/null, so its text is discarded. Comes early: a sandbox may forbid asking. */
 void output_init(void);
 /* Writes what the filter still holds, and ends the colours. */
 void output_done(void);

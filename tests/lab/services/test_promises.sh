@@ -29,6 +29,8 @@ page() { x 0 curl -sSf -m 2 "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
 release() { compose exec -T web env | grep RELEASE; }
 container() { d "$1" ps -q --filter "name=shop_$2"; }
 containers() { d 1 ps -q && d 2 ps -q; }
+# shellcheck disable=SC2016 # for the inner shell
+without_devices() { x 1 unshare -m sh -c 'mount -t tmpfs none /dev && exec "$@" <&- 2>&-' - "$SWARMBOX" "$@"; }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
@@ -63,6 +65,10 @@ edit 's,lab/nowhere,lab/box,; s/RELEASE=1/RELEASE=2/'
 check "a good release" compose up -d
 check "  runs when up returns" is RELEASE=2 release
 check "  and serves" eventually 5 page
+check "a dump without an input is whole" is 100000 eval 'compose exec -T db seq 100000 <&- | wc -l'
+check "an export without a standard error is whole" is one eval 'sb 1 volume export shop_rows 2>&- | tar -xO'
+check "  also where /dev/null is missing" is one eval 'without_devices volume export shop_rows | tar -xO'
+check "  where a program's errors are discarded" is out without_devices service exec shop_db sh -c 'echo err >&2; echo out'
 
 # ---- 5. A swarm is never less reliable than one host.
 check "another row" add_row two
@@ -70,7 +76,7 @@ check "the daemon is killed" sb_kill 1
 check "  the page is still served" page
 check "the host loses its power" "$LAB" crash 1
 check "  and boots" "$LAB" boot 1
-check "  its daemon starts" start 1
+check "  its daemon starts, without standard descriptors" eval 'start 1 <&- >&- 2>&-'
 check "  the page returns" eventually 20 page
 check "  and so do the rows" eventually 10 is "one two" rows
 
