@@ -398,14 +398,14 @@ lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
 bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake
 
 unit: $(BUILD)/asan/$(UNIT_PROGRAM)
-	$Q$< $(TESTS)
+	$Qtools/isolate $< $(TESTS)
 
 unit-plain: $(BUILD)/host/unit
-	$Q$< $(TESTS)
+	$Qtools/isolate $< $(TESTS)
 
 cov: $(BUILD)/cov/$(UNIT_PROGRAM)
 	$Qfind $(BUILD)/obj/cov -name '*.gcda' -delete
-	$Q$< $(TESTS)
+	$Qtools/isolate $< $(TESTS)
 	$Qtools/coverage $(BUILD)/obj/cov
 
 fuzz: fuzz-bin

@@ -8,13 +8,14 @@
 #	lab_end
 #
 # Give it a line in tests/stages.txt, and run it by tests/lab/run. By itself, it gets this machine's
-# engine. Environment: SWARMBOX, the binary (build/swarmbox); LAB_NAME, to keep labs of several people
+# dockerd. Environment: SWARMBOX, the binary (build/swarmbox); LAB_NAME, to keep labs of several people
 # apart; CI=true, see `unavailable`; BENCH=1, see `goal`.
 #
 # No test depends on the machine's speed. A limit on a wait is the time that a quiet machine should
 # need, plus PATIENCE_S. Only tests/bench/reactions holds the product to the time itself.
 set -u
 LAB_TREE=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+[ ! -f "$0" ] || "$LAB_TREE/tools/isolate" --is-active || exec "$LAB_TREE/tools/isolate" --online bash "$0" "$@"
 LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")

@@ -1,5 +1,5 @@
 #!/bin/bash
-# On a bare Debian 13 and 12, `make quickstart` installs its packages and compiles. `make check` follows.
+# On a bare Debian 13 and 12, `make quickstart` installs its packages and compiles. `make check` runs beside its swarm.
 . "$(dirname "$0")/../lib.sh"
 . "$LAB_TREE/tests/lab/install/quickstart.sh"
 export LAB_INIT=systemd
@@ -53,10 +53,11 @@ newcomer() {
 	check "$1: to another page" eventually 60 is "4 Welcome" answers
 	check "$1: and rolls it back" cli service rollback demo_web
 	check "$1: to the first" eventually 60 is "4 Hello" answers
-	check "$1: make quickstart-down" has "engine +stopped" as_root make quickstart-down
-	check "$1: leaves no process" eventually 60 is none x 1 sh -c 'pidof swarmbox dockerd || echo none'
 	check "$1: make check" make_check root && tail -n 12 "$LAB_TMP/check"
 	check "$1: with real engines" grep -qE '^lab-promises +[1-9][0-9]* passed, 0 failed, 0 skipped' "$LAB_TMP/check"
+	check "$1: the demo still answers" is "4 Hello" answers
+	check "$1: make quickstart-down" has "engine +stopped" as_root make quickstart-down
+	check "$1: leaves no process" eventually 60 is none x 1 sh -c 'pidof swarmbox dockerd || echo none'
 }
 
 CLI=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$CLI"; lab_end; }
