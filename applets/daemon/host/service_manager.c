@@ -16,8 +16,9 @@
 #include "io/log.h"
 #include "io/spawn.h"
 
-/* tools/units/swarmbox.service sets it, beside KillMode. */
+/* tools/units/swarmbox.service sets these, beside KillMode and OOMPolicy. */
 #define UNIT_SPARES_HELPERS "SWARMBOX_UNIT_SPARES_HELPERS"
+#define UNIT_SURVIVES_OOM   "SWARMBOX_UNIT_SURVIVES_OOM"
 
 enum { GROUPS_TEXT_MAX = 64 << 10, AWAIT_MS = 20000, AWAIT_AGAIN_MS = 50 };
 
@@ -177,18 +178,28 @@ static bool move_to_own_group(const char *hierarchy, pid_t pid)
 	return file_append(path, slice_of(number), NULL) == 0;
 }
 
-void service_manager_shelter(pid_t helper)
+bool service_manager_release(pid_t pid)
 {
 	/* Where systemd keeps track of processes: cgroup v2, hybrid, and v1. */
 	static const char *const hierarchies[] = { "/sys/fs/cgroup", "/sys/fs/cgroup/unified",
 						   "/sys/fs/cgroup/systemd" };
 	bool is_moved = true;
 
+	for (size_t i = 0; i < sizeof(hierarchies) / sizeof(hierarchies[0]); i++)
+		is_moved &= move_to_own_group(hierarchies[i], pid);
+	return is_moved;
+}
+
+bool service_manager_stops_at_oom(void)
+{
+	return service_manager_is_parent() && !getenv(UNIT_SURVIVES_OOM);
+}
+
+void service_manager_shelter(pid_t helper)
+{
 	if (!service_manager_is_parent() || getenv(UNIT_SPARES_HELPERS))
 		return;
-	for (size_t i = 0; i < sizeof(hierarchies) / sizeof(hierarchies[0]); i++)
-		is_moved &= move_to_own_group(hierarchies[i], helper);
-	if (!is_moved)
+	if (!service_manager_release(helper))
 		log_printf(LOG_WARNING,
 			   "with this unit, a restart of the daemon interrupts traffic: "
 			   "install this version's swarmbox.service");

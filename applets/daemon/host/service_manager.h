@@ -42,6 +42,11 @@ enum stop_reason service_manager_parse_jobs(struct slice jobs, const char *unit)
 enum stop_reason service_manager_take_note(const char *run_dir);
 /* Writes that file: the next SIGTERM is for a restart. */
 void service_manager_note_restart(const char *run_dir);
+/* Moves a process out of the unit's control group. Returns false if the kernel refuses. */
+bool service_manager_release(pid_t pid);
+/* Returns true if the unit is from before 0.8, which `swarmbox upgrade` does not replace: systemd
+ * stops such a unit when the kernel kills any of its processes for lack of memory. */
+bool service_manager_stops_at_oom(void);
 /* Moves a helper out of our control group if the unit is of the first release: at each end of the
  * daemon, that unit kills all processes of the group. */
 void service_manager_shelter(pid_t helper);

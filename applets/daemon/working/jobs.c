@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/capture.h"
+#include "applets/daemon/host/service_manager.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/working/flush.h"
 #include "applets/daemon/working/working.h"
@@ -93,6 +94,7 @@ static const struct job_process *fork_job(struct jobs *j, uint64_t id, int kept,
 	struct job_process *p = mem_new(sizeof(*p));
 	int ends[2] = { -1, -1 };
 	struct errmsg msg = { { 0 } };
+	const bool endangers_unit = service_manager_stops_at_oom();
 	pid_t pid = open_result(ends, has_result) < 0 ? -1 :
 		    spawn_fork(&(struct spawn_copy){ .closes_others = true,
 						     .kept = { ends[1], kept },
@@ -101,6 +103,8 @@ static const struct job_process *fork_job(struct jobs *j, uint64_t id, int kept,
 	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", j->config->run_dir, id);
 	if (pid == 0) {
 		p->result_fd = ends[1];
+		if (endangers_unit)
+			(void)service_manager_release(getpid());	/* else the risk remains */
 		/* Without memory, the kernel should end this process first. */
 		(void)file_append("/proc/self/oom_score_adj", SLICE("1000\n"), NULL);
 		return p;

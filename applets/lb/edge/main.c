@@ -388,9 +388,11 @@ static void share_descriptors(struct lb_app *app)
 
 	if (getrlimit(RLIMIT_RSS, &rss) == 0 && rss.rlim_cur < memory)
 		memory = rss.rlim_cur;
-	if (getrlimit(RLIMIT_NOFILE, &r) == 0) {
-		r.rlim_cur = r.rlim_max;
-		setrlimit(RLIMIT_NOFILE, &r);
+	if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < LB_FDS_WANTED) {
+		const rlim_t wanted = at_most(r.rlim_max, LB_FDS_WANTED);
+
+		if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){ wanted, r.rlim_max }) == 0)
+			r.rlim_cur = wanted;
 	}
 	n = r.rlim_cur - at_most(r.rlim_cur / 4, LB_SPARE_FDS);
 	app->flows_max = at_most(n / 8, LB_FLOWS_MAX);

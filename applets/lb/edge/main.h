@@ -53,6 +53,8 @@ enum {
 	LB_HANDED_OVER_MS = 600000,	/* for open connections, when another lb has the ports */
 	LB_SPARE_FDS = 128,		/* descriptors reserved for other uses, if possible */
 	LB_FLOWS_MAX = 4096,		/* simultaneous UDP clients, with one descriptor each */
+	/* The limit of open files with which it reaches all of these maxima. */
+	LB_FDS_WANTED = 2 * LB_CONNECTIONS_MAX + LB_FLOWS_MAX + 2 * RELAY_PIPES + LB_SPARE_FDS,
 	LB_FLOW_IDLE_MS = 60000,	/* a request and its answer take seconds at most */
 	LB_SILENT_MS = 1000,		/* LB_PASS_MS for datagrams, if the service answers them */
 	LB_DRAIN_MS = 10000,		/* as long as the worker gives a stopping task */
