@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "model/condition.h"
 #include "model/settings.h"
+#include "model/start_outcome.h"
 
 enum {
 	MOVE_BEGINS_MS = 3000,	/* the leader needs a moment to begin a volume's move */
@@ -32,6 +33,7 @@ struct moves {
 	struct strings needy;	/* draining: ids of the services that wait for a host, in `look` */
 	const char *runs_on;	/* rebalancing: the node of a task that should run, in `look` */
 	uint64_t copying_ms;	/* draining: when a volume was last on its way */
+	uint64_t slot;		/* starting: the only replica; 0: all */
 	unsigned arrived, failed;	/* new tasks */
 	struct errmsg msg;
 };
@@ -368,7 +370,21 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 
 /* ---- stops and starts ---- */
 
-static int poll_wish(struct moves *m)
+/* t has yet to carry out its wish. Returns 0, or an error with m->msg if it is held up. */
+static int await_wish_of(struct moves *m, const struct task *t)
+{
+	/* A container's last end or refusal says nothing about its next start. */
+	const int has_run = t->status.state == TASK_RUNNING || start_outcome_is_refused(t);
+
+	if (t->status.err && !has_run)
+		return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: %s (the manager keeps trying)",
+				  m->subject, t->status.err);
+	if (task_occupies_node(t))	/* its grace period limits this */
+		m->moved_ms = m->cli->now_ms(m->cli);
+	return 0;
+}
+
+static int poll_stop(struct moves *m)
 {
 	struct service service;
 	struct task *all = NULL;
@@ -384,23 +400,58 @@ static int poll_wish(struct moves *m)
 		if (!task_is_active(t) || !in_place_is_pending(t) ||
 		    (in_place_is_stopped(t) && !task_occupies_node(t)))
 			continue;
-		if (t->status.err && t->status.state != TASK_RUNNING)
-			return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: %s (the manager keeps "
-					  "trying)", m->subject, t->status.err);
-		if (task_occupies_node(t))	/* its grace period limits this */
-			m->moved_ms = m->cli->now_ms(m->cli);
+		if (await_wish_of(m, t) < 0)
+			return ERR_UNAVAILABLE;
 		waits = 1;
 	}
 	return n < 0 ? n : waits;
 }
 
-int moves_wait_wish(struct cli *cli, const char *service)
+static int poll_start(struct moves *m)
 {
-	struct moves m = { .cli = cli, .subject = service };
+	struct service service;
+	struct conditions slots;
+	struct task *all = NULL;
+	int n = objects_get_exact(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject),
+				  &service_table, &service, &m->msg);
+
+	if (n == 0)
+		n = read_moving_tasks(m, "service", m->subject, &all);
+	if (n < 0)
+		return n;
+	const struct task_wish *wish = service.wish;
+
+	condition_init(&slots, &m->look, &service, (size_t)n, 0);
+	for (int i = 0; i < n; i++) {
+		if (m->slot && all[i].slot != m->slot)
+			continue;
+		condition_add(&slots, &all[i]);
+		if (m->slot)
+			wish = in_place_newer_wish(wish, all[i].wish);
+	}
+	if (!wish)
+		return 0;
+	const struct start_outcome outcome = start_outcome_of(&service, &slots, wish->serial);
+	const struct task *t = outcome.task;
+
+	if (outcome.failure)
+		return errmsg_set(&m->msg, ERR_IO, "%s on %s: %s (see 'swarmbox service ps %s')",
+				  t->slot ? arena_printf(&m->look, "%s.%ju", m->subject, t->slot) :
+				  m->subject, t->node_id ?
+				  read_node(m, t->node_id).description.hostname : "no node",
+				  outcome.failure, m->subject);
+	if (outcome.is_open && task_is_active(t) && await_wish_of(m, t) < 0)
+		return ERR_UNAVAILABLE;
+	return outcome.is_open;
+}
+
+int moves_wait_wish(struct cli *cli, const char *service, enum wish_kind kind, uint64_t slot)
+{
+	struct moves m = { .cli = cli, .subject = service, .slot = slot };
 	int status;
 
 	arena_init(&m.look);
-	status = wait_for_moves(&m, poll_wish);
+	status = wait_for_moves(&m, kind == WISH_STOP ? poll_stop : poll_start);
 	arena_done(&m.look);
 	return status;
 }

@@ -6,6 +6,7 @@
 #ifndef SB_APPLETS_CLI_MOVES_H
 #define SB_APPLETS_CLI_MOVES_H
 #include "applets/cli/cli.h"
+#include "model/in_place.h"
 
 enum { MOVES_DATA_STAYS = 2 };	/* an exit status */
 
@@ -17,6 +18,7 @@ int moves_wait_drained(struct cli *cli, const char *node_id);
 /* Starts to rebalance a service, given by name or id, and waits for the end unless detach is set.
  * Also fails if a new task fails. quiet: prints only errors. */
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet);
-/* Waits until the service's tasks have carried out their last wish (model/in_place.h). */
-int moves_wait_wish(struct cli *cli, const char *service);
+/* Waits until the service's tasks have carried out their last wish (model/in_place.h). Fails if
+ * a container could not start. slot: the only replica that was asked; 0: all were. */
+int moves_wait_wish(struct cli *cli, const char *service, enum wish_kind kind, uint64_t slot);
 #endif

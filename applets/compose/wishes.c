@@ -1,7 +1,7 @@
 /* Implements wishes.h. */
 #include "applets/compose/wishes.h"
 #include <string.h>
-#include "model/condition.h"
+#include "model/start_outcome.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {
@@ -62,7 +62,7 @@ int wishes_all_rest(const struct service *s, const struct list *tasks)
 int wishes_awaits_start(const struct task *t, const struct list *tasks)
 {
 	if (task_is_active(t))
-		return !task_is_dead(t) && wishes_is_resting(t);
+		return !task_is_dead(t) && (wishes_is_resting(t) || start_outcome_is_refused(t));
 	const struct task *current = project_slot(tasks, t).current;
 
 	return t->slot && in_place_is_at_rest(t) && current &&
@@ -147,6 +147,9 @@ static int fail_with_task(const struct project *p, const struct service *s, cons
 {
 	const char *name = project_container_name(p, s, t);
 
+	if (t->status.err && start_outcome_is_refused(t))
+		return errmsg_set(msg, ERR_IO, "container %s: %s (its node keeps trying)", name,
+				  t->status.err);
 	if (t->status.err && *t->status.err &&
 	    (!task_has_begun(t) || (t->status.causes & CAUSES_OF_WAIT)))
 		return errmsg_set(msg, ERR_IO, "container %s: %s", name, t->status.err);
@@ -315,7 +318,7 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 	struct service now;
 
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-		if (w->kind == WISH_START && !wishes_is_resting(t))
+		if (w->kind == WISH_START && !wishes_is_resting(t) && !start_outcome_is_refused(t))
 			e->running = strings_with(cli->arena, &e->running,
 						  arena_str(cli->arena, slice_of(t->meta.id)));
 	e->state = ENTRY_SENT;
@@ -371,8 +374,7 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 				stuck = t;
 			continue;
 		}
-		if (t->status.state >= TASK_FAILED && task_ended_badly(t) && !task_has_begun(t) &&
-		    t->wish && t->wish->serial >= e->serial)
+		if (start_outcome_failure(t, e->serial))
 			return fail_with_task(w->project, s, t, msg);
 		if ((!task_is_active(t) && t != last) ||
 		    (has_fulfilled_wish(e, t) && task_has_begun(t)))

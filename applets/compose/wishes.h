@@ -39,7 +39,8 @@ int wishes_is_settled(const struct project *p, const struct service *s);
 int wishes_is_resting(const struct task *t);
 /* Returns 1 if that is true of all the service's tasks among these (struct task). */
 int wishes_all_rest(const struct service *s, const struct list *tasks);
-/* Returns 1 if only a wish starts the replica of t, and t has no successor among these tasks. */
+/* Returns 1 if only a wish starts the replica of t, and t has no successor among these tasks. Also
+ * if its start was refused: a wish tries again at once, and tells the result. */
 int wishes_awaits_start(const struct task *t, const struct list *tasks);
 /* Returns the exit status of the task's last end; 1 if it has failed without one. */
 int wishes_exit_code(const struct task *t);

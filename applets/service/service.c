@@ -484,11 +484,14 @@ struct wish_options {
 	const char *slot, *timeout;
 };
 
-static int send_service_wishes(struct cli *cli, const char *verb)
+static int send_service_wishes(struct cli *cli, enum wish_kind kind)
 {
 	const struct wish_options *o = cli->options;
+	const char *verb = wish_names[kind];
+	uint64_t slot = 0;
 	int status = 0;
 
+	(void)slice_to_u64(slice_of(o->slot), UINT32_MAX, &slot);	/* the manager checks it */
 	for (int i = 0; i < cli->arg_count; i++) {
 		const char *path = cli_path(cli->arena, "/services/%s/%s?slot=%s&t=%s",
 					    cli->args[i], verb, o->slot ? o->slot : "",
@@ -497,7 +500,8 @@ static int send_service_wishes(struct cli *cli, const char *verb)
 
 		if (cli_send(cli, "POST", path, SLICE(""), &msg) < 0)
 			status = cli_failed(cli, &msg);
-		else if (o->detach != OPTION_YES && moves_wait_wish(cli, cli->args[i]) != 0)
+		else if (o->detach != OPTION_YES &&
+			 moves_wait_wish(cli, cli->args[i], kind, slot) != 0)
 			status = CLI_FAILED;
 		else
 			cli_printf(cli, CLI_OUT, "%s\n", cli->args[i]);
@@ -507,17 +511,17 @@ static int send_service_wishes(struct cli *cli, const char *verb)
 
 static int stop_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, "stop");
+	return send_service_wishes(cli, WISH_STOP);
 }
 
 static int start_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, "start");
+	return send_service_wishes(cli, WISH_START);
 }
 
 static int restart_kept_containers(struct cli *cli)
 {
-	return send_service_wishes(cli, "restart");
+	return send_service_wishes(cli, WISH_RESTART);
 }
 
 static int remove_services(struct cli *cli)

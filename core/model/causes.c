@@ -41,7 +41,7 @@ int causes_await_timely_stop(uint64_t causes)
 uint64_t causes_to_store(uint64_t causes, uint32_t level)
 {
 	static const uint64_t known[] = { CAUSES_OF_LEVEL_2, CAUSES_OF_LEVEL_3, CAUSES_OF_LEVEL_5,
-					  CAUSES_OF_LEVEL_5 };
+					  CAUSES_OF_LEVEL_5, CAUSES_OF_LEVEL_6 };
 
 	if (level < CAUSES_LEVEL || !causes)
 		return 0;

@@ -41,7 +41,10 @@ enum cause {
 	/* Another program has removed an ended task's container, and has started a copy of it. The
 	 * node has stopped that copy. */
 	CAUSE_TWIN = 1 << 15,
-	CAUSES_KNOWN = (1 << 16) - 1,
+	CAUSES_OF_LEVEL_6 = (1 << 16) - 1,
+	/* The engine has refused to start a kept container again. Its node keeps trying. */
+	CAUSE_START_REFUSED = 1 << 16,
+	CAUSES_KNOWN = (1 << 17) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */

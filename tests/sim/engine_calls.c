@@ -406,6 +406,11 @@ static int container_start(struct answer *r, struct container *c)
 		return reply_message(r, 500, "Address already in use", slice_of(c->name));
 	if (!shares_start(r->host, c))
 		return reply_message(r, 409, "cannot join a stopped container:", slice_of(c->name));
+	if (programs_cannot_start(c))
+		return reply_message(r, 400,
+				     "failed to create shim task: OCI runtime create failed: "
+				     "runc create failed: unable to start container process:",
+				     SLICE("exec: /site/run.sh: permission denied"));
 	check_start(r->host, c);
 	sim_trace(r->sim, "engine: start %s", c->name);
 	c->life = r->host->life;

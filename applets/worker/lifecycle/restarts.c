@@ -54,6 +54,12 @@ static int is_start_wished(const struct worker_task *t)
 	return kept_find_wish(t) && !in_place_is_stopped(t->spec);
 }
 
+static void forget_start_error(struct worker_task *t)
+{
+	t->err.text[0] = '\0';
+	t->err_causes &= ~(uint64_t)CAUSE_START_REFUSED;
+}
+
 /* ---- news from the engine ---- */
 
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
@@ -76,7 +82,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	if (is_start_wished(t))
 		note_wish_done(life, t);
 	if (k->is_in_place && !task_has_failed(t))
-		t->err.text[0] = '\0';
+		forget_start_error(t);
 	k->run.started_at = c->started_at;
 	k->run.activity = ACTIVITY_UP;
 	k->run.stays_stopped = 0;
@@ -223,8 +229,10 @@ int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct co
 
 void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why)
 {
-	if (t->kept.is_in_place)
+	if (t->kept.is_in_place) {
 		errmsg_set(&t->err, 0, "%s", why);
+		t->err_causes |= CAUSE_START_REFUSED;
+	}
 	if (is_start_wished(t))
 		note_wish_done(life, t);
 	back_off(life, t, 0);
@@ -333,7 +341,7 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 	} else if (in_place_is_stopped(t->spec) || (t->ran && settings_of_kept(t).is_one_off)) {
 		if (run->activity != ACTIVITY_ENDED) {
 			run->activity = ACTIVITY_STOPPED;
-			t->err.text[0] = '\0';
+			forget_start_error(t);
 			/* Only a later start of the engine ends this stop. */
 			if ((t->ran || is_temporary) && run->ended_at < life->engine->since_ns)
 				run->ended_at = life->engine->since_ns;

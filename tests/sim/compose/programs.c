@@ -156,6 +156,11 @@ static void end_program(struct sim *sim, struct happening *h)
 	}
 }
 
+int programs_cannot_start(const struct container *c)
+{
+	return c->program && is_program_told(c->program, "NOEXEC");
+}
+
 int programs_start(struct host *host, struct container *c)
 {
 	struct program *p = c->program;

@@ -6,6 +6,7 @@
  *	CRASH	it exits with 1 after 100 ms
  *	DEAF	it runs and is healthy, but does not listen
  *	ILL	its health check fails
+ *	NOEXEC	the engine refuses to start it
  *
  * `curl SERVICE` asks each container to which the host would lead a request, for its variable
  * RELEASE; `curl SERVICE/PATH` asks for that file. `curl -v` names the containers by their ids.
@@ -20,6 +21,8 @@
 void programs_take_files(struct host *host, const struct effect_task_files *x);
 /* Gives a new container its program. Returns a bind's source that is missing, or NULL. */
 const char *programs_create(struct host *host, struct container *c, const struct json *body);
+/* Returns 1 if the engine must refuse the start. */
+int programs_cannot_start(const struct container *c);
 /* The container has started. Returns 1 if its health check will fail. */
 int programs_start(struct host *host, struct container *c);
 /* Appends what the container's command has printed, as the engine's stream. */

@@ -1,0 +1,65 @@
+/* Implements start_outcome.h. A container that has never run ends its task if it cannot start. Any
+ * other is kept, and its task has CAUSE_START_REFUSED. */
+#include "model/start_outcome.h"
+#include "base/timefmt.h"
+
+static bool is_start_since(const struct task_wish *wish, uint64_t serial)
+{
+	return wish && wish->kind != WISH_STOP && wish->serial >= serial;
+}
+
+bool start_outcome_is_refused(const struct task *t)
+{
+	return task_is_active(t) && !task_is_dead(t) && (t->status.causes & CAUSE_START_REFUSED);
+}
+
+const char *start_outcome_failure(const struct task *t, uint64_t serial)
+{
+	const char *reason = slice_of(t->status.err).len ? t->status.err : "it could not start";
+
+	if (!is_start_since(t->wish, serial))
+		return NULL;
+	if (task_is_dead(t))
+		return task_ended_badly(t) && !task_has_begun(t) ? reason : NULL;
+	if (in_place_is_pending(t))
+		return NULL;
+	if (in_place_has_ended(t))
+		return t->status.run->hook_error;
+	return start_outcome_is_refused(t) ? reason : NULL;
+}
+
+/* t: the slot's current or newest task. The service's wish reaches it a moment later, and a replica
+ * that has ended for good gets a new task for that wish. */
+static bool is_start_awaited(const struct service *s, const struct condition *c,
+			     const struct task *t, uint64_t serial)
+{
+	struct task wished = *t;
+
+	wished.wish = in_place_newer_wish(t->wish, s->wish);
+	if (!is_start_since(wished.wish, serial) || !in_place_is_pending(&wished))
+		return false;
+	if (task_is_active(t))
+		return true;
+	return t == c->newest && t->slot &&
+	       wished.wish->serial > (uint64_t)(t->meta.created_at / MS_NS);
+}
+
+struct start_outcome start_outcome_of(const struct service *s, const struct conditions *all,
+				      uint64_t serial)
+{
+	struct start_outcome outcome = { 0 };
+
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		const struct task *const tasks[] = { c->current, c->newest, c->failed };
+
+		for (size_t i = 0; i < sizeof(tasks) / sizeof(*tasks) && tasks[i]; i++) {
+			const char *failure = start_outcome_failure(tasks[i], serial);
+
+			if (failure)
+				return (struct start_outcome){ false, tasks[i], failure };
+			if (is_start_awaited(s, c, tasks[i], serial))
+				outcome = (struct start_outcome){ true, tasks[i], NULL };
+		}
+	}
+	return outcome;
+}
