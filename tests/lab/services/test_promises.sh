@@ -30,7 +30,7 @@ release() { compose exec -T web env | grep RELEASE; }
 container() { d "$1" ps -q --filter "name=shop_$2"; }
 containers() { d 1 ps -q && d 2 ps -q; }
 # shellcheck disable=SC2016 # for the inner shell
-without_devices() { x 1 unshare -m sh -c 'mount -t tmpfs none /dev && exec "$@" <&- 2>&-' - "$SWARMBOX" "$@"; }
+without_devices() { x 1 unshare -m sh -c 'mount -t tmpfs none /dev && exec "$@" 2>&-' - "$SWARMBOX" "$@"; }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
@@ -68,7 +68,8 @@ check "  and serves" eventually 5 page
 check "a dump without an input is whole" is 100000 eval 'compose exec -T db seq 100000 <&- | wc -l'
 check "an export without a standard error is whole" is one eval 'sb 1 volume export shop_rows 2>&- | tar -xO'
 check "  also where /dev/null is missing" is one eval 'without_devices volume export shop_rows | tar -xO'
-check "  where a program's errors are discarded" is out without_devices service exec shop_db sh -c 'echo err >&2; echo out'
+check "  where a program's errors are discarded" is out \
+	eval 'without_devices service exec shop_db sh -c "echo err >&2; echo out" <&-'
 
 # ---- 5. A swarm is never less reliable than one host.
 check "another row" add_row two

@@ -67,8 +67,7 @@ TEST(a_released_path_that_is_only_read_needs_its_files)
 	begin_album_test();
 	const struct volume *photos = find_recorded(OBJECT_VOLUME, "album:/srv/photos");
 
-	CHECK(photos && volume_home(photos));
-	CHECK(photos->needs_files);
+	CHECK(photos && photos->needs_files && volume_home(photos));
 	CHECK_INT(volume_home(photos)->files, TIE_FILLED);
 }
 
@@ -89,9 +88,9 @@ TEST(a_released_run_knows_its_mounts_and_the_volume_that_has_lost_its_files)
 	const struct repository *album = find_recorded(OBJECT_REPOSITORY, "stack-album");
 
 	CHECK(wiki && wiki->runs.count == 2 && album && album->parts.count > 0);
-	CHECK_STR(labels_get(&LIST_AT(&wiki->runs, struct offsite_run, 1)->mounts,
-			     "wiki_web:/skin"),
-		  SKIN);
+	CHECK_STR(
+		labels_get(&LIST_AT(&wiki->runs, struct offsite_run, 1)->mounts, "wiki_web:/skin"),
+		SKIN);
 	CHECK(LIST_AT(&album->parts, struct offsite_part, 0)->had_files);
 }
 
