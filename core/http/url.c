@@ -1,6 +1,7 @@
 /* Implements url.h. */
 #include "http/url.h"
 #include "base/ascii.h"
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns the path and query of an absolute-form target; an empty path means "/". */
@@ -11,22 +12,6 @@ static struct slice after_authority(struct slice target)
 	while (i < target.len && target.data[i] != '/' && target.data[i] != '?')
 		i++;
 	return (struct slice){ target.data + i, target.len - i };
-}
-
-int http_url_split(struct slice target, struct http_url *url)
-{
-	struct slice rest = target;
-	int absolute = slice_has_prefix(target, "http://") || slice_has_prefix(target, "https://");
-
-	if (absolute)
-		rest = after_authority(target);
-	else if (!slice_has_prefix(rest, "/") && !slice_is(rest, "*"))
-		return ERR_INVALID;
-	url->path = slice_cut(&rest, '?');
-	url->query = rest;
-	if (url->path.len == 0)
-		url->path = SLICE("/");
-	return 0;
 }
 
 int http_hex_value(char c)
@@ -51,9 +36,40 @@ static int decode_escape(struct slice text)
 	return high * 16 + low;
 }
 
+static bool is_well_encoded(struct slice text)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.data[i] == '\0')
+			return false;
+		if (text.data[i] == '%' && decode_escape(slice_skip(text, i)) < 0)
+			return false;
+	}
+	return true;
+}
+
+int http_url_split(struct slice target, struct http_url *url)
+{
+	struct slice rest = target;
+	int absolute = slice_has_prefix(target, "http://") || slice_has_prefix(target, "https://");
+
+	if (absolute)
+		rest = after_authority(target);
+	else if (!slice_has_prefix(rest, "/") && !slice_is(rest, "*"))
+		return ERR_INVALID;
+	if (!is_well_encoded(rest))
+		return ERR_INVALID;
+	url->path = slice_cut(&rest, '?');
+	url->query = rest;
+	if (url->path.len == 0)
+		url->path = SLICE("/");
+	return 0;
+}
+
 /* Decodes text. plus: the replacement for '+'. */
 static int decode_percent(struct arena *a, struct slice text, char plus, struct slice *out)
 {
+	if (!is_well_encoded(text))
+		return ERR_INVALID;
 	char *data = arena_new(a, text.len + 1);
 	size_t n = 0;
 
@@ -63,8 +79,6 @@ static int decode_percent(struct arena *a, struct slice text, char plus, struct 
 
 		if (c == '%') {
 			c = decode_escape(text);
-			if (c < 0)
-				return c;
 			step = 3;
 		}
 		data[n++] = (char)c;

@@ -7,6 +7,10 @@
 #include "base/err.h"
 #include "base/slice.h"
 
+/* The message of the status 400 for a target that cannot be split or normalised. */
+#define HTTP_URL_MALFORMED \
+	"the path or query is not correctly percent-encoded, or has a NUL: write a '%' as %25"
+
 /* Both parts as sent, still percent-encoded; borrowed from the target. */
 struct http_url {
 	struct slice path;	/* starts with '/', or is "*" */
@@ -15,13 +19,14 @@ struct http_url {
 
 /*
  * Splits a request target (RFC 9112 3.2): origin-form, asterisk-form, or absolute-form without its
- * scheme and authority. 0, or ERR_INVALID.
+ * scheme and authority. 0, or ERR_INVALID: another form, or an encoding that http_url_decode
+ * refuses, anywhere in the path or the query. So each part of a split target can be decoded.
  */
 int http_url_split(struct slice target, struct http_url *url);
 
 /*
  * Decodes percent-encoding (RFC 3986 2.1) into a. *out is NUL-terminated beyond its len. 0, or
- * ERR_INVALID: a '%' without two hex digits, or an encoded NUL.
+ * ERR_INVALID: a '%' without two hex digits, or a NUL, encoded or not.
  */
 int http_url_decode(struct arena *a, struct slice text, struct slice *out);
 

@@ -321,19 +321,21 @@ static int is_free(const struct server_connection *c)
 
 enum taken { NOTHING, SOMETHING, PASSED_ON };
 
+static void refuse_target(struct server_connection *c)
+{
+	refuse_head(c, 400, &(struct errmsg){ HTTP_URL_MALFORMED });
+}
+
 static enum taken pass_head(struct server_connection *c, struct http_head *head)
 {
-	struct errmsg msg = { { 0 } };
 	enum taken taken = SOMETHING;
 	struct arena arena;
 
 	arena_init(&arena);
-	if (settle_target(&arena, head) < 0) {
-		errmsg_set(&msg, ERR_INVALID, "the path is not correctly percent-encoded");
-		refuse_head(c, 400, &msg);
-	} else if (pass_through(c, head, -1)) {
+	if (settle_target(&arena, head) < 0)
+		refuse_target(c);
+	else if (pass_through(c, head, -1))
 		taken = PASSED_ON;
-	}
 	arena_done(&arena);
 	return taken;
 }
@@ -383,9 +385,15 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 {
 	struct errmsg msg = { { 0 } };
 	struct api_server *s = c->server;
+	struct http_url url;
 	int place;
 
 	c->asked_ms = loop_now_ms(s->loop);
+	/* A handler would take a parameter that it cannot decode for a missing one. */
+	if (http_url_split(head->target, &url) < 0) {
+		refuse_target(c);
+		return SOMETHING;
+	}
 	if ((c->origin == SERVER_TCP && http_check_page(head, &msg) < 0) ||
 	    (c->origin == SERVER_READING && reading_check(head, &msg) < 0)) {
 		refuse_head(c, 403, &msg);

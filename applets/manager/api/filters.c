@@ -41,12 +41,9 @@ int filters_read(struct call *c, const char *const *allowed, struct filters *f)
 	const char *text = query_text(c, "filters");
 	struct errmsg msg = { "" };
 	const struct json *root;
-	struct slice raw;
 	size_t total = 0;
 
 	*f = (struct filters){ 0 };
-	if (!*text && http_query_find(c->query, "filters", c->turn->arena, &raw) == ERR_INVALID)
-		return refuse_filters(c, "they are not correctly percent-encoded");
 	if (!*text || strcmp(text, "null") == 0)
 		return 0;
 	if (json_parse(c->turn->arena, slice_of(text), &root, &msg) < 0)

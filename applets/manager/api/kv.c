@@ -83,16 +83,13 @@ static int read_parameter(struct call *c, struct query *q, struct slice name, st
 static int read_query(struct call *c, struct query *q)
 {
 	struct slice rest = c->query, name, value;
-	int got;
 
 	*q = (struct query){ .wait_ns = WAIT_S * SECOND_NS };
-	while ((got = http_query_next(&rest, c->turn->arena, &name, &value)) == 1) {
+	while (http_query_next(&rest, c->turn->arena, &name, &value) == 1) {
 		if (read_parameter(c, q, name, value) < 0)
 			return -1;
 	}
-	if (got < 0)
-		fail(c, 400, "the query is not correctly percent-encoded");
-	else if (q->refused)
+	if (q->refused)
 		fail(c, 400, "%s", q->refused);
 	else if (q->stale && q->consistent)
 		fail(c, 400, "Cannot specify ?stale with ?consistent, conflicting semantics.");

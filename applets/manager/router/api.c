@@ -428,7 +428,7 @@ enum api_outcome call_run(struct call *c)
 	struct slice ref;
 
 	if (read_target(c->turn->arena, c->request->method, c->request->target, &asked) < 0)
-		return fail(c, 400, "the path is not correctly percent-encoded");
+		return fail(c, 400, "%s", HTTP_URL_MALFORMED);
 	c->query = asked.query;
 	c->version = asked.version;
 	if (c->turn->locked && !(asked.route && needs_no_state(c, asked.route)))
@@ -448,12 +448,11 @@ enum api_outcome call_run(struct call *c)
 		return fail(c, 503, "this manager has restarted, and cannot know its last state "
 			    "before it reaches a leader: start more than half of the managers");
 	if (asked.part.len) {
-		if (http_url_decode(c->turn->arena, asked.part, &ref) < 0)
-			return fail(c, 400, "the path is not correctly percent-encoded");
+		(void)http_url_decode(c->turn->arena, asked.part, &ref); /* it was split */
 		/* A folder's name is encoded twice, because "%2F" in a path is a slash. */
 		if (slice_has_prefix(slice_of(asked.route->pattern), "/swarm/volumes/") &&
 		    http_url_decode(c->turn->arena, ref, &ref) < 0)
-			return fail(c, 400, "the path is not correctly percent-encoded");
+			return fail(c, 400, "%s", HTTP_URL_MALFORMED);
 		c->ref = ref.data;	/* a NUL follows it */
 	}
 	c->kind = slice_has_prefix(slice_of(asked.route->pattern), "/configs") ? OBJECT_CONFIG :

@@ -102,6 +102,8 @@ check "a colleague's link has the colleague's name" is 200 log_in dana \
 	"$(colleague web --stack shop --expires 30d | tr -d '\n')"
 check "  and outlasts the browser" eventually 5 has '^Set-Cookie: .*Max-Age=259[0-9]{4};' browser dana /session -X POST -D -
 check "  the commands of dumps are hidden" not has hush browser dana /swarm/view --fail
+check "  a service's name with a NUL stops nothing" is 400 \
+	status browser dana '/swarm/projects/shop/compose?do=stop&service=db%00x' -X POST
 check "  it stops the project as Compose does" has Stopped browser dana '/swarm/projects/shop/compose?do=stop' -X POST
 check "  in its own name" is 'login|daemon||service stop|shop_db' last
 check "  a service that the project lacks is refused" has 'message.*none' \

@@ -31,6 +31,27 @@ TEST(targets_split)
 	CHECK_INT(http_url_split(SLICE("host:80"), &url), ERR_INVALID);
 }
 
+TEST(a_target_with_a_nul_or_a_bad_escape_does_not_split)
+{
+	static const char *const bad[] = { "/a%00", "/a%", "/a?b=c%00d", "/a?b%zz=c", "/a?b=c&d=%4",
+					   "/a%4?1", "http://host/a?%" };
+	struct http_url url;
+
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		CHECK_INT(http_url_split(slice_of(bad[i]), &url), ERR_INVALID);
+	check_split("/%2500?a=%2500", "/%2500", "a=%2500");
+}
+
+TEST(a_form_with_a_plain_nul_is_invalid)
+{
+	struct slice value;
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(http_query_find(SLICE("image=web\0x"), "image", &a, &value), ERR_INVALID);
+	arena_done(&a);
+}
+
 static int decode_text(const char *text, int is_query, struct arena *a, struct slice *out)
 {
 	struct slice t = slice_of(text);

@@ -153,6 +153,25 @@ TEST(the_engine_gets_a_path_in_normal_form)
 	server_bench_close(&b);
 }
 
+TEST(a_query_that_cannot_be_decoded_reaches_neither_the_owner_nor_the_engine)
+{
+	static const char *const requests[] = { GET("/now?service=web%00x"), GET("/now?a=%&b=c"),
+						GET("/engine/x?a=%00") };
+	struct server_bench b;
+
+	server_bench_open(&b);
+	for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
+		int fd = server_bench_connect(&b, requests[i]);
+
+		CHECK(slice_has_prefix(slice_of(server_bench_hear(&b, fd, NULL)), "HTTP/1.1 400 "));
+		close(fd);
+	}
+	CHECK_INT(server_bench_accept(&b), ERR_MORE);
+	CHECK_INT(b.requests, 0);
+	server_bench_turn(&b);
+	server_bench_close(&b);
+}
+
 /* Our answer is sent completely before the engine's begins, however long it is. */
 TEST(a_request_for_the_engine_waits_for_the_answers_before_it)
 {

@@ -4,6 +4,7 @@
 #include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "crypt/token.h"
+#include "http/url.h"
 #include "unit.h"
 
 #define FAILED "rpc error: code = FailedPrecondition desc = "
@@ -244,8 +245,15 @@ TEST(missing_secrets)
 	CHECK_STR(api_fake_error(&fake, "DELETE", "/configs/a", NULL), "config a not found");
 	CHECK_STR(api_fake_error(&fake, "GET", "/secrets/a%20b", NULL), "secret a b not found");
 	CHECK_INT(fake.status, 404);
-	CHECK_STR(api_fake_error(&fake, "GET", "/secrets/a%0", NULL),
-		  "the path is not correctly percent-encoded");
+	CHECK_STR(api_fake_error(&fake, "GET", "/secrets/a%0", NULL), HTTP_URL_MALFORMED);
+	CHECK_INT(fake.status, 400);
+	api_fake_done(&fake);
+}
+
+TEST(a_parameter_that_cannot_be_decoded_is_not_taken_for_a_missing_one)
+{
+	api_fake_init(&fake);
+	CHECK_STR(api_fake_error(&fake, "GET", "/services?status=1%00", NULL), HTTP_URL_MALFORMED);
 	CHECK_INT(fake.status, 400);
 	api_fake_done(&fake);
 }

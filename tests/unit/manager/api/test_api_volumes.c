@@ -375,7 +375,7 @@ TEST(removing_a_volume_everywhere_needs_force_where_that_may_surprise)
 		volume_fake_volume(&f, "data", cases[i].holders, "");
 		DELETE(DATA, 409, cases[i].why);
 		DELETE(DATA "?node=&force=1", 400, "node: must be");
-		DELETE(DATA "?node=%zz&force=1", 400, "node: must be");
+		DELETE(DATA "?node=%zz&force=1", 400, "percent-encoded");
 		DELETE(DATA "?force=1", 200, "");
 		CHECK_STR(standings_of_data(), "doomed doomed");
 	}
