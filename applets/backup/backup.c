@@ -24,6 +24,7 @@
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/file.h"
+#include "io/temporary.h"
 
 #define DATA_DIR "/var/lib/swarmbox"
 
@@ -276,6 +277,35 @@ static int make_backup(struct cli *cli, const struct sealed_place *place,
 
 /* ---- output ------------------------------------------------------------------------------ */
 
+/* Writes the backup to place, and then renames it to `name`. Another backup may use the place's
+ * name before and after ours, so a signal removes that name only while this process has it. */
+static int write_beside(struct cli *cli, struct sealed_place *place, const char *name,
+			const struct seal_key *key, struct backup_seen *seen, struct errmsg *msg)
+{
+	const struct backup_options *o = cli->options;
+	struct temporary temporary = { .parent_fd = place->folder->fd, .name = place->name };
+	struct temporary_hold hold;
+	int err;
+
+	temporary_hold(&hold);
+	err = make_beside(place, msg);
+	if (err == 0)
+		temporary_track(&temporary);
+	temporary_release(&hold);
+	if (err < 0)
+		return err;
+	err = make_backup(cli, place, key, seen, msg);
+	temporary_hold(&hold);
+	if (err == 0)
+		err = give_name(place, name, o->force == OPTION_YES, msg);
+	if (err < 0)
+		(void)unlinkat(place->folder->fd, place->name, 0); /* else the next backup does */
+	temporary_forget(&temporary);
+	temporary_release(&hold);
+	close(place->fd);
+	return err;
+}
+
 static int to_file(struct cli *cli, const struct seal_key *key, struct backup_seen *seen,
 		   struct errmsg *msg)
 {
@@ -293,16 +323,7 @@ static int to_file(struct cli *cli, const struct seal_key *key, struct backup_se
 	if (!force && faccessat(folder.fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
 		err = is_there(&folder, name, msg);
 	if (err == 0)
-		err = make_beside(&place, msg);
-	if (err == 0) {
-		err = make_backup(cli, &place, key, seen, msg);
-		if (err == 0)
-			err = give_name(&place, name, force, msg);
-		if (err < 0)
-			(void)unlinkat(folder.fd, place.name, 0);	/* if this fails, the next
-									 * backup removes it */
-		close(place.fd);
-	}
+		err = write_beside(cli, &place, name, key, seen, msg);
 	folder_close(&folder);
 	return err;
 }

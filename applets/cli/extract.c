@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "applets/cli/extract.h"
+#include "io/temporary.h"
 
 enum { KEPT_MODE = 01777 }; /* the files become the user's, so they must not be set-user-ID */
 
@@ -15,6 +16,7 @@ static struct {
 	int root, folder, file; /* the latter two are the entry's, or -1 */
 	char name[NAME_MAX + 1], partial[32];
 	struct tar_entry entry; /* without its texts */
+	struct temporary temporary; /* partial, in folder */
 } target;
 
 static int fail_extraction(struct slice path, struct errmsg *msg)
@@ -74,6 +76,7 @@ static int finish_extracted(int is_whole, struct errmsg *msg)
 	    renameat(target.folder, target.partial, target.folder, target.name) < 0)
 		err = fail_extraction(slice_of(target.name), msg);
 	(void)unlinkat(target.folder, target.partial, 0); /* it is gone after a success */
+	target.temporary.parent_fd = -1;
 	close(target.folder);
 	target.folder = target.file = -1;
 	return err;
@@ -125,7 +128,11 @@ static int open_extraction(const char *folder, struct errmsg *msg)
 	target.folder = target.file = -1;
 	snprintf(target.partial, sizeof(target.partial), ".swarmbox-part-%d", (int)getpid());
 	target.root = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	return target.root < 0 ? fail_extraction(slice_of(folder), msg) : 0;
+	if (target.root < 0)
+		return fail_extraction(slice_of(folder), msg);
+	target.temporary = (struct temporary){ .parent_fd = -1, .name = target.partial };
+	temporary_track(&target.temporary);
+	return 0;
 }
 
 static int add_extracted(const struct tar_entry *e, struct errmsg *msg)
@@ -136,6 +143,7 @@ static int add_extracted(const struct tar_entry *e, struct errmsg *msg)
 		return err;
 	target.entry = *e;
 	target.folder = open_entrys_folder(e->path, target.name);
+	target.temporary.parent_fd = target.folder;
 	return target.folder < 0 || create_extracted(e) < 0 ? fail_extraction(e->path, msg) : 0;
 }
 
@@ -154,8 +162,11 @@ static int write_extracted(struct slice bytes, uint64_t at, struct errmsg *msg)
 
 static int close_extraction(int is_whole, struct errmsg *msg)
 {
+	const int err = finish_extracted(is_whole, msg);
+
+	temporary_forget(&target.temporary);
 	close(target.root);
-	return finish_extracted(is_whole, msg);
+	return err;
 }
 
 const struct extractor extract_to_disk = { open_extraction, add_extracted, write_extracted,

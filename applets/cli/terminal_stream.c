@@ -6,11 +6,11 @@
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "io/temporary.h"
 
 enum { READ_BYTES_MAX = 256 << 10, WRITE_BEHIND_BYTES = 4 << 20 };
 
@@ -20,6 +20,7 @@ static struct {
 	enum cli_stream_mode mode;
 	size_t unstarted; /* bytes that the disk was not yet asked to write */
 	char final[PATH_MAX], partial[PATH_MAX + 16]; /* partial "": there is no such file */
+	struct temporary temporary; /* of partial */
 } stream;
 
 static int stream_error(struct errmsg *msg)
@@ -34,26 +35,20 @@ static int refuse_existing(struct errmsg *msg)
 			  stream.name);
 }
 
-static void on_stream_signal(int number)
-{
-	(void)unlink(stream.partial);
-	(void)signal(number, SIG_DFL);
-	(void)raise(number);
-}
-
 static int create_partial_file(void)
 {
-	static const int signals[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
+	struct temporary_hold hold;
 	int fd;
 
-	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
-		if (signal(signals[i], on_stream_signal) == SIG_IGN) /* as under nohup */
-			(void)signal(signals[i], SIG_IGN);
-	}
 	(void)snprintf(stream.partial, sizeof(stream.partial), "%s.part-XXXXXX", stream.final);
+	stream.temporary = (struct temporary){ .parent_fd = AT_FDCWD, .name = stream.partial };
+	temporary_hold(&hold);
 	fd = mkostemp(stream.partial, O_CLOEXEC);
-	if (fd < 0)
+	if (fd >= 0)
+		temporary_track(&stream.temporary);
+	else
 		stream.partial[0] = '\0';
+	temporary_release(&hold);
 	return fd;
 }
 
@@ -169,6 +164,7 @@ static int close_cli_stream(int is_whole, struct errmsg *msg)
 
 	if (stream.partial[0])
 		(void)unlink(stream.partial); /* it is gone after a success */
+	temporary_forget(&stream.temporary);
 	stream.partial[0] = '\0';
 	if (close(stream.fd) < 0 && is_whole && err == 0)
 		err = stream_error(msg);

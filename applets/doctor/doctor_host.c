@@ -19,6 +19,7 @@
 #include "io/clock.h"
 #include "io/file.h"
 #include "io/host_root.h"
+#include "io/temporary.h"
 
 enum {
 	FREE_MB_LEAST = 64,	/* some segments of the log, and a snapshot */
@@ -60,15 +61,18 @@ static void check_data_disk(const char *folder, int fd, struct buf *found)
 static void check_folder(struct arena *a, const char *path, int is_data, struct buf *found)
 {
 	char *folder = arena_printf(a, "%s/%s", *path == '/' ? "" : ".", path), *file;
+	struct temporary_hold hold;
 	int fd;
 
 	while (access(folder, F_OK) < 0 && strchr(folder + 1, '/'))
 		*strrchr(folder, '/') = '\0';
 	folder += folder[0] == '/' && folder[1];
 	file = arena_printf(a, "%s/doctor-XXXXXX", folder);
+	temporary_hold(&hold);
 	fd = mkstemp(file);
 	if (fd >= 0)
 		(void)unlink(file);
+	temporary_release(&hold);
 	if (fd < 0 || (!is_data && write(fd, "", 1) < 0))
 		buf_printf(found, "folder %s: %s\n", path, strerror(errno));
 	else if (is_data)

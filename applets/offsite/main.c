@@ -3,6 +3,7 @@
  * The data folder gets the state only after recovery_begin. So no power cut can leave a manager
  * that starts tasks without their data. */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,7 @@
 #include "base/timefmt.h"
 #include "crypt/token.h"
 #include "io/sock.h"
+#include "io/temporary.h"
 
 enum { LIST_MS = 120 * 1000, FETCH_MS = 3600 * 1000 };
 #define CLOCKS_APART_NS (600 * SECOND_NS) /* less than that is no jump */
@@ -287,15 +289,28 @@ static int read_saved_stack(struct cli *cli, const char *query, const char *name
 	const char *temporary = cli->env(cli, "TMPDIR");
 	char *folder = arena_printf(cli->arena, "%s/swarmbox-XXXXXX",
 				    temporary && *temporary ? temporary : "/tmp");
+	struct temporary tracked_folder = { AT_FDCWD, folder, .is_folder = true };
+	struct temporary_hold hold;
 
-	if (!mkdtemp(folder))
+	temporary_hold(&hold);
+	const bool is_made = mkdtemp(folder) != NULL;
+
+	if (is_made)
+		temporary_track(&tracked_folder);
+	temporary_release(&hold);
+	if (!is_made)
 		return errmsg_set(msg, ERR_IO, "%s: %s: set TMPDIR", folder, strerror(errno));
 	const char *path = arena_printf(cli->arena, "%s/" OFFSITE_SWARM, folder);
+	struct temporary tracked_file = { .parent_fd = AT_FDCWD, .name = path };
+
+	temporary_track(&tracked_file);
 	int err = download_part(cli, "the swarm's state", query, path, msg);
 
 	if (err == 0)
 		err = open_saved_stack(cli, path, name, out, msg);
 	job_remove_tree(folder);
+	temporary_forget(&tracked_file);
+	temporary_forget(&tracked_folder);
 	return err;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "io/file.h"
+#include "io/temporary.h"
 
 int file_code(int error)
 {
@@ -121,8 +122,8 @@ static int write_new(const char *path, struct slice content, mode_t mode, enum f
 	return -1;
 }
 
-int file_write(const char *path, struct slice content, mode_t mode, enum file_durable durable,
-	struct errmsg *msg)
+static int replace_file(const char *path, struct slice content, mode_t mode,
+			enum file_durable durable, struct errmsg *msg)
 {
 	char temporary[FILE_PATH_MAX];
 	int n = snprintf(temporary, sizeof(temporary), "%s.tmp", path);
@@ -141,6 +142,18 @@ int file_write(const char *path, struct slice content, mode_t mode, enum file_du
 	if (durable == FILE_DURABLE && sync_folder(path) < 0)
 		return refuse_path(msg, path);
 	return 0;
+}
+
+int file_write(const char *path, struct slice content, mode_t mode, enum file_durable durable,
+	struct errmsg *msg)
+{
+	struct temporary_hold hold;
+	int err;
+
+	temporary_hold(&hold);
+	err = replace_file(path, content, mode, durable, msg);
+	temporary_release(&hold);
+	return err;
 }
 
 int file_append(const char *path, struct slice lines, struct errmsg *msg)

@@ -31,7 +31,7 @@ int file_write_all(int fd, struct slice content);
  * Replaces path by a file with this content and mode: a reader sees either the old or the new
  * content. With FILE_DURABLE, the file and its name are on disk when the function returns; use
  * FILE_VOLATILE for the runtime folder. Writes path.tmp first, so only one process may write a
- * path.
+ * path. Delays the signals that would leave that file behind.
  */
 int file_write(const char *path, struct slice content, mode_t mode, enum file_durable durable,
 	struct errmsg *msg);

@@ -37,6 +37,25 @@ check "what is in it" is 1 field Services
 check "how many nodes" is 3 field Nodes
 check "for people" has '^SWARM +NODE +INDEX' look "$FILE"
 check "nothing is left beside it" not test -e "$FILE.new"
+# ended_by SIGNAL: a backup gets it while it waits for the daemon. A script's jobs ignore SIGINT.
+ended_by() {
+	x 1 python3 - "$1" "$(daemon 1)" "$SWARMBOX" "$FILE.cut" <<-'END'
+		import os, signal, subprocess, sys, time
+		number, daemon, file = signal.Signals["SIG" + sys.argv[1]], int(sys.argv[2]), sys.argv[4]
+		signal.signal(number, signal.SIG_DFL)
+		os.kill(daemon, signal.SIGSTOP)
+		backup = subprocess.Popen([sys.argv[3], "backup", file])
+		while backup.poll() is None and not os.path.exists(file + ".new"):
+		    time.sleep(0.005)
+		backup.send_signal(number)
+		backup.wait()
+		os.kill(daemon, signal.SIGCONT)
+		assert backup.returncode == -number and not os.path.exists(file + ".new")
+	END
+}
+for signal in INT TERM HUP; do
+	check "nor after SIG$signal" ended_by $signal
+done
 check "standard output" bash -c "'$LAB' x 1 '$SWARMBOX' backup --key-file '$KEY' - >'$FILE.2'"
 check "is the same thing" look "$FILE.2"
 check "which needs a key file" fails "key-file is needed" sb 1 backup -
