@@ -56,8 +56,12 @@ static int find_outside_owner(const struct project *p, const struct member *m, c
 {
 	struct arena *a = p->cli->arena;
 	struct strings all = { NULL, 0 };
+	struct objects services;
+	const int err = objects_list(p->cli, a, "/services", &service_table, &services, msg);
 
-	OBJECTS_EACH(service, s, &p->state.services) {
+	if (err < 0)
+		return err;
+	OBJECTS_EACH(service, s, &services) {
 		if (strcmp(s->spec.name, *found) == 0)
 			return 0;
 		if (!project_find(p, s->spec.name) && has_container_named(a, &s->spec, *found))

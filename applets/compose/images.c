@@ -8,6 +8,7 @@
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
 #include "applets/compose/private.h"
+#include "applets/stack/reading.h"
 #include "docker/docker.h"
 #include "docker/image_flush.h"
 #include "docker/image_version.h"
@@ -612,12 +613,13 @@ static void announce_images(const struct project *p)
 int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg)
 {
 	struct engines all = { .provenance.cli = p->cli };
+	const struct stack deployed = project_chosen_stack(p);
 
 	ahead_announce(p->cli, "/nodes");
 	if (o->builds > 0)
 		ahead_announce(p->cli, "/version"); /* for the choice of a builder */
 	announce_images(p);
-	stack_announce_state(p->cli); /* for the deploy */
+	reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &deployed });
 	int err = cli_self(p->cli, &all.self, msg);
 
 	if (err == 0)

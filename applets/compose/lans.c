@@ -4,6 +4,7 @@
 
 #include "applets/compose/private.h"
 #include "applets/stack/needs.h"
+#include "applets/stack/reading.h"
 #include "applets/stack/send.h"
 #include "model/interface.h"
 #include "model/settings.h"
@@ -261,11 +262,14 @@ static int needs_nodes_networks(const struct project *p)
 
 int lans_prepare(struct project *p, struct errmsg *msg)
 {
+	const struct stack_reading reading = { p->name, .wanted = &p->stack };
+	struct arena *a = p->cli->arena;
+	const char *networks = arena_printf(a, "/networks?%s", reading_of_networks(a, &reading));
 	struct lans l = { .project = p };
 
 	if (needs_nodes_networks(p) &&
 	    (objects_list(p->cli, p->cli->arena, "/nodes", &node_table, &l.nodes, msg) < 0 ||
-	     cli_get(p->cli, p->cli->arena, "/networks", &l.engines, msg) < 0))
+	     cli_get(p->cli, a, networks, &l.engines, msg) < 0))
 		return ERR_IO;
 	if (join_local_networks(&l, msg) < 0)
 		return ERR_EXISTS;

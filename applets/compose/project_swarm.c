@@ -3,25 +3,39 @@
 
 #include "applets/cli/ahead.h"
 #include "applets/compose/private.h"
+#include "applets/stack/reading.h"
 #include "base/typos.h"
 #include "codec/yaml.h"
 
-int project_read_swarm(struct project *p, struct errmsg *msg)
+/* keys: as in struct stack_reading. */
+static int read_with_namesakes(struct project *p, struct strings keys, struct errmsg *msg)
 {
-	int err = stack_get_state(p->cli, &p->state, msg);
+	const struct stack_reading r = { p->name, &p->stack, keys, .is_for_changes = p->is_dry };
+	int err = reading_get(p->cli, &r, &p->state, msg);
 
 	return err < 0 ? err : project_take_state(p, msg);
+}
+
+int project_read_swarm(struct project *p, struct errmsg *msg)
+{
+	return read_with_namesakes(p, (struct strings){ NULL, 0 }, msg);
 }
 
 int project_read_for_up(struct project *p, struct errmsg *msg)
 {
 	static const char *const paths[] = { "/info", CLI_SWARM, "/nodes", "/swarm/volumes" };
+	struct strings keys = { NULL, 0 };
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
 		ahead_announce(p->cli, paths[i]);
 	ahead_announce(p->cli, cli_path(p->cli->arena, "/swarm/projects/%s", p->name));
 	project_announce_tasks(p, TASKS_SERVING);
-	return project_read_swarm(p, msg);
+	keys.items = (const char **)arena_array(p->cli->arena, p->count + 1, sizeof(*keys.items));
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (m->is_chosen)
+			keys.items[keys.count++] = m->details->key;
+	}
+	return read_with_namesakes(p, keys, msg);
 }
 
 void project_announce_review(const struct project *p, uint64_t revision)
@@ -30,7 +44,7 @@ void project_announce_review(const struct project *p, uint64_t revision)
 		ahead_announce(p->cli,
 			       cli_path(p->cli->arena, "/swarm/stacks/%s/history", p->name));
 	if (p->service_count)
-		stack_announce_state(p->cli);
+		reading_announce(p->cli, &(struct stack_reading){ p->name, .wanted = &p->stack });
 }
 
 int project_take_state(struct project *p, struct errmsg *msg)

@@ -700,8 +700,8 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	if (o->rolls_back > 0 && history_check_level(cli) != 0)
 		return CLI_FAILED;
 	one_host_warn_of_eth0(p);
-	if (!one_host_confirm_routes(p, o, &u->routes))
-		return cli_fail(cli, "cancelled: nothing has changed");
+	if (one_host_confirm_routes(p, o, &u->routes, &u->msg) < 0)
+		return cli_failed(cli, &u->msg);
 	u->is_first = !p->service_count;
 	u->has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&
 		       o->no_start <= 0 && !p->is_dry && !p->is_quiet && !wants_plain_progress(p);

@@ -30,7 +30,7 @@ struct plan {
 	int may_lose_race;		/* another project may create its new network, too */
 };
 
-/* All objects that the API lists, not only the stack's. */
+/* The stack's objects, and at least those of others that concern it (reading.h). */
 struct plan_state {
 	struct objects services, payloads[PAYLOAD_KINDS];
 	const struct json *networks;

@@ -76,7 +76,8 @@ static int find_remains(struct cli *cli, struct arena *a, const char *stack,
 			const struct strings *services, struct remains *r, struct errmsg *msg)
 {
 	struct objects tasks;
-	int err = objects_list(cli, a, "/tasks", &task_table, &tasks, msg);
+	int err = objects_list(cli, a, cli_path(a, "/tasks?near=%s", stack), &task_table, &tasks,
+			       msg);
 
 	*r = (struct remains){ .hosts = "" };
 	if (err < 0)

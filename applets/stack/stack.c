@@ -1,6 +1,5 @@
 #include <string.h>
 
-#include "applets/cli/ahead.h"
 #include "applets/cli/image_volumes.h"
 #include "applets/cli/progress.h"
 #include "applets/spec/legacy.h"
@@ -15,6 +14,7 @@
 #include "applets/stack/externals.h"
 #include "applets/stack/history.h"
 #include "applets/stack/plan.h"
+#include "applets/stack/reading.h"
 #include "applets/stack/renames.h"
 #include "applets/stack/send.h"
 #include "applets/stack/set_image.h"
@@ -27,34 +27,22 @@
 #include "docker/image_version.h"
 #include "model/service.h"
 
-/* ?filters={"scope":["swarm"]}: the engine's own networks do not matter. */
-#define SWARM_SCOPE "?filters=%7B%22scope%22%3A%5B%22swarm%22%5D%7D"
+#define AWAIT_OTHER_DEPLOY "let that one end, then run this command again"
 
 /* ---- steps --------------------------------------------------------------------- */
 
-void stack_announce_state(struct cli *cli)
+static bool is_diff_command(const struct cli *cli)
 {
-	ahead_announce(cli, "/services");
-	ahead_announce(cli, "/networks" SWARM_SCOPE);
-	ahead_announce(cli, "/secrets");
-	ahead_announce(cli, "/configs");
+	return strcmp(cli->command->name, "diff") == 0;
 }
 
-int stack_get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
+static int read_stack_state(struct cli *cli, const struct stack *stack, struct plan_state *state,
+			    struct errmsg *msg)
 {
-	stack_announce_state(cli);
-	s->replaced = (struct strings){ NULL, 0 };
-	int err = objects_list(cli, cli->arena, "/services", &service_table, &s->services, msg);
+	const struct stack_reading r = { stack->name, stack,
+					 .is_for_changes = is_diff_command(cli) };
 
-	if (err == 0)
-		err = cli_get(cli, cli->arena, "/networks" SWARM_SCOPE, &s->networks, msg);
-	if (err == 0)
-		err = objects_list(cli, cli->arena, "/secrets", &secret_table,
-				   &s->payloads[PAYLOAD_SECRET], msg);
-	if (err == 0)
-		err = objects_list(cli, cli->arena, "/configs", &config_table,
-				   &s->payloads[PAYLOAD_CONFIG], msg);
-	return err;
+	return reading_get(cli, &r, state, msg);
 }
 
 /* Returns 1 if the plan failed because somebody else changed an object since it was made: then a
@@ -272,7 +260,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		return ERR_UNSUPPORTED;
 	if (renames_check(cli, stack, state, o->prune == OPTION_YES ? NULL : "--prune", msg) < 0)
 		return ERR_INVALID;
-	if (strcmp(cli->command->name, "diff") != 0 &&
+	if (!is_diff_command(cli) &&
 	    conversion_confirm(cli, stack, state, o->agrees != OPTION_YES, msg) < 0)
 		return ERR_DENIED;
 	return o->resolve_image.value == RESOLVE_NEVER ? 0 :
@@ -332,7 +320,7 @@ static int plan_stack(struct cli *cli, const struct stack *stack, const struct s
 {
 	struct errmsg msg = { { 0 } };
 
-	if (stack_get_state(cli, state, &msg) < 0 ||
+	if (read_stack_state(cli, stack, state, &msg) < 0 ||
 	    (how->prepare && how->prepare(cli, stack, state, &msg) < 0) ||
 	    plan_deploy(cli->arena, stack, how->prunes, state, plan, &msg) < 0) {
 		*status = cli_failed(cli, &msg);
@@ -377,7 +365,7 @@ int stack_prune(struct cli *cli, const struct stack *stack)
 	struct plan_state state;
 	struct plan plan;
 
-	if (stack_get_state(cli, &state, &msg) < 0 ||
+	if (read_stack_state(cli, stack, &state, &msg) < 0 ||
 	    plan_prune(cli->arena, stack, &state, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
 	send_print_plan_warnings(cli, &plan);
@@ -512,7 +500,7 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 	int err = ERR_STALE;
 
 	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
-		err = stack_get_state(cli, &state, msg);
+		err = read_stack_state(cli, &rest, &state, msg);
 		if (err < 0)
 			return cli_failed(cli, msg);
 		if (plan_remove(cli->arena, name, &state, plan, msg) < 0)

@@ -1,6 +1,7 @@
 /* stack.h - the commands of `swarmbox stack`. Pure.
  *
  *	stack.c		deploy rm ls ps services: tables and requests
+ *	reading.c	reads the objects that concern a stack
  *	plan.c		computes the requests to the API; renames.c: refuses a second writer
  *	send.c		sends them as one change; remains.c: waits for removed tasks
  *	changes.c	what `diff` prints; config.c: what `config` prints
@@ -26,10 +27,6 @@ enum {
 
 /* The steps of a deploy and a removal, for `swarmbox compose`. */
 
-/* Reads what plans need. Errors as cli_get. */
-int stack_get_state(struct cli *cli, struct plan_state *state, struct errmsg *msg);
-/* Announces its requests (applets/cli/ahead.h). */
-void stack_announce_state(struct cli *cli);
 struct stack_deploy {
 	int prunes;
 	int rolls_back;	/* --rollback-on-failure */

@@ -110,12 +110,13 @@ static int warn_of_displaced_route(const struct project *p, const char *service,
 }
 
 /* Returns 1 after a warning about the routes of the project itself, or else about all others. */
-static int warn_of_displaced_routes(const struct project *p, int are_own)
+static int warn_of_displaced_routes(const struct project *p, const struct objects *services,
+				    int are_own)
 {
 	struct arena *a = p->cli->arena;
 	int is_displaced = 0;
 
-	OBJECTS_EACH(service, s, &p->state.services) {
+	OBJECTS_EACH(service, s, services) {
 		const int is_own =
 			strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0;
 		const struct member *m = is_own ? project_find(p, s->spec.name) : NULL;
@@ -132,12 +133,41 @@ static int warn_of_displaced_routes(const struct project *p, int are_own)
 	return is_displaced;
 }
 
-int one_host_confirm_routes(const struct project *p, const struct up_options *o,
-			    const char **routes)
+static bool has_stored_port(const struct project *p, const struct port_config *wanted)
 {
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+		if (!s->spec.endpoint_spec)
+			continue;
+		OBJECTS_EACH(port_config, port, &s->spec.endpoint_spec->ports)
+			if (model_equal(&port_config_table, port, wanted))
+				return true;
+	}
+	return false;
+}
+
+static bool publishes_new_port(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || !m->spec->endpoint_spec)
+			continue;
+		OBJECTS_EACH(port_config, port, &m->spec->endpoint_spec->ports)
+			if (!has_stored_port(p, port))
+				return true;
+	}
+	return false;
+}
+
+int one_host_confirm_routes(const struct project *p, const struct up_options *o,
+			    const char **routes, struct errmsg *msg)
+{
+	struct objects all = { 0 };
+
+	if (publishes_new_port(p) &&
+	    objects_list(p->cli, p->cli->arena, "/services", &service_table, &all, msg) < 0)
+		return ERR_IO;
 	const int is_judged = o->wait > 0 || o->rolls_back > 0;
-	const int takes_own = is_judged && warn_of_displaced_routes(p, 1);
-	const int takes_any = warn_of_displaced_routes(p, 0) || takes_own;
+	const int takes_own = is_judged && warn_of_displaced_routes(p, &all, 1);
+	const int takes_any = warn_of_displaced_routes(p, &all, 0) || takes_own;
 	int answer = CLI_UNANSWERED;
 
 	if (takes_any && o->agrees <= 0 && !p->is_dry && p->cli->may_continue)
@@ -146,7 +176,9 @@ int one_host_confirm_routes(const struct project *p, const struct up_options *o,
 		*routes = "end";
 	else
 		*routes = is_judged ? "keep" : NULL;
-	return answer != CLI_DECLINED;
+	if (answer == CLI_DECLINED)
+		return errmsg_set(msg, ERR_DENIED, "cancelled: nothing has changed");
+	return 0;
 }
 
 /* ---- Traefik ---- */

@@ -3,6 +3,7 @@
  * would bring it the service's traffic. */
 #include <string.h>
 
+#include "applets/cli/ahead.h"
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/stack/dotenv.h"
@@ -265,14 +266,27 @@ static struct stack make_one_off(struct up *u, const char *name)
 	return project_chosen_stack(p);
 }
 
+static const char *path_of_namesakes(const struct project *p, const char *name)
+{
+	struct arena *a = p->cli->arena;
+
+	return cli_path(a, "/services?near=%s&names=%s", p->name, name);
+}
+
 static int check_one_off(struct up *u, const char *name)
 {
+	struct cli *cli = u->project.cli;
+	struct objects named;
+
 	if (u->host.level < IN_PLACE_LEVEL)
 		return errmsg_set(
 			&u->msg, ERR_UNSUPPORTED,
 			"this needs level %d: upgrade all nodes, or see 'swarmbox health'",
 			IN_PLACE_LEVEL);
-	if (objects_find_named(&u->project.state.services, name))
+	if (objects_list(cli, cli->arena, path_of_namesakes(&u->project, name), &service_table,
+			 &named, &u->msg) < 0)
+		return ERR_IO;
+	if (objects_find_named(&named, name))
 		return errmsg_set(&u->msg, ERR_EXISTS,
 				  "the name %s is in use: choose another, or run "
 				  "'swarmbox service rm %s'",
@@ -303,6 +317,7 @@ int run_one_off(struct cli *cli)
 
 	p->is_quiet |= o->quiet > 0;
 	u.one_off = project_member(p, slice_of(cli->args[0]));
+	ahead_announce(cli, path_of_namesakes(p, name));
 	if (up_check(&u, &key) < 0 || check_one_off(&u, name) < 0)
 		return cli_failed(cli, &u.msg);
 	project_mute(p, 1);

@@ -7,6 +7,7 @@
  * number of clients, and each list has only one piece in memory.
  */
 #include <string.h>
+#include "applets/manager/api/near.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/scope.h"
 #include "base/mem.h"
@@ -209,6 +210,16 @@ void api_listings(struct api *api, struct api_context *turn)
 
 /* ---- lists of objects ---- */
 
+static bool is_within_listing(const struct listing *l, const struct state *s, enum object_kind kind,
+			      const void *object)
+{
+	const struct near *near = l->context;
+
+	if (l->stacks.count && !scope_allows(&l->stacks, scope_stack_of(s, kind, object)))
+		return false;
+	return !near || near_includes(near, s, kind, object);
+}
+
 /* Writes objects sorted by id, each in its current version. An object that exists the whole time is
  * listed exactly once. */
 static int write_objects(struct call *c, struct listing *l)
@@ -220,8 +231,7 @@ static int write_objects(struct call *c, struct listing *l)
 	struct map_entry *e = map_from(objects, (struct slice){ l->after, l->after_len });
 
 	while (e && listing_has_room(l)) {
-		if (!l->stacks.count ||
-		    scope_allows(&l->stacks, scope_stack_of(s, kind, state_entry(e))))
+		if (is_within_listing(l, s, kind, state_entry(e)))
 			l->object(c, &l->body, state_entry(e), &l->filters);
 		/* The id with its NUL is the next larger key. */
 		l->after_len = e->key.len + 1;
@@ -239,6 +249,7 @@ struct listing *listing_objects(struct call *c, enum object_kind kind, const str
 	l->end = "\n";
 	l->kind = kind;
 	l->object = object;
+	l->context = near_read(&l->arena, c->query);
 	l->stacks = scope_copy(&l->arena, &c->author.stacks);
 	l->filters = filters_copy(&l->arena, f);
 	return l;

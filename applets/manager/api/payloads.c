@@ -59,6 +59,15 @@ static void write_config(struct call *c, struct body *b, const void *object,
 		body_object(b, &config_table, object, (struct slice){ NULL, 0 });
 }
 
+static void write_config_without_data(struct call *c, struct body *b, const void *object,
+				      const struct filters *f)
+{
+	struct payload shown = *(const struct payload *)object;
+
+	shown.spec.data = NULL;
+	write_config(c, b, &shown, f);
+}
+
 enum api_outcome payload_list(struct call *c)
 {
 	static const char *const keys[] = { "id", "name", "names", "label", NULL };
@@ -66,7 +75,11 @@ enum api_outcome payload_list(struct call *c)
 
 	if (filters_read(c, keys, &f) < 0)
 		return API_REPLIED;
-	return listing_of(c, c->kind, &f, c->kind == OBJECT_SECRET ? write_secret : write_config);
+	if (c->kind == OBJECT_SECRET)
+		return listing_of(c, c->kind, &f, write_secret);
+	if (http_query_bool(c->query, "omit-data"))
+		return listing_of(c, c->kind, &f, write_config_without_data);
+	return listing_of(c, c->kind, &f, write_config);
 }
 
 enum api_outcome payload_inspect(struct call *c)

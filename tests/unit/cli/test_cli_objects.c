@@ -25,6 +25,7 @@ static const char *const newer_api[][2] = {
 	{ "GET /services", "[" STRANGE "," EXTENDED "]" },
 	{ "GET /nodes/n1", NODE },
 	{ "GET /nodes", "[" NODE "]" },
+	{ "GET /tasks?near=", "[{'ID':'t2','ServiceID':'s2','Status':{'State':'frozen'}}]" },
 	{ "GET /tasks?", "[{'ID':'t1','ServiceID':'s1','Slot':1,'NodeID':'n1'}]" },
 	{ "GET /tasks", "[{'ID':'t2','ServiceID':'s2','Status':{'State':'frozen'}}]" },
 	{ "GET /secrets/key", "{'ID':'k','Spec':{'Name':'key','Templating':{'Colour':'red'}}}" },

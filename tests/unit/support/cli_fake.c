@@ -3,6 +3,13 @@
 #include "applets/cli/applet.h"
 #include "cli_fake.h"
 
+static int is_list_of(const char *request, const char *list)
+{
+	struct slice rest = slice_of(request);
+
+	return slice_is(slice_cut(&rest, '?'), list);
+}
+
 static int fake_exchange(struct cli *cli, const struct cli_request *r, struct arena *a,
 			 struct cli_answer *answer, struct errmsg *msg)
 {
@@ -28,7 +35,7 @@ static int fake_exchange(struct cli *cli, const struct cli_request *r, struct ar
 		return 0;
 	}
 	/* By default the swarm has no secrets and no configs. */
-	if (strcmp(request, "GET /secrets") == 0 || strcmp(request, "GET /configs") == 0) {
+	if (is_list_of(request, "GET /secrets") || is_list_of(request, "GET /configs")) {
 		answer->status = 200;
 		answer->body = SLICE("[]");
 		return 0;

@@ -1,0 +1,25 @@
+/* reading.h - reads the part of the swarm that the plans for one stack need. Pure.
+ *
+ * The manager narrows each list (applets/manager/api/near.h). An older one sends all objects, so a
+ * caller must not take an object for the stack's because it is listed.
+ */
+#ifndef SB_STACK_READING_H
+#define SB_STACK_READING_H
+#include <stdbool.h>
+#include "applets/stack/plan.h"
+
+struct stack_reading {
+	const char *name;
+	const struct stack *wanted; /* whose names others may have; it may be empty */
+	struct strings keys; /* also lists other projects' services with these keys and mounts */
+	bool is_for_changes; /* changes.h needs the configs' content, and the names of all ids */
+};
+
+/* Errors as cli_get. */
+int reading_get(struct cli *cli, const struct stack_reading *r, struct plan_state *state,
+		struct errmsg *msg);
+/* Announces its requests (applets/cli/ahead.h). */
+void reading_announce(struct cli *cli, const struct stack_reading *r);
+/* Returns the parameters that narrow a list of networks in the same way, in a. */
+const char *reading_of_networks(struct arena *a, const struct stack_reading *r);
+#endif
