@@ -291,8 +291,10 @@ struct following {
 
 static int fail_as_superseded(struct cli *cli, const char *stack, uint64_t revision)
 {
-	return cli_fail(cli, "revision %ju was superseded: see '%s'", revision,
-			wording_command(cli, stack, "history"));
+	return cli_fail(cli,
+			"revision %ju was superseded by another deploy or a rollback: see '%s', "
+			"and run this command again if it should be the last",
+			revision, wording_command(cli, stack, "history"));
 }
 
 /* Prints nothing with a deploy token, which may not read logs. */

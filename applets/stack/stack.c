@@ -14,6 +14,7 @@
 #include "applets/stack/externals.h"
 #include "applets/stack/history.h"
 #include "applets/stack/plan.h"
+#include "applets/stack/race.h"
 #include "applets/stack/reading.h"
 #include "applets/stack/renames.h"
 #include "applets/stack/send.h"
@@ -26,8 +27,6 @@
 #include "docker/docker.h"
 #include "docker/image_version.h"
 #include "model/service.h"
-
-#define AWAIT_OTHER_DEPLOY "let that one end, then run this command again"
 
 /* ---- steps --------------------------------------------------------------------- */
 
@@ -378,6 +377,11 @@ int stack_prune(struct cli *cli, const struct stack *stack)
 	return 0;
 }
 
+static bool may_succeed_again(const struct plan *plan, int err)
+{
+	return is_outdated(err) || (err == ERR_EXISTS && plan->may_lose_race);
+}
+
 int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_deploy *how,
 		 struct plan *plan)
 {
@@ -390,7 +394,7 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 		checkout_read(cli, how->folder, &checkout);
 	const struct provenance origin = { checkout.commit, checkout.is_modified, how->message };
 
-	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
+	for (int i = 0; i < CLI_STALE_TRIES && may_succeed_again(plan, err); i++) {
 		if (plan_stack(cli, stack, how, &state, plan, &status) < 0)
 			return status;
 		if (how->login && add_logins(cli, stack, how, plan, &msg) < 0)
@@ -398,9 +402,11 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 		plan->query = how->is_interim ? "?interim=1" :
 			history_query(cli, stack->name, how, &origin);
 		err = plan->steps.count ? send_plan(cli, plan, &msg) : 0;
-		if (err == ERR_EXISTS && plan->may_lose_race)
-			err = ERR_STALE;
 	}
+	if (err == ERR_EXISTS)
+		err = race_explain_conflict(cli, stack, plan, state.replaced, &msg);
+	if (err == ERR_STALE)
+		err = race_explain_attempts(stack, &msg);
 	if (err == 0 && !plan->is_noted)
 		history_warn_of_message(cli, how->message, plan->revision);
 	return err < 0 ? cli_failed(cli, &msg) : 0;

@@ -4,6 +4,7 @@
  *	reading.c	reads the objects that concern a stack
  *	plan.c		computes the requests to the API; renames.c: refuses a second writer
  *	send.c		sends them as one change; remains.c: waits for removed tasks
+ *	race.c		explains a deploy that another has overtaken
  *	changes.c	what `diff` prints; config.c: what `config` prints
  *	history.c	history, rollback, --rollback-on-failure
  *	checkout.c	asks git for the commit and the tracked files

@@ -4,6 +4,7 @@
 #include "applets/cli/ahead.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
+#include "applets/stack/race.h"
 #include "applets/stack/send.h"
 #include "docker/docker.h"
 #include "model/kept.h"
@@ -136,7 +137,11 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 	state.replaced = p->replaced;
 	int err = plan_deploy(p->cli->arena, &stack, prunes, &state, &plan, msg);
 
-	err = err < 0 ? err : send_rehearsal(p->cli, &plan, msg);
+	if (err < 0)
+		return err;
+	err = send_rehearsal(p->cli, &plan, msg);
+	if (err == ERR_EXISTS)
+		return race_explain_conflict(p->cli, &stack, &plan, state.replaced, msg);
 	return err == ERR_STALE ? 0 : err; /* the deploy reads the swarm again */
 }
 

@@ -200,6 +200,83 @@ TEST(deploy_updates_and_tries_again)
 	cli_fake_done(&fake);
 }
 
+#define OWN_PAYLOAD(name) "[{\"ID\":\"p1\",\"Spec\":{\"Name\":\"" name "\"," LABELS "}}]"
+
+/* The list is empty before the deploy is refused, and afterwards has this content. */
+static void check_refused_deploy(const char *list, const char *content, const char *error)
+{
+	const struct fake_answer answers[] = {
+		{ .request = list, .status = 200, .body = "[]", .once = 1 },
+		{ .request = list, .status = 200, .body = content },
+		{ .request = "GET /services", .status = 200, .body = "[]" },
+		{ .request = "GET /networks", .status = 200, .body = "[]" },
+		{ .request = "POST /swarm/batch", .status = 409,
+		  .body = "{\"message\":\"in use\"}" },
+		{ .request = NULL },
+	};
+
+	run_stack(answers, "services: {web: {image: i, secrets: [pw], configs: [conf]}}\n"
+		  "secrets: {pw: {file: ./pw}}\nconfigs: {conf: {file: ./conf}}\n",
+		  "deploy -d -c a.yml s");
+	CHECK_INT(fake.status, CLI_FAILED);
+	if (!strstr(take_run_text(&fake.err), error))
+		CHECK_STR(take_run_text(&fake.err), error);
+	cli_fake_done(&fake);
+}
+
+TEST(the_slower_of_two_deploys_names_the_other_at_each_kind_of_object)
+{
+	check_refused_deploy("GET /secrets", OWN_PAYLOAD("s_pw"), "another deploy of s runs at the "
+			     "same time, and has created secret s_pw first: let that one end");
+	check_refused_deploy("GET /configs", OWN_PAYLOAD("s_conf"), "created config s_conf first");
+	check_refused_deploy("GET /networks", "[" NETWORK "]", "created network s_default first");
+	check_refused_deploy("GET /services", "[" WEB "]", "created service s_web first");
+}
+
+TEST(a_conflict_without_another_deploy_keeps_the_managers_words)
+{
+	check_refused_deploy("GET /services", "[]", ": in use\n");
+}
+
+TEST(a_deploy_that_is_outdated_at_each_attempt_says_why)
+{
+	static const struct fake_answer answers[] = {
+		{ .request = "GET /services", .status = 200, .body = "[" WEB "]" },
+		{ .request = "GET /networks", .status = 200, .body = "[" NETWORK "]" },
+		{ .request = "POST /swarm/batch", .status = 500,
+		  .body = "{\"message\":\"service s_web: update out of sequence\"}" },
+		{ .request = NULL },
+	};
+
+	run_stack(answers, file, "deploy -d -c a.yml s");
+	CHECK_INT(fake.status, CLI_FAILED);
+	CHECK(strstr(take_run_text(&fake.err), "probably by another deploy: let that one end"));
+	cli_fake_done(&fake);
+}
+
+TEST(a_deploy_asks_only_for_the_objects_that_concern_its_stack)
+{
+	static const struct fake_answer answers[] = {
+		{ .request = "GET /services", .status = 200, .body = "[]" },
+		{ .request = "GET /networks", .status = 200, .body = "[]" },
+		{ .request = NULL },
+	};
+
+	run_stack(answers, "services: {web: {image: i, networks: [a, b, c], configs: [x]}}\n"
+		  "networks: {a: {}, b: {name: back}, c: {external: true}}\n"
+		  "configs: {x: {file: ./x, name: shared}}\n", "diff -c a.yml s");
+	CHECK(strstr(take_run_text(&fake.log), "GET /configs?near=s&names=shared\n"));
+	cli_fake_done(&fake);
+	run_stack(answers, "services: {web: {image: i, networks: [a, b], configs: [x]}}\n"
+		  "networks: {a: {}, b: {name: back}}\n"
+		  "configs: {x: {file: ./x, name: shared}}\n", "deploy -d -c a.yml s");
+	CHECK(strstr(take_run_text(&fake.log), "GET /services?near=s&networks=back\n"));
+	CHECK(strstr(take_run_text(&fake.log), "&near=s&names=back\n"));
+	CHECK(strstr(take_run_text(&fake.log), "GET /secrets?near=s\n"));
+	CHECK(strstr(take_run_text(&fake.log), "GET /configs?near=s&names=shared&omit-data=1\n"));
+	cli_fake_done(&fake);
+}
+
 TEST(deploy_says_what_is_wrong)
 {
 	static const struct fake_answer none[] = { { .request = NULL } };

@@ -146,8 +146,8 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 				    v->name, bound_host(x->state, home));
 	if (x->set->operation.kind == OPERATION_MOVE || v->import || v->arrival)
 		return arena_printf(x->arena,
-				    "volume %s is moving or getting new content: try again "
-				    "afterwards",
+				    "volume %s is moving or getting new content, as from an import "
+				    "or another 'up': try again afterwards",
 				    v->name);
 	if (!home)
 		members_holder(x, v, node_id)->standing = HOLDER_HOME;
