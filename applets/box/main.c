@@ -499,6 +499,18 @@ static int run_by_name(int argc, char **argv)
 	return UNKNOWN;
 }
 
+/* A dump that did not fit on its disk must not look complete. */
+static int end_output(int status)
+{
+	const int error = output_done();
+
+	if (!error)
+		return status;
+	output_printf(OUTPUT_ERR, "swarmbox: the output is incomplete: %s: write it to another "
+		      "place\n", strerror(error));
+	return status ? status : 1;
+}
+
 int main(int argc, char **argv)
 {
 	int status;
@@ -512,6 +524,5 @@ int main(int argc, char **argv)
 	output_init();
 	volume_set_discard_failures();
 	status = run_by_name(argc, argv);
-	output_done();
-	return status;
+	return end_output(status);
 }

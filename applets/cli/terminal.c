@@ -40,7 +40,7 @@ static void on_interrupt(int signal)
 static void write_terminal(struct cli *cli, int to, struct slice text)
 {
 	(void)cli;
-	/* A command has no other place to report that its output has failed. */
+	/* The program reports a failed write at its end: see output_done. */
 	if (to & CLI_RAW)
 		(void)output_write_raw(to & ~CLI_RAW, text);
 	else

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 
 static struct {
 	bool is_terminal, is_discarded;
+	int error; /* the errno of a failed write, or 0 */
 	struct escapes filter;
 } streams[OUTPUT_ERR + 1];
 
@@ -23,8 +25,13 @@ static int write_to_stream(int to, struct slice bytes)
 	while (bytes.len) {
 		const ssize_t n = write(to, bytes.data, bytes.len);
 
-		if (n < 0 && errno != EINTR)
+		/* Another program may have made the shared descriptor non-blocking. */
+		if (n < 0 && errno == EAGAIN) {
+			(void)poll(&(struct pollfd){ .fd = to, .events = POLLOUT }, 1, -1);
+		} else if (n < 0 && errno != EINTR) {
+			streams[to].error = errno;
 			return ERR_IO;
+		}
 		bytes = slice_skip(bytes, n > 0 ? (size_t)n : 0);
 	}
 	return 0;
@@ -63,10 +70,14 @@ void output_init(void)
 	}
 }
 
-void output_done(void)
+int output_done(void)
 {
 	for (int to = OUTPUT_OUT; to <= OUTPUT_ERR; to++)
 		(void)write_filtered(to, SLICE(""), true); /* the terminal may be gone */
+	if (fflush(stdout) != 0)
+		streams[OUTPUT_OUT].error = errno;
+	/* A reader that has left, such as `head`, wants no more. */
+	return streams[OUTPUT_OUT].error == EPIPE ? 0 : streams[OUTPUT_OUT].error;
 }
 
 int output_write(int to, struct slice text)
@@ -85,10 +96,12 @@ int output_printf(int to, const char *format, ...)
 	buf_vprintf(&text, format, args);
 	va_end(args);
 	/* Unbuffered, a reader such as `grep -q` would end `init` by SIGPIPE between two lines. */
-	if (to != OUTPUT_OUT || streams[to].is_terminal || streams[to].is_discarded)
+	if (to != OUTPUT_OUT || streams[to].is_terminal || streams[to].is_discarded) {
 		err = output_write(to, buf_slice(&text));
-	else if (fputs(buf_str(&text), stdout) < 0)
+	} else if (fputs(buf_str(&text), stdout) < 0) {
+		streams[to].error = errno;
 		err = ERR_IO;
+	}
 	buf_wipe(&text);
 	return err;
 }

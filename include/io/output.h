@@ -17,8 +17,9 @@ enum { OUTPUT_OUT = 1, OUTPUT_ERR = 2 };
 /* Notes which streams are terminals, and which are the reading end of a pipe: that stands in for a
  * missing /dev/null, so its text is discarded. Comes early: a sandbox may forbid asking. */
 void output_init(void);
-/* Writes what the filter still holds, and ends the colours. */
-void output_done(void);
+/* Writes what is still held, and ends the colours. Returns 0, or the errno by which standard output
+ * has lost text at any time. */
+int output_done(void);
 /* Writes text at once. */
 int output_write(int to, struct slice text);
 /* Prints text (printf rules). For a pipe or a file, stdio buffers it until fflush or the exit. */

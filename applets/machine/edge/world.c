@@ -67,7 +67,7 @@ static const char *read_variable(struct world *w, const char *name)
 static void write_world_text(struct world *w, int to, struct slice text)
 {
 	(void)w;
-	(void)output_write(to, text);	/* there is no other place to report that */
+	(void)output_write(to, text);	/* output_done reports a failure */
 }
 
 static void ask_user(struct world *w, const char *question, char *answer, size_t size)
