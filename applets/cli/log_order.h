@@ -1,7 +1,7 @@
 /* log_order.h - prints the past lines of several tasks in order of time. Pure.
  *
  * The nodes send their tasks' logs side by side. So the lines are held until the stream ends, or
- * until a followed stream has caught up. From then on, each line is printed as it comes.
+ * until a followed stream has caught up. From then on, lines are printed as they come.
  */
 #ifndef SB_APPLETS_CLI_LOG_ORDER_H
 #define SB_APPLETS_CLI_LOG_ORDER_H
@@ -15,17 +15,21 @@ enum {
 
 struct log_order {
 	struct cli *cli; /* private, as all fields */
-	struct buf text, lines;
+	struct buf text, lines; /* held */
+	struct buf due; /* for the next write */
+	int due_to;
 	uint64_t first_ms, last_ms;
+	size_t seen_bytes; /* of `lines`, at last_ms */
 	int is_live;
 };
 
 /* Borrows cli, which prints the lines. */
 void log_order_init(struct log_order *o, struct cli *cli);
 /* Copies a line for CLI_OUT or CLI_ERR. Lines with the same time keep their order. */
-void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice text);
-/* Prints the held lines if the stream has caught up. Call it after each piece of a followed stream,
- * and when that is idle. */
+void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice prefix,
+		   struct slice text);
+/* Prints the added lines if the stream has caught up. Call it after each piece of a followed
+ * stream, and when that is idle. */
 void log_order_follow(struct log_order *o);
 /* Prints the held lines, and frees the memory. */
 void log_order_done(struct log_order *o);

@@ -1,23 +1,13 @@
-/* `compose logs`: one stream for all services. Each line comes with its time and its task, as in
- * "TIME com.docker.swarm.task.id=ID,... TEXT". */
+/* `compose logs`: one stream for all services, with Compose's names before the lines. */
 #include <string.h>
 
 #include "applets/cli/absent_logs.h"
-#include "applets/cli/log_order.h"
+#include "applets/cli/log_reader.h"
 #include "applets/compose/private.h"
-#include "base/timefmt.h"
-#include "docker/docker.h"
-#include "docker/logmux.h"
 #include "model/in_place.h"
-
-enum {
-	WATCH_MS = 200,
-	LINE_MAX_BYTES = 1 << 20, /* longer lines are printed in parts */
-};
 
 struct writer {
 	const char *name; /* "web-1", or its container_name */
-	uint64_t slot;
 	int is_hidden;
 	int64_t printed_ns[LOGMUX_STREAMS]; /* the time of the last printed line */
 };
@@ -27,15 +17,11 @@ struct printer {
 	const struct logs_options *o;
 	const struct logs_watch *watch;
 	struct list tasks; /* struct task: the project's at the start */
-	struct map writers; /* task id -> struct writer */
-	struct logmux mux;
-	struct buf lines[LOGMUX_STREAMS], out;
-	struct log_order order;
-	int64_t until_ns, line_ns;
+	int64_t until_ns;
 	uint64_t watched_ms;
 	size_t width; /* of the names */
 	uint32_t hidden_count; /* of writers */
-	int is_over, is_repeat, is_garbled;
+	int is_over, is_repeat;
 };
 
 static const struct service *find_stored_by_id(const struct project *p, const char *id)
@@ -44,19 +30,6 @@ static const struct service *find_stored_by_id(const struct project *p, const ch
 		if (strcmp(p->services[i].meta.id, id) == 0)
 			return &p->services[i];
 	return NULL;
-}
-
-static struct slice detail_of_line(struct slice details, const char *key)
-{
-	struct slice found = { NULL, 0 };
-
-	while (details.len) {
-		struct slice value = slice_cut(&details, ',');
-
-		if (slice_is(slice_cut(&value, '='), key))
-			found = value; /* the swarm's own come last */
-	}
-	return found;
 }
 
 /* s: NULL if the service is gone. */
@@ -75,36 +48,28 @@ static int is_task_replaced(const struct condition *c, const struct task *t)
 	       task_is_active(c->current) && task_has_begun(c->current);
 }
 
-static struct writer *find_writer(struct printer *x, struct slice details)
+static struct writer *name_writer(struct printer *x, const struct log_task *from)
 {
 	struct cli *cli = x->project->cli;
 	struct arena *a = cli->arena;
-	struct slice id = detail_of_line(details, LABEL_TASK_ID);
-	struct writer *w = map_get(&x->writers, id);
+	struct writer *w = arena_new(a, sizeof(*w));
+	const struct task *known = project_find_task(&x->tasks, from->id);
 	struct errmsg ignored = { "" };
 	struct task t = { .slot = 0 };
 	const struct service *s;
 
-	if (w)
-		return w;
-	w = arena_new(a, sizeof(*w));
-	const char *service_id = arena_str(a, detail_of_line(details, LABEL_SERVICE_ID));
-
-	if (!x->watch && !find_stored_by_id(x->project, service_id))
+	if (!x->watch && !find_stored_by_id(x->project, from->service_id))
 		(void)project_read_swarm(x->project, &ignored); /* else the line lacks the name */
-	s = find_stored_by_id(x->project, service_id);
-	const struct task *known = project_find_task(&x->tasks, arena_str(a, id));
-
+	s = find_stored_by_id(x->project, from->service_id);
 	if (known)
 		t = *known;
 	else /* after an error, the line lacks the slot */
-		(void)objects_get(cli, a, cli_path(a, "/tasks/%s", arena_str(a, id)), &task_table,
-				  &t, NULL);
-	t.node_id = arena_str(a, detail_of_line(details, LABEL_NODE_ID));
+		(void)objects_get(cli, a, cli_path(a, "/tasks/%s", from->id), &task_table, &t,
+				  NULL);
+	t.node_id = from->node_id;
 	const struct condition c = project_slot(&x->tasks, &t);
 
 	w->name = name_of_writer(x->project, s, &t);
-	w->slot = t.slot;
 	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;
 	if (known && known == c.successor && !x->watch)
 		w->name = arena_printf(a, "%s (new)", w->name);
@@ -116,96 +81,47 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 			cli_printf(cli, CLI_ERR,
 				   "Without --tail, the log also has replaced containers\n");
 	}
-	map_set(&x->writers, id, w);
+	if (x->o->index.value && (uint64_t)x->o->index.value != t.slot)
+		w->is_hidden = 1;
 	return w;
 }
 
-static void print_task_line(struct printer *x, enum logmux_stream stream, struct slice line)
+static int begin_project_line(void *context, const struct log_line *line, struct buf *out)
 {
-	struct slice text = line, stamp = slice_cut(&text, ' '), details = slice_cut(&text, ' ');
-	const int to = x->watch && stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT;
-	struct writer *w;
-	int64_t ns;
+	struct printer *x = context;
 
-	if (time_parse(stamp, &ns) < 0) {
-		log_order_add(&x->order, x->line_ns, to, line); /* the rest of a long line */
-		return;
+	if (!line->task->own)
+		line->task->own = name_writer(x, line->task);
+	struct writer *w = line->task->own;
+
+	if (w->is_hidden || (x->until_ns && line->time_ns >= x->until_ns))
+		return 0;
+	if (x->is_repeat && line->time_ns <= w->printed_ns[line->stream])
+		return 0;
+	w->printed_ns[line->stream] = line->time_ns;
+	if (x->o->no_prefix <= 0) {
+		buf_add_str(out, w->name);
+		while (out->len < x->width)
+			buf_add_char(out, ' ');
+		buf_add_str(out, "  | ");
 	}
-	w = find_writer(x, details);
-	if ((x->is_repeat && ns <= w->printed_ns[stream]) || (x->until_ns && ns >= x->until_ns) ||
-	    w->is_hidden || (x->o->index.value && (uint64_t)x->o->index.value != w->slot))
-		return;
-	w->printed_ns[stream] = x->line_ns = ns;
-	buf_reset(&x->out);
-	if (x->o->no_prefix <= 0)
-		buf_printf(&x->out, "%-*s  | ", (int)x->width, w->name);
-	if (x->o->timestamps > 0)
-		buf_printf(&x->out, "%.*s ", SLICE_ARGS(stamp));
-	buf_add_slice(&x->out, text);
-	log_order_add(&x->order, ns, to, buf_slice(&x->out));
+	if (x->o->timestamps > 0) {
+		buf_add_slice(out, line->stamp);
+		buf_add_char(out, ' ');
+	}
+	return x->watch && line->stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT;
 }
 
-/* A frame is one line, with or without its line break. */
-static void take_frame_part(struct printer *x, enum logmux_stream stream, struct slice part)
-{
-	struct buf *line = &x->lines[stream];
-
-	buf_add_slice(line, part);
-	if (x->mux.left && line->len < LINE_MAX_BYTES)
-		return;
-	if (!x->mux.left && line->len && line->data[line->len - 1] != '\n')
-		buf_add_char(line, '\n');
-	print_task_line(x, stream, buf_slice(line));
-	buf_reset(line);
-}
-
-static int take_stream_piece(void *context, struct slice bytes)
+static bool is_watch_over(void *context)
 {
 	struct printer *x = context;
 	struct cli *cli = x->project->cli;
-	enum logmux_stream stream;
-	struct slice part;
 
-	for (;;) {
-		int more = logmux_next(&x->mux, &bytes, &stream, &part);
-
-		x->is_garbled = more < 0;
-		if (more <= 0)
-			break;
-		take_frame_part(x, stream, part);
-	}
-	if (x->o->follow > 0)
-		log_order_follow(&x->order);
-	if (x->watch && !x->is_repeat && cli->now_ms(cli) >= x->watched_ms + WATCH_MS) {
+	if (x->watch && cli->now_ms(cli) >= x->watched_ms + LOG_READER_IDLE_MS) {
 		x->is_over = x->watch->is_over(x->watch->context);
 		x->watched_ms = cli->now_ms(cli);
 	}
-	return x->is_garbled || x->is_over;
-}
-
-static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
-{
-	const struct cli_request r = {
-		.path = path,
-		.piece = take_stream_piece,
-		.context = x,
-		.idle_ms = x->watch || x->o->follow > 0 ? WATCH_MS : 0,
-	};
-	struct cli_answer answer;
-	int err;
-
-	logmux_init(&x->mux, 0);
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		buf_init(&x->lines[i], 2 * (size_t)LINE_MAX_BYTES);
-	log_order_init(&x->order, x->project->cli);
-	err = cli_call(x->project->cli, &r, x->project->cli->arena, &answer, msg);
-	log_order_done(&x->order);
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		buf_done(&x->lines[i]);
-	if (err == 0 && x->is_garbled)
-		return errmsg_set(msg, ERR_IO, "%s",
-				  logmux_error(&x->mux, "the API's answer is not a log stream"));
-	return err;
+	return x->is_over;
 }
 
 static int read_log_time(struct cli *cli, const char *text, int64_t *ns, struct errmsg *msg)
@@ -223,6 +139,7 @@ int logs_print(struct project *p, const struct list *services, const struct logs
 	       const struct logs_watch *watch, struct errmsg *msg)
 {
 	struct printer x = { .project = p, .o = o, .watch = watch };
+	struct log_reader reader = { p->cli, &x, begin_project_line, .is_over = is_watch_over };
 	struct arena *a = p->cli->arena;
 	struct strings filters = { NULL, 0 };
 	const char *ids = "", *since = "", *path;
@@ -240,18 +157,14 @@ int logs_print(struct project *p, const struct list *services, const struct logs
 		x.width = width > x.width ? width : x.width;
 	}
 	(void)project_tasks(p, a, TASKS_ALL, &x.tasks,
-			    msg); /* find_writer asks for a missing task */
+			    msg); /* name_writer asks for a missing task */
 	if (o->follow > 0 && !watch)
 		absent_logs_warn(p->cli, &filters);
-	path = cli_path(a,
-			"/swarm/logs?stdout=1&stderr=1&timestamps=1&details=1&services=%s&since=%s"
-			"&tail=%s",
-			ids, since, o->tail ? o->tail : "");
+	path = cli_path(a, "/swarm/logs?services=%s&since=%s&tail=%s", ids, since,
+			o->tail ? o->tail : "");
 	if (o->follow > 0 && !watch && !p->cli->arg_count)
 		path = arena_printf(a, "%s&project=%s", path, p->name);
-	map_init(&x.writers);
-	buf_init(&x.out, 3 * (size_t)LINE_MAX_BYTES);
-	err = request_logs(&x, o->follow > 0 ? arena_printf(a, "%s&follow=1", path) : path, msg);
+	err = log_reader_print(&reader, path, o->follow > 0, msg);
 	if (err == 0 && o->follow <= 0 && !watch)
 		absent_logs_warn(p->cli, &filters);
 	if (err == 0 && watch && !x.is_over)
@@ -259,11 +172,9 @@ int logs_print(struct project *p, const struct list *services, const struct logs
 	/* A task's last lines may still be on their way. */
 	if (err == 0 && watch && !p->cli->wait(p->cli, 0)) {
 		x.is_repeat = 1;
-		x.is_over = 0;
-		(void)request_logs(&x, path, msg); /* the containers may be gone */
+		(void)log_reader_print(&reader, path, false, msg); /* the containers may be gone */
 	}
-	buf_done(&x.out);
-	map_done(&x.writers);
+	log_reader_done(&reader);
 	return err;
 }
 
@@ -290,11 +201,9 @@ int logs_run_compose(struct cli *cli)
 	struct errmsg msg = { "" };
 	struct list services;
 	struct project p;
-	uint64_t lines;
 
-	if (o->tail && strcmp(o->tail, "all") != 0 &&
-	    slice_to_u64(slice_of(o->tail), INT64_MAX, &lines) < 0)
-		return cli_usage(cli, "--tail: \"%s\" is not a number or all", o->tail);
+	if (log_reader_check_tail(o->tail, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
 	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    (o->index.value &&
 	     check_log_index(&p, &services, (uint64_t)o->index.value, &msg) < 0) ||

@@ -411,6 +411,12 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		api_output(&m->api, s->fx, r->at, report.output);
 		return;
 	}
+	if (report.log) {
+		report.log->bytes = bytes;
+		step_api_turn(s, &turn, NULL);
+		api_log(&m->api, &turn, r->at, report.log);
+		return;
+	}
 	limit_times(&report, s->ev->wall_ns);
 	check_agent_version(s, r, body, &report);
 	assignments_confirm(r->to, &m->state, &report.statuses);
@@ -420,10 +426,6 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 			    r->node_id, err == ERR_DENIED ? "it is about another node's task" :
 					err == ERR_INVALID ? "invalid amount of resources" :
 				     "too long, or too many containers");
-	if (report.log) {
-		step_api_turn(s, &turn, NULL);
-		api_log(&m->api, &turn, r->at, report.log);
-	}
 	if (!m->config->is_safe_mode)
 		feed_control_loops(s, r, &report);
 }

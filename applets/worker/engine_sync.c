@@ -79,7 +79,7 @@ void engine_sync_lost(struct worker *w, struct slice why)
 	/* Before the manager's first assignment, this node's tasks are not known. */
 	if (w->session.settled && !w->engine.gave_up)
 		silent_engine_ask_processes(&w->life);
-	log_stream_end_all(&w->logs, "the engine does not answer");
+	log_stream_lose_engine(&w->logs);
 	commands_end_all(&w->commands, "the engine does not answer");
 	forget_calls(w);
 	lines_done(&w->engine.events);

@@ -141,7 +141,7 @@ static void session_down(struct worker *w, const struct event_session_down *ev)
 		return;
 	w->session.is_up = 0;
 	w->session.synced = 0;
-	log_stream_end_all(&w->logs, NULL);
+	log_stream_lose_session(&w->logs);
 	commands_end_all(&w->commands, NULL);
 	buf_done(&w->upgrade.binary);
 	volume_report_want(&w->volumes, 0);
@@ -427,7 +427,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 			      !ev->is_timeout;
 	if (ev->status == 0) {
 		if (c.kind == CALL_LOG)
-			log_stream_end(&w->logs, c.owner, "the engine does not answer");
+			log_stream_reply(&w->logs, c.owner, ev);
 		engine_sync_lost(w, ev->why.len ? ev->why : SLICE("no answer"));
 		return;
 	}
@@ -592,6 +592,7 @@ static void continue_work(struct worker *w)
 	attach_pump(&w->attach);
 	prune_pump(&w->pruner);
 	commands_pump(&w->commands);
+	log_stream_pump(&w->logs);
 	strays_pump(&w->strays, &w->engine, &w->tasks);
 	duties_pump(&w->duties);
 	volume_report_pump(&w->volumes);

@@ -80,3 +80,23 @@ int logmux_next(struct logmux *m, struct slice *input, enum logmux_stream *strea
 	}
 	return 0;
 }
+
+static void add_frame_head(struct buf *out, int kind, uint32_t size_bytes)
+{
+	char head[8] = { (char)kind };
+
+	for (int i = 0; i < 4; i++)
+		head[4 + i] = (char)(size_bytes >> (24 - 8 * i) & 0xff);
+	buf_add(out, head, sizeof(head));
+}
+
+void logmux_add_head(struct buf *out, enum logmux_stream stream, uint32_t size_bytes)
+{
+	add_frame_head(out, stream == LOGMUX_STDERR ? 2 : 1, size_bytes);
+}
+
+void logmux_add_error(struct buf *out, struct slice text)
+{
+	add_frame_head(out, ERROR_STREAM, (uint32_t)text.len);
+	buf_add_slice(out, text);
+}

@@ -217,6 +217,11 @@ int http_body_collect(struct http_body *b, struct buf *in, size_t start, size_t 
 	}
 }
 
+uint64_t http_body_chunk_left(const struct http_body *b)
+{
+	return b->kind == HTTP_BODY_CHUNKED ? b->left : 0;
+}
+
 int http_body_may_end(const struct http_body *b)
 {
 	switch (b->kind) {

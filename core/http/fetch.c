@@ -251,6 +251,7 @@ static enum http_fetch_kind next_body_piece(struct http_fetch *f, struct http_fe
 	int got = http_body_read(&f->body, rest, &used, &ev->body);
 
 	f->taken += used;
+	ev->chunk_left = http_body_chunk_left(&f->body);
 	if (got == 1)
 		return report_kind(ev, HTTP_FETCH_PIECE);
 	if (got == ERR_MORE) {

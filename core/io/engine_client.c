@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "docker/logmux.h"
 #include "step/engine.h"
 #include "http/fetch.h"
 #include "io/sock.h"
@@ -22,6 +23,7 @@ struct engine_connection {
 	int pieces;
 	int status;
 	int hijacks, is_hijacked;
+	int frames_chunks, is_in_chunk;
 	int closes, pauses;	/* see struct effect_engine_flow */
 	struct buf input;	/* of a hijacked connection; emptied when all is written */
 	size_t written;		/* of that input */
@@ -144,6 +146,37 @@ static int take_engine_event(struct engine_connection *c, struct http_fetch_even
 	return 0;
 }
 
+static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev,
+			 struct buf *gathered)
+{
+	if (c->frames_chunks && !c->is_in_chunk)
+		logmux_add_head(gathered, LOGMUX_STDOUT, (uint32_t)(ev->body.len + ev->chunk_left));
+	c->is_in_chunk = ev->chunk_left > 0;
+	buf_add_slice(gathered, ev->body);
+}
+
+/* Handles the events of one read. A log has a chunk for each line, and each piece costs the worker
+ * a step: so the chunks become one piece. */
+static void take_engine_events(struct engine_connection *c)
+{
+	struct http_fetch_event ev, piece = { .kind = HTTP_FETCH_PIECE };
+	struct buf gathered;
+	int is_over = 0;
+
+	buf_init(&gathered, ENGINE_BODY_MAX);
+	do {
+		if (http_fetch_next(&c->http, &ev) == HTTP_FETCH_PIECE) {
+			gather_piece(c, &ev, &gathered);
+			continue;
+		}
+		piece.body = buf_slice(&gathered);
+		is_over = (piece.body.len && take_engine_event(c, &piece)) ||
+			  take_engine_event(c, &ev);
+		buf_reset(&gathered);
+	} while (!is_over && ev.kind != HTTP_FETCH_NONE);
+	buf_done(&gathered);
+}
+
 static void read_engine(struct engine_connection *c)
 {
 	static char bytes[HTTP_FETCH_READ_MAX];
@@ -162,14 +195,11 @@ static void read_engine(struct engine_connection *c)
 		http_fetch_feed(&c->http, (struct slice){ bytes, (size_t)n });
 	else
 		http_fetch_eof(&c->http);
-	while (http_fetch_next(&c->http, &ev)) {
-		if (take_engine_event(c, &ev))
-			return;
-	}
+	take_engine_events(c);
 }
 
 /* epoll always reports a hang-up: during a pause it must do so only once. */
-static void watch_hijacked(struct engine_connection *c)
+static void watch_flow(struct engine_connection *c)
 {
 	if (c->closes && !c->input.len)
 		shutdown(c->watch.fd, SHUT_WR);
@@ -189,7 +219,7 @@ static void write_input(struct engine_connection *c)
 	c->written = n < 0 ? c->input.len : c->written + (size_t)n;
 	if (c->written == c->input.len)
 		c->input.len = c->written = 0;
-	watch_hijacked(c);
+	watch_flow(c);
 	if (!c->input.len)
 		handler->data(handler->context, c->id, SLICE(""));
 }
@@ -198,12 +228,14 @@ void engine_client_flow(struct engine_client *e, const struct effect_engine_flow
 {
 	struct engine_connection *c = map_get(&e->calls, map_id_key(&flow->id));
 
-	if (!c || !c->is_hijacked)
+	if (!c || !c->status)
 		return;
-	buf_add_slice(&c->input, flow->input);
-	c->closes = flow->closes;
+	if (c->is_hijacked) {
+		buf_add_slice(&c->input, flow->input);
+		c->closes = flow->closes;
+	}
 	c->pauses = flow->pauses;
-	watch_hijacked(c);
+	watch_flow(c);
 }
 
 static void on_engine_event(struct loop_watch *w, uint32_t events)
@@ -225,7 +257,7 @@ static void on_engine_event(struct loop_watch *w, uint32_t events)
 	/* If the engine stopped reading, it may still have answered: read in any case. */
 	if ((events & EPOLLOUT) && (write_request(c) < 0 || http_fetch_out(&c->http).len == 0))
 		(void)loop_rewatch(c->engine->loop, w, EPOLLIN);
-	if (events & (EPOLLIN | EPOLLHUP | EPOLLERR))
+	if ((events & (EPOLLIN | EPOLLHUP | EPOLLERR)) && !c->pauses)
 		read_engine(c);
 }
 
@@ -337,7 +369,8 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 	c->busy = 1;
 	c->pieces = request->pieces;
 	c->hijacks = request->hijacks;
-	c->status = 0;
+	c->frames_chunks = request->frames_chunks;
+	c->status = c->is_in_chunk = c->pauses = 0;
 	assert(!map_get(&e->calls, map_id_key(&c->id)));
 	map_set(&e->calls, map_id_key(&c->id), c);
 	if (c->failed.text[0])		/* report it by the timer, not from inside this function */

@@ -165,6 +165,8 @@ static const struct table assign_table = {
 
 static const struct field logs_fields[] = {
 	ROW(session_logs, id, "ID", FIELD_U64, 0),
+	ROW(session_logs, flow, "Flow", FIELD_U64, SINCE(LOG_FLOW_LEVEL)),
+	ROW(session_logs, credit, "Credit", FIELD_U64, SINCE(LOG_FLOW_LEVEL)),
 	ROW(session_logs, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(session_logs, check, "Check", FIELD_BOOL, OMIT),
 	ROW(session_logs, metrics, "Metrics", FIELD_BOOL, OMIT),
@@ -177,7 +179,7 @@ static const struct field logs_fields[] = {
 	ROW(session_logs, tail, "Tail", FIELD_STRING, OMIT),
 	{ 0 },
 };
-static const struct table logs_table = {
+const struct table session_logs_table = {
 	"SessionLogs", sizeof(struct session_logs), TABLE_NO_EXTRA, logs_fields,
 };
 
@@ -300,7 +302,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, assign, "Assign", FIELD_POINTER, OMIT, &assign_table),
 	ROW_TABLE(session_order, node, "Node", FIELD_POINTER, OMIT, &session_node_table),
 	ROW_TABLE(session_order, keyring, "Keyring", FIELD_POINTER, OMIT, &keyring_table),
-	ROW_TABLE(session_order, logs, "Logs", FIELD_POINTER, OMIT, &logs_table),
+	ROW_TABLE(session_order, logs, "Logs", FIELD_POINTER, OMIT, &session_logs_table),
 	ROW_TABLE(session_order, exec, "Exec", FIELD_POINTER, OMIT, &session_exec_table),
 	ROW_TABLE(session_order, upgrade, "Upgrade", FIELD_POINTER, OMIT, &session_upgrade_table),
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
@@ -332,6 +334,7 @@ static const struct field log_fields[] = {
 	ROW(session_log, end, "End", FIELD_BOOL, OMIT),
 	ROW(session_log, err, "Err", FIELD_STRING, OMIT),
 	ROW(session_log, is_gone, "Gone", FIELD_BOOL, SINCE(2)),
+	ROW(session_log, is_broken, "Broken", FIELD_BOOL, SINCE(LOG_FLOW_LEVEL)),
 	{ 0 },
 };
 static const struct table log_table = {

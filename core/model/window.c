@@ -29,11 +29,15 @@ static int has_member(struct slice message, const char *start)
 
 int window_is_piece(struct slice message)
 {
-	if (message.len <= PIECE_HEAD_BYTES ||
-	    !(has_member(message, "\"Output\":{") || has_member(message, "\"Exec\":{")))
+	if (message.len <= PIECE_HEAD_BYTES)
 		return 0;
+	const int is_command =
+		has_member(message, "\"Output\":{") || has_member(message, "\"Exec\":{");
+
 	if (memchr(message.data, '\0', PIECE_HEAD_BYTES)) /* see session_add_bytes */
-		return 1;
+		return is_command || has_member(message, "\"Log\":{");
+	if (!is_command)
+		return 0;
 	const struct slice data = slice_skip(message, PIECE_HEAD_BYTES);
 
 	return !memchr(data.data, ',', data.len) && !memchr(data.data, '\\', data.len);

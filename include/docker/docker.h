@@ -38,7 +38,7 @@ struct docker_request {
 	struct slice body;	/* JSON, or empty */
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;	/* 0: no timeout */
-	int hijacks, is_fresh;	/* as in struct effect_engine_call */
+	int hijacks, is_fresh, frames_chunks;	/* as in struct effect_engine_call */
 };
 
 /* Builds a request without a body. format: the target (printf rules). */

@@ -8,6 +8,7 @@
 #define SB_DOCKER_LOGMUX_H
 #include <stddef.h>
 #include <stdint.h>
+#include "base/buf.h"
 #include "base/slice.h"
 
 enum logmux_stream { LOGMUX_STDOUT, LOGMUX_STDERR, LOGMUX_STREAMS };
@@ -30,4 +31,9 @@ int logmux_next(struct logmux *m, struct slice *input, enum logmux_stream *strea
 		struct slice *piece);
 /* After an error of logmux_next: returns the sender's message, or `otherwise` without any. */
 const char *logmux_error(const struct logmux *m, const char *otherwise);
+
+/* Appends the head of a frame whose payload has so many bytes. */
+void logmux_add_head(struct buf *out, enum logmux_stream stream, uint32_t size_bytes);
+/* Appends a whole frame with an error message. */
+void logmux_add_error(struct buf *out, struct slice text);
 #endif

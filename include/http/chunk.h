@@ -49,6 +49,9 @@ int http_body_read(struct http_body *b, struct slice in, size_t *used, struct sl
 int http_body_collect(struct http_body *b, struct buf *in, size_t start, size_t *body_len,
 		      size_t max);
 
+/* After a piece: returns how many bytes of its chunk follow; 0 in a body without chunks. */
+uint64_t http_body_chunk_left(const struct http_body *b);
+
 /* Returns 1 if the body may end here with the end of the connection. */
 int http_body_may_end(const struct http_body *b);
 

@@ -82,6 +82,7 @@ struct http_fetch_event {
 	enum http_fetch_kind kind;
 	struct http_head head;
 	struct slice body;
+	uint64_t chunk_left;	/* PIECE: as http_body_chunk_left */
 	int err;		/* ERR_INVALID, ERR_UNSUPPORTED, ERR_LIMIT, ERR_IO (the connection
 				 * ended early) */
 	const char *why;

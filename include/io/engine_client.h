@@ -26,7 +26,7 @@ struct engine_client_handler {
 	/* Reports the end of a call. status 0: the engine could not be reached, or the connection
 	 * broke (why). body: for a streaming call only if status >= 300. Valid during the call. */
 	void (*reply)(void *context, uint64_t id, int status, struct slice body, const char *why);
-	/* Delivers a piece of a streaming call's body. */
+	/* Delivers a piece of a streaming call's body: all that one read has brought. */
 	void (*data)(void *context, uint64_t id, struct slice piece);
 };
 
@@ -47,7 +47,7 @@ struct engine_client_request {
 	uint64_t timeout_ms;			/* for the whole exchange; 0: no limit */
 	int pieces;				/* 1: a streaming call: deliver the body as it
 						 * arrives */
-	int hijacks;				/* as in struct effect_engine_call */
+	int hijacks, frames_chunks;		/* as in struct effect_engine_call */
 };
 
 void engine_client_init(struct engine_client *e, struct loop *l,
@@ -61,7 +61,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 /* Takes over a connected socket, and treats it as a call that has been hijacked. Its end is
  * reported like that of any call. fd -1: a new connection to the engine. */
 void engine_client_adopt(struct engine_client *e, uint64_t id, int fd);
-/* Carries out EFFECT_ENGINE_FLOW. Ignores a call that is not hijacked, or has ended. */
+/* Carries out EFFECT_ENGINE_FLOW. Ignores a call whose answer has not begun, or has ended. */
 void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);
 /* Cancels a call: the handler is not called for it again. Ignores unknown ids. */
 void engine_client_cancel(struct engine_client *e, uint64_t id);

@@ -2,7 +2,7 @@
  *
  * Both directions are JSON objects, one for each message, encoded by the tables (MODEL_STORE). The
  * manager sends struct session_order with one member set beside `assign`. The agent sends struct
- * session_report. In a stream that is_raw, a NUL and a piece's bytes may follow the object.
+ * session_report. In a command or a log, a NUL and a piece's bytes may follow the object.
  *
  * Assignments begin with one complete message; incremental ones follow. Each names the version that
  * it applies to and the version that it results in. An agent that detects a gap reports `resync`
@@ -223,10 +223,20 @@ struct session_payload {
 	int is_template;	/* the agent evaluates it for each task */
 };
 
+enum {
+	LOG_FLOW_LEVEL = 7,
+	LOG_PIECE_MAX = 32 << 10,	/* bytes of log in one report: 50 ms on 5 Mbit/s */
+};
+
 /* Requests a task's log, or a check of the node's network. The agent answers with session_log
- * pieces that have the same id. */
+ * pieces that have the same id.
+ *
+ * The logs that one client reads on a node form a flow, and share its credit. An order with a flow
+ * and without an id raises the credit, or ends the flow with `cancel`. */
 struct session_logs {
 	uint64_t id;
+	uint64_t flow;		/* 0: the leader has level 6, and takes only `data` */
+	uint64_t credit;	/* how many pieces with `bytes` the flow may send in all */
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
 	int metrics;		/* no log, but the node's metrics */
@@ -374,12 +384,16 @@ struct session_status {
 
 struct session_log {
 	uint64_t id;
-	const char *stream;	/* "stdout" or "stderr" */
-	const char *data;	/* base64 of lines, each with the engine's timestamp in front; NULL
-				 * in the last piece */
+	/* The next bytes of the engine's frames (docker/logmux.h); they follow the object. */
+	struct slice bytes;
+	/* Or base64 of text that needs no credit: a check's result, or a hook's lines, each with a
+	 * timestamp in front. A node of level 6 sends its whole log so. */
+	const char *data;
+	const char *stream;	/* of `data`: "stdout" or "stderr" */
 	int end;
 	const char *err;	/* why the log ended early, or NULL */
 	int is_gone;		/* with err: the task has no container */
+	int is_broken;		/* with err: the log has lines that were not sent */
 };
 
 enum { SESSION_LOAD_MS = 5000 };
@@ -406,8 +420,8 @@ struct session_report {
 					 * does not; NULL: not asked yet */
 	int gave_up;		/* the engine has been silent for so long that the node's tasks
 				 * should run elsewhere */
-	struct session_log *log;
 	const struct session_load *load;	/* such a report has nothing else */
+	struct session_log *log;		/* likewise */
 	struct session_problems *problems;	/* likewise */
 	struct session_output *output;		/* likewise */
 	struct session_usage *usage;
@@ -450,7 +464,7 @@ struct slice session_cut_bytes(struct slice *message);
 
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;
-extern const struct table session_upgrade_table;
+extern const struct table session_upgrade_table, session_logs_table;
 extern const struct table transfer_table, session_holding_table, session_holdings_table;
 extern const struct table session_images_table;
 #endif

@@ -35,9 +35,12 @@ struct effect_engine_call {
 	int is_fresh;		/* on a new connection, which an engine that shuts down refuses */
 	int hijacks;		/* with pieces: the answer turns the connection into a stream in
 				 * both directions. An empty piece: the engine can take input */
+	/* With pieces: each chunk of the body becomes a frame of stdout (docker/logmux.h). In the
+	 * log of a container with a terminal, only the chunks show where a message begins. */
+	int frames_chunks;
 };
 
-struct effect_engine_flow {	/* for a hijacked connection */
+struct effect_engine_flow {	/* for a hijacked connection; `pauses` for any call with pieces */
 	uint64_t id;
 	struct slice input;	/* write these bytes; then an empty piece follows */
 	int closes;		/* then close the sending side */

@@ -140,6 +140,7 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 		.timeout_ms = x->timeout_ms,
 		.pieces = x->pieces,
 		.hijacks = x->hijacks,
+		.frames_chunks = x->frames_chunks,
 	};
 	struct slice query = x->target, path = slice_cut(&query, '?');
 

@@ -188,8 +188,8 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 /* Handles a piece of a command's output from that session. */
 void api_output(struct api *api, struct effects *fx, struct address session,
 		const struct session_output *output);
-/* The client has received so many pieces of a command's output, or all for UINT64_MAX: gives the
- * node credit for more. */
+/* The client has received so many pieces of a command's output or a log, or all for UINT64_MAX:
+ * gives credit for more. */
 void api_passed(struct api *api, struct effects *fx, struct address request, uint64_t pieces,
 		uint64_t now_ms);
 /* To be called for each applied change: makes its event, which api_due sends. */

@@ -9,13 +9,13 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/credit.h"
 #include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/pass/current.h"
-#include "model/window.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
 enum { NAMES_MAX = 4096 };	/* runc hangs over a very long error text */
@@ -26,14 +26,8 @@ struct exec {
 	uint64_t inputs, written;	/* sent to the node; confirmed by it */
 	uint64_t awaited;	/* `input` is answered when so many are written */
 	uint64_t numbered;	/* the number of the last input that had one */
-	uint64_t pieces;	/* of output, received so far */
-	uint64_t credit;	/* as last sent */
-	struct window window;
-	/* The round that is being timed: its last piece (0: none), its start, its full pieces. */
-	uint64_t round_end, round_ms;
-	uint32_t round_pieces;
-	int adapts;		/* all managers say how many pieces their client has */
-	int takes_ahead;	/* and the node takes input before it has written the last */
+	struct credit credit;	/* for output */
+	int takes_ahead;	/* the node takes input before it has written the last */
 	int is_raw;		/* the client, all managers and the node need no base64 */
 	int is_upgrade, is_archive, is_engine;
 	/* A terminal of the web page is hung up when its client has gone: see hang_up_further. */
@@ -118,28 +112,10 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 			hang_up_further(api, fx, x);
 		return;
 	}
-	x->round_pieces += slice_of(output->data).len + output->bytes.len >= WINDOW_PIECE_FULL;
-	send_output(api, fx, x, output->end || ++x->pieces <= x->credit ? output : &flood);
-}
+	const size_t size_bytes = slice_of(output->data).len + output->bytes.len;
 
-/* The node keeps one piece of its credit, because a read may have bytes of both streams. */
-static void give_credit(struct effects *fx, struct exec *x, uint64_t passed, uint64_t now_ms)
-{
-	if (x->round_end && passed >= x->round_end) {
-		window_adapt(&x->window, x->round_pieces, now_ms - x->round_ms);
-		x->round_end = 0;
-	}
-	const uint64_t credit = passed + x->window.size + 1;
-
-	if (credit <= x->credit + x->window.size / 4)
-		return;
-	x->credit = credit;
-	order_exec(fx, x, &(struct session_exec){ .credit = credit });
-	if (x->round_end || !x->adapts)
-		return;
-	x->round_end = credit - 1;
-	x->round_ms = now_ms;
-	x->round_pieces = 0;
+	send_output(api, fx, x,
+		    output->end || credit_count(&x->credit, size_bytes) ? output : &flood);
 }
 
 void api_passed(struct api *api, struct effects *fx, struct address request, uint64_t pieces,
@@ -147,8 +123,11 @@ void api_passed(struct api *api, struct effects *fx, struct address request, uin
 {
 	struct node_stream_walk w = { map_first(&api->execs), .client = &request };
 
-	for (struct exec *x = node_stream_next(&w); x; x = node_stream_next(&w))
-		give_credit(fx, x, pieces < x->pieces ? pieces : x->pieces, now_ms);
+	for (struct exec *x = node_stream_next(&w); x; x = node_stream_next(&w)) {
+		if (credit_renew(&x->credit, pieces, now_ms))
+			order_exec(fx, x, &(struct session_exec){ .credit = x->credit.limit });
+	}
+	logs_passed(api, fx, request, pieces, now_ms);
 }
 
 void exec_gone(struct api *api, struct effects *fx, struct address request)
@@ -159,7 +138,7 @@ void exec_gone(struct api *api, struct effects *fx, struct address request)
 	if (!x)
 		return;
 	/* A command that has not begun, or does not take its input, would never confirm a key. */
-	x->hangs_up &= x->credit && x->written == x->inputs && !x->is_hanging_up;
+	x->hangs_up &= x->credit.limit && x->written == x->inputs && !x->is_hanging_up;
 	hang_up_further(api, fx, x);
 }
 
@@ -243,14 +222,16 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 
 	id_new(c->turn->rng, way.id);
 	struct exec *x = node_stream_open(&c->api->execs, &way, sizeof(*x));
+	/* All managers say how many pieces their client has. */
+	const int adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
 
-	x->adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
-	x->takes_ahead = x->adapts && node_level(to) >= WINDOW_LEVEL;
+	x->takes_ahead = adapts && node_level(to) >= WINDOW_LEVEL;
 	/* Until a session has described its node, that may have gone back to an older version. */
 	x->is_raw = http_query_bool(c->query, "raw") && node_level(to) >= EXEC_RAW_LEVEL &&
 		    state_level(c->turn->state) >= EXEC_RAW_LEVEL &&
 		    assignments_is_described(c->turn->dispatch, to->meta.id);
-	x->window.size = x->adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
+	x->credit.window.size = adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
+	x->credit.window_max = adapts ? WINDOW_MAX : 0;
 	return x;
 }
 
@@ -476,7 +457,7 @@ enum api_outcome exec_upgrade(struct call *c)
 		return API_RECORD;
 	x = open_exec(c, node);
 	x->is_upgrade = 1;
-	x->credit = 1;
+	x->credit.limit = 1;
 	order.id = x->way.id;
 	order.level = level_rise_floor(c->turn, node);
 	order_node(c->turn->fx, session, &(struct session_order){ .upgrade = &order });

@@ -1,12 +1,15 @@
 /*
  * /services/{id}/logs and /tasks/{id}/logs. The client gets one stream, merged from one part for
  * each task, which the task's node sends. Implements the logs part of api.h and private.h; Docker's
- * API documentation describes the stream's format (ContainerAttach).
+ * API documentation describes the stream's format (ContainerAttach). log_lines.h turns a part into
+ * lines, and log_flow.h paces the nodes.
  *
  * /swarm/check is such a stream, too: its parts are the nodes' results. So are a node's metrics.
  */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/log_flow.h"
+#include "applets/manager/api/log_lines.h"
 #include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
@@ -19,17 +22,11 @@ enum {
 	STREAMS_MAX = 96,	/* simultaneous streams: each needs connections to engines */
 	PARTS_MAX = 500,	/* tasks in one stream: starting it sends an order for each within
 				 * one step */
-	STAMP_MAX = TIME_TEXT_MAX,
-	PIECE_MAX = 1024 * 1024,	/* bytes of one report's lines with their frame headers */
+	/* Bytes that wait for a client, if a node of level 6 sends its log without credit. */
+	UNPACED_MAX = 32 << 20,
 };
 
-enum frame_kind { FRAME_STDOUT = 1, FRAME_STDERR = 2, FRAME_ERROR = 3 };
-
-/* How far the client has the stdout or stderr of a task. Podman's times may be whole seconds. */
-struct log_mark {
-	int64_t time_ns;
-	uint64_t lines;		/* with exactly that time */
-};
+enum stream_kind { STREAM_LOGS, STREAM_CHECK, STREAM_METRICS };
 
 /* A task in a stream. The engine ends a log with its container, so a followed task needs another
  * part after a restart in place, and after its node's return. */
@@ -37,24 +34,25 @@ struct log_source {
 	int is_open;		/* it has a part */
 	int is_cut;		/* its last part ended with its node's session */
 	int64_t started_at;	/* of its container, when its last part began */
-	struct log_mark sent[2];
+	struct log_position position;
 };
 
 struct stream {
+	enum stream_kind kind;
 	struct address request;
 	struct asker asker;
+	struct log_output output;
+	struct log_flow flow;
 	uint32_t open;		/* number of parts that have not ended */
 	struct map seen;	/* task id -> struct log_source */
 	int64_t since_ns;	/* the client wants no older lines */
 	struct map services;	/* ids: their new tasks join the stream */
 	char project[NAME_MAX_LEN + 1];	/* its new services join the stream; or "" */
 	uint64_t searched;	/* state.applied at the last search for these */
-	int stdout_too, stderr_too;
-	int timestamps, details, follow;
-	int raw;		/* the tasks have a TTY: send bytes without frames */
-	int is_metrics;		/* the client needs all of the output, or an error */
-	int wrote;		/* the client has received some output */
-	struct errmsg why;	/* the first part's error */
+	int stdout_too, stderr_too, follow;
+	int is_broken;		/* it lacks lines, so it ends with an error */
+	int is_ending;		/* it has no parts, and ends when its queue is sent */
+	struct errmsg why;	/* it is broken; else why the first part has no log */
 };
 
 struct part {
@@ -62,11 +60,9 @@ struct part {
 	uint64_t id;
 	struct stream *stream;
 	struct log_source *source;	/* NULL: not a task's log */
-	struct log_mark skip[2];	/* what earlier parts have sent */
-	int is_skipping[2];		/* the current line */
-	int has_more;			/* the engine sends further details with each line */
-	char stamps[2][STAMP_MAX];	/* of the last line on stdout, stderr */
-	char details[];			/* "com.docker.swarm.node.id=...,... " */
+	struct log_sender *sender;
+	struct log_lines *lines;
+	char node_id[ID_LEN + 1];
 };
 
 /* Returns the id of a part's node_stream, which sorts like the number. */
@@ -76,153 +72,152 @@ static const char *number_key(uint64_t n, char key[ID_LEN + 1])
 	return key;
 }
 
-static void stream_free(struct stream *s)
+static void send_log_order(struct effects *fx, struct address session, struct session_logs *logs)
 {
-	if (s) {
-		map_done_with_values(&s->seen);
-		map_done(&s->services);
-	}
+	order_node(fx, session, &(struct session_order){ .logs = logs });
+}
+
+/* ---- the end of parts and streams ---- */
+
+/* fx: NULL if the node cannot be told. */
+static void close_part(struct api *api, struct effects *fx, struct part *p)
+{
+	if (p->source)
+		p->source->is_open = 0;
+	p->stream->open--;
+	log_lines_free(p->lines);
+	log_flow_leave(&p->stream->flow, p->sender, fx);
+	node_stream_close(&api->log_parts, &p->way);
+}
+
+/* Without room in the step, api_log cancels the part when its next piece comes. */
+static void cancel_part(struct api *api, struct effects *fx, struct part *p)
+{
+	if (fx && effects_room(fx) < EFFECTS_MAX / 4)
+		fx = NULL;
+	if (fx)
+		send_log_order(fx, p->way.session,
+			       &(struct session_logs){ .id = p->id, .cancel = 1 });
+	close_part(api, fx, p);
+}
+
+static void cancel_parts(struct api *api, struct effects *fx, const struct stream *s)
+{
+	struct node_stream_walk w = { map_first(&api->log_parts), .client = &s->request };
+
+	for (struct part *p = s->open ? node_stream_next(&w) : NULL; p; p = node_stream_next(&w))
+		cancel_part(api, fx, p);
+}
+
+static void close_stream(struct api *api, struct effects *fx, struct stream *s)
+{
+	cancel_parts(api, fx, s);
+	map_remove(&api->log_streams, address_key(&s->request));
+	log_flow_done(&s->flow);
+	map_done_with_values(&s->seen);
+	map_done(&s->services);
 	mem_free(s);
 }
 
 void logs_done(struct api *api)
 {
-	node_stream_close_all(&api->log_parts);
-	for (struct map_entry *e = map_first(&api->log_streams); e; e = map_next(e))
-		stream_free(e->value);
+	while (api->log_streams.count)
+		close_stream(api, NULL, map_first(&api->log_streams)->value);
 }
 
-/* ---- messages to the client ---- */
-
-static void add_frame(struct buf *out, enum frame_kind kind, struct slice head, struct slice line)
+void logs_gone(struct api *api, struct api_context *turn, struct address request)
 {
-	size_t n = head.len + line.len;
-	const char frame[8] = {
-		(char)kind, 0, 0, 0, (char)(n >> 24 & 0xff), (char)(n >> 16 & 0xff),
-		(char)(n >> 8 & 0xff), (char)(n & 0xff),
-	};
+	struct stream *s = map_get(&api->log_streams, address_key(&request));
 
-	buf_add(out, frame, sizeof(frame));
-	buf_add_slice(out, head);
-	buf_add_slice(out, line);
+	if (s)
+		close_stream(api, turn->fx, s);
 }
 
-/* Removes the engine's timestamp from the line. The rest of a split line has none: returns 0. */
-static int take_stamp(struct slice *line, char stamp[STAMP_MAX], int64_t *ns)
+/* A check has no errors: its reader sees which nodes have answered. node_id may be NULL. */
+static void break_stream(const struct api_context *turn, struct stream *s, const char *node_id,
+			 const char *why)
 {
-	struct slice rest = *line, text = slice_cut(&rest, ' ');
+	const struct node *node = node_id ? state_node(turn->state, node_id) : NULL;
 
-	if (!rest.data || text.len >= STAMP_MAX || time_parse(text, ns) < 0)
-		return 0;
-	memcpy(stamp, text.data, text.len);
-	stamp[text.len] = '\0';
-	*line = rest;
-	return 1;
+	if (s->is_broken || s->kind == STREAM_CHECK)
+		return;
+	s->is_broken = 1;
+	errmsg_set(&s->why, ERR_UNAVAILABLE, "the log%s%s is incomplete: %s",
+		   node ? " from node " : "", node ? monitor_node_name(node) : "", why);
 }
 
-/* Counts a line. Returns 1 if an earlier part has sent it. */
-static int count_log_line(struct part *p, int stream, int64_t ns)
+/* A task without a log spoils no other task's log: it is an error only if there is no line. */
+static int has_error(const struct stream *s)
 {
-	struct log_mark *skip = &p->skip[stream], *sent = &p->source->sent[stream];
+	return s->is_broken || (*s->why.text && !s->output.has_written);
+}
 
-	if (skip->time_ns && (ns < skip->time_ns || (ns == skip->time_ns && skip->lines))) {
-		skip->lines -= ns == skip->time_ns;
+static int is_stream_over(const struct stream *s)
+{
+	if (!s->follow)
+		return !s->open;
+	/* As in Docker, a followed stream stays open until its client disconnects. */
+	if (s->is_broken)
 		return 1;
-	}
-	skip->time_ns = 0;
-	*sent = (struct log_mark){ ns, ns == sent->time_ns ? sent->lines + 1 : 1 };
-	return 0;
+	/* A single task that never started has nothing to follow. */
+	return !s->open && !s->services.count && has_error(s);
 }
 
-static void add_line(struct arena *a, struct part *p, int stream, struct slice line,
-		     struct buf *out)
+static void queue_error(struct stream *s)
 {
-	const struct stream *s = p->stream;
-	char *stamp = p->stamps[stream];
-	struct slice head, more = { NULL, 0 };
-	int64_t ns;
+	char line[2 * ERRMSG_MAX];
 
-	if (take_stamp(&line, stamp, &ns)) {
-		p->is_skipping[stream] = p->source && count_log_line(p, stream, ns);
-		if (p->has_more)
-			more = slice_cut(&line, ' ');
+	/* Docker's clients expect these words. */
+	snprintf(line, sizeof(line), "%s%s\n", s->output.is_brief ? "" : "Error grabbing logs: ",
+		 s->why.text);
+	if (!s->output.is_raw)
+		logmux_add_error(&s->flow.queue, slice_of(line));
+	else if (!s->output.has_written)
+		buf_add_str(&s->flow.queue, line);
+}
+
+/* Sends what the windows allow, and frees a stream that has ended. */
+static void run_stream(struct api *api, struct effects *fx, struct stream *s, uint64_t now_ms)
+{
+	if (!s->is_ending && is_stream_over(s)) {
+		s->is_ending = 1;
+		cancel_parts(api, fx, s);
+		if (has_error(s))
+			queue_error(s);
 	}
-	if (p->is_skipping[stream])
+	log_flow_run(&s->flow, fx, now_ms);
+	/* Without frames, only a broken connection shows the error. It drops unsent bytes. */
+	const int breaks = s->is_broken && s->output.is_raw;
+
+	if (!s->is_ending || log_flow_waiting_bytes(&s->flow))
 		return;
-	head = slice_of(arena_printf(a, "%s%s%.*s%s%s", s->timestamps ? stamp : "",
-				     s->timestamps && *stamp ? " " : "", SLICE_ARGS(more),
-				     more.len ? "," : "", s->details ? p->details : ""));
-	if (!s->raw) {
-		add_frame(out, stream ? FRAME_STDERR : FRAME_STDOUT, head, line);
+	if (breaks && !log_flow_is_delivered(&s->flow))
 		return;
-	}
-	buf_add_slice(out, head);
-	buf_add_slice(out, line);
+	reply_piece(fx, s->request, SLICE(""), 0)->broken = breaks;
+	close_stream(api, fx, s);
 }
 
-static void send_log_lines(struct api_context *turn, struct part *p, const struct session_log *log)
+void logs_passed(struct api *api, struct effects *fx, struct address request, uint64_t pieces,
+		 uint64_t now_ms)
 {
-	int stream = log->stream && strcmp(log->stream, "stderr") == 0;
-	struct buf text, out;
-	struct slice rest;
+	struct stream *s = map_get(&api->log_streams, address_key(&request));
 
-	buf_init(&text, PIECE_MAX);
-	buf_init(&out, 4 * (size_t)PIECE_MAX);
-	if (base64_decode(slice_of(log->data), &text) < 0)
-		effects_log(turn->fx, LOG_WARNING, "a node sent a log that is not base64");
-	rest = buf_slice(&text);
-	while (rest.len) {
-		size_t n = slice_find(rest, '\n');
-
-		n += n < rest.len;
-		add_line(turn->arena, p, stream, (struct slice){ rest.data, n }, &out);
-		rest.data += n;
-		rest.len -= n;
-	}
-	if (out.len) {
-		p->stream->wrote = 1;
-		reply_piece(turn->fx, p->stream->request, buf_slice(&out), 1);
-	}
-	buf_done(&text);
-	buf_done(&out);
+	if (!s)
+		return;
+	log_flow_passed(&s->flow, pieces, now_ms);
+	run_stream(api, fx, s, now_ms);
 }
 
-/* Called when all parts have ended. Reports an error only if there was no output at all: one
- * node's failure must not spoil the other tasks' logs. */
-static void end_stream(struct api *api, struct api_context *turn, struct stream *s)
+/* Runs the streams whose parts have ended without a report. */
+static void run_ended_streams(struct api *api, struct api_context *turn)
 {
-	struct slice line = slice_of(arena_printf(turn->arena, "Error grabbing logs: %s\n",
-						  s->why.text));
-	struct buf out;
+	for (struct map_entry *e = map_first(&api->log_streams), *next; e; e = next) {
+		struct stream *s = e->value;
 
-	buf_init(&out, 2 * ERRMSG_MAX);
-	if (!s->wrote && *s->why.text && s->raw)
-		buf_add_slice(&out, line);
-	else if (!s->wrote && *s->why.text)
-		add_frame(&out, FRAME_ERROR, (struct slice){ NULL, 0 }, line);
-	reply_piece(turn->fx, s->request, buf_slice(&out), 0);
-	/* That was the last effect. Incomplete metrics must not look complete. */
-	turn->fx->items[turn->fx->count - 1].reply_chunk.broken =
-		s->is_metrics && (s->open || *s->why.text);
-	buf_done(&out);
-	map_remove(&api->log_streams, address_key(&s->request));
-	stream_free(s);
-}
-
-static void end_part(struct api *api, struct api_context *turn, struct part *p, const char *why)
-{
-	struct stream *s = p->stream;
-
-	if (why && !*s->why.text)
-		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", why);
-	if (p->source)
-		p->source->is_open = 0;
-	node_stream_close(&api->log_parts, &p->way);
-	s->open--;
-	/* As in Docker, a followed stream stays open until its client disconnects, except for a
-	 * single task that never started. */
-	if (s->open == 0 && (!s->follow || (!s->services.count && !s->wrote && *s->why.text)))
-		end_stream(api, turn, s);
+		next = map_next(e);
+		if (!s->is_ending && is_stream_over(s))
+			run_stream(api, turn->fx, s, turn->now_ms);
+	}
 }
 
 void logs_session_down(struct api *api, struct api_context *turn, struct address session)
@@ -230,29 +225,79 @@ void logs_session_down(struct api *api, struct api_context *turn, struct address
 	struct node_stream_walk w = { map_first(&api->log_parts), .session = &session };
 
 	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w)) {
-		if (p->source)
+		if (p->stream->follow)
 			p->source->is_cut = 1;
-		end_part(api, turn, p, "the node's session ended");
+		else
+			break_stream(turn, p->stream, p->node_id,
+				     "the connection to that node broke; try again");
+		close_part(api, NULL, p);
 	}
+	run_ended_streams(api, turn);
 }
 
 /* The nodes stop sending when their sessions end. */
 void logs_lost(struct api *api, struct api_context *turn)
 {
-	struct map_entry *next;
+	while (api->log_streams.count) {
+		struct stream *s = map_first(&api->log_streams)->value;
+		/* An error's frame cannot follow half a frame, and the rest is not sent in time. */
+		const int breaks = s->output.is_raw || log_flow_waiting_bytes(&s->flow);
 
-	node_stream_close_all(&api->log_parts);
-	for (struct map_entry *e = map_first(&api->log_streams); e; e = next) {
-		next = map_next(e);
-		end_stream(api, turn, e->value);
+		break_stream(turn, s, NULL, "the swarm's leader changed; try again");
+		buf_reset(&s->flow.queue);
+		if (!breaks)
+			queue_error(s);
+		reply_piece(turn->fx, s->request, buf_slice(&s->flow.queue), 0)->broken = breaks;
+		close_stream(api, NULL, s);
 	}
 }
 
-/* ---- orders to the nodes ---- */
+/* ---- the nodes' reports ---- */
 
-static void send_log_order(struct effects *fx, struct address session, struct session_logs *logs)
+/* Returns NULL, or what is wrong with the piece. */
+static const char *take_log_text(struct part *p, const struct session_log *log)
 {
-	order_node(fx, session, &(struct session_order){ .logs = logs });
+	const int is_stderr = slice_is(slice_of(log->stream), "stderr");
+	struct buf text;
+	int err;
+
+	if (log_flow_waiting_bytes(&p->stream->flow) > UNPACED_MAX)
+		return "that node's version sends it faster than it is read; upgrade the node";
+	buf_init(&text, SESSION_REPORT_MAX);
+	err = base64_decode(slice_of(log->data), &text);
+	if (err == 0)
+		log_lines_feed_text(p->lines, is_stderr ? LOGMUX_STDERR : LOGMUX_STDOUT,
+				    buf_slice(&text));
+	buf_done(&text);
+	return err < 0 ? "that node sends text that is not base64" : NULL;
+}
+
+/* Likewise. */
+static const char *take_log_piece(struct part *p, const struct session_log *log)
+{
+	if (log->data)
+		return take_log_text(p, log);
+	if (!log->bytes.len)
+		return NULL;
+	if (!log_flow_count(p->sender, log->bytes.len))
+		return "that node sends more than it may";
+	return log_lines_feed(p->lines, log->bytes) < 0 ? "that node sends damaged frames" : NULL;
+}
+
+static void end_part(struct api *api, struct api_context *turn, struct part *p,
+		     const struct session_log *log)
+{
+	struct stream *s = p->stream;
+	/* For a service, a task without a container only has no lines. */
+	const char *why = log->is_gone && s->services.count ? NULL : log->err;
+
+	if (why && (log->is_broken || s->kind == STREAM_METRICS))
+		break_stream(turn, s, p->node_id, why);
+	else if (why && !*s->why.text)
+		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", why);
+	if (!log->is_broken)
+		log_lines_finish(p->lines);
+	close_part(api, turn->fx, p);
 }
 
 void api_log(struct api *api, struct api_context *turn, struct address session,
@@ -268,27 +313,16 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 			       &(struct session_logs){ .id = log->id, .cancel = 1 });
 	if (!p)
 		return;
-	if (log->data)
-		send_log_lines(turn, p, log);
-	/* For a service, a task without a container only has no lines. */
-	if (log->end)
-		end_part(api, turn, p,
-			 log->is_gone && p->stream->services.count ? NULL : log->err);
-}
+	struct stream *s = p->stream;
+	const char *fault = take_log_piece(p, log);
 
-void logs_gone(struct api *api, struct api_context *turn, struct address request)
-{
-	struct stream *s = map_remove(&api->log_streams, address_key(&request));
-	struct node_stream_walk w = { s ? map_first(&api->log_parts) : NULL, .client = &request };
-
-	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w)) {
-		struct session_logs order = { .id = p->id, .cancel = 1 };
-
-		if (effects_room(turn->fx) > EFFECTS_MAX / 4)
-			send_log_order(turn->fx, p->way.session, &order);
-		node_stream_close(&api->log_parts, &p->way);
+	if (fault) {
+		break_stream(turn, s, p->node_id, fault);
+		cancel_part(api, turn->fx, p);
+	} else if (log->end) {
+		end_part(api, turn, p, log);
 	}
-	stream_free(s);
+	run_stream(api, turn->fx, s, turn->now_ms);
 }
 
 /* ---- start ---- */
@@ -312,7 +346,12 @@ static int has_had_container(const struct task *t)
 
 static int has_log(const struct api_context *turn, const struct task *t)
 {
-	return has_had_container(t) && assignments_session(turn->dispatch, t->node_id).id;
+	const struct node *node = has_had_container(t) ? state_node(turn->state, t->node_id) : NULL;
+
+	/* Such a node may have a session, but its engine does not answer. */
+	if (!node || node->status.state == NODE_DISCONNECTED || node->status.state == NODE_DOWN)
+		return 0;
+	return assignments_session(turn->dispatch, t->node_id).id != 0;
 }
 
 /* t: a task whose log cannot be fetched. */
@@ -322,9 +361,9 @@ static void note_absent_node(const struct call *c, struct sources *from, const s
 		from->absent = state_node(c->turn->state, t->node_id);
 }
 
-/* Sends the order with the part's id. */
+/* Sends the order with the part's id. The caller sets the part's lines. */
 static struct part *add_part(struct api *api, struct api_context *turn, struct stream *s,
-			     const char *node_id, const char *details, struct session_logs *order)
+			     const char *node_id, struct session_logs *order)
 {
 	struct node_stream way = { .client = s->request, .asker = s->asker,
 				   .session = assignments_session(turn->dispatch, node_id) };
@@ -332,11 +371,11 @@ static struct part *add_part(struct api *api, struct api_context *turn, struct s
 
 	order->id = ++api->log_last;
 	number_key(order->id, way.id);
-	p = node_stream_open(&api->log_parts, &way, sizeof(*p) + strlen(details) + 1);
-	memcpy(p->details, details, strlen(details));
+	p = node_stream_open(&api->log_parts, &way, sizeof(*p));
+	snprintf(p->node_id, sizeof(p->node_id), "%s", node_id);
 	p->id = order->id;
 	p->stream = s;
-	p->has_more = order->details;
+	p->sender = log_flow_join(&s->flow, way.session, order);
 	s->open++;
 	send_log_order(turn->fx, way.session, order);
 	return p;
@@ -363,20 +402,20 @@ static void begin_part(struct api *api, struct api_context *turn, struct stream 
 		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
 		"com.docker.swarm.task.id=%s ", t->node_id, t->service_id ? t->service_id : "",
 		t->meta.id);
-	struct part *p = add_part(api, turn, s, t->node_id, details, &(struct session_logs){
+	const int has_attributes = s->output.details && has_log_details(task_log_driver(t));
+	struct part *p = add_part(api, turn, s, t->node_id, &(struct session_logs){
 		.task_id = t->meta.id, .stdout_too = s->stdout_too, .stderr_too = s->stderr_too,
-		.follow = s->follow, .details = s->details && has_log_details(task_log_driver(t)),
-		.since = since, .tail = tail,
+		.follow = s->follow, .details = has_attributes, .since = since, .tail = tail,
 	});
 
 	p->source = map_get(&s->seen, slice_of(t->meta.id));
-	if (p->source) {
-		memcpy(p->skip, p->source->sent, sizeof(p->skip));
-	} else {
+	if (!p->source) {
 		p->source = mem_new(sizeof(*p->source));
-		p->source->sent[0].time_ns = p->source->sent[1].time_ns = s->since_ns;
+		for (int i = 0; i < LOGMUX_STREAMS; i++)
+			p->source->position.sent[i].time_ns = s->since_ns;
 		map_set(&s->seen, slice_of(t->meta.id), p->source);
 	}
+	p->lines = log_lines_new(&s->output, &p->source->position, details, has_attributes);
 	p->source->is_open = 1;
 	p->source->is_cut = 0;
 	p->source->started_at = t->status.run ? t->status.run->started_at : 0;
@@ -424,28 +463,25 @@ static int admit_followed_tasks(struct call *c, const struct sources *from)
 	return full ? -1 : 0;
 }
 
-static struct stream *begin_stream(struct call *c, int raw, int is_metrics)
+static struct stream *begin_stream(struct call *c, enum stream_kind kind, int raw)
 {
 	struct stream *s = mem_new(sizeof(*s));
 	struct effect_reply *x;
 
+	s->kind = kind;
 	s->request = c->from;
 	s->asker = node_stream_asker(query_text(c, "asker"));
 	map_init(&s->seen);
 	map_init(&s->services);
-	s->stdout_too = http_query_bool(c->query, "stdout");
-	s->stderr_too = http_query_bool(c->query, "stderr");
-	s->timestamps = http_query_bool(c->query, "timestamps");
-	s->details = http_query_bool(c->query, "details");
-	s->follow = http_query_bool(c->query, "follow");
-	s->raw = raw;
-	s->is_metrics = is_metrics;
+	log_flow_init(&s->flow, c->from);
+	s->output = (struct log_output){ .out = &s->flow.queue, .is_raw = raw };
 	map_set(&c->api->log_streams, address_key(&s->request), s);
 	x = &effects_add(c->turn->fx, EFFECT_REPLY)->reply;
 	x->to = c->from;
 	x->status = 200;
 	/* Before API version 1.42 both kinds of stream had one name. */
-	x->type = is_metrics ? SLICE(METRICS_TYPE) : raw || (c->version && c->version < 142) ?
+	x->type = kind == STREAM_METRICS ? SLICE(METRICS_TYPE) :
+		raw || (c->version && c->version < 142) ?
 		SLICE("application/vnd.docker.raw-stream") :
 		SLICE("application/vnd.docker.multiplexed-stream");
 	x->more = 1;
@@ -460,9 +496,10 @@ static const char *query_or_null(struct call *c, const char *name)
 	return *text ? text : NULL;
 }
 
-static enum api_outcome start_stream(struct call *c, const struct sources *from, int raw)
+static enum api_outcome start_stream(struct call *c, const struct sources *from, int is_tty)
 {
 	const char *since = query_or_null(c, "since"), *tail = query_or_null(c, "tail");
+	const int is_brief = http_query_bool(c->query, "lines");
 	struct stream *s;
 
 	if (!http_query_bool(c->query, "stdout") && !http_query_bool(c->query, "stderr"))
@@ -470,7 +507,13 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 	if (admit_stream(c, STREAMS_MAX) < 0 ||
 	    (http_query_bool(c->query, "follow") && admit_followed_tasks(c, from) < 0))
 		return API_REPLIED;
-	s = begin_stream(c, raw, 0);
+	s = begin_stream(c, STREAM_LOGS, is_tty && !is_brief);
+	s->stdout_too = http_query_bool(c->query, "stdout");
+	s->stderr_too = http_query_bool(c->query, "stderr");
+	s->follow = http_query_bool(c->query, "follow");
+	s->output.timestamps = http_query_bool(c->query, "timestamps");
+	s->output.details = http_query_bool(c->query, "details");
+	s->output.is_brief = is_brief;
 	snprintf(s->project, sizeof(s->project), "%s", from->project ? from->project : "");
 	(void)slice_to_fixed(slice_of(since), 9, &s->since_ns);	/* the engine checks it */
 	if (slice_is(slice_of(tail), "0"))
@@ -483,8 +526,7 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 		errmsg_set(&s->why, ERR_UNAVAILABLE, "node %s is not connected",
 			   slice_of(from->absent->description.hostname).len ?
 			   from->absent->description.hostname : from->absent->meta.id);
-	if (from->count == 0 && !s->follow)
-		end_stream(c->api, c->turn, s);
+	run_stream(c->api, c->turn->fx, s, c->turn->now_ms);
 	return API_REPLIED;
 }
 
@@ -562,9 +604,8 @@ enum api_outcome swarm_check(struct call *c)
 
 	if (admit_stream(c, STREAMS_MAX) < 0)
 		return API_REPLIED;
-	s = begin_stream(c, 1, 0);
-	s->follow = s->timestamps = 0;
-	s->details = 1;
+	s = begin_stream(c, STREAM_CHECK, 1);
+	s->output.details = 1;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE);
 	     e && s->open < PARTS_MAX; e = map_next(e)) {
 		const struct node *node = state_entry(e);
@@ -572,12 +613,12 @@ enum api_outcome swarm_check(struct call *c)
 		if (!assignments_session(c->turn->dispatch, node->meta.id).id)
 			continue;
 		/* The id begins each line, so that a node cannot report in another node's name. */
-		add_part(c->api, c->turn, s, node->meta.id,
-			 arena_printf(c->turn->arena, "\n%s ", node->meta.id),
-			 &(struct session_logs){ .check = 1 });
+		const char *head = arena_printf(c->turn->arena, "\n%s ", node->meta.id);
+
+		add_part(c->api, c->turn, s, node->meta.id, &(struct session_logs){ .check = 1 })
+			->lines = log_lines_new(&s->output, NULL, head, false);
 	}
-	if (s->open == 0)
-		end_stream(c->api, c->turn, s);
+	run_stream(c->api, c->turn->fx, s, c->turn->now_ms);
 	return API_REPLIED;
 }
 
@@ -592,9 +633,11 @@ enum api_outcome node_metrics(struct call *c)
 	/* Readers of logs must not stop the scrapes. */
 	if (admit_stream(c, 2 * STREAMS_MAX) < 0)
 		return API_REPLIED;
-	c->query.len = 0;	/* the options of logs do not apply */
-	add_part(c->api, c->turn, begin_stream(c, 1, 1), node->meta.id, "",
-		 &(struct session_logs){ .metrics = 1 });
+	c->query.len = 0;	/* scrapes count for no client's ration */
+	struct stream *s = begin_stream(c, STREAM_METRICS, 1);
+
+	add_part(c->api, c->turn, s, node->meta.id, &(struct session_logs){ .metrics = 1 })
+		->lines = log_lines_new(&s->output, NULL, "", false);
 	return API_REPLIED;
 }
 
@@ -628,20 +671,35 @@ static void follow_service(struct api *api, struct api_context *turn, struct str
 	}
 }
 
+static int is_node_lost(const struct state *state, const char *node_id)
+{
+	const struct node *node = state_node(state, node_id);
+
+	return !node || node->status.state == NODE_DOWN;
+}
+
+static void resume_source(struct api *api, struct api_context *turn, struct stream *s,
+			  const struct task *t, const struct log_source *from)
+{
+	const int has_restarted = t->status.run && t->status.run->started_at != from->started_at;
+
+	if (from->is_cut && is_node_lost(turn->state, t->node_id))
+		break_stream(turn, s, t->node_id, "that node is down; see 'swarmbox health'");
+	else if ((from->is_cut || has_restarted) && has_log(turn, t))
+		begin_part(api, turn, s, t,
+			   arena_printf(turn->arena, "%jd", log_lines_resume_s(&from->position)),
+			   NULL);
+}
+
 static void resume_sources(struct api *api, struct api_context *turn, struct stream *s)
 {
 	for (struct map_entry *e = map_first(&s->seen);
 	     e && effects_room(turn->fx) >= EFFECTS_MAX / 4; e = map_next(e)) {
 		const struct log_source *from = e->value;
 		const struct task *t = from->is_open ? NULL : state_task(turn->state, e->key.data);
-		const int last = from->sent[1].time_ns > from->sent[0].time_ns;
-		const int64_t since_s = from->sent[last].time_ns / SECOND_NS;
 
-		if (t && (from->is_cut ||
-			  (t->status.run && t->status.run->started_at != from->started_at)) &&
-		    has_log(turn, t))
-			begin_part(api, turn, s, t, arena_printf(turn->arena, "%jd", since_s),
-				   NULL);
+		if (t)
+			resume_source(api, turn, s, t, from);
 	}
 }
 
@@ -670,12 +728,14 @@ void api_follow(struct api *api, struct api_context *turn)
 	for (struct map_entry *e = map_first(&api->log_streams); e; e = map_next(e)) {
 		struct stream *s = e->value;
 
-		if (s->follow && *s->project && s->searched != turn->state->applied)
+		if (!s->follow || s->is_ending)
+			continue;
+		if (*s->project && s->searched != turn->state->applied)
 			follow_project(turn->state, s);
-		if (s->follow)
-			resume_sources(api, turn, s);
-		for (struct map_entry *id = map_first(&s->services); id && s->follow;
-		     id = map_next(id))
+		resume_sources(api, turn, s);
+		for (struct map_entry *id = map_first(&s->services); id; id = map_next(id))
 			follow_service(api, turn, s, id->key.data);
 	}
+	if (effects_room(turn->fx) >= EFFECTS_MAX / 2)
+		run_ended_streams(api, turn);
 }

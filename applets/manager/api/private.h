@@ -306,6 +306,9 @@ void logs_done(struct api *api);
 void logs_gone(struct api *api, struct api_context *turn, struct address request);
 /* Ends all streams. */
 void logs_lost(struct api *api, struct api_context *turn);
+/* As api_passed. */
+void logs_passed(struct api *api, struct effects *fx, struct address request, uint64_t pieces,
+		 uint64_t now_ms);
 void logs_session_down(struct api *api, struct api_context *turn, struct address session);
 
 /* ---- events.c ---- */

@@ -1,6 +1,6 @@
 // Why a service fails: a failed task with its last lines, the last change, and the health's findings.
 
-/* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, serviceTone */
+/* global h, ago, health, link, lookOfLine, plainText, polled, readLogLines, LOG_QUERY, serviceTone */
 /* global authorOfRevision, stackLink, stateOf, taskTone */
 
 // Between two crashes, a container runs for a moment.
@@ -13,7 +13,7 @@ const isErrorLine = line => lookOfLine(line) === "span.c1";
 // Each run of a container that keeps crashing prints the same lines. A long trace must not displace its error.
 async function readLastLines(answer) {
 	const lines = [];
-	await readLogLines(answer, line => lines.push(plainText(line)));
+	await readLogLines(answer, line => lines.push(plainText(line.text)));
 	const distinct = lines.filter((line, i) => line && lines.lastIndexOf(line) === i);
 	const last = distinct.slice(-40),
 		error = distinct.findLast(isErrorLine);
@@ -35,7 +35,7 @@ function scrolledLines(lines) {
 function failureOfTask(task, problems) {
 	const hasLog = task.started > 0 || task.restarts >= 0 || task.state === "failed";
 	const {poller, value: lines = []} = hasLog
-		? polled(`tasks/${task.id}/logs?stdout=1&stderr=1&tail=300`, undefined, readLastLines)
+		? polled(`tasks/${task.id}/logs?${LOG_QUERY}&tail=300`, undefined, readLastLines)
 		: {};
 	const hasExited = task.exit > 0 && (!task.error || task.error.startsWith("task: non-zero exit"));
 	const isTold = !task.error || problems.some(p => p.text.includes(task.error));

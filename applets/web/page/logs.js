@@ -20,11 +20,27 @@ const lookOfLine = text =>
 			? "span.c3"
 			: "span";
 
-// Docker's frames have eight bytes of head; a task with a terminal sends none.
+// The leader sends whole lines in Docker's frames, which have eight bytes of head (docs/reference/api.md).
+const LOG_QUERY = "stdout=1&stderr=1&timestamps=1&details=1&lines=1";
+
+// Calls take({stamp, id, text}) for each line of an answer to LOG_QUERY. Fails if the log is incomplete.
 function readLogLines(answer, take) {
-	const isRaw = answer.headers.get("Content-Type").includes("raw"),
-		decoder = new TextDecoder();
-	let rest = [];
+	const ERROR_STREAM = 3,
+		unfinished = new Map();
+	let rest = [],
+		id;
+	function takeFrame(stream, bytes) {
+		const stampEnd = bytes.indexOf(32),
+			detailsEnd = bytes.indexOf(32, stampEnd + 1);
+		const [stamp, details] = new TextDecoder().decode(bytes.subarray(0, detailsEnd)).split(" ");
+		id = details.match(/task\.id=(\w+)$/)?.[1] ?? id;
+		const line = unfinished.get(id + stream) ?? {text: "", decoder: new TextDecoder()};
+		line.text += line.decoder.decode(bytes.subarray(detailsEnd + 1), {stream: true});
+		unfinished.set(id + stream, line);
+		if (bytes.at(-1) !== 10) return;
+		take({stamp, id, text: line.text});
+		line.text = "";
+	}
 	return readPieces(answer.body, piece => {
 		const bytes = new Uint8Array(rest.length + piece.length),
 			view = new DataView(bytes.buffer);
@@ -32,11 +48,11 @@ function readLogLines(answer, take) {
 		bytes.set(rest);
 		bytes.set(piece, rest.length);
 		while (at + 8 <= bytes.length) {
-			const end = isRaw
-				? bytes.indexOf(10, at) + 1 || bytes.length
-				: at + 8 + view.getUint32(at + 4);
+			const end = at + 8 + view.getUint32(at + 4),
+				payload = bytes.subarray(at + 8, end);
 			if (end > bytes.length) break;
-			take(decoder.decode(bytes.subarray(isRaw ? at : at + 8, end)));
+			if (bytes[at] === ERROR_STREAM) throw new Error(new TextDecoder().decode(payload).trim());
+			takeFrame(bytes[at], payload);
 			at = end;
 		}
 		rest = bytes.subarray(at);
@@ -76,11 +92,11 @@ function addLogLine(log, {raw, stamp, time, id, text}) {
 
 async function requestLog(log, object, query, signal) {
 	const tasks = (log.tasks = new Map());
-	const path = `${object.type}s/${object.id}/logs?stdout=1&stderr=1&timestamps=1&details=1`;
+	const path = `${object.type}s/${object.id}/logs?${LOG_QUERY}`;
 	const answer = await request(`${path}&tail=${LOG_DEPTHS[log.depth].tail}${query}`, {signal});
-	await readLogLines(answer, raw => {
-		const [, stamp, id, text] = raw.match(/^(\S+) \S*task\.id=(\w+)\S* (.*)/s) ?? [];
-		const time = Date.parse(stamp);
+	await readLogLines(answer, ({stamp, id, text}) => {
+		const time = Date.parse(stamp),
+			raw = `${stamp} ${id} ${text}`;
 		if (!time) return;
 		tasks.set(id, {first: tasks.get(id)?.first ?? time, count: (tasks.get(id)?.count ?? 0) + 1});
 		addLogLine(log, {raw, stamp, time, id, text});

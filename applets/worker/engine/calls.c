@@ -30,6 +30,7 @@ uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *own
 	x->pieces = more;
 	x->hijacks = request->hijacks;
 	x->is_fresh = request->is_fresh;
+	x->frames_chunks = request->frames_chunks;
 	return c->id;
 }
 

@@ -1,5 +1,6 @@
 /* Encodes and sends the reports. Each also tells the node's condition. See session.h. */
 #include "applets/worker/session/session.h"
+#include "codec/base64.h"
 
 static void add_exit_reason(const struct worker_session *session, struct session_report *report)
 {
@@ -33,6 +34,8 @@ static int send_report(const struct worker_session *session, struct session_repo
 	model_encode(&writer, &session_report_table, MODEL_STORE, report);
 	if (report->output)
 		session_add_bytes(&b, report->output->bytes);
+	if (report->log)
+		session_add_bytes(&b, report->log->bytes);
 	fits = !b.failed && session_report_fits(buf_slice(&b));
 	if (!fits && report->statuses.count > 1)
 		err = ERR_LIMIT;
@@ -81,6 +84,20 @@ void status_log(const struct worker_session *session, const struct session_log *
 
 	if (session->is_up)
 		(void)send_report(session, &report); /* it has one part */
+}
+
+void status_log_text(const struct worker_session *session, uint64_t id, enum logmux_stream stream,
+		     struct slice text)
+{
+	struct session_log log = { .id = id };
+	struct buf data;
+
+	buf_init(&data, SESSION_REPORT_MAX);
+	base64_encode(text, &data);
+	log.data = buf_str(&data);
+	log.stream = stream == LOGMUX_STDERR ? "stderr" : "stdout";
+	status_log(session, &log);
+	buf_done(&data);
 }
 
 void status_output(const struct worker_session *session, struct session_output *output)

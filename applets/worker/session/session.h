@@ -5,6 +5,7 @@
 #ifndef SB_APPLETS_WORKER_SESSION_H
 #define SB_APPLETS_WORKER_SESSION_H
 #include "applets/worker/engine/engine.h"
+#include "docker/logmux.h"
 
 #define WORKER_EARLY_LEADER \
 	"the managers' swarmbox is too old for this node, which only keeps " \
@@ -49,6 +50,9 @@ static inline int session_is_alone(const struct worker_session *session)
 /* Asks the leader for a complete assignment. */
 void status_resync(struct worker_session *session);
 void status_log(const struct worker_session *session, const struct session_log *log);
+/* Sends at most LOG_PIECE_MAX bytes of a log as `data`, which needs no credit. */
+void status_log_text(const struct worker_session *session, uint64_t id, enum logmux_stream stream,
+		     struct slice text);
 void status_output(const struct worker_session *session, struct session_output *output);
 /* Sends a report without statuses, if there is a session. */
 void status_usage(const struct worker_session *session, struct session_report *report);

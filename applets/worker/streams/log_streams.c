@@ -1,23 +1,44 @@
-/* Forwards log streams from the engine in pieces of complete lines, see streams.h. The managers ask
- * for a check of the network in the same way, and get its result as a log (struct session_logs). */
+/* Forwards the engine's logs to the leader, see streams.h. The managers ask for a check of the
+ * network in the same way, and get its result as a log (struct session_logs).
+ *
+ * The engine's frames wait in a queue until their flow has credit. While a queue has a whole piece,
+ * the engine's connection is not read: so a log needs little memory, whatever its size. */
 #include "applets/worker/streams/streams.h"
+#include "applets/worker/streams/legacy.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
 
 enum {
-	WORKER_LOG_PIECE = 32 * 1024,	/* bytes of log in one message */
+	QUEUE_MAX = 64 << 20,	/* a node's metrics come at once */
+	ORDERS_MAX = 4 * WORKER_LOGS_MAX,	/* those beyond WORKER_LOGS_MAX wait for a place */
 	CHECK_TASKS_MAX = 200,
+};
+
+#define NO_ENGINE "the engine does not answer"
+#define NO_PLACE "too many logs are being read there; ask for fewer tasks"
+#define NO_CONTAINER "the task has no container"
+
+/* The logs that one client reads. */
+struct log_flow {
+	uint64_t pieces, credit;	/* sent, and allowed */
 };
 
 struct log_stream {
 	uint64_t id;			/* the manager's id of the stream */
-	uint64_t call;
-	char task_id[WORKER_ID_MAX + 1];
+	struct arena arena;		/* for the texts of `order` and `last` */
+	struct session_logs order;
+	int is_waiting;			/* the engine has not been asked yet */
+	int stays;			/* it follows a running container */
+	uint64_t call;			/* while the engine sends; else 0 */
 	size_t hook_room_bytes;		/* hooks do not wait for a slow reader */
-	int has_details;
 	struct logmux mux;
-	struct buf lines[LOGMUX_STREAMS];	/* incomplete lines */
+	struct log_flow *flow;		/* NULL: `legacy` sends the log */
+	struct legacy_log legacy;
+	struct buf queue;
+	uint64_t served;		/* its last piece, as the flow counts */
+	int is_paused;
+	struct session_log last;	/* with `end`: it follows the queue */
 };
 
 static struct slice log_key(uint64_t id, char out[8])
@@ -27,57 +48,164 @@ static struct slice log_key(uint64_t id, char out[8])
 	return (struct slice){ out, 8 };
 }
 
-static void refuse_log(struct log_streams *logs, uint64_t id, const char *why)
-{
-	status_log(logs->session, &(struct session_log){ .id = id, .end = 1, .err = why });
-}
-
-static void report_no_container(struct log_streams *logs, uint64_t id)
-{
-	status_log(logs->session,
-		   &(struct session_log){
-			   .id = id, .end = 1, .is_gone = 1, .err = "the task has no container" });
-}
-
 static void log_stream_free(struct log_stream *l)
 {
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		buf_done(&l->lines[i]);
+	buf_done(&l->legacy.text);
+	buf_done(&l->queue);
+	arena_done(&l->arena);
 	mem_free(l);
+}
+
+static void stop_reading(struct log_streams *logs, struct log_stream *l)
+{
+	if (l->call)
+		call_cancel(logs->engine, l->call);
+	l->call = 0;
+	l->is_waiting = 0;
 }
 
 static void forget_log(struct log_streams *logs, struct log_stream *l)
 {
 	char key[8];
 
+	stop_reading(logs, l);
 	map_remove(&logs->all, log_key(l->id, key));
 	log_stream_free(l);
 }
 
-static struct log_stream *add_log(struct log_streams *logs, uint64_t id)
+/* last: its `err`, which is copied, and what that means. */
+static void end_log(struct log_streams *logs, struct log_stream *l, struct session_log last)
+{
+	stop_reading(logs, l);
+	legacy_log_send(&l->legacy, 1);
+	l->last = last;
+	l->last.id = l->id;
+	l->last.end = 1;
+	l->last.err = last.err ? arena_str(&l->arena, slice_of(last.err)) : NULL;
+}
+
+/* The engine may delete a log's file just after it has accepted the request. */
+static int is_log_being_removed(struct log_streams *logs, const struct log_stream *l)
+{
+	const struct worker_task *t = task_get(logs->tasks, slice_of(l->order.task_id));
+
+	return l->order.task_id && (!t || !t->container[0] || t->phase == PHASE_REMOVE);
+}
+
+static void break_log(struct log_streams *logs, struct log_stream *l, const char *why)
+{
+	if (is_log_being_removed(logs, l))
+		end_log(logs, l, (struct session_log){ .err = NO_CONTAINER, .is_gone = 1 });
+	else
+		end_log(logs, l, (struct session_log){ .err = why, .is_broken = 1 });
+}
+
+/* Returns the order's flow, which may be new, or NULL for a leader of level 6. */
+static struct log_flow *take_credit(struct log_streams *logs, const struct session_logs *order)
+{
+	char key[8];
+	struct log_flow *flow = map_get(&logs->flows, log_key(order->flow, key));
+
+	if (!order->flow)
+		return NULL;
+	if (!flow) {
+		flow = mem_new(sizeof(*flow));
+		map_set(&logs->flows, log_key(order->flow, key), flow);
+	}
+	flow->credit = order->credit;
+	return flow;
+}
+
+static void end_flow(struct log_streams *logs, uint64_t id)
+{
+	char key[8];
+	struct log_flow *flow = map_remove(&logs->flows, log_key(id, key));
+
+	for (struct map_entry *e = map_first(&logs->all), *next; e && flow; e = next) {
+		struct log_stream *l = e->value;
+
+		next = map_next(e);
+		if (l->flow == flow)
+			forget_log(logs, l);
+	}
+	mem_free(flow);
+}
+
+static struct log_stream *add_log(struct log_streams *logs, const struct session_logs *order)
 {
 	struct log_stream *l = mem_new(sizeof(*l));
 	char key[8];
 
-	l->id = id;
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		buf_init(&l->lines[i], (size_t)2 * WORKER_LOG_PIECE);
+	l->id = order->id;
+	arena_init(&l->arena);
+	model_copy_to(&l->arena, &session_logs_table, order, &l->order);
+	l->flow = take_credit(logs, order);
+	l->legacy = (struct legacy_log){ .session = logs->session, .id = order->id };
+	buf_init(&l->legacy.text, LOG_PIECE_MAX);
+	buf_init(&l->queue, QUEUE_MAX);
+	logmux_init(&l->mux, 0);
 	map_set(&logs->all, log_key(l->id, key), l);
 	return l;
 }
 
-static void begin_log(struct log_streams *logs, const struct session_logs *order,
-		      const struct worker_task *t)
+static void ask_engine(struct log_streams *logs, struct log_stream *l, const struct worker_task *t)
 {
 	struct docker_request request =
-		container_logs_request(logs->step->arena, t->container, order);
-	struct log_stream *l = add_log(logs, order->id);
+		container_logs_request(logs->step->arena, t->container, &l->order);
 
-	memcpy(l->task_id, t->id, sizeof(l->task_id));
-	l->hook_room_bytes = order->follow && order->stdout_too ? WORKER_LOG_PIECE : 0;
-	l->has_details = order->details;
-	logmux_init(&l->mux, t->spec->spec.container_spec->tty);
+	l->is_waiting = 0;
+	l->stays = l->order.follow && t->running;
+	l->hook_room_bytes = l->order.follow && l->order.stdout_too ? LOG_PIECE_MAX : 0;
+	request.frames_chunks = t->spec->spec.container_spec->tty;
 	l->call = call_start(logs->engine, CALL_LOG, l, &request, 1);
+}
+
+static void refuse_log(struct log_streams *logs, struct log_stream *l, const char *why)
+{
+	end_log(logs, l, (struct session_log){ .err = why, .is_broken = 1 });
+}
+
+/* A daemon that has just started first learns its containers and its tasks. */
+static void begin_log(struct log_streams *logs, struct log_stream *l)
+{
+	const struct worker_task *t = task_get(logs->tasks, slice_of(l->order.task_id));
+
+	if (logs->engine->state != ENGINE_UP) {
+		if (logs->engine->why.text[0])
+			refuse_log(logs, l, NO_ENGINE);
+		return;
+	}
+	if (t && t->spec && t->spec->spec.container_spec && t->container[0])
+		ask_engine(logs, l, t);
+	else if (logs->session->settled)
+		end_log(logs, l, (struct session_log){ .err = NO_CONTAINER, .is_gone = 1 });
+	else if (logs->session->is_unanswered)
+		refuse_log(logs, l, "the leader has not sent that node its tasks, as in safe mode; "
+				    "use 'docker logs' there");
+}
+
+static void begin_waiting_logs(struct log_streams *logs)
+{
+	unsigned reading = 0, staying = 0;
+
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
+		const struct log_stream *l = e->value;
+
+		reading += l->call || l->queue.len;
+		staying += l->call && l->stays;
+	}
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
+		struct log_stream *l = e->value;
+
+		if (!l->is_waiting)
+			continue;
+		if (staying >= WORKER_LOGS_MAX)
+			refuse_log(logs, l, NO_PLACE);
+		else if (reading < WORKER_LOGS_MAX)
+			begin_log(logs, l);
+		reading += l->call != 0;
+		staying += l->call && l->stays;
+	}
 }
 
 /* Lists some running containers, from which the network can be checked. */
@@ -101,18 +229,24 @@ static void check_network(struct log_streams *logs, uint64_t id)
 	buf_done(&lines);
 }
 
-static void add_log_bytes(struct log_streams *logs, struct log_stream *l, int stream,
-			  struct slice piece);
-
 static void send_metrics(struct log_streams *logs, const struct event_checked *ev)
 {
 	char key[8];
 	struct log_stream *l = map_get(&logs->all, log_key(ev->id, key));
+	struct buf frame;
 
-	if (l && !ev->why.len)
-		add_log_bytes(logs, l, 0, ev->lines);
-	if (l)
-		log_stream_end(logs, l, ev->why.len ? arena_str(logs->step->arena, ev->why) : NULL);
+	if (!l)
+		return;
+	if (ev->why.len) {
+		break_log(logs, l, arena_str(logs->step->arena, ev->why));
+		return;
+	}
+	buf_init(&frame, QUEUE_MAX);
+	logmux_add_head(&frame, LOGMUX_STDOUT, (uint32_t)ev->lines.len);
+	buf_add_slice(&frame, ev->lines);
+	log_stream_data(logs, l, buf_slice(&frame));
+	buf_done(&frame);
+	end_log(logs, l, (struct session_log){ .err = NULL });
 }
 
 void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked)
@@ -141,17 +275,26 @@ void log_stream_checked(struct log_streams *logs, const struct event_checked *ev
 	buf_done(&text);
 }
 
+static void steer_flow(struct log_streams *logs, const struct session_logs *order)
+{
+	if (order->cancel)
+		end_flow(logs, order->flow);
+	else
+		(void)take_credit(logs, order);	/* log_stream_pump uses it */
+}
+
 void log_stream_order(struct log_streams *logs, const struct session_logs *order)
 {
-	const struct worker_task *t = task_get(logs->tasks, slice_of(order->task_id));
 	struct log_stream *l;
 	char key[8];
 
-	l = map_get(&logs->all, log_key(order->id, key));
-	if (order->cancel && l) {
-		call_cancel(logs->engine, l->call);
-		forget_log(logs, l);
+	if (!order->id) {
+		steer_flow(logs, order);
+		return;
 	}
+	l = map_get(&logs->all, log_key(order->id, key));
+	if (order->cancel && l)
+		forget_log(logs, l);
 	if (order->cancel || l)
 		return;
 	if (order->check) {
@@ -160,80 +303,89 @@ void log_stream_order(struct log_streams *logs, const struct session_logs *order
 	}
 	if (order->metrics)
 		effects_add(logs->step->fx, EFFECT_CHECK)->check =
-			(struct effect_check){ .id = add_log(logs, order->id)->id,
-					       .is_metrics = 1 };
-	else if (logs->engine->state != ENGINE_UP)
-		refuse_log(logs, order->id, "the engine does not answer");
-	else if (!t || !t->spec || !t->spec->spec.container_spec || !t->container[0])
-		report_no_container(logs, order->id);
-	else if (logs->all.count >= WORKER_LOGS_MAX)
-		refuse_log(logs, order->id, "too many log streams are open on this node");
+			(struct effect_check){ .id = add_log(logs, order)->id, .is_metrics = 1 };
+	else if (logs->all.count >= ORDERS_MAX)
+		status_log(logs->session, &(struct session_log){
+			.id = order->id, .end = 1, .is_broken = 1, .err = NO_PLACE });
 	else
-		begin_log(logs, order, t);
-}
-
-static void send_log_piece(struct log_streams *logs, struct log_stream *l, int stream,
-			   struct slice bytes)
-{
-	static const char *const names[] = { "stdout", "stderr" };
-	struct buf text;
-
-	buf_init(&text, (size_t)2 * WORKER_LOG_PIECE);
-	base64_encode(bytes, &text);
-	status_log(logs->session, &(struct session_log){
-			      .id = l->id,
-			      .stream = names[stream],
-			      .data = buf_str(&text),
-		      });
-	buf_done(&text);
-}
-
-/* Sends all complete lines; with `all`, or if a line is too long, sends everything. */
-static void send_whole_lines(struct log_streams *logs, struct log_stream *l, int stream, int all)
-{
-	struct buf *b = &l->lines[stream];
-	size_t n = b->len;
-
-	while (!all && b->len < WORKER_LOG_PIECE && n > 0 && b->data[n - 1] != '\n')
-		n--;
-	if (n == 0)
-		return;
-	send_log_piece(logs, l, stream, (struct slice){ b->data, n });
-	buf_consume(b, n);
-}
-
-static void add_log_bytes(struct log_streams *logs, struct log_stream *l, int stream,
-			  struct slice piece)
-{
-	struct buf *b = &l->lines[stream];
-
-	while (piece.len) {
-		size_t n = WORKER_LOG_PIECE - b->len;
-
-		if (n > piece.len)
-			n = piece.len;
-		buf_add(b, piece.data, n);
-		piece.data += n;
-		piece.len -= n;
-		if (b->len == WORKER_LOG_PIECE)
-			send_whole_lines(logs, l, stream, 0);
-	}
+		add_log(logs, order)->is_waiting = 1;
 }
 
 void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slice piece)
 {
+	struct slice rest = piece, run;
 	enum logmux_stream stream;
-	struct slice run;
+	size_t good_bytes = 0;	/* before the frame of an error */
 	int got;
 
-	while ((got = logmux_next(&l->mux, &piece, &stream, &run)) > 0)
-		add_log_bytes(logs, l, stream, run);
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		send_whole_lines(logs, l, i, 0);
-	if (got < 0) {
-		call_cancel(logs->engine, l->call);
-		log_stream_end(logs, l,
-			       logmux_error(&l->mux, "the engine's log stream is damaged"));
+	while ((got = logmux_next(&l->mux, &rest, &stream, &run)) > 0) {
+		good_bytes = piece.len - rest.len;
+		if (!l->flow)
+			legacy_log_add(&l->legacy, stream, run);
+	}
+	if (l->flow)
+		buf_add(&l->queue, piece.data, got < 0 ? good_bytes : piece.len);
+	else
+		legacy_log_send(&l->legacy, 0);
+	if (got < 0)
+		break_log(logs, l, logmux_error(&l->mux, "the engine's log stream is damaged"));
+	else if (l->queue.failed)
+		break_log(logs, l, "the engine sends a log that was paused");
+}
+
+/* Returns the log that may send a piece and has waited longest, or NULL. */
+static struct log_stream *find_next_sender(const struct log_streams *logs)
+{
+	struct log_stream *best = NULL;
+
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
+		struct log_stream *l = e->value;
+
+		if (!l->queue.len || l->flow->pieces >= l->flow->credit)
+			continue;
+		if (!best || l->served < best->served)
+			best = l;
+	}
+	return best;
+}
+
+static void send_queued_piece(struct log_streams *logs, struct log_stream *l)
+{
+	const size_t n = l->queue.len < LOG_PIECE_MAX ? l->queue.len : LOG_PIECE_MAX;
+
+	status_log(logs->session,
+		   &(struct session_log){ .id = l->id, .bytes = { l->queue.data, n } });
+	l->served = ++l->flow->pieces;
+	buf_consume(&l->queue, n);
+	if (!l->queue.len)
+		buf_done(&l->queue);
+}
+
+static void pace_engine(struct log_streams *logs, struct log_stream *l)
+{
+	const int pauses = l->queue.len >= LOG_PIECE_MAX;
+
+	if (!l->call || pauses == l->is_paused)
+		return;
+	l->is_paused = pauses;
+	effects_add(logs->step->fx, EFFECT_ENGINE_FLOW)->engine_flow =
+		(struct effect_engine_flow){ .id = l->call, .pauses = pauses };
+}
+
+void log_stream_pump(struct log_streams *logs)
+{
+	for (struct log_stream *l = find_next_sender(logs); l; l = find_next_sender(logs))
+		send_queued_piece(logs, l);
+	begin_waiting_logs(logs);
+	for (struct map_entry *e = map_first(&logs->all), *next; e; e = next) {
+		struct log_stream *l = e->value;
+
+		next = map_next(e);
+		pace_engine(logs, l);
+		if (l->last.end && !l->queue.len) {
+			status_log(logs->session, &l->last);
+			forget_log(logs, l);
+		}
 	}
 }
 
@@ -250,14 +402,15 @@ static void send_hook_lines(struct log_streams *logs, struct log_stream *l, stru
 	buf_init(&lines, l->hook_room_bytes);
 	while (logmux_next(&mux, &piece, &stream, &run) > 0) {
 		while (run.len && !lines.failed) {
-			buf_printf(&lines, "%s %s -> ", time, l->has_details ? " " : "");
+			buf_printf(&lines, "%s %s -> ", time, l->order.details ? " " : "");
 			buf_add_slice(&lines, slice_cut(&run, '\n'));
 			buf_add_char(&lines, '\n');
 			whole = lines.failed ? whole : lines.len;
 		}
 	}
 	if (whole)
-		send_log_piece(logs, l, 0, (struct slice){ lines.data, whole });
+		status_log_text(logs->session, l->id, LOGMUX_STDOUT,
+				(struct slice){ lines.data, whole });
 	l->hook_room_bytes = lines.failed ? 0 : l->hook_room_bytes - whole;
 	buf_done(&lines);
 }
@@ -267,53 +420,56 @@ void log_stream_hook(struct log_streams *logs, const struct worker_task *t, stru
 	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
 		struct log_stream *l = e->value;
 
-		if (l->hook_room_bytes && strcmp(l->task_id, t->id) == 0)
+		if (l->hook_room_bytes && strcmp(l->order.task_id, t->id) == 0)
 			send_hook_lines(logs, l, t->kept.hook.mux, piece);
 	}
 }
 
-/* The engine may delete a log's file just after it has accepted the request. */
-static int is_log_being_removed(struct log_streams *logs, const struct log_stream *l)
+/* Docker answers 501 for each driver that it cannot read, and Podman 500. */
+static int keeps_no_log(struct log_streams *logs, const struct log_stream *l, int status)
 {
-	const struct worker_task *t = task_get(logs->tasks, slice_of(l->task_id));
+	const struct worker_task *t = task_get(logs->tasks, slice_of(l->order.task_id));
+	const struct driver_config *driver = t && t->spec ? task_log_driver(t->spec) : NULL;
+	const struct slice name = slice_of(driver ? driver->name : NULL);
 
-	return *l->task_id && (!t || !t->container[0] || t->phase == PHASE_REMOVE);
-}
-
-void log_stream_end(struct log_streams *logs, struct log_stream *l, const char *err)
-{
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		send_whole_lines(logs, l, i, 1);
-	if (err && is_log_being_removed(logs, l))
-		report_no_container(logs, l->id);
-	else
-		status_log(logs->session,
-			   &(struct session_log){ .id = l->id, .end = 1, .err = err });
-	forget_log(logs, l);
+	return status == 501 || slice_is(name.len ? name : slice_of(logs->engine->log_driver),
+					 "none");
 }
 
 void log_stream_reply(struct log_streams *logs, struct log_stream *l,
 		      const struct event_engine_reply *ev)
 {
-	if (ev->status == 404 || ev->status == 409) {	/* 409: it is being removed */
-		report_no_container(logs, l->id);
-		forget_log(logs, l);
-		return;
-	}
-	log_stream_end(logs, l, ev->status == 200 ? NULL :
-		       docker_error(logs->step->arena, ev->status, ev->body));
+	struct arena *a = logs->step->arena;
+
+	l->call = 0;
+	if (ev->status == 0)
+		break_log(logs, l, NO_ENGINE);
+	else if (ev->status == 200)
+		end_log(logs, l, (struct session_log){ .err = NULL });
+	else if (ev->status == 404 || ev->status == 409)	/* 409: it is being removed */
+		end_log(logs, l, (struct session_log){ .err = NO_CONTAINER, .is_gone = 1 });
+	else if (keeps_no_log(logs, l, ev->status))
+		end_log(logs, l,
+			(struct session_log){ .err = docker_error(a, ev->status, ev->body) });
+	else
+		break_log(logs, l, docker_error(a, ev->status, ev->body));
 }
 
-void log_stream_end_all(struct log_streams *logs, const char *err)
+void log_stream_lose_engine(struct log_streams *logs)
 {
-	struct map_entry *e;
-
-	while ((e = map_first(&logs->all)) != NULL) {
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e)) {
 		struct log_stream *l = e->value;
 
-		call_cancel(logs->engine, l->call);
-		log_stream_end(logs, l, err);
+		if (l->call)
+			break_log(logs, l, NO_ENGINE);
 	}
+}
+
+void log_stream_lose_session(struct log_streams *logs)
+{
+	while (logs->all.count)
+		forget_log(logs, map_first(&logs->all)->value);
+	map_done_with_values(&logs->flows);
 }
 
 void log_stream_free_all(struct log_streams *logs)
@@ -321,4 +477,5 @@ void log_stream_free_all(struct log_streams *logs)
 	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e))
 		log_stream_free(e->value);
 	map_done(&logs->all);
+	map_done_with_values(&logs->flows);
 }

@@ -17,6 +17,7 @@ struct log_streams {
 	const struct worker_session *session;
 	struct worker_tasks *tasks;
 	struct map all; /* by id, 8 bytes big-endian */
+	struct map flows; /* likewise */
 };
 
 struct task_commands {
@@ -42,13 +43,15 @@ void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slic
 void log_stream_hook(struct log_streams *logs, const struct worker_task *t, struct slice piece);
 /* Handles EVENT_CHECKED. is_blocked: the host's firewall cannot be opened. */
 void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked);
-/* Ends a stream. err: why it ended early, or NULL. */
-void log_stream_end(struct log_streams *logs, struct log_stream *l, const char *err);
-/* Ends a stream with the engine's answer. */
+/* Sends what the flows have credit for, and pauses the engine's logs that must wait. */
+void log_stream_pump(struct log_streams *logs);
+/* Ends a stream with the engine's answer, or with status 0. */
 void log_stream_reply(struct log_streams *logs, struct log_stream *l,
 		      const struct event_engine_reply *ev);
-/* Ends all streams, and sends err to the manager if there is a session. */
-void log_stream_end_all(struct log_streams *logs, const char *err);
+/* Ends the streams that still read from the engine, with an error. */
+void log_stream_lose_engine(struct log_streams *logs);
+/* Forgets all streams and flows, when their session has ended. */
+void log_stream_lose_session(struct log_streams *logs);
 void log_stream_free_all(struct log_streams *logs);
 
 /* ---- commands.c: users' commands in tasks ---- */

@@ -135,6 +135,7 @@ static void check_stream_orders(void)
 		.tail = "all" });
 	ORDER("logs-details", .logs = &(struct session_logs){
 		.id = 2, .stdout_too = 1, .stderr_too = 1, .details = 1 });
+	ORDER("logs-flow", .logs = &(struct session_logs){ .id = 2, .flow = 1, .credit = 4 });
 	ORDER("logs-cancel", .logs = &(struct session_logs){ .id = 3, .cancel = 1 });
 	ORDER("check", .logs = &(struct session_logs){ .id = 4, .check = 1 });
 	ORDER("metrics", .logs = &(struct session_logs){ .id = 5, .metrics = 1 });
@@ -289,6 +290,8 @@ TEST(each_report_has_its_golden_bytes)
 	REPORT("gave-up", .node_message = "the engine does not answer", .gave_up = 1);
 	REPORT("log", .log = &(struct session_log){
 		.id = 1, .stream = "stderr", .data = "bGluZQo=", .end = 1, .err = "why" });
+	REPORT("log-broken", .log = &(struct session_log){
+		.id = 1, .end = 1, .err = "why", .is_broken = 1 });
 	REPORT("output", .output = &(struct session_output){
 		.id = "exec1", .stream = "stdout", .data = "b3V0", .written = 1 });
 	REPORT("output-end", .output = &(struct session_output){

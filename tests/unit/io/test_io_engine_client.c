@@ -10,6 +10,7 @@
 #include "io/sock.h"
 #include "io_clock.h"
 #include "scratch.h"
+#include "step/engine.h"
 #include "unit.h"
 
 enum { HEARD_MAX = 1 << 16, TURNS = 8, CALLS = 16 };
@@ -313,12 +314,12 @@ TEST(a_cancelled_call_gets_no_more_events)
 		;
 	CHECK_INT(recv(fd, &byte, 1, 0), 0);
 	close(fd);
-	/* Cancelled during its own data: drops the rest of the same read. */
+	/* Cancelled during its own data: drops the end that the same read has. */
 	b.cancel = 2;
 	call_fake_engine(&b, 2, "/events", 1, 0);
 	fd = answer_as_engine(&b, -1, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 			      "1\r\na\r\n1\r\nb\r\n0\r\n\r\n");
-	CHECK_STR(b.told, "2+a;");
+	CHECK_STR(b.told, "2+ab;");
 	CHECK_INT(b.loop.timer_count + b.engine.calls.count + b.engine.idle_count, 0);
 	close(fd);
 	close_engine_bench(&b);
@@ -441,4 +442,55 @@ TEST(it_ends_with_calls_under_way)
 	close_engine_bench(&b);
 	CHECK_STR(b.told, "");
 	close(fd);
+}
+
+#define CHUNKED "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+
+static void flow_engine(struct bench *b, int pauses)
+{
+	engine_client_flow(&b->engine, &(struct effect_engine_flow){ .id = 1, .pauses = pauses });
+	turn_engine(b);
+}
+
+TEST(one_read_gives_one_piece_and_a_paused_call_none_even_at_its_end)
+{
+	struct bench b;
+	int fd;
+
+	open_engine_bench(&b);
+	call_fake_engine(&b, 1, "/logs", 1, 0);
+	fd = answer_as_engine(&b, -1, CHUNKED "1\r\na\r\n1\r\nb\r\n");
+	CHECK_STR(b.told, "1+ab;");
+	flow_engine(&b, 1);
+	close(answer_as_engine(&b, fd, "1\r\nc\r\n0\r\n\r\n"));
+	turn_engine(&b);
+	CHECK_STR(b.told, "1+ab;");
+	flow_engine(&b, 0);
+	CHECK_STR(b.told, "1+ab;1+c;1 200  ;");
+	close_engine_bench(&b);
+}
+
+static void tell_bytes(void *context, uint64_t id, struct slice piece)
+{
+	(void)id;
+	for (size_t i = 0; i < piece.len; i++) {
+		const char c = piece.data[i];
+
+		tell_story(context, (char[]){ (char)(c < ' ' ? '0' + c : c), '\0' });
+	}
+}
+
+TEST(a_chunk_becomes_one_frame_also_if_it_takes_two_reads)
+{
+	struct bench b;
+	int fd;
+
+	open_engine_bench(&b);
+	b.handler.data = tell_bytes;
+	engine_client_call(&b.engine, &(struct engine_client_request){
+		1, SLICE("GET"), SLICE("/logs"), .pieces = 1, .frames_chunks = 1 });
+	fd = answer_as_engine(&b, -1, CHUNKED "1\r\na\r\n3\r\nb");
+	close(answer_as_engine(&b, fd, "cd\r\n1\r\ne\r\n"));
+	CHECK_STR(b.told, "10000001a" "10000003bcd" "10000001e");
+	close_engine_bench(&b);
 }

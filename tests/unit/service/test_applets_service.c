@@ -11,6 +11,7 @@
 #include "cli_fake.h"
 #include "quotes.h"
 #include "docker/reference.h"
+#include "docker/logmux.h"
 #include "unit.h"
 
 static const struct fake_answer created[] = {
@@ -354,46 +355,55 @@ TEST(inspect_pretty_says_what_matters)
 	cli_fake_done(&f);
 }
 
+#define LOG_OF(task) " com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1," \
+	"com.docker.swarm.task.id=" task " "
+
+/* Runs the command against a manager that sends these frames of stdout. */
+static void run_logs(struct cli_fake *f, const char *words, const char *const *frames)
+{
+	static struct fake_answer answers[5];
+	struct buf body;
+
+	cli_fake_init(f, answers);
+	buf_init(&body, 4096);
+	for (; *frames; frames++) {
+		logmux_add_head(&body, LOGMUX_STDOUT, (uint32_t)strlen(*frames));
+		buf_add_str(&body, *frames);
+	}
+	answers[0] = (struct fake_answer){ "GET /swarm/logs", 200, body.data, 0, body.len };
+	answers[1] = (struct fake_answer){ "GET /services/web", 200,
+		quotes(&f->arena, standing), 0, 0 };
+	answers[2] = (struct fake_answer){ "GET /tasks/t1", 200, "{\"Slot\":3}", 0, 0 };
+	answers[3] = (struct fake_answer){ "GET /nodes/n1", 200,
+		"{\"Description\":{\"Hostname\":\"box\"}}", 0, 0 };
+	cli_fake_run(f, service_commands, words);
+	buf_done(&body);
+}
+
+/* The clock of t1 goes back before its last line. */
 TEST(log_lines_come_in_order_of_time_and_long_ones_stay_whole)
 {
-	static const char frames[] = "\1\0\0\0\0\0\0\x17" "2026-01-01T08:41:00Z c\n"
-				     "\1\0\0\0\0\0\0\x17" "2026-01-01T08:41:00Z b\n"
-				     "\1\0\0\0\0\0\0\x17" "2026-01-01T08:24:00Z lo"
-				     "\1\0\0\0\0\0\0\x18" "2026-01-01T08:24:00Z ng\n";
-	static struct fake_answer answers[3];
 	struct cli_fake f;
 
-	cli_fake_init(&f, answers);
-	answers[0] = (struct fake_answer){ "GET /services/s1/logs", 200, frames, 0,
-		sizeof(frames) - 1 };
-	answers[1] = (struct fake_answer){ "GET /services/web", 200,
-		quotes(&f.arena, standing), 0, 0 };
-	cli_fake_run(&f, service_commands, "logs --raw web");
-	CHECK_STR(buf_str(&f.out), "long\nc\nb\n");
+	run_logs(&f, "logs --raw web", (const char *[]){
+		"2026-01-01T08:24:00Z" LOG_OF("t2") "lo",
+		"2026-01-01T08:41:00Z" LOG_OF("t1") "c\n", "2026-01-01T08:41:00Z  b\n",
+		"2026-01-01T08:00:00Z  a\n", "2026-01-01T08:24:00Z" LOG_OF("t2") "ng\n", NULL });
+	CHECK_STR(buf_str(&f.out), "long\nc\nb\na\n");
 	cli_fake_done(&f);
 }
 
 TEST(log_lines_carry_their_task)
 {
-	/* Two frames with one line. */
-	static const char frames[] =
-		"\1\0\0\0\0\0\0\x3b" "com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,"
-		"\1\0\0\0\0\0\0\x1f" "com.docker.swarm.task.id=t1 hi\n";
-	static struct fake_answer answers[5];
 	struct cli_fake f;
 
-	cli_fake_init(&f, answers);
-	answers[0] = (struct fake_answer){ "GET /services/s1/logs", 200, frames, 0,
-		sizeof(frames) - 1 };
-	answers[1] = (struct fake_answer){ "GET /services/web", 200,
-		quotes(&f.arena, standing), 0, 0 };
-	answers[2] = (struct fake_answer){ "GET /tasks/t1", 200, "{\"Slot\":3}", 0, 0 };
-	answers[3] = (struct fake_answer){ "GET /nodes/n1", 200,
-		"{\"Description\":{\"Hostname\":\"box\"}}", 0, 0 };
-	cli_fake_run(&f, service_commands, "logs --tail 5 --since 10s web");
-	CHECK(strstr(buf_str(&f.log), "GET /services/s1/logs?stdout=1&stderr=1&timestamps=1&"
-		"details=1&since=1795478400.000000000&tail=5\n"));
-	CHECK_STR(buf_str(&f.out), "web.3.t1@box    | hi\n");
+	run_logs(&f, "logs --tail 5 --since 10s --details web", (const char *[]){
+		"2026-01-01T08:41:00Z" LOG_OF("t1") "h", "2026-01-01T08:41:00Z  i\n",
+		"2026-01-01T08:41:00Z a=b,c=d,com.docker.swarm.node.id=n1,"
+		"com.docker.swarm.task.id=t1 there\n", NULL });
+	CHECK(strstr(buf_str(&f.log), "GET /swarm/logs?services=s1&since=1795478400.000000000&"
+		"tail=5&stdout=1&stderr=1&timestamps=1&details=1&lines=1\n"));
+	CHECK_STR(buf_str(&f.out), "web.3.t1@box    | hi\nweb.3.t1@box    | a=b,c=d there\n");
 	cli_fake_done(&f);
 }
 
@@ -401,7 +411,7 @@ TEST(logs_print_the_error_that_the_manager_sends)
 {
 	static const char frame[] = "\3\0\0\0\0\0\0\x16" "the session has ended\n";
 	static const struct fake_answer answers[] = {
-		{ "GET /services/s1/logs", 200, frame, 0, sizeof(frame) - 1 },
+		{ "GET /swarm/logs", 200, frame, 0, sizeof(frame) - 1 },
 		{ "GET /services/web", 200, "{\"ID\":\"s1\"}", 0, 0 }, { NULL, 0, NULL, 0, 0 },
 	};
 	struct cli_fake f;

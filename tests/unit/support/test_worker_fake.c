@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "codec/base64.h"
 #include "docker/docker.h"
 #include "quotes.h"
 #include "unit.h"
@@ -45,6 +44,7 @@ static void take_report(struct fake *f, struct slice body)
 	struct arena a;
 	struct session_report r;
 	struct errmsg msg = { { 0 } };
+	const struct slice bytes = session_cut_bytes(&body);
 
 	arena_init(&a);
 	model_parse(&a, &session_report_table, MODEL_STORE, body, &r, &msg);
@@ -61,18 +61,8 @@ static void take_report(struct fake *f, struct slice body)
 	if (r.node_message)
 		COPY(f->node_message, r.node_message);
 	f->gave_up = r.gave_up;
-	if (r.log && r.log->data) {
-		struct buf b;
-
-		buf_init(&b, FAKE_TEXT);
-		base64_decode(slice_of(r.log->data), &b);
-		strncat(f->logged, buf_str(&b), sizeof(f->logged) - strlen(f->logged) - 1);
-		buf_done(&b);
-	}
-	if (r.log && r.log->end) {
-		f->log_ended++;
-		COPY(f->log_err, r.log->err);
-	}
+	if (r.log)
+		fake_take_log(f, r.log, bytes);
 	arena_done(&a);
 }
 
@@ -512,7 +502,7 @@ static void take_fake_call(struct fake *f, const struct effect_engine_call *x)
 		if (!f->down)
 			return;
 	}
-	if (f->call_count == FAKE_MAX) {
+	if (f->call_count == FAKE_CALLS_MAX) {
 		unit_check(false, "too many calls at once", __FILE__, __LINE__);
 		return;
 	}
@@ -593,6 +583,8 @@ static void step_worker(struct fake *f, struct event *ev)
 			take_fake_call(f, &x->engine_call);
 		else if (x->kind == EFFECT_ENGINE_CANCEL)
 			cancel_call(f, x->engine_cancel.id);
+		else if (x->kind == EFFECT_ENGINE_FLOW)
+			f->paused_calls += x->engine_flow.pauses ? 1 : -1;
 		else if (x->kind == EFFECT_TIMER)
 			f->timer_ms = x->timer.deadline_ms;
 		else if (x->kind == EFFECT_SESSION_SEND)

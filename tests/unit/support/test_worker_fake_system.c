@@ -1,4 +1,5 @@
 /* What the fake engine says about itself and a container, see worker_fake.h. */
+#include "codec/base64.h"
 #include "worker_fake.h"
 #include <stdio.h>
 #include <string.h>
@@ -52,4 +53,21 @@ int fake_inspect(const struct fake_container *c, char *out, size_t size)
 		 strcmp(c->state, "paused") ? "" : ",'Paused':true", c->task, network,
 		 c->is_early ? ",'HostConfig':{'Dns':null}" : "");
 	return 200;
+}
+
+void fake_take_log(struct fake *f, const struct session_log *log, struct slice frames)
+{
+	struct buf b;
+
+	buf_init(&b, FAKE_TEXT);
+	base64_decode(slice_of(log->data), &b);
+	if (frames.len)
+		buf_printf(&b, "%ju+", (uintmax_t)log->id);
+	strncat(f->logged, buf_str(&b), sizeof(f->logged) - strlen(f->logged) - 1);
+	buf_done(&b);
+	if (!log->end)
+		return;
+	f->log_ended++;
+	f->logs_broken += log->is_broken;
+	snprintf(f->log_err, sizeof(f->log_err), "%s", log->err ? log->err : "");
 }

@@ -9,7 +9,7 @@
 #include "applets/worker/worker.h"
 #include "model/session.h"
 
-enum { FAKE_MAX = 64, FAKE_TEXT = 4096 };
+enum { FAKE_MAX = 64, FAKE_CALLS_MAX = 300, FAKE_TEXT = 4096 };
 
 struct fake_container {
 	char id[65], name[128], task[32];
@@ -70,7 +70,7 @@ struct fake {
 	int podman, checks;	/* Podman without systemd; number of health checks requested */
 	struct fake_container containers[FAKE_MAX];
 	struct fake_network networks[FAKE_MAX];
-	struct fake_call calls[FAKE_MAX];
+	struct fake_call calls[FAKE_CALLS_MAX];
 	int call_count, calls_made, created;
 	uint64_t events_call;
 	struct fake_rule rule;
@@ -96,7 +96,7 @@ struct fake {
 	char issuer[64];		/* as last reported */
 	int gave_up;		/* as last reported */
 	char node_message[512], netmap[FAKE_TEXT], logged[FAKE_TEXT], log_err[128];
-	int log_ended;
+	int log_ended, logs_broken, paused_calls;
 	const char *says_netmap;	/* the manager: a record besides FAKE_NODES; or NULL */
 	const char *publish_why;	/* EFFECT_PUBLISH fails; NULL or "": it works */
 	char node[FAKE_TEXT];	/* of the last EFFECT_NODE */
@@ -118,6 +118,8 @@ void fake_tell(struct fake *f, const struct fake_status *t);
 void fake_forget(struct fake *f, struct fake_status *t);
 /* Notes the files of a task, and answers. */
 void fake_files(struct fake *f, const struct effect_task_files *x, struct event *done);
+/* Appends a report's text to `logged`, or "ID+" for its frames. */
+void fake_take_log(struct fake *f, const struct session_log *log, struct slice frames);
 void fake_message(struct fake *f, const struct session_order *order);
 /* Answers the inspection of a container. Returns the status. */
 int fake_inspect(const struct fake_container *c, char *out, size_t size);

@@ -4,6 +4,7 @@
 #include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "codec/base64.h"
+#include "docker/logmux.h"
 #include "model/ration.h"
 #include "unit.h"
 
@@ -13,6 +14,8 @@ static struct recipient *recipient;	/* of SESSION */
 #define STAMP "2026-11-24T01:00:00.000000001Z"
 #define DETAILS "com.docker.swarm.node.id=node1,com.docker.swarm.service.id=svc1," \
 	"com.docker.swarm.task.id="
+
+#define INCOMPLETE "Error grabbing logs: the log from node host1 is incomplete: "
 
 enum { SESSION = 5 };
 
@@ -56,8 +59,44 @@ static struct session_logs nth_order(uint32_t n)
 	return (struct session_logs){ 0 };
 }
 
-/* Reports these lines, or the end if text is NULL. Returns the chunk sent to the client, or
- * NULL. */
+/* Returns all that the last step has sent to the client as one chunk, or NULL. */
+static const struct effect_reply_chunk *sent_chunk(void)
+{
+	struct effect_reply_chunk *all = NULL;
+	struct buf body;
+
+	buf_init(&body, 8 << 20);
+	for (uint32_t i = 0; i < fake.fx.count; i++) {
+		if (fake.fx.items[i].kind != EFFECT_REPLY_CHUNK)
+			continue;
+		all = arena_new(&fake.arena, sizeof(*all));
+		*all = fake.fx.items[i].reply_chunk;
+		buf_add_slice(&body, all->body);
+	}
+	if (all)
+		all->body = arena_copy(&fake.arena, buf_slice(&body));
+	buf_done(&body);
+	return all;
+}
+
+static const struct effect_reply_chunk *report_log(struct session_log log)
+{
+	struct api_context turn = api_fake_turn(&fake);
+
+	api_log(&fake.api, &turn, address_here(SESSION), &log);
+	return sent_chunk();
+}
+
+/* The client has read all. */
+static const struct effect_reply_chunk *pass_chunks(void)
+{
+	struct api_context turn = api_fake_turn(&fake);
+
+	api_passed(&fake.api, turn.fx, address_here(fake.request), UINT64_MAX, turn.now_ms);
+	return sent_chunk();
+}
+
+/* Reports these lines, or the end if text is NULL. Returns as sent_chunk. */
 static const struct effect_reply_chunk *report_as(uint64_t session, uint64_t id, const char *stream,
 				      const char *text, const char *err)
 {
@@ -70,11 +109,7 @@ static const struct effect_reply_chunk *report_as(uint64_t session, uint64_t id,
 	log.data = text ? arena_str(&fake.arena, buf_slice(&data)) : NULL;
 	buf_done(&data);
 	api_log(&fake.api, &turn, address_here(session), &log);
-	for (uint32_t i = 0; i < fake.fx.count; i++) {
-		if (fake.fx.items[i].kind == EFFECT_REPLY_CHUNK)
-			return &fake.fx.items[i].reply_chunk;
-	}
-	return NULL;
+	return sent_chunk();
 }
 
 static const struct effect_reply_chunk *report_lines(uint64_t id, const char *stream,
@@ -129,12 +164,13 @@ TEST(stream)
 	check_frame(&rest, 1, DETAILS "t1 hello\n");
 	check_frame(&rest, 1, DETAILS "t1 world\n");
 	CHECK_INT(rest.len, 0);
-	chunk = report_lines(two, "stderr", STAMP " oh", NULL);
-	rest = chunk->body;
-	check_frame(&rest, 2, DETAILS "t2 oh");
+	CHECK(!report_lines(two, "stderr", STAMP " oh", NULL));
 	CHECK(!report_lines(one, NULL, NULL, NULL));
 	chunk = report_lines(two, NULL, NULL, "gone");
-	CHECK(chunk && !chunk->more && chunk->body.len == 0);
+	CHECK(chunk && !chunk->more);
+	rest = chunk->body;
+	check_frame(&rest, 2, DETAILS "t2 oh");
+	CHECK_INT(rest.len, 0);
 	CHECK(!report_lines(two, NULL, NULL, NULL));
 	api_fake_done(&fake);
 }
@@ -209,9 +245,7 @@ TEST(no_tasks)
 	begin_logs();
 	assignments_down(&fake.dispatch, recipient);
 	CHECK_INT(api_fake_call(&fake, "GET", "/services/web/logs?stdout=1", NULL), 200);
-	CHECK_INT(fake.fx.count, 2);
-	CHECK_INT(fake.fx.items[1].kind, EFFECT_REPLY_CHUNK);
-	CHECK_INT(fake.fx.items[1].reply_chunk.more, 0);
+	CHECK_INT(sent_chunk()->more, 0);
 	CHECK_INT(fake.api.log_streams.count, 0);
 	api_fake_done(&fake);
 }
@@ -227,7 +261,7 @@ TEST(logs_that_are_all_on_absent_nodes_give_an_error)
 		struct slice rest;
 
 		CHECK_INT(api_fake_call(&fake, "GET", paths[i], NULL), 200);
-		rest = fake.fx.items[1].reply_chunk.body;
+		rest = sent_chunk()->body;
 		check_frame(&rest, 3, "Error grabbing logs: node host1 is not connected\n");
 	}
 	api_fake_done(&fake);
@@ -264,8 +298,10 @@ TEST(session_down)
 	CHECK_INT(fake.api.log_parts.count, 2);
 	api_session_down(&fake.api, &turn, address_here(SESSION));
 	CHECK_INT(fake.api.log_streams.count + fake.api.log_parts.count, 0);
-	CHECK_INT(fake.fx.count, 1);
-	CHECK_INT(fake.fx.items[0].reply_chunk.more, 0);
+	struct slice rest = sent_chunk()->body;
+
+	check_frame(&rest, 3, INCOMPLETE "the connection to that node broke; try again\n");
+	CHECK_INT(sent_chunk()->more, 0);
 	api_fake_done(&fake);
 }
 
@@ -374,8 +410,9 @@ TEST(not_base64)
 	log.id = nth_order(0).id;
 	turn = api_fake_turn(&fake);
 	api_log(&fake.api, &turn, address_here(SESSION), &log);
-	CHECK_INT(fake.fx.count, 1);
-	CHECK_INT(fake.fx.items[0].kind, EFFECT_LOG);
+	struct slice rest = sent_chunk()->body;
+
+	check_frame(&rest, 3, INCOMPLETE "that node sends text that is not base64\n");
 	api_fake_done(&fake);
 }
 
@@ -410,8 +447,9 @@ TEST(every_node_checks_its_network)
 	order = nth_order(0);
 	CHECK(order.check);
 	chunk = report_lines(order.id, "stdout", "checked\nnode2 bridge", NULL);
-	CHECK_MEM(chunk->body.data, chunk->body.len, "\nnode1 checked\n\nnode1 node2 bridge");
+	CHECK_MEM(chunk->body.data, chunk->body.len, "\nnode1 checked\n");
 	chunk = report_lines(order.id, NULL, NULL, NULL);
+	CHECK_MEM(chunk->body.data, chunk->body.len, "\nnode1 node2 bridge");
 	CHECK(!chunk->more);
 	api_fake_done(&fake);
 }
@@ -485,9 +523,8 @@ TEST(a_task_without_a_container_is_an_error_only_in_its_own_log)
 		for (int k = 0; k < 2; k++)
 			api_log(&fake.api, &turn, address_here(SESSION), &(struct session_log){
 				.id = ids[k], .end = 1, .err = "no container", .is_gone = 1 });
-		CHECK_INT(fake.fx.count, 1);
-		CHECK(!fake.fx.items[0].reply_chunk.more);
-		CHECK_INT(fake.fx.items[0].reply_chunk.body.len > 0, i);
+		CHECK(!sent_chunk()->more);
+		CHECK_INT(sent_chunk()->body.len > 0, i);
 		api_fake_done(&fake);
 	}
 }
@@ -515,5 +552,111 @@ TEST(a_followed_log_goes_on_after_a_restart_in_place_and_repeats_no_line)
 			    STAMP " two\n" STAMP " three\n", NULL)->body;
 	check_frame(&rest, 1, "three\n");
 	CHECK_INT(rest.len, 0);
+	api_fake_done(&fake);
+}
+
+/* Returns a whole piece of frames, with lines of 128 bytes. */
+static struct slice full_piece(void)
+{
+	struct buf b;
+
+	buf_init(&b, LOG_PIECE_MAX);
+	while (b.len < LOG_PIECE_MAX) {
+		logmux_add_head(&b, LOGMUX_STDOUT, 120);
+		buf_printf(&b, STAMP " %088d\n", 0);
+	}
+	const struct slice piece = arena_copy(&fake.arena, buf_slice(&b));
+
+	buf_done(&b);
+	return piece;
+}
+
+TEST(a_node_gets_no_credit_while_its_client_does_not_read)
+{
+	uint64_t id, credit, pieces = 0;
+	size_t received = 0;
+
+	begin_logs();
+	api_fake_call(&fake, "GET", "/services/web/logs?stdout=1", NULL);
+	CHECK_INT(nth_order(1).flow, nth_order(0).flow);
+	id = nth_order(0).id;
+	credit = nth_order(0).credit;
+	for (int round = 0; round < 2; round++) {
+		const uint64_t first = pieces;
+
+		for (; pieces < credit && pieces < 1000; pieces++) {
+			const struct effect_reply_chunk *chunk =
+				report_log((struct session_log){ id, .bytes = full_piece() });
+
+			received += chunk ? chunk->body.len : 0;
+			credit = nth_order(0).credit ? nth_order(0).credit : credit;
+		}
+		CHECK(pieces > first && pieces - first < 64);
+		for (const struct effect_reply_chunk *c = pass_chunks(); c; c = pass_chunks()) {
+			received += c->body.len;
+			credit = nth_order(0).credit ? nth_order(0).credit : credit;
+		}
+		CHECK_INT(received, pieces * (LOG_PIECE_MAX / 128) * (8 + 89));
+	}
+	api_fake_done(&fake);
+}
+
+TEST(a_node_that_ignores_its_credit_ends_only_that_log)
+{
+	const struct effect_reply_chunk *chunk, *last = NULL;
+	uint64_t id;
+	int pieces = 0;
+
+	begin_logs();
+	api_fake_call(&fake, "GET", "/tasks/t1/logs?stdout=1", NULL);
+	id = nth_order(0).id;
+	while (fake.api.log_parts.count && pieces++ < 1000)
+		report_log((struct session_log){ id, .bytes = full_piece() });
+	CHECK(pieces < 64);
+	CHECK(nth_order(0).cancel);
+	while ((chunk = pass_chunks()) != NULL)
+		last = chunk;
+	CHECK(last && !last->more);
+	CHECK(memmem(last->body.data, last->body.len, "sends more than it may\n", 23));
+	api_fake_done(&fake);
+}
+
+TEST(a_broken_log_is_an_error_after_the_other_tasks_lines_or_at_once_if_followed)
+{
+	for (int follows = 0; follows < 2; follows++) {
+		const struct effect_reply_chunk *chunk;
+		uint64_t one, two;
+		struct slice rest;
+
+		begin_logs();
+		api_fake_call(&fake, "GET", arena_printf(&fake.arena,
+			      "/services/web/logs?stdout=1&follow=%d", follows), NULL);
+		one = nth_order(0).id;
+		two = nth_order(1).id;
+		CHECK(report_lines(one, "stdout", STAMP " one\n", NULL));
+		chunk = report_log((struct session_log){ one, .end = 1, .err = "no file",
+							 .is_broken = 1 });
+		if (!follows) {
+			CHECK(!chunk && report_lines(two, "stdout", STAMP " two\n", NULL));
+			chunk = report_lines(two, NULL, NULL, NULL);
+		}
+		CHECK(chunk && !chunk->more);
+		rest = chunk->body;
+		check_frame(&rest, 3, INCOMPLETE "no file\n");
+		CHECK_INT(fake.api.log_streams.count + fake.api.log_parts.count, 0);
+		api_fake_done(&fake);
+	}
+}
+
+TEST(incomplete_metrics_break_the_connection_once_the_client_has_their_start)
+{
+	uint64_t id;
+
+	begin_logs();
+	api_fake_call(&fake, "GET", "/nodes/node1/metrics", NULL);
+	id = nth_order(0).id;
+	CHECK(report_lines(id, "stdout", "up 1\n", NULL));
+	CHECK(!report_lines(id, NULL, NULL, "lb does not answer"));
+	CHECK(pass_chunks()->broken);
 	api_fake_done(&fake);
 }

@@ -1,0 +1,52 @@
+/* log_reader.h - prints a stream of the tasks' logs, for `service logs` and `compose logs`. Pure.
+ *
+ * The leader sends whole lines (docs/reference/api.md, `lines=1`). This module asks for them, puts
+ * them in order of time, and prints their text unchanged. A command only decides which lines it
+ * shows, and what stands before them. A stream that lacks lines is an error.
+ */
+#ifndef SB_APPLETS_CLI_LOG_READER_H
+#define SB_APPLETS_CLI_LOG_READER_H
+#include <stdbool.h>
+#include "applets/cli/cli.h"
+#include "base/map.h"
+#include "docker/logmux.h"
+
+/* A task with lines in the stream. It lives in the command's arena. */
+struct log_task {
+	const char *id, *service_id, *node_id;
+	void *own; /* for the command; at first NULL */
+	int64_t order_ns; /* private, as is the next: the latest time of its lines */
+	struct log_rest {
+		struct buf text; /* an unfinished line, with its prefix */
+		int to; /* where that goes; 0: nowhere */
+		bool is_open;
+	} rest[LOGMUX_STREAMS];
+};
+
+struct log_line {
+	struct log_task *task;
+	enum logmux_stream stream;
+	int64_t time_ns;
+	struct slice stamp; /* that time, as the engine wrote it */
+	struct slice attributes; /* "a=b,c=d" from log options such as `labels`; may be empty */
+};
+
+struct log_reader {
+	struct cli *cli;
+	void *context;
+	/* Appends the line's prefix. Returns CLI_OUT or CLI_ERR, or 0 to omit the line. */
+	int (*begin_line)(void *context, const struct log_line *line, struct buf *out);
+	/* True ends a followed stream. Called at least every LOG_READER_IDLE_MS; may be NULL. */
+	bool (*is_over)(void *context);
+	struct map tasks; /* private; at first zeroed */
+};
+
+enum { LOG_READER_IDLE_MS = 200 };
+
+/* Prints one stream; a reader may print several. path: a route for logs, with a query that selects
+ * the lines. Errors as cli_call, or ERR_IO with msg if the stream lacks lines. */
+int log_reader_print(struct log_reader *r, const char *path, bool follows, struct errmsg *msg);
+void log_reader_done(struct log_reader *r);
+/* Checks the value of --tail, which may be NULL. 0, or ERR_INVALID with msg. */
+int log_reader_check_tail(const char *tail, struct errmsg *msg);
+#endif

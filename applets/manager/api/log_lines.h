@@ -1,0 +1,58 @@
+/* log_lines.h - reads a task's log as the engine sends it, and writes whole lines for a client.
+ * Pure.
+ *
+ * An engine sends messages, each with its own time in front: Docker cuts a line after 16 KiB, and
+ * Podman after 8 KiB or wherever the program pauses. The nodes' pieces end anywhere. This is the
+ * only reader of that form. It joins the messages of a line, and writes one frame for the line,
+ * with the time of its first message. So the lines of several tasks can share a stream.
+ *
+ * docs/reference/api.md describes what a client gets.
+ */
+#ifndef SB_APPLETS_MANAGER_API_LOG_LINES_H
+#define SB_APPLETS_MANAGER_API_LOG_LINES_H
+#include <stdbool.h>
+#include "docker/logmux.h"
+
+/* Bytes of all unfinished lines of one client. Beyond it, a line comes in several frames. */
+enum { LOG_HELD_MAX = 1 << 20 };
+
+/* What all logs of one client share. */
+struct log_output {
+	struct buf *out;
+	bool timestamps, details;
+	bool is_raw; /* no frames, as for a terminal */
+	bool is_brief; /* the parameter `lines`: repeated details are empty, and each line ends */
+	bool has_written; /* read */
+	size_t held_bytes; /* private, as is the next */
+	const struct log_lines *last; /* the reader of the last frame */
+};
+
+/* A place in the stdout or stderr of a task. Podman's times may be whole seconds. */
+struct log_mark {
+	int64_t time_ns;
+	uint64_t messages; /* with exactly that time */
+};
+
+/* How far the client has a task's log. */
+struct log_position {
+	struct log_mark sent[LOGMUX_STREAMS];
+	int64_t unsent_ns; /* the time of an unfinished line that was dropped, or 0 */
+	bool has_begun; /* it has had a reader; the first one skips nothing */
+};
+
+/* Returns the Unix time from which a further reader must ask for the log. */
+int64_t log_lines_resume_s(const struct log_position *at);
+
+/* Returns a reader, which borrows `to` and `at`, and skips what `at` counts as sent. at: NULL for
+ * text without times. details: copied. has_attributes: the engine sends details of its own. */
+struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, const char *details,
+				bool has_attributes);
+/* Drops unfinished lines: a further reader gets them again. */
+void log_lines_free(struct log_lines *r);
+/* Takes the next bytes of the engine's frames. 0, or ERR_INVALID. */
+int log_lines_feed(struct log_lines *r, struct slice frames);
+/* Takes the next bytes of a text without frames. Its lines do not mix with those of the frames. */
+void log_lines_feed_text(struct log_lines *r, enum logmux_stream stream, struct slice text);
+/* Writes the unfinished lines, at the end of the log. */
+void log_lines_finish(struct log_lines *r);
+#endif
