@@ -299,6 +299,11 @@ check "  with SSH" is h4 new 1 machine ssh edge hostname
 x 4 systemctl stop swarmbox
 check "the old backup restores" new 4 restore --key-file /root/key /root/backup
 check "  as a swarm" new 4 init --force-new-cluster --advertise-addr "$(address 4)"
-# This host has other data than host 1, which made the backup.
-check "  with all its objects" is "" eval 'has_all 4 | sed -E "/^(tasks|nodes) /d; /^volumes \S+ .(Holders|State)/d"'
+# This host has other data than host 1, which made the backup. It gets new tasks, forgets the volume that
+# only a tool has used, and gives the path that is only read a new generation.
+id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory"; }
+changed="(tasks|nodes) |volumes (\S+ .(Holders|State|GroupTaskIDs)|$(id_of album_keys) |$(id_of /srv/photos) .Generation)"
+check "  with all its objects" is "" eval 'has_all 4 | sed -E "/^($changed)/d"'
+[ $OLD_LEVEL -lt 6 ] || check "  and the task that reads that path waits" eventually 20 \
+	has 'Pending.*the managers were restored' new 4 service ps --no-trunc album_viewer
 lab_end
