@@ -53,7 +53,6 @@
 #include "io/log.h"
 
 enum {
-	FDS_WANTED = 2 * SERVER_CONNECTIONS_MAX + AGENTS_MAX + SERVER_SPARE_FDS,
 	FDS_LEAST = 128,	/* for files, other managers, the engine, and some clients */
 	ROUNDS_PER_TURN = 8,	/* then the loop handles the sockets */
 };
@@ -531,7 +530,7 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 
 	selinux_open_to_engine(d->config->run_dir);
 	if (err == 0)
-		err = process_raise_files(FDS_WANTED, FDS_LEAST, msg);
+		err = process_raise_files(FDS_LEAST, msg);
 	if (err == 0)
 		err = loop_init(&d->loop, msg);
 	if (err == 0)

@@ -6,6 +6,7 @@
 #include "io/file.h"
 
 enum { CGROUP_TEXT_MAX = 64 * 1024 };	/* a dozen lines, each with a path */
+enum { NUMBER_TEXT_MAX = 32 };
 
 static int has_part(struct slice text, struct slice part)
 {
@@ -47,15 +48,41 @@ void process_living(struct slice lines, struct buf *out)
 	}
 }
 
-int process_raise_files(unsigned wanted_files, unsigned least, struct errmsg *msg)
+/* Returns fs.nr_open, above which the kernel refuses a limit, also an inherited limit. */
+static uint64_t read_files_ceiling(void)
 {
-	struct rlimit wanted = { wanted_files, wanted_files }, r;
+	uint64_t ceiling = UINT64_MAX;
+	struct buf text;
+
+	buf_init(&text, NUMBER_TEXT_MAX);
+	if (file_read("/proc/sys/fs/nr_open", NUMBER_TEXT_MAX, &text, NULL) == 0)
+		(void)slice_to_u64(slice_trim(buf_slice(&text)), UINT64_MAX, &ceiling);
+	buf_done(&text);
+	return ceiling;
+}
+
+uint64_t process_choose_files(uint64_t hard, uint64_t ceiling)
+{
+	const uint64_t wanted = hard > PROCESS_FILES_HARD ? hard : PROCESS_FILES_HARD;
+
+	return wanted < ceiling ? wanted : ceiling;
+}
+
+static int set_files_limit(uint64_t hard)
+{
+	const uint64_t soft = hard < PROCESS_FILES_SOFT ? hard : PROCESS_FILES_SOFT;
+
+	return setrlimit(RLIMIT_NOFILE, &(struct rlimit){ soft, hard });
+}
+
+int process_raise_files(unsigned least, struct errmsg *msg)
+{
+	struct rlimit r;
 
 	if (getrlimit(RLIMIT_NOFILE, &r) < 0 ||
-	    (r.rlim_max < wanted_files && setrlimit(RLIMIT_NOFILE, &wanted) == 0))
+	    set_files_limit(process_choose_files(r.rlim_max, read_files_ceiling())) == 0)
 		return 0;
-	r.rlim_cur = r.rlim_max;
-	(void)setrlimit(RLIMIT_NOFILE, &r);	/* on failure the limit stays the same */
+	(void)set_files_limit(r.rlim_max);	/* on failure the limit stays the same */
 	if (r.rlim_max >= least)
 		return 0;
 	return errmsg_set(msg, ERR_LIMIT, "this process may open %u files only, but needs %u: "

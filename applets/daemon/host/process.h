@@ -5,13 +5,22 @@
 #include "base/err.h"
 #include "base/slice.h"
 
+enum {
+	/* The daemon's own. Before Linux 5.9, a job closes each number up to it. */
+	PROCESS_FILES_SOFT = 65536,
+	PROCESS_FILES_HARD = 524288,	/* for lb; systemd's default, and that of tools/units */
+};
+
 /*
  * Checks which processes run. lines: "NAME PID CONTAINER-ID\n". Appends to out the lines whose
  * process runs and belongs to that container: with every engine, the path of its cgroup contains
  * the container's id. Processes in another pid namespace than ours count as ended.
  */
 void process_living(struct slice lines, struct buf *out);
-/* Raises the limit for open files to `wanted`, or as far as possible: clients soon use up a shell's
- * 1,024. Root may exceed its own hard limit. ERR_LIMIT with msg: the limit stays below `least`. */
-int process_raise_files(unsigned wanted, unsigned least, struct errmsg *msg);
+/* Returns the hard limit for open files that the daemon asks for. ceiling: the kernel's. */
+uint64_t process_choose_files(uint64_t hard, uint64_t ceiling);
+/* Sets the limits for open files, as far as possible: clients soon use up a shell's 1,024. Root may
+ * exceed its own hard limit, except under our systemd unit. ERR_LIMIT with msg: the limit stays
+ * below `least`. */
+int process_raise_files(unsigned least, struct errmsg *msg);
 #endif
