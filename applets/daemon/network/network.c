@@ -116,6 +116,7 @@ void network_start(struct daemon_network *n)
 {
 	struct errmsg msg = { { 0 } };
 
+	task_files_start_shared(n->helpers->lb.netmap, n->config->engine_path);
 	/* The previous daemon may be of a version that gave lb no keyring of its own. */
 	if (task_files_share_keyring(n->config->run_dir, n->helpers->lb.netmap, &msg) < 0)
 		log_printf(LOG_ERROR, "lb gets no certificates: %s", msg.text);

@@ -3,14 +3,12 @@
 #include "applets/daemon/working/task_files.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 #include "applets/daemon/working/dns_settings.h"
+#include "applets/daemon/working/memory_folder.h"
 #include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/resolv_conf.h"
 #include "applets/daemon/working/task_tree.h"
@@ -27,24 +25,6 @@ enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
 static int fail_path(struct errmsg *msg, const char *path)
 {
 	return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
-}
-
-static int is_in_memory(const char *folder)
-{
-	struct statfs fs;
-
-	return statfs(folder, &fs) == 0 &&
-	       (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC);
-}
-
-static int need_memory(const char *folder, struct errmsg *msg)
-{
-	if (is_in_memory(folder))
-		return 0;
-	if (mount("swarmbox", folder, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700") == 0)
-		return 0;
-	return errmsg_set(msg, ERR_DENIED, "%s is on a disk, but secrets must stay in memory: "
-			  "mount a tmpfs there (%s)", folder, strerror(errno));
 }
 
 static void remove_folder(const char *folder)
@@ -92,7 +72,7 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x,
 		has_secret |= x->files[i].is_secret;
 	err = file_mkdirs(all, 0700, msg);
 	if (err == 0 && has_secret)
-		err = need_memory(all, msg);
+		err = memory_folder_check(all, msg);
 	if (err == 0)
 		err = file_mkdirs(folder, 0700, msg);
 	for (uint32_t i = 0; i < x->count && err == 0; i++) {
@@ -165,7 +145,7 @@ int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg 
 		return unlink(path) == 0;
 	if (has_keyring(path, keyring))
 		return 0;
-	return file_mkdirs(all, 0700, msg) < 0 || need_memory(all, msg) < 0 ||
+	return file_mkdirs(all, 0700, msg) < 0 || memory_folder_check(all, msg) < 0 ||
 	       file_write(path, keyring, 0600, FILE_VOLATILE, msg) < 0 ? ERR_IO : 1;
 }
 
@@ -185,13 +165,11 @@ static int write_lb_keyring(const char *netmap, struct slice keyring, struct err
 	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
 	name_in_lb_folder(netmap, KEYRING_LB_FILE, path);
 	name_in_lb_folder(netmap, KEYRING_LB_FILE ".new", fresh);
-	if (file_mkdirs(folder, 0700, msg) < 0)
-		return ERR_IO;
 	if (!keyring.len)
 		return unlink(path) == 0;
 	if (has_keyring(path, keyring))
 		return 0;
-	if (need_memory(folder, msg) < 0 ||
+	if (memory_folder_check(folder, msg) < 0 ||
 	    file_write(fresh, keyring, 0600, FILE_VOLATILE, msg) < 0)
 		return ERR_IO;
 	/* A daemon that may not change groups has an lb of its own user. */
@@ -199,6 +177,14 @@ static int write_lb_keyring(const char *netmap, struct slice keyring, struct err
 	    (chmod(fresh, 0640) < 0 || chmod(folder, 0711) < 0))
 		return fail_path(msg, fresh);
 	return rename(fresh, path) < 0 ? fail_path(msg, path) : 1;
+}
+
+void task_files_start_shared(const char *netmap, const char *engine_path)
+{
+	char folder[PATH_MAX_LEN];
+
+	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
+	memory_folder_make(folder, engine_path);
 }
 
 int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg)
@@ -234,7 +220,7 @@ void task_files_remove_shared(const char *netmap)
 	char folder[PATH_MAX_LEN];
 
 	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
-	(void)umount2(folder, MNT_DETACH | UMOUNT_NOFOLLOW);	/* see need_memory */
+	memory_folder_unmount(folder);
 	remove_folder(folder);
 }
 
@@ -260,6 +246,6 @@ void task_files_remove_all(const char *run_dir)
 			remove_folder(folder);
 	}
 	(void)task_files_keyring(run_dir, SLICE(""), NULL);	/* only removes */
-	(void)umount2(all, MNT_DETACH);		/* nothing is mounted if /run is in memory */
+	memory_folder_unmount(all);
 	(void)rmdir(all);
 }

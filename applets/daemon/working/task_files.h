@@ -1,8 +1,8 @@
 /* task_files.h - writes tasks' secrets and configs as files, which their containers mount. I/O.
  *
  * A task's files are RUN_DIR/tasks/TASK-ID/0, 1, ..., in the order of its spec: secrets, then
- * configs. Secrets must be in memory: if the runtime folder is on a disk, a tmpfs is mounted at
- * RUN_DIR/tasks. On a host with SELinux, the files get the type that containers may use.
+ * configs. RUN_DIR/tasks is in memory from the daemon's start (memory_folder.h); where it cannot
+ * be, secrets are refused. On a host with SELinux, the files get the type that containers use.
  *
  * That type is `container_file_t`, without a category. The files' folder is closed to containers,
  * so each container reaches only the files that it mounts.
@@ -23,6 +23,8 @@ void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
 /* Keeps lb's secrets (applets/routes/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);
+/* Prepares the folder for the next function, once, before lb starts. */
+void task_files_start_shared(const char *netmap, const char *engine_path);
 /* Copies these secrets, except the ACME account's key, into the folder of the lb that serves this
  * netmap (io/helper.h). Same results. */
 int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg);

@@ -5,6 +5,7 @@
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/emulation.h"
 #include "applets/daemon/host/process.h"
+#include "applets/daemon/working/memory_folder.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/daemon/working/working.h"
 #include "applets/store/assignment_file.h"
@@ -64,10 +65,11 @@ void working_create(struct working *w, struct worker_config *config)
 	char path[FENCES_PATH_MAX];
 	uint64_t seed;
 
+	snprintf(w->files_dir, sizeof(w->files_dir), "%s/tasks", w->config->run_dir);
+	memory_folder_make(w->files_dir, w->config->engine_path);
 	buf_init(&left_files, LEFT_FILES_MAX);
 	task_files_list(w->config->run_dir, &left_files);
 	entropy_fill(&seed, sizeof(seed));
-	snprintf(w->files_dir, sizeof(w->files_dir), "%s/tasks", w->config->run_dir);
 	snprintf(w->reading_path, sizeof(w->reading_path), "%s" DAEMON_READING_SOCKET,
 		 w->config->run_dir);
 	config->emulated = &w->emulated;
