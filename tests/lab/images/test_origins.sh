@@ -1,7 +1,7 @@
 #!/bin/bash
 # Whether an image was built or pulled, also without an answer from its registry; a refused login; the
 # images of restic and lego in a prune; and images for another processor. It begins with the last release,
-# or PREVIOUS_COMMIT: 0.5 took a pulled image for a built one during an outage, as 0.6 did on Docker 29.
+# or PREVIOUS_COMMIT. During an outage, only 0.6 took a pulled image for pulled, and not on Docker 29.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/shop/shop.sh
@@ -39,7 +39,7 @@ SWARMBOX=$RELEASED check "  with a stopped project" eval 'c up -d && c stop'
 project old "$base:1"
 echo "  next: {extends: app, depends_on: {app: {condition: service_started, restart: true}}}" >>compose.yaml
 SWARMBOX=$RELEASED check "  and a running one" c up -d --wait
-if [ "$RELEASE" = 5f01a2f4 ] || shop_is_on_podman || [[ $(engine_words 1) == *docker29* ]]; then
+if [ "$RELEASE" != 6b0127b3 ] || shop_is_on_podman || [[ $(engine_words 1) == *docker29* ]]; then
 	check "  whose image counts as built" is_built old_app
 	is_corrected=yes
 else
