@@ -5,6 +5,7 @@
 #include "applets/cli/global_nodes.h"
 #include "applets/cli/progress.h"
 #include "base/timefmt.h"
+#include "model/doing.h"
 #include "model/settings.h"
 
 void progress_copy_line(char out[ERRMSG_MAX], const char *text)
@@ -45,6 +46,8 @@ static void note_slot_error(struct arena *a, const struct condition *c, struct p
 		   (c->is != SLOT_READY || (c->task->status.err && !c->task->status.refusal)) &&
 		   condition_reason_of_task(a, c->task)) {
 		progress_copy_line(out->error, condition_reason_of_task(a, c->task));
+	} else if (!out->errors && doing_awaited(c->newest)) {
+		progress_copy_line(out->error, doing_awaited(c->newest));
 	}
 }
 

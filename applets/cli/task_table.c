@@ -222,18 +222,27 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 		row[6] = task_error_text(a, arena_printf(a, "copy: %s", t->copy->err), o->no_trunc);
 }
 
+/* Returns NULL if the task does not wait. */
+static const char *explain_long_wait(const struct task *t)
+{
+	const uint64_t waits = CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_HOST_NEEDED;
+
+	if (task_is_active(t) && t->status.err && (causes_of_status(&t->status) & waits))
+		return t->status.err;
+	return doing_awaited(t);
+}
+
 /* The table cuts an error short, but this one has the ways out. */
 static void note_waiting_tasks(const struct line *lines, size_t n, struct buf *notes)
 {
 	for (const struct line *l = lines; l < lines + n; l++) {
-		const uint64_t causes = causes_of_status(&l->task.status);
+		const char *why = explain_long_wait(&l->task);
 
-		if (!task_is_active(&l->task) || !l->task.status.err ||
-		    !(causes & (CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_HOST_NEEDED)))
+		if (!why)
 			continue;
 		rows_add_text(notes, l->name);
 		buf_add_str(notes, " waits: ");
-		rows_add_text(notes, l->task.status.err);
+		rows_add_text(notes, why);
 		buf_add_char(notes, '\n');
 	}
 }

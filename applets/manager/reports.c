@@ -178,6 +178,8 @@ static void note_status(struct reports *t, const struct task *task, const struct
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
 	n->status->state = state;
 	n->status->causes = causes_to_store(in->status.causes, level);
+	if (level < AWAITED_LEVEL)
+		n->status->awaited = NULL;
 	if (level < READINESS_LEVEL)
 		n->status->refusal = NULL;
 	if (level < IN_PLACE_LEVEL) {

@@ -48,6 +48,92 @@ const char *bridge_name(struct arena *a, const struct network *n)
 	return arena_printf(a, "%s%s", n->spec.ingress ? BRIDGE_INGRESS_PREFIX : "", n->spec.name);
 }
 
+const char *bridge_spare_name(struct arena *a, const char *name, const char *network_id)
+{
+	return arena_printf(a, "%s-%.12s", name, network_id);
+}
+
+static void add_layout_subnet(struct bridge_layout *layout, struct slice subnet,
+			      struct slice gateway)
+{
+	struct ip_subnet parsed;
+
+	if (ip_parse_subnet(subnet, &parsed) < 0)
+		return;
+	const enum ip_family family = ip_family(parsed.first);
+
+	layout->subnets[family] = parsed;
+	(void)ip_parse(slice_cut(&gateway, '/'), &layout->gateways[family]);	/* else not set */
+}
+
+static const char *name_mode_option(const char *driver)
+{
+	return slice_is(slice_of(driver), "ipvlan") ? "ipvlan_mode" : "macvlan_mode";
+}
+
+/* parent and mode may be NULL. The engine may list its default mode. */
+static void set_layout_driver(struct bridge_layout *layout, const char *driver, const char *parent,
+			      const char *mode)
+{
+	const char *usual = slice_is(slice_of(driver), "ipvlan") ? "l2" : "bridge";
+
+	if (interface_is_direct_driver(driver))
+		snprintf(layout->direct, sizeof(layout->direct), "%s %s %s", driver,
+			 parent ? parent : "", slice_of(mode).len ? mode : usual);
+}
+
+struct bridge_layout bridge_layout_of(const struct network_spec *spec)
+{
+	struct bridge_layout layout = { .is_internal = spec->internal };
+
+	for (uint32_t i = 0; i < spec->ipam.config.count; i++) {
+		const struct ipam_config *c = LIST_AT(&spec->ipam.config, struct ipam_config, i);
+
+		add_layout_subnet(&layout, slice_of(c->subnet), slice_of(c->gateway));
+	}
+	set_layout_driver(&layout, spec->driver,
+			  labels_get(&spec->options, INTERFACE_PARENT_OPTION),
+			  labels_get(&spec->options, name_mode_option(spec->driver)));
+	return layout;
+}
+
+static struct bridge_layout read_layout(struct arena *a, const struct json *node)
+{
+	const struct json *config = json_get(json_get(node, "IPAM"), "Config");
+	const struct json *options = json_get(node, "Options");
+	const char *driver = json_text(a, node, "Driver");
+	struct bridge_layout layout = { .is_internal = json_is_true(json_get(node, "Internal")) };
+
+	for (const struct json *c = json_first(config); c; c = json_next(c))
+		add_layout_subnet(&layout, json_string(json_get(c, "Subnet")),
+				  json_string(json_get(c, "Gateway")));
+	set_layout_driver(&layout, driver, json_text(a, options, INTERFACE_PARENT_OPTION),
+			  json_text(a, options, name_mode_option(driver)));
+	return layout;
+}
+
+bool bridge_layouts_overlap(const struct bridge_layout *a, const struct bridge_layout *b)
+{
+	for (int family = 0; family < IP_FAMILIES; family++) {
+		const struct ip_subnet *x = &a->subnets[family], *y = &b->subnets[family];
+
+		if (x->bits && y->bits && ip_overlap(x, y))
+			return true;
+	}
+	return false;
+}
+
+bool bridge_layouts_equal(const struct bridge_layout *a, const struct bridge_layout *b)
+{
+	for (int family = 0; family < IP_FAMILIES; family++) {
+		if (a->subnets[family].bits != b->subnets[family].bits ||
+		    !ip_equal(a->subnets[family].first, b->subnets[family].first) ||
+		    !ip_equal(a->gateways[family], b->gateways[family]))
+			return false;
+	}
+	return a->is_internal == b->is_internal && strcmp(a->direct, b->direct) == 0;
+}
+
 static void put_docker_settings(struct json_writer *w, const struct network *n,
 				const char *interface, const char *mtu)
 {
@@ -70,8 +156,7 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 				const char *interface, const char *mtu, int version)
 {
 	const int is_direct = interface_is_direct_driver(n->spec.driver);
-	const int is_ipvlan = slice_is(slice_of(n->spec.driver), "ipvlan");
-	const char *mode = labels_get(&n->spec.options, is_ipvlan ? "ipvlan_mode" : "macvlan_mode");
+	const char *mode = labels_get(&n->spec.options, name_mode_option(n->spec.driver));
 
 	if (is_direct)
 		interface = labels_get(&n->spec.options, INTERFACE_PARENT_OPTION);
@@ -90,7 +175,8 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 }
 
 struct docker_request bridge_create_request(struct arena *a, const struct network *n,
-					    const char *node_id, unsigned mtu, int podman)
+					    const char *name, const char *node_id, unsigned mtu,
+					    int podman)
 {
 	struct docker_request r = docker_request(a, "POST", BRIDGE_TIMEOUT_MS, "%s/networks/create",
 						 podman ? "/v5.0.0/libpod" : "");
@@ -105,7 +191,7 @@ struct docker_request bridge_create_request(struct arena *a, const struct networ
 	json_begin(&w, &b);
 	json_open_object(&w);
 	/* Both APIs ignore the case of names, so they share these members. */
-	json_put_str(&w, "Name", bridge_name(a, n));
+	json_put_str(&w, "Name", name);
 	json_put_str(&w, "Driver",
 		     interface_is_direct_driver(n->spec.driver) ? n->spec.driver : "bridge");
 	json_put_bool(&w, "Internal", n->spec.internal);
@@ -151,6 +237,8 @@ static void bridge_read(struct arena *a, const struct json *node, struct bridge 
 		.network_id = network.len ? arena_str(a, network) : NULL,
 		.node_id = owner.len ? arena_str(a, owner) : NULL,
 		.driver = json_text(a, node, "Driver"),
+		.layout = read_layout(a, node),
+		.has_containers = json_first(members) != NULL,
 	};
 	mtu = json_get(options, NETWORK_MTU_OPTION);
 	mtu = mtu ? mtu : json_get(options, "mtu");	/* Podman's own name */

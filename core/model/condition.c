@@ -315,6 +315,8 @@ const char *condition_reason_of_task(struct arena *a, const struct task *t)
 		return describe_refusal(a, t->status.refusal);
 	if (slice_of(t->status.err).len)
 		return t->status.err;
+	if (doing_awaited(t))
+		return doing_awaited(t);
 	if (doing_is_up(t) && slice_of(run->health_output).len)
 		return arena_printf(a, "the health check says: %s", run->health_output);
 	if (condition_of_task(t) == SLOT_HALTED)
@@ -327,8 +329,11 @@ const char *condition_reason_of_task(struct arena *a, const struct task *t)
 const char *condition_reason(struct arena *a, const struct condition *c)
 {
 	const char *own = condition_reason_of_task(a, c->task);
+	const char *failure = c->failed ? condition_reason_of_task(a, c->failed) : NULL;
 
-	return own || !c->failed ? own : condition_reason_of_task(a, c->failed);
+	if (failure && own == doing_awaited(c->task)) /* an ordinary wait explains no failure */
+		return failure;
+	return own ? own : failure;
 }
 
 /* The history may be too short for all failures, but the scheduler remembers the quick ones. */

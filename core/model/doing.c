@@ -53,10 +53,18 @@ int64_t doing_last_exit(const struct task *t)
 	return c && task_is_dead(t) ? c->exit_code : -1;
 }
 
+/* The managers end the task of a lost node without a report. */
+const char *doing_awaited(const struct task *t)
+{
+	return t->status.state == TASK_PREPARING ? t->status.awaited : NULL;
+}
+
 const char *doing_complaint(const struct task *t)
 {
 	if (t->status.err && *t->status.err)
 		return t->status.err;
+	if (doing_awaited(t))
+		return doing_awaited(t);
 	return doing_is_up(t) ? t->status.run->health_output : NULL;
 }
 

@@ -207,6 +207,11 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"A node creates a network again when no container uses it. Run 'swarmbox node "
 		"update --availability drain' for one such node at a time, and make it active when "
 		"its tasks have stopped. A network with an MTU option needs a smaller one" },
+	[PROBLEM_LEFTOVER_NETWORK] = { "leftover_network", PROBLEM_NOTICE, HITS_NOTHING,
+		"its engine cannot remove the bridge of network $1: $2",
+		"Remove or disconnect the containers that 'docker network inspect $1' lists at "
+		"that engine's own socket. If it lists none, restart the engine. The node then "
+		"removes the bridge" },
 	[PROBLEM_FAMILY] = { "family", PROBLEM_WARNING, HITS_NETWORKS,
 		"it has only IPv6, and $1 only IPv4, so their tasks cannot reach each other",
 		"Give one of them an address of the other family, on the interface of its swarm "

@@ -59,6 +59,7 @@ static const struct field task_status_fields[] = {
 	ROW_TABLE(task_status, run, "SwarmboxRun", FIELD_POINTER, SINCE(3), &task_run_table),
 	ROW_TABLE(task_status, refusal, "SwarmboxRefusal", FIELD_POINTER, SINCE(READINESS_LEVEL),
 		  &refusal_table),
+	ROW(task_status, awaited, "SwarmboxAwaited", FIELD_STRING, SINCE(AWAITED_LEVEL)),
 	{ 0 },
 };
 const struct table task_status_table = {

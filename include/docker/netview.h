@@ -11,6 +11,7 @@ struct netview_network {
 	const char *bridge; /* its name in the engine */
 	const struct network *spec; /* NULL: not known */
 	int is_gone; /* just removed: only its last events are still to come */
+	const char *made_for; /* the id in its bridge's label, if that is not `id`; else NULL */
 };
 
 /* The aliases of a user's container in a network, which the engine does not know. */
@@ -22,7 +23,7 @@ struct netview_aliases {
 struct netview {
 	struct arena *arena;
 	const char *node_id;
-	struct list networks; /* struct netview_network: those of this node */
+	struct list networks; /* struct netview_network: those of this node, assigned ones first */
 	struct list aliases; /* struct netview_aliases */
 	int is_ingress_open; /* tasks reach each other in the ingress network */
 	struct labels records; /* id of a service -> its netmap record */

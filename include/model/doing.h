@@ -15,7 +15,9 @@ const char *doing_word(const struct task *t);
 int64_t doing_since(const struct task *t);
 /* Returns the exit status of the container's last end, or -1 if it has never ended. */
 int64_t doing_last_exit(const struct task *t);
-/* Returns the task's error, or else the output of its failing check; NULL without either. */
+/* Returns what the task waits for while it is PREPARING, if its node has told that; else NULL. */
+const char *doing_awaited(const struct task *t);
+/* Returns the task's error, or else that, or the output of its failing check; NULL without any. */
 const char *doing_complaint(const struct task *t);
 /* Returns 1 if a container that a user has stopped starts again with its engine. */
 int doing_returns_with_engine(const struct task_spec *spec, const struct task_run *run);

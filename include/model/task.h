@@ -50,11 +50,16 @@ struct task_refusal {
 	const char *listeners;	/* where its program listens: "127.0.0.1:80"; may be NULL */
 };
 
+enum { AWAITED_LEVEL = 7 };	/* of awaited */
+
 struct task_status {
 	int64_t timestamp;
 	int state;		/* enum task_state */
 	const char *message;
 	const char *err;
+	/* What a task waits for that has been PREPARING for some seconds; else NULL. That is no
+	 * error, and only for people. */
+	const char *awaited;
 	struct container_status *container_status;
 	struct port_status port_status;
 	uint64_t causes;	/* enum cause; read them with causes_of_status */

@@ -517,6 +517,8 @@ static void put_network(struct json_writer *w, const struct host *host, const st
 {
 	json_open_object(w);
 	json_put_str(w, "Name", n->name);
+	json_put_bool(w, "Internal", n->is_internal);
+	json_printf(w, "'IPAM':{'Config':[{'Subnet':%s,'Gateway':%s}]}", n->subnet, n->gateway);
 	json_write_key(w, "Labels");
 	json_open_object(w);
 	json_put_str(w, "com.docker.swarm.network.id", n->id);
@@ -541,11 +543,20 @@ static int reply_network_create(struct answer *r)
 {
 	struct engine *e = &r->host->engine;
 	struct slice name = json_string(json_get(r->body, "Name"));
+	const struct json *config = json_first(json_get(json_get(r->body, "IPAM"), "Config"));
+	const struct slice subnet = json_string(json_get(config, "Subnet"));
 	struct bridge_net *n;
 
 	if (engine_network(r->host, arena_str(r->a, name)))
 		return reply_message(r, 409, "network already exists:", name);
+	for (n = e->networks; n; n = n->next) {
+		if (slice_is(subnet, n->subnet))
+			return reply_message(r, 403, "Pool overlaps with other one:", subnet);
+	}
 	n = mem_new(sizeof(*n));
+	COPY(n->subnet, subnet);
+	COPY(n->gateway, json_string(json_get(config, "Gateway")));
+	n->is_internal = json_is_true(json_get(r->body, "Internal"));
 	COPY(n->name, name);
 	COPY(n->id, json_string(json_get(json_get(r->body, "Labels"),
 					 "com.docker.swarm.network.id")));
@@ -575,6 +586,8 @@ static int network_delete(struct answer *r)
 
 	if (!n)
 		return reply_message(r, 404, "No such network:", r->part);
+	if (n->is_miscounted)
+		return reply_message(r, 403, "has active endpoints:", r->part);
 	for (struct container *c = r->host->engine.containers; c; c = c->next) {
 		for (int i = 0; i < c->network_count && c->state == RUNNING; i++) {
 			if (strcmp(c->networks[i].network, n->name) == 0)

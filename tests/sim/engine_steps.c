@@ -15,6 +15,24 @@ void engine_steps_restart(struct scenario *s, char *const *args)
 
 	if (host && !host->engine.away)
 		engine_leave(host, 12 * SECOND, 1);
+	for (struct bridge_net *n = host ? host->engine.networks : NULL; n; n = n->next)
+		n->is_miscounted = 0;
+}
+
+void engine_steps_miscount(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	for (struct bridge_net *n = host ? host->engine.networks : NULL; n; n = n->next)
+		n->is_miscounted = 1;
+}
+
+void engine_steps_show_networks(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	for (struct bridge_net *n = host ? host->engine.networks : NULL; n; n = n->next)
+		scenario_event(host->sim, "%s has %s in %s", host->name, n->name, n->subnet);
 }
 
 void engine_steps_turn_live_restore_on(struct scenario *s, char *const *args)

@@ -18,6 +18,10 @@ void engine_steps_ignore_changes(struct scenario *s, char *const *args);
 /* It answers no new request, but sends events: so does Docker during its shutdown, while systemd
  * holds its socket. */
 void engine_steps_take_no_calls(struct scenario *s, char *const *args);
+/* It refuses to remove any of its present networks until the step that restarts it. */
+void engine_steps_miscount(struct scenario *s, char *const *args);
+/* Prints its networks, with their subnets. */
+void engine_steps_show_networks(struct scenario *s, char *const *args);
 /* Ends each of these faults. */
 void engine_steps_start(struct scenario *s, char *const *args);
 #endif

@@ -687,6 +687,8 @@ static const struct {
 	{ "the engine of * * describe images", images_hide },
 	{ "the engine of * restarts", engine_steps_restart },
 	{ "the engine of * restarts to turn live-restore on", engine_steps_turn_live_restore_on },
+	{ "the engine of * miscounts its endpoints", engine_steps_miscount },
+	{ "the engine of * shows its networks", engine_steps_show_networks },
 	{ "the engine of * switches its store", engine_steps_switch_store },
 	{ "the hidden containers of * end", engine_steps_kill_hidden },
 	{ "each host gets * requests a second for *", hosts_get_requests },

@@ -47,6 +47,7 @@
 #include "base/rng.h"
 #include "codec/json.h"
 #include "committed.h"
+#include "bridge_net.h"
 #include "container.h"
 #include "crypt/token.h"
 #include "disk.h"
@@ -80,11 +81,6 @@ struct happening {
 	struct happening *next;	/* queue of events for a process that does not run now */
 	int kept;		/* 1 = in that queue, so do not free it after run */
 	struct event ev;	/* its bytes follow this struct */
-};
-
-struct bridge_net {
-	struct bridge_net *next;
-	char name[TEXT], id[32];	/* id: the swarm's id of the network */
 };
 
 /* An event that the engine remembers for clients that ask for past events. */

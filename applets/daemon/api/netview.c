@@ -511,10 +511,20 @@ static void write_viewed_container(const struct netview *v, struct json_writer *
 
 /* ---- networks ---- */
 
-/* Returns the swarm's id of an engine's network; empty for a local network. */
-static struct slice id_in_swarm(const struct json *network)
+/* Returns the swarm's id in the label of an engine's network; empty for a local network. */
+static struct slice id_in_label(const struct json *network)
 {
 	return json_string(json_get(json_get(network, "Labels"), LABEL_NETWORK_ID));
+}
+
+/* Returns the id of the network that it stands for now. */
+static struct slice id_in_swarm(const struct netview *v, const struct json *network)
+{
+	const struct netview_network *n =
+		find_by_bridge(v, json_string(json_get(network, "Name")), 0);
+	const struct slice label = id_in_label(network);
+
+	return n && n->made_for && slice_is(label, n->made_for) ? slice_of(n->id) : label;
 }
 
 static void write_network_spec(struct json_writer *w, const struct network_spec *spec)
@@ -532,7 +542,7 @@ static struct slice driver_of_network(const struct json *network)
 {
 	struct slice driver = json_string(json_get(network, "Driver"));
 
-	return id_in_swarm(network).len && !slice_is(driver, "macvlan") &&
+	return id_in_label(network).len && !slice_is(driver, "macvlan") &&
 			       !slice_is(driver, "ipvlan") ?
 		       SLICE("overlay") :
 		       driver;
@@ -609,22 +619,23 @@ static void write_viewed_network(const struct netview *v, struct json_writer *w,
 				   "Ingress", "IPAM",  "Options", "Labels", NULL };
 	const struct netview_network *n =
 		find_by_bridge(v, json_string(json_get(network, "Name")), 0);
-	const struct network *known = n && slice_is(id_in_swarm(network), n->id) ? n->spec : NULL;
+	const struct slice id = id_in_swarm(v, network);
+	const struct network *known = n && slice_is(id, n->id) ? n->spec : NULL;
 
-	if (!id_in_swarm(network).len) {
+	if (!id_in_label(network).len) {
 		json_write_node(w, network);
 		return;
 	}
 	if (!known)
 		replaced[4] = NULL;
 	docker_open_copy(w, network, replaced);
-	json_put_slice(w, "Id", id_in_swarm(network));
+	json_put_slice(w, "Id", id);
 	json_put_str(w, "Scope", "swarm");
 	json_put_slice(w, "Driver", driver_of_network(network));
 	if (known)
 		write_network_spec(w, &known->spec);
 	if (is_verbose)
-		write_recorded_services(v, w, arena_str(v->arena, id_in_swarm(network)));
+		write_recorded_services(v, w, arena_str(v->arena, id));
 	json_close_object(w);
 }
 
@@ -644,12 +655,13 @@ static int fits_filter(const struct json *filter, struct slice text, int may_be_
 
 static struct slice scope_of_network(const struct json *network)
 {
-	return id_in_swarm(network).len ? SLICE("swarm") : json_string(json_get(network, "Scope"));
+	return id_in_label(network).len ? SLICE("swarm") : json_string(json_get(network, "Scope"));
 }
 
-static int passes_identity_filters(const struct json *filters, const struct json *network)
+static int passes_identity_filters(const struct netview *v, const struct json *filters,
+				   const struct json *network)
 {
-	struct slice id = id_in_swarm(network);
+	struct slice id = id_in_swarm(v, network);
 
 	return fits_filter(json_get(filters, "id"),
 			   id.len ? id : json_string(json_get(network, "Id")), 1) &&
@@ -686,7 +698,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 		for (const struct json *e = json_first(root); e; e = json_next(e)) {
 			if (r.kind != NETVIEW_NETWORKS)
 				write_viewed_container(v, w, e);
-			else if (passes_identity_filters(filters, e))
+			else if (passes_identity_filters(v, filters, e))
 				write_viewed_network(v, w, e, 0);
 		}
 		json_close_array(w);
@@ -766,7 +778,7 @@ struct slice netview_with_fact(const struct netview *v, struct slice target, str
 	if (asked.kind == NETVIEW_CONTAINERS && json_type(root) == JSON_ARRAY && !json_first(root))
 		return target_with(v->arena, &r, NETVIEW_UNATTACHED, slice_of(v->node_id));
 	/* The engine also finds a network by the start of its id. */
-	if (asked.kind == NETVIEW_NETWORK && !id_in_swarm(root).len &&
+	if (asked.kind == NETVIEW_NETWORK && !id_in_label(root).len &&
 	    slice_equal(json_string(json_get(root, "Name")), asked.part))
 		return target_with(v->arena, &r, NETVIEW_NAME_TAKEN, SLICE("1"));
 	return target;

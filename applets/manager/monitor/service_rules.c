@@ -41,6 +41,7 @@ struct evidence {
 	uint64_t ailing[AIL_NONE];
 	uint64_t explained; /* missing replicas that an ailment or a volume accounts for */
 	const struct task *preparing; /* any in that state, or NULL */
+	const char *awaited; /* what such a task waits for, if its node has told that; or NULL */
 	const struct node *absent; /* an autonomous node that a task waits for, or NULL */
 	int is_serving; /* a task works, and is in no quick crash loop */
 	int is_long_unheard; /* of a task, for alert-after */
@@ -197,6 +198,9 @@ static void note_ailment(struct evidence *e, const struct condition *c, const st
 static void note_reason(struct evidence *e, const struct condition *c, const struct task *t)
 {
 	const char *own = t->status.err ? t->status.err : predecessors_explain(&e->look, t);
+
+	if (!slice_of(own).len)
+		own = doing_awaited(t);
 	const char *why = slice_of(own).len ? own : condition_reason(e->look.arena, c);
 	int64_t rank_ns = c->failed ? c->failed->meta.updated_at : t->meta.updated_at;
 
@@ -244,6 +248,8 @@ static void weigh_task(struct evidence *e, const struct condition *c, const stru
 		return;
 	if (t->status.state == TASK_PREPARING && t->desired_state <= TASK_RUNNING)
 		e->preparing = t;
+	if (doing_awaited(t) && t->desired_state <= TASK_COMPLETE)
+		e->awaited = doing_awaited(t);
 	note_reason(e, c, t);
 	if (!in_place_is_at_rest(t) && (task_is_active(t) || task_ended_badly(t)))
 		note_ailment(e, c, t);
@@ -286,6 +292,8 @@ static const char *describe_slow_start(const struct evidence *e)
 	const struct node *n = t ? state_node(e->look.state, t->node_id) : NULL;
 	struct slice image = slice_of(n ? t->spec.container_spec->image : NULL);
 
+	if (e->awaited)
+		return e->awaited;
 	if (!n)
 		return "a new task is still starting";
 	return arena_printf(e->look.arena, "%s is still pulling %s, or creating its container",
@@ -598,6 +606,23 @@ static void judge_settled(const struct evidence *e)
 		     t->status.err ? t->status.err : e->error);
 }
 
+/* For tasks that no missing replica stands for, such as those of a job, or successors. */
+static void judge_waits(const struct evidence *e)
+{
+	const struct update_config *rollout = find_rollout(e->service);
+	const int is_told = rollout && has_rollout_stalled(e, rollout);
+	struct arena *a = e->look.arena;
+
+	if (e->waiting_ns)
+		tell_finding(e, is_overdue_since(e, e->waiting_ns) ? HEALTH_WARNING : HEALTH_NOTICE,
+			     "waiting", arena_printf(a, "a task of %s cannot start", e->name),
+			     e->error);
+	else if (e->awaited && !is_told)
+		tell_finding(e, HEALTH_NOTICE, "waiting",
+			     arena_printf(a, "a task of %s is being prepared", e->name),
+			     e->awaited);
+}
+
 void service_rules_judge(const struct volume_rules *out, struct api *api, const struct service *s)
 {
 	const struct container_spec *container = s->spec.task_template.container_spec;
@@ -642,9 +667,6 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	judge_twins(&e);
 	if (s->job_status && e.settings.schedule.is_set)
 		judge_schedule(&e);
-	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)) && e.waiting_ns)
-		tell_finding(
-			&e, is_overdue_since(&e, e.waiting_ns) ? HEALTH_WARNING : HEALTH_NOTICE,
-			"waiting", arena_printf(turn->arena, "a task of %s cannot start", e.name),
-			e.error);
+	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)))
+		judge_waits(&e);
 }

@@ -77,52 +77,68 @@ static int compare_bases(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Appends the subnets to which the nodes have routes; list NULL: only counts them. */
-static void list_node_routes(const struct state *s, struct prefix *list, uint32_t *count)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-		const struct strings *routes = &n->description.routes;
+enum { NETWORK_BITS_MIN = 16 };	/* a larger subnet is no network's, and so no bridge's */
 
-		for (uint32_t i = 0; i < routes->count; i++) {
-			if (!list || prefix_parse(routes->items[i], &list[*count]) == 0)
-				++*count;
-		}
+/* What a new subnet avoids, besides the networks. */
+enum {
+	AVOID_WIDE_ROUTES = 1 << 0,	/* one may cover the whole pool */
+	AVOID_ROUTES = 1 << 1,		/* the others, with the bridges that nodes cannot remove */
+	AVOID_RELEASED = 1 << 2,
+};
+
+static void add_prefix(struct arena *a, struct list *all, struct prefix p)
+{
+	all->items = arena_grow(a, all->items, all->count, sizeof(p));
+	*LIST_AT(all, struct prefix, all->count++) = p;
+}
+
+static void add_node_routes(const struct node *n, int avoided, struct arena *a, struct list *all)
+{
+	for (uint32_t i = 0; i < n->description.routes.count; i++) {
+		struct prefix p;
+
+		if (prefix_parse(n->description.routes.items[i], &p) == 0 &&
+		    (avoided & (p.bits < NETWORK_BITS_MIN ? AVOID_WIDE_ROUTES : AVOID_ROUTES)))
+			add_prefix(a, all, p);
 	}
 }
 
-/* Returns the subnets of all networks, and with_routes those of the nodes' routes. They are sorted,
- * so that choose_in looks at each of them once. */
-static struct prefix *sorted_subnets(const struct state *s, int with_routes, struct arena *a,
-				     uint32_t *count)
+/* Returns the subnets (struct prefix) of all networks, and those to avoid. They are sorted, so that
+ * choose_in looks at each of them once. A network may have again what its `owner` has released. */
+static struct list sorted_subnets(const struct state *s, int avoided, uint64_t owner,
+				  struct arena *a)
 {
-	uint32_t room = 1;
-	struct prefix *list;
+	struct list all = { NULL, 0 };
 
-	list_node_routes(s, NULL, &room);
-	list = arena_array(a, s->objects[OBJECT_NETWORK].count + room, sizeof(*list));
-	*count = 0;
-	if (with_routes)
-		list_node_routes(s, list, count);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e))
+		add_node_routes(state_entry(e), avoided, a, &all);
+	for (uint32_t i = 0; i < RELEASED_SUBNETS_MAX && (avoided & AVOID_RELEASED); i++) {
+		const struct released_subnet *released = &s->released.items[i];
+
+		if (released->bits >= NETWORK_BITS_MIN && released->owner != owner)
+			add_prefix(a, &all, (struct prefix){ released->first, released->bits });
+	}
 	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
 		const struct network *n = state_entry(e);
 		const struct ipam_config *config = ipam_of(&n->spec);
+		struct prefix p;
 
-		if (config && config->subnet && prefix_parse(config->subnet, &list[*count]) == 0)
-			++*count;
+		if (config && config->subnet && prefix_parse(config->subnet, &p) == 0)
+			add_prefix(a, &all, p);
 	}
-	qsort(list, *count, sizeof(*list), compare_bases);
-	return list;
+	if (all.count)
+		qsort(all.items, all.count, sizeof(struct prefix), compare_bases);
+	return all;
 }
 
 /* Finds the first free subnet of a pool. out->bits: the size that it should have. */
-static int choose_in(const struct prefix *used, uint32_t count, struct prefix pool,
-		     struct prefix *out)
+static int choose_in(const struct list *sorted, struct prefix pool, struct prefix *out)
 {
+	const struct prefix *used = sorted->items;
 	uint64_t size = UINT64_C(1) << (32 - out->bits), at = pool.base;
 	uint64_t end = at + (UINT64_C(1) << (32 - pool.bits));
 
-	for (uint32_t i = 0; i < count && used[i].base < at + size; i++) {
+	for (uint32_t i = 0; i < sorted->count && used[i].base < at + size; i++) {
 		uint64_t past = used[i].base + (UINT64_C(1) << (32 - used[i].bits));
 
 		if (past > at)
@@ -133,22 +149,26 @@ static int choose_in(const struct prefix *used, uint32_t count, struct prefix po
 }
 
 static int choose_subnet(const struct state *s, const struct cluster *c, struct arena *a,
-			 struct prefix *out, struct errmsg *msg)
+			 uint64_t owner, struct prefix *out, struct errmsg *msg)
 {
+	/* Each attempt finds room where the earlier ones have found none. */
+	static const int attempts[] = {
+		AVOID_WIDE_ROUTES | AVOID_ROUTES | AVOID_RELEASED, AVOID_WIDE_ROUTES | AVOID_ROUTES,
+		AVOID_ROUTES | AVOID_RELEASED, AVOID_ROUTES, 0,
+	};
 	struct prefix pool = { 10U << 24, 8 };
-	uint32_t used_count, count = c ? c->default_addr_pool.count : 0;
+	uint32_t count = c ? c->default_addr_pool.count : 0;
 
 	out->bits = c && c->subnet_size ? (unsigned)c->subnet_size : 24;
-	/* A route may cover the whole pool. */
-	for (int with_routes = 1; with_routes >= 0; with_routes--) {
-		const struct prefix *used = sorted_subnets(s, with_routes, a, &used_count);
+	for (size_t k = 0; k < sizeof(attempts) / sizeof(*attempts); k++) {
+		const struct list used = sorted_subnets(s, attempts[k], owner, a);
 
 		for (uint32_t i = 0; i < count; i++) {
 			if (prefix_parse(c->default_addr_pool.items[i], &pool) == 0 &&
-			    pool.bits <= out->bits && choose_in(used, used_count, pool, out) == 0)
+			    pool.bits <= out->bits && choose_in(&used, pool, out) == 0)
 				return 0;
 		}
-		if (count == 0 && choose_in(used, used_count, pool, out) == 0)
+		if (count == 0 && choose_in(&used, pool, out) == 0)
 			return 0;
 	}
 	return errmsg_set(msg, ERR_LIMIT, "could not find an available, non-overlapping IPv4 "
@@ -165,7 +185,7 @@ static int check_subnet(const struct state *s, const char *text, struct prefix *
 	if (prefix_parse(text, p) < 0)
 		return errmsg_set(msg, ERR_INVALID, "invalid subnet %s: an IPv4 prefix such as "
 				  "10.1.0.0/24 is expected", text);
-	if (p->bits < 16 || p->bits > 29)
+	if (p->bits < NETWORK_BITS_MIN || p->bits > 29)
 		return errmsg_set(msg, ERR_INVALID, "invalid subnet %s: its size is not between "
 				  "/16 and /29", text);
 	if (p->base & (size_of(*p) - 1)) {
@@ -310,7 +330,7 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 	if (given)
 		*config = *given;
 	err = config->subnet ? check_subnet(s, config->subnet, &p, msg)
-			     : choose_subnet(s, cluster, a, &p, msg);
+			     : choose_subnet(s, cluster, a, state_subnet_owner(spec), &p, msg);
 	if (err == 0)
 		err = check_range(config, p, msg);
 	if (err == 0)

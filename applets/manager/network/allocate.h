@@ -14,6 +14,11 @@
  * 10.208.0.0/12, the swarm takes another free range, and 198.18.0.0/15 as the last resort.
  * `init --default-addr-pool` names your own pool. `health` names a network that overlaps a node's
  * route, unless that route is for all of 10.0.0.0/8.
+ *
+ * A node counts a bridge that its engine cannot remove among its routes. That news comes after the
+ * network has gone, so new networks also avoid the state's released subnets, while there is room.
+ * Only a network that returns with its name and settings may have its own, since users write its
+ * gateway into their files; a node then reuses such a bridge.
  */
 #ifndef SB_APPLETS_MANAGER_NETWORK_ALLOCATE_H
 #define SB_APPLETS_MANAGER_NETWORK_ALLOCATE_H

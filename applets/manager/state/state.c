@@ -470,12 +470,67 @@ static void index_object(struct state *s, struct object *o, int add)
 	}
 }
 
+uint64_t state_subnet_owner(const struct network_spec *spec)
+{
+	const char *const texts[] = { spec->name, spec->driver, spec->internal ? "internal" : "",
+				      spec->enable_ipv6 ? "ipv6" : "" };
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		for (const char *at = texts[i]; at && *at; at++)
+			hash = hash * 257 + (uint8_t)*at;
+		hash *= 257;
+	}
+	return hash ? hash : 1;
+}
+
+/* Returns the subnet's entry; NULL if text is no subnet. */
+static struct released_subnet *release_subnet(struct released_subnets *all, const char *text)
+{
+	struct released_subnet subnet = { 0 };
+
+	if (ipv4_parse_subnet(slice_of(text), &subnet.first, &subnet.bits) < 0)
+		return NULL;
+	for (uint32_t i = 0; i < RELEASED_SUBNETS_MAX; i++) {
+		if (all->items[i].first == subnet.first && all->items[i].bits == subnet.bits)
+			return &all->items[i];
+	}
+	struct released_subnet *oldest = &all->items[all->next];
+
+	all->next = (all->next + 1) % RELEASED_SUBNETS_MAX;
+	*oldest = subnet;
+	return oldest;
+}
+
+static void release_network(struct state *s, const struct network *n)
+{
+	const struct ipam_config *config = n->spec.ipam.config.items;
+	struct released_subnet *subnet =
+		n->spec.ipam.config.count ? release_subnet(&s->released, config->subnet) : NULL;
+
+	if (subnet)
+		subnet->owner = state_subnet_owner(&n->spec);
+}
+
+/* A daemon that has just started does not know yet which bridges its engine cannot remove. */
+static void release_routes(struct state *s, const struct node *before, const struct node *now)
+{
+	const struct strings *routes = &before->description.routes;
+
+	for (uint32_t i = 0; i < routes->count; i++) {
+		if (!strings_have(&now->description.routes, routes->items[i]))
+			(void)release_subnet(&s->released, routes->items[i]);	/* no owner */
+	}
+}
+
 struct object *state_take(struct state *s, enum object_kind kind, const char *id)
 {
 	struct object *o = map_remove(&s->objects[kind], slice_of(id));
 
 	if (o)
 		index_object(s, o, 0);
+	if (o && kind == OBJECT_NETWORK)
+		release_network(s, (void *)o->data);
 	return o;
 }
 
@@ -489,6 +544,8 @@ struct object *state_install(struct state *s, struct object *o)
 		s->time_ns = stamp;
 	if (old)
 		index_object(s, old, 0);
+	if (old && o->kind == OBJECT_NODE)
+		release_routes(s, (void *)old->data, (void *)o->data);
 	index_object(s, o, 1);
 	return old;
 }

@@ -61,6 +61,19 @@ struct task_group {
 	struct map tasks;		/* id -> object, see state_entry */
 };
 
+enum { RELEASED_SUBNETS_MAX = 256 };	/* a sixteenth of the usual pool */
+
+/* The last IPv4 subnets that a removed network or a node's route has had. A node may still have a
+ * bridge there, and needs time to tell. They follow from the log, and no snapshot has them. */
+struct released_subnets {
+	struct released_subnet {
+		uint32_t first;
+		uint8_t bits;		/* 0: unused */
+		uint64_t owner;		/* state_subnet_owner of its last network; 0: none */
+	} items[RELEASED_SUBNETS_MAX];
+	uint32_t next;			/* private: the oldest */
+};
+
 struct state {
 	struct map objects[OBJECT_KINDS];	/* read: id -> object, see state_find */
 	struct map names[OBJECT_KINDS];		/* private: lower-case name -> id */
@@ -76,6 +89,7 @@ struct state {
 	struct kv kv;			/* read; note and note_context: set, see kv.h */
 	struct recent recent;		/* private: see state_recent */
 	struct audit_log audit;		/* read */
+	struct released_subnets released;	/* read */
 	uint64_t applied;		/* read: index of the last entry applied */
 	int64_t time_ns;		/* read: the newest time stamp that any object ever had */
 	/* read, after state_apply returned 0: the answer to the entry's request, borrowed from the
@@ -108,6 +122,9 @@ const struct node *state_node_named(const struct state *s, const char *hostname)
 const struct node *state_node_at(const struct state *s, const char *address);
 /* Returns the node with that key for encrypted networks, or NULL. */
 const struct node *state_node_keyed(const struct state *s, const char *key);
+/* Returns a number, not 0, that is equal for networks that can use each other's bridge if they have
+ * the same subnet: a hash of the name and of the settings that an engine fixes. */
+uint64_t state_subnet_owner(const struct network_spec *spec);
 /* Returns the cluster object; NULL before the first entry. */
 const struct cluster *state_cluster(const struct state *s);
 /* Returns the swarm's level (model/level.h): the state has nothing above it. */

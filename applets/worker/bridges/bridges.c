@@ -2,6 +2,8 @@
  * manager orders it and no container on this node uses them. See bridges.h. */
 #include "applets/worker/bridges/bridges.h"
 #include <string.h>
+#include "applets/worker/bridges/leftovers.h"
+#include "applets/worker/network/private.h"
 #include "base/mem.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
@@ -15,6 +17,33 @@ struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
 	return map_get(&bridges->all, id);
 }
 
+struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *network_id)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		struct task_bridge *n = e->value;
+
+		if (strcmp(n->made_for, network_id) == 0 && strcmp(n->id, network_id) != 0)
+			return n;
+	}
+	return bridge_get(bridges, slice_of(network_id));
+}
+
+int bridge_is_assigned(const struct task_bridge *n)
+{
+	return n->spec && !n->removed;
+}
+
+const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		const struct task_bridge *n = e->value;
+
+		if (bridge_is_assigned(n) && slice_is(name, n->spec->spec.name))
+			return n;
+	}
+	return NULL;
+}
+
 static struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name)
 {
 	struct task_bridge *n = bridge_get(bridges, id);
@@ -25,6 +54,7 @@ static struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, 
 		return NULL;
 	n = mem_new(sizeof(*n));
 	memcpy(n->id, id.data, id.len);
+	memcpy(n->made_for, id.data, id.len);
 	arena_init(&n->arena);
 	n->name = arena_str(&n->arena, name);
 	n->removed = bridges->session->leaving;
@@ -40,8 +70,9 @@ static void bridge_free(struct task_bridge *n)
 
 void bridge_assign(struct bridges *bridges, const struct network *spec)
 {
+	struct arena *a = bridges->step->arena;
 	struct task_bridge *n =
-		bridge_add(bridges, slice_of(spec->meta.id), slice_of(spec->spec.name));
+		bridge_add(bridges, slice_of(spec->meta.id), slice_of(bridge_name(a, spec)));
 
 	if (!n) {
 		effects_log(bridges->step->fx, LOG_ERROR,
@@ -49,11 +80,16 @@ void bridge_assign(struct bridges *bridges, const struct network *spec)
 			    WORKER_NETWORKS_MAX);
 		return;
 	}
+	const struct slice name = arena_copy(a, slice_of(n->name));
+
 	arena_reset(&n->arena);
 	n->spec = model_copy(&n->arena, &network_table, spec);
-	n->name = n->is_early ? n->spec->spec.name : bridge_name(&n->arena, n->spec);
+	n->name = arena_str(&n->arena, name);
+	n->layout = bridge_layout_of(&spec->spec);
 	n->generation = bridges->session->generation;
 	n->removed = bridges->session->leaving;
+	if (!n->removed)
+		leftovers_clear_stuck(bridges, n);
 	bridges->is_due = 1;
 }
 
@@ -66,10 +102,10 @@ void bridge_remove(struct bridges *bridges, struct task_bridge *n)
 /* An early network that is no longer needed is removed like any other. */
 static int is_being_replaced(const struct task_bridge *n)
 {
-	return n->is_early && n->spec && !n->removed;
+	return n->is_early && bridge_is_assigned(n);
 }
 
-static int task_attaches(const struct task *t, const struct task_bridge *n)
+int bridge_has_task(const struct task_bridge *n, const struct task *t)
 {
 	const struct list *nets = &t->networks_attachments;
 
@@ -80,7 +116,7 @@ static int task_attaches(const struct task *t, const struct task_bridge *n)
 	return 0;
 }
 
-static const char *shown_name(const struct task_bridge *n)
+const char *bridge_shown_name(const struct task_bridge *n)
 {
 	return n->spec ? n->spec->spec.name : n->name;
 }
@@ -102,12 +138,13 @@ void bridge_review_mtus(struct bridges *bridges)
 
 		bridges->is_due |= mtu.is_outdated;
 		if (mtu.fitting && mtu.present > mtu.fitting)
-			problems_set(&bridges->step->problems, PROBLEM_NETWORK_MTU, shown_name(n),
+			problems_set(&bridges->step->problems, PROBLEM_NETWORK_MTU,
+				     bridge_shown_name(n),
 				     arena_printf(bridges->step->arena, "it is %u, and %u fits",
 						  mtu.present, mtu.fitting));
 		else
 			problems_clear(&bridges->step->problems, PROBLEM_NETWORK_MTU,
-				       shown_name(n));
+				       bridge_shown_name(n));
 	}
 }
 
@@ -124,7 +161,7 @@ static int is_due_for_mtu(const struct bridges *bridges, const struct task_bridg
 					!t->container[0]) ||
 				       t->phase == PHASE_DEAD || t->phase == PHASE_REMOVE;
 
-		if ((t->running || !is_outside) && t->spec && task_attaches(t->spec, n))
+		if ((t->running || !is_outside) && t->spec && bridge_has_task(n, t->spec))
 			return 0;
 	}
 	return 1;
@@ -211,7 +248,7 @@ static int is_bridge_in_use(struct bridges *bridges, const struct task_bridge *n
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (t->running && t->spec && task_attaches(t->spec, n))
+		if (t->running && t->spec && bridge_has_task(n, t->spec))
 			return 1;
 	}
 	return 0;
@@ -247,12 +284,12 @@ static void tell_waiting(struct bridges *bridges, const struct task_bridge *n, c
 		struct worker_task *t = e->value;
 
 		if (t->phase == PHASE_REJOIN ? !legacy_task_waits_for(t, n) :
-		    !task_awaits(t, NEED_NETWORKS) || !task_attaches(t->spec, n))
+		    !task_awaits(t, NEED_NETWORKS) || !bridge_has_task(n, t->spec))
 			continue;
 		if (err && t->phase == PHASE_REJOIN)
 			legacy_task_fail(bridges, t, err);
 		else if (err)
-			task_deny(bridges->tasks, t, "network %s: %s", n->name, err);
+			task_deny(bridges->tasks, t, "network %s: %s", bridge_shown_name(n), err);
 		else
 			task_run(bridges->tasks, t);
 	}
@@ -261,18 +298,48 @@ static void tell_waiting(struct bridges *bridges, const struct task_bridge *n, c
 void bridge_arrived(struct bridges *bridges, struct task_bridge *n, const char *err)
 {
 	n->presence = err ? NET_UNKNOWN : NET_PRESENT;
+	n->is_refused = err != NULL;
 	n->wanted = n->replaces_early = 0;
 	n->tries = 0;
 	tell_waiting(bridges, n, err);
+}
+
+/* made_for: the id in the label of n's bridge from now on. */
+static void set_made_for(struct bridges *bridges, struct task_bridge *n, const char *made_for)
+{
+	if (strcmp(n->made_for, made_for) == 0)
+		return;
+	memcpy(n->made_for, made_for, sizeof(n->made_for));
+	data_plane_use_bridge(bridges->plane, n->id, made_for);
+	kernel_netmap(bridges->kernel);
+}
+
+static void forget_bridge(struct bridges *bridges, struct task_bridge *n)
+{
+	leftovers_clear_stuck(bridges, n);
+	set_made_for(bridges, n, n->id);
+	problems_clear(&bridges->step->problems, PROBLEM_NETWORK_MTU, bridge_shown_name(n));
+	map_remove(&bridges->all, slice_of(n->id));
+	bridge_free(n);
 }
 
 static void bridge_gone(struct bridges *bridges, struct task_bridge *n)
 {
 	shown_networks_gone(bridges, n);
 	data_plane_note_mtu(bridges->plane, n->id, 0);
-	problems_clear(&bridges->step->problems, PROBLEM_NETWORK_MTU, shown_name(n));
-	map_remove(&bridges->all, slice_of(n->id));
-	bridge_free(n);
+	forget_bridge(bridges, n);
+	/* The kernel may not have reported the removal yet. */
+	bridges->held_ms = bridges->step->now_ms + ENGINE_CHECK_MS;
+}
+
+void bridge_take_over(struct bridges *bridges, struct task_bridge *n, struct task_bridge *leftover)
+{
+	n->name = arena_str(&n->arena, slice_of(leftover->name));
+	n->retry_ms = 0;
+	n->checking = 0;
+	set_made_for(bridges, n, leftover->made_for);
+	forget_bridge(bridges, leftover);
+	bridge_arrived(bridges, n, NULL);
 }
 
 static int ask_for_bridge(struct bridges *bridges, struct task_bridge *n, enum net_call call,
@@ -310,57 +377,69 @@ static void bridge_refused(struct bridges *bridges, struct task_bridge *n, const
 		bridge_try_later(bridges, n);
 }
 
-/* Returns 1 if a removed network may still have n's subnet here. The managers give a subnet away
- * without waiting for a node that is down. */
-static int may_have_forerunner(const struct bridges *bridges, const struct task_bridge *n)
+/* Returns 1 if n waits no longer for the removal of a bridge with its name or subnet. An earlier
+ * node's containers may be stopping, which this node cannot see. */
+static int has_waited_enough(const struct task_bridge *n, const struct task_bridge *other)
 {
-	const struct list *own = &n->spec->spec.ipam.config;
+	if (other->is_inherited)
+		return n->tries >= NET_EARLIER_TRIES;
+	return other->is_stuck || n->tries >= NET_FORERUNNER_TRIES;
+}
 
-	for (struct map_entry *e = map_first(&bridges->all); e && own->count; e = map_next(e)) {
-		const struct task_bridge *old = e->value;
-		const struct ipam_config *ip = old->spec ? old->spec->spec.ipam.config.items : NULL;
+/* Returns why the host has no room for n's subnets, or NULL. */
+static const char *find_host_conflict(struct bridges *bridges, const struct task_bridge *n)
+{
+	const struct network_spec *spec = &n->spec->spec;
 
-		if (old->removed && old->presence != NET_ABSENT &&
-		    (!ip || slice_equal(slice_of(ip->subnet),
-					 slice_of(LIST_AT(own, struct ipam_config, 0)->subnet))))
-			return 1;
+	if (n->replaces_early || interface_is_direct_driver(spec->driver))
+		return NULL;
+	for (uint32_t i = 0; i < spec->ipam.config.count; i++) {
+		const char *subnet = LIST_AT(&spec->ipam.config, struct ipam_config, i)->subnet;
+		const char *interface = data_plane_conflict(bridges->plane, slice_of(subnet));
+
+		if (interface)
+			return arena_printf(bridges->step->arena,
+					    "the host's interface %s is in %s, too: "
+					    "create the network with another --subnet",
+					    interface, subnet);
 	}
-	return 0;
+	return NULL;
 }
 
 /* Returns 1 if it has made the call. */
 static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 {
 	const struct network_spec *spec = &n->spec->spec;
-	const struct ipam_config *config = spec->ipam.config.items;
-	const int is_direct = interface_is_direct_driver(spec->driver);
-	const char *subnet = NULL, *interface = NULL;
-	uint32_t mtu = data_plane_mtu(bridges->plane, network_mtu(spec),
-				      network_is_encrypted(n->spec), spec->enable_ipv6);
+	const struct task_bridge *leftover = leftovers_find_overlap(bridges, n);
+	const uint32_t mtu = data_plane_mtu(bridges->plane, network_mtu(spec),
+					    network_is_encrypted(n->spec), spec->enable_ipv6);
+	struct arena *a = bridges->step->arena;
 
-	if (n->tries < NET_FORERUNNER_TRIES && may_have_forerunner(bridges, n)) {
+	if (leftover && !has_waited_enough(n, leftover)) {
 		bridge_try_later(bridges, n);
 		worker_retry_at(bridges->step, n->retry_ms);
 		return 0;
 	}
-	for (uint32_t i = 0; i < spec->ipam.config.count && !interface; i++) {
-		subnet = config[i].subnet;
-		interface = data_plane_conflict(bridges->plane, slice_of(subnet));
+	const char *why = leftover ? leftovers_blame(a, leftover) : find_host_conflict(bridges, n);
+
+	if (why) {
+		bridge_refused(bridges, n, why);
+		/* The failed tasks have to run. */
+		worker_retry_at(bridges->step, bridges->step->now_ms);
+		return 0;
 	}
-	if (!interface || n->replaces_early || is_direct) {
-		data_plane_note_mtu(bridges->plane, n->id, is_direct ? 0 : mtu);
-		return ask_for_bridge(bridges, n, NET_CREATE,
-				      bridge_create_request(bridges->step->arena, n->spec,
-							    bridges->step->config.node_id, mtu,
-							    podman_version(bridges)));
-	}
-	bridge_refused(bridges, n,
-		       arena_printf(bridges->step->arena,
-				    "the host's interface %s is in %s, too: "
-				    "create the network with another --subnet",
-				    interface, subnet));
-	worker_retry_at(bridges->step, bridges->step->now_ms);	/* the failed tasks have to run */
-	return 0;
+	set_made_for(bridges, n, n->id);
+	data_plane_note_mtu(bridges->plane, n->id,
+			    interface_is_direct_driver(spec->driver) ? 0 : mtu);
+	return ask_for_bridge(bridges, n, NET_CREATE,
+			      bridge_create_request(a, n->spec, n->name,
+						    bridges->step->config.node_id, mtu,
+						    podman_version(bridges)));
+}
+
+static int is_reusing(const struct task_bridge *n)
+{
+	return strcmp(n->made_for, n->id) != 0;
 }
 
 /* Makes the next call for a network. Returns 1 if one was made. May free n. */
@@ -381,12 +460,13 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 		return 0;
 	}
 	/* The network may belong to another program: inspect it before removing it. */
-	if (n->checking || (n->removed && n->presence == NET_UNKNOWN))
+	if (n->checking || (n->presence == NET_UNKNOWN && (n->removed || is_reusing(n))))
 		return ask_for_bridge(bridges, n, NET_INSPECT, bridge_inspect_request(a, n->name));
 	if (n->removed && is_bridge_in_use(bridges, n))
 		return 0;
 	if (n->removed || is_due_for_renewal(bridges, n)) {
 		n->is_unrestored = 0;
+		n->was_vacant = leftovers_is_vacant(bridges, n);
 		n->presence = NET_UNKNOWN;	/* a task that needs it now must wait until it is
 						 * removed */
 		return ask_for_bridge(bridges, n, NET_REMOVE, bridge_remove_request(a, n->name));
@@ -408,8 +488,13 @@ void bridge_pump(struct bridges *bridges)
 {
 	struct map_entry *e, *after;
 
-	if (!bridges->is_due || bridges->busy || bridges->engine->state != ENGINE_UP)
+	if (bridges->busy || bridges->engine->state != ENGINE_UP)
 		return;
+	if (bridges->step->now_ms >= bridges->held_ms)
+		leftovers_review(bridges);
+	if (!bridges->is_due)
+		return;
+	leftovers_reuse(bridges);
 	for (e = map_first(&bridges->all); e; e = after) {
 		after = map_next(e);
 		if (next_bridge_call(bridges, e->value))
@@ -418,19 +503,39 @@ void bridge_pump(struct bridges *bridges)
 	bridges->is_due = 0;
 }
 
-/* Removes a network that has the name of one of ours. An earlier node of this host created it for a
- * swarm's network that is gone. Returns 0 if another program did. */
-static int remove_earlier(struct bridges *bridges, const struct bridge *b)
+/* Returns the entry of a labelled bridge, or NULL if there is no room. An unknown one is removed:
+ * an earlier node of this host created it for a swarm's network that is gone. */
+static struct task_bridge *find_or_inherit(struct bridges *bridges, const struct bridge *b)
 {
-	struct task_bridge *old = b->network_id ? bridge_add(bridges, slice_of(b->network_id),
-							     slice_of(b->name)) : NULL;
+	struct task_bridge *old = bridge_find_labelled(bridges, b->network_id);
 
+	if (old)
+		return old;
+	old = bridge_add(bridges, slice_of(b->network_id), slice_of(b->name));
 	if (!old)
-		return 0;
+		return NULL;
 	old->presence = NET_PRESENT;
-	old->removed = 1;
-	bridges->is_due = 1;
-	return 1;
+	old->layout = b->layout;
+	old->removed = old->is_inherited = 1;
+	return old;
+}
+
+/* The engine has the bridge b under n's name. */
+static void saw_namesake(struct bridges *bridges, struct task_bridge *n, const struct bridge *b)
+{
+	const struct task_bridge *other = b->network_id ? find_or_inherit(bridges, b) : NULL;
+
+	if (!other)
+		bridge_refused(bridges, n,
+			       "a network of this name exists on the node, but does not "
+			       "belong to the swarm");
+	else if (!bridge_is_assigned(n) || !has_waited_enough(n, other))
+		bridge_try_later(bridges, n);
+	else if (other->is_inherited && b->has_containers)	/* they may do the tasks' work */
+		bridge_refused(bridges, n, leftovers_blame(bridges->step->arena, other));
+	else
+		n->name = bridge_spare_name(&n->arena, bridge_name(&n->arena, n->spec), n->id);
+	n->presence = NET_ABSENT;
 }
 
 static void bridge_checked(struct bridges *bridges, struct task_bridge *n,
@@ -446,22 +551,8 @@ static void bridge_checked(struct bridges *bridges, struct task_bridge *n,
 		bridge_arrived(bridges, n,
 			       docker_error(bridges->step->arena, ev->status, ev->body));
 		bridge_try_later(bridges, n);
-	} else if (b.network_id && strcmp(b.network_id, n->id) != 0 &&
-		   (bridge_get(bridges, slice_of(b.network_id)) || remove_earlier(bridges, &b))) {
-		/* An old network with the same name is being removed. */
-		if (n->tries >= NET_EARLIER_TRIES &&
-		    !bridge_get(bridges, slice_of(b.network_id))->spec)
-			bridge_refused(bridges, n,
-				       "containers of this host's earlier node still use a "
-				       "network of this name: stop them there");
-		else
-			bridge_try_later(bridges, n);
-		n->presence = NET_ABSENT;
-	} else if (!b.network_id || strcmp(b.network_id, n->id) != 0) {
-		bridge_refused(bridges, n,
-			       "a network of this name exists on the node, but does not "
-			       "belong to the swarm");
-		n->presence = NET_ABSENT;
+	} else if (!slice_is(slice_of(b.network_id), n->made_for)) {
+		saw_namesake(bridges, n, &b);
 	} else {
 		data_plane_note_mtu(bridges->plane, n->id, b.mtu);
 		bridge_arrived(bridges, n, NULL);
@@ -475,7 +566,7 @@ static void note_stale_containers(struct bridges *bridges, const struct task_bri
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->container[0] && t->spec && task_attaches(t->spec, n))
+		if (t->container[0] && t->spec && bridge_has_task(n, t->spec))
 			t->has_stale_network = t->may_lack_network = 1;
 	}
 }
@@ -496,6 +587,9 @@ static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 			note_stale_containers(bridges, n);
 		return;
 	}
+	if (n->removed && n->was_vacant)
+		leftovers_note_stuck(bridges, n,
+				     docker_error(bridges->step->arena, ev->status, ev->body));
 	if (n->removed || is_due_for_mtu(bridges, n))
 		bridge_try_later(bridges, n);
 	if (!n->removed) {	/* the manager has assigned it again, or it keeps its MTU for now */
@@ -565,19 +659,24 @@ void bridge_adopt(struct bridges *bridges, const struct list *found)
 		int is_ours = b->network_id &&
 			      slice_is(slice_of(b->node_id), bridges->step->config.node_id);
 		struct task_bridge *n =
-			is_ours ? bridge_add(bridges, slice_of(b->network_id), slice_of(b->name)) :
-				  NULL;
+			is_ours ? bridge_find_labelled(bridges, b->network_id) : NULL;
 
+		if (is_ours && !n)
+			n = bridge_add(bridges, slice_of(b->network_id), slice_of(b->name));
 		if (!n)
 			continue;
+		if (strcmp(n->name, b->name) != 0)
+			n->name = arena_str(&n->arena, slice_of(b->name));
+		if (!n->spec)
+			n->layout = b->layout;
 		n->presence = NET_PRESENT;
+		n->is_refused = 0;
 		n->is_unrestored = !bridges->engine->versions.is_podman && !b->is_early &&
 				   data_plane_lacks_bridge(bridges->plane, n->id);
 		data_plane_note_mtu(bridges->plane, n->id, b->mtu);
 		if (b->is_early && !bridges->engine->versions.is_podman) {
 			n->is_early = 1;
 			n->early_step = NET_INSPECT;
-			n->name = arena_str(&n->arena, slice_of(b->name));
 		}
 		if (bridges->session->settled && n->generation != bridges->session->generation)
 			n->removed = 1;
@@ -611,4 +710,5 @@ void bridge_free_all(struct bridges *bridges)
 		bridge_free(e->value);
 	map_done(&bridges->all);
 	arena_done(&bridges->host.arena);
+	arena_done(&bridges->held_arena);
 }

@@ -6,6 +6,7 @@
 #define SB_APPLETS_WORKER_BRIDGES_H
 #include "applets/worker/bridges/host_networks.h"
 #include "applets/worker/network/kernel.h"
+#include "docker/bridge.h"
 
 struct netview;
 
@@ -22,12 +23,19 @@ struct task_bridge {
 	char id[WORKER_ID_MAX + 1];
 	struct arena arena; /* owns spec and name */
 	const struct network *spec; /* NULL: found in the engine, but not assigned */
-	const char *name;
+	const char *name; /* in the engine */
+	/* The id in the bridge's label and interface: `id`, unless it reuses a leftover. */
+	char made_for[WORKER_ID_MAX + 1];
+	struct bridge_layout layout;
 	uint64_t generation;
 	enum presence presence; /* in the engine */
 	enum net_call asked; /* kind of the call in progress */
 	int wanted; /* a task waits for it */
 	int removed;
+	int is_refused; /* the last attempt to create it has failed */
+	int was_vacant; /* no task had a container there when its removal was asked for */
+	int is_stuck; /* the engine has refused that removal all the same */
+	int is_inherited; /* an earlier node of this host has created it */
 	int has_interface; /* on Podman: its bridge exists */
 	int is_unrestored; /* the engine lists it, but has started without its bridge */
 	int checking; /* a network of that name exists: check whether it is ours */
@@ -40,7 +48,7 @@ struct task_bridge {
 };
 
 struct gone_bridge {
-	char id[WORKER_ID_MAX + 1], name[WORKER_ID_MAX + 2];
+	char id[WORKER_ID_MAX + 1], name[2 * WORKER_ID_MAX];
 	uint64_t shown_until_ms;
 };
 
@@ -58,11 +66,23 @@ struct bridges {
 	struct gone_bridge gone[WORKER_GONE_MAX]; /* the last networks that were removed */
 	unsigned gone_count;
 	struct host_networks host;
+	struct arena held_arena; /* owns held_subnets */
+	struct strings held_subnets; /* of bridges that the node cannot get rid of */
+	uint64_t held_ms; /* when to renew them */
 };
 
 /* ---- bridges.c: creates and removes networks ---- */
 
 struct task_bridge *bridge_get(struct bridges *bridges, struct slice id);
+/* Returns the network whose bridge has this id in its label, or NULL. */
+struct task_bridge *bridge_find_labelled(struct bridges *bridges, const char *network_id);
+/* Returns the assigned network with this name in the swarm, or NULL. */
+const struct task_bridge *bridge_find_named(const struct bridges *bridges, struct slice name);
+/* Returns the network's name in the swarm; if that is not known, in the engine. */
+const char *bridge_shown_name(const struct task_bridge *n);
+int bridge_is_assigned(const struct task_bridge *n);
+/* Returns 1 if the task has an address in the network. */
+int bridge_has_task(const struct task_bridge *n, const struct task *t);
 void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
@@ -79,6 +99,8 @@ void bridge_event(struct bridges *bridges, const struct docker_event *event);
 /* Every few seconds: lists the networks whose MTU is too large among the node's problems, and
  * renews the unused ones whose MTU is outdated. */
 void bridge_review_mtus(struct bridges *bridges);
+/* Gives n the bridge of a leftover, and frees that. */
+void bridge_take_over(struct bridges *bridges, struct task_bridge *n, struct task_bridge *leftover);
 void bridge_pump(struct bridges *bridges);
 void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 		  const struct event_engine_reply *ev);

@@ -33,6 +33,16 @@ static struct list aliases_of_containers(const struct bridges *bridges, struct a
 	return all;
 }
 
+static struct netview_network view_of_bridge(const struct task_bridge *n)
+{
+	return (struct netview_network){
+		.id = n->id,
+		.bridge = n->name,
+		.spec = n->spec,
+		.made_for = strcmp(n->made_for, n->id) != 0 ? n->made_for : NULL,
+	};
+}
+
 struct netview shown_networks_view(const struct bridges *bridges, struct arena *a, uint64_t now_ms,
 				   int with_aliases)
 {
@@ -40,15 +50,16 @@ struct netview shown_networks_view(const struct bridges *bridges, struct arena *
 		arena_array(a, bridges->all.count + WORKER_GONE_MAX, sizeof(*all));
 	uint32_t count = 0;
 
-	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
-		const struct task_bridge *n = e->value;
-
-		all[count++] = (struct netview_network){ n->id, n->name, n->spec, 0 };
+	for (int leftovers = 0; leftovers <= 1; leftovers++) {
+		for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+			if (leftovers == !bridge_is_assigned(e->value))
+				all[count++] = view_of_bridge(e->value);
+		}
 	}
 	for (const struct gone_bridge *g = bridges->gone; g < bridges->gone + WORKER_GONE_MAX;
 	     g++) {
 		if (g->shown_until_ms > now_ms)
-			all[count++] = (struct netview_network){ g->id, g->name, NULL, 1 };
+			all[count++] = (struct netview_network){ g->id, g->name, NULL, 1, NULL };
 	}
 	return (struct netview){
 		.arena = a,

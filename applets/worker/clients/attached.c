@@ -24,11 +24,8 @@ static void change_resolver(struct bridges *bridges, const struct worker_task *t
 
 static void note_resolver(struct bridges *bridges, struct worker_task *t, const struct container *c)
 {
-	struct network_attachment *n = t->spec->networks_attachments.items;
-	const struct task_bridge *bridge = bridge_get(bridges, slice_of(n->network.id));
+	const struct network_attachment *n = t->spec->networks_attachments.items;
 
-	if (bridge)
-		bridge_describe(t, n, bridge);
 	if (t->resolv_path || !n->gateway || !c->first_dns || !slice_of(c->resolv_path).len ||
 	    strcmp(c->first_dns, n->gateway) == 0 || !attached_is_known(bridges))
 		return;
@@ -80,10 +77,13 @@ void attach_end(struct bridges *bridges, struct worker_task *t)
 
 void attached_inspected(struct bridges *bridges, struct worker_task *t, const struct container *c)
 {
-	const struct network_attachment *n = t->spec->networks_attachments.items;
+	struct network_attachment *n = t->spec->networks_attachments.items;
+	const struct task_bridge *bridge = bridge_get(bridges, slice_of(n->network.id));
 	struct slice rest = slice_of(n->addresses.items[0]), address = slice_cut(&rest, '/');
 	uint32_t i = 0;
 
+	if (bridge)
+		bridge_describe(t, n, bridge);
 	while (i < c->networks.count && strcmp(c->networks.items[i], n->network.spec.name) != 0)
 		i++;
 	attached_saw(bridges, t, c, i);

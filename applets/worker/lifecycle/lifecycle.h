@@ -42,6 +42,7 @@ struct lifecycle {
 	struct task_drain *drain;
 	enum process_question question;
 	uint64_t look_ms; /* when to ask about the hidden containers again */
+	uint64_t awaited_ms; /* awaited_review does nothing before */
 };
 
 /*

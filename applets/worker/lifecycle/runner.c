@@ -1,5 +1,6 @@
 /* Applies the manager's assignments, and runs the queued tasks' phases. See lifecycle.h. */
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/lifecycle/awaited.h"
 
 static void pump_queue(struct lifecycle *life, struct run_queue *q, const unsigned *busy,
 		       unsigned max)
@@ -62,6 +63,7 @@ void task_pump(struct lifecycle *life)
 	one_writer_run(life->tasks);
 	pump_both_queues(life);
 	hidden_ask_processes(life);
+	awaited_review(life);
 }
 
 void runner_take_processes(struct lifecycle *life, struct slice living)

@@ -32,6 +32,7 @@ void data_plane_init(struct data_plane *d)
 	map_init(&d->served);
 	map_init(&d->routes);
 	map_init(&d->orphans);
+	map_init(&d->reused);
 	map_init(&d->rebuilt);
 	map_init(&d->engine_mtus);
 	buf_init(&d->repairs, REPAIRS_MAX);
@@ -69,6 +70,7 @@ void data_plane_done(struct data_plane *d)
 	map_done_with_values(&d->named_tasks);
 	map_done(&d->routes);
 	map_done(&d->engine_mtus);
+	map_done_with_values(&d->reused);
 	repair_done(d);
 	arena_done(&d->nodes_arena);
 	buf_done(&d->silent);
@@ -78,9 +80,26 @@ void data_plane_done(struct data_plane *d)
 
 /* ---- interfaces ---- */
 
+void data_plane_use_bridge(struct data_plane *d, const char *network_id, const char *made_for)
+{
+	struct plane_network *n = map_get(&d->networks, slice_of(network_id));
+
+	mem_free(map_remove(&d->reused, slice_of(network_id)));
+	if (strcmp(network_id, made_for) != 0) {
+		char *name = mem_new(LINK_NAME_MAX + 1);
+
+		bridge_interface(made_for, name);
+		map_set(&d->reused, slice_of(network_id), name);
+	}
+	if (!n)
+		return;
+	bridge_interface(made_for, n->bridge_name);
+	n->is_due = d->nodes_due = 1;
+}
+
 void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out)
 {
-	bridge_interface(network_id, d->own_bridge);
+	name_bridge_link(d, network_id, d->own_bridge);
 	device_add(out, d->own_bridge, "bridge");
 }
 
@@ -89,7 +108,7 @@ void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, 
 	char name[BRIDGE_INTERFACE_MAX + 1];
 	const struct link *bridge;
 
-	bridge_interface(network_id, name);
+	name_bridge_link(d, network_id, name);
 	bridge = find_link(d, name);
 	if (bridge)
 		link_remove(out, bridge->index);
@@ -234,7 +253,7 @@ static struct plane_network *get_network(struct data_plane *d, const struct netm
 	if (n)
 		return n;
 	n = mem_new(sizeof(*n));
-	bridge_interface(from->id, n->bridge_name);
+	name_bridge_link(d, from->id, n->bridge_name);
 	n->subnet = from->subnet;
 	n->subnet_bits = from->subnet_bits;
 	n->gateway = from->gateway;

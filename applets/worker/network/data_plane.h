@@ -70,6 +70,7 @@ struct data_plane {
 	int ports_due;		/* read: the ports that this node needs have changed */
 	struct map orphans;	/* index of a container's interface -> name of its former bridge */
 	struct map engine_mtus;	/* name of a bridge -> see data_plane_note_mtu */
+	struct map reused;	/* id of a network -> name of its bridge, if made for another */
 	struct map rebuilt;	/* names of the bridges of data_plane_rebuild -> NULL */
 	struct buf repairs;	/* messages for the next run */
 	int has_lost_bridge;	/* read, and reset: one of ours was removed */

@@ -20,6 +20,8 @@ void routes_message(struct data_plane *d, const struct netlink_message *message)
  * its last address. */
 void routes_forget_link(struct data_plane *d, int index);
 void routes_address_gone(struct data_plane *d, int index);
+/* Returns our bridge interfaces that have a route, with its subnet. The texts are in a. */
+struct labels routes_of_bridges(const struct data_plane *d, struct arena *a);
 /* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
 int may_be_parent(const struct link *link);
 

@@ -204,7 +204,7 @@ void data_plane_note_mtu(struct data_plane *d, const char *network_id, uint32_t 
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
-	bridge_interface(network_id, name);
+	name_bridge_link(d, network_id, name);
 	if (mtu)
 		map_set(&d->engine_mtus, slice_of(name), (void *)(uintptr_t)mtu);
 	else
@@ -221,7 +221,7 @@ struct mtu_review data_plane_review_mtu(const struct data_plane *d, const char *
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
-	bridge_interface(network_id, name);
+	name_bridge_link(d, network_id, name);
 	struct mtu_review r = { .present = data_plane_engine_mtu(d, name) };
 
 	if (!d->own || !r.present)

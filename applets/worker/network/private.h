@@ -142,4 +142,20 @@ void overlay_run(struct data_plane *d, struct buf *out);
 void free_plane_network(struct plane_network *n);
 void overlay_record(struct data_plane *d, struct plane_record *r, const struct netmap *map,
 		    struct buf *out);
+
+/* Sets for which network the engine has made the bridge of this one. That is the network itself,
+ * unless it reuses the bridge of a removed one (bridges/leftovers.h). */
+void data_plane_use_bridge(struct data_plane *d, const char *network_id, const char *made_for);
+
+/* Writes the name of the network's bridge interface. */
+static inline void name_bridge_link(const struct data_plane *d, const char *network_id,
+				    char name[LINK_NAME_MAX + 1])
+{
+	const char *reused = map_get(&d->reused, slice_of(network_id));
+
+	if (reused)
+		memcpy(name, reused, LINK_NAME_MAX + 1);
+	else
+		bridge_interface(network_id, name);
+}
 #endif

@@ -84,7 +84,7 @@ int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id)
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
-	bridge_interface(network_id, name);
+	name_bridge_link(d, network_id, name);
 	return d->links.count && !find_link(d, name);
 }
 
@@ -92,7 +92,7 @@ int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf 
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
 
-	bridge_interface(network_id, name);
+	name_bridge_link(d, network_id, name);
 	if (find_link(d, name))
 		return 0;
 	map_set(&d->rebuilt, slice_of(name), NULL);

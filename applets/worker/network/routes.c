@@ -148,6 +148,21 @@ struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct p
 	return told;
 }
 
+struct labels routes_of_bridges(const struct data_plane *d, struct arena *a)
+{
+	struct labels all = { NULL, 0 };
+
+	for (struct map_entry *e = map_first(&d->routes); e; e = map_next(e)) {
+		const struct fib_route route = route_of_entry(e);
+		const struct link *link = link_at(d, (uintptr_t)route.index);
+
+		if (link && slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX))
+			all = labels_with(a, &all, arena_str(a, slice_of(link->name)),
+					  subnet_as_text(a, route.subnet, route.bits));
+	}
+	return all;
+}
+
 int may_be_parent(const struct link *link)
 {
 	static const char *const passing[] = {

@@ -3,6 +3,7 @@
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
 #include "applets/worker/reports/reports.h"
+#include "applets/worker/bridges/leftovers.h"
 #include "applets/worker/tasks/one_writer.h"
 
 enum {
@@ -53,6 +54,8 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 		out->status.message = activity_names[t->kept.run.activity];
 		out->status.causes |= CAUSE_STOPPING;
 	}
+	if (t->state == TASK_PREPARING && t->awaited[0])
+		out->status.awaited = t->awaited;
 	if (t->refusal.stage && t->state == TASK_RUNNING) {
 		out->status.refusal = arena_new(a, sizeof(*out->status.refusal));
 		*out->status.refusal = (struct task_refusal){ t->refusal.stage, t->refusal.ports,
@@ -115,8 +118,8 @@ static void report_left(struct status_reports *status)
 						       status->engine->state == ENGINE_UP;
 
 	if (!status->session->leaving || status->left || !status->session->is_up ||
-	    !is_engine_done || status->tasks->all.count || status->bridges->all.count ||
-	    !kernel_is_clean(status->kernel))
+	    !is_engine_done || status->tasks->all.count ||
+	    !leftovers_are_all_stuck(status->bridges) || !kernel_is_clean(status->kernel))
 		return;
 	status->left = 1;
 	status_usage(status->session, &report);
@@ -195,7 +198,7 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 		now.devices = *status->step->config.devices;
 	now.has_unfit_disk = status->step->config.problems &&
 			     problems_find(status->step->config.problems, PROBLEM_UNFIT_DISK, NULL);
-	now.routes = status->kernel->routes;
+	now.routes = leftovers_add_to_routes(status->bridges, status->kernel->routes);
 	now.interfaces = status->kernel->interfaces;
 	now.networks = status->bridges->host.drivers;
 	now.second_address = ip_is_set(status->kernel->second_address) ?

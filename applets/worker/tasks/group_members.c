@@ -40,6 +40,13 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 	return NULL;
 }
 
+static const char *word_wait(struct worker_tasks *tasks, const struct share *share,
+			     const char *step)
+{
+	return arena_printf(tasks->step->arena, "it waits for service %s to %s", share->owner,
+			    step);
+}
+
 static void set_waiting_text(struct worker_tasks *tasks, struct worker_task *t, const char *text)
 {
 	if (strcmp(t->err.text, text) == 0)
@@ -79,14 +86,26 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 		/* An ordinary start is no fault, and the owner's status tells about it. */
 		if (o && (o->running || kept_is_at_rest(o)) && task_desired(t) >= TASK_RUNNING &&
 		    !task_must_halt(o))
-			set_waiting_text(tasks, t,
-					 arena_printf(tasks->step->arena,
-						      "it waits for service %s to %s", share->owner,
-						      step));
+			set_waiting_text(tasks, t, word_wait(tasks, share, step));
 		return 1;
 	}
 	set_waiting_text(tasks, t, "");
 	return 0;
+}
+
+const char *group_members_explain_wait(struct worker_tasks *tasks, const struct worker_task *t)
+{
+	const struct list shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
+
+	for (uint32_t i = 0; i < shares.count; i++) {
+		const struct share *share = LIST_AT(&shares, struct share, i);
+		const char *step =
+			find_awaited_step(t, task_find_owner(tasks, t->spec, share->owner), share);
+
+		if (step)
+			return word_wait(tasks, share, step);
+	}
+	return NULL;
 }
 
 void group_members_fill_request(struct worker_tasks *tasks, struct task *t)

@@ -14,6 +14,8 @@
 /* Returns 1 if the task must not be created or started yet; its status then says why. Fails a task
  * whose owner will never be there. */
 int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t);
+/* Returns which owner the task waits for, valid in this step; or NULL. */
+const char *group_members_explain_wait(struct worker_tasks *tasks, const struct worker_task *t);
 /* Adds its owners' containers to t, a shallow copy of a task that is no longer held. */
 void group_members_fill_request(struct worker_tasks *tasks, struct task *t);
 /* Returns the task that has the addresses at which t is reached: an owner, or t itself. */

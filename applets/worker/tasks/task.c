@@ -109,6 +109,8 @@ void task_observe(struct worker_tasks *tasks, struct worker_task *t, int state)
 	if (messages[state])
 		t->message = messages[state];
 	t->timestamp = tasks->step->wall_ns;
+	if (state == TASK_PREPARING)
+		t->preparing_ms = tasks->step->now_ms;
 	task_changed(tasks, t);
 	if (task_has_failed(t))
 		task_problems_ended(tasks, t);

@@ -155,6 +155,8 @@ struct worker_task {
 	int end_known; /* the manager knows that it has ended: do not report that */
 	const char *message; /* a string literal */
 	int is_fetching; /* while it prepares: it wants other nodes' image */
+	uint64_t preparing_ms; /* when it became PREPARING */
+	char awaited[256]; /* as in struct task_status; "": nothing (lifecycle/awaited.c) */
 	struct errmsg err;
 	uint64_t err_causes; /* enum cause; 0 stands for CAUSE_OTHER */
 	struct seen_refusal refusal; /* set by network/listeners.c */

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Docker stores a new network in several steps. After a crash between them, its bridge driver has a
-# network that the API does not list. The manual's remedy must bring a project back with its data.
+# network that the API does not list. The manual's remedies must bring a project back with its data.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
@@ -28,6 +28,14 @@ check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "a project" sb 1 compose up --wait
 check "  writes" in_web 'echo kept >/www/data/file'
 check "  and serves" eventually 10 serves
+own=$(d 1 network inspect -f '{{.Id}} {{(index .IPAM.Config 0).Subnet}}' shop_default)
+
+check "the engine stops" "$LAB" stop 1
+check "  half of the project's network is lost" tear "${own% *}"
+check "  and it starts" "$LAB" start 1
+check "the node tells that subnet" eventually 10 has "${own#* }" x 1 curl -sS --unix-socket /run/swarmbox/docker.sock http://d/nodes
+check "the project gets a new network" eval 'sb 1 compose down && sb 1 compose up --wait'
+check "  and serves its data" eventually 10 serves
 ingress=$(d 1 network inspect -f '{{.Id}}' 0-ingress)
 
 check "the engine stops" "$LAB" stop 1

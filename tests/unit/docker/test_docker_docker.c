@@ -166,7 +166,8 @@ TEST(bridges)
 
 	arena_init(&a);
 	n.spec.ipam.config = (struct list){ &config, 1 };
-	CHECK_STR(arena_str(&a, bridge_create_request(&a, &n, "me", 1450, 0).body), quotes(&a,
+	CHECK_STR(arena_str(&a, bridge_create_request(&a, &n, bridge_name(&a, &n), "me", 1450,
+						      0).body), quotes(&a,
 		  "{'Name':'s_web','Driver':'bridge','Internal':true,"
 		  "'CheckDuplicate':true,'EnableIPv6':false,"
 		  "'Options':{'com.docker.network.bridge.name':'sb-n9',"
@@ -174,7 +175,7 @@ TEST(bridges)
 		  "'Subnet':'10.0.1.0/24','IPRange':'10.0.1.1/32',"
 		  "'Gateway':'10.0.1.1'}]},'Labels':{"
 		  "'com.docker.swarm.network.id':'n9','com.docker.swarm.node.id':'me'}}"));
-	r = bridge_create_request(&a, &n, "me", 1450, 1);
+	r = bridge_create_request(&a, &n, bridge_name(&a, &n), "me", 1450, 1);
 	CHECK_STR(r.target, "/v5.0.0/libpod/networks/create");
 	CHECK_STR(arena_str(&a, r.body), quotes(&a,
 		  "{'Name':'s_web','Driver':'bridge','Internal':true,"

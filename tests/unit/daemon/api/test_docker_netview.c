@@ -17,9 +17,9 @@ static struct netview begin_test_view(void)
 	static const struct network ingress = { .spec = { .name = "ingress", .ingress = 1 } };
 	static const struct network open = { .spec = { .name = "open", .attachable = 1 } };
 	static struct netview_network networks[] = {
-		{ "ingress1", "0-ingress", &ingress, 0 },
-		{ OPEN_ID, "open", &open, 0 },
-		{ "gone1", "gone", NULL, 1 },
+		{ "ingress1", "0-ingress", &ingress, 0, NULL },
+		{ OPEN_ID, "open", &open, 0, NULL },
+		{ "gone1", "gone", NULL, 1, NULL },
 	};
 	static const char *names[] = { "db" };
 	static struct netview_aliases aliases = { "c1", OPEN_ID, { names, 1 } };
@@ -241,7 +241,8 @@ TEST(the_start_of_one_networks_id_leads_to_that_network)
 		{ "/networks/x", "" },
 		{ "/containers/o/json", "" },
 	};
-	struct netview_network twins[] = { { "ab1", "a", NULL, 0 }, { "ab2", "b", NULL, 0 } };
+	struct netview_network twins[] = { { .id = "ab1", .bridge = "a" },
+					   { .id = "ab2", .bridge = "b" } };
 	struct netview v = begin_test_view();
 
 	for (size_t i = 0; i < COUNT(cases); i++)

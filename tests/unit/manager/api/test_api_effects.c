@@ -272,7 +272,9 @@ static const char *request_for_engine(struct arena *a, const struct state *s, en
 		if (kind == OBJECT_SERVICE)
 			return container_of_service(a, state_entry(e));
 		if (kind == OBJECT_NETWORK && !n->spec.ingress && strcmp(n->spec.name, "n") != 0)
-			return arena_str(a, bridge_create_request(a, n, "n1", 1450, 0).body);
+			return arena_str(
+				a,
+				bridge_create_request(a, n, bridge_name(a, n), "n1", 1450, 0).body);
 	}
 	return "";
 }

@@ -190,7 +190,7 @@ TEST(podman_gets_only_the_mode_of_the_networks_driver)
 
 		n.spec.driver = cases[i].driver;
 		n.spec.options = (struct labels){ options, 3 };
-		CHECK(strstr(arena_str(&a, bridge_create_request(&a, &n, "n", 1450, 5).body),
+		CHECK(strstr(arena_str(&a, bridge_create_request(&a, &n, "x", "n", 1450, 5).body),
 			     quotes(&a, cases[i].sent)));
 	}
 	arena_done(&a);
@@ -255,11 +255,11 @@ TEST(the_engine_gets_ipvlan_with_its_options_and_no_mac_address)
 	begin_with_networks();
 	bridge.spec = state_find_name(&fake.state, OBJECT_NETWORK, "lan");
 	body = arena_str(&fake.arena,
-			 bridge_create_request(&fake.arena, bridge.spec, "n", 1450, 0).body);
+			 bridge_create_request(&fake.arena, bridge.spec, "lan", "n", 1450, 0).body);
 	CHECK(strstr(body, with_quotes("'Driver':'ipvlan'")));
 	CHECK(strstr(body, with_quotes("'Options':{'ipvlan_mode':'l2','parent':'eth0.7'}")));
 	body = arena_str(&fake.arena,
-			 bridge_create_request(&fake.arena, bridge.spec, "n", 1450, 5).body);
+			 bridge_create_request(&fake.arena, bridge.spec, "lan", "n", 1450, 5).body);
 	CHECK(strstr(body, with_quotes("'network_interface':'eth0.7','options':{'mode':'l2'}")));
 
 	n.network = (struct attached_network){ bridge.spec->meta.id, { .name = "lan" } };

@@ -306,6 +306,26 @@ TEST(a_new_subnet_avoids_the_nodes_routes_unless_they_cover_the_pool)
 	api_fake_done(&fake);
 }
 
+static const char *create_in_pool(const char *name)
+{
+	(void)api_fake_call(&fake, "POST", "/networks/create",	/* the subnet shows the result */
+			    arena_printf(&fake.arena, OVERLAY("%s"), name));
+	return LIST_AT(&network_of_name(name)->spec.ipam.config, struct ipam_config, 0)->subnet;
+}
+
+TEST(a_held_subnet_is_avoided_within_a_wide_route_and_after_a_daemon_has_forgotten_it)
+{
+	api_fake_init(&fake);
+	api_fake_put(&fake, OBJECT_NODE, "{\"ID\":\"n2\",\"Description\":{\"SwarmboxRoutes\":"
+		     "[\"10.0.0.0/8\",\"10.0.0.0/24\",\"10.0.1.0/24\",\"10.0.3.0/24\"]}}");
+	CHECK_STR(create_in_pool("a"), "10.0.2.0/24");
+	api_fake_put(&fake, OBJECT_NODE,
+		     arena_printf(&fake.arena, "{\"ID\":\"n2\",\"Version\":{\"Index\":%ju}}",
+				  state_node(&fake.state, "n2")->meta.version));
+	CHECK_STR(create_in_pool("b"), "10.0.4.0/24");
+	api_fake_done(&fake);
+}
+
 TEST(a_network_has_no_reserved_ipv6_addresses)
 {
 	static const char *const subnets[] = { "fe80::/64", "febf:1::/64", "ff02::/64", "::/64",

@@ -1,0 +1,241 @@
+/* Keeps bridges that the engine cannot remove out of the way of new networks. See leftovers.h.
+ *
+ * Easy to get wrong: the engine also refuses a removal while one of our own containers is left.
+ * That ends by itself, and is no problem. */
+#include "applets/worker/bridges/leftovers.h"
+#include <string.h>
+#include "applets/worker/network/host.h"
+
+enum { HELD_SUBNETS_MAX = 128 }; /* the managers store them with the node */
+
+static bool is_leftover(const struct task_bridge *n)
+{
+	return !bridge_is_assigned(n) && n->presence != NET_ABSENT;
+}
+
+struct task_bridge *leftovers_find_overlap(struct bridges *bridges, const struct task_bridge *n)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		struct task_bridge *other = e->value;
+
+		if (other != n && is_leftover(other) &&
+		    bridge_layouts_overlap(&other->layout, &n->layout))
+			return other;
+	}
+	return NULL;
+}
+
+/* The networks of a container without an assigned task are not known. */
+bool leftovers_is_vacant(const struct bridges *bridges, const struct task_bridge *n)
+{
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (!t->container[0] && t->phase != PHASE_CREATE)
+			continue;
+		if (!t->spec || bridge_has_task(n, t->spec))
+			return false;
+	}
+	return true;
+}
+
+/* ---- the subnets that the node holds ---- */
+
+static void hold_subnet(struct bridges *bridges, const char *subnet)
+{
+	struct strings *held = &bridges->held_subnets;
+	struct arena *a = &bridges->held_arena;
+
+	if (held->count < HELD_SUBNETS_MAX && !strings_have(held, subnet))
+		*held = strings_with(a, held, arena_str(a, slice_of(subnet)));
+}
+
+/* Docker keeps a bridge that it does not list, if it was killed while it created that. */
+static void hold_unknown_bridges(struct bridges *bridges)
+{
+	struct arena *a = bridges->step->arena;
+	const struct labels routes = routes_of_bridges(bridges->plane, a);
+	struct map known;
+
+	map_init(&known);
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		const struct task_bridge *n = e->value;
+		char interface[BRIDGE_INTERFACE_MAX + 1];
+
+		if (n->presence == NET_ABSENT || n->is_refused)
+			continue;
+		bridge_interface(n->made_for, interface);
+		map_set(&known, slice_of(interface), NULL);
+	}
+	for (uint32_t i = 0; i < routes.count; i++) {
+		if (!map_find(&known, slice_of(routes.items[i].key)))
+			hold_subnet(bridges, routes.items[i].value);
+	}
+	map_done(&known);
+}
+
+void leftovers_review(struct bridges *bridges)
+{
+	bridges->held_ms = bridges->step->now_ms + ENGINE_CHECK_MS;
+	arena_done(&bridges->held_arena);
+	bridges->held_subnets = (struct strings){ NULL, 0 };
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		const struct task_bridge *n = e->value;
+		char text[IP_TEXT_MAX];
+
+		if (n->is_stuck && n->layout.subnets[IP_V4].bits)
+			hold_subnet(bridges, ip_format_subnet(&n->layout.subnets[IP_V4], text));
+	}
+	hold_unknown_bridges(bridges);
+}
+
+struct strings leftovers_add_to_routes(const struct bridges *bridges, struct strings routes)
+{
+	const struct strings *held = &bridges->held_subnets;
+	struct strings all = { NULL, 0 };
+
+	if (!held->count)
+		return routes;
+	all.items = arena_array(bridges->step->arena, (size_t)routes.count + held->count,
+				sizeof(*all.items));
+	for (uint32_t i = 0; i < routes.count; i++)
+		all.items[all.count++] = routes.items[i];
+	for (uint32_t i = 0; i < held->count; i++)
+		all.items[all.count++] = held->items[i];
+	return all;
+}
+
+/* ---- stuck bridges ---- */
+
+void leftovers_note_stuck(struct bridges *bridges, struct task_bridge *n, const char *why)
+{
+	problems_set(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name, why);
+	if (n->is_stuck)
+		return;
+	n->is_stuck = 1;
+	effects_log(bridges->step->fx, LOG_WARNING, "the engine cannot remove network %s: %s",
+		    n->name, why);
+	leftovers_review(bridges);
+}
+
+void leftovers_clear_stuck(struct bridges *bridges, struct task_bridge *n)
+{
+	if (!n->is_stuck)
+		return;
+	n->is_stuck = 0;
+	problems_clear(&bridges->step->problems, PROBLEM_LEFTOVER_NETWORK, n->name);
+	leftovers_review(bridges);
+}
+
+bool leftovers_are_all_stuck(const struct bridges *bridges)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		if (!((const struct task_bridge *)e->value)->is_stuck)
+			return false;
+	}
+	return true;
+}
+
+/* ---- reuse ---- */
+
+/* A container that holds the bridge must not get into another project's network. */
+static bool has_same_name(struct arena *a, const struct task_bridge *n,
+			  const struct task_bridge *leftover)
+{
+	const char *name = bridge_name(a, n->spec);
+
+	return strcmp(leftover->name, name) == 0 ||
+	       strcmp(leftover->name, bridge_spare_name(a, name, leftover->made_for)) == 0;
+}
+
+static bool has_containers(const struct bridges *bridges, const struct task_bridge *n)
+{
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t->container[0] && t->spec && !t->spec->is_trial && bridge_has_task(n, t->spec))
+			return true;
+	}
+	return false;
+}
+
+static bool may_reuse(const struct bridges *bridges, const struct task_bridge *n,
+		      const struct task_bridge *leftover)
+{
+	if (!leftover->removed || leftover->presence != NET_PRESENT)
+		return false;
+	if (leftover->is_inherited || leftover->is_early)
+		return false;
+	if (!bridge_layouts_equal(&n->layout, &leftover->layout))
+		return false;
+	if (!has_same_name(bridges->step->arena, n, leftover))
+		return false;
+	/* n has no bridge of its own, so an earlier daemon has put its containers there. */
+	return leftover->is_stuck || has_containers(bridges, n);
+}
+
+void leftovers_reuse(struct bridges *bridges)
+{
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		struct task_bridge *n = e->value;
+
+		if (!bridge_is_assigned(n) || n->presence == NET_PRESENT)
+			continue;
+		struct task_bridge *leftover = leftovers_find_overlap(bridges, n);
+
+		if (!leftover || !may_reuse(bridges, n, leftover))
+			continue;
+		effects_log(bridges->step->fx, LOG_INFO,
+			    "network %s reuses the bridge of its predecessor", n->spec->spec.name);
+		bridge_take_over(bridges, n, leftover);
+	}
+}
+
+/* ---- words for tasks ---- */
+
+const char *leftovers_blame(struct arena *a, const struct task_bridge *leftover)
+{
+	if (leftover->is_inherited)
+		return arena_printf(a,
+				    "containers of this host's earlier node still use a network, "
+				    "%s: stop them there, or restart the engine if it shows none",
+				    leftover->name);
+	if (leftover->is_stuck)
+		return arena_printf(a,
+				    "the engine cannot remove the bridge of %s, which has its "
+				    "subnet: see 'swarmbox health', or choose another subnet",
+				    leftover->name);
+	return arena_printf(a, "containers still use the removed network %s, which has its subnet",
+			    leftover->name);
+}
+
+/* Returns why the engine lacks n. */
+static const char *explain_absence(struct bridges *bridges, const struct task_bridge *n)
+{
+	const struct task_bridge *other = leftovers_find_overlap(bridges, n);
+	struct arena *a = bridges->step->arena;
+
+	if (other)
+		return leftovers_blame(a, other);
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
+		other = e->value;
+		if (other != n && other->presence != NET_ABSENT &&
+		    strcmp(other->name, n->name) == 0)
+			return "containers still use a removed network of this name";
+	}
+	return "the engine has not created it yet";
+}
+
+const char *leftovers_explain_wait(struct bridges *bridges, const struct task *t)
+{
+	const struct network_attachment *all = t->networks_attachments.items;
+
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		const struct task_bridge *n = bridge_get(bridges, slice_of(all[i].network.id));
+
+		if (n && n->wanted)
+			return arena_printf(bridges->step->arena, "network %s is missing: %s",
+					    bridge_shown_name(n), explain_absence(bridges, n));
+	}
+	return NULL;
+}
