@@ -739,8 +739,12 @@ struct docker_request container_attach_request(struct arena *a, struct slice que
 	json_begin(&w, &b);
 	docker_open_copy(&w, body, changed);
 	for (uint32_t i = 0; has_one_mac && i < named->count; i++) {
-		if (strcmp(mode, named->items[i]) == 0)
-			put_mac(&c, LIST_AT(attachments, struct network_attachment, i));
+		const struct network_attachment *n =
+			LIST_AT(attachments, struct network_attachment, i);
+
+		/* A derived one would stay with the container when that gets another address. */
+		if (n->mac && strcmp(mode, named->items[i]) == 0)
+			put_mac(&c, n);
 	}
 	put_attached_host(&c, json_get(body, "HostConfig"), named);
 	json_put_object(&w, "NetworkingConfig");

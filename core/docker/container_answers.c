@@ -189,6 +189,9 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 	read_volume_paths(a, root, out);
 	out->resolv_path = json_text(a, root, "ResolvConfPath");
 	host = json_get(root, "HostConfig");
+	out->network_mode = json_text(a, host, "NetworkMode");
+	out->own_mac =
+		container_mac_parse(json_string(json_get(json_get(root, "Config"), "MacAddress")));
 	if (host)
 		out->first_dns = arena_str(a, json_string(json_first(json_get(host, "Dns"))));
 	json_to_i64(json_get(state, "Pid"), &out->pid);

@@ -117,6 +117,9 @@ struct container {
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
 	struct strings macs;		/* likewise, its MAC address in each */
+	/* Before Docker 25, it has this MAC address whenever it is in that network; 0: any. */
+	uint64_t own_mac;
+	const char *network_mode;
 	const char *resolv_path;	/* of its resolv.conf on the host; "": not made yet */
 	const char *first_dns;		/* the first DNS server that it was created with; "": none;
 					 * NULL: not known */

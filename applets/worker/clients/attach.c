@@ -6,7 +6,8 @@
  * long as the container has that address: lifecycle.c.
  *
  * The engine ignores a request to connect a stopped container to a network that it already has. For
- * a network of the swarm, Docker takes the new settings. So such a container is disconnected first.
+ * a network of the swarm, Docker takes the new settings. So such a container is disconnected first:
+ * when it has its new address, or, to get its present one again, before it asks for that.
  *
  * A request to disconnect a container waits for nothing. Only the network's id is replaced by its
  * name, because the engine does not know the swarm's ids.
@@ -56,6 +57,10 @@ struct attach_request {
 	uint32_t looked;		/* how many of `named` are known to be the swarm's */
 	struct strings resting_in;	/* that container's networks, if it is stopped */
 	enum rejoining rejoining;
+	const char *kept_address;	/* its address there, if it needs that again, or NULL; */
+	const char *former_task;	/* and the id of the task that owns it */
+	uint64_t fixed_mac;		/* its engine cannot give it another one, or 0, */
+	const char *first_network;	/* in this network */
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
@@ -141,9 +146,14 @@ static void want_attach(struct attach_request *r, const char *network)
 		r->named = strings_with(&r->arena, &r->named, network);
 }
 
-/* Returns the engine's name of the network with that id in the swarm, or NULL. */
-static const char *name_of_id(const struct attach_requests *attach, struct slice id)
+/* Returns the engine's name of the network with that id or name in the swarm; NULL if the engine
+ * needs no other. */
+static const char *name_in_engine(const struct attach_requests *attach, struct slice id)
 {
+	const struct task_bridge *named = bridge_find_named(attach->bridges, id);
+
+	if (named)
+		return slice_is(id, named->name) ? NULL : named->name;
 	if (id.len < SHORT_ID_LEN || id.len > ID_LEN)
 		return NULL;
 	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
@@ -161,11 +171,11 @@ static const char *name_of_id(const struct attach_requests *attach, struct slice
 	return NULL;
 }
 
-/* Reads a request to disconnect a container from a network, if that names the network by its id. */
+/* Reads a request to disconnect a container, if the engine has another name for the network. */
 static void read_leave(struct attach_requests *attach, struct attach_request *r,
 		       struct slice network, struct slice body)
 {
-	const char *name = name_of_id(attach, network);
+	const char *name = name_in_engine(attach, network);
 
 	if (!name)
 		return;
@@ -277,6 +287,8 @@ static void ask_addresses(struct attach_requests *attach, struct attach_request 
 		}
 		target->target = r->wanted.items[i];
 		target->address = json_text(a, json_get(end, "IPAMConfig"), "IPv4Address");
+		if (r->kept_address)
+			target->address = r->kept_address;
 		if (*json_text(a, json_get(end, "IPAMConfig"), "IPv6Address")) {
 			refuse_attach(attach, r, 400,
 				      "in a network of the swarm, a container's IPv6 "
@@ -384,6 +396,40 @@ static int leave_former_place(struct attach_requests *attach, struct attach_requ
 	return has_task;
 }
 
+/* Returns 1 until the managers have released the address that the container must get again. */
+static int release_kept_address(struct attach_requests *attach, struct attach_request *r)
+{
+	const struct worker_task *t =
+		r->kept_address ? task_get(attach->tasks, slice_of(r->former_task)) : NULL;
+
+	if (!t)
+		return 0;
+	const struct network_attachment *n = t->spec->networks_attachments.items;
+
+	if (n)
+		(void)leave_former_place(attach, r, &n->network);	/* the task must go, too */
+	return 1;
+}
+
+/* Returns why the container to connect cannot have n's address, or NULL. */
+static const char *find_mac_conflict(struct arena *a, const struct attach_request *r,
+				     const struct network_attachment *n)
+{
+	char own[IPV4_TEXT_MAX];
+	struct slice rest = slice_of(n->addresses.items[0]);
+
+	if (r->fixed_mac != container_mac_derived((uint32_t)r->fixed_mac))
+		return NULL;
+	if (strcmp(r->first_network, n->network.spec.name) != 0)
+		return NULL;
+	ipv4_format((uint32_t)r->fixed_mac, own);
+	if (container_mac_is_free(r->fixed_mac, rest.data) || slice_is(slice_cut(&rest, '/'), own))
+		return NULL;
+	return arena_printf(a, "container %s has the MAC address of %s, which this engine cannot "
+			    "change: connect it with --ip %s, or create it again",
+			    r->name, own, own);
+}
+
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct attach_requests *attach, struct attach_request *r)
 {
@@ -398,6 +444,12 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 		if (!t || t->phase != PHASE_ATTACHED)
 			return;
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
+	}
+	const char *conflict = r->container ? find_mac_conflict(a, r, items) : NULL;
+
+	if (conflict) {
+		refuse_attach(attach, r, 403, conflict);
+		return;
 	}
 	if (r->container && leave_former_place(attach, r, &items->network))
 		return;
@@ -418,6 +470,13 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 		request.body = arena_copy(a, r->raw);	/* only the answer changes */
 	}
 	ask_attach(attach, r, request);
+}
+
+/* Asks again in each session: a complete assignment lacks the refused tasks. */
+static int must_ask_managers(const struct attach_requests *attach, const struct attach_request *r)
+{
+	return attach->session->is_up && attach->session->synced &&
+	       r->session != attach->session->id;
 }
 
 /* Makes the next step for a request without a call in progress. */
@@ -454,9 +513,8 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 		ask_attach(attach, r, bridge_inspect_request(a, r->named.items[r->looked]));
 	else if (!r->name)
 		ask_attach(attach, r, container_inspect_request(a, r->container));
-	else if (attach->session->is_up && attach->session->synced &&
-		 r->session != attach->session->id)
-		ask_addresses(attach, r);	/* a complete assignment lacks the refused tasks */
+	else if (must_ask_managers(attach, r) && !release_kept_address(attach, r))
+		ask_addresses(attach, r);
 	else if (r->tasks.count)
 		pass_attach(attach, r);
 }
@@ -481,6 +539,17 @@ void attach_pump(struct attach_requests *attach)
 	}
 }
 
+/* Returns how the managers know the network whose bridge has this id in its label. A leftover may
+ * have a successor of its name. */
+static const char *name_for_managers(struct attach_requests *attach, const char *label)
+{
+	const struct task_bridge *n = bridge_find_labelled(attach->bridges, label);
+
+	if (!n)
+		return label;
+	return n->removed ? bridge_shown_name(n) : n->id;
+}
+
 /* The engine has a network with that name, or not. It may be the swarm's. */
 static void saw_network(struct attach_requests *attach, struct attach_request *r,
 			const struct event_engine_reply *ev)
@@ -493,7 +562,50 @@ static void saw_network(struct attach_requests *attach, struct attach_request *r
 		*at = r->named.items[--r->named.count];
 	else
 		r->wanted.items[r->looked++] = b.network_id ?
-			arena_str(&r->arena, slice_of(b.network_id)) : *at;
+			arena_str(&r->arena, slice_of(name_for_managers(attach, b.network_id))) :
+			*at;
+}
+
+/* Returns the task that keeps the container to connect in the wanted network, or NULL. */
+static const struct worker_task *find_former_task(struct attach_requests *attach,
+						  const struct attach_request *r)
+{
+	const char *wanted = r->wanted.items[0];
+	const struct task_bridge *named = bridge_find_named(attach->bridges, slice_of(wanted));
+
+	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+		const struct network_attachment *in =
+			t->spec ? t->spec->networks_attachments.items : NULL;
+
+		if (in && task_is_attachment(t->spec) && strcmp(t->container, r->container) == 0 &&
+		    slice_has_prefix(slice_of(in->network.id), named ? named->id : wanted))
+			return t;
+	}
+	return NULL;
+}
+
+/* A stopped container keeps its address if the client names that, or its MAC address needs it. */
+static void note_kept_address(struct attach_requests *attach, struct attach_request *r)
+{
+	const struct worker_task *t = r->resting_in.count ? find_former_task(attach, r) : NULL;
+	uint32_t number;
+
+	if (!t)
+		return;
+	const struct network_attachment *n = t->spec->networks_attachments.items;
+	const struct slice asked =
+		json_string(json_get(json_get(asked_endpoint(r, 0), "IPAMConfig"), "IPv4Address"));
+	struct slice rest = slice_of(n->addresses.items[0]);
+	const struct slice address = slice_cut(&rest, '/');
+	const bool fits_mac =
+		ipv4_parse(address, &number) == 0 && r->fixed_mac == container_mac_derived(number);
+	const bool is_needed = asked.len ? slice_equal(asked, address) : fits_mac;
+
+	if (!is_needed)
+		return;
+	r->kept_address = arena_str(&r->arena, address);
+	r->former_task = arena_str(&r->arena, slice_of(t->id));
 }
 
 static void saw_attached_name(struct attach_requests *attach, struct attach_request *r,
@@ -510,6 +622,9 @@ static void saw_attached_name(struct attach_requests *attach, struct attach_requ
 	for (uint32_t i = 0; i < c.networks.count && c.state != CONTAINER_RUNNING; i++)
 		r->resting_in = strings_with(&r->arena, &r->resting_in,
 					     arena_str(&r->arena, slice_of(c.networks.items[i])));
+	r->fixed_mac = host_networks_has_one_mac(attach->bridges) ? c.own_mac : 0;
+	r->first_network = arena_str(&r->arena, slice_of(c.network_mode));
+	note_kept_address(attach, r);
 }
 
 /* Returns the engine's answer with our warnings. */
