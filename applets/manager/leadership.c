@@ -209,6 +209,7 @@ static void run_pass(struct step *s)
 		offsite_run(&lead->offsite, &pass);
 	}
 	levels_raise(s, &view);
+	logins_follow_clock(&view);
 	lead->pass_ms = step_sooner(lead->pass_ms, next_pass_ms(s, &pass));
 	lead->pass_ms = step_sooner(lead->pass_ms, reports_deadline_ms(&lead->reports));
 	propose_pass(s, &txn);

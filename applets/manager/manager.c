@@ -304,6 +304,9 @@ static void on_peer_message(struct step *s)
 	case PEER_LEVEL:
 		levels_told(s, &p);
 		break;
+	case PEER_CLOCK:
+		clocks_told(s, &p);
+		break;
 	case PEER_LEADING:
 		if (s->ev->peer_message.id == m->leader)
 			leadership_seek(s);
@@ -593,6 +596,7 @@ void manager_step(struct manager *m, const struct event *event, struct effects *
 	if (m->leaving.ended)
 		return;
 	own.wall_ns = swarm_time(m, event);	/* the event may have applied later entries */
+	clocks_run(&s);
 	leadership_run(&s);
 	membership_run(&s);
 	if (m->forward_ms && own.now_ms >= m->forward_ms)

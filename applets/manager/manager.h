@@ -43,6 +43,7 @@
 #include "applets/manager/config/config.h"
 #include "base/err.h"
 #include "base/sink.h"
+#include "model/leader_clock.h"
 #include "step/step.h"
 
 enum {
@@ -104,6 +105,9 @@ int manager_is_behind(const struct manager *m);
 uint32_t manager_level(const struct manager_config *config);
 /* Returns the applied state; for tests/sim, which compares it. Borrowed until the next step. */
 const struct state *manager_state(const struct manager *m);
+/* Returns the leader's clock, at a time of this host's monotonic clock and wall clock. */
+struct leader_clock manager_leader_clock(const struct manager *m, uint64_t now_ms,
+					 int64_t clock_ns);
 struct recovery_request;
 /* Calls recovery_begin (offsite/offsite.h), after manager_recovered and before the first event. */
 int manager_begin_recovery(struct manager *m, const struct recovery_request *request,

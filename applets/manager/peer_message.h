@@ -50,7 +50,9 @@ enum peer_kind {
 	/* next on each connection, and when the log's level changes (levels.c); a manager of
 	 * level 1 neither sends nor reads it */
 	PEER_LEVEL,		/* id = the level of the sender's binary; status = of its log */
-	PEER_KIND_LAST = PEER_LEVEL,
+	/* from the leader to each manager of level 7 or more (clocks.c) */
+	PEER_CLOCK,		/* id = now_ns of struct leader_clock; body = its ahead_ns u64 */
+	PEER_KIND_LAST = PEER_CLOCK,
 };
 
 /*

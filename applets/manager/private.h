@@ -7,6 +7,7 @@
  *	sessions.c     agents' sessions, of our own agent and through other managers
  *	membership.c   who is a manager: joining, leaving, promoting
  *	levels.c       the levels of our log and of the other managers; raises the swarm's
+ *	clocks.c       the leader's clock, for all managers
  *	outdated.c     ends the leadership of an old copy of the first manager
  *	snapshots.c    snapshots: our own, from the leader, for followers
  *	unlock_key.c   what the data folder's key is sealed with
@@ -71,6 +72,12 @@ struct wish {
 
 enum { WISHES_MAX = RAFT_MEMBERS_MAX };
 
+struct clock_reading {
+	struct leader_clock clock;
+	uint64_t at_ms;			/* by our monotonic clock */
+	bool is_set;
+};
+
 /* Another manager that we are connected to. */
 struct peer_up {
 	uint64_t id;
@@ -80,6 +87,8 @@ struct peer_up {
 					 * (outdated.c) */
 	uint32_t level, log_level;	/* from PEER_LEVEL; 0 = none has arrived */
 	int is_reported;		/* we have logged that one of us is too old */
+	struct clock_reading told;	/* from its last PEER_CLOCK */
+	bool knows_our_clock;		/* we have sent PEER_CLOCK on this connection */
 };
 
 struct membership {
@@ -133,6 +142,7 @@ struct leadership {
 	struct autoscaler autoscaler;
 	struct reports reports;
 	struct worker_calls calls;
+	struct clock_reading clock;	/* as last sent to all managers */
 	uint64_t began_ms;
 	uint64_t user_index;		/* index of a user's unfinished transaction; 0 = none */
 	uint64_t own_index;		/* index of our own unfinished transaction; 0 = none */
@@ -362,6 +372,15 @@ void membership_connect(struct step *s);
 void membership_run(struct step *s);
 /* Asks the leader to remove us. Returns 1 when that is done. */
 int membership_leave(struct step *s);
+
+/* ---- clocks.c ---- */
+
+/* Returns the leader's clock in this step. */
+struct leader_clock clocks_read(const struct step *s);
+/* Handles PEER_CLOCK. */
+void clocks_told(struct step *s, const struct peer_message *message);
+/* On the leader: notices a jump of its clock, and sends PEER_CLOCK where it is due. */
+void clocks_run(struct step *s);
 
 /* ---- levels.c ---- */
 

@@ -47,6 +47,7 @@ void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn)
 		.now_ms = s->ev->now_ms,
 		.wall_ns = s->ev->wall_ns,
 		.clock_ns = s->ev->wall_ns - m->ahead_ns,
+		.leader_clock = clocks_read(s),
 		.managers = m->members.list,
 		.manager_count = m->members.count,
 		.ready = m->leaving.deadline_ms == 0 && step_is_set_up(m),

@@ -122,7 +122,7 @@ static const struct web_login *find_login(struct arena *a, const struct gate_req
 	const struct web_login *l;
 
 	l = web_login_find(&r->cluster->logins, token.len ? hash_secret(a, token) :
-			   hash_session(a, r->head), r->now_ns);
+			   hash_session(a, r->head), r->clock);
 	return l && !l->is_link ? l : NULL;
 }
 
@@ -152,17 +152,19 @@ static void tell_session(struct arena *a, const struct gate_request *r, struct g
 {
 	static const char rules[] = "Path=/; Secure; HttpOnly; SameSite=Strict";
 	const struct slice known = find_cookie(r->head);
+	const struct web_login login = v->login ? web_login_by_clock(v->login, r->clock) :
+						  (struct web_login){ 0 };
 	char cookie[SHA256_HEX];
 
 	sha256_hex(r->random, cookie);
 	if (!known.len)
 		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: " COOKIE "%s; %s\r\n",
 							 cookie, rules));
-	else if (v->login && v->login->life_ns && !web_login_is_token(v->login))
+	else if (login.life_ns && !web_login_is_token(&login))
 		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: %.*s; Max-Age=%jd; %s\r\n",
-			SLICE_ARGS(known), (v->login->expires_at - r->now_ns) / SECOND_NS + 1,
+			SLICE_ARGS(known), (login.expires_at - r->clock.now_ns) / SECOND_NS + 1,
 			rules));
-	answer_json(v, 200, v->login ? describe_session(a, v->login) : "null");
+	answer_json(v, 200, v->login ? describe_session(a, &login) : "null");
 }
 
 /* Wrong links end here, so a flood of them never reaches the leader or the log. */
@@ -170,7 +172,7 @@ static void redeem_link(struct arena *a, const struct gate_request *r, struct ga
 {
 	const char *session = hash_session(a, r->head);
 	const struct web_login *link = web_login_find(&r->cluster->logins, hash_secret(a,
-		http_head_find(r->head, "X-Link")), r->now_ns);
+		http_head_find(r->head, "X-Link")), r->clock);
 
 	if (!link || !link->is_link || !session) {
 		REFUSE(v, 401, "This link was already used, or has expired.");

@@ -29,7 +29,7 @@ struct gate_request {
 	const struct cluster *cluster;
 	const char *hostname;		/* of this manager */
 	const struct http_head *head;
-	int64_t now_ns;
+	struct leader_clock clock;
 	uint8_t random[32];		/* for a new cookie */
 };
 

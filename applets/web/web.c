@@ -71,6 +71,8 @@ static int prepare_login(struct cli *cli, struct web_login *login, const char **
 
 	if (err < 0)
 		return err;
+	if (!web_has_teams(swarm) && login->role == WEB_DEPLOYER)
+		login->life_ns = 0;	/* its date serves */
 	if (!web_has_teams(swarm) && (login->stacks.count || login->life_ns))
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s needs level %d here: run 'swarmbox "
 				  "upgrade'", login->life_ns ? "--expires" : "--stack",
@@ -152,10 +154,13 @@ static int create_token(struct cli *cli, const struct login_options *o, int64_t 
 	if (o->stacks.count > 1 || (o->stacks.count && o->read_only == OPTION_YES))
 		return cli_usage(cli, "for a deploy token, write: token --stack STACK "
 				 "[--expires 30d] NAME");
-	if (o->stacks.count)
-		token = (struct web_login){ .name = token.name, .role = WEB_DEPLOYER,
-			.stack = o->stacks.items[0], .expires_at = cli->wall_ns(cli) +
-			(life_ns ? life_ns : read_lifetime(EXPIRY_DEFAULT)) };
+	if (o->stacks.count) {
+		token.role = WEB_DEPLOYER;
+		token.stack = o->stacks.items[0];
+		token.life_ns = life_ns ? life_ns : read_lifetime(EXPIRY_DEFAULT);
+		/* Managers before 0.8 read only this date. */
+		token.expires_at = cli->wall_ns(cli) + token.life_ns;
+	}
 	if (strcmp(token.name, "ls") == 0 || strcmp(token.name, "list") == 0)
 		cli->warning = arena_printf(cli->arena, "this has made a token named %s: 'swarmbox "
 			"web rm %s' removes it, and 'swarmbox web ls' lists the tokens", token.name,

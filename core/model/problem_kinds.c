@@ -90,6 +90,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_SAFE_MODE] = { "safe-mode", PROBLEM_WARNING, HITS_NOTHING,
 		"its manager is in safe mode, and runs no control loop when it leads",
 		"After the repair, restart it without --safe-mode and SWARMBOX_SAFE_MODE" },
+	[PROBLEM_TIME_AHEAD] = { "time_ahead", PROBLEM_NOTICE, HITS_NOTHING,
+		"the swarm's time is ahead of its clock by $2, and so are new time stamps",
+		"Check the managers' clocks. If they are right now, nothing is left to do: logins, "
+		"tokens and schedules follow the leader's clock" },
 	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING, HITS_TASKS,
 		"its $1",
 		"Start the engine there" },

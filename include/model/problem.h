@@ -43,6 +43,7 @@ enum problem_kind {
 	/* The daemon, its rights and its processes */
 	PROBLEM_CRASHES,
 	PROBLEM_SAFE_MODE,
+	PROBLEM_TIME_AHEAD,
 	PROBLEM_ENGINE,
 	PROBLEM_ENGINE_WARNING,
 	PROBLEM_HELPER,

@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (http_parse_request((struct slice){ (const char *)data, size }, 0, &head) <= 0)
 		return 0;
 	arena_init(&a);
-	gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, 1, { 0 } }, &v);
+	gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, { 1, 0 }, { 0 } }, &v);
 	fuzz_require(v.reply.status || memmem(data, size, "token", 5));
 	if (!v.reply.status && !slice_has_prefix(head.target, "/logout"))
 		fuzz_require(api_place(&(struct event_request){ .method = v.method,
@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 				.target = reading_target(head.target) }) < API_CHANGE);
 	login.role = WEB_DEPLOYER;
 	login.stack = "shop";
-	gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, 1, { 0 } }, &v);
+	gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, { 1, 0 }, { 0 } }, &v);
 	fuzz_require(v.reply.status || slice_has_prefix(v.target, "/swarm/stacks/shop/"));
 	arena_done(&a);
 	return 0;

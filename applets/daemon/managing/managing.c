@@ -4,8 +4,13 @@
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/manager/state/kept_specs.h"
+#include "base/ascii.h"
+#include "base/timefmt.h"
 #include "docker/image_version.h"
+#include "io/clock.h"
 #include "applets/manager/state/state.h"
+
+enum { AHEAD_NOTICE_S = 60 }; /* the clocks of hosts may differ by some seconds */
 
 void managing_begin(struct managing *m, struct event *start)
 {
@@ -47,6 +52,26 @@ int managing_is_ready(const struct managing *m)
 {
 	return manager_is_ready(m->manager) &&
 	       (!m->node->founder || managing_own_node(m)->status.state != NODE_UNKNOWN);
+}
+
+void managing_review_time(const struct managing *m, struct problems *problems)
+{
+	const int64_t clock_ns = clock_wall_ns();
+	char words[TIME_TEXT_MAX];
+
+	if (!m->manager)
+		return;
+	const struct leader_clock leader =
+		manager_leader_clock(m->manager, clock_now_ms(), clock_ns);
+	const int64_t ahead_ns = leader.now_ns + leader.ahead_ns - clock_ns;
+
+	if (ahead_ns < AHEAD_NOTICE_S * SECOND_NS) {
+		problems_clear(problems, PROBLEM_TIME_AHEAD, NULL);
+		return;
+	}
+	duration_words(ahead_ns, words);
+	words[0] = ascii_lower(words[0]);
+	problems_set(problems, PROBLEM_TIME_AHEAD, NULL, words);
 }
 
 void managing_metrics(const struct managing *m, struct metrics *out)

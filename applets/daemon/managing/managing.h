@@ -35,6 +35,9 @@ size_t managing_node_count(const struct managing *m);
 /* Returns 1 if the node can serve. A client that has created a swarm may use or update the node at
  * once, so the agent's first report must be stored by then. */
 int managing_is_ready(const struct managing *m);
+/* Sets or clears the problem that the swarm's time is ahead of this manager's clock. Does nothing
+ * on a worker. */
+void managing_review_time(const struct managing *m, struct problems *problems);
 /* Appends the manager's metrics. */
 void managing_metrics(const struct managing *m, struct metrics *out);
 /* Returns the plain tag in an update's body, in a, if that may cost the service its digest; else

@@ -56,13 +56,18 @@ static int admit_request(struct page *p, uint64_t id, const struct web_login *lo
 	return 1;
 }
 
+static struct leader_clock read_leader_clock(const struct page *p)
+{
+	return manager_leader_clock(p->managing->manager, clock_now_ms(), clock_wall_ns());
+}
+
 /* Without a leader the use is not stored: each request would wait for one. */
 static void note_login_use(struct page *p, struct arena *a, const struct web_login *login)
 {
 	const struct manager *m = p->managing->manager;
 	struct event ev = { .kind = EVENT_REQUEST };
 
-	if (!web_login_is_use_due(login, clock_wall_ns()) || !manager_is_ready(m) ||
+	if (!web_login_is_use_due(login, read_leader_clock(p).now_ns) || !manager_is_ready(m) ||
 	    state_level(manager_state(m)) < WEB_TEAM_LEVEL)
 		return;
 	ev.request = (struct event_request){ api_server_draw(&p->server), SLICE("POST"),
@@ -103,7 +108,7 @@ static void on_page_request(void *context, uint64_t id, const struct http_head *
 	struct gate_request r = { .cluster = state_cluster(manager_state(p->managing->manager)),
 				  .head = head,
 				  .hostname = p->config->node.hostname,
-				  .now_ns = clock_wall_ns() };
+				  .clock = read_leader_clock(p) };
 	struct gate_verdict v;
 	struct arena a;
 
@@ -263,7 +268,7 @@ void page_follow(struct page *p, int is_due)
 	follow_port(p, c, p->config->node.error || !set.has_web ? NULL : set.web_address);
 	for (struct page_request *r = p->requests; r < p->requests + SERVER_PUBLIC_MAX && r->id;
 	     r++) {
-		if (!web_login_find(&c->logins, r->login, clock_wall_ns()))
+		if (!web_login_find(&c->logins, r->login, read_leader_clock(p)))
 			api_server_break(&p->server, r->id);
 	}
 	if (p->config->node.error)

@@ -168,6 +168,7 @@ static void measure_load(struct loop_timer *t)
 	load->number++;
 	list_host_devices(x);
 	review_hostname(x);
+	managing_review_time(x->managing, x->own_problems->problems);
 	disk_state_review(x->config->data_dir, worker_engine_dir(x->working->worker),
 			  x->own_problems->problems);
 	ports_retry_twins(x->ports);

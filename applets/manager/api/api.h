@@ -28,6 +28,7 @@
 #include "applets/manager/state/state.h"
 #include "applets/manager/volumes/sizes.h"
 #include "base/rng.h"
+#include "model/leader_clock.h"
 #include "model/session.h"
 #include "model/settings.h"
 
@@ -144,6 +145,7 @@ struct api_context {
 	int64_t wall_ns;	/* the swarm's time, which never decreases */
 	int64_t clock_ns;	/* this host's clock, which may; for times that other hosts compare
 				 * with their clocks */
+	struct leader_clock leader_clock;	/* for logins */
 	int ready;		/* 0 = recovering: most requests get 503 */
 	const char *disk_error;	/* why this manager cannot write its log; NULL: it can */
 	int is_behind;		/* the state may be older than before the restart */

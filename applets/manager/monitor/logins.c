@@ -18,7 +18,7 @@ static const struct list *logins_of(const struct call *c)
 
 static int is_current(const struct call *c, const struct web_login *l)
 {
-	return web_login_find(logins_of(c), l->hash, c->turn->wall_ns) == l;
+	return !web_login_has_expired(l, c->turn->leader_clock);
 }
 
 static int is_hash(const char *text)
@@ -29,6 +29,15 @@ static int is_hash(const char *text)
 static int has_team_level(const struct call *c)
 {
 	return state_level(c->turn->state) >= WEB_TEAM_LEVEL;
+}
+
+/* Lets the login end after this time. */
+static void set_expiry(const struct call *c, struct web_login *l, int64_t span_ns)
+{
+	const struct leader_clock clock = c->turn->leader_clock;
+
+	l->expires_at = clock.now_ns + span_ns;
+	l->ahead_ns = state_level(c->turn->state) >= LEADER_CLOCK_LEVEL ? clock.ahead_ns : 0;
 }
 
 /* Returns 1 for a login that the request removes. */
@@ -70,7 +79,19 @@ static int is_of_person(const struct call *c, const struct web_login *l)
 	       is_meant_person(c, l->maker_claimed);
 }
 
-/* Removes the logins that have expired or pass the test, and adds one unless it is NULL. Returns 0,
+/* A token may have expired only because the leader's clock is ahead, and then works again when that
+ * clock is right. So an expired token stays until a new login needs its name or its place. */
+static int is_obsolete(const struct call *c, const struct web_login *l,
+		       const struct web_login *added)
+{
+	if (is_current(c, l))
+		return 0;
+	if (!web_login_is_token(l) || logins_of(c)->count >= WEB_LOGINS_MAX)
+		return 1;
+	return added && strcmp(added->name, l->name) == 0;
+}
+
+/* Removes the logins that are obsolete or pass the test, and adds one unless it is NULL. Returns 0,
  * or -1 after replying with an error. */
 static int change_logins(struct call *c, login_test *goes, const struct web_login *added)
 {
@@ -85,7 +106,7 @@ static int change_logins(struct call *c, login_test *goes, const struct web_logi
 		if (added && strcmp(l->hash, added->hash) == 0) {
 			kept[count++] = *added;
 			added = NULL;
-		} else if (is_current(c, l) && !(goes && goes(c, l))) {
+		} else if (!is_obsolete(c, l, added) && !(goes && goes(c, l))) {
 			kept[count++] = *l;
 		}
 	}
@@ -128,9 +149,11 @@ enum api_outcome logins_list(struct call *c)
 	json_open_array(&b.w);
 	for (uint32_t i = 0; i < logins_of(c)->count; i++) {
 		const struct web_login *l = LIST_AT(logins_of(c), struct web_login, i);
+		struct web_login shown = web_login_by_clock(l, c->turn->leader_clock);
 
+		shown.ahead_ns = 0;
 		if (is_current(c, l))
-			model_encode(&b.w, &web_login_table, MODEL_API, l);
+			model_encode(&b.w, &web_login_table, MODEL_API, &shown);
 	}
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);
@@ -171,7 +194,7 @@ static int check_deploy_token(struct call *c, const struct web_login *l)
 {
 	if (check_stack(c, l->stack) < 0)
 		return -1;
-	if (l->expires_at <= c->turn->wall_ns) {
+	if (!l->life_ns && l->expires_at <= c->turn->leader_clock.now_ns) {
 		fail(c, 400, "a deploy token needs an expiry in the future");
 		return -1;
 	}
@@ -227,7 +250,6 @@ static const char *name_of_author(struct call *c)
 
 enum api_outcome logins_create(struct call *c)
 {
-	const int64_t now_ns = c->turn->wall_ns;
 	struct web_login l;
 
 	if (model_parse(c->turn->arena, &web_login_table, MODEL_API, c->request->body, &l,
@@ -238,10 +260,13 @@ enum api_outcome logins_create(struct call *c)
 	if (check_new_login(c, &l) < 0)
 		return API_REPLIED;
 	l.is_link = !web_login_is_token(&l);
+	l.ahead_ns = 0;
 	if (l.is_link)
-		l.expires_at = now_ns + WEB_LINK_S * SECOND_NS;
+		set_expiry(c, &l, WEB_LINK_S * SECOND_NS);
+	else if (l.life_ns)
+		set_expiry(c, &l, l.life_ns);
 	else if (l.role == WEB_PROGRAM)
-		l.expires_at = l.life_ns ? now_ns + l.life_ns : 0;
+		l.expires_at = 0;
 	l.maker = has_team_level(c) ? c->author.name : NULL;
 	l.maker_claimed = has_team_level(c) ? c->author.claimed : NULL;
 	l.used_at = 0;
@@ -253,7 +278,8 @@ enum api_outcome logins_create(struct call *c)
 
 enum api_outcome logins_redeem(struct call *c)
 {
-	const struct web_login *link = web_login_find(logins_of(c), c->ref, c->turn->wall_ns);
+	const struct leader_clock clock = c->turn->leader_clock;
+	const struct web_login *link = web_login_find(logins_of(c), c->ref, clock);
 	const char *hash = query_text(c, "session");
 
 	if (!link || !link->is_link || !is_hash(hash))
@@ -262,24 +288,24 @@ enum api_outcome logins_redeem(struct call *c)
 
 	session.hash = hash;
 	session.is_link = 0;
-	session.expires_at = c->turn->wall_ns +
-			     (link->life_ns ? link->life_ns : WEB_SESSION_S * SECOND_NS);
-	session.used_at = has_team_level(c) ? c->turn->wall_ns : 0;
+	set_expiry(c, &session, link->life_ns ? link->life_ns : WEB_SESSION_S * SECOND_NS);
+	session.used_at = has_team_level(c) ? clock.now_ns : 0;
 	name_login_deed(c, link);
 	return change_logins(c, is_named, &session) < 0 ? API_REPLIED : reply_later(c, 200, NULL);
 }
 
 enum api_outcome logins_note_use(struct call *c)
 {
-	const struct web_login *stored = web_login_find(logins_of(c), c->ref, c->turn->wall_ns);
+	const struct leader_clock clock = c->turn->leader_clock;
+	const struct web_login *stored = web_login_find(logins_of(c), c->ref, clock);
 
-	if (!stored || !has_team_level(c) || !web_login_is_use_due(stored, c->turn->wall_ns)) {
+	if (!stored || !has_team_level(c) || !web_login_is_use_due(stored, clock.now_ns)) {
 		api_applied(c->turn->fx, c->from, &(struct outcome){ .status = 204 });
 		return API_REPLIED;
 	}
 	struct web_login used = *stored;
 
-	used.used_at = c->turn->wall_ns;
+	used.used_at = clock.now_ns;
 	return change_logins(c, NULL, &used) < 0 ? API_REPLIED : reply_later(c, 204, NULL);
 }
 
@@ -336,21 +362,50 @@ enum api_outcome logins_revoke(struct call *c)
 	return body_later(c, 200, &b);
 }
 
+void logins_follow_clock(const struct api_context *turn)
+{
+	const struct cluster *stored = state_cluster(turn->state);
+	struct web_login *logins;
+	int has_changed = 0;
+
+	if (!stored || state_level(turn->state) < LEADER_CLOCK_LEVEL)
+		return;
+	if (txn_touches(turn->txn, OBJECT_CLUSTER, stored->meta.id) || !txn_has_room(turn->txn, 1))
+		return;		/* another pass follows that transaction */
+	for (uint32_t i = 0; i < stored->logins.count; i++)
+		has_changed |= web_login_is_postdated(LIST_AT(&stored->logins, struct web_login, i),
+						      turn->leader_clock);
+	if (!has_changed)
+		return;
+	struct cluster cluster = *stored;
+
+	logins = arena_array(turn->arena, cluster.logins.count, sizeof(*logins));
+	for (uint32_t i = 0; i < cluster.logins.count; i++) {
+		logins[i] = *LIST_AT(&cluster.logins, struct web_login, i);
+		if (web_login_is_postdated(&logins[i], turn->leader_clock))
+			logins[i] = web_login_by_clock(&logins[i], turn->leader_clock);
+	}
+	cluster.logins.items = logins;
+	txn_put(turn->txn, OBJECT_CLUSTER, &cluster);
+}
+
 void logins_judge(const struct volume_rules *rules, const char **object)
 {
 	const struct list *all = &state_cluster(rules->turn->state)->logins;
+	const struct leader_clock clock = rules->turn->leader_clock;
 	struct arena *a = rules->turn->arena;
 	char time[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct web_login *l = LIST_AT(all, struct web_login, i);
-		const int64_t left_ns = l->expires_at - rules->turn->wall_ns;
+		const int64_t ends_ns = web_login_by_clock(l, clock).expires_at;
+		const int64_t left_ns = ends_ns - clock.now_ns;
 
 		if (!web_login_is_token(l) || !l->used_at || left_ns <= 0 ||
 		    left_ns > NOTICE_DAYS * DAY_NS)
 			continue;
 		*object = arena_printf(a, "%.*s", WEB_ID_LEN, l->hash);
-		time_format(l->expires_at, time);
+		time_format(ends_ns, time);
 		rules->found(rules->context, HEALTH_NOTICE, "token", arena_printf(a,
 			"the token %s is in use, and expires at %.19sZ: make another with "
 			"'swarmbox web token', then run 'swarmbox web rm %s'", l->name, time,

@@ -76,6 +76,9 @@ void monitor_stopped(struct monitor *m, const struct state *state,
 void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms);
 /* Writes the metrics of the swarm as a whole. */
 void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out);
+/* For the leader's pass: stores new dates for the logins that its clock has gone back behind. The
+ * swarm's time, which measures their age until then, stands still while no manager runs. */
+void logins_follow_clock(const struct api_context *turn);
 
 /* The client of a view has received all pieces so far, or has disconnected. Both ignore other
  * requests. */

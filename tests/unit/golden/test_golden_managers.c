@@ -208,6 +208,7 @@ static const struct {
 	[PEER_MEMBERS] = { "peer-members", {
 		.id = INDEX, .body = TEXT("\x05\0\0\0\0\0\0\0" CONFIG) } },
 	[PEER_LEVEL] = { "peer-level", { .id = 3, .status = 2 } },
+	[PEER_CLOCK] = { "peer-clock", { .id = ID, .body = TEXT("\0\xca\x9a\x3b\0\0\0\0") } },
 };
 /* clang-format on */
 

@@ -100,6 +100,7 @@ struct api_context api_fake_turn(struct api_fake *f)
 		.now_ms = f->now_ms,
 		.wall_ns = 2000,
 		.clock_ns = API_FAKE_CLOCK_S * SECOND_NS,
+		.leader_clock.now_ns = API_FAKE_CLOCK_S * SECOND_NS,
 		.ready = f->ready,
 		.locked = f->locked,
 		.managers = f->managers,

@@ -38,7 +38,8 @@ static int verdict_at(int64_t now_ns, const char *line, const char *headers)
 	arena_init(&a);
 	if (http_parse_request(slice_of(arena_printf(&a, "%s HTTP/1.1\r\n%s\r\n", line, headers)),
 			       0, &head) > 0)
-		gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head, now_ns, { 0 } }, &v);
+		gate_decide(&a, &(struct gate_request){ &cluster, "h1", &head,
+							.clock.now_ns = now_ns }, &v);
 	arena_done(&a);
 	return v.reply.status;
 }

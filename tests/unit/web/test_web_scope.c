@@ -71,10 +71,10 @@ static const char *pass_gate(const char *method, const char *path)
 	struct http_head head;
 
 	(void)http_parse_request(slice_of(text), 0, &head);
-	gate_decide(
-		&s->arena,
-		&(struct gate_request){ state_cluster(state), "h1", &head, state->time_ns, { 0 } },
-		&v);
+	gate_decide(&s->arena,
+		    &(struct gate_request){ state_cluster(state), "h1", &head,
+					    .clock.now_ns = state->time_ns },
+		    &v);
 	status = v.reply.status;
 	return status ? NULL : author_mark(&s->arena, &v.author, v.target).data;
 }
@@ -237,8 +237,10 @@ TEST(a_login_lasts_as_long_as_its_maker_has_said)
 	const struct list *logins = &state_cluster(state)->logins;
 	const char *hash = hash_of("__Host-swarmbox=bob\n" KEY);
 
-	CHECK(web_login_find(logins, hash, state->time_ns + 47 * 3600 * SECOND_NS));
-	CHECK(!web_login_find(logins, hash, state->time_ns + 49 * 3600 * SECOND_NS));
+	CHECK(web_login_find(logins, hash,
+			     (struct leader_clock){ state->time_ns + 47 * 3600 * SECOND_NS, 0 }));
+	CHECK(!web_login_find(logins, hash,
+			      (struct leader_clock){ state->time_ns + 49 * 3600 * SECOND_NS, 0 }));
 	trio_end(s);
 }
 
