@@ -38,6 +38,7 @@ static void begin_leadership(struct step *s)
 	m->lead->offsite.era = m->lead->orchestrator.volumes.era;
 	m->lead->offsite.node_id = m->config->node_id;
 	autoscaler_init(&m->lead->autoscaler);
+	audit_outcomes_init(&m->lead->outcomes);
 	map_init(&m->lead->returning);
 	reports_init(&m->lead->reports, &m->lead->assignments);
 	for (struct map_entry *e = state_first(&m->state, OBJECT_NODE); e; e = map_next(e))
@@ -60,6 +61,7 @@ void leadership_free(struct manager *m)
 	reports_done(&lead->reports);
 	assignments_done(&lead->assignments);
 	offsite_done(&lead->offsite);
+	audit_outcomes_done(&lead->outcomes);
 	autoscaler_done(&lead->autoscaler);
 	orchestrator_done(&lead->orchestrator);
 	mem_free(lead);
@@ -153,7 +155,7 @@ static void propose_pass(struct step *s, struct txn *txn)
 	uint64_t index;
 	int err;
 
-	if (txn->count == 0)
+	if (txn->count == 0 && !txn->audit)
 		return;
 	err = txn_finish(txn, &entry);
 	if (err == ERR_UNSUPPORTED)
@@ -207,6 +209,7 @@ static void run_pass(struct step *s)
 		orchestrator_run(&lead->orchestrator, &pass);
 		autoscaler_run(&lead->autoscaler, &lead->assignments, &pass);
 		offsite_run(&lead->offsite, &pass);
+		audit_outcomes_run(&lead->outcomes, &pass);
 	}
 	levels_raise(s, &view);
 	logins_follow_clock(&view);

@@ -19,6 +19,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_PRIVATE_H
 #define SB_APPLETS_MANAGER_PRIVATE_H
+#include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/dispatch/worker_calls.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/leaving.h"
@@ -138,6 +139,7 @@ struct leadership {
 	struct orchestrator orchestrator;
 	struct assignments assignments;
 	struct verdict_watch verdicts;
+	struct audit_outcomes outcomes;
 	struct offsite offsite;
 	struct autoscaler autoscaler;
 	struct reports reports;

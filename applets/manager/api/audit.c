@@ -1,6 +1,7 @@
 /* Implements audit.h. */
 #include "applets/manager/api/audit.h"
 #include <string.h>
+#include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"
 #include "base/timefmt.h"
 #include "model/payload.h"
@@ -101,7 +102,9 @@ static int has_audit_log(const struct api_context *turn)
 void audit_change(struct call *c)
 {
 	struct api_context *turn = c->turn;
-	const int is_done = turn->reply_status != 202 && has_audit_log(turn);
+	const int goes_on =
+		turn->reply_status == 202 || audit_outcomes_follow(c->deed.action, c->deed.detail);
+	const int is_done = !goes_on && has_audit_log(turn);
 	const struct audit_entry *entry = make_entry(c, is_done ? "done" : "accepted");
 
 	if (has_audit_log(turn))

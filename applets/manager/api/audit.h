@@ -1,7 +1,8 @@
 /* audit.h - makes the entries of the audit log (state/audit_log.h), and lists them. Pure.
  *
  * The table of routes names each request's action, find_object its object, and handlers may add to
- * that (struct deed). An entry has only names: never a value, an argument or an error's text.
+ * that (struct deed). An entry has only names: never a value, an argument or an error's text. Only
+ * a failed start has its reason (audit_outcomes.h).
  *
  * A change has its entry in its own transaction. A command, an export or the reading of a key has
  * no transaction, so its entry is committed first, and then the request runs again. What a manager

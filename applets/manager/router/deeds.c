@@ -1,6 +1,7 @@
 /* What surrounds each handler for the audit log (api/audit.h): the author and the deed before it,
  * the entry or the refusal after it. Implements deeds_* of router.h. */
 #include "applets/manager/api/audit.h"
+#include "applets/manager/api/audit_outcomes.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/router/router.h"
@@ -78,6 +79,18 @@ void deeds_name_batch(struct call *c, const struct draft *draft)
 			    sum.stacks.items[0];
 }
 
+static const char *describe_same_settings(const struct service *old, const struct service *now)
+{
+	if (old->spec.task_template.force_update == now->spec.task_template.force_update)
+		return "no change";
+	if (now->job_status)
+		return "a new run";
+	const int is_rollback =
+		now->update_status && now->update_status->state == UPDATE_ROLLBACK_STARTED;
+
+	return is_rollback ? "a restart is undone" : AUDIT_OUTCOMES_FORCED;
+}
+
 /* Names the settings that an update changes. difference_describe begins with the replicas. */
 static void describe_service_update(struct call *c)
 {
@@ -91,7 +104,7 @@ static void describe_service_update(struct call *c)
 	if (slice_has_prefix(slice_of(what), "replicas") && now->spec.mode.replicated)
 		what = arena_printf(c->turn->arena, "replicas %ju to %ju%s", group_replicas(old),
 				    group_replicas(now), what + strlen("replicas"));
-	c->deed.detail = *what ? what : "no change";
+	c->deed.detail = *what ? what : describe_same_settings(old, now);
 }
 
 /* Returns the status of the reply among the effects from `first` on, or 0. */

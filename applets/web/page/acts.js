@@ -1,7 +1,7 @@
 // What operators can do to nodes, services and stacks. A project's buttons run `swarmbox compose`.
 
 /* global h, confirmed, count, dated, isJob, login, post, shortImage, stackOf, tasksOf */
-/* global authorOfRevision */
+/* global authorOfRevision, request, sleep */
 
 function isOneOff(service) {
 	return service.labels["com.docker.compose.oneoff"] === "True";
@@ -124,16 +124,35 @@ function scaleButton(s) {
 	);
 }
 
+const OUTCOME_POLL_MS = 1000,
+	OUTCOME_WAIT_MS = 3600000; // then the leader adds no outcome either
+
+// Returns the word for the restart's end once the audit log has it, or throws its failure.
+async function awaitRestart(s) {
+	const filters = encodeURIComponent(JSON.stringify({object: [s.name], action: ["service "]}));
+	for (const end = Date.now() + OUTCOME_WAIT_MS; Date.now() < end; await sleep(OUTCOME_POLL_MS)) {
+		const entries = await request(`swarm/audit?tail=50&filters=${filters}`)
+			.then(answer => answer.json())
+			.catch(() => undefined); // as during an election
+		if (!entries) continue;
+		const last = entries.findLast(e => e.Object === s.name && /^service (restart|rm)$/.test(e.Action));
+		if (last?.Action !== "service restart") break;
+		if (last.Result.startsWith("done")) return "done";
+		if (last.Result.startsWith("failed"))
+			throw Object.assign(Error(last.Result.replace(/^failed: /, "")), {status: 409});
+	}
+	return "accepted";
+}
+
 function restartButtons(s) {
 	if (isJob(s))
 		return actButton(s, "Run", "restart", "The job runs now, and replaces a run that has not ended.");
 	if (projectOf(s)) return projectButtons([s], s);
-	return actButton(
-		s,
-		"Restart",
-		"restart",
-		"A rolling update replaces all tasks. Their files outside volumes are lost."
-	);
+	return confirmed("Restart", s.name, () => ({
+		path: `swarm/act/${s.id}?do=restart`,
+		awaitOutcome: () => awaitRestart(s),
+		explanation: h("p", "A rolling update replaces all tasks. Their files outside volumes are lost.")
+	}));
 }
 
 // The service of a `compose run` belongs to the command that waits for it.

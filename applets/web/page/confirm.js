@@ -12,14 +12,16 @@ async function readWarnings(answer) {
 	return Warnings ?? [...(Output ?? "").matchAll(/^(?:swarmbox: )?warning: (.*)/gm)].map(m => m[1]);
 }
 
-async function runCommand(name, {path, isAwaited}, input) {
+async function runCommand(name, {path, isAwaited, awaitOutcome}, input) {
 	const command = {name};
-	if (isAwaited) commands.add(command);
+	if (isAwaited || awaitOutcome) commands.add(command);
 	render();
 	try {
 		const answer = await post(path + (input ? `&${input.name}=${input.value}` : ""));
-		command.warnings = await readWarnings(answer);
+		const warnings = await readWarnings(answer);
 		toast(`${name}: ${isAwaited ? "done" : "accepted"}`);
+		if (awaitOutcome) toast(`${name}: ${await awaitOutcome()}`);
+		command.warnings = warnings;
 	} catch (error) {
 		command.error = error.status
 			? error.message
@@ -98,6 +100,7 @@ async function askFirst(label, name, prepare) {
 
 // prepare() returns or promises {explanation, path, isAwaited}. Without a path, the dialog cannot be
 // confirmed. An input in the explanation adds its parameter. isAwaited: the answer comes at the end.
+// Else the plan may have awaitOutcome(), which promises the word for that end.
 // eslint-disable-next-line no-unused-vars -- acts.js is in the same script
 function confirmed(label, name, prepare) {
 	return (

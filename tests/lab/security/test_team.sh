@@ -94,7 +94,7 @@ check "  and not in the audit log" not has 'service rm\|none' entries 1
 issue carol -subj '/O=dev.one.<bootstrap>'
 check "a certificate of swarmbox machine" as_carol /services/shop_db/restart -X POST
 check "  names its user" is 'certificate|dev.one||service restart|shop_db' last
-check "each manager logs the entries" has 'audit: certificate carol: service restart shop_db: done' sb 2 logs
+check "each manager logs the entries" has 'audit: certificate carol: service restart shop_db: accepted' sb 2 logs
 check "no entry has a value or an argument" not has hush sb 1 audit --format json
 check "  nor does the log" not has hush sb 1 logs
 

@@ -123,7 +123,7 @@ const parts = {
 		for (const text of ["scaled from 4 to 3", "began an update"]) await see(text);
 		await look("changes");
 		await go("Audit");
-		await page.getByRole("row", {name: /service restart.*login.*shop_web/}).waitFor();
+		await page.getByRole("row", {name: /service restart.*login.*shop_web.*done: all tasks are replaced/}).waitFor();
 		sb("service", "update", "-q", "--env-add", "MODE=new", "--update-monitor", "1s", "agent");
 		await go("Services", "agent");
 		await act("Roll back");

@@ -132,6 +132,43 @@ const parts = {
 		await see("store_web.1 started again on h1");
 	},
 
+	// The engine cannot start a container: first a project's, then a stack's.
+	async refused() {
+		const reason = /executable file not found/;
+		const failsWithReason = (...words) => assert.throws(() => sb(...words), error => reason.test(error.stderr));
+		const lastResult = name => sb("audit", "-f", `object=${name}`, "--format", "{{.Result}}").split("\n").findLast(text => !/^passed/.test(text));
+		compose("exec", "-T", "web", "mv", "/bin/sh", "/bin/moved");
+		await go("Stacks", "store");
+		await go("store_web");
+		await ask("Restart");
+		await confirm("Restart", " has failed");
+		await page.locator(".banner.bad pre").getByText(reason).waitFor();
+		excuse(/status of 409/);
+		await role("button", "Dismiss").click();
+		await eventually("the audit log has the reason", () => /^failed: .*executable file not found/.test(lastResult("store_web")));
+		for (const verb of ["start", "restart"]) {
+			failsWithReason("compose", "-p", "store", verb, "web");
+			failsWithReason("service", verb, "store_web");
+		}
+		failsWithReason("compose", "-p", "store", "-f", project, "up", "-d");
+		const id = container("web");
+		assert.throws(() => lab("api", 2, "start", id), error => reason.test(error.stderr));
+		compose("-f", project, "up", "--wait", "--force-recreate", "web");
+
+		lab("x", 1, "sh", "-c", "mkdir -p /run/site && printf '#!/bin/sh\\nexec sleep 999\\n' >/run/site/run && chmod +x /run/site/run");
+		sb("service", "create", "-q", "--name", "store_site", "--label", "com.docker.stack.namespace=store", "--constraint", "node.hostname==h1",
+			"--stop-signal", "KILL", "--update-monitor", "1s", "--mount", "type=bind,source=/run/site,target=/site", "lab/box", "/site/run");
+		await go("Services", "store_site");
+		await ask("Restart");
+		await confirm("Restart", ": done");
+		assert.equal(lastResult("store_site"), "done: all tasks are replaced");
+		lab("x", 1, "chmod", "-x", "/run/site/run");
+		await ask("Restart");
+		await confirm("Restart", " has failed");
+		await page.locator(".banner.bad pre").getByText(/permission denied/).waitFor();
+		sb("service", "rm", "store_site");
+	},
+
 	async texts() {
 		const markup = "<img src=x onerror=alert(1)>", text = `${markup}\x1b[2J\u202e!`, shown = `${markup}\\u001b[2J\\u202e!`;
 		lab("x", 2, "env", `SWARMBOX_USER=${text}`, swarmbox, "service", "create", "-d", "--name", `odd${width}`, "--label", "com.docker.stack.namespace=store",

@@ -14,7 +14,7 @@ check "a project" sb 1 compose -p store -f "$project" up --wait
 check "another team's project" x 1 env PORT=8082 "$SWARMBOX" compose -p payroll -f "$project" up --wait
 # shellcheck disable=SC2119 # offsite_enable needs no option
 back_up() { restic_image 1 2 && folder_start && offsite_enable && eventually 120 offsite_is_idle; }
-for part in ${PARTS:-$(echo {release,verbs,texts,logs,revoke}-{1360,390} audit-1360 warnings-390 stopped-390 backups-390)}; do
+for part in ${PARTS:-$(echo {release,verbs,texts,logs,revoke}-{1360,390} audit-1360 refused-1360 warnings-390 stopped-390 backups-390)}; do
 	[[ $part != backups-* ]] || check "a backup" back_up
 	[[ $part != stopped-* ]] || check "one manager" sb 2 node demote h1
 	check "$part" browse incident.js "$part" "$project"

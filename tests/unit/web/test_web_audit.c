@@ -251,7 +251,12 @@ static void walk_routes(int kills_leaders)
 			answer = send_as_ann(v->method, v->path, v->body, 0);
 		const char *added = list_entries("") + known;
 
-		if (!slice_has_prefix(slice_of(added), v->entry) || strchr(added, '\n')[1])
+		/* The outcome of a start repeats its entry. */
+		const int is_start = strstr(v->entry, "start: ") != NULL;
+		const char *second = strchr(added, '\n') + 1;
+
+		if (!slice_has_prefix(slice_of(added), v->entry) ||
+		    strcmp(second, is_start ? arena_printf(&s->arena, "%s\n", v->entry) : "") != 0)
 			wrong = arena_printf(&s->arena, "%s%s gives [%s] %s\n", wrong, v->path,
 					     added, answer);
 	}

@@ -1,0 +1,208 @@
+/* Implements audit_outcomes.h. A request closes only when its outcome is in the log, because a
+ * pass's transaction may be refused. An outcome does not name its request, so those of one service
+ * come in the order of its requests. */
+#include "applets/manager/api/audit_outcomes.h"
+#include <string.h>
+#include "applets/manager/api/private.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "model/start_outcome.h"
+
+#define OPEN_NS	      (3600 * SECOND_NS)
+#define ACCEPTED_WISH "accepted"
+#define FAILED_PREFIX "failed: "
+
+static bool is_start_action(const char *action)
+{
+	return strcmp(action, "service start") == 0 || strcmp(action, "service restart") == 0;
+}
+
+bool audit_outcomes_follow(const char *action, const char *detail)
+{
+	return detail ? strcmp(detail, AUDIT_OUTCOMES_FORCED) == 0 : is_start_action(action);
+}
+
+void audit_outcomes_init(struct audit_outcomes *all)
+{
+	all->seen = 0;
+	map_init(&all->open);
+}
+
+void audit_outcomes_done(struct audit_outcomes *all)
+{
+	map_done_with_values(&all->open);
+}
+
+/* ---- the open requests ---- */
+
+static bool is_forced_update(const struct audit_entry *e)
+{
+	return strcmp(e->texts[AUDIT_RESULT], ACCEPTED_WISH ": " AUDIT_OUTCOMES_FORCED) == 0;
+}
+
+static bool opens_request(const struct audit_entry *e)
+{
+	if (is_forced_update(e))
+		return true;
+	return is_start_action(e->texts[AUDIT_ACTION]) &&
+	       strcmp(e->texts[AUDIT_RESULT], ACCEPTED_WISH) == 0;
+}
+
+static bool is_outcome_entry(const struct audit_entry *e)
+{
+	const char *result = e->texts[AUDIT_RESULT];
+
+	if (strcmp(result, "done") == 0)
+		return is_start_action(e->texts[AUDIT_ACTION]);
+	return slice_has_prefix(slice_of(result), FAILED_PREFIX) ||
+	       strcmp(result, "done: " AUDIT_OUTCOMES_FORCED) == 0;
+}
+
+/* Returns the service for which the request can still have an outcome, or NULL. */
+static const struct service *find_requested_service(const struct pass *turn, uint64_t number)
+{
+	if (number < audit_log_first(&turn->state->audit))
+		return NULL;
+	const struct audit_entry e = audit_log_at(&turn->state->audit, number);
+	const struct service *s =
+		state_find_name(turn->state, OBJECT_SERVICE, e.texts[AUDIT_OBJECT]);
+
+	if (!s || s->meta.created_at > e.time_ns || turn->wall_ns - e.time_ns > OPEN_NS)
+		return NULL;
+	return s;
+}
+
+/* Returns false if the service has no open request. */
+static bool close_oldest_request(struct audit_outcomes *all, struct arena *a, const char *name)
+{
+	const char *prefix = arena_printf(a, "%s ", name);
+	const struct map_entry *e = map_from(&all->open, slice_of(prefix));
+
+	if (!e || !slice_has_prefix(e->key, prefix))
+		return false;
+	mem_free(map_remove(&all->open, e->key));
+	return true;
+}
+
+static void read_log_entry(struct audit_outcomes *all, const struct pass *turn, uint64_t number)
+{
+	const struct audit_entry e = audit_log_at(&turn->state->audit, number);
+	const char *name = e.texts[AUDIT_OBJECT];
+
+	if (opens_request(&e) && find_requested_service(turn, number)) {
+		uint64_t *kept = mem_new(sizeof(*kept));
+
+		*kept = number;
+		map_set(&all->open, slice_of(arena_printf(turn->arena, "%s %020ju", name, number)),
+			kept);
+	} else if (is_outcome_entry(&e)) {
+		(void)close_oldest_request(all, turn->arena, name); /* else it has expired */
+	} else if (strcmp(e.texts[AUDIT_ACTION], "service stop") == 0) {
+		while (close_oldest_request(all, turn->arena, name))
+			continue;
+	}
+}
+
+static void read_new_entries(struct audit_outcomes *all, const struct pass *turn)
+{
+	const struct audit_log *log = &turn->state->audit;
+
+	if (all->seen + 1 < audit_log_first(log))
+		all->seen = audit_log_first(log) - 1;
+	while (all->seen < log->last)
+		read_log_entry(all, turn, ++all->seen);
+}
+
+/* ---- their outcomes ---- */
+
+/* An engine's error begins with the layers that it has passed, and ends with its cause. */
+static const char *word_failure(struct arena *a, const char *reason)
+{
+	const size_t room = AUDIT_TEXT_MAX - strlen(FAILED_PREFIX "...");
+	const char *end = reason + strlen(reason);
+
+	if (strlen(reason) <= room)
+		return arena_printf(a, FAILED_PREFIX "%s", reason);
+	const char *tail = end - room;
+
+	return arena_printf(a, FAILED_PREFIX "...%s", tail + strcspn(tail, " "));
+}
+
+/* These return the result, or NULL while it is open. */
+static const char *judge_wish(const struct pass *turn, const struct service *s, int64_t asked_ns)
+{
+	const struct conditions all = service_slots(turn->arena, turn->state, s);
+	const struct start_outcome outcome =
+		start_outcome_of(s, &all, (uint64_t)(asked_ns / MS_NS));
+
+	if (outcome.failure)
+		return word_failure(turn->arena, outcome.failure);
+	return outcome.is_open ? NULL : "done";
+}
+
+static const char *judge_forced_update(const struct pass *turn, const struct service *s,
+				       int64_t asked_ns)
+{
+	const struct conditions all = service_slots(turn->arena, turn->state, s);
+	const struct update_status *update = s->update_status;
+	const int state = update ? update->state : UPDATE_NONE;
+	const char *reason = NULL;
+	bool has_old_task = false;
+
+	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
+		has_old_task |=
+			task_is_active(c->current) && c->current->meta.created_at < asked_ns;
+		if (!c->failed || c->failed->meta.created_at < asked_ns)
+			continue;
+		reason = condition_reason_of_task(turn->arena, c->failed);
+		if (reason && !task_has_begun(c->failed))
+			return word_failure(turn->arena, reason);
+	}
+	if (state == UPDATE_UPDATING)
+		return NULL;
+	if (state == UPDATE_NONE && has_old_task)
+		return NULL;
+	if (state == UPDATE_NONE || state == UPDATE_COMPLETED)
+		return "done: " AUDIT_OUTCOMES_FORCED;
+	if (!reason)
+		reason = update->unprepared ? update->unprepared : update->message;
+	return word_failure(turn->arena, reason ? reason : "the update has stopped");
+}
+
+static void add_outcome_entry(struct pass *turn, struct audit_entry request, const char *result)
+{
+	struct audit_entry *entry = arena_new(turn->arena, sizeof(*entry));
+
+	*entry = request;
+	entry->time_ns = turn->wall_ns;
+	entry->texts[AUDIT_RESULT] = result;
+	turn->txn->audit = entry;
+}
+
+void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn)
+{
+	const struct service *judged = NULL;
+	struct map_entry *next;
+
+	read_new_entries(all, turn);
+	for (struct map_entry *e = map_first(&all->open); e && !turn->txn->audit; e = next) {
+		const uint64_t number = *(const uint64_t *)e->value;
+		const struct service *s = find_requested_service(turn, number);
+
+		next = map_next(e);
+		if (!s) {
+			mem_free(map_remove(&all->open, e->key));
+			continue;
+		}
+		if (s == judged)
+			continue;
+		judged = s;
+		const struct audit_entry request = audit_log_at(&turn->state->audit, number);
+		const char *result = is_forced_update(&request) ?
+					     judge_forced_update(turn, s, request.time_ns) :
+					     judge_wish(turn, s, request.time_ns);
+
+		if (result)
+			add_outcome_entry(turn, request, result);
+	}
+}

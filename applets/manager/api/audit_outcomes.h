@@ -1,0 +1,30 @@
+/* audit_outcomes.h - adds to the audit log how each start and restart has ended. Pure.
+ *
+ * The nodes carry out such a request after its answer, so its entry only says "accepted". The
+ * leader then repeats the entry with "done", or with "failed" and the reason. It finds the open
+ * requests in the log itself, so no client has to stay, and a new leader goes on.
+ *
+ * A request gets no outcome if its service is stopped or removed first, or
+ * if it is still open after an hour.
+ */
+#ifndef SB_APPLETS_MANAGER_API_AUDIT_OUTCOMES_H
+#define SB_APPLETS_MANAGER_API_AUDIT_OUTCOMES_H
+#include <stdbool.h>
+#include "applets/manager/pass/pass.h"
+
+/* The detail of an update that changes no setting, but is forced. */
+#define AUDIT_OUTCOMES_FORCED "all tasks are replaced"
+
+/* Private. */
+struct audit_outcomes {
+	uint64_t seen; /* the number of the last entry that it has read */
+	struct map open; /* "SERVICE NUMBER" of a request's entry -> that uint64_t number */
+};
+
+void audit_outcomes_init(struct audit_outcomes *all);
+void audit_outcomes_done(struct audit_outcomes *all);
+/* Returns true if a deed with this action and detail gets an outcome. detail may be NULL. */
+bool audit_outcomes_follow(const char *action, const char *detail);
+/* Gives the pass's transaction the entry of one request that has ended, if there is any. */
+void audit_outcomes_run(struct audit_outcomes *all, struct pass *turn);
+#endif
