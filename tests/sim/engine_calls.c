@@ -1,6 +1,7 @@
 /* The part of the engine's API that the worker uses. Implements the engine_calls part of sim.h. */
 #include <stdio.h>
 #include <string.h>
+#include "engine_logs.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "http/url.h"
@@ -471,18 +472,9 @@ static int container_stats(struct answer *r, struct container *c)
 	return 200;
 }
 
-/* Writes one frame for each stream (logmux.h). */
 static int container_logs(struct answer *r, struct container *c)
 {
-	for (char stream = 1; stream <= 2; stream++) {
-		char line[128];
-		int n = snprintf(line, sizeof(line), "2026-01-01T00:00:00.000000000Z from %s\n",
-				 c->task);
-		const char head[8] = { stream, 0, 0, 0, 0, 0, 0, (char)n };
-
-		buf_add(r->out, head, sizeof(head));
-		buf_add(r->out, line, (size_t)n);
-	}
+	engine_logs_add(c, r->out);
 	return 200;
 }
 

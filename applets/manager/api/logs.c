@@ -357,8 +357,11 @@ static int has_log(const struct api_context *turn, const struct task *t)
 /* t: a task whose log cannot be fetched. */
 static void note_absent_node(const struct call *c, struct sources *from, const struct task *t)
 {
-	if (!from->absent && has_had_container(t))
-		from->absent = state_node(c->turn->state, t->node_id);
+	const struct node *node =
+		has_had_container(t) ? state_node(c->turn->state, t->node_id) : NULL;
+
+	if (node && (!from->absent || from->absent->status.state == NODE_DOWN))
+		from->absent = node;
 }
 
 /* Sends the order with the part's id. The caller sets the part's lines. */
@@ -496,6 +499,18 @@ static const char *query_or_null(struct call *c, const char *name)
 	return *text ? text : NULL;
 }
 
+/* After a failover, the logs of the new tasks must be readable while the old node stays down. */
+static void miss_absent_node(const struct api_context *turn, struct stream *s,
+			     const struct node *node)
+{
+	if (node->status.state != NODE_DOWN)
+		break_stream(turn, s, node->meta.id,
+			     "that node or its engine does not answer; see 'swarmbox health'");
+	else if (!s->open)
+		errmsg_set(&s->why, ERR_UNAVAILABLE, "node %s is not connected",
+			   monitor_node_name(node));
+}
+
 static enum api_outcome start_stream(struct call *c, const struct sources *from, int is_tty)
 {
 	const char *since = query_or_null(c, "since"), *tail = query_or_null(c, "tail");
@@ -522,10 +537,8 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 		map_set(&s->services, slice_of(from->services.items[i]), NULL);
 	for (uint32_t i = 0; i < from->count; i++)
 		begin_part(c->api, c->turn, s, from->tasks[i], since, tail);
-	if (from->count == 0 && !s->follow && from->absent)
-		errmsg_set(&s->why, ERR_UNAVAILABLE, "node %s is not connected",
-			   slice_of(from->absent->description.hostname).len ?
-			   from->absent->description.hostname : from->absent->meta.id);
+	if (from->absent && !s->follow)
+		miss_absent_node(c->turn, s, from->absent);
 	run_stream(c->api, c->turn->fx, s, c->turn->now_ms);
 	return API_REPLIED;
 }

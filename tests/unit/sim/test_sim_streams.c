@@ -1,7 +1,9 @@
 /* Streams of events, and commands in tasks, for the client of a follower in a simulated swarm. */
 #include <string.h>
 #include "applets/manager/api/reach.h"
+#include "docker/logmux.h"
 #include "model/window.h"
+#include "tests/sim/engine_logs.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
@@ -290,4 +292,39 @@ TEST(only_a_managers_image_is_inspected_by_its_name)
 	CHECK(!reach_image("host1", "a:1/get") && !reach_image("host1", "json"));
 	CHECK(!reach_image("host2", "a:1/json"));
 	scenario_free(s);
+}
+
+/* Returns how many of the flood's lines the answer has, in order; *error: its error, or "". */
+static int count_flood_lines(struct slice rest, const char **error)
+{
+	enum logmux_stream stream;
+	struct logmux mux;
+	struct slice line;
+	int n = 0;
+
+	logmux_init(&mux, 0);
+	while (logmux_next(&mux, &rest, &stream, &line) > 0 &&
+	       slice_is(line, arena_printf(&s->arena, "%079d\n", n)))
+		n++;
+	*error = arena_str(&s->arena, slice_of(logmux_error(&mux, "")));
+	return n;
+}
+
+TEST(a_log_of_many_windows_arrives_whole_through_a_follower)
+{
+	for (int seed = 1; seed <= 10; seed++) {
+		const struct cli_request r = { .path = "/services/flood/logs?stdout=1" };
+		struct cli_answer answer;
+		const char *error;
+
+		begin_streams();
+		scenario_do(s, "host1$ swarmbox service create -q --name flood "
+			    "--constraint node.hostname==host3 app0");
+		scenario_do(s, arena_printf(&s->arena, "delays follow the seed %d", seed));
+		CHECK_INT(scenario_exchange(scenario_host(s, "host2"), &r, &s->arena, &answer,
+					    NULL), 0);
+		CHECK_INT(count_flood_lines(answer.body, &error), ENGINE_LOGS_FLOOD);
+		CHECK_STR(error, "");
+		scenario_free(s);
+	}
 }

@@ -262,7 +262,8 @@ TEST(logs_that_are_all_on_absent_nodes_give_an_error)
 
 		CHECK_INT(api_fake_call(&fake, "GET", paths[i], NULL), 200);
 		rest = sent_chunk()->body;
-		check_frame(&rest, 3, "Error grabbing logs: node host1 is not connected\n");
+		check_frame(&rest, 3, INCOMPLETE "that node or its engine does not answer; see "
+			    "'swarmbox health'\n");
 	}
 	api_fake_done(&fake);
 }
