@@ -20,9 +20,10 @@ void engine_logs_add(const struct container *c, struct buf *out)
 	if (strstr(c->name, "talker.")) {
 		add_message(out, LOGMUX_STDOUT, "a line ");
 		add_message(out, LOGMUX_STDOUT, "in three ");
-		add_message(out, LOGMUX_STDERR, "an error\n");
 		add_message(out, LOGMUX_STDOUT, "messages\n");
-		add_message(out, LOGMUX_STDOUT, "no line break");
+		add_message(out, LOGMUX_STDOUT, "no line ");
+		add_message(out, LOGMUX_STDERR, "an error\n");
+		add_message(out, LOGMUX_STDOUT, "break");
 	} else if (strstr(c->name, "flood.")) {
 		for (int i = 0; i < ENGINE_LOGS_FLOOD; i++) {
 			snprintf(line, sizeof(line), "%079d\n", i);

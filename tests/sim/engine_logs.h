@@ -1,6 +1,6 @@
 /* engine_logs.h - what a simulated container has printed, by the name of its service. Pure.
  *
- *	talker	a line in three messages, with a line on stderr between them; then half a line
+ *	talker	a line in three messages; then half a line in two, around a line on stderr
  *	flood	ENGINE_LOGS_FLOOD lines of 80 bytes, which count from 0
  *
  * Any other container has printed its task's name on both streams.
