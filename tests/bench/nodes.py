@@ -140,6 +140,11 @@ class Syncs:
 
 
 def remove_folder():
+    # A daemon mounts a tmpfs in a runtime folder that is on a disk, and only `leave` unmounts it.
+    with open("/proc/self/mounts") as file:
+        mounts = [line.split()[1] for line in file if line.startswith("swarmbox " + FOLDER + "/")]
+    for path in mounts:
+        subprocess.run(["umount", "--lazy", path], check=True)
     shutil.rmtree(FOLDER, ignore_errors=True)
     return not os.path.exists(FOLDER)
 
