@@ -14,7 +14,7 @@ import uuid
 # A socket's host name and engine id. Podman has a new id in each answer.
 HOSTS = {"swarm": ("h1", "a"), "engine": ("h1", "a"), "laptop": ("pc", "b"), "clone": ("h2", "a"),
          "namesake": ("h1", "c"), "podman": ("h3", None), "podman-swarm": ("h3", None)}
-LINE = b"k=v \033[1ma\033]0;b\007\n"
+LINE = b"2026-01-01T00:00:00Z k=v \033[1ma\033]0;b\007\n"
 
 
 class Api(http.server.BaseHTTPRequestHandler):
@@ -23,7 +23,7 @@ class Api(http.server.BaseHTTPRequestHandler):
         answers = {
             "/info": json.dumps({"Name": name, "ID": engine or str(uuid.uuid4())}).encode(),
             "/services/s": b'{"ID":"s"}',
-            "/services/s/logs": b"\1\0\0\0" + len(LINE).to_bytes(4, "big") + LINE,
+            "/swarm/logs": b"\1\0\0\0" + len(LINE).to_bytes(4, "big") + LINE,
             "/configs/c": b'{"Spec":{"Data":"G1sxbWEbXTA7Ygc="}}',
         }
         self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + answers.get(self.path.split("?")[0], b"[]"))

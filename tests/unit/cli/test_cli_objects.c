@@ -65,7 +65,7 @@ TEST(an_unknown_value_ends_no_command_that_needs_only_names)
 	run_against_newer(stack_commands, "rm new");
 	expect_text(0, &f.log, "/services/s1");
 	run_against_newer(service_commands, "logs new_web");
-	CHECK(strstr(buf_str(&f.log), "GET /services/s1/logs"));
+	CHECK(strstr(buf_str(&f.log), "GET /swarm/logs?services=s1&"));
 	cli_fake_done(&f);
 }
 

@@ -245,5 +245,5 @@ TEST(nothing_has_a_level_above_the_binarys)
 		highest = level > highest ? level : highest;
 	}
 	arena_done(&s.arena);
-	CHECK(highest <= LEVEL_OWN); /* a level has no line when it is opened */
+	CHECK_INT(highest, LEVEL_OWN);
 }
