@@ -356,6 +356,11 @@ static void step_and_act(void *context, enum who who, struct event *ev, struct e
 		carry_out_effect(d, who, &fx->items[i]);
 }
 
+static bool has_started_on_full_disk(const struct daemon *d)
+{
+	return d->managing.disk.storage.wal.is_read_only;
+}
+
 static void announce_if_ready(void *context)
 {
 	struct daemon *d = context;
@@ -364,7 +369,8 @@ static void announce_if_ready(void *context)
 	    (d->node.is_manager ? managing_is_ready(&d->managing.machine) :
 				  d->config->node.had_leader))
 		announce_ready(d);
-	if (worker_is_recalled(d->working.worker))	/* no proof for a binary on trial */
+	/* Neither is proof for a binary on trial. */
+	if (worker_is_recalled(d->working.worker) || has_started_on_full_disk(d))
 		daemon_tell(&d->process, "ready\n");
 }
 

@@ -46,8 +46,6 @@ static void begin_leadership(struct step *s)
 	reports_lead(&m->lead->reports, &m->state, s->ev->now_ms);
 	for (uint32_t i = 0; i < m->members.up_count; i++)
 		step_send(s, m->members.up[i].id, &leading);
-	effects_log(s->fx, LOG_INFO, "leading the swarm in term %llu",
-		    (unsigned long long)m->raft.hard.term);
 }
 
 void leadership_free(struct manager *m)
@@ -81,6 +79,19 @@ void leadership_seek(struct step *s)
 	s->m->forward_ms = s->ev->now_ms;
 }
 
+void leadership_keep_reading(struct step *s)
+{
+	struct manager *m = s->m;
+	const int has_all_entries = raft_commit_alone(&m->raft, step_update(s));
+
+	step_take(s);
+	if (!has_all_entries || m->levels.is_stopped || !step_is_set_up(m))
+		return;
+	begin_leadership(s);
+	membership_view(s);
+	leadership_seek(s);
+}
+
 void leadership_changed(struct step *s)
 {
 	static const char *const roles[] = { "follower", "pre-candidate", "candidate", "leader" };
@@ -91,10 +102,13 @@ void leadership_changed(struct step *s)
 	effects_log(s->fx, LOG_DEBUG, "election: term %llu: this manager (%llx) is %s%s, leader "
 		    "%llx", (unsigned long long)m->raft.hard.term, (unsigned long long)m->raft.id,
 		    roles[m->raft.role], ready ? " and ready" : "", (unsigned long long)leader);
-	if (m->lead && !ready)
+	if (m->lead && !ready) {
 		end_leadership(s);
-	else if (!m->lead && ready)
+	} else if (!m->lead && ready) {
 		begin_leadership(s);
+		effects_log(s->fx, LOG_INFO, "leading the swarm in term %llu",
+			    (unsigned long long)m->raft.hard.term);
+	}
 	if (leader == m->raft.id && !ready)
 		leader = 0;
 	if (leader == m->leader && m->raft.hard.term == m->leader_term)

@@ -76,6 +76,11 @@ int manager_is_ready(const struct manager *m)
 	return m->lead || (m->leader && m->leader != m->raft.id && membership_is_whole(m));
 }
 
+int manager_only_reads(const struct manager *m)
+{
+	return m->disk_error && m->lead;
+}
+
 int manager_is_behind(const struct manager *m)
 {
 	const struct raft *r = &m->raft;
@@ -217,16 +222,18 @@ void step_take(struct step *s)
 static void on_disk_failed(struct step *s)
 {
 	struct manager *m = s->m;
+	const int had_stopped = m->disk_error != NULL;
 	struct effect_restart *x;
 
 	mem_free(m->disk_error);
 	m->disk_error = mem_new(s->ev->wal_failed.why.len + 1);
 	memcpy(m->disk_error, s->ev->wal_failed.why.data, s->ev->wal_failed.why.len);
-	m->knew_all |= m->lead != NULL;
 	raft_disk_failed(&m->raft, step_update(s));
 	step_take(s);
 	effects_log(s->fx, LOG_ERROR, "the log cannot be written: %s; this node accepts no changes "
 		    "until it can", m->disk_error);
+	if (!had_stopped)
+		leadership_keep_reading(s);
 	x = &effects_add(s->fx, EFFECT_RESTART)->restart;
 	x->why = arena_copy(&s->fx->arena, s->ev->wal_failed.why);
 }

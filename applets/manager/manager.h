@@ -98,6 +98,8 @@ int manager_welcomes(const struct manager *m, uint64_t raft_id, const char *node
 /* Returns 1 when this manager has recovered its state, knows a leader, and votes, and has replaced
  * any older member with its address. Then the next host may be installed again. */
 int manager_is_ready(const struct manager *m);
+/* Returns 1 if its disk has failed, but it has the swarm's whole state and serves reads. */
+int manager_only_reads(const struct manager *m);
 /* Returns 1 while the state may be older than that of the process before this one. Until then its
  * commit index must not be stored for the next EVENT_START. */
 int manager_is_behind(const struct manager *m);

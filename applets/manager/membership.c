@@ -723,7 +723,7 @@ void membership_run(struct step *s)
 	struct manager *m = s->m;
 	struct membership *v = &m->members;
 
-	if (m->lead) {
+	if (m->lead && !m->disk_error) {
 		note_own_wish(m);
 		if (!m->leaving.deadline_ms)
 			v->ask_ms = 0;

@@ -215,8 +215,6 @@ struct manager {
 	uint64_t time_ms;		/* the monotonic clock at time_ns */
 	int64_t ahead_ns;		/* difference between the swarm's time and this host's
 					 * clock */
-	int knew_all;			/* we led when the disk failed, so our state has everything
-					 * that was acknowledged */
 	char *disk_error;		/* on the heap: why the log cannot be written; NULL = it
 					 * can */
 	uint64_t stop_ms;		/* when to exit at the latest; 0 = not stopping */
@@ -241,7 +239,8 @@ struct raft_update *step_update(struct step *s);
 void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn);
 /* Returns 1 if the state has everything that the API needs. */
 int step_is_set_up(const struct manager *m);
-/* Returns 1 if we may answer for the swarm: we lead, and are not handing over the leadership. */
+/* Returns 1 if we may answer for the swarm: we lead, can write the log, and are not handing over
+ * the leadership. */
 int step_is_leader(const struct step *s);
 /* Returns 1 if this manager is the only member. */
 int step_is_alone(const struct manager *m);
@@ -279,6 +278,10 @@ void leadership_applied(struct manager *m, uint64_t index, int err);
 void leadership_run(struct step *s);
 /* Returns when leadership_run is due; 0 = never. */
 uint64_t leadership_deadline_ms(const struct step *s);
+/* After a disk failure, lets the only voter lead without changing anything, so that it still serves
+ * the requests that need the nodes' sessions. Only its own node gets assignments: the others must
+ * go on restarting their containers as without a manager. */
+void leadership_keep_reading(struct step *s);
 void leadership_free(struct manager *m);
 
 /* ---- requests.c, serving.c ---- */

@@ -146,8 +146,8 @@ static void api_forget(struct step *s, struct address from)
 	api_gone(&s->m->api, &turn, from);
 }
 
-/* Returns 1 if the disk has failed and no other manager can lead. (Whether our state has all
- * committed entries depends on knew_all.) */
+/* Returns 1 if the disk has failed and no other manager can lead. It still leads if its state has
+ * all committed entries (leadership_keep_reading). */
 static int is_last_to_know(const struct manager *m)
 {
 	const struct raft_config *c = &m->raft.config;
@@ -165,10 +165,9 @@ static void route_request(struct step *s, struct request *r)
 
 	if (s->m->leaving.deadline_ms) {
 		serving_refuse(s, r, "this node is leaving the swarm");
-	} else if (is_last_to_know(s->m) && s->m->knew_all &&
-		   (r->kind == API_READ || r->kind == API_KEY)) {
+	} else if (is_last_to_know(s->m) && s->m->lead) {
 		r->floor = s->m->state.applied;
-		serving_run(s, r);
+		serving_run(s, r);	/* which refuses a change when it proposes it */
 	} else if (is_last_to_know(s->m)) {
 		snprintf(why, sizeof(why), "the log cannot be written: %s",
 			 s->m->disk_error);

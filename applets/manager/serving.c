@@ -68,9 +68,12 @@ static void await_commit(struct step *s, struct request *r, struct api_context *
 	if (err == 0)
 		err = step_propose(s, entry, &index);
 	if (err < 0) {
-		api_error(s->fx, r->from, 503,
-			  "the change cannot be written to the log: %s",
-			  m->disk_error ? m->disk_error : err_text(err));
+		if (m->disk_error)
+			api_error(s->fx, r->from, 503, "the log cannot be written: %s",
+				  m->disk_error);
+		else
+			api_error(s->fx, r->from, 503,
+				  "the change cannot be written to the log: %s", err_text(err));
 		serving_finish(s, r);
 		return;
 	}

@@ -107,6 +107,15 @@ int sessions_is_own(const struct manager *m, uint64_t session)
 
 /* ---- at the leader ------------------------------------------------------------------- */
 
+/* Returns true if the session gets no assignments until this manager has proved that it leads.
+ * After a disk failure, that proof never comes. */
+static bool needs_proof(const struct manager *m, const struct agent_session *r)
+{
+	if (m->disk_error)
+		return strcmp(r->node_id, m->config->node_id) != 0;
+	return m->raft.config.count > 1;
+}
+
 static void serve_session(struct step *s, struct agent_session *r)
 {
 	struct leadership *lead = s->m->lead;
@@ -114,7 +123,7 @@ static void serve_session(struct step *s, struct agent_session *r)
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s begins",
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
-	if (s->m->raft.config.count > 1)
+	if (needs_proof(s->m, r))
 		assignments_doubt(r->to);
 	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
 	monitor_absent(s->m->api.monitor, r->node_id, 0);
@@ -531,7 +540,7 @@ void sessions_message(struct step *s)
 					.body = report->body };
 	struct agent_session *r = find_session_at(m, address_here(report->id));
 
-	if (!m->lead && !m->leader && sessions_is_own(m, report->id))
+	if (!m->leader && sessions_is_own(m, report->id))
 		take_unled_report(m, report->body);
 	if (!r || !is_announced(m, r))
 		return;		/* the agent opens a new session when there is a leader */
@@ -679,7 +688,7 @@ static void send_agents_away(struct step *s)
 {
 	struct sessions *all = &s->m->sessions;
 
-	if (s->m->leader) {
+	if (s->m->leader || s->m->lead) {
 		all->alone_ms = all->alone_wait_ms = 0;
 		return;
 	}

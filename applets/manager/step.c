@@ -23,7 +23,8 @@ int step_is_leader(const struct step *s)
 {
 	const struct manager *m = s->m;
 
-	return m->lead && m->raft.transfer_to == 0 && m->leaving.deadline_ms == 0;
+	return m->lead && !m->disk_error && m->raft.transfer_to == 0 &&
+	       m->leaving.deadline_ms == 0;
 }
 
 int step_is_alone(const struct manager *m)

@@ -39,6 +39,10 @@ int storage_sync_begin(struct storage *s)
 	struct errmsg msg = { { 0 } };
 	int due;
 
+	if (!s->failed && s->wal.is_read_only) {
+		storage_failed(s, &s->wal.why);
+		return s->wal.failed;
+	}
 	if (s->failed || s->wal.written || s->wal.last == s->wal.durable)
 		return 0;
 	due = wal_write(&s->wal, &msg);

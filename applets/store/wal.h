@@ -57,6 +57,9 @@ struct wal_config {
 	 * this number continues at it. A log that begins after it, or is missing although `keep` is
 	 * above 1, is damaged. */
 	uint64_t keep;
+	/* Without room for a new segment, opens the log for reading instead of failing with
+	 * ERR_FULL; see is_read_only. */
+	int reads_if_full;
 	uint32_t segment_bytes;		/* 0: WAL_SEGMENT_BYTES; tests use less */
 };
 
@@ -76,6 +79,7 @@ struct wal {
 	int failed;			/* read: 0, or the error that every call returns from now
 					 * on */
 	struct errmsg why;		/* read: the same as text */
+	int is_read_only;		/* read: it has failed since it was opened */
 	uint64_t torn_offset;		/* read: a torn tail was cut at this offset when the log was
 					 * opened; 0: none */
 	char torn_name[32];		/* read: the file of that torn tail */

@@ -446,6 +446,25 @@ static void spare_adopt(struct recovery *r)
 	folder_file_close(f, fd);
 }
 
+/* Begins the new segment, or settles for a log that cannot be written. */
+static int start_or_only_read(struct recovery *r)
+{
+	struct wal *w = r->w;
+	const uint32_t count = w->file_count;
+	const int err = segment_start(r);
+
+	if (err != ERR_FULL || !r->config->reads_if_full || count == 0)
+		return err;
+	w->failed = err;
+	w->why = *r->msg;
+	w->is_read_only = 1;
+	if (w->fd < 0) {
+		w->file_count = count;
+		(void)newest_write(r);	/* which needs no room, except with copy-on-write */
+	}
+	return 0;
+}
+
 int wal_open(struct wal *w, const struct wal_config *c, struct errmsg *msg)
 {
 	struct recovery r = { .w = w, .config = c, .msg = msg };
@@ -466,7 +485,7 @@ int wal_open(struct wal *w, const struct wal_config *c, struct errmsg *msg)
 	if (err == 0)
 		spare_adopt(&r);
 	if (err == 0)
-		err = segment_start(&r);
+		err = start_or_only_read(&r);
 	w->durable = w->last;
 	buf_done(&r.file);
 	buf_done(&r.payload);

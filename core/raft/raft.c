@@ -431,6 +431,18 @@ void raft_disk_failed(struct raft *r, struct raft_update *u)
 	raft_end(r, &before, u);
 }
 
+int raft_commit_alone(struct raft *r, struct raft_update *u)
+{
+	struct raft_standing before = raft_begin(r, u);
+	const int is_alone = raft_is_quorum_alone(r) && r->config_index <= r->durable_index;
+
+	assert(r->failed);
+	if (is_alone && r->durable_index > r->commit)
+		raft_commit_to(r, r->durable_index, u);
+	raft_end(r, &before, u);
+	return is_alone;
+}
+
 int raft_propose(struct raft *r, struct slice data, uint64_t *index, struct raft_update *u)
 {
 	struct raft_standing before = raft_begin(r, u);

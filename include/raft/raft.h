@@ -325,6 +325,9 @@ void raft_persisted(struct raft *r, uint64_t upto, struct raft_update *u);
  * with the longest log to lead, and steps down. This Raft promises and writes nothing from then
  * on. */
 void raft_disk_failed(struct raft *r, struct raft_update *u);
+/* After raft_disk_failed: if this member is the only voter, commits its durable entries, as its
+ * next election would, and returns 1. No other member can replace them. Else returns 0. */
+int raft_commit_alone(struct raft *r, struct raft_update *u);
 /*
  * Appends a command and sets its index; raft_flush sends it. It is committed when `committed`
  * contains that index with the term that r->hard.term has now.

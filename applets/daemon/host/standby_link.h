@@ -19,14 +19,14 @@ enum standby_word {
 	STANDBY_ASK = '?',
 	STANDBY_TAKE = 'T', /* the request of a daemon; as an answer it comes with the listener */
 	STANDBY_READING = 'R', /* likewise for the read-only socket, if the standby has it */
+	STANDBY_GIVE_BACK = 'G', /* of a daemon that cannot start; also the answer */
 	STANDBY_HAS_DAEMON = 'D',
 	STANDBY_IS_ALONE = 'A',
 };
 
 /* Names a file beside the API's socket. */
 void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PATH_MAX]);
-/* Sends a request, and returns the answer. *listener: set if one comes; may be NULL for
- * STANDBY_ASK. */
+/* Sends a request, and returns the answer. *listener: set if one comes; may be NULL. */
 enum standby_word standby_ask(const char *api_path, enum standby_word request, int *listener);
 /* Sends one byte over the standby's socket, with the listener unless that is -1. */
 void standby_send(int fd, enum standby_word word, int listener);

@@ -50,8 +50,10 @@ size_t managing_node_count(const struct managing *m)
 
 int managing_is_ready(const struct managing *m)
 {
-	return manager_is_ready(m->manager) &&
-	       (!m->node->founder || managing_own_node(m)->status.state != NODE_UNKNOWN);
+	if (m->node->founder)
+		return manager_is_ready(m->manager) &&
+		       managing_own_node(m)->status.state != NODE_UNKNOWN;
+	return manager_is_ready(m->manager) || manager_only_reads(m->manager);
 }
 
 void managing_review_time(const struct managing *m, struct problems *problems)

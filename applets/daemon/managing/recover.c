@@ -55,6 +55,7 @@ static int recover_once(struct recovery *r, int cut_damage, struct errmsg *msg)
 	struct wal_config wal = {
 		.folder = r->folder, .key = r->key, .on_record = on_record, .arg = r,
 		.cut_damage = cut_damage, .segment_bytes = r->segment_bytes,
+		.reads_if_full = !cut_damage && !r->create && r->config->begin == RAFT_JOIN,
 	};
 	struct errmsg text = { { 0 } };
 	int err;

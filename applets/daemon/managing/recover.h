@@ -39,10 +39,10 @@ struct recovery {
 };
 
 /*
- * Creates the manager. 0: manager and wal are ready for EVENT_START. ERR_CORRUPT: damaged, and no
- * other manager has the log. ERR_IO, ERR_FULL: the disk cannot be read or written; its content is
- * unchanged, or cut as above. ERR_NOT_FOUND: RAFT_FORCE without a log. Other errors as wal_open,
- * snapshot_open.
+ * Creates the manager. 0: manager and wal are ready for EVENT_START; on a full disk, the wal may be
+ * read-only. ERR_CORRUPT: damaged, and no other manager has the log. ERR_IO, ERR_FULL: the disk
+ * cannot be read or written; its content is unchanged, or cut as above. ERR_NOT_FOUND: RAFT_FORCE
+ * without a log. Other errors as wal_open, snapshot_open.
  */
 int recover_manager(struct recovery *r, struct errmsg *msg);
 /* Sets a new, random raft id. */

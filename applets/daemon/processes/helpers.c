@@ -206,10 +206,17 @@ void helpers_release(struct helpers *h)
 		helper_process_release(all[i]);
 }
 
+/* Returns true if a standby lets the API's clients wait for the next daemon. */
+static bool stays_with_standby(const struct helpers *h, enum stop_reason reason)
+{
+	if (reason == STOP_FAILURE && !h->queue->began)
+		return standby_ask(h->config->api_path, STANDBY_GIVE_BACK, NULL) ==
+		       STANDBY_GIVE_BACK;
+	return h->standby.pid > 0 && (reason == STOP_RESTART || reason == STOP_FAILURE);
+}
+
 void helpers_leave(struct helpers *h, enum stop_reason reason)
 {
-	bool is_kept = h->standby.pid > 0;
-
 	if (reason == STOP_ALL) {
 		helpers_end_all(h);
 		helper_process_stop(&h->standby);
@@ -222,7 +229,6 @@ void helpers_leave(struct helpers *h, enum stop_reason reason)
 	if (docker_socket_is_ours(h->config) &&
 	    standby_ask(h->config->api_path, STANDBY_ASK, NULL) == STANDBY_SILENT)
 		docker_socket_give_back(h->config);
-	/* A daemon that cannot start must not keep the clients waiting. */
-	if (!is_kept || (reason != STOP_RESTART && (reason != STOP_FAILURE || !h->queue->began)))
+	if (!stays_with_standby(h, reason))
 		(void)unlink(h->config->api_path);
 }

@@ -41,6 +41,8 @@ struct standby {
 	unsigned missing_ticks;
 	bool has_hidden_name; /* has removed the API's first name while clients still wait */
 	bool is_serving;
+	bool had_served; /* when the daemon took the listener */
+	bool has_start_failed; /* so the time without a daemon goes on */
 	struct loop_timer tick;
 	struct loop_watch control, folder;
 	struct api_server server;
@@ -141,7 +143,10 @@ static void lose_daemon(struct standby *k)
 {
 	loop_close(&k->loop, &k->daemon_end);
 	k->daemon = 0;
-	k->alone_ms = clock_now_ms();
+	if (!k->has_start_failed)
+		k->alone_ms = clock_now_ms();
+	else if (k->had_served)
+		serve_without_daemon(k);
 	for (int i = 0; i < HELPER_APPLETS; i++) {
 		pid_t pid = helper_process_find(k->config->run_dir, helper_process_applets[i]);
 
@@ -170,7 +175,8 @@ static void follow_daemon(struct standby *k, pid_t daemon)
 	int fd = (int)syscall(SYS_pidfd_open, daemon, 0);
 
 	api_server_stop(&k->server);
-	k->is_serving = k->has_hidden_name = false;
+	k->had_served = k->is_serving;
+	k->is_serving = k->has_hidden_name = k->has_start_failed = false;
 	k->daemon = daemon;
 	k->missing_ticks = 0;
 	service_manager_unit_of(daemon, k->unit);
@@ -196,6 +202,9 @@ static void on_standby_asked(struct loop_watch *w, uint32_t events)
 	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid > 0) {
 		follow_daemon(k, peer.pid);
 		standby_send(fd, STANDBY_TAKE, k->listener);
+	} else if (request == STANDBY_GIVE_BACK) {
+		k->has_start_failed = true;
+		standby_send(fd, STANDBY_GIVE_BACK, -1);
 	} else if (request == STANDBY_READING) {
 		standby_send(fd, STANDBY_READING, k->reading);
 	} else {

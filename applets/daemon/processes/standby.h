@@ -10,6 +10,7 @@
  * Without a daemon, clients first wait for the next daemon. After an explicit stop, or after
  * STANDBY_WAIT_MS, the name API is removed, so commands and older daemons see that no daemon runs.
  * The standby then passes containers' requests to the engine, and refuses those about the swarm.
+ * A daemon that cannot start changes nothing of this.
  *
  * It holds the read-only socket (server/reading.h) in the same way.
  *

@@ -422,6 +422,13 @@ static int fits_batch(const struct route *r)
 	return fits && r->place == API_CHANGE && r->run != network_prune;
 }
 
+/* Returns true if the route changes a node's files without an entry in the log. */
+static bool changes_files(const struct route *r)
+{
+	return r->run == archive_stage || r->run == archive_discard || r->run == projects_deliver ||
+	       r->run == exec_upgrade;
+}
+
 enum api_outcome call_run(struct call *c)
 {
 	struct asked asked;
@@ -443,6 +450,8 @@ enum api_outcome call_run(struct call *c)
 		return refuse_worker(c, asked.route);
 	if (!c->turn->ready && asked.route->place != API_HERE)
 		return fail_not_ready(c);
+	if (c->turn->disk_error && changes_files(asked.route))
+		return fail(c, 503, "the log cannot be written: %s", c->turn->disk_error);
 	if (c->turn->is_behind && asked.route->run != health_read &&
 	    has_parameter(asked.query, "stale") && !c->turn->dispatch)
 		return fail(c, 503, "this manager has restarted, and cannot know its last state "

@@ -40,6 +40,23 @@ check "  the next daemon starts" start 1
 check "  and answers a client that has waited" wait $! || cat "$LAB_TMP/waited"
 check "  with the same helpers" is "$before" pids lb dns standby
 
+# fails_to_start: at a step after it has taken the API's socket.
+fails_to_start() {
+	x 1 python3 - "$SWARMBOX" <<-'END'
+		import socket, subprocess, sys
+		with socket.create_server(("", 2377)):
+		    start = subprocess.run([sys.argv[1], "manager", "--foreground=false"], capture_output=True)
+		assert b"2377" in start.stderr and start.returncode == 1, start
+	END
+}
+has_socket() { x 1 test -S /run/swarmbox/docker.sock; }
+fails_until_no_client_waits() { fails_to_start && not has_socket; }
+check "after another crash, a start fails" eval 'end_daemon KILL && fails_to_start'
+check "  and leaves the standby its socket" has_socket
+check "  failing starts keep no client waiting for ever" eventually 15 fails_until_no_client_waits
+x 1 sh -c ': >/run/swarmbox/swarmbox.log' # without their errors
+check "  the next one works, with the same helpers" eval 'start 1 && is "$before" pids lb dns standby'
+
 x 1 sh -c 'echo restart >/run/swarmbox/stopping'
 check "a restart, as OpenRC and procd announce it" end_daemon TERM
 check "  keeps lb" route

@@ -49,7 +49,8 @@ check "the doctor names a full disk" has "only [0-9] MB left in /var/lib/swarmbo
 check "an upgrade stops there" has "0 of 1 nodes: .*No space left" sb 1 upgrade --node h2 "$(version_new three)"
 check "a worker restarts with it" eval 'node_term 2 && node_start 2'
 check "a manager that restarts" d 1 restart node
-check "says why it cannot" eventually 20 has "raft/.*No space left" d 1 logs node
+check "says why it only reads" eventually 20 has "raft/.*No space left" d 1 logs node
+check "and lists the services" eventually 20 has web sb 1 service ls
 for i in 1 2; do
 	check "host $i serves" eventually 20 served $i
 	x $i rm /var/lib/swarmbox/fill

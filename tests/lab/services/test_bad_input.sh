@@ -138,6 +138,17 @@ check "it is stopped" sb_kill 1 TERM
 x 1 sh -c 'mkdir -p /run/small && mount -t tmpfs -o size=3m tmpfs /run/small'
 check "init on a small disk" sb 1 init --data-dir /run/small
 check "a service on it" sb 1 service create --detach --replicas 0 --name first lab/box
+cat >"$LAB_TMP/shop.yaml" <<'END'
+services:
+  web:
+    image: lab/box
+    command: sh -c 'echo hello | tee /data/greeting; exec sleep 9999'
+    volumes: [data:/data]
+volumes: {data: {}}
+END
+shop() { sb 1 compose -p shop -f "$LAB_TMP/shop.yaml" "$@"; }
+check "and a project" shop up -d
+container=$(d 1 ps -q -f name=shop)
 fill() {
 	local i out
 	x 1 sh -c 'cat /dev/zero >/run/small/ballast 2>/dev/null; true'
@@ -153,11 +164,25 @@ fill() {
 check "a full disk is said in one line" fill
 acked=$(sb 1 service ls -q | wc -l)
 check "what runs is still shown" has first sb 1 service ls
-check "the node is stopped" sb_kill 1 TERM
-x 1 rm /run/small/ballast
-check "with space again it starts" sb 1 manager --foreground=false --data-dir /run/small
 count() { sb 1 service ls -q | wc -l; }
 kept() { [ "$(count)" -ge "$acked" ]; }
-check "and has all it acknowledged" kept
-check "and takes changes" sb 1 service create --detach --replicas 0 --name again lab/box
+check_reads() {
+	check "  it has all it acknowledged" kept
+	check "  compose logs works" eventually 5 has hello shop logs
+	check "  ps" has 'shop.web' shop ps
+	check "  top" has sleep shop top
+	check "  exec" is inside shop exec -T web echo inside
+	check "  a dry run" shop --dry-run up -d
+	check "  volume ls" has shop_data sb 1 volume ls
+	check "  health names the disk" has "log cannot be written.*No space left" sb 1 health
+	check "  a change is refused" fails "No space left" sb 1 service update -d --label-add a=b first
+}
+check_reads
+check "the node is stopped" sb_kill 1 TERM
+x 1 sh -c 'cat /dev/zero >>/run/small/ballast 2>/dev/null; true'
+check "it starts with its full disk" sb 1 manager --foreground=false --data-dir /run/small
+check_reads
+check "  the container is the same" is "$container" d 1 ps -q -f name=shop
+x 1 mount -o remount,size=16m /run/small
+check "with space again it takes changes" eventually 10 sb 1 service create --detach --replicas 0 --name again lab/box
 lab_end
