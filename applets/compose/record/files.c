@@ -294,8 +294,9 @@ static void check_limits(struct lister *l, const struct place *x)
 	if (l->files + l->found.count > RELEASE_FILES_MAX || bytes > RELEASE_BYTES_MAX ||
 	    name_bytes > RELEASE_NAMES_MAX)
 		errmsg_set(&l->why, 0,
-			   "with %.200s, the release has more than %d files, %d MiB, or %d MiB of "
-			   "names: put the files into an image, or import them into a volume",
+			   "with %.200s, the release has more than %d files and read-only folders, "
+			   "%d MiB, or %d MiB of names: put the files into an image, or import "
+			   "them into a volume",
 			   x->path, RELEASE_FILES_MAX, RELEASE_BYTES_MAX >> 20,
 			   RELEASE_NAMES_MAX >> 20);
 	if (*l->why.text)
