@@ -8,6 +8,8 @@
  * The engine ignores a request to connect a stopped container to a network that it already has. For
  * a network of the swarm, Docker takes the new settings. So such a container is disconnected first:
  * when it has its new address, or, to get its present one again, before it asks for that.
+ * Most versions of Docker would lose the user's own MAC address that way. There the container stays
+ * in the network, and only its task is replaced: the engine does not need to know the aliases.
  *
  * A request to disconnect a container waits for nothing. Only the network's id is replaced by its
  * name, because the engine does not know the swarm's ids.
@@ -20,6 +22,7 @@
 #include "applets/worker/clients/clients.h"
 #include <stdio.h>
 #include <string.h>
+#include "applets/worker/clients/kept_place.h"
 #include "base/id.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -32,12 +35,17 @@ enum {
 	ATTACH_MS = 20000,	/* as docker's */
 	WAITING_MAX = 512,	/* docker compose creates all its containers at once */
 	RELAYED_MAX = 32 << 10,	/* REPLY_BY_ENGINE cannot pass a much longer body on */
-	API_CONNECT_MAC = 154,	/* older engines ignore the MacAddress in a request to connect */
 	SHORT_ID_LEN = 12,	/* as "docker network ls" prints ids */
 	WARN_AGAIN_MS = 60000,	/* most runs of "docker compose up" get one warning */
 };
 
-enum rejoining { REJOIN_NONE, REJOIN_LEAVING, REJOIN_LEFT };
+enum rejoining {
+	REJOIN_NONE,
+	REJOIN_LEAVING,
+	REJOIN_LEFT,
+	REJOIN_STAYING,		/* the container has kept its address, but its task has ended */
+	REJOIN_EVICTING,	/* it has got no new task, so it must give that address up */
+};
 
 /* A client's request. */
 struct attach_request {
@@ -57,10 +65,7 @@ struct attach_request {
 	uint32_t looked;		/* how many of `named` are known to be the swarm's */
 	struct strings resting_in;	/* that container's networks, if it is stopped */
 	enum rejoining rejoining;
-	const char *kept_address;	/* its address there, if it needs that again, or NULL; */
-	const char *former_task;	/* and the id of the task that owns it */
-	uint64_t fixed_mac;		/* its engine cannot give it another one, or 0, */
-	const char *first_network;	/* in this network */
+	struct kept_place kept;		/* of the container to connect */
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
@@ -86,7 +91,8 @@ static void free_attach(struct attach_requests *attach, struct attach_request *r
 	mem_free(r);
 }
 
-/* Ends the request, and the tasks that the managers have assigned for it. */
+/* Ends the request, and the tasks that the managers have assigned for it. A container must not keep
+ * an address without a task: then the request lasts until the engine has disconnected it. */
 static void refuse_attach(struct attach_requests *attach, struct attach_request *r, int status,
 			  const char *why)
 {
@@ -96,9 +102,17 @@ static void refuse_attach(struct attach_requests *attach, struct attach_request 
 		if (t)
 			attach_end(attach->bridges, t);
 	}
+	if (why && r->rejoining == REJOIN_STAYING)
+		why = arena_printf(&r->arena, "%s (it leaves network %s)", why, r->kept.stays_in);
 	if (why)
 		client_reply_error(attach->step, r->client, status, why);
-	free_attach(attach, r);
+	if (r->rejoining != REJOIN_STAYING) {
+		free_attach(attach, r);
+		return;
+	}
+	r->rejoining = REJOIN_EVICTING;
+	r->tasks.count = 0;
+	worker_retry_at(attach->step, attach->step->now_ms);
 }
 
 /* ---- the request ---- */
@@ -287,8 +301,8 @@ static void ask_addresses(struct attach_requests *attach, struct attach_request 
 		}
 		target->target = r->wanted.items[i];
 		target->address = json_text(a, json_get(end, "IPAMConfig"), "IPv4Address");
-		if (r->kept_address)
-			target->address = r->kept_address;
+		if (r->kept.address)
+			target->address = r->kept.address;
 		if (*json_text(a, json_get(end, "IPAMConfig"), "IPv6Address")) {
 			refuse_attach(attach, r, 400,
 				      "in a network of the swarm, a container's IPv6 "
@@ -324,7 +338,8 @@ static void ask_attach(struct attach_requests *attach, struct attach_request *r,
 	r->call = call_start(attach->engine, CALL_ATTACH, r, &request, 0);
 }
 
-/* Returns the MAC address that the client wants and can have in that network, or 0. */
+/* Returns the MAC address that the client wants and can have in that network, else the container's
+ * former own one, or 0. */
 static uint64_t granted_mac(struct attach_requests *attach, struct attach_request *r, uint32_t i,
 			    const char *address)
 {
@@ -337,14 +352,17 @@ static uint64_t granted_mac(struct attach_requests *attach, struct attach_reques
 	if (!text.len && is_first)
 		text = json_string(json_get(r->body, "MacAddress"));
 	(void)container_mac_text(address, derived);	/* else no text is equal to it */
-	if (!text.len || slice_is_nocase(text, derived))
+	if (!text.len)
+		return r->kept.mac;
+	if (slice_is_nocase(text, derived))
 		return 0;
+	if (r->kept.mac && container_mac_parse(text) == r->kept.mac)
+		return r->kept.mac;
 	if (!container_mac_is_free(container_mac_parse(text), address))
 		why = "it is not valid, or belongs to another address or a node";
 	else if (!attached_is_known(attach->bridges))
 		why = "it needs the swarm's level 2";
-	else if (r->container ? !attach->engine->versions.is_podman &&
-					attach->engine->versions.highest < API_CONNECT_MAC :
+	else if (r->container ? !kept_place_can_set_mac(attach->bridges) :
 				host_networks_has_one_mac(attach->bridges) && !is_first)
 		why = "this engine sets it only when it creates a container in its first network";
 	else
@@ -353,7 +371,7 @@ static uint64_t granted_mac(struct attach_requests *attach, struct attach_reques
 			   SLICE_SHOWN(text), r->named.items[i], why);
 	effects_log(attach->step->fx, LOG_WARNING, "%s", why);
 	r->warnings = strings_with(&r->arena, &r->warnings, why);
-	return 0;
+	return r->kept.mac;
 }
 
 /* Returns a client's target, with a version of the API that the engine has. */
@@ -399,36 +417,25 @@ static int leave_former_place(struct attach_requests *attach, struct attach_requ
 /* Returns 1 until the managers have released the address that the container must get again. */
 static int release_kept_address(struct attach_requests *attach, struct attach_request *r)
 {
-	const struct worker_task *t =
-		r->kept_address ? task_get(attach->tasks, slice_of(r->former_task)) : NULL;
+	struct worker_task *t =
+		r->kept.address ? task_get(attach->tasks, slice_of(r->kept.task)) : NULL;
 
 	if (!t)
 		return 0;
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
-	if (n)
+	if (n && !r->kept.stays_in)
 		(void)leave_former_place(attach, r, &n->network);	/* the task must go, too */
+	if (r->kept.stays_in && r->rejoining == REJOIN_NONE && !t->call) {
+		r->rejoining = REJOIN_STAYING;
+		attach_end(attach->bridges, t);
+		worker_retry_at(attach->step, attach->step->now_ms);
+	}
 	return 1;
 }
 
-/* Returns why the container to connect cannot have n's address, or NULL. */
-static const char *find_mac_conflict(struct arena *a, const struct attach_request *r,
-				     const struct network_attachment *n)
-{
-	char own[IPV4_TEXT_MAX];
-	struct slice rest = slice_of(n->addresses.items[0]);
-
-	if (r->fixed_mac != container_mac_derived((uint32_t)r->fixed_mac))
-		return NULL;
-	if (strcmp(r->first_network, n->network.spec.name) != 0)
-		return NULL;
-	ipv4_format((uint32_t)r->fixed_mac, own);
-	if (container_mac_is_free(r->fixed_mac, rest.data) || slice_is(slice_cut(&rest, '/'), own))
-		return NULL;
-	return arena_printf(a, "container %s has the MAC address of %s, which this engine cannot "
-			    "change: connect it with --ip %s, or create it again",
-			    r->name, own, own);
-}
+static void finish_attach(struct attach_requests *attach, struct attach_request *r,
+			  const struct event_engine_reply *ev);
 
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct attach_requests *attach, struct attach_request *r)
@@ -445,18 +452,23 @@ static void pass_attach(struct attach_requests *attach, struct attach_request *r
 			return;
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
 	}
-	const char *conflict = r->container ? find_mac_conflict(a, r, items) : NULL;
+	const char *conflict =
+		r->container ? kept_place_find_conflict(&r->kept, a, r->name, items) : NULL;
 
 	if (conflict) {
 		refuse_attach(attach, r, 403, conflict);
 		return;
 	}
-	if (r->container && leave_former_place(attach, r, &items->network))
+	if (r->container && !r->kept.stays_in && leave_former_place(attach, r, &items->network))
 		return;
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		items[i].asked = asked_endpoint(r, i);
 		items[i].mac = granted_mac(attach, r, i, items[i].addresses.items[0]);
 		task_get(attach->tasks, slice_of(r->tasks.items[i]))->mac = items[i].mac;
+	}
+	if (r->kept.stays_in) {
+		finish_attach(attach, r, &(struct event_engine_reply){ .status = 200 });
+		return;
 	}
 	r->passed = 1;
 	request = r->container ? container_connect_request(a, r->container, items) :
@@ -484,6 +496,12 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 {
 	struct arena *a = attach->step->arena;
 
+	if (r->rejoining == REJOIN_EVICTING) {
+		if (attach->engine->state == ENGINE_UP)
+			ask_attach(attach, r, container_disconnect_request(a, r->container,
+									   r->kept.stays_in));
+		return;
+	}
 	if (attach->step->now_ms >= r->end_ms &&
 	    (attach->engine->state != ENGINE_UP || r->looked)) {
 		refuse_attach(attach, r, 503, "the managers have assigned no address for this "
@@ -511,6 +529,8 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
 	else if (r->looked < r->named.count)
 		ask_attach(attach, r, bridge_inspect_request(a, r->named.items[r->looked]));
+	else if (!r->name && !attach->session->settled)
+		return;		/* the container's present tasks are not known yet */
 	else if (!r->name)
 		ask_attach(attach, r, container_inspect_request(a, r->container));
 	else if (must_ask_managers(attach, r) && !release_kept_address(attach, r))
@@ -566,48 +586,6 @@ static void saw_network(struct attach_requests *attach, struct attach_request *r
 			*at;
 }
 
-/* Returns the task that keeps the container to connect in the wanted network, or NULL. */
-static const struct worker_task *find_former_task(struct attach_requests *attach,
-						  const struct attach_request *r)
-{
-	const char *wanted = r->wanted.items[0];
-	const struct task_bridge *named = bridge_find_named(attach->bridges, slice_of(wanted));
-
-	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
-		const struct worker_task *t = e->value;
-		const struct network_attachment *in =
-			t->spec ? t->spec->networks_attachments.items : NULL;
-
-		if (in && task_is_attachment(t->spec) && strcmp(t->container, r->container) == 0 &&
-		    slice_has_prefix(slice_of(in->network.id), named ? named->id : wanted))
-			return t;
-	}
-	return NULL;
-}
-
-/* A stopped container keeps its address if the client names that, or its MAC address needs it. */
-static void note_kept_address(struct attach_requests *attach, struct attach_request *r)
-{
-	const struct worker_task *t = r->resting_in.count ? find_former_task(attach, r) : NULL;
-	uint32_t number;
-
-	if (!t)
-		return;
-	const struct network_attachment *n = t->spec->networks_attachments.items;
-	const struct slice asked =
-		json_string(json_get(json_get(asked_endpoint(r, 0), "IPAMConfig"), "IPv4Address"));
-	struct slice rest = slice_of(n->addresses.items[0]);
-	const struct slice address = slice_cut(&rest, '/');
-	const bool fits_mac =
-		ipv4_parse(address, &number) == 0 && r->fixed_mac == container_mac_derived(number);
-	const bool is_needed = asked.len ? slice_equal(asked, address) : fits_mac;
-
-	if (!is_needed)
-		return;
-	r->kept_address = arena_str(&r->arena, address);
-	r->former_task = arena_str(&r->arena, slice_of(t->id));
-}
-
 static void saw_attached_name(struct attach_requests *attach, struct attach_request *r,
 			      const struct event_engine_reply *ev)
 {
@@ -622,9 +600,11 @@ static void saw_attached_name(struct attach_requests *attach, struct attach_requ
 	for (uint32_t i = 0; i < c.networks.count && c.state != CONTAINER_RUNNING; i++)
 		r->resting_in = strings_with(&r->arena, &r->resting_in,
 					     arena_str(&r->arena, slice_of(c.networks.items[i])));
-	r->fixed_mac = host_networks_has_one_mac(attach->bridges) ? c.own_mac : 0;
-	r->first_network = arena_str(&r->arena, slice_of(c.network_mode));
-	note_kept_address(attach, r);
+	const char *why = kept_place_decide(&r->kept, &r->arena, attach->bridges, &c,
+					    r->wanted.items[0], asked_endpoint(r, 0));
+
+	if (why)
+		refuse_attach(attach, r, 403, why);
 }
 
 /* Returns the engine's answer with our warnings. */
@@ -732,6 +712,8 @@ void attach_reply(struct attach_requests *attach, struct attach_request *r,
 		saw_network(attach, r, ev);
 	else if (!r->name)
 		saw_attached_name(attach, r, ev);
+	else if (r->rejoining == REJOIN_EVICTING)
+		free_attach(attach, r);
 	else if (r->rejoining == REJOIN_LEAVING)
 		saw_leaving(attach, r, ev);
 	else if (r->splits)
@@ -747,6 +729,8 @@ void attach_lost(struct attach_requests *attach)
 	for (struct attach_request *r = attach->first; r; r = next) {
 		next = r->next;
 		r->call = 0;
+		if (r->kept.stays_in)	/* it waits for the engine's return */
+			continue;
 		if (r->passed || r->rejoining)	/* the engine may have carried it out */
 			refuse_attach(attach, r, 503, "the engine has failed during this request");
 	}

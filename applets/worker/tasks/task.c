@@ -306,6 +306,7 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 	t->is_unverified = c->pid && t->phase == PHASE_HELD;
 	t->pid = c->pid;
 	t->exit_code = c->exit_code;
+	t->mac = c->mac;
 	if (!t->image_volumes.count && !t->anonymous.count)
 		task_keep_volumes(t, &c->image_volumes, &c->anonymous);
 	if (t->container[0] || !c->container_id || strlen(c->container_id) > WORKER_ID_MAX)

@@ -8,6 +8,7 @@ lab_begin 2
 create() { api 2 create --stop-signal KILL --name "$@" lab/box; }
 address_of() { api 2 inspect -f '{{.NetworkSettings.Networks.n.IPAddress}}' "$1"; }
 reaches() { api "$1" exec "peer$1" timeout 3 wget -qO- "$2/cgi-bin/who"; }
+mac_of() { api 2 exec "$1" sh -c 'cat /sys/class/net/eth*/address'; }
 # works NAME [ADDRESS]: both hosts reach it, and it has no MAC address of another address.
 works() {
 	local address mac
@@ -41,7 +42,27 @@ check "  and works" works guest
 check "  also after a restart" eval 'api 2 restart guest && works guest'
 check "one with its own MAC address gets an alias" eval 'create own --network n --mac-address 02:11:11:11:11:11 &&
 	api 2 network connect --alias mine n own'
-check "  and works" eval 'api 2 start own && works own'
+check "  and works" eval 'api 2 start own && works own && eventually 10 reaches 1 mine'
+check "  with that MAC address" is 02:11:11:11:11:11 mac_of own
+check "  and gets another alias, once stopped" eval 'api 2 stop own && api 2 network connect --alias yours n own && api 2 start own'
+check "  and works" eval 'works own && eventually 10 reaches 1 yours'
+check "  with that MAC address" is 02:11:11:11:11:11 mac_of own
+check "  it stops" api 2 stop own
+# These engines take a MAC address only with a new container, and keep it with the endpoint.
+if [[ $(engine_words 2) =~ docker2[5-8] ]]; then
+	check "  and gets no other address" fails 'would lose its own MAC address' api 2 network connect --ip 10.99.0.79 n own
+	check "  but still works" eval 'api 2 start own && works own && eventually 10 reaches 1 yours'
+else
+	check "  and works at another address" eval 'api 2 network connect --ip 10.99.0.79 n own && api 2 start own && works own 10.99.0.79'
+fi
+check "  with that MAC address" is 02:11:11:11:11:11 mac_of own
+if [[ ! $(engine_words 2) =~ docker2[0-4] ]]; then
+	check "one has its own MAC address in its second network" eval 'create second --network m --network name=n,mac-address=02:22:22:22:22:22 &&
+		api 2 start second && works second && api 2 stop second'
+	check "  and gets an alias after the daemon's restart" eval 'sb_kill 2 TERM && start 2 && api 2 network connect --alias later n second'
+	check "  and works" eval 'api 2 start second && works second && eventually 10 reaches 1 later'
+	check "  with that MAC address" has 02:22:22:22:22:22 mac_of second
+fi
 check "a stopped one names its address again" eval 'api 2 stop box && api 2 network connect --alias third --ip 10.99.0.78 n box'
 check "  and works" eval 'api 2 start box && works box 10.99.0.78 && eventually 10 reaches 1 third'
 check "the engine restarts" eval '"$LAB" stop 2 && "$LAB" start 2 && api 2 start peer2 box'

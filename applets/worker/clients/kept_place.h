@@ -1,0 +1,29 @@
+/* kept_place.h - what a stopped container keeps when a client connects it to a network of the swarm
+ * that it has already: its own MAC address, and its address if the client names that, or its MAC
+ * address needs it. Pure. attach.c acts on it. */
+#ifndef SB_APPLETS_WORKER_CLIENTS_KEPT_PLACE_H
+#define SB_APPLETS_WORKER_CLIENTS_KEPT_PLACE_H
+#include "applets/worker/bridges/bridges.h"
+#include "codec/json.h"
+#include "docker/container.h"
+
+struct kept_place {
+	const char *address; /* NULL: it gets a new one */
+	const char *task; /* the id of the task that owns `address` */
+	uint64_t mac; /* the user's own MAC address there, or 0 */
+	const char *stays_in; /* the network's name, if leaving it would lose `mac`; else NULL */
+	uint64_t fixed_mac; /* its engine cannot give it another one, or 0, */
+	const char *first_network; /* in this network */
+};
+
+/* Returns true if the engine obeys the MAC address in a request to connect. */
+bool kept_place_can_set_mac(const struct bridges *bridges);
+/* Fills in a zeroed `out`, with texts in a. network: its name or id in the swarm; asked: the
+ * client's EndpointConfig, or NULL. Returns why the request is refused, or NULL. */
+const char *kept_place_decide(struct kept_place *out, struct arena *a,
+			      const struct bridges *bridges, const struct container *c,
+			      const char *network, const struct json *asked);
+/* Returns why the container with that name cannot have n's address, or NULL. */
+const char *kept_place_find_conflict(const struct kept_place *kept, struct arena *a,
+				     const char *name, const struct network_attachment *n);
+#endif
