@@ -95,6 +95,14 @@ void logmux_add_head(struct buf *out, enum logmux_stream stream, uint32_t size_b
 	add_frame_head(out, stream == LOGMUX_STDERR ? 2 : 1, size_bytes);
 }
 
+void logmux_add_plain_head(struct buf *out, struct slice start, uint32_t size_bytes)
+{
+	if (slice_has_prefix(start, LOGMUX_ERROR_START))
+		add_frame_head(out, ERROR_STREAM, size_bytes);
+	else
+		logmux_add_head(out, LOGMUX_STDOUT, size_bytes);
+}
+
 void logmux_add_error(struct buf *out, struct slice text)
 {
 	add_frame_head(out, ERROR_STREAM, (uint32_t)text.len);

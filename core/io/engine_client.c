@@ -149,8 +149,9 @@ static int take_engine_event(struct engine_connection *c, struct http_fetch_even
 static void gather_piece(struct engine_connection *c, const struct http_fetch_event *ev,
 			 struct buf *gathered)
 {
-	if (c->frames_chunks && !c->is_in_chunk)
-		logmux_add_head(gathered, LOGMUX_STDOUT, (uint32_t)(ev->body.len + ev->chunk_left));
+	if (c->frames_chunks && c->status < 300 && !c->is_in_chunk)
+		logmux_add_plain_head(gathered, ev->body,
+				      (uint32_t)(ev->body.len + ev->chunk_left));
 	c->is_in_chunk = ev->chunk_left > 0;
 	buf_add_slice(gathered, ev->body);
 }

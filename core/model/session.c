@@ -334,6 +334,7 @@ static const struct field log_fields[] = {
 	ROW(session_log, end, "End", FIELD_BOOL, OMIT),
 	ROW(session_log, err, "Err", FIELD_STRING, OMIT),
 	ROW(session_log, is_gone, "Gone", FIELD_BOOL, SINCE(2)),
+	ROW(session_log, lacks_details, "NoDetails", FIELD_BOOL, SINCE(LOG_FLOW_LEVEL)),
 	ROW(session_log, is_broken, "Broken", FIELD_BOOL, SINCE(LOG_FLOW_LEVEL)),
 	{ 0 },
 };

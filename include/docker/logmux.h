@@ -11,6 +11,9 @@
 #include "base/buf.h"
 #include "base/slice.h"
 
+/* Docker begins the error of a log with these words. */
+#define LOGMUX_ERROR_START "Error grabbing logs: "
+
 enum logmux_stream { LOGMUX_STDOUT, LOGMUX_STDERR, LOGMUX_STREAMS };
 
 struct logmux {
@@ -34,6 +37,9 @@ const char *logmux_error(const struct logmux *m, const char *otherwise);
 
 /* Appends the head of a frame whose payload has so many bytes. */
 void logmux_add_head(struct buf *out, enum logmux_stream stream, uint32_t size_bytes);
+/* The same for a message of a log with timestamps that the engine has sent without a frame. start:
+ * its first bytes. */
+void logmux_add_plain_head(struct buf *out, struct slice start, uint32_t size_bytes);
 /* Appends a whole frame with an error message. */
 void logmux_add_error(struct buf *out, struct slice text);
 #endif

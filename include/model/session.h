@@ -386,6 +386,7 @@ struct session_log {
 	uint64_t id;
 	/* The next bytes of the engine's frames (docker/logmux.h); they follow the object. */
 	struct slice bytes;
+	int lacks_details;	/* with bytes: the engine ignores the order's `details` */
 	/* Or base64 of text that needs no credit: a check's result, or a hook's lines, each with a
 	 * timestamp in front. A node of level 6 sends its whole log so. */
 	const char *data;

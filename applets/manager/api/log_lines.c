@@ -15,6 +15,7 @@ enum { MESSAGE_MAX = 64 << 10 };
 /* The line that a stream is in. */
 struct open_line {
 	enum logmux_stream stream;
+	bool has_attributes; /* each message has them, after its time */
 	enum { LINE_NONE, LINE_HELD, LINE_BEGUN } state; /* begun: the client has its first part */
 	int64_t time_ns; /* of its first message, as are the next two */
 	struct buf stamp, attributes; /* each with the separator that follows it in a frame */
@@ -27,7 +28,8 @@ struct open_line {
 struct log_lines {
 	struct log_output *to;
 	struct log_position *at;
-	bool has_attributes;
+	bool has_frames;
+	bool details_vary; /* from line to line */
 	struct logmux mux;
 	struct buf message; /* incomplete */
 	struct open_line framed[LOGMUX_STREAMS], plain[LOGMUX_STREAMS];
@@ -64,7 +66,7 @@ struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, 
 
 	r->to = to;
 	r->at = at;
-	r->has_attributes = has_attributes;
+	r->details_vary = has_attributes;
 	r->details_len = to->details ? strlen(details) : 0;
 	memcpy(r->details, details, r->details_len);
 	logmux_init(&r->mux, 0);
@@ -72,6 +74,7 @@ struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, 
 	for (enum logmux_stream i = 0; i < LOGMUX_STREAMS; i++) {
 		init_open_line(at, &r->framed[i], i);
 		init_open_line(at, &r->plain[i], i);
+		r->framed[i].has_attributes = r->plain[i].has_attributes = has_attributes;
 	}
 	if (at) {
 		at->has_begun = true;
@@ -118,7 +121,7 @@ static void write_line(struct log_lines *r, struct open_line *line, struct slice
 	const struct slice stamp = to->timestamps ? buf_slice(&line->stamp) : SLICE("");
 	struct slice details = { r->details, r->details_len };
 
-	if (to->is_brief && to->last == r && details.len && !r->has_attributes)
+	if (to->is_brief && to->last == r && details.len && !r->details_vary)
 		details = SLICE(" ");
 	const size_t head_bytes = stamp.len + line->attributes.len + details.len;
 
@@ -138,19 +141,33 @@ static void write_line(struct log_lines *r, struct open_line *line, struct slice
 	buf_add_slice(to->out, text);
 	to->last = r;
 	to->has_written = true;
-	if (r->at && line->taken.time_ns)
+	/* A hook's lines overtake the engine's, so they say nothing about the place in its log. */
+	const bool is_hook = r->has_frames && line == &r->plain[line->stream];
+
+	if (r->at && line->taken.time_ns && !is_hook)
 		r->at->sent[line->stream] = line->taken;
 }
 
 /* ---- reading ---- */
 
+/* FNV-1a. */
+static uint32_t checksum_of(struct slice text)
+{
+	uint32_t sum = 2166136261U;
+
+	for (size_t i = 0; i < text.len; i++)
+		sum = (sum ^ (unsigned char)text.data[i]) * 16777619U;
+	return sum;
+}
+
 /* Returns true if an earlier reader has sent the message. */
-static bool is_sent_already(struct log_mark *skip, int64_t ns)
+static bool is_sent_already(struct log_mark *skip, int64_t ns, uint32_t checksum)
 {
 	if (skip->time_ns && ns < skip->time_ns)
 		return true;
 	if (skip->time_ns && ns == skip->time_ns && skip->messages) {
-		skip->messages--;
+		if (skip->messages > 1 || checksum == skip->checksum)
+			skip->messages--;
 		return true;
 	}
 	skip->time_ns = 0;
@@ -166,10 +183,11 @@ static void take_message_head(const struct log_lines *r, struct open_line *line,
 
 	if (!r->at || !rest.data || stamp.len >= TIME_TEXT_MAX || time_parse(stamp, &ns) < 0)
 		return;
-	if (r->has_attributes)
+	if (line->has_attributes)
 		attributes = slice_cut(&rest, ' ');
 	*text = rest;
-	line->skips = is_sent_already(&line->skip, ns);
+	line->taken.checksum = ns % SECOND_NS ? 0 : checksum_of(rest);
+	line->skips = is_sent_already(&line->skip, ns, line->taken.checksum);
 	line->taken.messages = ns == line->taken.time_ns ? line->taken.messages + 1 : 1;
 	line->taken.time_ns = ns;
 	if (line->state != LINE_NONE)
@@ -224,12 +242,19 @@ static void take_message(struct log_lines *r, struct open_line *line, struct sli
 	}
 }
 
+void log_lines_lack_attributes(struct log_lines *r)
+{
+	for (int i = 0; i < LOGMUX_STREAMS; i++)
+		r->framed[i].has_attributes = false;
+}
+
 int log_lines_feed(struct log_lines *r, struct slice frames)
 {
 	enum logmux_stream stream;
 	struct slice run;
 	int got;
 
+	r->has_frames = true;
 	while ((got = logmux_next(&r->mux, &frames, &stream, &run)) > 0) {
 		if (!r->message.len && !r->mux.left) {
 			take_message(r, &r->framed[stream], run);

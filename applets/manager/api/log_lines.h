@@ -31,6 +31,9 @@ struct log_output {
 struct log_mark {
 	int64_t time_ns;
 	uint64_t messages; /* with exactly that time */
+	/* Of the last message, if its time is a whole second. A reader with a tail may have begun
+	 * within that second, and then has not counted all of its messages. */
+	uint32_t checksum;
 };
 
 /* How far the client has a task's log. */
@@ -49,6 +52,8 @@ struct log_lines *log_lines_new(struct log_output *to, struct log_position *at, 
 				bool has_attributes);
 /* Drops unfinished lines: a further reader gets them again. */
 void log_lines_free(struct log_lines *r);
+/* Takes note that the engine's frames have no details, although it was asked for them. */
+void log_lines_lack_attributes(struct log_lines *r);
 /* Takes the next bytes of the engine's frames. 0, or ERR_INVALID. */
 int log_lines_feed(struct log_lines *r, struct slice frames);
 /* Takes the next bytes of a text without frames. Its lines do not mix with those of the frames. */

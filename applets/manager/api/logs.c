@@ -45,7 +45,9 @@ struct stream {
 	struct log_flow flow;
 	uint32_t open;		/* number of parts that have not ended */
 	struct map seen;	/* task id -> struct log_source */
-	int64_t since_ns;	/* the client wants no older lines */
+	int64_t since_ns;	/* the client wants no older lines, */
+	char tail[24];		/* and at most so many of each task's past; or "" */
+	struct map absent;	/* ids of the tasks whose nodes were away at the start */
 	struct map services;	/* ids: their new tasks join the stream */
 	char project[NAME_MAX_LEN + 1];	/* its new services join the stream; or "" */
 	uint64_t searched;	/* state.applied at the last search for these */
@@ -116,6 +118,7 @@ static void close_stream(struct api *api, struct effects *fx, struct stream *s)
 	log_flow_done(&s->flow);
 	map_done_with_values(&s->seen);
 	map_done(&s->services);
+	map_done(&s->absent);
 	mem_free(s);
 }
 
@@ -167,8 +170,7 @@ static void queue_error(struct stream *s)
 {
 	char line[2 * ERRMSG_MAX];
 
-	/* Docker's clients expect these words. */
-	snprintf(line, sizeof(line), "%s%s\n", s->output.is_brief ? "" : "Error grabbing logs: ",
+	snprintf(line, sizeof(line), "%s%s\n", s->output.is_brief ? "" : LOGMUX_ERROR_START,
 		 s->why.text);
 	if (!s->output.is_raw)
 		logmux_add_error(&s->flow.queue, slice_of(line));
@@ -281,6 +283,8 @@ static const char *take_log_piece(struct part *p, const struct session_log *log)
 		return NULL;
 	if (!log_flow_count(p->sender, log->bytes.len))
 		return "that node sends more than it may";
+	if (log->lacks_details)
+		log_lines_lack_attributes(p->lines);
 	return log_lines_feed(p->lines, log->bytes) < 0 ? "that node sends damaged frames" : NULL;
 }
 
@@ -318,7 +322,7 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 
 	if (fault) {
 		break_stream(turn, s, p->node_id, fault);
-		cancel_part(api, turn->fx, p);
+		cancel_parts(api, turn->fx, s);	/* the count of its credit is lost */
 	} else if (log->end) {
 		end_part(api, turn, p, log);
 	}
@@ -334,6 +338,7 @@ struct sources {
 	uint32_t count;
 	struct strings services;	/* ids: their new tasks join the stream */
 	const struct node *absent;	/* has a log, too, but is not connected */
+	struct strings absent_tasks;
 };
 
 static int has_had_container(const struct task *t)
@@ -359,9 +364,14 @@ static void note_absent_node(const struct call *c, struct sources *from, const s
 {
 	const struct node *node =
 		has_had_container(t) ? state_node(c->turn->state, t->node_id) : NULL;
+	struct strings *ids = &from->absent_tasks;
 
-	if (node && (!from->absent || from->absent->status.state == NODE_DOWN))
+	if (!node)
+		return;
+	if (!from->absent || from->absent->status.state == NODE_DOWN)
 		from->absent = node;
+	ids->items = arena_grow(c->turn->arena, ids->items, ids->count, sizeof(*ids->items));
+	ids->items[ids->count++] = t->meta.id;
 }
 
 /* Sends the order with the part's id. The caller sets the part's lines. */
@@ -476,6 +486,7 @@ static struct stream *begin_stream(struct call *c, enum stream_kind kind, int ra
 	s->asker = node_stream_asker(query_text(c, "asker"));
 	map_init(&s->seen);
 	map_init(&s->services);
+	map_init(&s->absent);
 	log_flow_init(&s->flow, c->from);
 	s->output = (struct log_output){ .out = &s->flow.queue, .is_raw = raw };
 	map_set(&c->api->log_streams, address_key(&s->request), s);
@@ -533,6 +544,10 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 	(void)slice_to_fixed(slice_of(since), 9, &s->since_ns);	/* the engine checks it */
 	if (slice_is(slice_of(tail), "0"))
 		s->since_ns = c->turn->clock_ns;
+	else
+		snprintf(s->tail, sizeof(s->tail), "%s", tail ? tail : "");
+	for (uint32_t i = 0; i < from->absent_tasks.count; i++)
+		map_set(&s->absent, slice_of(from->absent_tasks.items[i]), NULL);
 	for (uint32_t i = 0; i < from->services.count; i++)
 		map_set(&s->services, slice_of(from->services.items[i]), NULL);
 	for (uint32_t i = 0; i < from->count; i++)
@@ -668,6 +683,19 @@ static void forget_removed(const struct state *state, struct stream *s)
 	}
 }
 
+/* The client wants all lines of a new task, but not the whole past of one whose node was away. */
+static void follow_task(struct api *api, struct api_context *turn, struct stream *s,
+			const struct task *t)
+{
+	const char *since = arena_printf(turn->arena, "%jd.%09jd", s->since_ns / SECOND_NS,
+					 s->since_ns % SECOND_NS);
+
+	if (map_find(&s->absent, slice_of(t->meta.id)))
+		begin_part(api, turn, s, t, s->since_ns > 0 ? since : NULL, s->tail);
+	else
+		begin_part(api, turn, s, t, NULL, NULL);
+}
+
 static void follow_service(struct api *api, struct api_context *turn, struct stream *s,
 			   const char *id)
 {
@@ -680,7 +708,7 @@ static void follow_service(struct api *api, struct api_context *turn, struct str
 		if (s->seen.count >= PARTS_MAX || effects_room(turn->fx) < EFFECTS_MAX / 4)
 			return;
 		if (has_log(turn, t) && !map_find(&s->seen, slice_of(t->meta.id)))
-			begin_part(api, turn, s, t, NULL, NULL);
+			follow_task(api, turn, s, t);
 	}
 }
 

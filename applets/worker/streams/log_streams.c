@@ -352,9 +352,11 @@ static struct log_stream *find_next_sender(const struct log_streams *logs)
 static void send_queued_piece(struct log_streams *logs, struct log_stream *l)
 {
 	const size_t n = l->queue.len < LOG_PIECE_MAX ? l->queue.len : LOG_PIECE_MAX;
+	const int lacks_details = l->order.details && logs->engine->versions.is_podman;
 
-	status_log(logs->session,
-		   &(struct session_log){ .id = l->id, .bytes = { l->queue.data, n } });
+	status_log(logs->session, &(struct session_log){ .id = l->id,
+							 .bytes = { l->queue.data, n },
+							 .lacks_details = lacks_details });
 	l->served = ++l->flow->pieces;
 	buf_consume(&l->queue, n);
 	if (!l->queue.len)

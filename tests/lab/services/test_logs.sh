@@ -22,6 +22,7 @@ services:
     deploy: {replicas: 3, placement: {constraints: [node.hostname==h3]}}
   long: {<<: *task, command: [sh, -c, *long]}
   terminal: {<<: *task, command: [sh, -c, *long], tty: true}
+  tagged: {<<: *task, logging: {options: {tag: a}}, command: [sh, -c, 'echo one; echo two words']}
   mute: {<<: *task, logging: {driver: none}}
   ticks: {<<: *task, command: [sh, -c, 'for i in \$\$(seq 99999); do echo \$\$i; sleep 0.1; done']}
 Y
@@ -103,6 +104,7 @@ for name in long terminal; do
 done
 check "docker prints a line of 40,000 bytes as one" has '^[^|]*\| (b [^|]*){1000}end$' \
 	api 1 service logs shop_long
+check "a log option takes no word from a line" is $'one\ntwo words' compose 1 logs --no-log-prefix tagged
 check "a service without a log spoils no other's" compose 1 logs --tail 1 mute ticks
 check "  but says so by itself" fails 'does not support reading|none' sb 1 service logs shop_mute
 

@@ -494,3 +494,21 @@ TEST(a_chunk_becomes_one_frame_also_if_it_takes_two_reads)
 	CHECK_STR(b.told, "10000001a" "10000003bcd" "10000001e");
 	close_engine_bench(&b);
 }
+
+TEST(an_error_in_a_terminals_log_is_no_line_and_a_refusal_gets_no_frame)
+{
+	const struct engine_client_request r = {
+		1, SLICE("GET"), SLICE("/logs"), .pieces = 1, .frames_chunks = 1 };
+	struct bench b;
+	int fd;
+
+	io_clock_stop();
+	open_engine_bench(&b);
+	b.handler.data = tell_bytes;
+	engine_client_call(&b.engine, &r);
+	fd = answer_as_engine(&b, -1, CHUNKED "16\r\nError grabbing logs: x\r\n0\r\n\r\n");
+	engine_client_call(&b.engine, &r);
+	close(answer_as_engine(&b, fd, "HTTP/1.1 501 No\r\nContent-Length: 2\r\n\r\n{}"));
+	CHECK_STR(b.told, "3000000FError grabbing logs: x" "1 200  ;" "1 501 {} ;");
+	close_engine_bench(&b);
+}

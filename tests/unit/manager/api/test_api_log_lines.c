@@ -196,3 +196,36 @@ TEST(the_first_reader_skips_no_line_of_a_node_whose_clock_is_behind)
 	log_lines_free(r);
 	end_reading();
 }
+
+TEST(a_tail_within_a_whole_second_repeats_no_line)
+{
+	begin_reading((struct log_output){ .details = false });
+	for (int round = 0; round < 2; round++) {
+		struct log_lines *r = log_lines_new(&output, &position, "", false);
+		char message[64];
+
+		for (int i = round ? 1 : 4; i <= 5 + round; i++) {
+			snprintf(message, sizeof(message), "2026-11-24T01:00:01Z %d\n", i);
+			add_message(LOGMUX_STDOUT, message);
+		}
+		feed_messages(r);
+		log_lines_free(r);
+		CHECK_STR(written_frames(), round ? "1[6\n]" : "1[4\n]1[5\n]");
+	}
+	end_reading();
+}
+
+TEST(an_engine_without_details_loses_no_word_and_a_hook_moves_no_mark)
+{
+	begin_reading((struct log_output){ .details = true });
+	struct log_lines *r = log_lines_new(&output, &position, "t=1 ", true);
+
+	log_lines_lack_attributes(r);
+	add_message(LOGMUX_STDOUT, T1 "two words\n");
+	feed_messages(r);
+	log_lines_feed_text(r, LOGMUX_STDOUT, SLICE(T3 " -> hook\n"));
+	CHECK_STR(written_frames(), "1[t=1 two words\n]1[t=1 -> hook\n]");
+	CHECK_INT(log_lines_resume_s(&position), T1_S);
+	log_lines_free(r);
+	end_reading();
+}

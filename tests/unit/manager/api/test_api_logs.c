@@ -661,3 +661,18 @@ TEST(incomplete_metrics_break_the_connection_once_the_client_has_their_start)
 	CHECK(pass_chunks()->broken);
 	api_fake_done(&fake);
 }
+
+TEST(a_node_that_was_away_at_the_start_sends_only_the_wanted_past)
+{
+	struct api_context turn;
+
+	begin_logs();
+	assignments_down(&fake.dispatch, recipient);
+	api_fake_call(&fake, "GET", "/services/web/logs?stdout=1&follow=1&tail=7&since=9.5", NULL);
+	assignments_up(&fake.dispatch, address_here(SESSION), "node1");
+	turn = api_fake_turn(&fake);
+	api_follow(&fake.api, &turn);
+	CHECK_STR(nth_order(0).tail, "7");
+	CHECK_STR(nth_order(0).since, "9.500000000");
+	api_fake_done(&fake);
+}
