@@ -22,7 +22,7 @@ services:
     deploy: {replicas: 3, placement: {constraints: [node.hostname==h3]}}
   long: {<<: *task, command: [sh, -c, *long]}
   terminal: {<<: *task, command: [sh, -c, *long], tty: true}
-  tagged: {<<: *task, logging: {options: {tag: a}}, command: [sh, -c, 'echo one; echo two words']}
+  tagged: {<<: *task, logging: {options: {labels: a}}, command: [sh, -c, 'echo one; echo two words']}
   mute: {<<: *task, logging: {driver: none}}
   ticks: {<<: *task, command: [sh, -c, 'for i in \$\$(seq 99999); do echo \$\$i; sleep 0.1; done']}
 Y
