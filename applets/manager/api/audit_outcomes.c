@@ -128,6 +128,22 @@ static const char *word_failure(struct arena *a, const char *reason)
 	return arena_printf(a, FAILED_PREFIX "...%s", tail + strcspn(tail, " "));
 }
 
+/* Without a status, the update has yet to begin, or it has found nothing to replace. A task that
+ * has ended for good is not active, but the update replaces it, too. */
+static bool is_replacement_awaited(const struct conditions *all, int64_t asked_ns)
+{
+	bool has_new_task = false;
+
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		if (task_is_active(c->current) && c->current->meta.created_at < asked_ns)
+			return true;
+		if (c->is == SLOT_WAITING || c->is == SLOT_STARTING)
+			return true;
+		has_new_task |= c->newest->meta.created_at >= asked_ns;
+	}
+	return all->count > 0 && !has_new_task;
+}
+
 /* These return the result, or NULL while it is open. */
 static const char *judge_wish(const struct pass *turn, const struct service *s, int64_t asked_ns)
 {
@@ -147,11 +163,8 @@ static const char *judge_forced_update(const struct pass *turn, const struct ser
 	const struct update_status *update = s->update_status;
 	const int state = update ? update->state : UPDATE_NONE;
 	const char *reason = NULL;
-	bool has_old_task = false;
 
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
-		has_old_task |=
-			task_is_active(c->current) && c->current->meta.created_at < asked_ns;
 		if (!c->failed || c->failed->meta.created_at < asked_ns)
 			continue;
 		reason = condition_reason_of_task(turn->arena, c->failed);
@@ -160,7 +173,7 @@ static const char *judge_forced_update(const struct pass *turn, const struct ser
 	}
 	if (state == UPDATE_UPDATING)
 		return NULL;
-	if (state == UPDATE_NONE && has_old_task)
+	if (state == UPDATE_NONE && is_replacement_awaited(&all, asked_ns))
 		return NULL;
 	if (state == UPDATE_NONE || state == UPDATE_COMPLETED)
 		return "done: " AUDIT_OUTCOMES_FORCED;
