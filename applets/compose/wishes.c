@@ -9,12 +9,15 @@ enum {
 		CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED | CAUSE_WRITER_AWAITED | CAUSE_STOP_HANGS
 };
 
+enum { NODE_LOOK_MS = 2000 }; /* between two looks at the nodes that a wish waits for */
+
 struct wish_entry {
 	const struct service *service;
 	enum { ENTRY_WAITS, ENTRY_SENT, ENTRY_DONE } state;
 	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
 	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
-	int has_told_wait; /* the user knows that a task waits for its data */
+	int has_told_wait; /* the user knows that a task waits for its data or a node */
+	uint64_t looked_ms; /* when the wish was sent, or its nodes were last looked at */
 	uint32_t met; /* so many of its dependencies have come far enough */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
@@ -323,6 +326,7 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 						  arena_str(cli->arena, slice_of(t->meta.id)));
 	e->state = ENTRY_SENT;
 	e->moved_ms = cli->now_ms(cli);
+	e->looked_ms = e->moved_ms;
 	tell_of_wish(w, e, tasks, events[w->kind]);
 	if (!in_place_is_set(&s->spec.task_template))
 		return wishes_scale(cli, s, 0, msg);
@@ -356,6 +360,36 @@ static int is_still_stopping(const struct wishes *w, const struct wish_entry *e,
 	return !has_fulfilled_wish(e, t) && (t->status.run || (!w->is_final && !t->status.err));
 }
 
+/* Returns 1 if the task's error says what it waits for. */
+static int is_waiting_for_others(const struct task *t)
+{
+	return t->status.err &&
+	       ((t->status.causes & CAUSES_OF_WAIT) || t->status.state == TASK_PENDING);
+}
+
+/* t has yet to carry out the wish. Only its node's state shows that the node cannot. */
+static void tell_of_absent_node(const struct wishes *w, struct wish_entry *e, const struct task *t)
+{
+	struct cli *cli = w->project->cli;
+	struct node node;
+	struct arena a;
+
+	if (e->has_told_wait || !t->node_id)
+		return;
+	arena_init(&a);
+	const int err = objects_get(cli, &a, cli_path(&a, "/nodes/%s", t->node_id), &node_table,
+				    &node, NULL);
+
+	if (err == 0 && node.status.state != NODE_READY) {
+		cli_printf(cli, CLI_ERR, "%s: waiting: %snode %s does not answer\n",
+			   e->service->spec.name,
+			   node.status.state == NODE_DISCONNECTED ? "the engine of " : "",
+			   node.description.hostname);
+		e->has_told_wait = 1;
+	}
+	arena_done(&a);
+}
+
 /* Returns 1 if the entry's wish is carried out, 0 if not yet, or an error. */
 static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
 			   struct errmsg *msg)
@@ -363,14 +397,21 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 	const struct service *s = e->service;
 	const struct task *last = project_last_task(tasks, s), *stuck = NULL;
 	uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+	const int looks_at_nodes = now_ms >= e->looked_ms + NODE_LOOK_MS;
 	int is_done = 1;
 
+	if (looks_at_nodes)
+		e->looked_ms = now_ms;
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
 		if (has_fulfilled_wish(e, t) && wishes_check_hooks(w->project, s, t, msg) < 0)
 			return ERR_IO;
 		if (w->kind == WISH_STOP) {
-			is_done &= !is_still_stopping(w, e, t);
-			if (is_still_stopping(w, e, t) && (t->status.causes & CAUSE_STOP_HANGS))
+			if (!is_still_stopping(w, e, t))
+				continue;
+			is_done = 0;
+			if (looks_at_nodes)
+				tell_of_absent_node(w, e, t);
+			if (t->status.causes & CAUSE_STOP_HANGS)
 				stuck = t;
 			continue;
 		}
@@ -380,6 +421,8 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 		    (has_fulfilled_wish(e, t) && task_has_begun(t)))
 			continue;
 		is_done = 0;
+		if (looks_at_nodes)
+			tell_of_absent_node(w, e, t);
 		if (t->status.err || wishes_is_resting(t))
 			stuck = t;
 	}
@@ -388,8 +431,7 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 	else if (now_ms >= e->moved_ms + WAITING_STALL_MS ||
 		 (stuck->status.err && has_fulfilled_wish(e, stuck)))
 		return fail_with_task(w->project, s, stuck, msg);
-	if (stuck && stuck->status.err && (stuck->status.causes & CAUSES_OF_WAIT) &&
-	    !e->has_told_wait) {
+	if (stuck && is_waiting_for_others(stuck) && !e->has_told_wait) {
 		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", s->spec.name,
 			   stuck->status.err);
 		e->has_told_wait = 1;
