@@ -8,6 +8,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/scope.h"
+#include "applets/manager/pass/settled.h"
 #include "applets/manager/volumes/facts/wanted_files.h"
 
 /* Between two requests of one deploy, the client asks a registry. */
@@ -89,22 +90,48 @@ static void remove_revisions(const struct api_context *turn, const char *stack, 
 			txn_remove(turn->txn, OBJECT_REVISION, r->meta.id, r->meta.version);
 }
 
-/* Returns 1 if the request ends a rollback's exemption of that one-off service. A file has all
- * services, but other requests may have nothing to do with a failed migration. */
+/* Returns 1 if the change asks for another run of the same settings. */
+static int asks_for_run(const struct service *old, const struct service *now)
+{
+	if (now->spec.task_template.force_update != old->spec.task_template.force_update)
+		return 1;
+	if (!now->wish || now->wish->kind == WISH_STOP)
+		return 0;
+	return !old->wish || old->wish->serial != now->wish->serial;
+}
+
+/* Returns 1 if the request ends a rollback's exemption of that one-off service: it must
+ * include the service. A batch writes it even if it is unchanged (router/batch.c). */
 static int ends_exemption(const struct call *c, const struct revision *r, const char *name)
 {
-	const char *awaited = arena_printf(c->turn->arena, "%s:completed", name);
+	const struct service *old = state_find_name(c->turn->state, OBJECT_SERVICE, name);
 
-	if (!c->turn->is_batch)
-		return labels_get(&r->changes, name) != NULL;
-	for (struct map_entry *e = map_first(&c->turn->txn->services); e; e = map_next(e)) {
-		const struct service *s = e->value;
+	if (!old || r->restores || labels_get(&r->changes, name))
+		return 1;
+	const struct service *now = map_get(&c->turn->txn->services, slice_of(old->meta.id));
 
-		if (s &&
-		    (strcmp(s->spec.name, name) == 0 || strings_have(&s->start_after, awaited)))
-			return 1;
+	return now && (c->turn->is_batch || asks_for_run(old, now));
+}
+
+/* Another run of a spared service needs a revision, which a rollback can settle again. */
+static void describe_new_attempts(const struct call *c, const struct revision *last,
+				  struct revision *r)
+{
+	const struct api_context *turn = c->turn;
+
+	for (uint32_t i = 0; last && !r->restores && i < last->spared.count; i++) {
+		const char *name = last->spared.items[i];
+		const struct service *s = state_find_name(turn->state, OBJECT_SERVICE, name);
+		const struct service *now =
+			s ? map_get(&turn->txn->services, slice_of(s->meta.id)) : NULL;
+
+		if (!now || labels_get(&r->changes, name))
+			continue;
+		const int resumes = turn->is_batch && settled_find_unfinished(turn->state, s);
+
+		if (resumes || asks_for_run(s, now))
+			r->changes = labels_with(turn->arena, &r->changes, name, "restarted");
 	}
-	return !c->ref || r->restores;
 }
 
 /* Makes r the successor of `last`, or its new version. */
@@ -205,6 +232,7 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	r.extended_at = turn->is_batch ? 0 : turn->wall_ns;
 	r.captures = 1;
 	describe_transaction(c, last, &r);
+	describe_new_attempts(c, last, &r);
 	const int is_retry = is_followed(c, &r) && last &&
 			     (last->outcome != REVISION_SUCCEEDED || last->spared.count);
 	const char *routes = turn->is_batch ? query_text(c, "routes") : "";

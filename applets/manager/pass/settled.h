@@ -1,8 +1,8 @@
 /* settled.h - the one-off services that a rollback has settled. Pure.
  *
  * A rollback cannot undo a migration, so it leaves that service as it is (state/revisions.h). Until
- * the next deploy, nothing needs its success: it gets no further attempt, `health` has only a
- * notice, and a start of its project passes it over.
+ * a deploy, an update or a start includes it, nothing needs its success: it gets no further
+ * attempt, `health` has only a notice, and a start of its project passes it over.
  */
 #ifndef SB_APPLETS_MANAGER_PASS_SETTLED_H
 #define SB_APPLETS_MANAGER_PASS_SETTLED_H

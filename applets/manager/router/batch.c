@@ -209,6 +209,22 @@ static void warn_of_undone_releases(struct call *c, const struct draft *draft)
 	}
 }
 
+/* A deploy ends a rollback's exemption of the one-off services that it includes. The history sees
+ * only the transaction, so that gets them even if they are unchanged. */
+static void write_spared_services(struct call *c, const struct draft *draft,
+				  const struct json *parts)
+{
+	for (const struct json *part = json_first(parts); part; part = json_next(part)) {
+		const char *id = id_of_part(c->turn->arena, part);
+		const struct service *s = state_service(&draft->state, id);
+
+		if (!s || map_find(&c->turn->txn->services, slice_of(id)))
+			continue;
+		if (revisions_spare(c->turn->state, s))
+			txn_put(c->turn->txn, OBJECT_SERVICE, s);
+	}
+}
+
 static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 				       const struct json *parts)
 {
@@ -229,6 +245,7 @@ static enum api_outcome reply_to_batch(struct call *c, struct draft *draft,
 	warnings_add_all(c, NULL, &sh.warnings);
 	deployed_batch(c, draft);
 	draft_write(draft, c->turn->txn);
+	write_spared_services(c, draft, parts);
 	if (!c->ref)
 		deeds_name_batch(c, draft);
 	if (txn_is_full(c->turn->txn))
