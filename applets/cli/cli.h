@@ -91,6 +91,7 @@ struct cli {
 	struct ahead *ahead;	/* applets/cli/ahead.h; NULL: each request travels alone */
 	void *world;		/* for the functions below */
 	int is_cut_off;		/* the last cli_call has got no answer */
+	int has_lost_output;	/* a write to CLI_OUT has failed: end a stream that has no end */
 
 	/* Sends a request. 0 with any status, or an error of api_client_exchange with msg. */
 	int (*exchange)(struct cli *cli, const struct cli_request *r, struct arena *a,

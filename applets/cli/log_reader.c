@@ -149,7 +149,9 @@ static int take_stream_piece(void *context, struct slice bytes)
 	}
 	if (x->follows)
 		log_order_follow(&x->order);
-	return x->error || (x->follows && r->is_over && r->is_over(r->context));
+	if (x->error || r->cli->has_lost_output)
+		return 1;
+	return x->follows && r->is_over && r->is_over(r->context);
 }
 
 /* Prints the lines that the end of the stream has cut. */

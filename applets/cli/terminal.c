@@ -39,12 +39,12 @@ static void on_interrupt(int signal)
 
 static void write_terminal(struct cli *cli, int to, struct slice text)
 {
-	(void)cli;
-	/* The program reports a failed write at its end: see output_done. */
-	if (to & CLI_RAW)
-		(void)output_write_raw(to & ~CLI_RAW, text);
-	else
-		(void)output_write(to, text);
+	const int stream = to & ~CLI_RAW;
+	const int err = to & CLI_RAW ? output_write_raw(stream, text) : output_write(stream, text);
+
+	/* The program reports that at its end: see output_done. */
+	if (err < 0 && stream == CLI_OUT)
+		cli->has_lost_output = 1;
 }
 
 struct world {

@@ -168,7 +168,9 @@ int logs_print(struct project *p, const struct list *services, const struct logs
 	if (err == 0 && o->follow <= 0 && !watch)
 		absent_logs_warn(p->cli, &filters);
 	if (err == 0 && watch && !x.is_over)
-		err = errmsg_set(msg, ERR_UNAVAILABLE, "the manager has ended the logs");
+		err = errmsg_set(msg, ERR_UNAVAILABLE, "%s",
+				 p->cli->has_lost_output ? "the logs cannot be printed" :
+							   "the manager has ended the logs");
 	/* A task's last lines may still be on their way. */
 	if (err == 0 && watch && !p->cli->wait(p->cli, 0)) {
 		x.is_repeat = 1;

@@ -69,7 +69,7 @@ static int print_events(void *context, struct slice bytes)
 	cli_write(r->cli, CLI_OUT, &out);
 	buf_done(&out);
 	arena_done(&a);
-	return err;
+	return err || r->cli->has_lost_output;
 }
 
 /* Without a filter for the type or the scope, takes all events of the swarm, also those of

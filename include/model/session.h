@@ -225,7 +225,8 @@ struct session_payload {
 
 enum {
 	LOG_FLOW_LEVEL = 7,
-	LOG_PIECE_MAX = 32 << 10,	/* bytes of log in one report: 50 ms on 5 Mbit/s */
+	LOG_PIECE_MAX = 16 << 10,	/* `bytes` of a log in one report: 26 ms on 5 Mbit/s */
+	LOG_TEXT_MAX = 32 << 10,	/* bytes in its `data`, before base64 */
 };
 
 /* Requests a task's log, or a check of the node's network. The agent answers with session_log

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 
 enum {
-	/* Pieces of one window, which the nodes of a stream share: 100 Mbit/s at 80 ms. */
+	/* Pieces of one window, which the nodes of a stream share: 50 Mbit/s at 80 ms. */
 	PIECES_MAX = 32,
 	QUEUE_SHORT_BYTES = 4 * LOG_PIECE_MAX,
 };

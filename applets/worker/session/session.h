@@ -50,7 +50,7 @@ static inline int session_is_alone(const struct worker_session *session)
 /* Asks the leader for a complete assignment. */
 void status_resync(struct worker_session *session);
 void status_log(const struct worker_session *session, const struct session_log *log);
-/* Sends at most LOG_PIECE_MAX bytes of a log as `data`, which needs no credit. */
+/* Sends at most LOG_TEXT_MAX bytes of a log as `data`, which needs no credit. */
 void status_log_text(const struct worker_session *session, uint64_t id, enum logmux_stream stream,
 		     struct slice text);
 void status_output(const struct worker_session *session, struct session_output *output);

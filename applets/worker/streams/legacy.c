@@ -25,11 +25,11 @@ void legacy_log_add(struct legacy_log *log, enum logmux_stream stream, struct sl
 		legacy_log_send(log, 1);
 	log->stream = stream;
 	while (text.len) {
-		if (log->text.len == LOG_PIECE_MAX)
+		if (log->text.len == LOG_TEXT_MAX)
 			legacy_log_send(log, 0);
-		if (log->text.len == LOG_PIECE_MAX) /* one long line */
+		if (log->text.len == LOG_TEXT_MAX) /* one long line */
 			legacy_log_send(log, 1);
-		const size_t room = LOG_PIECE_MAX - log->text.len;
+		const size_t room = LOG_TEXT_MAX - log->text.len;
 		const size_t n = text.len < room ? text.len : room;
 
 		buf_add(&log->text, text.data, n);

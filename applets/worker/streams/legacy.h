@@ -10,7 +10,7 @@ struct legacy_log {
 	const struct worker_session *session;
 	uint64_t id;
 	enum logmux_stream stream; /* of `text` */
-	struct buf text; /* not sent yet; at most LOG_PIECE_MAX bytes */
+	struct buf text; /* not sent yet; at most LOG_TEXT_MAX bytes */
 };
 
 void legacy_log_add(struct legacy_log *log, enum logmux_stream stream, struct slice text);

@@ -141,7 +141,7 @@ static struct log_stream *add_log(struct log_streams *logs, const struct session
 	model_copy_to(&l->arena, &session_logs_table, order, &l->order);
 	l->flow = take_credit(logs, order);
 	l->legacy = (struct legacy_log){ .session = logs->session, .id = order->id };
-	buf_init(&l->legacy.text, LOG_PIECE_MAX);
+	buf_init(&l->legacy.text, LOG_TEXT_MAX);
 	buf_init(&l->queue, QUEUE_MAX);
 	logmux_init(&l->mux, 0);
 	map_set(&logs->all, log_key(l->id, key), l);
@@ -155,7 +155,7 @@ static void ask_engine(struct log_streams *logs, struct log_stream *l, const str
 
 	l->is_waiting = 0;
 	l->stays = l->order.follow && t->running;
-	l->hook_room_bytes = l->order.follow && l->order.stdout_too ? LOG_PIECE_MAX : 0;
+	l->hook_room_bytes = l->order.follow && l->order.stdout_too ? LOG_TEXT_MAX : 0;
 	request.frames_chunks = t->spec->spec.container_spec->tty;
 	l->call = call_start(logs->engine, CALL_LOG, l, &request, 1);
 }
