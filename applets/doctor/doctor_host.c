@@ -13,6 +13,7 @@
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/host/safe_mode.h"
+#include "applets/daemon/working/memory_folder.h"
 #include "applets/network/network.h"
 #include "docker/docker.h"
 #include "docker/project_labels.h"
@@ -79,6 +80,15 @@ static void check_folder(struct arena *a, const char *path, int is_data, struct 
 		check_data_disk(folder, fd, found);
 	if (fd >= 0)
 		close(fd);
+}
+
+/* Only for a daemon that runs: it mounts a tmpfs at its start, if it can. */
+static void check_tasks_folder(struct arena *a, const char *run_dir, struct buf *found)
+{
+	const char *folder = arena_printf(a, "%s/tasks", run_dir);
+
+	if (access(folder, F_OK) == 0 && memory_folder_check(folder, NULL) < 0)
+		buf_printf(found, "run_on_disk %s\n", folder);
 }
 
 static int has_iptables(struct arena *a)
@@ -228,8 +238,10 @@ static int doctor_run(struct cli *cli)
 		buf_add_str(&found, "tun\n");
 	doctor_check_kernel(&found);
 	safe_mode_check(o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
-	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200)
+	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200) {
 		buf_add_slice(&found, info);
+		check_tasks_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
+	}
 	in_image_explain(&found);
 	status = network_doctor_host(cli, buf_slice(&found));
 	advise_docker_socket(cli, engine + strlen("unix://"));

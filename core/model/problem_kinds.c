@@ -69,6 +69,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_NOEXEC] = { "noexec", PROBLEM_NOTICE, HITS_NOTHING,
 		"it cannot run programs in $1",
 		"Mount it without noexec. Only 'swarmbox upgrade' needs that" },
+	[PROBLEM_RUN_ON_DISK] = { "run_on_disk", PROBLEM_WARNING, HITS_NOTHING,
+		"it refuses secrets and sent files, because $1 is on a disk",
+		"Mount a tmpfs there on the host, then restart the daemon. 'swarmbox logs' says "
+		"why it could not mount one itself" },
 	[PROBLEM_MEMORY] = { "memory", PROBLEM_NOTICE, HITS_NOTHING,
 		"it has only $1 MB of memory",
 		"That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },

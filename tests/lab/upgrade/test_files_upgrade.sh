@@ -62,6 +62,7 @@ echo "-- a new node"
 check "init" sb 1 init
 check "  the tasks' folder is in memory" is tmpfs file_system tasks
 check "  and so is that of lb's keyring" is tmpfs file_system netmap.json.lb/keys
+check "  doctor does not miss a tmpfs" not has "is on a disk" sb 1 doctor
 check "a project without a secret" compose plain up -d
 check "  then one with a secret" compose secret up -d
 check "  the first one restarts in place" restarts plain
@@ -74,12 +75,15 @@ check "  and no mount stays" not x 1 grep " $RUN/" /proc/1/mountinfo
 
 echo "-- a daemon that cannot mount for the engine"
 check "init without the right to mount" x 1 setpriv --bounding-set -sys_admin "$SWARMBOX" init
+check "  doctor names the folder" has "refuses secrets.*$RUN/tasks is on a disk" sb 1 doctor
+check "  and the remedy" has "Mount a tmpfs there" sb 1 doctor
 check "  a project without a secret runs" compose plain up -d
 check "  a secret is refused" has "$RUN/tasks is on a disk.*mount a tmpfs there" compose secret up -d
 check "  and is on no disk" not on_disk grep -rF "$SECRET" .
 check "  its project goes" compose secret down
 check "the daemon gets a mount namespace" restart_in unshare -m --propagation slave
 check "  the project restarts in place" restarts plain
+check "  doctor names the folder" has "$RUN/tasks is on a disk" sb 1 doctor
 check "  a secret is refused" has "$RUN/tasks is on a disk" compose secret up -d
 check "  its project goes" compose secret down
 files=$(sources plain)
