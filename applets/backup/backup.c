@@ -436,8 +436,8 @@ static int save_backup(struct cli *cli)
 		tell_saved(cli, &seen, &key, is_stdout ? CLI_ERR : CLI_OUT);
 	mem_wipe(&key, sizeof(key));
 	if (cli->has_lost_output && !o->key_file)
-		return cli_fail(cli, "the key could not be printed, so nothing opens %s: repeat the "
-				"command with --force", cli->args[0]);
+		return cli_fail(cli, "the key could not be printed, so nothing opens %s: repeat "
+				"the command with --force", cli->args[0]);
 	if (err == ERR_EXISTS && is_offsite_verb(cli->args[0]))
 		return cli_fail(cli, "the file ./%s already exists: did you mean 'swarmbox offsite "
 				"%s'", cli->args[0], cli->args[0]);
