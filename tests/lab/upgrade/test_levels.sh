@@ -303,7 +303,8 @@ check "  as a swarm" new 4 init --force-new-cluster --advertise-addr "$(address 
 # only a tool has used, and gives the path that is only read a new generation.
 id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory"; }
 changed="(tasks|nodes) |volumes (\S+ .(Holders|State|GroupTaskIDs)|$(id_of album_keys) |$(id_of /srv/photos) .Generation)"
-check "  with all its objects" is "" eval 'has_all 4 | sed -E "/^($changed)/d"'
+other_changes() { has_all 4 | sed -E "/^($changed)/d"; }
+check "  with all its objects" is "" other_changes
 [ $OLD_LEVEL -lt 6 ] || check "  and the task that reads that path waits" eventually 20 \
 	has 'Pending.*the managers were restored' new 4 service ps --no-trunc album_viewer
 lab_end
