@@ -27,6 +27,7 @@ static void begin_leadership(struct step *s)
 	m->lead = mem_new(sizeof(*m->lead));
 	m->lead->pass_due = 1;
 	m->lead->began_ms = s->ev->now_ms;
+	m->lead->is_migrating = state_level(&m->state) <= LEVEL_OLDEST;
 	orchestrator_init(&m->lead->orchestrator);
 	if (!m->config->is_safe_mode)
 		orchestrator_all(&m->lead->orchestrator, &m->state);
@@ -210,6 +211,12 @@ static void run_pass(struct step *s)
 		.txn = &txn,
 		.fx = s->fx,
 	};
+	if (lead->is_migrating && !migrate_run(&lead->migration, &pass)) {
+		propose_pass(s, &txn);
+		txn_done(&txn);
+		return;
+	}
+	lead->is_migrating = false;
 	failed = verdict_run(&lead->verdicts, &pass);
 	if (failed && txn.count == 0) {		/* a rollback needs a transaction of its own */
 		rollback_failed(&m->api, &view, failed);

@@ -23,6 +23,7 @@
 #include "applets/manager/dispatch/worker_calls.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/leaving.h"
+#include "applets/manager/migrate/migrate.h"
 #include "applets/manager/monitor/monitor.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/orchestrate/autoscale.h"
@@ -144,6 +145,8 @@ struct leadership {
 	struct autoscaler autoscaler;
 	struct reports reports;
 	struct worker_calls calls;
+	struct migration migration;
+	bool is_migrating;		/* until then it does nothing else */
 	struct clock_reading clock;	/* as last sent to all managers */
 	uint64_t began_ms;
 	uint64_t user_index;		/* index of a user's unfinished transaction; 0 = none */

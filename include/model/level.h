@@ -5,6 +5,10 @@
  * nothing above it, and raises it when every manager's binary has the next one
  * (applets/manager/api/level_rise.h).
  *
+ * The code knows one shape of state, that of LEVEL_OLDEST. Older programs are refused, and older
+ * data is converted first (applets/manager/migrate/migrate.h), so no other code asks about a lower
+ * level.
+ *
  * To add something, give it LEVEL_OWN; if that level is released, first raise LEVEL_OWN.
  * tests/golden/schema.txt lists what each level has.
  *
@@ -16,6 +20,7 @@
 
 enum {
 	LEVEL_FIRST = 1, /* of the versions that report no level */
+	LEVEL_OLDEST = 6, /* of the release before this one: the lowest that runs beside it */
 	LEVEL_OWN = 7, /* of this binary */
 	LEVEL_MAX = 255, /* a byte holds it */
 };

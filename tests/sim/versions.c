@@ -217,7 +217,7 @@ void versions_start(struct sim *sim)
 {
 	if (sim->seed % 4 != 3 || sim->plan.has_projects)
 		return;
-	versions_mix(sim, LEVEL_FIRST + (uint32_t)(sim->seed / 4 % (LEVEL_OWN - LEVEL_FIRST)));
+	versions_mix(sim, LEVEL_OLDEST);
 	for (int i = 1; i < HOSTS; i++)
 		sim->hosts[i].binary.level = rng_chance(&sim->rng, 1, 2) ? old_level : LEVEL_OWN;
 	sim_at(sim, sim_between(sim, 0, 500 * MS), operate_versions, NULL);

@@ -1,0 +1,27 @@
+/* migrate.h - converts what older releases have stored to today's shape. Pure.
+ *
+ * The control loops know one shape of state. But the log, a snapshot or a backup may come from any
+ * release, and 0.7 has left much of the older releases' data as it found it. So a new leader of a
+ * swarm at LEVEL_OLDEST or below runs the migrations before anything else. It writes them to the
+ * log like any change, so all managers keep the same state.
+ *
+ * A migration is a step that looks for one old shape, and writes today's in its place. The steps
+ * run in order, each until it finds nothing. No progress is stored: after a crash or an election,
+ * the next leader begins again, and the finished steps find nothing.
+ *
+ *	migrate.c        runs the steps
+ *	from_level_N.c   the steps for what level N stored, and the next level stores otherwise
+ */
+#ifndef SB_APPLETS_MANAGER_MIGRATE_MIGRATE_H
+#define SB_APPLETS_MANAGER_MIGRATE_MIGRATE_H
+#include <stdbool.h>
+#include "applets/manager/pass/pass.h"
+
+/* How far one leadership has come. Begins as zero. */
+struct migration {
+	uint32_t file, step;
+};
+
+/* Writes the next changes to turn->txn, which must be empty. Returns true if none is left. */
+bool migrate_run(struct migration *at, struct pass *turn);
+#endif
