@@ -27,7 +27,7 @@ static void begin_leadership(struct step *s)
 	m->lead = mem_new(sizeof(*m->lead));
 	m->lead->pass_due = 1;
 	m->lead->began_ms = s->ev->now_ms;
-	m->lead->is_migrating = state_level(&m->state) <= LEVEL_OLDEST;
+	m->lead->is_migrating = state_cluster(&m->state) && state_level(&m->state) <= LEVEL_OLDEST;
 	orchestrator_init(&m->lead->orchestrator);
 	if (!m->config->is_safe_mode)
 		orchestrator_all(&m->lead->orchestrator, &m->state);
