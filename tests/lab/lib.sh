@@ -20,7 +20,7 @@ LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
-RELEASE=${PREVIOUS_COMMIT:-25d82f3d}    # from which the tests upgrade: the last one, 0.7
+RELEASE=25d82f3d                        # from which the tests upgrade: the last one, 0.7
 NEW_LEVEL=7                             # to which a swarm then rises
 KNOWN_FAULTS=$LAB_TREE/tests/known-faults.txt
 PATIENCE_S=${LAB_PATIENCE_S:-60}

@@ -33,9 +33,8 @@ check "and so do its licences" has 'OpenSSL Project' cat "$release/LICENSES"
 
 # ---- an upgrade keeps it ----
 
-RELEASE=47c62312 # 0.3, whose nodes do not report their build
 old=${BUILD:-$LAB_TREE/build}/$RELEASE
-check "0.3 builds" "$here/../previous" "$RELEASE" || lab_end
+check "the last release builds" "$here/../previous" "$RELEASE" || lab_end
 check "  also with OpenSSL" "$here/../previous" "$RELEASE" openssl/swarmbox || lab_end
 # both VERSION: makes a folder with both builds of that version.
 both() {
@@ -48,8 +47,6 @@ SWARMBOX=$old/build/swarmbox check "a manager of that release" sb 1 init --adver
 SWARMBOX=$old/build/openssl/swarmbox check "and a worker with OpenSSL" \
 	join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  which is ready" eventually 20 has 'h2 +Ready' sb 1 node ls
-check "the release's command cannot take OpenSSL away" has 'would lose TLS 1.3' \
-	x 1 "$old/build/swarmbox" upgrade --node h2 "$LAB_TMP"/one/*
 for version in one two; do
 	check "an upgrade with both binaries" sb 1 upgrade "$LAB_TMP/$version"/*
 	check "  gives the manager the usual one" stores 1 $version/swarmbox

@@ -66,23 +66,4 @@ check "a bad archive is refused while it is sent" fails 'tar.*the volume is unch
 sb 1 service create -q --name near --constraint node.hostname==h1 lab/box >/dev/null
 zeros_from() { sb 2 service exec "$1" head -c 100000000 /dev/zero | wc -c; }
 check "a fast node does not flood the link to a follower" is 100000000 zeros_from near
-
-# A worker and a manager of 0.4, which have no windows.
-previous=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
-check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534
-"$LAB" delay 1 0
-sb_kill 3
-SWARMBOX=$previous start 3 >/dev/null
-check "an old node's command gets all its input" eventually 20 is "$sum" fed_sum 2 box
-check "... it imports" sb 2 volume import -q far "$LAB_TMP/in.tar"
-check "... and exports" is "$sum" exported_sum 2 far
-"$LAB" crash 3
-rm -r "$("$LAB" dir 3)/swarmbox"
-"$LAB" boot 3
-SWARMBOX=$previous sb 3 init --advertise-addr "$(address 3)" >/dev/null
-for i in 1 2 3; do d 3 tag lab/box "box:$i"; done
-project old 3 3
-sed -i s/==h1/==h3/ "$LAB_TMP/old/compose.yaml"
-check "an old manager runs a project" compose 3 old up -d
-check "... and keeps it" has 'old-s3-1 Running' compose 3 old up -d
 lab_end

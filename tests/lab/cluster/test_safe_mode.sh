@@ -1,12 +1,11 @@
 #!/bin/bash
-# No stored object keeps the swarm from being managed: a mistyped mount that crashes 0.5, a failed check
-# in a set's step, and crashes of other loops (preload/planted.c), with the steps of troubleshooting.md.
-# With PREVIOUS_COMMIT=5f01a2f4, it only opens the data folder that the mount has left in 0.5.
+# No stored object keeps the swarm from being managed: a mistyped mount, a failed check in a set's step,
+# and crashes of other loops (preload/planted.c), with the steps of troubleshooting.md.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 LAB_INIT=systemd lab_begin 3
 build=${BUILD:-$LAB_TREE/build}
-OLD=$build/5f01a2f4/build/swarmbox PLANTED=$build/host/planted/swarmbox
+PLANTED=$build/host/planted/swarmbox
 
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 put() { x "$1" sh -c 'cat >"$0.new" && chmod "$1" "$0.new" && mv "$0.new" "$0"' "$2" "$3"; }
@@ -43,23 +42,6 @@ begin_swarm() {
 		sh -c 'mkdir -p /www && echo hello >/www/index.html && exec httpd -f -h /www'
 }
 refusal='/srv/x: a volume has a name, not a path.*type=bind'
-
-# ---- a data folder that crashes 0.5
-if [ "$RELEASE" = 5f01a2f4 ]; then
-	[ -x "$OLD" ] || check "0.5 builds" "$LAB_TREE/tests/lab/previous" 5f01a2f4 || lab_end
-	check "0.5 is installed" set_up 1 "$OLD"
-	begin_swarm
-	first=$(d 1 ps -q)
-	typo >/dev/null 2>&1 # the answer may be lost in the crash
-	check "  a mistyped mount crashes it" eventually 10 has 'Assertion failed' journal 1
-	check "this version opens that data folder" set_up 1 "$SWARMBOX"
-	check "  and the service's task says what is wrong" eventually 20 has 'Rejected.*/srv/x' sb 1 service ps --no-trunc typo
-	check "  the service can be changed" sb 1 service scale -d typo=0
-	check "  and removed" sb 1 service rm typo
-	check "  but not created again" fails "$refusal" typo
-	check "  the web server has kept its container" is "$first" d 1 ps -q
-	lab_end
-fi
 
 # ---- a failed check in a set's step
 [ -x "$PLANTED" ] || check "the bugs are planted" make -s -j2 -C "$LAB_TREE" BUILD="$build" "$PLANTED" || lab_end

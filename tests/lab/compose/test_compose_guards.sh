@@ -4,9 +4,6 @@
 # shellcheck source=tests/lab/lib.sh disable=SC2016,SC2317
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
-OLD=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
-[ -x "$OLD" ] || check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end
-OLD=$(readlink -f "$OLD")
 
 mkdir -p "$LAB_TMP/p/cli-plugins" && cd "$LAB_TMP/p" || exit 1
 cat >compose.yaml <<'Y'
@@ -21,7 +18,7 @@ services:
     environment: {V: "${V:-1}"}
     labels: {V: "${V:-1}"}
     command: [sh, -c, 'printf "\033[31ma\033]0;T\007\033[2Jb\n"; exec sleep 1000']
-networks: {shut: {attachable: false}, open: {}}
+networks: {shut: {attachable: "${OPEN:-false}"}, open: {}}
 volumes: {rows: {}}
 Y
 c() { x 1 timeout $((40 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
@@ -29,11 +26,11 @@ swarm() { sb 1 init --advertise-addr "$(address 1)" && join 2 --token "$(token 1
 enter() { api "$1" run --rm --network "p_$2" lab/box ping -c 1 app; }
 
 check "a swarm" swarm
-check "0.4 deploys a project" x 1 "$OLD" compose up -d
-check "  with data" c exec -T db sh -c 'echo 1 >/rows/f; echo 2 >/cache/f'
-check "  and an ended one-off" x 1 "$OLD" compose run -T db true
-check "  and leaves its network open" enter 2 shut
-check "an up of one service says so" has 'p_shut stays attachable, because p_app' c up -d db
+OPEN=true check "a project" c up -d
+OPEN=true check "  with data" c exec -T db sh -c 'echo 1 >/rows/f; echo 2 >/cache/f'
+OPEN=true check "  an ended one-off" c run -T db true
+check "  and an open network" enter 2 shut
+check "an up of one service cannot close it" has 'p_shut stays attachable, because p_app' c up -d db
 check "the next up" c up -d
 for host in 1 2; do
 	check "  closes it on host $host" has 'not manually attachable' enter $host shut
@@ -108,13 +105,12 @@ check "the worker leaves" sb 2 leave
 check "  and only the marks stay" eventually 5 is folders x 2 ls -A /var/lib/swarmbox
 check "  it joins again" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "  and serves its data" eventually 30 is new rows shop
-check "both hosts leave" eval 'leave && sb_kill 2'
-check "the worker becomes a swarm of 0.4" eval 'x 2 mv /var/lib/swarmbox/folders /run/folders &&
-	x 2 "$OLD" init --advertise-addr "$(address 2)" && x 2 cp -a /run/folders /var/lib/swarmbox'
+check "both hosts leave" leave
+check "the worker becomes a swarm" sb 2 init --advertise-addr "$(address 2)"
 for app in blog wiki; do
-	SWARMBOX=$OLD check "  with the project $app" eval 'project 2 $app there && at 2 $app up -d'
+	check "  with the project $app" eval 'project 2 $app there && at 2 $app up -d'
 done
-check "  and leaves" eval 'x 2 "$OLD" leave --force && sb_kill 2'
+check "  and leaves" sb 2 leave --force
 check "a new swarm of both" swarm
 check "  finds the folders" eventually 10 has "wiki/data.*h2" sb 1 volume ls
 check "  and takes the newer of two" eval 'at 1 shop up -d && is new rows shop'

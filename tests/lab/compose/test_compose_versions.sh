@@ -1,11 +1,8 @@
 #!/bin/bash
 # A command changes only what it names: edited files, other checkouts' owners, and rotated secrets.
-# The project begins under 0.4.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-OLD=${BUILD:-$LAB_TREE/build}/04788534/build/swarmbox
 lab_begin 1
-[ -x "$OLD" ] || check "0.4 builds" "$LAB_TREE/tests/lab/previous" 04788534 || lab_end
 
 # inside CHECKOUT HOST ARG...: host 0 is the laptop.
 inside() {
@@ -47,13 +44,9 @@ echo one | tee own/conf/app.ini own/motd >own/pw
 chmod 755 own/conf && chmod 644 own/conf/app.ini own/pw
 for name in other laptop; do cp -a own $name && chown -R 501 $name && chmod -R g+w $name; done
 
-SWARMBOX=$OLD check "a swarm of 0.4" sb 1 init
-SWARMBOX=$OLD check "  with the project" own up -d || lab_end
-sb_kill 1
-check "the upgrade" start 1
-check "  raises the level" eventually 30 has "Level: $NEW_LEVEL" sb 1 info
-check "  and an unchanged up restarts nothing" keeps "$ALL" own up -d
-
+check "a swarm" sb 1 init
+check "  with the project" own up -d || lab_end
+check "an unchanged up restarts nothing" keeps "$ALL" own up -d
 check "nor does a laptop's owner or umask" keeps "$ALL" laptop up -d
 check "nor another checkout's" keeps "$ALL" has 'db keeps the deployed owner and mode of /conf' other up -d
 chmod 600 own/pw

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A checkout that its user has moved with its data needs no option. Without the data, or if the old
-# folder may only be unmounted, `up` does not guess. Release 0.5 makes the first record.
+# folder may only be unmounted, `up` does not guess.
 # shellcheck disable=SC2317,SC2329,SC2016 # functions are called through check
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -10,8 +10,6 @@
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find
 lab_begin 2
-NEW=$SWARMBOX SWARMBOX=${BUILD:-$LAB_TREE/build}/5f01a2f4/build/swarmbox
-[ -x "$SWARMBOX" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 5f01a2f4 || lab_end
 TOP=/var/lib/docker/users # the host's own
 DISK=$TOP/disk
 
@@ -33,13 +31,10 @@ is_refused() { fails "which is $2: .*--folders=checkout" at "$1" up -d; }
 project origin/shop ./data:/data ./db:/db ./logs:/logs ./conf:/conf
 mkdir data && echo tracked | tee data/README conf >/dev/null && commit .
 x 1 mkdir -p $DISK && x 1 mount -t tmpfs disk $DISK
-check "0.5 makes a swarm" sb 1 init --advertise-addr "$(address 1)"
-check "  and runs a project" eval 'fresh a/shop && on_host "touch a/shop/db" && at a/shop up -d --wait'
+check "a swarm" sb 1 init --advertise-addr "$(address 1)"
+check "  with a project" eval 'fresh a/shop && on_host "touch a/shop/db" && at a/shop up -d --wait'
 inside 'echo rows >/data/rows && echo table >/db'
-sb_kill 1 TERM
-SWARMBOX=$NEW
-check "the upgrade" start 1
-check "  keeps it" eventually 30 uses a/shop
+check "  which uses its checkout" uses a/shop
 
 # ---- moves ----
 

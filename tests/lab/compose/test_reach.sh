@@ -269,13 +269,6 @@ wait $client
 check "  which fails" test $? != 0
 check "  and the next request says why" eventually 10 fails 'h3 is not connected' api 1 top shop_db
 
-old=$LAB_TREE/build/47c62312/build/swarmbox
-[ -x "$old" ] || check "the release 0.3 builds" "$LAB_TREE/tests/lab/previous" 47c62312
-check "the worker returns as a new node of 0.3" eval 'sb 1 node rm -f h3 && host_clean 3 &&
-	x 3 "$old" join --advertise-addr "$(address 3)" --token "$(token 1 worker)" "$(address 1)"'
-check "  and gets a project" eval 'eventually 10 has "h3 +Ready" sb 1 node ls && c -p old -f compose.yaml up --wait db'
-check "  exec works there" exits 3 c -p old exec -T db sh -c 'exit 3' </dev/null
-check "  top says why it does not" fails 'h3 is too old' c -p old top
 check "with a leader, a volume is elsewhere" fails 'v_near is on h2' api 1 create -v v_near:/d lab/box
 check "  without one, the engine decides" eval 'sb_kill 2 && eventually 20 api 1 create -v v_near:/d lab/box'
 lab_end

@@ -1,13 +1,11 @@
 #!/bin/bash
-# Which replicas stay with their volume. An upgrade alone changes that for none.
+# Which replicas stay with their volume.
 # shellcheck disable=SC2016,SC2317 # eval expands these, and check calls the functions
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/compose/checkout.sh
 . "$LAB_TREE/tests/lab/compose/checkout.sh"
 lab_begin 2
-NEW=$SWARMBOX OLD=${BUILD:-$LAB_TREE/build}/5f01a2f4/build/swarmbox
-[ -x "$OLD" ] || check "0.5 builds" "$LAB_TREE/tests/lab/previous" 5f01a2f4 || lab_end
 
 # pair NAME [KEY, ...] [DEPLOY KEY, ...] [MODE]: a service of two replicas, with a volume of its name.
 pair() {
@@ -19,25 +17,22 @@ containers() { for i in 1 2; do d $i ps -q | xargs "$LAB" d $i inspect -f '{{.Id
 on() { d "$1" exec "$(d "$1" ps -q --filter "name=p_$2" | head -1)" sh -c "$3"; }
 files() { for i in 1 2; do far exec -T --index "$i" "$1" ls /v; done | xargs; }
 
-SWARMBOX=$(readlink -f "$OLD")
 project p
 printf '%s\n' 'volumes: {app: {}, split: {}}' services: "$(pair app)" >compose.yml
-check "0.5: two replicas on one host" eval "sb 1 init --advertise-addr $(address 1) && up && inside 'touch /v/picture'"
-check "  a second host" join 2 --token "$(token 1 worker)" "$(address 1)"
-pair split >>compose.yml
-check "  and two replicas with data on both" eval 'up && on 1 split "touch /v/one" && on 2 split "touch /v/two"' || lab_end
-before=$(containers)
-
-SWARMBOX=$NEW
-check "the upgrade" eval 'sb_kill 1 TERM && start 1 && sb_kill 2 TERM && sb 2 worker --foreground=false'
-check "  reaches the new level" eventually 30 has "\"SwarmboxLevel\": ?$NEW_LEVEL" \
-	x 1 curl -sS --unix-socket /run/swarmbox/docker.sock http://swarm/swarm
-check "  health names the way to one volume" eventually 20 has "p_split has separate data on .*forget p_split --keep" sb 1 health
-check "  no container stops or moves" always 5 is "$before" containers
+check "a swarm" sb 1 init --advertise-addr "$(address 1)"
 check "up says which replicas share a host" is "p_app" eval \
 	'up 2>&1 | grep -oP "the replicas of \K\S+(?= share the host.*drain.*swarmbox.volume.keep=false)"'
 check "  once" not has "share the host" up
-check "  and replaces nothing" is "$before" containers
+check "  they write" inside 'touch /v/picture'
+check "a second host" join 2 --token "$(token 1 worker)" "$(address 1)"
+pair split 'labels: {swarmbox.volume.keep: "false"},' >>compose.yml
+check "  and two replicas with data on both" eval 'up && on 1 split "touch /v/one" && on 2 split "touch /v/two"' || lab_end
+sed -i 's/labels: {swarmbox.volume.keep: "false"},//' compose.yml
+check "they lose their label" up
+check "  health names the way to one volume" eventually 20 has "p_split has separate data on .*forget p_split --keep" sb 1 health
+before=$(containers)
+check "  another up" not has "share the host" up
+check "  replaces nothing" is "$before" containers
 check "a release" up --force-recreate
 check "  keeps those together" is "picture picture" files app
 check "  and the others apart" is "one two" eval '{ on 1 split "ls /v" && on 2 split "ls /v"; } | xargs'

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Images travel between this version and the last release (or PREVIOUS_COMMIT), as laptop, manager and worker.
+# Images travel between this version and the last release, as laptop, manager and worker.
 # STORES is as in test_layers.sh.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Whether an image was built or pulled, also without an answer from its registry; a refused login; the
-# images of restic and lego in a prune; and images for another processor. It begins with the last release,
-# or PREVIOUS_COMMIT. During an outage, only 0.6 took a pulled image for pulled, and not on Docker 29.
+# images of restic and lego in a prune; and images for another processor. It begins with the last release.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/shop/shop.sh
@@ -39,13 +38,7 @@ SWARMBOX=$RELEASED check "  with a stopped project" eval 'c up -d && c stop'
 project old "$base:1"
 echo "  next: {extends: app, depends_on: {app: {condition: service_started, restart: true}}}" >>compose.yaml
 SWARMBOX=$RELEASED check "  and a running one" c up -d --wait
-if [ "$RELEASE" != 6b0127b3 ] || shop_is_on_podman || [[ $(engine_words 1) == *docker29* ]]; then
-	check "  whose image counts as built" is_built old_app
-	is_corrected=yes
-else
-	check "  whose image counts as pulled" not is_built old_app
-	is_corrected=
-fi
+check "  whose image counts as built" is_built old_app
 before=$(containers)
 check "the upgrade" eval 'sb_kill 1 TERM && start 1'
 check "  raises the level" eventually 90 has "\"SwarmboxLevel\":$NEW_LEVEL" \
@@ -69,7 +62,7 @@ cd ../own && check "the build stays built when the registry answers" eval 'c up 
 cd ../old || exit 1
 check "the next up of the old project" c up -d --wait
 check "  has its digest" is_pinned old_app 1
-[ -z "$is_corrected" ] || check "  for all platforms" has_platforms old_app
+check "  for all platforms" has_platforms old_app
 check "  and keeps its containers" always 2 is "$before" containers
 check "a further up changes nothing" not has Updating c up -d --wait --pull always
 check "  and keeps them, too" is "$before" containers

@@ -1,13 +1,15 @@
 #!/bin/bash
-# Swarms return from the destinations that the last release (or PREVIOUS_COMMIT) and the one before it have
-# written (tests/golden/record_offsite), although their certificates have expired. Then the backups of that
-# release continue; so do those of an upgraded swarm.
+# A swarm returns from the destination that the last release has written (tests/golden/record_offsite),
+# although its certificates have expired. Then those backups continue; so do those of an upgraded swarm.
+# WRITTEN_BY: the commit of an older release, whose destination is used instead, and no upgrade.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/restic.sh
 . "$LAB_TREE/tests/lab/restic.sh"
 restic_find
 lab_begin 1
+written_by=${WRITTEN_BY:-$RELEASE}
+golden=$LAB_TREE/tests/golden/$written_by/offsite
 
 must() {
 	check "$@" && return
@@ -27,7 +29,7 @@ recover() {
 }
 saves() {
 	must "  the database has new rows" eventually 30 in_task db 'echo rows >/db/rows'
-	[ "$RELEASE" = 04788534 ] || [ "$RELEASE" = 5f01a2f4 ] ||
+	[ "$written_by" = 04788534 ] || [ "$written_by" = 5f01a2f4 ] ||
 		must "  and the log new lines" eventually 30 in_task log 'echo lines >/log/lines'
 	must "  a backup succeeds" offsite run --read-all
 	must "  without a warning" eventually 30 sb 1 health
@@ -43,12 +45,11 @@ has_rows() {
 	esac
 }
 
-# returns COMMIT: the swarm of that release returns.
+# Each release has saved more than the one before.
 returns() {
-	written_by=$1 golden=$LAB_TREE/tests/golden/$1/offsite
 	install -m 600 "$golden.key" "$LAB_TMP/key"
 	must "restic's image" restic_image 1
-	must "the backups of $1" fill_bucket
+	must "the backups of $written_by" fill_bucket
 	must "  the swarm returns" recover
 	must "  with its volumes and its folder" has_data second
 	check "  a file's owner and mode" is '1:2 640' in_task app 'stat -c "%u:%g %a" /named/text'
@@ -56,37 +57,28 @@ returns() {
 	check "  the database" has_rows second
 	check "  the image" is tiny in_task app 'cat /file'
 	check "  and the history" has '^1 .*succeeded' sb 1 stack history notes
-	[ "$1" != 04788534 ] || return 0
+	[ "$written_by" != 04788534 ] || return 0
 	check "  also a project's own folder" eventually 30 is $'page\nsecond-photo' \
 		sb 1 service exec blog_app cat /pages/home /uploads/photo
-	check "  its compose file" offsite get --stack blog "$LAB_TMP/$1"
-	check "    as it was" grep -F ./pages:/pages:ro "$LAB_TMP/$1/compose.yaml"
+	check "  its compose file" offsite get --stack blog "$LAB_TMP/got"
+	check "    as it was" grep -F ./pages:/pages:ro "$LAB_TMP/got/compose.yaml"
 	check "  and the audit log" has 'root@h1 +stack deploy +blog' sb 1 audit
-	[ "$1" != 5f01a2f4 ] || return 0
+	[ "$written_by" != 5f01a2f4 ] || return 0
 	check "  also a file that a task has changed" is second-settings sb 1 service exec blog_app cat /settings
 	check "  and status names the empty volume" has notes_empty sb 1 offsite status
-	[ "$1" != 6b0127b3 ] || return 0
+	[ "$written_by" != 6b0127b3 ] || return 0
 	check "  also what only a tool has written" is second-key eval 'sb 1 volume export -q notes_keys | tar -xO'
 }
 
-case $RELEASE in
-04788534) earlier= ;;
-5f01a2f4) earlier=04788534 ;;
-6b0127b3) earlier=5f01a2f4 ;;
-*) earlier=6b0127b3 ;;
-esac
 must "a bucket" s3_start 0
-if [ -n "$earlier" ]; then
-	returns "$earlier"
-	must "a blank host" host_clean 1
-fi
-returns "$RELEASE"
+returns
 
 first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
 must "the project returns as of the first run" offsite restore --stack notes --at "$first"
 must "  with that data" has_data first
 check "  and that database" has_rows first
 saves
+[ "$written_by" = "$RELEASE" ] || lab_end
 
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
 [ -x "$OLD" ] || must "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit.
-# Host 2 begins with the last release (or PREVIOUS_COMMIT), and returns to it at the end.
+# Host 2 begins with the last release, and returns to it at the end.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 export LAB_INIT=systemd
@@ -203,13 +203,11 @@ fi
 
 PROGRAM=/usr/local/bin/swarmbox
 check "host 2 returns to the released version" change_to 2 "$RELEASED"
-# The lb of 0.2 has neither a user nor a folder of its own, so its status is no link.
-[ "$RELEASE" = 7f8de1ea ] && user=0 type=f || user=$LB type=l
 check "  whose lb runs that binary" eventually 20 x 2 sh -c \
 	'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
-check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
+check "  as its user" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
 serves
-check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type "$type" -exec cat {} +
+check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type l -exec cat {} +
 check "it is upgraded once more" change_to 2 "$SWARMBOX"
 check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
 serves

@@ -1,20 +1,13 @@
 #!/bin/bash
-# The way from the last release (or PREVIOUS_COMMIT) to this version. Three managers and a worker run
-# under that release's unit, with every kind of object and under HTTP load. They are upgraded node by
-# node while the level is held, go back, and are upgraded again. Then the level rises.
+# The way from the last release to this version. Three managers and a worker run under that release's
+# unit, with every kind of object and under HTTP load. They are upgraded node by node while the level is
+# held, go back, and are upgraded again. Then the level rises. No request fails, and no container is replaced.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
 # shellcheck source=tests/lab/fill.sh
 . "$here/../fill.sh"
-case $RELEASE in
-7f8de1ea) OLD_LEVEL=1 ;;
-47c62312) OLD_LEVEL=2 ;;
-04788534) OLD_LEVEL=3 ;;
-5f01a2f4) OLD_LEVEL=4 ;;
-6b0127b3) OLD_LEVEL=5 ;;
-*) OLD_LEVEL=6 ;;
-esac
+OLD_LEVEL=$((NEW_LEVEL - 1))
 unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
@@ -60,8 +53,7 @@ is_whole() {
 	check "  copies continue" copies "$1"
 }
 
-# handover I [LINE]: host I's daemon gives a binary on trial what the release gives, and LINE. This binary
-# notes that, and ends.
+# handover I: host I's daemon gives a binary on trial what the release gives. This binary notes that, and ends.
 handover() {
 	gcc -x c -include unistd.h -o "$LAB_TMP/probe" - <<<'int main(int n, char **argv) {
 		return execv("/usr/local/bin/handover", argv); }' &&
@@ -69,7 +61,7 @@ handover() {
 		put "$1" "$here/../handover" /usr/local/bin/handover &&
 		has "after 0 of 1 nodes.*failed" new 1 upgrade --node "h$1" /root/probe &&
 		x "$1" sh -c "cat $data/handover && rm $data/handover" |
-		diff <(sed "${2:+/^SWARMBOX_API_FD/a $2}" "$LAB_TREE/tests/golden/$RELEASE/handover.txt") -
+		diff "$LAB_TREE/tests/golden/$RELEASE/handover.txt" -
 }
 
 check "all commands, options and routes remain" "$here/../compare_interfaces" "$OLD" "$SWARMBOX" 4 &&
@@ -92,26 +84,15 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "a manager joins" join $i --token "$(token 1 manager)" "$(address 1)"; done
 check "a worker joins" join 4 --token "$(token 1 worker)" "$(address 1)"
 fill_swarm 4 3
-[ $OLD_LEVEL = 1 ] || check "a project" fill_project
-[ $OLD_LEVEL = 1 ] || check "the route under load has a value that only lb may read" \
+check "a project" fill_project
+check "the route under load has a value that only lb may read" \
 	sb 1 service update -q --label-add 'swarmbox.http.request-header=X-Key: k3y' web
-kinds="configs keys logins networks nodes secrets services swarm tasks"
-if [ $OLD_LEVEL -ge 3 ]; then
-	fill_level_3 4
-	kinds="${kinds/nodes/nodes revisions} volumes"
-fi
-if [ $OLD_LEVEL -ge 4 ]; then
-	fill_level_4
-	kinds="audit ${kinds/nodes/nodes projects record releases}"
-fi
-if [ $OLD_LEVEL -ge 5 ]; then
-	fill_level_5
-	kinds+=" wiki"
-fi
-if [ $OLD_LEVEL -ge 6 ]; then
-	fill_level_6
-	kinds="album $kinds"
-fi
+fill_level_3 4
+fill_level_4
+fill_level_5
+fill_level_6
+kinds="album audit configs keys logins networks nodes projects record releases revisions secrets services swarm tasks"
+kinds+=" volumes wiki"
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "$kinds" sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
 check "a backup" eval 'old 1 backup -q /root/backup | put 4 /dev/stdin /root/key &&
@@ -133,12 +114,6 @@ trap 'touch "$LAB_TMP/stop"; wait "${clients[@]}"; lab_leave' EXIT
 
 # followers: the managers that do not lead.
 followers() { seq 3 | grep -vx "$(leader)"; }
-lock_managers() {
-	check "managers lock their data" sb 1 swarm update --autolock=true
-	check "the release hands over what the golden file says" handover 2
-}
-# Autolock excludes autonomous nodes, so from level 3 on it comes only before the second upgrade.
-[ $OLD_LEVEL -ge 3 ] || lock_managers
 for i in $(followers); do
 	check "follower h$i is upgraded" new 1 upgrade --hold-level --node "h$i" /root/new
 done
@@ -157,20 +132,17 @@ is_whole back
 
 # ---- the managers go up for good ----
 
-if [ $OLD_LEVEL -ge 3 ]; then
-	check "the worker is no longer autonomous" sb 1 node update --autonomous=false h4
-	lock_managers
-fi
+check "the worker is no longer autonomous" sb 1 node update --autonomous=false h4
+check "managers lock their data" sb 1 swarm update --autolock=true
+check "the release hands over what the golden file says" handover 2
 for i in 1 2; do check "the release's command upgrades h$i" old 1 upgrade --node h$i /root/new; done
-added=
-[ $OLD_LEVEL -ge 3 ] || added="SWARMBOX_API_READING_FD: a socket"
-check "  which hands over the same, with the read-only socket" handover 2 "$added"
+check "  which hands over the same" handover 2
 put 3 "$NEW" /usr/local/bin/swarmbox
 check "a package upgrades h3" x 3 systemctl reload swarmbox
 check "  only the worker has the release" eventually 20 is "new new new old" versions
 check "  the level is still held" is $OLD_LEVEL level
 check "the hold ends" new 1 swarm update --hold-level=false --autolock=false
-[ $OLD_LEVEL -lt 3 ] || check "  the worker is autonomous again" new 1 node update --autonomous h4
+check "  the worker is autonomous again" new 1 node update --autonomous h4
 check "  and the level rises" eventually 20 is $NEW_LEVEL level
 check "  as info says" has "Level: $NEW_LEVEL" new 2 info
 check "  health names a manager whose installed command is old" eventually 10 \
@@ -204,51 +176,39 @@ check "no container was replaced" is "$before" containers
 
 # ---- afterwards ----
 
-if [ $OLD_LEVEL != 1 ]; then
-	check "this version's up of the unchanged project" new 1 compose -f /root/project/compose.yaml up -d --wait
-	check "  replaces no container" eventually 10 is "$before" containers
-	check "  and the migration has found its volume" is "run run" \
-		eval 'new 1 service exec project_app cat /state/runs | xargs'
-	for i in 1 4; do
-		check "  h$i serves its route" is ok x 0 curl -sSf -m 20 -H 'Host: app.test' "http://$("$LAB" ip $i)/"
-	done
-fi
+check "this version's up of the unchanged project" new 1 compose -f /root/project/compose.yaml up -d --wait
+check "  replaces no container" eventually 10 is "$before" containers
+check "  and the migration has found its volume" is "run run" \
+	eval 'new 1 service exec project_app cat /state/runs | xargs'
+for i in 1 4; do
+	check "  h$i serves its route" is ok x 0 curl -sSf -m 20 -H 'Host: app.test' "http://$("$LAB" ip $i)/"
+done
 
-if [ $OLD_LEVEL -ge 6 ]; then
-	check "this version's up of the project with needs" new 1 compose -f /root/album/compose.yaml up -d --wait
-	check "  replaces no container" eventually 10 is "$before" containers
-	check "  and its service still needs its host" has host-gateway new 1 service inspect -f '{{json .SwarmboxPlacement}}' album_mail
-fi
+check "this version's up of the project with needs" new 1 compose -f /root/album/compose.yaml up -d --wait
+check "  replaces no container" eventually 10 is "$before" containers
+check "  and its service still needs its host" has host-gateway new 1 service inspect -f '{{json .SwarmboxPlacement}}' album_mail
 
-if [ $OLD_LEVEL -ge 5 ]; then
-	check "this version's up of the project with replicas and a built image" new 1 compose -f /root/wiki/compose.yaml up -d --wait
-	check "  replaces no container" eventually 10 is "$before" containers
-	check "  and keeps the changed file" is "two edited home" wiki_files
-fi
+check "this version's up of the project with replicas and a built image" new 1 compose -f /root/wiki/compose.yaml up -d --wait
+check "  replaces no container" eventually 10 is "$before" containers
+check "  and keeps the changed file" is "two edited home" wiki_files
 
-if [ $OLD_LEVEL -ge 4 ]; then
-	check "this version's up of the project with its own folder" new 1 compose -f /root/blog/compose.yaml up -d --wait
-	check "  replaces no container" eventually 10 is "$before" containers
-	check "  and keeps the rotated secret" is rotated new 1 service exec blog_db cat /run/secrets/word
-	check "the release's command brings new files" fill_blog three
-	check "  beside the data" is "three logo photo" blog_files
-	check "a rollback" new 1 stack rollback blog
-	check "  finds the files that the release has stored" eventually 10 is "two logo photo" blog_files
-	check "the audit log continues" has 'stack rollback +blog' old 2 audit
-fi
+check "this version's up of the project with its own folder" new 1 compose -f /root/blog/compose.yaml up -d --wait
+check "  replaces no container" eventually 10 is "$before" containers
+check "  and keeps the rotated secret" is rotated new 1 service exec blog_db cat /run/secrets/word
+check "the release's command brings new files" fill_blog three
+check "  beside the data" is "three logo photo" blog_files
+check "a rollback" new 1 stack rollback blog
+check "  finds the files that the release has stored" eventually 10 is "two logo photo" blog_files
+check "the audit log continues" has 'stack rollback +blog' old 2 audit
 
-if [ $OLD_LEVEL -ge 6 ]; then
-	check "a rollback of tracked files" new 1 stack rollback wiki
-	check "  finds them in the release's store" eventually 10 is "one edited home" wiki_files
-fi
+check "a rollback of tracked files" new 1 stack rollback wiki
+check "  finds them in the release's store" eventually 10 is "one edited home" wiki_files
 
-if [ $OLD_LEVEL -ge 3 ]; then
-	check "the release's container still restarts in place" notes_crash "two two two"
-	check "its project returns to the first release" new 1 stack rollback notes
-	for place in folder anonymous; do
-		check "  with all data in /$place" eventually 10 is "one two two two one" notes_starts /$place
-	done
-fi
+check "the release's container still restarts in place" notes_crash "two two two"
+check "its project returns to the first release" new 1 stack rollback notes
+for place in folder anonymous; do
+	check "  with all data in /$place" eventually 10 is "one two two two one" notes_starts /$place
+done
 
 for name in $(new 1 service ls --format '{{.Name}}'); do
 	case $name in
@@ -274,18 +234,16 @@ check "that host reboots" eval 'x 2 systemctl reboot; eventually 30 not is "$pid
 check "  the installed release starts the stored binary" eventually 60 is new version_running 2
 check "  and the swarm works" works rebooted
 
-if [ $OLD_LEVEL -ge 3 ]; then
-	"$LAB" cut 4
-	x 4 sh -c 'systemctl stop swarmbox; docker ps -q | xargs docker kill >/dev/null'
-	sb_kill 4 && x 4 rm -rf /run/swarmbox && put 4 "$NEW" /usr/local/bin/swarmbox
-	check "the autonomous worker starts this version without managers" x 4 systemctl start --no-block swarmbox
-	check "  and serves what the release has stored" eventually 30 is ok x 4 curl -sSf -m 2 http://127.0.0.1:8080/
-	check "  as this version" is new version_running 4
-	"$LAB" heal 4
-	put 4 "$OLD" /usr/local/bin/swarmbox
-	check "  it goes back to the release" x 4 systemctl reload swarmbox
-	check "  which runs" eventually 30 is "$RELEASE" version_running 4
-fi
+"$LAB" cut 4
+x 4 sh -c 'systemctl stop swarmbox; docker ps -q | xargs docker kill >/dev/null'
+sb_kill 4 && x 4 rm -rf /run/swarmbox && put 4 "$NEW" /usr/local/bin/swarmbox
+check "the autonomous worker starts this version without managers" x 4 systemctl start --no-block swarmbox
+check "  and serves what the release has stored" eventually 30 is ok x 4 curl -sSf -m 2 http://127.0.0.1:8080/
+check "  as this version" is new version_running 4
+"$LAB" heal 4
+put 4 "$OLD" /usr/local/bin/swarmbox
+check "  it goes back to the release" x 4 systemctl reload swarmbox
+check "  which runs" eventually 30 is "$RELEASE" version_running 4
 
 check "the old worker leaves" eval 'sb 4 leave && eventually 20 has inactive sb 4 info'
 x 4 rm -rf $data/copies # the release leaves them on an overlay file system
@@ -305,6 +263,6 @@ id_of() { sed -nE "s,^volumes (\S+) \.Name \".*$1\"$,\1,p" "$LAB_TMP/inventory";
 changed="(tasks|nodes) |volumes (\S+ .(Holders|State|GroupTaskIDs)|$(id_of album_keys) |$(id_of /srv/photos) .Generation)"
 other_changes() { has_all 4 | sed -E "/^($changed)/d"; }
 check "  with all its objects" is "" other_changes
-[ $OLD_LEVEL -lt 6 ] || check "  and the task that reads that path waits" eventually 20 \
+check "  and the task that reads that path waits" eventually 20 \
 	has 'Pending.*the managers were restored' new 4 service ps --no-trunc album_viewer
 lab_end

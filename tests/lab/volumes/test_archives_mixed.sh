@@ -1,10 +1,11 @@
 #!/bin/bash
-# Archives and `compose cp` keep their bytes, whether client, manager and node are of 0.6 or of this version.
+# Archives and `compose cp` keep their bytes, whether client, manager and node are of the last release
+# or of this version.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329
 . "$(dirname "$0")/../lib.sh"
 lab_begin 2
-NEW=$SWARMBOX OLD=${BUILD:-$LAB_TREE/build}/6b0127b3/build/swarmbox
-[ -x "$OLD" ] || check "0.6 builds" "$LAB_TREE/tests/lab/previous" 6b0127b3 || lab_end
+NEW=$SWARMBOX OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
+[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
 OLD=$(readlink -f "$OLD")
 mkdir "$LAB_TMP/far" && cd "$LAB_TMP/far" || exit 1
 echo "services: {box: {image: lab/box, deploy: {placement: {constraints: [node.hostname==h2]}}}}" >compose.yaml
@@ -29,16 +30,16 @@ restart() { sb_kill "$1" TERM && SWARMBOX=$2 start "$1" >/dev/null && eventually
 
 old sb 1 init --advertise-addr "$(address 1)" >/dev/null
 old join 2 --token "$(old token 1 worker)" "$(address 1)" >/dev/null
-check "0.6 runs a project" old compose up -d
-check "a new client, and a swarm of 0.6" round_trips
+check "the release runs a project" old compose up -d
+check "a new client, and an old swarm" round_trips
 check "the node is upgraded" restart 2 "$NEW"
-check "a new client and node, and a manager of 0.6" round_trips
+check "a new client and node, and an old manager" round_trips
 check "the manager is upgraded" restart 1 "$NEW"
 check "the level rises" eventually 30 has "Level: $NEW_LEVEL" sb 1 info
 check "all are new" round_trips
 check "  and the wire carries little more than the archive" test "$(wire_percent)" -lt 115
-check "a client of 0.6" old round_trips
+check "an old client" old round_trips
 check "the node goes back" restart 2 "$OLD"
-check "a node of 0.6" round_trips
-check "  gets base64" test "$(wire_percent)" -gt 130
+check "an old node" round_trips
+check "  sends no more" test "$(wire_percent)" -lt 115
 lab_end

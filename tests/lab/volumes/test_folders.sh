@@ -3,8 +3,6 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3
-OLD=${BUILD:-$LAB_TREE/build}/47c62312/build/swarmbox
-[ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 47c62312 || lab_end
 
 # Each host has its own /var/lib/docker and /usr. The project lies in another folder on each.
 TOP=/var/lib/docker/projects
@@ -32,9 +30,9 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a manager joins" join 2 --token "$(token 1 manager)" "$(address 1)"
 check "a worker joins" join 3 --token "$(token 1 worker)" "$(address 1)"
 for i in 1 2; do x $i install -D "$LAB_TMP/compose.yml" "$TOP/$i/shop/compose.yml"; done
-SWARMBOX=$OLD check "up with the command of 0.3" at 1 compose up -d db web || lab_end
+check "up of two services" at 1 compose up -d db web || lab_end
 add_row shop_db folder && add_row shop_web volume
-check "  and with this version" at 1 compose up -d || lab_end
+check "  and of all" at 1 compose up -d || lab_end
 kept h1
 check "the folder is listed" has "^$DATA +h1 +[0-9.]+k?B +shop_db" sb 2 volume ls
 check "  but not for scripts" not has / sb 2 volume ls -q

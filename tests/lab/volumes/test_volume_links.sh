@@ -1,6 +1,6 @@
 #!/bin/bash
 # Hard links in a volume that spans several file systems, and a volume whose folder is a symbolic link:
-# through an export, an import, a move and a failover. SENDER or RECEIVER: another binary for that worker.
+# through an export, an import, a move and a failover.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3
 DISK=/run/big
@@ -22,24 +22,20 @@ serve() { sb 1 service create -q --no-resolve-image --name "$1" --stop-signal KI
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 worker_token=$(token 1 worker)
-SWARMBOX=${SENDER:-$SWARMBOX} check "a worker joins" join 2 --token "$worker_token" "$(address 1)"
-SWARMBOX=${RECEIVER:-$SWARMBOX} check "and another" join 3 --token "$worker_token" "$(address 1)"
+check "a worker joins" join 2 --token "$worker_token" "$(address 1)"
+check "and another" join 3 --token "$worker_token" "$(address 1)"
 
 check "different files with one inode number" fill moved
 check "  are in use" serve moved
-# Up to 0.4, a sender moves the mounts' files, too.
-if [ -z "${SENDER:-}" ]; then
-	check "  and cannot move" has 'stays on h2.*is a mount point inside' sb 1 volume move moved h3
-	check "  until they are on one file system" x 2 sh -ec 'cd $0; for n in a b c; do
-		cp -a $n plain; umount $n; cp -a plain/. $n; rm -r plain; done' "$(folder 2 moved)"
-fi
+check "  and cannot move" has 'stays on h2.*is a mount point inside' sb 1 volume move moved h3
+check "  until they are on one file system" x 2 sh -ec 'cd $0; for n in a b c; do
+	cp -a $n plain; umount $n; cp -a plain/. $n; rm -r plain; done' "$(folder 2 moved)"
 check "a move" sb 1 volume move moved h3
 check "  keeps contents and links" is "$WHOLE" files 3 "$(folder 3 moved)"
 check "more such files" fill copied
 check "  are copied" serve copied --copy-every 1s --label swarmbox.copy.wait=1s --constraint node.role==worker
 check "  to the other worker" eventually 20 has 'on h3, ' sb 1 service ps copied
-# An older sender writes a wrong archive itself.
-check "an export" sb 1 volume export "$([ -z "${SENDER:-}" ] && echo copied || echo moved)" "$LAB_TMP/v.tar"
+check "an export" sb 1 volume export copied "$LAB_TMP/v.tar"
 mkdir "$LAB_TMP/v" && tar -C "$LAB_TMP/v" -xf "$LAB_TMP/v.tar"
 check "  keeps contents and links" is "$WHOLE" files 1 "$LAB_TMP/v"
 "$LAB" crash 2

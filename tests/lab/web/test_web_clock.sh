@@ -1,7 +1,6 @@
 #!/bin/bash
 # Logins and tokens at the ports of three managers, after the leader's clock was 40 days ahead. Needs
-# SWARMBOX=build/clock/swarmbox. FORMER names such a binary of an earlier release: the swarm then begins
-# with that one, and is upgraded after the jump.
+# SWARMBOX=build/clock/swarmbox.
 # shellcheck source=tests/lab/lib.sh disable=SC2317
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/lab/swarm.sh
@@ -18,7 +17,6 @@ cd "$LAB_TMP" || exit 1
 DAY_S=86400
 # with_clock I CMD...: a daemon that it starts has host I's own clock.
 with_clock() { CLOCK_STEP=$LAB_TMP/clock$1 "${@:2}"; }
-first() { SWARMBOX=${FORMER:-$SWARMBOX} "$@"; }
 # at_ports TOKEN PATH: the status at each manager's port.
 at_ports() {
 	local i
@@ -33,36 +31,27 @@ hours_left() {
 deploy_token() { sb 1 web token --stack shop --expires "$@"; }
 
 for i in 1 2 3; do clock_set $i 0; done
-check "init" first with_clock 1 sb 1 init --advertise-addr "$(address 1)"
+check "init" with_clock 1 sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do
-	check "manager $i" first with_clock $i join $i --token "$(token 1 manager)" "$(address 1)"
+	check "manager $i" with_clock $i join $i --token "$(token 1 manager)" "$(address 1)"
 done
 check "the page" open_page
 echo 'services: {web: {image: lab/box, deploy: {replicas: 0}}}' >shop.yml
 check "a stack" sb 1 stack deploy -c "$LAB_TMP/shop.yml" shop
-earlier=$(first deploy_token 30d earlier)
+earlier=$(deploy_token 30d earlier)
 check "health is silent about the time" not has "ahead" sb 1 health
 
 echo "-- the leader's clock is ahead"
 clock_set 1 $((40 * DAY_S))
-during=$(first sb 1 web token --expires 2h during)
-link=$(first sb 1 web --name ann)
+during=$(sb 1 web token --expires 2h during)
+link=$(sb 1 web --name ann)
 check "a login" eventually 10 is 200 log_in ann "$link"
-[ -n "${FORMER:-}" ] ||
-	check "the other managers tell of it" eventually 15 has "h2.*time is ahead" sb 1 health
+check "the other managers tell of it" eventually 15 has "h2.*time is ahead" sb 1 health
 
 echo "-- it is right again"
 clock_set 1 0
-if [ -n "${FORMER:-}" ]; then
-	earlier=$(first sb 1 web token --expires 30d earlier)
-	for i in 3 2 1; do
-		sb_kill $i TERM
-		check "manager $i is upgraded" with_clock $i start $i
-	done
-fi
 check "a token of before is listed with its date" eventually 10 is 720 hours_left earlier
-[ -n "${FORMER:-}" ] ||
-	check "  and works" is "200 200 200" at_ports "$earlier" /swarm/stacks/shop/history
+check "  and works" is "200 200 200" at_ports "$earlier" /swarm/stacks/shop/history
 check "a token of the jump has its lifetime left" is 2 hours_left during
 check "  and works" eventually 10 is "200 200 200" at_ports "$during" /metrics
 check "so has the login" is 12 hours_left ann
