@@ -4,8 +4,6 @@
 #include "model/task.h"
 #include "model_private.h"
 
-#define ADDED SINCE(IN_PLACE_LEVEL)
-
 const char *const wish_names[] = { "start", "stop", "restart", NULL };
 const char *const activity_names[] = {
 	"up", "restarting", "held", "ended", "stopped", "paused", NULL,
@@ -13,27 +11,27 @@ const char *const activity_names[] = {
 const char *const checkup_names[] = { "none", "starting", "healthy", "unhealthy", NULL };
 
 static const struct field wish_fields[] = {
-	ROW(task_wish, serial, "Serial", FIELD_U64, ADDED),
-	ROW_ENUM(task_wish, kind, "Kind", wish_names, ADDED),
-	ROW(task_wish, timeout, "Timeout", FIELD_I64_OPT, ADDED),
-	ROW(task_wish, is_ordered, "Ordered", FIELD_BOOL, ADDED),
-	ROW(task_wish, is_temporary, "Temporary", FIELD_BOOL, SINCE(WISH_TEMPORARY_LEVEL)),
+	ROW(task_wish, serial, "Serial", FIELD_U64, OMIT),
+	ROW_ENUM(task_wish, kind, "Kind", wish_names, OMIT),
+	ROW(task_wish, timeout, "Timeout", FIELD_I64_OPT, OMIT),
+	ROW(task_wish, is_ordered, "Ordered", FIELD_BOOL, OMIT),
+	ROW(task_wish, is_temporary, "Temporary", FIELD_BOOL, OMIT),
 	{ 0 },
 };
 const struct table wish_table = { "Wish", sizeof(struct task_wish), TABLE_NO_EXTRA, wish_fields };
 
 static const struct field task_run_fields[] = {
-	ROW_ENUM(task_run, activity, "Activity", activity_names, ADDED),
-	ROW_ENUM(task_run, health, "Health", checkup_names, ADDED),
-	ROW(task_run, health_output, "HealthOutput", FIELD_STRING, ADDED),
-	ROW(task_run, restarts, "Restarts", FIELD_U64, ADDED),
-	ROW(task_run, exit_code, "ExitCode", FIELD_I64, ADDED),
-	ROW(task_run, started_at, "StartedAt", FIELD_TIME, ADDED),
-	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, ADDED),
-	ROW(task_run, stays_stopped, "StaysStopped", FIELD_BOOL, ADDED),
-	ROW(task_run, is_in_hook, "InHook", FIELD_BOOL, ADDED),
-	ROW(task_run, hook_error, "HookError", FIELD_STRING, ADDED),
-	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, ADDED),
+	ROW_ENUM(task_run, activity, "Activity", activity_names, OMIT),
+	ROW_ENUM(task_run, health, "Health", checkup_names, OMIT),
+	ROW(task_run, health_output, "HealthOutput", FIELD_STRING, OMIT),
+	ROW(task_run, restarts, "Restarts", FIELD_U64, OMIT),
+	ROW(task_run, exit_code, "ExitCode", FIELD_I64, OMIT),
+	ROW(task_run, started_at, "StartedAt", FIELD_TIME, OMIT),
+	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, OMIT),
+	ROW(task_run, stays_stopped, "StaysStopped", FIELD_BOOL, OMIT),
+	ROW(task_run, is_in_hook, "InHook", FIELD_BOOL, OMIT),
+	ROW(task_run, hook_error, "HookError", FIELD_STRING, OMIT),
+	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, OMIT),
 	{ 0 },
 };
 const struct table task_run_table = { "TaskRun", sizeof(struct task_run), TABLE_NO_EXTRA,

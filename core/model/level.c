@@ -12,7 +12,9 @@ uint32_t level_of_number(uint64_t number)
 
 uint32_t level_of_field(const struct field *f)
 {
-	return level_of_number(f->flags >> FIELD_LEVEL_SHIFT);
+	const uint32_t level = f->flags >> FIELD_LEVEL_SHIFT;
+
+	return level ? level : LEVEL_OLDEST;
 }
 
 uint32_t level_of_value(const struct field *f, int value)
@@ -64,7 +66,7 @@ static void walk_struct(const struct table *table, const char *in, struct level_
 
 struct level_need level_needed(const struct table *table, const void *in)
 {
-	struct level_need need = { LEVEL_FIRST, NULL };
+	struct level_need need = { LEVEL_OLDEST, NULL };
 
 	walk_struct(table, in, &need);
 	return need;

@@ -8,7 +8,7 @@ static const struct field mark_fields[] = {
 	ROW(volume_mark, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume_mark, step, "Step", FIELD_U64, OMIT),
 	ROW(volume_mark, identity, "Identity", FIELD_U64, OMIT),
-	ROW(volume_mark, line, "Line", FIELD_U64, SINCE(4)),
+	ROW(volume_mark, line, "Line", FIELD_U64, OMIT),
 	{ 0 },
 };
 const struct table volume_mark_table = { "VolumeMark", sizeof(struct volume_mark), TABLE_NO_EXTRA,

@@ -28,7 +28,7 @@ static const struct field secret_fields[] = {
 	ROW_TABLE(payload, spec, "Spec", FIELD_STRUCT, 0, &secret_spec_table),
 	ROW(payload, replaced, "Replaced", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, staged, "Staged", FIELD_BOOL, OMIT | FIELD_INTERNAL),
-	ROW(payload, superseded, "Superseded", FIELD_STRING, SINCE(4) | FIELD_INTERNAL),
+	ROW(payload, superseded, "Superseded", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table secret_table = {
@@ -40,7 +40,7 @@ static const struct field config_fields[] = {
 	ROW_TABLE(payload, spec, "Spec", FIELD_STRUCT, 0, &config_spec_table),
 	ROW(payload, replaced, "Replaced", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(payload, staged, "Staged", FIELD_BOOL, OMIT | FIELD_INTERNAL),
-	ROW(payload, superseded, "Superseded", FIELD_STRING, SINCE(4) | FIELD_INTERNAL),
+	ROW(payload, superseded, "Superseded", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table config_table = {

@@ -18,8 +18,8 @@ static const struct field record_fields[] = {
 	ROW(project_record, files, "Files", FIELD_LABELS, OMIT),
 	ROW(project_record, sources, "Data", FIELD_STRING, OMIT | FIELD_HIDDEN),
 	ROW(project_record, sources_digest, "SourcesDigest", FIELD_STRING, OMIT),
-	ROW(project_record, replaced, "Replaced", FIELD_LABELS, SINCE(5)),
-	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, SINCE(5)),
+	ROW(project_record, replaced, "Replaced", FIELD_LABELS, OMIT),
+	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),

@@ -12,9 +12,9 @@ static const struct field head_fields[] = {
 	ROW(release_head, count, "Count", FIELD_U64, OMIT),
 	ROW(release_head, writes, "Write", FIELD_BOOL, OMIT),
 	ROW(release_head, keeps, "Keep", FIELD_BOOL, OMIT),
-	ROW(release_head, stamp, "Stamp", FIELD_U64, SINCE(5)),
-	ROW_TABLE(release_head, folders, "Folders", FIELD_LIST, SINCE(6), &tracked_folder_table),
-	ROW(release_head, takes_back, "TakeBack", FIELD_BOOL, SINCE(6)),
+	ROW(release_head, stamp, "Stamp", FIELD_U64, OMIT),
+	ROW_TABLE(release_head, folders, "Folders", FIELD_LIST, OMIT, &tracked_folder_table),
+	ROW(release_head, takes_back, "TakeBack", FIELD_BOOL, OMIT),
 	{ 0 },
 };
 const struct table release_head_table = { "ReleaseHead", sizeof(struct release_head),
@@ -34,8 +34,8 @@ static const struct field entry_fields[] = {
 	ROW(release_entry, mode, "Mode", FIELD_U64, OMIT | FIELD_32_BITS),
 	ROW(release_entry, has_bytes, "Bytes", FIELD_BOOL, OMIT),
 	ROW(release_entry, was_there, "WasThere", FIELD_BOOL, OMIT),
-	ROW(release_entry, earlier, "Earlier", FIELD_STRING, SINCE(5)),
-	ROW(release_entry, top, "Top", FIELD_STRING, SINCE(5)),
+	ROW(release_entry, earlier, "Earlier", FIELD_STRING, OMIT),
+	ROW(release_entry, top, "Top", FIELD_STRING, OMIT),
 	{ 0 },
 };
 const struct table release_entry_table = { "ReleaseEntry", sizeof(struct release_entry),

@@ -7,7 +7,6 @@
 
 static const char *const restic_verbs[] = { "init",    "save", "list",	"fetch", "prune", "check",
 					    "capture", "load", "probe", "copy",	 "tail",  NULL };
-static const uint8_t restic_verb_levels[] = { 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5 };
 const char *const restic_kind_names[] = { "volume", "dump", "image", "state", NULL };
 
 static const struct field restic_part_fields[] = {
@@ -17,17 +16,16 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, is_live, "Live", FIELD_BOOL, OMIT),
 	ROW(restic_part, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(restic_part, command, "Command", FIELD_STRING, OMIT),
-	ROW(restic_part, probe, "Probe", FIELD_STRING, SINCE(4)),
-	ROW(restic_part, alias, "Alias", FIELD_STRING, SINCE(4)),
-	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, SINCE(4)),
+	ROW(restic_part, probe, "Probe", FIELD_STRING, OMIT),
+	ROW(restic_part, alias, "Alias", FIELD_STRING, OMIT),
+	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, OMIT),
 	{ 0 },
 };
 const struct table restic_part_table = { "ResticPart", sizeof(struct restic_part), TABLE_NO_EXTRA,
 					 restic_part_fields };
 
 static const struct field restic_order_fields[] = {
-	{ "Verb", FIELD_ENUM, .offset = offsetof(struct restic_order, verb), .names = restic_verbs,
-	  .levels = restic_verb_levels },
+	{ "Verb", FIELD_ENUM, .offset = offsetof(struct restic_order, verb), .names = restic_verbs },
 	ROW(restic_order, image, "Image", FIELD_STRING, OMIT),
 	ROW(restic_order, destination, "Destination", FIELD_STRING, 0),
 	ROW(restic_order, repository, "Repository", FIELD_STRING, 0),
@@ -38,10 +36,10 @@ static const struct field restic_order_fields[] = {
 	ROW(restic_order, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
 	ROW(restic_order, share, "Share", FIELD_STRING, OMIT),
 	ROW(restic_order, run_at, "RunAt", FIELD_TIME, OMIT),
-	ROW(restic_order, tags, "Tags", FIELD_STRINGS, SINCE(4)),
-	ROW(restic_order, is_captured, "Captured", FIELD_BOOL, SINCE(4)),
-	ROW(restic_order, upload_rate, "UploadRate", FIELD_U64, SINCE(4)),
-	ROW(restic_order, inside, "Inside", FIELD_STRING, SINCE(4)),
+	ROW(restic_order, tags, "Tags", FIELD_STRINGS, OMIT),
+	ROW(restic_order, is_captured, "Captured", FIELD_BOOL, OMIT),
+	ROW(restic_order, upload_rate, "UploadRate", FIELD_U64, OMIT),
+	ROW(restic_order, inside, "Inside", FIELD_STRING, OMIT),
 	{ 0 },
 };
 const struct table restic_order_table = { "ResticOrder", sizeof(struct restic_order),
@@ -51,7 +49,7 @@ static const struct field restic_origin_fields[] = {
 	ROW(restic_origin, writer, "Writer", FIELD_STRING, OMIT),
 	ROW(restic_origin, run_at, "RunAt", FIELD_TIME, OMIT),
 	ROW(restic_origin, accepted, "Accepted", FIELD_LABELS, OMIT),
-	ROW(restic_origin, saved_at, "SavedAt", FIELD_TIME, SINCE(5)),
+	ROW(restic_origin, saved_at, "SavedAt", FIELD_TIME, OMIT),
 	{ 0 },
 };
 static const struct table restic_origin_table = { "ResticOrigin", sizeof(struct restic_origin),
@@ -65,16 +63,16 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, progress, "Progress", FIELD_STRING, OMIT),
 	ROW(restic_report, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
 	ROW(restic_report, times, "Times", FIELD_STRINGS, OMIT),
-	ROW_TABLE(restic_report, origins, "Origins", FIELD_LIST, SINCE(4), &restic_origin_table),
+	ROW_TABLE(restic_report, origins, "Origins", FIELD_LIST, OMIT, &restic_origin_table),
 	ROW(restic_report, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(restic_report, added_bytes, "Added", FIELD_U64, OMIT),
-	ROW(restic_report, doubts, "Doubts", FIELD_LABELS, SINCE(4)),
-	ROW(restic_report, path, "Path", FIELD_STRING, SINCE(5)),
-	ROW(restic_report, lines, "Lines", FIELD_STRINGS, SINCE(5)),
-	ROW(restic_report, empty, "Empty", FIELD_STRINGS, SINCE(5)),
-	ROW(restic_report, upload_ms, "Upload", FIELD_U64, SINCE(5)),
-	ROW(restic_report, image_volumes, "ImageVolumes", FIELD_STRINGS, SINCE(5)),
-	ROW(restic_report, unmounted, "Unmounted", FIELD_STRINGS, SINCE(6)),
+	ROW(restic_report, doubts, "Doubts", FIELD_LABELS, OMIT),
+	ROW(restic_report, path, "Path", FIELD_STRING, OMIT),
+	ROW(restic_report, lines, "Lines", FIELD_STRINGS, OMIT),
+	ROW(restic_report, empty, "Empty", FIELD_STRINGS, OMIT),
+	ROW(restic_report, upload_ms, "Upload", FIELD_U64, OMIT),
+	ROW(restic_report, image_volumes, "ImageVolumes", FIELD_STRINGS, OMIT),
+	ROW(restic_report, unmounted, "Unmounted", FIELD_STRINGS, OMIT),
 	{ 0 },
 };
 const struct table restic_report_table = { "ResticReport", sizeof(struct restic_report),

@@ -5,21 +5,20 @@
 #include "model_private.h"
 
 const char *const web_role_names[] = { "read-only", "operator", "program", "deploy", NULL };
-static const uint8_t web_role_levels[] = { 1, 1, 1, 3 };
 
 static const struct field login_fields[] = {
 	ROW(web_login, hash, "Hash", FIELD_STRING, 0),
 	ROW(web_login, name, "Name", FIELD_STRING, 0),
 	{ .name = "Role", .kind = FIELD_ENUM, .offset = offsetof(struct web_login, role),
-	  .names = web_role_names, .levels = web_role_levels },
+	  .names = web_role_names },
 	ROW(web_login, is_link, "Link", FIELD_BOOL, OMIT),
 	ROW(web_login, expires_at, "ExpiresAt", FIELD_TIME, OMIT),
-	ROW(web_login, stack, "Stack", FIELD_STRING, SINCE(3)),
-	ROW(web_login, stacks, "Stacks", FIELD_STRINGS, SINCE(WEB_TEAM_LEVEL)),
-	ROW(web_login, life_ns, "Lifetime", FIELD_I64, SINCE(WEB_TEAM_LEVEL)),
-	ROW(web_login, maker, "Maker", FIELD_STRING, SINCE(WEB_TEAM_LEVEL)),
-	ROW(web_login, maker_claimed, "MakerClaimed", FIELD_STRING, SINCE(WEB_TEAM_LEVEL)),
-	ROW(web_login, used_at, "UsedAt", FIELD_TIME, SINCE(WEB_TEAM_LEVEL)),
+	ROW(web_login, stack, "Stack", FIELD_STRING, OMIT),
+	ROW(web_login, stacks, "Stacks", FIELD_STRINGS, OMIT),
+	ROW(web_login, life_ns, "Lifetime", FIELD_I64, OMIT),
+	ROW(web_login, maker, "Maker", FIELD_STRING, OMIT),
+	ROW(web_login, maker_claimed, "MakerClaimed", FIELD_STRING, OMIT),
+	ROW(web_login, used_at, "UsedAt", FIELD_TIME, OMIT),
 	ROW(web_login, ahead_ns, "Ahead", FIELD_I64, SINCE(LEADER_CLOCK_LEVEL)),
 	{ 0 },
 };

@@ -1,8 +1,8 @@
 /* level.h - levels: which versions of swarmbox understand an object. Pure.
  *
- * Each field, enum value, object kind and label belongs to the level that has added it. A binary
- * has a level, and understands everything up to it. A swarm has a level, too: its leader stores
- * nothing above it, and raises it when every manager's binary has the next one
+ * A field, enum value or label that the release before lacks names the level that has added it. A
+ * binary has a level, and understands everything up to it. A swarm has a level, too: its leader
+ * stores nothing above it, and raises it when every manager's binary has the next one
  * (applets/manager/api/level_rise.h).
  *
  * The code knows one shape of state, that of LEVEL_OLDEST. Older programs are refused, and older
@@ -30,13 +30,13 @@ struct table;
 
 struct level_need {
 	uint32_t level;
-	const char *what; /* the field, value or label that needs it; NULL for LEVEL_FIRST */
+	const char *what; /* the field, value or label that needs it; NULL for LEVEL_OLDEST */
 };
 
 /* Returns the level that a stored or reported number stands for: LEVEL_FIRST for 0, which is what
  * an absent field gives, and at most LEVEL_MAX. */
 uint32_t level_of_number(uint64_t number);
-/* Returns the level that has added a field, and one of an enum's values. */
+/* Returns the level that a field needs, and one of an enum's values: at least LEVEL_OLDEST. */
 uint32_t level_of_field(const struct field *f);
 uint32_t level_of_value(const struct field *f, int value);
 /* Returns the highest level among the fields, values and labels that the struct uses. An empty

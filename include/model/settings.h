@@ -218,7 +218,7 @@ enum setting_type {
 struct setting {
 	const char *name;
 	uint8_t places; /* enum setting_place, as bits */
-	uint8_t level; /* the first level that applies the setting */
+	uint8_t level; /* that has added the setting; 0: LEVEL_OLDEST has it */
 	uint16_t offset; /* in struct settings */
 	enum setting_type type;
 	int64_t usual; /* the default of a number */

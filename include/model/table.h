@@ -57,7 +57,7 @@ enum field_flags {
 	 * accepted and dropped the member. model_ignored names it. */
 	FIELD_TOLERANT = 512,
 	FIELD_LEVEL_SHIFT = 10,	/* the higher bits: the level that has added the field
-				 * (model/level.h); 0 stands for 1 */
+				 * (model/level.h); 0: LEVEL_OLDEST has it */
 };
 
 struct field {

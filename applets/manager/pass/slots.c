@@ -247,17 +247,10 @@ struct list service_host_ports(struct arena *a, const struct service *service)
 /* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
 static uint64_t task_level(const struct pass *turn, const struct service *service)
 {
-	uint32_t level = state_level(turn->state), needed = LEVEL_FIRST;
-	struct service_spec spec = service->spec;
+	const uint32_t level = state_level(turn->state);
+	const uint32_t needed = txn_spec_need(turn->arena, &service->spec).level;
 
-	/* Only the managers act on these two labels. */
-	if (labels_get(&spec.labels, TOGETHER_LABEL))
-		spec.labels = labels_without(turn->arena, &spec.labels, TOGETHER_LABEL);
-	if (labels_get(&spec.labels, NEEDS_LABEL))
-		spec.labels = labels_without(turn->arena, &spec.labels, NEEDS_LABEL);
-	if (level > LEVEL_FIRST)
-		needed = txn_spec_need(turn->arena, &spec).level;
-	if (needed == LEVEL_FIRST)
+	if (needed == LEVEL_OLDEST)
 		return 0;
 	return needed < level ? needed : level;
 }

@@ -14,18 +14,16 @@ static const char *const outcome_names[] = { "deploying", "succeeded", "failed",
 	.name = (json), .kind = FIELD_##kind_, .flags = (flags_), \
 	.offset = offsetof(struct revision, member)
 #define UNSHOWN (FIELD_OMIT_EMPTY | FIELD_INTERNAL)
-#define FAULTS	(UNSHOWN | REVISIONS_FAULTS_LEVEL << FIELD_LEVEL_SHIFT)
-#define ORIGIN	(FIELD_OMIT_EMPTY | PROVENANCE_LEVEL << FIELD_LEVEL_SHIFT)
 
 static const struct field revision_fields[] = {
 	{ MEMBER(meta, NULL, FLAT, 0), .table = &meta_table },
 	{ MEMBER(stack, "Stack", STRING, 0) },
 	{ MEMBER(number, "Revision", U64, 0) },
 	{ MEMBER(by, "By", STRING, FIELD_OMIT_EMPTY) },
-	{ MEMBER(author, "Author", STRING, FIELD_OMIT_EMPTY | AUDIT_LEVEL << FIELD_LEVEL_SHIFT) },
-	{ MEMBER(origin.commit, "Commit", STRING, ORIGIN) },
-	{ MEMBER(origin.is_modified, "Modified", BOOL, ORIGIN) },
-	{ MEMBER(origin.note, "Note", STRING, ORIGIN) },
+	{ MEMBER(author, "Author", STRING, FIELD_OMIT_EMPTY) },
+	{ MEMBER(origin.commit, "Commit", STRING, FIELD_OMIT_EMPTY) },
+	{ MEMBER(origin.is_modified, "Modified", BOOL, FIELD_OMIT_EMPTY) },
+	{ MEMBER(origin.note, "Note", STRING, FIELD_OMIT_EMPTY) },
 	{ MEMBER(outcome, "Outcome", ENUM, 0), .names = outcome_names },
 	{ MEMBER(message, "Message", STRING, FIELD_OMIT_EMPTY) },
 	{ MEMBER(restores, "Restores", U64, FIELD_OMIT_EMPTY) },
@@ -35,10 +33,10 @@ static const struct field revision_fields[] = {
 	{ MEMBER(extended_at, "ExtendedAt", I64, UNSHOWN) },
 	{ MEMBER(only_images, "OnlyImages", BOOL, UNSHOWN) },
 	{ MEMBER(has_started, "Started", BOOL, UNSHOWN) },
-	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN | 4 << FIELD_LEVEL_SHIFT) },
-	{ MEMBER(culprits, "Culprits", STRINGS, FAULTS) },
-	{ MEMBER(routes, "Routes", STRINGS, FAULTS) },
-	{ MEMBER(files, "Files", LABELS, FAULTS) },
+	{ MEMBER(is_on_trial, "OnTrial", BOOL, UNSHOWN) },
+	{ MEMBER(culprits, "Culprits", STRINGS, UNSHOWN) },
+	{ MEMBER(routes, "Routes", STRINGS, UNSHOWN) },
+	{ MEMBER(files, "Files", LABELS, UNSHOWN) },
 	{ MEMBER(one_offs, "OneOffs", STRINGS, UNSHOWN) },
 	{ MEMBER(spared, "Spared", STRINGS, UNSHOWN) },
 	{ MEMBER(services, "Services", LIST, UNSHOWN), .table = &service_table },

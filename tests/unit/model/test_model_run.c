@@ -234,10 +234,9 @@ static int post_task_template(struct api_fake *f, const char *version, const cha
 		       arena_printf(&f->arena, "{'Name':'web','TaskTemplate':{%s}}", members)));
 }
 
-TEST(the_api_refuses_a_wrong_option_and_a_right_one_needs_level_2)
+TEST(the_api_refuses_a_wrong_option)
 {
 	static struct api_fake f;
-	struct container_spec c;
 
 	api_fake_init(&f);
 	CHECK_INT(
@@ -249,10 +248,6 @@ TEST(the_api_refuses_a_wrong_option_and_a_right_one_needs_level_2)
 			  "'ContainerSpec':{'Image':'i','Labels':{'swarmbox.run.pd':'host'}}"),
 		  400);
 	api_fake_done(&f);
-	arena_init(&a);
-	c = container_with("pid", "host");
-	CHECK_INT(level_needed(&container_spec_table, &c).level, 2);
-	arena_done(&a);
 }
 
 TEST(the_api_names_a_node_whose_engine_may_drop_an_option)

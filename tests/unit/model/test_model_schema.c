@@ -1,5 +1,5 @@
 /* The schema: every field, enum value, object kind and label has a line in tests/golden/schema.txt,
- * which begins with its level. */
+ * which begins with its level. The code does not tell the levels up to LEVEL_OLDEST apart. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/state.h"
@@ -33,10 +33,12 @@ struct schema {
 	const struct table *tables[TABLES_MAX];
 	uint8_t levels[TABLES_MAX]; /* the lowest from which each table is reached */
 	uint32_t table_count;
+	uint32_t stored_count; /* the first tables; the others are only sent */
 };
 
 static void list_line(struct schema *s, uint32_t level, const char *text)
 {
+	level = level > LEVEL_OLDEST ? level : LEVEL_OLDEST;
 	s->lines =
 		strings_with(&s->arena, &s->lines, arena_printf(&s->arena, "%u %s", level, text));
 }
@@ -136,13 +138,14 @@ static void list_schema(struct schema *s)
 	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
 		const struct table *table = object_table((enum object_kind)kind);
 
-		list_line(s, object_kind_levels[kind],
+		list_line(s, LEVEL_OLDEST,
 			  arena_printf(&s->arena, "kind %s %s", object_kind_names[kind],
 				       table->name));
-		reach_table(s, table, object_kind_levels[kind]);
+		reach_table(s, table, LEVEL_OLDEST);
 	}
-	reach_table(s, &session_order_table, LEVEL_FIRST);
-	reach_table(s, &session_report_table, LEVEL_FIRST);
+	s->stored_count = s->table_count;
+	reach_table(s, &session_order_table, LEVEL_OLDEST);
+	reach_table(s, &session_report_table, LEVEL_OLDEST);
 	for (uint32_t i = 0; i < s->table_count; i++) {
 		for (const struct field *f = s->tables[i]->fields; f->name || f->table; f++)
 			list_field(s, s->tables[i], f, s->levels[i]);
@@ -165,6 +168,46 @@ static struct strings read_golden_lines(struct arena *a)
 			lines = strings_with(a, &lines, arena_str(a, line));
 	}
 	buf_done(&text);
+	strings_sort(&lines);
+	return lines;
+}
+
+/* Returns true for the line of a field or value that is only sent, and never stored. */
+static bool is_of_message(const struct schema *s, struct slice line)
+{
+	const struct slice kind = slice_cut(&line, ' '), table = slice_cut(&line, '.');
+
+	if (!slice_is(kind, "field") && !slice_is(kind, "value"))
+		return false;
+	if (slice_is(table, "swarmbox")) /* a label's value */
+		return false;
+	for (uint32_t i = 0; i < s->stored_count; i++) {
+		if (slice_is(table, s->tables[i]->name))
+			return false;
+	}
+	return true;
+}
+
+/* Returns the file's lines as the code would list them. A message may have lost what only releases
+ * below LEVEL_OLDEST needed; stored data loses nothing. */
+static struct strings expect_lines(struct schema *s, const struct strings *file)
+{
+	struct strings lines = { 0 };
+
+	for (uint32_t i = 0; i < file->count; i++) {
+		struct slice rest = slice_of(file->items[i]);
+		const char *line = file->items[i];
+		uint64_t level = 0;
+
+		(void)slice_to_u64(slice_cut(&rest, ' '), LEVEL_MAX, &level);
+		if (level <= LEVEL_OLDEST && strstr(line, " carried"))
+			rest.len -= strlen(" carried");
+		if (level <= LEVEL_OLDEST)
+			line = arena_printf(&s->arena, "%d %.*s", LEVEL_OLDEST, SLICE_ARGS(rest));
+		if (level >= LEVEL_OLDEST || strings_have(&s->lines, line) ||
+		    !is_of_message(s, rest))
+			lines = strings_with(&s->arena, &lines, line);
+	}
 	strings_sort(&lines);
 	return lines;
 }
@@ -198,6 +241,7 @@ TEST(the_golden_schema_lists_what_the_code_has)
 
 	list_schema(&s);
 	golden = read_golden_lines(&s.arena);
+	golden = expect_lines(&s, &golden);
 	differences = print_differences(&s.lines, &golden);
 	arena_done(&s.arena);
 	CHECK_INT(differences, 0);
@@ -211,7 +255,8 @@ TEST(a_released_level_never_changes)
 		struct schema s;
 		struct buf text;
 
-		list_schema(&s);
+		arena_init(&s.arena);
+		s.lines = read_golden_lines(&s.arena);
 		buf_init(&text, SCHEMA_MAX);
 		for (uint32_t i = 0; i < s.lines.count; i++) {
 			if (slice_has_prefix(slice_of(s.lines.items[i]),

@@ -35,7 +35,7 @@ TEST(a_stored_label_that_cannot_be_read_has_its_default)
 		CHECK(set.alert_after_ns == 120 * SECOND_NS && set.copy_wait_ns == HOME_WAIT_NS);
 		CHECK(!settings_of_node(&node).address && !settings_of_node(&node).has_tls_keys);
 		CHECK(!(s->places & SETTING_OF_NODE) || (!s->usual && !s->usual_text));
-		CHECK(s->level >= 1 && s->help && s->places);
+		CHECK(s->help && s->places);
 	}
 }
 
