@@ -114,7 +114,7 @@ static int try_state(struct backup *b, struct errmsg *msg)
 	struct trial t = { .now_ms = 1, .manager = manager_new(&b->node, 1) };
 	int err = backup_load(b, t.manager, msg);
 
-	b->level = state_level(manager_state(t.manager));
+	b->level = state_data_level(manager_state(t.manager));
 	b->seen.index = manager_raft(t.manager)->snapshot_index;
 	if (err == 0) {
 		err = run_trial(&t);

@@ -6,6 +6,7 @@
  * them.
  */
 #include "applets/manager/private.h"
+#include "applets/manager/api/level_rise.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 
@@ -27,7 +28,9 @@ static void begin_leadership(struct step *s)
 	m->lead = mem_new(sizeof(*m->lead));
 	m->lead->pass_due = 1;
 	m->lead->began_ms = s->ev->now_ms;
-	m->lead->is_migrating = state_cluster(&m->state) && state_level(&m->state) <= LEVEL_OLDEST;
+	m->lead->is_migrating = migrate_is_due(&m->state) && !m->config->is_safe_mode;
+	if (migrate_is_held(&m->state))
+		effects_log(s->fx, LOG_ERROR, "%s", level_rise_held(&m->state, &m->scratch));
 	orchestrator_init(&m->lead->orchestrator);
 	if (!m->config->is_safe_mode)
 		orchestrator_all(&m->lead->orchestrator, &m->state);
@@ -150,7 +153,7 @@ void leadership_applied(struct manager *m, uint64_t index, int err)
 static int may_run_pass(const struct step *s)
 {
 	return step_is_leader(s) && !leadership_has_txn(s->m->lead) &&
-	       !s->m->config->is_safe_mode;
+	       !s->m->lead->is_migrating && !s->m->config->is_safe_mode;
 }
 
 /* Returns when the control loops must run again although nothing has changed; 0 = never. */
@@ -182,6 +185,43 @@ static void propose_pass(struct step *s, struct txn *txn)
 		orchestrator_refused(&lead->orchestrator, &s->m->state);
 }
 
+static struct pass begin_pass(struct step *s, struct txn *txn)
+{
+	return (struct pass){
+		.state = &s->m->state,
+		.sessions = &s->m->lead->assignments,
+		.rng = &s->m->rng,
+		.arena = &s->m->scratch,
+		.wall_ns = s->ev->wall_ns,
+		.ahead_ns = s->m->ahead_ns,
+		.txn = txn,
+		.fx = s->fx,
+	};
+}
+
+static bool may_migrate(const struct manager *m)
+{
+	return m->lead->is_migrating && !leadership_has_txn(m->lead) && !migrate_is_held(&m->state);
+}
+
+/* A leader whose disk has failed runs it, too: mostly there is nothing to write. */
+static void run_migration(struct step *s)
+{
+	struct leadership *lead = s->m->lead;
+	struct pass pass;
+	struct txn txn;
+
+	if (!may_migrate(s->m) || !lead->pass_due)
+		return;
+	txn_init(&txn, s->ev->wall_ns);
+	txn_limit(&txn, &s->m->state);
+	pass = begin_pass(s, &txn);
+	lead->is_migrating = !migrate_run(&lead->migration, &pass);
+	lead->pass_due = !lead->is_migrating;
+	propose_pass(s, &txn);
+	txn_done(&txn);
+}
+
 /* Writes agents' reports and the control loops' decisions into one transaction. */
 static void run_pass(struct step *s)
 {
@@ -201,22 +241,7 @@ static void run_pass(struct step *s)
 	txn_init(&txn, s->ev->wall_ns);
 	txn_limit(&txn, &m->state);
 	view.txn = &txn;
-	pass = (struct pass){
-		.state = &m->state,
-		.sessions = &lead->assignments,
-		.rng = &m->rng,
-		.arena = &m->scratch,
-		.wall_ns = s->ev->wall_ns,
-		.ahead_ns = s->m->ahead_ns,
-		.txn = &txn,
-		.fx = s->fx,
-	};
-	if (lead->is_migrating && !migrate_run(&lead->migration, &pass)) {
-		propose_pass(s, &txn);
-		txn_done(&txn);
-		return;
-	}
-	lead->is_migrating = false;
+	pass = begin_pass(s, &txn);
 	failed = verdict_run(&lead->verdicts, &pass);
 	if (failed && txn.count == 0) {		/* a rollback needs a transaction of its own */
 		rollback_failed(&m->api, &view, failed);
@@ -244,7 +269,7 @@ static void run_pass(struct step *s)
 
 static int may_assign(const struct manager *m)
 {
-	return m->leaving.deadline_ms == 0 && !m->config->is_safe_mode;
+	return m->leaving.deadline_ms == 0 && !m->lead->is_migrating && !m->config->is_safe_mode;
 }
 
 void leadership_run(struct step *s)
@@ -263,6 +288,7 @@ void leadership_run(struct step *s)
 	 * reads more reports: with a pass for each report, thousands of agents would wait. */
 	if (must_wait)
 		return;
+	run_migration(s);
 	if (m->lead->users_first)
 		requests_held(s);
 	run_pass(s);
@@ -281,6 +307,8 @@ uint64_t leadership_deadline_ms(const struct step *s)
 	if (!lead)
 		return 0;
 	if (may_assign(m) && assignments_is_due(&lead->assignments))
+		return s->ev->now_ms;
+	if (may_migrate(m) && lead->pass_due)
 		return s->ev->now_ms;
 	if (!may_run_pass(s))
 		return 0;

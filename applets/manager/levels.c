@@ -2,16 +2,19 @@
  * Keeps a log away from binaries that do not understand it. Implements the levels part of
  * private.h; see also model/level.h.
  *
- * A binary of level 1 does not know levels: it would drop fields and skip entries. Two rules
- * protect it, and both follow the level of our log, which counts entries that are not committed
- * yet:
+ * Such a binary would drop fields and skip entries. Two rules protect it, and both follow the level
+ * of our log, which counts entries that are not committed yet:
  *
- *  - We send no entry or snapshot to a manager below that level, and do not ask for its vote. We
- *    still answer it: it can only win an election while the higher entry is not committed, and then
- *    replaces that entry.
+ *  - We send no entry or snapshot to a manager below that level or below LEVEL_OLDEST, and do not
+ *    ask for its vote. One of LEVEL_OLDEST still gets answers: it can only win an election while
+ *    the higher entry is not committed, and then replaces that entry.
  *  - The data folder is marked with that level before the entry is written, so that such a binary
  *    refuses the folder. If the entry is replaced, the mark stays until a snapshot covers its
  *    index: a restart would read it from the log's files again.
+ *
+ * A manager below LEVEL_OLDEST is refused: we ignore all that it says. That begins when we and the
+ * other newer managers are a majority, and so can elect a leader that migrates the data. Until then
+ * we only store that manager's log, so that its swarm keeps its quorum and our node.
  */
 #include <string.h>
 #include "applets/manager/api/level_rise.h"
@@ -26,11 +29,48 @@ uint32_t manager_level(const struct manager_config *config)
 
 static uint32_t log_level(const struct manager *m)
 {
-	uint32_t applied = state_level(&m->state);
+	uint32_t applied = state_data_level(&m->state);
 
 	if (m->state.applied < m->levels.ahead_index && m->levels.ahead > applied)
 		return m->levels.ahead;
 	return applied;
+}
+
+/* Returns 0 if that manager is not connected. */
+static uint32_t level_of_peer(const struct manager *m, uint64_t id)
+{
+	const struct peer_up *p = membership_peer(m, id);
+
+	if (id == m->raft.id)
+		return manager_level(m->config);
+	return p ? level_of_number(p->level) : 0;
+}
+
+/* Returns the level that a manager needs to get our entries. */
+static uint32_t level_to_follow(const struct manager *m)
+{
+	return log_level(m) > LEVEL_OLDEST ? log_level(m) : LEVEL_OLDEST;
+}
+
+/* Returns true while the log is an older release's, and too few managers could migrate it. */
+static bool awaits_newer_majority(const struct manager *m)
+{
+	const struct raft_config *c = &m->raft.config;
+	uint32_t voters = 0, newer = 0;
+
+	if (log_level(m) >= LEVEL_OLDEST)
+		return false;
+	for (const struct raft_member *x = c->members; x < c->members + c->count; x++) {
+		voters += x->votes != 0;
+		newer += x->votes && level_of_peer(m, x->id) >= LEVEL_OLDEST;
+	}
+	return voters && 2 * newer <= voters;
+}
+
+/* Returns the level that we ask of the others. One that is below it tells its operator so. */
+static uint32_t level_asked(const struct manager *m)
+{
+	return awaits_newer_majority(m) ? log_level(m) : level_to_follow(m);
 }
 
 /* ---- our log ---- */
@@ -39,7 +79,7 @@ static void note_entry(struct manager *m, uint64_t index, uint32_t level)
 {
 	struct levels *l = &m->levels;
 
-	if (level > state_level(&m->state)) {
+	if (level > state_data_level(&m->state)) {
 		l->ahead = level > log_level(m) ? level : log_level(m);
 		l->ahead_index = index;
 	} else if (index < l->ahead_index) {
@@ -58,7 +98,7 @@ void levels_note_record(struct manager *m, struct slice record)
 
 void levels_note_snapshot(struct step *s, const struct state *incoming)
 {
-	note_entry(s->m, incoming->applied, state_level(incoming));
+	note_entry(s->m, incoming->applied, state_data_level(incoming));
 	levels_mark(s);
 }
 
@@ -67,7 +107,7 @@ void levels_tell(struct step *s, uint64_t peer)
 	step_send(s, peer,
 		  &(struct peer_message){ .kind = PEER_LEVEL,
 					  .id = manager_level(s->m->config),
-					  .status = (int)log_level(s->m) });
+					  .status = (int)level_asked(s->m) });
 }
 
 int levels_need_snapshot(const struct manager *m)
@@ -79,12 +119,13 @@ void levels_mark(struct step *s)
 {
 	struct manager *m = s->m;
 	const uint32_t of_folder = levels_need_snapshot(m) ? m->levels.ahead : log_level(m);
-	const int has_changed = m->levels.told && m->levels.told != log_level(m);
+	const uint32_t asked = level_asked(m);
+	const int has_changed = m->levels.told && m->levels.told != asked;
 
 	if (m->levels.marked != of_folder)
 		effects_add(s->fx, EFFECT_LEVEL)->level.level = of_folder;
 	m->levels.marked = of_folder;
-	m->levels.told = log_level(m);
+	m->levels.told = asked;
 	for (uint32_t i = 0; i < m->members.up_count && has_changed; i++)
 		levels_tell(s, m->members.up[i].id);
 }
@@ -104,16 +145,6 @@ void levels_stop(struct step *s, const struct errmsg *why)
 
 /* ---- other managers ---- */
 
-/* Returns 0 if that manager is not connected. */
-static uint32_t level_of_peer(const struct manager *m, uint64_t id)
-{
-	const struct peer_up *p = membership_peer(m, id);
-
-	if (id == m->raft.id)
-		return manager_level(m->config);
-	return p ? level_of_number(p->level) : 0;
-}
-
 uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node_id)
 {
 	uint32_t level = level_of_peer(m, id);
@@ -129,7 +160,7 @@ uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node
 
 int levels_follows(const struct manager *m, uint64_t id)
 {
-	return level_of_peer(m, id) >= log_level(m);
+	return level_of_peer(m, id) >= level_to_follow(m);
 }
 
 int levels_may_send(const struct manager *m, const struct raft_message *message)
@@ -177,20 +208,23 @@ void levels_told(struct step *s, const struct peer_message *message)
 	membership_view(s);
 }
 
-void levels_heard(struct step *s, enum peer_kind kind)
+bool levels_hears(struct step *s, enum peer_kind kind)
 {
 	struct manager *m = s->m;
 	struct peer_up *p = membership_peer(m, s->ev->peer_message.id);
 
 	/* Only these two may come before PEER_LEVEL. */
-	if (!p || kind == PEER_MEMBERS || kind == PEER_LEVEL || p->is_reported ||
-	    levels_follows(m, p->id))
-		return;
+	if (!p || kind == PEER_MEMBERS || kind == PEER_LEVEL)
+		return true;
+	if (level_of_peer(m, p->id) >= level_asked(m))
+		return true;
+	if (!p->is_reported)
+		effects_log(s->fx, LOG_ERROR,
+			    "managers: node %s runs a version of level %u, but the swarm needs "
+			    "level %u: install a newer version there, or demote the node",
+			    p->node_id, level_of_peer(m, p->id), level_asked(m));
 	p->is_reported = 1;
-	effects_log(s->fx, LOG_ERROR,
-		    "managers: node %s runs a version of level %u, but the swarm needs level %u: "
-		    "install a newer version there, or demote the node",
-		    p->node_id, level_of_number(p->level), log_level(m));
+	return level_of_peer(m, p->id) >= LEVEL_OLDEST;
 }
 
 uint32_t levels_lacking(const struct manager *m)

@@ -286,7 +286,8 @@ static void on_peer_message(struct step *s)
 			sessions_peer_down(s, s->ev->peer_message.id);
 		return;
 	}
-	levels_heard(s, p.kind);
+	if (!levels_hears(s, p.kind))
+		return;
 	if (p.kind != PEER_RAFT && s->ev->peer_message.body.len >= WINDOW_PIECE_MAX)
 		raft_crowded(&m->raft, s->ev->now_ms);
 	switch (p.kind) {

@@ -167,33 +167,11 @@ static void ask_peer(struct step *s, uint64_t peer, enum peer_kind kind)
 	step_send(s, peer, &message);
 }
 
-static void note_early(struct manager *m, uint64_t peer, int is_early)
-{
-	for (uint32_t i = 0; i < RAFT_MEMBERS_MAX; i++) {
-		uint64_t *id = &m->members.early[i];
-
-		if (*id && *id != peer && raft_member(&m->raft, *id))
-			continue;
-		*id = is_early ? peer : 0;
-		is_early = 0;
-	}
-}
-
-static int is_early_member(const struct membership *v, uint64_t id)
-{
-	uint32_t i = 0;
-
-	while (i < RAFT_MEMBERS_MAX && v->early[i] != id)
-		i++;
-	return i < RAFT_MEMBERS_MAX;
-}
-
 void membership_up(struct step *s, uint64_t peer)
 {
 	struct membership *v = &s->m->members;
 	struct peer_up *p = membership_peer(s->m, peer);
 
-	note_early(s->m, peer, 0);
 	if (!p && v->up_count == PEERS_MAX)
 		return;
 	p = p ? p : &v->up[v->up_count++];
@@ -212,7 +190,6 @@ void membership_down(struct step *s, uint64_t peer)
 	struct membership *v = &s->m->members;
 	struct peer_up *p = membership_peer(s->m, peer);
 
-	note_early(s->m, peer, s->ev->peer_down.is_early);
 	if (p)
 		*p = v->up[--v->up_count];
 }
@@ -258,9 +235,7 @@ static void show_member(struct manager *m, const struct raft_member *member)
 	*shown = (struct api_manager){ .node_id = text, .addr = "", .votes = member->votes,
 		.leader = member->id == m->raft.leader, .since_ms = v->seen_ms,
 		.reachable = is_reachable(m, member->id) && !raft_is_outdated(&m->raft, member->id),
-		.outdated = raft_is_outdated(&m->raft, member->id) ? OUTDATED_LOG : 0 };
-	if (is_early_member(v, member->id))
-		shown->outdated = OUTDATED_BINARY;
+		.is_outdated = raft_is_outdated(&m->raft, member->id) };
 	if (blank) {
 		*blank = '\0';
 		shown->addr = blank + 1;

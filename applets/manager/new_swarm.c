@@ -2,11 +2,8 @@
 #include "applets/manager/new_swarm.h"
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/config/init_options.h"
-#include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/manager.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/manager/state/claims.h"
-#include "applets/manager/transfers/pushed.h"
 #include "base/timefmt.h"
 #include "model/settings.h"
 
@@ -34,6 +31,21 @@ static struct strings choose_default_pools(const struct manager_config *config, 
 	return config->default_pool ? first : strings_with(a, &first, "10.0.0.0/8");
 }
 
+/* A swarm that was created without such a label keeps its behaviour until the operator sets it. */
+static void add_default_labels(struct labels *labels, struct arena *a)
+{
+	static const struct label defaults[] = {
+		{ SHORT_NAMES_LABEL, "forward" },  { IPV6_LABEL, "true" },
+		{ LIMIT_LOGS_LABEL, "true" },	   { PRUNE_IMAGES_LABEL, "true" },
+		{ EXCLUSIVE_HOSTS_LABEL, "true" }, { FOLLOW_MANAGER_LABEL, "true" },
+	};
+
+	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults); i++) {
+		if (!labels_get(labels, defaults[i].key))
+			*labels = labels_with(a, labels, defaults[i].key, defaults[i].value);
+	}
+}
+
 void new_swarm_write(const struct manager_config *config, const struct state *s, struct rng *rng,
 		     struct arena *arena, struct txn *txn)
 {
@@ -54,21 +66,8 @@ void new_swarm_write(const struct manager_config *config, const struct state *s,
 	c.default_addr_pool = choose_default_pools(config, arena);
 	if (config->wishes)
 		init_options_take(&c, config->wishes, arena);
-	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
-		c.level = manager_level(config);
-	/* Without the label, the swarms of earlier releases keep their behaviour. */
-	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, SHORT_NAMES_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, SHORT_NAMES_LABEL, "forward");
-	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, IPV6_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, IPV6_LABEL, "true");
-	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, LIMIT_LOGS_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, LIMIT_LOGS_LABEL, "true");
-	if (c.level >= LENT_LEVEL && !labels_get(&c.spec.labels, PRUNE_IMAGES_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, PRUNE_IMAGES_LABEL, "true");
-	if (c.level >= CLAIMS_LEVEL && !labels_get(&c.spec.labels, EXCLUSIVE_HOSTS_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, EXCLUSIVE_HOSTS_LABEL, "true");
-	if (c.level >= FOLLOW_MANAGER_LEVEL && !labels_get(&c.spec.labels, FOLLOW_MANAGER_LABEL))
-		c.spec.labels = labels_with(arena, &c.spec.labels, FOLLOW_MANAGER_LABEL, "true");
+	c.level = cluster_holds_level(&c.spec) ? LEVEL_OLDEST : manager_level(config);
+	add_default_labels(&c.spec.labels, arena);
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

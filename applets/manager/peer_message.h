@@ -47,9 +47,9 @@ enum peer_kind {
 	PEER_ASK_LEADER,	/* id = the leader's raft id; body = its about text */
 	/* to each member, first on each connection: several managers vote (outdated.c) */
 	PEER_MEMBERS,		/* id = index in the log; body = its term u64, the configuration */
-	/* next on each connection, and when the log's level changes (levels.c); a manager of
-	 * level 1 neither sends nor reads it */
-	PEER_LEVEL,		/* id = the level of the sender's binary; status = of its log */
+	/* next on each connection, and when the second number changes (levels.c) */
+	PEER_LEVEL,		/* id = the level of the sender's binary; status = the level that it
+				 * asks of the receiver's */
 	/* from the leader to each manager of level 7 or more (clocks.c) */
 	PEER_CLOCK,		/* id = now_ns of struct leader_clock; body = its ahead_ns u64 */
 	PEER_KIND_LAST = PEER_CLOCK,

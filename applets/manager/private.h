@@ -96,7 +96,6 @@ struct peer_up {
 struct membership {
 	struct peer_up up[PEERS_MAX];
 	uint32_t up_count;
-	uint64_t early[RAFT_MEMBERS_MAX];	/* ids of refused members (legacy.h), or 0 */
 	int purge_due;			/* check `up` again: a node may have lost its role */
 	int admitted;			/* we are or were a member */
 	char about[RAFT_ABOUT_MAX];	/* our text in the configuration: "NODE-ID ADDRESS:PORT" */
@@ -146,7 +145,7 @@ struct leadership {
 	struct reports reports;
 	struct worker_calls calls;
 	struct migration migration;
-	bool is_migrating;		/* until then it does nothing else */
+	bool is_migrating;		/* meanwhile it does nothing else (migrate/migrate.h) */
 	struct clock_reading clock;	/* as last sent to all managers */
 	uint64_t began_ms;
 	uint64_t user_index;		/* index of a user's unfinished transaction; 0 = none */
@@ -411,9 +410,10 @@ int levels_need_snapshot(const struct manager *m);
 void levels_mark(struct step *s);
 /* We have met data that is too new: stops Raft for the life of this process. */
 void levels_stop(struct step *s, const struct errmsg *why);
-/* To be called for a new connection, and for each message. */
+/* To be called for a new connection. */
 void levels_tell(struct step *s, uint64_t peer);
-void levels_heard(struct step *s, enum peer_kind kind);
+/* To be called for each message. Returns false if its sender is refused for its age. */
+bool levels_hears(struct step *s, enum peer_kind kind);
 /* Handles PEER_LEVEL. */
 void levels_told(struct step *s, const struct peer_message *message);
 /* At the leader, at the end of a pass: raises the swarm's level in view->txn if it may. */

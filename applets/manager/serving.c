@@ -191,6 +191,9 @@ static void read_later(struct step *s, struct request *r)
  * that two users never get the same port, name or subnet. */
 static int may_run_now(const struct manager *m, const struct request *r)
 {
+	/* Under a hold no migration can begin, and the API says so. */
+	if (m->lead->is_migrating && !migrate_is_held(&m->state))
+		return 0;
 	switch ((enum api_place)r->kind) {
 	case API_CHANGE:
 		return !leadership_has_txn(m->lead) && m->requests.stages[REQUEST_HELD].first == r;

@@ -14,7 +14,6 @@ struct event_peer_up {		/* connected */
 struct event_peer_down {	/* the connection ended or failed */
 	uint64_t id;
 	int is_silent;		/* because the other host's kernel stopped answering */
-	int is_early;		/* because its version is too old (applets/manager/legacy.h) */
 };
 
 struct event_peer_message {

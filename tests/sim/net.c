@@ -36,7 +36,7 @@ static void end_down(struct host *host, struct host *other)
 {
 	struct peer_end *end = end_of(host, other);
 	struct event ev = { .kind = EVENT_PEER_DOWN,
-			    .peer_down = { end->raft_id, end->is_silent, 0 } };
+			    .peer_down = { end->raft_id, end->is_silent } };
 
 	end->is_silent = 0;
 	end->epoch = 0;

@@ -390,7 +390,7 @@ static int pass_time(struct cli *cli, uint64_t ms)
 }
 
 /* Writes a swarmbox of two pieces.
- * The version "alien" has another protocol, "first" has no level, "second" has level 2.
+ * The version "alien" has another protocol, "first" has no level, "former" has LEVEL_OLDEST.
  * A large one is alien, too. */
 static void add_binary(struct buf *out, int elf_machine, const char *version, int is_large)
 {
@@ -402,8 +402,8 @@ static void add_binary(struct buf *out, int elf_machine, const char *version, in
 		v.agents_protocol++;
 	if (strcmp(version, "first") == 0)
 		memset(v.level_mark, 0, sizeof(v.level_mark));
-	if (strcmp(version, "second") == 0)
-		v.level = 2;
+	if (strcmp(version, "former") == 0)
+		v.level = LEVEL_OLDEST;
 	buf_printf(out, "%-18s%-70000c", "\177ELF", elf_machine);
 	buf_add(out, &v, sizeof(v));
 	buf_add_str(out, is_large ? "symbols" : "");

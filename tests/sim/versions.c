@@ -51,11 +51,11 @@ static void note_table(const struct table *table)
 		assert(count + 1 < ROWS_MAX);
 		c->shipped[count] = *f;
 		if (strcmp(table->name, "DNSConfig") == 0 && slice_is(slice_of(f->name), "Options"))
-			row.flags |= (uint16_t)((old_level + 1) << FIELD_LEVEL_SHIFT);
+			row.flags |= (uint16_t)(LEVEL_OWN << FIELD_LEVEL_SHIFT);
 		for (uint32_t level = level_of_field(&row); level <= LEVEL_OWN; level++)
 			c->of_level[level][kept[level]++] = row;
 	}
-	if (kept[LEVEL_FIRST] == count)
+	if (kept[LEVEL_OLDEST] == count)
 		return;
 	c->rows = (struct field *)(uintptr_t)table->fields;
 	c->bytes = count * sizeof(*c->rows);
@@ -82,7 +82,7 @@ static void use_tables(uint32_t level)
 void versions_enter(const struct host *host)
 {
 	if (host->config.level && host->config.level < LEVEL_OWN)
-		use_tables(host->config.level);
+		use_tables(LEVEL_OLDEST);
 }
 
 void versions_leave(const struct host *host)

@@ -31,7 +31,6 @@ struct peer_link {
 	struct channel *channel;	/* owned by this struct */
 	enum link_stage stage;
 	int dialed;
-	int is_refused;
 	struct peer *peer;	/* the peer whose `dial` or `link` this is */
 	struct ip address;	/* the address that we dialed */
 	uint16_t port;
@@ -216,23 +215,6 @@ static void on_retry(struct loop_timer *t)
 
 /* ---- hello ---- */
 
-/* Returns the index in p->refused, or PEERS_SET_MAX. */
-static uint32_t refused_at(const struct manager_links *p, uint64_t id)
-{
-	uint32_t i = 0;
-
-	while (i < PEERS_SET_MAX && p->refused[i].id != id)
-		i++;
-	return i;
-}
-
-static int is_refused_process(const struct manager_links *p, const struct hello *h)
-{
-	uint32_t i = refused_at(p, h->id);
-
-	return i < PEERS_SET_MAX && p->refused[i].boot == h->boot;
-}
-
 /* Makes the link its peer's connection. */
 static void go_up(struct peer_link *link, const struct hello *h)
 {
@@ -242,8 +224,6 @@ static void go_up(struct peer_link *link, const struct hello *h)
 	uint64_t id = peer->id;
 
 	assert(old != link && link->stage != LINK_UP);
-	if (manager_links_is_refused(p, id))
-		p->refused[refused_at(p, id)].id = 0;	/* this is another process */
 	link->stage = LINK_UP;
 	link->boot = h->boot;
 	link->turn = h->turn;
@@ -285,8 +265,6 @@ int manager_links_take(struct manager_links *p, struct channel *c, const struct 
 							"same id");
 	if (check_welcome(p, c, h->id) < 0)
 		return ERR_DENIED;
-	if (is_refused_process(p, h))
-		return ERR_EXISTS;
 	peer = find_or_make(p, h->id);
 	if (!peer)
 		return errmsg_set(&c->why, ERR_LIMIT, "too many managers");
@@ -346,8 +324,6 @@ static int greet_peer(struct peer_link *link, struct slice body)
 						    "id");
 	if (check_welcome(p, link->channel, h.id) < 0)
 		return ERR_DENIED;
-	if (is_refused_process(p, &h))
-		return ERR_EXISTS;
 	if (link->stage == LINK_STRANGER)
 		return answer_hello(link, &h);
 	if (h.id != link->peer->id)
@@ -372,8 +348,6 @@ static int on_peer_frame(struct channel *c, struct slice body)
 	if (link->stage != LINK_UP)
 		return greet_peer(link, body);
 	p->handler->message(p->handler->context, link->peer->id, body);
-	if (link->is_refused)
-		return errmsg_set(&c->why, ERR_UNSUPPORTED, "it is refused until it restarts");
 	return 0;
 }
 
@@ -398,7 +372,7 @@ static void log_end(const struct peer_link *link, int err, const char *why)
 		log_printf(LOG_INFO, "managers: connection with %016" PRIx64 " ended: %s",
 			   peer->id, why);
 	else if (err == ERR_EXISTS)
-		return;		/* both managers dialed at the same time, or it is refused */
+		return;		/* both managers dialed at the same time */
 	else if (!peer)
 		log_dial(link->peers, at, why);
 	else if (peer->logged != err)
@@ -545,19 +519,6 @@ void manager_links_drop(struct manager_links *p, uint64_t id)
 
 	if (peer && peer->link)
 		channel_limit(peer->link->channel, PEERS_LINGER_MS);
-}
-
-void manager_links_refuse(struct manager_links *p, uint64_t id)
-{
-	struct peer_link *link = peer_by_id(p, id)->link;
-
-	link->is_refused = 1;
-	p->refused[p->refusals++ % PEERS_SET_MAX] = (struct refused_peer){ id, link->boot };
-}
-
-int manager_links_is_refused(const struct manager_links *p, uint64_t id)
-{
-	return refused_at(p, id) < PEERS_SET_MAX;
 }
 
 void manager_links_flush(struct manager_links *p)

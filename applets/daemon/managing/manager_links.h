@@ -57,10 +57,6 @@ struct manager_links_handler {
 struct peer;
 struct peer_link;
 
-struct refused_peer {
-	uint64_t id, boot;	/* as in its hello; id 0: unused */
-};
-
 struct manager_links {		/* all private */
 	struct loop *loop;
 	const struct manager_links_handler *handler;
@@ -74,8 +70,6 @@ struct manager_links {		/* all private */
 	struct peer_link *links, *last_link;	/* oldest first */
 	uint32_t peer_count, dial_count;
 	uint64_t log_again_ms;
-	struct refused_peer refused[PEERS_SET_MAX];	/* the newest ones */
-	uint32_t refusals;
 };
 
 /* Borrows everything. id: our own raft id, not 0. unit: the unit that the certificate of a dialed
@@ -92,8 +86,7 @@ void manager_links_hello(struct manager_links *p, struct hello *h);
 /*
  * Takes over a connection whose other end says that it is the manager h->id (port_handler.manager).
  * 0: p owns c now. On an error, with c->why, the caller still owns c: ERR_EXISTS (we have a better
- * connection, or manager_links_refuse was called), ERR_LIMIT (PEERS_MAX), ERR_INVALID (our own id),
- * ERR_DENIED (`welcome` refused it).
+ * connection), ERR_LIMIT (PEERS_MAX), ERR_INVALID (our own id), ERR_DENIED (`welcome` refused it).
  */
 int manager_links_take(struct manager_links *p, struct channel *c, const struct hello *h);
 /*
@@ -113,11 +106,6 @@ void manager_links_send(struct manager_links *p, uint64_t id, struct slice body)
 /* Closes the connection to id, if there is one, after PEERS_LINGER_MS, so that the last messages
  * arrive: `down` follows. */
 void manager_links_drop(struct manager_links *p, uint64_t id);
-/* Only from `message`, for its sender: closes the connection, so `down` follows. That process gets
- * no further connection, and its attempts are not logged; the manager's next process does. */
-void manager_links_refuse(struct manager_links *p, uint64_t id);
-/* Returns 1 if id was refused, and no other process has connected under that id since. */
-int manager_links_is_refused(const struct manager_links *p, uint64_t id);
 /* Sends the queued messages: call it at the end of each iteration of the loop. */
 void manager_links_flush(struct manager_links *p);
 /* Returns 1 if id is connected. */

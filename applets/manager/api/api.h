@@ -122,9 +122,7 @@ struct api_manager {
 	int leader;
 	int reachable;	/* from this manager */
 	int votes;	/* 0 = it is still catching up */
-	/* OUTDATED_LOG (raft/raft.h): it will join again as a new member. OUTDATED_BINARY
-	 * (legacy.h): it is refused. */
-	enum { OUTDATED_NOTHING, OUTDATED_LOG, OUTDATED_BINARY } outdated;
+	int is_outdated;	/* its log is (raft/raft.h): it will join again as a new member */
 	uint32_t level;	/* of the binary that runs there now; 0: it is not connected */
 	uint64_t since_ms;	/* when this manager saw the last change of the members */
 };

@@ -95,6 +95,20 @@ const char *level_rise_excludes(const struct api_context *turn, uint32_t level)
 			    level, state_level(turn->state));
 }
 
+bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m)
+{
+	return m->level && (m->level < LEVEL_OLDEST || m->level < state_level(turn->state));
+}
+
+const char *level_rise_held(const struct state *s, struct arena *a)
+{
+	return arena_printf(a,
+			    "the swarm is held at level %u, and this version of swarmbox manages "
+			    "nothing below level %d: run 'swarmbox swarm update --hold-level=false', "
+			    "or install the former version again",
+			    state_level(s), LEVEL_OLDEST);
+}
+
 const char *level_rise_lacking(const struct api_context *turn)
 {
 	return arena_printf(turn->arena,
@@ -105,7 +119,7 @@ const char *level_rise_lacking(const struct api_context *turn)
 
 uint32_t level_rise_floor(const struct api_context *turn, const struct node *node)
 {
-	uint32_t floor = LEVEL_FIRST;
+	uint32_t floor = LEVEL_OLDEST;
 	struct state_tasks it;
 
 	if (node->spec.role == ROLE_MANAGER || api_manager_find(turn, node->meta.id))

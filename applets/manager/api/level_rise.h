@@ -6,11 +6,15 @@
  */
 #ifndef SB_APPLETS_MANAGER_API_LEVEL_RISE_H
 #define SB_APPLETS_MANAGER_API_LEVEL_RISE_H
+#include <stdbool.h>
 #include <stdint.h>
 
 struct api_context;
+struct api_manager;
+struct arena;
 struct level_need;
 struct node;
+struct state;
 
 /* Returns why the swarm cannot have that level yet, and what to do; NULL: it can. In the turn's
  * arena. The state must have its cluster object. */
@@ -19,6 +23,10 @@ const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
 const char *level_rise_refusal(const struct api_context *turn, const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
 const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
+/* Returns true if that manager is connected, but its binary is too old for us. */
+bool level_rise_is_behind(const struct api_context *turn, const struct api_manager *m);
+/* Returns what to tell users while migrate_is_held. */
+const char *level_rise_held(const struct state *s, struct arena *a);
 /* Returns what to tell users of a manager with turn->lacks_level. */
 const char *level_rise_lacking(const struct api_context *turn);
 /* Returns the lowest level that the node's binary may have: the swarm's for a manager, and that of

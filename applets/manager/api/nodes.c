@@ -8,9 +8,6 @@
 #include "applets/manager/api/warnings.h"
 #include "model/affinity.h"
 
-/* The status message of a manager with OUTDATED_BINARY. */
-#define EARLY_MANAGER_MESSAGE "its swarmbox is too old: install this version there, and restart it"
-
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {
 	const struct api_manager *found = NULL;
@@ -54,8 +51,8 @@ const char *managers_away(const struct api_context *turn)
 
 		if (!m->reachable && api_manager_find(turn, m->node_id) == m)
 			away = arena_printf(turn->arena, "%s%s%s%s", away, *away ? ", " : "",
-					    m->addr, m->outdated == OUTDATED_BINARY ?
-					    " (" EARLY_MANAGER_MESSAGE ")" : "");
+					    m->addr, level_rise_is_behind(turn, m) ?
+					    " (its swarmbox is too old: upgrade it)" : "");
 	}
 	return away;
 }
@@ -85,9 +82,7 @@ static void write_node(struct call *c, struct body *b, const struct node *stored
 		status = (struct manager_status){ m->leader,
 			m->reachable ? "reachable" : "unreachable", m->addr };
 		node.manager_status = &status;
-		if (m->outdated == OUTDATED_BINARY)
-			node.status.message = EARLY_MANAGER_MESSAGE;
-		if (m->outdated == OUTDATED_LOG)
+		if (m->is_outdated)
 			node.status.message = "its log is outdated";
 	}
 	body_object(b, &node_table, &node, (struct slice){ NULL, 0 });

@@ -8,6 +8,7 @@
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/authority/authority.h"
+#include "applets/manager/migrate/migrate.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/routes/redact.h"
 #include "applets/routes/defaults.h"
@@ -605,6 +606,8 @@ enum api_outcome swarm_update(struct call *c)
 	if (check_spec(c, &cluster.spec, &stored.labels) < 0)
 		return API_REPLIED;
 	keep_unnamed(&cluster.spec, &stored, root);
+	if (migrate_is_held(c->turn->state) && cluster_holds_level(&cluster.spec))
+		return fail(c, 503, "%s", level_rise_held(c->turn->state, c->turn->arena));
 	if (deployed_check_configs(c, &cluster.spec, NULL) < 0 ||
 	    autonomous_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;

@@ -11,9 +11,20 @@ static migration_step *const *const files[] = {
 enum { FILE_COUNT = sizeof(files) / sizeof(*files) };
 _Static_assert(FILE_COUNT == LEVEL_OLDEST - LEVEL_FIRST, "each older level has a file");
 
-bool migrate_run(struct migration *at, struct pass *turn)
+bool migrate_is_due(const struct state *s)
 {
-	assert(turn->txn->count == 0);
+	return state_cluster(s) && state_level(s) <= LEVEL_OLDEST;
+}
+
+bool migrate_is_held(const struct state *s)
+{
+	return state_cluster(s) && state_level(s) < LEVEL_OLDEST &&
+	       cluster_holds_level(&state_cluster(s)->spec);
+}
+
+/* Returns true if all steps are finished. */
+static bool run_steps(struct migration *at, struct pass *turn)
+{
 	while (at->file < FILE_COUNT) {
 		migration_step *step = files[at->file][at->step];
 
@@ -27,4 +38,26 @@ bool migrate_run(struct migration *at, struct pass *turn)
 		at->step++;
 	}
 	return true;
+}
+
+static void raise_level(struct pass *turn)
+{
+	struct cluster raised = *state_cluster(turn->state);
+
+	raised.level = LEVEL_OLDEST;
+	txn_put(turn->txn, OBJECT_CLUSTER, &raised);
+	effects_log(turn->fx, LOG_INFO,
+		    "the data of level %u is converted: the swarm rises to level %d",
+		    state_level(turn->state), LEVEL_OLDEST);
+}
+
+bool migrate_run(struct migration *at, struct pass *turn)
+{
+	assert(turn->txn->count == 0);
+	if (!run_steps(at, turn))
+		return false;
+	if (!state_cluster(turn->state) || state_level(turn->state) >= LEVEL_OLDEST)
+		return true;
+	raise_level(turn);
+	return false;
 }

@@ -7,7 +7,11 @@
  *
  * A migration is a step that looks for one old shape, and writes today's in its place. The steps
  * run in order, each until it finds nothing. No progress is stored: after a crash or an election,
- * the next leader begins again, and the finished steps find nothing.
+ * the next leader begins again, and the finished steps find nothing. The last change raises a lower
+ * level to LEVEL_OLDEST.
+ *
+ * The first change closes the way back to a release below LEVEL_OLDEST. So while the operator holds
+ * such a level, the leader changes nothing, and runs nothing.
  *
  *	migrate.c        runs the steps
  *	from_level_N.c   the steps for what level N stored, and the next level stores otherwise
@@ -22,6 +26,10 @@ struct migration {
 	uint32_t file, step;
 };
 
+/* Returns true if a new leader must run the migrations first. */
+bool migrate_is_due(const struct state *s);
+/* Returns true if the hold on the swarm's level forbids them. */
+bool migrate_is_held(const struct state *s);
 /* Writes the next changes to turn->txn, which must be empty. Returns true if none is left. */
 bool migrate_run(struct migration *at, struct pass *turn);
 #endif

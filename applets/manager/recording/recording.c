@@ -55,7 +55,6 @@ static const struct member event_fields[] = {
 	NUMBER(event, EVENT_PEER_UP, peer_up.certified),
 	NUMBER(event, EVENT_PEER_DOWN, peer_down.id),
 	NUMBER(event, EVENT_PEER_DOWN, peer_down.is_silent),
-	NUMBER(event, EVENT_PEER_DOWN, peer_down.is_early),
 	NUMBER(event, EVENT_PEER_MESSAGE, peer_message.id),
 	TEXT(event, EVENT_PEER_MESSAGE, peer_message.body),
 	NUMBER(event, EVENT_REMOVED, removed.certified),

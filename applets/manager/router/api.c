@@ -4,6 +4,7 @@
 #include "applets/manager/api/archive.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/backups.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/projects.h"
@@ -11,6 +12,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/wishes.h"
 #include "applets/manager/history/history.h"
+#include "applets/manager/migrate/migrate.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/router/stack_images.h"
@@ -429,6 +431,17 @@ static bool changes_files(const struct route *r)
 	       r->run == exec_upgrade;
 }
 
+/* Returns true for a request that a swarm must refuse while migrate_is_held: all but those that
+ * only look, and the one that ends the hold. */
+static bool needs_migration(const struct call *c, const struct route *r)
+{
+	const enum api_place place = api_place(c->request);
+
+	if (place == API_HERE || place == API_READ)
+		return false;
+	return r->run != health_read && r->run != swarm_update;
+}
+
 enum api_outcome call_run(struct call *c)
 {
 	struct asked asked;
@@ -450,6 +463,8 @@ enum api_outcome call_run(struct call *c)
 		return refuse_worker(c, asked.route);
 	if (!c->turn->ready && asked.route->place != API_HERE)
 		return fail_not_ready(c);
+	if (c->turn->state && migrate_is_held(c->turn->state) && needs_migration(c, asked.route))
+		return fail(c, 503, "%s", level_rise_held(c->turn->state, c->turn->arena));
 	if (c->turn->disk_error && changes_files(asked.route))
 		return fail(c, 503, "the log cannot be written: %s", c->turn->disk_error);
 	if (c->turn->is_behind && asked.route->run != health_read &&

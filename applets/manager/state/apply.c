@@ -47,6 +47,8 @@ int state_apply(struct state *s, uint64_t index, struct slice entry, state_watch
 		err = kv_apply(&s->kv, index, e.payload, &s->outcome, msg);
 		break;
 	}
+	if (err == 0 && e.level > s->entries_level)
+		s->entries_level = e.level;
 	if (err == 0 && !request_id_is_none(e.id))
 		recent_add(&s->recent, e.id, &s->outcome);
 	return err;

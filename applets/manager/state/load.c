@@ -24,7 +24,7 @@ static size_t get_len(const char *p, unsigned n, size_t max)
 
 /* ---- one item ---- */
 
-static int check_format(const struct json *head, struct errmsg *msg)
+static int load_format(struct state *s, const struct json *head, struct errmsg *msg)
 {
 	uint64_t format = 0, level = LEVEL_FIRST;
 
@@ -35,6 +35,7 @@ static int check_format(const struct json *head, struct errmsg *msg)
 	if (format > SAVED_FORMAT_LEVEL)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the state was saved by a newer version of "
 				  "swarmbox (format %ju): use that version", format);
+	s->entries_level = (uint32_t)level;
 	return 0;
 }
 
@@ -58,7 +59,7 @@ static int load_head(struct state_loader *l, struct slice line, struct errmsg *m
 	arena_init(&a);
 	err = json_parse(&a, line, &root, msg);
 	if (err == 0)
-		err = check_format(root, msg);
+		err = load_format(l->state, root, msg);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]) && err == 0; i++) {
 		if (json_to_u64(json_get(root, numbers[i].key), numbers[i].value) < 0)
 			err = refuse_corrupt(msg, "the state's header is damaged");

@@ -151,9 +151,9 @@ static void save_head(struct buf *out, const struct state *s)
 	json_begin(&w, out);
 	json_open_object(&w);
 	json_put_u64(&w, "Format",
-		     state_level(s) > LEVEL_FIRST ? SAVED_FORMAT_LEVEL : SAVED_FORMAT);
-	if (state_level(s) > LEVEL_FIRST)
-		json_put_u64(&w, "Level", state_level(s));
+		     state_data_level(s) > LEVEL_FIRST ? SAVED_FORMAT_LEVEL : SAVED_FORMAT);
+	if (state_data_level(s) > LEVEL_FIRST)
+		json_put_u64(&w, "Level", state_data_level(s));
 	json_put_u64(&w, "Applied", s->applied);
 	json_put_u64(&w, "Objects", count);
 	json_put_u64(&w, "Pairs", s->kv.pairs.count);

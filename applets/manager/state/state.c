@@ -21,10 +21,6 @@ const char *const object_kind_names[OBJECT_KINDS] = {
 	"repository", "project",
 };
 
-const uint8_t object_kind_levels[OBJECT_KINDS] = {
-	1, 1, 1, 1, 1, 1, 1, VOLUMES_LEVEL, REVISIONS_LEVEL, OFFSITE_LEVEL, PROJECTS_LEVEL,
-};
-
 const struct table *object_table(enum object_kind kind)
 {
 	static const struct table *const tables[OBJECT_KINDS] = {
@@ -658,6 +654,11 @@ uint32_t state_level(const struct state *s)
 	const struct cluster *c = state_cluster(s);
 
 	return level_of_number(c ? c->level : 0);
+}
+
+uint32_t state_data_level(const struct state *s)
+{
+	return s->entries_level > state_level(s) ? s->entries_level : state_level(s);
 }
 
 const void *state_find_name(const struct state *s, enum object_kind kind, const char *name)

@@ -35,8 +35,6 @@ enum object_kind {
 /* "cluster", "node", ...: used in log entries, messages and event types. */
 extern const char *const object_kind_names[OBJECT_KINDS];
 const struct table *object_table(enum object_kind kind);
-/* The level that has added each kind (model/level.h). */
-extern const uint8_t object_kind_levels[OBJECT_KINDS];
 
 /* The parts of a saved state, in this order. */
 enum state_part {
@@ -91,6 +89,7 @@ struct state {
 	struct audit_log audit;		/* read */
 	struct released_subnets released;	/* read */
 	uint64_t applied;		/* read: index of the last entry applied */
+	uint32_t entries_level;		/* private: see state_data_level */
 	int64_t time_ns;		/* read: the newest time stamp that any object ever had */
 	/* read, after state_apply returned 0: the answer to the entry's request, borrowed from the
 	 * state and the entry's bytes until the next state_apply; repeated = 1: the request was
@@ -127,8 +126,11 @@ const struct node *state_node_keyed(const struct state *s, const char *key);
 uint64_t state_subnet_owner(const struct network_spec *spec);
 /* Returns the cluster object; NULL before the first entry. */
 const struct cluster *state_cluster(const struct state *s);
-/* Returns the swarm's level (model/level.h): the state has nothing above it. */
+/* Returns the swarm's level (model/level.h). */
 uint32_t state_level(const struct state *s);
+/* Returns the level that a binary needs to read the state. That is the swarm's, except during a
+ * migration, which writes today's shape before it raises that level. */
+uint32_t state_data_level(const struct state *s);
 /* Finds a service or network by name, in any case; NULL if the name is unused. */
 const void *state_find_name(const struct state *s, enum object_kind kind, const char *name);
 /*
@@ -198,7 +200,7 @@ struct txn {
 	uint32_t count;		/* read: number of changes */
 	const struct state *checked;	/* private: see txn_limit */
 	struct level_need need;	/* read: the highest level above the swarm's that a change needs */
-	const struct audit_entry *audit;	/* set, from AUDIT_LEVEL on; borrowed, or NULL */
+	const struct audit_entry *audit;	/* set: borrowed, or NULL */
 };
 
 enum {
@@ -211,10 +213,10 @@ enum {
 void txn_init(struct txn *t, int64_t wall_ns);
 void txn_done(struct txn *t);
 /*
- * Limits the transaction to the swarm's level, which its entry then names; s is borrowed. A change
- * of the cluster object may raise that level. An object may keep a higher level that it has
- * already, and a task that of its service: an older version has stored that member or label
- * without knowing it.
+ * Limits the transaction to the swarm's level, or to LEVEL_OLDEST if that is higher. Its entry
+ * names that level; s is borrowed. A change of the cluster object may raise it. An object may keep
+ * a higher level that it has already, and a task that of its service: an older version has stored
+ * that member or label without knowing it.
  */
 void txn_limit(struct txn *t, const struct state *s);
 /* Returns what a service's spec needs, with the settings of its routes. a: scratch memory. */

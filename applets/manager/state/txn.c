@@ -4,7 +4,7 @@
  *	{"Time":<wall ns>,"Changes":[{"Kind":"task","Put":{...}},
  *				     {"Kind":"task","Remove":"<id>","Version":7}]}
  *
- * From level 4 on, a member "Audit" (audit_log.h) may follow the changes.
+ * A member "Audit" (audit_log.h) may follow the changes.
  *
  * txn_apply expects exactly this text around the changes. A new member needs a new level, or else
  * managers of this version would refuse an entry that their leader applies.
@@ -19,7 +19,6 @@
 #include <string.h>
 #include "applets/routes/labelled.h"
 #include "model/payload.h"
-#include "model/settings.h"
 
 void txn_init(struct txn *t, int64_t wall_ns)
 {
@@ -45,7 +44,7 @@ void txn_done(struct txn *t)
 
 void txn_limit(struct txn *t, const struct state *s)
 {
-	t->entry.level = state_level(s);
+	t->entry.level = state_level(s) > LEVEL_OLDEST ? state_level(s) : LEVEL_OLDEST;
 	t->checked = t->entry.level < LEVEL_OWN ? s : NULL;
 }
 
@@ -54,16 +53,12 @@ struct level_need txn_spec_need(struct arena *a, const struct service_spec *spec
 	struct level_need need = level_needed(&service_spec_table, spec);
 	uint32_t of_routes = labelled_level(a, spec);
 
-	if (need.level == LEVEL_FIRST && settings_of_service(spec).schedule.is_set &&
-	    !cron_is_plain(slice_of(labels_get(&spec->labels, SCHEDULE_LABEL))))
-		need = (struct level_need){ LEVEL_FIRST + 1, "this form of a schedule" };
 	return of_routes > need.level ? (struct level_need){ of_routes, "a route" } : need;
 }
 
 static struct level_need need_of_object(struct txn *t, enum object_kind kind, const void *object)
 {
-	struct level_need need = level_needed(object_table(kind), object), more = {
-		object_kind_levels[kind], object_kind_names[kind] };
+	struct level_need need = level_needed(object_table(kind), object), more = need;
 
 	if (kind == OBJECT_SERVICE)
 		more = txn_spec_need(&t->arena, &((const struct service *)object)->spec);
@@ -200,7 +195,6 @@ int txn_finish(struct txn *t, struct slice *entry)
 {
 	json_close_array(&t->writer);
 	if (t->audit) {
-		assert(t->entry.level >= AUDIT_LEVEL);
 		json_write_key(&t->writer, "Audit");
 		audit_log_build(&t->writer, t->audit);
 	}

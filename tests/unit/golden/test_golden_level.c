@@ -27,30 +27,16 @@ static void check_second_level(const struct state *s)
 	CHECK_INT(state_task(s, "task")->status.causes, CAUSE_HOST_PORT);
 }
 
-TEST(the_entry_and_the_state_of_the_second_level_keep_their_bytes)
+TEST(an_entry_of_the_second_level_still_gives_the_same_state)
 {
 	struct state applied, loaded;
-	struct slice entry;
 	struct buf saved;
-	struct txn t;
 
 	state_init(&applied);
 	state_init(&loaded);
 	buf_init(&saved, GOLDEN_MAX);
-	txn_init(&t, 1);
-	txn_limit(&t, &applied);
-	txn_put(&t, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "swarm", .level = 2 });
-	txn_put(&t, OBJECT_NODE,
-		&(struct node){ .meta.id = "node",
-				.description = { .level = 2, .is_on_trial = 1 } });
-	txn_put(&t, OBJECT_TASK,
-		&(struct task){ .meta.id = "task",
-				.service_id = "service",
-				.level = 2,
-				.status.causes = CAUSE_HOST_PORT });
-	CHECK_INT(txn_finish(&t, &entry), 0);
-	CHECK_INT(state_apply(&applied, 1, golden_check("level-2/entry", entry), pass_over_change,
-			      NULL, NULL),
+	CHECK_INT(state_apply(&applied, 1, golden_read("level-2/entry"), pass_over_change, NULL,
+			      NULL),
 		  0);
 	check_second_level(&applied);
 	CHECK_INT(state_save(&applied, &(struct sink){ collect_state, &saved }), 0);
@@ -58,7 +44,6 @@ TEST(the_entry_and_the_state_of_the_second_level_keep_their_bytes)
 		state_load(&loaded, golden_check("level-2/manager.state", buf_slice(&saved)), NULL),
 		0);
 	check_second_level(&loaded);
-	txn_done(&t);
 	buf_done(&saved);
 	state_done(&loaded);
 	state_done(&applied);

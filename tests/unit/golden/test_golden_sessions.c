@@ -386,10 +386,9 @@ static const char *describe_certificate(struct slice answer)
 		cert.issuer.common_name, (intmax_t)(cert.not_after_s - cert.not_before_s));
 }
 
-/* From level 2 on, a joining node names its level. */
 static const char *name_join(int level)
 {
-	return level == LEVEL_FIRST ? "join" : arena_printf(&arena, "join-level-%d", level);
+	return arena_printf(&arena, "join-level-%d", level);
 }
 
 /* Sends a release's request to today's manager, which runs on the data folder of 0.2. */
@@ -430,7 +429,7 @@ TEST(a_join_and_its_answer_have_their_golden_bytes)
 {
 	begin_session_test();
 	CHECK(!unit_failed());
-	for (int level = 1; level <= LEVEL_OWN; level++)
+	for (int level = LEVEL_OLDEST; level <= LEVEL_OWN; level++)
 		check_enrolment(
 			name_join(level),
 			&(struct trust_joiner){ .token = state_cluster(&state)->manager_token,

@@ -93,12 +93,12 @@ static int commit_object(struct state *s, enum object_kind kind, const void *obj
 
 TEST(a_change_above_the_swarms_level_is_refused_until_that_rises)
 {
-	struct task task = { .meta.id = "task", .service_id = "service", .level = 2 };
+	struct task task = { .meta.id = "task", .service_id = "service", .status.awaited = "x" };
 	struct state s;
 
 	state_init(&s);
 	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 1), ERR_UNSUPPORTED);
-	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "c", .level = 2 },
+	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "c", .level = 7 },
 				1),
 		  0);
 	CHECK_INT(commit_object(&s, OBJECT_TASK, &task, 1), 0);
@@ -107,7 +107,7 @@ TEST(a_change_above_the_swarms_level_is_refused_until_that_rises)
 
 TEST(an_object_that_was_stored_above_the_level_can_still_be_changed)
 {
-	struct task task = { .meta.id = "task", .service_id = "service", .level = 2 };
+	struct task task = { .meta.id = "task", .service_id = "service", .status.awaited = "x" };
 	struct state s;
 
 	state_init(&s);
@@ -122,7 +122,7 @@ TEST(a_nodes_own_level_can_be_stored_at_any_level)
 {
 	struct node n = { .meta.id = "node", .description = { .level = 9, .is_on_trial = 1 } };
 
-	CHECK_INT(level_needed(&node_table, &n).level, LEVEL_FIRST);
+	CHECK_INT(level_needed(&node_table, &n).level, LEVEL_OLDEST);
 }
 
 TEST(only_false_or_no_value_releases_the_level)
@@ -140,7 +140,7 @@ TEST(only_false_or_no_value_releases_the_level)
 TEST(an_enum_value_in_a_list_needs_its_own_level)
 {
 	static const char *const names[] = { "old", "new", NULL };
-	static const uint8_t levels[] = { 1, 5 };
+	static const uint8_t levels[] = { 0, LEVEL_OWN };
 	static const struct field item_fields[] = {
 		{ .name = "Kind", .kind = FIELD_ENUM, .names = names, .levels = levels },
 		{ 0 },
@@ -153,31 +153,53 @@ TEST(an_enum_value_in_a_list_needs_its_own_level)
 	static const struct table table = { "All", sizeof(struct list), TABLE_NO_EXTRA, fields };
 	int items[] = { 0, 1 };
 
-	CHECK_INT(level_needed(&table, &(struct list){ items, 1 }).level, 1);
-	CHECK_INT(level_needed(&table, &(struct list){ items, 2 }).level, 5);
+	CHECK_INT(level_needed(&table, &(struct list){ items, 1 }).level, LEVEL_OLDEST);
+	CHECK_INT(level_needed(&table, &(struct list){ items, 2 }).level, LEVEL_OWN);
 	CHECK_STR(level_needed(&table, &(struct list){ items, 2 }).what, "new");
 }
 
 TEST(a_saved_state_names_its_level_and_a_higher_one_is_refused)
 {
-	static const char head[] = "{\"Format\":3,\"Level\":2,";
+	static const char head[] = "{\"Format\":3,\"Level\":7,";
 	struct state s, loaded;
 	struct buf text;
 
 	state_init(&s);
 	buf_init(&text, TEXT_MAX);
-	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "c", .level = 2 },
+	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "c", .level = 7 },
 				1),
 		  0);
 	CHECK_INT(state_save(&s, &(struct sink){ keep_saved, &text }), 0);
 	CHECK(slice_has_prefix(buf_slice(&text), head));
 	state_init(&loaded);
 	CHECK_INT(state_load(&loaded, buf_slice(&text), NULL), 0);
-	CHECK_INT(state_level(&loaded), 2);
+	CHECK_INT(state_level(&loaded), 7);
 	state_done(&loaded);
 	text.data[sizeof(head) - 3] = '0' + LEVEL_OWN + 1;
 	state_init(&loaded);
 	CHECK_INT(state_load(&loaded, buf_slice(&text), NULL), ERR_UNSUPPORTED);
+	state_done(&loaded);
+	state_done(&s);
+	buf_done(&text);
+}
+
+TEST(a_state_that_a_migration_has_begun_to_change_is_closed_to_its_old_release)
+{
+	const struct cluster old = { .meta.id = "c", .level = 2 };
+	struct state s, loaded;
+	struct buf text;
+
+	state_init(&s);
+	state_init(&loaded);
+	buf_init(&text, TEXT_MAX);
+	CHECK_INT(commit_object(&s, OBJECT_CLUSTER, &old, 0), 0);
+	CHECK_INT(state_data_level(&s), 2);
+	CHECK_INT(commit_object(&s, OBJECT_NODE, &(struct node){ .meta.id = "node" }, 1), 0);
+	CHECK_INT(state_save(&s, &(struct sink){ keep_saved, &text }), 0);
+	CHECK(slice_has_prefix(buf_slice(&text), "{\"Format\":3,\"Level\":6,"));
+	CHECK_INT(state_load(&loaded, buf_slice(&text), NULL), 0);
+	CHECK_INT(state_level(&loaded), 2);
+	CHECK_INT(state_data_level(&loaded), LEVEL_OLDEST);
 	state_done(&loaded);
 	state_done(&s);
 	buf_done(&text);

@@ -36,10 +36,9 @@ void migrated_put(struct state *s, enum object_kind kind, const void *object)
 	txn_done(&txn);
 }
 
-static uint32_t lead_once(struct state *s)
+static void lead_once(struct state *s, uint32_t *changes)
 {
 	struct migration at = { 0 };
-	uint32_t changes = 0;
 	bool is_done = false;
 	struct effects fx;
 	struct arena a;
@@ -48,6 +47,7 @@ static uint32_t lead_once(struct state *s)
 	arena_init(&a);
 	rng_init(&rng, s->applied);
 	for (uint32_t entries = 0; !is_done; entries++) {
+		const uint32_t level = state_level(s);
 		struct txn txn;
 		struct pass turn = {
 			.state = s,
@@ -63,21 +63,30 @@ static uint32_t lead_once(struct state *s)
 		txn_init(&txn, turn.wall_ns);
 		txn_limit(&txn, s);
 		is_done = migrate_run(&at, &turn);
-		changes += txn.count;
 		if (txn.count)
 			apply_changes(s, &txn);
+		if (state_level(s) == level)
+			*changes += txn.count;
 		txn_done(&txn);
 		effects_done(&fx);
 		arena_reset(&a);
 	}
 	arena_done(&a);
-	return changes;
+}
+
+static void check_nothing_is_left(struct state *s)
+{
+	uint32_t changes = 0;
+
+	lead_once(s, &changes);
+	CHECK_INT(changes, 0);
 }
 
 uint32_t migrated_run(struct state *s)
 {
-	const uint32_t changes = lead_once(s);
+	uint32_t changes = 0;
 
-	CHECK_INT(lead_once(s), 0);
+	lead_once(s, &changes);
+	check_nothing_is_left(s);
 	return changes;
 }

@@ -8,6 +8,6 @@ void migrated_load(struct state *s, const char *golden);
 /* Stores an object of any level in s; its meta.version must be the stored one, or 0. */
 void migrated_put(struct state *s, enum object_kind kind, const void *object);
 /* Runs all migrations on s, and checks that a second leader would find nothing to do. Returns the
- * number of changes. The swarm's level stays. */
+ * number of changes, without that of the swarm's level. */
 uint32_t migrated_run(struct state *s);
 #endif

@@ -74,8 +74,6 @@ static void on_node_message(void *context, uint64_t id, struct slice body)
 {
 	struct node *n = context;
 
-	if (slice_is(body, "refuse me"))
-		manager_links_refuse(&n->peers, id);
 	n->heard_count++;
 	n->heard_bytes += body.len;
 	n->wrong |= id <= NODES_MAX && !n->is_up[id];
@@ -321,28 +319,6 @@ TEST(a_restarted_manager_is_connected_again_soon)
 	node_listen(w, 1);
 	WAIT(w, all_links_up(w));
 	CHECK_STR(buf_str(&w->nodes[0].story), "+2 -2 +2 ");
-	world_close(w);
-}
-
-TEST(a_refused_manager_gets_no_connection_until_it_restarts)
-{
-	struct world *w = world_open(2);
-
-	set_all(w, 0);
-	set_all(w, 1);
-	WAIT(w, all_links_up(w));
-	manager_links_send(&w->nodes[1].peers, 1, SLICE("refuse me"));
-	manager_links_send(&w->nodes[1].peers, 1, SLICE("nobody hears this"));
-	WAIT(w, !is_link_up(w, 0, 1));
-	turn_world_for(w, 500);
-	CHECK_STR(buf_str(&w->nodes[0].story), "+2 -2 ");
-	CHECK_STR(buf_str(&w->nodes[0].heard), "2:refuse me|");
-	CHECK(manager_links_is_refused(&w->nodes[0].peers, 2));
-	end_link_node(&w->nodes[1]);
-	start_link_node(w, 1);
-	node_listen(w, 1);
-	WAIT(w, all_links_up(w));
-	CHECK(!manager_links_is_refused(&w->nodes[0].peers, 2));
 	world_close(w);
 }
 

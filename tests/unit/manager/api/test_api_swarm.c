@@ -159,8 +159,8 @@ TEST(info_names_the_managers_that_a_majority_lacks)
 {
 	api_fake_init(&fake);
 	fake.manager_count = 3;
-	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 0, 1, 0, 2, 0 };
-	fake.managers[2] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2, 0 };
+	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 0, 1, 0, 0, 0 };
+	fake.managers[2] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 0, 0 };
 	CHECK_INT(api_fake_call(&fake, "GET", "/info", NULL), 200);
 	CHECK(strstr(fake.body, "2 of 3 managers do not answer (192.0.2.2:2377, 192.0.2.3:2377)"));
 	fake.managers[1].reachable = 1;
@@ -594,7 +594,7 @@ static void three_managers(void)
 {
 	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.20:1", 0, 0, 0, 0, 2, 0 };
 	fake.managers[2] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
-	fake.managers[3] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 2, 0 };
+	fake.managers[3] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 0, 0 };
 	fake.manager_count = 4;
 }
 
