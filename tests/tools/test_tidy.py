@@ -36,6 +36,7 @@ CLEAN = {
     "applets/daemon/managing/disk.h": header("DISK"),
     "applets/daemon/managing/disk.c": function("disk_run", "\tmanager_step();\n\tqueue_run();\n"),
     "applets/daemon/events/queue.c": '#include "applets/daemon/daemon.h"\n' + function("queue_run"),
+    "include/model/level.h": header("MODEL_LEVEL", "enum { LEVEL_FIRST = 1, LEVEL_OLDEST = 6 };\n"),
     "include/base/buf.h": header("BASE_BUF"),
     "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
@@ -156,6 +157,18 @@ class Tidy(unittest.TestCase):
     def test_a_command_picks_no_part_of_an_object_by_name(self):
         for call in ('json_get(e, "Spec")', 'json_get(json_first(all),\n\t\t "Status")'):
             self.assert_refused("applets/cli/x.c", function("x_run", f"\t{call};\n"), "typed")
+
+    def test_only_a_migration_asks_about_an_old_level(self):
+        old = ["enum { X_LEVEL = 5 }", "state_level(s) >= 2", "if (4 > node_level(find(s, id)))",
+               "n->level == 3", "x(SINCE(6))", "x(4 << FIELD_LEVEL_SHIFT)", "x.level = 1",
+               "state_level(s) > LEVEL_FIRST", "x < LEVEL_OLDEST - 1"]
+        for text in old:
+            self.assert_refused("applets/lb/x.c", function("x_run", f"\t{text};\n"), "level")
+        new = ["enum { X_LEVEL = 7 }", "x(SINCE(7))", "n->level < LEVEL_OLDEST", "n->level == 0"]
+        for name, texts in ("applets/manager/migrate/x.c", old), ("applets/lb/x.c", new):
+            body = "".join(f"\t{text};\n" for text in texts)
+            self.write(name, function(f"run_{len(texts)}", body))
+        self.assertEqual(self.tidy().returncode, 0)
 
     def test_the_allowed_direction_passes(self):
         done = self.tidy()
