@@ -67,7 +67,7 @@ static bool awaits_newer_majority(const struct manager *m)
 	return voters && 2 * newer <= voters;
 }
 
-/* Returns the level that we ask of the others. One that is below it tells its operator so. */
+/* Returns the level that we ask of the others. A manager below it tells its operator so. */
 static uint32_t level_asked(const struct manager *m)
 {
 	return awaits_newer_majority(m) ? log_level(m) : level_to_follow(m);

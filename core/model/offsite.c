@@ -215,7 +215,8 @@ static const struct table offsite_job_table = { "OffsiteJob", sizeof(struct offs
 static const struct field wish_fields[] = {
 	ROW_TABLE(offsite_wish, part, "Part", FIELD_STRUCT, 0, &restic_part_table),
 	ROW(offsite_wish, snapshot, "Snapshot", FIELD_STRING, OMIT),
-	{ "Stage", FIELD_ENUM, .offset = offsetof(struct offsite_wish, stage), .names = stage_names },
+	{ "Stage", FIELD_ENUM, .offset = offsetof(struct offsite_wish, stage),
+	  .names = stage_names },
 	ROW(offsite_wish, node_id, "NodeID", FIELD_STRING, OMIT),
 	ROW(offsite_wish, folder, "Folder", FIELD_STRING, OMIT),
 	ROW(offsite_wish, generation, "Generation", FIELD_U64, OMIT),

@@ -25,7 +25,8 @@ const struct table restic_part_table = { "ResticPart", sizeof(struct restic_part
 					 restic_part_fields };
 
 static const struct field restic_order_fields[] = {
-	{ "Verb", FIELD_ENUM, .offset = offsetof(struct restic_order, verb), .names = restic_verbs },
+	{ "Verb", FIELD_ENUM, .offset = offsetof(struct restic_order, verb),
+	  .names = restic_verbs },
 	ROW(restic_order, image, "Image", FIELD_STRING, OMIT),
 	ROW(restic_order, destination, "Destination", FIELD_STRING, 0),
 	ROW(restic_order, repository, "Repository", FIELD_STRING, 0),

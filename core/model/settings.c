@@ -37,7 +37,7 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 #define SETTING_OF_EITHER (SETTING_OF_SERVICE | SETTING_OF_CONTAINER)
 #define SETTING_OF_NODES  (SETTING_OF_NODE | SETTING_OF_SWARM)
 #define ROUTES(prefix) \
-	.name = (prefix), .places = SETTING_OF_SERVICE | SETTING_OF_CONTAINER, .type = SETTING_ROUTES
+	.name = (prefix), .places = SETTING_OF_EITHER, .type = SETTING_ROUTES
 
 const struct setting settings_table[] = {
 	{ SETTING(ALERT_AFTER_LABEL, SERVICE, DURATION, alert_after_ns),

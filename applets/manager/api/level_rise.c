@@ -104,8 +104,8 @@ const char *level_rise_held(const struct state *s, struct arena *a)
 {
 	return arena_printf(a,
 			    "the swarm is held at level %u, and this version of swarmbox manages "
-			    "nothing below level %d: run 'swarmbox swarm update --hold-level=false', "
-			    "or install the former version again",
+			    "nothing below level %d: run 'swarmbox swarm update "
+			    "--hold-level=false', or install the former version again",
 			    state_level(s), LEVEL_OLDEST);
 }
 

@@ -1,4 +1,4 @@
-/* migrated.h - runs the migrations as a new leader does, for their tests. */
+/* migrated.h - runs the migrations as a new leader does, for their tests. I/O. */
 #ifndef SB_TESTS_UNIT_MIGRATE_MIGRATED_H
 #define SB_TESTS_UNIT_MIGRATE_MIGRATED_H
 #include "applets/manager/state/state.h"
