@@ -14,6 +14,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
+#include "applets/box/stored_command.h"
 #include "applets/compose/compose.h"
 #include "applets/manager/volumes/set/volume_set.h"
 #include "io/output.h"
@@ -470,6 +471,23 @@ static int run_plugin(int argc, char **argv)
 	return status ? status : run_box(argc - at, argv + at);
 }
 
+/* Finds the command under each of the program's names, for stored_command_run. */
+static void follow_upgrade(int argc, char **argv)
+{
+	int is_link;
+	const struct slice name = applet_called(argv[0], &is_link);
+
+	if (applet_find(applets, name)) {
+		stored_command_run(name, argv + 1, argv);
+		return;
+	}
+	const bool is_plugin = is_link && slice_is(name, "swarmbox");
+	int at = read_box_options(argc, argv, is_plugin, &(struct box_options){ NULL });
+
+	at += is_plugin && at < argc;	/* the plug-in's name */
+	stored_command_run(slice_of(argv[at]), argv + at + (at < argc), argv);
+}
+
 static int run_by_name(int argc, char **argv)
 {
 	int is_link;
@@ -482,6 +500,8 @@ static int run_by_name(int argc, char **argv)
 			      strerror(errno));
 		return 1;
 	}
+	if (argc > 0)
+		follow_upgrade(argc, argv);
 	cli_suggest_from(applets);
 	if (argc > 2 && slice_has_prefix(slice_of(argv[1]), "__complete"))
 		return answer_cobra(argc, argv);

@@ -8,6 +8,7 @@
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 #include "model/level.h"
+#include "model/older.h"
 #include "model/session.h"
 #include "model/version.h"
 
@@ -30,7 +31,6 @@ struct upgrade_target {
 	struct node node;
 	const char *name;
 	struct slice binary;
-	struct slice with_openssl;	/* for the same processor; may be empty, or the same */
 };
 
 struct upgrade_file {
@@ -43,12 +43,12 @@ struct upgrade {
 	struct arena *arena;		/* for requests and targets */
 	const char *version;
 	uint32_t level;
-	int raises_level;		/* a manager gets a higher level than the swarm has */
 	struct upgrade_file *binaries;	/* for each argument */
 	struct upgrade_target *targets;	/* the nodes that have another version */
 	uint32_t count;
 	struct cluster swarm;
 	struct strings absent;		/* ids of the autonomous workers that are left out */
+	const char *outdated;		/* a node whose installed command keeps its version */
 	int name_width;
 	struct errmsg msg;
 };
@@ -85,8 +85,13 @@ static int read_binaries(struct upgrade *u)
 		u->level = version_level(v);
 		u->binaries[i] = (struct upgrade_file){ bytes, version_has_openssl(bytes) };
 	}
-	return u->version ? 0 : errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a "
-					   "version without 'upgrade'", cli->args[0]);
+	if (!u->version)
+		return errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a version "
+				  "without 'upgrade'", cli->args[0]);
+	if (u->level < LEVEL_OLDEST)
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old to run beside this "
+				  "version: only a backup from that time leads back", u->version);
+	return 0;
 }
 
 /* Returns such a binary, or an empty slice. A whole release also has the files with symbols, so
@@ -129,10 +134,12 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	if (err < 0)
 		return err;
 	t.name = d->hostname ? d->hostname : arena_str(u->arena, slice_of(t.node.meta.id));
-	t.with_openssl = find_build(u, processor, 1);
 	t.binary = find_build(u, processor, 0);
 	if (d->has_openssl || !t.binary.len)
-		t.binary = t.with_openssl;
+		t.binary = find_build(u, processor, 1);
+	if (node_is_older(&t.node))
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old for 'upgrade': install "
+				  "the new version there, by a package or by hand", t.name);
 	if (strings_have(&u->absent, t.node.meta.id) ||
 	    (t.node.status.state != NODE_READY && leave_behind(u, &t)))
 		return 0;
@@ -140,11 +147,10 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	    !slice_is(slice_of(t.node.manager_status->reachability), "reachable")))
 		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is not ready: see 'swarmbox node "
 				  "ls'", t.name);
+	if (d->installed_level && d->installed_level < STORED_COMMAND_LEVEL)
+		u->outdated = arena_str(u->cli->arena, slice_of(t.name));
 	if (slice_is(slice_of(d->swarmbox_version), u->version))
 		return 0;
-	if (!d->swarmbox_version)
-		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s has a version without 'upgrade': "
-				  "install the new one there and restart it", t.name);
 	if (!t.binary.len)
 		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s%s: name "
 				  "that file, too", t.name, SLICE_ARGS(processor),
@@ -221,7 +227,6 @@ static int plan_level(struct upgrade *u)
 		return 0;
 	if (holds && !cluster_holds_level(&swarm.spec) && swarm_hold_level(u->cli, &u->msg) < 0)
 		return ERR_UNAVAILABLE;
-	u->raises_level = manager != NULL;
 	if (holds || cluster_holds_level(&swarm.spec))
 		cli_printf(u->cli, CLI_ERR, "The swarm is held at level %u, so you can go back. "
 			   "'swarmbox swarm update --hold-level=false' lets it rise.\n", level);
@@ -245,12 +250,14 @@ static int look_at_nodes(void *context, struct arena *a, struct errmsg *msg)
 
 	now.arena = a;
 	now.count = 0;
+	now.outdated = NULL;
 	x->err = plan_upgrade(&now);
 	if (x->err == 0 && now.count > x->upgrade->count - x->done)
 		x->err = errmsg_set(&now.msg, ERR_UNAVAILABLE, "a node has returned to its old "
 				    "version, or has joined with another version");
 	*msg = now.msg;
 	x->upgrade->absent = now.absent;
+	x->upgrade->outdated = now.outdated;
 	return x->err == 0 || x->checks++ == CHECKS_MAX;
 }
 
@@ -327,19 +334,6 @@ static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 			  "no answer for a minute: see 'swarmbox node ls'");
 }
 
-/* A node of 0.3 does not report that it has OpenSSL: the trial finds that out. */
-static int upgrade_keeping_build(struct upgrade *u, const struct upgrade_target *t)
-{
-	struct upgrade_target again = *t;
-	int err = upgrade_node(u, t);
-
-	again.binary = t->with_openssl;
-	if (err == ERR_DENIED && again.binary.len &&
-	    strcmp(u->msg.text, "the new version failed: " VERSION_LACKS_OPENSSL) == 0)
-		return upgrade_node(u, &again);
-	return err;
-}
-
 static int upgrade_run(struct cli *cli)
 {
 	struct upgrade u = { .cli = cli, .arena = cli->arena };
@@ -359,7 +353,7 @@ static int upgrade_run(struct cli *cli)
 			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s   ", u.name_width, t->name,
 				   m ? "manager" : "worker ", t->node.description.swarmbox_version,
 				   u.version);
-			err = upgrade_keeping_build(&u, t);
+			err = upgrade_node(&u, t);
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
 			done += err == 0;
@@ -374,11 +368,11 @@ static int upgrade_run(struct cli *cli)
 		cli_printf(cli, CLI_OUT, "The %snodes run %s already.\n",
 			   u.absent.count ? "present " : "", u.version);
 	else
-		cli_printf(cli, CLI_OUT, "These daemons run %s; the installed commands keep "
-			   "their version.\n", u.version);
-	if (u.raises_level)
-		cli_printf(cli, CLI_ERR, "Install %s on the managers, too: once the level has "
-			   "risen, an older 'swarmbox backup' refuses their data.\n", u.version);
+		cli_printf(cli, CLI_OUT, "These nodes run %s.\n", u.version);
+	if (u.outdated)
+		cli_printf(cli, CLI_ERR, "The installed command of 0.7 keeps its version, as on "
+			   "%s: install %s there once. Later upgrades then include the command.\n",
+			   u.outdated, u.version);
 	return 0;
 }
 

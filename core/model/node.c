@@ -40,9 +40,7 @@ int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm)
 
 const char *node_version(const struct node *n)
 {
-	if (n->description.swarmbox_version)
-		return n->description.swarmbox_version;
-	return n->description.engine.engine_version && node_level(n) == LEVEL_FIRST ? "old" : "";
+	return n->description.swarmbox_version ? n->description.swarmbox_version : "";
 }
 
 uint32_t node_level(const struct node *n)

@@ -98,6 +98,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"the swarm's time is ahead of its clock by $2, and so are new time stamps",
 		"Check the managers' clocks. If they are right now, nothing is left to do: logins, "
 		"tokens and schedules follow the leader's clock" },
+	[PROBLEM_OLDER_SWARM] = { "older_swarm", PROBLEM_WARNING, HITS_NOTHING,
+		"the swarm is too old for its swarmbox, so it only keeps its containers running",
+		"Install that version on all managers, and hold no level" },
 	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING, HITS_TASKS,
 		"its $1",
 		"Start the engine there" },

@@ -6,10 +6,12 @@
 
 enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenSSL */
 
+/* From this level on, the installed command runs the binary that an upgrade has stored. */
+enum { STORED_COMMAND_LEVEL = 7 };
+
 /* The same test as version_has_openssl, as a pattern for grep; install.sh has it, too. */
 #define VERSION_OPENSSL_PATTERN "ECDHE[+]AES128[+]AESGCM"
-/* The answer of a binary on trial that would take OpenSSL away from its node. A node of 0.3 does
- * not report its build, and passes on only this text, so it must not change. */
+/* The answer of a binary on trial that would take OpenSSL away from its node. */
 #define VERSION_LACKS_OPENSSL "this node would lose TLS 1.3: name the binary with OpenSSL"
 
 /* Each binary contains these bytes, so a node knows a file before it runs the file. The layout

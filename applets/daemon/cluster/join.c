@@ -118,11 +118,9 @@ static int take_join_answer(struct joining *j, struct identity *t, struct errmsg
 	int err = json_parse(n->arena, buf_slice(&j->answer), &root, msg);
 
 	if (err == 0 && j->status != 200)
-		return errmsg_set(msg, ERR_DENIED, "the manager at %s refuses: %.*s%s",
+		return errmsg_set(msg, ERR_DENIED, "the manager at %s refuses: %.*s",
 				  node->contacts.items[0],
-				  SLICE_ARGS(json_string(json_get(root, "message"))),
-				  t != n->trust && j->status == 400 ?
-				  "; a leader before version 0.4 repairs no node" : "");
+				  SLICE_ARGS(json_string(json_get(root, "message"))));
 	if (err == 0)
 		err = identity_take(t, json_string(json_get(root, "Certificate")),
 				    buf_slice(&j->key),

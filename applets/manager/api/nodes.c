@@ -7,6 +7,7 @@
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/api/warnings.h"
 #include "model/affinity.h"
+#include "model/older.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {
@@ -248,6 +249,9 @@ enum api_outcome node_update(struct call *c)
 		warnings_add(c, "Name has no effect: a node is known by its host's name");
 	if (spec.availability == AVAILABILITY_DRAIN)
 		warn_of_left_data(c, stored);
+	if (spec.availability == AVAILABILITY_DRAIN && node_is_refused(stored))
+		warnings_add(c, "the drain waits for node %s: " OLDER_NODE_MESSAGE,
+			     monitor_node_name(stored));
 	if (spec.role != stored->spec.role)
 		c->deed.detail = spec.role == ROLE_MANAGER ? "promoted" : "demoted";
 	else if (spec.availability != stored->spec.availability)
@@ -292,10 +296,17 @@ enum api_outcome node_remove(struct call *c)
 		return fail(c, 400, FAILED_PRECONDITION "node %s is a cluster manager and is a "
 			    "member of the raft cluster. It must be demoted to worker before "
 			    "removal", n->meta.id);
+	if (node_is_refused(n) && !http_query_bool(c->query, "force"))
+		return fail(c, 400, FAILED_PRECONDITION "node %s is not down and can't be removed: "
+			    "its swarmbox is too old, and its containers may run. Upgrade it, or "
+			    "switch it off and add --force", n->meta.id);
 	if (n->status.state != NODE_DOWN && !http_query_bool(c->query, "force"))
 		return fail(c, 400, FAILED_PRECONDITION "node %s is not down and can't be removed",
 			    n->meta.id);
 	txn_remove(c->turn->txn, OBJECT_NODE, n->meta.id, n->meta.version);
+	if (node_is_refused(n) && may_run_unseen(c->turn->state, n))
+		warnings_add(c, "%s may still run its tasks: switch it off, or run 'swarmbox leave "
+			     "--force' there", monitor_node_name(n));
 	if (n->status.state == NODE_DOWN && may_run_unseen(c->turn->state, n))
 		warnings_add(c, "if %s is only cut off, it may still run and restart its tasks: "
 			     "switch it off", monitor_node_name(n));

@@ -1,6 +1,27 @@
 /* Converts what 0.6 has stored. Implements steps_from_level_5 of steps.h. */
 #include "applets/manager/migrate/steps.h"
+#include "model/older.h"
+
+/* No control loop may take an older node for ready, and give it tasks or data. */
+static void refuse_older_nodes(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		struct node n = *(const struct node *)state_entry(e);
+		const bool is_up = n.status.state == NODE_READY || n.status.state == NODE_DISCONNECTED;
+
+		if (!is_up || !node_is_older(&n))
+			continue;
+		if (node_is_refused(&n) && slice_is(slice_of(n.status.message), OLDER_NODE_MESSAGE))
+			continue;
+		if (!txn_has_room(turn->txn, 1))
+			return;
+		n.status.state = NODE_DISCONNECTED;
+		n.status.message = OLDER_NODE_MESSAGE;
+		txn_put(turn->txn, OBJECT_NODE, &n);
+	}
+}
 
 migration_step *const steps_from_level_5[] = {
+	refuse_older_nodes,
 	NULL,
 };

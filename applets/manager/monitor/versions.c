@@ -2,6 +2,7 @@
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/monitor/private.h"
+#include "model/older.h"
 
 enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };
 
@@ -35,7 +36,7 @@ const char *versions_mixed(const struct api_context *turn)
 	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (*node_version(n) && n->status.state != NODE_DOWN)
+		if (*node_version(n) && n->status.state != NODE_DOWN && !node_is_older(n))
 			count_user(a, &versions, n);
 	}
 	for (struct map_entry *e = map_first(&versions); e && shown < VERSIONS_MAX;
@@ -63,6 +64,25 @@ const char *versions_waiting(const struct api_context *turn)
 	why = highest > level ? level_rise_obstacle(turn, level + 1) : NULL;
 	return why ? arena_printf(turn->arena, "the swarm stays at level %u; %s", level, why) :
 		     NULL;
+}
+
+const char *versions_older(const struct api_context *turn, const struct node *n)
+{
+	const char *name = monitor_node_name(n);
+	const bool is_drained = n->spec.availability == AVAILABILITY_DRAIN;
+
+	if (!node_is_older(n))
+		return NULL;
+	if (n->status.state == NODE_DOWN)
+		return arena_printf(turn->arena,
+				    "node %.64s is down, and its swarmbox is too old to return: "
+				    "install the managers' version there",
+				    name);
+	return arena_printf(turn->arena,
+			    "node %.64s is refused, because its swarmbox is too old: its tasks stay "
+			    "as they are, unwatched%s. Install the managers' version there. If the "
+			    "host is gone: 'swarmbox node rm --force %.64s'",
+			    name, is_drained ? ", and its drain waits" : "", name);
 }
 
 const char *versions_unit_lacks(const struct api_context *turn, const struct node *n)

@@ -12,6 +12,8 @@ struct node;
 const char *versions_mixed(const struct api_context *turn);
 /* Some node has a higher level than the swarm. */
 const char *versions_waiting(const struct api_context *turn);
+/* The node is older (model/older.h). */
+const char *versions_older(const struct api_context *turn, const struct node *n);
 /* The service's unit on this node is older than its binary. */
 const char *versions_unit_lacks(const struct api_context *turn, const struct node *n);
 #endif

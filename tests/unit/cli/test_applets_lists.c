@@ -198,7 +198,7 @@ TEST(nodes_are_listed_with_a_star_at_the_one_that_answers)
 	run_words(&f, node_commands, "ls --format json", nodes);
 	CHECK(strstr(buf_str(&f.out), "{\"Availability\":\"Active\",\"EngineVersion\":\"28.2.2\","
 		"\"Hostname\":\"a\",\"ID\":\"n1\",\"ManagerStatus\":\"Leader\","
-		"\"Status\":\"Ready\",\"SwarmboxVersion\":\"old\"}\n"));
+		"\"Status\":\"Ready\",\"SwarmboxVersion\":\"\"}\n"));
 	cli_fake_done(&f);
 	run_words(&f, node_commands, "update --availability drain --label-add b=2 --label-rm a "
 		  "self",
