@@ -59,8 +59,7 @@ int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 	struct node_volumes s = { .node_id = node_id };
 	int err = read_volume_list(cli, a, node_id, &s.volumes, msg);
 
-	/* The first release lacks the route, and a swarm of its level refuses it. */
-	if (err < 0 && err != ERR_NOT_FOUND && err != ERR_INVALID)
+	if (err < 0)
 		return err;
 	for (const struct json *v = json_first(s.volumes); v; v = json_next(v)) {
 		const struct json *move = is_needed_on(v, node_id) ? json_get(v, "Move") : NULL;
@@ -97,7 +96,7 @@ int node_volumes_holds(const struct node_volumes *s, const struct task *t)
 				return 1;
 		}
 	}
-	return !s->volumes;
+	return 0;
 }
 
 void node_volumes_print(struct cli *cli, const struct node_volumes *s)
@@ -168,7 +167,7 @@ void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
  * itself. */
 static const char *follow_project(struct cli *cli, struct arena *a, const char *path)
 {
-	struct errmsg ignored = { "" }; /* older managers have no records */
+	struct errmsg ignored = { "" }; /* the command that follows reports the error */
 	const struct json *all = NULL;
 	const char *found = NULL;
 
@@ -497,7 +496,6 @@ static int move_set(struct evacuation *e, struct leaving_set *set, const char *t
 	return x.has_moved;
 }
 
-/* Older managers do not know the question, and refuse it with another status. */
 static int is_refused(struct evacuation *e, const struct leaving_set *set, const char *to)
 {
 	const char *path =

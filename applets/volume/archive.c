@@ -126,55 +126,12 @@ static int write_archive_piece(struct archive_run *x, struct slice bytes)
 	return err;
 }
 
-static int ignore_answer(void *context, struct slice bytes)
-{
-	(void)context;
-	(void)bytes;
-	return 0;
-}
-
-/* Sends a piece of the archive; an empty one ends it. Errors as cli_call. */
-static int post_archive_piece(struct archive_run *x, struct slice bytes, struct errmsg *msg)
-{
-	/* With `piece` there is no time limit: the node's disk may be slow. */
-	struct cli_request r = { .method = "POST", .piece = ignore_answer };
-	struct cli_answer answer;
-	struct arena a;
-	int err;
-
-	buf_reset(&x->bytes);
-	buf_add_str(&x->bytes, "{\"Data\":\"");
-	base64_encode(bytes, &x->bytes);
-	buf_add_str(&x->bytes, bytes.len ? "\"}" : "\",\"Close\":true}");
-	arena_init(&a);
-	r.path = cli_path(&a, "/swarm/exec/%s", x->id);
-	r.body = buf_slice(&x->bytes);
-	err = cli_call(x->cli, &r, &a, &answer, msg);
-	arena_done(&a);
-	return err;
-}
-
-/* For a manager or a node below level 4. */
 static int read_archive_input(void *context, size_t max, struct slice *bytes, struct errmsg *msg)
 {
 	const struct archive_run *x = context;
 
 	return x->exchange ? x->exchange->read(x->exchange->context, max, bytes, msg) :
 			     x->cli->stream->read(max, bytes, msg);
-}
-
-static int send_piece_by_piece(struct archive_run *x, struct errmsg *msg)
-{
-	struct slice bytes = { 0 };
-	int err;
-
-	do {
-		err = read_archive_input(x, ARCHIVE_PIECE_MAX, &bytes, msg);
-		if (err == 0)
-			err = post_archive_piece(x, bytes, msg);
-		count_archive_bytes(x, bytes.len);
-	} while (err == 0 && bytes.len);
-	return err;
 }
 
 static int send_whole_input(struct archive_run *x, struct slice first_line)
@@ -186,8 +143,7 @@ static int send_whole_input(struct archive_run *x, struct slice first_line)
 			  .count = count_archive_bytes,
 			  .context = x,
 			  .is_raw = feed_is_raw(a, first_line) };
-	const int err =
-		feed_is_offered(a, first_line) ? feed_run(&f) : send_piece_by_piece(x, &f.why);
+	const int err = feed_run(&f);
 
 	if (err == 0 || err == ERR_NOT_FOUND) /* not found: the answer says why the job has ended */
 		return 0;

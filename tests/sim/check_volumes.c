@@ -109,9 +109,6 @@ static void note_task_of_volume(struct sim *sim, const struct task *old, const s
 	if (t->node_id && !(old && old->node_id))
 		sim_trace(sim, "volumes: task %s.%ju.%s is assigned to %s", t->service_name,
 			  t->slot, t->meta.id, t->node_id);
-	if (old && old->copy && t->copy && t->copy->copied_at > old->copy->copied_at)
-		check_copy_exists(sim, old->copy, t->copy,
-				  arena_printf(&sim->data, "%s.%ju", t->service_id, t->slot));
 }
 
 void check_volumes_changed(struct sim *sim, const struct change *change)

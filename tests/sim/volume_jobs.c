@@ -127,12 +127,11 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 			continue;
 		raise_mark(host, x, volume);
 		contents_capture(host, volume, sent);
-		if (x->level >= TRACKED_LEVEL)
-			deliveries_pack_store(host, &sent->volumes[sent->count - 1]);
+		deliveries_pack_store(host, &sent->volumes[sent->count - 1]);
 	}
 	if (!sent->count)
 		return ERR_IO;
-	if (x->level && (x->is_final || !x->is_move))
+	if (x->is_final || !x->is_move)
 		advance_marks(host, x, sent);
 	if (!x->is_move)
 		contents_store(host, x->slot, sent);
@@ -296,25 +295,6 @@ static int return_to_former(struct host *host, const struct transfer *x, const c
 	return 0;
 }
 
-static int restore_for_task(struct host *host, const struct transfer *x)
-{
-	const struct content_copy *copy = contents_copy(host, x->slot);
-	int err = 0;
-
-	if (x->restores && (!copy || copy->generation < x->restores))
-		return ERR_NO_COPY;
-	if (!x->restores && (!copy || copy->generation != x->generation))
-		return has_lost_content(host, x) ? ERR_NO_VOLUME : 0;
-	for (uint32_t i = 0; i < x->volumes.count && err == 0; i++) {
-		const char *name = x->volumes.items[i];
-		uint64_t mark = mark_of_content(host, name);
-
-		if (content_in_copy(copy, name) && (x->restores ? mark != x->generation : !mark))
-			err = replace_content(host, x, name, copy);
-	}
-	return err;
-}
-
 static void free_copies(struct host *host, const struct transfer *x)
 {
 	for (struct map_entry *e = map_first(&host->copies), *next; e; e = next) {
@@ -393,5 +373,5 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 		return prepare_move(host, x);
 	if (x->action == TRANSFER_RESTORE && x->restores && host->restore_error)
 		return host->restore_error;
-	return session_is_volume_duty(x) ? change_content(host, x) : restore_for_task(host, x);
+	return change_content(host, x);
 }

@@ -372,7 +372,6 @@ static void toggle_leaving(struct sim *sim)
 							       "\":\"leave\"}}");
 }
 
-/* A backup of level 1 knows no volumes, and a node of level 1 reports none. */
 static void use_backup(struct sim *sim)
 {
 	if (!has_habit(sim, HABIT_BACKUP) || sim->plan.is_mixed)
@@ -446,12 +445,11 @@ static void give_up_some_data(struct sim *sim)
 		send_volume_command(sim, draw_content_name(sim), rest, node);
 }
 
-/* Only a node of level 2 notices the loss. */
 static void prune_machine(struct host *host)
 {
 	const struct sim *sim = host->sim;
 
-	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE) && !sim->plan.is_mixed; i++)
+	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE); i++)
 		(void)contents_delete(host, content_name(sim, (uint64_t)i));
 }
 
@@ -495,8 +493,6 @@ static void switch_machine_off(struct sim *sim)
 	host_crash_for(host, 1, for_us);
 	host_forget_netmap(host);
 	engine_leave(host, for_us, 1);
-	if (sim->plan.is_mixed) /* as in prune_machine */
-		return;
 	if (host->hidden || does_sometimes(sim, HABIT_HIDE, 2))
 		data_disks_toggle(host);
 	else if (does_sometimes(sim, HABIT_SET_BACK, 1))

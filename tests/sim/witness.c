@@ -139,7 +139,6 @@ static void show_machine(struct witness *w, const struct host *host, const struc
 	m->is_down = n && n->status.state == NODE_DOWN;
 	m->is_active = n && n->spec.availability == AVAILABILITY_ACTIVE;
 	m->is_drained = n && n->spec.availability == AVAILABILITY_DRAIN;
-	m->has_last_level = n && node_level(n) >= STAGED_LEVEL;
 	m->role = n && n->spec.role == ROLE_MANAGER ? "manager" : "worker";
 	m->is_full = host->is_full || host->restore_error;
 	if (!host_runs(host) || host->life != w->lives[host->number] || host->engine.away ||
@@ -191,8 +190,6 @@ static void show_world(struct sim *sim)
 	const struct host *leader = find_working_leader(sim);
 	struct witness *w = sim->witness;
 
-	w->world.is_first_level = c && state_level(&sim->checks.shadow) == LEVEL_FIRST;
-	w->world.keeps_former_copies = c && state_level(&sim->checks.shadow) >= FORMER_LEVEL;
 	w->world.lets_tasks_leave =
 		c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)

@@ -57,9 +57,6 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
 		fail(c, 409, "%s, the host for volume %s, is not connected: %s", host, c->ref,
 		     way_out);
-	else if (node_level(n) < (volume_name_is_valid(c->ref) ? VOLUMES_LEVEL : KEPT_LEVEL))
-		fail(c, 409, "the swarmbox of %s is too old for archives: run 'swarmbox upgrade'",
-		     host);
 	else if (h && h->standing == HOLDER_DOOMED)
 		fail(c, 409, "volume %s is being removed from %s", c->ref, host);
 	else
@@ -116,10 +113,7 @@ static const char *choose_import_node(struct call *c)
 	const struct service *user;
 	const char *node_id;
 
-	if (volumes_check_level(c) < 0)
-		return NULL;
-	if (!(state_level(c->turn->state) < KEPT_LEVEL ? volume_name_is_valid(c->ref) :
-							 kept_name_is_valid(c->ref))) {
+	if (!kept_name_is_valid(c->ref)) {
 		fail(c, 400,
 		     "\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
 		     c->ref);
@@ -157,10 +151,8 @@ enum api_outcome archive_stage(struct call *c)
 	node_id = choose_import_node(c);
 	if (!node_id)
 		return API_REPLIED;
-	if (*from && (kept_path(from) != from ||
-		      node_level(state_node(c->turn->state, node_id)) < PROJECTS_LEVEL))
-		return fail(c, 400, "from: give an absolute path, on a node of level %d",
-			    PROJECTS_LEVEL);
+	if (*from && kept_path(from) != from)
+		return fail(c, 400, "from: give an absolute path");
 	x.sources = (struct strings){ &from, *from != '\0' };
 	return begin_archive(c, node_id, &x);
 }
@@ -210,8 +202,6 @@ enum api_outcome archive_discard(struct call *c)
 		return fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", host, c->ref);
 	if (!state_node(s, node_id) || !assignments_session(c->turn->dispatch, node_id).id)
 		return fail(c, 409, "%s is not connected: try again when it is back", host);
-	if (bound_level(s, node_id) < REPLACED_LEVEL)
-		return fail(c, 409, "the managers or %s are too old: run 'swarmbox upgrade'", host);
 	if (v->move || v->arrival || v->import || is_being_restored(s, v))
 		return fail(c, 409,
 			    "%s is being moved or restored, and may need its former content: try "

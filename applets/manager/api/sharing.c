@@ -190,10 +190,8 @@ const char *sharing_conflict(struct sharing *sh, const struct service *s)
 	const struct service *old = state_service(sh->before, s->meta.id);
 	const char *conflict;
 
-	/* A lower level could not even store the setting that allows the conflict. */
-	if (state_level(sh->after) < VOLUMES_LEVEL ||
-	    ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&
-	     !group_find(sh->arena, sh->after, s).count))
+	if ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&
+	    !group_find(sh->arena, sh->after, s).count)
 		return NULL;
 	conflict = find_conflict(sh->arena, sh->after, s);
 	return conflict && old && find_conflict(sh->arena, sh->before, old) ? NULL : conflict;
@@ -309,8 +307,7 @@ static int has_one_place(const struct state *state, const struct service *s)
 static const char *warn_of_unkept(struct sharing *sh, const struct service *s,
 				  const struct mount *m)
 {
-	if (!kept_wants_warning(&s->spec) || mounted_may_leave(sh->after) ||
-	    state_level(sh->after) < KEPT_LEVEL)
+	if (!kept_wants_warning(&s->spec) || mounted_may_leave(sh->after))
 		return NULL;
 	if (kept_is_nameless(m) && !m->read_only)
 		return arena_printf(sh->arena, KEPT_VOLUME_WARNING, s->spec.name, m->target);

@@ -242,11 +242,6 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 
 	if (!n)
 		return NULL;
-	if (node_level(n) < VOLUMES_LEVEL)
-		return arena_printf(a,
-				    "%s runs an older version of swarmbox: upgrade it, or run "
-				    "'docker volume rm %s' there",
-				    host, v->name);
 	if (t && !is_task_ending(c->turn->state, t) && n->status.state == NODE_READY)
 		return arena_printf(a, "service %s uses %s on %s: stop its task there first",
 				    t->service_name, v->name, host);

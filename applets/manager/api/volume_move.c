@@ -20,9 +20,6 @@ static const char *refuse_target(struct arena *a, const struct node *to)
 			"update --availability active %s'",
 			host, to->spec.availability == AVAILABILITY_DRAIN ? "drained" : "paused",
 			host);
-	if (node_level(to) < VOLUMES_LEVEL)
-		return arena_printf(a, "%s runs an older version of swarmbox: upgrade it first",
-				    host);
 	return NULL;
 }
 

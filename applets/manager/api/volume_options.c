@@ -44,10 +44,8 @@ static int expand_driver(struct arena *a, const struct task *t, struct driver_co
 static int has_other_options(const struct volume_holder *h, const struct driver_config *driver,
 			     uint64_t digest)
 {
-	if (!h->options) /* an older node tells only whether the data is on its disk */
-		return h->is_shared ==
-		       volume_is_local(slice_of(driver->name),
-				       slice_of(labels_get(&driver->options, "device")));
+	if (!h->options) /* not known */
+		return 0;
 	/* An engine lacks the options of a plugin's volume that another host has created. */
 	return h->options != digest &&
 	       !(is_other_driver(driver) &&

@@ -3,28 +3,13 @@
 #include "applets/manager/api/volumes.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/cover.h"
 #include "applets/manager/state/group.h"
 
-int volumes_check_level(struct call *c)
-{
-	const struct level_need need = { VOLUMES_LEVEL, "the swarm's list of volumes" };
-
-	if (state_level(c->turn->state) >= VOLUMES_LEVEL)
-		return 0;
-	fail(c, 400, "%s", level_rise_refusal(c->turn, &need));
-	return -1;
-}
-
 const struct volume *volumes_find(struct call *c)
 {
-	const struct volume *v;
-
-	if (volumes_check_level(c) < 0)
-		return NULL;
-	v = state_volume(c->turn->state, c->ref);
+	const struct volume *v = state_volume(c->turn->state, c->ref);
 	const char *meant = v ? NULL : find_whole_name(c, OBJECT_VOLUME, c->ref);
 
 	if (meant)
@@ -67,8 +52,7 @@ static void order_measuring(struct call *c, const struct volume *v)
 		const struct node *n = state_entry(e);
 		struct address session = assignments_session(turn->dispatch, n->meta.id);
 
-		if (session.id && n->status.state == NODE_READY && node_level(n) >= VOLUMES_LEVEL &&
-		    (!v || stores_volume(n, v)) &&
+		if (session.id && n->status.state == NODE_READY && (!v || stores_volume(n, v)) &&
 		    sizes_ask(&c->api->sizes, n->meta.id, turn->now_ms))
 			order_node(turn->fx, session,
 				   &(struct session_order){ .measure_volumes = 1 });
@@ -246,8 +230,6 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 			     volume_use_host(s, v, v->former->copy.peer));
 	if (v->loss)
 		json_put_str(&more.w, "LossText", volume_use_loss(a, s, v));
-	if (home && bound_level(s, home->node_id) < REPLACED_LEVEL)
-		shown.replaced = 0; /* that node could not take a release's files again */
 	shown.holders.count = 0;
 	body_object(b, &volume_table, &shown, slice_skip(buf_slice(&more.text), 1));
 	b->text.failed |= more.text.failed;
@@ -296,7 +278,7 @@ enum api_outcome volumes_list(struct call *c)
 	static const char *const keys[] = { "name", "node", "service", NULL };
 	struct filters f;
 
-	if (volumes_check_level(c) < 0 || filters_read(c, keys, &f) < 0)
+	if (filters_read(c, keys, &f) < 0)
 		return API_REPLIED;
 	order_measuring(c, NULL);
 	return listing_of(c, OBJECT_VOLUME, &f, write_listed_volume);

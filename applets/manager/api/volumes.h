@@ -1,6 +1,6 @@
 /* volumes.h - the handlers of /swarm/volumes. Pure. Only for the API.
  *
- * /volumes belongs to the engines (reach.h). Below level 2 each handler refuses with 400.
+ * /volumes belongs to the engines (reach.h).
  *
  * A volume is a struct volume (model/volume.h), with these members added:
  *
@@ -46,8 +46,6 @@ enum api_outcome volumes_forget(struct call *c);
  * 423: a task that uses the data is still stopping, so the client should try again. */
 enum api_outcome volumes_remove(struct call *c);
 
-/* Returns 0 if the swarm's level has volumes, or -1 after replying with an error. */
-int volumes_check_level(struct call *c);
 /* Returns the volume that c->ref names; NULL after replying with an error. */
 const struct volume *volumes_find(struct call *c);
 /* Gives a command to the set of that volume, and writes the result. Returns the volume as it will

@@ -2,8 +2,8 @@
  * part of assignments.h. */
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/offsite/offsite.h"
+#include "applets/manager/state/mounted.h"
 #include "applets/manager/transfers/pushed.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/orders.h"
 #include "model/session.h"
 
@@ -21,9 +21,9 @@ static void note_transfer_task(struct transfer_plan *p, const char *id, const st
 {
 	if (t && (t->replaces ? wants_image(t) :
 		  (task_is_active(t) || (t->is_lost && t->may_restart_alone && t->running_at)) &&
-		  (t->copy || wants_image(t) || mounted_has_any(t))))
+		  (wants_image(t) || mounted_has_any(t))))
 		map_set(&p->tasks, slice_of(id), p);
-	else if (!map_remove(&p->tasks, slice_of(id)) && !(t && t->copy))
+	else if (!map_remove(&p->tasks, slice_of(id)))
 		return;
 	p->is_due = 1;
 }
@@ -66,9 +66,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 
 		if (t && !is_planned_for(s, t))
 			continue;
-		if (t && t->copy && state_level(s) < VOLUMES_LEVEL)
-			legacy_plan_slot(p, s, t);
-		else if (t && (t->copy || t->awaits_check || t->running_at) && t->node_id)
+		if (t && (t->awaits_check || t->running_at) && t->node_id)
 			orders_of_task(p, s, t);
 		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
 		    !map_set(&fetchers, slice_of(t->node_id), p))

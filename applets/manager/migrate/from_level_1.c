@@ -1,6 +1,357 @@
 /* Converts what 0.1 and 0.2 have stored. Implements steps_from_level_1 of steps.h. */
 #include "applets/manager/migrate/steps.h"
+#include <string.h>
+#include "applets/manager/volumes/facts/bound.h"
+
+/* ---- volumes ----
+ *
+ * Level 1 stored no volumes. Each task passed its slot's home and copy on to its successor, and a
+ * service kept those of its stopped slots. A node listed nothing, and unpacked a copy only for the
+ * task that needed it. Such a node may stay without a session for days, so the state lacks what it has
+ * done since its last report. */
+
+enum {
+	FIRST_ERA = 1, /* in any other, the managers are restored, and newer marks must win */
+	FIRST_GENERATION = 1, /* level 1 took log indexes for generations */
+};
+
+static bool is_unlisted(const struct state *s, const char *node_id)
+{
+	const struct node *n = state_node(s, node_id);
+
+	return n && n->counted_era == ERA_UNLISTED;
+}
+
+/* Any node may have the data of a removed service, whose volumes' names are forgotten. So a volume
+ * without a home waits for the first list of each node; its marks then show the newest data. */
+static void await_first_lists(struct pass *turn)
+{
+	const struct state *s = turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && txn_has_room(turn->txn, 1);
+	     e = map_next(e)) {
+		struct node n = *(const struct node *)state_entry(e);
+		const bool has_connected = n.description.engine.engine_version != NULL;
+		const bool was_asked = node_level(&n) > LEVEL_FIRST && state_level(s) > LEVEL_FIRST;
+
+		if (n.counted_era || !has_connected || was_asked)
+			continue;
+		n.counted_era = ERA_UNLISTED;
+		txn_put(turn->txn, OBJECT_NODE, &n);
+	}
+}
+
+/* Those lists say more than the removed services' homes. */
+static void drop_homes_of_removed(struct pass *turn)
+{
+	const struct cluster *stored = state_cluster(turn->state);
+
+	if (!stored || !stored->homes.count)
+		return;
+	struct cluster c = *stored;
+
+	c.homes = (struct labels){ 0 };
+	txn_put(turn->txn, OBJECT_CLUSTER, &c);
+}
+
+/* Where level 1 had a slot's data. */
+struct slot_data {
+	const char *home; /* NULL: not known */
+	struct volume_copy copy; /* generation 0: none */
+};
+
+/* A node that has restarted also rejects a task whose container has run and failed. */
+static bool has_failed_to_unpack(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	if (!t->copy || !t->copy->restores || t->status.state != TASK_REJECTED)
+		return false;
+	return !t->running_at && !(c && c->exit_code);
+}
+
+static bool has_unpacked(const struct task *t)
+{
+	return t->running_at || (task_ended_by_itself(t) && !has_failed_to_unpack(t));
+}
+
+/* Returns what the task would have passed on to its successor. */
+static struct slot_data find_slot_data(const struct task *t)
+{
+	struct slot_data d = { .home = t->home };
+
+	if (t->running_at || t->status.state == TASK_COMPLETE || task_occupies_node(t))
+		d.home = t->node_id;
+	if (!t->copy)
+		return d;
+	d.copy = *t->copy;
+	if (has_failed_to_unpack(t)) { /* the slot returns to the node that it has left */
+		d.home = d.copy.peer;
+		d.copy.generation = d.copy.restores;
+		d.copy.restores = 0;
+		d.copy.peer = t->node_id;
+		if (causes_of_status(&t->status) & CAUSE_COPY_LOST)
+			d.copy.copied_at = 0;
+	} else if (t->node_id) {
+		d.home = t->node_id;
+	}
+	return d;
+}
+
+static void add_holder(struct pass *turn, struct volume *v, const char *node_id, int standing)
+{
+	struct list *all = &v->holders;
+
+	all->items = arena_grow(turn->arena, all->items, all->count, sizeof(struct volume_holder));
+	*LIST_AT(all, struct volume_holder, all->count++) = (struct volume_holder){
+		.node_id = node_id,
+		.host = bound_node_name(turn->state, node_id),
+		.standing = standing,
+	};
+}
+
+/*
+ * Gives v the copy of the task's slot. The home must show the mark that it wrote with that copy.
+ *
+ * In a move or failover, the new home may or may not have unpacked the copy, and its task may have
+ * written since. To unpack it again, or to return to the former home, would lose those writes. So
+ * the home must show the new mark, too; if it cannot, it fails over to the copy that it has.
+ */
+static void take_slot_copy(struct pass *turn, struct volume *v, const struct task *t,
+			   struct slot_data d)
+{
+	const struct list all = mounted_by_task(turn->arena, t);
+	struct volume_copy copy = d.copy;
+
+	v->set = (struct strings){ 0 };
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+		if (m->is_of_slot)
+			v->set = strings_with(turn->arena, &v->set, m->name);
+	}
+	strings_sort(&v->set);
+	v->generation = d.copy.generation;
+	v->since = FIRST_GENERATION;
+	v->folder = arena_printf(turn->arena, "%s.%ju", t->service_id, t->slot);
+	if (d.copy.copied_at || d.copy.restores)
+		volume_home(v)->generation = v->generation;
+	if (d.copy.restores && d.copy.peer && strcmp(d.copy.peer, d.home) != 0)
+		add_holder(turn, v, d.copy.peer, HOLDER_LEFT);
+	if (d.copy.restores && has_unpacked(t))
+		copy = (struct volume_copy){ .peer = d.copy.peer };
+	else if (d.copy.restores)
+		copy = (struct volume_copy){ d.copy.restores, d.home,
+					     .copied_at = d.copy.copied_at };
+	copy.is_only = 0; /* the home's missing mark says that */
+	v->copy = model_copy(turn->arena, &volume_copy_table, &copy);
+}
+
+/* Without a copy, the generation is below each that the swarm may have given since a backup. */
+static void create_volume(struct pass *turn, const struct mounted *m, const struct task *t,
+			  struct slot_data d)
+{
+	const int64_t founded_ns = state_cluster(turn->state)->meta.created_at;
+	struct volume v = {
+		.meta.id = m->id,
+		.name = m->name,
+		.generation = (uint64_t)(founded_ns / MS_NS) + 1,
+		.era = FIRST_ERA,
+		.turn = turn->state->applied,
+	};
+
+	v.since = v.generation;
+	v.set = strings_with(turn->arena, &v.set, v.name);
+	add_holder(turn, &v, d.home, HOLDER_HOME);
+	if (m->is_of_slot && d.copy.generation)
+		take_slot_copy(turn, &v, t, d);
+	txn_put(turn->txn, OBJECT_VOLUME, &v);
+}
+
+/* How much a task tells of its volume's home. */
+enum witness { WITNESS_NONE, WITNESS_ENDED, WITNESS_WAITING, WITNESS_RUNNING };
+
+static enum witness rate_witness(struct pass *turn, const struct task *t, const char *volume_id)
+{
+	const struct state *s = turn->state;
+	const char *home = find_slot_data(t).home;
+	const bool is_of_level_1 = is_unlisted(s, home) || (t->copy && task_is_active(t));
+
+	if (!home || !is_of_level_1 || t->desired_state == TASK_REMOVE)
+		return WITNESS_NONE;
+	if (!bound_to(turn->arena, s, t, volume_id))
+		return WITNESS_NONE;
+	if (!task_is_active(t))
+		return WITNESS_ENDED;
+	return task_occupies_node(t) ? WITNESS_RUNNING : WITNESS_WAITING;
+}
+
+/* Returns the task that tells most, and of those the newest. NULL: there is none, or a service
+ * that is being scaled down has yet to choose its last slot. */
+static const struct task *find_witness(struct pass *turn, const char *volume_id)
+{
+	enum witness best_rating = WITNESS_NONE;
+	const struct task *best = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(turn->state, volume_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const enum witness rating = rate_witness(turn, t, volume_id);
+
+		if (rating == WITNESS_NONE)
+			continue;
+		if (best && task_is_active(best) && task_is_active(t) && best->slot != t->slot &&
+		    strcmp(best->service_id, t->service_id) == 0)
+			return NULL;
+		if (rating < best_rating)
+			continue;
+		if (rating > best_rating || t->meta.created_at > best->meta.created_at) {
+			best = t;
+			best_rating = rating;
+		}
+	}
+	return best;
+}
+
+static void create_volumes_of_tasks(struct pass *turn)
+{
+	const struct state *s = turn->state;
+
+	for (struct map_entry *e = map_first(&s->volume_tasks); e && txn_has_room(turn->txn, 1);
+	     e = map_next(e)) {
+		const char *id = e->key.data;
+		const struct task *t =
+			state_find(s, OBJECT_VOLUME, id) ? NULL : find_witness(turn, id);
+		const struct list all = t ? mounted_by_task(turn->arena, t) : (struct list){ 0 };
+
+		for (uint32_t i = 0; i < all.count; i++) {
+			const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+			if (strcmp(m->id, id) == 0)
+				create_volume(turn, m, t, find_slot_data(t));
+		}
+	}
+}
+
+static void create_volumes_of_slot(struct pass *turn, const struct service *service, uint32_t index)
+{
+	const struct task t = mounted_slot_task(service, index + 1);
+	const struct list all = bound_volumes(turn->arena, turn->state, &t);
+	struct slot_data d = { .home = service->homes.items[index] };
+
+	if (index < service->copies.count)
+		d.copy = *LIST_AT(&service->copies, struct volume_copy, index);
+	for (uint32_t i = 0; i < all.count && txn_has_room(turn->txn, 1); i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+		if (state_find(turn->state, OBJECT_VOLUME, m->id))
+			continue;
+		if (!txn_touches(turn->txn, OBJECT_VOLUME, m->id))
+			create_volume(turn, m, &t, d);
+	}
+}
+
+static void create_volumes_of_stopped_slots(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+
+		for (uint32_t i = 0; i < service->homes.count; i++) {
+			if (*service->homes.items[i])
+				create_volumes_of_slot(turn, service, i);
+		}
+	}
+}
+
+static void drop_homes_of_stopped_slots(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		struct service service = *(const struct service *)state_entry(e);
+
+		if (!service.homes.count && !service.copies.count)
+			continue;
+		service.homes = (struct strings){ 0 };
+		service.copies = (struct list){ 0 };
+		txn_put(turn->txn, OBJECT_SERVICE, &service);
+	}
+}
+
+/* Returns true if a task on a node of level 1 may have unpacked v's arrival, and written since. */
+static bool may_have_arrived(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!t->copy || t->copy->generation != v->generation || !t->node_id)
+			continue;
+		if (has_unpacked(t) || task_occupies_node(t))
+			return true;
+	}
+	return false;
+}
+
+/* Brings what later leaders have stored for nodes of level 1 to the shape of create_volume. */
+static void complete_volume(const struct state *s, struct volume *v)
+{
+	struct volume_holder *home = volume_home(v);
+	const bool is_only_on_peer = v->copy && v->copy->is_only;
+
+	if (v->since == FIRST_GENERATION && !v->era) {
+		v->era = FIRST_ERA;
+		v->turn = v->turn ? v->turn : s->applied;
+	}
+	if (v->copy)
+		v->copy->is_only = 0;
+	if (v->former)
+		v->former->copy.is_only = 0;
+	if (!home)
+		return;
+	if (v->arrival && may_have_arrived(s, v)) {
+		v->arrival = NULL;
+		if (home->generation < v->generation) {
+			home->generation = v->generation;
+			home->step = home->identity = home->line = 0;
+		}
+	}
+	if (v->arrival || home->is_seen || home->generation || !v->copy || !v->copy->copied_at)
+		return;
+	if (is_only_on_peer || is_unlisted(s, home->node_id))
+		home->generation = v->copy->generation;
+}
+
+static void complete_volumes(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		struct volume *v = model_copy(turn->arena, &volume_table, state_entry(e));
+
+		complete_volume(turn->state, v);
+		if (!model_equal(&volume_table, v, state_entry(e)))
+			txn_put(turn->txn, OBJECT_VOLUME, v);
+	}
+}
+
+/* A task's copy also kept its node from starting it before the volumes were checked. */
+static void drop_copies_of_tasks(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		struct task t = *(const struct task *)state_entry(e);
+
+		if (!t.copy)
+			continue;
+		t.home = find_slot_data(&t).home;
+		t.copy = NULL;
+		t.awaits_check |= task_occupies_node(&t);
+		txn_put(turn->txn, OBJECT_TASK, &t);
+	}
+}
 
 migration_step *const steps_from_level_1[] = {
-	NULL,
+	await_first_lists,	     drop_homes_of_removed,
+	create_volumes_of_tasks,     create_volumes_of_stopped_slots,
+	drop_homes_of_stopped_slots, complete_volumes,
+	drop_copies_of_tasks,	     NULL,
 };

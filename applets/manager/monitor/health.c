@@ -369,7 +369,6 @@ static void judge_objects(struct findings *f, struct call *c)
 	const int is_recovering = records_is_any_advancing(state);
 
 	judge_versions(f);
-	volume_rules_level(&f->volumes);
 	judge_labels(f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f->object = e->key.data;

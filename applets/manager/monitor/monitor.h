@@ -18,7 +18,6 @@
  * - `token`: A token that has been used expires within 14 days.
  * - `version`, `level`: The nodes have different versions; something keeps the swarm's level down.
  * - `installed`: A manager's installed swarmbox is older than its data.
- * - `volume-level`: Moves and failovers wait until the swarm's level rises.
  * - `backup-cover`, `backup-drill`: Data is not covered by the backups; this swarm is a drill.
  * - `movable`: Without a manager, an autonomous worker would start only a part of a stack.
  * - `behind`: An autonomous node is down, and has missed a change of its tasks or an upgrade.

@@ -2,7 +2,6 @@
  * once, unless the data is on its way. Data that a move has left behind is no problem. */
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/api/autonomous.h"
-#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/loose_replicas.h"
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
@@ -55,7 +54,7 @@ static int is_data_coming(const struct volume_rules *r, const struct task *t)
 		const struct volume_holder *home = volume_home(v);
 		const struct node *n = home ? state_node(s, home->node_id) : NULL;
 
-		if (state_level(s) >= VOLUMES_LEVEL && (!v || !v->holders.count))
+		if (!v || !v->holders.count)
 			return 1;
 		if (n && n->status.state == NODE_READY &&
 		    (v->move ? !v->move->copy.err : v->arrival || v->import))
@@ -387,31 +386,4 @@ void volume_rules_faults(const struct volume_rules *r, const char **object)
 		*object = id;
 		r->found(r->context, HEALTH_CRITICAL, "volume-bug", e->value);
 	}
-}
-
-/* Returns 1 if a task has a copy to fail over to, or waits for its volume. */
-static int needs_volume_level(const struct state *s)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
-		const struct task *t = state_entry(e);
-
-		if (volume_use_is_awaited(t) || (t->copy && task_is_active(t)))
-			return 1;
-	}
-	return 0;
-}
-
-void volume_rules_level(const struct volume_rules *r)
-{
-	const char *why;
-
-	if (state_level(r->turn->state) >= VOLUMES_LEVEL || !needs_volume_level(r->turn->state))
-		return;
-	why = level_rise_obstacle(r->turn, VOLUMES_LEVEL);
-	if (why)
-		r->found(r->context, HEALTH_NOTICE, "volume-level",
-			 arena_printf(r->turn->arena,
-				      "until the swarm has level %d, tasks stay with "
-				      "their volumes, and moves and failovers wait; %s",
-				      VOLUMES_LEVEL, why));
 }

@@ -24,8 +24,6 @@ uint64_t volume_rules_service(const struct volume_rules *r, const struct service
 			      uint64_t running, int is_overdue);
 /* Finds open questions, losses, failed moves, and missing last copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
-/* Says what waits if the swarm's level is too low for volumes. */
-void volume_rules_level(const struct volume_rules *r);
 /* Finds the sets that have failed a check. Sets *object to each volume's id, which the state may
  * lack. */
 void volume_rules_faults(const struct volume_rules *r, const char **object);

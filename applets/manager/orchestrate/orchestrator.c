@@ -8,7 +8,6 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/volumes/affinity/affinity.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/state/revisions.h"
 #include <stdio.h>
 #include <string.h>
@@ -230,7 +229,6 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		c->queue.placeable = 1;
 	}
 	rebalance_run(sc);
-	copies_run(sc, &c->volumes);
 	pushed_run(sc, &c->pushed);
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		keeping_tend_slot(sc, &sc->slots[i]);

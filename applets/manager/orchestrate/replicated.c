@@ -3,7 +3,6 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/legacy.h"
 #include <stdlib.h>
 
 /* For so many new tasks, a pass of their own costs less than writing each task twice. */
@@ -107,7 +106,6 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 	}
 	if (!wanted && !remember_needed_host(sc))
 		return;
-	home_remember(sc);
 	number_copies(list, occupied);
 	if (sc->data != DATA_OF_SLOT)
 		qsort(list, occupied, sizeof(*list), compare_candidates);

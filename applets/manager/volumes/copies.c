@@ -1,4 +1,4 @@
-/* Checks a service's wish for copies, and the nodes' reports of their jobs, at any level.
+/* Checks a service's wish for copies, and the nodes' reports of their jobs.
  * Implements the copies part of volume_control.h. */
 #include <stdio.h>
 #include <string.h>
@@ -56,7 +56,7 @@ static const struct volume *volume_of_ticket(const struct state *s, const char *
 	for (uint32_t i = 0; i < all.count && !(v && v->folder); i++) {
 		v = state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
 		if (!volume_home(v) || !slice_is(slice_of(t->node_id), volume_home(v)->node_id))
-			v = NULL; /* the task has run beside that home since level 1 */
+			v = NULL; /* the task runs beside that home */
 	}
 	arena_done(&a);
 	return v && v->set.count ? state_volume(s, v->set.items[0]) : NULL;
@@ -74,17 +74,8 @@ static int is_open_generation(const struct volume *v, uint64_t generation)
 static const char *accept_report(struct volume_control *c, const struct state *s,
 				 const char *node_id, const struct session_copied *in)
 {
-	const struct task *t = state_task(s, in->task_id);
-	const struct volume *v;
+	const struct volume *v = volume_of_ticket(s, in->task_id);
 
-	if (state_level(s) < VOLUMES_LEVEL) {
-		if (!t || !t->copy || t->copy->generation != in->generation ||
-		    !slice_is(slice_of(t->copy->peer), node_id))
-			return NULL;
-		work_queue_add(c->queue, t->service_id);
-		return t->meta.id;
-	}
-	v = volume_of_ticket(s, in->task_id);
 	if (!v || !is_open_generation(v, in->generation) ||
 	    !(volume_holder(v, node_id) || (v->move && slice_is(slice_of(v->move->to), node_id)) ||
 	      (v->copy && slice_is(slice_of(v->copy->peer), node_id))))
@@ -101,9 +92,8 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 
 	if (!id)
 		return;
-	const int has_steps = bound_level(s, node_id) != 0;
 	struct job_report r = { .generation = in->generation,
-			    .step = in->step < LINEAGE_NUMBER_MAX && has_steps ? in->step : 0,
+			    .step = in->step < LINEAGE_NUMBER_MAX ? in->step : 0,
 			    .copied_at = wall_ns - (int64_t)in->age_ms * MS_NS,
 			    .is_final = in->is_final,
 			    .is_draft = in->is_draft,
@@ -111,7 +101,7 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 
 	snprintf(r.ticket, sizeof(r.ticket), "%s", in->task_id);
 	snprintf(r.err, sizeof(r.err), "%s", in->err ? in->err : "");
-	if (in->obstacle && has_steps)
+	if (in->obstacle)
 		snprintf(r.obstacle, sizeof(r.obstacle), "%s", in->obstacle);
 	job_reports_add(&c->reports, id, node_id, &r, in->is_full, wall_ns);
 }

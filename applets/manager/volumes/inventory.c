@@ -165,21 +165,15 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 {
 	const struct state *s = c->store.turn->state;
 	struct set_event event = { SET_HOLDING, c->store.turn, .node_id = node_id,
-				   .store = bound_level(s, node_id) ? l->store : 0 };
+				   .store = l->store };
 	int agrees = 1;
 
 	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
 		struct session_holding *in = e->value;
 
-		if (state_level(s) < LINEAGE_LEVEL)
-			volume_strip_holding(in);
-		if (state_level(s) < FORMER_LEVEL || in->line > in->generation)
+		if (in->line > in->generation)
 			in->line = 0;
-		if (state_level(s) < REPLACED_LEVEL)
-			in->edited.count = 0;
-		if (state_level(s) < TRACKED_LEVEL)
-			in->tracked.count = 0;
-		if (state_level(s) < TIE_FILES_LEVEL || !kept_is_tie(in->name))
+		if (!kept_is_tie(in->name))
 			in->files = TIE_UNKNOWN;
 		event.volume = in->name;
 		event.holding = in;
@@ -191,7 +185,7 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 		const struct volume_holder *h = volume_holder(v, node_id);
 
 		event.volume = v->name;
-		/* An older node's list has no anonymous volume. */
+		/* A node lists an anonymous volume only while a service mounts it. */
 		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
 		    !bound_removes_only_copy(s, h) &&
 		    !(volume_name_is_anonymous(v->name) && !h->is_seen &&
@@ -222,8 +216,7 @@ static int sort_copy(struct inventory *c, const char *node_id, const struct node
 	const struct volume_find *in = map_get(&l->copies, slice_of(name)), *known = NULL;
 
 	c->looks++;
-	/* A copy of level 1 has a log index for its generation, which says nothing beside a
-	 * mark. */
+	/* A copy by 0.2 has a log index for its generation, which says nothing beside a mark. */
 	if (in && ((v && v->era == era) ||
 		   in->generation < (uint64_t)(state_cluster(s)->meta.created_at / MS_NS)))
 		in = NULL;
@@ -287,13 +280,13 @@ static int note_former_nodes(struct inventory *c, uint64_t era)
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last < era; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		last = n->counted_era > last ? n->counted_era : last;
+		if (n->counted_era != ERA_UNLISTED && n->counted_era > last)
+			last = n->counted_era;
 	}
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last < era; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!n->counted_era && (last || node_level(n) >= VOLUMES_LEVEL ||
-					!n->description.engine.engine_version))
+		if (!n->counted_era)
 			is_stored &= mark_counted(c, n, last ? last : 1);
 	}
 	return is_stored;
@@ -354,7 +347,8 @@ const struct node *inventory_awaited(struct volume_control *c, struct pass *turn
 	     e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
-		int may_list = node_level(n) >= VOLUMES_LEVEL && n->description.transfer_port;
+		/* A node that is too old for a session lists its volumes after its upgrade. */
+		int may_list = n->description.transfer_port || node_level(n) < LEVEL_OLDEST;
 
 		/* The backup may be from before the node has described itself. A node that has
 		 * never connected may be the rest of a failed join, so the wait for it ends. */

@@ -3,7 +3,6 @@
 #include <string.h>
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/facts/wanted_files.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/private.h"
 
 static uint64_t find_fence_ms(struct transfer_plan *p, const struct state *s,
@@ -21,12 +20,13 @@ static uint64_t find_fence_ms(struct transfer_plan *p, const struct state *s,
 void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
 	const struct list all = bound_volumes(&p->arena, s, t);
-	struct transfer x = { .action = t->copy ? TRANSFER_RESTORE : TRANSFER_CHECK,
+	struct transfer x = { .action = TRANSFER_CHECK,
 			      .task_id = t->meta.id,
 			      .level = bound_level(s, t->node_id) };
 
-	if ((t->running_at && (t->copy || !x.level || !(all.count || t->awaits_check))) ||
-	    bound_must_stop(&p->arena, s, t))
+	if (!all.count && !t->awaits_check)
+		return;
+	if (bound_must_stop(&p->arena, s, t))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
@@ -37,21 +37,17 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
 		wanted_files_order(&p->arena, s, v, t->node_id, &x.tracked);
-		if (strcmp(home->node_id, t->node_id) != 0 ||
-		    !bound_is_listed(s, v->name, t->node_id) ||
+		if (strcmp(home->node_id, t->node_id) != 0 || !kept_name_is_valid(v->name) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
-		if (x.level && v->copy && !x.fence_ms)
+		if (v->copy && !x.fence_ms)
 			x.fence_ms = find_fence_ms(p, s, v);
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
-		if (v->needs_files && x.level >= TIE_FILES_LEVEL)
+		if (v->needs_files)
 			x.filled = strings_with(&p->arena, &x.filled, v->name);
-		if (!x.restores && v->generation > x.generation)
+		if (v->generation > x.generation)
 			x.generation = v->generation;
-		legacy_complete_check(&p->arena, t, v, &x);
 	}
-	if (t->copy && !x.slot)
-		x.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot);
 	transfers_add(p, t->node_id, &x);
 }
 

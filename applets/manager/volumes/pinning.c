@@ -5,7 +5,6 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/facts/origins.h"
 #include "applets/manager/volumes/facts/users.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/private.h"
 
 static const struct volume *volume_at(const struct state *s, const struct list *volumes, uint32_t i)
@@ -87,8 +86,7 @@ static int rate_for_volumes(const struct placing *all, const struct list *volume
 	for (uint32_t i = 0; i < volumes->count && !mounted_may_leave(s); i++) {
 		const struct volume_holder *h = volume_holder(volume_at(s, volumes, i), n->meta.id);
 
-		if (h && (h->standing == HOLDER_DOOMED ||
-			  (h->standing == HOLDER_LEFT && node_level(n) < VOLUMES_LEVEL)))
+		if (h && h->standing == HOLDER_DOOMED)
 			return -1;
 		if (h && h->standing == HOLDER_LEFT)
 			rating = 0;
@@ -175,16 +173,11 @@ static struct pinning start_task(struct set_store *r, struct set_event event, st
 		last = submit_for(r, event, volumes, i);
 		is_ready &= !last.member->arrival;
 	}
-	t->copy = NULL;
 	event.kind = SET_START;
 	for (uint32_t i = 0; i < volumes->count && is_ready && !last.fault; i++) {
 		last = submit_for(r, event, volumes, i);
-		const struct volume *v = last.member;
-
-		if (node_level(n) < VOLUMES_LEVEL)
-			t->copy = legacy_task_copy(r->turn, t, v);
-		else if (n->description.transfer_port && bound_is_listed(s, v->name, n->meta.id) &&
-			 !LIST_AT(volumes, struct mounted, i)->is_of_group)
+		if (n->description.transfer_port && kept_name_is_valid(last.member->name) &&
+		    !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}
 	if (last.fault)
@@ -262,22 +255,13 @@ static struct pinning place_staged_task(struct placing *all, const struct task *
 static struct pinning place_task(struct set_store *r, struct set_event event, struct placing *all,
 				 struct task *t, const struct list *volumes)
 {
-	const struct volume_arrival *arrival = NULL; /* at a node of level 1 */
 	struct set_result first = { .target = NULL };
 
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct set_result answer = submit_for(r, event, volumes, i);
-		const struct volume_arrival *own = answer.target ? answer.member->arrival : NULL;
 
 		if (answer.wait)
 			return keep_waiting(all, &answer);
-		if (own && arrival &&
-		    !slice_equal(slice_of(own->folder), slice_of(arrival->folder)))
-			return (struct pinning){
-				NULL, "its node needs a newer swarmbox to unpack two copies",
-				CAUSE_HOME_AWAITED
-			};
-		arrival = own ? own : arrival;
 		first = first.target ? first : answer;
 		event.beside = first.target ? &first : NULL;
 	}
@@ -396,8 +380,6 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct strings *homes = &sc->service->homes;
-
 	if (sc->data == DATA_NONE || slot->number == 0)
 		return NULL;
 	for (uint32_t i = 0; i < slot->count; i++) {
@@ -405,18 +387,12 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 
 		if (t->running_at || t->status.state == TASK_COMPLETE)
 			return t->node_id;
-		if (bound_failed_to_unpack(t))
-			return t->copy->peer;
 		if (t->home)
 			return t->home;
 		if (task_is_active(t) && task_occupies_node(t))
 			return t->node_id; /* it may start at any moment */
 	}
-	if (slot->number <= homes->count && *homes->items[slot->number - 1])
-		return homes->items[slot->number - 1];
-	return labels_get(
-		&state_cluster(sc->turn->state)->homes,
-		arena_printf(sc->turn->arena, "%s.%ju", sc->service->spec.name, slot->number));
+	return NULL;
 }
 
 int home_is_being_freed(const struct state *s, const struct task *t)

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/volumes/facts/users.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/private.h"
 
 enum { VOLUMES_PER_PASS = 1000 };
@@ -157,22 +156,13 @@ static int run_due_volumes(struct volume_control *c, struct pass *turn)
 
 int reconcile_run(struct volume_control *c, struct pass *turn)
 {
-	int is_through;
-
-	if (state_level(turn->state) < VOLUMES_LEVEL) {
-		map_done(&c->due);
-		c->has_adopted = 0;
-		return 0;
-	}
-	/* The other loops would drop the records of level 1 before they are adopted. */
-	if (!c->has_adopted && legacy_adopt_stopped(turn))
-		return 1;
 	if (c->all_due || (c->all_due_ns && turn->wall_ns >= c->all_due_ns))
 		make_all_due(c, turn->state);
-	is_through = run_due_volumes(c, turn);
-	c->has_adopted |= is_through;
-	if ((c->has_adopted && inventory_run(c, turn)) || !is_through ||
+	const int is_through = run_due_volumes(c, turn);
+
+	c->has_checked_all |= is_through;
+	if ((c->has_checked_all && inventory_run(c, turn)) || !is_through ||
 	    (c->due.count && !turn->txn->count))
 		turn->next_ns = turn->wall_ns;
-	return !c->has_adopted;
+	return !c->has_checked_all;
 }

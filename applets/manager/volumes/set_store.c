@@ -1,8 +1,8 @@
 /* Implements set_store.h.
  *
  * A record names one copy, for exactly the volumes of its `set`. If tasks have regrouped the
- * volumes since, that copy is loaded as each member's former copy. Below FORMER_LEVEL, a former
- * copy can be stored only in that place, so it lasts only while the set begins no other. */
+ * volumes since, that copy is loaded as each member's former copy. It is stored in that place
+ * until the set begins another. */
 #include "applets/manager/volumes/set_store.h"
 #include <stdlib.h>
 #include <string.h>
@@ -186,7 +186,7 @@ static void load_copies(struct pass *turn, struct volume_set *set, int by_tasks)
 	}
 }
 
-/* Older leaders have stored a command's move at one member only. */
+/* A volume that has just joined the set lacks the move of the others. */
 static void load_operation(struct volume_set *set)
 {
 	const struct volume_move *move = NULL;
@@ -312,12 +312,7 @@ static void store_member(struct pass *turn, const struct volume_set *set, struct
 	v.folder = is_in_place ? former.folder : set->folder;
 	v.copy = is_in_place ? &former.copy : set->copy ? &copy : NULL;
 	v.former = v.former && !is_in_place ? &former : NULL;
-	if (state_level(turn->state) < FORMER_LEVEL) {
-		v.former = NULL;
-		v.line = 0;
-	}
-	/* A task's next generation must exceed the last, and its home of level 1 is adopted
-	 * once. */
+	/* A task's next generation must exceed the last. */
 	if (v.holders.count || v.loss || v.finds.count ||
 	    (v.generation && bound_has_task(turn->arena, turn->state, &v))) {
 		if (!stored || !model_equal(&volume_table, &v, stored))

@@ -1,7 +1,7 @@
 /* set_store.h - translates between the stored volumes and the sets of set/volume_set.h. Pure.
  *
- * The log has one record for each volume, in the formats of levels 2 to 4, and each record repeats
- * what its set shares. Only this file writes them: all others submit events.
+ * The log has one record for each volume, and each record repeats what its set shares. Only this
+ * file and the migrations write them: all others submit events.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H
 #define SB_APPLETS_MANAGER_VOLUMES_SET_STORE_H

@@ -18,7 +18,7 @@ void volume_control_done(struct volume_control *c)
 void volume_control_all(struct volume_control *c)
 {
 	c->all_due = 1;
-	c->has_adopted = 0;
+	c->has_checked_all = 0;
 	c->next_volume[0] = '\0';
 }
 

@@ -7,7 +7,6 @@
  *	inventory.c  sorts the nodes' lists of volumes; copies.c: their reports of jobs
  *	pinning.c    asks where a task with local data can start, and chooses a first home
  *	orders.c     adds the nodes' jobs to the plan of transfers
- *	legacy.c     the records of level 1, which has no volumes, and their adoption
  *	affinity/    keeps a project on one host, and adds its neighbours to the sets
  *	facts/       questions that only read the state
  *
@@ -30,7 +29,7 @@ struct volume_control {
 	char next_volume[ID_LEN + 1]; /* the one to start with */
 	int all_due; /* check every volume */
 	int64_t all_due_ns; /* do that then; 0 = never */
-	int has_adopted; /* each volume has been checked once */
+	int has_checked_all; /* each volume has been checked once */
 	struct map lists; /* node id -> what it holds (inventory.c) */
 };
 

@@ -39,7 +39,6 @@ struct judge_machine {
 	const struct container *containers;
 	const struct map *volumes, *copies; /* of struct content, of struct content_copy */
 	int is_member, is_ready, is_down, is_active, is_drained; /* as in `node ls` */
-	int has_last_level; /* its swarmbox has level 4 */
 	uint64_t down_us; /* its UpdatedAt when it was shown as down; a slow log shows that late */
 	int is_full; /* its disk takes or unpacks no copy */
 	uint64_t refused_us; /* when a job last found no room on it */
@@ -52,8 +51,7 @@ struct judge_machine {
 struct judge_world {
 	uint64_t now_us;
 	struct judge_machine machines[JUDGE_MACHINES];
-	int is_first_level, lets_tasks_leave; /* as in `info`; the second: `--volumes leave` */
-	int keeps_former_copies; /* likewise: it has level 4 */
+	int lets_tasks_leave; /* `--volumes leave` */
 	uint64_t clock_jump_us; /* when the leader's clock last jumped; 0: never */
 	void *context;
 	/* Returns the answer to GET /swarm/health, which lives until the next call. */

@@ -221,9 +221,7 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 				 judge_placement(j, c).at_us };
 	struct use *use = specs_use(specs_of(j, c), h);
 
-	/* For the first level, see adopt_first_writer. */
-	if ((h->free_us && s.placed_us <= h->free_us) ||
-	    (!h->is_followed && j->world->is_first_level)) {
+	if (h->free_us && s.placed_us <= h->free_us) {
 		if (use)
 			use->apart |= 1U << machine;
 		return;
@@ -252,18 +250,6 @@ void losses_start(struct judge *j, struct history *h, int machine, const struct 
 }
 
 /* ---- between the starts ---- */
-
-/* Nodes of the first level report no volumes, only the tasks that run. */
-static void adopt_first_writer(struct judge *j, struct history *h, int machine)
-{
-	const struct container *c = judge_writer(j, machine, h);
-
-	if (c && !c->told_us && c->health != STARTING && c->health != UNHEALTHY &&
-	    c->started_us + NEWS_US < j->world->now_us &&
-	    judge_placement(j, c).at_us > h->free_us && judge_is_steady(j, machine, NEWS_US))
-		continue_history(j, &(struct start){ h, c, machine, judge_data(j, machine, h),
-						     judge_placement(j, c).at_us });
-}
 
 /* Data from before the first task counts from the moment that its node can have reported it. */
 static void watch_earlier_data(struct judge *j, struct history *h, int machine)
@@ -302,11 +288,8 @@ void losses_look(struct judge *j, struct history *h)
 		h->newest = NULL;
 		h->holders = 0;
 	}
-	for (int m = 0; m < JUDGE_MACHINES && !h->is_followed; m++) {
-		if (j->world->is_first_level)
-			adopt_first_writer(j, h, m);
+	for (int m = 0; m < JUDGE_MACHINES && !h->is_followed; m++)
 		watch_earlier_data(j, h, m);
-	}
 	if (!can_learn_newest(j, h) || (j->restored_us == now_us && consent_is_given(h)))
 		h->forgotten_us = h->forgotten_us ? h->forgotten_us : j->backup_us;
 }

@@ -67,7 +67,6 @@ struct spare {
 	/* At some time since then: */
 	int was_unwanted; /* no service asked for a copy */
 	int was_unpacked; /* it has become its machine's volume */
-	int was_superseded; /* below level 4, the swarm forgets it when it begins another copy */
 };
 
 /* Why a task may start without the newest writes. */
@@ -141,7 +140,6 @@ struct judge {
 	uint64_t unready_us[JUDGE_MACHINES]; /* when `node ls` last showed it so */
 	uint64_t steady_us[JUDGE_MACHINES]; /* when it last had all news */
 	uint64_t active_us[JUDGE_MACHINES], inactive_us[JUDGE_MACHINES]; /* likewise */
-	uint64_t unstaged_us; /* when the swarm or a node last was below level 4 */
 	uint64_t ordered_us; /* until when a command may stop containers */
 };
 

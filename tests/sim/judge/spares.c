@@ -19,9 +19,8 @@ static int is_spare_on_disk(const struct judge *j, const struct history *h, cons
 
 static int is_spare_usable(const struct judge *j, const struct history *h, const struct spare *p)
 {
-	return !p->was_unwanted && !p->was_unpacked && !p->was_superseded &&
-	       p->machine != h->home && content_includes(h->newest, p->last) &&
-	       is_spare_on_disk(j, h, p);
+	return !p->was_unwanted && !p->was_unpacked && p->machine != h->home &&
+	       content_includes(h->newest, p->last) && is_spare_on_disk(j, h, p);
 }
 
 /* The leader may have heard of a later copy, too. That has then replaced the earlier ones. */
@@ -188,8 +187,8 @@ static int is_used_on_peer(const struct judge *j, const struct history *h, const
 static int is_failover_due(const struct judge *j, const struct history *h, const struct spare *p)
 {
 	const uint64_t since_us = h->stranded_us ? h->stranded_us : j->world->now_us;
-	const int is_wanted = specs_interval_us(j, h) && !j->world->is_first_level &&
-			      h->changed_us <= since_us && h->hushed_us <= h->placed_us;
+	const int is_wanted = specs_interval_us(j, h) && h->changed_us <= since_us &&
+			      h->hushed_us <= h->placed_us;
 	const int is_peer_fit = specs_admit(j, h, p->machine) &&
 				judge_is_steady(j, p->machine, NEWS_US) &&
 				!is_used_on_peer(j, h, p);
@@ -303,16 +302,6 @@ static void demand_failover(struct judge *j, struct history *h)
 	}
 }
 
-/* Returns 1 if the swarm may have chosen another peer, or copies other volumes together now. */
-static int is_another_copy_due(const struct judge *j, const struct history *h,
-			       const struct spare *p)
-{
-	return !specs_admit(j, h, p->machine) ||
-	       j->world->machines[p->machine].refused_us > p->stored_us ||
-	       (h->regrouped_us + SECOND_US / 2 >= p->taken_us &&
-		j->world->machines[h->home].is_ready);
-}
-
 void spares_look(struct judge *j, struct history *h)
 {
 	for (int m = 0; m < JUDGE_MACHINES; m++)
@@ -323,7 +312,6 @@ void spares_look(struct judge *j, struct history *h)
 		p->was_unwanted |= !specs_interval_us(j, h) &&
 				   (!h->lost_us || j->world->machines[h->home].is_ready);
 		p->was_unpacked |= p->last && judge_data(j, p->machine, h) == p->last;
-		p->was_superseded |= !j->world->keeps_former_copies && is_another_copy_due(j, h, p);
 	}
 	demand_failover(j, h);
 }

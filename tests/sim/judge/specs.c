@@ -361,22 +361,18 @@ static int has_loose_replicas(const struct spec *s, const struct history *h)
 	return s->replicas > 1;
 }
 
-/* A swarm of the first level knows only where the tasks of one service have run. */
 int specs_leave_free(const struct judge *j, const struct history *h)
 {
-	int users = 0;
-
 	for (const struct spec *s = j->specs; s; s = s->next) {
 		if (!may_use_volume(s, h))
 			continue;
-		users++;
 		if (s->is_global)
 			return 1;
 		if (!specs_use(s, h)->slot && !s->keeps_folders &&
 		    (has_loose_replicas(s, h) || (j->world->lets_tasks_leave && !s->every_us)))
 			return 1;
 	}
-	return j->world->is_first_level && users != 1;
+	return 0;
 }
 
 int specs_are_apart(const struct judge *j, const struct history *h, const struct use *own,

@@ -16,8 +16,8 @@ static int was_left_in_peace(const struct judge *j, int machine, const struct co
 
 	return s && !s->removed_us && !s->is_job && !s->owners[1] && !c->disowned &&
 	       (c->health == NO_CHECK || c->health == HEALTHY) && !c->is_paused &&
-	       placed_us > j->unstaged_us && placed_us > j->restored_us &&
-	       placed_us > s->shrunk_us && placed_us > j->ordered_us &&
+	       placed_us > j->restored_us && placed_us > s->shrunk_us &&
+	       placed_us > j->ordered_us &&
 	       judge_is_steady(j, machine, j->world->now_us - placed_us);
 }
 
@@ -98,11 +98,7 @@ void switches_look(struct judge *j)
 			j->active_us[m] = j->world->now_us;
 		else
 			j->inactive_us[m] = j->world->now_us;
-		if (j->world->machines[m].is_member && !j->world->machines[m].has_last_level)
-			j->unstaged_us = j->world->now_us;
 	}
-	if (!j->world->keeps_former_copies)
-		j->unstaged_us = j->world->now_us;
 }
 
 void switches_asked(struct judge *j, struct slice method, struct slice target)

@@ -32,13 +32,12 @@ void volume_fake_put(struct api_fake *f, enum object_kind kind, const char *json
 	store_fake_object(f, kind, object);
 }
 
-void volume_fake_node(struct api_fake *f, int n, const char *state, const char *availability,
-		      int level)
+void volume_fake_node(struct api_fake *f, int n, const char *state, const char *availability)
 {
 	struct node node = { .meta.id = arena_printf(&f->arena, "node%d", n),
 			     .description = { .hostname = arena_printf(&f->arena, "host%d", n),
 					      .swarmbox_version = "test",
-					      .level = (uint64_t)level } };
+					      .level = LEVEL_OWN } };
 
 	node.spec.role = n == 1 ? ROLE_MANAGER : ROLE_WORKER;
 	node.status.state = strcmp(state, "ready") == 0 ? NODE_READY : NODE_DOWN;
@@ -52,11 +51,11 @@ void volume_fake_init(struct api_fake *f)
 
 	api_fake_init(f);
 	c = model_copy(&f->arena, object_table(OBJECT_CLUSTER), state_cluster(&f->state));
-	c->level = VOLUMES_LEVEL;
+	f->managers[0].level = LEVEL_OWN;
+	c->level = LEVEL_OWN;
 	store_fake_object(f, OBJECT_CLUSTER, c);
 	for (int n = 1; n <= 4; n++)
-		volume_fake_node(f, n, n < 4 ? "ready" : "down", n < 4 ? "active" : "drain",
-				 VOLUMES_LEVEL);
+		volume_fake_node(f, n, n < 4 ? "ready" : "down", n < 4 ? "active" : "drain");
 }
 
 void volume_fake_volume(struct api_fake *f, const char *name, const char *holders, const char *more)

@@ -1,4 +1,4 @@
-/* volume_fake.h - a swarm of level 2 with volumes, for tests of the API. Pure.
+/* volume_fake.h - a swarm with volumes, for tests of the API. Pure.
  *
  * The nodes are node1 to node3 (host1 to host3, ready) and node4 (host4, down). JSON is written
  * with ' in place of ".
@@ -18,8 +18,7 @@
 void volume_fake_init(struct api_fake *f);
 /* These add an object or replace it. more: further members, each after a comma. */
 void volume_fake_put(struct api_fake *f, enum object_kind kind, const char *json);
-void volume_fake_node(struct api_fake *f, int n, const char *state, const char *availability,
-		      int level);
+void volume_fake_node(struct api_fake *f, int n, const char *state, const char *availability);
 void volume_fake_volume(struct api_fake *f, const char *name, const char *holders,
 			const char *more);
 /* The service's id is its name. task: the members of its TaskTemplate. */

@@ -291,14 +291,6 @@ TEST(a_drain_names_the_volumes_that_stay_unless_the_swarm_leaves_data)
 	expect_end(0, "n2\n", "");
 }
 
-TEST(a_drain_does_not_claim_success_for_a_task_that_waits_at_the_first_level)
-{
-	run_fake(node_commands, DRAIN,
-		 ANSWERS(NODE_H2, { VOLUMES, 400, "{}", 0, 0 }, TASKS_OF_NODE,
-			 ALWAYS("GET /tasks", "[" WAITING "]")));
-	expect_end(MOVES_DATA_STAYS, "n2\n", "db.1 waits: its volume is on h2");
-}
-
 TEST(a_drain_waits_for_a_copied_volume_and_then_for_its_task)
 {
 	run_fake(node_commands, DRAIN,

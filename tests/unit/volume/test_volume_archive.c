@@ -152,8 +152,7 @@ TEST(an_import_stages_then_wishes_and_waits_through_an_election)
 {
 	import_with(FIRST_LINE LAST_LINE, "{}");
 	CHECK_STR(buf_str(&run.log), "POST /swarm/volumes/v/stage?node=&strip=1&raw=1\n"
-				     "POST /swarm/exec/" JOB "\n{\"Data\":\"dGFy\"}\n"
-				     "POST /swarm/exec/" JOB "\n{\"Data\":\"\",\"Close\":true}\n"
+				     "POST /swarm/exec/" JOB "/input\n"
 				     "POST /swarm/volumes/v/import?node=n2&staged=" JOB "\n"
 				     "GET /swarm/volumes/v\nGET /swarm/volumes/v\n"
 				     "GET /swarm/volumes/v\nGET /swarm/volumes/v\n");

@@ -33,11 +33,8 @@ struct list bound_volumes(struct arena *a, const struct state *s, const struct t
 struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t,
 			       int or_former)
 {
-	struct list all;
+	const struct list all = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
 
-	if (state_level(s) < VOLUMES_LEVEL)
-		return t->copy;
-	all = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
@@ -124,15 +121,10 @@ int bound_is_up(const struct state *s, const char *node_id)
 uint32_t bound_level(const struct state *s, const char *node_id)
 {
 	const struct node *n = state_node(s, node_id);
-	uint32_t level = n && node_level(n) < state_level(s) ? node_level(n) : state_level(s);
 
-	return n && level >= LINEAGE_LEVEL ? level : 0;
-}
-
-int bound_is_listed(const struct state *s, const char *name, const char *node_id)
-{
-	return bound_level(s, node_id) >= KEPT_LEVEL ? kept_name_is_valid(name) :
-						       volume_name_is_valid(name);
+	if (!n || node_level(n) < LEVEL_OLDEST)
+		return LEVEL_OLDEST;
+	return node_level(n) < state_level(s) ? node_level(n) : state_level(s);
 }
 
 int bound_is_lost(const struct state *s, const struct volume_holder *h)
@@ -171,7 +163,7 @@ struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
 int bound_removes_only_copy(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_DOOMED && !h->is_seen && !h->generation &&
-	       bound_level(s, h->node_id);
+	       state_node(s, h->node_id);
 }
 
 int bound_has_rejoined(const struct node *was, const struct node *is)
@@ -255,7 +247,7 @@ int bound_is_in_use(const struct state *s, const struct volume *v)
 	return t != NULL;
 }
 
-/* Returns 1 if the home has no data as far as the swarm knows. A node of level 1 reports none. */
+/* Returns 1 if the home has no data as far as the swarm knows. */
 static int is_home_empty(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -265,7 +257,7 @@ static int is_home_empty(const struct state *s, const struct volume *v)
 		return 0;
 	if (home->is_seen)
 		return home->is_empty;
-	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
+	return v->is_released || (n && n->counted_era != ERA_UNLISTED);
 }
 
 /* Returns 1 if there is no home, or if the home has never had data. */
@@ -455,26 +447,11 @@ static int outlasts_loss(const struct state *s, const struct volume *v, const st
 	       !bound_minds_no_data(s, t);
 }
 
-int bound_unpacks(const struct task *t, const struct volume *v)
-{
-	return v->arrival && t && t->copy &&
-	       (!t->running_at || t->copy->generation == v->generation);
-}
-
-int bound_failed_to_unpack(const struct task *t)
-{
-	const struct container_status *c = t->status.container_status;
-
-	/* A node that has restarted also rejects a task whose container has run and failed. */
-	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at &&
-	       !(c && c->exit_code);
-}
-
 int bound_must_stop(struct arena *a, const struct state *s, const struct task *t)
 {
 	struct list all = { 0 };
 
-	if (state_level(s) >= VOLUMES_LEVEL && t->status.state >= TASK_ASSIGNED)
+	if (t->status.state >= TASK_ASSIGNED)
 		all = bound_volumes(a, s, t);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
@@ -488,7 +465,7 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 			continue;
 		if (t->awaits_check && t->status.state < TASK_STARTING && is_disputed(s, v, t))
 			return 1;
-		if (v->import || (v->arrival && !bound_unpacks(t, v)) ||
+		if (v->import || v->arrival ||
 		    (v->move &&
 		     ((v->move->copy.copied_at && !t->leaves_at) ||
 		      t->status.state != TASK_RUNNING || (v->move->copy.err && !h->is_seen))))

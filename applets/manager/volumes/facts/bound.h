@@ -10,10 +10,14 @@
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/state/state.h"
 
+/* The counted_era of a node that has run tasks before the swarm stored volumes, until its first
+ * list. No era has that number, so the node is awaited as after a restore of the managers. */
+#define ERA_UNLISTED (UINT64_C(1) << 52)
+
 /* Returns the volumes to which the task is bound: struct mounted, in a. */
 struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t);
-/* Returns the copy of the task's volumes, at any level, as the API shows it; in a. NULL: they are
- * not copied. or_former: the node and the time are the former copy's, until this one is whole. */
+/* Returns the copy of the task's volumes, as the API shows it; in a. NULL: they are not copied.
+ * or_former: the node and the time are the former copy's, until this one is whole. */
 struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t,
 			       int or_former);
 /* Returns 1 if the task must stop for its volume: that is replaced or moves, or its node's data no
@@ -75,10 +79,6 @@ const struct task_spec *bound_spec(const struct state *s, const struct task *t);
 /* Returns 1 if the holder may have the newest data, and a task is bound to the volume. */
 int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
 		     const struct volume_holder *h);
-/* Returns 1 for a task of level 1, which unpacks v's arrival by its own duty. t may be NULL. */
-int bound_unpacks(const struct task *t, const struct volume *v);
-/* Returns 1 if such a task could not start on its slot's new node. */
-int bound_failed_to_unpack(const struct task *t);
 /* Returns 1 if the holder's node is down or removed, or lacks the data. h may be NULL. */
 int bound_is_lost(const struct state *s, const struct volume_holder *h);
 /* Returns the whole copy from which v can continue: its set's `copy`, else its former one; or NULL.
@@ -95,10 +95,9 @@ struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
 int bound_removes_only_copy(const struct state *s, const struct volume_holder *h);
 /* Returns 1 if `is` has joined later than `was`, from the same address. `is` may be NULL. */
 int bound_has_rejoined(const struct node *was, const struct node *is);
-/* Returns the level that both the swarm and that node have; 0: less than LINEAGE_LEVEL. */
+/* Returns the level for an order: that which both the swarm and the node have. For a node that
+ * can get no order, because it was removed or is too old, LEVEL_OLDEST. */
 uint32_t bound_level(const struct state *s, const char *node_id);
-/* Returns 1 if that node can check and report a volume with this name. */
-int bound_is_listed(const struct state *s, const char *name, const char *node_id);
 /* Returns 1 for a node of the swarm that is not down. */
 int bound_is_up(const struct state *s, const char *node_id);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */

@@ -153,7 +153,6 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 	const char *writer = c ? labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL) : NULL;
 
 	if (!writer || !volume_name_is_valid(project) ||
-	    state_level(state) < OFFSITE_WRITERS_LEVEL ||
 	    (v->writers.count >= WRITERS_MAX && !data_writers_include(v, s)))
 		return;
 	const struct list kept = mounted_by_slot(a, s, t->slot);
@@ -171,7 +170,7 @@ void data_writers_note(struct arena *a, const struct state *state, const struct 
 			claim == CLAIM_EXCLUDED &&
 			!slice_is(slice_of(labels_get(&v->writers, writer)), claim_names[claim]);
 
-		/* A tool does not speak for the unknown writers from below level 6. */
+		/* A tool does not speak for the writers of a volume that has none on record. */
 		if (is_new_exclusion && is_one_off && !v->writers.count && is_in_backups(state, v))
 			return;
 		v->project = project;

@@ -82,7 +82,7 @@ static void set_service_label(struct arena *a, struct service_spec *spec, const 
 }
 
 /* A checkout keeps its files. A job gets no further label, because each update would run it. */
-static void label_checkout(struct arena *a, const struct state *s, const struct service_spec *now,
+static void label_checkout(struct arena *a, const struct service_spec *now,
 			   struct service_spec *former)
 {
 	const char *present = labels_get(&now->labels, PROJECTS_FILES_LABEL);
@@ -90,7 +90,7 @@ static void label_checkout(struct arena *a, const struct state *s, const struct 
 
 	if (!wanted)
 		wanted = labels_get(&former->labels, PROJECTS_FILES_LABEL);
-	if (!present || slice_is(slice_of(wanted), present) || state_level(s) < TRACKED_LEVEL ||
+	if (!present || slice_is(slice_of(wanted), present) ||
 	    !(former->mode.replicated || former->mode.global))
 		wanted = NULL;
 	set_service_label(a, former, PROJECTS_FILES_LABEL, present);
@@ -106,7 +106,7 @@ struct strings former_spec_adapt(struct arena *a, const struct state *s,
 
 	*former = *(struct service_spec *)model_copy(a, &service_spec_table, former);
 	moved_folders_follow(a, s, now, former);
-	label_checkout(a, s, now, former);
+	label_checkout(a, now, former);
 	const struct container_spec *wanted = former->task_template.container_spec;
 
 	if (slice_of(together).len && !kept_needs_spread(now))

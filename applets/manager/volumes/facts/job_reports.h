@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_JOB_REPORTS_H
 #include "applets/manager/state/state.h"
 
-/* A node's last report about a volume; at level 1, about a task. */
+/* A node's last report about a volume. */
 struct job_report {
 	char ticket[2 * ID_LEN]; /* task_id of the job */
 	uint64_t generation, step;

@@ -93,8 +93,6 @@ int peers_need_another(const struct pass *turn, const struct task_spec *spec, in
 		return 1;
 	const int64_t until = time_after(n->meta.updated_at, wait_ns);
 
-	if (copy->is_only && copy->copied_at)
-		return 0;
 	if (!bound_fits(turn->state, spec, n) || !n->description.transfer_port)
 		return 1;
 	if (n->status.state != NODE_DOWN)

@@ -1,4 +1,4 @@
-/* peers.h - which node should keep a copy, at any level. Pure. */
+/* peers.h - which node should keep a copy. Pure. */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_PEERS_H
 #define SB_APPLETS_MANAGER_VOLUMES_FACTS_PEERS_H
 #include "applets/manager/placement/placing.h"

@@ -224,7 +224,7 @@ static struct swap find_swap_of_writer(struct arena *a, const struct state *stat
 	return (struct swap){ 0 };
 }
 
-/* A run below level 6 has no mounts, but the history may still have the revision of its time. */
+/* A run by 0.6 or before has no mounts, but the history may still have its revision. */
 static struct labels recall_mounts(struct arena *a, const struct state *state,
 				   const struct swaps_restore *x)
 {

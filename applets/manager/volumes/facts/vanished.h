@@ -9,8 +9,6 @@
 #include "applets/manager/state/state.h"
 #include "model/volume.h"
 
-enum { VANISHED_LEVEL = 4 };
-
 /* Returns 1 for such a folder's holder. h may be NULL. */
 int vanished_is_holder(const struct volume_holder *h);
 /* Returns a task that should run, and still runs on the vanished folder of v's home; or NULL. */

@@ -120,7 +120,7 @@ static struct labels find_files(struct arena *a, const struct state *s, const ch
 
 		for (uint32_t i = 0; i < kept.count; i++)
 			*folders = strings_with(a, folders, kept.items[i].key);
-		if (!files.count) /* a revision from below TRACKED_LEVEL */
+		if (!files.count) /* a revision that names no files */
 			add_gained(a, NULL, now, &gained);
 		else if (old)
 			add_gained(a, old, now, &gained);
@@ -156,8 +156,6 @@ static struct labels find_bound_files(struct arena *a, const struct state *s, co
 int wanted_files_revise(struct arena *a, const struct state *s, const struct map *changed,
 			struct slice delivered, struct revision *r)
 {
-	if (state_level(s) < TRACKED_LEVEL)
-		return 0;
 	const struct labels before = find_bound_files(a, s, r->stack);
 	const struct revision *target =
 		state_find(s, OBJECT_REVISION, revisions_id(a, r->stack, r->restores));
@@ -228,8 +226,7 @@ void wanted_files_order(struct arena *a, const struct state *s, const struct vol
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (!tracked_path(a, v->name) || !home || strcmp(home->node_id, node_id) != 0 ||
-	    bound_level(s, node_id) < TRACKED_LEVEL)
+	if (!tracked_path(a, v->name) || !home || strcmp(home->node_id, node_id) != 0)
 		return;
 	tracked->items =
 		arena_grow(a, tracked->items, tracked->count, sizeof(struct tracked_folder));

@@ -38,7 +38,7 @@ int arrivals_is_failover(const struct volume *v)
 static void finish_arrival(struct set_step *x, struct volume *v)
 {
 	if (volume_unpacks_import(v) || is_loss_of_arrival(v))
-		members_note_replaced(x, v);
+		members_note_replaced(v);
 	if (volume_unpacks_import(v)) /* no failover may undo it */
 		copies_begin_line(x, v, v->generation);
 	else if (is_loss_of_arrival(v) && !v->former) /* a copy that still counts is older */
@@ -52,6 +52,13 @@ void arrivals_end_past(struct set_step *x, struct volume *v)
 		finish_arrival(x, v);
 }
 
+/* What a node has made of an arrival. */
+struct progress {
+	int is_done;
+	const char *err;
+	uint64_t causes;
+};
+
 static struct progress progress_of(const struct set_step *x, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
@@ -62,7 +69,6 @@ static struct progress progress_of(const struct set_step *x, const struct volume
 		p.err = arena_str(x->arena, slice_of(r->err));
 		p.causes = r->causes;
 	}
-	legacy_ask_tasks(x, v, &p);
 	return p;
 }
 
@@ -106,8 +112,6 @@ static void end_arrivals(struct set_step *x)
 			v->former = NULL;
 		finish_arrival(x, v);
 	}
-	if (set->copy)
-		set->copy->is_only = 0;
 	set->lost_at = 0;
 	copies_outdate(set);
 	members_note_failure(x, NULL);
@@ -222,17 +226,15 @@ void arrivals_run(struct set_step *x)
 	}
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct volume *v = set->members[i];
-		struct progress p = { 0 };
 
-		legacy_ask_tasks(x, v, &p); /* undoing a task's unpacking would lose its writes */
-		if (v->arrival && (p.is_done || is_emptying_too_late(x, v)))
+		if (v->arrival && is_emptying_too_late(x, v))
 			operation_end(x, v);
 	}
 	for (uint32_t i = done; i < set->count; i++) {
 		struct volume *v = set->members[i];
 		struct progress p = progress_of(x, v);
 
-		if (p.is_done || (p.may_have_started && members_home(x)))
+		if (p.is_done)
 			continue;
 		p.err = p.err ? p.err : find_hindrance(x, v);
 		if (p.err) {

@@ -56,10 +56,6 @@ static const char *refuse_target(const struct set_step *x, const struct volume *
 				    "move --cancel %s'",
 				    v->name, bound_node_name(x->state, op->move.to),
 				    volume_argument(x->arena, v->name));
-	if (!bound_is_listed(x->state, v->name, to))
-		return arena_printf(x->arena,
-				    "%s cannot move before the managers and %s are upgraded",
-				    v->name, host);
 	if (h && h->standing == HOLDER_DOOMED)
 		return arena_printf(x->arena,
 				    "%s is still deleting its old %s: try again afterwards", host,
@@ -120,8 +116,6 @@ static const char *cancel_move(struct set_step *x, const struct volume *v)
 
 static const char *want_copy(struct set_step *x, struct volume *v)
 {
-	if (state_level(x->state) < REPLACED_LEVEL)
-		return "the swarm's level is too low: upgrade all managers";
 	if (!x->set->copy || !bound_is_up(x->state, x->set->copy->peer))
 		return "no node takes its copy";
 	if (members_are_lost(x) || x->set->operation.kind != OPERATION_NONE)
@@ -138,8 +132,7 @@ static const char *begin_import(struct set_step *x, struct volume *v)
 	const struct volume_holder *home = volume_home(v);
 	const char *node_id = x->event->node_id;
 
-	if (home && strcmp(home->node_id, node_id) != 0 &&
-	    (!bound_is_lost(x->state, home) || state_level(x->state) < LINEAGE_LEVEL))
+	if (home && strcmp(home->node_id, node_id) != 0 && !bound_is_lost(x->state, home))
 		return arena_printf(x->arena,
 				    "volume %s is on %s: omit --node, or first use 'swarmbox "
 				    "volume forget'",
@@ -260,7 +253,7 @@ static const char *keep_holder(struct set_step *x, struct volume *v, struct volu
 /* A node that has only a copy becomes a holder until it has deleted that. */
 static void add_copy_holder(struct set_step *x, struct volume *v, const char *node_id)
 {
-	if (bound_level(x->state, node_id) && bound_is_up(x->state, node_id))
+	if (bound_is_up(x->state, node_id))
 		(void)members_holder(x, v, node_id); /* doomed with the others */
 }
 

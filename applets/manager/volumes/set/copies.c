@@ -81,7 +81,7 @@ void copies_displace(struct set_step *x, struct volume *v)
 	v->former = NULL;
 	if (x->set->count > 1)
 		leave_folder(x->set);
-	if (!old || !bound_level(x->state, old->copy.peer))
+	if (!old || !state_node(x->state, old->copy.peer))
 		return;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation == old->copy.generation && all[i].step >= old->copy.step &&
@@ -121,9 +121,7 @@ void copies_take_reports(struct set_step *x, struct volume_copy *copy)
 	if (!r->causes && strcmp(r->ticket, first->meta.id) == 0)
 		return; /* the peer has removed its own volume of that name */
 	/* A draft is no copy, and after a copy the target is not ready for the tasks' stop. */
-	if (!r->causes && !r->is_final &&
-	    r->is_draft != (copy != x->set->copy && bound_level(x->state, copy->peer) &&
-			    bound_level(x->state, home)))
+	if (!r->causes && !r->is_final && r->is_draft != (copy != x->set->copy))
 		return;
 	if (!r->causes && !copy->is_final)
 		copy->generation = r->generation;
@@ -220,20 +218,16 @@ static int has_data(const struct volume_set *set)
 	return seen == set->count && filled;
 }
 
-/* A stopped set needs a peer only for the copy of its last writes. It keeps a whole copy instead
- * while the swarm cannot store a former one. */
+/* A stopped set needs a peer only for the copy of its last writes. */
 static int wants_peer(const struct set_step *x)
 {
 	const struct volume_set *set = x->set;
 
 	if (!set->policy.every_ns || set->task_count)
 		return set->policy.every_ns != 0;
-	if (!bound_level(x->state, members_home_id(set)))
-		return 0;
 	if (!bound_whole_copy(x->state, set->members[0], set->copy))
-		return set->copy || (state_level(x->state) >= FORMER_LEVEL && has_data(set) &&
-				     !members_writer(x));
-	return state_level(x->state) >= FORMER_LEVEL && !(set->copy && set->copy->is_final);
+		return set->copy || (has_data(set) && !members_writer(x));
+	return !(set->copy && set->copy->is_final);
 }
 
 static int is_in_use(const struct set_step *x)

@@ -4,12 +4,6 @@
 #include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set/private.h"
 
-/* Returns 1 if the member must come from the peer. A peer of level 1 unpacks all or none. */
-static int needs_copy(const struct set_step *x, const struct volume *v, const struct node *peer)
-{
-	return bound_is_lost(x->state, volume_home(v)) || node_level(peer) < VOLUMES_LEVEL;
-}
-
 static int is_in_copy(const struct set_step *x, const struct volume *v, const struct failover *f)
 {
 	const struct volume_copy *own = bound_whole_copy(x->state, v, x->set->copy);
@@ -30,8 +24,7 @@ static int may_have_data(const struct set_step *x, const struct volume *v)
 static const char *find_peer_obstacle(const struct set_step *x, const struct node *peer)
 {
 	/* The home can always unpack its own copy. A move follows if the tasks cannot run there. */
-	const int is_home = peer == members_home(x) && peer->status.state == NODE_READY &&
-			    node_level(peer) >= VOLUMES_LEVEL;
+	const int is_home = peer == members_home(x) && peer->status.state == NODE_READY;
 
 	if (!is_home && !bound_is_open(peer))
 		return "takes no tasks";
@@ -87,7 +80,7 @@ struct failover failover_plan(const struct set_step *x)
 	for (uint32_t i = 0; i < set->count && !f.lacking; i++) {
 		const struct volume *v = set->members[i];
 
-		if (needs_copy(x, v, state_node(x->state, f.copy->peer)) && !is_in_copy(x, v, &f) &&
+		if (bound_is_lost(x->state, volume_home(v)) && !is_in_copy(x, v, &f) &&
 		    may_have_data(x, v))
 			f.lacking = v;
 	}
@@ -100,13 +93,13 @@ static void fail_over(struct set_step *x, const struct failover *f)
 {
 	struct volume_set *set = x->set;
 	const struct volume_set all = *set;
-	const struct node *home = members_home(x), *peer = state_node(x->state, f->copy->peer);
+	const struct node *home = members_home(x);
 	int has_intact = 0;
 
 	SET_ASSERT(x, !f->obstacle && !f->lacking);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct volume *v = all.members[i];
-		const int is_intact = !needs_copy(x, v, peer);
+		const int is_intact = !bound_is_lost(x->state, volume_home(v));
 
 		if (!is_intact && is_in_copy(x, v, f))
 			continue;
@@ -223,7 +216,7 @@ void failover_end_waiting(struct set_step *x)
 		    !mounted_may_leave(x->state) :
 		    !members_is_due(x, time_after(since, set->policy.patience_ns)))
 		return;
-	if (!members_is_due(x, last) || (!is_missing && !moves_find_node(x, LEVEL_FIRST)))
+	if (!members_is_due(x, last) || (!is_missing && !moves_find_node(x)))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct volume *v = all.members[i];

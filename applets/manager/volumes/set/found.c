@@ -46,10 +46,8 @@ static int is_newest_data(const struct set_step *x, const struct volume *v,
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
 	const struct node *n = home ? state_node(x->state, home->node_id) : NULL;
 
-	/* A node of level 1 reports nothing, and may have the volume. */
 	if ((n && n->status.state != NODE_DOWN && n->counted_era != x->event->era) ||
-	    (n && node_level(n) < VOLUMES_LEVEL) || volume_is_shared(v) ||
-	    bound_is_used_on_each_node(x->state, v))
+	    volume_is_shared(v) || bound_is_used_on_each_node(x->state, v))
 		return 0;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].generation >= find->generation)

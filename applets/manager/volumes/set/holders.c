@@ -75,12 +75,9 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 	const int may_begin_anew = v->is_released && !h->err && !is_off_disk;
 	const struct session_holding *in = find_mounted(e->holding);
 	const struct volume_mark found = volume_mark_of_holding(in);
-	const int has_steps = bound_level(turn->state, h->node_id) != 0;
 	const int counts = is_counted_on(turn, v, h), is_folder = kept_path(v->name) != NULL;
-	const int may_have_vanished = is_folder && has_steps && !is_off_disk &&
-				      state_level(turn->state) >= VANISHED_LEVEL;
-	int descends = (has_steps ? lineage_descends(found, volume_mark(v, h)) :
-				    found.generation >= h->generation) ||
+	const int may_have_vanished = is_folder && !is_off_disk;
+	int descends = lineage_descends(found, volume_mark(v, h)) ||
 		       (v->arrival && found.generation >= v->generation) || kept_is_tie(v->name);
 
 	if (counts && holders_lacks_file(h) && found.identity != LINEAGE_NO_FOLDER)
@@ -100,7 +97,7 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 		return 0; /* the user wants to start afresh */
 	if (counts && !descends) {
 		/* A peer's report of a copy may have overtaken this list. */
-		if (!in || in->is_behind || !has_steps || found.identity != h->identity)
+		if (!in || in->is_behind || found.identity != h->identity)
 			h->err = !found.generation	       ? MISSING_GONE :
 				 found.identity == h->identity ? MISSING_OLDER :
 								 MISSING_OTHER;
@@ -277,7 +274,7 @@ static int is_home_void(const struct set_step *x, const struct volume *v)
 	    home->err || v->arrival || v->import ||
 	    ((v->former || (set->copy && set->copy->copied_at)) && !v->is_released) ||
 	    n->status.state != NODE_READY || n->counted_era != x->event->era ||
-	    node_level(n) < VOLUMES_LEVEL || bound_writer(x->state, v, n->meta.id))
+	    bound_writer(x->state, v, n->meta.id))
 		return 0;
 	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
 		return origins_is_mistaken(x->event->turn, v, cannot_move);

@@ -33,9 +33,7 @@ static void note_own_data(struct set_step *x, struct volume *v)
 static void follow_marks(struct set_step *x, struct volume *v)
 {
 	struct volume_holder *all = v->holders.items, *home = volume_home(v), *newest = NULL;
-	/* Level 1 counted generations for each service, so another's mark proves nothing. */
-	const int is_adopted = v->since == 1 && x->event->era == 1;
-	const int is_behind = (v->era != x->event->era && !is_adopted) || !v->generation;
+	const int is_behind = v->era != x->event->era || !v->generation;
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if ((&all[i] == home || (is_behind && all[i].standing == HOLDER_UNSORTED)) &&
@@ -75,7 +73,7 @@ static void begin_line_at(struct set_step *x, struct volume *v, const char *node
 	members_begin_generation(x, v);
 	v->line = v->generation;
 	if (had_home)
-		members_note_replaced(x, v);
+		members_note_replaced(v);
 }
 
 static void elect_home(struct set_step *x, struct volume *v, const char *node_id)
@@ -109,6 +107,22 @@ static int is_scaling_down(const struct set_step *x, const struct volume *v)
 	return is_shared;
 }
 
+/* Returns 1 if a waiting task needs the data on its slot's last node. That node says nothing about
+ * a volume that the service has gained since. */
+static int needs_last_node(const struct state *s, const struct volume *v, const struct task *t)
+{
+	const struct volume_holder *h = volume_holder(v, t->home);
+	const struct node *n = state_node(s, t->home);
+
+	if (t->node_id || !t->home)
+		return 0;
+	if (h)
+		return h->standing < HOLDER_LEFT;
+	if (n)
+		return !n->counted_era;
+	return (causes_of_status(&t->status) & CAUSE_HOME_AWAITED) != 0;
+}
+
 /* A task that runs stays. If it is not on the home, its data is of unknown order. */
 static void follow_task(struct set_step *x, struct volume *v, const struct task *t)
 {
@@ -117,8 +131,9 @@ static void follow_task(struct set_step *x, struct volume *v, const struct task 
 	const struct node *n = state_node(s, t->node_id);
 	int is_open;
 
-	if (!v->generation && !home && legacy_find_home(s, v, t)) {
-		legacy_adopt(x, v, t, legacy_find_home(s, v, t));
+	if (!v->generation && !home && needs_last_node(s, v, t)) {
+		members_set_home(x, v, t->home);
+		members_begin_generation(x, v);
 		return;
 	}
 	if (!task_occupies_node(t) || !n ||
@@ -272,14 +287,12 @@ static void follow_user(struct set_step *x, struct volume *v, const struct task 
 	}
 	if (home)
 		take_mount_options(x->arena, v, t);
-	if (state_level(x->state) >= KEPT_LEVEL && kept_key(x->arena, t, v->name))
+	if (kept_key(x->arena, t, v->name))
 		v->key = kept_key(x->arena, t, v->name);
 }
 
 static void check_users(struct set_step *x, struct volume *v)
 {
-	const struct node *n =
-		volume_home(v) ? state_node(x->state, volume_home(v)->node_id) : NULL;
 	const struct task *first = NULL;
 	struct state_tasks it;
 
@@ -304,9 +317,6 @@ static void check_users(struct set_step *x, struct volume *v)
 		x->result.wake_ns = x->wall_ns; /* its first task is about to come */
 	else
 		v->is_released = !user && !users_strand(x->event->turn, v);
-	/* A node of level 1 would restore a volume that the user has removed. */
-	if (!user && n && node_level(n) < VOLUMES_LEVEL && x->set->copy)
-		copies_drop(x, v);
 }
 
 /* The warning lasts until a task has run without the data, however late it starts, and while the
@@ -357,6 +367,18 @@ static void import_elsewhere(struct set_step *x, struct volume *v)
 			 (struct volume_arrival){ v->import, ARCHIVE_GENERATION, .from = from });
 }
 
+/* A home that a task's last node, a found copy or a mark has given may lack a line. That begins
+ * with the oldest data that counts. */
+static void assume_line(const struct set_step *x, struct volume *v)
+{
+	if (v->line || !volume_home(v) || v->era != x->event->era ||
+	    x->set->operation.kind != OPERATION_NONE || v->err)
+		return;
+	const struct volume_copy *copy = bound_whole_copy(x->state, v, x->set->copy);
+
+	v->line = copy ? copy->generation : volume_home(v)->generation;
+}
+
 void homes_check(struct set_step *x, struct volume *v)
 {
 	holders_check(x, v);
@@ -370,14 +392,13 @@ void homes_check(struct set_step *x, struct volume *v)
 	v->import_node = NULL;
 	if (!is_scaling_down(x, v))
 		settle_home(x, v);
-	if (kept_path(v->name) ||
-	    (volume_name_is_anonymous(v->name) && state_level(x->state) >= KEPT_LEVEL))
+	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
 		follow_origin(x, v);
 	if (kept_is_tie(v->name))
 		ties_check(x, v);
 	check_users(x, v);
 	check_warnings(x, v);
-	legacy_begin_line(x, v);
+	assume_line(x, v);
 }
 
 /* ---- the scheduler's choices ---- */
@@ -388,8 +409,7 @@ void homes_choose_first(struct set_step *x, struct volume *v)
 	const struct volume_holder *h = volume_holder(v, n->meta.id);
 
 	SET_ASSERT(x, !volume_home(v));
-	if (h && h->standing >= HOLDER_LEFT && node_level(n) >= VOLUMES_LEVEL &&
-	    !mounted_may_leave(x->state))
+	if (h && h->standing >= HOLDER_LEFT && !mounted_may_leave(x->state))
 		operation_unpack(x, v, (struct volume_arrival){ .folder = NULL });
 	begin_line_at(x, v, n->meta.id);
 	v->era = x->event->era;
@@ -416,12 +436,10 @@ void homes_start(struct set_step *x, struct volume *v)
 	const struct node *n = members_home(x);
 
 	SET_ASSERT(x, n == state_node(x->state, x->event->node_id));
-	SET_ASSERT(x, !volume_is_missing(volume_home(v)) &&
-			      (!v->arrival || node_level(n) < VOLUMES_LEVEL));
+	SET_ASSERT(x, !volume_is_missing(volume_home(v)) && !v->arrival);
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
 	copies_outdate(x->set);
-	if ((node_level(n) >= VOLUMES_LEVEL || !members_had_task(x, v)) &&
-	    bound_minds_no_data(x->state, x->event->task))
+	if (bound_minds_no_data(x->state, x->event->task))
 		note_ignored_data(x, v);
 }

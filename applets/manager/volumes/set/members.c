@@ -184,10 +184,9 @@ void members_begin_generation(struct set_step *x, struct volume *v)
 	}
 }
 
-void members_note_replaced(struct set_step *x, struct volume *v)
+void members_note_replaced(struct volume *v)
 {
-	if (state_level(x->state) >= REPLACED_LEVEL)
-		v->replaced = v->generation;
+	v->replaced = v->generation;
 }
 
 void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t copied_at)

@@ -5,13 +5,12 @@
 
 #define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
 
-const struct node *moves_find_node(const struct set_step *x, uint32_t level)
+const struct node *moves_find_node(const struct set_step *x)
 {
 	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (bound_is_open(n) && node_level(n) >= level && members_fit(x, n) &&
-		    n != members_home(x))
+		if (bound_is_open(n) && members_fit(x, n) && n != members_home(x))
 			return n;
 	}
 	return NULL;
@@ -41,7 +40,7 @@ static const struct node *find_automatic_target(const struct set_step *x, const 
 	}
 	if (fits || !fits_one_service || set->members[0]->options.count)
 		return NULL;
-	return moves_find_node(x, VOLUMES_LEVEL);
+	return moves_find_node(x);
 }
 
 /* Returns a member of whose name that node has other data, which may be newer; or NULL. */
@@ -73,7 +72,6 @@ static const char *find_obstacle(const struct set_step *x, const char *node_id)
 static const char *find_nesting(const struct set_step *x, const char *node_id)
 {
 	const struct volume_set *set = x->set;
-	const int may_nest = bound_level(x->state, node_id) >= TIE_FILES_LEVEL;
 
 	for (uint32_t i = 0; i < set->count; i++) {
 		const struct volume *v = set->members[i];
@@ -88,13 +86,6 @@ static const char *find_nesting(const struct set_step *x, const char *node_id)
 					    "all files of %s are in %s, which would stay: move "
 					    "that first",
 					    kept_path(v->name), left->name);
-		for (uint32_t n = 0; n < set->count && !may_nest; n++) {
-			if (nested_is_within(v, set->members[n]))
-				return arena_printf(x->arena,
-						    "%s lies within %s: first upgrade the managers "
-						    "and that node",
-						    v->name, set->members[n]->name);
-		}
 	}
 	return NULL;
 }

@@ -78,13 +78,11 @@ static void order_copy(struct set_step *x, const struct volume_copy *copy)
 	};
 
 	job.every_ms = is_move || !runner ? MOVE_EVERY_MS : find_interval_ms(set);
-	job.is_move = is_move && job.level;
-	job.may_reverse =
-		job.level && (set->operation.kind == OPERATION_MOVE || set->policy.may_reverse);
+	job.is_move = is_move;
+	job.may_reverse = set->operation.kind == OPERATION_MOVE || set->policy.may_reverse;
 	if (job.is_move)
 		job.members = list_members(x);
-	if (job.level >= TIE_FILES_LEVEL)
-		job.filled = ties_list_filled(x);
+	job.filled = ties_list_filled(x);
 	if (!copy->is_final && (runner || job.is_final) && job.every_ms && may_copy(set) &&
 	    (!first->era || first->era == x->event->era || job.is_final))
 		job.action = TRANSFER_SEND;
@@ -125,9 +123,8 @@ static int list_nested(struct set_step *x, const struct volume *v, struct list *
 static void order_unpacking(struct set_step *x, const struct volume *v)
 {
 	const struct node *n = members_home(x);
-	const struct task *t = n ? bound_writer(x->state, v, n->meta.id) : NULL;
 
-	if (!n || node_level(n) < VOLUMES_LEVEL || (bound_unpacks(t, v) && task_is_active(t)))
+	if (!n)
 		return;
 	const enum tie_arrival need = ties_plan_arrival(x, v);
 	/* A tie has no content, so to clear it differs only in that the node checks no path. */
@@ -141,10 +138,10 @@ static void order_unpacking(struct set_step *x, const struct volume *v)
 				.generation = v->generation,
 				.labels = v->labels };
 
-	job.step = job.level && folder ? v->arrival->step : 0;
+	job.step = folder ? v->arrival->step : 0;
 	if (need == TIE_NEEDS_FILES)
 		job.filled = job.volumes;
-	if (job.level < TIE_FILES_LEVEL || list_nested(x, v, &job.members))
+	if (list_nested(x, v, &job.members))
 		add_order(x, n->meta.id, job);
 }
 
@@ -164,9 +161,8 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 	const struct node *n = state_node(x->state, h->node_id);
 	const uint32_t level = bound_level(x->state, h->node_id);
 
-	if (!n || node_level(n) < VOLUMES_LEVEL ||
-	    !(bound_is_listed(x->state, v->name, h->node_id) ||
-	      (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
+	if (!n || !(kept_name_is_valid(v->name) ||
+		    (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
 		return;
 	if (h->standing == HOLDER_DOOMED && n->counted_era == x->event->era)
 		add_order(x, h->node_id,
@@ -181,11 +177,10 @@ static void order_holder(struct set_step *x, const struct volume *v, const struc
 		x, h->node_id, (struct transfer){ TRANSFER_KEEP, .volumes = list_name(x, v) });
 	struct volume_mark mark = volume_mark(v, h);
 
-	if (level < FORMER_LEVEL || v->arrival)
+	if (v->arrival)
 		mark.line = 0;
-	if (level)
-		lineage_add(x->arena, &keep->marks, mark);
-	if (level >= TIE_FILES_LEVEL && h == volume_home(v) && volume_lacks_files(v))
+	lineage_add(x->arena, &keep->marks, mark);
+	if (h == volume_home(v) && volume_lacks_files(v))
 		keep->filled = keep->volumes;
 }
 
@@ -195,9 +190,8 @@ static void ask_heirs(struct set_step *x, const struct volume *v)
 	for (struct map_entry *e = state_first(x->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!volume_holder(v, n->meta.id) && bound_level(x->state, n->meta.id) &&
-		    slice_is(slice_of(n->description.hostname),
-			     bound_host(x->state, volume_home(v))))
+		if (!volume_holder(v, n->meta.id) && slice_is(slice_of(n->description.hostname),
+							      bound_host(x->state, volume_home(v))))
 			lineage_add(x->arena,
 				    &add_order(x, n->meta.id,
 					       (struct transfer){ .action = TRANSFER_KEEP })

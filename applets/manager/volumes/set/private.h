@@ -83,7 +83,7 @@ void members_raise_mark(struct volume *v, uint64_t generation, uint64_t step);
 /* Gives v, or with NULL all members, a generation above all that the members have had. */
 void members_begin_generation(struct set_step *x, struct volume *v);
 /* Notes that v's present generation does not continue the content that tasks have had. */
-void members_note_replaced(struct set_step *x, struct volume *v);
+void members_note_replaced(struct volume *v);
 /* Notes that tasks will continue without the data of the present home, if there is one. */
 void members_note_loss(struct set_step *x, struct volume *v, int cause, int64_t copied_at);
 /* err NULL: forgets the last failure. */
@@ -163,8 +163,8 @@ void found_note(struct set_step *x, struct volume *v);
  * from which it was made, v is lost. */
 void found_judge(struct set_step *x, struct volume *v);
 void moves_run(struct set_step *x);
-/* Returns a node of at least that level, other than the home, that can take all tasks; or NULL. */
-const struct node *moves_find_node(const struct set_step *x, uint32_t level);
+/* Returns a node other than the home that can take all tasks, or NULL. */
+const struct node *moves_find_node(const struct set_step *x);
 /* Ends a move whose home is lost. If the target has its final copy, that is unpacked. */
 void moves_end_lost(struct set_step *x);
 void moves_run_imports(struct set_step *x);
@@ -182,21 +182,4 @@ void waits_explain(struct set_step *x, const struct volume *v);
 const char *waits_explain_lost(const struct set_step *x, const struct volume *v,
 			       const struct volume_holder *h, const struct task *t);
 void orders_list(struct set_step *x);
-
-/* What a node has made of an arrival. */
-struct progress {
-	int is_done;
-	int may_have_started; /* a task may write to the new content already */
-	const char *err;
-	uint64_t causes;
-};
-
-/* Adds what the tasks tell: a node of level 1 unpacks only for a task, and reports only that. */
-void legacy_ask_tasks(const struct set_step *x, const struct volume *v, struct progress *p);
-/* Gives a volume that never had a home what level 1 knew of the task's slot on that node. */
-void legacy_adopt(struct set_step *x, struct volume *v, const struct task *t, const char *home);
-/* Gives a volume from before FORMER_LEVEL its line: from the oldest data that counts. */
-void legacy_begin_line(const struct set_step *x, struct volume *v);
-/* Returns the id of the node on which level 1 had the task's data of v's name, or NULL. */
-const char *legacy_find_home(const struct state *s, const struct volume *v, const struct task *t);
 #endif

@@ -79,8 +79,7 @@ struct strings ties_list_filled(const struct set_step *x)
 
 enum tie_arrival ties_plan_arrival(const struct set_step *x, const struct volume *v)
 {
-	if (!kept_is_tie(v->name) || !v->arrival ||
-	    bound_level(x->state, members_home_id(x->set)) < TIE_FILES_LEVEL)
+	if (!kept_is_tie(v->name) || !v->arrival)
 		return TIE_NEEDS_PATH;
 	if (has_overlap(x->set, v, !v->needs_files))
 		return TIE_NEEDS_NOTHING; /* that folder brings the path */

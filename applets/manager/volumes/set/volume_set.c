@@ -47,9 +47,7 @@ struct set_policy volume_set_policy(const struct state *s, const struct volume_s
 	return p;
 }
 
-/* Returns 1 if a failover or an undone move may yet need a copy from before the last regrouping.
- * With a new generation, a task of level 1 would unpack its copy again, over what it has
- * written. */
+/* Returns 1 if a failover or an undone move may yet need a copy from before the last regrouping. */
 static int depends_on_copy(const struct set_step *x)
 {
 	int has_copy = 0, is_unsettled = members_are_lost(x);
@@ -57,8 +55,6 @@ static int depends_on_copy(const struct set_step *x)
 	for (uint32_t i = 0; i < x->set->count; i++) {
 		const struct volume *v = x->set->members[i];
 
-		if (bound_unpacks(bound_writer(x->state, v, x->old_home), v))
-			return 1;
 		has_copy |= v->former || (x->set->copy && x->set->copy->copied_at);
 		is_unsettled |= v->arrival && v->arrival->from;
 	}
@@ -74,8 +70,7 @@ static void fence_abandoned_copies(struct set_step *x)
 		const struct volume *stored = state_volume(x->state, v->name);
 		const char *folder = stored && v->former ? stored->folder : NULL;
 
-		if (folder && !slice_is(slice_of(v->former->folder), folder) && !v->arrival &&
-		    !bound_unpacks(bound_writer(x->state, v, x->old_home), v))
+		if (folder && !slice_is(slice_of(v->former->folder), folder) && !v->arrival)
 			members_begin_generation(x, v);
 	}
 }
@@ -191,9 +186,6 @@ static void take_event(struct set_step *x, struct volume *v)
 		break;
 	case SET_START:
 		homes_start(x, v);
-		break;
-	case SET_ADOPT:
-		legacy_adopt(x, v, x->event->task, x->event->node_id);
 		break;
 	default:
 		commands_run(x, v);

@@ -98,7 +98,6 @@ enum set_event_kind {
 	SET_FOUND, /* after a restore of the managers, the node has the copy `find`; NULL: none */
 	SET_FIRST_HOME, /* the scheduler has chosen the node for a volume without a home */
 	SET_START, /* the scheduler gives `task` the node, as SET_WAIT has allowed */
-	SET_ADOPT, /* level 1 had the slot of `task` on the node, with the task's copy */
 	/* From operators and backups. They may be refused. */
 	SET_MOVE, /* to the node */
 	SET_CANCEL, /* ends a move */

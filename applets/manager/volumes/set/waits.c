@@ -169,7 +169,7 @@ static const char *explain_operation(const struct set_step *x, const struct volu
 				    bound_node_name(x->state, op->move.to));
 	else if (v->import)
 		what = "imported";
-	else if (v->arrival && node_level(n) >= VOLUMES_LEVEL)
+	else if (v->arrival)
 		what = arena_printf(x->arena, "%s on %s",
 				    v->arrival->folder ? "restored" : "emptied",
 				    bound_node_name(x->state, n->meta.id));
@@ -195,6 +195,11 @@ static const char *explain_inventory(const struct set_step *x, const struct node
 {
 	const char *host = bound_node_name(x->state, n->meta.id);
 
+	if (n->counted_era == ERA_UNLISTED)
+		return arena_printf(x->arena,
+				    "%s may have data of its volume, and has yet to say so: start "
+				    "this version of swarmbox there, or run 'swarmbox node rm %s'",
+				    host, n->meta.id);
 	if (n->status.state != NODE_DOWN)
 		return arena_printf(x->arena, "%s has yet to say which volumes it holds", host);
 	return arena_printf(x->arena,

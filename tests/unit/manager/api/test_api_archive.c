@@ -65,8 +65,6 @@ TEST(a_host_that_is_away_removed_or_too_old_gets_no_job)
 	expect_archive("v/stage", 409, "choose another one with --node HOST");
 	volume_fake_volume(&f, "v", FAKE_HOLDER(7, "home"), "");
 	expect_archive("v/export", 409, "host7");
-	volume_fake_node(&f, 2, "ready", "active", 1);
-	expect_archive("new/stage?node=host2", 409, "too old");
 	volume_fake_volume(&f, "v", "{'NodeID':'node3','Shared':true}", "");
 	expect_archive("v/export", 400, "a device or a driver");
 }
@@ -105,13 +103,4 @@ TEST(an_import_is_refused_for_tasks_that_would_not_stop)
 	expect_archive("v/stage", 409, "service web");
 	volume_fake_service(&f, "web", 1, FAKE_MOUNT("v"), "");
 	expect_archive("v/stage", 200, "host2");
-}
-
-TEST(a_swarm_of_the_first_level_has_no_archives)
-{
-	api_fake_init(&f);
-	unit_after_test(end_archive_test);
-	expect_archive("v/export", 400, "level");
-	expect_archive("v/stage", 400, "level");
-	expect_archive("v/import?staged=" STAGED, 400, "level");
 }

@@ -59,26 +59,12 @@ static const char *standings_of_data(void)
 static void set_leave_mode(void)
 {
 	volume_fake_put(&f, OBJECT_CLUSTER,
-			"{'ID':'cluster1','SwarmboxLevel':2,"
+			"{'ID':'cluster1','SwarmboxLevel':6,"
 			"'Spec':{'Labels':{'swarmbox.volumes':'leave'}}}");
-	CHECK_INT(state_level(&f.state), 2);
+	CHECK_INT(state_level(&f.state), 6);
 }
 
 /* ---- reading ---- */
-
-TEST(a_swarm_of_the_first_level_refuses_each_route_and_says_why)
-{
-	static const char why[] =
-		"needs level 2, but the swarm has level 1; manager host1 runs an older";
-
-	api_fake_init(&f);
-	expect_reply("GET", "/swarm/volumes", NULL, 400, why);
-	expect_reply("GET", DATA, NULL, 400, why);
-	POST(DATA "/move?node=host1", 400, why);
-	POST(DATA "/forget", 400, why);
-	DELETE(DATA, 400, why);
-	api_fake_done(&f);
-}
 
 TEST(the_engine_keeps_its_own_volumes)
 {
@@ -153,12 +139,10 @@ static void report_size(const char *name, uint64_t bytes, int more)
 
 TEST(sizes_come_from_the_nodes_which_rest_between_two_measurements)
 {
-	struct recipient *old, *new;
+	struct recipient *new;
 
 	begin_with_db("", "");
-	volume_fake_node(&f, 3, "ready", "active", 1);
 	new = assignments_up(&f.dispatch, address_here(2), "node2");
-	old = assignments_up(&f.dispatch, address_here(3), "node3");
 	report_size("data", 1, 0); /* not asked */
 	GET(DATA, "'Shared':false}],'Measuring':false");
 	CHECK_INT(count_orders(), 0);
@@ -175,7 +159,6 @@ TEST(sizes_come_from_the_nodes_which_rest_between_two_measurements)
 	GET(DATA "?measure=1", "'Bytes':4096}],'Measuring':true");
 	f.now_ms += SIZES_PATIENCE_MS;
 	GET(DATA, "'Measuring':false");
-	assignments_down(&f.dispatch, old);
 	assignments_down(&f.dispatch, new);
 	api_fake_done(&f);
 }
@@ -224,10 +207,9 @@ TEST(a_move_needs_a_target_that_can_run_the_tasks)
 	POST(DATA "/move", 400, "the target is missing");
 	POST(DATA "/move?node=host9", 404, "node host9 not found");
 	POST(DATA "/move?node=host4", 409, "host4 is down");
-	volume_fake_node(&f, 3, "ready", "drain", 2);
+	volume_fake_node(&f, 3, "ready", "drain");
 	POST(DATA "/move?node=host3", 409, "'swarmbox node update --availability active host3'");
-	volume_fake_node(&f, 3, "ready", "active", 1);
-	POST(DATA "/move?node=host3", 409, "host3 runs an older version");
+	volume_fake_node(&f, 3, "ready", "active");
 	volume_fake_volume(&f, "data", HOME(2), ",'Group':['data','log']");
 	volume_fake_volume(&f, "log", HOME(2), ",'Group':['data','log']");
 	volume_fake_service(&f, "reader", 0, FAKE_MOUNT("log") FAKE_PLACED("node.role==worker"),
@@ -379,8 +361,6 @@ TEST(removing_a_volume_everywhere_needs_force_where_that_may_surprise)
 		DELETE(DATA "?force=1", 200, "");
 		CHECK_STR(standings_of_data(), "doomed doomed");
 	}
-	volume_fake_node(&f, 3, "ready", "active", 1);
-	DELETE(DATA "?force=1", 409, "run 'docker volume rm data' there");
 	api_fake_done(&f);
 }
 

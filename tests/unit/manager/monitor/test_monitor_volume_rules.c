@@ -126,19 +126,6 @@ TEST(a_stopped_volume_needs_its_last_copy)
 	api_fake_done(&f);
 }
 
-TEST(the_first_level_says_why_moves_wait)
-{
-	api_fake_init(&f);
-	volume_fake_service(&f, "db", 1, FAKE_MOUNT("data"), "");
-	volume_fake_task(&f, "db", 1);
-	CHECK(!strstr(problems_at(1), "volume"));
-	volume_fake_task(&f, "db", 0);
-	CHECK(strstr(problems_at(1),
-		     "moves and failovers wait; manager host1 runs an older version"));
-	CHECK(strstr(problems_at(1), "critical volume: db.1 waits"));
-	api_fake_done(&f);
-}
-
 TEST(the_metric_of_copies_comes_from_the_volume)
 {
 	struct buf text;

@@ -23,7 +23,7 @@ TEST(a_nodes_displaced_paths_are_limited_in_number_and_size)
 	struct arena a;
 
 	arena_init(&a);
-	c.level = LINEAGE_LEVEL;
+	c.level = LEVEL_OWN;
 	world_put(w, OBJECT_CLUSTER, &c);
 	world_node(w, "n1");
 	for (int i = 0; i <= VOLUME_DISPLACED_MAX; i++) {
@@ -56,7 +56,7 @@ TEST(a_list_stays_unread_while_the_pass_has_no_room_for_it)
 	struct session_holding h = { .name = "data" };
 	struct cluster c = *state_cluster(&w->state);
 
-	c.level = LINEAGE_LEVEL;
+	c.level = LEVEL_OWN;
 	world_put(w, OBJECT_CLUSTER, &c);
 	world_node(w, "n1");
 	inventory_report(&w->control.volumes, "n1",

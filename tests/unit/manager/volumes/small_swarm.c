@@ -599,9 +599,6 @@ static int may_submit(const struct small_swarm *w, struct small_move m)
 			return 0;
 		return m.host < 0 ? m.volume >= w->mounts :
 				    h && h->standing != HOLDER_HOME && w->runs_on != m.host;
-	case SET_ADOPT:
-		return !v && is_up(&w->hosts[m.host]) && !w->newest[m.volume] &&
-		       m.volume < w->mounts;
 	case SET_INHERIT:
 		return has_lost_home && is_up(&w->hosts[m.host]);
 	default:

@@ -57,7 +57,7 @@ static void report_copy_late(uint64_t line, int must_count)
 {
 	const struct node n = { .meta.id = "home",
 				.status.state = NODE_READY,
-				.description.level = FORMER_LEVEL };
+				.description.level = LEVEL_OWN };
 	struct volume_holder holder = { "home", "host1", HOLDER_HOME, .generation = 5,
 					.is_seen = 1 };
 	struct volume v = { .meta.id = "id",
@@ -94,7 +94,7 @@ TEST(a_last_copy_is_an_ordinary_copy_if_a_task_was_placed_before_its_report)
 {
 	const struct node n = { .meta.id = "home",
 				.status.state = NODE_DOWN,
-				.description.level = FORMER_LEVEL };
+				.description.level = LEVEL_OWN };
 	struct volume_holder holder = { "home", "host1", HOLDER_HOME, .generation = 5,
 					.is_seen = 1 };
 	struct volume v = { .meta.id = "id",

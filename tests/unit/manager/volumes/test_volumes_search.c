@@ -29,9 +29,9 @@ static void list_moves(struct search *s)
 	static const enum small_action of_host[] = { SMALL_WORK,	SMALL_FAIL,
 						     SMALL_POWER,	SMALL_DRAIN,
 						     SMALL_REMOVE_HOST, SMALL_LOSE_COPIES };
-	static const enum set_event_kind at_host[] = { SET_MOVE,    SET_IMPORT, SET_FORGET,
-						       SET_KEEP,    SET_REMOVE, SET_ADOPT,
-						       SET_INHERIT, SET_RETURN };
+	static const enum set_event_kind at_host[] = { SET_MOVE,  SET_IMPORT, SET_FORGET,
+						       SET_KEEP,  SET_REMOVE, SET_INHERIT,
+						       SET_RETURN };
 	static const enum set_event_kind anywhere[] = { SET_CANCEL, SET_END_WARNINGS, SET_FORGET,
 							SET_REMOVE };
 	static const struct small_move others[] = { ACT(SMALL_WAIT, 0, 0), ACT(SMALL_MOUNT, 0, 0),
@@ -64,14 +64,16 @@ static void note_failure(struct search *s, int length, const char *what, const c
 					       "wait",	"power",       "drain",
 					       "mount", "scale",       "remove host",
 					       "prune", "lose copies", "restore" };
-	static const char *const commands[] = {
-		[SET_ADOPT] = "adopt",	  [SET_MOVE] = "move",
-		[SET_CANCEL] = "cancel",  [SET_IMPORT] = "import",
-		[SET_RETURN] = "return",  [SET_FORGET] = "forget",
-		[SET_KEEP] = "keep",	  [SET_END_WARNINGS] = "end warnings",
-		[SET_REMOVE] = "rm",	  [SET_RECOVER] = "recover",
-		[SET_INHERIT] = "inherit"
-	};
+	static const char *const commands[] = { [SET_MOVE] = "move",
+						[SET_CANCEL] = "cancel",
+						[SET_IMPORT] = "import",
+						[SET_RETURN] = "return",
+						[SET_FORGET] = "forget",
+						[SET_KEEP] = "keep",
+						[SET_END_WARNINGS] = "end warnings",
+						[SET_REMOVE] = "rm",
+						[SET_RECOVER] = "recover",
+						[SET_INHERIT] = "inherit" };
 	size_t at = (size_t)snprintf(s->failure, sizeof(s->failure), "%s (%.400s) after", what,
 				     wait ? wait : "");
 
