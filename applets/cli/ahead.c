@@ -3,7 +3,7 @@
 #include "applets/cli/ahead.h"
 #include <string.h>
 
-enum { REQUEST_BYTES = 64 }; /* of a request, beside its path */
+enum { REQUEST_BYTES = 96 }; /* of a request, beside its path */
 
 void ahead_init(struct ahead *h)
 {

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/cli/cli.h"
 #include "http/url.h"
+#include "model/level.h"
 
 const char *const author_via_names[] = { "unknown", "user", "container", "certificate", "login",
 					 "token",   "tcp",  "node",	 "swarm",	NULL };
@@ -21,6 +22,8 @@ struct slice author_mark(struct arena *a, const struct author *author, struct sl
 	if (author->claimed)
 		own = arena_printf(a, "%s%s", own,
 				   cli_path(a, "&claimed=%s", shorten_name(a, author->claimed)));
+	if (author->level)
+		own = arena_printf(a, "%s&client-level=%u", own, author->level);
 	for (uint32_t i = 0; i < author->stacks.count; i++)
 		own = arena_printf(a, "%s%s%s", own, i ? "," : "&only-stacks=",
 				   cli_path(a, "%s", author->stacks.items[i]));
@@ -35,6 +38,13 @@ static const char *read_parameter(struct arena *a, struct slice query, const cha
 
 	(void)http_query_find(query, name, a, &value); /* else it stays empty */
 	return arena_str(a, value);
+}
+
+uint32_t author_parse_level(struct slice text)
+{
+	uint64_t number;
+
+	return slice_to_u64(text, UINT64_MAX, &number) == 0 ? level_of_number(number) : 0;
 }
 
 struct author author_read(struct arena *a, struct slice query)
@@ -53,6 +63,7 @@ struct author author_read(struct arena *a, struct slice query)
 	author.name = shorten_name(a, read_parameter(a, query, "author"));
 	if (*claimed && !author_is_person(author.name, claimed))
 		author.claimed = claimed;
+	author.level = author_parse_level(slice_of(read_parameter(a, query, "client-level")));
 	while (stacks.len)
 		author.stacks =
 			strings_with(a, &author.stacks, arena_str(a, slice_cut(&stacks, ',')));

@@ -9,7 +9,7 @@ struct task;
 
 /* The volumes of a drained node at one moment. */
 struct node_volumes {
-	const struct json *volumes; /* private; NULL: the swarm's level has no volumes */
+	const struct json *volumes; /* private */
 	const char *node_id; /* private */
 	unsigned count; /* whose home the node is, and that services need */
 	unsigned moving; /* that are leaving it, or being unpacked on their new node */

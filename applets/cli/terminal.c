@@ -13,6 +13,7 @@
 #include "applets/cli/author.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/intentions.h"
+#include "applets/cli/swarm_level.h"
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_input.h"
 #include "applets/cli/terminal_program.h"
@@ -25,6 +26,7 @@
 #include "io/host_root.h"
 #include "io/output.h"
 #include "io/remote_client.h"
+#include "model/level.h"
 
 enum { SILENT_S = 3 };		/* without an answer, before the command says that it waits */
 
@@ -51,6 +53,7 @@ struct world {
 	struct api_client client;
 	struct api_client other;	/* for requests during a stream */
 	struct ahead ahead;
+	struct swarm_level level;
 	struct terminal_ssh ssh;
 	struct api_client_web web;
 	struct web_trust trust;
@@ -120,6 +123,11 @@ static void name_users_address(const struct cli *cli, struct errmsg *msg)
 	errmsg_set(msg, 0, "%s%s", cli->host, said.text + strlen(address));
 }
 
+static const char *header_of_level(struct arena *a)
+{
+	return arena_printf(a, AUTHOR_LEVEL_HEADER ": %d\r\n", LEVEL_OWN);
+}
+
 static struct slice headers_of_request(struct cli *cli, const struct cli_request *r,
 				       struct arena *a)
 {
@@ -131,7 +139,8 @@ static struct slice headers_of_request(struct cli *cli, const struct cli_request
 		registry = arena_printf(a, "X-Registry-Config: %s\r\n", r->registry_config);
 	else if (r->registry_auth)
 		registry = arena_printf(a, "X-Registry-Auth: %s\r\n", r->registry_auth);
-	return slice_of(arena_printf(a, "%s%s", claim.len ? user : "", registry));
+	return slice_of(arena_printf(a, "%s%s%s", header_of_level(a), claim.len ? user : "",
+				     registry));
 }
 
 static int exchange_request(struct cli *cli, const struct cli_request *r, struct arena *a,
@@ -166,6 +175,8 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 		return 0;
 	else
 		x.followers = ahead_depart(cli->ahead, r->path);
+	if (x.followers)
+		x.followers->headers = slice_of(header_of_level(a));
 	buf_init(&body, CLIENT_BODY_MAX);
 	expect_answer(cli, r->piece ? 0 : SILENT_S);
 	err = send_api_request(cli->world, &x, msg);
@@ -178,6 +189,12 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	}
 	buf_done(&body);
 	return err;
+}
+
+static int exchange_if_level_fits(struct cli *cli, const struct cli_request *r, struct arena *a,
+				  struct cli_answer *answer, struct errmsg *msg)
+{
+	return swarm_level_exchange(&((struct world *)cli->world)->level, cli, r, a, answer, msg);
 }
 
 /* Sends a request to the web page's port, with a deploy token. */
@@ -372,7 +389,7 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 {
 	struct option_result words;
 	struct errmsg msg = { "" };
-	struct world world = { .busy = 0 };
+	struct world world = { .level.exchange = exchange_request };
 	struct buf help;
 	int status;
 
@@ -413,7 +430,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 	struct cli cli = {
 		.command = command, .arena = &arena, .edge = edge,
 		.out_is_tty = isatty(CLI_OUT), .err_is_tty = isatty(CLI_ERR),
-		.exchange = exchange_request, .write = write_terminal, .now_ms = now_ms,
+		.exchange = exchange_if_level_fits, .write = write_terminal, .now_ms = now_ms,
 			.wall_ns = wall_ns,
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
 		.env = get_environment, .folder = current_folder, .check_path = host_root_check,

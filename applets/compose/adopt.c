@@ -51,9 +51,8 @@ static const struct task *find_last_task(struct adoption *t, const struct member
 	const struct task *last = NULL;
 	struct errmsg ignored = { "" };
 
-	if (!m->stored || t->host->level < KEPT_LEVEL ||
-	    (!t->tasks.count &&
-	     project_tasks(t->project, t->project->cli->arena, TASKS_ALL, &t->tasks, &ignored) < 0))
+	if (!m->stored || (!t->tasks.count && project_tasks(t->project, t->project->cli->arena,
+							    TASKS_ALL, &t->tasks, &ignored) < 0))
 		return NULL;
 	for (const struct task *one = NULL; project_next_task(&t->tasks, m->stored, &one);) {
 		const int lead = last ? task_is_active(one) - task_is_active(last) : 1;
@@ -95,28 +94,22 @@ static const char *find_earlier_volume(const struct adoption *t, const struct me
 	return found ? json_text(a, found, "Name") : NULL;
 }
 
-/* Below KEPT_LEVEL, nodes do not report a volume that the engine has named. */
 static void name_one_volume(struct adoption *t, struct member *m, struct mount *v)
 {
 	struct cli *cli = t->project->cli;
 	struct arena *a = cli->arena;
 	const struct task *last = find_last_task(t, m);
 	const char *name = t->renews ? NULL : find_earlier_volume(t, m, last, v->target);
-	const int is_kept = t->host->level >= KEPT_LEVEL;
 	const uint64_t slot = name && last ? last->slot : 1;
 
 	if (!name)
 		name = kept_anonymous_name(a, m->spec->name, v->target,
-					   t->renews || !is_kept ? cli->wall_ns(cli) : 0);
-	v->source = is_kept ? kept_for_slots(a, name, slot) : name;
+					   t->renews ? cli->wall_ns(cli) : 0);
+	v->source = kept_for_slots(a, name, slot);
 	if (!volume_name_is_anonymous(arena_str(a, (struct slice){ name, strcspn(name, "{") })))
 		return;
-	if (is_kept)
-		m->spec->labels =
-			labels_with(a, &m->spec->labels, ORIGIN_LABEL,
-				    json_count(t->containers) ? t->host->node_id : m->origin);
-	else
-		binds_tie(cli, m, t->host);
+	m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
+				      json_count(t->containers) ? t->host->node_id : m->origin);
 }
 
 static void add_images_volume(const struct project *p, struct member *m, struct slice path)
@@ -167,8 +160,7 @@ void adopt_volumes(struct project *p, const struct host *host, const struct json
 
 		if (kept_is_declined(m->container))
 			continue;
-		if (m->is_chosen && mode &&
-		    (host->level >= KEPT_LEVEL || !mode->replicas || *mode->replicas <= 1))
+		if (m->is_chosen && mode)
 			name_member_volumes(&t, m);
 		else if (m->is_chosen && m->stored)
 			warn_of_left_volumes(p, m);

@@ -602,7 +602,7 @@ static void settle_optional_keys(struct project *p, struct stack_build *b,
 	b->uncached_stages.count = b->entitlements.count = 0;
 }
 
-/* Removes the likeliest cause of a failure among the keys that 0.6 ignored, and returns its name;
+/* Removes the likeliest cause of a failure among the optional keys, and returns its name;
  * NULL if there is none. Only a build tells what a builder's store, emulators and limits allow. */
 static const char *drop_optional_keys(struct stack_build *b)
 {

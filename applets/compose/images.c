@@ -336,7 +336,7 @@ static struct provenance_query ask_for_origin(struct project *p, const struct me
 }
 
 /* Returns 1 if the service names by its id what may be a registry's image. For a name with its own
- * registry, "built" is never final: that registry may get the image, and 0.6 erred on Docker 29. */
+ * registry, "built" is never final: that registry may get the image. */
 static int is_origin_open(struct arena *a, const struct member *m, const struct container_spec *c)
 {
 	return m->details->has_own_image && !m->details->build &&
@@ -349,16 +349,13 @@ static int is_origin_open(struct arena *a, const struct member *m, const struct 
 static void correct_kept_version(struct project *p, struct member *m, struct engines *all)
 {
 	struct arena *a = p->cli->arena;
-	struct cluster swarm;
 
 	if (p->is_dry || m->spec->mode.replicated_job || m->spec->mode.global_job || !m->image ||
 	    !is_origin_open(a, m, m->container) || !has_engines_version(a, m, m->container, 1))
 		return;
 	const struct provenance_query q = ask_for_origin(p, m, all, 0);
 
-	if (all->origin != IMAGE_PULLED ||
-	    objects_get(p->cli, a, CLI_SWARM, &cluster_table, &swarm, NULL) < 0 ||
-	    swarm.level < IMAGE_FORMER_LEVEL)
+	if (all->origin != IMAGE_PULLED)
 		return;
 	image_version_correct(a, m->container, q.digest);
 	m->spec->task_template.placement->platforms = q.platforms;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "applets/compose/private.h"
-#include "applets/stack/needs.h"
+#include "applets/spec/needs.h"
 #include "applets/stack/reading.h"
 #include "applets/stack/send.h"
 #include "model/interface.h"
@@ -134,7 +134,6 @@ static void note_local_bridges(const struct lans *l, struct member *m)
 
 	for (uint32_t i = 0; i < targets->count; i++) {
 		const struct network_target *t = LIST_AT(targets, struct network_target, i);
-		const char *text = arena_printf(a, "networks: %s", t->target);
 
 		if (!interface_is_local(t) || is_direct_network(l, t->target))
 			continue;
@@ -146,8 +145,7 @@ static void note_local_bridges(const struct lans *l, struct member *m)
 			is_needed = affinity_find(&stored, AFFINITY_NETWORK) != NULL;
 		}
 		if (is_needed)
-			needs_add(a, &m->lan_needs,
-				  (struct affinity_need){ AFFINITY_NETWORK, "", text });
+			needs_add_bridge(a, &m->lan_needs, t->target);
 	}
 }
 
@@ -155,38 +153,19 @@ static void note_local_bridges(const struct lans *l, struct member *m)
 static int is_common_network(const struct project *p, const char *name)
 {
 	return strings_have(&p->stack.externals, name) ||
-	       (!network_is_engines(name) &&
-		!slice_has_prefix(slice_of(name), arena_printf(p->cli->arena, "%s_", p->name)));
+	       needs_is_common_name(p->cli->arena, p->name, name);
 }
 
-/* Only a host with a task in a network reaches its addresses. So the members in the host's network
- * share "address:NETWORK", and the owner of an address shares a name within that. Two such owners
- * are no neighbours by themselves. */
-static void note_fixed_address(const struct lans *l, struct member *m,
-			       const struct network_target *t)
+static struct needs_project describe_networks(const struct lans *l)
 {
 	const struct project *p = l->project;
-	struct arena *a = p->cli->arena;
-	const char *v4 = labels_get(&t->driver_opts, IP_OPTION);
-	const char *address = v4 ? v4 : labels_get(&t->driver_opts, IP6_OPTION);
-	const char *shared = arena_printf(a, "address:%s", t->target);
-	int is_sought = is_common_network(p, t->target);
+	struct service_spec *specs = arena_array(p->cli->arena, p->count, sizeof(*specs));
+	struct needs_project all = { p->name, .specs = { specs, p->count },
+				     .externals = p->stack.externals, .drivers = l->drivers };
 
-	if (is_direct_network(l, t->target) || interface_is_local(t) || !(address || is_sought))
-		return;
-	for (struct member *o = p->members; o < p->members + p->count; o++) {
-		if (!project_has_network(o->spec, "host"))
-			continue;
-		needs_add(a, &o->lan_needs,
-			  (struct affinity_need){ AFFINITY_NEIGHBOURS, shared,
-						  "network_mode: host" });
-		is_sought = 1;
-	}
-	if (address && is_sought)
-		needs_add(a, &m->lan_needs,
-			  (struct affinity_need){
-				  AFFINITY_NEIGHBOURS, arena_printf(a, "%s/%s", shared, address),
-				  arena_printf(a, "ipv%c_address: %s", v4 ? '4' : '6', address) });
+	for (uint32_t i = 0; i < p->count; i++)
+		specs[i] = *p->members[i].spec;
+	return all;
 }
 
 static void fit_member_to_lans(const struct lans *l, struct member *m)
@@ -274,12 +253,11 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 	if (join_local_networks(&l, msg) < 0)
 		return ERR_EXISTS;
 	find_network_drivers(&l);
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
-		const struct list *targets = &m->spec->task_template.networks;
+	const struct needs_project project = describe_networks(&l);
 
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		note_local_bridges(&l, m);
-		for (uint32_t i = 0; i < targets->count; i++)
-			note_fixed_address(&l, m, LIST_AT(targets, struct network_target, i));
+		needs_add_of_addresses(a, &m->lan_needs, &project, m->spec);
 		if (m->is_chosen)
 			fit_member_to_lans(&l, m);
 	}

@@ -27,7 +27,7 @@ struct member {
 	struct strings *after;
 	int is_chosen; /* the command is about it */
 	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
-	int is_tied; /* to a host, by binds_tie */
+	int is_tied; /* to a host, by a constraint */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
@@ -65,7 +65,7 @@ struct project {
 	const char *new_network; /* after rewire_networks: a replaced network's name, or NULL */
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
-	const struct json *volumes; /* after record_read, from KEPT_LEVEL on: the swarm's */
+	const struct json *volumes; /* after record_read: the swarm's */
 	struct strings new_needs; /* after homes_label: the services that begin to need a host */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
@@ -162,8 +162,6 @@ int project_next_task(const struct list *tasks, const struct service *s, const s
 int project_next_current(const struct list *tasks, const struct service *s, const struct task **t);
 /* Returns the slot of t, with those of these tasks that belong to it. The slot may be empty. */
 struct condition project_slot(const struct list *tasks, const struct task *t);
-/* Returns the current task of the service's lowest slot, or NULL. */
-const struct task *project_first_task(const struct list *tasks, const struct service *s);
 /* Returns the newest of the service's current tasks, or NULL. */
 const struct task *project_last_task(const struct list *tasks, const struct service *s);
 /* Returns the task with this id among these, or NULL. */
@@ -185,8 +183,6 @@ struct host {
 	int is_here; /* the command runs on it */
 	int is_alone; /* the swarm has no other node */
 	int64_t grown_ns; /* otherwise, when its second node joined */
-	uint64_t level; /* that the swarm and all nodes that are up have */
-	uint64_t swarm_level; /* for what only the managers must know */
 };
 
 struct build_options {
@@ -238,11 +234,6 @@ int build_chosen(struct project *p, const struct build_options *o, struct errmsg
 int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
 		  struct errmsg *msg);
 
-/* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
- * removed does not count, nor this host's former node. */
-const char *binds_find_tied_node(struct cli *cli, const struct member *m, const struct host *host);
-/* Keeps a member on the host of its earlier tie, or else on this host. */
-void binds_tie(struct cli *cli, struct member *m, const struct host *host);
 /* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
  * is one in use, or else the newest. */
 const struct json *binds_find_volume(const struct project *p, const char *member, const char *text);

@@ -23,7 +23,7 @@ int project_read_swarm(struct project *p, struct errmsg *msg)
 
 int project_read_for_up(struct project *p, struct errmsg *msg)
 {
-	static const char *const paths[] = { "/info", CLI_SWARM, "/nodes", "/swarm/volumes" };
+	static const char *const paths[] = { "/info", "/nodes", "/swarm/volumes" };
 	struct strings keys = { NULL, 0 };
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
@@ -273,16 +273,6 @@ int project_next_current(const struct list *tasks, const struct service *s, cons
 		if (project_slot(tasks, *t).current == *t)
 			return 1;
 	return 0;
-}
-
-const struct task *project_first_task(const struct list *tasks, const struct service *s)
-{
-	const struct task *first = NULL;
-
-	for (const struct task *t = NULL; project_next_current(tasks, s, &t);)
-		if (!first || t->slot < first->slot)
-			first = t;
-	return first;
 }
 
 const struct task *project_last_task(const struct list *tasks, const struct service *s)

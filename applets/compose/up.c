@@ -8,7 +8,6 @@
 #include "applets/compose/record/leftovers.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/fetched.h"
-#include "applets/compose/steps/legacy.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/steps/summary.h"
@@ -106,41 +105,20 @@ static int64_t find_second_join(const struct objects *nodes)
 	return second_ns;
 }
 
-/* A task of a higher level could not run on an older node, which may have its data. */
-static int find_common_level(struct up *u)
-{
-	struct cli *cli = u->project.cli;
-	struct cluster swarm;
-	struct objects nodes;
-	int has_risen = 0;
-
-	if (objects_get(cli, cli->arena, CLI_SWARM, &cluster_table, &swarm, &u->msg) < 0 ||
-	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &u->msg) < 0)
-		return ERR_IO;
-	u->host.level = u->host.swarm_level = swarm.level;
-	u->host.is_alone = nodes.count == 1;
-	u->host.grown_ns = find_second_join(&nodes);
-	for (uint32_t i = 0; i < u->project.service_count; i++)
-		has_risen |= in_place_is_set(&u->project.services[i].spec.task_template);
-	OBJECTS_EACH(node, n, &nodes) {
-		if (!has_risen && n->description.level < u->host.level &&
-		    *n->description.hostname && n->status.state == NODE_READY)
-			u->host.level = n->description.level;
-	}
-	return 0;
-}
-
 /* A socket may be forwarded from elsewhere, and two computers may have one name: both must fit. */
 static int find_manager_host(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct slice address = slice_of(cli->host);
 	const struct json *info;
+	struct objects nodes;
 	struct buf name;
-	int err = cli_get(cli, cli->arena, "/info", &info, &u->msg);
 
-	if (err < 0 || find_common_level(u) < 0)
+	if (cli_get(cli, cli->arena, "/info", &info, &u->msg) < 0 ||
+	    objects_list(cli, cli->arena, "/nodes", &node_table, &nodes, &u->msg) < 0)
 		return ERR_IO;
+	u->host.is_alone = nodes.count == 1;
+	u->host.grown_ns = find_second_join(&nodes);
 	u->host.node_id = json_text(cli->arena, json_get(info, "Swarm"), "NodeID");
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
@@ -190,13 +168,12 @@ static int must_prove_update(const struct member *m)
 	       (last && last->state == UPDATE_PAUSED);
 }
 
-/* Returns 1 if a container of the stored version may only be slow, as in a long migration. Older
- * managers would resume the update past that container. */
+/* Returns 1 if a container of the stored version may only be slow, as in a long migration. */
 static int may_member_recover(const struct up *u, const struct member *m)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, m->stored, &t);)
 		if (condition_may_recover(t))
-			return u->host.swarm_level >= READINESS_LEVEL;
+			return 1;
 	return 0;
 }
 
@@ -285,8 +262,8 @@ static void label_kept_member(struct cli *cli, const struct member *m)
 			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
 	else if (m->is_chosen)
 		cli_printf(cli, CLI_ERR,
-			   "warning: %s: hooks are ignored: they need managers of version 0.4 or "
-			   "later, and a service that restarts in place\n",
+			   "warning: %s: hooks are ignored: they need a service that restarts in "
+			   "place\n",
 			   m->details->place);
 }
 
@@ -303,8 +280,7 @@ static int choose_stopped_members(struct up *u)
 		const struct service_mode *mode = &m->spec->mode;
 		struct labels *labels = &m->container->labels;
 
-		if (u->host.level >= IN_PLACE_LEVEL && (mode->replicated || mode->global) &&
-		    !labels_get(labels, RESTART_LABEL))
+		if ((mode->replicated || mode->global) && !labels_get(labels, RESTART_LABEL))
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
 		label_kept_member(p->cli, m);
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
@@ -424,7 +400,6 @@ int up_check(struct up *u, const struct strings *keys)
 	    prepare_binds(u) < 0 || lans_prepare(p, &u->msg) < 0)
 		return ERR_INVALID;
 	homes_label(p, &u->host, u->one_off);
-	legacy_tie_members(p, &u->host, &u->before);
 	stack = project_chosen_stack(p);
 	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
 	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0 ||
@@ -457,17 +432,14 @@ static int prepare_project(struct up *u)
 	if (versions_check_volumes(p, &u->msg) < 0)
 		return ERR_INVALID;
 	label_restarts(p);
-	for (struct member *m = p->members; m < p->members + p->count; m++)
-		if (!is_member_changed(m))
-			legacy_keep_jobs_tie(p->cli, m, &u->host);
 	binds_label_checkout(&u->record, has_changed_member(p));
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);
-	if (replaces_networks(u) && rewire_prepare(p, &u->host, &u->changed_networks, &u->msg) < 0)
+	if (replaces_networks(u) && rewire_prepare(p, &u->changed_networks, &u->msg) < 0)
 		return ERR_INVALID;
 	if (p->is_dry)
 		return 0;
-	if ((json_count(u->containers) || p->replaced.count) && u->host.level >= IN_PLACE_LEVEL &&
+	if ((json_count(u->containers) || p->replaced.count) &&
 	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
 		return ERR_INVALID;
 	for (uint32_t i = 0; i < u->folders.count; i++) {
@@ -545,8 +517,7 @@ static int stop_changed_members(struct up *u)
 			       .kind = WISH_STOP,
 			       .timeout = u->o.timeout,
 			       .is_final = 1,
-			       .is_temporary = u->o.no_start <= 0 &&
-					       u->host.level >= WISH_TEMPORARY_LEVEL };
+			       .is_temporary = u->o.no_start <= 0 };
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		if (!m->is_chosen || !m->stored || !is_member_changed(m) ||
@@ -697,8 +668,6 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 		return cli_usage(cli, "%s", find_option_conflict(o, keys));
 	if (project_load(cli, PROJECT_WHOLE, keys, p, &u->msg) < 0 || up_check(u, keys) < 0)
 		return cli_failed(cli, &u->msg);
-	if (o->rolls_back > 0 && history_check_level(cli) != 0)
-		return CLI_FAILED;
 	one_host_warn_of_eth0(p);
 	if (one_host_confirm_routes(p, o, &u->routes, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);

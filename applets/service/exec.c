@@ -164,7 +164,7 @@ int service_exec_prepare(struct cli *cli, struct session_exec *order)
 	return 0;
 }
 
-int service_exec_send(struct cli *cli, const char *path, const struct session_exec *order)
+static int send_exec_order(struct cli *cli, const char *path, const struct session_exec *order)
 {
 	const struct exec_command *c = &order->command;
 	struct exec_run x = { .cli = cli, .status = -1, .why = { "the output is incomplete" } };
@@ -183,7 +183,7 @@ static int run_exec(struct cli *cli, const char *path)
 	struct session_exec order = { .command = *(const struct exec_command *)cli->options };
 	int status = service_exec_prepare(cli, &order);
 
-	return status ? status : service_exec_send(cli, path, &order);
+	return status ? status : send_exec_order(cli, path, &order);
 }
 
 int service_exec_run(struct cli *cli)

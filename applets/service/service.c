@@ -10,7 +10,6 @@
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
 #include "applets/spec/environment.h"
-#include "applets/spec/legacy.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
 #include "docker/reference.h"
@@ -153,9 +152,6 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 		return ERR_INVALID;
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
-	if ((f->publish.count || run_is_used(&task->container_spec->labels)) &&
-	    legacy_check_spec(cli, spec, msg) < 0)
-		return ERR_UNSUPPORTED;
 	resolve_zone(cli, &spec->labels);
 	cli->is_quiet = f->quiet == OPTION_YES;
 	if (f->image || settings_of_container(task->container_spec).keeps_data)

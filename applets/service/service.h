@@ -14,10 +14,9 @@ extern const struct command service_commands[], task_commands[], image_commands[
 /* exec.c, inspect.c, logs.c */
 int service_exec_run(struct cli *cli);
 struct session_exec;
-/* Its two halves, which return exit statuses. The first completes the options in order->command
- * from the arguments and the terminal; the second posts the order. */
+/* Completes the options in order->command from the arguments and the terminal. Returns an exit
+ * status. */
 int service_exec_prepare(struct cli *cli, struct session_exec *order);
-int service_exec_send(struct cli *cli, const char *path, const struct session_exec *order);
 extern const struct option service_exec_options[];
 int service_inspect_run(struct cli *cli);
 extern const struct option service_inspect_options[];

@@ -68,7 +68,7 @@ static int find_external(struct cli *cli, const char *name, uint64_t end_ms, str
 
 	if (err >= 0)
 		return err ? 0 : errmsg_set(msg, ERR_IO, "interrupted");
-	if (err != ERR_NOT_FOUND && err != ERR_INVALID)
+	if (err != ERR_NOT_FOUND)
 		return err;
 	return cli_get(cli, cli->arena, cli_path(cli->arena, "/volumes/%s", name), &v, msg) == 0 ?
 		       0 :
@@ -94,15 +94,11 @@ int externals_check(struct cli *cli, const struct stack *stack, enum dialect dia
 				"external volume \"%.*s\" not found on any node: correct its "
 				"name, or create it with 'docker volume create'",
 				SLICE_SHOWN(name));
-		/* ERR_INVALID: a swarm of level 1 does not know its nodes' volumes. */
-		if (err == ERR_NOT_FOUND || err == ERR_INVALID)
-			cli_printf(
-				cli, CLI_ERR,
-				"warning: external volume \"%.*s\" not found on %s an empty one: "
-				"check its name\n",
-				SLICE_SHOWN(name),
-				err == ERR_INVALID ? "this manager, so tasks may get" :
-						     "any node, so tasks get");
+		if (err == ERR_NOT_FOUND)
+			cli_printf(cli, CLI_ERR,
+				   "warning: external volume \"%.*s\" not found on any node, so "
+				   "tasks get an empty one: check its name\n",
+				   SLICE_SHOWN(name));
 		else if (err < 0)
 			return err;
 	}

@@ -12,7 +12,7 @@
 #include "model/project.h"
 #include "model/settings.h"
 
-enum { HISTORY_LEVEL = 3, CELL_BYTES = 60, DIGEST_DIGITS = 12, COMMIT_DIGITS = 7 };
+enum { CELL_BYTES = 60, DIGEST_DIGITS = 12, COMMIT_DIGITS = 7 };
 
 const struct option history_rows[] = {
 	ROWS_FORMAT, ROWS_NO_TRUNC, ROWS_QUIET_FLAG, { .name = NULL }
@@ -94,25 +94,11 @@ const char *history_refuse_message(const char *message)
 		       NULL;
 }
 
-void history_warn_of_message(struct cli *cli, const char *message, uint64_t revision)
+void history_warn_of_message(struct cli *cli, const char *message)
 {
 	if (slice_of(message).len)
-		cli_printf(cli, CLI_ERR, "warning: --message is not stored: %s\n",
-			   revision ? "it needs level 4: upgrade all managers" :
-				      "this deploy makes no revision");
-}
-
-int history_check_level(struct cli *cli)
-{
-	struct errmsg msg = { "" };
-	struct cluster swarm;
-
-	if (objects_get(cli, cli->arena, CLI_SWARM, &cluster_table, &swarm, &msg) < 0)
-		return cli_failed(cli, &msg);
-	if (swarm.level < HISTORY_LEVEL)
-		return cli_fail(cli, "--rollback-on-failure needs level %d: upgrade all managers",
-				HISTORY_LEVEL);
-	return 0;
+		cli_printf(cli, CLI_ERR,
+			   "warning: --message is not stored: this deploy makes no revision\n");
 }
 
 /* ---- the table ---- */
@@ -344,7 +330,7 @@ static int look_at_files(void *context, struct arena *a, struct errmsg *msg)
 static void await_files(struct following f)
 {
 	enum { FILES_MS = 10000 };
-	struct errmsg ignored = { "" }; /* of an older manager, or for a deploy token */
+	struct errmsg ignored = { "" }; /* a deploy token may not ask */
 
 	f.give_up_ms = f.cli->now_ms(f.cli) + FILES_MS;
 	(void)waiting_run(&(struct waiting){ f.cli, look_at_files, .context = &f }, &ignored);

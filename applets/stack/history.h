@@ -26,10 +26,8 @@ const char *history_query(struct cli *cli, const char *stack, const struct stack
 			  const struct provenance *origin);
 /* Returns why this cannot be a --message, or NULL. message may be NULL, as for the next. */
 const char *history_refuse_message(const char *message);
-/* Says why the history lacks a deploy's --message. revision: as for history_conclude. */
-void history_warn_of_message(struct cli *cli, const char *message, uint64_t revision);
-/* Fails if the managers would ignore --rollback-on-failure. */
-int history_check_level(struct cli *cli);
+/* For a deploy that has made no revision: says that the history lacks its --message. */
+void history_warn_of_message(struct cli *cli, const char *message);
 /* Prints the history. The command's options are struct rows_options. */
 int history_print(struct cli *cli, const char *stack);
 /* Restores a revision; NULL: the last good one. The options are struct rollback_options. */

@@ -30,7 +30,7 @@ struct yaml;
 /* On the services and volumes of a Compose project. */
 #define STACK_PROJECT_LABEL PROJECT_NAME_LABEL
 #define STACK_SERVICE_LABEL PROJECT_SERVICE_LABEL
-#define STACK_VOLUME_LABEL "com.docker.compose.volume"
+#define STACK_VOLUME_LABEL PROJECT_VOLUME_LABEL
 /* A secret or config has data. As a template, this base64 of {{""}} gives an empty file. */
 #define STACK_EMPTY_TEMPLATE "e3siIn19"
 

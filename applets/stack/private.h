@@ -219,8 +219,6 @@ int run_load(struct loader *l, const struct yaml *value, void *to);
 int run_load_blkio(struct loader *l, const struct yaml *value, void *to);
 /* Loads `gpus`, or the `devices` of a reservation. */
 int run_load_gpus(struct loader *l, const struct yaml *value, void *to);
-/* Returns the key for an option, as a file would have it; in a. */
-const char *run_key_of_option(struct arena *a, enum run_id id);
 /* Checks a value and adds it. 0 or an error. */
 int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value);
 /* Loads a service's `memswap_limit` and `mem_swappiness` into r, which has its limits. */

@@ -1,6 +1,6 @@
 /* reading.h - reads the part of the swarm that the plans for one stack need. Pure.
  *
- * The manager narrows each list (applets/manager/api/near.h). An older one sends all objects, so a
+ * The manager narrows each list (applets/manager/api/near.h). One of 0.7 sends all objects, so a
  * caller must not take an object for the stack's because it is listed.
  */
 #ifndef SB_STACK_READING_H

@@ -1,49 +1,10 @@
 /* Loads the keys that become options of model/run.h, for Compose's dialect. As in Compose, an empty
  * text, a zero and false leave the engine's default. */
-#include <assert.h>
 #include <string.h>
 
 #include "applets/spec/profile.h"
+#include "applets/spec/run_keys.h"
 #include "applets/stack/private.h"
-
-/* Keys whose option has another name than the key with dashes. */
-static const struct {
-	const char *key;
-	enum run_id id;
-} renamed_keys[] = {
-	{ "annotations", RUN_ANNOTATION }, { "cgroup", RUN_CGROUPNS },
-	{ "cpuset", RUN_CPUSET_CPUS },	   { "device_cgroup_rules", RUN_DEVICE_RULE },
-	{ "devices", RUN_DEVICE },	   { "userns_mode", RUN_USERNS },
-	{ "weight", RUN_BLKIO_WEIGHT },	   { "weight_device", RUN_BLKIO_DEVICE },
-};
-
-static enum run_id option_of_key(struct loader *l, struct slice key)
-{
-	char *name = arena_str(l->arena, key);
-	enum run_id id = 0;
-
-	for (size_t i = 0; i < sizeof(renamed_keys) / sizeof(*renamed_keys); i++)
-		if (slice_is(key, renamed_keys[i].key))
-			return renamed_keys[i].id;
-	for (char *c = strchr(name, '_'); c; c = strchr(c, '_'))
-		*c = '-';
-	while (id < RUN_IDS && strcmp(run_options[id].name, name) != 0)
-		id++;
-	assert(id < RUN_IDS);
-	return id;
-}
-
-const char *run_key_of_option(struct arena *a, enum run_id id)
-{
-	char *key = arena_str(a, slice_of(run_options[id].name));
-
-	for (size_t i = 0; i < sizeof(renamed_keys) / sizeof(*renamed_keys); i++)
-		if (renamed_keys[i].id == id)
-			return renamed_keys[i].key;
-	for (char *c = strchr(key, '-'); c; c = strchr(c, '-'))
-		*c = '_';
-	return key;
-}
 
 int run_add(struct loader *l, const struct yaml *at, enum run_id id, const char *value)
 {
@@ -172,7 +133,7 @@ static int load_run_scalar(struct loader *l, const struct yaml *value, enum run_
 
 int run_load(struct loader *l, const struct yaml *value, void *to)
 {
-	enum run_id id = option_of_key(l, value->key);
+	enum run_id id = run_keys_option(l->arena, value->key);
 	enum run_kind kind = run_options[id].kind;
 	int err;
 

@@ -16,7 +16,7 @@ int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struc
 int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg);
 /* Sets has_new_data in the steps that update a secret. Changes nothing in the swarm. */
 int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg);
-/* Fails as send_plan would, and changes nothing. Only at level 3: older managers would deploy. */
+/* Fails as send_plan would, and changes nothing. */
 int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg);
 /* Prints the member "Warnings" of an answer. root may be NULL. */
 void send_print_warnings(struct cli *cli, const struct json *root);

@@ -19,13 +19,12 @@ const struct option set_image_rows[] = {
 	{ .name = NULL },
 };
 
-static int post_images(struct cli *cli, const char *message, const struct json **root,
-		       struct errmsg *msg)
+static int post_images(struct cli *cli, const struct json **root, struct errmsg *msg)
 {
 	const struct set_image_options *o = cli->options;
 	const char *stack = cli->args[0];
 	const char *query = history_query(cli, stack, &(struct stack_deploy){ 0 },
-					  &(struct provenance){ .note = message });
+					  &(struct provenance){ .note = o->message });
 	struct cli_request request = { .method = "POST" };
 	struct arena *a = cli->arena;
 
@@ -51,12 +50,7 @@ int set_image_run(struct cli *cli)
 		return cli_usage(cli, "%s", history_refuse_message(o->message));
 	if (stack_check_name(stack, &msg) < 0)
 		return cli_failed(cli, &msg);
-	int err = post_images(cli, o->message, &root, &msg);
-
-	/* Version 0.4 refuses the parameter, and a token may not ask for the swarm's level. */
-	if (err == ERR_INVALID && strstr(msg.text, "parameter \"message\""))
-		err = post_images(cli, NULL, &root, &msg);
-	if (err < 0)
+	if (post_images(cli, &root, &msg) < 0)
 		return cli_failed(cli, &msg);
 	send_print_warnings(cli, root);
 	if (json_to_u64(json_get(root, "Revision"), &revision) < 0)
@@ -64,7 +58,7 @@ int set_image_run(struct cli *cli)
 	else
 		cli_printf(cli, CLI_OUT, "Deploying revision %ju of %s\n", revision, stack);
 	if (!json_is_true(json_get(root, "Noted")))
-		history_warn_of_message(cli, o->message, revision);
+		history_warn_of_message(cli, o->message);
 	if (o->detach > 0 || !revision)
 		return 0;
 	const int status = history_conclude(cli, stack, revision, 0);

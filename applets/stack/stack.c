@@ -2,7 +2,6 @@
 
 #include "applets/cli/image_volumes.h"
 #include "applets/cli/progress.h"
-#include "applets/spec/legacy.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
 #include "applets/cli/rows.h"
@@ -247,8 +246,6 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
 
-		if (legacy_check_spec(cli, s, msg) < 0)
-			return ERR_UNSUPPORTED;
 		resolve_zone(cli, &s->labels);
 		stored[n] = keep_stored_data(cli, state, s);
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))
@@ -408,7 +405,7 @@ int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_
 	if (err == ERR_STALE)
 		err = race_explain_attempts(stack, &msg);
 	if (err == 0 && !plan->is_noted)
-		history_warn_of_message(cli, how->message, plan->revision);
+		history_warn_of_message(cli, how->message);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 
@@ -434,8 +431,6 @@ static int deploy_stack(struct cli *cli)
 		return status;
 	if (externals_check(cli, &stack, DIALECT_STACK, &msg) < 0)
 		return cli_failed(cli, &msg);
-	if (how.rolls_back && history_check_level(cli) != 0)
-		return CLI_FAILED;
 	how.folder = folder_of_checkout(cli);
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)

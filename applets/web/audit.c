@@ -89,8 +89,6 @@ static int run_audit(struct cli *cli)
 	static const char *const keys[] = { "action", "author", "object", "stack", "via", NULL };
 	const struct audit_options *o = cli->options;
 	const char *since = "", *until = "", *tail = "";
-	struct errmsg msg = { "" };
-	const struct json *swarm;
 
 	if (o->since && read_audit_time(cli, o->since, &since) < 0)
 		return cli_usage(
@@ -104,10 +102,6 @@ static int run_audit(struct cli *cli)
 			o->until);
 	if (o->tail.given)
 		tail = arena_printf(cli->arena, "%jd", o->tail.value);
-	if (cli_get(cli, cli->arena, CLI_SWARM, &swarm, &msg) < 0)
-		return cli_failed(cli, &msg);
-	if (!web_has_teams(swarm))
-		return cli_fail(cli, "the audit log needs level 4: run 'swarmbox upgrade'");
 	translate_actions(&o->rows.filter);
 	return cli_list(
 		cli,

@@ -7,10 +7,6 @@
 extern const struct command web_commands[], health_commands[], events_commands[], top_commands[];
 extern const struct command audit_commands[];
 
-/* Returns 1 if the swarm, as GET /swarm shows it, has the audit log and logins with limits. Older
- * managers would drop a login's limits without a word. */
-int web_has_teams(const struct json *swarm);
-
 /* POST: this manager sends a trial alert. 200, or 502 with the hook's reason. */
 #define ALERTS_TRIAL_PATH "/v1/alerts/trial"
 

@@ -39,47 +39,6 @@ struct health {
 	uint32_t retry_after_s;		/* as the hook has asked at the last post */
 };
 
-static void copy_problems(struct json_writer *w, const struct json *root, int only_versions)
-{
-	for (const struct json *p = json_first(json_get(root, "problems")); p; p = json_next(p)) {
-		struct slice rule = json_string(json_get(p, "rule"));
-
-		if (!only_versions || slice_is(rule, "version") || slice_is(rule, "level"))
-			json_write_node(w, p);
-	}
-}
-
-/* A leader of level 1 says nothing about versions. Adds those notices of the manager here. */
-static void add_versions(struct cli *cli, struct health *h)
-{
-	const struct json *here;
-	struct errmsg ignored;
-	struct json_writer w;
-	struct buf text;
-
-	if (cli_get(cli, &h->arena, "/swarm/health?stale", &here, &ignored) < 0)
-		return;
-	buf_init(&text, CLI_TEXT_MAX);
-	json_begin(&w, &text);
-	json_open_object(&w);
-	for (const struct json *m = json_first(h->root); m; m = json_next(m)) {
-		json_write_key_slice(&w, json_key(m));
-		if (!slice_is(json_key(m), "problems")) {
-			json_write_node(&w, m);
-			continue;
-		}
-		json_open_array(&w);
-		copy_problems(&w, h->root, 0);
-		copy_problems(&w, here, 1);
-		json_close_array(&w);
-	}
-	json_close_object(&w);
-	buf_add_char(&text, '\n');
-	if (!text.failed && cli_parse_shown(&h->arena, buf_slice(&text), &h->root, &ignored) == 0)
-		h->text = arena_copy(&h->arena, buf_slice(&text));
-	buf_done(&text);
-}
-
 /* Without a leader, takes what the manager here knows. */
 static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
 {
@@ -138,10 +97,7 @@ static void print_routes(struct cli *cli, struct health *h)
 	}
 	buf_init(&text, CLI_TEXT_MAX);
 	buf_add_char(&text, '\n');
-	if (json_get(h->root, "routes"))
-		rows_write(&rows, ROWS_TABLE, &text);
-	else
-		buf_add_str(&text, "The leader's version lists no routes: upgrade it.\n");
+	rows_write(&rows, ROWS_TABLE, &text);
 	cli->write(cli, CLI_OUT, buf_slice(&text));
 	buf_done(&text);
 }
@@ -304,7 +260,9 @@ static int post_trial(struct cli *cli, enum alerts_order order, const struct hea
 	json_printf(&w, "'trial':true,'new':[],'resolved':[],'text':%s,'leader':%s", TRIAL_TEXT,
 		    json_text(&now->arena, now->root, "leader"));
 	json_put_array(&w, "problems");
-	copy_problems(&w, told->root, 0);
+	for (const struct json *p = json_first(json_get(told->root, "problems")); p;
+	     p = json_next(p))
+		json_write_node(&w, p);
 	json_close_array(&w);
 	json_close_object(&w);
 	err = post_alerts(cli, order, now, buf_slice(&body), msg);
@@ -457,8 +415,6 @@ static int run_health(struct cli *cli)
 	if (ask_health(cli, &h, &msg) < 0) {
 		cli_failed(cli, &msg);
 	} else {
-		if (!json_get(h.root, "level"))
-			add_versions(cli, &h);
 		status = print_health(cli, &h, o->format.value != 0);
 	}
 	arena_done(&h.arena);

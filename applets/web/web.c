@@ -2,6 +2,7 @@
  * the managers get its hash. */
 #include "applets/web/commands.h"
 #include "applets/cli/author.h"
+#include "applets/cli/objects.h"
 #include "base/ip.h"
 #include "base/id.h"
 #include "base/mem.h"
@@ -22,17 +23,8 @@ struct login_options {
 	int read_only;
 };
 
-int web_has_teams(const struct json *swarm)
-{
-	uint64_t level = 0;
-
-	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &level);	/* absent at level 1 */
-	return level >= WEB_TEAM_LEVEL;
-}
-
 /* Finds "HOST:PORT" for a link. */
-static int find_page_address(struct cli *cli, const struct json *swarm, const char **address,
-			     struct errmsg *msg)
+static int find_page_address(struct cli *cli, const char **address, struct errmsg *msg)
 {
 	struct cluster cluster;
 	const struct json *info;
@@ -41,7 +33,7 @@ static int find_page_address(struct cli *cli, const struct json *swarm, const ch
 	char text[IP_TEXT_MAX];
 	uint16_t port = 0;
 	struct settings set;
-	int err = model_decode(cli->arena, &cluster_table, MODEL_API, swarm, &cluster, msg);
+	int err = objects_get(cli, cli->arena, CLI_SWARM, &cluster_table, &cluster, msg);
 
 	if (err == 0)
 		err = cli_get(cli, cli->arena, "/v1/web", &info, msg);
@@ -60,26 +52,6 @@ static int find_page_address(struct cli *cli, const struct json *swarm, const ch
 	*address = set.web_name ? arena_printf(cli->arena, "%s:%u", set.web_name, port) :
 				  arena_str(cli->arena, slice_of(ip_format_port(at, port, text)));
 	return 0;
-}
-
-/* Adapts the login to the swarm's level, and finds the page. */
-static int prepare_login(struct cli *cli, struct web_login *login, const char **address,
-			 struct errmsg *msg)
-{
-	const struct json *swarm;
-	int err = cli_get(cli, cli->arena, CLI_SWARM, &swarm, msg);
-
-	if (err < 0)
-		return err;
-	if (!web_has_teams(swarm) && login->role == WEB_DEPLOYER)
-		login->life_ns = 0;	/* its date serves */
-	if (!web_has_teams(swarm) && (login->stacks.count || login->life_ns))
-		return errmsg_set(msg, ERR_UNSUPPORTED, "%s needs level %d here: run 'swarmbox "
-				  "upgrade'", login->life_ns ? "--expires" : "--stack",
-				  WEB_TEAM_LEVEL);
-	if (!web_has_teams(swarm) && !login->name)
-		login->name = "admin";
-	return find_page_address(cli, swarm, address, msg);
 }
 
 static const char *join_stacks(struct arena *a, const char *first, const struct strings *stacks)
@@ -102,7 +74,7 @@ static int create_login(struct cli *cli, struct web_login login)
 	struct ip at;
 	struct json_writer w;
 	struct buf body;
-	int err = prepare_login(cli, &login, &address, &msg);
+	int err = find_page_address(cli, &address, &msg);
 
 	edge->random(bytes, sizeof(bytes));
 	sha256_hex(bytes, secret);
@@ -224,16 +196,11 @@ static int write_revoked(struct cli *cli, const struct json *array, enum rows_fo
 	struct arena *a = cli->arena;
 	const struct cli_request request = { "DELETE",
 		.path = cli_path(a, "/swarm/people/%s", cli->args[0]) };
-	const struct json *swarm, *removed;
+	const struct json *removed;
 	struct strings ids = { NULL, 0 };
 	struct cli_answer answer;
-	int unknown = 0, err = cli_get(cli, a, CLI_SWARM, &swarm, msg);
+	int unknown = 0, err = cli_call(cli, &request, a, &answer, msg);
 
-	if (err == 0 && !web_has_teams(swarm))
-		return errmsg_set(msg, ERR_UNSUPPORTED, "this swarm does not know who has made its "
-				  "logins: remove them with 'swarmbox web rm'");
-	if (err == 0)
-		err = cli_call(cli, &request, a, &answer, msg);
 	if (err == 0)
 		err = json_parse(a, answer.body, &removed, msg);
 	if (err < 0)
@@ -244,9 +211,8 @@ static int write_revoked(struct cli *cli, const struct json *array, enum rows_fo
 		unknown += !json_get(e, "Maker") &&
 			   !strings_have(&ids, rows_id(a, json_text(a, e, "Hash"), 0));
 	if (unknown)
-		cli->warning = arena_printf(a, "%d of the other logins and tokens are older than "
-					    "level %d, so their maker is unknown: check them in "
-					    "'swarmbox web ls'", unknown, WEB_TEAM_LEVEL);
+		cli->warning = arena_printf(a, "the maker of %d of the other logins and tokens is "
+					    "unknown: check them in 'swarmbox web ls'", unknown);
 	write_some_logins(cli, array, &ids, form, out);
 	return 0;
 }

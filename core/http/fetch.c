@@ -70,7 +70,8 @@ void http_fetch_follow(struct http_fetch *f, struct http_followers *followers)
 	buf_done(&first);
 	for (uint32_t i = 0; i < followers->count; i++)
 		http_write_request(&f->out, &(struct http_request){
-			.method = SLICE("GET"), .target = followers->items[i].target });
+			.method = SLICE("GET"), .target = followers->items[i].target,
+			.headers = followers->headers });
 }
 
 int http_fetch_is_followed(const struct http_fetch *f)

@@ -395,6 +395,15 @@ int kept_needs_spread(const struct service_spec *spec)
 	       kept_is_declined(c);
 }
 
+int kept_is_data_volume(const struct mount *m)
+{
+	const struct driver_config *d = m->volume_options ? m->volume_options->driver : NULL;
+
+	return volume_name_is_valid(m->source) &&
+	       (!d ||
+		volume_is_local(slice_of(d->name), slice_of(labels_get(&d->options, "device"))));
+}
+
 int kept_stays_together(const struct service_spec *spec, const char *name)
 {
 	for (struct slice rest = slice_of(labels_get(&spec->labels, TOGETHER_LABEL)); rest.len;) {
@@ -474,7 +483,7 @@ void kept_inherit(struct arena *a, const struct service_spec *stored, struct ser
 	const struct labels folders = kept_folders(a, had);
 	const char *together = labels_get(&stored->labels, TOGETHER_LABEL);
 
-	if (together && !labels_get(&spec->labels, TOGETHER_LABEL)) /* also for an older `up` */
+	if (together && !labels_get(&spec->labels, TOGETHER_LABEL))
 		spec->labels = labels_with(a, &spec->labels, TOGETHER_LABEL, together);
 	if (!had || !may_inherit(spec))
 		return;

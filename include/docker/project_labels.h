@@ -15,6 +15,7 @@
 #define PROJECT_NAME_LABEL    PROJECT_LABELS "project"
 #define PROJECT_SERVICE_LABEL PROJECT_LABELS "service"
 #define PROJECT_NETWORK_LABEL PROJECT_LABELS "network"
+#define PROJECT_VOLUME_LABEL  PROJECT_LABELS "volume"
 #define PROJECT_FOLDER_LABEL  PROJECT_LABELS "project.working_dir"
 /* The service's container_name. */
 #define PROJECT_CONTAINER_LABEL PROJECT_LABELS "container-name"

@@ -39,6 +39,7 @@ struct http_followers {
 		struct slice body;
 	} *items;
 	uint32_t count;
+	struct slice headers;	/* of each request, as in struct http_request */
 	uint32_t answered;	/* out: how many of the first items have an answer */
 	struct arena *arena;	/* gets the bodies */
 };

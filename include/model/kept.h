@@ -92,6 +92,8 @@ int kept_has_slot_volume(const struct container_spec *c);
 /* Returns 1 if the service's tasks must not be gathered on one host: it is global, has ports of
  * the host, spreads its replicas, has a volume for each slot, or its KEEP_LABEL is false. */
 int kept_needs_spread(const struct service_spec *spec);
+/* Returns 1 for a named volume on a host's disk. Also without a writer, it has data. */
+int kept_is_data_volume(const struct mount *m);
 /* Returns 1 if all replicas stay with this volume of theirs: because of a folder, or because
  * TOGETHER_LABEL lists it, with commas. */
 int kept_stays_together(const struct service_spec *spec, const char *name);

@@ -58,7 +58,7 @@ class Scratch(unittest.TestCase):
         self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
         self.assertEqual(docs(self.tree, "--check"),
                          (1, "give the key aa of `ports[]` a class in needs.c\n"))
-        self.add_row("applets/stack/needs.c", "needs_rows",
+        self.add_row("applets/spec/needs.c", "needs_rows",
                      'NEEDS_ROW("ports", "aa ab", HOST, NULL, "Like {LOCAL_LOGS}.")')
         self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))

@@ -114,7 +114,7 @@ static int start_entered(struct entered *x, const struct session_exec *order)
 	return x->err < 0 || !x->is_attached ? cli_failed(cli, &x->msg) : await_exit_status(x);
 }
 
-static int create_entered(struct entered *x, const struct chosen *in, struct cli_answer *answer)
+static int create_entered(struct entered *x, const struct chosen *in)
 {
 	const struct containers_options *o = x->cli->options;
 	struct arena *a = x->cli->arena;
@@ -126,9 +126,10 @@ static int create_entered(struct entered *x, const struct chosen *in, struct cli
 							    o->privileged > 0 ? "true" : "false",
 							    SLICE_ARGS(slice_skip(text, 1)))) };
 	const struct json *created;
+	struct cli_answer answer;
 
-	if (cli_call(x->cli, &r, a, answer, &x->msg) < 0 ||
-	    json_parse(a, answer->body, &created, &x->msg) < 0)
+	if (cli_call(x->cli, &r, a, &answer, &x->msg) < 0 ||
+	    json_parse(a, answer.body, &created, &x->msg) < 0)
 		return ERR_IO;
 	x->path = cli_path(a, "/exec/%s", json_text(a, created, "Id"));
 	return 0;
@@ -146,7 +147,6 @@ int enter_run(struct cli *cli)
 					      .attach_stdin =
 						      o->interactive ? o->interactive : OPTION_YES,
 				      } };
-	struct cli_answer answer = { .status = 0 };
 	struct containers c;
 
 	if (service_exec_prepare(cli, &order) != 0)
@@ -160,13 +160,9 @@ int enter_run(struct cli *cli)
 	struct entered x = { .cli = cli, .command = order.command, .has_tty = order.command.tty };
 
 	x.command.attach_stdout = x.command.attach_stderr = !x.command.detach;
-	if (create_entered(&x, c.items, &answer) == 0)
-		return start_entered(&x, &order);
-	if ((answer.status != 404 && answer.status != 501) || o->privileged > 0)
+	if (create_entered(&x, c.items) < 0)
 		return cli_failed(cli, &x.msg);
-	/* The manager or the node has a level below 3. */
-	return service_exec_send(
-		cli, cli_path(cli->arena, "/tasks/%s/exec", c.items->task->meta.id), &order);
+	return start_entered(&x, &order);
 }
 
 /* Runs in the guard's process. */

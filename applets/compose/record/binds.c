@@ -1,6 +1,6 @@
 /* Binds of a project. Under Compose they all lie on one host; a swarm's task may run on another.
  * So the managers keep each bind that does not travel (steps/travel.c), see model/kept.h. Where
- * they cannot, as for a global service or in an older swarm, a constraint does. The project's
+ * they cannot, as for a global service, a constraint does. The project's
  * record says which folder a path stands for. */
 #include <string.h>
 
@@ -35,14 +35,16 @@ struct mount *binds_mount(const struct member *m, uint32_t index)
 	return binds_mount_of(m, LIST_AT(&m->details->binds, struct stack_bind, index));
 }
 
-const char *binds_find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
+/* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
+ * removed does not count, nor this host's former node. */
+static const char *find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
 {
 	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
 	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
 	struct arena *a = cli->arena;
 	struct node n;
 
-	if (!id || strcmp(id, host->node_id) == 0 || host->level < KEPT_LEVEL)
+	if (!id || strcmp(id, host->node_id) == 0)
 		return id;
 	if (objects_get(cli, a, cli_path(a, "/nodes/%s", id), &node_table, &n, NULL) ==
 		    ERR_NOT_FOUND ||
@@ -51,13 +53,11 @@ const char *binds_find_tied_node(struct cli *cli, const struct member *m, const 
 	return id;
 }
 
-void binds_tie(struct cli *cli, struct member *m, const struct host *host)
+/* Keeps a member on the host of its earlier tie, or else on this host. */
+static void tie_member(struct cli *cli, struct member *m, const struct host *host)
 {
 	struct strings *constraints = &m->spec->task_template.placement->constraints;
-
-	if (m->is_tied)
-		return;
-	const char *id = binds_find_tied_node(cli, m, host);
+	const char *id = find_tied_node(cli, m, host);
 	const char *tie = arena_printf(cli->arena, KEPT_CONSTRAINT "%s", id ? id : host->node_id);
 
 	m->is_tied = 1;
@@ -104,8 +104,8 @@ static int check_bind_source(struct keeping *t, const struct member *m, const st
 	const struct mount *bind = binds_mount_of(m, b);
 	const char *source = bind->source;
 	/* The engine creates such a folder, as after each boot. */
-	const int is_engines = b->may_create && !b->is_users && !bind->bind_options &&
-			       is_hosts_path(source) && t->host->level >= KEPT_LEVEL;
+	const int is_engines =
+		b->may_create && !b->is_users && !bind->bind_options && is_hosts_path(source);
 
 	if (kept_is_socket(source))
 		return sources_check_socket(t->record, m, b, t->home, t->msg);
@@ -235,18 +235,6 @@ static const char *find_changed_file(const struct keeping *t, const char *key, c
 	return files_find_change(r, x, record_path(key));
 }
 
-/* For a project that gets its first record: returns 1 if its user seems to have moved it on its
- * host, with its data. */
-static int seems_moved(struct keeping *t, const struct json *v, const char *known, const char *name)
-{
-	const enum presence before = look_at_source(t, known);
-
-	if (before == PATH_MISSING && !is_folder_missed(v))
-		return 1;
-	return before != PATH_FILLED && look_at_source(t, name) == PATH_FILLED &&
-	       !t->record->is_one_off;
-}
-
 /* Returns 1 if this checkout's path takes the place of the known one, on the same host. By the
  * record, that one must have no data: a release has brought it, or it was removed after `down`. */
 static int may_exchange(struct keeping *t, const struct json *v, const char *name, const char *key,
@@ -259,8 +247,6 @@ static int may_exchange(struct keeping *t, const struct json *v, const char *nam
 
 	if (kept_is_tie(known))
 		return is_gone || has_files;
-	if (!r->stored.folders.count)
-		return seems_moved(t, v, known, kept_path(name));
 	if (is_gone && !is_folder_missed(v) && !json_count(json_get(v, "Users")))
 		return 1;
 	return has_files && !r->is_one_off && record_path(key) &&
@@ -299,8 +285,7 @@ static int check_recorded_folder(struct keeping *t, const struct json *v, const 
 	const struct place *x = places_find(r, local);
 	const enum presence there = look_at_source(t, kept_path(known));
 
-	if (!x || !r->stored.folders.count || r->options->folders.given || r->is_one_off ||
-	    there == PATH_FILLED ||
+	if (!x || r->options->folders.given || r->is_one_off || there == PATH_FILLED ||
 	    ((there == PATH_EMPTY || is_folder_missed(v)) && !files_find_data(r, x, 0)))
 		return 0;
 	return errmsg_set(t->msg, ERR_EXISTS,
@@ -398,7 +383,7 @@ static int means_folder(struct keeping *t, const struct member *m, const struct 
 	const char *name = json_text(a, v, "Name"), *path = kept_path(name);
 	const char *node = json_text(a, v, "NodeID");
 
-	if (t->host->swarm_level < AFFINITY_LEVEL || !path || !*node || b->is_users ||
+	if (!path || !*node || b->is_users ||
 	    !(kept_is_within(bind->source, path) || kept_is_within(path, bind->source)) ||
 	    t->tied_to || m->details->is_placed || (m->near_node && strcmp(m->near_node, node)))
 		return 0;
@@ -492,8 +477,8 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 		return errmsg_prefix(t->msg, ERR_EXISTS, "%s", b->place);
 	if (*t->unseen.text)
 		return ERR_UNSUPPORTED;
-	if (t->host->level < KEPT_LEVEL || m->spec->mode.global || m->spec->mode.global_job ||
-	    !kept_path(name) || (is_other_folder(t, m, v) && !means_folder(t, m, b, v)))
+	if (m->spec->mode.global || m->spec->mode.global_job || !kept_path(name) ||
+	    (is_other_folder(t, m, v) && !means_folder(t, m, b, v)))
 		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
 	bind->source = source;
 	if (*key && !labels_get(&t->record->stored.folders, key) && is_folder_in_doubt(t, v, path))
@@ -627,7 +612,7 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 	const uint32_t missing_before = t->missing->count;
 	int needs_tie = 0;
 
-	t->tied_to = binds_find_tied_node(cli, m, t->host);
+	t->tied_to = find_tied_node(cli, m, t->host);
 	t->home = m->near_node ? m->near_node : binds_find_home(t->project);
 	if (!t->home && !m->details->is_placed)
 		t->home = neighbours_find_home(t->record);
@@ -655,7 +640,7 @@ static int prepare_member_binds(struct keeping *t, struct member *m)
 		needs_tie |= result;
 	}
 	if (needs_tie)
-		binds_tie(cli, m, t->host);
+		tie_member(cli, m, t->host);
 	if (choose_origin(t, m) < 0)
 		return ERR_EXISTS;
 	/* That host's engine makes the new folders. Here they would pass for other data. */

@@ -248,8 +248,7 @@ static void add_place(struct shipment *s, const struct place *x, int is_whole)
 		s->sources = strings_with(r->project->cli->arena, &s->sources, x->adopted);
 	is_whole = (is_whole && is_version) || x->is_new || is_moved || x->is_replaced ||
 		   x->is_off_record;
-	s->is_due |= x->is_off_record || (!is_version && r->host->swarm_level >= TRACKED_LEVEL &&
-					  files_find_change(r, x, x->path));
+	s->is_due |= x->is_off_record || (!is_version && files_find_change(r, x, x->path));
 	if ((x->is_new || is_moved || x->is_replaced) && !s->is_trial)
 		add_data_paths(s, x);
 	if (is_set_back)
@@ -644,22 +643,20 @@ static int wish_for_adopters(const struct record *r, enum wish_kind kind, struct
 	struct project *p = r->project;
 	struct wishes w = { .project = p, .kind = kind, .is_final = kind == WISH_STOP };
 
-	w.is_temporary = r->options->no_start <= 0 && r->host->level >= WISH_TEMPORARY_LEVEL;
+	w.is_temporary = r->options->no_start <= 0;
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (uses_adopted_data(r, s) && !wishes_is_stopped(s))
 			wishes_add(&w, s);
 	return wishes_finish(&w, msg);
 }
 
-/* Lists the writable folders with tracked files, if the node can take such files back. */
-static int list_tracked_folders(struct shipment *s, struct errmsg *msg)
+/* Lists the writable folders with tracked files. */
+static void list_tracked_folders(struct shipment *s)
 {
 	const struct record *r = s->record;
-	struct cli *cli = r->project->cli;
-	struct arena *a = cli->arena;
+	struct arena *a = r->project->cli->arena;
 	struct tracked_folder *all = arena_array(a, r->places.count, sizeof(*all));
 	uint32_t count = 0;
-	struct node n;
 
 	RECORD_EACH_PLACE(r, x)
 	{
@@ -675,13 +672,7 @@ static int list_tracked_folders(struct shipment *s, struct errmsg *msg)
 		if (f.last.count || f.next.count || x->tracked.count)
 			all[count++] = f;
 	}
-	if (!count || r->host->swarm_level < TRACKED_LEVEL)
-		return 0;
-	if (objects_get(cli, a, cli_path(a, "/nodes/%s", s->node_id), &node_table, &n, msg) < 0)
-		return ERR_IO;
-	if (n.description.level >= TRACKED_LEVEL)
-		s->head.folders = (struct list){ all, count };
-	return 0;
+	s->head.folders = (struct list){ all, count };
 }
 
 /* If the deploy fails, the next `up` must still know what this one has written. */
@@ -690,7 +681,8 @@ static int deliver_shipment(struct shipment *s, struct errmsg *msg)
 	struct record *r = s->record;
 	int is_in_place = 0;
 
-	if (list_tracked_folders(s, msg) < 0 || send_shipment(s, 1, msg) < 0)
+	list_tracked_folders(s);
+	if (send_shipment(s, 1, msg) < 0)
 		return ERR_IO;
 	RECORD_EACH_PLACE(r, x)
 	{
@@ -770,8 +762,7 @@ int delivery_run(struct record *r, struct errmsg *msg)
 	}
 	if (wish_for_adopters(r, WISH_STOP, msg) < 0 || copy_and_send(r, msg) < 0)
 		return ERR_IO;
-	if (r->host->swarm_level >= REPLACED_LEVEL)
-		copy_new_versions(r);
+	copy_new_versions(r);
 	RECORD_EACH_PLACE(r, x)
 	{
 		if (x->adopted)

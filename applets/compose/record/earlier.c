@@ -55,8 +55,7 @@ void earlier_note_files(const struct record *r, const struct place *x, struct pr
 {
 	struct arena *a = r->project->cli->arena;
 
-	if (r->host->swarm_level < REPLACED_LEVEL || !x->source ||
-	    projects_version_of(x->source).len)
+	if (!x->source || projects_version_of(x->source).len)
 		return;
 	const struct labels last = files_within(a, &to->files, x->path);
 	struct history h = { .entries.items = (const char **)arena_array(

@@ -5,25 +5,28 @@
 #include "applets/compose/record/homes.h"
 #include <string.h>
 #include "applets/cli/placement_notes.h"
-#include "applets/stack/needs.h"
+#include "applets/spec/needs.h"
+#include "codec/yaml.h"
 #include "model/settings.h"
 
 /* is_final: the member has the settings that its service gets; else that counts as it is. */
 static struct list find_own_needs(const struct project *p, const struct member *m, int is_final)
 {
 	struct arena *a = p->cli->arena;
+	const struct needs_project project = { p->name, .networks = p->stack.networks,
+					       .volumes = p->stack.volumes };
+	const struct needs_service service = {
+		.spec = is_final || !m->stored ? m->spec : &m->stored->spec,
+		.hooks = m->details->hooks,
+		.keys = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key),
+	};
 	struct list needs = { 0 };
 
 	if (is_final || m->stored)
-		needs = needs_find(a, &p->stack, m->details, is_final ? m->spec : &m->stored->spec);
+		needs = needs_find(a, &project, &service);
 	for (uint32_t i = 0; i < m->lan_needs.count; i++)
 		needs_add(a, &needs, *LIST_AT(&m->lan_needs, struct affinity_need, i));
 	return needs;
-}
-
-static int is_of_host(const struct affinity_need *need)
-{
-	return need->kind == AFFINITY_HOST || need->kind == AFFINITY_NETWORK;
 }
 
 static void add_groups_needs(const struct project *p, const struct member *m,
@@ -34,13 +37,7 @@ static void add_groups_needs(const struct project *p, const struct member *m,
 			continue;
 		const struct list theirs = find_own_needs(p, o, o->is_chosen && o != one_off);
 
-		for (uint32_t i = 0; i < theirs.count; i++) {
-			const struct affinity_need *need =
-				LIST_AT(&theirs, struct affinity_need, i);
-
-			if (is_of_host(need))
-				needs_add(p->cli->arena, needs, *need);
-		}
+		needs_add_of_group(p->cli->arena, needs, &theirs);
 	}
 }
 
@@ -51,19 +48,14 @@ int homes_needs_host(struct arena *a, const struct service_spec *spec)
 	return affinity_find(&needs, AFFINITY_HOST) || affinity_find(&needs, AFFINITY_NETWORK);
 }
 
-/* Until the service has needs, a constraint on a node's id may be the tie of an older `up`. */
-static const char *choose_origin(struct cli *cli, const struct member *m, const struct host *host)
+static const char *choose_origin(const struct member *m, const struct host *host)
 {
-	const char *origin = NULL;
+	const char *origin = m->stored ? labels_get(&m->stored->spec.labels, ORIGIN_LABEL) : NULL;
 
-	if (m->stored && !affinity_is_set(&m->stored->spec))
-		origin = binds_find_tied_node(cli, m, host);
-	if (m->stored && !origin)
-		origin = labels_get(&m->stored->spec.labels, ORIGIN_LABEL);
 	return origin ? origin : host->node_id;
 }
 
-/* A service from before the label runs where it has always run. */
+/* A service of `stack deploy` has no needs, and runs where it has always run. */
 static int had_host_need(struct arena *a, const struct member *m)
 {
 	return m->stored &&
@@ -75,7 +67,7 @@ void homes_label(struct project *p, const struct host *host, const struct member
 	struct arena *a = p->cli->arena;
 
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
-		if (!m->is_chosen || host->swarm_level < AFFINITY_LEVEL)
+		if (!m->is_chosen)
 			continue;
 		struct list needs = find_own_needs(p, m, 1);
 
@@ -90,7 +82,7 @@ void homes_label(struct project *p, const struct host *host, const struct member
 			p->new_needs = strings_with(a, &p->new_needs, m->spec->name);
 		if (homes_needs_host(a, m->spec) && !labels_get(&m->spec->labels, ORIGIN_LABEL))
 			m->spec->labels = labels_with(a, &m->spec->labels, ORIGIN_LABEL,
-						      choose_origin(p->cli, m, host));
+						      choose_origin(m, host));
 	}
 }
 
@@ -102,7 +94,7 @@ static const struct json *list_placed_services(const struct project *p, const st
 	const struct json *services = NULL;
 	struct errmsg ignored = { "" };
 
-	if (host->is_alone || host->swarm_level < AFFINITY_LEVEL ||
+	if (host->is_alone ||
 	    cli_get(p->cli, a, cli_path(a, "/services?placement=1&filters=%s", filters), &services,
 		    &ignored) < 0)
 		return NULL;

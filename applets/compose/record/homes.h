@@ -1,5 +1,5 @@
 /* homes.h - tells the managers what a project's services need of their place (model/affinity.h),
- * and tells the user where the project lives. Pure. Below AFFINITY_LEVEL, these do nothing. */
+ * and tells the user where the project lives. Pure. */
 #ifndef SB_COMPOSE_RECORD_HOMES_H
 #define SB_COMPOSE_RECORD_HOMES_H
 #include "applets/compose/private.h"

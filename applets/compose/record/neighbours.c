@@ -166,8 +166,7 @@ const char *neighbours_find_home(const struct record *r)
 	const struct project *p = r->project;
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (r->host->swarm_level >= AFFINITY_LEVEL && m->data_node &&
-		    !m->details->is_placed && !kept_needs_spread(m->spec))
+		if (m->data_node && !m->details->is_placed && !kept_needs_spread(m->spec))
 			return neighbours_takes_tasks(p->cli, m->data_node) ? m->data_node : NULL;
 	}
 	return NULL;

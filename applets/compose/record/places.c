@@ -447,8 +447,6 @@ int places_choose(struct record *r, struct errmsg *msg)
 	const struct project *p = r->project;
 	int has_checkout = 0, has_own = 0;
 
-	if (r->host->level < PROJECTS_LEVEL)
-		return 0;
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		for (uint32_t i = 0; i < m->details->binds.count; i++) {
 			if (is_lasting_bind(p, m, i))
@@ -485,7 +483,7 @@ const char *places_list_versions(const struct record *r)
 	struct arena *a = r->project->cli->arena;
 	const char *lines = "";
 
-	if (r->is_one_off || r->host->swarm_level < TRACKED_LEVEL)
+	if (r->is_one_off)
 		return NULL;
 	RECORD_EACH_PLACE(r, x)
 	{

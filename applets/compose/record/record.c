@@ -1,7 +1,7 @@
 /* Reads and writes a project's record. Implements a part of record.h.
  *
- * Easy to get wrong: a rollback, `stack deploy` or an older client may give a service another
- * folder without a word to the record. What the services use counts. */
+ * Easy to get wrong: a rollback or `stack deploy` may give a service another folder
+ * without a word to the record. What the services use counts. */
 #include "applets/compose/record/record.h"
 #include <string.h>
 #include "applets/stack/checkout.h"
@@ -112,41 +112,11 @@ static void derive_folders(struct record *r)
 
 	for (const struct label *f = used.items; f < used.items + used.count; f++)
 		all = labels_with(a, &all, f->key, f->value);
-	/* Only a project from before the records needs a guess, for its first one. */
-	for (const struct json *v = json_first(p->volumes); v && !r->stored.folders.count;
-	     v = json_next(v)) {
-		const char *key = json_text(a, v, "Key");
-
-		if (is_key_of_project(p, key) && !labels_get(&all, key) &&
-		    v == binds_find_volume(p, "Key", key))
-			all = labels_with(a, &all, key, json_text(a, v, "Name"));
-	}
 	for (const struct label *f = all.items; f < all.items + all.count; f++) {
 		if (kept_path(f->value) &&
 		    (projects_is_own(f->value) || binds_find_volume(p, "Name", f->value)))
 			r->folders = labels_with(a, &r->folders, f->key, f->value);
 	}
-}
-
-/* What a project of 0.4 tells of its origin. An image that is named after its service says nothing
- * of the application. */
-static struct project_record derive_origin(const struct record *r)
-{
-	const struct project *p = r->project;
-	struct project_record origin = { 0 };
-
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		const char *image = labels_get(&s->spec.labels, STACK_IMAGE_LABEL);
-		const char *folder = labels_get(&s->spec.labels, PROJECT_FOLDER_LABEL);
-		const char *key = project_key_of(p, s);
-
-		if (folder && !slice_is(slice_of(origin.checkout), p->folder))
-			origin.checkout = folder;
-		if (image && !slice_is(reference_repository(image),
-				       arena_printf(p->cli->arena, "%s-%s", p->name, key)))
-			origin.images = strings_with(p->cli->arena, &origin.images, image);
-	}
-	return origin;
 }
 
 static void describe_checkout(struct record *r)
@@ -224,7 +194,7 @@ static int may_be_one_remote(const char *one, const char *other)
 static int check_application(const struct record *r, struct errmsg *msg)
 {
 	const struct project *p = r->project;
-	const struct project_record first = r->stored.meta.id ? r->stored : derive_origin(r);
+	const struct project_record first = r->stored;
 	const int has_remotes = first.remote && r->remote;
 	const int has_images = first.images.count && r->next.images.count;
 	const int shares_origin = has_remotes && strcmp(first.remote, r->remote) == 0;
@@ -292,26 +262,15 @@ int record_has_other_origin(const struct record *r, const char *name)
 int record_read(struct record *r, struct errmsg *msg)
 {
 	struct cli *cli = r->project->cli;
-	const int is_kept = r->host->level >= PROJECTS_LEVEL;
 
-	if (!is_kept && r->options->folders.given && r->options->folders.value == FOLDERS_SWARM)
-		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "--folders=swarm needs level %d: upgrade all nodes",
-				  PROJECTS_LEVEL);
-	if (r->options->replaces_host_files > 0 && r->host->swarm_level < RELEASE_REPLACE_LEVEL)
-		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "--replace-host-files needs level %d: upgrade all nodes",
-				  RELEASE_REPLACE_LEVEL);
 	if (!r->host->is_here && r->options->folders.given &&
 	    r->options->folders.value == FOLDERS_CHECKOUT)
 		return errmsg_set(msg, ERR_INVALID,
 				  "--folders=checkout needs a checkout on the manager: "
 				  "run this command on %s",
 				  r->host->name);
-	if (r->host->level >= KEPT_LEVEL &&
-	    cli_get(cli, cli->arena, "/swarm/volumes", &r->project->volumes, msg) < 0)
-		return ERR_IO;
-	if (is_kept && get_record(r->project, &r->stored, msg) < 0)
+	if (cli_get(cli, cli->arena, "/swarm/volumes", &r->project->volumes, msg) < 0 ||
+	    get_record(r->project, &r->stored, msg) < 0)
 		return ERR_IO;
 	derive_folders(r);
 	r->next = r->stored;
@@ -495,11 +454,10 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 			earlier_note_delivery(r, x, &next);
 	}
 	drop_unbound_files(r, &next);
-	if (is_deployed && !r->is_one_off && r->host->level >= PROJECTS_LEVEL)
+	if (is_deployed && !r->is_one_off)
 		note_sources(r, &next);
 	next.meta = r->stored.meta;
-	if (r->host->level < PROJECTS_LEVEL ||
-	    model_equal(&project_record_table, &next, &r->stored))
+	if (model_equal(&project_record_table, &next, &r->stored))
 		return 0;
 	int err = cli_send(p->cli, "POST",
 			   arena_printf(a, "%s?version=%ju", path_of_record(p), next.meta.version),
@@ -518,7 +476,7 @@ int record_save(struct record *r, int is_deployed, struct errmsg *msg)
 void record_drop(struct project *p)
 {
 	struct record r = { .project = p };
-	struct errmsg ignored = { "" }; /* the record merely stays; older managers have none */
+	struct errmsg ignored = { "" }; /* the record merely stays */
 
 	if (get_record(p, &r.stored, &ignored) < 0 || !r.stored.meta.id ||
 	    cli_get(p->cli, p->cli->arena, "/swarm/volumes", &p->volumes, &ignored) < 0)

@@ -85,8 +85,8 @@ struct record {
 
 /* ---- record.c ---- */
 
-/* Reads the record, and project->volumes. Refuses another application of that name. Below
- * PROJECTS_LEVEL, there is only `folders`. The caller sets the first four members. */
+/* Reads the record, and project->volumes. Refuses another application of that name. The caller
+ * sets the first four members. */
 int record_read(struct record *r, struct errmsg *msg);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int record_has_other_origin(const struct record *r, const char *name);

@@ -29,16 +29,6 @@ int replicas_mount(const struct container_spec *c, const char *name, int writes)
 	return 0;
 }
 
-/* Returns 1 for a named volume on a host's disk. Also without a writer, it has data. */
-static int is_data_volume(const struct mount *m)
-{
-	const struct driver_config *d = m->volume_options ? m->volume_options->driver : NULL;
-
-	return volume_name_is_valid(m->source) &&
-	       (!d ||
-		volume_is_local(slice_of(d->name), slice_of(labels_get(&d->options, "device"))));
-}
-
 /* A node's last list may be older than a task's first write, so each task counts as data. */
 static int has_split_data(const struct project *p, const struct member *m,
 			  const struct strings *names, const struct list *tasks)
@@ -88,7 +78,7 @@ static void label_member(const struct project *p, struct member *m, const struct
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
 
-		if (is_data_volume(mount) && !strings_have(&names, mount->source))
+		if (kept_is_data_volume(mount) && !strings_have(&names, mount->source))
 			names = strings_with(a, &names, mount->source);
 	}
 	if (needs_spread(p, m) || (!is_together && has_split_data(p, m, &names, tasks)))
@@ -105,8 +95,7 @@ void replicas_gather(const struct record *r, const struct list *tasks)
 	const struct project *p = r->project;
 
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
-		if (m->is_chosen && r->host->swarm_level >= KEPT_TOGETHER_LEVEL &&
-		    !(r->is_one_off && m->stored))
+		if (m->is_chosen && !(r->is_one_off && m->stored))
 			label_member(p, m, tasks);
 	}
 }

@@ -113,9 +113,8 @@ int sources_needs_tie(const struct record *r, const struct member *m, const stru
 	const char *name = arena_printf(a, "%s:%s", r->project->name, bind->source);
 	const struct labels had = kept_folders(a, stored_container(m));
 
-	if (r->host->level < AFFINITY_LEVEL || !kept_is_of_system(bind->source) || !b->may_create ||
-	    kept_is_socket(bind->source) || !kept_path(name) || m->details->is_placed ||
-	    kept_is_declined(m->container) ||
+	if (!kept_is_of_system(bind->source) || !b->may_create || kept_is_socket(bind->source) ||
+	    !kept_path(name) || m->details->is_placed || kept_is_declined(m->container) ||
 	    (!has_one_replica(m->spec) && kept_needs_spread(m->spec)))
 		return 0;
 	if (sources_find_stored(m, bind))

@@ -141,9 +141,7 @@ static int take_load_answer(void *upload, struct slice bytes)
 }
 
 /* Returns IMAGE_OFFER_LOADED, IMAGE_OFFER_REFUSED with msg, or an error without an answer. */
-static int load_archive(struct shipment *s,
-			int (*give)(void *source, struct buf *out, struct errmsg *msg),
-			struct errmsg *msg)
+static int load_archive(struct shipment *s, struct errmsg *msg)
 {
 	const struct cli_request r = {
 		.method = "POST",
@@ -154,7 +152,7 @@ static int load_archive(struct shipment *s,
 	};
 	struct cli_answer answer;
 
-	s->upload = (struct upload){ s->cli, give, s, s->quiet,
+	s->upload = (struct upload){ s->cli, give_planned_piece, s, s->quiet,
 				     .total_bytes = image_offer_cargo(&s->plan).size };
 	upload_init(&s->upload);
 	buf_reset(&s->answer);
@@ -189,31 +187,13 @@ static int load_chosen_layers(struct shipment *s, const struct json *choice, str
 			   s->name, cargo.count, s->plan.count, show_size(a, cargo.size));
 	s->picker = (struct image_picker){ .offer = &s->plan };
 	tar_read_init(&s->picker.tar);
-	const int step = load_archive(s, give_planned_piece, msg);
+	const int step = load_archive(s, msg);
 
 	tar_read_done(&s->picker.tar);
 	return step;
 }
 
-static int give_saved_piece(void *shipment, struct buf *out, struct errmsg *msg)
-{
-	struct shipment *s = shipment;
-	const int more = read_saved_piece(s, s->name, msg);
-
-	buf_add_slice(out, s->unread);
-	return more;
-}
-
-/* A manager before IMAGE_OFFER_LEVEL takes no offer. */
-static int load_whole_export(struct shipment *s, struct errmsg *msg)
-{
-	if (!s->quiet)
-		cli_printf(s->cli, CLI_ERR, "Sending %s to the manager\n", s->name);
-	s->plan.layers = s->offer.layers;
-	return load_archive(s, give_saved_piece, msg) == IMAGE_OFFER_LOADED ? 0 : ERR_IO;
-}
-
-/* Errors as cli_call; ERR_NOT_FOUND: the manager is too old. */
+/* Errors as cli_call. */
 static int post_offer(const struct shipment *s, int step, const struct json **answer,
 		      struct errmsg *msg)
 {
@@ -246,8 +226,6 @@ static int offer_own_image(struct shipment *s, struct errmsg *msg)
 		const struct json *answer;
 		const int err = post_offer(s, step, &answer, msg);
 
-		if (err == ERR_NOT_FOUND && !loads)
-			return load_whole_export(s, msg);
 		if (err < 0 || !json_get(answer, "Offer"))
 			return err;
 		if (loads == 2 || (loads && image_offer_cargo(&s->plan).count == s->plan.count))

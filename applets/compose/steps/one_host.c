@@ -20,7 +20,7 @@ static int may_configure_network(struct arena *a, const struct container_spec *c
 	       strings_have(&c->capability_add, "ALL");
 }
 
-/* Its remedy eth+ does not show, so the warning comes once. Clients before 0.6 gave none. */
+/* Its remedy eth+ does not show, so the warning comes once. */
 static int was_told_of_eth0(struct arena *a, const struct service *s)
 {
 	return s && labels_get(&s->spec.labels, PROJECT_PORTS_LABEL) &&
@@ -199,11 +199,6 @@ static int has_default_routers(const struct member *m)
 	return reads_containers;
 }
 
-static int may_leave_home(const struct member *m)
-{
-	return !affinity_is_set(m->spec) || project_replicas(m->spec) > 1;
-}
-
 /* Without any labels, `health` cannot tell which services are meant for visitors. */
 static void warn_of_default_routers(const struct project *p, const struct host *host)
 {
@@ -214,7 +209,8 @@ static void warn_of_default_routers(const struct project *p, const struct host *
 		traefik = has_default_routers(m) ? m : traefik;
 	for (const struct member *m = p->members; traefik && m < p->members + p->count; m++)
 		may_spread |= m != traefik && m->is_chosen && !m->details->is_placed &&
-			      !m->is_tied && (may_leave_home(m) || traefik->details->is_placed);
+			      !m->is_tied &&
+			      (project_replicas(m->spec) > 1 || traefik->details->is_placed);
 	if (may_spread)
 		cli_printf(p->cli, CLI_ERR,
 			   "warning: Traefik (%s) sees only the containers of its own host: "

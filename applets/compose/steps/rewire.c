@@ -52,7 +52,7 @@ static const char *add_network_users(const struct project *p, const struct list 
 	return NULL;
 }
 
-/* A network without the hash is older than this rule: an upgrade must not replace it. */
+/* A network without the hash is not from `up`, so other labels do not replace it. */
 static int lacks_wanted_label(const struct network_spec *want, const struct json *labels)
 {
 	for (uint32_t i = 0; i < want->labels.count; i++) {
@@ -105,8 +105,7 @@ static int check_new_parent(const struct project *p, const struct network_spec *
 			  want->name, parent);
 }
 
-int rewire_prepare(struct project *p, const struct host *host, const struct strings *changed,
-		   struct errmsg *msg)
+int rewire_prepare(struct project *p, const struct strings *changed, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 
@@ -124,8 +123,6 @@ int rewire_prepare(struct project *p, const struct host *host, const struct stri
 
 		if (err < 0)
 			return err;
-		if (host->level < REWIRE_REHEARSAL_LEVEL)
-			continue;
 		p->replaced = strings_with(a, &p->replaced, id);
 		for (uint32_t i = 0; i < users.count; i++)
 			p->replaced = strings_with(

@@ -25,7 +25,6 @@ void travel_tell(const struct project *p, const struct host *host);
  * a copy, although new ones would get the original. */
 void travel_warn_of_kept_copies(const struct project *p);
 
-enum { VERSIONS_LEVEL = 4 };
 /* Comes last before the members get their hashes. Keeps the deployed owners and modes of the chosen
  * members' files against another checkout. With a one_off, which may be NULL, the running members
  * also keep their files' content. tasks: the newest ones. */
@@ -46,7 +45,7 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 		  struct errmsg *msg);
 /* Announces the reads of takeover_find (applets/cli/ahead.h). */
 void takeover_announce(const struct project *p);
-/* Asks whether the managers would accept the deploy. Needs level 3. */
+/* Asks whether the managers would accept the deploy. */
 int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
 /* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
  * needs, and after it the chosen members' containers. No volume is removed, and a container's own
@@ -63,11 +62,9 @@ int former_name_check(const struct record *r, const struct strings *created, str
  * containers, or to tasks that did not restart in place. */
 int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg);
 
-enum { REWIRE_REHEARSAL_LEVEL = 6 };
 /* Sets p->replaced to what rewire_networks will remove, for takeover_rehearse. ERR_NOT_FOUND: no
  * node has a new parent interface. */
-int rewire_prepare(struct project *p, const struct host *host, const struct strings *changed,
-		   struct errmsg *msg);
+int rewire_prepare(struct project *p, const struct strings *changed, struct errmsg *msg);
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);

@@ -286,8 +286,8 @@ static int fits_in_tree(struct travel *t, const struct member *m, const struct m
 {
 	const struct container_spec *c = m->container;
 	const struct payload_reference *secrets = c->secrets.items, *configs = c->configs.items;
-	int fits = t->host->level >= SENT_LEVEL && bind->target[1] &&
-		   !strpbrk(bind->source, "\t\n") && !strpbrk(bind->target, "\t\n");
+	int fits =
+		bind->target[1] && !strpbrk(bind->source, "\t\n") && !strpbrk(bind->target, "\t\n");
 
 	for (uint32_t i = 0; i < pieces->count; i++)
 		fits &= !strpbrk(LIST_AT(pieces, struct piece, i)->below, "\t\n");
@@ -427,10 +427,8 @@ static void send_member_binds(struct travel *t, struct member *m)
 
 void travel_prepare(struct project *p, const struct host *host)
 {
-	struct travel t = { .project = p, .host = host };
+	struct travel t = { .project = p, .host = host, .written = p->stack.inactive_binds };
 
-	if (host->level >= PROJECTS_LEVEL)
-		t.written = p->stack.inactive_binds;
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
 		const struct stack_bind *binds = m->details->binds.items;
 		const struct mount *mounts = m->container->mounts.items;

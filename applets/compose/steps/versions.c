@@ -397,8 +397,6 @@ void versions_prepare(struct project *p, const struct host *host, const struct u
 {
 	struct arena *a = p->cli->arena;
 
-	if (host->level < VERSIONS_LEVEL)
-		return;
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		const int is_replaced = m->spec->task_template.force_update != 0;
 

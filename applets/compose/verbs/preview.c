@@ -4,8 +4,6 @@
 #include "applets/stack/history.h"
 #include "applets/stack/send.h"
 
-enum { PREVIEW_LEVEL = 4 };
-
 static int ask_for_preview(const struct project *p, const char *revision, const struct json **plan,
 			   struct errmsg *msg)
 {
@@ -16,13 +14,7 @@ static int ask_for_preview(const struct project *p, const char *revision, const 
 		.path = cli_path(real.arena, "/swarm/stacks/%s/rollback?check=1&to=%s&force=%s",
 				 p->name, revision ? revision : "", o->force > 0 ? "1" : "0"),
 	};
-	struct cluster swarm;
 
-	if (objects_get(&real, real.arena, CLI_SWARM, &cluster_table, &swarm, msg) < 0)
-		return ERR_IO;
-	if (swarm.level < PREVIEW_LEVEL)
-		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "--dry-run needs level %d: upgrade all managers", PREVIEW_LEVEL);
 	return cli_call_shown(&real, &request, real.arena, plan, msg);
 }
 

@@ -278,11 +278,6 @@ static int check_one_off(struct up *u, const char *name)
 	struct cli *cli = u->project.cli;
 	struct objects named;
 
-	if (u->host.level < IN_PLACE_LEVEL)
-		return errmsg_set(
-			&u->msg, ERR_UNSUPPORTED,
-			"this needs level %d: upgrade all nodes, or see 'swarmbox health'",
-			IN_PLACE_LEVEL);
 	if (objects_list(cli, cli->arena, path_of_namesakes(&u->project, name), &service_table,
 			 &named, &u->msg) < 0)
 		return ERR_IO;

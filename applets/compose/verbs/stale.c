@@ -29,7 +29,7 @@ static void write_nothing(struct cli *cli, int to, struct slice text)
 /* Loads the services with their files. Its warnings are those of `up`. */
 static int load_checkout(struct cli *cli, struct comparison *x, int has_own_folder)
 {
-	static const struct host elsewhere = { "", "", "", .level = PROJECTS_LEVEL };
+	static const struct host elsewhere = { .node_id = "", .name = "", .time = "" };
 	static const struct up_options none;
 	const struct strings keys = project_arguments(cli);
 	void (*write)(struct cli *, int, struct slice) = cli->write;

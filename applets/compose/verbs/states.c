@@ -69,8 +69,7 @@ static int wish_for_services(struct wishes *w, const struct list *services, stru
 			return errmsg_set(
 				msg, ERR_UNSUPPORTED,
 				"service %s does not keep its containers yet: run 'swarmbox "
-				"compose up -d' once, after all nodes are upgraded and 'swarmbox "
-				"info' shows level 3 or higher",
+				"compose up -d' once",
 				project_key_of(p, s));
 		wishes_add(w, s);
 		*names = strings_with(p->cli->arena, names, s->spec.name);

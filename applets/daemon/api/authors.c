@@ -140,8 +140,9 @@ int authors_mark(struct authors *all, struct arena *a, uint64_t id, struct slice
 	if (found <= 0)
 		return found;
 	author.claimed = read_claim(a, &head, *target);
+	author.level = author_parse_level(http_head_find(&head, AUTHOR_LEVEL_HEADER));
 	*target = author_mark(a, &author, *target);
-	/* For a stack's history, which managers of level 3 make, too. */
+	/* For a stack's history. */
 	if (!slice_is(head.method, "GET"))
 		*target = slice_of(arena_printf(
 			a, "%.*s%s", SLICE_ARGS(*target),

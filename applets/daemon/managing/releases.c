@@ -290,8 +290,8 @@ static int read_release_form(struct release *r, struct slice form, struct errmsg
 				  "to, from, check, detach, force" :
 				  "image, message, rollback-on-failure, skip-failed, detach, force";
 	struct arena *a = &r->arena;
-	const char *known =
-		arena_printf(a, " asker, via, author, claimed, only-stacks, by, only, %s,", own);
+	const char *known = arena_printf(
+		a, " asker, via, author, claimed, client-level, only-stacks, by, only, %s,", own);
 	struct slice name, value;
 
 	for (int i = 0; i < RELEASE_PARAMETERS_MAX; i++) {

@@ -6,12 +6,6 @@
 #include "crypt/sha256.h"
 #include "model/volume.h"
 
-int payload_versions_is_deploy(struct call *c)
-{
-	return http_query_bool(c->query, "deploy") &&
-	       state_level(c->turn->state) >= PAYLOAD_VERSIONS_LEVEL;
-}
-
 int payload_versions_is_of_stack(const struct payload *p, const struct service *s)
 {
 	const char *stack = labels_get(&p->spec.labels, VOLUME_STACK_LABEL);
@@ -51,13 +45,12 @@ static int has_superseded_digest(const struct payload *p, struct slice digest)
 	return is_same_digest(stored, salted);
 }
 
-/* A batch is a deploy, also that of an older client. */
+/* A batch is a deploy. */
 const char *payload_versions_supersede(struct call *c, const struct payload *old)
 {
 	char digest[SHA256_HEX], salted[SHA256_HEX];
 
-	if (c->before || state_level(c->turn->state) < PAYLOAD_VERSIONS_LEVEL ||
-	    !labels_get(&old->spec.labels, VOLUME_STACK_LABEL))
+	if (c->before || !labels_get(&old->spec.labels, VOLUME_STACK_LABEL))
 		return NULL;
 	if (old->superseded)
 		return old->superseded;

@@ -10,13 +10,8 @@
 #include "applets/manager/api/private.h"
 #include "model/payload.h"
 
-enum {
-	PAYLOAD_VERSIONS_LEVEL = 4,
-	PAYLOAD_COMPARED_MAX = 16 << 20, /* bytes that one request may have hashed */
-};
+enum { PAYLOAD_COMPARED_MAX = 16 << 20 }; /* bytes that one request may have hashed */
 
-/* Returns 1 if the request has ?deploy=1, and the swarm has the level for that. */
-int payload_versions_is_deploy(struct call *c);
 /* Returns 1 if the service is in the object's stack. */
 int payload_versions_is_of_stack(const struct payload *p, const struct service *s);
 /* Returns the `superseded` for the object that the request puts in the place of `old`, or NULL. */

@@ -285,7 +285,7 @@ static enum api_outcome rotate_payload(struct call *c, const struct payload *sto
 				       struct payload *new)
 {
 	const struct payload_spec *spec = &new->spec;
-	const int is_deploy = payload_versions_is_deploy(c), is_staged = new->meta.id != NULL;
+	const int is_deploy = http_query_bool(c->query, "deploy"), is_staged = new->meta.id != NULL;
 	struct payload old = *stored;
 
 	if (strcmp(stored->spec.name, spec->name ? spec->name : "") != 0)
@@ -348,9 +348,9 @@ enum api_outcome payload_update(struct call *c)
 		return API_REPLIED;
 	p = *stored;
 	is_changed = has_other_content(&stored->spec, &new.spec);
-	if (payload_versions_is_deploy(c) && !is_changed) {
+	if (http_query_bool(c->query, "deploy") && !is_changed) {
 		p.superseded = NULL;	/* the file has followed the rotation */
-	} else if (payload_versions_is_deploy(c) &&
+	} else if (http_query_bool(c->query, "deploy") &&
 		   payload_versions_is_superseded(stored, new.spec.data)) {
 		warnings_add(c, "it keeps its rotated data until its file changes");
 		new.spec.data = NULL;

@@ -12,14 +12,10 @@
 /* Returns 0, or -1 after replying with an error. */
 static int check_project(struct call *c)
 {
-	if (state_level(c->turn->state) < PROJECTS_LEVEL)
-		fail(c, 501, "the records of projects need level %d: upgrade all managers",
-		     PROJECTS_LEVEL);
-	else if (!projects_name_is_valid(c->ref))
-		fail(c, 400, "\"%.80s\" is no name for a project: use letters, digits, '_' and '-'",
-		     c->ref);
-	else
+	if (projects_name_is_valid(c->ref))
 		return 0;
+	fail(c, 400, "\"%.80s\" is no name for a project: use letters, digits, '_' and '-'",
+	     c->ref);
 	return -1;
 }
 
@@ -75,10 +71,6 @@ enum api_outcome projects_store(struct call *c)
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
 		r.sources = old->sources;
-	if (old && !r.replaced.count && !r.earlier.count) { /* an older client knows neither */
-		r.replaced = old->replaced;
-		r.earlier = old->earlier;
-	}
 	if (!r.sources)
 		r.sources_digest = NULL;
 	txn_put(c->turn->txn, OBJECT_PROJECT, &r);
@@ -132,7 +124,7 @@ enum api_outcome projects_files(struct call *c)
 static int can_take_folder(struct call *c, const struct node *n, const struct placement *placement)
 {
 	return n && assignments_session(c->turn->dispatch, n->meta.id).id &&
-	       node_level(n) >= PROJECTS_LEVEL && n->spec.availability == AVAILABILITY_ACTIVE &&
+	       n->spec.availability == AVAILABILITY_ACTIVE &&
 	       constraints_match(c->turn->state, placement, n);
 }
 
@@ -149,19 +141,13 @@ static const struct node *choose_folder_node(struct call *c, const struct placem
 		if (can_take_folder(c, n, placement))
 			return n;
 		fail(c, 409,
-		     "no active node of this version meets the constraints of all services that "
+		     "no active node meets the constraints of all services that "
 		     "need the project's folder: change them, or use named volumes");
 	} else if (!n || !assignments_session(c->turn->dispatch, n->meta.id).id) {
 		fail(c, 409,
 		     "%s, the host of the project's folder, is not connected: see "
 		     "'swarmbox health'",
 		     n ? monitor_node_name(n) : "a removed node");
-	} else if (node_level(n) < (http_query_bool(c->query, "replace") ? RELEASE_REPLACE_LEVEL :
-									   PROJECTS_LEVEL)) {
-		fail(c, 409,
-		     "the swarmbox of %s is too old for a project's files: run 'swarmbox "
-		     "upgrade'",
-		     monitor_node_name(n));
 	} else {
 		return n;
 	}
@@ -213,8 +199,7 @@ static struct strings find_needed_versions(struct call *c, const char *folder)
 		const struct service_spec *spec = LIST_AT(&specs, struct kept_spec, i)->spec;
 
 		note_mounted_versions(a, spec->task_template.container_spec, folder, &versions);
-		if (state_level(c->turn->state) >= TRACKED_LEVEL &&
-		    slice_is(slice_of(labels_get(&spec->labels, VOLUME_STACK_LABEL)), c->ref))
+		if (slice_is(slice_of(labels_get(&spec->labels, VOLUME_STACK_LABEL)), c->ref))
 			wanted_files_of_spec(a, spec, &versions);
 	}
 	for (const struct revision *v = revisions_next(c->turn->state, c->ref, 0); v;

@@ -37,8 +37,7 @@ int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
 	}
 	*wish = (struct task_wish){ .serial = next_wish_serial(c, service), .kind = (int)kind };
 	wish->is_ordered = kind == WISH_START && http_query_bool(c->query, "rerun");
-	wish->is_temporary = kind == WISH_STOP && http_query_bool(c->query, "temporary") &&
-			     state_level(c->turn->state) >= WISH_TEMPORARY_LEVEL;
+	wish->is_temporary = kind == WISH_STOP && http_query_bool(c->query, "temporary");
 	if (timeout.len) {
 		wish->timeout = arena_new(c->turn->arena, sizeof(*wish->timeout));
 		*wish->timeout = (int64_t)seconds * SECOND_NS;

@@ -78,8 +78,6 @@ function changeLine({Service, What, Image, NewImage}) {
 async function planRollback(revisions, to) {
 	const path = `swarm/stacks/${encodeURIComponent(revisions[0].Stack)}/rollback?${to ? `to=${to}&` : ""}`;
 	const {From, To, Changes, Warnings} = await (await post(`${path}check=1`)).json();
-	if (!From)
-		throw Error("The leader is too old to say what would change: use 'swarmbox stack rollback'.");
 	const target = revisions.find(r => r.Revision === To);
 	return {
 		path: `${path}from=${From}&detach=1`,

@@ -66,7 +66,6 @@ function lastChangeOf(service, revision) {
 	);
 }
 
-// An older leader names no services.
 function problemsOf(service) {
 	return health.problems.filter(p => p.services?.includes(service.name) ?? p.object === service.id);
 }

@@ -244,7 +244,7 @@ const routeLink = address =>
 		? h("a", {href: address, target: "_blank"}, `${address.replace(/^http:../, "")} ↗`)
 		: h("span", address);
 
-// When the last certificate for an address expires. A leader of level 1 names no chains.
+// When the last certificate for an address expires.
 function expiryOf(service, address) {
 	const names = service.routes.flatMap(route =>
 		(route.chains ?? []).flatMap((chains, i) =>

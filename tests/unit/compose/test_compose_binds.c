@@ -37,7 +37,7 @@ static void check_second_checkout(const char *file, enum folders_choice choice, 
 	const struct compose_edge edge = { .look = look_at_any_folder,
 					   .list = list_checkout,
 					   .resolve = resolve_no_link };
-	const struct host host = { "n", "h", .is_here = 1, .level = KEPT_LEVEL };
+	const struct host host = { "n", "h", .is_here = 1 };
 	struct mount bind = { .type = "bind", .source = "/new/data", .target = "/data" };
 	struct stack_service details = { .key = "db",
 					 .binds = { &(struct stack_bind){ .is_users = 1 }, 1 } };
@@ -56,6 +56,9 @@ static void check_second_checkout(const char *file, enum folders_choice choice, 
 
 	f.answers = (struct fake_answer[]){
 		{ .request = "GET /swarm/volumes", .status = 200, .body = known },
+		{ .request = "GET /swarm/projects/p",
+		  .status = 200,
+		  .body = quotes(&f.arena, "{'ID':'r','Folders':{'p:./data':'/old/data'}}") },
 		{ .request = NULL },
 	};
 	file_in_checkout = file;

@@ -3,7 +3,6 @@
 
 #include "applets/compose/record/homes.h"
 #include "applets/compose/record/record.h"
-#include "applets/compose/steps/legacy.h"
 #include "applets/stack/changes.h"
 #include "cli_fake.h"
 #include "model/affinity.h"
@@ -14,7 +13,7 @@
 
 struct deploying {
 	struct cli_fake f;
-	struct fake_answer answers[6];
+	struct fake_answer answers[7];
 	struct project p;
 	struct host host;
 	struct up_options options;
@@ -56,13 +55,13 @@ static void begin_deploying(struct deploying *d, const char *file, const char *v
 	static const struct compose_edge edge = { .look = look_at_full_paths,
 						  .list = list_one_file,
 						  .resolve = resolve_to_itself };
+	static const struct command up = { .name = "up" };
 	const struct stack_source source = { "F", slice_of(file), .dir = "/shop",
 					     .dialect = DIALECT_COMPOSE, .env = lack_variable };
 	struct arena *a = &d->f.arena;
 	struct project *p = &d->p;
 
-	*d = (struct deploying){ .host = { "n1", "h1", .is_here = 1, .level = KEPT_LEVEL,
-					   .swarm_level = AFFINITY_LEVEL } };
+	*d = (struct deploying){ .host = { "n1", "h1", .is_here = 1 } };
 	cli_fake_init(&d->f, NULL);
 	d->f.answers = d->answers;
 	d->answers[0] =
@@ -77,6 +76,8 @@ static void begin_deploying(struct deploying *d, const char *file, const char *v
 		.body = quotes(
 			a, "[{'Name':'br','Driver':'bridge'},{'Name':'lan','Driver':'macvlan'}]")
 	};
+	d->answers[4] = (struct fake_answer){ "GET /swarm/projects/", 404, .body = "{}" };
+	d->f.cli.command = &up;
 	*p = (struct project){ &d->f.cli, &edge, "p", .folder = "/shop" };
 	(void)stack_load(a, "p", &source, &p->stack, &d->msg); /* the message tells */
 	CHECK_STR(d->msg.text, "");
@@ -103,7 +104,6 @@ static void label_project(struct deploying *d)
 	CHECK_INT(binds_prepare(&r, &(struct strings){ 0 }, &d->msg), 0);
 	CHECK_INT(lans_prepare(&d->p, &d->msg), 0);
 	homes_label(&d->p, &d->host, NULL);
-	legacy_tie_members(&d->p, &d->host, &(struct list){ 0 });
 }
 
 static const char *label_of_first(const struct deploying *d, const char *key)
@@ -292,14 +292,13 @@ TEST(two_fixed_addresses_are_neighbours_only_of_the_hosts_network)
 }
 
 /* Returns the first service as an `up` on the manager "n2" has stored it; in a. */
-static const struct service *store_from_other_manager(struct arena *a, const char *file,
-						      uint64_t level)
+static const struct service *store_from_other_manager(struct arena *a, const char *file)
 {
 	struct service *s = arena_new(a, sizeof(*s));
 	struct deploying d;
 
 	begin_deploying(&d, file, "[]");
-	d.host = (struct host){ "n2", "h2", .level = KEPT_LEVEL, .swarm_level = level };
+	d.host = (struct host){ "n2", .name = "h2" };
 	label_project(&d);
 	s->spec = *(struct service_spec *)model_copy(a, &service_spec_table, d.p.members->spec);
 	cli_fake_done(&d.f);
@@ -308,42 +307,16 @@ static const struct service *store_from_other_manager(struct arena *a, const cha
 
 #define GATEWAY "extra_hosts: ['h:host-gateway']"
 
-TEST(below_the_level_of_needs_a_constraint_ties_a_service)
+TEST(another_manager_keeps_the_origin)
 {
-	static const char *const files[][2] = {
-		{ A(GATEWAY), "node.id==n1" },
-		{ A("network_mode: host"), "node.id==n1" },
-		{ A("network_mode: br"), "node.id==n1" },
-		{ A(GATEWAY ", scale: 2"), "" },
-		{ A("network_mode: host, deploy: {mode: global}"), "" },
-		{ A("privileged: true"), "" },
-	};
+	struct deploying d;
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		struct deploying d;
-
-		begin_deploying(&d, files[i][0], "[]");
-		d.host.swarm_level = AFFINITY_LEVEL - 1;
-		label_project(&d);
-		CHECK_STR(tie_of_first(&d), files[i][1]);
-		CHECK_STR(label_of_first(&d, NEEDS_LABEL), "");
-		cli_fake_done(&d.f);
-	}
-}
-
-TEST(another_manager_keeps_the_origin_and_the_node_of_a_tie)
-{
-	for (uint64_t level = AFFINITY_LEVEL - 1; level <= AFFINITY_LEVEL; level++) {
-		struct deploying d;
-
-		begin_deploying(&d, A(GATEWAY), "[]");
-		d.p.members->stored = store_from_other_manager(&d.f.arena, A(GATEWAY), level);
-		label_project(&d);
-		legacy_keep_jobs_tie(&d.f.cli, d.p.members, &d.host);
-		CHECK_STR(label_of_first(&d, ORIGIN_LABEL), "n2");
-		CHECK_STR(tie_of_first(&d), "");
-		cli_fake_done(&d.f);
-	}
+	begin_deploying(&d, A(GATEWAY), "[]");
+	d.p.members->stored = store_from_other_manager(&d.f.arena, A(GATEWAY));
+	label_project(&d);
+	CHECK_STR(label_of_first(&d, ORIGIN_LABEL), "n2");
+	CHECK_STR(tie_of_first(&d), "");
+	cli_fake_done(&d.f);
 }
 
 TEST(a_manager_without_the_local_bridge_keeps_the_need)
@@ -351,28 +324,12 @@ TEST(a_manager_without_the_local_bridge_keeps_the_need)
 	struct deploying d;
 
 	begin_deploying(&d, A("network_mode: br"), "[]");
-	d.p.members->stored =
-		store_from_other_manager(&d.f.arena, A("network_mode: br"), AFFINITY_LEVEL);
+	d.p.members->stored = store_from_other_manager(&d.f.arena, A("network_mode: br"));
 	d.answers[2].body =
 		quotes(&d.f.arena, "[{'Description':{'SwarmboxNetworks':{'br':'bridge'}}}]");
 	d.answers[3].body = "[]";
 	label_project(&d);
 	CHECK_STR(label_of_first(&d, NEEDS_LABEL), "network\t\tnetworks: br");
-	cli_fake_done(&d.f);
-}
-
-TEST(an_unchanged_job_keeps_its_tie_and_so_does_not_run_again)
-{
-	const char *file = A(GATEWAY ", deploy: {mode: replicated-job}");
-	struct deploying d;
-
-	begin_deploying(&d, file, "[]");
-	d.p.members->stored = store_from_other_manager(&d.f.arena, file, AFFINITY_LEVEL - 1);
-	label_project(&d);
-	legacy_keep_jobs_tie(&d.f.cli, d.p.members, &d.host);
-	CHECK(model_equal(&task_spec_table, &d.p.members->spec->task_template,
-			  &d.p.members->stored->spec.task_template));
-	CHECK_STR(tie_of_first(&d), "node.id==n2");
 	cli_fake_done(&d.f);
 }
 
@@ -382,8 +339,8 @@ TEST(a_member_that_the_command_leaves_out_counts_as_it_is_deployed)
 
 	begin_deploying(&d, AB("network_mode: 'service:b'", "volumes: ['/srv/b:/b']"), "[]");
 	d.p.members[1].is_chosen = 0;
-	d.p.members[1].stored = store_from_other_manager(
-		&d.f.arena, A("volumes: ['/srv/b:/b'], uts: host"), AFFINITY_LEVEL);
+	d.p.members[1].stored =
+		store_from_other_manager(&d.f.arena, A("volumes: ['/srv/b:/b'], uts: host"));
 	label_project(&d);
 	CHECK_STR(label_of_first(&d, NEEDS_LABEL), HOST("uts: host"));
 	cli_fake_done(&d.f);
@@ -396,7 +353,7 @@ TEST(a_stack_over_a_project_has_no_needs_and_keeps_no_further_bind)
 	struct arena a;
 
 	arena_init(&a);
-	struct service_spec had = store_from_other_manager(&a, A(GATEWAY), AFFINITY_LEVEL)->spec;
+	struct service_spec had = store_from_other_manager(&a, A(GATEWAY))->spec;
 
 	had.labels = labels_with(&a, &had.labels, KEPT_COMPOSE_LABEL, "1");
 	kept_complete(&a, &had, &spec);

@@ -692,21 +692,3 @@ TEST(a_container_must_see_the_paths_of_its_project_but_not_those_of_the_nodes)
 	check_mounted_path("/w", bind_of_source("/srv/a"), "");
 	check_mounted_path("/", bind_of_source("/srv/a"), "");
 }
-
-TEST(set_image_drops_a_message_that_the_managers_refuse)
-{
-	static const struct fake_answer answers[] = {
-		{ .request = "POST /swarm/stacks/s/images?message=m&", .status = 400,
-		  .body = "{\"message\":\"parameter \\\"message\\\": must be NAME=VALUE\"}" },
-		{ .request = "POST /swarm/stacks/s/images", .status = 200,
-		  .body = "{\"Revision\":2}" },
-		{ .request = NULL },
-	};
-
-	run_stack(answers, NULL, "set-image -d --message m s i:2");
-	CHECK_INT(fake.status, 0);
-	CHECK_STR(take_run_text(&fake.out), "Deploying revision 2 of s\n");
-	CHECK_STR(take_run_text(&fake.err),
-		  "warning: --message is not stored: it needs level 4: upgrade all managers\n");
-	cli_fake_done(&fake);
-}

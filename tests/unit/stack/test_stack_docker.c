@@ -258,7 +258,6 @@ TEST(the_specs_of_all_variants_are_those_of_dockers_client)
 static void compare_create(const char *flags, struct slice recorded)
 {
 	static const struct fake_answer created[] = {
-		{ "GET /swarm", 200, "{\"SwarmboxLevel\":2}", 0, 0 },
 		{ "POST /services/create", 201, "{\"ID\":\"abc\"}", 0, 0 }, { NULL, 0, NULL, 0, 0 },
 	};
 	struct service_spec ours, docker;

@@ -1,5 +1,6 @@
 /* Each key of a service has a class. tools/docs checks the same for the mappings within those. */
-#include "applets/stack/needs.h"
+#include "applets/spec/needs.h"
+#include "applets/spec/run_keys.h"
 #include "applets/stack/private.h"
 #include "unit.h"
 
@@ -33,7 +34,7 @@ TEST(each_option_of_a_container_has_a_class)
 
 	arena_init(&a);
 	for (enum run_id id = 0; id < RUN_IDS; id++) {
-		const char *key = run_key_of_option(&a, id);
+		const char *key = run_keys_name(&a, id);
 
 		CHECK_STR(needs_class_of(NULL, slice_of(key)) == NEEDS_UNKNOWN ? key : "", "");
 	}
@@ -54,8 +55,9 @@ TEST(a_key_that_the_table_lacks_needs_its_host)
 
 	arena_init(&a);
 	CHECK_INT(yaml_parse(&a, "F", slice_of(text), &tree, &msg), 0);
-	const struct list needs = needs_find(&a, &(struct stack){ "p", .tree = tree },
-					     &(struct stack_service){ .key = "a" }, &spec);
+	const struct needs_service service = { &spec,
+					       .keys = yaml_get(yaml_get(tree, "services"), "a") };
+	const struct list needs = needs_find(&a, &(struct needs_project){ .name = "p" }, &service);
 
 	affinity_write(&a, &labelled, &needs);
 	CHECK_STR(labelled.labels.items[0].value, "host\t\tplanted: ...\n"

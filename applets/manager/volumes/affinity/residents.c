@@ -22,10 +22,9 @@ static int compare_residents(const void *left, const void *right)
 	return order ? order : strcmp(a->service->spec.name, b->service->spec.name);
 }
 
-static int has_needs(const struct state *state, const struct service *s)
+static int has_needs(const struct service *s)
 {
-	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec &&
-	       state_level(state) >= AFFINITY_LEVEL;
+	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec;
 }
 
 int residents_is_watcher(const struct resident *r)
@@ -73,7 +72,7 @@ const struct residents *residents_all(struct pass *turn)
 	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!has_needs(turn->state, s))
+		if (!has_needs(s))
 			continue;
 		x->all = arena_grow(turn->arena, x->all, x->count, sizeof(*x->all));
 		x->all[x->count++] =
@@ -98,7 +97,7 @@ const struct residents *residents_all(struct pass *turn)
 
 struct resident *residents_find(struct pass *turn, const struct service *s)
 {
-	if (!has_needs(turn->state, s) || !residents_all(turn)->count)
+	if (!has_needs(s) || !residents_all(turn)->count)
 		return NULL;
 	const struct resident key = { .service = s, .project = project_of(s) };
 	struct resident *r = bsearch(&key, turn->residents->all, turn->residents->count,
@@ -156,7 +155,8 @@ static void study_volumes(struct pass *turn, struct resident *r, const struct se
 	}
 }
 
-/* A task from before the label has neither mark: its node has met all its needs. */
+/* A task that began before its service had needs has neither mark: its node has met all its
+ * needs. */
 static int tells_of_host(const struct task *t)
 {
 	if (t->replaces && (task_is_dead(t) || t->desired_state != TASK_READY))

@@ -3,6 +3,7 @@
 #include "api_fake.h"
 #include "model/payload.h"
 #include "quotes.h"
+#include "model/level.h"
 #include "unit.h"
 
 #define ONE	   "b25l"
@@ -28,14 +29,14 @@ static const struct payload *find_key_of(const char *service)
 }
 
 /* Each of the stacks "shop" and "guest" has a service of its name, with the secret. */
-static void begin_with_key(int level)
+static void begin_with_key(void)
 {
 	static const char *const stacks[] = { "shop", "guest" };
 
 	api_fake_init(&fake);
 	api_fake_put(&fake, OBJECT_CLUSTER,
 		     JSON("{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d}",
-			  state_cluster(&fake.state)->meta.version, level));
+			  state_cluster(&fake.state)->meta.version, LEVEL_OWN));
 	CHECK_INT(api_fake_call(&fake, "POST", "/secrets/create", JSON(KEY, ONE)), 201);
 	for (size_t i = 0; i < 2; i++)
 		CHECK_INT(api_fake_call(
@@ -67,7 +68,7 @@ static void deploy_key(const char *data)
 
 TEST(a_deploys_file_reaches_other_stacks_but_no_service_that_it_leaves_out)
 {
-	begin_with_key(4);
+	begin_with_key();
 	deploy_key(TWO);
 	CHECK_STR(find_key_of("shop")->spec.data, ONE);
 	CHECK_STR(find_key_of("guest")->spec.data, TWO);
@@ -76,7 +77,7 @@ TEST(a_deploys_file_reaches_other_stacks_but_no_service_that_it_leaves_out)
 
 TEST(a_file_that_returns_to_a_services_content_is_that_services_secret_again)
 {
-	begin_with_key(4);
+	begin_with_key();
 	deploy_key(TWO);
 	deploy_key(ONE);
 	CHECK(find_named_key() == find_key_of("shop"));
@@ -85,7 +86,7 @@ TEST(a_file_that_returns_to_a_services_content_is_that_services_secret_again)
 
 TEST(rotated_data_stays_until_the_file_changes)
 {
-	begin_with_key(4);
+	begin_with_key();
 	rotate_key(TWO);
 	rotate_key(THREE);
 	deploy_key(ONE);
@@ -97,18 +98,9 @@ TEST(rotated_data_stays_until_the_file_changes)
 	api_fake_done(&fake);
 }
 
-TEST(below_level_4_a_deploys_file_reaches_all_services_and_ends_a_rotation)
-{
-	begin_with_key(3);
-	rotate_key(TWO);
-	deploy_key(ONE);
-	CHECK_STR(find_key_of("shop")->spec.data, ONE);
-	api_fake_done(&fake);
-}
-
 TEST(a_comparison_knows_the_data_of_a_secret_without_a_name)
 {
-	begin_with_key(4);
+	begin_with_key();
 	deploy_key(TWO);
 	const char *old = find_key_of("shop")->meta.id, *new = find_named_key()->meta.id;
 
@@ -125,7 +117,7 @@ TEST(a_comparison_of_too_much_data_is_refused)
 	const size_t bytes = 600000;
 	const char *ids = "";
 
-	begin_with_key(4);
+	begin_with_key();
 	char *data = memset(arena_new(&fake.arena, bytes + 1), 'A', bytes);
 
 	for (int i = 0; i < 28; i++) {

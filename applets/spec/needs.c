@@ -1,24 +1,27 @@
-/* Implements needs.h.
+/* The needs of a service's own settings. Implements a part of needs.h.
  *
  * Easy to get wrong: values are read from the spec, and not from the file. There they have one
  * form, also if a label has set them, and a bind has the source that tasks get. */
-#include "applets/stack/needs.h"
+#include "applets/spec/needs.h"
 #include <string.h>
 
 #include "applets/cli/words.h"
 #include "applets/spec/api_mounts.h"
-#include "applets/stack/private.h"
+#include "applets/spec/run_keys.h"
 #include "base/ip.h"
 #include "base/path.h"
+#include "codec/yaml.h"
+#include "docker/project_labels.h"
 #include "model/kept.h"
+#include "model/node.h"
 #include "model/project.h"
 
 enum { NEED_TEXT_MAX = 200 }; /* bytes; a task's error has room for that and for the way out */
 
 struct finding {
 	struct arena *arena;
-	const struct stack *stack;
-	const struct stack_service *details;
+	const struct needs_project *project;
+	const struct needs_service *service;
 	const struct service_spec *spec;
 	const struct container_spec *container;
 	struct list needs;
@@ -61,8 +64,9 @@ static void need_host(struct finding *f, const char *key, const char *value)
 
 static int is_projects_gateway(const struct finding *f, struct ip address)
 {
-	for (uint32_t i = 0; i < f->stack->networks.count; i++) {
-		const struct network_spec *n = LIST_AT(&f->stack->networks, struct network_spec, i);
+	for (uint32_t i = 0; i < f->project->networks.count; i++) {
+		const struct network_spec *n =
+			LIST_AT(&f->project->networks, struct network_spec, i);
 
 		for (uint32_t k = 0; k < n->ipam.config.count && !strcmp(n->driver, "overlay");
 		     k++) {
@@ -274,7 +278,7 @@ static void judge_networks(struct finding *f)
 static void judge_hooks(struct finding *f)
 {
 	for (int stage = 0; stage < HOOK_STAGES; stage++) {
-		const struct list *hooks = &f->details->hooks.at[stage];
+		const struct list *hooks = &f->service->hooks.at[stage];
 
 		for (uint32_t i = 0; i < hooks->count; i++) {
 			if (LIST_AT(hooks, struct hook, i)->privileged)
@@ -326,8 +330,8 @@ static int is_strangers_volume(const struct finding *f, const char *path)
 	rest = slice_skip(rest, strlen("/volumes/"));
 	const struct slice name = slice_cut(&rest, '/');
 
-	return !slice_has_prefix(name, arena_printf(f->arena, "%s_", f->stack->name)) &&
-	       !strings_have(&f->stack->volumes, arena_str(f->arena, name));
+	return !slice_has_prefix(name, arena_printf(f->arena, "%s_", f->project->name)) &&
+	       !strings_have(&f->project->volumes, arena_str(f->arena, name));
 }
 
 /* is_kept: the managers hold the service with that path, as with data. */
@@ -391,7 +395,7 @@ static int is_local_plugin(struct arena *a, const char *name)
 static void judge_volume(struct finding *f, const struct mount *m)
 {
 	const struct driver_config *d = m->volume_options->driver;
-	const char *key = labels_get(&m->volume_options->labels, STACK_VOLUME_LABEL);
+	const char *key = labels_get(&m->volume_options->labels, PROJECT_VOLUME_LABEL);
 	const char *with = arena_printf(f->arena, "%s, with",
 					describe_mount(f->arena, key ? key : m->source, m));
 	const int is_plugin = !volume_is_local(slice_of(d->name), SLICE(""));
@@ -455,7 +459,7 @@ static void judge_options(struct finding *f)
 {
 	for (enum run_id id = 0; id < RUN_IDS && run_is_used(&f->container->labels); id++) {
 		const struct strings values = run_get(f->arena, &f->container->labels, id);
-		const char *key = run_key_of_option(f->arena, id);
+		const char *key = run_keys_name(f->arena, id);
 		const enum needs_class class =
 			needs_class_of(NULL, (struct slice){ key, strlen(key) });
 
@@ -604,8 +608,7 @@ static void judge_unknown_keys(struct finding *f)
 	struct arena *a = f->arena;
 	struct list queue = { 0 };
 
-	add_unjudged(a, &queue, "",
-		     yaml_get(yaml_get(f->stack->tree, "services"), f->details->key));
+	add_unjudged(a, &queue, "", f->service->keys);
 	for (uint32_t i = 0; i < queue.count; i++) {
 		const struct unjudged at = *LIST_AT(&queue, struct unjudged, i);
 
@@ -627,10 +630,11 @@ static void judge_unknown_keys(struct finding *f)
 	}
 }
 
-struct list needs_find(struct arena *a, const struct stack *stack,
-		       const struct stack_service *details, const struct service_spec *spec)
+struct list needs_find(struct arena *a, const struct needs_project *project,
+		       const struct needs_service *service)
 {
-	struct finding f = { a, stack, details, spec, spec->task_template.container_spec, { 0 } };
+	const struct service_spec *spec = service->spec;
+	struct finding f = { a, project, service, spec, spec->task_template.container_spec, { 0 } };
 
 	for (const struct needs_row *r = needs_rows; r->mapping; r++) {
 		if (r->judge)

@@ -1,0 +1,103 @@
+/* Implements swarm_level.h. */
+#include "applets/cli/swarm_level.h"
+#include "applets/cli/ahead.h"
+#include "applets/cli/words.h"
+#include "model/level.h"
+
+/* Below /swarm/: Docker's routes, and those that show what an upgrade lacks. */
+#define OPEN_ROUTES "check health init join leave unlock unlockkey update"
+
+static bool is_read(const struct cli_request *r)
+{
+	return !r->method || slice_is(slice_of(r->method), "GET") ||
+	       slice_is(slice_of(r->method), "HEAD");
+}
+
+/* Returns true if the request may go to a swarm of any level. */
+static bool is_always_open(const struct cli_request *r)
+{
+	struct slice rest = slice_of(r->path);
+	const struct slice path = slice_cut(&rest, '?');
+
+	if (slice_has_prefix(path, "/swarm/"))
+		return words_have(OPEN_ROUTES, slice_after(path, "/swarm/"));
+	/* An upgrade changes nodes, and /v1/ has the daemon's own routes, such as the backup's. */
+	return is_read(r) || slice_has_prefix(path, "/nodes/") || slice_has_prefix(path, "/v1/");
+}
+
+/* Returns true for a read whose answer nobody sees before it is whole. */
+static bool can_be_followed(const struct cli_request *r)
+{
+	return (!r->method || slice_is(slice_of(r->method), "GET")) && !r->piece && !r->headers &&
+	       !r->registry_auth;
+}
+
+static int ask_for_level(struct swarm_level *known, struct cli *cli, struct arena *a,
+			 struct errmsg *msg)
+{
+	const struct cli_request r = { .path = SWARM_LEVEL_PATH };
+	const struct json *swarm = NULL;
+	struct cli_answer answer;
+	uint64_t level = 0;
+	const int err = known->exchange(cli, &r, a, &answer, msg);
+
+	if (err < 0)
+		return err;
+	known->is_asked = true;
+	if (answer.status != 200 || json_parse(a, answer.body, &swarm, NULL) < 0)
+		return 0;
+	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &level); /* absent at LEVEL_FIRST */
+	known->level = level_of_number(level);
+	return 0;
+}
+
+static int read_with_level(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
+			   struct arena *a, struct cli_answer *answer, struct errmsg *msg)
+{
+	ahead_announce(cli, SWARM_LEVEL_PATH);
+	const int err = known->exchange(cli, r, a, answer, msg);
+
+	/* No answer follows a server's error. */
+	if (err < 0 || answer->status >= 500)
+		return err;
+	return ask_for_level(known, cli, a, msg);
+}
+
+static bool is_too_old(const struct swarm_level *known)
+{
+	return known->level && known->level < LEVEL_OLDEST;
+}
+
+static int refuse_request(const struct swarm_level *known, struct arena *a,
+			  struct cli_answer *answer)
+{
+	answer->status = 501;
+	answer->body = slice_of(arena_printf(
+		a,
+		"{\"message\":\"the swarm has level %u, and this swarmbox needs level %d: install "
+		"this version on all managers, and then on the workers; or use the swarm's own "
+		"version\"}",
+		known->level, LEVEL_OLDEST));
+	return 0;
+}
+
+int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
+			 struct arena *a, struct cli_answer *answer, struct errmsg *msg)
+{
+	const bool is_open = is_always_open(r);
+	const bool may_need_level = !is_open || !cli->command->shows;
+	bool is_sent = false;
+	int err = 0;
+
+	if (!known->is_asked && may_need_level && can_be_followed(r)) {
+		err = read_with_level(known, cli, r, a, answer, msg);
+		is_sent = true;
+	} else if (!known->is_asked && !is_open) {
+		err = ask_for_level(known, cli, a, msg);
+	}
+	if (err < 0)
+		return err;
+	if (!is_open && is_too_old(known))
+		return refuse_request(known, a, answer);
+	return is_sent ? 0 : known->exchange(cli, r, a, answer, msg);
+}

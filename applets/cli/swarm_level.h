@@ -1,0 +1,27 @@
+/* swarm_level.h - refuses a command's requests to a swarm below LEVEL_OLDEST. Pure.
+ *
+ * Such managers would ignore a part of what we send, so no change and none of our own routes may
+ * reach them. Docker's reads stay open, and so does all that an upgrade needs.
+ *
+ * The question for the level travels behind the command's first read (ahead.h). Only a command that
+ * begins with a change waits for it, and the manager then answers without asking the others.
+ */
+#ifndef SB_APPLETS_CLI_SWARM_LEVEL_H
+#define SB_APPLETS_CLI_SWARM_LEVEL_H
+#include <stdbool.h>
+#include "applets/cli/cli.h"
+
+#define SWARM_LEVEL_PATH CLI_SWARM "&stale"
+
+/* What one command knows. The caller sets `exchange`, and zeroes the rest. */
+struct swarm_level {
+	int (*exchange)(struct cli *cli, const struct cli_request *r, struct arena *a,
+			struct cli_answer *answer, struct errmsg *msg);
+	bool is_asked;
+	uint32_t level; /* 0: the manager cannot tell, as outside a swarm */
+};
+
+/* As cli->exchange. The refusal is an answer with the status 501. */
+int swarm_level_exchange(struct swarm_level *known, struct cli *cli, const struct cli_request *r,
+			 struct arena *a, struct cli_answer *answer, struct errmsg *msg);
+#endif

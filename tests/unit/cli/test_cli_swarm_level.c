@@ -1,0 +1,125 @@
+/* What a command may send to a swarm below LEVEL_OLDEST, and what the question costs. */
+#include <string.h>
+#include "applets/cli/ahead.h"
+#include "applets/cli/swarm_level.h"
+#include "unit.h"
+
+#define REFUSAL \
+	"the swarm has level 5, and this swarmbox needs level 6: install this version on all " \
+	"managers, and then on the workers; or use the swarm's own version"
+
+static struct arena arena;
+static struct ahead ahead;
+static struct command command;
+static struct cli cli;
+static struct swarm_level known;
+static const char *swarm; /* the manager's answer; NULL: it is outside a swarm */
+static const char *trips; /* the first request of each round trip */
+
+static struct cli_answer answer_for(const char *path)
+{
+	if (strcmp(path, SWARM_LEVEL_PATH) != 0)
+		return (struct cli_answer){ .status = 200, .body = SLICE("{}") };
+	return (struct cli_answer){ .status = swarm ? 200 : 406, .body = slice_of(swarm) };
+}
+
+static int exchange_with_manager(struct cli *from, const struct cli_request *r, struct arena *a,
+				 struct cli_answer *answer, struct errmsg *msg)
+{
+	(void)from, (void)msg;
+	if (!r->method && ahead_take(&ahead, r->path, a, answer))
+		return 0;
+	struct http_followers *all = r->method ? NULL : ahead_depart(&ahead, r->path);
+
+	for (; all && all->answered < all->count; all->answered++) {
+		struct http_follower *one = &all->items[all->answered];
+
+		one->status = answer_for(one->target.data).status;
+		one->body = answer_for(one->target.data).body;
+	}
+	trips = arena_printf(&arena, "%s %s", trips, r->path);
+	*answer = answer_for(r->path);
+	return 0;
+}
+
+static int exchange_by_level(struct cli *from, const struct cli_request *r, struct arena *a,
+			     struct cli_answer *answer, struct errmsg *msg)
+{
+	return swarm_level_exchange(&known, from, r, a, answer, msg);
+}
+
+static void begin_command(const char *answer)
+{
+	arena_init(&arena);
+	ahead_init(&ahead);
+	known = (struct swarm_level){ .exchange = exchange_with_manager };
+	cli = (struct cli){
+		.command = &command, .arena = &arena, .ahead = &ahead, .exchange = exchange_by_level
+	};
+	swarm = answer;
+	trips = "";
+}
+
+static void end_command(void)
+{
+	ahead_forget(&ahead);
+	arena_done(&arena);
+}
+
+/* Returns the error's text. method: NULL for GET. */
+static const char *send_request(const char *method, const char *path)
+{
+	struct errmsg msg = { "" };
+
+	(void)cli_send(&cli, method, path, SLICE(""), &msg);
+	return arena_str(&arena, slice_of(msg.text));
+}
+
+TEST(an_older_swarm_gets_no_change_and_its_own_routes_show_nothing)
+{
+	begin_command("{\"SwarmboxLevel\":5}");
+	CHECK_STR(send_request("DELETE", "/services/a"), REFUSAL);
+	CHECK_STR(send_request("POST", "/swarm/batch?check=1"), REFUSAL);
+	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
+	CHECK_STR(trips, " " SWARM_LEVEL_PATH);
+	end_command();
+	begin_command("{\"SwarmboxLevel\":5}");
+	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
+	end_command();
+}
+
+TEST(a_swarm_that_names_no_level_is_the_oldest)
+{
+	begin_command("{}");
+	CHECK(strstr(send_request("POST", "/services/create"), "the swarm has level 1,"));
+	end_command();
+}
+
+TEST(reads_and_the_steps_of_an_upgrade_work_at_any_level)
+{
+	begin_command("{\"SwarmboxLevel\":5}");
+	CHECK_STR(send_request(NULL, "/nodes"), "");
+	CHECK_STR(send_request(NULL, "/swarm/health?stale"), "");
+	CHECK_STR(send_request("POST", "/swarm/update?version=1"), "");
+	CHECK_STR(send_request("POST", "/nodes/n/upgrade"), "");
+	CHECK_STR(send_request("DELETE", "/nodes/n"), "");
+	CHECK_STR(send_request("POST", "/v1/backup"), "");
+	end_command();
+}
+
+TEST(the_question_costs_no_round_trip_after_a_read)
+{
+	begin_command("{\"SwarmboxLevel\":6}");
+	CHECK_STR(send_request(NULL, "/services/a"), "");
+	CHECK_STR(send_request("POST", "/services/a/update"), "");
+	CHECK_STR(trips, " /services/a /services/a/update");
+	end_command();
+}
+
+TEST(outside_a_swarm_the_request_gets_its_own_answer)
+{
+	begin_command(NULL);
+	CHECK_STR(send_request("POST", "/services/create"), "");
+	CHECK_STR(trips, " " SWARM_LEVEL_PATH " /services/create");
+	end_command();
+}
