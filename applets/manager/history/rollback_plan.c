@@ -5,6 +5,7 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
 #include "applets/manager/history/rollback_mounts.h"
+#include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
@@ -471,14 +472,17 @@ static int restore_service(struct rollback *x, const struct service *kept)
 {
 	const char *name = kept->spec.name;
 	const struct service *now = state_find_name(x->call->turn->state, OBJECT_SERVICE, name);
-	struct service *wanted = model_copy(x->arena, &service_table, kept);
+	struct service today = *kept;
+
+	(void)old_projects_convert(x->arena, x->call->turn->state, x->target, &today.spec);
+	struct service *wanted = model_copy(x->arena, &service_table, &today);
 	struct task_spec *task = &wanted->spec.task_template;
 
 	if (now && !belongs_to_target(x, &now->spec.labels))
 		now = NULL; /* the batch refuses that name */
 	if (strings_have(&x->target->one_offs, name)) {
 		x->result->spared = strings_with(x->arena, &x->result->spared, name);
-		if (!now || difference_is_release(&now->spec, &kept->spec))
+		if (!now || difference_is_release(&now->spec, &today.spec))
 			warnings_add(x->call, "%s runs once: it is neither repeated nor undone",
 				     name);
 		return 0;

@@ -1,6 +1,26 @@
 /* Converts what 0.5 has stored. Implements steps_from_level_4 of steps.h. */
+#include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/migrate/steps.h"
+#include "model/settings.h"
+
+/* Keeps the replicas of a project's service with its named volumes. */
+static void keep_replicas_together(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		const struct service *stored = state_entry(e);
+		const char *volumes = old_projects_list_volumes(turn->arena, turn->state, stored);
+
+		if (!volumes)
+			continue;
+		struct service s = *stored;
+
+		s.spec.labels = labels_with(turn->arena, &s.spec.labels, TOGETHER_LABEL, volumes);
+		txn_put(turn->txn, OBJECT_SERVICE, &s);
+	}
+}
 
 migration_step *const steps_from_level_4[] = {
+	keep_replicas_together,
 	NULL,
 };

@@ -1,4 +1,5 @@
 /* Converts what 0.6 has stored. Implements steps_from_level_5 of steps.h. */
+#include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/migrate/steps.h"
 #include "model/older.h"
 
@@ -7,7 +8,8 @@ static void refuse_older_nodes(struct pass *turn)
 {
 	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
 		struct node n = *(const struct node *)state_entry(e);
-		const bool is_up = n.status.state == NODE_READY || n.status.state == NODE_DISCONNECTED;
+		const bool is_up =
+			n.status.state == NODE_READY || n.status.state == NODE_DISCONNECTED;
 
 		if (!is_up || !node_is_older(&n))
 			continue;
@@ -21,7 +23,21 @@ static void refuse_older_nodes(struct pass *turn)
 	}
 }
 
+/* A spec keeps its version, so no task is replaced, and no job runs again. */
+static void give_projects_needs(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		const struct service *s =
+			old_projects_convert_service(turn->arena, turn->state, state_entry(e));
+
+		if (s)
+			txn_put(turn->txn, OBJECT_SERVICE, s);
+	}
+}
+
 migration_step *const steps_from_level_5[] = {
 	refuse_older_nodes,
+	give_projects_needs,
 	NULL,
 };

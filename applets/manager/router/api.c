@@ -15,6 +15,7 @@
 #include "applets/manager/migrate/migrate.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/stack_images.h"
 #include "base/mem.h"
 #include "docker/project_labels.h"
@@ -483,6 +484,8 @@ enum api_outcome call_run(struct call *c)
 		  OBJECT_SECRET;
 	if (asked.route->pattern && !c->about)
 		deeds_begin(c, asked.route->pattern, asked.route->action);
+	if (old_clients_check_level(c, asked.route->pattern) < 0)
+		return API_REPLIED;
 	if (c->api->config->is_safe_mode && asked.route->place == API_CHANGE && !c->about)
 		warnings_add(c, "the leader runs in safe mode: the change is stored, but reaches "
 			     "the containers only after a normal start of the managers. Ctrl-C "

@@ -13,7 +13,9 @@
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/history/history.h"
+#include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/router/old_clients.h"
 #include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
@@ -300,6 +302,40 @@ static void drop_removed_network(struct arena *a, struct draft *draft, const str
 		draft_remove(draft, OBJECT_NETWORK, id_of_part(a, part));
 }
 
+/* Returns the services that the batch creates from an old backup, in today's form. */
+static struct list list_revived_services(struct call *c, const struct draft *draft)
+{
+	struct arena *a = c->turn->arena;
+	struct list all = { NULL, 0 };
+
+	for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e)) {
+		const struct service *s = state_service(&draft->state, e->key.data);
+
+		if (!s || state_service(c->turn->state, s->meta.id) ||
+		    !old_projects_lacks_needs(&s->spec))
+			continue;
+		s = old_projects_convert_service(a, &draft->state, s);
+		all.items = arena_grow(a, all.items, all.count, sizeof(*s));
+		*LIST_AT(&all, struct service, all.count++) = *s;
+	}
+	return all;
+}
+
+static void convert_revived_services(struct call *c, struct draft *draft)
+{
+	const struct list all = list_revived_services(c, draft);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct service *s = LIST_AT(&all, struct service, i);
+		const struct project_record *record = old_projects_derive_record(
+			c->turn->arena, &draft->state, old_projects_of_spec(&s->spec));
+
+		draft_put(draft, OBJECT_SERVICE, s);
+		if (record)
+			draft_put(draft, OBJECT_PROJECT, record);
+	}
+}
+
 enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct json *requests)
 {
 	enum api_outcome outcome = API_PROPOSED;
@@ -322,6 +358,8 @@ enum api_outcome batch_apply(struct call *c, struct draft *draft, const struct j
 			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
 				       BATCH_BYTES_MAX);
 	}
+	if (outcome == API_PROPOSED)
+		convert_revived_services(c, draft);
 	if (outcome == API_PROPOSED &&
 	    (check_groups(c, draft) < 0 || check_shared_networks(c, &draft->state) < 0))
 		outcome = API_REPLIED;
@@ -342,7 +380,8 @@ enum api_outcome batch_run(struct call *c)
 	const struct json *root;
 	struct draft draft;
 
-	if (read_body(c, &root) < 0 || record_check_origin(c) < 0)
+	if (read_body(c, &root) < 0 || record_check_origin(c) < 0 ||
+	    old_clients_check_batch(c, json_get(root, "Requests")) < 0)
 		return API_REPLIED;
 	draft_begin(&draft, c->turn->state);
 	outcome = batch_apply(c, &draft, json_get(root, "Requests"));

@@ -3,6 +3,7 @@
  *	api.c    the table of routes, versions, and the events that concern all open answers
  *	batch.c  several changes as one; has api.c run each of its requests
  *	deeds.c  the author of each request, and its entry in the audit log
+ *	old_clients.c  refuses what a swarmbox below LEVEL_OLDEST sends
  *	rollback.c  restores a revision of a stack, as such a batch
  *
  * This folder calls the handlers in api/ and monitor/, which never call back.

@@ -258,20 +258,28 @@ static int is_party_rebalanced(struct pass *turn, struct resident *r)
 	return p->count > 1 && i < p->count;
 }
 
-/* A task from before the label follows its home only once it has been there, or once an operator
- * rebalances a neighbour. */
+/* A task that began before its service had needs follows its home only once it has been there, or
+ * once an operator rebalances a neighbour. */
 void affinity_mark(struct pass *turn, struct task *t)
 {
 	struct resident *r = resident_of(turn, t);
 
 	if (!r)
 		return;
-	if (t->status.state < TASK_ASSIGNED)
+	if (t->status.state < TASK_ASSIGNED) {
 		t->needed_host = t->needed_host ? t->needed_host : find_needed_host(turn, r);
-	else if (r->host_need || t->needed_host || is_party_rebalanced(turn, r) ||
-		 (!t->follows_home && is_same_node(t->node_id, home_find(turn, r)->node_id) &&
-		  !neighbours_apart(turn, r, t->node_id)))
+		return;
+	}
+	const int is_rebalanced = is_party_rebalanced(turn, r);
+	const int stays_apart =
+		!t->follows_home && !is_rebalanced && neighbours_apart(turn, r, t->node_id);
+	const int has_come_home = !t->follows_home && !stays_apart &&
+				  is_same_node(t->node_id, home_find(turn, r)->node_id);
+
+	if (r->host_need || t->needed_host || is_rebalanced || has_come_home)
 		mark_at_node(turn, r, t);
+	if (stays_apart)
+		t->follows_home = 0;
 }
 
 /* ---- running tasks ---- */

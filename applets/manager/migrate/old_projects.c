@@ -1,0 +1,398 @@
+/* The needs of an old project's services. Implements a part of old_projects.h.
+ *
+ * Easy to get wrong: a constraint on a node's id may be the user's own, or may keep a service with
+ * data that the swarm does not know. Those stay. */
+#include "applets/manager/migrate/old_projects.h"
+#include <string.h>
+#include "applets/spec/needs.h"
+#include "codec/base64.h"
+#include "docker/project_labels.h"
+#include "model/interface.h"
+#include "model/kept.h"
+#include "model/project.h"
+#include "model/settings.h"
+#include "model/share.h"
+
+struct conversion {
+	struct arena *arena;
+	const struct state *state;
+	const struct revision *revision; /* may be NULL */
+	struct needs_project project;
+};
+
+const char *old_projects_of_spec(const struct service_spec *spec)
+{
+	if (!labels_get(&spec->labels, PROJECT_HASH_LABEL) || !spec->task_template.container_spec)
+		return NULL;
+	return labels_get(&spec->labels, VOLUME_STACK_LABEL);
+}
+
+/* ---- the project, as its files had it ---- */
+
+static const struct network *find_network(const struct conversion *x, const char *id)
+{
+	for (uint32_t i = 0; x->revision && i < x->revision->networks.count; i++) {
+		const struct network *n = LIST_AT(&x->revision->networks, struct network, i);
+
+		if (strcmp(n->meta.id, id) == 0)
+			return n;
+	}
+	return state_network(x->state, id);
+}
+
+static void note_network(struct conversion *x, const struct network_spec *n)
+{
+	struct needs_project *p = &x->project;
+
+	if (labels_get(&p->drivers, n->name))
+		return;
+	p->drivers = labels_with(x->arena, &p->drivers, n->name, n->driver ? n->driver : "");
+	if (!slice_is(slice_of(labels_get(&n->labels, VOLUME_STACK_LABEL)), p->name)) {
+		p->externals = strings_with(x->arena, &p->externals, n->name);
+		return;
+	}
+	p->networks.items = arena_grow(x->arena, p->networks.items, p->networks.count, sizeof(*n));
+	*LIST_AT(&p->networks, struct network_spec, p->networks.count++) = *n;
+}
+
+static void note_volumes(struct conversion *x, const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const char *name = LIST_AT(&c->mounts, struct mount, i)->source;
+
+		if (volume_name_is_valid(name))
+			x->project.volumes = strings_with(x->arena, &x->project.volumes, name);
+	}
+}
+
+/* Adds the spec to the project, with names in the place of its networks' ids. */
+static void add_member(struct conversion *x, struct service_spec spec)
+{
+	struct list *targets = &spec.task_template.networks, *all = &x->project.specs;
+	struct network_target *named = arena_array(x->arena, targets->count + 1, sizeof(*named));
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		named[i] = *LIST_AT(targets, struct network_target, i);
+		const struct network *n = find_network(x, named[i].target);
+
+		if (!n)
+			continue;
+		named[i].target = n->spec.name;
+		note_network(x, &n->spec);
+	}
+	targets->items = named;
+	note_volumes(x, spec.task_template.container_spec);
+	all->items = arena_grow(x->arena, all->items, all->count, sizeof(spec));
+	*LIST_AT(all, struct service_spec, all->count++) = spec;
+}
+
+static void add_other_member(struct conversion *x, const struct service_spec *spec)
+{
+	const struct service_spec *first = x->project.specs.items;
+
+	if (slice_is(slice_of(old_projects_of_spec(spec)), x->project.name) &&
+	    strcmp(spec->name, first->name) != 0)
+		add_member(x, *spec);
+}
+
+/* The given spec becomes the first member. */
+static void gather_project(struct conversion *x, const struct service_spec *spec)
+{
+	x->project.name = old_projects_of_spec(spec);
+	add_member(x, *spec);
+	if (x->revision) {
+		for (uint32_t i = 0; i < x->revision->services.count; i++)
+			add_other_member(x,
+					 &LIST_AT(&x->revision->services, struct service, i)->spec);
+		return;
+	}
+	for (struct map_entry *e = state_first(x->state, OBJECT_SERVICE); e; e = map_next(e))
+		add_other_member(x, &((const struct service *)state_entry(e))->spec);
+}
+
+/* ---- the tie ---- */
+
+/* Returns the id of the node that the spec's only constraint names, or NULL. */
+static const char *find_tie(const struct service_spec *spec)
+{
+	const struct placement *p = spec->task_template.placement;
+
+	if (!p || p->constraints.count != 1 ||
+	    !slice_has_prefix(slice_of(p->constraints.items[0]), KEPT_CONSTRAINT))
+		return NULL;
+	return p->constraints.items[0] + strlen(KEPT_CONSTRAINT);
+}
+
+static bool is_kept_path(const struct labels *folders, const char *path)
+{
+	for (uint32_t i = 0; i < folders->count; i++) {
+		if (kept_is_within(path, kept_path(folders->items[i].key)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if only a constraint keeps the container with one of its mounts. */
+static bool has_unkept_mount(struct arena *a, const struct container_spec *c)
+{
+	const struct labels folders = kept_folders(a, c);
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
+
+		if (volume_name_is_anonymous(source))
+			return true;
+		if (slice_has_prefix(slice_of(source), "/") && !kept_is_of_system(source) &&
+		    !is_kept_path(&folders, source))
+			return true;
+	}
+	return false;
+}
+
+static bool has_hosts_gateway(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->hosts.count; i++) {
+		if (slice_has_prefix(slice_of(c->hosts.items[i]), "host-gateway "))
+			return true;
+	}
+	return false;
+}
+
+enum verdict { FILES_UNKNOWN, FILES_NAME_A_NODE, FILES_NAME_NO_NODE };
+
+/* Searches the compose and env files of the project's last `up`. */
+static enum verdict search_files(const struct conversion *x)
+{
+	const struct project_record *r = state_project(x->state, x->project.name);
+	enum verdict found = FILES_UNKNOWN;
+	const struct json *files = NULL;
+	struct buf all, one;
+
+	buf_init(&all, PROJECTS_SOURCES_MAX);
+	buf_init(&one, PROJECTS_SOURCES_MAX);
+	if (r && r->sources && base64_decode(slice_of(r->sources), &all) == 0 &&
+	    json_parse(x->arena, buf_slice(&all), &files, NULL) == 0)
+		found = FILES_NAME_NO_NODE;
+	for (const struct json *f = json_first(files); f; f = json_next(f)) {
+		buf_reset(&one);
+		if (base64_decode(json_string(f), &one) < 0 || strstr(buf_str(&one), "node.id"))
+			found = FILES_NAME_A_NODE;
+	}
+	buf_wipe(&all);
+	buf_wipe(&one);
+	return found;
+}
+
+/* Returns true if `up` has tied the service only for a need that today's label states. */
+static bool is_tie_replaced(const struct conversion *x, const struct service_spec *spec,
+			    const struct list *needs)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+
+	if (!state_node(x->state, find_tie(spec)) || spec->mode.global || spec->mode.global_job)
+		return false;
+	if (!affinity_find(needs, AFFINITY_NETWORK) && !has_hosts_gateway(c))
+		return false;
+	if (has_unkept_mount(x->arena, c))
+		return false;
+	const enum verdict files = search_files(x);
+
+	if (files != FILES_UNKNOWN)
+		return files == FILES_NAME_NO_NODE;
+	/* A service loses its tie by the next `up`, at no cost. But a job would run again for that,
+	 * and its need holds it on the same host. */
+	return spec->mode.replicated_job && !affinity_is_set(spec);
+}
+
+static void remove_tie(struct arena *a, struct service_spec *spec)
+{
+	struct placement *without = arena_new(a, sizeof(*without));
+
+	*without = *spec->task_template.placement;
+	without->constraints = (struct strings){ 0 };
+	spec->task_template.placement = without;
+}
+
+/* ---- the needs ---- */
+
+static bool is_bridge_on(const struct node *n, const struct network_target *t)
+{
+	const char *driver = n ? labels_get(&n->description.networks, t->target) : NULL;
+
+	return n && interface_is_local(t) && !interface_is_direct_driver(driver);
+}
+
+/* Only its tie tells that a service has needed the bridge of one host, and not that of each. */
+static struct list find_own_needs(const struct conversion *x, const struct service_spec *spec)
+{
+	struct arena *a = x->arena;
+	const struct needs_service service = { spec,
+					       .hooks = hooks_of_spec(a, &spec->task_template) };
+	const struct list *targets = &spec->task_template.networks;
+	const struct node *tied = state_node(x->state, find_tie(spec));
+	struct list needs = needs_find(a, &x->project, &service);
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		const struct network_target *t = LIST_AT(targets, struct network_target, i);
+
+		if (is_bridge_on(tied, t))
+			needs_add_bridge(a, &needs, t->target);
+	}
+	needs_add_of_addresses(a, &needs, &x->project, spec);
+	return needs;
+}
+
+static bool is_guest_of(struct arena *a, const struct service_spec *guest,
+			const struct service_spec *owner)
+{
+	const struct list shares = share_list(a, guest->task_template.container_spec);
+
+	for (uint32_t i = 0; i < shares.count; i++) {
+		if (share_is_of(LIST_AT(&shares, struct share, i), owner->name))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the needs of the first member, with those that it has from its group. */
+static struct list find_needs(const struct conversion *x)
+{
+	const struct service_spec *all = x->project.specs.items;
+	const uint32_t count = x->project.specs.count;
+	uint32_t *group = arena_array(x->arena, count, sizeof(*group)), group_count = 1;
+	bool *is_in_group = arena_array(x->arena, count, sizeof(*is_in_group));
+	struct list needs = find_own_needs(x, &all[0]);
+
+	for (uint32_t i = 0; i < group_count; i++) {
+		const struct service_spec *one = &all[group[i]];
+
+		for (uint32_t k = 1; k < count; k++) {
+			if (is_in_group[k] || !(is_guest_of(x->arena, one, &all[k]) ||
+						is_guest_of(x->arena, &all[k], one)))
+				continue;
+			const struct list theirs = find_own_needs(x, &all[k]);
+
+			needs_add_of_group(x->arena, &needs, &theirs);
+			is_in_group[k] = true;
+			group[group_count++] = k;
+		}
+	}
+	return needs;
+}
+
+/* Returns the id of the node where the service runs or is tied, or NULL. */
+static const char *find_origin(const struct state *s, const struct service_spec *spec)
+{
+	const struct service *service = state_find_name(s, OBJECT_SERVICE, spec->name);
+	struct state_tasks it;
+
+	if (find_tie(spec) || !service)
+		return find_tie(spec);
+	if (labels_get(&service->spec.labels, ORIGIN_LABEL))
+		return labels_get(&service->spec.labels, ORIGIN_LABEL);
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t) && t->node_id)
+			return t->node_id;
+	}
+	return NULL;
+}
+
+static void label_spec(const struct conversion *x, struct service_spec *spec,
+		       const struct list *needs)
+{
+	const char *origin = find_origin(x->state, spec);
+	const bool needs_host =
+		affinity_find(needs, AFFINITY_HOST) || affinity_find(needs, AFFINITY_NETWORK);
+
+	affinity_write(x->arena, spec, needs);
+	if (needs_host && origin && !labels_get(&spec->labels, ORIGIN_LABEL))
+		spec->labels = labels_with(x->arena, &spec->labels, ORIGIN_LABEL, origin);
+}
+
+bool old_projects_lacks_needs(const struct service_spec *spec)
+{
+	return old_projects_of_spec(spec) && !affinity_is_set(spec);
+}
+
+bool old_projects_convert(struct arena *a, const struct state *s, const struct revision *r,
+			  struct service_spec *spec)
+{
+	struct conversion x = { a, s, .revision = r };
+	const bool had_needs = affinity_is_set(spec);
+	/* The `up` of 0.7 has left a job its tie. Only the present files can tell that. */
+	const bool is_tied_job =
+		!r && old_projects_of_spec(spec) && spec->mode.replicated_job && find_tie(spec);
+
+	if (!old_projects_lacks_needs(spec) && !is_tied_job)
+		return false;
+	gather_project(&x, spec);
+	const struct list needs = had_needs ? affinity_read(a, spec) : find_needs(&x);
+	const bool loses_tie = is_tie_replaced(&x, spec, &needs);
+
+	if (!had_needs)
+		label_spec(&x, spec, &needs);
+	if (loses_tie)
+		remove_tie(a, spec);
+	return !had_needs || loses_tie;
+}
+
+/* *spec may be NULL. */
+static bool convert_kept_spec(struct arena *a, const struct state *s, struct service_spec **spec)
+{
+	if (!*spec)
+		return false;
+	struct service_spec *copy = arena_new(a, sizeof(*copy));
+
+	*copy = **spec;
+	*spec = copy;
+	return old_projects_convert(a, s, NULL, copy);
+}
+
+struct service *old_projects_convert_service(struct arena *a, const struct state *s,
+					     const struct service *stored)
+{
+	struct service *service = arena_new(a, sizeof(*service));
+
+	*service = *stored;
+	bool is_changed = old_projects_convert(a, s, NULL, &service->spec);
+
+	/* Its tasks tell of that host, too, but it may have none. */
+	if (find_tie(&stored->spec) && !find_tie(&service->spec))
+		service->needed_host = find_tie(&stored->spec);
+	is_changed |= convert_kept_spec(a, s, &service->previous_spec);
+	is_changed |= convert_kept_spec(a, s, &service->good_spec);
+	is_changed |= convert_kept_spec(a, s, &service->reserve_spec);
+	return is_changed ? service : NULL;
+}
+
+/* Returns the spec without what the migrations add or remove. */
+static struct service_spec strip_form(struct arena *a, struct service_spec spec,
+				      const struct service_spec *other)
+{
+	static const char *const added[] = { NEEDS_LABEL, ORIGIN_LABEL, TOGETHER_LABEL };
+	const bool may_have_lost_tie = affinity_is_set(other) && !find_tie(other);
+
+	for (size_t i = 0; i < sizeof(added) / sizeof(*added); i++) {
+		if (labels_get(&spec.labels, added[i]))
+			spec.labels = labels_without(a, &spec.labels, added[i]);
+	}
+	if (find_tie(&spec) && may_have_lost_tie)
+		remove_tie(a, &spec);
+	return spec;
+}
+
+bool old_projects_is_same_release(const struct service_spec *a, const struct service_spec *b)
+{
+	struct arena scratch;
+
+	if (old_projects_lacks_needs(a) == old_projects_lacks_needs(b))
+		return false;
+	arena_init(&scratch);
+	const struct service_spec one = strip_form(&scratch, *a, b);
+	const struct service_spec other = strip_form(&scratch, *b, a);
+	const bool is_same = model_equal(&service_spec_table, &one, &other);
+
+	arena_done(&scratch);
+	return is_same;
+}

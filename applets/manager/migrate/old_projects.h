@@ -1,0 +1,35 @@
+/* old_projects.h - gives the Compose projects of 0.3 to 0.6 what `compose up` stores today. Pure.
+ *
+ * The migrations convert the services. But no log entry can change a revision's specs, and a backup
+ * lies elsewhere. So a rollback and a restore convert those specs when they bring them back.
+ *
+ * Nothing changes that a container has. Results are in `a`, and borrow from the arguments.
+ */
+#ifndef SB_APPLETS_MANAGER_MIGRATE_OLD_PROJECTS_H
+#define SB_APPLETS_MANAGER_MIGRATE_OLD_PROJECTS_H
+#include <stdbool.h>
+#include "applets/manager/state/revisions.h"
+
+/* Returns the project's name for a service of `compose up`, of any release; else NULL. */
+const char *old_projects_of_spec(const struct service_spec *spec);
+/* Returns true for a service of `compose up` from before 0.7. */
+bool old_projects_lacks_needs(const struct service_spec *spec);
+/* Gives a spec its needs and its origin, and takes away a constraint with which `up` stood in for
+ * these. Returns false, and changes nothing, for a spec of today. r: the revision that has the
+ * spec; NULL for a spec of one of the state's services. */
+bool old_projects_convert(struct arena *a, const struct state *s, const struct revision *r,
+			  struct service_spec *spec);
+/* The same for all specs of one of the state's services. Returns NULL if none changes. */
+struct service *old_projects_convert_service(struct arena *a, const struct state *s,
+					     const struct service *stored);
+/* Returns true if two specs differ only in what these migrations change. */
+bool old_projects_is_same_release(const struct service_spec *a, const struct service_spec *b);
+/* Returns TOGETHER_LABEL for a service from before that label, or NULL if it needs none. */
+const char *old_projects_list_volumes(struct arena *a, const struct state *s,
+				      const struct service *service);
+/* Returns the record that the project's services and volumes tell of; NULL if it has one. */
+struct project_record *old_projects_derive_record(struct arena *a, const struct state *s,
+						  const char *name);
+/* Returns the name of the project whose folder or tie the volume is, or NULL. */
+const char *old_projects_of_volume(struct arena *a, const struct volume *v);
+#endif
