@@ -22,6 +22,7 @@ class Api(http.server.BaseHTTPRequestHandler):
         name, engine = self.server.host
         answers = {
             "/info": json.dumps({"Name": name, "ID": engine or str(uuid.uuid4())}).encode(),
+            "/swarm": b'{"SwarmboxLevel":255}',
             "/services/s": b'{"ID":"s"}',
             "/swarm/logs": b"\1\0\0\0" + len(LINE).to_bytes(4, "big") + LINE,
             "/configs/c": b'{"Spec":{"Data":"G1sxbWEbXTA7Ygc="}}',

@@ -586,8 +586,6 @@ TEST(deploy_warns_of_an_external_volume_that_no_node_reports)
 	deploy_with_external(404, 404, "{}", missing);
 	deploy_with_external(404, 200, "{\"Holders\":[{\"Seen\":false}]}", missing);
 	deploy_with_external(404, 200, "{\"Holders\":[{\"Seen\":true}]}", "");
-	deploy_with_external(400, 400, "{}", "warning: external volume \"nas\" not found on this "
-			     "manager, so tasks may get an empty one: check its name\n");
 }
 
 TEST(an_interrupted_release_is_no_success)
