@@ -126,7 +126,7 @@ static int wait_for_moves(struct moves *m, int (*poll)(struct moves *m))
 
 static int awaits_needed_host(const struct task *t)
 {
-	return task_is_active(t) && (causes_of_status(&t->status) & CAUSE_HOST_NEEDED);
+	return task_is_active(t) && (t->status.causes & CAUSE_HOST_NEEDED);
 }
 
 /* Returns 1 if the slot of old has a newer task that should run and does not run yet; 0; or an
@@ -159,7 +159,7 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 			m->needy = strings_with(&m->look, &m->needy, old->service_id);
 		return m->cli->now_ms(m->cli) < m->copying_ms + NEED_SETTLES_MS;
 	}
-	if ((causes_of_status(&c->task->status) & CAUSE_HOME_AWAITED) &&
+	if ((c->task->status.causes & CAUSE_HOME_AWAITED) &&
 	    node_volumes_holds(&m->volumes, c->task)) {
 		m->held++;
 		return 0;

@@ -227,7 +227,7 @@ static const char *explain_long_wait(const struct task *t)
 {
 	const uint64_t waits = CAUSE_HOME_AWAITED | CAUSE_WRITER_AWAITED | CAUSE_HOST_NEEDED;
 
-	if (task_is_active(t) && t->status.err && (causes_of_status(&t->status) & waits))
+	if (task_is_active(t) && t->status.err && (t->status.causes & waits))
 		return t->status.err;
 	return doing_awaited(t);
 }

@@ -43,6 +43,7 @@
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/program.h"
 #include "applets/daemon/working/dns_settings.h"
+#include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/daemon/working/working.h"
 #include "applets/transfer/job/selinux.h"
@@ -316,7 +317,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_TRAFFIC: network_traffic(&d->network); break;
 	case EFFECT_PROCESSES: working_processes(&d->working, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
-	case EFFECT_RESOLVER: task_files_resolver(d->config->run_dir, &x->resolver); break;
+	case EFFECT_RESOLVER: resolver_line_change(&x->resolver); break;
 	case EFFECT_PUBLISH:
 		network_publish(&d->network, &x->publish);
 		agent_session_follow_netmap(&d->cluster.session);

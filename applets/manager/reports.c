@@ -180,20 +180,6 @@ static void note_status(struct reports *t, const struct task *task, const struct
 	n->status->causes = causes_to_store(in->status.causes, level);
 	if (level < AWAITED_LEVEL)
 		n->status->awaited = NULL;
-	if (level < READINESS_LEVEL)
-		n->status->refusal = NULL;
-	if (level < IN_PLACE_LEVEL) {
-		n->status->run = NULL;
-		n->status->restarts_alone = 0;
-	}
-	if (n->status->container_status && level < ATTACHED_LEVEL) {
-		n->status->container_status->mac = 0;
-		n->status->container_status->has_other_dns = 0;
-	}
-	if (n->status->container_status && level < MOUNTS_LEVEL) {
-		n->status->container_status->image_volumes.count = 0;
-		n->status->container_status->anonymous.count = 0;
-	}
 	status_free(map_set(&t->statuses, slice_of(in->task_id), n));
 }
 
@@ -499,13 +485,10 @@ static void keep_name(const struct state *s, struct node *node, const char *name
 static void merge_news(const struct state *s, const struct node_news *news, struct node *node)
 {
 	const char *name = node->description.hostname;
-	const uint32_t level = node_level(node);
 
 	if (news->description) {
 		node->description = *news->description;
 		keep_name(s, node, name);
-		if (level >= VOLUMES_LEVEL && node_level(node) < VOLUMES_LEVEL)
-			node->counted_era = 0;	/* its list of volumes will be outdated */
 	}
 	if (news->left || news->replaced) {	/* `health` must not advise a repair */
 		node->description.cert_ends_s = 0;
@@ -546,7 +529,6 @@ static int node_wanted(const struct reports *t, const struct api_context *view,
 	addr = address_news(view->arena, manager, news);
 	if (addr)
 		node->status.addr = addr;
-	node->manager_status = NULL;	/* older versions stored it */
 	return !stored || !model_equal(&node_table, stored, node);
 }
 

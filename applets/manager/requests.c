@@ -330,18 +330,16 @@ static int queue_is_full(const struct requests *q)
 	return q->count - q->stages[REQUEST_STREAMING].count >= MANAGER_REQUESTS_MAX;
 }
 
-/* A key goes through the leader only if that can record it. */
+/* A key goes through the leader, which records that, unless there is none. */
 static enum api_place choose_place(const struct step *s)
 {
 	const enum api_place place = api_place(&s->ev->request);
-	const int has_log = state_level(&s->m->state) >= AUDIT_LEVEL;
 
 	if (place != API_KEY)
 		return place;
-	if (api_may_be_stale(&s->ev->request) &&
-	    !(has_log && (step_is_leader(s) || forward_target(s->m))))
+	if (api_may_be_stale(&s->ev->request) && !step_is_leader(s) && !forward_target(s->m))
 		return API_HERE;
-	return has_log ? API_KEY : API_READ;
+	return API_KEY;
 }
 
 void requests_request(struct step *s)

@@ -305,8 +305,7 @@ static int take_rivals_report(struct step *s, struct agent_session *r,
 		stop_serving(s, r);
 		hold_rival(s, r, address_here(0), 0);
 	}
-	rivals_report(&s->m->lead->assignments.rivals, from, report, state_level(&s->m->state),
-		      s->fx);
+	rivals_report(&s->m->lead->assignments.rivals, from, report, s->fx);
 	return is_rival;
 }
 
@@ -484,8 +483,6 @@ static void announce_session(struct step *s, struct agent_session *r, struct ip 
 	char text[IP_TEXT_MAX];
 
 	message.target = slice_of(ip_format(address, text));
-	if (ip_equal(address, WAITING_ADDRESS) && state_level(&m->state) < CLONES_LEVEL)
-		return;		/* an older leader would serve it */
 	r->announced = 1;
 	if (m->lead)
 		admit_session(s, r, address);

@@ -7,7 +7,7 @@
 #define SB_APPLETS_ROUTES_DEFAULTS_H
 #include "applets/routes/route.h"
 
-enum { DEFAULTS_LEVEL = 3, DEFAULTS_TEXT_MAX = 4096 }; /* each service's record has the text */
+enum { DEFAULTS_TEXT_MAX = 4096 }; /* each service's record has the text */
 
 /* Converts "KEY=VALUE,..." into a route's text, in a. An item without a key continues a list of
  * networks. list may be NULL; without an item, the text is NULL. ERR_INVALID with msg. */

@@ -360,8 +360,7 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 		else if (!has_route && !is_lent)
 			name_unapplied_label(j, l,
 					     j->is_joined ? "applies to no route" :
-							    "applies to no route: "
-							    "at level 3 or higher, deploy again");
+							    "applies to no route: deploy again");
 		else if (is_stray && is_guard_label(l))
 			name_unapplied_label(j, l,
 					     "applies to no route but a new one for all hosts: "
@@ -369,7 +368,7 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 		else if (!j->is_joined && !is_guard_label(l) &&
 			 !(has_route && labels_get(&j->read, l->key)))
 			name_unapplied_label(j, l,
-					     "has no effect: at level 3 or higher, deploy again");
+					     "has no effect: deploy again");
 		else if (!has_route && is_guard_label(l))
 			j->out->router_guard = l->key;
 	}

@@ -2,12 +2,22 @@
 #include "applets/routes/labelled.h"
 #include "applets/routes/joined.h"
 #include "applets/routes/route.h"
-#include "applets/routes/traefik/legacy.h"
 #include "applets/routes/traefik/router.h"
 #include "applets/routes/traefik/rule.h"
 #include "base/map.h"
 #include "http/parse.h"
 #include "model/settings.h"
+
+#define ROUTERS "traefik.http.routers."
+
+/* The route of one group of labels while its text is written. */
+struct conversion {
+	struct arena *arena;
+	const struct service_spec *spec;
+	const struct labels *labels;
+	struct buf text;
+	struct errmsg why; /* the first error */
+};
 
 int labelled_key_ends(const char *key, const char *end)
 {
@@ -39,8 +49,7 @@ static int has_own_route_label(const struct labels *labels)
 	return 0;
 }
 
-/* Compose files have two keys "labels", and people use both. Returns the first that has a route. */
-static const struct labels *route_labels_of(const struct service_spec *spec)
+const struct labels *labelled_first_place(const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
 
@@ -56,12 +65,12 @@ int labelled_needs_joining(const struct service_spec *spec)
 	       traefik_labels_need_ingress(spec) > 1;
 }
 
-/* Returns route_labels_of, with the container's further labels for routes if is_joined. shared: has
- * the servers of forward-auth; may be NULL. */
+/* Returns labelled_first_place, with the container's further labels for routes if is_joined.
+ * shared: has the servers of forward-auth; may be NULL. */
 static struct labels gather_route_labels(struct arena *a, const struct service_spec *spec,
 					 const struct traefik_shared *shared, int is_joined)
 {
-	const struct labels *first = route_labels_of(spec);
+	const struct labels *first = labelled_first_place(spec);
 	struct labels all = { 0 };
 	struct map sorted;
 
@@ -99,21 +108,35 @@ static struct joining begin_joining(struct arena *a, const struct service_spec *
 }
 
 /* Returns what all labels of this label's route begin with, with the last dot; else nothing. */
-static struct slice route_prefix_of(const struct labels *labels, const char *key)
+static struct slice route_prefix_of(const char *key)
 {
-	if (labelled_is_route_key(key) || traefik_legacy_is_rule(labels, key))
+	if (labelled_is_route_key(key))
 		return (struct slice){ key, (size_t)(strrchr(key, '.') + 1 - key) };
 	return SLICE("");
 }
 
-static int has_first_routes(const struct service_spec *spec)
+int labelled_is_rule(const struct labels *labels, const char *key)
 {
-	const struct labels *labels = route_labels_of(spec);
+	const char *dot = strrchr(key, '.');
+
+	return slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
+	       strcmp(dot, ".rule") == 0 &&
+	       slice_is(slice_of(labels_get(labels, "traefik.enable")), "true");
+}
+
+static int has_first_rule(const struct service_spec *spec)
+{
+	const struct labels *labels = labelled_first_place(spec);
 
 	for (uint32_t i = 0; i < labels->count; i++)
-		if (route_prefix_of(labels, labels->items[i].key).len)
+		if (labelled_is_rule(labels, labels->items[i].key))
 			return 1;
 	return 0;
+}
+
+static int has_first_routes(const struct service_spec *spec)
+{
+	return has_own_route_label(labelled_first_place(spec)) || has_first_rule(spec);
 }
 
 int labelled_has_routes(const struct service_spec *spec)
@@ -193,7 +216,7 @@ static void convert_own_labels(struct conversion *c, const char *prefix)
 		const struct label *l = &c->labels->items[i];
 		const char *key;
 
-		if (!slice_is(route_prefix_of(c->labels, l->key), prefix))
+		if (!slice_is(route_prefix_of(l->key), prefix))
 			continue;
 		key = l->key + strlen(prefix);
 		if (http_list_has(SLICE("backend,name,mode"), key))
@@ -212,10 +235,7 @@ static void convert_route(struct conversion *c, const char *prefix)
 	if (e && e->ports.count == 1)	/* a later line overrides this one */
 		buf_printf(&c->text, "port=%u\n",
 			   (unsigned)LIST_AT(&e->ports, struct port_config, 0)->target_port);
-	if (labelled_is_route_key(prefix))
-		convert_own_labels(c, prefix);
-	else
-		traefik_legacy_convert(c, prefix);
+	convert_own_labels(c, prefix);
 	if (!c->why.text[0] && route_parse(buf_str(&c->text), &route, &c->why) == 0 &&
 	    !route->set.port.given)
 		errmsg_set(&c->why, 0, "port: is needed: the port at which the tasks listen");
@@ -241,22 +261,19 @@ static void stand_in_for_routers(struct conversion *c, const char *prefix)
 		buf_add_str(&c->text, "certificate=" ROUTE_ACME "\n");
 }
 
-static int list_spec_routes(const struct joining *j, int is_own_only, struct strings *texts,
-			    struct errmsg *msg)
+static int list_spec_routes(const struct joining *j, struct strings *texts, struct errmsg *msg)
 {
 	const struct labels *labels = &j->read;
 	struct arena *a = j->arena;
 	struct strings seen = { 0 };
-	uint32_t own = 0;	/* swarmbox's labels sort before Traefik's */
-	int err = 0, is_whole = 1;
+	int err = 0;
 
 	*texts = seen;
 	for (uint32_t i = 0; i < labels->count && seen.count <= LABELLED_ROUTES_MAX; i++) {
-		const char *prefix = arena_str(a, route_prefix_of(labels, labels->items[i].key));
+		const char *prefix = arena_str(a, route_prefix_of(labels->items[i].key));
 		struct conversion c = { .arena = a, .spec = j->spec, .labels = labels };
 
-		if (!*prefix || strings_have(&seen, prefix) ||
-		    (is_own_only && !labelled_is_route_key(prefix)))
+		if (!*prefix || strings_have(&seen, prefix))
 			continue;
 		seen = strings_with(a, &seen, prefix);
 		buf_init(&c.text, LABELLED_TEXT_MAX);
@@ -269,15 +286,9 @@ static int list_spec_routes(const struct joining *j, int is_own_only, struct str
 		if (!c.why.text[0])
 			*texts = strings_with(a, texts, arena_str(a, buf_slice(&c.text)));
 		else if (err == 0)
-			err = errmsg_set(msg,
-					 labelled_is_route_key(prefix) ? ERR_INVALID : 0,
-					 "label %s%s", prefix, c.why.text);
+			err = errmsg_set(msg, ERR_INVALID, "label %s%s", prefix, c.why.text);
 		buf_done(&c.text);
-		own = labelled_is_route_key(prefix) ? texts->count : own;
-		is_whole &= !c.why.text[0];
 	}
-	if (!is_whole)		/* another router could take the requests of the missing one */
-		texts->count = own;
 	return err;
 }
 
@@ -286,7 +297,7 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 {
 	struct joining j = begin_joining(a, spec, NULL, 1);
 
-	return list_spec_routes(&j, 0, texts, msg);
+	return list_spec_routes(&j, texts, msg);
 }
 
 static struct strings list_label_groups(const struct joining *j)
@@ -296,8 +307,7 @@ static struct strings list_label_groups(const struct joining *j)
 	for (uint32_t i = 0; i < j->all.count && groups.count < 2 * LABELLED_ROUTES_MAX; i++) {
 		if (!labelled_is_route_key(j->all.items[i].key))
 			continue;
-		const char *prefix =
-			arena_str(j->arena, route_prefix_of(&j->all, j->all.items[i].key));
+		const char *prefix = arena_str(j->arena, route_prefix_of(j->all.items[i].key));
 
 		if (!strings_have(&groups, prefix))
 			groups = strings_with(j->arena, &groups, prefix);
@@ -343,6 +353,24 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 			j->has_closed_routers = 1;
 }
 
+/* Without has_traefik_routes, lb does not read the routers' labels. */
+static void add_stored_routers(const struct joining *j)
+{
+	const struct strings *stored = &j->spec->stored_routers;
+	struct strings *texts = &j->out->texts;
+
+	if (!has_first_rule(j->spec))
+		return;
+	if (!stored->count || texts->count + stored->count > LABELLED_ROUTES_MAX) {
+		errmsg_set(&j->out->refusal, 0,
+			   "lb has not read its labels for Traefik: deploy the service again");
+		return;
+	}
+	for (uint32_t i = 0; i < stored->count; i++)
+		*texts = strings_with(j->arena, texts,
+				      arena_str(j->arena, slice_of(stored->items[i])));
+}
+
 int labelled_takes_port(const struct port_config *published, const struct lb_listen *route)
 {
 	struct lb_listen at = { .port = (uint16_t)published->published_port,
@@ -355,27 +383,33 @@ int labelled_takes_port(const struct port_config *published, const struct lb_lis
 void labelled_served(struct arena *a, const struct service *service,
 		     const struct traefik_shared *shared, struct labelled *out)
 {
-	/* Before level 3, a deploy did not check the labels of the second place. */
+	/* A stored service may have wrong labels in the second place. */
 	int is_joined = service->has_joined_labels &&
 			labelled_routes(a, &service->spec, &(struct strings){ 0 }, NULL) == 0;
 	struct joining j = begin_joining(a, &service->spec, shared, is_joined);
 	struct strings groups = list_label_groups(&j);
 	struct traefik_shared for_service = *shared;
-	int is_marked = service->has_traefik_routes;
 
 	*out = (struct labelled){ 0 };
 	j.out = out;
-	int err = list_spec_routes(&j, is_marked, &out->texts, &out->refusal);
-	struct errmsg first = out->refusal;
+	int err = list_spec_routes(&j, &out->texts, &out->refusal);
 
 	for_service.user = traefik_labels_party(a, service);
-	for_service.may_buffer = service->has_new_nodes;
-	if (is_marked)
+	if (service->has_traefik_routes)
 		add_traefik_routes(&j, &groups, &for_service);
-	else if (err == 0 && first.text[0])
-		errmsg_set(&out->refusal, 0, "%s; at level 2, deploy the service again: lb then "
-			   "reads more of Traefik's labels", first.text);
+	else if (err == 0)
+		add_stored_routers(&j);
 	joined_apply(&j, &groups);
+}
+
+struct strings labelled_expected(struct arena *a, const struct service_spec *spec)
+{
+	const struct service deployed = { .spec = *spec, .has_traefik_routes = 1,
+					  .has_joined_labels = 1 };
+	struct labelled routes;
+
+	labelled_served(a, &deployed, &(struct traefik_shared){ 0 }, &routes);
+	return routes.texts;
 }
 
 const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,
@@ -392,22 +426,4 @@ const char *labelled_find_idle_guard(struct arena *a, const struct service_spec 
 				    "to Traefik: use a middleware", routes->router_guard);
 	return unused ? arena_printf(a, "middleware %.80s applies to no route: name it in a "
 				     "router's \"middlewares\", or remove it", unused) : NULL;
-}
-
-unsigned labelled_level(struct arena *a, const struct service_spec *spec)
-{
-	struct joining j = begin_joining(a, spec, NULL, 0);
-	struct lb_route *route;
-	struct strings texts;
-	unsigned level = 0;
-
-	if (list_spec_routes(&j, 0, &texts, NULL) < 0 &&
-	    labelled_routes(a, spec, &(struct strings){ 0 }, NULL) == 0)
-		return LABELLED_JOINED_LEVEL;
-	for (uint32_t i = 0; i < texts.count && route_parse(texts.items[i], &route, NULL) == 0;
-	     i++) {
-		level = route_level(route) > level ? route_level(route) : level;
-		route_free(route);
-	}
-	return level;
 }

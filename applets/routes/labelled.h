@@ -3,15 +3,14 @@
  * swarmbox.MODE.KEY is a setting (route.h) of the service's route; MODE is http, tcp or udp.
  * swarmbox.MODE.NAME.KEY is a setting of a further route. Traefik's routers become routes, too, but
  * only if lb can do all that they say: a route without its password check would be an open door.
- * traefik/router.h converts them in a service with has_traefik_routes, else traefik/legacy.h.
- * joined.h makes one set of both kinds.
+ * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
+ * spec's stored_routers. joined.h makes one set of both kinds.
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
 #include "applets/routes/service_labels.h"
 
 enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node gets them */
-enum { LABELLED_JOINED_LEVEL = 3 };	/* of has_joined_labels and has_near_auth */
 
 /* Ends the name of a route from Traefik's labels. */
 #define LABELLED_TRAEFIK ".traefik"
@@ -30,6 +29,11 @@ struct labelled {
 
 /* Returns 1 if a label's key has this end, in any case. */
 int labelled_key_ends(const char *key, const char *end);
+/* Returns the labels of the service, or those of its container if only they have swarmbox's labels
+ * for routes: Compose files have two keys "labels", and people use both. */
+const struct labels *labelled_first_place(const struct service_spec *spec);
+/* Returns 1 if the label is the rule of an HTTP router, and the labels enable Traefik. */
+int labelled_is_rule(const struct labels *labels, const char *key);
 /* Returns 1 if has_joined_labels may change the spec's routes. */
 int labelled_needs_joining(const struct service_spec *spec);
 /* Returns 1 if a label's key begins with swarmbox.MODE. */
@@ -52,17 +56,15 @@ void labelled_served(struct arena *a, const struct service *service,
 const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,
 				     const struct traefik_shared *shared,
 				     const struct labelled *routes);
-/* Lists the texts of the valid routes of a spec alone, in a, with Traefik's labels as at level 1.
- * ERR_INVALID with msg: one of swarmbox's own labels is wrong. After 0, a text in msg says why
- * Traefik's routers were left out. */
+/* Returns the texts of the routes that a deploy of the spec gives in an empty swarm, in a. */
+struct strings labelled_expected(struct arena *a, const struct service_spec *spec);
+/* Lists the texts of the valid routes in swarmbox's own labels, in a. ERR_INVALID with msg: one of
+ * these labels is wrong. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg);
-/* Returns the highest level among the settings of the service's valid routes; 0 without a route.
- * a: scratch memory. */
-unsigned labelled_level(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if the service has Traefik's image or options. */
 int labelled_runs_traefik(const struct service_spec *spec);
-/* Returns 1 if level 2 takes the service for Traefik: also for any port 80. */
+/* Returns 1 if the service may be a Traefik: as above, or by any port 80. */
 int labelled_is_traefik(const struct service_spec *spec);
 /* Returns 1 if the service can affect any route: by its labels, or as a Traefik. */
 int labelled_affects_routes(const struct service_spec *spec);

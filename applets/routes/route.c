@@ -11,10 +11,8 @@
 #include "codec/netmap.h"
 #include "codec/yaml.h"
 #include "http/parse.h"
-#include "model/level.h"
 
-#define LEVEL_KEY "@level"	/* a line of route_tie_levels; no user's key has an '@' */
-#define PATH_SIGNS_OF_LEVEL_2 "!$&'()"
+#define LEVEL_KEY "@level"	/* a line that 0.7 and older netmaps have; it has no effect */
 
 static const char *const modes[] = { "http", "tcp", "udp", NULL };
 static const char *const balances[] = { "least", "round-robin", "two-choices", "source", NULL };
@@ -22,158 +20,155 @@ static const char *const proxies[] = { "off", "v1", "v2", NULL };
 static const char *const protocols[] = { "http", "https", "h2c", "h2", NULL };
 static const char *const logs[] = { "off", "common", "json", NULL };
 
-/* Each row begins with the level (model/level.h) that first applies the setting. */
 #define ROUTE_SETTINGS(ROW, CHOICE) \
-	ROW(1, "config", config, STRING, "file", NULL, "Routes in YAML; reread when they change") \
-	ROW(1, "netmap", netmap, STRING, "file", NULL, \
+	ROW("config", config, STRING, "file", NULL, "Routes in YAML; reread when they change") \
+	ROW("netmap", netmap, STRING, "file", NULL, \
 	    "A swarm's ports and routes, from its daemon") \
-	ROW(1, "metrics", metrics, STRING, "address", NULL, "Serve /metrics and /stats there") \
-	ROW(1, "acme-dir", acme_dir, STRING, "folder", NULL, "Keep automatic certificates there") \
-	ROW(1, "replace", replace, FLAG, NULL, NULL, "Take over the sockets of the running lb") \
-	ROW(1, "name", name, STRING, NULL, NULL, "The route's name in logs and metrics") \
-	CHOICE(1, "mode", mode, modes, "What to balance") \
-	ROW(1, "listen", listen, LIST, "address", ":80", "Accept clients there") \
-	ROW(1, "listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there") \
-	ROW(1, "backend", backend, LIST, "address", NULL, \
+	ROW("metrics", metrics, STRING, "address", NULL, "Serve /metrics and /stats there") \
+	ROW("acme-dir", acme_dir, STRING, "folder", NULL, "Keep automatic certificates there") \
+	ROW("replace", replace, FLAG, NULL, NULL, "Take over the sockets of the running lb") \
+	ROW("name", name, STRING, NULL, NULL, "The route's name in logs and metrics") \
+	CHOICE("mode", mode, modes, "What to balance") \
+	ROW("listen", listen, LIST, "address", ":80", "Accept clients there") \
+	ROW("listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there") \
+	ROW("backend", backend, LIST, "address", NULL, \
 	    "IP:PORT or NAME:PORT[,weight=N][,zone=NAME][,backup]") \
-	CHOICE(2, "backend-protocol", backend_protocol, protocols, "What the backends speak") \
-	ROW(2, "backend-ca", backend_ca, STRING, "file", NULL, \
+	CHOICE("backend-protocol", backend_protocol, protocols, "What the backends speak") \
+	ROW("backend-ca", backend_ca, STRING, "file", NULL, \
 	    "Authorities of the backends' certificates, in PEM") \
-	ROW(2, "backend-name", backend_name, STRING, "name", "the backend's, or the first host", \
+	ROW("backend-name", backend_name, STRING, "name", "the backend's, or the first host", \
 	    "The name in the backends' certificates") \
-	ROW(2, "backend-verify", backend_verify, FLAG, NULL, "true", \
+	ROW("backend-verify", backend_verify, FLAG, NULL, "true", \
 	    "Check the backends' certificates") \
-	ROW(2, "passthrough", passthrough, FLAG, NULL, NULL, \
+	ROW("passthrough", passthrough, FLAG, NULL, NULL, \
 	    "Pass TLS to the backends, by the client's server name") \
-	ROW(2, "http2", http2, FLAG, NULL, "true", "Offer clients HTTP/2") \
-	ROW(1, "port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port") \
-	ROW(1, "host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN") \
-	ROW(1, "path", path, LIST, "prefix", NULL, "Only this path and those below it") \
-	ROW(2, "exact-path", exact_path, LIST, "path", NULL, "Only this path") \
-	ROW(1, "header", header, LIST, "name:value", NULL, "Only requests with this header") \
-	ROW(1, "method", method, LIST, "name", NULL, "Only this method") \
-	ROW(2, "when", when, LIST, "condition", NULL, "Only if [!]PART REGEX holds") \
-	ROW(2, "priority", priority, COUNT, NULL, NULL, \
+	ROW("http2", http2, FLAG, NULL, "true", "Offer clients HTTP/2") \
+	ROW("port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port") \
+	ROW("host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN") \
+	ROW("path", path, LIST, "prefix", NULL, "Only this path and those below it") \
+	ROW("exact-path", exact_path, LIST, "path", NULL, "Only this path") \
+	ROW("header", header, LIST, "name:value", NULL, "Only requests with this header") \
+	ROW("method", method, LIST, "name", NULL, "Only this method") \
+	ROW("when", when, LIST, "condition", NULL, "Only if [!]PART REGEX holds") \
+	ROW("priority", priority, COUNT, NULL, NULL, \
 	    "Among routes with a priority, the highest wins") \
-	ROW(1, "strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path") \
-	ROW(1, "certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'") \
-	ROW(1, "redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS") \
-	ROW(1, "acme-email", acme_email, STRING, "address", NULL, "Contact for the authority") \
-	ROW(1, "acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory") \
-	ROW(2, "acme-eab", acme_eab, STRING, "file", NULL, "An external account: KEY_ID:HMAC_KEY") \
-	ROW(2, "acme-profile", acme_profile, STRING, "name", NULL, \
+	ROW("strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path") \
+	ROW("certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'") \
+	ROW("redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS") \
+	ROW("acme-email", acme_email, STRING, "address", NULL, "Contact for the authority") \
+	ROW("acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory") \
+	ROW("acme-eab", acme_eab, STRING, "file", NULL, "An external account: KEY_ID:HMAC_KEY") \
+	ROW("acme-profile", acme_profile, STRING, "name", NULL, \
 	    "The kind of certificate, such as shortlived") \
-	ROW(3, "acme-dns", acme_dns, STRING, "provider:file", NULL, \
+	ROW("acme-dns", acme_dns, STRING, "provider:file", NULL, \
 	    "Prove names by DNS: lego's provider, and its variables") \
-	ROW(3, "acme-domain", acme_domain, LIST, "name", NULL, \
+	ROW("acme-domain", acme_domain, LIST, "name", NULL, \
 	    "Order this name, or *.DOMAIN in place of its hosts") \
-	CHOICE(1, "balance", balance, balances, "How to choose a backend") \
-	ROW(1, "weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it") \
-	ROW(1, "backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail") \
-	ROW(1, "sticky", sticky, STRING, "cookie", NULL, "Keep a browser at its backend") \
-	ROW(1, "slow-start", slow_start, DURATION, NULL, NULL, \
+	CHOICE("balance", balance, balances, "How to choose a backend") \
+	ROW("weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it") \
+	ROW("backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail") \
+	ROW("sticky", sticky, STRING, "cookie", NULL, "Keep a browser at its backend") \
+	ROW("slow-start", slow_start, DURATION, NULL, NULL, \
 	    "Time in which a new or recovered backend grows to its whole weight") \
-	ROW(1, "zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients") \
-	ROW(1, "check", check, STRING, "tcp|/path", NULL, "Check the backends") \
-	ROW(1, "check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
-	ROW(1, "backend-limit", backend_limit, COUNT, NULL, NULL, \
+	ROW("zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients") \
+	ROW("check", check, STRING, "tcp|/path", NULL, "Check the backends") \
+	ROW("check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
+	ROW("backend-limit", backend_limit, COUNT, NULL, NULL, \
 	    "Maximum of concurrent requests at each backend") \
-	ROW(1, "client-limit", client_limit, COUNT, NULL, NULL, \
+	ROW("client-limit", client_limit, COUNT, NULL, NULL, \
 	    "Maximum of connections from one address") \
-	ROW(1, "client-rate", client_rate, COUNT, NULL, NULL, \
+	ROW("client-rate", client_rate, COUNT, NULL, NULL, \
 	    "Maximum of requests a second from one address") \
-	ROW(1, "header-timeout", header_timeout, DURATION, NULL, "10s", \
+	ROW("header-timeout", header_timeout, DURATION, NULL, "10s", \
 	    "Time limit for the TLS handshake and a request's head") \
-	ROW(1, "connect-timeout", connect_timeout, DURATION, NULL, \
+	ROW("connect-timeout", connect_timeout, DURATION, NULL, \
 	    "2s; 400ms while HTTP has another backend", "Time limit for connecting to a backend") \
-	ROW(1, "response-timeout", response_timeout, DURATION, NULL, "1m", \
+	ROW("response-timeout", response_timeout, DURATION, NULL, "1m", \
 	    "Time limit for a response's head, and in the queue") \
-	ROW(1, "idle-timeout", idle_timeout, DURATION, NULL, "1m", \
+	ROW("idle-timeout", idle_timeout, DURATION, NULL, "1m", \
 	    "Time limit for silence between requests and in bodies") \
-	ROW(1, "accept-proxy", accept_proxy, LIST, "net", NULL, \
+	ROW("accept-proxy", accept_proxy, LIST, "net", NULL, \
 	    "These clients send a PROXY header") \
-	CHOICE(1, "send-proxy", send_proxy, proxies, "Send backends a PROXY header") \
-	ROW(1, "trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients") \
-	CHOICE(1, "access-log", access_log, logs, "Print each request") \
+	CHOICE("send-proxy", send_proxy, proxies, "Send backends a PROXY header") \
+	ROW("trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients") \
+	CHOICE("access-log", access_log, logs, "Print each request") \
 	ROUTE_MIDDLEWARES(ROW)
 
 /* The table's last rows; rules.c checks their texts. */
 #define ROUTE_MIDDLEWARES(ROW) \
-	ROW(2, "allow", allow, LIST, "net", NULL, "Only these clients; others get 403") \
-	ROW(2, "basic-auth", basic_auth, LIST, "file", NULL, \
+	ROW("allow", allow, LIST, "net", NULL, "Only these clients; others get 403") \
+	ROW("basic-auth", basic_auth, LIST, "file", NULL, \
 	    "Ask for a password of this htpasswd file") \
-	ROW(2, "basic-auth-users", basic_auth_users, LIST, "user:hash", NULL, \
+	ROW("basic-auth-users", basic_auth_users, LIST, "user:hash", NULL, \
 	    "Ask for a password of these users") \
-	ROW(2, "basic-auth-realm", basic_auth_realm, STRING, "text", "swarmbox", \
+	ROW("basic-auth-realm", basic_auth_realm, STRING, "text", "swarmbox", \
 	    "The name in the browser's question") \
-	ROW(2, "basic-auth-header", basic_auth_header, STRING, "name", NULL, \
+	ROW("basic-auth-header", basic_auth_header, STRING, "name", NULL, \
 	    "Tell backends the user in this header") \
-	ROW(2, "basic-auth-remove", basic_auth_remove, FLAG, NULL, NULL, \
+	ROW("basic-auth-remove", basic_auth_remove, FLAG, NULL, NULL, \
 	    "Hide the password from backends") \
-	ROW(2, "forward-auth", forward_auth, STRING, "url", NULL, \
+	ROW("forward-auth", forward_auth, STRING, "url", NULL, \
 	    "Ask this server about each request") \
-	ROW(2, "forward-auth-request-header", forward_auth_request_header, LIST, "name", NULL, \
+	ROW("forward-auth-request-header", forward_auth_request_header, LIST, "name", NULL, \
 	    "Send it only these of the client's headers") \
-	ROW(2, "forward-auth-response-header", forward_auth_response_header, LIST, "name", NULL, \
+	ROW("forward-auth-response-header", forward_auth_response_header, LIST, "name", NULL, \
 	    "Give backends these of its headers") \
-	ROW(2, "forward-auth-response-regex", forward_auth_response_regex, STRING, "regex", NULL, \
+	ROW("forward-auth-response-regex", forward_auth_response_regex, STRING, "regex", NULL, \
 	    "Give backends its headers with such names") \
-	ROW(2, "forward-auth-cookie", forward_auth_cookie, LIST, "name", NULL, \
+	ROW("forward-auth-cookie", forward_auth_cookie, LIST, "name", NULL, \
 	    "Give clients these of its cookies") \
-	ROW(2, "forward-auth-ca", forward_auth_ca, STRING, "file", NULL, \
+	ROW("forward-auth-ca", forward_auth_ca, STRING, "file", NULL, \
 	    "Authorities of its certificate, in PEM") \
-	ROW(2, "forward-auth-verify", forward_auth_verify, FLAG, NULL, "true", \
+	ROW("forward-auth-verify", forward_auth_verify, FLAG, NULL, "true", \
 	    "Check its certificate") \
-	ROW(2, "rate-limit", rate_limit, LIST, "limit", NULL, \
+	ROW("rate-limit", rate_limit, LIST, "limit", NULL, \
 	    "N[/PERIOD] [burst=N] [by=host or by=header:NAME]") \
-	ROW(2, "body-limit", body_limit, SIZE, "size", NULL, "Maximum size of a request's body") \
-	ROW(3, "buffer", buffer, FLAG, NULL, NULL, \
+	ROW("body-limit", body_limit, SIZE, "size", NULL, "Maximum size of a request's body") \
+	ROW("buffer", buffer, FLAG, NULL, NULL, \
 	    "Read a body of up to 1 MiB first, and send it with a length") \
-	ROW(2, "redirect-scheme", redirect_scheme, STRING, "scheme", NULL, \
+	ROW("redirect-scheme", redirect_scheme, STRING, "scheme", NULL, \
 	    "Redirect to SCHEME[:PORT] [permanent]") \
-	ROW(2, "redirect-regex", redirect_regex, LIST, "rule", NULL, \
+	ROW("redirect-regex", redirect_regex, LIST, "rule", NULL, \
 	    "Redirect by REGEX REPLACEMENT [permanent]") \
-	ROW(2, "request-header", request_header, LIST, "name:value", NULL, \
+	ROW("request-header", request_header, LIST, "name:value", NULL, \
 	    "Set this header for backends, or remove it") \
-	ROW(3, "request-header-secret", request_header_secret, LIST, "name:file", NULL, \
+	ROW("request-header-secret", request_header_secret, LIST, "name:file", NULL, \
 	    "Set this header for backends to the file's text") \
-	ROW(2, "response-header", response_header, LIST, "name:value", NULL, \
+	ROW("response-header", response_header, LIST, "name:value", NULL, \
 	    "Set this header for clients, or remove it") \
-	ROW(2, "hsts", hsts, STRING, "max-age=N", NULL, \
+	ROW("hsts", hsts, STRING, "max-age=N", NULL, \
 	    "Strict-Transport-Security, sent with HTTPS") \
-	ROW(2, "cors-origin", cors_origin, LIST, "origin", NULL, \
+	ROW("cors-origin", cors_origin, LIST, "origin", NULL, \
 	    "Pages from this origin may read responses") \
-	ROW(2, "cors-origin-regex", cors_origin_regex, LIST, "regex", NULL, \
+	ROW("cors-origin-regex", cors_origin_regex, LIST, "regex", NULL, \
 	    "Pages from such origins may read responses") \
-	ROW(2, "cors-method", cors_method, LIST, "name", "GET,HEAD,POST", \
+	ROW("cors-method", cors_method, LIST, "name", "GET,HEAD,POST", \
 	    "They may use this method") \
-	ROW(2, "cors-header", cors_header, LIST, "name", NULL, "They may send this header") \
-	ROW(2, "cors-expose", cors_expose, LIST, "name", NULL, "They may read this header") \
-	ROW(2, "cors-credentials", cors_credentials, FLAG, NULL, NULL, \
+	ROW("cors-header", cors_header, LIST, "name", NULL, "They may send this header") \
+	ROW("cors-expose", cors_expose, LIST, "name", NULL, "They may read this header") \
+	ROW("cors-credentials", cors_credentials, FLAG, NULL, NULL, \
 	    "They may send cookies and passwords") \
-	ROW(2, "cors-max-age", cors_max_age, COUNT, NULL, NULL, \
+	ROW("cors-max-age", cors_max_age, COUNT, NULL, NULL, \
 	    "Seconds for which browsers remember that") \
-	ROW(2, "strip-prefix", strip_prefix, LIST, "prefix", NULL, \
+	ROW("strip-prefix", strip_prefix, LIST, "prefix", NULL, \
 	    "Remove this prefix from the path") \
-	ROW(2, "replace-path", replace_path, LIST, "rule", NULL, \
+	ROW("replace-path", replace_path, LIST, "rule", NULL, \
 	    "Replace the path by /PATH, or by REGEX REPLACEMENT") \
-	ROW(2, "add-prefix", add_prefix, STRING, "prefix", NULL, "Put this before the path") \
-	ROW(2, "compress", compress, FLAG, NULL, NULL, "Compress responses with gzip") \
-	ROW(2, "compress-min", compress_min, SIZE, "size", "1k", \
+	ROW("add-prefix", add_prefix, STRING, "prefix", NULL, "Put this before the path") \
+	ROW("compress", compress, FLAG, NULL, NULL, "Compress responses with gzip") \
+	ROW("compress-min", compress_min, SIZE, "size", "1k", \
 	    "Leave smaller responses as they are") \
-	ROW(2, "compress-type", compress_type, LIST, "type", "texts", \
+	ROW("compress-type", compress_type, LIST, "type", "texts", \
 	    "Compress only this media type") \
-	ROW(2, "compress-except", compress_except, LIST, "type", NULL, \
+	ROW("compress-except", compress_except, LIST, "type", NULL, \
 	    "Do not compress this media type")
 
-#define AS_ROW(level, name, member, kind, value, usual, help) \
+#define AS_ROW(name, member, kind, value, usual, help) \
 	{ name, 0, OPTION_##kind, value, usual, help, offsetof(struct lb_settings, member), NULL },
-#define AS_CHOICE(level, name, member, choices, help) \
+#define AS_CHOICE(name, member, choices, help) \
 	{ name, 0, OPTION_CHOICE, NULL, NULL, help, offsetof(struct lb_settings, member), choices },
-#define AS_LEVEL(level, ...) level,
 
 const struct option route_options[] = { ROUTE_SETTINGS(AS_ROW, AS_CHOICE) { .name = NULL } };
-const uint8_t route_levels[] = { ROUTE_SETTINGS(AS_LEVEL, AS_LEVEL) };
 
 const struct lb_route route_default = { .set = {
 	.name = "-", .weight = { 1 }, .check_interval = { 2000 }, .header_timeout = { 10000 },
@@ -258,35 +253,6 @@ int route_is_given(const struct lb_settings *s, const struct option *o)
 	       o->kind == OPTION_STRING ? *(const char *const *)value != NULL :
 	       o->kind == OPTION_LIST ? ((const struct strings *)value)->count > 0 :
 	       ((const struct option_number *)value)->given;
-}
-
-static int names_ipv6(const struct lb_route *r)
-{
-	const struct lb_networks *lists[] = { &r->trust, &r->zones, &r->accept_proxy };
-	int found = 0;
-
-	for (size_t k = 0; k < sizeof(lists) / sizeof(*lists); k++)
-		for (uint32_t i = 0; i < lists[k]->count; i++)
-			found |= ip_family(lists[k]->items[i].subnet.first) == IP_V6;
-	for (uint32_t i = 0; i < r->listen_count; i++)
-		found |= r->listens[i].wants_ipv6 || (ip_is_set(r->listens[i].address) &&
-						      ip_family(r->listens[i].address) == IP_V6);
-	for (uint32_t i = 0; i < r->target_count; i++)
-		found |= !r->targets[i].is_named && ip_family(r->targets[i].address) == IP_V6;
-	return found;
-}
-
-unsigned route_level(const struct lb_route *route)
-{
-	unsigned level = route->guest_rank ? ROUTE_GUEST_LEVEL : 1;
-
-	for (size_t i = 0; route_options[i].name; i++)
-		if (route_levels[i] > level && route_is_given(&route->set, &route_options[i]))
-			level = route_levels[i];
-	level += level < 2 && names_ipv6(route);
-	for (uint32_t i = 0; level < 2 && i < route->set.path.count; i++)
-		level += strpbrk(route->set.path.items[i], "*" PATH_SIGNS_OF_LEVEL_2) != NULL;
-	return level;
 }
 
 /* ---- single values: each function returns NULL, or what the value should be ---- */
@@ -415,7 +381,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 	case AT(path):
 	case AT(exact_path):
 		text.len -= offset != AT(exact_path) && text.len && text.data[text.len - 1] == '*';
-		return is_route_path(text, "/.-_~%@:+=" PATH_SIGNS_OF_LEVEL_2) ? NULL :
+		return is_route_path(text, "/.-_~%@:+=!$&'()") ? NULL :
 			"a path such as /api";
 	case AT(check):
 		return is_route_path(text, "/.-_~%@:+=?&") || slice_is(text, "tcp") ? NULL :
@@ -625,9 +591,8 @@ static int parse_route_text(struct lb_route *r, const char *text, struct errmsg 
 	while (rest.len) {
 		struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 		const struct option *o = command.options;
-		uint64_t level;
 
-		if (slice_is(key, LEVEL_KEY) && slice_to_u64(value, LEVEL_OWN, &level) == 0)
+		if (slice_is(key, LEVEL_KEY))
 			continue;
 		if (slice_is(key, ROUTE_GUEST) &&
 		    slice_to_u64(value, UINT64_MAX, &r->guest_rank) == 0)
@@ -682,22 +647,6 @@ void route_free(struct lb_route *route)
 	mem_free(route);
 }
 
-void route_tie_levels(struct arena *a, struct strings *texts)
-{
-	struct lb_route *route;
-	unsigned level = 0;
-
-	for (uint32_t i = 0; i < texts->count; i++) {
-		if (route_parse(texts->items[i], &route, NULL) < 0)
-			continue;
-		if (route->rules.protection && route_level(route) > level)
-			level = route_level(route);
-		route_free(route);
-	}
-	for (uint32_t i = 0; level && i < texts->count; i++)
-		texts->items[i] = arena_printf(a, LEVEL_KEY "=%u\n%s", level, texts->items[i]);
-}
-
 /* Returns the setting's row, or the table's end. */
 static const struct option *find_route_option(struct slice key)
 {
@@ -711,7 +660,10 @@ static const struct option *find_route_option(struct slice key)
 /* Returns 1 if the values of a list may stand on lines of their own. */
 static int is_list_of_lines(const struct option *o)
 {
-	return o->kind == OPTION_LIST && route_levels[o - route_options] > 1;
+	static const char on_one_line[] = "listen,listen-tls,backend,host,path,header,method,"
+		"certificate,zone,accept-proxy,trust";
+
+	return o->kind == OPTION_LIST && !http_list_has(SLICE(on_one_line), o->name);
 }
 
 static int add_route_line(struct buf *text, const struct option *o, struct slice key,

@@ -17,7 +17,6 @@ enum {
 	ROUTE_WEIGHT_MAX = 1000,
 	ROUTE_ZONES_MAX = 8,		/* zones that one client network ranks */
 	ROUTE_BUFFER_MAX = 1 << 20,	/* of a body: as much as Traefik keeps in memory */
-	ROUTE_GUEST_LEVEL = 3,
 	ROUTE_PROCESS_OPTIONS = 5,	/* rows of route_options that are not a route's settings */
 };
 
@@ -67,7 +66,6 @@ struct lb_settings {
 };
 
 extern const struct option route_options[];
-extern const uint8_t route_levels[];	/* of each of these rows */
 
 struct lb_listen {
 	struct ip address;	/* only zeros: all addresses */
@@ -121,8 +119,8 @@ extern const struct lb_route route_default;
 int route_new(const struct lb_settings *set, struct lb_route **route, struct errmsg *msg);
 int route_parse(const char *text, struct lb_route **route, struct errmsg *msg);
 void route_free(struct lb_route *route);
-/* Appends a setting to a route's text. In lists of words, commas separate the values; in lists of
- * level 2, line breaks do, too. ERR_INVALID with msg: a control character. */
+/* Appends a setting to a route's text. In lists of words, commas separate the values; in most
+ * lists, line breaks do, too. ERR_INVALID with msg: a control character. */
 int route_add(struct buf *text, struct slice key, struct slice value, struct errmsg *msg);
 /* Converts a YAML file, a map from names to settings, into the texts of valid routes, in a.
  * ERR_INVALID or ERR_LIMIT: msg names the file and the line. */
@@ -131,11 +129,6 @@ int route_read_file(struct arena *a, const char *file, struct slice yaml, struct
 
 /* Returns 1 if the settings have a value for this row of route_options. */
 int route_is_given(const struct lb_settings *s, const struct option *o);
-/* Lets older nodes refuse all routes of a service if they cannot give one of them its protection:
- * another route could take its requests. The new texts are in a. */
-void route_tie_levels(struct arena *a, struct strings *texts);
-/* Returns the level (model/level.h) that a node needs to serve the route. */
-unsigned route_level(const struct lb_route *route);
 /* Parses "80", ":80", "localhost:80", "192.0.2.1:80" or "[2001:db8::1]:80"; leaves the kind. 0 or
  * ERR_INVALID. */
 int route_address(struct slice text, struct lb_listen *at);

@@ -285,28 +285,13 @@ static void tell_node(struct worker *w, const struct session_node *node,
 	};
 }
 
-/* The managers have dropped these paths until the swarm's level rose. */
-static void repeat_mounts(struct worker *w)
-{
-	for (struct map_entry *e = map_first(&w->tasks.all); e; e = map_next(e)) {
-		struct worker_task *t = e->value;
-
-		if (t->image_volumes.count || t->anonymous.count)
-			task_changed(&w->tasks, t);
-	}
-}
-
 /* Takes the parts of an order that an autonomous node stores. */
 static void take_standing_order(struct worker *w, const struct session_order *order)
 {
 	if (order->node) {
-		if (order->node->wants_mounts && !w->session.wants_mounts)
-			repeat_mounts(w);
-		w->session.wants_mounts = order->node->wants_mounts;
 		w->session.lends_images = order->node->lends_images;
 		w->session.limits_logs = order->node->limits_logs;
 		w->session.prunes_images = order->node->prunes_images;
-		w->session.lists_images = order->node->lists_images;
 		w->session.stores_volumes = order->node->wants_holdings;
 	}
 	autonomy_note(&w->autonomy, order);

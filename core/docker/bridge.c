@@ -247,11 +247,6 @@ static void bridge_read(struct arena *a, const struct json *node, struct bridge 
 		out->mtu = (uint32_t)bytes;
 	out->is_early = options && !json_get(options, INTERFACE_OPTION) &&
 			!interface_is_direct_driver(out->driver);
-	if (!out->is_early)
-		return;
-	out->containers.items = arena_array(a, json_count(members), sizeof(char *));
-	for (const struct json *m = json_first(members); m; m = json_next(m))
-		out->containers.items[out->containers.count++] = arena_str(a, json_key(m));
 }
 
 int bridge_parse(struct arena *a, struct slice body, struct bridge *out, struct errmsg *msg)

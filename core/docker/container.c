@@ -28,7 +28,6 @@ struct create {
 	size_t template_work;
 	struct errmsg *msg;
 	int err;
-	int with_aliases;	/* for container_reconnect_request */
 };
 
 static const char *fill_template(struct create *c, const char *text, int json)
@@ -571,7 +570,7 @@ static void put_endpoint(struct create *c, const struct network_attachment *n)
 	if (options.count)
 		put_container_labels(c, "DriverOpts", &options);
 	put_hidden_names(c, &n->hidden);
-	if (c->with_aliases || n->is_outside)
+	if (n->is_outside)
 		put_filled_strings(c, "Aliases", &n->aliases);
 	json_close_object(c->w);
 }
@@ -660,15 +659,14 @@ int container_create_request(struct arena *a, const struct task *t,
 	return c.err;
 }
 
-static struct docker_request build_connect(struct arena *a, const char *container,
-					   const struct network_attachment *attachment,
-					   int with_aliases)
+struct docker_request container_connect_request(struct arena *a, const char *container,
+						const struct network_attachment *attachment)
 {
 	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
 		"/networks/%s/connect", docker_escape(a, attachment->network.spec.name));
 	struct json_writer w;
 	struct buf b;
-	struct create c = { .a = a, .w = &w, .with_aliases = with_aliases };
+	struct create c = { .a = a, .w = &w };
 
 	buf_init(&b, DOCKER_BODY_MAX);
 	json_begin(&w, &b);
@@ -680,18 +678,6 @@ static struct docker_request build_connect(struct arena *a, const char *containe
 	r.body = arena_copy(a, buf_slice(&b));
 	buf_done(&b);
 	return r;
-}
-
-struct docker_request container_connect_request(struct arena *a, const char *container,
-						const struct network_attachment *attachment)
-{
-	return build_connect(a, container, attachment, 0);
-}
-
-struct docker_request container_reconnect_request(struct arena *a, const char *container,
-						  const struct network_attachment *attachment)
-{
-	return build_connect(a, container, attachment, 1);
 }
 
 static void put_attached_host(struct create *c, const struct json *host,

@@ -488,6 +488,8 @@ static const struct field service_spec_fields[] = {
 	ROW_TABLE(service_spec, networks, "Networks", FIELD_LIST, OMIT, &network_target_table),
 	ROW_TABLE(service_spec, endpoint_spec, "EndpointSpec", FIELD_POINTER, OMIT,
 		  &endpoint_spec_table),
+	ROW(service_spec, stored_routers, "SwarmboxStoredRouters", FIELD_STRINGS,
+	    SINCE(7) | FIELD_CARRIED | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table service_spec_table = {

@@ -184,11 +184,9 @@ int task_is_active(const struct task *t)
 	       !(t->job_iteration && t->status.state == TASK_COMPLETE);
 }
 
-/* A trial stays pending if its node is too old for trials. */
 int task_is_prepared(const struct task *t)
 {
-	return !task_is_dead(t) && (t->status.state >= TASK_READY ||
-				    (t->is_trial && t->status.state == TASK_PENDING));
+	return !task_is_dead(t) && t->status.state >= TASK_READY;
 }
 
 int task_shown_desire(const struct task *t)

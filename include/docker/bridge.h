@@ -57,7 +57,6 @@ struct bridge {
 	int is_early;		/* its options name no interface, as the commit 44a9554 created it.
 				 * Podman does not show that option */
 	int has_containers;	/* only from an inspect answer */
-	struct strings containers;	/* of an early one, from an inspect answer: their ids */
 };
 
 /* Parses an inspect answer. 0, or ERR_INVALID with msg. */

@@ -39,10 +39,6 @@ int container_was_connected(int status, const char *error);
 /* Connects a created container to one more network, with the address that the manager chose. */
 struct docker_request container_connect_request(struct arena *a, const char *container,
 						const struct network_attachment *attachment);
-/* The same for a running container that was created without our DNS server. The engine also gets
- * the task's aliases, for programs that keep asking the engine's server. */
-struct docker_request container_reconnect_request(struct arena *a, const char *container,
-						  const struct network_attachment *attachment);
 /*
  * Builds a client's request to create a container, so that the container gets the addresses that
  * the managers chose. query: of the client's target; body: of its request. attachments: struct

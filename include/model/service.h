@@ -298,6 +298,9 @@ struct service_spec {
 	struct list networks;	/* struct network_target; deprecated: copied to task_template when
 				 * stored */
 	struct endpoint_spec *endpoint_spec;
+	/* internal: the routes of Traefik's routers, as a migration has found them. They count
+	 * until the service gets has_traefik_routes. */
+	struct strings stored_routers;
 	struct slice extra;
 };
 
@@ -353,7 +356,7 @@ struct service {
 	uint64_t reserve_version;
 	int is_reserve_stable;	/* it has passed its trial, so only such a version replaces it */
 	/* internal: routes' ports that the former version has refused, as "80,8080" or "none".
-	 * NULL: it has no routes, or was deployed before level 5, which excuses all ports. */
+	 * NULL: it has no routes, or no deploy has noted them, which excuses all ports. */
 	const char *excused_ports;
 	/* not in Docker's API: names of services that must be healthy before this service starts;
 	 * "NAME:completed": whose task must have ended with status 0 */
@@ -374,21 +377,21 @@ struct service {
 	const char *needed_host;
 	/* internal: id of a pushed image -> digest of its configuration, where the two differ */
 	struct labels image_configs;
-	/* internal: deployed with Traefik's labels at level 2, so lb reads all of them
+	/* internal: a deploy has found Traefik's labels, so lb reads all of them
 	 * (applets/routes/labelled.h) */
 	int has_traefik_routes;
-	/* internal: deployed at level 3, so all its labels make one set of routes
+	/* internal: a deploy has joined all its labels to one set of routes
 	 * (applets/routes/joined.h) */
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;
-	/* internal: deployed while all nodes had level 3, so its routers buffer, and its port 80
-	 * costs routes only that port */
+	/* internal: a deploy has seen its ports, so its port 80 costs routes only that port
+	 * (applets/manager/state/routing.h) */
 	int has_new_nodes;
 	/* internal: since when it has its routes' hosts (applets/manager/state/claims.h) */
 	uint64_t claim_turn;
 	struct labels claims;
-	/* internal: deployed with copies at level 3, so its peers may open their cluster port */
+	/* internal: deployed with copies, so its peers may open their cluster port */
 	int may_reverse_copies;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */

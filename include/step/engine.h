@@ -80,11 +80,11 @@ struct effect_task_files {
 	int has_host_users;	/* the container is outside the engine's user namespace */
 };
 
-/* Overwrite a container's resolv.conf in the engine's folder. The file must stay the same one,
+/* Change a container's resolv.conf in the engine's folder. The file must stay the same one,
  * because the container has it mounted. */
 struct effect_resolver {
 	struct slice path, text;
-	/* To add or remove, `text` is the address of a DNS server that comes before the others. */
-	enum resolver_change { RESOLVER_REPLACE, RESOLVER_ADD, RESOLVER_REMOVE } how;
+	/* `text` is the address of a DNS server that comes before the others. */
+	enum resolver_change { RESOLVER_ADD, RESOLVER_REMOVE } how;
 };
 #endif

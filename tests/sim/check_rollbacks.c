@@ -30,8 +30,7 @@ static void check_new_spec(struct sim *sim, const struct service *old, const str
 	struct checks *c = &sim->checks;
 	const struct slice any = slice_of(arena_printf(&sim->data, "%s has run", s->meta.id));
 
-	if (s->previous_spec && state_level(&c->shadow) >= LAST_GOOD_LEVEL &&
-	    runs_its_spec(&c->shadow, old))
+	if (s->previous_spec && runs_its_spec(&c->shadow, old))
 		map_set(&c->services, any, sim);
 	if (!s->previous_spec && map_get(&c->services, any) &&
 	    !map_get(&c->services, key_of_version(sim, s->meta.id, &s->spec.task_template)))

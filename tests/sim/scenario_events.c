@@ -118,7 +118,7 @@ static int has_new_wait(struct scenario *s, const struct task *t, const char *er
 	struct slice key = slice_of(arena_printf(&s->arena, "wait %s", t->meta.id));
 	const char *before;
 
-	if (t->status.state != TASK_PENDING || !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED))
+	if (t->status.state != TASK_PENDING || !(t->status.causes & CAUSE_HOME_AWAITED))
 		return 0;
 	before = map_set(&s->seen, key, arena_str(&s->arena, slice_of(err)));
 	return err && !slice_is(slice_of(before), err);

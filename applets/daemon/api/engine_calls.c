@@ -249,9 +249,6 @@ static void choose_container(struct engine_calls *c, struct engine_question *q, 
 	else if (r->is_name && !status && engine_client_is_timeout(&c->engine))
 		daemon_refuse(c->server, q->id, 503,
 			      "this host's engine does not answer: use the container's id");
-	else if (r->is_too_new && !is_own_engine(c, r))
-		daemon_refuse(c->server, q->id, 501,
-			      "another node's container needs level 3: run 'swarmbox upgrade'");
 	else
 		pass_to_tasks_engine(c, q);
 }

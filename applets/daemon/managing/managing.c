@@ -109,9 +109,6 @@ struct reach managing_reach(const struct managing *m, struct arena *a, const str
 		return (struct reach){ .refusal = NULL };
 	const struct reach_origin origin = { manager_state(m->manager), m->config->node.node_id,
 					     manager_is_ready(m->manager), body, locals };
-	struct reach r = reach_find(a, origin, head);
 
-	/* An older leader would never answer. */
-	r.is_too_new = r.node_id && state_level(manager_state(m->manager)) < EXEC_ENGINE_LEVEL;
-	return r;
+	return reach_find(a, origin, head);
 }

@@ -67,8 +67,7 @@ static void note_login_use(struct page *p, struct arena *a, const struct web_log
 	const struct manager *m = p->managing->manager;
 	struct event ev = { .kind = EVENT_REQUEST };
 
-	if (!web_login_is_use_due(login, read_leader_clock(p).now_ns) || !manager_is_ready(m) ||
-	    state_level(manager_state(m)) < WEB_TEAM_LEVEL)
+	if (!web_login_is_use_due(login, read_leader_clock(p).now_ns) || !manager_is_ready(m))
 		return;
 	ev.request = (struct event_request){ api_server_draw(&p->server), SLICE("POST"),
 		.target = slice_of(arena_printf(a, "/swarm/logins/%s/used", login->hash)) };

@@ -9,7 +9,6 @@
 #include <unistd.h>
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/memory_folder.h"
-#include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/resolv_conf.h"
 #include "applets/daemon/working/task_tree.h"
 #include "base/mem.h"
@@ -97,30 +96,6 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x,
 	if (err < 0)
 		remove_folder(folder);
 	return err;
-}
-
-/* Truncates last, so that the container never reads an empty file. */
-void task_files_resolver(const char *run_dir, const struct effect_resolver *x)
-{
-	char path[PATH_MAX_LEN];
-	struct buf text;
-	int fd;
-
-	if (x->how != RESOLVER_REPLACE) {
-		resolver_line_change(x);
-		return;
-	}
-	buf_init(&text, RESOLV_CONF_MAX);
-	dns_settings_complete(run_dir, x->text, &text);
-	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));
-	fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0 || file_write_all(fd, buf_slice(&text)) < 0 ||
-	    ftruncate(fd, (off_t)text.len) < 0)
-		log_printf(LOG_WARNING, "%s: %s: that container finds no new tasks by name until "
-			   "'swarmbox service update --force' replaces it", path, strerror(errno));
-	if (fd >= 0)
-		close(fd);
-	buf_done(&text);
 }
 
 static int has_keyring(const char *path, struct slice keyring)

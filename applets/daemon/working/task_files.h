@@ -18,8 +18,6 @@
  * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */
 int task_files_apply(const char *run_dir, const struct effect_task_files *x,
 		     const struct owners *owners, struct errmsg *msg);
-/* Carries out EFFECT_RESOLVER, and logs a failure. */
-void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
 /* Keeps lb's secrets (applets/routes/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);

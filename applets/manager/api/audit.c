@@ -94,9 +94,10 @@ void audit_mention(struct call *c, const char *result)
 		    describe_entry(c->turn->arena, make_entry(c, result)));
 }
 
+/* A node outside a swarm has none. */
 static int has_audit_log(const struct api_context *turn)
 {
-	return turn->state && state_level(turn->state) >= AUDIT_LEVEL;
+	return turn->state != NULL;
 }
 
 void audit_change(struct call *c)
@@ -237,11 +238,6 @@ enum api_outcome audit_list(struct call *c)
 	struct audit_query q = { .stacks = c->author.stacks, .until_ns = INT64_MAX };
 	int64_t before = INT64_MAX, tail = INT64_MAX;
 
-	if (!has_audit_log(c->turn))
-		return fail(c, 501,
-			    "the audit log needs level %d: run 'swarmbox upgrade'. Until then, see "
-			    "the lines with \"audit:\" in 'swarmbox logs' on the leader",
-			    AUDIT_LEVEL);
 	if (filters_read(c, keys, &q.filters) < 0 || read_audit_number(c, "tail", 0, &tail) < 0 ||
 	    read_audit_number(c, "before", 0, &before) < 0 ||
 	    read_audit_number(c, "since", 9, &q.since_ns) < 0 ||

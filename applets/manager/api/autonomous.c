@@ -19,12 +19,6 @@ static void warn_of_kept_store(struct call *c, const struct node *stored, const 
 			     monitor_node_name(n));
 }
 
-static void warn_of_old_node(struct call *c, const struct node *n)
-{
-	if (*node_version(n) && node_level(n) < AUTONOMY_LEVEL)
-		warnings_add(c, "%s is too old to be autonomous: upgrade it", monitor_node_name(n));
-}
-
 int autonomous_check_node(struct call *c, const struct node *stored, const struct node_spec *spec)
 {
 	const struct cluster *cluster = state_cluster(c->turn->state);
@@ -42,7 +36,6 @@ int autonomous_check_node(struct call *c, const struct node *stored, const struc
 		return -1;
 	}
 	warnings_add(c, THEFT_WARNING);
-	warn_of_old_node(c, stored);
 	return 0;
 }
 
@@ -70,8 +63,6 @@ int autonomous_check_swarm(struct call *c, const struct cluster_spec *spec)
 			return -1;
 		}
 		warn_of_kept_store(c, n, n, spec);
-		if (begins)
-			warn_of_old_node(c, n);
 	}
 	return 0;
 }

@@ -10,10 +10,8 @@
 #include "applets/routes/traefik/labels.h"
 #include "http/parse.h"
 #include "model/condition.h"
-#include "model/lineage.h"
 #include "model/payload.h"
 #include "model/settings.h"
-#include "model/version.h"
 
 const struct traefik_shared *deployed_shared(struct call *c)
 {
@@ -34,8 +32,6 @@ static const char *find_routing_obstacle(const struct state *s, const struct ser
 {
 	const struct list *targets = &spec->task_template.networks;
 
-	if (state_level(s) == LEVEL_FIRST)
-		return "the swarm is at level 1";
 	for (uint32_t i = 0; i < targets->count; i++) {
 		const char *name = LIST_AT(targets, struct network_target, i)->target;
 
@@ -121,8 +117,7 @@ static void warn_of_routes(struct call *c, const struct state *after, const stru
 	    (obstacle && !traefik_labels_need_ingress(&s->spec)))
 		return;
 	if (obstacle && !s->has_traefik_routes)
-		warnings_add(c, "service %s: lb serves %s of Traefik's routers: %s", s->spec.name,
-			     state_level(after) == LEVEL_FIRST ? "only the simplest" : "none",
+		warnings_add(c, "service %s: lb serves none of Traefik's routers: %s", s->spec.name,
 			     obstacle);
 	else if (routes.refusal.text[0])
 		warnings_add(c, "service %s: a route is not served: %s", s->spec.name,
@@ -327,6 +322,17 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 	return 0;
 }
 
+void deployed_keep_routers(const struct service_spec *stored, struct service_spec *spec)
+{
+	static const struct list none;
+	const struct list *had = stored->endpoint_spec ? &stored->endpoint_spec->ports : &none;
+	const struct list *has = spec->endpoint_spec ? &spec->endpoint_spec->ports : &none;
+
+	if (model_equal_lists(&port_config_table, had, has) &&
+	    traefik_labels_equal(labelled_first_place(stored), labelled_first_place(spec)))
+		spec->stored_routers = stored->stored_routers;
+}
+
 int deployed_is_only_scaled(const struct service_spec *before, const struct service_spec *after)
 {
 	struct service_spec unscaled = *after;
@@ -336,18 +342,9 @@ int deployed_is_only_scaled(const struct service_spec *before, const struct serv
 	       model_equal(&service_spec_table, before, &unscaled);
 }
 
-/* An older Traefik keeps its routers: they may be private, as behind a tunnel. */
-static int may_mark_new_nodes(const struct state *s, const struct service *stored)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e))
-		if (*node_version(state_entry(e)) && node_level(state_entry(e)) < CLAIMS_LEVEL)
-			return 0;
-	return state_level(s) >= CLAIMS_LEVEL && !(stored && labelled_runs_traefik(&stored->spec));
-}
-
 static void claim_and_warn(struct call *c, struct service *service)
 {
-	if (state_level(c->turn->state) >= CLAIMS_LEVEL && labelled_has_routes(&service->spec))
+	if (labelled_has_routes(&service->spec))
 		service->claim_turn = claims_next_turn(c->before ? c->before : c->turn->state);
 	if (!c->before)
 		take_settled_claims(c, warn_of_deploy(c, c->turn->state, service), service);
@@ -393,7 +390,7 @@ const char *deployed_excused_ports(const struct call *c, const struct service *b
 	const char *ports = before && before->excused_ports ? before->excused_ports : "none";
 	struct state_tasks it;
 
-	if (state_level(state) < READINESS_LEVEL || !labelled_has_routes(spec))
+	if (!labelled_has_routes(spec))
 		return NULL;
 	if (!before)
 		return ports;
@@ -418,19 +415,18 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 
 	if (!stored)
 		service->excused_ports = deployed_excused_ports(c, NULL, &service->spec);
-	service->may_reverse_copies = state_level(state) >= LINEAGE_LEVEL &&
-				      settings_of_service(&service->spec).copy_every_ns;
+	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
 	int concerns_routers = has_traefik || labelled_is_traefik(&service->spec);
 
 	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
 	     !service->endpoint.ports.count) ||
 	    (stored && deployed_is_only_scaled(&stored->spec, &service->spec)))
 		return;
-	service->has_new_nodes |= concerns_routers && may_mark_new_nodes(state, stored);
-	if (state_level(state) >= LABELLED_JOINED_LEVEL) {
-		service->has_joined_labels |= labelled_needs_joining(&service->spec);
-		service->has_near_auth = auth_server_is_near(c->turn->arena, state, &service->spec);
-	}
+	/* A stored Traefik keeps its routers: they may be private, as behind a tunnel. */
+	if (concerns_routers && !(stored && labelled_runs_traefik(&stored->spec)))
+		service->has_new_nodes = 1;
+	service->has_joined_labels |= labelled_needs_joining(&service->spec);
+	service->has_near_auth = auth_server_is_near(c->turn->arena, state, &service->spec);
 	if (has_traefik && find_routing_obstacle(state, &service->spec))
 		service->has_traefik_routes = 0;
 	else if (has_traefik && settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==

@@ -1,9 +1,8 @@
 /* deployed.h - what a deploy does to the routes from labels, and says about them. Pure.
  *
- * Level 1 served only some of Traefik's labels, and an upgrade alone must not open a route. So lb
- * reads all of them only in a service with the mark has_traefik_routes, which a deploy sets. The
- * marks has_joined_labels, has_near_auth and has_new_nodes do the same for level 3, and
- * may_reverse_copies for a port.
+ * Only a deploy may open a route or a port, and an upgrade must not. So a deploy sets marks on the
+ * service, without which lb and the nodes do less: has_traefik_routes, has_joined_labels,
+ * has_near_auth, has_new_nodes and may_reverse_copies (model/service.h).
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H
@@ -31,6 +30,8 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 const struct traefik_shared *deployed_shared(struct call *c);
 /* Likewise claims_settle. */
 const struct claims *deployed_claims(struct call *c);
+/* Gives a request's spec the stored_routers of the stored one, if labels and ports stay. */
+void deployed_keep_routers(const struct service_spec *stored, struct service_spec *spec);
 /* Returns 1 if the specs differ, but only in their numbers of replicas. */
 int deployed_is_only_scaled(const struct service_spec *before, const struct service_spec *after);
 #endif

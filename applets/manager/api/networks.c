@@ -387,9 +387,6 @@ static int check_network_options(struct call *c, const struct network_spec *spec
 			  !slice_of(labels_get(&spec->options, INTERFACE_PARENT_OPTION)).len))
 		return refuse_network(c, "a macvlan or ipvlan network needs the option parent, "
 				      "and cannot be the ingress network");
-	if (is_direct && state_level(c->turn->state) < INTERFACE_LEVEL)
-		return refuse_network(c, "a macvlan or ipvlan network needs the swarm's level 2, "
-				      "see 'swarmbox info'");
 	if (spec->scope && *spec->scope && strcmp(spec->scope, "swarm") != 0)
 		return refuse_network(c, "only networks of scope swarm can be created here");
 	if (spec->config_only || slice_of(spec->config_from.network).len)

@@ -212,9 +212,9 @@ static int check_node_labels(struct call *c, const struct node *stored,
 	}
 	if (!heartbeat_ns || heartbeat_ns == settings_of_node(&stored->spec).heartbeat_ns)
 		return 0;
-	if (spec->role == ROLE_MANAGER || node_level(stored) < HEARTBEAT_LEVEL)
-		warnings_add(c, "the heartbeat delays this node's failover, but only a worker of "
-				"0.4 or later also becomes quiet");
+	if (spec->role == ROLE_MANAGER)
+		warnings_add(c, "the heartbeat delays this node's failover, but only a worker "
+				"also becomes quiet");
 	else if (heartbeat_ns >= NAT_IDLE_S * SECOND_NS)
 		warnings_add(c, "a NAT may forget an idle connection after 4 minutes: orders then "
 				"wait for the node's next heartbeat");
@@ -261,9 +261,8 @@ enum api_outcome node_update(struct call *c)
 	node.spec = spec;
 	node.lifts_needs = stored->lifts_needs && stored->spec.availability == AVAILABILITY_DRAIN &&
 			   spec.availability == AVAILABILITY_DRAIN;
-	if (state_level(c->turn->state) >= AFFINITY_LEVEL && http_query_bool(c->query, "liftNeeds"))
+	if (http_query_bool(c->query, "liftNeeds"))
 		node.lifts_needs = 1;
-	node.manager_status = NULL;	/* older versions stored it */
 	txn_put(c->turn->txn, OBJECT_NODE, &node);
 	return warnings_reply(c, 200, "");
 }

@@ -25,7 +25,6 @@ struct reach {
 	int creates_exec;
 	/* For the audit log: a task's or volume's id, and what is done to it; or NULL. */
 	const char *object_id, *action;
-	int is_too_new; /* for the swarm's level, unless the node is the client's own */
 	const struct volume *volume; /* to inspect or remove, or NULL; borrowed from the state */
 	struct slice body; /* of a new container, with ids in place of tasks' names */
 };

@@ -209,8 +209,8 @@ enum api_outcome service_inspect(struct call *c)
 /* ---- changing ---- */
 
 /* Reads ?after=a,b:completed, the services to wait for (struct service); without it, keeps what is
- * stored. &started=a names services that may be unhealthy; a swarm of level 1 waits for their
- * health. Returns 0, or -1 after replying with an error. */
+ * stored. &started=a names services that may be unhealthy. Returns 0, or -1 after
+ * replying with an error. */
 static int read_start_order(struct call *c, struct service *service)
 {
 	struct strings *after = &service->start_after;
@@ -230,7 +230,7 @@ static int read_start_order(struct call *c, struct service *service)
 		}
 		after->items[after->count++] = arena_str(a, one);
 	}
-	rest = slice_of(state_level(c->turn->state) >= 2 ? query_text(c, "started") : "");
+	rest = slice_of(query_text(c, "started"));
 	service->start_only = (struct strings){ arena_array(a, rest.len + 1, sizeof(char *)), 0 };
 	while (rest.len)
 		service->start_only.items[service->start_only.count++] =
@@ -418,10 +418,10 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 		keep_unresolved_digest(c, stored, &spec->task_template);
 		if (!*query_text(c, "exactBinds"))
 			guess_project_folders(c, stored, spec);
-		if (state_level(c->turn->state) >= KEPT_LEVEL)
-			kept_complete(c->turn->arena, &stored->spec, spec);
+		kept_complete(c->turn->arena, &stored->spec, spec);
 		keep_template(c->turn->arena, &stored->spec, spec);
 		autoscale_keep(c->turn->arena, &stored->spec, spec);
+		deployed_keep_routers(&stored->spec, spec);
 		return 0;
 	}
 	if (!stored->previous_spec) {

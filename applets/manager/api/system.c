@@ -342,9 +342,7 @@ enum api_outcome swarm_inspect(struct call *c)
 	const int with_tokens = !swarm_omits_tokens(c->turn->arena, c->query);
 	struct body b;
 
-	if (!is_asked && state_level(c->turn->state) < AUDIT_LEVEL)
-		audit_mention(c, "shown");
-	else if (with_tokens && (is_asked || !audit_is_repeated(c)) && !audit_admit(c, "shown"))
+	if (with_tokens && (is_asked || !audit_is_repeated(c)) && !audit_admit(c, "shown"))
 		return API_RECORD;
 	body_begin(&b);
 	write_cluster(c, &b, state_cluster(c->turn->state), with_tokens);
@@ -524,17 +522,11 @@ static int check_spec(struct call *c, struct cluster_spec *spec, const struct la
 		fail(c, 400, INVALID_ARGUMENT "maximum certificate expiry time is: 175200h0m0s");
 		return -1;
 	}
-	const int level = traefik_acme_check(settings_of_swarm(spec).traefik_acme, &msg);
-
-	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 || level < 0 ||
+	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 ||
+	    traefik_acme_check(settings_of_swarm(spec).traefik_acme, &msg) < 0 ||
 	    defaults_parse(c->turn->arena, settings_of_swarm(spec).route_defaults,
 			   &(const char *){ NULL }, &msg) < 0) {
 		fail_text(c, 400, "", &msg);
-		return -1;
-	}
-	if (stored && (uint32_t)level > state_level(c->turn->state)) {
-		fail(c, 400, "%s", level_rise_refusal(c->turn, &(struct level_need){
-			(uint32_t)level, "this value of " TRAEFIK_ACME_LABEL }));
 		return -1;
 	}
 	return 0;

@@ -19,7 +19,6 @@
 #define ENDPOINT_OPTION "com.docker.network.endpoint."
 
 enum {
-	PROFILES_LEVEL = 2, /* its workers apply seccomp profiles and options of interfaces */
 	RESOLVERS_MAX = 3, /* that a C library, or the engine's DNS server, asks */
 	FILE_MODE_MAX = 0777,
 };
@@ -49,18 +48,19 @@ static const char *name_needed_engine(struct arena *a, uint64_t docker)
 	return arena_printf(a, "Docker %llu or later", (unsigned long long)docker);
 }
 
-/* Names the nodes whose swarmbox is below the level, or whose engine is older than that Docker. */
-static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint64_t docker)
+/* Names the nodes whose engine is older than that Docker, if the setting is used. */
+static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
 {
 	struct arena *a = c->turn->arena;
 	const struct node *first = NULL;
 	uint32_t count = 0;
 
+	if (!is_set)
+		return;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
-		if (!n->description.engine.engine_version ||
-		    (node_level(n) >= level && !engine_is_older(&n->description.engine, docker)))
+		if (!engine_is_older(&n->description.engine, docker))
 			continue;
 		first = first ? first : n;
 		count++;
@@ -70,16 +70,9 @@ static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint
 	const char *host =
 		first->description.hostname ? first->description.hostname : first->meta.id;
 	const char *more = count > 1 ? arena_printf(a, " and %u more", count - 1) : "";
-	const char *need = node_level(first) < level ? "a newer swarmbox there" :
-						       name_needed_engine(a, docker);
+	const char *need = name_needed_engine(a, docker);
 
 	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path, host, more, need);
-}
-
-static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
-{
-	if (is_set)
-		warn_of_nodes(c, path, LEVEL_FIRST, docker);
 }
 
 /* ---- a service's container ---- */
@@ -92,8 +85,7 @@ static void warn_of_confinement(struct call *c, const struct privileges *p)
 	int is_custom = slice_is(slice_of(seccomp->mode), "custom");
 
 	if (container_seccomp_profile(c->turn->arena, seccomp))
-		warn_of_nodes(c, CONTAINER_PATH "Privileges.Seccomp.Profile", PROFILES_LEVEL,
-			      ANY_DOCKER);
+		warn_of_engines(c, 1, CONTAINER_PATH "Privileges.Seccomp.Profile", ANY_DOCKER);
 	else
 		warn_if(c, is_custom || is_given(seccomp->profile),
 			CONTAINER_PATH "Privileges.Seccomp.Profile",
@@ -280,15 +272,15 @@ static void warn_of_interface(struct call *c, const struct network_target *n, in
 						"TaskTemplate.Networks.DriverOpts: %.64s", key);
 
 		if (strcmp(key, ENDPOINT_OPTION "sysctls") == 0)
-			warn_of_nodes(c, path, PROFILES_LEVEL, 27);
+			warn_of_engines(c, 1, path, 27);
 		else if (strcmp(key, ENDPOINT_OPTION "ifname") == 0)
-			warn_of_nodes(c, path, PROFILES_LEVEL, 28);
+			warn_of_engines(c, 1, path, 28);
 		else if (strcmp(key, GW_PRIORITY_OPTION) == 0 && has_ingress)
 			warn_if(c, 1, path, "published ports and routes need the default route");
 		else if (strcmp(key, GW_PRIORITY_OPTION) == 0)
-			warn_of_nodes(c, path, INTERFACE_LEVEL, 28);
+			warn_of_engines(c, 1, path, 28);
 		else if (strcmp(key, LINK_LOCAL_OPTION) == 0)
-			warn_of_nodes(c, path, INTERFACE_LEVEL, ANY_DOCKER);
+			warn_of_engines(c, 1, path, ANY_DOCKER);
 		else if (strcmp(key, IP6_OPTION) == 0)
 			warn_if(c, stored && !interface_is_direct_driver(stored->spec.driver), path,
 				"in an overlay network it follows from the IPv4 address");
@@ -434,15 +426,10 @@ void unapplied_service(struct call *c, const struct service_spec *spec)
 
 static void remove_swap_setting(struct call *c, int64_t **value, const char *path, int64_t max)
 {
-	if (!*value)
+	if (!*value || (**value >= -1 && **value <= max))
 		return;
-	if (**value < -1 || **value > max)
-		warn_if(c, 1, path,
-			max == SWAPPINESS_MAX ? "it must be 0 to 100" : "it must be a size, or -1");
-	else if (state_level(c->turn->state) < SWAP_LEVEL)
-		warn_if(c, 1, path, "it needs the swarm's level 2, see 'swarmbox info'");
-	else
-		return;
+	warn_if(c, 1, path,
+		max == SWAPPINESS_MAX ? "it must be 0 to 100" : "it must be a size, or -1");
 	*value = NULL;
 }
 
@@ -488,7 +475,7 @@ void unapplied_remove(struct call *c, struct service_spec *spec, const struct se
 		stored_members(c->turn->arena, spec->extra, stored ? stored->extra : SLICE(""));
 	if (!r)
 		return;
-	if (r->swappiness && *r->swappiness == -1) /* as if absent, so older nodes may run it */
+	if (r->swappiness && *r->swappiness == -1) /* as if absent */
 		r->swappiness = NULL;
 	remove_swap_setting(c, &r->swap_bytes, "TaskTemplate.Resources.SwapBytes", INT64_MAX);
 	remove_swap_setting(c, &r->swappiness, "TaskTemplate.Resources.MemorySwappiness",
@@ -542,8 +529,6 @@ void unapplied_swarm(struct call *c, const struct cluster_spec *spec)
 	static const char ticks[] = "managers have their own timing";
 	const struct raft_settings *r = &spec->raft;
 	const struct raft_settings usual = RAFT_SETTINGS_DEFAULT;
-	const struct driver_config *log =
-		spec->task_defaults ? spec->task_defaults->log_driver : NULL;
 
 	warn_if(c, r->snapshot_interval && r->snapshot_interval != usual.snapshot_interval,
 		"Raft.SnapshotInterval", snapshots);
@@ -557,8 +542,4 @@ void unapplied_swarm(struct call *c, const struct cluster_spec *spec)
 		ticks);
 	warn_if(c, r->heartbeat_tick && r->heartbeat_tick != usual.heartbeat_tick,
 		"Raft.HeartbeatTick", ticks);
-	if (log && (is_given(log->name) || log->options.count))
-		warn_of_nodes(c, "TaskDefaults.LogDriver", PROFILES_LEVEL, 0);
-	warn_if(c, log && state_level(c->turn->state) < PROFILES_LEVEL, "TaskDefaults.LogDriver",
-		"it needs the swarm's level 2, see 'swarmbox info'");
 }

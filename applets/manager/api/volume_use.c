@@ -123,7 +123,7 @@ const char *volume_use_names(struct arena *a, const struct list *users)
 int volume_use_is_awaited(const struct task *t)
 {
 	return task_is_active(t) && t->status.state <= TASK_PENDING &&
-	       (causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
+	       (t->status.causes & CAUSE_HOME_AWAITED);
 }
 
 struct set_result volume_use_ask(struct arena *a, const struct state *s, struct set_event event)

@@ -24,8 +24,6 @@
  */
 struct recipient;
 
-enum { FOLLOW_MANAGER_LEVEL = 3 };
-
 struct assignments {
 	struct map nodes;	/* private: node id -> struct recipient */
 	struct recipient *first_due, *last_due;	/* private: may need a message */

@@ -28,7 +28,7 @@ static void count_running_guests(struct guest_names *g, const struct state *s,
 		uintptr_t n;
 
 		if (!in_place_is_well(t) || !task_is_active(t) ||
-		    (causes_of_status(&t->status) & CAUSE_STOPPING))
+		    (t->status.causes & CAUSE_STOPPING))
 			continue;
 		/* The owner of the network is the first. */
 		for (int depth = 0; depth < SHARE_GROUP_MAX && at && at->owners.count &&

@@ -109,7 +109,7 @@ static struct netmap_node *netmap_node_of(struct derivation *d, const struct nod
 static int is_closed_to_others(const struct task *t, const struct node *node)
 {
 	return node->status.state == NODE_DOWN ||
-	       (causes_of_status(&t->status) & CAUSE_PORT_CLOSED);
+	       (t->status.causes & CAUSE_PORT_CLOSED);
 }
 
 static enum fitness fitness_of(const struct derivation *d, const struct task *t)
@@ -131,7 +131,7 @@ static int may_be_stopping(const struct derivation *d, const struct task *t,
 			   const struct node *node)
 {
 	return node->status.state == NODE_DISCONNECTED || !guest_names_all_run(&d->guests, t) ||
-	       (causes_of_status(&t->status) & CAUSE_STOPPING) ||
+	       (t->status.causes & CAUSE_STOPPING) ||
 	       (in_place_is_pending(t) && t->wish->kind != WISH_START);
 }
 
@@ -199,8 +199,7 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 		port->protocol = p->protocol == PROTOCOL_UDP ? NETMAP_UDP : NETMAP_TCP;
 		port->published = (uint16_t)p->published_port;
 		port->service = service->spec.name;
-		if (state_level(d->state) >= AUTONOMY_LEVEL)
-			port->target = (uint16_t)p->target_port;
+		port->target = (uint16_t)p->target_port;
 		add_backends(port, d, service, p);
 		map->port_count++;
 	}

@@ -25,9 +25,9 @@ void recipient_send(const struct recipient *s, const struct session_order *order
 	buf_done(&text);
 }
 
-int recipient_follows(const struct state *state, const struct node *node)
+int recipient_follows(const struct state *state)
 {
-	return node_level(node) >= FOLLOW_MANAGER_LEVEL && state_cluster(state) &&
+	return state_cluster(state) &&
 	       settings_of_swarm(&state_cluster(state)->spec).follows_manager;
 }
 
@@ -57,21 +57,15 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	}
 	if (!node || !cluster || !cluster->root_cert)
 		return 0; /* not written yet: a later change triggers this again */
-	told.wants_holdings =
-		state_level(state) >= VOLUMES_LEVEL && node_level(node) >= VOLUMES_LEVEL;
-	told.wants_options = state_level(state) >= VOLUME_OPTIONS_LEVEL &&
-			     node_level(node) >= VOLUME_OPTIONS_LEVEL;
-	told.wants_mounts = state_level(state) >= MOUNTS_LEVEL && node_level(node) >= MOUNTS_LEVEL;
-	told.lends_images = state_level(state) >= LENT_LEVEL && node_level(node) >= LENT_LEVEL;
-	told.prunes_images = told.lends_images && settings_of_swarm(&cluster->spec).prunes_images;
-	told.lists_images = state_level(state) >= NEEDED_LEVEL && node_level(node) >= NEEDED_LEVEL;
-	if (state_level(state) >= HEARTBEAT_LEVEL && node_level(node) >= HEARTBEAT_LEVEL &&
-	    settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
+	/* Only a worker of 0.7 reads these. */
+	told.wants_holdings = told.wants_options = told.wants_mounts = 1;
+	told.lends_images = told.lists_images = 1;
+	told.prunes_images = settings_of_swarm(&cluster->spec).prunes_images;
+	if (settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
-	told.is_autonomous =
-		state_level(state) >= AUTONOMY_LEVEL && node_is_autonomous(node, &cluster->spec);
-	told.limits_logs = told.lends_images && settings_of_swarm(&cluster->spec).limits_logs;
-	told.follows_manager = recipient_follows(state, node);
+	told.is_autonomous = node_is_autonomous(node, &cluster->spec);
+	told.limits_logs = settings_of_swarm(&cluster->spec).limits_logs;
+	told.follows_manager = recipient_follows(state);
 	told.role = (int)authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

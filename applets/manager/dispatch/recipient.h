@@ -44,8 +44,8 @@ struct recipient {
 
 void recipient_send(const struct recipient *s, const struct session_order *order,
 		    struct effects *fx);
-/* Returns 1 if the node, as a worker without a leader, listens for a call. */
-int recipient_follows(const struct state *state, const struct node *node);
+/* Returns 1 if a worker without a leader listens for a call. */
+int recipient_follows(const struct state *state);
 /* Tells the node its role, the managers and what its certificate needs, if that is due. Returns 0;
  * -1: the node was removed; 1: not known yet. */
 int recipient_tell_role(struct assignments *d, struct recipient *s, const struct state *state,

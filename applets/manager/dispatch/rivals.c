@@ -1,5 +1,5 @@
-/* Implements rivals.h. A probe asks for the log of no task: agents of every level answer that at
- * once, with the request's id. */
+/* Implements rivals.h. A probe asks for the log of no task: agents answer that at once, with
+ * the request's id. */
 #include "applets/manager/dispatch/rivals.h"
 #include <stdio.h>
 #include "applets/manager/dispatch/recipient.h"
@@ -63,7 +63,7 @@ static void hear_rival(struct rival *rival, const struct session_report *report,
 }
 
 void rivals_report(struct rivals *r, struct address from, const struct session_report *report,
-		   uint32_t level, struct effects *fx)
+		   struct effects *fx)
 {
 	struct rival *rival = rivals_find(r, from);
 
@@ -77,7 +77,7 @@ void rivals_report(struct rivals *r, struct address from, const struct session_r
 		    !address_equal(&rival->probed, &from))
 			continue;
 		rival->stage = RIVAL_REFUSED;
-		probe_session(rival->at, rival->probe, level >= CLONES_LEVEL, fx);
+		probe_session(rival->at, rival->probe, true, fx);
 	}
 }
 

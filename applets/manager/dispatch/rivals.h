@@ -15,7 +15,6 @@
 #include "step/step.h"
 
 enum {
-	CLONES_LEVEL = 3,
 	/* Longer than an agent's pause between two attempts, and shorter than NODE_GRACE_MS. */
 	RIVAL_WAIT_MS = 10000,
 	RIVALS_MAX = 1000, /* each step looks at all; further agents must connect again */
@@ -51,9 +50,9 @@ int rivals_add(struct rivals *r, const struct rival *rival, struct effects *fx);
 struct rival *rivals_find(const struct rivals *r, struct address at);
 /* To be called when a session, rival or not, ends or is no longer served. */
 void rivals_forget(struct rivals *r, struct address at);
-/* Takes the report of any session. level: the swarm's. */
+/* Takes the report of any session. */
 void rivals_report(struct rivals *r, struct address from, const struct session_report *report,
-		   uint32_t level, struct effects *fx);
+		   struct effects *fx);
 /* Returns the waiting rival with the earliest until_ms, at which it wins; or NULL. */
 const struct rival *rivals_next(const struct rivals *r);
 #endif

@@ -68,7 +68,6 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_init(&r->claims_arena);
 	r->claims = claims_settle(&r->claims_arena, s, r->shared, NULL);
 	r->defaults = NULL;
-	r->awaits_ports = state_level(s) >= READINESS_LEVEL;
 	r->has_traefik = 0;
 	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e)) {
 		const struct service *service = state_entry(e);
@@ -86,7 +85,7 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 				   &claims_find(r->claims, e->key.data)->routes.texts) ||
 		    claims_find(old.claims, e->key.data)->served.count !=
 			    claims_find(r->claims, e->key.data)->served.count ||
-		    old.awaits_ports != r->awaits_ports || old.has_traefik != r->has_traefik ||
+		    old.has_traefik != r->has_traefik ||
 		    has_claimed_port(old.claims, state_entry(e)) ||
 		    has_claimed_port(r->claims, state_entry(e)))
 			map_set(due, e->key, NULL);
@@ -219,17 +218,14 @@ static void fill_former_ports(const struct route_records *r, const struct state 
 void route_records_fill(const struct route_records *r, const struct state *s, struct arena *a,
 			struct netmap *map)
 {
-	const struct strings *settled = &claims_find(r->claims, map->id)->routes.texts;
-	struct strings texts = { 0 }, held = { 0 };
+	const struct strings texts = claims_find(r->claims, map->id)->routes.texts;
+	struct strings held = { 0 };
 	struct state_tasks it;
 
-	for (uint32_t i = 0; i < settled->count; i++)
-		texts = strings_with(a, &texts, settled->items[i]);
-	route_tie_levels(a, &texts);
 	map->routes = texts.items;
 	map->route_count = texts.count;
 	map->route_defaults = texts.count ? r->defaults : NULL;
-	if (texts.count && r->awaits_ports) {
+	if (texts.count) {
 		fill_awaited_ports(r, state_service(s, map->id), a, map);
 		fill_former_ports(r, s, a, map);
 	}

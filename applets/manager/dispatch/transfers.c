@@ -14,7 +14,7 @@ enum {
 static int wants_image(const struct task *t)
 {
 	return t->status.state == TASK_PREPARING && t->spec.container_spec &&
-	       (causes_of_status(&t->status) & CAUSE_FETCHING);
+	       (t->status.causes & CAUSE_FETCHING);
 }
 
 static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)

@@ -33,7 +33,7 @@ void worker_calls_run(struct worker_calls *c, const struct assignments *d, const
 		const struct node *n = state_entry(e);
 
 		if (!assignments_session(d, n->meta.id).id &&
-		    !strings_have(&d->manager_ids, n->meta.id) && recipient_follows(s, n))
+		    !strings_have(&d->manager_ids, n->meta.id) && recipient_follows(s))
 			calls += call_worker(n, fx);
 	}
 	(void)snprintf(c->next, sizeof(c->next), "%s", e ? e->key.data : ""); /* it fits */

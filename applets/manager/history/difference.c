@@ -116,6 +116,7 @@ int difference_is_release(const struct service_spec *a, const struct service_spe
 	if (a->mode.replicated && b->mode.replicated)
 		rest.mode = b->mode;
 	rest.task_template.force_update = b->task_template.force_update;
+	rest.stored_routers = b->stored_routers; /* they follow from the labels */
 	return !model_equal(&service_spec_table, &rest, b);
 }
 

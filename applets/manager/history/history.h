@@ -52,15 +52,13 @@ const char *difference_image(const struct service *s);
 
 /* When the leader must judge again. Zeroed at first; private. */
 struct verdict_watch {
-	int has_all_stacks; /* each stack has a revision */
 	int is_current; /* nothing has changed since the last look */
 	int64_t tried_ns; /* the last look at the revisions on trial */
 	int64_t at_ns; /* 0: only after a change */
 };
 
 void verdict_note(struct verdict_watch *w, const struct change *change);
-/* Stores new outcomes, and a first revision for each stack from before level 3. Returns a failed
- * revision that the leader must undo now, or NULL. */
+/* Stores new outcomes. Returns a failed revision that the leader must undo now, or NULL. */
 const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn);
 /* Returns a shallow copy of the newest revision, as it must remain beside a successor. */
 struct revision verdict_close(const struct api_context *turn, const struct revision *r);

@@ -189,7 +189,7 @@ int record_check_origin(struct call *c)
 /* A rollback has the origin of its target. */
 static int takes_origin(const struct api_context *turn)
 {
-	return turn->is_batch && !turn->rollback && state_level(turn->state) >= PROVENANCE_LEVEL;
+	return turn->is_batch && !turn->rollback;
 }
 
 static struct provenance read_origin(struct call *c)
@@ -222,8 +222,7 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	r.number = 1;
 	r.by = arena_printf(turn->arena, "%.*s", SLICE_SHOWN(slice_of(query_text(c, "by"))));
 	if (c->author.via != AUTHOR_UNKNOWN &&
-	    !author_is_person(c->author.name, query_text(c, "by")) &&
-	    state_level(turn->state) >= AUDIT_LEVEL)
+	    !author_is_person(c->author.name, query_text(c, "by")))
 		r.author = c->author.name;
 	if (takes_origin(turn))
 		r.origin = read_origin(c);
@@ -244,8 +243,7 @@ static uint64_t record_stack(struct call *c, const char *stack)
 	    !(*routes && find_ended_route(turn, last)))
 		return 0;
 	/* A route that a failed release has ended still counts. */
-	if (last && strcmp(routes, "keep") == 0 &&
-	    state_level(turn->state) >= REVISIONS_FAULTS_LEVEL)
+	if (last && strcmp(routes, "keep") == 0)
 		r.routes = route_faults_add_working(turn->arena, turn->state, stack, last->routes);
 	if (last)
 		follow_revision(c, last, &r);
@@ -266,7 +264,7 @@ void record_changes(struct call *c)
 	struct strings stacks = { 0 };
 	uint64_t number = 0;
 
-	if (state_level(turn->state) < REVISIONS_LEVEL || http_query_bool(c->query, "interim"))
+	if (http_query_bool(c->query, "interim"))
 		return;
 	if (turn->is_batch) /* it may change no service */
 		add_stack_name(turn->arena, &stacks, c->ref ? c->ref : query_text(c, "stack"));
@@ -297,10 +295,7 @@ const struct revision *record_find_newest(struct call *c)
 
 	if (scope_check(c, c->ref) < 0)
 		return NULL;
-	if (state_level(c->turn->state) < REVISIONS_LEVEL)
-		fail(c, 400, "stacks have a history from level %d on: upgrade all managers",
-		     REVISIONS_LEVEL);
-	else if (!newest)
+	if (!newest)
 		fail(c, 404, "stack %s not found: see 'swarmbox stack ls'", c->ref);
 	return newest;
 }

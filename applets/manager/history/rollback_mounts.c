@@ -49,8 +49,7 @@ static void warn_of_late_change(const struct mounts_rollback *x, const struct mo
 	const struct state *s = x->call->turn->state;
 	const struct volume_holder *home = former_spec_home(x->arena, s, has);
 
-	if (!home || bound_level(s, home->node_id) < REPLACED_LEVEL ||
-	    !sizes_is_recent(&x->call->api->sizes, home->node_id, x->call->turn->now_ms))
+	if (!home || !sizes_is_recent(&x->call->api->sizes, home->node_id, x->call->turn->now_ms))
 		warnings_add(x->call,
 			     "%s gets its former %s: if a task has just changed the present one, "
 			     "that remains in %s",
@@ -196,8 +195,7 @@ static int has_read_later_files(const struct mounts_rollback *x, const struct se
 	const struct revision *later = stack ? revisions_next(s, stack, x->revision) : NULL;
 	struct state_tasks it;
 
-	if (!later || state_level(s) < TRACKED_LEVEL ||
-	    has_wanted_files(x, &now->spec.task_template))
+	if (!later || has_wanted_files(x, &now->spec.task_template))
 		return 0;
 	for (const struct task *t = state_service_tasks(s, now->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {

@@ -310,7 +310,7 @@ static struct revision judge_revision(struct hearing *x)
 	if (x->failure ? r.outcome != REVISION_FAILED : !x->wait) {
 		r.outcome = x->failure ? REVISION_FAILED : REVISION_SUCCEEDED;
 		r.message = x->failure;
-		r.is_on_trial = !x->failure && state_level(state) >= TRIAL_LEVEL;
+		r.is_on_trial = !x->failure;
 	}
 	return r;
 }
@@ -368,7 +368,7 @@ static void note_culprit(struct hearing *x, const char *name, const char *failur
 
 static void store_culprit(const struct pass *turn, struct revision *r, const char *name)
 {
-	if (state_level(turn->state) >= REVISIONS_FAULTS_LEVEL && !strings_have(&r->culprits, name))
+	if (!strings_have(&r->culprits, name))
 		r->culprits = strings_with(turn->arena, &r->culprits, name);
 }
 
@@ -580,27 +580,6 @@ void verdict_note(struct verdict_watch *w, const struct change *change)
 		w->is_current = 0;
 }
 
-/* Returns 1 if no stack has lacked a revision. */
-static int adopt_old_stacks(struct pass *turn)
-{
-	int has_all = 1;
-
-	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
-		struct revision r = { .stack = revisions_stack_of(state_entry(e)),
-				      .number = 1,
-				      .captures = 1 };
-
-		if (!r.stack || revisions_next(turn->state, r.stack, 0))
-			continue;
-		has_all = 0;
-		r.meta.id = revisions_id(turn->arena, r.stack, r.number);
-		if (txn_has_room(turn->txn, 1) &&
-		    !txn_touches(turn->txn, OBJECT_REVISION, r.meta.id))
-			txn_put(turn->txn, OBJECT_REVISION, &r);
-	}
-	return has_all;
-}
-
 /* Returns 1 if the revision must be undone now. */
 static int tend_revision(struct pass *turn, const struct revision *r)
 {
@@ -628,10 +607,6 @@ const struct revision *verdict_run(struct verdict_watch *w, struct pass *turn)
 	const struct revision *failed = NULL;
 	struct pass own = *turn;
 
-	if (state_level(turn->state) < REVISIONS_LEVEL)
-		return NULL;
-	if (!w->has_all_stacks)
-		w->has_all_stacks = adopt_old_stacks(turn);
 	if (!w->is_current || (w->at_ns && turn->wall_ns >= w->at_ns)) {
 		/* Trials are long, and tasks may change all the time. */
 		const int64_t try_ns = time_after(w->tried_ns, SECOND_NS);

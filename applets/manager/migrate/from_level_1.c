@@ -1,6 +1,7 @@
 /* Converts what 0.1 and 0.2 have stored. Implements steps_from_level_1 of steps.h. */
 #include "applets/manager/migrate/steps.h"
 #include <string.h>
+#include "applets/manager/migrate/simple_routers.h"
 #include "applets/manager/volumes/facts/bound.h"
 
 /* ---- volumes ----
@@ -90,7 +91,7 @@ static struct slot_data find_slot_data(const struct task *t)
 		d.copy.generation = d.copy.restores;
 		d.copy.restores = 0;
 		d.copy.peer = t->node_id;
-		if (causes_of_status(&t->status) & CAUSE_COPY_LOST)
+		if (t->status.causes & CAUSE_COPY_LOST)
 			d.copy.copied_at = 0;
 	} else if (t->node_id) {
 		d.home = t->node_id;
@@ -349,9 +350,109 @@ static void drop_copies_of_tasks(struct pass *turn)
 	}
 }
 
+/* ---- tasks had texts, but no causes ---- */
+
+static uint64_t read_causes(const struct task_status *status)
+{
+	const char *err = status->err ? status->err : "";
+	uint64_t causes = 0;
+
+	if (slice_is(slice_of(status->message), "fetching the image from other nodes"))
+		causes |= CAUSE_FETCHING;
+	if (slice_is(slice_of(status->message), "stopping"))
+		causes |= CAUSE_STOPPING;
+	if (slice_has_prefix(slice_of(err), "port "))
+		causes |= CAUSE_PORT_CLOSED;
+	if (slice_has_prefix(slice_of(err), "its volume is on "))
+		causes |= CAUSE_HOME_AWAITED;
+	if (strstr(err, "this node has lost its copy"))
+		causes |= CAUSE_COPY_LOST;
+	if (strstr(err, "only the peer has the data: drain this node"))
+		causes |= CAUSE_VOLUME_LOST;
+	if (strstr(err, "max replicas per node limit exceed"))
+		causes |= CAUSE_MAX_REPLICAS;
+	if (strstr(err, "host-mode port already in use"))
+		causes |= CAUSE_HOST_PORT;
+	return causes;
+}
+
+static void give_tasks_causes(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		struct task t = *(const struct task *)state_entry(e);
+
+		if (t.status.causes)
+			continue;
+		t.status.causes = read_causes(&t.status);
+		if (t.status.causes)
+			txn_put(turn->txn, OBJECT_TASK, &t);
+	}
+}
+
+/* ---- nodes had a manager's status, which only the running managers know ---- */
+
+static void drop_manager_statuses(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		struct node n = *(const struct node *)state_entry(e);
+
+		if (!n.manager_status)
+			continue;
+		n.manager_status = NULL;
+		txn_put(turn->txn, OBJECT_NODE, &n);
+	}
+}
+
+/* ---- lb served only the simplest of Traefik's routers ---- */
+
+/* Returns the spec with its stored_routers; the same pointer if it has them, or is NULL. 0.7 keeps
+ * the field when it changes the labels, so a stored value may be outdated. */
+static struct service_spec *with_stored_routers(struct arena *a, struct service_spec *spec)
+{
+	if (!spec)
+		return NULL;
+	const struct strings routers = simple_routers_convert(a, spec);
+
+	if (strings_equal(&routers, &spec->stored_routers))
+		return spec;
+	struct service_spec *converted = arena_new(a, sizeof(*converted));
+
+	*converted = *spec;
+	converted->stored_routers = routers;
+	return converted;
+}
+
+/* Revisions need none: a stack's rollback is a deploy. */
+static void store_simple_routers(struct pass *turn)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE);
+	     e && txn_has_room(turn->txn, 1); e = map_next(e)) {
+		const struct service *stored = state_entry(e);
+		struct service s = *stored;
+
+		if (s.has_traefik_routes)
+			continue;
+		s.spec = *with_stored_routers(turn->arena, &s.spec);
+		s.previous_spec = with_stored_routers(turn->arena, s.previous_spec);
+		s.good_spec = with_stored_routers(turn->arena, s.good_spec);
+		s.reserve_spec = with_stored_routers(turn->arena, s.reserve_spec);
+		if (!model_equal(&service_table, stored, &s))
+			txn_put(turn->txn, OBJECT_SERVICE, &s);
+	}
+}
+
 migration_step *const steps_from_level_1[] = {
-	await_first_lists,	     drop_homes_of_removed,
-	create_volumes_of_tasks,     create_volumes_of_stopped_slots,
-	drop_homes_of_stopped_slots, complete_volumes,
-	drop_copies_of_tasks,	     NULL,
+	give_tasks_causes,
+	drop_manager_statuses,
+	store_simple_routers,
+	await_first_lists,
+	drop_homes_of_removed,
+	create_volumes_of_tasks,
+	create_volumes_of_stopped_slots,
+	drop_homes_of_stopped_slots,
+	complete_volumes,
+	drop_copies_of_tasks,
+	NULL,
 };

@@ -26,11 +26,6 @@ static int is_hash(const char *text)
 	return text && strspn(text, "0123456789abcdef") == WEB_HASH_LEN && !text[WEB_HASH_LEN];
 }
 
-static int has_team_level(const struct call *c)
-{
-	return state_level(c->turn->state) >= WEB_TEAM_LEVEL;
-}
-
 /* Lets the login end after this time. */
 static void set_expiry(const struct call *c, struct web_login *l, int64_t span_ns)
 {
@@ -267,8 +262,8 @@ enum api_outcome logins_create(struct call *c)
 		set_expiry(c, &l, l.life_ns);
 	else if (l.role == WEB_PROGRAM)
 		l.expires_at = 0;
-	l.maker = has_team_level(c) ? c->author.name : NULL;
-	l.maker_claimed = has_team_level(c) ? c->author.claimed : NULL;
+	l.maker = c->author.name;
+	l.maker_claimed = c->author.claimed;
 	l.used_at = 0;
 	name_login_deed(c, &l);
 	if (!l.is_link)
@@ -289,7 +284,7 @@ enum api_outcome logins_redeem(struct call *c)
 	session.hash = hash;
 	session.is_link = 0;
 	set_expiry(c, &session, link->life_ns ? link->life_ns : WEB_SESSION_S * SECOND_NS);
-	session.used_at = has_team_level(c) ? clock.now_ns : 0;
+	session.used_at = clock.now_ns;
 	name_login_deed(c, link);
 	return change_logins(c, is_named, &session) < 0 ? API_REPLIED : reply_later(c, 200, NULL);
 }
@@ -299,7 +294,7 @@ enum api_outcome logins_note_use(struct call *c)
 	const struct leader_clock clock = c->turn->leader_clock;
 	const struct web_login *stored = web_login_find(logins_of(c), c->ref, clock);
 
-	if (!stored || !has_team_level(c) || !web_login_is_use_due(stored, clock.now_ns)) {
+	if (!stored || !web_login_is_use_due(stored, clock.now_ns)) {
 		api_applied(c->turn->fx, c->from, &(struct outcome){ .status = 204 });
 		return API_REPLIED;
 	}

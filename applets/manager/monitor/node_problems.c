@@ -259,7 +259,7 @@ static void gather_shown_problems(const struct node_problems *p, const struct st
 }
 
 /* A task's own report names the replica, so service_rules.c tells it. Probes add what no task
- * reports: published ports, other runtimes, and the tasks of older nodes. */
+ * reports: published ports and other runtimes. */
 static bool is_reported_by_task(const struct state *state, const struct problem *problem)
 {
 	struct state_tasks it;

@@ -18,14 +18,11 @@ static const char *advise_on_secret(const struct state *state, struct lb_route *
 			    name);
 }
 
-/* Sets `why` if the route lacks a secret, or a node cannot serve it. */
+/* Sets `why` if the route lacks a secret. */
 static void find_route_problem(const struct state *state, struct lb_route *route,
 			       struct errmsg *why)
 {
 	struct strings spare = routes_spare_secrets(state, route);
-	unsigned level = settings_of_swarm(&state_cluster(state)->spec).route_defaults ?
-				 DEFAULTS_LEVEL :
-				 route_level(route);
 	const struct labels lacking = route_faults_of_secrets(&route->arena, state, route, 0);
 
 	for (uint32_t i = 0; i < lacking.count && !why->text[0]; i++)
@@ -33,14 +30,6 @@ static void find_route_problem(const struct state *state, struct lb_route *route
 		    state_find_name(state, OBJECT_SECRET, lacking.items[i].key))
 			errmsg_set(why, 0, "%s. %s", lacking.items[i].value,
 				   advise_on_secret(state, route, lacking.items[i].key));
-	for (struct map_entry *e = level > LEVEL_FIRST ? state_first(state, OBJECT_NODE) : NULL;
-	     e && !why->text[0]; e = map_next(e)) {
-		const struct node *n = state_entry(e);
-
-		if (*node_version(n) && node_level(n) < level)
-			errmsg_set(why, 0, "node %s is too old for its settings: upgrade that node",
-				   monitor_node_name(n));
-	}
 }
 
 /* Names the nodes on which the service's tasks take a port from routes. */

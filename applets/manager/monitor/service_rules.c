@@ -135,8 +135,7 @@ static int64_t later_time(int64_t a, int64_t b)
 
 /* ---- the tasks ---- */
 
-/* Returns 1 if the stored status may be outdated, as after a power cut. Older nodes do not repeat
- * it in each session. */
+/* Returns 1 if the stored status may be outdated, as after a power cut. */
 static int is_task_unheard(const struct evidence *e, const struct task *t)
 {
 	const struct node *n = state_node(e->look.state, t->node_id);
@@ -145,7 +144,7 @@ static int is_task_unheard(const struct evidence *e, const struct task *t)
 		return 0;
 	return n->status.state != NODE_READY ||
 	       !assignments_is_described(e->look.sessions, t->node_id) ||
-	       (node_level(n) >= IN_PLACE_LEVEL && !assignments_is_confirmed(e->look.sessions, t));
+	       !assignments_is_confirmed(e->look.sessions, t);
 }
 
 static enum ailment ailment_of(const struct evidence *e, const struct task *t)

@@ -83,11 +83,10 @@ void netmap_list_nodes(const struct state *s, struct netmap *map)
 {
 	struct netmap_node *to = map->nodes;
 	struct map holders; /* address -> its struct netmap_node */
-	const bool tells_heartbeats = state_level(s) >= HEARTBEAT_LEVEL;
 	const uint32_t heartbeat_ms = settings_heartbeat_ms(state_cluster(s), NULL);
 	int has_ipv6 = 0;
 
-	if (tells_heartbeats && heartbeat_ms != HEARTBEAT_USUAL_MS)
+	if (heartbeat_ms != HEARTBEAT_USUAL_MS)
 		map->heartbeat_s = (uint16_t)(heartbeat_ms / 1000);
 	map_init(&holders);
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e), to++) {
@@ -100,7 +99,7 @@ void netmap_list_nodes(const struct state *s, struct netmap *map)
 		to->key = node->description.tunnel_key;
 		to->zone = set.zone;
 		to->has_tls_keys = node->spec.role == ROLE_MANAGER || set.has_tls_keys;
-		if (tells_heartbeats && set.heartbeat_ns)
+		if (set.heartbeat_ns)
 			to->heartbeat_s = (uint16_t)(settings_heartbeat_ms(NULL, node) / 1000);
 		if (!is_reachable_address(node, address) ||
 		    (holder && !has_better_claim(node, state_node(s, holder->id)))) {

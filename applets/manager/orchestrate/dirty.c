@@ -44,7 +44,7 @@ static int networks_fit(const struct service_pass *sc, const struct task *t)
 			return 0;
 	}
 	return !ingress || is_attached(t, ingress->meta.id) || t->status.state == TASK_NEW ||
-	       (t->status.state == TASK_PENDING && state_level(sc->turn->state) > LEVEL_FIRST);
+	       t->status.state == TASK_PENDING;
 }
 
 int task_ports_fit(const struct service_pass *sc, const struct task *t)

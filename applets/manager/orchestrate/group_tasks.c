@@ -83,7 +83,7 @@ struct group_view *group_tasks_view(struct pass *turn, const struct service *ser
 	struct state_tasks it;
 	struct group group;
 
-	if (!service || state_level(s) < SHARE_LEVEL)
+	if (!service)
 		return NULL;
 	group = group_find(turn->arena, s, service);
 	if (!group.count)
@@ -212,7 +212,7 @@ static int is_asked_to_move(struct place at, const struct task *t)
 		const struct task_status *asker = &p->task->status;
 
 		if (asker->state == TASK_PENDING && task_is_active(p->task) &&
-		    (causes_of_status(asker) & CAUSE_GROUP_MOVES) &&
+		    (asker->causes & CAUSE_GROUP_MOVES) &&
 		    asker->timestamp >= t->meta.created_at)
 			return 1;
 	}
@@ -250,7 +250,7 @@ static int is_missed_by_guest(struct place at, const struct task *t)
 {
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->task->status.state == TASK_REJECTED &&
-		    (causes_of_status(&p->task->status) & CAUSE_OWNER_ENDED) &&
+		    (p->task->status.causes & CAUSE_OWNER_ENDED) &&
 		    strings_have(&p->task->owners, t->meta.id))
 			return 1;
 	}

@@ -154,8 +154,7 @@ int keeping_may_restart_alone(const struct service_pass *sc, const struct task *
 {
 	const struct node *n = state_node(sc->turn->state, t->node_id);
 
-	if (!n || t->job_iteration || node_level(n) < IN_PLACE_LEVEL ||
-	    state_level(sc->turn->state) < IN_PLACE_LEVEL)
+	if (!n || t->job_iteration)
 		return 0;
 	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		const struct group_member *m = &sc->group->group.members[i];

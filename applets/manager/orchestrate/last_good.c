@@ -164,21 +164,21 @@ static int makes_same_tasks(const struct service_spec *a, const struct service_s
 }
 
 /* The spec of s is good now, so the good version before it becomes the reserve of `to`. */
-static void keep_in_reserve(const struct state *state, const struct service *s, struct service *to)
+static void keep_in_reserve(const struct service *s, struct service *to)
 {
 	struct service_spec *earlier = s->good_spec ? s->good_spec : s->previous_spec;
 
-	if (state_level(state) < TRIAL_LEVEL || !s->good_version || !earlier ||
-	    (to->reserve_spec && to->is_reserve_stable) || makes_same_tasks(earlier, &s->spec))
+	if (!s->good_version || !earlier || (to->reserve_spec && to->is_reserve_stable) ||
+	    makes_same_tasks(earlier, &s->spec))
 		return;
 	to->reserve_spec = earlier;
 	to->reserve_version = s->good_version;
 }
 
-void last_good_mark(const struct state *state, struct service *s)
+void last_good_mark(struct service *s)
 {
-	keep_in_reserve(state, s, s);
-	s->is_good = state_level(state) >= LAST_GOOD_LEVEL;
+	keep_in_reserve(s, s);
+	s->is_good = 1;
 	s->good_version = 0;
 	s->good_spec = NULL;
 }
@@ -193,9 +193,8 @@ void last_good_keep(const struct service *before, struct service *after)
 	after->is_reserve_stable = before->is_reserve_stable;
 }
 
-/* Returns the spec_version of a task that has run with this spec, and did not fail soon; or 0. */
-static uint64_t find_version_that_ran(const struct pass *turn, const struct service *s,
-				      const struct service_spec *spec)
+uint64_t last_good_find_version(const struct pass *turn, const struct service *s,
+				const struct service_spec *spec)
 {
 	struct state_tasks it;
 
@@ -240,12 +239,10 @@ static int fails_its_trial(struct pass *turn, const struct service *before, stru
 		turn, before,
 		update && update->completed_at ? update->completed_at : before->meta.created_at);
 
-	if (state_level(turn->state) < TRIAL_LEVEL)
-		return 0;
 	if (trial.has_passed)
 		note_passed_trial(after);
 	else if (!trial.failure && !trial.is_shaky)
-		keep_in_reserve(turn->state, before, after);
+		keep_in_reserve(before, after);
 	else if (!before->is_good)
 		return before->good_version != 0;
 	else if (before->reserve_spec)
@@ -259,16 +256,11 @@ void last_good_pass_on(struct pass *turn, const struct service *before, struct s
 	const struct service_spec *good = kept_specs_fallback(before);
 	uint64_t version = before->good_version;
 
-	if (state_level(turn->state) < LAST_GOOD_LEVEL || before->job_status)
+	if (before->job_status)
 		return;
 	last_good_keep(before, after);
-	/* An older release may have begun the update. */
-	if (!version && before->update_status &&
-	    (before->update_status->state == UPDATE_UPDATING ||
-	     before->update_status->state == UPDATE_PAUSED))
-		version = find_version_that_ran(turn, before, good);
 	if (before->is_good || has_taken_over(turn, before) ||
-	    (!version && find_version_that_ran(turn, before, &before->spec))) {
+	    (!version && last_good_find_version(turn, before, &before->spec))) {
 		const int is_withdrawn = fails_its_trial(turn, before, after);
 
 		if (!is_withdrawn) {

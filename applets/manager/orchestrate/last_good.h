@@ -15,8 +15,6 @@
 #include "applets/manager/state/kept_specs.h"
 #include "model/condition.h"
 
-enum { LAST_GOOD_LEVEL = 3, TRIAL_LEVEL = 4 };
-
 #define TRIAL_NS (600 * SECOND_NS)
 #define SHAKY_NS (60 * SECOND_NS) /* after a failure, it is too early to tell */
 
@@ -45,8 +43,12 @@ void last_good_review(struct service_pass *sc);
 int64_t last_good_task_shown_at(const struct service *s, const struct task *t);
 /* Returns when the first task of the current spec will have shown that, or INT64_MAX. */
 int64_t last_good_shown_at(struct service_pass *sc);
-/* Notes that the spec of s is good, if the swarm's level allows. */
-void last_good_mark(const struct state *state, struct service *s);
+/* Returns the spec_version of a task that has run with this spec, and did not fail soon; or 0.
+ * spec: may be NULL. */
+uint64_t last_good_find_version(const struct pass *turn, const struct service *s,
+				const struct service_spec *spec);
+/* Notes that the spec of s is good. */
+void last_good_mark(struct service *s);
 /* Gives `after`, whose spec is unchanged, the last good version and the reserve of `before`. */
 void last_good_keep(const struct service *before, struct service *after);
 /* Gives `after`, which has its new spec and previous spec, the last good version of `before`. Uses

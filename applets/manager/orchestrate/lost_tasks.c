@@ -19,9 +19,8 @@ int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct tas
 {
 	struct task changed = *t;
 
-	if (state_level(sc->turn->state) < IN_PLACE_LEVEL || !task_occupies_node(t) ||
-	    t->desired_state != sc->run_state || !is_on_down_node(sc->turn->state, t) ||
-	    node_level(state_node(sc->turn->state, t->node_id)) < IN_PLACE_LEVEL)
+	if (!task_occupies_node(t) || t->desired_state != sc->run_state ||
+	    !is_on_down_node(sc->turn->state, t))
 		return 0;
 	changed.is_lost = 1;
 	slot_put(sc, slot, &changed);

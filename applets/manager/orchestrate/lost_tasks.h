@@ -11,8 +11,8 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_LOST_TASKS_H
 #include "applets/manager/pass/service_pass.h"
 
-/* Marks t as lost, and returns 1, if it may be running on a node that is down. An older node
- * would report a reboot as the task's failure. First call service_pass_room. */
+/* Marks t as lost, and returns 1, if it may be running on a node that is down. First call
+ * service_pass_room. */
 int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct task *t);
 /* Takes a lost task of the slot back, or stops it, as soon as that can be decided. */
 void lost_tasks_settle(struct service_pass *sc, struct slot *slot);

@@ -13,7 +13,7 @@ static int follows_outage(const struct service_pass *sc, const struct slot *slot
 {
 	const struct task *last = slot->count ? slot->tasks[0] : NULL;
 
-	return last && last->node_id && state_level(sc->turn->state) >= IN_PLACE_LEVEL &&
+	return last && last->node_id &&
 	       ((last->status.causes & CAUSE_INTERRUPTED) ||
 		node_fitness(sc->turn, last->node_id) == NODE_LOST);
 }
@@ -99,8 +99,7 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	t->group_volumes = group_tasks_volumes(sc->turn, sc->group, t,
 					       &(slot->count ? slot->tasks[0] : t)->group_volumes);
 	affinity_mark(sc->turn, t);
-	if (state_level(sc->turn->state) >= IN_PLACE_LEVEL)
-		t->attempts_used = count_used_attempts(slot, t);
+	t->attempts_used = count_used_attempts(slot, t);
 	t->replaces = old ? old->meta.id : NULL;
 	if (old)
 		return t;

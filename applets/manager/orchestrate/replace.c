@@ -77,7 +77,7 @@ static int must_leave_node(const struct service_pass *sc, const struct task *t)
 
 static int can_stage_tasks(const struct service_pass *sc)
 {
-	return state_level(sc->turn->state) >= STAGED_LEVEL && !sc->service->job_status;
+	return !sc->service->job_status;
 }
 
 static int has_found_no_node(const struct task *t)
@@ -323,7 +323,7 @@ static void begin_rival(struct service_pass *sc, struct slot *slot, const struct
 /* Returns 1 if a start-first successor can get a node only after t has stopped. */
 static int is_in_the_way(const struct task *t, const struct task *successor)
 {
-	const uint64_t causes = causes_of_status(&successor->status);
+	const uint64_t causes = successor->status.causes;
 
 	return successor != t && successor->status.state == TASK_PENDING && !successor->move_to &&
 	       ((causes & CAUSE_MAX_REPLICAS) ||

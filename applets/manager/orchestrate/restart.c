@@ -129,7 +129,7 @@ static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 {
 	if (task_is_dead(t))
 		return t->status.state == TASK_SHUTDOWN &&
-		       (causes_of_status(&t->status) & CAUSE_OWNER_ENDED);
+		       (t->status.causes & CAUSE_OWNER_ENDED);
 	return bound_must_stop(sc->turn->arena, sc->turn->state, t) ||
 	       group_tasks_must_stop(sc->turn, sc->group, t) ||
 	       (t->status.state >= TASK_ASSIGNED && holds_find(sc->turn, t).must_stop);
@@ -280,11 +280,9 @@ static int is_relieved(struct service_pass *sc, const struct slot *slot, const s
 
 static void stop_relieved_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	const struct node *n = state_node(sc->turn->state, t->node_id);
 	struct task relieved = *t;
 
-	relieved.is_relieved = state_level(sc->turn->state) >= READINESS_LEVEL && n &&
-			       node_level(n) >= READINESS_LEVEL;
+	relieved.is_relieved = state_node(sc->turn->state, t->node_id) != NULL;
 	stop_task(sc, slot, &relieved);
 }
 

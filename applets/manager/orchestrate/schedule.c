@@ -215,13 +215,13 @@ static const char *give_addresses(struct scheduler *p, struct task *t)
 	return arena_str(p->turn->arena, slice_of(msg.text));
 }
 
-/* A task gets its addresses with its node, so that waiting tasks cannot fill a network. But a
- * leader of level 1 assumes that a pending task has them. Returns an error text, or NULL. */
+/* A task gets its addresses with its node, so that waiting tasks cannot fill a network. Returns
+ * an error text, or NULL. */
 static const char *make_pending(struct scheduler *p, struct task *t)
 {
 	const char *why = NULL;
 
-	if (state_level(p->turn->state) > LEVEL_FIRST && !task_is_attachment(t))
+	if (!task_is_attachment(t))
 		t->networks_attachments = (struct list){ 0 };
 	else if (t->status.state == TASK_NEW)
 		why = give_addresses(p, t);
@@ -274,11 +274,6 @@ static const char *assign_task(struct scheduler *p, struct task *t, struct candi
 
 	if (why)
 		return why;
-	if (t->is_trial && node_level(c->node) < STAGED_LEVEL) {	/* see task_is_prepared */
-		t->networks_attachments = (struct list){ 0 };
-		t->move_to = c->node->meta.id;
-		return NULL;
-	}
 	t->status.state = TASK_ASSIGNED;
 	t->status.message = t->node_id ? "scheduler confirmed task can run on preassigned node" :
 					 "scheduler assigned task to node";

@@ -440,7 +440,7 @@ static void put_rollback(struct update *u)
 				    edited.items[0]);
 	changed.spec.mode = service->previous_spec->mode;	/* earlier scaling stays */
 	if (service->good_version)
-		last_good_mark(turn->state, &changed);
+		last_good_mark(&changed);
 	autoscale_keep(turn->arena, &service->spec, &changed.spec);
 	if (u->scene->group)	/* the other members keep their replicas */
 		changed.spec.mode = service->spec.mode;
@@ -657,7 +657,7 @@ static void put_completed(struct update *u)
 
 	if (u->scene->turn->wall_ns >= last_good_shown_at(u->scene) ||
 	    (task_may_succeed(&changed) && has_succeeded_everywhere(u->scene)))
-		last_good_mark(u->scene->turn->state, &changed);
+		last_good_mark(&changed);
 	put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_COMPLETED : UPDATE_COMPLETED,
 		   u->rollback ? "rollback completed" : "update completed");
 }

@@ -244,22 +244,21 @@ struct list service_host_ports(struct arena *a, const struct service *service)
 	return host;
 }
 
-/* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
+/* Returns 0 if every node can run the service. It may use more than the swarm's level, see
+ * txn_limit; that part is not promised yet. */
 static uint64_t task_level(const struct pass *turn, const struct service *service)
 {
-	const uint32_t level = state_level(turn->state);
-	const uint32_t needed = txn_spec_need(turn->arena, &service->spec).level;
+	const uint32_t needed = level_needed(&service_spec_table, &service->spec).level;
+	const uint32_t promised = state_level(turn->state);
+	const uint32_t level = needed < promised ? needed : promised;
 
-	if (needed == LEVEL_OLDEST)
-		return 0;
-	return needed < level ? needed : level;
+	return level > LEVEL_OLDEST ? level : 0;
 }
 
-/* A task of the first level has no place for the driver. */
 static const struct driver_config *default_log_driver(const struct state *s)
 {
 	const struct task_defaults *defaults =
-		state_level(s) > LEVEL_FIRST ? state_cluster(s)->spec.task_defaults : NULL;
+		state_cluster(s) ? state_cluster(s)->spec.task_defaults : NULL;
 
 	return defaults ? defaults->log_driver : NULL;
 }

@@ -310,8 +310,7 @@ struct list placing_pass_failures(struct pass *turn, const struct task *last, co
 	struct node_failures *all;
 	uint32_t count = 1;
 
-	if (state_level(turn->state) < FAILURES_LEVEL || t->node_id || !last->node_id ||
-	    !is_recent_failure(turn, last, t->spec_version) ||
+	if (t->node_id || !last->node_id || !is_recent_failure(turn, last, t->spec_version) ||
 	    turn->wall_ns - last->meta.created_at > FAILURES_WINDOW_NS / FAILURES_MAX)
 		return (struct list){ NULL, 0 };
 	all = arena_array(turn->arena, FAILED_NODES_MAX, sizeof(*all));

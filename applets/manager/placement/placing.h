@@ -16,7 +16,7 @@
 
 /* A node where this many tasks of the group failed within the window is chosen last, but before
  * one with an unfit disk. */
-enum { FAILURES_MAX = 5, FAILURES_LEVEL = 3 };
+enum { FAILURES_MAX = 5 };
 enum { FAILED_NODES_MAX = 16 };	/* a task remembers the last ones */
 #define FAILURES_WINDOW_NS (300 * SECOND_NS)
 

@@ -163,8 +163,7 @@ static struct unfitness *bar_others(const struct placing *p, struct unfitness *a
 
 	all = all ? all : arena_array(p->turn->arena, p->node_count + 1, sizeof(*all));
 	for (uint32_t n = 0; n < p->node_count; n++) {
-		/* A node of level 1 reports no volumes. */
-		if (!has_volume[n] && node_level(p->nodes[n].node) >= VOLUMES_LEVEL)
+		if (!has_volume[n])
 			all[n].missing = missing;
 		all[n].filter = all[n].missing ? FILTER_NEEDS : FILTER_NONE;
 	}

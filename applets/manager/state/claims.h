@@ -4,7 +4,7 @@
  * turns, and a service stores the turn in which its stack got each name. Services outside stacks
  * count as one stack. Where routes of two stacks overlap at a name, the later one
  *
- *   - stays as it is, if both are older than level 3 (turn 0) and no label lets them share;
+ *   - stays as it is, if neither has had a turn yet (turn 0) and no label lets them share;
  *   - else is a guest (applets/routes/guest.h), if they share or hosts are not exclusive;
  *   - else loses the name. If that happens at its deploy, it waits for another deploy: while the
  *     owner is taken down and up again, no other stack must get its requests.
@@ -15,8 +15,6 @@
 #define SB_APPLETS_MANAGER_STATE_CLAIMS_H
 #include "applets/manager/state/routing.h"
 #include "applets/routes/route.h"
-
-enum { CLAIMS_LEVEL = 3 };
 
 enum claims_weight { CLAIMS_NOTE, CLAIMS_NOTICE, CLAIMS_WARNING }; /* a note is only for a deploy */
 

@@ -1,7 +1,7 @@
 /* Implements dependencies.h. */
 #include "applets/manager/state/dependencies.h"
 
-enum { DEPENDENCIES_LEVEL = 4, DEPENDENCIES_MAX = 64 }; /* beyond that, the nearest count */
+enum { DEPENDENCIES_MAX = 64 }; /* beyond that, the nearest count */
 
 static void add_dependencies(const struct service *service, struct arena *a, struct strings *all)
 {
@@ -20,7 +20,7 @@ struct strings dependencies_of_task(const struct state *s, const struct service 
 {
 	struct strings all = { 0 };
 
-	if (t->may_restart_alone && state_level(s) >= DEPENDENCIES_LEVEL)
+	if (t->may_restart_alone)
 		add_dependencies(service, a, &all);
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct slice entry = slice_of(all.items[i]);

@@ -187,8 +187,7 @@ int routing_is_left_to_traefik(const struct state *s, const struct service *chan
 
 const char *routing_explain_traefik(struct arena *a, const struct service *traefik)
 {
-	const char *why = "which publishes a port 80: to end that, deploy it again when all nodes "
-			  "run 0.4 or later";
+	const char *why = "which publishes a port 80: to end that, deploy it again";
 
 	if (routing_is_front_traefik(&traefik->spec))
 		why = "a Traefik at their ports";

@@ -27,8 +27,8 @@ int routing_names_config(const struct state *s, const char *name);
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
 /* Returns 1 for a Traefik at the TCP port 80 or 443, or in the host's network. */
 int routing_is_front_traefik(const struct service_spec *spec);
-/* Returns 1 if lb leaves Traefik's labels to the service: to such a Traefik, or without
- * has_new_nodes as level 2 does, since an upgrade must serve no new route. */
+/* Returns 1 if lb leaves Traefik's labels to the service: to such a Traefik, or to any
+ * possible one without has_new_nodes, since an upgrade must serve no new route. */
 int routing_is_traefik(const struct service *service);
 /* Returns such a service, a front Traefik if there is one; or NULL. changed: as above. */
 const struct service *routing_find_traefik(const struct state *s, const struct service *changed);

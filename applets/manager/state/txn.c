@@ -17,7 +17,6 @@
 #include "applets/manager/state/revisions.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/routes/labelled.h"
 #include "model/payload.h"
 
 void txn_init(struct txn *t, int64_t wall_ns)
@@ -48,34 +47,17 @@ void txn_limit(struct txn *t, const struct state *s)
 	t->checked = t->entry.level < LEVEL_OWN ? s : NULL;
 }
 
-struct level_need txn_spec_need(struct arena *a, const struct service_spec *spec)
-{
-	struct level_need need = level_needed(&service_spec_table, spec);
-	uint32_t of_routes = labelled_level(a, spec);
-
-	return of_routes > need.level ? (struct level_need){ of_routes, "a route" } : need;
-}
-
-static struct level_need need_of_object(struct txn *t, enum object_kind kind, const void *object)
-{
-	struct level_need need = level_needed(object_table(kind), object), more = need;
-
-	if (kind == OBJECT_SERVICE)
-		more = txn_spec_need(&t->arena, &((const struct service *)object)->spec);
-	return more.level > need.level ? more : need;
-}
-
 /* Returns the level of a stored object; 0 if there is none. */
 static uint32_t stored_level(struct txn *t, enum object_kind kind, const char *id)
 {
 	const void *stored = id ? state_find(t->checked, kind, id) : NULL;
 
-	return stored ? need_of_object(t, kind, stored).level : 0;
+	return stored ? level_needed(object_table(kind), stored).level : 0;
 }
 
 static void check_level(struct txn *t, enum object_kind kind, const void *object)
 {
-	struct level_need need = need_of_object(t, kind, object);
+	struct level_need need = level_needed(object_table(kind), object);
 
 	if (kind == OBJECT_CLUSTER && ((const struct cluster *)object)->level > t->entry.level)
 		t->entry.level = level_of_number(((const struct cluster *)object)->level);

@@ -97,7 +97,7 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 			    .copied_at = wall_ns - (int64_t)in->age_ms * MS_NS,
 			    .is_final = in->is_final,
 			    .is_draft = in->is_draft,
-			    .causes = causes_of_copy(in) };
+			    .causes = in->causes };
 
 	snprintf(r.ticket, sizeof(r.ticket), "%s", in->task_id);
 	snprintf(r.err, sizeof(r.err), "%s", in->err ? in->err : "");

@@ -44,11 +44,9 @@ int traefik_acme_check(const char *list, struct errmsg *msg)
 
 	if (err == 0)
 		err = route_parse(buf_str(&text), &route, msg);
-	const int level = route ? (int)route_level(route) : 0;
-
 	route_free(route);
 	buf_done(&text);
-	return err < 0 ? errmsg_prefix(msg, ERR_INVALID, "--traefik-acme") : level;
+	return err < 0 ? errmsg_prefix(msg, ERR_INVALID, "--traefik-acme") : 0;
 }
 
 int traefik_acme_has(const char *list, const char *key)

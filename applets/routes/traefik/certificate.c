@@ -1,5 +1,4 @@
-/* Implements certificate.h. Without a DNS provider, a route gets no setting of level 3: an older
- * node must keep serving it. */
+/* Implements certificate.h. */
 #include "applets/routes/traefik/certificate.h"
 #include "applets/routes/subjects.h"
 #include "applets/routes/traefik/acme.h"

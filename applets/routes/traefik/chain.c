@@ -22,7 +22,6 @@ struct chain_writer {
 	const char *name, *type; /* of the present middleware */
 	struct labels options; /* its options, without the type */
 	int is_response; /* the second pass */
-	int may_buffer;
 	enum path_stage path_stage;
 	struct labels owners; /* what lb has only once -> the middleware that has taken it */
 	struct strings request_headers; /* names that earlier middlewares set or remove */
@@ -338,11 +337,6 @@ static void write_buffering(struct chain_writer *w)
 
 	(void)slice_to_u64(slice_of(option_text(w, "maxrequestbodybytes")), UINT64_MAX,
 			   &max); /* 0: no limit */
-	if (!w->may_buffer) {
-		note_middleware(w, "*",
-				"buffers nothing: deploy again when all nodes run 0.4 or later");
-		return;
-	}
 	add_chain_setting(w, "buffer", "true");
 	if (!max || max > ROUTE_BUFFER_MAX || *option_text(w, "memresponsebodybytes"))
 		note_middleware(w, "*", "buffers only requests of up to 1 MiB, and no responses");
@@ -620,8 +614,7 @@ int traefik_chain_convert(struct arena *a, const struct traefik_shared *shared, 
 {
 	const struct traefik_definition *list[TRAEFIK_CHAIN_MAX];
 	struct chain_writer w = { .arena = a,
-				  .login_headers = "",
-				  .may_buffer = shared->may_buffer };
+				  .login_headers = "" };
 	uint32_t count = list_middlewares(&w, shared, names, list);
 
 	buf_init(&w.text, LABELLED_TEXT_MAX);

@@ -52,7 +52,7 @@ enum traefik_kind {
 /* A service that defines or uses a name. */
 struct traefik_party {
 	const char *stack; /* NULL: none */
-	int is_new; /* deployed at level 3 */
+	int is_new; /* it has a claim_turn or has_new_nodes, so its stack's names come first */
 };
 
 /* Returns a service's party, in a. */
@@ -74,8 +74,7 @@ struct traefik_shared {
 		fault; /* why a file is unread; it may protect any router, so none is served */
 	struct traefik_definition *definitions;
 	uint32_t count;
-	int may_buffer; /* set for one service: all nodes know the setting "buffer" */
-	struct traefik_party user; /* likewise */
+	struct traefik_party user; /* set for one service */
 	struct strings domains; /* the tls.domains of all routers */
 	struct strings used; /* the middlewares that routers name */
 	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */

@@ -99,12 +99,6 @@ void bridge_remove(struct bridges *bridges, struct task_bridge *n)
 	bridges->is_due = 1;
 }
 
-/* An early network that is no longer needed is removed like any other. */
-static int is_being_replaced(const struct task_bridge *n)
-{
-	return n->is_early && bridge_is_assigned(n);
-}
-
 int bridge_has_task(const struct task_bridge *n, const struct task *t)
 {
 	const struct list *nets = &t->networks_attachments;
@@ -167,12 +161,17 @@ static int is_due_for_mtu(const struct bridges *bridges, const struct task_bridg
 	return 1;
 }
 
-/* Docker with nftables starts without the bridge of an IPv6 network, unless the host forwards that
- * family already. It then lists the network, but starts no container there. */
+/* Returns 1 if the network must be removed and created again. Docker with nftables starts without
+ * the bridge of an IPv6 network, unless the host forwards that family already. It then lists the
+ * network, but starts no container there. */
 static int is_due_for_renewal(const struct bridges *bridges, const struct task_bridge *n)
 {
-	return (n->is_unrestored && n->presence == NET_PRESENT && n->spec &&
-		n->spec->spec.enable_ipv6 && !interface_is_direct_driver(n->spec->spec.driver)) ||
+	if (n->presence != NET_PRESENT || !n->spec)
+		return 0;
+	if (n->is_early)
+		return 1;
+	return (n->is_unrestored && n->spec->spec.enable_ipv6 &&
+		!interface_is_direct_driver(n->spec->spec.driver)) ||
 	       is_due_for_mtu(bridges, n);
 }
 
@@ -182,7 +181,7 @@ int bridge_need(struct bridges *bridges, struct slice id)
 
 	if (!n || (!n->spec && n->presence != NET_PRESENT))
 		return ERR_NOT_FOUND;
-	if (n->presence == NET_PRESENT && !is_being_replaced(n) && !is_due_for_renewal(bridges, n))
+	if (n->presence == NET_PRESENT && !is_due_for_renewal(bridges, n))
 		return 1;
 	n->wanted = 1;
 	bridges->is_due = 1;
@@ -283,12 +282,9 @@ static void tell_waiting(struct bridges *bridges, const struct task_bridge *n, c
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->phase == PHASE_REJOIN ? !legacy_task_waits_for(t, n) :
-		    !task_awaits(t, NEED_NETWORKS) || !bridge_has_task(n, t->spec))
+		if (!task_awaits(t, NEED_NETWORKS) || !bridge_has_task(n, t->spec))
 			continue;
-		if (err && t->phase == PHASE_REJOIN)
-			legacy_task_fail(bridges, t, err);
-		else if (err)
+		if (err)
 			task_deny(bridges->tasks, t, "network %s: %s", bridge_shown_name(n), err);
 		else
 			task_run(bridges->tasks, t);
@@ -346,7 +342,6 @@ static int ask_for_bridge(struct bridges *bridges, struct task_bridge *n, enum n
 			  struct docker_request request)
 {
 	bridges->busy = n;
-	bridges->is_early_call = is_being_replaced(n);
 	n->asked = call;
 	call_start(bridges->engine, CALL_NETWORK, n, &request, 0);
 	return 1;
@@ -442,6 +437,32 @@ static int is_reusing(const struct task_bridge *n)
 	return strcmp(n->made_for, n->id) != 0;
 }
 
+/* Ends the tasks with a container in an early bridge; the managers replace them. Returns 1 once
+ * none of these containers runs. */
+static int vacate_early_bridge(struct bridges *bridges, const struct task_bridge *n)
+{
+	int is_vacant = 1;
+
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (!t->container[0] || !t->spec || !bridge_has_task(n, t->spec))
+			continue;
+		if (t->running || t->call || t->phase == PHASE_INSPECT)
+			is_vacant = 0;
+		if (t->call || task_must_stop(t))
+			continue;
+		if (t->phase != PHASE_RUNNING && t->phase != PHASE_READY)
+			continue;
+		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
+		task_fail(bridges->tasks, t, "network %s is of swarmbox 0.1, and gets a new bridge",
+			  bridge_shown_name(n));
+		if (t->running)
+			task_to(bridges->tasks, t, PHASE_RUNNING); /* which stops the container */
+	}
+	return is_vacant;
+}
+
 /* Makes the next call for a network. Returns 1 if one was made. May free n. */
 static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 {
@@ -451,10 +472,12 @@ static int next_bridge_call(struct bridges *bridges, struct task_bridge *n)
 		worker_retry_at(bridges->step, n->retry_ms);
 		return 0;
 	}
-	/* Its containers can only return when their tasks are known. */
-	if (is_being_replaced(n))
-		return bridges->session->settled &&
-		       ask_for_bridge(bridges, n, n->early_step, legacy_bridge_request(a, n));
+	if (n->is_early && !n->removed && is_due_for_renewal(bridges, n) &&
+	    !(bridges->session->settled && vacate_early_bridge(bridges, n))) {
+		n->retry_ms = bridges->step->now_ms + NET_RETRY_FIRST_MS;
+		worker_retry_at(bridges->step, n->retry_ms);
+		return 0;
+	}
 	if (n->removed && n->presence == NET_ABSENT) {
 		bridge_gone(bridges, n);
 		return 0;
@@ -560,15 +583,58 @@ static void bridge_checked(struct bridges *bridges, struct task_bridge *n,
 }
 
 /* A stopped container names its networks by their ids. Before API 1.54, Docker drops the MAC
- * address when it connects a container: legacy_task_check then fails the task. */
+ * address when it connects a container: bridge_check_macs then fails the task. */
 static void note_stale_containers(struct bridges *bridges, const struct task_bridge *n)
 {
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (t->container[0] && t->spec && bridge_has_task(n, t->spec))
-			t->has_stale_network = t->may_lack_network = 1;
+			t->has_stale_network = t->may_lack_mac = 1;
 	}
+}
+
+/* Returns 1 unless the engine shows another MAC address than other nodes derive. */
+static int has_derived_mac(const struct network_attachment *n, const char *mac)
+{
+	char text[CONTAINER_MAC_TEXT];
+
+	return !*mac || !n->addresses.count || n->mac || n->is_outside ||
+	       container_mac_text(n->addresses.items[0], text) < 0 || strcmp(text, mac) == 0;
+}
+
+void bridge_check_macs(struct bridges *bridges, struct worker_task *t, const struct container *c)
+{
+	if (!t->may_lack_mac || task_must_stop(t) || bridges->engine->versions.is_podman)
+		return;
+	for (uint32_t i = 0; t->spec && i < t->spec->networks_attachments.count; i++) {
+		struct network_attachment *n =
+			LIST_AT(&t->spec->networks_attachments, struct network_attachment, i);
+		const struct task_bridge *bridge = bridge_get(bridges, slice_of(n->network.id));
+
+		if (!bridge || !bridge->spec)
+			continue;
+		bridge_describe(t, n, bridge);
+		for (uint32_t k = 0; k < c->networks.count; k++)
+			if (strcmp(c->networks.items[k], n->network.spec.name) == 0 &&
+			    !has_derived_mac(n, c->macs.items[k]))
+				task_fail(bridges->tasks, t,
+					  "network %s: the engine cannot give a running container "
+					  "the MAC address that other nodes expect",
+					  n->network.spec.name);
+	}
+}
+
+/* The tasks fail, because they would have no way to other nodes in that bridge. */
+static void refuse_early_bridge(struct bridges *bridges, struct task_bridge *n, const char *why)
+{
+	bridge_try_later(bridges, n);
+	if (n->tries < NET_EARLIER_TRIES)
+		return;
+	tell_waiting(bridges, n,
+		     arena_printf(bridges->step->arena,
+				  "its bridge of swarmbox 0.1 must go: disconnect other containers "
+				  "from %s (%s)", n->name, why));
 }
 
 static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
@@ -581,10 +647,21 @@ static void bridge_removed(struct bridges *bridges, struct task_bridge *n,
 	if (is_gone) {
 		kernel_drop_bridge(bridges->kernel, n->id);
 		n->has_interface = 0;
+		if (n->is_early && !n->removed) {
+			n->is_early = 0;
+			n->replaces_early = 1;
+			n->tries = 0;
+			n->name = bridge_name(&n->arena, n->spec);
+		}
 		if (n->removed)
 			bridge_gone(bridges, n);
 		else
 			note_stale_containers(bridges, n);
+		return;
+	}
+	if (n->is_early && !n->removed) {
+		refuse_early_bridge(bridges, n,
+				    docker_error(bridges->step->arena, ev->status, ev->body));
 		return;
 	}
 	if (n->removed && n->was_vacant)
@@ -620,9 +697,7 @@ void bridge_reply(struct bridges *bridges, struct task_bridge *n,
 {
 	bridges->busy = NULL;
 	bridges->is_due = 1;
-	if (bridges->is_early_call)
-		legacy_bridge_reply(bridges, n, ev);
-	else if (n->asked == NET_INSPECT)
+	if (n->asked == NET_INSPECT)
 		bridge_checked(bridges, n, ev);
 	else if (n->asked == NET_REMOVE)
 		bridge_removed(bridges, n, ev);
@@ -674,10 +749,7 @@ void bridge_adopt(struct bridges *bridges, const struct list *found)
 		n->is_unrestored = !bridges->engine->versions.is_podman && !b->is_early &&
 				   data_plane_lacks_bridge(bridges->plane, n->id);
 		data_plane_note_mtu(bridges->plane, n->id, b->mtu);
-		if (b->is_early && !bridges->engine->versions.is_podman) {
-			n->is_early = 1;
-			n->early_step = NET_INSPECT;
-		}
+		n->is_early = b->is_early && !bridges->engine->versions.is_podman;
 		if (bridges->session->settled && n->generation != bridges->session->generation)
 			n->removed = 1;
 	}

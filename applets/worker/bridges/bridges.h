@@ -17,7 +17,7 @@ enum {
 
 enum presence { NET_ABSENT, NET_UNKNOWN, NET_PRESENT };
 
-enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE, NET_DISCONNECT };
+enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE };
 
 struct task_bridge {
 	char id[WORKER_ID_MAX + 1];
@@ -39,9 +39,7 @@ struct task_bridge {
 	int has_interface; /* on Podman: its bridge exists */
 	int is_unrestored; /* the engine lists it, but has started without its bridge */
 	int checking; /* a network of that name exists: check whether it is ours */
-	int is_early; /* the engine's network must be replaced (legacy.c) */
-	enum net_call early_step; /* the next call for that, */
-	char early_container[WORKER_ID_MAX + 1]; /* and whom it disconnects */
+	int is_early; /* 0.1 has created it, with an interface that the data plane cannot use */
 	int replaces_early; /* the kernel may not have reported that bridge's removal yet */
 	uint64_t retry_ms;
 	unsigned tries;
@@ -61,7 +59,6 @@ struct bridges {
 	struct worker_kernel *kernel;
 	struct map all; /* id -> struct task_bridge */
 	struct task_bridge *busy; /* the network with a call in progress: only one at a time */
-	int is_early_call; /* that call is one of legacy_bridge_request */
 	int is_due; /* networks may need a call */
 	struct gone_bridge gone[WORKER_GONE_MAX]; /* the last networks that were removed */
 	unsigned gone_count;
@@ -87,6 +84,8 @@ void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
 int bridge_need(struct bridges *bridges, struct slice id);
+/* Fails a running task if its container has lost a MAC address with a renewed network. */
+void bridge_check_macs(struct bridges *bridges, struct worker_task *t, const struct container *c);
 /* Checks the task's networks again before the next use, after a container could not be created. */
 void bridge_doubt(struct bridges *bridges, const struct task *t);
 /* Handles the start of a container, and announces it in its LANs. For a network's first container,
@@ -142,29 +141,7 @@ struct network_attachment resolver_attachment(struct bridges *bridges, const str
 /* Does that for all networks of a shallow copy of a task. If the task restarts in place, also keeps
  * its own host name from leading to the ingress network. */
 void resolver_hide_names(struct bridges *bridges, struct task *t);
-/* Makes a running container that was created without our DNS server use it, unless the user has
- * chosen how it resolves names. */
-void resolver_replace(struct bridges *bridges, const struct worker_task *t);
 /* As resolver_mount, but with the file of the task whose network t shares, if that has one. Does
  * nothing if owner is t. */
 void resolver_share(struct bridges *bridges, struct task *t, const struct task *owner);
-
-/* ---- legacy.c: replaces the networks of release 0.1 ---- */
-
-/* Returns the call of n->early_step. */
-struct docker_request legacy_bridge_request(struct arena *a, const struct task_bridge *n);
-/* Handles the answer to that call. */
-void legacy_bridge_reply(struct bridges *bridges, struct task_bridge *n,
-			 const struct event_engine_reply *ev);
-/* Returns 1 if a task in PHASE_REJOIN waits for that network. */
-int legacy_task_waits_for(const struct worker_task *t, const struct task_bridge *n);
-/* Fails and stops a task whose container cannot get back into a network. */
-void legacy_task_fail(struct bridges *bridges, struct worker_task *t, const char *why);
-/* Checks the networks of a running container, which may be one of the early version. Returns 1 if
- * that has chosen the task's next phase. */
-int legacy_task_check(struct bridges *bridges, struct worker_task *t, const struct container *c);
-/* The functions of PHASE_REJOIN, which connects the network number t->attached. */
-void legacy_rejoin_go(struct bridges *bridges, struct worker_task *t);
-void legacy_rejoin_reply(struct bridges *bridges, struct worker_task *t,
-			 const struct event_engine_reply *ev);
 #endif

@@ -151,21 +151,6 @@ const char *resolver_text(struct bridges *bridges, const struct task *t)
 	return n && n->gateway ? text_for_server(bridges, t, n->gateway) : NULL;
 }
 
-/* The engine mounts this file, and leaves it alone once another program has changed it. */
-void resolver_replace(struct bridges *bridges, const struct worker_task *t)
-{
-	const struct network_attachment *n = t->spec->networks_attachments.items;
-
-	if (!n->gateway || has_own_resolver(t->spec->spec.container_spec))
-		return;
-	effects_add(bridges->step->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
-		slice_of(arena_printf(bridges->step->arena, "%s/containers/%s/resolv.conf",
-				      bridges->engine->dir, t->container)),
-		slice_of(text_for_server(bridges, t->spec, n->gateway)),
-		RESOLVER_REPLACE,
-	};
-}
-
 static void mount_file_of(struct bridges *bridges, struct task *t, const struct task *owner)
 {
 	const struct container_spec *of = owner->spec.container_spec;

@@ -360,8 +360,6 @@ static uint64_t granted_mac(struct attach_requests *attach, struct attach_reques
 		return r->kept.mac;
 	if (!container_mac_is_free(container_mac_parse(text), address))
 		why = "it is not valid, or belongs to another address or a node";
-	else if (!attached_is_known(attach->bridges))
-		why = "it needs the swarm's level 2";
 	else if (r->container ? !kept_place_can_set_mac(attach->bridges) :
 				host_networks_has_one_mac(attach->bridges) && !is_first)
 		why = "this engine sets it only when it creates a container in its first network";

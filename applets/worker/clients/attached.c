@@ -6,12 +6,6 @@
 #include "applets/worker/clients/clients.h"
 #include <string.h>
 
-/* ATTACHED_LEVEL is the level that stores volumes, too. */
-int attached_is_known(const struct bridges *bridges)
-{
-	return bridges->session->stores_volumes;
-}
-
 static void change_resolver(struct bridges *bridges, const struct worker_task *t,
 			    enum resolver_change how)
 {
@@ -22,12 +16,12 @@ static void change_resolver(struct bridges *bridges, const struct worker_task *t
 	};
 }
 
-static void note_resolver(struct bridges *bridges, struct worker_task *t, const struct container *c)
+static void note_resolver(struct worker_task *t, const struct container *c)
 {
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
 	if (t->resolv_path || !n->gateway || !c->first_dns || !slice_of(c->resolv_path).len ||
-	    strcmp(c->first_dns, n->gateway) == 0 || !attached_is_known(bridges))
+	    strcmp(c->first_dns, n->gateway) == 0)
 		return;
 	t->resolv_path = arena_str(&t->seen, slice_of(c->resolv_path));
 	t->gateway = arena_str(&t->seen, slice_of(n->gateway));
@@ -41,7 +35,7 @@ static void attached_saw(struct bridges *bridges, struct worker_task *t, const s
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 	uint64_t mac = t->mac;
 
-	note_resolver(bridges, t, c);
+	note_resolver(t, c);
 	if (index == c->networks.count)
 		return;
 	/* Docker 28 gives a running container a random address. A stopped one may lack it. */

@@ -51,8 +51,6 @@ void attach_done(struct attach_requests *attach);
 /* Ends a task whose container is no longer in its network, so that the managers can use the address
  * again. */
 void attach_end(struct bridges *bridges, struct worker_task *t);
-/* Returns 1 if the managers store such a container's MAC address and DNS servers. */
-int attached_is_known(const struct bridges *bridges);
 /* Checks whether a user's container still has the task's address. */
 void attached_inspected(struct bridges *bridges, struct worker_task *t, const struct container *c);
 

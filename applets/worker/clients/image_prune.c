@@ -16,12 +16,11 @@ int image_prune_is_informed(struct pruner *pruner)
 	const struct worker_session *session = pruner->session;
 	struct prune *p = pruner->prune;
 
-	if (session->lists_images && session->is_up && session->synced &&
-	    p->asked_session != session->id) {
+	if (session->is_up && session->synced && p->asked_session != session->id) {
 		p->asked_session = session->id;
 		status_usage(session, &(struct session_report){ .asks_images = p->end_ms });
 	}
-	return p->is_answered || !session->lists_images;
+	return p->is_answered;
 }
 
 void image_prune_needed(struct pruner *pruner, const struct session_needed *needed)

@@ -2,8 +2,7 @@
  * Pure.
  *
  * A prune spares what services need. So a node refuses a prune of volumes while it is locked, or
- * has not heard from the managers since its start. For a prune of images it asks the leader; below
- * level 4 it spares only its own tasks' images, and those with swarmbox's tags.
+ * has not heard from the managers since its start. For a prune of images it asks the leader.
  *
  * docs/reference/volumes.md and images.md have the rules that users see.
  */

@@ -97,7 +97,7 @@ void retained_assign(struct retained *retained, const struct list *transfers)
 static int has_leaders_word(const struct retained *retained)
 {
 	return retained->session->is_up && retained->session->synced &&
-	       retained->session->stores_volumes && retained->sent_session == retained->session->id;
+	       retained->sent_session == retained->session->id;
 }
 
 static int is_pulled_key(struct slice key)

@@ -78,7 +78,6 @@ static const char *explain_phase(struct lifecycle *life, const struct worker_tas
 	case PHASE_CREATE:
 		return "the engine is creating its container";
 	case PHASE_CONNECT:
-	case PHASE_REJOIN:
 		return "the engine is connecting its container to its networks";
 	case PHASE_READY:
 	case PHASE_KEPT:

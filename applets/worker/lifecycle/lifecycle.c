@@ -267,8 +267,8 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 		   !t->kept.run.is_in_hook) {
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
-	if (!legacy_task_check(life->bridges, t, c))
-		task_to(life->tasks, t, must_check(life, t, c) ? PHASE_CHECK : PHASE_RUNNING);
+	bridge_check_macs(life->bridges, t, c);
+	task_to(life->tasks, t, must_check(life, t, c) ? PHASE_CHECK : PHASE_RUNNING);
 }
 
 static void saw_exited(struct lifecycle *life, struct worker_task *t, const struct container *c)
@@ -507,17 +507,6 @@ static void running_go(struct lifecycle *life, struct worker_task *t)
 	}
 }
 
-static void rejoin_go(struct lifecycle *life, struct worker_task *t)
-{
-	legacy_rejoin_go(life->bridges, t);
-}
-
-static void rejoin_reply(struct lifecycle *life, struct worker_task *t,
-			 const struct event_engine_reply *ev)
-{
-	legacy_rejoin_reply(life->bridges, t, ev);
-}
-
 static void check_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (task_must_halt(t))
@@ -621,7 +610,6 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_READY] = { ready_go, no_reply },
 	[PHASE_START] = { start_go, start_reply },
 	[PHASE_RUNNING] = { running_go, no_reply },
-	[PHASE_REJOIN] = { rejoin_go, rejoin_reply },
 	[PHASE_CHECK] = { check_go, check_reply },
 	[PHASE_HOOK] = { hook_calls_go, hook_calls_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* Returns the name under which the engine may have the task's image. A pushed image has our tag,
- * unless a client or a node of level 1 has brought it, or the engine's prune has taken the tag. */
+ * unless a client has brought it, or the engine's prune has taken the tag. */
 static const char *image_to_inspect(struct lifecycle *life, const struct worker_task *t)
 {
 	const char *id = task_image_id(t->spec);
@@ -89,13 +89,11 @@ void task_image_reply(struct lifecycle *life, struct worker_task *t,
 
 static void ask_registry(struct lifecycle *life, struct worker_task *t)
 {
-	const char *image = t->spec->spec.container_spec->image;
 	const enum pull_outcome outcome = pulls_ask(life->pulls, t);
 
 	if (outcome == PULL_WAIT)
 		return;
-	if (outcome == PULL_FETCH && life->step->config.transfer_port &&
-	    (life->session->lends_images || !strchr(image, '@')))
+	if (outcome == PULL_FETCH && life->step->config.transfer_port)
 		task_image_to(life->tasks, t, IMAGE_STEP_FETCH);
 	else if (outcome == PULL_FETCH && t->origin == IMAGE_MISSING)
 		pulls_reject(life->pulls, t, t->why.text);

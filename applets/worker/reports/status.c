@@ -13,7 +13,6 @@ enum {
 	REPORT_BATCH = 100,		/* or as soon as there are this many */
 	UNLED_MS = 3000,		/* a leader answers a new session sooner */
 	STOPPED_MAX = 2000,		/* two lists of so many ids fit into a report */
-	STOPPED_LEVEL = 4,
 };
 
 static void status_of(struct status_reports *status, struct worker_task *t,
@@ -158,7 +157,7 @@ static void report_stopped(struct status_reports *status)
 
 	if (!status->session->is_up || status->session->synced ||
 	    status->step->now_ms < status->session_ms + UNLED_MS ||
-	    status->engine->state != ENGINE_UP || context_level(status->step) < STOPPED_LEVEL)
+	    status->engine->state != ENGINE_UP)
 		return;
 	for (struct map_entry *e = map_first(&status->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;

@@ -281,7 +281,7 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 
 	t->state = status->state;
 	t->timestamp = status->timestamp;
-	t->err_causes = causes_of_status(status) & (CAUSE_OWNER_ENDED | CAUSE_TWIN);
+	t->err_causes = status->causes & (CAUSE_OWNER_ENDED | CAUSE_TWIN);
 	if (messages[status->state])
 		t->message = messages[status->state];
 	if (status->refusal) {	/* until the first look: else the task would pass for ready */

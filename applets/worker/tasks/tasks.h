@@ -30,7 +30,6 @@ enum phase {
 	PHASE_READY, /* created; waits for the desired state RUNNING */
 	PHASE_START,
 	PHASE_RUNNING, /* runs, healthy or not yet */
-	PHASE_REJOIN, /* runs, and waits to be connected to a network again (bridges/legacy.c) */
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
 	PHASE_HOOK, /* before its start, after it, or before its stop (model/hooks.h) */
 	PHASE_STOP,
@@ -135,9 +134,8 @@ struct worker_task {
 	int writing_files; /* waits for EVENT_TASK_FILES */
 	uint32_t mounts_ready; /* so many of its mounts have their volumes, on Podman */
 	uint32_t attached; /* number of connected networks, in the order of the spec */
-	int may_lack_network; /* it is or was in an early bridge (bridges/legacy.c) */
 	int has_stale_network; /* one was created again: connect it before its next start */
-	uint32_t rejoins; /* how often it was connected again */
+	int may_lack_mac; /* likewise; the engine may have dropped its MAC address for that */
 	enum image_origin origin; /* of the engine's image, */
 	uint64_t looked; /* at this tick of pulls.c */
 	struct errmsg why; /* why no registry or node has given it; why another need fails */

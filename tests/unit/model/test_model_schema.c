@@ -123,10 +123,10 @@ static void add_labels(struct schema *s)
 	for (int i = 0; route_options[i].name; i++) {
 		const struct option *o = &route_options[i];
 
-		list_line(s, route_levels[i], arena_printf(&s->arena, "route %s", o->name));
+		list_line(s, LEVEL_OLDEST, arena_printf(&s->arena, "route %s", o->name));
 		for (int k = 0; o->choices && o->choices[k]; k++)
 			list_line(
-				s, route_levels[i],
+				s, LEVEL_OLDEST,
 				arena_printf(&s->arena, "route %s \"%s\"", o->name, o->choices[k]));
 	}
 }

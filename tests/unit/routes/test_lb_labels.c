@@ -4,9 +4,6 @@
 #include "applets/routes/labelled.h"
 #include "unit.h"
 
-#define RULE "traefik.enable=true;" \
-	"traefik.http.services.x.loadbalancer.server.port=8;traefik.http.routers.r.rule="
-
 /* Returns the last route's text, or the message. labels: separated by ';'. */
 static const char *route_from_labels(const char *labels)
 {
@@ -43,23 +40,6 @@ TEST(labels_become_settings)
 	CHECK(strstr(route_from_labels("swarmbox.http.hots=x"), "did you mean host"));
 	CHECK(strstr(route_from_labels("swarmbox.http.a.certficate=x"), "mean certificate"));
 	CHECK(!strstr(route_from_labels("swarmbox.http.pot2x=x"), "did you mean"));
-}
-
-TEST(a_router_of_traefik_counts_completely_or_not_at_all)
-{
-	static const char *const refused[] = {
-		RULE "Host(`a`) || PathPrefix(`/b`)", RULE "Host(`a`) && !Method(`PUT`)",
-		RULE "Host(`a`) || Host(`b`) && PathPrefix(`/c`)", RULE "ClientIP(`10.0.0.1`)",
-		RULE "Host(`a`);traefik.http.routers.r.middlewares=auth;"
-		"traefik.http.routers.open.rule=Host(`a`)",
-		RULE "Host(`a`);traefik.http.routers.r.entrypoints=websecure",
-		RULE "Host(`a`);traefik.http.routers.r.entrypoints=internal" };
-
-	CHECK_STR(route_from_labels(RULE "(Host(`a`) || Host(`b`)) && Header(`c`, `d`)"),
-		  "name=s.r.traefik\nhost=a\nhost=b\nheader=c: d\nport=8\n");
-	CHECK_STR(route_from_labels(RULE "Host(`a`);traefik.enable=false"), "");
-	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++)
-		CHECK(strstr(route_from_labels(refused[i]), "not supported"));
 }
 
 static int count_http_ports(struct lb *lb, struct netmap record)

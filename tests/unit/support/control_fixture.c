@@ -27,7 +27,7 @@ static void note_world_change(void *context, const struct change *change)
 struct world *world_new(uint64_t seed)
 {
 	struct world *w = calloc(1, sizeof(*w));
-	struct cluster c = { .meta.id = "cluster", .subnet_size = 24 };
+	struct cluster c = { .meta.id = "cluster", .subnet_size = 24, .level = LEVEL_OLDEST };
 	const char *pool = "10.0.0.0/8";
 	struct txn txn;
 	struct slice entry;
@@ -108,7 +108,7 @@ static void trace_task(struct world *w, uint32_t i)
 	} else {
 		snprintf(line, sizeof(line), "%s.%d %s %s want %s%s%s",
 			 t->service_name, (int)t->slot, t->node_id ? t->node_id : "-",
-			 task_state_names[t->status.state], task_state_names[t->desired_state],
+			 task_state_names[t->status.state], task_state_names[task_shown_desire(t)],
 			 t->status.err ? ": " : "", t->status.err ? t->status.err : "");
 	}
 	if (strcmp(line, wt->line) == 0)

@@ -419,7 +419,7 @@ static int network_call(struct fake *f, const struct fake_call *c, char *out, si
 	int status = 404;
 
 	if (strstr(c->target, "connect"))
-		return fake_connect(f, c);
+		return 200;
 	if (f->has_early_network && strcmp(c->target, "/networks/name-n1") == 0)
 		return fake_early_network(f, c, out, size);
 	if (strcmp(c->target, "/networks") == 0) {
@@ -599,8 +599,6 @@ static void step_worker(struct fake *f, struct event *ev)
 				 SLICE_ARGS(x->node.managers->address));
 		else if (x->kind == EFFECT_TASK_FILES)
 			fake_files(f, &x->task_files, &answers[2]);
-		else if (x->kind == EFFECT_RESOLVER)
-			fake_resolver(f, &x->resolver);
 		else if (x->kind == EFFECT_EXIT)
 			f->exited = 1;
 	}

@@ -48,10 +48,9 @@ int fake_inspect(const struct fake_container *c, char *out, size_t size)
 	snprintf(out, size,
 		 "{'Id':'%s','State':{'Status':'%s','Pid':%d,'ExitCode':%d%s%s},"
 		 "'Config':{'Labels':{'" LABEL_TASK_ID "':'%s'}},'NetworkSettings':{"
-		 "'Ports':{},'Networks':{%s}}%s}",
+		 "'Ports':{},'Networks':{%s}}}",
 		 c->id, c->state, strcmp(c->state, "running") ? 0 : 77, c->exit_code, health,
-		 strcmp(c->state, "paused") ? "" : ",'Paused':true", c->task, network,
-		 c->is_early ? ",'HostConfig':{'Dns':null}" : "");
+		 strcmp(c->state, "paused") ? "" : ",'Paused':true", c->task, network);
 	return 200;
 }
 

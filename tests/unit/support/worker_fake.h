@@ -19,9 +19,8 @@ struct fake_container {
 	int networks;
 	int signal;		/* for its events */
 	uint64_t event_age_ms;	/* likewise: the engine replays them */
-	int is_early;		/* the commit 44a9554 created it, for the network name-n1 */
-	int is_connected;	/* of an early one: to that network */
-	const char *mac;	/* of an early one; NULL: not shown */
+	int is_connected;	/* to the network name-n1 */
+	const char *mac;	/* in that network; NULL: not shown */
 };
 
 struct fake_network {
@@ -76,7 +75,6 @@ struct fake {
 	struct fake_rule rule;
 	int has_early_network;	/* networks[0] is name-n1, as the commit 44a9554 created it */
 	const char *guest;	/* a user's container in the early network, or NULL */
-	char resolvers[FAKE_TEXT];	/* path and text of each EFFECT_RESOLVER */
 	int have_image;
 	const char *health;	/* for new containers: "starting" or NULL */
 	const char *left_files;	/* task ids, one per line: their files exist at the start */
@@ -123,10 +121,8 @@ void fake_take_log(struct fake *f, const struct session_log *log, struct slice f
 void fake_message(struct fake *f, const struct session_order *order);
 /* Answers the inspection of a container. Returns the status. */
 int fake_inspect(const struct fake_container *c, char *out, size_t size);
-/* Connects or disconnects a container; inspects or removes the early network. Return the status. */
-int fake_connect(struct fake *f, const struct fake_call *c);
+/* Inspects or removes the early network. Returns the status. */
 int fake_early_network(struct fake *f, const struct fake_call *c, char *out, size_t size);
-void fake_resolver(struct fake *f, const struct effect_resolver *x);
 void fake_text(struct fake *f, const char *order);
 /* Sends a client's request to the worker's socket. */
 void fake_request(struct fake *f, const struct event_request *request);

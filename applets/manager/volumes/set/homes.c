@@ -120,7 +120,7 @@ static int needs_last_node(const struct state *s, const struct volume *v, const 
 		return h->standing < HOLDER_LEFT;
 	if (n)
 		return !n->counted_era;
-	return (causes_of_status(&t->status) & CAUSE_HOME_AWAITED) != 0;
+	return (t->status.causes & CAUSE_HOME_AWAITED) != 0;
 }
 
 /* A task that runs stays. If it is not on the home, its data is of unknown order. */

@@ -390,17 +390,12 @@ TEST(a_wrong_middleware_is_named_and_shows_no_password)
 	}
 }
 
-TEST(an_older_node_serves_no_route_of_a_service_with_protection)
+TEST(a_route_of_an_old_netmap_keeps_its_protection)
 {
-	const char *open[] = { "path=/a\n", "compress=true\n" }, *mixed[] = { "path=/a\n", LOCKED };
 	struct lb_route *route;
 
 	begin_protection_test("");
-	route_tie_levels(&t.arena, &(struct strings){ open, 2 });
-	route_tie_levels(&t.arena, &(struct strings){ mixed, 2 });
-	CHECK_STR(open[0], "path=/a\n");
-	CHECK_STR(mixed[0], "@level=2\npath=/a\n");
-	CHECK_INT(route_parse("@level=255\npath=/a\n", &route, NULL), ERR_INVALID);
-	CHECK_INT(route_parse(mixed[0], &route, NULL), 0);
+	CHECK_INT(route_parse("@level=2\n" LOCKED, &route, NULL), 0);
+	CHECK(route->rules.protection);
 	route_free(route);
 }

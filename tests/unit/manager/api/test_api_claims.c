@@ -26,21 +26,16 @@ static const char *with_double_quotes(char *json)
 
 #define JSON(...) with_double_quotes(arena_printf(&fake.arena, __VA_ARGS__))
 
-static void set_claims_node(int level)
+static void set_claims_swarm(const char *labels)
 {
 	api_fake_put(&fake, OBJECT_NODE,
 		     JSON("{'ID':'node1','Version':{'Index':%ju},'Description':{"
 			  "'Hostname':'host1','SwarmboxVersion':'v','SwarmboxLevel':%d}}",
-			  state_node(&fake.state, "node1")->meta.version, level));
-}
-
-static void set_claims_swarm(int level, const char *labels)
-{
-	set_claims_node(level);
+			  state_node(&fake.state, "node1")->meta.version, LEVEL_OWN));
 	api_fake_put(&fake, OBJECT_CLUSTER,
 		     JSON("{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
 			  "'Spec':{'Name':'default','Labels':{%s}}}",
-			  state_cluster(&fake.state)->meta.version, level, labels));
+			  state_cluster(&fake.state)->meta.version, LEVEL_OWN, labels));
 }
 
 static void end_claims_swarm(void)
@@ -49,12 +44,24 @@ static void end_claims_swarm(void)
 	api_fake_done(&fake);
 }
 
-static void begin_claims_swarm(int level, const char *labels)
+static void begin_claims_swarm(const char *labels)
 {
 	api_fake_init(&fake);
 	lb_init(&lb);
 	unit_after_test(end_claims_swarm);
-	set_claims_swarm(level, labels);
+	set_claims_swarm(labels);
+}
+
+/* Leaves all services as 0.3 has stored them: without turns, and without has_new_nodes. */
+static void forget_all_turns(void)
+{
+	for (struct map_entry *e = state_first(&fake.state, OBJECT_SERVICE); e; e = map_next(e)) {
+		struct service *s = (struct service *)(uintptr_t)state_entry(e);
+
+		s->claim_turn = 0;
+		s->claims.count = 0;
+		s->has_new_nodes = 0;
+	}
 }
 
 static const struct service *find_claiming(const char *name)
@@ -173,7 +180,7 @@ TEST(no_kind_of_route_takes_the_requests_of_an_earlier_stack)
 		RULE("Host(`*.test`) && PathPrefix(`/`)"),
 	};
 
-	begin_claims_swarm(3, EXCLUSIVE ",'swarmbox.traefik-cert':'site'");
+	begin_claims_swarm(EXCLUSIVE ",'swarmbox.traefik-cert':'site'");
 	deploy_claiming("prod", RULE("Host(`shop.test`)"));
 	for (size_t i = 0; i < sizeof(seconds) / sizeof(*seconds); i++) {
 		CHECK(strstr(
@@ -187,7 +194,7 @@ TEST(no_kind_of_route_takes_the_requests_of_an_earlier_stack)
 
 TEST(a_second_stack_keeps_its_other_hosts_paths_and_ports)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", HOST("a.test,*.test") OWN("path", "/api"));
 	deploy_claiming("blog", HOST("a.test") OWN("path", "/apis"));
 	deploy_claiming("port", HOST("a.test") OWN("listen", ":81"));
@@ -206,7 +213,7 @@ TEST(a_second_stack_keeps_its_other_hosts_paths_and_ports)
 TEST(a_route_without_a_host_owns_its_port)
 {
 #define STREAM(mode) ",'swarmbox." mode ".listen':':53','swarmbox." mode ".port':'53'"
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", STREAM("tcp") OWN("port", "8"));
 	CHECK(!strstr(deploy_claiming("udp", STREAM("udp")), "Warnings"));
 	CHECK(strstr(deploy_claiming("copy", STREAM("tcp") OWN("port", "8")),
@@ -223,7 +230,7 @@ TEST(a_host_changes_its_stack_only_by_a_deploy_while_it_is_free)
 	uint64_t has[SERVICES] = { 0 };
 	struct rng rng;
 
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	rng_init(&rng, 1);
 	for (int step = 0; step < 300; step++) {
 		uint64_t i = rng_next(&rng) % SERVICES, host = rng_next(&rng) % (HOSTS + 1);
@@ -248,7 +255,7 @@ TEST(a_host_changes_its_stack_only_by_a_deploy_while_it_is_free)
 
 TEST(a_mistake_in_the_owners_labels_costs_it_no_host)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", RULE("Host(`a`)"));
 	deploy_claiming("prod", RULE("Host(`a`)") USES("missing"));
 	CHECK(strstr(deploy_claiming("copy", RULE("Host(`a`)")), "stack prod had first"));
@@ -262,10 +269,10 @@ TEST(a_copy_with_another_middleware_of_the_same_name_withdraws_no_route)
 #define ALLOWING(host, net) \
 	RULE("Host(`" host "`)") \
 	USES("m") ",'traefik.http.middlewares.m.ipallowlist.sourcerange':'" net "'"
-	begin_claims_swarm(2, "");
+	begin_claims_swarm("");
 	deploy_claiming("prod", ALLOWING("a", "::1"));
 	deploy_claiming("copy", ALLOWING("b", "::/0"));
-	set_claims_swarm(3, "");
+	forget_all_turns();
 	CHECK(!find_claimed_pool("a", "/"));
 	deploy_claiming("copy", ALLOWING("b", "::/0"));
 	CHECK(find_claimed_pool("a", "/") && find_claimed_pool("b", "/"));
@@ -275,7 +282,7 @@ TEST(a_copy_with_another_middleware_of_the_same_name_withdraws_no_route)
 
 TEST(a_rollback_takes_no_host_back)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("old", HOST("a"));
 	deploy_claiming("old", HOST("b"));
 	deploy_claiming("new", HOST("a"));
@@ -289,7 +296,7 @@ TEST(a_rollback_takes_no_host_back)
 
 TEST(the_same_deploy_leaves_a_claiming_service_as_it_is)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", HOST("a"));
 	deploy_claiming("copy", HOST("a"));
 	for (int i = 0; i < 4; i++) {
@@ -309,7 +316,7 @@ TEST(the_same_deploy_leaves_a_claiming_service_as_it_is)
 
 TEST(either_stack_can_share_a_host_and_the_first_keeps_its_settings)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", STRICT SHARE("x, canary"));
 	deploy_claiming("copy", STRICT SHARE("x, canary"));
 	CHECK(strstr(deploy_claiming("canary", LOOSE),
@@ -323,7 +330,7 @@ TEST(either_stack_can_share_a_host_and_the_first_keeps_its_settings)
 
 TEST(a_guest_below_the_owners_path_gets_its_guards_but_not_its_headers)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", STRICT OWN("certificate", "site") OWN("hsts", "max-age=9"));
 	deploy_claiming("blog", LOOSE OWN("path", "/blog") OWN("redirect", "false") SHARE("prod"));
 	const struct lb_settings *s = &find_claimed_pool("a", "/blog")->route->set;
@@ -344,7 +351,7 @@ TEST(a_guest_with_other_protection_or_tls_is_not_served)
 					      OWN("passthrough", "true"),
 					      OWN("allow", "::/0") OWN("path", "/x") };
 
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", STRICT OWN("certificate", "site") SHARE("b"));
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++) {
 		CHECK(strstr(deploy_claiming("b", JSON(HOST("a") "%s", others[i])),
@@ -358,7 +365,7 @@ TEST(a_guest_with_other_protection_or_tls_is_not_served)
 
 TEST(a_route_for_all_hosts_takes_none_whose_guards_it_lacks)
 {
-	begin_claims_swarm(3, "");
+	begin_claims_swarm("");
 	deploy_claiming("prod", ALLOWING("a", "::1"));
 	deploy_claiming("open", RULE("Host(`b`)"));
 	for (int shares = 0; shares < 2; shares++) {
@@ -380,7 +387,7 @@ TEST(a_wildcard_and_a_pattern_belong_to_their_stack)
 {
 	static const char *const rules[] = { "Host(`*.test`)", "HostRegexp(`^.+[.]test$`)" };
 
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("rest", RULE("HostRegexp(`.+`)"));
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
 		deploy_claiming("prod", JSON(RULE("%s && PathPrefix(`/`)"), rules[i]));
@@ -399,7 +406,7 @@ TEST(a_wildcard_and_a_pattern_belong_to_their_stack)
 TEST(a_guest_gets_the_strictest_limits_of_the_owners_routes)
 {
 #define LIMITS(n) OWN("body-limit", n) OWN("client-rate", n) OWN("rate-limit", n)
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod_1", HOST("a") OWN("path", "/up") LIMITS("5"));
 	deploy_claiming("prod_2", HOST("a") LIMITS("900") OWN("redirect-scheme", "https"));
 	deploy_claiming("b", HOST("a") OWN("path", "/up/b") LIMITS("900") SHARE("prod"));
@@ -429,7 +436,7 @@ static void add_network_peer(const char *id, const char *network, const char *al
 
 TEST(a_guest_asks_the_owners_server_and_not_its_own_of_that_name)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", HOST("a") OWN("forward-auth", "http://auth/v"));
 	deploy_claiming("b", HOST("a") OWN("path", "/b") SHARE("prod"));
 	const struct lb_pool *p = find_claimed_pool("a", "/b");
@@ -446,7 +453,7 @@ TEST(a_guest_asks_the_owners_server_and_not_its_own_of_that_name)
 TEST(a_shared_wildcard_comes_from_the_first_stacks_authority)
 {
 #define WILDCARD(dns) OWN("certificate", "acme") OWN("acme-domain", "*.test") OWN("acme-dns", dns)
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	deploy_claiming("prod", HOST("z.test") WILDCARD("p:good"));
 	CHECK(!strstr(deploy_claiming("copy", HOST("a.test") WILDCARD("p:good")), "cannot set"));
 	CHECK(strstr(deploy_claiming("copy", HOST("a.test") WILDCARD("p:bad")
@@ -460,7 +467,7 @@ TEST(a_shared_wildcard_comes_from_the_first_stacks_authority)
 
 TEST(a_router_with_its_own_provider_orders_none_of_the_swarms_domains)
 {
-	begin_claims_swarm(3, "'swarmbox.traefik-cert':'acme',"
+	begin_claims_swarm("'swarmbox.traefik-cert':'acme',"
 			      "'swarmbox.traefik-acme':'dns=p:s,domain=*.test'");
 	deploy_claiming("web", RULE("Host(`a.test`)"));
 	deploy_claiming("own", RULE("Host(`b.example`)") OWN("acme-dns", "q:t"));
@@ -476,10 +483,10 @@ TEST(a_router_with_its_own_provider_orders_none_of_the_swarms_domains)
 
 TEST(stacks_that_share_a_host_at_the_upgrade_stay_as_they_are)
 {
-	begin_claims_swarm(2, "");
+	begin_claims_swarm("");
 	deploy_claiming("prod", STRICT);
 	deploy_claiming("old", LOOSE);
-	set_claims_swarm(3, "");
+	forget_all_turns();
 	deploy_claiming("prod", STRICT);
 	deploy_claiming("old", LOOSE);
 	CHECK(does_health_say("\"notice\",\"rule\":\"route_host\""));
@@ -488,13 +495,13 @@ TEST(stacks_that_share_a_host_at_the_upgrade_stay_as_they_are)
 	CHECK(does_health_say("\"warning\",\"rule\":\"route_host\""));
 	CHECK_STR(list_takers("a", "/"), "new old prod");
 	CHECK(find_claimed_pool("a", "/")->has_guests);
-	set_claims_swarm(3, EXCLUSIVE);
+	set_claims_swarm(EXCLUSIVE);
 	CHECK_STR(list_takers("a", "/"), "old prod");
 }
 
 TEST(routers_step_aside_only_at_the_port_that_a_service_takes)
 {
-	begin_claims_swarm(3, "'swarmbox.traefik-cert':'site'");
+	begin_claims_swarm("'swarmbox.traefik-cert':'site'");
 	deploy_claiming("web", RULE("Host(`a`)"));
 	CHECK(!strstr(deploy_with_ports("udp", "", "i", PORT(",'Protocol':'udp'")), "Warnings"));
 	CHECK(strstr(deploy_with_ports("idle", "", "traefik", ""), "lb serves its routers"));
@@ -523,7 +530,7 @@ TEST(routes_are_settled_without_reading_plain_services)
 {
 	const char *port = "{'TargetPort':1,'PublishedPort':443}";
 
-	begin_claims_swarm(3, "'swarmbox.traefik-cert':'site'");
+	begin_claims_swarm("'swarmbox.traefik-cert':'site'");
 	deploy_with_ports("db", "", "i", port);
 	CHECK_INT(count_routed_services(), 0);
 	for (int i = 0; i < 2; i++) { /* each request once alone, and once in a batch */
@@ -544,7 +551,7 @@ TEST(routes_are_settled_without_reading_plain_services)
 TEST(a_port_in_host_mode_costs_routes_only_its_node)
 {
 #define AT_HOST PORT(",'PublishMode':'host'")
-	begin_claims_swarm(3, "");
+	begin_claims_swarm("");
 	deploy_claiming("web", RULE("Host(`a`)"));
 	CHECK(strstr(deploy_with_ports("other", "", "i", AT_HOST), "on the nodes of its tasks"));
 	api_fake_put(&fake, OBJECT_TASK,
@@ -557,11 +564,11 @@ TEST(a_port_in_host_mode_costs_routes_only_its_node)
 
 TEST(an_upgrade_serves_no_router_that_has_stepped_aside)
 {
-	begin_claims_swarm(2, "");
+	begin_claims_swarm("");
 	deploy_claiming("web", RULE("Host(`a`)"));
 	deploy_with_ports("udp", "", "i", PORT(",'Protocol':'udp'"));
 	deploy_with_ports("tunnel", "", "traefik", "");
-	set_claims_swarm(3, "");
+	forget_all_turns();
 	deploy_with_ports("tunnel", "", "traefik:new", "");
 	CHECK(!find_claiming("tunnel")->has_new_nodes);
 	remove_claiming("tunnel");
@@ -573,8 +580,7 @@ TEST(an_upgrade_serves_no_router_that_has_stepped_aside)
 
 TEST(the_swarms_defaults_yield_to_each_setting_of_a_route)
 {
-	begin_claims_swarm(3,
-			   "'swarmbox.route-defaults':'trust=10.0.0.0/8, ::1,response-timeout=10m,"
+	begin_claims_swarm("'swarmbox.route-defaults':'trust=10.0.0.0/8, ::1,response-timeout=10m,"
 			   "accept-proxy=10.0.0.1,access-log=json,header-timeout=3s'");
 	deploy_claiming("own", HOST("a") OWN("access-log", "off") OWN("trust", "::2")
 				       OWN("client-limit", "5"));
@@ -602,7 +608,7 @@ TEST(wrong_defaults_for_routes_are_refused)
 					     "access-log=yes",
 					     "trust=::1\\nport=1" };
 
-	begin_claims_swarm(3, "");
+	begin_claims_swarm("");
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
 		CHECK(strstr(api_fake_error(
 				     &fake, "POST",
@@ -620,11 +626,7 @@ TEST(buffering_works_or_the_deploy_names_its_limit)
 #define BUFFERING(max) \
 	RULE("Host(`a`)") \
 	USES("b") ",'traefik.http.middlewares.b.buffering.maxRequestBodyBytes':'" max "'"
-	begin_claims_swarm(3, "");
-	set_claims_node(2);
-	CHECK(strstr(deploy_claiming("web", BUFFERING("1000")), "buffers nothing"));
-	set_claims_swarm(3, "");
-	CHECK(!find_claimed_pool("a", "/")->route->set.buffer);
+	begin_claims_swarm("");
 	CHECK(!strstr(deploy_claiming("web", BUFFERING("1000")), "buffers"));
 	CHECK(find_claimed_pool("a", "/")->route->set.buffer);
 	CHECK(strstr(deploy_claiming("web", BUFFERING("2000000")), "up to 1 MiB"));
@@ -632,7 +634,7 @@ TEST(buffering_works_or_the_deploy_names_its_limit)
 
 TEST(the_deploy_that_takes_a_host_over_says_so)
 {
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	CHECK(!strstr(deploy_claiming("prod", HOST("shop.test")), "takes over"));
 	deploy_claiming("copy", HOST("shop.test"));
 	CHECK(!strstr(deploy_claiming("copy", HOST("shop.test")), "takes over"));
@@ -650,7 +652,7 @@ TEST(a_deploy_names_what_keeps_its_route_from_working)
 		HOST("a.test") OWN("certificate", "acme") OWN("acme-dns", "p:key"),
 	};
 
-	begin_claims_swarm(3, EXCLUSIVE);
+	begin_claims_swarm(EXCLUSIVE);
 	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
 		CHECK(strstr(deploy_claiming("prod", routes[i]), "needs the secret key:"));
 	api_fake_call(&fake, "POST", "/secrets/create", JSON("{'Name':'key','Data':'eA=='}"));

@@ -503,12 +503,9 @@ TEST(a_value_reaches_the_engine_or_is_named)
 	arena_done(&a);
 }
 
-TEST(a_warning_names_what_an_older_level_node_or_engine_ignores)
+TEST(a_warning_names_what_an_older_engine_ignores)
 {
 	static row cases[] = {
-		{ SWAP("'SwapBytes':0"), "SwapBytes has no effect: it needs the swarm's level 2" },
-		{ SECCOMP("'Mode':'custom','Profile':'e30='"),
-		  "on host1: it needs a newer swarmbox" },
 		{ IN_CONTAINER("'Mounts':[{'Target':'/a','VolumeOptions':{'Subpath':'b'}}]"),
 		  "Subpath may have no effect on host1: it needs Docker 26 or later" },
 	};
@@ -521,9 +518,6 @@ TEST(a_warning_names_what_an_older_level_node_or_engine_ignores)
 		CHECK_INT(create_service_with(&f, &a, cases[i][0]), 201);
 		if (!strstr(f.body, cases[i][1]))
 			CHECK_STR(f.body, cases[i][1]);
-		const struct service *s = state_find_name(&f.state, OBJECT_SERVICE, "s");
-
-		CHECK_INT(level_needed(&service_table, s).level, LEVEL_FIRST);
 		api_fake_done(&f);
 	}
 	arena_done(&a);

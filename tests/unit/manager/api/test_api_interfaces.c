@@ -122,7 +122,7 @@ TEST(a_virtual_ip_yields_to_a_fixed_address_of_the_same_deploy)
 	api_fake_done(&fake);
 }
 
-TEST(a_direct_network_needs_a_parent_and_the_second_level)
+TEST(a_direct_network_needs_a_parent)
 {
 	api_fake_init(&fake);
 	CHECK_INT(post_json("/networks/create", "{'Name':'a','Driver':'macvlan','Scope':'swarm'}"),
@@ -130,8 +130,7 @@ TEST(a_direct_network_needs_a_parent_and_the_second_level)
 	CHECK(strstr(fake.body, "needs the option parent"));
 	CHECK_INT(post_json("/networks/create", "{'Name':'a','Driver':'macvlan','Scope':'swarm',"
 						"'Options':{'parent':'eth0'}}"),
-		  501);
-	CHECK(strstr(fake.body, "level 2"));
+		  201);
 	api_fake_done(&fake);
 }
 

@@ -567,7 +567,7 @@ TEST(a_service_may_start_after_others)
 				SPEC_O("b")),
 		  201);
 	s = state_find_name(&fake.state, OBJECT_SERVICE, "o");
-	CHECK_INT(s->start_only.count, state_level(&fake.state) >= 2);
+	CHECK_INT(s->start_only.count, 1);
 	CHECK_INT(s->start_after.count, 2);
 	CHECK_STR(s->start_after.items[1], "job:completed");
 	CHECK_INT(api_fake_call(&fake, "POST", arena_printf(&fake.arena,

@@ -3,6 +3,7 @@
 #include "api_fake.h"
 #include "applets/routes/traefik/acme.h"
 #include "codec/base64.h"
+#include "tests/unit/migrate/migrated.h"
 #include "unit.h"
 
 #define ROUTER(more) \
@@ -15,6 +16,7 @@
 	"}}" more "}"
 #define SPEC(name, labels) SPEC_WITH(name, labels, "'Image':'i'", "")
 #define REPLICAS(n)	   ",'Mode':{'Replicated':{'Replicas':" #n "}}"
+#define PORT_80		   ",'EndpointSpec':{'Ports':[{'TargetPort':80,'PublishedPort':80}]}"
 #define CREATE(spec)	   "{'Method':'POST','Path':'/services/create','Body':" spec "}"
 
 static struct api_fake fake;
@@ -41,22 +43,23 @@ static void feed_change(enum object_kind kind, const char *id)
 	netmap_run(&feed, &fake.state);
 }
 
-static void set_routing_swarm(int level, const char *labels)
+static void set_routing_swarm(const char *labels)
 {
 	api_fake_put(&fake, OBJECT_CLUSTER,
 		     json_quoted(arena_printf(
 			     &fake.arena,
 			     "{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
 			     "'Spec':{'Name':'default','Labels':{%s}}}",
-			     (uintmax_t)state_cluster(&fake.state)->meta.version, level, labels)));
+			     (uintmax_t)state_cluster(&fake.state)->meta.version, LEVEL_OWN,
+			     labels)));
 	feed_change(OBJECT_CLUSTER, "cluster1");
 }
 
-static void begin_routing_swarm(int level)
+static void begin_routing_swarm(void)
 {
 	api_fake_init(&fake);
 	netmap_init(&feed);
-	set_routing_swarm(level, "");
+	set_routing_swarm("");
 }
 
 static void end_routing_swarm(void)
@@ -95,7 +98,7 @@ static int do_nodes_get(const char *text)
 
 TEST(traefik_routes_follow_the_middleware_of_another_service)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	CHECK(strstr(deploy_labelled("web", SPEC("web", GUARDED)), "guard is not defined"));
 	CHECK(!do_nodes_get("web.r.traefik"));
 	deploy_labelled("one", SPEC("one", ALLOW("10.1.0.0/16")));
@@ -116,35 +119,69 @@ TEST(traefik_routes_follow_the_middleware_of_another_service)
 	end_routing_swarm();
 }
 
+/* Leaves the service as an upgrade does: no deploy has marked it. */
+static void remove_deploy_marks(const char *name)
+{
+	struct service s = *routed_service(name);
+
+	s.has_traefik_routes = s.has_joined_labels = s.has_new_nodes = 0;
+	migrated_put(&fake.state, OBJECT_SERVICE, &s);
+	(void)migrated_run(&fake.state); /* the routes show the result */
+	feed_change(OBJECT_SERVICE, routed_service(name)->meta.id);
+}
+
 TEST(only_a_deploy_gives_a_service_more_of_its_traefik_routes)
 {
 #define INSIDE(n) SPEC_WITH("in", "", "'Image':'i','Labels':{" ROUTER("") "}", REPLICAS(n))
-	begin_routing_swarm(1);
-	CHECK(strstr(deploy_labelled("in", INSIDE(1)), "the swarm is at level 1"));
-	deploy_labelled("old", SPEC("old", ROUTER("")));
+	begin_routing_swarm();
+#define OLD(n)	  SPEC_WITH("old", ROUTER(""), "'Image':'i'", REPLICAS(n))
+	deploy_labelled("in", INSIDE(1));
+	deploy_labelled("old", OLD(1));
 	deploy_labelled("web", SPEC("web", GUARDED "," ALLOW("::1")));
-	set_routing_swarm(2, "'swarmbox.traefik-cert':'site'");
+	remove_deploy_marks("in");
+	remove_deploy_marks("old");
+	remove_deploy_marks("web");
+	set_routing_swarm("'swarmbox.traefik-cert':'site'");
 	deploy_labelled("in", INSIDE(2));
+	deploy_labelled("old", OLD(2));
 	CHECK(do_nodes_get("\"name=old.r.traefik\\nhost=a\\nport=8\\n\""));
 	CHECK(!do_nodes_get("in.r.traefik") && !do_nodes_get("web.r.traefik"));
 	deploy_labelled("in", INSIDE(2));
 	deploy_labelled("web", SPEC("web", GUARDED "," ALLOW("::1")));
 	CHECK(do_nodes_get("in.r.traefik") && do_nodes_get("allow=::1\\ncertificate=site"));
 	CHECK(!routed_service("web")->previous_spec);
+	deploy_labelled("old", OLD(2));
+	CHECK(do_nodes_get("old.r.traefik") && !do_nodes_get("host=a\\nport=8\\n\""));
+	end_routing_swarm();
+}
+
+TEST(stored_routers_end_with_their_labels_and_come_from_no_client)
+{
+	begin_routing_swarm();
+	set_routing_swarm("'swarmbox.traefik-labels':'ignore'");
+	deploy_labelled("old", OLD(1));
+	remove_deploy_marks("old");
+	CHECK_INT(routed_service("old")->spec.stored_routers.count, 1);
+	deploy_labelled("old", SPEC_WITH("old", GUARDED, "'Image':'i'",
+					 ",'SwarmboxStoredRouters':['name=x\\nport=1\\n']"));
+	set_routing_swarm("");
+	CHECK(!do_nodes_get("old.r.traefik") && !do_nodes_get("name=x"));
+	api_fake_call(&fake, "GET", "/swarm/health", NULL);
+	CHECK(strstr(fake.body, "has not read its labels for Traefik: deploy the service again"));
 	end_routing_swarm();
 }
 
 TEST(traefik_routes_follow_the_default_certificate_and_keep_its_secret)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(""))), "router r: gets no TLS"));
 	CHECK_INT(api_fake_call(&fake, "POST", "/secrets/create",
 				json_quoted("{'Name':'site','Data':'eA=='}")),
 		  201);
-	set_routing_swarm(2, "'swarmbox.traefik-cert':'site'");
+	set_routing_swarm("'swarmbox.traefik-cert':'site'");
 	CHECK(do_nodes_get("certificate=site"));
 	CHECK(strstr(api_fake_error(&fake, "DELETE", "/secrets/site", NULL), "web"));
-	set_routing_swarm(2, "");
+	set_routing_swarm("");
 	CHECK(do_nodes_get("web.r.traefik") && !do_nodes_get("certificate="));
 	end_routing_swarm();
 }
@@ -152,14 +189,14 @@ TEST(traefik_routes_follow_the_default_certificate_and_keep_its_secret)
 TEST(automatic_certificates_of_traefik_routes_follow_the_swarms_authority)
 {
 #define AUTHORITY "'swarmbox.traefik-acme':'url=https://ca/d?a=b, email=a@b,eab=key,profile=short'"
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	deploy_labelled("web", SPEC("web", ROUTER("")));
-	set_routing_swarm(2, "'swarmbox.traefik-cert':'acme'");
+	set_routing_swarm("'swarmbox.traefik-cert':'acme'");
 	CHECK(do_nodes_get("certificate=acme") && !do_nodes_get("acme-url"));
-	set_routing_swarm(2, "'swarmbox.traefik-cert':'acme'," AUTHORITY);
+	set_routing_swarm("'swarmbox.traefik-cert':'acme'," AUTHORITY);
 	CHECK(do_nodes_get("acme-url=https://ca/d?a=b\\nacme-email=a@b\\nacme-eab=key\\n"
 			   "acme-profile=short\\ncertificate=acme"));
-	set_routing_swarm(2, "'swarmbox.traefik-cert':'site'," AUTHORITY);
+	set_routing_swarm("'swarmbox.traefik-cert':'site'," AUTHORITY);
 	CHECK(do_nodes_get("certificate=site") && !do_nodes_get("acme-url"));
 	end_routing_swarm();
 }
@@ -171,23 +208,23 @@ TEST(automatic_certificates_of_traefik_routes_follow_the_swarms_authority)
 
 TEST(tls_domains_count_with_a_dns_provider_and_are_named_without_one)
 {
-	begin_routing_swarm(3);
+	begin_routing_swarm();
 	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(TLS("certresolver", "x") TLS(
 								"Domains[0].sans", "b, *.b")))),
 		     "tls.domains: *.b needs"));
 	CHECK(!do_nodes_get("acme-domain"));
-	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s'");
+	set_routing_swarm("'swarmbox.traefik-acme':'dns=p:s'");
 	CHECK(do_nodes_get("acme-dns=p:s\\nacme-domain=b\\nacme-domain=*.b\\ncertificate=acme"));
 	CHECK(strstr(deploy_labelled("web", SPEC("web", ANY_HOST(""))), "not served"));
-	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s,domain=*.c'");
+	set_routing_swarm("'swarmbox.traefik-acme':'dns=p:s,domain=*.c'");
 	CHECK(do_nodes_get("acme-domain=*.c\\ncertificate=acme"));
 	end_routing_swarm();
 }
 
 TEST(a_service_can_give_its_routers_another_dns_provider)
 {
-	begin_routing_swarm(3);
-	set_routing_swarm(3, "'swarmbox.traefik-acme':'dns=p:s'");
+	begin_routing_swarm();
+	set_routing_swarm("'swarmbox.traefik-acme':'dns=p:s'");
 	CHECK(!strstr(
 		deploy_labelled("web", SPEC("web", ROUTER(",'swarmbox.http.acme-dns':'q:t',"
 							  "'swarmbox.http.certificate':'acme'"))),
@@ -209,14 +246,14 @@ TEST(a_wrong_authority_for_traefik_routes_is_refused)
 		CHECK_INT(traefik_acme_check(wrong[i], &msg), ERR_INVALID);
 		CHECK(slice_has_prefix(slice_of(msg.text), "--traefik-acme: "));
 	}
-	CHECK_INT(traefik_acme_check(NULL, &msg), 1);
-	CHECK_INT(traefik_acme_check("email=a@b,", &msg), 1);
-	CHECK_INT(traefik_acme_check("dns=acme-dns:a,domain=*.a", &msg), 3);
+	CHECK_INT(traefik_acme_check(NULL, &msg), 0);
+	CHECK_INT(traefik_acme_check("email=a@b,", &msg), 0);
+	CHECK_INT(traefik_acme_check("dns=acme-dns:a,domain=*.a", &msg), 0);
 }
 
 TEST(a_batch_warns_of_traefik_routes_after_its_last_part)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/batch",
 				json_quoted("{'Requests':[" CREATE(SPEC("web", GUARDED)) "," CREATE(
 					SPEC("one", ALLOW("::1"))) "]}")),
@@ -228,10 +265,10 @@ TEST(a_batch_warns_of_traefik_routes_after_its_last_part)
 
 TEST(a_traefik_in_another_image_is_known_by_its_options)
 {
-	begin_routing_swarm(2);
-	deploy_labelled("proxy",
-			SPEC_WITH("proxy", ALLOW("::1"),
-				  "'Image':'own','Args':['--providers.swarm']", REPLICAS(1)));
+	begin_routing_swarm();
+	deploy_labelled("proxy", SPEC_WITH("proxy", ALLOW("::1"),
+					   "'Image':'own','Args':['--providers.swarm']",
+					   REPLICAS(1) PORT_80));
 	deploy_labelled("web", SPEC("web", GUARDED));
 	CHECK(do_nodes_get("\"traefik\":true"));
 	end_routing_swarm();
@@ -239,19 +276,19 @@ TEST(a_traefik_in_another_image_is_known_by_its_options)
 
 TEST(a_traefik_without_replicas_only_lends_its_middlewares)
 {
-#define PROXY(n) SPEC_WITH("proxy", ALLOW("::1"), "'Image':'traefik:v3'", REPLICAS(n))
-	begin_routing_swarm(2);
-	deploy_labelled("proxy", PROXY(1));
+#define PROXY_WITH(more) SPEC_WITH("proxy", ALLOW("::1"), "'Image':'traefik:v3'", more)
+	begin_routing_swarm();
+	deploy_labelled("proxy", PROXY_WITH(REPLICAS(1) PORT_80));
 	CHECK(!strstr(deploy_labelled("web", SPEC("web", GUARDED)), "Warnings"));
 	CHECK(do_nodes_get("\"traefik\":true"));
-	deploy_labelled("proxy", PROXY(0));
+	deploy_labelled("proxy", PROXY_WITH(REPLICAS(0)));
 	CHECK(do_nodes_get("allow=::1") && !do_nodes_get("\"traefik\":true"));
 	end_routing_swarm();
 }
 
 TEST(traefik_forward_auth_finds_a_service_by_its_name_in_the_stack)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	deploy_labelled("web", SPEC("web", GUARDED));
 	deploy_labelled("sso_ui", SPEC("sso_ui", "'com.docker.stack.namespace':'sso','traefik.http."
 						 "middlewares.guard.forwardauth.address':"
@@ -265,7 +302,7 @@ TEST(traefik_forward_auth_finds_a_service_by_its_name_in_the_stack)
 
 TEST(traefik_labels_do_not_move_a_service_out_of_the_hosts_network)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	CHECK(strstr(deploy_labelled(
 			     "web",
 			     "{'Name':'web','TaskTemplate':{'Networks':[{'Target':"
@@ -277,7 +314,7 @@ TEST(traefik_labels_do_not_move_a_service_out_of_the_hosts_network)
 
 TEST(a_protected_router_in_another_service_leaves_no_open_route_to_this_one)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	deploy_labelled("web", SPEC("web", ROUTER("")));
 	CHECK(strstr(
 		deploy_labelled("gate",
@@ -331,7 +368,7 @@ static const char *name_dynamic_files(const char *names)
 TEST(traefik_routes_follow_the_file_in_a_config)
 {
 #define ASKS(host) "http: {middlewares: {sso: {forwardAuth: {address: 'http://" host "'}}}}"
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	deploy_labelled("auth", SPEC("auth", ""));
 	deploy_labelled("web", SPEC("web", ROUTER(",'traefik.http.routers.r.middlewares':"
 						  "'sso@file'")));
@@ -354,9 +391,9 @@ TEST(traefik_routes_follow_the_file_in_a_config)
 
 TEST(no_traefik_route_is_served_while_a_named_config_is_missing)
 {
-	begin_routing_swarm(2);
+	begin_routing_swarm();
 	deploy_labelled("web", SPEC("web", ROUTER("")));
-	set_routing_swarm(2, "'swarmbox.traefik-config':'dynamic'"); /* as by init */
+	set_routing_swarm("'swarmbox.traefik-config':'dynamic'"); /* as by init */
 	CHECK(!do_nodes_get("web.r.traefik"));
 	api_fake_call(&fake, "GET", "/swarm/health", NULL);
 	CHECK(strstr(fake.body, "--traefik-config: config dynamic does not exist"));
@@ -395,7 +432,7 @@ TEST(no_stranger_replaces_the_server_of_forward_auth)
 	};
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		begin_routing_swarm(3);
+		begin_routing_swarm();
 		deploy_in_network("s_app", "s", "n", "app", kinds[i]);
 		deploy_in_network("s_login", "s", "n", "auth", "");
 		CHECK(do_nodes_get(i ? "http://s_login/v" : "http://auth/v"));
@@ -412,7 +449,7 @@ TEST(no_stranger_replaces_the_server_of_forward_auth)
 
 TEST(forward_auth_reaches_another_network_by_a_name_that_the_deploy_has_meant)
 {
-	begin_routing_swarm(3);
+	begin_routing_swarm();
 	deploy_in_network("auth", "", "far", "x", "");
 	deploy_in_network("s_app", "s", "n", "app", OWN_ASKS("auth"));
 	CHECK(strstr(fake.body, "in none of its networks") && do_nodes_get("http://auth/v"));
@@ -426,7 +463,7 @@ TEST(forward_auth_reaches_another_network_by_a_name_that_the_deploy_has_meant)
 
 TEST(a_name_in_traefiks_file_that_two_services_have_leads_to_neither)
 {
-	begin_routing_swarm(3);
+	begin_routing_swarm();
 	deploy_in_network("s_auth", "s", "n", "auth", ",'swarmbox.http.port':'8'");
 	deploy_labelled("web",
 			SPEC("web", ROUTER(",'traefik.http.routers.r.middlewares':'sso@file'")));
@@ -438,32 +475,28 @@ TEST(a_name_in_traefiks_file_that_two_services_have_leads_to_neither)
 	end_routing_swarm();
 }
 
-TEST(only_a_deploy_at_level_3_serves_the_routes_of_the_second_place)
+TEST(only_a_deploy_serves_the_routes_of_the_second_place)
 {
 #define PLACES(n) \
 	SPEC_WITH("web", "'swarmbox.http.port':'8'", \
 		  "'Image':'i','Labels':{'swarmbox.http.allow':'::1'," \
 		  "'swarmbox.http.b.host':'b','swarmbox.http.b.port':'9'}", \
 		  REPLICAS(n))
-	begin_routing_swarm(2);
-	CHECK(strstr(deploy_labelled("web", PLACES(1)), "b.host applies to no route: at level 3"));
-	CHECK_INT(txn_spec_need(&fake.arena, &routed_service("web")->spec).level, 1);
-	set_routing_swarm(3, "");
+	begin_routing_swarm();
+	deploy_labelled("web", PLACES(1));
+	remove_deploy_marks("web");
 	deploy_labelled("web", PLACES(2));
 	CHECK(do_nodes_get("allow=::1") && !do_nodes_get("web.b"));
 	CHECK(strstr(deploy_labelled("web", PLACES(2)), "now serves the route web.b (b)"));
 	CHECK(do_nodes_get("web.b"));
 	CHECK(!strstr(deploy_labelled("web", PLACES(2)), "serves"));
-	/* An older leader would drop this guard. */
-	deploy_labelled("both", SPEC("both", ROUTER(",'swarmbox.http.allow':'::1'")));
-	CHECK_INT(txn_spec_need(&fake.arena, &routed_service("both")->spec).level, 3);
 	end_routing_swarm();
 }
 
 TEST(a_guard_for_routers_is_named_while_traefik_serves_them)
 {
-	begin_routing_swarm(3);
-	deploy_labelled("proxy", PROXY(1));
+	begin_routing_swarm();
+	deploy_labelled("proxy", PROXY_WITH(REPLICAS(1) PORT_80));
 	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(",'swarmbox.http.allow':'::1'"))),
 		     "allow applies to no route"));
 	api_fake_call(&fake, "GET", "/swarm/health", NULL);
@@ -481,7 +514,7 @@ TEST(health_shows_no_credential_of_a_wrong_label)
 		SPEC("web", ROUTER(",'traefik.http.routers.q.rule':'Header (`a` `k3y`)'")),
 	};
 
-	begin_routing_swarm(3);
+	begin_routing_swarm();
 	for (size_t i = 0; i < sizeof(specs) / sizeof(*specs); i++) {
 		deploy_labelled("web", specs[i]);
 		api_fake_call(&fake, "GET", "/swarm/health", NULL);

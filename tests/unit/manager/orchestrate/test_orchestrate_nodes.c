@@ -24,6 +24,7 @@ static struct world *three_nodes(void)
 
 static void node_down(struct world *w, const char *name)
 {
+	w->now_ns++; /* a successor is younger than the lost task */
 	world_node_state(w, name, NODE_DOWN, AVAILABILITY_ACTIVE);
 }
 
@@ -117,9 +118,10 @@ TEST(a_successor_that_found_no_node_waits_for_the_old_task_on_the_returned_node)
 	w->agents_stop = 0;
 	world_settle(w);
 	CHECK_STR(world_trace(w),
-		"100 t2 web.1 n1 ready want ready\n"
+		"100 t3 gone\n"
+		"100 t4 web.1 n1 ready want ready\n"
 		"110 t1 web.1 n1 shutdown want shutdown\n"
-		"110 t2 web.1 n1 running want running\n");
+		"110 t4 web.1 n1 running want running\n");
 	world_free(w);
 }
 
@@ -151,8 +153,8 @@ TEST(with_nowhere_to_go_a_task_waits_for_a_node)
 		"0 t1 web.1 n2 running want shutdown\n"
 		"0 t2 web.1 - pending want ready: no suitable node (scheduling constraints not "
 		"satisfied on 2 nodes; 1 node not available for new tasks)\n"
-		"20 t1 web.1 n2 shutdown want shutdown\n"
-		"20 t2 web.1 n2 running want running\n");
+		"20 t1 web.1 n2 running want running\n"
+		"20 t2 gone\n");
 	world_free(w);
 }
 
@@ -179,9 +181,9 @@ TEST(all_down_and_all_back)
 		"tasks)\n"
 		"0 t5 web.2 - pending want ready: no suitable node (3 nodes not available for new "
 		"tasks)\n"
-		"20 t1 web.1 n1 shutdown want shutdown\n"
+		"20 t1 web.1 n1 running want running\n"
 		"20 t3 web.2 n1 shutdown want shutdown\n"
-		"20 t4 web.1 n1 running want running\n"
+		"20 t4 gone\n"
 		"20 t5 web.2 n1 running want running\n"
 		"40 t2 web.2 n2 shutdown want shutdown\n");
 	world_free(w);
@@ -200,8 +202,9 @@ TEST(drained_and_back)
 		"0 t2 web.2 n2 running want running\n"
 		"0 t3 web.3 n3 running want running\n"
 		"0 t1 web.1 n1 shutdown want shutdown\n"
-		"0 t4 web.1 n2 running want running\n"
-		"0 t5 web.4 n1 running want running\n");
+		"0 t4 gone\n"
+		"0 t5 web.1 n2 running want running\n"
+		"0 t6 web.4 n1 running want running\n");
 	world_free(w);
 }
 
@@ -222,10 +225,9 @@ TEST(a_global_service_follows_its_nodes)
 		"0 t2 agent.0 n2 running want running\n"
 		"0 t3 agent.0 n3 running want running\n"
 		"0 t2 agent.0 n2 running want shutdown\n"
-		"10 t2 agent.0 n2 shutdown want shutdown\n"
-		"10 t4 agent.0 n2 running want running\n"
+		"10 t2 agent.0 n2 running want running\n"
 		"10 t3 agent.0 n3 failed want shutdown\n"
-		"10 t5 agent.0 n3 pending want ready: no suitable node (1 node not available for "
+		"10 t4 agent.0 n3 pending want ready: no suitable node (1 node not available for "
 		"new tasks)\n");
 	world_free(w);
 }
@@ -276,8 +278,8 @@ TEST(a_task_leaves_a_node_that_meets_its_constraints_no_more)
 	CHECK_STR(world_trace(w),
 		"0 t1 db.1 n1 running want running\n"
 		"0 t1 db.1 n1 shutdown want shutdown\n"
-		"0 t2 db.1 n3 ready want ready\n"
-		"5 t2 db.1 n3 running want running\n");
+		"0 t2 gone\n"
+		"0 t3 db.1 n3 running want running\n");
 	world_free(w);
 }
 
@@ -295,10 +297,11 @@ TEST(new_constraints_are_rolled_out)
 	world_pass(w, 15);
 	CHECK_STR(world_trace(w),
 		"0 t1 web.1 n1 shutdown want shutdown\n"
-		"0 t4 web.1 n3 running want running\n"
+		"0 t4 gone\n"
+		"0 t5 web.1 n3 running want running\n"
 		"0 web updating: update in progress\n"
 		"10 t2 web.2 n2 shutdown want shutdown\n"
-		"10 t5 web.2 n3 running want running\n");
+		"10 t6 web.2 n3 running want running\n");
 	world_free(w);
 }
 

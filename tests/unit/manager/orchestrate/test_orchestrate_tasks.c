@@ -202,8 +202,9 @@ TEST(replacement_waits_for_the_grace_period_at_most)
 	CHECK_STR(world_trace(w),
 		"0 t1 web.1 n1 running want running\n"
 		"0 t1 web.1 n1 running want shutdown\n"
-		"0 t2 web.1 n2 ready want ready\n"
-		"20 t2 web.1 n2 running want running\n");
+		"0 t2 gone\n"
+		"0 t3 web.1 n2 ready want ready\n"
+		"20 t3 web.1 n2 running want running\n");
 	world_free(w);
 }
 
@@ -301,7 +302,8 @@ TEST(drained_node_needs_no_delay)
 	CHECK_STR(world_trace(w),
 		"0 t1 web.1 n1 running want running\n"
 		"0 t1 web.1 n1 shutdown want shutdown\n"
-		"0 t2 web.1 n2 running want running\n");
+		"0 t2 gone\n"
+		"0 t3 web.1 n2 running want running\n");
 	world_free(w);
 }
 

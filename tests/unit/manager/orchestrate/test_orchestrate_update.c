@@ -78,19 +78,15 @@ TEST(failure_pauses)
 	world_update(w, "web", SERVICE(3, "c", "", UPDATE("\"Parallelism\":1")), NULL);
 	world_pass(w, 20);
 	CHECK_STR(world_trace(w),
-		"10 t1 web.1 n1 shutdown want shutdown\n"
 		"10 t4 web.1 n1 rejected want shutdown\n"
-		"10 t5 web.1 n1 rejected want ready\n"
-		"10 web paused: update paused due to failure or early termination of task "
-		"t4\n"
-		"15 t5 web.1 n1 rejected want shutdown\n"
-		"15 t6 web.1 n1 rejected want ready\n"
+		"10 web paused: update paused due to failure or early termination of task t4\n"
+		"16 t1 web.1 n1 shutdown want shutdown\n"
 		"16 t2 web.2 n1 shutdown want shutdown\n"
 		"16 t3 web.3 n1 shutdown want shutdown\n"
-		"16 t6 web.1 n1 rejected want shutdown\n"
-		"16 t7 web.1 n1 running want running\n"
-		"16 t8 web.2 n1 running want running\n"
-		"16 t9 web.3 n1 running want running\n"
+		"16 t4 gone\n"
+		"16 t5 web.1 n1 running want running\n"
+		"16 t6 web.2 n1 running want running\n"
+		"16 t7 web.3 n1 running want running\n"
 		"16 web updating: update in progress\n"
 		"21 web completed: update completed\n");
 	world_free(w);
@@ -167,10 +163,9 @@ TEST(more_failures_than_the_ratio_roll_back)
 		"\"FailureAction\":\"rollback\",\"MaxFailureRatio\":0.25")), NULL);
 	w->quiet = 1;
 	world_pass(w, 1);
-	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_ROLLBACK_STARTED);
-	world_pass(w, 15);
 	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_ROLLBACK_COMPLETED);
 	CHECK_STR(world_service(w, "web")->spec.task_template.container_spec->image, "a");
+	CHECK_INT(world_task(w, 1)->status.state, TASK_RUNNING); /* no successor was ready */
 	world_free(w);
 }
 

@@ -190,11 +190,12 @@ TEST(host_port_waits_for_the_old_one)
 	CHECK_STR(world_trace(w),
 		"0 t1 web.1 n1 running want running\n"
 		"0 t1 web.1 n1 running want shutdown\n"
-		"0 t2 web.1 - pending want ready: no suitable node (host-mode port already in "
+		"0 t2 gone\n"
+		"0 t3 web.1 - pending want ready: no suitable node (host-mode port already in "
 		"use on 1 node)\n"
 		"0 web updating: update in progress\n"
 		"12 t1 web.1 n1 shutdown want shutdown\n"
-		"12 t2 web.1 n1 running want running\n");
+		"12 t3 web.1 n1 running want running\n");
 	world_free(w);
 }
 
@@ -246,11 +247,11 @@ TEST(address_is_free_when_its_task_is_dead)
 	w->agents_stop = 1;
 	world_update(w, "web", SERVICE(1, "b", NET("net"), ""), NULL);
 	CHECK_STR(task_address_text(w, 1, 0), "10.9.0.3/29");
-	CHECK_STR(task_address_text(w, 2, 0), "10.9.0.4/29");
+	CHECK_STR(task_address_text(w, 3, 0), "10.9.0.4/29");
 	w->agents_stop = 0;
 	world_pass(w, 10);
 	world_scale(w, "web", 2);
-	CHECK_STR(task_address_text(w, 3, 0), "10.9.0.3/29");
+	CHECK_STR(task_address_text(w, 4, 0), "10.9.0.3/29");
 	world_free(w);
 }
 
@@ -268,9 +269,9 @@ TEST(no_address_left)
 		"0 t2 web.2 n1 running want running\n"
 		"0 t3 web.3 n1 running want running\n"
 		"0 t4 web.4 n1 running want running\n"
-		"0 t5 web.5 - new want running: no free address in network net\n"
+		"0 t5 web.5 - pending want running: no free address in network net\n"
 		"0 t5 gone\n"
-		"0 t6 lost.1 - new want running: network nowhere not found\n");
+		"0 t6 lost.1 - pending want running: network nowhere not found\n");
 	world_free(w);
 }
 
@@ -373,10 +374,10 @@ static void check_netmap_text(struct world *w, const char *expected)
 	"\"tasks\":[{\"id\":\"%1$s\",\"address\":\"" text "\",\"node\":0," closed \
 	"\"names\":[\"web.1.%1$s\"]}]}]}"
 #define NETMAP_NETWORK(id, rest) "{\"id\":\"" id "\",\"name\":\"" id "\"," rest
-#define NETMAP(backends, closed) \
+#define NETMAP(target, backends, closed) \
 	"{\"id\":\"%2$s\",\"nodes\":[{\"id\":\"n1\",\"address\":\"192.0.2.1\"}]," \
 	"\"ports\":[{\"protocol\":\"tcp\",\"published\":4000,\"service\":\"web\"," \
-	"\"backends\":[" backends "]}],\"networks\":[" \
+	target "\"backends\":[" backends "]}],\"networks\":[" \
 	NETMAP_NETWORK("net", "\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\",") \
 	"\"services\":[{\"name\":\"web\",\"aliases\":[\"www\"],\"vip\":\"10.0.1.2\"," \
 	"\"ports\":[{\"protocol\":\"tcp\",\"port\":80}]," NETMAP_TASK("10.0.1.3", closed) "," \
@@ -472,14 +473,15 @@ TEST(netmap)
 	node = *state_node(&w->state, "n1");
 	node.status.addr = "192.0.2.1";
 	world_put_node(w, &node);
-	snprintf(text, sizeof(text), NETMAP("{\"task\":\"%1$s\",\"address\":\"10.0.0.2\","
+	snprintf(text, sizeof(text), NETMAP("", "{\"task\":\"%1$s\",\"address\":\"10.0.0.2\","
 					    "\"port\":80,\"node\":0}", ""), w->tasks[0].id,
 		 world_task(w, 1)->service_id);
 	check_netmap_text(w, text);
 	w->agents_stop = 1;
 	world_scale(w, "web", 0);
 	CHECK_INT(world_task(w, 1)->status.state, TASK_RUNNING);
-	snprintf(text, sizeof(text), NETMAP("", "\"closed\":true,"), w->tasks[0].id,
+	snprintf(text, sizeof(text), NETMAP("\"target\":80,", "", "\"closed\":true,"),
+		 w->tasks[0].id,
 		 world_task(w, 1)->service_id);
 	check_netmap_text(w, text);
 	world_free(w);

@@ -66,6 +66,34 @@ TEST(a_network_gets_the_mtu_for_ipv6_when_no_task_uses_it)
 	fake_done(&f);
 }
 
+/* Starts a task with this MAC address, as after a network's renewal. */
+static void expect_state_with_mac(const char *mac, int state)
+{
+	struct fake_status *t;
+
+	fake_init(&f);
+	t = fake_task(&f, "t1", TASK_READY);
+	t->network = "n1";
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 1000);
+	((struct worker_task *)map_get(&f.worker->tasks.all, SLICE("t1")))->may_lack_mac = 1;
+	f.containers[0].is_connected = 1;
+	f.containers[0].mac = mac;
+	t->desired = TASK_RUNNING;
+	fake_tell(&f, t);
+	fake_run(&f, 30000);
+	CHECK_INT(t->state, state);
+	CHECK_INT(fake_count(&f, "running"), state == TASK_RUNNING);
+	fake_done(&f);
+}
+
+TEST(a_container_that_returns_with_another_mac_address_is_stopped)
+{
+	expect_state_with_mac("02:42:0a:00:01:03", TASK_RUNNING);
+	expect_state_with_mac("6e:00:00:00:00:01", TASK_FAILED);
+}
+
 /* Returns how often a node that starts removes its network with that MTU. */
 static int removals_at_start(const char *nodes, int mtu, int is_refused)
 {

@@ -106,15 +106,3 @@ TEST(no_image_is_pruned_without_the_leaders_answer_to_that_question)
 	CHECK(!strstr(buf_str(&r->calls), "DELETE"));
 	rig_free(r);
 }
-
-TEST(under_an_older_leader_a_prune_spares_used_images_and_those_with_our_tags)
-{
-	struct rig *r = rig_new(1);
-
-	rig_assign(r);
-	ask_for_image_prune(r, "{" ALL "}");
-	CHECK_INT(r->asks_images, 0);
-	CHECK(strstr(r->answer, "new%3A1"));
-	CHECK(!strstr(r->answer, "used") && !strstr(r->answer, "lent"));
-	rig_free(r);
-}

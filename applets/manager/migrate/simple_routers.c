@@ -1,5 +1,6 @@
-/* Implements legacy.h. */
-#include "applets/routes/traefik/legacy.h"
+/* Implements simple_routers.h. */
+#include "applets/manager/migrate/simple_routers.h"
+#include <stdbool.h>
 #include <strings.h>
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
@@ -7,24 +8,19 @@
 
 #define ROUTERS "traefik.http.routers."
 
-int traefik_legacy_is_rule(const struct labels *labels, const char *key)
-{
-	const char *dot = strrchr(key, '.');
-
-	return slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
-	       strcmp(dot, ".rule") == 0 &&
-	       slice_is(slice_of(labels_get(labels, "traefik.enable")), "true");
-}
+/* One route while its text is written. */
+struct conversion {
+	struct arena *arena;
+	const struct service_spec *spec;
+	const struct labels *labels;
+	struct buf text;
+	bool is_refused;
+};
 
 static void convert_setting(struct conversion *c, const char *key, struct slice value)
 {
-	if (!c->why.text[0])
-		(void)route_add(&c->text, slice_of(key), value, &c->why);	/* sets `why` */
-}
-
-static void refuse_label(struct conversion *c, const char *key)
-{
-	errmsg_set(&c->why, 0, "%s: not supported by swarmbox's lb", key);
+	if (route_add(&c->text, slice_of(key), value, NULL) < 0)
+		c->is_refused = true;
 }
 
 /* Converts the arguments of one matcher, such as "`a`, `b`". */
@@ -95,7 +91,7 @@ static void convert_router_label(struct conversion *c, const char *key, const ch
 	if (strcasecmp(key, "tls.certresolver") == 0)
 		convert_setting(c, "certificate", SLICE(ROUTE_ACME));
 	else if (!is_known)
-		refuse_label(c, key);
+		c->is_refused = true;
 }
 
 static void convert_balancer_label(struct conversion *c, const char *key, const char *value)
@@ -113,10 +109,11 @@ static void convert_balancer_label(struct conversion *c, const char *key, const 
 		convert_setting(c, "sticky", slice_of(c->spec->name));
 	if (http_list_has(SLICE("server.scheme,passhostheader,healthcheck.port"), key) &&
 	    !http_list_has(SLICE("http,true"), value))
-		refuse_label(c, key);
+		c->is_refused = true;
 }
 
-void traefik_legacy_convert(struct conversion *c, const char *prefix)
+/* prefix: of the router's labels, with the last dot. */
+static void convert_simple_router(struct conversion *c, const char *prefix)
 {
 	const struct labels *all = c->labels;
 	const char *service = labels_get(all, arena_printf(c->arena, "%sservice", prefix));
@@ -143,5 +140,47 @@ void traefik_legacy_convert(struct conversion *c, const char *prefix)
 			convert_balancer_label(c, key.data, value);
 	}
 	if (needs_tls && !strstr(buf_str(&c->text), "\ncertificate="))
-		refuse_label(c, "tls without a certresolver");
+		c->is_refused = true;
+}
+
+/* Returns the text of the router's route, or NULL. */
+static const char *write_simple_route(struct arena *a, const struct service_spec *spec,
+				      const char *prefix)
+{
+	struct conversion c = { .arena = a, .spec = spec, .labels = labelled_first_place(spec) };
+	const struct endpoint_spec *e = spec->endpoint_spec;
+	struct lb_route *route = NULL;
+	const char *text = NULL;
+
+	buf_init(&c.text, LABELLED_TEXT_MAX);
+	if (e && e->ports.count == 1) /* a later line overrides this one */
+		buf_printf(&c.text, "port=%u\n",
+			   (unsigned)LIST_AT(&e->ports, struct port_config, 0)->target_port);
+	convert_simple_router(&c, prefix);
+	if (!c.is_refused && route_parse(buf_str(&c.text), &route, NULL) == 0 &&
+	    route->set.port.given)
+		text = arena_str(a, buf_slice(&c.text));
+	route_free(route);
+	buf_done(&c.text);
+	return text;
+}
+
+struct strings simple_routers_convert(struct arena *a, const struct service_spec *spec)
+{
+	const struct labels *labels = labelled_first_place(spec);
+	struct strings texts = { 0 };
+
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const char *key = labels->items[i].key;
+
+		if (!labelled_is_rule(labels, key))
+			continue;
+		const struct slice prefix = { key, strlen(key) - strlen("rule") };
+		const char *text = write_simple_route(a, spec, arena_str(a, prefix));
+
+		if (!text || texts.count == LABELLED_ROUTES_MAX)
+			return (struct strings){ 0 };
+		texts = strings_with(a, &texts, text);
+	}
+	return texts;
 }
