@@ -2,6 +2,7 @@
  * result, so it names settings and never their values. */
 #include "applets/manager/history/history.h"
 #include <string.h>
+#include "applets/manager/migrate/old_projects.h"
 #include "docker/project_labels.h"
 
 enum { DESCRIPTION_BYTES = 200 }; /* then it ends with "...": a deploy may have 1,000 of them */
@@ -117,7 +118,9 @@ int difference_is_release(const struct service_spec *a, const struct service_spe
 		rest.mode = b->mode;
 	rest.task_template.force_update = b->task_template.force_update;
 	rest.stored_routers = b->stored_routers; /* they follow from the labels */
-	return !model_equal(&service_spec_table, &rest, b);
+	/* A revision keeps the form in which an older release has stored it. */
+	return !model_equal(&service_spec_table, &rest, b) &&
+	       !old_projects_is_same_release(&rest, b);
 }
 
 const char *difference_image(const struct service *s)

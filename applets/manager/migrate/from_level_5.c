@@ -2,6 +2,7 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/migrate/steps.h"
 #include "model/older.h"
+#include "model/project.h"
 
 /* No control loop may take an older node for ready, and give it tasks or data. */
 static void refuse_older_nodes(struct pass *turn)
@@ -36,8 +37,39 @@ static void give_projects_needs(struct pass *turn)
 	}
 }
 
+static void record_project(struct pass *turn, const char *name)
+{
+	char id[ID_LEN + 1];
+
+	if (!name || !txn_has_room(turn->txn, 1))
+		return;
+	volume_id(name, id);
+	if (txn_touches(turn->txn, OBJECT_PROJECT, id))
+		return;
+	const struct project_record *r = old_projects_derive_record(turn->arena, turn->state, name);
+
+	if (r)
+		txn_put(turn->txn, OBJECT_PROJECT, r);
+}
+
+/* Gives each Compose project a record. Up to 0.4, `up` wrote none, and later it did not while a
+ * node was that old. After `down`, only its folders tell of a project. */
+static void record_projects(struct pass *turn)
+{
+	const struct state *s = turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+
+		record_project(turn, old_projects_of_spec(&service->spec));
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e))
+		record_project(turn, old_projects_of_volume(turn->arena, state_entry(e)));
+}
+
 migration_step *const steps_from_level_5[] = {
 	refuse_older_nodes,
 	give_projects_needs,
+	record_projects,
 	NULL,
 };
