@@ -367,8 +367,7 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 					     "give it the name of a route or router");
 		else if (!j->is_joined && !is_guard_label(l) &&
 			 !(has_route && labels_get(&j->read, l->key)))
-			name_unapplied_label(j, l,
-					     "has no effect: deploy again");
+			name_unapplied_label(j, l, "has no effect: deploy again");
 		else if (!has_route && is_guard_label(l))
 			j->out->router_guard = l->key;
 	}

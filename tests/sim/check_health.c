@@ -121,13 +121,6 @@ static int64_t patience_s_of(const struct service *s)
 	return settings_of_service(&s->spec).alert_after_ns / SECOND_NS;
 }
 
-/* Until its engine has answered the first lists, a worker of 0.2 seems to confirm its tasks. */
-static int is_old_and_kept_waiting(const struct host *host)
-{
-	return host->binary.level < IN_PLACE_LEVEL &&
-	       (engine_withholds(host, "/containers/json") || engine_withholds(host, "/networks"));
-}
-
 /* Returns 1 if an engine keeps the end or pause of a service's container from its worker. */
 static int is_end_withheld(struct sim *sim, const struct service *s)
 {
@@ -148,7 +141,7 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 		for (const struct container *c = host->engine.containers; c; c = c->next) {
 			if ((c->state == EXITED || c->is_paused) &&
 			    strcmp(c->service, s->meta.id) == 0 &&
-			    (engine_withholds(host, c->id) || is_old_and_kept_waiting(host)))
+			    engine_withholds(host, c->id))
 				return 1;
 		}
 	}
@@ -267,8 +260,7 @@ static void look_at_health(struct sim *sim, struct happening *h)
 	arena_init(&a);
 	watch_services(sim, &a);
 	arena_done(&a);
-	/* A swarm of an older level cannot store a pause. */
-	if (sim->faults && !sim->plan.is_mixed && sim->seed % 3 == 0 &&
+	if (sim->faults && sim->seed % 3 == 0 &&
 	    rng_chance(&sim->rng, 1, PAUSE_EVERY_S))
 		pause_some_container(sim);
 	sim_at(sim, SECOND, look_at_health, NULL);

@@ -120,13 +120,12 @@ static int warn_of_displaced_routes(const struct project *p, const struct object
 		const int is_own =
 			strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0;
 		const struct member *m = is_own ? project_find(p, s->spec.name) : NULL;
-		struct errmsg ignored = { "" };
-		struct strings texts = { 0 };
 
 		if (is_own != are_own || (is_own && !m))
 			continue;
-		/* lb serves the valid routes. */
-		(void)labelled_routes(a, m && m->is_chosen ? m->spec : &s->spec, &texts, &ignored);
+		const struct strings texts =
+			labelled_expected(a, m && m->is_chosen ? m->spec : &s->spec);
+
 		for (uint32_t i = 0; i < texts.count; i++)
 			is_displaced |= warn_of_displaced_route(p, s->spec.name, texts.items[i]);
 	}

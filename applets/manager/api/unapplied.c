@@ -273,11 +273,10 @@ static void warn_of_interface(struct call *c, const struct network_target *n, in
 
 		if (strcmp(key, ENDPOINT_OPTION "sysctls") == 0)
 			warn_of_engines(c, 1, path, 27);
-		else if (strcmp(key, ENDPOINT_OPTION "ifname") == 0)
-			warn_of_engines(c, 1, path, 28);
 		else if (strcmp(key, GW_PRIORITY_OPTION) == 0 && has_ingress)
 			warn_if(c, 1, path, "published ports and routes need the default route");
-		else if (strcmp(key, GW_PRIORITY_OPTION) == 0)
+		else if (strcmp(key, GW_PRIORITY_OPTION) == 0 ||
+			 strcmp(key, ENDPOINT_OPTION "ifname") == 0)
 			warn_of_engines(c, 1, path, 28);
 		else if (strcmp(key, LINK_LOCAL_OPTION) == 0)
 			warn_of_engines(c, 1, path, ANY_DOCKER);

@@ -21,11 +21,11 @@
  * - `backup-cover`, `backup-drill`: Data is not covered by the backups; this swarm is a drill.
  * - `movable`: Without a manager, an autonomous worker would start only a part of a stack.
  * - `behind`: An autonomous node is down, and has missed a change of its tasks or an upgrade.
- * - `traefik`: `lb` leaves Traefik's routers to a service from version 0.3 that may not serve them.
+ * - `traefik`: `lb` leaves Traefik's routers to a service that may not serve them.
  * - `replicas`: An advancing roll-out replaces replicas, or no node suits a global service.
  * - `image`: An image that only a rollback needs is gone.
  * - `schedule`: An outage has prevented a run of a job with `swarmbox.schedule.missed=skip`.
- * - `route_host`, `route_port`: Two stacks had one host before level 3; a port in host mode keeps
+ * - `route_host`, `route_port`: Two stacks have one host without a label; a port in host mode keeps
  *   routes from some nodes.
  * - `guard`: A service without routes has an unused middleware.
  */

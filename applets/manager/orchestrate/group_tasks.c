@@ -212,8 +212,7 @@ static int is_asked_to_move(struct place at, const struct task *t)
 		const struct task_status *asker = &p->task->status;
 
 		if (asker->state == TASK_PENDING && task_is_active(p->task) &&
-		    (asker->causes & CAUSE_GROUP_MOVES) &&
-		    asker->timestamp >= t->meta.created_at)
+		    (asker->causes & CAUSE_GROUP_MOVES) && asker->timestamp >= t->meta.created_at)
 			return 1;
 	}
 	return 0;

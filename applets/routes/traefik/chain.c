@@ -613,8 +613,7 @@ int traefik_chain_convert(struct arena *a, const struct traefik_shared *shared, 
 			  struct traefik_chain *chain, struct errmsg *msg)
 {
 	const struct traefik_definition *list[TRAEFIK_CHAIN_MAX];
-	struct chain_writer w = { .arena = a,
-				  .login_headers = "" };
+	struct chain_writer w = { .arena = a, .login_headers = "" };
 	uint32_t count = list_middlewares(&w, shared, names, list);
 
 	buf_init(&w.text, LABELLED_TEXT_MAX);

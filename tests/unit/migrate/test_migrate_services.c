@@ -27,8 +27,9 @@ static void put_old_object(enum object_kind kind, const char *text)
 
 	for (char *at = strchr(json, '\''); at; at = strchr(at, '\''))
 		*at = '"';
-	CHECK_INT(model_parse(&arena, object_table(kind), MODEL_STORE, slice_of(json), object, NULL),
-		  0);
+	const struct table *table = object_table(kind);
+
+	CHECK_INT(model_parse(&arena, table, MODEL_STORE, slice_of(json), object, NULL), 0);
 	migrated_put(&state, kind, object);
 }
 
@@ -144,7 +145,8 @@ TEST(a_service_of_level_1_keeps_exactly_its_routers)
 		{ ROUTER("r", "Host(`a`) && !Method(`PUT`)"), "" },
 		{ ROUTER("r", "Host(`a`) || Host(`b`) && PathPrefix(`/c`)"), "" },
 		{ ROUTER("r", "ClientIP(`10.0.0.1`)"), "" },
-		{ ROUTER("r", "Host(`a`)") ",'traefik.http.routers.r.entrypoints':'websecure'", "" },
+		{ ROUTER("r", "Host(`a`)") ",'traefik.http.routers.r.entrypoints':'websecure'",
+		  "" },
 		{ ROUTER("r", "Host(`a`)") ",'traefik.http.routers.r.entrypoints':'internal'", "" },
 	};
 
@@ -174,8 +176,8 @@ TEST(routers_that_a_later_change_of_labels_has_outdated_are_replaced)
 	CHECK(*migrate_old_labels(ROUTER("r", "Host(`a`)")));
 	struct service s = *state_service(&state, "old");
 
-	s.spec.labels = labels_with(&arena, &s.spec.labels, "traefik.http.routers.r.middlewares",
-				    "guard");
+	s.spec.labels =
+		labels_with(&arena, &s.spec.labels, "traefik.http.routers.r.middlewares", "guard");
 	migrated_put(&state, OBJECT_SERVICE, &s);
 	CHECK_INT(migrated_run(&state), 1);
 	CHECK_STR(list_old_routes(NULL), "");
@@ -190,12 +192,12 @@ static uint64_t find_good_version(int update, int64_t running_at)
 	uint64_t version;
 
 	begin_old_swarm("47c62312/manager.state");
-	migrated_put(&state, OBJECT_SERVICE,
-		     &(struct service){
-			     .meta.id = "old",
-			     .spec = { .name = "old", .task_template.container_spec = &new },
-			     .previous_spec = &previous,
-			     .update_status = &(struct update_status){ .state = update } });
+	migrated_put(
+		&state, OBJECT_SERVICE,
+		&(struct service){ .meta.id = "old",
+				   .spec = { .name = "old", .task_template.container_spec = &new },
+				   .previous_spec = &previous,
+				   .update_status = &(struct update_status){ .state = update } });
 	migrated_put(&state, OBJECT_TASK,
 		     &(struct task){ .meta.id = "t1",
 				     .service_id = "old",

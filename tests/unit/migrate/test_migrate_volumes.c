@@ -103,6 +103,7 @@ static void upgrade_node(const char *name, uint64_t mark)
 
 	h.is_behind = known && mark < known->generation;
 	n.description.level = LEVEL_OWN;
+	n.status.state = NODE_READY;
 	inventory_report(&w->control.volumes, name,
 			 &(struct session_holdings){ .items = { &h, mark != 0 } }, w->now_ns);
 	world_put_node(w, &n);

@@ -468,7 +468,7 @@ TEST(a_shared_wildcard_comes_from_the_first_stacks_authority)
 TEST(a_router_with_its_own_provider_orders_none_of_the_swarms_domains)
 {
 	begin_claims_swarm("'swarmbox.traefik-cert':'acme',"
-			      "'swarmbox.traefik-acme':'dns=p:s,domain=*.test'");
+			   "'swarmbox.traefik-acme':'dns=p:s,domain=*.test'");
 	deploy_claiming("web", RULE("Host(`a.test`)"));
 	deploy_claiming("own", RULE("Host(`b.example`)") OWN("acme-dns", "q:t"));
 	const struct lb_route *r = find_claimed_pool("b.example", "/")->route;

@@ -45,13 +45,13 @@ static void feed_change(enum object_kind kind, const char *id)
 
 static void set_routing_swarm(const char *labels)
 {
-	api_fake_put(&fake, OBJECT_CLUSTER,
-		     json_quoted(arena_printf(
-			     &fake.arena,
-			     "{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
-			     "'Spec':{'Name':'default','Labels':{%s}}}",
-			     (uintmax_t)state_cluster(&fake.state)->meta.version, LEVEL_OWN,
-			     labels)));
+	api_fake_put(
+		&fake, OBJECT_CLUSTER,
+		json_quoted(arena_printf(
+			&fake.arena,
+			"{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
+			"'Spec':{'Name':'default','Labels':{%s}}}",
+			(uintmax_t)state_cluster(&fake.state)->meta.version, LEVEL_OWN, labels)));
 	feed_change(OBJECT_CLUSTER, "cluster1");
 }
 
@@ -134,7 +134,7 @@ TEST(only_a_deploy_gives_a_service_more_of_its_traefik_routes)
 {
 #define INSIDE(n) SPEC_WITH("in", "", "'Image':'i','Labels':{" ROUTER("") "}", REPLICAS(n))
 	begin_routing_swarm();
-#define OLD(n)	  SPEC_WITH("old", ROUTER(""), "'Image':'i'", REPLICAS(n))
+#define OLD(n) SPEC_WITH("old", ROUTER(""), "'Image':'i'", REPLICAS(n))
 	deploy_labelled("in", INSIDE(1));
 	deploy_labelled("old", OLD(1));
 	deploy_labelled("web", SPEC("web", GUARDED "," ALLOW("::1")));
