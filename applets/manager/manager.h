@@ -111,7 +111,11 @@ const struct state *manager_state(const struct manager *m);
 struct leader_clock manager_leader_clock(const struct manager *m, uint64_t now_ms,
 					 int64_t clock_ns);
 struct recovery_request;
-/* Calls recovery_begin (offsite/offsite.h), after manager_recovered and before the first event. */
+struct offsite_stack;
+/* Each runs the migrations on a state from a backup, and then recovery_begin or saved_stack_read
+ * (offsite/offsite.h). Call them after manager_recovered, and before the first event. */
+int manager_read_saved_stack(struct manager *m, struct arena *a, const char *stack,
+			     struct offsite_stack *out, struct errmsg *msg);
 int manager_begin_recovery(struct manager *m, const struct recovery_request *request,
 			   struct errmsg *msg);
 /* Returns Raft's state; for the driver and tests/sim. Borrowed until the next step. */

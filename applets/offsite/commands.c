@@ -67,20 +67,6 @@ static int run_offsite_key(struct cli *cli)
 	return print_offsite_key(cli, name.data, "");
 }
 
-/* Managers of 0.4 would ignore the settings that they do not know. They lack the projects, too. */
-static int require_new_managers(struct cli *cli, struct errmsg *msg)
-{
-	struct errmsg why = { "" };
-	const struct json *projects = NULL;
-	const int err = cli_get(cli, cli->arena, "/swarm/projects", &projects, &why);
-
-	if (err == ERR_NOT_FOUND)
-		return errmsg_set(
-			msg, err,
-			"the managers are too old for that option: run 'swarmbox upgrade'");
-	return err < 0 ? errmsg_set(msg, err, "%s", why.text) : 0;
-}
-
 static int run_offsite_enable(struct cli *cli)
 {
 	static const char done[] =
@@ -103,9 +89,6 @@ static int run_offsite_enable(struct cli *cli)
 	set.takes_over = o->take_over == OPTION_YES;
 	set.wants_new_key = o->new_key == OPTION_YES;
 	set.upload_rate = o->upload_rate.given ? &upload_rate : NULL;
-	if ((set.wants_new_key || set.upload_rate || set.read_share || set.verify_schedule) &&
-	    require_new_managers(cli, &msg) < 0)
-		return cli_failed(cli, &msg);
 	buf_init(&body, CLI_FILE_MAX);
 	json_begin(&w, &body);
 	model_encode(&w, &offsite_settings_table, MODEL_STORE, &set);

@@ -276,7 +276,7 @@ static int open_saved_stack(struct cli *cli, const char *path, const char *name,
 
 	err = backup_load(&b, m, msg);
 	if (err == 0)
-		*out = saved_stack_read(cli->arena, manager_state(m), name);
+		err = manager_read_saved_stack(m, cli->arena, name, out, msg);
 	manager_free(m);
 	backup_close_path(&b, &folder);
 	return err;

@@ -28,7 +28,7 @@ int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg)
 	return 0;
 }
 
-/* Gives the part of a query that chooses the backup. Managers of 0.4 know only `at`. */
+/* Gives the part of a query that chooses the backup. */
 static int build_time_query(struct cli *cli, const char **query, struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
@@ -40,8 +40,8 @@ static int build_time_query(struct cli *cli, const char **query, struct errmsg *
 	if (restore_read_time(cli, &at_ns, msg) < 0)
 		return ERR_INVALID;
 	time_format(at_ns, time);
-	if (o->run.given) /* those managers refuse this time, and do not take the last backup */
-		*query = arena_printf(cli->arena, "run=%jd&at=1970-01-01T00:00:00Z", o->run.value);
+	if (o->run.given)
+		*query = arena_printf(cli->arena, "run=%jd", o->run.value);
 	else
 		*query = cli_path(cli->arena, "at=%s&ago=%s", o->at ? time : "",
 				  o->at && duration_parse(slice_of(o->at), &age_ns) == 0 ? o->at :
@@ -115,17 +115,9 @@ int restore_run(struct cli *cli)
 	const char *what = build_subject_query(cli);
 	const char *query = arena_printf(a, "%s&%s&from=%s%s", what, time, from ? o->from : "",
 					 o->force == OPTION_YES ? "&force=1" : "");
-	int err = 0;
+	const int err = o->stack && !o->as ? restore_stack(cli, query, &answer, &msg) :
+					     ask_for_restore(cli, "POST", query, &answer, &msg);
 
-	/* Managers of 0.4 would ignore the other stack, and restore the original. Those of 0.5
-	 * always load the dump. */
-	if ((o->stack && o->as) || from == OFFSITE_FROM_VOLUMES)
-		err = ask_for_restore(cli, "GET", query, &answer, &msg);
-	if (err == 0 && from == OFFSITE_FROM_VOLUMES && !json_get(answer, "KnowsFrom"))
-		return cli_fail(cli, "the managers are too old for --from: run 'swarmbox upgrade'");
-	if (err == 0)
-		err = o->stack && !o->as ? restore_stack(cli, query, &answer, &msg) :
-					   ask_for_restore(cli, "POST", query, &answer, &msg);
 	if (err < 0)
 		return cli_failed(cli, &msg);
 	for (const struct json *e = json_first(json_get(answer, "Notes")); e; e = json_next(e))

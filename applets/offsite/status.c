@@ -25,12 +25,6 @@ int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, s
 	const struct cli_request request = { .path = "/swarm/offsite" };
 	const int err = cli_call_shown(cli, &request, a, &out->json, msg);
 
-	if (err == ERR_NOT_FOUND) {
-		*msg = (struct errmsg){
-			"the managers are too old for backups off site: run 'swarmbox upgrade'"
-		};
-		return err;
-	}
 	return err < 0 ? err :
 			 model_decode(a, &offsite_plan_table, MODEL_API,
 				      json_get(out->json, "Plan"), &out->plan, msg);

@@ -1,5 +1,5 @@
-/* Implements verdicts.h. A swarm below OFFSITE_TRIALS_LEVEL has no results of single services, so
- * the verdict's own sentences must be enough. */
+/* Implements verdicts.h. A stored verdict may have no results of single services, so its own
+ * sentences must be enough. */
 #include "applets/offsite/verdicts.h"
 #include <string.h>
 #include "applets/cli/rows.h"

@@ -22,7 +22,7 @@ int origin_is_accepted(const struct labels *accepted, const struct restic_origin
 {
 	const char *unnamed = labels_get(accepted, ORIGIN_UNNAMED);
 
-	/* A swarm that comes from below ORIGIN_LEVEL has stored only one time, for all writers. */
+	/* A swarm that comes from 0.4 has stored only one time, for all writers. */
 	if (unnamed && accepted->count == 1)
 		return is_run_up_to(o, unnamed);
 	return is_run_up_to(o, labels_get(accepted, origin_name(o)));

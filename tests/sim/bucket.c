@@ -226,10 +226,6 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 	const uint64_t runs = saved->last ? saved->last->runs : 0;
 	struct content_copy staged = { ARCHIVE_GENERATION, .at_us = n->content->at_us };
 
-	if (part->command) {
-		scenario_event(host->sim, "%s gets its dump by: %s", part->name, part->command);
-		return 0;
-	}
 	if (part->kind == RESTIC_DUMP)
 		staged.step = 1 + runs;
 	else

@@ -210,8 +210,7 @@ enum api_outcome backups_run(struct call *c)
 	if (records_is_any_advancing(c->turn->state))
 		return fail(c, 409,
 			    "the swarm's data has yet to return: see 'swarmbox offsite status'");
-	if (http_query_bool(c->query, "prune") &&
-	    state_level(c->turn->state) >= OFFSITE_BESIDE_LEVEL)
+	if (http_query_bool(c->query, "prune"))
 		r->plan->sweep_asked_at = c->turn->wall_ns;
 	r->plan->is_wanted = 1;
 	r->plan->wants_all_read |= http_query_bool(c->query, "all");
@@ -275,26 +274,14 @@ static const char *name_repository(struct call *c, const char *name)
 	return records_find(c->turn->state, name) ? name : service;
 }
 
-/* Returns 0, or -1 after replying with an error. */
-static int check_runs_level(struct call *c, const char *what)
-{
-	if (!records_plan(c->turn->state))
-		refuse_while_off(c);
-	else if (state_level(c->turn->state) < OFFSITE_RUNS_LEVEL)
-		fail(c, 501, "%s needs level %d: run 'swarmbox upgrade'", what, OFFSITE_RUNS_LEVEL);
-	else
-		return 0;
-	return -1;
-}
-
 enum api_outcome backups_verify(struct call *c)
 {
 	struct repository *r = records_edit(c->turn->arena, c->turn->state, OFFSITE_STATE);
 	const char *name = query_text(c, "name");
 	struct body b;
 
-	if (check_runs_level(c, "a verification") < 0)
-		return API_REPLIED;
+	if (!r->plan)
+		return refuse_while_off(c);
 	const struct strings names = verifying_choose(c->turn->arena, c->turn->state,
 						      *name ? name_repository(c, name) : NULL);
 
@@ -449,7 +436,7 @@ static void write_choice(struct body *b, const struct choice *chosen)
 	body_begin(b);
 	json_open_object(&b->w);
 	json_put_str(&b->w, "Repository", chosen->repository->name);
-	json_put_bool(&b->w, "KnowsFrom", 1);
+	json_put_bool(&b->w, "KnowsFrom", 1); /* a client of 0.7 asks for it */
 	if (chosen->state)
 		json_put_str(&b->w, "State", chosen->state);
 	json_put_array(&b->w, "Notes");
@@ -498,7 +485,9 @@ enum api_outcome backups_get(struct call *c)
 	struct restic_order order;
 	struct choice_query q;
 
-	if (check_runs_level(c, "a download from the backups") < 0 || read_choice_query(c, &q) < 0)
+	if (!records_plan(c->turn->state))
+		return refuse_while_off(c);
+	if (read_choice_query(c, &q) < 0)
 		return API_REPLIED;
 	const int err = choice_fetch(a, c->turn->state, &q, &order, &msg);
 

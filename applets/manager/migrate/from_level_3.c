@@ -1,6 +1,177 @@
 /* Converts what 0.4 has stored. Implements steps_from_level_3 of steps.h. */
 #include "applets/manager/migrate/steps.h"
+#include "applets/manager/offsite/offsite.h"
+#include "applets/manager/offsite/ownership.h"
+#include "applets/manager/offsite/runs.h"
+#include "model/origin.h"
+
+/* ---- backups off site ---- */
+
+/* 0.4 has numbered no run. */
+static bool is_unnumbered_run_open(const struct offsite_plan *plan)
+{
+	return !plan->serial && !plan->ended_at;
+}
+
+/* A backup of the state is made before its own snapshot is listed. */
+static bool has_run_failed(const struct state *s, int64_t run_at)
+{
+	const struct offsite_snapshot *n =
+		runs_find_state(s, &(struct offsite_run){ .run_at = run_at });
+	bool has_failed = n && n->is_partial;
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e && !n; e = map_next(e))
+		has_failed |= records_has_failure(state_entry(e), run_at) != 0;
+	return has_failed;
+}
+
+/* Returns the time from which snapshots belong to the run. A run that followed a failure saved only
+ * what had failed, and a failed run lacks parts that the last whole one has. */
+static int64_t find_run_start(const struct state *s, int64_t run_at)
+{
+	const struct repository *state = records_find(s, OFFSITE_STATE);
+	const struct offsite_snapshot *n =
+		records_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at - 1);
+	int64_t start = run_at;
+
+	for (; n && n->is_partial;
+	     n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
+		start = n->run_at;
+	return n && has_run_failed(s, run_at) ? n->run_at : start;
+}
+
+static struct offsite_run derive_run(struct pass *turn, const struct repository *r, int64_t run_at,
+				     bool has_keys)
+{
+	const int64_t start = find_run_start(turn->state, run_at);
+	struct offsite_run run = { .run_at = run_at, .has_services = 1 };
+
+	for (uint32_t i = 0; i < r->snapshots.count; i++) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+
+		if (n->kind == RESTIC_OWN_IMAGE || n->run_at < start || n->run_at > run_at)
+			continue;
+		for (uint32_t k = 0; k < n->names.count; k++) {
+			const struct volume *v = state_volume(turn->state, n->names.items[k]);
+			struct offsite_run_part part = { n->kind, .name = n->names.items[k] };
+
+			if (has_keys && v && n->kind == RESTIC_VOLUME)
+				part.key = v->key;
+			if (!runs_find_part(&run, part.kind, part.name))
+				*(struct offsite_run_part *)records_add(turn->arena, &run.parts,
+									sizeof(part)) = part;
+		}
+	}
+	return run;
+}
+
+static void prepend_run(struct arena *a, struct repository *r, const struct offsite_run *run)
+{
+	struct offsite_run *all = arena_array(a, r->runs.count + 1, sizeof(*all));
+
+	all[0] = *run;
+	for (uint32_t i = 0; i < r->runs.count; i++)
+		all[i + 1] = *LIST_AT(&r->runs, struct offsite_run, i);
+	r->runs = (struct list){ all, r->runs.count + 1 };
+}
+
+/* Of the records that share a snapshot, only one gets its volume's key. A pruning would else take
+ * that snapshot for its own successor, and delete it. If the repository's object is full, the parts
+ * of the oldest runs return only by their names. */
+static void add_run_records(struct pass *turn, struct repository *r)
+{
+	int64_t keyed_from = INT64_MAX;
+
+	for (uint32_t i = r->snapshots.count; i-- > 0 && tending_has_room(r);) {
+		const struct offsite_snapshot *n =
+			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
+		const struct offsite_run *first = r->runs.count ? r->runs.items : NULL;
+
+		if (n->kind == RESTIC_OWN_IMAGE || n->serial ||
+		    (first && n->run_at >= first->run_at))
+			continue;
+		const bool has_keys =
+			n->run_at < keyed_from && !has_run_failed(turn->state, n->run_at);
+		const struct offsite_run run = derive_run(turn, r, n->run_at, has_keys);
+
+		if (has_keys)
+			keyed_from = find_run_start(turn->state, n->run_at);
+		prepend_run(turn->arena, r, &run);
+	}
+}
+
+/* 0.4 has loaded a dump with the job that fetched it. */
+static bool is_loading_fetch(const struct offsite_job *job)
+{
+	const struct restic_part *part = job->order.parts.items;
+
+	return job->order.verb == RESTIC_FETCH && job->order.parts.count && part->command;
+}
+
+/* Gives the runs their records. A restore begins a job again that is dropped here. */
+static void record_offsite_runs(struct pass *turn)
+{
+	const struct offsite_plan *plan = records_plan(turn->state);
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_REPOSITORY); e && plan;
+	     e = map_next(e)) {
+		const struct repository *stored = state_entry(e);
+		struct repository *r = records_edit(turn->arena, turn->state, stored->name);
+
+		if (r->job && (is_unnumbered_run_open(plan) || is_loading_fetch(r->job)))
+			r->job = NULL;
+		if (!r->plan)
+			add_run_records(turn, r);
+		if (model_equal(&repository_table, stored, r))
+			continue;
+		txn_put(turn->txn, OBJECT_REPOSITORY, r);
+		return; /* one may fill half of the transaction */
+	}
+}
+
+/* Returns up to when the backups at the destination are the swarm's own; 0: none is. */
+static int64_t find_accepted_time(const struct repository *r)
+{
+	const struct offsite_plan *plan = r->plan;
+
+	if (plan->serial) /* a later release has begun a run, but has not saved the state yet */
+		return r->checked_at;
+	/* A recovery has taken over without a note of what it found. */
+	if (plan->is_recovered && r->checked_at < plan->run_at)
+		return plan->ended_at;
+	/* The error may be a rival, which the next check must find again. */
+	if (r->err || r->checked_at > plan->run_at)
+		return r->checked_at;
+	return plan->run_at;
+}
+
+/* A swarm of 0.4 has no name at its destination, and knows the backups there only by their time. A
+ * run that it has left open begins again, with a number. */
+static void convert_offsite_plan(struct pass *turn)
+{
+	const struct repository *stored = records_find(turn->state, OFFSITE_STATE);
+
+	if (!records_plan(turn->state) || stored->plan->writer)
+		return;
+	struct repository *r = records_edit(turn->arena, turn->state, OFFSITE_STATE);
+	struct offsite_plan *plan = r->plan;
+
+	if (is_unnumbered_run_open(plan)) {
+		plan->ended_at = turn->wall_ns;
+		plan->is_wanted = 1;
+		plan->wants_all_read |= plan->reads_all;
+	}
+	const struct restic_origin own = { .run_at = find_accepted_time(r) };
+
+	if (own.run_at && !plan->accepted.count && ownership_judge(r) != OWNERSHIP_DRILL)
+		origin_accept(turn->arena, &plan->accepted, &own);
+	if (!model_equal(&repository_table, stored, r))
+		txn_put(turn->txn, OBJECT_REPOSITORY, r);
+}
 
 migration_step *const steps_from_level_3[] = {
+	record_offsite_runs,
+	convert_offsite_plan,
 	NULL,
 };

@@ -209,13 +209,9 @@ static void write_pages_repository(struct call *c, struct body *b, const void *o
 static void write_listed_repository(struct call *c, struct body *b, const void *object,
 				    const struct filters *f)
 {
-	struct repository shown = *(const struct repository *)object;
-
 	(void)c;
 	(void)f;
-	if (shown.job && shown.job->order.verb >= RESTIC_COPY)
-		shown.job = NULL; /* a client of 0.5 refuses these verbs */
-	model_encode(&b->w, &repository_table, MODEL_API, &shown);
+	model_encode(&b->w, &repository_table, MODEL_API, object);
 }
 
 enum api_outcome backup_status_list(struct call *c)

@@ -73,11 +73,6 @@ static int check_dump_target(struct chooser *x, const char *name)
 {
 	const struct service *s = state_find_name(x->state, OBJECT_SERVICE, name);
 
-	if (state_level(x->state) < OFFSITE_RUNS_LEVEL)
-		return errmsg_set(x->msg, ERR_INVALID,
-				  "dump %s could damage its database below level %d: run 'swarmbox "
-				  "upgrade'",
-				  name, OFFSITE_RUNS_LEVEL);
 	if (x->revived)
 		return 0;
 	if (!s || !cover_can_load(s))
@@ -107,11 +102,8 @@ static int check_dump_target(struct chooser *x, const char *name)
 static int check_volume_target(struct chooser *x, const char *name)
 {
 	const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
-	const int can_hold = state_level(x->state) >= OFFSITE_RUNS_LEVEL;
 
-	if (c && c->service &&
-	    ((c->is_loose && !can_hold) || c->omission == OMITS_UNFOLLOWED ||
-	     c->omission == OMITS_REMOTE))
+	if (c && c->service && (c->omission == OMITS_UNFOLLOWED || c->omission == OMITS_REMOTE))
 		return errmsg_set(
 			x->msg, ERR_INVALID,
 			"%s would not stop for %s: remove that service first, or use --as",
@@ -143,7 +135,7 @@ static int refuse_partial_run(const struct chooser *x, const struct offsite_run 
 	const char *earlier = "";
 
 	while (whole && runs_find_missing(x->source, whole))
-		whole = runs_choose(x->arena, x->state, x->source, whole->run_at - 1);
+		whole = runs_choose(x->state, x->source, whole->run_at - 1);
 	if (whole)
 		earlier = arena_printf(x->arena, "take the last whole one with --at %s, or ",
 				       time_as_text(x->arena, whole->run_at));
@@ -211,8 +203,7 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 	const struct offsite_snapshot *spare = runs_snapshot(x->source, run, dump);
 	const enum offsite_from from = x->query->from;
 	const char *why = explain_dump(x, run, dump, db);
-	const int is_dump_only = state_level(x->state) < OFFSITE_BESIDE_LEVEL ||
-				 (db && data_writers_settings(db).is_dump_only);
+	const int is_dump_only = db && data_writers_settings(db).is_dump_only;
 
 	if (why && from == OFFSITE_FROM_VOLUMES)
 		return errmsg_set(x->msg, ERR_INVALID,
@@ -416,10 +407,10 @@ static int wish_database(struct chooser *x, const struct found *f)
 {
 	const char *name = f->part.name;
 	const struct offsite_run *run = runs_choose_for_dump(x->source, name, x->query->at_ns);
-	const struct offsite_run of_0_4 = { .run_at = f->snapshot ? f->snapshot->run_at : 0 };
+	const struct offsite_run unlisted = { .run_at = f->snapshot ? f->snapshot->run_at : 0 };
 	const struct offsite_run_part alone = { RESTIC_DUMP, .name = name };
 	int err = run ? choose_way(x, run, runs_find_part(run, RESTIC_DUMP, name), name) :
-			choose_way(x, &of_0_4, &alone, name);
+			choose_way(x, &unlisted, &alone, name);
 
 	assert(run || f->snapshot);
 	if (err == 0 && !x->unloaded.count && !f->snapshot)
@@ -483,7 +474,7 @@ static int choose_stack_run(struct chooser *x, const struct offsite_run **out)
 	const char *stack = x->query->stack;
 
 	x->source = records_find(x->state, arena_printf(x->arena, "stack-%s", stack));
-	*out = runs_choose(x->arena, x->state, x->source, x->query->at_ns);
+	*out = runs_choose(x->state, x->source, x->query->at_ns);
 	if (!*out)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
 				  "no stack named %.255s has a backup%s" SEE_LIST, stack,
@@ -547,7 +538,8 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 	return wish_part(x, part->kind, part->name, target, runs_snapshot(x->source, run, part));
 }
 
-/* Names what the stack uses today, and the run lacks. Of 0.4, it takes the last backup before. */
+/* Names what the stack uses today, and the run lacks. A run without a serial number may
+ * have passed a part over, which then returns from its last backup before. */
 static int wish_present_parts(struct chooser *x, const struct offsite_run *run)
 {
 	int err = 0;
@@ -616,7 +608,7 @@ static int wish_stack(struct chooser *x, const char **target)
 				  "%.255s is no other stack: deploy it first, from the same files",
 				  as);
 	if (!is_deployed && x->query->brings_services && run->has_services &&
-	    state_level(x->state) >= OFFSITE_RUNS_LEVEL && runs_find_state(x->state, run))
+	    runs_find_state(x->state, run))
 		x->revived = run;
 	else if (!is_deployed && x->query->brings_services)
 		add_note(x, "that backup has no services: deploy the stack afterwards");
@@ -683,7 +675,6 @@ static void drop_wishes_of_other_run(const struct chooser *x, struct repository 
 
 static int store_wishes(struct chooser *x, struct repository *r)
 {
-	const int has_runs = state_level(x->state) >= OFFSITE_RUNS_LEVEL;
 	const char *source = strcmp(x->source->name, r->name) != 0 ? x->source->name : NULL;
 	const int has_failed = r->restore_err != NULL;
 
@@ -698,7 +689,7 @@ static int store_wishes(struct chooser *x, struct repository *r)
 			r->name);
 	if (r->job && r->job->order.verb == RESTIC_FETCH)
 		r->job = NULL;
-	if (!r->wishes.count && has_runs)
+	if (!r->wishes.count)
 		r->restore = (struct offsite_restore){ .source = source, .is_requested = 1 };
 	if (x->revived) {
 		r->restore.awaits_services = x->revived->run_at;
@@ -733,11 +724,6 @@ int choice_restore(struct arena *a, const struct state *s, const struct choice_q
 		err = holds_check_databases(a, s, &(struct repository){ .wishes = x.wishes }, msg);
 	if (err < 0)
 		return err;
-	if (strcmp(target, x.source->name) != 0 && state_level(s) < OFFSITE_RUNS_LEVEL)
-		return errmsg_set(
-			msg, ERR_INVALID,
-			"a restore into another stack needs level %d: run 'swarmbox upgrade'",
-			OFFSITE_RUNS_LEVEL);
 	struct repository *r = records_edit(a, s, target);
 
 	err = store_wishes(&x, r);

@@ -16,7 +16,7 @@ const char *const cover_reasons[] = {
 	[OMITS_DUMPED] = "a dump takes its place",
 	[OMITS_EXCLUDED] = "a label excludes it",
 	[OMITS_UNUSED] = "no service writes to it",
-	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once, at level 6",
+	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
 	[OMITS_UNFOLLOWED] = "each node has its own",
 	[OMITS_FOLDER] = ("a folder outside a project needs the label " BACKUP_INCLUDE_LABEL),
 	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
@@ -364,13 +364,10 @@ static void cover_service(struct survey *y, const struct service *s)
 	const struct labels folders = kept_folders(a, c);
 	struct list all = mounted_by_slot(a, s, 1);
 	const struct strings undeclared = database_undeclared(a, y->state, s);
-	/* A leader of 0.5 would load the dump into the restored volumes. */
-	const int is_dump_only =
-		y->set.is_dump_only || state_level(y->state) < OFFSITE_BESIDE_LEVEL;
 	uint64_t slot = 0;
 
-	y->dumped = y->set.backup_dump && is_dump_only ? list_plain_data(a, y->state, s) :
-							 (struct strings){ 0 };
+	y->dumped = y->set.backup_dump && y->set.is_dump_only ? list_plain_data(a, y->state, s) :
+								(struct strings){ 0 };
 	for (uint32_t i = 0; i < undeclared.count; i++)
 		cover_image_volume(y, undeclared.items[i]);
 	for (uint32_t i = 0; i < all.count; i++)
@@ -585,7 +582,7 @@ const char *cover_why_dump(struct arena *a, const struct state *state, const str
 	if (!cover_dump_substitutes(a, state, s).count)
 		return "it has no volume that is only for the dump's data";
 	if (!dump->has_volumes)
-		return "its saved volumes are empty, live, incomplete or from a node of 0.5";
+		return "its saved volumes are empty, live or incomplete";
 	for (uint32_t i = 0; i < saved->parts.count; i++) {
 		const struct offsite_run_part *p =
 			LIST_AT(&saved->parts, struct offsite_run_part, i);

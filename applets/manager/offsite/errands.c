@@ -2,6 +2,7 @@
 #include <assert.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
+#include "model/older.h"
 #include "model/session.h"
 
 const char *errands_obstacle(const struct offsite_pass *k, const char *node_id)
@@ -12,7 +13,7 @@ const char *errands_obstacle(const struct offsite_pass *k, const char *node_id)
 		return "its node was removed";
 	if (n->status.state == NODE_DOWN)
 		return arena_printf(k->arena, "%s is down", n->description.hostname);
-	if (node_level(n) < OFFSITE_LEVEL)
+	if (node_is_older(n))
 		return arena_printf(k->arena,
 				    "the swarmbox of %s is too old: run 'swarmbox upgrade'",
 				    n->description.hostname);
@@ -129,13 +130,6 @@ static const char *name_trial_slot(struct arena *a, const struct state *s)
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
 
-static uint32_t level_of_verb(int verb)
-{
-	if (verb >= RESTIC_COPY)
-		return OFFSITE_TRIALS_LEVEL;
-	return verb > RESTIC_CHECK ? OFFSITE_RUNS_LEVEL : OFFSITE_LEVEL;
-}
-
 static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
 {
 	struct restic_order order = r->job->order;
@@ -159,13 +153,12 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 			x.slot = dump->folder;
 		else if (order.verb == RESTIC_COPY)
 			x.slot = name_trial_slot(&p->arena, s);
-		else if (order.verb == RESTIC_FETCH && part->kind <= RESTIC_DUMP && !part->command)
+		else if (order.verb == RESTIC_FETCH && part->kind <= RESTIC_DUMP)
 			x.slot = arena_printf(&p->arena, ARCHIVE_FOLDER "%s", r->job->id);
 		else if (part->kind == RESTIC_VOLUME)
 			x.volumes = strings_with(&p->arena, &x.volumes, part->name);
 	}
-	if (bound_level(s, r->job->node_id) >= level_of_verb(order.verb))
-		transfers_add(p, r->job->node_id, &x);
+	transfers_add(p, r->job->node_id, &x);
 }
 
 void errands_plan(struct transfer_plan *p, const struct state *s)

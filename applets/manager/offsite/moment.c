@@ -14,7 +14,7 @@ struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb 
 {
 	struct restic_order order = { .verb = (int)verb, .run_at = k->plan->run_at };
 
-	if (k->plan->serial && verb == RESTIC_SAVE)
+	if (verb == RESTIC_SAVE)
 		order.tags = strings_with(
 			k->arena, &order.tags,
 			arena_printf(k->arena, ORIGIN_SERIAL_TAG "%ju", k->plan->serial));
@@ -129,11 +129,8 @@ void moment_begin_next(struct offsite_pass *k, struct repository *r, const struc
 		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
 			part->task_id = cover_task(k->state, all[i].covered->service, 1)->meta.id;
 	}
-	const int can_capture =
-		k->plan->serial && bound_level(k->state, next->node_id) >= OFFSITE_RUNS_LEVEL;
-	const int only_captures =
-		can_capture && !next->is_captured &&
-		(parts.count < list->count || next->covered->part.kind == RESTIC_DUMP);
+	const int only_captures = !next->is_captured && (parts.count < list->count ||
+							 next->covered->part.kind == RESTIC_DUMP);
 	struct restic_order order = moment_order(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
 
 	order.parts = parts;

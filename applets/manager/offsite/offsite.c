@@ -79,7 +79,7 @@ static void end_settings_trial(struct offsite_pass *k, struct repository *r,
 	if (!err) {
 		plan->is_wanted |= !plan->is_on || plan->since == k->turn->wall_ns;
 		plan->is_on = 1;
-		if (k->saves_beside && strcmp(plan->settings.keep, plan->trial->keep) != 0)
+		if (strcmp(plan->settings.keep, plan->trial->keep) != 0)
 			plan->sweep_asked_at = k->turn->wall_ns;
 		plan->settings = *plan->trial;
 		plan->key = plan->trial->new_key ? plan->trial->new_key : plan->key;
@@ -153,7 +153,7 @@ static void begin_run(struct offsite_pass *k, struct repository *r, int is_retry
 
 	ownership_close_run(r);
 	plan->run_at = k->turn->wall_ns;
-	plan->serial += (uint64_t)k->has_runs;
+	plan->serial++;
 	plan->ended_at = 0;
 	plan->is_retry = is_retry;
 	plan->reads_all = plan->wants_all_read;
@@ -319,14 +319,8 @@ static int64_t run_repositories(struct offsite_pass *k)
 
 void offsite_run(struct offsite *c, struct pass *turn)
 {
-	struct offsite_pass k = { c,
-				  turn,
-				  turn->state,
-				  turn->arena,
-				  .plan = records_plan(turn->state),
-				  .has_runs = state_level(turn->state) >= OFFSITE_RUNS_LEVEL,
-				  .saves_beside =
-					  state_level(turn->state) >= OFFSITE_BESIDE_LEVEL };
+	struct offsite_pass k = { c, turn, turn->state, turn->arena,
+				  .plan = records_plan(turn->state) };
 
 	if (!k.plan)
 		return;

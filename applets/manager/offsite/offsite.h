@@ -63,7 +63,9 @@ void verifying_begin(struct arena *a, struct offsite_plan *plan, struct strings 
 		     int64_t wall_ns);
 /* Makes the verification clean up and end, if there is one. */
 void verifying_cancel(struct offsite_plan *plan, int64_t wall_ns);
-/* Copies a stack's objects from a saved state into a. */
+/* Returns 1 if the repository's object can list one more run. */
+int tending_has_room(const struct repository *r);
+/* Copies a stack's objects from a saved state into a. The migrations must have run on it. */
 struct offsite_stack saved_stack_read(struct arena *a, const struct state *s, const char *stack);
 
 struct hold {
@@ -87,8 +89,8 @@ struct recovery_request {
 	struct buf *notes; /* gets a line about each database with a dump; may be NULL */
 };
 
-/* Changes a saved state, before a manager starts from it: all hosts are lost, and all data is
- * wished back. 0, or ERR_INVALID with msg. */
+/* Changes a saved state, after the migrations and before a manager starts from it: all hosts are
+ * lost, and all data is wished back. 0, or ERR_INVALID with msg. */
 int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg);
 /* Returns the name of a service that would be empty if the recovery ended now, or NULL. */
 const char *recovery_awaited_dump(struct arena *a, const struct state *state);

@@ -52,12 +52,11 @@ static const char *find_rival_writer(const struct repository *r, const struct li
 
 	for (uint32_t i = origins->count; i-- > 0;) {
 		const struct restic_origin *o = LIST_AT(origins, struct restic_origin, i);
-		const int may_be_own = has_own_name(plan, o) || !plan->accepted.count;
+		const int is_of_own_run = o->run_at <= r->checked_at || o->run_at == plan->run_at;
 
 		if (slice_is(slice_of(plan->rival), origin_name(o)))
 			return plan->rival;
-		if (may_be_own && (o->run_at <= r->checked_at || o->run_at == plan->run_at ||
-				   is_listed_run(r, o)))
+		if ((has_own_name(plan, o) && is_of_own_run) || is_listed_run(r, o))
 			continue;
 		if (!origin_is_accepted(&plan->accepted, o))
 			return origin_name(o);
@@ -81,10 +80,10 @@ static int is_familiar_destination(const struct repository *r, const struct list
 
 /* ---- changes ---- */
 
-static void accept_all_origins(struct arena *a, const struct state *s, struct offsite_plan *plan,
+static void accept_all_origins(struct arena *a, struct offsite_plan *plan,
 			       const struct list *origins)
 {
-	for (uint32_t i = 0; i < origins->count && state_level(s) >= ORIGIN_LEVEL; i++)
+	for (uint32_t i = 0; i < origins->count; i++)
 		origin_accept(a, &plan->accepted, LIST_AT(origins, struct restic_origin, i));
 }
 
@@ -94,11 +93,10 @@ static void accept_runs_until(struct repository *r, int64_t at_ns)
 		r->checked_at = at_ns;
 }
 
-void ownership_take_over(struct arena *a, const struct state *s, struct repository *r,
-			 const struct list *origins)
+void ownership_take_over(struct arena *a, struct repository *r, const struct list *origins)
 {
 	assert(r->plan->ended_at);
-	accept_all_origins(a, s, r->plan, origins);
+	accept_all_origins(a, r->plan, origins);
 	accept_runs_until(r, r->plan->run_at);
 	for (uint32_t i = 0; i < origins->count; i++)
 		accept_runs_until(r, LIST_AT(origins, struct restic_origin, i)->run_at);
@@ -116,15 +114,8 @@ void ownership_drop_name(struct arena *a, struct offsite_plan *plan)
 
 void ownership_close_run(struct repository *r)
 {
-	const struct offsite_plan *plan = r->plan;
-
-	assert(plan->ended_at && ownership_judge(r) != OWNERSHIP_DRILL);
-	/* A recovery by 0.4 has taken over without a note of what it found. */
-	if (plan->is_recovered && r->checked_at < plan->run_at)
-		accept_runs_until(r, plan->ended_at);
-	/* Below ORIGIN_LEVEL no rival is stored, so each check must find it again. */
-	if (plan->writer || !r->err)
-		accept_runs_until(r, plan->run_at);
+	assert(r->plan->ended_at && ownership_judge(r) != OWNERSHIP_DRILL);
+	accept_runs_until(r, r->plan->run_at);
 }
 
 /* The leader's host name tells the operator which swarm is meant. */
@@ -145,11 +136,6 @@ struct strings ownership_sign(const struct offsite_pass *k, struct repository *r
 {
 	struct offsite_plan *plan = r->plan;
 
-	if (state_level(k->state) < ORIGIN_LEVEL)
-		return (struct strings){ 0 };
-	if (!plan->writer && !plan->accepted.count && r->checked_at)
-		origin_accept(k->arena, &plan->accepted,
-			      &(struct restic_origin){ .run_at = r->checked_at });
 	if (!plan->writer)
 		plan->writer = draw_writer_name(k);
 	assert(name_is_valid(slice_of(plan->writer)));
@@ -169,11 +155,11 @@ void ownership_checked(const struct offsite_pass *k, struct repository *r,
 			"prunes nothing: run 'swarmbox offsite disable' in the swarm that should "
 			"stop, if it still exists, and " TAKE_OVER " in the other",
 			rival);
-		plan->rival = state_level(k->state) >= ORIGIN_LEVEL ? rival : NULL;
+		plan->rival = rival;
 		if (slice_is(slice_of(plan->writer), rival))
 			ownership_drop_name(k->arena, plan);
-	} else if (origins->count) { /* a node of 0.4 reports none */
-		accept_all_origins(k->arena, k->state, plan, origins);
+	} else if (origins->count) { /* else not even its own state is there */
+		accept_all_origins(k->arena, plan, origins);
 		r->checked_at = plan->run_at;
 		assert(ownership_judge(r) == OWNERSHIP_PROVEN);
 	}
@@ -186,7 +172,7 @@ const char *ownership_tried(const struct offsite_pass *k, struct repository *r,
 	const int may_be_copy = k->control->era > 1;
 
 	if (plan->trial->takes_over) {
-		ownership_take_over(k->arena, k->state, r, origins);
+		ownership_take_over(k->arena, r, origins);
 		return NULL;
 	}
 	if (origins->count && ownership_judge(r) == OWNERSHIP_DRILL)

@@ -4,8 +4,7 @@
  * (model/origin.h). A run lists them after it has saved its own. So of two swarms that run at the
  * same time, at least one sees the other before it prunes.
  *
- * `r` is always the state's repository, and `origins` are its struct restic_origin. Below
- * ORIGIN_LEVEL, r->checked_at alone says which backups are accepted.
+ * `r` is always the state's repository, and `origins` are its struct restic_origin.
  *
  * A recovery takes over only the backups that exist at that moment.
  *
@@ -27,8 +26,7 @@ extern const char ownership_drill_text[];
 /* Returns the swarm's rights. r may be NULL. */
 enum ownership ownership_judge(const struct repository *r);
 /* Accepts all those backups. New texts are in a. */
-void ownership_take_over(struct arena *a, const struct state *s, struct repository *r,
-			 const struct list *origins);
+void ownership_take_over(struct arena *a, struct repository *r, const struct list *origins);
 /* Gives up the writer's name, because another swarm may have it, too. */
 void ownership_drop_name(struct arena *a, struct offsite_plan *plan);
 /* Accepts the last run's state, which a failed job may have saved. Call it before the next run. */

@@ -24,8 +24,6 @@ struct offsite_pass {
 	struct map busy; /* ids of the nodes that have a job */
 	struct map crowded; /* likewise, but without the jobs that only run a task's command */
 	struct map deployed; /* names of the repositories that have services */
-	int has_runs; /* the swarm has OFFSITE_RUNS_LEVEL */
-	int saves_beside; /* and OFFSITE_BESIDE_LEVEL */
 	/* Of the repositories that the pass has seen; the state's is the last: */
 	int is_saving, is_running, is_restoring, is_partial;
 	int is_advancing; /* a recovery's restore goes on, and has not failed */
@@ -70,8 +68,6 @@ struct restic_order moment_order(const struct offsite_pass *k, enum restic_verb 
 /* Checks and prunes, once the run has saved the state. state: its repository, or r itself. */
 void tending_run(struct offsite_pass *k, struct repository *r, const struct repository *state);
 void tending_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in);
-/* Returns 1 if the repository's object can list one more run. */
-int tending_has_room(const struct repository *r);
 
 /* The same for r's wishes. */
 void restoring_run(struct offsite_pass *k, struct repository *r);

@@ -247,7 +247,7 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	plan->verify_from = plan->settings.verify_schedule ? w->request->wall_ns : 0;
 	r->checked_at = 0;
 	if (!w->request->is_drill)
-		ownership_take_over(&w->arena, w->state, r, &w->request->origins);
+		ownership_take_over(&w->arena, r, &w->request->origins);
 	plan->settings.destination = given->destination;
 	plan->settings.credentials = given->credentials;
 	plan->settings.image = given->image;

@@ -116,10 +116,8 @@ static void settle_failure(struct offsite_pass *k, struct repository *r)
 
 	r->restore_at = k->turn->wall_ns;
 	r->restore_warnings.count = 0;
-	if (is_recovering && !k->has_runs)
-		return;
 	r->restore.failures += (uint64_t)is_recovering;
-	if (is_recovering || (k->has_runs && lacks_former_data(r)))
+	if (is_recovering || lacks_former_data(r))
 		enter_stuck(r);
 	else
 		end_restore(r);
@@ -139,7 +137,7 @@ static void fail_restore(struct offsite_pass *k, struct repository *r, struct of
 
 	w->stage = OFFSITE_WANTED;
 	r->restore_at = k->turn->wall_ns;
-	if (shown.kind == RESTIC_OWN_IMAGE && k->has_runs) {
+	if (shown.kind == RESTIC_OWN_IMAGE) {
 		w->err = text;
 		return;
 	}
@@ -221,9 +219,8 @@ static const char *explain_no_node(const struct offsite_pass *k, const struct of
 			    s->spec.name);
 }
 
-/* Returns why the dump cannot be loaded on that node, or NULL. */
-static const char *find_dump_obstacle(const struct offsite_pass *k, const struct offsite_wish *w,
-				      const char *node_id)
+/* Returns why the dump cannot be loaded, or NULL. */
+static const char *find_dump_obstacle(const struct offsite_pass *k, const struct offsite_wish *w)
 {
 	const struct service *db = find_database(k, w);
 
@@ -231,10 +228,6 @@ static const char *find_dump_obstacle(const struct offsite_pass *k, const struct
 		return "its service was removed";
 	if (!data_writers_settings(db).backup_load)
 		return "its service needs a command in the label " BACKUP_LOAD_LABEL;
-	if (bound_level(k->state, node_id) < OFFSITE_RUNS_LEVEL)
-		return arena_printf(
-			k->arena, "the swarm and %s need level %d for that: run 'swarmbox upgrade'",
-			bound_node_name(k->state, node_id), OFFSITE_RUNS_LEVEL);
 	return NULL;
 }
 
@@ -248,10 +241,10 @@ static void begin_fetch(struct offsite_pass *k, struct repository *r, struct off
 	if (!err && part.kind == RESTIC_VOLUME && !part.is_only_checked)
 		err = errands_distrust(k, r, state_volume(k->state, part.target));
 	if (!err && part.kind == RESTIC_DUMP && !part.is_only_checked)
-		err = find_dump_obstacle(k, w, node_id);
-	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier && k->has_runs)
+		err = find_dump_obstacle(k, w);
+	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)
 		part.alias = c->service->spec.task_template.container_spec->image;
-	part.command = NULL; /* a wish of 0.4 has it */
+	part.command = NULL; /* a recovery's wish has the dump's own */
 	if (err)
 		fail_restore(k, r, w, err);
 	else
@@ -307,7 +300,7 @@ static struct offsite_wish *find_moved_wish(const struct offsite_pass *k,
 
 static void add_restore_warning(struct offsite_pass *k, struct repository *r, const char *text)
 {
-	if (k->saves_beside && !strings_have(&r->restore_warnings, text))
+	if (!strings_have(&r->restore_warnings, text))
 		r->restore_warnings = strings_with(k->arena, &r->restore_warnings, text);
 }
 
@@ -402,7 +395,7 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 	const char *reason = last ? condition_reason_of_task(k->arena, last) : NULL;
 	const char *err = errands_obstacle(k, w->node_id);
 
-	err = err ? err : find_dump_obstacle(k, w, w->node_id);
+	err = err ? err : find_dump_obstacle(k, w);
 	if (err) {
 		fail_restore(k, r, w, err);
 	} else if (!t) {
@@ -422,7 +415,7 @@ static void load_dump(struct offsite_pass *k, struct repository *r, struct offsi
 					    .command = data_writers_settings(db).backup_load,
 					    .probe = data_writers_settings(db).backup_dump };
 
-		w->had_data = k->has_runs && !cover_emptied(k->arena, k->state, db).count;
+		w->had_data = !cover_emptied(k->arena, k->state, db).count;
 		errands_begin_now(k, r, w->node_id,
 				  (struct restic_order){ RESTIC_LOAD, .parts = { &part, 1 } });
 	}
@@ -614,10 +607,8 @@ static void run_fetch(struct offsite_pass *k, struct repository *r)
 		begin_fetch(k, r, w);
 	else if (find_moved_wish(k, r))
 		find_moved_wish(k, r)->stage = OFFSITE_WANTED;
-	else if (k->has_runs)
-		begin_switch(k, r);
 	else
-		run_switch(k, r); /* without holds, and without a way back */
+		begin_switch(k, r);
 }
 
 static void run_revert(struct offsite_pass *k, struct repository *r)
@@ -695,7 +686,7 @@ void restoring_run(struct offsite_pass *k, struct repository *r)
 void restoring_ended(struct offsite_pass *k, struct repository *r, const struct restic_report *in)
 {
 	const struct restic_part *part = r->job->order.parts.items;
-	const int is_load = r->job->order.verb == RESTIC_LOAD || part->command;
+	const int is_load = r->job->order.verb == RESTIC_LOAD;
 	struct offsite_wish *w = records_find_wish(
 		r, part->kind,
 		part->target && part->kind != RESTIC_OWN_IMAGE ? part->target : part->name);

@@ -107,7 +107,7 @@ struct list retention_pin_removed(struct arena *a, const struct state *s)
 	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
 		const struct repository *r = state_entry(e);
 		const struct offsite_run *last =
-			records_stack(r->name) ? runs_choose(a, s, r, INT64_MAX) : NULL;
+			records_stack(r->name) ? runs_choose(s, r, INT64_MAX) : NULL;
 
 		if (last && last->has_services && last->run_at != records_plan(s)->run_at &&
 		    !cover_services(a, s, r->name).count)

@@ -61,68 +61,6 @@ struct offsite_run runs_list_volumes(struct arena *a, const struct repository *r
 	return saved;
 }
 
-/* ---- runs of 0.4 ---- */
-
-/* Returns the time from which snapshots belong to the run. A run that followed a failure saved only
- * what had failed, and a failed run lacks parts that the last whole one has. */
-static int64_t find_legacy_start(const struct repository *state, int64_t run_at)
-{
-	const struct offsite_snapshot *n =
-		records_newest(state, RESTIC_STATE, OFFSITE_SWARM, run_at);
-	const int has_failed = n && n->run_at == run_at && n->is_partial;
-	int64_t start = run_at;
-
-	for (n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1); n && n->is_partial;
-	     n = records_newest(state, RESTIC_STATE, OFFSITE_SWARM, start - 1))
-		start = n->run_at;
-	return has_failed && n ? n->run_at : start;
-}
-
-static const struct offsite_run *derive_legacy_run(struct arena *a, const struct state *s,
-						   const struct repository *r, int64_t run_at)
-{
-	const int64_t start = find_legacy_start(records_find(s, OFFSITE_STATE), run_at);
-	struct offsite_run *run = arena_new(a, sizeof(*run));
-
-	*run = (struct offsite_run){ .run_at = run_at, .has_services = 1 };
-	for (uint32_t i = 0; i < r->snapshots.count; i++) {
-		const struct offsite_snapshot *n =
-			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
-
-		if (n->kind == RESTIC_OWN_IMAGE || n->run_at < start || n->run_at > run_at)
-			continue;
-		for (uint32_t k = 0; k < n->names.count; k++) {
-			const struct volume *v = state_volume(s, n->names.items[k]);
-			const struct offsite_run_part part = {
-				n->kind, n->names.items[k],
-				.key = v && n->kind == RESTIC_VOLUME ? v->key : NULL
-			};
-
-			if (!runs_find_part(run, part.kind, part.name))
-				*(struct offsite_run_part *)records_add(a, &run->parts,
-									sizeof(part)) = part;
-		}
-	}
-	return run;
-}
-
-/* Returns the last run up to then that is older than all records, or NULL. */
-static const struct offsite_run *find_legacy_run(struct arena *a, const struct state *s,
-						 const struct repository *r, int64_t at_ns)
-{
-	const struct offsite_run *first = r->runs.count ? r->runs.items : NULL;
-
-	for (uint32_t i = r->snapshots.count; i-- > 0;) {
-		const struct offsite_snapshot *n =
-			LIST_AT(&r->snapshots, struct offsite_snapshot, i);
-
-		if (n->kind != RESTIC_OWN_IMAGE && n->run_at <= at_ns &&
-		    (!first || n->run_at < first->run_at))
-			return derive_legacy_run(a, s, r, n->run_at);
-	}
-	return NULL;
-}
-
 /* ---- choices ---- */
 
 /* A run counts once it has saved something, and no longer saves here. */
@@ -138,8 +76,8 @@ static int is_run_usable(const struct state *s, const struct repository *r,
 	return has_data_of_run(&r->snapshots, run->run_at);
 }
 
-const struct offsite_run *runs_choose(struct arena *a, const struct state *s,
-				      const struct repository *r, int64_t at_ns)
+const struct offsite_run *runs_choose(const struct state *s, const struct repository *r,
+				      int64_t at_ns)
 {
 	const struct offsite_run *without_services = NULL;
 
@@ -154,9 +92,7 @@ const struct offsite_run *runs_choose(struct arena *a, const struct state *s,
 			return run;
 		without_services = without_services ? without_services : run;
 	}
-	const struct offsite_run *legacy = find_legacy_run(a, s, r, at_ns);
-
-	return legacy ? legacy : without_services;
+	return without_services;
 }
 
 const struct offsite_run *runs_choose_for_dump(const struct repository *r, const char *service,

@@ -1,7 +1,8 @@
 /* runs.h - the runs that a repository has backups of, each with its parts. Pure.
  *
  * A project's data fits together only within one run. So code that wants several parts chooses
- * a run here, and takes exactly its parts. Runs of 0.4 have no record; this file derives one.
+ * a run here, and takes exactly its parts. A run without a serial number was made by 0.4, and
+ * may have parts from the runs just before it.
  *
  * Results are in `a`, or borrowed from the arguments.
  */
@@ -11,8 +12,8 @@
 
 /* Returns the last run that began up to at_ns, or NULL. A run that has found services comes before
  * later ones, which have only the volumes that these have left. r may be NULL. */
-const struct offsite_run *runs_choose(struct arena *a, const struct state *s,
-				      const struct repository *r, int64_t at_ns);
+const struct offsite_run *runs_choose(const struct state *s, const struct repository *r,
+				      int64_t at_ns);
 /* Returns the last recorded run up to at_ns that has the service's dump, or its volumes in the
  * place of that; or NULL. */
 const struct offsite_run *runs_choose_for_dump(const struct repository *r, const char *service,

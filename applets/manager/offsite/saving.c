@@ -109,8 +109,7 @@ static int is_saved_already(const struct offsite_pass *k, const struct repositor
 	const struct offsite_snapshot *last = records_newest(r, p->kind, p->name, INT64_MAX);
 
 	return p->kind == RESTIC_OWN_IMAGE && !c->part.target && last &&
-	       last->run_at >= k->plan->since && !r->err && !p->err &&
-	       (last->serial || !k->plan->serial);
+	       last->run_at >= k->plan->since && !r->err && !p->err && last->serial;
 }
 
 static struct source check_part_source(const struct offsite_pass *k, const struct repository *r,
@@ -142,7 +141,7 @@ static int is_to_be_saved(const struct repository *r, const struct covered *c)
 /* Returns the service whose dump can bring the volume's data back, or NULL. c may be NULL. */
 static const char *find_dump_beside(const struct offsite_pass *k, const struct covered *c)
 {
-	if (!k->saves_beside || !c || !c->service || c->part.kind != RESTIC_VOLUME ||
+	if (!c || !c->service || c->part.kind != RESTIC_VOLUME ||
 	    !data_writers_settings(c->service).backup_dump)
 		return NULL;
 	const struct strings emptied = cover_emptied(k->arena, k->state, c->service);
@@ -171,8 +170,8 @@ static struct offsite_run_part note_volume(struct offsite_pass *k, const struct 
 					  .is_empty = p->is_empty };
 }
 
-/* run: has its volumes already. Those without files show that the data lies elsewhere. A node of
- * 0.5 reports neither that nor its containers' undeclared volumes. */
+/* run: has its volumes already. Those without files show that the data lies elsewhere. A snapshot
+ * without captured_at does not tell. */
 static struct offsite_run_part note_dump(struct offsite_pass *k, const struct repository *r,
 					 const struct covered *c, const struct offsite_run *run)
 {
@@ -180,7 +179,7 @@ static struct offsite_run_part note_dump(struct offsite_pass *k, const struct re
 	const struct strings emptied = cover_emptied(k->arena, k->state, c->service);
 	const struct database db = cover_database(k->arena, k->state, c->service);
 	const struct strings substitutes = cover_dump_substitutes(k->arena, k->state, c->service);
-	int is_whole = k->saves_beside && !db.unkept, has_files = 0;
+	int is_whole = !db.unkept, has_files = 0;
 
 	p->replaces = (struct strings){ 0 };
 	for (uint32_t i = 0; i < emptied.count; i++) {
@@ -193,7 +192,7 @@ static struct offsite_run_part note_dump(struct offsite_pass *k, const struct re
 		const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
 		const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : NULL;
 
-		is_whole = n && bound_level(k->state, n->node_id) >= OFFSITE_BESIDE_LEVEL &&
+		is_whole = n && n->captured_at &&
 			   !cover_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
 		has_files |= saved && !saved->is_empty && strings_have(&substitutes, name);
 	}
@@ -228,8 +227,7 @@ static void note_run(struct offsite_pass *k, struct repository *r)
 			*(struct offsite_run_part *)records_add(k->arena, &run.parts,
 								sizeof(part)) = part;
 	}
-	if (run.parts.count && records_stack(r->name) &&
-	    state_level(k->state) >= OFFSITE_WRITERS_LEVEL)
+	if (run.parts.count && records_stack(r->name))
 		run.mounts = swaps_mounts(k->arena, k->state, records_stack(r->name));
 	r->runs.count -= !is_first;
 	if (run.parts.count || (run.has_services && records_stack(r->name)))
@@ -376,9 +374,8 @@ static int set_databases_apart(struct offsite_pass *k, struct repository *r)
 	return is_shared;
 }
 
-/* Returns 1 if the volume's last snapshot has files. Runs below level 5 do not tell. */
-static int was_saved_with_files(const struct offsite_pass *k, const struct repository *r,
-				const char *name)
+/* Returns 1 if the volume's last snapshot has files. One without captured_at does not tell. */
+static int was_saved_with_files(const struct repository *r, const char *name)
 {
 	const struct offsite_snapshot *last = records_newest(r, RESTIC_VOLUME, name, INT64_MAX);
 
@@ -387,7 +384,7 @@ static int was_saved_with_files(const struct offsite_pass *k, const struct repos
 		const struct offsite_run_part *p = runs_find_part(run, RESTIC_VOLUME, name);
 
 		if (p && run->run_at == last->run_at)
-			return !p->is_empty && state_level(k->state) >= OFFSITE_WRITERS_LEVEL;
+			return !p->is_empty;
 	}
 	return 0;
 }
@@ -404,19 +401,18 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 					 .node_id = r->job->node_id,
 					 .bytes = in->bytes,
 					 .added_bytes = in->added_bytes,
-					 .is_partial = r->plan && k->is_partial };
+					 .is_partial = r->plan && k->is_partial,
+					 .serial = k->plan->serial };
 	int is_image = parts->kind == RESTIC_OWN_IMAGE;
 
-	if (!is_image || bound_level(k->state, r->job->node_id) >= OFFSITE_RUNS_LEVEL)
-		made.serial = k->plan->serial;
-	if (k->saves_beside && parts->kind <= RESTIC_DUMP)
+	if (parts->kind <= RESTIC_DUMP)
 		made.captured_at = find_capture_time(k, r, in);
 	if (!err &&
 	    (id ? strspn(id, "0123456789abcdef") != RESTIC_ID_LEN || id[RESTIC_ID_LEN] : !is_image))
 		err = "its node has named no snapshot";
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
 		struct offsite_part *p = need_part(k, r, &parts[i]);
-		const char *doubt = k->has_runs ? labels_get(&in->doubts, p->name) : NULL;
+		const char *doubt = labels_get(&in->doubts, p->name);
 
 		if (strings_have(&in->unmounted, p->name)) {
 			close_part(k, p,
@@ -432,8 +428,8 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 		else
 			close_part(k, p, err, !err && !id);
 		p->doubt = doubt ? arena_printf(k->arena, "%.300s", doubt) : NULL;
-		p->is_empty = k->saves_beside && strings_have(&in->empty, p->name);
-		p->had_files = p->is_empty && was_saved_with_files(k, r, p->name);
+		p->is_empty = strings_have(&in->empty, p->name);
+		p->had_files = p->is_empty && was_saved_with_files(r, p->name);
 	}
 	if (id && !err && !made.names.count)
 		r->expired = strings_with(k->arena, &r->expired, id);
@@ -452,12 +448,12 @@ static void take_capture(struct offsite_pass *k, struct repository *r,
 		struct offsite_part *p = need_part(k, r, &parts[i]);
 
 		p->captured_on = r->job->node_id;
-		p->captured_at = k->saves_beside ? k->turn->wall_ns : 0;
+		p->captured_at = k->turn->wall_ns;
 	}
 	for (uint32_t i = 0; i < in->image_volumes.count && strlen(lines) < IMAGE_VOLUMES_BYTES_MAX;
 	     i++)
 		lines = arena_printf(k->arena, "%s%.255s\n", lines, in->image_volumes.items[i]);
-	if (k->saves_beside && parts->kind == RESTIC_DUMP)
+	if (parts->kind == RESTIC_DUMP)
 		r->image_volumes = labels_with(k->arena, &r->image_volumes, parts->name, lines);
 }
 
@@ -490,14 +486,13 @@ void saving_run(struct offsite_pass *k, struct repository *r)
 	int has_state = last && last->run_at == k->plan->run_at;
 	int may_save = !has_state && (r->plan ? !k->is_saving : !state->job);
 
-	if (may_save && !r->plan && k->plan->serial)
+	if (may_save && !r->plan)
 		note_run(k, r);
 	if (may_save)
 		k->is_saving |= save_repository(k, r);
 	k->is_saving |= r->job && r->job->order.verb == RESTIC_SAVE;
 	k->is_partial |= records_has_failure(r, k->plan->run_at);
-	if (r->plan && k->plan->serial && k->is_partial && !has_state && !r->plan->is_probed &&
-	    !r->job)
+	if (r->plan && k->is_partial && !has_state && !r->plan->is_probed && !r->job)
 		probe_destination(k, r);
 	if (r->pruned_at == k->plan->run_at || (!r->meta.version && !r->parts.count))
 		return;

@@ -84,7 +84,7 @@ static void note_former_content(const struct offsite_pass *k, const struct repos
 	const struct volume_holder *home = volume_home(state_volume(k->state, w->part.target));
 	const struct covered *c = cover_find(&k->covered, RESTIC_VOLUME, w->part.target);
 
-	if (!k->has_runs || records_is_recovering(k->plan, r) || w->is_fallback)
+	if (records_is_recovering(k->plan, r) || w->is_fallback)
 		return;
 	if (home && strcmp(home->node_id, w->node_id) != 0)
 		w->lost_home = home->node_id;
@@ -165,7 +165,7 @@ static void begin_revert(struct offsite_pass *k, struct repository *r, struct of
 	const struct volume *v = state_volume(k->state, w->part.target);
 	const struct volume_holder *home = volume_home(v);
 	const char *former = w->lost_home ? w->lost_home : w->node_id;
-	const int can_revert = w->lost_home || bound_level(k->state, former) >= OFFSITE_RUNS_LEVEL;
+	const int can_revert = w->lost_home || state_node(k->state, former);
 
 	if (!v || !home || !volume_holder(v, former) || !can_revert) {
 		w->stage = OFFSITE_REVERTED;

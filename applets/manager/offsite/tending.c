@@ -129,7 +129,7 @@ static void sort_snapshots(struct offsite_pass *k, struct repository *r,
 	}
 	move_snapshots(k->arena, &r->elsewhere, &r->snapshots, found, 1);
 	move_snapshots(k->arena, &r->snapshots, &r->elsewhere, found, 0);
-	if (!k->has_runs || measure_snapshots(&r->elsewhere) > RECORDS_BYTES_MAX / 4)
+	if (measure_snapshots(&r->elsewhere) > RECORDS_BYTES_MAX / 4)
 		r->elsewhere.count = 0;
 }
 
@@ -164,7 +164,7 @@ void tending_ended(struct offsite_pass *k, struct repository *r, const struct re
 	/* `offsite forget` may have added to them meanwhile. */
 	if (!err && r->expired.count == r->job->order.snapshots.count) {
 		r->expired.count = 0;
-		r->swept_at = k->saves_beside ? k->plan->run_at : 0;
+		r->swept_at = k->plan->run_at;
 	}
 }
 
@@ -235,7 +235,7 @@ void tending_run(struct offsite_pass *k, struct repository *r, const struct repo
 	int is_good = !records_has_failure(state, run_at);
 
 	drop_former_parts(k, r);
-	if (k->saves_beside && !r->swept_at && !r->expired.count && !r->checked_at)
+	if (!r->swept_at && !r->expired.count && !r->checked_at)
 		r->swept_at = run_at;
 	if (!r->snapshots.count && r->checked_at != run_at)
 		r->err = NULL;

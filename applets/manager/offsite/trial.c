@@ -203,7 +203,7 @@ static void copy_bind(struct builder *b, const struct mount *m, const char *sour
 	if ((copy && copy->path && (!copy->flaw || is_kept_folder)) || is_system_setting(source))
 		return;
 	if (bind.part && bind.is_written)
-		note_gap(b, describe_mount(b, m, "copies need its node, at level 5"));
+		note_gap(b, describe_mount(b, m, "its node has made no copy"));
 	else
 		note_lack(b, describe_mount(b, m, copy ? copy->flaw : NULL));
 }

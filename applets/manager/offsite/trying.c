@@ -43,16 +43,6 @@ void trying_begin_wishes(struct verifier *x, int is_blank)
 
 /* ---- results ---- */
 
-static int has_results(const struct verifier *x)
-{
-	return state_level(x->k->state) >= OFFSITE_TRIALS_LEVEL;
-}
-
-static int can_serve_trial(const struct verifier *x, const char *node_id)
-{
-	return node_id && bound_level(x->k->state, node_id) >= OFFSITE_TRIALS_LEVEL;
-}
-
 static struct condition find_trial_slot(const struct verifier *x)
 {
 	return current_slot(x->k->state,
@@ -109,8 +99,7 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 	const struct task *t = find_trial_slot(x).with_container;
 	struct arena *a = x->k->arena;
 
-	if (has_results(x))
-		add_result(x, &result);
+	add_result(x, &result);
 	switch (outcome) {
 	case OFFSITE_PASSED:
 		if (x->v->digest)
@@ -124,7 +113,7 @@ static void end_service(struct verifier *x, enum offsite_outcome outcome, const 
 		verdict->err = verdict->err ? verdict->err : reason;
 		break;
 	}
-	if (outcome != OFFSITE_PASSED && t && can_serve_trial(x, t->node_id))
+	if (outcome != OFFSITE_PASSED && t)
 		begin_reading_lines(x, t);
 	else
 		trying_end_step(x, NULL);
@@ -279,7 +268,7 @@ static void deploy_trial(struct verifier *x, const struct service *s, const stru
 		return;
 	}
 	txn_put(k->turn->txn, OBJECT_SERVICE, &t->service);
-	x->v->digest = has_results(x) ? trial_digest(k->arena, s, t) : NULL;
+	x->v->digest = trial_digest(k->arena, s, t);
 	x->v->stage = TRIAL_RUNS;
 	x->v->step_at = k->turn->wall_ns;
 }
@@ -438,7 +427,7 @@ void trying_begin(struct verifier *x)
 
 	if (!s)
 		return;
-	x->v->node_id = can_serve_trial(x, trial_node(x->k, s)) ? trial_node(x->k, s) : NULL;
+	x->v->node_id = trial_node(x->k, s);
 	const struct trial t = trial_build(x->k, s, x->run, x->v);
 
 	prepare_trial(x, s, &t);

@@ -2,8 +2,7 @@
  *
  *	TRIAL_COPIES ---> TRIAL_RUNS ---> TRIAL_TELLS, unless it has passed
  *
- * Each way ends with the service's result in the verdict, and with VERIFY_CLEAN. A swarm or a node
- * below OFFSITE_TRIALS_LEVEL has only TRIAL_RUNS.
+ * Each way ends with the service's result in the verdict, and with VERIFY_CLEAN.
  */
 #ifndef SB_APPLETS_MANAGER_OFFSITE_TRYING_H
 #define SB_APPLETS_MANAGER_OFFSITE_TRYING_H

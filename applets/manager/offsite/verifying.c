@@ -217,7 +217,7 @@ static void begin_repository(struct verifier *x)
 
 	if (!x->plan->ended_at)
 		return; /* the run's backup is the one to try */
-	x->run = runs_choose(a, x->k->state, x->source, INT64_MAX);
+	x->run = runs_choose(x->k->state, x->source, INT64_MAX);
 	v->verdict = (struct offsite_verdict){ v->repositories.items[0],
 					       .run_at = x->run ? x->run->run_at : 0,
 					       .passed = recall_passes(x) };
@@ -411,7 +411,7 @@ int verifying_run(struct offsite_pass *k)
 	if (v->repositories.count)
 		x.source = records_find(k->state, v->repositories.items[0]);
 	if (v->verdict.run_at)
-		x.run = runs_choose(k->arena, k->state, x.source, v->verdict.run_at);
+		x.run = runs_choose(k->state, x.source, v->verdict.run_at);
 	take_step(&x);
 	const int has_new_wishes = store_if_changed(k, x.wishes);
 

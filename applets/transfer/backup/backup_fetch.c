@@ -110,9 +110,6 @@ static void use_fetched_file(struct job *job, const struct restic_part *part, co
 		load_fetched_image(job, part, path);
 	else if (part->is_only_checked)
 		return;
-	else if (part->command)
-		outside_exec(&job->runner, part->task_id, part->command,
-			     job_check(open(path, O_RDONLY), path), -1);
 	else if (part->kind == RESTIC_DUMP)
 		stage_fetched_dump(path);
 	else if (*name != '/')

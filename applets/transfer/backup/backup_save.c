@@ -101,13 +101,12 @@ static const char *find_saved_root(struct job_volumes *volumes, const struct tra
 }
 
 /* Returns 1 for a folder that does not exist, as below a disk that is not mounted. The job goes on
- * without it, except below level 6: a leader of 0.6 would take the folder for saved. */
+ * without it. */
 static int is_left_out(struct job *job, const struct restic_part *part)
 {
 	const char *path = part->kind == RESTIC_VOLUME ? kept_path(part->name) : NULL;
 
-	return path && job->order.what->level >= OFFSITE_WRITERS_LEVEL &&
-	       !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
+	return path && !job_check_path(job, path) && access(path, F_OK) < 0 && errno == ENOENT;
 }
 
 /* A followed volume's disk is noted, too: it loses its mark with its last service. */

@@ -304,8 +304,7 @@ TEST(a_recovery_fetches_the_earlier_image_but_can_do_without_it)
 				  .state = state,
 				  .arena = &s->arena,
 				  .plan = records_plan(state),
-				  .covered = cover_all(&s->arena, state),
-				  .has_runs = 1 };
+				  .covered = cover_all(&s->arena, state) };
 	const struct list wishes = r->wishes;
 
 	CHECK_INT(wishes.count, 2);
