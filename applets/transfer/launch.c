@@ -35,7 +35,7 @@ enum order_text {
 
 struct order_head {
 	uint32_t writer_count;
-	int is_ordered, measures, is_accepted;
+	int measures, is_accepted;
 	struct owners owners;
 	int fd;
 	struct tls_moved connection; /* if it is accepted */
@@ -116,7 +116,6 @@ static const char *const *make_job_environment(struct arena *a, const struct tra
 void launch_job(const struct launch *l)
 {
 	struct order_head head = { .writer_count = l->order->writer_count,
-				   .is_ordered = l->order->is_ordered,
 				   .measures = l->order->measures,
 				   .fd = l->fd };
 	struct arena a;
@@ -210,7 +209,6 @@ static int take_order(struct job_run *run, struct order_head *head, struct slice
 	job->order = (struct effect_transfer){
 		.what = what,
 		.request = texts[TEXT_REQUEST],
-		.is_ordered = head->is_ordered,
 		.measures = head->measures,
 	};
 	if (!take_writers(&run->job, head->writer_count, &rest))

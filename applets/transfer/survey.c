@@ -95,7 +95,7 @@ static int look_at_copy(struct job_volumes *volumes, const char *name, struct se
 		return 0;
 	int64_t age_ns = clock_wall_ns() - (st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec);
 	struct stored file = stored_read(job, path);
-	int got = file.digest ? 1 : ERR_CORRUPT;
+	int got = file.is_whole ? 1 : ERR_CORRUPT;
 	struct manifest_reader r = { 0 };
 
 	*copy = (struct session_stored){ .folder = arena_str(a, slice_of(name)),

@@ -138,7 +138,7 @@ static void add_fingerprint(void *context, const struct source_file *f)
 	char hash[SHA256_LEN];
 
 	e.numbers[ENTRY_STAMP] = (uint64_t)source_ctime_ns(&f->st);
-	manifest_hash(DIGEST_BLAKE2B, (struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
+	manifest_hash((struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
 	all->sum += bytes_get_u64(hash);
 	close(f->fd);
 }

@@ -38,7 +38,7 @@ int lineage_allows(const struct transfer *x, struct volume_mark found)
 	}
 	if (x->action == TRANSFER_SEND && x->step)
 		return lineage_descends(found, copy);
-	return found.generation || !strings_have(&x->marked, found.name);
+	return 1;
 }
 
 /* Restored managers may not know the newest line, so a mark never returns to an earlier one. */

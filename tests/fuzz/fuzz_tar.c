@@ -46,7 +46,7 @@ static int import_in_pieces(struct slice rest, uint8_t choice, struct buf *manif
 	int err = 0;
 
 	tar_tree_init(&tree, &(struct tar_tree_config){ .volume = "v",
-							.manifest_max = MANIFEST_SHA256_MAX,
+							.manifest_max = 32 << 20,
 							.strip = choice % 2,
 							.store = store_nothing,
 							.keeps = keeps_all });

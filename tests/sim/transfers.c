@@ -171,7 +171,7 @@ static void fetch_begins(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id), *sending;
 
-	if (job->what->level)
+	if (job->what->slot)
 		job->order.request = arena_printf(&sim->data, "%s+%ju", job->order.request,
 						  step_of_copy(h->host, job->what));
 	sending = dial_job_peer(sim, job);
@@ -292,8 +292,7 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 	job->host = host;
 	job->id = x->id;
 	job->what = model_copy(&sim->data, &transfer_table, x->what);
-	job->order = (struct effect_transfer){ .what = job->what, .is_ordered = x->is_ordered,
-					       .measures = x->measures };
+	job->order = (struct effect_transfer){ .what = job->what, .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
 	if (x->what->action == TRANSFER_RELEASE)
 		return;		/* transfers_flow brings its input */

@@ -74,7 +74,7 @@ static int has_newer_mark(const struct host *host, const struct effect_transfer 
 {
 	const struct transfer *x = job->what;
 
-	for (uint32_t i = 0; i < x->volumes.count && job->is_ordered; i++) {
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		if (mark_of_content(host, x->volumes.items[i]) > x->generation)
 			return 1;
 	}
@@ -85,7 +85,7 @@ static int has_newer_copy(const struct host *host, const struct effect_transfer 
 {
 	const struct content_copy *copy = contents_copy(host, job->what->slot);
 
-	return job->is_ordered && copy && copy->generation > job->what->generation;
+	return copy && copy->generation > job->what->generation;
 }
 
 /* Returns 1 if the engine has lost a volume that a copy has. */
@@ -108,17 +108,12 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 			struct content_copy *sent)
 {
 	const struct transfer *x = job->what;
-	const struct content_copy *own = contents_copy(host, x->slot);
 	const int is_lost = !x->is_move && has_lost_content(host, x);
 
 	if (has_newer_mark(host, job) || (!x->is_move && has_newer_copy(host, job)))
 		return ERR_STALE;
-	if (has_older_mark(host, x) || (job->is_ordered && is_lost))
+	if (has_older_mark(host, x) || is_lost)
 		return ERR_NO_VOLUME;
-	if (x->is_final && is_lost) {
-		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
-		return 0;
-	}
 	*sent = (struct content_copy){ .generation = x->generation, .at_us = host->sim->now_us };
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		struct content *volume = contents_find(host, x->volumes.items[i]);
@@ -138,16 +133,13 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 	return 0;
 }
 
-/* A sender that has lost a volume sends nothing: the receiver's copy must do. */
 int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
-			const struct content_copy *sent)
+			const struct content_copy *copy)
 {
-	const struct content_copy *copy = sent->count ? sent : contents_copy(host, job->what->slot);
-
 	if (has_newer_copy(host, job))
 		return ERR_STALE;
-	if (!copy || copy->generation != job->what->generation)
-		return copy == sent ? ERR_CORRUPT : ERR_NO_COPY;
+	if (copy->generation != job->what->generation)
+		return ERR_CORRUPT;
 	if (job->what->is_move && volume_jobs_lack_files(host, job->what))
 		return ERR_EXISTS;
 	if (host->is_full)

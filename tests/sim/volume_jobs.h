@@ -11,7 +11,7 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 			struct content_copy *sent);
 /* TRANSFER_FETCH. */
 int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
-			const struct content_copy *sent);
+			const struct content_copy *copy);
 /* Any other action. TRANSFER_LIST appends its result to out. */
 int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out);
 /* Returns 1 if the host has no files for a tie that must have some. */

@@ -34,7 +34,7 @@ struct passage {
 	uint32_t ahead, full_ahead; /* pieces since input_request; those of them that are full */
 	uint32_t full_before; /* the full pieces that its answer confirms */
 	struct http_body body; /* of a feed, once it has_head */
-	bool is_feed, has_head, takes_ahead, is_raw;
+	bool is_feed, has_head, is_raw;
 	bool creates_exec, owes_credit, has_all_input, has_ended;
 	bool is_whole; /* the engine has ended its answer */
 };
@@ -176,13 +176,11 @@ static void post_input_piece(struct passage *p, struct slice bytes)
 /* Returns true if it has sent a piece. */
 static bool pass_clients_input(struct passage *p)
 {
-	static char bytes[ARCHIVE_PIECE_MAX];
-	const size_t room = p->takes_ahead ? WINDOW_PIECE_MAX : sizeof(bytes);
+	static char bytes[WINDOW_PIECE_MAX];
 
-	if (!p->stream[0] || p->has_ended ||
-	    (p->input_request && (!p->takes_ahead || p->ahead >= p->window.size)))
+	if (!p->stream[0] || p->has_ended || (p->input_request && p->ahead >= p->window.size))
 		return false;
-	const ssize_t n = p->has_all_input ? -1 : recv(p->watch.fd, bytes, room, 0);
+	const ssize_t n = p->has_all_input ? -1 : recv(p->watch.fd, bytes, sizeof(bytes), 0);
 	struct slice piece = { bytes, n < 0 ? 0 : (size_t)n };
 
 	/* Pieces that went ahead need a request that waits, even an empty one. */
@@ -301,7 +299,7 @@ int passage_open_feed(struct passages *all, struct slice command, int client)
 
 	if (!p)
 		return ERR_LIMIT;
-	p->is_feed = p->takes_ahead = true;
+	p->is_feed = true;
 	snprintf(p->stream, sizeof(p->stream), "%.*s", SLICE_ARGS(command));
 	p->request = api_server_draw(all->server); /* never sent: it lists the passage */
 	map_set(&all->requests, map_id_key(&p->request), p);
@@ -345,7 +343,6 @@ static void take_passage_line(struct passage *p, struct slice piece)
 		end_passage(p, 502, "the answer of the task's node is not valid");
 	if (output.id && !p->stream[0]) {
 		snprintf(p->stream, sizeof(p->stream), "%s", output.id);
-		p->takes_ahead = feed_is_offered(&a, line);
 		p->is_raw = feed_is_raw(&a, line);
 	}
 	if (output.end && p->creates_exec)

@@ -27,8 +27,7 @@ struct exec {
 	uint64_t awaited;	/* `input` is answered when so many are written */
 	uint64_t numbered;	/* the number of the last input that had one */
 	struct credit credit;	/* for output */
-	int takes_ahead;	/* the node takes input before it has written the last */
-	int is_raw;		/* the client, all managers and the node need no base64 */
+	int is_raw;		/* the client needs no base64 */
 	int is_upgrade, is_archive, is_engine;
 	/* A terminal of the web page is hung up when its client has gone: see hang_up_further. */
 	int hangs_up, is_hanging_up;
@@ -222,16 +221,10 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 
 	id_new(c->turn->rng, way.id);
 	struct exec *x = node_stream_open(&c->api->execs, &way, sizeof(*x));
-	/* All managers say how many pieces their client has. */
-	const int adapts = state_level(c->turn->state) >= WINDOW_LEVEL;
 
-	x->takes_ahead = adapts && node_level(to) >= WINDOW_LEVEL;
-	/* Until a session has described its node, that may have gone back to an older version. */
-	x->is_raw = http_query_bool(c->query, "raw") && node_level(to) >= EXEC_RAW_LEVEL &&
-		    state_level(c->turn->state) >= EXEC_RAW_LEVEL &&
-		    assignments_is_described(c->turn->dispatch, to->meta.id);
-	x->credit.window.size = adapts ? WINDOW_FIRST : EXEC_WINDOW - 1;
-	x->credit.window_max = adapts ? WINDOW_MAX : 0;
+	x->is_raw = http_query_bool(c->query, "raw");
+	x->credit.window.size = WINDOW_FIRST;
+	x->credit.window_max = WINDOW_MAX;
 	return x;
 }
 
@@ -239,9 +232,8 @@ static struct exec *open_exec(struct call *c, const struct node *to)
 static enum api_outcome reply_first_line(struct call *c, const struct exec *x, const char *more)
 {
 	struct effects *fx = c->turn->fx;
-	const char *line = arena_printf(&fx->arena, "{\"ID\":\"%s\"%s%s%s}\n", x->way.id, more,
-					x->takes_ahead ? ",\"Streams\":true" : "",
-					x->is_raw ? ",\"Raw\":true" : "");
+	const char *line = arena_printf(&fx->arena, "{\"ID\":\"%s\"%s,\"Streams\":true%s}\n",
+					x->way.id, more, x->is_raw ? ",\"Raw\":true" : "");
 
 	effects_add(fx, EFFECT_REPLY)->reply = (struct effect_reply){
 		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1,
@@ -272,8 +264,6 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 		return fail(c, 400, "the name of the program, user or directory is too long");
 	if (order.data || order.close)
 		return fail(c, 400, "input needs a request of its own");
-	if (order.command.detach && node_level(node) < EXEC_DETACH_LEVEL)
-		return fail(c, 501, "the task's node is too old for --detach: upgrade it");
 	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
 	c->deed.object = task_name(c->turn->arena, t);
@@ -321,9 +311,6 @@ enum api_outcome exec_engine(struct call *c)
 	if (!session.id)
 		return fail(c, 503, "the container's node %s is not connected: see 'swarmbox "
 			    "health'", monitor_node_name(node));
-	if (node_level(node) < EXEC_ENGINE_LEVEL)
-		return fail(c, 501, "the container's node %s is too old for this: run 'swarmbox "
-			    "upgrade'", monitor_node_name(node));
 	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
 	x = open_exec(c, node);
@@ -419,7 +406,7 @@ enum api_outcome exec_input(struct call *c)
 	if (number.len &&
 	    !slice_is(number, arena_printf(c->turn->arena, "%ju", (uintmax_t)x->numbered + 1)))
 		return fail(c, 409, "a part of the input is lost: try again");
-	if (is_ahead ? !x->takes_ahead || x->inputs - x->written >= WINDOW_INPUTS_MAX :
+	if (is_ahead ? x->inputs - x->written >= WINDOW_INPUTS_MAX :
 		       x->input.id != 0)
 		return fail(c, 409, "the command has not read its last input yet");
 	if (read_exec_input(c, x, is_ahead ? WINDOW_REQUEST_MAX :
@@ -448,8 +435,8 @@ enum api_outcome exec_upgrade(struct call *c)
 	if (!node || read_order(c, &session_upgrade_table, EXEC_REQUEST_MAX, &order) < 0)
 		return API_REPLIED;
 	session = assignments_session(c->turn->dispatch, node->meta.id);
-	if (!session.id || !node->description.swarmbox_version)
-		return fail(c, 503, "node %s is not connected, or too old", c->ref);
+	if (!session.id)
+		return fail(c, 503, "node %s is not connected", c->ref);
 	if (check_exec_room(c, node, 0) < 0)
 		return API_REPLIED;
 	c->deed.detail = order.version;

@@ -343,8 +343,7 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
 		r = reach_for_container(a, o, head->method, slice_after(path, "/containers/"));
 	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
-		 http_path_match(path, "/volumes/{}", parts) &&
-		 state_level(o.state) >= EXEC_ENGINE_LEVEL)
+		 http_path_match(path, "/volumes/{}", parts))
 		r = reach_for_volume(a, o, head->method, arena_str(a, path));
 	else if (slice_is(path, "/volumes/prune") && slice_is(head->method, "POST"))
 		r.action = "volume prune";

@@ -186,8 +186,6 @@ void pushed_run(struct service_pass *sc, const struct pushed *p)
 	struct list specs = { NULL, 0 };
 	int is_new = 0;
 
-	if (state_level(turn->state) < PUSHED_LEVEL)
-		return;
 	kept_specs_add(turn->arena, sc->service, &specs);
 	changed.image_configs = (struct labels){ 0 };
 	for (uint32_t i = 0; i < specs.count; i++) {
@@ -250,7 +248,7 @@ static struct transfer transfer_of_image(const struct service *service,
 	return x;
 }
 
-/* Workers of level 1 report no images, but have the image of each task that they have run. */
+/* A worker that has yet to report to this leader has the image of each task that it has run. */
 static void add_worker_sources(struct transfer_plan *p, const struct state *s, const struct task *t,
 			       const struct transfer *x, const struct strings *managers)
 {
@@ -286,7 +284,7 @@ static void add_lenders(struct transfer_plan *p, const struct state *s, const st
 	     o && count < SOURCE_WORKERS; o = state_tasks_next(&it)) {
 		const struct node *n = o->running_at ? state_node(s, o->node_id) : NULL;
 
-		if (!n || node_level(n) < LENT_LEVEL || strings_have(&asked, o->node_id) ||
+		if (!n || strings_have(&asked, o->node_id) ||
 		    strcmp(o->spec.container_spec->image, x->image) != 0)
 			continue;
 		asked = strings_with(&p->arena, &asked, o->node_id);
@@ -302,13 +300,12 @@ void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const str
 	struct transfer x = transfer_of_image(state_service(s, t->service_id), &t->spec);
 	const char *name = x.image_id ? NULL : own_tags_of_spec(&p->arena, t->spec.container_spec);
 	const struct holding *copy = held_image(report_of_node(p, t->node_id), name);
-	const struct node *to = state_node(s, t->node_id);
 
 	x.task_id = t->meta.id;
 	transfers_add(p, t->node_id, &x);
 	if (x.image_id)
 		add_worker_sources(p, s, t, &x, managers);
-	else if (!copy && to && node_level(to) >= LENT_LEVEL && state_level(s) >= LENT_LEVEL)
+	else if (!copy)
 		x.lent_key = own_tags_of_loan(&p->arena, t->service_id, &t->spec);
 	if (x.lent_key && own_tags_trusts_workers(&t->spec))
 		add_lenders(p, s, t, &x, managers);
@@ -469,8 +466,6 @@ void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
 		return;
 	map_init(&needs);
 	find_image_needs(p, s, &needs);
-	if (state_level(s) < PUSHED_LEVEL)
-		map_done(&needs);
 	for (struct map_entry *e = map_first(&needs); e; e = map_next(e)) {
 		if (own_tags_kind(e->key) == OWN_TAG_PUSHED)
 			plan_spare(p, s, e->key.data, e->value, managers);

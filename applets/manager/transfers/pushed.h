@@ -13,8 +13,6 @@
 #define SB_APPLETS_MANAGER_TRANSFERS_PUSHED_H
 #include "applets/manager/state/state.h"
 
-enum { PUSHED_LEVEL = 2, LENT_LEVEL = 3, NEEDED_LEVEL = 4 };
-
 struct service_pass;
 struct session_images;
 struct transfer_plan;

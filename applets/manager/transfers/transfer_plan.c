@@ -1,7 +1,7 @@
 /* Implements transfer_plan.h. */
 #include "applets/manager/transfers/transfer_plan.h"
 #include "applets/manager/network/allocate.h"
-#include "docker/image_offer.h"
+#include "model/older.h"
 #include "model/session.h"
 
 void transfers_init(struct transfer_plan *p)
@@ -54,7 +54,9 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 	address = netmap_cluster_address(fetcher, from);
 	if (!ip_is_set(address))
 		return 0;
-	if (x.image && shared_level(p->state, from, fetcher) >= IMAGE_OFFER_LEVEL)
+	if (node_is_older(from) || node_is_older(fetcher))
+		return 0;
+	if (x.image)
 		x.level = shared_level(p->state, from, fetcher);
 	x.action = TRANSFER_SEND;
 	x.peer = to;

@@ -44,7 +44,7 @@ static void open_volume_shadow(struct job *job, struct shadow *c, const char *fo
 	(void)mkdirat(c->fd, "pool", 0700);
 	c->pool = job_check(openat(c->fd, "pool", O_RDONLY), folder);
 	c->old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
-	if (c->old.digest)
+	if (c->old.is_whole)
 		job_check(unlinkat(c->fd, STORED_COPY, 0), folder);
 	else
 		job_remove_tree(arena_printf(&job->arena, "%s/tree", folder));
@@ -82,7 +82,7 @@ static void finish_volume_shadow(struct blocks *blocks, struct shadow *c, const 
 	if (warning)
 		job_fail(ERR_IO, "in the backup, %s", warning);
 	sweep_shadow_pool(c, all, volume);
-	stored_write(c->fd, STORED_COPY, (struct stored){ buf_slice(&own), DIGEST_BLAKE2B });
+	stored_write(c->fd, STORED_COPY, buf_slice(&own));
 	stored_done(&c->old);
 	buf_done(&own);
 }

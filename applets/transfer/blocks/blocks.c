@@ -43,20 +43,6 @@ static const char *block_name(const char *hash)
 	return name;
 }
 
-/* An archive's folder is read only by this node. */
-enum manifest_digest blocks_digest(struct blocks *blocks)
-{
-	const struct transfer *x = blocks->job->order.what;
-
-	return x->level || x->action == TRANSFER_EXPORT || x->action == TRANSFER_STAGE ?
-	       DIGEST_BLAKE2B : DIGEST_SHA256;
-}
-
-size_t blocks_manifest_max(struct blocks *blocks)
-{
-	return blocks_digest(blocks) == DIGEST_SHA256 ? MANIFEST_SHA256_MAX : MANIFEST_MAX;
-}
-
 struct manifest_reader blocks_reader(struct slice manifest)
 {
 	return (struct manifest_reader){ slice_skip(manifest, MANIFEST_HEAD), 0 };
@@ -143,11 +129,6 @@ struct slice blocks_open(struct blocks *blocks)
 	return blocks->last.manifest;
 }
 
-int blocks_are_newer(struct blocks *blocks)
-{
-	return blocks->last.digest > blocks_digest(blocks);
-}
-
 /* As packs_flag, for any block. */
 static unsigned flag_block(struct blocks *blocks, const char *hash, unsigned flags)
 {
@@ -211,19 +192,18 @@ struct slice blocks_read(struct blocks *blocks, const char *hash)
 /* Returns 0 if the block needs a file of its own. */
 static int add_to_pack(struct blocks *blocks, const char *hash, struct slice bytes)
 {
-	const enum manifest_digest format = blocks_digest(blocks);
 	int is_whole = bytes.len == MANIFEST_BLOCK;
 	int is_early = is_whole ? ++blocks->whole_count <= LOOSE_WHOLE_BLOCKS :
 				  ++blocks->short_count <= LOOSE_BLOCKS;
 
-	if ((is_whole && format == DIGEST_SHA256) || (is_early && blocks->loose.count < LOOSE_MAX))
+	if (is_early && blocks->loose.count < LOOSE_MAX)
 		return 0;
-	if (packs_add(&blocks->packs, format, hash, bytes))
+	if (packs_add(&blocks->packs, hash, bytes))
 		return 1;
 	if (blocks->job->is_frozen)
 		return 0;
 	packs_sync(&blocks->packs);
-	return packs_add(&blocks->packs, format, hash, bytes);
+	return packs_add(&blocks->packs, hash, bytes);
 }
 
 static void store_block(struct blocks *blocks, const char *hash, struct slice bytes)
@@ -252,7 +232,7 @@ struct slice blocks_add(struct blocks *blocks, struct slice bytes)
 {
 	static char hash[SHA256_LEN];
 
-	manifest_hash(blocks_digest(blocks), bytes, hash);
+	manifest_hash(bytes, hash);
 	store_block(blocks, hash, bytes);
 	return (struct slice){ hash, SHA256_LEN };
 }
@@ -370,7 +350,7 @@ void blocks_refuse_older(struct blocks *blocks, uint64_t generation)
 {
 	uint64_t stored = bytes_get_u64(blocks->last.manifest.data);
 
-	if (blocks->job->order.is_ordered && generation < stored)
+	if (generation < stored)
 		job_fail(ERR_STALE,
 			 "the %s has a copy of generation %ju, which is newer than the "
 			 "managers' generation %ju",
@@ -391,11 +371,10 @@ void blocks_commit(struct blocks *blocks, struct slice manifest)
 		return;
 	blocks_require_room(blocks, manifest, 0);
 	blocks->has_spare_blocks = 0;	/* after an error, the folder may have either manifest */
-	stored_write(blocks->folder_fd, STORED_COPY,
-		     (struct stored){ manifest, blocks_digest(blocks) });
+	stored_write(blocks->folder_fd, STORED_COPY, manifest);
 	stored_done(&blocks->last);
 	blocks->last = stored_read(job, STORED_COPY);
-	if (!blocks->last.digest)
+	if (!blocks->last.is_whole)
 		job_fail(ERR_IO, "the disk of %s has not kept the manifest", job->folder);
 	blocks_sweep(blocks, blocks->last.manifest);
 }
@@ -404,6 +383,5 @@ void blocks_commit_draft(struct blocks *blocks, struct slice manifest)
 {
 	blocks_sync(blocks);
 	room_require(blocks->job, blocks->folder_fd, manifest.len);
-	stored_write(blocks->folder_fd, STORED_DRAFT,
-		     (struct stored){ manifest, blocks_digest(blocks) });
+	stored_write(blocks->folder_fd, STORED_DRAFT, manifest);
 }

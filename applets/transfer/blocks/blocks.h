@@ -34,11 +34,6 @@ void blocks_enter(struct blocks *blocks);
 /* Then locks that folder. Returns the last whole manifest; at least its head. It is valid
  * until blocks_commit stores another. */
 struct slice blocks_open(struct blocks *blocks);
-/* Return the format that both ends of the order can read, and its limit. */
-enum manifest_digest blocks_digest(struct blocks *blocks);
-size_t blocks_manifest_max(struct blocks *blocks);
-/* Returns 1 if the last manifest has a newer format than that. */
-int blocks_are_newer(struct blocks *blocks);
 /* Return a reader of the manifest's entries, and like manifest_next the next entry. */
 struct manifest_reader blocks_reader(struct slice manifest);
 int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
@@ -57,7 +52,7 @@ void blocks_receive(struct peer *peer, struct blocks *blocks, struct slice hashe
 void blocks_sync(struct blocks *blocks);
 /* Removes the draft, and the blocks that are neither in the last manifest nor in this one. */
 void blocks_sweep(struct blocks *blocks, struct slice coming);
-/* Fails with ERR_STALE if the last manifest has a newer generation, and the order is_ordered. */
+/* Fails with ERR_STALE if the last manifest has a newer generation. */
 void blocks_refuse_older(struct blocks *blocks, uint64_t generation);
 /* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
  * Calls blocks_refuse_older. */

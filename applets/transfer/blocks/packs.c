@@ -116,7 +116,7 @@ int packs_is_name(const char *name)
 {
 	return strlen(name) == NAME_LENGTH &&
 	       (strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0 ||
-		strcmp(name + 2 * (size_t)SHA256_LEN, ".pack2") == 0);
+		strcmp(name + 2 * (size_t)SHA256_LEN, PACK_FIRST_SUFFIX) == 0);
 }
 
 void packs_open(struct packs *packs, int folder_fd)
@@ -178,12 +178,7 @@ struct slice packs_read(struct packs *packs, const char *hash, char *bytes)
 	return read_packed(packs, packed_at(packs, find_packed(packs, hash)), bytes);
 }
 
-static enum manifest_digest format_of_pack(const struct pack *p)
-{
-	return (enum manifest_digest)(p->name[NAME_LENGTH] - '0');
-}
-
-static void begin_pack(struct packs *packs, enum manifest_digest format)
+static void begin_pack(struct packs *packs)
 {
 	uint8_t random[SHA256_LEN];
 	char name[NAME_LENGTH + 1];
@@ -191,18 +186,16 @@ static void begin_pack(struct packs *packs, enum manifest_digest format)
 	entropy_fill(random, sizeof(random));
 	sha256_hex(random, name);
 	memcpy(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX, sizeof(PACK_SUFFIX));
-	name[NAME_LENGTH - 1] = (char)('0' + format);
 	note_pack(packs, name);
 	packs->writing_fd = job_check(open(pack_at(packs, count_packs(packs) - 1)->name,
 					   O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
 				      packs->job->folder);
 }
 
-int packs_add(struct packs *packs, enum manifest_digest format, const char *hash,
-	      struct slice bytes)
+int packs_add(struct packs *packs, const char *hash, struct slice bytes)
 {
 	if (!packs->table.len)
-		begin_pack(packs, format);
+		begin_pack(packs);
 	if (pack_at(packs, count_packs(packs) - 1)->count == PACK_BLOCKS_MAX ||
 	    pack_at(packs, count_packs(packs) - 1)->size_bytes + bytes.len > PACK_BYTES_MAX)
 		return 0;
@@ -224,7 +217,7 @@ void packs_sync(struct packs *packs)
 	if (!packs->table.len)
 		return;
 	name = pack_at(packs, count_packs(packs) - 1)->name;
-	pack_end_table(&packs->table, format_of_pack(pack_at(packs, count_packs(packs) - 1)));
+	pack_end_table(&packs->table);
 	job_write(job, packs->writing_fd, buf_slice(&packs->table));
 	job_check(fdatasync(packs->writing_fd), job->folder);
 	job_check(rename(name, name + 1), job->folder);
@@ -262,8 +255,7 @@ static void copy_kept(struct packs *packs, const struct pack *p)
 			b.flags & BLOCK_USED ? read_packed(packs, &b, bytes) : SLICE("");
 
 		if (block.len)
-			(void)packs_add(packs, format_of_pack(p), b.hash,
-					block); /* they all fitted */
+			(void)packs_add(packs, b.hash, block); /* they all fitted */
 	}
 	packs_sync(packs);
 	job_check(fsync(packs->folder_fd), packs->job->folder);

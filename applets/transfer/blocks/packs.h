@@ -36,8 +36,7 @@ unsigned packs_flag(struct packs *packs, const char *hash, unsigned flags);
 /* Reads such a block into MANIFEST_BLOCK bytes. Returns it; empty if it cannot be read. */
 struct slice packs_read(struct packs *packs, const char *hash, char *bytes);
 /* Adds a block. Returns 0 if the pack is full: call packs_sync first. */
-int packs_add(struct packs *packs, enum manifest_digest format, const char *hash,
-	      struct slice bytes);
+int packs_add(struct packs *packs, const char *hash, struct slice bytes);
 /* Finishes the pack. Its name is durable after a sync of the folder. */
 void packs_sync(struct packs *packs);
 /* Removes the packs without a used block. If there is room, rewrites those of which more than a

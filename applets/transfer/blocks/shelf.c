@@ -63,7 +63,7 @@ static int next_shelved(struct job *job, struct dir *folders, struct shelved *s)
 	s->slot = folders->name;
 	s->path = arena_printf(a, "%s/%s", job->folder, folders->name);
 	s->file = stored_read(job, arena_printf(a, "%s/" STORED_COPY, s->path));
-	if (!s->file.digest)
+	if (!s->file.is_whole)
 		s->file = stored_read(job, arena_printf(a, "%s/" STORED_DRAFT, s->path));
 	list_shelved_volumes(job, s, s->file.manifest);
 	return 1;

@@ -80,7 +80,7 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 {
 	uint32_t probes = 0;
 
-	manifest_hash(blocks_digest(w->capture->blocks), block, hash);
+	manifest_hash(block, hash);
 	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
 		return;
 	lookup_add(&w->counted, bytes_get_u64(hash), 0);
@@ -153,10 +153,7 @@ static void capture_file(struct walk *w, const struct source_file *f,
 static void check_manifest_limits(const struct walk *w)
 {
 	if (w->scan->out.failed || w->data.failed || w->scan->assumed.failed)
-		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE "%s",
-			 blocks_digest(w->capture->blocks) == DIGEST_SHA256 ?
-				 " below level 3: upgrade all nodes" :
-				 "");
+		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE);
 }
 
 /* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
@@ -380,7 +377,7 @@ void scan_init(struct blocks *blocks, struct scan *s)
 	size_t likely = s->base->manifest.len;
 
 	buf_init(&s->assumed, MANIFEST_MAX);
-	buf_init(&s->out, blocks_manifest_max(blocks));
+	buf_init(&s->out, MANIFEST_MAX);
 	if (s->kind == SCAN_CHOSEN && buf_reserve(&s->out, likely))
 		memset(s->out.data, 0, likely < TOUCHED_MAX ? likely : TOUCHED_MAX);
 	buf_add_uint(&s->out, MANIFEST_HEAD, blocks->job->order.what->generation);

@@ -36,7 +36,7 @@ const char *source_find_store(struct job *job, const char *volume)
 	const char *store = tracked_store(&job->arena, volume);
 	struct stat st;
 
-	if (!store || x->action != TRANSFER_SEND || x->level < TRACKED_LEVEL ||
+	if (!store || x->action != TRANSFER_SEND ||
 	    lstat(arena_printf(&job->arena, "%s/" TRACKED_IN_COPY, volume), &st) == 0 ||
 	    lstat(arena_printf(&job->arena, "%s/" TRACKED_INDEX, store), &st) < 0)
 		return NULL;

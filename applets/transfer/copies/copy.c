@@ -2,12 +2,11 @@
  * Sends a copy from a slot's folder to that of another node. Implements copy.h, but for moves.
  *
  *	receiver	the hash of its manifest
- *	sender		the new manifest; empty if it is the same, or the sender has lost a volume
+ *	sender		the new manifest; empty if it is the same
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
 #include "applets/transfer/copies/copy.h"
-#include <stdlib.h>
 #include <sys/stat.h>
 #include "applets/transfer/capture/capture.h"
 #include "applets/transfer/copies/steps.h"
@@ -20,20 +19,33 @@
 
 enum { SCRUB_BLOCKS = 8 }; /* stored blocks that each fetch checks, from a random place on */
 
-static struct slice hash_of_manifest(struct copy_job *copy, struct slice manifest)
+static struct slice hash_of_manifest(struct slice manifest)
 {
 	static char hash[SHA256_LEN];
 
-	manifest_hash(blocks_digest(copy->blocks), manifest, hash);
+	manifest_hash(manifest, hash);
 	return (struct slice){ hash, SHA256_LEN };
+}
+
+void copy_pass(struct copy_job *copy, struct slice manifest)
+{
+	const struct slice known = peer_receive(copy->peer, SHA256_LEN);
+
+	steps_send(copy);
+	peer_send(copy->peer,
+		  slice_equal(known, hash_of_manifest(manifest)) ? SLICE("") : manifest);
+	struct slice wanted = peer_receive(copy->peer, manifest.len);
+
+	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
+		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(
+			copy->peer, blocks_read(copy->blocks, wanted.data));
 }
 
 void copy_send(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 	const struct transfer *x = job->order.what;
-	struct slice manifest, known, wanted;
-	int is_lost;
+	struct slice manifest;
 
 	peer_connect_apart(copy->peer);
 	blocks_enter(copy->blocks);
@@ -43,32 +55,16 @@ void copy_send(struct copy_job *copy)
 	steps_meet(copy);
 	blocks_refuse_older(copy->blocks, x->generation);
 	steps_check(copy);
-	/* Then the engine has an empty volume in its place, which must not replace the copies. */
-	is_lost =
-		(x->is_final || job->order.is_ordered) && unpack_is_needed(copy->volumes, manifest);
-	/* The leader will restore that volume. An older copy must not pass for the final one. */
-	if (is_lost && job->order.is_ordered)
+	/* Then the engine has an empty volume in its place, which must not replace the copies. The
+	 * leader will restore that volume. */
+	if (unpack_is_needed(copy->volumes, manifest))
 		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
 	blocks_sweep(copy->blocks, manifest); /* of a capture that was killed */
-	if (blocks_are_newer(copy->blocks) && !is_lost)
-		manifest.len = MANIFEST_HEAD;
-	if (is_lost)
-		job->note = "the engine has lost a volume: the slot moves with its last copy";
-	else
-		manifest = capture_volumes(copy->capture, manifest);
+	manifest = capture_volumes(copy->capture, manifest);
 	steps_advance(copy);
 	blocks_commit(copy->blocks, manifest);
 	rights_move_blocks(job);
-	known = peer_receive(copy->peer, SHA256_LEN);
-	steps_send(copy);
-	peer_send(copy->peer, (is_lost && x->is_copied) ||
-					      slice_equal(known, hash_of_manifest(copy, manifest)) ?
-				      SLICE("") :
-				      manifest);
-	wanted = peer_receive(copy->peer, manifest.len);
-	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
-		(wanted.len / SHA256_LEN > 1 ? peer_queue : peer_send)(
-			copy->peer, blocks_read(copy->blocks, wanted.data));
+	copy_pass(copy, manifest);
 }
 
 /* Lists the blocks that are not stored, and returns the room that they need. */
@@ -115,11 +111,6 @@ static unsigned scrub_blocks(struct copy_job *copy, struct slice manifest, size_
 	return count;
 }
 
-static int compare_hashes(const void *a, const void *b)
-{
-	return memcmp(a, b, SHA256_LEN);
-}
-
 struct slice copy_begin_fetch(struct copy_job *copy)
 {
 	blocks_enter(copy->blocks);
@@ -138,25 +129,22 @@ void copy_fetch(struct copy_job *copy)
 	struct buf wanted;
 	size_t from;
 
-	peer_send(copy->peer, hash_of_manifest(copy, old));
+	peer_send(copy->peer, hash_of_manifest(old));
 	steps_receive(copy);
-	struct slice manifest = peer_receive(copy->peer, blocks_manifest_max(copy->blocks));
+	struct slice manifest = peer_receive(copy->peer, MANIFEST_MAX);
 	struct buf message = copy->peer->message;
 
 	buf_init(&copy->peer->message, message.max);
 	manifest = manifest.len ? manifest : old;
 	if (manifest.len < MANIFEST_HEAD ||
 	    bytes_get_u64(manifest.data) != copy->job->order.what->generation)
-		job_fail(manifest.data == old.data ? ERR_NO_COPY : ERR_CORRUPT,
-			 manifest.data == old.data ? SESSION_COPY_LOST : "invalid manifest");
+		job_fail(ERR_CORRUPT, "invalid manifest");
 	entropy_fill(&from, sizeof(from));
 	scrub_blocks(copy, manifest, 0,
 		     scrub_blocks(copy, manifest, from % manifest.len, SCRUB_BLOCKS));
 	blocks_sweep(copy->blocks, manifest); /* of a transfer that broke */
 	buf_init(&wanted, MANIFEST_MAX);
 	blocks_require_room(copy->blocks, manifest, list_wanted(copy, manifest, &wanted));
-	if (wanted.len && !copy->job->order.what->level) /* else packs keep the files' order */
-		qsort(wanted.data, wanted.len / SHA256_LEN, SHA256_LEN, compare_hashes);
 	peer_send(copy->peer, buf_slice(&wanted));
 	blocks_receive(copy->peer, copy->blocks, buf_slice(&wanted));
 	buf_done(&wanted);

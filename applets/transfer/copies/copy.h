@@ -34,6 +34,8 @@ void copy_fetch(struct copy_job *copy);
 void move_send(struct copy_job *copy);
 void move_fetch(struct copy_job *copy);
 
+/* The last part of copy_send: gives the receiver what it lacks of that stored copy. */
+void copy_pass(struct copy_job *copy, struct slice manifest);
 /* For a receiver: blocks_enter and blocks_open, with its connection and its rights. */
 struct slice copy_begin_fetch(struct copy_job *copy);
 #endif

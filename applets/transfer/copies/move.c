@@ -80,7 +80,7 @@ static void add_offered_block(struct mover *m, struct slice block)
 	char hash[SHA256_LEN];
 
 	if (!is_zeros) {
-		manifest_hash(DIGEST_BLAKE2B, block, hash);
+		manifest_hash(block, hash);
 		block.data = memcpy(m->window + m->window_used, block.data, block.len);
 		m->window_used += block.len;
 	}
@@ -184,7 +184,7 @@ void move_send(struct copy_job *copy)
 	m->copy = copy;
 	m->files_max = widest_batch();
 	buf_init(&m->offer, OFFER_MAX);
-	manifest_hash(DIGEST_BLAKE2B, source_zeros(), m->zeros_hash);
+	manifest_hash(source_zeros(), m->zeros_hash);
 	peer_connect_apart(copy->peer);
 	job_volumes_find(copy->volumes);
 	rights_capture(copy->volumes);
@@ -260,10 +260,10 @@ void move_fetch(struct copy_job *copy)
 	const struct slice last = copy_begin_fetch(copy);
 	struct stored draft = stored_read(job, STORED_DRAFT);
 
-	if (outline_init(&base, draft.digest ? draft.manifest : last) < 0)
+	if (outline_init(&base, draft.is_whole ? draft.manifest : last) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	steps_receive(copy);
-	if (!draft.digest && last.len == MANIFEST_HEAD)
+	if (!draft.is_whole && last.len == MANIFEST_HEAD)
 		store_empty_draft(copy, x);
 	offer_init(&r, x->generation, MANIFEST_MAX);
 	receive_offers(copy, &r);

@@ -18,8 +18,6 @@ void steps_advance(struct copy_job *copy)
 	uint64_t highest = 0;
 	struct errmsg why;
 
-	if (!x->level)
-		return;
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		uint64_t step = marks_of_volume(copy->volumes, &copy->volumes->items[i]).step;
 
@@ -43,8 +41,7 @@ void steps_send(struct copy_job *copy)
 	char bytes[sizeof(copy->step)];
 
 	bytes_put(bytes, sizeof(bytes), copy->step);
-	if (copy->job->order.what->level)
-		peer_queue(copy->peer, (struct slice){ bytes, sizeof(bytes) });
+	peer_queue(copy->peer, (struct slice){ bytes, sizeof(bytes) });
 }
 
 static uint64_t receive_step(struct copy_job *copy)
@@ -70,8 +67,7 @@ void steps_meet(struct copy_job *copy)
 		bytes_put(bytes, sizeof(bytes), step);
 		peer_send(copy->peer, (struct slice){ bytes, sizeof(bytes) });
 	} else if (x->action == TRANSFER_FETCH) {
-		if (x->level)
-			order->request = arena_printf(&job->arena, "%s+%ju", order->request, step);
+		order->request = arena_printf(&job->arena, "%s+%ju", order->request, step);
 		peer_request(copy->peer);
 	} else if (!copy->peer->is_accepted) {
 		peer_request(copy->peer);
@@ -84,8 +80,6 @@ void steps_receive(struct copy_job *copy)
 {
 	struct job *job = copy->job;
 
-	if (!job->order.what->level)
-		return;
 	copy->step = receive_step(copy);
 	job->note = arena_printf(&job->arena, "%ju %s", copy->step,
 				 copy->volumes->obstacle ? copy->volumes->obstacle : "");

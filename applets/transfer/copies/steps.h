@@ -1,7 +1,7 @@
 /* steps.h - the lineage (model/lineage.h) of copies. I/O.
  *
  * Each copy raises its volumes' marks to one step, which both nodes keep in the file `step` of the
- * slot's folder, the working directory. An order without a level has no steps. */
+ * slot's folder, the working directory. */
 #ifndef SB_APPLETS_TRANSFER_STEPS_H
 #define SB_APPLETS_TRANSFER_STEPS_H
 #include "applets/transfer/copies/copy.h"

@@ -6,22 +6,20 @@
 #include "base/mem_spill.h"
 #include "crypt/blake2b.h"
 
-void manifest_hash(enum manifest_digest digest, struct slice bytes, char hash[SHA256_LEN])
+void manifest_hash(struct slice bytes, char hash[SHA256_LEN])
 {
-	(digest == DIGEST_SHA256 ? sha256 : blake2b_hash)(bytes, (uint8_t *)hash);
+	blake2b_hash(bytes, (uint8_t *)hash);
 }
 
-enum manifest_digest manifest_match(struct slice bytes, const char *hash)
+int manifest_match(struct slice bytes, const char *hash)
 {
-	enum manifest_digest digest = DIGEST_BLAKE2B;
 	char found[SHA256_LEN];
 
-	for (; digest != DIGEST_NONE; digest--) {
-		manifest_hash(digest, bytes, found);
-		if (memcmp(found, hash, SHA256_LEN) == 0)
-			break;
-	}
-	return digest;
+	manifest_hash(bytes, found);
+	if (memcmp(found, hash, SHA256_LEN) == 0)
+		return 1;
+	sha256(bytes, (uint8_t *)found);
+	return memcmp(found, hash, SHA256_LEN) == 0;
 }
 
 static struct slice cut_next_pass(struct slice *rest)

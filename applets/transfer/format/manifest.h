@@ -18,16 +18,8 @@
 
 enum {
 	MANIFEST_BLOCK = 128 << 10,
-	MANIFEST_SHA256_MAX = 32 << 20,	/* what 0.3 reads: 300,000 files, or 128 GB */
 	MANIFEST_DEPTH_MAX = 64,	/* folders inside each other: two descriptors each */
 	MANIFEST_HEAD = 8,
-};
-
-/* Both have SHA256_LEN bytes. A block keeps the digest that it has, so a copy may mix them. */
-enum manifest_digest {
-	DIGEST_NONE,
-	DIGEST_SHA256,	/* below level 3 */
-	DIGEST_BLAKE2B,
 };
 
 enum manifest_number {
@@ -60,9 +52,11 @@ int manifest_cut(struct slice *rest, struct manifest_entry *e);
 int manifest_may_follow(uint64_t *depth_max, const struct manifest_entry *e);
 /* Returns 1 for the st_mode of a folder, file, symbolic link or FIFO. */
 int manifest_keeps(uint64_t mode);
-void manifest_hash(enum manifest_digest digest, struct slice bytes, char hash[SHA256_LEN]);
-/* Returns which digest of these bytes the hash is. */
-enum manifest_digest manifest_match(struct slice bytes, const char *hash);
+/* Gives the digest of new data: BLAKE2b, with the length of a SHA-256. */
+void manifest_hash(struct slice bytes, char hash[SHA256_LEN]);
+/* Returns 1 if the hash is that digest of the bytes, or their SHA-256, which 0.3 and earlier have
+ * stored. A block keeps the digest that it has, so a copy may mix them. */
+int manifest_match(struct slice bytes, const char *hash);
 /* As buf_add_slice and slice_equal, for bytes that may be too many for the memory (spill.h). */
 void manifest_append(struct buf *out, struct slice bytes);
 int manifest_equal(struct slice a, struct slice b);

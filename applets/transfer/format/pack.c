@@ -9,12 +9,12 @@ void pack_add_row(struct buf *table, const char *hash, uint32_t length)
 	buf_add_uint(table, 4, length);
 }
 
-void pack_end_table(struct buf *table, enum manifest_digest digest)
+void pack_end_table(struct buf *table)
 {
 	char hash[SHA256_LEN];
 
 	buf_add_uint(table, 4, table->len / PACK_ROW);
-	manifest_hash(digest, buf_slice(table), hash);
+	manifest_hash(buf_slice(table), hash);
 	buf_add(table, hash, SHA256_LEN);
 }
 

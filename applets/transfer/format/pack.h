@@ -1,16 +1,17 @@
-/* pack.h - the format of a file with many blocks, "NAME.pack1" or "NAME.pack2". Pure.
+/* pack.h - the format of a file with many blocks, "NAME.pack2". Pure.
  *
  *	pack	the blocks' bytes, then the table, then the table's digest
  *	table	for each block its digest and its length u32; then their count u32
  *
- * NAME is 64 random hexadecimal digits. The format's number is its enum manifest_digest, and format
- * 1 has only short blocks. Each version removes the packs that it cannot read like unused blocks.
+ * NAME is 64 random hexadecimal digits. 0.3 wrote "NAME.pack1", whose table has a SHA-256. Each
+ * version removes the packs that it cannot read like unused blocks.
  */
 #ifndef SB_APPLETS_TRANSFER_PACK_H
 #define SB_APPLETS_TRANSFER_PACK_H
 #include "applets/transfer/format/manifest.h"
 
-#define PACK_SUFFIX ".pack1" /* of the first format */
+#define PACK_SUFFIX	  ".pack2"
+#define PACK_FIRST_SUFFIX ".pack1" /* only read */
 
 enum {
 	PACK_BYTES_MAX = 16 << 20, /* of blocks: a rewrite needs that much room */
@@ -23,7 +24,7 @@ enum {
 /* Adds a block's row to a table. */
 void pack_add_row(struct buf *table, const char *hash, uint32_t length);
 /* Completes a table: it is then all that follows the blocks. */
-void pack_end_table(struct buf *table, enum manifest_digest digest);
+void pack_end_table(struct buf *table);
 /* Finds the rows in the last bytes of a file of that size, of which PACK_TAIL_MAX are enough. Each
  * length is at most MANIFEST_BLOCK, and they add up to the file's start. 0, or ERR_CORRUPT. */
 int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows);

@@ -8,8 +8,7 @@
  *			empty message says that the next piece is compressed (squeeze.h).
  *
  * If the image is not whole then, the last two steps repeat with all layers. Otherwise the receiver
- * closes the connection, which ends the sender. Below IMAGE_OFFER_LEVEL there is no offer, and the
- * receiver sends the number of the first layer that it needs, u64.
+ * closes the connection, which ends the sender.
  *
  * The receiver writes the archive for its engine itself, so the sender chooses no name and adds no
  * other image. From a worker, it checks the SHA-256 of the configuration, which has the digest of
@@ -29,15 +28,15 @@
 #include "io/clock.h"
 #include "io/entropy.h"
 
-#define OFFER_MARK "offer "	/* no configuration begins so */
+#define OFFER_MARK "offer "
 
 enum {
 	WORKER_START_S = 300,	/* for a worker to read the image from its engine, */
 	WORKER_MB_S = 30,	/* and to send each MB */
 };
 
-/* The third has SQUEEZE_LEVEL. The receiver asks for it, because a worker can go back to 0.6. */
-enum layer_choice { LAYER_STAYS, LAYER_TRAVELS, LAYER_MAY_SHRINK };
+/* To a sender of 0.7, 1 would mean that it must compress nothing. */
+enum layer_choice { LAYER_STAYS, LAYER_TRAVELS = 2 };
 
 static uint64_t receive_number(struct peer *peer)
 {
@@ -52,12 +51,6 @@ static void send_number(struct peer *peer, uint64_t n)
 
 	bytes_put(bytes, 8, n);
 	peer_send(peer, (struct slice){ bytes, 8 });
-}
-
-static void choose_layers_from(struct image_offer *o, uint64_t first)
-{
-	for (uint32_t i = 0; i < o->count; i++)
-		o->layers[i].travels = i >= first;
 }
 
 /* ---- the sender ---- */
@@ -97,8 +90,7 @@ static void send_offer(struct peer *peer, const struct image_offer *o)
 	buf_done(&text);
 }
 
-/* Returns true if the receiver takes compressed pieces. */
-static bool receive_choice(struct peer *peer, struct image_offer *o)
+static void receive_choice(struct peer *peer, struct image_offer *o)
 {
 	const struct slice choice = peer_receive(peer, o->count);
 
@@ -106,7 +98,6 @@ static bool receive_choice(struct peer *peer, struct image_offer *o)
 		job_fail(ERR_CORRUPT, "invalid message");
 	for (uint32_t i = 0; i < o->count; i++)
 		o->layers[i].travels = choice.data[i] != LAYER_STAYS;
-	return slice_find(choice, LAYER_MAY_SHRINK) < choice.len;
 }
 
 static void send_squeezed_piece(struct peer *peer, struct squeeze *q, struct slice piece)
@@ -121,7 +112,6 @@ static void send_squeezed_piece(struct peer *peer, struct squeeze *q, struct sli
 	squeeze_note_sent(q, piece.len, used_us, clock_now_us() - begin_us);
 }
 
-/* q: NULL if the receiver takes no compressed piece. */
 static void send_layer(struct peer *peer, const struct spool *s, uint32_t index, struct squeeze *q)
 {
 	static char bytes[SQUEEZE_PIECE_MAX];
@@ -132,7 +122,7 @@ static void send_layer(struct peer *peer, const struct spool *s, uint32_t index,
 		const size_t n = size - at < sizeof(bytes) ? (size_t)(size - at) : sizeof(bytes);
 
 		spool_read(s, index, at, bytes, n);
-		if (q && s->offer.layers[index].blob.packing == IMAGE_PLAIN)
+		if (s->offer.layers[index].blob.packing == IMAGE_PLAIN)
 			send_squeezed_piece(peer, q, (struct slice){ bytes, n });
 		else
 			peer_send(peer, (struct slice){ bytes, n });
@@ -141,10 +131,6 @@ static void send_layer(struct peer *peer, const struct spool *s, uint32_t index,
 
 void layers_send(struct peer *peer)
 {
-	const struct transfer *x = peer->job->order.what;
-	const int has_offer = x->level >= IMAGE_OFFER_LEVEL;
-	/* An older receiver does not wait for a worker's second export. */
-	const int spools_ahead = !has_offer && !x->is_trusted;
 	const char *id = find_ordered_image(peer->job);
 	struct squeeze q;
 	struct spool s;
@@ -152,23 +138,14 @@ void layers_send(struct peer *peer)
 	squeeze_init(&q);
 	alarm(DEPOT_IMAGE_MAX_S);
 	spool_init(&s, peer->job, id);
-	if (has_offer)
-		send_offer(peer, &s.offer);
-	if (spools_ahead) {
-		choose_layers_from(&s.offer, 0);
-		spool_fill(&s);
-	}
+	send_offer(peer, &s.offer);
 	peer_send(peer, s.offer.config);
 	for (int round = 0; round < SPOOL_ROUNDS; round++) {
-		const bool may_shrink = has_offer && receive_choice(peer, &s.offer);
-
-		if (!has_offer)
-			choose_layers_from(&s.offer, receive_number(peer));
-		if (!spools_ahead)
-			spool_fill(&s);
+		receive_choice(peer, &s.offer);
+		spool_fill(&s);
 		for (uint32_t i = 0; i < s.offer.count; i++) {
 			if (s.offer.layers[i].travels)
-				send_layer(peer, &s, i, may_shrink ? &q : NULL);
+				send_layer(peer, &s, i, &q);
 		}
 	}
 	squeeze_done(&q);
@@ -179,7 +156,7 @@ void layers_send(struct peer *peer)
 struct arrival {
 	struct peer *peer;
 	struct depot depot;
-	const struct json *offered;	/* NULL from an older sender */
+	const struct json *offered;
 	struct image_offer offer;
 	uint32_t index;		/* of the layer that arrives, */
 	uint64_t at;		/* and its bytes so far */
@@ -210,11 +187,10 @@ static void receive_offer(struct arrival *r)
 
 	limit_worker(job, WORKER_START_S);
 	text = arena_copy(a, peer_receive(r->peer, IMAGE_CONFIG_MAX));
-	if (slice_has_prefix(text, OFFER_MARK)) {
-		if (json_parse(a, slice_after(text, OFFER_MARK), &r->offered, NULL) < 0)
-			job_fail(ERR_CORRUPT, "invalid message");
-		text = arena_copy(a, peer_receive(r->peer, IMAGE_CONFIG_MAX));
-	}
+	if (!slice_has_prefix(text, OFFER_MARK) ||
+	    json_parse(a, slice_after(text, OFFER_MARK), &r->offered, NULL) < 0)
+		job_fail(ERR_CORRUPT, "invalid message");
+	text = arena_copy(a, peer_receive(r->peer, IMAGE_CONFIG_MAX));
 	if (image_offer_init(a, text, &r->offer, &why) < 0)
 		job_fail(ERR_CORRUPT, "%s", why.text);
 	if (!x->is_trusted && !x->lent_key &&
@@ -223,40 +199,23 @@ static void receive_offer(struct arrival *r)
 	alarm(DEPOT_IMAGE_MAX_S);	/* for the engine */
 }
 
-static bool takes_squeezed(const struct arrival *r)
-{
-	return r->offered && r->peer->job->order.what->level >= SQUEEZE_LEVEL;
-}
-
 static void send_choice(struct arrival *r)
 {
-	struct image_offer *o = &r->offer;
-	const char travels = takes_squeezed(r) ? LAYER_MAY_SHRINK : LAYER_TRAVELS;
+	const struct image_offer *o = &r->offer;
 	char choice[IMAGE_LAYERS_MAX];
-	uint32_t first = 0;
 
-	for (uint32_t i = 0; i < o->count; i++) {
-		choice[i] = o->layers[i].travels ? travels : LAYER_STAYS;
-		first += first == i && !choice[i];
-	}
-	if (r->offered) {
-		peer_send(r->peer, (struct slice){ choice, o->count });
-	} else {
-		choose_layers_from(o, first);
-		send_number(r->peer, first);
-	}
+	for (uint32_t i = 0; i < o->count; i++)
+		choice[i] = o->layers[i].travels ? LAYER_TRAVELS : LAYER_STAYS;
+	peer_send(r->peer, (struct slice){ choice, o->count });
 	r->index = 0;
 	r->unpacked = 0;
-	limit_worker(r->peer->job, r->offered ? WORKER_START_S : WORKER_MB_S);
+	limit_worker(r->peer->job, WORKER_START_S);
 }
 
 static void begin_arriving_layer(struct arrival *r, struct image_layer *l)
 {
-	const uint64_t size = receive_number(r->peer);
-
-	if (size > IMAGE_LAYER_MAX || (r->offered && size != l->blob.size))
+	if (receive_number(r->peer) != l->blob.size)
 		job_fail(ERR_CORRUPT, "invalid message");
-	l->blob.size = size;
 	limit_worker(r->peer->job, WORKER_MB_S);
 	r->check = r->peer->job->order.what->is_trusted ? NULL : layer_check_new(l);
 }
@@ -296,8 +255,7 @@ static struct slice receive_layer_bytes(struct arrival *r, uint64_t left)
 	const size_t max = left < IMAGE_CONFIG_MAX ? (size_t)left : IMAGE_CONFIG_MAX;
 	struct slice bytes = peer_receive(r->peer, max);
 
-	if (bytes.len || !takes_squeezed(r) ||
-	    r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
+	if (bytes.len || r->offer.layers[r->index].blob.packing != IMAGE_PLAIN)
 		return bytes;
 	bytes = peer_receive(r->peer, IMAGE_CONFIG_MAX);
 	if (squeeze_undo(&r->squeeze, max, &bytes) < 0)
@@ -336,7 +294,7 @@ static int receive_piece(struct arrival *r, struct image_piece *piece)
 	return 1;
 }
 
-/* The engine unpacks after the archive's end. An older sender's sizes are known only then. */
+/* The engine unpacks after the archive's end. */
 static int give_arrived_piece(void *arrival, struct buf *out, struct errmsg *msg)
 {
 	struct arrival *r = arrival;
@@ -383,7 +341,7 @@ static const char *fetch_layers(struct arrival *r, int reuses)
 	struct image_piece unread;
 	struct errmsg why;
 
-	if (r->offered && image_offer_adopt(&job->arena, r->offered, o, &why) < 0)
+	if (image_offer_adopt(&job->arena, r->offered, o, &why) < 0)
 		job_fail(ERR_CORRUPT, "%s", why.text);
 	if (!job->order.what->is_trusted)
 		salt_layer_names(o);

@@ -83,8 +83,7 @@ void spool_init(struct spool *s, struct job *job, const char *id)
 	depot_done(&d);
 	if (err < 0)
 		job_fail(err, "%s", why.text);
-	if (job->order.what->level >= MANIFEST_CHAIN_LEVEL)
-		image_export_add_manifests(&s->export, &s->offer);
+	image_export_add_manifests(&s->export, &s->offer);
 	/* From this tag the leader learns how nodes can check the image. */
 	if (strcmp(s->offer.digest, id) != 0)
 		depot_tag(job, id, depot_name(job, OWN_TAG_CONFIG, s->offer.digest));

@@ -17,9 +17,9 @@ struct stored stored_read(struct job *job, const char *path)
 
 	if (s.manifest.len >= MANIFEST_HEAD + SHA256_LEN) {
 		s.manifest.len -= SHA256_LEN;
-		s.digest = manifest_match(s.manifest, s.manifest.data + s.manifest.len);
+		s.is_whole = manifest_match(s.manifest, s.manifest.data + s.manifest.len);
 	}
-	if (s.digest)
+	if (s.is_whole)
 		return s;
 	spill_unload(s.manifest);
 	return (struct stored){ .manifest = { no_generation, MANIFEST_HEAD } };
@@ -27,7 +27,7 @@ struct stored stored_read(struct job *job, const char *path)
 
 void stored_done(struct stored *s)
 {
-	if (s->digest)
+	if (s->is_whole)
 		spill_unload(s->manifest);
 	*s = (struct stored){ 0 };
 }
@@ -47,13 +47,13 @@ static int write_in_pieces(int fd, struct slice bytes)
 	return 1;
 }
 
-void stored_write(int folder_fd, const char *name, struct stored s)
+void stored_write(int folder_fd, const char *name, struct slice manifest)
 {
 	int fd = job_check(openat(folder_fd, UNFINISHED, O_WRONLY | O_CREAT | O_TRUNC, 0600), name);
 	char hash[SHA256_LEN];
 
-	manifest_hash(s.digest, s.manifest, hash);
-	if (!write_in_pieces(fd, s.manifest) ||
+	manifest_hash(manifest, hash);
+	if (!write_in_pieces(fd, manifest) ||
 	    !write_in_pieces(fd, (struct slice){ hash, SHA256_LEN }) || fsync(fd) < 0) {
 		int why = errno;
 

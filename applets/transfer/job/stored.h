@@ -1,9 +1,5 @@
 /* stored.h - a manifest as a file, which ends with the manifest's digest. I/O; an error ends the
- * job (job.h).
- *
- * That digest tells the format: after a SHA-256, all blocks have such digests, too. To the releases
- * up to 0.3, any other file is damaged and counts as none.
- */
+ * job (job.h). */
 #ifndef SB_APPLETS_TRANSFER_STORED_H
 #define SB_APPLETS_TRANSFER_STORED_H
 #include "applets/transfer/format/manifest.h"
@@ -18,12 +14,12 @@ struct job;
 
 struct stored {
 	struct slice manifest; /* at least its head */
-	enum manifest_digest digest; /* DIGEST_NONE: the file is missing or damaged */
+	int is_whole; /* 0: the file is missing or damaged */
 };
 
 struct stored stored_read(struct job *job, const char *path);
 /* Takes a zeroed struct, too. */
 void stored_done(struct stored *s);
 /* Replaces a file in that folder in one step, durably. */
-void stored_write(int folder_fd, const char *name, struct stored s);
+void stored_write(int folder_fd, const char *name, struct slice manifest);
 #endif

@@ -61,11 +61,11 @@ static const char *update_ready_tree(struct blocks *blocks, int fd, const char *
 	const char *tree = arena_printf(&job->arena, "%s/tree", folder);
 	struct stored old = stored_read(job, arena_printf(&job->arena, "%s/" STORED_COPY, folder));
 
-	if (unlinkat(fd, STORED_COPY, 0) < 0 && old.digest)
+	if (unlinkat(fd, STORED_COPY, 0) < 0 && old.is_whole)
 		job_check(-1, folder);
 	job_check(fsync(fd), folder);
 	job->unfinished = folder;
-	if (!old.digest)
+	if (!old.is_whole)
 		job_remove_tree(tree);
 	const char *warning = mirror_write(blocks, tree, from, old.manifest, -1);
 
@@ -113,7 +113,7 @@ static void prepare_volume(struct job_volumes *volumes, struct blocks *blocks, c
 	selinux_copy(root, folder); /* so the stopped tasks need not wait for each file's label */
 	(void)update_ready_tree(blocks, fd, folder, from); /* ready_finish warns again */
 	room_require(volumes->job, fd, draft.manifest.len);
-	stored_write(fd, STORED_COPY, draft);
+	stored_write(fd, STORED_COPY, draft.manifest);
 	volumes->job->unfinished = NULL;
 	close(fd);
 }

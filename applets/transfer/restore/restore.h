@@ -17,7 +17,7 @@ struct job_volumes;
 int unpack_is_needed(struct job_volumes *volumes, struct slice manifest);
 /* Returns the volume's name if the entry is the root of one of the order's volumes, else NULL. */
 const char *unpack_volume_of(struct job *job, const struct manifest_entry *e);
-/* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
+/* Carries out TRANSFER_RESTORE: replaces the order's one volume by the last whole copy. */
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks);
 
 /* Carries out a TRANSFER_RESTORE whose slot is ARCHIVE_FORMER. */

@@ -71,20 +71,17 @@ static void require_copy_step(struct job_volumes *volumes)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 }
 
-/* Returns 1 if the order can use this copy. */
-static int is_wanted_copy(struct job_volumes *volumes, struct slice manifest)
+/* Fails unless the order can use this copy. */
+static void require_wanted_copy(struct job_volumes *volumes, struct slice manifest)
 {
 	const struct transfer *x = volumes->job->order.what;
 	uint64_t generation = bytes_get_u64(manifest.data);
 
-	if (volumes->job->order.is_ordered && generation > x->generation)
+	if (generation > x->generation)
 		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
 	require_copy_step(volumes);
-	if (x->restores ? generation >= x->restores : generation == x->generation)
-		return 1;
-	if (x->restores || session_is_volume_duty(x))
+	if (generation < (x->restores ? x->restores : x->generation))
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
-	return 0;
 }
 
 /* The outer folder has brought the content, from the same copy. */
@@ -103,46 +100,39 @@ static void mark_carried_folder(struct job_volumes *volumes, const char *name)
 void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 {
 	const struct transfer *x = volumes->job->order.what;
-	int is_alone = session_is_volume_duty(x), is_in_copy = 0;
+	const char *name = x->volumes.items[0];
 	struct manifest_reader r;
 	struct manifest_entry e;
 	struct slice manifest;
+	int is_in_copy = 0;
 
 	blocks_enter(blocks);
 	manifest = blocks_open(blocks);
-	if (is_alone && folders_is_carried(volumes, x->volumes.items[0])) {
-		mark_carried_folder(volumes, x->volumes.items[0]);
+	if (folders_is_carried(volumes, name)) {
+		mark_carried_folder(volumes, name);
 		return;
 	}
-	if (is_alone && single_file_place(volumes, x->volumes.items[0]))
+	if (single_file_place(volumes, name))
 		return;
-	if (is_alone && is_wanted_copy(volumes, manifest))
-		chores_create(volumes, x->volumes.items[0], &x->labels);
+	require_wanted_copy(volumes, manifest);
+	chores_create(volumes, name, &x->labels);
 	job_volumes_find(volumes);
 	rights_restore(volumes);
+	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
+		marks_refuse_newer(volumes, volumes->items->root);
 	r = blocks_reader(manifest);
-	for (uint32_t i = 0; i < x->volumes.count; i++) {
-		if (volumes->items[i].root && marks_settle(volumes, volumes->items[i].root))
-			marks_refuse_newer(volumes, volumes->items[i].root);
-	}
-	if (!is_wanted_copy(volumes, manifest)) {
-		if (unpack_is_needed(volumes, manifest))
-			job_fail(ERR_NO_VOLUME, SESSION_VOLUME_LOST);
-		return;
-	}
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
-		const char *name = unpack_volume_of(volumes->job, &e), *root;
-
-		if (!name || (!x->restores && !is_alone && is_marked(volumes, name)))
+		if (!unpack_volume_of(volumes->job, &e))
 			continue;
+		const char *root = chores_outdated(volumes, name);
+
 		is_in_copy = 1;
-		root = chores_outdated(volumes, name);
 		if (root)
 			restore_volume(volumes, blocks, at, name, root);
 	}
 	if (!is_in_copy && x->step)
 		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	/* The volume has joined its group after this copy, or its last home never created it. */
-	if (is_alone && !is_in_copy && chores_outdated(volumes, x->volumes.items[0]))
-		chores_empty(volumes, x->volumes.items[0], volumes->items[0].root);
+	if (!is_in_copy && chores_outdated(volumes, name))
+		chores_empty(volumes, name, volumes->items->root);
 }

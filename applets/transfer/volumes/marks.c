@@ -259,8 +259,7 @@ int marks_covers_content(struct job_volumes *volumes, const char *place)
 
 void marks_refuse_newer(struct job_volumes *volumes, const char *place)
 {
-	if (volumes->job->order.is_ordered &&
-	    marks_read(volumes, place) > volumes->job->order.what->generation)
+	if (marks_read(volumes, place) > volumes->job->order.what->generation)
 		job_fail(ERR_STALE, "this node has newer data than the managers know: %s", place);
 }
 

@@ -64,8 +64,6 @@ static const char *explain_created(struct lifecycle *life, const struct worker_t
 
 	if (hold)
 		return hold;
-	if (t->spec->copy && !t->is_restored)
-		return "its volumes must be restored from their copy";
 	return "the managers have not allowed its start";
 }
 

@@ -146,7 +146,6 @@ struct worker_task {
 	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
 	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
 	char foreign_processor[16]; /* for IMAGE_STEP_COMPARE: as its image names it */
-	int is_restored; /* its volumes have the content of their copy */
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */
 	int dirty;

@@ -50,9 +50,8 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 {
 	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 	/* The data may return; else the managers replace the task, without blaming it. */
-	int waits =
-		d->what->level && (ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
-				   duties->session->is_recalled);
+	int waits = ev->err == ERR_NO_VOLUME || session_is_alone(duties->session) ||
+		    duties->session->is_recalled;
 
 	d->needs_files &= ev->err < 0;
 	if (d->is_for_files) {
@@ -72,14 +71,14 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 	if (waits && d->tries == 1)
 		effects_log(duties->step->fx, LOG_WARNING, "task %s waits: %.*s",
 			    task_name(duties->step->arena, t->spec), SLICE_ARGS(ev->why));
-	if (waits || (ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE && d->tries < CHECK_TRIES)) {
+	if (waits || (ev->err != ERR_STALE && d->tries < CHECK_TRIES)) {
 		d->due_ms =
 			duties->step->now_ms +
 			worker_backoff(duties->step, d->tries, CHECK_FIRST_MS, CHECK_AGAIN_MAX_MS);
 		return;
 	}
 	if (!task_has_failed(t))
-		t->err_causes = ev->err == ERR_NO_VOLUME ? CAUSE_VOLUME_LOST : CAUSE_OTHER;
+		t->err_causes = CAUSE_OTHER;
 	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
 }
 
@@ -167,7 +166,7 @@ void checks_pump(struct duties *duties, struct duty *d)
 	if (d->is_for_files)
 		d->due_ms = 0; /* the pause after such a job delays no start */
 	if (!d->is_over || d->is_passed ||
-	    (x->level && checks_is_first(duties, d) &&
+	    (checks_is_first(duties, d) &&
 	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))
 		return;
 	d->is_passed = 1;

@@ -19,7 +19,7 @@ enum {
 	AGAIN_MAX_MS = 2000,	/* after a refusal */
 	QUIET_TRIES = 20,	/* refusals that are not worth a report */
 	IMAGE_TRIES = 300,	/* refusals of a busy source */
-	SOURCES_MS = 10000,	/* for the leader to name sources; an older version never does */
+	SOURCES_MS = 10000,	/* for the leader to name sources */
 	HOLDERS_MS = 10000,	/* an image's holders redial within AGENT_RETRY_MAX_MS */
 	SPARE_FIRST_MS = 1000,	/* a task may bring the image meanwhile, or a holder report it */
 	SPARE_AGAIN_MAX_MS = 60000,	/* between two attempts to get a second copy */
@@ -105,8 +105,7 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 		what->step = d->step;
 	/* Without managers, restarts on older data could catch up with the newest mark. */
 	if (what->action == TRANSFER_CHECK && !duties->session->is_recalled)
-		what->step = what->level &&
-			     (!session_is_alone(duties->session) || checks_is_first(duties, d));
+		what->step = !session_is_alone(duties->session) || checks_is_first(duties, d);
 	if (what->action == TRANSFER_CHECK)
 		checks_begin(duties, d, what);
 	if (what->action == TRANSFER_REMOVE)
@@ -121,7 +120,6 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 	x->id = d->job = ++duties->step->last_id;
 	x->what = what;
 	x->request = request_of_transfer(duties, d->what);
-	x->is_ordered = duties->session->stores_volumes;
 	if (what->action == TRANSFER_SEND && d->is_dialling)
 		x->request = arena_printf(duties->step->arena, "%s+" REVERSE_REQUEST, x->request);
 	if (!freezes_writers(what))
@@ -184,6 +182,8 @@ static int is_valid_duty(const struct transfer *x)
 		return x->task_id && x->backup && !x->image;
 	if (x->action == TRANSFER_CHECK)
 		return x->task_id && !x->image;
+	if (x->action == TRANSFER_RESTORE)
+		return session_is_volume_duty(x) && !x->image && x->slot;
 	if (x->action == TRANSFER_CLEAR || x->action == TRANSFER_REMOVE)
 		return session_is_volume_duty(x) && !x->image;
 	return x->action != TRANSFER_LIST && x->task_id && !x->image != !x->slot;
@@ -202,7 +202,8 @@ static struct slice key_of_duty(struct duties *duties, const struct transfer *x,
 				     x->slot ? x->slot : "", x->restores));
 }
 
-/* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must. */
+/* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must.
+ * The leader gives a removal a `level` if the node has only a copy. */
 static int is_unlisted_removal(const struct transfer *x)
 {
 	return x->action == TRANSFER_REMOVE &&
@@ -397,7 +398,7 @@ void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 
 		if (x->action != action || !slice_equal(ev->node_id, slice_of(x->peer)) ||
 		    !slice_is(request, request_of_transfer(duties, x)) ||
-		    (x->slot && !x->level != !rest.len))
+		    (x->slot && !rest.len))
 			continue;
 		if (may_accept(duties, d)) {
 			cancel_duty_job(duties, d);
@@ -447,8 +448,7 @@ static void end_fetching(struct duties *duties, int is_over, int has_image)
 			continue;
 		if (!is_over || !fetcher || !has_same_image(t->spec, fetcher->spec)) {
 			task_run(duties->tasks, t);
-		} else if (has_image || (duties->session->lends_images && !task_image_id(t->spec) &&
-					 t->origin == IMAGE_MISSING)) {
+		} else if (has_image || (!task_image_id(t->spec) && t->origin == IMAGE_MISSING)) {
 			t->why = fetcher->why;	/* unless an earlier task has borrowed it */
 			t->has_fetched = 1;
 			task_image_to(duties->tasks, t, IMAGE_STEP_LOOK);
@@ -537,8 +537,8 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 					 .causes = cause_of_job(ev->err) };
 	struct slice result = ev->result;
 
-	copied.is_full = ev->err == ERR_FULL && duties->volumes->wants_options;
-	if (ev->err == 0) /* without steps, the job has no result */
+	copied.is_full = ev->err == ERR_FULL;
+	if (ev->err == 0) /* a draft has no result */
 		(void)slice_to_u64(slice_cut(&result, ' '), LINEAGE_NUMBER_MAX, &copied.step);
 	copied.obstacle = result.len ? arena_str(duties->step->arena, result) : NULL;
 	if (ev->err == 0) {
@@ -561,23 +561,6 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 		return;
 	d->has_failed = ev->err < 0;
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });
-}
-
-static void restore_ended(struct duties *duties, struct duty *d,
-			  const struct event_transfer_done *ev)
-{
-	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
-
-	if (!t || t->phase != PHASE_READY)
-		return;
-	t->is_restored = ev->err == 0;
-	if (!task_has_failed(t))
-		t->err_causes = cause_of_job(ev->err);
-	if (t->is_restored)
-		task_run(duties->tasks, t);
-	else
-		task_fail(duties->tasks, t, "its volume cannot be restored: %.*s",
-			  SLICE_ARGS(ev->why));
 }
 
 static void change_ended(struct duties *duties, struct duty *d,
@@ -628,7 +611,7 @@ static void sending_ended(struct duties *duties, struct duty *d, int err)
 		volume_report_changed(duties->volumes, 0);
 	d->has_marked = err == 0;
 	/* A copy has no step while one of its volumes does not exist yet. */
-	for (uint32_t i = 0; i < d->what->volumes.count && d->what->level; i++) {
+	for (uint32_t i = 0; i < d->what->volumes.count; i++) {
 		if (!volume_report_known(duties->volumes, d->what->volumes.items[i]).generation)
 			d->has_marked = 0;
 	}
@@ -680,8 +663,7 @@ static void duty_job_ended(struct duties *duties, struct duty *d,
 	} else {
 		volume_report_changed(duties->volumes,
 				      d->what->action != TRANSFER_CHECK || ev->err < 0);
-		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? checks_ended :
-		 restore_ended)(duties, d, ev);
+		(d->is_change ? change_ended : checks_ended)(duties, d, ev);
 	}
 }
 
@@ -706,10 +688,8 @@ static int awaits_content(struct duties *duties, const struct worker_task *t)
 		const struct duty *d = e->value;
 		const struct transfer *x = d->what;
 
-		if (d->is_change ? !d->is_over && x->action != TRANSFER_REMOVE &&
-					   writers_mounts(duties->tasks, t->spec, &x->volumes) :
-				   x->action == TRANSFER_RESTORE && !t->is_restored &&
-					   !strcmp(x->task_id, t->id))
+		if (d->is_change && !d->is_over && x->action != TRANSFER_REMOVE &&
+		    writers_mounts(duties->tasks, t->spec, &x->volumes))
 			return 1;
 	}
 	return 0;
@@ -732,14 +712,13 @@ static int may_start_job(struct duties *duties, const struct duty *d)
 	if (d->is_change)
 		return duties->engine->state == ENGINE_UP && duties->session->settled &&
 		       !writers_block(duties->tasks, x);
-	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CHECK)
+	if (x->action != TRANSFER_CHECK)
 		return x->action == TRANSFER_FETCH;
 	t = task_get(duties->tasks, slice_of(x->task_id));
 	if (!t || !t->spec ||
 	    (t->phase != PHASE_READY && !(d->needs_files && t->state >= TASK_STARTING)))
 		return 0;
-	return x->action == TRANSFER_CHECK ? !awaits_content(duties, t) :
-	       !t->is_restored && !writers_block(duties->tasks, x);
+	return !awaits_content(duties, t);
 }
 
 void duties_pump(struct duties *duties)

@@ -84,21 +84,11 @@ static int is_idle_container(const struct worker_task *t)
 			       t->phase == PHASE_KEPT || t->phase == PHASE_REMOVE);
 }
 
-/* At level 1, services that share a volume do not stop together: only the same service counts,
- * and a task that should have ended. */
-static int would_disturb_job(struct worker_tasks *tasks, const struct transfer *x,
-			     const struct worker_task *t)
+static int would_disturb_job(const struct transfer *x, const struct worker_task *t)
 {
-	const struct worker_task *own = task_get(tasks, slice_of(x->task_id));
-
 	if (x->action == TRANSFER_SEND && !x->is_final) /* it freezes the running containers */
 		return !is_idle_container(t) && !(t->running && t->pid > 0);
-	if (x->action == TRANSFER_SEND)
-		return tasks->session->stores_volumes || task_desired(t) >= TASK_SHUTDOWN ||
-		       slice_has_prefix(slice_of(x->slot), t->spec->service_id);
-	if (own && own->spec)
-		return slice_equal(slice_of(own->spec->service_id), slice_of(t->spec->service_id));
-	return x->action == TRANSFER_REMOVE || !is_idle_container(t);
+	return x->action == TRANSFER_SEND || x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }
 
 int writers_block(struct worker_tasks *tasks, const struct transfer *x)
@@ -109,7 +99,7 @@ int writers_block(struct worker_tasks *tasks, const struct transfer *x)
 		if (!has_living_container(t) || strcmp(t->id, x->task_id) == 0)
 			continue;
 		if (!t->spec ||
-		    (would_disturb_job(tasks, x, t) && writers_mounts(tasks, t->spec, &x->volumes)))
+		    (would_disturb_job(x, t) && writers_mounts(tasks, t->spec, &x->volumes)))
 			return 1;
 	}
 	return 0;

@@ -12,9 +12,11 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/copies/steps.h"
 #include "applets/transfer/job_run.h"
 #include "base/bytes.h"
 #include "codec/tar.h"
+#include "crypt/seal.h"
 #include "golden.h"
 #include "io/sock.h"
 #include "relay.h"
@@ -58,6 +60,8 @@ static struct {
 	char folder[SCRATCH_PATH];
 	struct arena arena;
 	struct transfer sending;
+	bool passes_stored; /* the sender captures nothing: its folder has the copy */
+	uint64_t step; /* of the receiver's copy */
 	pid_t engine, sender;
 } bench;
 
@@ -177,6 +181,18 @@ static void begin_bench(void)
 
 static struct job_run tested; /* in the process of a job */
 
+/* A capture would have the inodes and times of this machine. */
+static _Noreturn void pass_stored_copy(void)
+{
+	seal_init();
+	peer_begin(&tested.peer);
+	job_enter_copies(&tested.job);
+	blocks_enter(&tested.blocks);
+	tested.copy.step = lineage_copy_step(0);
+	copy_pass(&tested.copy, blocks_open(&tested.blocks));
+	_exit(0);
+}
+
 /* A sender gets the connection. The job's last words go to the file "said". */
 static pid_t fork_test_job(const struct transfer *x, const char *folder, struct channel *c)
 {
@@ -205,6 +221,8 @@ static pid_t fork_test_job(const struct transfer *x, const char *folder, struct 
 		tested.peer.identity = relay.nodes->worker.identity;
 		tested.peer.anchors[tested.peer.anchor_count++] = relay.nodes->anchor;
 	}
+	if (c && bench.passes_stored)
+		pass_stored_copy();
 	job_run(&tested);
 }
 
@@ -212,7 +230,8 @@ static void on_transfer_asked(void *context, struct channel *c, struct slice req
 {
 	(void)context;
 	CHECK_STR(arena_str(&bench.arena, request),
-		  bench.sending.level && bench.sending.slot ? "task1 7 1+0" : "task1 7 1");
+		  bench.sending.slot ? arena_printf(&bench.arena, "task1 7 1+%ju", bench.step) :
+				       "task1 7 1");
 	bench.sender = fork_test_job(&bench.sending, "sender", c);
 }
 
@@ -249,37 +268,20 @@ static void with_bench(void (*test)(void))
 	end_bench();
 }
 
-static void transfer_image_at(uint64_t level, const char *name)
+static void transfer_image(void)
 {
-	const struct transfer x = { .image = "shop", .is_trusted = 1, .level = level };
+	const struct transfer x = { .image = "shop", .is_trusted = 1, .level = 6 };
 	struct slice loaded;
 
-	CHECK_INT(run_transfer(x, name), 0);
+	CHECK_INT(run_transfer(x, "image-level-6"), 0);
 	loaded = golden_read_path(bench_path("loaded"));
 	CHECK(memmem(loaded.data, loaded.len, "second layer", 12) != NULL);
 	CHECK(memmem(loaded.data, loaded.len, "first layer", 11) == NULL);
 }
 
-static void transfer_image(void)
-{
-	transfer_image_at(0, "image");
-}
-
-static void transfer_offered_image(void)
-{
-	transfer_image_at(5, "image-level-5");
-}
-
-static void transfer_compressed_image(void)
-{
-	transfer_image_at(6, "image-level-6");
-}
-
 TEST(an_images_transfer_has_its_golden_bytes)
 {
 	with_bench(transfer_image);
-	with_bench(transfer_offered_image);
-	with_bench(transfer_compressed_image);
 }
 
 static void transfer_no_image(void)
@@ -295,16 +297,14 @@ TEST(a_senders_refusal_has_its_golden_bytes)
 /* ---- a volume's copy ---- */
 
 static const struct copy_case {
-	const char *folder, *mark, *frames;
-	uint64_t level;
+	const char *folder, *mark;
 	const char *zeros, *rows; /* how the digests of these two blocks begin */
 } copies[] = {
-	{ "7f8de1ea/copy", "7f8de1ea/volume.generation", "copy", 0, "fa43239bcee7b97c",
-	  "b640e840b19d3786" },
-	{ "04788534/copy", "04788534/volume.generation", "copy-level-3", 3, "f7fbb04b4603fb2e",
-	  "8354c5282f88ca54" },
+	{ "7f8de1ea/copy", "7f8de1ea/volume.generation", "fa43239bcee7b97c", "b640e840b19d3786" },
+	{ "04788534/copy", "04788534/volume.generation", "f7fbb04b4603fb2e", "8354c5282f88ca54" },
 };
 static const struct copy_case *copy;
+static const struct copy_case *const with_blake2b = &copies[1];
 
 static void for_each_copy(void (*test)(void))
 {
@@ -320,24 +320,25 @@ static struct transfer order_for_copy(void)
 	return (struct transfer){ .slot = "slot.1",
 				  .volumes = { &volume, 1 },
 				  .generation = mark.len >= 8 ? bytes_get_u64(mark.data) : 0,
-				  .level = copy->level,
 				  .is_final = 1 };
 }
 
-/* The engine's volume is empty, so the sender sends the copy that it has stored. */
 static void transfer_copy(void)
 {
 	const char *golden = arena_printf(&bench.arena, GOLDEN "%s", copy->folder);
 
 	golden_copy(copy->folder, bench_path("sender/slot.1"));
-	CHECK_INT(run_transfer(order_for_copy(), copy->frames), 0);
+	bench.passes_stored = true;
+	CHECK_INT(run_transfer(order_for_copy(), "copy-level-3"), 0);
+	bench.passes_stored = false;
 	golden_compare(copy->folder, slice_of(golden_sums(&bench.arena, golden)),
 		       slice_of(golden_sums(&bench.arena, bench_path("receiver/slot.1"))));
 }
 
 TEST(a_copys_transfer_and_its_folder_have_their_golden_bytes)
 {
-	for_each_copy(transfer_copy);
+	copy = with_blake2b;
+	with_bench(transfer_copy);
 }
 
 /* Returns a sorted line for each entry, without what depends on the file system. */
@@ -385,45 +386,88 @@ static void check_restored_files(void)
 		       golden_read_path(bench_path("_data.generation")));
 }
 
+static const char *list_released_files(const struct copy_case *digests)
+{
+	return arena_printf(&bench.arena,
+			    "0 data.1 40755 0:0 1580702706.0 0 0 [] \n"
+			    "1 empty 100644 0:0 1580702706.0 0 1 [] \n"
+			    "1 folder 40750 0:0 1580702706.0 0 0 [] \n"
+			    "1 long 104640 1:2 1580702706.0 131076 1 [] %s\n"
+			    "1 pipe 10644 0:0 1580702706.0 0 0 [] \n"
+			    "1 rows 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n"
+			    "2 link 120777 0:0 1580702706.0 0 0 [] 2e2e2f726f7773\n"
+			    "2 same 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n",
+			    digests->zeros, digests->rows, digests->rows);
+}
+
+static void restore_from(const char *node)
+{
+	struct transfer x = order_for_copy();
+	int status = -1;
+
+	x.action = TRANSFER_RESTORE;
+	CHECK(waitpid(fork_test_job(&x, node, NULL), &status, 0) > 0);
+	CHECK_INT(status, 0);
+	check_restored_files();
+}
+
+/* Only root restores owners, and not every file system has attributes. */
+static bool can_restore_all(void)
+{
+	return lchown(bench_path("_data"), 1, 2) == 0 &&
+	       setxattr(bench.folder, "user.a", "b", 1, 0) == 0;
+}
+
 /* Today's copy of the restored volume must describe the same files. */
 static void restore_copy(void)
 {
-	const char *listed =
-		list_manifest(golden_read(arena_printf(&bench.arena, "%s/manifest", copy->folder)));
-	struct transfer x = order_for_copy();
-	int status = -1;
-	const char *wanted =
-		arena_printf(&bench.arena,
-			     "0 data.1 40755 0:0 1580702706.0 0 0 [] \n"
-			     "1 empty 100644 0:0 1580702706.0 0 1 [] \n"
-			     "1 folder 40750 0:0 1580702706.0 0 0 [] \n"
-			     "1 long 104640 1:2 1580702706.0 131076 1 [] %s\n"
-			     "1 pipe 10644 0:0 1580702706.0 0 0 [] \n"
-			     "1 rows 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n"
-			     "2 link 120777 0:0 1580702706.0 0 0 [] 2e2e2f726f7773\n"
-			     "2 same 100644 0:0 1580702706.0 6 2 [06757365722e610162] %s\n",
-			     copy->zeros, copy->rows, copy->rows);
-
-	CHECK_STR(listed, wanted);
-	/* Only root restores owners, and not every file system has attributes. */
-	if (lchown(bench_path("_data"), 1, 2) < 0 ||
-	    setxattr(bench.folder, "user.a", "b", 1, 0) < 0)
+	CHECK_STR(
+		list_manifest(golden_read(arena_printf(&bench.arena, "%s/manifest", copy->folder))),
+		list_released_files(copy));
+	if (!can_restore_all())
 		return;
 	golden_copy(copy->folder, bench_path("sender/slot.1"));
-	x.action = TRANSFER_RESTORE;
-	CHECK(waitpid(fork_test_job(&x, "sender", NULL), &status, 0) > 0);
-	CHECK_INT(status, 0);
-	check_restored_files();
+	restore_from("sender");
 	scratch_remove(bench_path("sender"));
-	CHECK_INT(run_transfer(x, NULL), 0);
-	CHECK_STR(list_manifest(golden_read_path(bench_path("receiver/slot.1/manifest"))), listed);
-	golden_compare("the mark after a copy", golden_read(copy->mark),
-		       golden_read_path(bench_path("_data.generation")));
+	CHECK_INT(run_transfer(order_for_copy(), NULL), 0);
+	CHECK_STR(list_manifest(golden_read_path(bench_path("receiver/slot.1/manifest"))),
+		  list_released_files(with_blake2b));
+	if (copy == with_blake2b) /* the first release had no steps */
+		golden_compare("the mark after a copy", golden_read(copy->mark),
+			       golden_read_path(bench_path("_data.generation")));
 }
 
 TEST(a_released_copy_restores_every_file)
 {
 	for_each_copy(restore_copy);
+}
+
+static void continue_copy(void)
+{
+	if (!can_restore_all())
+		return;
+	golden_copy(copy->folder, bench_path("sender/slot.1"));
+	CHECK_INT(mkdir(bench_path("receiver"), 0700), 0);
+	CHECK_INT(mkdir(bench_path("receiver/slot.1"), 0700), 0);
+	golden_copy(copy->folder, bench_path("receiver/slot.1"));
+	restore_from("sender");
+	CHECK(!unit_failed());
+	const struct slice mark = golden_read(copy->mark);
+
+	scratch_write(bench_path("_data.generation"), mark.data, mark.len);
+	bench.step = copy == with_blake2b ? lineage_copy_step(0) : 0;
+	scratch_write(bench_path("_data/new"), "new", 3);
+	CHECK_INT(run_transfer(order_for_copy(), NULL), 0);
+	CHECK_INT(unlink(bench_path("_data/new")), 0);
+	CHECK_INT(unlink(bench_path("_data/long")), 0);
+	CHECK_INT(unlink(bench_path("_data.generation")), 0);
+	restore_from("receiver");
+	CHECK_STR(golden_read_path(bench_path("_data/new")).data, "new");
+}
+
+TEST(the_next_copy_replaces_a_released_one_at_both_ends)
+{
+	for_each_copy(continue_copy);
 }
 
 /* ---- marks ---- */

@@ -143,15 +143,16 @@ TEST(a_released_workers_assignments_have_its_task_network_and_secret)
 	check_assignments("25d82f3d/worker");
 }
 
-TEST(a_copy_to_a_released_worker_is_ordered_at_that_workers_level)
+/* Returns the level of the order by which h2 fetches its copy; 0: it has none. */
+static uint64_t level_of_copy(uint32_t worker_level)
 {
 	struct transfer_plan plan;
 	uint64_t level = 0;
 
-	begin_values_test();
-	CHECK(!unit_failed());
-	((struct cluster *)(uintptr_t)state_cluster(&state))->level = 4;
-	((struct node *)(uintptr_t)state_node_named(&state, "h1"))->description.level = 4;
+	((struct cluster *)(uintptr_t)state_cluster(&state))->level = LEVEL_OWN;
+	((struct node *)(uintptr_t)state_node_named(&state, "h1"))->description.level = LEVEL_OWN;
+	((struct node *)(uintptr_t)state_node_named(&state, "h2"))->description.level =
+		worker_level;
 	transfers_init(&plan);
 	plan.state = &state;
 	plan.era = ((const struct volume *)find_by_hashed_name(OBJECT_VOLUME, "data.1"))->era;
@@ -164,5 +165,13 @@ TEST(a_copy_to_a_released_worker_is_ordered_at_that_workers_level)
 			level = LIST_AT(orders, struct transfer, i)->level;
 	}
 	transfers_done(&plan);
-	CHECK_INT(level, 3);
+	return level;
+}
+
+TEST(a_copy_is_ordered_at_its_workers_level_and_not_for_an_older_one)
+{
+	begin_values_test();
+	CHECK(!unit_failed());
+	CHECK_INT(level_of_copy(LEVEL_OLDEST), LEVEL_OLDEST);
+	CHECK_INT(level_of_copy(LEVEL_OLDEST - 1), 0);
 }

@@ -22,6 +22,13 @@ static char folder[SCRATCH_PATH];
 static struct transfer order;
 static int first_block, end_block; /* the numbers of the blocks that a job takes */
 
+static void (*hash_block)(struct slice bytes, char hash[SHA256_LEN]); /* for job_reads */
+
+static void hash_as_0_3(struct slice bytes, char hash[SHA256_LEN])
+{
+	sha256(bytes, (uint8_t *)hash);
+}
+
 static struct slice numbered_block(int number)
 {
 	return slice_of(arena_printf(&tested.job.arena, "block %d", number));
@@ -63,7 +70,7 @@ static void job_reads(void)
 	for (int i = first_block; i < end_block; i++) {
 		char hash[SHA256_LEN];
 
-		manifest_hash(blocks_digest(&tested.blocks), numbered_block(i), hash);
+		hash_block(numbered_block(i), hash);
 		if (!blocks_have(&tested.blocks, (struct slice){ hash, SHA256_LEN }))
 			job_fail(ERR_NOT_FOUND, "missing");
 		if (!slice_equal(blocks_read(&tested.blocks, hash), numbered_block(i)))
@@ -83,9 +90,8 @@ static int run_on_blocks(void (*job)(void), int first, int end)
 		entropy_fill(drawn, sizeof(drawn));
 	if (pid != 0)
 		return waitpid(pid, &status, 0) > 0 && WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
-	tested.job = (struct job){ .order = { .what = &order, .is_ordered = 1 },
-				   .folder = folder,
-				   .frozen_link = "frozen" };
+	tested.job =
+		(struct job){ .order.what = &order, .folder = folder, .frozen_link = "frozen" };
 	job_run_init(&tested);
 	fd = open("/dev/null", O_WRONLY);
 	if (fd < 0 || chdir(folder) < 0 || dup2(fd, STDOUT_FILENO) < 0)
@@ -107,6 +113,7 @@ static void remove_block_folder(void)
 static void make_block_folder(void)
 {
 	order = (struct transfer){ .action = TRANSFER_SEND, .slot = "slot", .generation = 7 };
+	hash_block = manifest_hash;
 	scratch_make(folder);
 	io_clock_stop();
 	unit_after_test(remove_block_folder);
@@ -178,7 +185,7 @@ TEST(a_pack_has_its_golden_bytes)
 	make_block_folder();
 	CHECK_INT(run_on_blocks(job_stores, 0, MANY), 0);
 	CHECK_INT(count_by_ending("", NULL), LOOSE + 1);
-	golden = golden_check("level-2/copy.pack1", read_only_pack());
+	golden = golden_check("level-3/copy.pack2", read_only_pack());
 	CHECK_INT(count_by_ending(PACK_SUFFIX, path), 1);
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(run_on_blocks(job_reads, 0, MANY), ERR_NOT_FOUND);
@@ -199,21 +206,54 @@ static void job_reads_manifest(void)
 		_exit(FAILED_CHECK);
 }
 
-TEST(a_copy_of_level_3_replaces_an_older_one_and_has_its_golden_bytes)
+TEST(a_manifest_has_its_golden_bytes)
 {
-	char path[2 * SCRATCH_PATH];
-
 	make_block_folder();
 	CHECK_INT(run_on_blocks(job_stores, 0, MANY), 0);
-	order.level = 3;
-	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
-	CHECK_INT(run_on_blocks(job_stores, 0, MANY), 0);
-	CHECK_INT(count_by_ending("", NULL), LOOSE + 1);
-	CHECK_INT(count_by_ending(".pack2", path), 1);
-	golden_check("level-3/copy.pack2", golden_read_path(path));
 	golden_check("level-3/copy.manifest", golden_read_path(scratch_file(folder, STORED_COPY)));
-	order.level = 0;
 	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
+}
+
+/* As a capture does for files that have not changed. */
+static void job_keeps_old_blocks(void)
+{
+	struct buf out;
+
+	buf_init(&out, MANIFEST_MAX);
+	buf_add_uint(&out, MANIFEST_HEAD, order.generation);
+	manifest_add(&out, &(struct manifest_entry){ { 0, S_IFDIR }, .name = SLICE("data") });
+	for (int i = first_block; i < end_block; i++) {
+		const struct slice block = numbered_block(i);
+		char hash[SHA256_LEN];
+
+		hash_as_0_3(block, hash);
+		manifest_add(&out,
+			     &(struct manifest_entry){ { 1, S_IFREG, [ENTRY_SIZE] = block.len },
+						       .name = block,
+						       .data = { hash, SHA256_LEN } });
+	}
+	blocks_commit(&tested.blocks, buf_slice(&out));
+}
+
+TEST(a_pack_of_0_3_is_read_and_shrinks_into_one_of_today)
+{
+	const struct slice pack = golden_read("level-2/copy.pack1");
+	char name[SCRATCH_PATH];
+
+	make_block_folder();
+	hash_block = hash_as_0_3;
+	(void)snprintf(name, sizeof(name), "%064d" PACK_FIRST_SUFFIX, 1);
+	scratch_write(scratch_file(folder, name), pack.data, pack.len);
+	CHECK_INT(run_on_blocks(job_reads, LOOSE, MANY), 0);
+	CHECK_INT(run_on_blocks(job_keeps_old_blocks, LOOSE, MANY), 0);
+	CHECK_INT(count_by_ending(PACK_FIRST_SUFFIX, NULL), 1);
+	CHECK_INT(run_on_blocks(job_keeps_old_blocks, LOOSE, LOOSE + 2), 0);
+	CHECK_INT(count_by_ending(PACK_FIRST_SUFFIX, NULL), 0);
+	CHECK_INT(count_by_ending(PACK_SUFFIX, NULL), 1);
+	CHECK_INT(run_on_blocks(job_reads_manifest, LOOSE, LOOSE + 2), 0);
+	CHECK_INT(run_on_blocks(job_stores, LOOSE, LOOSE + 2), 0);
+	CHECK_INT(run_on_blocks(job_reads, LOOSE, LOOSE + 1), ERR_NOT_FOUND);
+	CHECK_INT(run_on_blocks(job_reads_manifest, LOOSE, LOOSE + 2), 0);
 }
 
 TEST(a_full_pack_is_followed_by_another)

@@ -104,16 +104,9 @@ static void add_records(const char *records)
 /* Feeds the archive's first bytes in two parts. */
 static int import_split(size_t len, size_t split)
 {
-	const struct tar_tree_config config = { "v",
-						1,
-						MANIFEST_SHA256_MAX,
-						strip,
-						0750,
-						70,
-						71,
-						store_in_map,
-						keeps_all_but_labels,
-						NULL };
+	const struct tar_tree_config config = {
+		"v", 1, 32 << 20, strip, 0750, 70, 71, store_in_map, keeps_all_but_labels, NULL
+	};
 	int err;
 
 	why.text[0] = '\0';

@@ -47,7 +47,7 @@ static int add_to_folder_sum(const char *path, const struct stat *st, int kind, 
 		n += read(fd, text + n, FILE_MAX);
 		close(fd);
 	}
-	manifest_hash(DIGEST_BLAKE2B, (struct slice){ text, (size_t)n }, hash);
+	manifest_hash((struct slice){ text, (size_t)n }, hash);
 	folder_sum += bytes_get_u64(hash);
 	return 0;
 }
@@ -240,7 +240,7 @@ static void kill_at_each_call(struct slice none)
 
 		mirror_write(&tested.blocks, "t/_data", blocks_reader(draft), none, -1);
 		mirror_write(&tested.blocks, "t/_data.ready/tree", blocks_reader(draft), none, -1);
-		stored_write(fd, STORED_COPY, (struct stored){ draft, DIGEST_BLAKE2B });
+		stored_write(fd, STORED_COPY, draft);
 		close(fd);
 		is_killed = restore_until_killed(final, calls);
 		REQUIRE(marks_settle(&tested.volumes, "t/_data"));
@@ -271,7 +271,7 @@ static void copy_huge_hole(struct slice none)
 		      capture_with(&tested.capture, none, &(struct capture_pause){ 0 }));
 	const struct stored copy = stored_read(&tested.job, STORED_COPY);
 
-	REQUIRE(copy.manifest.len > MANIFEST_SHA256_MAX);
+	REQUIRE(copy.manifest.len > 32 << 20);
 	mirror_write(&tested.blocks, "tree", blocks_reader(copy.manifest), none, -1);
 	int fd = open("tree/sparse", O_RDONLY);
 

@@ -121,8 +121,7 @@ static void shelve_copy(const char *slot, const char *volume, uint64_t generatio
 	manifest_add(&b, &(struct manifest_entry){ { 0, S_IFDIR }, .name = SLICE("first") });
 	manifest_add(&b, &(struct manifest_entry){ { 0, S_IFDIR }, .name = slice_of(volume) });
 	REQUIRE(mkdir(slot, 0700) == 0);
-	stored_write(open(slot, O_RDONLY), STORED_COPY,
-		     (struct stored){ buf_slice(&b), DIGEST_BLAKE2B });
+	stored_write(open(slot, O_RDONLY), STORED_COPY, buf_slice(&b));
 	buf_done(&b);
 }
 

@@ -9,17 +9,6 @@
 
 /* ---- holdings ---- */
 
-TEST(a_leader_of_level_1_causes_no_list)
-{
-	struct rig *r = rig_new(0);
-
-	rig_order(r, &(struct session_order){ .measure_volumes = 1 });
-	rig_tell_volume_event(r, "a");
-	rig_advance(r, MINUTE_MS);
-	CHECK_INT(r->job_count, 0);
-	rig_free(r);
-}
-
 TEST(each_session_gets_a_list_and_then_only_its_changes)
 {
 	struct rig *r = rig_new(1);
@@ -142,6 +131,21 @@ TEST(a_list_that_began_before_a_change_ended_is_repeated_and_always_sent)
 
 /* ---- checks and changes ---- */
 
+/* A first start also waits for a list that has begun after its check. */
+static void end_open_lists(struct rig *r)
+{
+	while (rig_end_list(r, ""))
+		rig_advance(r, SOON_MS / 10);
+}
+
+static int pass_check(struct rig *r)
+{
+	const int has_ended = rig_end_duty(r, TRANSFER_CHECK, 0);
+
+	end_open_lists(r);
+	return has_ended;
+}
+
 TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 {
 	struct rig *r = rig_new(1);
@@ -152,8 +156,7 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	CHECK_INT(r->statuses[0].state, TASK_PREPARING);
 	rig_add_duty(r, TRANSFER_CHECK, "0", "a");
 	rig_assign(r);
-	CHECK(rig_open_job(r, TRANSFER_CHECK, 0) && rig_open_job(r, TRANSFER_CHECK, 0)->is_ordered);
-	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
+	CHECK(pass_check(r));
 	CHECK_INT(r->statuses[0].state, TASK_READY);
 	r->tasks[0].desired_state = TASK_RUNNING;
 	r->duties[0].generation++;
@@ -161,7 +164,7 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	CHECK(rig_end_duty(r, TRANSFER_CHECK, ERR_IO));
 	rig_advance(r, SOON_MS);
 	CHECK_STR(r->states[0], "created");
-	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
+	CHECK(pass_check(r));
 	CHECK_INT(r->statuses[0].state, TASK_RUNNING);
 	rig_free(r);
 }
@@ -179,6 +182,7 @@ TEST(a_task_starts_although_its_releases_files_cannot_be_brought)
 
 		CHECK(job && job->tracked == (i != 2));
 		CHECK(rig_end_duty(r, TRANSFER_CHECK, i == 2 ? 0 : ERR_FULL));
+		end_open_lists(r);
 		rig_advance(r, SOON_MS);
 	}
 	CHECK_INT(r->statuses[0].state, TASK_RUNNING);
@@ -191,7 +195,7 @@ TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute
 
 	CHECK(rig_end_list(r, ""));
 	rig_add_task(r, "db", "a")->awaits_check = 1;
-	rig_add_duty(r, TRANSFER_CHECK, "0", "a")->level = LINEAGE_LEVEL;
+	rig_add_duty(r, TRANSFER_CHECK, "0", "a");
 	rig_assign(r);
 	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
 	rig_advance(r, MINUTE_MS - SOON_MS);
@@ -201,7 +205,7 @@ TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute
 	rig_free(r);
 }
 
-TEST(a_lost_or_newer_volume_rejects_its_task)
+TEST(a_newer_volume_rejects_its_task_and_a_lost_one_lets_it_wait)
 {
 	for (int is_lost = 0; is_lost <= 1; is_lost++) {
 		struct rig *r = rig_new(1);
@@ -211,8 +215,8 @@ TEST(a_lost_or_newer_volume_rejects_its_task)
 		rig_add_duty(r, TRANSFER_CHECK, "0", "a");
 		rig_assign(r);
 		CHECK(rig_end_duty(r, TRANSFER_CHECK, is_lost ? ERR_NO_VOLUME : ERR_STALE));
-		CHECK_INT(r->statuses[0].state, TASK_REJECTED);
-		CHECK_INT(r->statuses[0].causes, is_lost ? CAUSE_VOLUME_LOST : CAUSE_OTHER);
+		CHECK_INT(r->statuses[0].state, is_lost ? TASK_PREPARING : TASK_REJECTED);
+		CHECK_INT(r->statuses[0].causes, is_lost ? 0 : CAUSE_OTHER);
 		CHECK(rig_end_list(r, ""));
 		CHECK_INT(r->pieces, 2);
 		rig_free(r);
@@ -284,19 +288,15 @@ TEST(a_failed_change_is_reported_again_to_the_next_leader)
 	rig_free(r);
 }
 
-TEST(a_restore_of_level_1_waits_only_for_its_own_service)
+TEST(a_task_that_expects_its_own_restore_does_not_start)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new(1);
 
-	rig_add_task(r, "other", "a");
 	rig_add_task(r, "db", "a")->copy = &(struct volume_copy){ .generation = 7 };
-	rig_add_duty(r, TRANSFER_RESTORE, "1", "a");
+	rig_add_duty(r, TRANSFER_RESTORE, "0", "a");
 	rig_assign(r);
-	CHECK_STR(r->states[1], "created");
-	CHECK(rig_open_job(r, TRANSFER_RESTORE, 0) &&
-	      !rig_open_job(r, TRANSFER_RESTORE, 0)->is_ordered);
-	CHECK(rig_end_duty(r, TRANSFER_RESTORE, 0));
-	CHECK_STR(r->states[1], "running");
+	CHECK(!rig_open_job(r, TRANSFER_RESTORE, 0));
+	CHECK_INT(r->statuses[0].state, TASK_REJECTED);
 	rig_free(r);
 }
 
@@ -318,7 +318,8 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 	rig_add_task(r, "other", "b");
 	rig_add_duty(r, TRANSFER_SEND, "0", "a");
 	rig_assign(r);
-	CHECK(ask_for_copy(r, "0 7 0"));
+	CHECK(!ask_for_copy(r, "0 7 0")); /* it lacks the step of the peer's copy */
+	CHECK(ask_for_copy(r, "0 7 0+0"));
 	CHECK_INT(rig_open_job(r, TRANSFER_SEND, 0)->writers, 2);
 	CHECK(rig_end_duty(r, TRANSFER_SEND, 0));
 	r->duties[0].task_id = "ticket";
@@ -327,7 +328,7 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 		r->tasks[i].desired_state = TASK_SHUTDOWN;
 		rig_assign(r);
 		rig_advance(r, MINUTE_MS);
-		CHECK_INT(ask_for_copy(r, "ticket 7 1") != NULL, i);
+		CHECK_INT(ask_for_copy(r, "ticket 7 1+0") != NULL, i);
 	}
 	rig_add_task(r, "backup", "a");
 	rig_assign(r);
@@ -345,7 +346,7 @@ TEST(a_silent_engine_does_not_give_up_a_living_task_with_a_bound_volume)
 		rig_add_task(r, "db", "a")->awaits_check = is_bound;
 		rig_add_duty(r, is_bound ? TRANSFER_CHECK : TRANSFER_KEEP, "0", "a");
 		rig_assign(r);
-		CHECK_INT(rig_end_duty(r, TRANSFER_CHECK, 0), is_bound);
+		CHECK_INT(pass_check(r), is_bound);
 		r->is_down = 1;
 		rig_lose_engine(r);
 		rig_advance(r, 2 * (uint64_t)ENGINE_GRACE_LIVE_MS);

@@ -12,7 +12,7 @@ enum { RIG_MAX = 64, SOON_MS = 2000, MINUTE_MS = 60000 };
 
 struct rig_job {
 	uint64_t id;
-	int action, measures, is_ordered;
+	int action, measures;
 	uint32_t writers, tracked;
 };
 
