@@ -22,7 +22,7 @@ const struct json *node_volumes_holder(const struct json *v, const char *node_id
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
 int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 		      struct node_volumes *out, struct errmsg *msg);
-/* Returns 1 if the task needs a volume that is still on the node, or if that is not known. */
+/* Returns 1 if the task needs a volume that is still on the node. */
 int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume of `count`, with the command that moves it. */
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);

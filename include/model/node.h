@@ -100,7 +100,8 @@ struct node {
 	struct manager_status *manager_status;
 	const char *join_key;	/* internal: the public key of its join request, in base64 */
 	/* internal: the era in which the swarm has learned which volumes it holds; 0: never. An era
-	 * ends when the managers return to a backup, or continue without their majority. */
+	 * ends when the managers return to a backup, or continue without their majority.
+	 * See also ERA_UNLISTED (applets/manager/volumes/facts/bound.h). */
 	uint64_t counted_era;
 	/* Internal: during this drain, services that need the host may leave (model/affinity.h). */
 	int lifts_needs;
@@ -180,8 +181,8 @@ struct cluster {
 	const char *worker_token, *manager_token;
 	const char *unlock_key;		/* internal: SWMKEY-1-...; NULL: autolock is off */
 	struct list logins;		/* internal: struct web_login (model/web.h) */
-	struct labels homes;		/* internal: "NAME.SLOT" of removed services with copies ->
-					 * id of the node with the newest data */
+	struct labels homes;		/* only migrations read it: "NAME.SLOT" of removed services
+					 * -> id of the node with the newest data */
 	uint64_t level;			/* see state_level; 0: LEVEL_FIRST */
 };
 

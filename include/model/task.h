@@ -95,17 +95,16 @@ struct network_attachment {
 	const struct json *asked;	/* a user's container: the EndpointConfig, or NULL */
 };
 
-/* The copy of a slot's volumes (COPY_LABEL). Each task passes it on to its successor. */
+/* The copy of a set of volumes (COPY_LABEL, volume.h). */
 struct volume_copy {
-	uint64_t generation;	/* a log index; grows whenever the slot moves to another node */
+	uint64_t generation;	/* of the data that it has */
 	const char *peer;	/* id of the node that keeps the copy, or NULL */
 	int64_t copied_at;	/* Unix ns: the peer has all that was written before; 0: no copy */
 	const char *err;	/* why the last attempt failed, or NULL */
 	int is_final;		/* no task has run since that copy */
-	int is_only;		/* the slot's node has lost the data, so the peer must stay */
-	int64_t lost_at;	/* Unix ns since when the slot's node is down; 0: it is not */
-	/* Not 0: the slot has moved, and no task has started since. The task needs the copy of this
-	 * generation, from copied_at; `peer` is the node that the slot has left. */
+	int is_only;		/* only migrations read it: the home had lost the data */
+	int64_t lost_at;	/* Unix ns since when the home is lost; 0: it is not */
+	/* Only in a task. Not 0: its node is unpacking the copy of this generation. */
 	uint64_t restores;
 	uint64_t step;		/* of the copy's mark (lineage.h) */
 	const char *obstacle;	/* why the peer could not unpack its copy, or NULL */
@@ -142,7 +141,8 @@ struct task {
 	const char *home;	/* internal: id of the node that has its slot's data, or NULL */
 	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
 	struct list failures;	/* internal: struct node_failures, of its predecessors */
-	struct volume_copy *copy;	/* NULL: its volumes are not copied */
+	/* Set by the API; NULL: its volumes are not copied. Only migrations read a stored one. */
+	struct volume_copy *copy;
 	uint64_t level;		/* internal: what its node must have (model/level.h); 0: any */
 	/* internal: the swarm's default when the task was created, if its spec has no driver */
 	const struct driver_config *log_driver;

@@ -160,8 +160,8 @@ struct volume {
 	uint64_t replaced;
 	int64_t copy_wanted_at; /* Unix ns: its set is copied at once until a copy is that new */
 	int needs_files; /* of a tie: its tasks have had files there, and start only with some */
-	/* Of level 6: the project that has last written to it, and each service that has written
-	 * to it -> what that asks of the backups (applets/manager/volumes/facts/data_writers.h). */
+	/* The project that has last written to it, and each service that has written to it ->
+	 * what that asks of the backups (applets/manager/volumes/facts/data_writers.h). */
 	const char *project;
 	struct labels writers;
 };

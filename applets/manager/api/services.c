@@ -17,7 +17,7 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/facts/former_spec.h"
-#include "applets/manager/volumes/legacy.h"
+#include "applets/manager/volumes/volume_control.h"
 #include "applets/routes/labelled.h"
 #include "base/ascii.h"
 #include "docker/image_version.h"
@@ -716,7 +716,6 @@ enum api_outcome service_remove(struct call *c)
 
 	if (!s)
 		return API_REPLIED;
-	copies_bequeath(c->turn->state, s, c->turn->arena, c->turn->txn);
 	txn_remove(c->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	return reply_later(c, 200, NULL);
 }

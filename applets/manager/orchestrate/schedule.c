@@ -11,7 +11,7 @@
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
-#include "applets/manager/volumes/legacy.h"
+#include "applets/manager/volumes/pinning.h"
 #include "model/condition.h"
 #include "model/interface.h"
 #include "model/kept.h"
@@ -55,13 +55,11 @@ static struct candidate *choose_any_node(struct scheduler *p, struct task *t, co
 					 uint64_t *causes)
 {
 	const struct list volumes = bound_volumes(p->turn->arena, p->turn->state, t);
-	int has_objects = state_level(p->turn->state) >= VOLUMES_LEVEL;
 	struct placing *all = &p->nodes;
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
-	if (volumes.count && (has_objects || t->home)) {
-		struct pinning h = has_objects ? pinning_place(p->volumes, all, t, &volumes) :
-						legacy_place(all, t);
+	if (volumes.count) {
+		struct pinning h = pinning_place(p->volumes, all, t, &volumes);
 
 		*why = h.why ? affinity_explain_wait(p->turn, t, h.why) : NULL;
 		*causes = h.causes;
