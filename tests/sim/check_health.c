@@ -134,7 +134,7 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 					 NULL;
 
 		if (host && task_is_active(t) && id && !engine_find(host, slice_of(id)) &&
-		    (engine_withholds(host, id)))
+		    engine_withholds(host, id))
 			return 1;
 	}
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
