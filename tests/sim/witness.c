@@ -212,11 +212,6 @@ void witness_mishap(struct host *host)
 	m->broken_us = m->troubled_us = host->sim->now_us;
 }
 
-void witness_no_room(struct host *host)
-{
-	host->sim->witness->world.machines[host->number].refused_us = host->sim->now_us;
-}
-
 int witness_was_troubled(const struct host *host, uint64_t within_us)
 {
 	return host->sim->witness->world.machines[host->number].troubled_us + within_us >

@@ -24,8 +24,6 @@ void witness_changed(struct sim *sim, const struct change *change);
 void witness_restored(struct sim *sim, uint64_t backup_us);
 /* A call to the host's engine, or a job, fails or hangs. */
 void witness_mishap(struct host *host);
-/* A job finds the host's disk full. */
-void witness_no_room(struct host *host);
 /* Returns 1 if the host, or its way to the leader, has failed within that time. */
 int witness_was_troubled(const struct host *host, uint64_t within_us);
 

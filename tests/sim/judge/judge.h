@@ -41,7 +41,6 @@ struct judge_machine {
 	int is_member, is_ready, is_down, is_active, is_drained; /* as in `node ls` */
 	uint64_t down_us; /* its UpdatedAt when it was shown as down; a slow log shows that late */
 	int is_full; /* its disk takes or unpacks no copy */
-	uint64_t refused_us; /* when a job last found no room on it */
 	uint64_t broken_us; /* when its daemon, its engine or a job last failed to work */
 	uint64_t absent_us; /* when its daemon was last out of touch with a leader that works */
 	uint64_t troubled_us; /* the later of both */

@@ -272,7 +272,8 @@ TEST(rm_waits_for_tasks_that_are_stopping)
 	"{'ID':'t2','CreatedAt':'2026-11-24T00:00:06Z','ServiceID':'db','Slot':1," \
 	"'DesiredState':'running','Status':" status "}"
 #define WAITING \
-	NEXT("{'State':'pending','Err':'its volume is on h2: that node is drained; activate it'}")
+	NEXT("{'State':'pending','SwarmboxCauses':64," \
+	     "'Err':'its volume is on h2: that node is drained; activate it'}")
 #define TASKS_OF_NODE ALWAYS("GET /tasks?filters=%7B%22node", "[" STOPPED "]")
 
 TEST(a_drain_names_the_volumes_that_stay_unless_the_swarm_leaves_data)
