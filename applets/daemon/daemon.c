@@ -146,8 +146,7 @@ static void announce_ready(struct daemon *d)
 	}
 	log_printf(LOG_INFO, "node %s is ready", d->config->node.node_id);
 	waiting_answer(&d->cluster.starter, 200, NULL);
-	daemon_tell(&d->process, "ready\n");
-	program_ready(&d->program);
+	program_ready(&d->program, managing_find_older_node(&d->managing.machine));
 }
 
 static void on_daemon_signal(void *context, int signal)
@@ -372,7 +371,7 @@ static void announce_if_ready(void *context)
 		announce_ready(d);
 	/* Neither is proof for a binary on trial. */
 	if (worker_is_recalled(d->working.worker) || has_started_on_full_disk(d))
-		daemon_tell(&d->process, "ready\n");
+		program_tell_ready(&d->program);
 }
 
 /* ---- start and end ------------------------------------------------------------ */
@@ -550,6 +549,8 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 	if (!d->node.is_manager && d->config->node.begin == RAFT_FORCE)
 		return errmsg_set(msg, ERR_INVALID, "--force-new-cluster: this node is a worker: "
 				  "only a manager has the swarm's log");
+	if (program_check_data(&d->program, msg) < 0)
+		return ERR_UNSUPPORTED;
 	if (!identity_is_manager(d->node.trust) && d->config->node.unlock_key)
 		lock_open(&d->node);
 	if (d->node.is_manager)

@@ -27,6 +27,7 @@
 #include "applets/manager/monitor/monitor.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/older_nodes.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/peer_message.h"
 #include "applets/manager/request_list.h"
@@ -50,7 +51,7 @@ struct agent_session {
 	uint64_t leadership;	/* if the agent is connected to us: the leadership that was last
 				 * told about the session */
 	int announced;
-	int is_early;		/* at the leader: see legacy.h */
+	bool is_held;		/* at the leader: not served, see older_nodes.h */
 	int told_leave;		/* own agent: it got the order to leave */
 };
 
@@ -63,6 +64,7 @@ struct sessions {
 	uint64_t next_ms;		/* end no more of them before then */
 	uint64_t alone_ms;		/* no leader is known: close the agents' connections then */
 	uint64_t alone_wait_ms;
+	struct older_nodes older;	/* at the leader */
 };
 
 /* A node that asked to join or to leave the managers. */

@@ -15,6 +15,7 @@
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "model/condition.h"
+#include "model/older.h"
 
 #define DOWN_MESSAGE "heartbeat failure"	/* docker's */
 #define LEFT_MESSAGE "it has left the swarm"
@@ -334,6 +335,19 @@ static int note_attachment(struct reports *t, const struct state *s, const char 
 	return 0;
 }
 
+void reports_limit_times(struct session_report *report, int64_t now_ns)
+{
+	for (uint32_t i = 0; i < report->statuses.count; i++) {
+		struct session_status *status = (struct session_status *)(uintptr_t)
+			LIST_AT(&report->statuses, struct session_status, i);
+
+		if (status->status.timestamp > now_ns)
+			status->status.timestamp = now_ns;
+		if (status->status.timestamp < 0)
+			status->status.timestamp = 0;
+	}
+}
+
 int reports_report(struct reports *t, const struct state *s, const char *node_id,
 		   const struct session_report *report)
 {
@@ -397,6 +411,18 @@ void reports_left(struct reports *t, const char *node_id, uint64_t now_ms)
 		set_deadline(t, slice_of(node_id), n, now_ms);
 }
 
+void reports_older(struct reports *t, const struct state *s, const char *node_id,
+		   const struct session_report *report, uint64_t now_ms)
+{
+	const struct session_report refused = { .description = report->description,
+						.node_message = OLDER_NODE_MESSAGE };
+
+	if (report->left)
+		reports_left(t, node_id, now_ms);
+	else if (report->description)	/* after an error, the stored one stays */
+		(void)note_description(t, s, node_id, &refused);
+}
+
 /* Returns 1 if some node does not have the new root yet. Checks first the node that it found the
  * last time: a rotation may wait for days, and a swarm may have many nodes. */
 static int rotation_waits(struct reports *t, const struct api_context *view,
@@ -441,8 +467,13 @@ static void expire_nodes(struct reports *t, const struct state *s, uint64_t now_
 
 		if (n->deadline_ms > now_ms)
 			break;
-		if (stored && stored->description.is_stopped && !n->is_awaited && !n->left &&
-		    !n->replaced) {
+		const bool may_return = stored && !n->left && !n->replaced;
+
+		if (may_return && node_is_older(stored)) {
+			set_deadline(t, node_id, n, now_ms + NODE_OLDER_GRACE_MS);
+			continue;
+		}
+		if (may_return && stored->description.is_stopped && !n->is_awaited) {
 			n->is_awaited = 1;
 			set_deadline(t, node_id, n, now_ms + NODE_STOPPED_MORE_MS);
 			continue;

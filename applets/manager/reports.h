@@ -29,6 +29,8 @@ enum {
 	/* The same after the host has been silent for CHANNEL_SILENT_MS: if the network had only a
 	 * short fault, the agent connects again within a second. */
 	NODE_SILENT_GRACE_MS = 1300,
+	/* An older node never becomes down. It keeps a deadline, as its host may join again. */
+	NODE_OLDER_GRACE_MS = 3600 * 1000,
 	/* Agents spread their new connections (AGENTS_SHAKE_MS): so many need one more second. */
 	NODES_PER_GRACE_S = 250,
 };
@@ -55,11 +57,17 @@ void reports_done(struct reports *t);
 /* We begin to lead: a node that counts as ready and has no session gets NODE_GRACE_MS to open
  * one. */
 void reports_lead(struct reports *t, const struct state *s, uint64_t now_ms);
+/* Limits reported times to the swarm's: a node's clock may be hours ahead, and updates wait for
+ * some time after a task's start. Times before 1970 are invalid. */
+void reports_limit_times(struct session_report *report, int64_t now_ns);
 /* A report from a node's agent. Copied. ERR_DENIED: a status is of another node's task; ERR_LIMIT:
  * a part is over one of these limits; ERR_INVALID: an amount of CPU or memory is negative or over
  * TURN_RESOURCE_MAX, or an attachment is incomplete. The part with the error is ignored. */
 int reports_report(struct reports *t, const struct state *s, const char *node_id,
 		   const struct session_report *report);
+/* A report from an older node (model/older.h). Only its description and its leaving count. */
+void reports_older(struct reports *t, const struct state *s, const char *node_id,
+		   const struct session_report *report, uint64_t now_ms);
 /* A node's session begins or ends. A node has at most one. address: the address that its agent
  * connects from, so that no node can claim another's; 0 = not known. */
 void reports_session_begins(struct reports *t, const char *node_id, struct ip address);

@@ -10,7 +10,6 @@
  */
 #include <string.h>
 #include <stdio.h>
-#include "applets/manager/legacy.h"
 #include "applets/manager/dispatch/recipient.h"
 #include "applets/manager/monitor/tool_images.h"
 #include "applets/manager/private.h"
@@ -18,6 +17,7 @@
 #include "codec/frames.h"
 #include "codec/json.h"
 #include "codec/netmap.h"
+#include "model/older.h"
 
 enum {
 	RESTARTS_AT_ONCE = 128,
@@ -96,6 +96,7 @@ void sessions_done(struct manager *m)
 
 	while ((e = map_first(&m->sessions.all)))
 		forget_session(m, e->value);
+	older_nodes_done(&m->sessions.older);
 }
 
 int sessions_is_own(const struct manager *m, uint64_t session)
@@ -199,6 +200,7 @@ static void lose_session(struct step *s, struct agent_session *r, int is_silent)
 static void drop_session(struct step *s, struct agent_session *r, enum session_end end)
 {
 	r->announced = 0;
+	r->is_held = false;
 	effects_add(s->fx, EFFECT_SESSION_DROP)->session_drop =
 		(struct effect_session_drop){ r->at, end };
 }
@@ -258,14 +260,15 @@ static int has_other_address(const struct state *state, const struct agent_sessi
 
 /* Serves a new session, unless another host may be its node (dispatch/rivals.h). A new leader first
  * gives the host at the node's known address the time to connect. */
-static void admit_session(struct step *s, struct agent_session *r, struct ip address)
+static void admit_session(struct step *s, struct agent_session *r)
 {
 	const struct leadership *lead = s->m->lead;
 	const struct address other = assignments_session(&lead->assignments, r->node_id);
 	const uint64_t settled_ms = lead->began_ms + RIVAL_WAIT_MS;
-	const bool is_waiting = ip_equal(address, WAITING_ADDRESS);
+	const bool is_waiting = ip_equal(r->address, WAITING_ADDRESS);
 
-	r->address = address;
+	r->is_held = false;
+	older_nodes_release(&s->m->sessions.older, r->node_id);
 	if (!is_waiting && is_managers_agent(s->m, r) &&
 	    (!other.id || other.manager != r->at.manager)) {
 		end_other(s, other);
@@ -278,6 +281,24 @@ static void admit_session(struct step *s, struct agent_session *r, struct ip add
 	} else {
 		serve_session(s, r);
 	}
+}
+
+static void hold_session(struct step *s, struct agent_session *r)
+{
+	r->is_held = true;
+	older_nodes_hold(&s->m->sessions.older, r->node_id, r->at);
+}
+
+/* The session of an older node waits for a description that shows its upgrade. */
+static void open_session(struct step *s, struct agent_session *r, struct ip address)
+{
+	const struct node *n = state_node(&s->m->state, r->node_id);
+
+	r->address = address;
+	if (n && node_is_older(n))
+		hold_session(s, r);
+	else
+		admit_session(s, r);
 }
 
 /* The winner's reports were ignored, so it must open a new session. */
@@ -309,21 +330,6 @@ static int take_rivals_report(struct step *s, struct agent_session *r,
 	return is_rival;
 }
 
-/* Limits reported times to the swarm's: a node's clock may be hours ahead, and updates wait for
- * some time after a task's start. Times before 1970 are invalid. */
-static void limit_times(struct session_report *report, int64_t now_ns)
-{
-	for (uint32_t i = 0; i < report->statuses.count; i++) {
-		struct session_status *status = (struct session_status *)(uintptr_t)
-			LIST_AT(&report->statuses, struct session_status, i);
-
-		if (status->status.timestamp > now_ns)
-			status->status.timestamp = now_ns;
-		if (status->status.timestamp < 0)
-			status->status.timestamp = 0;
-	}
-}
-
 static int runs_task(const struct state *s, const char *node_id, const char *task_id)
 {
 	const struct task *t = task_id ? state_task(s, task_id) : NULL;
@@ -331,24 +337,36 @@ static int runs_task(const struct state *s, const char *node_id, const char *tas
 	return t && t->node_id && strcmp(t->node_id, node_id) == 0;
 }
 
-/* Keeps new tasks away from an early agent: its node does not count as ready. */
-static void check_agent_version(struct step *s, struct agent_session *r, struct slice body,
-				struct session_report *report)
+/* Returns true if the report is an older node's, or its session has ended; r may then be freed. */
+static bool take_older_report(struct step *s, struct agent_session *r,
+			      const struct session_report *report)
 {
 	struct manager *m = s->m;
+	const struct address at = r->at;
+	const bool is_older = report->description &&
+			      node_is_older(&(struct node){ .description = *report->description });
 
-	if (report->description) {
-		int is_early = !report->description->swarmbox_version &&
-			       legacy_is_report(&m->scratch, body);
-
-		if (is_early && !r->is_early)
-			effects_log(s->fx, LOG_WARNING, "node %s: " EARLY_AGENT_MESSAGE,
-				    r->node_id);
-		r->is_early = is_early;
-		assignments_described(&m->lead->assignments, r->to, is_early);
+	if (r->is_held && report->description && !is_older) {
+		admit_session(s, r);
+		return !find_session_at(m, at);
 	}
-	if (r->is_early && report->node_message)
-		report->node_message = EARLY_AGENT_MESSAGE;
+	if (r->to && is_older && state_node(&m->state, r->node_id)) {
+		stop_serving(s, r);	/* an older binary was installed by hand */
+		hold_session(s, r);
+	}
+	if (!r->is_held)
+		return false;
+	reports_older(&m->lead->reports, &m->state, r->node_id, report, s->ev->now_ms);
+	m->lead->pass_due = 1;
+	if (is_older && older_nodes_refuse(&m->sessions.older, &m->state, r->node_id, report, s->fx))
+		end_session(s, r, SESSION_RESTART);
+	return true;
+}
+
+/* Lets a worker of this release know that it must wait (worker/session/older_swarm.c). */
+static void tell_older_swarm(struct step *s, const struct agent_session *r)
+{
+	effects_send(s->fx, r->at, SLICE("{\"Node\":{}}"));
 }
 
 static void feed_control_loops(struct step *s, struct agent_session *r,
@@ -364,9 +382,8 @@ static void feed_control_loops(struct step *s, struct agent_session *r,
 	if (report->copied)
 		copies_report(&m->lead->orchestrator.volumes, &m->state, r->node_id, report->copied,
 			      s->ev->wall_ns);
-	if (report->holdings)
+	if (report->holdings) {
 		sizes_report(&m->api.sizes, r->node_id, report->holdings, s->ev->now_ms);
-	if (report->holdings && state_level(&m->state) >= VOLUMES_LEVEL) {
 		inventory_report(&m->lead->orchestrator.volumes, r->node_id, report->holdings,
 				 s->ev->wall_ns);
 		copies_note_listed(&m->lead->orchestrator.volumes, &m->state, &m->scratch,
@@ -392,7 +409,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	struct slice bytes = { NULL, 0 };
 	int err = ERR_LIMIT;
 
-	if (!r->to && !rivals_find(&m->lead->assignments.rivals, r->at))
+	if (!r->to && !r->is_held && !rivals_find(&m->lead->assignments.rivals, r->at))
 		return;
 	m->lead->has_report = 1;
 	/* Docker's client prints a node's texts as they are. Line breaks occur in certificates. */
@@ -401,13 +418,15 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		err = model_parse(&m->scratch, &session_report_table, MODEL_STORE,
 				  json_shown(&m->scratch, body, 1), &report, &msg);
 	}
+	if (err < 0 && r->is_held)
+		return;		/* it would connect again at once */
 	if (err < 0) {
 		effects_log(s->fx, LOG_ERROR, "node %s: invalid report, so its session ends: %s",
 			    r->node_id, msg.text);
 		end_session(s, r, SESSION_CLOSE);
 		return;
 	}
-	if (take_rivals_report(s, r, &report))
+	if (take_older_report(s, r, &report) || take_rivals_report(s, r, &report))
 		return;
 	if (report.load || report.problems) {
 		if (state_node(&m->state, r->node_id))
@@ -425,8 +444,12 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		api_log(&m->api, &turn, r->at, report.log);
 		return;
 	}
-	limit_times(&report, s->ev->wall_ns);
-	check_agent_version(s, r, body, &report);
+	reports_limit_times(&report, s->ev->wall_ns);
+	if (report.description)
+		assignments_described(r->to);
+	if (report.description && report.description->level > LEVEL_OLDEST &&
+	    migrate_is_held(&m->state))
+		tell_older_swarm(s, r);
 	assignments_confirm(r->to, &m->state, &report.statuses);
 	err = reports_report(&m->lead->reports, &m->state, r->node_id, &report);
 	if (err < 0)
@@ -485,7 +508,7 @@ static void announce_session(struct step *s, struct agent_session *r, struct ip 
 	message.target = slice_of(ip_format(address, text));
 	r->announced = 1;
 	if (m->lead)
-		admit_session(s, r, address);
+		open_session(s, r, address);
 	else if (m->leader && m->leader != m->raft.id && membership_is_up(m, m->leader))
 		step_send(s, m->leader, &message);
 	else
@@ -557,7 +580,14 @@ static void peer_session_up(struct step *s, struct address at, const struct peer
 	if (!at.id || body.len > ID_LEN)
 		return;
 	(void)ip_parse(message->target, &address);
-	admit_session(s, add_session(s->m, at, body), address);
+	open_session(s, add_session(s->m, at, body), address);
+}
+
+static bool is_leader_older(const struct manager *m)
+{
+	const struct peer_up *leader = membership_peer(m, m->leader);
+
+	return leader && level_of_number(leader->log_level) < LEVEL_OLDEST;
 }
 
 /* Handles the leader's message for an agent that is connected to us. */
@@ -569,6 +599,8 @@ static void from_leader(struct step *s, const struct peer_message *message)
 		return;
 	if (message->kind == PEER_SESSION_DROP)
 		drop_session(s, r, (enum session_end)message->status);
+	else if (sessions_is_own(s->m, r->at.id) && is_leader_older(s->m))
+		tell_older_swarm(s, r);
 	else
 		effects_send(s->fx, r->at, message->body);
 }
@@ -704,6 +736,21 @@ static void send_agents_away(struct step *s)
 	all->alone_ms = s->ev->now_ms + all->alone_wait_ms;
 }
 
+/* In its next session, a removed node learns of its removal as any other does. */
+static void restart_removed(struct step *s)
+{
+	for (int i = 0; i < RESTARTS_AT_ONCE; i++) {
+		const struct address at =
+			older_nodes_next_removed(&s->m->sessions.older, &s->m->state);
+		struct agent_session *r = find_session_at(s->m, at);
+
+		if (!at.id)
+			return;
+		if (r)
+			end_session(s, r, SESSION_RESTART);
+	}
+}
+
 void sessions_run(struct step *s)
 {
 	struct sessions *all = &s->m->sessions;
@@ -711,6 +758,7 @@ void sessions_run(struct step *s)
 	send_agents_away(s);
 	if (s->m->lead) {
 		let_rival_win(s);
+		restart_removed(s);
 		worker_calls_run(&s->m->lead->calls, &s->m->lead->assignments, &s->m->state,
 				 s->ev->now_ms, s->fx);
 	}
@@ -743,6 +791,8 @@ void sessions_lost(struct step *s)
 		if (r->to)
 			assignments_down(&m->lead->assignments, r->to);
 		r->to = NULL;
+		r->is_held = false;
 		r->announced = 0;
 	}
+	older_nodes_done(&m->sessions.older);
 }

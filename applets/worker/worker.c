@@ -122,6 +122,11 @@ int worker_knows_engine(const struct worker *w)
 	return w->engine.described;
 }
 
+bool worker_has_older_swarm(const struct worker *w)
+{
+	return w->session.older.by_node || w->session.older.by_transfers;
+}
+
 static void session_up(struct worker *w, const struct event_session_up *ev)
 {
 	enum { UNANSWERED_MS = 10000 };	/* a new leader of the largest swarm is faster */
@@ -131,6 +136,7 @@ static void session_up(struct worker *w, const struct event_session_up *ev)
 	w->session.id = ev->id;
 	w->session.synced = 0;
 	w->session.news = 1;
+	w->session.older.by_node = w->session.older.by_transfers = false;
 	status_new_session(&w->status);
 	volume_report_want(&w->volumes, 0);
 }
@@ -212,8 +218,6 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 		w->session.generation++;
 		w->session.settled = 0;
 		w->session.synced = 1;
-		w->session.news |= w->session.has_early_leader;
-		w->session.has_early_leader = 0;
 	}
 	w->session.version = m->results_in;
 	w->session.is_partial = m->more && !w->session.is_recalled;
@@ -328,10 +332,8 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (!w->session.is_up || ev->id != w->session.id)
 		return;
 	if (model_parse(a, &session_order_table, MODEL_STORE, object, &order, &msg) < 0) {
-		if (legacy_order_is_early(a, object)) {
-			legacy_order_refuse(&w->session);
-			return;
-		}
+		if (older_swarm_is_seen(&w->session))
+			return;	/* asking again would only bring the same message */
 		effects_log(w->step.fx, LOG_ERROR, "invalid message from the manager: %s",
 			    msg.text);
 		status_resync(&w->session);
@@ -343,6 +345,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		return;
 	if (order.is_clone)
 		effects_add(w->step.fx, EFFECT_NODE)->node.is_clone = 1;
+	if (older_swarm_refuses(&w->session, &order))
+		return;
 	if (order.node) {
 		tell_node(w, order.node, order.keyring);
 		volume_report_want(&w->volumes,
@@ -568,6 +572,7 @@ static void await_first_assignment(struct worker *w)
 static void continue_work(struct worker *w)
 {
 	await_first_assignment(w);
+	older_swarm_pump(&w->session);
 	work_alone(w);
 	autonomy_save(&w->autonomy, false);	/* before the engine stops or starts anything */
 	shutdown_run(&w->life);

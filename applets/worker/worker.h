@@ -59,6 +59,8 @@ const struct session_load *worker_load(const struct worker *w);
 uint32_t worker_judge(const struct worker *w, const struct own_findings *f);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);
+/* Returns true if the last session's orders were from a swarm below LEVEL_OLDEST. */
+bool worker_has_older_swarm(const struct worker *w);
 /* Returns 1 if the worker has its tasks, and has looked at all their containers. */
 int worker_is_settled(const struct worker *w);
 /* Returns 1 while the worker follows its stored assignments. */

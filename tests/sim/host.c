@@ -19,6 +19,7 @@
 #include "scenario.h"
 #include "sim.h"
 #include "transfers.h"
+#include "older_orders.h"
 #include "versions.h"
 
 enum { LONG_US = 100 * MS };
@@ -370,6 +371,9 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	}
 	if (ev->kind == EVENT_PEER_DOWN)
 		seen_down(host, ev->peer_down.id);
+	if (who == WORKER && ev->kind == EVENT_SESSION_MESSAGE)
+		ev->session_message.body =
+			older_orders_rewrite(host, &fx->arena, ev->session_message.body);
 	versions_enter(host);
 	if (who == WORKER)
 		worker_step(host->worker, ev, fx);

@@ -389,8 +389,9 @@ static void certificate_refused(struct host *host, int status)
 		nodes_removed(host);
 	} else if (own->enrolled) {
 		ask_over(host);
-	} else if (own->wanted == ROLE_MANAGER &&
-		   own->asked_level < state_level(&host->sim->checks.shadow)) {
+	} else if (own->asked_level < LEVEL_OLDEST ||
+		   (own->wanted == ROLE_MANAGER &&
+		    own->asked_level < state_level(&host->sim->checks.shadow))) {
 		host->sim->marks[MARK_OLD_JOIN]++;
 		scenario_event(host->sim, "%s may not join", host->name);
 		own->request = 0;

@@ -9,6 +9,7 @@
 #include "contents.h"
 #include "homing.h"
 #include "images.h"
+#include "older_orders.h"
 #include "run_steps.h"
 #include "scenario.h"
 #include "transfers.h"
@@ -643,6 +644,7 @@ static const struct {
 	{ "a swarm of * managers and * workers", begin_swarm },
 	{ "all hosts have level *", hosts_are_old },
 	{ "* is installed with level *", host_gets_level },
+	{ "the orders for * show level *", older_orders_step },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },
 	{ "the next command is killed after * requests", run_steps_lose_client },

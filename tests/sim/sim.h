@@ -255,6 +255,7 @@ struct host {
 		int is_on_trial;
 		uint32_t top_level, settled_level;	/* the highest run; also without a trial */
 	} binary;		/* for its next start */
+	uint32_t orders_level;	/* see older_orders.h; 0: orders stay as they are */
 	int restore_error, dies_restoring, is_full, is_behind_nat, listens;	/* for its jobs */
 	char tunnel_key[32], fences[1024];	/* for its worker_config */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */

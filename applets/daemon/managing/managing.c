@@ -9,6 +9,7 @@
 #include "docker/image_version.h"
 #include "io/clock.h"
 #include "applets/manager/state/state.h"
+#include "model/older.h"
 
 enum { AHEAD_NOTICE_S = 60 }; /* the clocks of hosts may differ by some seconds */
 
@@ -31,6 +32,20 @@ void managing_step(struct managing *m, const struct event *ev, struct effects *f
 	safe_mode_note_step(manager_is_ready(m->manager), ev->now_ms);
 	if (!manager_is_behind(m->manager))
 		committed_note(&m->committed, manager_raft(m->manager));
+}
+
+const char *managing_find_older_node(const struct managing *m)
+{
+	if (!m->manager)
+		return NULL;
+	for (struct map_entry *e = state_first(manager_state(m->manager), OBJECT_NODE); e;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (node_is_older(n))
+			return n->description.hostname ? n->description.hostname : n->meta.id;
+	}
+	return NULL;
 }
 
 const struct raft *managing_raft(const struct managing *m)

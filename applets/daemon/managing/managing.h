@@ -27,6 +27,9 @@ struct managing {
 void managing_begin(struct managing *m, struct event *start);
 /* Steps the manager, or what a worker has in its place. */
 void managing_step(struct managing *m, const struct event *ev, struct effects *fx);
+/* Returns the name of a node that is older (model/older.h), borrowed from the state; else NULL, as
+ * always on a worker. */
+const char *managing_find_older_node(const struct managing *m);
 /* Returns NULL on a worker, which must not call the next four functions. */
 const struct raft *managing_raft(const struct managing *m);
 /* Returns this node in the swarm's state, until the next step; or NULL. */

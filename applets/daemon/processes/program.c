@@ -13,6 +13,7 @@
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/processes/program.h"
+#include "applets/daemon/processes/stored_binary.h"
 #include "applets/daemon/working/working.h"
 #include "applets/store/datadir.h"
 #include "crypt/channel_build.h"
@@ -28,6 +29,8 @@
 #define ON_TRIAL "SWARMBOX_TRIAL"
 #define FAILURE "SWARMBOX_TRIAL_FAILURE"
 
+#define SKIPPING_STEP "install the new version on all managers, and then on the workers"
+
 enum {
 	PROOF_MS = 2000,	/* how long a new version must work */
 	/* The old version must be back within 15 s, or the managers replace the node's tasks. */
@@ -41,24 +44,9 @@ static const char *stored_path(struct program *p, const char *suffix)
 	return arena_printf(p->arena, "%s/" DATADIR_PROGRAM "%s", p->config->data_dir, suffix);
 }
 
-static int has_installed_version(const char *base_path)
+static bool has_stored_binary(const struct daemon_config *c)
 {
-	struct buf base;
-	int has;
-
-	buf_init(&base, FILE_PATH_MAX);
-	has = file_read(base_path, FILE_PATH_MAX, &base, NULL) == 0 &&
-	      slice_equal(buf_slice(&base), slice_of(getenv(INSTALLED_VERSION)));
-	buf_done(&base);
-	return has;
-}
-
-/* Other users must not choose what this user runs. */
-static int is_only_ours(const char *path)
-{
-	struct stat s;
-
-	return stat(path, &s) == 0 && s.st_uid == geteuid() && !(s.st_mode & (S_IWGRP | S_IWOTH));
+	return stored_binary_replaces(c->data_dir, getenv(INSTALLED_VERSION));
 }
 
 /* Counts a start of the stored binary. After CRASHES_MAX starts without an orderly end, returns 1
@@ -93,20 +81,6 @@ const char *program_installed_path(void)
 	return self;
 }
 
-int program_is_first_installed(void)
-{
-	const struct version *v = NULL;
-	struct buf binary;
-	int is_first;
-
-	buf_init(&binary, BINARY_MAX);
-	if (file_read(program_installed_path(), BINARY_MAX, &binary, NULL) == 0)
-		v = version_find(buf_slice(&binary));
-	is_first = binary.len && (!v || version_level(v) == LEVEL_FIRST);
-	buf_done(&binary);
-	return is_first;
-}
-
 void program_choose(const struct daemon_config *c, const char *command, char **args,
 		    struct arena *a)
 {
@@ -117,7 +91,7 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 		return;
 	(void)setenv(INSTALLED_PATH, program_installed_path(), 1);
 	(void)setenv(INSTALLED_VERSION, version_text, 1);
-	if (access(stored, F_OK) < 0 || !has_installed_version(arena_printf(a, "%s.base", stored)))
+	if (!has_stored_binary(c))
 		return;
 	while (args[count])
 		count++;
@@ -126,9 +100,15 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 	argv[1] = command;
 	memcpy(argv + 2, args, count * sizeof(*argv));
 	(void)mkdir(c->run_dir, 0755);
-	if (is_only_ours(c->data_dir) && is_only_ours(stored) &&
-	    (daemon_is_served(c->api_path) ||
-	     !keeps_crashing(arena_printf(a, "%s/starts", c->run_dir))))
+	/* Other users must not choose what this user runs. */
+	const bool is_ours = stored_binary_is_ours(c->data_dir) && stored_binary_is_ours(stored);
+	const bool is_daemon = is_ours && !daemon_is_served(c->api_path);
+	const bool has_failed =
+		is_daemon && keeps_crashing(arena_printf(a, "%s/starts", c->run_dir));
+
+	if (is_daemon)
+		stored_binary_set_failed(c->data_dir, has_failed);
+	if (is_ours && !has_failed)
 		(void)spawn_replace(&(struct spawn_program){ .path = stored, .argv = argv }, NULL);
 	log_printf(LOG_ERROR, "%s keeps crashing, or may not run: using the installed version",
 		   stored);
@@ -162,20 +142,25 @@ static const struct version *read_installed(struct program *p, struct buf *binar
 	return v;
 }
 
-/* Returns 1 if the binary that the node starts without this trial has OpenSSL. */
-static int previous_has_openssl(struct program *p)
+/* Compares this binary with the one that the node starts without this trial. */
+static int check_previous(struct program *p, struct errmsg *msg)
 {
-	int is_stored = has_installed_version(stored_path(p, ".base")) &&
-			access(stored_path(p, ""), F_OK) == 0;
-	const char *path = is_stored ? stored_path(p, "") : program_installed_path();
+	const char *path =
+		has_stored_binary(p->config) ? stored_path(p, "") : program_installed_path();
+	const struct version *v = NULL;
 	struct buf binary;
-	int has;
+	int err = 0;
 
 	buf_init(&binary, BINARY_MAX);
-	has = file_read(path, BINARY_MAX, &binary, NULL) == 0 &&
-	      version_has_openssl(buf_slice(&binary));
+	if (file_read(path, BINARY_MAX, &binary, NULL) == 0)
+		v = version_find(buf_slice(&binary));
+	if (v && version_level(v) < LEVEL_OLDEST)
+		err = errmsg_set(msg, ERR_UNSUPPORTED, "this node's version, %s, is too old for "
+				 "'upgrade': " SKIPPING_STEP, v->text);
+	else if (v && !p->told.has_openssl && version_has_openssl(buf_slice(&binary)))
+		err = errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
 	buf_done(&binary);
-	return has;
+	return err;
 }
 
 int program_init(struct program *p, struct errmsg *msg)
@@ -198,20 +183,38 @@ int program_init(struct program *p, struct errmsg *msg)
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
 	}
 	(void)unsetenv(FAILURE);
-	if (p->told.is_on_trial && !p->told.has_openssl && previous_has_openssl(p))
-		return errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
-	return 0;
+	return p->told.is_on_trial ? check_previous(p, msg) : 0;
 }
 
-void program_ready(struct program *p)
+int program_check_data(const struct program *p, struct errmsg *msg)
 {
+	const uint32_t level = level_of_number(p->node->dir.level);
+
+	if (!p->told.is_on_trial || !p->node->is_manager || level >= LEVEL_OLDEST)
+		return 0;
+	return errmsg_set(msg, ERR_UNSUPPORTED, "the swarm has level %u, and this version needs "
+			  "level %u: 'swarmbox health' says what keeps the level down", level,
+			  LEVEL_OLDEST);
+}
+
+void program_tell_ready(const struct program *p)
+{
+	if (!p->told.is_on_trial)
+		daemon_tell(p->process, "ready\n");
+}
+
+void program_ready(struct program *p, const char *older_node)
+{
+	program_tell_ready(p);
 	if (getenv(ON_TRIAL)) {
-		loop_timer_set(p->loop, &p->timer, clock_now_ms() + PROOF_MS);
+		p->older_node = older_node ? arena_str(p->arena, slice_of(older_node)) : NULL;
+		loop_timer_set(p->loop, &p->timer, clock_now_ms() + (older_node ? 0 : PROOF_MS));
 		return;
 	}
 	p->told.is_changing = 0;
 	(void)unlink(stored_path(p, ".new"));
-	if (!has_installed_version(stored_path(p, ".base"))) {
+	if (!has_stored_binary(p->config)) {
+		stored_binary_set_failed(p->config->data_dir, false);
 		(void)unlink(stored_path(p, ".base"));
 		(void)unlink(stored_path(p, ""));
 	}
@@ -219,7 +222,7 @@ void program_ready(struct program *p)
 
 void program_upgrade(struct program *p, struct slice binary)
 {
-	if (!is_only_ours(p->config->data_dir)) {
+	if (!stored_binary_is_ours(p->config->data_dir)) {
 		errmsg_set(&p->told.failure, 0, "other users may write to %s", p->config->data_dir);
 		return;
 	}
@@ -333,21 +336,36 @@ static int keep_binary(struct program *p, const char *path, struct errmsg *msg)
 		return ERR_IO;
 	if (fsync(open(path, O_RDONLY | O_CLOEXEC)) < 0 || rename(path, stored_path(p, "")) < 0)
 		return errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
+	stored_binary_set_failed(p->config->data_dir, false);
 	(void)fsync(open(p->config->data_dir, O_RDONLY | O_CLOEXEC));	/* exec closes both */
 	return 0;
 }
 
-/* Returns the exit status of a trial whose node became ready. */
+/* Returns why a trial whose node became ready fails, or NULL. */
+static const char *find_trial_fault(const struct program *p)
+{
+	if (p->older_node)
+		return arena_printf(p->arena, "it would refuse node %.64s, whose swarmbox is too "
+				    "old: give that node the swarm's version first, or remove it",
+				    p->older_node);
+	if (worker_has_older_swarm(p->working->worker))
+		return "the swarm, or one of its nodes, is too old for it: " SKIPPING_STEP;
+	/* On some kernels no version can start the tunnel. */
+	if (p->helpers->lb.failure || p->helpers->dns.failure ||
+	    WIFSIGNALED(p->helpers->tunnel.failure))
+		return "lb, dns or the tunnel has failed";
+	return worker_knows_engine(p->working->worker) ? NULL : "the engine does not answer";
+}
+
+/* Returns the trial's exit status. */
 static int judge_trial(const struct program *p)
 {
-	/* On some kernels no version can start the tunnel. */
-	int has_failed = p->helpers->lb.failure || p->helpers->dns.failure ||
-			 WIFSIGNALED(p->helpers->tunnel.failure);
+	const char *fault = find_trial_fault(p);
 
-	if (!has_failed && worker_knows_engine(p->working->worker))
+	if (!fault)
 		return PASSED_STATUS;
-	log_printf(LOG_ERROR, "this version fails its trial: %s",
-		   has_failed ? "lb, dns or the tunnel has failed" : "the engine does not answer");
+	log_printf(LOG_ERROR, "this version fails its trial: %s", fault);
+	daemon_tell(p->process, fault);
 	return 1;
 }
 

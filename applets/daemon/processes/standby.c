@@ -39,7 +39,6 @@ struct standby {
 	uint64_t alone_ms; /* since when no daemon runs */
 	int helpers[HELPER_APPLETS]; /* their pidfds from that moment, or -1 */
 	unsigned missing_ticks;
-	bool has_hidden_name; /* has removed the API's first name while clients still wait */
 	bool is_serving;
 	bool had_served; /* when the daemon took the listener */
 	bool has_start_failed; /* so the time without a daemon goes on */
@@ -176,7 +175,7 @@ static void follow_daemon(struct standby *k, pid_t daemon)
 
 	api_server_stop(&k->server);
 	k->had_served = k->is_serving;
-	k->is_serving = k->has_hidden_name = k->has_start_failed = false;
+	k->is_serving = k->has_start_failed = false;
 	k->daemon = daemon;
 	k->missing_ticks = 0;
 	service_manager_unit_of(daemon, k->unit);
@@ -275,13 +274,10 @@ static void on_standby_tick(struct loop_timer *t)
 	if (k->daemon || end_if_needless(k))
 		return;
 	bool is_late = clock_now_ms() - k->alone_ms >= STANDBY_WAIT_MS;
-	bool is_stopped = !k->has_hidden_name && access(k->config->api_path, F_OK) < 0;
+	bool is_stopped = access(k->config->api_path, F_OK) < 0;
 
 	if (!k->is_serving && (is_late || is_stopped))
 		serve_without_daemon(k);
-	/* The first release takes a socket that accepts connections for a running daemon. */
-	if (!k->is_serving && !k->has_hidden_name && program_is_first_installed())
-		k->has_hidden_name = unlink(k->config->api_path) == 0;
 	if (is_late)
 		end_lb_of_stopped_unit(k);
 }

@@ -8,7 +8,7 @@
  *	API.new		exists until a daemon has replaced the tasks that mount an earlier socket
  *
  * Without a daemon, clients first wait for the next daemon. After an explicit stop, or after
- * STANDBY_WAIT_MS, the name API is removed, so commands and older daemons see that no daemon runs.
+ * STANDBY_WAIT_MS, the name API is removed, so commands see that no daemon runs.
  * The standby then passes containers' requests to the engine, and refuses those about the swarm.
  * A daemon that cannot start changes nothing of this.
  *

@@ -8,6 +8,7 @@
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
+#include "model/older.h"
 
 #define STILL_A_MEMBER "the node was demoted, but is still a member of the managers: try again"
 
@@ -235,7 +236,6 @@ enum api_outcome swarm_enrol(struct call *c)
 
 	if (read_body(c, &root) < 0)
 		return API_REPLIED;
-	/* Under the usual name, an older leader would add a new node. */
 	const struct json *repair = json_get(root, "RepairToken");
 
 	token = json_string(repair ? repair : json_get(root, "Token"));
@@ -246,6 +246,8 @@ enum api_outcome swarm_enrol(struct call *c)
 			    "this cluster");
 	if (repair)
 		return repair_node(c, root, role);
+	if (read_level(root) < LEVEL_OLDEST)
+		return fail(c, 400, "this node cannot join: " OLDER_NODE_MESSAGE);
 	too_old = level_rise_excludes(c->turn, level_of_number(read_level(root)));
 	if (role == ROLE_MANAGER && too_old)
 		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "

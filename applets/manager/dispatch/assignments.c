@@ -182,18 +182,16 @@ struct address assignments_session(const struct assignments *d, const char *node
 	return s ? s->session : address_here(0);
 }
 
-void assignments_described(struct assignments *d, struct recipient *s, int is_early)
+void assignments_described(struct recipient *s)
 {
-	if (s->agent == AGENT_UNKNOWN && !s->is_left_out && s->complete_due)
-		mark_due(d, s);
-	s->agent = is_early ? AGENT_EARLY : AGENT_CURRENT;
+	s->is_described = 1;
 }
 
 int assignments_is_described(const struct assignments *d, const char *node_id)
 {
 	const struct recipient *s = map_get(&d->nodes, slice_of(node_id));
 
-	return s && s->agent != AGENT_UNKNOWN;
+	return s && s->is_described;
 }
 
 static uint32_t pid_of_status(const struct task_status *status)
@@ -484,9 +482,6 @@ static void tell_task(struct message *m, const struct task *t)
 	struct told *told = map_get(&m->session->tasks, slice_of(t->meta.id));
 	uint64_t wish = t->wish ? t->wish->serial : 0;
 
-	if (m->session->agent == AGENT_EARLY && t->status.state == TASK_ASSIGNED &&
-	    t->desired_state <= TASK_COMPLETE)
-		return;
 	if (told && task_is_dead(t))
 		drop_payloads(m->session, told);
 	if (told && told->orders == flags_to_tell(t) && told->wish == wish)
@@ -616,8 +611,7 @@ static int fill_netmap(const struct assignments *d, struct message *m)
 	size_t end = *m->payload_bytes + NETMAP_PIECE;
 
 	while (r && *m->payload_bytes < end && m->assign.netmap.count < NETMAP_PIECE_RECORDS) {
-		if (m->session->agent != AGENT_EARLY)
-			tell_record(d, m, r);
+		tell_record(d, m, r);
 		r = netmap_next(r, &m->session->netmap_version);
 	}
 	return r != NULL;
@@ -643,15 +637,6 @@ static void fill_transfers(const struct assignments *d, struct message *m)
 		m->assign.transfers = *all;
 }
 
-/* Returns 1 if the agent may be an early one. That would take the first piece of a long netmap for
- * the whole assignment, and remove all its containers. */
-static int may_be_early(const struct recipient *s, const struct state *state)
-{
-	const struct node *n = s->agent == AGENT_UNKNOWN ? state_node(state, s->node_id) : NULL;
-
-	return n && n->description.engine.engine_version && !n->description.swarmbox_version;
-}
-
 /* Returns 1 if another message must follow. */
 static int run_session(struct assignments *d, struct recipient *s, const struct state *state,
 		       struct effects *fx, size_t *payload_bytes)
@@ -661,8 +646,6 @@ static int run_session(struct assignments *d, struct recipient *s, const struct 
 
 	if (!s->complete_due && !s->more_due && !s->dirty.count && !s->lost_networks.count &&
 	    !s->transfers_due && s->netmap_version == d->netmap.version)
-		return 0;
-	if (s->complete_due && may_be_early(s, state))
 		return 0;
 	if (s->complete_due)
 		begin_complete(&m);

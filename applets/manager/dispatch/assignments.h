@@ -50,9 +50,8 @@ struct recipient *assignments_up(struct assignments *d, struct address session,
 void assignments_down(struct assignments *d, struct recipient *s);
 /* Returns the session of a node; id 0 = none. */
 struct address assignments_session(const struct assignments *d, const char *node_id);
-/* The agent has described its node; a node that never named its version gets no assignments
- * before. An early agent (legacy.h) gets no netmap, and no task that it has yet to accept. */
-void assignments_described(struct assignments *d, struct recipient *s, int is_early);
+/* The agent has described its node. */
+void assignments_described(struct recipient *s);
 /* Returns 1 if it has done so in its current session, which shows that its engine has answered. */
 int assignments_is_described(const struct assignments *d, const char *node_id);
 /* Notes which processes the agent reports: a list of struct session_status. */

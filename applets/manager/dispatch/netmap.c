@@ -20,6 +20,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "model/doing.h"
+#include "model/older.h"
 #include "model/interface.h"
 #include "model/payload.h"
 #include "model/session.h"
@@ -130,7 +131,8 @@ static enum fitness fitness_of(const struct derivation *d, const struct task *t)
 static int may_be_stopping(const struct derivation *d, const struct task *t,
 			   const struct node *node)
 {
-	return node->status.state == NODE_DISCONNECTED || !guest_names_all_run(&d->guests, t) ||
+	return (node->status.state == NODE_DISCONNECTED && !node_is_refused(node)) ||
+	       !guest_names_all_run(&d->guests, t) ||
 	       (t->status.causes & CAUSE_STOPPING) ||
 	       (in_place_is_pending(t) && t->wish->kind != WISH_START);
 }

@@ -22,7 +22,7 @@ struct recipient {
 				 * not in the list */
 	int is_left_out;	/* in neither the list nor the map of nodes */
 	int node_due;		/* the node's role or certificate may need a change */
-	enum { AGENT_UNKNOWN, AGENT_EARLY, AGENT_CURRENT } agent;	/* assignments_described */
+	int is_described;	/* see assignments_described */
 	enum doubt doubt;
 	uint64_t version;	/* of the last message */
 	int complete_due;

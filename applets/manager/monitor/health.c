@@ -22,6 +22,7 @@
 #include "applets/manager/offsite/records.h"
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/volumes/facts/unfit_files.h"
+#include "model/older.h"
 #include "model/doing.h"
 #include "model/payload.h"
 #include "model/settings.h"
@@ -201,7 +202,7 @@ static void judge_binary(struct findings *f, const struct node *n)
 	if (missed)
 		add_problem(f, NOTICE, "behind", "node %s is behind: %s. Check that host's link",
 			    monitor_node_name(n), missed);
-	if (too_old)
+	if (too_old && !node_is_older(n))	/* judge_node names that */
 		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
 			    "version there, or demote it", monitor_node_name(n), too_old);
 	if (m && n->description.installed_level &&
@@ -227,14 +228,16 @@ static void judge_node_settings(struct findings *f, const struct node *n)
 static void judge_node(struct findings *f, const struct node *n)
 {
 	const struct api_manager *m = api_manager_find(f->turn, n->meta.id);
-	const char *name = monitor_node_name(n);
+	const char *name = monitor_node_name(n), *older = versions_older(f->turn, n);
 
 	if (m && m->reachable && !m->votes && f->turn->now_ms >= m->since_ms + VOTE_WAIT_MS)
 		add_problem(f, WARNING, "quorum", "manager %s has no vote, because it has not "
 			    "copied the leader's log yet: if this lasts, demote it and promote it "
 			    "again", name);
+	if (older)
+		add_problem(f, WARNING, "node", "%s", older);
 	/* Operators drain a node before they switch it off. */
-	if (n->status.state != NODE_READY)
+	else if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
 			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
 			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :

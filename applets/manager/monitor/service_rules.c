@@ -14,6 +14,7 @@
 #include "docker/project_labels.h"
 #include "model/doing.h"
 #include "model/kept.h"
+#include "model/older.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */
@@ -319,13 +320,34 @@ static void tell_stopped_rollout(const struct evidence *e, const struct update_s
 		tell_finding(e, HEALTH_WARNING, "update", text, reason);
 }
 
+/* Returns what else a running update waits for, or NULL. */
+static const char *find_update_wait(struct evidence *e, const struct update_status *u)
+{
+	const struct service *s = e->service;
+	struct service_pass sc = { .turn = &e->look, .service = s };
+	const char *awaited = u->state == UPDATE_UPDATING ? start_order_update(&sc) : NULL;
+	struct state_tasks it;
+
+	if (awaited || (u->state != UPDATE_UPDATING && u->state != UPDATE_ROLLBACK_STARTED))
+		return awaited;
+	for (const struct task *t = state_service_tasks(e->look.state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct node *n = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
+
+		if (t->slot && task_is_active(t) && t->spec_version != s->spec_version &&
+		    node_is_refused(n))
+			return arena_printf(e->look.arena, "node %.64s is too old",
+					    monitor_node_name(n));
+	}
+	return NULL;
+}
+
 /* Only the managers' own rollback leaves no previous spec. */
 static void judge_update(struct evidence *e, const struct update_status *u)
 {
 	const struct service *s = e->service;
 	const struct update_config *rollout = find_rollout(s);
-	struct service_pass sc = { .turn = &e->look, .service = s };
-	const char *awaited = u->state == UPDATE_UPDATING ? start_order_update(&sc) : NULL;
+	const char *awaited = find_update_wait(e, u);
 	const int has_stalled = rollout && has_rollout_stalled(e, rollout);
 	struct arena *a = e->look.arena;
 

@@ -13,6 +13,7 @@
 #include "applets/manager/volumes/facts/bound.h"
 #include "model/doing.h"
 #include "model/interface.h"
+#include "model/older.h"
 
 /* Why a slot needs another task. */
 enum replace_need {
@@ -68,6 +69,8 @@ static int must_leave_node(const struct service_pass *sc, const struct task *t)
 	const struct state *s = sc->turn->state;
 	const struct node *n = t->node_id ? state_node(s, t->node_id) : NULL;
 
+	if (node_is_refused(n))
+		return 0;
 	if (!n || n->spec.availability != AVAILABILITY_ACTIVE)
 		return n && n->spec.availability == AVAILABILITY_DRAIN;
 	return t->slot && t->status.state >= TASK_ASSIGNED &&
@@ -148,6 +151,8 @@ static enum replace_need find_need(const struct service_pass *sc, const struct s
 	if (!t || task_is_dead(t) ||
 	    (lost &&
 	     keeping_is_absent(sc->turn->state, state_node(sc->turn->state, lost->node_id))))
+		return REPLACE_NOTHING;
+	if (t->node_id && node_is_refused(state_node(sc->turn->state, t->node_id)))
 		return REPLACE_NOTHING;
 	if (must_leave_node(sc, t))
 		return REPLACE_LEAVER;

@@ -15,6 +15,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "model/older.h"
 #include <assert.h>
 
 /* Returns 1 if one of the tasks may be a restart of the other. */
@@ -230,7 +231,7 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 {
 	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
 
-	if (!t->node_id)
+	if (!t->node_id || node_is_refused(n))
 		return 0;
 	if (!n || n->status.state == NODE_DOWN || replace_is_overdue(sc, slot, t))
 		return 1;

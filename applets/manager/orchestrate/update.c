@@ -29,6 +29,7 @@
 #include "applets/routes/labelled.h"
 #include "model/condition.h"
 #include "model/doing.h"
+#include "model/older.h"
 #include "model/stop_time.h"
 
 struct update {
@@ -43,6 +44,7 @@ struct update {
 	int is_changing;	/* this pass has changed a slot, so another pass follows */
 	int has_latecomer;	/* a slot catches up, and its task has yet to start */
 	uint32_t stranded;	/* slots that wait for a lost node: the others need not wait */
+	const struct node *refused;	/* such a node that is older (model/older.h), or NULL */
 	uint32_t failed;	/* slots whose first task of this update failed */
 	uint32_t unprepared;	/* of those, the slots that have kept their old task */
 	uint32_t total;		/* slots that were replaced or will be */
@@ -160,6 +162,17 @@ static int is_out_of_reach(const struct service_pass *sc, const struct slot *slo
 static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
 {
 	return !is_out_of_reach(sc, slot) && task_is_dirty(sc, current_task(sc, slot));
+}
+
+/* Returns the node that keeps the slot from being updated, because it would not hear of the stop
+ * (model/older.h); or NULL. */
+static const struct node *find_refused_node(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct task *t = slot_active(slot);
+	const struct node *n = t && task_occupies_node(t) ? state_node(sc->turn->state, t->node_id) :
+							    NULL;
+
+	return node_is_refused(n) ? n : NULL;
 }
 
 static int is_serving(const struct slot *slot)
@@ -321,6 +334,12 @@ static void count_slot(struct update *u, const struct slot *slot)
 	const struct task *first = first_of_update(u, slot);
 	int is_dirty = !slot->busy && slot_is_dirty(u->scene, slot);
 
+	if (is_dirty && find_refused_node(u->scene, slot)) {
+		u->refused = find_refused_node(u->scene, slot);
+		u->stranded++;
+		u->total++;
+		return;
+	}
 	u->returning += is_dirty && is_returning(u, slot);
 	if (!slot->busy && find_staged_of_update(u, slot)) {
 		count_staged(u, slot);
@@ -452,6 +471,14 @@ static void put_rollback(struct update *u)
 	put_status(u, &changed, UPDATE_ROLLBACK_STARTED, text);
 }
 
+static const char *word_refused_node(const struct update *u)
+{
+	const char *name = u->refused->description.hostname;
+
+	return arena_printf(u->scene->turn->arena, "waiting for node %.64s: " OLDER_NODE_MESSAGE,
+			    name ? name : u->refused->meta.id);
+}
+
 /* Returns 1, and sets the cause, if the update has made no progress within its deadline. */
 static int misses_deadline(struct update *u)
 {
@@ -464,6 +491,8 @@ static int misses_deadline(struct update *u)
 		return 0;
 	const char *awaited = start_order_update(sc);
 
+	if (!awaited && u->refused && !u->dirty && !u->in_flight)
+		awaited = word_refused_node(u);
 	/* It is about to go on, as after a time without a leader. */
 	if (!awaited && u->dirty && !u->in_flight)
 		return 0;
@@ -513,7 +542,8 @@ static void replace_dirty(struct update *u, int serving)
 		struct slot *slot = &sc->slots[i];
 
 		if (slot->busy || is_serving(slot) != serving || !slot_is_dirty(sc, slot) ||
-		    find_staged_of_update(u, slot) || slot_is_leaving(slot))
+		    find_staged_of_update(u, slot) || slot_is_leaving(slot) ||
+		    find_refused_node(sc, slot))
 			continue;
 		/* The switches that are held back wait for the slots that do not serve. */
 		if (u->config.parallelism &&
@@ -583,6 +613,17 @@ static int must_update_later(struct update *u)
 	if (!status || !slice_equal(slice_of(status->message), slice_of(why)))
 		put_status(u, &changed, UPDATE_UPDATING, why);
 	return 1;
+}
+
+/* Says why the update cannot end. */
+static void put_refused(struct update *u)
+{
+	struct service changed = *u->scene->service;
+	const struct update_status *status = changed.update_status;
+	const char *why = word_refused_node(u);
+
+	if (!status || !slice_is(slice_of(status->message), why))
+		put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_STARTED : UPDATE_UPDATING, why);
 }
 
 static void put_begin(struct update *u)
@@ -708,6 +749,10 @@ void update_run(struct service_pass *sc)
 		return;
 	if (u.staged && !under_way) {	/* a drain has staged it, and was undone */
 		put_begin(&u);
+		return;
+	}
+	if (u.refused && u.dirty + u.in_flight + u.unprepared == 0) {
+		put_refused(&u);
 		return;
 	}
 	if (u.dirty + u.in_flight + u.stranded + u.unprepared == 0 && under_way)

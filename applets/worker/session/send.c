@@ -23,8 +23,8 @@ static int send_report(const struct worker_session *session, struct session_repo
 
 	if (session->engine->described || session->engine->why.text[0])
 		report->node_message = session->engine->why.text;
-	if (session->has_early_leader && !session->engine->why.text[0])
-		report->node_message = WORKER_EARLY_LEADER;
+	if (session->older.is_told && !session->engine->why.text[0])
+		report->node_message = OLDER_SWARM_TEXT;
 	if (session->step->config.is_clone)
 		report->clone_name = session->step->config.hostname;
 	report->gave_up = session->engine->gave_up;

@@ -7,12 +7,18 @@
 #include "applets/worker/engine/engine.h"
 #include "docker/logmux.h"
 
-#define WORKER_EARLY_LEADER \
-	"the managers' swarmbox is too old for this node, which only keeps " \
-	"its containers running: install this node's version on all managers, and restart them " \
-	"together"
+#define OLDER_SWARM_TEXT \
+	"the swarm is too old for its swarmbox, so it only keeps its containers running: install " \
+	"that version on all managers, and hold no level"
 #define HOST_SHUTDOWN_TEXT "its host shuts down"
 #define LEAVING_TEXT	   "its host leaves the swarm"
+
+/* What the orders say about a swarm below LEVEL_OLDEST. */
+struct older_swarm {
+	bool by_node, by_transfers; /* the session's last order of that kind has shown it */
+	uint64_t tell_ms;
+	bool is_told; /* until an assignment is taken, also in later sessions */
+};
 
 struct worker_session {
 	struct step_context *step;
@@ -22,7 +28,7 @@ struct worker_session {
 	int settled; /* the complete first assignment has arrived */
 	int is_partial; /* the leader has announced more changes than have arrived */
 	int netmap_settled; /* the complete first netmap of the session has arrived */
-	int has_early_leader; /* its assignments are refused */
+	struct older_swarm older;
 	/* As in the last struct session_node: */
 	int lends_images, prunes_images, lists_images, limits_logs, wants_mounts;
 	uint32_t heartbeat_ms; /* likewise; 0: none has come */
@@ -61,11 +67,14 @@ void status_attach(const struct worker_session *session, const struct list *atta
 /* Sends a report with statuses, in as many messages as they need. */
 void send_in_parts(const struct worker_session *session, struct session_report *report);
 
-/* ---- legacy.c: a leader of release 0.1 ---- */
+/* ---- older_swarm.c: a swarm below LEVEL_OLDEST ---- */
 
-/* Returns 1 if a manager of release 0.1 sent the order. Its netmap is one object, without
- * networks: tasks would find no names here. */
-int legacy_order_is_early(struct arena *a, struct slice text);
-/* Keeps the containers as they are. Asking again would only bring the same message. */
-void legacy_order_refuse(struct worker_session *session);
+/* Returns true if the order must be ignored. The node keeps its session, so it does not count as
+ * down. It asks for a complete assignment as soon as an order shows that the level has risen. */
+bool older_swarm_refuses(struct worker_session *session, const struct session_order *order);
+/* Returns true while the present session's orders are ignored. */
+bool older_swarm_is_seen(const struct worker_session *session);
+/* If that lasts, says so once: in the log, as a problem, and to the leader, which then gives the
+ * node no tasks. Call it after each event. */
+void older_swarm_pump(struct worker_session *session);
 #endif

@@ -152,12 +152,23 @@ static void fence_task(struct duties *duties, struct duty *d, struct worker_task
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
+/* A leader hears this node, so no copy takes over. */
+static void pause_fences(struct duties *duties)
+{
+	if (!duties->alone_ms)
+		return;
+	duties->alone_ms = 0;
+	reverse_listen(duties);
+}
+
 void checks_pump(struct duties *duties, struct duty *d)
 {
 	const struct transfer *x = d->what;
 	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
-	if (!duties->session->synced && x->fence_ms && t)
+	if (older_swarm_is_seen(duties->session))
+		pause_fences(duties);
+	else if (!duties->session->synced && x->fence_ms && t)
 		fence_task(duties, d, t);
 	if (!t || t->phase != PHASE_READY) {
 		d->is_over = 0; /* a check serves one start */

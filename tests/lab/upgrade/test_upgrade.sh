@@ -1,21 +1,13 @@
 #!/bin/bash
 # Upgrades of three managers and a worker under our systemd unit: by `swarmbox upgrade` under traffic,
 # with broken binaries, and as a package does it. test_levels.sh has the way from the release.
-# An upgrade does not replace the unit, so the hosts keep that of the release PREVIOUS_COMMIT.
-# If that commit has no `upgrade`, or with PREVIOUS (such a binary), the hosts begin with that version,
-# and get this one by hand.
+# An upgrade does not replace the unit, so the hosts keep that of the last release.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
-RELEASE_COMMIT=7f8de1ea
-if git -C "$LAB_TREE" cat-file -e "$RELEASE:applets/upgrade" 2>/dev/null; then
-	RELEASE_COMMIT=$RELEASE PREVIOUS_COMMIT=
-fi
-unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
+unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
-PREVIOUS=${PREVIOUS:-${PREVIOUS_COMMIT:+${BUILD:-$LAB_TREE/build}/$PREVIOUS_COMMIT/build/swarmbox}}
 one=$(version_new one)
-[ -x "${PREVIOUS:-$one}" ] || check "the previous version builds" "$here/../previous" $PREVIOUS_COMMIT || lab_end
 
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
@@ -35,7 +27,7 @@ works() {
 }
 
 for i in 1 2 3 4; do
-	put $i "${PREVIOUS:-$one}"
+	put $i "$one"
 	sed s,@BIN@,/usr/local/bin, <<<"$unit" |
 		x $i sh -c 'cat >/etc/systemd/system/swarmbox.service; systemctl -q enable --now swarmbox'
 	check "host $i runs the unit" eventually 20 has inactive sb $i info
@@ -47,18 +39,6 @@ check "a network" sb 1 network create -d overlay shop
 check "a server on each" sb 1 service create --name web --mode global --network shop -p 8080:80 \
 	lab/box sh -c 'echo ok >/www/index.html; exec httpd -f -h /www'
 before=$(containers)
-
-if [ -n "$PREVIOUS" ]; then
-	for i in 2 4 1 3; do
-		[ $i != 3 ] || check "the command names a node that is too old" \
-			fails "h3 has a version without 'upgrade'" upgrade "$one"
-		put $i "$one"
-		check "host $i restarts with this version" x $i systemctl restart swarmbox
-		check "  and the swarm works" works mixed$i
-	done
-	check "no container was touched" is "$before" containers
-	check "the previous version is refused" fails "a version without 'upgrade'" upgrade "$PREVIOUS"
-fi
 
 # ---- swarmbox upgrade ----
 
@@ -74,6 +54,10 @@ clients+=($!)
 trap 'touch "$LAB_TMP/stop"; wait "${clients[@]}"; lab_leave' EXIT
 check "an upgrade" upgrade "$(version_new two)" && cat "$LAB_TMP/out"
 check "  reaches all nodes" is "two two two two" versions
+check "  and their commands" is "swarmbox two" sb 4 version
+check "  also through a link" has "version two" x 4 sh -c \
+	'ln -s /usr/local/bin/swarmbox /root/swarmbox-machine && /root/swarmbox-machine version'
+check "  the installed file still names its own version" is "swarmbox one" sb 4 --version
 
 # broken STATEMENT: builds a program that only looks like swarmbox.
 broken() {
@@ -85,7 +69,7 @@ check "so does one that ends" has "after 0 of 4 nodes.*failed" upgrade "$(broken
 check "and one that hangs" has "did not work within" upgrade "$(broken 'pause()')" --node h4
 # This version starts its helpers with a wrong option.
 perl -0777 -pe 's/--netmap\0/++netmap\0/' "$(version_new bad)" >"$LAB_TMP/helpless"
-check "and one whose lb and dns fail" has "after 0 of 1 nodes.*failed" upgrade "$LAB_TMP/helpless" --node h4
+check "and one whose lb and dns fail" has "after 0 of 1 nodes.*failed: lb, dns" upgrade "$LAB_TMP/helpless" --node h4
 check "  all nodes keep their version" is "two two two two" versions
 check "  and no file of the trial" not x 4 test -e /var/lib/swarmbox/swarmbox.new
 
@@ -111,7 +95,9 @@ check "  it starts with the last good version" eventually 20 is two version_runn
 x 4 sh -c 'systemctl stop swarmbox; cd /var/lib/swarmbox; cp swarmbox cut; truncate -s 500000 cut; mv cut swarmbox
 	systemctl start swarmbox'
 check "if that keeps crashing, the installed version runs" eventually 30 is one version_running 4
+check "  also for commands" is "swarmbox one" sb 4 version
 check "  and takes an upgrade" eventually 30 upgrade "$(version_new four)" --node h4
+check "  which the commands follow" is "swarmbox four" sb 4 version
 check "the swarm works" works last
 check "no container was touched" is "$before" containers
 check "a node that leaves" sb 4 leave

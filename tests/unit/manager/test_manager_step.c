@@ -329,7 +329,8 @@ TEST(a_node_s_texts_cannot_control_a_terminal)
 	const char *nodes;
 
 	report_json(b, "{\"Description\":{\"Hostname\":\"h\\u001b[2J\\u202e\",\"Engine\":{"
-		    "\"EngineVersion\":\"1\\r2\\u009b\"}},\"NodeMessage\":\"a\\u001Bb\"}");
+		    "\"EngineVersion\":\"1\\r2\\u009b\"},\"SwarmboxLevel\":7},"
+		    "\"NodeMessage\":\"a\\u001Bb\"}");
 	sync_all(b);
 	nodes = GET(b, "/nodes");
 	CHECK(has_word(nodes, "\"Hostname\":\"h?[2J?\""));

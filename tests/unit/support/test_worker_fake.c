@@ -587,6 +587,8 @@ static void step_worker(struct fake *f, struct event *ev)
 			f->paused_calls += x->engine_flow.pauses ? 1 : -1;
 		else if (x->kind == EFFECT_TIMER)
 			f->timer_ms = x->timer.deadline_ms;
+		else if (x->kind == EFFECT_LOG)
+			f->errors += x->log.level == LOG_ERROR;
 		else if (x->kind == EFFECT_SESSION_SEND)
 			take_report(f, x->session_send.body);
 		else if (x->kind == EFFECT_PUBLISH)

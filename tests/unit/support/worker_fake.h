@@ -94,6 +94,7 @@ struct fake {
 	char issuer[64];		/* as last reported */
 	int gave_up;		/* as last reported */
 	char node_message[512], netmap[FAKE_TEXT], logged[FAKE_TEXT], log_err[128];
+	int errors;		/* that the worker has logged */
 	int log_ended, logs_broken, paused_calls;
 	const char *says_netmap;	/* the manager: a record besides FAKE_NODES; or NULL */
 	const char *publish_why;	/* EFFECT_PUBLISH fails; NULL or "": it works */

@@ -1,4 +1,4 @@
-/* What the commit 44a9554 leaves behind on a node, and what its managers send. */
+/* What the commit 44a9554 leaves behind on a node. */
 #include <stdio.h>
 #include <string.h>
 #include "docker/docker.h"
@@ -123,23 +123,5 @@ TEST(a_users_container_keeps_an_early_network_until_it_is_gone)
 	f.guest = NULL;
 	fake_run(&f, 30000);
 	CHECK(is_vacated());
-	fake_done(&f);
-}
-
-TEST(an_early_managers_assignment_is_refused_without_asking_again)
-{
-	make_early_node();
-	fake_start(&f);
-	fake_run(&f, 1000);
-	fake_text(&f, "{\"Assign\":{\"Complete\":true,\"ResultsIn\":1,\"Netmap\":{\"ports\":[]}}}");
-	fake_run(&f, 5000);
-	CHECK_INT(f.resyncs, 0);
-	CHECK_INT(fake_count(&f, "running"), 2);
-	CHECK(strstr(f.node_message, "install this node's version on all managers") != NULL);
-	fake_session_down(&f);
-	fake_session_up(&f);
-	fake_complete(&f);
-	fake_run(&f, 5000);
-	CHECK_STR(f.node_message, "");
 	fake_done(&f);
 }

@@ -607,7 +607,8 @@ TEST(the_nodes_role_is_passed_to_the_driver)
 {
 	const char *managers[] = { "192.0.2.1:2377" }, *ids[] = { "n1" };
 	struct session_node node = { .role = ROLE_MANAGER, .managers = { managers, 1 },
-				     .manager_ids = { ids, 1 }, .trust = "PEM", .renew = 1 };
+				     .manager_ids = { ids, 1 }, .trust = "PEM", .renew = 1,
+				     .wants_mounts = 1 };
 
 	fake_init(&f);
 	fake_start(&f);

@@ -30,7 +30,7 @@ static const char *request_pem(const char *name)
 	return manager_root_request(2, name, &fake.arena);
 }
 
-static const char *ask_certificate(const char *csr, const char *token)
+static const char *ask_with_level(const char *csr, const char *token, uint64_t level)
 {
 	struct json_writer w;
 	const char *text;
@@ -42,10 +42,17 @@ static const char *ask_certificate(const char *csr, const char *token)
 	json_put_str(&w, "CSR", csr);
 	json_put_str(&w, "Token", token);
 	json_put_str(&w, "Hostname", "host7");
+	if (level)
+		json_put_u64(&w, "Level", level);
 	json_close_object(&w);
 	text = arena_str(&fake.arena, buf_slice(&body));
 	buf_done(&body);
 	return text;
+}
+
+static const char *ask_certificate(const char *csr, const char *token)
+{
+	return ask_with_level(csr, token, LEVEL_OWN);
 }
 
 /* Reads the first certificate of the answer. */
@@ -56,6 +63,23 @@ static void read_certificate(struct x509_cert *cert, struct buf *der)
 	buf_init(der, X509_DER_MAX);
 	CHECK_INT(pem_next(&text, "CERTIFICATE", der), 0);
 	CHECK_INT(x509_read(buf_slice(der), cert, NULL), 0);
+}
+
+TEST(an_older_binary_cannot_join_and_learns_the_step)
+{
+	static const uint64_t levels[] = { 0, LEVEL_OLDEST - 1 };
+
+	begin_enrol();
+	const char *token = arena_str(&fake.arena,
+				      slice_of(state_cluster(&fake.state)->worker_token));
+
+	for (size_t i = 0; i < sizeof(levels) / sizeof(*levels); i++)
+		CHECK(strstr(api_fake_error(&fake, "POST", "/swarm/enrol",
+					    ask_with_level(request_pem(""), token, levels[i])),
+			     "install the managers' version"));
+	CHECK_INT(api_fake_call(&fake, "POST", "/swarm/enrol",
+				ask_with_level(request_pem(""), token, LEVEL_OLDEST)), 200);
+	api_fake_done(&fake);
 }
 
 TEST(a_manager_is_certified_by_its_token)

@@ -132,40 +132,6 @@ static void check_mirror(struct world *w, const char *node, const struct mirror 
 #define NET ",\"Networks\":[{\"Target\":\"net\"}]"
 #define INGRESS PORTS("{\"TargetPort\":80,\"PublishedPort\":4000}")
 
-TEST(an_early_agent_gets_its_tasks_after_its_description_and_no_netmap)
-{
-	struct world *w = world_new(1);
-	struct recipient *session;
-	struct mirror m;
-	struct node n;
-
-	mirror_init(&m);
-	world_node(w, "n1");
-	n = *state_node(&w->state, "n1");
-	n.description.engine.engine_version = "20.10.24";
-	world_put_node(w, &n);
-	world_create(w, "web", SERVICE(2, "a", "", ""), NULL);
-	session = assignments_up(&w->dispatch, address_here(7), "n1");
-	run_dispatch(w, 7, &m);
-	CHECK_INT(m.messages, 0);
-	assignments_described(&w->dispatch, session, 1);
-	run_dispatch(w, 7, &m);
-	CHECK(m.last.complete && !m.last.more);
-	check_mirror(w, "n1", &m);
-	world_scale(w, "web", 3);
-	for (struct map_entry *e = state_first(&w->state, OBJECT_TASK); e; e = map_next(e)) {
-		struct task *t = (struct task *)(uintptr_t)state_entry(e);
-
-		if (t->slot == 3)	/* the fixture's agent has started it at once */
-			t->status.state = TASK_ASSIGNED;
-	}
-	run_dispatch(w, 7, &m);
-	CHECK_INT(m.tasks.count, 2);
-	CHECK_INT(m.netmaps, 0);
-	mirror_done(&m);
-	world_free(w);
-}
-
 TEST(a_new_leader_gives_an_early_service_its_virtual_ip_and_keeps_its_tasks)
 {
 	struct world *w = world_new(1);

@@ -49,8 +49,6 @@ static struct rig *new_rig_with_lists(void)
 {
 	struct rig *r = rig_new(1);
 
-	rig_order(r,
-		  &(struct session_order){ .node = &(struct session_node){ .lists_images = 1 } });
 	rig_assign(r);
 	return r;
 }

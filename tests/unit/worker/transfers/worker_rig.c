@@ -195,8 +195,9 @@ void rig_assign(struct rig *r)
 void rig_open_session(struct rig *r, int wants_holdings)
 {
 	rig_step(r, (struct event){ .kind = EVENT_SESSION_UP, .session_up.id = ++r->session });
-	rig_order(r, &(struct session_order){
-			     .node = &(struct session_node){ .wants_holdings = wants_holdings } });
+	struct session_node node = { .wants_holdings = wants_holdings, .wants_mounts = 1 };
+
+	rig_order(r, &(struct session_order){ .node = &node });
 }
 
 struct rig *rig_new_of(const char *version, int wants_holdings)

@@ -1,0 +1,101 @@
+/* Implements older_nodes.h. Both messages here are for binaries that have been released, so they
+ * are spelled out, and do not follow today's tables. */
+#include "applets/manager/older_nodes.h"
+#include "base/mem.h"
+#include "model/older.h"
+#include "model/settings.h"
+
+/* No release has an order that shows a text. But each logs 64 bytes of an invalid value, and
+ * ignores the order that has it. */
+#define REFUSAL \
+	"{\"Node\":{\"Role\":\"this swarmbox is too old: install the managers' version here\"}}"
+/* The first piece of an assignment replaces the node's transfers, which have the fences. Tasks and
+ * the netmap would only change with the last piece. */
+#define NO_TRANSFERS "{\"Assign\":{\"Complete\":true,\"More\":true,\"NetmapMore\":true}}"
+
+struct older_node {
+	struct address session;
+	bool is_told; /* that session has got REFUSAL */
+	bool is_logged, is_unfenced;
+};
+
+void older_nodes_done(struct older_nodes *o)
+{
+	map_done_with_values(&o->all);
+	*o = (struct older_nodes){ 0 };
+}
+
+void older_nodes_hold(struct older_nodes *o, const char *node_id, struct address session)
+{
+	struct older_node *n = map_get(&o->all, slice_of(node_id));
+
+	if (!n) {
+		n = mem_new(sizeof(*n));
+		(void)map_set(&o->all, slice_of(node_id), n); /* it replaces nothing */
+	}
+	n->session = session;
+	n->is_told = false;
+}
+
+void older_nodes_release(struct older_nodes *o, const char *node_id)
+{
+	mem_free(map_remove(&o->all, slice_of(node_id)));
+}
+
+static bool has_fenced_container(const struct state *s, const struct session_report *report)
+{
+	for (uint32_t i = 0; i < report->statuses.count; i++) {
+		const struct session_status *in =
+			LIST_AT(&report->statuses, struct session_status, i);
+		const struct task *t = in->task_id ? state_task(s, in->task_id) : NULL;
+		const struct service *service = t ? state_service(s, t->service_id) : NULL;
+
+		if (service && in->status.state == TASK_RUNNING &&
+		    settings_of_service(&service->spec).is_fenced)
+			return true;
+	}
+	return false;
+}
+
+bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char *node_id,
+			const struct session_report *report, struct effects *fx)
+{
+	struct older_node *n = map_get(&o->all, slice_of(node_id));
+	const struct node *stored = state_node(s, node_id);
+
+	if (!n || !stored)
+		return false;
+	if (!n->is_logged)
+		effects_log(fx, LOG_WARNING, "node %s (%.64s) is refused: " OLDER_NODE_MESSAGE,
+			    node_id,
+			    stored->description.hostname ? stored->description.hostname : "");
+	n->is_logged = true;
+	/* A copy may have taken over from a node that is down. */
+	if (!n->is_unfenced && stored->status.state != NODE_DOWN &&
+	    has_fenced_container(s, report)) {
+		n->is_unfenced = true;
+		effects_send(fx, n->session, SLICE(NO_TRANSFERS));
+		/* While it awaits the next piece, the node would restart no container. */
+		return true;
+	}
+	if (!n->is_told)
+		effects_send(fx, n->session, SLICE(REFUSAL));
+	n->is_told = true;
+	return false;
+}
+
+struct address older_nodes_next_removed(struct older_nodes *o, const struct state *s)
+{
+	if (o->checked_index == s->applied)
+		return address_here(0);
+	for (struct map_entry *e = map_first(&o->all); e; e = map_next(e)) {
+		const struct address session = ((const struct older_node *)e->value)->session;
+
+		if (!state_node(s, e->key.data)) {
+			mem_free(map_remove(&o->all, e->key));
+			return session;
+		}
+	}
+	o->checked_index = s->applied;
+	return address_here(0);
+}

@@ -1,0 +1,68 @@
+/* Ignores the orders of a swarm below LEVEL_OLDEST. See session.h.
+ *
+ * No leader names its level, so the orders must show it. Below level 5, struct session_node lacks
+ * wants_mounts. At level 5, each transfer names that level; without transfers, the orders are those
+ * of level 6. Both also follow the level that the leader has stored for this node, and that is
+ * outdated for a moment after an upgrade. */
+#include "applets/worker/session/session.h"
+#include "model/level.h"
+
+enum { PATIENCE_MS = 5000 }; /* a leader stores our level sooner, and ends most migrations */
+
+static bool has_older_transfer(const struct session_assign *assign)
+{
+	for (uint32_t i = 0; i < assign->transfers.count; i++) {
+		const uint64_t level = LIST_AT(&assign->transfers, struct transfer, i)->level;
+
+		if (level && level < LEVEL_OLDEST)
+			return true;
+	}
+	return false;
+}
+
+bool older_swarm_is_seen(const struct worker_session *session)
+{
+	return session->is_up && (session->older.by_node || session->older.by_transfers);
+}
+
+bool older_swarm_refuses(struct worker_session *session, const struct session_order *order)
+{
+	const struct session_assign *assign = order->assign;
+	const bool was_seen = older_swarm_is_seen(session);
+
+	if (order->node)
+		session->older.by_node = !order->node->wants_mounts;
+	if (assign && (assign->complete || assign->has_transfers))
+		session->older.by_transfers = has_older_transfer(assign);
+	if (!older_swarm_is_seen(session)) {
+		if (was_seen)
+			status_resync(session);
+		return false;
+	}
+	if (!was_seen)
+		session->older.tell_ms = session->step->now_ms + PATIENCE_MS;
+	session->synced = 0;
+	return true;
+}
+
+void older_swarm_pump(struct worker_session *session)
+{
+	struct step_context *step = session->step;
+	struct older_swarm *older = &session->older;
+
+	if (older->is_told && session->synced) {
+		older->is_told = false;
+		session->news = 1;
+		problems_clear(&step->problems, PROBLEM_OLDER_SWARM, NULL);
+	}
+	if (older->is_told || !older_swarm_is_seen(session))
+		return;
+	if (step->now_ms < older->tell_ms) {
+		worker_retry_at(step, older->tell_ms);
+		return;
+	}
+	older->is_told = true;
+	session->news = 1;
+	problems_set(&step->problems, PROBLEM_OLDER_SWARM, NULL, NULL);
+	effects_log(step->fx, LOG_ERROR, "this node takes no orders: " OLDER_SWARM_TEXT);
+}

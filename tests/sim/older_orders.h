@@ -1,0 +1,10 @@
+/* older_orders.h - makes a leader's orders look like those of a swarm below LEVEL_OLDEST. */
+#ifndef SB_TESTS_SIM_OLDER_ORDERS_H
+#define SB_TESTS_SIM_OLDER_ORDERS_H
+#include "scenario.h"
+
+/* The step "the orders for HOST show level N". */
+void older_orders_step(struct scenario *s, char *const *args);
+/* Returns the order as the host's worker gets it; a changed one is in the arena. */
+struct slice older_orders_rewrite(const struct host *host, struct arena *a, struct slice order);
+#endif
