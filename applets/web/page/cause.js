@@ -67,7 +67,7 @@ function lastChangeOf(service, revision) {
 }
 
 function problemsOf(service) {
-	return health.problems.filter(p => p.services?.includes(service.name) ?? p.object === service.id);
+	return health.problems.filter(p => p.services?.includes(service.name));
 }
 
 // eslint-disable-next-line no-unused-vars -- views.js is in the same script

@@ -247,7 +247,7 @@ const routeLink = address =>
 // When the last certificate for an address expires.
 function expiryOf(service, address) {
 	const names = service.routes.flatMap(route =>
-		(route.chains ?? []).flatMap((chains, i) =>
+		route.chains.flatMap((chains, i) =>
 			addressesOf({...route, hosts: route.hosts.slice(i, i + 1)}).includes(address) ? chains : []
 		)
 	);
