@@ -25,7 +25,7 @@ static bool is_always_open(const struct cli_request *r)
 	return is_read(r) || slice_has_prefix(path, "/nodes/") || slice_has_prefix(path, "/v1/");
 }
 
-/* Returns true for a read whose answer nobody sees before it is whole. */
+/* Returns true for a read whose answer comes whole, so that other requests may follow it. */
 static bool can_be_followed(const struct cli_request *r)
 {
 	return (!r->method || slice_is(slice_of(r->method), "GET")) && !r->piece && !r->headers &&

@@ -1,4 +1,5 @@
 /* The migrations of tasks' causes, nodes, Traefik's routers, last good versions and histories. */
+#include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/revisions.h"
 #include "migrated.h"
@@ -236,8 +237,11 @@ TEST(each_stack_of_level_2_gets_a_first_revision_with_its_services)
 		const struct revision *r = revisions_newest(&state, revisions_stack_of(s));
 
 		CHECK(r && r->number == 1);
-		CHECK(model_equal(&service_spec_table, &revisions_service(r, s->spec.name)->spec,
-				  &s->spec));
+		const struct service_spec *kept = &revisions_service(r, s->spec.name)->spec;
+
+		/* A later step converts the services of projects. */
+		CHECK(model_equal(&service_spec_table, kept, &s->spec) ||
+		      old_projects_is_same_release(kept, &s->spec));
 		members++;
 	}
 	CHECK(members > 0);
