@@ -369,10 +369,10 @@ struct service {
 	/* Unix ns when a user asked to spread the tasks evenly; 0: that has ended */
 	int64_t rebalancing_since;
 	const struct task_wish *wish;	/* the last for all its tasks (in_place.h), or NULL */
-	/* internal: for slots 1, 2, ... that scaling has removed, the id of the node with their
-	 * volume, or "" */
+	/* Only migrations read these two: for slots 1, 2, ... that scaling has removed, the id of
+	 * the node with their volume, or "" */
 	struct strings homes;
-	struct list copies;	/* internal: their struct volume_copy; generation 0: none */
+	struct list copies;	/* their struct volume_copy; generation 0: none */
 	/* internal: task.needed_host of its last task, after scaling to 0; or NULL */
 	const char *needed_host;
 	/* internal: id of a pushed image -> digest of its configuration, where the two differ */

@@ -8,8 +8,8 @@
  *
  * Level 1 stored no volumes. Each task passed its slot's home and copy on to its successor, and a
  * service kept those of its stopped slots. A node listed nothing, and unpacked a copy only for the
- * task that needed it. Such a node may stay without a session for days, so the state lacks what it has
- * done since its last report. */
+ * task that needed it. Such a node may stay without a session for days, so the state lacks what it
+ * has done since its last report. */
 
 enum {
 	FIRST_ERA = 1, /* in any other, the managers are restored, and newer marks must win */
