@@ -20,6 +20,7 @@
 #include "sim.h"
 #include "transfers.h"
 #include "older_orders.h"
+#include "migrations.h"
 #include "versions.h"
 
 enum { LONG_US = 100 * MS };
@@ -385,6 +386,7 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	if (who == WORKER)
 		check_restarts_effects(host, ev, fx);
 	if (who == MANAGER && !host->is_worker) {
+		migrations_stepped(host, ev, fx);
 		if (fx->arena.used > host->longest_bytes)
 			host->longest_bytes = fx->arena.used;
 		look_at_step(host, fx);

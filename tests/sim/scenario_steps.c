@@ -10,6 +10,7 @@
 #include "homing.h"
 #include "images.h"
 #include "older_orders.h"
+#include "migrations.h"
 #include "run_steps.h"
 #include "scenario.h"
 #include "transfers.h"
@@ -645,6 +646,8 @@ static const struct {
 	{ "all hosts have level *", hosts_are_old },
 	{ "* is installed with level *", host_gets_level },
 	{ "the orders for * show level *", older_orders_step },
+	{ "the managers stop with the data of level 1", migrations_age },
+	{ "the next * leaders fail while they migrate", migrations_plan_faults },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },
 	{ "the next command is killed after * requests", run_steps_lose_client },

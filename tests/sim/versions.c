@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
+#include "migrations.h"
 #include "model/session.h"
 #include "raft/record.h"
 #include "scenario.h"
@@ -331,6 +332,9 @@ void versions_changed(struct sim *sim, const struct change *change)
 {
 	const struct cluster *old = change->old, *now = change->object;
 
+	if (migrations_is_aging())
+		return;
+	migrations_changed(sim, change);
 	if (change->kind == OBJECT_CLUSTER && old && now && now->level < old->level)
 		sim_fail(sim, "the swarm's level falls");
 	if (change->kind == OBJECT_CLUSTER && old && now && now->level > old->level)

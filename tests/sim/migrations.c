@@ -1,0 +1,200 @@
+/* Implements migrations.h. */
+#include "migrations.h"
+#include <string.h>
+#include "applets/manager/private.h"
+#include "applets/manager/state/mounted.h"
+
+enum { AGING_US = 2 * SECOND, CUT_US = 5 * SECOND };
+
+/* Of the one scenario that runs. */
+static struct {
+	bool is_aging_due, is_aging;
+	uint64_t faults_left;
+	uint64_t struck_term; /* of the last leader that has failed */
+	uint64_t seen_index; /* of the last change */
+} planned;
+
+/* ---- the state of level 1 ---- */
+
+static void age_nodes(const struct state *s, struct txn *txn)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		struct node n = *(const struct node *)state_entry(e);
+
+		n.description.level = n.counted_era = 0;
+		txn_put(txn, OBJECT_NODE, &n);
+	}
+}
+
+/* A service without replicas kept the home of its volume. */
+static void age_service(const struct state *s, struct service service, struct txn *txn)
+{
+	const struct task slot = mounted_slot_task(&service, 1);
+	const struct list all = mounted_by_task(&txn->arena, &slot);
+	const struct volume *v =
+		all.count ? state_volume(s, LIST_AT(&all, struct mounted, 0)->name) : NULL;
+
+	if (!v || *service.spec.mode.replicated->replicas)
+		return;
+	service.homes = strings_with(&txn->arena, &service.homes, volume_home(v)->node_id);
+	txn_put(txn, OBJECT_SERVICE, &service);
+}
+
+static void age_state(const struct state *s, struct txn *txn)
+{
+	struct cluster c = *state_cluster(s);
+
+	c.level = 0;
+	txn_put(txn, OBJECT_CLUSTER, &c);
+	age_nodes(s, txn);
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
+		age_service(s, *(const struct service *)state_entry(e), txn);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		txn_remove(txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
+	}
+}
+
+static void propose_aging(struct step *step)
+{
+	struct slice entry;
+	uint64_t index;
+	struct txn txn;
+
+	txn_init(&txn, step->m->time_ns);
+	age_state(&step->m->state, &txn);
+	planned.is_aging_due = txn_finish(&txn, &entry) < 0 || step_propose(step, entry, &index) < 0;
+	txn_done(&txn);
+}
+
+static void set_safe_mode(struct sim *sim, int is_on)
+{
+	for (int i = 0; i < sim->host_count; i++)
+		sim->hosts[i].config.is_safe_mode = is_on;
+}
+
+void migrations_age(struct scenario *s, char *const *args)
+{
+	struct sim *sim = s->sim;
+
+	(void)args;
+	memset(&planned, 0, sizeof(planned));
+	planned.is_aging = planned.is_aging_due = true;
+	set_safe_mode(sim, 1); /* so the leader does not answer the change with others */
+	sim_pass(sim, AGING_US);
+	if (state_level(&sim->checks.shadow) != LEVEL_FIRST)
+		errmsg_set(&s->error, 0, "no leader has stored the old data");
+	for (struct host *host = sim->hosts; host < sim->hosts + sim->host_count; host++) {
+		if (host->up && !host->is_worker)
+			host_crash_for(host, 0, NEVER_US);
+	}
+	set_safe_mode(sim, 0);
+	planned.is_aging = planned.is_aging_due = false;
+}
+
+bool migrations_is_aging(void)
+{
+	return planned.is_aging;
+}
+
+/* ---- faults ---- */
+
+void migrations_plan_faults(struct scenario *s, char *const *args)
+{
+	if (slice_to_u64(slice_of(args[0]), UINT32_MAX, &planned.faults_left) < 0)
+		errmsg_set(&s->error, 0, "%s is no number", args[0]);
+}
+
+static void cut_from_managers(struct sim *sim, const struct host *host, uint8_t is_cut)
+{
+	for (int i = 0; i < sim->host_count; i++) {
+		if (i != host->number && !sim->hosts[i].is_worker)
+			sim->cut[host->number][i] = sim->cut[i][host->number] = is_cut;
+	}
+}
+
+static void end_cut(struct sim *sim, struct happening *h)
+{
+	cut_from_managers(sim, h->host, 0);
+}
+
+static void strike_leader(struct sim *sim, struct happening *h)
+{
+	enum { CRASH, POWER_CUT, PARTITION, KINDS };
+	const uint64_t kind = rng_below(&sim->rng, KINDS);
+
+	scenario_event(sim, "a leader fails while it migrates");
+	if (kind != PARTITION) {
+		host_crash(h->host, kind == POWER_CUT, "while it migrates");
+		return;
+	}
+	cut_from_managers(sim, h->host, 1);
+	sim_at_host(h->host, 1, CUT_US, end_cut, NULL);
+}
+
+void migrations_stepped(struct host *host, const struct event *ev, struct effects *fx)
+{
+	struct manager *m = host->manager;
+	struct sim *sim = host->sim;
+
+	if (!m->lead)
+		return;
+	if (planned.is_aging_due && !leadership_has_txn(m->lead))
+		propose_aging(&(struct step){ .m = m, .ev = ev, .fx = fx });
+	if (!planned.faults_left || !m->lead->is_migrating || !m->lead->own_index)
+		return;
+	if (m->raft.hard.term == planned.struck_term || m->lead->own_index == planned.seen_index)
+		return;
+	planned.seen_index = m->lead->own_index;
+	if (rng_chance(&sim->rng, 1, 4))
+		return;
+	planned.struck_term = m->raft.hard.term;
+	planned.faults_left--;
+	/* At once the change is mostly lost; a little later it is committed. */
+	sim_at_host(host, 0, rng_below(&sim->rng, 4) * 200 * US, strike_leader, NULL);
+}
+
+/* ---- checks ---- */
+
+static bool has_same_fate(const struct task *old, const struct task *now)
+{
+	return old && now && slice_equal(slice_of(old->node_id), slice_of(now->node_id)) &&
+	       old->desired_state == now->desired_state;
+}
+
+static void check_converted(struct sim *sim)
+{
+	struct rng rng = sim->rng;
+	struct effects fx;
+	struct txn txn;
+	struct pass turn = {
+		.state = &sim->checks.shadow,
+		.rng = &rng,
+		.arena = &txn.arena,
+		.wall_ns = sim->checks.shadow.time_ns,
+		.txn = &txn,
+		.fx = &fx,
+	};
+
+	effects_init(&fx);
+	txn_init(&txn, turn.wall_ns);
+	if (!migrate_run(&(struct migration){ 0 }, &turn))
+		sim_fail(sim, "the level rises before the old data is converted");
+	txn_done(&txn);
+	effects_done(&fx);
+}
+
+void migrations_changed(struct sim *sim, const struct change *change)
+{
+	const struct state *s = &sim->checks.shadow;
+	const struct cluster *old = change->old, *now = change->object;
+
+	if (change->kind == OBJECT_CLUSTER && old && now && old->level < LEVEL_OLDEST &&
+	    now->level > old->level)
+		check_converted(sim);
+	if (change->kind != OBJECT_TASK || !state_cluster(s) || state_level(s) >= LEVEL_OLDEST)
+		return;
+	if (!has_same_fate(change->old, change->object))
+		sim_fail(sim, "a leader has started, moved or ended a task on unconverted data");
+}
