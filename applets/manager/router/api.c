@@ -433,7 +433,7 @@ static bool changes_files(const struct route *r)
 }
 
 /* Returns true for a request that a swarm must refuse while migrate_is_held: all but those that
- * only look, and the one that ends the hold. */
+ * only look, and the update that ends the hold. */
 static bool needs_migration(const struct call *c, const struct route *r)
 {
 	const enum api_place place = api_place(c->request);
