@@ -163,7 +163,7 @@ static bool has_same_fate(const struct task *old, const struct task *now)
 	       old->desired_state == now->desired_state;
 }
 
-static void check_converted(struct sim *sim)
+bool migrations_find_nothing(const struct sim *sim)
 {
 	struct rng rng = sim->rng;
 	struct effects fx;
@@ -179,10 +179,11 @@ static void check_converted(struct sim *sim)
 
 	effects_init(&fx);
 	txn_init(&txn, turn.wall_ns);
-	if (!migrate_run(&(struct migration){ 0 }, &turn))
-		sim_fail(sim, "the level rises before the old data is converted");
+	const bool is_done = migrate_run(&(struct migration){ 0 }, &turn);
+
 	txn_done(&txn);
 	effects_done(&fx);
+	return is_done;
 }
 
 void migrations_changed(struct sim *sim, const struct change *change)
@@ -191,8 +192,8 @@ void migrations_changed(struct sim *sim, const struct change *change)
 	const struct cluster *old = change->old, *now = change->object;
 
 	if (change->kind == OBJECT_CLUSTER && old && now && old->level < LEVEL_OLDEST &&
-	    now->level > old->level)
-		check_converted(sim);
+	    now->level > old->level && !migrations_find_nothing(sim))
+		sim_fail(sim, "the level rises before the old data is converted");
 	if (change->kind != OBJECT_TASK || !state_cluster(s) || state_level(s) >= LEVEL_OLDEST)
 		return;
 	if (!has_same_fate(change->old, change->object))

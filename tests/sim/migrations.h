@@ -18,6 +18,8 @@ void migrations_plan_faults(struct scenario *s, char *const *args);
 
 /* To be called after a manager's step, before its effects are carried out. */
 void migrations_stepped(struct host *host, const struct event *ev, struct effects *fx);
+/* Returns true if the committed state has nothing that a migration would change. */
+bool migrations_find_nothing(const struct sim *sim);
 /* Checks a committed change: below LEVEL_OLDEST no task changes its fate, and the level rises only
  * when nothing is left to convert. */
 void migrations_changed(struct sim *sim, const struct change *change);

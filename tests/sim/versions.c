@@ -258,10 +258,15 @@ void versions_end(struct sim *sim)
 
 int versions_have_settled(const struct sim *sim, char why[256])
 {
-	if (state_level(&sim->checks.shadow) == LEVEL_OWN)
-		return 1;
-	check_explain(why, "the swarm's level has not risen");
-	return 0;
+	if (state_level(&sim->checks.shadow) < LEVEL_OWN) {
+		check_explain(why, "the swarm's level has not risen");
+		return 0;
+	}
+	if (!migrations_find_nothing(sim)) {
+		check_explain(why, "a migration takes today's data for old");
+		return 0;
+	}
+	return 1;
 }
 
 /* ---- checks ---- */

@@ -174,6 +174,15 @@ TEST(a_manager_raises_each_releases_data_and_first_closes_it_to_that_release)
 	}
 }
 
+TEST(what_the_release_before_has_made_needs_no_migration)
+{
+	struct state s;
+
+	migrated_load(&s, "25d82f3d/manager.state");
+	CHECK_INT(migrated_run(&s), 0);
+	state_done(&s);
+}
+
 TEST(under_a_hold_an_old_swarm_stays_as_it_is_until_the_named_step)
 {
 	static const char step[] = "'swarmbox swarm update --hold-level=false'";
