@@ -64,7 +64,8 @@ static void propose_aging(struct step *step)
 
 	txn_init(&txn, step->m->time_ns);
 	age_state(&step->m->state, &txn);
-	planned.is_aging_due = txn_finish(&txn, &entry) < 0 || step_propose(step, entry, &index) < 0;
+	planned.is_aging_due =
+		txn_finish(&txn, &entry) < 0 || step_propose(step, entry, &index) < 0;
 	txn_done(&txn);
 }
 

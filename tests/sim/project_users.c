@@ -36,7 +36,6 @@ static struct shape {
 	const struct host *origin;
 	uint64_t replicas;
 	int has_copy, starts_first, joins_network;
-	int is_older; /* it is deployed without the label */
 } shapes[MEMBERS];
 
 static uint64_t followed_us;
@@ -128,7 +127,7 @@ static void draw_shape(struct sim *sim, int member, const struct host *origin)
 	const int is_db = member == SHOP_DB || member == BLOG_DB;
 	struct shape *s = &shapes[member];
 
-	*s = (struct shape){ .origin = origin, .is_older = is_one_of(sim, 12) };
+	*s = (struct shape){ .origin = origin };
 	draw_needs(sim, member);
 	if (is_db ? !is_one_of(sim, 4) : member == SHOP_APP && is_one_of(sim, 3))
 		s->data = arena_printf(&sim->data, is_one_of(sim, 4) ? "/%s" : "%s.data",
@@ -154,10 +153,8 @@ static void put_member_labels(struct sim *sim, struct json_writer *w, int member
 
 	json_write_key(w, "Labels");
 	json_open_object(w);
-	for (uint32_t i = 0; i < labels.count; i++) {
-		if (!s->is_older || strcmp(labels.items[i].key, NEEDS_LABEL) != 0)
-			json_put_str(w, labels.items[i].key, labels.items[i].value);
-	}
+	for (uint32_t i = 0; i < labels.count; i++)
+		json_put_str(w, labels.items[i].key, labels.items[i].value);
 	json_put_str(w, ALERT_AFTER_LABEL, CHECK_HEALTH_AFTER);
 	if (s->has_copy) {
 		json_put_str(w, COPY_LABEL, "5s");
@@ -265,9 +262,7 @@ static void edit_some_member(struct sim *sim)
 {
 	const int member = draw_member(sim);
 
-	if (!shapes[member].is_older)
-		draw_needs(sim, member);
-	shapes[member].is_older = 0;
+	draw_needs(sim, member);
 	deploy_member(sim, member, is_one_of(sim, 2));
 }
 
@@ -544,9 +539,7 @@ static void check_gathered(struct sim *sim, int member)
 		if (!is_same_project(member, other) || !find_member(sim, other))
 			continue;
 		singles |= is_free_single(sim, other) ? hosts_of_member(sim, other) : 0;
-		data |= shapes[other].data && !shapes[other].is_older ?
-				hosts_of_member(sim, other) :
-				0;
+		data |= shapes[other].data ? hosts_of_member(sim, other) : 0;
 	}
 	if (singles == hosts_of_member(sim, member) && (!data || (data & singles)))
 		return;

@@ -210,7 +210,8 @@ TEST(under_a_hold_an_old_swarm_stays_as_it_is_until_the_named_step)
 	stop_manager();
 }
 
-static void hear_peer(uint64_t peer, const struct peer_message *head, const struct raft_message *raft)
+static void hear_peer(uint64_t peer, const struct peer_message *head,
+		      const struct raft_message *raft)
 {
 	struct buf bytes;
 

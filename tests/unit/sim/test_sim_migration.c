@@ -23,8 +23,10 @@ static void migrate_with_faults(int seed, uint32_t *faults)
 
 	(void)scenario_do(s, arena_printf(&s->arena, "delays follow the seed %d", seed));
 	(void)scenario_do(s, "host1$ swarmbox service create -q --name web --replicas 3 app0");
-	(void)scenario_do(s, "host1$ swarmbox service create -q --name db --mount src=a,dst=/a app1");
-	(void)scenario_do(s, "host1$ swarmbox service create -q --name old --mount src=b,dst=/b app1");
+	(void)scenario_do(s,
+			  "host1$ swarmbox service create -q --name db --mount src=a,dst=/a app1");
+	(void)scenario_do(s,
+			  "host1$ swarmbox service create -q --name old --mount src=b,dst=/b app1");
 	(void)scenario_do(s, "host1$ swarmbox service scale old=0");
 	(void)scenario_do(s, "after 10 s");
 	volumes = scenario_do(s, "host1$ swarmbox volume ls");
