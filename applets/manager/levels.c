@@ -93,7 +93,7 @@ void levels_note_record(struct manager *m, struct slice record)
 
 	if (raft_record_parse(record, &r) == 0 && r.type == RAFT_RECORD_ENTRY)
 		note_entry(m, r.entry.index,
-			   r.entry.kind == RAFT_COMMAND ? entry_level(r.entry.data) : LEVEL_FIRST);
+			   r.entry.kind == RAFT_COMMAND ? entry_level(r.entry.data) : 0);
 }
 
 void levels_note_snapshot(struct step *s, const struct state *incoming)

@@ -19,8 +19,8 @@
 #include "scenario.h"
 #include "sim.h"
 #include "transfers.h"
-#include "older_orders.h"
 #include "migrations.h"
+#include "older_orders.h"
 #include "versions.h"
 
 enum { LONG_US = 100 * MS };
@@ -352,9 +352,6 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	struct effects *fx = &host->fx[who];
 	struct sim *sim = host->sim;
 
-	if (host->config.level == LEVEL_FIRST && ev->kind == EVENT_PEER_MESSAGE &&
-	    ev->peer_message.body.len && ev->peer_message.body.data[0] == PEER_LEVEL)
-		return;
 	ev->now_ms = host_now_ms(host);
 	ev->wall_ns = host_wall_ns(host);
 	trace_event(host, who, ev);
@@ -573,8 +570,6 @@ static void drop_sim_session(struct host *host, const struct effect_session_drop
 
 static void send_peer(struct host *host, const struct effect_peer_send *x)
 {
-	if (host->config.level == LEVEL_FIRST && x->body.len && x->body.data[0] == PEER_LEVEL)
-		return;		/* a released binary has no such message */
 	seen_send(host, x);
 	net_send(host, x->id, x->body);
 }
@@ -714,8 +709,7 @@ static void start_due(struct sim *sim, struct happening *h)
 	host->up = 1;
 	host->deadline[MANAGER] = host->deadline[WORKER] = 0;
 	snprintf(host->tunnel_key, sizeof(host->tunnel_key), "key of host%d", host->number + 1);
-	host->program.version = host->binary.level == LEVEL_FIRST ? "first" :
-				*host->version ? host->version : "1";
+	host->program.version = *host->version ? host->version : "1";
 	host->program.is_changing = 0;
 	host->program.exit_reason = EXIT_REASON_NONE;
 	host->worker = homing_new_worker(host, worker);
@@ -728,8 +722,7 @@ static void start_due(struct sim *sim, struct happening *h)
 			host_crash(host, host->dying && loses_power(host), "it cannot start");
 		return;
 	}
-	if (host->store.committed.raft_id == host->config.raft_id &&
-	    host->binary.level != LEVEL_FIRST)
+	if (host->store.committed.raft_id == host->config.raft_id)
 		start.start = host->store.committed.content;
 	host->store.committed.is_open = !host->is_worker;
 	start.start.record = host->is_worker ? 0 : host->store.storage.wal.last;

@@ -294,8 +294,6 @@ static uint64_t shown_before(const struct host *host)
 {
 	const struct sim_committed *c = &host->store.committed;
 
-	if (host->binary.level == LEVEL_FIRST)	/* 0.2 stores no commit index; see host.c */
-		return 0;
 	return c->shown_id == host->config.raft_id ? c->shown_index : 0;
 }
 

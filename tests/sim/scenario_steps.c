@@ -9,8 +9,8 @@
 #include "contents.h"
 #include "homing.h"
 #include "images.h"
-#include "older_orders.h"
 #include "migrations.h"
+#include "older_orders.h"
 #include "run_steps.h"
 #include "scenario.h"
 #include "transfers.h"
@@ -613,28 +613,6 @@ static void host_claims_copies(struct scenario *s, char *const *args)
 	}
 }
 
-static uint32_t level_in_step(struct scenario *s, const char *word)
-{
-	uint64_t level = 0;
-
-	if (slice_to_u64(slice_of(word), LEVEL_OWN, &level) < 0 || !level)
-		errmsg_set(&s->error, 0, "no such level");
-	return level_of_number(level);
-}
-
-static void hosts_are_old(struct scenario *s, char *const *args)
-{
-	versions_mix(s->sim, level_in_step(s, args[0]));
-}
-
-static void host_gets_level(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		versions_install(host, level_in_step(s, args[1]));
-}
-
 /* ---- the list ---- */
 
 static const struct {
@@ -643,8 +621,8 @@ static const struct {
 } steps[] = {
 	{ "a swarm of * managers", begin_swarm },
 	{ "a swarm of * managers and * workers", begin_swarm },
-	{ "all hosts have level *", hosts_are_old },
-	{ "* is installed with level *", host_gets_level },
+	{ "all hosts have level *", versions_step_all },
+	{ "* is installed with level *", versions_step_install },
 	{ "the orders for * show level *", older_orders_step },
 	{ "the managers stop with the data of level 1", migrations_age },
 	{ "the next * leaders fail while they migrate", migrations_plan_faults },

@@ -269,6 +269,30 @@ int versions_have_settled(const struct sim *sim, char why[256])
 	return 1;
 }
 
+/* ---- steps of scenarios ---- */
+
+static uint32_t level_in_step(struct scenario *s, const char *word)
+{
+	uint64_t level = 0;
+
+	if (slice_to_u64(slice_of(word), LEVEL_OWN, &level) < 0 || !level)
+		errmsg_set(&s->error, 0, "no such level");
+	return level_of_number(level);
+}
+
+void versions_step_all(struct scenario *s, char *const *args)
+{
+	versions_mix(s->sim, level_in_step(s, args[0]));
+}
+
+void versions_step_install(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		versions_install(host, level_in_step(s, args[1]));
+}
+
 /* ---- checks ---- */
 
 void versions_marked(struct host *host, uint32_t level)

@@ -31,6 +31,10 @@ int versions_boot(struct host *host);
 void versions_enter(const struct host *host);
 void versions_leave(const struct host *host);
 
+/* The steps "all hosts have level *" and "* is installed with level *". */
+void versions_step_all(struct scenario *s, char *const *args);
+void versions_step_install(struct scenario *s, char *const *args);
+
 /* Check an EFFECT_LEVEL, a record before it is written, and a committed change. */
 void versions_marked(struct host *host, uint32_t level);
 void versions_written(struct host *host, struct slice record);

@@ -9,6 +9,7 @@
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/foreign.h"
 #include "applets/manager/api/level_rise.h"
+#include "applets/manager/migrate/migrate.h"
 #include "applets/manager/api/placement.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/monitor/affected.h"
@@ -426,7 +427,9 @@ void health_write(struct call *c, struct json_writer *w)
 	judge_managers(&f);
 	const size_t services = count_shown_services(&f);
 
-	if (c->turn->dispatch && c->api->config->is_safe_mode)
+	if (migrate_is_held(state))	/* the other rules would misread the old data */
+		add_problem(&f, CRITICAL, "version", "%s", level_rise_held(state, c->turn->arena));
+	else if (c->turn->dispatch && c->api->config->is_safe_mode)
 		judge_safe_mode(&f, c->api->config);
 	else
 		judge_objects(&f, c);
