@@ -31,7 +31,7 @@ int cluster_holds_level(const struct cluster_spec *spec)
 
 int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm)
 {
-	if (swarm->encryption.auto_lock_managers || node_level(n) < AUTONOMY_LEVEL)
+	if (swarm->encryption.auto_lock_managers)
 		return 0;
 	if (labels_get(&n->spec.labels, AUTONOMOUS_LABEL))
 		return settings_of_node(&n->spec).is_autonomous;
