@@ -83,12 +83,12 @@ becomes() { sb_kill "$1" && "$2" "$1" manager --foreground=false; }
 containers() { d 2 ps -q | x 2 xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'; }
 new=$(version_new new)
 
-must "a swarm of 0.6" older 1 init --advertise-addr "$(address 1)"
+check "a swarm of 0.6" older 1 init --advertise-addr "$(address 1)" || lab_end
 worker_token=$(older 1 swarm join-token -q worker)
-must "  with a worker" older 2 join --advertise-addr "$(address 2)" --token "$worker_token" "$(address 1)"
-must "  and a fenced volume" older 1 service create -q --name db --constraint node.role==worker \
+check "  with a worker" older 2 join --advertise-addr "$(address 2)" --token "$worker_token" "$(address 1)" || lab_end
+check "  and a fenced volume" older 1 service create -q --name db --constraint node.role==worker \
 	--mount source=data,target=/data --copy-every 5s --label swarmbox.copy.wait=60s \
-	--label swarmbox.copy.fence=true lab/box sleep 1000
+	--label swarmbox.copy.fence=true lab/box sleep 1000 || lab_end
 before=$(containers)
 check "its upgrade fails the trial, and names the step" \
 	fails "too old for 'upgrade': install the new version on all managers" older 1 upgrade --hold-level "$new"
