@@ -2,6 +2,7 @@
 #include "applets/compose/wishes.h"
 #include <string.h>
 #include "model/start_outcome.h"
+#include "model/older.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {
@@ -380,7 +381,11 @@ static void tell_of_absent_node(const struct wishes *w, struct wish_entry *e, co
 	const int err = objects_get(cli, &a, cli_path(&a, "/nodes/%s", t->node_id), &node_table,
 				    &node, NULL);
 
-	if (err == 0 && node.status.state != NODE_READY) {
+	if (err == 0 && node_is_refused(&node)) {
+		cli_printf(cli, CLI_ERR, "%s: waiting for node %s: " OLDER_NODE_MESSAGE "\n",
+			   e->service->spec.name, node.description.hostname);
+		e->has_told_wait = 1;
+	} else if (err == 0 && node.status.state != NODE_READY) {
 		cli_printf(cli, CLI_ERR, "%s: waiting: %snode %s does not answer\n",
 			   e->service->spec.name,
 			   node.status.state == NODE_DISCONNECTED ? "the engine of " : "",

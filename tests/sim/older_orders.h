@@ -1,4 +1,4 @@
-/* older_orders.h - makes a leader's orders look like those of a swarm below LEVEL_OLDEST. */
+/* older_orders.h - makes a leader's orders look like those of an older swarm. Pure. */
 #ifndef SB_TESTS_SIM_OLDER_ORDERS_H
 #define SB_TESTS_SIM_OLDER_ORDERS_H
 #include "scenario.h"

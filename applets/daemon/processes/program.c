@@ -142,7 +142,7 @@ static const struct version *read_installed(struct program *p, struct buf *binar
 	return v;
 }
 
-/* Compares this binary with the one that the node starts without this trial. */
+/* Compares this binary with the binary that the node starts without this trial. */
 static int check_previous(struct program *p, struct errmsg *msg)
 {
 	const char *path =

@@ -27,6 +27,7 @@
 #include "model/doing.h"
 #include "model/payload.h"
 #include "model/settings.h"
+#include "model/version.h"
 #include "applets/manager/monitor/route_rules.h"
 #include "model/offsite.h"
 
@@ -207,6 +208,7 @@ static void judge_binary(struct findings *f, const struct node *n)
 		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
 			    "version there, or demote it", monitor_node_name(n), too_old);
 	if (m && n->description.installed_level &&
+	    n->description.installed_level < STORED_COMMAND_LEVEL &&
 	    n->description.installed_level < state_level(f->turn->state))
 		add_problem(f, NOTICE, "installed", "the swarmbox that is installed on manager %s "
 			    "is too old for its data, so 'swarmbox backup' fails there: install "

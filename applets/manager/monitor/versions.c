@@ -79,9 +79,9 @@ const char *versions_older(const struct api_context *turn, const struct node *n)
 				    "install the managers' version there",
 				    name);
 	return arena_printf(turn->arena,
-			    "node %.64s is refused, because its swarmbox is too old: its tasks stay "
-			    "as they are, unwatched%s. Install the managers' version there. If the "
-			    "host is gone: 'swarmbox node rm --force %.64s'",
+			    "node %.64s is refused, because its swarmbox is too old: its tasks "
+			    "stay as they are, unwatched%s. Install the managers' version there. "
+			    "If the host is gone: 'swarmbox node rm --force %.64s'",
 			    name, is_drained ? ", and its drain waits" : "", name);
 }
 

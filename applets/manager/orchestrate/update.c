@@ -169,8 +169,10 @@ static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
 static const struct node *find_refused_node(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct task *t = slot_active(slot);
-	const struct node *n = t && task_occupies_node(t) ? state_node(sc->turn->state, t->node_id) :
-							    NULL;
+
+	if (!t || !task_occupies_node(t))
+		return NULL;
+	const struct node *n = state_node(sc->turn->state, t->node_id);
 
 	return node_is_refused(n) ? n : NULL;
 }
@@ -623,7 +625,8 @@ static void put_refused(struct update *u)
 	const char *why = word_refused_node(u);
 
 	if (!status || !slice_is(slice_of(status->message), why))
-		put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_STARTED : UPDATE_UPDATING, why);
+		put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_STARTED : UPDATE_UPDATING,
+			   why);
 }
 
 static void put_begin(struct update *u)

@@ -4,7 +4,7 @@
 # Then this version is itself too new: for a swarm of 0.6, and for a worker of 0.6 under the last release.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
-lab_begin 2
+lab_begin 3
 golden=$LAB_TREE/tests/golden/7f8de1ea
 work=$LAB_TMP/work
 
@@ -91,7 +91,7 @@ check "  and a fenced volume" older 1 service create -q --name db --constraint n
 	--label swarmbox.copy.fence=true lab/box sleep 1000 || lab_end
 before=$(containers)
 check "its upgrade fails the trial, and names the step" \
-	fails "too old for 'upgrade': install the new version on all managers" older 1 upgrade --hold-level "$new"
+	has "failed: .*too old for 'upgrade': install the new version on all managers" older 1 upgrade --hold-level "$new"
 check "  the manager keeps its version" eventually 20 is $OLDER version_running 1
 
 check "a worker is upgraded too early" becomes 2 sb
@@ -100,13 +100,22 @@ check "  and so does the worker" has "too old for its swarmbox" sb 2 health
 check "  it goes back" becomes 2 older
 check "  and is ready" eventually 30 has "h2 *Ready" older 1 node ls
 
+check "a second manager joins" older 3 join --advertise-addr "$(address 3)" \
+	--token "$(older 1 swarm join-token -q manager)" "$(address 1)"
+check "  and votes" eventually 30 has "h3 *Ready .*Reachable" older 1 node ls
+check "  it gets this version first" becomes 3 sb
+check "  the old leader shows the step" eventually 30 has "h3 *Disconnected .the swarm is too old" older 1 node ls
+check "  it goes back" becomes 3 older
+check "  and is demoted" eventually 30 older 1 node demote h3
+check "  and removed" eventually 30 older 1 node rm --force h3
+
 check "the manager gets the last release" becomes 1 last
 check "the trial fails while the level is held" eventually 30 \
-	fails "the swarm has level 5, and this version needs level 6" last 1 upgrade --node h1 "$new"
+	has "failed: the swarm has level 5, and this version needs level 6" last 1 upgrade --node h1 "$new"
 check "  the hold ends" eventually 20 last 1 swarm update --hold-level=false
 check "  and the level rises" eventually 30 has "Level: 6" last 1 info
 check "the trial fails for the older worker" eventually 30 \
-	fails "it would refuse node h2, whose swarmbox is too old" last 1 upgrade --node h1 "$new"
+	has "failed: it would refuse node h2, whose swarmbox is too old" last 1 upgrade --node h1 "$new"
 check "  the manager keeps its version" eventually 20 is "$RELEASE" version_running 1
 
 check "the manager gets this version by hand" becomes 1 sb

@@ -6,6 +6,7 @@
 #define NODE_OF_LEVEL_4 "{\"Node\":{\"WantsHoldings\":true}}"
 #define NODE_OF_LEVEL_5 "{\"Node\":{\"WantsMounts\":true}}"
 #define NO_TASKS	"{\"Assign\":{\"Complete\":true,\"ResultsIn\":1}}"
+#define ASSIGN_OF_0_1	"{\"Assign\":{\"Complete\":true,\"Netmap\":{\"ports\":[]}}}"
 #define TRANSFERS(level) \
 	"\"HasTransfers\":true,\"Transfers\":[{\"Action\":\"keep\",\"TaskID\":\"keep\"," \
 	"\"Level\":" #level "}]"
@@ -31,7 +32,7 @@ TEST(orders_of_an_older_swarm_change_nothing_and_the_step_is_logged_once)
 	for (int i = 0; i < 2; i++) {
 		fake_text(&f, NODE_OF_LEVEL_4);
 		fake_text(&f, NO_TASKS);
-		fake_text(&f, "{\"Assign\":{\"Complete\":true,\"Netmap\":{\"ports\":[]}}}"); /* 0.1 */
+		fake_text(&f, ASSIGN_OF_0_1);
 		fake_run(&f, 10000);
 		CHECK(worker_has_older_swarm(f.worker));
 		CHECK(strstr(f.node_message, "install that version on all managers") != NULL);

@@ -3,6 +3,7 @@
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "applets/manager/volumes/set/private.h"
+#include "model/older.h"
 
 #define FORGET "'swarmbox volume forget %s'"
 
@@ -145,6 +146,8 @@ static const char *explain_unfit(const struct set_step *x, const struct volume_s
 		why = arena_printf(
 			a, "that node is %s; activate it, or %s",
 			n->spec.availability == AVAILABILITY_DRAIN ? "drained" : "paused", move);
+	else if (node_is_refused(n))
+		why = "that node's swarmbox is too old; install the managers' version there";
 	else if (n->status.state != NODE_READY)
 		why = "that node's engine does not answer";
 	else
