@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Fills a swarm with every kind of object, and with as many settings as can coexist. fill_swarm uses
-# only what 0.2 has. Sourced after lib.sh, by test_levels.sh and tests/golden/record.
+# only what 0.2 has. Sourced after lib.sh, by the labs of upgrades and tests/golden/record.
 
 # rest I METHOD PATH [CURL OPTION...]: a request to host I's API, which must succeed.
 rest() {

@@ -1,8 +1,8 @@
-"""inventory.py SOCKET LEVEL: prints what a manager stores, from its own state, for test_levels.sh.
+"""inventory.py SOCKET LEVEL: prints what a manager stores, from its own state, for the labs of upgrades.
 
 Each value of each object is one line, "KIND ID PATH VALUE", and the lines are sorted by bytes. What
 changes while a swarm only runs, or with a node's version, is left out. LEVEL is that of the
-release that has filled the swarm.
+release that has filled the swarm, or 0 for 0.1.
 """
 import json
 import re
@@ -12,10 +12,11 @@ sys.path.insert(0, f"{sys.path[0]}/docker")
 import unix  # noqa: E402 (needs that path)
 
 SOURCES = {
-    "configs": "/configs", "keys": "/v1/kv/shop/?recurse", "logins": "/swarm/logins",
-    "networks": "/networks?scope=swarm", "nodes": "/nodes", "secrets": "/secrets",
+    "keys": "/v1/kv/shop/?recurse", "networks": "/networks?scope=swarm", "nodes": "/nodes",
     "services": "/services", "swarm": "/swarm", "tasks": "/tasks",
 }
+if int(sys.argv[2]) >= 1:
+    SOURCES |= {"configs": "/configs", "logins": "/swarm/logins", "secrets": "/secrets"}
 if int(sys.argv[2]) >= 3:
     SOURCES |= {"revisions": "/swarm/stacks/notes/history", "volumes": "/swarm/volumes"}
 if int(sys.argv[2]) >= 4:
@@ -57,6 +58,7 @@ for kind, target in SOURCES.items():
         if kind == "tasks" and item["Status"]["State"] == "shutdown":
             # Compose removes a replaced container, and its node may later report none.
             item["Status"].get("ContainerStatus", {}).pop("ContainerID", None)
+            item["Status"].pop("PortStatus", None)  # a restarted node reports no ports for it
         if not item.get("Link"):    # a link to log in expires
             name = next(item[key] for key in NAMES if key in item)
             lines += flatten(item, f"{kind} {name} ")
