@@ -77,6 +77,11 @@ first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
 must "the project returns as of the first run" offsite restore --stack notes --at "$first"
 must "  with that data" has_data first
 check "  and that database" has_rows first
+must "the project is removed" sb 1 stack rm --detach=false notes
+must "  and its services return from that release's state" offsite restore --stack notes --at "$first"
+must "  with that data" has_data first
+check "  the secret" is sesame in_task app 'cat /run/secrets/word'
+check "  and that database" has_rows first
 saves
 [ "$written_by" = "$RELEASE" ] || lab_end
 
