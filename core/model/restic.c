@@ -63,7 +63,6 @@ static const struct field restic_report_fields[] = {
 	ROW(restic_report, is_absent, "Absent", FIELD_BOOL, OMIT),
 	ROW(restic_report, progress, "Progress", FIELD_STRING, OMIT),
 	ROW(restic_report, snapshots, "Snapshots", FIELD_STRINGS, OMIT),
-	ROW(restic_report, times, "Times", FIELD_STRINGS, OMIT),
 	ROW_TABLE(restic_report, origins, "Origins", FIELD_LIST, OMIT, &restic_origin_table),
 	ROW(restic_report, bytes, "Bytes", FIELD_U64, OMIT),
 	ROW(restic_report, added_bytes, "Added", FIELD_U64, OMIT),

@@ -33,7 +33,6 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, every_ms, "Interval", FIELD_U64, OMIT),
 	ROW(transfer, is_copied, "Copied", FIELD_BOOL, OMIT),
 	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
-	ROW(transfer, marked, "Marked", FIELD_STRINGS, OMIT),
 	ROW(transfer, labels, "Labels", FIELD_LABELS, OMIT),
 	ROW(transfer, strip, "Strip", FIELD_U64, OMIT),
 	ROW(transfer, config, "Config", FIELD_STRING, OMIT),

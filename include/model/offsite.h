@@ -28,7 +28,6 @@ enum {
 	OFFSITE_LEVEL = 3,
 	OFFSITE_RUNS_LEVEL = 4, /* runs have records, and a restore can hold services and go back */
 	OFFSITE_TRIALS_LEVEL = 5, /* trials get copies of binds, and each service has a result */
-	/* A database's volumes are saved beside its dump. The fields "of level 5" need it, too. */
 	OFFSITE_BESIDE_LEVEL = 5,
 	OFFSITE_WRITERS_LEVEL = 6, /* volumes know their writers, and runs their mounts */
 	OFFSITE_DEADLINE_S = 12 * 3600,
@@ -89,7 +88,7 @@ struct offsite_verdict {
 	struct list results; /* struct offsite_result */
 	struct labels
 		passed; /* a service -> the digest of the settings with which it last passed */
-	struct strings empty; /* of level 5: titles of the volumes whose backup has no files */
+	struct strings empty; /* titles of the volumes whose backup has no files */
 };
 
 enum verify_step {
@@ -99,7 +98,7 @@ enum verify_step {
 	VERIFY_CLEAN, /* removes that service and its volumes */
 };
 
-/* Within VERIFY_SERVICE. These are no steps, because a client of 0.5 refuses unknown steps. */
+/* Within VERIFY_SERVICE. */
 enum trial_stage {
 	TRIAL_RUNS,
 	TRIAL_COPIES, /* before that: its node copies what the service binds */
@@ -121,7 +120,7 @@ struct offsite_verification {
 	int64_t step_at;
 	const char *service_id; /* of OFFSITE_TRIAL, or NULL */
 	struct offsite_verdict verdict; /* of the present repository, so far */
-	/* Of the present service, from OFFSITE_TRIALS_LEVEL on: */
+	/* Of the present service: */
 	int stage; /* enum trial_stage */
 	const char *node_id; /* that has the copies, or NULL */
 	struct list copies; /* struct offsite_copy */
@@ -139,7 +138,7 @@ struct offsite_plan {
 	uint64_t era; /* see struct node; the jobs and wishes of another era are void */
 	int64_t since; /* older snapshots may have gone to another destination */
 	int64_t run_at, ended_at; /* of the last run; ended_at 0: it goes on */
-	uint64_t serial; /* of that run, from 1; 0 below OFFSITE_RUNS_LEVEL */
+	uint64_t serial; /* of that run, from 1; 0: none has had a number yet */
 	int is_retry; /* that run follows a failure, so no further one does */
 	int is_probed; /* after a failure, that run has asked whether the destination works */
 	const char *outage; /* why it does not; the run then tries no other part */
@@ -153,7 +152,7 @@ struct offsite_plan {
 	int64_t verify_from; /* when the last one began; the next scheduled one follows that */
 	int is_verify_cancelled; /* the last one */
 	struct list verdicts; /* struct offsite_verdict */
-	int64_t sweep_asked_at; /* of level 5: the next run deletes all expired snapshots */
+	int64_t sweep_asked_at; /* the next run deletes all expired snapshots */
 };
 
 /* How the last run has gone for a volume, a dump, an image or the state. */
@@ -167,11 +166,10 @@ struct offsite_part {
 	const char *captured_on; /* id of the node that has it for this run's upload, or NULL */
 	const char *doubt; /* why no restore could replace the folder, or NULL */
 	struct strings replaces; /* of a dump: the volumes whose newest data only it has */
-	/* Of level 5: */
 	int64_t captured_at; /* with captured_on */
 	const char *excused; /* in the place of `err`: the run has a dump of this volume's data */
 	int is_empty; /* the volume had no files */
-	int had_files; /* of level 6, with is_empty: its backup before had some */
+	int had_files; /* with is_empty: its backup before had some */
 };
 
 struct offsite_snapshot {
@@ -182,15 +180,15 @@ struct offsite_snapshot {
 	const char *node_id; /* that has made it */
 	uint64_t bytes, added_bytes;
 	int is_partial; /* of the state: some part of its run has failed */
-	uint64_t serial; /* of its run; 0 also if its node was below OFFSITE_RUNS_LEVEL */
-	int64_t captured_at; /* of level 5: it has no later data */
+	uint64_t serial; /* of its run; 0: 0.4 has made it */
+	int64_t captured_at; /* it has no later data; 0: not known */
 };
 
 struct offsite_run_part {
 	int kind; /* RESTIC_VOLUME or RESTIC_DUMP */
 	const char *name;
 	const char *key; /* as in struct volume */
-	/* Of level 5. Of a volume: */
+	/* Of a volume: */
 	const char *dump; /* the service for whose dump it would begin empty, or NULL */
 	int is_empty; /* it had no files */
 	/* Of a dump: */
@@ -205,8 +203,7 @@ struct offsite_run {
 	int64_t run_at;
 	struct list parts; /* struct offsite_run_part */
 	int has_services; /* 0: they were removed, and have left volumes */
-	struct labels
-		mounts; /* of level 6: "SERVICE:TARGET" -> the volume that was written there */
+	struct labels mounts; /* "SERVICE:TARGET" -> the volume that was written there */
 };
 
 struct offsite_job {
@@ -220,7 +217,7 @@ enum offsite_stage {
 	OFFSITE_STAGED,
 	OFFSITE_IMPORTING,
 	OFFSITE_RESTORED,
-	OFFSITE_REVERTING, /* this and the next: of level 4 */
+	OFFSITE_REVERTING,
 	OFFSITE_REVERTED,
 };
 
@@ -236,7 +233,6 @@ struct offsite_wish {
 	int had_data; /* on that node, before the import; or a dump goes into the present data */
 	const char *lost_home; /* id of the node that had the data instead, or NULL */
 	const char *err; /* of an image, which holds up no data */
-	/* Of level 5: */
 	int is_spare; /* a dump that is loaded only if its database does not start on its volumes */
 	int is_fallback; /* that has happened: the dump, and each restored volume that it empties */
 	uint64_t first_generation; /* of such a volume, before its first import */
@@ -249,7 +245,7 @@ enum restore_phase {
 	RESTORE_STUCK, /* there was none, so the services stay held */
 };
 
-/* What a repository's wishes share. All zero below OFFSITE_RUNS_LEVEL. */
+/* What a repository's wishes share. */
 struct offsite_restore {
 	int phase; /* enum restore_phase */
 	const char *source; /* the repository that has the snapshots; NULL: this one */
@@ -280,12 +276,11 @@ struct repository {
 	struct offsite_restore restore;
 	const char *restore_err;
 	int64_t restore_at; /* of the last step of a restore, or of its failure */
-	/* Of level 5: */
 	struct strings restore_warnings; /* of the last restore */
 	int64_t swept_at; /* run_at of the last run that has deleted the expired snapshots */
 	struct labels
 		image_volumes; /* a service -> its image's VOLUMEs at its last dump, as lines */
-	/* Of level 6: the log index of `offsite forget`. Only later tasks count as writers. */
+	/* The log index of `offsite forget`. Only later tasks count as writers. */
 	uint64_t forgotten;
 };
 

@@ -4,13 +4,13 @@
  * new one when it returns from a backup. Each snapshot of its state has these tags:
  *
  *	run=TIME		when the run began
- *	writer=NAME		absent below ORIGIN_LEVEL
+ *	writer=NAME		absent in the backups of 0.4
  *	after=NAME@TIME		the swarm has accepted that writer's backups up to that run
  *
  * A swarm's time never goes back, and each time is compared only with those of the same writer.
  * So wrong clocks do not matter, once the writers have names.
  *
- * Below ORIGIN_LEVEL, the writer is shown as `unnamed`.
+ * A writer without a name is shown as `unnamed`.
  *
  * docs/reference/backups.md has the rules that users see.
  */

@@ -28,11 +28,10 @@ enum restic_verb {
 	RESTIC_FETCH, /* brings parts of a snapshot back: see enum restic_kind */
 	RESTIC_PRUNE, /* forgets snapshots, and frees their room */
 	RESTIC_CHECK, /* checks the structure, and reads a share of the data */
-	/* Of level 4: */
 	RESTIC_CAPTURE, /* keeps the parts as they are now, for a RESTIC_SAVE with is_captured */
 	RESTIC_LOAD, /* gives the dump in the job's slot to the command, at most once */
 	RESTIC_PROBE, /* only opens the repository, to tell whether the destination works */
-	/* Of level 5, for a trial of `verify`: */
+	/* For a trial of `verify`: */
 	/* Leaves a file or folder in the job's slot, where a container can bind it. With a
 	 * snapshot, that is `inside` of the part. Else it is the host's path in the part's name; a
 	 * folder then has its content only with is_live. */
@@ -42,9 +41,7 @@ enum restic_verb {
 
 enum restic_kind {
 	RESTIC_VOLUME, /* or a folder. A fetch stages it in the job's slot, like an archive */
-	/* A fetch stages it in the job's slot, as an archive without files. For a leader of 0.4,
-	 * which names a command, the fetch loads it at once. */
-	RESTIC_DUMP,
+	RESTIC_DUMP, /* a fetch stages it in the job's slot, as an archive without files */
 	RESTIC_OWN_IMAGE, /* a fetch loads it, with its tags */
 	RESTIC_STATE,
 };
@@ -103,7 +100,6 @@ struct restic_report {
 	/* Ids. RESTIC_SAVE: the new one, or none if a registry has the image. RESTIC_LIST: all.
 	 * RESTIC_CHECK: those of the order that exist; all, if the order has none. */
 	struct strings snapshots;
-	struct strings times; /* only at level 3: the origins' run_at */
 	/* struct restic_origin. RESTIC_LIST: of each snapshot. RESTIC_INIT and RESTIC_CHECK of the
 	 * state: of each writer's last ones. */
 	struct list origins;

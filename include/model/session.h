@@ -22,15 +22,14 @@
 enum transfer_action {
 	TRANSFER_NONE,		/* keep the slot's copy; or: the image's sources are all listed */
 	TRANSFER_SEND, TRANSFER_FETCH,
-	/* With a task that has `copy`: before it starts, as at level 1. Without such a task, once
-	 * no container uses the volume: creates it if needed, gives it the content of the copy in
-	 * `slot`, whose generation is at least `restores`, and marks it. A volume that has this
+	/* Once no container uses the volume: creates it if needed, gives it the content of the copy
+	 * in `slot`, whose generation is at least `restores`, and marks it. A volume that has this
 	 * mark is left alone. The node reports its holdings, or an error in `copied`. */
 	TRANSFER_RESTORE,
-	/* The others are of level 2, and have no `slot`. */
-	TRANSFER_CLEAR,		/* like RESTORE without a task, but the volume becomes empty */
-	/* Before a task with awaits_check starts: marks its volumes. The task is rejected with
-	 * CAUSE_VOLUME_LOST if one of `marked` has no mark. */
+	/* The others have no `slot`. */
+	TRANSFER_CLEAR,		/* like RESTORE, but the volume becomes empty */
+	/* Before a task with awaits_check starts: marks its volumes. The task waits while one of
+	 * them does not descend from its known mark. */
 	TRANSFER_CHECK,
 	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
 	/* No job: services need `volumes`, so a prune must spare them; or they need `images`. */
@@ -40,11 +39,11 @@ enum transfer_action {
 	/* These are no duties: they come in struct session_exec, with one volume. */
 	TRANSFER_EXPORT,	/* the output is a tar archive of the volume */
 	TRANSFER_STAGE,		/* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
-	TRANSFER_BACKUP,	/* a duty of level 3: runs `backup` once; task_id names the job */
-	/* Like TRANSFER_STAGE, of level 4: the input is a release (release.h) for the project's own
+	TRANSFER_BACKUP,	/* a duty: runs `backup` once; task_id names the job */
+	/* Like TRANSFER_STAGE: the input is a release (release.h) for the project's own
 	 * folder in `volumes`. The versions in `kept` stay. */
 	TRANSFER_RELEASE,
-	/* Like TRANSFER_EXPORT, of level 5: deletes the volume's former contents, and a folder
+	/* Like TRANSFER_EXPORT: deletes the volume's former contents, and a folder
 	 * itself if its mark has `generation`. The output is a line for each deleted path. */
 	TRANSFER_DISCARD,
 	TRANSFER_ACTIONS,
@@ -64,13 +63,12 @@ struct transfer {
 	const char *address;	/* "ADDRESS:PORT" of that node, for an end that may dial */
 	const char *image, *image_id;	/* image_id: see task_image_id */
 	int is_trusted;		/* the image's sender is a manager */
-	const char *slot;	/* the folder of the copies; at level 1, "SERVICE-ID.SLOT" */
+	const char *slot;	/* the folder of the copies */
 	struct strings volumes;	/* their names in the engine */
 	uint64_t generation, restores;	/* as in struct volume_copy */
 	int is_copied;		/* the peer has a whole copy */
 	uint64_t every_ms;
 	int is_final;		/* the tasks have ended, and the next task has no node */
-	struct strings marked;	/* see TRANSFER_CHECK */
 	struct labels labels;	/* for a volume that the node must create */
 	uint64_t strip;		/* TRANSFER_STAGE removes so many parts from each path */
 	/* Paths on the node: for TRANSFER_STAGE a folder that takes the place of the input, for
@@ -85,14 +83,16 @@ struct transfer {
 	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
 	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
 	struct list marks;
-	uint64_t level;		/* that the swarm and all nodes of the job have; 0: less than 3 */
+	/* That the swarm and all nodes of the job have; a node of 0.7 needs it. TRANSFER_REMOVE has
+	 * it only for a node with nothing but a copy, which must then report the removal. */
+	uint64_t level;
 	/* TRANSFER_RESTORE: the least of the copy, beside `restores`. The node sets the others:
 	 * for TRANSFER_SEND that of the peer's copy, for TRANSFER_CHECK what the marks gain. */
 	uint64_t step;
 	/* The peer is to become the home. Unless is_final, it gets only a draft, which it unpacks
 	 * beside the volumes by a TRANSFER_RESTORE of its own. */
 	int is_move;
-	/* struct transfer_member, for that job. From level 6 also for the TRANSFER_RESTORE of a
+	/* struct transfer_member, for that job. Also for the TRANSFER_RESTORE of a
 	 * folder or tie: the set's other folders that come from the same copy. */
 	struct list members;
 	int may_reverse;	/* the receiver may listen, and the sender dial */
@@ -107,7 +107,7 @@ struct transfer {
 	struct list tracked;
 };
 
-/* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
+/* Returns 1 for a valid RESTORE, CLEAR or REMOVE: task_id is the id of its volume. */
 int session_is_volume_duty(const struct transfer *x);
 
 enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
@@ -144,7 +144,7 @@ struct session_stored {
 
 enum { SESSION_STORED_VOLUMES_MAX = 200 };	/* of one copy: as many as a group may have */
 
-/* All of them, in one or more reports in a row. Sent to a leader that has `wants_holdings`: in each
+/* All of them, in one or more reports in a row. Sent in each
  * session, after each change, and after `measure_volumes`. */
 struct session_holdings {
 	struct list items;	/* struct session_holding */
@@ -261,12 +261,11 @@ enum {
 	EXEC_ENGINE_LEVEL = 3,
 	EXEC_RAW_LEVEL = 6,
 	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
-	EXEC_WINDOW = 8,	/* pieces of output, of up to 64 KB, that may wait for the client */
 };
 
 /* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
-/* Of level 4, and followed by a generation. This name is no folder: its import brings back what the
+/* Followed by a generation. This name is no folder: its import brings back what the
  * first import after that generation has displaced, and deletes the present content. */
 #define ARCHIVE_FORMER ARCHIVE_FOLDER "before-"
 #define MOVE_FOLDER "move."	/* before a slot, in DATA/copies: a move to this node has begun */

@@ -31,8 +31,6 @@ struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	const char *request; /* for the sender; of TRANSFER_LIST, the engine's root folder */
 	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;
-	int is_ordered; /* generations only grow: refuse data that is newer than the
-				 * order. At level 1, a manager's restore turns them back */
 	int measures; /* TRANSFER_LIST adds the volumes' sizes */
 };
 

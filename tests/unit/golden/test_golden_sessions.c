@@ -106,12 +106,12 @@ static void check_assignments(void)
 		.complete = 1, .results_in = 1, .tasks = list_objects(OBJECT_TASK),
 		.networks = list_objects(OBJECT_NETWORK),
 		.transfers = { transfers, TRANSFER_RESTORE + 1 } });
-	ORDER("assign-volumes", .assign = &(struct session_assign){
+	ORDER("assign-changes", .assign = &(struct session_assign){
 		.has_transfers = 1, .transfers = { (struct transfer[]){
 		{ .action = TRANSFER_CLEAR, .task_id = "volume1", .volumes = TEXTS("data"),
 		  .generation = 9, .labels = { &(struct label){ "team", "shop" }, 1 } },
 		{ .action = TRANSFER_CHECK, .task_id = "task1", .volumes = TEXTS("data", "logs"),
-		  .marked = TEXTS("data"), .generation = 9 },
+		  .generation = 9 },
 		{ .action = TRANSFER_REMOVE, .task_id = "volume2", .volumes = TEXTS("old") },
 		{ .action = TRANSFER_KEEP, .task_id = "keep", .volumes = TEXTS("data") } }, 4 } });
 	ORDER("assign-images", .assign = &(struct session_assign){
@@ -317,9 +317,9 @@ TEST(each_report_has_its_golden_bytes)
 		{ "pushed-03", NULL, IMAGE_FAILED } }, 3 } });
 	REPORT("problems", .problems = &(struct session_problems){
 		.items = { &(struct problem){ "folder", "/data", "Read-only file system" }, 1 } });
-	REPORT("backup", .backup = &(struct restic_report){ .id = "job", .is_over = 1,
+	REPORT("backup-result", .backup = &(struct restic_report){ .id = "job", .is_over = 1,
 		.progress = "100%", .snapshots = TEXTS("0123abcd"),
-		.times = TEXTS("2026-01-01T03:00:00Z"), .bytes = 2000, .added_bytes = 300 });
+		.bytes = 2000, .added_bytes = 300 });
 	REPORT("asks-images", .asks_images = 7);
 	REPORT("resync", .resync = 1);
 	REPORT("clone", .clone_name = "host3");
