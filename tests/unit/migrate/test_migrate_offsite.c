@@ -1,6 +1,7 @@
 /* What 0.4 has stored of its backups off site, and states that come from old backups. */
 #include "applets/manager/migrate/loaded.h"
 #include "applets/manager/offsite/choice.h"
+#include "applets/manager/offsite/cover.h"
 #include "applets/manager/offsite/offsite.h"
 #include "applets/manager/offsite/ownership.h"
 #include "applets/manager/offsite/retention.h"
@@ -220,6 +221,36 @@ TEST(only_a_fetch_that_would_load_its_dump_is_dropped)
 	give_job(NOTES, RESTIC_FETCH, (struct restic_part){ RESTIC_VOLUME, .name = FOLDER });
 	migrated_run(&saved);
 	CHECK(!records_find(&saved, "service-db")->job && records_find(&saved, NOTES)->job);
+}
+
+static enum omission omission_of(const char *name)
+{
+	const struct list all = cover_all(&scratch, &saved);
+
+	return cover_find(&all, RESTIC_VOLUME, name)->omission;
+}
+
+/* No migration can know the labels of a service that has ended under 0.6. */
+TEST(data_that_0_6_has_left_without_a_service_is_named_unless_its_backups_go_on)
+{
+	const int64_t run_at = load_saved("6b0127b3/manager.state");
+	struct volume left = *state_volume(&saved, "wiki_db");
+	char id[ID_LEN + 1];
+
+	volume_id("wiki_keys", id);
+	left.meta = (struct meta){ .id = id };
+	left.name = "wiki_keys";
+	left.set = (struct strings){ 0 };
+	migrated_put(&saved, OBJECT_VOLUME, &left);
+	migrated_run(&saved);
+	CHECK_INT(omission_of("wiki_keys"), OMITS_UNCLAIMED);
+	struct repository *r = edit_saved("stack-wiki");
+
+	add_snapshot(r, RESTIC_VOLUME, "wiki_keys", run_at);
+	*(struct offsite_part *)records_add(&scratch, &r->parts, sizeof(struct offsite_part)) =
+		(struct offsite_part){ RESTIC_VOLUME, "wiki_keys", .run_at = run_at };
+	migrated_put(&saved, OBJECT_REPOSITORY, r);
+	CHECK_INT(omission_of("wiki_keys"), OMITS_NOTHING);
 }
 
 static const char *const releases[] = { OF_0_4, "5f01a2f4/manager.state", "6b0127b3/manager.state",
