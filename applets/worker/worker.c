@@ -293,10 +293,8 @@ static void tell_node(struct worker *w, const struct session_node *node,
 static void take_standing_order(struct worker *w, const struct session_order *order)
 {
 	if (order->node) {
-		w->session.lends_images = order->node->lends_images;
 		w->session.limits_logs = order->node->limits_logs;
 		w->session.prunes_images = order->node->prunes_images;
-		w->session.stores_volumes = order->node->wants_holdings;
 	}
 	autonomy_note(&w->autonomy, order);
 	if (order->payload)
@@ -349,9 +347,7 @@ static void session_message(struct worker *w, const struct event_session_message
 		return;
 	if (order.node) {
 		tell_node(w, order.node, order.keyring);
-		volume_report_want(&w->volumes,
-				   order.node->wants_holdings && w->step.config.transfer_port);
-		volume_report_want_options(&w->volumes, order.node->wants_options);
+		volume_report_want(&w->volumes, w->step.config.transfer_port != 0);
 	}
 	if (order.assign && order.assign->complete)
 		w->session.is_recalled = 0;

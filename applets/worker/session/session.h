@@ -30,9 +30,8 @@ struct worker_session {
 	int netmap_settled; /* the complete first netmap of the session has arrived */
 	struct older_swarm older;
 	/* As in the last struct session_node: */
-	int lends_images, prunes_images, lists_images, limits_logs, wants_mounts;
+	int prunes_images, lists_images, limits_logs, wants_mounts;
 	uint32_t heartbeat_ms; /* likewise; 0: none has come */
-	int stores_volumes; /* the last leader had wants_holdings */
 	int is_autonomous; /* as in the last struct session_node, also a stored one */
 	int is_recalled; /* the assignments are from the disk: no leader has sent any yet */
 	/* The node has a session, but gets no answer: the managers lack a leader, or it is in

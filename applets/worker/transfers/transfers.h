@@ -16,9 +16,8 @@ struct volume_report {
 	const struct worker_session *session;
 	struct status_reports *status;
 	int is_wanted; /* in this session */
-	int wants_options; /* likewise */
-	int awaits_files; /* tasks wait until the path of a tie has some */
 	int has_sent_copies; /* likewise */
+	int awaits_files; /* tasks wait until the path of a tie has some */
 	uint64_t list_job, measure_job; /* 0: none runs */
 	int is_outdated; /* the result of list_job may miss a change of ours */
 	uint64_t due_ms, listed_ms; /* start of the next list, and of the last */
@@ -102,10 +101,8 @@ void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
 /* ---- volume_report.c: tells the leader which volumes the engine has ---- */
 
 void volume_report_done(struct volume_report *volumes);
-/* Handles wants_holdings; 0 also when a session begins or ends. */
+/* Begins the reports of a session; 0 when a session begins or ends. */
 void volume_report_want(struct volume_report *volumes, int is_wanted);
-/* The same for the digests of the volumes' options. */
-void volume_report_want_options(struct volume_report *volumes, int is_wanted);
 /* Takes the known marks from the leader's list of struct transfer. */
 void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
 /* Returns the newest mark that the managers know of this volume; zeros: none. */

@@ -143,13 +143,6 @@ void volume_report_want(struct volume_report *volumes, int is_wanted)
 	volume_report_changed(volumes, 1);
 }
 
-void volume_report_want_options(struct volume_report *volumes, int is_wanted)
-{
-	if (volumes->wants_options != is_wanted)
-		volume_report_changed(volumes, 1);
-	volumes->wants_options = is_wanted;
-}
-
 void volume_report_measure(struct volume_report *volumes)
 {
 	if (volumes->is_wanted && volumes->sizing == SIZES_UNWANTED)
@@ -291,7 +284,7 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 	/* The node's description and the tasks' states are older than the list. */
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
-	if (volumes->sizing == SIZES_KNOWN && volumes->wants_options)
+	if (volumes->sizing == SIZES_KNOWN)
 		send_stored_sizes(volumes);
 	do {
 		uint32_t n = 0;
@@ -355,16 +348,11 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		put_mark(&volumes->listed, volume_mark_of_holding(v));
 		v->is_behind = !lineage_descends(volume_mark_of_holding(v),
 						 get_mark(&volumes->expected, v->name));
-		if (!volumes->wants_options)
-			volume_strip_holding(v);
 		if (v->is_empty || kept_path(v->name)) /* no event tells of a folder */
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
 	if (volumes->awaits_files)
 		list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);
-	found.store = volumes->wants_options ? found.store : 0;
-	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)
-		LIST_AT(&found.copies, struct session_stored, i)->step = 0;
 	for (struct map_entry *e = map_first(&volumes->expected); e; e = map_next(e)) {
 		if (kept_path(e->key.data) && !map_find(&volumes->listed, e->key))
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);

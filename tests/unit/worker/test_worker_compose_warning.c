@@ -24,7 +24,7 @@ static bool create_is_warned(struct rig *r, const char *version, const char *lab
 
 TEST(a_project_of_dockers_compose_gets_one_warning_a_minute)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new();
 
 	CHECK(create_is_warned(r, "", OF_COMPOSE("shop")));
 	CHECK_INT(r->status, 201);
@@ -39,7 +39,7 @@ TEST(a_project_of_dockers_compose_gets_one_warning_a_minute)
 
 TEST(a_container_that_dockers_compose_does_not_create_gets_no_warning)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new();
 
 	CHECK(!create_is_warned(r, "", OF_IMAGE("shop")));
 	CHECK_INT(r->status, REPLY_BY_ENGINE);
@@ -48,7 +48,7 @@ TEST(a_container_that_dockers_compose_does_not_create_gets_no_warning)
 
 TEST(the_warning_for_dockers_compose_keeps_the_clients_version_of_the_api)
 {
-	struct rig *r = rig_new_of("{'ApiVersion':'1.41','MinAPIVersion':'1.12'}", 0);
+	struct rig *r = rig_new_of("{'ApiVersion':'1.41','MinAPIVersion':'1.12'}");
 
 	(void)create_is_warned(r, "/v1.30", OF_COMPOSE("shop")); /* only the call matters */
 	(void)create_is_warned(r, "/v1.47", OF_COMPOSE("blog")); /* likewise */

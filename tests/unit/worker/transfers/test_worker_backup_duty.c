@@ -5,7 +5,7 @@
 static struct rig *begin_backup_job(void)
 {
 	static struct restic_order order = { .verb = RESTIC_SAVE };
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_duty(r, TRANSFER_BACKUP, "job", "data")->backup = &order;
 	rig_assign(r);
@@ -19,7 +19,7 @@ TEST(a_backup_runs_once_and_each_leader_gets_its_result)
 	CHECK(rig_end_job(r, rig_open_job(r, TRANSFER_BACKUP, 0), 0, "{'Bytes':7}"));
 	CHECK(r->backup.is_over && !r->backup.err);
 	r->backup = (struct restic_report){ 0 };
-	rig_open_session(r, 1);
+	rig_open_session(r);
 	rig_assign(r);
 	rig_advance(r, MINUTE_MS);
 	CHECK_STR(r->backup.id, "job");

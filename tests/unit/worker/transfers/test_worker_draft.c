@@ -16,7 +16,7 @@ static void unpack_draft(struct rig *r, const char *volume, int err)
 
 TEST(a_draft_of_a_named_volume_is_ready_after_the_next_list)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	unpack_draft(r, "data", 0);
 	CHECK_INT(r->drafts, 0);
@@ -27,7 +27,7 @@ TEST(a_draft_of_a_named_volume_is_ready_after_the_next_list)
 
 TEST(the_leader_learns_of_a_folders_files_before_its_draft_is_ready)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	unpack_draft(r, "/srv/data", 0);
 	rig_advance(r, SOON_MS);
@@ -41,7 +41,7 @@ TEST(the_leader_learns_of_a_folders_files_before_its_draft_is_ready)
 
 TEST(a_list_that_hangs_does_not_keep_a_folder_from_moving)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	unpack_draft(r, "/srv/data", 0);
 	rig_advance(r, MINUTE_MS + SOON_MS);
@@ -53,7 +53,7 @@ TEST(a_list_that_hangs_does_not_keep_a_folder_from_moving)
 
 TEST(a_failed_draft_waits_for_no_list)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	unpack_draft(r, "/srv/data", ERR_IO);
 	CHECK_STR(r->copy_err, "why");

@@ -47,7 +47,7 @@ static void tell_needed_images(struct rig *r, uint64_t id)
 
 static struct rig *new_rig_with_lists(void)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_assign(r);
 	return r;

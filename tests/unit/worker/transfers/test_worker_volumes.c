@@ -11,7 +11,7 @@
 
 TEST(each_session_gets_a_list_and_then_only_its_changes)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(rig_end_list(r, "{'Name':'b','Generation':5},{'Name':'a'}"));
 	for (int i = 0; i < 20; i++)
@@ -23,7 +23,7 @@ TEST(each_session_gets_a_list_and_then_only_its_changes)
 	rig_lose_engine(r);
 	rig_advance(r, SOON_MS);
 	CHECK(rig_end_list(r, ""));
-	rig_open_session(r, 1);
+	rig_open_session(r);
 	CHECK(rig_end_list(r, ""));
 	CHECK_STR(buf_str(&r->lists), "a:0 b:5 \n\n\n");
 	rig_free(r);
@@ -31,7 +31,7 @@ TEST(each_session_gets_a_list_and_then_only_its_changes)
 
 TEST(only_an_empty_volume_is_listed_each_minute)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(rig_end_list(r, "{'Name':'a','Empty':true}"));
 	rig_advance(r, MINUTE_MS);
@@ -46,7 +46,7 @@ TEST(only_an_empty_volume_is_listed_each_minute)
 
 TEST(a_failed_list_is_repeated_and_not_sent)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(rig_end_duty(r, TRANSFER_LIST, ERR_IO));
 	rig_advance(r, SOON_MS);
@@ -59,7 +59,7 @@ TEST(a_failed_list_is_repeated_and_not_sent)
 
 TEST(the_longest_list_arrives_whole_and_a_longer_list_not_at_all)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 	struct buf items;
 
 	buf_init(&items, JSON_TEXT_MAX);
@@ -78,7 +78,7 @@ TEST(the_longest_list_arrives_whole_and_a_longer_list_not_at_all)
 
 TEST(copies_with_the_longest_names_arrive_in_pieces_before_the_volumes)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 	struct buf text;
 
 	buf_init(&text, JSON_TEXT_MAX);
@@ -98,7 +98,7 @@ TEST(copies_with_the_longest_names_arrive_in_pieces_before_the_volumes)
 
 TEST(sizes_delay_no_list_and_come_with_a_current_list)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_order(r, &(struct session_order){ .measure_volumes = 1 });
 	CHECK(rig_end_list(r, "{'Name':'a'}"));
@@ -114,7 +114,7 @@ TEST(sizes_delay_no_list_and_come_with_a_current_list)
 
 TEST(a_list_that_began_before_a_change_ended_is_repeated_and_always_sent)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(rig_end_list(r, ""));
 	rig_tell_volume_event(r, "a");
@@ -148,7 +148,7 @@ static int pass_check(struct rig *r)
 
 TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a")->awaits_check = 1;
 	r->tasks[0].desired_state = TASK_READY;
@@ -172,7 +172,7 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 TEST(a_task_starts_although_its_releases_files_cannot_be_brought)
 {
 	struct tracked_folder folder = { .volume = "a" };
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a")->awaits_check = 1;
 	rig_add_duty(r, TRANSFER_CHECK, "0", "a")->tracked = (struct list){ &folder, 1 };
@@ -191,7 +191,7 @@ TEST(a_task_starts_although_its_releases_files_cannot_be_brought)
 
 TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(rig_end_list(r, ""));
 	rig_add_task(r, "db", "a")->awaits_check = 1;
@@ -208,7 +208,7 @@ TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute
 TEST(a_newer_volume_rejects_its_task_and_a_lost_one_lets_it_wait)
 {
 	for (int is_lost = 0; is_lost <= 1; is_lost++) {
-		struct rig *r = rig_new(1);
+		struct rig *r = rig_new();
 
 		CHECK(rig_end_list(r, ""));
 		rig_add_task(r, "db", "a")->awaits_check = 1;
@@ -228,7 +228,7 @@ TEST(a_change_waits_for_running_tasks_and_new_tasks_wait_for_it)
 	for (int action = TRANSFER_RESTORE; action <= TRANSFER_REMOVE; action++) {
 		if (action == TRANSFER_CHECK)
 			continue;
-		struct rig *r = rig_new(1);
+		struct rig *r = rig_new();
 
 		rig_add_task(r, "db", "a{{.Task.Slot}}");
 		rig_add_task(r, "other", "b");
@@ -257,7 +257,7 @@ TEST(a_change_is_repeated_if_its_volume_is_removed_before_the_leader_knows)
 	};
 
 	for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
-		struct rig *r = rig_new(1);
+		struct rig *r = rig_new();
 		struct slice line = slice_of(rig_quote(r, events[i]));
 
 		rig_add_duty(r, TRANSFER_RESTORE, NULL, "a");
@@ -274,7 +274,7 @@ TEST(a_change_is_repeated_if_its_volume_is_removed_before_the_leader_knows)
 
 TEST(a_failed_change_is_reported_again_to_the_next_leader)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_duty(r, TRANSFER_CLEAR, NULL, "a");
 	for (int i = 0; i < 2; i++) {
@@ -283,14 +283,14 @@ TEST(a_failed_change_is_reported_again_to_the_next_leader)
 		CHECK(rig_end_duty(r, TRANSFER_CLEAR, ERR_IN_USE));
 		CHECK_STR(r->copy_err, "why");
 		CHECK(!rig_open_job(r, TRANSFER_CLEAR, 0));
-		rig_open_session(r, 1);
+		rig_open_session(r);
 	}
 	rig_free(r);
 }
 
 TEST(a_task_that_expects_its_own_restore_does_not_start)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a")->copy = &(struct volume_copy){ .generation = 7 };
 	rig_add_duty(r, TRANSFER_RESTORE, "0", "a");
@@ -311,7 +311,7 @@ static struct rig_job *ask_for_copy(struct rig *r, const char *request)
 
 TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	rig_add_task(r, "db", "a");
 	rig_add_task(r, "backup", "a");
@@ -341,7 +341,7 @@ TEST(a_copy_freezes_all_tasks_of_its_volume_and_a_final_copy_awaits_their_end)
 TEST(a_silent_engine_does_not_give_up_a_living_task_with_a_bound_volume)
 {
 	for (int is_bound = 0; is_bound <= 1; is_bound++) {
-		struct rig *r = rig_new(1);
+		struct rig *r = rig_new();
 
 		rig_add_task(r, "db", "a")->awaits_check = is_bound;
 		rig_add_duty(r, is_bound ? TRANSFER_CHECK : TRANSFER_KEEP, "0", "a");
@@ -397,7 +397,7 @@ TEST(a_prune_spares_needed_volumes_and_follows_the_filters_of_docker)
 		{ "/v1.41", "{'label':{'k=w':true}}", "", 0 },
 		{ "/v1.41", "{'label!':{'k=v':true}}", "'y'", 0 },
 	};
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	need_two_volumes(r);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -421,14 +421,13 @@ TEST(a_prune_spares_needed_volumes_and_follows_the_filters_of_docker)
 
 TEST(old_engines_and_podman_prune_named_volumes_for_any_client)
 {
-	struct rig *r = rig_new_of("{'ApiVersion':'1.41','MinAPIVersion':'1.12'}", 1);
+	struct rig *r = rig_new_of("{'ApiVersion':'1.41','MinAPIVersion':'1.12'}");
 
 	need_two_volumes(r);
 	CHECK(strstr(prune_rig(r, "/v1.44", ""), "[\"x\",\"y\"]"));
 	rig_free(r);
 	r = rig_new_of("{'ApiVersion':'1.44','MinAPIVersion':'1.24',"
-		       "'Components':[{'Name':'Podman Engine'}]}",
-		       1);
+		       "'Components':[{'Name':'Podman Engine'}]}");
 	need_two_volumes(r);
 	CHECK(strstr(prune_rig(r, "/v1.44", "{'until':['1h']}"), "[\"nfs\",\"x\",\"y\"]"));
 	CHECK(strstr(buf_str(&r->calls), "until"));
@@ -461,7 +460,7 @@ TEST(a_prune_takes_nothing_that_podman_would_spare)
 			       "{'ApiVersion':'1.41','MinAPIVersion':'1.24',"
 			       "'Components':[{'Name':'Podman Engine','Version':'%s'}]}",
 			       cases[i].podman);
-		struct rig *r = rig_new_of(version, 1);
+		struct rig *r = rig_new_of(version);
 
 		r->other_unused = "{'Volumes':[{'Name':'kept'},{'Name':'x','Labels':{'k':'v'}},"
 				  "{'Name':'" ANONYMOUS "'}]}";
@@ -479,7 +478,7 @@ TEST(a_prune_ignores_no_filter)
 		{ "/v1.47/volumes/prune", "filters={\"all\":[\"1\"]}" },
 		{ "/v1.41/volumes/prune?Filters=%7B%7D", "" },
 	};
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	need_two_volumes(r);
 	CHECK(strstr(prune_rig(r, "/v1.41", "{'all':['false']}"), "\"VolumesDeleted\":[]"));
@@ -498,7 +497,7 @@ TEST(a_prune_ignores_no_filter)
 
 TEST(a_prune_waits_for_the_first_assignment)
 {
-	struct rig *r = rig_new(1);
+	struct rig *r = rig_new();
 
 	CHECK(!prune_rig(r, "/v1.41", ""));
 	rig_advance(r, MINUTE_MS);
@@ -534,7 +533,7 @@ static void send_rig_output(struct rig *r, uint64_t id)
 
 TEST(an_archive_has_ended_only_when_both_its_connection_and_its_job_have)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new();
 	uint64_t id = order_rig_archive(r, ARCHIVE_ID, TRANSFER_EXPORT);
 
 	CHECK(rig_end_job(r, rig_open_job(r, TRANSFER_EXPORT, 0), 0, NULL));
@@ -555,7 +554,7 @@ TEST(an_archive_has_ended_only_when_both_its_connection_and_its_job_have)
 
 TEST(a_task_that_starts_ends_an_export_only_during_the_capture)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new();
 	uint64_t id;
 
 	rig_add_task(r, "db", "a");
@@ -577,15 +576,15 @@ TEST(a_task_that_starts_ends_an_export_only_during_the_capture)
 
 TEST(archives_are_limited_and_end_with_their_session)
 {
-	struct rig *r = rig_new(0);
+	struct rig *r = rig_new();
 	char id[] = ARCHIVE_ID;
 
 	CHECK(!order_rig_archive(r, id, TRANSFER_REMOVE));
 	for (id[0] = '0'; order_rig_archive(r, id, TRANSFER_STAGE);)
 		id[0]++;
-	CHECK_INT(r->job_count, 8);
+	CHECK_INT(r->job_count, 1 + 8); /* the first is the session's list */
 	CHECK(strstr(r->output.err, "too many"));
 	rig_step(r, (struct event){ .kind = EVENT_SESSION_DOWN, .session_down.id = r->session });
-	CHECK_INT(r->cancelled_job, r->jobs[7].id);
+	CHECK_INT(r->cancelled_job, r->jobs[8].id);
 	rig_free(r);
 }

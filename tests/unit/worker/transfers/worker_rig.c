@@ -192,15 +192,15 @@ void rig_assign(struct rig *r)
 	rig_advance(r, SOON_MS);
 }
 
-void rig_open_session(struct rig *r, int wants_holdings)
+void rig_open_session(struct rig *r)
 {
 	rig_step(r, (struct event){ .kind = EVENT_SESSION_UP, .session_up.id = ++r->session });
-	struct session_node node = { .wants_holdings = wants_holdings, .wants_mounts = 1 };
+	struct session_node node = { .wants_holdings = 1, .wants_mounts = 1 };
 
 	rig_order(r, &(struct session_order){ .node = &node });
 }
 
-struct rig *rig_new_of(const char *version, int wants_holdings)
+struct rig *rig_new_of(const char *version)
 {
 	struct rig *r = mem_new(sizeof(*r));
 
@@ -213,13 +213,13 @@ struct rig *rig_new_of(const char *version, int wants_holdings)
 		&(struct worker_config){ .node_id = "n", .hostname = "h", .transfer_port = 2377 },
 		1);
 	rig_step(r, (struct event){ .kind = EVENT_START });
-	rig_open_session(r, wants_holdings);
+	rig_open_session(r);
 	return r;
 }
 
-struct rig *rig_new(int wants_holdings)
+struct rig *rig_new(void)
 {
-	return rig_new_of("{'ApiVersion':'1.47','MinAPIVersion':'1.24'}", wants_holdings);
+	return rig_new_of("{'ApiVersion':'1.47','MinAPIVersion':'1.24'}");
 }
 
 void rig_free(struct rig *r)

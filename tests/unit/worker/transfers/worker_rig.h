@@ -53,9 +53,9 @@ void rig_step(struct rig *r, struct event ev);
 void rig_advance(struct rig *r, uint64_t ms);
 void rig_order(struct rig *r, const struct session_order *order);
 void rig_assign(struct rig *r);
-void rig_open_session(struct rig *r, int wants_holdings);
-struct rig *rig_new_of(const char *version, int wants_holdings);
-struct rig *rig_new(int wants_holdings);
+void rig_open_session(struct rig *r);
+struct rig *rig_new_of(const char *version);
+struct rig *rig_new(void);
 void rig_free(struct rig *r);
 /* Returns the newest job of that action that has not ended, or NULL. */
 struct rig_job *rig_open_job(struct rig *r, int action, int measures);
