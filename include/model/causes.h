@@ -1,8 +1,6 @@
 /* causes.h - why a task or a volume's copy is in its state, as codes. Pure.
  *
- * A status has a text for people and codes for decisions. Nodes and stored states of level 1 have
- * only the text, so causes.c derives their codes from it; no other code reads such a text. Managers
- * of level 1 still do, so the texts below must stay as they are.
+ * A status has a text for people and codes for decisions. No code but a migration reads the text.
  */
 #ifndef SB_MODEL_CAUSES_H
 #define SB_MODEL_CAUSES_H
@@ -28,14 +26,11 @@ enum cause {
 	CAUSE_GROUP_MOVES = 1 << 9, /* the tasks that it must run with have to leave their node */
 	/* A guest (model/share.h) has ended, or cannot start, for lack of its owner's container. */
 	CAUSE_OWNER_ENDED = 1 << 10,
-	CAUSES_OF_LEVEL_2 = (1 << 11) - 1,
 	/* A task has failed because its host or engine stopped. That uses up no attempt. */
 	CAUSE_INTERRUPTED = 1 << 11,
-	CAUSES_OF_LEVEL_3 = (1 << 12) - 1,
 	/* A task waits for the end of a container that may write to its volume or folder. */
 	CAUSE_WRITER_AWAITED = 1 << 12,
 	CAUSE_STOP_HANGS = 1 << 13, /* that container, or else the task's own, does not stop */
-	CAUSES_OF_LEVEL_5 = (1 << 14) - 1,
 	/* The scheduler's: it waits for the host or the neighbours that it needs (affinity.h). */
 	CAUSE_HOST_NEEDED = 1 << 14,
 	/* Another program has removed an ended task's container, and has started a copy of it. The
@@ -46,8 +41,6 @@ enum cause {
 	CAUSE_START_REFUSED = 1 << 16,
 	CAUSES_KNOWN = (1 << 17) - 1,
 };
-
-enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */
 
 /* Whole messages. */
 #define SESSION_FETCHING "fetching the image from other nodes"
@@ -61,12 +54,6 @@ enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */
 #define PLACING_MAX_REPLICAS "max replicas per node limit exceed"
 #define PLACING_HOST_PORT    "host-mode port already in use"
 
-struct task_status;
-struct session_copied;
-
-/* These return the causes of a status, or of a copy's error, that was written at any level. */
-uint64_t causes_of_status(const struct task_status *status);
-uint64_t causes_of_copy(const struct session_copied *copied);
 /* Returns 1 if a task waits for a stop that is still within its grace period. That is no stall. */
 int causes_await_timely_stop(uint64_t causes);
 /* Returns what a swarm of this level stores of these causes: none that this binary lacks. */

@@ -62,7 +62,7 @@ struct task_status {
 	const char *awaited;
 	struct container_status *container_status;
 	struct port_status port_status;
-	uint64_t causes;	/* enum cause; read them with causes_of_status */
+	uint64_t causes;	/* enum cause */
 	struct task_run *run;	/* NULL: its container starts only once, or does not exist yet */
 	struct task_refusal *refusal;	/* NULL: none is known */
 	uint64_t restarts_alone;	/* internal: the attempts that its node has used,

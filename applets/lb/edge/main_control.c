@@ -38,7 +38,6 @@ void lb_hand_over(struct lb_app *app, int fd)
 		pass_listener(fd, p->listener, &passed);
 		pass_listener(fd, p->twin, &passed);
 	}
-	/* Version 0.2 takes the last socket that is not of IPv4 for the control socket. */
 	pass_listener(fd, app->control.listener, &passed);
 	sock_send_descriptors(fd, '+', &passed);
 }

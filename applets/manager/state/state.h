@@ -219,8 +219,6 @@ void txn_done(struct txn *t);
  * that member or label without knowing it.
  */
 void txn_limit(struct txn *t, const struct state *s);
-/* Returns what a service's spec needs, with the settings of its routes. a: scratch memory. */
-struct level_need txn_spec_need(struct arena *a, const struct service_spec *spec);
 /*
  * Puts an object. Its meta.version is the version that the change is based on: 0 = the object must
  * not exist yet; otherwise this must still be the stored version when the entry is applied, or the

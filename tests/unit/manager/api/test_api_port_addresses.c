@@ -88,15 +88,3 @@ TEST(a_port_is_refused_at_an_address_where_it_cannot_be_opened)
 	CHECK_STR(address_of_port("a", 0), "::1");
 	api_fake_done(&fake);
 }
-
-TEST(a_port_with_an_address_is_not_sent_to_a_swarm_of_level_1)
-{
-	static const struct fake_answer old[] = { { "GET /swarm", 200, "{}", 0, 0 }, { 0 } };
-	struct cli_fake f;
-
-	cli_fake_init(&f, old);
-	cli_fake_run(&f, service_commands, "create -d --no-resolve-image -p 127.0.0.1:80:80 a");
-	CHECK(strstr(buf_str(&f.err), "127.0.0.1 needs level 2"));
-	CHECK_STR(buf_str(&f.log), "GET /swarm?tokens=0\n");
-	cli_fake_done(&f);
-}
