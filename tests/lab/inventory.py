@@ -31,6 +31,7 @@ CHANGING = re.compile(
     r"(nodes|swarm|tasks|volumes) \S+ \.(Version|UpdatedAt)"
     r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
     r"|swarm \S+ \.(Spec\.EncryptionConfig|SwarmboxLevel)"   # the test changes and checks both
+    r'|services \S+ \.Endpoint\.Spec\.Mode "vip"'         # as in Docker, that default may be absent
     r"|volumes \S+ \.(Copy\.CopiedAt|Measuring|.*Bytes)"
     r"|tasks \S+ \.(VolumeCopy\.CopiedAt|Status\.Timestamp)")
 

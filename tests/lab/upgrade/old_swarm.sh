@@ -12,6 +12,14 @@ project() { x 1 sh -c "mkdir -p /root/$1 && cat >/root/$1/compose.yaml"; }
 compose() { sb 1 compose -f "/root/$1/compose.yaml" "${@:2}"; }
 hosts_of() { sb 1 service ps -f desired-state=running --format '{{.Node}}' "$@" | sort -u | xargs; }
 
+# only_on I CMD...: meanwhile, no other host gets a task.
+only_on() {
+	local i
+	for i in $(seq 5 | grep -vx "$1"); do sb 1 node update --availability pause "h$i" || return; done
+	"${@:2}" || return
+	for i in $(seq 5); do sb 1 node update --availability active "h$i" || return; done
+}
+
 # What fill_swarm does for later releases, with the options of 0.1.
 fill_first_release() {
 	sb 1 swarm update --task-history-limit 3 && sb 1 node update --label-add rack=a h1 && fill_keys shop &&
@@ -42,6 +50,11 @@ fill_services() {
 		inside 2 store 'echo rows >/data/rows' && sb 1 service update --env-add V=2 store &&
 		sb 1 service create --name inner --constraint node.hostname==h4 --network back --network shop \
 			--endpoint-mode dnsrr "${FAST[@]}" "${SERVE[@]}"
+}
+
+fill_free() {
+	only_on 1 sb 1 service create --name free --network shop --mount source=free,target=/data "${FAST[@]}" lab/box &&
+		inside 1 free 'echo rows >/data/rows'
 }
 
 fill_stopped() {
@@ -138,14 +151,6 @@ check_split() {
 	check "  that project ends" compose pair down -v
 }
 
-# only_on I CMD...: meanwhile, no other host gets a task.
-only_on() {
-	local i
-	for i in $(seq 5 | grep -vx "$1"); do sb 1 node update --availability pause "h$i" || return; done
-	"${@:2}" || return
-	for i in $(seq 5); do sb 1 node update --availability active "h$i" || return; done
-}
-
 # 0.6 spread a project's neighbours.
 fill_parted() {
 	project cams <<-'YAML' && only_on 2 compose cams up -d --wait camera && only_on 4 compose cams up -d --wait &&
@@ -195,6 +200,7 @@ fill_old_swarm() {
 	! since 4 || { check "the page" sb 1 swarm update --web; fill_level_3 5; fill_backups; }
 	if since 2; then fill_swarm 4 3; else check "objects of each kind" fill_first_release; fi
 	check "services with ports and a volume" fill_services
+	check "a volume without a constraint" fill_free
 	check "a stopped service with data" fill_stopped
 	check "a stack" fill_stack
 	! since 3 || check "a project" fill_project

@@ -72,13 +72,22 @@ keeps_containers() {
 	before=$(containers 1 2 3 4) && "$@" && sleep 1 && containers 1 2 3 4 | diff <(echo "$before") -
 }
 has_same_containers() { containers "$@" | diff <(grep -E "^h[$*]" "$LAB_TMP/containers") -; }
+# The networks of 0.1 are replaced with their containers, whose tasks keep their hosts.
+has_kept_tasks() {
+	local slots='s/\.[^. ]+ .*//'
+	if since 2; then
+		has_same_containers 1 2 3 4 5
+	else
+		containers 1 2 3 4 5 | sed -E "$slots" | diff <(sed -E "$slots" "$LAB_TMP/containers") -
+	fi
+}
 # A migration gives objects new versions, and so does a release that has become stable.
 inventory() {
 	python3 "$here/../inventory.py" "/proc/$("$LAB" pid "$1")/root/run/swarmbox/docker.sock" $((MINOR - 1)) \
 		>"$LAB_TMP/values" && grep -vE '^\S+ \S+ \.(Version\.Index|UpdatedAt) ' "$LAB_TMP/values"
 }
-# lost I [REGEX]: the values that this manager has lost, but for those that may change.
-lost() { inventory "$1" | LC_ALL=C comm -23 "$LAB_TMP/inventory" - | sed -E "/^(${2:-$^})/d"; }
+# lost I REGEX: the values that this manager has lost, but for those that may change.
+lost() { inventory "$1" | LC_ALL=C comm -23 "$LAB_TMP/inventory" - | sed -E "/^($2)/d"; }
 # with_token TOKEN PATH [OPTION...]: at the page's port.
 with_token() { x 1 curl -sSk --fail-with-body -m 60 -H "Authorization: Bearer $1" "https://127.0.0.1:2378$2" "${@:3}"; }
 
@@ -152,7 +161,8 @@ if since 2; then
 fi
 # A silent node counts as down after 5 s, and a fence closes after half of its wait.
 if since 4; then sleep 55; else sleep 25; fi
-check "no container has stopped or failed over, even after the waits" has_same_containers 1 2 3 4 5
+check "no container has stopped there, even after the waits" has_same_containers 4 5
+check "  and no task has failed over" eventually 10 has_kept_tasks
 check "an old worker serves its port" eventually 10 x 0 curl -sSf -m 2 "http://$("$LAB" ip 4):8083/cgi-bin/who"
 if since 2; then
 	check "  its tasks get traffic from new nodes" eventually 10 x 0 curl -sSf -m 2 "http://$("$LAB" ip 1):8083/cgi-bin/who"
@@ -172,8 +182,12 @@ fi
 
 # ---- all is there ----
 
-check "no container was replaced" eventually 20 has_same_containers 1 2 3 4 5
-for i in 1 2 3; do check "h$i has lost no value" eventually 10 is "" lost $i; done
+check "all tasks have stayed" eventually 20 has_kept_tasks
+check "  also one that only its volume holds" is rows inside 1 free 'cat /data/rows'
+# h5 is still refused.
+changed='tasks \S+ .Status.Err "no suitable node|volumes \S+ .Holders.[0-9]+.NodeState'
+since 2 || changed+='|tasks \S+ .(DesiredState|Status)'
+for i in 1 2 3; do check "h$i has lost no value" eventually 10 is "" lost $i "$changed"; done
 check "ports answer" eventually 20 is "ok ok ok ok" pages 8080 1 2 3 4
 check "  also on nodes without a task" eventually 20 is "ok ok ok ok" pages 8081 1 2 3 4
 check "  and a port of the host" is ok pages 8082 2
