@@ -7,7 +7,7 @@
  *	enrol	"SWCR", the request	(the first frame of a node that needs a certificate)
  *	answer	status u16, the answer to that request
  *	transfer "SWTR", the request	(the first frame of a node that wants an image or a volume)
- *	call	"SWCL", "ADDRESS:PORT"	(from a leader that looks for its worker; level 3)
+ *	call	"SWCL", "ADDRESS:PORT"	(from a leader that looks for its worker)
  *
  * Little endian. A later version may append fields to a hello, which older versions ignore. If they
  * must not ignore a change, it needs a new version number.

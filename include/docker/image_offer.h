@@ -26,7 +26,6 @@ enum image_offer_step {
 };
 
 enum {
-	IMAGE_OFFER_LEVEL = 5,
 	IMAGE_LAYERS_MAX = 256, /* the engines allow about 128 */
 	IMAGE_CONFIG_MAX = 1 << 20, /* also for an offer's text */
 	IMAGE_MANIFESTS_MAX = 4, /* an index and a manifest: the sender's own, and the kept ones */

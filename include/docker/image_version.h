@@ -11,8 +11,6 @@
 /* On a container whose spec has named a registry's image by its id before: "DIGEST@ID". */
 #define IMAGE_FORMER_LABEL "com.docker.stack.image.former"
 
-enum { IMAGE_FORMER_LEVEL = 5 };
-
 /* Returns the first digits of the spec's pushed id or digest; empty without one. c may be NULL. */
 struct slice image_version_short(const struct container_spec *c);
 /* For a tag whose digest no registry has given: if `stored` has that tag with a digest, gives the

@@ -12,7 +12,6 @@
 #include "docker/image_offer.h"
 
 enum {
-	MANIFEST_CHAIN_LEVEL = 6,
 	MANIFEST_CHAIN_TEXT_MAX = 64 << 10, /* a manifest of 128 layers has about 25 KB */
 };
 

@@ -11,7 +11,6 @@
 #include "base/buf.h"
 
 enum {
-	SQUEEZE_LEVEL = 6,
 	SQUEEZE_PIECE_MAX = 128 << 10, /* before compression; both ends must agree */
 	SQUEEZE_LINK_BYTES_US = 32, /* above this rate, the receiver is the likelier limit */
 };

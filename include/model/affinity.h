@@ -18,8 +18,6 @@
 #define SB_MODEL_AFFINITY_H
 #include "model/service.h"
 
-enum { AFFINITY_LEVEL = 6 };
-
 enum affinity_kind {
 	AFFINITY_NOTHING,
 	AFFINITY_HOST, /* a single replica stays on its host; several each have their own */

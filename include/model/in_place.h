@@ -11,8 +11,6 @@
 #define SB_MODEL_IN_PLACE_H
 #include "model/table.h"
 
-enum { IN_PLACE_LEVEL = 3, WISH_TEMPORARY_LEVEL = 6 };
-
 enum wish_kind {
 	WISH_START, /* starts a container that is stopped or has ended; leaves any other alone */
 	WISH_STOP, /* a new task's container is only created */

@@ -18,7 +18,6 @@ struct task_spec;
 
 #define INTERFACE_PARENT_OPTION "parent"
 #define INTERFACE_NAME_OPTION	"com.docker.network.endpoint.ifname"
-enum { INTERFACE_LEVEL = 2 }; /* of direct networks */
 
 /* Returns 1 for macvlan and ipvlan. driver may be NULL. */
 int interface_is_direct_driver(const char *driver);

@@ -23,8 +23,6 @@
 #define SB_MODEL_KEPT_H
 #include "model/volume.h"
 
-enum { KEPT_LEVEL = 3, KEPT_TOGETHER_LEVEL = 5 };
-
 /* On a volume that the image declares, and the user does not. */
 #define KEPT_IMAGE_LABEL "com.docker.volume.anonymous"
 /* On each service of `compose up`. */
@@ -108,7 +106,7 @@ const struct mount *kept_follow_project(struct arena *a, const struct service_sp
 /* Lets a spec that is not from `compose up` keep what the stored one keeps, unless KEEP_LABEL is
  * false. */
 void kept_inherit(struct arena *a, const struct service_spec *stored, struct service_spec *spec);
-/* The same for a manager at KEPT_LEVEL, which also names the anonymous volumes under KEEP_LABEL.
+/* The same for a manager, which also names the anonymous volumes under KEEP_LABEL.
  * stored may be NULL. */
 void kept_complete(struct arena *a, const struct service_spec *stored, struct service_spec *spec);
 #endif

@@ -14,7 +14,6 @@
 #include "model/table.h"
 
 enum {
-	LINEAGE_LEVEL = 3, /* below it, a mark is only a generation */
 	/* A start adds 1, so that starts on older data do not catch up with a copy. */
 	LINEAGE_COPY_STEPS = 1 << 16,
 	LINEAGE_NO_FOLDER = 1, /* the identity of a folder that the node does not find */
@@ -27,7 +26,7 @@ struct volume_mark {
 	/* Tells one folder from another, where no mark lies on the data's disk: the volume binds a
 	 * folder, is a link, or has no mark yet. Else 0. */
 	uint64_t identity;
-	uint64_t line; /* its first generation; 0: not known. Of level 4 */
+	uint64_t line; /* its first generation; 0: not known */
 };
 
 extern const struct table volume_mark_table;

@@ -70,7 +70,7 @@ struct node_description {
 	int is_stopped;		/* the daemon was stopped; the containers and networks go on */
 	int has_unfit_disk;	/* it is full, or takes no writes: new tasks avoid the node */
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
-	int has_openssl;	/* that binary is the build with OpenSSL; 0.3 does not say */
+	int has_openssl;	/* that binary is the build with OpenSSL */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */
 	int64_t cert_ends_s;	/* Unix time at which its certificate expires; 0: not known */
 	struct strings contacts;	/* of a worker: the managers' addresses that it has saved */
@@ -122,7 +122,6 @@ struct raft_settings {
 #define RAFT_SETTINGS_DEFAULT { 10000, &(uint64_t){ 0 }, 500, 10, 1 }
 
 enum {
-	HEARTBEAT_LEVEL = 3,		/* from which nodes learn their heartbeat */
 	HEARTBEAT_USUAL_MS = 5000,	/* as Docker's */
 	HEARTBEAT_MAX_MS = 3600 * 1000,	/* routers forget a connection that is idle for longer */
 };
@@ -239,7 +238,6 @@ struct network {
 int cluster_holds_level(const struct cluster_spec *spec);
 /* Returns the version of the node's binary, to show it; "" until the node has reported. */
 const char *node_version(const struct node *n);
-enum { AUTONOMY_LEVEL = 3 };
 /* Returns 1 if the node keeps its assignments on its disk. Its own label overrides the swarm's. */
 int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm);
 /* Returns the level of the node's binary (model/level.h). */

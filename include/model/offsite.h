@@ -25,11 +25,6 @@
 #define OFFSITE_FETCHED_FILE ".swarmbox-fetched"
 
 enum {
-	OFFSITE_LEVEL = 3,
-	OFFSITE_RUNS_LEVEL = 4, /* runs have records, and a restore can hold services and go back */
-	OFFSITE_TRIALS_LEVEL = 5, /* trials get copies of binds, and each service has a result */
-	OFFSITE_BESIDE_LEVEL = 5,
-	OFFSITE_WRITERS_LEVEL = 6, /* volumes know their writers, and runs their mounts */
 	OFFSITE_DEADLINE_S = 12 * 3600,
 };
 

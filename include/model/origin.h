@@ -23,7 +23,6 @@
 #define ORIGIN_UNNAMED	  "unnamed" /* stands for all writers without a name */
 
 enum {
-	ORIGIN_LEVEL = 4,
 	ORIGIN_WRITERS_MAX = 200, /* each is a tag of every state; a recovery adds one */
 	ORIGIN_RECENT_MAX = 20, /* of one writer in a report, which must stay small */
 };

@@ -26,7 +26,7 @@
  * checkout has other files. */
 #define PROJECTS_WANTED_LABEL "com.docker.compose.files.wanted"
 
-enum { PROJECTS_LEVEL = 4, PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
+enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */

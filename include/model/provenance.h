@@ -7,7 +7,6 @@
 #define SB_MODEL_PROVENANCE_H
 
 enum {
-	PROVENANCE_LEVEL = 4,
 	PROVENANCE_COMMIT_MAX = 64, /* hexadecimal digits of git's SHA-256 */
 	PROVENANCE_NOTE_MAX = 500, /* bytes: a commit's subject and a link; it travels in a query */
 };

@@ -5,8 +5,8 @@
  *
  * The input of TRANSFER_RELEASE is a line of JSON with struct release_head, a line for each struct
  * release_entry, and then the bytes of each entry with `has_bytes`. A job that only checks prints
- * the index of each entry whose bytes it would need, as a line. From RELEASE_REPLACE_LEVEL on, a
- * line may begin with a letter of enum release_news.
+ * the index of each entry whose bytes it would need, as a line. A line may begin with a
+ * letter of enum release_news.
  */
 #ifndef SB_MODEL_RELEASE_H
 #define SB_MODEL_RELEASE_H
@@ -19,7 +19,6 @@ enum {
 	RELEASE_BYTES_MAX = 1 << 30,
 	RELEASE_ENTRIES_MAX = 3 * RELEASE_FILES_MAX, /* also what goes, and the binds themselves */
 	RELEASE_BLOCK = 64 << 10,
-	RELEASE_REPLACE_LEVEL = 5, /* of a node that knows `earlier` and `top` */
 };
 
 /* Follows the name of a writable folder, before the head's `stamp`. The host's files that a release

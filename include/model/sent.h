@@ -20,7 +20,6 @@
 #define SENT_LINK "bind." /* and the entry's number */
 
 enum {
-	SENT_LEVEL = 3,
 	SENT_ENTRIES_MAX = 4096, /* of a task; a project sends at most 256 files */
 };
 

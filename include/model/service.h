@@ -200,7 +200,7 @@ struct resources {
 	int64_t *swappiness;	/* 0 to SWAPPINESS_MAX; -1: the host's */
 };
 
-enum { SWAP_LEVEL = 2, SWAPPINESS_MAX = 100 };
+enum { SWAPPINESS_MAX = 100 };
 
 enum restart_condition { RESTART_ANY, RESTART_ON_FAILURE, RESTART_NONE };
 

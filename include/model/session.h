@@ -187,7 +187,7 @@ struct session_copied {
 	uint64_t age_ms;
 	int is_final;
 	const char *err;
-	uint64_t causes;	/* enum cause; read them with causes_of_copy */
+	uint64_t causes;	/* enum cause */
 	uint64_t step;		/* of the peer's copy; 0: not known */
 	int is_full;		/* the error: this node's disk has no room */
 	int is_draft;		/* no copy was made, but the move's target is ready */
@@ -257,9 +257,6 @@ struct exec_command {
 };
 
 enum {
-	EXEC_DETACH_LEVEL = 2,
-	EXEC_ENGINE_LEVEL = 3,
-	EXEC_RAW_LEVEL = 6,
 	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
 };
 
@@ -326,7 +323,7 @@ struct session_node {
 	uint64_t heartbeat_ms;		/* 0: HEARTBEAT_USUAL_MS */
 	int wants_holdings;		/* the swarm stores volumes */
 	int wants_options;		/* and the digests of their options */
-	int wants_mounts;		/* it stores the statuses' fields of MOUNTS_LEVEL */
+	int wants_mounts;		/* it stores a container's image_volumes and anonymous */
 	int lends_images;		/* the leader gives transfers a lent_key */
 	int limits_logs;		/* see LIMIT_LOGS_LABEL */
 	int prunes_images;		/* see PRUNE_IMAGES_LABEL */

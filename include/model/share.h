@@ -8,7 +8,6 @@
 #include "model/service.h"
 
 enum {
-	SHARE_LEVEL = 2,
 	SHARE_GROUP_MAX = 64, /* services that run together: each is checked when one changes */
 };
 

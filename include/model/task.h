@@ -26,15 +26,10 @@ struct container_status {
 	struct strings anonymous;	/* the mounts of volumes that the engine has named */
 };
 
-enum { ATTACHED_LEVEL = 2 };	/* of mac and has_other_dns */
-enum { MOUNTS_LEVEL = 5 };	/* of image_volumes and anonymous */
-
 struct port_status {
 	struct list ports;	/* struct port_config: host-mode ports with the numbers that the
 				 * engine chose */
 };
-
-enum { READINESS_LEVEL = 5 };	/* of refusal, refused_until, is_relieved and excused_ports */
 
 enum refusal_stage {
 	REFUSAL_NONE,		/* the ports are open, or the node does not know */
@@ -180,8 +175,6 @@ struct task {
 	int follows_home;	/* it needs no host, and the managers have placed it by that rule */
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };
-
-enum { STAGED_LEVEL = 4 };	/* of the fields from replaces to leaves_at */
 
 extern const struct table task_table, task_status_table, volume_copy_table;
 extern const char *const task_state_names[];

@@ -16,7 +16,7 @@
 #include "base/map.h"
 #include "model/release.h"
 
-enum { TRACKED_LEVEL = 6, TRACKED_LEFT_MAX = 20 /* further files stay without being named */ };
+enum { TRACKED_LEFT_MAX = 20 /* further files stay without being named */ };
 
 /* The store's name at the top of its folder, within a copy. */
 #define TRACKED_IN_COPY ".swarmbox-tracked"

@@ -18,11 +18,6 @@
 #include "model/task.h"
 
 enum {
-	VOLUMES_LEVEL = 2, /* from this level on, the swarm stores volumes, and nodes report them */
-	VOLUME_OPTIONS_LEVEL = 3, /* likewise, the digests of their options */
-	FORMER_LEVEL = 4, /* likewise, a former copy beside the next one, and `line` */
-	REPLACED_LEVEL = 5, /* likewise, `replaced`, `copy_wanted_at` and `edited` */
-	TIE_FILES_LEVEL = 6, /* likewise, whether a tie's path has files; and nested folders move */
 	VOLUME_NAME_MAX = 255, /* a file's name */
 	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
 	VOLUME_HOLDERS_MAX = 2000,

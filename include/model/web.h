@@ -21,7 +21,6 @@ enum {
 	WEB_LIFE_DAYS_MAX = 3650,
 	WEB_STACKS_MAX = 32,		/* of one login: each of its requests names them */
 	WEB_USE_S = 3600,		/* a login's last use is stored so rarely */
-	WEB_TEAM_LEVEL = 4,		/* of a login's fields from stacks to used_at */
 	WEB_NAME_MAX = 128,		/* a certificate has room for such a name */
 	WEB_SECRET_LEN = 32,		/* hexadecimal digits of a link or token */
 	WEB_HASH_LEN = 64,

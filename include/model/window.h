@@ -10,7 +10,6 @@
 #include "base/slice.h"
 
 enum {
-	WINDOW_LEVEL = 4,
 	WINDOW_PIECE_MAX = 64 << 10, /* bytes, before base64 */
 	WINDOW_REQUEST_MAX = WINDOW_PIECE_MAX / 3 * 4 + 1024,
 	WINDOW_PIECE_FULL = 8 << 10, /* a smaller piece says nothing about the link's speed */

@@ -100,8 +100,7 @@ void agent_client_managers(struct agent_client *a, const struct strings *address
  * AGENT_MANAGERS_MAX, it accepts all. */
 void agent_client_know(struct agent_client *a, const struct manager_address *managers,
 		       uint32_t count);
-/* Gives this connection a longer period, and ends the kernels' probes. The manager must have
- * HEARTBEAT_LEVEL. 0 undoes it. */
+/* Gives this connection a longer period, and ends the kernels' probes. 0 undoes it. */
 void agent_client_relax(struct agent_client *a, uint32_t period_ms);
 /* Gives up the present connection, and tries this manager at once, also if it was not known.
  * Ignores a malformed address, and the manager to which the client is connecting already. */

@@ -5,7 +5,7 @@
  *
  *	'P'	beat period u32, window u32, in ms: the manager's first frame
  *	'B'	the agent's heartbeat, after a period without another frame
- *	'H'	period u32, in ms: the agent uses this longer one; 0: that of 'P'. From level 3 on
+ *	'H'	period u32, in ms: the agent uses this longer one; 0: that of 'P'
  *	'M'	a message of the session, in either direction
  *	'R'	begin a new session on this connection: manager to agent; the agent repeats it
  *	'X'	this node was removed from the swarm: manager to agent, its last message

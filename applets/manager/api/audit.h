@@ -6,7 +6,7 @@
  *
  * A change has its entry in its own transaction. A command, an export or the reading of a key has
  * no transaction, so its entry is committed first, and then the request runs again. What a manager
- * does without a leader, or below AUDIT_LEVEL, goes only to its log, like all refusals.
+ * does without a leader goes only to its log, like all refusals.
  *
  * Some requests run at once, and do not wait for their entry: `swarmbox backup`, and Docker's own
  * commands for a task's container or volume.

@@ -9,7 +9,6 @@
 #include "codec/json.h"
 
 enum {
-	AUDIT_LEVEL = 4,
 	AUDIT_KEPT = 10000,
 	AUDIT_TEXT_MAX = 128, /* bytes that the leader keeps of each text */
 };

@@ -10,8 +10,6 @@
 #include "model/provenance.h"
 
 enum {
-	REVISIONS_LEVEL = 3,
-	REVISIONS_FAULTS_LEVEL = 6, /* of culprits, routes and files */
 	REVISIONS_KEPT = 5, /* of a stack; its last success and its last stable one stay, too */
 	REVISION_BYTES_MAX = 3 << 20, /* fits a line of a snapshot */
 };
