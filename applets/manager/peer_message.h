@@ -41,8 +41,8 @@ enum peer_kind {
 	PEER_INDEX,		/* id; body = index u64: the read is correct from a state that has
 				 * this entry applied */
 	/* for an answer in pieces, to the manager that writes it */
-	PEER_SENT,		/* id: all pieces so far have gone out to the client. From level 4
-				 * on, body = their number u64 */
+	PEER_SENT,		/* id: all pieces so far have gone out to the client;
+				 * body = their number u64 */
 	/* from a follower that got PEER_JOIN or PEER_LEAVE */
 	PEER_ASK_LEADER,	/* id = the leader's raft id; body = its about text */
 	/* to each member, first on each connection: several managers vote (outdated.c) */

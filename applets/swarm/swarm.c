@@ -119,7 +119,7 @@ static void put_info(struct arena *a, struct buf *out, const struct json *info)
 		buf_printf(out, "%.*s\n", SLICE_ARGS(json_string(e)));
 }
 
-/* Adds the log's level and place. Omits them if an older daemon does not report them. */
+/* Adds the log's level and place. Omits them if the daemon does not tell them. */
 static void put_log(struct cli *cli, struct buf *out)
 {
 	struct errmsg msg = { "" };

@@ -263,7 +263,6 @@ static void leave_node(struct worker *w)
 	kernel_netmap(&w->kernel);
 }
 
-/* Managers of an older version do not send the ids. */
 static void tell_node(struct worker *w, const struct session_node *node,
 		      const struct session_keyring *keyring)
 {

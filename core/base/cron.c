@@ -116,31 +116,6 @@ static int parse_expression(struct slice text, struct cron *c, struct errmsg *ms
 	return 0;
 }
 
-int cron_is_plain(struct slice text)
-{
-	struct slice rest = text;
-
-	if (slice_find(text, '\t') < text.len)
-		return 0;
-	for (int i = 0; i < CRON_FIELDS; i++) {
-		struct slice word = slice_word(&rest);
-
-		if (slice_has_prefix(word, "@"))
-			return word.len == text.len;
-		while (word.len) {
-			struct slice step = slice_cut(&word, ','), last = slice_cut(&step, '/');
-			struct slice first = slice_cut(&last, '-');
-			uint64_t from, to;
-
-			if ((step.data && slice_to_u64(step, cron_fields[i].max, &to) < 0) ||
-			    (parse_value(&cron_fields[i], first, &from) == 0 &&
-			     parse_value(&cron_fields[i], last, &to) == 0 && to < from))
-				return 0;
-		}
-	}
-	return 1;
-}
-
 /* ---- the zone ---- */
 
 static char first_char(const struct slice *s)

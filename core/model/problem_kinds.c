@@ -226,7 +226,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_FAMILY] = { "family", PROBLEM_WARNING, HITS_NETWORKS,
 		"it has only IPv6, and $1 only IPv4, so their tasks cannot reach each other",
 		"Give one of them an address of the other family, on the interface of its swarm "
-		"address. A node of an earlier release needs an upgrade first" },
+		"address" },
 	[PROBLEM_IPV6_RULES] = { "ipv6-rules", PROBLEM_WARNING, HITS_NETWORKS,
 		"$1 refuses the rules for IPv6, so its networks are not isolated or translated in "
 		"that family",

@@ -350,12 +350,6 @@ struct volume_mark volume_mark_of_holding(const struct session_holding *in)
 		    (struct volume_mark){ 0 };
 }
 
-void volume_strip_holding(struct session_holding *in)
-{
-	*in = (struct session_holding){ in->name, in->generation, in->is_empty, in->is_shared,
-					.bytes = in->bytes };
-}
-
 int volume_is_missing(const struct volume_holder *h)
 {
 	return h && h->err && h->standing < HOLDER_LEFT;

@@ -33,7 +33,4 @@ int cron_parse(struct slice text, struct slice zone, struct cron *out, struct er
 /* Returns the first time after this one (Unix ns) that the schedule names; 0 if the next eight
  * years have no such time. */
 int64_t cron_next(const struct cron *c, int64_t after_ns);
-/* Returns 1 if a valid expression needs none of the forms that the first release refuses: tabs, a
- * step beyond the field's range, a range that ends on the next Sunday. */
-int cron_is_plain(struct slice text);
 #endif

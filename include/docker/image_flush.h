@@ -5,7 +5,7 @@
  * the engine's disk.
  *
  * A client posts {"Step", "Name"}. The answer's "Torn" names an image of the same repository whose
- * pull an earlier boot has left unsynced, or is empty. A daemon of 0.6 refuses the request.
+ * pull an earlier boot has left unsynced, or is empty.
  */
 #ifndef SB_DOCKER_IMAGE_FLUSH_H
 #define SB_DOCKER_IMAGE_FLUSH_H

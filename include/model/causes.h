@@ -50,7 +50,6 @@ enum cause {
 #define MOUNTS_AWAITED	    "its volume is on "
 /* Parts of errors. */
 #define SESSION_COPY_LOST    "this node has lost its copy"
-#define SESSION_VOLUME_LOST  "only the peer has the data: drain this node"
 #define PLACING_MAX_REPLICAS "max replicas per node limit exceed"
 #define PLACING_HOST_PORT    "host-mode port already in use"
 

@@ -1,7 +1,7 @@
 /* provenance.h - where a revision of a stack comes from, as its client says. Pure.
  *
  * A deploy sends ?commit=ID&modified=1&message=TEXT. If there is a message, the answer has "Noted"
- * beside "Revision": true if the revision has that text. Older managers ignore all three.
+ * beside "Revision": true if the revision has that text.
  */
 #ifndef SB_MODEL_PROVENANCE_H
 #define SB_MODEL_PROVENANCE_H

@@ -208,8 +208,6 @@ struct volume_mark volume_mark(const struct volume *v, const struct volume_holde
 struct session_holding;
 /* Returns the mark in a node's report; zeros for NULL. */
 struct volume_mark volume_mark_of_holding(const struct session_holding *in);
-/* Removes from a report what a swarm below LINEAGE_LEVEL does not know. */
-void volume_strip_holding(struct session_holding *in);
 /* Returns 1 if the holder's node lacks the data that the swarm counts on. h may be NULL. */
 int volume_is_missing(const struct volume_holder *h);
 /* Returns 1 for a tie whose home has no files, although its tasks need some. v may be NULL. */

@@ -40,8 +40,6 @@ static void end_sim_job(struct sim_job *job, int err, struct slice result)
 	struct event ev = { .kind = EVENT_TRANSFER_DONE,
 			    .transfer_done = { job->id, err, slice_of(why), result } };
 
-	if (err == ERR_NO_VOLUME && job->what->action == TRANSFER_RESTORE)
-		ev.transfer_done.why = SLICE(SESSION_VOLUME_LOST);
 	sim_trace(job->host->sim, "%s: job %ju, action %d, %s, generation %ju: %s", job->host->name,
 		  job->id, job->what->action, job->what->volumes.count ?
 		  job->what->volumes.items[0] : "-", job->what->generation % 1000000,

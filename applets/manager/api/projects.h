@@ -1,8 +1,8 @@
 /* projects.h - the records of projects, and their own folders (model/project.h). Pure. Only for the
  * API.
  *
- * docs/reference/api.md describes the requests that read. From level 4, `compose up` keeps its
- * record with these:
+ * docs/reference/api.md describes the requests that read. `compose up` keeps its record with
+ * these:
  *
  * - `POST /swarm/projects/{name}?version=N`, `DELETE`: Replaces or removes the record. A new one
  *   has the version 0.

@@ -90,15 +90,3 @@ TEST(a_wrong_schedule_is_refused)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		CHECK_STR(next_time(cases[i][0], cases[i][1], "2026-12-22T00:00:00Z"), cases[i][2]);
 }
-
-TEST(the_forms_that_the_first_release_refuses_are_not_plain)
-{
-	static const char *const plain[] = { "@daily", " */59 1-3,*/23 * jan-feb  sat-7" };
-	static const char *const others[] = { " @daily", "*/60 * * * *", "* 1,*/24 * * *",
-					      "* * * * sat-sun", "*\t* * * *" };
-
-	for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++)
-		CHECK(cron_is_plain(slice_of(plain[i])));
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		CHECK(!cron_is_plain(slice_of(others[i])));
-}

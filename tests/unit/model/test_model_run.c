@@ -273,7 +273,6 @@ TEST(only_a_client_that_knows_swap_removes_it)
 	const struct service *s;
 
 	api_fake_init(&f);
-	((struct cluster *)(uintptr_t)state_cluster(&f.state))->level = SWAP_LEVEL;
 	CHECK_INT(post_task_template(&f, "",
 				     "'ContainerSpec':{'Image':'i'},'Resources':{'SwapBytes':5}"),
 		  201);

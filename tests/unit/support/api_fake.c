@@ -137,8 +137,7 @@ int api_fake_call(struct api_fake *f, const char *method, const char *target, co
 	f->status = 0;
 	f->body = f->type = f->headers = "";
 	txn_init(&txn, turn.wall_ns);
-	if (state_level(&f->state) >= AUDIT_LEVEL)
-		txn_limit(&txn, &f->state);
+	txn_limit(&txn, &f->state);
 	turn.txn = &txn;
 	f->outcome = api_request(&f->api, &turn, &request);
 	f->unlock_key = turn.unlock_key;

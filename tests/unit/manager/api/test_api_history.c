@@ -13,7 +13,7 @@ static void begin_with_history(void)
 
 	api_fake_init(&fake);
 	fake.dispatch.transfers.pushed = &no_images;
-	((struct cluster *)state_cluster(&fake.state))->level = REVISIONS_LEVEL;
+	((struct cluster *)state_cluster(&fake.state))->level = LEVEL_OWN;
 }
 
 static const struct service *stack_member(const char *name)
@@ -184,7 +184,6 @@ TEST(a_revisions_message_has_a_limit)
 	struct buf path;
 
 	begin_with_history();
-	((struct cluster *)state_cluster(&fake.state))->level = PROVENANCE_LEVEL;
 	CHECK_INT(deploy_member("web", "", ""), 201);
 	buf_init(&path, 2 * PROVENANCE_NOTE_MAX);
 	buf_printf(&path, "/swarm/stacks/s/images?image=app:2&message=%0*d",

@@ -14,13 +14,13 @@ static struct world *keeping_world(const char *spec)
 	struct world *w = world_new(1);
 	struct cluster c = *state_cluster(&w->state);
 
-	c.level = IN_PLACE_LEVEL;
+	c.level = LEVEL_OWN;
 	world_put(w, OBJECT_CLUSTER, &c);
 	for (int i = 0; i < 2; i++) {
 		struct node n = { .meta.id = i ? "n2" : "n1", .status.state = NODE_READY };
 
 		n.description.hostname = n.meta.id;
-		n.description.level = IN_PLACE_LEVEL;
+		n.description.level = LEVEL_OWN;
 		world_put_node(w, &n);
 	}
 	world_create(w, "web", spec, NULL);

@@ -26,7 +26,7 @@ static int apply_text(struct state *s, const char *text)
 	struct arena a;
 
 	arena_init(&a);
-	const struct entry e = { ENTRY_TXN, .payload = slice_of(text), .level = AUDIT_LEVEL };
+	const struct entry e = { ENTRY_TXN, .payload = slice_of(text), .level = LEVEL_OWN };
 	const int err =
 		state_apply(s, s->applied + 1, entry_build(&a, &e), ignore_change, NULL, &msg);
 
