@@ -1,4 +1,4 @@
-"""inventory.py SOCKET LEVEL: prints what a manager stores, from its own state, for the labs of upgrades.
+"""inventory.py SOCKET LEVEL: prints what a manager stores, from its own state, for upgrade/.
 
 Each value of each object is one line, "KIND ID PATH VALUE", and the lines are sorted by bytes. What
 changes while a swarm only runs, or with a node's version, is left out. LEVEL is that of the
@@ -32,7 +32,7 @@ CHANGING = re.compile(
     r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
     r"|swarm \S+ \.(Spec\.EncryptionConfig|SwarmboxLevel)"   # the test changes and checks both
     r'|services \S+ \.Endpoint\.Spec\.Mode "vip"'         # as in Docker, that default may be absent
-    r"|volumes \S+ \.(Copy\.CopiedAt|Measuring|.*Bytes)"
+    r"|volumes \S+ \.(Copy\.CopiedAt|Measuring|.*Bytes|.*Empty)"
     r"|tasks \S+ \.(VolumeCopy\.CopiedAt|Status\.Timestamp)")
 
 
