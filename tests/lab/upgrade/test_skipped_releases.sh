@@ -186,6 +186,8 @@ check "all tasks have stayed" eventually 20 has_kept_tasks
 check "  also one that only its volume holds" is rows inside 1 free 'cat /data/rows'
 # h5 is still refused.
 changed='tasks \S+ .Status.Err "no suitable node|volumes \S+ .Holders.[0-9]+.NodeState'
+# From 0.6 on, a dump is saved beside its volumes.
+since 6 || changed+='|volumes \S+ .Backup.(Dumped|Omitted)'
 since 2 || changed+='|tasks \S+ .(DesiredState|Status)'
 for i in 1 2 3; do check "h$i has lost no value" eventually 10 is "" lost $i "$changed"; done
 check "ports answer" eventually 20 is "ok ok ok ok" pages 8080 1 2 3 4
@@ -271,5 +273,5 @@ for name in backup key; do put 5 "$LAB_TMP/$name" "/root/$name"; done
 check "the backup restores" sb 5 restore --key-file /root/key /root/backup
 check "  as a swarm" sb 5 init --force-new-cluster --advertise-addr "$(address 5)"
 check "  whose level rises" eventually 30 is $NEW_LEVEL level 5
-check "  with all its objects" is "" lost 5 '(tasks|nodes) |volumes \S+ .(Holders|State|GroupTaskIDs)'
+check "  with all its objects" is "" lost 5 '(tasks|nodes) |volumes \S+ .(Holders|State|GroupTaskIDs|Backup.(Dumped|Omitted))'
 lab_end
