@@ -148,7 +148,7 @@ check_split() {
 	check "  a release only warns of a port that has always refused" has 'warning: pair_deaf: port 81' \
 		compose pair up -d --wait --wait-timeout 60 --rollback-on-failure --force-recreate
 	check "  and each replica keeps its data" is "one two" split_files
-	check "  that project ends" compose pair down -v
+	check "  that project ends" eval 'compose pair down && eventually 20 sb 1 volume rm --force pair_split'
 }
 
 # 0.6 spread a project's neighbours.
