@@ -3,21 +3,11 @@
 #include "applets/cli/stream.h"
 #include "model/session.h"
 
-static int has_offer(struct arena *a, struct slice line, const char *name)
+int feed_is_raw(struct arena *a, struct slice line)
 {
 	const struct json *first = NULL;
 
-	return json_parse(a, line, &first, NULL) == 0 && json_is_true(json_get(first, name));
-}
-
-int feed_is_offered(struct arena *a, struct slice line)
-{
-	return has_offer(a, line, "Streams");
-}
-
-int feed_is_raw(struct arena *a, struct slice line)
-{
-	return has_offer(a, line, "Raw");
+	return json_parse(a, line, &first, NULL) == 0 && json_is_true(json_get(first, "Raw"));
 }
 
 static int give_feed_piece(void *context, struct buf *out, struct errmsg *unused)

@@ -15,9 +15,8 @@ struct feed {
 	struct errmsg why; /* out */
 };
 
-/* Returns 1 if the first line of a command's answer allows feed_run. */
-int feed_is_offered(struct arena *a, struct slice line);
-/* Returns 1 if that line says that the input needs no base64 on its way to the node. */
+/* Returns 1 if the first line of a command's answer says that the input needs no base64 on its way
+ * to the node. */
 int feed_is_raw(struct arena *a, struct slice line);
 /* Sends all input, and its end. ERR_NOT_FOUND: the command has ended, and its output tells how.
  * Other errors as cli_call, or of the stream; all with f->why. */

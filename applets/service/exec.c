@@ -106,7 +106,7 @@ static int take_exec_line(struct exec_run *x, struct arena *a, struct slice line
 		x->status = (uint8_t)*output.exit_code;
 	if (output.id && !x->input_path) {
 		x->input_path = cli_path(x->cli->arena, "/swarm/exec/%s", output.id);
-		x->may_feed = !x->input.is_raw && feed_is_offered(a, line);
+		x->may_feed = !x->input.is_raw;
 		return x->cli->pass_input(x->cli, &x->input, &x->why);
 	}
 	buf_init(&bytes, CLI_TEXT_MAX);

@@ -30,7 +30,7 @@ struct worker_session {
 	int netmap_settled; /* the complete first netmap of the session has arrived */
 	struct older_swarm older;
 	/* As in the last struct session_node: */
-	int prunes_images, lists_images, limits_logs, wants_mounts;
+	int prunes_images, limits_logs;
 	uint32_t heartbeat_ms; /* likewise; 0: none has come */
 	int is_autonomous; /* as in the last struct session_node, also a stored one */
 	int is_recalled; /* the assignments are from the disk: no leader has sent any yet */
