@@ -13,10 +13,20 @@
  * the netmap would only change with the last piece. */
 #define NO_TRANSFERS "{\"Assign\":{\"Complete\":true,\"More\":true,\"NetmapMore\":true}}"
 
+/* An order is lost if its session ends. But the node answers REFUSAL with a request for all
+ * assignments, and so confirms the order before it. */
+enum fence {
+	FENCE_UNTOUCHED,
+	FENCE_LIFTING, /* this session has got NO_TRANSFERS, and then REFUSAL */
+	FENCE_LIFTED,
+};
+
 struct older_node {
 	struct address session;
+	enum fence fence;
 	bool is_told; /* that session has got REFUSAL */
-	bool is_logged, is_unfenced;
+	bool is_restarting; /* we have ended it, so the next one needs no REFUSAL */
+	bool is_logged;
 };
 
 void older_nodes_done(struct older_nodes *o)
@@ -34,7 +44,10 @@ void older_nodes_hold(struct older_nodes *o, const char *node_id, struct address
 		(void)map_set(&o->all, slice_of(node_id), n); /* it replaces nothing */
 	}
 	n->session = session;
-	n->is_told = false;
+	n->is_told = n->is_restarting;
+	n->is_restarting = false;
+	if (n->fence == FENCE_LIFTING)
+		n->fence = FENCE_UNTOUCHED;
 }
 
 void older_nodes_release(struct older_nodes *o, const char *node_id)
@@ -65,18 +78,26 @@ bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char
 
 	if (!n || !stored)
 		return false;
+	/* Until a description comes, the node may just have been upgraded. */
+	if (!report->description && !n->is_told)
+		return false;
 	if (!n->is_logged)
 		effects_log(fx, LOG_WARNING, "node %s (%.64s) is refused: " OLDER_NODE_MESSAGE,
 			    node_id,
 			    stored->description.hostname ? stored->description.hostname : "");
 	n->is_logged = true;
-	/* A copy may have taken over from a node that is down. */
-	if (!n->is_unfenced && stored->status.state != NODE_DOWN &&
-	    has_fenced_container(s, report)) {
-		n->is_unfenced = true;
-		effects_send(fx, n->session, SLICE(NO_TRANSFERS));
-		/* While it awaits the next piece, the node would restart no container. */
+	/* While it awaits the assignment's next piece, the node would restart no container. */
+	if (n->fence == FENCE_LIFTING && report->resync) {
+		n->fence = FENCE_LIFTED;
+		n->is_restarting = true;
 		return true;
+	}
+	/* A copy may have taken over from a node that is down. */
+	if (n->fence == FENCE_UNTOUCHED && stored->status.state != NODE_DOWN &&
+	    has_fenced_container(s, report)) {
+		n->fence = FENCE_LIFTING;
+		n->is_told = false;
+		effects_send(fx, n->session, SLICE(NO_TRANSFERS));
 	}
 	if (!n->is_told)
 		effects_send(fx, n->session, SLICE(REFUSAL));

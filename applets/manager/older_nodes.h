@@ -26,8 +26,8 @@ void older_nodes_done(struct older_nodes *o);
 void older_nodes_hold(struct older_nodes *o, const char *node_id, struct address session);
 /* Forgets a node that has been upgraded. */
 void older_nodes_release(struct older_nodes *o, const char *node_id);
-/* Answers a report of a held session whose description is older. Returns true if the session must
- * begin again. */
+/* Answers a report of a held session; its description, if any, is older. Returns true if the
+ * session must begin again. */
 bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char *node_id,
 			const struct session_report *report, struct effects *fx);
 /* Forgets a node that has been removed, and returns its last session; id 0: there is none. */

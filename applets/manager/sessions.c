@@ -358,8 +358,7 @@ static bool take_older_report(struct step *s, struct agent_session *r,
 		return false;
 	reports_older(&m->lead->reports, &m->state, r->node_id, report, s->ev->now_ms);
 	m->lead->pass_due = 1;
-	if (is_older &&
-	    older_nodes_refuse(&m->sessions.older, &m->state, r->node_id, report, s->fx))
+	if (older_nodes_refuse(&m->sessions.older, &m->state, r->node_id, report, s->fx))
 		end_session(s, r, SESSION_RESTART);
 	return true;
 }
