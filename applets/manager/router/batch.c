@@ -311,8 +311,7 @@ static struct list list_revived_services(struct call *c, const struct draft *dra
 	for (struct map_entry *e = map_first(&draft->changed); e; e = map_next(e)) {
 		const struct service *s = state_service(&draft->state, e->key.data);
 
-		if (!s || state_service(c->turn->state, s->meta.id) ||
-		    !old_projects_lacks_needs(&s->spec))
+		if (!s || !old_projects_lacks_needs(&s->spec))
 			continue;
 		s = old_projects_convert_service(a, &draft->state, s);
 		all.items = arena_grow(a, all.items, all.count, sizeof(*s));

@@ -1,6 +1,7 @@
 /* Implements old_clients.h. */
 #include "applets/manager/router/old_clients.h"
 #include "applets/cli/words.h"
+#include "applets/manager/state/revisions.h"
 #include "docker/project_labels.h"
 #include "model/kept.h"
 #include "model/level.h"
@@ -58,13 +59,32 @@ static bool is_revival(struct arena *a, const struct json *request)
 	return has_started && has_login;
 }
 
+/* Returns true if the request creates a service that the project's present revision still has. To
+ * change a network, `up` removes its services without a revision, and an older client's removal
+ * looks like that of 0.7. A refusal would leave the project without them. */
+static bool ends_interim(const struct call *c, const struct json *request)
+{
+	const struct state *s = c->turn->state;
+	const struct json *spec = json_get(request, "Body");
+	const char *name = json_text(c->turn->arena, spec, "Name");
+	const char *stack = json_text(c->turn->arena, json_get(spec, "Labels"), VOLUME_STACK_LABEL);
+	const struct revision *r = revisions_newest(s, stack);
+
+	return r && revisions_service(r, name) && !state_find_name(s, OBJECT_SERVICE, name);
+}
+
 int old_clients_check_batch(struct call *c, const struct json *requests)
 {
+	bool is_old_form = false;
+
 	if (c->author.level)
 		return 0;
 	for (const struct json *r = json_first(requests); r; r = json_next(r)) {
-		if (lacks_needs(r) && !is_revival(c->turn->arena, r))
-			return refuse_client(c);
+		if (!lacks_needs(r))
+			continue;
+		if (is_revival(c->turn->arena, r) || ends_interim(c, r))
+			return 0;
+		is_old_form = true;
 	}
-	return 0;
+	return is_old_form ? refuse_client(c) : 0;
 }

@@ -62,6 +62,21 @@ TEST(a_project_without_needs_is_refused_and_changes_nothing)
 	api_fake_done(&fake);
 }
 
+TEST(an_old_client_may_bring_back_the_services_that_it_has_removed_for_a_network)
+{
+	static const char removal[] =
+		"{\"Requests\":[{\"About\":\"a\",\"Method\":\"DELETE\",\"Path\":\"/services/p_a\"}]}";
+
+	api_fake_init(&fake);
+	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
+	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM "&interim=1", removal), "");
+	CHECK_STR(deploy_service(FROM, "?after=", OF_UP), "");
+	CHECK(deployed_service() && affinity_is_set(&deployed_service()->spec));
+	CHECK_STR(api_fake_error(&fake, "POST", "/swarm/batch" FROM, removal), "");
+	CHECK(is_refusal(deploy_service(FROM, "?after=", OF_UP)));
+	api_fake_done(&fake);
+}
+
 TEST(a_client_below_the_oldest_level_gets_only_the_open_routes)
 {
 	char spec[512];
