@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 
+enum { MIGRATION_RETRY_MS = 1000 };	/* if the log has not taken its change */
+
 /* Returns the swarm's time if our clock is behind it, else 0. Such a clock cannot tell how long the
  * swarm has had no leader. */
 static int64_t find_gap_ns(const struct step *s)
@@ -199,6 +201,13 @@ static struct pass begin_pass(struct step *s, struct txn *txn)
 	};
 }
 
+static bool is_pass_due(const struct step *s)
+{
+	const struct leadership *lead = s->m->lead;
+
+	return lead->pass_due || (lead->pass_ms && s->ev->now_ms >= lead->pass_ms);
+}
+
 static bool may_migrate(const struct manager *m)
 {
 	return m->lead->is_migrating && !leadership_has_txn(m->lead) && !migrate_is_held(&m->state);
@@ -211,13 +220,16 @@ static void run_migration(struct step *s)
 	struct pass pass;
 	struct txn txn;
 
-	if (!may_migrate(s->m) || !lead->pass_due)
+	if (!may_migrate(s->m) || !is_pass_due(s))
 		return;
 	txn_init(&txn, s->ev->wall_ns);
 	txn_limit(&txn, &s->m->state);
 	pass = begin_pass(s, &txn);
 	lead->is_migrating = !migrate_run(&lead->migration, &pass);
 	lead->pass_due = !lead->is_migrating;
+	lead->pass_ms = lead->is_migrating ? s->ev->now_ms + MIGRATION_RETRY_MS : 0;
+	if (txn_is_full(&txn))
+		effects_log(s->fx, LOG_ERROR, "a migration's change is too large for the log");
 	propose_pass(s, &txn);
 	txn_done(&txn);
 }
@@ -232,8 +244,7 @@ static void run_pass(struct step *s)
 	struct pass pass;
 	struct txn txn;
 
-	if (!may_run_pass(s) ||
-	    (!lead->pass_due && !(lead->pass_ms && s->ev->now_ms >= lead->pass_ms)))
+	if (!may_run_pass(s) || !is_pass_due(s))
 		return;
 	lead->pass_due = 0;
 	step_api_turn(s, &view, NULL);
@@ -308,9 +319,7 @@ uint64_t leadership_deadline_ms(const struct step *s)
 		return 0;
 	if (may_assign(m) && assignments_is_due(&lead->assignments))
 		return s->ev->now_ms;
-	if (may_migrate(m) && lead->pass_due)
-		return s->ev->now_ms;
-	if (!may_run_pass(s))
+	if (!may_migrate(m) && !may_run_pass(s))
 		return 0;
 	return lead->pass_due ? s->ev->now_ms : lead->pass_ms;
 }

@@ -15,6 +15,8 @@ const char *old_projects_of_volume(struct arena *a, const struct volume *v)
 	const bool is_path =
 		slice_is(path, ".") || slice_has_prefix(path, "./") || slice_has_prefix(path, "/");
 
+	if (!volume_home(v)) /* a record ends with the last home of its folders */
+		return NULL;
 	return is_path && kept_path(v->name) && projects_name_is_valid(name) ? name : NULL;
 }
 
@@ -33,7 +35,7 @@ static void add_folders_of_volumes(struct arena *a, const struct state *s, struc
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 
-		if (!slice_is(slice_of(old_projects_of_volume(a, v)), r->name) || !volume_home(v))
+		if (!slice_is(slice_of(old_projects_of_volume(a, v)), r->name))
 			continue;
 		const char *known = labels_get(&r->folders, v->key);
 

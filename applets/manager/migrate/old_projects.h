@@ -30,6 +30,6 @@ const char *old_projects_list_volumes(struct arena *a, const struct state *s,
 /* Returns the record that the project's services and volumes tell of; NULL if it has one. */
 struct project_record *old_projects_derive_record(struct arena *a, const struct state *s,
 						  const char *name);
-/* Returns the name of the project whose folder or tie the volume is, or NULL. */
+/* Returns the name of the project whose folder or tie the volume is, if it has a home; or NULL. */
 const char *old_projects_of_volume(struct arena *a, const struct volume *v);
 #endif

@@ -337,3 +337,38 @@ TEST(a_tie_stays_if_it_keeps_a_service_with_its_data)
 	check_tie(&(struct tie_case){ SERVICE, UNKEPT_BIND, "x", .keeps_tie = true });
 	check_tie(&(struct tie_case){ JOB, UNKEPT_BIND, .keeps_tie = true });
 }
+
+/* Returns true if a service with a constraint, a need of its host and one of its neighbours keeps
+ * the last. */
+static bool keeps_neighbours(const char *second_host)
+{
+	const char *const hosts[] = { "h1", second_host };
+
+	load_release("6b0127b3");
+	put_tied_service(
+		&(struct tie_case){ SERVICE,
+				    "'ContainerSpec':{'Image':'i','Hosts':['host-gateway h'],"
+				    "'Labels':{'swarmbox.run.ipc':'host'}}",
+				    .keeps_tie = true },
+		arena_printf(&arena, "%s", manager_id()));
+	for (uint32_t i = 0; i < 2; i++)
+		migrated_put(&state, OBJECT_TASK,
+			     &(struct task){ .meta.id = i ? "second" : "first",
+					     .service_id = service_named("p_a")->meta.id,
+					     .node_id = state_node_named(&state, hosts[i])->meta.id,
+					     .slot = i + 1,
+					     .desired_state = TASK_RUNNING,
+					     .status.state = TASK_RUNNING });
+	migrated_run(&state);
+	const struct list needs = affinity_read(&arena, &service_named("p_a")->spec);
+	const bool has_neighbours = affinity_find(&needs, AFFINITY_NEIGHBOURS) != NULL;
+
+	unload_release();
+	return has_neighbours;
+}
+
+TEST(a_spread_project_gets_no_need_for_which_the_release_before_would_move_a_task)
+{
+	CHECK(keeps_neighbours("h1"));
+	CHECK(!keeps_neighbours("h2"));
+}
