@@ -49,6 +49,13 @@ static int is_watched(const struct progress *p)
 	return is_under_way(p) && p->started && p->running == p->started;
 }
 
+/* Returns 1 if the manager says more of a running update than Docker's usual words. */
+static int has_own_reason(const struct progress *p)
+{
+	return p->update == UPDATE_UPDATING && *p->message &&
+	       strcmp(p->message, "update in progress") != 0;
+}
+
 int progress_is_done(const struct progress *p)
 {
 	return p->running == p->desired && !is_under_way(p);
@@ -81,6 +88,8 @@ static int progress_reason(const struct progress *p, struct errmsg *why)
 			CONDITION_HEALTHY_PORT_S);
 	else if (*p->error)
 		errmsg_set(why, 0, "%s%s", p->errors ? "a task failed: " : "waiting: ", p->error);
+	else if (has_own_reason(p))
+		errmsg_set(why, 0, "%s", p->message);
 	else if (is_watched(p))
 		errmsg_set(why, 0, "waiting: the manager watches whether the new tasks keep "
 			"running, before it continues");

@@ -3,6 +3,7 @@
 #include "applets/cli/ahead.h"
 #include "applets/cli/words.h"
 #include "model/level.h"
+#include "model/node.h"
 
 /* Below /swarm/: Docker's routes, and those that show what an upgrade lacks. */
 #define OPEN_ROUTES "check health init join leave unlock unlockkey update"
@@ -21,6 +22,9 @@ static bool is_always_open(const struct cli_request *r)
 
 	if (slice_has_prefix(path, "/swarm/"))
 		return words_have(OPEN_ROUTES, slice_after(path, "/swarm/"));
+	/* Safe mode converts nothing, and there the operator removes what crashes the managers. */
+	if (slice_is(slice_of(r->method), "DELETE"))
+		return true;
 	/* An upgrade changes nodes, and /v1/ has the daemon's own routes, such as the backup's. */
 	return is_read(r) || slice_has_prefix(path, "/nodes/") || slice_has_prefix(path, "/v1/");
 }
@@ -36,18 +40,18 @@ static int ask_for_level(struct swarm_level *known, struct cli *cli, struct aren
 			 struct errmsg *msg)
 {
 	const struct cli_request r = { .path = SWARM_LEVEL_PATH };
-	const struct json *swarm = NULL;
+	struct cluster swarm;
 	struct cli_answer answer;
-	uint64_t level = 0;
 	const int err = known->exchange(cli, &r, a, &answer, msg);
 
 	if (err < 0)
 		return err;
 	known->is_asked = true;
-	if (answer.status != 200 || json_parse(a, answer.body, &swarm, NULL) < 0)
+	if (answer.status != 200 ||
+	    model_parse(a, &cluster_table, MODEL_API, answer.body, &swarm, NULL) < 0)
 		return 0;
-	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &level); /* absent at LEVEL_FIRST */
-	known->level = level_of_number(level);
+	known->level = level_of_number(swarm.level);
+	known->is_held = cluster_holds_level(&swarm.spec);
 	return 0;
 }
 
@@ -71,13 +75,18 @@ static bool is_too_old(const struct swarm_level *known)
 static int refuse_request(const struct swarm_level *known, struct arena *a,
 			  struct cli_answer *answer)
 {
+	const char *step =
+		known->is_held ?
+			"run 'swarmbox swarm update --hold-level=false', with this version on all "
+			"managers" :
+			"install this version on all managers, and then on the workers";
+
 	answer->status = 501;
 	answer->body = slice_of(arena_printf(
 		a,
-		"{\"message\":\"the swarm has level %u, and this swarmbox needs level %d: install "
-		"this version on all managers, and then on the workers; or use the swarm's own "
-		"version\"}",
-		known->level, LEVEL_OLDEST));
+		"{\"message\":\"the swarm has level %u, and this swarmbox needs level %d: %s; or "
+		"use the swarm's own version\"}",
+		known->level, LEVEL_OLDEST, step));
 	return 0;
 }
 

@@ -1,7 +1,7 @@
 /* swarm_level.h - refuses a command's requests to a swarm below LEVEL_OLDEST. Pure.
  *
  * Such managers would ignore a part of what we send, so no change and none of our own routes may
- * reach them. Docker's reads stay open, and so does all that an upgrade needs.
+ * reach them. Docker's reads and removals stay open, and so does all that an upgrade needs.
  *
  * The question for the level travels behind the command's first read (ahead.h). Only a command that
  * begins with a change waits for it, and the manager then answers without asking the others.
@@ -17,6 +17,7 @@
 struct swarm_level {
 	int (*exchange)(struct cli *cli, const struct cli_request *r, struct arena *a,
 			struct cli_answer *answer, struct errmsg *msg);
+	bool is_held;
 	bool is_asked;
 	uint32_t level; /* 0: the manager cannot tell, as outside a swarm */
 };

@@ -139,7 +139,8 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 		t.binary = find_build(u, processor, 1);
 	if (node_is_older(&t.node))
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old for 'upgrade': install "
-				  "the new version there, by a package or by hand", t.name);
+				  "the new version by a package or by hand, on all managers first",
+				  t.name);
 	if (strings_have(&u->absent, t.node.meta.id) ||
 	    (t.node.status.state != NODE_READY && leave_behind(u, &t)))
 		return 0;

@@ -16,6 +16,7 @@
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/pass/current.h"
+#include "model/older.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
 enum { NAMES_MAX = 4096 };	/* runc hangs over a very long error text */
@@ -248,6 +249,18 @@ static int can_exec(const struct call *c, const struct task *t)
 	       !task_is_attachment(t) && assignments_session(c->turn->dispatch, t->node_id).id;
 }
 
+static bool is_on_refused_node(const struct call *c, const struct task *t)
+{
+	return task_is_active(t) && t->node_id &&
+	       node_is_refused(state_node(c->turn->state, t->node_id));
+}
+
+static enum api_outcome refuse_older_node(struct call *c, const struct task *t)
+{
+	return fail(c, 409, "its task runs on node %s: " OLDER_NODE_MESSAGE,
+		    monitor_node_name(state_node(c->turn->state, t->node_id)));
+}
+
 static enum api_outcome begin_exec(struct call *c, const struct task *t)
 {
 	const struct node *node = state_node(c->turn->state, t->node_id);
@@ -325,6 +338,8 @@ enum api_outcome exec_in_task(struct call *c)
 
 	if (!t)
 		return API_REPLIED;
+	if (is_on_refused_node(c, t))
+		return refuse_older_node(c, t);
 	if (!can_exec(c, t))
 		return fail(c, 409, "task %s does not run on a connected node", c->ref);
 	return begin_exec(c, t);
@@ -345,7 +360,7 @@ enum api_outcome exec_in_service(struct call *c)
 {
 	struct slice rest = slice_of(c->ref);
 	const char *ref = c->ref;
-	const struct task *best = NULL;
+	const struct task *best = NULL, *refused = NULL;
 	const struct service *s;
 	struct state_tasks it;
 
@@ -357,12 +372,18 @@ enum api_outcome exec_in_service(struct call *c)
 	     t = state_tasks_next(&it)) {
 		uint64_t slot;
 
-		if (!can_exec(c, t) || (rest.data && !slice_is(rest, t->node_id) &&
-		    (slice_to_u64(rest, UINT64_MAX, &slot) < 0 || slot != t->slot)))
+		if (rest.data && !(t->node_id && slice_is(rest, t->node_id)) &&
+		    (slice_to_u64(rest, UINT64_MAX, &slot) < 0 || slot != t->slot))
+			continue;
+		if (is_on_refused_node(c, t))
+			refused = t;
+		if (!can_exec(c, t))
 			continue;
 		if (!best || is_better_task(c->turn->state, t, best))
 			best = t;
 	}
+	if (!best && refused)
+		return refuse_older_node(c, refused);
 	if (!best)
 		return fail(c, 409, "%s has no running task: see 'swarmbox service ps %s'", ref,
 			    c->ref);

@@ -81,8 +81,9 @@ const char *versions_older(const struct api_context *turn, const struct node *n)
 	return arena_printf(turn->arena,
 			    "node %.64s is refused, because its swarmbox is too old: its tasks "
 			    "stay as they are, unwatched%s. Install the managers' version there. "
-			    "If the host is gone: 'swarmbox node rm --force %.64s'",
-			    name, is_drained ? ", and its drain waits" : "", name);
+			    "If the host is gone: %s'swarmbox node rm --force %.64s'",
+			    name, is_drained ? ", and its drain waits" : "",
+			    api_manager_find(turn, n->meta.id) ? "demote it, then " : "", name);
 }
 
 const char *versions_unit_lacks(const struct api_context *turn, const struct node *n)

@@ -78,13 +78,21 @@ static const char *send_request(const char *method, const char *path)
 TEST(an_older_swarm_gets_no_change_and_its_own_routes_show_nothing)
 {
 	begin_command("{\"SwarmboxLevel\":5}");
-	CHECK_STR(send_request("DELETE", "/services/a"), REFUSAL);
+	CHECK_STR(send_request("POST", "/services/a/update"), REFUSAL);
 	CHECK_STR(send_request("POST", "/swarm/batch?check=1"), REFUSAL);
 	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
 	CHECK_STR(trips, " " SWARM_LEVEL_PATH);
 	end_command();
 	begin_command("{\"SwarmboxLevel\":5}");
 	CHECK_STR(send_request(NULL, "/swarm/volumes"), REFUSAL);
+	end_command();
+}
+
+TEST(the_refusal_of_a_held_swarm_names_the_hold)
+{
+	begin_command(
+		"{\"SwarmboxLevel\":4,\"Spec\":{\"Labels\":{\"swarmbox.level.hold\":\"true\"}}}");
+	CHECK(strstr(send_request("POST", "/services/create"), "--hold-level=false"));
 	end_command();
 }
 
@@ -103,6 +111,7 @@ TEST(reads_and_the_steps_of_an_upgrade_work_at_any_level)
 	CHECK_STR(send_request("POST", "/swarm/update?version=1"), "");
 	CHECK_STR(send_request("POST", "/nodes/n/upgrade"), "");
 	CHECK_STR(send_request("DELETE", "/nodes/n"), "");
+	CHECK_STR(send_request("DELETE", "/services/a"), ""); /* for safe mode */
 	CHECK_STR(send_request("POST", "/v1/backup"), "");
 	end_command();
 }
