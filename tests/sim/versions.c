@@ -262,7 +262,8 @@ int versions_have_settled(const struct sim *sim, char why[256])
 		check_explain(why, "the swarm's level has not risen");
 		return 0;
 	}
-	if (!migrations_find_nothing(sim)) {
+	/* The users of project_users.c stand in for `up`, but write no project's record. */
+	if (!sim->plan.has_projects && !migrations_find_nothing(sim)) {
 		check_explain(why, "a migration takes today's data for old");
 		return 0;
 	}

@@ -15,7 +15,8 @@ static uint32_t count_effects(const struct effects *fx, enum effect_kind kind)
 
 TEST(an_older_node_is_logged_once_and_reads_its_refusal_once_in_each_session)
 {
-	const struct session_report report = { 0 };
+	struct node_description description = { .level = 5 };
+	const struct session_report report = { .description = &description };
 	struct older_nodes older = { 0 };
 	struct session_order order;
 	struct errmsg msg = { "" };

@@ -11,7 +11,6 @@
 #include "docker/container.h"
 #include "io/file.h"
 #include "model/devices.h"
-#include "model/level.h"
 #include "quotes.h"
 #include "scratch.h"
 #include "stack_render.h"
@@ -136,7 +135,7 @@ TEST(a_relabelled_bind_is_no_mount)
 /* ---- flags ---- */
 
 /* Returns the requests of an update, or its error. */
-static const char *update_with_flags(const char *flags, const char *swarm)
+static const char *update_with_flags(const char *flags)
 {
 	const char *stored = quotes(
 		&a, "{'ID':'s','Spec':{'TaskTemplate':{'ContainerSpec':{'Image':'i','Labels':{"
@@ -144,7 +143,6 @@ static const char *update_with_flags(const char *flags, const char *swarm)
 		    "'swarmbox.run.tmpfs':'/t:ro','swarmbox.run.uts':'host'}}}}}");
 	const struct fake_answer answers[] = {
 		{ "GET /services/web", 200, stored, 0, 0 },
-		{ "GET /swarm", 200, swarm, 0, 0 },
 		{ "POST /services/s/update", 200, "{}", 0, 0 },
 		{ NULL, 0, NULL, 0, 0 },
 	};
@@ -182,14 +180,13 @@ TEST(flags_add_replace_and_remove_options)
 
 	arena_init(&a);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-		const char *got = update_with_flags(cases[i][0], "{\"SwarmboxLevel\":2}");
+		const char *got = update_with_flags(cases[i][0]);
 		int is_absent = *cases[i][1] == '!';
 
 		if ((strstr(got, quotes(&a, cases[i][1] + is_absent)) == NULL) != is_absent ||
 		    (is_absent && !strstr(got, "POST")))
 			CHECK_STR(got, cases[i][1]);
 	}
-	CHECK(strstr(update_with_flags("--shm-size 1g", "{}"), "needs level 2"));
 	arena_done(&a);
 }
 

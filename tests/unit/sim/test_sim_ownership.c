@@ -1,5 +1,5 @@
-/* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenarios
- * offsite_owner and offsite_owner_levels have the swarm that finds a rival. */
+/* A destination's owner: drills, recoveries, and the backup that a recovery chooses. The scenario
+ * offsite_owner has the swarm that finds a rival. */
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/private.h"
 #include "applets/offsite/states.h"
@@ -10,16 +10,12 @@
 #define OFFSITE "host1$ swarmbox offsite "
 #define BUCKET	"the bucket shows its snapshots"
 
-/* Returns a swarm with one backup, whose manager has come from a file. Its level is held. */
-static struct scenario *new_returned_swarm(int level)
+/* Returns a swarm with one backup, whose manager has come from a file. */
+static struct scenario *new_returned_swarm(void)
 {
 	struct scenario *s = scenario_new(0);
 
-	scenario_do(s, arena_printf(&s->arena, "all hosts have level %d", level));
 	scenario_do(s, "a swarm of 1 manager");
-	scenario_do(s, "host1$ swarmbox swarm update --hold-level");
-	scenario_do(s, "host1 is installed with level 4");
-	scenario_do(s, "after 20 s");
 	scenario_do(s, OFFSITE "enable -q --keep last=1 /mnt/backups");
 	scenario_do(s, "after 10 s");
 	scenario_do(s, "a backup is made");
@@ -28,8 +24,8 @@ static struct scenario *new_returned_swarm(int level)
 	return s;
 }
 
-/* Stores what each drill leaves, and a real recovery by 0.4. */
-static void mark_as_recovered(struct scenario *s, int is_drill)
+/* Stores what each drill leaves. */
+static void mark_as_drill(struct scenario *s)
 {
 	const struct state *both[] = { &scenario_host(s, "host1")->manager->state,
 				       &s->sim->checks.shadow };
@@ -42,7 +38,7 @@ static void mark_as_recovered(struct scenario *s, int is_drill)
 		r->plan->since = r->plan->run_at + 1;
 		r->plan->ended_at = both[0]->time_ns;
 		r->plan->is_recovered = 1;
-		r->plan->is_on = !is_drill;
+		r->plan->is_on = 0;
 	}
 }
 
@@ -51,72 +47,51 @@ TEST(a_drill_says_so_and_saves_only_after_a_takeover)
 	static const char *const commands[] = { "offsite status", "offsite run", "offsite enable",
 						"offsite enable /mnt/backups/", "health" };
 
-	for (int level = 3; level <= 4; level++) {
-		struct scenario *s = new_returned_swarm(level);
+	struct scenario *s = new_returned_swarm();
 
-		CHECK_STR(s->error.text, "");
-		mark_as_recovered(s, 1);
-		for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
-			const char *step =
-				arena_printf(&s->arena, "host1$ swarmbox %s", commands[i]);
+	CHECK_STR(s->error.text, "");
+	mark_as_drill(s);
+	for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+		const char *step = arena_printf(&s->arena, "host1$ swarmbox %s", commands[i]);
 
-			CHECK(strstr(scenario_do(s, step), "is a drill"));
-		}
-		scenario_do(s, "host1$ swarmbox swarm update --hold-level=false");
-		scenario_do(s, "after 20 s");
-		scenario_do(s, "the bucket is full");
-		CHECK(strstr(scenario_do(s, OFFSITE "enable --take-over"), "nothing has changed"));
-		scenario_do(s, "the bucket is working");
-		CHECK(strstr(scenario_do(s, OFFSITE "run"), "is a drill"));
-		CHECK(strstr(scenario_do(s, BUCKET), "state has 0\n"));
-		scenario_do(s, OFFSITE "enable --take-over");
-		scenario_do(s, "after 10 s");
-		CHECK(strstr(scenario_do(s, BUCKET), "state has 1\n"));
-		CHECK(strstr(scenario_do(s, "host1$ swarmbox health"), "All is well"));
-		scenario_free(s);
+		CHECK(strstr(scenario_do(s, step), "is a drill"));
 	}
+	scenario_do(s, "the bucket is full");
+	CHECK(strstr(scenario_do(s, OFFSITE "enable --take-over"), "nothing has changed"));
+	scenario_do(s, "the bucket is working");
+	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is a drill"));
+	CHECK(strstr(scenario_do(s, BUCKET), "state has 0\n"));
+	scenario_do(s, OFFSITE "enable --take-over");
+	scenario_do(s, "after 10 s");
+	CHECK(strstr(scenario_do(s, BUCKET), "state has 1\n"));
+	CHECK(strstr(scenario_do(s, "host1$ swarmbox health"), "All is well"));
+	scenario_free(s);
 }
 
 TEST(a_drill_cannot_return_by_way_of_another_destination)
 {
-	for (int level = 3; level <= 4; level++) {
-		struct scenario *s = new_returned_swarm(level);
+	struct scenario *s = new_returned_swarm();
 
-		mark_as_recovered(s, 1);
-		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own"), "Backups are on"));
-		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
-		CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
-		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
-		CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own/"), "Backups are on"));
-		CHECK(strstr(scenario_do(s, BUCKET), "state has 0 "));
-		scenario_free(s);
-	}
-}
-
-TEST(an_upgrade_after_a_recovery_from_an_older_run_gives_no_warning)
-{
-	struct scenario *s = new_returned_swarm(3);
-
-	scenario_do(s, "the swarm unnamed saves with its clock 0 hours off");
-	mark_as_recovered(s, 0);
-	scenario_do(s, "host1$ swarmbox swarm update --hold-level=false");
-	scenario_do(s, "after 20 s");
+	mark_as_drill(s);
+	CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own"), "Backups are on"));
+	CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
 	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
-	CHECK(strstr(scenario_do(s, OFFSITE "run"), "is complete"));
-	CHECK(strstr(scenario_do(s, BUCKET), "state has 0 1 3\n"));
+	CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/backups"), "of another swarm"));
+	CHECK(strstr(scenario_do(s, OFFSITE "enable /mnt/own/"), "Backups are on"));
+	CHECK(strstr(scenario_do(s, BUCKET), "state has 0 "));
 	scenario_free(s);
 }
 
 TEST(only_a_recovery_with_drill_is_one_when_backups_are_off)
 {
-	for (int i = 0; i < 4; i++) {
-		struct scenario *s = new_returned_swarm(3 + i / 2);
+	for (int i = 0; i < 2; i++) {
+		struct scenario *s = new_returned_swarm();
 		struct state *state = &s->sim->checks.shadow;
 		struct restic_origin later = { "h1-a", .run_at = state->time_ns };
 		const struct recovery_request request = { { .destination = "/mnt/backups" },
 							  scenario_host(s, "host1")->node_id,
 							  "00",
-							  .is_drill = i % 2,
+							  .is_drill = i,
 							  .wall_ns = state->time_ns,
 							  .origins = { &later, 1 } };
 
@@ -125,7 +100,6 @@ TEST(only_a_recovery_with_drill_is_one_when_backups_are_off)
 
 		r->plan->is_on = 0;
 		CHECK_INT(ownership_judge(r) == OWNERSHIP_DRILL, request.is_drill);
-		CHECK(level_needed(&repository_table, r).level <= state_level(state));
 		scenario_free(s);
 	}
 }

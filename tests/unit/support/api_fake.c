@@ -61,15 +61,16 @@ void api_fake_init(struct api_fake *f)
 	api_fake_put(f, OBJECT_CLUSTER,
 		     "{\"ID\":\"cluster1\",\"Spec\":{\"Name\":\"default\",\"Orchestration\":{"
 		     "\"TaskHistoryRetentionLimit\":5}},\"DefaultAddrPool\":[\"10.0.0.0/8\"],"
-		     "\"SubnetSize\":24}");
+		     "\"SubnetSize\":24,\"SwarmboxLevel\":7}");
 	api_fake_put(f, OBJECT_NODE,
 		     "{\"ID\":\"node1\",\"Spec\":{\"Role\":\"manager\",\"Availability\":"
 		     "\"active\"},"
 		     "\"Description\":{\"Hostname\":\"host1\",\"Platform\":{\"Architecture\":"
 		     "\"x86_64\",\"OS\":\"linux\"},\"Resources\":{\"NanoCPUs\":2000000000,"
-		     "\"MemoryBytes\":4096000000},\"Engine\":{\"EngineVersion\":\"20.10.24\"}},"
+		     "\"MemoryBytes\":4096000000},\"Engine\":{\"EngineVersion\":\"20.10.24\"},"
+		     "\"SwarmboxLevel\":7},"
 		     "\"Status\":{\"State\":\"ready\",\"Addr\":\"192.0.2.1\"}}");
-	f->managers[0] = (struct api_manager){ "node1", "192.0.2.1:2377", 1, 1, 1, 0, 2, 0 };
+	f->managers[0] = (struct api_manager){ "node1", "192.0.2.1:2377", 1, 1, 1, 0, 7, 0 };
 	f->manager_count = 1;
 	api_fake_put(f, OBJECT_NETWORK,
 		     "{\"ID\":\"ingress1\",\"Spec\":{\"Name\":\"ingress\",\"Driver\":\"overlay\","

@@ -145,9 +145,9 @@ TEST(info_warns_of_two_managers)
 	for (uint32_t i = 1; i <= 3; i++) {
 		fake.manager_count = i;
 		fake.managers[1] =
-			(struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
+			(struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 7, 0 };
 		fake.managers[2] =
-			(struct api_manager){ "node3", "192.0.2.3:2377", 0, 1, 1, 0, 2, 0 };
+			(struct api_manager){ "node3", "192.0.2.3:2377", 0, 1, 1, 0, 7, 0 };
 		CHECK_INT(api_fake_call(&fake, "GET", "/info", NULL), 200);
 		CHECK_INT(strstr(fake.body, text) != NULL, i == 2);
 		CHECK_INT(json_count(json_get(api_fake_json(&fake), "Warnings")), i == 2);
@@ -514,8 +514,8 @@ static void add_worker(const char *state)
 {
 	api_fake_put(&fake, OBJECT_NODE, arena_printf(&fake.arena,
 		"{\"ID\":\"node2\",\"Spec\":{\"Role\":\"worker\",\"Availability\":\"active\","
-		"\"Labels\":{\"disk\":\"ssd\"}},\"Description\":{\"Hostname\":\"host2\"},"
-		"\"Status\":{\"State\":\"%s\"}}", state));
+		"\"Labels\":{\"disk\":\"ssd\"}},\"Description\":{\"Hostname\":\"host2\","
+		"\"SwarmboxLevel\":7},\"Status\":{\"State\":\"%s\"}}", state));
 }
 
 TEST(node_list)
@@ -592,8 +592,8 @@ TEST(node_update)
  * has a second entry, which is catching up. */
 static void three_managers(void)
 {
-	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.20:1", 0, 0, 0, 0, 2, 0 };
-	fake.managers[2] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 2, 0 };
+	fake.managers[1] = (struct api_manager){ "node2", "192.0.2.20:1", 0, 0, 0, 0, 7, 0 };
+	fake.managers[2] = (struct api_manager){ "node2", "192.0.2.2:2377", 0, 1, 1, 0, 7, 0 };
 	fake.managers[3] = (struct api_manager){ "node3", "192.0.2.3:2377", 0, 0, 1, 0, 0, 0 };
 	fake.manager_count = 4;
 }
