@@ -64,8 +64,8 @@ TEST(a_project_without_needs_is_refused_and_changes_nothing)
 
 TEST(an_old_client_may_bring_back_the_services_that_it_has_removed_for_a_network)
 {
-	static const char removal[] =
-		"{\"Requests\":[{\"About\":\"a\",\"Method\":\"DELETE\",\"Path\":\"/services/p_a\"}]}";
+	static const char removal[] = "{\"Requests\":[{\"About\":\"a\",\"Method\":\"DELETE\","
+				      "\"Path\":\"/services/p_a\"}]}";
 
 	api_fake_init(&fake);
 	CHECK_STR(deploy_service(FROM, "?after=", OF_UP NEEDS), "");
