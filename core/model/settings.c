@@ -36,12 +36,11 @@ static const char *const metric_names[] = { "cpu", "memory", "requests" };
 	.offset = offsetof(struct settings, member)
 #define SETTING_OF_EITHER (SETTING_OF_SERVICE | SETTING_OF_CONTAINER)
 #define SETTING_OF_NODES  (SETTING_OF_NODE | SETTING_OF_SWARM)
-#define ROUTES(prefix) \
-	.name = (prefix), .places = SETTING_OF_EITHER, .type = SETTING_ROUTES
+#define ROUTES(prefix)	  .name = (prefix), .places = SETTING_OF_EITHER, .type = SETTING_ROUTES
 
 const struct setting settings_table[] = {
-	{ SETTING(ALERT_AFTER_LABEL, SERVICE, DURATION, alert_after_ns),
-	  .usual = 120 * SECOND_NS, .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
+	{ SETTING(ALERT_AFTER_LABEL, SERVICE, DURATION, alert_after_ns), .usual = 120 * SECOND_NS,
+	  .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
 	  .help = "How long the service may lack replicas, or be late, without an alert" },
 	{ SETTING(AUTOSCALE_LABEL, SERVICE, SCALE, autoscale), .min = 1, .max = REPLICAS_MAX,
 	  .refusal = "autoscale: \"$\" is not MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to 10000 "
@@ -61,8 +60,8 @@ const struct setting settings_table[] = {
 	  .help = "Further mounts to save, such as folders outside the project" },
 	{ SETTING(BACKUP_LOAD_LABEL, EITHER, TEXT, backup_load),
 	  .help = "A shell command that restores the dump from its input" },
-	{ SETTING(CATALOG_PORT_LABEL, SERVICE, COUNT, catalog_port), .usual = -1,
-	  .max = UINT16_MAX, .refusal = CATALOG_PORT_LABEL ": must be a port",
+	{ SETTING(CATALOG_PORT_LABEL, SERVICE, COUNT, catalog_port), .usual = -1, .max = UINT16_MAX,
+	  .refusal = CATALOG_PORT_LABEL ": must be a port",
 	  .help = "The port that Consul's catalog gives for the tasks" },
 	{ SETTING(COPY_LABEL, SERVICE, DURATION, copy_every_ns), .min = SECOND_NS,
 	  .refusal = COPY_LABEL " must be a duration of 1s or more",
@@ -88,8 +87,8 @@ const struct setting settings_table[] = {
 	  .help = "The other stacks with which its routes share their hosts, with commas; or *" },
 	{ SETTING(SCHEDULE_LABEL, SERVICE, SCHEDULE, schedule), .refusal = "schedule",
 	  .help = "When the job runs, as in crontab(5)" },
-	{ SETTING(SCHEDULE_MISSED_LABEL, SERVICE, CHOICE, schedule_missed),
-	  .choices = missed_names, .needs = SCHEDULE_LABEL,
+	{ SETTING(SCHEDULE_MISSED_LABEL, SERVICE, CHOICE, schedule_missed), .choices = missed_names,
+	  .needs = SCHEDULE_LABEL,
 	  .refusal = "label " SCHEDULE_MISSED_LABEL ": \"$\" is neither run nor skip",
 	  .help = "What becomes of a run that was due while the swarm had no leader" },
 	{ SETTING(SCHEDULE_OVERLAP_LABEL, SERVICE, CHOICE, schedule_overlap),
@@ -171,8 +170,8 @@ const struct setting settings_table[] = {
 
 	{ SETTING(ADDRESS_LABEL, NODE, IP, address),
 	  .help = "Where other nodes reach the node, if its agent connects from another address" },
-	{ SETTING(HEARTBEAT_LABEL, NODE, DURATION, heartbeat_ns),
-	  .min = HEARTBEAT_USUAL_MS * MS_NS, .max = HEARTBEAT_MAX_MS * MS_NS,
+	{ SETTING(HEARTBEAT_LABEL, NODE, DURATION, heartbeat_ns), .min = HEARTBEAT_USUAL_MS * MS_NS,
+	  .max = HEARTBEAT_MAX_MS * MS_NS,
 	  .refusal = HEARTBEAT_LABEL " must be a duration from 5s to 1h",
 	  .help = "How often the idle node speaks to the managers, instead of the swarm's period" },
 	{ SETTING(AUTONOMOUS_LABEL, NODES, BOOL, is_autonomous),
@@ -235,10 +234,8 @@ const struct setting settings_table[] = {
 	{ SETTING(VOLUMES_LABEL, SWARM, CHOICE, volumes_mode), .choices = volumes_names,
 	  .refusal = "--volumes: \"$\" is neither wait nor leave",
 	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },
-	{ SETTING(WEB_LABEL, SWARM, BOOL, has_web),
-	  .help = "Every manager serves the web page" },
-	{ SETTING(WEB_ADDRESS_LABEL, SWARM, LISTEN, web_address),
-	  .usual_text = WEB_ADDRESS_DEFAULT,
+	{ SETTING(WEB_LABEL, SWARM, BOOL, has_web), .help = "Every manager serves the web page" },
+	{ SETTING(WEB_ADDRESS_LABEL, SWARM, LISTEN, web_address), .usual_text = WEB_ADDRESS_DEFAULT,
 	  .refusal = "--web-addr: must be an IP address and a port, as in 0.0.0.0:2378",
 	  .help = "Where the web page listens" },
 	{ SETTING(WEB_CERT_LABEL, SWARM, TEXT, web_cert),

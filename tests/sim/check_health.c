@@ -140,8 +140,7 @@ static int is_end_withheld(struct sim *sim, const struct service *s)
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		for (const struct container *c = host->engine.containers; c; c = c->next) {
 			if ((c->state == EXITED || c->is_paused) &&
-			    strcmp(c->service, s->meta.id) == 0 &&
-			    engine_withholds(host, c->id))
+			    strcmp(c->service, s->meta.id) == 0 && engine_withholds(host, c->id))
 				return 1;
 		}
 	}
@@ -260,8 +259,7 @@ static void look_at_health(struct sim *sim, struct happening *h)
 	arena_init(&a);
 	watch_services(sim, &a);
 	arena_done(&a);
-	if (sim->faults && sim->seed % 3 == 0 &&
-	    rng_chance(&sim->rng, 1, PAUSE_EVERY_S))
+	if (sim->faults && sim->seed % 3 == 0 && rng_chance(&sim->rng, 1, PAUSE_EVERY_S))
 		pause_some_container(sim);
 	sim_at(sim, SECOND, look_at_health, NULL);
 }
