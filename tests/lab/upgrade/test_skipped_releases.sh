@@ -42,8 +42,8 @@ stop() {
 }
 put_new() { put "$1" "$SWARMBOX" /usr/local/bin/swarmbox && put_unit "$1" <"$LAB_TREE/tools/units/swarmbox.service"; }
 install_by_hand() { stop "$1" && put_new "$1" && x "$1" systemctl start --no-block swarmbox; }
-# A package lets the running daemon change to the new file, which 0.1 cannot.
-install_package() { if since 2; then put_new "$1" && x "$1" systemctl reload swarmbox; else install_by_hand "$1"; fi; }
+# A package lets the running daemon change to the new file, which 0.1 cannot. 0.2 reads only 4 MiB of it.
+install_package() { if since 3; then put_new "$1" && x "$1" systemctl reload swarmbox; else install_by_hand "$1"; fi; }
 
 journal() { x "$1" journalctl -t swarmbox -o cat; }
 must() {
