@@ -12,6 +12,7 @@
 #include "io/clock.h"
 #include "io/log.h"
 #include "applets/daemon/host/process.h"
+#include "model/level.h"
 #include "model/session.h"
 
 enum { JOINING_MAX = 16, CROWD_MAX = 16000, TRIES_MAX = 20, AGAIN_MS = 250 };
@@ -98,6 +99,7 @@ static void on_member_up(void *context)
 		.hostname = m->name, .platform = { .architecture = "x86_64", .os = "linux" },
 		.resources = { .nano_cpus = 4000000000, .memory_bytes = 8000000000 },
 		.engine.engine_version = "28.2.2", .tls_info = m->identity.tls_info,
+		.level = LEVEL_OWN,
 	};
 
 	send_member_report(m, &(struct session_report){ .description = &description,

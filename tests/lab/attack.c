@@ -45,6 +45,7 @@
 #include "io/entropy.h"
 #include "io/file.h"
 #include "io/sock.h"
+#include "model/level.h"
 
 static struct attacker target;
 static struct identity foreign;
@@ -255,6 +256,7 @@ static void build_request(const struct x509_name *who, struct buf *key, struct b
 	json_open_object(&w);
 	json_put_slice(&w, "CSR", buf_slice(&csr));
 	json_put_str(&w, "Token", token);
+	json_put_u64(&w, "Level", LEVEL_OWN);
 	json_put_str(&w, "Role", "manager");	/* managers must ignore this */
 	json_put_str(&w, "NodeID", "another");
 	json_close_object(&w);

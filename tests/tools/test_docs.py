@@ -53,7 +53,7 @@ class Scratch(unittest.TestCase):
     def test_a_new_row_makes_its_page_stale_until_it_is_written(self):
         self.assertEqual(docs(self.tree), (0, ""))
         self.add_row("core/model/settings.c", "settings_table",
-                     '{ SETTING("swarmbox.new", NODE, 2, DURATION, zone), .min = SECOND_NS,'
+                     '{ SETTING("swarmbox.new", NODE, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
         self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
         self.assertEqual(docs(self.tree, "--check"),
@@ -67,7 +67,7 @@ class Scratch(unittest.TestCase):
         self.assertNotIn("swarmbox.new", self.read("docs/reference/labels.md"))
 
         self.assertEqual(docs(self.tree), (0, ""))
-        self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | 2 | One, two. |",
+        self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | One, two. |",
                       self.read("docs/reference/labels.md"))
         self.assertRegex(self.read("docs/reference/compose-files.md"),
                          r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")

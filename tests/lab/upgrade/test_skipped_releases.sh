@@ -105,6 +105,13 @@ containers 1 2 3 4 5 >"$LAB_TMP/containers"
 
 # ---- the ways that are closed ----
 
+has_same_state() {
+	local ignored=()
+	# After its own restart, 0.3 may report a task before it knows the task's ports.
+	since 4 || ignored=(-I '\.Status\.PortStatus\.')
+	inventory 1 | diff "${ignored[@]}" "$LAB_TMP/inventory" -
+}
+
 if since 2; then
 	must "the release's upgrade to this version fails" eval 'exits 1 sb 1 upgrade /root/new >"$LAB_TMP/said" 2>&1'
 	# 0.2 takes no binary above 4 MiB.
@@ -115,9 +122,6 @@ if since 2; then
 	check "  with their containers" has_same_containers 1 2 3 4 5
 fi
 if since 3; then
-	# After its own restart, 0.3 may report a task before it knows the task's ports.
-	ignored=(-I '\.Status\.PortStatus\.')
-	! since 4 || ignored=()
 	check "the level is held" sb 1 swarm update --hold-level
 	inventory 1 >"$LAB_TMP/inventory"
 	for i in 1 2 3; do check "  h$i gets this version" install_package $i; done
@@ -126,7 +130,7 @@ if since 3; then
 	check "  as health does" has 'hold-level=false' sb 2 health
 	for i in 1 2 3; do check "  h$i gets the release again" eval "stop $i && install_old $i"; done
 	must "  all are ready" eventually 20 is 5 ready
-	check "  with the same state" eventually 10 eval 'inventory 1 | diff "${ignored[@]}" "$LAB_TMP/inventory" -'
+	check "  with the same state" eventually 10 has_same_state
 	check "  and the same containers" has_same_containers 1 2 3 4 5
 	check "  the hold ends" sb 1 swarm update --hold-level=false
 fi
