@@ -193,8 +193,9 @@ void last_good_keep(const struct service *before, struct service *after)
 	after->is_reserve_stable = before->is_reserve_stable;
 }
 
-uint64_t last_good_find_version(const struct pass *turn, const struct service *s,
-				const struct service_spec *spec)
+/* Returns the spec_version of a task that has run with this spec, and did not fail soon; or 0. */
+static uint64_t find_version_that_ran(const struct pass *turn, const struct service *s,
+				      const struct service_spec *spec)
 {
 	struct state_tasks it;
 
@@ -259,8 +260,13 @@ void last_good_pass_on(struct pass *turn, const struct service *before, struct s
 	if (before->job_status)
 		return;
 	last_good_keep(before, after);
+	/* The former version may have come to run only during an update that is still open. */
+	if (!version && before->update_status &&
+	    (before->update_status->state == UPDATE_UPDATING ||
+	     before->update_status->state == UPDATE_PAUSED))
+		version = find_version_that_ran(turn, before, good);
 	if (before->is_good || has_taken_over(turn, before) ||
-	    (!version && last_good_find_version(turn, before, &before->spec))) {
+	    (!version && find_version_that_ran(turn, before, &before->spec))) {
 		const int is_withdrawn = fails_its_trial(turn, before, after);
 
 		if (!is_withdrawn) {

@@ -43,10 +43,6 @@ void last_good_review(struct service_pass *sc);
 int64_t last_good_task_shown_at(const struct service *s, const struct task *t);
 /* Returns when the first task of the current spec will have shown that, or INT64_MAX. */
 int64_t last_good_shown_at(struct service_pass *sc);
-/* Returns the spec_version of a task that has run with this spec, and did not fail soon; or 0.
- * spec: may be NULL. */
-uint64_t last_good_find_version(const struct pass *turn, const struct service *s,
-				const struct service_spec *spec);
 /* Notes that the spec of s is good. */
 void last_good_mark(struct service *s);
 /* Gives `after`, whose spec is unchanged, the last good version and the reserve of `before`. */

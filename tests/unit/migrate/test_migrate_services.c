@@ -2,6 +2,7 @@
 #include "applets/manager/migrate/old_projects.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/orchestrate/last_good.h"
 #include "migrated.h"
 #include "unit.h"
 
@@ -185,7 +186,7 @@ TEST(routers_that_a_later_change_of_labels_has_outdated_are_replaced)
 	end_old_swarm();
 }
 
-/* Returns the good version of a service whose update is in that state. */
+/* Returns the good version after the next update of a service whose update is in that state. */
 static uint64_t find_good_version(int update, int64_t running_at)
 {
 	struct container_spec old = { .image = "a" }, new = { .image = "b" };
@@ -209,7 +210,11 @@ static uint64_t find_good_version(int update, int64_t running_at)
 				     .desired_state = TASK_RUNNING,
 				     .status.state = running_at ? TASK_RUNNING : TASK_PENDING });
 	(void)migrated_run(&state); /* the version shows the result */
-	version = state_service(&state, "old")->good_version;
+	const struct service *before = state_service(&state, "old");
+	struct service after = *before;
+
+	last_good_pass_on(&(struct pass){ .state = &state, .arena = &arena }, before, &after);
+	version = after.good_version;
 	end_old_swarm();
 	return version;
 }
