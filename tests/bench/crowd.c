@@ -179,7 +179,7 @@ int main(int argc, char **argv)
 	name_prefix = argv[3];
 	log_set_level(LOG_WARNING);
 	token_text = argv[1];
-	require_crowd(process_raise_files(CROWD_MAX + 100, (unsigned)wanted + 100, &why) == 0 &&
+	require_crowd(process_raise_files((unsigned)wanted + 100, &why) == 0 &&
 		      loop_init(&loop, &why) == 0, "cannot start:");
 	for (int i = 0; i < JOINING_MAX; i++)
 		add_crowd_member();
