@@ -61,7 +61,7 @@ check "  has its lifetime" is 720 hours_left later
 brief=$(sb 1 web token --expires 3s brief)
 check "a token for seconds ends" eventually 5 is "" hours_left brief
 check "  at each port" eventually 2 is "401 401 401" at_ports "$brief" /metrics
-check "health has a notice" eventually 15 has "notice.*time is ahead of its clock by 5 weeks" sb 1 health
+check "health has a notice" eventually 15 has "notice.*h1.*time is ahead of its clock by 5 weeks" sb 1 health
 check "  and so has doctor" has "time is ahead of its clock" sb 1 doctor
 
 echo "-- three hours pass"
