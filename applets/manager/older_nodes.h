@@ -30,6 +30,7 @@ void older_nodes_release(struct older_nodes *o, const char *node_id);
  * session must begin again. */
 bool older_nodes_refuse(struct older_nodes *o, const struct state *s, const char *node_id,
 			const struct session_report *report, struct effects *fx);
-/* Forgets a node that has been removed, and returns its last session; id 0: there is none. */
+/* Forgets a node that has been removed, and returns its last session; id 0: no node is left to
+ * forget. */
 struct address older_nodes_next_removed(struct older_nodes *o, const struct state *s);
 #endif

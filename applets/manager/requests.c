@@ -330,7 +330,8 @@ static int queue_is_full(const struct requests *q)
 	return q->count - q->stages[REQUEST_STREAMING].count >= MANAGER_REQUESTS_MAX;
 }
 
-/* A key goes through the leader, which records that, unless there is none. */
+/* A request for a key goes to the leader, which records it. Without a leader, this manager answers
+ * a request that allows stale data. */
 static enum api_place choose_place(const struct step *s)
 {
 	const enum api_place place = api_place(&s->ev->request);

@@ -12,7 +12,8 @@ bool stored_binary_replaces(const char *data_dir, const char *installed_version)
 bool stored_binary_is_ours(const char *path);
 /* Notes whether the daemon has given up the stored binary. */
 void stored_binary_set_failed(const char *data_dir, bool has_failed);
-/* Replaces this process, a command, by the stored binary. Returns if there is none for our version,
- * or if it has failed, is this very program, cannot run, or could be another user's work. */
+/* Replaces this process, a command, by the stored binary. Returns if the folder has no binary for
+ * our version, or if the binary has failed, is this very program, cannot run, or could be another
+ * user's work. */
 void stored_binary_run(const char *data_dir, char **argv);
 #endif

@@ -187,8 +187,8 @@ static enum witness rate_witness(struct pass *turn, const struct task *t, const 
 	return task_occupies_node(t) ? WITNESS_RUNNING : WITNESS_WAITING;
 }
 
-/* Returns the task that tells most, and of those the newest. NULL: there is none, or a service
- * that is being scaled down has yet to choose its last slot. */
+/* Returns the task that tells most, and of those the newest. NULL: no task knows the home,
+ * or a service that is being scaled down has yet to choose its last slot. */
 static const struct task *find_witness(struct pass *turn, const char *volume_id)
 {
 	enum witness best_rating = WITNESS_NONE;

@@ -130,7 +130,7 @@ static void record_offsite_runs(struct pass *turn)
 	}
 }
 
-/* Returns up to when the backups at the destination are the swarm's own; 0: none is. */
+/* Returns up to when the backups at the destination are the swarm's own; 0: it owns no backup. */
 static int64_t find_accepted_time(const struct repository *r)
 {
 	const struct offsite_plan *plan = r->plan;

@@ -7,7 +7,7 @@
 #define SB_APPLETS_MANAGER_MIGRATE_LOADED_H
 #include "applets/manager/state/state.h"
 
-/* The changes become a part of the state's last entry, and the swarm's level stays. 0, or
- * ERR_INVALID with msg. */
+/* The changes become a part of the state's last entry, and a lower level rises to LEVEL_OLDEST,
+ * also if it is held. 0, or ERR_INVALID with msg. */
 int loaded_migrate(struct state *s, struct errmsg *msg);
 #endif

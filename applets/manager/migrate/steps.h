@@ -9,7 +9,7 @@
  *
  * A step sees the results of all earlier steps. It knows an old object by its shape, not by the
  * swarm's level, and leaves today's objects alone. It writes only what LEVEL_OLDEST has, because
- * the release before may lead again. It moves no task, and no node has a session meanwhile.
+ * the release before may lead again. It moves no task, and no node gets orders meanwhile.
  */
 typedef void migration_step(struct pass *turn);
 

@@ -302,7 +302,8 @@ static void drop_removed_network(struct arena *a, struct draft *draft, const str
 		draft_remove(draft, OBJECT_NETWORK, id_of_part(a, part));
 }
 
-/* Returns the services that the batch creates from an old backup, in today's form. */
+/* Returns, in today's form, the services that the batch writes without their needs: they come from
+ * an old backup or an old client. */
 static struct list list_revived_services(struct call *c, const struct draft *draft)
 {
 	struct arena *a = c->turn->arena;

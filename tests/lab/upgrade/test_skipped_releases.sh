@@ -190,7 +190,7 @@ fi
 # ---- all is there ----
 
 check "all tasks have stayed" eventually 20 has_kept_tasks
-check "  also one that only its volume holds" is rows inside 1 free 'cat /data/rows'
+check "  also a task that only its volume keeps on its node" is rows inside 1 free 'cat /data/rows'
 # h5 is still refused.
 changed='tasks \S+ .Status.Err "no suitable node|volumes \S+ .Holders.[0-9]+.NodeState'
 # From 0.6 on, a dump is saved beside its volumes.
