@@ -5,6 +5,7 @@
 #include <linux/in.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
+#include "codec/netmap.h"
 #include "net/device.h"
 #include "net/nft.h"
 
@@ -27,6 +28,25 @@ static void match_vxlan(struct nft_rule *rule)
 	nft_equal(rule, NFT_REG_1, &protocol, sizeof(protocol));
 	nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), NFT_REG_1);
 	nft_equal(rule, NFT_REG_1, &port, sizeof(port));
+}
+
+/* Without the tunnel's route, or with a policy rule of a VPN, such a packet would follow another
+ * route. The last hook sees the interface after every change of the route. */
+static void add_leak_guard(struct buf *out)
+{
+	const uint32_t first = netmap_tunnel_address("") & ~(UINT32_MAX >> NETMAP_TUNNEL_BITS);
+	const struct ip_subnet tunnel = { ip_of_v4(first), NETMAP_TUNNEL_BITS };
+	const char name[IFNAMSIZ] = TUNNEL_INTERFACE;
+	struct nft_rule rule;
+
+	nft_add_chain(out, TABLE, "leave", &(struct nft_hook){ "filter", NF_INET_POST_ROUTING, 0 });
+	nft_rule_begin(&rule, out, TABLE, "leave");
+	match_vxlan(&rule);
+	nft_in_subnet(&rule, NFT_DESTINATION, &tunnel);
+	nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_1);
+	nft_differs(&rule, NFT_REG_1, name, sizeof(name));
+	nft_verdict(&rule, NF_DROP);
+	nft_rule_end(&rule);
 }
 
 static void remove_table(struct buf *out)
@@ -71,5 +91,6 @@ void tunnel_rules_build(struct buf *out)
 		nft_verdict(&rule, rules[i].verdict);
 		nft_rule_end(&rule);
 	}
+	add_leak_guard(out);
 	nft_end(out);
 }

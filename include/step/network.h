@@ -9,7 +9,7 @@ struct event_links {		/* the kernel's interfaces and addresses, and changed rule
 };
 
 struct event_network_done {	/* the answer to EFFECT_NETWORK */
-	int family;		/* as in the effect */
+	int family, is_guard;	/* as in the effect */
 	struct slice why;	/* the kernel refused a message; empty: it accepted all */
 };
 
@@ -37,6 +37,7 @@ struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
 struct effect_network {		/* for the kernel */
 	int family;		/* enum netlink_family in net/netlink.h */
 	struct slice messages;
+	int is_guard;		/* they are those of net/tunnel_rules.h */
 };
 
 /* Search the kernel's table for connections to these addresses. */

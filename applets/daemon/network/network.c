@@ -16,7 +16,6 @@
 #include "applets/daemon/working/working.h"
 #include "applets/worker/network/data_plane.h"
 #include "net/neighbours.h"
-#include "net/tunnel_rules.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/routes/redact.h"
 #include "io/file.h"
@@ -130,7 +129,8 @@ void network_start(struct daemon_network *n)
 
 void network_tell(struct daemon_network *n, const struct effect_network *x)
 {
-	struct event ev = { .kind = EVENT_NETWORK_DONE, .network_done.family = x->family };
+	struct event ev = { .kind = EVENT_NETWORK_DONE,
+			    .network_done = { .family = x->family, .is_guard = x->is_guard } };
 	struct errmsg msg = { { 0 } };
 	int err = x->family == NETLINK_RULES ?
 		netlink_send_kept(&n->rules_fd, NETLINK_RULES, x->messages, &msg) :
@@ -194,18 +194,10 @@ void network_keyring(struct daemon_network *n, const struct effect_node *x)
 
 void network_tunnel(struct daemon_network *n, int is_needed)
 {
-	struct buf rules;
-
-	if (is_needed) {
+	if (is_needed)
 		helper_process_start(&n->helpers->tunnel);
-		return;
-	}
-	/* The process has no right to remove its rules. If the kernel has no nftables, there are
-	 * none. */
-	helper_process_stop(&n->helpers->tunnel);
-	buf_init(&rules, 4096);
-	tunnel_rules_remove(&rules);
-	(void)netlink_send_buf(NETLINK_RULES, &rules, NULL);
+	else
+		helper_process_stop(&n->helpers->tunnel);
 }
 
 static void follow_ipv6(struct daemon_network *n)

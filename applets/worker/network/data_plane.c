@@ -124,8 +124,7 @@ static void link_due(struct data_plane *d, const struct link *link, int lost)
 		int is_own = strcmp(link->name + sizeof(VXLAN_PREFIX) - 1,
 				    n->bridge_name + sizeof(VXLAN_PREFIX) - 1) == 0;
 
-		n->is_due |= is_own || (n->bridge && n->bridge == link->master) ||
-			     (n->is_encrypted && strcmp(link->name, TUNNEL_INTERFACE) == 0);
+		n->is_due |= is_own || (n->bridge && n->bridge == link->master);
 		if (lost && is_own && n->bridge) {
 			n->bridge = n->vxlan[IP_V4] = n->vxlan[IP_V6] = 0;
 			d->peers_due = 1;	/* the probes need another bridge */

@@ -57,7 +57,8 @@ static void note_changed_rules(struct worker_kernel *kernel, const struct nft_ch
 		data_plane_repeat(kernel->plane, NETLINK_RULES);
 	if ((is_any || is_firewall) && data_plane_is_needed(kernel->plane))
 		kernel_check_firewall(kernel);
-	kernel->tunnel_rules_due |= is_any || slice_is(c->table, TUNNEL_TABLE);
+	if ((is_any || slice_is(c->table, TUNNEL_TABLE)) && kernel->guard == GUARD_SENT)
+		kernel->guard = GUARD_UNKNOWN;
 }
 
 void kernel_links(struct worker_kernel *kernel, struct slice messages)
@@ -151,29 +152,10 @@ static enum problem_kind problem_of_family(int family)
 	return family == NETLINK_RULES ? PROBLEM_NFTABLES : PROBLEM_VXLAN;
 }
 
-void kernel_answered(struct worker_kernel *kernel, const struct event_network_done *ev)
+static void note_refusal(struct worker_kernel *kernel, const struct event_network_done *ev)
 {
 	struct kernel_refusal *r = &kernel->refused[ev->family];
 
-	if (ev->family == NETLINK_RULES && ev->why.len &&
-	    data_plane_retry_without_ipv6(kernel->plane)) {
-		kernel->plane_due = 1;
-		return;
-	}
-	if (ev->family == NETLINK_RULES)
-		update_dns_rules(kernel, ev->why.len || kernel->plane->table != TABLE_MADE ? 0 :
-				 kernel->plane->tables);
-	if (!ev->why.len) {
-		if (r->is_lasting)
-			effects_log(kernel->step->fx, LOG_INFO, "the kernel accepts our %s again",
-				    ev->family == NETLINK_RULES ? "rules" : "settings");
-		*r = (struct kernel_refusal){ 0 };
-		if (ev->family == NETLINK_RULES)
-			plan_ipv6_attempt(kernel);
-		problems_clear(&kernel->step->problems, problem_of_family(ev->family), NULL);
-		update_vips(kernel);
-		return;
-	}
 	if (!r->is_open)
 		*r = (struct kernel_refusal){ .is_open = 1, .since_ms = kernel->step->now_ms };
 	if (!r->is_lasting &&
@@ -188,6 +170,50 @@ void kernel_answered(struct worker_kernel *kernel, const struct event_network_do
 	update_vips(kernel);
 	data_plane_repeat(kernel->plane, (enum netlink_family)ev->family);
 	plan_next_attempt(kernel, kernel->step->now_ms - r->since_ms);
+}
+
+/* Only a kernel without nftables refuses the removal, and has nothing to remove. */
+static void note_guard_answer(struct worker_kernel *kernel, const struct event_network_done *ev)
+{
+	if (kernel->guard == GUARD_REMOVED)
+		return;
+	data_plane_guarded(kernel->plane, !ev->why.len);
+	if (ev->why.len) {
+		kernel->guard = GUARD_UNKNOWN;
+		note_refusal(kernel, ev);
+	} else {
+		kernel->plane_due = 1;
+	}
+}
+
+void kernel_answered(struct worker_kernel *kernel, const struct event_network_done *ev)
+{
+	struct kernel_refusal *r = &kernel->refused[ev->family];
+
+	if (ev->is_guard) {
+		note_guard_answer(kernel, ev);
+		return;
+	}
+	if (ev->family == NETLINK_RULES && ev->why.len &&
+	    data_plane_retry_without_ipv6(kernel->plane)) {
+		kernel->plane_due = 1;
+		return;
+	}
+	if (ev->family == NETLINK_RULES)
+		update_dns_rules(kernel, ev->why.len || kernel->plane->table != TABLE_MADE ? 0 :
+				 kernel->plane->tables);
+	if (ev->why.len) {
+		note_refusal(kernel, ev);
+		return;
+	}
+	if (r->is_lasting)
+		effects_log(kernel->step->fx, LOG_INFO, "the kernel accepts our %s again",
+			    ev->family == NETLINK_RULES ? "rules" : "settings");
+	*r = (struct kernel_refusal){ 0 };
+	if (ev->family == NETLINK_RULES)
+		plan_ipv6_attempt(kernel);
+	problems_clear(&kernel->step->problems, problem_of_family(ev->family), NULL);
+	update_vips(kernel);
 }
 
 void kernel_retry(struct worker_kernel *kernel)
@@ -218,7 +244,7 @@ static void send_to_kernel(struct worker_kernel *kernel, enum netlink_family fam
 {
 	if (messages->len)
 		effects_add(kernel->step->fx, EFFECT_NETWORK)->network = (struct effect_network){
-			(int)family, arena_copy(kernel->step->arena, buf_slice(messages)) };
+			(int)family, arena_copy(kernel->step->arena, buf_slice(messages)), 0 };
 }
 
 void kernel_add_ingress(struct worker_kernel *kernel, const char *network_id)
@@ -342,16 +368,30 @@ static void run_tunnel(struct worker_kernel *kernel)
 	effects_add(kernel->step->fx, EFFECT_TUNNEL)->tunnel.is_needed = wanted == TUNNEL_RUNS;
 }
 
-/* The tunnel's process has no right to write its rules again. */
-static void repair_tunnel_rules(struct worker_kernel *kernel)
+static int lacks_guard(const struct worker_kernel *kernel)
 {
+	return !kernel->plane->is_guarded && data_plane_has_encrypted(kernel->plane);
+}
+
+/* Call it after the settings of interfaces: the rules outlast the devices that they guard. */
+static void run_guard(struct worker_kernel *kernel)
+{
+	const enum guard_state wanted =
+		data_plane_has_encrypted(kernel->plane) ? GUARD_SENT : GUARD_REMOVED;
 	struct buf rules;
 
+	if (!kernel->plane->known || kernel->guard == wanted)
+		return;
+	kernel->guard = wanted;
 	buf_init(&rules, MESSAGES_MAX);
-	if (kernel->tunnel_rules_due && kernel->tunnel == TUNNEL_RUNS)
+	if (wanted == GUARD_SENT) {
 		tunnel_rules_build(&rules);
-	kernel->tunnel_rules_due = 0;
-	send_to_kernel(kernel, NETLINK_RULES, &rules);
+	} else {
+		tunnel_rules_remove(&rules);
+		data_plane_guarded(kernel->plane, 0);
+	}
+	effects_add(kernel->step->fx, EFFECT_NETWORK)->network = (struct effect_network){
+		NETLINK_RULES, arena_copy(kernel->step->arena, buf_slice(&rules)), 1 };
 	buf_done(&rules);
 }
 
@@ -421,7 +461,6 @@ void kernel_run(struct worker_kernel *kernel, struct list bridges)
 	buf_init(&c.rules, MESSAGES_MAX);
 	buf_init(&c.ended, MESSAGES_MAX);
 	buf_init(&c.silent, MESSAGES_MAX);
-	repair_tunnel_rules(kernel);
 	data_plane_run(kernel->plane, &c);
 	review_host(kernel);
 	if (kernel_is_rebuild_due(kernel))
@@ -432,10 +471,11 @@ void kernel_run(struct worker_kernel *kernel, struct list bridges)
 	/* Each run repeats what was refused, as long as it is needed. */
 	if (!c.links.len)
 		problems_clear(&kernel->step->problems, PROBLEM_VXLAN, NULL);
-	if (!c.rules.len)
+	if (!c.rules.len && !lacks_guard(kernel))
 		problems_clear(&kernel->step->problems, PROBLEM_NFTABLES, NULL);
 	send_to_kernel(kernel, NETLINK_LINKS, &c.links);
 	send_to_kernel(kernel, NETLINK_RULES, &c.rules);
+	run_guard(kernel);
 	run_firewall(kernel);
 	run_probes(kernel);
 	run_tunnel(kernel);

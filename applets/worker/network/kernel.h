@@ -41,7 +41,9 @@ struct worker_kernel {
 	int engine_needs_forwarding; /* of IPv6, before it creates such a network */
 	struct buf firewall_rules; /* of the last answer */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
-	int tunnel_rules_due; /* another program has removed them */
+	/* The rules of net/tunnel_rules.h. UNKNOWN: also after a refusal, or another program's
+	 * change. */
+	enum guard_state { GUARD_UNKNOWN, GUARD_REMOVED, GUARD_SENT } guard;
 	struct kernel_refusal {
 		int is_open; /* the kernel refused the last messages */
 		int is_lasting; /* and no removed interface explains that; it is logged */

@@ -174,17 +174,15 @@ static const struct link *want_vxlan(const struct segment *s, enum ip_family fam
 		.local = link_with(s->d, own) || ip_equal(own, s->d->named) ? own : any,
 		.bridge = s->bridge, .mtu = first ? first->mtu : segment_mtu(s),
 	};
-	const struct link *tunnel = find_link(s->d, TUNNEL_INTERFACE);
 	char name[LINK_NAME_MAX + 1];
 	const struct link *vxlan;
 
 	memcpy(name, s->network->bridge_name, sizeof(name));
 	memcpy(name, family == IP_V4 ? VXLAN_PREFIX : VXLAN_IPV6_PREFIX, sizeof(VXLAN_PREFIX) - 1);
 	vxlan = find_link(s->d, name);
-	/* The tunnel's firewall rules come first (tunnel/main.c). The device and the virtual IPs
-	 * outlast a restart of the tunnel, or connections that begin meanwhile would hang. Without
-	 * the tunnel's address, the device can send nothing. */
-	if (s->network->is_encrypted && !tunnel && !vxlan)
+	/* The device and the virtual IPs do not depend on the tunnel: a lone node has none, and
+	 * connections that begin while it restarts would hang. */
+	if (s->network->is_encrypted && !s->d->is_guarded && !vxlan)
 		return NULL;
 	if (s->network->is_encrypted) {
 		wanted.port = TUNNEL_VXLAN_PORT;

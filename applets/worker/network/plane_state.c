@@ -110,11 +110,23 @@ int data_plane_has_ipv6_network(const struct data_plane *d, int is_here)
 	return 0;
 }
 
-int data_plane_needs_tunnel(const struct data_plane *d)
+int data_plane_has_encrypted(const struct data_plane *d)
 {
 	for (struct map_entry *e = map_first(&d->networks); e && !d->leaving; e = map_next(e)) {
 		if (((const struct plane_network *)e->value)->is_encrypted)
 			return 1;
 	}
 	return 0;
+}
+
+int data_plane_needs_tunnel(const struct data_plane *d)
+{
+	return d->nodes.node_count > 1 && data_plane_has_encrypted(d);
+}
+
+void data_plane_guarded(struct data_plane *d, int is_guarded)
+{
+	if (is_guarded && !d->is_guarded)
+		networks_due(d);
+	d->is_guarded = is_guarded;
 }

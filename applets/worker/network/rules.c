@@ -118,7 +118,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	want_senders(d, out);
 	isolation_networks(d, out);
 	want_gateways(d, taken, 0, out);
-	if (data_plane_needs_tunnel(d))
+	if (data_plane_has_encrypted(d))
 		want_gateways(d, taken, 1, out);
 	wanted_end(&d->rules, out);
 }

@@ -198,3 +198,66 @@ TEST(a_stopping_task_waits_for_a_slow_search_of_its_connections)
 	map_done(&w->tasks.all);
 	close_bare_worker(w);
 }
+
+#define OWN_NODE "{\"node\":\"N1\",\"nodes\":[{\"id\":\"N1\",\"address\":\"192.0.2.1\"}"
+
+struct tunnel_effects {
+	int guards, starts, stops;
+};
+
+/* nodes: the record of a netmap that has an encrypted network, or NULL for no change. */
+static struct tunnel_effects run_encrypted(struct worker *w, const char *nodes)
+{
+	struct tunnel_effects seen = { 0 };
+
+	if (nodes) {
+		data_plane_begin(&w->plane);
+		data_plane_record(&w->plane, slice_of(nodes));
+		data_plane_record(&w->plane,
+				  SLICE("{\"id\":\"S\",\"networks\":[{\"id\":\"NET1\",\"name\":\"a\","
+					"\"subnet\":\"10.0.1.0/24\",\"encrypted\":true}]}"));
+		data_plane_end(&w->plane);
+	}
+	effects_reset(w->step.fx);
+	w->kernel.plane_due = 1;
+	kernel_run(&w->kernel, (struct list){ 0 });
+	for (uint32_t i = 0; i < w->step.fx->count; i++) {
+		const struct effect *x = &w->step.fx->items[i];
+
+		seen.guards += x->kind == EFFECT_NETWORK && x->network.is_guard;
+		seen.starts += x->kind == EFFECT_TUNNEL && x->tunnel.is_needed;
+		seen.stops += x->kind == EFFECT_TUNNEL && !x->tunnel.is_needed;
+	}
+	return seen;
+}
+
+TEST(a_lone_node_guards_its_encrypted_networks_and_runs_no_tunnel)
+{
+	struct worker *w = open_refused_worker();
+	const struct tunnel_effects alone = run_encrypted(w, OWN_NODE "]}");
+	const struct tunnel_effects joined = run_encrypted(w, OWN_NODE ",{\"id\":\"N2\"}]}");
+	const struct tunnel_effects left = run_encrypted(w, OWN_NODE "]}");
+
+	close_bare_worker(w);
+	CHECK(alone.guards == 1 && alone.starts == 0);
+	CHECK(joined.guards == 0 && joined.starts == 1);
+	CHECK(left.guards == 0 && left.stops == 1);
+}
+
+TEST(a_refused_guard_is_a_problem_until_the_kernel_accepts_it)
+{
+	struct worker *w = open_refused_worker();
+	struct event_network_done answer = { NETLINK_RULES, 1, SLICE("no") };
+
+	CHECK_INT(run_encrypted(w, OWN_NODE "]}").guards, 1);
+	kernel_answered(&w->kernel, &answer);
+	CHECK(!w->plane.is_guarded && w->kernel.plane_retry_ms);
+	CHECK_INT(run_encrypted(w, NULL).guards, 1);
+	CHECK(problems_find(&w->step.problems, PROBLEM_NFTABLES, NULL));
+	answer.why = SLICE("");
+	kernel_answered(&w->kernel, &answer);
+	CHECK(w->plane.is_guarded);
+	CHECK_INT(run_encrypted(w, NULL).guards, 0);
+	CHECK(!problems_find(&w->step.problems, PROBLEM_NFTABLES, NULL));
+	close_bare_worker(w);
+}

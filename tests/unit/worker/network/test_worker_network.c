@@ -478,7 +478,7 @@ static int names_tunnel(const struct buf *messages, const char *node_id)
 }
 
 /* Until its rules protect the network, the kernel would accept packets from anyone. */
-TEST(an_encrypted_network_is_connected_when_the_tunnel_exists)
+TEST(an_encrypted_network_is_connected_when_its_guard_exists)
 {
 	struct plane p;
 
@@ -490,13 +490,10 @@ TEST(an_encrypted_network_is_connected_when_the_tunnel_exists)
 	tell_link(&p, 5, "sb-NET1", 0, 0);
 	run_plane(&p);
 	CHECK_INT(p.out.links.len, 0);
-	tell_link(&p, 7, TUNNEL_INTERFACE, 0, 0);
+	data_plane_guarded(&p.d, 1);
 	run_plane(&p);
 	CHECK_INT(count_messages(&p.out.links, RTM_NEWLINK), 1);
 	CHECK(names_tunnel(&p.out.links, "N1"));
-	tell_link(&p, 7, TUNNEL_INTERFACE, 0, 1);
-	run_plane(&p);
-	CHECK_INT(count_messages(&p.out.links, RTM_NEWLINK), 0);
 	data_plane_leave(&p.d);
 	CHECK(!data_plane_needs_tunnel(&p.d));
 	close_plane(&p);
