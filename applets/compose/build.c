@@ -603,7 +603,7 @@ static void settle_optional_keys(struct project *p, struct stack_build *b,
 }
 
 /* Removes the likeliest cause of a failure among the optional keys, and returns its name;
- * NULL if there is none. Only a build tells what a builder's store, emulators and limits allow. */
+ * NULL if there is none. Only a build tells what a builder's store and emulators allow. */
 static const char *drop_optional_keys(struct stack_build *b)
 {
 	if (b->provenance || b->sbom) {
@@ -614,10 +614,10 @@ static const char *drop_optional_keys(struct stack_build *b)
 		b->platforms.count = 0;
 		return "platforms";
 	}
-	if (!b->ulimits.count && !b->uncached_stages.count)
+	if (!b->uncached_stages.count)
 		return NULL;
-	b->ulimits.count = b->uncached_stages.count = 0;
-	return "ulimits and no_cache_filter";
+	b->uncached_stages.count = 0;
+	return "no_cache_filter";
 }
 
 /* A base is in docker's own store. A registry could have another image of that name. */

@@ -264,11 +264,16 @@ static const char *name_in_files(struct search *s, const struct stack_source *so
 		struct yaml *root = NULL;
 		struct slice unset;
 
-		if (yaml_parse(&scratch, source->file, source->text, &root, &ignored) < 0 ||
-		    yaml_is_null(yaml_get(root, "name")))
+		if (yaml_parse_all(&scratch, source->file, source->text, &root, &ignored) < 0)
 			continue;
-		buf_reset(&text);
-		(void)interpolate(&all, yaml_get(root, "name")->text, &text, &unset, &ignored);
+		for (; root; root = root->next) {
+			const struct yaml *given = yaml_get(root, "name");
+
+			if (yaml_is_null(given))
+				continue;
+			buf_reset(&text);
+			(void)interpolate(&all, given->text, &text, &unset, &ignored);
+		}
 	}
 	name = normal_project_name(a, buf_slice(&text));
 	buf_done(&text);

@@ -5,6 +5,7 @@
 #include "applets/network/network.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/words.h"
+#include "applets/spec/driver_opts.h"
 
 static const struct column columns[] = {
 	{ "NETWORK ID", "ID" }, { "NAME", "Name" }, { "DRIVER", "Driver" }, { "SCOPE", "Scope" },
@@ -154,6 +155,32 @@ static void write_create_request(struct buf *out, struct arena *a, const char *n
 	json_close_object(&w);
 }
 
+static int check_option_flags(struct arena *a, const char *flag, enum driver_opts_place place,
+			      const struct strings *given, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < given->count; i++) {
+		struct label option;
+
+		option.key = words_key(a, given->items[i], &option.value);
+		if (driver_opts_check(place, &option, msg) < 0)
+			return errmsg_prefix(msg, ERR_UNSUPPORTED, "%s", flag);
+	}
+	return 0;
+}
+
+/* A local network is the engine's, which gets all options. */
+static int check_driver_flags(struct arena *a, const struct create_options *o, struct errmsg *msg)
+{
+	const bool is_overlay = o->driver ? strcmp(o->driver, "overlay") == 0 : o->config_only <= 0;
+
+	if (!is_overlay && !slice_is(slice_of(o->scope), "swarm"))
+		return 0;
+	if (check_option_flags(a, "--opt", driver_opts_place_of(o->driver, false), &o->opt,
+			       msg) < 0)
+		return ERR_UNSUPPORTED;
+	return check_option_flags(a, "--ipam-opt", OPTS_OF_IPAM, &o->ipam_opt, msg);
+}
+
 static int create_network(struct cli *cli)
 {
 	const struct create_options *o = cli->options;
@@ -166,6 +193,8 @@ static int create_network(struct cli *cli)
 
 	if (!o->subnet.count && (o->gateway.count || o->ip_range.count || o->aux_address.count))
 		return cli_usage(cli, "--aux-address, --gateway and --ip-range need --subnet");
+	if (check_driver_flags(cli->arena, o, &msg) < 0)
+		return cli_failed(cli, &msg);
 	buf_init(&body, CLI_TEXT_MAX);
 	write_create_request(&body, cli->arena, cli->args[0], o);
 	r.body = buf_slice(&body);

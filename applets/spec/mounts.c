@@ -6,6 +6,7 @@
 #include "base/timefmt.h"
 
 enum { OPTIONS_MAX = 1 << 20 };	/* bytes of one kind of options: the labels of a volume */
+enum { SHORT_OPTIONS_MAX = 128 };	/* bytes: room for each option of the short form */
 
 const char *const mounts_types[] = { "volume", "bind", "tmpfs", NULL };
 
@@ -29,7 +30,7 @@ static int is_propagation(struct slice text)
 /* ---- the short form ------------------------------------------------------------ */
 
 static void set_short_options(struct arena *a, struct slice rest, struct mount_draft *d,
-			struct slice *ignored)
+			struct strings *ignored)
 {
 	while (rest.data) {
 		struct slice option = slice_cut(&rest, ',');
@@ -44,24 +45,27 @@ static void set_short_options(struct arena *a, struct slice rest, struct mount_d
 			d->relabel = arena_str(a, option);
 		else if (is_propagation(option))
 			d->propagation = arena_str(a, option);
-		else if (!ignored->data)
-			*ignored = option;
+		else if (option.len)
+			*ignored = strings_with(a, ignored, arena_str(a, option));
 	}
 }
 
-int mounts_parse(struct arena *a, struct slice text, struct mount_draft *out, struct slice *ignored,
-		 struct errmsg *msg)
+int mounts_parse(struct arena *a, struct slice text, struct mount_draft *out,
+		 struct strings *ignored, struct errmsg *msg)
 {
 	struct slice rest = text, first = slice_cut(&rest, ':'), second = slice_cut(&rest, ':');
 	int is_path = first.len && memchr("./~", first.data[0], 3) != NULL;
 
 	*out = (struct mount_draft){ .type = second.data && is_path ? MOUNT_BIND : MOUNT_VOLUME };
-	*ignored = (struct slice){ NULL, 0 };
+	*ignored = (struct strings){ NULL, 0 };
 	if (first.len == 0 || (second.data && second.len == 0) || (rest.data && rest.len == 0))
 		return errmsg_set(msg, ERR_INVALID,
 			"invalid volume \"%.*s\": empty section between colons", SLICE_SHOWN(text));
 	if (rest.data && slice_find(rest, ':') < rest.len)
 		return errmsg_set(msg, ERR_INVALID, "invalid volume \"%.*s\": too many colons",
+			SLICE_SHOWN(text));
+	if (rest.len > SHORT_OPTIONS_MAX)
+		return errmsg_set(msg, ERR_INVALID, "invalid volume \"%.*s\": too many options",
 			SLICE_SHOWN(text));
 	if (second.data)
 		out->source = arena_str(a, first);

@@ -32,11 +32,10 @@ struct mount_draft {
 
 /*
  * The short form of a compose file: [source:]target[:options]. A source that begins with '.', '/'
- * or '~' is a path. *ignored becomes the first option that means nothing, else the empty slice. 0,
- * or ERR_INVALID with msg.
+ * or '~' is a path. *ignored becomes the options that mean nothing. 0, or ERR_INVALID with msg.
  */
-int mounts_parse(struct arena *a, struct slice text, struct mount_draft *out, struct slice *ignored,
-		 struct errmsg *msg);
+int mounts_parse(struct arena *a, struct slice text, struct mount_draft *out,
+		 struct strings *ignored, struct errmsg *msg);
 /* --mount. 0, ERR_INVALID or ERR_LIMIT, with msg. */
 int mounts_parse_flag(struct arena *a, const char *text, struct mount *out, struct errmsg *msg);
 /* 0, ERR_INVALID (the target is missing, or parts do not go together) or ERR_LIMIT, with msg. */

@@ -56,6 +56,13 @@ static int load_build_paths(struct loader *l, const struct yaml *value, void *to
 	return err;
 }
 
+static const struct key build_secret_keys[] = {
+	{ "source target", value_node, 0, KEY_LOAD },
+	/* As in Compose, the Dockerfile's --mount sets these. */
+	{ "gid mode uid", NULL, 0, KEY_VOID(CLASS_HARMLESS(NULL)) },
+	{ .name = NULL },
+};
+
 static int load_build_secret(struct loader *l, const struct yaml *item, struct stack_build *b)
 {
 	const struct yaml *source = item->type == YAML_MAP ? yaml_get(item, "source") : item;
@@ -86,8 +93,14 @@ static int load_build_secrets(struct loader *l, const struct yaml *value, void *
 {
 	int err = load_check_list(l, value);
 
-	for (const struct yaml *item = value->first; item && err == 0; item = item->next)
-		err = load_build_secret(l, item, to);
+	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
+		const struct yaml *unused = NULL;
+
+		if (item->type == YAML_MAP)
+			err = load_map(l, item, build_secret_keys, (void *)&unused);
+		if (err == 0)
+			err = load_build_secret(l, item, to);
+	}
 	return err;
 }
 
@@ -112,24 +125,9 @@ static int load_build_words(struct loader *l, const struct yaml *value, void *to
 	return err;
 }
 
-static int load_build_ulimits(struct loader *l, const struct yaml *value, void *to)
-{
-	const int err = services_load_ulimits(l, value, to);
-
-	if (err < 0)
-		*(struct list *)to = (struct list){ 0 };
-	return err;
-}
-
-static int load_build_isolation(struct loader *l, const struct yaml *value, void *to)
-{
-	(void)to;
-	return slice_is(value->text, "default") ? 0 : load_fail(l, value, "Linux has only default");
-}
-
 #define BUILD(name_, load_, member) { name_, load_, offsetof(struct stack_build, member), KEY_LOAD }
 #define LATE(name_, load_, member) \
-	{ name_, load_, offsetof(struct stack_build, member), KEY_LENIENT }
+	{ name_, load_, offsetof(struct stack_build, member), KEY_LENIENT(CLASS_HARMLESS(NULL)) }
 
 static const struct key build_keys[] = {
 	BUILD("context", value_text, context),
@@ -151,12 +149,12 @@ static const struct key build_keys[] = {
 	{ "secrets", load_build_secrets, 0, KEY_LOAD },
 	LATE("entitlements", load_build_words, entitlements),
 	LATE("privileged", load_build_privilege, entitlements),
-	LATE("isolation", load_build_isolation, context),
+	{ "isolation", NULL, 0, KEY_VOID(CLASS_RESTRICTS("default process", NULL)) },
 	LATE("no_cache_filter", load_build_words, uncached_stages),
 	LATE("platforms", load_build_words, platforms),
 	LATE("provenance", value_text, provenance),
 	LATE("sbom", value_text, sbom),
-	LATE("ulimits", load_build_ulimits, ulimits),
+	BUILD("ulimits", services_load_ulimits, ulimits),
 	{ .name = NULL },
 };
 

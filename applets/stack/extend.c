@@ -168,7 +168,7 @@ static int localize_file(struct loader *l, const struct yaml *root)
 	return err;
 }
 
-/* Reads another file. folder: the base of its relative paths; root: its tree. */
+/* Reads another file. folder: the base of its relative paths; root: as for load_file. */
 static int read_other(struct loader *l, const struct yaml *at, const char *folder,
 		      struct yaml **root)
 {
@@ -184,8 +184,9 @@ static int read_other(struct loader *l, const struct yaml *at, const char *folde
 	l->folder = folder;
 	if (err == 0)
 		err = load_file(l, &other, root);
-	if (err == 0 && load_is_compose(l))
-		err = localize_file(l, *root);
+	for (struct yaml *d = err == 0 && load_is_compose(l) ? *root : NULL; d && err == 0;
+	     d = d->next)
+		err = localize_file(l, d);
 	buf_done(&text);
 	l->file = here;
 	l->folder = NULL;
@@ -215,6 +216,8 @@ struct includer {
 	/* While a project is read: */
 	const char *folder;	/* else NULL */
 	const struct yaml *paths, *path;	/* its files, and the next of them or NULL */
+	struct slice path_name;	/* the absolute path of the file before `path` */
+	struct yaml *documents;	/* the rest of that file, or NULL */
 	struct yaml *project;	/* its files so far, or NULL */
 	struct map outer;	/* l->included_variables from before */
 };
@@ -251,12 +254,19 @@ static int take_include_list(struct loader *l, struct includer *f)
 	return 0;
 }
 
+static const struct key include_keys[] = {
+	{ "env_file path project_directory", value_node, 0, KEY_LOAD },
+	{ NULL },
+};
+
 /* The variables of the projects around this one win over its own. */
 static int begin_project(struct loader *l, struct includer *f)
 {
-	const struct yaml *directory = yaml_get(f->item, "project_directory");
-	int err;
+	const struct yaml *directory = yaml_get(f->item, "project_directory"), *unused;
+	int err = f->item->type == YAML_MAP ? load_map(l, f->item, include_keys, &unused) : 0;
 
+	if (err < 0)
+		return err;
 	f->paths = f->item->type == YAML_MAP ? yaml_get(f->item, "path") : f->item;
 	f->path = f->paths && f->paths->type == YAML_LIST ? f->paths->first : f->paths;
 	if (!f->path)
@@ -290,23 +300,32 @@ static void end_project(struct loader *l, struct includer *f)
 	f->item = f->item->next;
 }
 
-/* Reads the project's next file. A stack leaves that file's `include` for another round. */
+/* Reads the project's next file. */
 static int begin_included_file(struct loader *l, struct including *in)
 {
-	struct includer *f = in->top, *inner = arena_new(l->arena, sizeof(*inner));
+	struct includer *f = in->top;
 	const struct yaml *path = f->path;
-	int err;
 
 	f->path = path == f->paths ? NULL : path->next;
-	inner->parent = f;
-	inner->name = slice_of(files_path(l, l->source->dir, path->text));
-	if (map_set(&in->seen, inner->name, l))
+	f->path_name = slice_of(files_path(l, l->source->dir, path->text));
+	if (map_get(&in->seen, f->path_name))
 		return 0;
 	if (++in->count > INCLUDE_MAX)
 		return load_fail(l, path, "more than %d files", INCLUDE_MAX);
+	return read_other(l, path, f->folder, &f->documents);
+}
+
+/* Each document counts as a file. A stack leaves its `include` for another round. */
+static int begin_included_document(struct loader *l, struct including *in)
+{
+	struct includer *f = in->top, *inner = arena_new(l->arena, sizeof(*inner));
+
+	inner->parent = f;
+	inner->name = f->path_name;
+	inner->root = yaml_take_document(&f->documents);
+	map_set(&in->seen, inner->name, l);
 	in->top = inner;
-	err = read_other(l, path, f->folder, &inner->root);
-	return err == 0 && load_is_compose(l) ? take_include_list(l, inner) : err;
+	return load_is_compose(l) ? take_include_list(l, inner) : 0;
 }
 
 /* Merges the included projects below the file: what includes them wins. */
@@ -332,7 +351,9 @@ static int include_below(struct loader *l, struct including *in, struct yaml **r
 	int err = take_include_list(l, &first);
 
 	for (in->top = &first; in->top && err == 0;) {
-		if (in->top->path)
+		if (in->top->documents)
+			err = begin_included_document(l, in);
+		else if (in->top->path)
 			err = begin_included_file(l, in);
 		else if (in->top->folder)
 			end_project(l, in->top);
@@ -384,14 +405,28 @@ static int extend_service(struct loader *l, struct yaml *service, const struct y
 	return 0;
 }
 
+static int read_extended(struct loader *l, const struct yaml *file, struct yaml **root)
+{
+	struct yaml *rest = NULL;
+	int err = read_other(l, file, folder_of_file(l, file), &rest);
+
+	for (*root = NULL; err == 0 && rest;)
+		merge_into(l, root, yaml_take_document(&rest));
+	return err;
+}
+
+static const struct key extends_keys[] = { { "file service", value_node, 0, KEY_LOAD }, { NULL } };
+
 /* where: the file in which the service's `extends` is; changes with a `file`. */
 static int extend_once(struct loader *l, struct yaml *service, const struct yaml *at,
 		       struct yaml **where)
 {
 	const struct yaml *name = at->type == YAML_MAP ? yaml_get(at, "service") : at, *base;
-	const struct yaml *file = yaml_get(at, "file");
-	int err = file ? read_other(l, file, folder_of_file(l, file), where) : 0;
+	const struct yaml *file = yaml_get(at, "file"), *unused;
+	int err = at->type == YAML_MAP ? load_map(l, at, extends_keys, &unused) : 0;
 
+	if (err == 0 && file)
+		err = read_extended(l, file, where);
 	if (err < 0)
 		return err;
 	base = name ? yaml_get(yaml_get(*where, "services"), arena_str(l->arena, name->text)) :

@@ -12,7 +12,7 @@ struct interface_draft {
 };
 
 #define COMPOSE(name_, member) \
-	{ name_, value_node, offsetof(struct interface_draft, member), KEY_IGNORED }
+	{ name_, value_node, offsetof(struct interface_draft, member), KEY_HARMLESS }
 
 static const struct key target_keys[] = {
 	{ "aliases", value_strings, offsetof(struct interface_draft, target.aliases), KEY_LOAD },

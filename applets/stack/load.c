@@ -178,52 +178,45 @@ struct labels load_stack_labels(struct loader *l, const struct labels *labels)
 
 /* ---- tables -------------------------------------------------------------------- */
 
-/* Returns what a stack has instead of an ignored key. */
-static const char *advice_for(struct slice key)
+static void warn_of_dropped(struct loader *l, const struct key *key, const struct yaml *child)
 {
-	static const char *const by_prefix[][2] = {
-		{ "cpu_shares", "use deploy.resources.reservations.cpus" },
-		{ "cpu", "use deploy.resources.limits.cpus" },
-		{ "network_mode", "for the host's network, use an external network named host" },
-		{ "shm_size", "use a volume of type tmpfs" },
-		{ "tmpfs", "use a volume of type tmpfs" },
-		{ "volume_driver", "give the volume a driver" },
-		{ "volumes_from", "name the volume in both services" },
-		{ "", "stacks do not support it" },
-	};
-	size_t i = 0;
+	const char *other = key->load ? "; " LOAD_COMPOSE_UP " applies it" : "";
+	const char *why = key->use.class.instead;
 
-	while (!slice_has_prefix(key, by_prefix[i][0]))
-		i++;
-	return by_prefix[i][1];
+	if (!why)
+		why = load_is_compose(l) ? "swarmbox does not support it" :
+			"stacks do not support it";
+	if (key->use.support == SUPPORT_DEPRECATED)
+		load_warn(l, child, "\"%s\" is deprecated and ignored%s", key->name, other);
+	else if (key->use.support == SUPPORT_NOT_YET)
+		load_warn(l, child, "\"%s\" is not supported yet and ignored%s", key->name, other);
+	else
+		load_warn(l, child, "\"%.*s\" is ignored: %s%s", SLICE_ARGS(child->key), why,
+			  other);
+}
+
+static bool is_key_dropped(const struct loader *l, const struct key *key)
+{
+	return key->use.support >= SUPPORT_IGNORED && !(key->load && load_is_compose(l));
 }
 
 static int use_key(struct loader *l, const struct key *key, const struct yaml *child, void *out)
 {
-	const char *other = key->load ? "; " LOAD_COMPOSE_UP " applies it" : "";
+	const bool has_effect = !is_key_dropped(l, key) && key->use.support != SUPPORT_VOID;
 	int err;
 
-	switch (key->load && load_is_compose(l) ? KEY_LOAD : key->support) {
-	case KEY_IGNORED:
-		load_warn(l, child, "\"%.*s\" is ignored: %s%s", SLICE_ARGS(child->key),
-			  load_is_compose(l) ? "swarmbox does not support it" :
-			  advice_for(child->key), other);
+	if (!has_effect && restricting_is_value(&key->use.class, child))
+		return restricting_refuse_key(l, key, child);
+	if (is_key_dropped(l, key)) {
+		warn_of_dropped(l, key, child);
 		return 0;
-	case KEY_DEPRECATED:
-		load_warn(l, child, "\"%s\" is deprecated and ignored%s", key->name, other);
-		return 0;
-	case KEY_NOT_YET:
-		load_warn(l, child, "\"%s\" is not supported yet and ignored%s", key->name,
-			  other);
-		return 0;
-	case KEY_LOAD:
-	case KEY_LENIENT:
-		break;
 	}
+	if (!key->load)
+		return 0;
 	load_enter(l, child->key);
 	err = key->load(l, child, (char *)out + key->offset);
 	load_leave(l);
-	if (err != ERR_INVALID || key->support != KEY_LENIENT)
+	if (err != ERR_INVALID || key->use.support != SUPPORT_LENIENT)
 		return err;
 	load_add_warning(l, arena_printf(l->arena, "%s: ignored", l->msg ? l->msg->text : ""));
 	return 0;
@@ -231,8 +224,10 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 
 static int is_row_of(const struct key *row, struct slice key)
 {
-	if (row->support != KEY_IGNORED)
-		return key.len && key.data[0] == row->name[0] && slice_is(key, row->name);
+	if (!key.len)
+		return 0;
+	if (!strchr(row->name, ' '))
+		return key.data[0] == row->name[0] && slice_is(key, row->name);
 	return words_have(row->name, key);
 }
 
@@ -412,7 +407,7 @@ static int interpolate_section(struct loader *l, struct yaml *section)
 
 struct top {
 	const struct yaml *version_at, *name, *include, *services, *networks, *volumes, *secrets,
-		*configs, *models;
+		*configs;
 };
 
 static const struct key top_keys[] = {
@@ -427,7 +422,7 @@ static const struct key top_keys[] = {
 	{ "secrets", value_node, offsetof(struct top, secrets), KEY_LOAD },
 	{ "configs", value_node, offsetof(struct top, configs), KEY_LOAD },
 	/* The services that use them cause a warning. */
-	{ "models", value_node, offsetof(struct top, models), KEY_LOAD },
+	{ "models", NULL, 0, KEY_VOID(CLASS_HARMLESS(NULL)) },
 	{ NULL },
 };
 
@@ -444,28 +439,39 @@ static int load_section(struct loader *l, const struct yaml *node, const char *n
 	return err;
 }
 
-int load_file(struct loader *l, const struct stack_source *source, struct yaml **root)
+static int load_document(struct loader *l, struct yaml *root)
 {
 	struct top top = { .version_at = NULL };
 	int err;
 
+	if (!root || root->type != YAML_MAP)
+		return load_fail(l, root, "a compose file is a mapping with \"services\"");
+	err = load_map(l, root, top_keys, &top);
+	for (struct yaml *child = root->first; child && err == 0; child = child->next)
+		if (child != top.version_at && !slice_has_prefix(child->key, "x-"))
+			err = interpolate_section(l, child);
+	return err;
+}
+
+int load_file(struct loader *l, const struct stack_source *source, struct yaml **root)
+{
+	int err;
+
 	l->file = source->file;
-	err = yaml_parse(l->arena, source->file, source->text, root, l->msg);
+	err = yaml_parse_all(l->arena, source->file, source->text, root, l->msg);
 	if (err < 0)
 		return err;
-	if (err > 0)
-		load_warn(l, NULL, "only the first document is read: the next begins in line %d",
-			err);
-	if (yaml_is_null(*root) && load_is_compose(l)) {
+	if (!*root && load_is_compose(l)) {
 		*root = arena_new(l->arena, sizeof(**root));
 		**root = (struct yaml){ .type = YAML_MAP, .line = 1, .column = 1 };
 	}
-	if (!*root || (*root)->type != YAML_MAP)
-		return load_fail(l, *root, "a compose file is a mapping with \"services\"");
-	err = load_map(l, *root, top_keys, &top);
-	for (struct yaml *child = (*root)->first; child && err == 0; child = child->next)
-		if (child != top.version_at && !slice_has_prefix(child->key, "x-"))
-			err = interpolate_section(l, child);
+	if (*root && (*root)->next && !load_is_compose(l))
+		return load_error(l, ERR_UNSUPPORTED, (*root)->next, "a further document may "
+			"restrict, but a stack would drop it: make it a file of its own for a "
+			"further -c, or deploy with " LOAD_COMPOSE_UP);
+	err = load_document(l, *root);
+	for (struct yaml *d = err == 0 ? (*root)->next : NULL; d && err == 0; d = d->next)
+		err = load_document(l, d);
 	return err;
 }
 
@@ -567,6 +573,33 @@ static void merge_typed_options(struct loader *l, struct yaml *root, struct yaml
 	merge_files(l, root, typed);
 }
 
+/* Merges a document into *root, which is NULL before the first one. */
+static int add_document(struct loader *l, struct yaml **root, struct yaml *document)
+{
+	/* A later file also changes what a service has inherited. */
+	int err = *root ? extend_services(l, *root) : 0;
+
+	/* Compose completes each file before it merges the next, and a stack all files together. */
+	if (err == 0 && load_is_compose(l))
+		err = extend_files(l, &document);
+	if (err == 0 && *root)
+		merge_files(l, *root, document);
+	else if (err == 0)
+		*root = document;
+	return err;
+}
+
+/* Each document counts as a file of its own. */
+static int add_documents(struct loader *l, const struct stack_source *source, struct yaml **root)
+{
+	struct yaml *rest = NULL;
+	int err = load_file(l, source, &rest);
+
+	while (err == 0 && rest)
+		err = add_document(l, root, yaml_take_document(&rest));
+	return err;
+}
+
 /* Makes one tree of all files. */
 static int read_all_files(struct loader *l, struct yaml **root)
 {
@@ -576,21 +609,8 @@ static int read_all_files(struct loader *l, struct yaml **root)
 
 	for (uint32_t i = 0; i < source->env_files.count && err == 0; i++)
 		err = files_add_pairs(l, NULL, source->env_files.items[i], &l->variables);
-	if (err == 0)
-		err = load_file(l, source, root);
-	/* Compose completes each file before it merges the next, and a stack all files together. */
-	if (err == 0 && load_is_compose(l))
-		err = extend_files(l, root);
-	for (const struct stack_source *s = source->over; s && err == 0; s = s->over) {
-		/* A later file also changes what a service has inherited. */
-		err = extend_services(l, *root);
-		if (err == 0)
-			err = load_file(l, s, &later);
-		if (err == 0 && load_is_compose(l))
-			err = extend_files(l, &later);
-		if (err == 0)
-			merge_files(l, *root, later);
-	}
+	for (const struct stack_source *s = source; s && err == 0; s = s->over)
+		err = add_documents(l, s, root);
 	if (err == 0 && source->typed.len &&
 	    yaml_get(yaml_get(*root, "services"), source->named.items[0])) {
 		err = yaml_parse(l->arena, LOAD_TYPED, source->typed, &later, l->msg);

@@ -8,6 +8,8 @@
  * that cause a warning. It accepts a few files that Compose refuses, such as `labels: null`.
  * `bind.selinux` and the `:ro` of `volumes_from` also apply where Compose drops them.
  *
+ * A key that restricts is applied or refused (applets/spec/key_class.h).
+ *
  * In `environment`, `labels` and options, Docker rewrites unquoted numbers and dates: `022` becomes
  * `18`, and `1.10` becomes `1.1`. The loader keeps the text and warns. With quotes, both agree.
  * Where a key takes a number, both follow YAML, so `replicas: 010` is 8.
@@ -69,7 +71,7 @@ struct stack_source {
 /* An error that counts only if a command uses the service. */
 struct stack_fault {
 	const char *key;	/* of the service */
-	const char *claim;	/* a port or name that `other` has, too; NULL: a file is missing */
+	const char *claim;	/* a port or name that `other` has, too; else NULL */
 	const char *other;
 	const char *text;
 };

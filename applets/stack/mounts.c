@@ -25,7 +25,7 @@ static const struct key volume_keys[] = {
 	KEY("driver_opts", value_options, options),
 	KEY("external", external_load, external),
 	KEY("labels", value_labels, labels),
-	{ "x-cluster-spec", NULL, 0, KEY_NOT_YET },
+	{ "x-cluster-spec", NULL, 0, KEY_NOT_YET(CLASS_HARMLESS(NULL)) },
 	{ NULL },
 };
 
@@ -155,9 +155,10 @@ static int load_recursive(struct loader *l, const struct yaml *value, void *to)
 
 static const struct key bind_keys[] = {
 	MOUNT("propagation", value_text, propagation),
-	{ "create_host_path", check_create_path, 0, KEY_IGNORED },
-	{ "recursive", load_recursive, 0, KEY_IGNORED },
-	{ "selinux", value_text, offsetof(struct mount_draft, relabel), KEY_IGNORED },
+	{ "recursive", load_recursive, 0, KEY_LOAD },
+	/* A stack creates no source, and SELinux denies a source that is not relabelled. */
+	{ "create_host_path", check_create_path, 0, KEY_HARMLESS },
+	{ "selinux", value_text, offsetof(struct mount_draft, relabel), KEY_HARMLESS },
 	{ NULL },
 };
 
@@ -165,7 +166,7 @@ static const struct key volume_option_keys[] = {
 	MOUNT("nocopy", value_bool, no_copy),
 	MOUNT("slot", value_bool, of_slot),
 	MOUNT("subpath", value_text, subpath),
-	{ "labels", value_labels, offsetof(struct mount_draft, labels), KEY_IGNORED },
+	{ "labels", value_labels, offsetof(struct mount_draft, labels), KEY_HARMLESS },
 	{ NULL },
 };
 
@@ -230,10 +231,23 @@ static int load_long_mount(struct loader *l, const struct yaml *item, struct mou
 	return err;
 }
 
-/* Ignores unknown options, like Docker. */
+/* Docker drops every option that it does not know, such as noexec or a mistyped ro. */
+static const struct key_class other_short_option =
+	CLASS_RESTRICTS("cached consistent delegated dev exec suid U", NULL);
+
+static int drop_short_option(struct loader *l, const struct yaml *item, const char *option)
+{
+	if (key_class_restricts(&other_short_option, slice_of(option)))
+		return restricting_refuse(l, item, arena_printf(l->arena, "the option \"%.64s\" "
+			"is unknown and may restrict, but would be dropped: use ro, or remove it",
+			option));
+	load_warn(l, item, "the option \"%s\" is ignored", option);
+	return 0;
+}
+
 static int load_short_mount(struct loader *l, const struct yaml *item, struct mount_draft *d)
 {
-	struct slice ignored = { NULL, 0 };
+	struct strings ignored;
 	int err = mounts_parse(l->arena, item->text, d, &ignored, l->msg);
 
 	if (err < 0)
@@ -241,9 +255,9 @@ static int load_short_mount(struct loader *l, const struct yaml *item, struct mo
 	if (d->relabel && !load_is_compose(l))
 		load_warn(l, item, "the option \"%s\" is ignored; " LOAD_COMPOSE_UP " applies it",
 			  d->relabel);
-	if (ignored.data)
-		load_warn(l, item, "the option \"%.*s\" is ignored", SLICE_SHOWN(ignored));
-	return load_spend(l, item, item->text.len);
+	for (uint32_t i = 0; i < ignored.count && err == 0; i++)
+		err = drop_short_option(l, item, ignored.items[i]);
+	return err < 0 ? err : load_spend(l, item, item->text.len);
 }
 
 /* ---- paths --------------------------------------------------------------------- */
@@ -359,7 +373,7 @@ void mounts_note_inactive(struct loader *l, const struct yaml *service)
 		const struct yaml *read_only = yaml_get(m, "read_only");
 		struct mount_draft d = { .type = MOUNT_VOLUME };
 		struct errmsg why;
-		struct slice ignored;
+		struct strings ignored;
 
 		if (source)
 			d.source = arena_str(l->arena, source->text);

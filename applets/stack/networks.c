@@ -51,9 +51,9 @@ struct draft {
 static const struct key subnet_keys[] = {
 	{ "subnet", value_text, offsetof(struct ipam_config, subnet), KEY_LOAD },
 	{ "gateway", value_text, offsetof(struct ipam_config, gateway), KEY_LOAD },
-	{ "ip_range", value_text, offsetof(struct ipam_config, ip_range), KEY_IGNORED },
+	{ "ip_range", value_text, offsetof(struct ipam_config, ip_range), KEY_HARMLESS },
 	{ "aux_addresses", value_options, offsetof(struct ipam_config, auxiliary_addresses),
-	  KEY_IGNORED },
+	  KEY_HARMLESS },
 	{ NULL },
 };
 
@@ -79,16 +79,6 @@ static int load_ipam(struct loader *l, const struct yaml *value, void *to)
 	return load_map(l, value, ipam_keys, to);
 }
 
-static int load_ipv4(struct loader *l, const struct yaml *value, void *to)
-{
-	int is_on = 1, err = yaml_is_null(value) ? 0 : value_bool(l, value, &is_on);
-
-	(void)to;
-	if (!is_on)
-		load_warn(l, value, "false is ignored: the swarm's networks have IPv4 addresses");
-	return err;
-}
-
 static const struct key network_keys[] = {
 	KEY("name", value_text, name),
 	KEY("driver", value_text, driver),
@@ -99,9 +89,20 @@ static const struct key network_keys[] = {
 	KEY("attachable", value_bool, attachable),
 	KEY("labels", value_labels, labels),
 	KEY("enable_ipv6", value_bool, enable_ipv6),
-	{ "enable_ipv4", load_ipv4, 0, KEY_IGNORED },
+	{ "enable_ipv4", NULL, 0, KEY_VOID(CLASS_RESTRICTS("true", "use a local network")) },
 	{ NULL },
 };
+
+static struct labels applied_options(struct loader *l, const struct labels *all)
+{
+	struct labels applied = { NULL, 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (driver_opts_is_applied(OPTS_OF_OVERLAY, all->items[i].key))
+			applied = labels_with(l->arena, &applied, all->items[i].key,
+					      all->items[i].value);
+	return applied;
+}
 
 /* Other drivers make networks of one host. Many compose files name the default of such hosts,
  * "bridge". To Compose's users it means what an overlay network does for a swarm, and the API names
@@ -117,7 +118,7 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 	load_enter(l, SLICE("driver"));
 	if (strcmp(d->driver, "bridge") == 0 && !load_is_compose(l)) {
 		load_warn(l, at, "\"bridge\" is ignored: a stack's networks are overlay networks");
-		d->options = (struct labels){ NULL, 0 };
+		d->options = applied_options(l, &d->options);
 	} else if (is_direct && load_is_compose(l)) {
 		if (!slice_of(labels_get(&d->options, INTERFACE_PARENT_OPTION)).len)
 			err = load_fail(l, at, "%s needs driver_opts.parent, the hosts' "
@@ -152,12 +153,34 @@ static void adapt_to_compose(struct loader *l, struct slice key, struct network_
 	entry->spec.ipam.config.count = kept;
 }
 
+/* The refusals wait in l->network, so none of these calls fails. */
+static void note_dropped_settings(struct loader *l, const struct yaml *node, const struct draft *d)
+{
+	const enum driver_opts_place place = d->external.set ? OPTS_OF_EXTERNAL :
+		driver_opts_place_of(d->driver, load_is_compose(l));
+
+	if (d->external.set && d->internal)
+		(void)restricting_refuse(l, yaml_get(node, "internal"), "\"internal\" restricts, "
+			"but an external network keeps its own settings: create that network "
+			"with --internal, and remove the key");
+	(void)restricting_check_options(l, place, yaml_get(node, "driver_opts"));
+	load_enter(l, SLICE("ipam"));
+	(void)restricting_check_options(l, OPTS_OF_IPAM,
+					yaml_get(yaml_get(node, "ipam"), "options"));
+	load_leave(l);
+}
+
 static int load_network(struct loader *l, const struct yaml *node)
 {
 	struct network_entry *entry = arena_new(l->arena, sizeof(*entry));
 	struct draft d = { .attachable = load_is_compose(l) };
-	int err = load_map(l, node, network_keys, &d);
+	int err;
 
+	l->network = entry;
+	err = load_map(l, node, network_keys, &d);
+	if (err == 0)
+		note_dropped_settings(l, node, &d);
+	l->network = NULL;
 	if (err == 0)
 		err = check_network_driver(l, node, &d);
 	if (err < 0)
@@ -230,6 +253,8 @@ int networks_finish(struct loader *l)
 				load_string(l, &l->stack->externals, entry->spec.name);
 			continue;
 		}
+		if (!entry->used && entry->refusal)
+			return errmsg_set(l->msg, ERR_UNSUPPORTED, "%s", entry->refusal);
 		spec = load_item(l, &l->stack->networks, sizeof(*spec));
 		*spec = entry->spec;
 	}
@@ -243,7 +268,7 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 {
 	struct network_target *target = load_item(l, targets, sizeof(*target));
 	struct network_entry *entry = map_get(&l->network_specs, key);
-	int err = 0;
+	int err;
 
 	if (!entry && load_check_key(l, &(struct yaml){ .key = key }) < 0)
 		return load_fail(l, at, "undefined network \"%.*s\"", SLICE_SHOWN(key));
@@ -254,9 +279,14 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 				SLICE_SHOWN(key), entry->spec.name);
 	}
 	entry->used = 1;
-	if (at && at->type == YAML_MAP) {
+	err = restricting_check_network(l, entry);
+	if (err == 0 && at && at->type == YAML_MAP) {
 		load_enter(l, key);
 		err = interfaces_load(l, at, target);
+		/* A project's external network may be a local one: compose/lans.c finds out. */
+		if (err == 0 && !(entry->external && load_is_compose(l)))
+			err = restricting_check_options(l, OPTS_OF_INTERFACE,
+							yaml_get(at, "driver_opts"));
 		load_leave(l);
 	}
 	target->target = entry->spec.name;

@@ -131,8 +131,8 @@ static const struct key port_keys[] = {
 	{ "published", load_published, offsetof(struct port_config, published_port), KEY_LOAD },
 	{ "protocol", load_protocol, offsetof(struct port_config, protocol), KEY_LOAD },
 	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD },
-	{ "name", NULL, 0, KEY_IGNORED },
-	{ "app_protocol", NULL, 0, KEY_IGNORED },
+	{ "name", NULL, 0, KEY_HARMLESS },
+	{ "app_protocol", NULL, 0, KEY_HARMLESS },
 	{ "host_ip", load_host_ip, offsetof(struct port_config, host_ip), KEY_LOAD },
 	{ NULL },
 };

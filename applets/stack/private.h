@@ -1,6 +1,8 @@
 /* private.h - shared by the files of the loader. Pure. Only for applets/stack. */
 #ifndef SB_STACK_PRIVATE_H
 #define SB_STACK_PRIVATE_H
+#include "applets/spec/driver_opts.h"
+#include "applets/spec/key_class.h"
 #include "applets/stack/load.h"
 #include "base/map.h"
 #include "base/typos.h"
@@ -29,6 +31,7 @@ struct loader {
 	struct map service_nodes;	/* key -> struct yaml, also of inactive services */
 	struct map names;	/* for names_claim */
 	struct stack_service *service;	/* the details of the service being loaded */
+	struct network_entry *network;	/* while a network is loaded; else NULL */
 	const struct map *own_environment;	/* while its env files are read; else NULL */
 	struct strings run[RUN_IDS];	/* that service's options so far */
 };
@@ -36,6 +39,7 @@ struct loader {
 struct network_entry {
 	struct network_spec spec;	/* spec.name: the name in the API */
 	int external, used;
+	const char *refusal;	/* an error that counts only if the network is used; or NULL */
 };
 
 struct payload_entry {
@@ -54,23 +58,37 @@ struct volume_entry {
 	struct labels labels, options;
 };
 
-/* How a stack handles a key. The last three cause a warning. Compose's dialect loads every key
- * whose row has a function, and a stack's warning then names `compose up`. */
+/* How a stack handles a key. The last three drop it, with a warning or, if it restricts, with a
+ * refusal. Compose's dialect loads every key whose row has a function, and a stack's message then
+ * names `compose up`. */
 enum key_support {
-	KEY_LOAD,
-	KEY_LENIENT,	/* loaded; a wrong value only warns, because a release ignored the key */
-	KEY_IGNORED,	/* ignored, like in Docker's stacks */
-	KEY_DEPRECATED,
-	KEY_NOT_YET,	/* not supported yet, but Docker's stacks have it */
+	SUPPORT_LOAD,
+	SUPPORT_LENIENT,	/* loaded; a wrong value only warns, because a release ignored it */
+	SUPPORT_VOID,	/* has no effect in either dialect: refused if it restricts, else silent */
+	SUPPORT_IGNORED,	/* ignored, like in Docker's stacks */
+	SUPPORT_DEPRECATED,
+	SUPPORT_NOT_YET,	/* not supported yet, but Docker's stacks have it */
 };
 
 /* One row for each key of a mapping; load writes the value to (char *)out + offset. */
 struct key {
-	const char *name;	/* with KEY_IGNORED: one or more, with blanks between them */
+	const char *name;	/* one or more, with blanks between them */
 	int (*load)(struct loader *l, const struct yaml *value, void *to);
 	uint32_t offset;
-	enum key_support support;
+	struct {
+		enum key_support support;
+		struct key_class class;	/* wherever the key is dropped */
+	} use;
 };
+
+/* For a row's `use`. The argument is its class. */
+#define KEY_LOAD { .support = SUPPORT_LOAD }
+#define KEY_LENIENT(...) { SUPPORT_LENIENT, __VA_ARGS__ }
+#define KEY_VOID(...) { SUPPORT_VOID, __VA_ARGS__ }
+#define KEY_IGNORED(...) { SUPPORT_IGNORED, __VA_ARGS__ }
+#define KEY_DEPRECATED(...) { SUPPORT_DEPRECATED, __VA_ARGS__ }
+#define KEY_NOT_YET(...) { SUPPORT_NOT_YET, __VA_ARGS__ }
+#define KEY_HARMLESS KEY_IGNORED(CLASS_HARMLESS(NULL))
 
 /* Limit for a name in a file: with the stack's prefix it fits into one line. */
 enum { LOAD_NAME_MAX = 255 };
@@ -131,6 +149,20 @@ struct labels load_labels_of(struct loader *l, struct map *m);
 /* Returns the labels with the stack's own label added. */
 struct labels load_stack_labels(struct loader *l, const struct labels *labels);
 
+/* ---- restricting.c: a function that returns int gives 0, or ERR_UNSUPPORTED ---- */
+
+/* Returns true if the value, or an item of its list, restricts. An empty value never does. */
+bool restricting_is_value(const struct key_class *class, const struct yaml *value);
+/* Refuses the deploy of the service or network being loaded. */
+int restricting_refuse(struct loader *l, const struct yaml *at, const char *text);
+/* The same for a key that would be dropped. */
+int restricting_refuse_key(struct loader *l, const struct key *row, const struct yaml *value);
+/* Checks a mapping of a driver's options, which may be NULL. */
+int restricting_check_options(struct loader *l, enum driver_opts_place place,
+			      const struct yaml *options);
+/* Passes a network's refusal on to the service being loaded. */
+int restricting_check_network(struct loader *l, const struct network_entry *network);
+
 /* ---- values.c: each function loads one value; the comment gives the type of *to ---- */
 
 int value_node(struct loader *l, const struct yaml *value, void *to);	/* const struct yaml * */
@@ -162,7 +194,8 @@ int value_pairs(struct loader *l, const struct yaml *value, struct map *m);
 /* Loads a list of struct hook. */
 int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
 
-/* Parses one of the files, and gives its variables their values. */
+/* Parses one of the files, and gives its variables their values. *root: its first document, whose
+ * `next` leads to the others; only Compose's dialect has several. */
 int load_file(struct loader *l, const struct stack_source *source, struct yaml **root);
 
 /* ---- files.c: the files that a compose file names ---- */

@@ -20,7 +20,7 @@ struct run_item {
 	const char *source, *target, *permissions, *path, *amount;
 };
 
-#define ITEM(name_, member) { name_, value_text, offsetof(struct run_item, member), KEY_IGNORED }
+#define ITEM(name_, member) { name_, value_text, offsetof(struct run_item, member), KEY_LOAD }
 
 static const struct key device_keys[] = {
 	ITEM("source", source),
@@ -153,7 +153,7 @@ int run_load(struct loader *l, const struct yaml *value, void *to)
 static const struct key blkio_keys[] = {
 	{ "device_read_bps device_read_iops device_write_bps device_write_iops weight "
 	  "weight_device",
-	  run_load, 0, KEY_IGNORED },
+	  run_load, 0, KEY_LOAD },
 	{ .name = NULL },
 };
 
@@ -170,8 +170,7 @@ struct gpus_draft {
 	struct labels options;
 };
 
-#define GPUS(name_, load_, member) \
-	{ name_, load_, offsetof(struct gpus_draft, member), KEY_IGNORED }
+#define GPUS(name_, load_, member) { name_, load_, offsetof(struct gpus_draft, member), KEY_LOAD }
 
 static const struct key gpus_keys[] = {
 	GPUS("capabilities", value_strings, capabilities),

@@ -143,10 +143,18 @@ int services_load_ulimits(struct loader *l, const struct yaml *value, void *to)
 #define KEY(name_, load_, member) \
 	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }
 #define COMPOSE(name_, load_, member) \
-	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED }
-#define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED }
+	{ name_, load_, offsetof(struct draft, member), KEY_HARMLESS }
+#define CLASSED(name_, load_, member, ...) \
+	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED(__VA_ARGS__) }
+#define RUN(name_, ...) { name_, run_load, 0, KEY_IGNORED(__VA_ARGS__) }
 
-/* Each key also needs a class in needs.c. */
+#define USE_CPU_LIMIT "use deploy.resources.limits.cpus"
+#define USE_TMPFS "use a volume of type tmpfs"
+#define UNCONFINED "apparmor:unconfined apparmor=unconfined label:disable label=disable " \
+	"no-new-privileges:false no-new-privileges=false seccomp:unconfined seccomp=unconfined " \
+	"systempaths:unconfined systempaths=unconfined"
+
+/* Each key also needs a class of placement in needs.c. */
 const struct key service_keys[] = {
 	KEY("image", value_text, c.image),
 	KEY("command", value_command, c.args),
@@ -170,7 +178,8 @@ const struct key service_keys[] = {
 	KEY("stdin_open", value_bool, c.open_stdin),
 	KEY("read_only", value_bool, c.read_only),
 	KEY("init", value_bool_opt, c.init),
-	KEY("isolation", value_text, c.isolation),
+	{ "isolation", value_text, offsetof(struct draft, c.isolation),
+	  KEY_VOID(CLASS_RESTRICTS("default process", NULL)) },
 	KEY("cap_add", value_strings, c.capability_add),
 	KEY("cap_drop", value_strings, c.capability_drop),
 	KEY("dns", value_string_or_list, dns.nameservers),
@@ -191,29 +200,52 @@ const struct key service_keys[] = {
 	KEY("mem_reservation", value_size, reservations.memory_bytes),
 	KEY("pids_limit", value_integer, limits.pids),
 	KEY("scale", value_count_opt, scale),
-	{ "credential_spec", NULL, 0, KEY_NOT_YET },
-	{ "container_name", value_text, offsetof(struct draft, container_name), KEY_DEPRECATED },
+	{ "credential_spec", NULL, 0, KEY_NOT_YET(CLASS_HARMLESS(NULL)) },	/* for Windows */
+	{ "container_name", value_text, offsetof(struct draft, container_name),
+	  KEY_DEPRECATED(CLASS_HARMLESS(NULL)) },
 	/* All ports of a task are open in its networks. */
-	{ "expose", run_load, 0, KEY_DEPRECATED },
+	{ "expose", run_load, 0, KEY_DEPRECATED(CLASS_HARMLESS(NULL)) },
 	COMPOSE("attach", value_bool_opt, details.is_attached),
 	COMPOSE("build", build_load, details.build),
 	COMPOSE("links", value_node, links),		/* for order.c */
 	COMPOSE("mac_address", value_node, networks),	/* for interfaces.c */
-	COMPOSE("network_mode", value_node, networks),	/* likewise */
-	COMPOSE("volumes_from", value_node, volumes_from),	/* for shares.c */
-	COMPOSE("pre_start", hook_keys_load, details.hooks.at[HOOK_PRE_START]),
-	COMPOSE("post_start", hook_keys_load, details.hooks.at[HOOK_POST_START]),
+	CLASSED("network_mode", value_node, networks,	/* likewise */
+		CLASS_RESTRICTS("host", "use an external network named host, bridge or none")),
+	CLASSED("volumes_from", value_node, volumes_from,	/* for shares.c */
+		CLASS_HARMLESS("name the volume in both services")),
+	/* Such a command may set a firewall's rules, or a file's mode. */
+	CLASSED("pre_start", hook_keys_load, details.hooks.at[HOOK_PRE_START],
+		CLASS_RESTRICTS(NULL, NULL)),
+	CLASSED("post_start", hook_keys_load, details.hooks.at[HOOK_POST_START],
+		CLASS_RESTRICTS(NULL, NULL)),
 	COMPOSE("pre_stop", hook_keys_load, details.hooks.at[HOOK_PRE_STOP]),
-	COMPOSE("pull_policy", build_load_pull_policy, details.pull),
-	{ "annotations cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota "
-	  "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules devices domainname "
-	  "ipc oom_kill_disable pid platform privileged runtime security_opt shm_size storage_opt "
-	  "tmpfs userns_mode uts", run_load, 0, KEY_IGNORED },
-	{ "blkio_config", run_load_blkio, 0, KEY_IGNORED },
-	{ "gpus", run_load_gpus, 0, KEY_IGNORED },
-	COMPOSE("mem_swappiness memswap_limit", value_node, swap),	/* for run_load_swap */
-	IGNORED("cgroupns_mode develop external_links models provider pull_refresh_after "
-		"use_api_socket volume_driver"),
+	/* "never" and "build" keep a registry's image of that name out. */
+	CLASSED("pull_policy", build_load_pull_policy, details.pull,
+		CLASS_RESTRICTS("always daily every_* if_not_present missing refresh weekly",
+				NULL)),
+	RUN("device_cgroup_rules devices domainname oom_kill_disable pid platform privileged uts",
+	    CLASS_HARMLESS(NULL)),
+	RUN("cpu_count cpu_percent cpu_period cpu_rt_period cpu_rt_runtime",
+	    CLASS_HARMLESS(USE_CPU_LIMIT)),
+	RUN("cpu_quota", CLASS_RESTRICTS("0 -1", USE_CPU_LIMIT)),
+	RUN("cpuset", CLASS_RESTRICTS(NULL, USE_CPU_LIMIT)),
+	RUN("cpu_shares", CLASS_RESTRICTS("0 >=1024", "use deploy.resources.reservations.cpus")),
+	RUN("annotations cgroup_parent storage_opt", CLASS_RESTRICTS(NULL, NULL)),
+	RUN("cgroup userns_mode", CLASS_RESTRICTS("host", NULL)),
+	RUN("ipc", CLASS_RESTRICTS("container:* host private service:* shareable", NULL)),
+	RUN("runtime", CLASS_RESTRICTS("nvidia runc", NULL)),
+	RUN("security_opt", CLASS_RESTRICTS(UNCONFINED, NULL)),
+	RUN("shm_size", CLASS_RESTRICTS("0 >=64m", USE_TMPFS)),
+	RUN("tmpfs", CLASS_RESTRICTS(NULL, USE_TMPFS)),
+	{ "blkio_config", run_load_blkio, 0, KEY_IGNORED(CLASS_RESTRICTS(NULL, NULL)) },
+	{ "gpus", run_load_gpus, 0, KEY_HARMLESS },
+	COMPOSE("mem_swappiness", value_node, swap),	/* for run_load_swap */
+	CLASSED("memswap_limit", value_node, swap, CLASS_RESTRICTS("0 -1", NULL)),
+	{ "cgroupns_mode", NULL, 0, KEY_IGNORED(CLASS_RESTRICTS("host", "use cgroup")) },
+	{ "volume_driver", NULL, 0,
+	  KEY_IGNORED(CLASS_RESTRICTS("local", "give the volume a driver")) },
+	{ "develop external_links models provider pull_refresh_after use_api_socket", NULL, 0,
+	  KEY_HARMLESS },
 	{ NULL },
 };
 
@@ -481,6 +513,34 @@ static int check_endpoint_mode(struct loader *l, const struct yaml *node, const 
 	return 0;
 }
 
+/* A limit in `deploy` wins, so it must not lift its short form. 0 or less is no limit. */
+static int check_short_limits(struct loader *l, const struct yaml *node, const struct draft *d)
+{
+	const struct resource_limits *wins = d->deploy.resources.limits;
+
+	if (!wins)
+		return 0;
+	const struct {
+		const char *key;
+		int64_t own, other;
+	} limits[] = {
+		{ "cpus", d->limits.nano_cpus, wins->nano_cpus },
+		{ "mem_limit", d->limits.memory_bytes, wins->memory_bytes },
+		{ "pids_limit", d->limits.pids, wins->pids },
+	};
+
+	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++) {
+		const bool is_lifted = limits[i].other < 0 || limits[i].other > limits[i].own;
+
+		if (limits[i].own > 0 && is_lifted)
+			return restricting_refuse(l, yaml_get(node, limits[i].key),
+				arena_printf(l->arena, "\"%s\" restricts, but deploy.resources."
+					"limits would lift it: keep only one of them",
+					limits[i].key));
+	}
+	return 0;
+}
+
 static int check_name(struct loader *l, const struct yaml *node, const char *scoped)
 {
 	if (name_is_valid(slice_of(scoped)))
@@ -568,6 +628,8 @@ static int load_service(struct loader *l, const struct yaml *node)
 	}
 	if (err == 0)
 		err = check_endpoint_mode(l, node, d);
+	if (err == 0)
+		err = check_short_limits(l, node, d);
 	if (err < 0)
 		return err;
 	finish_spec(l, d, spec);

@@ -38,7 +38,9 @@ struct parse {
 	struct frame frames[YAML_DEPTH_MAX];
 	unsigned depth;
 	size_t nodes;
-	struct yaml *root;
+	struct yaml *root;	/* of the current document */
+	int reads_all;
+	struct yaml *first, *last;	/* of the documents that are not empty */
 	struct map anchors;	/* name -> struct anchor in the arena */
 	struct map keys;	/* of the map that is being completed: key -> child */
 };
@@ -418,6 +420,17 @@ static int on_close(struct parse *p)
 	return err;
 }
 
+static void keep_document(struct parse *p)
+{
+	if (yaml_is_null(p->root))
+		return;
+	if (p->last)
+		p->last->next = p->root;
+	else
+		p->first = p->root;
+	p->last = p->root;
+}
+
 static int on_event(struct parse *p, const yaml_event_t *event)
 {
 	switch (event->type) {
@@ -434,11 +447,13 @@ static int on_event(struct parse *p, const yaml_event_t *event)
 	case YAML_SEQUENCE_END_EVENT:
 	case YAML_MAPPING_END_EVENT:
 		return on_close(p);
+	case YAML_DOCUMENT_END_EVENT:
+		keep_document(p);
+		return 0;
 	case YAML_NO_EVENT:
 	case YAML_DOCUMENT_START_EVENT:
 	case YAML_STREAM_START_EVENT:
 	case YAML_STREAM_END_EVENT:
-	case YAML_DOCUMENT_END_EVENT:
 		return 0;
 	}
 	return 0;
@@ -456,7 +471,7 @@ static int read_events(struct parse *p, struct slice text)
 			return fail_syntax(p, text);
 		p->mark = event.start_mark;
 		last = event.type == YAML_STREAM_END_EVENT;
-		err = p->root && event.type == YAML_DOCUMENT_START_EVENT ?
+		err = p->root && !p->reads_all && event.type == YAML_DOCUMENT_START_EVENT ?
 			(int)p->mark.line + 1 : on_event(p, &event);
 		yaml_event_delete(&event);
 		if (err != 0)
@@ -494,20 +509,24 @@ static int check_size(struct parse *p, struct slice text)
 	return 0;
 }
 
-int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml **root,
-	       struct errmsg *msg)
+static struct parse *new_parse(struct arena *a, const char *file, struct errmsg *msg)
 {
 	struct parse *p = arena_new(a, sizeof(*p));
-	int err;
 
 	p->arena = a;
 	p->file = file;
 	p->msg = msg;
-	err = check_size(p, text);
+	return p;
+}
+
+static int parse_documents(struct parse *p, struct slice text, struct yaml **root)
+{
+	int err = check_size(p, text);
+
 	if (err < 0)
 		return err;
 	if (!yaml_parser_initialize(&p->parser))
-		return errmsg_set(msg, ERR_LIMIT, "%s: out of memory", file);
+		return errmsg_set(p->msg, ERR_LIMIT, "%s: out of memory", p->file);
 	map_init(&p->anchors);
 	map_init(&p->keys);
 	yaml_parser_set_input_string(&p->parser,
@@ -517,9 +536,32 @@ int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml
 	map_done(&p->keys);
 	map_done(&p->anchors);
 	if (err >= 0)
-		*root = p->root && p->root->type == YAML_SCALAR && yaml_is_null(p->root)
-			? NULL : p->root;
+		*root = p->first;
 	return err;
+}
+
+int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml **root,
+	       struct errmsg *msg)
+{
+	return parse_documents(new_parse(a, file, msg), text, root);
+}
+
+int yaml_parse_all(struct arena *a, const char *file, struct slice text, struct yaml **first,
+		   struct errmsg *msg)
+{
+	struct parse *p = new_parse(a, file, msg);
+
+	p->reads_all = 1;
+	return parse_documents(p, text, first);
+}
+
+struct yaml *yaml_take_document(struct yaml **chain)
+{
+	struct yaml *document = *chain;
+
+	*chain = document->next;
+	document->next = NULL;
+	return document;
 }
 
 struct yaml *yaml_get(const struct yaml *map, const char *key)

@@ -50,6 +50,12 @@ struct yaml {
  */
 int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml **root,
 	       struct errmsg *msg);
+/* Parses all documents; an alias may name an anchor of an earlier one. *first: the first that is
+ * not empty, or NULL; `next` leads to the others. Returns 0, or an error as yaml_parse. */
+int yaml_parse_all(struct arena *a, const char *file, struct slice text, struct yaml **first,
+		   struct errmsg *msg);
+/* Removes the first document from such a chain, and returns it. */
+struct yaml *yaml_take_document(struct yaml **chain);
 
 /* Returns a map's child, or NULL (also if map is NULL or not a map). */
 struct yaml *yaml_get(const struct yaml *map, const char *key);

@@ -181,7 +181,7 @@ static void expand_mount(const struct rewriter *r, struct yaml *item)
 {
 	struct mount_draft d = { .type = MOUNT_VOLUME };
 	struct errmsg ignored = { "" };
-	struct slice unknown = { NULL, 0 };
+	struct strings unknown = { NULL, 0 };
 
 	if (is_final_text(r, item) &&
 	    mounts_parse(r->arena, item->text, &d, &unknown, &ignored) == 0) {

@@ -5,9 +5,11 @@
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/routes/labelled.h"
+#include "applets/spec/driver_opts.h"
 #include "codec/dns_message.h"
 #include "codec/netmap.h"
 #include "docker/container.h"
+#include "docker/project_labels.h"
 #include "model/interface.h"
 #include "model/kept.h"
 #include "model/run.h"
@@ -284,7 +286,7 @@ static void warn_of_interface(struct call *c, const struct network_target *n, in
 			warn_if(c, stored && !interface_is_direct_driver(stored->spec.driver), path,
 				"in an overlay network it follows from the IPv4 address");
 		else
-			warn_if(c, stored && !settings_find(key, SETTING_OF_INTERFACE), path,
+			warn_if(c, stored && !driver_opts_is_applied(OPTS_OF_INTERFACE, key), path,
 				"the options are " ENDPOINT_OPTION "sysctls and .ifname");
 	}
 }
@@ -485,17 +487,17 @@ void unapplied_remove(struct call *c, struct service_spec *spec, const struct se
 
 void unapplied_network(struct call *c, const struct network_spec *spec)
 {
+	const enum driver_opts_place place = driver_opts_place_of(
+		spec->driver, labels_get(&spec->labels, PROJECT_NAME_LABEL) != NULL);
+
 	for (uint32_t i = 0; i < spec->options.count; i++) {
 		const char *key = spec->options.items[i].key;
 		const char *path = arena_printf(c->turn->arena, "Options: %.64s", key);
 
-		if (interface_is_direct_driver(spec->driver))
-			warn_if(c,
-				strcmp(key, INTERFACE_PARENT_OPTION) != 0 &&
-					!slice_has_prefix(slice_of(key), spec->driver),
-				path, "the options are parent and the driver's own");
-		else if (strcmp(key, "encrypted") != 0 && strcmp(key, NETWORK_MTU_OPTION) != 0)
-			warn_if(c, 1, path, "the options are encrypted and " NETWORK_MTU_OPTION);
+		warn_if(c, !driver_opts_is_applied(place, key), path,
+			interface_is_direct_driver(spec->driver) ?
+				"the options are parent and the driver's own" :
+				"the options are encrypted and " NETWORK_MTU_OPTION);
 	}
 	warn_if(c, spec->ipam.options.count > 0, "IPAM.Options",
 		"the default driver has no options");

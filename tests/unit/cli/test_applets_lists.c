@@ -225,13 +225,13 @@ TEST(networks_are_made_and_listed)
 {
 	struct cli_fake f;
 
-	run_words(&f, network_commands, "create --ingress --subnet 10.5.0.0/24 --label a=1 -o k=v "
-		"-o k=w n", networks);
+	run_words(&f, network_commands, "create --ingress --subnet 10.5.0.0/24 --label a=1 "
+		"-o x-k=v -o x-k=w n", networks);
 	CHECK_STR(buf_str(&f.log), quotes(&f.arena, "POST /networks/create\n{'Name':'n',"
 		"'Driver':'overlay','Internal':false,'Attachable':false,"
 		"'Ingress':true,'EnableIPv6':false,"
 		"'IPAM':{'Driver':'default','Config':[{'Subnet':'10.5.0.0/24'}]},"
-		"'Options':{'k':'w'},'Labels':{'a':'1'}}\n"));
+		"'Options':{'x-k':'w'},'Labels':{'a':'1'}}\n"));
 	CHECK_STR(buf_str(&f.out), "net1\n");
 	cli_fake_done(&f);
 	run_words(&f, network_commands, "ls", networks);

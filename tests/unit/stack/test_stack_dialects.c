@@ -29,7 +29,7 @@ static const struct {
 	  "warning" },
 	{ WEB("depends_on: [web]"), "web and web depend on each other", "warning" },
 	{ WEB("network_mode: \"service:db\""), "\"swarmbox.share.network\":\"S_db\"", "!share" },
-	{ WEB("network_mode: \"service:db\""), "![\"web\"", "'swarmbox compose up' applies it" },
+	{ WEB("network_mode: \"service:db\""), "![\"web\"", "with 'swarmbox compose up'" },
 	{ WEB("pid: \"service:db\""), "S_web needs only the start of S_db", "!starts after" },
 	{ WEB("ipc: \"container:S-db-1\""), "\"swarmbox.share.ipc\":\"S_db\"", "!share" },
 	{ WEB("pid: \"service:db\", depends_on: {db: {condition: service_healthy}}"), "!only the",
@@ -112,7 +112,7 @@ static const struct {
 	{ WEB("security_opt: [seccomp=gone]"), "error F:1:59: services.web.security_opt", NULL },
 	{ WEB("security_opt: [seccomp=web.env]"), "the seccomp profile", NULL },
 	{ WEB("mem_limit: 8m, memswap_limit: 9m"), "\"SwapBytes\":1048576", "!SwapBytes" },
-	{ WEB("memswap_limit: 9m"), "it needs a \"mem_limit\"", "!error" },
+	{ WEB("memswap_limit: 9m"), "it needs a \"mem_limit\"", "a stack would drop it" },
 	{ WEB("volumes: [\"/a:/t:ro,Z\"]"), "relabel\":\"/t:Z\"", "\"Z\" is ignored; 'swarmbox" },
 	{ WEB("network_mode: host, ports: [\"80:80\"]"), "[{\"Target\":\"host\"}]", "applies it" },
 	{ WEB("network_mode: host, ports: [\"80:80\"]"), "!TargetPort", "TargetPort" },
@@ -138,7 +138,7 @@ static const struct {
 	{ WEB("") "networks: {default: {driver: macvlan, driver_opts: {parent: eth0}}}",
 	  "\"Scope\":\"swarm\"", "compose up' applies it" },
 	{ WEB("") "networks: {default: {driver: ipvlan}}", "needs driver_opts.parent", "error" },
-	{ WEB("") "networks: {default: {enable_ipv4: false}}", "false is ignored", "is ignored" },
+	{ WEB("") "networks: {default: {enable_ipv4: false}}", "restricts", "restricts" },
 	{ "services:\n\tweb: {}", "not with a tab", "not with a tab" },
 };
 

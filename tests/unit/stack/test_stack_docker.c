@@ -184,9 +184,13 @@ static void compare_file(struct comparison *c, struct slice text)
 	CHECK(rest.len > 0);
 	if (slice_has_prefix(rest, "refused: "))
 		return;
-	if (stack_load_test(c->arena, text, c->over, c->stack, &msg) < 0 &&
+	if (stack_load_despite_refusals(c->arena, text, c->over, c->stack, &msg) < 0 &&
 	    is_refused_later(msg.text))
 		return;
+	if (slice_is(slice_of(c->file), "tests/golden/stack/documents.yml")) {
+		CHECK(strstr(msg.text, "F:6:1: a further document may restrict"));
+		return;
+	}
 	CHECK_STR(msg.text, "");
 	while (rest.len)
 		compare_line(c, slice_cut(&rest, '\n'));

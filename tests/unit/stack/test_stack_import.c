@@ -44,7 +44,7 @@ static void check_reimport(struct arena *a, const char *path, struct buf *text)
 	struct yaml *root;
 
 	CHECK_INT(file_read(path, CLI_TEXT_MAX, text, &msg), 0);
-	CHECK_INT(stack_load_test(a, buf_slice(text), SLICE(""), &first, &msg), 0);
+	CHECK_INT(stack_load_despite_refusals(a, buf_slice(text), SLICE(""), &first, &msg), 0);
 	for (uint32_t i = 0; i < first.services.count; i++) {
 		struct tree *spec = tree_parse(a, slice_of(encode_loaded(a, &first, i)), &msg);
 
@@ -58,7 +58,7 @@ static void check_reimport(struct arena *a, const char *path, struct buf *text)
 	CHECK_INT(yaml_parse(a, path, buf_slice(text), &root, &msg), 0);
 	buf_reset(text);
 	config_write(root, 0, text);
-	(void)stack_load_test(a, buf_slice(text), SLICE(""), &second, &msg);	/* see msg */
+	(void)stack_load_despite_refusals(a, buf_slice(text), SLICE(""), &second, &msg);
 	CHECK_STR(msg.text, "");
 	for (uint32_t i = 0; i < first.services.count; i++) {
 		const char *got = encode_loaded(a, &second, i);

@@ -36,7 +36,7 @@ static void check_golden(const char *name)
 	buf_init(&actual, 1 << 20);
 	found = read_golden_stack(name, "yml", &file) && read_golden_stack(name, "out", &expected);
 	if (found)
-		stack_render(buf_slice(&file), &actual);
+		stack_render_despite_refusals(buf_slice(&file), &actual);
 	if (found && strcmp(buf_str(&actual), buf_str(&expected)) != 0)
 		printf("%s:\n%s", name, buf_str(&actual));
 	found = found && strcmp(buf_str(&actual), buf_str(&expected)) == 0;

@@ -31,6 +31,8 @@ static int read_env(void *context, const char *path, struct buf *out, struct err
 		{ "/dir/sub/a.yml", "services: {sub: {image: s, user: $QUOTED, "
 		  "volumes: [\"./data:/data\"], env_file: [../web.env]}}" },
 		{ "/dir/sub/.env", "export QUOTED='of sub' # a comment\n" },
+		{ "/dir/two.yml", "services: {two: {image: t, user: one, tty: true}}\n---\n"
+		  "services: {two: {user: second}}" },
 		{ "/dir/web.env", stack_env_file },
 	};
 
@@ -44,13 +46,19 @@ static int read_env(void *context, const char *path, struct buf *out, struct err
 	return errmsg_set(msg, ERR_NOT_FOUND, "%s: no such file", path);
 }
 
-static int load_in_dialect(struct arena *a, enum dialect dialect, struct slice text,
-			   struct slice over, struct stack *stack, struct errmsg *msg)
+struct render_mode {
+	enum dialect dialect;
+	int defers_faults;
+};
+
+static int load_in_mode(struct arena *a, struct render_mode mode, struct slice text,
+			struct slice over, struct stack *stack, struct errmsg *msg)
 {
 	const struct stack_source second = { .file = "G", .text = over };
 	struct stack_source source = {
 		.file = "F", .text = text, .over = over.len ? &second : NULL,
-		.dir = "/dir", .env = render_env, .read = read_env, .dialect = dialect,
+		.dir = "/dir", .env = render_env, .read = read_env, .dialect = mode.dialect,
+		.defers_faults = mode.defers_faults,
 	};
 
 	return stack_load(a, "S", &source, stack, msg);
@@ -59,7 +67,18 @@ static int load_in_dialect(struct arena *a, enum dialect dialect, struct slice t
 int stack_load_test(struct arena *a, struct slice text, struct slice over, struct stack *stack,
 		    struct errmsg *msg)
 {
-	return load_in_dialect(a, DIALECT_STACK, text, over, stack, msg);
+	return load_in_mode(a, (struct render_mode){ DIALECT_STACK, 0 }, text, over, stack, msg);
+}
+
+int stack_load_despite_refusals(struct arena *a, struct slice text, struct slice over,
+				struct stack *stack, struct errmsg *msg)
+{
+	const int err =
+		load_in_mode(a, (struct render_mode){ DIALECT_STACK, 1 }, text, over, stack, msg);
+
+	if (err == 0)
+		msg->text[0] = '\0';
+	return err;
 }
 
 static void put_object(struct buf *out, const char *what, const struct table *table,
@@ -88,23 +107,22 @@ static void put_all_payloads(struct buf *out, const struct list *all, const char
 	}
 }
 
-void stack_render(struct slice text, struct buf *out)
-{
-	stack_render_as(DIALECT_STACK, text, SLICE(""), out);
-}
-
-void stack_render_as(enum dialect dialect, struct slice text, struct slice over, struct buf *out)
+static void render_in_mode(struct render_mode mode, struct slice text, struct slice over,
+			   struct buf *out)
 {
 	struct errmsg msg = { { 0 } };
 	struct stack stack;
 	struct arena a;
 
 	arena_init(&a);
-	if (load_in_dialect(&a, dialect, text, over, &stack, &msg) < 0) {
+	if (load_in_mode(&a, mode, text, over, &stack, &msg) < 0) {
 		buf_printf(out, "error %s\n", msg.text);
 		arena_done(&a);
 		return;
 	}
+	for (uint32_t i = 0; i < stack.faults.count; i++)
+		buf_printf(out, "refused %s\n",
+			   LIST_AT(&stack.faults, struct stack_fault, i)->text);
 	for (uint32_t i = 0; i < stack.warnings.count; i++)
 		buf_printf(out, "warning %s\n", stack.warnings.items[i]);
 	for (uint32_t i = 0; i < stack.externals.count; i++)
@@ -131,6 +149,21 @@ void stack_render_as(enum dialect dialect, struct slice text, struct slice over,
 				after->items[k]);
 	}
 	arena_done(&a);
+}
+
+void stack_render(struct slice text, struct buf *out)
+{
+	stack_render_as(DIALECT_STACK, text, SLICE(""), out);
+}
+
+void stack_render_as(enum dialect dialect, struct slice text, struct slice over, struct buf *out)
+{
+	render_in_mode((struct render_mode){ dialect, 0 }, text, over, out);
+}
+
+void stack_render_despite_refusals(struct slice text, struct buf *out)
+{
+	render_in_mode((struct render_mode){ DIALECT_STACK, 1 }, text, SLICE(""), out);
 }
 
 const char *stack_error(const char *text)

@@ -12,6 +12,10 @@
 int stack_load_test(struct arena *a, struct slice text, struct slice over, struct stack *stack,
 		    struct errmsg *msg);	/* over: a second file, unless it is empty */
 
+/* The same, but a service's refusals only go to stack->faults, so that its spec can be compared. */
+int stack_load_despite_refusals(struct arena *a, struct slice text, struct slice over,
+				struct stack *stack, struct errmsg *msg);
+
 extern const char stack_env_file[];	/* content of /dir/web.env */
 
 /*
@@ -25,6 +29,8 @@ extern const char stack_env_file[];	/* content of /dir/web.env */
  */
 void stack_render(struct slice text, struct buf *out);
 void stack_render_as(enum dialect dialect, struct slice text, struct slice over, struct buf *out);
+/* Loads with stack_load_despite_refusals, and begins with a line "refused TEXT" for each. */
+void stack_render_despite_refusals(struct slice text, struct buf *out);
 
 /* Returns the error of a text, or "" if it loads; in a static buffer. */
 const char *stack_error(const char *text);

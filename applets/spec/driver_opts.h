@@ -1,0 +1,29 @@
+/* driver_opts.h - the options of networks' drivers: who applies each, and its class. Pure.
+ *
+ * One table serves compose files, the flags of commands and the API's warnings. An option that the
+ * table lacks restricts (key_class.h). tools/docs copies the table to the manual.
+ */
+#ifndef SB_APPLETS_SPEC_DRIVER_OPTS_H
+#define SB_APPLETS_SPEC_DRIVER_OPTS_H
+#include <stdbool.h>
+#include "base/err.h"
+#include "model/table.h"
+
+/* Where an option stands; a row has a set of these. */
+enum driver_opts_place {
+	OPTS_OF_OVERLAY = 1 << 0, /* a network of a stack, or of `network create` */
+	OPTS_OF_PROJECT = 1 << 1, /* a project's network with the driver bridge or overlay */
+	OPTS_OF_MACVLAN = 1 << 2,
+	OPTS_OF_IPVLAN = 1 << 3,
+	OPTS_OF_IPAM = 1 << 4,
+	OPTS_OF_INTERFACE = 1 << 5, /* a service's place in a network of the swarm */
+	OPTS_OF_EXTERNAL = 1 << 6, /* a network that exists, and keeps its own options */
+};
+
+/* Returns the place of a swarm network's own options. driver may be NULL. */
+enum driver_opts_place driver_opts_place_of(const char *driver, bool is_of_project);
+bool driver_opts_is_applied(enum driver_opts_place place, const char *key);
+/* Refuses an option that restricts and would be dropped. 0, or ERR_UNSUPPORTED with a msg that
+ * names the option and the remedy. */
+int driver_opts_check(enum driver_opts_place place, const struct label *option, struct errmsg *msg);
+#endif
