@@ -473,6 +473,7 @@ static void make_worker(struct daemon *d)
 		.named_address = address_named(&d->config->node),
 		.tunnel_key = d->network.tunnel_key, .load = &d->exporter.load,
 		.oom_kill_ms = &d->exporter.oom_kill_ms,
+		.encryption_obstacle = &d->own_problems.encryption_obstacle,
 		.devices = &d->exporter.devices, .problems = &d->own_problems.all });
 }
 

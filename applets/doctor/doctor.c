@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/cli/terminal.h"
-#include "applets/daemon/host/in_image.h"
+#include "applets/daemon/host/tunnel_needs.h"
 #include "applets/worker/network/data_plane.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -432,7 +432,7 @@ static void run_tries(struct doctor *d, int device)
 
 static void report_problems(const struct doctor *d, int device)
 {
-	int can_encrypt = doctor_can_encrypt(), lacks_tunnel = 0;
+	int can_encrypt = tunnel_needs_check_device() == TUNNEL_LACKS_NOTHING, lacks_tunnel = 0;
 
 	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++) {
 		const struct peer *p = &d->peers[i];

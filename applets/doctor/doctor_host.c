@@ -13,6 +13,7 @@
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/daemon/host/safe_mode.h"
+#include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/working/memory_folder.h"
 #include "applets/network/network.h"
 #include "docker/docker.h"
@@ -106,6 +107,19 @@ static int has_iptables(struct arena *a)
 			return 1;
 	}
 	return 0;
+}
+
+/* doctor_check_kernel names the tunnel's other needs. */
+static void check_tunnel_needs(struct buf *found)
+{
+	const enum tunnel_lack device = tunnel_needs_check_device();
+
+	if (device == TUNNEL_LACKS_DEVICE)
+		buf_add_str(found, "tun\n");
+	else if (device == TUNNEL_LACKS_ACCESS)
+		buf_add_str(found, "tunnel-rights \tit may not open /dev/net/tun\n");
+	else if (tunnel_needs_check() == TUNNEL_LACKS_PORT)
+		buf_add_str(found, "tunnel \tUDP port 2377 is in use\n");
 }
 
 static const char *find_api_path(struct cli *cli)
@@ -234,8 +248,7 @@ static int doctor_run(struct cli *cli)
 		buf_printf(&found, "memory %ju\n", memory_mb);
 	if (!has_iptables(cli->arena))
 		buf_add_str(&found, "iptables\n");
-	if (!doctor_can_encrypt())
-		buf_add_str(&found, "tun\n");
+	check_tunnel_needs(&found);
 	doctor_check_kernel(&found);
 	safe_mode_check(o->run_dir ? o->run_dir : DAEMON_RUN_DIR, &found);
 	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200) {

@@ -171,6 +171,8 @@ void identity_request(struct buf *key, const struct trust_joiner *joiner, struct
 		json_put_str(&w, "Token", joiner->token);
 		json_put_str(&w, "Hostname", joiner->hostname);
 		json_put_u64(&w, "Level", LEVEL_OWN);
+		if (joiner->encryption_obstacle)
+			json_put_str(&w, "EncryptionObstacle", joiner->encryption_obstacle);
 	}
 	if (joiner && joiner->data_path_addr)
 		json_put_str(&w, "DataPathAddr", joiner->data_path_addr);

@@ -59,11 +59,12 @@ struct trust_joiner {
 	 * and has {"RepairToken", "Certificate", "Clone"}. */
 	const struct identity *earlier;
 	int is_clone;
+	const char *encryption_obstacle;	/* as in a node's description; may be NULL */
 };
 
 /* Creates a new private key, appended to key in PEM (the caller wipes it), and the request to
  * certify it, appended to request: {"CSR"}, and for a joining node (else NULL) {"Token",
- * "Availability", "Hostname", "DataPathAddr"}. */
+ * "Availability", "Hostname", "DataPathAddr", "EncryptionObstacle"}. */
 void identity_request(struct buf *key, const struct trust_joiner *joiner, struct buf *request);
 
 /* Saves the identity durably. */

@@ -108,6 +108,8 @@ static const struct field description_fields[] = {
 	ROW_TABLE(node_description, tls_info, "TLSInfo", FIELD_STRUCT, OMIT, &tls_info_table),
 	ROW(node_description, swarmbox_version, "SwarmboxVersion", FIELD_STRING, OMIT),
 	ROW(node_description, tunnel_key, "TunnelKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(node_description, encryption_obstacle, "SwarmboxEncryptionObstacle", FIELD_STRING,
+	    SINCE(7) | FIELD_CARRIED),
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(node_description, second_address, "SwarmboxSecondAddress", FIELD_STRING,
 	    OMIT),

@@ -65,6 +65,9 @@ struct node_description {
 	struct labels networks;	/* the engine's local networks: name -> driver */
 	const char *second_address;	/* in the other family, on the same interface */
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
+	/* Why the host cannot encrypt, as "CAUSE: REMEDY" without a full stop; it follows "node
+	 * NAME cannot encrypt, as ". NULL: it can, or its level is 6. */
+	const char *encryption_obstacle;
 	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
 	uint64_t level;		/* of its binary, see node_level */
 	int is_stopped;		/* the daemon was stopped; the containers and networks go on */

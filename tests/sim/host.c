@@ -691,6 +691,7 @@ static void start_due(struct sim *sim, struct happening *h)
 		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 		.devices = &host->devices, .oom_kill_ms = &host->oom_kill_ms,
+		.encryption_obstacle = &host->encryption_obstacle,
 		.fences = slice_of(host->fences), .stored = host->identity.stored,
 		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
 						       (int64_t)host->engine.since_ns,

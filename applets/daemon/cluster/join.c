@@ -6,6 +6,7 @@
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
+#include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/node/own_node.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -69,7 +70,8 @@ int join_begin(struct own_node *n, const struct join_wish *wish, struct joining 
 	const struct trust_joiner joiner = { wish->token, n->config->availability,
 					     wish->node->hostname, wish->node->data_path_addr,
 					     n->trust->anchor_count ? n->trust : NULL,
-					     wish->node->is_clone };
+					     wish->node->is_clone,
+					     tunnel_needs_obstacle(tunnel_needs_check()) };
 	struct token token;
 	int err = token_parse(slice_of(wish->token), &token);
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
+#include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/host/unit.h"
 #include "io/host_root.h"
 #include "model/same_path.h"
@@ -31,11 +32,6 @@ const char *in_image_net_settings(void)
 	return in_image() && access(NET_MOUNT "/ipv4", F_OK) == 0 ? NET_MOUNT : NET_SETTINGS;
 }
 
-int doctor_can_encrypt(void)
-{
-	return access("/dev/net/tun", F_OK) == 0 || access("/sys/module/wireguard", F_OK) == 0;
-}
-
 void in_image_check(struct problems *found)
 {
 	char option[48];
@@ -47,8 +43,8 @@ void in_image_check(struct problems *found)
 		if (!c->is_optional && lacks_capability(c->number))
 			problems_set(found, PROBLEM_IMAGE_OPTION, option, c->purpose);
 	}
-	if (!doctor_can_encrypt())
-		problems_set(found, PROBLEM_IMAGE_OPTION, TUN_OPTION, "encrypted networks");
+	if (tunnel_needs_check_device() != TUNNEL_LACKS_NOTHING)
+		problems_set(found, PROBLEM_IMAGE_OPTION, TUN_OPTION, "encryption");
 	if (!*host_root_path())
 		problems_set(found, PROBLEM_IMAGE_OPTION, SAME_PATH_HOST_OPTION,
 			     "virtual IPs, ACME and the folders of projects");
@@ -70,8 +66,10 @@ void in_image_explain(struct buf *found)
 		problems_clear(&all, PROBLEM_NFTABLES, NULL);
 		problems_clear(&all, PROBLEM_VXLAN, NULL);
 	}
-	if (problems_find(&all, PROBLEM_IMAGE_OPTION, TUN_OPTION))
+	if (problems_find(&all, PROBLEM_IMAGE_OPTION, TUN_OPTION)) {
 		problems_clear(&all, PROBLEM_TUN, NULL);
+		problems_clear(&all, PROBLEM_TUNNEL_RIGHTS, NULL);
+	}
 	if (!*host_root_path() || lacks_capability(CAP_NET_ADMIN) ||
 	    lacks_capability(CAP_SYS_CHROOT))
 		problems_clear(&all, PROBLEM_IPTABLES, NULL);

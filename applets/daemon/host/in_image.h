@@ -14,8 +14,6 @@ struct loop;
 bool in_image(void);
 /* Returns the folder through which this process writes the settings of /proc/sys/net. */
 const char *in_image_net_settings(void);
-/* Returns 1 if the kernel has WireGuard or a TUN device, one of which encrypted networks need. */
-int doctor_can_encrypt(void);
 /* Sets a problem for each missing option of `docker run`. Does nothing on a host. */
 void in_image_check(struct problems *found);
 /* Adds them to a doctor's findings (problems_write), and removes the findings that follow from

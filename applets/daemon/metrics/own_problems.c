@@ -2,6 +2,7 @@
  * host has stood still, the helpers are no later than the daemon. */
 #include "applets/daemon/metrics/own_problems.h"
 #include <signal.h>
+#include "applets/daemon/host/tunnel_needs.h"
 #include "applets/daemon/processes/processes.h"
 #include "applets/daemon/working/working.h"
 #include "io/helper_problems.h"
@@ -26,6 +27,18 @@ static void read_helper_problems(struct own_problems *own, const struct helper_p
 	}
 }
 
+/* A host that has passed is checked again only while its tunnel cannot start. */
+static void review_encryption(struct own_problems *own)
+{
+	const bool has_failed = problems_find(&own->all, PROBLEM_TUN, NULL) ||
+				problems_find(&own->all, PROBLEM_TUNNEL_RIGHTS, NULL) ||
+				problems_find(&own->all, PROBLEM_TUNNEL, NULL);
+
+	if (!own->has_checked_tunnel || own->encryption_obstacle || has_failed)
+		own->encryption_obstacle = tunnel_needs_obstacle(tunnel_needs_check());
+	own->has_checked_tunnel = true;
+}
+
 void own_problems_gather(struct own_problems *own, bool is_alone)
 {
 	const struct helper_process *helpers[WATCHED_HELPERS] = {
@@ -44,6 +57,7 @@ void own_problems_gather(struct own_problems *own, bool is_alone)
 	problems_write(&own->tries.rounds.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));
 	buf_done(&lines);
+	review_encryption(own);
 }
 
 void own_problems_done(struct own_problems *own)

@@ -11,8 +11,10 @@ struct own_problems {
 	struct problems *problems;
 	struct working *working;
 	struct helpers *helpers;
-	struct problems all; /* for worker_config */
+	struct problems all; /* for worker_config, as the next */
+	const char *encryption_obstacle;
 	struct tries tries; /* private, as the following */
+	bool has_checked_tunnel;
 	struct helper_pulse {
 		uint64_t beats;
 		uint32_t missed;

@@ -184,6 +184,8 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 	if (status->step->config.contacts)
 		now.contacts = *status->step->config.contacts;
 	now.tunnel_key = status->step->config.tunnel_key;
+	if (status->step->config.encryption_obstacle)
+		now.encryption_obstacle = *status->step->config.encryption_obstacle;
 	now.level = context_level(status->step);
 	if (status->step->config.program) {
 		now.swarmbox_version = status->step->config.program->version;

@@ -81,6 +81,7 @@ struct worker_config {
 	const struct strings *contacts;
 	int is_clone; /* another host runs this node: stop its containers, and take no tasks */
 	const char *tunnel_key; /* public, in base64; "": none yet */
+	const char *const *encryption_obstacle; /* as in the description; may be NULL */
 	const struct strings *devices; /* likewise (model/devices.h); may be NULL */
 	const int *engine_limits_logs; /* its own settings give logs a size; may be NULL */
 	const uint32_t *emulated; /* a set of docker/processor.h; may be NULL */
