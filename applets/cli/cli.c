@@ -73,6 +73,14 @@ int cli_failed(struct cli *cli, const struct errmsg *msg)
 	return cli_fail(cli, "%s", msg->text);
 }
 
+int cli_require_consent(struct cli *cli, const char *step, int has_yes, struct errmsg *msg)
+{
+	if (!step || has_yes || cli->ask(cli, "Continue?", CLI_TERMINAL_ONLY))
+		return 0;
+	return errmsg_set(msg, ERR_DENIED, "%s needs a yes, so nothing has changed: if that is "
+			  "meant, add --yes", step);
+}
+
 const char *cli_path(struct arena *a, const char *format, ...)
 {
 	struct buf out;

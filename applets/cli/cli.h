@@ -69,7 +69,11 @@ struct cli_input {
 	int is_raw;	/* pass each key on, also Ctrl-C, and do not echo it */
 };
 
-enum cli_consent { CLI_DECLINED, CLI_UNANSWERED, CLI_AGREED };
+/* Where the answer to a question may come from. */
+enum cli_answerer {
+	CLI_ANY_INPUT,		/* also a pipe, as for the questions of Docker's commands */
+	CLI_TERMINAL_ONLY,	/* a script's input stays unread; its terminal gets 30 s */
+};
 
 struct cli {
 	const struct command *command;
@@ -112,9 +116,9 @@ struct cli {
 	 */
 	int (*read_secret)(struct cli *cli, const char *prompt, struct buf *out,
 			   struct errmsg *msg);
-	/* Asks "Continue?" on a terminal. Returns an enum cli_consent: CLI_UNANSWERED without a
-	 * terminal, and after half a minute, as a script may have one, too. May be NULL. */
-	int (*may_continue)(struct cli *cli);
+	/* Prints the question and reads one line. Returns 1 for "y" or "yes"; 0 for any other line,
+	 * and without an answer. Every question of a command goes through here. */
+	int (*ask)(struct cli *cli, const char *question, enum cli_answerer from);
 	/* Returns 1 and the window's size if standard input is a terminal, else 0. */
 	int (*window)(struct cli *cli, uint64_t *height, uint64_t *width);
 	/* Passes standard input on while the command continues, until a call with NULL. 0, or
@@ -147,6 +151,10 @@ int cli_fail(struct cli *cli, const char *format, ...) __attribute__((format(pri
 int cli_failed(struct cli *cli, const struct errmsg *msg);
 /* Prints the same, and how to get help. Returns CLI_USAGE. */
 int cli_usage(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Asks on a terminal before a step such as "taking port 80 from ...", unless the command has --yes.
+ * Call it before the first change. step = NULL: there is nothing to ask. 0, or ERR_DENIED with
+ * msg. */
+int cli_require_consent(struct cli *cli, const char *step, int has_yes, struct errmsg *msg);
 
 /* Formats a path; percent-encodes each %s as a path segment or query value. Only %s is allowed. */
 const char *cli_path(struct arena *a, const char *format, ...)

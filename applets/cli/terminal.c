@@ -436,7 +436,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.env = get_environment, .folder = current_folder, .check_path = host_root_check,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
 		.send = send_hijacked,
-		.may_continue = terminal_input_ask,
+		.ask = terminal_input_ask,
 		.read_key = terminal_input_key, .stream = &terminal_stream,
 		.ask_program = terminal_program_ask,
 	};

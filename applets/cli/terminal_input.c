@@ -17,7 +17,7 @@
 #define SCREEN_OFF "\033[?7h\033[?25h\033[?1049l"
 
 enum { SEQUENCE_MS = 30 };	/* between the bytes that one key sends */
-enum { ANSWER_S = 30 };
+enum { ANSWER_MS = 30000, ANSWER_MAX = 16 };
 
 static struct termios cooked;
 static int is_raw, has_screen;
@@ -137,19 +137,30 @@ int terminal_input_key(struct cli *cli, uint64_t ms)
 	return found ? CLI_KEY_UP + (int)(found - finals) : 0;
 }
 
-/* A read would stop a job in the background. The end of the input is no answer. */
-int terminal_input_ask(struct cli *cli)
+/* A read would stop a job in the background. */
+static int has_user_at_terminal(const struct cli *cli)
 {
-	char line[64];
+	return cli->err_is_tty && tcgetpgrp(STDIN_FILENO) == getpgrp();
+}
 
-	if (!cli->err_is_tty || tcgetpgrp(STDIN_FILENO) != getpgrp())
-		return CLI_UNANSWERED;
+/* Reads byte by byte: the input after the line belongs to other programs. */
+int terminal_input_ask(struct cli *cli, const char *question, enum cli_answerer from)
+{
+	const int patience_ms = from == CLI_TERMINAL_ONLY ? ANSWER_MS : -1;
+	char line[ANSWER_MAX], byte = 0;
+	size_t n = 0;
+
+	if (from == CLI_TERMINAL_ONLY && !has_user_at_terminal(cli))
+		return 0;
 	ahead_forget(cli->ahead);
-	cli_printf(cli, CLI_ERR, "Continue? Without an answer, it does in %d s. [y/n] ", ANSWER_S);
-	const int ready = poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, ANSWER_S * 1000);
+	cli_printf(cli, CLI_ERR, "%s [y/N] ", question);
+	while (poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, patience_ms) > 0 &&
+	       read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
+		if (n < sizeof(line))
+			line[n++] = byte;
+	if (byte != '\n' || !isatty(STDIN_FILENO))
+		cli_printf(cli, CLI_ERR, "\n");
+	const struct slice answer = slice_trim_pasted((struct slice){ line, n });
 
-	if (ready > 0 && read(STDIN_FILENO, line, sizeof(line)) > 0)
-		return *line == 'y' || *line == 'Y' ? CLI_AGREED : CLI_DECLINED;
-	cli_printf(cli, CLI_ERR, "\n");
-	return ready >= 0 ? CLI_UNANSWERED : CLI_DECLINED;
+	return slice_is_nocase(answer, "y") || slice_is_nocase(answer, "yes");
 }

@@ -7,6 +7,6 @@
 int terminal_input_window(struct cli *cli, uint64_t *height, uint64_t *width);
 int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct errmsg *msg);
 int terminal_input_key(struct cli *cli, uint64_t ms);
-/* `may_continue` of struct cli. */
-int terminal_input_ask(struct cli *cli);
+/* `ask` of struct cli. */
+int terminal_input_ask(struct cli *cli, const char *question, enum cli_answerer from);
 #endif

@@ -96,6 +96,8 @@ const struct command compose_front = {
 		   "Do not ask before taking a port from routes, nor fail for ending one")
 #define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
 
+#define TAKES_PORTS UP('y', "yes", agrees, "Do not ask before taking a port from routes")
+
 static const struct option up_rows[] = {
 	CREATING_ROWS,
 	NO_DEPS,
@@ -291,7 +293,7 @@ static const struct option config_rows[] = {
 };
 
 static const struct option create_rows[] = { CREATING_ROWS, { .name = NULL } };
-static const struct option scale_rows[] = { NO_DEPS, { .name = NULL } };
+static const struct option scale_rows[] = { NO_DEPS, TAKES_PORTS, { .name = NULL } };
 
 #define RUN(...) ROW_OF(one_off_options, __VA_ARGS__)
 
@@ -320,6 +322,7 @@ static const struct option run_rows[] = {
 	RUN('v', "volume", LIST, "source:target", volumes, "Mount a volume or a folder"),
 	RUN(0, "volumes", LIST, "source:target", volumes, "The same"),
 	RUN('w', "workdir", STRING, NULL, working_dir, "Working directory of the command"),
+	TAKES_PORTS,
 	{ .name = NULL },
 };
 

@@ -70,8 +70,6 @@ struct compose_edge {
 	int (*finish)(struct cli *cli);
 	/* As cli->wait, after Ctrl-C: the next one ends the process. */
 	int (*pause)(struct cli *cli, uint64_t ms);
-	/* Asks "Are you sure?". Returns 1 for yes. */
-	int (*confirm)(struct cli *cli);
 	/* Returns 1 if a program of this computer has the published port. */
 	int (*is_port_busy)(const struct port_config *port);
 	/* Starts a copy of the process, which calls `take` with 0 if this process dies; take = NULL

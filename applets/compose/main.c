@@ -168,15 +168,6 @@ static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 	return 0;
 }
 
-static int confirm_at_terminal(struct cli *cli)
-{
-	char line[64] = "";
-
-	ahead_forget(cli->ahead);
-	output_printf(OUTPUT_ERR, "Are you sure? [y/N] ");
-	return fgets(line, sizeof(line), stdin) && (*line == 'y' || *line == 'Y');
-}
-
 static int is_host_port_busy(const struct port_config *port)
 {
 	struct errmsg ignored = { "" };
@@ -390,7 +381,6 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.read = read_helper_program,
 		.finish = finish_helper_program,
 		.pause = pause_after_interrupt,
-		.confirm = confirm_at_terminal,
 		.is_port_busy = is_host_port_busy,
 		.extract = &extract_to_disk,
 		.guard = set_process_guard,

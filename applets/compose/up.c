@@ -669,7 +669,7 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	if (project_load(cli, PROJECT_WHOLE, keys, p, &u->msg) < 0 || up_check(u, keys) < 0)
 		return cli_failed(cli, &u->msg);
 	one_host_warn_of_eth0(p);
-	if (one_host_confirm_routes(p, o, &u->routes, &u->msg) < 0)
+	if (one_host_confirm_routes(p, o, NULL, &u->routes, &u->msg) < 0)
 		return cli_failed(cli, &u->msg);
 	u->is_first = !p->service_count;
 	u->has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&

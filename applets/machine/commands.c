@@ -96,15 +96,6 @@ int commands_state(struct machine *m, enum machine_state *state, struct errmsg *
 	return err;
 }
 
-int commands_confirm(struct cli *cli, const char *question)
-{
-	char answer[8] = "";
-	struct world *w = commands_world(cli);
-
-	w->ask(w, question, answer, sizeof(answer));
-	return answer[0] == 'y' || answer[0] == 'Y';
-}
-
 /* ---- the table -------------------------------------------------------------------------- */
 
 #define OPTION(letter_, name_, kind_, member, help_) \

@@ -79,8 +79,6 @@ int commands_each(struct cli *cli, int (*job)(struct cli *cli, struct machine *m
  * first result that is not 0. */
 int commands_parallel(struct cli *cli, uint32_t count,
 		      int (*call)(void *context, uint32_t i, struct buf *out), void *context);
-/* Asks the question, and returns 1 if the answer is yes. */
-int commands_confirm(struct cli *cli, const char *question);
 /* Prints "swarmbox: machine create: NAME: msg" on stderr. Returns CLI_FAILED. */
 int commands_failed(struct cli *cli, const struct machine *m, const struct errmsg *msg);
 #endif

@@ -222,8 +222,8 @@ int control_renew(struct cli *cli)
 	const struct machine_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
-	if (o->force <= 0 && !commands_confirm(cli, "Regenerate TLS machine certs?  Warning: this "
-		"is irreversible. (y/n): "))
+	if (o->force <= 0 && !cli->ask(cli, "Regenerate TLS machine certs?  Warning: this "
+		"is irreversible.", CLI_ANY_INPUT))
 		return 0;
 	if (o->client_certs > 0 && certificates_renew(commands_world(cli), cli->arena,
 		commands_store(cli), &msg) < 0)

@@ -639,7 +639,7 @@ int create_remove(struct cli *cli)
 		cli_printf(cli, CLI_OUT, "%s%s", i ? ", " : "", cli->args[i]);
 	cli_printf(cli, CLI_OUT, "\nWARNING: This also deletes the machines at their provider. "
 		"Hosts without a provider keep running.\n");
-	if (o->force <= 0 && o->yes <= 0 && !commands_confirm(cli, "Are you sure? (y/n): "))
+	if (o->force <= 0 && o->yes <= 0 && !cli->ask(cli, "Are you sure?", CLI_ANY_INPUT))
 		return 0;
 	status = prepare_removals(cli);
 	return status ? status : commands_parallel(cli, (uint32_t)cli->arg_count, remove_job, cli);

@@ -67,9 +67,6 @@ struct world {
 	/* Tests whether TCP connections to host (a name or an address) are accepted. 0,
 	 * ERR_TIMEOUT, ERR_UNAVAILABLE, ERR_NOT_FOUND (no such name). */
 	int (*dial)(struct world *w, const char *host, uint16_t port, uint64_t timeout_ms);
-	/* Prints the question on stderr, and reads the first characters of a line from standard
-	 * input; "" if there is no input. */
-	void (*ask)(struct world *w, const char *question, char *answer, size_t size);
 	/* Waits. Returns 1 if Ctrl-C was pressed, now or earlier: then clean up, and end. */
 	int (*wait)(struct world *w, uint64_t ms);
 	/* Forgets that Ctrl-C was pressed, for the requests that clean up. */

@@ -72,10 +72,8 @@ int network_prune_run(struct cli *cli)
 	int err = 0;
 
 	buf_init(&text, CLI_TEXT_MAX);
-	if (f->force <= 0 && (cli->read_secret(cli, "Remove all unused networks? [y/N] ", &text,
-					       &msg) < 0 || (*buf_str(&text) | ' ') != 'y'))
+	if (f->force <= 0 && !cli->ask(cli, "Remove all unused networks?", CLI_ANY_INPUT))
 		err = errmsg_set(&msg, ERR_DENIED, "not confirmed: answer y, or use --force");
-	buf_reset(&text);
 	buf_add_str(&text, "/networks/prune");
 	if (err == 0)
 		err = cli_filters(&text, &f->filters, NULL, &msg);

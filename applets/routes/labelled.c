@@ -402,14 +402,14 @@ void labelled_served(struct arena *a, const struct service *service,
 	joined_apply(&j, &groups);
 }
 
-struct strings labelled_expected(struct arena *a, const struct service_spec *spec)
+struct labelled labelled_expected(struct arena *a, const struct service_spec *spec)
 {
 	const struct service deployed = { .spec = *spec, .has_traefik_routes = 1,
 					  .has_joined_labels = 1 };
 	struct labelled routes;
 
 	labelled_served(a, &deployed, &(struct traefik_shared){ 0 }, &routes);
-	return routes.texts;
+	return routes;
 }
 
 const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,

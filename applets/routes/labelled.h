@@ -56,8 +56,8 @@ void labelled_served(struct arena *a, const struct service *service,
 const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,
 				     const struct traefik_shared *shared,
 				     const struct labelled *routes);
-/* Returns the texts of the routes that a deploy of the spec gives in an empty swarm, in a. */
-struct strings labelled_expected(struct arena *a, const struct service_spec *spec);
+/* Returns the routes that a deploy of the spec gives in an empty swarm, in a. */
+struct labelled labelled_expected(struct arena *a, const struct service_spec *spec);
 /* Lists the texts of the valid routes in swarmbox's own labels, in a. ERR_INVALID with msg: one of
  * these labels is wrong. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,

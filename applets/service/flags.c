@@ -154,7 +154,9 @@ static const char *const service_modes[] = {
 	ROW("with-registry-auth", 0, OPTION_FLAG, with_registry_auth, NULL, \
 	    "Give the nodes your login for the image's registry", NULL), \
 	ROW("workdir", 'w', OPTION_STRING, workdir, NULL, \
-	    "Working folder inside the container", NULL)
+	    "Working folder inside the container", NULL), \
+	ROW("yes", 'y', OPTION_FLAG, agrees, NULL, \
+	    "Do not ask before taking a port from routes", NULL)
 
 const struct option service_create_options[] = {
 	ROW("config", 0, OPTION_LIST, config, NULL,

@@ -19,7 +19,7 @@ struct service_update_flags {	/* --update-* and --rollback-* */
 };
 
 struct service_flags {
-	int detach, quiet;		/* for the command itself, not for the service */
+	int detach, quiet, agrees;	/* for the command itself, not for the service */
 	int force, rollback;		/* only update */
 	const char *name;		/* only create */
 	const char *image, *args;	/* only update; for create they are arguments */

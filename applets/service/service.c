@@ -10,11 +10,13 @@
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
 #include "applets/spec/environment.h"
+#include "applets/spec/taken_ports.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
 #include "docker/reference.h"
 #include "model/session.h"
 #include "model/settings.h"
+#include "model/volume.h"
 
 /* ---- environment ------------------------------------------------------------- */
 
@@ -140,6 +142,20 @@ static int post_service(struct cli *cli, const char *path, struct slice body,
 	return 0;
 }
 
+/* ports: has those of the stored service. */
+static int confirm_new_ports(struct taken_ports *ports, const struct service_spec *spec,
+			     const struct service_flags *f, struct errmsg *msg)
+{
+	struct taken_routes taken;
+
+	ports->stack = labels_get(&spec->labels, VOLUME_STACK_LABEL);
+	ports->service = spec->name;
+	taken_ports_want(ports, slice_of(spec->name).len ? spec->name : "the service", spec, false);
+	if (taken_ports_warn(ports, &taken, msg) < 0)
+		return ERR_IO;
+	return cli_require_consent(ports->cli, taken.step, f->agrees == OPTION_YES, msg);
+}
+
 /* Applies the options. 0, CLI_USAGE, or an error with msg. */
 static int apply_flags(struct cli *cli, void *context, struct service_spec *spec,
 		       struct errmsg *msg)
@@ -147,11 +163,15 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 	struct task_spec *task = &spec->task_template;
 	const struct task_spec *stored = model_copy(cli->arena, &task_spec_table, task);
 	struct service_flags *f = context;
+	struct taken_ports ports = { .cli = cli };
 
+	taken_ports_hold(&ports, spec);
 	if (run_flags_read_files(cli, f, msg) < 0)
 		return ERR_INVALID;
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
+	if (confirm_new_ports(&ports, spec, f, msg) < 0)
+		return ERR_DENIED;
 	resolve_zone(cli, &spec->labels);
 	cli->is_quiet = f->quiet == OPTION_YES;
 	if (f->image || settings_of_container(task->container_spec).keeps_data)
@@ -287,6 +307,7 @@ static int is_mixed(const struct service_flags *f)
 	alone.rollback = f->rollback;
 	alone.detach = f->detach;
 	alone.quiet = f->quiet;
+	alone.agrees = f->agrees;
 	return f->rollback && memcmp(&alone, f, sizeof(alone)) != 0;
 }
 

@@ -1,30 +1,65 @@
 /* Implements conversion.h. */
 #include "applets/stack/conversion.h"
+#include <string.h>
+#include "docker/project_labels.h"
 #include "model/kept.h"
 
-static int replaces_composed_service(const struct stack *stack, const struct plan_state *state)
+static bool is_composed_spec(const struct service_spec *spec)
 {
-	OBJECTS_EACH(service_spec, wanted, &stack->services) {
-		const struct service *s = objects_find_named(&state->services, wanted->name);
-
-		if (s && labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) &&
-		    !labels_get(&wanted->labels, KEPT_COMPOSE_LABEL))
-			return 1;
-	}
-	return 0;
+	return labels_get(&spec->labels, KEPT_COMPOSE_LABEL) != NULL;
 }
 
-int conversion_confirm(struct cli *cli, const struct stack *stack, const struct plan_state *state,
-		       int asks, struct errmsg *msg)
+static const struct service_spec *find_wanted_spec(const struct stack *stack, const char *name)
 {
-	if (!replaces_composed_service(stack, state))
-		return 0;
+	OBJECTS_EACH(service_spec, wanted, &stack->services)
+		if (strcmp(wanted->name, name) == 0)
+			return wanted;
+	return NULL;
+}
+
+static bool is_stack_member(const struct stack *stack, const struct service_spec *spec)
+{
+	return strcmp(objects_label(&spec->labels, STACK_LABEL), stack->name) == 0 &&
+	       strcmp(objects_label(&spec->labels, PROJECT_ONE_OFF_LABEL), "True") != 0;
+}
+
+static bool has_plain_service(const struct stack *stack)
+{
+	OBJECTS_EACH(service_spec, wanted, &stack->services)
+		if (!is_composed_spec(wanted))
+			return true;
+	return false;
+}
+
+/* A project's services that an earlier conversion has left cause no further question. */
+static bool converts_project(const struct stack *stack, const struct plan_state *state, bool prunes)
+{
+	uint32_t members = 0, composed = 0;
+
+	OBJECTS_EACH(service, s, &state->services) {
+		if (!is_stack_member(stack, &s->spec))
+			continue;
+		members++;
+		if (!is_composed_spec(&s->spec))
+			continue;
+		composed++;
+		const struct service_spec *wanted = find_wanted_spec(stack, s->spec.name);
+
+		if (wanted ? !is_composed_spec(wanted) : prunes)
+			return true;
+	}
+	return composed && composed == members && has_plain_service(stack);
+}
+
+const char *conversion_warn(struct cli *cli, const struct stack *stack,
+			    const struct plan_state *state, bool prunes)
+{
+	if (!converts_project(stack, state, prunes))
+		return NULL;
 	cli_printf(cli, CLI_ERR,
 		   "warning: %s is a Compose project, and this deploy makes it a stack: it leaves "
 		   "'compose ls', and its containers are replaced, without .env and the keys that "
 		   "only Compose has. To release the project, run 'swarmbox compose up'\n",
 		   stack->name);
-	if (asks && cli->may_continue && !cli->may_continue(cli))
-		return errmsg_set(msg, ERR_DENIED, "cancelled: nothing has changed");
-	return 0;
+	return arena_printf(cli->arena, "making a stack of the project %s", stack->name);
 }

@@ -25,6 +25,8 @@ const struct option history_rollback_rows[] = {
 	  offsetof(struct rollback_options, force), NULL },
 	{ "quiet", 'q', OPTION_FLAG, NULL, NULL, "Do not show progress",
 	  offsetof(struct rollback_options, quiet), NULL },
+	{ "yes", 'y', OPTION_FLAG, NULL, NULL, "No effect: a rollback asks nothing",
+	  offsetof(struct rollback_options, unused), NULL },
 	{ .name = NULL },
 };
 
@@ -490,18 +492,17 @@ static void refresh_versions(struct cli *cli, const char *stack)
 		cli, cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name)));
 }
 
-/* Names the revisions that a rollback without a number would skip. Returns 0 if the user declines.
- * The rollback reports an error itself, and its answer names what it has skipped beyond these. */
-static int confirm_skips(struct following *f)
+/* Names the revisions that a rollback without a number would skip. The rollback reports an error
+ * itself, and its answer names what it has skipped beyond these. */
+static void warn_of_skips(struct following *f)
 {
 	struct errmsg ignored = { "" };
 	const struct json *all;
 
 	if (get_stack_history(f->cli, f->cli->arena, f->stack, &all, &ignored) < 0)
-		return 1;
+		return;
 	for (const struct json *r = json_first(all); r; r = json_next(r))
 		print_new_warnings(f->cli, json_get(r, "Skips"), &f->warned);
-	return !f->warned.count || !f->cli->may_continue || f->cli->may_continue(f->cli);
 }
 
 int history_roll_back(struct cli *cli, const char *stack, const char *revision)
@@ -522,8 +523,8 @@ int history_roll_back(struct cli *cli, const char *stack, const char *revision)
 
 	if (revision && !*revision)
 		return cli_usage(cli, "the revision is empty: give its number, or omit it");
-	if (!revision && !confirm_skips(&f))
-		return cli_fail(cli, "cancelled: nothing has changed");
+	if (!revision)
+		warn_of_skips(&f);
 	if (err == 0)
 		refresh_versions(cli, stack);
 	if (err < 0 || cli_call_shown(cli, &request, cli->arena, &answer, &msg) < 0)

@@ -13,7 +13,7 @@
 struct stack_deploy;
 
 struct rollback_options {
-	int detach, force, quiet;
+	int detach, force, quiet, unused;
 };
 
 extern const struct option history_rows[], history_rollback_rows[];

@@ -6,6 +6,7 @@
 #include "applets/cli/resolve.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/service_table.h"
+#include "applets/spec/taken_ports.h"
 #include "applets/stack/changes.h"
 #include "applets/stack/checkout.h"
 #include "applets/stack/config.h"
@@ -232,6 +233,28 @@ static const struct task_spec *keep_stored_data(struct cli *cli, const struct pl
 	return task;
 }
 
+/* Names all that needs a yes, and then asks once. `diff` only names it. */
+static int confirm_stack_deploy(struct cli *cli, const struct stack *stack,
+				const struct plan_state *state, struct errmsg *msg)
+{
+	const struct deploy_options *o = cli->options;
+	const char *conversion = conversion_warn(cli, stack, state, o->prune == OPTION_YES);
+	struct taken_ports ports = { .cli = cli, .stack = stack->name };
+	struct taken_routes taken;
+
+	OBJECTS_EACH(service, s, &state->services)
+		if (strcmp(objects_label(&s->spec.labels, STACK_LABEL), stack->name) == 0)
+			taken_ports_hold(&ports, &s->spec);
+	OBJECTS_EACH(service_spec, spec, &stack->services)
+		taken_ports_want(&ports, spec->name, spec, false);
+	if (taken_ports_warn(&ports, &taken, msg) < 0)
+		return ERR_IO;
+	if (is_diff_command(cli))
+		return 0;
+	return cli_require_consent(cli, conversion ? conversion : taken.step,
+				   o->agrees == OPTION_YES, msg);
+}
+
 /* Asks the registries for the digests of the services' images, and checks their specs. */
 static int resolve_stack(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 			 struct errmsg *msg)
@@ -256,8 +279,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		return ERR_UNSUPPORTED;
 	if (renames_check(cli, stack, state, o->prune == OPTION_YES ? NULL : "--prune", msg) < 0)
 		return ERR_INVALID;
-	if (!is_diff_command(cli) &&
-	    conversion_confirm(cli, stack, state, o->agrees != OPTION_YES, msg) < 0)
+	if (confirm_stack_deploy(cli, stack, state, msg) < 0)
 		return ERR_DENIED;
 	return o->resolve_image.value == RESOLVE_NEVER ? 0 :
 		resolve_images(cli, tasks, stored, n, RESOLVE_KEEPS |
@@ -702,7 +724,8 @@ static const struct option deploy_options[] = {
 	  offsetof(struct deploy_options, quiet), NULL },
 	{ "rollback-on-failure", 0, OPTION_FLAG, NULL, NULL, HISTORY_UNDO_HELP,
 	  offsetof(struct deploy_options, rolls_back), NULL },
-	{ "yes", 'y', OPTION_FLAG, NULL, NULL, "Do not ask before making a stack of a project",
+	{ "yes", 'y', OPTION_FLAG, NULL, NULL,
+	  "Do not ask before making a stack of a project, or taking a port from routes",
 	  offsetof(struct deploy_options, agrees), NULL },
 	RESOLVE_IMAGE, REGISTRY_AUTH,
 	{ .name = NULL },

@@ -476,9 +476,9 @@ static void pass_no_signals(void)
 {
 }
 
-static int confirm_nothing(struct cli *cli)
+static int answer_nothing(struct cli *cli, const char *question, enum cli_answerer from)
 {
-	(void)cli;
+	(void)cli, (void)question, (void)from;
 	return 0;
 }
 
@@ -520,13 +520,13 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 {
 	const struct applet *applet = applet_find(commands, slice_of(words[0]));
 	int first = applet && !applet_is_single(applet), status = 0;
-	struct compose_edge edge = { .pause = pass_time, .confirm = confirm_nothing,
-				     .guard = keep_guard, .pass_signals = pass_no_signals };
+	struct compose_edge edge = { .pause = pass_time, .guard = keep_guard,
+				     .pass_signals = pass_no_signals };
 	struct arena a;
 	struct cli cli = { .arena = &a, .host = shell->host->name, .edge = &edge,
 		.world = shell, .exchange = exchange_in_sim, .write = write_output,
 		.now_ms = sim_now_ms, .wall_ns = sim_wall_ns, .wait = pass_time,
-		.read_file = read_named_file, .read_secret = read_no_secret,
+		.read_file = read_named_file, .read_secret = read_no_secret, .ask = answer_nothing,
 		.window = has_no_window, .pass_input = pass_no_input,
 		.env = no_variable, .folder = root_folder };
 

@@ -3,8 +3,8 @@
 #include <string.h>
 #include "applets/compose/record/homes.h"
 #include "applets/routes/labelled.h"
-#include "applets/routes/route.h"
 #include "applets/routes/traefik/labels.h"
+#include "applets/spec/taken_ports.h"
 #include "model/affinity.h"
 #include "model/kept.h"
 #include "model/run.h"
@@ -64,119 +64,36 @@ void one_host_warn_of_eth0(const struct project *p)
 
 /* ---- routes ---- */
 
-static int takes_route_port(const struct service_spec *spec, struct lb_listen route)
+/* A release that the managers judge would fail for ending a route of the project itself. */
+static void guard_own_routes(const struct project *p, struct taken_ports *ports)
 {
-	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
-		if (labelled_takes_port(LIST_AT(&spec->endpoint_spec->ports, struct port_config, i),
-					&route))
-			return 1;
-	return 0;
-}
-
-/* Returns the chosen member that takes this port, unless the project has it already; or NULL. */
-static const struct member *find_port_taker(const struct project *p, struct lb_listen at)
-{
-	for (uint32_t i = 0; i < p->service_count; i++)
-		if (takes_route_port(&p->services[i].spec, at))
-			return NULL;
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
-		if (m->is_chosen && takes_route_port(m->spec, at))
-			return m;
-	return NULL;
-}
-
-static int warn_of_displaced_route(const struct project *p, const char *service, const char *text)
-{
-	struct lb_route *r;
-	int is_displaced = 0;
-
-	if (route_parse(text, &r, NULL) < 0)
-		return 0;
-	for (uint32_t i = 0; i < r->listen_count && !strstr(r->set.name, LABELLED_TRAEFIK); i++) {
-		const struct member *m = find_port_taker(p, r->listens[i]);
-
-		if (!m)
-			continue;
-		is_displaced = 1;
-		cli_printf(
-			p->cli, CLI_ERR,
-			"warning: %s takes port %u from the route of %s (%s): to keep that route, "
-			"publish another port, or give %s a route of its own\n",
-			m->details->key, r->listens[i].port, service,
-			r->set.host.count ? r->set.host.items[0] : "all hosts", m->details->key);
-	}
-	route_free(r);
-	return is_displaced;
-}
-
-/* Returns 1 after a warning about the routes of the project itself, or else about all others. */
-static int warn_of_displaced_routes(const struct project *p, const struct objects *services,
-				    int are_own)
-{
-	struct arena *a = p->cli->arena;
-	int is_displaced = 0;
-
-	OBJECTS_EACH(service, s, services) {
-		const int is_own =
-			strcmp(objects_label(&s->spec.labels, STACK_LABEL), p->name) == 0;
-		const struct member *m = is_own ? project_find(p, s->spec.name) : NULL;
-
-		if (is_own != are_own || (is_own && !m))
-			continue;
-		const struct strings texts =
-			labelled_expected(a, m && m->is_chosen ? m->spec : &s->spec);
-
-		for (uint32_t i = 0; i < texts.count; i++)
-			is_displaced |= warn_of_displaced_route(p, s->spec.name, texts.items[i]);
-	}
-	return is_displaced;
-}
-
-static bool has_stored_port(const struct project *p, const struct port_config *wanted)
-{
-	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
-		if (!s->spec.endpoint_spec)
-			continue;
-		OBJECTS_EACH(port_config, port, &s->spec.endpoint_spec->ports)
-			if (model_equal(&port_config_table, port, wanted))
-				return true;
-	}
-	return false;
-}
-
-static bool publishes_new_port(const struct project *p)
-{
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (!m->is_chosen || !m->spec->endpoint_spec)
-			continue;
-		OBJECTS_EACH(port_config, port, &m->spec->endpoint_spec->ports)
-			if (!has_stored_port(p, port))
-				return true;
-	}
-	return false;
+		if (m->stored && labelled_has_routes(&m->stored->spec))
+			taken_ports_guard(ports, m->is_chosen ? m->spec : &m->stored->spec);
 }
 
 int one_host_confirm_routes(const struct project *p, const struct up_options *o,
-			    const char **routes, struct errmsg *msg)
+			    const struct member *one_off, const char **routes, struct errmsg *msg)
 {
-	struct objects all = { 0 };
+	const bool is_judged = o->wait > 0 || o->rolls_back > 0;
+	struct taken_ports ports = { .cli = p->cli, .stack = p->name };
+	struct taken_routes taken;
 
-	if (publishes_new_port(p) &&
-	    objects_list(p->cli, p->cli->arena, "/services", &service_table, &all, msg) < 0)
+	for (uint32_t i = 0; i < p->service_count; i++)
+		taken_ports_hold(&ports, &p->services[i].spec);
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_chosen)
+			taken_ports_want(&ports, m->details->key, m->spec, m == one_off);
+	if (is_judged)
+		guard_own_routes(p, &ports);
+	if (taken_ports_warn(&ports, &taken, msg) < 0)
 		return ERR_IO;
-	const int is_judged = o->wait > 0 || o->rolls_back > 0;
-	const int takes_own = is_judged && warn_of_displaced_routes(p, &all, 1);
-	const int takes_any = warn_of_displaced_routes(p, &all, 0) || takes_own;
-	int answer = CLI_UNANSWERED;
-
-	if (takes_any && o->agrees <= 0 && !p->is_dry && p->cli->may_continue)
-		answer = p->cli->may_continue(p->cli);
-	if (o->agrees > 0 || (takes_own && answer == CLI_AGREED))
+	if (!p->is_dry && cli_require_consent(p->cli, taken.step, o->agrees > 0, msg) < 0)
+		return ERR_DENIED;
+	if (o->agrees > 0 || taken.has_guarded)
 		*routes = "end";
 	else
 		*routes = is_judged ? "keep" : NULL;
-	if (answer == CLI_DECLINED)
-		return errmsg_set(msg, ERR_DENIED, "cancelled: nothing has changed");
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/compose/steps/one_host.h"
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/stack/dotenv.h"
@@ -313,7 +314,8 @@ int run_one_off(struct cli *cli)
 	p->is_quiet |= o->quiet > 0;
 	u.one_off = project_member(p, slice_of(cli->args[0]));
 	ahead_announce(cli, path_of_namesakes(p, name));
-	if (up_check(&u, &key) < 0 || check_one_off(&u, name) < 0)
+	if (up_check(&u, &key) < 0 || check_one_off(&u, name) < 0 ||
+	    one_host_confirm_routes(p, &u.o, u.one_off, &u.routes, &u.msg) < 0)
 		return cli_failed(cli, &u.msg);
 	project_mute(p, 1);
 	status = up_deploy(&u);

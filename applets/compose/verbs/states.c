@@ -238,7 +238,7 @@ int states_remove(struct cli *cli)
 	for (uint32_t i = 0; i < names.count; i++)
 		cli_printf(cli, CLI_OUT, "%s %s", i ? "," : "Going to remove", names.items[i]);
 	cli_printf(cli, CLI_OUT, "\n");
-	if (o->force <= 0 && !p.edge->confirm(cli))
+	if (o->force <= 0 && !cli->ask(cli, "Are you sure?", CLI_ANY_INPUT))
 		return 0;
 	project_mute(&p, 1);
 	const int status =

@@ -70,18 +70,6 @@ static void write_world_text(struct world *w, int to, struct slice text)
 	(void)output_write(to, text);	/* output_done reports a failure */
 }
 
-static void ask_user(struct world *w, const char *question, char *answer, size_t size)
-{
-	size_t n = 0;
-	char byte;
-
-	write_world_text(w, WORLD_ERR, slice_of(question));
-	while (read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
-		if (n + 1 < size)
-			answer[n++] = byte;
-	answer[n] = '\0';
-}
-
 /* ---- files ------------------------------------------------------------------------------ */
 
 static int read_world_file(struct world *w, const char *path, size_t max, struct buf *out,
@@ -134,7 +122,7 @@ static void lock_store(struct world *w, const char *folder)
 void edge_init(struct edge *e)
 {
 	*e = (struct edge){ .world = {
-		.exchange = exchange_http, .run = edge_run, .dial = dial_host, .ask = ask_user,
+		.exchange = exchange_http, .run = edge_run, .dial = dial_host,
 		.wait = edge_wait, .forget_interrupt = edge_forget_interrupt,
 		.now_ms = world_now_ms, .wall_ns = world_wall_ns, .random = fill_random,
 		.env = read_variable, .write = write_world_text, .read_file = read_world_file,

@@ -50,7 +50,7 @@ done
 check "  the secret stays" fails staging_web sb 1 secret rm token
 check "  health names the worker that lacks it" eventually 30 has 'h2.*request-header-secret.*swarmbox.tls' health
 
-check "port 80 of the worker" has 'on the nodes of its tasks' create_other --constraint node.hostname==h2 -p mode=host,published=80,target=80
+check "port 80 of the worker" has 'on the nodes of its tasks' create_other --yes --constraint node.hostname==h2 -p mode=host,published=80,target=80
 check "  goes to the service" eventually 40 has '^other' ask 2 router.test
 check "  and the manager's stays" has X-Name ask 1 router.test
 check "  as health says" has 'other publishes port 80 on h2' health
@@ -59,7 +59,8 @@ check "  and the routes return" eventually 30 has X-Name ask 2 shop.test
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=router.test -keyout - 2>/dev/null >"$LAB_TMP/site"
 check "a certificate" sb 1 secret create site "$LAB_TMP/site"
 check "  for routers" sb 1 swarm update --traefik-cert site
-check "port 80 of all nodes" has 'other publishes port 80/tcp' create_other -p 80:80
+check "port 80 of all nodes needs a yes" fails 'add --yes' create_other -p 80:80
+check "  which --yes gives" has 'other publishes port 80/tcp' create_other --yes -p 80:80
 check "  goes to the service" eventually 40 has '^other' ask 1 router.test
 check "  and HTTPS stays" has "x-name: staging" ask 1 https://router.test
 lab_end

@@ -112,27 +112,4 @@ check "  then the old container stops" eventually 10 is 1 running 1 --filter lab
 check "a server that needs 90 s is released" ended slow
 check "  up has said what it awaits" said slow 'waiting: port 80 of its route .* no TCP port'
 check "  no request has failed" is "v1 v2" answers slow
-
-# ---- other sites' port ----
-
-echo 'services: {web: {image: lab/box, ports: ["80:80"]}}' >"$LAB_TMP/greedy.yaml"
-# typed TEXT OPTION: `up` on a terminal that stays open.
-typed() {
-	x 1 python3 -c 'import os, pty, sys
-typed, keys = os.pipe()
-os.write(keys, sys.argv[1].encode())
-os.dup2(typed, 0)
-sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[2:])))' "$1" \
-		"$SWARMBOX" compose -p greedy -f "$LAB_TMP/greedy.yaml" up -d "${@:2}" >"$LAB_TMP/greedy.said"
-}
-has_taken_port() { has greedy_web sb 1 service ls && c greedy down; }
-check "up asks before it takes the routes' port" exits 1 typed $'n\n'
-check "  and names them" said greedy 'web takes port 80 from the route of slow_web \(slow.test\)'
-check "  no changes nothing" not has greedy sb 1 network ls
-check "  yes continues" typed $'y\n'
-check "    down" has_taken_port
-check "  --yes continues" typed $'n\n' --yes
-check "    down" has_taken_port
-check "  so does a terminal without an answer" typed ''
-check "    after the question" said greedy 'Continue\?'
 lab_end

@@ -1,5 +1,5 @@
 #!/bin/bash
-# On a terminal, `up` asks before it ends its own route, and `rollback` before it skips a revision.
+# On a terminal, `up` asks before it takes a route's port, and only a yes continues. A rollback asks nothing.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2329
 . "$(dirname "$0")/../lib.sh"
 lab_begin 1
@@ -27,14 +27,33 @@ END
 check "a swarm of one" sb 1 init
 check "the shop starts" c up --wait
 echo '  admin: {image: lab/box, ports: ["80:80"], stop_grace_period: 1s}' >>"$LAB_TMP/shop.yaml"
-check "no answer confirms nothing" exits 1 typed '' up -d --rollback-on-failure
-check "  the route serves again" eventually 20 is shop get
-check "--wait fails" exits 1 c up --wait
-check "  unless --yes confirms" c up --wait --yes
-check "a rollback asks before it skips that failure" exits 1 typed $'n\n' rollback
-check "  no changes nothing" has shop_admin sb 1 service ls
-check "  yes continues" typed $'y\n' rollback
-check "  the route serves again" eventually 20 is shop get
+check "no answer is a no" exits 1 typed '' up -d --rollback-on-failure
+check "  which changes nothing" not has shop_admin sb 1 service ls
 check "yes confirms the route's end" typed $'y\n' up -d --rollback-on-failure
 check "  and the release stays" has shop_admin sb 1 service ls
+check "a rollback" c rollback
+check "  brings the route back" eventually 20 is shop get
+
+sed -i 's/"80:80"/{published: 80, target: 80, mode: host}/' "$LAB_TMP/shop.yaml"
+check "in host mode, --wait fails" exits 1 c up --wait
+check "  unless --yes confirms" c up --wait --yes
+check "a rollback skips that failure without a question" has 'the rollback skips revision' typed $'n\n' rollback
+check "  the route serves again" eventually 20 is shop get
+
+echo 'services: {web: {image: lab/box, ports: ["80:80"], stop_grace_period: 1s}}' >"$LAB_TMP/greedy.yaml"
+SHOP=(compose -p greedy -f "$LAB_TMP/greedy.yaml")
+piped() { echo y | sb 1 "${SHOP[@]}" "$@"; }
+has_taken_port() { has greedy_web sb 1 service ls && c down; }
+check "another project's up names the route" fails 'web takes port 80 from the route of shop_web \(shop.test\)' \
+	typed $'n\n' up -d
+check "  an empty line is a no" exits 1 typed $'\n' up -d
+check "  so is another word" exits 1 typed $'yesterday\n' up -d
+check "  and the end of the input" exits 1 typed $'\4' up -d
+check "  a script's input is no answer" fails 'add --yes$' piped up -d
+check "  nothing has changed" not has greedy sb 1 network ls
+check "  and the route serves" is shop get
+check "yes continues" typed $'yes\n' up -d
+check "  down" has_taken_port
+check "--yes continues" typed $'n\n' up -d --yes
+check "  down" has_taken_port
 lab_end

@@ -7,7 +7,7 @@ FILE=$LAB_TMP/compose.yml
 BOX='image: lab/box, command: [sleep, "1000"], stop_signal: KILL'
 ON_H2='deploy: {placement: {constraints: [node.hostname==h2]}}'
 
-deploy() { sb 1 stack deploy -d --resolve-image never -c "$FILE" "$1" 2>&1; }
+deploy() { sb 1 stack deploy -d --yes --resolve-image never -c "$FILE" "$1" 2>&1; }
 up() { sb 1 compose -f "$FILE" -p "$1" up -d; }
 inside() { sb 1 service exec "$1" sh -c "$2"; }
 tasks() { sb 1 service ps --no-trunc "$1"; }

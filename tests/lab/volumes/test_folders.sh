@@ -44,7 +44,7 @@ check "  the second replica has a volume of its own" is "" sb 2 service exec sho
 check "down" at 1 compose down
 check "  and up elsewhere" at 2 compose up -d || lab_end
 kept h1
-check "stack deploy of the same file" at 2 stack deploy --resolve-image never -c compose.yml shop
+check "stack deploy of the same file" at 2 stack deploy --yes --resolve-image never -c compose.yml shop
 kept h1
 check "  and up again" at 2 compose up -d
 kept h1

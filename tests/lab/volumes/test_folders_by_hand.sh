@@ -81,7 +81,7 @@ x 2 rm -r $SHOP
 check "  until these are gone" eventually 30 not has "fail over" sb 1 health
 
 shell 'mkdir -p new/data && touch new/data/fresh && sed -i s,./data:,./new/data:, compose.yml'
-check "a stack names another folder of that name" shop stack deploy -d --resolve-image never -c compose.yml shop
+check "a stack names another folder of that name" shop stack deploy -d --yes --resolve-image never -c compose.yml shop
 check "  and gets it" has "$SHOP/new/data" sb 1 service inspect -f '{{json .Spec.TaskTemplate.ContainerSpec.Mounts}}' shop_db
 
 shell 'sed -i "s,:/data,&:ro," compose.yml'

@@ -274,7 +274,7 @@ static void compare_create(const char *flags, struct slice recorded)
 	cli_fake_run(&f, service_commands,
 		     arena_printf(&f.arena, "create -d --no-resolve-image %s", flags));
 	body = buf_slice(&f.log);
-	if (slice_has_prefix(body, "GET /images/"))	/* for its VOLUME */
+	while (slice_has_prefix(body, "GET "))	/* for the routes' ports, and the image's VOLUME */
 		slice_cut(&body, '\n');
 	slice_cut(&body, '\n');
 	if (json_has(recorded, "hostip is not supported")) {

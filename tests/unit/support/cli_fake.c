@@ -34,8 +34,9 @@ static int fake_exchange(struct cli *cli, const struct cli_request *r, struct ar
 			r->piece(r->context, answer->body);
 		return 0;
 	}
-	/* By default the swarm has no secrets and no configs. */
-	if (is_list_of(request, "GET /secrets") || is_list_of(request, "GET /configs")) {
+	/* By default the swarm has no secrets and no configs, and no routes to lose a port. */
+	if (is_list_of(request, "GET /secrets") || is_list_of(request, "GET /configs") ||
+	    strcmp(request, "GET /services") == 0) {
 		answer->status = 200;
 		answer->body = SLICE("[]");
 		return 0;
@@ -98,6 +99,12 @@ static int fake_read_secret(struct cli *cli, const char *prompt, struct buf *out
 	return 0;
 }
 
+static int fake_no_answer(struct cli *cli, const char *question, enum cli_answerer from)
+{
+	(void)cli, (void)question, (void)from;
+	return 0;
+}
+
 static const char *fake_environment(struct cli *cli, const char *name)
 {
 	(void)cli;
@@ -121,7 +128,7 @@ void cli_fake_init(struct cli_fake *f, const struct fake_answer *answers)
 	f->cli = (struct cli){ .arena = &f->arena, .host = "unix:///x.sock", .world = f,
 		.exchange = fake_exchange, .write = fake_write, .now_ms = fake_now_ms,
 			.wall_ns = fake_wall_ns,
-		.wait = fake_wait_ms, .read_file = fake_read_file,
+		.wait = fake_wait_ms, .read_file = fake_read_file, .ask = fake_no_answer,
 		.read_secret = fake_read_secret, .env = fake_environment, .folder = fake_folder };
 }
 

@@ -78,13 +78,12 @@ static int dial_fake_host(struct world *w, const char *host, uint16_t port, uint
 	return f->ended && f->ended-- ? ERR_UNAVAILABLE : 0;
 }
 
-static void answer_fake_question(struct world *w, const char *question, char *answer, size_t size)
+static int answer_fake_question(struct cli *cli, const char *question, enum cli_answerer from)
 {
-	struct machine_fake *f = fake_of(w);
+	struct machine_fake *f = fake_of(cli->edge);
 
 	buf_add_str(&f->cli.err, question);
-	answer[0] = f->answer;
-	answer[size > 1] = '\0';
+	return from == CLI_ANY_INPUT && f->answer == 'y';
 }
 
 static int wait_fake_ms(struct world *w, uint64_t ms)
@@ -209,7 +208,7 @@ void machine_fake_init(struct machine_fake *f, const struct fake_answer *answers
 {
 	*f = (struct machine_fake){ .world = {
 		.program = "swarmbox machine",
-		.command_line = "docker-machine env m", .ask = answer_fake_question,
+		.command_line = "docker-machine env m",
 		.forget_interrupt = forget_fake_interrupt,
 		.exchange = exchange_fake_request, .run = run_program, .dial = dial_fake_host,
 		.wait = wait_fake_ms, .now_ms = get_now_ms, .wall_ns = get_wall_ns,
@@ -220,6 +219,7 @@ void machine_fake_init(struct machine_fake *f, const struct fake_answer *answers
 	} };
 	cli_fake_init(&f->cli, answers);
 	f->cli.cli.edge = &f->world;
+	f->cli.cli.ask = answer_fake_question;
 	f->cli.cli.env = cli_environment;
 	map_init(&f->files);
 }

@@ -132,7 +132,7 @@ TEST(the_fault_of_another_stacks_port_hides_no_unreached_port)
 TEST(a_login_does_not_learn_which_stack_has_its_port_or_host)
 {
 	begin_shop_and_payroll();
-	scenario_do(s, "host1$ swarmbox service update -q --publish-add 80:80 --publish-add "
+	scenario_do(s, "host1$ swarmbox service update -q -y --publish-add 80:80 --publish-add "
 		       "mode=host,published=443,target=443 payroll_db");
 	scenario_do(s, "host1$ swarmbox service update -q --label-add swarmbox.http.port=80 "
 		       "--label-add swarmbox.http.host=payroll.example.org shop_db");
