@@ -5,6 +5,7 @@
 #include "applets/manager/manager.h"
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
+#include "model/encryption.h"
 #include "model/settings.h"
 
 /* Creates the network for published ports. Only once in a swarm's life: a user who removes it wants
@@ -19,6 +20,7 @@ static void write_ingress(const struct state *s, const struct cluster *c, struct
 		return; /* the pool is too small for a subnet */
 	id_new(rng, id);
 	n.meta.id = id;
+	n.is_made_for_tunnel = encryption_is_on(c);
 	txn_put(txn, OBJECT_NETWORK, &n);
 }
 
@@ -68,6 +70,9 @@ void new_swarm_write(const struct manager_config *config, const struct state *s,
 		init_options_take(&c, config->wishes, arena);
 	c.level = cluster_holds_level(&c.spec) ? LEVEL_OLDEST : manager_level(config);
 	add_default_labels(&c.spec.labels, arena);
+	if (c.level >= ENCRYPTION_LEVEL &&
+	    settings_of_swarm(&c.spec).encryption == ENCRYPTION_UNDECIDED)
+		c.spec.labels = labels_with(arena, &c.spec.labels, ENCRYPTION_LABEL, "true");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

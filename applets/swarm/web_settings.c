@@ -48,6 +48,9 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->traefik_labels.given)
 		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
 			s->traefik_labels.value == TRAEFIK_LABELS_IGNORE ? "ignore" : "");
+	if (s->encrypts)
+		labels = labels_with(a, &labels, ENCRYPTION_LABEL,
+				     s->encrypts == OPTION_YES ? "true" : "false");
 	add_list_label(a, &labels, ROUTE_DEFAULTS_LABEL, &s->route_defaults);
 	add_list_label(a, &labels, TRAEFIK_CONFIG_LABEL, &s->traefik_configs);
 	add_list_label(a, &labels, TRAEFIK_ACME_LABEL, &s->traefik_acme);

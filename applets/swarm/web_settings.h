@@ -5,12 +5,13 @@
 #include "model/settings.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 19 };
+enum { WEB_SETTINGS_MAX = 20 };
 
 struct web_settings {
 	const char *texts[5];
 	int is_on, is_ipv6_open, is_ingress_open, is_routable, prunes_images;
 	int limits_logs;
+	int encrypts;
 	struct option_number notify_format;	/* enum notify_format */
 	struct strings route_defaults, traefik_configs, traefik_acme;
 	int has_exclusive_hosts;
@@ -25,6 +26,9 @@ extern const char *const web_settings_traefik_labels[];
 
 /* Rows for a command whose struct has a struct web_settings named `web`. */
 #define WEB_SETTINGS_OPTIONS(type) \
+	{ "encryption", 0, OPTION_FLAG, NULL, NULL, \
+	  "Encrypt all traffic between the nodes; on in a new swarm", \
+	  offsetof(type, web.encrypts), NULL }, \
 	{ "exclusive-hosts", 0, OPTION_FLAG, NULL, NULL, \
 	  "A stack gets no requests for another stack's host; on in a new swarm", \
 	  offsetof(type, web.has_exclusive_hosts), NULL }, \

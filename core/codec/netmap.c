@@ -36,6 +36,17 @@ struct ip netmap_path(const struct netmap_node *from, const struct netmap_node *
 	return ip_of_v4(from && from->address && !ipv4_of_node(from) ? 0 : ipv4_of_node(to));
 }
 
+const struct netmap_network *netmap_network_with(const struct netmap *map, uint32_t address)
+{
+	for (uint32_t i = 0; i < map->network_count; i++) {
+		const struct netmap_network *n = &map->networks[i];
+
+		if ((uint64_t)(address ^ n->subnet) >> (32 - n->subnet_bits) == 0)
+			return n;
+	}
+	return NULL;
+}
+
 const struct netmap_node *netmap_find_node(const struct netmap *map, const char *id)
 {
 	for (uint32_t i = 0; id && i < map->node_count; i++) {
@@ -215,6 +226,8 @@ static void build_network(const struct netmap *map, const struct netmap_network 
 		json_put_bool(w, "ingress", 1);
 	if (network->encrypted)
 		json_put_bool(w, "encrypted", 1);
+	if (network->encrypted != network->is_made_for_tunnel)
+		json_put_bool(w, "switched", 1);
 	if (network->mtu)
 		json_put_u64(w, "mtu", network->mtu);
 	if (network->ipv6.bits)
@@ -260,6 +273,10 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_u64(&w, "vxlan_port", map->vxlan_port);
 	if (map->heartbeat_s)
 		json_put_u64(&w, "heartbeat", map->heartbeat_s);
+	if (map->encrypts)
+		json_put_bool(&w, "encrypts", 1);
+	if (map->checks_both_paths)
+		json_put_bool(&w, "both_paths", 1);
 	if (map->is_routable)
 		json_put_bool(&w, "routable", 1);
 	if (map->is_ingress_open)
@@ -547,6 +564,8 @@ static int parse_network(struct parse *p, const struct json *node, struct netmap
 	network->internal = (uint8_t)json_is_true(json_get(node, "internal"));
 	network->ingress = (uint8_t)json_is_true(json_get(node, "ingress"));
 	network->encrypted = (uint8_t)json_is_true(json_get(node, "encrypted"));
+	network->is_made_for_tunnel =
+		network->encrypted != json_is_true(json_get(node, "switched"));
 	(void)parse_port_number(json_get(node, "mtu"), &network->mtu);	/* 0: not stated */
 	if (gateway && ipv4_parse(json_string(gateway), &network->gateway) < 0)
 		return fail_port(p, ERR_INVALID, "a gateway's address is not an IPv4 address");
@@ -629,6 +648,8 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	(void)parse_port_number(json_get(root, "vxlan_port"), &result.vxlan_port);
 	(void)parse_port_number(json_get(root, "heartbeat"), &result.heartbeat_s);
 	result.no_vips = (uint8_t)json_is_true(json_get(root, "no_vips"));
+	result.encrypts = (uint8_t)json_is_true(json_get(root, "encrypts"));
+	result.checks_both_paths = (uint8_t)json_is_true(json_get(root, "both_paths"));
 	result.is_routable = (uint8_t)json_is_true(json_get(root, "routable"));
 	result.is_ingress_open = (uint8_t)json_is_true(json_get(root, "open_ingress"));
 	result.is_ipv6_open = (uint8_t)json_is_true(json_get(root, "open_ipv6"));

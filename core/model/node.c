@@ -359,6 +359,8 @@ static const struct field network_fields[] = {
 	ROW_TABLE(network, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW_TABLE(network, spec, "Spec", FIELD_STRUCT, 0, &network_spec_table),
 	ROW(network, pending_delete, "PendingDelete", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(network, is_made_for_tunnel, "MadeForTunnel", FIELD_BOOL,
+	    SINCE(7) | OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table network_table = {
@@ -373,11 +375,6 @@ uint16_t network_mtu(const struct network_spec *spec)
 	if (slice_to_u64(text, NETWORK_MTU_MAX, &mtu) < 0 || mtu < NETWORK_MTU_MIN)
 		return 0;
 	return (uint16_t)mtu;
-}
-
-int network_is_encrypted(const struct network *n)
-{
-	return labels_get(&n->spec.options, "encrypted") != NULL;
 }
 
 int network_is_engines(const char *name)

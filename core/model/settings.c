@@ -5,6 +5,7 @@
 #include <string.h>
 #include "base/typos.h"
 #include "codec/netmap.h"
+#include "model/encryption.h"
 #include "model/node.h"
 #include "model/run.h"
 #include "model/service.h"
@@ -21,6 +22,7 @@ const char *const settings_notify_formats[] = {
 	"auto", "json", "slack", "discord", "teams", "ntfy", NULL,
 };
 static const char *const backup_names[] = { "capture", "live", "off", NULL };
+static const char *const encryption_names[] = { "undecided", "true", "false", NULL };
 static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
@@ -182,6 +184,12 @@ const struct setting settings_table[] = {
 	{ SETTING(ZONE_LABEL, NODE, TEXT, zone),
 	  .help = "The node's zone, for the load balancer and the catalog" },
 
+	{ SETTING(ENCRYPTION_LABEL, SWARM, CHOICE, encryption), .choices = encryption_names,
+	  .level = ENCRYPTION_LEVEL, .refusal = ENCRYPTION_LABEL ": must be true or false",
+	  .help = "Whether all networks are encrypted between the nodes; 'init' sets true" },
+	{ SETTING(ENCRYPTION_CHECK_LABEL, SWARM, BOOL, checks_both_paths),
+	  .level = ENCRYPTION_LEVEL, .refusal = ENCRYPTION_CHECK_LABEL ": must be true or false",
+	  .help = "From 'swarm update --encryption': the nodes check the tunnel and plain VXLAN" },
 	{ SETTING(FOLLOW_MANAGER_LABEL, SWARM, BOOL, follows_manager),
 	  .refusal = FOLLOW_MANAGER_LABEL ": must be true or false",
 	  .help = "A worker without a manager listens for the leader's call; 'init' sets it" },

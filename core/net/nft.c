@@ -574,6 +574,22 @@ void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port)
 		{ NFTA_PAYLOAD_CSUM_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR }, { 0 } });
 }
 
+void nft_lower_mss(struct nft_rule *rule, uint16_t mss)
+{
+	enum { OPTION_MSS = 2, VALUE_AT = 2 };	/* RFC 9293, section 3.2 */
+	const uint8_t bytes[] = { (uint8_t)(mss >> 8), (uint8_t)mss };
+	struct expression e;
+
+	load_constant(rule, bytes, sizeof(bytes));
+	e = open_expression(rule, "exthdr");
+	netlink_put_be32(rule->out, NFTA_EXTHDR_SREG, NFT_REG_1);
+	netlink_put_u8(rule->out, NFTA_EXTHDR_TYPE, OPTION_MSS);
+	netlink_put_be32(rule->out, NFTA_EXTHDR_OFFSET, VALUE_AT);
+	netlink_put_be32(rule->out, NFTA_EXTHDR_LEN, sizeof(bytes));
+	netlink_put_be32(rule->out, NFTA_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT);
+	close_expression(rule, e);
+}
+
 static void add_comparison(struct nft_rule *rule, uint32_t how, uint32_t from, const void *data,
 			   size_t n)
 {

@@ -136,6 +136,8 @@ struct netmap_network {
 	uint8_t ingress;	/* carries the connections of published ports: its tasks do not know
 				 * each other's names */
 	uint8_t encrypted;	/* other nodes are reached through the tunnel (applets/tunnel) */
+	uint8_t is_made_for_tunnel;	/* decides the MTU and the gateways' MAC addresses; differs
+					 * from `encrypted` after a switch (model/encryption.h) */
 	uint16_t mtu;		/* as the user has set it; 0: each node chooses */
 };
 
@@ -152,6 +154,9 @@ struct netmap {
 	/* Only in the record of the nodes: */
 	uint16_t vxlan_port;		/* UDP; 0: the standard port */
 	uint16_t heartbeat_s;		/* the swarm's; 0: the usual one */
+	uint8_t encrypts;		/* all networks use the tunnel, and none plain VXLAN */
+	uint8_t checks_both_paths;	/* before a switch: the tunnel runs, and `network doctor`
+					 * checks the tunnel and plain VXLAN */
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
 	uint8_t is_routable;		/* other hosts may route into the networks */
 	uint8_t is_ingress_open;	/* tasks reach each other in the ingress network */
@@ -228,6 +233,8 @@ struct ip netmap_path(const struct netmap_node *from, const struct netmap_node *
 /* Returns the network into which the kernel translates the IPv6 clients of a service's ports: the
  * tasks' default route must lead back through it. NULL: lb relays those clients. */
 const struct netmap_network *netmap_ipv6_entry(const struct netmap *map);
+/* Returns the record's network that has the address, or NULL. */
+const struct netmap_network *netmap_network_with(const struct netmap *map, uint32_t address);
 /* Returns the node of that id among the record's nodes, or NULL. id: may be NULL. */
 const struct netmap_node *netmap_find_node(const struct netmap *map, const char *id);
 #endif

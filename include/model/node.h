@@ -235,6 +235,7 @@ struct network {
 	struct network_spec spec;
 	int pending_delete;	/* internal: a user removed the network; it is deleted once no task
 				 * uses it */
+	int is_made_for_tunnel;	/* internal: the swarm encrypted then (model/encryption.h) */
 };
 
 /* Returns 1 if the operator keeps the swarm's level from rising. */
@@ -246,8 +247,6 @@ int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm);
 /* Returns the level of the node's binary (model/level.h). */
 uint32_t node_level(const struct node *n);
 
-/* Returns 1 if the packets of the network are encrypted between nodes. */
-int network_is_encrypted(const struct network *n);
 #define NETWORK_MTU_OPTION "com.docker.network.driver.mtu"
 enum { NETWORK_MTU_MIN = 576, NETWORK_MTU_MAX = 65000 };
 /* Returns the value of that option: the MTU of the path between the nodes, as in Docker. 0: not

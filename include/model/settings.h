@@ -58,6 +58,8 @@
 #define HEARTBEAT_LABEL	       "swarmbox.heartbeat"
 #define TLS_LABEL	       "swarmbox.tls"
 #define ZONE_LABEL	       "swarmbox.zone"
+#define ENCRYPTION_LABEL       "swarmbox.encryption"
+#define ENCRYPTION_CHECK_LABEL "swarmbox.encryption.check"
 #define EXCLUSIVE_HOSTS_LABEL  "swarmbox.exclusive-hosts"
 #define IPV6_LABEL	       "swarmbox.ipv6"
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
@@ -108,6 +110,8 @@ struct schedule {
 };
 
 enum backup_mode { BACKUP_CAPTURE, BACKUP_LIVE, BACKUP_OFF };
+/* Undecided: the swarm was created before level 7, and does not encrypt. */
+enum encryption { ENCRYPTION_UNDECIDED, ENCRYPTION_ON, ENCRYPTION_OFF };
 enum notify_format {
 	NOTIFY_AUTO,
 	NOTIFY_JSON,
@@ -171,6 +175,8 @@ struct settings {
 	/* of a node, or of the swarm */
 	int is_autonomous; /* see node_is_autonomous */
 	/* of the swarm */
+	int encryption; /* enum encryption; see encryption.h */
+	int checks_both_paths;
 	int is_ipv6_open;
 	int holds_level;
 	int limits_logs;

@@ -127,6 +127,8 @@ void nft_destination_type(struct nft_rule *rule, uint32_t to);
 void nft_type_on_interface(struct nft_rule *rule, int is_source, uint32_t to);
 /* Replaces the port at that offset of a TCP or UDP header, without conntrack. Uses NFT_REG_1. */
 void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port);
+/* Lowers the maximum segment size that a TCP packet announces; a smaller one stays. */
+void nft_lower_mss(struct nft_rule *rule, uint16_t mss);
 /* Replaces one of an IPv4 packet's addresses, without conntrack. Uses NFT_REG_1. */
 void nft_set_address(struct nft_rule *rule, enum nft_end end, uint32_t address);
 /* Replaces the address at that offset of an ICMP message. Uses NFT_REG_1. */

@@ -75,10 +75,26 @@ void lb_done(struct lb *lb)
 	router_done(&lb->router);
 }
 
-/* own: this node in the netmap. */
-static void update_backends(const struct lb *lb, struct lb_port *p, const struct netmap_port *from,
-	const struct netmap_node *own)
+/* Returns 1 if a connection to a task on another node goes through the lb there. Otherwise the
+ * task's network carries it. */
+static int goes_through_lb(const struct lb *lb, const struct netmap *map,
+	const struct netmap_port *port, const struct netmap_backend *b)
 {
+	const struct netmap_network *network = netmap_network_with(map, b->address);
+
+	/* The way from lb to lb is clear text. */
+	if (network && network->encrypted)
+		return 0;
+	/* The other lb may not listen for us. */
+	if (ip_is_set(port->address))
+		return 0;
+	return ip_family(netmap_path(&lb->self, b->node)) == IP_V4 || lb->is_ipv6_open;
+}
+
+static void update_backends(const struct lb *lb, struct lb_port *p, const struct netmap *map,
+	const struct netmap_port *from)
+{
+	const struct netmap_node *own = netmap_find_node(map, map->node);
 	struct lb_target *list = mem_new(from->backend_count * sizeof(*list));
 	uint32_t count = 0;
 
@@ -89,9 +105,7 @@ static void update_backends(const struct lb *lb, struct lb_port *p, const struct
 
 		if (elsewhere && (!ip_is_set(path) || b->closed))
 			continue;
-		/* The other lb may not listen for us: then the ingress network leads there. */
-		elsewhere &= !ip_is_set(from->address) &&
-			     (ip_family(path) == IP_V4 || lb->is_ipv6_open);
+		elsewhere = elsewhere && goes_through_lb(lb, map, from, b);
 		list[count++] = (struct lb_target){ .task = b->task, .weight = 1,
 			.address = elsewhere ? path : ip_of_v4(b->address),
 			.port = elsewhere ? from->published : b->port,
@@ -222,7 +236,7 @@ void lb_update(struct lb *lb, const struct netmap *map)
 		p = want_lb_port(lb, id, ip_is_set(from->address) ? NULL : p, (struct lb_listen){
 			from->address, from->published,
 			from->protocol == NETMAP_UDP ? LB_UDP : LB_TCP, 0 });
-		update_backends(lb, p, from, own);
+		update_backends(lb, p, map, from);
 	}
 	for (p = ports_of_record(lb, id); p; p = p->next) {
 		if (!p->wanted)

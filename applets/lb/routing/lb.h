@@ -3,9 +3,10 @@
  * A published port has a pool of its own (pool.h). Routes (router.h) share their ports, and leave a
  * port to a service that publishes it.
  *
- * A published port reaches a task on another node through the lb there, at the same port. That
- * lb recognises that the connection was forwarded, and prefers tasks on its own node. If these have
- * just ended, it forwards the connection once more; the third lb does not. So a connection never
+ * A published port reaches a task on another node through the task's network if that is encrypted,
+ * and else through the lb there, at the same port. That lb recognises that the connection was
+ * forwarded, and prefers tasks on its own node. If these have just ended, it forwards the
+ * connection once more; the third lb does not. So a connection never
  * circulates between nodes whose netmaps differ for a moment, and clients do not notice the
  * difference. All tasks behind one lb count as failed together.
  *

@@ -12,6 +12,7 @@
 #include "base/timefmt.h"
 #include "docker/bridge.h"
 #include "docker/netview.h"
+#include "model/encryption.h"
 #include "model/interface.h"
 
 /* The log entry contains the answer. A further request prunes the networks that do not fit. */
@@ -483,6 +484,7 @@ enum api_outcome network_create(struct call *c)
 		return API_REPLIED;
 	id_new(c->turn->rng, id);
 	network.meta.id = id;
+	network.is_made_for_tunnel = encryption_is_on(state_cluster(c->turn->state));
 	audit_about(c, OBJECT_NETWORK, &network);
 	txn_put(c->turn->txn, OBJECT_NETWORK, &network);
 	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"Id\":\"%s\",\"Warning\":%s}\n",

@@ -9,6 +9,7 @@
  * the task's version, so a new version alone does not mean that the agent needs a message.
  */
 #include "applets/manager/network/allocate.h"
+#include "model/encryption.h"
 #include <stddef.h>
 #include <assert.h>
 #include <stdio.h>
@@ -328,6 +329,15 @@ static uintptr_t uses_of(const struct recipient *s, const char *network_id)
 	return (uintptr_t)map_get(&s->networks, slice_of(network_id));
 }
 
+/* A node chooses the MTU by the option, which a worker of level 6 knows, too. */
+static struct network network_for_node(struct arena *a, struct network n)
+{
+	if (encryption_made_for_tunnel(&n))
+		n.spec.options = labels_with(a, &n.spec.options, ENCRYPTED_OPTION, "");
+	n.is_made_for_tunnel = 0;
+	return n;
+}
+
 /* Counts one more use of the network. Returns 0 if the network does not exist. */
 static int count_use(struct message *m, const char *id)
 {
@@ -337,7 +347,7 @@ static int count_use(struct message *m, const char *id)
 	if (!n)
 		return 0;
 	if (!map_find(&m->session->networks, slice_of(id)))
-		m->networks[m->assign.networks.count++] = *n;
+		m->networks[m->assign.networks.count++] = network_for_node(m->arena, *n);
 	map_set(&m->session->networks, slice_of(id), (void *)(uses + 1));
 	return 1;
 }

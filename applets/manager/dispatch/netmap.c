@@ -20,6 +20,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "model/doing.h"
+#include "model/encryption.h"
 #include "model/older.h"
 #include "model/interface.h"
 #include "model/payload.h"
@@ -212,7 +213,8 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 
 /* ---- networks ---- */
 
-static void read_network(struct netmap_network *to, const struct network *from)
+static void read_network(struct netmap_network *to, const struct network *from,
+			 const struct cluster *cluster)
 {
 	const struct ipam_config *config = from->spec.ipam.config.count ?
 		LIST_AT(&from->spec.ipam.config, struct ipam_config, 0) : NULL;
@@ -223,7 +225,8 @@ static void read_network(struct netmap_network *to, const struct network *from)
 	to->id = from->meta.id;
 	to->name = from->spec.name;
 	to->internal = (uint8_t)from->spec.internal;
-	to->encrypted = (uint8_t)network_is_encrypted(from);
+	to->encrypted = encryption_covers(cluster, from);
+	to->is_made_for_tunnel = encryption_made_for_tunnel(from);
 	to->mtu = network_mtu(&from->spec);
 	to->ingress = (uint8_t)from->spec.ingress;
 	if (config && ipv4_parse_subnet(slice_of(config->subnet), &to->subnet,
@@ -264,7 +267,7 @@ static struct netmap_service *service_in(struct derivation *d, const struct serv
 			return map->networks[i].services;
 	}
 	if (from && !interface_is_direct_driver(from->spec.driver))
-		read_network(&to, from);
+		read_network(&to, from, state_cluster(d->state));
 	if (!to.subnet_bits)
 		return NULL;
 	to.services = arena_array(d->arena, 1, sizeof(*to.services));
@@ -579,6 +582,10 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		map.vxlan_port = (uint16_t)state_cluster(s)->data_path_port;
 		map.is_ipv6_open = (uint8_t)set.is_ipv6_open;
 		f->is_ipv6_open = set.is_ipv6_open;
+		map.encrypts = set.encryption == ENCRYPTION_ON;
+		f->all_due |= f->encrypts != map.encrypts;
+		f->encrypts = map.encrypts;
+		map.checks_both_paths = (uint8_t)set.checks_both_paths;
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
 		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;

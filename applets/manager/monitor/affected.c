@@ -7,6 +7,7 @@
 #include "applets/manager/state/claims.h"
 #include "applets/routes/keyring.h"
 #include "docker/project_labels.h"
+#include "model/encryption.h"
 #include "model/offsite.h"
 
 /* Which of a node's tasks a fault hits. The last five compare with a name. */
@@ -96,7 +97,7 @@ static bool has_chosen_network(const struct state *state, const struct task *t,
 
 		if (!n)
 			continue;
-		if (choice == TASKS_ENCRYPTED && network_is_encrypted(n))
+		if (choice == TASKS_ENCRYPTED && encryption_covers(state_cluster(state), n))
 			return true;
 		if (choice == TASKS_IN_NETWORK &&
 		    (slice_is(name, n->meta.id) || slice_is(name, n->spec.name)))

@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "docker/image_version.h"
 #include "model/doing.h"
+#include "model/encryption.h"
 #include "model/payload.h"
 
 enum {
@@ -209,14 +210,15 @@ static void put_task_row(struct json_writer *w, const struct task *t)
 			    doing_last_exit(t), t->status.run->ended_at / MS_NS);
 }
 
-static void put_network_row(struct json_writer *w, const struct network *n)
+static void put_network_row(struct call *c, struct json_writer *w, const struct network *n)
 {
 	const struct list *subnets = &n->spec.ipam.config;
 
 	json_printf(w, "'name':%s,'subnet':%s,'ingress':%d,'internal':%d,'attachable':%d,"
 		    "'encrypted':%d", n->spec.name,
 		    subnets->count ? LIST_AT(subnets, struct ipam_config, 0)->subnet : "",
-		    n->spec.ingress, n->spec.internal, n->spec.attachable, network_is_encrypted(n));
+		    n->spec.ingress, n->spec.internal, n->spec.attachable,
+		    encryption_covers(state_cluster(c->turn->state), n));
 }
 
 static void put_payload_row(struct json_writer *w, const struct payload *p, int is_secret)
@@ -273,7 +275,7 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 	else if (kind == OBJECT_NODE)
 		put_node_row(c, w, object, is_first ? LOAD_HISTORY : 1);
 	else if (kind == OBJECT_NETWORK)
-		put_network_row(w, object);
+		put_network_row(c, w, object);
 	else if (kind == OBJECT_CLUSTER)
 		put_swarm_row(c, w, is_first);
 	else

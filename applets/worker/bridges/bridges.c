@@ -6,6 +6,7 @@
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
 #include "docker/bridge.h"
+#include "model/encryption.h"
 #include "model/interface.h"
 
 enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
@@ -121,7 +122,8 @@ static struct mtu_review review_mtu(const struct bridges *bridges, const struct 
 	    interface_is_direct_driver(n->spec->spec.driver))
 		return (struct mtu_review){ 0 };
 	return data_plane_review_mtu(bridges->plane, n->id, network_mtu(&n->spec->spec),
-				     network_is_encrypted(n->spec), n->spec->spec.enable_ipv6);
+				     encryption_made_for_tunnel(n->spec),
+				     n->spec->spec.enable_ipv6);
 }
 
 void bridge_review_mtus(struct bridges *bridges)
@@ -407,7 +409,7 @@ static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 	const struct network_spec *spec = &n->spec->spec;
 	const struct task_bridge *leftover = leftovers_find_overlap(bridges, n);
 	const uint32_t mtu = data_plane_mtu(bridges->plane, network_mtu(spec),
-					    network_is_encrypted(n->spec), spec->enable_ipv6);
+					    encryption_made_for_tunnel(n->spec), spec->enable_ipv6);
 	struct arena *a = bridges->step->arena;
 
 	if (leftover && !has_waited_enough(n, leftover)) {

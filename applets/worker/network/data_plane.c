@@ -245,10 +245,20 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 
 /* ---- records ---- */
 
+/* The swarm's setting has changed. The records follow one by one, and the first decides. */
+static void switch_path(struct data_plane *d, struct plane_network *n)
+{
+	n->is_encrypted = !n->is_encrypted;
+	n->is_switching = n->bridge != 0;
+	n->is_due = d->nodes_due = d->peers_due = d->ports_due = 1;
+}
+
 static struct plane_network *get_network(struct data_plane *d, const struct netmap_network *from)
 {
 	struct plane_network *n = map_get(&d->networks, slice_of(from->id));
 
+	if (n && n->is_encrypted != from->encrypted)
+		switch_path(d, n);
 	if (n)
 		return n;
 	n = mem_new(sizeof(*n));
@@ -257,6 +267,7 @@ static struct plane_network *get_network(struct data_plane *d, const struct netm
 	n->subnet_bits = from->subnet_bits;
 	n->gateway = from->gateway;
 	n->is_encrypted = from->encrypted;
+	n->is_made_for_tunnel = from->is_made_for_tunnel;
 	n->is_internal = from->internal;
 	n->is_ingress = from->ingress;
 	d->nodes_due = 1;	/* the nodes' rules depend on the networks */
@@ -568,9 +579,9 @@ void data_plane_ports(struct data_plane *d, struct slice status, int whole)
 /* ---- the next settings ---- */
 
 static enum task_reach task_reach_of(const struct data_plane *d, const struct netmap_task *task,
-				     int is_encrypted)
+				     int is_made_for_tunnel)
 {
-	if (!is_node_silent(d, task->node, is_encrypted))
+	if (!is_node_silent(d, task->node, is_made_for_tunnel))
 		return REACH_OPEN;
 	return task->closed ? REACH_GONE : REACH_SILENT;
 }
@@ -592,7 +603,7 @@ static void compare_reach(struct data_plane *d, struct plane_record *r, const st
 				now[count] = (struct reached){
 					s->tasks[n].address,
 					task_reach_of(d, &s->tasks[n],
-						      map->networks[i].encrypted) };
+						      map->networks[i].is_made_for_tunnel) };
 				map_set(&tasks, (struct slice){ (char *)&now[count].address,
 								sizeof(uint32_t) }, &now[count]);
 			}

@@ -153,8 +153,8 @@ static uint32_t segment_mtu(const struct segment *s)
 {
 	const uint32_t fixed = data_plane_engine_mtu(s->d, s->network->bridge_name);
 
-	return fixed ? fixed : data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
-					      s->network->ipv6.bits);
+	return fixed ? fixed : data_plane_mtu(s->d, s->network->path_mtu,
+					      s->network->is_made_for_tunnel, s->network->ipv6.bits);
 }
 
 /*
@@ -236,11 +236,11 @@ static void run_segment(struct segment *s, int devices[IP_FAMILIES])
 		want_entry(s, s->bridge, "gateway", 0);
 	}
 	want_vxlans(s, devices);
-	if (!s->vxlan[IP_V4])
+	if (!s->vxlan[IP_V4] && !s->network->is_switching)
 		return;
 	/* Only our table keeps containers away from the node's loopback addresses. */
 	link_set_bridge(&s->d->entries.make, s->bridge,
-			gateway_mac(s->d->own, s->network->is_encrypted), !s->d->no_vips);
+			gateway_mac(s->d->own, s->network->is_made_for_tunnel), !s->d->no_vips);
 	if (!s->network->is_internal)
 		link_set_forwarding(&s->d->entries.make, s->bridge);
 	want_entry(s, s->bridge, "bridge", 0);
@@ -250,7 +250,7 @@ static void run_segment(struct segment *s, int devices[IP_FAMILIES])
 
 		if (is_elsewhere(s->d, node))
 			want_forward(s, "node", node->address,
-				     gateway_mac(node->address, s->network->is_encrypted),
+				     gateway_mac(node->address, s->network->is_made_for_tunnel),
 				     vxlan_address(s, node));
 	}
 }
@@ -267,7 +267,10 @@ static void run_network(struct data_plane *d, struct plane_network *n, struct bu
 	if (d->own && !d->leaving && n->uses)
 		run_segment(&s, n->device);
 	wanted_end(&d->entries, out);
-	if (!s.vxlan[IP_V4])
+	if (s.vxlan[IP_V4] || !s.bridge)
+		n->is_switching = 0;
+	/* The rules outlast a switch: without them, the host would reset translated connections. */
+	if (!s.vxlan[IP_V4] && !n->is_switching)
 		s.bridge = 0;
 	if (n->bridge == s.bridge && memcmp(n->vxlan, s.vxlan, sizeof(n->vxlan)) == 0)
 		return;

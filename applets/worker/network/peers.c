@@ -11,7 +11,8 @@ void data_plane_silent(struct data_plane *d, struct slice peers)
 	records_due(d);
 }
 
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
+int is_node_silent(const struct data_plane *d, const struct netmap_node *node,
+		   int is_made_for_tunnel)
 {
 	struct mac mac;
 
@@ -19,7 +20,7 @@ int is_node_silent(const struct data_plane *d, const struct netmap_node *node, i
 		return 0;
 	if (!ip_is_set(netmap_path(&d->self, node)))
 		return 1;
-	mac = gateway_mac(node->address, is_encrypted);
+	mac = gateway_mac(node->address, is_made_for_tunnel);
 	for (size_t i = 0; i + sizeof(mac) <= d->silent.len; i += sizeof(mac)) {
 		if (memcmp(d->silent.data + i, mac.bytes, sizeof(mac)) == 0)
 			return 1;
@@ -32,12 +33,12 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 			      struct map *seen, struct buf *out)
 {
 	const struct netmap_node *self = netmap_find_node(&d->nodes, d->nodes.node);
-	struct mac own = gateway_mac(d->own, network->is_encrypted);
+	struct mac own = gateway_mac(d->own, network->is_made_for_tunnel);
 
 	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
 		const struct netmap_node *node = &d->nodes.nodes[i];
 		const struct slice key = { (const char *)&node->address, sizeof(node->address) };
-		const struct mac mac = gateway_mac(node->address, network->is_encrypted);
+		const struct mac mac = gateway_mac(node->address, network->is_made_for_tunnel);
 		struct probe_peer peer = { .link = network->bridge, .address = network->gateway,
 					   .path = netmap_path(self, node) };
 
@@ -57,7 +58,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count)
 {
 	struct buf now;
-	struct map seen[2];	/* of plain and of encrypted networks */
+	struct map seen[2];	/* for each of a node's two MAC addresses */
 	int same;
 
 	if (!d->peers_due)
@@ -71,7 +72,7 @@ int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint
 		const struct plane_network *n = e->value;
 
 		if (n->bridge && n->gateway)
-			add_network_peers(d, n, &seen[n->is_encrypted], &now);
+			add_network_peers(d, n, &seen[n->is_made_for_tunnel], &now);
 	}
 	map_done(&seen[0]);
 	map_done(&seen[1]);

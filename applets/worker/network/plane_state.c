@@ -12,11 +12,11 @@ struct mac task_mac(uint32_t address)
 	return mac;
 }
 
-struct mac gateway_mac(uint32_t node, int is_encrypted)
+struct mac gateway_mac(uint32_t node, int is_made_for_tunnel)
 {
 	struct mac mac = task_mac(node);
 
-	mac.bytes[1] = is_encrypted ? 0x5d : 0x5b;
+	mac.bytes[1] = is_made_for_tunnel ? 0x5d : 0x5b;
 	return mac;
 }
 
@@ -112,6 +112,8 @@ int data_plane_has_ipv6_network(const struct data_plane *d, int is_here)
 
 int data_plane_has_encrypted(const struct data_plane *d)
 {
+	if (!d->leaving && (d->nodes.encrypts || d->nodes.checks_both_paths))
+		return 1;
 	for (struct map_entry *e = map_first(&d->networks); e && !d->leaving; e = map_next(e)) {
 		if (((const struct plane_network *)e->value)->is_encrypted)
 			return 1;

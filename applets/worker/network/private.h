@@ -34,6 +34,8 @@ struct plane_network {
 	uint32_t subnet, gateway;
 	uint8_t subnet_bits;
 	int is_encrypted;	/* its VXLAN device uses the tunnel */
+	int is_made_for_tunnel;	/* as in struct netmap_network */
+	int is_switching;	/* its VXLAN device is being replaced by one for the other path */
 	int is_internal, is_ingress;
 	int has_lost_entries;	/* another program has removed neighbours */
 	uint32_t path_mtu;	/* for data_plane_mtu */
@@ -92,9 +94,9 @@ const struct link *link_at(const struct data_plane *d, uintptr_t index);
 /* Returns the network if it reaches tasks on other nodes; else NULL. */
 const struct plane_network *find_overlay(const struct data_plane *d,
 					 const struct netmap_network *network);
-/* Returns the MAC address of a node's own interface in all plain or in all encrypted networks. They
- * differ, because a node behind NAT can be reached only in encrypted networks. */
-struct mac gateway_mac(uint32_t node, int is_encrypted);
+/* Returns the MAC address of a node's own interface in all networks that were made for plain VXLAN,
+ * or for the tunnel. They differ, because only the tunnel reaches a node behind NAT. */
+struct mac gateway_mac(uint32_t node, int is_made_for_tunnel);
 /* Returns 1 if the node is on another host. A node with our address is this node, or what this host
  * was before it was set up again: an entry for its MAC address would replace the bridge's own
  * one. */
@@ -105,7 +107,8 @@ static inline int is_elsewhere(const struct data_plane *d, const struct netmap_n
 
 /* Returns 1 if the node is another one and does not answer in such networks, or has no family in
  * common with this node. */
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted);
+int is_node_silent(const struct data_plane *d, const struct netmap_node *node,
+		   int is_made_for_tunnel);
 
 enum { MAC_KIND_MAX = 8 };
 

@@ -43,8 +43,9 @@ static void repair_mtu(struct data_plane *d, const struct link *before, const st
 {
 	const struct plane_network *n =
 		network_of_bridge(d, now->master ? now->master : now->index);
-	uint32_t mtu =
-		n && n->bridge ? data_plane_mtu(d, n->path_mtu, n->is_encrypted, n->ipv6.bits) : 0;
+	uint32_t mtu = n && n->bridge ?
+			       data_plane_mtu(d, n->path_mtu, n->is_made_for_tunnel, n->ipv6.bits) :
+			       0;
 
 	mtu = before->mtu < mtu ? before->mtu : mtu;
 	for (struct map_entry *e = map_first(&d->links); e && mtu; e = map_next(e)) {

@@ -142,7 +142,7 @@ static void send_try_as_task(struct round_planning *p, const struct plane_networ
 	t->from = from;
 	t->from_port = (uint16_t)from_port;
 	t->from_mac = task_mac(from);
-	t->to_mac = gateway_mac(p->node->address, n->is_encrypted);
+	t->to_mac = gateway_mac(p->node->address, n->is_made_for_tunnel);
 }
 
 /* kind: CHECK_PORT, or CHECK_CALL for the connections of p->caller. */
@@ -261,7 +261,7 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	struct round_check *c;
 
 	if (!task || !is_elsewhere(p->d, p->node) || !find_overlay(p->d, network) ||
-	    is_node_silent(p->d, p->node, network->encrypted) ||
+	    is_node_silent(p->d, p->node, network->is_made_for_tunnel) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "%s %s", network->id, p->node->id)))
 		return;
 	c = add_round_check(p, CHECK_NETWORK, 3, arena_printf(&p->r->arena, "%s", network->name));
@@ -295,7 +295,7 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	if (!asker || !overlay || network->ingress ||
 	    (network->encrypted && !is_elsewhere(p->d, p->node)) ||
 	    !find_open_task_on(network, p->node) ||
-	    is_node_silent(p->d, p->node, network->encrypted) ||
+	    is_node_silent(p->d, p->node, network->is_made_for_tunnel) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "dns %s", p->node->id)))
 		return;
 	c = add_round_check(p, CHECK_NAME, 1, arena_printf(&p->r->arena, "%s", network->name));
@@ -438,7 +438,7 @@ static void plan_invitations(struct round_planning *p)
 			p->r->tries[p->r->try_count++] =
 				(struct round_try){ .kind = TRY_INVITE,
 						    .link = n->bridge,
-						    .to_mac = gateway_mac(node, n->is_encrypted) };
+						    .to_mac = gateway_mac(node, n->is_made_for_tunnel) };
 		}
 	}
 }

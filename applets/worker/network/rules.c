@@ -36,8 +36,8 @@ static uint16_t choose_zone(uint8_t taken[ZONES / 8], uint32_t address)
 	return (uint16_t)zone;
 }
 
-/* Adds the nodes' MAC addresses in plain or in encrypted networks. */
-static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is_encrypted,
+/* Adds the nodes' MAC addresses in the networks of one kind: see gateway_mac. */
+static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is_for_tunnel,
 			  struct buf *out)
 {
 	struct wanted *w = &d->rules;
@@ -45,8 +45,8 @@ static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is
 
 	for (uint32_t i = 0; i < d->nodes.node_count && i < (ZONES - 1) / 2; i++) {
 		const struct netmap_node *node = &d->nodes.nodes[i];
-		uint16_t zone = choose_zone(taken, is_encrypted ? ~node->address : node->address);
-		struct mac mac = gateway_mac(node->address, is_encrypted);
+		uint16_t zone = choose_zone(taken, is_for_tunnel ? ~node->address : node->address);
+		struct mac mac = gateway_mac(node->address, is_for_tunnel);
 
 		if (!is_elsewhere(d, node))
 			continue;
@@ -110,6 +110,15 @@ static void want_senders(struct data_plane *d, struct buf *out)
 	}
 }
 
+static int has_network_for_tunnel(const struct data_plane *d)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		if (((const struct plane_network *)e->value)->is_made_for_tunnel)
+			return 1;
+	}
+	return 0;
+}
+
 static void want_nodes(struct data_plane *d, struct buf *out)
 {
 	uint8_t taken[ZONES / 8] = { 0 };
@@ -117,8 +126,9 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	wanted_begin(&d->rules, &d->rules_of_nodes);
 	want_senders(d, out);
 	isolation_networks(d, out);
+	mss_clamp_networks(d, out);
 	want_gateways(d, taken, 0, out);
-	if (data_plane_has_encrypted(d))
+	if (has_network_for_tunnel(d))
 		want_gateways(d, taken, 1, out);
 	wanted_end(&d->rules, out);
 }
@@ -193,6 +203,7 @@ static void want_vip(struct data_plane *d, const struct netmap_network *network,
 {
 	const struct ip vip = address_in(&network->ipv6, family, service->vip);
 	struct nft_value key = { .size = 0 };
+	const int kind = network->is_made_for_tunnel;
 	uint32_t open = 0, answering = 0;
 	struct balancer b;
 
@@ -200,7 +211,7 @@ static void want_vip(struct data_plane *d, const struct netmap_network *network,
 		const struct netmap_task *t = &service->tasks[i];
 
 		open += t->closed ? 0 : 1;
-		answering += t->closed || is_node_silent(d, t->node, network->encrypted) ? 0 : 1;
+		answering += t->closed || is_node_silent(d, t->node, kind) ? 0 : 1;
 	}
 	if (!open) {
 		want_address(d, &plane_sets[SET_IDLE], vip, out);
@@ -212,7 +223,7 @@ static void want_vip(struct data_plane *d, const struct netmap_network *network,
 	for (uint32_t i = 0; i < service->task_count; i++) {
 		const struct netmap_task *t = &service->tasks[i];
 
-		if (!t->closed && (!answering || !is_node_silent(d, t->node, network->encrypted)))
+		if (!t->closed && (!answering || !is_node_silent(d, t->node, kind)))
 			add_balanced(&b, address_in(&network->ipv6, family, t->address), 0);
 	}
 	nft_value_add_address(&key, vip);
@@ -252,18 +263,6 @@ static void want_network(struct data_plane *d, const struct netmap_network *netw
 
 /* ---- published ports ---- */
 
-/* Returns the network of the address, or NULL. */
-static const struct netmap_network *network_with(const struct netmap *map, uint32_t address)
-{
-	for (uint32_t i = 0; i < map->network_count; i++) {
-		const struct netmap_network *n = &map->networks[i];
-
-		if ((uint64_t)(address ^ n->subnet) >> (32 - n->subnet_bits) == 0)
-			return n;
-	}
-	return NULL;
-}
-
 /* Returns the task's address in the network, or 0. The tasks come in the order of the backends, so
  * the search goes on at *next. */
 static uint32_t find_task_address(const struct netmap_network *n, const char *id, uint32_t *next)
@@ -284,12 +283,12 @@ static struct ip usable_address(const struct data_plane *d, const struct netmap 
 				const struct netmap_backend *backend, enum ip_family family,
 				uint32_t *next)
 {
-	const struct netmap_network *n = family == IP_V4 ? network_with(map, backend->address) :
-							   netmap_ipv6_entry(map);
+	const struct netmap_network *n = family == IP_V4 ?
+		netmap_network_with(map, backend->address) : netmap_ipv6_entry(map);
 	uint32_t address = backend->address;
 
 	if (!n || !find_overlay(d, n) || (backend->closed && !is_here(d, backend->node)) ||
-	    is_node_silent(d, backend->node, n->encrypted))
+	    is_node_silent(d, backend->node, n->is_made_for_tunnel))
 		return IP_ANY_V4;
 	if (family == IP_V6)
 		address = find_task_address(n, backend->task, next);
@@ -370,7 +369,7 @@ static int may_answer_astray(const struct data_plane *d, const struct netmap *ma
 		const struct netmap_network *n = &map->networks[i];
 
 		if (n != ingress && !n->internal && (n->ipv6.bits || strcmp(n->name, first) < 0) &&
-		    (!find_overlay(d, n) || n->encrypted != ingress->encrypted))
+		    (!find_overlay(d, n) || n->is_made_for_tunnel != ingress->is_made_for_tunnel))
 			return 1;
 	}
 	return 0;

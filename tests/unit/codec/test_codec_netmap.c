@@ -134,7 +134,7 @@ TEST(a_netmap_with_networks)
 		  .ipv6 = { { { 0xfd, 0, 0, 1 } }, 64 }, .internal = 1, .gateway = 0x0a000101,
 		  .services = services, .service_count = 2 },
 		{ .id = "NET2", .name = "empty", .subnet = 0x0a000200, .subnet_bits = 32,
-		  .ingress = 1, .encrypted = 1 },
+		  .ingress = 1, .encrypted = 1, .is_made_for_tunnel = 1 },
 	};
 	struct netmap map = { .id = "S1", .nodes = nodes, .node_count = 2,
 			      .networks = networks, .network_count = 2 };

@@ -76,7 +76,7 @@ static const struct {
 	{ { "unfit_disk", "/var", "is full" }, DBS },
 	{ { "memory_limit", "", "" }, "shop_db " },
 	{ { "dns-servers", "/etc/resolv.conf", "" }, DBS },
-	{ { "tun", "", "" }, "" },
+	{ { "tun", "", "" }, DBS },
 	{ { "udp", "host1", "" }, DBS "shop_web " },
 	{ { "dns_unreached", "host1", "payroll_default" }, "shop_web " },
 	{ { "network_unreached", "host2", "payroll_default" }, "payroll_db payroll_web " },
