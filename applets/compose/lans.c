@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/compose/private.h"
+#include "applets/spec/driver_opts.h"
 #include "applets/spec/needs.h"
 #include "applets/stack/reading.h"
 #include "applets/stack/send.h"
@@ -239,6 +240,19 @@ static int needs_nodes_networks(const struct project *p)
 	return p->stack.externals.count > 0;
 }
 
+/* The loader has checked the options for the declared networks. A local one gets them all. */
+static int check_external_options(const struct lans *l, const struct member *m, struct errmsg *msg)
+{
+	OBJECTS_EACH(network_target, n, &m->spec->task_template.networks) {
+		if (!strings_have(&l->project->stack.externals, n->target))
+			continue;
+		if (driver_opts_check_all(OPTS_OF_INTERFACE, &n->driver_opts, msg) < 0)
+			return errmsg_prefix(msg, ERR_UNSUPPORTED, "%s: network %s",
+					     m->details->place, n->target);
+	}
+	return 0;
+}
+
 int lans_prepare(struct project *p, struct errmsg *msg)
 {
 	const struct stack_reading reading = { p->name, .wanted = &p->stack };
@@ -256,6 +270,8 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 	const struct needs_project project = describe_networks(&l);
 
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		if (m->is_chosen && check_external_options(&l, m, msg) < 0)
+			return ERR_UNSUPPORTED;
 		note_local_bridges(&l, m);
 		needs_add_of_addresses(a, &m->lan_needs, &project, m->spec);
 		if (m->is_chosen)

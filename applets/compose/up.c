@@ -247,24 +247,31 @@ static void rerun_awaited_members(struct up *u)
 	}
 }
 
-static void label_kept_member(struct cli *cli, const struct member *m)
+static int label_kept_member(struct cli *cli, const struct member *m, struct errmsg *msg)
 {
 	const struct slice hooks = plan_encode(cli->arena, &hooks_table, &m->details->hooks);
 	struct labels *labels = &m->container->labels;
+	const struct list *at = m->details->hooks.at;
 	int is_kept = in_place_is_set(&m->spec->task_template);
 
 	if (is_kept && m->details->restarts_always)
 		*labels = labels_with(cli->arena, labels, RESTART_ALWAYS_LABEL, "true");
 	if (slice_is(hooks, "{}"))
-		return;
+		return 0;
+	if (!is_kept && m->is_chosen && (at[HOOK_PRE_START].count || at[HOOK_POST_START].count))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "%s: \"pre_start\" and \"post_start\" may restrict, but run only "
+				  "if a service restarts in place: make them part of its command",
+				  m->details->place);
 	if (is_kept)
 		*labels =
 			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
 	else if (m->is_chosen)
 		cli_printf(cli, CLI_ERR,
-			   "warning: %s: hooks are ignored: they need a service that restarts in "
+			   "warning: %s: pre_stop is ignored: it needs a service that restarts in "
 			   "place\n",
 			   m->details->place);
+	return 0;
 }
 
 /* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
@@ -282,7 +289,8 @@ static int choose_stopped_members(struct up *u)
 
 		if ((mode->replicated || mode->global) && !labels_get(labels, RESTART_LABEL))
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
-		label_kept_member(p->cli, m);
+		if (label_kept_member(p->cli, m, &u->msg) < 0)
+			return ERR_UNSUPPORTED;
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
 		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
 			continue;
@@ -419,6 +427,9 @@ static int replaces_networks(const struct up *u)
 static int prepare_project(struct up *u)
 {
 	struct project *p = &u->project;
+
+	if (rewire_check(p, &u->changed_networks, replaces_networks(u), &u->msg) < 0)
+		return ERR_INVALID;
 	int err = images_prepare(p, &u->o, &u->msg);
 
 	if (err < 0)

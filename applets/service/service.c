@@ -6,6 +6,7 @@
 #include "applets/cli/progress.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
+#include "applets/service/flag_checks.h"
 #include "applets/service/run_flags.h"
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
@@ -170,6 +171,8 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 		return ERR_INVALID;
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
+	if (flag_checks_run(cli, f, task, stored, msg) < 0)
+		return ERR_UNSUPPORTED;
 	if (confirm_new_ports(&ports, spec, f, msg) < 0)
 		return ERR_DENIED;
 	resolve_zone(cli, &spec->labels);

@@ -24,7 +24,7 @@ static const struct driver_opt driver_opts[] = {
 	{ INTERFACE_PARENT_OPTION, OPTS_OF_MACVLAN | OPTS_OF_IPVLAN, CLASS_HARMLESS(NULL) },
 	{ "macvlan_mode", OPTS_OF_MACVLAN, CLASS_HARMLESS(NULL) },
 	{ "ipvlan_flag ipvlan_mode", OPTS_OF_IPVLAN, CLASS_HARMLESS(NULL) },
-	{ NETWORK "endpoint.sysctls", OPTS_OF_INTERFACE, CLASS_RESTRICTS(NULL, NULL) },
+	{ DRIVER_OPTS_SYSCTLS, OPTS_OF_INTERFACE, CLASS_RESTRICTS(NULL, NULL) },
 	{ INTERFACE_NAME_OPTION, OPTS_OF_INTERFACE, CLASS_HARMLESS(NULL) },
 	{ BRIDGE "host_binding_ipv4", 0,
 	  CLASS_RESTRICTS("0.0.0.0", "give each port that address") },
@@ -98,4 +98,14 @@ int driver_opts_check(enum driver_opts_place place, const struct label *option, 
 	return errmsg_set(msg, ERR_UNSUPPORTED,
 			  "\"%s\" restricts, but would be dropped: %s%sremove it%s", option->key,
 			  instead ? instead : "", instead ? ", or " : "", other);
+}
+
+int driver_opts_check_all(enum driver_opts_place place, const struct labels *options,
+			  struct errmsg *msg)
+{
+	int err = 0;
+
+	for (uint32_t i = 0; i < options->count && err == 0; i++)
+		err = driver_opts_check(place, &options->items[i], msg);
+	return err;
 }

@@ -9,6 +9,8 @@
 #include "base/err.h"
 #include "model/table.h"
 
+#define DRIVER_OPTS_SYSCTLS "com.docker.network.endpoint.sysctls"
+
 /* Where an option stands; a row has a set of these. */
 enum driver_opts_place {
 	OPTS_OF_OVERLAY = 1 << 0, /* a network of a stack, or of `network create` */
@@ -26,4 +28,7 @@ bool driver_opts_is_applied(enum driver_opts_place place, const char *key);
 /* Refuses an option that restricts and would be dropped. 0, or ERR_UNSUPPORTED with a msg that
  * names the option and the remedy. */
 int driver_opts_check(enum driver_opts_place place, const struct label *option, struct errmsg *msg);
+/* Does the same for each of the options. */
+int driver_opts_check_all(enum driver_opts_place place, const struct labels *options,
+			  struct errmsg *msg);
 #endif

@@ -23,6 +23,8 @@ struct key_class {
 
 #define CLASS_HARMLESS(instead)	      { EFFECT_HARMLESS, NULL, instead }
 #define CLASS_RESTRICTS(lax, instead) { EFFECT_RESTRICTING, lax, instead }
+/* Of a container and of a build, as a key and as a flag. Only Windows has other kinds. */
+#define CLASS_OF_ISOLATION CLASS_RESTRICTS("default process", NULL)
 
 /* Returns true if a key of this class restricts with this value. */
 bool key_class_restricts(const struct key_class *class, struct slice value);

@@ -564,7 +564,7 @@ static const struct needs_row needs_rows[] = {
 	HARMLESS("networks.*", "aliases driver_opts gw_priority interface_name link_local_ips "
 			       "mac_address priority"),
 	HARMLESS("ports", "app_protocol host_ip name protocol published target"),
-	HARMLESS("volumes", "bind consistency target tmpfs volume"),
+	HARMLESS("volumes", "bind consistency image target tmpfs volume"),
 	HARMLESS("volumes.bind", "create_host_path propagation recursive selinux"),
 	HARMLESS("volumes.volume", "labels nocopy slot subpath"),
 	HARMLESS("swarmbox.run", "relabel"),

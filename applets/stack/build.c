@@ -149,7 +149,7 @@ static const struct key build_keys[] = {
 	{ "secrets", load_build_secrets, 0, KEY_LOAD },
 	LATE("entitlements", load_build_words, entitlements),
 	LATE("privileged", load_build_privilege, entitlements),
-	{ "isolation", NULL, 0, KEY_VOID(CLASS_RESTRICTS("default process", NULL)) },
+	{ "isolation", NULL, 0, KEY_VOID(CLASS_OF_ISOLATION) },
 	LATE("no_cache_filter", load_build_words, uncached_stages),
 	LATE("platforms", load_build_words, platforms),
 	LATE("provenance", value_text, provenance),

@@ -3,6 +3,7 @@
 #include "applets/stack/externals.h"
 #include <string.h>
 #include "applets/cli/waiting.h"
+#include "applets/spec/engine_limits.h"
 #include "model/kept.h"
 #include "model/same_path.h"
 #include "model/volume.h"
@@ -75,6 +76,20 @@ static int find_external(struct cli *cli, const char *name, uint64_t end_ms, str
 		       err;
 }
 
+static int check_engines(struct cli *cli, const struct stack *stack, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < stack->services.count; i++) {
+		const struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
+		const int err = engine_limits_check(cli, &s->task_template, NULL, msg);
+
+		if (err < 0)
+			return errmsg_prefix(
+				msg, err, "%s",
+				LIST_AT(&stack->details, struct stack_service, i)->place);
+	}
+	return 0;
+}
+
 int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
 		    struct errmsg *msg)
 {
@@ -102,7 +117,7 @@ int externals_check(struct cli *cli, const struct stack *stack, enum dialect dia
 		else if (err < 0)
 			return err;
 	}
-	return 0;
+	return check_engines(cli, stack, msg);
 }
 
 /* Returns the path that the engine mounts, or NULL. */

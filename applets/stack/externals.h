@@ -5,8 +5,8 @@
 #include "applets/stack/load.h"
 
 /* Looks for the external volumes that the services mount, on all nodes. For a missing one, returns
- * ERR_NOT_FOUND in Compose's dialect, and else prints a warning. 0, or also an error of cli_get;
- * with msg. */
+ * ERR_NOT_FOUND in Compose's dialect, and else prints a warning. Then checks the nodes' engines.
+ * 0, or also an error of engine_limits_check; with msg. */
 int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
 		    struct errmsg *msg);
 /* Refuses the binds and devices that lie in the project's folder, or below /host, if the command

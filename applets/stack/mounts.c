@@ -181,6 +181,13 @@ static int load_type(struct loader *l, const struct yaml *value, void *to)
 	return value_choice(l, value, mounts_types, to);
 }
 
+static int refuse_image(struct loader *l, const struct yaml *value, void *to)
+{
+	(void)to;
+	return load_error(l, ERR_UNSUPPORTED, value, "nodes mount no images: copy those files in "
+			  "a build");
+}
+
 #define LONG(name_, load_, member) \
 	{ name_, load_, offsetof(struct long_form, member), KEY_LOAD }
 
@@ -193,6 +200,7 @@ static const struct key mount_keys[] = {
 	LONG("volume", value_node, volume_at),
 	LONG("tmpfs", value_node, tmpfs_at),
 	LONG("consistency", value_text, mount.consistency),
+	{ "image", refuse_image, 0, KEY_LOAD },
 	{ NULL },
 };
 

@@ -205,6 +205,16 @@ static int has_other_parent(const struct json *have, const struct network_spec *
 			    slice_of(labels_get(&want->options, "parent")));
 }
 
+const char *plan_lacking_restriction(const struct json *have, const struct network_spec *want)
+{
+	if (want->internal && !json_is_true(json_get(have, "Internal")))
+		return "\"internal\"";
+	if (labels_get(&want->options, "encrypted") &&
+	    !json_get(json_get(have, "Options"), "encrypted"))
+		return "encryption";
+	return NULL;
+}
+
 /* Returns the wanted setting without which a project cannot share the network, or NULL. */
 static const char *find_lacking_setting(struct planner *p, const struct json *have,
 					const struct network_spec *want)
@@ -221,12 +231,7 @@ static const char *find_lacking_setting(struct planner *p, const struct json *ha
 		if (subnets[i].subnet && !find_subnet(have, subnets[i].subnet))
 			return arena_printf(p->arena, "the subnet %s (it has %s)",
 				subnets[i].subnet, json_text(p->arena, json_first(its), "Subnet"));
-	if (want->internal && !json_is_true(json_get(have, "Internal")))
-		return "\"internal\"";
-	if (labels_get(&want->options, "encrypted") &&
-	    !json_get(json_get(have, "Options"), "encrypted"))
-		return "encryption";
-	return NULL;
+	return plan_lacking_restriction(have, want);
 }
 
 /* Returns 1 if a file has chosen the name of a project's network. key: NULL or "" in a stack. */
@@ -258,6 +263,10 @@ static int check_existing_network(struct planner *p, const struct json *have,
 		return errmsg_set(p->msg, ERR_EXISTS, "network %s already exists, but does not "
 			"belong to stack %s%s", n.name, p->stack,
 			is_project ? ": set `external: true` to use it" : "");
+	if (!is_project && plan_lacking_restriction(have, want))
+		return errmsg_set(p->msg, ERR_EXISTS, "network %s exists without %s, which "
+			"restricts, and a stack keeps its networks: give it another name",
+			n.name, plan_lacking_restriction(have, want));
 	const struct service *sharer = find_sharer(p, &n);
 	const char *lack = find_lacking_setting(p, have, want);
 

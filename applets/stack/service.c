@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "applets/spec/engine_limits.h"
 #include "applets/spec/environment.h"
 #include "applets/spec/limits.h"
 #include "applets/spec/networks.h"
@@ -179,7 +180,7 @@ const struct key service_keys[] = {
 	KEY("read_only", value_bool, c.read_only),
 	KEY("init", value_bool_opt, c.init),
 	{ "isolation", value_text, offsetof(struct draft, c.isolation),
-	  KEY_VOID(CLASS_RESTRICTS("default process", NULL)) },
+	  KEY_VOID(CLASS_OF_ISOLATION) },
 	KEY("cap_add", value_strings, c.capability_add),
 	KEY("cap_drop", value_strings, c.capability_drop),
 	KEY("dns", value_string_or_list, dns.nameservers),
@@ -233,7 +234,7 @@ const struct key service_keys[] = {
 	RUN("annotations cgroup_parent storage_opt", CLASS_RESTRICTS(NULL, NULL)),
 	RUN("cgroup userns_mode", CLASS_RESTRICTS("host", NULL)),
 	RUN("ipc", CLASS_RESTRICTS("container:* host private service:* shareable", NULL)),
-	RUN("runtime", CLASS_RESTRICTS("nvidia runc", NULL)),
+	RUN("runtime", CLASS_RESTRICTS(ENGINE_LIMITS_PLAIN_RUNTIMES, NULL)),
 	RUN("security_opt", CLASS_RESTRICTS(UNCONFINED, NULL)),
 	RUN("shm_size", CLASS_RESTRICTS("0 >=64m", USE_TMPFS)),
 	RUN("tmpfs", CLASS_RESTRICTS(NULL, USE_TMPFS)),

@@ -84,7 +84,7 @@ fill_options() {
 		--mount type=bind,source=/srv,target=/b,readonly,bind-propagation=rslave \
 		--mount source=v,target=/v,volume-nocopy,volume-label=x=y,volume-driver=local,volume-opt=o=ro \
 		--mount type=tmpfs,target=/t,tmpfs-size=1m,tmpfs-mode=1777 \
-		--network name=private,alias=all,driver-opt=o=p --oom-score-adj -5 \
+		--network name=private,alias=all,driver-opt=x-o=p --oom-score-adj -5 \
 		-p mode=host,published=5353,target=53,protocol=udp --read-only -t -u 1:2 -w /srv \
 		--restart-condition on-failure --restart-delay 1s --restart-max-attempts 3 \
 		--restart-window 2m --stop-signal SIGQUIT --stop-grace-period 0s \

@@ -45,7 +45,9 @@ static int reply_version(struct answer *r)
 
 static int reply_info(struct answer *r)
 {
-	buf_add_str(r->out, "{\"ServerVersion\":\"20.10\",\"NCPU\":4,\"MemTotal\":8000000000,"
+	buf_printf(r->out, "{\"ServerVersion\":\"%ju.10\"",
+		   r->host->engine.docker ? r->host->engine.docker : 20);
+	buf_add_str(r->out, ",\"NCPU\":4,\"MemTotal\":8000000000,"
 		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\"");
 	buf_printf(r->out, ",\"Name\":\"%s\",\"LiveRestoreEnabled\":%s", r->host->name,
 		   r->host->engine.was_cold && !r->host->engine.gets_live_restore ? "false"

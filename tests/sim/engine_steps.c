@@ -92,3 +92,11 @@ void engine_steps_start(struct scenario *s, char *const *args)
 	if (host)
 		engine_return(host);
 }
+
+void engine_steps_set_version(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host && slice_to_u64(slice_of(args[1]), UINT16_MAX, &host->engine.docker) < 0)
+		errmsg_set(&s->error, 0, "%s is not a major version", args[1]);
+}

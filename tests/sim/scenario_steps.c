@@ -668,6 +668,7 @@ static const struct {
 	{ "the engine of * ignores changes of containers", engine_steps_ignore_changes },
 	{ "the engine of * takes no more requests", engine_steps_take_no_calls },
 	{ "the engine of * * describe images", images_hide },
+	{ "the engine of * is Docker *", engine_steps_set_version },
 	{ "the engine of * restarts", engine_steps_restart },
 	{ "the engine of * restarts to turn live-restore on", engine_steps_turn_live_restore_on },
 	{ "the engine of * miscounts its endpoints", engine_steps_miscount },

@@ -105,6 +105,42 @@ static int check_new_parent(const struct project *p, const struct network_spec *
 			  want->name, parent);
 }
 
+static int check_replaceable(struct project *p, const char *id, struct errmsg *msg)
+{
+	struct list users = { NULL, 0 };
+	struct list tasks;
+
+	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) < 0)
+		return ERR_IO;
+	const char *other = add_network_users(p, &tasks, id, &users);
+
+	if (!other)
+		return 0;
+	return errmsg_set(msg, ERR_EXISTS,
+			  "%s uses it: run 'up' for all of its services, or give it another name",
+			  other);
+}
+
+int rewire_check(struct project *p, const struct strings *changed, int replaces, struct errmsg *msg)
+{
+	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
+		const struct json *have = find_outdated_network(p, changed, want);
+		const char *lack = have ? plan_lacking_restriction(have, want) : NULL;
+
+		if (!lack || !strings_have(changed, want->name))
+			continue;
+		const int err =
+			replaces ? check_replaceable(p, json_text(p->cli->arena, have, "Id"), msg) :
+				   errmsg_set(msg, ERR_EXISTS, "run 'up' first, which replaces it");
+
+		if (err < 0)
+			return errmsg_prefix(msg, err,
+					     "network %s would stay without %s, which restricts",
+					     want->name, lack);
+	}
+	return 0;
+}
+
 int rewire_prepare(struct project *p, const struct strings *changed, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;

@@ -65,6 +65,10 @@ int hostnames_inherit(struct project *p, const struct json *containers, struct e
 /* Sets p->replaced to what rewire_networks will remove, for takeover_rehearse. ERR_NOT_FOUND: no
  * node has a new parent interface. */
 int rewire_prepare(struct project *p, const struct strings *changed, struct errmsg *msg);
+/* Refuses if one of these networks would stay, and lacks a restriction of the files. replaces: the
+ * command replaces networks at all. 0, or an error with msg. */
+int rewire_check(struct project *p, const struct strings *changed, int replaces,
+		 struct errmsg *msg);
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);

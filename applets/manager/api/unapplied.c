@@ -6,6 +6,7 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/routes/labelled.h"
 #include "applets/spec/driver_opts.h"
+#include "applets/spec/engine_limits.h"
 #include "codec/dns_message.h"
 #include "codec/netmap.h"
 #include "docker/container.h"
@@ -43,13 +44,6 @@ static void warn_if(struct call *c, int is_set, const char *path, const char *wh
 
 /* ---- what only some nodes apply ---- */
 
-static const char *name_needed_engine(struct arena *a, uint64_t docker)
-{
-	if (docker == ANY_DOCKER)
-		return "Docker, not Podman";
-	return arena_printf(a, "Docker %llu or later", (unsigned long long)docker);
-}
-
 /* Names the nodes whose engine is older than that Docker, if the setting is used. */
 static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
 {
@@ -72,9 +66,20 @@ static void warn_of_engines(struct call *c, int is_set, const char *path, uint64
 	const char *host =
 		first->description.hostname ? first->description.hostname : first->meta.id;
 	const char *more = count > 1 ? arena_printf(a, " and %u more", count - 1) : "";
-	const char *need = name_needed_engine(a, docker);
+	const char *need = engine_limits_name(a, docker);
 
 	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path, host, more, need);
+}
+
+static void warn_of_engine_limits(struct call *c, const struct task_spec *spec)
+{
+	const struct list limits = engine_limits_find(c->turn->arena, spec);
+
+	for (uint32_t i = 0; i < limits.count; i++) {
+		const struct engine_limit *limit = LIST_AT(&limits, struct engine_limit, i);
+
+		warn_of_engines(c, 1, limit->path, limit->docker);
+	}
 }
 
 /* ---- a service's container ---- */
@@ -115,10 +120,6 @@ static void warn_of_mount(struct call *c, const struct labels *labels, const str
 		CONTAINER_PATH "Mounts.ImageOptions", "it is for mounts of images");
 	warn_of_engines(c, bind && bind->create_mountpoint && !is_short,
 			CONTAINER_PATH "Mounts.BindOptions.CreateMountpoint", 23);
-	warn_of_engines(c, bind && bind->read_only_force_recursive,
-			CONTAINER_PATH "Mounts.BindOptions.ReadOnlyForceRecursive", 25);
-	warn_of_engines(c, m->volume_options && is_given(m->volume_options->subpath),
-			CONTAINER_PATH "Mounts.VolumeOptions.Subpath", 26);
 	warn_of_engines(c,
 			volume && !is_given(m->source) &&
 				(volume->driver || volume->no_copy || volume->labels.count),
@@ -273,9 +274,7 @@ static void warn_of_interface(struct call *c, const struct network_target *n, in
 		const char *path = arena_printf(c->turn->arena,
 						"TaskTemplate.Networks.DriverOpts: %.64s", key);
 
-		if (strcmp(key, ENDPOINT_OPTION "sysctls") == 0)
-			warn_of_engines(c, 1, path, 27);
-		else if (strcmp(key, GW_PRIORITY_OPTION) == 0 && has_ingress)
+		if (strcmp(key, GW_PRIORITY_OPTION) == 0 && has_ingress)
 			warn_if(c, 1, path, "published ports and routes need the default route");
 		else if (strcmp(key, GW_PRIORITY_OPTION) == 0 ||
 			 strcmp(key, ENDPOINT_OPTION "ifname") == 0)
@@ -409,6 +408,7 @@ void unapplied_service(struct call *c, const struct service_spec *spec)
 	if (settings_find_ignored(&t->container_spec->labels, SETTING_OF_CONTAINER, &why))
 		warnings_add(c, "%s", why.text);
 	warn_of_container(c, t->container_spec);
+	warn_of_engine_limits(c, t);
 	if (t->resources)
 		warn_of_resources(c, t->resources);
 	if (t->placement)

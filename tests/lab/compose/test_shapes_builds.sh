@@ -50,10 +50,12 @@ for by in "${builders[@]}"; do
 	project 'network: host' 'FROM lab/box' 'RUN exit 7'
 	check "  a failure is on standard error" has '(code|status):? 7' exits '[17]' errors "$by" build
 	[ "$by" != theirs ] || continue
-	project "network: host, platforms: [$own, linux/s390x], sbom: true, provenance: mode=max, privileged: true, isolation: hyperv,
-		no_cache_filter: [one], ulimits: {nofile: {soft: 9, hard: 8}}" 'FROM lab/box AS one' "RUN echo $by >/result"
+	project "network: host, platforms: [$own, linux/s390x], sbom: true, provenance: mode=max, privileged: true,
+		no_cache_filter: [one]" 'FROM lab/box AS one' "RUN echo $by >/result"
 	check "  what the builder cannot do is named" has 'warning: .* without .*sbom' "$by" build
 	check "  and fails no build" gives "$by" true
+	project 'network: host, ulimits: {nofile: {soft: 9, hard: 8}}' 'FROM lab/box' 'RUN true'
+	check "  but a limit that it cannot set does" not "$by" build
 done
 [[ ${ENGINE:-} != podman* ]] || lab_end
 

@@ -113,7 +113,7 @@ TEST(diff_says_what_a_deploy_would_change)
 	CHECK_INT(fake.status, 2);
 	CHECK(!strstr(take_run_text(&fake.log), "POST"));
 	cli_fake_done(&fake);
-	run_stack(same, "{services: {web: {image: i}}, networks: {default: {internal: true}}}",
+	run_stack(same, "{services: {web: {image: i}}, networks: {default: {attachable: true}}}",
 		  "diff -c a s");
 	CHECK(strstr(take_run_text(&fake.err), "s_default keeps its old settings") != NULL);
 	cli_fake_done(&fake);

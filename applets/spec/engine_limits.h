@@ -1,0 +1,28 @@
+/* engine_limits.h - the restricting settings that an older engine drops without a word. Pure.
+ *
+ * The commands refuse these, and the API warns of them (key_class.h).
+ */
+#ifndef SB_APPLETS_SPEC_ENGINE_LIMITS_H
+#define SB_APPLETS_SPEC_ENGINE_LIMITS_H
+#include "applets/cli/cli.h"
+#include "model/service.h"
+
+/* The runtimes that confine a container no more than the default does. */
+#define ENGINE_LIMITS_PLAIN_RUNTIMES "crun nvidia runc"
+
+struct engine_limit {
+	const char *key; /* as a compose file has it */
+	const char *path; /* as the API has it */
+	uint64_t docker; /* the first version that applies it, as for engine_is_older */
+};
+
+/* Returns the struct engine_limit of the settings that the spec has, in a. */
+struct list engine_limits_find(struct arena *a, const struct task_spec *spec);
+/* Returns what such a version means, as "Docker 26 or later", in a. */
+const char *engine_limits_name(struct arena *a, uint64_t docker);
+/* Refuses a setting that `before` lacks, and that a node would drop. Only the managers evaluate
+ * constraints, so with these, one node that applies it is enough. before: may be NULL.
+ * 0, ERR_UNSUPPORTED or an error of cli_get, with msg. */
+int engine_limits_check(struct cli *cli, const struct task_spec *spec,
+			const struct task_spec *before, struct errmsg *msg);
+#endif
