@@ -148,7 +148,9 @@ static const char *token_of(struct sim *sim, enum node_role role)
 	return c ? role == ROLE_MANAGER ? c->manager_token : c->worker_token : NULL;
 }
 
-static struct slice build_request(int request, const char *token, uint32_t level, struct buf *out)
+/* obstacle: the host's to encryption, or NULL. */
+static struct slice build_request(int request, const char *token, uint32_t level,
+				  const char *obstacle, struct buf *out)
 {
 	struct json_writer w;
 
@@ -160,13 +162,15 @@ static struct slice build_request(int request, const char *token, uint32_t level
 		json_put_str(&w, "Token", token);
 	if (token && level > LEVEL_FIRST)
 		json_put_u64(&w, "Level", level);
+	if (token && obstacle)
+		json_put_str(&w, "EncryptionObstacle", obstacle);
 	json_close_object(&w);
 	return buf_slice(out);
 }
 
 struct slice nodes_request(int request, const char *token, struct buf *out)
 {
-	return build_request(request, token, LEVEL_OWN, out);
+	return build_request(request, token, LEVEL_OWN, NULL, out);
 }
 
 /* Notes which answer is correct at this moment. */
@@ -194,7 +198,8 @@ static void send_certificate_request(struct host *host, struct host *to)
 	note_facts(host);
 	own->asked_level = host->binary.level;
 	text = build_request(own->enrolled ? AUTHORITY_RENEWAL : own->request,
-			     own->enrolled ? NULL : own->token, own->asked_level, &body);
+			     own->enrolled ? NULL : own->token, own->asked_level,
+			     host->encryption_obstacle, &body);
 	snprintf(target, sizeof(target), "/swarm/enrol%s%s", own->enrolled ? "/" : "",
 		 own->enrolled ? host->node_id : "");
 	r = clients_send(host->sim, to, REQUEST_ENROL, "POST", target, text);
@@ -379,8 +384,17 @@ void nodes_take_certificate(struct host *host, const struct json *root)
 	}
 }
 
-/* The token was replaced; the user gets the new one. */
-static void certificate_refused(struct host *host, int status)
+static bool has_encryption_obstacle(const struct sim *sim)
+{
+	for (int i = 0; i < HOSTS; i++) {
+		if (sim->hosts[i].encryption_obstacle)
+			return true;
+	}
+	return false;
+}
+
+/* If the token was replaced, the user gets the new one. */
+static void certificate_refused(struct host *host, int status, struct slice message)
 {
 	struct identity *own = &host->identity;
 	const char *token = token_of(host->sim, own->wanted);
@@ -397,6 +411,9 @@ static void certificate_refused(struct host *host, int status)
 		own->request = 0;
 		if (!host->sim->scenario)
 			versions_install(host, LEVEL_OWN);
+	} else if (status == 400 && has_encryption_obstacle(host->sim)) {
+		scenario_event(host->sim, "%s may not join: %.*s", host->name, SLICE_ARGS(message));
+		own->request = 0;
 	} else {
 		if (status == 400 && own->token_fits && token && strcmp(token, own->token) == 0)
 			sim_fail(host->sim, "%s has the token, and may not join", host->name);
@@ -409,7 +426,7 @@ static void certificate_refused(struct host *host, int status)
 static void answer_due(struct sim *sim, struct happening *h)
 {
 	struct host *host = h->host;
-	const struct json *root;
+	const struct json *root = NULL;
 	struct arena a;
 
 	(void)sim;
@@ -421,10 +438,10 @@ static void answer_due(struct sim *sim, struct happening *h)
 	}
 	host->identity.under_way = 0;
 	arena_init(&a);
-	if (h->status == 200 && json_parse(&a, h->ev.session_message.body, &root, NULL) == 0)
+	if (json_parse(&a, h->ev.session_message.body, &root, NULL) == 0 && h->status == 200)
 		nodes_take_certificate(host, root);
 	else
-		certificate_refused(host, h->status);
+		certificate_refused(host, h->status, json_string(json_get(root, "message")));
 	arena_done(&a);
 }
 

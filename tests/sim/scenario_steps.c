@@ -441,6 +441,15 @@ static void device_is_plugged(struct scenario *s, char *const *args)
 					     arena_str(&s->arena, slice_of(args[0])));
 }
 
+static void host_can_encrypt(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->encryption_obstacle =
+			strcmp(args[1], "can") == 0 ? NULL : "it lacks a module: load it";
+}
+
 static void devices_are_unplugged(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -712,6 +721,7 @@ static const struct {
 	{ "* claims to have all copies", host_claims_copies },
 	{ "* claims to have all copies of an * generation", host_claims_copies },
 	{ "* is plugged into *", device_is_plugged },
+	{ "* * encrypt", host_can_encrypt },	/* can or cannot */
 	{ "* loses its devices", devices_are_unplugged },
 	{ "* has only the runtime *", host_gets_runtime },
 	{ "* shows its store", autonomous_show },

@@ -8,11 +8,16 @@
 #include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
+#include "model/encryption.h"
 #include "model/older.h"
 
 #define STILL_A_MEMBER "the node was demoted, but is still a member of the managers: try again"
+#define CANNOT_ENCRYPT \
+	"the swarm encrypts, but %s%s cannot, as %.*s. Or, on a trusted network, run 'swarmbox " \
+	"swarm update --encryption=false' on a manager"
 
 enum {
+	OBSTACLE_MAX = 200,	/* leaves room for the rest of the refusal in a struct errmsg */
 	CERTIFICATES_MAX = 16 << 10,
 	HOSTNAME_MAX = 253,	/* RFC 1035, 2.3.4 */
 };
@@ -224,6 +229,35 @@ static enum api_outcome repair_node(struct call *c, const struct json *body,
 	return body_later(c, 200, &b);
 }
 
+/* Returns the swarm's only node, or NULL. */
+static const struct node *find_lone_node(const struct state *s)
+{
+	struct map_entry *first = state_first(s, OBJECT_NODE);
+
+	return first && !map_next(first) ? state_entry(first) : NULL;
+}
+
+/* A lone node runs no tunnel, so the first join also needs that node to be able to encrypt. Returns
+ * 0, or -1 after replying with an error. */
+static int check_encryption(struct call *c, const struct json *body)
+{
+	const char *obstacle = json_text(c->turn->arena, body, "EncryptionObstacle");
+	const struct node *lone = find_lone_node(c->turn->state);
+
+	if (!encryption_is_on(state_cluster(c->turn->state)))
+		return 0;
+	if (*obstacle) {
+		fail(c, 400, CANNOT_ENCRYPT, "the joining node", "", OBSTACLE_MAX, obstacle);
+		return -1;
+	}
+	if (lone && lone->description.encryption_obstacle) {
+		fail(c, 400, CANNOT_ENCRYPT, "its manager ", lone->description.hostname,
+		     OBSTACLE_MAX, lone->description.encryption_obstacle);
+		return -1;
+	}
+	return 0;
+}
+
 enum api_outcome swarm_enrol(struct call *c)
 {
 	const struct cluster *cluster = state_cluster(c->turn->state);
@@ -252,7 +286,7 @@ enum api_outcome swarm_enrol(struct call *c)
 	if (role == ROLE_MANAGER && too_old)
 		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "
 			    "version, or join as a worker", too_old);
-	if (make_node(c, root, role, &node) < 0 ||
+	if (check_encryption(c, root) < 0 || make_node(c, root, role, &node) < 0 ||
 	    certify_node(c, root, &node, c->turn->next_index, &b) < 0)
 		return API_REPLIED;
 	name_joining_node(c, &node, role == ROLE_MANAGER ? "as a manager" : "as a worker");

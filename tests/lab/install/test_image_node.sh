@@ -28,6 +28,12 @@ check "an ACME server that only the host trusts" start_pebble
 check "the documented command" x 1 sh -c "$line"
 check "  makes a swarm" eventually 10 sb 1 node ls
 joins=$(sb 1 swarm join-token worker | grep -o 'join --token.*')
+if [ ! -e /sys/module/wireguard ]; then
+	check "a container without the TUN device" x 2 sh -c "$(sed 's, --device /dev/net/tun,,' <<<"${line% init}") $joins"
+	check "  is refused" eventually 20 has 'node cannot, as .*start its container with --device /dev/net/tun' d 2 logs swarmbox
+	check "  and is no node" is h1 sb 1 node ls --format '{{.Hostname}}'
+	d 2 rm -f swarmbox >/dev/null
+fi
 check "with the words of join-token" x 2 sh -c "${line% init} $joins"
 check "  a worker" eventually 20 has 'h2 .*Ready' sb 1 node ls
 for options in plain 'secure --opt encrypted'; do
