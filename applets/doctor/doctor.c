@@ -23,12 +23,16 @@
 #include "io/netlink.h"
 #include "io/output.h"
 #include "io/sock.h"
+#include "net/device.h"
 #include "net/nft.h"
 
 #define DEVICE "swarmbox-check"
 #define CHECK_TABLE ((struct nft_table){ DEVICE, IP_V4 })
 
-static const char *const check_devices[IP_FAMILIES] = { DEVICE, DEVICE "6" };
+static const char *const check_devices[] = { DEVICE, DEVICE "6", DEVICE "t" };
+
+/* The two ways between nodes. A packet names its way; that of level 6 has only zeros there. */
+enum way { WAY_PLAIN, WAY_TUNNEL, WAYS };
 
 enum {
 	TRIES_MAX = 500,
@@ -39,13 +43,14 @@ enum {
 	SMALL_BYTES = 50, LARGE_BYTES = ETHERNET_MTU - VXLAN_BYTES,
 	UNUSED_PORT = 1,	/* a container's kernel refuses it */
 	PACKETS_MAX = 1000,
+	AT_WAY = 4,		/* in a packet's content, after the sender's address */
 };
 
 struct peer {
 	const char *id;
 	uint32_t address;	/* as in the netmap */
 	struct ip path;
-	int heard_small, heard_large;
+	int heard_small[WAYS], heard_large[WAYS];
 };
 
 /* A connection that is tried: its socket should become ready. */
@@ -64,6 +69,7 @@ struct doctor {
 	struct data_plane plane;	/* holds the netmap */
 	struct peer *peers;		/* the other nodes */
 	uint32_t peer_count;
+	bool checks[WAYS];		/* all nodes send packets that way */
 	const char *tasks;		/* "TASK-ID PID ..." */
 	struct map homes;		/* network id -> pid of a container on this node */
 	struct map tried;		/* a try is for it: ids of networks, "CHECK NODE-ID" */
@@ -101,24 +107,38 @@ static void drop_device(void)
 	struct buf out;
 
 	buf_init(&out, 4096);
-	for (int family = 0; family < IP_FAMILIES; family++)
-		link_remove(&out, (int)if_nametoindex(check_devices[family]));
+	for (size_t i = 0; i < sizeof(check_devices) / sizeof(*check_devices); i++)
+		link_remove(&out, (int)if_nametoindex(check_devices[i]));
 	(void)netlink_send_buf(NETLINK_LINKS, &out, NULL);
 }
 
-/* Creates VXLAN devices of our own, which receive the other nodes' packets. Returns a socket that
- * reads them, or -1. */
-static int open_device(uint16_t port, int has_ipv6, struct buf *found)
+/* The VXLAN devices that receive the other nodes' packets. */
+struct receivers {
+	uint16_t port;		/* of the first one */
+	bool has_ipv6;		/* a second one has that port in IPv6 */
+	bool has_tunnel;	/* a further one has the port in the tunnel */
+};
+
+/* Creates the devices. Returns a socket that reads them, or -1. */
+static int open_device(struct receivers r, struct buf *found)
 {
+	struct vxlan device = { .name = DEVICE, .id = VXLAN_ID, .port = r.port,
+				.local = IP_ANY_V4, .mtu = LARGE_BYTES };
+	struct vxlan ipv6 = device, tunnel = device;
 	struct errmsg msg = { { 0 } };
 	struct buf out;
 
+	ipv6.name = check_devices[1];
+	ipv6.local = IP_ANY_V6;
+	tunnel.name = check_devices[2];
+	tunnel.port = TUNNEL_VXLAN_PORT;
 	drop_device();
 	buf_init(&out, 4096);
-	for (int family = 0; family <= has_ipv6; family++)
-		link_add_vxlan(&out, &(struct vxlan){
-			.name = check_devices[family], .id = VXLAN_ID, .port = port,
-			.local = family == IP_V4 ? IP_ANY_V4 : IP_ANY_V6, .mtu = LARGE_BYTES });
+	link_add_vxlan(&out, &device);
+	if (r.has_ipv6)
+		link_add_vxlan(&out, &ipv6);
+	if (r.has_tunnel)
+		link_add_vxlan(&out, &tunnel);
 	if (netlink_send_buf(NETLINK_LINKS, &out, &msg) == 0 && if_nametoindex(DEVICE))
 		return socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, htons(ETHERTYPE));
 	buf_printf(found, "vxlan %s\n", msg.text);
@@ -126,19 +146,19 @@ static int open_device(uint16_t port, int has_ipv6, struct buf *found)
 }
 
 /* Returns the socket of open_device. */
-static int examine_kernel(uint16_t port, int has_ipv6, struct buf *found)
+static int examine_kernel(struct receivers r, struct buf *found)
 {
 	if (!time_is_set(clock_wall_ns()))
 		buf_add_str(found, "clock\n");
 	check_nftables(found);
 	if (access("/proc/sys/net/bridge", F_OK) < 0)
 		buf_add_str(found, "bridge\n");
-	return open_device(port, has_ipv6, found);
+	return open_device(r, found);
 }
 
 void doctor_check_kernel(struct buf *found)
 {
-	int device = examine_kernel(UNUSED_PORT, 0, found);
+	int device = examine_kernel((struct receivers){ .port = UNUSED_PORT }, found);
 
 	if (device >= 0)
 		close(device);
@@ -147,16 +167,19 @@ void doctor_check_kernel(struct buf *found)
 
 /* ---- packets between the nodes --------------------------------------------------- */
 
-static size_t large_bytes_of(const struct peer *p)
+static size_t large_bytes_of(const struct doctor *d, const struct peer *p, enum way way)
 {
+	if (way == WAY_TUNNEL)
+		return data_plane_mtu(&d->plane, ETHERNET_MTU, 1, 0);
 	return ip_family(p->path) == IP_V4 ? LARGE_BYTES : LARGE_BYTES - IPV6_MORE_BYTES;
 }
 
 /* Sends each node a small and a full packet, as the kernel would: VXLAN (RFC 7348, section 5), with
- * our address as content. */
-static void send_packets(const struct doctor *d, const int fds[IP_FAMILIES])
+ * our address and the way as content. */
+static void send_packets(const struct doctor *d, const int fds[IP_FAMILIES], enum way way)
 {
 	uint8_t packet[HEADERS + LARGE_BYTES] = { 0x08, 0, 0, 0, 0xff, 0xff, 0xff };
+	const uint16_t port = way == WAY_TUNNEL ? TUNNEL_VXLAN_PORT : data_plane_port(&d->plane);
 	uint32_t own = htonl(d->plane.own);
 
 	memset(packet + 8, 0xff, 6);	/* to all */
@@ -164,15 +187,18 @@ static void send_packets(const struct doctor *d, const int fds[IP_FAMILIES])
 	packet[8 + 12] = ETHERTYPE >> 8;
 	packet[8 + 13] = ETHERTYPE & 255;
 	memcpy(packet + HEADERS, &own, sizeof(own));
-	for (uint32_t i = 0; i < d->peer_count; i++) {
+	packet[HEADERS + AT_WAY] = (uint8_t)way;
+	for (uint32_t i = 0; i < d->peer_count && d->checks[way]; i++) {
 		const struct peer *p = &d->peers[i];
-		const union sock_address to = sock_address_of(p->path, data_plane_port(&d->plane));
-		const int fd = fds[ip_family(p->path)];
+		const struct ip address =
+			way == WAY_TUNNEL ? ip_of_v4(netmap_tunnel_address(p->id)) : p->path;
+		const union sock_address to = sock_address_of(address, port);
+		const int fd = fds[ip_family(address)];
 
 		if (!ip_is_set(p->path))
 			continue;
 		(void)sendto(fd, packet, HEADERS + SMALL_BYTES, 0, &to.any, sock_address_size(&to));
-		(void)sendto(fd, packet, HEADERS + large_bytes_of(p), 0, &to.any,
+		(void)sendto(fd, packet, HEADERS + large_bytes_of(d, p, way), 0, &to.any,
 			     sock_address_size(&to));
 	}
 }
@@ -188,14 +214,16 @@ static void receive_packets(const struct doctor *d, int fd)
 		n = recv(fd, packet, sizeof(packet), 0);
 		if (n < SMALL_BYTES)
 			return;
+		const enum way way = packet[AT_WAY] == WAY_TUNNEL ? WAY_TUNNEL : WAY_PLAIN;
+
 		memcpy(&from, packet, sizeof(from));
 		for (uint32_t i = 0; i < d->peer_count; i++) {
 			struct peer *p = &d->peers[i];
 
 			if (p->address != ntohl(from))
 				continue;
-			p->heard_small = 1;
-			p->heard_large |= (size_t)n == large_bytes_of(p);
+			p->heard_small[way] = 1;
+			p->heard_large[way] |= (size_t)n == large_bytes_of(d, p, way);
 		}
 	}
 }
@@ -220,6 +248,21 @@ static void find_peers(struct doctor *d)
 				.id = map->nodes[i].id, .address = map->nodes[i].address,
 				.path = netmap_path(&d->plane.self, &map->nodes[i]) };
 	}
+}
+
+/* Chooses the ways that the swarm's setting needs between all nodes, and returns their devices. In
+ * a swarm that does not encrypt, only the containers of encrypted networks need the tunnel. */
+static struct receivers choose_ways(struct doctor *d)
+{
+	const struct netmap *map = &d->plane.nodes;
+
+	d->checks[WAY_PLAIN] = !map->encrypts || map->checks_both_paths;
+	d->checks[WAY_TUNNEL] = map->encrypts || map->checks_both_paths;
+	if (!d->checks[WAY_PLAIN])
+		return (struct receivers){ .port = TUNNEL_VXLAN_PORT };
+	return (struct receivers){ .port = data_plane_port(&d->plane),
+				   .has_ipv6 = d->plane.has_ipv6_peers,
+				   .has_tunnel = d->checks[WAY_TUNNEL] };
 }
 
 /* ---- connections ----------------------------------------------------------------- */
@@ -412,7 +455,8 @@ static void run_tries(struct doctor *d, int device)
 
 	for (; now_ms < end_ms; now_ms = clock_now_ms()) {
 		if (now_ms >= next_ms) {
-			send_packets(d, out);
+			send_packets(d, out, WAY_PLAIN);
+			send_packets(d, out, WAY_TUNNEL);
 			next_ms = now_ms + EVERY_MS;
 		}
 		for (uint32_t i = 0; i < d->try_count; i++)
@@ -430,38 +474,62 @@ static void run_tries(struct doctor *d, int device)
 	close(out[IP_V6]);
 }
 
+/* A host without the tunnel's device hears no node: the cause is there, not in a firewall. */
+static void report_silent_tunnel(const char *check, const struct peer *p)
+{
+	if (tunnel_needs_check_device() == TUNNEL_LACKS_NOTHING)
+		output_printf(OUTPUT_OUT, "%s %s\n", check, p->id);
+	else
+		output_printf(OUTPUT_OUT, "tun\n");
+}
+
+static void report_packets(const struct doctor *d, const struct peer *p)
+{
+	if (!ip_is_set(p->path)) {
+		if (ip_is_set(d->plane.self.ipv6))
+			output_printf(OUTPUT_OUT, "family %s\n", p->id);
+		return;
+	}
+	for (enum way way = WAY_PLAIN; way < WAYS; way++) {
+		if (!d->checks[way] || p->heard_large[way])
+			continue;
+		if (p->heard_small[way])
+			output_printf(OUTPUT_OUT, "mtu %s\n", p->id);
+		else if (way == WAY_PLAIN)
+			output_printf(OUTPUT_OUT, "udp %s\n", p->id);
+		else
+			report_silent_tunnel("handshake", p);
+	}
+}
+
+/* Reports a failed connection to a container, unless the missing packets are its cause. */
+static void report_container(const struct try *t)
+{
+	const struct peer *p = t->peer;
+
+	if (t->is_encrypted ? p->heard_small[WAY_TUNNEL] : p->heard_large[WAY_PLAIN])
+		output_printf(OUTPUT_OUT, "containers %s\n", p->id);
+	else if (t->is_encrypted && ip_is_set(p->path))
+		report_silent_tunnel("encrypted", p);
+}
+
 static void report_problems(const struct doctor *d, int device)
 {
-	int can_encrypt = tunnel_needs_check_device() == TUNNEL_LACKS_NOTHING, lacks_tunnel = 0;
-
-	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++) {
-		const struct peer *p = &d->peers[i];
-
-		if (!ip_is_set(p->path) && ip_is_set(d->plane.self.ipv6))
-			output_printf(OUTPUT_OUT, "family %s\n", p->id);
-		else if (ip_is_set(p->path) && !p->heard_large)
-			output_printf(OUTPUT_OUT, "%s %s\n", p->heard_small ? "mtu" : "udp", p->id);
-	}
+	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++)
+		report_packets(d, &d->peers[i]);
 	for (uint32_t i = 0; i < d->try_count; i++) {
 		const struct try *t = &d->tries[i];
 
-		if (t->peer && (t->is_encrypted ? !ip_is_set(t->peer->path) :
-						  !t->peer->heard_large))
-			continue;	/* the missing packets are the cause */
 		if (t->fd < 0 && !t->error)
 			continue;
-		if (t->is_encrypted && !can_encrypt) {
-			lacks_tunnel = 1;	/* the cause is here, not in a firewall */
-			continue;
-		}
-		output_printf(OUTPUT_OUT, "%s %s", t->check, t->where);
-		if (t->is_manager)
-			output_printf(OUTPUT_OUT, ": %s",
+		if (t->peer)
+			report_container(t);
+		else if (t->is_manager)
+			output_printf(OUTPUT_OUT, "%s %s: %s\n", t->check, t->where,
 				      t->fd >= 0 ? "no answer" : strerror(t->error));
-		output_printf(OUTPUT_OUT, "\n");
+		else
+			output_printf(OUTPUT_OUT, "%s %s\n", t->check, t->where);
 	}
-	if (lacks_tunnel)
-		output_printf(OUTPUT_OUT, "tun\n");
 }
 
 static void read_netmap(struct doctor *d, const char *path)
@@ -495,7 +563,7 @@ int doctor_main(int argc, char **argv)
 	read_netmap(&d, argv[2]);
 	d.tasks = argv[3];
 	find_peers(&d);
-	device = examine_kernel(data_plane_port(&d.plane), d.plane.has_ipv6_peers, &found);
+	device = examine_kernel(choose_ways(&d), &found);
 	output_printf(OUTPUT_OUT, "%s", buf_str(&found));
 	buf_done(&found);
 	try_managers(&d, argv + 4);

@@ -4,11 +4,12 @@
  * because each node listens for packets of the others. It prints a line for each problem:
  *
  *	tcp ADDRESS:PORT: REASON	cannot connect to that manager
- *	udp NODE-ID			no packets of the swarm's networks arrive from that node
+ *	udp NODE-ID			no packets of plain VXLAN arrive from that node
+ *	handshake NODE-ID		none arrive through the tunnel
  *	mtu NODE-ID			only small packets arrive from that node
  *	containers NODE-ID		packets arrive, but containers here cannot reach those there
- *	encrypted NODE-ID		the same in encrypted networks
- *	tun				in their place, if this kernel cannot encrypt networks
+ *	encrypted NODE-ID		the same in an encrypted network, without packets
+ *	tun				in their place, if this kernel cannot encrypt
  *	names NETWORK			containers in that network get no answer from dns
  *	vxlan REASON			this kernel lacks VXLAN
  *	nftables REASON			this kernel lacks nftables

@@ -3,6 +3,9 @@
 
 /* clang-format off */
 /* A probe knows only that no answer came, so its remedy must not state a cause as a fact. */
+#define OPEN_THE_TUNNEL \
+	"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp). Rules " \
+	"of your own in nftables must also accept 4790/udp from the interface swarmbox0"
 #define MAY_BE_FILTERED \
 	"A firewall rule on one of both may drop the packets: see 'nft list ruleset', " \
 	"'iptables -vnL'"
@@ -255,8 +258,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Correct these servers, or let the node reach their port 53" },
 	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its kernel has neither WireGuard nor /dev/net/tun",
-		"Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted "
-		"networks need it" },
+		"Run 'modprobe wireguard' or 'modprobe tun' (OpenWrt: install kmod-wireguard). A "
+		"swarm of several nodes needs one of them to encrypt" },
 	[PROBLEM_TUNNEL_RIGHTS] = { "tunnel-rights", PROBLEM_CRITICAL, HITS_ENCRYPTED,
 		"it lacks a right for encrypted networks ($2)",
 		"Give swarmbox CAP_NET_ADMIN, and access to /dev/net/tun unless the kernel has "
@@ -266,9 +269,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"They need nftables, and no other program may have UDP port 2377 or the interface "
 		"swarmbox0" },
 	[PROBLEM_HANDSHAKE] = { "handshake", PROBLEM_WARNING, HITS_ENCRYPTED,
-		"its tunnel for encrypted networks gets no handshake from $1",
-		"If that node is up, open UDP port 2377 on both and between the hosts (with ufw: "
-		"ufw allow 2377/udp)" },
+		"its tunnel for encrypted networks gets no packets from $1",
+		OPEN_THE_TUNNEL },
 
 	/* Images and transfers */
 	[PROBLEM_IMAGE] = { "image", PROBLEM_WARNING, HITS_IMAGE_WAITERS,
@@ -334,9 +336,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		MAY_BE_FILTERED },
 	[PROBLEM_ENCRYPTED] = { "encrypted", PROBLEM_WARNING, HITS_ENCRYPTED,
 		"its containers in encrypted networks cannot reach those on $1",
-		"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow "
-		"2377/udp). Rules of your own in nftables must also accept 4790/udp from the "
-		"interface swarmbox0" },
+		OPEN_THE_TUNNEL },
 	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING, HITS_NETWORK,
 		"its containers get no answer from dns in the network $1",
 		DNS_MAY_BE_FILTERED },

@@ -1,0 +1,29 @@
+/* `network doctor` in a swarm with nodes of two levels, with prepared answers. */
+#include "applets/network/network.h"
+#include "cli_fake.h"
+#include "unit.h"
+
+TEST(the_doctor_misses_no_packets_that_a_node_of_level_6_does_not_exchange)
+{
+	struct fake_answer answers[] = {
+		{ "GET /nodes", 200,
+		  "[{'ID':'n1','Description':{'Hostname':'new','SwarmboxLevel':7}},"
+		  "{'ID':'n2','Description':{'Hostname':'old','SwarmboxLevel':6}},"
+		  "{'ID':'n3','Description':{'Hostname':'cut','SwarmboxLevel':7}}]",
+		  0, 0 },
+		{ "GET /swarm/check", 200, "n1 handshake n2\nn2 udp n1\nn3 handshake n1\n", 0, 0 },
+		{ "GET /swarm", 200, "{'Spec':{'Labels':{'swarmbox.encryption':'true'}}}", 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+	struct cli_fake f;
+
+	cli_fake_init(&f, answers);
+	cli_fake_run(&f, network_commands, "doctor --format {{.Node}}");
+	CHECK_STR(buf_str(&f.out), "cut\n");
+	cli_fake_done(&f);
+	answers[2].body = "{}";
+	cli_fake_init(&f, answers);
+	cli_fake_run(&f, network_commands, "doctor --format {{.Node}}");
+	CHECK_STR(buf_str(&f.out), "old\ncut\n");
+	cli_fake_done(&f);
+}
