@@ -9,6 +9,8 @@
 #include "net/device.h"
 #include "net/nft.h"
 
+enum { OWN_VXLAN_PORT = 252 }; /* as in worker/network/data_plane.h */
+
 #define TABLE ((struct nft_table){ TUNNEL_TABLE, IP_V4 })
 
 static void match_tunnel(struct nft_rule *rule, uint32_t key)
@@ -49,6 +51,23 @@ static void add_leak_guard(struct buf *out)
 	nft_rule_end(&rule);
 }
 
+/* The daemon tries its own node's dns and ports in a task's name (worker/network/rounds.h). */
+static void add_own_tries(struct buf *out)
+{
+	const char loopback[IFNAMSIZ] = "lo";
+	const uint16_t port = htobe16(OWN_VXLAN_PORT);
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, out, TABLE, "input");
+	match_vxlan(&rule);
+	nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, loopback, sizeof(loopback));
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof(port), NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &port, sizeof(port));
+	nft_verdict(&rule, NF_ACCEPT);
+	nft_rule_end(&rule);
+}
+
 static void remove_table(struct buf *out)
 {
 	nft_add_table(out, TABLE);	/* removing requires that it exists */
@@ -82,6 +101,7 @@ void tunnel_rules_build(struct buf *out)
 	nft_add_table(out, TABLE);
 	nft_add_chain(out, TABLE, "input", &(struct nft_hook){ "filter", NF_INET_LOCAL_IN, -1 });
 	nft_add_chain(out, TABLE, "forward", &(struct nft_hook){ "filter", NF_INET_FORWARD, -1 });
+	add_own_tries(out);
 	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 		nft_rule_begin(&rule, out, TABLE, rules[i].chain);
 		if (rules[i].tunnel)

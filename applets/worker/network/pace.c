@@ -1,13 +1,13 @@
 /* Implements pace.h. A gigabyte a month is 386 bytes a second, of which the session takes 280. A
- * question and its answer have 184 bytes, and a try about 400. */
+ * question and its answer have 184 bytes, and a try about 400. The tunnel doubles both, and adds a
+ * handshake of 324 bytes at most every two minutes. */
 #include "applets/worker/network/pace.h"
 #include "model/session.h"
 
 enum {
 	/* The rest between two questions to one peer, in heartbeats: */
 	BEATS_MIN = 7, /* with two rounds to confirm, a broken path is named within a minute */
-	BEATS_OF_PLAIN = 2, /* for each other node */
-	BEATS_OF_ENCRYPTED = 8, /* a rare question also costs a handshake */
+	BEATS_OF_PEER = 2, /* for each other node */
 	REST_MAX_MS = 24 * 3600 * 1000,
 	SILENCE_PARTS = 8, /* a silent peer rests for this part of its silence */
 	BEATS_OF_TRY = 5, /* all nodes together make one try in this time */
@@ -25,11 +25,11 @@ static uint64_t listed_heartbeat(const struct data_plane *d, const struct netmap
 }
 
 void pace_set_rest(const struct data_plane *d, const struct netmap_node *own,
-		   const struct netmap_node *node, bool is_encrypted, struct probe_peer *peer)
+		   const struct netmap_node *node, struct probe_peer *peer)
 {
 	const uint64_t others = d->nodes.node_count - 1;
 	const uint64_t place = (uint64_t)(node - own) + (node < own ? others + 1 : 0);
-	const uint64_t beats = others * (is_encrypted ? BEATS_OF_ENCRYPTED : BEATS_OF_PLAIN);
+	const uint64_t beats = others * BEATS_OF_PEER;
 	const uint64_t ours = listed_heartbeat(d, own), theirs = listed_heartbeat(d, node);
 	const uint64_t ms =
 		(beats > BEATS_MIN ? beats : BEATS_MIN) * (ours > theirs ? ours : theirs);

@@ -36,7 +36,7 @@ struct pace_tick {
 
 /* Sets rest_ms and phase_ms. Both nodes are elements of d->nodes. */
 void pace_set_rest(const struct data_plane *d, const struct netmap_node *own,
-		   const struct netmap_node *node, bool is_encrypted, struct probe_peer *peer);
+		   const struct netmap_node *node, struct probe_peer *peer);
 /* Returns true if the peer must be asked now. Call it every PACE_TICK_MS. */
 bool pace_asks(struct peer_pace *p, const struct probe_peer *peer, struct pace_tick tick);
 

@@ -48,7 +48,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 		(void)map_set(seen, key, NULL);
 		if (network->is_encrypted)
 			peer.path = ip_of_v4(netmap_tunnel_address(node->id));
-		pace_set_rest(d, self, node, network->is_encrypted, &peer);
+		pace_set_rest(d, self, node, &peer);
 		memcpy(peer.mac, mac.bytes, sizeof(peer.mac));
 		memcpy(peer.own_mac, own.bytes, sizeof(peer.own_mac));
 		buf_add(out, &peer, sizeof(peer));

@@ -7,6 +7,7 @@
 #include "applets/routes/subjects.h"
 #include "applets/worker/network/host.h"
 #include "base/mem.h"
+#include "net/device.h"
 
 enum {
 	DNS_PORT_OF_TASKS = 53,
@@ -29,6 +30,7 @@ enum {
 
 enum check_kind {
 	CHECK_SILENT,
+	CHECK_FORWARDED, /* decides whether the visit's ports and routes count */
 	CHECK_PORT,
 	CHECK_ROUTE,
 	CHECK_BACKEND,
@@ -68,6 +70,7 @@ struct round_planning {
 	const struct netmap_node *own, *node;
 	uint32_t tries_end;
 	bool has_traefik;
+	const struct plane_network *ingress; /* NULL: no service uses it */
 	const struct plane_network *caller_network; /* NULL: no task here can call a port */
 	uint32_t caller;
 };
@@ -138,11 +141,16 @@ static void send_try_as_task(struct round_planning *p, const struct plane_networ
 
 	t->link = n->vxlan[n->is_encrypted ? IP_V4 : ip_family(path_of_visit(p))];
 	t->vxlan_id = is_elsewhere(p->d, p->node) ? 0 : netmap_vxlan_id(n->subnet);
-	t->vxlan_port = data_plane_port(p->d);
+	t->vxlan_port = n->is_encrypted ? TUNNEL_VXLAN_PORT : data_plane_port(p->d);
 	t->from = from;
 	t->from_port = (uint16_t)from_port;
 	t->from_mac = task_mac(from);
 	t->to_mac = gateway_mac(p->node->address, n->is_made_for_tunnel);
+}
+
+static bool is_silent_in_ingress(const struct round_planning *p, const struct netmap_node *node)
+{
+	return is_node_silent(p->d, node, p->ingress && p->ingress->is_made_for_tunnel);
 }
 
 /* kind: CHECK_PORT, or CHECK_CALL for the connections of p->caller. */
@@ -158,7 +166,7 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		const struct netmap_backend *b = &port->backends[i];
 
-		if (b->closed || is_node_silent(p->d, b->node, 0))
+		if (b->closed || is_silent_in_ingress(p, b->node))
 			continue;
 		task = b;
 		tries++;
@@ -284,17 +292,14 @@ static const struct netmap_node *find_round_node(const struct data_plane *d, con
 	return NULL;
 }
 
-/* The answer returns to a task, so the service needs a task on both nodes. Only the tunnel may
- * send frames into an encrypted network. */
+/* The answer returns to a task, so the service needs a task on both nodes. */
 static void plan_name_check(struct round_planning *p, const struct netmap_network *network)
 {
 	const struct netmap_task *asker = find_open_task_on(network, p->own);
 	const struct plane_network *overlay = find_overlay(p->d, network);
 	struct round_check *c;
 
-	if (!asker || !overlay || network->ingress ||
-	    (network->encrypted && !is_elsewhere(p->d, p->node)) ||
-	    !find_open_task_on(network, p->node) ||
+	if (!asker || !overlay || network->ingress || !find_open_task_on(network, p->node) ||
 	    is_node_silent(p->d, p->node, network->is_made_for_tunnel) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "dns %s", p->node->id)))
 		return;
@@ -326,13 +331,16 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 	return true;
 }
 
-/* A node behind NAT is reached only in encrypted networks. */
-static bool has_plain_path(const struct data_plane *d, const struct netmap_node *node)
+/* Only a node that runs the tunnel says so. */
+static bool is_node_behind_nat(const struct netmap_node *node)
 {
-	const struct netmap_node *own = find_round_node(d, d->nodes.node);
+	return node->key && strchr(node->key, '@');
+}
 
-	return !(node->key && strchr(node->key, '@')) &&
-	       !(own && own->key && strchr(own->key, '@'));
+/* A node behind NAT is reached only in encrypted networks. */
+static bool has_plain_path(const struct round_planning *p, const struct netmap_node *node)
+{
+	return !is_node_behind_nat(node) && !is_node_behind_nat(p->own);
 }
 
 /* Returns true if the service has a port that only this node can try. */
@@ -349,14 +357,34 @@ static bool has_local_port(const struct data_plane *d, const struct netmap *map)
 	return false;
 }
 
+static bool should_try_ports(const struct round_planning *p, const struct netmap *map,
+			     const struct netmap_node *node)
+{
+	if (node == p->own) /* a node leaves its ports to the others */
+		return p->d->nodes.node_count == 1 || has_local_port(p->d, map);
+	if (is_silent_in_ingress(p, node)) /* that is the better explanation */
+		return false;
+	if (netmap_is_in_tunnel(ip_v4(netmap_path(&p->d->self, node)))) /* it has no address */
+		return false;
+	return has_plain_path(p, node) || (p->ingress && p->ingress->is_encrypted);
+}
+
+/* A cloud's NAT forwards all ports to its host, and an office's router none. The cluster port,
+ * which has the tunnel's number, tells them apart. */
+static void plan_forwarded_check(struct round_planning *p)
+{
+	struct round_check *c = add_round_check(p, CHECK_FORWARDED, 1, "");
+
+	if (c)
+		add_round_try(p->r, c, TRY_CONNECT, path_of_visit(p), TUNNEL_PORT);
+}
+
 static void plan_service_visit(struct round_planning *p, const struct netmap *map,
 			       const struct netmap_node *node)
 {
-	const bool is_own = node == p->own, is_plain = has_plain_path(p->d, node);
-	/* A silent gateway is the better explanation. A node leaves its ports to the others. */
+	const bool is_own = node == p->own, is_plain = has_plain_path(p, node);
 	const bool tries_ports =
-		is_plain && !is_node_silent(p->d, node, 0) &&
-		(!is_own || p->d->nodes.node_count == 1 || has_local_port(p->d, map));
+		(map->port_count || map->route_count) && should_try_ports(p, map, node);
 
 	if (map->is_unprobed || p->r->try_count + VISIT_TRIES_MAX > ROUND_TRIES_MAX ||
 	    !begin_round_visit(p, map->id, node))
@@ -367,6 +395,8 @@ static void plan_service_visit(struct round_planning *p, const struct netmap *ma
 		plan_network_check(p, &map->networks[i]);
 		plan_name_check(p, &map->networks[i]);
 	}
+	if (tries_ports && !is_own && is_node_behind_nat(node))
+		plan_forwarded_check(p);
 	for (uint32_t i = 0; i < map->port_count && i < PORTS_OF_VISIT; i++) {
 		const struct netmap_port *port = &map->ports[i];
 
@@ -409,8 +439,7 @@ static void choose_round_caller(struct round_planning *p)
 			const struct plane_network *n = m->network;
 
 			if (m->node != p->d->own || !m->open_address || !n->bridge ||
-			    n->is_internal || n->is_encrypted ||
-			    (n->is_ingress && p->d->nodes.node_count > 1))
+			    n->is_internal || (n->is_ingress && p->d->nodes.node_count > 1))
 				continue;
 			p->caller_network = n;
 			p->caller = m->open_address;
@@ -438,7 +467,8 @@ static void plan_invitations(struct round_planning *p)
 			p->r->tries[p->r->try_count++] =
 				(struct round_try){ .kind = TRY_INVITE,
 						    .link = n->bridge,
-						    .to_mac = gateway_mac(node, n->is_made_for_tunnel) };
+						    .to_mac = gateway_mac(node,
+									  n->is_made_for_tunnel) };
 		}
 	}
 }
@@ -454,7 +484,7 @@ static void plan_silent_visits(struct round_planning *p)
 
 	for (uint32_t i = 0; p->d->silent.len && i < all->node_count; i++) {
 		const struct netmap_node *node = &all->nodes[i];
-		bool is_plain = has_plain_path(p->d, node) && is_node_silent(p->d, node, 0);
+		bool is_plain = has_plain_path(p, node) && is_node_silent(p->d, node, 0);
 
 		if ((is_plain || is_node_silent(p->d, node, 1)) && begin_round_visit(p, "", node))
 			add_round_check(p, CHECK_SILENT, 0, "")->is_encrypted = !is_plain;
@@ -522,6 +552,17 @@ static void plan_fresh_visits(struct round_planning *p)
 		pace_end_pass(&r->pace, p->d, p->own);
 }
 
+static const struct plane_network *find_round_ingress(const struct data_plane *d)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->is_ingress)
+			return n;
+	}
+	return NULL;
+}
+
 void rounds_plan(struct rounds *r, const struct data_plane *d)
 {
 	struct round_planning p = { .r = r, .d = d };
@@ -536,6 +577,7 @@ void rounds_plan(struct rounds *r, const struct data_plane *d)
 	if (pace_begin_round(&r->pace, d, p.own))
 		plan_invitations(&p);
 	choose_round_caller(&p);
+	p.ingress = find_round_ingress(d);
 	p.has_traefik = has_traefik_record(d);
 	plan_silent_visits(&p);
 	plan_suspect_visits(&p);
@@ -596,6 +638,8 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 	case CHECK_SILENT:
 		return (struct round_verdict){ c->is_encrypted ? PROBLEM_ENCRYPTED : PROBLEM_UDP,
 					       NULL };
+	case CHECK_FORWARDED:
+		break;
 	case CHECK_PORT:
 		return judge_port_check(r, c);
 	case CHECK_ROUTE: /* if nothing listens there, that node's lb says why */
@@ -636,6 +680,8 @@ static struct round_verdict judge_round_visit(struct rounds *r, const struct rou
 	bool listens = v->leaves_ports;
 
 	for (const struct round_check *c = v->checks; c; c = c->next) {
+		if (c->kind == CHECK_FORWARDED && r->tries[c->first].outcome != TRY_ACCEPTED)
+			break;
 		struct round_verdict verdict = judge_round_check(r, c);
 		struct round_verdict *deaf = c->kind == CHECK_PORT ? &deaf_port : &deaf_route;
 

@@ -14,7 +14,7 @@ sessions() { sb 1 logs | grep -c 'is with node'; }
 check "counters" x 2 nft 'add table inet count
 	add chain inet count networks { type filter hook output priority 0; }
 	add chain inet count session { type filter hook output priority 0; }
-	add rule inet count networks udp dport 4789 counter
+	add rule inet count networks udp dport 2377 counter
 	add rule inet count session tcp dport 2377 counter'
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
@@ -44,11 +44,11 @@ check "  it is down" eventually 5 has Down sb 1 node ls
 check "  and silent" eventually 40 not is "$before" silences
 check "  its tasks are removed" sb 1 service scale -d web=0
 check "  it boots" "$LAB" boot 2
-check "  VXLAN stays closed until it has no task" x 2 "$WIRE_TABLES" -I INPUT -p udp --dport 4789 -j DROP
+check "  the tunnel stays closed until it has no task" x 2 "$WIRE_TABLES" -I INPUT -p udp --dport 2377 -j DROP
 check "  it starts" start 2
 check "  it is ready" eventually 10 not has Down sb 1 node ls
 check "  its tasks are gone" eventually 10 is '' sb 1 service ps -q web
-check "  VXLAN is opened" x 2 "$WIRE_TABLES" -D INPUT -p udp --dport 4789 -j DROP
+check "  the tunnel is opened" x 2 "$WIRE_TABLES" -D INPUT -p udp --dport 2377 -j DROP
 check "  no warning about its silence stays" eventually 20 always 12 is_well
 
 check "a long heartbeat again" sb 1 node update --heartbeat 10m h2

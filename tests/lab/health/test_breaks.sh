@@ -1,7 +1,8 @@
 #!/bin/bash
 # Breaks a swarm from outside. Each time, traffic recovers, or `health` names the node and the true
-# cause within 30 s; and each finding ends with its cause. SHORT=1 omits most ways,
-# and test_host_changes.sh has the breaks that change the settings of a host.
+# cause within 30 s; and each finding ends with its cause. SHORT=1 omits most ways.
+# test_host_changes.sh has the breaks that change the settings of a host, and test_plain_path.sh those
+# of a swarm that does not encrypt.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3
@@ -54,12 +55,11 @@ unfilter='nft delete table ip other'
 check "init" sb 1 init --advertise-addr "$(address 1)"
 worker=$(token 1 worker)
 for host in 2 3; do check "host $host joins" join $host --token "$worker" "$(address 1)"; done
-check "a plain network" sb 1 network create -d overlay plain
-check "an encrypted network" sb 1 network create -d overlay --opt encrypted secret
+for network in front back; do check "a network" sb 1 network create -d overlay $network; done
 check "a service with a port and a route" sb 1 service create --name web --mode global \
-	--network plain -p 8080:80 --label swarmbox.http.port=80 --label swarmbox.http.listen=8000 lab/box
-check "a service in the encrypted network" sb 1 service create --name vault --mode global \
-	--network secret lab/box
+	--network front -p 8080:80 --label swarmbox.http.port=80 --label swarmbox.http.listen=8000 lab/box
+check "a service in the other network" sb 1 service create --name vault --mode global \
+	--network back lab/box
 check "traffic works" eventually 20 traffic_works
 check "a healthy swarm has no finding" always 12 is_well
 for host in 1 2 3; do
@@ -91,14 +91,25 @@ named "a firewall resets a published port" '.*: at h2 it cannot reach port 8080 
 	2 "$(filter prerouting "iifname eth0 tcp dport 8080 reject with tcp reset")" "$unfilter"
 named "a firewall rejects a route's port" ".*: at h2 it cannot reach lb's port 8000.*ufw allow 8000/tcp" \
 	2 "$(filter input 'tcp dport 8000 reject')" "$unfilter"
-named "a firewall drops VXLAN" '.*packets of the swarm.s networks from h3.*4789' \
-	3 "$(filter input 'udp dport 4789 drop')" "$unfilter"
-named "it drops VXLAN from one host only" 'node h3: .*networks from h1.*4789' \
-	3 "$(filter input "ip saddr $h1 udp dport 4789 drop")" "$unfilter"
+doctor_says() { check "  so does network doctor" has "$1" sb 1 network doctor; }
+blames_only_the_tunnel() {
+	doctor_says '^h3: its containers in encrypted networks cannot reach those on h1'
+	check "  no finding names a port or VXLAN" not has 'cannot reach port|4789' eval 'sb 1 health; sb 1 network doctor; :'
+	check "  clients get the other tasks" eventually 5 from_outside 1 8080
+}
+check "a firewall drops plain VXLAN" on 3 "$(filter input 'udp dport 4789 drop')"
+check "  network doctor finds nothing" has ' 0 problems found' sb 1 network doctor
+check "  nor does health" always 12 is_well
+mended "  it is opened" on 3 "$unfilter"
 named "a firewall drops the tunnel" '.*encrypted networks cannot reach those on h3.*2377' \
-	3 "$(filter input 'udp dport 2377 drop')" "$unfilter"
+	3 "$(filter input 'udp dport 2377 drop')" "$unfilter" blames_only_the_tunnel
+named "it drops the tunnel from one host only" 'node h3: .*cannot reach those on h1.*2377' \
+	3 "$(filter input "ip saddr $h1 udp dport 2377 drop")" "$unfilter"
+named "it drops what comes out of the tunnel" '.*cannot reach those on h3.*4790/udp from the interface swarmbox0' \
+	3 "$(filter input 'iifname swarmbox0 drop')" "$unfilter"
 named "a path loses full packets" '.*its small packets reach h3, but no full ones' \
-	3 "$(filter prerouting 'iifname eth0 meta l4proto udp ip length gt 1300 drop')" "$unfilter"
+	3 "$(filter prerouting 'iifname eth0 meta l4proto udp ip length gt 1300 drop')" "$unfilter" \
+	doctor_says '^h3: it receives small packets from h1, but no full ones'
 named "a firewall drops what is forwarded to tasks" '.*cannot reach the tasks on h2 in the network' \
 	2 "$(filter forward 'oifname "sb-*" drop')" "$unfilter"
 

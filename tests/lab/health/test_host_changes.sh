@@ -123,14 +123,14 @@ check "the problem ends with the route" eventually 15 not has overlaps health
 
 cp -a /etc/ufw "$LAB_TMP/ufw"
 x 2 mount --bind "$LAB_TMP/ufw" /etc/ufw
-x 2 sh -c 'ufw logging off; ufw allow 2377; ufw --force enable' >/dev/null
+x 2 sh -c 'ufw logging off; ufw allow 2377/tcp; ufw --force enable' >/dev/null
 check "ufw's closed ports are named" eventually 15 has 'h2.*ufw closes port 80/tcp, which lb serves' health
-check "with the rules that open them" is "ufw allow 4789/udp ufw allow 80/tcp" \
+check "with the rules that open them" is "ufw allow 2377/udp ufw allow 80/tcp" \
 	eval 'health | grep -oE "ufw allow [0-9]+/[a-z]+" | sort -u | xargs'
-check "and no guess beside them" not has 'receives no packets' eval 'sleep 15; health'
+check "and no guess beside them" not has 'no packets|cannot reach those' eval 'sleep 15; health'
 check "a trusted interface opens them" after 'ufw allow in on eth0' not has ufw health
 check "  until that rule is deleted" eval 'x 2 ufw delete allow in on eth0 && eventually 15 has "ufw closes" health'
-check "these help" after 'ufw allow 4789/udp; ufw allow 80/tcp' not has ufw health
+check "these help" after 'ufw allow 2377/udp; ufw allow 80/tcp' not has ufw health
 check "and lb answers" x 0 curl -sf -m 9 -H 'Host: web.test' "http://$two/cgi-bin/who"
 x 2 ufw disable >/dev/null
 
@@ -154,7 +154,7 @@ x 2 sh -c 'cat >/usr/bin/firewall-cmd; chmod +x /usr/bin/firewall-cmd' <<-'END'
 		;;
 	esac
 END
-x 2 sh -c 'echo 2377/tcp 4789/udp >/run/firewalld/ports; nft add table inet firewalld'
+x 2 sh -c 'echo 2377/tcp 2377/udp >/run/firewalld/ports; nft add table inet firewalld'
 check "firewalld's closed port is named" eventually 15 has 'firewall-cmd --permanent --zone=work --add-port=80/tcp' health
 check "its zone for the tunnel is set" has 'zone=trusted --add-interface=swarmbox0' x 2 cat /run/firewalld/calls
 x 2 setsid -f python3 -Sc 'import socket, time; s = socket.socket(2, socket.SOCK_RAW, 112); time.sleep(600)' >/dev/null 2>&1

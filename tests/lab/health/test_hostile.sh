@@ -37,7 +37,7 @@ clock_set 1 0
 check "a host in 1970 joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "and is named" has "h2: its clock is not set" sb 1 network doctor
 check "a secret" eval 'echo word | sb 1 secret create key -'
-check "an encrypted network" sb 1 network create -d overlay --opt encrypted back
+check "a network" sb 1 network create -d overlay back
 check "a service on both" sb 1 service create --name web --mode global --secret key --network back -p 8080:80 lab/box
 { echo services:; seq -f '  s%g: {image: lab/box, deploy: {replicas: 0}}' 200; } >"$LAB_TMP/many.yml"
 check "200 more services" sb 1 stack deploy --detach --resolve-image never -c "$LAB_TMP/many.yml" many

@@ -26,7 +26,7 @@ named "it rejects the tasks' packets to their host" input 'iifname "sb-*" ct sta
 	'dns on h1 does not answer tasks in the network inner'
 bridge=sb-$(sb 1 network inspect --format '{{.Id}}' inner | cut -c1-12)
 named "the bridges are isolated, as by Podman 6" forward "iifname $bridge oifname != $bridge drop" "$port"
-check "the port of VXLAN is closed" filter input 'udp dport 4789 drop'
+check "the port of VXLAN is closed" filter input 'udp dport 4790 drop'
 check "  that is no fault" always 20 is_well
 check "the server has seen none of the tries" has hello x 0 busybox nc "$("$LAB" ip 1)" 8082
 lab_end

@@ -12,7 +12,7 @@ for i in 2 3; do check "host $i joins" join "$i" --token "$(token 1 worker)" "$(
 
 # This task's default route is in a network that host 1 lacks.
 create() { sb 1 service create -q --name "$1" --constraint "node.hostname==$2" -p "$3:80" "${@:4}" lab/box; }
-check "a network with IPv6" sb 1 network create -d overlay --ipv6 --opt encrypted aside
+check "a network with IPv6" sb 1 network create -d overlay --ipv6 aside
 check "a published service in it" create far h2 8110 --network aside
 check "another one on host 1" create near h1 8111
 check "a task reaches the other's port at its own node" eventually 10 \

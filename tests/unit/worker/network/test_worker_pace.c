@@ -11,7 +11,7 @@ static struct probe_peer make_paced_peer(uint32_t nodes, uint32_t own, uint32_t 
 	const struct data_plane d = { .nodes = { .nodes = paced_nodes, .node_count = nodes } };
 	struct probe_peer peer = { .link = 0 };
 
-	pace_set_rest(&d, &paced_nodes[own], &paced_nodes[other], false, &peer);
+	pace_set_rest(&d, &paced_nodes[own], &paced_nodes[other], &peer);
 	return peer;
 }
 

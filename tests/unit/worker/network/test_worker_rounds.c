@@ -4,6 +4,7 @@
 #include "applets/routes/labelled.h"
 #include "applets/worker/network/private.h"
 #include "applets/worker/network/rounds.h"
+#include "net/device.h"
 #include "unit.h"
 
 #define HOST(n) (0xc0000200U + (n))
@@ -266,6 +267,41 @@ TEST(a_silent_node_is_named_instead_of_its_ports)
 	end_rounds();
 }
 
+#define ENCRYPTED_INGRESS \
+	",\"networks\":[{\"id\":\"IN\",\"name\":\"ingress\",\"subnet\":\"10.0.0.0/24\"," \
+	"\"gateway\":\"10.0.0.1\",\"ingress\":true,\"encrypted\":true,\"services\":[]}]"
+
+TEST(a_node_that_is_silent_in_the_tunnel_is_named_instead_of_its_ports)
+{
+	struct mac mac = gateway_mac(HOST(3), 1);
+
+	begin_rounds(1, 3);
+	publish_tried_port(8080, ENCRYPTED_INGRESS);
+	data_plane_silent(&tried_plane, (struct slice){ (const char *)mac.bytes, sizeof(mac) });
+	answer_of = drop_at_third_host;
+	CHECK_STR(play_rounds(2), "encrypted N3\n");
+	end_rounds();
+}
+
+static enum try_outcome drop_all_at_third_host(const struct round_try *t)
+{
+	return ip_v4(t->address) == HOST(3) ? TRY_UNANSWERED : TRY_ACCEPTED;
+}
+
+TEST(ports_behind_nat_count_only_if_the_router_forwards_the_cluster_port)
+{
+	begin_rounds(1, 3);
+	for (uint32_t i = 0; i < 3; i++)
+		tried_plane.nodes.nodes[i].key = "a2V5@10.9.0.1";
+	publish_tried_port(8080, ENCRYPTED_INGRESS);
+	answer_of = drop_at_third_host;
+	CHECK_STR(play_rounds(2),
+		  "port_unreached N3\tport 8080 of service web: its connections get no answer\n");
+	answer_of = drop_all_at_third_host;
+	CHECK_STR(play_rounds(2), "");
+	end_rounds();
+}
+
 TEST(rounds_stay_small_and_still_reach_each_service_of_a_large_swarm)
 {
 	int rounds = 0;
@@ -362,6 +398,23 @@ static enum try_outcome answer_as_busy_host(const struct round_try *t)
 	}
 	own_questions++;
 	return t->from_port == answered_port ? TRY_UNANSWERED : TRY_ACCEPTED;
+}
+
+TEST(a_node_asks_its_own_dns_in_an_encrypted_network_at_the_tunnels_port)
+{
+	begin_rounds(1, 1);
+	data_plane_record(
+		&tried_plane,
+		SLICE("{\"id\":\"S\",\"nodes\":[{\"id\":\"N1\",\"address\":\"192.0.2.1\"}],"
+		      "\"networks\":[{\"id\":\"NET\",\"name\":\"shop\",\"encrypted\":true,"
+		      "\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\",\"services\":[{\"name\":"
+		      "\"web\",\"tasks\":[{\"id\":\"T1\",\"address\":\"10.0.1.3\","
+		      "\"node\":0}]}]}]}"));
+	((struct plane_network *)map_get(&tried_plane.networks, SLICE("NET")))->bridge = 1;
+	answer_of = drop_each_try;
+	CHECK_STR(play_rounds(2), "dns_unreached N1\tshop\n");
+	CHECK_INT(tried.tries[0].vxlan_port, TUNNEL_VXLAN_PORT);
+	end_rounds();
 }
 
 TEST(a_peers_answer_does_not_divert_the_question_to_the_own_dns)
