@@ -91,6 +91,7 @@ static uint32_t count_range(const struct port_config *p, uint32_t count)
 	while (n < count && p[n].protocol == p->protocol &&
 	       p[n].published_port == p->published_port + n &&
 	       slice_equal(slice_of(p[n].host_ip), slice_of(p->host_ip)) &&
+	       p[n].host_family == p->host_family &&
 	       p[n].target_port == p->target_port + n * (p[1].target_port != p->target_port))
 		n++;
 	return n;
@@ -105,6 +106,7 @@ static const char *range_text(struct arena *a, uint64_t first, uint64_t last)
 const char *task_table_ports(struct arena *a, const struct list *ports, int host)
 {
 	static const char *const protocols[] = { "tcp", "udp", "sctp" };
+	static const char *const families[] = { "*", "0.0.0.0", "::" };	/* by enum ip_only */
 	struct port_config *p = arena_array(a, ports->count + 1, sizeof(*p));
 	const struct port_config *all = ports->items;
 	const char *text = "";
@@ -116,7 +118,7 @@ const char *task_table_ports(struct arena *a, const struct list *ports, int host
 	}
 	qsort(p, count, sizeof(*p), compare_ports);
 	for (uint32_t i = 0; i < count; i += n) {
-		const char *at = p[i].host_ip ? p[i].host_ip : "*";
+		const char *at = p[i].host_ip ? p[i].host_ip : families[p[i].host_family];
 
 		n = count_range(p + i, count - i);
 		text = arena_printf(a, "%s%s%s:%s->%s/%s", text, *text ? ", " : "",

@@ -4,6 +4,7 @@
 
 #include "applets/compose/private.h"
 #include "applets/spec/driver_opts.h"
+#include "applets/compose/steps/openings.h"
 #include "applets/spec/needs.h"
 #include "applets/stack/reading.h"
 #include "applets/stack/send.h"
@@ -277,5 +278,5 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 		if (m->is_chosen)
 			fit_member_to_lans(&l, m);
 	}
-	return 0;
+	return openings_limit(p, l.engines, msg);
 }

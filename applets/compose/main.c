@@ -18,6 +18,7 @@
 #include "applets/cli/terminal_context.h"
 #include "applets/cli/terminal_ssh.h"
 #include "applets/compose/completion/completion.h"
+#include "applets/spec/ports.h"
 #include "io/dir.h"
 #include "io/file.h"
 #include "io/output.h"
@@ -174,7 +175,7 @@ static int is_host_port_busy(const struct port_config *port)
 	struct ip address;
 	int fd;
 
-	if (ip_parse(slice_of(port->host_ip ? port->host_ip : "0.0.0.0"), &address) < 0)
+	if (ip_parse(slice_of(ports_limit(port) ? ports_limit(port) : "0.0.0.0"), &address) < 0)
 		return 0;
 	fd = sock_bind_ahead(address, (uint16_t)port->published_port,
 			     port->protocol == PROTOCOL_TCP, &ignored);

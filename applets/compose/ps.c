@@ -123,7 +123,7 @@ static void write_publishers(struct json_writer *w, const struct list *ports, in
 		if (p->publish_mode == mode)
 			json_printf(w,
 				    "{'URL':%s,'TargetPort':%ju,'PublishedPort':%ju,'Protocol':%s}",
-				    p->host_ip ? p->host_ip : "0.0.0.0", p->target_port,
+				    ports_limit(p) ? ports_limit(p) : "0.0.0.0", p->target_port,
 				    p->published_port, ports_protocols[p->protocol]);
 	}
 }

@@ -61,7 +61,7 @@ int names_may_ask_outside(const struct names *n, const struct names_asker *asker
 
 	if (!view_first(&v, n, asker) || v.all)
 		return 1;
-	if (v.host && (v.host->flags & NETMAP_OWN_SERVERS))
+	if (v.host && (v.host->flags & (NETMAP_OWN_SERVERS | NETMAP_INTERNAL)))
 		return 0;
 	do {
 		if (!n->networks[v.network].internal)

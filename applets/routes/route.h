@@ -72,6 +72,7 @@ struct lb_listen {
 	uint16_t port;
 	enum lb_kind kind;
 	uint8_t wants_ipv6;	/* it was written as [::]:PORT */
+	enum ip_only only;	/* of a published port without an address */
 };
 
 /* A backend as the configuration names it. */

@@ -5,6 +5,7 @@
 #include "applets/cli/placement_notes.h"
 #include "applets/service/run_flags.h"
 #include "applets/service/service.h"
+#include "applets/spec/ports.h"
 #include "base/cron.h"
 #include "base/timefmt.h"
 #include "model/service.h"
@@ -167,8 +168,8 @@ static void print_ports(struct buf *out, const struct service *s)
 			"  PublishMode = %s\n", (unsigned long long)p[i].published_port,
 			protocols[p[i].protocol], (unsigned long long)p[i].target_port,
 			p[i].publish_mode == PUBLISH_HOST ? "host" : "ingress");
-		if (p[i].host_ip)
-			buf_printf(out, "  HostIP = %s\n", p[i].host_ip);
+		if (ports_limit(&p[i]))
+			buf_printf(out, "  HostIP = %s\n", ports_limit(&p[i]));
 	}
 }
 

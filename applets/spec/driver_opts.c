@@ -26,7 +26,7 @@ static const struct driver_opt driver_opts[] = {
 	{ "ipvlan_flag ipvlan_mode", OPTS_OF_IPVLAN, CLASS_HARMLESS(NULL) },
 	{ DRIVER_OPTS_SYSCTLS, OPTS_OF_INTERFACE, CLASS_RESTRICTS(NULL, NULL) },
 	{ INTERFACE_NAME_OPTION, OPTS_OF_INTERFACE, CLASS_HARMLESS(NULL) },
-	{ BRIDGE "host_binding_ipv4", 0,
+	{ NETWORK_BINDING_OPTION, OPTS_OF_PROJECT,
 	  CLASS_RESTRICTS("0.0.0.0", "give each port that address") },
 	{ BRIDGE "enable_icc", 0,
 	  CLASS_RESTRICTS(TRUE_WORDS, "give each service a network of its own") },

@@ -43,7 +43,8 @@ static int parse_choice(struct slice text, const char *const *names, int *index)
 	return ERR_INVALID;
 }
 
-int ports_parse_address(struct arena *a, struct slice text, const char **out, struct errmsg *msg)
+int ports_parse_address(struct arena *a, struct slice text, struct port_config *out,
+			struct errmsg *msg)
 {
 	struct ip address = IP_ANY_V4;
 
@@ -53,14 +54,36 @@ int ports_parse_address(struct arena *a, struct slice text, const char **out, st
 		return port_error(msg, text, "cannot be an address of a host");
 	if (ip_is_link_local(address))
 		return port_error(msg, text, "is link-local: give another address of the host");
-	*out = ip_is_set(address) ? ip_format(address, arena_new(a, IP_TEXT_MAX)) : NULL;
+	out->host_ip = ip_is_set(address) ? ip_format(address, arena_new(a, IP_TEXT_MAX)) : NULL;
+	out->host_family = IP_EITHER;
+	if (text.len && !out->host_ip)
+		out->host_family = ip_family(address) == IP_V4 ? IP_ONLY_V4 : IP_ONLY_V6;
 	return 0;
+}
+
+const char *ports_limit(const struct port_config *p)
+{
+	static const char *const all[] = { [IP_ONLY_V4] = "0.0.0.0", [IP_ONLY_V6] = "::" };
+
+	return p->host_ip ? p->host_ip : all[p->host_family];
+}
+
+static enum ip_only families_of_port(const struct port_config *p)
+{
+	if (!p->host_ip)
+		return (enum ip_only)p->host_family;
+	return strchr(p->host_ip, ':') ? IP_ONLY_V6 : IP_ONLY_V4;
 }
 
 int ports_collide(const struct port_config *a, const struct port_config *b)
 {
-	return a->published_port == b->published_port && a->protocol == b->protocol &&
-	       (!a->host_ip || !b->host_ip || strcmp(a->host_ip, b->host_ip) == 0);
+	if (a->published_port != b->published_port || a->protocol != b->protocol)
+		return 0;
+	if (a->host_ip && b->host_ip)
+		return strcmp(a->host_ip, b->host_ip) == 0;
+	const enum ip_only of_a = families_of_port(a), of_b = families_of_port(b);
+
+	return of_a == IP_EITHER || of_b == IP_EITHER || of_a == of_b;
 }
 
 /* What stands behind the last c, which is cut off *rest; all of it without a c. */
@@ -113,7 +136,7 @@ int ports_parse(struct arena *a, struct slice text, struct list *out, struct err
 	struct slice target_text = cut_last(&rest, ':'), published_text = cut_last(&rest, ':');
 	struct range target = { 0, 0 }, published = { 0, 0 };
 	struct port_config all = { .protocol = PROTOCOL_TCP };
-	int err = ports_parse_address(a, rest, &all.host_ip, msg);
+	int err = ports_parse_address(a, rest, &all, msg);
 
 	if (err == 0)
 		err = parse_range(target_text, 1, &target, msg);
@@ -147,23 +170,20 @@ static int set_port_field(struct arena *a, struct port_config *p, struct slice k
 		if (parse_choice(value, ports_modes, &p->publish_mode) < 0)
 			return port_error(msg, value, "is not ingress or host");
 	} else if (slice_is(key, "host_ip")) {
-		return ports_parse_address(a, value, &p->host_ip, msg);
+		return ports_parse_address(a, value, p, msg);
 	} else {
 		return errmsg_set(msg, ERR_INVALID, "unknown field \"%.*s\"", SLICE_SHOWN(key));
 	}
 	return 0;
 }
 
-int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct errmsg *msg)
+static int parse_port_fields(struct arena *a, const char *text, struct list *out,
+			     struct errmsg *msg)
 {
-	struct port_config *p;
+	struct port_config *p = arena_new(a, sizeof(*p));
 	struct strings fields;
-	int err;
+	int err = words_csv(a, text, &fields, msg);
 
-	if (!strchr(text, '='))
-		return ports_parse(a, slice_of(text), out, msg);
-	err = words_csv(a, text, &fields, msg);
-	p = arena_new(a, sizeof(*p));
 	for (uint32_t i = 0; err == 0 && i < fields.count; i++) {
 		struct slice value = slice_of(fields.items[i]), key = slice_cut(&value, '=');
 
@@ -175,6 +195,16 @@ int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct
 	return err;
 }
 
+int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct errmsg *msg)
+{
+	const int err = strchr(text, '=') ? parse_port_fields(a, text, out, msg) :
+					    ports_parse(a, slice_of(text), out, msg);
+
+	for (uint32_t i = 0; err == 0 && i < out->count; i++)
+		LIST_AT(out, struct port_config, i)->host_family = IP_EITHER;
+	return err;
+}
+
 /* ---- addresses in an update ---------------------------------------------------- */
 
 static int is_same_publication(const struct port_config *a, const struct port_config *b)
@@ -183,12 +213,12 @@ static int is_same_publication(const struct port_config *a, const struct port_co
 	       (a->published_port || a->target_port == b->target_port);
 }
 
-/* Returns the address that ports[i] has in the stored list, or NULL. A number may be published at
- * several addresses: then the order counts. */
-static const char *find_stored_address(const struct list *stored, const struct port_config *ports,
-				       uint32_t i)
+/* Returns ports[i] in the stored list, or NULL. A number may be published at several addresses:
+ * then the order counts. */
+static const struct port_config *find_stored_port(const struct list *stored,
+						  const struct port_config *ports, uint32_t i)
 {
-	const char *found = NULL;
+	const struct port_config *found = NULL;
 	uint32_t earlier = 0, seen = 0;
 
 	for (uint32_t k = 0; k < i; k++)
@@ -198,7 +228,7 @@ static const char *find_stored_address(const struct list *stored, const struct p
 
 		if (!is_same_publication(p, &ports[i]))
 			continue;
-		found = p->host_ip;
+		found = p;
 		seen++;
 	}
 	return found;
@@ -212,17 +242,23 @@ static void fill_addresses(struct arena *a, const struct endpoint_spec *stored,
 	int has_address = 0;
 
 	for (uint32_t i = 0; stored && i < stored->ports.count; i++)
-		has_address |= LIST_AT(&stored->ports, struct port_config, i)->host_ip != NULL;
+		has_address |= ports_limit(LIST_AT(&stored->ports, struct port_config, i)) != NULL;
 	if (!has_address || !*spec)
 		return;
 	*spec = model_copy(a, &endpoint_spec_table, *spec);
 	ports = (*spec)->ports.items;
 	for (uint32_t i = 0; i < (*spec)->ports.count; i++) {
-		const char *had = ports[i].host_ip ? NULL :
-				  find_stored_address(&stored->ports, ports, i);
+		const struct port_config *had = ports_limit(&ports[i]) ? NULL :
+						find_stored_port(&stored->ports, ports, i);
 
-		if (had)
-			ports[i].host_ip = instead ? instead : arena_str(a, slice_of(had));
+		if (!had || !ports_limit(had))
+			continue;
+		if (instead)
+			ports[i].host_ip = instead;
+		else if (had->host_ip)
+			ports[i].host_ip = arena_str(a, slice_of(had->host_ip));
+		else
+			ports[i].host_family = had->host_family;
 	}
 }
 

@@ -11,6 +11,7 @@
 #define SB_APPLETS_SPEC_PORTS_H
 #include "base/arena.h"
 #include "base/err.h"
+#include "base/ip.h"
 #include "model/service.h"
 
 /* By enum protocol and enum publish_mode; ended by NULL. */
@@ -21,17 +22,22 @@ extern const char *const ports_protocols[], *const ports_modes[];
  * 0, ERR_INVALID or ERR_LIMIT, with msg.
  */
 int ports_parse(struct arena *a, struct slice text, struct list *out, struct errmsg *msg);
-/* --publish: the short form, or "published=,target=,protocol=,mode=,host_ip=". As ports_parse. */
+/* --publish: the short form, or "published=,target=,protocol=,mode=,host_ip=". As ports_parse,
+ * but without a host_family. */
 int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct errmsg *msg);
-/* Reads a port's host_ip: an address of IPv4, or of IPv6 with or without brackets. *out: its usual
- * text in a; NULL for "", 0.0.0.0 and ::, which mean all addresses. 0, or ERR_INVALID with msg. */
-int ports_parse_address(struct arena *a, struct slice text, const char **out, struct errmsg *msg);
+/* Reads an address of IPv4, or of IPv6 with or without brackets. Sets out->host_ip to its usual
+ * text in a, or to NULL for "", 0.0.0.0 and ::. The last two set out->host_family, which only a
+ * project keeps. 0, or ERR_INVALID with msg. */
+int ports_parse_address(struct arena *a, struct slice text, struct port_config *out,
+			struct errmsg *msg);
+/* Returns the port's address, "0.0.0.0" or "::" if it has only a family, or else NULL. */
+const char *ports_limit(const struct port_config *p);
 /* Returns 1 if both ports have the same number and protocol, and an address in common. */
 int ports_collide(const struct port_config *a, const struct port_config *b);
 
 /*
- * Docker's clients drop host_ip when they update a service. So in an update, a port without it
- * keeps the address that it has in the stored spec, which may be NULL. The API calls
+ * Docker's clients drop host_ip and host_family when they update a service. So in an update, a port
+ * without both keeps what it has in the stored spec, which may be NULL. The API calls
  * ports_keep_addresses for that. A client that means all addresses calls ports_open_addresses,
  * which says "0.0.0.0" for those ports. Both replace *spec by a copy in a, if anything changes.
  */

@@ -199,16 +199,22 @@ static const struct json *find_subnet(const struct json *have, const char *subne
 	return e;
 }
 
-static int has_other_parent(const struct json *have, const struct network_spec *want)
+static int has_other_option(const struct json *have, const struct network_spec *want,
+			    const char *key)
 {
-	return !slice_equal(json_string(json_get(json_get(have, "Options"), "parent")),
-			    slice_of(labels_get(&want->options, "parent")));
+	return !slice_equal(json_string(json_get(json_get(have, "Options"), key)),
+			    slice_of(labels_get(&want->options, key)));
 }
 
 const char *plan_lacking_restriction(const struct json *have, const struct network_spec *want)
 {
+	const struct slice binding = slice_of(labels_get(&want->options, NETWORK_BINDING_OPTION));
+
 	if (want->internal && !json_is_true(json_get(have, "Internal")))
 		return "\"internal\"";
+	if (binding.len && !slice_is(binding, "0.0.0.0") &&
+	    has_other_option(have, want, NETWORK_BINDING_OPTION))
+		return "the file's binding address";
 	if (labels_get(&want->options, "encrypted") &&
 	    !json_get(json_get(have, "Options"), "encrypted"))
 		return "encryption";
@@ -225,7 +231,7 @@ static const char *find_lacking_setting(struct planner *p, const struct json *ha
 
 	if (strcmp(strcmp(driver, "bridge") == 0 ? "overlay" : driver, want->driver) != 0)
 		return arena_printf(p->arena, "the driver %s (it has %s)", want->driver, driver);
-	if (has_other_parent(have, want))
+	if (has_other_option(have, want, "parent"))
 		return "the same parent";
 	for (uint32_t i = 0; i < want->ipam.config.count; i++)
 		if (subnets[i].subnet && !find_subnet(have, subnets[i].subnet))
@@ -460,7 +466,8 @@ static int has_other_driver_options(const struct json *have, const struct networ
 
 static int has_other_settings(const struct json *have, const struct network_spec *want)
 {
-	return has_other_addresses(have, want) || has_other_parent(have, want) ||
+	return has_other_addresses(have, want) || has_other_option(have, want, "parent") ||
+	       has_other_option(have, want, NETWORK_BINDING_OPTION) ||
 	       has_other_driver_options(have, want) ||
 	       json_is_true(json_get(have, "Internal")) != want->internal ||
 	       json_is_true(json_get(have, "Attachable")) != want->attachable ||

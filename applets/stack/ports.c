@@ -28,9 +28,10 @@ static int claim_port(struct loader *l, const struct yaml *at, const struct port
 	key = key_of_port(l, p, NULL);
 	/* The claim for all addresses sorts first, before those for single ones. */
 	any = map_from(&l->published, slice_of(key));
-	other = any && (p->host_ip ? slice_is(any->key, key) : slice_has_prefix(any->key, key)) ?
+	other = any && (ports_limit(p) ? slice_is(any->key, key) :
+					   slice_has_prefix(any->key, key)) ?
 		any->value :
-		map_set(&l->published, slice_of(key_of_port(l, p, p->host_ip)),
+		map_set(&l->published, slice_of(key_of_port(l, p, ports_limit(p))),
 			(void *)(uintptr_t)service);
 	if (!other)
 		return 0;
@@ -50,8 +51,11 @@ static struct port_config *release_same_port(struct loader *l, const struct port
 		    old->published_port != p->published_port || old->protocol != p->protocol ||
 		    !slice_equal(slice_of(old->host_ip), slice_of(p->host_ip)))
 			continue;
+		if (old->host_family && p->host_family && old->host_family != p->host_family)
+			continue;
 		if (old->publish_mode == PUBLISH_INGRESS)	/* the map owns no values */
-			(void)map_remove(&l->published, slice_of(key_of_port(l, p, p->host_ip)));
+			(void)map_remove(&l->published,
+					 slice_of(key_of_port(l, p, ports_limit(old))));
 		return old;
 	}
 	return NULL;
@@ -65,10 +69,15 @@ static int add_port(struct loader *l, const struct yaml *at, const struct port_c
 	if (ports->count == MODEL_LIST_MAX)
 		return load_error(l, ERR_LIMIT, at, "more than %d ports", MODEL_LIST_MAX);
 	item = load_is_compose(l) ? release_same_port(l, p, ports) : NULL;
+	/* In Compose, "[::]" adds to a port without an address, and "0.0.0.0" replaces it. */
+	const int is_added = item && !item->host_family && p->host_family == IP_ONLY_V6;
+
 	if (!item)
 		item = load_item(l, ports, sizeof(*item));
 	*item = *p;
-	return claim_port(l, at, p);
+	if (is_added || !load_is_compose(l))
+		item->host_family = IP_EITHER;
+	return claim_port(l, at, item);
 }
 
 static int load_short_port(struct loader *l, const struct yaml *item, struct list *ports)
@@ -133,7 +142,7 @@ static const struct key port_keys[] = {
 	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD },
 	{ "name", NULL, 0, KEY_HARMLESS },
 	{ "app_protocol", NULL, 0, KEY_HARMLESS },
-	{ "host_ip", load_host_ip, offsetof(struct port_config, host_ip), KEY_LOAD },
+	{ "host_ip", load_host_ip, 0, KEY_LOAD },
 	{ NULL },
 };
 

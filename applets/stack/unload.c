@@ -15,6 +15,7 @@
  */
 enum how {
 	AS_TIME = 't', AS_NANO = 'n', AS_BYTES = 'b', AS_OCTAL = 'o', AS_HOSTS = 'h',
+	AS_FAMILY = 'f',	/* the address for all of that family */
 	AS_KEY = 'k',		/* names its element: the list becomes a mapping */
 	/* These also declare the name at the file's top level: */
 	AS_SOURCE = 'v', AS_SECRET = 's', AS_CONFIG = 'c', AS_NETWORK = 'a',
@@ -51,7 +52,7 @@ static const char service_rules[] =
 	  "Labels EndpointSpec.Mode:endpoint_mode UpdateConfig::" UPDATE "RollbackConfig::" UPDATE
 	"} "
 	"EndpointSpec.Ports:ports:{ TargetPort:target PublishedPort:published Protocol "
-	  "PublishMode:mode HostIP:host_ip } ";
+	  "PublishMode:mode HostIP:host_ip HostFamily:host_ip:f } ";
 
 static const char volume_rules[] =
 	"Source:name VolumeOptions:.:{ Labels DriverConfig:.:{ Name:driver Options:driver_opts } }";
@@ -131,6 +132,8 @@ static void convert_for_file(struct converter *c, enum how how, struct tree *val
 		value->text = arena_printf(a, "%jdM", n >> 20);
 	} else if (how == AS_OCTAL) {
 		value->text = arena_printf(a, "0%o", (unsigned)n);
+	} else if (how == AS_FAMILY) {
+		value->text = strcmp(text, "ipv4") == 0 ? "0.0.0.0" : "::";
 	} else if (how == AS_HOSTS) {
 		convert_hosts(a, value);
 	} else if (how == AS_SOURCE && strcmp(tree_text(to, "type"), "volume") == 0) {

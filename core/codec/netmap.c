@@ -126,6 +126,8 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 	json_put_u64(w, "published", port->published);
 	if (ip_is_set(port->address))
 		put_ip(w, "address", port->address);
+	if (port->only)
+		json_put_u64(w, "family", port->only == IP_ONLY_V4 ? 4 : 6);
 	json_put_str(w, "service", port->service);
 	if (port->target && !port->backend_count)
 		json_put_u64(w, "target", port->target);
@@ -243,16 +245,26 @@ static void build_network(const struct netmap *map, const struct netmap_network 
 	json_close_object(w);
 }
 
-static void build_port_list(const struct netmap *map, const char *key, int is_bound,
-			    struct json_writer *w)
+/* In the order of netmap_compare_ports. */
+enum port_list { PLAIN_PORTS, BOUND_PORTS, FAMILY_PORTS, PORT_LISTS };
+static const char *const port_list_names[PORT_LISTS] = { "ports", "bound_ports", "family_ports" };
+
+static enum port_list list_of_port(const struct netmap_port *port)
+{
+	if (port->only)
+		return FAMILY_PORTS;
+	return ip_is_set(port->address) ? BOUND_PORTS : PLAIN_PORTS;
+}
+
+static void build_port_list(const struct netmap *map, enum port_list list, struct json_writer *w)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < map->port_count; i++) {
-		if (ip_is_set(map->ports[i].address) != is_bound)
+		if (list_of_port(&map->ports[i]) != list)
 			continue;
 		if (count++ == 0)
-			json_put_array(w, key);
+			json_put_array(w, port_list_names[list]);
 		build_port(map, &map->ports[i], w);
 	}
 	if (count)
@@ -303,8 +315,12 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_str(&w, "excused", map->excused_ports);
 	if (map->deadline_s)
 		json_put_u64(&w, "deadline", map->deadline_s);
-	build_port_list(map, "ports", 0, &w);
-	build_port_list(map, "bound_ports", 1, &w);
+	if (map->obeys_firewalls)
+		json_put_bool(&w, "obeys_firewalls", 1);
+	if (map->shuns_other_lbs)
+		json_put_bool(&w, "shuns_lbs", 1);
+	for (enum port_list list = PLAIN_PORTS; list < PORT_LISTS; list++)
+		build_port_list(map, list, &w);
 	if (map->network_count) {
 		json_put_array(&w, "networks");
 		for (uint32_t i = 0; i < map->network_count; i++)
@@ -595,6 +611,8 @@ int netmap_compare_ports(const void *left, const void *right)
 {
 	const struct netmap_port *a = left, *b = right;
 
+	if (a->only != b->only)
+		return a->only < b->only ? -1 : 1;
 	if (!ip_equal(a->address, b->address))
 		return memcmp(a->address.bytes, b->address.bytes, sizeof(a->address.bytes));
 	if (a->protocol != b->protocol)
@@ -602,28 +620,48 @@ int netmap_compare_ports(const void *left, const void *right)
 	return (int)a->published - (int)b->published;
 }
 
+/* Reads what limits a port of that list. */
+static int parse_port_limit(struct parse *p, const struct json *node, enum port_list list,
+			    struct netmap_port *port)
+{
+	uint64_t family = 0;
+
+	if (list == BOUND_PORTS) {
+		(void)ip_parse(json_string(json_get(node, "address")), &port->address);
+		if (!ip_is_set(port->address))
+			return fail_port(p, ERR_INVALID, "a bound port without address");
+	} else if (list == FAMILY_PORTS) {
+		(void)json_to_u64(json_get(node, "family"), &family);	/* or it stays 0 */
+		if (family != 4 && family != 6)
+			return fail_port(p, ERR_INVALID, "the family is neither 4 nor 6");
+		port->only = family == 4 ? IP_ONLY_V4 : IP_ONLY_V6;
+	}
+	return 0;
+}
+
 static int parse_port_lists(struct parse *p, const struct json *root, struct netmap *map)
 {
-	const struct json *lists[] = { json_get(root, "ports"), json_get(root, "bound_ports") };
-	size_t count = json_count(lists[0]) + json_count(lists[1]);
+	const struct json *lists[PORT_LISTS];
+	size_t count = 0;
 
-	for (int i = 0; i < 2; i++) {
+	for (int i = 0; i < PORT_LISTS; i++) {
+		lists[i] = json_get(root, port_list_names[i]);
+		count += json_count(lists[i]);
 		if (lists[i] && json_type(lists[i]) != JSON_ARRAY)
 			return errmsg_set(p->msg, ERR_INVALID, "netmap: ports: no list");
 	}
 	if (count > NETMAP_PORTS_MAX)
 		return errmsg_set(p->msg, ERR_LIMIT, "netmap: too many ports");
 	map->ports = arena_array(p->arena, count, sizeof(*map->ports));
-	for (int i = 0; i < 2; i++)
+	for (enum port_list i = PLAIN_PORTS; i < PORT_LISTS; i++)
 		for (const struct json *e = json_first(lists[i]); e; e = json_next(e), p->place++) {
 			struct netmap_port *port = &map->ports[p->place];
 			int err = parse_port(p, e, port);
 
+			if (err == 0)
+				err = parse_port_limit(p, e, i, port);
 			if (err < 0)
 				return err;
-			if (i && (ip_parse(json_string(json_get(e, "address")),
-					   &port->address) < 0 || !ip_is_set(port->address)))
-				return fail_port(p, ERR_INVALID, "a bound port without address");
 			if (p->place > 0 && netmap_compare_ports(port - 1, port) >= 0)
 				return fail_port(p, ERR_INVALID, "not sorted by protocol and port, "
 						 "or duplicate");
@@ -675,6 +713,8 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	(void)parse_text(&p, json_get(root, "excused"), &result.excused_ports);
 	(void)json_to_u64(json_get(root, "deadline"), &result.deadline_s);
 	result.is_unprobed = json_is_true(json_get(root, "unprobed")) != 0;
+	result.obeys_firewalls = json_is_true(json_get(root, "obeys_firewalls")) != 0;
+	result.shuns_other_lbs = json_is_true(json_get(root, "shuns_lbs")) != 0;
 	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)
 		return err;

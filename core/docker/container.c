@@ -183,6 +183,9 @@ static void put_port_members(struct create *c, const char *key, int bind)
 			json_open_object(c->w);
 			if (q->host_ip)
 				json_put_str(c->w, "HostIp", q->host_ip);
+			else if (q->host_family)
+				json_put_str(c->w, "HostIp",
+					     q->host_family == IP_ONLY_V4 ? "0.0.0.0" : "::");
 			json_put_str(c->w, "HostPort", q->published_port
 				? arena_printf(c->a, "%u", (unsigned)q->published_port) : "");
 			json_close_object(c->w);

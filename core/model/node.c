@@ -110,6 +110,8 @@ static const struct field description_fields[] = {
 	ROW(node_description, tunnel_key, "TunnelKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(node_description, encryption_obstacle, "SwarmboxEncryptionObstacle", FIELD_STRING,
 	    SINCE(7) | FIELD_CARRIED),
+	ROW(node_description, spares_firewall, "SwarmboxSparesFirewall", FIELD_BOOL,
+	    SINCE(7) | FIELD_CARRIED),
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(node_description, second_address, "SwarmboxSecondAddress", FIELD_STRING,
 	    OMIT),

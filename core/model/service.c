@@ -7,6 +7,7 @@
 
 static const char *const protocol_names[] = { "tcp", "udp", "sctp", NULL };
 static const char *const publish_names[] = { "ingress", "host", NULL };
+static const char *const family_names[] = { "", "ipv4", "ipv6", NULL };
 static const char *const endpoint_mode_names[] = { "vip", "dnsrr", NULL };
 static const char *const condition_names[] = { "any", "on-failure", "none", NULL };
 static const char *const failure_names[] = { "pause", "continue", "rollback", NULL };
@@ -41,6 +42,7 @@ static const struct field port_fields[] = {
 	ROW(port_config, published_port, "PublishedPort", FIELD_U64, OMIT),
 	ROW_ENUM(port_config, publish_mode, "PublishMode", publish_names, 0),
 	ROW(port_config, host_ip, "HostIP", FIELD_STRING, OMIT | FIELD_LENIENT),
+	ROW_ENUM(port_config, host_family, "HostFamily", family_names, SINCE(7)),
 	{ 0 },
 };
 const struct table port_config_table = {
@@ -574,6 +576,7 @@ static const struct field service_fields[] = {
 	ROW(service, claims, "Claims", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW(service, may_reverse_copies, "ReverseCopies", FIELD_BOOL,
 	    OMIT | FIELD_INTERNAL),
+	ROW(service, is_confined, "Confined", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

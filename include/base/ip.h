@@ -20,6 +20,14 @@ enum {
 
 enum ip_family { IP_V4, IP_V6, IP_FAMILIES };
 
+/* The families in which a port without an address is open. */
+enum ip_only { IP_EITHER, IP_ONLY_V4, IP_ONLY_V6 };
+
+static inline bool ip_only_allows(enum ip_only only, enum ip_family family)
+{
+	return only != (family == IP_V4 ? IP_ONLY_V6 : IP_ONLY_V4);
+}
+
 /* In network byte order; IPv4 as ::ffff:A.B.C.D (RFC 4291, 2.5.5.2). A zeroed struct is "::". */
 struct ip {
 	uint8_t bytes[16];

@@ -70,14 +70,17 @@ struct netmap_port {
 	struct ip address;	/* the only one at which the port is open; not set: all. No node can
 				 * reach such a port through another node */
 	uint16_t target;	/* the backends' port; encoded only without them. 0: not known */
+	enum ip_only only;	/* of a port without an address */
 };
 
-/* What dns must know about a task. They are bits of one number, as a record has a size limit. */
+/* What dns and the rules must know about a task. They are bits of one number, as a record has a
+ * size limit. */
 enum netmap_task_flag {
 	NETMAP_STARTING = 1,	/* it is closed only because it is not healthy */
 	NETMAP_OWN_SERVERS = 2,	/* its container has further DNS servers, for outside names */
 	NETMAP_OWN_SHORT_NAMES = 4,	/* those also know names without a dot: other containers */
 	NETMAP_SOLE = 8,	/* for the task itself, its service's names give its own address */
+	NETMAP_INTERNAL = 16,	/* it has no way out, even if it is in the ingress network */
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so
@@ -179,6 +182,10 @@ struct netmap {
 	const char *awaited_ports;
 	const char *excused_ports;	/* as in struct service */
 	uint64_t deadline_s;		/* of the service's updates; 0: none */
+	/* Where the engine stays out of the firewall, lb alone serves the ports. */
+	int obeys_firewalls;
+	/* The swarm has such a node, so lb reaches the ports' tasks through no other lb. */
+	int shuns_other_lbs;
 };
 
 /*{"node":"ID1","nodes":[{"id":"ID1","address":"192.0.2.1","key":"bmV2ZXI="}]}
@@ -193,9 +200,10 @@ struct netmap {
  *   "tasks":[{"id":"ID","address":"10.0.1.3","node":0,"closed":true,"names":["s_web.1.ID"]}]}]}]
  * "node" is an index into "nodes" everywhere. Members that are NULL, 0 or empty are left out.
  * Ports with an "address" are in a list "bound_ports": a node of level 1 would open them at all
- * addresses, and ignores that list. */
+ * addresses, and ignores that list. For level 6, the same holds of the ports with a "family", in
+ * "family_ports". */
 void netmap_build(const struct netmap *map, struct buf *out);
-/* Compares two struct netmap_port by address, protocol and number, as qsort wants it. */
+/* Compares two struct netmap_port by family, address, protocol and number, as qsort wants it. */
 int netmap_compare_ports(const void *left, const void *right);
 /* Returns 1 if the record only removes the earlier record of its service. */
 int netmap_is_removal(const struct netmap *map);

@@ -72,6 +72,7 @@ struct node_description {
 	uint64_t level;		/* of its binary, see node_level */
 	int is_stopped;		/* the daemon was stopped; the containers and networks go on */
 	int has_unfit_disk;	/* it is full, or takes no writes: new tasks avoid the node */
+	int spares_firewall;	/* the operator keeps the engine out of iptables or ip6tables */
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
 	int has_openssl;	/* that binary is the build with OpenSSL */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */
@@ -247,6 +248,7 @@ int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm);
 /* Returns the level of the node's binary (model/level.h). */
 uint32_t node_level(const struct node *n);
 
+#define NETWORK_BINDING_OPTION "com.docker.network.bridge.host_binding_ipv4"
 #define NETWORK_MTU_OPTION "com.docker.network.driver.mtu"
 enum { NETWORK_MTU_MIN = 576, NETWORK_MTU_MAX = 65000 };
 /* Returns the value of that option: the MTU of the path between the nodes, as in Docker. 0: not

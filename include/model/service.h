@@ -27,6 +27,7 @@ struct port_config {
 	uint64_t published_port;	/* 0: swarmbox chooses a port */
 	int publish_mode;	/* enum publish_mode */
 	const char *host_ip;	/* the only address at which the port is open; NULL: all */
+	int host_family;	/* enum ip_only: without host_ip, it may be open in one family */
 	struct slice extra;
 };
 
@@ -393,6 +394,9 @@ struct service {
 	struct labels claims;
 	/* internal: deployed with copies, so its peers may open their cluster port */
 	int may_reverse_copies;
+	/* internal: a deploy has put it under the limits of its internal networks and of the
+	 * hosts' firewalls (applets/manager/pass/confinement.h) */
+	int is_confined;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

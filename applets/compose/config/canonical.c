@@ -162,7 +162,7 @@ static void expand_port(const struct rewriter *r, struct yaml *item)
 		const struct port_config *p = LIST_AT(&ports, struct port_config, i);
 
 		put_default(r, item, "mode", ports_modes[p->publish_mode], 0);
-		put_default(r, item, "host_ip", p->host_ip, 0);
+		put_default(r, item, "host_ip", ports_limit(p), 0);
 		put_default(r, item, "target", arena_printf(a, "%ju", p->target_port), 1);
 		put_default(r, item, "published",
 			    p->published_port ? arena_printf(a, "%ju", p->published_port) : NULL,

@@ -1,6 +1,7 @@
 /* `compose top`, `port` and `images`. */
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/verbs/verbs.h"
+#include "applets/spec/ports.h"
 #include "applets/volume/show.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
@@ -94,7 +95,8 @@ int facts_port(struct cli *cli)
 			if (p->target_port == wanted &&
 			    slice_is_nocase(slice_of(protocol), protocols[p->protocol])) {
 				cli_printf(cli, CLI_OUT, "%s:%ju\n",
-					   p->host_ip ? p->host_ip : "0.0.0.0", p->published_port);
+					   ports_limit(p) ? ports_limit(p) : "0.0.0.0",
+					   p->published_port);
 				return 0;
 			}
 			others = arena_printf(cli->arena, "%.200s%s%ju/%s", others,

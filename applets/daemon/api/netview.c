@@ -341,8 +341,9 @@ static const char *protocol_of_port(const struct netmap_port *p)
 static void put_port_address(struct json_writer *w, const char *key, const struct netmap_port *p)
 {
 	char text[IP_TEXT_MAX];
+	const char *all = p->only == IP_ONLY_V6 ? "::" : "0.0.0.0";
 
-	json_put_str(w, key, ip_is_set(p->address) ? ip_format(p->address, text) : "0.0.0.0");
+	json_put_str(w, key, ip_is_set(p->address) ? ip_format(p->address, text) : all);
 }
 
 /* Returns the first port from `from` on that leads to this port of the container, or NULL. */

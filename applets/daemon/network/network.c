@@ -16,6 +16,7 @@
 #include "applets/daemon/working/working.h"
 #include "applets/worker/network/data_plane.h"
 #include "net/neighbours.h"
+#include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/task_files.h"
 #include "applets/routes/redact.h"
 #include "io/file.h"
@@ -111,10 +112,19 @@ void network_wipe(struct daemon_network *n)
 	task_files_remove_shared(netmap);
 }
 
+void network_tell_of_engine(struct daemon_network *n)
+{
+	struct event ev = { .kind = EVENT_FIREWALL, .firewall.is_about_engine = 1 };
+
+	ev.firewall.spared = dns_settings_spared(n->config->run_dir);
+	daemon_deliver(n->queue, WORKER, &ev);
+}
+
 void network_start(struct daemon_network *n)
 {
 	struct errmsg msg = { { 0 } };
 
+	network_tell_of_engine(n);	/* before the interfaces, and so before the first rules */
 	task_files_start_shared(n->helpers->lb.netmap, n->config->engine_path);
 	/* The previous daemon may be of a version that gave lb no keyring of its own. */
 	if (task_files_share_keyring(n->config->run_dir, n->helpers->lb.netmap, &msg) < 0)

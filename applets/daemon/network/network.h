@@ -46,6 +46,8 @@ int network_init(struct daemon_network *n, struct errmsg *msg);
 void network_wipe(struct daemon_network *n);
 /* Starts lb and dns, and reports the kernel's interfaces to the worker from now on. */
 void network_start(struct daemon_network *n);
+/* Tells the worker whether the engine stays out of the firewall (working/dns_settings.h). */
+void network_tell_of_engine(struct daemon_network *n);
 /* EFFECT_NETWORK. */
 void network_tell(struct daemon_network *n, const struct effect_network *x);
 /* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if

@@ -17,6 +17,17 @@ static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX]
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/netmap.json" HELPER_ENGINE_DNS, run_dir);
 }
 
+/* What else the engine's settings say. */
+struct engine_habits {
+	int limits_logs;
+	unsigned spared; /* as of resolv_conf_engine_spares */
+};
+
+static void name_spared_file(const char *run_dir, char path[HELPER_PATH_MAX])
+{
+	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-spares", run_dir);
+}
+
 /* In the image, an absolute link does not lead to the host's file. The container's own file then
  * stands in: the engine has copied resolv.conf there. */
 static void read_file_of_host(struct slice name, struct buf *out)
@@ -51,15 +62,29 @@ static uint64_t find_engine_process(const char *engine_path)
 	return pid;
 }
 
+static void read_podman_line(struct slice line, struct engine_habits *habits)
+{
+	const struct slice key = slice_trim(slice_cut(&line, '=')), value = slice_trim(line);
+
+	if (slice_is(key, "log_size_max"))
+		habits->limits_logs = !slice_has_prefix(value, "-");
+	if (!slice_is(key, "firewall_driver"))
+		return;
+	const bool is_none = slice_has_prefix(value, "\"none\"") ||
+			     slice_has_prefix(value, "'none'");
+
+	habits->spared = is_none ? 1U << IP_V4 | 1U << IP_V6 : 0;
+}
+
 /* Reads containers.conf(5) and the files in containers.conf.d; the last value counts. */
-static int podman_limits_logs(void)
+static struct engine_habits read_podman_settings(void)
 {
 	static const char *const patterns[] = { "/usr/share/containers/containers.conf",
 						"/etc/containers/containers.conf",
 						"/etc/containers/containers.*conf.d/*.conf" };
 	char path[FILE_PATH_MAX];
 	glob_t files = { 0 };
-	int has_limit = 0;
+	struct engine_habits habits = { 0, 0 };
 	struct buf text;
 
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
@@ -70,19 +95,15 @@ static int podman_limits_logs(void)
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		buf_init(&text, JSON_TEXT_MAX);
 		(void)file_read(files.gl_pathv[i], text.max, &text, NULL);
-		for (struct slice rest = buf_slice(&text); rest.len;) {
-			struct slice line = slice_cut(&rest, '\n');
-
-			if (slice_is(slice_trim(slice_cut(&line, '=')), "log_size_max"))
-				has_limit = !slice_has_prefix(slice_trim(line), "-");
-		}
+		for (struct slice rest = buf_slice(&text); rest.len;)
+			read_podman_line(slice_cut(&rest, '\n'), &habits);
 		buf_wipe(&text);
 	}
 	globfree(&files);
-	return has_limit;
+	return habits;
 }
 
-static int read_engine_settings(const char *engine_path, struct buf *out)
+static struct engine_habits read_engine_settings(const char *engine_path, struct buf *out)
 {
 	struct buf arguments, config;
 	char path[FILE_PATH_MAX];
@@ -94,12 +115,14 @@ static int read_engine_settings(const char *engine_path, struct buf *out)
 	(void)file_read(path, arguments.max, &arguments, NULL);
 	read_file_of_host(resolv_conf_engine_path(buf_slice(&arguments)), &config);
 	resolv_conf_of_engine(buf_slice(&arguments), buf_slice(&config), out);
-	const int limits_logs =
-		resolv_conf_engine_limits_logs(buf_slice(&arguments), buf_slice(&config));
+	const struct engine_habits habits = {
+		resolv_conf_engine_limits_logs(buf_slice(&arguments), buf_slice(&config)),
+		resolv_conf_engine_spares(buf_slice(&arguments), buf_slice(&config)),
+	};
 
 	buf_wipe(&arguments); /* both may have a proxy's password */
 	buf_wipe(&config);
-	return limits_logs;
+	return habits;
 }
 
 int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman)
@@ -109,14 +132,33 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 	struct buf text;
 
 	buf_init(&text, RESOLV_CONF_MAX);
-	const int limits_logs =
-		is_podman ? podman_limits_logs() : read_engine_settings(engine_path, &text);
+	const struct engine_habits habits =
+		is_podman ? read_podman_settings() : read_engine_settings(engine_path, &text);
 
 	name_engine_settings(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_WARNING, "tasks lack the engine's DNS settings: %s", msg.text);
+	buf_reset(&text);
+	buf_printf(&text, "%u", habits.spared);
+	name_spared_file(run_dir, path);
+	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
+		log_printf(LOG_WARNING, "published ports may bypass the firewall: %s", msg.text);
 	buf_done(&text);
-	return limits_logs;
+	return habits.limits_logs;
+}
+
+unsigned dns_settings_spared(const char *run_dir)
+{
+	char path[HELPER_PATH_MAX];
+	uint64_t families = 0;
+	struct buf text;
+
+	buf_init(&text, 16);
+	name_spared_file(run_dir, path);
+	if (file_read(path, text.max, &text, NULL) == 0)
+		(void)slice_to_u64(buf_slice(&text), UINT8_MAX, &families); /* or it stays 0 */
+	buf_done(&text);
+	return (unsigned)families;
 }
 
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)

@@ -12,6 +12,9 @@
  * Podman has no daemon.json, so it gets an empty file. Logs a failure. Returns 1 if the
  * engine's settings also give logs a maximal size. */
 int dns_settings_store(const char *run_dir, const char *engine_path, int is_podman);
+/* Returns resolv_conf_engine_spares as of the last dns_settings_store, even an earlier daemon's:
+ * the node forwards clients while its engine is down, too. */
+unsigned dns_settings_spared(const char *run_dir);
 /* Appends a task's resolv.conf: its own settings, completed by the engine's and the host's. */
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out);
 #endif

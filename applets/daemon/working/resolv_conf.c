@@ -2,6 +2,7 @@
 #include "applets/daemon/working/resolv_conf.h"
 #include <stdbool.h>
 #include <string.h>
+#include "base/ip.h"
 #include "codec/json.h"
 
 /* Returns the next word of *rest, or an empty slice. */
@@ -56,6 +57,37 @@ int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config)
 		has_limit =
 			slice_has_prefix(next_engine_flag(&arguments, "--log-opt"), "max-size=");
 	return has_limit;
+}
+
+/* flag: "--NAME", for the key NAME. dockerd reads a flag's value as Go does. */
+static bool is_switched_off(struct slice arguments, const struct json *root, const char *flag)
+{
+	const struct json *key = json_get(root, flag + strlen("--"));
+	bool is_off = key && json_type(key) != JSON_NULL && !json_is_true(key);
+
+	while (arguments.len) {
+		struct slice value = slice_cut(&arguments, '\0');
+
+		if (slice_is(slice_cut(&value, '='), flag))
+			is_off = value.len && strchr("0fF", value.data[0]);
+	}
+	return is_off;
+}
+
+unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config)
+{
+	const struct json *root = NULL;
+	unsigned families = 0;
+	struct arena a;
+
+	arena_init(&a);
+	(void)json_parse(&a, config, &root, NULL); /* the engine refuses a malformed file */
+	if (is_switched_off(arguments, root, "--iptables"))
+		families = 1U << IP_V4 | 1U << IP_V6;
+	if (is_switched_off(arguments, root, "--ip6tables"))
+		families |= 1U << IP_V6;
+	arena_done(&a);
+	return families;
 }
 
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out)

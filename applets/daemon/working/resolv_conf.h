@@ -10,6 +10,9 @@
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out);
 /* Returns 1 if the same two texts give logs a maximal size. */
 int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
+/* Returns the families, as bits, in which the same two texts keep the engine out of the firewall.
+ * "iptables" counts for both, since engines before 27 write no rules for IPv6 by default. */
+unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config);
 /* Returns the path of the daemon.json that a dockerd with these arguments reads. */
 struct slice resolv_conf_engine_path(struct slice arguments);
 /*

@@ -114,7 +114,8 @@ static void open_port(struct lb_app *app, struct lb_port *p)
 	struct lb_listen at = p->at;
 	int fd;
 
-	at.address = ip_is_set(at.address) ? at.address : IP_ANY_V4;
+	if (!ip_is_set(at.address))
+		at.address = at.only == IP_ONLY_V6 ? IP_ANY_V6 : IP_ANY_V4;
 	fd = bind_port(app, at, &why);
 	if (fd < 0) {
 		/* Without a swarm, an error at the start ends the process, which then names it. */
@@ -143,6 +144,8 @@ static void settle_twin(struct lb_app *app, struct lb_port *p)
 	char name[16];
 	int fd = 0;
 
+	if (at.only)
+		return;
 	if (first && ip_twin(first->address, reach, &at.address) &&
 	    !(twin && ip_equal(twin->address, at.address))) {
 		stop_accepting(app, &p->twin);

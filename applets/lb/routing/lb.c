@@ -86,7 +86,10 @@ static int goes_through_lb(const struct lb *lb, const struct netmap *map,
 	if (network && network->encrypted)
 		return 0;
 	/* The other lb may not listen for us. */
-	if (ip_is_set(port->address))
+	if (ip_is_set(port->address) || port->only)
+		return 0;
+	/* Its host's firewall would decide, although the client has come to this node. */
+	if (map->shuns_other_lbs)
 		return 0;
 	return ip_family(netmap_path(&lb->self, b->node)) == IP_V4 || lb->is_ipv6_open;
 }
@@ -119,6 +122,8 @@ static int compare_listens(const struct lb_listen *a, const struct lb_listen *b)
 {
 	if (a->kind != b->kind || a->port != b->port)
 		return a->kind != b->kind ? (int)a->kind - (int)b->kind : a->port - b->port;
+	if (a->only != b->only)
+		return (int)a->only - (int)b->only;
 	return memcmp(a->address.bytes, b->address.bytes, sizeof(a->address.bytes));
 }
 
@@ -232,10 +237,11 @@ void lb_update(struct lb *lb, const struct netmap *map)
 		p->wanted = 0;
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *from = &map->ports[i];
+		const int is_in_order = !ip_is_set(from->address) && !from->only;
 
-		p = want_lb_port(lb, id, ip_is_set(from->address) ? NULL : p, (struct lb_listen){
+		p = want_lb_port(lb, id, is_in_order ? p : NULL, (struct lb_listen){
 			from->address, from->published,
-			from->protocol == NETMAP_UDP ? LB_UDP : LB_TCP, 0 });
+			from->protocol == NETMAP_UDP ? LB_UDP : LB_TCP, 0, from->only });
 		update_backends(lb, p, map, from);
 	}
 	for (p = ports_of_record(lb, id); p; p = p->next) {
@@ -423,6 +429,8 @@ static void write_port_status(struct lb_port *p, struct buf *out)
 	json_put_u64(&w, "published", p->at.port);
 	if (ip_is_set(p->at.address))
 		json_put_str(&w, "address", ip_format(p->at.address, text));
+	if (p->at.only)
+		json_put_u64(&w, "family", p->at.only == IP_ONLY_V4 ? 4 : 6);
 	if (p->has_open_twin)
 		json_put_bool(&w, "ipv6", 1);
 	json_put_str(&w, "service", p->record->entry->key.data);

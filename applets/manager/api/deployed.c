@@ -3,6 +3,7 @@
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/pass/confinement.h"
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/claims.h"
 #include "applets/manager/state/draft.h"
@@ -407,6 +408,51 @@ const char *deployed_excused_ports(const struct call *c, const struct service *b
 	return ports;
 }
 
+static int has_ingress_port(const struct endpoint *e)
+{
+	for (uint32_t i = 0; i < e->ports.count; i++)
+		if (LIST_AT(&e->ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
+			return 1;
+	return 0;
+}
+
+/* Says what the mark is_confined takes from a service that has run without it. */
+static void warn_of_confining(struct call *c, const struct service *before,
+			      const struct service *service)
+{
+	const struct state *state = c->turn->state;
+	const struct strings hosts = confinement_sparing_hosts(state, c->turn->arena);
+
+	if (service_has_ingress(before) &&
+	    confinement_is_internal(state, service, &service->spec.task_template))
+		warnings_add(c,
+			     "service %s: this deploy closes its way out of its internal networks",
+			     service->spec.name);
+	if (hosts.count && has_ingress_port(&service->endpoint))
+		warnings_add(c,
+			     "service %s: this deploy closes its ports wherever the host's "
+			     "firewall does, on %.64s%s: the engine stays out of it there",
+			     service->spec.name, hosts.items[0],
+			     hosts.count > 1 ?
+				     arena_printf(c->turn->arena, " and %u more", hosts.count - 1) :
+				     "");
+}
+
+static void confine_service(struct call *c, const struct service *stored, struct service *service)
+{
+	if (service->is_confined || state_level(c->turn->state) < CONFINEMENT_LEVEL)
+		return;
+	if (stored && deployed_is_only_scaled(&stored->spec, &service->spec))
+		return;
+	service->is_confined = 1;
+	/* A batch has released the stored service's ports. */
+	const struct service *before =
+		state_service(c->before ? c->before : c->turn->state, service->meta.id);
+
+	if (before)
+		warn_of_confining(c, before, service);
+}
+
 void deployed_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
@@ -415,6 +461,7 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 
 	if (!stored)
 		service->excused_ports = deployed_excused_ports(c, NULL, &service->spec);
+	confine_service(c, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
 	int concerns_routers = has_traefik || labelled_is_traefik(&service->spec);
 

@@ -2,7 +2,8 @@
  *
  * Only a deploy may open a route or a port, and an upgrade must not. So a deploy sets marks on the
  * service, without which lb and the nodes do less: has_traefik_routes, has_joined_labels,
- * has_near_auth, has_new_nodes and may_reverse_copies (model/service.h).
+ * has_near_auth, has_new_nodes and may_reverse_copies (model/service.h). Likewise, only a deploy
+ * may close something, by the mark is_confined.
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H

@@ -103,12 +103,13 @@ static int fill_port_addresses(struct call *c, struct service_spec *spec)
 	ports_keep_addresses(c->turn->arena, old ? old->endpoint_spec : NULL, &spec->endpoint_spec);
 	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++) {
 		struct port_config *p = LIST_AT(&spec->endpoint_spec->ports, struct port_config, i);
+		const int family = p->host_family;
 
-		if (ports_parse_address(c->turn->arena, slice_of(p->host_ip), &p->host_ip,
-					&msg) == 0)
-			continue;
-		fail_text(c, 400, INVALID_ARGUMENT "EndpointSpec: HostIP ", &msg);
-		return -1;
+		if (ports_parse_address(c->turn->arena, slice_of(p->host_ip), p, &msg) < 0) {
+			fail_text(c, 400, INVALID_ARGUMENT "EndpointSpec: HostIP ", &msg);
+			return -1;
+		}
+		p->host_family = p->host_ip ? IP_EITHER : family;
 	}
 	return 0;
 }

@@ -13,6 +13,7 @@
 #include "applets/manager/dispatch/task_names.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/confinement.h"
 #include "applets/manager/state/routing.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -201,6 +202,7 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 			continue;
 		port->protocol = p->protocol == PROTOCOL_UDP ? NETMAP_UDP : NETMAP_TCP;
 		port->published = (uint16_t)p->published_port;
+		port->only = (enum ip_only)p->host_family;
 		port->service = service->spec.name;
 		port->target = (uint16_t)p->target_port;
 		add_backends(port, d, service, p);
@@ -305,6 +307,7 @@ static void add_service_task(struct derivation *d, const struct service *service
 	const struct replicated_mode *mode = service->spec.mode.replicated;
 	const int is_sole = mode && mode->replicas && *mode->replicas == 1 &&
 			    in_place_is_set(&t->spec);
+	const int is_internal = confinement_is_internal(d->state, service, &t->spec);
 
 	for (uint32_t i = 0; i < has->count; i++) {
 		const struct network_attachment *n = LIST_AT(has, struct network_attachment, i);
@@ -317,6 +320,8 @@ static void add_service_task(struct derivation *d, const struct service *service
 		task.closed = !is_open_task(d, t, home) || home->status.state == NODE_DOWN;
 		task.refused_ports = t->status.refusal ? t->status.refusal->ports : NULL;
 		task_names_fill(d->arena, t, home, &task);
+		if (is_internal)
+			task.flags |= NETMAP_INTERNAL;
 		if (is_sole)
 			task_names_make_sole(&n->aliases, &task);
 		task_names_add_replica(d->arena, service, t, &n->aliases, &task);
@@ -512,6 +517,8 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		service = attached_container(&d, id);
 	if (service) {
 		add_published_ports(&d, service);
+		d.map.obeys_firewalls = service->is_confined && d.map.port_count;
+		d.map.shuns_other_lbs = d.map.obeys_firewalls && f->has_sparing_node;
 		add_service_networks(&d, service);
 		add_service_routes(&d, service, &f->routes);
 		d.map.is_traefik |= d.map.route_count && f->traefik_labels == TRAEFIK_LABELS_IGNORE;
@@ -592,6 +599,10 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		f->all_due |= f->traefik_labels != set.traefik_labels;
 		f->traefik_labels = set.traefik_labels;
 	}
+	const int has_sparing_node = confinement_sparing_hosts(s, &a).count > 0;
+
+	f->all_due |= f->has_sparing_node != has_sparing_node;
+	f->has_sparing_node = has_sparing_node;
 	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);
 	arena_done(&a);

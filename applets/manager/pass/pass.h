@@ -4,6 +4,7 @@
  *
  *	work_queue.c  the services and tasks that the next pass must check
  *	one_off.c     the service of a `compose run`, which takes no part in the loops
+ *	confinement.c what internal networks and the hosts' firewalls deny a service
  *	reap.c        shortens the history of a slot
  *	slots.c       one service's tasks, sorted into slots (service_pass.h); the functions below
  *

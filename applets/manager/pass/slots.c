@@ -2,6 +2,8 @@
 #include "applets/manager/pass/service_pass.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/pass/confinement.h"
+#include "applets/routes/labelled.h"
 #include "docker/template.h"
 #include "docker/project_labels.h"
 
@@ -248,7 +250,12 @@ struct list service_host_ports(struct arena *a, const struct service *service)
  * txn_limit; that part is not promised yet. */
 static uint64_t task_level(const struct pass *turn, const struct service *service)
 {
-	const uint32_t needed = level_needed(&service_spec_table, &service->spec).level;
+	uint32_t needed = level_needed(&service_spec_table, &service->spec).level;
+
+	if (needed < CONFINEMENT_LEVEL &&
+	    confinement_is_internal(turn->state, service, &service->spec.task_template) &&
+	    labelled_joins_ingress(&service->spec))
+		needed = CONFINEMENT_LEVEL;
 	const uint32_t promised = state_level(turn->state);
 	const uint32_t level = needed < promised ? needed : promised;
 

@@ -3,7 +3,10 @@
  *
  * Tasks in the ingress network get a resolv.conf that bypasses that server. Programs may still ask
  * it, and a task with DNS servers of its own needs it to ask them in turn. So the engine also gets
- * the names that it must not look up. Podman has no such server in our networks. */
+ * the names that it must not look up. Podman has no such server in our networks.
+ *
+ * Tasks with only internal networks get that file, too: for them, the server of Docker 20.10 asks
+ * no other server. */
 #include "applets/worker/bridges/bridges.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
@@ -83,6 +86,13 @@ static int is_ingress_attachment(struct bridges *bridges, const struct network_a
 	return b && b->spec && b->spec->spec.ingress;
 }
 
+static int is_internal_attachment(struct bridges *bridges, const struct network_attachment *n)
+{
+	const struct task_bridge *b = bridge_get(bridges, slice_of(n->network.id));
+
+	return b && b->spec && b->spec->spec.internal;
+}
+
 /* The engines may list the ingress address first in /etc/hosts, where other tasks cannot reach a
  * program that listens at its host name. An earlier line would hide a domain name. */
 static void list_own_address_first(struct bridges *bridges, struct task *t)
@@ -128,18 +138,20 @@ static const struct network_attachment *find_name_network(struct bridges *bridge
 							  const struct task *t)
 {
 	const struct network_attachment *n = t->networks_attachments.items, *server = NULL;
-	int has_ingress = 0;
+	int has_ingress = 0, is_internal = 1;
 
 	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
 		if (n[i].is_outside)	/* only the engine knows the names there */
 			return NULL;
+		is_internal &= is_internal_attachment(bridges, &n[i]);
 		if (is_ingress_attachment(bridges, &n[i]))
 			has_ingress = 1;
 		else if (!server)
 			server = &n[i];
 	}
-	if (!has_ingress || bridges->engine->versions.is_podman ||
-	    has_own_resolver(t->spec.container_spec))
+	if (!has_ingress && !is_internal)
+		return NULL;
+	if (bridges->engine->versions.is_podman || has_own_resolver(t->spec.container_spec))
 		return NULL;
 	return server;
 }

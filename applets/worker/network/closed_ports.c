@@ -98,8 +98,19 @@ static int has_listen_to_review(const struct data_plane *d, const struct plane_r
 	return 0;
 }
 
+/* Returns a number that changes with the ports of the record's routes. */
+static uint64_t hash_route_ports(const struct plane_record *r)
+{
+	uint64_t hash = 0;
+
+	for (uint32_t i = 0; i < r->listen_count && !r->listens[i].is_published; i++)
+		hash = hash * 1000003 + (uint64_t)r->listens[i].port * 2 + r->listens[i].is_udp;
+	return hash;
+}
+
 void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map)
 {
+	const uint64_t route_ports = hash_route_ports(r);
 	struct lb_route *route;
 
 	d->ports_due = d->ports_due || r->is_traefik != map->is_traefik || !*map->id ||
@@ -113,6 +124,7 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 		add_route_listens(r, route);
 		route_free(route);
 	}
+	d->nodes_due |= route_ports != hash_route_ports(r); /* for isolation_networks */
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *p = &map->ports[i];
 		const struct plane_listen listen = { .address = p->address,
@@ -120,6 +132,7 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 						     .is_udp = p->protocol == NETMAP_UDP,
 						     .is_published = 1,
 						     .is_relayed = i < RELAYED_MAX &&
+								   p->only != IP_ONLY_V4 &&
 								   !netmap_ipv6_entry(map) };
 
 		if (listen.is_relayed ||

@@ -397,6 +397,13 @@ void data_plane_blocked(struct data_plane *d, int is_blocked)
 	d->is_blocked = is_blocked;
 }
 
+void data_plane_spared(struct data_plane *d, unsigned families)
+{
+	if (d->spared != families)
+		records_due(d);
+	d->spared = families;
+}
+
 void data_plane_without_vips(struct data_plane *d, int no_vips)
 {
 	const struct plane_record *r = map_get(&d->records, SLICE(""));
@@ -539,7 +546,7 @@ static void take_port(struct data_plane *d, const struct json *p)
 	struct slice protocol = json_string(json_get(p, "protocol"));
 	struct netmap_port port = {
 		.protocol = slice_is(protocol, "tcp") ? NETMAP_TCP : NETMAP_UDP };
-	uint64_t published, families = 1 << IP_V4;
+	uint64_t published, only = 0, families = 1 << IP_V4;
 	char key[CHAIN_NAME_MAX];
 
 	if (json_to_u64(json_get(p, "published"), &published) < 0)
@@ -549,7 +556,11 @@ static void take_port(struct data_plane *d, const struct json *p)
 		families = 1U << ip_family(port.address);
 	if (json_is_true(json_get(p, "ipv6")))
 		families |= 1 << IP_V6;
-	port_chain_name(&port, key);
+	if (json_to_u64(json_get(p, "family"), &only) == 0) {
+		port.only = only == 4 ? IP_ONLY_V4 : IP_ONLY_V6;
+		families = 1U << (only == 4 ? IP_V4 : IP_V6);
+	}
+	port_served_key(&port, key);
 	if (json_get(p, "error") || json_is_true(json_get(p, "closed")))
 		map_remove(&d->served, slice_of(key));
 	else

@@ -88,6 +88,7 @@ struct data_plane {
 	int no_vips;		/* read: see data_plane_without_vips */
 	int accepted_tables;	/* read: see data_plane_accepted */
 	int is_blocked;		/* read: see data_plane_blocked */
+	unsigned spared;	/* read: see data_plane_spared */
 	int is_guarded;		/* see data_plane_guarded */
 };
 

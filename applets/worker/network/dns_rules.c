@@ -63,11 +63,11 @@ void dns_rules_add(struct buf *out)
 	}
 }
 
-void dns_rules_accept(struct buf *out, const char *chain)
+void dns_rules_accept(struct buf *out, const char *chain, uint8_t protocol)
 {
 	struct nft_rule rule;
 
-	begin_dns_rule(&rule, out, chain, IPPROTO_TCP, 0);
+	begin_dns_rule(&rule, out, chain, protocol, 0);
 	nft_verdict(&rule, NF_ACCEPT);
 	nft_rule_end(&rule);
 }

@@ -6,9 +6,14 @@
  * In the ingress network, the node of the calling task decides: only there is a connection to a
  * published port told from a direct one, by its translation. So the called task's node accepts what
  * comes from tasks on other nodes.
+ *
+ * A task with NETMAP_INTERNAL has two more ways out to lose: the ingress network, in which a route
+ * gives it its default route, and the routes of lb, which listens at every gateway. As under
+ * Docker, the host's own servers stay open at the gateway of the task's own network.
  */
 #include "applets/worker/network/rules.h"
 #include <endian.h>
+#include <linux/in.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
@@ -18,9 +23,11 @@
 #define ENTERING "entering"
 #define INGRESS	 "within_ingress"
 #define OUTSIDE	 "outside"
+#define TO_NODE	 "internal_to_node"
 
 enum {
 	NAME_BYTES = LINK_NAME_MAX + 1,
+	DESTINATION_PORT = 2, /* an offset in the headers of TCP and UDP */
 	AFTER_ENGINE = 101, /* the first translation counts, and the engine's has priority 100 */
 	STATE_KNOWN = NF_CT_STATE_BIT(IP_CT_ESTABLISHED) | NF_CT_STATE_BIT(IP_CT_RELATED),
 	STATE_NEW = NF_CT_STATE_BIT(IP_CT_NEW),
@@ -30,6 +37,9 @@ enum {
 static const struct nft_set inside = { "inside", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 };
 /* The addresses of other nodes' tasks in the ingress network. */
 static const struct nft_set afar = { "afar", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+/* Each address of this node's tasks with NETMAP_INTERNAL: a program may send from any of them. */
+static const struct nft_set internal = { "internal", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+static const struct nft_set route_ports = { "route_ports", 0, NFT_TYPE_PROTOCOL_PORT, 0, 8, 0 };
 
 static void match_ct_bits(struct nft_rule *rule, uint32_t key, uint32_t bits)
 {
@@ -51,6 +61,101 @@ static void decide_and_go_on(struct nft_rule *rule, int verdict, const char *cha
 	nft_verdict(rule, verdict);
 	nft_rule_next(rule, chain);
 }
+
+/* ---- tasks with NETMAP_INTERNAL ---- */
+
+static void match_internal_source(struct nft_rule *rule)
+{
+	nft_address(rule, NFT_SOURCE, NFT_REG_1);
+	nft_lookup(rule, &internal, NFT_REG_1, 0);
+}
+
+void isolation_add_input(struct buf *out, struct nft_table table, const char *chain)
+{
+	struct nft_rule rule;
+
+	nft_add_set(out, table, &internal);
+	nft_add_set(out, table, &route_ports);
+	nft_add_chain(out, table, TO_NODE, NULL);
+	nft_rule_begin(&rule, out, table, chain);
+	match_ct_bits(&rule, NFT_CT_STATE, STATE_NEW);
+	match_internal_source(&rule);
+	nft_goto(&rule, TO_NODE);
+	nft_rule_end(&rule);
+}
+
+static void refuse_internal_tasks(struct buf *out, struct nft_table table, const char *chain,
+				  const struct plane_network *ingress)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, out, table, chain);
+	match_link(&rule, NFT_META_IIFNAME, ingress, 1);
+	match_internal_source(&rule);
+	nft_reject(&rule, 0);
+	nft_rule_end(&rule);
+}
+
+static void add_rules_to_node(const struct data_plane *d, struct nft_table table, struct buf *out)
+{
+	struct nft_rule rule;
+
+	nft_flush_chain(out, table, TO_NODE);
+	if (table.family == IP_V4)
+		dns_rules_accept(out, TO_NODE, IPPROTO_UDP);
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->is_ingress)
+			refuse_internal_tasks(out, table, TO_NODE, n);
+	}
+	nft_rule_begin(&rule, out, table, TO_NODE);
+	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, DESTINATION_PORT, 2, NFT_REG32_01);
+	nft_lookup(&rule, &route_ports, NFT_REG_1, 0);
+	nft_reject(&rule, 0);
+	nft_rule_end(&rule);
+}
+
+static void want_route_ports(struct data_plane *d, const struct plane_record *r, struct buf *out)
+{
+	for (uint32_t i = 0; i < r->listen_count; i++) {
+		const struct plane_listen *l = &r->listens[i];
+		struct nft_value port = { .size = 0 };
+
+		if (l->is_published)
+			continue;
+		nft_value_add(&port, &(uint8_t){ l->is_udp ? IPPROTO_UDP : IPPROTO_TCP }, 1);
+		nft_value_add(&port, &(uint16_t){ htobe16(l->port) }, 2);
+		for (int family = 0; family < d->tables; family++)
+			want_element(d, family, &route_ports, &port, out);
+	}
+}
+
+static void want_way_to_node(struct data_plane *d, struct buf *out)
+{
+	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e))
+		want_route_ports(d, e->value, out);
+	for (int family = 0; family < d->tables; family++)
+		add_rules_to_node(d, plane_table(family), &d->rules.make);
+	wanted_add(&d->rules, TO_NODE, out);
+}
+
+static void want_internal_tasks(struct data_plane *d, const struct netmap_network *network,
+				const struct netmap_service *service, struct buf *out)
+{
+	for (uint32_t i = 0; i < service->task_count; i++) {
+		const struct netmap_task *t = &service->tasks[i];
+
+		if (!(t->flags & NETMAP_INTERNAL) || is_elsewhere(d, t->node))
+			continue;
+		want_address(d, &internal, ip_of_v4(t->address), out);
+		if (network->ipv6.bits)
+			want_address(d, &internal, ip_in_network(&network->ipv6, t->address), out);
+	}
+}
+
+/* ---- networks ---- */
 
 static void add_ingress_chain(struct buf *out, struct nft_table table)
 {
@@ -127,6 +232,8 @@ static void add_network_rules(const struct data_plane *d, const struct plane_net
 		nft_masquerade(&rule);
 		nft_rule_end(&rule);
 	}
+	if (n->is_ingress)
+		refuse_internal_tasks(out, table, ENTERING, n);
 	if (n->is_ingress && subnet->bits)
 		add_astray_rules(subnet, table, out);
 	if (!n->is_ingress || d->nodes.is_ingress_open)
@@ -195,6 +302,7 @@ void isolation_networks(struct data_plane *d, struct buf *out)
 	for (int family = 0; family < d->tables; family++)
 		add_chains_rules(d, plane_table(family), &d->rules.make);
 	wanted_add(&d->rules, ENTERING, out);
+	want_way_to_node(d, out);
 }
 
 static void want_tasks_afar(struct data_plane *d, const struct netmap_network *network,
@@ -216,7 +324,10 @@ void isolation_record(struct data_plane *d, const struct netmap *map, struct buf
 	for (uint32_t i = 0; i < map->network_count; i++) {
 		const struct netmap_network *n = &map->networks[i];
 
-		for (uint32_t k = 0; n->ingress && k < n->service_count; k++)
-			want_tasks_afar(d, n, &n->services[k], out);
+		for (uint32_t k = 0; k < n->service_count; k++) {
+			want_internal_tasks(d, n, &n->services[k], out);
+			if (n->ingress)
+				want_tasks_afar(d, n, &n->services[k], out);
+		}
 	}
 }

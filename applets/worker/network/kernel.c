@@ -281,6 +281,11 @@ void kernel_firewall(struct worker_kernel *kernel, const struct event_firewall *
 			       kernel->firewall_asked == FIREWALL_OPEN_IPV6;
 	struct slice why = ev->why;
 
+	if (ev->is_about_engine) {
+		data_plane_spared(kernel->plane, ev->spared);
+		kernel->plane_due = 1;
+		return;
+	}
 	if (ev->has_changed) {
 		kernel->plane->rules_change = ++kernel->plane->changes;
 		if (data_plane_is_needed(kernel->plane))

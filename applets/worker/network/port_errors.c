@@ -31,14 +31,16 @@ static void take_port_status(struct port_errors *ports, const struct json *port)
 	struct slice error = json_string(json_get(port, "error"));
 	const char *service = arena_str(ports->step->arena, json_string(json_get(port, "service")));
 	struct errmsg *why = NULL;
-	uint64_t published, address = 0;
+	struct slice address = json_string(json_get(port, "address"));
+	uint64_t published, family = 0;
 	char *key;
 
 	if (json_to_u64(json_get(port, "published"), &published) < 0)
 		return;
-	(void)json_to_u64(json_get(port, "address"), &address);	/* usually absent */
-	key = arena_printf(ports->step->arena, "%s %.*s/%llu %x", service, SLICE_ARGS(protocol),
-			   (unsigned long long)published, (unsigned)address);
+	(void)json_to_u64(json_get(port, "family"), &family);	/* usually absent */
+	key = arena_printf(ports->step->arena, "%s %.*s/%llu %u %.*s", service,
+			   SLICE_ARGS(protocol), (unsigned long long)published, (unsigned)family,
+			   SLICE_ARGS(address));
 	if (error.len) {
 		why = mem_new(sizeof(*why));
 		errmsg_set(why, 0, SESSION_PORT_CLOSED "%llu/%.*s is not served on this node: %.*s",

@@ -79,6 +79,12 @@ struct member {
 	uint32_t open_address;	/* the task's; 0: it takes no connections */
 };
 
+/* ---- data_plane.c ---- */
+
+/* Sets the families, as bits, in which the operator keeps the engine out of the firewall. In these,
+ * lb serves the ports of records with obeys_firewalls, so the host's chain INPUT decides. */
+void data_plane_spared(struct data_plane *d, unsigned families);
+
 /* ---- plane_state.c ---- */
 
 /* Mark a record, those of a network, or all records, for the next run. */

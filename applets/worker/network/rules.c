@@ -295,7 +295,8 @@ static struct ip usable_address(const struct data_plane *d, const struct netmap 
 	return address ? address_in(&n->ipv6, family, address) : IP_ANY_V4;
 }
 
-void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX])
+/* Writes "tcp-8080", or "tcp-8080-127.0.0.1" for a port with an address. */
+static void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX])
 {
 	char address[IP_TEXT_MAX] = "";
 
@@ -305,6 +306,14 @@ void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX])
 		*c = *c == ':' ? '.' : *c;
 	snprintf(name, CHAIN_NAME_MAX, "%s-%u%s%s", port->protocol == NETMAP_TCP ? "tcp" : "udp",
 		 port->published, *address ? "-" : "", address);
+}
+
+/* A port of one family has its chain only in that table, so its name needs no family. */
+void port_served_key(const struct netmap_port *port, char key[CHAIN_NAME_MAX])
+{
+	port_chain_name(port, key);
+	if (port->only)
+		snprintf(key + strlen(key), CHAIN_NAME_MAX - strlen(key), " %d", (int)port->only);
 }
 
 /* Returns the id of the port's set. Ports with different addresses may have the same number: they
@@ -329,11 +338,16 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 	const int is_bound = ip_is_set(port->address);
 	struct nft_value key = { .size = 0 };
 	struct balancer b = { .count = 0 };
+	char served[CHAIN_NAME_MAX];
 	uint32_t next = 0;
 
-	port_chain_name(port, b.name);
-	if (!((uintptr_t)map_get(&d->served, slice_of(b.name)) >> family & 1))
+	port_served_key(port, served);
+	if (!((uintptr_t)map_get(&d->served, slice_of(served)) >> family & 1))
 		return;
+	/* A translated packet would never meet the host's chain INPUT. */
+	if (map->obeys_firewalls && (d->spared >> family & 1))
+		return;
+	port_chain_name(port, b.name);
 	if (protocol == IPPROTO_TCP && !port->backend_count && !is_bound) {
 		nft_value_add(&key, &number, sizeof(number));
 		want_element(d, family, &plane_sets[SET_IDLE_PORTS], &key, out);

@@ -10,8 +10,8 @@
 
 /* Adds the chains that lead containers' questions to dns, which listens only by IPv4. */
 void dns_rules_add(struct buf *out);
-/* Adds a rule to the chain that accepts such questions over TCP. */
-void dns_rules_accept(struct buf *out, const char *chain);
+/* Adds a rule to the chain that accepts such questions. protocol: IPPROTO_TCP or IPPROTO_UDP. */
+void dns_rules_accept(struct buf *out, const char *chain, uint8_t protocol);
 
 /* ---- rules_table.c ---- */
 
@@ -46,8 +46,8 @@ void match_protocol(struct nft_rule *rule, uint8_t protocol);
 /* ---- rules.c ---- */
 
 enum { CHAIN_NAME_MAX = 16 + IP_TEXT_MAX };
-/* Writes "tcp-8080", or "tcp-8080-127.0.0.1" for a port with an address. */
-void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX]);
+/* Writes the port's key in data_plane.served. */
+void port_served_key(const struct netmap_port *port, char key[CHAIN_NAME_MAX]);
 /* Begins a transaction: creates or removes the table, and updates its nodes. Returns the length of
  * an empty transaction, for rules_end. */
 size_t rules_begin(struct data_plane *d, struct buf *out);
@@ -71,6 +71,8 @@ void mss_clamp_networks(struct data_plane *d, struct buf *out);
 
 /* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */
 void isolation_add(struct buf *out, struct nft_table table, const char *chain);
+/* The same for a chain of the hook "input". */
+void isolation_add_input(struct buf *out, struct nft_table table, const char *chain);
 /* These name the rules for all networks, and for a record's tasks, in the current round. */
 void isolation_networks(struct data_plane *d, struct buf *out);
 void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);

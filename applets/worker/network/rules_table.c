@@ -409,10 +409,11 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	add_stranger_guard(to, "strangers", NF_INET_LOCAL_IN);
 	if (table.family == IP_V4) {
 		dns_rules_add(out);
-		dns_rules_accept(out, "strangers");
+		dns_rules_accept(out, "strangers", IPPROTO_TCP);
 	} else {
 		add_router_guard(to);
 	}
 	add_port_refusal(to);
+	isolation_add_input(out, table, "strangers");
 	add_stranger_guard(to, "strangers_passing", NF_INET_FORWARD);
 }

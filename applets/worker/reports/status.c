@@ -200,6 +200,7 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 	now.has_unfit_disk = status->step->config.problems &&
 			     problems_find(status->step->config.problems, PROBLEM_UNFIT_DISK, NULL);
 	now.routes = leftovers_add_to_routes(status->bridges, status->kernel->routes);
+	now.spares_firewall = status->kernel->plane->spared != 0;
 	now.interfaces = status->kernel->interfaces;
 	now.networks = status->bridges->host.drivers;
 	now.second_address = ip_is_set(status->kernel->second_address) ?

@@ -21,9 +21,9 @@ TEST(netmap_golden)
 		{ .task = "ID2", .address = 0xffffffff, .port = 65535 },
 	};
 	struct netmap_port ports[] = {
-		{ NETMAP_TCP, 4000, "s_web", backends, 2, IP_ANY_V6, 0 },
-		{ NETMAP_TCP, 4001, "idle", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_UDP, 53, "dns", NULL, 0, IP_ANY_V6, 0 },
+		{ NETMAP_TCP, 4000, "s_web", backends, 2, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_TCP, 4001, "idle", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_UDP, 53, "dns", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
 	};
 	struct netmap map = { .ports = ports, .port_count = 3 };
 	struct buf out;
@@ -248,7 +248,7 @@ static void check_netmap_counts(uint32_t port_count, uint32_t backend_count, int
 		backends[i] = (struct netmap_backend){ .task = "t", .address = i, .port = 80 };
 	for (uint32_t i = 0; i < port_count; i++)
 		ports[i] = (struct netmap_port){ NETMAP_TCP, (uint16_t)(i + 1), "s", NULL, 0,
-						 IP_ANY_V6, 0 };
+						 IP_ANY_V6, 0, IP_EITHER };
 	ports[0].backends = backends;
 	ports[0].backend_count = backend_count;
 	arena_init(&a);

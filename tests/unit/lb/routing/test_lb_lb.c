@@ -22,7 +22,7 @@ static void set_backends(struct world *w, int from, int n)
 			.address = 0x0a000000u + (uint32_t)(from + i), .port = 80 };
 	}
 	w->port = (struct netmap_port){ NETMAP_TCP, 4000, "web", w->backends, (uint32_t)n,
-					IP_ANY_V6, 0 };
+					IP_ANY_V6, 0, IP_EITHER };
 	w->map = (struct netmap){ .ports = &w->port, .port_count = 1 };
 	lb_update(&w->lb, &w->map);
 }
@@ -318,9 +318,9 @@ TEST(the_fullest_port_makes_room)
 {
 	struct world w;
 	struct netmap_port ports[3] = {
-		{ NETMAP_TCP, 80, "a", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_TCP, 81, "b", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_UDP, 53, "c", NULL, 0, IP_ANY_V6, 0 },
+		{ NETMAP_TCP, 80, "a", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_TCP, 81, "b", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_UDP, 53, "c", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
 	};
 	struct netmap map = { .ports = ports, .port_count = 3 };
 
@@ -340,10 +340,10 @@ TEST(ports_come_and_go_in_order)
 {
 	struct world w;
 	struct netmap_port ports[4] = {
-		{ NETMAP_TCP, 80, "a", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_TCP, 4000, "b", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_TCP, 5000, "c", NULL, 0, IP_ANY_V6, 0 },
-		{ NETMAP_UDP, 53, "d", NULL, 0, IP_ANY_V6, 0 },
+		{ NETMAP_TCP, 80, "a", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_TCP, 4000, "b", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_TCP, 5000, "c", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
+		{ NETMAP_UDP, 53, "d", NULL, 0, IP_ANY_V6, 0, IP_EITHER },
 	};
 	struct netmap map = { .ports = ports, .port_count = 4 };
 	struct lb_port *old;

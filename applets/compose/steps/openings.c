@@ -1,0 +1,316 @@
+/* Implements openings.h. The file describes a network only if it is the project's own. Another
+ * owner's network keeps its settings, and the plan refuses a file that wants other limits. */
+#include "applets/compose/steps/openings.h"
+#include <string.h>
+
+#include "applets/cli/swarm_level.h"
+#include "applets/routes/labelled.h"
+#include "applets/spec/ports.h"
+#include "model/interface.h"
+#include "model/level.h"
+#include "model/settings.h"
+
+enum { LIMITS_LEVEL = 7 }; /* has ports of one family, and tasks without a way out */
+
+/* What one of a service's networks means for its ports. */
+struct port_network {
+	const char *name;
+	const char *binding; /* the text of NETWORK_BINDING_OPTION; NULL or "": none */
+	int64_t gateway_priority;
+	bool is_internal, has_ipv6, is_local;
+};
+
+struct openings {
+	const struct project *project;
+	const struct json *engines;
+	struct arena *arena;
+	struct errmsg *msg;
+};
+
+/* ---- networks ---- */
+
+static const struct json *find_listed_network(const struct json *networks, const char *name)
+{
+	for (const struct json *e = json_first(networks); e; e = json_next(e))
+		if (slice_is(json_string(json_get(e, "Name")), name))
+			return e;
+	return NULL;
+}
+
+static const struct network_spec *find_declared_network(const struct project *p, const char *name)
+{
+	OBJECTS_EACH(network_spec, n, &p->stack.networks)
+		if (strcmp(n->name, name) == 0)
+			return n;
+	return NULL;
+}
+
+static int64_t gateway_priority_of(const struct network_target *target)
+{
+	const char *text = settings_of_interface(&target->driver_opts).gw_priority;
+	const bool is_negative = text && *text == '-';
+	uint64_t number = 0;
+
+	(void)slice_to_u64(slice_of(is_negative ? text + 1 : text), INT32_MAX, &number); /* or 0 */
+	return is_negative ? -(int64_t)number : (int64_t)number;
+}
+
+static struct port_network read_port_network(const struct openings *o,
+					     const struct network_target *target)
+{
+	const struct project *p = o->project;
+	const struct network_spec *declared = find_declared_network(p, target->target);
+	struct port_network n = { .name = target->target,
+				  .gateway_priority = gateway_priority_of(target),
+				  .is_local = interface_is_local(target) };
+	const struct json *have =
+		find_listed_network(n.is_local ? o->engines : p->state.networks, n.name);
+	const struct json *owner = json_get(json_get(have, "Labels"), STACK_LABEL);
+
+	if (declared) {
+		n.binding = labels_get(&declared->options, NETWORK_BINDING_OPTION);
+		n.is_internal = declared->internal;
+		n.has_ipv6 = declared->enable_ipv6;
+	}
+	if (!have || (declared && slice_is(json_string(owner), p->name)))
+		return n;
+	n.binding = json_text(o->arena, json_get(have, "Options"), NETWORK_BINDING_OPTION);
+	n.is_internal = json_is_true(json_get(have, "Internal"));
+	n.has_ipv6 = json_is_true(json_get(have, "EnableIPv6"));
+	return n;
+}
+
+/* Returns true if the engine prefers a for the default route. Compose's `priority` has no say. */
+static bool is_preferred_gateway(const struct port_network *a, const struct port_network *b)
+{
+	if (a->is_internal != b->is_internal)
+		return b->is_internal;
+	if (a->gateway_priority != b->gateway_priority)
+		return a->gateway_priority > b->gateway_priority;
+	if (a->has_ipv6 != b->has_ipv6)
+		return a->has_ipv6;
+	return strcmp(a->name, b->name) < 0;
+}
+
+/* Returns the network in which the engine would publish the ports. It is internal only if all are.
+ * For a member without networks, it has no name. */
+static struct port_network choose_port_network(const struct openings *o, const struct member *m)
+{
+	struct port_network best = { .name = NULL };
+
+	OBJECTS_EACH(network_target, target, &m->spec->task_template.networks) {
+		const struct port_network n = read_port_network(o, target);
+
+		if (!best.name || is_preferred_gateway(&n, &best))
+			best = n;
+	}
+	return best;
+}
+
+static bool has_local_network(const struct member *m)
+{
+	OBJECTS_EACH(network_target, target, &m->spec->task_template.networks)
+		if (interface_is_local(target))
+			return true;
+	return false;
+}
+
+/* ---- ports ---- */
+
+/* To the engine, "0.0.0.0" is the default binding, with both families. */
+static int bind_member_ports(const struct openings *o, const struct member *m,
+			     const struct port_network *network)
+{
+	struct list *ports = &m->spec->endpoint_spec->ports;
+	struct port_config bound = { .name = NULL };
+
+	if (ports_parse_address(o->arena, slice_of(network->binding), &bound, o->msg) < 0)
+		return errmsg_prefix(o->msg, ERR_INVALID, "network %s: " NETWORK_BINDING_OPTION,
+				     network->name);
+	if (bound.host_family == IP_ONLY_V4)
+		return 0;
+	for (uint32_t i = 0; i < ports->count; i++) {
+		struct port_config *p = LIST_AT(ports, struct port_config, i);
+
+		if (p->host_ip || p->host_family)
+			continue;
+		p->host_ip = bound.host_ip;
+		p->host_family = bound.host_family;
+	}
+	return 0;
+}
+
+static bool is_same_mapping(const struct port_config *a, const struct port_config *b)
+{
+	return a->protocol == b->protocol && a->target_port == b->target_port &&
+	       a->published_port == b->published_port && a->publish_mode == b->publish_mode;
+}
+
+/* Makes one port of two that differ only in their families, or that a binding has made equal. */
+static void join_equal_ports(struct list *ports)
+{
+	struct port_config *all = ports->items;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < ports->count; i++) {
+		uint32_t k = 0;
+
+		while (k < kept &&
+		       !(is_same_mapping(&all[k], &all[i]) &&
+			 slice_equal(slice_of(all[k].host_ip), slice_of(all[i].host_ip))))
+			k++;
+		if (k == kept)
+			all[kept++] = all[i];
+		else if (all[k].host_family != all[i].host_family)
+			all[k].host_family = IP_EITHER;
+	}
+	ports->count = kept;
+}
+
+/* Returns where the stored port stays open, if that is less than before; else NULL. */
+static const char *find_narrowed_reach(struct arena *a, const struct port_config *had,
+				       const struct list *ports)
+{
+	const char *reach = NULL;
+
+	if (had->host_ip || had->host_family)
+		return NULL;
+	OBJECTS_EACH(port_config, p, ports) {
+		if (!is_same_mapping(had, p))
+			continue;
+		if (p->host_ip)
+			reach = arena_printf(a, "at all addresses but %s", p->host_ip);
+		else if (p->host_family)
+			return p->host_family == IP_ONLY_V4 ? "for IPv6" : "for IPv4";
+		else
+			return NULL;
+	}
+	return reach;
+}
+
+/* Prints one line for each run of stored ports that close in the same way. */
+static void tell_closed_ports(const struct openings *o, const struct member *m, bool is_internal)
+{
+	const struct endpoint_spec *stored = m->stored ? m->stored->spec.endpoint_spec : NULL;
+	const struct port_config *had = stored ? stored->ports.items : NULL;
+	const uint32_t count = stored ? stored->ports.count : 0;
+	const char **hows = (const char **)arena_array(o->arena, count + 1, sizeof(*hows));
+
+	for (uint32_t i = 0; i < count; i++)
+		hows[i] = is_internal ? "on all nodes" :
+					find_narrowed_reach(o->arena, &had[i],
+							    &m->spec->endpoint_spec->ports);
+	for (uint32_t first = 0, end = 1; first < count; first = end++) {
+		const struct port_config *p = &had[first];
+
+		if (!hows[first])
+			continue;
+		while (end < count && slice_is(slice_of(hows[end]), hows[first]) &&
+		       had[end].protocol == p->protocol &&
+		       had[end].published_port == had[end - 1].published_port + 1)
+			end++;
+		const char *name = p->published_port ?
+					   arena_printf(o->arena, "%ju", p->published_port) :
+					   arena_printf(o->arena, "to %ju", p->target_port);
+
+		if (end - first > 1)
+			name = arena_printf(o->arena, "%s-%ju", name, had[end - 1].published_port);
+		cli_printf(o->project->cli, CLI_ERR,
+			   "warning: service %s: this deploy closes port %s/%s %s\n", m->spec->name,
+			   name, ports_protocols[p->protocol], hows[first]);
+	}
+}
+
+/* ---- the swarm's level ---- */
+
+/* Refuses a setting of the member that a manager or node of the release before would drop. */
+static int require_limits_level(const struct openings *o, const struct member *m, const char *what)
+{
+	struct cli *cli = o->project->cli;
+	const struct json *answer;
+	struct objects nodes;
+	uint64_t level = 0;
+
+	if (objects_list(cli, o->arena, "/nodes", &node_table, &nodes, o->msg) < 0 ||
+	    cli_get(cli, o->arena, SWARM_LEVEL_PATH, &answer, o->msg) < 0)
+		return ERR_IO;
+	OBJECTS_EACH(node, n, &nodes)
+		if (n->description.hostname && node_level(n) < LIMITS_LEVEL)
+			return errmsg_set(o->msg, ERR_UNSUPPORTED,
+					  "%s: %s needs level %d, and node %s has level %u: run "
+					  "'swarmbox upgrade' first",
+					  m->details->place, what, LIMITS_LEVEL,
+					  n->description.hostname, node_level(n));
+	(void)json_to_u64(json_get(answer, "SwarmboxLevel"), &level); /* or it stays 0 */
+	if (level >= LIMITS_LEVEL)
+		return 0;
+	return errmsg_set(o->msg, ERR_UNSUPPORTED,
+			  "%s: %s needs level %d, and the swarm has level %u: run 'swarmbox swarm "
+			  "update --hold-level=false' first",
+			  m->details->place, what, LIMITS_LEVEL, level_of_number(level));
+}
+
+/* ---- a member ---- */
+
+static int close_internal_member(const struct openings *o, const struct member *m)
+{
+	struct list *ports = &m->spec->endpoint_spec->ports;
+	const bool had_ports = ports->count > 0;
+
+	*ports = (struct list){ NULL, 0 };
+	if (!m->is_chosen)
+		return 0;
+	if (labelled_has_routes(m->spec) && has_local_network(m))
+		return errmsg_set(o->msg, ERR_UNSUPPORTED,
+				  "%s: a route would give it a way out of its internal local "
+				  "network: remove the route, or use a network of the swarm",
+				  m->details->place);
+	if (labelled_has_routes(m->spec) &&
+	    require_limits_level(o, m, "a route into internal networks") < 0)
+		return ERR_UNSUPPORTED;
+	if (!had_ports)
+		return 0;
+	cli_printf(o->project->cli, CLI_ERR,
+		   "warning: %s: \"ports\" has no effect with only internal networks, as in "
+		   "Compose\n",
+		   m->details->place);
+	tell_closed_ports(o, m, true);
+	return 0;
+}
+
+static bool has_port_of_one_family(const struct list *ports)
+{
+	OBJECTS_EACH(port_config, p, ports)
+		if (p->host_family)
+			return true;
+	return false;
+}
+
+static int limit_member(const struct openings *o, const struct member *m)
+{
+	const struct port_network network = choose_port_network(o, m);
+	struct list *ports = &m->spec->endpoint_spec->ports;
+
+	if (network.is_internal)
+		return close_internal_member(o, m);
+	if (bind_member_ports(o, m, &network) < 0)
+		return ERR_INVALID;
+	join_equal_ports(ports);
+	if (!m->is_chosen)
+		return 0;
+	if (has_port_of_one_family(ports) &&
+	    require_limits_level(o, m, "a port at 0.0.0.0 or [::]") < 0)
+		return ERR_UNSUPPORTED;
+	tell_closed_ports(o, m, false);
+	return 0;
+}
+
+int openings_limit(const struct project *p, const struct json *engines, struct errmsg *msg)
+{
+	const struct openings o = { p, engines, p->cli->arena, msg };
+	int err = 0;
+
+	for (const struct member *m = p->members; m < p->members + p->count && err == 0; m++)
+		err = limit_member(&o, m);
+	return err;
+}

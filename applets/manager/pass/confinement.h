@@ -1,0 +1,21 @@
+/* confinement.h - what internal networks and the hosts' firewalls deny a service. Pure.
+ *
+ * An upgrade must close nothing, so these limits hold only for a service with is_confined, which a
+ * deploy sets (api/deployed.h). The netmap tells the nodes of them.
+ *
+ * docs/reference/networks.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_PASS_CONFINEMENT_H
+#define SB_APPLETS_MANAGER_PASS_CONFINEMENT_H
+#include <stdbool.h>
+#include "applets/manager/state/state.h"
+
+enum { CONFINEMENT_LEVEL = 7 }; /* that a swarm needs for the mark, and a node for the limits */
+
+/* Returns true if the service's tasks with this spec have no way out, even in the ingress network:
+ * the service is a project's, and all their own networks are internal. */
+bool confinement_is_internal(const struct state *s, const struct service *service,
+			     const struct task_spec *spec);
+/* Returns the names of the nodes whose engines stay out of the firewall. The list is in a. */
+struct strings confinement_sparing_hosts(const struct state *s, struct arena *a);
+#endif
