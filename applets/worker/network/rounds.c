@@ -163,6 +163,8 @@ static void plan_port_check(struct round_planning *p, const struct netmap_port *
 	struct round_check *c;
 	uint32_t tries = 0;
 
+	if (!ip_only_allows(port->only, ip_family(address)))
+		address = IP_ANY_V4;
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		const struct netmap_backend *b = &port->backends[i];
 

@@ -1,13 +1,12 @@
 # shellcheck shell=bash
 # Probes of what a project leaves open, for swarmbox and for Docker's Compose. Sourced after lib.sh.
 
-# A server of HTTP, and a server of UDP at port 81.
+# write_box HOST: two kinds of service for that host: a server of HTTP, and a server of UDP at port 81.
 write_box() {
-	cat <<'Y'
-x-box: &box {image: lab/box, stop_grace_period: 0s}
+	cat <<Y
+x-box: &box {image: lab/box, stop_grace_period: 0s, deploy: {placement: {constraints: [node.hostname==h$1]}}}
 x-udp: &udp
-  image: lab/box
-  stop_grace_period: 0s
+  <<: *box
   volumes: [/usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro]
   command:
     - /usr/bin/python3
@@ -92,11 +91,12 @@ probe_at() {
 }
 
 ours() { timeout $((200 + PATIENCE_S)) "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"; }
+# Keeps the output in the file "said".
+deploy() { ours up -d --wait >said 2>&1 || ! cat said; }
 theirs() { timeout $((200 + PATIENCE_S)) "$COMPOSE" -H "unix:///proc/$("$LAB" pid "$THEIRS")/root/run/docker.sock" --progress quiet "$@"; }
 
-# A swarm of hosts 1 and 2, whose new tasks run on host 2. Arguments: for `init`.
+# A swarm of hosts 1 and 2. Arguments: for `init`.
 swarm_begin() {
 	sb 1 init --advertise-addr "$(v4 1):2377" "$@" &&
-		sb 2 join --advertise-addr "$(v4 2):2377" --token "$(token 1 worker)" "$(v4 1):2377" &&
-		sb 1 node update --availability pause h1
+		sb 2 join --advertise-addr "$(v4 2):2377" --token "$(token 1 worker)" "$(v4 1):2377"
 }

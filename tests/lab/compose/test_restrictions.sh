@@ -10,7 +10,7 @@ outside_begin
 THEIRS=3 BINDING=com.docker.network.bridge.host_binding_ipv4
 
 mkdir -p "$LAB_TMP/"{p,q} && cd "$LAB_TMP/p" || exit 1
-{ write_box && cat; } >compose.yaml <<Y
+{ write_box 2 && cat; } >compose.yaml <<Y
 services:
   db: {<<: *box, networks: [back], ports: ["5432:80", {target: 80, published: 5433, mode: host}]}
   routed: {<<: *box, networks: [back], labels: {swarmbox.http.host: routed.test, swarmbox.http.port: 80}}
@@ -33,7 +33,7 @@ networks:
   near: {name: p_near, driver_opts: {$BINDING: 127.0.0.1}}
   wide: {}
 Y
-{ write_box && cat; } >../q/compose.yaml <<Y
+{ write_box 2 && cat; } >../q/compose.yaml <<Y
 services:
   guest: {<<: *box, networks: [near], ports: ["8020:80"]}
   lodger: {<<: *box, networks: [back], ports: ["8021:80"]}
@@ -43,7 +43,8 @@ networks:
 Y
 
 check "a swarm" swarm_begin || lab_end
-check "up names the ports without an effect" has 'services.db: "ports" has no effect' ours up -d --wait
+check "up" deploy || lab_end
+check "  names the ports without an effect" has 'services.db: "ports" has no effect' cat said
 check "a project in its networks" ours -f ../q/compose.yaml up -d --wait
 check "both under Compose" eval 'theirs up -d --wait && theirs -f ../q/compose.yaml up -d --wait' || lab_end
 
@@ -114,7 +115,8 @@ check "Docker's client keeps a port's family" api 1 service update -d --label-ad
 check "  in the service" has '0\.0\.0\.0:8005->80' sb 1 service ls
 check "  and on the wire" is closed tcp 0 "$(v6 1)" 8005
 sed -i 's/"8001:80"/"0.0.0.0:8001:80"/; s/0.0.0.0:8002-8003/8002-8003/' compose.yaml
-check "a deploy says what it closes" has 'p_both: this deploy closes port 8001/tcp for IPv6' ours up -d --wait
+check "another deploy" deploy
+check "  says what it closes" has 'p_both: this deploy closes port 8001/tcp for IPv6' cat said
 check "  and closes it" eventually 10 is closed tcp 0 "$(v6 1)" 8001
 check "  keeps IPv4" eventually 10 is open tcp 0 "$(v4 1)" 8001
 check "  and opens what the file opens" eventually 10 is open tcp 0 "$(v6 1)" 8002

@@ -25,7 +25,7 @@ probe_ports() {
 }
 
 mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1
-{ write_box && cat; } >compose.yaml <<'Y'
+{ write_box 2 && cat; } >compose.yaml <<'Y'
 services:
   web: {<<: *box, ports: ["8001:80"]}
   datagrams: {<<: *udp, ports: ["8002:81/udp"]}

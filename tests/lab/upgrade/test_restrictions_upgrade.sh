@@ -15,10 +15,9 @@ states() {
 	echo "$(tcp 0 "$(v4 1)" 5432) $(tcp 0 "$(v6 1)" 8002) $(tcp 0 "$(v4 1)" 8003) $(tcp 0 "$(v4 1)" 8004)" \
 		"$(fetch 1 routed "http://$OUTSIDE:8099/")"
 }
-deploy() { ours up -d --wait >said 2>&1 || ! cat said; }
 
 mkdir -p "$LAB_TMP/p" && cd "$LAB_TMP/p" || exit 1
-{ write_box && cat; } >compose.yaml <<'Y'
+{ write_box 1 && cat; } >compose.yaml <<'Y'
 services:
   db: {<<: *box, networks: [back], ports: ["5432:80"]}
   routed: {<<: *box, networks: [back], labels: {swarmbox.http.host: routed.test, swarmbox.http.port: 80}}
