@@ -22,8 +22,7 @@ static int is_below_prefix(const char *path, struct slice prefix)
 	       (last == '*' || strchr("/*", path[prefix.len]));
 }
 
-/* Returns 1 if `outer` takes one of the paths that `inner` names. */
-static int has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
+int guest_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer)
 {
 	uint32_t count = inner->path.count + inner->exact_path.count;
 	int has = !outer->path.count && !outer->exact_path.count;
@@ -40,14 +39,19 @@ static int has_path_within(const struct lb_settings *inner, const struct lb_sett
 	return has;
 }
 
-int guest_overlaps(const struct lb_route *a, const struct lb_route *b)
+int guest_shares_port(const struct lb_route *a, const struct lb_route *b)
 {
 	for (uint32_t i = 0; i < a->listen_count; i++)
 		for (uint32_t k = 0; k < b->listen_count; k++)
 			if (route_is_same_socket(a->listens[i], b->listens[k]))
-				return has_path_within(&a->set, &b->set) ||
-				       has_path_within(&b->set, &a->set);
+				return 1;
 	return 0;
+}
+
+int guest_overlaps(const struct lb_route *a, const struct lb_route *b)
+{
+	return guest_shares_port(a, b) &&
+	       (guest_has_path_within(&a->set, &b->set) || guest_has_path_within(&b->set, &a->set));
 }
 
 int guest_may_win(const struct lb_route *guest, const struct lb_route *owner)
@@ -56,7 +60,7 @@ int guest_may_win(const struct lb_route *guest, const struct lb_route *owner)
 
 	if (own.given && other.given && own.value != other.value)
 		return own.value > other.value;
-	return guest->set.passthrough > 0 || has_path_within(&guest->set, &owner->set);
+	return guest->set.passthrough > 0 || guest_has_path_within(&guest->set, &owner->set);
 }
 
 int guest_takes_host(const struct lb_route *route, const char *host)
@@ -103,18 +107,26 @@ const char *guest_without_host(struct arena *a, const struct lb_route *route, co
 	return slice_has_prefix(slice_of(text), "host=") || strstr(text, "\nhost=") ? text : NULL;
 }
 
-/* Returns a route's lines, each under the name of the settings that go together with it. */
-static struct labels list_route_lines(struct arena *a, const struct lb_route *route)
+/* Returns the name of the settings that go together with this one. */
+static struct slice family_of_key(struct slice key)
 {
 	static const char *const families[] = { "basic-auth", "forward-auth", "cors", "acme" };
+
+	for (size_t i = 0; i < sizeof(families) / sizeof(*families); i++)
+		if (slice_has_prefix(key, families[i]))
+			return slice_of(families[i]);
+	return key;
+}
+
+/* Returns a route's lines, each under the name of its family. */
+static struct labels list_route_lines(struct arena *a, const struct lb_route *route)
+{
 	struct labels lines = { 0 };
 
 	for (struct slice rest = slice_of(route->text); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n'), value = line,
-			     key = slice_cut(&value, '=');
+			     key = family_of_key(slice_cut(&value, '='));
 
-		for (size_t i = 0; i < sizeof(families) / sizeof(*families); i++)
-			key = slice_has_prefix(key, families[i]) ? slice_of(families[i]) : key;
 		lines.items = arena_grow(a, lines.items, lines.count, sizeof(*lines.items));
 		lines.items[lines.count++] =
 			(struct label){ arena_str(a, key), arena_str(a, line) };
@@ -244,4 +256,156 @@ const char *guest_adapt(struct arena *a, const struct lb_route *guest, const str
 
 	buf_done(&text);
 	return result;
+}
+
+/* ---- within one service ---- */
+
+const char *guest_family_to_drop(struct arena *a, const char *key)
+{
+	static const char keys[] =
+		"allow,basic-auth,basic-auth-users,forward-auth,client-rate,body-limit,hsts,"
+		"cors-origin,cors-origin-regex,redirect-scheme,certificate,request-header," ADDING
+		",trust,accept-proxy,client-limit,header-timeout";
+
+	return http_list_has(SLICE(keys), key) ? arena_str(a, family_of_key(slice_of(key))) : NULL;
+}
+
+int guest_can_lend(struct arena *a, const struct lb_route *owner, const char *family)
+{
+	const struct labels lines = list_route_lines(a, owner);
+
+	if (strcmp(family, "request-header") == 0 && owner->set.request_header_secret.count)
+		return 1;
+	return has_route_line(&lines, family);
+}
+
+/* One owner's settings on their way to an heir. */
+struct bequest {
+	struct arena *arena;
+	struct guest_heir *heir;
+	const struct lb_route *owner;
+	struct labels own, has, owners; /* the lines of heir->own, heir->route and owner */
+	int with_tls;
+	struct buf before, after; /* around the heir's text, as a later line overrides */
+};
+
+static int takes_owners_tls(const struct bequest *b)
+{
+	const struct lb_route *route = b->heir->route;
+
+	if (!b->owner->set.certificate.count || route->set.certificate.count)
+		return 0;
+	if (strings_have(&b->heir->dropped, "certificate"))
+		return 0;
+	return guest_shares_port(route, b->owner) || !has_route_line(&b->own, "listen");
+}
+
+static int is_inherited_family(const struct bequest *b, const char *family)
+{
+	if (strings_have(&b->heir->dropped, family))
+		return 0;
+	/* Such a route can apply none of them, but only the lack of protection ends it. */
+	if (b->heir->own->set.passthrough > 0)
+		return http_list_has(SLICE(PROTECTING), family);
+	if (strcmp(family, "response-header") == 0)
+		return 1;
+	if (has_route_line(&b->own, family))
+		return 0;
+	if (http_list_has(SLICE("certificate,acme,listen-tls,redirect"), family))
+		return b->with_tls;
+	if (http_list_has(SLICE(OWNERS_ALONE ",redirect-scheme"), family))
+		return b->with_tls || guest_shares_port(b->heir->route, b->owner);
+	return http_list_has(SLICE(GUARDING "," ADDING), family);
+}
+
+static int has_whole_family(const struct labels *lines, const struct labels *of, const char *family)
+{
+	for (const struct label *l = of->items; l < of->items + of->count; l++)
+		if (strcmp(l->key, family) == 0 && !has_route_line(lines, l->value))
+			return 0;
+	return 1;
+}
+
+static void note_inherited_family(const struct bequest *b, const char *family)
+{
+	if (!strings_have(&b->heir->inherited, family))
+		b->heir->inherited = strings_with(b->arena, &b->heir->inherited, family);
+}
+
+/* Returns 0 if another owner has lent other protection of that family. */
+static int inherit_line(struct bequest *b, const struct label *l)
+{
+	const int has_family = has_route_line(&b->has, l->key);
+
+	if (has_family && http_list_has(SLICE(PROTECTING), l->key))
+		return has_whole_family(&b->has, &b->owners, l->key) &&
+		       has_whole_family(&b->owners, &b->has, l->key);
+	if (has_route_line(&b->has, l->value))
+		return 1;
+	if (has_lower_limit(l->key, &b->owner->set, &b->heir->route->set))
+		buf_printf(&b->after, "%s\n", l->value);
+	else if (!has_family || http_list_has(SLICE(ADDING), l->key))
+		buf_printf(&b->before, "%s\n", l->value);
+	else
+		return 1;
+	note_inherited_family(b, l->key);
+	return 1;
+}
+
+static int has_header_line(const struct strings *lines, struct slice line)
+{
+	const char *name = line.data;
+	const size_t len = slice_cut(&line, ':').len;
+
+	for (uint32_t i = 0; i < lines->count; i++)
+		if (strncasecmp(lines->items[i], name, len) == 0 && lines->items[i][len] == ':')
+			return 1;
+	return 0;
+}
+
+static void inherit_header_removals(struct bequest *b, const struct strings *lines)
+{
+	const struct lb_settings *set = &b->heir->route->set;
+	const size_t len = b->before.len;
+
+	if (set->passthrough > 0 || strings_have(&b->heir->dropped, "request-header"))
+		return;
+	for (uint32_t i = 0; i < lines->count; i++)
+		if (!has_header_line(&set->request_header, slice_of(lines->items[i])) &&
+		    !has_header_line(&set->request_header_secret, slice_of(lines->items[i])))
+			remove_owners_headers(&(struct strings){ &lines->items[i], 1 }, &b->before);
+	if (b->before.len > len)
+		note_inherited_family(b, "request-header");
+}
+
+const char *guest_inherit(struct arena *a, struct guest_heir *heir, const struct lb_route *owner)
+{
+	struct bequest b = { .arena = a, .heir = heir, .owner = owner };
+	const char *text = NULL;
+	int fits = 1;
+
+	b.own = list_route_lines(a, heir->own);
+	b.has = list_route_lines(a, heir->route);
+	b.owners = list_route_lines(a, owner);
+	b.with_tls = takes_owners_tls(&b);
+	buf_init(&b.before, ROUTE_TEXT_MAX);
+	buf_init(&b.after, ROUTE_TEXT_MAX);
+	for (const struct label *l = b.owners.items; l < b.owners.items + b.owners.count; l++)
+		if (is_inherited_family(&b, l->key))
+			fits &= inherit_line(&b, l);
+	inherit_header_removals(&b, &owner->set.request_header);
+	inherit_header_removals(&b, &owner->set.request_header_secret);
+	if (fits && !b.before.failed && !b.after.failed)
+		text = arena_printf(a, "%s%s%s", buf_str(&b.before), heir->route->text,
+				    buf_str(&b.after));
+	buf_done(&b.before);
+	buf_done(&b.after);
+	return text;
+}
+
+const char *guest_close(struct arena *a, const struct lb_route *route)
+{
+	/* No client has that address. */
+	return arena_printf(a, "%sallow=255.255.255.255\n",
+			    select_route_lines(a, route, "allow", 0));
 }

@@ -1,8 +1,11 @@
-/* guest.h - a route at a host that another stack had first. Pure.
+/* guest.h - a route at a host that another route had first. Pure.
  *
  * With the conditions of the owner's route, a guest only adds backends to that route's pool, and
  * keeps its own request headers. With other conditions, it gets the owner's guards, TLS and rules
  * for browsers. applets/manager/state/claims.h decides who is a guest.
+ *
+ * An heir is a guest in its owner's service, as siblings.h decides. One author has written both
+ * routes, so the heir keeps its own settings, and may drop the owner's.
  *
  * docs/reference/load-balancer.md has the rules that users see.
  */
@@ -10,6 +13,17 @@
 #define SB_APPLETS_ROUTES_GUEST_H
 #include "applets/routes/route.h"
 
+struct guest_heir {
+	const struct lb_route *own; /* as its labels make it */
+	const struct lb_route *route; /* with what other owners have lent it */
+	struct strings dropped; /* of guest_family_to_drop */
+	struct strings inherited; /* guest_inherit adds the names of settings */
+};
+
+/* Returns 1 if `outer` takes one of the paths that `inner` names. */
+int guest_has_path_within(const struct lb_settings *inner, const struct lb_settings *outer);
+/* Returns 1 if the routes have a port in common. */
+int guest_shares_port(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the routes have a port and a path in common. Further conditions do not count. */
 int guest_overlaps(const struct lb_route *a, const struct lb_route *b);
 /* Returns 1 if the guest may win requests of a route that it overlaps at one host. */
@@ -28,4 +42,14 @@ const char *guest_without_host(struct arena *a, const struct lb_route *route, co
  * effect to *lost. NULL: one of the two would lose its protection. */
 const char *guest_adapt(struct arena *a, const struct lb_route *guest, const struct lb_route *owner,
 			struct strings *lost);
+/* Returns the name of the settings that an heir drops by an empty value for this key, in a; NULL if
+ * the key must have a value. */
+const char *guest_family_to_drop(struct arena *a, const char *key);
+/* Returns 1 if the owner has settings of that name. */
+int guest_can_lend(struct arena *a, const struct lb_route *owner, const char *family);
+/* Returns the text of heir->route with the owner's settings, in a; route_parse may refuse it. NULL:
+ * another owner has lent it different protection of the same kind. */
+const char *guest_inherit(struct arena *a, struct guest_heir *heir, const struct lb_route *owner);
+/* Returns the text of a route that answers all these requests with 403, in a. */
+const char *guest_close(struct arena *a, const struct lb_route *route);
 #endif

@@ -19,6 +19,7 @@ struct joining {
 	const struct service_spec *spec;
 	struct labels all; /* with the groups of both places */
 	struct labels read; /* those that have made the routes; `all` if is_joined */
+	struct labels drops; /* the empty labels of siblings.h, which `all` and `read` omit */
 	int is_joined;
 	int has_closed_routers; /* lb refuses Traefik's routers, and they may have guards */
 	struct labelled *out;

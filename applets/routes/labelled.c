@@ -2,6 +2,7 @@
 #include "applets/routes/labelled.h"
 #include "applets/routes/joined.h"
 #include "applets/routes/route.h"
+#include "applets/routes/siblings.h"
 #include "applets/routes/traefik/router.h"
 #include "applets/routes/traefik/rule.h"
 #include "base/map.h"
@@ -99,12 +100,31 @@ static struct labels gather_route_labels(struct arena *a, const struct service_s
 	return all;
 }
 
+/* Returns the labels that drop a guard, or else all others. */
+static struct labels select_drops(struct arena *a, struct labels all, int are_wanted)
+{
+	struct labels chosen = { arena_array(a, all.count + 1, sizeof(*all.items)), 0 };
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (siblings_is_drop(a, &all.items[i]) == are_wanted)
+			chosen.items[chosen.count++] = all.items[i];
+	return chosen;
+}
+
+int labelled_has_drops(struct arena *a, const struct service_spec *spec)
+{
+	return select_drops(a, gather_route_labels(a, spec, NULL, 1), 1).count > 0;
+}
+
 static struct joining begin_joining(struct arena *a, const struct service_spec *spec,
 				    const struct traefik_shared *shared, int is_joined)
 {
+	const struct labels all = gather_route_labels(a, spec, shared, 1);
+	const struct labels read = gather_route_labels(a, spec, shared, is_joined);
+
 	return (struct joining){ .arena = a, .spec = spec, .is_joined = is_joined,
-				 .all = gather_route_labels(a, spec, shared, 1),
-				 .read = gather_route_labels(a, spec, shared, is_joined) };
+				 .all = select_drops(a, all, 0), .read = select_drops(a, read, 0),
+				 .drops = select_drops(a, read, 1) };
 }
 
 /* Returns what all labels of this label's route begin with, with the last dot; else nothing. */
@@ -156,23 +176,13 @@ int labelled_joins_ingress(const struct service_spec *spec)
 
 int labelled_affects_routes(const struct service_spec *spec)
 {
-	return labelled_has_routes(spec) || labelled_is_traefik(spec) ||
-	       traefik_labels_has(spec, "traefik.");
+	return labelled_has_routes(spec) || traefik_labels_has(spec, "traefik.");
 }
 
 int labelled_needs_ingress(const struct service *service)
 {
 	return service->has_traefik_routes ? labelled_has_routes(&service->spec) :
 		has_first_routes(&service->spec);
-}
-
-int labelled_is_retired(const struct service *service)
-{
-	const struct replicated_mode *mode = service->spec.mode.replicated;
-	const struct endpoint_spec *e = service->spec.endpoint_spec;
-
-	return service->has_traefik_routes && mode && mode->replicas && !*mode->replicas &&
-	       !(e && e->ports.count);
 }
 
 /* Traefik in an image of another name still needs its providers. */
@@ -193,15 +203,6 @@ int labelled_runs_traefik(const struct service_spec *spec)
 	if (c && (has_traefik_option(&c->command) || has_traefik_option(&c->args)))
 		return 1;
 	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
-}
-
-int labelled_is_traefik(const struct service_spec *spec)
-{
-	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
-		if (LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->published_port ==
-		    80)
-			return 1;
-	return labelled_runs_traefik(spec);
 }
 
 static void convert_own_labels(struct conversion *c, const char *prefix)
@@ -265,7 +266,7 @@ static int list_spec_routes(const struct joining *j, struct strings *texts, stru
 {
 	const struct labels *labels = &j->read;
 	struct arena *a = j->arena;
-	struct strings seen = { 0 };
+	struct strings seen = { 0 }, own = { 0 };
 	int err = 0;
 
 	*texts = seen;
@@ -278,7 +279,9 @@ static int list_spec_routes(const struct joining *j, struct strings *texts, stru
 		seen = strings_with(a, &seen, prefix);
 		buf_init(&c.text, LABELLED_TEXT_MAX);
 		/* Such a group is only checked here: joined_apply removes its route. */
-		if (j->is_joined && joined_is_for_routers(j, prefix))
+		const int is_for_routers = j->is_joined && joined_is_for_routers(j, prefix);
+
+		if (is_for_routers)
 			stand_in_for_routers(&c, prefix);
 		convert_route(&c, prefix);
 		if (seen.count > LABELLED_ROUTES_MAX)
@@ -287,9 +290,11 @@ static int list_spec_routes(const struct joining *j, struct strings *texts, stru
 			*texts = strings_with(a, texts, arena_str(a, buf_slice(&c.text)));
 		else if (err == 0)
 			err = errmsg_set(msg, ERR_INVALID, "label %s%s", prefix, c.why.text);
+		if (!c.why.text[0] && !is_for_routers)
+			own = strings_with(a, &own, texts->items[texts->count - 1]);
 		buf_done(&c.text);
 	}
-	return err;
+	return err < 0 ? err : siblings_check_drops(j, &own, msg);
 }
 
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
@@ -400,12 +405,14 @@ void labelled_served(struct arena *a, const struct service *service,
 	else if (err == 0)
 		add_stored_routers(&j);
 	joined_apply(&j, &groups);
+	if (service->is_confined)
+		siblings_inherit(&j);
 }
 
 struct labelled labelled_expected(struct arena *a, const struct service_spec *spec)
 {
 	const struct service deployed = { .spec = *spec, .has_traefik_routes = 1,
-					  .has_joined_labels = 1 };
+					  .has_joined_labels = 1, .is_confined = 1 };
 	struct labelled routes;
 
 	labelled_served(a, &deployed, &(struct traefik_shared){ 0 }, &routes);

@@ -4,7 +4,8 @@
  * swarmbox.MODE.NAME.KEY is a setting of a further route. Traefik's routers become routes, too, but
  * only if lb can do all that they say: a route without its password check would be an open door.
  * traefik/router.h converts them in a service with has_traefik_routes; another service has only its
- * spec's stored_routers. joined.h makes one set of both kinds.
+ * spec's stored_routers. joined.h makes one set of both kinds. In a service with is_confined, its
+ * own routes then inherit each other's guards (siblings.h).
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
@@ -24,6 +25,7 @@ struct labelled {
 	struct errmsg refusal;	/* why it does not serve a route; "" if it serves all */
 	struct strings notes;	/* where a route differs from Traefik's, or has no TLS */
 	struct strings own_notes;	/* about swarmbox's labels: also true beside a Traefik */
+	struct strings inherited;	/* which route has which settings of another */
 	const char *unguarded, *router_guard;	/* for labelled_find_idle_guard; may be NULL */
 };
 
@@ -36,6 +38,8 @@ const struct labels *labelled_first_place(const struct service_spec *spec);
 int labelled_is_rule(const struct labels *labels, const char *key);
 /* Returns 1 if has_joined_labels may change the spec's routes. */
 int labelled_needs_joining(const struct service_spec *spec);
+/* Returns 1 if a label is empty, so that its route drops a guard (siblings.h). */
+int labelled_has_drops(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if a label's key begins with swarmbox.MODE. */
 int labelled_is_route_key(const char *key);
 /* Returns the port of the tasks in the service's own label for its first HTTP route, or -1. */
@@ -62,13 +66,9 @@ struct labelled labelled_expected(struct arena *a, const struct service_spec *sp
  * these labels is wrong. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg);
-/* Returns 1 if the service has Traefik's image or options. */
+/* Returns 1 if the service has Traefik's image or options. That is a guess: it serves for advice,
+ * and must decide about no route. */
 int labelled_runs_traefik(const struct service_spec *spec);
-/* Returns 1 if the service may be a Traefik: as above, or by any port 80. */
-int labelled_is_traefik(const struct service_spec *spec);
-/* Returns 1 if the service can affect any route: by its labels, or as a Traefik. */
+/* Returns 1 if the service's labels can affect any route. */
 int labelled_affects_routes(const struct service_spec *spec);
-/* Returns 1 if the service was deployed without replicas and ports: a Traefik then only keeps its
- * middlewares. */
-int labelled_is_retired(const struct service *service);
 #endif

@@ -14,7 +14,6 @@ enum { PORT_HTTP = 80, PORT_HTTPS = 443 };
 struct wanted_port {
 	struct port_config port;
 	const char *name; /* of its service */
-	bool is_traefiks; /* a Traefik serves the routers itself, so they lose nothing */
 };
 
 /* One port of one route. */
@@ -61,7 +60,7 @@ void taken_ports_want(struct taken_ports *t, const char *name, const struct serv
 			continue;
 		struct wanted_port *w = append_list_item(t->cli->arena, &t->wanted, sizeof(*w));
 
-		*w = (struct wanted_port){ *port, name, labelled_runs_traefik(spec) };
+		*w = (struct wanted_port){ *port, name };
 		if (in_host_mode)
 			w->port.publish_mode = PUBLISH_HOST;
 	}
@@ -111,8 +110,6 @@ static bool takes_route_port(const struct taken_ports *t, const struct wanted_po
 			     const struct route_port *route)
 {
 	if (!labelled_takes_port(&w->port, &route->at))
-		return false;
-	if (route->is_router && w->is_traefiks)
 		return false;
 	return !was_taken_before(t, &w->port, &route->at);
 }

@@ -94,6 +94,7 @@ static void put_swarm(struct arena *a, struct buf *out, const struct json *swarm
 		buf_printf(out, "  Level: %u%s\n", level_of_number(c.level),
 			   cluster_holds_level(&c.spec) ? " (held)" : "");
 	print_list_setting(out, &c, "Route Defaults", ROUTE_DEFAULTS_LABEL);
+	print_list_setting(out, &c, "Traefik Labels", TRAEFIK_LABELS_LABEL);
 	print_list_setting(out, &c, "Traefik Configs", TRAEFIK_CONFIG_LABEL);
 	print_list_setting(out, &c, "Traefik ACME", TRAEFIK_ACME_LABEL);
 	buf_printf(out, "  Node Address: %.*s\n", SLICE_ARGS(member_text(swarm, "NodeAddr")));

@@ -4,7 +4,7 @@
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
 const char *const web_settings_short_names[] = { "inside", "forward", NULL };
-const char *const web_settings_traefik_labels[] = { "follow", "ignore", NULL };
+const char *const web_settings_traefik_labels[] = { "ignore", "follow", NULL };
 
 /* given: the value of an OPTION_FLAG. */
 static void add_flag_label(struct arena *a, struct labels *labels, const char *key, int given)
@@ -47,7 +47,7 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 				     s->volumes.value == VOLUMES_LEAVE ? "leave" : "");
 	if (s->traefik_labels.given)
 		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
-			s->traefik_labels.value == TRAEFIK_LABELS_IGNORE ? "ignore" : "");
+				     web_settings_traefik_labels[s->traefik_labels.value]);
 	if (s->encrypts)
 		labels = labels_with(a, &labels, ENCRYPTION_LABEL,
 				     s->encrypts == OPTION_YES ? "true" : "false");

@@ -67,8 +67,8 @@ extern const char *const web_settings_traefik_labels[];
 	{ "traefik-config", 0, OPTION_LIST, "CONFIG,...", NULL, \
 	  "Traefik's files with the middlewares NAME@file", \
 	  offsetof(type, web.traefik_configs), NULL }, \
-	{ "traefik-labels", 0, OPTION_CHOICE, NULL, "follow", \
-	  "Whether lb serves Traefik's labels, unless Traefik itself runs as a service", \
+	{ "traefik-labels", 0, OPTION_CHOICE, NULL, "ignore", \
+	  "Whether lb serves Traefik's labels", \
 	  offsetof(type, web.traefik_labels), web_settings_traefik_labels }, \
 	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
 	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \

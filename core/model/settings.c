@@ -29,7 +29,7 @@ static const char *const overlap_names[] = { "skip", "replace", NULL };
 static const char *const restart_names[] = { "new-task", "in-place", NULL };
 static const char *const socket_names[] = { "full", "read-only", NULL };
 static const char *const short_names_names[] = { "inside", "forward", NULL };
-static const char *const traefik_labels_names[] = { "follow", "ignore", NULL };
+static const char *const traefik_labels_names[] = { "ignore", "follow", NULL };
 static const char *const volumes_names[] = { "wait", "leave", NULL };
 static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
@@ -238,7 +238,7 @@ const struct setting settings_table[] = {
 	{ SETTING(TRAEFIK_LABELS_LABEL, SWARM, CHOICE, traefik_labels),
 	  .choices = traefik_labels_names,
 	  .refusal = "--traefik-labels: \"$\" is neither follow nor ignore",
-	  .help = "Whether lb serves Traefik's labels, unless Traefik itself runs as a service" },
+	  .help = "Whether lb serves Traefik's labels" },
 	{ SETTING(VOLUMES_LABEL, SWARM, CHOICE, volumes_mode), .choices = volumes_names,
 	  .refusal = "--volumes: \"$\" is neither wait nor leave",
 	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },

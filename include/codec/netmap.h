@@ -175,8 +175,7 @@ struct netmap {
 	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */
 	uint32_t held_port_count;
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
-	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to
-					 * it */
+	int is_traefik;			/* only from 0.7: lb serves none of Traefik's routers */
 	/* The TCP ports to which lb leads routes, as "80,8080": each node reports which of them its
 	 * tasks refuse (struct task_refusal). NULL: none. */
 	const char *awaited_ports;

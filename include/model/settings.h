@@ -122,7 +122,7 @@ enum notify_format {
 };
 extern const char *const settings_notify_formats[];
 enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
-enum traefik_labels { TRAEFIK_LABELS_FOLLOW, TRAEFIK_LABELS_IGNORE };
+enum traefik_labels { TRAEFIK_LABELS_IGNORE, TRAEFIK_LABELS_FOLLOW };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum restart_way { RESTART_BY_NEW_TASK, RESTART_IN_PLACE };
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };

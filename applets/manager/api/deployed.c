@@ -2,6 +2,7 @@
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/route_faults.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/migrate/from_level_6.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/confinement.h"
 #include "applets/manager/state/auth_server.h"
@@ -83,6 +84,23 @@ static void warn_of_joining(struct call *c, const struct service *s,
 					     sets[is_new].items[i].value);
 }
 
+/* Names what a running service's routes inherit by this deploy. */
+static void warn_of_inheriting(struct call *c, const struct service *s,
+			       const struct labelled *routes)
+{
+	const struct service *stored = state_service(c->turn->state, s->meta.id);
+	struct labelled before;
+
+	if (!stored || !routes->inherited.count)
+		return;
+	labelled_served(c->turn->arena, stored, deployed_shared(c), &before);
+	for (uint32_t i = 0; i < routes->inherited.count; i++)
+		if (!strings_have(&before.inherited, routes->inherited.items[i]))
+			warnings_add(c, "service %s: %s: to drop a setting, give the route that "
+				     "label with an empty value", s->spec.name,
+				     routes->inherited.items[i]);
+}
+
 /* is_left: lb leaves Traefik's labels to Traefik. */
 static void warn_of_routes(struct call *c, const struct state *after, const struct service *s,
 			   const struct traefik_shared *shared, int is_left, struct strings *notes)
@@ -106,14 +124,9 @@ static void warn_of_routes(struct call *c, const struct state *after, const stru
 	if (s->has_joined_labels && labelled_routes(a, &s->spec, &(struct strings){ 0 }, &why) < 0)
 		warnings_add(c, "service %s: %s", s->spec.name, why.text);
 	warn_of_joining(c, s, shared, &routes);
+	warn_of_inheriting(c, s, &routes);
 	for (uint32_t i = 0; i < routes.own_notes.count; i++)
 		warnings_add(c, "service %s: %s", s->spec.name, routes.own_notes.items[i]);
-	if (!is_left && labelled_runs_traefik(&s->spec) && !labelled_is_retired(s))
-		warnings_add(c,
-			     "service %s: this Traefik has neither port 80 nor 443, "
-			     "so lb serves its routers there, too: to avoid that, "
-			     "run 'swarmbox swarm update --traefik-labels ignore'",
-			     s->spec.name);
 	if (is_left || !traefik_labels_has(&s->spec, "traefik.") ||
 	    (obstacle && !traefik_labels_need_ingress(&s->spec)))
 		return;
@@ -166,22 +179,6 @@ static void warn_of_held_ports(struct call *c, const struct claims_ports *ports,
 	}
 }
 
-/* Says if Traefik's routers come or go for another service. */
-static void warn_of_traefik(struct call *c, const struct state *after,
-			    const struct service *changed)
-{
-	const struct service *old = routing_find_traefik(c->turn->state, NULL);
-	const struct service *new = routing_find_traefik(after, changed);
-
-	if (settings_of_swarm(&state_cluster(after)->spec).traefik_labels == TRAEFIK_LABELS_IGNORE)
-		return;
-	if (new && (!old || !labelled_runs_traefik(&new->spec)))
-		warnings_add(c, "%s", routing_explain_traefik(c->turn->arena, new));
-	else if (old && !new)
-		warnings_add(c, "lb now serves Traefik's routers, which it left to service %s",
-			     old->spec.name);
-}
-
 /* Returns 1 if a batch has written s, a service of `after`. */
 static int is_of_batch(const struct call *c, const struct state *after, const struct service *s)
 {
@@ -201,8 +198,6 @@ static const struct claims *warn_of_claims(struct call *c, const struct state *a
 		for (const struct claims_finding *f = by->findings; f; f = f->next)
 			if (f->is_news)
 				warnings_add(c, "%s", f->text);
-	if (all->has_routers)
-		warn_of_traefik(c, after, changed);
 	if (changed)
 		warn_of_held_ports(c, &all->ports, changed);
 	if (changed && !all->deployed_ports.count)
@@ -266,16 +261,30 @@ static void take_settled_claims(const struct call *c, const struct claims *all, 
 		*s = same;
 }
 
+/* One sentence is enough for all deployed services. */
+static void advise_following(struct call *c, const struct state *after, const struct claims *all)
+{
+	const char *advice = NULL;
+
+	for (uint32_t i = 0; i < all->count && !advice; i++)
+		if (all->items[i].is_deployed)
+			advice = routing_advise_following(c->turn->arena, after,
+							  &all->items[i].service->spec);
+	if (advice)
+		warnings_add(c, "%s", advice);
+}
+
 /* changed: the request's service, which `after` lacks; NULL for a batch. */
 static const struct claims *warn_of_deploy(struct call *c, const struct state *after,
 					   const struct service *changed)
 {
 	const struct traefik_shared *shared = routing_shared(c->turn->arena, after, changed);
 	const struct claims *all = warn_of_claims(c, after, shared, changed);
-	int is_left = routing_is_left_to_traefik(after, changed);
+	int is_left = !routing_follows_traefik(after);
 	int affects_others = !is_left && !routing_is_same(shared, deployed_shared(c));
 	struct strings notes = { 0 };
 
+	advise_following(c, after, all);
 	if (changed)
 		warn_of_routes(c, after, changed, shared, is_left, &notes);
 	for (struct map_entry *e = state_first_routed(after); e; e = map_next(e)) {
@@ -314,13 +323,49 @@ int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 		fail(c, 400, INVALID_ARGUMENT "%s", shared->fault.text);
 		return -1;
 	}
-	for (struct map_entry *e =
-		     routing_is_left_to_traefik(s, NULL) ? NULL : state_first(s, OBJECT_SERVICE);
-	     e; e = map_next(e))
+	for (struct map_entry *e = routing_follows_traefik(s) ? state_first_routed(s) : NULL; e;
+	     e = map_next(e))
 		if (((const struct service *)state_entry(e))->has_traefik_routes)
 			warn_of_lost_routes(c, state_entry(e), shared);
 	warnings_add_all(c, NULL, &draft.notes);
 	return 0;
+}
+
+/* Says what the service's deploy would have said about its routers. */
+static void warn_of_followed(struct call *c, const struct service *s,
+			     const struct traefik_shared *shared, struct strings *notes)
+{
+	const struct state *state = c->turn->state;
+
+	if (!traefik_labels_has(&s->spec, "traefik."))
+		return;
+	if (s->has_traefik_routes || find_routing_obstacle(state, &s->spec))
+		warn_of_routes(c, state, s, shared, 0, notes);
+	else if (traefik_labels_need_ingress(&s->spec))
+		warnings_add(c, "service %s: lb has not read its labels for Traefik: deploy the "
+			     "service again", s->spec.name);
+}
+
+void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm)
+{
+	const struct state *state = c->turn->state;
+	const char *stored = labels_get(&state_cluster(state)->spec.labels, TRAEFIK_LABELS_LABEL);
+	struct arena *a = c->turn->arena;
+	struct strings notes = { 0 };
+
+	/* The command of 0.7 says "follow" by removing the label. */
+	if (stored && !routing_has_traefik_choice(swarm))
+		swarm->labels = labels_with(a, &swarm->labels, TRAEFIK_LABELS_LABEL,
+					    c->author.level == LEVEL_OLDEST ? "follow" : stored);
+	if (routing_follows_traefik(state) ||
+	    settings_of_swarm(swarm).traefik_labels != TRAEFIK_LABELS_FOLLOW)
+		return;
+	const struct traefik_shared *shared =
+		routing_drafted(a, state, &(struct routing_draft){ .swarm = swarm });
+
+	for (struct map_entry *e = state_first_routed(state); e; e = map_next(e))
+		warn_of_followed(c, state_entry(e), shared, &notes);
+	warnings_add_all(c, NULL, &notes);
 }
 
 void deployed_keep_routers(const struct service_spec *stored, struct service_spec *spec)
@@ -453,6 +498,13 @@ static void confine_service(struct call *c, const struct service *stored, struct
 		warn_of_confining(c, before, service);
 }
 
+/* Until the operator chooses, routers get their place in the ingress network, so that the choice
+ * needs no further deploy. */
+static int may_follow_traefik(const struct state *s)
+{
+	return routing_follows_traefik(s) || !routing_has_traefik_choice(&state_cluster(s)->spec);
+}
+
 void deployed_service(struct call *c, const struct service *stored, struct service *service)
 {
 	const struct state *state = c->turn->state;
@@ -463,21 +515,19 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 		service->excused_ports = deployed_excused_ports(c, NULL, &service->spec);
 	confine_service(c, stored, service);
 	service->may_reverse_copies = settings_of_service(&service->spec).copy_every_ns != 0;
-	int concerns_routers = has_traefik || labelled_is_traefik(&service->spec);
+	int concerns_routers = has_traefik || from_level_6_may_be_traefik(&service->spec);
 
 	if ((!concerns_routers && !labelled_has_routes(&service->spec) &&
 	     !service->endpoint.ports.count) ||
 	    (stored && deployed_is_only_scaled(&stored->spec, &service->spec)))
 		return;
-	/* A stored Traefik keeps its routers: they may be private, as behind a tunnel. */
-	if (concerns_routers && !(stored && labelled_runs_traefik(&stored->spec)))
+	if (concerns_routers)
 		service->has_new_nodes = 1;
 	service->has_joined_labels |= labelled_needs_joining(&service->spec);
 	service->has_near_auth = auth_server_is_near(c->turn->arena, state, &service->spec);
 	if (has_traefik && find_routing_obstacle(state, &service->spec))
 		service->has_traefik_routes = 0;
-	else if (has_traefik && settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
-					TRAEFIK_LABELS_FOLLOW)
+	else if (has_traefik && may_follow_traefik(state))
 		service->has_traefik_routes = 1;
 	claim_and_warn(c, service);
 }

@@ -3,7 +3,7 @@
  * Only a deploy may open a route or a port, and an upgrade must not. So a deploy sets marks on the
  * service, without which lb and the nodes do less: has_traefik_routes, has_joined_labels,
  * has_near_auth, has_new_nodes and may_reverse_copies (model/service.h). Likewise, only a deploy
- * may close something, by the mark is_confined.
+ * may close something, by the mark is_confined, which also makes routes inherit guards.
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H
@@ -27,6 +27,9 @@ void deployed_batch(struct call *c, struct draft *draft);
  * other pointer is NULL. Returns 0 and adds warnings, or -1 after replying with an error. */
 int deployed_check_configs(struct call *c, const struct cluster_spec *swarm,
 			   const struct payload_spec *config);
+/* Completes a request's spec of the swarm: its choice about Traefik's labels stays unless it has
+ * another. If lb begins to serve them, adds the warnings that the deploys have omitted. */
+void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm);
 /* Returns routing_shared of the call's state, which the call keeps. */
 const struct traefik_shared *deployed_shared(struct call *c);
 /* Likewise claims_settle. */

@@ -184,7 +184,7 @@ static void survey_stack_routes(struct arena *a, const struct state *s, const ch
 		for (const struct claims_finding *f = by->findings; f; f = f->next)
 			if (f->weight == CLAIMS_WARNING)
 				survey_route_texts(&x, &wanted.texts, f->text);
-		if (!wanted.refusal.text[0] || routing_is_left_to_traefik(s, NULL))
+		if (!wanted.refusal.text[0] || !routing_follows_traefik(s))
 			continue;
 		note_route_key(&x, x.service->spec.name, wanted.refusal.text);
 		/* A refused guard also closes the routes of swarmbox's own labels. */

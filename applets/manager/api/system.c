@@ -603,6 +603,7 @@ enum api_outcome swarm_update(struct call *c)
 	if (deployed_check_configs(c, &cluster.spec, NULL) < 0 ||
 	    autonomous_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;
+	deployed_choose_traefik(c, &cluster.spec);
 	set_unlock_key(c, &cluster, unlock_key);
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;

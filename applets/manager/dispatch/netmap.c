@@ -372,7 +372,6 @@ static void add_service_routes(struct derivation *d, const struct service *servi
 	/* A program that is not healthy need not listen. */
 	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed ||
 			     (d->best != FIT_NOT && d->best != FIT_WELL);
-	d->map.is_traefik = routing_is_traefik(service);
 }
 
 static void note_route_secrets(struct netmap_feed *f, const struct netmap *map)
@@ -521,7 +520,6 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		d.map.shuns_other_lbs = d.map.obeys_firewalls && f->has_sparing_node;
 		add_service_networks(&d, service);
 		add_service_routes(&d, service, &f->routes);
-		d.map.is_traefik |= d.map.route_count && f->traefik_labels == TRAEFIK_LABELS_IGNORE;
 	}
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
@@ -596,8 +594,6 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
 		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;
-		f->all_due |= f->traefik_labels != set.traefik_labels;
-		f->traefik_labels = set.traefik_labels;
 	}
 	const int has_sparing_node = confinement_sparing_hosts(s, &a).count > 0;
 

@@ -3,7 +3,6 @@
 #include "applets/manager/dispatch/route_records.h"
 #include "applets/manager/state/claims.h"
 #include "applets/routes/defaults.h"
-#include "applets/routes/traefik/labels.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "http/parse.h"
@@ -39,7 +38,7 @@ static int may_change_claims(const struct service *old, const struct service *ne
 	unscaled.mode = old->spec.mode;
 	return old->claim_turn != new->claim_turn || old->has_new_nodes != new->has_new_nodes ||
 	       old->has_traefik_routes != new->has_traefik_routes ||
-	       routing_is_traefik(old) != routing_is_traefik(new) ||
+	       old->is_confined != new->is_confined ||
 	       !model_equal(&service_spec_table, &old->spec, &unscaled);
 }
 
@@ -68,24 +67,14 @@ static void renew_all_claims(struct route_records *r, const struct state *s, str
 	arena_init(&r->claims_arena);
 	r->claims = claims_settle(&r->claims_arena, s, r->shared, NULL);
 	r->defaults = NULL;
-	r->has_traefik = 0;
-	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e)) {
-		const struct service *service = state_entry(e);
-
-		r->has_traefik |=
-			labelled_runs_traefik(&service->spec) && !labelled_is_retired(service);
-	}
 	if (state_cluster(s)) /* the API has checked the text */
 		(void)defaults_parse(&r->claims_arena,
 				     settings_of_swarm(&state_cluster(s)->spec).route_defaults,
 				     &r->defaults, NULL);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && old.claims; e = map_next(e))
 		if (!slice_equal(slice_of(old.defaults), slice_of(r->defaults)) ||
-		    !strings_equal(&claims_find(old.claims, e->key.data)->routes.texts,
-				   &claims_find(r->claims, e->key.data)->routes.texts) ||
-		    claims_find(old.claims, e->key.data)->served.count !=
-			    claims_find(r->claims, e->key.data)->served.count ||
-		    old.has_traefik != r->has_traefik ||
+		    !strings_equal(&claims_find(old.claims, e->key.data)->served,
+				   &claims_find(r->claims, e->key.data)->served) ||
 		    has_claimed_port(old.claims, state_entry(e)) ||
 		    has_claimed_port(r->claims, state_entry(e)))
 			map_set(due, e->key, NULL);
@@ -105,23 +94,9 @@ void route_records_renew(struct route_records *r, const struct state *s, struct 
 	arena_done(&old_arena);
 }
 
-/* Beside a Traefik, visitors may come through that, at another port than lb has guessed. */
-static int may_guess_port(const struct route_records *r, const struct service *s, struct arena *a)
+static int is_awaited_route(const struct lb_route *route)
 {
-	if (!r->has_traefik)
-		return 0;
-	const struct labels all = traefik_labels_of(a, &s->spec);
-
-	for (uint32_t i = 0; i < all.count; i++)
-		if (labelled_key_ends(all.items[i].key, ".loadbalancer.server.port"))
-			return 0;
-	return 1;
-}
-
-static int is_awaited_route(const struct lb_route *route, int may_guess)
-{
-	return !route_port(route, LB_UDP) && route->set.weight.value &&
-	       !(may_guess && strstr(route->set.name, LABELLED_TRAEFIK));
+	return !route_port(route, LB_UDP) && route->set.weight.value;
 }
 
 /* Another runtime, such as gVisor, may keep its sockets from the host's kernel. */
@@ -131,7 +106,6 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	const struct strings *routes = &claims_find(r->claims, map->id)->served;
 	const struct settings set = settings_of_service(&s->spec);
 	const struct container_spec *c = s->spec.task_template.container_spec;
-	const int may_guess = may_guess_port(r, s, a);
 	const char *ports = "";
 	struct lb_route *route;
 
@@ -142,7 +116,7 @@ static void fill_awaited_ports(const struct route_records *r, const struct servi
 	     i++) {
 		const char *port = arena_printf(a, "%u", (unsigned)route->set.port.value);
 
-		if (is_awaited_route(route, may_guess) && !http_list_has(slice_of(ports), port) &&
+		if (is_awaited_route(route) && !http_list_has(slice_of(ports), port) &&
 		    strlen(ports) + 1 + strlen(port) < NETMAP_AWAITED_MAX)
 			ports = arena_printf(a, "%s%s%s", ports, *ports ? "," : "", port);
 		route_free(route);
@@ -218,7 +192,7 @@ static void fill_former_ports(const struct route_records *r, const struct state 
 void route_records_fill(const struct route_records *r, const struct state *s, struct arena *a,
 			struct netmap *map)
 {
-	const struct strings texts = claims_find(r->claims, map->id)->routes.texts;
+	const struct strings texts = claims_find(r->claims, map->id)->served;
 	struct strings held = { 0 };
 	struct state_tasks it;
 

@@ -9,7 +9,6 @@ struct netmap;
 struct route_records {
 	int is_due; /* route_records_renew has work */
 	int are_claims_due;
-	int has_traefik; /* at any port */
 	const struct traefik_shared *shared; /* NULL at first, as are the next two */
 	const struct claims *claims;
 	const char *defaults;

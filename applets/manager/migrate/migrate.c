@@ -5,11 +5,11 @@
 
 static migration_step *const *const files[] = {
 	steps_from_level_1, steps_from_level_2, steps_from_level_3,
-	steps_from_level_4, steps_from_level_5,
+	steps_from_level_4, steps_from_level_5, steps_from_level_6,
 };
 
 enum { FILE_COUNT = sizeof(files) / sizeof(*files) };
-_Static_assert(FILE_COUNT == LEVEL_OLDEST - LEVEL_FIRST, "each older level has a file");
+_Static_assert(FILE_COUNT == LEVEL_OWN - LEVEL_FIRST, "each older level has a file");
 
 bool migrate_is_due(const struct state *s)
 {

@@ -19,4 +19,5 @@ extern migration_step *const steps_from_level_2[];
 extern migration_step *const steps_from_level_3[];
 extern migration_step *const steps_from_level_4[];
 extern migration_step *const steps_from_level_5[];
+extern migration_step *const steps_from_level_6[];
 #endif

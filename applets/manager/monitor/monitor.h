@@ -21,7 +21,7 @@
  * - `backup-cover`, `backup-drill`: Data is not covered by the backups; this swarm is a drill.
  * - `movable`: Without a manager, an autonomous worker would start only a part of a stack.
  * - `behind`: An autonomous node is down, and has missed a change of its tasks or an upgrade.
- * - `traefik`: `lb` leaves Traefik's routers to a service that may not serve them.
+ * - `traefik`: A service has Traefik's labels, and neither `lb` nor a Traefik serves them.
  * - `replicas`: An advancing roll-out replaces replicas, or no node suits a global service.
  * - `image`: An image that only a rollback needs is gone.
  * - `schedule`: An outage has prevented a run of a job with `swarmbox.schedule.missed=skip`.

@@ -190,14 +190,14 @@ static void judge_unseen_service(const struct volume_rules *r, const struct serv
 			     monitor_node_name(find_node_of(state, s, NULL)), host));
 }
 
-static struct strings list_live_traefiks(struct arena *a, const struct state *state)
+static struct strings list_all_traefiks(struct arena *a, const struct state *state)
 {
 	struct strings ids = { 0 };
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (labelled_runs_traefik(&s->spec) && !labelled_is_retired(s))
+		if (labelled_runs_traefik(&s->spec))
 			ids = strings_with(a, &ids, s->meta.id);
 	}
 	return ids;
@@ -207,29 +207,25 @@ void route_rules_judge(struct call *c, const struct volume_rules *r, const char 
 {
 	const struct state *state = c->turn->state;
 	const struct claims *all = deployed_claims(c);
-	const struct service *traefik = routing_find_traefik(state, NULL);
-	int is_ignoring = settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
-			  TRAEFIK_LABELS_IGNORE;
-	const struct strings traefiks = list_live_traefiks(c->turn->arena, state);
+	const int follows = routing_follows_traefik(state);
+	const struct strings traefiks = list_all_traefiks(c->turn->arena, state);
 
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 		const struct port_config *p = s->endpoint.ports.items;
-		/* A Traefik at other ports also serves the routers that lb does not take. */
-		int is_left = traefik || is_ignoring ||
-			      (traefiks.count && !traefik_labels_need_ingress(&s->spec));
+		const char *advice =
+			traefiks.count ? NULL :
+					 routing_advise_following(c->turn->arena, state, &s->spec);
 
 		*object = s->meta.id;
 		judge_routes(r, s, claims_find(all, s->meta.id),
-			     is_left ? NULL : deployed_shared(c));
+			     follows ? deployed_shared(c) : NULL);
 		judge_unseen_service(r, s, &traefiks);
 		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 			if (p[i].publish_mode == PUBLISH_HOST &&
 			    claims_has_port(&all->ports, &p[i]))
 				judge_held_port(r, s, &p[i], all);
-		if (s == traefik && all->has_routers && !is_ignoring &&
-		    !routing_is_front_traefik(&s->spec))
-			r->found(r->context, HEALTH_NOTICE, "traefik",
-				 routing_explain_traefik(c->turn->arena, s));
+		if (advice)
+			r->found(r->context, HEALTH_NOTICE, "traefik", advice);
 	}
 }

@@ -521,7 +521,6 @@ static void finish_claimant(const struct settling *x, struct claims *all, struct
 		int is_served = !x->is_left || !is_from_traefik(route);
 
 		texts = strings_with(x->arena, &texts, text);
-		all->has_routers |= is_from_traefik(route);
 		if (is_served)
 			by->served = strings_with(x->arena, &by->served, text);
 		for (uint32_t k = 0; is_served && k < route->listen_count; k++) {
@@ -568,7 +567,7 @@ const struct claims *claims_settle(struct arena *a, const struct state *s,
 	x.turn = deploy ? claims_next_turn(deploy->before) : 0;
 	x.is_exclusive =
 		state_cluster(s) && settings_of_swarm(&state_cluster(s)->spec).has_exclusive_hosts;
-	x.is_left = state_cluster(s) && routing_is_left_to_traefik(s, changed);
+	x.is_left = !routing_follows_traefik(s);
 	map_init(&x.had);
 	for (uint32_t i = 0; i < all->count; i++)
 		add_service_claims(&x, &all->items[i]);

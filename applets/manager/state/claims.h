@@ -33,8 +33,8 @@ struct claims_ports {
 
 struct claimant {
 	const char *id;
-	struct labelled routes; /* for the nodes, also those that lb leaves to Traefik */
-	struct strings served; /* the texts without those */
+	struct labelled routes; /* also those that lb leaves to Traefik */
+	struct strings served; /* the texts without those, for the nodes */
 	struct claims_ports ports; /* of `served` */
 	struct labels claims; /* for the service to store */
 	struct claims_finding *findings;
@@ -47,7 +47,6 @@ struct claims {
 	struct claimant *items; /* by id */
 	uint32_t count;
 	struct claims_ports ports, deployed_ports; /* of all served routes, and of the deployed */
-	int has_routers; /* from Traefik's labels */
 };
 
 /* A request that deploys the services whose claim_turn is claims_next_turn(before). */

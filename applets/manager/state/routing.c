@@ -143,57 +143,37 @@ int routing_is_same(const struct traefik_shared *a, const struct traefik_shared 
 	return 1;
 }
 
-int routing_is_front_traefik(const struct service_spec *spec)
+int routing_follows_traefik(const struct state *s)
 {
-	const struct list *networks = &spec->task_template.networks;
-	int is_front = 0;
-
-	for (uint32_t i = 0; i < networks->count; i++)
-		is_front |=
-			strcmp(LIST_AT(networks, struct network_target, i)->target, "host") == 0;
-	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++) {
-		const struct port_config *p =
-			LIST_AT(&spec->endpoint_spec->ports, struct port_config, i);
-
-		is_front |= p->protocol == PROTOCOL_TCP &&
-			    (p->published_port == 80 || p->published_port == 443);
-	}
-	return is_front && labelled_runs_traefik(spec);
+	return state_cluster(s) &&
+	       settings_of_swarm(&state_cluster(s)->spec).traefik_labels == TRAEFIK_LABELS_FOLLOW;
 }
 
-int routing_is_traefik(const struct service *service)
+int routing_has_traefik_choice(const struct cluster_spec *swarm)
 {
-	return labelled_is_traefik(&service->spec) && !labelled_is_retired(service) &&
-	       (!service->has_new_nodes || routing_is_front_traefik(&service->spec));
+	return slice_of(labels_get(&swarm->labels, TRAEFIK_LABELS_LABEL)).len > 0;
 }
 
-const struct service *routing_find_traefik(const struct state *s, const struct service *changed)
+int routing_runs_traefik(const struct state *s)
 {
-	const struct service *found = changed && routing_is_traefik(changed) ? changed : NULL;
-
-	for (struct map_entry *e = state_first_routed(s); e; e = map_next(e))
-		if ((!changed || !slice_is(e->key, changed->meta.id)) &&
-		    routing_is_traefik(state_entry(e)) &&
-		    !(found && routing_is_front_traefik(&found->spec)))
-			found = state_entry(e);
-	return found;
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
+		if (labelled_runs_traefik(&((const struct service *)state_entry(e))->spec))
+			return 1;
+	return 0;
 }
 
-int routing_is_left_to_traefik(const struct state *s, const struct service *changed)
+const char *routing_advise_following(struct arena *a, const struct state *s,
+				     const struct service_spec *spec)
 {
-	return routing_find_traefik(s, changed) ||
-	       settings_of_swarm(&state_cluster(s)->spec).traefik_labels == TRAEFIK_LABELS_IGNORE;
-}
-
-const char *routing_explain_traefik(struct arena *a, const struct service *traefik)
-{
-	const char *why = "which publishes a port 80: to end that, deploy it again";
-
-	if (routing_is_front_traefik(&traefik->spec))
-		why = "a Traefik at their ports";
-	else if (labelled_runs_traefik(&traefik->spec))
-		why = "a Traefik without their ports: remove it, or confirm that with "
-		      "'swarmbox swarm update --traefik-labels ignore'";
-	return arena_printf(a, "lb leaves all of Traefik's routers to service %s, %s",
-			    traefik->spec.name, why);
+	if (!traefik_labels_need_ingress(spec))
+		return NULL;
+	if (routing_has_traefik_choice(&state_cluster(s)->spec))
+		return NULL;
+	if (labelled_runs_traefik(spec) || routing_runs_traefik(s))
+		return NULL;
+	return arena_printf(a,
+			    "lb does not serve the Traefik labels of service %s: unless your own "
+			    "Traefik is to serve them, run 'swarmbox swarm update --traefik-labels "
+			    "follow'",
+			    spec->name);
 }

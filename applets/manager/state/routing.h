@@ -25,15 +25,15 @@ const struct traefik_shared *routing_drafted(struct arena *a, const struct state
 int routing_names_config(const struct state *s, const char *name);
 /* Returns 1 if both give every service the same routes. */
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b);
-/* Returns 1 for a Traefik at the TCP port 80 or 443, or in the host's network. */
-int routing_is_front_traefik(const struct service_spec *spec);
-/* Returns 1 if lb leaves Traefik's labels to the service: to such a Traefik, or to any
- * possible one without has_new_nodes, since an upgrade must serve no new route. */
-int routing_is_traefik(const struct service *service);
-/* Returns such a service, a front Traefik if there is one; or NULL. changed: as above. */
-const struct service *routing_find_traefik(const struct state *s, const struct service *changed);
-/* Returns 1 if lb serves none of Traefik's labels, for such a service or by the swarm's setting. */
-int routing_is_left_to_traefik(const struct state *s, const struct service *changed);
-/* Returns a sentence about the result of routing_find_traefik, in a. */
-const char *routing_explain_traefik(struct arena *a, const struct service *traefik);
+/* Returns 1 if lb serves Traefik's labels. Only the swarm's setting decides that: a Traefik may add
+ * guards that no label shows, so its absence says nothing about what may be public. */
+int routing_follows_traefik(const struct state *s);
+/* Returns 1 if the swarm has that setting, with either value. */
+int routing_has_traefik_choice(const struct cluster_spec *swarm);
+/* Returns 1 if labelled_runs_traefik holds for any service. */
+int routing_runs_traefik(const struct state *s);
+/* Returns a sentence that names the setting, in a, if the spec has routers and the swarm has
+ * neither the setting nor a Traefik; else NULL. */
+const char *routing_advise_following(struct arena *a, const struct state *s,
+				     const struct service_spec *spec);
 #endif

@@ -32,7 +32,7 @@ echo "id:$key" >"$LAB_TMP/account"
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=pebble \
 	-addext subjectAltName=IP:127.0.0.1 -keyout - 2>/dev/null >"$LAB_TMP/pebble"
 
-check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --advertise-addr "$(address 1)"
+check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --traefik-labels follow --advertise-addr "$(address 1)"
 check "Pebble" start_pebble
 check "its account as a secret" sb 1 secret create account "$LAB_TMP/account"
 check "a wrong authority is refused" fails 'traefik-acme: .*https://' sb 1 swarm update --traefik-acme url=ca

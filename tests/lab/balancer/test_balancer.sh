@@ -42,7 +42,7 @@ services:
 END
 certificate pebble IP:127.0.0.1
 for i in 1 2; do x $i $WIRE_TABLES -P FORWARD DROP; done
-check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --advertise-addr "$(address 1)"
+check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --traefik-labels follow --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "a stack with two labels" sb 1 stack deploy -c "$LAB_TMP/shop.yml" shop
 for i in 1 2; do check "host $i reaches both tasks" eventually 40 is 2 tasks_seen $i; done

@@ -11,7 +11,7 @@ compare() { x 1 env PATIENCE_S="$PATIENCE_S" python3 "$here/beside_traefik.py" "
 mounts=()
 for path in /usr /lib /lib64; do mounts+=("--mount=type=bind,ro,src=$path,dst=$path"); done
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init" sb 1 init --traefik-labels follow --advertise-addr "$(address 1)"
 check "a network" sb 1 network create -d overlay front
 check "a service" sb 1 service create -q --no-resolve-image --name web --network front -p 8080:8000 "${mounts[@]}" \
 	--mount "type=bind,ro,src=$here/backend.py,dst=/backend.py" lab/box /usr/bin/python3 -S /backend.py 8000

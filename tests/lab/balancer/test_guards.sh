@@ -10,12 +10,21 @@ lab_begin 1
 
 watch() { x 1 curl -fsSk -m $((10 + PATIENCE_S)) -H "Authorization: Bearer $secret" "https://127.0.0.1:2378$1"; }
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init" sb 1 init --traefik-labels follow --advertise-addr "$(address 1)"
 check "the web port" sb 1 swarm update --web
 check "a stack" deploy
 check "a stranger" create_stranger
 check_guards
 check "the container's labels make a route, too" is 403 status new.test
+more=(--label-add=swarmbox.http.more.{host=places.test,path=/admin,port=80})
+check "a further route says what it inherits" has 'shop_places.more inherits basic-auth from route shop_places' \
+	sb 1 service update -d "${more[@]}" shop_places
+check "  lb has that route" eventually 10 has shop_places.more sb 1 lb export haproxy
+check "  which asks for the password" is 401 status places.test/admin/
+check "  and admits its user" is 200 status places.test/admin/ -u ann:right
+check "an empty label" sb 1 service update -d --label-add swarmbox.http.more.basic-auth-users= shop_places
+check "  drops the password there" eventually 10 is 200 status places.test/admin/
+check "  and only there" is 401 status places.test
 check "all is well" eventually 20 has 'All is well' health
 
 secret=$(sb 1 web token metrics)

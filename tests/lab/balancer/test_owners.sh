@@ -8,7 +8,7 @@ lab_begin 2
 # shellcheck source=tests/lab/owners.sh
 . "$here/../owners.sh"
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init" sb 1 init --traefik-labels follow --advertise-addr "$(address 1)"
 check "production" deploy prod || lab_end
 check "  answers" eventually 40 is prod takers 1 shop.test || lab_end
 check "the deploy of its copy says why that gets no requests" has 'staging_web gets no requests for shop.test, which stack prod had first' up staging

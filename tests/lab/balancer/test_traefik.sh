@@ -59,7 +59,7 @@ END
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=site \
 	-addext subjectAltName=DNS:shop.test -keyout - 2>/dev/null >"$LAB_TMP/site"
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init" sb 1 init --traefik-labels follow --advertise-addr "$(address 1)"
 dynamic() { printf 'http:\n  middlewares:\n    secure:\n      headers:\n        %s\n' "$1" >"$LAB_TMP/dynamic.yml"; }
 dynamic 'frameDeny: true'
 check "Traefik's file" sb 1 config create dynamic "$LAB_TMP/dynamic.yml"

@@ -89,7 +89,7 @@ for i in 1 2; do
 done
 check "lego's image" load_lego || lab_end
 check "Knot and Pebble" start_servers || lab_end
-check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/trusted" "$SWARMBOX" init --advertise-addr "$(address 1)"
+check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/trusted" "$SWARMBOX" init --traefik-labels follow --advertise-addr "$(address 1)"
 check "a worker" x 2 env SSL_CERT_FILE="$LAB_TMP/trusted" "$SWARMBOX" join --token "$(token 1 worker)" \
 	--advertise-addr "$(address 2)" "$(address 1)"
 check "  with keys" sb 1 node update --label-add swarmbox.tls=true h2

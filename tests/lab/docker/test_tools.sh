@@ -121,8 +121,7 @@ done
 check "a stack with Traefik's labels" on 1 stack deploy -c "$LAB_TMP/blog.yml" --prune --with-registry-auth blog
 check "  Traefik's swarm provider finds both tasks" eventually 30 is "h1 h2" backends || on 1 logs dokploy-traefik
 check "  Dokploy finds their containers" is 2 stack_containers
-check "  lb follows these labels, too" eventually 10 has :80 listeners 2
-check "swarm update --traefik-labels ignore" sb 1 swarm update --traefik-labels ignore
+check "  lb leaves these labels alone" is "" listeners 2
 check "  and lb leaves port 80" eventually 10 is "" listeners 2
 check "a container of a Compose project, on that network" on 1 run -d --network dokploy-network --hostname plain \
 	-l traefik.enable=true -l 'traefik.http.routers.plain.rule=Host(`plain.test`)' \

@@ -174,12 +174,13 @@ TEST(a_manager_raises_each_releases_data_and_first_closes_it_to_that_release)
 	}
 }
 
-TEST(what_the_release_before_has_made_needs_no_migration)
+TEST(what_the_release_before_has_made_needs_only_the_setting_for_its_router)
 {
 	struct state s;
 
 	migrated_load(&s, "25d82f3d/manager.state");
-	CHECK_INT(migrated_run(&s), 0);
+	CHECK_INT(migrated_run(&s), 1);
+	CHECK_STR(labels_get(&state_cluster(&s)->spec.labels, "swarmbox.traefik-labels"), "follow");
 	state_done(&s);
 }
 

@@ -12,6 +12,7 @@
 #define USES(name)	",'traefik.http.routers.r.middlewares':'" name "'"
 #define SHARE(stacks)	",'swarmbox.routes.share':'" stacks "'"
 #define EXCLUSIVE	"'swarmbox.exclusive-hosts':'true'"
+#define FOLLOW		"'swarmbox.traefik-labels':'follow'"
 #define PORT(more)	"{'TargetPort':80,'PublishedPort':80" more "}"
 
 static struct api_fake fake;
@@ -34,8 +35,9 @@ static void set_claims_swarm(const char *labels)
 			  state_node(&fake.state, "node1")->meta.version, LEVEL_OWN));
 	api_fake_put(&fake, OBJECT_CLUSTER,
 		     JSON("{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
-			  "'Spec':{'Name':'default','Labels':{%s}}}",
-			  state_cluster(&fake.state)->meta.version, LEVEL_OWN, labels));
+			  "'Spec':{'Name':'default','Labels':{" FOLLOW "%s%s}}}",
+			  state_cluster(&fake.state)->meta.version, LEVEL_OWN, *labels ? "," : "",
+			  labels));
 }
 
 static void end_claims_swarm(void)
@@ -504,15 +506,12 @@ TEST(routers_step_aside_only_at_the_port_that_a_service_takes)
 	begin_claims_swarm("'swarmbox.traefik-cert':'site'");
 	deploy_claiming("web", RULE("Host(`a`)"));
 	CHECK(!strstr(deploy_with_ports("udp", "", "i", PORT(",'Protocol':'udp'")), "Warnings"));
-	CHECK(strstr(deploy_with_ports("idle", "", "traefik", ""), "lb serves its routers"));
+	CHECK(!strstr(deploy_with_ports("idle", "", "traefik", ""), "Warnings"));
 	CHECK(find_port_route("node1", LB_HTTP));
 	CHECK(strstr(deploy_with_ports("other", "", "i", PORT("")), "other publishes port 80/tcp"));
 	CHECK(strstr(deploy_claiming("web", RULE("Host(`a`)")), "other publishes port 80/tcp"));
 	CHECK(!find_port_route("node1", LB_HTTP) && find_port_route("node1", LB_HTTPS));
 	CHECK(does_health_say("other publishes port 80") && does_health_say("web.r.traefik"));
-	CHECK(strstr(deploy_with_ports("other", "", "traefik", PORT("")),
-		     "leaves all of Traefik's"));
-	CHECK(!find_port_route("node1", LB_HTTPS) && !does_health_say("web.r.traefik"));
 }
 
 /* Returns -1 if the index has an outdated object. */
@@ -543,9 +542,9 @@ TEST(routes_are_settled_without_reading_plain_services)
 	deploy_claiming("web", HOST("a"));
 	deploy_claiming("guard", ",'traefik.http.middlewares.m.stripprefix.prefixes':'/a'");
 	deploy_with_ports("proxy", "", "traefik", "");
-	CHECK_INT(count_routed_services(), 3);
-	remove_claiming("web");
 	CHECK_INT(count_routed_services(), 2);
+	remove_claiming("web");
+	CHECK_INT(count_routed_services(), 1);
 }
 
 TEST(a_port_in_host_mode_costs_routes_only_its_node)
@@ -562,20 +561,28 @@ TEST(a_port_in_host_mode_costs_routes_only_its_node)
 	CHECK(does_health_say("other publishes port 80 on host1"));
 }
 
-TEST(an_upgrade_serves_no_router_that_has_stepped_aside)
+#define FURTHER HOST("a") OWN("allow", "::1") OWN("api.port", "8") OWN("api.path", "/api")
+
+TEST(a_further_route_is_closed_by_the_next_deploy_which_says_so)
 {
 	begin_claims_swarm("");
-	deploy_claiming("web", RULE("Host(`a`)"));
-	deploy_with_ports("udp", "", "i", PORT(",'Protocol':'udp'"));
-	deploy_with_ports("tunnel", "", "traefik", "");
-	forget_all_turns();
-	deploy_with_ports("tunnel", "", "traefik:new", "");
-	CHECK(!find_claiming("tunnel")->has_new_nodes);
-	remove_claiming("tunnel");
-	CHECK(!find_port_route("node1", LB_HTTP) && does_health_say("routers to service udp"));
-	CHECK(strstr(deploy_with_ports("udp", "", "i", PORT(",'Protocol':'udp'")),
-		     "lb now serves"));
-	CHECK(find_port_route("node1", LB_HTTP));
+	for (int i = 0; i < 2; i++) { /* the second deploy once alone, and once in a batch */
+		CHECK(!strstr(deploy_claiming("web", FURTHER), "inherits"));
+		((struct service *)(uintptr_t)find_claiming("web"))->is_confined = 0;
+		CHECK(!find_claimed_pool("b", "/api")->guard);
+		CHECK(strstr(deploy_claiming("web", FURTHER), "route web.api inherits allow from"));
+		CHECK(find_claimed_pool("b", "/api")->guard);
+	}
+}
+
+TEST(a_held_swarm_deploys_a_further_route_that_it_has_already)
+{
+	begin_claims_swarm("");
+	deploy_claiming("web", FURTHER);
+	((struct service *)(uintptr_t)find_claiming("web"))->is_confined = 0;
+	((struct cluster *)(uintptr_t)state_cluster(&fake.state))->level = LEVEL_OLDEST;
+	deploy_with_ports("web", FURTHER, "newer", "");
+	CHECK(!find_claimed_pool("b", "/api")->guard);
 }
 
 TEST(the_swarms_defaults_yield_to_each_setting_of_a_route)

@@ -17,6 +17,8 @@
 #define SPEC(name, labels) SPEC_WITH(name, labels, "'Image':'i'", "")
 #define REPLICAS(n)	   ",'Mode':{'Replicated':{'Replicas':" #n "}}"
 #define PORT_80		   ",'EndpointSpec':{'Ports':[{'TargetPort':80,'PublishedPort':80}]}"
+#define FOLLOW		   "'swarmbox.traefik-labels':'follow'"
+#define IGNORE		   "'swarmbox.traefik-labels':'ignore'"
 #define CREATE(spec)	   "{'Method':'POST','Path':'/services/create','Body':" spec "}"
 
 static struct api_fake fake;
@@ -43,16 +45,22 @@ static void feed_change(enum object_kind kind, const char *id)
 	netmap_run(&feed, &fake.state);
 }
 
-static void set_routing_swarm(const char *labels)
+static void put_routing_swarm(uint32_t level, const char *labels)
 {
 	api_fake_put(
 		&fake, OBJECT_CLUSTER,
 		json_quoted(arena_printf(
 			&fake.arena,
-			"{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%d,"
+			"{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%u,"
 			"'Spec':{'Name':'default','Labels':{%s}}}",
-			(uintmax_t)state_cluster(&fake.state)->meta.version, LEVEL_OWN, labels)));
+			(uintmax_t)state_cluster(&fake.state)->meta.version, level, labels)));
 	feed_change(OBJECT_CLUSTER, "cluster1");
+}
+
+static void set_routing_swarm(const char *labels)
+{
+	put_routing_swarm(LEVEL_OWN,
+			  arena_printf(&fake.arena, FOLLOW "%s%s", *labels ? "," : "", labels));
 }
 
 static void begin_routing_swarm(void)
@@ -124,7 +132,7 @@ static void remove_deploy_marks(const char *name)
 {
 	struct service s = *routed_service(name);
 
-	s.has_traefik_routes = s.has_joined_labels = s.has_new_nodes = 0;
+	s.has_traefik_routes = s.has_joined_labels = s.has_new_nodes = s.is_confined = 0;
 	migrated_put(&fake.state, OBJECT_SERVICE, &s);
 	(void)migrated_run(&fake.state); /* the routes show the result */
 	feed_change(OBJECT_SERVICE, routed_service(name)->meta.id);
@@ -158,7 +166,7 @@ TEST(only_a_deploy_gives_a_service_more_of_its_traefik_routes)
 TEST(stored_routers_end_with_their_labels_and_come_from_no_client)
 {
 	begin_routing_swarm();
-	set_routing_swarm("'swarmbox.traefik-labels':'ignore'");
+	put_routing_swarm(LEVEL_OWN, IGNORE);
 	deploy_labelled("old", OLD(1));
 	remove_deploy_marks("old");
 	CHECK_INT(routed_service("old")->spec.stored_routers.count, 1);
@@ -263,26 +271,111 @@ TEST(a_batch_warns_of_traefik_routes_after_its_last_part)
 	end_routing_swarm();
 }
 
-TEST(a_traefik_in_another_image_is_known_by_its_options)
+#define PROXY_WITH(more) SPEC_WITH("proxy", ALLOW("::1"), "'Image':'traefik:v3'", more)
+#define ADVICE		 "swarm update --traefik-labels follow"
+
+TEST(a_batch_names_the_setting_once_and_not_beside_its_own_traefik)
 {
-	begin_routing_swarm();
-	deploy_labelled("proxy", SPEC_WITH("proxy", ALLOW("::1"),
-					   "'Image':'own','Args':['--providers.swarm']",
-					   REPLICAS(1) PORT_80));
-	deploy_labelled("web", SPEC("web", GUARDED));
-	CHECK(do_nodes_get("\"traefik\":true"));
-	end_routing_swarm();
+#define TWO_SITES CREATE(SPEC("a", ROUTER(""))) "," CREATE(SPEC("b", ROUTER("")))
+	static const char *const batches[] = {
+		"{'Requests':[" TWO_SITES "]}",
+		"{'Requests':[" TWO_SITES "," CREATE(PROXY_WITH("")) "]}",
+	};
+
+	for (int has_traefik = 0; has_traefik < 2; has_traefik++) {
+		begin_routing_swarm();
+		put_routing_swarm(LEVEL_OWN, "");
+		CHECK_INT(api_fake_call(&fake, "POST", "/swarm/batch",
+					json_quoted(batches[has_traefik])),
+			  200);
+		const char *advice = strstr(fake.body, ADVICE);
+
+		CHECK(has_traefik ? !advice : advice && !strstr(advice + 1, ADVICE));
+		end_routing_swarm();
+	}
 }
 
-TEST(a_traefik_without_replicas_only_lends_its_middlewares)
+static const char *find_traefik_choice(void)
 {
-#define PROXY_WITH(more) SPEC_WITH("proxy", ALLOW("::1"), "'Image':'traefik:v3'", more)
+	const struct labels *labels = &state_cluster(&fake.state)->spec.labels;
+	const char *value = labels_get(labels, "swarmbox.traefik-labels");
+
+	return value ? value : "";
+}
+
+TEST(an_update_without_the_label_keeps_the_choice_unless_the_release_before_sends_it)
+{
+	static const char *const cases[][3] = {
+		{ FOLLOW, "", "follow" },
+		{ IGNORE, "", "ignore" },
+		{ IGNORE, "via=user&author=me&client-level=6&", "follow" },
+		{ "", "via=user&author=me&client-level=6&", "" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		begin_routing_swarm();
+		put_routing_swarm(LEVEL_OWN, cases[i][0]);
+		CHECK_INT(api_fake_call(&fake, "POST",
+					arena_printf(&fake.arena, "/swarm/update?%sversion=%ju",
+						     cases[i][1],
+						     state_cluster(&fake.state)->meta.version),
+					"{\"Labels\":{}}"),
+			  200);
+		CHECK_STR(find_traefik_choice(), cases[i][2]);
+		end_routing_swarm();
+	}
+}
+
+TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exists)
+{
+#define OTHER(image, more) SPEC_WITH("proxy", "", "'Image':" image, more)
+#define LOOPBACK \
+	",'EndpointSpec':{'Ports':[{'TargetPort':80,'PublishedPort':8000,'HostIP':'127.0.0.1'}]}"
+	static const struct {
+		const char *stored, *site, *other;
+		bool is_other_of_0_3;
+		const char *wanted;
+	} cases[] = {
+		{ "", ROUTER(""), NULL, false, "follow" },
+		{ "", "", NULL, false, "" },
+		{ "", "", PROXY_WITH(PORT_80), false, "" },
+		{ "", GUARDED, NULL, false, "ignore" }, /* lb has refused the router */
+		{ "", ROUTER(""), PROXY_WITH(PORT_80), false, "ignore" },
+		{ "", ROUTER(""), PROXY_WITH(LOOPBACK), false, "ignore" },
+		{ "", ROUTER(""), OTHER("'own','Args':['--providers.swarm']", ""), false, "ignore" },
+		{ "", GUARDED, PROXY_WITH(REPLICAS(0)), false, "follow" },
+		{ "", ROUTER(""), OTHER("'nginx'", PORT_80), false, "follow" },
+		{ "", ROUTER(""), OTHER("'nginx'", PORT_80), true, "ignore" },
+		{ IGNORE, ROUTER(""), NULL, false, "ignore" },
+		{ FOLLOW, "", NULL, false, "follow" },
+		{ FOLLOW, ROUTER(""), PROXY_WITH(LOOPBACK), false, "follow" },
+		{ FOLLOW, ROUTER(""), OTHER("'traefik'", ""), false, "follow" },
+		{ FOLLOW, ROUTER(""), PROXY_WITH(PORT_80), false, "ignore" }, /* 0.7 has led again */
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		begin_routing_swarm();
+		put_routing_swarm(LEVEL_OLDEST, FOLLOW);
+		deploy_labelled("web", arena_printf(&fake.arena, SPEC("web", "%s"), cases[i].site));
+		if (cases[i].other)
+			CHECK(strstr(deploy_labelled("proxy", cases[i].other), "\"ID\""));
+		if (cases[i].is_other_of_0_3)
+			((struct service *)(uintptr_t)routed_service("proxy"))->has_new_nodes = 0;
+		put_routing_swarm(LEVEL_OLDEST, cases[i].stored);
+		(void)migrated_run(&fake.state); /* the setting shows the result */
+		CHECK_STR(arena_printf(&fake.arena, "%zu %s", i, find_traefik_choice()),
+			  arena_printf(&fake.arena, "%zu %s", i, cases[i].wanted));
+		end_routing_swarm();
+	}
+}
+
+TEST(no_migration_chooses_for_a_new_swarm)
+{
 	begin_routing_swarm();
-	deploy_labelled("proxy", PROXY_WITH(REPLICAS(1) PORT_80));
-	CHECK(!strstr(deploy_labelled("web", SPEC("web", GUARDED)), "Warnings"));
-	CHECK(do_nodes_get("\"traefik\":true"));
-	deploy_labelled("proxy", PROXY_WITH(REPLICAS(0)));
-	CHECK(do_nodes_get("allow=::1") && !do_nodes_get("\"traefik\":true"));
+	put_routing_swarm(LEVEL_OWN, "");
+	deploy_labelled("web", SPEC("web", ROUTER("")));
+	CHECK_INT(migrated_run(&fake.state), 0);
+	CHECK(!do_nodes_get("web.r.traefik"));
 	end_routing_swarm();
 }
 
@@ -496,6 +589,7 @@ TEST(only_a_deploy_serves_the_routes_of_the_second_place)
 TEST(a_guard_for_routers_is_named_while_traefik_serves_them)
 {
 	begin_routing_swarm();
+	put_routing_swarm(LEVEL_OWN, "");
 	deploy_labelled("proxy", PROXY_WITH(REPLICAS(1) PORT_80));
 	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(",'swarmbox.http.allow':'::1'"))),
 		     "allow applies to no route"));

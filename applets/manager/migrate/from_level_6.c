@@ -1,0 +1,136 @@
+/* Converts what 0.7 has stored. Implements from_level_6.h, and steps_from_level_6 of steps.h.
+ *
+ * Unless the swarm's setting was "ignore", 0.7 served Traefik's labels whenever it saw no Traefik at
+ * their ports. Here only the setting decides, so a swarm with routers gets the value that keeps its
+ * sites as they are. 0.7 reads both values, and with "ignore" it opens nothing when Traefik goes.
+ *
+ * A swarm without routers gets no value. While it has level 6, the API refuses its first router
+ * until the operator has chosen (api/legacy.h): the next leader would run this step again. */
+#include "applets/manager/migrate/from_level_6.h"
+#include "applets/manager/migrate/steps.h"
+#include "applets/manager/state/routing.h"
+#include "applets/routes/traefik/labels.h"
+#include "model/settings.h"
+
+enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
+
+bool from_level_6_may_be_traefik(const struct service_spec *spec)
+{
+	const struct endpoint_spec *e = spec->endpoint_spec;
+
+	for (uint32_t i = 0; e && i < e->ports.count; i++)
+		if (LIST_AT(&e->ports, struct port_config, i)->published_port == HTTP_PORT)
+			return true;
+	return labelled_runs_traefik(spec);
+}
+
+static bool has_front_port(const struct service_spec *spec)
+{
+	const struct list *networks = &spec->task_template.networks;
+	const struct endpoint_spec *e = spec->endpoint_spec;
+
+	for (uint32_t i = 0; i < networks->count; i++)
+		if (strcmp(LIST_AT(networks, struct network_target, i)->target, "host") == 0)
+			return true;
+	for (uint32_t i = 0; e && i < e->ports.count; i++) {
+		const struct port_config *p = LIST_AT(&e->ports, struct port_config, i);
+
+		if (p->protocol != PROTOCOL_TCP)
+			continue;
+		if (p->published_port == HTTP_PORT || p->published_port == HTTPS_PORT)
+			return true;
+	}
+	return false;
+}
+
+/* A Traefik that was deployed without replicas and ports only keeps its middlewares. */
+static bool is_retired_service(const struct service *s)
+{
+	const struct replicated_mode *mode = s->spec.mode.replicated;
+
+	if (!s->has_traefik_routes || !mode || !mode->replicas || *mode->replicas)
+		return false;
+	return !s->spec.endpoint_spec || !s->spec.endpoint_spec->ports.count;
+}
+
+/* Returns true if 0.7 serves no router beside this service. */
+static bool takes_all_routers(const struct service *s)
+{
+	if (!from_level_6_may_be_traefik(&s->spec) || is_retired_service(s))
+		return false;
+	return !s->has_new_nodes || (labelled_runs_traefik(&s->spec) && has_front_port(&s->spec));
+}
+
+static bool has_served_router(struct arena *a, const struct service *s,
+			      const struct traefik_shared *shared)
+{
+	struct labelled routes;
+
+	labelled_served(a, s, shared, &routes);
+	for (uint32_t i = 0; i < routes.texts.count; i++)
+		if (strstr(routes.texts.items[i], LABELLED_TRAEFIK "\n"))
+			return true;
+	return false;
+}
+
+/* What 0.7 finds in a swarm's services. */
+struct traefik_survey {
+	bool has_routers, has_served_routers;
+	bool has_traefik; /* at any port */
+	bool is_left; /* 0.7 leaves the routers to a service */
+};
+
+static struct traefik_survey survey_traefik(struct arena *a, const struct state *state)
+{
+	const struct traefik_shared *shared = routing_shared(a, state, NULL);
+	struct traefik_survey found = { 0 };
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		found.has_traefik |= labelled_runs_traefik(&s->spec) && !is_retired_service(s);
+		found.is_left |= takes_all_routers(s);
+		if (!traefik_labels_need_ingress(&s->spec))
+			continue;
+		found.has_routers = true;
+		if (!found.has_served_routers)
+			found.has_served_routers = has_served_router(a, s, shared);
+	}
+	return found;
+}
+
+/* Returns the setting's new value, or NULL if it stays. */
+static const char *choose_traefik_labels(struct arena *a, const struct state *s)
+{
+	const struct traefik_survey found = survey_traefik(a, s);
+
+	/* 0.7 may have led since this step has run, and got a Traefik. */
+	if (routing_follows_traefik(s))
+		return found.is_left ? "ignore" : NULL;
+	if (routing_has_traefik_choice(&state_cluster(s)->spec) || !found.has_routers)
+		return NULL;
+	if (found.is_left || found.has_traefik)
+		return "ignore";
+	return found.has_served_routers ? "follow" : "ignore";
+}
+
+static void store_traefik_labels(struct pass *turn)
+{
+	/* A missing value is today's shape, too, so only the level tells. */
+	if (!state_cluster(turn->state) || state_level(turn->state) > LEVEL_OLDEST)
+		return;
+	const char *value = choose_traefik_labels(turn->arena, turn->state);
+	struct cluster cluster = *state_cluster(turn->state);
+
+	if (!value)
+		return;
+	cluster.spec.labels =
+		labels_with(turn->arena, &cluster.spec.labels, TRAEFIK_LABELS_LABEL, value);
+	txn_put(turn->txn, OBJECT_CLUSTER, &cluster);
+	effects_log(turn->fx, LOG_INFO, "the swarm gets the setting --traefik-labels %s", value);
+}
+
+migration_step *const steps_from_level_6[] = {
+	store_traefik_labels,
+	NULL,
+};
