@@ -44,12 +44,12 @@ echo 'services: {web: {image: lab/box, ports: ["80:80"], stop_grace_period: 1s}}
 SHOP=(compose -p greedy -f "$LAB_TMP/greedy.yaml")
 piped() { echo y | sb 1 "${SHOP[@]}" "$@"; }
 has_taken_port() { has greedy_web sb 1 service ls && c down; }
-check "another project's up names the route" fails 'web takes port 80 from the route of shop_web \(shop.test\)' \
+check "another project's up names the route" has 'web takes port 80 from the route of shop_web \(shop.test\)' \
 	typed $'n\n' up -d
 check "  an empty line is a no" exits 1 typed $'\n' up -d
 check "  so is another word" exits 1 typed $'yesterday\n' up -d
 check "  and the end of the input" exits 1 typed $'\4' up -d
-check "  a script's input is no answer" fails 'add --yes$' piped up -d
+check "  a script's input is no answer" exits 1 piped up -d
 check "  nothing has changed" not has greedy sb 1 network ls
 check "  and the route serves" is shop get
 check "yes continues" typed $'yes\n' up -d

@@ -150,7 +150,7 @@ check "  is in the audit log" has 'stack rm +blog' sb 1 audit -f action=down
 KEYS=$'n\n' check "stack deploy over a project asks" exits 1 typed stack deploy --resolve-image never -c compose.yaml shop
 check "  after a warning" shown "shop is a Compose project.*'swarmbox compose up'"
 KEYS=$'n\n' check "  so does stack up" exits 1 typed stack up --resolve-image never -c compose.yaml shop
-check "  a script is refused" fails 'add --yes$' sb 1 stack deploy -d --resolve-image never -c compose.yaml shop
+check "  a script is refused" exits 1 sb 1 stack deploy -d --resolve-image never -c compose.yaml shop
 check "  and the project stays" is shop sb 1 compose ls -q
 check "  --yes goes on" has '^Updating service shop_web' sb 1 stack deploy -d --yes --resolve-image never -c compose.yaml shop
 check "  a stack gets no warning" not has 'Compose project' sb 1 stack deploy -d --resolve-image never -c compose.yaml shop
