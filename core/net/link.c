@@ -111,16 +111,27 @@ void link_set_mtu(struct buf *out, int index, uint32_t mtu)
 	netlink_end(out, begin);
 }
 
-/* setting: IPV4_DEVCONF_*. */
-static void put_ipv4_setting(struct buf *out, unsigned setting, uint32_t value)
+struct ipv4_setting {
+	unsigned name;		/* IPV4_DEVCONF_* */
+	uint32_t value;
+};
+
+/* The kernel reads only one IFLA_AF_SPEC of a message. */
+static void put_ipv4_settings(struct buf *out, const struct ipv4_setting *all, size_t count)
 {
 	size_t families = netlink_open(out, IFLA_AF_SPEC), inet = netlink_open(out, AF_INET);
 	size_t settings = netlink_open(out, IFLA_INET_CONF);
 
-	netlink_put_u32(out, setting, value);
+	for (size_t i = 0; i < count; i++)
+		netlink_put_u32(out, all[i].name, all[i].value);
 	netlink_close(out, settings);
 	netlink_close(out, inet);
 	netlink_close(out, families);
+}
+
+static void put_ipv4_setting(struct buf *out, unsigned name, uint32_t value)
+{
+	put_ipv4_settings(out, &(struct ipv4_setting){ name, value }, 1);
 }
 
 void link_set_forwarding(struct buf *out, int index)
@@ -229,6 +240,11 @@ void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 
 void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_loopback)
 {
+	/* The MAC address changes with the node's address. Without an announcement, a busy
+	 * container would keep the old address: other nodes' traffic confirms its entry. */
+	const struct ipv4_setting settings[] = {
+		{ IPV4_DEVCONF_ROUTE_LOCALNET, with_loopback != 0 }, { IPV4_DEVCONF_ARP_NOTIFY, 1 },
+	};
 	size_t begin = begin_link(out, RTM_NEWLINK, 0, turned_on(bridge));
 	size_t info, data;
 
@@ -240,7 +256,7 @@ void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_l
 	netlink_put_u8(out, IFLA_BR_NF_CALL_IP6TABLES, 1);
 	netlink_close(out, data);
 	netlink_close(out, info);
-	put_ipv4_setting(out, IPV4_DEVCONF_ROUTE_LOCALNET, with_loopback != 0);
+	put_ipv4_settings(out, settings, sizeof(settings) / sizeof(*settings));
 	netlink_end(out, begin);
 }
 
