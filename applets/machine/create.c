@@ -5,6 +5,7 @@
 #include "applets/machine/commands.h"
 #include "applets/machine/context.h"
 #include "applets/machine/create_flags.h"
+#include "applets/machine/node_address.h"
 #include "applets/machine/provision.h"
 #include "applets/machine/release.h"
 #include "applets/machine/host_values.h"
@@ -351,6 +352,20 @@ static int check_managers(struct cli *cli, const char *role_option)
 		"manager in this store: omit %s to create it", o->swarm, role_option);
 }
 
+/* Refuses a new server of another provider before it costs money. */
+static int check_managers_reach(struct cli *cli, const struct driver *driver)
+{
+	const struct create_options *o = cli->options;
+	const struct members found = find_members(cli, o->swarm, 0);
+
+	if (!found.managers || !driver->cloud || found.manager.driver == driver ||
+	    !node_address_is_confined(&found.manager))
+		return 0;
+	return cli_fail(cli, "the swarm \"%s\" uses private addresses at %s, which a server at %s "
+		"cannot reach: create the machine in the network of %s", o->swarm,
+		found.manager.driver->cloud->name, driver->cloud->name, found.manager.name);
+}
+
 static int check_swarm(struct cli *cli, const struct creation *c)
 {
 	const struct create_options *o = cli->options;
@@ -362,7 +377,9 @@ static int check_swarm(struct cli *cli, const struct creation *c)
 	if (why_no_nodes(c->driver))
 		return cli_usage(cli, "--swarm: %s", why_no_nodes(c->driver));
 	status = check_swarm_options(cli);
-	return status ? status : check_managers(cli, "--swarm-join");
+	if (status == 0)
+		status = check_managers(cli, "--swarm-join");
+	return status ? status : check_managers_reach(cli, c->driver);
 }
 
 /* Loads the machines that the command names, into its arena. Prints its error itself. */
@@ -434,6 +451,9 @@ static int prepare_to_join(struct cli *cli, struct machine *m)
 	if (certificates_client(m, &c, &msg) < 0 || certificates_ask(m, &c, &version, &msg) < 0)
 		return cli_fail(cli, "%s: its engine is not ready: %s. First run '%s provision %s'",
 			m->name, msg.text, m->world->program, m->name);
+	/* The provider has named the private address, which an older config lacks. */
+	if (node_address_inner(m) && machine_save(m, &msg) < 0)
+		return commands_failed(cli, m, &msg);
 	return swarm_prepare(m, o->swarm, o->binaries, &msg) < 0 ?
 		commands_failed(cli, m, &msg) : 0;
 }

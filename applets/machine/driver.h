@@ -88,7 +88,14 @@ struct driver {
 	int existing;
 	/* 1: only this computer reaches the machine, so it cannot be a node of a swarm */
 	int secluded;
+	/* 1: the firewall of `create` opens a swarm's ports only in the private network */
+	int confines_nodes;
 };
+
+/* Keys of the config: the machine's address in its provider's private network, and that network's
+ * id. `state` sets the address. */
+#define DRIVER_PRIVATE_ADDRESS "PrivateIPAddress"
+#define DRIVER_PRIVATE_NETWORK "VpcId"
 
 /* Sorted by name, ended by NULL. */
 extern const struct driver *const drivers[];

@@ -253,7 +253,7 @@ const char script_setup[] =
 const char *script_addresses(struct machine *m)
 {
 	return words_quote(m->arena, arena_printf(m->arena, "%s %s",
-		driver_text(m, MACHINE_ADDRESS), driver_text(m, "PrivateIPAddress")));
+		driver_text(m, MACHINE_ADDRESS), driver_text(m, DRIVER_PRIVATE_ADDRESS)));
 }
 
 const char *script_for_first_boot(struct machine *m)

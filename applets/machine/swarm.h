@@ -28,7 +28,9 @@ int swarm_prepare(struct machine *m, const char *name, struct strings binaries, 
  * ERR_EXISTS with msg if it is a worker. Errors of ssh_run. */
 int swarm_init(struct machine *m, const char *name, struct errmsg *msg);
 /* Lets the machine join the swarm of another one, which is a manager. A node of that swarm keeps
- * its role. ERR_EXISTS with msg for a node of another swarm. Errors of ssh_run. */
+ * its role. If the swarm uses a private network that the machine is not in, first moves the store's
+ * nodes to their public addresses (node_address.h). ERR_EXISTS with msg for a node of another
+ * swarm; ERR_UNSUPPORTED if the nodes could not reach each other. Errors of ssh_run. */
 int swarm_join(struct machine *m, struct machine *manager, int as_manager, struct errmsg *msg);
 /* Lets a manager remove the machine's node, so that its tasks start elsewhere. The machine itself
  * is not asked: it may be dead. */

@@ -23,6 +23,7 @@ import ssl
 import subprocess
 import sys
 import time
+import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, unquote, urlsplit
 
@@ -143,7 +144,7 @@ class Provider:
                                 "-o", "UserKnownHostsFile=/dev/null", "root@" + address, "cat >>.ssh/authorized_keys"],
                                input=self.keys[key]["public_key"].encode() + b"\n", check=True)
         self.servers[number] = {"id": number, "name": body["name"], "state": "new", "address": address, "asked": 0,
-                                "labels": body.get("labels", {})}
+                                "labels": body.get("labels", {}), "region": body.get("region")}
         if body["name"] == "lost":
             raise ConnectionError
         return self.servers[number]
@@ -170,10 +171,13 @@ class DigitalOcean(Provider):
     unknown_image = "You specified an invalid image for Droplet creation."
 
     def shown(self, server):
-        v4 = [{"type": "private", "ip_address": "10.128.0.2"}]
-        if server["state"] != "new":
-            v4.append({"type": "public", "ip_address": server["address"]})
+        """A droplet is in its region's default VPC. All VPCs have one range, as those of several accounts may."""
+        private = "10.128.0." + server["address"].split(".")[-1]
+        v4 = [] if server["state"] == "new" else [
+            {"type": "private", "ip_address": private, "netmask": "255.255.0.0", "gateway": "nil"},
+            {"type": "public", "ip_address": server["address"], "netmask": "255.255.255.0"}]
         return {"id": server["id"], "name": server["name"], "networks": {"v4": v4},
+                "vpc_uuid": str(uuid.uuid5(uuid.NAMESPACE_DNS, server["region"])),
                 "status": {"new": "new", "on": "active", "off": "off"}[server["state"]]}
 
     def image(self, slug):

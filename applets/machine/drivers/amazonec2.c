@@ -429,7 +429,7 @@ static int read_instance(struct machine *m, enum machine_state *state, const cha
 			*end = states[i].has_ended ? tree_text(instance, "stateReason.message") :
 				NULL;
 		}
-	driver_set_text(m, "PrivateIPAddress", tree_text(instance, "privateIpAddress"));
+	driver_set_text(m, DRIVER_PRIVATE_ADDRESS, tree_text(instance, "privateIpAddress"));
 	return !*tree_text(instance, field) ? 0 : driver_take_address(m, tree_text(instance, field),
 		arena_printf(m->arena, "Amazon's %s", field), msg);
 }
@@ -598,5 +598,5 @@ static const struct cloud amazonec2 = {
 const struct driver driver_amazonec2 = {
 	.name = "amazonec2", .settings = settings, .check = check_amazonec2,
 	.create = create_amazonec2, .remove = cloud_remove, .act = act_on_instance,
-	.state = get_instance_state, .cloud = &amazonec2,
+	.state = get_instance_state, .cloud = &amazonec2, .confines_nodes = 1,
 };

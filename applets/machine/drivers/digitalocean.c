@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "applets/machine/rest.h"
+#include "base/ip.h"
 
 enum { UNLOCK_TRIES = 100, UNLOCK_PAUSE_MS = 3000 };
 
@@ -23,7 +24,7 @@ static const struct setting settings[] = {
 	{ "digitalocean-monitoring", "DIGITALOCEAN_MONITORING", "Monitoring", SETTING_FLAG, 0, NULL,
 	  "Enable monitoring for the droplet" },
 	{ "digitalocean-private-networking", "DIGITALOCEAN_PRIVATE_NETWORKING", "PrivateNetworking",
-	  SETTING_FLAG, 0, NULL, "Enable private networking for the droplet" },
+	  SETTING_FLAG, 0, NULL, "No effect: each droplet is in its region's default VPC" },
 	{ "digitalocean-region", "DIGITALOCEAN_REGION", "Region", SETTING_TEXT, 0, "nyc3",
 	  "Digital Ocean region" },
 	{ "digitalocean-size", "DIGITALOCEAN_SIZE", "Size", SETTING_TEXT, 0, "s-1vcpu-1gb",
@@ -217,7 +218,6 @@ static int write_droplet(struct machine *m, struct tree *body, struct errmsg *ms
 	};
 	static const char *const flags[][2] = {
 		{ "backups", "Backups" }, { "ipv6", "IPv6" }, { "monitoring", "Monitoring" },
-		{ "private_networking", "PrivateNetworking" },
 	};
 	const char *data;
 	int err = driver_user_data(m, &data, msg);
@@ -369,6 +369,20 @@ static int act_on_droplet(struct machine *m, enum driver_act act, struct errmsg 
 		.url = arena_printf(m->arena, "%s/actions", droplet_target(m)) }, NULL, msg);
 }
 
+/* An answer has vpc_uuid only if the token may read VPCs. A droplet never changes its VPC, so a
+ * known id stays. */
+static void take_private_network(struct machine *m, const struct tree *droplet)
+{
+	const struct tree *network = rest_find(tree_items(droplet, "networks.v4"), "type",
+		"private");
+	const char *address = tree_text(network, "ip_address");
+
+	if (ip_parse(slice_of(address), &(struct ip){ 0 }) == 0)
+		driver_set_text(m, DRIVER_PRIVATE_ADDRESS, address);
+	if (*tree_text(droplet, "vpc_uuid"))
+		driver_set_text(m, DRIVER_PRIVATE_NETWORK, tree_text(droplet, "vpc_uuid"));
+}
+
 /* Finds the public address in networks.v4. Until there is one, the machine has no address. */
 static int take_droplet_address(struct machine *m, const struct tree *droplet, struct errmsg *msg)
 {
@@ -407,6 +421,7 @@ static int get_droplet_state(struct machine *m, enum machine_state *state, struc
 	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
 		if (strcmp(states[i].status, status) == 0)
 			*state = states[i].state;
+	take_private_network(m, tree_find(answer, "droplet"));
 	return take_droplet_address(m, tree_find(answer, "droplet"), msg);
 }
 

@@ -5,7 +5,8 @@
 
 #define API "https://api.digitalocean.com/v2/"
 #define CREATE "create m -d digitalocean --digitalocean-access-token T"
-#define DROPLET(status, address) "{\"droplet\":{\"id\":9,\"status\":\"" status "\",\"networks\":" \
+#define DROPLET(status, address) "{\"droplet\":{\"id\":9,\"status\":\"" status "\"," \
+	"\"vpc_uuid\":\"760e\",\"networks\":" \
 	"{\"v4\":[{\"type\":\"private\",\"ip_address\":\"10.0.0.2\"}," \
 	"{\"type\":\"public\",\"ip_address\":\"" address "\"}]}}}"
 
@@ -62,13 +63,15 @@ TEST(a_droplet_is_created_with_a_key_of_the_account)
 	CHECK_INT(fake.cli.status, 0);
 	expect_log("POST " API "droplets\n{\"name\":\"m\",\"region\":\"nyc3\","
 		"\"size\":\"s-1vcpu-1gb\",\"image\":\"debian-13-x64\",\"backups\":true,"
-		"\"ipv6\":false,\"monitoring\":false,\"private_networking\":false,"
+		"\"ipv6\":false,\"monitoring\":false,"
 		"\"ssh_keys\":[5],\"tags\":[\"a\",\"b\"],\"user_data\":\"#!/bin/sh");
 	/* The token is not saved. */
 	CHECK(strstr(machine_fake_file(&fake, "/s/machines/m/config.json"),
 		"\"AccessToken\": \"\"") != NULL);
 	machine_fake_run(&fake, "ip m");
 	CHECK_STR(buf_str(&fake.cli.out), "5.6.7.8\n");
+	machine_fake_run(&fake, "inspect -f {{.Driver.PrivateIPAddress}},{{.Driver.VpcId}} m");
+	CHECK_STR(buf_str(&fake.cli.out), "10.0.0.2,760e\n");
 	machine_fake_done(&fake);
 }
 

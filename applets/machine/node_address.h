@@ -1,0 +1,24 @@
+/* node_address.h - which of a machine's addresses its node may use. Pure.
+ *
+ * A node has one address for all other nodes. So a swarm uses private addresses while all its
+ * machines are in one private network, and otherwise their outer addresses. A network is known by
+ * its id, because two networks may have the same range.
+ *
+ * The results are borrowed from the machine's config. docs/reference/machines.md has the rules that
+ * users see.
+ */
+#ifndef SB_MACHINE_NODE_ADDRESS_H
+#define SB_MACHINE_NODE_ADDRESS_H
+#include <stdbool.h>
+#include "applets/machine/machine.h"
+
+/* Returns true if the provider's firewall keeps the machine's node to its private address. */
+bool node_address_is_confined(const struct machine *m);
+/* Returns the address for a swarm that spans networks: the public address, unless the node is
+ * confined. */
+const char *node_address_outer(const struct machine *m);
+/* Returns the private address that the node may use instead, or NULL. */
+const char *node_address_inner(const struct machine *m);
+/* Returns true if both machines are known to be in the same private network. */
+bool node_address_is_near(const struct machine *a, const struct machine *b);
+#endif
