@@ -55,7 +55,7 @@ for by in "${builders[@]}"; do
 	check "  what the builder cannot do is named" has 'warning: .* without .*sbom' "$by" build
 	check "  and fails no build" gives "$by" true
 	project 'network: host, ulimits: {nofile: {soft: 9, hard: 8}}' 'FROM lab/box' 'RUN true'
-	check "  but a limit that it cannot set does" not "$by" build
+	check "  but a limit that it cannot set does" exits 1 "$by" build
 done
 [[ ${ENGINE:-} != podman* ]] || lab_end
 
