@@ -27,6 +27,7 @@ struct member {
 	struct strings *after;
 	int is_chosen; /* the command is about it */
 	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
+	int has_void_ports; /* after lans_prepare: its internal networks have taken its ports */
 	int is_tied; /* to a host, by a constraint */
 	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */

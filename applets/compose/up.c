@@ -9,6 +9,7 @@
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/fetched.h"
 #include "applets/compose/steps/one_host.h"
+#include "applets/compose/steps/openings.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/steps/summary.h"
 #include "applets/compose/up.h"
@@ -648,6 +649,7 @@ int up_deploy(struct up *u)
 	    (delivery_is_visible(&u->record) && !p->is_dry &&
 	     takeover_rehearse(p, how.prunes, &u->msg) < 0))
 		return cli_failed(p->cli, &u->msg);
+	openings_tell(p);
 	how.files = places_list_versions(&u->record);
 	if (switch_release(u, &how) != 0) {
 		delivery_give_up(&u->record);

@@ -189,17 +189,18 @@ static const char *find_narrowed_reach(struct arena *a, const struct port_config
 }
 
 /* Prints one line for each run of stored ports that close in the same way. */
-static void tell_closed_ports(const struct openings *o, const struct member *m, bool is_internal)
+static void tell_closed_ports(struct cli *cli, const struct member *m)
 {
+	struct arena *a = cli->arena;
 	const struct endpoint_spec *stored = m->stored ? m->stored->spec.endpoint_spec : NULL;
 	const struct port_config *had = stored ? stored->ports.items : NULL;
 	const uint32_t count = stored ? stored->ports.count : 0;
-	const char **hows = (const char **)arena_array(o->arena, count + 1, sizeof(*hows));
+	const char **hows = (const char **)arena_array(a, count + 1, sizeof(*hows));
 
 	for (uint32_t i = 0; i < count; i++)
-		hows[i] = is_internal ? "on all nodes" :
-					find_narrowed_reach(o->arena, &had[i],
-							    &m->spec->endpoint_spec->ports);
+		hows[i] = m->has_void_ports ?
+				  "on all nodes" :
+				  find_narrowed_reach(a, &had[i], &m->spec->endpoint_spec->ports);
 	for (uint32_t first = 0, end = 1; first < count; first = end++) {
 		const struct port_config *p = &had[first];
 
@@ -209,15 +210,13 @@ static void tell_closed_ports(const struct openings *o, const struct member *m, 
 		       had[end].protocol == p->protocol &&
 		       had[end].published_port == had[end - 1].published_port + 1)
 			end++;
-		const char *name = p->published_port ?
-					   arena_printf(o->arena, "%ju", p->published_port) :
-					   arena_printf(o->arena, "to %ju", p->target_port);
+		const char *name = p->published_port ? arena_printf(a, "%ju", p->published_port) :
+						       arena_printf(a, "to %ju", p->target_port);
 
 		if (end - first > 1)
-			name = arena_printf(o->arena, "%s-%ju", name, had[end - 1].published_port);
-		cli_printf(o->project->cli, CLI_ERR,
-			   "warning: service %s: this deploy closes port %s/%s %s\n", m->spec->name,
-			   name, ports_protocols[p->protocol], hows[first]);
+			name = arena_printf(a, "%s-%ju", name, had[end - 1].published_port);
+		cli_printf(cli, CLI_ERR, "warning: service %s: this deploy closes port %s/%s %s\n",
+			   m->spec->name, name, ports_protocols[p->protocol], hows[first]);
 	}
 }
 
@@ -252,30 +251,20 @@ static int require_limits_level(const struct openings *o, const struct member *m
 
 /* ---- a member ---- */
 
-static int close_internal_member(const struct openings *o, const struct member *m)
+static int close_internal_member(const struct openings *o, struct member *m)
 {
 	struct list *ports = &m->spec->endpoint_spec->ports;
-	const bool had_ports = ports->count > 0;
 
+	m->has_void_ports = ports->count > 0;
 	*ports = (struct list){ NULL, 0 };
-	if (!m->is_chosen)
+	if (!m->is_chosen || !labelled_has_routes(m->spec))
 		return 0;
-	if (labelled_has_routes(m->spec) && has_local_network(m))
+	if (has_local_network(m))
 		return errmsg_set(o->msg, ERR_UNSUPPORTED,
 				  "%s: a route would give it a way out of its internal local "
 				  "network: remove the route, or use a network of the swarm",
 				  m->details->place);
-	if (labelled_has_routes(m->spec) &&
-	    require_limits_level(o, m, "a route into internal networks") < 0)
-		return ERR_UNSUPPORTED;
-	if (!had_ports)
-		return 0;
-	cli_printf(o->project->cli, CLI_ERR,
-		   "warning: %s: \"ports\" has no effect with only internal networks, as in "
-		   "Compose\n",
-		   m->details->place);
-	tell_closed_ports(o, m, true);
-	return 0;
+	return require_limits_level(o, m, "a route into internal networks");
 }
 
 static bool has_port_of_one_family(const struct list *ports)
@@ -286,7 +275,7 @@ static bool has_port_of_one_family(const struct list *ports)
 	return false;
 }
 
-static int limit_member(const struct openings *o, const struct member *m)
+static int limit_member(const struct openings *o, struct member *m)
 {
 	const struct port_network network = choose_port_network(o, m);
 	struct list *ports = &m->spec->endpoint_spec->ports;
@@ -296,13 +285,9 @@ static int limit_member(const struct openings *o, const struct member *m)
 	if (bind_member_ports(o, m, &network) < 0)
 		return ERR_INVALID;
 	join_equal_ports(ports);
-	if (!m->is_chosen)
+	if (!m->is_chosen || !has_port_of_one_family(ports))
 		return 0;
-	if (has_port_of_one_family(ports) &&
-	    require_limits_level(o, m, "a port at 0.0.0.0 or [::]") < 0)
-		return ERR_UNSUPPORTED;
-	tell_closed_ports(o, m, false);
-	return 0;
+	return require_limits_level(o, m, "a port at 0.0.0.0 or [::]");
 }
 
 int openings_limit(const struct project *p, const struct json *engines, struct errmsg *msg)
@@ -310,7 +295,21 @@ int openings_limit(const struct project *p, const struct json *engines, struct e
 	const struct openings o = { p, engines, p->cli->arena, msg };
 	int err = 0;
 
-	for (const struct member *m = p->members; m < p->members + p->count && err == 0; m++)
+	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)
 		err = limit_member(&o, m);
 	return err;
+}
+
+void openings_tell(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen)
+			continue;
+		if (m->has_void_ports)
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s: \"ports\" has no effect with only internal "
+				   "networks, as in Compose\n",
+				   m->details->place);
+		tell_closed_ports(p->cli, m);
+	}
 }

@@ -8,7 +8,9 @@
 #define SB_COMPOSE_STEPS_OPENINGS_H
 #include "applets/compose/private.h"
 
-/* Changes the members' ports, and says what the deploy closes. Refuses a limit that the swarm
- * cannot keep. engines: the networks of the manager's engine, or NULL. 0 or an error with msg. */
+/* Changes the members' ports. Refuses a limit that the swarm cannot keep. engines: the networks of
+ * the manager's engine, or NULL. 0 or an error with msg. */
 int openings_limit(const struct project *p, const struct json *engines, struct errmsg *msg);
+/* Names the ports that the deploy of the chosen members closes. Comes after all checks. */
+void openings_tell(const struct project *p);
 #endif

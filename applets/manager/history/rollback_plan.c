@@ -10,6 +10,7 @@
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/transfers/pushed.h"
 #include "docker/dropped.h"
+#include "applets/spec/ports.h"
 #include "docker/shared_network.h"
 #include "docker/image_version.h"
 #include "docker/project_labels.h"
@@ -450,7 +451,10 @@ static void add_service_part(struct rollback *x, const struct service *now, stru
 	if (!has_same_repository(x, now, wanted)) /* else the present login is the newer one */
 		add_list_parameter(&path, "registryAuth",
 				   &(struct strings){ &wanted->registry_auth, 1 });
-	add_rollback_part(x, wanted->spec.name, buf_str(&path), &service_spec_table, &wanted->spec);
+	struct service_spec spec = wanted->spec;
+
+	ports_open_addresses(x->arena, now ? now->spec.endpoint_spec : NULL, &spec.endpoint_spec);
+	add_rollback_part(x, spec.name, buf_str(&path), &service_spec_table, &spec);
 	buf_done(&path);
 }
 

@@ -6,6 +6,7 @@
 #include "applets/worker/lifecycle/lifecycle.h"
 #include <assert.h>
 #include "docker/podman.h"
+#include "docker/project_labels.h"
 
 enum { PAYLOAD_TRIES = 8, VOLUME_TRIES = 2 };
 
@@ -13,6 +14,27 @@ enum readiness prepare_refuse(struct worker_task *t, const char *why)
 {
 	errmsg_set(&t->why, 0, "%s", why);
 	return NEED_FAILS;
+}
+
+/* Returns 1 if only our rules keep the task from leaving through the ingress network. The managers
+ * give such a task a level (manager/pass/confinement.h). A staged task is not in the netmap yet. */
+static int needs_own_rules(const struct lifecycle *life, const struct task *task)
+{
+	const struct network_attachment *all = task->networks_attachments.items;
+	uint32_t internal = 0, ingress = 0;
+
+	if (!task->level || !labels_get(&task->service_labels, PROJECT_NAME_LABEL))
+		return 0;
+	for (uint32_t i = 0; i < task->networks_attachments.count; i++) {
+		const struct slice id = slice_of(all[i].network.id);
+		const struct task_bridge *b = bridge_get(life->bridges, id);
+
+		if (!b || !b->spec)
+			return 0;
+		internal += b->spec->spec.internal != 0;
+		ingress += b->spec->spec.ingress != 0;
+	}
+	return internal && ingress && internal + ingress == task->networks_attachments.count;
 }
 
 /* bridges.c runs the waiting tasks when a network was created. */
@@ -39,7 +61,14 @@ static enum readiness need_networks(struct lifecycle *life, struct worker_task *
 			bridge_describe(t, n, have);
 		missing += !got;
 	}
-	return missing ? NEED_WAITS : NEED_IS_READY;
+	if (missing)
+		return NEED_WAITS;
+	const struct data_plane *plane = life->bridges->plane;
+
+	if (plane->no_vips && !plane->accepted_tables && needs_own_rules(life, t->spec))
+		return prepare_refuse(t, "its route would give it a way out of its internal "
+					 "networks, as this node lacks nftables or VXLAN");
+	return NEED_IS_READY;
 }
 
 /* Writes the task's secrets and configs. The manager sends a secret's data once, as long as it

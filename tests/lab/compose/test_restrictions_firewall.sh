@@ -6,8 +6,12 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/restrictions.sh"
 pinned_find COMPOSE docker-compose
-LAB_IP=46 lab_begin 3 --iptables=false
+LAB_IP=46 lab_begin 3
 THEIRS=3
+
+# configure HOST JSON: restarts its engine with that daemon.json.
+configure() { "$LAB" stop "$1" && echo "$2" >"$("$LAB" dir "$1")/etc-docker/daemon.json" && "$LAB" start "$1"; }
+for i in 1 2 3; do configure $i '{"iptables": false}' || exit 1; done
 
 # rule -I|-D HOST: closes the project's ports, or opens them again.
 rule() {
@@ -21,6 +25,7 @@ rule() {
 probe_ports() {
 	agree "$1" "TCP" tcp 0 @4 8001
 	agree "$1" "  by IPv6" tcp 0 @6 8001
+	agree "$1" "  into a network with IPv6" tcp 0 @6 8004
 	agree "$1" "UDP" udp 0 @4 8002
 }
 
@@ -30,6 +35,9 @@ services:
   web: {<<: *box, ports: ["8001:80"]}
   datagrams: {<<: *udp, ports: ["8002:81/udp"]}
   direct: {<<: *box, ports: [{target: 80, published: 8003, mode: host}]}
+  dual: {<<: *box, networks: [dual], ports: ["8004:80"]}
+networks:
+  dual: {enable_ipv6: true, ipam: {config: [{subnet: "fd00:9::/64"}]}}
 Y
 check "a swarm" swarm_begin --encryption=false || lab_end
 check "up" ours up -d --wait
@@ -41,7 +49,7 @@ check "the tasks' hosts close the ports" eval 'rule -I 2 && rule -I 3'
 HOSTS="2 3" probe_ports closed
 HOSTS="2 3" agree closed "host mode" tcp 0 @4 8003
 HOSTS=1 probe_ports open
-HOSTS="2 3" agree open "a service's name" fetch @ direct http://web/cgi-bin/who
+HOSTS=2 agree open "a service's name" fetch @ direct http://web/cgi-bin/who
 vip=$(sb 1 service inspect -f '{{(index .Endpoint.VirtualIPs 0).Addr}}' p_web)
 check "  is its virtual IP" has "Address: ${vip%/*}\$" inside 2 direct nslookup -type=a web
 
@@ -50,4 +58,9 @@ HOSTS=1 probe_ports closed
 HOSTS=2 probe_ports open
 check "its daemon restarts without an engine" eval '"$LAB" kill 1 && sb_kill 1 && start 1'
 check "  and they stay closed" always 5 is closed tcp 0 "$(v4 1)" 8001
+check "its engine stays out of ip6tables alone" configure 1 '{"ip6tables": false}'
+check "  so IPv4 passes INPUT" eventually 20 is open tcp 0 "$(v4 1)" 8004
+check "  and IPv6 does not" is closed tcp 0 "$(v6 1)" 8004
+check "its engine has its defaults again" configure 1 '{}'
+check "  so IPv6 passes, too" eventually 20 is open tcp 0 "$(v6 1)" 8004
 lab_end

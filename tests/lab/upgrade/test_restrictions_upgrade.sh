@@ -1,13 +1,12 @@
 #!/bin/bash
 # An upgrade closes nothing of a project of the last release. Its next deploy does, and says so. The
-# engine stays out of the firewall, by its daemon.json.
+# engine stays out of the firewall.
 # shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../compose/restrictions.sh"
 OLD=$(realpath -m "${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox")
 [ -x "$OLD" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
-LAB_IP=46 lab_begin 1
-"$LAB" stop 1 && echo '{"iptables": false}' >"$("$LAB" dir 1)/etc-docker/daemon.json" && "$LAB" start 1 || exit 1
+LAB_IP=46 lab_begin 1 --iptables=false
 outside_begin
 
 old() { SWARMBOX=$OLD "$@"; }

@@ -333,6 +333,29 @@ TEST(a_port_with_an_address_is_not_among_the_others)
 	arena_done(&a);
 }
 
+#define FAMILY_PORT(family) "{\"protocol\":\"tcp\",\"published\":80,\"family\":" family \
+	",\"service\":\"a\",\"backends\":[]}"
+
+/* A node of level 6 would open it in both families. */
+TEST(a_port_of_one_family_is_not_among_the_others)
+{
+	static const char text[] = "{\"family_ports\":[" FAMILY_PORT("4") "," FAMILY_PORT("6") "]}";
+	struct netmap map;
+	struct arena a;
+	struct buf out;
+
+	arena_init(&a);
+	buf_init(&out, 4096);
+	CHECK_INT(netmap_parse(&a, unit_guard_text(text), &map, NULL), 0);
+	CHECK_INT(map.ports[1].only, IP_ONLY_V6);
+	netmap_build(&map, &out);
+	CHECK_STR(buf_str(&out), text);
+	CHECK_INT(netmap_parse(&a, SLICE("{\"family_ports\":[" FAMILY_PORT("5") "]}"), &map, NULL),
+		  ERR_INVALID);
+	buf_done(&out);
+	arena_done(&a);
+}
+
 static const char *path_between(const struct netmap *map, int from, int to)
 {
 	static char text[IP_TEXT_MAX];

@@ -1,5 +1,6 @@
 /* The DNS settings of a task, its engine and its host. */
 #include "applets/daemon/working/resolv_conf.h"
+#include "base/ip.h"
 #include "unit.h"
 
 static const char *merged_text(const char *task, const char *engine, const char *host)
@@ -59,6 +60,22 @@ TEST(the_engines_dns_settings_are_in_its_file_or_its_arguments)
 	CHECK(slice_is(resolv_conf_engine_path(SLICE("dockerd\0--config-file\0/x.json\0")),
 		       "/x.json"));
 	CHECK(slice_is(resolv_conf_engine_path(SLICE("")), "/etc/docker/daemon.json"));
+}
+
+TEST(an_engine_stays_out_of_the_firewall_by_a_flag_or_by_its_file)
+{
+	enum { BOTH = 1 << IP_V4 | 1 << IP_V6, IPV6 = 1 << IP_V6 };
+	const struct slice none = SLICE("");
+
+	CHECK_INT(resolv_conf_engine_spares(SLICE("d\0--iptables\0--ip6tables=true\0"), none), 0);
+	CHECK_INT(resolv_conf_engine_spares(none, SLICE("{\"iptables\":true}")), 0);
+	CHECK_INT(resolv_conf_engine_spares(none, SLICE("{\"iptables\":null}")), 0);
+	CHECK_INT(resolv_conf_engine_spares(SLICE("d\0--iptables=false\0"), SLICE("{")), BOTH);
+	CHECK_INT(resolv_conf_engine_spares(SLICE("d\0--iptables=0\0"), none), BOTH);
+	CHECK_INT(resolv_conf_engine_spares(SLICE("d\0--iptables=0\0--iptables\0"), none), 0);
+	CHECK_INT(resolv_conf_engine_spares(none, SLICE("{\"iptables\": false}")), BOTH);
+	CHECK_INT(resolv_conf_engine_spares(SLICE("d\0--ip6tables=False\0"), none), IPV6);
+	CHECK_INT(resolv_conf_engine_spares(none, SLICE("{\"ip6tables\":false}")), IPV6);
 }
 
 TEST(an_engine_limits_logs_by_a_flag_or_by_its_file)

@@ -8,6 +8,7 @@
 
 #define PORT(more)    "{\"TargetPort\":80,\"PublishedPort\":8090" more "}"
 #define PORT_AT(text) PORT(",\"HostIP\":\"" text "\"")
+#define PORT_IN(text) PORT(",\"HostFamily\":\"" text "\"")
 
 static struct api_fake fake;
 
@@ -72,6 +73,34 @@ TEST(services_share_a_port_only_at_different_addresses)
 	CHECK_INT(post_with_ports("b", PORT("")), 400);
 	CHECK_INT(post_with_ports("b", PORT_AT("192.0.2.1") "," PORT("")), 400);
 	CHECK_INT(post_with_ports("b", PORT_AT("192.0.2.1")), 201);
+	api_fake_done(&fake);
+}
+
+static int family_of_port(const char *name)
+{
+	return LIST_AT(&service_named(name)->endpoint.ports, struct port_config, 0)->host_family;
+}
+
+TEST(a_port_keeps_its_family_until_a_client_names_all_addresses)
+{
+	api_fake_init(&fake);
+	CHECK_INT(post_with_ports("a", PORT_IN("ipv4")), 201);
+	CHECK_INT(post_with_ports("a", PORT("")), 200);
+	CHECK_INT(family_of_port("a"), IP_ONLY_V4);
+	CHECK_INT(post_with_ports("a", PORT_AT("0.0.0.0")), 200);
+	CHECK_INT(family_of_port("a"), IP_EITHER);
+	api_fake_done(&fake);
+}
+
+TEST(services_share_a_port_in_different_families)
+{
+	api_fake_init(&fake);
+	CHECK_INT(post_with_ports("a", PORT_IN("ipv4")), 201);
+	CHECK_INT(post_with_ports("b", PORT_IN("ipv4")), 400);
+	CHECK_INT(post_with_ports("b", PORT_AT("127.0.0.1")), 400);
+	CHECK_INT(post_with_ports("b", PORT("")), 400);
+	CHECK_INT(post_with_ports("b", PORT_IN("ipv6")), 201);
+	CHECK_INT(post_with_ports("c", PORT_AT("::1")), 400);
 	api_fake_done(&fake);
 }
 
