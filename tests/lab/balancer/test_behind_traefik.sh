@@ -44,7 +44,9 @@ project() {
 	x 1 env PORT="$PORT" "$SWARMBOX" compose -p "$1" -f "$LAB_TMP/$1.yaml" "${verb[@]}" 2>&1
 }
 # status HOST ADDRESS ARGS...: 000 without an answer.
-status() { x "$1" curl -s -o /dev/null -w '%{http_code}\n' -m 1 -H 'Host: wiki.test' "${@:2}" || true; }
+status() {
+	x "$1" curl -s -o /dev/null -w '%{http_code}\n' -m 1 -H 'Host: wiki.test' "$2/cgi-bin/who" "${@:3}" || true
+}
 # Asks at both nodes from outside, and at the loopback of Traefik's host.
 statuses() { status 0 "$("$LAB" ip 1)"; status 0 "$("$LAB" ip 2)"; status 1 127.0.0.1; status 1 127.0.0.1:8000; }
 is_closed() { not has 200 statuses; }
