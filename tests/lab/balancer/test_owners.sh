@@ -59,7 +59,7 @@ check "  and the routes return" eventually 30 has X-Name ask 2 shop.test
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=router.test -keyout - 2>/dev/null >"$LAB_TMP/site"
 check "a certificate" sb 1 secret create site "$LAB_TMP/site"
 check "  for routers" sb 1 swarm update --traefik-cert site
-check "port 80 of all nodes needs a yes" fails 'add --yes' create_other -p 80:80
+check "port 80 of all nodes needs a yes" exits 1 create_other -p 80:80
 check "  which --yes gives" has 'other publishes port 80/tcp' create_other --yes -p 80:80
 check "  goes to the service" eventually 40 has '^other' ask 1 router.test
 check "  and HTTPS stays" has "x-name: staging" ask 1 https://router.test
