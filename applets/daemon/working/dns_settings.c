@@ -70,8 +70,8 @@ static void read_podman_line(struct slice line, struct engine_habits *habits)
 		habits->limits_logs = !slice_has_prefix(value, "-");
 	if (!slice_is(key, "firewall_driver"))
 		return;
-	const bool is_none = slice_has_prefix(value, "\"none\"") ||
-			     slice_has_prefix(value, "'none'");
+	const bool is_none =
+		slice_has_prefix(value, "\"none\"") || slice_has_prefix(value, "'none'");
 
 	habits->spared = is_none ? 1U << IP_V4 | 1U << IP_V6 : 0;
 }

@@ -96,9 +96,10 @@ static void warn_of_inheriting(struct call *c, const struct service *s,
 	labelled_served(c->turn->arena, stored, deployed_shared(c), &before);
 	for (uint32_t i = 0; i < routes->inherited.count; i++)
 		if (!strings_have(&before.inherited, routes->inherited.items[i]))
-			warnings_add(c, "service %s: %s: to drop a setting, give the route that "
-				     "label with an empty value", s->spec.name,
-				     routes->inherited.items[i]);
+			warnings_add(c,
+				     "service %s: %s: to drop a setting, give the route that "
+				     "label with an empty value",
+				     s->spec.name, routes->inherited.items[i]);
 }
 
 /* is_left: lb leaves Traefik's labels to Traefik. */
@@ -342,8 +343,10 @@ static void warn_of_followed(struct call *c, const struct service *s,
 	if (s->has_traefik_routes || find_routing_obstacle(state, &s->spec))
 		warn_of_routes(c, state, s, shared, 0, notes);
 	else if (traefik_labels_need_ingress(&s->spec))
-		warnings_add(c, "service %s: lb has not read its labels for Traefik: deploy the "
-			     "service again", s->spec.name);
+		warnings_add(c,
+			     "service %s: lb has not read its labels for Traefik: deploy the "
+			     "service again",
+			     s->spec.name);
 }
 
 void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm)

@@ -18,7 +18,7 @@ rule() {
 	local tables protocol
 	for tables in iptables ip6tables; do
 		for protocol in tcp udp; do
-			x "$2" $tables "$1" INPUT -p $protocol --dport 8001:8004 -j DROP || return
+			x "$2" "$tables" "$1" INPUT -p "$protocol" --dport 8001:8004 -j DROP || return
 		done
 	done
 }
