@@ -1,4 +1,4 @@
-/* helper_options.h - the option with which the daemon starts acme and the tunnel. Pure. */
+/* helper_options.h - the option with which the daemon starts acme. Pure. */
 #ifndef SB_APPLETS_CLI_HELPER_OPTIONS_H
 #define SB_APPLETS_CLI_HELPER_OPTIONS_H
 #include "applets/cli/option.h"

@@ -4,7 +4,9 @@
 #include <net/if.h>
 #include <signal.h>
 #include <stdio.h>
-#include "applets/cli/helper_options.h"
+#include <unistd.h>
+#include "base/mem.h"
+#include "io/clock.h"
 #include "io/output.h"
 #include "net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
@@ -21,7 +23,14 @@
 
 enum {
 	ATTEMPT_MS = 2000,	/* between two attempts to get an interface */
-	ROTATE_MS = 12 * 3600 * 1000,
+	SAVED_MAX = NETMAP_NODES_MAX * TUNNEL_SAVED_BYTES,
+};
+
+#define ENDPOINTS_SUFFIX ".endpoints"
+
+struct tunnel_options {
+	const char *netmap;
+	int key_stdin;
 };
 
 struct tunnel_app {
@@ -35,11 +44,58 @@ struct tunnel_app {
 	int is_running;			/* it has its interface */
 	int err;			/* why the process has stopped, */
 	struct errmsg why;		/* and in words */
-	struct loop_timer tick, rotate, attempt, review;
+	struct loop_timer tick, attempt, review;
+	struct noise_key secret;	/* until the tunnel has it */
+	struct buf saved;		/* the file of the peers' endpoints */
 	struct packets packets;
 };
 
+/* ---- the next process ---- */
+
+/* Without the file, a node behind NAT is reached only after its next handshake. */
+static void save_endpoints(struct tunnel_app *app)
+{
+	char path[FILE_PATH_MAX];
+	struct buf now;
+
+	buf_init(&now, SAVED_MAX);
+	tunnel_save_endpoints(&app->tunnel, &now);
+	snprintf(path, sizeof(path), "%s" ENDPOINTS_SUFFIX, app->netmap.path);
+	if (!slice_equal(buf_slice(&now), buf_slice(&app->saved)))
+		(void)file_write(path, buf_slice(&now), 0600, FILE_VOLATILE, NULL);
+	buf_done(&app->saved);
+	app->saved = now;
+}
+
+static void save_last_endpoints(struct tunnel_app *app)
+{
+	if (app->kernel.type)
+		kernel_tunnel_count(&app->kernel, &app->tunnel);
+	save_endpoints(app);
+}
+
+static void resume_sessions(struct tunnel_app *app)
+{
+	char path[FILE_PATH_MAX];
+
+	buf_init(&app->saved, SAVED_MAX);
+	snprintf(path, sizeof(path), "%s" ENDPOINTS_SUFFIX, app->netmap.path);
+	(void)file_read(path, SAVED_MAX, &app->saved, NULL);	/* a boot removes it */
+	tunnel_resume(&app->tunnel, buf_slice(&app->saved), loop_now_ms(&app->loop));
+	if (app->kernel.type)
+		kernel_tunnel_apply(&app->kernel, &app->tunnel.identity);
+}
+
 /* ---- time ---- */
+
+/* The key outlives this process, so handshakes need the wall clock. */
+static void follow_wall_clock(struct tunnel *t)
+{
+	const int64_t epoch_ms = clock_wall_ns() / 1000000 - (int64_t)clock_now_ms();
+
+	if (epoch_ms > (int64_t)t->epoch_ms)
+		t->epoch_ms = (uint64_t)epoch_ms;
+}
 
 static void note_peer(const char *node_id, int is_silent)
 {
@@ -56,6 +112,10 @@ static void on_review(struct loop_timer *timer)
 	if (app->kernel.type)
 		kernel_tunnel_count(&app->kernel, &app->tunnel);
 	tunnel_review(&app->tunnel);
+	if (app->kernel.type)
+		kernel_tunnel_apply(&app->kernel, &app->tunnel.identity);
+	save_endpoints(app);
+	follow_wall_clock(&app->tunnel);
 	loop_timer_set(&app->loop, timer, loop_now_ms(&app->loop) + TUNNEL_REVIEW_MS);
 }
 
@@ -85,7 +145,7 @@ static void publish_key(struct tunnel_app *app)
 	struct buf text;
 
 	buf_init(&text, 128);
-	base64_encode((struct slice){ (char *)app->tunnel.next.open.bytes, NOISE_KEY_LEN }, &text);
+	base64_encode((struct slice){ (char *)&app->tunnel.identity.open, NOISE_KEY_LEN }, &text);
 	if (app->tunnel.is_behind_nat && app->nearby) {
 		ipv4_format(app->nearby, nearby);
 		buf_printf(&text, "@%s", nearby);
@@ -95,16 +155,6 @@ static void publish_key(struct tunnel_app *app)
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_ERROR, "tunnel: %s", msg.text);
 	buf_done(&text);
-}
-
-static void on_rotate(struct loop_timer *timer)
-{
-	struct tunnel_app *app = timer->context;
-
-	tunnel_rotate(&app->tunnel);
-	publish_key(app);
-	log_printf(LOG_INFO, "tunnel: new key");
-	loop_timer_set(&app->loop, &app->rotate, loop_now_ms(&app->loop) + ROTATE_MS);
 }
 
 static void take_tunnel_record(void *context, const struct netmap *record)
@@ -179,8 +229,6 @@ static void on_tunnel_signal(void *context, int signal)
 
 	if (signal != SIGHUP)
 		loop_stop(&app->loop);
-	else if (app->is_running)
-		on_rotate(&app->rotate);
 }
 
 /* Uses the kernel's WireGuard if there is one. The firewall's rules come before the interface,
@@ -223,10 +271,10 @@ static void init_tunnel(struct tunnel_app *app)
 {
 	app->tunnel.random = entropy_fill;
 	app->tunnel.note = note_peer;
-	tunnel_init(&app->tunnel);
+	tunnel_init(&app->tunnel, &app->secret);
+	mem_wipe(&app->secret, sizeof(app->secret));
+	follow_wall_clock(&app->tunnel);
 	app->tick = (struct loop_timer){ .call = on_tick, .context = app };
-	app->rotate = (struct loop_timer){ .call = on_rotate, .context = app };
-	loop_timer_set(&app->loop, &app->rotate, loop_now_ms(&app->loop) + ROTATE_MS);
 	app->review = (struct loop_timer){ .call = on_review, .context = app };
 	loop_timer_set(&app->loop, &app->review, loop_now_ms(&app->loop) + TUNNEL_REVIEW_MS);
 	loop_before_sleep(&app->loop, before_tunnel_sleeps, app);
@@ -235,7 +283,7 @@ static void init_tunnel(struct tunnel_app *app)
 /* Reads the netmap, which names this node, and follows it. */
 static int follow_netmap(struct tunnel_app *app, struct errmsg *msg)
 {
-	static const char *const outputs[] = { ".key", NULL };
+	static const char *const outputs[] = { ".key", ENDPOINTS_SUFFIX, NULL };
 	int err;
 
 	app->netmap.begin = app->netmap.end = ignore_end;
@@ -276,6 +324,7 @@ static void attempt_start(struct loop_timer *timer)
 	}
 	publish_key(app);
 	helper_confine(&app->netmap, SANDBOX_SERVE | (app->kernel.type ? SANDBOX_INTERFACES : 0));
+	resume_sessions(app);
 	app->is_running = 1;
 }
 
@@ -295,19 +344,40 @@ static int start_tunnel(struct tunnel_app *app, struct errmsg *msg)
 	return 0;
 }
 
-const struct command tunnel_commands[] = {
-	{ .name = "", .summary = "Encrypt the packets between nodes", .arguments = "",
-	  .options = helper_options, .size = sizeof(struct helper_options) },
+static int get_secret(struct tunnel_app *app, int is_on_stdin, struct errmsg *msg)
+{
+	if (!is_on_stdin) {
+		entropy_fill(&app->secret, sizeof(app->secret));
+		return 0;
+	}
+	if (pread(STDIN_FILENO, &app->secret, sizeof(app->secret), 0) != NOISE_KEY_LEN)
+		return errmsg_set(msg, ERR_INVALID, "--key-stdin needs a file of %d bytes as input",
+				  NOISE_KEY_LEN);
+	return 0;
+}
+
+static const struct option tunnel_options[] = {
+	{ "netmap", 0, OPTION_STRING, "file", NULL, "File with the nodes; reread when it changes",
+	  offsetof(struct tunnel_options, netmap), NULL },
+	{ "key-stdin", 0, OPTION_FLAG, NULL, NULL,
+	  "Read the private key from the input, instead of making one",
+	  offsetof(struct tunnel_options, key_stdin), NULL },
 	{ .name = NULL },
 };
 
-/* Parses the arguments. Returns the path of the netmap, or NULL with the exit status if there is
- * nothing else to do. */
-static const char *parse_netmap_option(struct arena *a, int argc, char **argv, int *status)
+const struct command tunnel_commands[] = {
+	{ .name = "", .summary = "Encrypt the packets between nodes", .arguments = "",
+	  .options = tunnel_options, .size = sizeof(struct tunnel_options) },
+	{ .name = NULL },
+};
+
+/* Parses the arguments. Returns NULL with the exit status if there is nothing else to do. */
+static const struct tunnel_options *parse_tunnel_options(struct arena *a, int argc, char **argv,
+							 int *status)
 {
 	struct option_result r = { 0 };
 	struct errmsg msg = { { 0 } };
-	const struct helper_options *given;
+	const struct tunnel_options *given;
 	struct buf help;
 	int err = option_parse(tunnel_commands, a, argc, argv, &r, &msg);
 
@@ -320,7 +390,7 @@ static const char *parse_netmap_option(struct arena *a, int argc, char **argv, i
 	}
 	given = r.values;
 	if (err == 0 && given->netmap)
-		return given->netmap;
+		return given;
 	output_printf(OUTPUT_ERR, "swarmbox: tunnel: %s\n",
 		      err < 0 ? msg.text : "--netmap FILE is needed");
 	*status = 125;
@@ -330,23 +400,30 @@ static const char *parse_netmap_option(struct arena *a, int argc, char **argv, i
 int tunnel_main(int argc, char **argv)
 {
 	static struct tunnel_app app;
+	const struct tunnel_options *given;
 	struct arena arena;
 	int err = 0;
 
 	arena_init(&arena);
-	app.netmap.path = parse_netmap_option(&arena, argc, argv, &err);
-	if (!app.netmap.path) {
+	given = parse_tunnel_options(&arena, argc, argv, &err);
+	if (!given) {
 		arena_done(&arena);
 		return err;
 	}
+	app.netmap.path = given->netmap;
 	seal_init();
-	err = start_tunnel(&app, &app.why);
+	err = get_secret(&app, given->key_stdin == OPTION_YES, &app.why);
+	if (err == 0)
+		err = start_tunnel(&app, &app.why);
 	if (err == 0)
 		err = loop_run(&app.loop, &app.why);
 	if (err == 0)
 		err = app.err;
 	if (err < 0)
 		output_printf(OUTPUT_ERR, "swarmbox: tunnel: %s\n", app.why.text);
+	if (app.is_running)
+		save_last_endpoints(&app);
+	buf_done(&app.saved);
 	/* The interface must be gone before the next process gets the lock. */
 	packets_close(&app.packets);
 	kernel_tunnel_close(&app.kernel);

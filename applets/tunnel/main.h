@@ -1,11 +1,11 @@
 /* main.h - the tunnel process: encrypts the packets between nodes. I/O.
  *
  * It creates the interface TUNNEL_INTERFACE, over which the worker runs the VXLAN devices of
- * encrypted networks. The daemon starts it when the swarm has such a network. The private key
- * exists only in this process.
+ * encrypted networks. The daemon starts it when the swarm has such a network and a second node.
  *
- * Each node makes its own key, keeps it only in memory, and replaces it every 12 hours without
- * breaking connections.
+ * The daemon gives each process of a node the same private key (daemon/network/tunnel_start.c), so
+ * a new process needs no manager. It begins new sessions at once, at the endpoints that the last
+ * process has saved.
  *
  * A node behind NAT connects to the other nodes, and keeps those connections open. Nodes in the
  * same local network also reach each other.

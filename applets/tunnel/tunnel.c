@@ -1,19 +1,16 @@
 /*
- * Implements tunnel.h.
+ * Handshakes, sessions and packets. Implements a part of tunnel.h.
  *
  * A peer has up to three sessions: the current one; the previous one, for packets that are still
  * under way; and the next one, which this node has answered but the peer has not used yet. Only the
  * peer's first packet proves that the answer has arrived, so until then we send with the current
  * session.
  */
-#include "applets/tunnel/tunnel.h"
+#include "applets/tunnel/private.h"
 #include <endian.h>
-#include <stdio.h>
 #include <string.h>
 #include "base/bytes.h"
-#include "base/id.h"
 #include "base/mem.h"
-#include "codec/base64.h"
 
 enum {
 	DATA = 4,				/* message type; noise.h has the others */
@@ -22,88 +19,13 @@ enum {
 	INDEX_IN_ANSWER = 8, INDEX = 4,		/* offsets of the receiver's index */
 	COUNTER = 8,
 	IP_HEADER = 20, IP_LENGTH = 2, IP_FROM = 12, IP_TO = 16,
-	SLOTS_MAX = 65536,
 	HELLO_PAUSE_MS = 20,			/* at least, between two handshakes of one peer */
 	COOKIE_MS = 120000,			/* the lifetime of cookies */
 	WIPE_MS = 3 * TUNNEL_REJECT_MS,
-	/* Packets that wait for a session. */
-	WAITING_BYTES_MAX = 64 * 1024,
 };
 
 /* Nonces must not repeat: long before that, a session has ended. */
 static const uint64_t counter_max = UINT64_MAX - (1 << 13);
-
-struct session {
-	struct noise_session keys;
-	uint32_t own, peer;		/* indexes; own 0: there is no session */
-	uint64_t born_ms;
-	uint64_t sent;			/* number of packets, which is the next one's counter */
-	uint64_t newest;		/* the highest counter received + 1 */
-	uint64_t seen[TUNNEL_WINDOW / 64];	/* a bit for each counter before that */
-	int is_ours;			/* this node began the handshake */
-};
-
-enum peer_timer {
-	TIMER_RETRY,		/* the handshake has not been answered */
-	TIMER_SILENCE,		/* no packet has come since we sent one: the session may be lost */
-	TIMER_ANSWER,		/* we have sent nothing since a packet came */
-	TIMER_NAT,
-	TIMER_WIPE,
-	TIMER_COUNT,
-};
-
-/* Counters that grow with the traffic of a peer. */
-struct peer_traffic {
-	uint64_t sent, received;
-};
-
-struct tunnel_peer {
-	char id[ID_LEN + 1];		/* of its node */
-	struct peer_traffic traffic, reviewed;
-	int is_silent;
-	int reviews;			/* in a row that speak against is_silent */
-	uint32_t address;		/* in the tunnel */
-	struct ip listed;		/* where it is according to the netmap; 0: not known */
-	uint32_t slot;
-	uint64_t round;
-	struct noise_key key;
-	int is_key_new;			/* no session has used the key yet */
-	struct tunnel_endpoint endpoint;	/* the last authentic message came from there */
-	struct session previous, current, next;
-	uint64_t due_ms[TIMER_COUNT];	/* 0: not set */
-	/* the handshake that we began: */
-	struct noise_handshake handshake;	/* own 0: none */
-	uint64_t begun_ms, first_ms;	/* its last and its first attempt; 0: none */
-	uint8_t signature[NOISE_MAC_LEN];	/* of the last message, for the cookie */
-	uint8_t cookie[NOISE_MAC_LEN];
-	uint64_t cookie_ms;		/* it is valid until then */
-	/* the peer's newest handshake: */
-	uint8_t time[NOISE_TIME_LEN];	/* as the peer wrote it */
-	uint64_t hello_ms;		/* when it arrived; 0: none has */
-	struct buf waiting;		/* packets, each after its length in 2 bytes */
-};
-
-/* Returns a key of t->peers; *address must outlive it. */
-static struct slice address_key_of(const uint32_t *address)
-{
-	return (struct slice){ (const char *)address, sizeof(*address) };
-}
-
-static void set_timer(struct tunnel *t, struct tunnel_peer *p, enum peer_timer timer,
-		      uint64_t at_ms)
-{
-	p->due_ms[timer] = at_ms;
-	if (at_ms < t->next_ms)
-		t->next_ms = at_ms;
-}
-
-/* Sets a timer that does not run yet. */
-static void begin_timer(struct tunnel *t, struct tunnel_peer *p, enum peer_timer timer,
-			uint64_t at_ms)
-{
-	if (!p->due_ms[timer])
-		set_timer(t, p, timer, at_ms);
-}
 
 /* Returns an index by which the peer addresses its messages: the peer's slot, and a number that
  * differs between its sessions. */
@@ -147,18 +69,18 @@ static void send_to_peer(struct tunnel *t, struct tunnel_peer *p, const uint8_t 
 
 /* ---- beginning a session ---- */
 
-/* Writes the time as TAI64N. Only the order matters: the peer refuses repeated handshakes. The key
- * is as old as the process, so the monotonic clock suffices. */
-static void write_time(uint8_t out[NOISE_TIME_LEN], uint64_t now_ms)
+/* Writes the time as TAI64N, with the kernel's offset. Only the order matters: the peer refuses
+ * repeated handshakes. */
+static void write_time(uint8_t out[NOISE_TIME_LEN], uint64_t unix_ms)
 {
-	uint64_t seconds = htobe64((UINT64_C(1) << 62) + now_ms / 1000);
-	uint32_t ns = htobe32((uint32_t)(now_ms % 1000) * 1000000);
+	uint64_t seconds = htobe64((UINT64_C(1) << 62) + 10 + unix_ms / 1000);
+	uint32_t ns = htobe32((uint32_t)(unix_ms % 1000) * 1000000);
 
 	memcpy(out, &seconds, sizeof(seconds));
 	memcpy(out + sizeof(seconds), &ns, sizeof(ns));
 }
 
-static void contact_peer(struct tunnel *t, struct tunnel_peer *p, uint64_t now_ms)
+void contact_peer(struct tunnel *t, struct tunnel_peer *p, uint64_t now_ms)
 {
 	uint8_t message[NOISE_HELLO_LEN], time[NOISE_TIME_LEN];
 	struct noise_key random;
@@ -170,7 +92,7 @@ static void contact_peer(struct tunnel *t, struct tunnel_peer *p, uint64_t now_m
 	p->first_ms = p->first_ms ? p->first_ms : now_ms;
 	p->handshake.own = new_index(t, p);
 	t->random(&random, sizeof(random));
-	write_time(time, now_ms);
+	write_time(time, t->epoch_ms + now_ms);
 	if (noise_begin(&p->handshake, &t->identity, &p->key, &random, time, message) == 0) {
 		noise_sign(message, sizeof(message), &p->key,
 			   now_ms < p->cookie_ms ? p->cookie : NULL);
@@ -183,7 +105,7 @@ static void contact_peer(struct tunnel *t, struct tunnel_peer *p, uint64_t now_m
 	mem_wipe(&random, sizeof(random));
 }
 
-static void end_handshake(struct tunnel_peer *p)
+void end_handshake(struct tunnel_peer *p)
 {
 	mem_wipe(&p->handshake, sizeof(p->handshake));
 	p->first_ms = 0;
@@ -430,11 +352,17 @@ static void handle_hello(struct tunnel *t, struct tunnel_endpoint from, struct s
 	if (noise_read(&h, &t->identity, message, &key, time) < 0)
 		return;
 	p = peer_of_key(t, &key);
-	if (!p)
+	if (!p) {
 		t->stranger_ms = now_ms;
+		return;
+	}
+	const int order = memcmp(time, p->time, sizeof(time));
+
+	/* The peer may have booted with an earlier time. Our own handshake does not need that. */
+	if (order < 0)
+		contact_peer(t, p, now_ms);
 	/* A repeated message could otherwise end the sessions. */
-	if (!p || memcmp(time, p->time, sizeof(time)) <= 0 ||
-	    (p->hello_ms && now_ms < p->hello_ms + HELLO_PAUSE_MS))
+	if (order <= 0 || (p->hello_ms && now_ms < p->hello_ms + HELLO_PAUSE_MS))
 		return;
 	memcpy(p->time, time, sizeof(time));
 	p->hello_ms = now_ms;
@@ -558,237 +486,5 @@ void tunnel_tick(struct tunnel *t, uint64_t now_ms)
 			if (p->due_ms[k] && p->due_ms[k] < t->next_ms)
 				t->next_ms = p->due_ms[k];
 		}
-	}
-}
-
-void tunnel_count(struct tunnel *t, const struct device_traffic *traffic)
-{
-	struct tunnel_peer *p = map_get(&t->peers, address_key_of(&traffic->address));
-
-	if (p)
-		p->traffic = (struct peer_traffic){ traffic->sent, traffic->received };
-}
-
-void tunnel_review(struct tunnel *t)
-{
-	for (struct map_entry *e = map_first(&t->peers); e; e = map_next(e)) {
-		struct tunnel_peer *p = e->value;
-		int is_heard = p->traffic.received != p->reviewed.received;
-		int only_sent = !is_heard && p->traffic.sent != p->reviewed.sent;
-
-		p->reviewed = p->traffic;
-		p->reviews = only_sent == p->is_silent ? 0 : p->reviews + 1;
-		if (p->reviews < TUNNEL_SILENT_REVIEWS && !(is_heard && p->is_silent))
-			continue;
-		p->is_silent = only_sent;
-		p->reviews = 0;
-		t->note(p->id, p->is_silent);
-	}
-}
-
-/* ---- peers ---- */
-
-void tunnel_init(struct tunnel *t)
-{
-	t->next_ms = UINT64_MAX;
-	t->nat_ms = TUNNEL_NAT_MS;
-	map_init(&t->peers);
-	tunnel_rotate(t);
-	t->identity = t->next;
-}
-
-void tunnel_rotate(struct tunnel *t)
-{
-	struct noise_key random;
-
-	t->random(&random, sizeof(random));
-	noise_identity(&t->next, &random);
-	mem_wipe(&random, sizeof(random));
-}
-
-/* Tells the kernel's WireGuard about a peer. endpoint: where it is, if that is new. */
-static void tell_kernel_peer(struct tunnel *t, const struct tunnel_peer *p, struct ip endpoint,
-			     int is_removed)
-{
-	static const struct noise_key none;
-
-	if (t->tell && memcmp(&p->key, &none, sizeof(none)) != 0)
-		t->tell(t->context, &(struct device_peer){
-			p->key.bytes, is_removed, endpoint, p->address,
-			t->is_behind_nat ? (uint16_t)(t->nat_ms / 1000) : 0 });
-}
-
-static void forget_peer(struct tunnel *t, struct tunnel_peer *p)
-{
-	if (p->is_silent)
-		t->note(p->id, 0);
-	tell_kernel_peer(t, p, IP_ANY_V4, 1);
-	t->slots[p->slot] = NULL;
-	(void)map_remove(&t->peers, address_key_of(&p->address));
-	buf_done(&p->waiting);
-	mem_wipe(p, sizeof(*p));
-	mem_free(p);
-}
-
-void tunnel_done(struct tunnel *t)
-{
-	for (uint32_t i = 0; i < t->slot_count; i++) {
-		if (t->slots[i])
-			forget_peer(t, t->slots[i]);
-	}
-	mem_free(t->slots);
-	map_done(&t->peers);
-	mem_wipe(&t->identity, sizeof(t->identity));
-	mem_wipe(&t->next, sizeof(t->next));
-}
-
-static struct tunnel_peer *add_peer(struct tunnel *t, uint32_t address)
-{
-	struct tunnel_peer *p;
-	uint32_t slot = 0;
-
-	while (slot < t->slot_count && t->slots[slot])
-		slot++;
-	if (slot == SLOTS_MAX)
-		return NULL;
-	if (slot == t->slot_count)
-		t->slots = mem_resize(t->slots, ++t->slot_count * sizeof(struct tunnel_peer *));
-	p = mem_new(sizeof(*p));
-	p->address = address;
-	p->slot = slot;
-	buf_init(&p->waiting, WAITING_BYTES_MAX);
-	t->slots[slot] = p;
-	(void)map_set(&t->peers, address_key_of(&address), p);
-	return p;
-}
-
-/* Parses "KEY" or "KEY@ADDRESS" (netmap.h); *nearby is 0 without an address. 0 or ERR_INVALID. */
-static int parse_peer_key(const char *text, struct noise_key *key, uint32_t *nearby)
-{
-	struct slice rest = slice_of(text), first = slice_cut(&rest, '@');
-	struct buf bytes;
-	int err;
-
-	*nearby = 0;
-	(void)ipv4_parse(rest, nearby);
-	buf_init(&bytes, sizeof(*key));
-	err = base64_decode(first, &bytes);
-	if (err == 0 && bytes.len == sizeof(*key))
-		memcpy(key, bytes.data, sizeof(*key));
-	else
-		err = ERR_INVALID;
-	buf_done(&bytes);
-	return err;
-}
-
-/* path: its netmap_path. */
-static void set_peer(struct tunnel *t, const struct netmap_node *node, struct ip path,
-		     const struct noise_key *key, uint32_t nearby, uint64_t now_ms)
-{
-	uint32_t address = netmap_tunnel_address(node->id);
-	struct tunnel_peer *p = map_get(&t->peers, address_key_of(&address));
-	int is_key_new, is_hidden, is_moved;
-	struct ip at;
-
-	if (!p)
-		p = add_peer(t, address);
-	if (!p)
-		return;
-	p->round = t->round;
-	snprintf(p->id, sizeof(p->id), "%s", node->id);
-	is_key_new = memcmp(&p->key, key, sizeof(*key)) != 0;
-	if (is_key_new)
-		tell_kernel_peer(t, p, IP_ANY_V4, 1);
-	/* A node that shares its address with others behind the same NAT is listed with its address
-	 * in the tunnel. It contacts us, unless we are behind that NAT, too. */
-	is_hidden = ip_v4(path) == address;
-	at = is_hidden ? ip_of_v4(nearby) : path;
-	is_moved = !ip_equal(p->listed, at) && (ip_is_set(p->listed) || ip_is_set(at));
-	t->needs_ipv6 |= ip_family(at) == IP_V6;
-	p->listed = at;
-	if (is_moved && !(is_hidden && ip_is_set(p->endpoint.address)))
-		p->endpoint = (struct tunnel_endpoint){ at, TUNNEL_PORT };
-	p->key = *key;
-	if (is_key_new || is_moved)
-		tell_kernel_peer(t, p, p->endpoint.address, 0);
-	if (t->tell || (!is_key_new && !is_moved))
-		return;
-	/* The node has a new key, or has started again and lost its sessions. They may continue,
-	 * but the next packet begins a new one. */
-	if (is_key_new) {
-		p->is_key_new = 1;
-		end_handshake(p);
-		p->begun_ms = 0;
-		memset(p->time, 0, sizeof(p->time));
-	}
-	if (t->is_behind_nat || p->waiting.len ||
-	    (t->stranger_ms && now_ms < t->stranger_ms + TUNNEL_RETRY_MS))
-		contact_peer(t, p, now_ms);
-}
-
-/* The managers have distributed this node's new key. Behind NAT, the node must contact those that
- * have forgotten where it is. */
-static void use_next_key(struct tunnel *t, uint64_t now_ms)
-{
-	t->identity = t->next;
-	for (uint32_t i = 0; i < t->slot_count; i++) {
-		if (t->slots[i] && t->is_behind_nat && !t->tell) {
-			t->slots[i]->is_key_new = 1;
-			set_timer(t, t->slots[i], TIMER_NAT, now_ms);
-		}
-	}
-}
-
-/* The swarm's heartbeat does not count: only the operator knows how soon this router forgets. */
-static void set_nat_period(struct tunnel *t, uint32_t heartbeat_ms, uint64_t now_ms)
-{
-	const uint32_t before_ms = t->nat_ms;
-
-	t->nat_ms = heartbeat_ms > TUNNEL_NAT_MS ? heartbeat_ms : TUNNEL_NAT_MS;
-	for (uint32_t i = 0; i < t->slot_count && t->nat_ms != before_ms; i++) {
-		if (t->slots[i] && t->tell)
-			tell_kernel_peer(t, t->slots[i], IP_ANY_V4, 0);
-		else if (t->slots[i] && t->is_behind_nat)
-			set_timer(t, t->slots[i], TIMER_NAT, now_ms);
-	}
-}
-
-void tunnel_nodes(struct tunnel *t, const struct netmap *record, uint64_t now_ms)
-{
-	const struct netmap_node *own = netmap_find_node(record, record->node);
-
-	set_nat_period(t, own ? own->heartbeat_s * 1000U : 0, now_ms);
-	t->round++;
-	t->listed = own ? netmap_main_address(own) : IP_ANY_V4;
-	t->needs_ipv6 = 0;
-	for (uint32_t i = 0; i < record->node_count; i++) {
-		const struct netmap_node *node = &record->nodes[i];
-		struct noise_key key;
-		uint32_t nearby;
-
-		if (!node->key || parse_peer_key(node->key, &key, &nearby) < 0)
-			continue;
-		if (node != own)
-			set_peer(t, node, netmap_path(own, node), &key, nearby, now_ms);
-		else if (memcmp(&key, &t->next.open, sizeof(key)) == 0 &&
-			 memcmp(&key, &t->identity.open, sizeof(key)) != 0)
-			use_next_key(t, now_ms);
-	}
-	for (uint32_t i = 0; i < t->slot_count; i++) {
-		if (t->slots[i] && t->slots[i]->round != t->round)
-			forget_peer(t, t->slots[i]);
-	}
-}
-
-void tunnel_behind_nat(struct tunnel *t, int is_behind_nat, uint64_t now_ms)
-{
-	int is_new = t->is_behind_nat != is_behind_nat;
-
-	t->is_behind_nat = is_behind_nat;
-	for (uint32_t i = 0; i < t->slot_count; i++) {
-		if (t->slots[i] && t->tell && is_new)
-			tell_kernel_peer(t, t->slots[i], IP_ANY_V4, 0);
-		else if (t->slots[i] && !t->tell && is_behind_nat)
-			begin_timer(t, t->slots[i], TIMER_NAT, now_ms);
 	}
 }

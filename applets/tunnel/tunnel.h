@@ -34,6 +34,7 @@ enum {
 	 * each review. So a peer is silent after so many reviews in which we only sent. */
 	TUNNEL_REVIEW_MS = 6000, TUNNEL_SILENT_REVIEWS = 3,
 	TUNNEL_WINDOW = 2048,		/* a packet may arrive after so many later ones */
+	TUNNEL_SAVED_BYTES = 38,	/* for each peer, of tunnel_save_endpoints */
 };
 
 struct tunnel_endpoint {
@@ -52,9 +53,9 @@ struct tunnel {
 	void *context;
 	/* Learns that a peer has become silent, or has ceased to be. Only for tunnel_review. */
 	void (*note)(const char *node_id, int is_silent);
+	uint64_t epoch_ms;		/* the Unix time at which now_ms was 0; it may only grow */
 
-	struct noise_identity next;	/* read `open`: the public key for the managers */
-	struct noise_identity identity;	/* read: in use since the managers have distributed it */
+	struct noise_identity identity;	/* read */
 	struct ip listed;		/* read: this node's main address in the netmap, if any */
 	int needs_ipv6;			/* read: a node is reached by IPv6 */
 	uint64_t next_ms;		/* read: call tunnel_tick then; UINT64_MAX: never */
@@ -75,12 +76,9 @@ struct tunnel {
 	uint64_t cookie_ms;		/* the secret is renewed then */
 };
 
-/* Initialises everything but the first six fields, and makes a key. */
-void tunnel_init(struct tunnel *t);
+/* Initialises everything but the first seven fields. secret: random bytes, the node's key. */
+void tunnel_init(struct tunnel *t, const struct noise_key *secret);
 void tunnel_done(struct tunnel *t);
-/* Makes a new key. The old one is used until tunnel_nodes gets the new one back from the managers.
- * Sessions continue, so no packet is lost. */
-void tunnel_rotate(struct tunnel *t);
 /* Takes the netmap's record of all nodes: adds, changes and removes peers. */
 void tunnel_nodes(struct tunnel *t, const struct netmap *record, uint64_t now_ms);
 /* Others cannot connect to this node, so it opens a session with each peer and keeps it open. */
@@ -97,4 +95,9 @@ void tunnel_count(struct tunnel *t, const struct device_traffic *traffic);
 /* Calls t->note for changes; call it every TUNNEL_REVIEW_MS. A peer ceases to be silent when it
  * answers, when it is removed, or when nothing has been sent to it for as many reviews. */
 void tunnel_review(struct tunnel *t);
+/* Appends where the peers were last heard. The netmap does not know that of a node behind NAT. */
+void tunnel_save_endpoints(const struct tunnel *t, struct buf *out);
+/* Begins new sessions with the peers, which may still use those of an earlier process. Call it
+ * after the first tunnel_nodes. saved: that process's tunnel_save_endpoints, or empty. */
+void tunnel_resume(struct tunnel *t, struct slice saved, uint64_t now_ms);
 #endif

@@ -86,7 +86,7 @@ void device_set_key(struct buf *out, uint16_t type, int index, const void *key)
 
 static void put_peer(struct buf *out, const struct device_peer *peer)
 {
-	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htobe16(TUNNEL_PORT),
+	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htobe16(peer->port),
 				  .sin_addr.s_addr = htobe32(ip_v4(peer->endpoint)) };
 	struct sockaddr_in6 to_ipv6 = { .sin6_family = AF_INET6, .sin6_port = to.sin_port };
 	uint16_t family = AF_INET;
@@ -152,6 +152,22 @@ static uint64_t find_peer_counter(struct slice peer, unsigned type)
 	return number;
 }
 
+static void read_endpoint(struct slice endpoint, struct device_traffic *traffic)
+{
+	struct sockaddr_in6 ipv6;
+	struct sockaddr_in ipv4;
+
+	if (endpoint.len == sizeof(ipv4)) {
+		memcpy(&ipv4, endpoint.data, sizeof(ipv4));
+		traffic->endpoint = ip_of_v4(be32toh(ipv4.sin_addr.s_addr));
+		traffic->port = be16toh(ipv4.sin_port);
+	} else if (endpoint.len == sizeof(ipv6)) {
+		memcpy(&ipv6, endpoint.data, sizeof(ipv6));
+		memcpy(traffic->endpoint.bytes, &ipv6.sin6_addr, sizeof(ipv6.sin6_addr));
+		traffic->port = be16toh(ipv6.sin6_port);
+	}
+}
+
 /* The elements of a list have the type 0. */
 int device_next_traffic(struct slice *peers, struct device_traffic *traffic)
 {
@@ -167,6 +183,8 @@ int device_next_traffic(struct slice *peers, struct device_traffic *traffic)
 		be32toh(netlink_find_u32(allowed, WGALLOWEDIP_A_IPADDR)),
 		find_peer_counter(peer, WGPEER_A_TX_BYTES),
 		find_peer_counter(peer, WGPEER_A_RX_BYTES),
+		IP_ANY_V4, 0,
 	};
+	read_endpoint(netlink_find(peer, WGPEER_A_ENDPOINT), traffic);
 	return 1;
 }

@@ -42,6 +42,7 @@ struct device_peer {
 	const void *key;	/* its public key, 32 bytes */
 	int is_removed;		/* then the following are not used */
 	struct ip endpoint;	/* not set: no change */
+	uint16_t port;		/* of the endpoint */
 	uint32_t address;	/* in the tunnel */
 	uint16_t keepalive_s;	/* 0: none */
 };
@@ -53,6 +54,8 @@ void device_ask_traffic(struct buf *out, uint16_t type, int index);
 struct device_traffic {
 	uint32_t address;	/* of a peer, in the tunnel */
 	uint64_t sent, received;	/* bytes */
+	struct ip endpoint;	/* where it was last heard; may be not set */
+	uint16_t port;
 };
 /* Returns the peers in one message of that answer, for device_next_traffic. */
 struct slice device_read_peers(const struct netlink_message *message);

@@ -60,8 +60,8 @@ static void share_keys(struct end ends[2])
 
 	for (int i = 0; i < 2; i++) {
 		buf_init(&keys[i], 64);
-		base64_encode((struct slice){ (char *)&ends[i].tunnel.next.open, NOISE_KEY_LEN },
-			      &keys[i]);
+		base64_encode((struct slice){ (char *)&ends[i].tunnel.identity.open,
+					      NOISE_KEY_LEN }, &keys[i]);
 		nodes[i].key = buf_str(&keys[i]);
 	}
 	for (int i = 0; i < 2; i++) {
@@ -110,6 +110,7 @@ static void use_piece(struct end *e, const uint8_t *piece, size_t n, uint64_t *n
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct end ends[2];
+	struct noise_key secret;
 	uint64_t now_ms = 1;
 
 	next_random = 0;
@@ -117,7 +118,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		ends[i] = (struct end){ .other = &ends[!i], .tunnel = {
 			.send = keep_datagram, .deliver = check_packet, .random = fill_bytes,
 			.context = &ends[i] } };
-		tunnel_init(&ends[i].tunnel);
+		fill_bytes(&secret, sizeof(secret));
+		tunnel_init(&ends[i].tunnel, &secret);
 	}
 	share_keys(ends);
 	while (size) {

@@ -131,6 +131,7 @@ void network_start(struct daemon_network *n)
 		log_printf(LOG_ERROR, "lb gets no certificates: %s", msg.text);
 	helper_process_start(&n->helpers->lb);
 	helper_process_start(&n->helpers->dns);
+	network_resume_tunnel(n);
 	n->links_watch.call = on_link_news;
 	n->links_watch.context = n;
 	if (netlink_watch_start(&n->links_watch, n->loop, &msg) < 0)
@@ -200,14 +201,6 @@ void network_keyring(struct daemon_network *n, const struct effect_node *x)
 		helper_process_start(&n->helpers->acme);
 	else
 		helper_process_stop(&n->helpers->acme);
-}
-
-void network_tunnel(struct daemon_network *n, int is_needed)
-{
-	if (is_needed)
-		helper_process_start(&n->helpers->tunnel);
-	else
-		helper_process_stop(&n->helpers->tunnel);
 }
 
 static void follow_ipv6(struct daemon_network *n)

@@ -58,8 +58,6 @@ int network_start_program(struct daemon_network *n, struct loop_child *child, co
 void network_keyring(struct daemon_network *n, const struct effect_node *x);
 /* Carries out EFFECT_ANNOUNCE. */
 void network_announce(const struct effect_announce *x);
-/* Carries out EFFECT_TUNNEL. */
-void network_tunnel(struct daemon_network *n, int is_needed);
 /* Carries out EFFECT_CHECK. */
 void network_check(struct daemon_network *n, const struct effect_check *x);
 /* Carries out EFFECT_PUBLISH. Every user may read the netmap, as dns must. Only lb's folder has
@@ -70,6 +68,14 @@ void network_probe(struct daemon_network *n, const struct effect_probe *x);
 void network_traffic(struct daemon_network *n);
 /* Closes the sockets; the helpers go on. */
 void network_done(struct daemon_network *n);
+
+/* ---- tunnel_start.c ---- */
+
+/* Starts the tunnel if the last daemon needed one, and it has ended since: the worker asks for it
+ * only when it has a netmap. */
+void network_resume_tunnel(struct daemon_network *n);
+/* Carries out EFFECT_TUNNEL. */
+void network_tunnel(struct daemon_network *n, int is_needed);
 
 /* ---- sockets.c ---- */
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Encrypted networks: packets are unreadable between the hosts, also while keys change, and reach a
-# host behind NAT.
+# Encrypted networks: packets are unreadable between the hosts, and reach a host behind NAT. The swarm
+# itself does not encrypt, so it has a plain network to compare with.
 . "$(dirname "$0")/../lib.sh"
 lab_begin 3 --live-restore
 
@@ -30,7 +30,7 @@ unreachable() {
 	has "^status 143|can't connect" in_task "$1" sh -c "timeout 4 wget -q -O - http://$2/cgi-bin/who; echo status \$?"
 }
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init" sb 1 init --encryption=false --advertise-addr "$(address 1)"
 worker=$(token 1 worker)
 check "a worker joins" join 2 --token "$worker" "$(address 1)"
 check "and the hidden one" sb 3 join --token "$worker" "$(address 1)"
@@ -76,17 +76,11 @@ in_task 1 ping -c 1 -W 1 "$far_end" >/dev/null
 check "the node can send into the tunnel, but its task cannot" has 'packets 1 ' x 2 nft list table ip t
 x 2 nft delete table ip t
 
-keys() { x 1 sh -c 'tail -n +1 /run/swarmbox/netmap.json | grep -o "\"key\":\"[^\"]*" | tail -n 3'; }
-before=$(keys)
 in_task 2 sh -c 'printf "#!/bin/sh\necho; for n in \$(seq 40); do echo \$n; sleep 0.1; done" >/www/cgi-bin/slow
 	chmod +x /www/cgi-bin/slow; dd if=/dev/urandom of=/www/large bs=1M count=20 2>/dev/null'
 in_task 1 wget -q -O - "http://$(at 2 secret)/cgi-bin/slow" >"$LAB_TMP/slow" &
 slow=$!
-for i in 1 2 3; do
-	check "host $i makes a new key" x $i sh -c 'kill -HUP $(pgrep -f "^swarmbox tunnel")'
-done
-changed() { [ "$(keys | sort - <(echo "$before") | uniq | wc -l)" = 6 ]; }
-check "the managers distribute them" eventually 5 changed
+for i in 1 2; do check "host $i's tunnel is replaced" sb_signal $i TERM " tunnel "; done
 check "a transfer goes on meanwhile" wait $slow
 check "and is complete" is 40 grep -c . "$LAB_TMP/slow"
 sum() { in_task "$1" sh -c "$2 | md5sum"; }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Under systemd and under load, with Traefik, and PostgreSQL on an encrypted network: restarts, crashes,
-# an upgrade, a stop of a minute and a reboot fail no request. Host 2 has the first release's unit.
+# an upgrade, a stop of a minute and a reboot fail no request, and end no session of the database.
+# Host 2 has the first release's unit.
 # shellcheck source=tests/lab/lib.sh disable=SC2317,SC2016
 . "$(dirname "$0")/../lib.sh"
 old_unit=$(git -C "$LAB_TREE" show 7f8de1ea:tools/units/swarmbox.service) ||
@@ -62,6 +63,8 @@ check "clients of the database and the web servers" sb 1 service create -q --nam
 	--network back "${system[@]}" -e PGCONNECT_TIMEOUT=$((5 + PATIENCE_S)) lab/box sh -c "
 		ask() { $PG/psql -h db -U postgres -Atc 'select 1' && wget -T $((5 + PATIENCE_S)) -qO- http://web/; }
 		until ask >/dev/null 2>&1; do sleep 1; done
+		(while sleep 0.3; do echo 'select 1;'; done |
+			$PG/psql -h db -U postgres -v ON_ERROR_STOP=1 >/dev/null; echo 'the long session FAILED') &
 		while sleep 0.3; do ask >/dev/null && echo good || echo FAILED; done"
 answers() { d "$1" logs "$(d "$1" ps -q -f name=app)"; }
 count_good() { answers "$1" 2>&1 | grep -c good; }

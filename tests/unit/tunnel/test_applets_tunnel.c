@@ -109,7 +109,7 @@ static void distribute_keys(int count)
 
 	for (int i = 0; i < count; i++) {
 		buf_init(&keys[i], 64);
-		base64_encode((struct slice){ (char *)&stations[i].tunnel.next.open,
+		base64_encode((struct slice){ (char *)&stations[i].tunnel.identity.open,
 					      NOISE_KEY_LEN }, &keys[i]);
 		nodes[i] = (struct netmap_node){ .id = ids[i], .key = buf_str(&keys[i]),
 						 .address = ip_v4(stations[i].at.address) };
@@ -130,11 +130,13 @@ static void distribute_keys(int count)
 static void start_station(int i)
 {
 	struct station *s = &stations[i];
+	struct noise_key secret;
 
+	invent_bytes(&secret, sizeof(secret));
 	s->tunnel = (struct tunnel){ .send = put_on_wire, .deliver = take_packet,
 				     .random = invent_bytes, .context = s };
 	s->at = (struct tunnel_endpoint){ ip_of_v4(FIRST_ADDRESS + (uint32_t)i), TUNNEL_PORT };
-	tunnel_init(&s->tunnel);
+	tunnel_init(&s->tunnel, &secret);
 }
 
 static void start_stations(void)
@@ -228,9 +230,10 @@ TEST(a_removed_node_that_ignores_the_managers_is_not_heard)
 	stop_stations();
 }
 
-/* Each node makes a new key in turn, and the managers tell the others later. */
+/* Each node makes a new key in turn, as one of 0.7 does, and uses it once the others know it. */
 TEST(new_keys_lose_no_packet)
 {
+	struct noise_key secret;
 	uint32_t sent = 0;
 
 	start_stations();
@@ -240,10 +243,11 @@ TEST(new_keys_lose_no_packet)
 		sent++;
 		run_wire();
 		pass_time(100);
-		if (i % 700 == 300)
-			tunnel_rotate(&stations[i / 700 % 2].tunnel);
-		if (i % 700 == 310)
-			distribute_keys(NODES);
+		if (i % 700 != 300)
+			continue;
+		invent_bytes(&secret, sizeof(secret));
+		noise_identity(&stations[i / 700 % 2].tunnel.identity, &secret);
+		distribute_keys(NODES);
 	}
 	CHECK_INT(stations[0].got, sent);
 	CHECK_INT(stations[1].got, sent);
@@ -404,7 +408,7 @@ TEST(two_nodes_behind_the_same_nat_reach_each_other)
 			struct buf key;
 
 			buf_init(&key, 64);
-			base64_encode((struct slice){ (char *)&stations[i + 1].tunnel.next.open,
+			base64_encode((struct slice){ (char *)&stations[i + 1].tunnel.identity.open,
 						      NOISE_KEY_LEN }, &key);
 			snprintf(keys[i], sizeof(keys[i]), "%s%s", buf_str(&key),
 				 step == 0 ? "" : i == 0 ? "@10.0.0.2" : "@10.0.0.3");
@@ -481,7 +485,7 @@ static void repeat_hello(const uint8_t hello[NOISE_HELLO_LEN], int times)
 }
 
 /* Each handshake takes most of a millisecond, in which no packet passes. A node that was removed
- * still knows our key for some hours. */
+ * still knows our key. */
 TEST(who_has_a_cookie_cannot_flood_either)
 {
 	struct tunnel *t = &stations[0].tunnel;
@@ -550,5 +554,95 @@ TEST(a_peer_is_silent_only_while_it_leaves_packets_unanswered)
 	CHECK_STR(noted_peers, "+node1-node1+node1");
 	distribute_keys(1);
 	CHECK_STR(noted_peers, "+node1-node1+node1-node1");
+	stop_stations();
+}
+
+/* The next process of the node has the same key and netmap, so the others learn nothing. */
+static void restart_station(int i, struct slice saved, uint64_t epoch_ms)
+{
+	struct tunnel *t = &stations[i].tunnel;
+	const struct noise_key secret = t->identity.secret;
+
+	tunnel_done(t);
+	*t = (struct tunnel){ .send = put_on_wire, .deliver = take_packet, .random = invent_bytes,
+			      .context = &stations[i], .epoch_ms = epoch_ms };
+	tunnel_init(t, &secret);
+	now_ms += 100;
+	distribute_keys(NODES);
+	tunnel_resume(t, saved, now_ms);
+	run_wire();
+}
+
+TEST(a_new_process_gets_the_next_packet_without_a_manager)
+{
+	start_stations();
+	send_text(1, 0, "before");
+	run_wire();
+	restart_station(1, SLICE(""), 0);
+	send_text(0, 1, "after");
+	run_wire();
+	CHECK_STR(stations[1].last, "after");
+	stop_stations();
+}
+
+TEST(a_new_process_finds_a_node_behind_nat_where_the_last_one_has_heard_it)
+{
+	struct buf saved;
+
+	start_stations();
+	stations[2].is_hidden = 1;
+	stations[2].at.port = 40000;
+	for (int i = 0; i < NODES; i++)
+		restart_station(i, SLICE(""), 0);
+	buf_init(&saved, NODES * TUNNEL_SAVED_BYTES);
+	tunnel_save_endpoints(&stations[0].tunnel, &saved);
+	for (int has_file = 0; has_file < 2; has_file++) {
+		restart_station(0, has_file ? buf_slice(&saved) : SLICE(""), 0);
+		send_text(0, 2, "inside");
+		run_wire();
+		CHECK_STR(stations[2].last, has_file ? "inside" : "");
+	}
+	buf_done(&saved);
+	stop_stations();
+}
+
+TEST(a_node_that_boots_with_an_earlier_time_connects_again)
+{
+	start_stations();
+	restart_station(1, SLICE(""), 86400000);
+	restart_station(1, SLICE(""), 0);
+	send_text(1, 0, "from yesterday");
+	run_wire();
+	CHECK_STR(stations[0].last, "from yesterday");
+	stop_stations();
+}
+
+static char told_peers[64];
+
+static void note_told_peer(void *context, const struct device_peer *peer)
+{
+	size_t n = strlen(told_peers);
+
+	(void)context;
+	if (peer->is_removed)
+		snprintf(told_peers + n, sizeof(told_peers) - n, "removed ");
+	else
+		snprintf(told_peers + n, sizeof(told_peers) - n, "%u ", peer->port);
+}
+
+/* So the kernel forgets the time of the peer's last handshake. */
+TEST(the_kernel_gets_a_peer_again_once_after_its_sessions_have_ended)
+{
+	struct tunnel *t = &stations[0].tunnel;
+
+	start_stations();
+	t->tell = note_told_peer;
+	told_peers[0] = '\0';
+	tunnel_count(t, &(struct device_traffic){ netmap_tunnel_address(ids[1]), 92, 148,
+						  ip_of_v4(1), 40000 });
+	pass_reviews(1 + TUNNEL_REJECT_MS / TUNNEL_REVIEW_MS, 0);
+	CHECK_STR(told_peers, "");
+	pass_reviews(100, 0);
+	CHECK_STR(told_peers, "removed 40000 ");
 	stop_stations();
 }
