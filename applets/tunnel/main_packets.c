@@ -145,9 +145,12 @@ static void on_device(struct loop_watch *w, uint32_t events)
 
 static void write_tun_frame(void *context, struct slice frame)
 {
-	const struct packets *p = context;
+	struct packets *p = context;
+	const int is_joined_tcp = offload_is_joined_tcp(frame);
 
-	(void)!write(p->device.fd, frame.data, frame.len); /* a full queue drops it */
+	/* A full queue drops the frame. TCP repeats the segments that a kernel has refused. */
+	if (write(p->device.fd, frame.data, frame.len) < 0 && errno == EINVAL && is_joined_tcp)
+		p->join.may_join_tcp = 0;
 }
 
 static void join_packet(void *context, const void *packet, size_t n)
@@ -216,7 +219,8 @@ void packets_flush(struct packets *p)
 static void choose_offloads(struct packets *p, int fd)
 {
 	p->join.may_join = ioctl(fd, TUNSETOFFLOAD, (unsigned long)TUN_SPLITS_UDP) == 0;
-	if (ioctl(fd, TUNSETOFFLOAD, (unsigned long)TUN_GIVES_TCP) < 0)
+	p->join.may_join_tcp = ioctl(fd, TUNSETOFFLOAD, (unsigned long)TUN_GIVES_TCP) == 0;
+	if (!p->join.may_join_tcp)
 		(void)ioctl(fd, TUNSETOFFLOAD, 0UL);
 }
 

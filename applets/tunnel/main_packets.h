@@ -2,7 +2,7 @@
  *
  * System calls cost more than the cipher, so each moves up to 64 KiB where the kernel can: UDP GSO
  * and GRO at the socket (Linux 4.18 and 5.0), joined datagrams into the device (6.11), and whole
- * TCP packets out of it (6.17). offload.h names the kernels whose offloads are faulty.
+ * TCP packets in both directions (6.17). offload.h names the kernels whose offloads are faulty.
  */
 #ifndef SB_APPLETS_TUNNEL_MAIN_PACKETS_H
 #define SB_APPLETS_TUNNEL_MAIN_PACKETS_H

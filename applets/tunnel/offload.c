@@ -1,5 +1,5 @@
-/* Implements offload.h. The virtio header has the host's byte order, but for its offset of the
- * inner packet, which is little-endian. */
+/* Implements offload.h. The virtio header has the host's byte order, but for its offsets of the
+ * outer datagram and the inner packet, which are little-endian. */
 #include "applets/tunnel/offload.h"
 #include <string.h>
 #include "applets/tunnel/tunnel.h"
@@ -17,6 +17,7 @@ enum {
 	IPV4_ID = 4,
 	IPV4_FRAGMENT = 6,
 	IPV4_FRAGMENT_BITS = 0x3fff,
+	IPV4_NO_FRAGMENTS = 0x4000,
 	IPV4_PROTOCOL = 9,
 	IPV4_CHECKSUM = 10,
 	IPV4_ADDRESSES = 12,
@@ -24,15 +25,27 @@ enum {
 	IPV4_UDP = 17,
 
 	UDP_BYTES = 8,
+	UDP_TO = 2,
 	UDP_LENGTH = 4,
 	UDP_CHECKSUM = 6,
 	OUTER_BYTES = IPV4_BYTES + UDP_BYTES,
 
+	/* Where the parts of an IPv4 packet in VXLAN begin: */
+	INNER_TYPE = OUTER_BYTES + 8 + 12,
+	INNER_IP = INNER_TYPE + 2,
+	INNER_TCP = INNER_IP + IPV4_BYTES,
+	TYPE_IPV4 = 0x0800,
+
 	TCP_BYTES = 20,
 	TCP_SEQUENCE = 4,
+	TCP_ACKNOWLEDGED = 8,
 	TCP_OFFSET = 12,
 	TCP_FLAGS = 13,
+	TCP_WINDOW = 14,
 	TCP_CHECKSUM = 16,
+	TCP_URGENT = 18,
+	TCP_PSH = 0x08,
+	TCP_ACK = 0x10,
 	TCP_ONLY_LAST = 0x01 | 0x08, /* FIN, PSH */
 	TCP_ONLY_FIRST = 0x80, /* CWR */
 };
@@ -40,7 +53,7 @@ enum {
 struct virtio_header {
 	uint8_t flags, gso_type;
 	uint16_t header_bytes, segment_bytes, checksum_start, checksum_offset;
-	uint8_t unused[12], inner_ip[2];
+	uint8_t unused[10], outer_udp[2], inner_ip[2];
 };
 
 _Static_assert(sizeof(struct virtio_header) == OFFLOAD_HEADER, "as the device is told");
@@ -81,20 +94,24 @@ static void set_be16(uint8_t *at, size_t value)
 	at[1] = (uint8_t)value;
 }
 
-/* Adds bytes to a sum as in RFC 1071, which works in any byte order. */
-static uint16_t add_to_checksum(uint64_t sum, const uint8_t *at, size_t n)
+/* Adds bytes to a sum as in RFC 1071, which works in any byte order. The lanes become a vector, and
+ * cannot overflow within OFFLOAD_PACKET_MAX. */
+static uint16_t add_to_checksum(uint32_t sum, const uint8_t *at, size_t n)
 {
-	uint32_t words[8];
+	uint32_t lanes[4] = { 0 };
 
-	for (; n >= sizeof(words); at += sizeof(words), n -= sizeof(words)) {
+	for (; n >= sizeof(lanes); at += sizeof(lanes), n -= sizeof(lanes)) {
+		uint32_t words[4];
+
 		memcpy(words, at, sizeof(words));
-		sum += (uint64_t)words[0] + words[1] + words[2] + words[3] + words[4] + words[5] +
-		       words[6] + words[7];
+		for (size_t i = 0; i < 4; i++)
+			lanes[i] += (words[i] & 0xffff) + (words[i] >> 16);
 	}
-	memset(words, 0, sizeof(words));
-	memcpy(words, at, n);
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		sum += words[i];
+	sum += lanes[0] + lanes[1] + lanes[2] + lanes[3];
+	for (; n >= 2; at += 2, n -= 2)
+		sum += htobe16((uint16_t)get_be16(at));
+	if (n)
+		sum += htobe16((uint16_t)(at[0] << 8));
 	while (sum >> 16)
 		sum = (sum & 0xffff) + (sum >> 16);
 	return (uint16_t)sum;
@@ -213,59 +230,196 @@ static int is_whole_datagram(const uint8_t *packet, size_t n)
 	       get_be16(packet + IPV4_BYTES + UDP_LENGTH) == n - IPV4_BYTES;
 }
 
-/* Compares type of service, flags, time to live, addresses and ports. */
-static int continues_frame(const struct offload_join *j, const uint8_t *packet, size_t n)
+/* Returns where the data begin, if the datagram has an ordinary TCP segment in VXLAN; else 0. */
+static size_t find_tcp_data(const uint8_t *packet, size_t n)
 {
-	const uint8_t *first = j->frame + OFFLOAD_HEADER;
+	const uint8_t *ip = packet + INNER_IP, *tcp = packet + INNER_TCP;
 
-	return j->count && j->count < OFFLOAD_SEGMENTS_MAX && is_whole_datagram(packet, n) &&
-	       n - OUTER_BYTES <= j->segment_bytes &&
-	       j->len + n - OUTER_BYTES <= OFFLOAD_PACKET_MAX && first[1] == packet[1] &&
-	       memcmp(first + IPV4_FRAGMENT, packet + IPV4_FRAGMENT, 4) == 0 &&
-	       memcmp(first + IPV4_ADDRESSES, packet + IPV4_ADDRESSES, 12) == 0;
+	if (n <= INNER_TCP + TCP_BYTES ||
+	    get_be16(packet + IPV4_BYTES + UDP_TO) != TUNNEL_VXLAN_PORT)
+		return 0;
+	if (get_be16(packet + INNER_TYPE) != TYPE_IPV4 || ip[0] != IPV4_PLAIN ||
+	    ip[IPV4_PROTOCOL] != IPV4_TCP)
+		return 0;
+	if (get_be16(ip + IPV4_FRAGMENT) != IPV4_NO_FRAGMENTS ||
+	    get_be16(ip + IPV4_LENGTH) != n - INNER_IP)
+		return 0;
+	if ((tcp[TCP_FLAGS] & ~TCP_PSH) != TCP_ACK)
+		return 0;
+	const size_t data = INNER_TCP + (size_t)(tcp[TCP_OFFSET] >> 4) * 4;
+
+	return data >= INNER_TCP + TCP_BYTES && data < n ? data : 0;
+}
+
+/* The kernel checks no sum of a joined packet, and a segment may have come damaged to its node. */
+static bool is_intact_segment(const uint8_t *packet, size_t n)
+{
+	const uint8_t *ip = packet + INNER_IP;
+	const size_t tcp_bytes = n - INNER_TCP;
+
+	return add_to_checksum(0, ip, IPV4_BYTES) == 0xffff &&
+	       add_to_checksum(begin_checksum(ip, tcp_bytes), packet + INNER_TCP, tcp_bytes) ==
+		       0xffff;
+}
+
+static uint8_t *joined_packet(struct offload_join *j)
+{
+	return j->frame + OFFLOAD_HEADER + OFFLOAD_OPTIONS;
+}
+
+static bool has_same_bytes(const uint8_t *a, const uint8_t *b, size_t from, size_t to)
+{
+	uint8_t differences = 0;
+
+	for (size_t i = from; i < to; i++)
+		differences |= a[i] ^ b[i];
+	return !differences;
+}
+
+static uint32_t get_sequence(const uint8_t *packet)
+{
+	const uint8_t *at = packet + INNER_TCP + TCP_SEQUENCE;
+
+	return (uint32_t)(get_be16(at) << 16 | get_be16(at + 2));
+}
+
+/* Compares all inner headers but their lengths, ids, sums and sequence numbers, and PSH. */
+static bool continues_stream(struct offload_join *j, const uint8_t *packet, size_t n)
+{
+	const uint8_t *first = joined_packet(j);
+	const size_t ip = INNER_IP, tcp = INNER_TCP;
+
+	if (find_tcp_data(packet, n) != j->header_bytes)
+		return false;
+	if (get_sequence(packet) != (uint32_t)(get_sequence(first) + j->len - j->header_bytes))
+		return false;
+	if (!has_same_bytes(first, packet, OUTER_BYTES, ip + IPV4_LENGTH) ||
+	    !has_same_bytes(first, packet, ip + IPV4_FRAGMENT, ip + IPV4_CHECKSUM) ||
+	    !has_same_bytes(first, packet, ip + IPV4_ADDRESSES, tcp + TCP_SEQUENCE) ||
+	    !has_same_bytes(first, packet, tcp + TCP_ACKNOWLEDGED, tcp + TCP_FLAGS) ||
+	    !has_same_bytes(first, packet, tcp + TCP_WINDOW, tcp + TCP_CHECKSUM) ||
+	    !has_same_bytes(first, packet, tcp + TCP_URGENT, j->header_bytes))
+		return false;
+	if (j->count == 1 && !is_intact_segment(first, j->len))
+		return false;
+	return is_intact_segment(packet, n);
+}
+
+/* Compares type of service, flags, time to live, addresses and ports. */
+static bool continues_frame(struct offload_join *j, const uint8_t *packet, size_t n)
+{
+	const uint8_t *first = joined_packet(j);
+
+	if (!j->count || j->count == OFFLOAD_SEGMENTS_MAX || !is_whole_datagram(packet, n))
+		return false;
+	if (n <= j->header_bytes || n - j->header_bytes > j->segment_bytes ||
+	    OFFLOAD_OPTIONS + j->len + n - j->header_bytes > OFFLOAD_PACKET_MAX)
+		return false;
+	if (first[1] != packet[1] || !has_same_bytes(first, packet, IPV4_FRAGMENT, IPV4_CHECKSUM) ||
+	    !has_same_bytes(first, packet, IPV4_ADDRESSES, IPV4_BYTES + UDP_LENGTH))
+		return false;
+	return j->header_bytes == OUTER_BYTES || continues_stream(j, packet, n);
+}
+
+/* Returns true if the last segment of a joined TCP packet has come. */
+static bool note_push(struct offload_join *j, const uint8_t *packet)
+{
+	if (j->header_bytes == OUTER_BYTES || !(packet[INNER_TCP + TCP_FLAGS] & TCP_PSH))
+		return false;
+	joined_packet(j)[INNER_TCP + TCP_FLAGS] |= TCP_PSH;
+	return true;
 }
 
 void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n)
 {
 	if (continues_frame(j, packet, n)) {
-		memcpy(j->frame + OFFLOAD_HEADER + j->len, packet + OUTER_BYTES, n - OUTER_BYTES);
-		j->len += n - OUTER_BYTES;
+		const size_t bytes = n - j->header_bytes;
+
+		memcpy(joined_packet(j) + j->len, packet + j->header_bytes, bytes);
+		j->len += bytes;
 		j->count++;
-		if (n - OUTER_BYTES < j->segment_bytes) /* only the last may be shorter */
+		if (note_push(j, packet) || bytes < j->segment_bytes) /* only the last is shorter */
 			offload_join_flush(j);
 		return;
 	}
 	offload_join_flush(j);
-	memcpy(j->frame + OFFLOAD_HEADER, packet, n);
+	memcpy(joined_packet(j), packet, n);
 	j->len = n;
 	j->count = 1;
-	if (j->may_join && is_whole_datagram(packet, n))
-		j->segment_bytes = n - OUTER_BYTES;
-	else
+	if (!j->may_join || !is_whole_datagram(packet, n)) {
 		offload_join_flush(j);
+		return;
+	}
+	const size_t data = j->may_join_tcp ? find_tcp_data(packet, n) : 0;
+
+	j->header_bytes = data ? data : OUTER_BYTES;
+	j->segment_bytes = n - j->header_bytes;
+	if (note_push(j, packet))
+		offload_join_flush(j);
+}
+
+static struct virtio_header finish_joined_datagrams(struct offload_join *j)
+{
+	uint8_t *packet = joined_packet(j);
+	const uint16_t sum = begin_checksum(packet, j->len - IPV4_BYTES);
+
+	finish_ip_header(packet, IPV4_BYTES, j->len, 0);
+	set_be16(packet + IPV4_BYTES + UDP_LENGTH, j->len - IPV4_BYTES);
+	memcpy(packet + IPV4_BYTES + UDP_CHECKSUM, &sum, sizeof(sum));
+	return (struct virtio_header){ .flags = NEEDS_CHECKSUM,
+				       .gso_type = GSO_UDP,
+				       .header_bytes = OUTER_BYTES,
+				       .segment_bytes = (uint16_t)j->segment_bytes,
+				       .checksum_start = IPV4_BYTES,
+				       .checksum_offset = UDP_CHECKSUM };
+}
+
+/* Linux expects the datagram no earlier than after an Ethernet header, even on a TUN device. So the
+ * outer header gets empty options, and the packet begins OFFLOAD_OPTIONS earlier. */
+static struct virtio_header finish_joined_segments(struct offload_join *j)
+{
+	uint8_t *packet = joined_packet(j), *outer = packet - OFFLOAD_OPTIONS;
+	const uint16_t sum = begin_checksum(packet + INNER_IP, j->len - INNER_TCP);
+	struct virtio_header h = { .flags = NEEDS_CHECKSUM,
+				   .gso_type = GSO_TCP_IN_TUNNEL,
+				   .header_bytes = (uint16_t)(OFFLOAD_OPTIONS + j->header_bytes),
+				   .segment_bytes = (uint16_t)j->segment_bytes,
+				   .checksum_start = OFFLOAD_OPTIONS + INNER_TCP,
+				   .checksum_offset = TCP_CHECKSUM };
+
+	bytes_put(h.outer_udp, 2, OFFLOAD_OPTIONS + IPV4_BYTES);
+	bytes_put(h.inner_ip, 2, OFFLOAD_OPTIONS + INNER_IP);
+	memcpy(packet + INNER_TCP + TCP_CHECKSUM, &sum, sizeof(sum));
+	finish_ip_header(packet + INNER_IP, IPV4_BYTES, j->len - INNER_IP, 0);
+	set_be16(packet + IPV4_BYTES + UDP_LENGTH, j->len - IPV4_BYTES);
+	set_be16(packet + IPV4_BYTES + UDP_CHECKSUM, 0);
+	memmove(outer, packet, IPV4_BYTES);
+	memset(outer + IPV4_BYTES, 0, OFFLOAD_OPTIONS);
+	outer[0] = IPV4_PLAIN + OFFLOAD_OPTIONS / 4;
+	finish_ip_header(outer, IPV4_BYTES + OFFLOAD_OPTIONS, OFFLOAD_OPTIONS + j->len, 0);
+	return h;
 }
 
 void offload_join_flush(struct offload_join *j)
 {
-	uint8_t *packet = j->frame + OFFLOAD_HEADER;
+	uint8_t *frame = j->frame + OFFLOAD_OPTIONS;
 	struct virtio_header h = { 0 };
 
 	if (!j->count)
 		return;
-	if (j->count > 1) {
-		uint16_t sum = begin_checksum(packet, j->len - IPV4_BYTES);
-
-		h = (struct virtio_header){ .flags = NEEDS_CHECKSUM,
-					    .gso_type = GSO_UDP,
-					    .header_bytes = OUTER_BYTES,
-					    .segment_bytes = (uint16_t)j->segment_bytes,
-					    .checksum_start = IPV4_BYTES,
-					    .checksum_offset = UDP_CHECKSUM };
-		finish_ip_header(packet, IPV4_BYTES, j->len, 0);
-		set_be16(packet + IPV4_BYTES + UDP_LENGTH, j->len - IPV4_BYTES);
-		memcpy(packet + IPV4_BYTES + UDP_CHECKSUM, &sum, sizeof(sum));
+	if (j->count > 1 && j->header_bytes == OUTER_BYTES) {
+		h = finish_joined_datagrams(j);
+	} else if (j->count > 1) {
+		h = finish_joined_segments(j);
+		frame = j->frame;
 	}
-	memcpy(j->frame, &h, sizeof(h));
+	memcpy(frame, &h, sizeof(h));
 	j->count = 0;
-	j->sink.take(j->sink.context, (struct slice){ (char *)j->frame, sizeof(h) + j->len });
+	j->sink.take(j->sink.context,
+		     (struct slice){ (char *)frame, (size_t)(joined_packet(j) + j->len - frame) });
+}
+
+bool offload_is_joined_tcp(struct slice frame)
+{
+	return frame.data[offsetof(struct virtio_header, gso_type)] == GSO_TCP_IN_TUNNEL;
 }

@@ -12,6 +12,7 @@
 
 enum {
 	OFFLOAD_HEADER = 24, /* bytes of the virtio header */
+	OFFLOAD_OPTIONS = 16, /* bytes that joining may add to the outer header */
 	OFFLOAD_PACKET_MAX = 65535,
 	OFFLOAD_FRAME_MAX = OFFLOAD_HEADER + OFFLOAD_PACKET_MAX,
 	OFFLOAD_SEGMENTS_MAX = 64, /* the kernel's limit for UDP */
@@ -38,19 +39,23 @@ struct offload_sink {
  * Returns 0, or ERR_INVALID for any other frame. */
 int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink);
 
-/* Collects packets for the device. Zeroed at first; the caller sets the first two fields. */
+/* Collects packets for the device. Zeroed at first; the caller sets the first three fields. */
 struct offload_join {
 	struct offload_sink sink; /* receives frames */
 	int may_join; /* the kernel splits UDP datagrams */
+	int may_join_tcp; /* it also takes a large TCP packet in VXLAN */
 	size_t len; /* private, as are the following: bytes of the packet */
-	size_t segment_bytes;
+	size_t header_bytes, segment_bytes; /* of each joined packet */
 	uint32_t count;
-	uint8_t frame[OFFLOAD_FRAME_MAX];
+	uint8_t frame[OFFLOAD_OPTIONS + OFFLOAD_FRAME_MAX];
 };
 
 /* Adds an IPv4 packet of n bytes, which is also its header's length. Consecutive UDP datagrams with
- * the same ends and size become one frame. Their checksums are not checked. */
+ * the same ends and size become one frame. Their checksums are not checked. If they have the
+ * intact segments of a TCP stream, the frame is one datagram with one large segment. */
 void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n);
 /* Passes on the frame that is still open. */
 void offload_join_flush(struct offload_join *j);
+/* Returns true if the sink has got such a large segment. */
+bool offload_is_joined_tcp(struct slice frame);
 #endif

@@ -1,8 +1,9 @@
 """The data plane beside other ways between two hosts (overlay.py LAB SWARMBOX ROUNDS [tunnel | ipv6]).
 
 Throughput of TCP between containers: a plain network beside routes between the engines' own bridges,
-and an encrypted network beside the plain network. With `tunnel`: only the encrypted network, beside the
-same routes through wireguard-go (WIREGUARD_GO names another build), by turns. With `ipv6`: the plain and the
+and an encrypted network beside the plain network. With `tunnel`: the encrypted network, beside the plain one
+and the same routes through wireguard-go (WIREGUARD_GO names another build), by turns; also the round trip of
+one byte, the whole machine's CPU time, and the tunnel's memory. With `ipv6`: the plain and the
 encrypted network while the hosts talk by IPv6, and by turns by IPv4.
 
 CPU time of the whole machine for a request to nginx in a task on host 2: the routing mesh beside haproxy
@@ -43,6 +44,24 @@ c, data, end = socket.create_connection((sys.argv[1], 5000), 5), bytes(1 << 18),
 while time.monotonic() < end:
     c.sendall(data)
 """ % SECONDS
+ECHO = """
+import socket
+s = socket.create_server(("", 5001))
+print("ready", flush=True)
+c = s.accept()[0]
+while byte := c.recv(1):
+    c.send(byte)
+"""
+ASK = """
+import socket, statistics, sys, time
+c, times = socket.create_connection((sys.argv[1], 5001)), []
+for _ in range(1000):
+    begin = time.monotonic()
+    c.send(b"x")
+    c.recv(1)
+    times.append(time.monotonic() - begin)
+print(statistics.median(times) * 1e6)
+"""
 
 
 def lab(*command):
@@ -76,6 +95,14 @@ def throughput(network, sender, receiver):
     if in_container(1, sender[0], SEND, receiver[1][network]).wait():
         sys.exit("no connection in the network %s: %s" % (network, swarmbox(1, "network", "doctor")))
     return float(server.communicate()[0])
+
+
+def round_trip_us(network, sender, receiver):
+    server = in_container(2, receiver[0], ECHO)
+    server.stdout.readline()
+    median = float(in_container(1, sender[0], ASK, receiver[1][network]).communicate()[0])
+    server.communicate()
+    return median
 
 
 def add_routed_network():
@@ -112,21 +139,40 @@ def process_seconds(pattern):
     return sum(int(ticks) for stat in stats for ticks in stat.split()[13:15]) / os.sysconf("SC_CLK_TCK")
 
 
+def private_mib(pattern):
+    """Memory of host 1's process, without the program's file."""
+    status = lab("x", "1", "sh", "-c", 'cat /proc/$(pgrep -f "$0")/status', pattern)
+    return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) / 1024
+
+
+def measure_way(network, pattern, ends):
+    """pattern: of the command line of its tunnels, or None."""
+    own, machine = process_seconds(pattern) if pattern else 0, busy_seconds()
+    speed = throughput(network, *ends)
+    machine = busy_seconds() - machine
+    own = process_seconds(pattern) - own if pattern else 0
+    gigabytes = speed * SECONDS / 8000
+    return {"speed": speed, "own": own / gigabytes, "machine": machine / gigabytes,
+            "trip": round_trip_us(network, *ends)}
+
+
 def measure_tunnel(ends):
     if "wireguard" in lab("x", "1", "ip", "-d", "link", "show", "swarmbox0"):
         print("this kernel has WireGuard, so these are its figures; blacklist the module for ours")
     add_wireguard_go()
-    ways = {"secret": "^swarmbox tunnel", "routed": "^[^ ]*wireguard[^ ]* wg0"}
-    speed, cost = {way: [] for way in ways}, {way: [] for way in ways}
-    for _ in range(ROUNDS):
-        for way, pattern in ways.items():
-            before = process_seconds(pattern)
-            speed[way].append(throughput(way, *ends))
-            cost[way].append((process_seconds(pattern) - before) / (speed[way][-1] * SECONDS / 8000))
-    row("encrypted network (Mbit/s)", middle(speed["secret"]), middle(speed["routed"]), "goal 1.0 or more",
-        name="wireguard-go")
-    row("both tunnels, CPU s for 1 GB", middle(cost["secret"]), middle(cost["routed"]), "goal 1.0 or less",
-        "%.2f", "wireguard-go")
+    ways = {"plain": None, "secret": "^swarmbox tunnel", "routed": "^[^ ]*wireguard[^ ]* wg0"}
+    rounds = [{way: measure_way(way, pattern, ends) for way, pattern in ways.items()} for _ in range(ROUNDS)]
+
+    def compare(what, figure, way, goal, form="%.0f"):
+        ours, peer = (middle([r[w][figure] for r in rounds]) for w in ("secret", way))
+        row(what, ours, peer, goal, form, "plain network" if way == "plain" else "wireguard-go")
+
+    for way, goal in ("plain", ""), ("routed", "goal 6.0 or more"):
+        compare("encrypted network (Mbit/s)", "speed", way, goal)
+        compare("a byte's round trip (us)", "trip", way, "")
+        compare("whole machine, CPU s for 1 GB", "machine", way, "", "%.2f")
+    compare("both tunnels, CPU s for 1 GB", "own", "routed", "", "%.2f")
+    row("a tunnel's memory (MiB)", private_mib(ways["secret"]), private_mib(ways["routed"]), "", "%.1f", "wireguard-go")
 
 
 def serve(host, command, config):
@@ -199,7 +245,7 @@ def create_web():
 
 def main():
     at = "%s:2377" % lab("ip", "1")
-    swarmbox(1, "init", "--routable", "--advertise-addr", at)
+    swarmbox(1, "init", "--routable", "--encryption=false", "--advertise-addr", at)
     swarmbox(2, "join", "--token", swarmbox(1, "swarm", "join-token", "-q", "worker"), at)
     swarmbox(1, "network", "create", "-d", "overlay", "plain")
     swarmbox(1, "network", "create", "-d", "overlay", "--opt", "encrypted", "secret")

@@ -20,7 +20,9 @@ static void join_split_packet(void *context, struct slice packet)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static struct offload_join join = { .sink.take = check_joined_frame, .may_join = 1 };
+	static struct offload_join join = { .sink.take = check_joined_frame,
+					    .may_join = 1,
+					    .may_join_tcp = 1 };
 	uint8_t *frame = size && size <= OFFLOAD_FRAME_MAX ? malloc(size) : NULL;
 
 	if (!frame)

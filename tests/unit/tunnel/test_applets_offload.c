@@ -196,3 +196,103 @@ TEST(faulty_offloads_are_known_by_the_kernels_release)
 		CHECK_INT(offload_damages_runs(kernels[i].release), kernels[i].damages_runs);
 	}
 }
+
+enum { OPTIONS = OFFLOAD_OPTIONS, STREAM_BYTES = 2333, SEGMENTS = 3 };
+
+static uint8_t segments[SEGMENTS][KEPT_BYTES];
+static size_t segment_sizes[SEGMENTS];
+
+/* Makes the segments of one stream, the last with PSH. */
+static void make_segments(void)
+{
+	const size_t n = make_large_frame(STREAM_BYTES);
+	uint8_t *packet = test_frame + OFFLOAD_HEADER;
+
+	packet[6] = packet[7] = packet[INNER + 7] = 0;
+	packet[9] = 17;
+	packet[22] = 4790 >> 8;
+	packet[23] = 4790 & 255;
+	packet[INNER - 2] = 8;
+	packet[INNER - 1] = 0;
+	packet[INNER + 6] = 0x40;
+	packet[TCP + 13] = 0x18;
+	CHECK_INT(offload_split(test_frame, n, &keeper), 0);
+	memcpy(segments, kept, sizeof(segments));
+	memcpy(segment_sizes, kept_bytes, sizeof(segment_sizes));
+	kept_count = 0;
+}
+
+/* Returns the size of the largest frame that has TCP's offload, or 0. */
+static size_t join_segments(void)
+{
+	static struct offload_join j;
+	size_t largest = 0;
+
+	j = (struct offload_join){ .sink = keeper, .may_join = 1, .may_join_tcp = 1 };
+	for (size_t i = 0; i < SEGMENTS; i++)
+		offload_join_add(&j, segments[i], segment_sizes[i]);
+	offload_join_flush(&j);
+	for (size_t i = 0; i < kept_count; i++) {
+		if (offload_is_joined_tcp((struct slice){ (char *)kept[i], kept_bytes[i] }))
+			largest = kept_bytes[i] > largest ? kept_bytes[i] : largest;
+	}
+	return largest;
+}
+
+TEST(the_segments_of_a_stream_become_one_large_packet)
+{
+	const uint8_t *p = kept[0] + OFFLOAD_HEADER, *inner = p + OPTIONS + INNER;
+	const size_t n = OPTIONS + DATA + STREAM_BYTES;
+	uint16_t fields[4];
+
+	make_segments();
+	CHECK_INT(join_segments(), OFFLOAD_HEADER + n);
+	memcpy(fields, kept[0] + 2, sizeof(fields));
+	CHECK(fields[0] == OPTIONS + DATA && fields[1] == 1000 && fields[2] == OPTIONS + TCP);
+	CHECK(kept[0][20] == OPTIONS + 20 && kept[0][22] == OPTIONS + INNER);
+	CHECK_INT(p[0], 0x49);
+	CHECK_INT(big_endian_at(p + 2, 2), n);
+	CHECK_INT(slow_sum(0, p, OPTIONS + 20), 0xffff);
+	CHECK_INT(big_endian_at(p + OPTIONS + 24, 4), (n - OPTIONS - 20) << 16);
+	CHECK_INT(big_endian_at(inner + 2, 2), n - OPTIONS - INNER);
+	CHECK_INT(slow_sum(0, inner, 20), 0xffff);
+	CHECK_INT(p[OPTIONS + TCP + 13], 0x18);
+	CHECK_INT(big_endian_at(p + OPTIONS + TCP + 16, 2),
+		  slow_sum(6 + n - OPTIONS - TCP, inner + 12, 8));
+	CHECK(memcmp(p + OPTIONS + DATA, test_frame + OFFLOAD_HEADER + DATA, STREAM_BYTES) == 0);
+}
+
+/* The outer length, id and checksums are the only bytes that may differ. */
+TEST(a_damaged_segment_or_one_of_another_network_is_not_joined)
+{
+	for (size_t at = 0; at < DATA + 1000; at++) {
+		if ((at >= 2 && at < 6) || at == 10 || at == 11 || at == 26 || at == 27)
+			continue;
+		for (size_t i = 0; i < 2; i++) {
+			make_segments();
+			segments[i][at] ^= 4;
+			const size_t joined = join_segments();
+
+			/* After a damaged first segment, the other two may be joined. */
+			CHECK(!joined ||
+			      (i == 0 && joined == OFFLOAD_HEADER + OPTIONS + DATA + 1333));
+		}
+	}
+}
+
+/* Swapping two words keeps the checksums right. */
+TEST(only_the_next_segment_of_the_same_stream_is_joined)
+{
+	static const size_t words[] = { INNER + 12, INNER + 16, TCP, TCP + 6, TCP + 8, TCP + 20 };
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+		const size_t other = words[i] + (words[i] == TCP + 6 ? DATA - TCP : 2);
+		uint8_t word[2];
+
+		make_segments();
+		memcpy(word, segments[1] + words[i], 2);
+		memcpy(segments[1] + words[i], segments[1] + other, 2);
+		memcpy(segments[1] + other, word, 2);
+		CHECK_INT(join_segments(), 0);
+	}
+}
