@@ -630,7 +630,7 @@ static void wire_node_parts(struct daemon *d)
 		.helpers = &d->helpers, .program = &d->program };
 	d->network = (struct daemon_network){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .ports = &d->ports,
-		.working = &d->working, .helpers = &d->helpers };
+		.working = &d->working, .helpers = &d->helpers, .node = &d->node };
 	d->firewall = (struct daemon_firewall){
 		.loop = &d->loop, .config = d->config, .problems = &d->problems, .queue = &d->queue,
 		.network = &d->network };
@@ -708,7 +708,7 @@ static void wire_cluster_parts(struct daemon *d)
 	d->cluster.renewal = (struct renewal){
 		.loop = &d->loop, .config = d->config, .server = &d->server, .queue = &d->queue,
 		.process = &d->process, .node = &d->node, .starter = &d->cluster.starter,
-		.links = &d->cluster.links };
+		.links = &d->cluster.links, .network = &d->network };
 	d->cluster.repair = (struct repair){ .process = &d->process, .links = &d->cluster.links };
 	d->cluster.session = (struct own_session){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,

@@ -1,5 +1,6 @@
 /* Implements identity.h. The file contains a magic number, a salt, and then sealed: certificate,
- * key, roots and root key in PEM, each after its length u32 (little endian). */
+ * key, roots and root key in PEM, each after its length u32 (little endian). The tunnel's two seeds
+ * follow; backups and the files of 0.7 lack them, and 0.7 ignores them. */
 #include "applets/store/identity.h"
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +25,8 @@ enum {
 void identity_done(struct identity *t)
 {
 	mem_wipe(&t->identity, sizeof(t->identity));
+	mem_wipe(&t->tunnel_seed, sizeof(t->tunnel_seed));
+	mem_wipe(&t->former_tunnel_seed, sizeof(t->former_tunnel_seed));
 	if (t->root_key.len)
 		mem_wipe((void *)(uintptr_t)t->root_key.data, t->root_key.len);
 	arena_done(&t->arena);
@@ -92,6 +95,29 @@ static int take_own(struct identity *t, struct slice key, struct errmsg *msg)
 	return 0;
 }
 
+static void derive_tunnel_seeds(struct identity *t)
+{
+	static const uint8_t no_salt[SEAL_SALT_LEN];
+	struct seal_key own;
+
+	_Static_assert(sizeof(own) == sizeof(t->identity.key), "both are random bytes");
+	memcpy(own.bytes, t->identity.key, sizeof(own));
+	seal_derive(&own, no_salt, "swarmbox tunnel seed", &t->tunnel_seed);
+	t->former_tunnel_seed = t->tunnel_seed;
+	mem_wipe(&own, sizeof(own));
+}
+
+void identity_inherit(struct identity *next, const struct identity *from)
+{
+	if (strcmp(next->tls_info.cert_issuer_public_key,
+		   from->tls_info.cert_issuer_public_key) != 0) {
+		next->former_tunnel_seed = from->tunnel_seed;
+		return;
+	}
+	next->tunnel_seed = from->tunnel_seed;
+	next->former_tunnel_seed = from->former_tunnel_seed;
+}
+
 int identity_take(struct identity *t, struct slice chain, struct slice key, struct slice roots,
 		  struct slice root_key, struct errmsg *msg)
 {
@@ -107,6 +133,8 @@ int identity_take(struct identity *t, struct slice chain, struct slice key, stru
 		err = parse_roots(t, msg);
 	if (err < 0)
 		identity_done(t);
+	else
+		derive_tunnel_seeds(t);
 	return err;
 }
 
@@ -309,6 +337,8 @@ int identity_save(const struct identity *t, const struct datadir *dir, struct er
 	buf_init(&text, FILE_MAX);
 	buf_init(&file, FILE_MAX + HEAD_LEN + SEAL_TAG_LEN);
 	identity_build(t, &text);
+	buf_add(&text, t->tunnel_seed.bytes, SEAL_KEY_LEN);
+	buf_add(&text, t->former_tunnel_seed.bytes, SEAL_KEY_LEN);
 	entropy_fill(salt, sizeof(salt));
 	seal_derive(&dir->key, salt, PURPOSE, &key);
 	buf_add_str(&file, MAGIC);
@@ -356,8 +386,13 @@ int identity_parse(struct identity *t, struct slice text)
 		text.data += 4 + n;
 		text.len -= 4 + n;
 	}
-	return identity_take(t, parts[0], parts[1], parts[2], parts[3], NULL) < 0 ? ERR_CORRUPT :
-										    0;
+	if (identity_take(t, parts[0], parts[1], parts[2], parts[3], NULL) < 0)
+		return ERR_CORRUPT;
+	if (text.len >= 2 * SEAL_KEY_LEN) {
+		memcpy(t->tunnel_seed.bytes, text.data, SEAL_KEY_LEN);
+		memcpy(t->former_tunnel_seed.bytes, text.data + SEAL_KEY_LEN, SEAL_KEY_LEN);
+	}
+	return 0;
 }
 
 int identity_unseal(struct identity *t, const struct seal_key *key, struct buf *file)

@@ -25,6 +25,9 @@ struct identity {			/* read */
 					 * fields point to */
 	struct slice root_key;		/* PEM; only in a founder until its swarm exists, else
 					 * empty */
+	/* The source of the node's key for encrypted networks, and the source before the last change
+	 * of the issuer. Renewals keep both (identity_inherit). */
+	struct seal_key tunnel_seed, former_tunnel_seed;
 	struct arena arena;
 	struct identity *older;		/* for the owner's use */
 	uint64_t until_ms;
@@ -46,6 +49,10 @@ int identity_take(struct identity *t, struct slice chain, struct slice key, stru
 /* Copies the certificate and key, but with other roots, in PEM. Errors as identity_take. */
 int identity_with_roots(struct identity *t, const struct identity *from, struct slice roots,
 			struct errmsg *msg);
+/* Gives `next` the tunnel's seeds of the identity that it replaces: a node that missed a new key
+ * would be cut off. Only with another issuer does `next` keep its own, as the old one may be
+ * stolen. */
+void identity_inherit(struct identity *next, const struct identity *from);
 /* Creates a new swarm's root, and a manager's certificate for this node. */
 int identity_found(struct identity *t, const char *node_id, const char *swarm_id, int64_t now_s,
 		   struct errmsg *msg);

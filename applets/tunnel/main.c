@@ -45,7 +45,7 @@ struct tunnel_app {
 	int err;			/* why the process has stopped, */
 	struct errmsg why;		/* and in words */
 	struct loop_timer tick, attempt, review;
-	struct noise_key secret;	/* until the tunnel has it */
+	struct noise_key secrets[2];	/* for tunnel_init */
 	struct buf saved;		/* the file of the peers' endpoints */
 	struct packets packets;
 };
@@ -145,7 +145,7 @@ static void publish_key(struct tunnel_app *app)
 	struct buf text;
 
 	buf_init(&text, 128);
-	base64_encode((struct slice){ (char *)&app->tunnel.identity.open, NOISE_KEY_LEN }, &text);
+	base64_encode((struct slice){ (char *)app->tunnel.next.open.bytes, NOISE_KEY_LEN }, &text);
 	if (app->tunnel.is_behind_nat && app->nearby) {
 		ipv4_format(app->nearby, nearby);
 		buf_printf(&text, "@%s", nearby);
@@ -271,8 +271,8 @@ static void init_tunnel(struct tunnel_app *app)
 {
 	app->tunnel.random = entropy_fill;
 	app->tunnel.note = note_peer;
-	tunnel_init(&app->tunnel, &app->secret);
-	mem_wipe(&app->secret, sizeof(app->secret));
+	tunnel_init(&app->tunnel, &app->secrets[0], &app->secrets[1]);
+	mem_wipe(app->secrets, sizeof(app->secrets));
 	follow_wall_clock(&app->tunnel);
 	app->tick = (struct loop_timer){ .call = on_tick, .context = app };
 	app->review = (struct loop_timer){ .call = on_review, .context = app };
@@ -347,12 +347,13 @@ static int start_tunnel(struct tunnel_app *app, struct errmsg *msg)
 static int get_secret(struct tunnel_app *app, int is_on_stdin, struct errmsg *msg)
 {
 	if (!is_on_stdin) {
-		entropy_fill(&app->secret, sizeof(app->secret));
+		entropy_fill(&app->secrets[0], sizeof(app->secrets[0]));
+		app->secrets[1] = app->secrets[0];
 		return 0;
 	}
-	if (pread(STDIN_FILENO, &app->secret, sizeof(app->secret), 0) != NOISE_KEY_LEN)
+	if (pread(STDIN_FILENO, app->secrets, sizeof(app->secrets), 0) != 2 * NOISE_KEY_LEN)
 		return errmsg_set(msg, ERR_INVALID, "--key-stdin needs a file of %d bytes as input",
-				  NOISE_KEY_LEN);
+				  2 * NOISE_KEY_LEN);
 	return 0;
 }
 
@@ -360,7 +361,7 @@ static const struct option tunnel_options[] = {
 	{ "netmap", 0, OPTION_STRING, "file", NULL, "File with the nodes; reread when it changes",
 	  offsetof(struct tunnel_options, netmap), NULL },
 	{ "key-stdin", 0, OPTION_FLAG, NULL, NULL,
-	  "Read the private key from the input, instead of making one",
+	  "Read the private key and the former key from the input",
 	  offsetof(struct tunnel_options, key_stdin), NULL },
 	{ .name = NULL },
 };

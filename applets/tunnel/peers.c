@@ -24,12 +24,13 @@ struct saved_endpoint {
 
 _Static_assert(sizeof(struct saved_endpoint) == TUNNEL_SAVED_BYTES, "other versions read it");
 
-void tunnel_init(struct tunnel *t, const struct noise_key *secret)
+void tunnel_init(struct tunnel *t, const struct noise_key *secret, const struct noise_key *former)
 {
 	t->next_ms = UINT64_MAX;
 	t->nat_ms = TUNNEL_NAT_MS;
 	map_init(&t->peers);
-	noise_identity(&t->identity, secret);
+	noise_identity(&t->next, secret);
+	noise_identity(&t->identity, former);
 }
 
 /* Tells the kernel's WireGuard about a peer. endpoint: where it is, if that is new. */
@@ -39,9 +40,10 @@ static void tell_kernel_peer(struct tunnel *t, const struct tunnel_peer *p, stru
 	static const struct noise_key none;
 
 	if (t->tell && memcmp(&p->key, &none, sizeof(none)) != 0)
-		t->tell(t->context, &(struct device_peer){
-			p->key.bytes, is_removed, endpoint, p->endpoint.port, p->address,
-			t->is_behind_nat ? (uint16_t)(t->nat_ms / 1000) : 0 });
+		t->tell(t->context,
+			&(struct device_peer){
+				p->key.bytes, is_removed, endpoint, p->endpoint.port, p->address,
+				t->is_behind_nat ? (uint16_t)(t->nat_ms / 1000) : 0 });
 }
 
 static void forget_peer(struct tunnel *t, struct tunnel_peer *p)
@@ -65,6 +67,7 @@ void tunnel_done(struct tunnel *t)
 	mem_free(t->slots);
 	map_done(&t->peers);
 	mem_wipe(&t->identity, sizeof(t->identity));
+	mem_wipe(&t->next, sizeof(t->next));
 }
 
 static struct tunnel_peer *add_peer(struct tunnel *t, uint32_t address)
@@ -151,6 +154,30 @@ static void set_peer(struct tunnel *t, const struct netmap_node *node, struct ip
 		contact_peer(t, p, now_ms);
 }
 
+static int lists_key(const struct netmap_node *node, const struct noise_key *wanted)
+{
+	struct noise_key key;
+	uint32_t nearby;
+
+	return node && node->key && parse_peer_key(node->key, &key, &nearby) == 0 &&
+	       memcmp(&key, wanted, sizeof(key)) == 0;
+}
+
+/* The other nodes have ceased to know the former key. Behind NAT, the node must contact those that
+ * have forgotten where it is. */
+static void use_next_key(struct tunnel *t, uint64_t now_ms)
+{
+	if (memcmp(&t->identity.open, &t->next.open, sizeof(t->next.open)) == 0)
+		return;
+	t->identity = t->next;
+	for (uint32_t i = 0; i < t->slot_count; i++) {
+		if (t->slots[i] && t->is_behind_nat && !t->tell) {
+			t->slots[i]->is_key_new = 1;
+			set_timer(t, t->slots[i], TIMER_NAT, now_ms);
+		}
+	}
+}
+
 /* The swarm's heartbeat does not count: only the operator knows how soon this router forgets. */
 static void set_nat_period(struct tunnel *t, uint32_t heartbeat_ms, uint64_t now_ms)
 {
@@ -170,6 +197,8 @@ void tunnel_nodes(struct tunnel *t, const struct netmap *record, uint64_t now_ms
 	const struct netmap_node *own = netmap_find_node(record, record->node);
 
 	set_nat_period(t, own ? own->heartbeat_s * 1000U : 0, now_ms);
+	if (!lists_key(own, &t->identity.open))
+		use_next_key(t, now_ms);
 	t->round++;
 	t->listed = own ? netmap_main_address(own) : IP_ANY_V4;
 	t->needs_ipv6 = 0;

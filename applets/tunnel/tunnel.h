@@ -56,7 +56,8 @@ struct tunnel {
 	void (*note)(const char *node_id, int is_silent);
 	uint64_t epoch_ms;		/* the Unix time at which now_ms was 0; it may only grow */
 
-	struct noise_identity identity;	/* read */
+	struct noise_identity next;	/* read `open`: the public key for the managers */
+	struct noise_identity identity;	/* read: in use; see tunnel_init */
 	struct ip listed;		/* read: this node's main address in the netmap, if any */
 	int needs_ipv6;			/* read: a node is reached by IPv6 */
 	uint64_t next_ms;		/* read: call tunnel_tick then; UINT64_MAX: never */
@@ -77,8 +78,9 @@ struct tunnel {
 	uint64_t cookie_ms;		/* the secret is renewed then */
 };
 
-/* Initialises everything but the first seven fields. secret: random bytes, the node's key. */
-void tunnel_init(struct tunnel *t, const struct noise_key *secret);
+/* Initialises everything but the first seven fields. secret: random bytes, the node's key. former:
+ * its key before that, or the same. The tunnel uses that key as long as the netmap lists it. */
+void tunnel_init(struct tunnel *t, const struct noise_key *secret, const struct noise_key *former);
 void tunnel_done(struct tunnel *t);
 /* Takes the netmap's record of all nodes: adds, changes and removes peers. */
 void tunnel_nodes(struct tunnel *t, const struct netmap *record, uint64_t now_ms);

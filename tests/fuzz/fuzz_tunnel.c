@@ -119,7 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			.send = keep_datagram, .deliver = check_packet, .random = fill_bytes,
 			.context = &ends[i] } };
 		fill_bytes(&secret, sizeof(secret));
-		tunnel_init(&ends[i].tunnel, &secret);
+		tunnel_init(&ends[i].tunnel, &secret, &secret);
 	}
 	share_keys(ends);
 	while (size) {

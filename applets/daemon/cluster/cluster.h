@@ -145,6 +145,7 @@ struct renewal {
 	struct own_node *node;
 	struct starter *starter;
 	struct links *links;
+	struct daemon_network *network;
 	struct loop_timer timer;
 	struct enrol enrol;
 	uint64_t id; /* of the request to this node's own manager; 0 = none */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/events/events.h"
+#include "applets/daemon/network/network.h"
 #include "applets/daemon/node/own_node.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -171,6 +172,7 @@ static void take_answer(struct renewal *r, struct slice body)
 	} else {
 		log_printf(LOG_INFO, "this node has a new certificate");
 		r->config->node.error = NULL;
+		network_follow_tunnel_key(r->network);
 	}
 }
 

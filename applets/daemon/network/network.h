@@ -29,6 +29,7 @@ struct daemon_network {
 	struct ports *ports;
 	struct working *working;
 	struct helpers *helpers;
+	const struct own_node *node;
 	struct netlink_watch links_watch;
 	int rules_fd; /* of netlink_send_kept */
 	struct connections connections;
@@ -74,6 +75,8 @@ void network_done(struct daemon_network *n);
 /* Starts the tunnel if the last daemon needed one, and it has ended since: the worker asks for it
  * only when it has a netmap. */
 void network_resume_tunnel(struct daemon_network *n);
+/* Replaces a tunnel whose key is not that of the node's identity. */
+void network_follow_tunnel_key(struct daemon_network *n);
 /* Carries out EFFECT_TUNNEL. */
 void network_tunnel(struct daemon_network *n, int is_needed);
 

@@ -2,58 +2,83 @@
  * Starts and stops the tunnel's process, and gives it the node's private key. Implements that part
  * of network.h.
  *
- * The key is derived from the data folder's key and the node's id. So no file has it, and it is the
- * same after a crash, an upgrade and a boot: the other nodes know it without a manager. It is not
- * rotated, because a node that missed the new key would be cut off. The keys that encrypt packets
- * come from WireGuard's handshakes, and last for minutes.
+ * The key is derived from a seed in the node's identity, and from its id. So it is the same after a
+ * crash, an upgrade and a boot: the other nodes know it without a manager. Only a new root of the
+ * swarm replaces it. The process also gets the former key, which it uses until the managers have
+ * distributed the new one. The keys for packets come from handshakes, and last for minutes.
  */
-#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include "applets/daemon/host/capture.h"
-#include "applets/daemon/host/config.h"
 #include "applets/daemon/network/network.h"
+#include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/processes.h"
-#include "applets/daemon/working/working.h"
-#include "applets/store/datadir.h"
 #include "base/mem.h"
+#include "codec/base64.h"
+#include "crypt/noise.h"
 #include "io/helper.h"
 #include "io/log.h"
 #include "io/spawn.h"
 
-/* Returns a file in memory that has the key, or -1. */
-static int open_private_key(const struct daemon_network *n)
+/* A clone that has become another node has the same seed. */
+static void derive_private_key(const struct daemon_network *n, const struct seal_key *seed,
+			       struct noise_key *out)
 {
 	static const uint8_t no_salt[SEAL_SALT_LEN];
-	char purpose[sizeof("swarmbox tunnel ") + ID_LEN];
 	struct seal_key key;
-	int fd = capture_open();
 
-	(void)snprintf(purpose, sizeof(purpose), "swarmbox tunnel %s", n->config->node.node_id);
-	seal_derive(&n->working->dir->key, no_salt, purpose, &key);
-	if (fd >= 0 && write(fd, key.bytes, sizeof(key.bytes)) != (ssize_t)sizeof(key.bytes)) {
-		close(fd);
-		fd = -1;
-	}
+	seal_derive(seed, no_salt, n->config->node.node_id, &key);
+	memcpy(out->bytes, key.bytes, sizeof(out->bytes));
 	mem_wipe(&key, sizeof(key));
-	return fd;
 }
 
-static void prepare_private_key(struct daemon_network *n)
+/* Gives the next processes a file in memory with both keys as their input. */
+static void prepare_private_keys(struct daemon_network *n)
 {
 	static const char *argv[] = { "swarmbox", "tunnel", "--netmap", NULL, "--key-stdin", NULL };
 	struct helper_process *p = &n->helpers->tunnel;
+	struct noise_key keys[2];
 
+	derive_private_key(n, &n->node->trust->tunnel_seed, &keys[0]);
+	derive_private_key(n, &n->node->trust->former_tunnel_seed, &keys[1]);
 	if (p->argv)
-		return;
-	p->input = open_private_key(n);
-	if (p->input < 0) {
-		log_printf(LOG_WARNING, "no file in memory for the tunnel's key: each new process "
-					"makes its own, which only a manager can distribute");
-		return;
-	}
+		close(p->input);
 	argv[3] = p->netmap;
 	p->argv = argv;
 	p->output = SPAWN_OURS;
+	p->input = capture_open();
+	if (p->input < 0 || write(p->input, keys, sizeof(keys)) != (ssize_t)sizeof(keys)) {
+		log_printf(LOG_WARNING, "no file in memory for the tunnel's key: each new process "
+					"makes its own, which only a manager can distribute");
+		close(p->input);
+		p->argv = NULL;
+	}
+	mem_wipe(keys, sizeof(keys));
+}
+
+static bool has_published_own_key(const struct daemon_network *n)
+{
+	struct noise_identity own;
+	struct noise_key secret;
+	struct buf text;
+
+	derive_private_key(n, &n->node->trust->tunnel_seed, &secret);
+	noise_identity(&own, &secret);
+	buf_init(&text, sizeof(n->tunnel_key));
+	base64_encode((struct slice){ (const char *)own.open.bytes, NOISE_KEY_LEN }, &text);
+	const bool is_own = slice_has_prefix(slice_of(n->tunnel_key), buf_str(&text));
+
+	buf_done(&text);
+	mem_wipe(&own, sizeof(own));
+	mem_wipe(&secret, sizeof(secret));
+	return is_own;
+}
+
+void network_follow_tunnel_key(struct daemon_network *n)
+{
+	prepare_private_keys(n);
+	if (!has_published_own_key(n))
+		helper_process_replace(&n->helpers->tunnel);
 }
 
 /* The file of the public key exists while the node needs a tunnel. */
@@ -67,7 +92,7 @@ void network_resume_tunnel(struct daemon_network *n)
 	struct helper_process *p = &n->helpers->tunnel;
 	char path[HELPER_PATH_MAX];
 
-	prepare_private_key(n);
+	network_follow_tunnel_key(n);
 	/* The process of another version stays until a manager answers: its key may differ. */
 	if (helper_process_find(n->config->run_dir, p->applet))
 		return;
@@ -82,7 +107,7 @@ void network_tunnel(struct daemon_network *n, int is_needed)
 	char path[HELPER_PATH_MAX];
 
 	if (is_needed) {
-		prepare_private_key(n);
+		prepare_private_keys(n);
 		helper_process_start(p);
 		return;
 	}

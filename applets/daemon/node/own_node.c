@@ -150,6 +150,8 @@ static void free_older(struct identity *t, uint64_t now_ms)
 int links_trust(struct own_node *n, struct identity *next, struct errmsg *msg)
 {
 	struct event look = { .kind = EVENT_TIMER };
+
+	identity_inherit(next, n->trust);
 	int err = identity_save(next, &n->dir, msg);
 
 	if (err < 0) {

@@ -49,10 +49,15 @@ static void on_helper_proven(struct loop_timer *t)
 static void restart_helper(struct helper_process *p, const char *how, int number)
 {
 	uint64_t now_ms = loop_now_ms(p->loop), next_ms = p->started_ms + RESTART_MS;
+	const int was_replaced = p->is_replaced;
 
-	p->pid = 0;
+	p->pid = p->is_replaced = 0;
 	if (p->is_stopped)
 		return;
+	if (was_replaced) {
+		loop_timer_set(p->loop, &p->restart, now_ms + 1);
+		return;
+	}
 	/* No log line yet: the signal that has ended it may be on its way to the daemon, too. */
 	snprintf(p->ending, sizeof(p->ending), "%s %d", how, number);
 	count_helper_end(p, p->ending);
@@ -222,6 +227,11 @@ void helper_process_release(struct helper_process *p)
 	p->is_stopped = 1;
 	if (p->loop)
 		loop_timer_clear(p->loop, &p->restart);
+}
+
+void helper_process_replace(struct helper_process *p)
+{
+	p->is_replaced = p->pid > 0 && kill(p->pid, SIGTERM) == 0;
 }
 
 void helper_process_notify(struct helper_process *p)

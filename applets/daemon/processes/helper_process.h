@@ -44,6 +44,7 @@ struct helper_process {
 	uint64_t started_ms;
 	pid_t pid;		/* 0: none runs */
 	int is_stopped;		/* do not start it again */
+	int is_replaced;	/* its end is wanted, and so is its next start */
 	int failure;		/* read: waitpid's status of its last unwanted end, or 0 */
 };
 
@@ -56,6 +57,8 @@ void helper_process_start(struct helper_process *p);
 void helper_process_adopt(struct helper_process *p);
 /* Leaves the process running, but does not start it again. */
 void helper_process_release(struct helper_process *p);
+/* Ends the process, if it runs, and then starts another. */
+void helper_process_replace(struct helper_process *p);
 /* Sends SIGHUP, if the process runs. */
 void helper_process_notify(struct helper_process *p);
 /* Sends SIGTERM, also to a process that was not adopted, and does not wait: the helper's open

@@ -88,10 +88,14 @@ ticks() { in_task 2 grep -c tick /ticks; }
 has_more_ticks() { [ "$(ticks)" -gt "$1" ]; }
 goes_on() { eventually 3 has_more_ticks $(($(ticks) + 5)); }
 check "a long connection" eventually 5 has_more_ticks 0
-stores_keys() { x "$1" test /var/lib/swarmbox/assignments -nt /run/swarmbox/netmap.json.lines; }
-for i in 2 3; do check "host $i has stored its netmap" eventually 5 stores_keys $i; done
-keys=$(key 2 && key 3)
 both_keys() { key 2 && key 3; }
+keys=$(both_keys)
+listed_key() { x "$1" grep '"key"' /run/swarmbox/netmap.json | tail -n 1 | grep -F "$(key "$2")"; }
+has_new_key() { ! grep -qF "$(key "$1")" <<<"$keys" && listed_key 2 "$1" && listed_key 3 "$1"; }
+check "the swarm gets a new root" sb 1 swarm ca --rotate
+for i in 2 3; do check "  and host $i's tunnel a new key" eventually 10 has_new_key $i; done
+check "  the connection goes on" goes_on
+keys=$(both_keys)
 check "the nodes' keys differ" not is "$(key 2)" key 3
 
 check "the manager ends" sb_kill 1
@@ -103,7 +107,7 @@ check "a daemon crashes" sb_signal 2 KILL "$DAEMON"
 check "  the connection goes on" goes_on
 x 2 mv /var/lib/swarmbox/assignments /run/assignments # so that the node knows as little as an ordinary one
 check "then its tunnel, too" sb_kill 2
-check "  the daemon starts" sb 2 worker --foreground=false
+check "  the daemon starts" x 2 sh -c 'setsid -f "$0" worker --foreground >/dev/null 2>&1' "$SWARMBOX"
 check "  the connection goes on" goes_on
 x 2 sh -c 'mv /run/assignments /var/lib/swarmbox/assignments && sync'
 

@@ -15,7 +15,7 @@ exchange() {
 	PATH=$LAB_TMP/bin:$PATH timeout 400 unshare -n -m -p -f --kill-child --mount-proc \
 		sh "$here/../wireguard" "$@"
 }
-check "wireguard-go answers, also in renewed sessions" has "^all packets were answered" exchange go 200
+check "wireguard-go answers, also in renewed sessions and after a crash" has "^all packets were answered" exchange go 200
 
 # A machine with Debian's kernel, busybox, ip and our program.
 make_machine() {
@@ -50,7 +50,7 @@ run_machine() {
 }
 if make_machine >"$LAB_TMP/make" 2>&1; then
 	run_machine >"$LAB_TMP/console" 2>&1 </dev/null
-	check "Linux answers" has "^all packets were answered" cat "$LAB_TMP/console"
+	check "Linux answers, also after a crash at either end" has "^all packets were answered" cat "$LAB_TMP/console"
 	check "  and its tunnel has its own user, NET_ADMIN and a filter" \
 		has "^its rights: 65521 0000000000001000 2 " cat "$LAB_TMP/console"
 	check "  and reports a peer that has stopped answering" has "^its problems: handshake a" cat "$LAB_TMP/console"

@@ -25,6 +25,7 @@ struct station {
 	int is_hidden;			/* behind NAT: hears only those that it has sent to */
 	int has_sent_to[NODES];
 	uint16_t heartbeat_s;
+	const struct noise_key *listed;	/* by the managers; NULL: its newest key */
 	uint32_t got;			/* packets */
 	char last[PACKET];		/* the newest one's text */
 };
@@ -108,9 +109,11 @@ static void distribute_keys(int count)
 	struct netmap map = { .id = "", .nodes = nodes, .node_count = (uint32_t)count };
 
 	for (int i = 0; i < count; i++) {
+		const struct noise_key *key =
+			stations[i].listed ? stations[i].listed : &stations[i].tunnel.next.open;
+
 		buf_init(&keys[i], 64);
-		base64_encode((struct slice){ (char *)&stations[i].tunnel.identity.open,
-					      NOISE_KEY_LEN }, &keys[i]);
+		base64_encode((struct slice){ (const char *)key, NOISE_KEY_LEN }, &keys[i]);
 		nodes[i] = (struct netmap_node){ .id = ids[i], .key = buf_str(&keys[i]),
 						 .address = ip_v4(stations[i].at.address) };
 		nodes[i].heartbeat_s = stations[i].heartbeat_s;
@@ -136,7 +139,7 @@ static void start_station(int i)
 	s->tunnel = (struct tunnel){ .send = put_on_wire, .deliver = take_packet,
 				     .random = invent_bytes, .context = s };
 	s->at = (struct tunnel_endpoint){ ip_of_v4(FIRST_ADDRESS + (uint32_t)i), TUNNEL_PORT };
-	tunnel_init(&s->tunnel, &secret);
+	tunnel_init(&s->tunnel, &secret, &secret);
 }
 
 static void start_stations(void)
@@ -230,7 +233,7 @@ TEST(a_removed_node_that_ignores_the_managers_is_not_heard)
 	stop_stations();
 }
 
-/* Each node makes a new key in turn, as one of 0.7 does, and uses it once the others know it. */
+/* Each node makes a new key in turn, and uses it once the others know it. */
 TEST(new_keys_lose_no_packet)
 {
 	struct noise_key secret;
@@ -246,7 +249,7 @@ TEST(new_keys_lose_no_packet)
 		if (i % 700 != 300)
 			continue;
 		invent_bytes(&secret, sizeof(secret));
-		noise_identity(&stations[i / 700 % 2].tunnel.identity, &secret);
+		noise_identity(&stations[i / 700 % 2].tunnel.next, &secret);
 		distribute_keys(NODES);
 	}
 	CHECK_INT(stations[0].got, sent);
@@ -566,7 +569,7 @@ static void restart_station(int i, struct slice saved, uint64_t epoch_ms)
 	tunnel_done(t);
 	*t = (struct tunnel){ .send = put_on_wire, .deliver = take_packet, .random = invent_bytes,
 			      .context = &stations[i], .epoch_ms = epoch_ms };
-	tunnel_init(t, &secret);
+	tunnel_init(t, &secret, &secret);
 	now_ms += 100;
 	distribute_keys(NODES);
 	tunnel_resume(t, saved, now_ms);
@@ -603,6 +606,33 @@ TEST(a_new_process_finds_a_node_behind_nat_where_the_last_one_has_heard_it)
 		CHECK_STR(stations[2].last, has_file ? "inside" : "");
 	}
 	buf_done(&saved);
+	stop_stations();
+}
+
+/* The second node has made a new key, and starts again before a manager has distributed it. */
+TEST(a_new_process_uses_the_former_key_while_the_netmap_lists_it)
+{
+	struct tunnel *t = &stations[1].tunnel;
+	const struct noise_key secret = { { 9, 9 } };
+	struct noise_identity fresh;
+
+	start_stations();
+	noise_identity(&fresh, &secret);
+	const struct noise_identity former = t->identity;
+
+	tunnel_done(t);
+	*t = (struct tunnel){ .send = put_on_wire, .deliver = take_packet, .random = invent_bytes,
+			      .context = &stations[1] };
+	tunnel_init(t, &secret, &former.secret);
+	for (int is_distributed = 0; is_distributed < 2; is_distributed++) {
+		stations[1].listed = is_distributed ? NULL : &former.open;
+		distribute_keys(NODES);
+		pass_time(TUNNEL_REJECT_MS);
+		send_text(1, 0, is_distributed ? "new key" : "former key");
+		run_wire();
+		CHECK_STR(stations[0].last, is_distributed ? "new key" : "former key");
+	}
+	CHECK(memcmp(&t->identity, &fresh, sizeof(fresh)) == 0);
 	stop_stations();
 }
 

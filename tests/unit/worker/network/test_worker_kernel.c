@@ -214,8 +214,9 @@ static struct tunnel_effects run_encrypted(struct worker *w, const char *nodes)
 		data_plane_begin(&w->plane);
 		data_plane_record(&w->plane, slice_of(nodes));
 		data_plane_record(&w->plane,
-				  SLICE("{\"id\":\"S\",\"networks\":[{\"id\":\"NET1\",\"name\":\"a\","
-					"\"subnet\":\"10.0.1.0/24\",\"encrypted\":true}]}"));
+				  SLICE("{\"id\":\"S\",\"networks\":[{\"id\":\"NET1\","
+					"\"name\":\"a\",\"subnet\":\"10.0.1.0/24\","
+					"\"encrypted\":true}]}"));
 		data_plane_end(&w->plane);
 	}
 	effects_reset(w->step.fx);
