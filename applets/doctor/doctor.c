@@ -23,6 +23,7 @@
 #include "io/netlink.h"
 #include "io/output.h"
 #include "io/sock.h"
+#include "model/encryption.h"
 #include "net/device.h"
 #include "net/nft.h"
 
@@ -33,6 +34,7 @@ static const char *const check_devices[] = { DEVICE, DEVICE "6", DEVICE "t" };
 
 /* The two ways between nodes. A packet names its way; that of level 6 has only zeros there. */
 enum way { WAY_PLAIN, WAY_TUNNEL, WAYS };
+static const char *const way_names[WAYS] = { PATH_PLAIN, PATH_TUNNEL };
 
 enum {
 	TRIES_MAX = 500,
@@ -169,7 +171,8 @@ void doctor_check_kernel(struct buf *found)
 
 static size_t large_bytes_of(const struct doctor *d, const struct peer *p, enum way way)
 {
-	if (way == WAY_TUNNEL)
+	/* After a switch, the tunnel must carry the packets of plain VXLAN's MTU. */
+	if (way == WAY_TUNNEL && (!d->checks[WAY_PLAIN] || d->plane.nodes.encrypts))
 		return data_plane_mtu(&d->plane, ETHERNET_MTU, 1, 0);
 	return ip_family(p->path) == IP_V4 ? LARGE_BYTES : LARGE_BYTES - IPV6_MORE_BYTES;
 }
@@ -478,7 +481,7 @@ static void run_tries(struct doctor *d, int device)
 static void report_silent_tunnel(const char *check, const struct peer *p)
 {
 	if (tunnel_needs_check_device() == TUNNEL_LACKS_NOTHING)
-		output_printf(OUTPUT_OUT, "%s %s\n", check, p->id);
+		output_printf(OUTPUT_OUT, "%s %s\t" PATH_TUNNEL "\n", check, p->id);
 	else
 		output_printf(OUTPUT_OUT, "tun\n");
 }
@@ -494,9 +497,9 @@ static void report_packets(const struct doctor *d, const struct peer *p)
 		if (!d->checks[way] || p->heard_large[way])
 			continue;
 		if (p->heard_small[way])
-			output_printf(OUTPUT_OUT, "mtu %s\n", p->id);
+			output_printf(OUTPUT_OUT, "mtu %s\t%s\n", p->id, way_names[way]);
 		else if (way == WAY_PLAIN)
-			output_printf(OUTPUT_OUT, "udp %s\n", p->id);
+			output_printf(OUTPUT_OUT, "udp %s\t" PATH_PLAIN "\n", p->id);
 		else
 			report_silent_tunnel("handshake", p);
 	}
@@ -515,6 +518,10 @@ static void report_container(const struct try *t)
 
 static void report_problems(const struct doctor *d, int device)
 {
+	for (enum way way = WAY_PLAIN; way < WAYS && device >= 0; way++) {
+		if (d->checks[way])
+			output_printf(OUTPUT_OUT, "checked %s\n", way_names[way]);
+	}
 	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++)
 		report_packets(d, &d->peers[i]);
 	for (uint32_t i = 0; i < d->try_count; i++) {

@@ -16,6 +16,9 @@
  *	bridge				this kernel lacks br_netfilter
  *	clock				the clock is not set
  *
+ * A tab and the path (PATH_PLAIN or PATH_TUNNEL) end the lines about a node's packets. A line
+ * "checked PATH" stands for each path that was checked.
+ *
  * The worker adds what it knows itself (worker/streams/log_streams.c). `swarmbox doctor` makes the
  * last four checks and those of doctor_host.c. applets/network/doctor.c puts all into words.
  */

@@ -4,6 +4,7 @@
 #include "applets/cli/objects.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
+#include "model/encryption.h"
 #include "model/level.h"
 #include "model/node.h"
 #include "model/settings.h"
@@ -91,8 +92,9 @@ static void put_swarm(struct arena *a, struct buf *out, const struct json *swarm
 		buf_printf(out, "  ClusterID: %s\n  Managers: %lld\n  Nodes: %lld\n", c.meta.id,
 			member_number(swarm, "Managers"), member_number(swarm, "Nodes"));
 	if (is_manager && json_type(json_get(swarm, "Cluster")) == JSON_OBJECT)
-		buf_printf(out, "  Level: %u%s\n", level_of_number(c.level),
-			   cluster_holds_level(&c.spec) ? " (held)" : "");
+		buf_printf(out, "  Level: %u%s\n  Encryption: %s\n", level_of_number(c.level),
+			   cluster_holds_level(&c.spec) ? " (held)" : "",
+			   encryption_is_on(&c) ? "on" : "off");
 	print_list_setting(out, &c, "Route Defaults", ROUTE_DEFAULTS_LABEL);
 	print_list_setting(out, &c, "Traefik Labels", TRAEFIK_LABELS_LABEL);
 	print_list_setting(out, &c, "Traefik Configs", TRAEFIK_CONFIG_LABEL);

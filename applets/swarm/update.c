@@ -3,6 +3,7 @@
  * as received, unknown members too, and changes only the requested members.
  */
 #include "applets/cli/objects.h"
+#include "applets/swarm/encryption.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 #include "model/settings.h"
@@ -154,7 +155,7 @@ int swarm_hold_level(struct cli *cli, struct errmsg *msg)
 
 /* ---- swarm update ------------------------------------------------------------------ */
 
-enum { EDITS_MAX = 8 + WEB_SETTINGS_MAX };	/* one for each option */
+enum { EDITS_MAX = 9 + WEB_SETTINGS_MAX };	/* one for each option */
 
 static void add_number(struct swarm_edit **next, const char *section, const char *key,
 		       const struct option_number *n)
@@ -174,6 +175,8 @@ static size_t collect_edits(struct arena *a, const struct update_options *o,
 	for (uint32_t i = 0; i < web.count; i++)
 		*next++ = (struct swarm_edit){ "Labels", web.items[i].key, EDIT_TEXT, 0,
 					       web.items[i].value };
+	if (o->web.encrypts)
+		*next++ = (struct swarm_edit){ "Labels", ENCRYPTION_CHECK_LABEL, EDIT_TEXT, 0, "" };
 	if (o->hold_level)
 		*next++ = hold_edit(o->hold_level == OPTION_YES);
 	if (o->autonomous)
@@ -190,6 +193,25 @@ static size_t collect_edits(struct arena *a, const struct update_options *o,
 	return (size_t)(next - edits);
 }
 
+/* Sends the edits; with --encryption, between the two checks of the paths. Errors as cli_call. */
+static int apply_edits(struct cli *cli, const struct swarm_edit *edits, const struct json **before,
+		       struct errmsg *msg)
+{
+	const int wish = ((const struct update_options *)cli->options)->web.encrypts;
+	const int switches = wish ? encryption_prepare(cli, wish == OPTION_YES, msg) : 0;
+	int err;
+
+	if (switches < 0)
+		return switches;
+	err = swarm_change(cli, edits, ROTATE_NONE, before, msg);
+	if (!switches)
+		return err;
+	if (err == 0)
+		return encryption_verify(cli, wish == OPTION_YES, msg);
+	encryption_cancel(cli);
+	return err;
+}
+
 int swarm_run_update(struct cli *cli)
 {
 	const struct update_options *o = cli->options;
@@ -200,7 +222,7 @@ int swarm_run_update(struct cli *cli)
 
 	if (collect_edits(cli->arena, o, edits) == 0)
 		return cli_usage(cli, "no change is given: use at least one option");
-	if (swarm_change(cli, edits, ROTATE_NONE, &before, &msg) < 0)
+	if (apply_edits(cli, edits, &before, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "Swarm updated.\n");
 	if (o->web.is_on == OPTION_YES)

@@ -15,6 +15,9 @@
 #include "model/node.h"
 
 #define ENCRYPTED_OPTION "encrypted"
+/* The two paths between nodes, in the results of `network doctor`. */
+#define PATH_PLAIN  "plain"
+#define PATH_TUNNEL "tunnel"
 enum { ENCRYPTION_LEVEL = 7 }; /* of the swarm's setting, and of a node that can switch */
 
 /* Returns true if the swarm encrypts all its networks. cluster: may be NULL, as below. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "codec/netmap.h"
 #include "raft/raft.h"
+#include "paths.h"
 #include "scenario.h"
 #include "check_restarts.h"
 #include "check_rollbacks.h"
@@ -642,6 +643,7 @@ static int check_record(struct host *host, const struct map_entry *record, uint3
 		check_explain(why, "a record of %s is wrong", host->name);
 	if (ok && !*map.id)
 		ok = check_tunnel_keys(host, &map, why);
+	ok = ok && paths_are_as_chosen(host, &map, why);
 	for (uint32_t i = 0; i < map.port_count && ok; i++)
 		ok = check_port_backends(host->sim, &map.ports[i], why);
 	*ports += map.port_count;

@@ -21,6 +21,7 @@
 #include "transfers.h"
 #include "migrations.h"
 #include "older_orders.h"
+#include "paths.h"
 #include "versions.h"
 
 enum { LONG_US = 100 * MS };
@@ -282,13 +283,6 @@ static void finish_search(struct host *host, const struct effect_connections *x)
 }
 
 /* The simulated network has no faults of this kind. */
-static void finish_check(struct host *host, const struct effect_check *x)
-{
-	struct event done = { .kind = EVENT_CHECKED, .checked = { .id = x->id } };
-
-	host_deliver(host, 0, WORKER, &done);
-}
-
 /* Each version passes its trial, except "fails-on-HOST". "brittle" lasts until the next trial. */
 static void try_version(struct host *host, struct slice binary)
 {
@@ -669,7 +663,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_TUNNEL: break;
 	case EFFECT_TRANSFER: transfers_effect(host, &x->transfer); break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;
-	case EFFECT_CHECK: finish_check(host, &x->check); break;
+	case EFFECT_CHECK: paths_check(host, &x->check); break;
 	case EFFECT_NODE:
 		if (!x->node.is_stored)
 			nodes_told(host, &x->node);

@@ -11,6 +11,7 @@
 #include "images.h"
 #include "migrations.h"
 #include "older_orders.h"
+#include "paths.h"
 #include "run_steps.h"
 #include "scenario.h"
 #include "transfers.h"
@@ -724,6 +725,9 @@ static const struct {
 	{ "* * encrypt", host_can_encrypt },	/* can or cannot */
 	{ "* loses its devices", devices_are_unplugged },
 	{ "* has only the runtime *", host_gets_runtime },
+	{ "* closes the * path", paths_close },	/* plain or tunnel */
+	{ "* opens all paths", paths_open },
+	{ "the machines show their paths", paths_show },
 	{ "* shows its store", autonomous_show },
 	{ "the store of * is damaged", autonomous_damage },
 	{ "* shows its ports and problems", autonomous_show_ports },

@@ -260,6 +260,7 @@ struct host {
 	int restore_error, dies_restoring, is_full, is_behind_nat, listens;	/* for its jobs */
 	char tunnel_key[32], fences[1024];	/* for its worker_config */
 	const char *encryption_obstacle;	/* likewise */
+	bool has_closed_path[2];	/* its firewall drops plain VXLAN; the tunnel */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */
 	int flush_due;		/* EVENT_FLUSH is requested */

@@ -4,6 +4,7 @@
 #include "applets/manager/api/autonomous.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/encryption.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
@@ -601,7 +602,8 @@ enum api_outcome swarm_update(struct call *c)
 	if (migrate_is_held(c->turn->state) && cluster_holds_level(&cluster.spec))
 		return fail(c, 503, "%s", level_rise_held(c->turn->state, c->turn->arena));
 	if (deployed_check_configs(c, &cluster.spec, NULL) < 0 ||
-	    autonomous_check_swarm(c, &cluster.spec) < 0)
+	    autonomous_check_swarm(c, &cluster.spec) < 0 ||
+	    encryption_check_swarm(c, &cluster.spec) < 0)
 		return API_REPLIED;
 	deployed_choose_traefik(c, &cluster.spec);
 	set_unlock_key(c, &cluster, unlock_key);

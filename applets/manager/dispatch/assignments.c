@@ -584,6 +584,8 @@ static void make_message_lists(struct message *m)
 
 static int needs_node_list(const struct assignments *d, const struct recipient *s)
 {
+	if (d->netmap.checks_both_paths || s->node_list == LIST_SENT_FOR_CHECK)
+		return 1;
 	/* The tasks of a new session may use networks. */
 	return (s->node_list == LIST_NONE && s->dirty.count) || s->networks.count ||
 	       d->netmap.published || d->netmap.nodes.count <= NODES_TOLD_MAX;
@@ -601,6 +603,8 @@ static void tell_record(const struct assignments *d, struct message *m,
 		int is_first = s->node_list == LIST_NONE;
 
 		s->node_list = needs_node_list(d, s) ? LIST_SENT : LIST_HELD_BACK;
+		if (d->netmap.checks_both_paths)
+			s->node_list = LIST_SENT_FOR_CHECK;
 		if (s->node_list == LIST_HELD_BACK && !is_first)
 			return;
 		/* Without any record, lb and dns would keep the netmap of an earlier daemon. */

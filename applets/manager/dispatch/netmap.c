@@ -591,6 +591,7 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		f->all_due |= f->encrypts != map.encrypts;
 		f->encrypts = map.encrypts;
 		map.checks_both_paths = (uint8_t)set.checks_both_paths;
+		f->checks_both_paths = set.checks_both_paths;
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
 		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;

@@ -20,7 +20,8 @@ struct netmap_feed {
 	uint64_t keyring_version;	/* read: counts the changes of these names */
 	uint32_t published;	/* read: number of services with published ports or routes */
 	struct map entries;	/* read: ids of the records' netmap_ipv6_entry -> their number */
-	int encrypts;		/* the swarm's setting, as in the records */
+	int encrypts;		/* private: the swarm's setting, as the records have it */
+	int checks_both_paths;	/* read: as in the record of the nodes */
 	int is_ipv6_open;	/* read: the swarm's setting */
 	uint32_t removed;	/* read: number of records that only remove an earlier one */
 };

@@ -30,7 +30,8 @@ struct recipient {
 	int more_due;		/* the last message was full, so another one must follow, even if
 				 * empty */
 	uint64_t netmap_version;	/* the version sent last; 0 = none */
-	enum { LIST_NONE, LIST_SENT, LIST_HELD_BACK } node_list;	/* the netmap's */
+	/* The netmap's. FOR_CHECK: with checks_both_paths, whose end the node must learn, too. */
+	enum { LIST_NONE, LIST_SENT, LIST_SENT_FOR_CHECK, LIST_HELD_BACK } node_list;
 	struct map tasks;	/* task id -> struct told */
 	int is_doubted;		/* silent since its node has opened another session */
 	struct map pids;	/* task id -> its last reported process, also before it is told */

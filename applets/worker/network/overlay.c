@@ -8,6 +8,7 @@
  */
 #include "applets/worker/network/host.h"
 #include "applets/worker/network/named_ports.h"
+#include "applets/worker/network/oversize.h"
 #include <stdio.h>
 #include <string.h>
 #include "net/fib.h"
@@ -324,8 +325,10 @@ void overlay_run(struct data_plane *d, struct buf *out)
 		free_plane_network(n);
 		d->nodes_due = d->routes_due = d->ports_due = 1;
 	}
-	if (d->links_due)
+	if (d->links_due) {
 		remove_unused(d, out);
+		oversize_widen_tunnel(d, out);
+	}
 	d->links_due = 0;
 }
 

@@ -480,17 +480,39 @@ static uint32_t rounds_to_report(const struct round_suspect *s)
 	return s->kind == PROBLEM_NOT_LISTENING ? ROUNDS_TO_LISTEN : ROUNDS_TO_CONFIRM;
 }
 
+/* Returns true if the node's probes of that kind (gateway_mac) go through the tunnel. */
+static bool is_probed_by_tunnel(const struct data_plane *d, int is_made_for_tunnel)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->bridge && n->is_made_for_tunnel == is_made_for_tunnel)
+			return n->is_encrypted;
+	}
+	return is_made_for_tunnel;
+}
+
+static void plan_silent_visit(struct round_planning *p, const struct netmap_node *node)
+{
+	for (int kind = 0; kind <= 1; kind++) {
+		if (!is_node_silent(p->d, node, kind))
+			continue;
+		const bool is_encrypted = is_probed_by_tunnel(p->d, kind);
+
+		if (!is_encrypted && !has_plain_path(p, node))
+			continue;
+		if (begin_round_visit(p, "", node))
+			add_round_check(p, CHECK_SILENT, 0, "")->is_encrypted = is_encrypted;
+		return;
+	}
+}
+
 static void plan_silent_visits(struct round_planning *p)
 {
 	const struct netmap *all = &p->d->nodes;
 
-	for (uint32_t i = 0; p->d->silent.len && i < all->node_count; i++) {
-		const struct netmap_node *node = &all->nodes[i];
-		bool is_plain = has_plain_path(p, node) && is_node_silent(p->d, node, 0);
-
-		if ((is_plain || is_node_silent(p->d, node, 1)) && begin_round_visit(p, "", node))
-			add_round_check(p, CHECK_SILENT, 0, "")->is_encrypted = !is_plain;
-	}
+	for (uint32_t i = 0; p->d->silent.len && i < all->node_count; i++)
+		plan_silent_visit(p, &all->nodes[i]);
 }
 
 static void plan_suspect_visits(struct round_planning *p)

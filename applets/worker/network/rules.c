@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/named_ports.h"
+#include "applets/worker/network/oversize.h"
 
 enum {
 	ZONES = 65536,
@@ -126,7 +127,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	wanted_begin(&d->rules, &d->rules_of_nodes);
 	want_senders(d, out);
 	isolation_networks(d, out);
-	mss_clamp_networks(d, out);
+	oversize_clamp_mss(d, out);
 	want_gateways(d, taken, 0, out);
 	if (has_network_for_tunnel(d))
 		want_gateways(d, taken, 1, out);

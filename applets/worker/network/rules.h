@@ -62,11 +62,6 @@ void want_element(struct data_plane *d, int family, const struct nft_set *set,
 void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
 		  struct buf *out);
 
-/* ---- mss_clamp.c ---- */
-
-/* Names its chain in the current round, if a network needs it. */
-void mss_clamp_networks(struct data_plane *d, struct buf *out);
-
 /* ---- isolation.c ---- */
 
 /* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */

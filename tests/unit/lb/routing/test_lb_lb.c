@@ -190,6 +190,23 @@ TEST(tasks_of_another_node_are_reached_through_its_lb)
 	lb_done(&w.lb);
 }
 
+TEST(an_encrypted_network_carries_the_connection_to_another_nodes_task)
+{
+	struct netmap_network ingress = { .subnet = 10 << 24, .subnet_bits = 8, .encrypted = 1 };
+	struct world w;
+
+	open_world(&w, 0);
+	w.map.networks = &ingress;
+	w.map.network_count = 1;
+	set_elsewhere(&w, 4, 6);
+	CHECK_INT(first_port(&w)->pool->backend_count, 4);
+	for (int i = 0; i < 4; i++) {
+		CHECK_INT(ip_v4(first_port(&w)->pool->backends[i]->address) >> 24, 10);
+		CHECK_INT(first_port(&w)->pool->backends[i]->port, 80);
+	}
+	lb_done(&w.lb);
+}
+
 TEST(a_forwarded_connection_prefers_local_tasks)
 {
 	struct world w;

@@ -1,6 +1,5 @@
-/* Lowers TCP's maximum segment size in networks that were made for plain VXLAN and now use the
- * tunnel. Their containers keep an MTU that the tunnel cannot carry in one packet. Path MTU
- * discovery handles that, but not for a client whose firewall drops ICMP. */
+/* Implements oversize.h. */
+#include "applets/worker/network/oversize.h"
 #include <endian.h>
 #include <linux/in.h>
 #include <linux/netfilter.h>
@@ -63,13 +62,29 @@ static void add_clamp_chain(struct data_plane *d, struct nft_table table)
 	nft_remove_chain(&d->rules.remove, table, CHAIN);
 }
 
-void mss_clamp_networks(struct data_plane *d, struct buf *out)
+static bool has_too_large_network(const struct data_plane *d)
 {
-	bool is_needed = false;
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		if (is_too_large(e->value))
+			return true;
+	}
+	return false;
+}
 
-	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
-		is_needed |= is_too_large(e->value);
-	if (!is_needed)
+void oversize_widen_tunnel(const struct data_plane *d, struct buf *out)
+{
+	const struct link *tunnel = find_link(d, TUNNEL_INTERFACE);
+
+	if (!tunnel || tunnel->mtu >= ETHERNET_MTU)
+		return;
+	/* The check before a switch sends such packets, too. */
+	if (d->nodes.checks_both_paths || has_too_large_network(d))
+		link_set_mtu(out, tunnel->index, ETHERNET_MTU);
+}
+
+void oversize_clamp_mss(struct data_plane *d, struct buf *out)
+{
+	if (!has_too_large_network(d))
 		return;
 	for (int family = 0; family < d->tables; family++)
 		add_clamp_chain(d, plane_table(family));
