@@ -126,12 +126,7 @@ static void open_port(struct lb_app *app, struct lb_port *p)
 	}
 	p->listener = serve_port(app, p, at.address, fd);
 	(void)lb_explain(p, "");	/* its success is logged below */
-	if (app->has_ufw && !p->pool->members)
-		log_printf(LOG_WARNING, "lb: port %u/%s: open; ufw is on: run 'ufw allow 4789/udp' "
-			   "on each node, or else 'ufw allow %u/%s'", p->at.port, kind, p->at.port,
-			   kind);
-	else
-		log_printf(LOG_INFO, "lb: port %u/%s: open", p->at.port, kind);
+	log_printf(LOG_INFO, "lb: port %u/%s: open", p->at.port, kind);
 }
 
 /* Gives a port at all IPv4 addresses its listener for IPv6. A host may lack that family. */
@@ -406,18 +401,6 @@ static void share_descriptors(struct lb_app *app)
 	app->held_max = at_most(memory / 8, 1 << 30);
 }
 
-static int find_ufw(void)
-{
-	struct buf text;
-	int found;
-
-	buf_init(&text, 4096);
-	found = file_read("/etc/ufw/ufw.conf", 4096, &text, NULL) == 0 &&
-		strstr(buf_str(&text), "\nENABLED=yes");
-	buf_done(&text);
-	return found;
-}
-
 static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 {
 	int err = loop_init(&app->loop, msg);
@@ -438,7 +421,6 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
 	app->has_stats = 1;
 	app->log_fd = STDOUT_FILENO;
-	app->has_ufw = app->options.netmap && find_ufw();
 	map_init(&app->inherited);
 	map_init(&app->sources);
 	map_init(&app->trusts);

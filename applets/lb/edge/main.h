@@ -97,8 +97,6 @@ struct lb_app {
 	struct loop_timer drain, tick, check;
 	uint64_t drain_end_ms;		/* 0: not draining */
 	int has_successor;		/* another lb has copies of our sockets */
-	int has_ufw;			/* 1: ufw is active, a firewall that may block our ports
-					 * from outside */
 	int is_serving;			/* the start has succeeded */
 	struct lb_port control;
 	struct map inherited;		/* a socket's address -> descriptor from the last lb */
