@@ -7,9 +7,8 @@
 #include <linux/netfilter/nf_tables.h>
 #include "codec/netmap.h"
 #include "net/device.h"
+#include "net/link.h"
 #include "net/nft.h"
-
-enum { OWN_VXLAN_PORT = 252 }; /* as in worker/network/data_plane.h */
 
 #define TABLE ((struct nft_table){ TUNNEL_TABLE, IP_V4 })
 

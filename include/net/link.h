@@ -10,6 +10,9 @@
 
 enum {
 	VXLAN_PORT = 4789,	/* UDP, RFC 7348, section 5 */
+	/* From this port of 127.0.0.1, the daemon may send VXLAN to its own node. Only root can
+	 * bind it. */
+	OWN_VXLAN_PORT = 252,
 };
 
 /* Settings of link_set_bridge and link_set_forwarding that an interface lacks. */

@@ -7,8 +7,8 @@
 
 /* Appends a transaction (net/nft.h) that creates, or replaces, a table with these rules. The kernel
  * accepts VXLAN packets from any sender, so those for encrypted networks must come through the
- * tunnel; and from there, this node accepts nothing else. Containers cannot send into it.
- * Those VXLAN packets leave by no other interface. */
+ * tunnel, or from OWN_VXLAN_PORT on the loopback. From the tunnel, this node accepts nothing else,
+ * and containers cannot send into it. Those VXLAN packets leave by no other interface. */
 void tunnel_rules_build(struct buf *out);
 /* Removes the table. Does nothing if there is no such table. */
 void tunnel_rules_remove(struct buf *out);

@@ -33,7 +33,7 @@ struct event_sockets {		/* the answer to EFFECT_SOCKETS */
 };
 
 struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
-	struct slice peers;	/* their MAC addresses, 6 bytes each */
+	struct slice peers;	/* their names, 6 bytes each */
 };
 
 struct effect_network {		/* for the kernel */
@@ -65,6 +65,7 @@ struct effect_announce {
 };
 
 struct probe_peer {
+	uint8_t name[6];	/* stands for the node and the path: plain VXLAN, or the tunnel */
 	int link;		/* index of the interface to the network */
 	uint32_t address;	/* of the node's gateway there, in host byte order */
 	uint8_t mac[6], own_mac[6];	/* of that gateway, and of this node's */

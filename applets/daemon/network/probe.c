@@ -25,7 +25,7 @@ static void report_silent(struct probe *p)
 	buf_init(&silent, PROBE_PEERS_MAX * ETH_ALEN);
 	for (uint32_t i = 0; i < p->count; i++) {
 		if (p->peers[i].pace.silent_ms)
-			buf_add(&silent, p->peers[i].peer.mac, ETH_ALEN);
+			buf_add(&silent, p->peers[i].peer.name, ETH_ALEN);
 	}
 	p->call(p->context, buf_slice(&silent));
 	buf_done(&silent);
@@ -104,15 +104,20 @@ static void on_probe_answer(struct loop_watch *w, uint32_t events)
 {
 	struct probe *p = w->context;
 	struct ether_arp answer;
+	struct sockaddr_ll from;
+	socklen_t size = sizeof(from);
 	int changed = 0;
 
 	(void)events;
-	while (recv(w->fd, &answer, sizeof(answer), MSG_DONTWAIT) == (ssize_t)sizeof(answer)) {
+	while (recvfrom(w->fd, &answer, sizeof(answer), MSG_DONTWAIT, (struct sockaddr *)&from,
+			&size) == (ssize_t)sizeof(answer)) {
 		p->is_invited |= memcmp(answer.arp_sha, (char[ETH_ALEN]){ 0 }, ETH_ALEN) == 0;
 		for (uint32_t i = 0; i < p->count; i++) {
 			struct probe_state *s = &p->peers[i];
 
-			if (memcmp(s->peer.mac, answer.arp_sha, ETH_ALEN) != 0)
+			/* A node may have one MAC address on both paths. */
+			if (s->peer.link != from.sll_ifindex ||
+			    memcmp(s->peer.mac, answer.arp_sha, ETH_ALEN) != 0)
 				continue;
 			changed |= s->pace.silent_ms != 0;
 			s->pace = (struct peer_pace){ 0 };
@@ -172,7 +177,7 @@ static void begin_peer(const struct probe *p, struct probe_state *s, const struc
 {
 	*s = (struct probe_state){ .peer = *peer, .is_new = true };
 	for (uint32_t i = 0; i < p->count; i++) {
-		if (memcmp(p->peers[i].peer.mac, peer->mac, ETH_ALEN) != 0)
+		if (memcmp(p->peers[i].peer.name, peer->name, ETH_ALEN) != 0)
 			continue;
 		s->pace = p->peers[i].pace;
 		s->is_new = p->peers[i].is_new;

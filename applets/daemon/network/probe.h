@@ -2,7 +2,7 @@
  *
  * Asks each node's gateway by ARP, through the same bridge and VXLAN device as the tasks' packets,
  * so no further port is needed. The node is silent if its host is down, but also if a firewall
- * between the hosts drops VXLAN. applets/worker/network/pace.h says when to ask.
+ * between the hosts drops that path. applets/worker/network/pace.h says when to ask.
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_PROBE_H
 #define SB_APPLETS_DAEMON_NETWORK_PROBE_H
@@ -15,7 +15,7 @@ enum {
 
 /* The caller sets call, context and plane. */
 struct probe {
-	/* Receives the MAC addresses of all silent peers, 6 bytes each, after each change. */
+	/* Receives the names of all silent peers, 6 bytes each, after each change. */
 	void (*call)(void *context, struct slice silent);
 	void *context;
 	const struct data_plane *plane;

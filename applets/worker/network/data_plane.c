@@ -590,9 +590,9 @@ void data_plane_ports(struct data_plane *d, struct slice status, int whole)
 /* ---- the next settings ---- */
 
 static enum task_reach task_reach_of(const struct data_plane *d, const struct netmap_task *task,
-				     int is_made_for_tunnel)
+				     int is_encrypted)
 {
-	if (!is_node_silent(d, task->node, is_made_for_tunnel))
+	if (!is_node_silent(d, task->node, is_encrypted))
 		return REACH_OPEN;
 	return task->closed ? REACH_GONE : REACH_SILENT;
 }
@@ -614,7 +614,7 @@ static void compare_reach(struct data_plane *d, struct plane_record *r, const st
 				now[count] = (struct reached){
 					s->tasks[n].address,
 					task_reach_of(d, &s->tasks[n],
-						      map->networks[i].is_made_for_tunnel) };
+						      map->networks[i].encrypted) };
 				map_set(&tasks, (struct slice){ (char *)&now[count].address,
 								sizeof(uint32_t) }, &now[count]);
 			}

@@ -26,8 +26,6 @@
 
 /* VXLAN adds 50 bytes of headers: 14 Ethernet, 20 IPv4, 8 UDP, 8 VXLAN. IPv6 has 20 more. */
 enum { VXLAN_BYTES = 50, IPV6_MORE_BYTES = 20, ETHERNET_MTU = 1500 };
-/* From this port of 127.0.0.1, the daemon may send VXLAN to its own node. Only root can bind it. */
-enum { OWN_VXLAN_PORT = 252 };
 #define DATA_PLANE_TABLE "swarmbox"
 
 enum table_state {
@@ -187,8 +185,8 @@ int data_plane_lacks_bridge(const struct data_plane *d, const char *network_id);
 int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out);
 /* Appends the removal of the network's bridge, if that exists, in the format of net/link.h. */
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out);
-/* Sets the nodes that do not answer: MAC addresses, as in EVENT_SILENT. They get no new connections
- * while another node has a task of the service. */
+/* Sets the nodes that do not answer, as in EVENT_SILENT. They get no new connections while
+ * another node has a task of the service. */
 void data_plane_silent(struct data_plane *d, struct slice peers);
 /* Finds the nodes that tasks here may connect to. Returns 1 and the list, valid until the next
  * call, if it differs from the last one. */

@@ -338,10 +338,8 @@ void kernel_silent(struct worker_kernel *kernel, struct slice peers)
 {
 	if (peers.len)
 		effects_log(kernel->step->fx, LOG_WARNING,
-			    "a node does not answer in the swarm's networks: "
-			    "it is down, or UDP port %u (of encrypted networks: 2377) is closed "
-			    "between the hosts; 'swarmbox health' names it",
-			    data_plane_port(kernel->plane));
+			    "a node does not answer in the swarm's networks: it is down, or a UDP "
+			    "port is closed between the hosts; 'swarmbox health' names both");
 	data_plane_silent(kernel->plane, peers);
 	kernel->plane_due = 1;
 }

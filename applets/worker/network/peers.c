@@ -11,18 +11,23 @@ void data_plane_silent(struct data_plane *d, struct slice peers)
 	records_due(d);
 }
 
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node,
-		   int is_made_for_tunnel)
+/* After a switch, networks on one path differ in their MAC addresses, and share this name. */
+static struct mac name_peer(const struct netmap_node *node, int is_encrypted)
 {
-	struct mac mac;
+	return gateway_mac(node->address, is_encrypted);
+}
+
+int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
+{
+	struct mac name;
 
 	if (!is_elsewhere(d, node))
 		return 0;
 	if (!ip_is_set(netmap_path(&d->self, node)))
 		return 1;
-	mac = gateway_mac(node->address, is_made_for_tunnel);
-	for (size_t i = 0; i + sizeof(mac) <= d->silent.len; i += sizeof(mac)) {
-		if (memcmp(d->silent.data + i, mac.bytes, sizeof(mac)) == 0)
+	name = name_peer(node, is_encrypted);
+	for (size_t i = 0; i + sizeof(name) <= d->silent.len; i += sizeof(name)) {
+		if (memcmp(d->silent.data + i, name.bytes, sizeof(name)) == 0)
 			return 1;
 	}
 	return 0;
@@ -49,6 +54,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 		if (network->is_encrypted)
 			peer.path = ip_of_v4(netmap_tunnel_address(node->id));
 		pace_set_rest(d, self, node, &peer);
+		memcpy(peer.name, name_peer(node, network->is_encrypted).bytes, sizeof(peer.name));
 		memcpy(peer.mac, mac.bytes, sizeof(peer.mac));
 		memcpy(peer.own_mac, own.bytes, sizeof(peer.own_mac));
 		buf_add(out, &peer, sizeof(peer));
@@ -58,7 +64,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count)
 {
 	struct buf now;
-	struct map seen[2];	/* for each of a node's two MAC addresses */
+	struct map seen[2];	/* of plain and of encrypted networks */
 	int same;
 
 	if (!d->peers_due)
@@ -72,7 +78,7 @@ int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint
 		const struct plane_network *n = e->value;
 
 		if (n->bridge && n->gateway)
-			add_network_peers(d, n, &seen[n->is_made_for_tunnel], &now);
+			add_network_peers(d, n, &seen[n->is_encrypted], &now);
 	}
 	map_done(&seen[0]);
 	map_done(&seen[1]);

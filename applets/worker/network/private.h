@@ -111,10 +111,9 @@ static inline int is_elsewhere(const struct data_plane *d, const struct netmap_n
 	return node && node->address && node->address != d->own;
 }
 
-/* Returns 1 if the node is another one and does not answer in such networks, or has no family in
+/* Returns 1 if the node is another one and does not answer on that path, or has no family in
  * common with this node. */
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node,
-		   int is_made_for_tunnel);
+int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted);
 
 enum { MAC_KIND_MAX = 8 };
 

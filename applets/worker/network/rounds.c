@@ -150,7 +150,7 @@ static void send_try_as_task(struct round_planning *p, const struct plane_networ
 
 static bool is_silent_in_ingress(const struct round_planning *p, const struct netmap_node *node)
 {
-	return is_node_silent(p->d, node, p->ingress && p->ingress->is_made_for_tunnel);
+	return is_node_silent(p->d, node, p->ingress && p->ingress->is_encrypted);
 }
 
 /* kind: CHECK_PORT, or CHECK_CALL for the connections of p->caller. */
@@ -271,17 +271,19 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	struct round_check *c;
 
 	if (!task || !is_elsewhere(p->d, p->node) || !find_overlay(p->d, network) ||
-	    is_node_silent(p->d, p->node, network->is_made_for_tunnel) ||
+	    is_node_silent(p->d, p->node, network->encrypted) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "%s %s", network->id, p->node->id)))
 		return;
 	c = add_round_check(p, CHECK_NETWORK, 3, arena_printf(&p->r->arena, "%s", network->name));
 	if (!c)
 		return;
 	c->is_encrypted = network->encrypted;
-	add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
 	/* A kernel refuses about one datagram a second. If it is over that limit for the full one,
-	 * it does not answer the small one after it either. */
+	 * it does not answer the small one after it either. The tunnel may send the full one and
+	 * the next packet as one unit, which a firewall drops as a whole. So the connection comes
+	 * between the datagrams: its packet is repeated. */
 	add_round_try(p->r, c, TRY_FULL, ip_of_v4(task->address), CLOSED_PORT);
+	add_round_try(p->r, c, TRY_CONNECT, ip_of_v4(task->address), CLOSED_PORT);
 	add_round_try(p->r, c, TRY_SMALL, ip_of_v4(task->address), CLOSED_PORT);
 }
 
@@ -302,7 +304,7 @@ static void plan_name_check(struct round_planning *p, const struct netmap_networ
 	struct round_check *c;
 
 	if (!asker || !overlay || network->ingress || !find_open_task_on(network, p->node) ||
-	    is_node_silent(p->d, p->node, network->is_made_for_tunnel) ||
+	    is_node_silent(p->d, p->node, network->encrypted) ||
 	    !is_first_in_round(p, arena_printf(&p->r->arena, "dns %s", p->node->id)))
 		return;
 	c = add_round_check(p, CHECK_NAME, 1, arena_printf(&p->r->arena, "%s", network->name));
@@ -688,9 +690,9 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 			};
 		break;
 	case CHECK_NETWORK:
-		if (has_failed_try(&tries[0]) && has_failed_try(&tries[2]))
+		if (has_failed_try(&tries[1]) && has_failed_try(&tries[2]))
 			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
-		if (tries[1].outcome == TRY_UNANSWERED && tries[2].outcome == TRY_REFUSED)
+		if (tries[0].outcome == TRY_UNANSWERED && tries[2].outcome == TRY_REFUSED)
 			return (struct round_verdict){ PROBLEM_FULL_UNREACHED, NULL };
 		break;
 	}

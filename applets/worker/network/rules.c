@@ -204,7 +204,7 @@ static void want_vip(struct data_plane *d, const struct netmap_network *network,
 {
 	const struct ip vip = address_in(&network->ipv6, family, service->vip);
 	struct nft_value key = { .size = 0 };
-	const int kind = network->is_made_for_tunnel;
+	const int kind = network->encrypted;
 	uint32_t open = 0, answering = 0;
 	struct balancer b;
 
@@ -289,7 +289,7 @@ static struct ip usable_address(const struct data_plane *d, const struct netmap 
 	uint32_t address = backend->address;
 
 	if (!n || !find_overlay(d, n) || (backend->closed && !is_here(d, backend->node)) ||
-	    is_node_silent(d, backend->node, n->is_made_for_tunnel))
+	    is_node_silent(d, backend->node, n->encrypted))
 		return IP_ANY_V4;
 	if (family == IP_V6)
 		address = find_task_address(n, backend->task, next);
