@@ -1,6 +1,6 @@
 /* Implements identity.h. The file contains a magic number, a salt, and then sealed: certificate,
  * key, roots and root key in PEM, each after its length u32 (little endian). The tunnel's two seeds
- * follow; backups and the files of 0.7 lack them, and 0.7 ignores them. */
+ * follow after a renewal; backups lack them, and 0.7 ignores them. */
 #include "applets/store/identity.h"
 #include <stdio.h>
 #include <string.h>
@@ -95,16 +95,16 @@ static int take_own(struct identity *t, struct slice key, struct errmsg *msg)
 	return 0;
 }
 
-static void derive_tunnel_seeds(struct identity *t)
+static struct seal_key derive_tunnel_seed(const struct identity *t)
 {
 	static const uint8_t no_salt[SEAL_SALT_LEN];
-	struct seal_key own;
+	struct seal_key own, seed;
 
 	_Static_assert(sizeof(own) == sizeof(t->identity.key), "both are random bytes");
 	memcpy(own.bytes, t->identity.key, sizeof(own));
-	seal_derive(&own, no_salt, "swarmbox tunnel seed", &t->tunnel_seed);
-	t->former_tunnel_seed = t->tunnel_seed;
+	seal_derive(&own, no_salt, "swarmbox tunnel seed", &seed);
 	mem_wipe(&own, sizeof(own));
+	return seed;
 }
 
 void identity_inherit(struct identity *next, const struct identity *from)
@@ -134,7 +134,7 @@ int identity_take(struct identity *t, struct slice chain, struct slice key, stru
 	if (err < 0)
 		identity_done(t);
 	else
-		derive_tunnel_seeds(t);
+		t->tunnel_seed = t->former_tunnel_seed = derive_tunnel_seed(t);
 	return err;
 }
 
@@ -322,6 +322,19 @@ void identity_build(const struct identity *t, struct buf *text)
 	buf_wipe(&key);
 }
 
+/* Seeds that follow from the identity's own key need no bytes. */
+static void add_inherited_seeds(const struct identity *t, struct buf *text)
+{
+	struct seal_key derived = derive_tunnel_seed(t);
+
+	if (memcmp(&derived, &t->tunnel_seed, sizeof(derived)) != 0 ||
+	    memcmp(&derived, &t->former_tunnel_seed, sizeof(derived)) != 0) {
+		buf_add(text, t->tunnel_seed.bytes, SEAL_KEY_LEN);
+		buf_add(text, t->former_tunnel_seed.bytes, SEAL_KEY_LEN);
+	}
+	mem_wipe(&derived, sizeof(derived));
+}
+
 int identity_save(const struct identity *t, const struct datadir *dir, struct errmsg *msg)
 {
 	static const uint8_t nonce[SEAL_NONCE_LEN];	/* constant, because the salt makes the key
@@ -337,8 +350,7 @@ int identity_save(const struct identity *t, const struct datadir *dir, struct er
 	buf_init(&text, FILE_MAX);
 	buf_init(&file, FILE_MAX + HEAD_LEN + SEAL_TAG_LEN);
 	identity_build(t, &text);
-	buf_add(&text, t->tunnel_seed.bytes, SEAL_KEY_LEN);
-	buf_add(&text, t->former_tunnel_seed.bytes, SEAL_KEY_LEN);
+	add_inherited_seeds(t, &text);
 	entropy_fill(salt, sizeof(salt));
 	seal_derive(&dir->key, salt, PURPOSE, &key);
 	buf_add_str(&file, MAGIC);

@@ -25,8 +25,8 @@ struct identity {			/* read */
 					 * fields point to */
 	struct slice root_key;		/* PEM; only in a founder until its swarm exists, else
 					 * empty */
-	/* The source of the node's key for encrypted networks, and the source before the last change
-	 * of the issuer. Renewals keep both (identity_inherit). */
+	/* The source of the node's key for encrypted networks, and the source before the last
+	 * change of the issuer. Renewals keep both (identity_inherit). */
 	struct seal_key tunnel_seed, former_tunnel_seed;
 	struct arena arena;
 	struct identity *older;		/* for the owner's use */
