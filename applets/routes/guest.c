@@ -352,13 +352,12 @@ static int inherit_line(struct bequest *b, const struct label *l)
 	return 1;
 }
 
-static int has_header_line(const struct strings *lines, struct slice line)
+static int has_header_line(const struct strings *lines, const char *line)
 {
-	const char *name = line.data;
-	const size_t len = slice_cut(&line, ':').len;
+	const size_t len = strcspn(line, ":");
 
 	for (uint32_t i = 0; i < lines->count; i++)
-		if (strncasecmp(lines->items[i], name, len) == 0 && lines->items[i][len] == ':')
+		if (strncasecmp(lines->items[i], line, len) == 0 && lines->items[i][len] == ':')
 			return 1;
 	return 0;
 }
@@ -371,8 +370,8 @@ static void inherit_header_removals(struct bequest *b, const struct strings *lin
 	if (set->passthrough > 0 || strings_have(&b->heir->dropped, "request-header"))
 		return;
 	for (uint32_t i = 0; i < lines->count; i++)
-		if (!has_header_line(&set->request_header, slice_of(lines->items[i])) &&
-		    !has_header_line(&set->request_header_secret, slice_of(lines->items[i])))
+		if (!has_header_line(&set->request_header, lines->items[i]) &&
+		    !has_header_line(&set->request_header_secret, lines->items[i]))
 			remove_owners_headers(&(struct strings){ &lines->items[i], 1 }, &b->before);
 	if (b->before.len > len)
 		note_inherited_family(b, "request-header");

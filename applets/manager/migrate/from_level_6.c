@@ -1,8 +1,8 @@
 /* Converts what 0.7 has stored. Implements from_level_6.h, and steps_from_level_6 of steps.h.
  *
- * Unless the swarm's setting was "ignore", 0.7 served Traefik's labels whenever it saw no Traefik at
- * their ports. Here only the setting decides, so a swarm with routers gets the value that keeps its
- * sites as they are. 0.7 reads both values, and with "ignore" it opens nothing when Traefik goes.
+ * Unless the swarm's setting was "ignore", 0.7 served Traefik's labels whenever it saw no Traefik
+ * at their ports. Here only the setting decides, so a swarm with routers gets the value that keeps
+ * its sites. 0.7 reads both values, and with "ignore" it opens nothing when Traefik goes.
  *
  * A swarm without routers gets no value. While it has level 6, the API refuses its first router
  * until the operator has chosen (api/legacy.h): the next leader would run this step again. */

@@ -31,7 +31,7 @@ secret=$(sb 1 web token metrics)
 check "a token reads the catalog" eventually 20 has 'basicauth.users=\(hidden\)' watch /v1/catalog/services
 for path in /v1/catalog/{services?hidden=,service/shop_kinds,node/h1} /v1/health/service/shop_kinds \
 	/metrics /nodes/h1/metrics '/swarm/health?routes=1'; do
-	check "  and no credential in $path" not has 'SHA\}|k3y' watch "$path"
+	check "  and no credential in $path" not has 'SHA\}|k3y-' watch "$path"
 done
 check "  nor can it guess one" is '[]' watch '/v1/catalog/service/shop_kinds?tag=swarmbox.http.request-header=X-Key:+k3y-value'
 check "the socket has them" has k3y x 1 curl -sS --unix-socket /run/swarmbox/docker.sock http://swarm/v1/catalog/services

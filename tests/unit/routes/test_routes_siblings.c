@@ -94,8 +94,7 @@ static const char *find_sibling_text(const char *host, const char *path)
 {
 	const struct lb_pool *p = find_sibling_pool(host, path, HTTP_PORT);
 
-	CHECK(p);
-	return p->route->text;
+	return p ? p->route->text : "";
 }
 
 /* Returns the text of the route of that name, or "". */
@@ -116,6 +115,7 @@ TEST(a_further_route_has_the_password_only_after_a_deploy)
 	CHECK_INT(t.routes.inherited.count, 1);
 	CHECK_STR(t.routes.inherited.items[0], "route s.api inherits basic-auth from route s");
 	load_sibling_routes(0);
+	CHECK(strstr(find_sibling_text("a.test", "/api/x"), "name=s.api\n"));
 	CHECK(!strstr(find_sibling_text("a.test", "/api/x"), ANN));
 }
 
@@ -173,14 +173,14 @@ TEST(a_route_keeps_its_own_guard_and_gets_the_others)
 TEST(a_route_inherits_whatever_the_names_hosts_and_ports_are)
 {
 	static const char *const cases[] = {
-		"z.host=a.test z.allow=::1 " API,
-		"a.host=a.test a.allow=::1 " API,
+		"z.host=a.test z.allow=::1 api.host=a.test api.path=/api",
+		"a.host=a.test a.allow=::1 api.host=a.test api.path=/api",
 		"host=a.test,b.test allow=::1 api.host=b.test,c.test api.path=/api",
 		"host=*.test allow=::1 api.host=a.test",
 		"host=a.test allow=::1 api.host=*.test api.path=/api",
 		"host=a.test allow=::1 api.path=/api",
 		"host=a.test allow=::1 certificate=acme api.path=/api",
-		"allow=::1 " API,
+		"allow=::1 api.host=a.test api.path=/api",
 		"allow=::1 api.exact-path=/api",
 		"z.path=/api z.allow=::1 api.exact-path=/api",
 		"z.path=/admin z.allow=::1 api.host=a.test",
@@ -188,7 +188,7 @@ TEST(a_route_inherits_whatever_the_names_hosts_and_ports_are)
 		"z.path=/admin z.priority=1 z.allow=::1 api.priority=2",
 		"host=a.test allow=::1 api.host=a.test api.listen=:8080",
 		"listen-tls=:443 certificate=site allow=::1 api.path=/api",
-		"host=a.test allow=::1 m.host=a.test,b.test m.path=/m api.host=b.test api.path=/m/x",
+		"host=a allow=::1 m.host=a,b m.path=/m api.host=b api.path=/m/x",
 	};
 
 	begin_siblings_test();
@@ -306,15 +306,19 @@ TEST(a_router_inherits_nothing_from_another_router)
 			"open.rule=Host(`a`)~&&~Path(`/ping`) "
 			"traefik.http.middlewares.m.ipallowlist.sourcerange=::1");
 	CHECK(strstr(find_sibling_text("a", "/"), "allow=::1"));
+	CHECK(strstr(find_sibling_text("a", "/ping"), "name=s.open"));
 	CHECK(!strstr(find_sibling_text("a", "/ping"), "allow"));
 }
 
 static const char *draw_sibling_labels(struct rng *rng, const char *name)
 {
 	static const char *const choices[][8] = {
-		{ "port=8", "host=a.test", "host=*.test", "host=a.test,b.test", "host=b.test", "port=8", "host=a.test", "host=*.test,other" },
-		{ "port=8", "path=/a", "path=/a*", "path=/a/b,/c", "exact-path=/a", "path=/", "path=/a/", "path=/a/*" },
-		{ "port=8", "port=8", "method=GET", "priority=1", "priority=2", "port=8", "when=path~b", "when=!host~^b" },
+		{ "port=8", "host=a.test", "host=*.test", "host=a.test,b.test", "host=b.test",
+		  "port=8", "host=a.test", "host=*.test,other" },
+		{ "port=8", "path=/a", "path=/a*", "path=/a/b,/c", "exact-path=/a", "path=/",
+		  "path=/a/", "path=/a/*" },
+		{ "port=8", "port=8", "method=GET", "priority=1", "priority=2", "port=8",
+		  "when=path~b", "when=!host~^b" },
 	};
 	const char *labels = "";
 
@@ -338,9 +342,9 @@ TEST(no_further_route_opens_a_request_that_a_guarded_route_would_take)
 		bool is_guarded[REQUESTS];
 
 		rng_init(&rng, seed);
-		const char *labels = arena_printf(&t.arena, "%s%sallow=::1 ",
-						  draw_sibling_labels(&rng, names[seed % 3]),
-						  names[seed % 3]);
+		const char *labels =
+			arena_printf(&t.arena, "%s%sallow=::1 ",
+				     draw_sibling_labels(&rng, names[seed % 3]), names[seed % 3]);
 
 		deploy_siblings(labels);
 		for (int i = 0; i < REQUESTS; i++)

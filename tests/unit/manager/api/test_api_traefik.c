@@ -47,13 +47,12 @@ static void feed_change(enum object_kind kind, const char *id)
 
 static void put_routing_swarm(uint32_t level, const char *labels)
 {
-	api_fake_put(
-		&fake, OBJECT_CLUSTER,
-		json_quoted(arena_printf(
-			&fake.arena,
-			"{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%u,"
-			"'Spec':{'Name':'default','Labels':{%s}}}",
-			(uintmax_t)state_cluster(&fake.state)->meta.version, level, labels)));
+	api_fake_put(&fake, OBJECT_CLUSTER,
+		     json_quoted(arena_printf(
+			     &fake.arena,
+			     "{'ID':'cluster1','Version':{'Index':%ju},'SwarmboxLevel':%u,"
+			     "'Spec':{'Name':'default','Labels':{%s}}}",
+			     (uintmax_t)state_cluster(&fake.state)->meta.version, level, labels)));
 	feed_change(OBJECT_CLUSTER, "cluster1");
 }
 
@@ -342,7 +341,8 @@ TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exis
 		{ "", GUARDED, NULL, false, "ignore" }, /* lb has refused the router */
 		{ "", ROUTER(""), PROXY_WITH(PORT_80), false, "ignore" },
 		{ "", ROUTER(""), PROXY_WITH(LOOPBACK), false, "ignore" },
-		{ "", ROUTER(""), OTHER("'own','Args':['--providers.swarm']", ""), false, "ignore" },
+		{ "", ROUTER(""), OTHER("'own','Args':['--providers.swarm']", ""), false,
+		  "ignore" },
 		{ "", GUARDED, PROXY_WITH(REPLICAS(0)), false, "follow" },
 		{ "", ROUTER(""), OTHER("'nginx'", PORT_80), false, "follow" },
 		{ "", ROUTER(""), OTHER("'nginx'", PORT_80), true, "ignore" },
@@ -350,7 +350,8 @@ TEST(an_upgraded_swarm_follows_only_if_lb_has_served_routers_and_no_traefik_exis
 		{ FOLLOW, "", NULL, false, "follow" },
 		{ FOLLOW, ROUTER(""), PROXY_WITH(LOOPBACK), false, "follow" },
 		{ FOLLOW, ROUTER(""), OTHER("'traefik'", ""), false, "follow" },
-		{ FOLLOW, ROUTER(""), PROXY_WITH(PORT_80), false, "ignore" }, /* 0.7 has led again */
+		{ FOLLOW, ROUTER(""), PROXY_WITH(PORT_80), false,
+		  "ignore" }, /* 0.7 has led again */
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
