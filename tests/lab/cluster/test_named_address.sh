@@ -12,7 +12,7 @@ x 0 sh -c 'ip addr add 192.0.2.1/24 dev br0; sysctl -qw net.ipv4.ip_forward=1'
 x 1 ip route add 10.208.0.0/16 via 192.0.2.1
 
 check "0.0.0.0 is no data path" fails 'data-path-addr 0.0.0.0: other nodes' sb 1 init --data-path-addr 0.0.0.0
-check "init at another port" sb 1 init --listen-addr 192.0.2.11:2477 --advertise-addr 192.0.2.11
+check "init at another port" sb 1 init --listen-addr 192.0.2.11:2477 --advertise-addr 192.0.2.11 --encryption=false
 check "which it advertises" has ' 192.0.2.11:2477$' sb 1 swarm join-token worker
 check "the pool avoids the host's route" has '"10.176.0.0/24"' sb 1 network inspect ingress
 check "a worker joins" sb 2 join --advertise-addr 192.0.2.12 --token "$(token 1 worker)" 192.0.2.11:2477

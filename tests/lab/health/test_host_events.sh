@@ -35,9 +35,9 @@ for i in 1 2; do
 	ip -n "$LAB_NAME" link set "v$i" mtu 1300
 done
 check "a lower MTU is named" eventually 15 \
-	has '^warning +node h2: the MTU of network ingress .*it is 1450, and 1250 fits' health
+	has '^warning +node h2: the MTU of network ingress .*it is 1370, and 1170 fits' health
 check "  by the doctor, too" has 'h2: the MTU of network ingress' eval 'sb 1 network doctor; [ $? = 2 ]'
-check "  a node without tasks follows by itself" eventually 15 has '"1250"' d 1 network inspect 0-ingress
+check "  a node without tasks follows by itself" eventually 15 has '"1170"' d 1 network inspect 0-ingress
 check "  the remedy" drain_once 2
 check "  lets large answers pass" eventually 20 is 1000000 fetch big
 check "  and ends the warning" eventually 30 well

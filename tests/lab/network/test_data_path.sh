@@ -9,7 +9,8 @@ for i in 1 2; do x $i sh -c "ip addr add 10.208.0.$i/24 dev data; ip link set da
 in_task() { d "$1" exec "$(d "$1" ps -q | head -1)" "${@:2}"; }
 check "a port must be in docker's range" fails 'not in valid range' sb 1 init --data-path-port 80
 check "an interface must exist" fails 'data-path-addr nope' sb 1 init --data-path-addr nope
-check "init" sb 1 init --advertise-addr "$(address 1)" --data-path-addr data --data-path-port 7789
+check "init" sb 1 init --advertise-addr "$(address 1)" --data-path-addr data --data-path-port 7789 \
+	--encryption=false
 check "a worker joins" join 2 --token "$(token 1 worker)" --data-path-addr 10.208.0.2 "$(address 1)"
 check "docker shows the port" is 7789 api 1 info --format '{{.Swarm.Cluster.DataPathPort}}'
 check "the pool avoids the hosts' network" has '"10.176.0.0/24"' sb 1 network inspect ingress
@@ -96,6 +97,14 @@ check "a task that must stop answers its open connection" has '200 OK' slow_requ
 check "and then stops" eventually 15 is 0 running 2
 for i in 1 2; do check "host $i forgets its connections" eventually 10 not tracked $i; done
 check "the node is active again" sb 1 node update --availability active h2
+
+check "the swarm is encrypted" sb 1 swarm update --encryption
+x 1 nft 'add table ip t; add chain ip t c { type filter hook input priority 0; }
+	add rule ip t c iifname != data udp dport 2377 drop'
+check "  and its tunnel takes the link for the data" eventually 20 both 1 web
+check "  also with full packets" eval 'in_task 2 sh -c "head -c 300000 /dev/zero >/www/big" &&
+	is 300000 in_task 1 sh -c "timeout 20 wget -q -O - $(d 2 ps --format "{{.Names}}")/big | wc -c"'
+check "and plain again" sb 1 swarm update --encryption=false
 
 # Without this capability the kernel refuses VXLAN devices and rules alike.
 sb_kill 1

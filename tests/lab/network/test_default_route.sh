@@ -8,7 +8,7 @@ client=$("$LAB" ip 1 | sed 's/[0-9]*$/1/')
 # seen HOST PORT: the address from which the task sees a client.
 seen() { x 0 curl -sSf -m 3 "http://$("$LAB" ip "$1"):$2/cgi-bin/who" | cut -d' ' -f2; }
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init, with both paths" sb 1 init --advertise-addr "$(address 1)" --encryption=false
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 gateway=$(sb 1 network inspect -f '{{(index .IPAM.Config 0).Gateway}}' ingress)
 port=8080

@@ -7,7 +7,7 @@ lab_begin 5
 for i in 1 2 3 4 5; do x $i iptables -P FORWARD DROP; done
 cp -a /etc/ufw "$LAB_TMP/ufw"
 x 5 mount --bind "$LAB_TMP/ufw" /etc/ufw
-check "ufw is on" x 5 sh -c 'ufw logging off; ufw allow 4789/udp; ufw --force enable; iptables -S INPUT | grep "P INPUT DROP"'
+check "ufw is on" x 5 sh -c 'ufw logging off; ufw allow 2377/udp; ufw --force enable; iptables -S INPUT | grep "P INPUT DROP"'
 check "init" sb 1 init --advertise-addr "$(address 1)" --default-addr-pool-mask-length 20
 for i in 2 3 4 5; do check "host $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
 check "a network" sb 1 network create -d overlay shop

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A swarm of a host with both families, one with only IPv6 and one with only IPv4, and clients of
-# both. As on real hosts, the firewalls drop what is forwarded.
+# both. As on real hosts, the firewalls drop what is forwarded. Only one network is encrypted, so
+# that both paths are tried.
 . "$(dirname "$0")/../lib.sh"
 LAB_IP="46 6 4" lab_begin 3
 
@@ -29,7 +30,7 @@ check "a deprecated address is not advertised" fails "link-local, temporary or n
 	sb 2 init --advertise-addr 2001:db8:2::9
 check "nor a link-local one" fails "link-local" sb 2 init --advertise-addr '[fe80::1]:2377'
 x 2 ip addr del 2001:db8:2::9/64 dev eth0
-check "init by IPv4" sb 1 init --web --web-addr 0.0.0.0:2378
+check "init by IPv4" sb 1 init --encryption=false --web --web-addr 0.0.0.0:2378
 worker=$(token 1 worker)
 check "a zone is refused" fails "must be a manager's IP address or host name" \
 	sb 2 join --token "$worker" 'fe80::1%eth0'

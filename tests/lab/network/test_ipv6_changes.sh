@@ -36,7 +36,7 @@ drain_once() {
 
 check "a port needs brackets" fails "needs brackets: \[$one\]:2377" \
 	sb 1 init --advertise-addr "$one:2377"
-check "init by IPv4" sb 1 init
+check "init by IPv4, with both paths" sb 1 init --encryption=false
 manager=$(token 1 manager)
 check "a second manager" sb 2 join --token "$manager" "$(address 1)"
 check "a network with IPv6" sb 1 network create -d overlay --ipv6 six

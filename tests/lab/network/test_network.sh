@@ -78,14 +78,14 @@ check "it is removed" sb 1 service rm udp
 # The doctor's sentences, each with its host.
 doctor() { sb 1 network doctor | grep -v '^ '; }
 check "the doctor finds nothing" is "3 nodes checked, 0 problems found" doctor
-x 1 $WIRE_TABLES -I INPUT -p udp --dport 4789 -s "$(bare_address 2)" -j DROP
+x 1 $WIRE_TABLES -I INPUT -p udp --dport 2377 -s "$(bare_address 2)" -j DROP
 x 2 iptables -I INPUT -i sb-+ -p udp --dport 53 -j DROP
 x 3 $WIRE_TABLES -I OUTPUT -p tcp --dport 2377 --syn -j DROP
 # With its filter, a bridge would cut IPv6 packets into fragments, which no switch does.
 x 0 sysctl -qew net.bridge.bridge-nf-call-ip6tables=0
 ip -n "$LAB_NAME" link set v3 mtu 1400
-check "it says what is wrong" is "h1: it receives no packets of the swarm's networks from h2
-h1: it receives small packets from h3, but no full ones
+check "it says what is wrong" is "h1: it receives small packets from h3, but no full ones
+h1: its tunnel for encrypted networks gets no packets from h2
 h2: it receives small packets from h3, but no full ones
 h2: its containers cannot reach those on h1
 h2: its containers get no answer from dns in the network shop
@@ -181,7 +181,7 @@ check "a task cannot reach the host's 127.0.0.1" exits '7|28' within 1 db curl -
 # injected CMD...: how many of one VXLAN packet from there enter the network `back` on host 2.
 injected() {
 	local device=sv-$(sb 1 network inspect --format '{{.Id}}' back | cut -c1-12) id
-	[ $WIRE = 4 ] || device=s6${device#sv}
+	[ $WIRE = 4 ] || ! x 2 test -e "/sys/class/net/s6${device#sv}" || device=s6${device#sv}
 	id=$(x 2 ip -d link show "$device" | grep -oP 'vxlan id \K\d+')
 	x 2 nft "add table netdev t; add chain netdev t c { type filter hook ingress device $device priority 0; }
 		add rule netdev t c ether type 0x4242 counter"
@@ -190,9 +190,12 @@ injected() {
 	x 2 nft list table netdev t | grep -oP 'packets \K\d+'
 	x 2 nft delete table netdev t
 }
+check "no plain packet enters an encrypted network" is 0 injected x 1
+check "the swarm turns to plain VXLAN" sb 1 swarm update --encryption=false
 check "a node can send packets into a network" is 1 injected x 1
 check "a stranger cannot" is 0 injected x 0
 check "nor can a task in another network" is 0 injected within 1 web
+check "the swarm encrypts again" sb 1 swarm update --encryption
 
 x 3 nft delete table ip${with_ipv6:+6} swarmbox
 x 3 iptables -D DOCKER-USER 1 2>/dev/null      # Podman has no such chain
