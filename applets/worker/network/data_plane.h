@@ -196,13 +196,8 @@ int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint
 void data_plane_ask_used(struct ip path, struct buf *out);
 /* Returns 1 if a network has its VXLAN device on this node. */
 int data_plane_is_needed(const struct data_plane *d);
-/* Returns 1 if the swarm has an encrypted network. */
-int data_plane_has_encrypted(const struct data_plane *d);
-/* Returns 1 if it also has another node. */
+/* Returns 1 if the swarm has an encrypted network and another node. */
 int data_plane_needs_tunnel(const struct data_plane *d);
-/* Sets whether the kernel has accepted the rules of net/tunnel_rules.h. An encrypted network gets
- * its VXLAN device only then: the device would take plain packets from anyone. */
-void data_plane_guarded(struct data_plane *d, int is_guarded);
 /* Returns the private subnets to which the host has routes, except ours, as texts in a. Also sets
  * PROBLEM_SUBNET for the networks that hide such a route. Resets routes_due. */
 struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct problems *problems);

@@ -92,6 +92,11 @@ void record_due(struct data_plane *d, struct plane_record *r);
 void network_records_due(struct data_plane *d, const struct plane_network *n);
 void records_due(struct data_plane *d);
 void networks_due(struct data_plane *d);
+/* Returns 1 if the swarm has an encrypted network. */
+int data_plane_has_encrypted(const struct data_plane *d);
+/* Sets whether the kernel has accepted the rules of net/tunnel_rules.h. An encrypted network gets
+ * its VXLAN device only then: the device would take plain packets from anyone. */
+void data_plane_guarded(struct data_plane *d, int is_guarded);
 struct mac task_mac(uint32_t address);
 /* Returns the interface with that name, or NULL. */
 const struct link *find_link(const struct data_plane *d, const char *name);

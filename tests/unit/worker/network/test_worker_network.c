@@ -3,7 +3,7 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include "applets/worker/network/data_plane.h"
+#include "applets/worker/network/private.h"
 #include "net/fib.h"
 #include "unit.h"
 
