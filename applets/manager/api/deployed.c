@@ -356,10 +356,15 @@ void deployed_choose_traefik(struct call *c, struct cluster_spec *swarm)
 	struct arena *a = c->turn->arena;
 	struct strings notes = { 0 };
 
-	/* The command of 0.7 says "follow" by removing the label. */
-	if (stored && !routing_has_traefik_choice(swarm))
-		swarm->labels = labels_with(a, &swarm->labels, TRAEFIK_LABELS_LABEL,
-					    c->author.level == LEVEL_OLDEST ? "follow" : stored);
+	/* The command of 0.7 says "follow" by removing the label. But so does any client that
+	 * replaces all labels, and that must open nothing. */
+	if (stored && *stored && !routing_has_traefik_choice(swarm)) {
+		swarm->labels = labels_with(a, &swarm->labels, TRAEFIK_LABELS_LABEL, stored);
+		if (!routing_follows_traefik(state))
+			warnings_add(
+				c, "the label " TRAEFIK_LABELS_LABEL " stays \"ignore\": to "
+				   "change that, set it to \"follow\", as the command of 0.8 does");
+	}
 	if (routing_follows_traefik(state) ||
 	    settings_of_swarm(swarm).traefik_labels != TRAEFIK_LABELS_FOLLOW)
 		return;

@@ -302,25 +302,23 @@ static const char *find_traefik_choice(void)
 	return value ? value : "";
 }
 
-TEST(an_update_without_the_label_keeps_the_choice_unless_the_release_before_sends_it)
+TEST(an_update_without_the_label_keeps_the_choice_and_says_that_nothing_opens)
 {
-	static const char *const cases[][3] = {
-		{ FOLLOW, "", "follow" },
-		{ IGNORE, "", "ignore" },
-		{ IGNORE, "via=user&author=me&client-level=6&", "follow" },
-		{ "", "via=user&author=me&client-level=6&", "" },
+	static const char *const cases[][2] = {
+		{ FOLLOW, "follow" },
+		{ IGNORE, "ignore" },
+		{ "", "" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		begin_routing_swarm();
 		put_routing_swarm(LEVEL_OWN, cases[i][0]);
-		CHECK_INT(api_fake_call(&fake, "POST",
-					arena_printf(&fake.arena, "/swarm/update?%sversion=%ju",
-						     cases[i][1],
-						     state_cluster(&fake.state)->meta.version),
-					"{\"Labels\":{}}"),
-			  200);
-		CHECK_STR(find_traefik_choice(), cases[i][2]);
+		const char *path = arena_printf(&fake.arena, "/swarm/update?version=%ju",
+						state_cluster(&fake.state)->meta.version);
+
+		CHECK_INT(api_fake_call(&fake, "POST", path, "{\"Labels\":{}}"), 200);
+		CHECK_STR(find_traefik_choice(), cases[i][1]);
+		CHECK_INT(strstr(fake.body, "stays") != NULL, strcmp(cases[i][1], "ignore") == 0);
 		end_routing_swarm();
 	}
 }
