@@ -164,9 +164,9 @@ load_end
 
 # As docs/reference/backups.md says it, but the folder is restored before the service starts.
 container=$(d 1 ps -q -f name=traefik)
-check "a backup" x 1 sh -c 'swarmbox backup -q /root/b >/root/key'
+check "a backup" x 1 sh -c 'swarmbox backup -q /root/outlive.backup >/root/key'
 check "  is restored" x 1 sh -c 'systemctl stop swarmbox && mv /var/lib/swarmbox /var/lib/lost &&
-	swarmbox restore --key-file /root/key /root/b && systemctl start swarmbox && swarmbox init --force-new-cluster'
+	swarmbox restore --key-file /root/key /root/outlive.backup && systemctl start swarmbox && swarmbox init --force-new-cluster'
 check "  by the service's daemon" in_unit 1
 socket=/proc/$(d 1 inspect -f '{{.State.Pid}}' "$container")/root/var/run/docker.sock
 check "  Traefik's socket works" eventually 20 has traefik x 1 curl -sS -m 5 --unix-socket "$socket" http://x/services
