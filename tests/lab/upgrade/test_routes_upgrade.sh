@@ -13,7 +13,7 @@ create() { old sb 1 service create -q --no-resolve-image --constraint node.hostn
 # statuses HOST: at both nodes.
 statuses() {
 	for i in 1 2; do
-		x 0 curl -s -o /dev/null -w '%{http_code}\n' -m 2 -H "Host: $1" "$("$LAB" ip $i)/cgi-bin/who" || true
+		x 0 curl -s -o /dev/null -w '%{http_code}\n' -m 2 -H "Host: $1" "$("$LAB" ip "$i")/cgi-bin/who" || true
 	done | xargs
 }
 sites() { echo "$(statuses wiki.test), $(statuses shop.test)"; }
