@@ -1,11 +1,10 @@
 /* Implements encryption.h. */
 #include "applets/manager/api/encryption.h"
-#include "applets/manager/monitor/monitor.h"
 #include "model/encryption.h"
 #include "model/interface.h"
 #include "model/settings.h"
 
-enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see worker/network/oversize.h */
+enum { TUNNEL_CARRIES_MAX = 1500 }; /* of a path's MTU: see worker/network/switched/oversize.h */
 
 /* Returns why the node cannot switch, and what to do; or NULL. */
 static const char *find_hindrance(struct arena *a, const struct node *n, bool turns_on)

@@ -15,7 +15,6 @@
 #include "applets/manager/monitor/affected.h"
 #include "applets/manager/monitor/backup_status.h"
 #include "applets/manager/monitor/identities.h"
-#include "applets/manager/monitor/clear_text.h"
 #include "applets/manager/monitor/image_rules.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/service_rules.h"
@@ -402,8 +401,6 @@ static void judge_objects(struct findings *f, struct call *c)
 	if (!is_recovering)
 		image_rules_judge(&f->volumes, &f->object);
 	route_rules_judge(c, &f->volumes, &f->object);
-	f->object = state_cluster(state)->meta.id;
-	clear_text_judge(c, &f->volumes);
 	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
 		f->object = e->key.data;
 		if (is_recovering)

@@ -8,7 +8,7 @@
  */
 #include "applets/worker/network/host.h"
 #include "applets/worker/network/named_ports.h"
-#include "applets/worker/network/oversize.h"
+#include "applets/worker/network/switched/oversize.h"
 #include <stdio.h>
 #include <string.h>
 #include "net/fib.h"
@@ -155,7 +155,8 @@ static uint32_t segment_mtu(const struct segment *s)
 	const uint32_t fixed = data_plane_engine_mtu(s->d, s->network->bridge_name);
 
 	return fixed ? fixed : data_plane_mtu(s->d, s->network->path_mtu,
-					      s->network->is_made_for_tunnel, s->network->ipv6.bits);
+					      s->network->is_made_for_tunnel,
+					      s->network->ipv6.bits);
 }
 
 /*

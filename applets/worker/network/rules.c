@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/named_ports.h"
-#include "applets/worker/network/oversize.h"
+#include "applets/worker/network/switched/oversize.h"
 
 enum {
 	ZONES = 65536,

@@ -85,7 +85,7 @@ x 3 $WIRE_TABLES -I OUTPUT -p tcp --dport 2377 --syn -j DROP
 x 0 sysctl -qew net.bridge.bridge-nf-call-ip6tables=0
 ip -n "$LAB_NAME" link set v3 mtu 1400
 check "it says what is wrong" is "h1: it receives small packets from h3, but no full ones
-h1: its tunnel for encrypted networks gets no packets from h2
+h1: its containers in encrypted networks cannot reach those on h2
 h2: it receives small packets from h3, but no full ones
 h2: its containers cannot reach those on h1
 h2: its containers get no answer from dns in the network shop

@@ -10,8 +10,8 @@ static struct api_fake fake;
 /* Returns the API's message; "" after a success. */
 static const char *set_labels(const char *labels)
 {
-	const char *target = arena_printf(&fake.arena, "/swarm/update?version=%llu",
-					  (unsigned long long)state_cluster(&fake.state)->meta.version);
+	const unsigned long long version = state_cluster(&fake.state)->meta.version;
+	const char *target = arena_printf(&fake.arena, "/swarm/update?version=%llu", version);
 
 	return api_fake_error(&fake, "POST", target,
 			      arena_printf(&fake.arena, "{\"Labels\":{%s}}", labels));
