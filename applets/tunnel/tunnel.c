@@ -134,11 +134,17 @@ static void send_packet(struct tunnel *t, struct tunnel_peer *p, struct slice pa
 	size_t padded = (packet.len + PADDING - 1) / PADDING * PADDING;
 	uint8_t message[TUNNEL_DATAGRAM_MAX];
 	struct session *s = &p->current;
+	uint8_t nonce[SEAL_NONCE_LEN];
 
 	bytes_put(message, 4, DATA);
+	memset(message + HEADER + packet.len, 0, padded - packet.len);
 	bytes_put(message + INDEX, 4, s->peer);
 	bytes_put(message + COUNTER, 8, s->sent);
-	packet_seal(&s->keys.send, s->sent++, packet, padded, message + HEADER);
+	seal_nonce(0, s->sent++, nonce);
+	if (packet.len)
+		memcpy(message + HEADER, packet.data, packet.len);
+	seal_close(&s->keys.send, nonce, SLICE(""),
+		   (struct slice){ (const char *)message + HEADER, padded }, message + HEADER);
 	send_to_peer(t, p, message, HEADER + padded + SEAL_TAG_LEN, now_ms);
 	if (packet.len)
 		begin_timer(t, p, TIMER_SILENCE, now_ms + TUNNEL_KEEPALIVE_MS + TUNNEL_RETRY_MS);
@@ -249,7 +255,7 @@ static void handle_data(struct tunnel *t, struct tunnel_endpoint from, struct sl
 	uint32_t index = bytes_get_u32(in.data + INDEX);
 	uint64_t counter = bytes_get_u64(in.data + COUNTER);
 	struct tunnel_peer *p = peer_of_index(t, index);
-	uint8_t packet[TUNNEL_PACKET_MAX];
+	uint8_t nonce[SEAL_NONCE_LEN], packet[TUNNEL_PACKET_MAX];
 	struct session *s = p ? &p->previous : NULL;
 
 	while (s && s->own != index)
@@ -257,7 +263,9 @@ static void handle_data(struct tunnel *t, struct tunnel_endpoint from, struct sl
 	if (!s || !index || now_ms >= s->born_ms + TUNNEL_REJECT_MS || counter >= counter_max)
 		return;
 	in = (struct slice){ in.data + HEADER, in.len - HEADER };
-	if (packet_open(&s->keys.receive, counter, in, packet) < 0 || !is_first_time(s, counter))
+	seal_nonce(0, counter, nonce);
+	if (seal_open(&s->keys.receive, nonce, SLICE(""), in, packet) < 0 ||
+	    !is_first_time(s, counter))
 		return;
 	note_received(t, p, from, now_ms);
 	if (s == &p->next) {

@@ -12,12 +12,11 @@
 #include "base/map.h"
 #include "codec/netmap.h"
 #include "crypt/noise.h"
-#include "crypt/packet.h"
 #include "net/device.h"
 
 enum {
 	/* Sizes of a packet and of a datagram that contains one: more than any MTU allows. */
-	TUNNEL_PACKET_MAX = PACKET_BYTES_MAX, TUNNEL_DATAGRAM_MAX = TUNNEL_PACKET_MAX + 32,
+	TUNNEL_PACKET_MAX = 2048, TUNNEL_DATAGRAM_MAX = TUNNEL_PACKET_MAX + 32,
 	/* Times and limits from section 6.1 of the paper: */
 	TUNNEL_REKEY_MS = 120000,	/* the initiator of a session begins the next one */
 	TUNNEL_REJECT_MS = 180000,	/* a session is no longer used */
