@@ -196,9 +196,10 @@ TEST(an_encrypted_network_carries_the_connection_to_another_nodes_task)
 	struct world w;
 
 	open_world(&w, 0);
+	set_elsewhere(&w, 4, 6);
 	w.map.networks = &ingress;
 	w.map.network_count = 1;
-	set_elsewhere(&w, 4, 6);
+	lb_update(&w.lb, &w.map);
 	CHECK_INT(first_port(&w)->pool->backend_count, 4);
 	for (int i = 0; i < 4; i++) {
 		CHECK_INT(ip_v4(first_port(&w)->pool->backends[i]->address) >> 24, 10);

@@ -141,6 +141,7 @@ static row tested_elsewhere[] = {
 	{ "RollbackConfig.Order", SCENARIO("rollback_settings"), "--rollback-order" },
 	{ "EndpointSpec.Mode", COMPARISON, "dnsrr" },
 	{ "Ports.Name", UNIT("dns/test_dns_names"), "SRV" },
+	{ "Ports.HostFamily", LAB("compose/test_restrictions"), "0.0.0.0:" },
 	{ "Ports.HostIP", UNIT("manager/api/test_api_port_addresses"), "HostIP" },
 	{ "Ports.Protocol", COMPARISON, "protocol=udp" },
 	{ "Ports.TargetPort", COMPARISON, "target=" },
