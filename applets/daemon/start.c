@@ -396,6 +396,15 @@ static int request_node(const struct daemon_config *c, struct arena *a, struct e
 	return errmsg_set(msg, ERR_UNAVAILABLE, "%s", cli_error_text(a, status, answer));
 }
 
+/* Returns 1 if the running daemon would create a swarm without the encryption that `init` means. */
+static int would_skip_encryption(const struct daemon_config *c, const struct start_options *o,
+				 struct arena *a)
+{
+	if (o->web.encrypts == OPTION_NO || daemon_has_node(c->api_path, a))
+		return 0;
+	return daemon_is_older(c->api_path, a);
+}
+
 /* Finds what prevents the new node, as far as that is known before it is created. */
 static int check_new_node(const struct daemon_config *c, const struct start_options *o,
 			  const char **manager, int is_served, struct arena *a, struct errmsg *msg)
@@ -414,6 +423,10 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
 				  "it first, or omit --data-dir, --tls... and --foreground",
 				  c->api_path);
+	if (is_served && !*manager && would_skip_encryption(c, o, a))
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the running daemon is of an older version, "
+				  "which would not encrypt the swarm: restart it with this "
+				  "version, as by 'systemctl restart swarmbox'");
 	if (*manager && address_check_manager(a, *manager, msg) < 0)
 		return errmsg_set(msg, ERR_INVALID, "HOST %s", arena_str(a, slice_of(msg->text)));
 	if (*manager && !o->token)

@@ -111,11 +111,11 @@ static void build_nodes(const struct netmap *map, struct json_writer *w)
 	json_close_array(w);
 }
 
-static void put_node(struct json_writer *w, const struct netmap *map,
+static void put_node(struct json_writer *w, const char *key, const struct netmap *map,
 		     const struct netmap_node *node)
 {
 	if (node)
-		json_put_u64(w, "node", (uint64_t)(node - map->nodes));
+		json_put_u64(w, key, (uint64_t)(node - map->nodes));
 }
 
 static void build_port(const struct netmap *map, const struct netmap_port *port,
@@ -139,7 +139,7 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 		json_put_str(w, "task", backend->task);
 		put_address(w, "address", backend->address);
 		json_put_u64(w, "port", backend->port);
-		put_node(w, map, backend->node);
+		put_node(w, backend->hides_node ? "on" : "node", map, backend->node);
 		if (backend->closed)
 			json_put_bool(w, "closed", 1);
 		json_close_object(w);
@@ -166,7 +166,7 @@ static void build_tasks(const struct netmap *map, const struct netmap_service *s
 		json_open_object(w);
 		json_put_str(w, "id", task->id);
 		put_address(w, "address", task->address);
-		put_node(w, map, task->node);
+		put_node(w, "node", map, task->node);
 		if (task->closed)
 			json_put_bool(w, "closed", 1);
 		if (task->flags)
@@ -416,10 +416,9 @@ static int parse_nodes(struct parse *p, const struct json *list, struct netmap *
 }
 
 /* Reads the member "node", an index into the netmap's nodes. Without it, leaves *node unchanged. */
-static int parse_node_of(const struct parse *p, const struct json *from,
+static int parse_node_of(const struct parse *p, const struct json *of,
 			 const struct netmap_node **node)
 {
-	const struct json *of = json_get(from, "node");
 	uint64_t place;
 
 	if (!of)
@@ -438,7 +437,9 @@ static int parse_backend(struct parse *p, const struct json *node, struct netmap
 		return fail_port(p, ERR_INVALID, "a backend's address is not an IPv4 address");
 	if (parse_port_number(json_get(node, "port"), &backend->port) < 0)
 		return fail_port(p, ERR_INVALID, "a backend's port is not in 1-65535");
-	if (parse_node_of(p, node, &backend->node) < 0)
+	backend->hides_node = json_get(node, "on") != NULL;
+	if (parse_node_of(p, json_get(node, backend->hides_node ? "on" : "node"),
+			  &backend->node) < 0)
 		return fail_port(p, ERR_INVALID, "a backend's node is not in the list of nodes");
 	backend->closed = (uint8_t)json_is_true(json_get(node, "closed"));
 	return 0;
@@ -516,7 +517,7 @@ static int parse_task(struct parse *p, const struct json *node, struct netmap_ta
 		return fail_port(p, ERR_INVALID, "a task without id");
 	if (ipv4_parse(json_string(json_get(node, "address")), &task->address) < 0)
 		return fail_port(p, ERR_INVALID, "a task's address is not an IPv4 address");
-	if (parse_node_of(p, node, &task->node) < 0)
+	if (parse_node_of(p, json_get(node, "node"), &task->node) < 0)
 		return fail_port(p, ERR_INVALID, "a task's node is not in the list of nodes");
 	task->closed = (uint8_t)json_is_true(json_get(node, "closed"));
 	(void)json_to_u64(json_get(node, "mac"), &task->mac);	/* it is optional */

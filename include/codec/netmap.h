@@ -59,6 +59,9 @@ struct netmap_backend {
 				 * program uses the published port there */
 	const struct netmap_node *node;	/* an element of the netmap's nodes; NULL: the receiving
 					 * node */
+	/* The swarm encrypts. An lb of level 6 would relay in clear text, so the node is encoded as
+	 * "on": that lb then takes the task for its own, and connects through the task's network. */
+	uint8_t hides_node;
 };
 
 struct netmap_port {

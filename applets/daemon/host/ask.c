@@ -39,6 +39,17 @@ int daemon_has_node(const char *path, struct arena *a)
 	       json_string(json_get(json_get(info, "Swarm"), "NodeID")).len;
 }
 
+int daemon_is_older(const char *path, struct arena *a)
+{
+	const struct json *info;
+	struct errmsg ignored;
+	struct slice body;
+
+	return daemon_get(path, a, "/info?scope=swarm", &body, &ignored) == 200 &&
+	       json_parse(a, body, &info, NULL) == 0 &&
+	       !json_get(json_get(info, "Swarmbox"), "Level");
+}
+
 int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg)
 {
 	enum { TRIES = 240, AGAIN_MS = 250 };

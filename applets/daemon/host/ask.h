@@ -18,6 +18,8 @@ int daemon_get(const char *path, struct arena *a, const char *target, struct sli
 	       struct errmsg *msg);
 /* Returns 1 if the daemon answers, and is in a swarm. */
 int daemon_has_node(const char *path, struct arena *a);
+/* Returns 1 if the daemon answers, and its binary is below level 7, which names its level. */
+int daemon_is_older(const char *path, struct arena *a);
 /* Waits until the daemon's node has a leader. ERR_UNAVAILABLE with the node's error, ERR_TIMEOUT,
  * or an error of daemon_get. */
 int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg);

@@ -277,6 +277,7 @@ enum api_outcome system_info(struct call *c)
 		write_known_engine(c, w);
 	json_put_object(w, "Swarmbox");
 	json_put_str(w, "Version", version_text);
+	json_put_u64(w, "Level", LEVEL_OWN);
 	json_put_str(w, "DataDir", config->data_dir);
 	json_put_str(w, "Engine", config->engine_socket);
 	if (config->lost_ms)

@@ -64,6 +64,7 @@ struct derivation {
 	int has_ready;		/* a task runs on a ready node, and is not stopping */
 	enum fitness best;	/* of the tasks on nodes that are not down */
 	uint64_t spec_version;	/* of the service */
+	int encrypts;		/* the swarm's setting */
 };
 
 /* Returns the task's address in the ingress network or, if it has none there, its first address. */
@@ -167,6 +168,7 @@ static void add_backends(struct netmap_port *port, struct derivation *d,
 		    task_address(t, ingress ? ingress->meta.id : NULL, &b->address) < 0)
 			continue;
 		b->node = netmap_node_of(d, node);
+		b->hides_node = (uint8_t)d->encrypts;
 		b->task = t->meta.id;
 		b->port = (uint16_t)config->target_port;
 		b->closed = (uint8_t)is_closed_to_others(t, node);
@@ -498,6 +500,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	arena_init(&a);
 	map_init(&d.nodes);
 	d.arena = &a;
+	d.encrypts = f->encrypts;
 	d.spec_version = service ? service->spec_version : 0;
 	guest_names_init(&d.guests, &a, s, service);
 	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it)) {

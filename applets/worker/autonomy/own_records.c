@@ -33,8 +33,10 @@ static void list_own_backends(struct arena *arena, struct netmap_port *port,
 		const struct netmap_task *t = &entry->tasks[i];
 
 		if (t->node == own && !t->closed && count < NETMAP_BACKENDS_MAX)
-			all[count++] =
-				(struct netmap_backend){ t->id, t->address, port->target, 0, own };
+			all[count++] = (struct netmap_backend){ .task = t->id,
+								.address = t->address,
+								.port = port->target,
+								.node = own };
 	}
 	port->backends = all;
 	port->backend_count = count;

@@ -1,12 +1,19 @@
 #!/bin/bash
 # With default settings, nothing that crosses the hosts is readable on the wire: routes, published
-# ports, and the networks of a project, a stack and `network create`.
+# ports, and the networks of a project, a stack and `network create`. That also holds while the tunnel
+# fails, and with a worker of the last release.
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/lib.sh
 . "$here/../lib.sh"
 # shellcheck source=tests/lab/clear_text.sh
 . "$here/../clear_text.sh"
 LAB_IP=46 lab_begin 3
+
+OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
+[ -x "$OLD" ] || check "the release builds" "$here/../previous" "$RELEASE" || lab_end
+check "a daemon of the last release is left" eval 'x 1 "$OLD" init && x 1 "$OLD" leave --force'
+check "  init refuses it" fails "older version, which would not encrypt" sb 1 init
+sb_kill 1
 
 check "a swarm with default settings" clear_text_swarm
 check "info says that it encrypts" has "Encryption: on" sb 1 info
@@ -27,6 +34,14 @@ check "  health names the node" eventually 30 has 'h2' eval 'sb 1 health || true
 check "  and still nothing falls back" is nothing without_tunnel
 x 2 iptables -D INPUT -p udp --dport 2377 -j DROP
 check "the traffic returns with the port" eventually 30 is nothing readable_words
+
+sb_kill 3
+check "a worker goes back to the last release" x 3 "$OLD" manager --foreground=false
+check "  all traffic arrives" eventually 30 readable_words
+check "  and the wire shows nothing of it" is nothing readable_words
+sb_kill 3
+check "it is upgraded again" start 3
+check "  and reports that" eventually 30 has "^All is well" sb 1 health
 
 check "the operator turns encryption off" sb 1 swarm update --encryption=false
 check "  and the same capture shows every request" is "$ALL_WORDS" readable_words
