@@ -4,6 +4,7 @@
 #include "applets/cli/waiting.h"
 #include "applets/swarm/private.h"
 #include "model/encryption.h"
+#include "model/level.h"
 #include "model/problem.h"
 #include "net/device.h"
 #include "net/link.h"
@@ -175,10 +176,11 @@ static int prove_paths(struct proof *p, struct errmsg *msg)
 	};
 	const int result = waiting_run(&w, msg);
 
-	if (result != 0)
-		return result < 0 ? result : 0;
+	/* Ctrl-C may have come during a check that has succeeded. */
 	if (p->cli->wait(p->cli, 0))
 		return errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
+	if (result != 0)
+		return result < 0 ? result : 0;
 	return errmsg_set(msg, ERR_UNAVAILABLE, "%s", p->fault.text);
 }
 
@@ -224,8 +226,18 @@ int encryption_prepare(struct cli *cli, bool turns_on, struct errmsg *msg)
 
 	if (err < 0)
 		return err;
+	/* A leader of level 6 would store the label without any effect. */
+	if (level_of_number(cluster.level) < ENCRYPTION_LEVEL)
+		return errmsg_set(
+			msg, ERR_UNSUPPORTED,
+			"--encryption needs level %d, and the swarm has level %u: upgrade "
+			"all nodes, and hold no level",
+			ENCRYPTION_LEVEL, level_of_number(cluster.level));
 	if (encryption_is_on(&cluster) == turns_on || p.nodes.count == 1)
 		return 0;
+	/* After the first wait, Ctrl-C does not end the program, so it can say what holds. */
+	if (cli->wait(cli, 0))
+		return errmsg_set(msg, ERR_UNAVAILABLE, "nothing has changed: interrupted");
 	err = set_check_label(cli, "true", msg);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "nothing has changed");
@@ -248,6 +260,7 @@ int encryption_verify(struct cli *cli, bool turns_on, struct errmsg *msg)
 	if (err == 0)
 		err = prove_paths(&p, msg);
 	if (err < 0)
-		return errmsg_prefix(msg, err, "the swarm has switched, but its check has failed");
+		return errmsg_prefix(msg, err, "encryption is %s, but the last check has failed",
+				     turns_on ? "on" : "off");
 	return 0;
 }

@@ -43,6 +43,12 @@ check "so is a path that drops fragments" has "nothing has changed: only small p
 	exits 1 sb 1 swarm update --encryption
 x 2 nft delete table netdev t
 
+interrupted_switch() {
+	x 1 timeout --preserve-status -s INT 1.5 "$SWARMBOX" swarm update --encryption
+}
+check "Ctrl-C during the check cancels the switch" has "nothing has changed: interrupted" exits 1 interrupted_switch
+check "  as info says" has "Encryption: off" sb 1 info
+
 # ---- under load ----
 
 # load_begin: new connections to a port and a route, and three that stay open.
