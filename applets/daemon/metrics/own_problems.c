@@ -56,6 +56,8 @@ void own_problems_gather(struct own_problems *own, bool is_alone)
 	problems_write(own->problems, &lines);
 	problems_write(&own->tries.rounds.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));
+	if (is_alone)
+		problems_clear(&own->all, PROBLEM_HANDSHAKE, NULL);
 	buf_done(&lines);
 	review_encryption(own);
 }
