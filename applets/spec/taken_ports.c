@@ -27,6 +27,7 @@ struct route_port {
 struct port_search {
 	const struct taken_ports *deploy;
 	bool serves_routers;
+	struct strings warnings; /* several routes of a service may have one host */
 	struct taken_routes found;
 };
 
@@ -123,11 +124,16 @@ static void warn_of_route_port(struct port_search *x, const struct route_port *r
 	OBJECTS_EACH(wanted_port, w, &x->deploy->wanted) {
 		if (!takes_route_port(x->deploy, w, route))
 			continue;
-		cli_printf(
-			cli, CLI_ERR,
+		const char *warning = arena_printf(
+			cli->arena,
 			"warning: %s takes port %u from the route of %s (%s): to keep that route, "
 			"publish another port, or give %s a route of its own\n",
 			w->name, route->at.port, route->service, route->host, w->name);
+
+		if (!strings_have(&x->warnings, warning)) {
+			cli_printf(cli, CLI_ERR, "%s", warning);
+			x->warnings = strings_with(cli->arena, &x->warnings, warning);
+		}
 		/* Other nodes may keep the route, and the managers judge that. */
 		if (route->is_guarded && w->port.publish_mode == PUBLISH_HOST)
 			continue;
