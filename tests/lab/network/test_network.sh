@@ -81,9 +81,13 @@ check "the doctor finds nothing" is "3 nodes checked, 0 problems found" doctor
 x 1 $WIRE_TABLES -I INPUT -p udp --dport 2377 -s "$(bare_address 2)" -j DROP
 x 2 iptables -I INPUT -i sb-+ -p udp --dport 53 -j DROP
 x 3 $WIRE_TABLES -I OUTPUT -p tcp --dport 2377 --syn -j DROP
-# With its filter, a bridge would cut IPv6 packets into fragments, which no switch does.
-x 0 sysctl -qew net.bridge.bridge-nf-call-ip6tables=0
-ip -n "$LAB_NAME" link set v3 mtu 1400
+# Host 3's link loses full datagrams. A virtual link passes whole batches, so the hosts send none.
+for i in 1 2 3; do x $i ip link set eth0 gso_max_segs 1; done
+narrow() {
+	x "$1" nft "add table netdev narrow; add chain netdev narrow c { type filter hook ingress device $2 priority 0; }
+		add rule netdev narrow c meta l4proto udp meta length > 1400 drop"
+}
+narrow 0 v3 && narrow 3 eth0
 check "it says what is wrong" is "h1: it receives small packets from h3, but no full ones
 h1: its containers in encrypted networks cannot reach those on h2
 h2: it receives small packets from h3, but no full ones
@@ -95,7 +99,7 @@ h3: it receives small packets from h2, but no full ones" eval 'doctor | grep ^h 
 x 1 $WIRE_TABLES -D INPUT 1
 x 2 iptables -D INPUT 1
 x 3 $WIRE_TABLES -D OUTPUT 1
-ip -n "$LAB_NAME" link set v3 mtu 1500
+for i in 0 3; do x $i nft delete table netdev narrow; done
 x 2 nft 'add table ip mine; add chain ip mine f { type filter hook forward priority 0; }; add rule ip mine f drop'
 check "and that a rule of the user drops packets" has "h1: its containers cannot reach those on h2" doctor
 x 2 nft delete table ip mine

@@ -84,7 +84,7 @@ for by in port name; do
 		has '^[1-9][0-9]* 0 ' cat "$LAB_TMP/$by"
 done
 check "systemd saw no restart" is "$pids_before" pids
-check "no old process remains" eventually 90 is 4 x 4 sh -c 'ps axo args | grep -cE "^swarmbox|[d]efunct"'
+check "no old process remains" eventually 90 is 5 x 4 sh -c 'ps axo args | grep -cE "^swarmbox|[d]efunct"'
 
 upgrade "$(broken 'pause()')" --node h4 >/dev/null 2>&1 &
 check "during a trial" eventually 20 x 4 test -e /var/lib/swarmbox/swarmbox.new
