@@ -602,8 +602,8 @@ static void settle_optional_keys(struct project *p, struct stack_build *b,
 	b->uncached_stages.count = b->entitlements.count = 0;
 }
 
-/* Removes the likeliest cause of a failure among the optional keys, and returns its name;
- * NULL if there is none. Only a build tells what a builder's store and emulators allow. */
+/* Removes the likeliest cause of a failure among the optional keys, and returns its name
+ * or NULL. Only a build tells what a builder's store and emulators allow. */
 static const char *drop_optional_keys(struct stack_build *b)
 {
 	if (b->provenance || b->sbom) {

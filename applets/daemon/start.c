@@ -424,9 +424,9 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 				  "it first, or omit --data-dir, --tls... and --foreground",
 				  c->api_path);
 	if (is_served && !*manager && would_skip_encryption(c, o, a))
-		return errmsg_set(msg, ERR_UNSUPPORTED, "the running daemon is of an older version, "
-				  "which would not encrypt the swarm: restart it with this "
-				  "version, as by 'systemctl restart swarmbox'");
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the running daemon is of an older "
+				  "version, which would not encrypt the swarm: restart it with "
+				  "this version, as by 'systemctl restart swarmbox'");
 	if (*manager && address_check_manager(a, *manager, msg) < 0)
 		return errmsg_set(msg, ERR_INVALID, "HOST %s", arena_str(a, slice_of(msg->text)));
 	if (*manager && !o->token)

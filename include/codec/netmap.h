@@ -60,7 +60,7 @@ struct netmap_backend {
 	const struct netmap_node *node;	/* an element of the netmap's nodes; NULL: the receiving
 					 * node */
 	/* The swarm encrypts. An lb of level 6 would relay in clear text, so the node is encoded as
-	 * "on": that lb then takes the task for its own, and connects through the task's network. */
+	 * "on": that lb then takes the task for local, and connects through its network. */
 	uint8_t hides_node;
 };
 

@@ -29,7 +29,8 @@ check "the documented command" x 1 sh -c "$line"
 check "  makes a swarm" eventually 10 sb 1 node ls
 joins=$(sb 1 swarm join-token worker | grep -o 'join --token.*')
 if [ ! -e /sys/module/wireguard ]; then
-	check "a container without the TUN device" x 2 sh -c "$(sed 's, --device /dev/net/tun,,' <<<"${line% init}") $joins"
+	run=${line% init} device=" --device /dev/net/tun"
+	check "a container without the TUN device" x 2 sh -c "${run/"$device"/} $joins"
 	check "  is refused" eventually 20 has 'node cannot, as .*start its container with --device /dev/net/tun' d 2 logs swarmbox
 	check "  and is no node" is h1 sb 1 node ls --format '{{.Hostname}}'
 	d 2 rm -f swarmbox >/dev/null

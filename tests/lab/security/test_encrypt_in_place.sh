@@ -8,8 +8,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../clear_text.sh"
 LAB_IP=46 lab_begin 3
 
-containers() { for i in 1 2 3; do d $i ps -q --no-trunc | sort; done; }
-tunnels() { for i in 1 2 3; do x $i ip -br link | grep -c ^swarmbox0; done | xargs; }
+containers() { for i in 1 2 3; do d "$i" ps -q --no-trunc | sort; done; }
+tunnels() { for i in 1 2 3; do x "$i" ip -br link | grep -c ^swarmbox0; done | xargs; }
 mtu_of() { in_task 2 "$1" cat /sys/class/net/eth0/mtu; }
 has_mtu() { is "$1" mtu_of "$2"; }
 
@@ -19,7 +19,7 @@ check "all traffic is readable" eventually 10 is "$ALL_WORDS" readable_words
 check "health accepts that choice" has "^All is well" sb 1 health
 check "no tunnel runs" is "0 0 0" tunnels
 for server in shop_web own_db; do
-	in_task 2 $server sh -c 'dd if=/dev/urandom of=/www/large bs=1M count=5 2>/dev/null
+	in_task 2 "$server" sh -c 'dd if=/dev/urandom of=/www/large bs=1M count=5 2>/dev/null
 		printf "#!/bin/sh\necho; head -c \$CONTENT_LENGTH | md5sum" >/www/cgi-bin/sum
 		printf "#!/bin/sh\necho; until [ -e /end ]; do head -c 20000 /www/large; sleep 0.1; done; echo; echo whole" \
 			>/www/cgi-bin/stream
@@ -55,7 +55,7 @@ check "  as info says" has "Encryption: off" sb 1 info
 load_begin() {
 	local curl=(curl -sSf --noproxy '*' -y $((5 + PATIENCE_S)) -Y 1)
 	rm -f "$LAB_TMP"/{stop,by_*}
-	for server in shop_web own_db; do in_task 2 $server rm -f /end; done
+	for server in shop_web own_db; do in_task 2 "$server" rm -f /end; done
 	x 0 bash -c 'until [ -e "$1" ]; do "${@:2}" -o /dev/null -w "%{http_code}\n"; sleep 0.05; done' - \
 		"$LAB_TMP/stop" "${curl[@]}" "http://$("$LAB" ip 3):8080/cgi-bin/who" >"$LAB_TMP/codes" &
 	clients=($!)
@@ -69,7 +69,7 @@ load_begin() {
 }
 load_end() {
 	touch "$LAB_TMP/stop"
-	for server in shop_web own_db; do in_task 2 $server touch /end; done
+	for server in shop_web own_db; do in_task 2 "$server" touch /end; done
 	wait "${clients[@]}"
 	check "  no request has failed" is 200 sort -u "$LAB_TMP/codes"
 	for way in port route name; do

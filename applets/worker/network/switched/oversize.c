@@ -40,7 +40,8 @@ static void add_clamp_chain(struct data_plane *d, struct nft_table table)
 	nft_add_chain(make, table, CHAIN, &hook);
 	nft_flush_chain(make, table, CHAIN);
 	nft_rule_begin(&rule, make, table, CHAIN);
-	match_protocol(&rule, IPPROTO_TCP);
+	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint8_t){ IPPROTO_TCP }, 1);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1, NFT_REG_1);
 	nft_mask(&rule, NFT_REG_1, htole32(TCP_SYN));
 	nft_equal(&rule, NFT_REG_1, &(uint8_t){ 0 }, 1);
