@@ -254,7 +254,7 @@ static int check_external_options(const struct lans *l, const struct member *m, 
 	return 0;
 }
 
-int lans_prepare(struct project *p, struct errmsg *msg)
+int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg)
 {
 	const struct stack_reading reading = { p->name, .wanted = &p->stack };
 	struct arena *a = p->cli->arena;
@@ -278,5 +278,5 @@ int lans_prepare(struct project *p, struct errmsg *msg)
 		if (m->is_chosen)
 			fit_member_to_lans(&l, m);
 	}
-	return openings_limit(p, l.engines, msg);
+	return openings_limit(p, host, l.engines, msg);
 }

@@ -184,6 +184,8 @@ struct host {
 	int is_here; /* the command runs on it */
 	int is_alone; /* the swarm has no other node */
 	int64_t grown_ns; /* otherwise, when its second node joined */
+	/* Its engine's addresses for ports without one: in new networks, and in "bridge"; or "". */
+	const char *network_binding, *bridge_binding;
 };
 
 struct build_options {
@@ -241,7 +243,7 @@ const struct json *binds_find_volume(const struct project *p, const char *member
 
 /* Finds the external networks that are local networks of nodes, and sets each member's lan_needs.
  * Changes nothing outside of p. */
-int lans_prepare(struct project *p, struct errmsg *msg);
+int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg);
 
 /* Returns the chosen member for a container of Docker's Compose, or NULL. */
 struct member *adopt_member_of(const struct project *p, const struct json *container);

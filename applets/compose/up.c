@@ -123,6 +123,10 @@ static int find_manager_host(struct up *u)
 	u->host.node_id = json_text(cli->arena, json_get(info, "Swarm"), "NodeID");
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
+	const struct json *ours = json_get(info, "Swarmbox");
+
+	u->host.network_binding = json_text(cli->arena, ours, "NetworkBinding");
+	u->host.bridge_binding = json_text(cli->arena, ours, "BridgeBinding");
 	buf_init(&name, ERRMSG_MAX);
 	u->host.is_here =
 		(slice_has_prefix(address, "unix:") || slice_has_prefix(address, "tcp://127.")) &&
@@ -406,7 +410,7 @@ int up_check(struct up *u, const struct strings *keys)
 	travel_prepare(p, &u->host);
 	stack = project_chosen_stack(p);
 	if ((u->host.is_here && externals_check_paths(p->cli, &stack, p->folder, &u->msg) < 0) ||
-	    prepare_binds(u) < 0 || lans_prepare(p, &u->msg) < 0)
+	    prepare_binds(u) < 0 || lans_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
 	homes_label(p, &u->host, u->one_off);
 	stack = project_chosen_stack(p);

@@ -14,6 +14,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buf_init(&merged, RESOLV_CONF_MAX);
 	(void)resolv_conf_engine_path(input);
 	(void)resolv_conf_engine_limits_logs(input, input);
+	resolv_conf_engine_bindings(input, input, &engine);
+	buf_reset(&engine);
 	resolv_conf_of_engine(input, input, &engine);
 	resolv_conf_merge(SLICE("nameserver 10.0.1.1\n"), buf_slice(&engine), input, &merged);
 	/* No other server may come into a task's file. */

@@ -22,6 +22,7 @@ struct port_network {
 
 struct openings {
 	const struct project *project;
+	const struct host *host;
 	const struct json *engines;
 	struct arena *arena;
 	struct errmsg *msg;
@@ -117,6 +118,14 @@ static bool has_local_network(const struct member *m)
 
 /* ---- ports ---- */
 
+/* A local network has got the engine's default among its options when it was created. */
+static const char *find_default_binding(const struct openings *o, const struct port_network *n)
+{
+	if (slice_is(slice_of(n->name), "bridge"))
+		return o->host->bridge_binding;
+	return n->is_local ? NULL : o->host->network_binding;
+}
+
 /* To the engine, "0.0.0.0" is the default binding, with both families. */
 static int bind_member_ports(const struct openings *o, const struct member *m,
 			     const struct port_network *network)
@@ -127,6 +136,14 @@ static int bind_member_ports(const struct openings *o, const struct member *m,
 	if (ports_parse_address(o->arena, slice_of(network->binding), &bound, o->msg) < 0)
 		return errmsg_prefix(o->msg, ERR_INVALID, "network %s: " NETWORK_BINDING_OPTION,
 				     network->name);
+	const char *engines =
+		slice_of(network->binding).len ? NULL : find_default_binding(o, network);
+
+	if (engines && ports->count &&
+	    ports_parse_address(o->arena, slice_of(engines), &bound, o->msg) < 0)
+		return errmsg_prefix(o->msg, ERR_INVALID,
+				     "the default binding address of the engine on %s",
+				     o->host->name);
 	if (bound.host_family == IP_ONLY_V4)
 		return 0;
 	for (uint32_t i = 0; i < ports->count; i++) {
@@ -290,9 +307,10 @@ static int limit_member(const struct openings *o, struct member *m)
 	return require_limits_level(o, m, "a port at 0.0.0.0 or [::]");
 }
 
-int openings_limit(const struct project *p, const struct json *engines, struct errmsg *msg)
+int openings_limit(const struct project *p, const struct host *host, const struct json *engines,
+		   struct errmsg *msg)
 {
-	const struct openings o = { p, engines, p->cli->arena, msg };
+	const struct openings o = { p, host, engines, p->cli->arena, msg };
 	int err = 0;
 
 	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)

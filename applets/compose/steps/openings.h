@@ -10,7 +10,8 @@
 
 /* Changes the members' ports. Refuses a limit that the swarm cannot keep. engines: the networks of
  * the manager's engine, or NULL. 0 or an error with msg. */
-int openings_limit(const struct project *p, const struct json *engines, struct errmsg *msg);
+int openings_limit(const struct project *p, const struct host *host, const struct json *engines,
+		   struct errmsg *msg);
 /* Names the ports that the deploy of the chosen members closes. Comes after all checks. */
 void openings_tell(const struct project *p);
 #endif

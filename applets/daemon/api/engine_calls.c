@@ -8,6 +8,7 @@
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/standby.h"
+#include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/working.h"
 #include "base/mem.h"
 #include "docker/image.h"
@@ -161,6 +162,9 @@ static void continue_with_manager(struct engine_calls *c, struct engine_question
 		ev.request.body = netview_answer(&view, q->target, body, &status);
 	else
 		ev.request.body = body;
+	if (q->use == USE_AS_BODY && slice_has_prefix(q->asked, "/info"))
+		ev.request.body =
+			dns_settings_add_bindings(c->config->run_dir, &q->arena, ev.request.body);
 	c->resume(c->context, &ev);
 }
 

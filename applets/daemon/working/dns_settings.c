@@ -28,6 +28,11 @@ static void name_spared_file(const char *run_dir, char path[HELPER_PATH_MAX])
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-spares", run_dir);
 }
 
+static void name_bindings_file(const char *run_dir, char path[HELPER_PATH_MAX])
+{
+	(void)snprintf(path, HELPER_PATH_MAX, "%s/engine-bindings", run_dir);
+}
+
 /* In the image, an absolute link does not lead to the host's file. The container's own file then
  * stands in: the engine has copied resolv.conf there. */
 static void read_file_of_host(struct slice name, struct buf *out)
@@ -103,7 +108,8 @@ static struct engine_habits read_podman_settings(void)
 	return habits;
 }
 
-static struct engine_habits read_engine_settings(const char *engine_path, struct buf *out)
+static struct engine_habits read_engine_settings(const char *engine_path, struct buf *out,
+						 struct buf *bindings)
 {
 	struct buf arguments, config;
 	char path[FILE_PATH_MAX];
@@ -115,6 +121,7 @@ static struct engine_habits read_engine_settings(const char *engine_path, struct
 	(void)file_read(path, arguments.max, &arguments, NULL);
 	read_file_of_host(resolv_conf_engine_path(buf_slice(&arguments)), &config);
 	resolv_conf_of_engine(buf_slice(&arguments), buf_slice(&config), out);
+	resolv_conf_engine_bindings(buf_slice(&arguments), buf_slice(&config), bindings);
 	const struct engine_habits habits = {
 		resolv_conf_engine_limits_logs(buf_slice(&arguments), buf_slice(&config)),
 		resolv_conf_engine_spares(buf_slice(&arguments), buf_slice(&config)),
@@ -129,11 +136,13 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 {
 	struct errmsg msg = { { 0 } };
 	char path[HELPER_PATH_MAX];
-	struct buf text;
+	struct buf text, bindings;
 
 	buf_init(&text, RESOLV_CONF_MAX);
+	buf_init(&bindings, RESOLV_CONF_MAX);
 	const struct engine_habits habits =
-		is_podman ? read_podman_settings() : read_engine_settings(engine_path, &text);
+		is_podman ? read_podman_settings() :
+			    read_engine_settings(engine_path, &text, &bindings);
 
 	name_engine_settings(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
@@ -143,8 +152,29 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 	name_spared_file(run_dir, path);
 	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
 		log_printf(LOG_WARNING, "published ports may bypass the firewall: %s", msg.text);
+	name_bindings_file(run_dir, path);
+	if (file_write(path, buf_slice(&bindings), 0644, FILE_VOLATILE, &msg) < 0)
+		log_printf(LOG_WARNING, "projects lack the engine's binding address: %s", msg.text);
+	buf_done(&bindings);
 	buf_done(&text);
 	return habits.limits_logs;
+}
+
+struct slice dns_settings_add_bindings(const char *run_dir, struct arena *a, struct slice info)
+{
+	struct slice members = info;
+	char path[HELPER_PATH_MAX];
+	struct buf text;
+
+	(void)slice_cut(&members, '{');
+	buf_init(&text, RESOLV_CONF_MAX);
+	name_bindings_file(run_dir, path);
+	if (file_read(path, text.max, &text, NULL) == 0 && text.len)
+		info = slice_of(members.len ? arena_printf(a, "{\"Swarmbox\":%s,%.*s",
+							   buf_str(&text), SLICE_ARGS(members)) :
+					      arena_printf(a, "{\"Swarmbox\":%s}", buf_str(&text)));
+	buf_done(&text);
+	return info;
 }
 
 unsigned dns_settings_spared(const char *run_dir)

@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
 #define SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/slice.h"
 
@@ -15,6 +16,9 @@ int dns_settings_store(const char *run_dir, const char *engine_path, int is_podm
 /* Returns resolv_conf_engine_spares as of the last dns_settings_store, even an earlier daemon's:
  * the node forwards clients while its engine is down, too. */
 unsigned dns_settings_spared(const char *run_dir);
+/* Returns the engine's answer to /info, which may be empty, with the member "Swarmbox":
+ * resolv_conf_engine_bindings as of the last dns_settings_store. */
+struct slice dns_settings_add_bindings(const char *run_dir, struct arena *a, struct slice info);
 /* Appends a task's resolv.conf: its own settings, completed by the engine's and the host's. */
 void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out);
 #endif

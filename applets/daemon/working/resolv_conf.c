@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/ip.h"
 #include "codec/json.h"
+#include "model/node.h"
 
 /* Returns the next word of *rest, or an empty slice. */
 static struct slice cut_resolver_word(struct slice *rest)
@@ -88,6 +89,44 @@ unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config)
 		families |= 1U << IP_V6;
 	arena_done(&a);
 	return families;
+}
+
+/* Returns what follows the prefix in the last such value of the flag, or else the file's text. */
+static struct slice find_engine_setting(struct slice arguments, const char *flag,
+					const char *prefix, const struct json *in_file)
+{
+	const size_t skipped = strlen(prefix);
+	struct slice found = json_string(in_file);
+
+	while (arguments.len) {
+		const struct slice value = next_engine_flag(&arguments, flag);
+
+		if (value.len > skipped && slice_has_prefix(value, prefix))
+			found = (struct slice){ value.data + skipped, value.len - skipped };
+	}
+	return found;
+}
+
+void resolv_conf_engine_bindings(struct slice arguments, struct slice config, struct buf *out)
+{
+	const struct json *root = NULL;
+	struct json_writer w;
+	struct arena a;
+
+	arena_init(&a);
+	(void)json_parse(&a, config, &root, NULL); /* the engine refuses a malformed file */
+	const struct json *options = json_get(json_get(root, "default-network-opts"), "bridge");
+
+	json_begin(&w, out);
+	json_open_object(&w);
+	json_put_slice(&w, "NetworkBinding",
+		       find_engine_setting(arguments, "--default-network-opt",
+					   "bridge=" NETWORK_BINDING_OPTION "=",
+					   json_get(options, NETWORK_BINDING_OPTION)));
+	json_put_slice(&w, "BridgeBinding",
+		       find_engine_setting(arguments, "--ip", "", json_get(root, "ip")));
+	json_close_object(&w);
+	arena_done(&a);
 }
 
 void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out)

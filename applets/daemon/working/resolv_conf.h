@@ -13,6 +13,9 @@ int resolv_conf_engine_limits_logs(struct slice arguments, struct slice config);
 /* Returns the families, as bits, in which the same two texts keep the engine out of the firewall.
  * "iptables" counts for both, since engines before 27 write no rules for IPv6 by default. */
 unsigned resolv_conf_engine_spares(struct slice arguments, struct slice config);
+/* Appends a JSON object with the addresses that the same two texts give to ports without one:
+ * "NetworkBinding" in new networks, "BridgeBinding" in the network "bridge". "": not set. */
+void resolv_conf_engine_bindings(struct slice arguments, struct slice config, struct buf *out);
 /* Returns the path of the daemon.json that a dockerd with these arguments reads. */
 struct slice resolv_conf_engine_path(struct slice arguments);
 /*

@@ -280,6 +280,10 @@ enum api_outcome system_info(struct call *c)
 	json_put_u64(w, "Level", LEVEL_OWN);
 	json_put_str(w, "DataDir", config->data_dir);
 	json_put_str(w, "Engine", config->engine_socket);
+	/* The daemon has added the engine's settings that its API does not show. */
+	for (const struct json *e = json_first(json_get(engine, "Swarmbox")); e; e = json_next(e))
+		if (json_string(e).len)
+			json_put_member(w, e);
 	if (config->lost_ms)
 		json_put_str(w, "NoManagerSince", lost_since(c));
 	json_close_object(w);

@@ -102,7 +102,7 @@ static void label_project(struct deploying *d)
 	replicas_gather(&r, &(struct list){ 0 });
 	neighbours_locate(&r);
 	CHECK_INT(binds_prepare(&r, &(struct strings){ 0 }, &d->msg), 0);
-	CHECK_INT(lans_prepare(&d->p, &d->msg), 0);
+	CHECK_INT(lans_prepare(&d->p, &(struct host){ .name = NULL }, &d->msg), 0);
 	homes_label(&d->p, &d->host, NULL);
 }
 

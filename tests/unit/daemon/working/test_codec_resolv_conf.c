@@ -78,6 +78,39 @@ TEST(an_engine_stays_out_of_the_firewall_by_a_flag_or_by_its_file)
 	CHECK_INT(resolv_conf_engine_spares(none, SLICE("{\"ip6tables\":false}")), IPV6);
 }
 
+#define BINDING "com.docker.network.bridge.host_binding_ipv4"
+#define BINDINGS(network, bridge) \
+	"{\"NetworkBinding\":\"" network "\",\"BridgeBinding\":\"" bridge "\"}"
+
+static const char *bindings_text(struct slice arguments, const char *config)
+{
+	static struct buf out;
+
+	buf_done(&out);
+	buf_init(&out, RESOLV_CONF_MAX);
+	resolv_conf_engine_bindings(arguments, slice_of(config), &out);
+	return buf_str(&out);
+}
+
+TEST(an_engine_binds_ports_by_a_flag_or_by_its_file)
+{
+	const struct slice none = SLICE("");
+	const struct slice flags = SLICE("d\0--ip=::2\0--ip\0::3\0--ipv6\0"
+					 "--default-network-opt\0bridge=" BINDING "=127.0.0.1\0"
+					 "--default-network-opt=overlay=" BINDING "=::4\0"
+					 "--default-network-opt=bridge=mtu=1400\0");
+
+	CHECK_STR(bindings_text(none, "{\"ip\":\"127.0.0.2\",\"default-network-opts\":"
+				      "{\"bridge\":{\"" BINDING "\":\"127.0.0.1\"}}}"),
+		  BINDINGS("127.0.0.1", "127.0.0.2"));
+	CHECK_STR(bindings_text(flags, "{"), BINDINGS("127.0.0.1", "::3"));
+	CHECK_STR(bindings_text(none, ""), BINDINGS("", ""));
+	CHECK_STR(bindings_text(SLICE("d\0--ip"), "{\"ip\":7,\"default-network-opts\":[]}"),
+		  BINDINGS("", ""));
+	CHECK_STR(bindings_text(none, "{\"ip\":\"::1\""), BINDINGS("", ""));
+	CHECK_STR(bindings_text(SLICE("d\0--ip=\"\0"), ""), BINDINGS("", "\\\""));
+}
+
 TEST(an_engine_limits_logs_by_a_flag_or_by_its_file)
 {
 	const struct slice plain = SLICE("dockerd\0--log-opt\0tag=max-size=\0");
