@@ -30,7 +30,7 @@ class Scratch(unittest.TestCase):
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
         pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose-files",
-                 "needs": "placement"}
+                 "needs": "placement", "classes": "classes", "driver_opts": "options"}
         for name, page in pages.items():
             self.write(f"docs/reference/{page}.md",
                        f"# It's `{name}`\n## All settings\n"
@@ -55,7 +55,7 @@ class Scratch(unittest.TestCase):
         self.add_row("core/model/settings.c", "settings_table",
                      '{ SETTING("swarmbox.new", NODE, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
-        self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
+        self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_HARMLESS }')
         self.assertEqual(docs(self.tree, "--check"),
                          (1, "give the key aa of `ports[]` a class in needs.c\n"))
         self.add_row("applets/spec/needs.c", "needs_rows",
@@ -63,7 +63,7 @@ class Scratch(unittest.TestCase):
         self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
-        self.assertEqual((status, said.count("stale: run tools/docs")), (1, 4))
+        self.assertEqual((status, said.count("stale: run tools/docs")), (1, 5))
         self.assertNotIn("swarmbox.new", self.read("docs/reference/labels.md"))
 
         self.assertEqual(docs(self.tree), (0, ""))
