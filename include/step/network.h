@@ -4,74 +4,74 @@
 #include "base/ip.h"
 #include "base/slice.h"
 
-struct event_links {		/* the kernel's interfaces and addresses, and changed rules */
-	struct slice messages;	/* netlink (net/link.h, net/nft.h) */
+struct event_links { /* the kernel's interfaces and addresses, and changed rules */
+	struct slice messages; /* netlink (net/link.h, net/nft.h) */
 };
 
-struct event_network_done {	/* the answer to EFFECT_NETWORK */
-	int family, is_guard;	/* as in the effect */
-	struct slice why;	/* the kernel refused a message; empty: it accepted all */
+struct event_network_done { /* the answer to EFFECT_NETWORK */
+	int family, is_guard; /* as in the effect */
+	struct slice why; /* the kernel refused a message; empty: it accepted all */
 };
 
-struct event_firewall {		/* the answer to EFFECT_FIREWALL */
-	struct slice why;	/* it failed; empty: it is as wanted */
-	struct slice rules;	/* what the host's firewalls allow: see net/firewall.h */
-	int has_changed;	/* 1: no answer, but news: the firewall should be opened again */
-	int is_about_engine;	/* 1: no answer, but the next field */
-	unsigned spared;	/* 1 << family, if the operator keeps the engine out of its rules */
+struct event_firewall { /* the answer to EFFECT_FIREWALL */
+	struct slice why; /* it failed; empty: it is as wanted */
+	struct slice rules; /* what the host's firewalls allow: see net/firewall.h */
+	int has_changed; /* 1: no answer, but news: the firewall should be opened again */
+	int is_about_engine; /* 1: no answer, but the next field */
+	unsigned spared; /* 1 << family, if the operator keeps the engine out of its rules */
 };
 
-struct event_connected {	/* an answer to CONNECTIONS_REPORT */
-	uint32_t address;	/* one event for each; those with connections come last */
-	int is_idle;		/* 0: it has an open TCP connection, as its server */
+struct event_connected { /* an answer to CONNECTIONS_REPORT */
+	uint32_t address; /* one event for each; those with connections come last */
+	int is_idle; /* 0: it has an open TCP connection, as its server */
 };
 
-struct event_sockets {		/* the answer to EFFECT_SOCKETS */
+struct event_sockets { /* the answer to EFFECT_SOCKETS */
 	/* For each task a line "=TASK-ID", then lines of the kernel's tables of TCP and UDP sockets
 	 * (proc_net(5)) in its process's network; none if the process is gone. */
 	struct slice lines;
 };
 
-struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
-	struct slice peers;	/* their names, 6 bytes each */
+struct event_silent { /* which peers of the last EFFECT_PROBE do not answer */
+	struct slice peers; /* their names, 6 bytes each */
 };
 
-struct effect_network {		/* for the kernel */
-	int family;		/* enum netlink_family in net/netlink.h */
+struct effect_network { /* for the kernel */
+	int family; /* enum netlink_family in net/netlink.h */
 	struct slice messages;
-	int is_guard;		/* they are those of net/tunnel_rules.h */
+	int is_guard; /* they are those of net/tunnel_rules.h */
 };
 
 /* Search the kernel's table for connections to these addresses. */
 struct effect_connections {
-	const uint32_t *addresses;	/* in host byte order */
+	const uint32_t *addresses; /* in host byte order */
 	uint32_t count;
 	enum connections_action {
-		CONNECTIONS_REMOVE = 1,	/* the client's next packet then reaches another task */
+		CONNECTIONS_REMOVE = 1, /* the client's next packet then reaches another task */
 		CONNECTIONS_REMOVE_UNANSWERED = 2,
-		CONNECTIONS_REPORT = 4,	/* with EVENT_CONNECTED */
+		CONNECTIONS_REPORT = 4, /* with EVENT_CONNECTED */
 	} action;
 };
 
-struct effect_sockets {		/* ask the kernel where these tasks listen */
-	struct slice lines;	/* "TASK-ID PID" */
+struct effect_sockets { /* ask the kernel where these tasks listen */
+	struct slice lines; /* "TASK-ID PID" */
 };
 
 /* Tell the hosts of a LAN that an address is here now (net/neighbours.h). Has no answer. */
 struct effect_announce {
-	int link;		/* index of the interface to the LAN */
+	int link; /* index of the interface to the LAN */
 	uint8_t mac[6];
 	struct ip address;
 };
 
 struct probe_peer {
-	uint8_t name[6];	/* stands for the node and the path: plain VXLAN, or the tunnel */
-	int link;		/* index of the interface to the network */
-	uint32_t address;	/* of the node's gateway there, in host byte order */
-	uint8_t mac[6], own_mac[6];	/* of that gateway, and of this node's */
-	struct ip path;		/* where the network's VXLAN packets for that node go */
-	uint32_t rest_ms;	/* between two questions, while no packets go there */
-	uint32_t phase_ms;	/* the questions' place in that time */
+	uint8_t name[6]; /* stands for the node and the path: plain VXLAN, or the tunnel */
+	int link; /* index of the interface to the network */
+	uint32_t address; /* of the node's gateway there, in host byte order */
+	uint8_t mac[6], own_mac[6]; /* of that gateway, and of this node's */
+	struct ip path; /* where the network's VXLAN packets for that node go */
+	uint32_t rest_ms; /* between two questions, while no packets go there */
+	uint32_t phase_ms; /* the questions' place in that time */
 };
 
 /* Report from now on which of these nodes do not answer (EVENT_SILENT). Replaces the last list. */
@@ -83,7 +83,7 @@ struct effect_probe {
 /* The host's firewall lets the packets of our networks pass. Answered by EVENT_FIREWALL, before
  * which no other one is given. */
 struct effect_firewall {
-	int families;		/* 1: for IPv4; 2: for IPv6, too; 0: restore the former rules */
+	int families; /* 1: for IPv4; 2: for IPv6, too; 0: restore the former rules */
 };
 
 /* Run the process that encrypts the packets between nodes (applets/tunnel), or stop it. */

@@ -44,7 +44,8 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 		const struct netmap_node *node = &d->nodes.nodes[i];
 		const struct slice key = { (const char *)&node->address, sizeof(node->address) };
 		const struct mac mac = gateway_mac(node->address, network->is_made_for_tunnel);
-		struct probe_peer peer = { .link = network->bridge, .address = network->gateway,
+		struct probe_peer peer = { .link = network->bridge,
+					   .address = network->gateway,
 					   .path = netmap_path(self, node) };
 
 		if (!is_elsewhere(d, node) || !map_find(&network->peers, key) ||
@@ -64,7 +65,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count)
 {
 	struct buf now;
-	struct map seen[2];	/* of plain and of encrypted networks */
+	struct map seen[2]; /* of plain and of encrypted networks */
 	int same;
 
 	if (!d->peers_due)
@@ -85,7 +86,9 @@ int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint
 	same = slice_equal(buf_slice(&now), buf_slice(&d->peers));
 	buf_done(&d->peers);
 	d->peers = now;
-	*peers = (const struct probe_peer *)(const void *)d->peers.data;
+	const void *list = d->peers.data;
+
+	*peers = list;
 	*count = (uint32_t)(d->peers.len / sizeof(**peers));
 	return !same;
 }

@@ -82,7 +82,7 @@ large_files_arrive() {
 	url=http://$("$LAB" ip 3):8080
 	is "$(in_task 2 shop_web sh -c 'md5sum </www/large')" \
 		x 0 sh -c "curl -sSf --noproxy '*' -m $limit $url/large | md5sum" &&
-		is "$(md5sum <"$LAB_TMP/upload")" x 0 curl -sSf --noproxy '*' -m $limit -H Expect: \
+		is "$(md5sum <"$LAB_TMP/upload")" x 0 curl -sSf --noproxy '*' -m "$limit" -H Expect: \
 			--data-binary "@$LAB_TMP/upload" "$url/cgi-bin/sum" &&
 		is "$(in_task 2 own_db sh -c 'md5sum </www/large')" \
 			in_task 3 own_client sh -c "timeout $limit wget -q -O - http://own_db/large | md5sum"
