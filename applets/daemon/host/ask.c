@@ -28,26 +28,30 @@ int daemon_ask(const char *path, struct arena *a, const struct http_request *req
 	return err < 0 ? err : x.status;
 }
 
-int daemon_has_node(const char *path, struct arena *a)
+/* Returns the daemon's answer to /info, in a; NULL after any failure. */
+static const struct json *read_daemon_info(const char *path, struct arena *a)
 {
 	const struct json *info;
 	struct errmsg ignored;
 	struct slice body;
 
-	return daemon_get(path, a, "/info?scope=swarm", &body, &ignored) == 200 &&
-	       json_parse(a, body, &info, NULL) == 0 &&
-	       json_string(json_get(json_get(info, "Swarm"), "NodeID")).len;
+	if (daemon_get(path, a, "/info?scope=swarm", &body, &ignored) != 200)
+		return NULL;
+	return json_parse(a, body, &info, NULL) == 0 ? info : NULL;
+}
+
+int daemon_has_node(const char *path, struct arena *a)
+{
+	const struct json *swarm = json_get(read_daemon_info(path, a), "Swarm");
+
+	return json_string(json_get(swarm, "NodeID")).len > 0;
 }
 
 int daemon_is_older(const char *path, struct arena *a)
 {
-	const struct json *info;
-	struct errmsg ignored;
-	struct slice body;
+	const struct json *info = read_daemon_info(path, a);
 
-	return daemon_get(path, a, "/info?scope=swarm", &body, &ignored) == 200 &&
-	       json_parse(a, body, &info, NULL) == 0 &&
-	       !json_get(json_get(info, "Swarmbox"), "Level");
+	return info && !json_get(json_get(info, "Swarmbox"), "Level");
 }
 
 int daemon_await_leader(const char *path, struct arena *a, struct errmsg *msg)
