@@ -122,6 +122,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, needs_files, "NeedsFiles", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume, project, "Project", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(volume, writers, "Writers", FIELD_LABELS, OMIT | FIELD_INTERNAL),
+	ROW(volume, stacks, "Stacks", FIELD_STRINGS, SINCE(VOLUME_STACKS_LEVEL)),
 	{ 0 },
 };
 const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,

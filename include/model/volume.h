@@ -23,6 +23,8 @@ enum {
 	VOLUME_HOLDERS_MAX = 2000,
 	VOLUME_DISPLACED_MAX = 20, /* folders that a node names for one volume */
 	VOLUME_EDITED_MAX = 200, /* likewise, versions with a changed file */
+	VOLUME_STACKS_MAX = 100, /* that a volume remembers; each preview may add one */
+	VOLUME_STACKS_LEVEL = 7, /* of `stacks`, and of a removal that spares hosts */
 };
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
@@ -159,6 +161,9 @@ struct volume {
 	 * what that asks of the backups (applets/manager/volumes/facts/data_writers.h). */
 	const char *project;
 	struct labels writers;
+	/* The stacks and projects whose tasks have mounted it, the latest last. Only these may take
+	 * or delete it unasked on another host (applets/compose/removal/ownership.h). */
+	struct strings stacks;
 };
 
 extern const struct table volume_table, volume_find_table, volume_former_table, volume_holder_table;

@@ -287,7 +287,31 @@ static const char *refuse_one(struct call *c, const struct volume *v, const stru
 	return why;
 }
 
-static const char *refuse_all(struct call *c, const struct volume *v)
+/* Reads which holders keep their data. Returns 0, or -1 after replying with an error. */
+static int read_spared_nodes(struct call *c, const struct volume *v, struct strings *spared)
+{
+	struct arena *a = c->turn->arena;
+	const char *list = NULL;
+
+	if (read_host_parameter(c, "spare", &list) < 0)
+		return -1;
+	for (struct slice rest = slice_of(list); rest.len;) {
+		const char *ref = arena_str(a, slice_cut(&rest, ','));
+		const struct volume_holder *h = resolve_holder(c, v, ref, 0);
+
+		if (!h)
+			return -1;
+		if (h->standing == HOLDER_HOME) {
+			fail(c, 409, "%s has the data that counts, so it cannot be spared: use node",
+			     bound_host(c->turn->state, h));
+			return -1;
+		}
+		*spared = strings_with(a, spared, h->node_id);
+	}
+	return 0;
+}
+
+static const char *refuse_all(struct call *c, const struct volume *v, const struct strings *spared)
 {
 	struct arena *a = c->turn->arena;
 	const struct state *s = c->turn->state;
@@ -306,6 +330,8 @@ static const char *refuse_all(struct call *c, const struct volume *v)
 	for (uint32_t i = 0; !why && i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
+		if (strings_have(spared, h->node_id))
+			continue;
 		why = refuse_deleting(c, v, h);
 		valid += has_valid_data(s, h) != 0;
 	}
@@ -324,13 +350,16 @@ enum api_outcome volumes_remove(struct call *c)
 	const struct volume_holder *one = NULL;
 	const char *node = NULL, *why;
 	const struct task *writer;
+	struct strings spared = { 0 };
 
-	if (!v || read_host_parameter(c, "node", &node) < 0)
+	if (!v || read_host_parameter(c, "node", &node) < 0 || read_spared_nodes(c, v, &spared) < 0)
 		return API_REPLIED;
+	if (*node && spared.count)
+		return fail(c, 400, "node and spare exclude each other");
 	one = *node ? resolve_holder(c, v, node, 0) : NULL;
 	if (*node && !one)
 		return API_REPLIED;
-	why = one ? refuse_one(c, v, one) : refuse_all(c, v);
+	why = one ? refuse_one(c, v, one) : refuse_all(c, v, &spared);
 	if (why)
 		return fail(c, 409, "%s", why);
 	writer = find_last_writer(s, v, one);
@@ -338,8 +367,8 @@ enum api_outcome volumes_remove(struct call *c)
 		return fail(c, 423,
 			    "a task of %s is still stopping on %s: try again when it has ended",
 			    writer->service_name, volume_use_host(s, v, writer->node_id));
-	if (!volumes_submit(c,
-			    (struct set_event){ SET_REMOVE, .node_id = one ? one->node_id : NULL }))
+	if (!volumes_submit(c, (struct set_event){ SET_REMOVE, .node_id = one ? one->node_id : NULL,
+						   .spared = spared }))
 		return API_REPLIED;
 	return reply_later(c, 200, NULL);
 }

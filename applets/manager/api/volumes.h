@@ -42,6 +42,7 @@ enum api_outcome volumes_copy(struct call *c);
  * and Err. */
 enum api_outcome volumes_forget(struct call *c);
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
+ * ?spare=HOST,HOST: on all but these hosts, none of which may be the home.
  * ?force=1: also on hosts that are down, and data that no other data has superseded.
  * 423: a task that uses the data is still stopping, so the client should try again. */
 enum api_outcome volumes_remove(struct call *c);

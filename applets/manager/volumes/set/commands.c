@@ -277,16 +277,32 @@ static void remove_copies(struct set_step *x, struct volume *v)
 	v->loss = NULL;
 }
 
+static int is_removed_from(const struct set_event *event, const char *node_id)
+{
+	return event->node_id ? strcmp(node_id, event->node_id) == 0 :
+				!strings_have(&event->spared, node_id);
+}
+
+/* The data that is spared has never been theirs. */
+static void forget_users(struct volume *v)
+{
+	v->project = NULL;
+	v->writers = v->labels = v->options = (struct labels){ 0 };
+	v->stacks = (struct strings){ 0 };
+}
+
 static void remove_data(struct set_step *x, struct volume *v)
 {
 	uint32_t count = 0;
 
 	if (!x->event->node_id)
 		remove_copies(x, v);
+	if (x->event->spared.count)
+		forget_users(v);
 	struct volume_holder *all = v->holders.items;
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (!x->event->node_id || strcmp(all[i].node_id, x->event->node_id) == 0) {
+		if (is_removed_from(x->event, all[i].node_id)) {
 			if (!state_node(x->state, all[i].node_id))
 				continue; /* out of reach */
 			all[i].standing = HOLDER_DOOMED;

@@ -291,6 +291,25 @@ static void follow_user(struct set_step *x, struct volume *v, const struct task 
 		v->key = kept_key(x->arena, t, v->name);
 }
 
+static void note_mounting_stack(struct set_step *x, struct volume *v, const struct task *t)
+{
+	const struct service *s = state_service(x->state, t->service_id);
+	const char *stack = labels_get(&s->spec.labels, VOLUME_STACK_LABEL);
+
+	if (state_level(x->state) < VOLUME_STACKS_LEVEL)
+		return;
+	if (!volume_name_is_valid(stack) || strings_have(&v->stacks, stack))
+		return;
+	if (!t->node_id || group_has_volume(&t->group_volumes, v->name))
+		return;
+	v->stacks = strings_with(x->arena, &v->stacks, stack);
+	/* The first stack stays: it has most likely made the volume. */
+	if (v->stacks.count > VOLUME_STACKS_MAX) {
+		v->stacks.items[1] = v->stacks.items[0];
+		v->stacks = (struct strings){ v->stacks.items + 1, VOLUME_STACKS_MAX };
+	}
+}
+
 static void check_users(struct set_step *x, struct volume *v)
 {
 	const struct task *first = NULL;
@@ -304,6 +323,8 @@ static void check_users(struct set_step *x, struct volume *v)
 			first = t;
 		if (task_is_active(t) && t->node_id && !t->replaces && volume_home(v))
 			data_writers_note(x->arena, x->state, t, v);
+		if (task_is_active(t))
+			note_mounting_stack(x, v, t);
 		if (bound_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = 0;
 	}

@@ -119,6 +119,7 @@ struct set_event {
 	const char *node_id;
 	const struct task *task;
 	const char *folder;
+	struct strings spared; /* SET_REMOVE without a node: ids of nodes that keep their data */
 	const struct session_holding *holding;
 	uint64_t store; /* of the list with that holding */
 	const struct volume_find *find;
