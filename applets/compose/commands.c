@@ -93,10 +93,10 @@ const struct command compose_front = {
 		ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, \
 		       "The number of replicas"), \
 		UP('y', "yes", agrees, \
-		   "Do not ask before taking a port from routes, nor fail for ending one")
+		   "Do not ask before taking data or a route's port, nor fail for ending a route")
 #define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
 
-#define TAKES_PORTS UP('y', "yes", agrees, "Do not ask before taking a port from routes")
+#define TAKES_PORTS UP('y', "yes", agrees, "Do not ask before taking data or a route's port")
 
 static const struct option up_rows[] = {
 	CREATING_ROWS,

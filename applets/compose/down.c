@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/cli/applet.h"
+#include "applets/compose/record/ownership.h"
 #include "applets/compose/record/record.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/wishes.h"
@@ -57,27 +58,6 @@ void down_add_volumes(const struct project *p, const struct list *services, unsi
 		add_own_volumes(p, *LIST_AT(services, const struct service *, i), kinds, names);
 }
 
-int down_has_volume(const struct strings *names, const char *name)
-{
-	for (uint32_t i = 0; i < names->count; i++) {
-		const char *own = names->items[i];
-		size_t n = strcspn(own, "{");
-
-		if (strncmp(own, name, n) != 0)
-			continue;
-		const int is_anonymous =
-			own[n] && kept_is_anonymous(&(struct mount){ .source = own });
-		const int has_slot = is_anonymous ? name[n] == '.' :
-						    strcmp(own + n, "{{" SLOT_TEMPLATE "}}") == 0;
-		const char *slot = name + n + (is_anonymous && has_slot);
-
-		if (strcmp(own, name) == 0 || (is_anonymous && !name[n]) ||
-		    (has_slot && *slot && !slot[strspn(slot, "0123456789")]))
-			return 1;
-	}
-	return 0;
-}
-
 /* Adds the anonymous volumes that the next `up` would find, also those of an earlier `down`. */
 static void add_resting_volumes(const struct project *p, const struct strings *keys,
 				struct strings *names)
@@ -104,59 +84,77 @@ static void add_resting_volumes(const struct project *p, const struct strings *k
 	}
 }
 
-/* Runs `volume rm`, and returns its exit status. */
-static int run_volume_removal(struct cli *cli, const struct strings *names, int force)
+/* Runs `volume rm`, and returns its exit status. spared: as in struct change_options. */
+static int run_volume_removal(const struct project *p, const char *name, const char *spared)
 {
 	const struct applet volume = { .name = "volume", .commands = volume_commands };
-	const struct change_options options = { .force = force };
-	struct cli inner = *cli;
+	const struct change_options options = {
+		.force = strings_have(&p->stack.mounting_volumes, name) ? OPTION_YES : 0,
+		.spared = spared,
+	};
+	struct cli inner = *p->cli;
 
 	inner.command = applet_command(&volume, "rm");
 	inner.options = &options;
-	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat each name */
-	inner.args = (char *const *)(uintptr_t)names->items;
-	inner.arg_count = (int)names->count;
-	return names->count ? inner.command->run(&inner) : 0;
+	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat the name */
+	inner.args = (char *const *)(uintptr_t)&name;
+	inner.arg_count = 1;
+	return inner.command->run(&inner);
 }
 
-static int delete_own_volumes(const struct project *p, const struct strings *names)
+static int delete_own_volumes(const struct ownership *owner, const struct strings *names)
 {
+	const struct project *p = owner->project;
 	struct cli *cli = p->cli;
-	struct strings plain = { NULL, 0 }, mounting = { NULL, 0 };
 	struct errmsg msg = { "" };
 	const struct json *all;
+	int status = 0;
 
 	if (!names->count)
 		return 0;
-	if (cli->wait(cli, 0)) /* after Ctrl-C, no volume is deleted */
-		return CLI_FAILED;
 	if (cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
-		char *name = arena_str(cli->arena, json_string(json_get(e, "Name")));
+		const char *name = json_text(cli->arena, e, "Name"), *spared = NULL;
 
-		if (!down_has_volume(names, name))
+		if (!ownership_lists_volume(names, name))
+			continue;
+		if (cli->wait(cli, 0)) /* after Ctrl-C, no volume is deleted */
+			return CLI_FAILED;
+		if (!p->is_dry && json_count(json_get(e, "Users"))) {
+			cli_printf(cli, CLI_ERR, "warning: volume %s stays: a service uses it\n",
+				   name);
+			continue;
+		}
+		if (!ownership_may_delete(owner, e, &spared))
 			continue;
 		if (p->is_dry) {
 			project_tell(p, "Volume", name, "Removed");
 			continue;
 		}
-		if (json_count(json_get(e, "Users"))) {
-			cli_printf(cli, CLI_ERR, "warning: volume %s stays: a service uses it\n",
-				   name);
-			continue;
-		}
 		cli_printf(cli, CLI_ERR, "Removing volume %s\n", name);
-		if (strings_have(&p->stack.mounting_volumes, name))
-			mounting = strings_with(cli->arena, &mounting, name);
-		else
-			plain = strings_with(cli->arena, &plain, name);
+		status |= run_volume_removal(p, name, spared);
 	}
-	const int status = run_volume_removal(cli, &plain, 0);
-
-	if (run_volume_removal(cli, &mounting, OPTION_YES) == 0 && status == 0)
+	if (status == 0)
 		return 0;
 	return cli_fail(cli, "the services are gone: use 'swarmbox volume rm' for what remains");
+}
+
+/* Comes before the first change of a command that deletes these volumes. */
+static int prepare_deletion(struct project *p, const struct strings *names, struct ownership *owner,
+			    struct errmsg *msg)
+{
+	const char *variable = p->cli->env(p->cli, PROJECT_NAME_VARIABLE);
+
+	/* As under Compose, other commands take an empty variable for a missing one. */
+	if (variable && !*variable && !p->edge->globals.name)
+		return errmsg_set(msg, ERR_INVALID,
+				  PROJECT_NAME_VARIABLE " is empty, so nothing was removed: set or "
+							"unset it, or add -p %s",
+				  p->name);
+	if (record_check_deletion(p, names, msg) < 0)
+		return ERR_EXISTS;
+	return ownership_read(p, owner, msg);
 }
 
 /* Notes a service's image. Without a name of its own, that is the name that a build gives. */
@@ -290,8 +288,14 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 int down_services(struct project *p, const struct list *services, const struct down_options *o)
 {
 	struct strings volumes = { NULL, 0 };
+	struct ownership owner = { .project = p };
+	struct errmsg msg = { "" };
 	int status = 0;
 
+	if (o->volumes > 0)
+		down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
+	if (volumes.count && prepare_deletion(p, &volumes, &owner, &msg) < 0)
+		return cli_failed(p->cli, &msg);
 	for (struct list left = *services; left.count && status == 0;) {
 		struct list wave = { NULL, 0 }, later = { NULL, 0 };
 
@@ -303,9 +307,7 @@ int down_services(struct project *p, const struct list *services, const struct d
 		status = remove_service_wave(p, wave.count ? &wave : &later, o);
 		left = wave.count ? later : wave; /* a circle has gone as a whole */
 	}
-	if (o->volumes > 0)
-		down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
-	return status ? status : delete_own_volumes(p, &volumes);
+	return status ? status : delete_own_volumes(&owner, &volumes);
 }
 
 /* The service of a `run` that has ended would keep the project's networks and volumes. */
@@ -343,6 +345,7 @@ static struct strings list_joined_networks(const struct project *p)
 int down_project(struct project *p, const struct strings *keys, const struct down_options *o)
 {
 	struct strings volumes = keys->count ? (struct strings){ NULL, 0 } : p->stack.volumes;
+	struct ownership owner = { .project = p };
 	struct list doomed = { NULL, 0 };
 	struct errmsg msg = { "" };
 	struct cli *cli = p->cli;
@@ -354,6 +357,10 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 				&msg) < 0)
 		return cli_failed(cli, &msg);
 	down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
+	if (o->volumes > 0)
+		add_resting_volumes(p, keys, &volumes);
+	if (o->volumes > 0 && prepare_deletion(p, &volumes, &owner, &msg) < 0)
+		return cli_failed(cli, &msg);
 	struct stack rest = stack_without(p, &doomed);
 
 	rest.joined = list_joined_networks(p);
@@ -366,8 +373,7 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 		status = cli->wait(cli, 0) ? CLI_FAILED : remove_project_images(p, &rest.spared);
 	if (status != 0 || o->volumes <= 0)
 		return status;
-	add_resting_volumes(p, keys, &volumes);
-	status = delete_own_volumes(p, &volumes);
+	status = delete_own_volumes(&owner, &volumes);
 	if (status == 0 && !rest.spared.count)
 		record_drop(p);
 	return status;

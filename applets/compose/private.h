@@ -16,6 +16,7 @@
 /* On a service, with commas: its files, and the services whose restart it follows. */
 #define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
 #define PROJECT_RESTARTS_LABEL "com.docker.compose.depends_on.restart"
+#define PROJECT_NAME_VARIABLE  "COMPOSE_PROJECT_NAME"
 
 enum { PROJECT_INTERRUPTED = 130 }; /* the exit status after SIGINT */
 
@@ -308,8 +309,6 @@ enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
 /* Adds the volumes of these kinds that the project has made for such services. */
 void down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
 		      struct strings *names);
-/* Returns 1 if the name is among these, where "data.{{.Task.Slot}}" stands for "data.2", too. */
-int down_has_volume(const struct strings *names, const char *name);
 
 /* ---- proxies.c ---- */
 

@@ -11,8 +11,6 @@
 #include "model/kept.h"
 #include "codec/base64.h"
 
-#define NAME_VARIABLE "COMPOSE_PROJECT_NAME"
-
 struct search {
 	struct project *project;
 	struct map values; /* of the env files */
@@ -249,13 +247,15 @@ static const char *normal_project_name(struct arena *a, struct slice text)
 	return name;
 }
 
-/* Returns the last `name` of the files, or "". The loader reports their errors. */
+/* Returns the last `name` of the files, which may come out empty; or NULL if they have no name. The
+ * loader reports their errors. */
 static const char *name_in_files(struct search *s, const struct stack_source *source)
 {
 	const struct variables all = { s, find_project_variable, DIALECT_COMPOSE };
 	struct arena *a = s->project->cli->arena, scratch;
 	struct errmsg ignored = { "" };
 	const char *name;
+	int has_name = 0;
 	struct buf text;
 
 	arena_init(&scratch);
@@ -271,11 +271,12 @@ static const char *name_in_files(struct search *s, const struct stack_source *so
 
 			if (yaml_is_null(given))
 				continue;
+			has_name = given->text.len > 0;
 			buf_reset(&text);
 			(void)interpolate(&all, given->text, &text, &unset, &ignored);
 		}
 	}
-	name = normal_project_name(a, buf_slice(&text));
+	name = has_name ? normal_project_name(a, buf_slice(&text)) : NULL;
 	buf_done(&text);
 	arena_done(&scratch);
 	return name;
@@ -289,7 +290,7 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 
 	if (!*p->name)
 		p->name = name_in_files(s, source);
-	if (!*p->name)
+	if (!p->name)
 		p->name = normal_project_name(a, slice_of(strrchr(p->folder, '/')));
 	if (!*p->name || strlen(p->name) > NAME_MAX_LEN ||
 	    strcmp(p->name, normal_project_name(a, slice_of(p->name))) != 0)
@@ -297,7 +298,7 @@ static int choose_project_name(struct search *s, const struct stack_source *sour
 				  "invalid project name \"%.*s\": give -p with 1 to %d small "
 				  "letters, digits, - and _, beginning with a letter or digit",
 				  SLICE_SHOWN(slice_of(p->name)), NAME_MAX_LEN);
-	p->variables = labels_with(a, &p->variables, NAME_VARIABLE, p->name);
+	p->variables = labels_with(a, &p->variables, PROJECT_NAME_VARIABLE, p->name);
 	return 0;
 }
 
@@ -427,16 +428,21 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 		"quiet");
 	p->is_dry = globals->is_dry > 0;
 	apply_global_options(cli);
+	/* A script's unset variable must not select the project of the working directory. */
+	if (p->name && !*p->name)
+		return errmsg_set(msg, ERR_INVALID,
+				  "the project's name is empty: give -p a name, or omit it");
 	/* With -p alone, the files of the working directory may be another project's. */
-	if (p->name && *p->name && !globals->files.count && !needs_files)
+	if (p->name && !globals->files.count && !needs_files)
 		return choose_project_name(&s, NULL);
 	map_init(&s.values);
 	err = find_project_files(&s);
 	p->is_named_by_command =
-		slice_of(p->name).len || slice_of(cli->env(cli, NAME_VARIABLE)).len ||
-		(globals->env_files.count && map_find(&s.values, SLICE(NAME_VARIABLE)));
-	if (!p->name || !*p->name)
-		p->name = arena_str(cli->arena, slice_of(find_project_variable(&s, NAME_VARIABLE)));
+		slice_of(p->name).len || slice_of(cli->env(cli, PROJECT_NAME_VARIABLE)).len ||
+		(globals->env_files.count && map_find(&s.values, SLICE(PROJECT_NAME_VARIABLE)));
+	if (!p->name)
+		p->name = arena_str(cli->arena,
+				    slice_of(find_project_variable(&s, PROJECT_NAME_VARIABLE)));
 	if (err == 0 && s.files.count)
 		err = load_found_files(&s, depth, named);
 	else if (err == 0 && *p->name && !needs_files)

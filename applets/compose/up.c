@@ -6,6 +6,7 @@
 #include "applets/compose/groups.h"
 #include "applets/compose/record/homes.h"
 #include "applets/compose/record/leftovers.h"
+#include "applets/compose/record/ownership.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/steps/fetched.h"
 #include "applets/compose/steps/one_host.h"
@@ -625,6 +626,18 @@ static int switch_release(struct up *u, const struct stack_deploy *how)
 	return status;
 }
 
+/* A dry run only names what would need a yes. */
+static int confirm_takeover(struct up *u)
+{
+	struct project *p = &u->project;
+	const struct ownership owner = { .project = p,
+					 .node_id = u->host.node_id,
+					 .is_known = u->record.stored.meta.id || p->service_count };
+	const char *step = ownership_warn_of_takeover(&owner);
+
+	return p->is_dry ? 0 : cli_require_consent(p->cli, step, u->o.agrees > 0, &u->msg);
+}
+
 int up_deploy(struct up *u)
 {
 	struct project *p = &u->project;
@@ -639,7 +652,7 @@ int up_deploy(struct up *u)
 	if ((how.prunes || u->o.renews_volumes > 0 || project_scales_down(p)) &&
 	    removal_check(p->cli, &u->msg) < 0)
 		return cli_failed(p->cli, &u->msg);
-	if (prepare_project(u) < 0)
+	if (confirm_takeover(u) < 0 || prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen && up_is_awaited(u, m, ""))

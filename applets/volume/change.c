@@ -258,6 +258,8 @@ int change_forget(struct cli *cli)
 /* Returns 1 if the holder is one of those that the command has addressed. */
 static int is_addressed(const struct change_options *o, const struct volume_holder *h)
 {
+	if (o->spared)
+		return !strstr(o->spared, h->node_id);
 	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
 	       slice_has_prefix(slice_of(h->node_id), o->node);
 }
@@ -321,6 +323,8 @@ static int remove_volume(struct cli *cli, const char *name)
 				       node_volumes_ref(cli, cli->arena, name), force, o->node) :
 			      cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
 				       node_volumes_ref(cli, cli->arena, name), force);
+	if (o->spared)
+		w.removal = arena_printf(cli->arena, "%s&spare=%s", w.removal, o->spared);
 	if (waiting_run(&loop, &w.msg) <= 0)
 		return cli_failed(cli, &w.msg);
 	if (watch_volume(&w) != 0)

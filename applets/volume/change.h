@@ -12,6 +12,7 @@
 struct change_options {
 	int cancel, detach, force, former, quiet, warnings;
 	const char *node, *keep;
+	const char *spared; /* for `rm` without a node: nodes' ids to omit, with commas */
 };
 
 /* The commands. Each returns its exit status. */

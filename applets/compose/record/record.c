@@ -4,8 +4,10 @@
  * without a word to the record. What the services use counts. */
 #include "applets/compose/record/record.h"
 #include <string.h>
+#include "applets/compose/record/ownership.h"
 #include "applets/stack/checkout.h"
 #include "codec/base64.h"
+#include "codec/yaml.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
 #include "model/settings.h"
@@ -122,6 +124,7 @@ static void derive_folders(struct record *r)
 static void describe_checkout(struct record *r)
 {
 	const struct project *p = r->project;
+	const struct yaml *services = yaml_get(p->stack.tree, "services");
 	struct cli *cli = p->cli;
 	struct errmsg ignored = { "" };
 	struct checkout git;
@@ -135,12 +138,16 @@ static void describe_checkout(struct record *r)
 	r->next.checkout = p->folder;
 	r->next.remote = git.remote ? git.remote : r->stored.remote;
 	r->next.images = (struct strings){ 0 };
-	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		const char *image =
-			arena_str(cli->arena, reference_repository(m->container->image));
+	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next) {
+		const struct yaml *image = yaml_get(s, "image");
 
-		if (m->details->has_own_image && !strings_have(&r->next.images, image))
-			r->next.images = strings_with(cli->arena, &r->next.images, image);
+		if (yaml_is_null(image) || !image->text.len)
+			continue;
+		const char *repository = arena_str(
+			cli->arena, reference_repository(arena_str(cli->arena, image->text)));
+
+		if (!strings_have(&r->next.images, repository))
+			r->next.images = strings_with(cli->arena, &r->next.images, repository);
 	}
 	r->remote = git.remote;
 	struct slice files = slice_of(p->files);
@@ -191,7 +198,48 @@ static int may_be_one_remote(const char *one, const char *other)
 	return !one || !other || slice_is_nocase(slice_of(strchr(one, '/')), strchr(other, '/'));
 }
 
-static int check_application(const struct record *r, struct errmsg *msg)
+/* Returns one of these volumes that the project has had, as "volume shop_db"; or NULL. */
+static const char *find_inherited_volume(const struct record *r, const struct strings *names)
+{
+	const struct project *p = r->project;
+
+	if (!r->stored.meta.id) /* nothing tells where the project came from */
+		return NULL;
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		const char *name = json_text(p->cli->arena, v, "Name");
+
+		if (ownership_lists_volume(names, name) && ownership_has_mounted(p, v))
+			return arena_printf(p->cli->arena, "volume %s", name);
+	}
+	return NULL;
+}
+
+/* Returns the volumes that `up` would mount. The keys tell the anonymous ones. */
+static struct strings list_wanted_volumes(const struct project *p)
+{
+	struct arena *a = p->cli->arena;
+	struct strings names = { 0 };
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
+			const char *key = kept_anonymous_key(a, m->spec->name, mount->target);
+			const struct json *v =
+				kept_is_nameless(mount) ? binds_find_volume(p, "Key", key) : NULL;
+
+			if (v)
+				names = strings_with(a, &names, json_text(a, v, "Name"));
+			else if (mount->source && volume_is_declared(mount))
+				names = strings_with(a, &names, mount->source);
+		}
+	}
+	return names;
+}
+
+enum application { APPLICATION_SAME, APPLICATION_IN_DOUBT, APPLICATION_OTHER };
+
+/* Compares this checkout with that of the last `up`. */
+static enum application compare_application(const struct record *r)
 {
 	const struct project *p = r->project;
 	const struct project_record first = r->stored;
@@ -202,30 +250,51 @@ static int check_application(const struct record *r, struct errmsg *msg)
 	const int is_same_checkout =
 		slice_is(slice_of(first.checkout), p->folder) &&
 		(!first.computer || slice_is(slice_of(r->next.computer), first.computer));
-	const char *folder = find_inherited_folder(r);
 
-	if (!folder || (r->options->folders.given && r->options->folders.value != FOLDERS_SWARM))
-		return 0;
 	/* One repository may have several applications, and several may use one image. */
 	if (has_remotes ? shares_origin && (is_shared || !has_images || is_same_checkout) :
 			  is_shared || is_same_checkout)
-		return 0;
-	const char *from = arena_printf(p->cli->arena, "%.100s",
-					first.checkout ? first.checkout : "another folder");
-
-	if (first.computer)
-		from = arena_printf(p->cli->arena, "%s on %.64s", from, first.computer);
+		return APPLICATION_SAME;
 	if (!is_shared && (has_remotes ? !may_be_one_remote(first.remote, r->remote) : has_images))
+		return APPLICATION_OTHER;
+	return APPLICATION_IN_DOUBT;
+}
+
+static const char *describe_origin(const struct record *r)
+{
+	struct arena *a = r->project->cli->arena;
+	const char *from = arena_printf(a, "%.100s",
+					r->stored.checkout ? r->stored.checkout : "another folder");
+
+	return r->stored.computer ? arena_printf(a, "%s on %.64s", from, r->stored.computer) : from;
+}
+
+static int check_application(const struct record *r, struct errmsg *msg)
+{
+	const struct project *p = r->project;
+	const enum application application = compare_application(r);
+
+	if (application == APPLICATION_SAME)
+		return 0;
+	if (r->options->folders.given && r->options->folders.value != FOLDERS_SWARM)
+		return 0;
+	const struct strings volumes = list_wanted_volumes(p);
+	const char *folder = find_inherited_folder(r);
+	const char *data = folder ? folder : find_inherited_volume(r, &volumes);
+
+	if (!data)
+		return 0;
+	if (application == APPLICATION_OTHER)
 		return errmsg_set(
 			msg, ERR_EXISTS,
 			"project %s came from %s, with which this folder shares neither a git "
 			"origin nor an image, and its data is in %.100s: choose another name "
 			"with -p; or run 'up --folders=keep' if it is the same application",
-			p->name, from, folder);
+			p->name, describe_origin(r), data);
 	cli_printf(p->cli, CLI_ERR,
 		   "warning: project %s came from %s, and keeps its data in %s: if this is another "
 		   "application, choose another name with -p\n",
-		   p->name, from, folder);
+		   p->name, describe_origin(r), data);
 	return 0;
 }
 
@@ -277,6 +346,39 @@ int record_read(struct record *r, struct errmsg *msg)
 	r->next.folders = r->folders;
 	describe_checkout(r);
 	return check_application(r, msg);
+}
+
+/* A deletion cannot be undone, so a doubt refuses it, unless the user names the project. */
+int record_check_deletion(struct project *p, const struct strings *volumes, struct errmsg *msg)
+{
+	struct record r = { .project = p };
+
+	if (!p->has_files) /* the user has given only the name */
+		return 0;
+	if (cli_get(p->cli, p->cli->arena, "/swarm/volumes", &p->volumes, msg) < 0 ||
+	    get_record(p, &r.stored, msg) < 0)
+		return ERR_IO;
+	const char *data = find_inherited_volume(&r, volumes);
+
+	if (!data)
+		return 0;
+	describe_checkout(&r);
+	const enum application application = compare_application(&r);
+
+	if (application == APPLICATION_OTHER)
+		return errmsg_set(
+			msg, ERR_EXISTS,
+			"project %s came from %s, with which this folder shares neither a git "
+			"origin nor an image, so nothing was removed: to delete its %.100s, run this "
+			"command there; or omit -v, and then use 'swarmbox volume rm'",
+			p->name, describe_origin(&r), data);
+	if (application == APPLICATION_IN_DOUBT && !p->is_named_by_command)
+		return errmsg_set(msg, ERR_EXISTS,
+				  "project %s came from %s, and this folder may have another "
+				  "application, so nothing was removed: to delete its %.100s, add "
+				  "-p %s -f FILE",
+				  p->name, describe_origin(&r), data, p->name);
+	return 0;
 }
 
 /* ---- writing ---- */

@@ -14,6 +14,7 @@
  *	neighbours.c	finds the host of a member's data, where its new folders belong
  *	leftovers.c	names the data that the release leaves behind (leftovers.h)
  *	replicas.c	keeps replicas with their named volumes
+ *	ownership.c	knows which hosts' volumes the project has had (ownership.h)
  *	homes.c		tells the managers what a member needs of its place (homes.h)
  *
  * Errors are as in private.h. A path of the project is "." or begins with "./".
@@ -88,6 +89,8 @@ struct record {
 /* Reads the record, and project->volumes. Refuses another application of that name. The caller
  * sets the first four members. */
 int record_read(struct record *r, struct errmsg *msg);
+/* Refuses to delete these volumes from the checkout of another application of that name. */
+int record_check_deletion(struct project *p, const struct strings *volumes, struct errmsg *msg);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int record_has_other_origin(const struct record *r, const char *name);
 /* Returns the key for an absolute path; or NULL if that lies outside the project. */

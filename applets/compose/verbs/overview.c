@@ -1,6 +1,7 @@
 /* `compose ls`, `volumes` and `version`. */
 #include <string.h>
 
+#include "applets/compose/record/ownership.h"
 #include "applets/compose/verbs/verbs.h"
 #include "applets/compose/wishes.h"
 #include "model/version.h"
@@ -164,7 +165,7 @@ int overview_volumes(struct cli *cli)
 		const char *cells[] = { find_volume_driver(&services, name), name,
 					json_text(cli->arena, e, "Host") };
 
-		if (down_has_volume(&names, name))
+		if (ownership_lists_volume(&names, name))
 			memcpy((void *)rows_add(&rows), (const void *)(cells + first),
 			       (3 - first) * sizeof(*cells));
 	}

@@ -1,0 +1,277 @@
+/* Implements ownership.h.
+ *
+ * Easy to get wrong: "Stacks" begins with level 7, and with a volume's next task. Until then, only
+ * the labels of the last mount name a project, and a volume of which each node has its own lacks
+ * even those. */
+#include "applets/compose/record/ownership.h"
+#include <string.h>
+#include "applets/cli/swarm_level.h"
+
+bool ownership_lists_volume(const struct strings *names, const char *name)
+{
+	for (uint32_t i = 0; i < names->count; i++) {
+		const char *own = names->items[i];
+		const size_t n = strcspn(own, "{");
+
+		if (strncmp(own, name, n) != 0)
+			continue;
+		const bool is_anonymous =
+			own[n] && kept_is_anonymous(&(struct mount){ .source = own });
+		const bool has_slot = is_anonymous ? name[n] == '.' :
+						     strcmp(own + n, "{{" SLOT_TEMPLATE "}}") == 0;
+		const char *slot = name + n + (is_anonymous && has_slot);
+
+		if (strcmp(own, name) == 0 || (is_anonymous && !name[n]) ||
+		    (has_slot && *slot && !slot[strspn(slot, "0123456789")]))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the sources of the chosen members' named volumes, except external ones. */
+static struct strings list_declared_volumes(const struct project *p)
+{
+	struct strings names = { 0 };
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; m->is_chosen && i < m->container->mounts.count; i++) {
+			const struct mount *mount = LIST_AT(&m->container->mounts, struct mount, i);
+
+			if (mount->source && volume_is_declared(mount))
+				names = strings_with(p->cli->arena, &names, mount->source);
+		}
+	}
+	return names;
+}
+
+/* ---- what the swarm knows ---- */
+
+static struct slice stack_of_last_mount(const struct json *volume)
+{
+	return json_string(json_get(json_get(volume, "Labels"), VOLUME_STACK_LABEL));
+}
+
+static bool has_any_stack(const struct json *volume)
+{
+	return json_get(volume, "Stacks") || stack_of_last_mount(volume).len;
+}
+
+bool ownership_has_mounted(const struct project *p, const struct json *volume)
+{
+	const struct slice key = json_string(json_get(volume, "Key"));
+
+	for (const struct json *e = json_first(json_get(volume, "Stacks")); e; e = json_next(e)) {
+		if (slice_is(json_string(e), p->name))
+			return true;
+	}
+	/* An anonymous volume has no labels, but its key begins with its service's name. */
+	return slice_is(stack_of_last_mount(volume), p->name) ||
+	       slice_has_prefix(key, arena_printf(p->cli->arena, "%s_", p->name));
+}
+
+static bool has_standing(const struct json *holder, enum holder_standing standing)
+{
+	return slice_is(json_string(json_get(holder, "Standing")), holder_standing_names[standing]);
+}
+
+/* Only a swarm marks a volume. */
+static bool has_mark(const struct json *holder)
+{
+	uint64_t generation = 0;
+
+	return json_to_u64(json_get(holder, "Generation"), &generation) == 0 && generation;
+}
+
+static bool is_blank_holder(const struct json *holder)
+{
+	return json_is_true(json_get(holder, "Empty")) && !has_mark(holder);
+}
+
+static bool is_on_this_host(const struct ownership *o, const struct json *holder)
+{
+	return slice_is(json_string(json_get(holder, "NodeID")), o->node_id);
+}
+
+static const char *add_to_list(struct arena *a, const char *list, const char *separator,
+			       const char *item)
+{
+	return list ? arena_printf(a, "%s%s%s", list, separator, item) : item;
+}
+
+/* ---- deleting ---- */
+
+int ownership_read(const struct project *p, struct ownership *o, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const struct json *info = NULL, *record = NULL;
+	struct list tasks = { 0 };
+
+	if (cli_get(p->cli, a, "/info", &info, msg) < 0 ||
+	    project_tasks(p, a, TASKS_WITH_STAGED, &tasks, msg) < 0)
+		return ERR_IO;
+	const int err = cli_get(p->cli, a, cli_path(a, "/swarm/projects/%s", p->name), &record, msg);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	*o = (struct ownership){ .project = p,
+				 .node_id = json_text(a, json_get(info, "Swarm"), "NodeID"),
+				 .is_known = err == 0 || p->service_count,
+				 .tasks = tasks };
+	return 0;
+}
+
+/* The managers learn only from a node's next report that a task has made a volume there. */
+static bool has_task_on_holder(const struct ownership *o, const char *name,
+			       const struct json *holder)
+{
+	for (uint32_t i = 0; i < o->tasks.count; i++) {
+		const struct task *t = LIST_AT(&o->tasks, struct task, i);
+		const struct container_spec *c = t->spec.container_spec;
+
+		if (!c || !t->status.container_status)
+			continue;
+		if (!slice_equal(slice_of(t->node_id), json_string(json_get(holder, "NodeID"))))
+			continue;
+		for (uint32_t k = 0; k < c->mounts.count; k++) {
+			const char *source = LIST_AT(&c->mounts, struct mount, k)->source;
+
+			if (source && ownership_lists_volume(&(struct strings){ &source, 1 }, name))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool has_had_holder(const struct ownership *o, const struct json *volume,
+			   const struct json *holder)
+{
+	const struct project *p = o->project;
+
+	if (has_task_on_holder(o, json_text(p->cli->arena, volume, "Name"), holder))
+		return true;
+	/* The managers do not follow who mounts NFS, or another driver's volume. */
+	if (json_is_true(json_get(holder, "Shared")) && o->is_known)
+		return true;
+	if (has_standing(holder, HOLDER_OWN) && !has_any_stack(volume))
+		return o->is_known;
+	if (!ownership_has_mounted(p, volume))
+		return false;
+	if (is_blank_holder(holder))
+		return true;
+	if (has_standing(holder, HOLDER_LEFT)) /* with "Err", its deletion has failed before */
+		return has_mark(holder) || json_get(holder, "Err");
+	return !has_standing(holder, HOLDER_UNSORTED);
+}
+
+/* Older managers would ignore the hosts to spare. */
+static bool can_spare_hosts(struct cli *cli)
+{
+	struct errmsg ignored = { "" }; /* then the volume stays everywhere */
+	const struct json *swarm = NULL;
+	uint64_t level = 0;
+
+	return cli_get(cli, cli->arena, SWARM_LEVEL_PATH, &swarm, &ignored) == 0 &&
+	       json_to_u64(json_get(swarm, "SwarmboxLevel"), &level) == 0 &&
+	       level >= VOLUME_STACKS_LEVEL;
+}
+
+bool ownership_may_delete(const struct ownership *o, const struct json *volume, const char **spared)
+{
+	struct cli *cli = o->project->cli;
+	struct arena *a = cli->arena;
+	const char *name = json_text(a, volume, "Name"), *hosts = NULL;
+	bool has_own = false, spares_home = false;
+
+	*spared = NULL;
+	for (const struct json *h = json_first(json_get(volume, "Holders")); h; h = json_next(h)) {
+		if (has_standing(h, HOLDER_DOOMED))
+			continue;
+		if (is_on_this_host(o, h) || has_had_holder(o, volume, h)) {
+			has_own = true;
+			continue;
+		}
+		spares_home |= has_standing(h, HOLDER_HOME);
+		*spared = add_to_list(a, *spared, ",", json_text(a, h, "NodeID"));
+		hosts = add_to_list(a, hosts, " and ", json_text(a, h, "Host"));
+	}
+	if (!hosts) /* without holders, a node may still have a copy */
+		return has_own || ownership_has_mounted(o->project, volume);
+	cli_printf(cli, CLI_ERR,
+		   "warning: volume %s stays on %s, where project %s has never mounted it\n", name,
+		   hosts, o->project->name);
+	if (!has_own || spares_home)
+		return false;
+	if (can_spare_hosts(cli))
+		return true;
+	cli_printf(cli, CLI_ERR,
+		   "warning: below level %d, %s stays on all hosts: see 'swarmbox volume rm'\n",
+		   VOLUME_STACKS_LEVEL, name);
+	return false;
+}
+
+/* ---- taking over ---- */
+
+static bool is_used_by_project(const struct project *p, const struct json *volume)
+{
+	for (const struct json *u = json_first(json_get(volume, "Users")); u; u = json_next(u)) {
+		for (const struct service *s = p->services; s < p->services + p->service_count;
+		     s++) {
+			if (slice_is(json_string(json_get(u, "ServiceID")), s->meta.id))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* An import, a restore or `volume forget` has chosen the content. */
+static bool is_chosen_by_operator(const struct json *volume)
+{
+	return json_get(volume, "Replaced") || json_get(volume, "Import") ||
+	       json_get(volume, "Arrival");
+}
+
+/* Returns true if tasks could get the holder's data, and no project has had that data. */
+static bool is_strange_holder(const struct ownership *o, const struct json *volume,
+			      const struct json *holder)
+{
+	if (is_on_this_host(o, holder) || is_blank_holder(holder))
+		return false;
+	if (has_standing(holder, HOLDER_HOME))
+		return !is_chosen_by_operator(volume) && !has_any_stack(volume) && !o->is_known;
+	if (json_get(volume, "NodeID")) /* tasks go to the home, or the managers ask */
+		return false;
+	if (has_standing(holder, HOLDER_OWN))
+		return !has_any_stack(volume) && !o->is_known;
+	if (json_is_true(json_get(holder, "Shared"))) /* that data is on no host */
+		return false;
+	return has_standing(holder, HOLDER_UNSORTED) && !(has_mark(holder) && has_any_stack(volume));
+}
+
+const char *ownership_warn_of_takeover(const struct ownership *o)
+{
+	const struct project *p = o->project;
+	struct arena *a = p->cli->arena;
+	const struct strings declared = list_declared_volumes(p);
+	const char *step = NULL;
+
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		const char *name = json_text(a, v, "Name"), *hosts = NULL;
+
+		if (!ownership_lists_volume(&declared, name) || is_used_by_project(p, v))
+			continue;
+		for (const struct json *h = json_first(json_get(v, "Holders")); h;
+		     h = json_next(h)) {
+			if (is_strange_holder(o, v, h))
+				hosts = add_to_list(a, hosts, " and ", json_text(a, h, "Host"));
+		}
+		if (!hosts)
+			continue;
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: volume %s has data on %s, where project %s has never mounted "
+			   "it: if that is another application's, choose another name with -p\n",
+			   name, hosts, p->name);
+		if (!step)
+			step = arena_printf(a, "taking over volume %s from %s", name, hosts);
+	}
+	return step;
+}
