@@ -151,6 +151,21 @@ static int is_local_task(const struct netmap *map, const struct netmap_task *tas
 	return map->node && task->node && strcmp(task->node->id, map->node) == 0;
 }
 
+/* Returns 1 if the service is STACK_ALIAS, where the alias's dots have become dashes. */
+static int is_service_key(const char *stack, const char *service, const char *alias)
+{
+	if (!stack || !slice_has_prefix(slice_of(service), stack))
+		return 0;
+	service += strlen(stack);
+	if (*service++ != '_')
+		return 0;
+	for (; *alias; alias++, service++) {
+		if (*service != (*alias == '.' ? '-' : *alias))
+			return 0;
+	}
+	return !*service;
+}
+
 static void add_names_service(const struct names *n, struct names_record *r,
 			      const struct netmap *map, const struct netmap_service *from,
 			      uint32_t network, struct task_ref *refs)
@@ -161,17 +176,25 @@ static void add_names_service(const struct names *n, struct names_record *r,
 	s->network = network;
 	s->vip = from->vip;
 	s->is_container = from->task_count && strcmp(from->tasks[0].id, map->id) == 0;
+	s->is_single = from->task_count && (from->tasks[0].flags & NETMAP_SINGLE);
 	s->lookups = &r->lookups;
 	s->stack = r->stack;
 	s->name = name = add_entry(n, r, from->name, s, NULL);
-	for (uint32_t i = 0; i < from->alias_count; i++)
-		add_entry(n, r, from->aliases[i], s, NULL);
+	for (uint32_t i = 0; i < from->alias_count; i++) {
+		if (add_entry(n, r, from->aliases[i], s, NULL) &&
+		    is_service_key(r->stack, from->name, from->aliases[i]))
+			s->key = &r->entries[r->entry_count - 1];
+	}
 	s->ports = &r->ports[r->port_count];
 	s->port_count = from->port_count;
 	for (uint32_t i = 0; i < from->port_count; i++)
 		add_service_port(r, &from->ports[i]);
-	if (from->vip)
-		add_names_host(r, from->vip, network)->name = name;
+	if (from->vip) {
+		struct names_host *vip = add_names_host(r, from->vip, network);
+
+		vip->name = name;
+		vip->service = s;
+	}
 	s->hosts = &r->hosts[r->host_count];
 	for (uint32_t i = 0; i < from->task_count; i++) {
 		s->here += (uint32_t)is_local_task(map, &from->tasks[i]);

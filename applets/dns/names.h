@@ -9,7 +9,8 @@
  *	_PORT._tcp.NAME, _udp (SRV)	port and name; PORT is a number, or a port's name in the
  *					service's spec. For each task: _PORT._tcp.tasks.NAME
  *	AAAA questions			the same, in a network with IPv6
- *	4.3.2.1.in-addr.arpa (PTR)	the name of an address, NAME.NETWORK
+ *	4.3.2.1.in-addr.arpa (PTR)	the name of an address, NAME.NETWORK; for a project's single
+ *					service its name in the file, if that leads the asker there
  *
  * A name in the asker's own stack hides the others, and a service's name hides a standalone
  * container's: workers choose the names of their containers. A starting task's own names count if

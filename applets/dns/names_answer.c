@@ -150,7 +150,37 @@ static size_t before_network(const struct names_network *network, const struct w
 	       memcmp(w->name + at, network->name, network->name_len) == 0 ? at : 0;
 }
 
-/* Finds the name in the asker's first network that has it. */
+/* Returns 1 if Docker would search the first network before the second. */
+static int is_preferred_network(const struct names_network *a, const struct names_network *b)
+{
+	if (a->internal != b->internal)
+		return !a->internal;
+	if (!a->ipv6.bits != !b->ipv6.bits)
+		return a->ipv6.bits != 0;
+	return strcmp((const char *)a->name + 1, (const char *)b->name + 1) < 0;
+}
+
+/* Returns the entry of the same name and service in the best of the view's further networks. Two
+ * services thus choose the same network for each other, and a server finds its client's source
+ * under the client's name. */
+static const struct names_entry *find_in_best_network(struct view *v, const struct wanted *w,
+						      const struct names_entry *best)
+{
+	const struct names *n = v->names;
+
+	while (view_next(v)) {
+		const struct names_entry *e = next_entry(n, w, w->len, v->network, NULL);
+
+		while (e && e->service->lookups != best->service->lookups)
+			e = next_entry(n, w, w->len, v->network, e);
+		if (e && is_preferred_network(&n->networks[e->network], &n->networks[best->network]))
+			best = e;
+	}
+	return best;
+}
+
+/* Finds the name in the asker's first network that has it; if either side is a single service, in
+ * their best common network. */
 static const struct names_entry *find_known(const struct names *n, const struct names_asker *asker,
 					    struct wanted *w)
 {
@@ -159,10 +189,14 @@ static const struct names_entry *find_known(const struct names *n, const struct 
 
 	if (w->len == 0 || !view_first(&v, n, asker))
 		return NULL;
+	const int asks_single = v.host && (v.host->flags & NETMAP_SINGLE);
+
 	do {
 		size_t len = before_network(&n->networks[v.network], w);
 
 		e = next_entry(n, w, w->len, v.network, NULL);
+		if (e && (asks_single || e->service->is_single))
+			return find_in_best_network(&v, w, e);
 		if (!e && len) {
 			e = next_entry(n, w, len, v.network, NULL);
 			w->len = e ? len : w->len;
@@ -360,13 +394,38 @@ static int is_own_reverse(const struct names *n, const struct dns_name *name, ui
 	return 0;
 }
 
+/* Returns 1 if the address is the virtual IP of a single service, and its short name gives the
+ * asker that address. PostgreSQL and others compare only the first name of a client. */
+static int has_short_name(const struct names *n, const struct names_asker *asker,
+			  const struct names_host *h)
+{
+	const struct names_service *s = h->service;
+
+	if (!s->is_single || !s->key || h->address != s->vip)
+		return 0;
+	struct wanted wanted = { .name = s->key->name, .len = s->key->len };
+	const struct names_entry *e = find_nearest(n, asker, &wanted);
+
+	return e && e->service == s;
+}
+
+static void add_reverse_name(const struct names *n, const struct names_asker *asker,
+			     const struct names_host *h, struct dns_writer *w)
+{
+	uint8_t full[DNS_NAME_MAX];
+
+	if (has_short_name(n, asker, h))
+		dns_add_pointer(w, h->service->key->name, h->service->key->len + 1U);
+	else
+		dns_add_pointer(w, full, full_name(n, h->name, h->network, full));
+}
+
 /* Answers for every address in the swarm's networks, even if the asker may not know its name. */
 static enum names_result answer_reverse(struct names *n, const struct names_asker *asker,
 					const struct dns_query *q, uint32_t address,
 					struct dns_writer *w)
 {
 	const struct names_host *h = NULL;
-	uint8_t full[DNS_NAME_MAX];
 	struct view v;
 
 	if (!view_first(&v, n, asker))
@@ -376,7 +435,7 @@ static enum names_result answer_reverse(struct names *n, const struct names_aske
 	} while (!h && view_next(&v));
 	dns_begin(w, q, h && h->name ? DNS_OK : DNS_NO_NAME);
 	if (h && h->name && (q->type == DNS_PTR || q->type == DNS_ANY))
-		dns_add_pointer(w, full, full_name(n, h->name, h->network, full));
+		add_reverse_name(n, asker, h, w);
 	dns_end(w);
 	return NAMES_ANSWERED;
 }

@@ -20,6 +20,8 @@ struct names_network {
 /* A service in one network. */
 struct names_service {
 	const uint8_t *name;		/* NULL: not valid in DNS */
+	const struct names_entry *key;	/* its name within its stack; NULL: none */
+	int is_single;			/* its tasks have NETMAP_SINGLE */
 	int64_t *lookups;		/* of its record */
 	const char *stack;		/* NULL: none */
 	uint32_t network;
@@ -41,7 +43,7 @@ struct names_host {
 	struct names_host *same;	/* links the addresses of one task in several networks in a
 					 * ring */
 	const uint8_t *name;	/* for PTR and SRV; NULL: no name */
-	const struct names_service *service;	/* NULL for a virtual IP */
+	const struct names_service *service;
 	uint8_t closed;
 	uint8_t flags;		/* enum netmap_task_flag */
 };

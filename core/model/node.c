@@ -112,6 +112,8 @@ static const struct field description_fields[] = {
 	    SINCE(7) | FIELD_CARRIED),
 	ROW(node_description, spares_firewall, "SwarmboxSparesFirewall", FIELD_BOOL,
 	    SINCE(7) | FIELD_CARRIED),
+	ROW(node_description, lacks_rules, "SwarmboxLacksRules", FIELD_BOOL,
+	    SINCE(7) | FIELD_CARRIED),
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(node_description, second_address, "SwarmboxSecondAddress", FIELD_STRING,
 	    OMIT),

@@ -562,6 +562,14 @@ void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t addre
 	write_address(rule, NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2, address);
 }
 
+void nft_set_source_mac(struct nft_rule *rule, const uint8_t *mac)
+{
+	enum { MAC_BYTES = 6, SOURCE_AT = 6 };
+
+	load_constant(rule, mac, MAC_BYTES);
+	nft_payload_write(rule, NFT_PAYLOAD_LL_HEADER, SOURCE_AT, MAC_BYTES, NFT_REG_1);
+}
+
 void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port)
 {
 	const uint8_t bytes[] = { (uint8_t)(port >> 8), (uint8_t)port };
@@ -688,6 +696,15 @@ void nft_dnat(struct nft_rule *rule, int with_port)
 		{ NFTA_NAT_FAMILY, protocol_of_table(rule->table) },
 		{ NFTA_NAT_REG_ADDR_MIN, NFT_REG_1 },
 		{ with_port ? NFTA_NAT_REG_PROTO_MIN : 0, nft_after_address(rule) }, { 0 } });
+}
+
+void nft_snat(struct nft_rule *rule, struct ip address)
+{
+	load_constant(rule, ip_packed(&address).data, ip_packed(&address).len);
+	add_numbers(rule, "nat", (const uint32_t[][2]){
+		{ NFTA_NAT_TYPE, NFT_NAT_SNAT },
+		{ NFTA_NAT_FAMILY, protocol_of_table(rule->table) },
+		{ NFTA_NAT_REG_ADDR_MIN, NFT_REG_1 }, { 0 } });
 }
 
 void nft_masquerade(struct nft_rule *rule)

@@ -84,6 +84,8 @@ enum netmap_task_flag {
 	NETMAP_OWN_SHORT_NAMES = 4,	/* those also know names without a dot: other containers */
 	NETMAP_SOLE = 8,	/* for the task itself, its service's names give its own address */
 	NETMAP_INTERNAL = 16,	/* it has no way out, even if it is in the ingress network */
+	NETMAP_SINGLE = 32,	/* of a project's single service: it connects from the virtual IP */
+	NETMAP_NO_WAY_BACK = 64,	/* its node cannot return an answer to a virtual IP */
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so

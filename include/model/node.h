@@ -73,6 +73,7 @@ struct node_description {
 	int is_stopped;		/* the daemon was stopped; the containers and networks go on */
 	int has_unfit_disk;	/* it is full, or takes no writes: new tasks avoid the node */
 	int spares_firewall;	/* the operator keeps the engine out of iptables or ip6tables */
+	int lacks_rules;	/* its kernel translates no virtual IPs, in one family or both */
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
 	int has_openssl;	/* that binary is the build with OpenSSL */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */

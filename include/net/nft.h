@@ -133,6 +133,8 @@ void nft_lower_mss(struct nft_rule *rule, uint16_t mss);
 void nft_set_address(struct nft_rule *rule, enum nft_end end, uint32_t address);
 /* Replaces the address at that offset of an ICMP message. Uses NFT_REG_1. */
 void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t address);
+/* Replaces the source of a bridged frame by these 6 bytes. Uses NFT_REG_1. */
+void nft_set_source_mac(struct nft_rule *rule, const uint8_t *mac);
 /* Loads 0 unless the route to the destination uses the interface that the packet came by. */
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */
@@ -150,6 +152,8 @@ void nft_lookup(struct nft_rule *rule, const struct nft_set *set, uint32_t from,
 void nft_count(struct nft_rule *rule, uint32_t modulus, uint32_t to);
 /* Translates the destination to the address in NFT_REG_1, and to the port after it. */
 void nft_dnat(struct nft_rule *rule, int with_port);
+/* Translates the source to this address. Uses NFT_REG_1. */
+void nft_snat(struct nft_rule *rule, struct ip address);
 void nft_masquerade(struct nft_rule *rule);
 /* Rejects the packet: with a TCP reset, or else with ICMP port unreachable. */
 void nft_reject(struct nft_rule *rule, int is_tcp);

@@ -47,7 +47,9 @@ struct effect_connections {
 	const uint32_t *addresses; /* in host byte order */
 	uint32_t count;
 	enum connections_action {
-		CONNECTIONS_REMOVE = 1, /* the client's next packet then reaches another task */
+		/* The client's next packet then reaches another task. Also removes the flows from
+		 * these addresses, except TCP's. */
+		CONNECTIONS_REMOVE = 1,
 		CONNECTIONS_REMOVE_UNANSWERED = 2,
 		CONNECTIONS_REPORT = 4, /* with EVENT_CONNECTED */
 	} action;

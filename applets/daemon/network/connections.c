@@ -8,6 +8,16 @@
 
 enum { IS_CONNECTED = 1 << 8 };	/* beside the actions: the result of CONNECTIONS_REPORT */
 
+/* Returns 1 for a flow whose server would go on sending to a client that has ended, and so never
+ * reach the next task behind that address. TCP ends by itself, and the next task may already have
+ * connections. */
+static int has_lost_client(const struct map *wanted, const struct conntrack *entry)
+{
+	const struct slice key = { (const char *)&entry->client, sizeof(entry->client) };
+
+	return !entry->is_tcp && ((uintptr_t)map_get(wanted, key) & CONNECTIONS_REMOVE);
+}
+
 /* Handles one piece of the list. */
 static void check_connections(struct map *wanted, struct slice rest)
 {
@@ -23,7 +33,7 @@ static void check_connections(struct map *wanted, struct slice rest)
 		if (conntrack_parse(&m, &entry) < 0)
 			continue;
 		actions = (uintptr_t)map_get(wanted, key);
-		if (actions & CONNECTIONS_REMOVE ||
+		if (actions & CONNECTIONS_REMOVE || has_lost_client(wanted, &entry) ||
 		    (actions & CONNECTIONS_REMOVE_UNANSWERED && !entry.answered))
 			conntrack_remove(&removals, &entry);
 		else if (actions & CONNECTIONS_REPORT && entry.established)

@@ -13,6 +13,8 @@ void conntrack_list(struct buf *out);
 struct conntrack {
 	/* Who answers, after translation. Of IPv6 the last 4 bytes: the task's IPv4 address. */
 	uint32_t server;
+	uint32_t client;	/* likewise, to whom it answers */
+	int is_tcp;
 	uint8_t family;		/* NFPROTO_* */
 	int answered;		/* it has answered at least once */
 	int established;	/* TCP, and neither side has closed it */

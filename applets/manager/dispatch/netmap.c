@@ -41,6 +41,7 @@ struct known_node {
 	uint32_t zone;		/* route_hash */
 	uint32_t second_ipv4;
 	struct ip ipv6;
+	int has_no_way_back;	/* its tasks get NETMAP_NO_WAY_BACK */
 };
 
 /* How well a task would serve. Only a task that restarts in place serves without health. */
@@ -61,6 +62,7 @@ struct derivation {
 	struct map nodes;	/* node id -> its struct netmap_node */
 	uint32_t task_count;	/* of the service */
 	struct guest_names guests;	/* in the network of its tasks */
+	const char *first_name;		/* of task_names_of_first */
 	int has_ready;		/* a task runs on a ready node, and is not stopping */
 	enum fitness best;	/* of the tasks on nodes that are not down */
 	uint64_t spec_version;	/* of the service */
@@ -296,6 +298,8 @@ static void add_aliases(struct derivation *d, struct netmap_service *to,
 			to->aliases[to->alias_count++] = d->guests.names.items[i];
 	}
 	for (uint32_t i = 0; i < aliases->count; i++) {
+		if (slice_is(slice_of(d->first_name), aliases->items[i]))
+			continue;
 		if (*aliases->items[i] && strcmp(aliases->items[i], to->name) != 0)
 			to->aliases[to->alias_count++] = aliases->items[i];
 	}
@@ -309,6 +313,8 @@ static void add_service_task(struct derivation *d, const struct service *service
 	const struct replicated_mode *mode = service->spec.mode.replicated;
 	const int is_sole = mode && mode->replicas && *mode->replicas == 1 &&
 			    in_place_is_set(&t->spec);
+	const int is_single = task_names_is_single(service);
+	const struct known_node *known = map_get(d->known, slice_of(home->meta.id));
 	const int is_internal = confinement_is_internal(d->state, service, &t->spec);
 
 	for (uint32_t i = 0; i < has->count; i++) {
@@ -324,7 +330,11 @@ static void add_service_task(struct derivation *d, const struct service *service
 		task_names_fill(d->arena, t, home, &task);
 		if (is_internal)
 			task.flags |= NETMAP_INTERNAL;
-		if (is_sole)
+		if (is_single)
+			task.flags |= NETMAP_SINGLE;
+		if (known && known->has_no_way_back)
+			task.flags |= NETMAP_NO_WAY_BACK;
+		if (is_sole || is_single)
 			task_names_make_sole(&n->aliases, &task);
 		task_names_add_replica(d->arena, service, t, &n->aliases, &task);
 		add_aliases(d, to, &n->aliases);
@@ -518,6 +528,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	if (!service)
 		service = attached_container(&d, id);
 	if (service) {
+		d.first_name = task_names_of_first(&a, service);
 		add_published_ports(&d, service);
 		d.map.obeys_firewalls = service->is_confined && d.map.port_count;
 		d.map.shuns_other_lbs = d.map.obeys_firewalls && f->has_sparing_node;
@@ -544,6 +555,14 @@ static void mark_services_at(struct netmap_feed *f, const struct state *s, const
 			map_set(&f->due, slice_of(t->service_id), NULL);
 }
 
+/* A node of level 6 refuses the answers to a virtual IP whose task starts or stops. */
+static int has_no_way_back(const struct state *s, const struct node *n)
+{
+	if (state_level(s) < CONFINEMENT_LEVEL)
+		return 0;
+	return n->description.lacks_rules || node_level(n) < CONFINEMENT_LEVEL;
+}
+
 /* Stores what the services' records need to know about the listed nodes. The list, the state and
  * f->nodes are all sorted by id, so an unchanged node needs no search. */
 static void remember_nodes(struct netmap_feed *f, const struct state *s,
@@ -565,7 +584,8 @@ static void remember_nodes(struct netmap_feed *f, const struct state *s,
 		now = (struct known_node){ listed->address,
 					   ((const struct node *)state_entry(e))->status.state,
 					   route_hash(slice_of(listed->zone)),
-					   listed->second_ipv4, listed->ipv6 };
+					   listed->second_ipv4, listed->ipv6,
+					   has_no_way_back(s, state_entry(e)) };
 		if (!old || memcmp(old->value, &now, sizeof(now)) != 0) {
 			mark_services_at(f, s, listed->id);
 			mem_free(map_set(&f->nodes, e->key,

@@ -82,13 +82,39 @@ void task_names_make_sole(const struct strings *aliases, struct netmap_task *to)
 		to->name_count--;
 }
 
+/* Returns the number of replicas of a project's service that has the mark is_confined, else 0. */
+static uint64_t count_project_replicas(const struct service *s)
+{
+	const struct replicated_mode *mode = s->spec.mode.replicated;
+
+	if (!s->is_confined || !labels_get(&s->spec.labels, PROJECT_NAME_LABEL))
+		return 0;
+	return mode && mode->replicas ? *mode->replicas : 0;
+}
+
+int task_names_is_single(const struct service *s)
+{
+	return count_project_replicas(s) == 1;
+}
+
+const char *task_names_of_first(struct arena *a, const struct service *s)
+{
+	const char *key = labels_get(&s->spec.labels, PROJECT_SERVICE_LABEL);
+
+	if (count_project_replicas(s) <= 1 || !key)
+		return NULL;
+	return arena_printf(a, "%s-%s-1", labels_get(&s->spec.labels, PROJECT_NAME_LABEL), key);
+}
+
 void task_names_add_replica(struct arena *a, const struct service *s, const struct task *t,
 			    const struct strings *aliases, struct netmap_task *to)
 {
-	const char *name = t->slot > 1 ? project_labels_name(a, s, t) : NULL;
+	const int is_first = t->slot <= 1;
+	const char *name = is_first ? task_names_of_first(a, s) : project_labels_name(a, s, t);
 
-	if (name && !strings_have(aliases, name) &&
-	    strcmp(to->names[to->name_count - 1], name) != 0)
+	if (!name || (!is_first && strings_have(aliases, name)))
+		return;
+	if (strcmp(to->names[to->name_count - 1], name) != 0)
 		to->names[to->name_count++] = name;
 }
 

@@ -15,8 +15,14 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * `home`. to->address must be set. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
+/* Returns 1 for a project's service with one replica, from its first deploy under NETMAP_SINGLE's
+ * rules on. */
+int task_names_is_single(const struct service *s);
+/* Returns the alias that only the first of several replicas has, such as "shop-web-1"; NULL if all
+ * aliases lead to the service. */
+const char *task_names_of_first(struct arena *a, const struct service *s);
 /* Gives a filled task of a project Compose's name for its container, such as "shop-web-2". That of
- * the first replica is among the service's aliases. */
+ * a single replica is among the service's aliases. */
 void task_names_add_replica(struct arena *a, const struct service *s, const struct task *t,
 			    const struct strings *aliases, struct netmap_task *to);
 /* Marks a filled task as its service's only replica. A host name that is also an alias then gives

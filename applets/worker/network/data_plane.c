@@ -20,6 +20,7 @@ enum task_reach { REACH_GONE, REACH_SILENT, REACH_OPEN };
 struct reached {
 	uint32_t address;
 	enum task_reach reach;
+	uint32_t source;	/* the virtual IP from which it has connected; 0: none */
 };
 
 void data_plane_init(struct data_plane *d)
@@ -614,7 +615,8 @@ static void compare_reach(struct data_plane *d, struct plane_record *r, const st
 				now[count] = (struct reached){
 					s->tasks[n].address,
 					task_reach_of(d, &s->tasks[n],
-						      map->networks[i].encrypted) };
+						      map->networks[i].encrypted),
+					s->tasks[n].flags & NETMAP_SINGLE ? s->vip : 0 };
 				map_set(&tasks, (struct slice){ (char *)&now[count].address,
 								sizeof(uint32_t) }, &now[count]);
 			}
@@ -622,11 +624,16 @@ static void compare_reach(struct data_plane *d, struct plane_record *r, const st
 	for (uint32_t i = 0; i < r->reached_count; i++) {
 		const struct reached *old = &r->reached[i];
 		struct slice key = { (const char *)&old->address, sizeof(old->address) };
-		const struct reached *same = map_get(&tasks, key);
+		struct reached *same = map_get(&tasks, key);
 		enum task_reach reach = same ? same->reach : REACH_GONE;
 
-		if (reach < old->reach)
-			buf_add_slice(reach == REACH_GONE ? &out->ended : &out->silent, key);
+		if (same && !same->source)	/* its connections outlast a scaling */
+			same->source = old->source;
+		if (reach >= old->reach)
+			continue;
+		buf_add_slice(reach == REACH_GONE ? &out->ended : &out->silent, key);
+		if (reach == REACH_GONE && old->source)
+			buf_add(&out->ended, &old->source, sizeof(old->source));
 	}
 	map_done(&tasks);
 	mem_free(r->reached);

@@ -169,7 +169,8 @@ struct plane_changes {
 	struct buf links;	/* for the netlink family of net/link.h */
 	struct buf rules;	/* of net/nft.h: one transaction */
 	/* Addresses of tasks that connections should leave, as uint32_t in host byte order: */
-	struct buf ended;	/* the task or its node is gone */
+	struct buf ended;	/* the task or its node is gone; also the virtual IP from which such
+				 * a task has connected */
 	struct buf silent;	/* its node has stopped answering */
 };
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/named_ports.h"
+#include "applets/worker/network/single/source.h"
 #include "applets/worker/network/switched/oversize.h"
 
 enum {
@@ -127,6 +128,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 	wanted_begin(&d->rules, &d->rules_of_nodes);
 	want_senders(d, out);
 	isolation_networks(d, out);
+	source_want_networks(d, out);
 	oversize_clamp_mss(d, out);
 	want_gateways(d, taken, 0, out);
 	if (has_network_for_tunnel(d))
@@ -248,6 +250,7 @@ static void want_self(struct data_plane *d, struct ip task, struct buf *out)
 static void want_network(struct data_plane *d, const struct netmap_network *network,
 			 enum ip_family family, struct buf *out)
 {
+	source_want_tasks(d, network, family, out);
 	for (uint32_t i = 0; i < network->service_count; i++) {
 		const struct netmap_service *service = &network->services[i];
 

@@ -21,6 +21,8 @@ static inline struct nft_table plane_table(int family)
 	return (struct nft_table){ DATA_PLANE_TABLE, (enum ip_family)family };
 }
 
+enum { PLANE_ORIGINAL, PLANE_REPLY }; /* the values of NFT_CT_DIRECTION */
+
 /* The sets that rules.c fills. */
 enum plane_set {
 	SET_ZONE_OF,

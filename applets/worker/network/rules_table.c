@@ -15,6 +15,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
 #include "applets/worker/network/pace.h"
+#include "applets/worker/network/single/source.h"
 
 enum {
 	ICMP_REDIRECT = 5,
@@ -117,7 +118,7 @@ static void match_translated(struct nft_rule *rule)
 static void add_way_back(struct target to)
 {
 	struct nft_rule rule;
-	uint8_t reply = 1;
+	uint8_t reply = PLANE_REPLY;
 
 	begin_chain(&rule, to, "enter", (struct nft_hook){ "filter", NF_INET_PRE_ROUTING, -300 });
 	match_bridge(&rule, NFT_META_IIFNAME);
@@ -288,11 +289,20 @@ static void add_masquerade(struct target to)
 }
 
 /* Adds a chain that refuses connections to an idle virtual IP. The caller completes the rule for
- * protocols other than TCP. */
+ * protocols other than TCP. Answers pass: a single service connects from its virtual IP also while
+ * it starts or stops. */
 static void begin_refusal(struct nft_rule *rule, struct target to, const char *chain,
 			  struct nft_hook hook)
 {
 	begin_chain(rule, to, chain, hook);
+	if (hook.hook == NF_INET_FORWARD) {
+		nft_address(rule, NFT_DESTINATION, NFT_REG_1);
+		nft_lookup(rule, &plane_sets[SET_IDLE], NFT_REG_1, 0);
+		nft_ct(rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
+		nft_equal(rule, NFT_REG_1, &(uint8_t){ PLANE_REPLY }, 1);
+		nft_verdict(rule, NF_ACCEPT);
+		nft_rule_next(rule, chain);
+	}
 	nft_address(rule, NFT_DESTINATION, NFT_REG_1);
 	nft_lookup(rule, &plane_sets[SET_IDLE], NFT_REG_1, 0);
 	match_protocol(rule, IPPROTO_TCP);
@@ -401,6 +411,7 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	add_translation(to, "translate", (struct nft_hook){ "nat", NF_INET_PRE_ROUTING, -101 });
 	add_translation(to, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	add_masquerade(to);
+	source_add(out, table, "leave");
 	add_refusals(to);
 	add_used_paths(to);
 	isolation_add(out, table, "refuse");

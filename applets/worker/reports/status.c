@@ -201,6 +201,8 @@ void status_describe(struct status_reports *status, const struct node_descriptio
 			     problems_find(status->step->config.problems, PROBLEM_UNFIT_DISK, NULL);
 	now.routes = leftovers_add_to_routes(status->bridges, status->kernel->routes);
 	now.spares_firewall = status->kernel->plane->spared != 0;
+	now.lacks_rules = status->kernel->plane->no_vips ||
+			  problems_find(&status->step->problems, PROBLEM_IPV6_RULES, NULL);
 	now.interfaces = status->kernel->interfaces;
 	now.networks = status->bridges->host.drivers;
 	now.second_address = ip_is_set(status->kernel->second_address) ?

@@ -1,0 +1,160 @@
+/* Implements source.h. A chain that translates sees only a connection's first packet, so a second
+ * chain gives the later frames their MAC address. That chain must not depend on the tasks' flags,
+ * which change while connections are open. */
+#include "applets/worker/network/single/source.h"
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include "applets/worker/network/rules.h"
+
+#define LATER_FRAMES "single_frames"
+
+enum {
+	NAME_BYTES = LINK_NAME_MAX + 1,
+	NETWORK_KINDS = 2, /* made for plain VXLAN, or for the tunnel: see gateway_mac */
+	SETTING_MAX = CHAIN_NAME_MAX + NAME_BYTES,
+};
+
+/* Leads from the address of a task here to its chain. */
+static const struct nft_set singles = { "singles", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDICT, 4, 4 };
+static const struct nft_set no_way_back = { "no_way_back", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+/* Pairs (bridge, same bridge), for each kind of network. */
+static const struct nft_set bridges[NETWORK_KINDS] = {
+	{ "plain_bridges", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 },
+	{ "tunnel_bridges", 0, NFT_TYPE_INTERFACE_PAIR, 0, 2 * NAME_BYTES, 0 },
+};
+
+void source_add(struct buf *out, struct nft_table table, const char *chain)
+{
+	struct nft_rule rule;
+
+	nft_add_set(out, table, &singles);
+	nft_add_set(out, table, &no_way_back);
+	for (int kind = 0; kind < NETWORK_KINDS; kind++)
+		nft_add_set(out, table, &bridges[kind]);
+	nft_rule_begin(&rule, out, table, chain);
+	nft_address(&rule, NFT_DESTINATION, NFT_REG_1);
+	nft_lookup(&rule, &no_way_back, NFT_REG_1, 0);
+	nft_verdict(&rule, NF_ACCEPT);
+	nft_rule_next(&rule, chain);
+	nft_address(&rule, NFT_SOURCE, NFT_REG_1);
+	nft_lookup(&rule, &singles, NFT_REG_1, NFT_REG_VERDICT);
+	nft_rule_end(&rule);
+}
+
+/* ---- networks ---- */
+
+static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
+{
+	static const struct nft_hook hook = { "filter", NF_INET_FORWARD, 1 };
+	struct buf *make = &d->rules.make;
+	struct nft_rule rule;
+
+	nft_add_chain(make, table, LATER_FRAMES, &hook);
+	nft_flush_chain(make, table, LATER_FRAMES);
+	for (int kind = 0; kind < NETWORK_KINDS; kind++) {
+		const struct mac own = gateway_mac(d->own, kind);
+
+		nft_rule_begin(&rule, make, table, LATER_FRAMES);
+		nft_ct(&rule, NFT_CT_STATUS, 0, NFT_REG_1);
+		nft_mask(&rule, NFT_REG_1, IPS_SRC_NAT);
+		nft_differs(&rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
+		nft_ct(&rule, NFT_CT_DIRECTION, 0, NFT_REG_1);
+		nft_equal(&rule, NFT_REG_1, &(uint8_t){ PLANE_ORIGINAL }, 1);
+		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
+		nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
+		nft_lookup(&rule, &bridges[kind], NFT_REG_1, 0);
+		nft_set_source_mac(&rule, own.bytes);
+		nft_rule_end(&rule);
+	}
+}
+
+void source_want_networks(struct data_plane *d, struct buf *out)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+		struct nft_value pair = { .size = 0 };
+
+		if (!n->bridge || n->is_ingress)
+			continue;
+		nft_value_add(&pair, n->bridge_name, NAME_BYTES);
+		nft_value_add(&pair, n->bridge_name, NAME_BYTES);
+		for (int family = 0; family < d->tables; family++)
+			want_element(d, family, &bridges[n->is_made_for_tunnel != 0], &pair, out);
+	}
+	for (int family = 0; family < d->tables; family++)
+		add_later_frames_chain(d, plane_table(family));
+	wanted_add(&d->rules, LATER_FRAMES, out);
+}
+
+/* ---- tasks ---- */
+
+/* Broadcasts and multicasts keep their source: their answers belong to no connection. */
+static void add_task_chain(struct data_plane *d, const struct plane_network *n, const char *chain,
+			   struct ip vip)
+{
+	const struct nft_table table = plane_table(ip_family(vip));
+	const struct mac own = gateway_mac(d->own, n->is_made_for_tunnel);
+	struct nft_rule rule;
+
+	nft_add_chain(&d->rules.make, table, chain, NULL);
+	nft_flush_chain(&d->rules.make, table, chain);
+	nft_rule_begin(&rule, &d->rules.make, table, chain);
+	nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, n->bridge_name, NAME_BYTES);
+	nft_destination_type(&rule, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint32_t){ RTN_UNICAST }, sizeof(uint32_t));
+	nft_set_source_mac(&rule, own.bytes);
+	nft_snat(&rule, vip);
+	nft_rule_end(&rule);
+}
+
+/* The chain is named after the task's IPv4 address in both tables. */
+static void want_single_task(struct data_plane *d, const struct plane_network *n, uint32_t task,
+			     struct ip vip, struct buf *out)
+{
+	const enum ip_family family = ip_family(vip);
+	const struct nft_table table = plane_table(family);
+	struct nft_value key = { .size = 0 };
+	char chain[CHAIN_NAME_MAX] = "single-";
+	char setting[SETTING_MAX];
+
+	ipv4_format(task, chain + strlen(chain));
+	nft_value_add_address(&key, address_in(&n->ipv6, family, task));
+	add_task_chain(d, n, chain, vip);
+	nft_add_goto(&d->rules.make, table, &singles, key.bytes, chain);
+	nft_remove_element(&d->rules.remove, table, &singles, key.bytes);
+	nft_flush_chain(&d->rules.remove, table, chain);
+	nft_remove_chain(&d->rules.remove, table, chain);
+	(void)snprintf(setting, sizeof(setting), "%s %d", chain, (int)family); /* it fits */
+	wanted_add(&d->rules, setting, out);
+}
+
+static void want_service_sources(struct data_plane *d, const struct plane_network *n,
+				 const struct netmap_service *service, enum ip_family family,
+				 struct buf *out)
+{
+	for (uint32_t i = 0; i < service->task_count; i++) {
+		const struct netmap_task *t = &service->tasks[i];
+
+		if (t->flags & NETMAP_NO_WAY_BACK)
+			want_address(d, &no_way_back, address_in(&n->ipv6, family, t->address),
+				     out);
+		if (!(t->flags & NETMAP_SINGLE) || !service->vip)
+			continue;
+		if (!is_elsewhere(d, t->node))
+			want_single_task(d, n, t->address,
+					 address_in(&n->ipv6, family, service->vip), out);
+	}
+}
+
+void source_want_tasks(struct data_plane *d, const struct netmap_network *network,
+		       enum ip_family family, struct buf *out)
+{
+	const struct plane_network *n = find_overlay(d, network);
+
+	for (uint32_t i = 0; i < network->service_count && !network->ingress; i++)
+		want_service_sources(d, n, &network->services[i], family, out);
+}

@@ -1,0 +1,26 @@
+/* source.h - makes a project's single service connect from its virtual IP. Pure.
+ *
+ * Servers admit a client by the address of its name, and proxies resolve a name only once. The
+ * virtual IP outlives every task, so the node of a task with NETMAP_SINGLE translates the source of
+ * its new connections within each network. The task keeps its own address.
+ *
+ * The frames of such a connection get the node's MAC address as their source. The server's node
+ * then returns the answers as it does for a published port (rules_table.c). So no node needs to
+ * know where a virtual IP lives, two tasks can use it during an update, and open connections
+ * outlast a scaling. Connections to a task with NETMAP_NO_WAY_BACK stay as they are.
+ *
+ * docs/reference/networks.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
+#define SB_APPLETS_WORKER_NETWORK_SINGLE_SOURCE_H
+#include "applets/worker/network/data_plane.h"
+#include "net/nft.h"
+
+/* Adds its sets to a new table. chain: translates sources; it gets its last rules. */
+void source_add(struct buf *out, struct nft_table table, const char *chain);
+/* These name the rules for all networks, and for the tasks of a record in one network and family,
+ * in the current round. The second needs a network that reaches other nodes. */
+void source_want_networks(struct data_plane *d, struct buf *out);
+void source_want_tasks(struct data_plane *d, const struct netmap_network *network,
+		       enum ip_family family, struct buf *out);
+#endif
