@@ -384,6 +384,7 @@ static const struct table problem_table = {
 
 static const struct field problems_fields[] = {
 	ROW_TABLE(session_problems, items, "Items", FIELD_LIST, OMIT, &problem_table),
+	ROW_TABLE(session_problems, strays, "Strays", FIELD_LIST, SINCE(7), &problem_table),
 	{ 0 },
 };
 static const struct table problems_table = {

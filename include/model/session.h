@@ -409,6 +409,9 @@ struct session_load {
 /* All present problems of the node. Sent after each change, and in a new session if it has any. */
 struct session_problems {
 	struct list items;	/* struct problem */
+	/* Likewise: PROBLEM_COMPOSE for each further project that Docker's Compose runs there. Only
+	 * the leader knows whether the swarm has such a project, too. */
+	struct list strays;
 };
 
 struct session_report {

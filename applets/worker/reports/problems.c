@@ -15,7 +15,7 @@ void problems_report(struct status_reports *status)
 {
 	const struct problems *driver = status->step->config.problems;
 	uint64_t changes = status->step->problems.changes + (driver ? driver->changes : 0);
-	struct session_problems all = { { NULL, 0 } };
+	struct session_problems all = { .items = { NULL, 0 } };
 
 	if (!status->session->is_up || !status->session->synced || changes == status->problems_sent)
 		return;
