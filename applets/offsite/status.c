@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "base/timefmt.h"
 #include "http/url.h"
+#include "model/settings.h"
 
 enum { POLL_MS = 250, PROGRESS_MS = 5000 };
 
@@ -44,10 +45,30 @@ static int tell_each_text(struct cli *cli, const struct json *list, const char *
 	return has_any;
 }
 
+/* Names the data that the run lacks, although no part has failed. Returns the exit status. */
+static int tell_run_gap(struct cli *cli, const struct json *part)
+{
+	const char *title = json_text(cli->arena, part, "Title");
+	const char *reason = json_text(cli->arena, part, "Omitted");
+
+	if (json_get(part, "Excused"))
+		return cli_fail(cli,
+				"%s was saved only as a dump: %s; if that is enough, add the "
+				"label " BACKUP_DUMP_ONLY_LABEL "=true",
+				title, json_text(cli->arena, part, "Excused"));
+	if (slice_is(json_string(json_get(part, "Gap")), "failing"))
+		return cli_fail(cli, "the backup lacks %s: %s", title, reason);
+	if (json_get(part, "Gap"))
+		cli_printf(cli, CLI_ERR, "warning: the backup lacks %s: %s\n", title, reason);
+	return 0;
+}
+
 /* Returns the exit status. */
 static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 {
 	const struct json *parts = json_get(s->json, "Parts");
+	const struct offsite_options *o = cli->options;
+	int status = 0, has_gap = 0;
 
 	if (s->plan.outage)
 		return cli_fail(cli, "the destination does not work: %s", s->plan.outage);
@@ -60,14 +81,15 @@ static int tell_run_result(struct cli *cli, const struct offsite_status *s)
 		if (json_get(p, "HadFiles"))
 			cli_printf(cli, CLI_ERR, "warning: " OFFSITE_EMPTIED "\n",
 				   json_text(cli->arena, p, "Title"));
-		if (json_get(p, "Excused"))
-			cli_printf(cli, CLI_ERR, "warning: %s was saved only as a dump: %s\n",
-				   json_text(cli->arena, p, "Title"),
-				   json_text(cli->arena, p, "Excused"));
+		status |= tell_run_gap(cli, p);
+		has_gap |= json_get(p, "Gap") != NULL;
 	}
-	const int status = tell_each_text(cli, parts, "Title", "Err");
-
-	return tell_each_text(cli, json_get(s->json, "Repositories"), "Name", "Err") || status;
+	status |= tell_each_text(cli, parts, "Title", "Err");
+	status |= tell_each_text(cli, json_get(s->json, "Repositories"), "Name", "Err");
+	if (!status && o->rows.quiet != OPTION_YES)
+		cli_printf(cli, CLI_OUT, "%s\n",
+			   has_gap ? "All other data is saved." : "The backup is complete.");
+	return status;
 }
 
 /* only: the repository that matters, or NULL. */
@@ -216,9 +238,8 @@ int status_await(struct cli *cli, enum offsite_goal goal, const char *repository
 		return 0;
 	if (status_follow(cli, goal, repository))
 		return CLI_FAILED;
-	if (o->rows.quiet != OPTION_YES && goal != GOAL_VERIFY)
-		cli_printf(cli, CLI_OUT, "%s\n",
-			   goal == GOAL_RUN ? "The backup is complete." : "The data is back.");
+	if (o->rows.quiet != OPTION_YES && goal == GOAL_RESTORE)
+		cli_printf(cli, CLI_OUT, "The data is back.\n");
 	if (goal == GOAL_RESTORE)
 		await_restored_services(cli, repository, o->rows.quiet == OPTION_YES);
 	return 0;

@@ -59,7 +59,9 @@ const struct setting settings_table[] = {
 	  .help = "The mounts that backups omit, by target or source and with commas; "
 		  "or image, compose" },
 	{ SETTING(BACKUP_INCLUDE_LABEL, EITHER, TEXT, backup_include),
-	  .help = "Further mounts to save, such as folders outside the project" },
+	  .help = "Further mounts to save, such as a stack's binds" },
+	{ SETTING(BACKUP_LIVE_LABEL, EITHER, TEXT, backup_live), .level = 7,
+	  .help = "The mounts that backups read as they change, without a capture" },
 	{ SETTING(BACKUP_LOAD_LABEL, EITHER, TEXT, backup_load),
 	  .help = "A shell command that restores the dump from its input" },
 	{ SETTING(CATALOG_PORT_LABEL, SERVICE, COUNT, catalog_port), .usual = -1, .max = UINT16_MAX,

@@ -18,6 +18,7 @@
 #define RESTIC_OPTIONS_LINE "RESTIC_EXTENDED_OPTIONS"
 
 enum { RESTIC_CREDENTIALS_MAX = 16 << 10 }; /* bytes: a key, and some certificates */
+enum { RESTIC_LIVE_LEVEL = 7 }; /* that a node needs for may_be_live */
 enum { RESTIC_ID_LEN = 64 }; /* hexadecimal digits of a snapshot's id */
 enum { RESTIC_LINES_MAX = 12, RESTIC_LINE_MAX = 400 }; /* of RESTIC_TAIL; the managers store them */
 
@@ -59,6 +60,7 @@ struct restic_part {
 	const char *probe;
 	const char *alias; /* of an image: a fetch gives it this name, unless another has that */
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
+	int may_be_live; /* restic reads the folder itself if its node has no room for a capture */
 };
 
 /* Which swarm has made a snapshot of the state: see model/origin.h. */
@@ -113,6 +115,7 @@ struct restic_report {
 	struct strings
 		image_volumes; /* RESTIC_CAPTURE of a dump: the VOLUMEs of its task's image */
 	struct strings unmounted; /* RESTIC_SAVE: the folders whose files lie on an absent disk */
+	struct strings uncaptured; /* RESTIC_SAVE: the parts with may_be_live, if read live */
 };
 
 /* Returns 1 for a verb for which restic writes a snapshot's files. */

@@ -20,6 +20,7 @@
 #define BACKUP_DUMP_ONLY_LABEL "swarmbox.backup.dump-only"
 #define BACKUP_EXCLUDE_LABEL   "swarmbox.backup.exclude"
 #define BACKUP_INCLUDE_LABEL   "swarmbox.backup.include"
+#define BACKUP_LIVE_LABEL      "swarmbox.backup.live"
 #define BACKUP_LOAD_LABEL      "swarmbox.backup.load"
 #define CATALOG_PORT_LABEL     "swarmbox.catalog.port"
 #define COPY_LABEL	       "swarmbox.copy"
@@ -150,7 +151,7 @@ struct settings {
 	int64_t one_off_remove_ns; /* -1: never */
 	/* of a service, or of its container */
 	int backup_mode; /* enum backup_mode */
-	const char *backup_dump, *backup_load, *backup_exclude, *backup_include;
+	const char *backup_dump, *backup_load, *backup_exclude, *backup_include, *backup_live;
 	int is_dump_only;
 	const char *sharing_stacks;
 	/* of a service's container */

@@ -181,7 +181,8 @@ static void label_one_off(const struct project *p, struct member *m)
 	};
 	static const char *const kept[] = { SOURCES_LABEL,	  ORIGIN_LABEL,
 					    NEEDS_LABEL,	  BACKUP_LABEL,
-					    BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL };
+					    BACKUP_EXCLUDE_LABEL, BACKUP_INCLUDE_LABEL,
+					    BACKUP_LIVE_LABEL };
 	const struct labels had = m->spec->labels;
 	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
 	struct arena *a = p->cli->arena;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
-#include "applets/manager/offsite/cover.h"
+#include "applets/manager/api/backup_parts.h"
 #include "applets/manager/state/group.h"
 
 const struct volume *volumes_find(struct call *c)
@@ -182,7 +182,7 @@ static void write_volume_backup(struct call *c, struct json_writer *w, const str
 
 	json_write_key(w, "Backup");
 	if (part)
-		cover_write(c->turn->arena, w, c->turn->state, part);
+		backup_parts_write(c->turn->arena, w, c->turn->state, part);
 	else
 		json_printf(w, "{'Omitted':%s}", "no service writes to it");
 }

@@ -1,5 +1,6 @@
 /* Implements backup_status.h. */
 #include "applets/manager/monitor/backup_status.h"
+#include "applets/manager/api/backup_parts.h"
 #include "applets/manager/api/scope.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/offsite/cover.h"
@@ -180,7 +181,7 @@ enum api_outcome backup_status_read(struct call *c)
 
 		if (is_readable(&c->author.stacks, part->repository) &&
 		    (part->part.kind != RESTIC_OWN_IMAGE || !cover_standing(s, part).is_needless))
-			cover_write(c->turn->arena, &b.w, s, part);
+			backup_parts_write(c->turn->arena, &b.w, s, part);
 	}
 	json_close_array(&b.w);
 	json_put_array(&b.w, "Repositories");
@@ -256,6 +257,27 @@ static void add_cause(struct arena *a, struct map *causes, const char *reason,
 	map_set(causes, slice_of(reason), known);
 }
 
+/* For an omission that no user has asked for. */
+static void judge_omitted_part(const struct volume_rules *rules, const struct covered *c,
+			       const char *title)
+{
+	struct arena *a = rules->turn->arena;
+	const int is_failing = cover_gap(a, rules->turn->state, c) == GAP_FAILING;
+	const int severity = is_failing ? HEALTH_WARNING : HEALTH_NOTICE;
+
+	if (c->service)
+		rules->found(rules->context, severity, "backup-cover",
+			     arena_printf(a, "%s of %s is not in the backups: %s", title,
+					  c->service->spec.name, cover_reasons[c->omission]));
+	else if (cover_services(a, rules->turn->state, c->repository).count)
+		rules->found(rules->context, severity, "backup-cover",
+			     arena_printf(a,
+					  "%s is not in the backups: %s; or give it up with "
+					  "'swarmbox volume rm %s'",
+					  title, cover_reasons[c->omission],
+					  volume_argument(a, c->part.name)));
+}
+
 /* unsaved: the new parts by their titles, since several stacks may have one image. */
 static void judge_backup_part(const struct volume_rules *rules, const struct offsite_plan *plan,
 			      const struct covered *c, struct map *causes, struct map *unsaved)
@@ -266,20 +288,8 @@ static void judge_backup_part(const struct volume_rules *rules, const struct off
 	const char *user = c->service ? c->service->meta.id : "";
 
 	*rules->also = strings_with(a, &(struct strings){ 0 }, user);
-	if (c->service && c->omission > OMITS_UNUSED)
-		rules->found(rules->context,
-			     c->omission >= OMITS_OTHER_HOST ? HEALTH_WARNING : HEALTH_NOTICE,
-			     "backup-cover",
-			     arena_printf(a, "%s of %s is not in the backups: %s", title,
-					  c->service->spec.name, cover_reasons[c->omission]));
-	else if (c->omission > OMITS_UNUSED &&
-		 cover_services(a, rules->turn->state, c->repository).count)
-		rules->found(rules->context, HEALTH_NOTICE, "backup-cover",
-			     arena_printf(a,
-					  "%s is not in the backups: %s; or give it up with "
-					  "'swarmbox volume rm %s'",
-					  title, cover_reasons[c->omission],
-					  volume_argument(a, c->part.name)));
+	if (c->omission > OMITS_UNUSED)
+		judge_omitted_part(rules, c, title);
 	else if (c->omission || is.is_needless)
 		return;
 	else if (is.excused)

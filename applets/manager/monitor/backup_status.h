@@ -5,7 +5,7 @@
 
 struct metrics;
 
-/* GET /swarm/offsite: {"Plan": struct offsite_plan, "NextRun", "Parts": [as cover_write],
+/* GET /swarm/offsite: {"Plan": struct offsite_plan, "NextRun", "Parts": [backup_parts.h],
  * "Repositories": [{"Name", "Doing", "Progress", "Restoring", "RestoreErr", "Err"}]}.
  * A repository has "Reverting" while a failed restore brings the former data back.
  * No answer has a key or credentials. */

@@ -12,23 +12,6 @@
 #include "docker/own_tags.h"
 #include "model/project.h"
 
-const char *const cover_reasons[] = {
-	[OMITS_DUMPED] = "a dump takes its place",
-	[OMITS_EXCLUDED] = "a label excludes it",
-	[OMITS_UNUSED] = "no service writes to it",
-	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
-	[OMITS_UNFOLLOWED] = "each node has its own",
-	[OMITS_FOLDER] = ("a folder outside a project needs the label " BACKUP_INCLUDE_LABEL),
-	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
-	[OMITS_OF_TASK] = "each task has its own",
-	[OMITS_REMOTE] = "its data is on other storage",
-	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
-	[OMITS_OF_IMAGE] = "the image's VOLUME ends with its task: mount a volume at that path",
-	[OMITS_HIDDEN] = ("the image's VOLUME lies outside the mount above it, and ends with its "
-			  "task: copy its data out, and mount a volume at exactly that path"),
-	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
-};
-
 struct survey {
 	struct arena *arena;
 	const struct state *state;
@@ -100,26 +83,13 @@ struct strings cover_dependencies(struct arena *a, const struct state *state,
 	return all;
 }
 
-const char *cover_title(struct arena *a, const struct restic_part *part, const struct covered *c)
-{
-	if (part->kind == RESTIC_STATE)
-		return "the swarm's state";
-	if (c && c->earlier)
-		return arena_printf(a, "earlier image %.*s", VOLUME_NAME_MAX, c->earlier);
-	if (part->kind == RESTIC_OWN_IMAGE)
-		return arena_printf(a, "image %.*s", VOLUME_NAME_MAX,
-				    c ? c->service->spec.task_template.container_spec->image :
-				    part->alias ? part->alias :
-						  part->name);
-	return arena_printf(a, "%s %s",
-			    *part->name == '/' ? "folder" : restic_kind_names[part->kind],
-			    part->name);
-}
-
 /* The lowest counts. A volume belongs to its writer, also if other services read it. */
 static int rank_of_covered(const struct covered *c)
 {
-	return !c->omission && c->is_only_read ? 2 * OMITS_DUMPED + 1 : 2 * (int)c->omission;
+	if (c->omission == OMITS_UNTIL_DEPLOY)
+		return 3 * OMITS_DUMPED + 2;
+	return 3 * (int)(!c->omission && c->is_only_read ? OMITS_DUMPED : c->omission) +
+	       c->is_only_read;
 }
 
 /* Returns the id of the node with a folder, or NULL. */
@@ -226,14 +196,25 @@ static void add_labelled(struct survey *y, struct covered c, const char *source)
 	if (y->set.backup_mode == BACKUP_OFF ||
 	    is_in_label(y, y->set.backup_exclude, c.part.name, source))
 		c.omission = OMITS_EXCLUDED;
-	else if (is_included && c.omission == OMITS_FOLDER)
+	else if (is_included && c.is_outside)
 		c.omission = OMITS_NOTHING;
 	else if (!is_included && !c.omission && is_within_dump(y, &c) &&
 		 (y->omits_all || strings_have(&y->dumped, c.part.name)))
 		c.omission = OMITS_DUMPED;
 	c.is_only_read &= !is_included;
-	c.part.is_live = y->set.backup_mode == BACKUP_LIVE;
+	c.part.is_live = data_writers_accepts_live(y->arena, y->service, c.part.name, source);
 	add_covered(y, c);
+}
+
+/* Returns what holds without labels for a folder outside the project. An upgrade alone must not add
+ * terabytes to the backups, so only a deploy does. */
+static enum omission judge_outside(const struct survey *y, const char *path)
+{
+	if (data_writers_is_hosts_path(path))
+		return OMITS_HOSTS_PATH;
+	if (!data_writers_can_write(y->arena, y->service, path))
+		return OMITS_UNUSED;
+	return y->service->is_confined ? OMITS_NOTHING : OMITS_UNTIL_DEPLOY;
 }
 
 static void cover_mounted(struct survey *y, const struct mounted *m, const struct labels *folders)
@@ -247,19 +228,54 @@ static void cover_mounted(struct survey *y, const struct mounted *m, const struc
 		c.omission = OMITS_REMOTE;
 	else if (!mounted_is_bound(y->state, &y->service->spec, m) || strstr(m->name, "{{"))
 		c.omission = OMITS_UNFOLLOWED;
-	else if (key && !strstr(key, ":."))
-		c.omission = OMITS_FOLDER;
+	else
+		c.is_outside = data_writers_is_outside(key);
+	if (c.is_outside)
+		c.omission = c.is_loose ? OMITS_FOLDER : judge_outside(y, c.part.name);
 	if (c.part.name && !(c.is_loose && c.omission))
 		add_labelled(y, c, key ? c.part.name : m->mount->source);
 }
 
-/* A bind within a kept folder is saved with that, unless a label excludes only the outer one. */
+/* A bind within a kept folder is saved with that, unless only the outer folder is omitted. */
 static void cover_inner_bind(struct survey *y, const struct mount *m, const char *outer)
 {
 	const char *path = kept_bind_name(y->arena, m);
+	struct covered c = { .part.name = path, .is_loose = 1 };
 
-	if (path && strcmp(path, outer) != 0 && is_in_label(y, y->set.backup_exclude, outer, outer))
-		add_labelled(y, (struct covered){ .part.name = path, .is_loose = 1 }, m->source);
+	if (!path || strcmp(path, outer) == 0)
+		return;
+	if (is_in_label(y, y->set.backup_exclude, outer, outer)) {
+		add_labelled(y, c, m->source);
+	} else if (data_writers_is_hosts_path(outer) &&
+		   !is_in_label(y, y->set.backup_include, outer, outer)) {
+		c.is_outside = 1;
+		c.omission = judge_outside(y, path);
+		add_labelled(y, c, m->source);
+	}
+}
+
+static int is_of_project(const struct service *s)
+{
+	return labels_get(&s->spec.labels, KEPT_COMPOSE_LABEL) != NULL;
+}
+
+/* Returns what holds without labels for a bind that tasks do not follow. is_on_one_host: all tasks
+ * of the service have the same folder there. */
+static enum omission judge_loose(const struct survey *y, const char *path, int is_on_one_host)
+{
+	if (!is_on_one_host)
+		return data_writers_is_hosts_path(path) ? OMITS_HOSTS_PATH : OMITS_UNFOLLOWED;
+	if (data_writers_is_hosts_path(path) || kept_is_volatile(path))
+		return OMITS_HOSTS_PATH;
+	if (!is_of_project(y->service) ||
+	    kept_is_declined(y->service->spec.task_template.container_spec))
+		return OMITS_FOLDER;
+	return judge_outside(y, path);
+}
+
+static int is_in_memory(const struct driver_config *driver)
+{
+	return slice_is(slice_of(labels_get(&driver->options, "type")), "tmpfs");
 }
 
 /* For a mount that the swarm does not keep. */
@@ -268,7 +284,9 @@ static void cover_other_mount(struct survey *y, const struct mount *m, const str
 	const struct service_mode *mode = &y->service->spec.mode;
 	int is_single =
 		mode->replicated_job || (mode->replicated && *mode->replicated->replicas <= 1);
-	struct covered c = { .part.name = m->source, .omission = OMITS_REMOTE };
+	struct covered c = { .part.name = m->source,
+			     .omission = OMITS_REMOTE,
+			     .is_only_read = m->read_only };
 
 	if (kept_is_nameless(m)) {
 		c.part.name = kept_anonymous_key(y->arena, y->service->spec.name, m->target);
@@ -286,13 +304,14 @@ static void cover_other_mount(struct survey *y, const struct mount *m, const str
 		if (!kept_bind_name(y->arena, m) &&
 		    !is_in_label(y, y->set.backup_include, m->source, m->source))
 			return;
-		c.omission = is_single || folders->count ? OMITS_FOLDER : OMITS_UNFOLLOWED;
+		c.is_outside = is_single || folders->count;
+		c.omission = judge_loose(y, m->source, c.is_outside);
 		c.is_loose = 1;
 	} else if (m->source && !m->read_only &&
 		   (strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))) {
 		c.omission = OMITS_OF_TASK;
 	} else if (!volume_name_is_valid(m->source) || !m->volume_options ||
-		   !m->volume_options->driver) {
+		   !m->volume_options->driver || is_in_memory(m->volume_options->driver)) {
 		return;
 	}
 	add_labelled(y, c, c.part.name);
@@ -395,6 +414,25 @@ static void cover_service(struct survey *y, const struct service *s)
 		cover_images(y);
 }
 
+static int is_outside_folder(const struct volume *v)
+{
+	return *v->name == '/' && data_writers_is_outside(v->key ? v->key : "");
+}
+
+/* Returns 1 if the repository is that of a project, and `up` has run under the present rules. */
+static int is_confined_project(struct arena *a, const struct state *state, const char *repository)
+{
+	const struct list all = cover_services(a, state, repository);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct service *s = *LIST_AT(&all, const struct service *, i);
+
+		if (s->is_confined && is_of_project(s))
+			return 1;
+	}
+	return 0;
+}
+
 /* A volume stays covered after its last service, until it is replaced or its node is removed. */
 static int is_still_kept(const struct survey *y, const struct volume *v)
 {
@@ -417,9 +455,18 @@ static void cover_unused(struct survey *y, const struct repository *r)
 		if (records_find_wish(r, p->kind, p->name) ||
 		    (is_still_kept(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED))
 			add_covered(y, (struct covered){ .part.name = p->name,
+							 .is_outside = is_outside_folder(v),
 							 .part.is_live = data_writers_claim(v) ==
 									 CLAIM_LIVE });
 	}
+}
+
+/* Returns 1 if the volume's former writers count for more than the service that omits it. */
+static int may_overrule(const struct volume *v, const struct covered *known)
+{
+	if (known->omission == OMITS_UNUSED)
+		return v->writers.count > 0;
+	return known->omission == OMITS_EXCLUDED && !data_writers_include(v, known->service);
 }
 
 /* Adds any other volume, as its former writers have asked. A service that only reads a volume
@@ -428,21 +475,26 @@ static void cover_written(struct survey *y, const struct volume *v)
 {
 	static const enum omission omissions[] = {
 		[CLAIM_EXCLUDED] = OMITS_EXCLUDED,
-		[CLAIM_OUTSIDE] = OMITS_FOLDER,
+		[CLAIM_OUTSIDE] = OMITS_UNTIL_DEPLOY,
 		[CLAIM_NONE] = OMITS_UNCLAIMED,
 	};
 	struct covered *known = map_get(&y->found, key_of_covered(y, RESTIC_VOLUME, v->name));
 
-	if (known && (known->omission != OMITS_EXCLUDED || data_writers_include(v, known->service)))
+	if (known && !may_overrule(v, known))
 		return;
 	const enum writer_claim claim = data_writers_claim(v);
 	const char *project = data_writers_project(y->arena, v);
 	struct covered c = { .part = { .name = v->name, .is_live = claim == CLAIM_LIVE },
+			     .is_outside = is_outside_folder(v),
 			     .omission = omissions[claim] };
 
 	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
 	const struct repository *r = records_find(y->state, y->repository);
 
+	if (c.is_outside && c.omission > OMITS_UNUSED && data_writers_is_hosts_path(v->name))
+		c.omission = OMITS_HOSTS_PATH;
+	else if (claim == CLAIM_OUTSIDE && is_confined_project(y->arena, y->state, y->repository))
+		c.omission = OMITS_NOTHING;
 	if (!project || !is_still_kept(y, v) || volume_is_shared(v) ||
 	    vanished_is_holder(volume_home(v)) || (r && v->turn < r->forgotten)) {
 		c.omission = OMITS_UNUSED;
@@ -671,6 +723,18 @@ int cover_is_saved(const struct list *all, const struct restic_part *part)
 	return c && !c->omission;
 }
 
+enum cover_gap cover_gap(struct arena *a, const struct state *s, const struct covered *c)
+{
+	if (c->omission >= OMITS_UNTIL_DEPLOY)
+		return cover_services(a, s, c->repository).count ? GAP_FAILING : GAP_NAMED;
+	if (c->omission <= OMITS_UNUSED || c->omission >= OMITS_NAMELESS || c->is_only_read)
+		return GAP_NONE;
+	if (is_confined_project(a, s, c->repository))
+		return GAP_FAILING;
+	/* Without a service, the volume may be of Docker's Compose. */
+	return cover_services(a, s, c->repository).count ? GAP_NAMED : GAP_NONE;
+}
+
 const char *cover_successor(const struct list *all, const struct state *state,
 			    const char *repository, const struct offsite_run_part *part)
 {
@@ -721,58 +785,4 @@ const char *cover_counterpart(struct arena *a, const struct list *all, const str
 			return c->part.name;
 	}
 	return NULL;
-}
-
-struct backup_standing cover_standing(const struct state *s, const struct covered *c)
-{
-	const struct repository *r = c->omission ? NULL : records_find(s, c->repository);
-	const struct offsite_part *p = records_part(r, c->part.kind, c->part.name);
-	const struct offsite_snapshot *last =
-		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
-	struct backup_standing is = { .doubt = r ? r->err : NULL };
-
-	if (p) {
-		is.err = p->err;
-		is.obstacle = p->doubt;
-		is.is_needless = p->is_needless;
-		is.is_empty = p->is_empty;
-		is.had_files = p->had_files;
-		is.excused = p->excused;
-	}
-	is.is_dumped = c->omission == OMITS_DUMPED ||
-		       (c->part.kind == RESTIC_VOLUME && records_dump_for(r, c->part.name));
-	if (is.err && records_plan(s)->outage)
-		is.err = records_plan(s)->outage;
-	if (last) {
-		is.saved_at =
-			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;
-		is.bytes = last->bytes;
-	}
-	return is;
-}
-
-void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
-		 const struct covered *c)
-{
-	const struct backup_standing is = cover_standing(s, c);
-	char time[TIME_TEXT_MAX];
-
-	time_format(is.saved_at, time);
-	json_open_object(w);
-	json_printf(w,
-		    "'Title':%s,'Repository':%s,'SavedAt':%s,'Bytes':%ju,"
-		    "'Omitted':%s,'Err':%s,'RepositoryErr':%s",
-		    cover_title(a, &c->part, c), c->repository, is.saved_at ? time : "", is.bytes,
-		    cover_reasons[c->omission], is.err, is.doubt);
-	if (is.is_dumped)
-		json_put_bool(w, "Dumped", 1);
-	if (is.excused)
-		json_put_str(w, "Excused", is.excused);
-	if (is.is_empty)
-		json_put_bool(w, "Empty", 1);
-	if (is.had_files)
-		json_put_bool(w, "HadFiles", 1);
-	if (is.obstacle)
-		json_put_str(w, "Obstacle", is.obstacle);
-	json_close_object(w);
 }

@@ -15,19 +15,29 @@ enum omission {
 	OMITS_NOTHING,
 	OMITS_DUMPED,
 	OMITS_EXCLUDED,
+	OMITS_HOSTS_PATH,
 	OMITS_UNUSED,
 	/* No user has asked for these: */
 	OMITS_UNCLAIMED, /* a project's volume without known writers */
 	OMITS_UNFOLLOWED,
-	OMITS_FOLDER,
+	OMITS_FOLDER, /* a bind that the swarm does not keep */
+	OMITS_REMOTE,
+	/* These have no lasting data, or other parts have it: */
 	OMITS_NAMELESS,
 	OMITS_OF_TASK,
-	OMITS_REMOTE,
 	OMITS_SHARDS, /* of a dump */
 	OMITS_OF_IMAGE,
 	/* The user has reason to believe that these are saved: */
+	OMITS_UNTIL_DEPLOY, /* a folder outside the project, as last deployed by 0.7 */
 	OMITS_OTHER_HOST,
 	OMITS_HIDDEN,
+};
+
+/* What an omission means for a run. */
+enum cover_gap {
+	GAP_NONE, /* the part is saved, a label has decided, or it has no lasting data */
+	GAP_NAMED, /* the run is not complete */
+	GAP_FAILING, /* likewise, and the user expects the data to be saved: the command fails */
 };
 
 extern const char *const cover_reasons[]; /* for each omission */
@@ -38,6 +48,7 @@ struct covered {
 	const struct service *service; /* NULL for the state, and for a volume without a user */
 	enum omission omission;
 	int is_loose; /* a folder that is no volume: it is where the service's task runs */
+	int is_outside; /* a folder outside its project, which may be huge */
 	int is_only_read; /* by that service, which has not asked for it by a label */
 	const char *earlier; /* the name of an image that only a rollback needs, or NULL */
 };
@@ -48,6 +59,7 @@ struct list cover_all(struct arena *a, const struct state *s);
 const struct covered *cover_find(const struct list *all, int kind, const char *name);
 /* Returns 1 if the part is among them, and not omitted. */
 int cover_is_saved(const struct list *all, const struct restic_part *part);
+enum cover_gap cover_gap(struct arena *a, const struct state *s, const struct covered *c);
 /* Returns the volume that the stack mounts in the part's place. An anonymous one may have got
  * another name since. */
 const char *cover_successor(const struct list *all, const struct state *state,
@@ -108,9 +120,4 @@ struct backup_standing {
 };
 
 struct backup_standing cover_standing(const struct state *s, const struct covered *c);
-/* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
- * that does not apply is empty. "Dumped", "Obstacle", "Excused", "Empty" and "HadFiles" are there
- * only if they apply. */
-void cover_write(struct arena *a, struct json_writer *w, const struct state *s,
-		 const struct covered *c);
 #endif

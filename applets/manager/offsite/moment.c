@@ -85,6 +85,26 @@ static int *find_waiting_parts(const struct offsite_pass *k, const struct list *
 	return waits;
 }
 
+/* The lowest comes first: a database, then the others, then each folder outside the project. */
+static int rank_step(const struct pending *p)
+{
+	if (!p->apart)
+		return 1;
+	return *p->apart == '/' ? 2 : 0;
+}
+
+/* Returns the part whose step is uploaded next. All are captured. */
+static const struct pending *choose_upload(const struct list *list)
+{
+	const struct pending *all = list->items;
+
+	for (uint32_t i = 0; i < list->count; i++) {
+		if (!all[i].covered->is_outside)
+			return &all[i];
+	}
+	return all;
+}
+
 /* Returns a part of the step to capture next, or NULL. A step in which no part waits is best, and
  * of those a dump, then a database. Else the dependencies lead from a host to another and back, and
  * that host's parts are divided. If each part waits, they share volumes in a circle. */
@@ -99,7 +119,8 @@ static const struct pending *choose_capture(const struct list *list, const int *
 		for (uint32_t n = 0; n < list->count; n++)
 			is_divided |= waits[n] && is_same_step(&all[i], &all[n]);
 		const int is_volume = all[i].covered->part.kind == RESTIC_VOLUME;
-		const int rank = 8 * waits[i] + 4 * is_divided + 2 * is_volume + !all[i].apart;
+		const int rank =
+			16 * waits[i] + 8 * is_divided + 4 * is_volume + rank_step(&all[i]);
 
 		if (!all[i].is_captured && (!best || rank < best_rank)) {
 			best = &all[i];
@@ -114,10 +135,10 @@ void moment_begin_next(struct offsite_pass *k, struct repository *r, const struc
 	const int *waits = find_waiting_parts(k, list);
 	const struct pending *all = list->items, *next = choose_capture(list, waits);
 	struct list parts = { 0 };
-	int has_captured = 0;
+	int has_captured = 0, has_outside = 0;
 
 	assert(list->count && !r->job);
-	next = next ? next : all;
+	next = next ? next : choose_upload(list);
 	for (uint32_t i = 0; i < list->count; i++) {
 		has_captured |= all[i].is_captured;
 		if (!is_same_step(next, &all[i]) || waits[i] > waits[next - all] ||
@@ -126,11 +147,16 @@ void moment_begin_next(struct offsite_pass *k, struct repository *r, const struc
 		struct restic_part *part = records_add(k->arena, &parts, sizeof(*part));
 
 		*part = all[i].covered->part;
+		part->may_be_live = all[i].covered->is_outside && !part->is_live &&
+				    bound_level(k->state, next->node_id) >= RESTIC_LIVE_LEVEL;
+		has_outside |= all[i].covered->is_outside;
 		if (part->kind == RESTIC_DUMP && !all[i].is_captured)
 			part->task_id = cover_task(k->state, all[i].covered->service, 1)->meta.id;
 	}
-	const int only_captures = !next->is_captured && (parts.count < list->count ||
-							 next->covered->part.kind == RESTIC_DUMP);
+	const int has_several_uploads =
+		parts.count < list->count || (has_outside && parts.count > 1);
+	const int only_captures = !next->is_captured &&
+				  (has_several_uploads || next->covered->part.kind == RESTIC_DUMP);
 	struct restic_order order = moment_order(k, only_captures ? RESTIC_CAPTURE : RESTIC_SAVE);
 
 	order.parts = parts;

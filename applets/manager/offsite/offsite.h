@@ -5,7 +5,7 @@
  * and each node runs restic for one of them.
  *
  *	records.c    questions to the repositories' objects; runs.c: to their runs
- *	cover.c      what is saved, and why the rest is not
+ *	cover.c      what is saved, and why the rest is not; cover_report.c: for users
  *	retention.c  which snapshots stay
  *	ownership.c  whether this swarm may write and prune
  *	errands.c    begins jobs, and gives them to the nodes
@@ -13,7 +13,7 @@
  *	choice.c     what a user's restore brings back
  *	restoring.c  the steps of a restore; switching.c: those with volumes; holds.c: who must wait
  *	verifying.c  tries the way back; trying.c: for one service; trial.c: its stand-in
- *	recovery.c   the return of a swarm on blank hosts; saved_stack.c: of one stack's services
+ *	recovery.c   the return of a swarm on blank hosts
  *	offsite.c    the schedule, and the jobs' results
  *
  * This folder calls only volumes/, transfers/, pass/ and state/.

@@ -57,7 +57,8 @@ struct pending {
 	const struct covered *covered;
 	const char *node_id;
 	int is_captured;
-	const char *apart; /* the database whose volumes share no job with others, or NULL */
+	/* NULL, or the database or outside folder that shares no job with other parts. */
+	const char *apart;
 };
 
 /* Begins the next job for a repository's volumes and dumps. list: struct pending, not empty. */

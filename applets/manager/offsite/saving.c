@@ -149,6 +149,17 @@ static const char *find_dump_beside(const struct offsite_pass *k, const struct c
 	return strings_have(&emptied, c->part.name) ? c->service->spec.name : NULL;
 }
 
+/* Returns the name under which the part gets a job of its own after a failure, or NULL: that of its
+ * database, or its own as a folder outside the project. c may be NULL. */
+static const char *name_group(const struct offsite_pass *k, const struct covered *c)
+{
+	const char *db = find_dump_beside(k, c);
+
+	if (db)
+		return db;
+	return c && c->is_outside ? c->part.name : NULL;
+}
+
 static int64_t time_of_last_save(const struct repository *r, int kind, const char *name)
 {
 	const struct offsite_snapshot *n = records_newest(r, kind, name, INT64_MAX);
@@ -192,7 +203,7 @@ static struct offsite_run_part note_dump(struct offsite_pass *k, const struct re
 		const struct offsite_run_part *saved = runs_find_part(run, RESTIC_VOLUME, name);
 		const struct offsite_snapshot *n = saved ? runs_snapshot(r, run, saved) : NULL;
 
-		is_whole = n && n->captured_at &&
+		is_whole = n && n->captured_at && !records_part(r, RESTIC_VOLUME, name)->err &&
 			   !cover_find(&k->covered, RESTIC_VOLUME, name)->part.is_live;
 		has_files |= saved && !saved->is_empty && strings_have(&substitutes, name);
 	}
@@ -256,6 +267,8 @@ static void sort_part(struct offsite_pass *k, struct repository *r, const struct
 {
 	struct offsite_part *p = need_part(k, r, &c->part);
 	const struct source from = check_part_source(k, r, c, p);
+	/* The upload of a huge folder must not hold up the others, nor pass their deadline. */
+	const int is_apart = p->asked.count || (c->is_outside && p->captured_on);
 
 	if (is_saved_already(k, r, c, p))
 		close_part(k, p, NULL, p->is_needless);
@@ -264,7 +277,7 @@ static void sort_part(struct offsite_pass *k, struct repository *r, const struct
 	else
 		*(struct pending *)records_add(k->arena, pending, sizeof(struct pending)) =
 			(struct pending){ c, from.node_id, p->captured_on != NULL,
-					  p->asked.count ? find_dump_beside(k, c) : NULL };
+					  is_apart ? name_group(k, c) : NULL };
 }
 
 static void begin_single_save(struct offsite_pass *k, struct repository *r,
@@ -353,22 +366,22 @@ static int64_t find_capture_time(const struct offsite_pass *k, const struct repo
 }
 
 /* A large or busy database must not keep the other volumes of its job from being saved, nor be
- * excused for their error. Returns 1 if the failed job had a database's volumes and others. Those
- * of a database then have the node in `asked`, and get a job of their own. */
-static int set_databases_apart(struct offsite_pass *k, struct repository *r)
+ * excused for their error. The same holds for a folder outside the project. Returns 1 if the failed
+ * job had such parts and others. They then have the node in `asked`, and get their own jobs. */
+static int set_groups_apart(struct offsite_pass *k, struct repository *r)
 {
 	const struct restic_part *parts = r->job->order.parts.items;
 	const char *first = NULL;
 	int is_shared = 0;
 
 	for (uint32_t i = 0; i < r->job->order.parts.count; i++) {
-		const char *db =
-			find_dump_beside(k, cover_find(&k->covered, parts[i].kind, parts[i].name));
+		const char *group =
+			name_group(k, cover_find(&k->covered, parts[i].kind, parts[i].name));
 		struct offsite_part *p = need_part(k, r, &parts[i]);
 
-		first = i == 0 ? db : first;
-		is_shared |= !slice_equal(slice_of(db), slice_of(first));
-		if (db)
+		first = i == 0 ? group : first;
+		is_shared |= !slice_equal(slice_of(group), slice_of(first));
+		if (group)
 			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
 	}
 	return is_shared;
@@ -387,6 +400,15 @@ static int was_saved_with_files(const struct repository *r, const char *name)
 			return !p->is_empty;
 	}
 	return 0;
+}
+
+/* The snapshot of such a folder can be restored, but its run is not complete. */
+static const char *explain_uncaptured(struct offsite_pass *k, const struct offsite_part *p)
+{
+	return arena_printf(k->arena,
+			    "it was read live, as its node has no room to capture it: make room, "
+			    "or accept that with the label " BACKUP_LIVE_LABEL "=%s",
+			    p->name);
 }
 
 /* A folder without its disk fails alone. The snapshot does not count for that folder, so its last
@@ -425,6 +447,8 @@ static void take_save(struct offsite_pass *k, struct repository *r, const struct
 		made.names = strings_with(k->arena, &made.names, p->name);
 		if (is_image && in->is_absent)
 			p->asked = strings_with(k->arena, &p->asked, r->job->node_id);
+		else if (!err && strings_have(&in->uncaptured, p->name))
+			close_part(k, p, explain_uncaptured(k, p), 0);
 		else
 			close_part(k, p, err, !err && !id);
 		p->doubt = doubt ? arena_printf(k->arena, "%.300s", doubt) : NULL;
@@ -463,7 +487,7 @@ void saving_ended(struct offsite_pass *k, struct repository *r, const struct res
 		r->plan->outage = in->err;
 	else if (r->job->order.verb == RESTIC_CAPTURE && !in->err)
 		take_capture(k, r, in);
-	else if (!in->err || !set_databases_apart(k, r))
+	else if (!in->err || !set_groups_apart(k, r))
 		take_save(k, r, in);
 }
 

@@ -71,6 +71,12 @@ function runBanner({Plan, Parts, Repositories}) {
 		...Parts.map(part => !Plan.Outage && part.Err && `${part.Title}: ${part.Err}`),
 		...Repositories.map(r => !Plan.Outage && r.Err && `${r.Name}: ${r.Err}`)
 	].filter(Boolean);
+	const gaps = Parts.filter(part => part.Gap || part.Excused).map(
+		part => `${part.Title}: ${part.Excused || part.Omitted}`
+	);
+	const ended = gaps.length
+		? ["warning", "The last backup lacks data", gaps]
+		: ["ok", "The last backup is complete", []];
 	const jobs = Repositories.filter(r => r.Doing).map(r =>
 		r.Progress ? `${r.Doing}: ${r.Progress}` : r.Doing
 	);
@@ -79,7 +85,7 @@ function runBanner({Plan, Parts, Repositories}) {
 		: failures.length
 			? ["bad", "The last backup has failed", failures]
 			: Plan.EndedAt
-				? ["ok", "The last backup is complete", jobs]
+				? [ended[0], ended[1], [...ended[2], ...jobs]]
 				: ["idle", "No backup has run yet", jobs];
 	return h(
 		`.card.banner.stack.${tone}`,

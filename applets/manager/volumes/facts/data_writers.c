@@ -17,6 +17,7 @@ struct settings data_writers_settings(const struct service *s)
 	set.backup_mode = set.backup_mode ? set.backup_mode : inner.backup_mode;
 	set.backup_exclude = set.backup_exclude ? set.backup_exclude : inner.backup_exclude;
 	set.backup_include = set.backup_include ? set.backup_include : inner.backup_include;
+	set.backup_live = set.backup_live ? set.backup_live : inner.backup_live;
 	set.backup_dump = set.backup_dump ? set.backup_dump : inner.backup_dump;
 	set.backup_load = set.backup_load ? set.backup_load : inner.backup_load;
 	if (!labels_get(&s->spec.labels, BACKUP_DUMP_ONLY_LABEL))
@@ -36,6 +37,38 @@ int data_writers_is_listed(struct arena *a, const struct service *s, const char 
 			return 1;
 	}
 	return 0;
+}
+
+int data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
+			      const char *source)
+{
+	const struct settings set = data_writers_settings(s);
+
+	return set.backup_mode == BACKUP_LIVE ||
+	       data_writers_is_listed(a, s, set.backup_live, name, source);
+}
+
+int data_writers_is_outside(const char *key)
+{
+	return key && !strstr(key, ":.");
+}
+
+/* A recovery must not write these over the files of a new host. */
+int data_writers_is_hosts_path(const char *path)
+{
+	static const char *const parts[] = {
+		"/bin",		 "/boot",	     "/etc/fstab", "/etc/group",
+		"/etc/hostname", "/etc/hosts",	     "/etc/passwd", "/etc/resolv.conf",
+		"/etc/shadow",	 "/lib",	     "/lib64",	   "/sbin",
+		"/usr/bin",	 "/usr/lib",	     "/usr/lib64", "/usr/libexec",
+		"/usr/sbin",	 "/var/lib/swarmbox",
+	};
+
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
+		if (kept_is_within(path, parts[i]) || kept_is_within(parts[i], path))
+			return 1;
+	}
+	return kept_is_of_system(path) || kept_is_socket(path);
 }
 
 /* Returns the volume or folder with a writable mount's data, or NULL. kept: struct mounted. */
@@ -69,6 +102,19 @@ struct labels data_writers_mounts(struct arena *a, const struct service *s, uint
 					  name);
 	}
 	return all;
+}
+
+int data_writers_can_write(struct arena *a, const struct service *s, const char *folder)
+{
+	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const char *path = kept_bind_name(a, LIST_AT(mounts, struct mount, i));
+
+		if (path && kept_is_within(path, folder))
+			return 1;
+	}
+	return 0;
 }
 
 int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
@@ -112,9 +158,10 @@ static enum writer_claim read_claim(struct arena *a, const struct service *s, co
 	if (set.backup_mode == BACKUP_OFF ||
 	    data_writers_is_listed(a, s, set.backup_exclude, name, source))
 		return CLAIM_EXCLUDED;
-	if (!is_included && key && !strstr(key, ":."))
+	if (!is_included && data_writers_is_outside(key) &&
+	    (!s->is_confined || data_writers_is_hosts_path(kept_path(name))))
 		return CLAIM_OUTSIDE;
-	return set.backup_mode == BACKUP_LIVE ? CLAIM_LIVE : CLAIM_SAVED;
+	return data_writers_accepts_live(a, s, name, source) ? CLAIM_LIVE : CLAIM_SAVED;
 }
 
 /* Returns 1 if the last run of backups has covered the volume. */

@@ -16,7 +16,7 @@ enum writer_claim {
 	CLAIM_LIVE,
 	CLAIM_SAVED, /* also with `dump-only`: without its service, there is no dump */
 	CLAIM_EXCLUDED,
-	CLAIM_OUTSIDE, /* a folder outside the project, which no label includes */
+	CLAIM_OUTSIDE, /* a folder outside the project that is saved only with a label */
 	CLAIM_NONE,
 };
 
@@ -26,8 +26,18 @@ struct settings data_writers_settings(const struct service *s);
  * service mounts it. source: as its mount has it. */
 int data_writers_is_listed(struct arena *a, const struct service *s, const char *list,
 			   const char *name, const char *source);
+/* Returns 1 if the service's labels let restic read that data while it changes. */
+int data_writers_accepts_live(struct arena *a, const struct service *s, const char *name,
+			      const char *source);
+/* Returns 1 for the key (model/kept.h) of a folder outside its project. key may be NULL. */
+int data_writers_is_outside(const char *key);
+/* Returns 1 for a path that belongs to its host, although a service can write to it: a socket, a
+ * part of the operating system, or a folder around such a part. */
+int data_writers_is_hosts_path(const char *path);
 /* Returns the writable mounts of the service's slot: "SERVICE:TARGET" -> the volume or folder. */
 struct labels data_writers_mounts(struct arena *a, const struct service *s, uint64_t slot);
+/* Returns 1 if the service has a writable bind at or below the folder. */
+int data_writers_can_write(struct arena *a, const struct service *s, const char *folder);
 /* Returns 1 if a lasting service other than s can write to the volume of that name. */
 int data_writers_has_other(struct arena *a, const struct state *state, const struct service *s,
 			   const char *name);

@@ -1,6 +1,7 @@
-/* Reads one stack from a saved state. Implements saved_stack_read of offsite.h. */
+/* Reads one stack from a saved state. Implements saved_stack_read of offsite/offsite.h. */
 #include <string.h>
-#include "applets/manager/offsite/private.h"
+#include "applets/manager/offsite/cover.h"
+#include "applets/manager/offsite/offsite.h"
 #include "applets/manager/state/revisions.h"
 #include "model/payload.h"
 #include "model/project.h"

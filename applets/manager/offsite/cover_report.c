@@ -1,0 +1,68 @@
+/* What users are told of a part. Implements the reasons, titles and standings of cover.h. */
+#include "applets/manager/offsite/cover.h"
+#include "model/kept.h"
+
+#define ACCEPT "; accept that with the label " BACKUP_EXCLUDE_LABEL
+
+const char *const cover_reasons[] = {
+	[OMITS_DUMPED] = "a dump takes its place",
+	[OMITS_EXCLUDED] = "a label excludes it",
+	[OMITS_HOSTS_PATH] = "it belongs to the host",
+	[OMITS_UNUSED] = "no service writes to it",
+	[OMITS_UNCLAIMED] = "its service's labels are unknown: run that service once",
+	[OMITS_UNFOLLOWED] = ("each node has its own" ACCEPT),
+	[OMITS_FOLDER] = ("a bind that tasks do not follow needs the label " BACKUP_INCLUDE_LABEL),
+	[OMITS_NAMELESS] = ("it ends with its task, without the label " KEEP_LABEL),
+	[OMITS_OF_TASK] = "each task has its own",
+	[OMITS_REMOTE] = ("its data is on other storage" ACCEPT),
+	[OMITS_SHARDS] = "each replica has its own volumes, which are saved instead",
+	[OMITS_OF_IMAGE] = "the image's VOLUME ends with its task: mount a volume at that path",
+	[OMITS_HIDDEN] = ("the image's VOLUME lies outside the mount above it, and ends with its "
+			  "task: copy its data out, and mount a volume at exactly that path"),
+	[OMITS_UNTIL_DEPLOY] = "its next 'up' or deploy adds it, unless a label excludes it",
+	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
+};
+
+const char *cover_title(struct arena *a, const struct restic_part *part, const struct covered *c)
+{
+	if (part->kind == RESTIC_STATE)
+		return "the swarm's state";
+	if (c && c->earlier)
+		return arena_printf(a, "earlier image %.*s", VOLUME_NAME_MAX, c->earlier);
+	if (part->kind == RESTIC_OWN_IMAGE)
+		return arena_printf(a, "image %.*s", VOLUME_NAME_MAX,
+				    c ? c->service->spec.task_template.container_spec->image :
+				    part->alias ? part->alias :
+						  part->name);
+	return arena_printf(a, "%s %s",
+			    *part->name == '/' ? "folder" : restic_kind_names[part->kind],
+			    part->name);
+}
+
+struct backup_standing cover_standing(const struct state *s, const struct covered *c)
+{
+	const struct repository *r = c->omission ? NULL : records_find(s, c->repository);
+	const struct offsite_part *p = records_part(r, c->part.kind, c->part.name);
+	const struct offsite_snapshot *last =
+		records_newest(r, c->part.kind, c->part.name, INT64_MAX);
+	struct backup_standing is = { .doubt = r ? r->err : NULL };
+
+	if (p) {
+		is.err = p->err;
+		is.obstacle = p->doubt;
+		is.is_needless = p->is_needless;
+		is.is_empty = p->is_empty;
+		is.had_files = p->had_files;
+		is.excused = p->excused;
+	}
+	is.is_dumped = c->omission == OMITS_DUMPED ||
+		       (c->part.kind == RESTIC_VOLUME && records_dump_for(r, c->part.name));
+	if (is.err && records_plan(s)->outage)
+		is.err = records_plan(s)->outage;
+	if (last) {
+		is.saved_at =
+			c->part.kind == RESTIC_OWN_IMAGE && p && !p->err ? p->run_at : last->run_at;
+		is.bytes = last->bytes;
+	}
+	return is;
+}
