@@ -25,6 +25,7 @@
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/replace.h"
+#include "applets/manager/pass/rotation.h"
 #include "applets/manager/volumes/facts/former_spec.h"
 #include "applets/routes/labelled.h"
 #include "model/condition.h"
@@ -391,7 +392,7 @@ static int was_running(const struct service_pass *sc)
 }
 
 /* Without a policy of its own, a service returns to the old data of its secrets and configs if it
- * fails with the new one. */
+ * fails with the new one, and that is the only change. */
 static struct update_config update_config_of(const struct service_pass *sc, int rollback)
 {
 	const struct service *service = sc->service;
@@ -401,7 +402,8 @@ static struct update_config update_config_of(const struct service_pass *sc, int 
 
 	if (given)
 		config = *given;
-	else if (!rollback && payload_is_rotating(sc->turn->state, service) && was_running(sc))
+	else if (!rollback && payload_is_rotating(sc->turn->state, service) && was_running(sc) &&
+		 rotation_is_only_change(sc->turn->arena, sc->turn->state, service))
 		config.failure_action = FAILURE_ROLLBACK;
 	if (config.monitor == 0)
 		config.monitor = UPDATE_MONITOR_DEFAULT;

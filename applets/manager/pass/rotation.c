@@ -1,0 +1,102 @@
+/* Implements rotation.h. */
+#include "applets/manager/pass/rotation.h"
+#include "applets/manager/state/kept_specs.h"
+#include "applets/manager/state/revisions.h"
+#include "docker/project_labels.h"
+#include "model/settings.h"
+
+/* Compose's labels only describe a deploy, such as its folder and the hash of its settings. */
+static struct labels list_setting_labels(struct arena *a, const struct labels *all)
+{
+	struct labels settings = labels_without(a, all, SOURCES_LABEL);
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (slice_has_prefix(slice_of(all->items[i].key), PROJECT_LABELS))
+			settings = labels_without(a, &settings, all->items[i].key);
+	return settings;
+}
+
+/* Returns what a spec has beside its files, its replicas and the count of forced updates. */
+static struct service_spec strip_files(struct arena *a, const struct service_spec *spec)
+{
+	struct service_spec rest = *spec;
+	struct container_spec *c = arena_new(a, sizeof(*c));
+
+	*c = *spec->task_template.container_spec;
+	c->secrets.count = 0;
+	c->configs.count = 0;
+	c->labels = labels_without(a, &c->labels, FILES_LABEL);
+	rest.task_template.container_spec = c;
+	rest.task_template.force_update = 0;
+	rest.labels = list_setting_labels(a, &spec->labels);
+	rest.mode = (struct service_mode){ 0 };
+	return rest;
+}
+
+static int differs_only_in_files(struct arena *a, const struct service_spec *before,
+				 const struct service_spec *after)
+{
+	const struct service_spec rest_before = strip_files(a, before);
+	const struct service_spec rest_after = strip_files(a, after);
+
+	return model_equal(&service_spec_table, &rest_before, &rest_after);
+}
+
+/* Returns the last success before the newest revision; without one, the oldest revision. */
+static const struct revision *find_base_revision(const struct state *state,
+						 const struct revision *newest)
+{
+	const struct revision *good = revisions_before(state, newest, REVISION_SUCCEEDED);
+
+	return good ? good : revisions_next(state, newest->stack, 0);
+}
+
+/* Returns 1 if a revision has delivered other versions of files that containers can write to. */
+static int has_other_writable_files(const struct revision *base, const struct revision *newest)
+{
+	for (uint32_t i = 0; i < newest->files.count; i++)
+		if (!labels_get(&base->files, newest->files.items[i].key))
+			return 1;
+	return 0;
+}
+
+/* A migration is another service than the server that reads its result. */
+static int has_stack_changed_more(struct arena *a, const struct state *state, const char *stack)
+{
+	const struct revision *newest = revisions_newest(state, stack);
+
+	if (!newest || newest->outcome == REVISION_SUCCEEDED)
+		return 0;
+	const struct revision *base = find_base_revision(state, newest);
+
+	/* The revision was too large to keep its services, so their changes are unknown. */
+	if (!newest->services.count)
+		return 1;
+	for (uint32_t i = 0; i < newest->services.count; i++) {
+		const struct service *now = LIST_AT(&newest->services, struct service, i);
+		const struct service *before = revisions_service(base, now->spec.name);
+
+		if (!before || !differs_only_in_files(a, &before->spec, &now->spec))
+			return 1;
+	}
+	return has_other_writable_files(base, newest);
+}
+
+/* A rollback keeps the autoscaler's replicas, and returns to the previous spec's otherwise. */
+static int has_been_scaled(const struct service *s)
+{
+	if (settings_of_service(&s->spec).autoscale.max)
+		return 0;
+	return !model_equal(&service_mode_table, &s->previous_spec->mode, &s->spec.mode);
+}
+
+int rotation_is_only_change(struct arena *a, const struct state *state, const struct service *s)
+{
+	const char *stack = revisions_stack_of(s);
+
+	if (has_been_scaled(s))
+		return 0;
+	if (!differs_only_in_files(a, kept_specs_fallback(s), &s->spec))
+		return 0;
+	return !stack || !has_stack_changed_more(a, state, stack);
+}
