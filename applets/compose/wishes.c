@@ -339,7 +339,7 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 	const struct member *m = project_find(w->project, s->spec.name);
 	const int is_deployed = w->kind == WISH_START && m && m->details->is_rerun;
 
-	if ((!is_deployed && cli_send(cli, "POST", path, SLICE(""), msg) < 0) ||
+	if ((!is_deployed && cli_send(cli, "POST", path, w->renewal, msg) < 0) ||
 	    read_service_again(cli, cli->arena, s, &now, msg) < 0)
 		return ERR_IO;
 	e->serial = now.wish ? now.wish->serial : 0;

@@ -16,6 +16,7 @@ struct wishes {
 	int is_silent; /* prints no progress */
 	int is_final; /* does not wait for tasks that have no container yet */
 	int is_temporary; /* a stop that a reboot ends, because the command will not finish then */
+	struct slice renewal; /* JSON: the files that a start or restart renews; or empty */
 	struct list entries; /* private, at first zero */
 	uint64_t begin_ms; /* private */
 };

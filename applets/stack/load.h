@@ -82,6 +82,7 @@ struct stack_payload {
 	struct payload_spec spec;	/* spec.name: the name in the API */
 	int external;			/* must already exist, so it has no data here */
 	const char *original;		/* for the caller: name of the copied object, or NULL */
+	int is_mounted_file;		/* Compose mounts it, so a restart shows its changes */
 };
 
 enum build_state { BUILD_LOADED, BUILD_CHECKED, BUILD_DONE };

@@ -179,7 +179,8 @@ void payloads_finish(struct loader *l)
 			if (entry->unread || is_folder_payload(entry))
 				continue;
 			to = load_item(l, &l->stack->payloads[kind], sizeof(*to));
-			*to = (struct stack_payload){ entry->spec, entry->external, NULL };
+			*to = (struct stack_payload){ entry->spec, entry->external, NULL,
+						      entry->path != NULL };
 		}
 	}
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/spec/ports.h"
+#include "applets/stack/network_diff.h"
 #include "applets/stack/plan.h"
 #include "base/ip.h"
 #include "docker/shared_network.h"
@@ -185,61 +186,6 @@ static int check_externals(struct planner *p, const struct stack *stack,
 	return 0;
 }
 
-/* Returns the network's entry for that subnet, or NULL. IPv6 has several spellings. */
-static const struct json *find_subnet(const struct json *have, const char *subnet)
-{
-	const struct json *e = json_first(json_get(json_get(have, "IPAM"), "Config"));
-	struct ip_subnet parsed;
-	char text[IP_TEXT_MAX];
-
-	if (subnet && ipv6_parse_subnet(slice_of(subnet), &parsed) == 0)
-		subnet = ip_format_subnet(&parsed, text);
-	while (e && !slice_equal(json_string(json_get(e, "Subnet")), slice_of(subnet)))
-		e = json_next(e);
-	return e;
-}
-
-static int has_other_option(const struct json *have, const struct network_spec *want,
-			    const char *key)
-{
-	return !slice_equal(json_string(json_get(json_get(have, "Options"), key)),
-			    slice_of(labels_get(&want->options, key)));
-}
-
-const char *plan_lacking_restriction(const struct json *have, const struct network_spec *want)
-{
-	const struct slice binding = slice_of(labels_get(&want->options, NETWORK_BINDING_OPTION));
-
-	if (want->internal && !json_is_true(json_get(have, "Internal")))
-		return "\"internal\"";
-	if (binding.len && !slice_is(binding, "0.0.0.0") &&
-	    has_other_option(have, want, NETWORK_BINDING_OPTION))
-		return "the file's binding address";
-	if (labels_get(&want->options, "encrypted") &&
-	    !json_get(json_get(have, "Options"), "encrypted"))
-		return "encryption";
-	return NULL;
-}
-
-/* Returns the wanted setting without which a project cannot share the network, or NULL. */
-static const char *find_lacking_setting(struct planner *p, const struct json *have,
-					const struct network_spec *want)
-{
-	const struct json *its = json_get(json_get(have, "IPAM"), "Config");
-	const struct ipam_config *subnets = want->ipam.config.items;
-	const char *driver = json_text(p->arena, have, "Driver");
-
-	if (strcmp(strcmp(driver, "bridge") == 0 ? "overlay" : driver, want->driver) != 0)
-		return arena_printf(p->arena, "the driver %s (it has %s)", want->driver, driver);
-	if (has_other_option(have, want, "parent"))
-		return "the same parent";
-	for (uint32_t i = 0; i < want->ipam.config.count; i++)
-		if (subnets[i].subnet && !find_subnet(have, subnets[i].subnet))
-			return arena_printf(p->arena, "the subnet %s (it has %s)",
-				subnets[i].subnet, json_text(p->arena, json_first(its), "Subnet"));
-	return plan_lacking_restriction(have, want);
-}
-
 /* Returns 1 if a file has chosen the name of a project's network. key: NULL or "" in a stack. */
 static int has_chosen_name(struct arena *a, const char *name, const char *stack, const char *key)
 {
@@ -269,12 +215,12 @@ static int check_existing_network(struct planner *p, const struct json *have,
 		return errmsg_set(p->msg, ERR_EXISTS, "network %s already exists, but does not "
 			"belong to stack %s%s", n.name, p->stack,
 			is_project ? ": set `external: true` to use it" : "");
-	if (!is_project && plan_lacking_restriction(have, want))
+	if (!is_project && network_diff_restriction(have, want))
 		return errmsg_set(p->msg, ERR_EXISTS, "network %s exists without %s, which "
 			"restricts, and a stack keeps its networks: give it another name",
-			n.name, plan_lacking_restriction(have, want));
+			n.name, network_diff_restriction(have, want));
 	const struct service *sharer = find_sharer(p, &n);
-	const char *lack = find_lacking_setting(p, have, want);
+	const char *lack = network_diff_for_sharing(p->arena, have, want);
 
 	if (!is_project || !lack || (is_stacks(p, have) && !sharer))
 		return 0;
@@ -423,59 +369,6 @@ void plan_use_staged(struct arena *a, struct plan_step *step, const char *id)
 				  strchr(step->path, '?') ? '&' : '?', id);
 }
 
-/* The managers store an IPv4 gateway without a prefix length, and choose an overlay's of IPv6. */
-static int has_other_gateway(const struct json *have, const struct network_spec *want,
-			     const char *gateway)
-{
-	struct slice stored = json_string(json_get(have, "Gateway")), given = slice_of(gateway);
-
-	if (!have || !gateway ||
-	    (strchr(gateway, ':') && !interface_is_direct_driver(want->driver)))
-		return 0;
-	return !slice_equal(slice_cut(&stored, '/'), slice_cut(&given, '/'));
-}
-
-static int has_other_addresses(const struct json *have, const struct network_spec *want)
-{
-	for (uint32_t i = 0; i < want->ipam.config.count; i++) {
-		const struct ipam_config *c = LIST_AT(&want->ipam.config, struct ipam_config, i);
-		const struct json *e = find_subnet(have, c->subnet);
-
-		if ((c->subnet && !e) || has_other_gateway(e, want, c->gateway))
-			return 1;
-		if (c->ip_range && !slice_is(json_string(json_get(e, "IPRange")), c->ip_range))
-			return 1;
-	}
-	return 0;
-}
-
-/* Such as ipvlan_mode. A mode that the file has dropped counts, too. */
-static int has_other_driver_options(const struct json *have, const struct network_spec *want)
-{
-	const struct json *options = json_get(have, "Options");
-
-	if (!interface_is_direct_driver(want->driver))
-		return 0;
-	for (uint32_t i = 0; i < want->options.count; i++)
-		if (!slice_is(json_string(json_get(options, want->options.items[i].key)),
-			      want->options.items[i].value))
-			return 1;
-	return json_count(options) != want->options.count ||
-	       !slice_is(json_string(json_get(have, "Driver")), want->driver);
-}
-
-static int has_other_settings(const struct json *have, const struct network_spec *want)
-{
-	return has_other_addresses(have, want) || has_other_option(have, want, "parent") ||
-	       has_other_option(have, want, NETWORK_BINDING_OPTION) ||
-	       has_other_driver_options(have, want) ||
-	       json_is_true(json_get(have, "Internal")) != want->internal ||
-	       json_is_true(json_get(have, "Attachable")) != want->attachable ||
-	       json_is_true(json_get(have, "EnableIPv6")) != want->enable_ipv6 ||
-	       !json_get(json_get(have, "Options"), "encrypted") !=
-	       !labels_get(&want->options, "encrypted");
-}
-
 /* The first warning has Compose's words. */
 static void warn_of_joining(struct planner *p, const struct json *have, struct network_spec want)
 {
@@ -485,7 +378,7 @@ static void warn_of_joining(struct planner *p, const struct json *have, struct n
 	add_plan_warning(p, arena_printf(p->arena, "a network with name %s exists but was not "
 		"created %s. Set `external: true` to use an existing network", want.name, by));
 	want.attachable &= json_is_true(json_get(have, "Attachable"));	/* a project's default */
-	if (has_other_settings(have, &want))
+	if (network_diff_exists(have, &want))
 		add_plan_warning(p, arena_printf(p->arena, "network %s keeps its settings, which "
 			"differ from the file's", want.name));
 }
@@ -529,7 +422,7 @@ static void create_networks(struct planner *p, const struct stack *stack,
 		}
 		if (have && !is_stacks(p, have))
 			warn_of_joining(p, have, *want);
-		else if (have && has_other_settings(have, want))
+		else if (have && network_diff_exists(have, want))
 			p->plan->old_networks = strings_with(p->arena, &p->plan->old_networks,
 							     want->name);
 		if (have)
@@ -709,7 +602,8 @@ static int has_payload(const struct stack *stack, int kind, struct slice name)
 	return 0;
 }
 
-/* keep: a stack whose secrets or configs stay, or NULL. */
+/* keep: a stack whose secrets or configs stay, or NULL. Data that was rotated by hand stays, too:
+ * no file has it, and the next deploy would bring the replaced data back. */
 static void remove_payloads(struct planner *p, const struct objects *all, int kind,
 			    const struct stack *keep)
 {
@@ -717,8 +611,15 @@ static void remove_payloads(struct planner *p, const struct objects *all, int ki
 		if (!is_ours(p, &x->spec.labels) ||
 		    (keep && has_payload(keep, kind, slice_of(x->spec.name))))
 			continue;
-		add_step(p, encoded_path(p, payload_kinds[kind].folder, x->meta.id), "Removing",
-			 payload_kinds[kind].noun, x->spec.name);
+		const char *noun = payload_kinds[kind].noun;
+
+		if (!json_is_true(json_get(objects_json(all, x), "Rotated")))
+			add_step(p, encoded_path(p, payload_kinds[kind].folder, x->meta.id),
+				 "Removing", noun, x->spec.name);
+		else if (!keep || !(keep->services.count + keep->spared.count))
+			add_plan_warning(p, arena_printf(p->arena, "%s %s stays, because its file "
+				"lacks the rotated data: 'swarmbox %s rm %s' removes it",
+				noun, x->spec.name, noun, x->spec.name));
 	}
 }
 

@@ -82,6 +82,4 @@ int plan_prune(struct arena *a, const struct stack *stack, const struct plan_sta
  * has joined. No steps: no such stack. Errors as above. */
 int plan_remove(struct arena *a, const char *stack, const struct plan_state *state,
 		struct plan *out, struct errmsg *msg);
-/* Returns a restricting setting that the file wants and the existing network lacks, or NULL. */
-const char *plan_lacking_restriction(const struct json *have, const struct network_spec *want);
 #endif

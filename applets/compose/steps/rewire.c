@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/compose/steps/steps.h"
+#include "applets/stack/network_diff.h"
 #include "applets/compose/wishes.h"
 #include "applets/spec/ports.h"
 #include "model/interface.h"
@@ -125,7 +126,7 @@ int rewire_check(struct project *p, const struct strings *changed, int replaces,
 {
 	OBJECTS_EACH(network_spec, want, &p->stack.networks) {
 		const struct json *have = find_outdated_network(p, changed, want);
-		const char *lack = have ? plan_lacking_restriction(have, want) : NULL;
+		const char *lack = have ? network_diff_restriction(have, want) : NULL;
 
 		if (!lack || !strings_have(changed, want->name))
 			continue;

@@ -141,7 +141,8 @@ static const char *add_file_secret(struct travel *t, const char *path)
 	if (err < 0)
 		return arena_str(a, slice_of(why.text));
 	all->items = arena_grow(a, all->items, all->count, sizeof(struct stack_payload));
-	*LIST_AT(all, struct stack_payload, all->count++) = (struct stack_payload){ .spec = spec };
+	*LIST_AT(all, struct stack_payload, all->count++) =
+		(struct stack_payload){ .spec = spec, .is_mounted_file = 1 };
 	map_set(&t->secrets, slice_of(path), arena_str(a, slice_of(spec.name)));
 	return NULL;
 }

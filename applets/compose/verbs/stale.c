@@ -1,19 +1,30 @@
-/* Names the copies that differ from the checkout's files. Implements a part of verbs.h.
+/* Compares the services' files with the checkout's, and delivers the changed ones with a start or
+ * restart. Implements a part of verbs.h.
  *
- * The containers have started by now, so an error here fails no command. */
+ * Easy to get wrong: under Compose, a container sees the files of the folder that has created it.
+ * Another checkout may be older, and would bring a replaced secret back. So it delivers nothing. */
 #include <string.h>
 
 #include "applets/compose/record/record.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/verbs/verbs.h"
+#include "applets/compose/wishes.h"
+#include "applets/stack/send.h"
 #include "crypt/sha256.h"
 #include "model/sent.h"
 
-struct comparison {
+struct stale {
+	const struct project *project;
+	const struct list *services; /* const struct service * */
+	enum wish_kind kind;
+	enum { CHECKOUT_NEEDLESS, CHECKOUT_UNKNOWN, CHECKOUT_COMPARED } state;
+	struct list tasks;
 	struct project checkout;
 	struct record record; /* empty unless a service uses the swarm's own folder */
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
+	struct strings rolled_back; /* those for which a rollback has taken the same file back */
+	int has_sent; /* the services may have changed since they were read */
 };
 
 static const struct list *references_of_kind(const struct container_spec *c, int kind)
@@ -27,7 +38,7 @@ static void write_nothing(struct cli *cli, int to, struct slice text)
 }
 
 /* Loads the services with their files. Its warnings are those of `up`. */
-static int load_checkout(struct cli *cli, struct comparison *x, int has_own_folder)
+static int load_checkout(struct cli *cli, struct stale *x, int has_own_folder)
 {
 	static const struct host elsewhere = { .node_id = "", .name = "", .time = "" };
 	static const struct up_options none;
@@ -51,31 +62,46 @@ static int load_checkout(struct cli *cli, struct comparison *x, int has_own_fold
 	return err;
 }
 
-static void add_file_digests(struct comparison *x, const struct service *s, int kind)
+/* Returns the checkout's data for a reference, or NULL. */
+static const struct stack_payload *find_own_payload(const struct stale *x, int kind,
+						    const struct payload_reference *r)
+{
+	const struct list *all = &x->checkout.stack.payloads[kind];
+	const struct stack_payload *files = all->items;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (strcmp(files[i].spec.name, r->name) == 0)
+			return files[i].external ? NULL : &files[i];
+	return NULL;
+}
+
+static void add_file_digests(struct stale *x, const struct service *s, int kind)
 {
 	const struct list *used = references_of_kind(s->spec.task_template.container_spec, kind);
-	const struct list *all = &x->checkout.stack.payloads[kind];
 	struct arena *a = x->checkout.cli->arena;
 
 	for (uint32_t i = 0; i < used->count; i++) {
 		const struct payload_reference *r = LIST_AT(used, struct payload_reference, i);
-		const struct stack_payload *files = all->items;
+		const struct stack_payload *file = find_own_payload(x, kind, r);
 		uint8_t hash[SHA256_LEN];
 		char hex[SHA256_HEX];
-		uint32_t k = 0;
 
-		while (k < all->count && strcmp(files[k].spec.name, r->name) != 0)
-			k++;
-		if (k == all->count || files[k].external || labels_get(&x->digests[kind], r->id))
+		if (!file || labels_get(&x->digests[kind], r->id))
 			continue;
-		sha256(slice_of(files[k].spec.data), hash);
+		sha256(slice_of(file->spec.data), hash);
 		sha256_hex(hash, hex);
 		x->digests[kind] =
 			labels_with(a, &x->digests[kind], r->id, arena_str(a, slice_of(hex)));
 	}
 }
 
-static void ask_for_changes(struct comparison *x, int kind)
+static void add_listed_ids(struct arena *a, const struct json *array, struct strings *ids)
+{
+	for (const struct json *e = json_first(array); e; e = json_next(e))
+		*ids = strings_with(a, ids, arena_str(a, json_string(e)));
+}
+
+static void ask_for_changes(struct stale *x, int kind)
 {
 	struct cli_request r = { .method = "POST",
 				 .path = kind == PAYLOAD_SECRET ? "/secrets/compare" :
@@ -97,9 +123,8 @@ static void ask_for_changes(struct comparison *x, int kind)
 	if (cli_call(cli, &r, cli->arena, &answer, &ignored) == 0)
 		(void)json_parse(cli->arena, answer.body, &root, NULL); /* else root stays */
 	buf_wipe(&body);
-	for (const struct json *e = json_first(json_get(root, "Changed")); e; e = json_next(e))
-		x->changed = strings_with(cli->arena, &x->changed,
-					  arena_str(cli->arena, json_string(e)));
+	add_listed_ids(cli->arena, json_get(root, "Changed"), &x->changed);
+	add_listed_ids(cli->arena, json_get(root, "RolledBack"), &x->rolled_back);
 }
 
 /* Returns 1 if all of the service's tasks read the binds of this checkout themselves. */
@@ -120,26 +145,66 @@ static int reads_originals(struct arena *a, const struct member *m, const struct
 	return 1;
 }
 
-/* Returns the path of a file of c that has changed, or that is in a bind and `other` lacks it; or
- * NULL. */
-static const char *find_stale_file(const struct comparison *x, const struct container_spec *c,
-				   const struct container_spec *other, int skips_binds)
+/* Returns 1 if the service's containers would see a change of this file under Compose, and do not
+ * here. */
+static int is_outdated_file(const struct stale *x, const struct service *s, int kind,
+			    const struct payload_reference *r)
 {
-	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
-		const struct list *used = references_of_kind(c, kind);
+	const struct member *m = project_find(&x->checkout, s->spec.name);
 
-		for (uint32_t i = 0; i < used->count; i++) {
-			const struct payload_reference *r =
-				LIST_AT(used, struct payload_reference, i);
-			const char *in_tree = sent_path_of(c, r);
-			const int has_changed = r->id && strings_have(&x->changed, r->id);
+	if (!m || !strings_have(&x->changed, r->id))
+		return 0;
+	if (!find_own_payload(x, kind, r)->is_mounted_file)
+		return 0;
+	if (!sent_path_of(s->spec.task_template.container_spec, r))
+		return 1;
+	return !reads_originals(x->checkout.cli->arena, m, s, &x->tasks);
+}
 
-			if (!in_tree && has_changed)
+static const char *path_in_container(const struct container_spec *c,
+				     const struct payload_reference *r)
+{
+	const char *in_tree = sent_path_of(c, r);
+
+	return in_tree ? strchr(in_tree, '/') : r->file->name;
+}
+
+/* Returns the path of one of the service's outdated files, or NULL. */
+static const char *find_outdated_file(const struct stale *x, const struct service *s)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
+			if (is_outdated_file(x, s, kind, r))
+				return path_in_container(c, r);
+	return NULL;
+}
+
+/* Returns the path of a changed secret or config of any origin, such as a variable; or NULL. */
+static const char *find_changed_payload(const struct stale *x, const struct container_spec *c)
+{
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
+			if (!sent_path_of(c, r) && strings_have(&x->changed, r->id))
 				return r->file->name;
-			if (in_tree && !skips_binds &&
-			    (has_changed || !versions_find_file(&other->secrets, r->file->name)))
-				return strchr(in_tree, '/');
-		}
+	return NULL;
+}
+
+/* Returns the path of a file that c has in a bind, and `other` lacks in the same bind; or NULL. */
+static const char *find_extra_file(struct arena *a, const struct container_spec *c,
+				   const struct container_spec *other)
+{
+	const struct list binds = sent_list(a, other);
+
+	OBJECTS_EACH(payload_reference, r, &c->secrets) {
+		const char *in_tree = sent_path_of(c, r);
+
+		if (!in_tree || versions_find_file(&other->secrets, r->file->name))
+			continue;
+		OBJECTS_EACH(sent_entry, bind, &binds)
+			if (bind->kind == SENT_BIND && kept_is_within(in_tree, bind->path))
+				return path_in_container(c, r);
 	}
 	return NULL;
 }
@@ -168,27 +233,61 @@ static int uses_own_folder(const struct container_spec *c)
 	return 0;
 }
 
-static void warn_of_service_copy(const struct comparison *x, const struct service *s,
-				 const struct list *tasks)
+static int is_from_checkout(const struct stale *x, const struct service *s)
+{
+	return slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_FOLDER_LABEL)),
+			x->checkout.folder);
+}
+
+/* Then the checkout still has the release that has failed. */
+static int is_rolled_back(const struct stale *x, const struct service *s)
+{
+	if (x->rolled_back.count)
+		return 1;
+	return s->update_status && s->update_status->state >= UPDATE_ROLLBACK_STARTED;
+}
+
+/* Returns the path of a file that the service's containers would have in another version under
+ * Compose, or NULL. */
+static const char *find_stale_file(const struct stale *x, const struct service *s,
+				   const struct member *m)
 {
 	const struct container_spec *had = s->spec.task_template.container_spec;
+	struct arena *a = x->checkout.cli->arena;
+	const int reads_copies = !reads_originals(a, m, s, &x->tasks);
+	const char *path = find_outdated_file(x, s);
+
+	if (!path && reads_copies)
+		path = find_extra_file(a, had, m->container);
+	if (!path && reads_copies)
+		path = find_extra_file(a, m->container, had);
+	return path ? path : find_stale_release(&x->record, m);
+}
+
+/* Returns the exit status. is_started: the command has started the service's containers. */
+static int report_service_copy(const struct stale *x, const struct service *s, int is_started)
+{
 	const struct member *m = project_find(&x->checkout, s->spec.name);
 	struct cli *cli = x->checkout.cli;
 
 	if (!m)
-		return;
-	const int skips_binds = reads_originals(cli->arena, m, s, tasks);
-	const char *path = find_stale_file(x, had, m->container, skips_binds);
+		return 0;
+	const char *key = m->details->key, *path = find_stale_file(x, s, m);
+	const int was_due = is_started && is_from_checkout(x, s) && !is_rolled_back(x, s);
 
+	if (path && was_due)
+		return cli_fail(cli,
+				"%s runs, but only a new container can get the change of %s: run "
+				"'swarmbox compose up -d %s'",
+				key, path, key);
 	if (!path)
-		path = find_stale_file(x, m->container, had, skips_binds);
-	if (!path)
-		path = find_stale_release(&x->record, m);
+		path = find_changed_payload(x, s->spec.task_template.container_spec);
 	if (path)
 		cli_printf(cli, CLI_ERR,
 			   "warning: %s keeps its copy of the files, and %s has changed: run "
 			   "'swarmbox compose up -d %s'\n",
-			   m->details->key, path, m->details->key);
+			   key, path, key);
+	return 0;
 }
 
 /* Without the files, any secret that `up` has made may be outdated. */
@@ -209,16 +308,15 @@ static void note_unchecked_secret(const struct project *p, const struct service 
 			   project_key_of(p, s), project_key_of(p, s));
 }
 
-void stale_warn(const struct project *p, const struct list *services)
+static void compare_with_checkout(struct stale *x)
 {
-	const struct service *const *all = services->items;
-	struct comparison x = { .changed = { NULL, 0 } };
+	const struct service *const *all = x->services->items;
+	const struct project *p = x->project;
 	struct errmsg ignored = { "" };
 	uint32_t files = 0;
 	int has_own_folder = 0;
-	struct list tasks;
 
-	for (uint32_t i = 0; i < services->count; i++) {
+	for (uint32_t i = 0; i < x->services->count; i++) {
 		const struct container_spec *c = all[i]->spec.task_template.container_spec;
 
 		files += c->secrets.count + c->configs.count;
@@ -226,19 +324,123 @@ void stale_warn(const struct project *p, const struct list *services)
 	}
 	if (!files && !has_own_folder)
 		return;
+	x->state = CHECKOUT_UNKNOWN;
 	if (!p->has_files || strings_have(&p->edge->globals.files, "-") ||
-	    load_checkout(p->cli, &x, has_own_folder) < 0 ||
-	    project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &ignored) < 0) {
-		for (uint32_t i = 0; i < services->count; i++)
-			note_unchecked_secret(p, all[i]);
+	    load_checkout(p->cli, x, has_own_folder) < 0 ||
+	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
 		return;
-	}
+	x->state = CHECKOUT_COMPARED;
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
-		for (uint32_t i = 0; i < services->count; i++)
-			add_file_digests(&x, all[i], kind);
-		if (x.digests[kind].count)
-			ask_for_changes(&x, kind);
+		for (uint32_t i = 0; i < x->services->count; i++)
+			add_file_digests(x, all[i], kind);
+		if (x->digests[kind].count)
+			ask_for_changes(x, kind);
 	}
-	for (uint32_t i = 0; i < services->count; i++)
-		warn_of_service_copy(&x, all[i], &tasks);
+}
+
+struct stale *stale_find(const struct project *p, const struct list *services, enum wish_kind kind)
+{
+	struct stale *x = arena_new(p->cli->arena, sizeof(*x));
+
+	*x = (struct stale){ .project = p, .services = services, .kind = kind };
+	compare_with_checkout(x);
+	return x;
+}
+
+/* A start leaves a running container alone. */
+static int is_started_by_wish(const struct stale *x, const struct service *s)
+{
+	return x->kind == WISH_RESTART || wishes_all_rest(s, &x->tasks);
+}
+
+/* Adds the service's outdated files to a stack, and the ids of their deployed versions. */
+static void add_outdated_files(const struct stale *x, const struct service *s, int kind,
+			       struct stack *files, struct strings *ids)
+{
+	struct arena *a = x->checkout.cli->arena;
+	struct list *all = &files->payloads[kind];
+
+	OBJECTS_EACH(payload_reference, r,
+		     references_of_kind(s->spec.task_template.container_spec, kind)) {
+		if (strings_have(ids, r->id) || !is_outdated_file(x, s, kind, r))
+			continue;
+		if (strings_have(&x->rolled_back, r->id))
+			continue;
+		const struct stack_payload *file = find_own_payload(x, kind, r);
+		int is_listed = 0;
+
+		*ids = strings_with(a, ids, r->id);
+		OBJECTS_EACH(stack_payload, other, all)
+			is_listed |= other->spec.name == file->spec.name;
+		if (is_listed)
+			continue;
+		all->items = arena_grow(a, all->items, all->count, sizeof(*file));
+		*LIST_AT(all, struct stack_payload, all->count++) = *file;
+	}
+}
+
+static struct slice write_renewal(struct arena *a, const struct strings *ids)
+{
+	struct json_writer w;
+	struct buf body;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&w, &body);
+	json_open_object(&w);
+	json_put_strings(&w, "Renew", ids->items, ids->count);
+	json_close_object(&w);
+	const struct slice text = arena_copy(a, buf_slice(&body));
+
+	buf_done(&body);
+	return text;
+}
+
+int stale_send(struct stale *x, struct slice *renewal, struct errmsg *msg)
+{
+	const struct service *const *all = x->services->items;
+	struct stack files = { .name = x->project->name };
+	struct cli *cli = x->project->cli;
+	struct strings ids = { NULL, 0 };
+	struct plan plan;
+
+	if (x->state != CHECKOUT_COMPARED || x->project->is_dry)
+		return 0;
+	for (uint32_t i = 0; i < x->services->count; i++) {
+		if (!is_from_checkout(x, all[i]) || !is_started_by_wish(x, all[i]))
+			continue;
+		for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+			add_outdated_files(x, all[i], kind, &files, &ids);
+	}
+	if (!ids.count)
+		return 0;
+	if (project_read_swarm(&x->checkout, msg) < 0 || travel_check(&x->checkout, 0, msg) < 0 ||
+	    plan_deploy(cli->arena, &files, 0, &x->checkout.state, &plan, msg) < 0 ||
+	    send_plan(cli, &plan, msg) < 0)
+		return ERR_IO;
+	x->has_sent = 1;
+	*renewal = write_renewal(cli->arena, &ids);
+	return 0;
+}
+
+int stale_report(struct stale *x)
+{
+	const struct service *const *all = x->services->items;
+	struct errmsg msg = { "" };
+	int status = 0;
+
+	if (x->has_sent && project_read_swarm(&x->checkout, &msg) < 0)
+		return cli_failed(x->project->cli, &msg);
+	for (uint32_t i = 0; i < x->services->count; i++) {
+		const struct service *s = all[i];
+		const struct member *m =
+			x->has_sent ? project_find(&x->checkout, s->spec.name) : NULL;
+		const int is_started = !x->project->is_dry && is_started_by_wish(x, s);
+
+		if (x->state == CHECKOUT_UNKNOWN)
+			note_unchecked_secret(x->project, s);
+		else if (x->state == CHECKOUT_COMPARED &&
+			 report_service_copy(x, m && m->stored ? m->stored : s, is_started) != 0)
+			status = CLI_FAILED;
+	}
+	return status;
 }

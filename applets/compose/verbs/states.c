@@ -114,13 +114,15 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 	if (kind != WISH_STOP)
 		drop_settled_services(&p, &keys, &services);
 	struct progress_goal goal = up_goal(&p, &o->wait_timeout);
+	struct stale *files = kind == WISH_STOP ? NULL : stale_find(&p, &services, kind);
 
 	w.limit_ms = goal.timeout_ms;
-	if (wish_for_services(&w, &services, &names, &msg) < 0 ||
+	if ((files && stale_send(files, &w.renewal, &msg) < 0) ||
+	    wish_for_services(&w, &services, &names, &msg) < 0 ||
 	    (kind == WISH_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);
-	if (kind != WISH_STOP)
-		stale_warn(&p, &services);
+	if (files && stale_report(files) != 0)
+		return CLI_FAILED;
 	goal.kept = goal.fresh = names;
 	return o->wait <= 0 || p.is_dry ? 0 :
 					  progress_wait_for(cli, names.items, names.count, &goal);

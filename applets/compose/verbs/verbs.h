@@ -5,7 +5,7 @@
  *	registry.c	build, pull, push
  *	overview.c	ls, volumes, version
  *	preview.c	a dry rollback
- *	stale.c		names the copies that differ from the checkout's files
+ *	stale.c		delivers the checkout's changed files with a start or restart
  *
  * The task of `run` gets the checkout's present files. docs/reference/projects.md has the rules
  * that users see.
@@ -60,7 +60,15 @@ int overview_version(struct cli *cli);
 /* Prints a list. as_array: JSON is one array, not an object in each line. */
 int overview_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array);
 
-/* Warns of each of these services (const struct service *) whose copy of a file differs from the
- * checkout's. Without the checkout's files, names the services with secrets. */
-void stale_warn(const struct project *p, const struct list *services);
+struct stale;
+/* Compares the files of these services (const struct service *) with the checkout's. The result is
+ * in the command's arena, and borrows both arguments. */
+struct stale *stale_find(const struct project *p, const struct list *services, enum wish_kind kind);
+/* Sends the changed files that Compose would show after a restart, if this checkout has deployed
+ * them. Gives the body for the wishes, or an empty slice. 0, or an error with msg. */
+int stale_send(struct stale *x, struct slice *renewal, struct errmsg *msg);
+/* After the wishes, names each service that keeps another version of a file; without the checkout's
+ * files, each service with secrets. Returns the exit status: a failure if Compose would have shown
+ * the new version. */
+int stale_report(struct stale *x);
 #endif

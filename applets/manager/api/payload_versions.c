@@ -69,9 +69,29 @@ int payload_versions_is_superseded(const struct payload *p, const char *data)
 	return has_superseded_digest(p, slice_of(digest));
 }
 
+/* Returns 1 if a later version has this data, and a rollback has given its name back to p. */
+static int was_rolled_back(const struct call *c, const struct payload *p, struct slice digest)
+{
+	for (struct map_entry *e = state_first(c->turn->state, c->kind); e; e = map_next(e)) {
+		const struct payload *later = state_entry(e);
+		char its[SHA256_HEX];
+
+		if (!later->replaced || later->staged || p->replaced)
+			continue;
+		if (later->meta.created_at <= p->meta.created_at)
+			continue;
+		if (strcmp(later->spec.name, p->spec.name) != 0)
+			continue;
+		digest_payload_data(later->spec.data, its);
+		if (is_same_digest(digest, its))
+			return 1;
+	}
+	return 0;
+}
+
 enum api_outcome payload_versions_compare(struct call *c)
 {
-	struct strings changed = { NULL, 0 };
+	struct strings changed = { NULL, 0 }, rolled_back = { NULL, 0 };
 	const struct json *root;
 	size_t bytes = 0;
 	struct body b;
@@ -93,13 +113,18 @@ enum api_outcome payload_versions_compare(struct call *c)
 			return fail(c, 413, "these have more than %d bytes: compare fewer at once",
 				    PAYLOAD_COMPARED_MAX);
 		digest_payload_data(p->spec.data, digest);
-		if (!is_same_digest(json_string(e), digest) &&
-		    !has_superseded_digest(p, json_string(e)))
-			changed = strings_with(c->turn->arena, &changed, id);
+		if (is_same_digest(json_string(e), digest) ||
+		    has_superseded_digest(p, json_string(e)))
+			continue;
+		changed = strings_with(c->turn->arena, &changed, id);
+		if (was_rolled_back(c, p, json_string(e)))
+			rolled_back = strings_with(c->turn->arena, &rolled_back, id);
 	}
 	body_begin(&b);
 	json_open_object(&b.w);
 	json_put_strings(&b.w, "Changed", changed.items, changed.count);
+	if (rolled_back.count)
+		json_put_strings(&b.w, "RolledBack", rolled_back.items, rolled_back.count);
 	json_close_object(&b.w);
 	return body_send(c, 200, &b);
 }

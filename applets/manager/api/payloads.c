@@ -43,12 +43,18 @@ static int is_listed(const struct payload *p, const struct filters *f)
 	       filters_labels(f, "label", &p->spec.labels);
 }
 
+/* Returns the member that tells a client that no file of its stack has this data. */
+static struct slice describe_rotation(const struct payload *p)
+{
+	return p->superseded ? SLICE("\"Rotated\":true") : SLICE("");
+}
+
 static void write_secret(struct call *c, struct body *b, const void *object,
 			 const struct filters *f)
 {
 	(void)c;
 	if (is_listed(object, f))
-		body_object(b, &secret_table, object, (struct slice){ NULL, 0 });
+		body_object(b, &secret_table, object, describe_rotation(object));
 }
 
 static void write_config(struct call *c, struct body *b, const void *object,
@@ -56,7 +62,7 @@ static void write_config(struct call *c, struct body *b, const void *object,
 {
 	(void)c;
 	if (is_listed(object, f))
-		body_object(b, &config_table, object, (struct slice){ NULL, 0 });
+		body_object(b, &config_table, object, describe_rotation(object));
 }
 
 static void write_config_without_data(struct call *c, struct body *b, const void *object,
@@ -90,7 +96,7 @@ enum api_outcome payload_inspect(struct call *c)
 	if (!p)
 		return API_REPLIED;
 	body_begin(&b);
-	body_object(&b, object_table(c->kind), p, (struct slice){ NULL, 0 });
+	body_object(&b, object_table(c->kind), p, describe_rotation(p));
 	return body_send(c, 200, &b);
 }
 

@@ -1,6 +1,7 @@
 /* Implements wishes.h. A service may have more tasks than a transaction can change, so it stores
  * the wish itself, and orchestrate/keeping.c passes that on. */
 #include "applets/manager/api/wishes.h"
+#include "applets/manager/api/renewal.h"
 #include "applets/manager/pass/current.h"
 
 static uint64_t next_wish_serial(const struct call *c, const struct service *service)
@@ -103,7 +104,8 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 			    stored->spec.name);
 	if (slot.len || node.len)
 		return wish_for_replica(c, &service, slot, node);
-	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
+	if (renewal_put_service(c, &service) < 0)
+		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
 

@@ -15,10 +15,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/dispatch/recipient.h"
+#include "applets/manager/dispatch/told_payloads.h"
 #include "applets/manager/state/dependencies.h"
 #include "base/mem.h"
 #include "codec/netmap.h"
-#include "model/payload.h"
 #include "model/session.h"
 
 enum {
@@ -44,7 +44,8 @@ enum {
 struct told {
 	uint32_t orders;	/* see flags_to_tell */
 	uint64_t wish;		/* its serial, or 0 */
-	struct strings networks, payloads;	/* ids, in arena */
+	struct strings networks;	/* ids, in arena */
+	struct told_payloads payloads;	/* likewise */
 	struct arena arena;
 };
 
@@ -419,59 +420,10 @@ static void fill_networks_removed(struct message *m)
 	map_init(&s->lost_networks);
 }
 
-/* ---- secrets and configs ----------------------------------------------------------------- */
-
-static void use_payload(struct message *m, struct told *told, enum object_kind kind, const char *id)
+static void send_payloads(struct message *m, struct told *told, const struct task *t)
 {
-	const struct payload *p = state_find(m->state, kind, id);
-	uintptr_t uses = (uintptr_t)map_get(&m->session->payloads, slice_of(id));
-
-	if (!p)
-		return;		/* the task is dead, or will fail on the node */
-	if (!uses) {
-		struct session_payload payload = {
-			p->meta.id, p->spec.data,
-			p->spec.templating && p->spec.templating->name && *p->spec.templating->name,
-		};
-
-		recipient_send(m->session, &(struct session_order){ .payload = &payload }, m->fx);
-		*m->payload_bytes += strlen(p->spec.data);
-	}
-	map_set(&m->session->payloads, slice_of(id), (void *)(uses + 1));
-	told->payloads = strings_with(&told->arena, &told->payloads,
-				      arena_str(&told->arena, slice_of(id)));
-}
-
-static void use_payloads(struct message *m, struct told *told, const struct task *t)
-{
-	const struct container_spec *c = t->spec.container_spec;
-
-	if (!c || task_is_dead(t))
-		return;
-	for (uint32_t i = 0; i < c->secrets.count; i++)
-		use_payload(m, told, OBJECT_SECRET,
-			    LIST_AT(&c->secrets, struct payload_reference, i)->id);
-	for (uint32_t i = 0; i < c->configs.count; i++)
-		use_payload(m, told, OBJECT_CONFIG,
-			    LIST_AT(&c->configs, struct payload_reference, i)->id);
-}
-
-/* The agent counts in the same way, and deletes data that none of its living tasks uses. */
-static void drop_payload(struct recipient *s, const char *id)
-{
-	uintptr_t uses = (uintptr_t)map_get(&s->payloads, slice_of(id));
-
-	if (uses > 1)
-		map_set(&s->payloads, slice_of(id), (void *)(uses - 1));
-	else
-		map_remove(&s->payloads, slice_of(id));
-}
-
-static void drop_payloads(struct recipient *s, struct told *told)
-{
-	for (uint32_t i = 0; i < told->payloads.count; i++)
-		drop_payload(s, told->payloads.items[i]);
-	told->payloads.count = 0;
+	*m->payload_bytes +=
+		told_payloads_send(&told->payloads, &told->arena, m->session, m->state, t, m->fx);
 }
 
 /* Returns the desired state and the flags that the agent acts on, as one number. */
@@ -493,8 +445,10 @@ static void tell_task(struct message *m, const struct task *t)
 	uint64_t wish = t->wish ? t->wish->serial : 0;
 
 	if (told && task_is_dead(t))
-		drop_payloads(m->session, told);
-	if (told && told->orders == flags_to_tell(t) && told->wish == wish)
+		told_payloads_drop(&told->payloads, m->session);
+	if (told && told_payloads_are_outdated(&told->payloads, m->state, t))
+		send_payloads(m, told, t);
+	else if (told && told->orders == flags_to_tell(t) && told->wish == wish)
 		return;
 	m->tasks[m->assign.tasks.count++] = *t;
 	if (!told) {
@@ -507,7 +461,7 @@ static void tell_task(struct message *m, const struct task *t)
 		for (uint32_t i = 0; i < has->count; i++)
 			use_network(m, told, LIST_AT(has, struct network_attachment,
 						     i)->network.id);
-		use_payloads(m, told, t);
+		send_payloads(m, told, t);
 	}
 	told->orders = flags_to_tell(t);
 	told->wish = wish;
@@ -522,7 +476,7 @@ static void tell_removed(struct message *m, const char *id)
 	add_id(m, &m->assign.removed, id);
 	for (uint32_t i = 0; i < told->networks.count; i++)
 		drop_network(m->session, told->networks.items[i]);
-	drop_payloads(m->session, told);
+	told_payloads_drop(&told->payloads, m->session);
 	told_free(told);
 }
 

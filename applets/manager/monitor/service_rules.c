@@ -9,12 +9,14 @@
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/settled.h"
+#include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "docker/project_labels.h"
 #include "model/doing.h"
 #include "model/kept.h"
 #include "model/older.h"
+#include "model/payload.h"
 
 enum { ROLLBACK_S = 3600 }; /* how long a failed update remains a problem */
 enum { TWIN_S = 24 * 3600 }; /* likewise, an updater's attempt: most of them run each night */
@@ -528,6 +530,39 @@ static void judge_twins(const struct evidence *e)
 				    command));
 }
 
+/* Returns the name of a secret that has newer content than the service has, or NULL. A file of a
+ * bind belongs to its release instead. */
+static const char *find_replaced_secret(const struct state *state, const struct container_spec *c)
+{
+	for (uint32_t i = 0; c && i < c->secrets.count; i++) {
+		const struct payload_reference *r =
+			LIST_AT(&c->secrets, struct payload_reference, i);
+		const struct payload *used = state_find(state, OBJECT_SECRET, r->id);
+
+		if (!used || !used->replaced || kept_specs_is_file(state, c, r))
+			continue;
+		if (state_find_name(state, OBJECT_SECRET, r->name))
+			return r->name;
+	}
+	return NULL;
+}
+
+static void judge_secrets(const struct evidence *e)
+{
+	const struct service *s = e->service;
+	const char *name =
+		find_replaced_secret(e->look.state, s->spec.task_template.container_spec);
+	const int will_run = e->n.due || e->settings.schedule.is_set;
+
+	if (!name || !will_run)
+		return;
+	tell_with_step(e, HEALTH_WARNING, "secret",
+		       arena_printf(e->look.arena,
+				    "service %s still has the former content of secret %s", e->name,
+				    name),
+		       NULL, "Deploy the service again, or rotate to content that it accepts");
+}
+
 /* Returns 1 if it has named missing replicas. */
 static int judge_replicas(const struct evidence *e)
 {
@@ -686,6 +721,7 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 	if (e.absent)
 		tell_absence(&e);
 	judge_twins(&e);
+	judge_secrets(&e);
 	if (s->job_status && e.settings.schedule.is_set)
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)))

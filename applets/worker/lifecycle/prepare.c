@@ -79,7 +79,7 @@ static enum readiness need_files(struct lifecycle *life, struct worker_task *t)
 	const char *resolver = resolver_text(life->bridges, t->spec);
 	struct errmsg msg = { { 0 } };
 
-	if (t->has_files || (!payloads_has(t) && !resolver))
+	if ((t->has_files && !t->has_outdated_files) || (!payloads_has(t) && !resolver))
 		return NEED_IS_READY;
 	const int err = payloads_write(life->payloads, t, resolver, &msg);
 

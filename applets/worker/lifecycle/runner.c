@@ -140,6 +140,7 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	t->removed = life->session->leaving;
 	t->kept.is_fenced = 0;
 	group_members_reassign(life->tasks, t, spec);
+	payloads_reassign(t, spec);
 	arena_reset(&t->arena);
 	t->spec = model_copy(&t->arena, &task_table, spec);
 	t->kept.is_in_place = in_place_is_set(&spec->spec) && !spec->job_iteration;

@@ -118,6 +118,28 @@ int payloads_has(const struct worker_task *t)
 	return c && c->secrets.count + c->configs.count > 0;
 }
 
+static int has_same_ids(const struct list *a, const struct list *b)
+{
+	const struct payload_reference *x = a->items, *y = b->items;
+	uint32_t i = 0;
+
+	while (i < a->count && i < b->count && slice_equal(slice_of(x[i].id), slice_of(y[i].id)))
+		i++;
+	return i == a->count && i == b->count;
+}
+
+void payloads_reassign(struct worker_task *t, const struct task *next)
+{
+	const struct container_spec *has = t->spec ? t->spec->spec.container_spec : NULL;
+	const struct container_spec *gets = next->spec.container_spec;
+
+	if (!has || !gets)
+		return;
+	if (!has_same_ids(&has->secrets, &gets->secrets) ||
+	    !has_same_ids(&has->configs, &gets->configs))
+		t->has_outdated_files = 1;
+}
+
 static int read_id(const char *text, uint32_t *id)
 {
 	uint64_t value = 0;
@@ -253,6 +275,7 @@ int payloads_write(struct task_payloads *payloads, struct worker_task *t, const 
 		.service_id = arena_copy(payloads->step->arena, slice_of(t->spec->service_id)),
 	};
 	t->may_have_files = t->writing_files = 1;
+	t->has_outdated_files = 0;
 	return 0;
 }
 

@@ -130,6 +130,7 @@ struct worker_task {
 	/* It may have files of secrets and configs, also from an earlier daemon. */
 	int may_have_files;
 	int has_files; /* this process has written them */
+	int has_outdated_files; /* its spec has named other versions since */
 	int has_resolver; /* its files include a resolv.conf */
 	int writing_files; /* waits for EVENT_TASK_FILES */
 	uint32_t mounts_ready; /* so many of its mounts have their volumes, on Podman */

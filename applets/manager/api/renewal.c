@@ -1,0 +1,137 @@
+/* Implements renewal.h. */
+#include "applets/manager/api/renewal.h"
+#include "applets/manager/orchestrate/orchestrator.h"
+#include "model/payload.h"
+
+enum { RENEWAL_LEVEL = 7 }; /* an older node writes a task's files only once */
+
+struct renewal {
+	const struct state *state;
+	struct arena *arena;
+	const struct service *service;
+	struct strings outdated; /* ids of secrets and configs */
+};
+
+/* A rollback has chosen the older content, so only later content replaces it. */
+static int is_rolled_back_from(const struct service *s, const struct payload *p)
+{
+	const struct update_status *update = s->update_status;
+
+	if (!update || update->state < UPDATE_ROLLBACK_STARTED)
+		return 0;
+	return p->meta.created_at < update->started_at;
+}
+
+static int renew_references(const struct renewal *r, const struct list *references,
+			    enum object_kind kind)
+{
+	int has_changed = 0;
+
+	for (uint32_t i = 0; i < references->count; i++) {
+		struct payload_reference *used = LIST_AT(references, struct payload_reference, i);
+
+		if (!strings_have(&r->outdated, used->id))
+			continue;
+		const struct payload *present = state_find_name(r->state, kind, used->name);
+
+		if (!present || slice_is(slice_of(used->id), present->meta.id))
+			continue;
+		if (is_rolled_back_from(r->service, present))
+			continue;
+		used->id = present->meta.id;
+		has_changed = 1;
+	}
+	return has_changed;
+}
+
+/* Replaces the spec by a renewed copy. Returns 1 if that differs. */
+static int renew_task_spec(const struct renewal *r, struct task_spec *spec)
+{
+	*spec = *(struct task_spec *)model_copy(r->arena, &task_spec_table, spec);
+	const int has_new_secret =
+		renew_references(r, payload_references(spec, OBJECT_SECRET), OBJECT_SECRET);
+	const int has_new_config =
+		renew_references(r, payload_references(spec, OBJECT_CONFIG), OBJECT_CONFIG);
+
+	return has_new_secret || has_new_config;
+}
+
+/* Returns 1 if the task stands for its slot. Other tasks are history, and keep their content. */
+static int is_slots_task(const struct task *t)
+{
+	return in_place_is_at_rest(t) || (t->desired_state <= TASK_RUNNING && !task_is_dead(t));
+}
+
+static int can_get_files(const struct renewal *r, const struct task *t)
+{
+	const struct node *n = t->node_id ? state_node(r->state, t->node_id) : NULL;
+
+	if (n && node_level(n) < RENEWAL_LEVEL)
+		return 0;
+	/* A start leaves a running container alone. */
+	if (r->service->wish->kind == WISH_START)
+		return in_place_is_at_rest(t);
+	return 1;
+}
+
+static int can_renew_all_tasks(const struct renewal *r, const struct txn *txn)
+{
+	const char *id = r->service->meta.id;
+	struct state_tasks it;
+	uint32_t count = 0;
+
+	for (const struct task *t = state_service_tasks(r->state, id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!is_slots_task(t))
+			continue;
+		if (!can_get_files(r, t))
+			return 0;
+		count++;
+	}
+	return txn_has_room(txn, count + 1);
+}
+
+static void put_renewed_tasks(const struct renewal *r, struct txn *txn)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(r->state, r->service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		struct task changed = *t;
+
+		if (is_slots_task(t) && renew_task_spec(r, &changed.spec))
+			txn_put(txn, OBJECT_TASK, &changed);
+	}
+}
+
+static int read_outdated_ids(struct call *c, struct strings *ids)
+{
+	struct arena *a = c->turn->arena;
+	const struct json *root;
+
+	if (c->before || !c->request->body.len)
+		return 0;
+	if (read_body(c, &root) < 0)
+		return -1;
+	for (const struct json *e = json_first(json_get(root, "Renew")); e; e = json_next(e))
+		*ids = strings_with(a, ids, arena_str(a, json_string(e)));
+	return 0;
+}
+
+int renewal_put_service(struct call *c, const struct service *service)
+{
+	struct renewal r = { .state = c->turn->state, .arena = c->turn->arena, .service = service };
+	struct service_spec spec = service->spec;
+	struct txn *txn = c->turn->txn;
+
+	if (service->wish->kind != WISH_STOP && read_outdated_ids(c, &r.outdated) < 0)
+		return -1;
+	if (!r.outdated.count || !can_renew_all_tasks(&r, txn) ||
+	    !renew_task_spec(&r, &spec.task_template)) {
+		txn_put(txn, OBJECT_SERVICE, service);
+		return 0;
+	}
+	put_renewed_tasks(&r, txn);
+	service_change(c, service, &spec, &service->endpoint, 0);
+	return 0;
+}

@@ -1,0 +1,17 @@
+/* renewal.h - gives containers the present content of secrets and configs in place. Pure.
+ *
+ * Under Compose, a restart shows a changed file to the same container. So a start or restart may
+ * name outdated versions, and both the service and its tasks get the present ones in the wish's
+ * transaction. No task is replaced: each node writes the files again before the container starts.
+ *
+ * docs/reference/secrets.md has the rules that users see, and api.md the request.
+ */
+#ifndef SB_APPLETS_MANAGER_API_RENEWAL_H
+#define SB_APPLETS_MANAGER_API_RENEWAL_H
+#include "applets/manager/api/private.h"
+
+/* Puts a service with its new wish, and applies the request's {"Renew":["ID"]}. Nothing is renewed
+ * unless each container can get the content by this wish, so the client reads the result from the
+ * service. Returns 0, or -1 after replying with an error. */
+int renewal_put_service(struct call *c, const struct service *service);
+#endif

@@ -1,0 +1,17 @@
+/* network_diff.h - compares a file's network with the existing network of its name. Pure.
+ *
+ * In each function, `have` is the API's answer about that network.
+ */
+#ifndef SB_APPLETS_STACK_NETWORK_DIFF_H
+#define SB_APPLETS_STACK_NETWORK_DIFF_H
+#include "applets/stack/load.h"
+#include "codec/json.h"
+
+/* Returns 1 if any setting differs. */
+int network_diff_exists(const struct json *have, const struct network_spec *want);
+/* Returns a restricting setting that the file wants and the network lacks, or NULL. */
+const char *network_diff_restriction(const struct json *have, const struct network_spec *want);
+/* Returns the wanted setting without which a project cannot share the network, in a; or NULL. */
+const char *network_diff_for_sharing(struct arena *a, const struct json *have,
+				     const struct network_spec *want);
+#endif
