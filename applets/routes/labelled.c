@@ -164,6 +164,14 @@ int labelled_has_routes(const struct service_spec *spec)
 	return has_first_routes(spec) || traefik_labels_need_ingress(spec);
 }
 
+int labelled_is_server(const struct service_spec *spec)
+{
+	if (spec->mode.replicated_job || spec->mode.global_job)
+		return 0;
+	return (spec->endpoint_spec && spec->endpoint_spec->ports.count) ||
+	       labelled_has_routes(spec);
+}
+
 int labelled_joins_ingress(const struct service_spec *spec)
 {
 	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;

@@ -46,7 +46,9 @@ int labelled_is_route_key(const char *key);
 int64_t labelled_http_port(const struct service_spec *spec);
 /* Returns 1 if the service may have routes, once the spec is deployed. */
 int labelled_has_routes(const struct service_spec *spec);
-/* Returns 1 if it may have them now: its tasks then need the ingress network. */
+/* Returns 1 if it may have routes or publishes a port, and is no job: clients expect it to run. */
+int labelled_is_server(const struct service_spec *spec);
+/* Returns 1 if it may have routes now: its tasks then need the ingress network. */
 int labelled_needs_ingress(const struct service *service);
 /* Returns 1 if the spec's routes or published ports will put its tasks into that network. */
 int labelled_joins_ingress(const struct service_spec *spec);

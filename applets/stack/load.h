@@ -143,11 +143,13 @@ struct stack_service {
 	struct stack_build *build;	/* or NULL */
 	struct hooks hooks;
 	int restarts_always;	/* `always`, and not `unless-stopped` */
+	int restarts_never;	/* the file says so, and does not just omit the policy */
 	int has_own_image;	/* the file names the image */
 	int is_placed;		/* the file has constraints */
 	int is_stopped;		/* for the caller: a new service is only created */
 	int is_rerun;		/* for the caller: its ended containers start again */
 	int pull;		/* enum stack_pull */
+	int64_t pull_period_ns;	/* with PULL_ALWAYS: `up` keeps a younger image; 0: none */
 	int *is_attached;	/* NULL: `up` shows its logs */
 };
 

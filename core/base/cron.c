@@ -274,6 +274,15 @@ static int64_t utc_of(const struct cron *c, int64_t local)
 	       local - c->standard;
 }
 
+int64_t cron_zone_offset(struct slice zone, int64_t unix_ns)
+{
+	struct cron c = { 0 };
+
+	if (parse_zone(zone, &c) < 0)
+		return 0;
+	return is_summer(&c, unix_ns / 1000000000) ? c.summer : c.standard;
+}
+
 static int is_day(const struct cron *c, int64_t day)
 {
 	struct date d = date_from_days(day);

@@ -45,6 +45,21 @@ int in_place_is_set(const struct task_spec *spec)
 	       settings_of_container(c).restart_way == RESTART_IN_PLACE;
 }
 
+int in_place_never_repeats(const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+
+	return c && labels_get(&c->labels, RESTART_NEVER_LABEL) &&
+	       settings_of_container(c).restarts_never;
+}
+
+int in_place_is_cut_short(const struct task *t)
+{
+	if (task_is_active(t) || task_ended_by_itself(t))
+		return 0;
+	return t->status.state >= TASK_ASSIGNED && !t->replaces && in_place_never_repeats(&t->spec);
+}
+
 const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b)
 {
 	return !a || (b && b->serial > a->serial) ? b : a;
@@ -68,6 +83,9 @@ int in_place_has_ended(const struct task *t)
 
 int in_place_is_at_rest(const struct task *t)
 {
+	/* A job's next run needs no user. */
+	if (!t->job_iteration && in_place_is_cut_short(t))
+		return 1;
 	return in_place_is_stopped(t) || in_place_has_ended(t) ||
 	       (t->status.run && t->status.run->stays_stopped && !in_place_is_pending(t));
 }

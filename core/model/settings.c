@@ -6,6 +6,7 @@
 #include "base/typos.h"
 #include "codec/netmap.h"
 #include "model/encryption.h"
+#include "model/in_place.h"
 #include "model/node.h"
 #include "model/run.h"
 #include "model/service.h"
@@ -152,6 +153,9 @@ const struct setting settings_table[] = {
 	{ SETTING(RESTART_ALWAYS_LABEL, CONTAINER, BOOL, restarts_always),
 	  .refusal = RESTART_ALWAYS_LABEL ": must be true or false",
 	  .help = "In place: a container that 'docker stop' has ended starts with its engine" },
+	{ SETTING(RESTART_NEVER_LABEL, CONTAINER, BOOL, restarts_never), .level = NEVER_LEVEL,
+	  .refusal = RESTART_NEVER_LABEL ": must be true or false",
+	  .help = "After a reboot, an outage or a drain, only a user starts the program again" },
 	{ SETTING(RESTART_HEALTH_LABEL, CONTAINER, BOOL, restarts_unhealthy),
 	  .refusal = RESTART_HEALTH_LABEL ": must be true or false",
 	  .help = "In place: the node restarts a container that is unhealthy" },

@@ -33,4 +33,6 @@ int cron_parse(struct slice text, struct slice zone, struct cron *out, struct er
 /* Returns the first time after this one (Unix ns) that the schedule names; 0 if the next eight
  * years have no such time. */
 int64_t cron_next(const struct cron *c, int64_t after_ns);
+/* Returns the seconds by which a zone is east of UTC at that time; 0 if the text is no zone. */
+int64_t cron_zone_offset(struct slice zone, int64_t unix_ns);
 #endif

@@ -11,6 +11,11 @@
 #define SB_MODEL_IN_PLACE_H
 #include "model/table.h"
 
+enum {
+	NEVER_LEVEL = 7, /* of RESTART_NEVER_LABEL */
+	JOB_WISH_LEVEL = 7, /* from which a job takes wishes */
+};
+
 enum wish_kind {
 	WISH_START, /* starts a container that is stopped or has ended; leaves any other alone */
 	WISH_STOP, /* a new task's container is only created */
@@ -62,6 +67,11 @@ struct task_spec;
 
 /* Returns 1 if the tasks of this spec restart in place (RESTART_LABEL). */
 int in_place_is_set(const struct task_spec *spec);
+/* Returns 1 if only a user may repeat the program of this spec (RESTART_NEVER_LABEL), whatever has
+ * ended it. The spec need not restart in place. */
+int in_place_never_repeats(const struct task_spec *spec);
+/* Returns 1 if the managers have given up a task of such a spec before its program's own end. */
+int in_place_is_cut_short(const struct task *t);
 /* Returns b if it is newer, else a. Either may be NULL. */
 const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b);
 /* Returns 1 if the task has a wish that its node has yet to carry out. */

@@ -48,6 +48,7 @@
 #define PUSHED_LABEL	       "swarmbox.image"
 #define RESTART_LABEL	       "swarmbox.restart"
 #define RESTART_ALWAYS_LABEL   "swarmbox.restart.always"
+#define RESTART_NEVER_LABEL    "swarmbox.restart.never"
 #define RESTART_HEALTH_LABEL   "swarmbox.restart.unhealthy"
 #define HOOKS_LABEL	       "swarmbox.hooks"
 #define SOCKET_LABEL	       "swarmbox.socket"
@@ -161,7 +162,7 @@ struct settings {
 	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */
-	int restarts_always, restarts_unhealthy;
+	int restarts_always, restarts_never, restarts_unhealthy;
 	int only_reads_api;
 	const char *hooks; /* see hooks.h */
 	const char *shared_network, *shared_pid, *shared_ipc, *shared_volumes; /* see share.h */
