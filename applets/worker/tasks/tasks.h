@@ -17,6 +17,7 @@
 enum {
 	WORKER_TASKS_MAX = 20000, /* on one node, including tasks being removed */
 	WORKER_ID_MAX = 64, /* length of a container's id in hex; a task's id has 25 characters */
+	WORKER_NAME_SIZE = 256, /* Compose's name of a container is also a name in DNS */
 };
 
 /* The state of a task's container, which determines the next call (table in lifecycle.c). */
@@ -146,6 +147,8 @@ struct worker_task {
 	int looks_for_id; /* its pushed image lacks our tag */
 	char image_id[OWN_TAG_SIZE]; /* the engine's id of an image that lacks the name, or "" */
 	char listed_image[OWN_TAG_SIZE]; /* the id of its listed container's image, or "" */
+	char listed_name[WORKER_NAME_SIZE]; /* Compose's name by that container's labels, or "" */
+	int64_t listed_s; /* when that container was created, as Unix time */
 	char foreign_processor[16]; /* for IMAGE_STEP_COMPARE: as its image names it */
 	/* the reported status: */
 	int state; /* enum task_state; never goes back */
