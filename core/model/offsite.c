@@ -102,6 +102,7 @@ static const struct field verification_fields[] = {
 		  &bind_copy_table),
 	ROW(offsite_verification, digest, "Digest", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(offsite_verification, is_second, "Second", FIELD_BOOL, OMIT),
+	ROW(offsite_verification, is_dry_run, "DryRun", FIELD_BOOL, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table verification_table = { "OffsiteVerification",
@@ -185,6 +186,7 @@ static const struct field run_part_fields[] = {
 	ROW(offsite_run_part, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(offsite_run_part, has_volumes, "HasVolumes", FIELD_BOOL, OMIT),
 	ROW(offsite_run_part, pgdata, "PGDATA", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(offsite_run_part, options, "Options", FIELD_LABELS, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_part_table = { "OffsiteRunPart", sizeof(struct offsite_run_part),
@@ -196,6 +198,7 @@ static const struct field run_fields[] = {
 	ROW_TABLE(offsite_run, parts, "Parts", FIELD_LIST, OMIT, &run_part_table),
 	ROW(offsite_run, has_services, "Services", FIELD_BOOL, OMIT),
 	ROW(offsite_run, mounts, "Mounts", FIELD_LABELS, OMIT | FIELD_INTERNAL),
+	ROW(offsite_run, secrets, "Secrets", FIELD_LABELS, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table run_table = { "OffsiteRun", sizeof(struct offsite_run), TABLE_NO_EXTRA,
@@ -273,15 +276,15 @@ const struct table repository_table = { "Repository", sizeof(struct repository),
 
 int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg)
 {
-	static const char *const names[] = { "", "volumes", "dump" };
+	static const char *const names[] = { "", "volumes", "dump", "either" };
 
-	for (enum offsite_from from = OFFSITE_FROM_BEST; from <= OFFSITE_FROM_DUMP; from++) {
+	for (enum offsite_from from = OFFSITE_FROM_BEST; from <= OFFSITE_FROM_EITHER; from++) {
 		if (slice_is(slice_of(text), names[from])) {
 			*out = from;
 			return 0;
 		}
 	}
-	return errmsg_set(msg, ERR_INVALID, "--from: must be volumes or dump");
+	return errmsg_set(msg, ERR_INVALID, "--from: must be volumes, dump or either");
 }
 
 enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v)

@@ -19,6 +19,8 @@ static const struct field restic_part_fields[] = {
 	ROW(restic_part, probe, "Probe", FIELD_STRING, OMIT),
 	ROW(restic_part, alias, "Alias", FIELD_STRING, OMIT),
 	ROW(restic_part, is_only_checked, "OnlyChecked", FIELD_BOOL, OMIT),
+	ROW(restic_part, is_dry_run, "DryRun", FIELD_BOOL, SINCE(7)),
+	ROW(restic_part, options, "Options", FIELD_LABELS, SINCE(7)),
 	ROW(restic_part, may_be_live, "MayBeLive", FIELD_BOOL, OMIT | SINCE(7)),
 	{ 0 },
 };

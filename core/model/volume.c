@@ -32,6 +32,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, edited, "Edited", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW(volume_holder, tracked, "Tracked", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_ENUM(volume_holder, files, "Files", tie_files_names, OMIT | FIELD_INTERNAL),
+	ROW(volume_holder, device, "Device", FIELD_STRING, SINCE(7) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -160,6 +161,21 @@ int volume_is_local(struct slice driver, struct slice device)
 {
 	return (!driver.len || slice_is(driver, "local")) &&
 	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
+}
+
+const char *volume_bind_device(const struct labels *options)
+{
+	const char *device = labels_get(options, "device");
+
+	if (!slice_has_prefix(slice_of(device), "/"))
+		return NULL;
+	for (struct slice rest = slice_of(labels_get(options, "o")); rest.len;) {
+		const struct slice flag = slice_cut(&rest, ',');
+
+		if (slice_is(flag, "bind") || slice_is(flag, "rbind"))
+			return device;
+	}
+	return NULL;
 }
 
 static uint64_t digest_of_pair(const char *key, struct slice value)

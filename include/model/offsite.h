@@ -26,10 +26,17 @@
 
 enum {
 	OFFSITE_DEADLINE_S = 12 * 3600,
+	OFFSITE_DRY_RUN_LEVEL = 7, /* from which `verify` asks the nodes about a restore's targets */
+	OFFSITE_SECRETS_LEVEL = 7, /* from which a run records its stack's secrets */
 };
 
 /* What a database with a dump returns from. */
-enum offsite_from { OFFSITE_FROM_BEST, OFFSITE_FROM_VOLUMES, OFFSITE_FROM_DUMP };
+enum offsite_from {
+	OFFSITE_FROM_BEST, /* its volumes; its dump if the backup lacks them */
+	OFFSITE_FROM_VOLUMES,
+	OFFSITE_FROM_DUMP,
+	OFFSITE_FROM_EITHER, /* also its dump if it does not start on its volumes, as in a recovery */
+};
 
 struct offsite_settings {
 	const char *destination, *image; /* as in struct restic_order */
@@ -121,6 +128,7 @@ struct offsite_verification {
 	struct list copies; /* struct offsite_copy */
 	const char *digest; /* of the settings with which its trial has begun */
 	int is_second; /* it was tried on its volumes, and now gets its dump */
+	int is_dry_run; /* VERIFY_PARTS begins with a dry run of the restore */
 };
 
 /* All times are Unix ns. */
@@ -186,6 +194,7 @@ struct offsite_run_part {
 	/* Of a volume: */
 	const char *dump; /* the service for whose dump it would begin empty, or NULL */
 	int is_empty; /* it had no files */
+	struct labels options; /* of its local driver, if it binds a folder of its host */
 	/* Of a dump: */
 	int has_volumes; /* the run also has all of its database's volumes */
 	const char *pgdata; /* that variable of its service, or NULL */
@@ -199,6 +208,7 @@ struct offsite_run {
 	struct list parts; /* struct offsite_run_part */
 	int has_services; /* 0: they were removed, and have left volumes */
 	struct labels mounts; /* "SERVICE:TARGET" -> the volume that was written there */
+	struct labels secrets; /* the name of each secret of its services -> a digest of the value */
 };
 
 struct offsite_job {
@@ -290,7 +300,8 @@ struct offsite_stack {
 extern const struct table repository_table, offsite_settings_table, offsite_plan_table;
 extern const char *const offsite_outcome_names[];
 
-/* Reads "volumes", "dump", or an empty text, which may be NULL. 0, or ERR_INVALID with msg. */
+/* Reads "volumes", "dump", "either", or an empty text, which may be NULL. 0, or ERR_INVALID with
+ * msg. */
 int offsite_parse_from(const char *text, enum offsite_from *out, struct errmsg *msg);
 /* Returns OFFSITE_UNTRIED if nothing has failed, but no service has started on its data. */
 enum offsite_outcome offsite_outcome_of(const struct offsite_verdict *v);

@@ -61,6 +61,8 @@ struct restic_part {
 	const char *alias; /* of an image: a fetch gives it this name, unless another has that */
 	int is_only_checked; /* a fetch makes sure that the part is whole, and discards it */
 	int may_be_live; /* restic reads the folder itself if its node has no room for a capture */
+	int is_dry_run; /* with is_only_checked: a fetch only makes sure that the target can take it */
+	struct labels options; /* of a fetched volume that binds a folder: for its local driver */
 };
 
 /* Which swarm has made a snapshot of the state: see model/origin.h. */

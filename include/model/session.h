@@ -131,6 +131,7 @@ struct session_holding {
 	struct strings edited;	/* as in struct volume_holder, like the next two */
 	int files;
 	struct strings tracked;
+	const char *device;	/* as in struct volume_holder */
 };
 
 /* The last whole copy in a folder of the node's DATA/copies. */

@@ -27,6 +27,8 @@ enum {
 	VOLUME_STACKS_LEVEL = 7, /* of `stacks`, and of a removal that spares hosts */
 };
 
+enum { VOLUME_DEVICE_LEVEL = 7 }; /* from which a volume that binds a folder can be restored */
+
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
 
 /* The `err` of a holder whose folder has left a disk that is still there. Clients read them. */
@@ -72,6 +74,7 @@ struct volume_holder {
 	struct strings edited;
 	int files; /* enum tie_files */
 	struct strings tracked; /* `versions` of that struct */
+	const char *device; /* the host's folder that the volume binds (volume_bind_device), or NULL */
 };
 
 /* The home must get its content before a task starts. */
@@ -179,6 +182,8 @@ int volume_name_is_valid(const char *name);
 /* Returns 1 if a volume with this driver and this option `device` has its data on its host. Either
  * may be empty. */
 int volume_is_local(struct slice driver, struct slice device);
+/* Returns the host's folder that the local driver binds with these options, or NULL; borrowed. */
+const char *volume_bind_device(const struct labels *options);
 /* Returns a number other than 0 for a driver with its options, which may contain a password. It is
  * the same for a mount, and for what any engine says of the volume that this mount has created. */
 uint64_t volume_digest(const struct driver_config *driver);
