@@ -31,8 +31,12 @@ static size_t count_containers(struct cli *cli, struct arena *a, const char *sta
 		    &ignored) < 0)
 		return 0;
 	for (const struct json *e = json_first(list); e; e = json_next(e)) {
-		const char *id = json_text(a, json_get(e, "Labels"), LABEL_SERVICE_ID);
+		const struct json *labels = json_get(e, "Labels");
+		const char *id = json_text(a, labels, LABEL_SERVICE_ID);
 
+		/* A manager also lists a project's tasks on other hosts, without that id. */
+		if (!*id && json_get(labels, LABEL_TASK_ID))
+			continue;
 		n += !*id || strings_have(services, id);
 	}
 	return n;
