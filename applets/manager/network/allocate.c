@@ -362,6 +362,7 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 struct pool {
 	struct prefix prefix;
 	uint32_t gateway;
+	const char *network_id;
 	const struct state *state;	/* knows the addresses of stored tasks */
 	unsigned char *used;	/* one bit for each address: taken in another way */
 	unsigned char *kept;	/* likewise: only for a user who names it */
@@ -445,6 +446,7 @@ static struct pool *pool_open(struct pools *p, const struct network *n)
 	    check_range(config, pool->prefix, NULL) < 0)
 		return NULL;
 	pool->state = p->state;
+	pool->network_id = n->meta.id;
 	pool->used = arena_new(p->arena, (size_of(pool->prefix) + 7) / 8);
 	pool->kept = arena_new(p->arena, (size_of(pool->prefix) + 7) / 8);
 	if (prefix_parse(config->ip_range, &range) < 0)
@@ -510,11 +512,18 @@ struct address_use allocate_use(const struct state *s, struct arena *a, const st
 	return use;
 }
 
-/* Finds the lowest free address, without marking it as used. ERR_LIMIT: all are in use. */
+/* Finds the lowest free address, without marking it as used. A removed service's virtual IP comes
+ * last. ERR_LIMIT: all are in use. */
 static int find_free(struct pool *pool, uint32_t *address)
 {
 	while (pool->from < pool->to && is_taken(pool, pool->from))
 		pool->from++;
+	for (uint32_t at = pool->from; at < pool->to; at++) {
+		*address = pool->prefix.base + at;
+		if (!is_taken(pool, at) &&
+		    !released_ips_has(&pool->state->released_ips, pool->network_id, *address))
+			return 0;
+	}
 	*address = pool->prefix.base + pool->from;
 	return pool->from < pool->to ? 0 : ERR_LIMIT;
 }
@@ -722,6 +731,22 @@ static const struct virtual_ip *find_virtual_ip(const struct list *list, const c
 	return NULL;
 }
 
+/* Returns the address that a removed service of this name had, if it is free; else as
+ * choose_address. */
+static const char *choose_virtual_ip(struct pools *p, const struct network *n, const char *name,
+				     struct errmsg *msg)
+{
+	const uint32_t former = released_ips_find(&p->state->released_ips, n->meta.id, name);
+	const struct pool *pool = pool_open(p, n);
+	char text[16];
+
+	if (!pool || !prefix_contains(pool->prefix, former) ||
+	    is_taken(pool, former - pool->prefix.base))
+		return choose_address(p, n, NULL, NULL, msg);
+	ipv4_format(former, text);
+	return arena_printf(p->arena, "%s/%u", text, pool->prefix.bits);
+}
+
 int pools_virtual_ips(struct pools *p, struct service *service, struct errmsg *msg)
 {
 	const struct list *targets = &service->spec.task_template.networks;
@@ -745,7 +770,7 @@ int pools_virtual_ips(struct pools *p, struct service *service, struct errmsg *m
 		old = find_virtual_ip(&had, n->meta.id);
 		kept += old != NULL;
 		to->network_id = n->meta.id;
-		to->addr = old ? old->addr : choose_address(p, n, NULL, NULL, msg);
+		to->addr = old ? old->addr : choose_virtual_ip(p, n, service->spec.name, msg);
 		if (!to->addr)
 			return ERR_LIMIT;
 		if (!old && prefix_parse(to->addr, &address) == 0)

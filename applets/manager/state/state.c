@@ -527,6 +527,8 @@ struct object *state_take(struct state *s, enum object_kind kind, const char *id
 		index_object(s, o, 0);
 	if (o && kind == OBJECT_NETWORK)
 		release_network(s, (void *)o->data);
+	if (o && kind == OBJECT_SERVICE)
+		released_ips_add(&s->released_ips, (void *)o->data);
 	return o;
 }
 

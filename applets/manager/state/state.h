@@ -10,6 +10,7 @@
 #include "applets/manager/state/audit_log.h"
 #include "applets/manager/state/kv.h"
 #include "applets/manager/state/recent.h"
+#include "applets/manager/state/released/released_ips.h"
 #include "base/map.h"
 #include "base/sink.h"
 #include "step/step.h"
@@ -88,6 +89,7 @@ struct state {
 	struct recent recent;		/* private: see state_recent */
 	struct audit_log audit;		/* read */
 	struct released_subnets released;	/* read */
+	struct released_ips released_ips;	/* read */
 	uint64_t applied;		/* read: index of the last entry applied */
 	uint32_t entries_level;		/* private: see state_data_level */
 	int64_t time_ns;		/* read: the newest time stamp that any object ever had */
