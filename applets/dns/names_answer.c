@@ -173,7 +173,9 @@ static const struct names_entry *find_in_best_network(struct view *v, const stru
 
 		while (e && e->service->lookups != best->service->lookups)
 			e = next_entry(n, w, w->len, v->network, e);
-		if (e && is_preferred_network(&n->networks[e->network], &n->networks[best->network]))
+		if (!e)
+			continue;
+		if (is_preferred_network(&n->networks[e->network], &n->networks[best->network]))
 			best = e;
 	}
 	return best;

@@ -527,7 +527,7 @@ void nft_type_on_interface(struct nft_rule *rule, int is_source, uint32_t to)
 					      NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF }, { 0 } });
 }
 
-static void load_constant(struct nft_rule *rule, const void *data, size_t n)
+void nft_constant(struct nft_rule *rule, const void *data, size_t n)
 {
 	struct expression e = open_expression(rule, "immediate");
 
@@ -542,7 +542,7 @@ static void write_address(struct nft_rule *rule, uint32_t base, uint32_t offset,
 {
 	const struct ip ip = ip_of_v4(address);
 
-	load_constant(rule, ip_packed(&ip).data, sizeof(address));
+	nft_constant(rule, ip_packed(&ip).data, sizeof(address));
 	add_numbers(rule, "payload", (const uint32_t[][2]){
 		{ NFTA_PAYLOAD_SREG, NFT_REG_1 }, { NFTA_PAYLOAD_BASE, base },
 		{ NFTA_PAYLOAD_OFFSET, offset }, { NFTA_PAYLOAD_LEN, sizeof(address) },
@@ -562,19 +562,11 @@ void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t addre
 	write_address(rule, NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2, address);
 }
 
-void nft_set_source_mac(struct nft_rule *rule, const uint8_t *mac)
-{
-	enum { MAC_BYTES = 6, SOURCE_AT = 6 };
-
-	load_constant(rule, mac, MAC_BYTES);
-	nft_payload_write(rule, NFT_PAYLOAD_LL_HEADER, SOURCE_AT, MAC_BYTES, NFT_REG_1);
-}
-
 void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port)
 {
 	const uint8_t bytes[] = { (uint8_t)(port >> 8), (uint8_t)port };
 
-	load_constant(rule, bytes, sizeof(bytes));
+	nft_constant(rule, bytes, sizeof(bytes));
 	add_numbers(rule, "payload", (const uint32_t[][2]){
 		{ NFTA_PAYLOAD_SREG, NFT_REG_1 },
 		{ NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER },
@@ -588,7 +580,7 @@ void nft_lower_mss(struct nft_rule *rule, uint16_t mss)
 	const uint8_t bytes[] = { (uint8_t)(mss >> 8), (uint8_t)mss };
 	struct expression e;
 
-	load_constant(rule, bytes, sizeof(bytes));
+	nft_constant(rule, bytes, sizeof(bytes));
 	e = open_expression(rule, "exthdr");
 	netlink_put_be32(rule->out, NFTA_EXTHDR_SREG, NFT_REG_1);
 	netlink_put_u8(rule->out, NFTA_EXTHDR_TYPE, OPTION_MSS);
@@ -700,7 +692,7 @@ void nft_dnat(struct nft_rule *rule, int with_port)
 
 void nft_snat(struct nft_rule *rule, struct ip address)
 {
-	load_constant(rule, ip_packed(&address).data, ip_packed(&address).len);
+	nft_constant(rule, ip_packed(&address).data, ip_packed(&address).len);
 	add_numbers(rule, "nat", (const uint32_t[][2]){
 		{ NFTA_NAT_TYPE, NFT_NAT_SNAT },
 		{ NFTA_NAT_FAMILY, protocol_of_table(rule->table) },

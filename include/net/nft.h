@@ -103,6 +103,8 @@ void nft_rule_end(struct nft_rule *rule);
 /* Ends the rule, and begins another one in the same table. */
 void nft_rule_next(struct nft_rule *rule, const char *chain);
 
+/* Loads these bytes, at most 16, into NFT_REG_1. */
+void nft_constant(struct nft_rule *rule, const void *data, size_t n);
 /* key: NFT_META_*. */
 void nft_meta(struct nft_rule *rule, uint32_t key, uint32_t to);
 /* base: NFT_PAYLOAD_*. */
@@ -133,8 +135,6 @@ void nft_lower_mss(struct nft_rule *rule, uint16_t mss);
 void nft_set_address(struct nft_rule *rule, enum nft_end end, uint32_t address);
 /* Replaces the address at that offset of an ICMP message. Uses NFT_REG_1. */
 void nft_set_icmp_address(struct nft_rule *rule, uint32_t offset, uint32_t address);
-/* Replaces the source of a bridged frame by these 6 bytes. Uses NFT_REG_1. */
-void nft_set_source_mac(struct nft_rule *rule, const uint8_t *mac);
 /* Loads 0 unless the route to the destination uses the interface that the packet came by. */
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */

@@ -6,7 +6,13 @@
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
 
-enum { SERVICE_NAME = 's', HOST_NAME = 'h', CONTAINER_ID_SHORT = 12, RECORD_NAMES_MAX = 1 << 20 };
+enum {
+	SERVICE_NAME = 's',
+	SINGLE_ALIAS = 'a', /* of a single service; it may also be its container's host name */
+	HOST_NAME = 'h',
+	CONTAINER_ID_SHORT = 12,
+	RECORD_NAMES_MAX = 1 << 20,
+};
 
 /* The engine refuses a link with other characters, such as a colon. */
 static void add_known_name(struct buf *out, char kind, const char *network, const char *name)
@@ -21,12 +27,15 @@ static void add_known_name(struct buf *out, char kind, const char *network, cons
 static void add_known_service(struct buf *out, const struct netmap_network *network,
 			      const struct netmap_service *s)
 {
+	const int is_single = s->task_count && (s->tasks[0].flags & NETMAP_SINGLE);
 	const char *last = "";
 
 	if (!network->ingress)
 		add_known_name(out, SERVICE_NAME, network->id, s->name);
 	for (uint32_t i = 0; !network->ingress && i < s->alias_count; i++)
 		add_known_name(out, SERVICE_NAME, network->id, s->aliases[i]);
+	for (uint32_t i = 0; !network->ingress && is_single && i < s->alias_count; i++)
+		add_known_name(out, SINGLE_ALIAS, network->id, s->aliases[i]);
 	for (uint32_t i = 0; i < s->task_count; i++) {
 		const char *name = s->tasks[i].name_count > 1 ? s->tasks[i].names[1] : last;
 		size_t digits = strspn(name, "0123456789abcdef");
@@ -102,6 +111,8 @@ struct strings known_names_to_hide(const struct data_plane *d, struct arena *a,
 	if (is_ingress) {
 		collect_known_names(d, t, SERVICE_NAME, SLICE(""), &found);
 		collect_known_names(d, t, HOST_NAME, SLICE(""), &found);
+	} else {
+		collect_known_names(d, t, SINGLE_ALIAS, SLICE(""), &found);
 	}
 	names.items = (const char **)arena_array(a, found.count, sizeof(*names.items));
 	for (struct map_entry *e = map_first(&found); e; e = map_next(e))

@@ -19,7 +19,8 @@ char *known_names_of_record(const struct netmap *map);
 /*
  * Returns, in the arena, the names that the engine must not look up in one network of the task. In
  * the ingress network these are the names in all networks of the task, those of services first. In
- * another network they are the names of the services of the task's stack.
+ * another network they are the names of the services of the task's stack, and the aliases of other
+ * projects' single services: the engine would answer a host name with the task's own address.
  */
 struct strings known_names_to_hide(const struct data_plane *d, struct arena *a,
 				   const struct task *t, int is_ingress);

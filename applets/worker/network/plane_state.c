@@ -1,6 +1,7 @@
 /* Answers questions about the data plane's stored state, and marks what must be computed again.
- * Calls no other file of this folder. See private.h and data_plane.h. */
-#include "applets/worker/network/private.h"
+ * Also names the elements of sets. Of this folder, it calls only wanted.c. See private.h,
+ * data_plane.h and rules.h. */
+#include "applets/worker/network/rules.h"
 #include <string.h>
 #include "docker/container.h"
 
@@ -131,4 +132,32 @@ void data_plane_guarded(struct data_plane *d, int is_guarded)
 	if (is_guarded && !d->is_guarded)
 		networks_due(d);
 	d->is_guarded = is_guarded;
+}
+
+void want_element(struct data_plane *d, int family, const struct nft_set *set,
+		  const struct nft_value *element, struct buf *out)
+{
+	enum { KEY_MAX = 32 + 2 * sizeof(struct nft_value) };
+	char key[KEY_MAX];
+	size_t n = (size_t)snprintf(key, sizeof(key), "%.16s %d ", set->name, family);
+
+	if (family >= d->tables)
+		return;
+	for (size_t i = 0; i < element->size; i++) {
+		key[n++] = (char)('a' + (element->bytes[i] >> 4));
+		key[n++] = (char)('a' + (element->bytes[i] & 15));
+	}
+	key[n] = '\0';
+	nft_add_element(&d->rules.make, plane_table(family), set, element->bytes, NULL);
+	nft_remove_element(&d->rules.remove, plane_table(family), set, element->bytes);
+	wanted_add(&d->rules, key, out);
+}
+
+void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
+		  struct buf *out)
+{
+	struct nft_value element = { .size = 0 };
+
+	nft_value_add_address(&element, address);
+	want_element(d, ip_family(address), set, &element, out);
 }

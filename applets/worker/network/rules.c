@@ -15,7 +15,6 @@ enum {
 	ZONES = 65536,
 	/* Ids of sets without a name: for a virtual IP its address; the ids of ports are lower. */
 	TCP_SETS = 1, UDP_SETS = TCP_SETS + 65536,
-	KEY_MAX = 32 + 2 * sizeof(struct nft_value),
 };
 
 /* ---- nodes ---- */
@@ -63,33 +62,6 @@ static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is
 		snprintf(key, sizeof(key), "node %08x %04x", node->address, zone);
 		wanted_add(w, key, out);
 	}
-}
-
-void want_element(struct data_plane *d, int family, const struct nft_set *set,
-		  const struct nft_value *element, struct buf *out)
-{
-	char key[KEY_MAX];
-	size_t n = (size_t)snprintf(key, sizeof(key), "%.16s %d ", set->name, family);
-
-	if (family >= d->tables)
-		return;
-	for (size_t i = 0; i < element->size; i++) {
-		key[n++] = (char)('a' + (element->bytes[i] >> 4));
-		key[n++] = (char)('a' + (element->bytes[i] & 15));
-	}
-	key[n] = '\0';
-	nft_add_element(&d->rules.make, plane_table(family), set, element->bytes, NULL);
-	nft_remove_element(&d->rules.remove, plane_table(family), set, element->bytes);
-	wanted_add(&d->rules, key, out);
-}
-
-void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
-		  struct buf *out)
-{
-	struct nft_value element = { .size = 0 };
-
-	nft_value_add_address(&element, address);
-	want_element(d, ip_family(address), set, &element, out);
 }
 
 /* Fills the sets of add_stranger_guard. */

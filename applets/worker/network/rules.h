@@ -57,6 +57,9 @@ void rules_record(struct data_plane *d, struct plane_record *r, const struct net
 		  struct buf *out);
 /* Ends the transaction, or removes it if it changes nothing. */
 void rules_end(struct buf *out, size_t empty);
+
+/* ---- plane_state.c ---- */
+
 /* Names an element of a set in the current round. */
 void want_element(struct data_plane *d, int family, const struct nft_set *set,
 		  const struct nft_value *element, struct buf *out);

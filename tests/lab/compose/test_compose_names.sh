@@ -79,7 +79,8 @@ check "  loses no request" wait $asker
 check "two replicas" c up --wait --scale web=2 web
 check "  the second has Compose's name" eventually 5 is "$(inside --index 2 web hostname)" who p-web-2
 check "  with one address" is 1 eval 'resolved p-web-2 | wc -l'
-check "  and the first one's name leads to both" is "$(resolved web)" resolved p-web-1
+check "  and the first one's name leads to it alone" eventually 5 is "$(resolved "$(inside --index 1 web hostname)")" \
+	resolved p-web-1
 check "one gets sick" inside --index 1 web sh -c 'echo disk on fire >/sick'
 check "  health names it" eventually 10 has 'warning.*p_web.1 on h1 is unhealthy: disk on fire' sb 1 health
 check "  and so does ps" has 'Unhealthy .*disk on fire' sb 1 service ps p_web

@@ -14,6 +14,7 @@
 enum {
 	NAME_BYTES = LINK_NAME_MAX + 1,
 	NETWORK_KINDS = 2, /* made for plain VXLAN, or for the tunnel: see gateway_mac */
+	SOURCE_MAC_AT = 6, /* in an Ethernet header */
 	SETTING_MAX = CHAIN_NAME_MAX + NAME_BYTES,
 };
 
@@ -44,6 +45,13 @@ void source_add(struct buf *out, struct nft_table table, const char *chain)
 	nft_rule_end(&rule);
 }
 
+static void set_source_mac(struct nft_rule *rule, const struct mac *mac)
+{
+	nft_constant(rule, mac->bytes, sizeof(mac->bytes));
+	nft_payload_write(rule, NFT_PAYLOAD_LL_HEADER, SOURCE_MAC_AT, sizeof(mac->bytes),
+			  NFT_REG_1);
+}
+
 /* ---- networks ---- */
 
 static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
@@ -66,7 +74,7 @@ static void add_later_frames_chain(struct data_plane *d, struct nft_table table)
 		nft_meta(&rule, NFT_META_IIFNAME, NFT_REG_1);
 		nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_2);
 		nft_lookup(&rule, &bridges[kind], NFT_REG_1, 0);
-		nft_set_source_mac(&rule, own.bytes);
+		set_source_mac(&rule, &own);
 		nft_rule_end(&rule);
 	}
 }
@@ -91,12 +99,14 @@ void source_want_networks(struct data_plane *d, struct buf *out)
 
 /* ---- tasks ---- */
 
-/* Broadcasts and multicasts keep their source: their answers belong to no connection. */
+/* Broadcasts keep their source, as their answers belong to no connection. So do packets for other
+ * subnets, which a task may route through a neighbour. */
 static void add_task_chain(struct data_plane *d, const struct plane_network *n, const char *chain,
 			   struct ip vip)
 {
-	const struct nft_table table = plane_table(ip_family(vip));
+	const struct nft_table table = plane_table((int)ip_family(vip));
 	const struct mac own = gateway_mac(d->own, n->is_made_for_tunnel);
+	const struct ip_subnet ipv4 = { ip_of_v4(n->subnet), n->subnet_bits };
 	struct nft_rule rule;
 
 	nft_add_chain(&d->rules.make, table, chain, NULL);
@@ -104,9 +114,10 @@ static void add_task_chain(struct data_plane *d, const struct plane_network *n, 
 	nft_rule_begin(&rule, &d->rules.make, table, chain);
 	nft_meta(&rule, NFT_META_OIFNAME, NFT_REG_1);
 	nft_equal(&rule, NFT_REG_1, n->bridge_name, NAME_BYTES);
+	nft_in_subnet(&rule, NFT_DESTINATION, table.family == IP_V4 ? &ipv4 : &n->ipv6);
 	nft_destination_type(&rule, NFT_REG_1);
 	nft_equal(&rule, NFT_REG_1, &(uint32_t){ RTN_UNICAST }, sizeof(uint32_t));
-	nft_set_source_mac(&rule, own.bytes);
+	set_source_mac(&rule, &own);
 	nft_snat(&rule, vip);
 	nft_rule_end(&rule);
 }
@@ -116,7 +127,7 @@ static void want_single_task(struct data_plane *d, const struct plane_network *n
 			     struct ip vip, struct buf *out)
 {
 	const enum ip_family family = ip_family(vip);
-	const struct nft_table table = plane_table(family);
+	const struct nft_table table = plane_table((int)family);
 	struct nft_value key = { .size = 0 };
 	char chain[CHAIN_NAME_MAX] = "single-";
 	char setting[SETTING_MAX];

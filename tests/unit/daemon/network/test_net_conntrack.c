@@ -13,6 +13,7 @@ static void put_tuple(struct buf *out, unsigned type, uint32_t source)
 	size_t tuple = netlink_open(out, type), ip = netlink_open(out, CTA_TUPLE_IP);
 
 	netlink_put_be32(out, CTA_IP_V4_SRC, source);
+	netlink_put_be32(out, CTA_IP_V4_DST, source + 1);
 	netlink_close(out, ip);
 	netlink_close(out, tuple);
 }
@@ -38,7 +39,8 @@ TEST(a_connection_is_removed_by_the_tuple_of_its_server)
 	CHECK(netlink_next(&rest, &m));
 	CHECK_INT(conntrack_parse(&m, &c), 0);
 	CHECK_INT(c.server, 0x0a000103);
-	CHECK(c.answered);
+	CHECK_INT(c.client, 0x0a000104);
+	CHECK(c.answered && !c.is_tcp);
 	conntrack_remove(&removal, &c);
 	rest = buf_slice(&removal);
 	CHECK(netlink_next(&rest, &m));

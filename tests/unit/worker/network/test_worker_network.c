@@ -421,6 +421,46 @@ TEST(only_a_changed_record_changes_the_kernel)
 	close_plane(&p);
 }
 
+/* The flags are NETMAP_SINGLE or none. */
+#define WITH_VIP(flags, node) \
+	"{\"id\":\"a\",\"nodes\":[{\"id\":\"N1\",\"address\":\"192.0.2.1\"}," \
+	"{\"id\":\"N2\",\"address\":\"192.0.2.2\"}],\"networks\":[{\"id\":\"NET1\"," \
+	"\"name\":\"shop\",\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\"," \
+	"\"services\":[{\"name\":\"a\",\"vip\":\"10.0.1.7\",\"tasks\":[{\"id\":\"T\"," \
+	"\"address\":\"10.0.1.8\",\"dns\":" flags ",\"node\":" node "}]}]}]}"
+
+TEST(only_the_node_of_a_single_task_translates_its_source)
+{
+	static const char setting[] = "single-10.0.1.8 0";
+	struct plane p;
+
+	open_plane(&p);
+	make_network(&p);
+	take_record(&p, WITH_VIP("32", "1"));
+	CHECK(!wanted_has(&p.d.rules, setting));
+	take_record(&p, WITH_VIP("32", "0"));
+	CHECK(wanted_has(&p.d.rules, setting));
+	take_record(&p, WITH_VIP("0", "0"));
+	CHECK(!wanted_has(&p.d.rules, setting));
+	close_plane(&p);
+}
+
+TEST(flows_from_a_virtual_ip_end_with_their_task_also_after_a_scaling)
+{
+	const uint32_t ended[] = { 0x0a000108, 0x0a000107 };
+	struct plane p;
+
+	open_plane(&p);
+	make_network(&p);
+	take_record(&p, WITH_VIP("32", "1"));
+	take_record(&p, WITH_VIP("0", "1"));
+	CHECK_INT(p.out.ended.len, 0);
+	take_record(&p, "{\"id\":\"a\"}");
+	CHECK_INT(p.out.ended.len, sizeof(ended));
+	CHECK(memcmp(p.out.ended.data, ended, sizeof(ended)) == 0);
+	close_plane(&p);
+}
+
 /* Otherwise the new task would be unreachable, depending on the services' ids. */
 TEST(an_address_may_move_from_one_service_to_another)
 {
