@@ -199,25 +199,52 @@ int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg)
 			SLICE(""), msg);
 }
 
-void resolve_zone(struct cli *cli, struct labels *labels)
+#define ZONES "/usr/share/zoneinfo/"
+
+/* Returns the rule in a zone's file, or NULL. */
+static const char *read_zone_rule(struct cli *cli, const char *path)
 {
-	const char *name = labels_get(labels, SCHEDULE_ZONE_LABEL);
 	struct errmsg ignored = { "" };
+	struct slice rule = { NULL, 0 };
 	struct buf file;
 
-	if (!name || strchr(name, '.'))
-		return;
 	buf_init(&file, CLI_FILE_MAX);
-	if (cli->read_file(cli, arena_printf(cli->arena, "/usr/share/zoneinfo/%s", name),
-			   CLI_FILE_MAX, &file, &ignored) == 0 &&
+	if (cli->read_file(cli, path, CLI_FILE_MAX, &file, &ignored) == 0 &&
 	    slice_has_prefix(buf_slice(&file), "TZif")) {
-		struct slice rest = buf_slice(&file), rule = rest;
+		struct slice rest = buf_slice(&file);
 
 		while (rest.len)	/* the last line: RFC 8536, 3.3 */
 			rule = slice_cut(&rest, '\n');
-		if (rule.len)
-			*labels = labels_with(cli->arena, labels, SCHEDULE_ZONE_LABEL,
-					      arena_str(cli->arena, rule));
 	}
+	const char *text = rule.len ? arena_str(cli->arena, rule) : NULL;
+
 	buf_done(&file);
+	return text;
+}
+
+void resolve_zone(struct cli *cli, struct labels *labels)
+{
+	const char *name = labels_get(labels, SCHEDULE_ZONE_LABEL);
+
+	if (!name || strchr(name, '.'))
+		return;
+	const char *rule = read_zone_rule(cli, arena_printf(cli->arena, ZONES "%s", name));
+
+	if (rule)
+		*labels = labels_with(cli->arena, labels, SCHEDULE_ZONE_LABEL, rule);
+}
+
+const char *resolve_local_zone(struct cli *cli)
+{
+	const char *name = cli->env(cli, "TZ");
+
+	if (!name)
+		name = "/etc/localtime";
+	name += *name == ':';
+	if (!*name)
+		return "";
+	const char *rule = read_zone_rule(cli, *name == '/' ? name :
+		arena_printf(cli->arena, ZONES "%s", name));
+
+	return rule ? rule : name;	/* TZ may be a rule itself */
 }

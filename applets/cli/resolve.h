@@ -38,4 +38,7 @@ int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg);
  * this host's /usr/share/zoneinfo: managers may have no such files. Leaves any other text, which
  * the manager checks. */
 void resolve_zone(struct cli *cli, struct labels *labels);
+/* Returns the current rule of this computer's zone (base/cron.h), by TZ or else /etc/localtime; ""
+ * if it is unknown. In the command's arena. */
+const char *resolve_local_zone(struct cli *cli);
 #endif

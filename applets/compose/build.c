@@ -547,25 +547,30 @@ static void warn_of_omission(struct project *p, const struct stack_build *b, con
 }
 
 /* Leaves the platforms to build for. An image that is about to run needs only one. */
-static void settle_platforms(struct project *p, struct stack_build *b,
-			     const struct chosen_builder *c, int is_whole)
+static int settle_platforms(struct project *p, struct stack_build *b,
+			    const struct chosen_builder *c, int is_whole, struct errmsg *msg)
 {
-	const char *own = b->platform ? b->platform : c->managers_platform;
 	struct slice first = slice_after(slice_of(b->platforms.items[0]), "linux/");
 	const char *processor = arena_str(p->cli->arena, slice_cut(&first, '/'));
-	const int has_own = strings_have(&b->platforms, own), is_one = b->platforms.count == 1;
+	const int is_one = b->platforms.count == 1;
 
-	if (b->platform && !has_own)
-		warn_of_omission(p, b, "platforms", "they lack the service's platform");
-	else if (is_whole && !is_one && !c->has_buildkit)
-		warn_of_omission(p, b, "platforms", "several need BuildKit");
-	else if (is_whole || (is_one && processor_runs(c->managers_processor, 0, processor)))
-		return;
-	else if (!has_own)
-		warn_of_omission(
-			p, b, "platforms",
-			"they lack the manager's: choose one with the service's \"platform\"");
-	b->platforms.count = 0;
+	if (b->platform && !strings_have(&b->platforms, b->platform))
+		return errmsg_set(msg, ERR_INVALID,
+				  "\"platforms\" lacks the service's platform %s: add it",
+				  b->platform);
+	if (is_whole && !is_one && !c->has_buildkit)
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "several platforms need BuildKit: " GET_BUILDKIT);
+	if (is_whole)
+		return 0;
+	if (is_one && !b->platform && !processor_runs(c->managers_processor, 0, processor))
+		return errmsg_set(msg, ERR_INVALID,
+				  "the manager does not run %s: add %s to \"platforms\", or give "
+				  "the service that \"platform\"",
+				  b->platforms.items[0], c->managers_platform);
+	if (!is_one)
+		b->platforms.count = 0;
+	return 0;
 }
 
 static const char *attestation_if_wanted(const char *value, int is_whole)
@@ -574,12 +579,16 @@ static const char *attestation_if_wanted(const char *value, int is_whole)
 											   NULL;
 }
 
-/* Removes what this builder lacks, and what the user has not allowed. */
-static void settle_optional_keys(struct project *p, struct stack_build *b,
-				 const struct chosen_builder *c, const struct build_options *o)
+/* Removes what the user has not allowed, and what a classic builder ignores under Compose, too. */
+static int settle_optional_keys(struct project *p, struct stack_build *b,
+				const struct chosen_builder *c, const struct build_options *o,
+				struct errmsg *msg)
 {
 	const struct strings asked = b->entitlements;
 
+	if (!c->has_buildkit && strings_have(&asked, "security.insecure"))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "a privileged build needs BuildKit: " GET_BUILDKIT);
 	b->entitlements.count = 0;
 	for (uint32_t i = 0; i < asked.count; i++)
 		if (strings_have(&o->allowed, asked.items[i]))
@@ -587,37 +596,20 @@ static void settle_optional_keys(struct project *p, struct stack_build *b,
 				strings_with(p->cli->arena, &b->entitlements, asked.items[i]);
 		else
 			warn_of_omission(p, b, asked.items[i], "grant it with --allow");
-	if (b->platforms.count)
-		settle_platforms(p, b, c, o->is_whole);
+	if (b->platforms.count && settle_platforms(p, b, c, o->is_whole, msg) < 0)
+		return ERR_UNSUPPORTED;
 	b->provenance = attestation_if_wanted(b->provenance, o->is_whole);
 	b->sbom = attestation_if_wanted(b->sbom, o->is_whole);
 	if (b->no_cache) /* buildx refuses both together */
 		b->uncached_stages.count = 0;
 	if (c->has_buildkit ||
 	    !(b->provenance || b->sbom || b->uncached_stages.count || b->entitlements.count))
-		return;
+		return 0;
 	warn_of_omission(p, b, "entitlements, no_cache_filter, provenance and sbom",
 			 "they need BuildKit");
 	b->provenance = b->sbom = NULL;
 	b->uncached_stages.count = b->entitlements.count = 0;
-}
-
-/* Removes the likeliest cause of a failure among the optional keys, and returns its name
- * or NULL. Only a build tells what a builder's store and emulators allow. */
-static const char *drop_optional_keys(struct stack_build *b)
-{
-	if (b->provenance || b->sbom) {
-		b->provenance = b->sbom = NULL;
-		return "provenance and sbom";
-	}
-	if (b->platforms.count) {
-		b->platforms.count = 0;
-		return "platforms";
-	}
-	if (!b->uncached_stages.count)
-		return NULL;
-	b->uncached_stages.count = 0;
-	return "no_cache_filter";
+	return 0;
 }
 
 /* A base is in docker's own store. A registry could have another image of that name. */
@@ -670,16 +662,9 @@ static int run_build(struct project *p, struct stack_build b, const struct build
 	if ((!c.has_buildkit && settle_classic_builder(p, &b, is_wished, &c, &text, msg) < 0) ||
 	    (b.bases.count && keep_bases_local(p, &b, &c, msg) < 0))
 		return ERR_UNSUPPORTED;
-	settle_optional_keys(p, &b, &c, o);
-	for (;;) {
-		const int err = attempt_build(p, b, &c, text, o->quiet > 0 || p->is_quiet, msg);
-		const char *keys = err < 0 ? drop_optional_keys(&b) : NULL;
-
-		if (!keys || p->cli->wait(p->cli, 0))
-			return err;
-		warn_of_omission(p, &b, keys,
-				 arena_printf(p->cli->arena, "with them, %s", msg->text));
-	}
+	if (settle_optional_keys(p, &b, &c, o, msg) < 0)
+		return ERR_UNSUPPORTED;
+	return attempt_build(p, b, &c, text, o->quiet > 0 || p->is_quiet, msg);
 }
 
 static int build_one_image(struct project *p, const struct stack_build *file,

@@ -549,11 +549,23 @@ static int is_image_lacking(struct project *p, const struct member *m)
 			     strcmp(ask_for_flush(p->cli, IMAGE_FLUSH_LOOK, name), name) == 0);
 }
 
+/* Returns 1 if the period of the member's pull_policy has not passed since the engine has named its
+ * image. Compose goes by the same time, which Docker's classic store does not set at a pull. */
+static int is_image_recent(struct cli *cli, const struct member *m)
+{
+	const struct json *named = json_get(json_get(m->image, "Metadata"), "LastTagTime");
+	int64_t named_ns;
+
+	if (!m->details->pull_period_ns || time_parse(json_string(named), &named_ns) < 0)
+		return 0;
+	return named_ns > cli->wall_ns(cli) - m->details->pull_period_ns;
+}
+
 static int prepare_member_image(struct project *p, struct member *m, const struct up_options *o,
 				struct engines *all, struct errmsg *msg)
 {
-	int policy = o->pull.given && o->pull.value != PULL_BY_POLICY ? (int)o->pull.value :
-									m->details->pull;
+	const int has_option = o->pull.given && o->pull.value != PULL_BY_POLICY;
+	int policy = has_option ? (int)o->pull.value : m->details->pull;
 	int can_build = m->details->build && o->no_build <= 0;
 	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD ||
 				   m->details->build->state == BUILD_DONE);
@@ -562,6 +574,8 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 
 	if (err < 0)
 		return err;
+	if (!has_option && is_image_recent(p->cli, m))
+		policy = PULL_MISSING;
 	all->origin = IMAGE_UNSURE;
 	builds |= can_build && build_is_foreign(p, m);
 	if (!builds && had && policy != PULL_ALWAYS && !is_open_version_lost(p, m, all) &&

@@ -3,10 +3,12 @@
  * so does one with a variable. */
 #include <string.h>
 
+#include "applets/cli/words.h"
 #include "applets/compose/config/config.h"
 #include "applets/spec/mounts.h"
 #include "applets/spec/ports.h"
 #include "base/path.h"
+#include "base/timefmt.h"
 
 struct rewriter {
 	const struct project *project;
@@ -119,6 +121,33 @@ static void expand_words(const struct rewriter *r, struct yaml *node, const stru
 	}
 }
 
+/* keys: with one blank between them. */
+static void order_children(const struct rewriter *r, struct yaml *map, const char *keys)
+{
+	struct strings all = { NULL, 0 };
+
+	for (struct slice rest = slice_of(keys); rest.len;)
+		all = strings_with(r->arena, &all, arena_str(r->arena, slice_cut(&rest, ' ')));
+	for (uint32_t i = all.count; i > 0; i--)
+		move_to_front(map, all.items[i - 1]);
+}
+
+/* Writes the map's durations with these keys as Go does: 90s becomes 1m30s. */
+static void expand_durations(const struct rewriter *r, struct yaml *map, const char *keys)
+{
+	for (struct yaml *child = first_child_of(map, YAML_MAP); child; child = child->next) {
+		char text[TIME_TEXT_MAX];
+		int64_t ns;
+
+		if (!words_have(keys, child->key) || !is_final_text(r, child) ||
+		    duration_parse(child->text, &ns) < 0)
+			continue;
+		duration_format(ns, text);
+		child->text = slice_of(arena_str(r->arena, slice_of(text)));
+		child->plain = 0;
+	}
+}
+
 static void resolve_node_path(const struct rewriter *r, struct yaml *node)
 {
 	if (r->o->keeps_paths > 0 || !is_final_text(r, node) || slice_has_prefix(node->text, "~"))
@@ -214,6 +243,45 @@ static void expand_dependency(const struct rewriter *r, struct yaml *item)
 	put_default(r, item, "required", "true", 1);
 }
 
+static void expand_hook(const struct rewriter *r, struct yaml *item)
+{
+	struct yaml *command = yaml_get(item, "command");
+	struct errmsg ignored = { "" };
+	struct strings words;
+
+	if (is_final_text(r, command) &&
+	    words_split(r->arena, command->text, &words, &ignored) == 0)
+		expand_words(r, command, &words);
+	expand_pairs(r, yaml_get(item, "environment"));
+	order_children(r, item, "command image user privileged working_dir environment");
+}
+
+static void expand_health_check(const struct rewriter *r, struct yaml *check)
+{
+	struct yaml *test = yaml_get(check, "test");
+
+	if (is_final_text(r, test)) {
+		const char *words[] = { "CMD-SHELL", arena_str(r->arena, test->text) };
+
+		expand_words(r, test, &(struct strings){ words, 2 });
+	}
+	expand_durations(r, check, "timeout interval start_period start_interval");
+	order_children(r, check, "test timeout interval retries start_period start_interval");
+}
+
+static void expand_policies(const struct rewriter *r, struct yaml *deploy)
+{
+	for (struct yaml *e = first_child_of(deploy, YAML_MAP); e; e = e->next) {
+		if (words_have("update_config rollback_config", e->key)) {
+			expand_durations(r, e, "delay monitor");
+			order_children(r, e, "parallelism delay failure_action monitor");
+		} else if (slice_is(e->key, "restart_policy")) {
+			expand_durations(r, e, "delay window");
+			order_children(r, e, "condition delay max_attempts window");
+		}
+	}
+}
+
 static void expand_service(const struct rewriter *r, struct yaml *s)
 {
 	static const struct {
@@ -228,6 +296,9 @@ static void expand_service(const struct rewriter *r, struct yaml *s)
 		{ "labels", YAML_MAP, NULL },
 		{ "networks", YAML_MAP, NULL },
 		{ "ports", YAML_LIST, expand_port },
+		{ "post_start", YAML_LIST, expand_hook },
+		{ "pre_start", YAML_LIST, expand_hook },
+		{ "pre_stop", YAML_LIST, expand_hook },
 		{ "secrets", YAML_LIST, expand_grant },
 		{ "sysctls", YAML_MAP, NULL },
 		{ "volumes", YAML_LIST, expand_mount },
@@ -248,6 +319,9 @@ static void expand_service(const struct rewriter *r, struct yaml *s)
 		expand_words(r, yaml_get(s, "entrypoint"), &m->container->command);
 	}
 	expand_build(r, yaml_get(s, "build"));
+	expand_health_check(r, yaml_get(s, "healthcheck"));
+	expand_policies(r, yaml_get(s, "deploy"));
+	expand_durations(r, s, "stop_grace_period");
 	if (!yaml_get(s, "network_mode") && !ensure_child(r, s, "networks")->first)
 		ensure_child(r, ensure_child(r, s, "networks"), "default");
 	sort_children(s);

@@ -2,8 +2,11 @@
  * events, and prints them in order of time. Each node's periods follow each other without a gap, so
  * a node that was away catches up. */
 #include <stdlib.h>
+#include <string.h>
 
+#include "applets/cli/resolve.h"
 #include "applets/compose/containers/containers.h"
+#include "base/cron.h"
 #include "base/timefmt.h"
 
 enum { PERIOD_MS = 500, SETTLE_MS = 200 }; /* an engine stores an event a little after its time */
@@ -21,6 +24,7 @@ struct journal_event {
 struct journal {
 	struct containers c;
 	struct strings keys;
+	const char *zone; /* of this computer */
 	struct map nodes; /* id -> struct journal_node */
 	int64_t since_ns;
 	struct arena look;
@@ -88,6 +92,20 @@ static struct labels shown_attributes(struct journal *j, const struct json *all)
 	return labels_with(a, &shown, "name", name);
 }
 
+/* Returns the local time in the form of RFC 3339. */
+static const char *format_local_time(struct journal *j, int64_t ns)
+{
+	const int64_t offset_s = cron_zone_offset(slice_of(j->zone), ns);
+	const int64_t minutes = (offset_s < 0 ? -offset_s : offset_s) / 60;
+	char time[TIME_TEXT_MAX];
+
+	time_format(ns + offset_s * SECOND_NS, time);
+	if (!offset_s)
+		return arena_str(&j->look, slice_of(time));
+	return arena_printf(&j->look, "%.*s%c%02jd:%02jd", (int)strcspn(time, "Z"), time,
+			    offset_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
+}
+
 static void write_journal_event(struct journal *j, const struct journal_event *e, struct buf *out)
 {
 	const struct containers_options *o = j->c.project.cli->options;
@@ -96,14 +114,13 @@ static void write_journal_event(struct journal *j, const struct journal_event *e
 	const char *key = json_text(&j->look, all, PROJECT_SERVICE_LABEL);
 	const char *action = json_text(&j->look, e->json, "Action"),
 		   *id = json_text(&j->look, actor, "ID");
-	char time[TIME_TEXT_MAX];
+	const char *time = format_local_time(j, e->ns);
 	struct json_writer w;
 
 	if (slice_is(json_string(json_get(all, PROJECT_ONE_OFF_LABEL)), "True") ||
 	    !slice_is(json_string(json_get(all, PROJECT_NAME_LABEL)), j->c.project.name) ||
 	    (j->keys.count && !strings_have(&j->keys, key)))
 		return;
-	time_format(e->ns, time);
 	if (o->json > 0) {
 		json_begin(&w, out);
 		json_open_object(&w);
@@ -165,6 +182,7 @@ int journal_run(struct cli *cli)
 {
 	const struct containers_options *o = cli->options;
 	struct journal j = { .keys = project_arguments(cli),
+			     .zone = resolve_local_zone(cli),
 			     .since_ns = o->until ? SECOND_NS : cli->wall_ns(cli) };
 	int64_t end_ns = INT64_MAX, ns;
 	int status;
