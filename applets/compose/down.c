@@ -7,12 +7,14 @@
 #include "applets/compose/record/record.h"
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/wishes.h"
+#include "applets/routes/labelled.h"
 #include "applets/volume/change.h"
 #include "applets/volume/volume.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 #include "model/kept.h"
+#include "model/settings.h"
 
 static int is_removed_by_down(const struct project *p, const struct service *s,
 			      const struct strings *keys, const struct down_options *o)
@@ -310,10 +312,38 @@ int down_services(struct project *p, const struct list *services, const struct d
 	return status ? status : delete_own_volumes(&owner, &volumes);
 }
 
-/* The service of a `run` that has ended would keep the project's networks and volumes. */
-static int add_doomed_one_offs(struct project *p, const struct strings *keys, int also_running,
-			       struct list *doomed, struct errmsg *msg)
+/* Takes the service of a `run` that has ended out of the networks, which it would keep. */
+static int detach_one_off(struct cli *cli, const struct service *s, struct errmsg *msg)
 {
+	struct service_spec spec = s->spec;
+
+	if (!spec.task_template.networks.count && !labelled_is_server(&spec))
+		return 0;
+	spec.task_template.networks.count = 0;
+	spec.networks.count = 0;
+	spec.endpoint_spec = NULL;
+	return cli_send(cli, "POST",
+			arena_printf(cli->arena, "%s?version=%ju",
+				     cli_path(cli->arena, "/services/%s/update", s->meta.id),
+				     s->meta.version),
+			plan_encode(cli->arena, &service_spec_table, &spec), msg);
+}
+
+/* Returns 1 if a `run` without --rm has left a container, with its files and its log. */
+static int has_left_container(const struct service *s, const struct list *tasks)
+{
+	const struct task *t = project_last_task(tasks, s);
+
+	return t && (task_is_dead(t) || in_place_has_ended(t)) &&
+	       !labels_get(&s->spec.labels, ONE_OFF_REMOVE_LABEL);
+}
+
+/* An ended container would keep the volumes that --volumes deletes. */
+static int add_doomed_one_offs(struct project *p, const struct strings *keys,
+			       const struct down_options *o, struct list *doomed,
+			       struct errmsg *msg)
+{
+	const int removes_all = project_removes_orphans(p, o->remove_orphans);
 	struct list tasks;
 	int err = p->one_offs.count ? project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, msg) : 0;
 
@@ -322,7 +352,9 @@ static int add_doomed_one_offs(struct project *p, const struct strings *keys, in
 
 		if (keys->count && !strings_have(keys, project_key_of(p, s)))
 			continue;
-		if (also_running || wishes_all_rest(s, &tasks))
+		if (!removes_all && o->volumes <= 0 && has_left_container(s, &tasks))
+			err = detach_one_off(p->cli, s, msg);
+		else if (removes_all || wishes_all_rest(s, &tasks))
 			project_add_service(p, doomed, s);
 		else
 			cli_printf(p->cli, CLI_ERR,
@@ -353,8 +385,7 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
 		if (is_removed_by_down(p, s, keys, o))
 			project_add_service(p, &doomed, s);
-	if (add_doomed_one_offs(p, keys, project_removes_orphans(p, o->remove_orphans), &doomed,
-				&msg) < 0)
+	if (add_doomed_one_offs(p, keys, o, &doomed, &msg) < 0)
 		return cli_failed(cli, &msg);
 	down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
 	if (o->volumes > 0)
