@@ -572,7 +572,9 @@ static void judge_progress(struct waits *w, struct wait *s, uint64_t now_ms)
 		w->status = cli_fail(w->cli, "another update has superseded this one: it runs %s",
 				     now->image);
 	} else if (has_stopped_serving(s)) {
-		stop_waiting(w, s, "it has exited with 0, but others need it to be healthy");
+		stop_waiting(w, s, strings_have(&w->goal->healthy, s->service) ?
+			"it has exited with 0, but others need it to be healthy" :
+			"it has exited with 0, so nothing answers at its port or route");
 	} else if (s->is_done) {
 		if (!s->must_run)
 			end_wait(w, s);
@@ -695,7 +697,8 @@ static int wait_until_over(struct cli *cli, const char *const *services, uint32_
 			.all_tasks_path = progress_tasks_path(cli, services[i], 0),
 			.changed_ms = cli->now_ms(cli),
 			.is_start_enough = strings_have(&goal->started, services[i]),
-			.must_run = strings_have(&goal->healthy, services[i]),
+			.must_run = strings_have(&goal->healthy, services[i]) ||
+				strings_have(&goal->servers, services[i]),
 			.must_complete = strings_have(&goal->after,
 				arena_printf(cli->arena, "%s:completed", services[i])),
 		};

@@ -74,6 +74,7 @@ struct progress_goal {
 				 * waits for each completion that they need */
 	struct strings optional;	/* services whose failure gives only a warning */
 	struct strings healthy;	/* services that must keep running while others start */
+	struct strings servers;	/* likewise, because they have a port or a route */
 	struct strings kept;	/* services without a new spec: a past rollback is no failure */
 	struct strings fresh;	/* services that begin to run, and that no update watches: without a
 				 * health check, they must last for PROGRESS_SETTLE_MS */

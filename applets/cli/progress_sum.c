@@ -69,7 +69,8 @@ static void count_slot_progress(const struct service *s, const struct condition 
 {
 	out->slots[c->is]++;
 	out->begun += has_slot_begun(c);
-	out->left_stopped += c->is == SLOT_VACANT && in_place_is_stopped(c->task);
+	out->left_stopped += c->is == SLOT_VACANT &&
+			     (in_place_is_stopped(c->task) || in_place_is_cut_short(c->task));
 	if (c->is == SLOT_VACANT || c->is == SLOT_FAILED)
 		return;
 	out->started++;

@@ -152,7 +152,7 @@ static void begin_project_stop(struct attachment *x, const struct fate *fates)
 
 	x->is_stopping = 1;
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		int is_kept = m->stored && in_place_is_set(&m->stored->spec.task_template);
+		int is_kept = m->stored && wishes_apply_to(m->stored);
 		int is_live = fates[m - p->members].is_live;
 
 		if (!is_member_watched(p, m) || (!is_live && !is_kept))

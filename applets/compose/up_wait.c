@@ -2,6 +2,7 @@
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/compose/up.h"
+#include "applets/routes/labelled.h"
 
 int up_is_awaited(const struct up *u, const struct member *m, const char *suffix)
 {
@@ -216,6 +217,9 @@ int up_wait(struct up *u)
 		names = strings_with(a, &names, m->spec->name);
 		if (up_is_awaited(u, m, "") && u->o.no_start <= 0)
 			goal.healthy = strings_with(a, &goal.healthy, m->spec->name);
+		if (labelled_is_server(m->spec) && !up_is_awaited(u, m, ":completed") &&
+		    (u->o.wait > 0 || u->o.rolls_back > 0))
+			goal.servers = strings_with(a, &goal.servers, m->spec->name);
 		if (m->is_kept)
 			goal.kept = strings_with(a, &goal.kept, m->spec->name);
 		if (u->o.wait > 0 && !was_running_well(u, m))

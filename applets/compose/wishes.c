@@ -3,6 +3,7 @@
 #include <string.h>
 #include "model/start_outcome.h"
 #include "model/older.h"
+#include "model/settings.h"
 
 /* With these causes, a task's error says what it waits for. */
 enum {
@@ -32,6 +33,11 @@ int wishes_depends_on(const struct service *s, const struct service *other)
 			return 1;
 	}
 	return 0;
+}
+
+int wishes_apply_to(const struct service *s)
+{
+	return s->job_status || in_place_is_set(&s->spec.task_template);
 }
 
 int wishes_is_stopped(const struct service *s)
@@ -187,7 +193,9 @@ static int check_dependency(const struct project *p, const struct service *s, in
 	arena_init(&a);
 	condition_init(&all, &a, s, tasks->count, 0);
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
-		condition_add(&all, t);
+		if (!s->job_status || !t->job_iteration ||
+		    *t->job_iteration >= s->job_status->iteration)
+			condition_add(&all, t);
 	for (const struct condition *c = all.slots; c < all.slots + all.count; c++) {
 		result |= c->is == (must_complete ? SLOT_COMPLETED : SLOT_READY);
 		if (has_failed_as_dependency(c, must_complete))
@@ -329,7 +337,7 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 	e->moved_ms = cli->now_ms(cli);
 	e->looked_ms = e->moved_ms;
 	tell_of_wish(w, e, tasks, events[w->kind]);
-	if (!in_place_is_set(&s->spec.task_template))
+	if (!wishes_apply_to(s))
 		return wishes_scale(cli, s, 0, msg);
 	if (w->timeout.given)
 		path = arena_printf(cli->arena, "%s?t=%lld", path, (long long)w->timeout.value);
@@ -343,6 +351,8 @@ static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const 
 	    read_service_again(cli, cli->arena, s, &now, msg) < 0)
 		return ERR_IO;
 	e->serial = now.wish ? now.wish->serial : 0;
+	if (now.job_status) /* it may have begun another run */
+		e->service = model_copy(cli->arena, &service_table, &now);
 	return 0;
 }
 
@@ -444,6 +454,61 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 	return is_done;
 }
 
+/* The API shows the task of a node that is down like a task that is about to stop. */
+static int is_node_given_up(struct cli *cli, const struct task *t)
+{
+	struct node node;
+	struct arena a;
+
+	arena_init(&a);
+	const int err = objects_get(cli, &a, cli_path(&a, "/nodes/%s", t->node_id), &node_table,
+				    &node, NULL);
+	const int is_down = err == 0 ? node.status.state == NODE_DOWN : err == ERR_NOT_FOUND;
+
+	arena_done(&a);
+	return is_down;
+}
+
+static int has_job_stopped(struct cli *cli, const struct service *job, const struct list *tasks)
+{
+	for (const struct task *t = NULL; project_next_task(tasks, job, &t);)
+		if (task_occupies_node(t) && !is_node_given_up(cli, t))
+			return 0;
+	return 1;
+}
+
+/* As check_sent_wish. A job has started with the first task of its run. */
+static int check_job_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+			  struct errmsg *msg)
+{
+	const struct service *job = e->service;
+	struct cli *cli = w->project->cli;
+	const struct task *stuck = NULL;
+
+	if (w->kind == WISH_STOP)
+		return has_job_stopped(cli, job, tasks);
+	if (settings_of_service(&job->spec).schedule.is_set)
+		return 1;
+	for (const struct task *t = NULL; project_next_task(tasks, job, &t);) {
+		if (!task_is_of_run(job, t))
+			continue;
+		if (task_has_begun(t))
+			return 1;
+		if (task_is_dead(t))
+			return fail_with_task(w->project, job, t, msg);
+		if (t->status.err)
+			stuck = t;
+		else
+			e->moved_ms = cli->now_ms(cli);
+	}
+	if (cli->now_ms(cli) < e->moved_ms + WAITING_STALL_MS)
+		return 0;
+	if (stuck)
+		return fail_with_task(w->project, job, stuck, msg);
+	return errmsg_set(msg, ERR_IO, "job %s gets no task: see 'swarmbox health'",
+			  project_key_of(w->project, job));
+}
+
 static int step_with_tasks(struct wishes *w, const struct list *tasks, struct errmsg *msg)
 {
 	struct wish_entry *all = w->entries.items, *blocked = NULL;
@@ -452,7 +517,12 @@ static int step_with_tasks(struct wishes *w, const struct list *tasks, struct er
 	for (uint32_t i = 0; i < w->entries.count && result >= 0; i++) {
 		if (all[i].state != ENTRY_SENT)
 			continue;
-		result = is_dry ? 1 : check_sent_wish(w, &all[i], tasks, msg);
+		if (is_dry)
+			result = 1;
+		else if (all[i].service->job_status)
+			result = check_job_wish(w, &all[i], tasks, msg);
+		else
+			result = check_sent_wish(w, &all[i], tasks, msg);
 		is_busy |= result == 0;
 		if (result <= 0)
 			continue;

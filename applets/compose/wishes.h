@@ -21,7 +21,9 @@ struct wishes {
 	uint64_t begin_ms; /* private */
 };
 
-/* Adds a stored service. Unless it restarts in place, it stops by scaling to 0. */
+/* Returns 1 if the managers take wishes for the service: it restarts in place, or is a job. */
+int wishes_apply_to(const struct service *s);
+/* Adds a stored service. If wishes do not apply to it, it stops by scaling to 0. */
 void wishes_add(struct wishes *w, const struct service *s);
 /* Returns 1 if the service was added, and its wish has yet to be carried out. */
 int wishes_are_open(const struct wishes *w, const struct service *s);

@@ -3,6 +3,7 @@
 
 #include "applets/spec/environment.h"
 #include "applets/stack/private.h"
+#include "base/timefmt.h"
 
 /* Loads pairs as "NAME=value". A name alone gets the caller's value, or is left out. */
 static int load_build_pairs(struct loader *l, const struct yaml *value, void *to)
@@ -126,8 +127,6 @@ static int load_build_words(struct loader *l, const struct yaml *value, void *to
 }
 
 #define BUILD(name_, load_, member) { name_, load_, offsetof(struct stack_build, member), KEY_LOAD }
-#define LATE(name_, load_, member) \
-	{ name_, load_, offsetof(struct stack_build, member), KEY_LENIENT(CLASS_HARMLESS(NULL)) }
 
 static const struct key build_keys[] = {
 	BUILD("context", value_text, context),
@@ -147,13 +146,13 @@ static const struct key build_keys[] = {
 	BUILD("additional_contexts", load_build_paths, contexts),
 	BUILD("ssh", load_build_paths, ssh),
 	{ "secrets", load_build_secrets, 0, KEY_LOAD },
-	LATE("entitlements", load_build_words, entitlements),
-	LATE("privileged", load_build_privilege, entitlements),
+	BUILD("entitlements", load_build_words, entitlements),
+	BUILD("privileged", load_build_privilege, entitlements),
 	{ "isolation", NULL, 0, KEY_VOID(CLASS_OF_ISOLATION) },
-	LATE("no_cache_filter", load_build_words, uncached_stages),
-	LATE("platforms", load_build_words, platforms),
-	LATE("provenance", value_text, provenance),
-	LATE("sbom", value_text, sbom),
+	BUILD("no_cache_filter", load_build_words, uncached_stages),
+	BUILD("platforms", load_build_words, platforms),
+	BUILD("provenance", value_text, provenance),
+	BUILD("sbom", value_text, sbom),
 	BUILD("ulimits", services_load_ulimits, ulimits),
 	{ .name = NULL },
 };
@@ -282,20 +281,61 @@ int build_link(struct loader *l)
 	return err;
 }
 
+/* Parses a duration that may begin with weeks and days, as in "1w2d12h". 0 or ERR_INVALID. */
+static int parse_pull_period(struct slice text, int64_t *ns)
+{
+	enum { DAY_S = 24 * 3600, COUNT_MAX = 9999 };
+	static const struct {
+		char unit;
+		int64_t days;
+	} units[] = { { 'w', 7 }, { 'd', 1 } };
+	int64_t days = 0, rest_ns = 0;
+
+	if (!text.len)
+		return ERR_INVALID;
+	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+		uint64_t count;
+
+		if (slice_find(text, units[i].unit) == text.len)
+			continue;
+		if (slice_to_u64(slice_cut(&text, units[i].unit), COUNT_MAX, &count) < 0)
+			return ERR_INVALID;
+		days += (int64_t)count * units[i].days;
+	}
+	if (text.len && duration_parse(text, &rest_ns) < 0)
+		return ERR_INVALID;
+	return __builtin_add_overflow(days * DAY_S * SECOND_NS, rest_ns, ns) ? ERR_INVALID : 0;
+}
+
+/* Returns the period of a pull_policy, or NULL. */
+static const char *find_pull_period(struct loader *l, struct slice policy)
+{
+	if (slice_is(policy, "daily"))
+		return "1d";
+	if (slice_is(policy, "weekly"))
+		return "1w";
+	if (!slice_has_prefix(policy, "every_"))
+		return NULL;
+	return arena_str(l->arena, slice_after(policy, "every_"));
+}
+
 int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 {
-	/* In the order of enum stack_pull. The swarm keeps no times of pulls, so a period asks
-	 * the registry each time. */
+	/* In the order of enum stack_pull. The last two only serve the message. */
 	static const char *const names[] = {
 		"missing", "always", "never", "build", "if_not_present", "daily", "weekly", NULL,
 	};
-	int *policy = to, err = 0;
+	const char *period = find_pull_period(l, value->text);
+	struct stack_service *s = to;
 
-	if (slice_has_prefix(value->text, "every_") || slice_is(value->text, "refresh"))
-		*policy = PULL_ALWAYS;
-	else
-		err = value_choice(l, value, names, policy);
-	if (*policy > PULL_BUILD)
-		*policy = *policy == PULL_BUILD + 1 ? PULL_MISSING : PULL_ALWAYS;
+	s->pull = PULL_ALWAYS;
+	if (period && parse_pull_period(slice_of(period), &s->pull_period_ns) < 0)
+		return load_fail(l, value, "\"%.64s\" is not a period such as 12h or 1w3d", period);
+	if (period || slice_is(value->text, "refresh"))
+		return 0;
+	const int err = value_choice(l, value, names, &s->pull);
+
+	if (s->pull > PULL_BUILD)
+		s->pull = PULL_MISSING;
 	return err;
 }

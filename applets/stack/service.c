@@ -12,6 +12,7 @@
 #include "base/id.h"
 #include "crypt/sha256.h"
 #include "docker/reference.h"
+#include "model/settings.h"
 
 struct health_draft {
 	struct health_config config;
@@ -221,7 +222,7 @@ const struct key service_keys[] = {
 		CLASS_RESTRICTS(NULL, NULL)),
 	COMPOSE("pre_stop", hook_keys_load, details.hooks.at[HOOK_PRE_STOP]),
 	/* "never" and "build" keep a registry's image of that name out. */
-	CLASSED("pull_policy", build_load_pull_policy, details.pull,
+	CLASSED("pull_policy", build_load_pull_policy, details,
 		CLASS_RESTRICTS("always daily every_* if_not_present missing refresh weekly",
 				NULL)),
 	RUN("device_cgroup_rules devices domainname oom_kill_disable pid platform privileged uts",
@@ -553,6 +554,14 @@ static int check_name(struct loader *l, const struct yaml *node, const char *sco
 		"and _ between them", SLICE_SHOWN(node->key));
 }
 
+/* Returns 1 if the file says so, and does not just omit the policy. */
+static int forbids_restarts(const struct draft *d)
+{
+	if (d->deploy.restart_policy)
+		return d->deploy.restart_policy->condition == RESTART_NONE;
+	return d->restart && slice_is(d->restart->text, "no");
+}
+
 /* Adds what Compose gives a container, and a stack does not. */
 static int finish_for_compose(struct loader *l, const struct yaml *node, struct draft *d,
 			      struct service_spec *spec)
@@ -580,14 +589,13 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 
 		h->env = escape_templates(l, &h->env);
 	}
-	if (d->c.healthcheck && d->c.healthcheck->start_interval && !d->c.healthcheck->start_period)
-		load_warn(l, node, "healthcheck.start_interval requires healthcheck.start_period "
-			  "to be set, here or in the image");
 	d->details.env = d->c.env;
 	d->c.env = escape_templates(l, &d->c.env);
 	/* The engine takes an empty word for no entrypoint, and no word for the image's. */
 	if (!d->c.command.count && !yaml_is_null(yaml_get(node, "entrypoint")))
 		d->c.command = strings_with(l->arena, &d->c.command, "");
+	if (forbids_restarts(d))
+		d->c.labels = labels_with(l->arena, &d->c.labels, RESTART_NEVER_LABEL, "true");
 	if (!task->restart_policy) {
 		task->restart_policy = arena_new(l->arena, sizeof(*task->restart_policy));
 		task->restart_policy->condition = RESTART_NONE;

@@ -5,7 +5,9 @@
 #include "applets/compose/removal/removal.h"
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
+#include "applets/routes/labelled.h"
 #include "model/doing.h"
+#include "model/settings.h"
 
 static int restarts_with_other(const struct service *s, const struct service *other)
 {
@@ -60,12 +62,7 @@ static int wish_for_services(struct wishes *w, const struct list *services, stru
 	for (uint32_t i = 0; i < services->count; i++) {
 		const struct service *s = *LIST_AT(services, const struct service *, i);
 
-		if (s->job_status) {
-			cli_printf(p->cli, CLI_ERR, "warning: %s is a job, and stays as it is\n",
-				   project_key_of(p, s));
-			continue;
-		}
-		if (!in_place_is_set(&s->spec.task_template))
+		if (!wishes_apply_to(s))
 			return errmsg_set(
 				msg, ERR_UNSUPPORTED,
 				"service %s does not keep its containers yet: run 'swarmbox "
@@ -96,6 +93,25 @@ static int warn_of_unstopped(const struct project *p, const struct list *service
 	return 0;
 }
 
+/* Returns the names of the services that must not end, since no other awaits their completion. */
+static struct strings list_servers(const struct project *p, const struct list *services)
+{
+	struct arena *a = p->cli->arena;
+	struct strings names = { NULL, 0 };
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
+		const char *entry = arena_printf(a, "%s:completed", s->spec.name);
+		int is_server = labelled_is_server(&s->spec);
+
+		for (uint32_t k = 0; k < p->service_count; k++)
+			is_server &= !strings_have(&p->services[k].start_after, entry);
+		if (is_server)
+			names = strings_with(a, &names, s->spec.name);
+	}
+	return names;
+}
+
 static int change_states(struct cli *cli, enum wish_kind kind)
 {
 	const struct states_options *o = cli->options;
@@ -124,6 +140,7 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 	if (files && stale_report(files) != 0)
 		return CLI_FAILED;
 	goal.kept = goal.fresh = names;
+	goal.servers = list_servers(&p, &services);
 	return o->wait <= 0 || p.is_dry ? 0 :
 					  progress_wait_for(cli, names.items, names.count, &goal);
 }
@@ -225,8 +242,10 @@ int states_remove(struct cli *cli)
 	for (uint32_t i = 0; i < services.count; i++) {
 		const struct service *s = *LIST_AT(&services, const struct service *, i);
 		const struct task *last = project_last_task(&tasks, s);
+		const int awaits_run =
+			settings_of_service(&s->spec).schedule.is_set && !wishes_is_stopped(s);
 
-		if (!last || (o->stops <= 0 && (s->job_status || !wishes_all_rest(s, &tasks))))
+		if (!last || (o->stops <= 0 && (awaits_run || !wishes_all_rest(s, &tasks))))
 			continue;
 		project_add_service(&p, &doomed, s);
 		for (const struct task *t = NULL; project_next_current(&tasks, s, &t);)

@@ -17,19 +17,12 @@ static uint64_t next_wish_serial(const struct call *c, const struct service *ser
 	return last && last->serial >= now_ms ? last->serial + 1 : now_ms;
 }
 
-int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
+static int read_any_wish(struct call *c, enum wish_kind kind, struct service *service)
 {
 	struct task_wish *wish = arena_new(c->turn->arena, sizeof(*wish));
 	struct slice timeout = slice_of(query_text(c, "t"));
 	uint64_t seconds = INT32_MAX; /* for Docker's -1, which means no limit */
 
-	if (!in_place_is_set(&service->spec.task_template)) {
-		fail(c, 409,
-		     "service %s does not restart in place, so it has no containers to %s: give "
-		     "it the container label " RESTART_LABEL "=in-place, or scale it",
-		     service->spec.name, wish_names[kind]);
-		return -1;
-	}
 	if (timeout.len && !slice_is(timeout, "-1") &&
 	    slice_to_u64(timeout, INT32_MAX, &seconds) < 0) {
 		fail(c, 400, INVALID_ARGUMENT "t: \"%.*s\" is not a number of seconds",
@@ -45,6 +38,57 @@ int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
 	}
 	service->wish = wish;
 	return 0;
+}
+
+int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
+{
+	if (!in_place_is_set(&service->spec.task_template)) {
+		fail(c, 409,
+		     "service %s does not restart in place, so it has no containers to %s: give "
+		     "it the container label " RESTART_LABEL "=in-place, or scale it",
+		     service->spec.name, wish_names[kind]);
+		return -1;
+	}
+	return read_any_wish(c, kind, service);
+}
+
+static int is_job_running(const struct state *s, const struct service *job)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(s, job->meta.id, &it);
+
+	while (t && !(task_is_active(t) && task_is_of_run(job, t)))
+		t = state_tasks_next(&it);
+	return t && !job->wish;
+}
+
+/* A job with a schedule is started between its runs, too: it waits for the next. */
+static int begins_job_run(const struct state *s, const struct service *job, enum wish_kind kind)
+{
+	if (is_job_running(s, job))
+		return kind == WISH_RESTART;
+	return !settings_of_service(&job->spec).schedule.is_set;
+}
+
+/* A job keeps no container, so it stores only a stop. A start is a new run. */
+static enum api_outcome wish_for_job(struct call *c, const struct service *stored,
+				     enum wish_kind kind)
+{
+	struct job_status run = { stored->job_status->iteration + 1, c->turn->wall_ns };
+	struct service job = *stored;
+
+	if (state_level(c->turn->state) < JOB_WISH_LEVEL)
+		return fail(c, 409, "cannot %s the job %s below level %d: upgrade all managers",
+			    wish_names[kind], job.spec.name, JOB_WISH_LEVEL);
+	if (read_any_wish(c, kind, &job) < 0)
+		return API_REPLIED;
+	if (kind != WISH_STOP) {
+		job.wish = NULL;
+		if (begins_job_run(c->turn->state, stored, kind))
+			job.job_status = &run;
+	}
+	txn_put(c->turn->txn, OBJECT_SERVICE, &job);
+	return reply_later(c, 200, "{}");
 }
 
 /* Gives the service's wish only to the current task of one slot, whose other tasks follow. */
@@ -95,6 +139,8 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 		return fail(c, 409,
 			    "the leader runs in safe mode, and stops no container: remove "
 			    "services with 'swarmbox service rm' or 'swarmbox stack rm'");
+	if (stored->job_status && !slot.len && !node.len)
+		return wish_for_job(c, stored, kind);
 	service = *stored;
 	if (wishes_read(c, kind, &service) < 0)
 		return API_REPLIED;

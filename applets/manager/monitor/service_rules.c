@@ -7,11 +7,13 @@
 #include "applets/manager/monitor/shortfalls.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/replace.h"
+#include "applets/manager/pass/finished.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/settled.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/routes/labelled.h"
 #include "docker/project_labels.h"
 #include "model/doing.h"
 #include "model/kept.h"
@@ -411,21 +413,27 @@ static void tell_refusal(const struct evidence *e, const struct task_refusal *r,
 		       reason, step);
 }
 
+/* Names a task, which stands for `count` of them. */
+static const char *name_tasks(const struct evidence *e, const struct task *t, uint64_t count)
+{
+	const struct node *node = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
+	struct arena *a = e->look.arena;
+	const char *replica = t->slot ? arena_printf(a, "%s.%ju", e->name, t->slot) : e->name;
+	const char *who = arena_printf(a, "%s on %s", replica,
+				       node ? monitor_node_name(node) : "a removed node");
+
+	return count > 1 ? arena_printf(a, "%s (and %ju more)", who, count - 1) : who;
+}
+
 static void tell_ailment(const struct evidence *e, enum ailment ailment)
 {
 	const enum health_severity severity =
 		e->is_serving && rate_shortfall(e) != HEALTH_CRITICAL ? HEALTH_WARNING :
 									HEALTH_CRITICAL;
 	const struct task *t = e->first[ailment];
-	const struct node *node = t->node_id ? state_node(e->look.state, t->node_id) : NULL;
-	const uint64_t more = e->ailing[ailment] - 1;
+	const char *who = name_tasks(e, t, e->ailing[ailment]);
 	struct arena *a = e->look.arena;
-	const char *replica = t->slot ? arena_printf(a, "%s.%ju", e->name, t->slot) : e->name;
-	const char *who = arena_printf(a, "%s on %s", replica,
-				       node ? monitor_node_name(node) : "a removed node");
 
-	if (more)
-		who = arena_printf(a, "%s (and %ju more)", who, more);
 	if (ailment == AIL_LOOP && has_restarted_in_place(t))
 		tell_with_step(e, severity, "restarts",
 			       arena_printf(a,
@@ -561,6 +569,34 @@ static void judge_secrets(const struct evidence *e)
 				    "service %s still has the former content of secret %s", e->name,
 				    name),
 		       NULL, "Deploy the service again, or rotate to content that it accepts");
+}
+
+/* Names the containers that only a user starts again, although nothing has asked them to end. */
+static void judge_finished(struct evidence *e, const struct conditions *all)
+{
+	const struct finished found = finished_find(&e->look, e->service, all);
+	const char *command = word_compose_command(e, "start");
+	struct arena *a = e->look.arena;
+
+	if (!found.count)
+		return;
+	if (!command)
+		command = arena_printf(a, "swarmbox service start %s", e->name);
+	const char *step = e->settings.schedule.is_set ?
+				   "Its schedule starts it again" :
+				   arena_printf(a, "To run it again: %s", command);
+	const int is_down = labelled_is_server(&e->service->spec) && !e->n.well;
+	const enum health_severity severity = is_down ? HEALTH_CRITICAL : HEALTH_WARNING;
+	const char *who = name_tasks(e, found.first, found.count);
+	const char *fate = found.first->is_lost ? "may have been interrupted" : "was interrupted";
+
+	e->explained += found.missing;
+	if (found.is_interrupted)
+		tell_with_step(e, severity, "interrupted", arena_printf(a, "%s %s", who, fate),
+			       "with restart: \"no\", it is not repeated", step);
+	else
+		tell_with_step(e, severity, "exited", arena_printf(a, "%s has exited with 0", who),
+			       "it has a port or a route, but does not restart", step);
 }
 
 /* Returns 1 if it has named missing replicas. */
@@ -722,6 +758,9 @@ void service_rules_judge(const struct volume_rules *out, struct api *api, const 
 		tell_absence(&e);
 	judge_twins(&e);
 	judge_secrets(&e);
+	if (job_is_stopped(s))
+		return;
+	judge_finished(&e, &all);
 	if (s->job_status && e.settings.schedule.is_set)
 		judge_schedule(&e);
 	if (!(s->job_status ? judge_job(&e) : judge_replicas(&e)))

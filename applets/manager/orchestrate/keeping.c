@@ -52,6 +52,15 @@ static int is_wish_due(struct service_pass *sc, const struct slot *slot,
 	       update == UPDATE_ROLLBACK_PAUSED || !task_is_dirty(sc, t);
 }
 
+/* Returns 1 if the task's node may have carried out the wish before it was lost. */
+static int may_have_used_wish(const struct task *t, const struct task_wish *wish)
+{
+	const int is_unheard = !task_is_dead(t) || t->status.state == TASK_ORPHANED;
+
+	return is_unheard && in_place_never_repeats(&t->spec) &&
+	       in_place_newer_wish(t->wish, wish) == t->wish;
+}
+
 int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
 {
 	const struct task_wish *wish = keeping_wish(sc, slot);
@@ -64,6 +73,8 @@ int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
 	if ((last->status.causes & CAUSE_TWIN) && in_place_is_set(&last->spec) &&
 	    !sc->service->job_status)
 		return 1;
+	if (may_have_used_wish(last, wish))
+		return 0;
 	return wish && wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
 	       (!last->status.run || last->status.run->fulfilled < wish->serial) &&
 	       is_wish_due(sc, slot, wish, last);

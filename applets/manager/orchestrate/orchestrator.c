@@ -213,6 +213,8 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		restart_slot(sc, &sc->slots[i]);
 		replace_run(sc, &sc->slots[i]);
 	}
+	if (job_is_stopped(sc->service))
+		return tasks;
 	if (sc->service->job_status && !job_schedule(sc))
 		return tasks;
 	if (sc->service->spec.mode.replicated)

@@ -19,6 +19,9 @@ int rebalance_check(const struct service_spec *spec, struct errmsg *msg)
 {
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "only a replicated service can be rebalanced");
+	if (in_place_never_repeats(&spec->task_template))
+		return errmsg_set(msg, ERR_INVALID, "a service with " RESTART_NEVER_LABEL
+				  " cannot be rebalanced: its program would run again");
 	if (mounted_data(&spec->task_template) != DATA_NONE)
 		return errmsg_set(msg, ERR_INVALID, "a service with local volumes cannot be "
 				  "rebalanced: its tasks would leave their data behind");

@@ -67,6 +67,8 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 		return 1;
 	if (settled_applies(sc->turn->state, sc->service))
 		return 1;
+	if (task_is_of_run(sc->service, newest) && in_place_is_cut_short(newest))
+		return 1;
 	/* A global task that had to leave its node gets its successor when the node fits again. */
 	return task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest) &&
 	       (!slot->node_id || task_ended_by_itself(newest));
@@ -136,6 +138,25 @@ static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 	       (t->status.state >= TASK_ASSIGNED && holds_find(sc->turn, t).must_stop);
 }
 
+/* Returns 1 if a successor of t might repeat a program that only a user may repeat. A node that is
+ * down may have started t without a report. A restore, and the update of a group's owner, are a
+ * user's wish to start the service again. */
+static int is_spent(const struct service_pass *sc, const struct task *t, int is_moved)
+{
+	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
+
+	if (!in_place_never_repeats(&t->spec) || t->status.state < TASK_ASSIGNED)
+		return 0;
+	if (!n || n->status.state == NODE_DOWN)
+		return t->desired_state == sc->run_state;
+	if (t->status.state < TASK_STARTING)
+		return 0;
+	if (!is_moved)
+		return 1;
+	return bound_must_stop(sc->turn->arena, sc->turn->state, t) &&
+	       !holds_find(sc->turn, t).must_stop;
+}
+
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	enum node_fitness fitness = t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
@@ -156,6 +177,8 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
 		return;
 	if (task_ended_by_itself(t) && settled_applies(sc->turn->state, sc->service))
+		return;
+	if (is_spent(sc, t, is_moved))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
@@ -314,6 +337,8 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 			end_lost_task(sc, slot, t);
 		else if (!task_is_of_run(sc->service, t))
 			stop_task(sc, slot, t);
+		else if (job_is_stopped(sc->service))
+			job_stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
 		else if (awaits_retry(slot, t) && settled_applies(sc->turn->state, sc->service))

@@ -159,6 +159,14 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 	       t->spec->attempts_used + k->run.restarts - k->forgiven < p->max_attempts;
 }
 
+/* Returns 1 if the program was cut short, and only a user may start it again. */
+static int must_stay_down(const struct worker_task *t)
+{
+	const enum end_kind end = t->kept.end;
+
+	return (end == END_INTERRUPTED || end == END_ORDERED) && settings_of_kept(t).restarts_never;
+}
+
 static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
 {
 	t->kept.due_ms = 0;
@@ -167,6 +175,11 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 	/* The last daemon may have stopped it for this wish. */
 	if (kept_find_wish(t) && (t->kept.halt || !t->kept.is_watched))
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
+	/* Not ACTIVITY_ENDED: an exit with 0 at the engine's signal would pass for a completion. */
+	if (must_stay_down(t)) {
+		t->kept.run.stays_stopped = 1;
+		return ACTIVITY_STOPPED;
+	}
 	switch (t->kept.end) {
 	case END_BY_HAND:
 		t->kept.run.stays_stopped =
@@ -328,6 +341,8 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 
 	if (!kept_find_wish(t)) {
 		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped)
+			return;
+		if (t->ran && settings_of_kept(t).restarts_never)
 			return;
 		/* If only the engine has restarted, the command may still be copying the data. */
 		const bool has_booted = run->ended_at < life->step->config.engine_since_ns;

@@ -1,0 +1,69 @@
+/* Implements finished.h. */
+#include "applets/manager/pass/finished.h"
+#include "applets/routes/labelled.h"
+
+static int is_stop_wished(const struct service *s, const struct task *t)
+{
+	const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+
+	return wish && wish->kind == WISH_STOP;
+}
+
+static int is_slot_interrupted(const struct condition *c)
+{
+	if (c->is == SLOT_HALTED)
+		return in_place_never_repeats(&c->task->spec);
+	return c->is == SLOT_VACANT && in_place_is_cut_short(c->task);
+}
+
+/* A migration may have got a port or a route from the service whose keys it shares. */
+static int is_completion_awaited(const struct pass *look, const struct service *s)
+{
+	const char *entry = arena_printf(look->arena, "%s:completed", s->spec.name);
+
+	for (struct map_entry *e = state_first(look->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *other = state_entry(e);
+
+		if (strings_have(&other->start_after, entry))
+			return 1;
+	}
+	return 0;
+}
+
+static struct finished find_interrupted(const struct service *s, const struct conditions *all)
+{
+	struct finished found = { .is_interrupted = 1 };
+
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		if (!is_slot_interrupted(c) || is_stop_wished(s, c->task))
+			continue;
+		found.first = found.first ? found.first : c->task;
+		found.count++;
+		found.missing += s->spec.mode.replicated || task_is_active(c->task);
+	}
+	return found;
+}
+
+static struct finished find_exited(const struct pass *look, const struct service *s,
+				   const struct conditions *all)
+{
+	struct finished found = { 0 };
+
+	for (const struct condition *c = all->slots; c < all->slots + all->count; c++) {
+		if (c->is != SLOT_COMPLETED || is_stop_wished(s, c->task))
+			continue;
+		found.first = found.first ? found.first : c->task;
+		found.count++;
+	}
+	if (!found.count || !labelled_is_server(&s->spec) || is_completion_awaited(look, s))
+		return (struct finished){ 0 };
+	return found;
+}
+
+struct finished finished_find(const struct pass *look, const struct service *s,
+			      const struct conditions *all)
+{
+	const struct finished found = find_interrupted(s, all);
+
+	return found.count ? found : find_exited(look, s, all);
+}
