@@ -18,6 +18,28 @@ void image_volumes_add(struct arena *a, struct container_spec *c, const char *pa
 		kept_add_mount(a, c, &m);
 }
 
+static void add_declared_volumes(struct arena *a, struct container_spec *c,
+				 const struct json *image)
+{
+	for (const struct json *e = json_first(json_get(json_get(image, "Config"), "Volumes")); e;
+	     e = json_next(e)) {
+		const char *path = arena_str(a, json_key(e));
+
+		image_volumes_add(a, c, *path == '/' ? path : arena_printf(a, "/%s", path));
+	}
+}
+
+void image_volumes_add_all(struct cli *cli, struct container_spec *c)
+{
+	struct arena *a = cli->arena;
+	const struct json *image = NULL;
+	struct errmsg ignored = { "" };
+
+	if (reference_is_valid(slice_of(c->image)) &&
+	    cli_get(cli, a, arena_printf(a, "/images/%s/json", c->image), &image, &ignored) == 0)
+		add_declared_volumes(a, c, image);
+}
+
 void image_volumes_apply(struct cli *cli, struct service_spec *spec)
 {
 	struct arena *a = cli->arena;
@@ -35,13 +57,15 @@ void image_volumes_apply(struct cli *cli, struct service_spec *spec)
 			   "warning: the manager lacks the image %s, so " KEEP_LABEL " misses any "
 			   "new VOLUME of it: pull it there, or mount a volume at that path\n",
 			   c->image);
+	if (set.keeps_data) {
+		add_declared_volumes(a, c, image);
+		return;
+	}
 	for (const struct json *e = json_first(json_get(json_get(image, "Config"), "Volumes")); e;
 	     e = json_next(e)) {
 		const char *path = arena_str(a, json_key(e));
 
-		if (set.keeps_data)
-			image_volumes_add(a, c, *path == '/' ? path : arena_printf(a, "/%s", path));
-		else if (!kept_find_mount(c, path))
+		if (!kept_find_mount(c, path))
 			cli_printf(cli, CLI_ERR, "warning: " KEPT_VOLUME_WARNING "\n",
 				   spec->name ? spec->name : c->image, path);
 	}

@@ -58,6 +58,8 @@ struct compose_edge {
 		    struct errmsg *msg);
 	/* Gives the names in a folder, sorted. Errors as above. */
 	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
+	/* As dir_birth. NULL: no file has such a time. */
+	uint64_t (*birth)(const char *path);
 	/* Returns the path without symbolic links; if that fails, the path itself. */
 	const char *(*resolve)(struct arena *a, const char *path);
 	/* Creates a folder and those above it. Errors as above. */

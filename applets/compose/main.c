@@ -376,6 +376,7 @@ int compose_main_over(const char *overriding, int argc, char **argv)
 		.ask_context = ask_docker_context,
 		.look = look_at_path,
 		.list = dir_list,
+		.birth = dir_birth,
 		.resolve = file_resolve,
 		.make_folder = make_bind_folder,
 		.start = start_helper_program,

@@ -416,7 +416,7 @@ int up_check(struct up *u, const struct strings *keys)
 	homes_label(p, &u->host, u->one_off);
 	stack = project_chosen_stack(p);
 	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
-	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0 ||
+	if (externals_check(p->cli, &stack, &u->msg) < 0 ||
 	    plan_deploy(a, &stack, 0, &p->state, &plan, &u->msg) < 0 ||
 	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
 		return ERR_INVALID;
@@ -633,9 +633,12 @@ static int confirm_takeover(struct up *u)
 	const struct ownership owner = { .project = p,
 					 .node_id = u->host.node_id,
 					 .is_known = u->record.stored.meta.id || p->service_count };
-	const char *step = ownership_warn_of_takeover(&owner);
+	const char *taking = ownership_warn_of_takeover(&owner);
+	const char *leaving = takeover_warn_of_left_folders(&u->record, u->containers);
 
-	return p->is_dry ? 0 : cli_require_consent(p->cli, step, u->o.agrees > 0, &u->msg);
+	if (p->is_dry)
+		return 0;
+	return cli_require_consent(p->cli, taking ? taking : leaving, u->o.agrees > 0, &u->msg);
 }
 
 int up_deploy(struct up *u)

@@ -90,8 +90,7 @@ static int check_engines(struct cli *cli, const struct stack *stack, struct errm
 	return 0;
 }
 
-int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
-		    struct errmsg *msg)
+int externals_check(struct cli *cli, const struct stack *stack, struct errmsg *msg)
 {
 	const struct service_spec *specs = stack->services.items;
 	struct strings names = { NULL, 0 };
@@ -103,18 +102,13 @@ int externals_check(struct cli *cli, const struct stack *stack, enum dialect dia
 		struct slice name = slice_of(names.items[i]);
 		int err = find_external(cli, names.items[i], end_ms, msg);
 
-		if (err == ERR_NOT_FOUND && dialect == DIALECT_COMPOSE)
+		if (err == ERR_NOT_FOUND)
 			return errmsg_set(
 				msg, err,
 				"external volume \"%.*s\" not found on any node: correct its "
 				"name, or create it with 'docker volume create'",
 				SLICE_SHOWN(name));
-		if (err == ERR_NOT_FOUND)
-			cli_printf(cli, CLI_ERR,
-				   "warning: external volume \"%.*s\" not found on any node, so "
-				   "tasks get an empty one: check its name\n",
-				   SLICE_SHOWN(name));
-		else if (err < 0)
+		if (err < 0)
 			return err;
 	}
 	return check_engines(cli, stack, msg);

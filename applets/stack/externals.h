@@ -4,11 +4,9 @@
 #include "applets/cli/cli.h"
 #include "applets/stack/load.h"
 
-/* Looks for the external volumes that the services mount, on all nodes. For a missing one, returns
- * ERR_NOT_FOUND in Compose's dialect, and else prints a warning. Then checks the nodes' engines.
- * 0, or also an error of engine_limits_check; with msg. */
-int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
-		    struct errmsg *msg);
+/* Looks for the external volumes that the services mount, on all nodes. Then checks the nodes'
+ * engines. 0; ERR_NOT_FOUND for a missing volume, or an error of engine_limits_check; with msg. */
+int externals_check(struct cli *cli, const struct stack *stack, struct errmsg *msg);
 /* Refuses the binds and devices that lie in the project's folder, or below /host, if the command
  * runs in a container where they are not the host's. 0, or ERR_UNSUPPORTED with msg. */
 int externals_check_paths(struct cli *cli, const struct stack *stack, const char *folder,

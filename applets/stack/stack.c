@@ -1,12 +1,12 @@
 #include <string.h>
 
-#include "applets/cli/image_volumes.h"
 #include "applets/cli/progress.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/service_table.h"
 #include "applets/spec/taken_ports.h"
+#include "applets/stack/anonymous.h"
 #include "applets/stack/changes.h"
 #include "applets/stack/checkout.h"
 #include "applets/stack/config.h"
@@ -229,7 +229,7 @@ static const struct task_spec *keep_stored_data(struct cli *cli, const struct pl
 		kept_inherit(cli->arena, &stored->spec, s);
 		task = find_running_version(cli, stored, s);
 	}
-	image_volumes_apply(cli, s);
+	anonymous_keep(cli, stored, s);
 	return task;
 }
 
@@ -451,7 +451,7 @@ static int deploy_stack(struct cli *cli)
 
 	if (load_stack(cli, cli->args[0], &stack, &status) < 0)
 		return status;
-	if (externals_check(cli, &stack, DIALECT_STACK, &msg) < 0)
+	if (externals_check(cli, &stack, &msg) < 0)
 		return cli_failed(cli, &msg);
 	how.folder = folder_of_checkout(cli);
 	status = stack_deploy(cli, &stack, &how, &plan);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "base/timefmt.h"
 #include "base/mem.h"
 #include "io/file.h"
 #include "model/table.h"
@@ -232,4 +233,13 @@ int dir_remove(const char *path)
 	}
 	errno = cause;
 	return -1;
+}
+
+uint64_t dir_birth(const char *path)
+{
+	struct statx st = { 0 };
+
+	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &st) < 0 || !(st.stx_mask & STATX_BTIME))
+		return 0;
+	return (uint64_t)st.stx_btime.tv_sec * SECOND_NS + st.stx_btime.tv_nsec;
 }

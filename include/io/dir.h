@@ -70,4 +70,7 @@ int dir_walk(const char *path, unsigned flags,
  * systems alone; a bind mount of the same one counts as a folder. Goes as deep as a path can.
  * Returns 0 if the path is gone or was missing, else -1 with errno. */
 int dir_remove(const char *path);
+/* Returns when a folder or file was created, in Unix ns; 0 if it is missing, or its file system
+ * does not say. A rename keeps that time, and a copy has its own. */
+uint64_t dir_birth(const char *path);
 #endif

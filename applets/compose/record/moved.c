@@ -8,6 +8,8 @@
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/waiting.h"
 #include "applets/compose/record/record.h"
+#include "base/timefmt.h"
+#include "model/doing.h"
 
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */
@@ -43,17 +45,62 @@ static const struct place *find_left_place(const struct record *r, const char *k
 		       NULL;
 }
 
+/* Returns when the project's containers last ran, in Unix ns; INT64_MAX if one of them still runs,
+ * or after `down`. */
+static int64_t find_last_use_ns(const struct project *p)
+{
+	struct errmsg ignored = { "" }; /* then it is not known */
+	struct list tasks = { 0 };
+	int64_t last_ns = 0;
+
+	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &ignored) < 0)
+		return INT64_MAX;
+	for (uint32_t i = 0; i < tasks.count; i++) {
+		const struct task *t = LIST_AT(&tasks, struct task, i);
+		const int64_t ended_ns = t->status.run && t->status.run->ended_at ?
+						 t->status.run->ended_at :
+						 t->status.timestamp;
+
+		if (task_is_active(t) && doing_is_up(t))
+			return INT64_MAX;
+		last_ns = ended_ns > last_ns ? ended_ns : last_ns;
+	}
+	return last_ns ? last_ns : INT64_MAX;
+}
+
+/* A renamed folder is older than the swarm's knowledge of it, and a folder from another disk is
+ * younger than its last use. Any other folder is a copy, which may lack the later writes. */
+static int is_older_copy(const struct record *r, const char *key)
+{
+	const struct project *p = r->project;
+	const char *local = record_local(p, record_path(key));
+	const struct json *v = binds_find_volume(p, "Name", labels_get(&r->folders, key));
+	const int64_t born_ns = p->edge->birth ? (int64_t)p->edge->birth(local) : 0;
+	int64_t known_ns = 0;
+
+	if (json_get(v, "File")) /* editors and programs replace a file as a whole */
+		return 0;
+	if (time_parse(json_string(json_get(v, "CreatedAt")), &known_ns) < 0)
+		return 0;
+	return born_ns > known_ns && born_ns < find_last_use_ns(p);
+}
+
 /* One folder's data also speaks for the others that have left, which may never have had any. */
 static int has_data_arrived(const struct record *r)
 {
+	int has_data = 0;
+
 	for (uint32_t i = 0; i < r->folders.count; i++) {
 		const char *key = r->folders.items[i].key;
 		const struct place *x = find_left_place(r, key);
 
-		if (x && files_has_own_data(r, x, record_path(key)))
-			return 1;
+		if (!x || !files_has_own_data(r, x, record_path(key)))
+			continue;
+		if (is_older_copy(r, key))
+			return 0;
+		has_data = 1;
 	}
-	return 0;
+	return has_data;
 }
 
 struct left_folder {

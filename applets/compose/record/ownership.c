@@ -109,7 +109,8 @@ int ownership_read(const struct project *p, struct ownership *o, struct errmsg *
 	if (cli_get(p->cli, a, "/info", &info, msg) < 0 ||
 	    project_tasks(p, a, TASKS_WITH_STAGED, &tasks, msg) < 0)
 		return ERR_IO;
-	const int err = cli_get(p->cli, a, cli_path(a, "/swarm/projects/%s", p->name), &record, msg);
+	const int err =
+		cli_get(p->cli, a, cli_path(a, "/swarm/projects/%s", p->name), &record, msg);
 
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
@@ -244,7 +245,8 @@ static bool is_strange_holder(const struct ownership *o, const struct json *volu
 		return !has_any_stack(volume) && !o->is_known;
 	if (json_is_true(json_get(holder, "Shared"))) /* that data is on no host */
 		return false;
-	return has_standing(holder, HOLDER_UNSORTED) && !(has_mark(holder) && has_any_stack(volume));
+	return has_standing(holder, HOLDER_UNSORTED) &&
+	       !(has_mark(holder) && has_any_stack(volume));
 }
 
 const char *ownership_warn_of_takeover(const struct ownership *o)

@@ -1,12 +1,12 @@
 /* ownership.h - whether a project has had the data that a host keeps under a volume's name. Pure.
  *
  * Compose takes and deletes any volume of the right name, but only on its one host. In a swarm,
- * another host may have that name from Docker's Compose, or from another swarm. So the name suffices
- * only on the manager that answers the command. Elsewhere, the project must have mounted the data.
+ * another host may have that name from Docker's Compose, or from another swarm. So the name
+ * suffices only on the manager that answers. Elsewhere, the project must have mounted the data.
  *
  * A volume is an entry of GET /swarm/volumes. Errors are as in ../private.h.
  *
- * docs/reference/mounts.md has the rules that users see.
+ * docs/reference/volumes.md has the rules that users see.
  */
 #ifndef SB_COMPOSE_RECORD_OWNERSHIP_H
 #define SB_COMPOSE_RECORD_OWNERSHIP_H

@@ -369,8 +369,8 @@ int record_check_deletion(struct project *p, const struct strings *volumes, stru
 		return errmsg_set(
 			msg, ERR_EXISTS,
 			"project %s came from %s, with which this folder shares neither a git "
-			"origin nor an image, so nothing was removed: to delete its %.100s, run this "
-			"command there; or omit -v, and then use 'swarmbox volume rm'",
+			"origin nor an image, so nothing was removed: to delete its %.100s, run "
+			"this command there; or omit -v, and then use 'swarmbox volume rm'",
 			p->name, describe_origin(&r), data);
 	if (application == APPLICATION_IN_DOUBT && !p->is_named_by_command)
 		return errmsg_set(msg, ERR_EXISTS,

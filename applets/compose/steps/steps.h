@@ -54,6 +54,9 @@ int takeover_remove_networks(struct project *p, struct errmsg *msg);
 void takeover_remove_containers(struct project *p, const struct json *containers);
 
 struct record;
+/* Names the folders to which Compose's containers have written, and in whose place new services
+ * would get other folders. Returns that step for cli_require_consent, or NULL. */
+const char *takeover_warn_of_left_folders(const struct record *r, const struct json *containers);
 /* Returns ERR_IN_USE if the project still runs under a former name, on data that a chosen member
  * would write to. created: the folders that this `up` makes. */
 int former_name_check(const struct record *r, const struct strings *created, struct errmsg *msg);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/cli/ahead.h"
+#include "applets/compose/record/record.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/steps.h"
 #include "applets/stack/race.h"
@@ -126,6 +127,59 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 	if (!has_any)
 		*containers = NULL;
 	return 0;
+}
+
+/* Returns 1 if the project's bind gets the content of that path of the manager. */
+static int continues_source(const struct record *r, const struct mount *bind, const char *former)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+
+	RECORD_EACH_PLACE(r, x)
+	{
+		if (!x->source || !kept_is_within(bind->source, x->source))
+			continue;
+		if (x->adopted || (x->is_file && x->files.count))
+			return 1;
+		return r->host->is_here && kept_is_within(former, x->local); /* it has no data */
+	}
+	if (!r->host->is_here || !record_key(p, bind->source))
+		return 1;
+	return strcmp(p->edge->resolve(a, bind->source), p->edge->resolve(a, former)) == 0;
+}
+
+const char *takeover_warn_of_left_folders(const struct record *r, const struct json *containers)
+{
+	const struct project *p = r->project;
+	struct arena *a = p->cli->arena;
+	const char *step = NULL;
+
+	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
+		const struct member *m = adopt_member_of(p, c);
+
+		if (!m || m->stored)
+			continue;
+		for (const struct json *e = json_first(json_get(c, "Mounts")); e;
+		     e = json_next(e)) {
+			const char *former = json_text(a, e, "Source");
+			const struct mount *bind =
+				kept_find_mount(m->container, json_text(a, e, "Destination"));
+
+			if (!slice_is(json_string(json_get(e, "Type")), "bind") ||
+			    !json_is_true(json_get(e, "RW")))
+				continue;
+			if (!bind || !slice_is(slice_of(bind->type), "bind") ||
+			    continues_source(r, bind, former))
+				continue;
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: Docker's Compose has the data of %s in %s on %s: to "
+				   "keep using it, run the first 'up' in that checkout\n",
+				   m->details->key, former, r->host->name);
+			step = arena_printf(a, "starting %s without the data in %s",
+					    m->details->key, former);
+		}
+	}
+	return step;
 }
 
 int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)

@@ -7,6 +7,7 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/facts/nested.h"
+#include "applets/manager/volumes/facts/database.h"
 #include "docker/writable.h"
 #include "model/settings.h"
 
@@ -185,11 +186,69 @@ const char *sharing_stale_folder(struct arena *a, const struct state *state,
 	return NULL;
 }
 
+static int has_running_task(const struct state *state, const struct service *s)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(state, s->meta.id, &it);
+
+	while (t && (!task_is_active(t) || in_place_is_at_rest(t)))
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
+static struct strings constraints_of(const struct service *s)
+{
+	const struct placement *p = s->spec.task_template.placement;
+
+	return p ? p->constraints : (struct strings){ 0 };
+}
+
+/* Other variables, or another subpath or node, may give each server its own files. */
+static int is_same_database(struct arena *a, const struct service *s, const struct service *other)
+{
+	const struct task_spec *ours = &s->spec.task_template, *theirs = &other->spec.task_template;
+	const struct mount *one = database_find_mount(s), *two = database_find_mount(other);
+	const struct strings places = constraints_of(s), other_places = constraints_of(other);
+
+	if (!two || strcmp(one->source, two->source) != 0 || strstr(one->source, "{{"))
+		return 0;
+	if (one->volume_options && one->volume_options->subpath)
+		return 0;
+	return strings_equal(&places, &other_places) &&
+	       strings_equal(&ours->container_spec->env, &theirs->container_spec->env) &&
+	       writable_is_same_program(a, ours, theirs);
+}
+
+/* Our deploys refuse any rename that leaves two writers. Docker's client creates its services one
+ * by one, so here only a database tells a rename from two workers that share a volume. */
+static const char *find_second_server(struct sharing *sh, const struct service *s)
+{
+	if (!database_find_mount(s) || s->spec.mode.replicated_job || s->spec.mode.global_job)
+		return NULL;
+	if (settings_of_container(s->spec.task_template.container_spec).is_one_off)
+		return NULL;
+	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *other = state_entry(e);
+
+		if (is_same_database(sh->arena, s, other) && has_running_task(sh->before, other))
+			return arena_printf(
+				sh->arena,
+				"service %s seems to be %s under a new name, and two servers would "
+				"damage the database in %s: first run 'swarmbox service rm %s'",
+				s->spec.name, other->spec.name,
+				writable_describe(sh->arena, database_find_mount(s)->source),
+				other->spec.name);
+	}
+	return NULL;
+}
+
 const char *sharing_conflict(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
-	const char *conflict;
+	const char *conflict = old ? NULL : find_second_server(sh, s);
 
+	if (conflict)
+		return conflict;
 	if ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&
 	    !group_find(sh->arena, sh->after, s).count)
 		return NULL;
@@ -353,6 +412,11 @@ static const char *warn_of_start_first(struct sharing *sh, const struct service 
 		return NULL;
 	const struct group group = group_find(sh->arena, sh->after, s);
 
+	if (database_find_mount(s))
+		return arena_printf(sh->arena,
+				    "%s stops first despite start-first, because two servers would "
+				    "damage its database in %s",
+				    s->spec.name, database_find_mount(s)->target);
 	if (!replace_may_start_first(s, &group))
 		return NULL;
 	return arena_printf(sh->arena,

@@ -18,7 +18,8 @@ struct sharing {
 	struct strings warned; /* private: names of the volumes that have a warning */
 };
 
-/* Returns the error if the service adds a conflict, else NULL. s: as the request leaves it. */
+/* Returns the error if the service adds a conflict, or is a second server for a database; else
+ * NULL. s: as the request leaves it. */
 const char *sharing_conflict(struct sharing *sh, const struct service *s);
 /* Returns the error if the spec adds a folder whose newest data lies elsewhere (nested.h), else
  * NULL. stored may be NULL. */

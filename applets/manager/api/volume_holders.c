@@ -302,7 +302,7 @@ static int read_spared_nodes(struct call *c, const struct volume *v, struct stri
 		if (!h)
 			return -1;
 		if (h->standing == HOLDER_HOME) {
-			fail(c, 409, "%s has the data that counts, so it cannot be spared: use node",
+			fail(c, 409, "%s has the data that counts, so it cannot be spared",
 			     bound_host(c->turn->state, h));
 			return -1;
 		}

@@ -11,6 +11,7 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/affinity/affinity.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/database.h"
 #include "model/doing.h"
 #include "model/interface.h"
 #include "model/older.h"
@@ -246,6 +247,8 @@ int replace_may_start_first(const struct service *s, const struct group *group)
 			return 0;
 	}
 	if (mounted_data(spec) == DATA_OF_SLOT && kept_has_slot_volume(spec->container_spec))
+		return 0;
+	if (database_find_mount(s))
 		return 0;
 	return !settings_of_service(&s->spec).copy_every_ns && !interface_is_fixed(spec) &&
 	       !(group && group->count && group_tasks_stop_first(group->members));

@@ -11,6 +11,7 @@
 #include "applets/transfer/rights.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/marks.h"
+#include "io/dir.h"
 #include "model/project.h"
 
 enum { DISPLACED_MAX = 10000 };
@@ -115,7 +116,7 @@ static void refuse_users_work(struct job_volumes *volumes, const char *name, con
 
 	if (inode_of(arena_printf(&volumes->job->arena, "%s/.git", name)))
 		why = "is a checkout of git";
-	else if (!disks_birth(place))
+	else if (!dir_birth(place))
 		why = "lies on a filesystem that does not tell its age";
 	else if (measure_is_newer(name, marks_written_at(volumes, place)))
 		why = "has changed since the swarm last copied it";

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "crypt/sha256.h"
+#include "io/dir.h"
 #include "io/file.h"
 
 enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
@@ -56,15 +57,6 @@ int disks_is_mount_point(struct job *job, const char *path)
 	return realpath(path, real) && strcmp(find_mount_point(job, real), real) == 0;
 }
 
-uint64_t disks_birth(const char *path)
-{
-	struct statx st = { 0 };
-
-	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &st) < 0 || !(st.stx_mask & STATX_BTIME))
-		return 0;
-	return (uint64_t)st.stx_btime.tv_sec * SECOND_NS + st.stx_btime.tv_nsec;
-}
-
 uint64_t disks_identify_folder(struct job *job, const char *folder)
 {
 	static const uint32_t lasting[] = { EXT4_SUPER_MAGIC, XFS_TYPE, BTRFS_SUPER_MAGIC,
@@ -83,8 +75,8 @@ uint64_t disks_identify_folder(struct job *job, const char *folder)
 	/* An overlay creates a lower layer's folder again at its first change. Until then, that
 	 * folder is older than the overlay; afterwards it has one link. */
 	if (facts[1] || (facts[0] == OVERLAYFS_SUPER_MAGIC && st.st_nlink > 1 &&
-			 disks_birth(folder) > disks_birth(find_mount_point(job, folder))))
-		facts[2] = disks_birth(folder);
+			 dir_birth(folder) > dir_birth(find_mount_point(job, folder))))
+		facts[2] = dir_birth(folder);
 	sha256((struct slice){ (const char *)facts, sizeof(facts) }, hash);
 	return bytes_get_u64((const char *)hash) % (LINEAGE_NUMBER_MAX / 2) + LINEAGE_NO_FOLDER + 1;
 }

@@ -251,7 +251,7 @@ int marks_covers_content(struct job_volumes *volumes, const char *place)
 {
 	const int64_t marked_at = marks_written_at(volumes, place);
 
-	if (!marked_at || disks_birth(place) > (uint64_t)marked_at)
+	if (!marked_at || dir_birth(place) > (uint64_t)marked_at)
 		return 0;
 	return !has_name(arena_printf(&volumes->job->arena, "%s/.git", place)) ||
 	       !measure_is_newer(place, marked_at);

@@ -63,6 +63,7 @@ check "the checkout is set aside" eval 'at d/shop stop && on_host "mv d aside" &
 on_host "touch clone/shop/db && mkdir clone/shop/logs"
 check "  a clone has only tracked and empty files" is_refused clone/shop missing
 check "  so the project keeps its folder" has "$TOP/d/shop/data" sb 1 service inspect shop_app
+check "  and an older copy is not the moved checkout" is_refused copy/shop missing
 check "  until the data comes" follows aside/shop
 
 check "it moves to the other disk" eval 'at aside/shop stop && on_host "mv aside/shop disk/" && follows disk/shop'

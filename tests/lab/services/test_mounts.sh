@@ -82,7 +82,7 @@ check "  and spares that one" d 2 volume inspect n_v
 one_volume '{external: true, name: mistyped}'
 check "compose up refuses a missing external volume" fails 'external volume "mistyped" not found' up e
 check "  and creates nothing" not has e_db sb 1 service ls
-check "stack deploy warns" has 'warning: external volume "mistyped" not found' deploy w
+check "so does stack deploy" fails 'external volume "mistyped" not found' deploy w
 one_volume '{external: true, name: nas}' 'scale: 2, restart: always'
 check "only the worker gets a volume" d 2 volume create -o type=tmpfs -o device=tmpfs nas
 check "  and reports it" eventually 5 has nas sb 1 volume ls -q

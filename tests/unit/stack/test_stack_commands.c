@@ -558,7 +558,7 @@ TEST(deploy_waits_for_the_end_of_a_service_that_must_complete)
 }
 
 /* The swarm first answers `first` about the volume, then `later` with that body. */
-static void deploy_with_external(int first, int later, const char *body, const char *warning)
+static void deploy_with_external(int first, int later, const char *body, const char *error)
 {
 	const struct fake_answer answers[] = {
 		{ .request = "GET /swarm/volumes/nas", .status = first, .body = "{}", .once = 1 },
@@ -573,15 +573,15 @@ static void deploy_with_external(int first, int later, const char *body, const c
 	run_stack(answers, "services: {web: {image: i, volumes: ['v:/v', 'own:/o']}}\n"
 		  "volumes: {v: {external: true, name: nas}, own: {}, idle: {external: true}}\n",
 		  "deploy -d -c x.yml s");
-	CHECK_INT(fake.status, 0);
-	CHECK_STR(take_run_text(&fake.err), warning);
+	CHECK_INT(fake.status, *error ? CLI_FAILED : 0);
+	CHECK_STR(take_run_text(&fake.err), error);
 	cli_fake_done(&fake);
 }
 
-TEST(deploy_warns_of_an_external_volume_that_no_node_reports)
+TEST(deploy_refuses_an_external_volume_that_no_node_reports)
 {
-	static const char missing[] = "warning: external volume \"nas\" not found on any node, so "
-		"tasks get an empty one: check its name\n";
+	static const char missing[] = "swarmbox: test deploy: external volume \"nas\" not found on "
+		"any node: correct its name, or create it with 'docker volume create'\n";
 
 	deploy_with_external(404, 404, "{}", missing);
 	deploy_with_external(404, 200, "{\"Holders\":[{\"Seen\":false}]}", missing);

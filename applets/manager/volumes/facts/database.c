@@ -5,6 +5,7 @@
 #include "applets/manager/volumes/facts/database.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
+#include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "base/path.h"
 #include "model/condition.h"
@@ -100,6 +101,58 @@ static int overlaps_any_path(const char *target, const struct strings *paths)
 			return 1;
 	}
 	return is_below_any_path(target, paths);
+}
+
+/* Where the usual images keep data that two servers would damage. */
+static const char *const server_folders[] = {
+	"/bitnami/mariadb",
+	"/bitnami/mongodb",
+	"/bitnami/mysql",
+	"/bitnami/postgresql",
+	"/data/db",
+	"/opt/couchdb/data",
+	"/prometheus",
+	"/usr/share/elasticsearch/data",
+	"/usr/share/opensearch/data",
+	"/var/lib/cassandra",
+	"/var/lib/clickhouse",
+	"/var/lib/influxdb",
+	"/var/lib/influxdb2",
+	"/var/lib/mysql",
+	"/var/lib/postgresql",
+	"/var/lib/rabbitmq",
+	"/var/opt/mssql",
+};
+
+static int is_server_folder(const struct container_spec *c, const char *target)
+{
+	for (size_t i = 0; i < sizeof(server_folders) / sizeof(*server_folders); i++) {
+		if (kept_is_within(target, server_folders[i]))
+			return 1;
+	}
+	for (uint32_t i = 0; i < c->env.count; i++) {
+		if (slice_has_prefix(slice_of(c->env.items[i]), "PGDATA=/") &&
+		    kept_is_within(c->env.items[i] + strlen("PGDATA="), target))
+			return 1;
+	}
+	return 0;
+}
+
+const struct mount *database_find_mount(const struct service *s)
+{
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (m->read_only || !slice_of(m->source).len)
+			continue;
+		if (*m->source == '/' && kept_is_of_system(m->source))
+			continue;
+		if (is_server_folder(c, m->target) || data_writers_settings(s).backup_dump)
+			return m;
+	}
+	return NULL;
 }
 
 /* ---- the mounts ---- */
