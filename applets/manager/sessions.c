@@ -159,7 +159,7 @@ static void take_node_condition(struct step *s, const char *node_id,
 	if (report->load)
 		monitor_load(monitor, node_id, report->load);
 	else
-		node_problems_take(&monitor->problems, node_id, &report->problems->items);
+		node_problems_take(&monitor->problems, node_id, report->problems);
 	node_problems_age(&monitor->problems, &s->m->state, node_id, s->ev->wall_ns);
 }
 

@@ -35,6 +35,7 @@ static void connect_parts(struct worker *w)
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks };
 	w->status = (struct status_reports){
+		.strays = &w->strays.others,
 		.step = &w->step, .engine = &w->engine, .session = &w->session,
 		.tasks = &w->tasks, .ports = &w->ports, .kernel = &w->kernel,
 		.bridges = &w->bridges };
@@ -113,6 +114,7 @@ void worker_free(struct worker *w)
 	engine_state_done(&w->engine);
 	data_plane_done(&w->plane);
 	kernel_done(&w->kernel);
+	problems_done(&w->strays.others);
 	problems_done(&w->step.problems);
 	mem_free(w);
 }
@@ -441,7 +443,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		commands_reply(&w->commands, c.owner, ev);
 		break;
 	case CALL_PRUNE: prune_reply(&w->pruner, ev); break;
-	case CALL_STRAYS: strays_reply(&w->tasks, ev); break;
+	case CALL_STRAYS: strays_reply(&w->strays, &w->tasks, ev); break;
 	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
 	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
 	case CALL_ARCHIVE:

@@ -146,9 +146,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"it cannot read its stored assignments, and waits for a manager: $2",
 		"Connect it to a manager, and check its disk" },
 	[PROBLEM_COMPOSE] = { "compose", PROBLEM_WARNING, HITS_PROJECT,
-		"Docker's Compose runs the container $1 beside the swarm's project $2",
-		"Both may write to the same data: run 'docker rm -f $1' there, and use 'swarmbox "
-		"compose' for this project" },
+		"Docker's Compose runs $1 beside the swarm's project $2",
+		"Both may write to the same data, or each to its own: run 'docker rm -f $1' there, "
+		"which keeps the volumes, and use 'swarmbox compose' for this project. If that is "
+		"another application, start it again under another name, with -p" },
 	[PROBLEM_DISPLACED] = { "displaced", PROBLEM_CRITICAL, HITS_SERVICE,
 		"Docker's Compose has stopped a task of service $1, and runs containers of its own",
 		"Run 'docker compose -p $2 down' at that engine, and then 'swarmbox compose up "

@@ -19,7 +19,6 @@ enum task_choice {
 	TASKS_IN_NETWORK,
 	TASKS_OF_IMAGE,
 	TASKS_LACKING_IMAGE,
-	TASKS_OF_PROJECT,
 	TASKS_NAMED,
 };
 
@@ -30,6 +29,7 @@ enum use_kind {
 	USE_ANY_PORT = 'e',
 	USE_HOST = 'h',
 	USE_IMAGE = 'i',
+	USE_PROJECT = 'j',
 	USE_PORT = 'p',
 	USE_ROUTE = 'r',
 	USE_PROCESS = 'x',
@@ -130,8 +130,6 @@ static bool is_chosen_task(const struct api_context *turn, const struct task *t,
 		return is_active && slice_is(name, container->image);
 	case TASKS_LACKING_IMAGE:
 		return !t->running_at && slice_is(name, container->image);
-	case TASKS_OF_PROJECT:
-		return slice_equal(name, slice_of(labels_get(&s->spec.labels, PROJECT_NAME_LABEL)));
 	case TASKS_NAMED:
 		return slice_is(name, task_name(turn->arena, t));
 	}
@@ -226,8 +224,11 @@ static void note_all_uses(struct affected *x, const struct service *s)
 {
 	const struct strings *routes = &claims_find(deployed_claims(x->call), s->meta.id)->served;
 	const struct container_spec *container = s->spec.task_template.container_spec;
+	const char *project = labels_get(&s->spec.labels, PROJECT_NAME_LABEL);
 	struct lb_route *route;
 
+	if (project)
+		note_service_use(x, s, USE_PROJECT, project);
 	if (container)
 		note_service_use(x, s, USE_IMAGE, container->image);
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++) {
@@ -330,7 +331,7 @@ void affected_add_problem(struct affected *x, const struct problem *p, const str
 		add_chosen_tasks(x, nodes, TASKS_NAMED, p->subject);
 		break;
 	case HITS_PROJECT:
-		add_chosen_tasks(x, nodes, TASKS_OF_PROJECT, p->detail);
+		add_users_of(x, USE_PROJECT, p->detail);
 		break;
 	case HITS_IMAGE_WAITERS:
 		add_chosen_tasks(x, nodes, TASKS_LACKING_IMAGE, p->subject);

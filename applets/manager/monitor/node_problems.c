@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
+#include "docker/project_labels.h"
 #include "model/condition.h"
 #include "model/problem_causes.h"
 #include "model/settings.h"
@@ -58,16 +59,22 @@ static void forget_ended_refusals(struct node_problems *p)
 	}
 }
 
-void node_problems_take(struct node_problems *p, const char *node_id, const struct list *items)
+static void add_reported_problems(struct problems *list, const struct list *items)
 {
-	struct problems *list;
+	for (uint32_t i = 0; i < items->count && i < PROBLEMS_OF_NODE_MAX; i++)
+		problems_add(list, LIST_AT(items, struct problem, i));
+}
 
+void node_problems_take(struct node_problems *p, const char *node_id,
+			const struct session_problems *report)
+{
 	node_problems_forget(p, node_id);
-	if (items->count) {
-		list = mem_new(sizeof(*list));
+	if (report->items.count || report->strays.count) {
+		struct problems *list = mem_new(sizeof(*list));
+
 		map_set(&p->lists, slice_of(node_id), list);
-		for (uint32_t i = 0; i < items->count && i < PROBLEMS_OF_NODE_MAX; i++)
-			problems_add(list, LIST_AT(items, struct problem, i));
+		add_reported_problems(list, &report->items);
+		add_reported_problems(list, &report->strays);
 	}
 	forget_ended_refusals(p);
 }
@@ -232,20 +239,45 @@ static void share_problem(struct map *shared, struct arena *a, const struct node
 		s->nodes[s->count - 1] = n;
 }
 
+/* Fills an empty map with the names of the projects that have services. */
+static void gather_running_projects(const struct state *state, struct map *projects)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const char *name = labels_get(&s->spec.labels, PROJECT_NAME_LABEL);
+
+		if (name)
+			map_set(projects, slice_of(name), e);
+	}
+}
+
+static bool is_about_unrelated_project(const struct map *projects, const struct problem *problem)
+{
+	return strcmp(problem->kind, problem_kinds[PROBLEM_COMPOSE].name) == 0 &&
+	       !map_get(projects, slice_of(problem->detail));
+}
+
 /* Fills an empty map with a struct shared_problem, in a, for each problem that readers see. */
 static void gather_shown_problems(const struct node_problems *p, const struct state *state,
 				  struct arena *a, struct map *shared)
 {
 	struct map_entry *next;
+	struct map projects;
 	uint32_t running = 0;
 
+	map_init(&projects);
+	if (p->lists.count)
+		gather_running_projects(state, &projects);
 	for (struct map_entry *list = map_first(&p->lists); list; list = map_next(list)) {
 		for (struct map_entry *e = first_counted_problem(state, list); e; e = map_next(e)) {
+			if (is_about_unrelated_project(&projects, e->value))
+				continue;
 			if (is_worth_showing(p, state, list->value, e->value))
 				share_problem(shared, a, state_node(state, list->key.data),
 					      e->value);
 		}
 	}
+	map_done(&projects);
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e && shared->count;
 	     e = map_next(e))
 		running += ((const struct node *)state_entry(e))->status.state != NODE_DOWN;

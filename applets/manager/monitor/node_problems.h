@@ -25,15 +25,17 @@ struct node_finding {
 
 /* Forgets all lists. */
 void node_problems_done(struct node_problems *p);
-/* Replaces the node's list. items: struct problem. */
-void node_problems_take(struct node_problems *p, const char *node_id, const struct list *items);
+/* Replaces the node's list. Its own problems come before the strays, if not all fit. */
+void node_problems_take(struct node_problems *p, const char *node_id,
+			const struct session_problems *report);
 void node_problems_forget(struct node_problems *p, const char *node_id);
 /* Makes the node's `not_listening` a warning, if it has lasted for the service's alert-after. Call
  * it after each of the node's lists, and regularly. */
 void node_problems_age(struct node_problems *p, const struct state *state, const char *node_id,
 		       int64_t wall_ns);
 /* Passes on each finding, with texts in the turn's arena. Leaves out what a node that is down has
- * reported, what others report about such a node, and symptoms whose cause is known. */
+ * reported, what others report about such a node, symptoms whose cause is known, and the projects
+ * of Docker's Compose that the swarm lacks. */
 void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
 			 void (*found)(void *context, const struct node_finding *f), void *context);
 /* Writes the same problems as a gauge. */

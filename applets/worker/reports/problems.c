@@ -14,7 +14,8 @@ static void list_problems(const struct problems *p, struct list *out)
 void problems_report(struct status_reports *status)
 {
 	const struct problems *driver = status->step->config.problems;
-	uint64_t changes = status->step->problems.changes + (driver ? driver->changes : 0);
+	uint64_t changes = status->step->problems.changes + status->strays->changes +
+			   (driver ? driver->changes : 0);
 	struct session_problems all = { .items = { NULL, 0 } };
 
 	if (!status->session->is_up || !status->session->synced || changes == status->problems_sent)
@@ -23,8 +24,13 @@ void problems_report(struct status_reports *status)
 		arena_array(status->step->arena, PROBLEMS_OF_NODE_MAX, sizeof(struct problem));
 	list_problems(&status->step->problems, &all.items);
 	list_problems(driver, &all.items);
-	if (all.items.count || status->has_sent_problems)
+	all.strays.items =
+		arena_array(status->step->arena, PROBLEMS_OF_NODE_MAX, sizeof(struct problem));
+	list_problems(status->strays, &all.strays);
+	const int has_any = all.items.count || all.strays.count;
+
+	if (has_any || status->has_sent_problems)
 		status_usage(status->session, &(struct session_report){ .problems = &all });
 	status->problems_sent = changes;
-	status->has_sent_problems = all.items.count > 0;
+	status->has_sent_problems = has_any;
 }

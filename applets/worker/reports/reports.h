@@ -15,9 +15,10 @@ struct status_reports {
 	const struct port_errors *ports;
 	const struct worker_kernel *kernel;
 	const struct bridges *bridges;
+	const struct problems *strays; /* `others` of struct strays */
 	int description_due;
 	int left; /* this session knows that the node has left */
-	uint64_t problems_sent; /* the changes of both lists that this session knows */
+	uint64_t problems_sent; /* the changes of all lists that this session knows */
 	int has_sent_problems; /* the leader has a list that is not empty */
 	uint64_t load_number, load_session; /* of the last load that was sent */
 	uint64_t sent_ms, report_ms;
@@ -61,18 +62,20 @@ void usage_traffic(struct usage_meter *meter, struct slice lines);
 void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 		 const struct event_engine_reply *ev);
 
-/* ---- strays.c: containers of Docker's Compose beside a project's tasks, or for them ---- */
+/* ---- strays.c: the containers of Docker's Compose on this node ---- */
 
 struct strays {
 	int is_current; /* the caller clears it when a user's container may have changed */
 	size_t task_count, stopped_count; /* at the last look; the second: stopped at the engine */
 	uint64_t call;
+	struct problems others; /* of the projects without tasks here, which the swarm may lack */
 };
 
-/* Lists the engine's containers after a change, if the node has tasks of a project. */
+/* Lists the engine's containers after a change. */
 void strays_pump(struct strays *strays, struct worker_engine *engine,
 		 const struct worker_tasks *tasks);
-void strays_reply(const struct worker_tasks *tasks, const struct event_engine_reply *ev);
+void strays_reply(struct strays *strays, const struct worker_tasks *tasks,
+		  const struct event_engine_reply *ev);
 
 /* ---- own_health.c ---- */
 

@@ -1,5 +1,5 @@
-/* Finds the containers that Docker's Compose runs beside a project's tasks, and lists them among
- * the node's problems. See reports.h. */
+/* Finds the containers that Docker's Compose runs on this node. Beside a project's tasks, they are
+ * among the node's problems; the leader judges all others. See reports.h. */
 #include "applets/worker/reports/reports.h"
 #include "docker/project_labels.h"
 
@@ -33,27 +33,21 @@ static bool is_stopped_at_engine(const struct worker_tasks *tasks, const struct 
 						   !has_successor_here(tasks, t->spec));
 }
 
-/* name: NULL for any project. */
 static int has_project_task(const struct worker_tasks *tasks, const char *name)
 {
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const char *own = project_of_task(e->value);
 
-		if (own && (!name || strcmp(own, name) == 0))
+		if (own && strcmp(own, name) == 0)
 			return 1;
 	}
 	return 0;
 }
 
-static void clear_strays(struct problems *problems)
+static void name_beside_tasks(const struct worker_tasks *tasks, const char *names,
+			      const char *project)
 {
-	problems_clear(problems, PROBLEM_COMPOSE, NULL);
-	problems_clear(problems, PROBLEM_DISPLACED, NULL);
-}
-
-static void name_stray(const struct worker_tasks *tasks, const char *name, const char *project)
-{
-	problems_set(&tasks->step->problems, PROBLEM_COMPOSE, name, project);
+	problems_set(&tasks->step->problems, PROBLEM_COMPOSE, names, project);
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
@@ -68,43 +62,84 @@ void strays_pump(struct strays *strays, struct worker_engine *engine,
 		 const struct worker_tasks *tasks)
 {
 	struct arena *a = engine->step->arena;
-	struct strays now = { .is_current = 1, .task_count = tasks->all.count };
+	const bool has_own = problems_find(&engine->step->problems, PROBLEM_COMPOSE, NULL) != NULL;
+	size_t stopped_count = 0;
 
 	if (engine->state != ENGINE_UP || !tasks->session->settled ||
 	    call_find(engine, strays->call))
 		return;
-	for (struct map_entry *e = map_first(&tasks->all);
-	     e && problems_find(&engine->step->problems, PROBLEM_COMPOSE, NULL); e = map_next(e))
-		now.stopped_count += is_stopped_at_engine(tasks, e->value);
-	if (strays->is_current && strays->task_count == now.task_count &&
-	    strays->stopped_count == now.stopped_count)
+	for (struct map_entry *e = map_first(&tasks->all); e && has_own; e = map_next(e))
+		stopped_count += is_stopped_at_engine(tasks, e->value);
+	const bool have_tasks_changed =
+		strays->task_count != tasks->all.count || strays->stopped_count != stopped_count;
+	const bool has_strays = has_own || strays->others.items.count > 0;
+
+	strays->task_count = tasks->all.count;
+	strays->stopped_count = stopped_count;
+	if (strays->is_current && !(has_strays && have_tasks_changed))
 		return;
-	*strays = now;
-	if (!has_project_task(tasks, NULL)) {
-		clear_strays(&engine->step->problems);
-		return;
-	}
 	const struct docker_request r =
 		docker_request(a, "GET", LIST_MS, "/containers/json?filters=%s",
 			       docker_escape(a, "{\"label\":[\"" PROJECT_HASH_LABEL "\"]}"));
 
+	strays->is_current = 1;
 	strays->call = call_start(engine, CALL_STRAYS, NULL, &r, 0);
 }
 
-void strays_reply(const struct worker_tasks *tasks, const struct event_engine_reply *ev)
+/* Returns each project with its containers' names, in order and with blanks between them. A name
+ * that does not fit into a problem's subject appears when the others are gone. */
+static struct labels gather_by_project(struct arena *a, const struct json *containers)
+{
+	struct labels projects = { NULL, 0 };
+	struct map by_name; /* -> its project */
+
+	map_init(&by_name);
+	for (const struct json *e = json_first(containers); e; e = json_next(e)) {
+		const struct json *labels = json_get(e, "Labels");
+		const char *name = arena_str(a, json_string(json_first(json_get(e, "Names"))));
+
+		if (!json_get(labels, LABEL_TASK_ID))
+			map_set(&by_name, slice_of(name + (*name == '/')),
+				(void *)json_text(a, labels, PROJECT_NAME_LABEL));
+	}
+	for (struct map_entry *e = map_first(&by_name); e; e = map_next(e)) {
+		const char *before = labels_get(&projects, e->value);
+		const char *names = before ? arena_printf(a, "%s %s", before, e->key.data) :
+					     arena_str(a, e->key);
+
+		if (!before || strlen(names) < PROBLEM_SUBJECT_MAX)
+			projects = labels_with(a, &projects, e->value, names);
+	}
+	map_done(&by_name);
+	return projects;
+}
+
+void strays_reply(struct strays *strays, const struct worker_tasks *tasks,
+		  const struct event_engine_reply *ev)
 {
 	struct arena *a = tasks->step->arena;
+	struct problems others = { .changes = 0 };
 	const struct json *all;
+	struct buf lines;
 
 	if (ev->status != 200 || json_parse(a, ev->body, &all, NULL) < 0)
 		return;
-	clear_strays(&tasks->step->problems);
-	for (const struct json *e = json_first(all); e; e = json_next(e)) {
-		const struct json *labels = json_get(e, "Labels");
-		const char *project = json_text(a, labels, PROJECT_NAME_LABEL);
-		const char *name = arena_str(a, json_string(json_first(json_get(e, "Names"))));
+	const struct labels projects = gather_by_project(a, all);
 
-		if (!json_get(labels, LABEL_TASK_ID) && has_project_task(tasks, project))
-			name_stray(tasks, name + (*name == '/'), project);
+	problems_clear(&tasks->step->problems, PROBLEM_COMPOSE, NULL);
+	problems_clear(&tasks->step->problems, PROBLEM_DISPLACED, NULL);
+	for (uint32_t i = 0; i < projects.count; i++) {
+		const struct label *p = &projects.items[i];
+
+		if (has_project_task(tasks, p->key))
+			name_beside_tasks(tasks, p->value, p->key);
+		else
+			problems_set(&others, PROBLEM_COMPOSE, p->value, p->key);
 	}
+	/* The same list must not count as a change, which would be reported. */
+	buf_init(&lines, PROBLEMS_TEXT_MAX);
+	problems_write(&others, &lines);
+	problems_read(&strays->others, buf_slice(&lines));
+	buf_done(&lines);
+	problems_done(&others);
 }

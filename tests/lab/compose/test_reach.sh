@@ -259,7 +259,7 @@ done
 check "  and has changed nothing" is "p-web-1:running p-web-2:running shop_db:running" listed 2
 echo 'services: {second: {image: lab/box, network_mode: none}}' >other.yaml
 check "at the engine, it starts a container" x 3 "$theirs" -f other.yaml up -d
-check "  which health names" eventually 10 has "Compose runs the container p-second-1" sb 1 health
+check "  which health names" eventually 10 has "Compose runs p-second-1" sb 1 health
 check "  until it is gone" eval 'd 3 rm -f p-second-1 && eventually 10 not has p-second-1 eval "sb 1 health || true"'
 
 api 2 exec shop_db sh -c 'echo begun; sleep 999' >output 2>&1 &

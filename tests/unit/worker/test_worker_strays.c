@@ -1,4 +1,4 @@
-/* Containers of Docker's Compose on a node with a project's tasks. */
+/* Containers of Docker's Compose on a node, with and without that project's tasks. */
 #include <string.h>
 #include "applets/worker/reports/reports.h"
 #include "docker/project_labels.h"
@@ -29,6 +29,7 @@ static const char *name_strays(struct stray_case c)
 	struct task next = { .meta.created_at = 1, .service_id = "s" };
 	struct worker_task t = { .spec = &spec, .kept.run.activity = (int)c.activity };
 	struct worker_task successor = { .spec = c.has_successor ? &next : NULL };
+	struct strays strays = { .call = 0 };
 	struct buf lines;
 
 	arena_init(&a);
@@ -41,12 +42,14 @@ static const char *name_strays(struct stray_case c)
 		&a, "[{\"Names\":[\"/own\"],\"Labels\":{\"" PROJECT_NAME_LABEL "\":\"%s\"}}]",
 		c.project ? c.project : "shop");
 
-	strays_reply(&tasks, &(struct event_engine_reply){ .status = 200, .body = slice_of(list) });
+	strays_reply(&strays, &tasks,
+		     &(struct event_engine_reply){ .status = 200, .body = slice_of(list) });
 	buf_init(&lines, sizeof(text) - 1);
 	problems_write(&step.problems, &lines);
 	memcpy(text, buf_str(&lines), lines.len + 1);
 	buf_done(&lines);
 	problems_done(&step.problems);
+	problems_done(&strays.others);
 	map_done(&tasks.all);
 	arena_done(&a);
 	return text;
@@ -81,4 +84,35 @@ TEST(a_task_that_runs_or_that_its_user_has_stopped_is_not_displaced)
 	c.activity = ACTIVITY_STOPPED;
 	c.wish = &(struct task_wish){ .serial = 1, .kind = WISH_STOP };
 	CHECK_STR(name_strays(c), BESIDE);
+}
+
+#define STRAY(name, project, more) \
+	"{\"Names\":[\"/" name "\"],\"Labels\":{\"" PROJECT_NAME_LABEL "\":\"" project "\"" more \
+	"}}"
+
+TEST(a_node_without_tasks_leaves_each_project_of_compose_to_the_leader)
+{
+	struct event_engine_reply reply = {
+		.status = 200,
+		.body = SLICE("[" STRAY("web", "shop", "") "," STRAY("app", "blog", "") "," STRAY(
+			"db", "shop", "") "," STRAY("t", "shop",
+						    ",\"" LABEL_TASK_ID "\":\"t\"") "]"),
+	};
+	struct arena a;
+	struct step_context step = { .arena = &a };
+	struct worker_tasks tasks = { .step = &step };
+	struct strays strays = { .call = 0 };
+
+	arena_init(&a);
+	strays_reply(&strays, &tasks, &reply);
+	strays_reply(&strays, &tasks, &reply);
+	CHECK_INT(step.problems.items.count, 0);
+	CHECK_INT(strays.others.items.count, 2);
+	CHECK_INT(strays.others.changes, 1);
+	CHECK_STR(problems_find(&strays.others, PROBLEM_COMPOSE, "db web")->detail, "shop");
+	reply.body = SLICE("[]");
+	strays_reply(&strays, &tasks, &reply);
+	CHECK_INT(strays.others.items.count, 0);
+	problems_done(&strays.others);
+	arena_done(&a);
 }

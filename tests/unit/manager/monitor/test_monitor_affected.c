@@ -42,7 +42,7 @@ static const char *as_reported(const char *name)
 static void report_from(const char *host, struct problem *problems, uint32_t count)
 {
 	node_problems_take(&trio_leader(s)->manager->api.monitor->problems, as_reported(host),
-			   &(struct list){ problems, count });
+			   &(struct session_problems){ .items = { problems, count } });
 }
 
 /* Returns the services of the rule's problem, each before a blank; "-" without that problem. */

@@ -10,7 +10,8 @@ static bool health_shows(const char *part, struct problem *problems, uint32_t co
 	bool has;
 
 	api_fake_init(&f);
-	node_problems_take(&f.api.monitor->problems, "node1", &(struct list){ problems, count });
+	node_problems_take(&f.api.monitor->problems, "node1",
+			   &(struct session_problems){ .items = { problems, count } });
 	has = api_fake_call(&f, "GET", "/swarm/health", NULL) == 200 && strstr(f.body, part);
 	api_fake_done(&f);
 	return has;
@@ -81,7 +82,8 @@ TEST(a_silent_peer_with_a_long_heartbeat_may_be_offline)
 	api_fake_put(&f, OBJECT_NODE,
 		     "{\"ID\":\"node2\",\"Status\":{\"State\":\"ready\"},"
 		     "\"Spec\":{\"Labels\":{\"swarmbox.heartbeat\":\"2m\"}}}");
-	node_problems_take(&f.api.monitor->problems, "node1", &(struct list){ &silent, 1 });
+	node_problems_take(&f.api.monitor->problems, "node1",
+			   &(struct session_problems){ .items = { &silent, 1 } });
 	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
 	CHECK(strstr(f.body, "is offline"));
 	api_fake_done(&f);
@@ -91,7 +93,7 @@ TEST(a_silent_peer_with_a_long_heartbeat_may_be_offline)
 TEST(health_names_an_address_only_if_no_running_node_has_it)
 {
 	struct problem lacking = { "port_address", "198.51.100.1", "port 80 of service web" };
-	const struct list report = { &lacking, 1 };
+	const struct session_problems report = { .items = { &lacking, 1 } };
 	struct api_fake f;
 
 	api_fake_init(&f);
@@ -119,7 +121,8 @@ TEST(a_service_that_refuses_all_clients_is_a_warning_after_its_alert_after)
 		     "{\"Replicas\":0}},\"Labels\":{\"swarmbox.alert-after\":\"3m\"}}}");
 	/* The node has tried for a minute. The second outage counts from its own start. */
 	for (int64_t began_s = 0; began_s <= 1000; began_s += 1000) {
-		node_problems_take(all, "node1", &(struct list){ &deaf, 1 });
+		node_problems_take(all, "node1",
+				   &(struct session_problems){ .items = { &deaf, 1 } });
 		node_problems_age(all, &f.state, "node1", (began_s + 60) * SECOND_NS);
 		node_problems_age(all, &f.state, "node1", (began_s + 179) * SECOND_NS);
 		CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
@@ -127,7 +130,30 @@ TEST(a_service_that_refuses_all_clients_is_a_warning_after_its_alert_after)
 		node_problems_age(all, &f.state, "node1", (began_s + 180) * SECOND_NS);
 		CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
 		CHECK(strstr(f.body, "\"warning\",\"rule\":\"not_listening\""));
-		node_problems_take(all, "node1", &(struct list){ NULL, 0 });
+		node_problems_take(all, "node1",
+				   &(struct session_problems){ .items = { NULL, 0 } });
 	}
+	api_fake_done(&f);
+}
+
+TEST(a_project_of_dockers_compose_is_a_problem_only_while_the_swarm_has_that_project)
+{
+	struct problem strays[] = { { "compose", "blog-app-1", "blog" },
+				    { "compose", "shop-db-1 shop-web-1", "shop" } };
+	struct api_fake f;
+
+	api_fake_init(&f);
+	node_problems_take(&f.api.monitor->problems, "node1",
+			   &(struct session_problems){ .strays = { strays, 2 } });
+	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
+	CHECK(strstr(f.body, "\"status\":\"ok\""));
+	api_fake_put(&f, OBJECT_SERVICE,
+		     "{\"ID\":\"s1\",\"Spec\":{\"Name\":\"shop_db\",\"Mode\":{\"Replicated\":"
+		     "{\"Replicas\":0}},\"Labels\":{\"com.docker.compose.project\":\"shop\"}}}");
+	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
+	CHECK(strstr(f.body, "node host1: Docker's Compose runs shop-db-1 shop-web-1 beside"));
+	CHECK(strstr(f.body, "'docker rm -f shop-db-1 shop-web-1'"));
+	CHECK(strstr(f.body, "\"services\":[\"shop_db\"]"));
+	CHECK(!strstr(f.body, "blog"));
 	api_fake_done(&f);
 }
