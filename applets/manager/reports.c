@@ -10,6 +10,7 @@
 #include "applets/manager/replaced.h"
 #include "applets/manager/new_swarm.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/pass/confinement.h"
 #include "applets/manager/transfers/pushed.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -677,6 +678,11 @@ static const char *resolve_attachment(const struct api_context *view, struct tas
 		return arena_printf(view->arena, "Could not attach to network %s: rpc error: code "
 				    "= PermissionDenied desc = network %s not manually attachable",
 				    network->spec.name, network->spec.name);
+	if (confinement_keeps_out(view->state, network, task->node_id))
+		return arena_printf(view->arena, "network %s is open only on its project's hosts "
+				    "and on the managers: start the container there, or give the "
+				    "network 'attachable: true' in the project's file",
+				    network->spec.name);
 	target->target = network->meta.id;
 	return NULL;
 }

@@ -186,6 +186,8 @@ static int load_network(struct loader *l, const struct yaml *node)
 	if (err < 0)
 		return err;
 	entry->external = d.external.set;
+	entry->is_open = load_is_compose(l) && d.attachable &&
+			 !yaml_is_null(yaml_get(node, "attachable"));
 	entry->spec = (struct network_spec){
 		.name = external_name(l, node, &d.external, d.name),
 		.driver = "overlay",
@@ -240,6 +242,23 @@ static struct network_entry *add_plain_network(struct loader *l, struct slice ke
 	return entry;
 }
 
+/* The services get the label, because another label on a network would replace its containers. */
+static void label_users_of_open(struct loader *l, const char *network)
+{
+	for (uint32_t i = 0; i < l->stack->services.count; i++) {
+		struct service_spec *s = LIST_AT(&l->stack->services, struct service_spec, i);
+		const struct list *targets = &s->task_template.networks;
+		const char *all = labels_get(&s->labels, PROJECT_ATTACHABLE_LABEL);
+
+		all = all ? arena_printf(l->arena, "%s,%s", all, network) : network;
+		for (uint32_t k = 0; k < targets->count; k++) {
+			if (strcmp(LIST_AT(targets, struct network_target, k)->target, network) == 0)
+				s->labels = labels_with(l->arena, &s->labels,
+							PROJECT_ATTACHABLE_LABEL, all);
+		}
+	}
+}
+
 int networks_finish(struct loader *l)
 {
 	for (struct map_entry *e = map_first(&l->network_specs); e; e = map_next(e)) {
@@ -257,6 +276,8 @@ int networks_finish(struct loader *l)
 			return errmsg_set(l->msg, ERR_UNSUPPORTED, "%s", entry->refusal);
 		spec = load_item(l, &l->stack->networks, sizeof(*spec));
 		*spec = entry->spec;
+		if (entry->is_open)
+			label_users_of_open(l, spec->name);
 	}
 	return 0;
 }

@@ -39,6 +39,7 @@ struct loader {
 struct network_entry {
 	struct network_spec spec;	/* spec.name: the name in the API */
 	int external, used;
+	int is_open;		/* a project's file says `attachable: true` */
 	const char *refusal;	/* an error that counts only if the network is used; or NULL */
 };
 

@@ -23,6 +23,8 @@
 #define PROJECT_COMPATIBLE_LABEL PROJECT_LABELS "compatibility"
 /* The services, with commas, that this one awaits only until they fail. */
 #define PROJECT_OPTIONAL_LABEL PROJECT_LABELS "depends_on.optional"
+/* Those of the service's networks, with commas, whose `attachable: true` opens them on any node. */
+#define PROJECT_ATTACHABLE_LABEL PROJECT_LABELS "attachable"
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL PROJECT_LABELS "oneoff"
 /* On a service or network: the hash of its settings. */
@@ -41,8 +43,16 @@ struct labels project_labels_passed(const struct labels *service);
 struct labels project_labels_of_task(struct arena *a, const struct task *t);
 /* Returns Compose's name for the task's container, or NULL if the service is in no project. */
 const char *project_labels_name(struct arena *a, const struct service *s, const struct task *t);
+/* Returns the same from the labels that the task passes on, as its node knows them. */
+const char *project_labels_name_of_task(struct arena *a, const struct task *t);
+/* Returns the same from a container's labels, a JSON object. name: the engine's, with or without
+ * its slash. NULL for a container that has only inherited such labels from its image. */
+const char *project_labels_name_of_container(struct arena *a, const struct json *labels,
+					     struct slice name);
 /* Returns 0 if no container of the service can have this name. */
 int project_labels_may_name(const struct service *s, const char *name);
+/* Returns 1 if these are the labels of a `run`. */
+int project_labels_is_one_off(const struct labels *labels);
 /* Returns 1 if PROJECT_OPTIONAL_LABEL has the name. */
 int project_labels_is_optional(const struct service_spec *spec, const char *name);
 #endif

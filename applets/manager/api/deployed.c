@@ -469,6 +469,30 @@ static int has_ingress_port(const struct endpoint *e)
 	return 0;
 }
 
+static int has_any_worker(const struct state *state)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e))
+		if (((const struct node *)state_entry(e))->spec.role != ROLE_MANAGER)
+			return 1;
+	return 0;
+}
+
+static void warn_of_limited_networks(struct call *c, const struct service *service)
+{
+	const struct list *targets = &service->spec.task_template.networks;
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		const struct network *n = state_network(
+			c->turn->state, LIST_AT(targets, struct network_target, i)->target);
+
+		if (n && n->spec.attachable && confinement_limits(service, n))
+			warnings_add(c,
+				     "this deploy closes network %s to 'docker run' on unrelated "
+				     "workers; 'attachable: true' keeps it open",
+				     n->spec.name);
+	}
+}
+
 /* Says what the mark is_confined takes from a service that has run without it. */
 static void warn_of_confining(struct call *c, const struct service *before,
 			      const struct service *service)
@@ -478,14 +502,14 @@ static void warn_of_confining(struct call *c, const struct service *before,
 
 	if (service_has_ingress(before) &&
 	    confinement_is_internal(state, service, &service->spec.task_template))
-		warnings_add(c,
-			     "service %s: this deploy closes its way out of its internal networks",
-			     service->spec.name);
+		warnings_add(c, "this deploy closes its way out of its internal networks");
+	if (has_any_worker(state))
+		warn_of_limited_networks(c, service);
 	if (hosts.count && has_ingress_port(&service->endpoint))
 		warnings_add(c,
-			     "service %s: this deploy closes its ports wherever the host's "
-			     "firewall does, on %.64s%s: the engine stays out of it there",
-			     service->spec.name, hosts.items[0],
+			     "this deploy closes its ports wherever the host's firewall does, on "
+			     "%.64s%s: the engine stays out of it there",
+			     hosts.items[0],
 			     hosts.count > 1 ?
 				     arena_printf(c->turn->arena, " and %u more", hosts.count - 1) :
 				     "");

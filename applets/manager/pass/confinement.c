@@ -1,6 +1,7 @@
 /* Implements confinement.h. */
 #include "applets/manager/pass/confinement.h"
 #include "docker/project_labels.h"
+#include "http/parse.h"
 
 bool confinement_is_internal(const struct state *s, const struct service *service,
 			     const struct task_spec *spec)
@@ -16,6 +17,67 @@ bool confinement_is_internal(const struct state *s, const struct service *servic
 			return false;
 	}
 	return spec->networks.count && labels_get(&service->spec.labels, PROJECT_NAME_LABEL);
+}
+
+static bool is_of_networks_project(const struct service *service, const struct network *n)
+{
+	const char *project = labels_get(&n->spec.labels, PROJECT_NAME_LABEL);
+
+	return project &&
+	       slice_is(slice_of(labels_get(&service->spec.labels, PROJECT_NAME_LABEL)), project);
+}
+
+static bool has_network_target(const struct task_spec *spec, const struct network *n)
+{
+	const struct network_target *targets = spec->networks.items;
+
+	for (uint32_t i = 0; i < spec->networks.count; i++) {
+		if (slice_is(slice_of(targets[i].target), n->meta.id))
+			return true;
+	}
+	return false;
+}
+
+bool confinement_limits(const struct service *service, const struct network *n)
+{
+	const struct labels *labels = &service->spec.labels;
+
+	if (!service->is_confined || !is_of_networks_project(service, n))
+		return false;
+	if (project_labels_is_one_off(labels)) /* it may remain from an earlier file */
+		return false;
+	return has_network_target(&service->spec.task_template, n) &&
+	       !http_list_has(slice_of(labels_get(labels, PROJECT_ATTACHABLE_LABEL)), n->spec.name);
+}
+
+/* Returns true if the node has a task of the network's project, or of a service in the network. */
+static bool is_host_of_network(const struct state *s, const struct network *n, const char *node_id)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_node_tasks(s, node_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct service *service = state_service(s, t->service_id);
+
+		if (!service || (task_is_dead(t) && !task_is_active(t)))
+			continue;
+		if (is_of_networks_project(service, n) || has_network_target(&t->spec, n))
+			return true;
+	}
+	return false;
+}
+
+bool confinement_keeps_out(const struct state *s, const struct network *n, const char *node_id)
+{
+	const struct node *node = state_node(s, node_id);
+
+	if (node && node->spec.role == ROLE_MANAGER)
+		return false;
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		if (confinement_limits(state_entry(e), n))
+			return !is_host_of_network(s, n, node_id);
+	}
+	return false;
 }
 
 struct strings confinement_sparing_hosts(const struct state *s, struct arena *a)

@@ -1,4 +1,4 @@
-/* confinement.h - what internal networks and the hosts' firewalls deny a service. Pure.
+/* confinement.h - what a service's networks and the hosts' firewalls keep closed. Pure.
  *
  * An upgrade must close nothing, so these limits hold only for a service with is_confined, which a
  * deploy sets (api/deployed.h). The netmap tells the nodes of them.
@@ -16,6 +16,11 @@ enum { CONFINEMENT_LEVEL = 7 }; /* that a swarm needs for the mark, and a node f
  * the service is a project's, and all their own networks are internal. */
 bool confinement_is_internal(const struct state *s, const struct service *service,
 			     const struct task_spec *spec);
+/* Returns true if the service limits the network to its project's hosts and the managers: that
+ * project has made the network, the service uses it, and the file lacks `attachable: true`. */
+bool confinement_limits(const struct service *service, const struct network *n);
+/* Returns true if such a limit keeps the containers of that node's users out of the network. */
+bool confinement_keeps_out(const struct state *s, const struct network *n, const char *node_id);
 /* Returns the names of the nodes whose engines stay out of the firewall. The list is in a. */
 struct strings confinement_sparing_hosts(const struct state *s, struct arena *a);
 #endif

@@ -2,9 +2,14 @@
  *
  * The engine cannot change the DNS servers of an existing container. So a container that joins
  * later gets the network's gateway as the first line of its resolv.conf. dns refuses it every
- * name that the network lacks, and so the container asks its former servers next. */
+ * name that the network lacks, and so the container asks its former servers next.
+ *
+ * A container in an internal network gets that line, too, before Docker 26: the engine's
+ * server then asks no other server. */
 #include "applets/worker/clients/clients.h"
 #include <string.h>
+
+enum { API_FORWARDS_INTERNAL = 145 }; /* of Docker 26 */
 
 static void change_resolver(struct bridges *bridges, const struct worker_task *t,
 			    enum resolver_change how)
@@ -16,12 +21,23 @@ static void change_resolver(struct bridges *bridges, const struct worker_task *t
 	};
 }
 
-static void note_resolver(struct worker_task *t, const struct container *c)
+static bool is_denied_forwarding(struct bridges *bridges, const struct network_attachment *n)
+{
+	const struct docker_versions *engine = &bridges->engine->versions;
+	const struct task_bridge *b = bridge_get(bridges, slice_of(n->network.id));
+
+	if (engine->is_podman || engine->highest >= API_FORWARDS_INTERNAL)
+		return false;
+	return b && b->spec && b->spec->spec.internal;
+}
+
+static void note_resolver(struct bridges *bridges, struct worker_task *t, const struct container *c)
 {
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
-	if (t->resolv_path || !n->gateway || !c->first_dns || !slice_of(c->resolv_path).len ||
-	    strcmp(c->first_dns, n->gateway) == 0)
+	if (t->resolv_path || !n->gateway || !c->first_dns || !slice_of(c->resolv_path).len)
+		return;
+	if (strcmp(c->first_dns, n->gateway) == 0 && !is_denied_forwarding(bridges, n))
 		return;
 	t->resolv_path = arena_str(&t->seen, slice_of(c->resolv_path));
 	t->gateway = arena_str(&t->seen, slice_of(n->gateway));
@@ -35,7 +51,7 @@ static void attached_saw(struct bridges *bridges, struct worker_task *t, const s
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 	uint64_t mac = t->mac;
 
-	note_resolver(t, c);
+	note_resolver(bridges, t, c);
 	if (index == c->networks.count)
 		return;
 	/* Docker 28 gives a running container a random address. A stopped one may lack it. */

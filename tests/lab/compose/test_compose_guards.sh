@@ -18,7 +18,7 @@ services:
     environment: {V: "${V:-1}"}
     labels: {V: "${V:-1}"}
     command: [sh, -c, 'printf "\033[31ma\033]0;T\007\033[2Jb\n"; exec sleep 1000']
-networks: {shut: {attachable: "${OPEN:-false}"}, open: {}}
+networks: {shut: {attachable: "${OPEN:-false}"}, open: {attachable: true}}
 volumes: {rows: {}}
 Y
 c() { x 1 timeout $((40 + PATIENCE_S)) "$SWARMBOX" compose "$@"; }
@@ -35,7 +35,7 @@ check "the next up" c up -d
 for host in 1 2; do
 	check "  closes it on host $host" has 'not manually attachable' enter $host shut
 done
-check "  but not the others" eval 'enter 2 open && enter 2 default'
+check "  but not the others" eval 'enter 2 open && enter 1 default'
 check "  and keeps the data" is $'1\n2' c exec -T db cat /rows/f /cache/f
 containers=$(d 1 ps -q)
 check "run enters the closed network" c run -T --rm db ping -c 1 app
