@@ -1,6 +1,8 @@
 /* The worker's step: passes each event to the file that handles it, then makes engine calls and
  * sends reports. See worker.h and private.h. */
+#include "applets/worker/clients/container_names.h"
 #include "applets/worker/private.h"
+#include "docker/netview.h"
 #include "base/mem.h"
 #include "docker/netview.h"
 
@@ -741,7 +743,10 @@ enum shutdown_stage worker_shutdown_stage(const struct worker *w)
 struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t now_ms,
 			      int with_aliases)
 {
-	return shown_networks_view(&w->bridges, a, now_ms, with_aliases);
+	struct netview view = shown_networks_view(&w->bridges, a, now_ms, with_aliases);
+
+	view.names = container_names_list(&w->tasks, a);
+	return view;
 }
 
 int worker_prunes(struct slice method, struct slice target)

@@ -1,5 +1,6 @@
 /* Parses the engine's answers, see container.h. */
 #include "docker/container.h"
+#include "docker/project_labels.h"
 #include "base/path.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
@@ -221,6 +222,9 @@ int container_list_parse(struct arena *a, struct slice body, struct list *out,
 		items->state = container_state_of(json_string(json_get(n, "State")));
 		items->image_id = json_text(a, n, "ImageID");
 		read_labels(a, json_get(n, "Labels"), items);
+		items->project_name = project_labels_name_of_container(
+			a, json_get(n, "Labels"), json_string(json_first(json_get(n, "Names"))));
+		(void)json_to_i64(json_get(n, "Created"), &items->created_s); /* else it is 0 */
 		if (!items->id)
 			return errmsg_set(msg, ERR_INVALID, "a container of the engine has no id");
 	}

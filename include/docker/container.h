@@ -95,6 +95,8 @@ struct container {
 	const char *node_id;
 	enum container_state state;
 	const char *image_id;		/* in this engine; only set from a list; "": not known */
+	const char *project_name;	/* likewise: Compose's name for it, or NULL */
+	int64_t created_s;		/* likewise; Unix time */
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
 	struct slice checked;		/* when its last check began; empty: never */

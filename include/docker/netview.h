@@ -1,6 +1,7 @@
 /* netview.h - a node's networks of the swarm, and the engine's bridges that stand for them. Pure.
  *
  * The worker supplies this view, and the daemon translates with it (applets/daemon/api/netview.h).
+ * It also has Compose's names of the node's containers (applets/daemon/api/nameview.h).
  */
 #ifndef SB_DOCKER_NETVIEW_H
 #define SB_DOCKER_NETVIEW_H
@@ -20,6 +21,11 @@ struct netview_aliases {
 	struct strings aliases;
 };
 
+/* The container that answers to one of Compose's names. */
+struct netview_name {
+	const char *name, *container, *task_id;
+};
+
 struct netview {
 	struct arena *arena;
 	const char *node_id;
@@ -27,6 +33,7 @@ struct netview {
 	struct list aliases; /* struct netview_aliases */
 	int is_ingress_open; /* tasks reach each other in the ingress network */
 	struct labels records; /* id of a service -> its netmap record */
+	struct list names; /* struct netview_name */
 };
 
 /* Two changes depend on facts that only the engine of the client's host has. */

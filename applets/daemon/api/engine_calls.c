@@ -4,6 +4,7 @@
  * that mention networks are translated (netview.h). See api.h.
  */
 #include "applets/daemon/api/api.h"
+#include "applets/daemon/api/nameview.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
@@ -129,11 +130,23 @@ static void learn_engine_versions(struct engine_calls *c, struct arena *a, int s
 									      v.is_podman });
 }
 
+/* locals: as in struct reach_origin. */
+static struct reach find_request_reach(struct engine_calls *c, struct arena *a,
+				       const struct http_head *head, struct slice body,
+				       struct slice locals)
+{
+	struct reach_origin origin = { .body = body, .locals = locals };
+
+	if (memmem(head->target.data, head->target.len, "containers", strlen("containers")))
+		origin.names = engine_calls_view(c->working, a, 0).names;
+	return managing_reach(c->managing, a, head, origin);
+}
+
 static struct reach reach_anew(struct engine_calls *c, struct engine_question *q, struct slice list)
 {
 	const struct http_head head = { .method = q->method, .target = q->target };
 
-	return managing_reach(c->managing, &q->arena, &head, q->body, list);
+	return find_request_reach(c, &q->arena, &head, q->body, list);
 }
 
 /* The engine's part of an answer: the manager's turn. */
@@ -160,6 +173,8 @@ static void continue_with_manager(struct engine_calls *c, struct engine_question
 			   status ? "it is too long" : "the engine does not answer");
 	else if (netview_kind(q->method, q->target) == NETVIEW_CONTAINERS)
 		ev.request.body = netview_answer(&view, q->target, body, &status);
+	else if (netview_kind(q->method, q->target) == NETVIEW_NETWORK)
+		ev.request.body = nameview_answer(&view, body);
 	else
 		ev.request.body = body;
 	if (q->use == USE_AS_BODY && slice_has_prefix(q->asked, "/info"))
@@ -458,7 +473,7 @@ int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head
 		return 1;
 	}
 	q = new_question(id, head);
-	const struct reach r = managing_reach(c->managing, &q->arena, head, body, SLICE(""));
+	const struct reach r = find_request_reach(c, &q->arena, head, body, SLICE(""));
 
 	if (r.body.len && (r.word || r.refusal)) {
 		q->use = USE_AS_RIVALS;
@@ -581,7 +596,7 @@ int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_hea
 		ask_for_lookup(c, q, head);
 		return 1;
 	}
-	*r = managing_reach(c->managing, &q->arena, head, SLICE(""), SLICE(""));
+	*r = find_request_reach(c, &q->arena, head, SLICE(""), SLICE(""));
 	const struct passage_exec *exec = r->exec ? passage_find_exec(&c->passages, r->exec) : NULL;
 
 	if (exec)

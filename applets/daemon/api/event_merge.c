@@ -7,6 +7,7 @@
  */
 #include <string.h>
 #include "applets/daemon/api/api.h"
+#include "applets/daemon/api/nameview.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/working/working.h"
@@ -27,6 +28,7 @@ struct event_stream {
 	const char *type;	/* of the answer: one of event_types */
 	struct lines lines;	/* from the engine */
 	struct buf held;	/* lines from the manager */
+	struct buf filters;	/* the client's, as JSON */
 	struct loop_timer timer;
 };
 
@@ -101,18 +103,21 @@ static void send_held_events(struct loop_timer *t)
 	send_event_lines(s, lines);
 }
 
-static void add_engine_event(const struct event_merge *m, struct slice line, struct buf *out)
+static void add_engine_event(const struct event_stream *s, struct slice line, struct buf *out)
 {
 	struct netview view;
 	struct arena a;
 
 	arena_init(&a);
 	if (memmem(line.data, line.len, "\"network\"", strlen("\"network\""))) {
-		view = engine_calls_view(m->working, &a, 0);
+		view = engine_calls_view(s->merge->working, &a, 0);
 		line = netview_event(&view, line);
 	}
-	buf_add_slice(out, line);
-	buf_add_char(out, '\n');
+	line = nameview_event(&a, buf_slice(&s->filters), line);
+	if (line.len) {
+		buf_add_slice(out, line);
+		buf_add_char(out, '\n');
+	}
 	arena_done(&a);
 }
 
@@ -132,7 +137,7 @@ static void on_engine_events(void *context, uint64_t id, struct slice piece)
 			buf_add(&out, s->held.data, n);
 			buf_consume(&s->held, n);
 		}
-		add_engine_event(m, line, &out);
+		add_engine_event(s, line, &out);
 	}
 	send_event_lines(s, out);
 }
@@ -175,6 +180,7 @@ void event_merge_close(struct event_merge *m, uint64_t id)
 	loop_timer_clear(m->loop, &s->timer);
 	lines_done(&s->lines);
 	buf_done(&s->held);
+	buf_done(&s->filters);
 	mem_free(s);
 }
 
@@ -207,6 +213,8 @@ void event_merge_open(struct event_merge *m, const struct effect_reply *x)
 	lines_init(&s->lines);
 	buf_init(&s->held, SERVER_OUT_MAX);
 	buf_add_slice(&s->held, x->body);
+	buf_init(&s->filters, HTTP_SERVE_HIJACK_MAX);
+	buf_add_slice(&s->filters, netview_filters(&a, buf_slice(&target)));
 	map_set(&m->streams, map_id_key(&s->id), s);
 	loop_timer_set(m->loop, &s->timer, !s->has_engine ? 0 :
 		       loop_now_ms(m->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));

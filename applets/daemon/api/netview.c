@@ -2,6 +2,7 @@
  * bridge's name, a network itself by its label. */
 #include "applets/daemon/api/netview.h"
 #include <string.h>
+#include "applets/daemon/api/nameview.h"
 #include "base/id.h"
 #include "base/map.h"
 #include "codec/netmap.h"
@@ -124,14 +125,20 @@ static int copy_unless(struct json_writer *w, const struct json *member, const c
 
 /* ---- requests ---- */
 
+struct slice netview_filters(struct arena *a, struct slice target)
+{
+	struct slice text = SLICE("");
+
+	(void)http_query_find(read_view_request(a, target).query, "filters", a, &text); /* or "" */
+	return text;
+}
+
 /* Returns the object of ?filters=, or NULL. */
-static const struct json *filters_of_query(struct arena *a, struct slice query)
+static const struct json *filters_of_target(struct arena *a, struct slice target)
 {
 	const struct json *filters = NULL;
-	struct slice text;
 
-	if (http_query_find(query, "filters", a, &text) < 0 ||
-	    json_parse(a, text, &filters, NULL) < 0)
+	if (json_parse(a, netview_filters(a, target), &filters, NULL) < 0)
 		return NULL;
 	return json_type(filters) == JSON_OBJECT ? filters : NULL;
 }
@@ -242,7 +249,7 @@ struct slice netview_target(const struct netview *v, struct slice target)
 {
 	struct arena *a = v->arena;
 	struct view_request r = read_view_request(a, target);
-	const struct json *filters = filters_of_query(a, r.query);
+	const struct json *filters = filters_of_target(a, target);
 	struct slice changed = { NULL, 0 };
 
 	if (r.kind == NETVIEW_NETWORK) {
@@ -256,7 +263,10 @@ struct slice netview_target(const struct netview *v, struct slice target)
 		changed = filters_without_identity(a, filters);
 	else if (json_get(filters, "network"))
 		changed = filters_with_bridges(v, filters);
-	return changed.len ? target_with(a, &r, "filters", changed) : target;
+	changed = nameview_filters(v, r.kind, changed.len ? changed : netview_filters(a, target));
+	if (slice_equal(changed, netview_filters(a, target)))
+		return target;
+	return target_with(a, &r, "filters", changed);
 }
 
 /* ---- containers ---- */
@@ -674,7 +684,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 			    int *status)
 {
 	const struct view_request r = read_view_request(v->arena, target);
-	const struct json *filters = filters_of_query(v->arena, r.query);
+	const struct json *filters = filters_of_target(v->arena, target);
 	const struct json *root;
 	struct slice scope = { NULL, 0 };
 	struct view_text t;
@@ -708,7 +718,7 @@ struct slice netview_answer(const struct netview *v, struct slice target, struct
 	int is_whole = !t.bytes.failed;
 	struct slice text = end_view_text(v->arena, &t);
 
-	return is_whole ? text : body;
+	return nameview_answer(v, is_whole ? text : body);
 }
 
 struct slice netview_event(const struct netview *v, struct slice line)

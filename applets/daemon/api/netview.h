@@ -11,7 +11,7 @@
  *
  * A proxy takes any of a container's addresses, and the one in the ingress network is closed to it.
  * So a container with other networks shows only those. A project's container also shows its
- * service's published ports, as under Compose.
+ * service's published ports, as under Compose, and has Compose's name (nameview.h).
  */
 #ifndef SB_APPLETS_DAEMON_API_NETVIEW_H
 #define SB_APPLETS_DAEMON_API_NETVIEW_H
@@ -28,8 +28,10 @@ enum netview_kind {
 
 /* Returns what a request asks for. */
 enum netview_kind netview_kind(struct slice method, struct slice target);
+/* Returns the JSON text of the target's filters, or an empty slice. */
+struct slice netview_filters(struct arena *a, struct slice target);
 /* Returns the target of a GET for the engine. Filters that the engine would get wrong are left to
- * netview_answer. */
+ * netview_answer and nameview_event. */
 struct slice netview_target(const struct netview *v, struct slice target);
 /* For an inspection that the engine has not found: returns the target with the whole id, if the
  * client has named the start of one network's id; else an empty slice. So names come first. */

@@ -118,12 +118,12 @@ const char *managing_unpinned(const struct managing *m, struct arena *a, struct 
 }
 
 struct reach managing_reach(const struct managing *m, struct arena *a, const struct http_head *head,
-			    struct slice body, struct slice locals)
+			    struct reach_origin origin)
 {
-	if (!m->manager)
-		return (struct reach){ .refusal = NULL };
-	const struct reach_origin origin = { manager_state(m->manager), m->config->node.node_id,
-					     manager_is_ready(m->manager), body, locals };
-
+	origin.node_id = m->config->node.node_id;
+	if (m->manager) {
+		origin.state = manager_state(m->manager);
+		origin.has_leader = manager_is_ready(m->manager);
+	}
 	return reach_find(a, origin, head);
 }

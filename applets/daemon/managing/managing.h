@@ -47,9 +47,9 @@ void managing_metrics(const struct managing *m, struct metrics *out);
  * NULL. *login: the service's, until the next step, or NULL. Only on a manager. */
 const char *managing_unpinned(const struct managing *m, struct arena *a, struct slice service_id,
 			      struct slice body, const char **login);
-/* As reach_find; a worker finds nothing. */
+/* As reach_find. Fills in what the origin says about this node and its manager. */
 struct reach managing_reach(const struct managing *m, struct arena *a, const struct http_head *head,
-			    struct slice body, struct slice locals);
+			    struct reach_origin origin);
 
 /* ---- requests.c ---- */
 

@@ -1,7 +1,7 @@
 /* /containers/json with the filter is-task. The engine does not know which of its containers are
  * tasks, so it gets the other filters, and this file selects by the containers' labels.
  * A list by Compose's labels or by name shows projects as on one host: one container for each slot,
- * under Compose's name, also those of other nodes.
+ * under Compose's name, on a manager also those of other nodes.
  * Implements the containers part of private.h. */
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/reach.h"
@@ -82,6 +82,30 @@ static void write_near_container(struct call *c, struct json_writer *w, const st
 	}
 }
 
+static struct slice first_listed_name(const struct json *e)
+{
+	return json_string(json_first(json_get(e, "Names")));
+}
+
+/* Returns 1 if a list without a state omits the container, as name_in_list does. The daemon has
+ * given the slot's current container Compose's name, and all others still have the engine's. */
+static int is_beside_current(struct call *c, const struct json *list, const struct json *e)
+{
+	const char *name = project_labels_name_of_container(c->turn->arena, json_get(e, "Labels"),
+							    first_listed_name(e));
+	const int is_successor = !slice_is(json_string(json_get(e, "State")), "exited");
+
+	if (!name || (is_successor && http_query_bool(c->query, "all")))
+		return 0;
+	name = arena_printf(c->turn->arena, "/%s", name);
+	for (const struct json *o = json_first(list); o; o = json_next(o)) {
+		if (json_get(json_get(o, "Labels"), LABEL_TASK_ID) &&
+		    slice_is(first_listed_name(o), name))
+			return 1;
+	}
+	return 0;
+}
+
 static const char *far_container_state(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
@@ -139,7 +163,7 @@ static void write_far_container(struct call *c, struct json_writer *w, const str
 }
 
 /* Adds nothing with a filter that only an engine can apply. The own engine, which has sent `list`,
- * does not know Compose's names. */
+ * knows no name that a running container's service has got since. */
 static void write_far_containers(struct call *c, struct json_writer *w, const struct filters *f,
 				 const struct json *list)
 {
@@ -178,7 +202,8 @@ enum api_outcome container_tasks(struct call *c)
 
 		if (shows_projects)
 			write_near_container(c, &b.w, e);
-		else if (filters_truth(&f, "is-task", is_task))
+		else if (filters_have(&f, "is-task") ? filters_truth(&f, "is-task", is_task) :
+						       !is_beside_current(c, list, e))
 			json_write_node(&b.w, e);
 	}
 	if (shows_projects)

@@ -50,12 +50,15 @@ static void write_ipam(struct json_writer *w, const struct ipam *ipam)
 	json_close_object(w);
 }
 
-/* endpoint: as the engine lists it, or NULL. */
+/* endpoint: as the engine lists it, but with Compose's name; or NULL. */
 static void write_container(struct arena *a, struct json_writer *w, const struct task *t,
 			    const struct network_attachment *n, const struct json *endpoint)
 {
+	const char *name = json_get(endpoint, "Name") ? json_text(a, endpoint, "Name") :
+							task_name(a, t);
+
 	json_put_object(w, t->status.container_status->container_id);
-	json_put_str(w, "Name", task_is_attachment(t) ? t->service_name : task_name(a, t));
+	json_put_str(w, "Name", task_is_attachment(t) ? t->service_name : name);
 	json_put_str(w, "EndpointID", json_text(a, endpoint, "EndpointID"));
 	json_put_str(w, "MacAddress", json_text(a, endpoint, "MacAddress"));
 	json_put_str(w, "IPv4Address", n->addresses.count ? n->addresses.items[0] : "");

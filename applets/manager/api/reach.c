@@ -4,6 +4,7 @@
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/pass/current.h"
 #include "docker/docker.h"
+#include "docker/netview.h"
 #include "docker/project_labels.h"
 #include "docker/reference.h"
 #include "http/url.h"
@@ -38,9 +39,14 @@ const char *reach_container(const struct task *t)
 }
 
 struct claims {
-	const struct task *task;
+	const char *task_id, *node_id, *container; /* of the last task that claims the word */
 	int count;
 };
+
+static struct claims add_task_claim(struct claims found, const struct task *t)
+{
+	return (struct claims){ t->meta.id, t->node_id, reach_container(t), found.count + 1 };
+}
 
 static void claim_by_name(struct arena *a, const struct state *state, const struct service *s,
 			  const char *name, struct claims *found)
@@ -51,32 +57,53 @@ static void claim_by_name(struct arena *a, const struct state *state, const stru
 	     t = state_tasks_next(&it))
 		if (slice_is(slice_of(project_labels_name(a, s, t)), name) && reach_container(t) &&
 		    current_slot(state, t).with_container == t)
-			*found = (struct claims){ t, found->count + 1 };
+			*found = add_task_claim(*found, t);
 }
 
-static struct claims find_name_claims(struct arena *a, const struct state *state, const char *name)
+static struct claims find_stored_name(struct arena *a, const struct state *state, const char *name)
 {
 	const char *dot = strrchr(name, '.');
 	const struct task *t = dot ? state_task(state, dot + 1) : NULL;
-	struct claims found = { NULL, 0 };
+	struct claims found = { .count = 0 };
 
 	if (t && reach_container(t) && strcmp(task_name(a, t), name) == 0)
-		return (struct claims){ t, 1 };
+		return add_task_claim(found, t);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
 		if (project_labels_may_name(state_entry(e), name))
 			claim_by_name(a, state, state_entry(e), name, &found);
 	return found;
 }
 
+static struct claims find_own_name(struct reach_origin o, const char *name)
+{
+	const struct netview_name *own = o.names.items;
+
+	for (uint32_t i = 0; i < o.names.count; i++)
+		if (strcmp(own[i].name, name) == 0)
+			return (struct claims){ own[i].task_id, o.node_id, own[i].container, 1 };
+	return (struct claims){ .count = 0 };
+}
+
+static struct claims find_name_claims(struct arena *a, struct reach_origin o, const char *name)
+{
+	const struct claims own = find_own_name(o, name);
+
+	if (!o.state || (own.count && !o.has_leader))
+		return own;
+	const struct claims stored = find_stored_name(a, o.state, name);
+
+	return stored.count ? stored : own;
+}
+
 static struct claims find_id_claims(const struct state *state, const char *prefix)
 {
-	struct claims found = { NULL, 0 };
+	struct claims found = { .count = 0 };
 
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
 		if (slice_has_prefix(reported_container(t), prefix) && reach_container(t))
-			found = (struct claims){ t, found.count + 1 };
+			found = add_task_claim(found, t);
 	}
 	return found;
 }
@@ -121,16 +148,16 @@ static struct reach reach_for_container(struct arena *a, struct reach_origin o, 
 					struct slice path)
 {
 	const char *word = arena_str(a, slice_cut(&path, '/'));
-	struct claims found = find_name_claims(a, o.state, word);
+	struct claims found = find_name_claims(a, o, word);
 	struct reach r = { .word = word, .is_name = found.count > 0 };
 
-	if (!found.count && is_id_prefix(slice_of(word)))
+	if (!found.count && o.state && is_id_prefix(slice_of(word)))
 		found = find_id_claims(o.state, word);
 	if (!found.count)
 		return r;
-	if (is_passed_verb(path) || strcmp(found.task->node_id, o.node_id) == 0) {
+	if (o.state && (is_passed_verb(path) || strcmp(found.node_id, o.node_id) == 0)) {
 		r.action = name_container_action(a, method, path);
-		r.object_id = arena_str(a, slice_of(found.task->meta.id));
+		r.object_id = arena_str(a, slice_of(found.task_id));
 	}
 	if (!is_passed_verb(path))
 		return r;
@@ -138,9 +165,9 @@ static struct reach reach_for_container(struct arena *a, struct reach_origin o, 
 		r.refusal = arena_printf(
 			a, "%d tasks have a container %.80s: name it SERVICE.SLOT.TASK-ID",
 			found.count, word);
-	r.node_id = arena_str(a, slice_of(found.task->node_id));
-	r.target = arena_printf(a, "/containers/%s%s%.*s", reach_container(found.task),
-				path.len ? "/" : "", SLICE_ARGS(path));
+	r.node_id = arena_str(a, slice_of(found.node_id));
+	r.target = arena_printf(a, "/containers/%s%s%.*s", found.container, path.len ? "/" : "",
+				SLICE_ARGS(path));
 	r.creates_exec = slice_is(path, "exec");
 	return r;
 }
@@ -231,7 +258,7 @@ static void reach_for_creation(struct arena *a, struct reach_origin o, struct re
 	docker_open_copy(&b.w, root, (const char *const[]){ "HostConfig", NULL });
 	json_put_object(&b.w, "HostConfig");
 	for (const struct json *m = json_first(json_get(root, "HostConfig")); m; m = json_next(m)) {
-		if (slice_is(json_key(m), "Binds") || slice_is(json_key(m), "Mounts"))
+		if (o.state && (slice_is(json_key(m), "Binds") || slice_is(json_key(m), "Mounts")))
 			refuse_far_mounts(a, o, m, r);
 		json_write_key_slice(&b.w, json_key(m));
 		if (slice_is(json_key(m), "VolumesFrom") && json_type(m) == JSON_ARRAY) {
@@ -342,6 +369,10 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 	if (http_path_match(path, "/containers/{}/...", parts) ||
 	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
 		r = reach_for_container(a, o, head->method, slice_after(path, "/containers/"));
+	else if (slice_is(path, "/containers/create"))
+		reach_for_creation(a, o, &r);
+	else if (!o.state)
+		return r;
 	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
 		 http_path_match(path, "/volumes/{}", parts))
 		r = reach_for_volume(a, o, head->method, arena_str(a, path));
@@ -352,8 +383,6 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 			a, o, head->method,
 			slice_of(arena_printf(a, "%s/commit",
 					      copy_parameter(a, url.query, "container"))));
-	else if (slice_is(path, "/containers/create"))
-		reach_for_creation(a, o, &r);
 	else if (slice_is(path, "/containers/json"))
 		r.refusal = refuse_dockers_compose(a, o.state, head, url.query);
 	else if (http_path_match(path, "/exec/{}/{}", parts) && is_full_id(parts[0]))

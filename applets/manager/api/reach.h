@@ -3,6 +3,9 @@
  * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
  * and an id that two tasks claim leads nowhere.
  *
+ * Without a state, as on a worker, only Compose's names of the node's own containers lead somewhere.
+ * They also come first while a manager has no leader, because its state may be old.
+ *
  * The answer is that engine's, with its own ids of networks.
  *
  * docs/reference/api.md has the rules that users see.
@@ -30,11 +33,12 @@ struct reach {
 };
 
 struct reach_origin {
-	const struct state *state;
-	const char *node_id; /* of the manager that the client asks */
+	const struct state *state; /* NULL: the node is no manager */
+	const char *node_id; /* of the node that the client asks */
 	int has_leader; /* else the state may be too old to say where a volume is */
 	struct slice body; /* of the request, once it is read */
 	struct slice locals; /* that node's list of containers; may be empty */
+	struct list names; /* struct netview_name: those of that node's containers */
 };
 
 struct reach reach_find(struct arena *a, struct reach_origin o, const struct http_head *head);

@@ -207,6 +207,9 @@ static void adopt_container(struct worker_tasks *tasks, const struct container *
 	}
 	memcpy(t->container, c->id, strlen(c->id) + 1);
 	snprintf(t->listed_image, sizeof(t->listed_image), "%s", c->image_id);
+	snprintf(t->listed_name, sizeof(t->listed_name), "%s",
+		 c->project_name ? c->project_name : "");
+	t->listed_s = c->created_s;
 	t->listed = 1;
 	t->presence = PRESENCE_KNOWN;
 	t->is_sought = 0;

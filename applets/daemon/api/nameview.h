@@ -1,0 +1,24 @@
+/* nameview.h - shows a project's containers under Compose's names. Pure.
+ *
+ * An engine knows a task's container as SERVICE.SLOT.TASK-ID, because a slot may have several
+ * containers at once. Clients of swarmbox's socket see the slot's current container under Compose's
+ * name, and all others under the engine's. These functions translate like those of netview.h, with
+ * the same view. A request that names a container is left to applets/manager/api/reach.h.
+ *
+ * An event may be older than the view, and may come before the worker knows its container. So its
+ * name follows from its labels, and is the slot's for each of the slot's containers.
+ */
+#ifndef SB_APPLETS_DAEMON_API_NAMEVIEW_H
+#define SB_APPLETS_DAEMON_API_NAMEVIEW_H
+#include "applets/daemon/api/netview.h"
+
+/* Returns the JSON text of a client's filters, for the engine. The filter `name` of a list of
+ * containers also selects by Compose's names. The filter `container` of events is left to
+ * nameview_event. */
+struct slice nameview_filters(const struct netview *v, enum netview_kind kind,
+			      struct slice filters);
+/* Returns the inspection of a container or a network, or a list of containers, for the client. */
+struct slice nameview_answer(const struct netview *v, struct slice body);
+/* Returns a line of /events for a client with these filters, or an empty slice if they omit it. */
+struct slice nameview_event(struct arena *a, struct slice filters, struct slice line);
+#endif
