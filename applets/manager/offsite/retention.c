@@ -100,7 +100,16 @@ static int compare_newest_first(const void *left, const void *right)
 	return (a < b) - (a > b);
 }
 
-struct list retention_pin_removed(struct arena *a, const struct state *s)
+static struct list keep_newest_times(struct list times, uint32_t count_max)
+{
+	if (times.count > count_max) {
+		qsort(times.items, times.count, sizeof(int64_t), compare_newest_first);
+		times.count = count_max;
+	}
+	return times;
+}
+
+static struct list list_removed_runs(struct arena *a, const struct state *s)
 {
 	struct list times = { 0 };
 
@@ -113,10 +122,54 @@ struct list retention_pin_removed(struct arena *a, const struct state *s)
 		    !cover_services(a, s, r->name).count)
 			*(int64_t *)records_add(a, &times, sizeof(int64_t)) = last->run_at;
 	}
-	if (times.count > RETENTION_REMOVED_MAX) {
-		qsort(times.items, times.count, sizeof(int64_t), compare_newest_first);
-		times.count = RETENTION_REMOVED_MAX;
+	return keep_newest_times(times, RETENTION_REMOVED_MAX);
+}
+
+/* Returns the time of the last run with files of the volume, if later runs have none; else 0. */
+static int64_t find_run_before_emptying(const struct repository *r, const char *volume)
+{
+	int is_emptied = 0;
+
+	for (uint32_t i = r->runs.count; i-- > 0;) {
+		const struct offsite_run *run = LIST_AT(&r->runs, struct offsite_run, i);
+		const struct offsite_run_part *part = runs_find_part(run, RESTIC_VOLUME, volume);
+
+		if (!part || !runs_snapshot(r, run, part))
+			continue;
+		if (!part->is_empty)
+			return is_emptied ? run->run_at : 0;
+		is_emptied = 1;
 	}
+	return 0;
+}
+
+static struct list list_emptied_runs(struct arena *a, const struct state *s)
+{
+	struct list times = { 0 };
+
+	for (struct map_entry *e = state_first(s, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		const struct repository *r = state_entry(e);
+
+		for (uint32_t i = 0; i < r->parts.count; i++) {
+			const struct offsite_part *p = LIST_AT(&r->parts, struct offsite_part, i);
+			const int64_t run_at =
+				p->kind == RESTIC_VOLUME ? find_run_before_emptying(r, p->name) : 0;
+
+			if (run_at)
+				*(int64_t *)records_add(a, &times, sizeof(int64_t)) = run_at;
+		}
+	}
+	return keep_newest_times(times, RETENTION_EMPTIED_MAX);
+}
+
+struct list retention_pin(struct arena *a, const struct state *s)
+{
+	const struct list emptied = list_emptied_runs(a, s);
+	struct list times = list_removed_runs(a, s);
+
+	for (uint32_t i = 0; i < emptied.count; i++)
+		*(int64_t *)records_add(a, &times, sizeof(int64_t)) =
+			*LIST_AT(&emptied, int64_t, i);
 	return times;
 }
 

@@ -13,14 +13,16 @@ enum {
 	RETENTION_RULES = 6,
 	RETENTION_MAX = 400, /* of all counts: the state lists each snapshot */
 	RETENTION_REMOVED_MAX = 20, /* runs that stay only for the services of removed stacks */
+	RETENTION_EMPTIED_MAX = 20, /* likewise, for the files of volumes that have lost all */
 };
 
 /* Reads a text like OFFSITE_KEEP. 0, or ERR_INVALID with msg. */
 int retention_parse(const char *text, uint64_t counts[RETENTION_RULES], struct errmsg *msg);
 /* Reads the share of the data that a check reads, as in "5%". The same results. */
 int retention_parse_share(const char *text, uint64_t *percent, struct errmsg *msg);
-/* Returns the times, as int64_t in a, of the last runs that have found the stacks removed last. */
-struct list retention_pin_removed(struct arena *a, const struct state *s);
+/* Returns the times, as int64_t in a, of the runs that stay whatever the rules say: the last run of
+ * each of the stacks removed last, and for each emptied volume the last run with its files. */
+struct list retention_pin(struct arena *a, const struct state *s);
 /* Moves what need not stay from r->snapshots to r->expired. state: the state's repository. pinned:
  * the times of runs that stay in that repository, whatever the rules say. */
 void retention_apply(struct arena *a, struct repository *r, const struct repository *state,

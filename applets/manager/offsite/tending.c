@@ -188,7 +188,7 @@ static void expire_snapshots(struct offsite_pass *k, struct repository *r,
 			     const struct repository *state)
 {
 	retention_apply(k->arena, r, state,
-			r->plan ? retention_pin_removed(k->arena, k->state) : (struct list){ 0 });
+			r->plan ? retention_pin(k->arena, k->state) : (struct list){ 0 });
 }
 
 /* A repository that has got nothing, such as a removed stack's, would else lengthen every run. */
