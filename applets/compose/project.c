@@ -14,6 +14,8 @@
 struct search {
 	struct project *project;
 	struct map values; /* of the env files */
+	struct strings env_paths, env_texts; /* of the env files, in the order of reading */
+	struct strings texts; /* of all other files that were read */
 	struct strings files, warnings;
 	struct slice typed;
 	struct errmsg *msg;
@@ -34,22 +36,50 @@ static const char *find_project_variable(void *context, const char *name)
 	return value ? value : map_get(&s->values, slice_of(name));
 }
 
+/* Keeps a file's text for the backups. path: absolute. */
+static void keep_source_text(struct project *p, const char *path, struct slice text)
+{
+	struct arena *a = p->cli->arena;
+	struct buf encoded;
+
+	buf_init(&encoded, 2 * (size_t)YAML_TEXT_MAX);
+	base64_encode(text, &encoded);
+	p->sources = labels_with(a, &p->sources, path, arena_str(a, buf_slice(&encoded)));
+	buf_wipe(&encoded);
+}
+
+static const char *absolute_source_path(const struct project *p, const char *path)
+{
+	return path_clean(p->cli->arena, p->cli->folder(p->cli), slice_of(path));
+}
+
 static int read_project_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
-	struct project *p = ((struct search *)context)->project;
+	struct search *s = context;
+	struct project *p = s->project;
 	struct arena *a = p->cli->arena;
 	const int err = p->cli->read_file(p->cli, path, out->max, out, msg);
-	struct buf text;
 
 	if (err < 0 || out->max != YAML_TEXT_MAX) /* secrets and configs have other limits */
 		return err;
-	buf_init(&text, 2 * (size_t)YAML_TEXT_MAX);
-	base64_encode(buf_slice(out), &text);
-	p->sources =
-		labels_with(a, &p->sources, path_clean(a, p->cli->folder(p->cli), slice_of(path)),
-			    arena_str(a, buf_slice(&text)));
-	buf_wipe(&text);
+	keep_source_text(p, absolute_source_path(p, path), buf_slice(out));
+	s->texts = strings_with(a, &s->texts, arena_str(a, buf_slice(out)));
 	return 0;
+}
+
+/* A user's .env may have credentials of other programs, which must not reach the swarm. A file that
+ * is also a service's env_file is among the sources already, and stays whole. */
+static void keep_used_variables(struct search *s)
+{
+	struct project *p = s->project;
+
+	for (uint32_t i = s->env_paths.count; i-- > 0;) {
+		if (!labels_get(&p->sources, s->env_paths.items[i]))
+			keep_source_text(p, s->env_paths.items[i],
+					 dotenv_omit_unused(p->cli->arena,
+							    slice_of(s->env_texts.items[i]),
+							    &s->texts));
+	}
 }
 
 static int look_at_project_file(void *context, const char *path, struct tar_entry *out)
@@ -76,7 +106,8 @@ static int is_plain_file(const struct project *p, const char *path)
 /* Adds the variables that are not set yet. Among these files, the later one wins. */
 static int read_env_files(struct search *s, const struct strings *paths)
 {
-	struct arena *a = s->project->cli->arena;
+	struct cli *cli = s->project->cli;
+	struct arena *a = cli->arena;
 	struct map added;
 	struct buf text;
 	int err = 0;
@@ -93,9 +124,12 @@ static int read_env_files(struct search *s, const struct strings *paths)
 		};
 
 		buf_reset(&text);
-		err = read_project_file(s, file.path, &text, s->msg);
+		err = cli->read_file(cli, file.path, text.max, &text, s->msg);
 		if (err == 0)
 			err = dotenv_read(&file, buf_slice(&text), s->msg);
+		s->env_paths =
+			strings_with(a, &s->env_paths, absolute_source_path(s->project, file.path));
+		s->env_texts = strings_with(a, &s->env_texts, arena_str(a, buf_slice(&text)));
 		s->warnings = file.warnings;
 	}
 	for (struct map_entry *e = map_first(&added); e; e = map_next(e))
@@ -355,8 +389,10 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 			a, "%s%s%s", i ? p->files : "", i ? "," : "",
 			path_clean(a, p->cli->folder(p->cli), slice_of(s->files.items[i])));
 	err = stack_load(a, p->name, source, &p->stack, s->msg);
-	if (err == 0)
+	if (err == 0) {
 		list_members(p);
+		keep_used_variables(s);
+	}
 	return err;
 }
 

@@ -4,6 +4,8 @@
 #include <string.h>
 #include "base/ascii.h"
 
+#define UNUSED_NOTE " was not saved, as the project does not use it"
+
 struct reader {
 	struct dotenv *file;
 	struct slice rest;
@@ -287,4 +289,90 @@ int dotenv_read(struct dotenv *d, struct slice text, struct errmsg *msg)
 	while (err == 0 && find_env_entry(&r))
 		err = read_entry(&r);
 	return err;
+}
+
+/* ---- unused entries ---- */
+
+struct env_entry {
+	struct slice name, text; /* the text is the whole entry */
+	int is_used;
+};
+
+/* Returns struct env_entry. */
+static struct list list_env_entries(struct arena *a, struct slice text)
+{
+	const int has_mark = slice_has_prefix(text, "\xef\xbb\xbf");
+	struct errmsg ignored = { "" };
+	struct reader r = { .file = &(struct dotenv){ .arena = a, .path = "" },
+			    .rest = slice_skip(text, has_mark ? 3 : 0),
+			    .counted = text.data,
+			    .msg = &ignored };
+	struct list all = { 0 };
+	struct buf value;
+
+	buf_init(&value, text.len);
+	while (find_env_entry(&r)) {
+		struct env_entry e = { .text = r.rest };
+		const int has_value = take_entry_name(&r, &e.name);
+		const int is_quoted =
+			slice_has_prefix(r.rest, "'") || slice_has_prefix(r.rest, "\"");
+
+		if (has_value < 0 || (has_value && is_quoted && take_quoted(&r, &value) < 0))
+			break;
+		if (has_value && !is_quoted)
+			r.rest = slice_skip(r.rest, slice_find(r.rest, '\n'));
+		e.text.len -= r.rest.len;
+		all.items = arena_grow(a, all.items, all.count, sizeof(e));
+		*LIST_AT(&all, struct env_entry, all.count++) = e;
+	}
+	buf_wipe(&value);
+	return all;
+}
+
+static int is_name_byte(char c)
+{
+	return ascii_is_alnum(c) || c == '_';
+}
+
+static int has_word(const struct strings *texts, const char *word)
+{
+	for (uint32_t i = 0; *word && i < texts->count; i++) {
+		const char *text = texts->items[i];
+
+		for (const char *at = strstr(text, word); at; at = strstr(at + 1, word)) {
+			if ((at == text || !is_name_byte(at[-1])) &&
+			    !is_name_byte(at[strlen(word)]))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strings *users)
+{
+	const struct list entries = list_env_entries(a, text);
+	struct env_entry *all = entries.items;
+	struct buf out;
+
+	for (uint32_t i = entries.count; i-- > 0;) {
+		all[i].is_used = slice_has_prefix(all[i].name, "COMPOSE_") ||
+				 has_word(users, arena_str(a, all[i].name));
+		if (all[i].is_used)
+			*users = strings_with(a, users, arena_str(a, all[i].text));
+	}
+	buf_init(&out, text.len + entries.count * sizeof(UNUSED_NOTE "# \n"));
+	for (uint32_t i = 0; i < entries.count; i++) {
+		if (all[i].is_used)
+			continue;
+		const size_t before = (size_t)(all[i].text.data - text.data);
+
+		buf_add_slice(&out, (struct slice){ text.data, before });
+		text = slice_skip(text, before + all[i].text.len);
+		buf_printf(&out, "# %.*s" UNUSED_NOTE "%s", SLICE_ARGS(all[i].name),
+			   slice_has_prefix(text, "\n") ? "" : "\n");
+	}
+	buf_add_slice(&out, text);
+	text = arena_copy(a, buf_slice(&out));
+	buf_wipe(&out);
+	return text;
 }

@@ -217,6 +217,31 @@ static const char *const env_lines[][2] = {
 	{ "V=${U:?set it}", "f:1: required variable U is missing a value: set it" },
 };
 
+#define UNUSED " was not saved, as the project does not use it\n"
+
+TEST(an_env_file_keeps_only_the_entries_that_its_project_uses)
+{
+	static const char *const files[][2] = {
+		{ "# c\nV=1 # d\r\n\nCOMPOSE_FILE=a", "# c\nV=1 # d\r\n\nCOMPOSE_FILE=a" },
+		{ "V2=s\nexport AV=s\nV=1\n", "# V2" UNUSED "# AV" UNUSED "V=1\n" },
+		{ "A=1\nB=$A\nC=2\nV=${B}\nD=$C", "A=1\nB=$A\n# C" UNUSED "V=${B}\n# D" UNUSED },
+		{ "K='s\nV=s'\nV=\"a\nb\"\n", "# K" UNUSED "V=\"a\nb\"\n" },
+		{ "K=\"s\" V=1", "# K" UNUSED " V=1" },
+		{ "\xef\xbb\xbfK\nV=1", "\xef\xbb\xbf# K" UNUSED "V=1" },
+		{ "", "" },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
+		struct strings users = strings_with(&a, &(struct strings){ 0 }, "image: ${V:-x}");
+
+		CHECK_STR(arena_str(&a, dotenv_omit_unused(&a, slice_of(files[i][0]), &users)),
+			  files[i][1]);
+	}
+	arena_done(&a);
+}
+
 TEST(an_env_file_has_composes_values)
 {
 	for (size_t i = 0; i < sizeof(env_lines) / sizeof(*env_lines); i++)
