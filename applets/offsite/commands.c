@@ -4,6 +4,7 @@
 #include "applets/cli/resolve.h"
 #include "applets/offsite/restore.h"
 #include "applets/offsite/status.h"
+#include "applets/volume/outside_folders.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "model/settings.h"
@@ -97,6 +98,7 @@ static int run_offsite_enable(struct cli *cli)
 	buf_wipe(&body);
 	if (status || status_follow(cli, GOAL_TRIAL, NULL))
 		return CLI_FAILED;
+	outside_folders_tell(cli, NULL, &(struct strings){ 0 });
 	if (set.takes_over && o->rows.quiet != OPTION_YES)
 		cli_printf(cli, CLI_OUT,
 			   "This swarm has taken the destination over. In any other that saves "

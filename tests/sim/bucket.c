@@ -24,7 +24,7 @@ struct bucket {
 	uint32_t count;
 	int is_full, is_damaged, was_emptied, has_truncated_dumps, has_hanging_dumps,
 		has_failing_dumps;
-	const char *busy_volume, *image_volume, *upgraded_image;
+	const char *busy_volume, *huge_folder, *image_volume, *upgraded_image;
 	int spares_state; /* the damage is only in the other repositories */
 	struct labels failed_checks; /* repository -> "" or "failed" */
 	struct strings given_up; /* repositories */
@@ -118,6 +118,11 @@ static const struct container *find_running(const struct host *host, const char 
 	return c;
 }
 
+static int is_too_large(const struct bucket *b, const struct restic_part *part)
+{
+	return !part->is_live && slice_is(slice_of(b->huge_folder), part->name);
+}
+
 /* A dump has all volumes of its container. */
 static int read_parts(struct host *host, const struct transfer *x, struct content_copy *copy)
 {
@@ -131,6 +136,10 @@ static int read_parts(struct host *host, const struct transfer *x, struct conten
 		return ERR_NOT_FOUND;
 	if (b->busy_volume && strings_have(&x->volumes, b->busy_volume))
 		return ERR_TIMEOUT;
+	for (uint32_t i = 0; i < x->backup->parts.count; i++) {
+		if (is_too_large(b, &part[i]) && !part[i].may_be_live)
+			return ERR_FULL;
+	}
 	for (int i = 0; c && i < c->volume_count; i++)
 		contents_capture(host, contents_find(host, c->volumes[i]), copy);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
@@ -197,6 +206,10 @@ static int save_in_bucket(struct host *host, struct bucket *b, const struct tran
 	struct save *n = add_save(host->sim, b, x->backup, &copy);
 
 	report->snapshots = (struct strings){ &n->id, 1 };
+	for (uint32_t i = 0; i < x->backup->parts.count; i++) {
+		if (is_too_large(b, &parts[i]))
+			report->uncaptured = (struct strings){ &b->huge_folder, 1 };
+	}
 	for (uint32_t i = 0; i < x->volumes.count && computers_disk(host); i++) {
 		const struct memfs_tree *files = content_in_copy(&copy, x->volumes.items[i])->files;
 
@@ -410,6 +423,11 @@ int bucket_is_hanging(const struct sim *sim, const struct transfer *x)
 void bucket_make_busy(struct scenario *s, char *const *args)
 {
 	need_bucket(s)->busy_volume = arena_str(&s->arena, slice_of(args[0]));
+}
+
+void bucket_make_huge(struct scenario *s, char *const *args)
+{
+	need_bucket(s)->huge_folder = arena_str(&s->arena, slice_of(args[0]));
 }
 
 void bucket_declare_volume(struct scenario *s, char *const *args)

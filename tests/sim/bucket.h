@@ -17,6 +17,8 @@ void bucket_change_dumps(struct scenario *s, char *const *args);
 int bucket_is_hanging(const struct sim *sim, const struct transfer *x);
 /* "volume * is too busy to capture": each job with that one fails, until the step names another. */
 void bucket_make_busy(struct scenario *s, char *const *args);
+/* "folder * is too large to capture": until the step names another. */
+void bucket_make_huge(struct scenario *s, char *const *args);
 /* "all images have the VOLUME *". The second returns that path, or NULL. */
 void bucket_declare_volume(struct scenario *s, char *const *args);
 const char *bucket_image_volume(const struct sim *sim);

@@ -700,6 +700,7 @@ static const struct {
 	{ "the bucket is *", bucket_change },
 	{ "dumps are *", bucket_change_dumps },	/* whole, hanging, failing or truncated */
 	{ "volume * is too busy to capture", bucket_make_busy },
+	{ "folder * is too large to capture", bucket_make_huge },
 	{ "all images have the VOLUME *", bucket_declare_volume },
 	{ "containers of * cannot read restored files", bucket_change_format },
 	{ "the bucket shows its snapshots", bucket_show },

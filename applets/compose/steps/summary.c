@@ -5,6 +5,9 @@
 #include "applets/compose/private.h"
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
+#include "applets/volume/outside_folders.h"
+#include "model/kept.h"
+#include "model/project.h"
 
 #define ROUTES_PATH "/swarm/health?routes=1"
 #define NODE_PATH   "/info?scope=swarm"
@@ -103,6 +106,34 @@ static void print_service_addresses(const struct project *p, const struct servic
 	for (uint32_t i = 0; i < all.count; i++)
 		cli_printf(p->cli, CLI_ERR, " %s: %s\n", project_key_of(p, s),
 			   i < ADDRESSES_MAX ? all.items[i] : "...");
+}
+
+/* Most projects have no such bind, and save the requests. */
+static int has_outside_bind(const struct project *p)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+			const char *path = kept_bind_name(
+				p->cli->arena, LIST_AT(&m->container->mounts, struct mount, i));
+
+			if (path && !kept_is_within(path, p->folder) && !projects_is_own(path))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+struct strings summary_list_saved(const struct project *p)
+{
+	if (p->is_dry || !has_outside_bind(p))
+		return (struct strings){ 0 };
+	return outside_folders_list(p->cli, p->name);
+}
+
+void summary_tell_saved(const struct project *p, const struct strings *before)
+{
+	if (!p->is_dry && has_outside_bind(p))
+		outside_folders_tell(p->cli, p->name, before);
 }
 
 void summary_print(struct project *p)

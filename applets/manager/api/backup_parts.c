@@ -20,6 +20,8 @@ void backup_parts_write(struct arena *a, struct json_writer *w, const struct sta
 		json_put_str(w, "Gap", gap == GAP_FAILING ? "failing" : "named");
 	if (c->is_outside)
 		json_put_str(w, "Outside", c->part.name);
+	if (c->is_loose)
+		json_put_bool(w, "Loose", 1);
 	if (is.is_dumped)
 		json_put_bool(w, "Dumped", 1);
 	if (is.excused)

@@ -5,7 +5,7 @@
 
 /* Writes {"Title", "Repository", "SavedAt", "Bytes", "Omitted", "Err", "RepositoryErr"}; a text
  * that does not apply is empty. "Gap" ("named" or "failing"), "Outside" (the folder's path),
- * "Dumped", "Obstacle", "Excused", "Empty" and "HadFiles" are there only if they apply. */
+ * "Loose", "Dumped", "Obstacle", "Excused", "Empty" and "HadFiles" are there only if they apply. */
 void backup_parts_write(struct arena *a, struct json_writer *w, const struct state *s,
 			const struct covered *c);
 #endif

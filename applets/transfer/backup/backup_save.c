@@ -136,6 +136,36 @@ static const char *choose_shadow_folder(struct job_volumes *volumes, const char 
 	return folder;
 }
 
+/* Sets is_live of each folder that may be live and has no room for a capture. Returns their names.
+ * An upload follows the choice of its capture, which has removed the shadows of these folders. */
+static struct strings choose_live_folders(struct job_volumes *volumes, const struct transfer *x)
+{
+	struct job *job = volumes->job;
+	struct strings names = { 0 };
+	uint64_t planned_bytes = 0;
+
+	for (uint32_t i = 0; i < x->backup->parts.count; i++) {
+		struct restic_part *part = LIST_AT(&x->backup->parts, struct restic_part, i);
+		struct stat st;
+
+		if (!part->may_be_live || *part->name != '/')
+			continue;
+		if (job_check_path(job, part->name) || guests_find(job, AT_FDCWD, part->name))
+			continue;
+		if (stat(part->name, &st) < 0 || !S_ISDIR(st.st_mode))
+			continue;
+		const char *shadow = choose_shadow_folder(volumes, part->name);
+
+		if (x->backup->is_captured)
+			part->is_live = !shadow_is_whole(job, shadow);
+		else
+			part->is_live = !shadow_has_room(job, shadow, part->name, &planned_bytes);
+		if (part->is_live)
+			names = strings_with(&job->arena, &names, part->name);
+	}
+	return names;
+}
+
 /* A single file has a moment of its own. Its writers are frozen only if it changes meanwhile. */
 static void capture_single_file(struct capture *capture, struct transfer *x, const char *path,
 				const char *to)
@@ -350,6 +380,7 @@ static struct labels read_parts(struct capture *capture, struct transfer *x, con
 	struct labels mounts = { 0 };
 
 	capture->volumes->items = arena_array(a, parts->count, sizeof(*capture->volumes->items));
+	report->uncaptured = choose_live_folders(capture->volumes, x);
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 		const char *file = folder ?
@@ -487,6 +518,7 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 	report.empty = read.empty;
 	report.unmounted = read.unmounted;
 	report.doubts = read.doubts;
+	report.uncaptured = read.uncaptured;
 	report.upload_ms = clock_now_ms() - read_ms;
 	for (uint32_t i = 0; i < order->parts.count; i++) {
 		const struct restic_part *part = LIST_AT(&order->parts, struct restic_part, i);

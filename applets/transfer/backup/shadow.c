@@ -2,11 +2,14 @@
 #include "applets/transfer/backup/shadow.h"
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "applets/transfer/capture/shadow_pool.h"
 #include "applets/transfer/format/outline.h"
+#include "applets/transfer/job/measure.h"
+#include "applets/transfer/job/room.h"
 #include "applets/transfer/job/selinux.h"
 #include "applets/transfer/restore/mirror.h"
 #include "base/bytes.h"
@@ -32,6 +35,57 @@ const char *shadow_keep(struct job *job, const char *kind, const char *name)
 		job_fail(err, "%s", why.text);
 	job_check(utimensat(AT_FDCWD, folder, (struct timespec[]){ until, until }, 0), folder);
 	return folder;
+}
+
+int shadow_is_whole(struct job *job, const char *folder)
+{
+	return access(arena_printf(&job->arena, "%s/" STORED_COPY, folder), F_OK) == 0;
+}
+
+struct reflink_trial {
+	struct job *job;
+	int shadow_fd;
+	int has_worked;
+};
+
+/* Ends the walk at the first file with content. */
+static int try_reflink(void *context, const struct dir_entry *e)
+{
+	struct reflink_trial *trial = context;
+
+	if (guests_find(trial->job, e->folder_fd, e->name))
+		return DIR_SKIP;
+	if (e->error || !S_ISREG(e->st.st_mode) || !e->st.st_size)
+		return 0;
+	const int from = openat(e->folder_fd, e->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+	const int to = openat(trial->shadow_fd, ".", O_WRONLY | O_TMPFILE, 0600);
+
+	trial->has_worked = from >= 0 && to >= 0 && ioctl(to, SHADOW_POOL_REFLINK, from) == 0;
+	if (from >= 0)
+		close(from);
+	if (to >= 0)
+		close(to);
+	return 1;
+}
+
+int shadow_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes)
+{
+	const int fd = job_check(open(folder, O_RDONLY | O_DIRECTORY), folder);
+	const uint64_t left_bytes = room_left(job, fd);
+	struct reflink_trial trial = { job, fd, .has_worked = 0 };
+
+	(void)dir_walk(root, DIR_FOLLOW_TOP, try_reflink, &trial); /* the trial has the result */
+	close(fd);
+	if (trial.has_worked || left_bytes == UINT64_MAX)
+		return 1;
+	const uint64_t needed_bytes = measure_bytes(job, root);
+	const uint64_t present_bytes = measure_bytes(job, folder);
+
+	if (2 * needed_bytes + *planned_bytes > left_bytes + present_bytes)
+		return 0;
+	if (needed_bytes > present_bytes)
+		*planned_bytes += needed_bytes - present_bytes;
+	return 1;
 }
 
 /* The lock lasts until the job ends. */

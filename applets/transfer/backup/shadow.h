@@ -19,6 +19,12 @@
 /* Returns DATA/copies/KIND.ID, with the folder `own` in it. The daemon removes it eight days after
  * this call, with the folders to which it has links. */
 const char *shadow_keep(struct job *job, const char *kind, const char *name);
+/* Returns 1 if the last capture has left a whole shadow in that folder. */
+int shadow_is_whole(struct job *job, const char *folder);
+/* Returns 1 if a shadow of the tree at `root` needs no room, or at most half of what the disk has
+ * for it: the rest is for the host's other data. folder: the shadow's, which must exist.
+ * planned_bytes: what earlier shadows of the job will add to that disk; it grows by this shadow. */
+int shadow_has_room(struct job *job, const char *folder, const char *root, uint64_t *planned_bytes);
 /* Makes the shadows of the order's volumes. folders: one for each, which may be missing. */
 void shadow_volumes(struct capture *capture, const char *const *folders,
 		    const struct capture_pause *pause);

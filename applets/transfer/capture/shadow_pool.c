@@ -11,8 +11,6 @@
 #include "base/bytes.h"
 #include "io/clock.h"
 
-#define REFLINK _IOW(0x94, 9, int) /* FICLONE of ioctl_ficlone(2) */
-
 enum { MEGABYTE = 1000000, XATTR_NAMES_MAX = 64 << 10 };
 
 int shadow_pool(struct capture *capture, struct slice volume)
@@ -89,7 +87,7 @@ void shadow_pool_file(struct capture *capture, int pool, struct source_reader *r
 	}
 	if (lseek(fd, 0, SEEK_END) > f->st.st_size) /* a reflink shortens no file */
 		job_check(ftruncate(fd, f->st.st_size), f->name);
-	if (ioctl(fd, REFLINK, r->fd) == 0)
+	if (ioctl(fd, SHADOW_POOL_REFLINK, r->fd) == 0)
 		close(r->fd);
 	else
 		update_pool_file(capture, fd, r, (uint64_t)lseek(fd, 0, SEEK_END));

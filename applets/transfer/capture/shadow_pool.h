@@ -5,6 +5,8 @@
 #include "applets/transfer/capture/source.h"
 #include "applets/transfer/job/stored.h"
 
+#define SHADOW_POOL_REFLINK _IOW(0x94, 9, int) /* FICLONE of ioctl_ficlone(2) */
+
 struct capture;
 
 struct shadow {

@@ -1,0 +1,110 @@
+/* Implements outside_folders.h. A node measures a folder only once it has a task for it. */
+#include "applets/volume/outside_folders.h"
+#include "applets/cli/node_volumes.h"
+#include "applets/cli/waiting.h"
+#include "applets/volume/show.h"
+#include "model/settings.h"
+
+enum { MEASURE_MS = 15000 };
+
+struct outside_folder {
+	const char *path;
+	int is_awaited; /* its node may still report its size */
+	const char *size; /* with its host; NULL: not known */
+};
+
+struct outside_folders {
+	struct cli *cli;
+	struct outside_folder *items;
+	uint32_t count;
+};
+
+static struct outside_folders fetch_saved_folders(struct cli *cli, const char *stack)
+{
+	struct arena *a = cli->arena;
+	const char *repository = stack ? arena_printf(a, "stack-%s", stack) : NULL;
+	struct outside_folders all = { .cli = cli };
+	struct errmsg ignored = { "" };
+	const struct json *status = NULL;
+
+	if (cli_get(cli, a, "/swarm/offsite", &status, &ignored) < 0)
+		return all;
+	if (!json_is_true(json_get(json_get(status, "Plan"), "On")))
+		return all;
+	for (const struct json *p = json_first(json_get(status, "Parts")); p; p = json_next(p)) {
+		if (!json_get(p, "Outside") || json_string(json_get(p, "Omitted")).len)
+			continue;
+		if (repository && !slice_is(json_string(json_get(p, "Repository")), repository))
+			continue;
+		all.items = arena_grow(a, all.items, all.count, sizeof(*all.items));
+		all.items[all.count++] =
+			(struct outside_folder){ .path = json_text(a, p, "Outside"),
+						 .is_awaited = !json_get(p, "Loose") };
+	}
+	return all;
+}
+
+struct strings outside_folders_list(struct cli *cli, const char *stack)
+{
+	const struct outside_folders all = fetch_saved_folders(cli, stack);
+	struct strings paths = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++)
+		paths = strings_with(cli->arena, &paths, all.items[i].path);
+	return paths;
+}
+
+static void ask_for_size(struct cli *cli, struct arena *a, struct outside_folder *folder)
+{
+	const char *path =
+		cli_path(a, "/swarm/volumes/%s?measure=1", node_volumes_ref(cli, a, folder->path));
+	struct errmsg ignored = { "" };
+	const struct json *v = NULL;
+	uint64_t bytes = 0;
+
+	if (cli_get(cli, a, path, &v, &ignored) < 0)
+		return;
+	const struct json *home = node_volumes_holder(v, json_text(a, v, "NodeID"));
+
+	if (json_to_u64(json_get(home, "Bytes"), &bytes) == 0)
+		folder->size = arena_printf(cli->arena, "%s on %s", show_size(a, bytes),
+					    json_text(a, v, "Host"));
+	else if (json_get(v, "File"))
+		folder->size = arena_printf(cli->arena, "a file on %s", json_text(a, v, "Host"));
+	folder->is_awaited = !folder->size;
+}
+
+static int look_at_sizes(void *context, struct arena *a, struct errmsg *msg)
+{
+	const struct outside_folders *all = context;
+	int is_waiting = 0;
+
+	(void)msg;
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (all->items[i].is_awaited)
+			ask_for_size(all->cli, a, &all->items[i]);
+		is_waiting |= all->items[i].is_awaited;
+	}
+	return !is_waiting;
+}
+
+void outside_folders_tell(struct cli *cli, const char *stack, const struct strings *known)
+{
+	const struct outside_folders all = fetch_saved_folders(cli, stack);
+	struct outside_folders added = { cli, .items = all.items };
+	const struct waiting loop = { cli, look_at_sizes, &added, .limit_ms = MEASURE_MS };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!strings_have(known, all.items[i].path))
+			added.items[added.count++] = all.items[i];
+	}
+	(void)waiting_run(&loop, &(struct errmsg){ "" }); /* a size may stay unknown */
+	for (uint32_t i = 0; i < added.count; i++) {
+		const struct outside_folder *folder = &added.items[i];
+
+		cli_printf(cli, CLI_ERR,
+			   "Backups include %s (%s), unless the label " BACKUP_EXCLUDE_LABEL
+			   " names it.\n",
+			   folder->path, folder->size ? folder->size : "not measured");
+	}
+}
