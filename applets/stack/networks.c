@@ -252,7 +252,9 @@ static void label_users_of_open(struct loader *l, const char *network)
 
 		all = all ? arena_printf(l->arena, "%s,%s", all, network) : network;
 		for (uint32_t k = 0; k < targets->count; k++) {
-			if (strcmp(LIST_AT(targets, struct network_target, k)->target, network) == 0)
+			const struct network_target *t = LIST_AT(targets, struct network_target, k);
+
+			if (strcmp(t->target, network) == 0)
 				s->labels = labels_with(l->arena, &s->labels,
 							PROJECT_ATTACHABLE_LABEL, all);
 		}

@@ -130,6 +130,13 @@ static void learn_engine_versions(struct engine_calls *c, struct arena *a, int s
 									      v.is_podman });
 }
 
+/* Spares most requests the list of names. */
+static int may_name_container(struct slice target)
+{
+	return memmem(target.data, target.len, "container", strlen("container")) ||
+	       memmem(target.data, target.len, "connect", strlen("connect"));
+}
+
 /* locals: as in struct reach_origin. */
 static struct reach find_request_reach(struct engine_calls *c, struct arena *a,
 				       const struct http_head *head, struct slice body,
@@ -137,7 +144,7 @@ static struct reach find_request_reach(struct engine_calls *c, struct arena *a,
 {
 	struct reach_origin origin = { .body = body, .locals = locals };
 
-	if (memmem(head->target.data, head->target.len, "containers", strlen("containers")))
+	if (may_name_container(head->target))
 		origin.names = engine_calls_view(c->working, a, 0).names;
 	return managing_reach(c->managing, a, head, origin);
 }

@@ -95,6 +95,32 @@ static struct slice add_matching_tasks(const struct netview *v, struct slice fil
 	return end_renamed(v->arena, &text, filters);
 }
 
+/* For the filters `before` and `since`, which take one container each. */
+static struct slice replace_name_by_id(const struct netview *v, struct slice filters,
+				       const char *key)
+{
+	const struct netview_name *names = v->names.items;
+	const struct json *root = parse_or_null(v->arena, filters);
+	const struct json *filter = json_get(root, key);
+	struct renamed text;
+
+	for (uint32_t i = 0; json_first(filter) && i < v->names.count; i++) {
+		if (!slice_is(read_filter_value(filter, json_first(filter)), names[i].name))
+			continue;
+		docker_open_copy(begin_renamed(&text), root, (const char *const[]){ key, NULL });
+		json_write_key(&text.w, key);
+		(json_type(filter) == JSON_ARRAY ? json_open_array : json_open_object)(&text.w);
+		if (json_type(filter) == JSON_ARRAY)
+			json_write_str(&text.w, names[i].container);
+		else
+			json_put_bool(&text.w, names[i].container, 1);
+		(json_type(filter) == JSON_ARRAY ? json_close_array : json_close_object)(&text.w);
+		json_close_object(&text.w);
+		return end_renamed(v->arena, &text, filters);
+	}
+	return filters;
+}
+
 /* Returns Compose's name of the container with that id, or NULL. */
 static const char *find_shown_name(const struct netview *v, struct slice container)
 {
@@ -235,7 +261,10 @@ struct slice nameview_event(struct arena *a, struct slice filters, struct slice 
 
 struct slice nameview_filters(const struct netview *v, enum netview_kind kind, struct slice filters)
 {
-	if (kind == NETVIEW_CONTAINERS)
+	if (kind == NETVIEW_CONTAINERS) {
+		filters = replace_name_by_id(v, filters, "before");
+		filters = replace_name_by_id(v, filters, "since");
 		return add_matching_tasks(v, filters);
+	}
 	return kind == NETVIEW_EVENTS ? drop_container_filter(v->arena, filters) : filters;
 }

@@ -108,7 +108,8 @@ static struct claims find_id_claims(const struct state *state, const char *prefi
 	return found;
 }
 
-/* The managers own a container's name and settings. "": its removal. */
+/* Returns 1 for the requests that also go to another node: the managers own a container's name and
+ * settings. "": its removal. */
 static int is_passed_verb(struct slice verb)
 {
 	static const char *const verbs[] = { "",       "archive", "attach", "changes", "exec",
@@ -155,12 +156,12 @@ static struct reach reach_for_container(struct arena *a, struct reach_origin o, 
 		found = find_id_claims(o.state, word);
 	if (!found.count)
 		return r;
-	if (o.state && (is_passed_verb(path) || strcmp(found.node_id, o.node_id) == 0)) {
+	if (!is_passed_verb(path) && strcmp(found.node_id, o.node_id) != 0)
+		return r;
+	if (o.state) {
 		r.action = name_container_action(a, method, path);
 		r.object_id = arena_str(a, slice_of(found.task_id));
 	}
-	if (!is_passed_verb(path))
-		return r;
 	if (found.count > 1)
 		r.refusal = arena_printf(
 			a, "%d tasks have a container %.80s: name it SERVICE.SLOT.TASK-ID",
@@ -278,6 +279,25 @@ static void reach_for_creation(struct arena *a, struct reach_origin o, struct re
 	buf_done(&b.text);
 }
 
+/* For the requests that connect a container to a network, or disconnect it. */
+static void reach_for_connection(struct arena *a, struct reach_origin o, struct reach *r)
+{
+	const struct json *root = NULL;
+	struct body b;
+
+	(void)json_parse(a, o.body, &root, NULL); /* else the engine refuses it */
+	const struct slice word = json_string(json_get(root, "Container"));
+
+	if (!word.len || !find_own_name(o, arena_str(a, word)).count)
+		return;
+	body_begin(&b);
+	docker_open_copy(&b.w, root, (const char *const[]){ "Container", NULL });
+	json_put_str(&b.w, "Container", with_tasks_id(a, o, "", word, r));
+	json_close_object(&b.w);
+	r->body = arena_copy(a, buf_slice(&b.text));
+	buf_done(&b.text);
+}
+
 /* Each command of Docker's Compose lists its project's containers before it changes one. */
 static const char *refuse_dockers_compose(struct arena *a, const struct state *state,
 					  const struct http_head *head, struct slice query)
@@ -321,6 +341,31 @@ static const char *copy_parameter(struct arena *a, struct slice query, const cha
 
 	(void)http_query_find(query, name, a, &value); /* else it is empty */
 	return arena_str(a, value);
+}
+
+/* Replaces the container in the query, if the request goes to a task's container. */
+static struct reach reach_for_commit(struct arena *a, struct reach_origin o, struct slice method,
+				     struct slice *query)
+{
+	const char *word = copy_parameter(a, *query, "container");
+	struct reach r =
+		reach_for_container(a, o, method, slice_of(arena_printf(a, "%s/commit", word)));
+
+	if (!r.target)
+		return r;
+	struct slice path = slice_after(slice_of(r.target), "/containers/");
+	const struct slice id = slice_cut(&path, '/');
+	const char *changed = arena_printf(a, "container=%.*s", SLICE_ARGS(id));
+
+	while (query->len) {
+		const struct slice parameter = slice_cut(query, '&');
+
+		if (!slice_has_prefix(parameter, "container="))
+			changed = arena_printf(a, "%s&%.*s", changed, SLICE_ARGS(parameter));
+	}
+	*query = slice_of(changed);
+	r.target = "/commit";
+	return r;
 }
 
 /* A client learns nothing of a node's other containers. */
@@ -371,6 +416,11 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 		r = reach_for_container(a, o, head->method, slice_after(path, "/containers/"));
 	else if (slice_is(path, "/containers/create"))
 		reach_for_creation(a, o, &r);
+	else if (http_path_match(path, "/networks/{}/connect", parts) ||
+		 http_path_match(path, "/networks/{}/disconnect", parts))
+		reach_for_connection(a, o, &r);
+	else if (slice_is(path, "/commit"))
+		r = reach_for_commit(a, o, head->method, &url.query);
 	else if (!o.state)
 		return r;
 	else if ((slice_is(head->method, "GET") || slice_is(head->method, "DELETE")) &&
@@ -378,11 +428,6 @@ struct reach reach_find(struct arena *a, struct reach_origin o, const struct htt
 		r = reach_for_volume(a, o, head->method, arena_str(a, path));
 	else if (slice_is(path, "/volumes/prune") && slice_is(head->method, "POST"))
 		r.action = "volume prune";
-	else if (slice_is(path, "/commit"))
-		r = reach_for_container(
-			a, o, head->method,
-			slice_of(arena_printf(a, "%s/commit",
-					      copy_parameter(a, url.query, "container"))));
 	else if (slice_is(path, "/containers/json"))
 		r.refusal = refuse_dockers_compose(a, o.state, head, url.query);
 	else if (http_path_match(path, "/exec/{}/{}", parts) && is_full_id(parts[0]))

@@ -3,8 +3,8 @@
  * A node reports its containers' ids itself. So only well-formed ids count, names come before ids,
  * and an id that two tasks claim leads nowhere.
  *
- * Without a state, as on a worker, only Compose's names of the node's own containers lead somewhere.
- * They also come first while a manager has no leader, because its state may be old.
+ * A worker has no state, and knows only Compose's names of its own containers. These names also
+ * come first while a manager has no leader, because its state may be old.
  *
  * The answer is that engine's, with its own ids of networks.
  *
@@ -29,11 +29,11 @@ struct reach {
 	/* For the audit log: a task's or volume's id, and what is done to it; or NULL. */
 	const char *object_id, *action;
 	const struct volume *volume; /* to inspect or remove, or NULL; borrowed from the state */
-	struct slice body; /* of a new container, with ids in place of tasks' names */
+	struct slice body; /* of `create` or `connect`, with ids in place of tasks' names */
 };
 
 struct reach_origin {
-	const struct state *state; /* NULL: the node is no manager */
+	const struct state *state; /* NULL on a worker */
 	const char *node_id; /* of the node that the client asks */
 	int has_leader; /* else the state may be too old to say where a volume is */
 	struct slice body; /* of the request, once it is read */

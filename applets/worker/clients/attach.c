@@ -69,6 +69,7 @@ struct attach_request {
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
+	struct docker_request relay;	/* a rewritten request to connect, for a local network */
 	int splits;			/* the engine cannot get the request as it is */
 	struct list later;		/* from container_split_request, not yet connected */
 	const char *created;		/* the container's id, while it gets these networks */
@@ -185,17 +186,20 @@ static const char *name_in_engine(const struct attach_requests *attach, struct s
 	return NULL;
 }
 
-/* Reads a request to disconnect a container, if the engine has another name for the network. */
+/* Reads a request to disconnect a container, if the engine has another name for the network or for
+ * the container. */
 static void read_leave(struct attach_requests *attach, struct attach_request *r,
-		       struct slice network, struct slice body)
+		       struct slice network, const struct event_request *ev)
 {
 	const char *name = name_in_engine(attach, network);
 
+	if (!name && slice_equal(ev->type, NETVIEW_REWRITTEN))
+		name = arena_str(&r->arena, network);
 	if (!name)
 		return;
 	r->leave = docker_request(&r->arena, "POST", ATTACH_MS, "/networks/%s/disconnect",
 				  docker_escape(&r->arena, name));
-	r->leave.body = arena_copy(&r->arena, body);
+	r->leave.body = arena_copy(&r->arena, ev->body);
 	r->container = r->name = "";
 }
 
@@ -227,7 +231,7 @@ static void read_attach(struct attach_requests *attach, struct attach_request *r
 	const struct json *ends;
 
 	if (match_attach(a, ev->method, ev->target, &query, &network) == disconnects) {
-		read_leave(attach, r, network, ev->body);
+		read_leave(attach, r, network, ev);
 		return;
 	}
 	r->query = arena_copy(a, query);
@@ -235,6 +239,11 @@ static void read_attach(struct attach_requests *attach, struct attach_request *r
 		return;		/* the engine refuses it */
 	if (network.len) {
 		r->container = json_text(a, r->body, "Container");
+		if (slice_equal(ev->type, NETVIEW_REWRITTEN)) {
+			r->relay = docker_request(a, "POST", ATTACH_MS, "/networks/%s/connect",
+						  arena_str(a, network));
+			r->relay.body = arena_copy(a, ev->body);
+		}
 		if (*r->container && http_url_decode(a, network, &network) == 0)
 			want_attach(r, arena_str(a, network));
 		return;
@@ -266,7 +275,7 @@ void attach_take(struct attach_requests *attach, const struct event_request *ev)
 	attach->first = r;
 	read_attach(attach, r, ev);
 	r->wanted.items = arena_array(&r->arena, r->named.count, sizeof(char *));
-	if (!r->named.count && !r->leave.method && !r->splits && !r->project)
+	if (!r->named.count && !r->leave.method && !r->relay.method && !r->splits && !r->project)
 		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
 	else if (waiting >= WAITING_MAX)
 		refuse_attach(attach, r, 503, "too many containers wait for an address: try again");
@@ -519,6 +528,11 @@ static void run_attach(struct attach_requests *attach, struct attach_request *r)
 	worker_retry_at(attach->step, r->end_ms);
 	if (attach->engine->state != ENGINE_UP)
 		return;
+	if (!r->named.count && r->relay.method) {
+		r->name = "";	/* the answer is the client's */
+		ask_attach(attach, r, r->relay);
+		return;
+	}
 	if (r->leave.method)
 		ask_attach(attach, r, r->leave);
 	else if (!r->named.count && (r->splits || r->project))

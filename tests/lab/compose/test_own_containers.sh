@@ -43,6 +43,11 @@ restarts_in_events() {
 			--format '{{.Actor.Attributes.name}}'
 }
 copies_both_ways() { rm -f back && "$@" cp compose.yaml shop-db:/f && "$@" cp shop-db:/f back && cmp compose.yaml back; }
+visits_local_network() {
+	"$@" network create local && "$@" network connect local shop-db &&
+		has '"Name": "shop-db"' "$@" network inspect local &&
+		"$@" network disconnect local shop-db && "$@" network rm local
+}
 all="shop-cron-1 shop-db shop-web-1 shop-web-2"
 
 # knows_names TITLE HOST DOCKER...: the same expectations hold for Docker's Compose and for ours.
@@ -61,6 +66,10 @@ knows_names() {
 	check "  a network's containers" has '"Name": "shop-db"' "$@" network inspect shop_back
 	check "  a task's own socket" has '"Name":"/shop-db"' asked_by_cron "$@" /containers/shop-db/json
 	check "  another container's namespace" has 'sleep 9999' "$@" run --rm --pid container:shop-db lab/box ps
+	check "  update" "$@" update --cpu-shares 512 shop-db
+	check "  commit" has '^sha256:' "$@" commit shop-web-1
+	check "  network connect and disconnect" visits_local_network "$@"
+	check "  ps before a container" "$@" ps -f before=shop-db
 	check "  a wrong name" fails '[Nn]o such container' "$@" exec shop-web-3 true
 	check "  restart and events" is shop-db restarts_in_events "$@"
 	check "  exec after that" eventually 10 "$@" exec shop-db true

@@ -89,6 +89,14 @@ TEST(without_assignments_the_running_container_has_the_name_or_else_the_newest)
 	CHECK_STR(reach_at_worker(exited, exited, LOGS), "/containers/c2/logs");
 }
 
+TEST(a_name_also_leads_to_the_container_in_a_commit_and_an_update)
+{
+	CHECK_STR(reach_at_worker(RETIRED, SERVING, "/v1.44/commit?repo=a&container=shop-db-1"),
+		  "/v1.44/commit?container=c2&repo=a");
+	CHECK_STR(reach_at_worker(RETIRED, SERVING, "/containers/shop-db-1/update"),
+		  "/containers/c2/update");
+}
+
 TEST(a_worker_reaches_nothing_but_its_own_containers)
 {
 	CHECK_STR(reach_at_worker(RETIRED, SERVING, "/containers/shop-db-2/logs"), "");
