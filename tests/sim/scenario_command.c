@@ -533,6 +533,8 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 	arena_init(&a);
 	if (shell->computer)
 		computers_equip(shell->computer, &cli, &edge);
+	if (applet && strcmp(applet->name, "upgrade") == 0)	/* no computer has binaries */
+		cli.read_file = read_named_file;
 	if (applet && applet->commands == compose_commands)
 		first = skip_front_options(shell, &cli, words, count);
 	else

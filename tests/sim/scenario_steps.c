@@ -14,6 +14,7 @@
 #include "paths.h"
 #include "run_steps.h"
 #include "scenario.h"
+#include "traffic/calls.h"
 #include "transfers.h"
 #include "versions.h"
 #include "container_steps.h"
@@ -729,6 +730,7 @@ static const struct {
 	{ "* closes the * path", paths_close },	/* plain or tunnel */
 	{ "* opens all paths", paths_open },
 	{ "the machines show their paths", paths_show },
+	{ "* calls *", calls_show },
 	{ "* shows its store", autonomous_show },
 	{ "the store of * is damaged", autonomous_damage },
 	{ "* shows its ports and problems", autonomous_show_ports },
