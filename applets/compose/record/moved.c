@@ -14,6 +14,7 @@
 enum {
 	REPORT_WAIT_MS = 90000, /* a node may have to measure large volumes first */
 	REPORT_PAUSE_MS = 250,
+	LIVE_MOVE_S = 300, /* from a running project's move to another disk until its `up` */
 	EMPTY_LOOKS = 8, /* the managers store a report a moment after they have its sizes */
 };
 
@@ -45,25 +46,31 @@ static const struct place *find_left_place(const struct record *r, const char *k
 		       NULL;
 }
 
-/* Returns when the project's containers last ran, in Unix ns; INT64_MAX if one of them still runs,
- * or after `down`. */
+/* Returns until when the task has surely used the old folder, in Unix ns. A container outlives the
+ * move of its folder, so its last minutes do not count. */
+static int64_t find_task_use_ns(const struct project *p, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+	const int64_t recent_ns = p->cli->wall_ns(p->cli) - LIVE_MOVE_S * SECOND_NS;
+
+	if (!task_is_active(t) || !doing_is_up(t))
+		return run && run->ended_at ? run->ended_at : t->status.timestamp;
+	return run && run->started_at > recent_ns ? run->started_at : recent_ns;
+}
+
+/* Returns the same for the project; INT64_MAX if that is not known, as after `down`. */
 static int64_t find_last_use_ns(const struct project *p)
 {
-	struct errmsg ignored = { "" }; /* then it is not known */
+	struct errmsg ignored = { "" };
 	struct list tasks = { 0 };
 	int64_t last_ns = 0;
 
 	if (project_tasks(p, p->cli->arena, TASKS_ALL, &tasks, &ignored) < 0)
 		return INT64_MAX;
 	for (uint32_t i = 0; i < tasks.count; i++) {
-		const struct task *t = LIST_AT(&tasks, struct task, i);
-		const int64_t ended_ns = t->status.run && t->status.run->ended_at ?
-						 t->status.run->ended_at :
-						 t->status.timestamp;
+		const int64_t ns = find_task_use_ns(p, LIST_AT(&tasks, struct task, i));
 
-		if (task_is_active(t) && doing_is_up(t))
-			return INT64_MAX;
-		last_ns = ended_ns > last_ns ? ended_ns : last_ns;
+		last_ns = ns > last_ns ? ns : last_ns;
 	}
 	return last_ns ? last_ns : INT64_MAX;
 }
