@@ -36,9 +36,12 @@ def predict(step, theirs, unchanged, without=None):
 
 
 # A longer outage would have moved it to another host: its length must not decide whether it runs.
+# Only `once` has an explicit restart: "no".
 @difference("a container that ended with its engine or host starts again", "restart-engine|reboot")
 def _(facts, unchanged):
     for (replica, aspect), state in list(facts.items()):
+        if replica == "once-1":
+            continue
         if aspect == "state" and state.startswith("exited") and (replica, "/root") in unchanged:
             service = replica.split("-")[0]
             facts.update({k: v for k, v in unchanged.items() if k[0] == replica or v == service})

@@ -48,6 +48,7 @@ OPTIONAL = {
     "built": server("built", image="$REGISTRY/built:$SIDE", build="context"),
     "gone": {"image": "$REGISTRY/gone"},
     "brief": {"image": "lab/box", "command": ["sh", "-c", "sleep 15; exit 4"]},
+    "once": server("once", restart="no"),
     "extra": server("extra", restart="always", ports=["8083:80"]),
     "slow": server("slow", healthcheck={**CHECK, "interval": "24h"}, ports=["8084:80"]),
 }

@@ -49,13 +49,23 @@ for by in "${builders[@]}"; do
 	[[ $by = classic || $by = manager ]] || check "  builds for another platform" eval '$by build && is linux/s390x platform'
 	project 'network: host' 'FROM lab/box' 'RUN exit 7'
 	check "  a failure is on standard error" has '(code|status):? 7' exits '[17]' errors "$by" build
+	echo "services: {web: {platform: $own, build: {context: ., platforms: [linux/s390x]}}}" >compose.yaml
+	echo 'FROM lab/box' >Dockerfile
+	check "  platforms must have the service's" has platform exits 1 errors "$by" build
+	project "network: none, platforms: [$own, linux/s390x]" 'FROM lab/box' 'RUN true'
+	check "  a platform that cannot be built fails the build" exits '[17]' "$by" build
+	project 'network: none, provenance: mode=nonsense' 'FROM lab/box'
+	[[ $by = classic || $by = manager ]] || check "  so does a wrong attestation" exits '[17]' "$by" build
 	[ "$by" != theirs ] || continue
-	project "network: host, platforms: [$own, linux/s390x], sbom: true, provenance: mode=max, privileged: true,
-		no_cache_filter: [one]" 'FROM lab/box AS one' "RUN echo $by >/result"
-	check "  what the builder cannot do is named" has 'warning: .* without .*sbom' "$by" build
-	check "  and fails no build" gives "$by" true
+	if [[ $by = classic || $by = manager ]]; then
+		project 'privileged: true' 'FROM lab/box'
+		check "  and a privilege without BuildKit" has 'privileged build needs BuildKit' exits 1 errors "$by" build
+		project "network: host, sbom: true, provenance: mode=max, no_cache_filter: [one]" 'FROM lab/box AS one' "RUN echo $by >/result"
+		check "  what Compose ignores there is named" has 'warning: .* without .*sbom' "$by" build
+		check "  and fails no build" gives "$by" true
+	fi
 	project 'network: host, ulimits: {nofile: {soft: 9, hard: 8}}' 'FROM lab/box' 'RUN true'
-	check "  but a limit that it cannot set does" exits 1 "$by" build
+	check "  a limit that it cannot set fails the build" exits 1 "$by" build
 done
 [[ ${ENGINE:-} != podman* ]] || lab_end
 
@@ -90,11 +100,14 @@ END
 done
 
 project 'network: none, provenance: true, platforms: [linux/s390x]' 'FROM lab/box' 'RUN echo runs >/result'
-check "up builds for the manager" has "without platforms: they lack the manager's" ours up -d --build
+check "up refuses a platform that the manager does not run" has 'does not run linux/s390x' exits 1 errors ours up -d --build
+sed -i "s,linux/s390x,&\, $own," compose.yaml
+check "  and builds the manager's among several" ours up -d --build
 check "  and an unchanged build keeps the container" is "$(output ours ps -q)" eval 'errors ours up -d --build >../said && ours ps -q'
 project 'platforms: [linux/s390x]' 'FROM scratch' 'COPY busybox /sleep' 'CMD ["/sleep", "600"]'
 cp "$(command -v busybox)" .
 check "build leaves an image for another processor" eval 'ours build && is linux/s390x platform'
+sed -i "s,linux/s390x,&\, $own," compose.yaml
 check "  and up builds one that runs" eval 'ours up -d --wait && is "$own" platform'
 project 'network: none, privileged: true' 'FROM lab/box'
 check "a file grants no entitlement" has 'without security.insecure: grant it with --allow' ours build

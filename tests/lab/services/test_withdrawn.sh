@@ -16,7 +16,7 @@ Y
 cat >compose.yaml <<'Y'
 x-box: &box {image: lab/box, stop_grace_period: 0s}
 services:
-  db: {<<: *box, command: [sh, -c, "$RUN"]}
+  db: {<<: *box, command: [sh, -c, "$RUN"], healthcheck: {test: "true", interval: 1s}}
   web: {<<: *box, depends_on: {db: {condition: service_healthy}}}
   easy: {<<: *box, depends_on: {db: {condition: service_healthy, required: false}}}
 Y
@@ -39,7 +39,7 @@ check "a deploy awaits the verdict on a new service" \
 check "  the stacks go" sb 1 stack rm s t
 
 for status in 1 0; do
-	check "a dependency without a check exits with $status" \
+	check "a dependency exits with $status" \
 		ends "dependency failed to start: container p-db-1 exited \($status\)" \
 		with "exit $status" compose up -d web
 	check "  and its dependent is only created" is created state web
@@ -51,8 +51,7 @@ check "up in the foreground ends, too" ends 'web cannot start' with 'exit 1' com
 check "  down" with true compose down
 check "an optional one may exit" tells 'optional dependency p_db failed' with 'exit 1' compose up -d easy
 check "  and the dependent runs" is running state easy
-check "one that runs passes with a warning" \
-	tells 'db has no health check' with 'exec sleep 999' compose up -d web
+check "a healthy dependency passes" with 'exec sleep 999' compose up -d web
 check "  and the dependent runs" is running state web
 cd / || exit 1
 lab_end
