@@ -133,24 +133,6 @@ int images_inspect(struct project *p, struct member *m, struct errmsg *msg)
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* An image that only other nodes have may bring a check. Podman has its own place for one. */
-void images_warn_of_missing_check(const struct project *p, const struct member *m)
-{
-	const struct health_config *own = m->container->healthcheck;
-	const struct json *config = json_get(m->image, "Config");
-	const struct json *brought =
-		json_get(json_get(config, "Healthcheck") ? config : m->image, "Healthcheck");
-	const struct slice test = own && own->test.count ?
-					  slice_of(own->test.items[0]) :
-					  json_string(json_first(json_get(brought, "Test")));
-
-	if (test.len ? slice_is(test, "NONE") : config != NULL)
-		cli_printf(p->cli, CLI_ERR,
-			   "warning: %s has no health check, so service_healthy only means that it "
-			   "runs: add a healthcheck\n",
-			   m->details->key);
-}
-
 /* Returns the answer's "Torn". Without an answer, the release is as safe as under Compose. */
 static const char *ask_for_flush(struct cli *cli, enum image_flush_step step, const char *name)
 {

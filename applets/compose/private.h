@@ -215,8 +215,6 @@ int images_prepare(struct project *p, const struct up_options *o, struct errmsg 
 void images_flush(struct project *p, const struct host *host);
 /* Sets m->image; to NULL if the manager's engine lacks it. */
 int images_inspect(struct project *p, struct member *m, struct errmsg *msg);
-/* For a member that others await with service_healthy, after images_prepare. */
-void images_warn_of_missing_check(const struct project *p, const struct member *m);
 /* Pulls it there first. quiet: without the layers' progress. */
 int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg);
 /* Returns the header X-Registry-Auth for an image, or NULL. */

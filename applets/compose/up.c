@@ -8,6 +8,7 @@
 #include "applets/compose/record/leftovers.h"
 #include "applets/compose/record/ownership.h"
 #include "applets/compose/removal/removal.h"
+#include "applets/compose/steps/checkups.h"
 #include "applets/compose/steps/fetched.h"
 #include "applets/compose/steps/one_host.h"
 #include "applets/compose/steps/openings.h"
@@ -257,26 +258,21 @@ static int label_kept_member(struct cli *cli, const struct member *m, struct err
 {
 	const struct slice hooks = plan_encode(cli->arena, &hooks_table, &m->details->hooks);
 	struct labels *labels = &m->container->labels;
-	const struct list *at = m->details->hooks.at;
 	int is_kept = in_place_is_set(&m->spec->task_template);
 
 	if (is_kept && m->details->restarts_always)
 		*labels = labels_with(cli->arena, labels, RESTART_ALWAYS_LABEL, "true");
 	if (slice_is(hooks, "{}"))
 		return 0;
-	if (!is_kept && m->is_chosen && (at[HOOK_PRE_START].count || at[HOOK_POST_START].count))
-		return errmsg_set(msg, ERR_UNSUPPORTED,
-				  "%s: \"pre_start\" and \"post_start\" may restrict, but run only "
-				  "if a service restarts in place: make them part of its command",
-				  m->details->place);
+	if (!is_kept && m->is_chosen)
+		return errmsg_set(
+			msg, ERR_UNSUPPORTED,
+			"%s: \"pre_start\", \"post_start\" and \"pre_stop\" run only if a "
+			"service restarts in place: make them part of its command",
+			m->details->place);
 	if (is_kept)
 		*labels =
 			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
-	else if (m->is_chosen)
-		cli_printf(cli, CLI_ERR,
-			   "warning: %s: pre_stop is ignored: it needs a service that restarts in "
-			   "place\n",
-			   m->details->place);
 	return 0;
 }
 
@@ -297,6 +293,8 @@ static int choose_stopped_members(struct up *u)
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
 		if (label_kept_member(p->cli, m, &u->msg) < 0)
 			return ERR_UNSUPPORTED;
+		if (m->is_chosen && checkups_check_periods(m, &u->msg) < 0)
+			return ERR_INVALID;
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
 		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
 			continue;
@@ -430,6 +428,17 @@ static int replaces_networks(const struct up *u)
 	return !u->one_off && u->o.no_start <= 0;
 }
 
+static int check_awaited_members(struct up *u)
+{
+	const struct project *p = &u->project;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_chosen && up_is_awaited(u, m, "") &&
+		    checkups_require(p, m, up_is_only_optional(u, m), &u->msg) < 0)
+			return ERR_INVALID;
+	return 0;
+}
+
 static int prepare_project(struct up *u)
 {
 	struct project *p = &u->project;
@@ -440,6 +449,8 @@ static int prepare_project(struct up *u)
 
 	if (err < 0)
 		return err;
+	if (u->o.no_start <= 0 && check_awaited_members(u) < 0)
+		return ERR_INVALID;
 	if (u->one_off)
 		u->one_off->is_chosen = 0;
 	adopt_volumes(p, &u->host, u->containers, u->o.renews_volumes > 0);
@@ -553,6 +564,9 @@ static int stop_changed_members(struct up *u)
 /* A task that the deploy has replaced starts by itself, and must not run twice. */
 static int needs_start_wish(const struct up *u, const struct service *s, const struct list *newest)
 {
+	for (const struct task *t = NULL; s->job_status && project_next_task(&u->before, s, &t);)
+		if (task_is_of_run(s, t) && in_place_is_cut_short(t))
+			return 1;
 	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
 		if ((task_is_active(t) && in_place_is_stopped(t)) ||
 		    (wishes_awaits_start(t, newest) && project_find_task(newest, t->meta.id)))
@@ -657,9 +671,6 @@ int up_deploy(struct up *u)
 		return cli_failed(p->cli, &u->msg);
 	if (confirm_takeover(u) < 0 || prepare_project(u) < 0)
 		return cli_failed(p->cli, &u->msg);
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
-		if (m->is_chosen && up_is_awaited(u, m, ""))
-			images_warn_of_missing_check(p, m);
 	leftovers_warn(&u->record, how.prunes);
 	neighbours_warn_of_dropped(&u->record);
 	stack = project_chosen_stack(p);

@@ -139,7 +139,7 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
-static int is_only_optional(const struct up *u, const struct member *m)
+int up_is_only_optional(const struct up *u, const struct member *m)
 {
 	const struct project *p = &u->project;
 	int is_optional = 0;
@@ -224,7 +224,7 @@ int up_wait(struct up *u)
 			goal.kept = strings_with(a, &goal.kept, m->spec->name);
 		if (u->o.wait > 0 && !was_running_well(u, m))
 			goal.fresh = strings_with(a, &goal.fresh, m->spec->name);
-		if (is_only_optional(u, m))
+		if (up_is_only_optional(u, m))
 			goal.optional = strings_with(a, &goal.optional, m->spec->name);
 		if (u->o.wait <= 0 && u->o.rolls_back <= 0 && !is_awaited_fully(u, m) &&
 		    !strings_have(&u->proving, m->spec->name))

@@ -109,6 +109,8 @@ int replace_is_overdue(const struct service_pass *sc, const struct slot *slot, c
 		return 0;
 	if (!can_stage_tasks(sc) || !t->slot || !is_container_working(t))
 		return 1;
+	if (in_place_never_repeats(&t->spec)) /* it gets no successor */
+		return 1;
 	return !replace_find_staged(slot) && has_waited_enough(sc, t, slot_active(slot)) &&
 	       !bound_awaits_target(sc->turn->arena, sc->turn->state, t);
 }
@@ -121,6 +123,8 @@ static int64_t stalls_at_ns(const struct service_pass *sc, const struct task *t)
 	    t->status.state == TASK_RUNNING || in_place_is_stopped(t) ||
 	    (t->status.run && t->status.run->started_at) || !t->slot || sc->group ||
 	    mounted_has_any(t) || interface_is_fixed(&t->spec))
+		return 0;
+	if (in_place_never_repeats(&t->spec)) /* it may have started without a report */
 		return 0;
 	/* The status has the time of the node, whose clock may be behind. */
 	const int64_t since_ns =

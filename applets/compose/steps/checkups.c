@@ -1,0 +1,49 @@
+/* Implements checkups.h. */
+#include "applets/compose/steps/checkups.h"
+
+int checkups_check_periods(const struct member *m, struct errmsg *msg)
+{
+	const struct health_config *own = m->container->healthcheck;
+
+	if (!own || !own->start_interval || own->start_period)
+		return 0;
+	return errmsg_set(msg, ERR_INVALID,
+			  "%s: healthcheck.start_interval requires healthcheck.start_period to be "
+			  "set",
+			  m->details->place);
+}
+
+/* An image that only other nodes have may bring a check. Podman has its own place for one. */
+static int is_check_missing(const struct member *m)
+{
+	const struct health_config *own = m->container->healthcheck;
+	const struct json *config = json_get(m->image, "Config");
+	const struct json *brought =
+		json_get(json_get(config, "Healthcheck") ? config : m->image, "Healthcheck");
+	const struct slice test = own && own->test.count ?
+					  slice_of(own->test.items[0]) :
+					  json_string(json_first(json_get(brought, "Test")));
+
+	return test.len ? slice_is(test, "NONE") : config != NULL;
+}
+
+int checkups_require(const struct project *p, const struct member *m, int is_optional,
+		     struct errmsg *msg)
+{
+	const struct replicated_mode *mode = m->spec->mode.replicated;
+
+	if (mode && mode->replicas && !*mode->replicas)
+		return 0;
+	if (!is_check_missing(m))
+		return 0;
+	if (is_optional) {
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: optional dependency %s has no healthcheck configured\n",
+			   m->details->key);
+		return 0;
+	}
+	return errmsg_set(msg, ERR_INVALID,
+			  "%s has no healthcheck configured, which service_healthy needs: add one, "
+			  "or depend on service_started",
+			  m->details->key);
+}
