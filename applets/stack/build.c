@@ -281,30 +281,27 @@ int build_link(struct loader *l)
 	return err;
 }
 
-/* Parses a duration that may begin with weeks and days, as in "1w2d12h". 0 or ERR_INVALID. */
-static int parse_pull_period(struct slice text, int64_t *ns)
+/* Parses numbers with the units w, d, h, m and s, as in "1w12h". 0 or ERR_INVALID. */
+static int parse_pull_period(const char *text, int64_t *ns)
 {
-	enum { DAY_S = 24 * 3600, COUNT_MAX = 9999 };
-	static const struct {
-		char unit;
-		int64_t days;
-	} units[] = { { 'w', 7 }, { 'd', 1 } };
-	int64_t days = 0, rest_ns = 0;
+	static const char units[] = "wdhms";
+	static const uint64_t seconds[] = { 604800, 86400, 3600, 60, 1 };
+	uint64_t sum_s = 0;
 
-	if (!text.len)
-		return ERR_INVALID;
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
+	do {
+		const struct slice digits = { text, strspn(text, "0123456789") };
+		const char *unit = text[digits.len] ? strchr(units, text[digits.len]) : NULL;
 		uint64_t count;
 
-		if (slice_find(text, units[i].unit) == text.len)
-			continue;
-		if (slice_to_u64(slice_cut(&text, units[i].unit), COUNT_MAX, &count) < 0)
+		if (!unit || slice_to_u64(digits, INT32_MAX, &count) < 0)
 			return ERR_INVALID;
-		days += (int64_t)count * units[i].days;
-	}
-	if (text.len && duration_parse(text, &rest_ns) < 0)
-		return ERR_INVALID;
-	return __builtin_add_overflow(days * DAY_S * SECOND_NS, rest_ns, ns) ? ERR_INVALID : 0;
+		sum_s += count * seconds[unit - units];
+		if (sum_s > INT32_MAX)
+			return ERR_INVALID;
+		text += digits.len + 1;
+	} while (*text);
+	*ns = (int64_t)sum_s * SECOND_NS;
+	return 0;
 }
 
 /* Returns the period of a pull_policy, or NULL. */
@@ -329,7 +326,7 @@ int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 	struct stack_service *s = to;
 
 	s->pull = PULL_ALWAYS;
-	if (period && parse_pull_period(slice_of(period), &s->pull_period_ns) < 0)
+	if (period && parse_pull_period(period, &s->pull_period_ns) < 0)
 		return load_fail(l, value, "\"%.64s\" is not a period such as 12h or 1w3d", period);
 	if (period || slice_is(value->text, "refresh"))
 		return 0;

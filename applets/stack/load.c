@@ -216,10 +216,7 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	load_enter(l, child->key);
 	err = key->load(l, child, (char *)out + key->offset);
 	load_leave(l);
-	if (err != ERR_INVALID || key->use.support != SUPPORT_LENIENT)
-		return err;
-	load_add_warning(l, arena_printf(l->arena, "%s: ignored", l->msg ? l->msg->text : ""));
-	return 0;
+	return err;
 }
 
 static int is_row_of(const struct key *row, struct slice key)

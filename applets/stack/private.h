@@ -64,7 +64,6 @@ struct volume_entry {
  * names `compose up`. */
 enum key_support {
 	SUPPORT_LOAD,
-	SUPPORT_LENIENT,	/* loaded; a wrong value only warns, because a release ignored it */
 	SUPPORT_VOID,	/* has no effect in either dialect: refused if it restricts, else silent */
 	SUPPORT_IGNORED,	/* ignored, like in Docker's stacks */
 	SUPPORT_DEPRECATED,
@@ -84,7 +83,6 @@ struct key {
 
 /* For a row's `use`. The argument is its class. */
 #define KEY_LOAD { .support = SUPPORT_LOAD }
-#define KEY_LENIENT(...) { SUPPORT_LENIENT, __VA_ARGS__ }
 #define KEY_VOID(...) { SUPPORT_VOID, __VA_ARGS__ }
 #define KEY_IGNORED(...) { SUPPORT_IGNORED, __VA_ARGS__ }
 #define KEY_DEPRECATED(...) { SUPPORT_DEPRECATED, __VA_ARGS__ }
