@@ -228,7 +228,7 @@ static int run_offsite_recover(struct cli *cli)
 				 o->nodes.given ? o->nodes.value : (int64_t)s.plan.recovery->nodes),
 		    SLICE("")))
 		return CLI_FAILED;
-	if (status_await(cli, GOAL_RESTORE, NULL))
+	if (status_follow(cli, GOAL_RESTORE, NULL))
 		return CLI_FAILED;
 	if (json_get(s.json, "Drill"))
 		cli_printf(cli, CLI_ERR, "note: %s\n", json_text(cli->arena, s.json, "Drill"));
@@ -246,7 +246,7 @@ static int run_offsite_recover(struct cli *cli)
 				   "with that --at makes its stack's other data fit\n",
 				   saved_at);
 	}
-	return 0;
+	return restore_judge(cli, NULL, NULL);
 }
 
 #define OPTION(name, letter, kind, member, placeholder, usual, help) \
@@ -267,7 +267,8 @@ static int run_offsite_recover(struct cli *cli)
 #define CREDENTIALS \
 	TEXT("credentials", credentials, "FILE", NULL, \
 	     "Lines NAME=VALUE for restic, or a key and known hosts for SSH")
-#define FROM   TEXT("from", from, "volumes|dump", NULL, "What a database with a dump returns from")
+#define FROM \
+	TEXT("from", from, "volumes|dump|either", NULL, "What a database with a dump returns from")
 #define IMAGE  TEXT("image", settings.image, "IMAGE", RESTIC_IMAGE, "Image with restic")
 #define RUN    OPTION("run", 0, COUNT, run, "N", NULL, "Use that run's backup: see 'offsite ls'")
 #define DETACH FLAG("detach", 'd', detach, "Do not wait for the end")
@@ -311,6 +312,7 @@ static const struct option recover_options[] = {
 	QUIET,
 	TEXT("run-dir", run_dir, "DIR", NULL, "As for 'swarmbox init'"),
 	TEXT("writer", writer, "NAME", NULL, "Use only the backups of this swarm: see --list"),
+	FLAG("yes", 'y', agrees, "Do not ask before taking the destination over"),
 	{ .name = NULL },
 };
 
@@ -323,7 +325,10 @@ static const struct option restore_options[] = {
 	FLAG("no-services", 0, no_services, "Bring back only the data of a removed stack"),
 	QUIET,
 	RUN,
+	FLAG("skip-shared", 0, skips_shared,
+	     "Leave outside folders, and volumes that others share, as they are"),
 	TEXT("stack", stack, "STACK", NULL, "Restore all data of this stack or project"),
+	FLAG("yes", 'y', agrees, "Do not ask before setting shared data back, or loading a dump"),
 	{ .name = NULL },
 };
 

@@ -15,7 +15,7 @@ struct offsite_options {
 	const char *advertise_addr, *data_dir, *engine, *run_dir;
 	struct option_number deadline, nodes, run, upload_rate;
 	int append_only, detach, read_all, drill, list, take_over, new_key, no_services, prune;
-	int force;
+	int force, agrees, skips_shared;
 };
 
 enum offsite_path { PATH_FREE, PATH_FOLDER, PATH_TAKEN };

@@ -98,11 +98,6 @@ static int choose_saved_state(struct returning *r, int64_t at_ns, struct errmsg 
 	cli_printf(r->cli, CLI_OUT, "The swarm returns as of %.19sZ.\n", time);
 	if (chosen->writer)
 		cli_printf(r->cli, CLI_ERR, "The writer of that backup is %s.\n", chosen->writer);
-	if (!r->request.is_drill)
-		cli_printf(r->cli, CLI_ERR,
-			   "This swarm takes the destination over: it will save there, and prune "
-			   "the original's backups.\nIf the original still runs, run 'swarmbox "
-			   "offsite disable' here afterwards. To practise, use --drill.\n");
 	return 0;
 }
 
@@ -122,6 +117,24 @@ static int readdress_node(const struct returning *r, struct manager_config *node
 				 ip_format_port(address_usual(node), port, text), node, msg);
 }
 
+/* A second swarm would prune the backups of an original that still runs. */
+static int require_takeover(const struct returning *r, int may_have_rival, struct errmsg *msg)
+{
+	const int has_yes = r->options->agrees == OPTION_YES;
+
+	if (r->request.is_drill)
+		return 0;
+	cli_printf(r->cli, CLI_ERR,
+		   "This swarm takes the destination over: it will save there, and prune the "
+		   "original's backups.\n");
+	if (!may_have_rival || has_yes)
+		return 0;
+	cli_printf(r->cli, CLI_ERR,
+		   "The last backup is recent, so the original may still run. If it does, use "
+		   "--drill.\n");
+	return cli_require_consent(r->cli, "taking the destination over", has_yes, msg);
+}
+
 static int write_recovered_node(struct returning *r, const char *path, struct errmsg *msg)
 {
 	static struct backup b;
@@ -131,15 +144,19 @@ static int write_recovered_node(struct returning *r, const char *path, struct er
 	if (err < 0)
 		return err;
 	struct manager *m = manager_new(&b.node, 1);
+	int may_have_rival = 0;
 	struct buf notes;
 
 	buf_init(&notes, CLI_TEXT_MAX);
 	r->request.notes = &notes;
+	r->request.may_have_rival = &may_have_rival;
 	r->request.node_id = b.node.node_id;
 	r->request.wall_ns = r->cli->wall_ns(r->cli);
 	err = backup_load(&b, m, msg);
 	if (err == 0)
 		err = manager_begin_recovery(m, &r->request, msg);
+	if (err == 0)
+		err = require_takeover(r, may_have_rival, msg);
 	if (err == 0)
 		err = readdress_node(r, &b.node, msg);
 	if (err == 0)
@@ -147,6 +164,7 @@ static int write_recovered_node(struct returning *r, const char *path, struct er
 	if (err == 0)
 		cli_write(r->cli, CLI_ERR, &notes);
 	r->request.notes = NULL;
+	r->request.may_have_rival = NULL;
 	buf_done(&notes);
 	manager_free(m);
 	backup_close_path(&b, &folder);

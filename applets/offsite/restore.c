@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/offsite/download.h"
 #include "applets/offsite/revival.h"
+#include "applets/offsite/running.h"
 #include "applets/offsite/status.h"
 #include "base/timefmt.h"
 #include "model/project.h"
@@ -60,20 +61,52 @@ static int ask_for_restore(struct cli *cli, const char *method, const char *quer
 	return cli_call_shown(cli, &request, cli->arena, answer, msg);
 }
 
+static struct strings read_texts(struct cli *cli, const struct json *answer, const char *key)
+{
+	struct strings all = { 0 };
+
+	for (const struct json *e = json_first(json_get(answer, key)); e; e = json_next(e))
+		all = strings_with(cli->arena, &all, arena_str(cli->arena, json_string(e)));
+	return all;
+}
+
+/* Shows what needs a yes, and asks for it. 0, or ERR_DENIED with msg. */
+static int require_consent(struct cli *cli, const struct json *preview, struct errmsg *msg)
+{
+	const struct offsite_options *o = cli->options;
+	const struct strings shared = read_texts(cli, preview, "Shared");
+	const struct strings risks = read_texts(cli, preview, "Risks");
+
+	if (o->skips_shared == OPTION_YES && !json_get(preview, "Shared"))
+		return errmsg_set(msg, ERR_DENIED,
+				  "the managers are too old for --skip-shared: run 'swarmbox "
+				  "upgrade', or restore the parts by name");
+	if (o->agrees == OPTION_YES || (!shared.count && !risks.count))
+		return 0;
+	for (uint32_t i = 0; i < shared.count; i++)
+		cli_printf(cli, CLI_ERR, "warning: %s\n", shared.items[i]);
+	for (uint32_t i = 0; i < risks.count; i++)
+		cli_printf(cli, CLI_ERR, "warning: %s\n", risks.items[i]);
+	if (!shared.count)
+		return cli_require_consent(cli, "loading that dump", 0, msg);
+	struct errmsg refusal;
+
+	if (cli_require_consent(cli, "setting that data back", 0, &refusal) == 0)
+		return 0;
+	return errmsg_set(msg, ERR_DENIED, "%s; --skip-shared restores only the rest",
+			  refusal.text);
+}
+
 /* The restore's wish holds the services from their first moment, so it comes before them. */
-static int restore_stack(struct cli *cli, const char *query, const struct json **answer,
-			 struct errmsg *msg)
+static int revive_stack(struct cli *cli, const char *query, const struct json **answer,
+			struct errmsg *msg)
 {
 	const struct offsite_options *o = cli->options;
 	const struct offsite_edge *edge = cli->edge;
-	struct errmsg ignored = { "" }; /* the request itself gets the same refusal */
 	struct offsite_stack saved = { 0 };
 	struct plan plan = { 0 };
-	int err = 0;
+	int err = edge->read_stack(cli, query, o->stack, &saved, msg);
 
-	if (ask_for_restore(cli, "GET", query, answer, &ignored) < 0 || !json_get(*answer, "State"))
-		return ask_for_restore(cli, "POST", query, answer, msg);
-	err = edge->read_stack(cli, query, o->stack, &saved, msg);
 	if (err == 0)
 		err = revival_prepare(cli, &saved, &plan, msg);
 	if (err < 0)
@@ -88,13 +121,61 @@ static int restore_stack(struct cli *cli, const char *query, const struct json *
 	return err;
 }
 
+/* Only what the user has seen has a yes: the managers refuse a question that has come up since. */
+static int begin_restore(struct cli *cli, const char *query, const struct json *preview,
+			 const struct json **answer, struct errmsg *msg)
+{
+	const struct offsite_options *o = cli->options;
+	const int err = require_consent(cli, preview, msg);
+
+	if (err < 0)
+		return err;
+	if (o->agrees == OPTION_YES || json_count(json_get(preview, "Shared")) ||
+	    json_count(json_get(preview, "Risks")))
+		query = arena_printf(cli->arena, "%s&yes=1", query);
+	if (json_get(preview, "State"))
+		return revive_stack(cli, query, answer, msg);
+	return ask_for_restore(cli, "POST", query, answer, msg);
+}
+
+int restore_judge(struct cli *cli, const struct strings *names, const char *stack)
+{
+	const struct offsite_options *o = cli->options;
+	struct strings all = names ? *names : (struct strings){ 0 };
+	struct errmsg msg = { "" };
+
+	if (!names && running_add_stack(cli, stack, &all, &msg) < 0)
+		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
+				msg.text);
+	if (running_require(cli, &all, o->rows.quiet == OPTION_YES))
+		return CLI_FAILED;
+	if (o->rows.quiet != OPTION_YES)
+		cli_printf(cli, CLI_OUT, "The data is back.\n");
+	return 0;
+}
+
+/* The answer lacks the services that the client has created since, and a manager of 0.7 names no
+ * service. */
+static int judge_answer(struct cli *cli, const struct json *answer)
+{
+	struct slice owner = json_string(json_get(answer, "Repository"));
+	const bool is_stack = slice_is(slice_cut(&owner, '-'), "stack");
+	const char *name = arena_str(cli->arena, owner);
+	const struct strings named = read_texts(cli, answer, "Services");
+
+	if (json_get(answer, "Services") && !json_get(answer, "State"))
+		return restore_judge(cli, &named, NULL);
+	return restore_judge(cli, is_stack ? NULL : &(struct strings){ &name, 1 }, name);
+}
+
 static const char *build_subject_query(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
 
 	if (o->stack)
-		return cli_path(cli->arena, "stack=%s&as=%s&services=%s", o->stack,
-				o->as ? o->as : "", o->no_services == OPTION_YES ? "0" : "1");
+		return cli_path(cli->arena, "stack=%s&as=%s&services=%s&skip=%s", o->stack,
+				o->as ? o->as : "", o->no_services == OPTION_YES ? "0" : "1",
+				o->skips_shared == OPTION_YES ? "1" : "0");
 	return cli_path(cli->arena, "name=%s&as=%s", status_volume_name(cli, cli->args[0]),
 			o->as ? status_volume_name(cli, o->as) : "");
 }
@@ -102,7 +183,7 @@ static const char *build_subject_query(struct cli *cli)
 int restore_run(struct cli *cli)
 {
 	const struct offsite_options *o = cli->options;
-	const struct json *answer = NULL;
+	const struct json *preview = NULL, *answer = NULL;
 	struct arena *a = cli->arena;
 	struct errmsg msg = { "" };
 	const char *time = NULL;
@@ -110,19 +191,27 @@ int restore_run(struct cli *cli)
 
 	if (!o->stack == !cli->arg_count || (o->as && !*o->as) || (o->stack && !*o->stack))
 		return cli_usage(cli, "give either a NAME or --stack, perhaps with --as NEW");
+	if (o->skips_shared == OPTION_YES && !o->stack)
+		return cli_usage(cli, "--skip-shared needs --stack");
 	if (build_time_query(cli, &time, &msg) < 0 || offsite_parse_from(o->from, &from, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
 	const char *what = build_subject_query(cli);
 	const char *query = arena_printf(a, "%s&%s&from=%s%s", what, time, from ? o->from : "",
 					 o->force == OPTION_YES ? "&force=1" : "");
-	const int err = o->stack && !o->as ? restore_stack(cli, query, &answer, &msg) :
-					     ask_for_restore(cli, "POST", query, &answer, &msg);
 
-	if (err < 0)
+	if (ask_for_restore(cli, "GET", query, &preview, &msg) < 0 ||
+	    begin_restore(cli, query, preview, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
-	for (const struct json *e = json_first(json_get(answer, "Notes")); e; e = json_next(e))
+	const struct json *notes =
+		json_get(json_get(answer, "Shortened") ? preview : answer, "Notes");
+
+	for (const struct json *e = json_first(notes); e; e = json_next(e))
 		cli_printf(cli, CLI_OUT, "%.*s\n", SLICE_ARGS(json_string(e)));
-	return status_await(cli, GOAL_RESTORE, json_text(a, answer, "Repository"));
+	if (o->detach == OPTION_YES)
+		return 0;
+	if (status_follow(cli, GOAL_RESTORE, json_text(a, answer, "Repository")))
+		return CLI_FAILED;
+	return judge_answer(cli, preview);
 }
 
 static int get_sources(struct cli *cli, const char *time, struct errmsg *msg)

@@ -8,4 +8,7 @@ int restore_read_time(struct cli *cli, int64_t *at_ns, struct errmsg *msg);
 /* `offsite restore` and `offsite get`. Each returns its exit status. */
 int restore_run(struct cli *cli);
 int restore_get(struct cli *cli);
+/* Waits until the services run, and then says that the data is back. Returns the exit status.
+ * names: those services; NULL: all of the stack, or without a stack all of the swarm. */
+int restore_judge(struct cli *cli, const struct strings *names, const char *stack);
 #endif

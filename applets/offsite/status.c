@@ -5,7 +5,6 @@
 #include "applets/cli/waiting.h"
 #include "applets/offsite/verdicts.h"
 #include "applets/stack/send.h"
-#include "applets/volume/restarts.h"
 #include "applets/volume/show.h"
 #include "base/map.h"
 #include "base/timefmt.h"
@@ -217,32 +216,11 @@ int status_follow(struct cli *cli, enum offsite_goal goal, const char *repositor
 	return result < 0 ? cli_failed(cli, &msg) : x.status;
 }
 
-static void await_restored_services(struct cli *cli, const char *repository, int is_quiet)
-{
-	struct slice owner = slice_of(repository);
-	const struct slice kind = slice_cut(&owner, '-');
-
-	if (!repository)
-		restarts_await_stack(cli, NULL, is_quiet);
-	else if (slice_is(kind, "stack"))
-		restarts_await_stack(cli, owner.data, is_quiet);
-	else if (slice_is(kind, "service"))
-		restarts_await_service(cli, owner.data, is_quiet);
-}
-
 int status_await(struct cli *cli, enum offsite_goal goal, const char *repository)
 {
 	const struct offsite_options *o = cli->options;
 
-	if (o->detach == OPTION_YES)
-		return 0;
-	if (status_follow(cli, goal, repository))
-		return CLI_FAILED;
-	if (o->rows.quiet != OPTION_YES && goal == GOAL_RESTORE)
-		cli_printf(cli, CLI_OUT, "The data is back.\n");
-	if (goal == GOAL_RESTORE)
-		await_restored_services(cli, repository, o->rows.quiet == OPTION_YES);
-	return 0;
+	return o->detach == OPTION_YES ? 0 : status_follow(cli, goal, repository);
 }
 
 /* ---- lists ---- */

@@ -18,8 +18,7 @@ int status_fetch(struct cli *cli, struct arena *a, struct offsite_status *out, s
 /* Shows the progress until that work has ended, and then its failures. repository: of a restore or
  * a verification; NULL: all. Returns the exit status, like `status` and `ls` below. */
 int status_follow(struct cli *cli, enum offsite_goal goal, const char *repository);
-/* Likewise unless --detach is given, with a line after a success. A restore then waits for its
- * services. */
+/* Likewise unless --detach is given. */
 int status_await(struct cli *cli, enum offsite_goal goal, const char *repository);
 int status_show(struct cli *cli);
 int status_list(struct cli *cli);

@@ -5,6 +5,8 @@
 #include "applets/cli/rows.h"
 #include "base/timefmt.h"
 
+enum { STATUS_UNTRIED = 2 }; /* the exit status for a stack that is not verified */
+
 void verdicts_explain(struct cli *cli, const struct offsite_verdict *v, const char *word)
 {
 	for (uint32_t i = 0; i < v->untried.count; i++)
@@ -94,7 +96,7 @@ int verdicts_tell(struct cli *cli, const struct offsite_plan *plan, const char *
 							{ "SERVICE", "Service" },
 							{ "OUTCOME", "Outcome" },
 							{ "REASON", "Reason" } };
-	int has_failed = 0, has_any = 0;
+	int has_failed = 0, has_untried = 0, has_any = 0;
 	struct rows rows;
 
 	rows_init(&rows, cli->arena, columns, COLUMNS);
@@ -107,12 +109,15 @@ int verdicts_tell(struct cli *cli, const struct offsite_plan *plan, const char *
 			continue;
 		has_any = 1;
 		has_failed |= v->err != NULL;
+		has_untried |= offsite_outcome_of(v) == OFFSITE_UNTRIED;
 		print_verdict(cli, v);
 		add_verdict_rows(&rows, v);
 	}
 	if (!has_any || plan->is_verify_cancelled)
 		return cli_fail(cli, "the verification was cancelled");
-	return print_verdict_rows(cli, &rows) || has_failed ? CLI_FAILED : 0;
+	if (print_verdict_rows(cli, &rows) || has_failed)
+		return CLI_FAILED;
+	return has_untried ? STATUS_UNTRIED : 0;
 }
 
 const char *verdicts_age(struct cli *cli, const struct offsite_plan *plan, const char *repository)

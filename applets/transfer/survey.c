@@ -67,6 +67,7 @@ static void look_at_volume(struct job_volumes *volumes, const struct job_volume 
 	if (!job->order.measures && marks_is_torn(volumes, v, mark))
 		job_fail(ERR_UNAVAILABLE, "%s has changed meanwhile", h->name);
 	h->is_shared = !v->place;
+	h->device = v->device;
 	h->generation = mark.generation;
 	h->step = mark.step;
 	h->identity = mark.identity;

@@ -117,34 +117,3 @@ void restarts_await_volume(struct cli *cli, const char *name, int is_quiet)
 
 	await_services(cli, &names, is_quiet);
 }
-
-void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet)
-{
-	struct arena *a = cli->arena;
-	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");
-	struct objects all;
-	struct errmsg msg = { "" };
-	struct buf path;
-
-	buf_init(&path, ERRMSG_MAX * 4);
-	buf_add_str(&path, "/services");
-	(void)cli_filters(&path, &(struct strings){ &filter, stack != NULL }, NULL, NULL);
-	const int err = objects_list(cli, a, buf_str(&path), &service_table, &all, &msg);
-
-	buf_done(&path);
-	if (err < 0) {
-		cli_printf(cli, CLI_ERR, "warning: cannot tell whether the services run: %s\n",
-			   msg.text);
-		return;
-	}
-	struct strings names = { arena_array(a, all.count + 1, sizeof(*names.items)), 0 };
-
-	OBJECTS_EACH(service, s, &all)
-		names.items[names.count++] = s->spec.name;
-	await_services(cli, &names, is_quiet);
-}
-
-void restarts_await_service(struct cli *cli, const char *name, int is_quiet)
-{
-	await_services(cli, &(struct strings){ &name, 1 }, is_quiet);
-}

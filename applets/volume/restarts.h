@@ -1,5 +1,4 @@
-/* restarts.h - waits until the services run again that a move, an import or a restore has stopped.
- * Pure.
+/* restarts.h - waits until the services run again that a move or an import has stopped. Pure.
  *
  * The user's next command usually needs them. The data is in place whatever becomes of them, so a
  * service that does not start gets a warning, and the exit status stays 0. The waiting ends a few
@@ -15,7 +14,4 @@
 
 /* Waits for the users of the volume, and of the rest of its set. */
 void restarts_await_volume(struct cli *cli, const char *name, int is_quiet);
-/* Waits for the services of a stack; NULL: of the whole swarm. */
-void restarts_await_stack(struct cli *cli, const char *stack, int is_quiet);
-void restarts_await_service(struct cli *cli, const char *name, int is_quiet);
 #endif

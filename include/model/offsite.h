@@ -26,7 +26,7 @@
 
 enum {
 	OFFSITE_DEADLINE_S = 12 * 3600,
-	OFFSITE_DRY_RUN_LEVEL = 7, /* from which `verify` asks the nodes about a restore's targets */
+	OFFSITE_DRY_RUN_LEVEL = 7, /* from which `verify` asks the nodes about targets */
 	OFFSITE_SECRETS_LEVEL = 7, /* from which a run records its stack's secrets */
 };
 
@@ -35,7 +35,7 @@ enum offsite_from {
 	OFFSITE_FROM_BEST, /* its volumes; its dump if the backup lacks them */
 	OFFSITE_FROM_VOLUMES,
 	OFFSITE_FROM_DUMP,
-	OFFSITE_FROM_EITHER, /* also its dump if it does not start on its volumes, as in a recovery */
+	OFFSITE_FROM_EITHER, /* also its dump if it does not start on its volumes */
 };
 
 struct offsite_settings {
@@ -208,7 +208,7 @@ struct offsite_run {
 	struct list parts; /* struct offsite_run_part */
 	int has_services; /* 0: they were removed, and have left volumes */
 	struct labels mounts; /* "SERVICE:TARGET" -> the volume that was written there */
-	struct labels secrets; /* the name of each secret of its services -> a digest of the value */
+	struct labels secrets; /* the name of each secret of its services -> a digest */
 };
 
 struct offsite_job {

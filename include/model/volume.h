@@ -74,7 +74,7 @@ struct volume_holder {
 	struct strings edited;
 	int files; /* enum tie_files */
 	struct strings tracked; /* `versions` of that struct */
-	const char *device; /* the host's folder that the volume binds (volume_bind_device), or NULL */
+	const char *device; /* the host's folder that the volume binds, or NULL */
 };
 
 /* The home must get its content before a task starts. */

@@ -229,6 +229,8 @@ static int fetch_from_bucket(struct host *host, struct bucket *b, const struct t
 	const struct save *n = find_save(b, x->backup->snapshots.items[0]);
 	const struct restic_part *part = x->backup->parts.items;
 
+	if (part->is_dry_run)
+		return 0;
 	if (!n || b->is_damaged || host->is_full)
 		return host->is_full ? ERR_FULL : ERR_CORRUPT;
 	if (part->kind > RESTIC_DUMP || part->is_only_checked)

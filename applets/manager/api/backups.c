@@ -1,6 +1,7 @@
 /* Implements backups.h. */
 #include "applets/manager/api/backups.h"
 #include "applets/manager/api/audit.h"
+#include "applets/manager/api/restore_notes.h"
 #include "applets/manager/api/scope.h"
 #include <string.h>
 #include "applets/manager/authority/authority.h"
@@ -390,7 +391,8 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 				    http_query_bool(c->query, "services"),
 				    *run != '\0',
 				    .wants_file = *query_text(c, "path") != '\0',
-				    .is_forced = http_query_bool(c->query, "force") };
+				    .is_forced = http_query_bool(c->query, "force"),
+				    .skips_shared = http_query_bool(c->query, "skip") };
 	const int is_dump = slice_has_prefix(slice_of(q->name), "dump:");
 
 	if (*run && slice_to_u64(slice_of(run), UINT32_MAX, &serial) == 0)
@@ -415,64 +417,105 @@ static int read_choice_query(struct call *c, struct choice_query *q)
 }
 
 /* Returns 0, or -1 after replying with an error. */
-static int choose_restore(struct call *c, struct choice *out)
+static int choose_restore(struct call *c, struct choice_query *q, struct choice *out)
 {
 	struct errmsg msg = { "" };
-	struct choice_query q;
 
-	if (read_choice_query(c, &q) < 0)
+	if (read_choice_query(c, q) < 0)
 		return -1;
-	const int err = choice_restore(c->turn->arena, c->turn->state, &q, out, &msg);
+	const int err = choice_restore(c->turn->arena, c->turn->state, q, out, &msg);
 
 	if (err < 0)
 		fail_text(c, err == ERR_NOT_FOUND ? 404 : 409, "", &msg);
 	return err < 0 ? -1 : 0;
 }
 
-static void write_choice(struct body *b, const struct choice *chosen)
+static void write_texts(struct body *b, const char *key, const struct strings *all)
 {
-	size_t bytes = 0;
+	json_put_array(&b->w, key);
+	for (uint32_t i = 0; i < all->count; i++)
+		json_write_str(&b->w, all->items[i]);
+	json_close_array(&b->w);
+}
 
+static void begin_choice(struct body *b, const struct choice *chosen)
+{
 	body_begin(b);
 	json_open_object(&b->w);
 	json_put_str(&b->w, "Repository", chosen->repository->name);
 	json_put_bool(&b->w, "KnowsFrom", 1); /* a client of 0.7 asks for it */
 	if (chosen->state)
 		json_put_str(&b->w, "State", chosen->state);
+}
+
+/* This answer goes into the log, so it may lack notes. */
+static void write_choice(struct call *c, struct body *b, const struct choice_query *q,
+			 const struct choice *chosen)
+{
+	const struct strings notes = restore_notes_list(c->turn->arena, c->turn->state, q, chosen);
+	size_t bytes = 0;
+
+	begin_choice(b, chosen);
 	json_put_array(&b->w, "Notes");
-	for (uint32_t i = 0; i < chosen->notes.count && bytes < NOTES_BYTES_MAX; i++) {
-		bytes += strlen(chosen->notes.items[i]) + sizeof("\"\",");
-		json_write_str(&b->w,
-			       bytes < NOTES_BYTES_MAX ? chosen->notes.items[i] : "and more");
+	for (uint32_t i = 0; i < notes.count && bytes < NOTES_BYTES_MAX; i++) {
+		bytes += strlen(notes.items[i]) + sizeof("\"\",");
+		json_write_str(&b->w, bytes < NOTES_BYTES_MAX ? notes.items[i] : "and more");
 	}
+	json_close_array(&b->w);
+	if (bytes >= NOTES_BYTES_MAX)
+		json_put_bool(&b->w, "Shortened", 1);
+	json_close_object(&b->w);
+}
+
+static void write_preview(struct call *c, struct body *b, const struct choice_query *q,
+			  const struct choice *chosen)
+{
+	struct arena *a = c->turn->arena;
+	const struct strings notes = restore_notes_list(a, c->turn->state, q, chosen);
+	const struct list services = restore_notes_services(a, c->turn->state, q, chosen);
+
+	begin_choice(b, chosen);
+	write_texts(b, "Notes", &notes);
+	write_texts(b, "Shared", &chosen->shared);
+	write_texts(b, "Risks", &chosen->risks);
+	json_put_array(&b->w, "Services");
+	for (uint32_t i = 0; i < services.count; i++)
+		json_write_str(&b->w, (*LIST_AT(&services, const struct service *, i))->spec.name);
 	json_close_array(&b->w);
 	json_close_object(&b->w);
 }
 
 enum api_outcome backups_preview(struct call *c)
 {
+	struct choice_query q;
 	struct choice chosen;
 	struct body b;
 
-	if (choose_restore(c, &chosen) < 0)
+	if (choose_restore(c, &q, &chosen) < 0)
 		return API_REPLIED;
-	write_choice(&b, &chosen);
+	write_preview(c, &b, &q, &chosen);
 	return body_send(c, 200, &b);
 }
 
 enum api_outcome backups_bring_back(struct call *c)
 {
+	struct choice_query q;
 	struct choice chosen;
 	struct body b;
 
 	if (*query_text(c, "nodes"))
 		return resume_recovery(c, query_text(c, "nodes"));
-	if (choose_restore(c, &chosen) < 0)
+	if (choose_restore(c, &q, &chosen) < 0)
 		return API_REPLIED;
+	const struct strings *questions = chosen.shared.count ? &chosen.shared : &chosen.risks;
+
+	if (questions->count && !http_query_bool(c->query, "yes"))
+		return fail(c, 409, "%s; that needs a yes: add --yes, with swarmbox 0.8 or later",
+			    questions->items[0]);
 	name_backup_deed(c, chosen.repository->name);
 	chosen.repository->restore_at = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_REPOSITORY, chosen.repository);
-	write_choice(&b, &chosen);
+	write_choice(c, &b, &q, &chosen);
 	return body_later(c, 202, &b);
 }
 

@@ -20,11 +20,13 @@ enum api_outcome backups_verify(struct call *c);
 /* POST /swarm/offsite/forget?name=STACK */
 enum api_outcome backups_forget(struct call *c);
 /* POST /swarm/offsite/restore, with the members of struct choice_query: ?name or ?stack, ?as,
- * ?services, ?force, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers {"Repository",
- * "Notes": [TEXT]}, with "State" if the client must now create the services from that snapshot.
+ * ?services, ?force, ?skip, and one of ?at=TIME, ?ago=DURATION and ?run=SERIAL. Answers
+ * {"Repository", "Notes": [TEXT]}, with "State" if the client must now create the services from
+ * that snapshot, and "Shortened" if notes are missing.
  * With ?nodes=N instead, a recovery waits only for so many. */
 enum api_outcome backups_bring_back(struct call *c);
-/* GET of the same: only the answer. */
+/* GET of the same: only the answer, with all notes. "Shared" and "Risks" repeat those for which
+ * the POST needs ?yes=1, and "Services" names those that must run afterwards. */
 enum api_outcome backups_preview(struct call *c);
 /* POST /swarm/offsite/get, with ?name and perhaps ?path, or ?stack, and the time as above. Answers
  * like the export of a volume. The archive has a folder with that one file or folder. */

@@ -69,7 +69,10 @@ static const char *describe_backup_job(const struct api_context *turn, const str
 		what = arena_printf(turn->arena, "%s into %s", what, p->target);
 	if (order->parts.count > 1)
 		what = arena_printf(turn->arena, "%s and %u more", what, order->parts.count - 1);
-	return arena_printf(turn->arena, "%s %s on %s", verbs[order->verb], what,
+	const int is_dry_run = order->parts.count && p->is_dry_run;
+
+	return arena_printf(turn->arena, "%s %s on %s",
+			    is_dry_run ? "checking the place of" : verbs[order->verb], what,
 			    volume_use_host(turn->state, NULL, r->job->node_id));
 }
 

@@ -8,9 +8,11 @@
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/saved.h"
+#include "applets/manager/volumes/facts/sharers.h"
 #include "applets/manager/volumes/facts/swaps.h"
 
-#define SEE_LIST ": see 'swarmbox offsite ls'"
+#define SEE_LIST   ": see 'swarmbox offsite ls'"
+#define RESTORE_AT "swarmbox offsite restore --at"
 
 struct chooser {
 	struct arena *arena;
@@ -23,7 +25,9 @@ struct chooser {
 	struct strings emptied; /* the volumes that begin empty for a dump */
 	struct strings unloaded; /* the services that get no dump */
 	const char *unloadable; /* one of them that needs its dump, or NULL */
-	struct strings notes;
+	struct strings notes, named, shared, risks; /* as in struct choice */
+	const struct offsite_run *run; /* likewise */
+	struct sharers_restore sharing; /* only for a stack */
 	const struct offsite_run *revived; /* the run whose services the client creates, or NULL */
 };
 
@@ -50,6 +54,21 @@ static const char *title_of(const struct chooser *x, int kind, const char *name)
 static void add_note(struct chooser *x, const char *text)
 {
 	x->notes = strings_with(x->arena, &x->notes, text);
+}
+
+/* list: x->shared or x->risks. */
+static void add_question(struct chooser *x, struct strings *list, const char *text)
+{
+	if (strings_have(list, text))
+		return;
+	add_note(x, text);
+	*list = strings_with(x->arena, list, text);
+}
+
+static void leave_part(struct chooser *x, const struct offsite_run_part *part, const char *why)
+{
+	add_note(x, arena_printf(x->arena, "%s %s", title_of(x, part->kind, part->name), why));
+	x->named = strings_with(x->arena, &x->named, part->name);
 }
 
 static const char *up_to_then(const struct chooser *x)
@@ -91,11 +110,11 @@ static int check_dump_target(struct chooser *x, const char *name)
 				      title_of(x, RESTIC_VOLUME, emptied.items[i])));
 	note_start(x, s);
 	if (!emptied.count)
-		add_note(x, arena_printf(
-				    x->arena,
-				    "%s has no volume that may begin empty, so the dump goes into "
-				    "its present data, and cannot be undone",
-				    name));
+		add_question(x, &x->risks,
+			     arena_printf(x->arena,
+					  "%s has no volume that may begin empty, so the dump goes "
+					  "into its present data, and cannot be undone",
+					  name));
 	return 0;
 }
 
@@ -191,8 +210,10 @@ static void note_emptied(struct chooser *x, const struct service *db)
 	const struct strings own =
 		db ? cover_emptied(x->arena, x->state, db) : (struct strings){ 0 };
 
-	for (uint32_t i = 0; i < own.count; i++)
+	for (uint32_t i = 0; i < own.count; i++) {
 		x->emptied = strings_with(x->arena, &x->emptied, own.items[i]);
+		x->named = strings_with(x->arena, &x->named, own.items[i]);
+	}
 }
 
 /* Decides whether a database returns from its volumes or from its dump. target: its name now. */
@@ -201,7 +222,8 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 {
 	const struct service *db = state_find_name(x->state, OBJECT_SERVICE, target);
 	const struct offsite_snapshot *spare = runs_snapshot(x->source, run, dump);
-	const enum offsite_from from = x->query->from;
+	const int may_fall_back = x->query->from == OFFSITE_FROM_EITHER;
+	const enum offsite_from from = may_fall_back ? OFFSITE_FROM_BEST : x->query->from;
 	const char *why = explain_dump(x, run, dump, db);
 	const int is_dump_only = db && data_writers_settings(db).is_dump_only;
 
@@ -219,10 +241,15 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 	}
 	if (!why && from == OFFSITE_FROM_BEST && *x->query->as && cover_can_load(db))
 		why = "another stack keeps its own users and passwords";
-	if (why && (dump->has_volumes || !is_dump_only) && from == OFFSITE_FROM_BEST)
-		add_note(x,
-			 arena_printf(x->arena, "%s returns from its dump: %s; " COVER_DUMP_CAVEAT,
-				      target, why));
+	if (why && (dump->has_volumes || !is_dump_only) && from == OFFSITE_FROM_BEST) {
+		const char *text = arena_printf(
+			x->arena, "%s returns from its dump: %s; " COVER_DUMP_CAVEAT, target, why);
+
+		if (may_fall_back || *x->query->as)
+			add_note(x, text);
+		else
+			add_question(x, &x->risks, text);
+	}
 	if (why || from == OFFSITE_FROM_DUMP) {
 		note_emptied(x, db);
 		return 0;
@@ -232,7 +259,7 @@ static int choose_way(struct chooser *x, const struct offsite_run *run,
 				 "backup's passwords",
 				 target));
 	x->unloaded = strings_with(x->arena, &x->unloaded, target);
-	if (from == OFFSITE_FROM_VOLUMES || !spare || !(x->revived || cover_can_load(db)))
+	if (!may_fall_back || !spare || !(x->revived || cover_can_load(db)))
 		return 0;
 	*(struct offsite_wish *)records_add(x->arena, &x->wishes, sizeof(struct offsite_wish)) =
 		(struct offsite_wish){ { RESTIC_DUMP, dump->name, .target = target },
@@ -413,6 +440,7 @@ static int wish_database(struct chooser *x, const struct found *f)
 			choose_way(x, &unlisted, &alone, name);
 
 	assert(run || f->snapshot);
+	x->run = run;
 	if (err == 0 && !x->unloaded.count && !f->snapshot)
 		return refuse_partial_run(x, run, &alone);
 	if (err == 0 && !x->unloaded.count)
@@ -441,6 +469,7 @@ static int wish_name(struct chooser *x, const char **target)
 	if (*as && !into && find_of_kind(x, RESTIC_VOLUME, x->query->name).snapshot)
 		f = find_of_kind(x, RESTIC_VOLUME, x->query->name);
 	x->source = f.repository;
+	x->run = runs_find(f.repository, f.snapshot ? f.snapshot->run_at : 0);
 	*target = into && f.part.kind == RESTIC_DUMP ? cover_repository(x->arena, into) :
 						       f.repository->name;
 	if (*as && f.part.kind == RESTIC_VOLUME && (!kept_name_is_valid(as) || kept_is_tie(as)))
@@ -496,6 +525,28 @@ static int has_newer_release(const struct chooser *x, const struct offsite_run *
 	       cover_is_release_folder(x->arena, x->state, x->query->stack, c);
 }
 
+/* A database must not get a part of its files, so its dump and volumes stay together. */
+static int is_skipped(struct chooser *x, const struct offsite_run_part *part, const char *target)
+{
+	if (!x->query->skips_shared || !target)
+		return 0;
+	const struct covered *c = cover_find(&x->covered, part->kind, target);
+	const char *db = c && c->service ? c->service->spec.name : part->dump;
+	struct strings why = sharers_explain(&x->sharing, part->kind, target);
+
+	if (!why.count && part->dump)
+		why = sharers_explain(&x->sharing, RESTIC_DUMP, db);
+	if (!why.count || strings_have(&x->named, target))
+		return why.count > 0;
+	const char *title = title_of(x, part->kind, target);
+
+	add_note(x, slice_has_prefix(slice_of(why.items[0]), title) ?
+			    arena_printf(x->arena, "%s, so it is skipped", why.items[0]) :
+			    arena_printf(x->arena, "%s is skipped: %s", title, why.items[0]));
+	x->named = strings_with(x->arena, &x->named, target);
+	return 1;
+}
+
 static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 			 const struct offsite_run_part *part, const char *repository)
 {
@@ -503,25 +554,37 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 	const char *title = title_of(x, part->kind, part->name);
 	const char *target = find_target(x, run, part);
 
-	if (part->dump && c && !c->service && !x->revived && is_passed_over(x, part, target))
-		add_note(x, arena_printf(x->arena, "%s is left out: no service uses it", title));
-	if (is_passed_over(x, part, target) || has_newer_release(x, run, c))
+	if (is_skipped(x, part, target))
 		return 0;
+	if (part->dump && c && !c->service && !x->revived && is_passed_over(x, part, target))
+		leave_part(x, part, "is left out: no service uses it");
+	if (is_passed_over(x, part, target))
+		return 0;
+	if (has_newer_release(x, run, c)) {
+		leave_part(x, part,
+			   "stays as it is: a newer release reads it. To set it back, restore it "
+			   "by its name");
+		return 0;
+	}
 	if (target && !*x->query->as &&
 	    cover_is_unused_root(x->arena, x->state, repository, run, part,
 				 cover_find(&x->covered, part->kind, target))) {
-		add_note(x, arena_printf(x->arena,
-					 "%s stays as it is: it has the whole project, and no "
-					 "service uses it. To set it back: swarmbox offsite "
-					 "restore --at %s %s",
-					 title, time_as_text(x->arena, run->run_at),
-					 volume_argument(x->arena, part->name)));
+		leave_part(x, part,
+			   arena_printf(x->arena,
+					"stays as it is: it has the whole project, and no service "
+					"uses it. To set it back: " RESTORE_AT " %s %s",
+					time_as_text(x->arena, run->run_at),
+					volume_argument(x->arena, part->name)));
 		return 0;
 	}
 	if (!runs_snapshot(x->source, run, part))
 		return refuse_partial_run(x, run, part);
 	if (!target && *x->query->as && part->kind == RESTIC_VOLUME && c && !c->service) {
-		add_note(x, arena_printf(x->arena, "%s is left out: no service uses it", title));
+		leave_part(x, part, "is left out: no service uses it");
+		return 0;
+	}
+	if (!target && *part->name == '/' && data_writers_is_outside(part->key ? part->key : "")) {
+		leave_part(x, part, "stays as it is: it lies outside the project");
 		return 0;
 	}
 	if (!target)
@@ -531,64 +594,46 @@ static int wish_run_part(struct chooser *x, const struct offsite_run *run,
 			"copy of the files in another folder, with the same profiles; or restore "
 			"the other parts by name",
 			x->query->as, title);
-	if (!*x->query->as && c && c->service && strcmp(c->repository, repository) != 0)
+	if (!*x->query->as && c && c->service && strcmp(c->repository, repository) != 0 &&
+	    !sharers_is_mounted(&x->sharing, target))
 		return errmsg_set(x->msg, ERR_INVALID,
 				  "%s belongs to service %s by now: restore the parts by name",
 				  title, c->service->spec.name);
 	return wish_part(x, part->kind, part->name, target, runs_snapshot(x->source, run, part));
 }
 
-/* Names what the stack uses today, and the run lacks. A run without a serial number may
- * have passed a part over, which then returns from its last backup before. */
-static int wish_present_parts(struct chooser *x, const struct offsite_run *run)
+/* A run without a serial number may have passed a part over, which then returns from its last
+ * backup before. */
+static int wish_older_parts(struct chooser *x, const struct offsite_run *run)
 {
 	int err = 0;
 
 	for (uint32_t i = 0; i < x->covered.count && err == 0; i++) {
 		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
-		const struct restic_part *part = &c->part;
-
-		if ((!c->service &&
-		     (!run->serial || runs_find_part(run, part->kind, part->name))) ||
-		    c->omission || part->kind > RESTIC_DUMP ||
-		    strcmp(c->repository, x->source->name) != 0 ||
-		    is_wished(x, part->kind, part->name) ||
-		    (part->kind == RESTIC_VOLUME && strings_have(&x->emptied, part->name)))
-			continue;
+		const struct offsite_run_part part = { c->part.kind, .name = c->part.name };
 		const struct offsite_snapshot *from =
-			run->serial ?
-				NULL :
-				records_newest(x->source, part->kind, part->name, run->run_at);
+			records_newest(x->source, part.kind, part.name, run->run_at);
 
-		if (has_newer_release(x, run, c))
-			add_note(x, arena_printf(x->arena,
-						 "%s stays as it is: a newer release reads it. To "
-						 "set it back, restore it by its name",
-						 title_of(x, part->kind, part->name)));
-		else if (from)
-			err = wish_part(x, part->kind, part->name, part->name, from);
-		else if (part->kind == RESTIC_VOLUME)
-			add_note(x, arena_printf(x->arena,
-						 "%s stays as it is: that backup does not have it",
-						 title_of(x, part->kind, part->name)));
+		if (!from || !c->service || c->omission || part.kind > RESTIC_DUMP ||
+		    strcmp(c->repository, x->source->name) != 0 ||
+		    is_wished(x, part.kind, part.name) || has_newer_release(x, run, c) ||
+		    (part.kind == RESTIC_VOLUME && strings_have(&x->emptied, part.name)))
+			continue;
+		if (!is_skipped(x, &part, part.name))
+			err = wish_part(x, part.kind, part.name, part.name, from);
 	}
 	return err;
 }
 
-/* A removed stack's volumes are still saved, and may have changed after its last whole run. */
-static void note_newer_backups(struct chooser *x, const struct offsite_run *run)
+static void ask_about_shared_data(struct chooser *x)
 {
-	for (uint32_t i = 0; i < run->parts.count; i++) {
-		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
-		const struct offsite_snapshot *n =
-			records_newest(x->source, p->kind, p->name, x->query->at_ns);
+	for (uint32_t i = 0; i < x->wishes.count; i++) {
+		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
+		const struct strings why =
+			sharers_explain(&x->sharing, w->part.kind, w->part.target);
 
-		if (n && n->run_at > run->run_at)
-			add_note(x,
-				 arena_printf(x->arena,
-					      "%s was saved again after the stack's removal: for "
-					      "that backup, restore it by name",
-					      title_of(x, p->kind, p->name)));
+		for (uint32_t n = 0; n < why.count; n++)
+			add_question(x, &x->shared, why.items[n]);
 	}
 }
 
@@ -601,6 +646,9 @@ static int wish_stack(struct chooser *x, const char **target)
 	if (err < 0)
 		return err;
 	*target = *as ? arena_printf(x->arena, "stack-%s", as) : x->source->name;
+	x->run = run;
+	x->sharing = (struct sharers_restore){ x->arena, x->state, *as ? as : x->query->stack,
+					       .saved = x->source, .run = run };
 	const int is_deployed = cover_services(x->arena, x->state, *target).count > 0;
 
 	if (*as && (!is_deployed || strcmp(as, x->query->stack) == 0))
@@ -615,70 +663,39 @@ static int wish_stack(struct chooser *x, const char **target)
 	for (uint32_t i = 0; i < run->parts.count && err == 0; i++) {
 		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
 
-		if (p->kind == RESTIC_DUMP && find_target(x, run, p))
+		if (p->kind == RESTIC_DUMP && find_target(x, run, p) &&
+		    !is_skipped(x, p, find_target(x, run, p)))
 			err = choose_way(x, run, p, find_target(x, run, p));
 	}
 	for (uint32_t i = 0; i < run->parts.count && err == 0; i++)
 		err = wish_run_part(x, run, LIST_AT(&run->parts, struct offsite_run_part, i),
 				    *target);
-	if (err == 0 && !*as)
-		err = wish_present_parts(x, run);
+	if (err == 0 && !*as && !run->serial)
+		err = wish_older_parts(x, run);
 	const struct swaps_restore restore = { x->query->stack, run, x->wishes, x->emptied };
 
 	if (err == 0 && !*as && !x->query->is_forced)
 		err = swaps_check(x->arena, x->state, &restore, x->msg);
 	if (err == 0 && x->unloadable && !x->query->is_forced) /* a swap has the better remedy */
 		err = check_dump_target(x, x->unloadable);
-	if (err == 0 && !is_deployed)
-		note_newer_backups(x, run);
 	if (err == 0 && !x->wishes.count && !x->revived)
 		return errmsg_set(x->msg, ERR_NOT_FOUND,
-				  "stack %s has no data in its backup%s" SEE_LIST, x->query->stack,
+				  "stack %s has no data %sin its backup%s" SEE_LIST,
+				  x->query->stack, x->query->skips_shared ? "of its own " : "",
 				  up_to_then(x));
+	ask_about_shared_data(x);
 	return err;
 }
 
 /* ---- the requests ---- */
-
-/* A repeated command only shows the progress. */
-static int is_wished_already(const struct chooser *x, const struct repository *r)
-{
-	for (uint32_t i = 0; i < x->wishes.count; i++) {
-		const struct offsite_wish *w = LIST_AT(&x->wishes, struct offsite_wish, i);
-		const struct offsite_wish *had = records_find_wish(r, w->part.kind, w->part.target);
-
-		if (!had || strcmp(had->snapshot, w->snapshot) != 0 ||
-		    (w->part.kind == RESTIC_DUMP &&
-		     w->is_spare != (had->is_spare || had->is_fallback)))
-			return 0;
-	}
-	return r->wishes.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
-}
-
-/* An earlier attempt may have chosen another run. In a recovery, a task would wait for a volume
- * that nothing brings back. */
-static void drop_wishes_of_other_run(const struct chooser *x, struct repository *r)
-{
-	const int is_recovering = records_is_recovering(records_plan(x->state), r);
-	struct offsite_wish *all = r->wishes.items;
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < r->wishes.count; i++) {
-		const int kind = all[i].part.kind;
-
-		if (kind == RESTIC_OWN_IMAGE || (kind == RESTIC_VOLUME && is_recovering) ||
-		    is_wished(x, kind, offsite_target(&all[i])))
-			all[count++] = all[i];
-	}
-	r->wishes.count = count;
-}
 
 static int store_wishes(struct chooser *x, struct repository *r)
 {
 	const char *source = strcmp(x->source->name, r->name) != 0 ? x->source->name : NULL;
 	const int has_failed = r->restore_err != NULL;
 
-	if (is_wished_already(x, r) && !(has_failed && restoring_reopen(x->state, r)))
+	/* A repeated command only shows the progress. */
+	if (records_has_wishes(r, &x->wishes) && !(has_failed && restoring_reopen(x->state, r)))
 		return 0;
 	if (r->wishes.count && (!(has_failed || records_is_recovering(records_plan(x->state), r)) ||
 				!slice_equal(slice_of(source), slice_of(r->restore.source)) ||
@@ -707,7 +724,7 @@ static int store_wishes(struct chooser *x, struct repository *r)
 			->is_spare = w->is_spare;
 	}
 	if (*x->query->stack)
-		drop_wishes_of_other_run(x, r);
+		records_drop_other_wishes(records_plan(x->state), r, &x->wishes);
 	r->restore_err = NULL;
 	r->restore_warnings.count = 0;
 	return 0;
@@ -726,10 +743,11 @@ int choice_restore(struct arena *a, const struct state *s, const struct choice_q
 		return err;
 	struct repository *r = records_edit(a, s, target);
 
-	err = store_wishes(&x, r);
+	err = q->is_dry_run ? 0 : store_wishes(&x, r);
 	if (err == 0)
 		*out = (struct choice){ r, x.notes,
-					x.revived ? runs_find_state(s, x.revived)->id : NULL };
+					x.revived ? runs_find_state(s, x.revived)->id : NULL,
+					x.run, x.wishes, x.named, x.shared, x.risks };
 	return err;
 }
 

@@ -18,12 +18,20 @@ struct choice_query {
 	int wants_file; /* a fetch names a path within the part */
 	enum offsite_from from;
 	int is_forced; /* a stack returns although a service has swapped a volume since */
+	int skips_shared; /* a stack returns without the data that others may use */
+	int is_dry_run; /* the repository gets no wishes, so no other restore is in the way */
 };
 
 struct choice {
 	struct repository *repository; /* a copy of the target's, with the new wishes */
 	struct strings notes; /* for the user */
 	const char *state; /* id of the snapshot with the services to create, or NULL */
+	const struct offsite_run *run; /* that the data comes from, or NULL */
+	struct list wishes; /* struct offsite_wish, of this request alone */
+	struct strings named; /* the volumes without a wish that the notes account for */
+	/* The notes to which the user must agree: who else may use the data that is set back
+	 * (volumes/facts/sharers.h), and what a dump may cost. */
+	struct strings shared, risks;
 };
 
 /* Each returns 0, or with msg: ERR_NOT_FOUND if there is no such backup, else ERR_INVALID. */

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/transfers/transfer_plan.h"
+#include "applets/manager/volumes/facts/devices.h"
 #include "model/older.h"
 #include "model/session.h"
 
@@ -130,6 +131,23 @@ static const char *name_trial_slot(struct arena *a, const struct state *s)
 	return v && v->node_id ? arena_printf(a, ARCHIVE_FOLDER "%s", v->service_id) : NULL;
 }
 
+/* The order is only sent, so the node's level counts, and not the swarm's. */
+static void add_device_options(struct arena *a, const struct state *s, const struct repository *r,
+			       struct restic_order *order)
+{
+	const struct restic_part *stored = order->parts.items;
+	const struct node *n = state_node(s, r->job->node_id);
+
+	if (stored->kind != RESTIC_VOLUME || (stored->is_only_checked && !stored->is_dry_run))
+		return;
+	if (!n || node_level(n) < VOLUME_DEVICE_LEVEL)
+		return;
+	struct restic_part *part = model_copy(a, &restic_part_table, stored);
+
+	part->options = devices_options(a, s, records_find(s, order->repository), part->target);
+	order->parts = (struct list){ part, 1 };
+}
+
 static void plan_errand(struct transfer_plan *p, const struct state *s, const struct repository *r)
 {
 	struct restic_order order = r->job->order;
@@ -139,6 +157,8 @@ static void plan_errand(struct transfer_plan *p, const struct state *s, const st
 	order.repository =
 		restic_is_restore(order.verb) && r->restore.source ? r->restore.source : r->name;
 	errands_complete(&p->arena, s, &order);
+	if (order.verb == RESTIC_FETCH)
+		add_device_options(&p->arena, s, r, &order);
 	if (order.verb == RESTIC_CHECK) {
 		add_snapshot_ids(&p->arena, &r->snapshots, &order.snapshots);
 		add_snapshot_ids(&p->arena, &r->elsewhere, &order.snapshots);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/volumes/facts/devices.h"
 
 #define SEE_STATUS ": see 'swarmbox offsite status'"
 
@@ -37,6 +38,20 @@ static int is_needed_by(const struct pass *turn, const struct service *db, const
 	return 0;
 }
 
+/* Returns 1 if the task has the target's folder, or a folder in it, under another name. Of another
+ * stack, only a task on the target's host has that same folder. */
+static int uses_target_path(const struct pass *turn, const struct repository *r,
+			    const struct task *t, const char *target, int is_own)
+{
+	const struct volume_holder *home = volume_home(state_volume(turn->state, target));
+
+	if (!is_own && !(home && slice_is(slice_of(t->node_id), home->node_id)))
+		return 0;
+	const char *path = devices_path(turn->arena, turn->state, r, target);
+
+	return path && devices_has_path(turn->arena, turn->state, t, path);
+}
+
 static struct stake find_stake(const struct pass *turn, const struct repository *r,
 			       const struct service *s, const struct task *t)
 {
@@ -62,8 +77,7 @@ static struct stake find_stake(const struct pass *turn, const struct repository 
 			continue;
 		is.awaits_volume |= is_open;
 		is.mounts_target |= mounted_find(&mounted, target) != NULL ||
-				    (is.is_own && *target == '/' &&
-				     kept_has_bind(t->spec.container_spec, target));
+				    uses_target_path(turn, r, t, target, is.is_own);
 	}
 	return is;
 }

@@ -86,6 +86,9 @@ struct recovery_request {
 	int64_t wall_ns;
 	struct list origins; /* struct restic_origin, of all states at the destination */
 	enum offsite_from from;
+	/* Set to whether the original may still run: its schedule has not missed two runs since the
+	 * destination's last backup. May be NULL. */
+	int *may_have_rival;
 	struct buf *notes; /* gets a line about each database with a dump; may be NULL */
 };
 

@@ -168,6 +168,38 @@ void records_drop_wish(struct repository *r, int kind, const char *target)
 	memmove(w, w + 1, (size_t)(all + r->wishes.count - w) * sizeof(*w));
 }
 
+int records_has_wishes(const struct repository *r, const struct list *wishes)
+{
+	for (uint32_t i = 0; i < wishes->count; i++) {
+		const struct offsite_wish *w = LIST_AT(wishes, struct offsite_wish, i);
+		const struct offsite_wish *had = records_find_wish(r, w->part.kind, w->part.target);
+
+		if (!had || strcmp(had->snapshot, w->snapshot) != 0 ||
+		    (w->part.kind == RESTIC_DUMP &&
+		     w->is_spare != (had->is_spare || had->is_fallback)))
+			return 0;
+	}
+	return r->wishes.count && (!r->restore_err || r->restore.phase == RESTORE_REVERTING);
+}
+
+void records_drop_other_wishes(const struct offsite_plan *plan, struct repository *r,
+			       const struct list *wishes)
+{
+	const struct repository wanted = { .wishes = *wishes };
+	const int is_recovering = records_is_recovering(plan, r);
+	struct offsite_wish *all = r->wishes.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < r->wishes.count; i++) {
+		const int kind = all[i].part.kind;
+
+		if (kind == RESTIC_OWN_IMAGE || (kind == RESTIC_VOLUME && is_recovering) ||
+		    records_find_wish(&wanted, kind, offsite_target(&all[i])))
+			all[count++] = all[i];
+	}
+	r->wishes.count = count;
+}
+
 int records_is_recovering(const struct offsite_plan *plan, const struct repository *r)
 {
 	return plan->recovery && r->wishes.count && !r->restore.is_requested;

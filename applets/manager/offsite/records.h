@@ -41,6 +41,12 @@ struct offsite_wish *records_wish(struct arena *a, struct repository *r,
 void records_drop_wish(struct repository *r, int kind, const char *target);
 /* Returns the wish for that volume, service or image, or NULL. */
 struct offsite_wish *records_find_wish(const struct repository *r, int kind, const char *target);
+/* Returns 1 if the repository is at work on all these struct offsite_wish. */
+int records_has_wishes(const struct repository *r, const struct list *wishes);
+/* Removes the wishes for data that are not among these: an earlier attempt may have chosen another
+ * run. A recovery keeps its volumes, or a task would wait for data that nothing brings back. */
+void records_drop_other_wishes(const struct offsite_plan *plan, struct repository *r,
+			       const struct list *wishes);
 /* Returns 1 if the repository's wishes are those of a recovery. */
 int records_is_recovering(const struct offsite_plan *plan, const struct repository *r);
 /* Returns 1 if they are, and have not failed so far. */

@@ -257,6 +257,22 @@ static void rewrite_plan(struct rewriting *w, struct offsite_recovery *recovery)
 	apply_rewrite(w);
 }
 
+static int is_destination_fresh(const struct offsite_plan *plan,
+				const struct recovery_request *request)
+{
+	int64_t last_ns = plan->run_at;
+
+	for (uint32_t i = 0; i < request->origins.count; i++) {
+		const int64_t run_at = LIST_AT(&request->origins, struct restic_origin, i)->run_at;
+
+		last_ns = run_at > last_ns ? run_at : last_ns;
+	}
+	const int64_t next_ns = records_next_run(&plan->settings, last_ns);
+
+	return next_ns == INT64_MAX ||
+	       records_next_run(&plan->settings, next_ns) > request->wall_ns;
+}
+
 int recovery_begin(struct state *s, const struct recovery_request *request, struct errmsg *msg)
 {
 	struct offsite_recovery recovery = { .nodes = request->nodes,
@@ -266,6 +282,8 @@ int recovery_begin(struct state *s, const struct recovery_request *request, stru
 	if (!records_plan(s))
 		return errmsg_set(msg, ERR_INVALID,
 				  "this state lists no backups: use 'swarmbox restore'");
+	if (request->may_have_rival)
+		*request->may_have_rival = is_destination_fresh(records_plan(s), request);
 	arena_init(&w.arena);
 	txn_init(&w.txn, s->time_ns);
 	rewrite_objects(&w, OBJECT_REPOSITORY, &recovery);

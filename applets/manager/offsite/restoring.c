@@ -12,12 +12,14 @@
  * begin empty. Any failure after that, also a power cut, brings the former content back.
  * A recovery is never stuck: it fetches again, after ever longer pauses.
  *
- * A database that gets its volumes keeps its dump as a spare. SWITCHING then lasts until it has
- * started. If it does not, its volumes are replaced once more, by empty ones for that dump. */
+ * In a recovery, and with OFFSITE_FROM_EITHER, a database that gets its volumes keeps its dump as a
+ * spare. SWITCHING then lasts until it has started. If it does not, its volumes are replaced once
+ * more, by empty ones for that dump. */
 #include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/pass/current.h"
+#include "applets/manager/volumes/facts/devices.h"
 #include "model/condition.h"
 #include "model/session.h"
 
@@ -190,7 +192,7 @@ static const struct service *find_wish_user(const struct offsite_pass *k,
 /* Returns NULL if no node fits. */
 static const char *choose_wish_node(const struct offsite_pass *k, const struct offsite_wish *w)
 {
-	if (w->part.kind == RESTIC_OWN_IMAGE || w->part.is_only_checked)
+	if (w->part.kind == RESTIC_OWN_IMAGE || (w->part.is_only_checked && !w->part.is_dry_run))
 		return k->control->node_id;
 	const struct service *s = find_wish_user(k, w);
 	const struct covered *c = cover_find(&k->covered, w->part.kind, offsite_target(w));
@@ -231,6 +233,24 @@ static const char *find_dump_obstacle(const struct offsite_pass *k, const struct
 	return NULL;
 }
 
+/* Returns why the volume cannot return on that node, or NULL. An older node would create a plain
+ * volume in the place of a bind. */
+static const char *find_volume_obstacle(const struct offsite_pass *k, const struct repository *r,
+					const char *node_id, const char *name)
+{
+	const struct repository *saved =
+		r->restore.source ? records_find(k->state, r->restore.source) : r;
+	const struct node *n = state_node(k->state, node_id);
+
+	if (node_level(n) < VOLUME_DEVICE_LEVEL &&
+	    devices_options(k->arena, k->state, saved, name).count)
+		return arena_printf(k->arena,
+				    "it binds a folder, which the swarmbox of %s cannot restore: "
+				    "run 'swarmbox upgrade'",
+				    n->description.hostname);
+	return errands_distrust(k, saved ? saved : r, state_volume(k->state, name));
+}
+
 static void begin_fetch(struct offsite_pass *k, struct repository *r, struct offsite_wish *w)
 {
 	const char *node_id = choose_wish_node(k, w);
@@ -238,8 +258,12 @@ static void begin_fetch(struct offsite_pass *k, struct repository *r, struct off
 	const struct covered *c = cover_find(&k->covered, w->part.kind, w->part.name);
 	struct restic_part part = w->part;
 
-	if (!err && part.kind == RESTIC_VOLUME && !part.is_only_checked)
-		err = errands_distrust(k, r, state_volume(k->state, part.target));
+	if (!err && part.kind == RESTIC_VOLUME && (!part.is_only_checked || part.is_dry_run))
+		err = find_volume_obstacle(k, r, node_id, part.target);
+	if (!err && part.is_dry_run && bound_level(k->state, node_id) < OFFSITE_DRY_RUN_LEVEL) {
+		w->stage = OFFSITE_RESTORED; /* that node cannot tell */
+		return;
+	}
 	if (!err && part.kind == RESTIC_DUMP && !part.is_only_checked)
 		err = find_dump_obstacle(k, w);
 	if (part.kind == RESTIC_OWN_IMAGE && c && !c->earlier)

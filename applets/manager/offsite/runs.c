@@ -95,6 +95,17 @@ const struct offsite_run *runs_choose(const struct state *s, const struct reposi
 	return without_services;
 }
 
+const struct offsite_run *runs_find(const struct repository *r, int64_t run_at)
+{
+	for (uint32_t i = 0; i < r->runs.count; i++) {
+		const struct offsite_run *run = LIST_AT(&r->runs, struct offsite_run, i);
+
+		if (run->run_at == run_at)
+			return run;
+	}
+	return NULL;
+}
+
 const struct offsite_run *runs_choose_for_dump(const struct repository *r, const char *service,
 					       int64_t at_ns)
 {

@@ -14,6 +14,8 @@
  * later ones, which have only the volumes that these have left. r may be NULL. */
 const struct offsite_run *runs_choose(const struct state *s, const struct repository *r,
 				      int64_t at_ns);
+/* Returns the record of the run that began then, or NULL. */
+const struct offsite_run *runs_find(const struct repository *r, int64_t run_at);
 /* Returns the last recorded run up to at_ns that has the service's dump, or its volumes in the
  * place of that; or NULL. */
 const struct offsite_run *runs_choose_for_dump(const struct repository *r, const char *service,

@@ -5,6 +5,8 @@
 #include <string.h>
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/volumes/facts/saved_secrets.h"
 #include "applets/manager/volumes/facts/swaps.h"
 #include "docker/own_tags.h"
 #include "model/condition.h"
@@ -177,8 +179,12 @@ static struct offsite_run_part note_volume(struct offsite_pass *k, const struct 
 		p->excused = p->err;
 		p->err = NULL;
 	}
-	return (struct offsite_run_part){ p->kind, p->name, v ? v->key : NULL, dump,
-					  .is_empty = p->is_empty };
+	struct offsite_run_part part = { p->kind, p->name, v ? v->key : NULL, dump,
+					 .is_empty = p->is_empty };
+
+	if (state_level(k->state) >= VOLUME_DEVICE_LEVEL)
+		part.options = devices_options(k->arena, k->state, NULL, p->name);
+	return part;
 }
 
 /* run: has its volumes already. Those without files show that the data lies elsewhere. A snapshot
@@ -240,6 +246,13 @@ static void note_run(struct offsite_pass *k, struct repository *r)
 	}
 	if (run.parts.count && records_stack(r->name))
 		run.mounts = swaps_mounts(k->arena, k->state, records_stack(r->name));
+	if (is_first) {
+		const struct list services = cover_services(k->arena, k->state, r->name);
+
+		run.secrets = saved_secrets_record(k->arena, k->state, &services, run.run_at);
+	} else {
+		run.secrets = LIST_AT(&r->runs, struct offsite_run, r->runs.count - 1)->secrets;
+	}
 	r->runs.count -= !is_first;
 	if (run.parts.count || (run.has_services && records_stack(r->name)))
 		*(struct offsite_run *)records_add(k->arena, &r->runs, sizeof(run)) = run;

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 #include "applets/manager/offsite/private.h"
+#include "applets/manager/volumes/facts/devices.h"
 #include "applets/manager/volumes/set_store.h"
 #include "model/session.h"
 
@@ -55,15 +56,23 @@ static struct switched follow_imports(struct offsite_pass *k, struct repository 
 	return failed;
 }
 
-/* The import of an outer folder would displace the inner one, so it comes first. */
-static int awaits_outer_folder(const struct repository *r, const struct offsite_wish *w, int done)
+/* The import of an outer folder would displace the inner one, so it comes first. A volume that
+ * binds a folder counts as lying within that folder. */
+static int awaits_outer_folder(const struct offsite_pass *k, const struct repository *r,
+			       const struct offsite_wish *w, int done)
 {
-	for (uint32_t i = 0; i < r->wishes.count && *w->part.target == '/'; i++) {
+	const char *path = devices_path(k->arena, k->state, r, w->part.target);
+
+	for (uint32_t i = 0; i < r->wishes.count && path; i++) {
 		const struct offsite_wish *outer = LIST_AT(&r->wishes, struct offsite_wish, i);
 
-		if (outer != w && outer->part.kind == RESTIC_VOLUME && outer->stage != done &&
-		    kept_path(outer->part.target) &&
-		    kept_is_within(w->part.target, outer->part.target))
+		if (outer == w || outer->part.kind != RESTIC_VOLUME || outer->stage == done)
+			continue;
+		const char *around = devices_path(k->arena, k->state, r, outer->part.target);
+
+		if (!around || !kept_is_within(path, around))
+			continue;
+		if (strcmp(path, around) != 0 || strcmp(outer->part.target, w->part.target) < 0)
 			return 1;
 	}
 	return 0;
@@ -114,7 +123,8 @@ static struct switched begin_imports(struct offsite_pass *k, struct repository *
 	     i++) {
 		struct offsite_wish *w = &all[i];
 
-		if (!is_volume_at(w, OFFSITE_STAGED) || awaits_outer_folder(r, w, OFFSITE_RESTORED))
+		if (!is_volume_at(w, OFFSITE_STAGED) ||
+		    awaits_outer_folder(k, r, w, OFFSITE_RESTORED))
 			continue;
 		note_former_content(k, r, w);
 		w->generation = set_store_submit(&sets, import_of_wish(w)).member->generation;
@@ -195,9 +205,10 @@ static void begin_revert(struct offsite_pass *k, struct repository *r, struct of
 }
 
 /* An outer folder's former content has that of the inner one. */
-static int is_reverted_with_outer(const struct repository *r, const struct offsite_wish *w)
+static int is_reverted_with_outer(const struct offsite_pass *k, const struct repository *r,
+				  const struct offsite_wish *w)
 {
-	return awaits_outer_folder(r, w, -1);
+	return awaits_outer_folder(k, r, w, -1);
 }
 
 int switching_revert(struct offsite_pass *k, struct repository *r)
@@ -217,7 +228,7 @@ int switching_revert(struct offsite_pass *k, struct repository *r)
 		if (is_volume_at(w, OFFSITE_REVERTING) && !(v && v->import)) {
 			w->stage = has_new_content(k, w) ? OFFSITE_REVERTED : OFFSITE_RESTORED;
 			r->restore_at = k->turn->wall_ns;
-		} else if (must_revert(w) && is_reverted_with_outer(r, w)) {
+		} else if (must_revert(w) && is_reverted_with_outer(k, r, w)) {
 			w->stage = OFFSITE_REVERTED;
 		} else if (must_revert(w)) {
 			begin_revert(k, r, w);

@@ -31,6 +31,15 @@ static size_t measure_snapshots(const struct list *all)
 	return bytes;
 }
 
+static size_t measure_labels(const struct labels *all)
+{
+	size_t bytes = 0;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		bytes += strlen(all->items[i].key) + strlen(all->items[i].value) + strlen("'':'',");
+	return bytes;
+}
+
 int tending_has_room(const struct repository *r)
 {
 	size_t bytes = (size_t)r->expired.count * RESTIC_ID_LEN + measure_snapshots(&r->snapshots) +
@@ -39,13 +48,15 @@ int tending_has_room(const struct repository *r)
 	for (uint32_t i = 0; i < r->runs.count; i++) {
 		const struct list *parts = &LIST_AT(&r->runs, struct offsite_run, i)->parts;
 
-		bytes += RUN_BYTES;
+		bytes += RUN_BYTES +
+			 measure_labels(&LIST_AT(&r->runs, struct offsite_run, i)->secrets);
 		for (uint32_t n = 0; n < parts->count; n++) {
 			const struct offsite_run_part *p =
 				LIST_AT(parts, struct offsite_run_part, n);
 
 			bytes += RUN_BYTES / 2 + strlen(p->name) + slice_of(p->key).len +
-				 slice_of(p->dump).len + slice_of(p->pgdata).len;
+				 slice_of(p->dump).len + slice_of(p->pgdata).len +
+				 measure_labels(&p->options);
 		}
 	}
 	return bytes < RECORDS_BYTES_MAX;

@@ -5,6 +5,7 @@
  * name only scratch volumes. All that is left of a step is in the state, so a new leader cleans up
  * after an earlier one. */
 #include <string.h>
+#include "applets/manager/offsite/choice.h"
 #include "applets/manager/offsite/runs.h"
 #include "applets/manager/offsite/trial.h"
 #include "applets/manager/offsite/trying.h"
@@ -210,6 +211,77 @@ static struct labels recall_passes(const struct verifier *x)
 	return all;
 }
 
+static void begin_reading(struct verifier *x)
+{
+	trying_begin_wishes(x, 0);
+	if (x->run)
+		wish_data_checked(x);
+	wish_images_checked(x);
+	x->v->is_dry_run = 0;
+	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
+}
+
+/* Notes a refusal, and else wishes a dry run for each volume that the restore would replace. */
+static void ask_for_restore(struct verifier *x, const char *stack, const char *name)
+{
+	struct arena *a = x->k->arena;
+	const struct choice_query query = { name, stack, "", x->run->run_at, .is_dry_run = 1 };
+	struct errmsg why = { "" };
+	struct choice chosen = { 0 };
+	const int err = choice_restore(a, x->k->state, &query, &chosen, &why);
+
+	/* A backup with nothing to restore is judged by its trials. */
+	if (err < 0 && err != ERR_NOT_FOUND && !x->v->verdict.err)
+		x->v->verdict.err = arena_printf(a, "a restore would be refused: %s", why.text);
+	if (state_level(x->k->state) < OFFSITE_DRY_RUN_LEVEL)
+		return;
+	for (uint32_t i = 0; i < chosen.wishes.count; i++) {
+		struct offsite_wish w = *LIST_AT(&chosen.wishes, struct offsite_wish, i);
+
+		w.part.is_only_checked = w.part.is_dry_run = 1;
+		if (w.part.kind == RESTIC_VOLUME)
+			records_wish(a, x->wishes, &w.part,
+				     &(struct offsite_snapshot){ w.snapshot,
+								 .node_id = w.node_id });
+	}
+}
+
+/* A scratch volume takes any data. So the code of a real restore is asked about the originals: here
+ * for what the managers refuse, and by the wishes for what their nodes refuse. */
+static void begin_dry_run(struct verifier *x)
+{
+	const char *stack = records_stack(x->source->name);
+
+	trying_begin_wishes(x, 0);
+	if (x->run && stack)
+		ask_for_restore(x, stack, "");
+	for (uint32_t i = 0; x->run && !stack && i < x->run->parts.count; i++) {
+		const struct offsite_run_part *p =
+			LIST_AT(&x->run->parts, struct offsite_run_part, i);
+
+		if (p->kind == RESTIC_VOLUME)
+			ask_for_restore(x, "", arena_printf(x->k->arena, "volume:%s", p->name));
+	}
+	if (!x->wishes->wishes.count) {
+		begin_reading(x);
+		return;
+	}
+	x->v->is_dry_run = 1;
+	enter_step(x->v, VERIFY_PARTS, x->k->turn->wall_ns);
+}
+
+/* The trials follow a refusal, too: the operator must know whether the data is whole. */
+static void end_parts(struct verifier *x)
+{
+	if (!x->v->is_dry_run) {
+		trying_end_step(x, x->wishes->restore_err);
+		return;
+	}
+	if (!x->v->verdict.err)
+		x->v->verdict.err = x->wishes->restore_err;
+	begin_reading(x);
+}
+
 static void begin_repository(struct verifier *x)
 {
 	struct offsite_verification *v = x->v;
@@ -236,11 +308,7 @@ static void begin_repository(struct verifier *x)
 									.name = missing->name },
 						 NULL)));
 	} else {
-		trying_begin_wishes(x, 0);
-		if (x->run)
-			wish_data_checked(x);
-		wish_images_checked(x);
-		enter_step(v, VERIFY_PARTS, x->k->turn->wall_ns);
+		begin_dry_run(x);
 	}
 }
 
@@ -368,7 +436,7 @@ static void take_step(struct verifier *x)
 		break;
 	case VERIFY_PARTS:
 		if (!x->wishes->wishes.count || x->wishes->restore_err)
-			trying_end_step(x, x->wishes->restore_err);
+			end_parts(x);
 		break;
 	case VERIFY_SERVICE:
 		trying_run(x);

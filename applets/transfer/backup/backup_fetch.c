@@ -17,6 +17,7 @@
 #include "applets/transfer/images/image_archive.h"
 #include "applets/transfer/job/measure.h"
 #include "applets/transfer/job/own_mount.h"
+#include "applets/transfer/restore/device.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/volumes/folders.h"
 #include "docker/image.h"
@@ -128,25 +129,21 @@ static int is_followed_volume(const struct transfer *x, const char *name)
 	return 0;
 }
 
-/* Fails before any task stops for a volume that cannot be replaced. */
+/* Fails before any task stops for a volume that cannot be replaced. `verify` asks the same. */
 static void check_fetch_target(struct job_volumes *volumes, const struct restic_part *part)
 {
 	const char *name = part->target ? part->target : part->name;
 
 	if (part->kind == RESTIC_STATE)
 		job_refuse_unseen(folders_check_target(volumes, name));
-	if (part->kind != RESTIC_VOLUME || part->is_only_checked)
+	if (part->kind != RESTIC_VOLUME || (part->is_only_checked && !part->is_dry_run))
 		return;
-	if (*name == '/') {
-		job_refuse_unseen(folders_check_target(volumes, name));
-		job_volumes_refuse_guest(volumes->job, name);
-		if (folders_find_fixture(volumes, name))
-			job_fail(ERR_UNSUPPORTED, "%s", folders_find_fixture(volumes, name));
-	}
+	job_volumes_check_target(volumes, name);
+	if (part->options.count && !runner_ask(&volumes->job->runner, "/volumes/%s", name, 0))
+		job_volumes_check_target(volumes, device_of_options(volumes->job, &part->options));
 	if (*name == '/' && strcmp(name, part->name) != 0 && access(name, F_OK) == 0 &&
 	    !measure_is_empty(name) && !is_followed_volume(volumes->job->order.what, name))
 		job_fail(ERR_EXISTS, "%s has files: choose a new or empty folder", name);
-	job_volumes_check_mounts(volumes, name);
 }
 
 /* Returns a new folder in the job's slot, which the daemon removes, also after a power cut. */
@@ -195,6 +192,8 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 
 		check_fetch_target(capture->volumes, part);
+		if (part->is_dry_run)
+			return; /* such an order has one part */
 		paths = strings_with(a, &paths, restic_path(a, part));
 		is_kept |= !part->is_only_checked;
 	}
@@ -204,6 +203,8 @@ void backup_fetch(struct capture *capture, struct repository_client *repository,
 	for (uint32_t i = 0; i < parts->count; i++) {
 		const struct restic_part *part = LIST_AT(parts, struct restic_part, i);
 
+		if (part->options.count)
+			device_stage_options(job, part->target, &part->options);
 		roots[x->volumes.count] = find_fetched_part(job, folder, part, &st);
 		if (S_ISDIR(st.st_mode))
 			x->volumes = strings_with(a, &x->volumes,

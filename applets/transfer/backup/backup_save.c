@@ -526,8 +526,8 @@ struct restic_report backup_save(struct capture *capture, struct repository_clie
 
 		if (!mount)
 			continue;
-		const char *why = *part->name == '/' && !guests_find(job, AT_FDCWD, part->name) ?
-					  folders_find_fixture(capture->volumes, part->name) :
+		const char *why = part->kind == RESTIC_VOLUME ?
+					  job_volumes_find_fixture(capture->volumes, part->name) :
 					  NULL;
 
 		if (why && !strings_have(&read.unmounted, part->name))

@@ -136,7 +136,8 @@ void chores_check(struct job_volumes *volumes)
 	release_store_fit(job);
 }
 
-void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels)
+void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels,
+		   const struct labels *options)
 {
 	struct json_writer writer;
 	struct buf body;
@@ -151,6 +152,8 @@ void chores_create(struct job_volumes *volumes, const char *name, const struct l
 	json_open_object(&writer);
 	json_put_str(&writer, "Name", name);
 	model_write_labels(&writer, "Labels", labels);
+	if (options && options->count)
+		model_write_labels(&writer, "DriverOpts", options);
 	json_close_object(&writer);
 	runner_tell(&volumes->job->runner, "POST", "/volumes/create", buf_slice(&body));
 	buf_done(&body);
@@ -184,10 +187,11 @@ const char *chores_make_empty(struct job_volumes *volumes, const char *root)
 	struct job *job = volumes->job;
 	const char *fresh = marks_fresh(volumes, root);
 	const int is_for_dump = slice_has_prefix(slice_of(job->order.what->slot), ARCHIVE_FOLDER);
+	const char *target = marks_link_target(volumes, root);
 	struct stat model;
 
 	job_check(mkdir(fresh, 0700), fresh);
-	if (!is_for_dump || stat(root, &model) < 0) {
+	if (!is_for_dump || stat(target ? target : root, &model) < 0) {
 		job_check(stat(arena_printf(&job->arena, "%s/..", fresh), &model), fresh);
 		model.st_mode = 0755;
 	}
@@ -210,7 +214,7 @@ void chores_clear(struct job_volumes *volumes)
 	const char *name = check_chore_name(job->order.what->volumes.items[0]);
 	struct errmsg why;
 
-	chores_create(volumes, name, &job->order.what->labels);
+	chores_create(volumes, name, &job->order.what->labels, NULL);
 	job_volumes_find(volumes);
 	rights_restore(volumes);
 	const struct job_volume *v = volumes->items;

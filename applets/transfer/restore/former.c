@@ -74,7 +74,7 @@ void former_bring_back(struct job_volumes *volumes)
 	const uint64_t noted = marks_load(volumes, note).step;
 	const struct strings all = marks_displaced(volumes, v->place, DISPLACED_MAX);
 
-	if (noted && noted == inode_of(v->place)) {
+	if (noted && noted == inode_of(v->device ? v->device : v->place)) {
 		if (marks_write(volumes, v->place, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		return;

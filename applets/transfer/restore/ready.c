@@ -127,7 +127,7 @@ static void create_moving_volumes(struct job_volumes *volumes)
 		const struct transfer_member *m = LIST_AT(&x->members, struct transfer_member, i);
 
 		if (!folders_find_outer(volumes, m->name))
-			chores_create(volumes, m->name, &m->labels);
+			chores_create(volumes, m->name, &m->labels, NULL);
 	}
 	job_volumes_find(volumes);
 	for (uint32_t i = 0; i < x->volumes.count; i++) {

@@ -38,8 +38,9 @@ const char *ready_finish(struct job_volumes *volumes, struct blocks *blocks, con
  * stay for the next attempt, if they have fitted. */
 void ready_sweep(const char *note, const char *slot_folder);
 
-/* Creates a volume in the engine, unless it exists. */
-void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels);
+/* Creates a volume in the engine, unless it exists. options: of the local driver; may be NULL. */
+void chores_create(struct job_volumes *volumes, const char *name, const struct labels *labels,
+		   const struct labels *options);
 /* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
  * Fails if the content cannot be replaced. Call marks_settle first. */
 const char *chores_outdated(struct job_volumes *volumes, const char *name);

@@ -2,6 +2,7 @@
 #include "applets/transfer/blocks/blocks.h"
 #include "applets/transfer/release/release_store.h"
 #include "applets/transfer/release/release_versions.h"
+#include "applets/transfer/restore/device.h"
 #include "applets/transfer/restore/restore.h"
 #include "applets/transfer/restore/single_file.h"
 #include "applets/transfer/rights.h"
@@ -115,8 +116,11 @@ void unpack_volumes(struct job_volumes *volumes, struct blocks *blocks)
 	if (single_file_place(volumes, name))
 		return;
 	require_wanted_copy(volumes, manifest);
-	chores_create(volumes, name, &x->labels);
+	const struct labels options = device_read_options(volumes->job, name);
+
+	chores_create(volumes, name, &x->labels, &options);
 	job_volumes_find(volumes);
+	device_create_folder(volumes);
 	rights_restore(volumes);
 	if (volumes->items->root && marks_settle(volumes, volumes->items->root))
 		marks_refuse_newer(volumes, volumes->items->root);

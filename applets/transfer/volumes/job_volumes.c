@@ -2,6 +2,8 @@
 #include "applets/transfer/volumes/job_volumes.h"
 #include <assert.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
 #include "applets/transfer/job/selinux.h"
 #include "applets/transfer/volumes/disks.h"
 #include "applets/transfer/volumes/folders.h"
@@ -13,6 +15,8 @@
 #include "model/kept.h"
 #include "model/volume.h"
 
+enum { UNMOUNT_LOOKS = 100, UNMOUNT_PAUSE_MS = 100 };
+
 /* Only the engine's own volumes can be at such a path, so it needs no proof. The folder of all
  * volumes comes first, because one mount then mends them all. */
 static const char *check_volume_root(struct job_volumes *volumes, const char *root)
@@ -22,6 +26,25 @@ static const char *check_volume_root(struct job_volumes *volumes, const char *ro
 	const char *of_all = of_root ? job_check_path(volumes->job, all) : NULL;
 
 	return of_all ? of_all : of_root;
+}
+
+static const char *read_bind_device(struct arena *a, const struct json *about)
+{
+	struct labels options = { 0 };
+
+	for (const struct json *e = json_first(json_get(about, "Options")); e; e = json_next(e))
+		options = labels_with(a, &options, arena_str(a, json_key(e)),
+				      arena_str(a, json_string(e)));
+	const char *device = volume_bind_device(&options);
+
+	return device ? path_clean(a, "/", slice_of(device)) : NULL;
+}
+
+/* A move or a failover must not replace a user's folder that merely has the volume's name. */
+static int unpacks_archive(const struct transfer *x)
+{
+	return x->action == TRANSFER_RESTORE &&
+	       slice_has_prefix(slice_of(x->slot), ARCHIVE_FOLDER);
 }
 
 struct job_volume job_volumes_read(struct job_volumes *volumes, const struct json *about)
@@ -39,13 +62,24 @@ struct job_volume job_volumes_read(struct job_volumes *volumes, const struct jso
 	v.root = v.is_foreign ? NULL : folder;
 	if (v.root && job->order.what->action != TRANSFER_LIST)
 		v.unseen = check_volume_root(volumes, v.root);
+	if (!v.place)
+		return v;
+	v.device = read_bind_device(&job->arena, about);
 	if (v.root)
 		marks_follow_link(volumes, v.root);
-	if (v.root && marks_link_target(volumes, v.root))
-		v.generation = marks_read(volumes, v.root);
-	if (v.place)
-		v.identity = marks_identify(
-			volumes, v.root ? v.root : arena_str(&job->arena, json_string(device)));
+	else if (v.device)
+		marks_follow_device(volumes, v.place, v.device);
+	if (marks_link_target(volumes, v.place))
+		v.generation = marks_read(volumes, v.place);
+	v.identity = marks_identify(volumes, v.root || v.device ?
+						     v.place :
+						     arena_str(&job->arena, json_string(device)));
+	if (v.device && unpacks_archive(job->order.what)) {
+		v.root = v.place;
+		v.is_foreign = 0;
+		v.unseen = check_volume_root(volumes, v.root);
+		v.unseen = v.unseen ? v.unseen : folders_check_target(volumes, v.device);
+	}
 	return v;
 }
 
@@ -99,15 +133,69 @@ void job_volumes_refuse_mount(const struct job_volume *v)
 			 v->inner_mount);
 }
 
-void job_volumes_check_mounts(struct job_volumes *volumes, const char *name)
+/* Gives a user's folder the shape of a volume that binds it. */
+static struct job_volume describe_target(struct job_volumes *volumes, const char *name)
+{
+	if (*name == '/')
+		return (struct job_volume){ .device = name };
+	return job_volumes_read(volumes, runner_ask(&volumes->job->runner, "/volumes/%s", name, 0));
+}
+
+static const char *find_fixture_of(struct job_volumes *volumes, const struct job_volume *v)
+{
+	if (v->device)
+		return folders_find_fixture(volumes, v->device);
+	if (v->is_foreign)
+		return "it has a device or a driver: mount that storage on the host, and bind a "
+		       "folder in it";
+	if (!v->root || v->unseen)
+		return NULL;
+	const char *target = marks_link_target(volumes, v->root);
+
+	if (target && access(target, F_OK) < 0)
+		return arena_printf(&volumes->job->arena,
+				    "its folder is a link to %s, which is missing: mount its disk",
+				    target);
+	return folders_find_fixture(volumes, v->root);
+}
+
+const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name)
+{
+	const struct job_volume v = describe_target(volumes, name);
+
+	if (v.device && guests_find(volumes->job, AT_FDCWD, v.device))
+		return NULL; /* that mount ends with its container */
+	return find_fixture_of(volumes, &v);
+}
+
+void job_volumes_check_target(struct job_volumes *volumes, const char *name)
 {
 	struct job *job = volumes->job;
-	struct job_volume v = { .root = name };
+	struct job_volume v = describe_target(volumes, name);
+	const char *folder = v.device ? v.device : v.root;
 
-	if (*name != '/')
-		v = job_volumes_read(volumes, runner_ask(&job->runner, "/volumes/%s", name, 0));
-	v.inner_mount = v.root ? disks_find_inner_mount(job, v.root) : NULL;
+	job_refuse_unseen(v.device ? folders_check_target(volumes, v.device) : v.unseen);
+	if (v.device)
+		job_volumes_refuse_guest(job, v.device);
+	const char *fixture = find_fixture_of(volumes, &v);
+
+	if (fixture)
+		job_fail(ERR_UNSUPPORTED, "%s", fixture);
+	v.inner_mount = folder ? disks_find_inner_mount(job, folder) : NULL;
 	job_volumes_refuse_mount(&v);
+}
+
+/* The engine would give the next container that mount, which leads to the former content. */
+static void refuse_leftover_mount(struct job *job, const struct job_volume *v)
+{
+	/* Podman unmounts a volume a moment after its container's end. */
+	for (int i = 0; i < UNMOUNT_LOOKS && disks_is_mount_point(job, v->place); i++)
+		(void)poll(NULL, 0, UNMOUNT_PAUSE_MS); /* a signal only shortens the pause */
+	if (disks_is_mount_point(job, v->place))
+		job_fail(ERR_IN_USE,
+			 "the engine has left %s mounted without a container: unmount %s, and "
+			 "restart the engine",
+			 v->device, v->place);
 }
 
 void job_volumes_find(struct job_volumes *volumes)
@@ -135,11 +223,16 @@ void job_volumes_find(struct job_volumes *volumes)
 					      runner_ask(&job->runner, "/volumes/%s", name, 0));
 		if (v->place && replaces)
 			user = *job_volumes_users(volumes, name, 0);
+		if (v->device && replaces && !user)
+			user = *job_volumes_users(volumes, v->device, 0);
+		if (v->device && v->root && !user)
+			refuse_leftover_mount(job, v);
 		v->user = user ? job_volumes_user_name(volumes, user) : NULL;
 		if (v->root && begins)
 			job_volumes_refuse_guest(job, v->root);
 		if (v->root && (replaces || begins))
-			v->inner_mount = disks_find_inner_mount(job, v->root);
+			v->inner_mount =
+				disks_find_inner_mount(job, v->device ? v->device : v->root);
 		if (v->is_covered && replaces)
 			v->inner_mount = name;
 		if (begins) /* an import or a move, before it stops a task */

@@ -20,6 +20,9 @@ struct job_volume {
 	/* Why the job must not touch its data (job_check_path), or NULL. Only a check or a list
 	 * goes on without the data. */
 	const char *unseen;
+	/* The host's folder that it binds, or NULL. marks.h treats that like a link's target. Only
+	 * for a job that unpacks an archive, such a volume has a root and is not foreign. */
+	const char *device;
 	int exists;
 	int is_foreign; /* it has a device or a driver */
 	int is_covered; /* a container's mount hides its folder (job/guests.h) */
@@ -52,8 +55,12 @@ void job_volumes_refuse_guest(struct job *job, const char *folder);
 /* Fails if the volume has an inner_mount. A move would copy that disk into a plain folder, and
  * new content would carry the mount into the folder that is kept aside, and later deleted. */
 void job_volumes_refuse_mount(const struct job_volume *v);
-/* The same for any volume or folder of this host, while the job may still ask the engine. */
-void job_volumes_check_mounts(struct job_volumes *volumes, const char *name);
+/* Fails unless new content could take the place of any volume or folder of this host. Call it while
+ * the job may still ask the engine. */
+void job_volumes_check_target(struct job_volumes *volumes, const char *name);
+/* Returns why no new content could take the place of that volume or folder, or NULL. Likewise asks
+ * the engine. */
+const char *job_volumes_find_fixture(struct job_volumes *volumes, const char *name);
 /* Returns one of the order's volumes. Fails if it has a device or a driver. */
 const struct job_volume *job_volumes_get(struct job_volumes *volumes, const char *name);
 #endif

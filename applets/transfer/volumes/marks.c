@@ -14,7 +14,8 @@
  *	_data.return-NUMBER	which content a failed restore has returned to (../restore/former.c)
  *
  * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
- * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old.
+ * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old. The same
+ * holds for the folder that a volume binds.
  *
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
@@ -64,6 +65,15 @@ void marks_follow_link(struct job_volumes *volumes, const char *place)
 		map_set(&volumes->link_targets, slice_of(place),
 			arena_str(&volumes->job->arena, slice_of(path)));
 	}
+}
+
+void marks_follow_device(struct job_volumes *volumes, const char *place, const char *device)
+{
+	marks_follow_link(volumes, device);
+	const char *target = marks_link_target(volumes, device);
+
+	map_set(&volumes->link_targets, slice_of(place),
+		arena_str(&volumes->job->arena, slice_of(target ? target : device)));
 }
 
 const char *marks_link_target(struct job_volumes *volumes, const char *place)
@@ -158,8 +168,8 @@ uint64_t marks_identify(struct job_volumes *volumes, const char *folder)
 	if (marks_link_target(volumes, folder) && marks_is_replacing(volumes, folder) &&
 	    has_name(path_beside(volumes, folder,
 				 "next"))) /* marks_settle will bring that folder back */
-		folder = exchange_folder(volumes, folder, "old");
-	return disks_identify_folder(volumes->job, folder);
+		return disks_identify_folder(volumes->job, exchange_folder(volumes, folder, "old"));
+	return disks_identify_folder(volumes->job, content_folder(volumes, folder));
 }
 
 struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v)
@@ -175,7 +185,8 @@ struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job
 
 int marks_is_torn(struct job_volumes *volumes, const struct job_volume *v, struct volume_mark mark)
 {
-	return v->root && marks_link_target(volumes, v->root) && mark.generation != v->generation;
+	return (v->root || v->device) && marks_link_target(volumes, v->place) &&
+	       mark.generation != v->generation;
 }
 
 void marks_require(struct job_volumes *volumes, const char *name, const struct job_volume *v)

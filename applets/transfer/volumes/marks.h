@@ -15,7 +15,8 @@ struct volume_mark marks_load(struct job_volumes *volumes, const char *path);
 uint64_t marks_step_of_copy(struct job_volumes *volumes, const char *folder, uint64_t generation);
 /* Writes the order's generation and this step, durably. 0, or an error of file_write with msg. */
 int marks_store(struct job_volumes *volumes, const char *path, uint64_t step, struct errmsg *msg);
-/* Returns a folder's identity (model/lineage.h). Call it before the job is confined. */
+/* Returns the identity (model/lineage.h) of a folder, or of the target that was noted for it. Call
+ * it before the job is confined. */
 uint64_t marks_identify(struct job_volumes *volumes, const char *folder);
 /* Returns the volume's mark, without its name. */
 struct volume_mark marks_of_volume(struct job_volumes *volumes, const struct job_volume *v);
@@ -33,6 +34,8 @@ int marks_is_at_top(struct job_volumes *volumes, const char *path);
 uint64_t marks_read(struct job_volumes *volumes, const char *place);
 /* Notes where the place leads if it is a symbolic link, while the job may still read links. */
 void marks_follow_link(struct job_volumes *volumes, const char *place);
+/* Likewise for a volume that binds that folder of the host. */
+void marks_follow_device(struct job_volumes *volumes, const char *place, const char *device);
 /* Returns that folder, which may be missing; NULL: the place is no link. */
 const char *marks_link_target(struct job_volumes *volumes, const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */

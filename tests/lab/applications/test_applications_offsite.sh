@@ -57,7 +57,7 @@ for host in 1 2 3; do "$LAB" crash $host; done
 for host in 1 2 3; do must "host $host is wiped" host_clean $host; done
 must "  and they get the public images" public_images
 repeat_begin visits visit /
-must "one command" sb 1 offsite recover --key-file "$LAB_TMP/key" --credentials "$CREDENTIALS" \
+must "one command" sb 1 offsite recover -y --key-file "$LAB_TMP/key" --credentials "$CREDENTIALS" \
 	--advertise-addr "$(address 1)" "$DESTINATION"
 must "  and two joins" both_join
 all_is_kept

@@ -195,7 +195,7 @@ do_recover() {
 	do_backup || return
 	for i in 1 2 3; do "$LAB" crash "$i" && rm -rf --one-file-system "$("$LAB" dir "$i")" || return; done
 	for i in 1 2 3; do "$LAB" boot "$i" && prepare_host "$i" || return; done
-	sb 1 offsite recover --key-file "$LAB_TMP/recovery.key" --nodes 1 --advertise-addr "$(address 1)" \
+	sb 1 offsite recover -y --key-file "$LAB_TMP/recovery.key" --nodes 1 --advertise-addr "$(address 1)" \
 		"$DESTINATION" && join_others && d 1 load -i "$LAB_TMP/images.tar" && eventually 120 offsite_is_idle ||
 		return
 	way_back=''

@@ -80,7 +80,7 @@ judge 3 1
 
 for i in 2 3; do "$LAB" crash $i; done
 must "a blank host" eval 'host_clean 1 && shop_mount 1'
-must "  recovers the swarm" sb 1 offsite recover --credentials "$CREDENTIALS" --key-file "$LAB_TMP/recovery.key" \
+must "  recovers the swarm" sb 1 offsite recover -y --credentials "$CREDENTIALS" --key-file "$LAB_TMP/recovery.key" \
 	--image "$SHOP_RESTIC" --nodes 1 --advertise-addr "$(address 1)" "$DESTINATION"
 SHOP_SALES=$LAB_TMP/saved
 judge 1 1

@@ -11,7 +11,7 @@ lab_begin 0
 hosts_of classic || lab_end
 REFUSAL="the node's disk is almost full: the image needs [0-9]+ MB and may take [0-9]+ MB; make room on the disk of"
 
-recover() { sb 1 offsite recover --key-file ../recovery.key --nodes 1 "$DESTINATION"; }
+recover() { sb 1 offsite recover -y --key-file ../recovery.key --nodes 1 "$DESTINATION"; }
 
 mkdir "$LAB_TMP/shop" && cd "$LAB_TMP/shop" || exit 1
 echo 'services: {web: {build: ., restart: always, stop_signal: SIGKILL, network_mode: none, volumes: ["www:/www"]}}

@@ -63,7 +63,7 @@ layers() {
 	check "  ends" eventually 120 offsite_is_idle
 	for i in 2 3; do "$LAB" crash $i; done
 	check "a blank host" eval 'host_clean 1 && d 1 rmi lab/box && restic_image 1'
-	check "  recovers the swarm" sb 1 offsite recover --key-file "$LAB_TMP/recovery.key" --nodes 1 \
+	check "  recovers the swarm" sb 1 offsite recover -y --key-file "$LAB_TMP/recovery.key" --nodes 1 \
 		--advertise-addr "$(address 1)" "$DESTINATION"
 	check "  with the image" eventually 60 is 3 versions shop_web 1
 }

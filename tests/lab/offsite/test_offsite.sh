@@ -13,7 +13,7 @@ must() {
 	lab_end
 }
 in_task() { sb 1 service exec "$1" sh -c "$2"; }
-recover() { sb 1 offsite recover --credentials "$CREDENTIALS" --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
+recover() { sb 1 offsite recover -y --credentials "$CREDENTIALS" --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
 is_only_a_drill() {
 	has '^notice .*is a drill' sb 2 health && is 1 eval 'sb 2 health | wc -l' &&
 		is '1/1 1/1 1/1 1/1' eval 'sb 2 service ls --format "{{.Replicas}}" | xargs'

@@ -81,7 +81,7 @@ listed=$(sb 1 offsite ls --format '{{.Time}}' site_rows | tail -n1)
 check "  the listed time chooses its run" is mistake offsite get --at "$listed" site_db -
 
 must "a blank host" eval 'host_clean 1 && restic_image 1'
-must "  recovers as of that time" said offsite recover --at "$at" --key-file "$LAB_TMP/key" \
+must "  recovers as of that time" said offsite recover -y --at "$at" --key-file "$LAB_TMP/key" \
 	--advertise-addr "$(address 1)" "$DESTINATION"
 check "  by the dump, after the volumes" grep 'warning: site_db did not start' "$LAB_TMP/said"
 check "  without the mistake" is $'first\nfirst' in_task site_db 'cat /pg/data/rows /exports/list'

@@ -7,7 +7,7 @@ lab_begin 1
 cd "$LAB_TMP" || exit 1
 
 turn_on() { (umask 077 && offsite_enable --keep last=1 >key); }
-recover() { sb 1 offsite recover --key-file key --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
+recover() { sb 1 offsite recover -y --key-file key --advertise-addr "$(address 1)" "$@" "$DESTINATION"; }
 last_state() { echo "$DESTINATION/state/snapshots/$(sb 1 offsite ls state --format '{{.ID}}' | tail -n1)"*; }
 has_one_moment() {
 	restic_alone folder service-db dump latest --path "/folders$PWD/single" "/folders$PWD/single" >saved || return

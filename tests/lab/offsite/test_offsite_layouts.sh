@@ -72,7 +72,8 @@ done
 for db in moved wal; do must "$db has the files of another version" in_task $db "echo 9.6 >\$PGDATA/PG_VERSION"; done
 must "  in its backup" offsite run
 sb 1 compose restart >/dev/null 2>&1 # both fail
-must "a restore" restore --stack pg
+check "a restore fails" has 'service pg_wal does not run' restore --stack pg
+must "  unless it may take the dumps" restore --stack pg --from either
 for db in moved wal; do
 	check "  warns of $db" grep "warning: pg_$db did not start on its restored volumes.*may lack" "$LAB_TMP/said"
 	check "  which has its row" has_saved_row $db

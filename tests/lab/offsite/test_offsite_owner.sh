@@ -15,7 +15,7 @@ old() { SWARMBOX=$OLD "$@"; }
 upgrade() { sb_kill "$1" && start "$1" && eventually 30 has "Level: $NEW_LEVEL" sb "$1" info; }
 turn_on() { (umask 077 && offsite_enable --schedule @yearly --keep last=2 >key); }
 recover() {
-	sb 2 offsite recover --key-file key --credentials "$CREDENTIALS" --advertise-addr "$(address 2)" "$@" "$DESTINATION"
+	sb 2 offsite recover -y --key-file key --credentials "$CREDENTIALS" --advertise-addr "$(address 2)" "$@" "$DESTINATION"
 }
 write() { sb "$1" service exec db sh -c "echo $2 >/data/text"; }
 holds() { eventually 30 is "$2" sb "$1" service exec db cat /data/text; }

@@ -25,7 +25,7 @@ fill_bucket() {
 }
 recover() {
 	x 1 timeout $((120 + PATIENCE_S)) "$SWARMBOX" offsite recover --credentials "$CREDENTIALS" \
-		--key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$DESTINATION"
+		--key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$@" "$DESTINATION"
 }
 saves() {
 	must "  the database has new rows" eventually 30 in_task db 'echo rows >/db/rows'
@@ -50,7 +50,7 @@ returns() {
 	install -m 600 "$golden.key" "$LAB_TMP/key"
 	must "restic's image" restic_image 1
 	must "the backups of $written_by" fill_bucket
-	must "  the swarm returns" recover
+	must "  the swarm returns" recover --yes
 	must "  with its volumes and its folder" has_data second
 	check "  a file's owner and mode" is '1:2 640' in_task app 'stat -c "%u:%g %a" /named/text'
 	check "  the secret" is sesame in_task app 'cat /run/secrets/word'

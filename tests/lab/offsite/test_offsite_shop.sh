@@ -51,6 +51,6 @@ must "  also in the second database" sql 'drop database ledger with (force)'
 returns sb 1 offsite restore --stack shop
 
 must "a blank host" eval 'host_clean 1 && shop_mount 1'
-returns sb 1 offsite recover --image "$SHOP_RESTIC" --key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" \
+returns sb 1 offsite recover -y --image "$SHOP_RESTIC" --key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" \
 	"$DESTINATION"
 lab_end

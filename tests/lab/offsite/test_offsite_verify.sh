@@ -147,12 +147,12 @@ done
 
 python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("../stack/small/db.sock")'
 echo bad >../stack/read
-check "a socket in a folder excuses a failed start" verify 0 stack
+check "a socket in a folder excuses a failed start" verify 2 stack
 check "  and is named" said 'stack_app was not tried.*/small .h1: a socket cannot be copied'
 rm ../stack/small/db.sock && echo good >../stack/read
 
 truncate -s 2G ../stack/large/film
-check "a folder that is too large to copy is no failure" verify 0 stack
+check "a folder that is too large to copy leaves it untried" verify 2 stack
 check "  but is named" said 'stack_app was not tried.*/large is too large'
 check "  the stack is not verified" has 'stack_data .*no \(not tried\)' sb 1 offsite status
 check "  and health says so" has 'notice.*stack-stack: the backup is not verified' sb 1 health

@@ -393,7 +393,7 @@ TEST(a_recovery_cannot_be_cancelled_until_its_dump_is_given_up)
 	scenario_do(s, "host1$ swarmbox offsite enable -q /mnt/backups");
 	scenario_do(s, "after 10 s");
 	scenario_do(s, "the bucket is damaged");
-	scenario_do(s, "host1$ swarmbox offsite restore -d db");
+	scenario_do(s, "host1$ swarmbox offsite restore -dy db");
 	const struct state *state = &scenario_host(s, "host1")->manager->state;
 	struct offsite_recovery recovery = { .is_placed = 1 };
 

@@ -56,7 +56,7 @@ static void cut_power_in_restore(int host, int after_ms, enum cut_way way, int c
 	scenario_do(s, "containers of app0:latest cannot read restored files");
 	scenario_do(s, is_truncated ? "dumps are truncated" : "dumps are whole");
 	scenario_do(s, arena_printf(a, "host1$ swarmbox offsite restore -d --stack shop%s",
-				    way < BY_FALLBACK ? " --from dump" : ""));
+				    way < BY_FALLBACK ? " --from dump" : " --from either"));
 	scenario_do(s, arena_printf(a, "after %d ms", after_ms));
 	scenario_do(s, arena_printf(a, "host%d loses power", host));
 	scenario_do(s, after_ms / STEP_MS % 2 ? "after 30 s" : "after 2 s");

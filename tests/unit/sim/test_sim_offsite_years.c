@@ -122,7 +122,7 @@ static void restore_listed_backup(struct years *y, const struct repository *r,
 				  const struct offsite_snapshot *n)
 {
 	const int is_shop = strcmp(r->name, "stack-shop") == 0 || r->plan;
-	const struct choice_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
+	struct choice_query q = { is_shop ? "" : n->names.items[0], is_shop ? "shop" : "", "",
 					.at_ns = n->run_at };
 	struct errmsg msg = { "" };
 	struct choice choice = { 0 };
@@ -131,6 +131,7 @@ static void restore_listed_backup(struct years *y, const struct repository *r,
 			      &(struct restic_part){ n->kind, .name = *n->names.items }));
 	if (r->plan && n->run_at < records_plan(y->state)->since)
 		return;
+	q.from = OFFSITE_FROM_EITHER; /* so the dump must be there, too */
 	(void)choice_restore(&y->scratch, y->state, &q, &choice, &msg);
 	CHECK_STR(msg.text, "");
 	CHECK_INT(choice.repository->wishes.count, is_shop ? 3 : 1);

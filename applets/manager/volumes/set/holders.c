@@ -112,6 +112,7 @@ static int judge_holding(const struct volume *v, const struct set_event *e, stru
 	if (in) {
 		take_holding(v, h, in);
 		h->store = e->store;
+		h->device = state_level(turn->state) >= VOLUME_DEVICE_LEVEL ? in->device : NULL;
 		return 1;
 	}
 	/* A task that is on its way creates the volume. */

@@ -59,8 +59,9 @@ static const char *add_backup_advice(const struct set_step *x, const struct volu
 {
 	const struct saved_volume saved = saved_find(x->state, v);
 	char time[TIME_TEXT_MAX];
+	const int is_disk = labels_get(&v->options, "device") && !volume_bind_device(&v->options);
 
-	if (!saved.run_at || v->arrival || labels_get(&v->options, "device") ||
+	if (!saved.run_at || v->arrival || is_disk ||
 	    (f->copy && !f->lacking && f->copy->copied_at >= saved.run_at))
 		return ways;
 	time_format(saved.run_at, time);

@@ -1,0 +1,233 @@
+/* Implements restore_notes.h. */
+#include "applets/manager/api/restore_notes.h"
+#include <string.h>
+#include "applets/manager/offsite/cover.h"
+#include "applets/manager/offsite/runs.h"
+#include "applets/manager/pass/settled.h"
+#include "applets/manager/state/mounted.h"
+#include "applets/manager/volumes/facts/devices.h"
+#include "applets/manager/volumes/facts/saved_secrets.h"
+#include "base/timefmt.h"
+
+struct notes {
+	struct arena *arena;
+	const struct state *state;
+	const struct choice *chosen;
+	struct list covered;
+	struct strings lines;
+};
+
+static void add_line(struct notes *x, const char *text)
+{
+	if (!strings_have(&x->lines, text))
+		x->lines = strings_with(x->arena, &x->lines, text);
+}
+
+/* ---- services ---- */
+
+static bool is_stopped_by(struct arena *a, const struct state *state, const struct service *s,
+			  const struct choice *chosen, const struct offsite_wish *w)
+{
+	const bool is_own = strcmp(cover_repository(a, s), chosen->repository->name) == 0;
+
+	if (w->part.kind == RESTIC_DUMP)
+		return is_own;
+	const char *path = devices_path(a, state, NULL, w->part.target);
+	const struct task first = mounted_slot_task(s, 1);
+
+	return mounted_by_service(a, s, w->part.target, NULL) ||
+	       (is_own && path && devices_has_path(a, state, &first, path));
+}
+
+struct list restore_notes_services(struct arena *a, const struct state *state,
+				   const struct choice_query *query, const struct choice *chosen)
+{
+	struct list all = { 0 };
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!s->spec.task_template.container_spec || data_writers_settings(s).is_one_off)
+			continue;
+		if (settled_applies(state, s)) /* a migration that a rollback has given up */
+			continue;
+		bool is_affected = *query->stack &&
+				   strcmp(cover_repository(a, s), chosen->repository->name) == 0;
+
+		for (uint32_t i = 0; i < chosen->wishes.count && !is_affected; i++)
+			is_affected =
+				is_stopped_by(a, state, s, chosen,
+					      LIST_AT(&chosen->wishes, struct offsite_wish, i));
+		if (is_affected)
+			*(const struct service **)records_add(a, &all,
+							      sizeof(const struct service *)) = s;
+	}
+	return all;
+}
+
+/* ---- what stays as it is ---- */
+
+static bool is_in_choice(const struct choice *chosen, const char *name)
+{
+	const struct repository wished = { .wishes = chosen->wishes };
+
+	return records_find_wish(&wished, RESTIC_VOLUME, name) ||
+	       strings_have(&chosen->named, name);
+}
+
+/* A volume that two stacks share is in the backups of only one. */
+static const char *explain_omission(const struct notes *x, const struct covered *c)
+{
+	const struct offsite_snapshot *saved =
+		records_newest(records_find(x->state, c->repository), c->part.kind, c->part.name,
+			       x->chosen->run->run_at);
+	const char *stack = records_stack(c->repository);
+	char time[TIME_TEXT_MAX];
+
+	if (c->omission == OMITS_DUMPED)
+		return "only a dump has its data, and that is not loaded";
+	if (c->omission)
+		return arena_printf(x->arena, "it is not saved (%s)", cover_reasons[c->omission]);
+	if (!saved || strcmp(c->repository, x->chosen->repository->name) == 0)
+		return "that backup does not have it";
+	time_format(saved->run_at, time);
+	return arena_printf(x->arena,
+			    "it is shared with %s %s, whose backup has it. To set it back for "
+			    "both: swarmbox offsite restore --at %.19sZ %s",
+			    stack ? "project" : "service",
+			    stack ? stack : strchr(c->repository, '-') + 1, time,
+			    volume_argument(x->arena, c->part.name));
+}
+
+static void note_omission(struct notes *x, const struct covered *c)
+{
+	if (is_in_choice(x->chosen, c->part.name))
+		return;
+	add_line(x, arena_printf(x->arena, "%s stays as it is: %s",
+				 cover_title(x->arena, &c->part, NULL), explain_omission(x, c)));
+}
+
+/* Returns true for the stack's data. A host's paths, and what it only reads, are not. */
+static bool is_data_of_stack(const struct notes *x, const struct covered *c)
+{
+	if (c->part.kind != RESTIC_VOLUME ||
+	    strcmp(c->repository, x->chosen->repository->name) != 0)
+		return false;
+	if (c->omission == OMITS_HOSTS_PATH || c->omission == OMITS_UNUSED)
+		return false;
+	if (c->service)
+		return !c->omission || !c->is_only_read;
+	return x->chosen->run->serial &&
+	       !runs_find_part(x->chosen->run, RESTIC_VOLUME, c->part.name);
+}
+
+static void note_shared_omissions(struct notes *x, const struct service *s)
+{
+	const struct list mounted = mounted_by_slot(x->arena, s, 1);
+
+	for (uint32_t i = 0; i < mounted.count; i++) {
+		const char *name = LIST_AT(&mounted, struct mounted, i)->name;
+		const struct covered *c = cover_find(&x->covered, RESTIC_VOLUME, name);
+
+		if (c && strcmp(c->repository, x->chosen->repository->name) != 0)
+			note_omission(x, c);
+	}
+}
+
+static void note_omissions(struct notes *x)
+{
+	const struct list services =
+		cover_services(x->arena, x->state, x->chosen->repository->name);
+
+	for (uint32_t i = 0; i < x->covered.count; i++) {
+		const struct covered *c = LIST_AT(&x->covered, struct covered, i);
+
+		if (is_data_of_stack(x, c))
+			note_omission(x, c);
+	}
+	for (uint32_t i = 0; i < services.count; i++)
+		note_shared_omissions(x, *LIST_AT(&services, const struct service *, i));
+}
+
+/* A removed stack has no labels to ask, but its run knows what its services wrote to. */
+static void note_unsaved_mounts(struct notes *x)
+{
+	const struct offsite_run *run = x->chosen->run;
+
+	for (uint32_t i = 0; i < run->mounts.count; i++) {
+		const struct restic_part part = { RESTIC_VOLUME,
+						  .name = run->mounts.items[i].value };
+		struct slice key = slice_of(run->mounts.items[i].key);
+		const char *service = arena_str(x->arena, slice_cut(&key, ':'));
+		const struct covered *c = cover_find(&x->covered, part.kind, part.name);
+
+		if (runs_find_part(run, part.kind, part.name) ||
+		    runs_find_part(run, RESTIC_DUMP, service))
+			continue;
+		if (c && !c->omission)
+			note_omission(x, c);
+		else if (!c || !is_data_of_stack(x, c))
+			note_omission(x, &(struct covered){
+						 part, .repository = x->chosen->repository->name });
+	}
+}
+
+/* A removed stack's volumes are still saved, and may have changed after its last whole run. */
+static void note_newer_backups(struct notes *x, int64_t at_ns)
+{
+	const struct offsite_run *run = x->chosen->run;
+
+	for (uint32_t i = 0; i < run->parts.count; i++) {
+		const struct offsite_run_part *p = LIST_AT(&run->parts, struct offsite_run_part, i);
+		const struct restic_part part = { p->kind, .name = p->name };
+		const struct offsite_snapshot *n =
+			records_newest(x->chosen->repository, p->kind, p->name, at_ns);
+
+		if (n && n->run_at > run->run_at)
+			add_line(x,
+				 arena_printf(x->arena,
+					      "%s was saved again after the stack's removal: for "
+					      "that backup, restore it by name",
+					      cover_title(x->arena, &part, NULL)));
+	}
+}
+
+/* ---- secrets ---- */
+
+/* Another stack or service has secrets of its own, and a new volume has no service. */
+static void note_secrets(struct notes *x, const struct choice_query *query)
+{
+	const struct list services = restore_notes_services(x->arena, x->state, query, x->chosen);
+	struct list own = { 0 };
+
+	for (uint32_t i = 0; i < services.count; i++) {
+		const struct service *s = *LIST_AT(&services, const struct service *, i);
+
+		if (strcmp(cover_repository(x->arena, s), x->chosen->repository->name) == 0)
+			*(const struct service **)records_add(x->arena, &own,
+							      sizeof(const struct service *)) = s;
+	}
+	const struct strings lines =
+		saved_secrets_explain(x->arena, x->state, &own, x->chosen->run);
+
+	for (uint32_t i = 0; i < lines.count; i++)
+		add_line(x, lines.items[i]);
+}
+
+struct strings restore_notes_list(struct arena *a, const struct state *state,
+				  const struct choice_query *query, const struct choice *chosen)
+{
+	struct notes x = { a, state, chosen, cover_all(a, state), .lines = chosen->notes };
+
+	if (!chosen->run)
+		return x.lines;
+	if (*query->stack)
+		note_omissions(&x);
+	if (*query->stack && !cover_services(a, state, chosen->repository->name).count) {
+		note_unsaved_mounts(&x);
+		note_newer_backups(&x, query->at_ns);
+	}
+	if (!*query->as)
+		note_secrets(&x, query);
+	return x.lines;
+}

@@ -1,0 +1,17 @@
+/* restore_notes.h - what a user learns of a restore, beyond the parts that return. Pure.
+ *
+ * Results are in `a`, or borrowed from the state.
+ */
+#ifndef SB_APPLETS_MANAGER_API_RESTORE_NOTES_H
+#define SB_APPLETS_MANAGER_API_RESTORE_NOTES_H
+#include "applets/manager/offsite/choice.h"
+
+/* Returns the choice's notes, and then a line for each secret that has changed since the backup.
+ * For a stack, each part of its data that stays as it is has a line, too. */
+struct strings restore_notes_list(struct arena *a, const struct state *state,
+				  const struct choice_query *query, const struct choice *chosen);
+/* Returns the services that must run afterwards: those that the restore stops, and those of the
+ * stack that it names. Each is a const struct service *. */
+struct list restore_notes_services(struct arena *a, const struct state *state,
+				   const struct choice_query *query, const struct choice *chosen);
+#endif

@@ -1,0 +1,25 @@
+/* sharers.h - tells whether others may use the data that a stack's restore sets back. Pure.
+ *
+ * The swarm knows the other projects that mount a volume or bind a folder. It cannot know who
+ * writes to a folder outside the project, so each such folder counts, also behind `o: bind`.
+ * Results are in `a`, or borrowed from the state.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
+#define SB_APPLETS_MANAGER_VOLUMES_FACTS_SHARERS_H
+#include "applets/manager/state/state.h"
+#include "model/offsite.h"
+
+struct sharers_restore {
+	struct arena *arena;
+	const struct state *state;
+	const char *stack; /* that gets the data */
+	const struct repository *saved; /* has the run */
+	const struct offsite_run *run;
+};
+
+/* Returns a sentence for each volume or folder that others may use, among those that the wish for a
+ * volume or for a service's dump changes. kind: enum restic_kind. */
+struct strings sharers_explain(const struct sharers_restore *restore, int kind, const char *target);
+/* Returns 1 if a service of the stack mounts the volume or folder. */
+int sharers_is_mounted(const struct sharers_restore *restore, const char *name);
+#endif

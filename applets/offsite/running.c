@@ -1,0 +1,212 @@
+/* Implements running.h.
+ *
+ * Easy to get wrong: the failures that the replaced data has caused are still listed, and must not
+ * count. And a program that ends at once is running at most looks, if it restarts in place. */
+#include "applets/offsite/running.h"
+#include "applets/cli/progress.h"
+#include "model/volume.h"
+
+enum {
+	LONGEST_MS = 30 * 60 * 1000, /* for pulls and health checks, which have their own limits */
+	SILENT_MS = 3000, /* before a service that is not up gets a line */
+};
+
+enum standing {
+	STANDING_DOWN, /* it may still come up */
+	STANDING_UP,
+	STANDING_ENDED, /* only a user starts it again */
+	STANDING_EXEMPT,
+};
+
+struct judged_service {
+	const char *name, *path, *tasks_path;
+	enum standing is;
+	uint64_t up_ms; /* since when it has been up without a failure */
+	bool was_seen, has_failed, is_told;
+	bool lacks_nodes; /* it is up, but some replicas wait */
+	int64_t failed_ns; /* its last failure so far */
+	struct errmsg reason;
+};
+
+struct judgement {
+	struct cli *cli;
+	struct judged_service *all;
+	uint32_t count;
+	bool is_quiet;
+	uint64_t begin_ms, moved_ms; /* when a service that has not failed was last seen starting */
+};
+
+/* Unlike struct progress, this counts a failure from which a container has recovered in place. */
+static int64_t find_last_failure(const struct progress_look *look)
+{
+	struct condition all = { 0 };
+
+	OBJECTS_EACH(task, t, &look->tasks)
+		condition_add_to_slot(&all, t, 0);
+	return all.failed_ns;
+}
+
+static uint64_t count_working(const struct progress *p)
+{
+	const uint64_t left_by_user =
+		p->left_stopped + p->slots[SLOT_HALTED] + p->slots[SLOT_PAUSED];
+
+	return p->running + p->slots[SLOT_RESTING] + left_by_user;
+}
+
+static enum standing judge_service(const struct progress_look *look, const struct progress *p)
+{
+	const uint64_t working = count_working(p);
+	const bool fits_no_node = look->service.spec.mode.global && !look->tasks.count;
+
+	if (look->service.job_status || p->is_one_off)
+		return STANDING_EXEMPT;
+	if (working >= p->desired || fits_no_node)
+		return STANDING_UP;
+	if (working && working + p->slots[SLOT_WAITING] >= p->desired)
+		return STANDING_UP;
+	return working + p->slots[SLOT_FAILED] >= p->desired ? STANDING_ENDED : STANDING_DOWN;
+}
+
+static void note_look(struct judgement *x, struct judged_service *s, struct arena *a,
+		      const struct progress_look *look)
+{
+	const uint64_t now_ms = x->cli->now_ms(x->cli);
+	const int64_t failed_ns = find_last_failure(look);
+	const bool has_new_failure = s->was_seen && failed_ns > s->failed_ns;
+	struct progress p;
+
+	progress_sum(a, look, 0, &p);
+	if (has_new_failure || s->is != STANDING_UP)
+		s->up_ms = now_ms;
+	s->is = judge_service(look, &p);
+	s->has_failed |= has_new_failure;
+	s->failed_ns = failed_ns;
+	s->was_seen = true;
+	s->lacks_nodes = s->is == STANDING_UP && p.slots[SLOT_WAITING];
+	if (!s->has_failed && (p.slots[SLOT_PREPARED] || p.slots[SLOT_STARTING]))
+		x->moved_ms = now_ms;
+	if (!s->has_failed && s->is != STANDING_ENDED)
+		progress_sum(a, look, failed_ns + 1, &p);
+	if (*p.error || *p.crash)
+		errmsg_set(&s->reason, 0, "%s", *p.error ? p.error : p.crash);
+}
+
+/* Returns 0, or an error with msg. */
+static int look_at_service(struct judgement *x, struct judged_service *s, struct arena *a,
+			   struct errmsg *msg)
+{
+	struct progress_look look = { 0 };
+	int err = objects_get_exact(x->cli, a, s->path, &service_table, &look.service, msg);
+
+	if (err == ERR_NOT_FOUND) {
+		s->is = STANDING_EXEMPT;
+		return 0;
+	}
+	if (err == 0)
+		err = objects_list_exact(x->cli, a, s->tasks_path, &task_table, &look.tasks, msg);
+	if (err == 0)
+		note_look(x, s, a, &look);
+	return err;
+}
+
+static bool has_run_steadily(const struct judgement *x, const struct judged_service *s)
+{
+	return s->is == STANDING_EXEMPT ||
+	       (s->is == STANDING_UP && x->cli->now_ms(x->cli) >= s->up_ms + PROGRESS_STABLE_MS);
+}
+
+static void tell_waiting(struct judgement *x, struct judged_service *s)
+{
+	if (s->is != STANDING_DOWN || s->is_told || x->is_quiet ||
+	    x->cli->now_ms(x->cli) < x->begin_ms + SILENT_MS)
+		return;
+	s->is_told = true;
+	cli_printf(x->cli, CLI_ERR, "waiting for service %s to start%s%s\n", s->name,
+		   *s->reason.text ? ": " : "", s->reason.text);
+}
+
+static int look_at_services(void *context, struct arena *a, struct errmsg *msg)
+{
+	struct judgement *x = context;
+	bool is_open = false, is_settling = false;
+
+	for (struct judged_service *s = x->all; s < x->all + x->count; s++) {
+		arena_reset(a);
+		const int err = s->is == STANDING_EXEMPT ? 0 : look_at_service(x, s, a, msg);
+
+		if (err < 0)
+			return err;
+		tell_waiting(x, s);
+		is_open |= s->is != STANDING_ENDED && !has_run_steadily(x, s);
+		is_settling |= s->is == STANDING_UP && !has_run_steadily(x, s);
+	}
+	const uint64_t idle_ms = x->cli->now_ms(x->cli) - x->moved_ms;
+
+	/* A service that has just come up gets its time, but a loop of crashes does not last. */
+	return !is_open || idle_ms >= WAITING_STALL_MS + (is_settling ? PROGRESS_STABLE_MS : 0);
+}
+
+static int tell_verdict(const struct judgement *x, const struct judged_service *s)
+{
+	const char *separator = *s->reason.text ? ": " : "";
+
+	if (!has_run_steadily(x, s))
+		return cli_fail(x->cli,
+				"the data is back, but service %s does not run%s%s; see 'swarmbox "
+				"service logs %s'%s",
+				s->name, separator, s->reason.text, s->name,
+				s->is == STANDING_ENDED ? ", and start it again" : "");
+	if (s->lacks_nodes)
+		cli_printf(x->cli, CLI_ERR, "warning: some replicas of service %s wait%s%s\n",
+			   s->name, separator, s->reason.text);
+	return 0;
+}
+
+int running_require(struct cli *cli, const struct strings *names, bool is_quiet)
+{
+	const uint64_t now_ms = cli->now_ms(cli);
+	struct judgement x = { cli, .count = names->count, is_quiet, now_ms, now_ms };
+	const struct waiting loop = { cli, look_at_services, &x, .outlasts_elections = 1,
+				      .limit_ms = LONGEST_MS };
+	struct errmsg msg = { "" };
+	int status = 0;
+
+	x.all = arena_array(cli->arena, x.count + 1, sizeof(*x.all));
+	for (uint32_t i = 0; i < x.count; i++) {
+		x.all[i].name = names->items[i];
+		x.all[i].path = cli_path(cli->arena, "/services/%s", names->items[i]);
+		x.all[i].tasks_path = progress_tasks_path(cli, names->items[i], 0);
+	}
+	const int result = waiting_run(&loop, &msg);
+
+	if (result <= 0)
+		return cli_fail(cli, "the data is back, but its services are not known to run: %s",
+				result < 0 ? msg.text : "see 'swarmbox health'");
+	for (uint32_t i = 0; i < x.count; i++)
+		status |= tell_verdict(&x, &x.all[i]);
+	return status;
+}
+
+int running_add_stack(struct cli *cli, const char *stack, struct strings *names, struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	const char *filter = arena_printf(a, "label=" VOLUME_STACK_LABEL "=%s", stack ? stack : "");
+	struct objects all;
+	struct buf path;
+
+	buf_init(&path, CLI_TEXT_MAX);
+	buf_add_str(&path, "/services");
+	(void)cli_filters(&path, &(struct strings){ &filter, stack != NULL }, NULL,
+			  NULL); /* it accepts all keys */
+	const int err = objects_list(cli, a, buf_str(&path), &service_table, &all, msg);
+
+	buf_done(&path);
+	if (err < 0)
+		return err;
+	OBJECTS_EACH(service, s, &all) {
+		if (!strings_have(names, s->spec.name))
+			*names = strings_with(a, names, s->spec.name);
+	}
+	return 0;
+}
