@@ -38,6 +38,18 @@ int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm)
 	return settings_of_swarm(swarm).is_autonomous;
 }
 
+int node_stores_assignments(const struct node *n, const struct cluster_spec *swarm,
+			    uint32_t manager_count)
+{
+	if (swarm->encryption.auto_lock_managers)
+		return 0;
+	if (node_is_autonomous(n, swarm))
+		return 1;
+	if (labels_get(&n->spec.labels, AUTONOMOUS_LABEL))
+		return 0;
+	return n->spec.role == ROLE_MANAGER && manager_count > 1;
+}
+
 const char *node_version(const struct node *n)
 {
 	return n->description.swarmbox_version ? n->description.swarmbox_version : "";

@@ -246,6 +246,10 @@ int cluster_holds_level(const struct cluster_spec *spec);
 const char *node_version(const struct node *n);
 /* Returns 1 if the node keeps its assignments on its disk. Its own label overrides the swarm's. */
 int node_is_autonomous(const struct node *n, const struct cluster_spec *swarm);
+/* Returns 1 if the node starts its tasks without a leader after a boot. So does an autonomous node,
+ * and by default a manager that needs others for a quorum: its disk has all secrets anyway. */
+int node_stores_assignments(const struct node *n, const struct cluster_spec *swarm,
+			    uint32_t manager_count);
 /* Returns the level of the node's binary (model/level.h). */
 uint32_t node_level(const struct node *n);
 

@@ -63,7 +63,7 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 	told.prunes_images = settings_of_swarm(&cluster->spec).prunes_images;
 	if (settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
 		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
-	told.is_autonomous = node_is_autonomous(node, &cluster->spec);
+	told.is_autonomous = node_stores_assignments(node, &cluster->spec, d->manager_ids.count);
 	told.limits_logs = settings_of_swarm(&cluster->spec).limits_logs;
 	told.follows_manager = recipient_follows(state);
 	told.role = (int)authority_role(node, member);

@@ -44,11 +44,12 @@ void transfers_note(struct transfer_plan *p, const struct change *change)
 }
 
 /* A host that shuts down hears that its tasks are lost, but needs their checks after its boot. */
-static int is_planned_for(const struct state *s, const struct task *t)
+static int is_planned_for(const struct state *s, const struct task *t, uint32_t manager_count)
 {
 	const struct node *n = t->is_lost ? state_node(s, t->node_id) : NULL;
 
-	return !t->is_lost || (n && node_is_autonomous(n, &state_cluster(s)->spec));
+	return !t->is_lost ||
+	       (n && node_stores_assignments(n, &state_cluster(s)->spec, manager_count));
 }
 
 static void plan_transfers(struct transfer_plan *p, const struct state *s,
@@ -64,7 +65,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {
 		const struct task *t = state_task(s, e->key.data);
 
-		if (t && !is_planned_for(s, t))
+		if (t && !is_planned_for(s, t, managers->count))
 			continue;
 		if (t && (t->awaits_check || t->running_at) && t->node_id)
 			orders_of_task(p, s, t);

@@ -301,7 +301,9 @@ static void judge_stopped(struct findings *f, const struct monitor *m, const str
 
 	if (!n)
 		return;
-	const char *advice = t->may_restart_alone && !keeping_is_autonomous(state, n) ?
+	const struct cluster_spec *swarm = &state_cluster(state)->spec;
+	const char *advice = t->may_restart_alone &&
+			     !node_stores_assignments(n, swarm, f->turn->manager_count) ?
 		arena_printf(f->turn->arena, ". For the next time, run 'swarmbox node update "
 			     "--autonomous %s'", monitor_node_name(n)) : "";
 

@@ -135,12 +135,14 @@ power_cut() {
 	"$LAB" crash 1 && "$LAB" crash 2 && "$LAB" boot 1 && x 1 setsid -f "$SWARMBOX" manager >"$LAB_TMP/log" 2>&1
 }
 check "a second manager" eval 'sb 1 node promote h2 && eventually 20 has "two managers" health'
+check "  that keeps no assignments" sb 1 node update --autonomous=false h1
+check "  on its disk" eventually 10 not x 1 test -s /var/lib/swarmbox/assignments
 check "one of both returns" power_cut
 check "  and names its stopped services" eventually 20 \
 	has "^critical +service shop_db is stopped on h1.*--autonomous h1" health
 check "the other returns" eval '"$LAB" boot 2 && start 2 && eventually 40 is 2 running 1'
-check "the advice" sb 1 node update --autonomous h1
-check "  is stored" eventually 10 x 1 test -s /var/lib/swarmbox/assignments
+check "a manager's default" sb 1 node update --label-rm swarmbox.autonomous h1
+check "  stores them" eventually 10 x 1 test -s /var/lib/swarmbox/assignments
 check "one of both returns again" power_cut
 check "  and starts the database" eventually 40 has healthy d 1 ps --filter health=healthy
 check "  and only then what needs it" eventually 10 is 2 running 1
