@@ -19,6 +19,7 @@
 #include <netinet/in.h>
 #include "applets/cli/cli.h"
 #include "applets/cli/words.h"
+#include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/host/ask.h"
@@ -572,6 +573,8 @@ static int start_forced(struct daemon_config *c, const struct start_options *o, 
 			   c->data_dir);
 	else if (refused)
 		errmsg_set(&msg, ERR_INVALID, "--force-new-cluster: %s", refused);
+	else if (!msg.text[0] && c->node.raft_id == 0 && calls_check_restored(c, &msg) < 0)
+		return fail_start("init", &msg);
 	else if (!msg.text[0] && !is_served && move_node(c, o, a, &msg) == 0)
 		msg.text[0] = '\0';	/* it may mention a daemon that has ended meanwhile */
 	if (msg.text[0])

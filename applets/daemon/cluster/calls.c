@@ -90,3 +90,81 @@ int calls_seek_original(struct own_node *n, struct errmsg *msg)
 	node->contacts = strings_with(n->arena, &node->contacts, former);
 	return own_node_save(n, msg);
 }
+
+struct census {
+	struct loop loop;
+	uint32_t open, managers;
+};
+
+static int count_manager(struct channel *c, struct slice body)
+{
+	struct census *census = c->context;
+	struct hello hello;
+
+	census->managers += hello_parse(body, &hello) == 0 && hello.id != 0;
+	return ERR_EXISTS; /* ends the channel */
+}
+
+static void on_census_end(struct channel *c, int err, const struct errmsg *why)
+{
+	(void)err; /* usually that host is lost */
+	(void)why;
+	((struct census *)c->context)->open--;
+}
+
+/* Counts the addresses at which a manager of the node's swarm answers. */
+static int take_census(struct own_node *n, struct census *census, const struct strings *addresses,
+		       struct errmsg *msg)
+{
+	int err = loop_init(&census->loop, msg);
+
+	if (err < 0)
+		return err;
+	struct channel *all = arena_array(n->arena, addresses->count, sizeof(*all));
+	const uint64_t end_ms = loop_now_ms(&census->loop) + CHANNEL_SILENT_MS;
+
+	n->loop = &census->loop;
+	own_node_begin_channels(n);
+	census->open = addresses->count;
+	for (uint32_t i = 0; i < addresses->count; i++) {
+		all[i] = (struct channel){ .context = census,
+					   .frame = count_manager,
+					   .ended = on_census_end };
+		dial_node(n, &all[i], slice_of(addresses->items[i]));
+	}
+	while (err == 0 && census->open && loop_now_ms(n->loop) < end_ms)
+		err = loop_turn(n->loop, (int)(end_ms - loop_now_ms(n->loop)), msg);
+	for (uint32_t i = 0; i < addresses->count; i++)
+		channel_close(&all[i]);
+	loop_done(&census->loop);
+	return err;
+}
+
+int calls_check_restored(const struct daemon_config *c, struct errmsg *msg)
+{
+	static struct identity trust;
+	static struct census census;
+	struct arena a;
+	struct own_node n = { .arena = &a, .trust = &trust };
+	int err = 0;
+
+	if (datadir_look(&n.dir, c->data_dir, NULL) < 0)
+		return 0; /* the start tells why */
+	arena_init(&a);
+	const struct strings all = strings_with(&a, &c->node.contacts, c->node.advertise_addr);
+
+	if (!n.dir.locked && identity_load(&trust, &n.dir, NULL) == 0)
+		err = take_census(&n, &census, &all, msg);
+	if (err == 0 && 2 * census.managers > all.count)
+		err = errmsg_set(
+			msg, ERR_IN_USE,
+			"the swarm of this backup still runs, as %u of its %u managers "
+			"answer, and a copy would take over its workers in their next "
+			"outage: stop those managers first, or rehearse where they are out "
+			"of reach",
+			census.managers, all.count);
+	identity_done(&trust);
+	datadir_close(&n.dir);
+	arena_done(&a);
+	return err;
+}

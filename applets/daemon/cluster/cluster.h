@@ -119,6 +119,10 @@ void calls_start(struct links *l, struct slice address);
 /* Before a manager starts on a host that lacks its address: if this very node answers there, saves
  * that this host is a clone. Waits for the attempt. Errors of loop_run and own_node_save. */
 int calls_seek_original(struct own_node *n, struct errmsg *msg);
+/* Before a restored node becomes a swarm: ERR_IN_USE with msg if most managers of its backup still
+ * answer. The copy would attract their workers in the next outage, and set their services back.
+ * Waits up to 3 seconds. A locked folder cannot ask, and passes. Also errors of loop_init. */
+int calls_check_restored(const struct daemon_config *c, struct errmsg *msg);
 
 /* ---- repair.c ---- */
 

@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 . "$here/../swarm.sh"
 
-swarm_begin 3 3
+swarm_begin 4 3
 FILE=$LAB_TMP/swarm.backup KEY=$LAB_TMP/key DATA=/var/lib/swarmbox
 
 save() { sb 1 backup -q "$FILE" >"$KEY" && chmod 600 "$KEY"; }
@@ -20,6 +20,11 @@ write_without_first() {
 
 check "a config" create 1 saved
 check "a backup" save
+check "a rehearsal on another host" sb 4 restore --key-file "$KEY" "$FILE"
+check "  does not start beside the swarm" fails "still runs, as 3 of its 3 managers answer" \
+	sb 4 init --force-new-cluster --advertise-addr "$("$LAB" ip 4):2377"
+check "  and stays a restored folder" fails "force-new-cluster" sb 4 manager --foreground=false
+check "  but starts out of its reach" eval '"$LAB" cut 4 && sb 4 init --force-new-cluster --advertise-addr "$("$LAB" ip 4):2377"'
 for round in 1 2; do
 	check "round $round: a later change" create 2 later
 	for i in 2 3; do check "host $i has it" has later configs "$i"; done
