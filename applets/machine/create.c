@@ -580,7 +580,8 @@ static int forget_machine(struct cli *cli, struct machine *m)
 	return 0;
 }
 
-/* Forgets a machine that its driver could not remove, and names what is left of it. */
+/* Forgets a machine that its driver could not remove, and names what is left of it. Fails if
+ * that is a server at a cloud, so that a script notices the cost. */
 static int abandon_machine(struct cli *cli, struct machine *m)
 {
 	const struct cloud *cloud = m->driver ? m->driver->cloud : NULL;
@@ -605,7 +606,7 @@ static int abandon_machine(struct cli *cli, struct machine *m)
 		"cost money. Delete it%s at %s\n", m->name, cloud ?
 		cloud_describe(m, &cloud->server) : arena_printf(m->arena, "machine %s", m->name),
 		*address ? " at " : "", address, key, *provider ? provider : "its provider");
-	return 0;
+	return cloud ? CLI_FAILED : 0;
 }
 
 static int remove_at_provider(struct machine *m, int is_forced, struct errmsg *msg)
@@ -660,7 +661,7 @@ int create_remove(struct cli *cli)
 	cli_printf(cli, CLI_OUT, "\nWARNING: This also deletes the machines at their provider. "
 		"Hosts without a provider keep running.\n");
 	if (o->force <= 0 && o->yes <= 0 && !cli->ask(cli, "Are you sure?", CLI_ANY_INPUT))
-		return 0;
+		return cli_fail(cli, "not confirmed, so nothing is removed: answer y, or use -y");
 	status = prepare_removals(cli);
 	return status ? status : commands_parallel(cli, (uint32_t)cli->arg_count, remove_job, cli);
 }

@@ -322,7 +322,7 @@ TEST(another_account_cannot_make_rm_forget_a_stopped_server_and_force_names_it)
 		cloud->fake.ended = 100; /* its address does not answer */
 		CHECK_INT(provider_run(cloud, "rm -y m"), 1);
 		CHECK_INT(create_with("m --resume"), 3);
-		CHECK_INT(provider_run(cloud, "rm -f m"), 0);
+		CHECK_INT(provider_run(cloud, "rm -f m"), 1);
 		expect_in(provider_err(cloud), c->server);
 		expect_in(provider_err(cloud), c->driver[0] == 'a' ?
 						       "and its key pair m at amazonec2, "
@@ -352,7 +352,7 @@ TEST(force_does_not_take_a_failed_check_of_the_account_for_a_passed_one)
 	CHECK_INT(create_with("m --amazonec2-retries -1"), 0);
 	provider_use_secret(cloud, "other");
 	cloud->buckets[0].whole_ms = cloud->now_ms + 1000000; /* questions are refused */
-	CHECK_INT(provider_run(cloud, "rm -f m"), 0);
+	CHECK_INT(provider_run(cloud, "rm -f m"), 1);
 	expect_in(provider_err(cloud), "its instance i-111 at 192.0.2.111 may still run");
 }
 

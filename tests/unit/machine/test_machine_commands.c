@@ -204,6 +204,7 @@ TEST(rm_asks_first_and_forgets_a_broken_machine_only_when_forced)
 {
 	begin_with_machine(willing);
 	machine_fake_run(&fake, "rm m");
+	CHECK_INT(fake.cli.status, 1);
 	CHECK(machine_fake_file(&fake, "/s/machines/m/config.json") != NULL);
 	machine_fake_put(&fake, "/s/machines/b/config.json", "{");
 	machine_fake_run(&fake, "rm -y b");

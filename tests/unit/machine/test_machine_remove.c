@@ -65,7 +65,7 @@ static void expect_kept_then_named(const char *named)
 	CHECK_INT(fake.cli.status, 1);
 	CHECK(machine_fake_file(&fake, CONFIG) != NULL);
 	machine_fake_run(&fake, "rm -f m");
-	CHECK_INT(fake.cli.status, 0);
+	CHECK_INT(fake.cli.status, 1);
 	CHECK(machine_fake_file(&fake, CONFIG) == NULL);
 	CHECK(strstr(buf_str(&fake.cli.out), "Successfully") == NULL);
 	CHECK(strstr(buf_str(&fake.cli.err), named) != NULL);
