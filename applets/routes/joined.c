@@ -501,8 +501,8 @@ static int guard_own_route(const struct joining *j, const char **text)
 			*text = both;
 			continue;
 		}
-		if (!j->out->unguarded && find_text_setting(*text, "host").data)
-			j->out->unguarded = arena_printf(
+		if (!j->out->shadowed && find_text_setting(*text, "host").data)
+			j->out->shadowed = arena_printf(
 				j->arena,
 				"route %.*s gets no request that the guards of %.*s may deny: "
 				"use one kind of labels for their host",

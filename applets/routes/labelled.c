@@ -436,6 +436,8 @@ const char *labelled_find_idle_guard(struct arena *a, const struct service_spec 
 
 	if (routes->unguarded)
 		return routes->unguarded;
+	if (routes->shadowed)
+		return routes->shadowed;
 	if (!shared && routes->router_guard)
 		return arena_printf(a, "label %.120s applies to no route, as lb leaves the routers "
 				    "to Traefik: use a middleware", routes->router_guard);

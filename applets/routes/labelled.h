@@ -26,7 +26,10 @@ struct labelled {
 	struct strings notes;	/* where a route differs from Traefik's, or has no TLS */
 	struct strings own_notes;	/* about swarmbox's labels: also true beside a Traefik */
 	struct strings inherited;	/* which route has which settings of another */
-	const char *unguarded, *router_guard;	/* for labelled_find_idle_guard; may be NULL */
+	/* For labelled_find_idle_guard; each may be NULL. */
+	const char *unguarded;	/* why a guard of the labels does not apply */
+	const char *shadowed;	/* why a router's guards keep requests from a route */
+	const char *router_guard;
 };
 
 /* Returns 1 if a label's key has this end, in any case. */

@@ -1,22 +1,9 @@
 /* Implements legacy.h. */
 #include "applets/manager/api/legacy.h"
+#include "applets/manager/api/guards.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/state/routing.h"
 #include "applets/routes/traefik/labels.h"
-#include "http/url.h"
-
-/* Only `offsite restore` sends both of these parameters even if they are empty. */
-static bool restores_service(const struct call *c)
-{
-	struct slice query = c->query, name, value;
-	bool has_started = false, has_login = false;
-
-	while (http_query_next(&query, c->turn->arena, &name, &value) > 0) {
-		has_started |= slice_is(name, "started");
-		has_login |= slice_is(name, "registryAuth");
-	}
-	return !c->ref && has_started && has_login;
-}
 
 /* Returns what the spec needs the next level for, or NULL. A route that has run without its
  * owner's guards may go on, so that a held swarm can deploy its services. */
@@ -44,7 +31,7 @@ int legacy_check_routes(struct call *c, const struct service *stored,
 
 	if (state_level(state) > LEVEL_OLDEST || !labelled_has_routes(spec))
 		return 0;
-	if (c->turn->rollback || restores_service(c))
+	if (guards_is_way_back(c))
 		return 0;
 	if (traefik_labels_need_ingress(spec) &&
 	    !routing_has_traefik_choice(&state_cluster(state)->spec)) {

@@ -1,6 +1,7 @@
 /* /services. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/guards.h"
 #include "applets/manager/api/legacy.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
@@ -326,7 +327,8 @@ enum api_outcome service_create(struct call *c)
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
-	if (legacy_check_routes(c, NULL, &service.spec) < 0)
+	if (legacy_check_routes(c, NULL, &service.spec) < 0 ||
+	    guards_check(c, NULL, &service.spec) < 0)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
 	deployed_service(c, NULL, &service);
@@ -669,7 +671,8 @@ enum api_outcome service_update(struct call *c)
 	if (check_volumes(c, &service, !rollback) < 0 || read_start_order(c, &service) < 0 ||
 	    read_registry_auth(c, &service.registry_auth) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
-	if (!rollback && legacy_check_routes(c, stored, &spec) < 0)
+	if (!rollback &&
+	    (legacy_check_routes(c, stored, &spec) < 0 || guards_check(c, stored, &spec) < 0))
 		return API_REPLIED;
 	if (http_query_bool(c->query, "rerun") && wishes_read(c, WISH_START, &service) < 0)
 		return API_REPLIED;

@@ -1,0 +1,16 @@
+/* guards.h - refuses a password or another guard that would protect no route. Pure.
+ *
+ * Its writer takes the service's routes for protected, and they would be open. A service that runs
+ * with such a label already may go on, and `health` names it.
+ *
+ * docs/reference/middlewares.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_API_GUARDS_H
+#define SB_APPLETS_MANAGER_API_GUARDS_H
+#include "applets/manager/api/private.h"
+
+/* Returns true if the request is a stack's rollback or a restore: no rule about routes stops it. */
+bool guards_is_way_back(const struct call *c);
+/* Returns 0, or -1 after replying with an error. stored: NULL for a new service. */
+int guards_check(struct call *c, const struct service *stored, const struct service_spec *spec);
+#endif
