@@ -718,18 +718,22 @@ static int run_release(struct cli *cli, struct up *u, const struct strings *keys
 	u->is_first = !p->service_count;
 	u->has_board = cli->out_is_tty && cli->err_is_tty && (o->detach > 0 || o->wait > 0) &&
 		       o->no_start <= 0 && !p->is_dry && !p->is_quiet && !wants_plain_progress(p);
+	const struct strings saved = summary_list_saved(p);
 	int status = up_deploy(u);
 
 	if (status != 0)
 		return status;
-	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry)
+	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry) {
+		summary_tell_saved(p, &saved);
 		return u->has_busy_port && rewire_check_ports(p, &u->host, 1) ? CLI_FAILED :
 										attach_project(u);
+	}
 	status = up_wait(u);
 	if (status != 0 && cli->is_cut_off)
 		return status;
 	if (!cli->wait(cli, 0))
 		homes_tell(p, &u->host, u->is_first);
+	summary_tell_saved(p, &saved);
 	if (o->rolls_back > 0)
 		status = history_conclude(cli, p->name, u->revision, status);
 	else
