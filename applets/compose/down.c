@@ -263,7 +263,8 @@ static int remove_service_wave(struct project *p, const struct list *wave,
 	int status;
 
 	for (uint32_t i = 0; i < wave->count; i++) {
-		if (in_place_is_set(&all[i]->spec.task_template))
+		/* Its removal stops a job, but within its own grace period. */
+		if (all[i]->job_status ? o->timeout.given : wishes_apply_to(all[i]))
 			wishes_add(&stop, all[i]);
 		else if (o->timeout.given)
 			cli_printf(p->cli, CLI_ERR,

@@ -496,7 +496,7 @@ static int check_job_wish(const struct wishes *w, struct wish_entry *e, const st
 			return 1;
 		if (task_is_dead(t))
 			return fail_with_task(w->project, job, t, msg);
-		if (t->status.err)
+		if (t->status.err && !causes_await_timely_stop(t->status.causes))
 			stuck = t;
 		else
 			e->moved_ms = cli->now_ms(cli);

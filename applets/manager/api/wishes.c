@@ -70,6 +70,22 @@ static int begins_job_run(const struct state *s, const struct service *job, enum
 	return !settings_of_service(&job->spec).schedule.is_set;
 }
 
+/* A job's task has no wish, so it gets the user's timeout as its grace period. */
+static void set_job_grace(struct call *c, const struct service *job, int64_t *timeout)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(c->turn->state, job->meta.id, &it);
+	     t && txn_has_room(c->turn->txn, 2); t = state_tasks_next(&it)) {
+		if (!task_is_active(t))
+			continue;
+		struct task *changed = model_copy(c->turn->arena, &task_table, t);
+
+		changed->spec.container_spec->stop_grace_period = timeout;
+		txn_put(c->turn->txn, OBJECT_TASK, changed);
+	}
+}
+
 /* A job keeps no container, so it stores only a stop. A start is a new run. */
 static enum api_outcome wish_for_job(struct call *c, const struct service *stored,
 				     enum wish_kind kind)
@@ -82,6 +98,8 @@ static enum api_outcome wish_for_job(struct call *c, const struct service *store
 			    wish_names[kind], job.spec.name, JOB_WISH_LEVEL);
 	if (read_any_wish(c, kind, &job) < 0)
 		return API_REPLIED;
+	if (kind != WISH_START && job.wish->timeout)
+		set_job_grace(c, &job, job.wish->timeout);
 	if (kind != WISH_STOP) {
 		job.wish = NULL;
 		if (begins_job_run(c->turn->state, stored, kind))

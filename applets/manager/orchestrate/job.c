@@ -51,16 +51,6 @@ int job_is_stopped(const struct service *s)
 	return s->job_status && s->wish && s->wish->kind == WISH_STOP;
 }
 
-void job_stop_task(struct service_pass *sc, struct slot *slot, const struct task *t)
-{
-	struct task *changed = model_copy(sc->turn->arena, &task_table, t);
-
-	if (sc->service->wish->timeout)
-		changed->spec.container_spec->stop_grace_period = sc->service->wish->timeout;
-	if (service_pass_room(sc, 1))
-		slot_desire(sc, slot, changed, TASK_SHUTDOWN);
-}
-
 /* ---- schedules ---- */
 
 /* Returns when the last run ended, or its service changed. *is_running: 1 if that run has not

@@ -38,8 +38,6 @@ void global_scale(struct service_pass *sc);
 void job_scale(struct service_pass *sc);
 /* Returns 1 for a job that a user has stopped: it gets no task, and its schedule rests. */
 int job_is_stopped(const struct service *s);
-/* Stops an active task of such a job, within the time that the user has given. */
-void job_stop_task(struct service_pass *sc, struct slot *slot, const struct task *t);
 /* For a job with a schedule: begins its next run when it is due. Returns 0 if the job has not run
  * yet: it must not start. */
 int job_schedule(struct service_pass *sc);

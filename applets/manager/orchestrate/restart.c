@@ -338,7 +338,7 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 		else if (!task_is_of_run(sc->service, t))
 			stop_task(sc, slot, t);
 		else if (job_is_stopped(sc->service))
-			job_stop_task(sc, slot, t);
+			stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
 		else if (awaits_retry(slot, t) && settled_applies(sc->turn->state, sc->service))
