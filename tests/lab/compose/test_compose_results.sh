@@ -16,7 +16,7 @@ services:
   server: {<<: *box, command: "true", ports: ["8080:80"]}
   job: {<<: *box, stop_signal: SIGTERM, stop_grace_period: 1h, deploy: {mode: replicated-job}}
   daily: {<<: *box, image: "127.0.0.1:9/box", pull_policy: daily}
-  often: {<<: *box, image: "127.0.0.1:9/box", pull_policy: every_1ms}
+  often: {<<: *box, image: "127.0.0.1:9/box", pull_policy: every_1s}
   charge: {<<: *box, restart: "no", volumes: ["data:/data"], command: [sh, -c, "echo >>/data/charges; exec sleep 9999"]}
 volumes: {data: }
 END
@@ -36,7 +36,7 @@ theirs() { x 2 env TZ=Asia/Kathmandu DOCKER_CONFIG="$PWD" "$COMPOSE" "$@"; }
 live() { d "$host" ps -q --filter "label=com.docker.compose.service=$1" | wc -l; }
 charges() { d "$host" run --rm --network none -v p_data:/data lab/box wc -l /data/charges | cut -d' ' -f1; }
 left() { d "$host" ps -aq --filter label=com.docker.compose.oneoff=True | wc -l; }
-has_network() { d "$host" network inspect p_default; }
+networks() { d "$host" network ls -q --filter name=p_default | wc -l; }
 rests() { "$by" ps -a --format '{{.State}}' charge | grep -qx exited; }
 
 check "a swarm" sb 1 init --advertise-addr "$(address 1)"
@@ -63,11 +63,11 @@ for by in theirs ours; do
 
 	d "$host" tag lab/box 127.0.0.1:9/box
 	check "  a period spares the pull" not has Pulling "$by" up -d daily
-	check "  until it is over" has Pulling eval '$by up -d often; true'
+	check "  until it is over" has Pulling eval 'sleep 1; $by up -d often; true'
 
 	check "  run leaves a container" "$by" run -T db true
 	check "  and so does down" eval '$by down && is 1 left'
-	check "  which removes its network" eventually 10 not has_network
+	check "  which removes its network" eventually 10 is 0 networks
 	check "  --remove-orphans removes it" eval '$by down --remove-orphans && eventually 5 is 0 left'
 
 	check "  a command charges once" eval '$by up -d charge && eventually 5 is 1 charges'
