@@ -144,7 +144,7 @@ static void expand_durations(const struct rewriter *r, struct yaml *map, const c
 			continue;
 		duration_format(ns, text);
 		child->text = slice_of(arena_str(r->arena, slice_of(text)));
-		child->plain = 0;
+		child->plain = 1;
 	}
 }
 
