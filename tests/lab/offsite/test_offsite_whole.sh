@@ -36,7 +36,7 @@ damage() {
 }
 texts() { x 1 cat "${FOLDERS[@]/%//text}" | xargs; }
 is_all_back() {
-	is "$files" describe "${FOLDERS[@]}" && is "$seen" seen_by_app && is "$rows" orders
+	is "$described" describe "${FOLDERS[@]}" && is "$seen" seen_by_app && is "$rows" orders
 }
 said() { "$@" 2>&1; }
 recover() {
@@ -79,7 +79,7 @@ must "the database gets rows" sql "create table orders as select n id, md5(n::te
 must "  and each folder files" in_app 'for d in /media /scans /hand /uploads; do
 	mkdir -p $d/2026/empty && echo saved >$d/text && head -c 300000 /dev/urandom >"$d/2026/a photo" &&
 	ln -s ../text $d/2026/link && chown 33:44 $d/text && chmod 640 $d/text || exit; done'
-files=$(describe "${FOLDERS[@]}") seen=$(seen_by_app) rows=$(orders)
+described=$(describe "${FOLDERS[@]}") seen=$(seen_by_app) rows=$(orders)
 (umask 077 && offsite_enable --schedule @daily >"$LAB_TMP/key")
 must "the first run ends" eventually 120 offsite_is_idle
 must "  all is well" eventually 30 has '^All is well' sb 1 health

@@ -48,7 +48,7 @@ static struct labels find_asked_options(struct arena *a, const struct state *sta
 	if (m)
 		return m->volume_options->driver ? m->volume_options->driver->options :
 						   (struct labels){ 0 };
-	if (volume_home(v))
+	if (v && volume_home(v))
 		return v->options;
 	return find_saved_options(saved, name);
 }

@@ -19,7 +19,7 @@ struct sharers_restore {
 
 /* Returns a sentence for each volume or folder that others may use, among those that the wish for a
  * volume or for a service's dump changes. kind: enum restic_kind. */
-struct strings sharers_explain(const struct sharers_restore *restore, int kind, const char *target);
+struct strings sharers_explain(const struct sharers_restore *x, int kind, const char *target);
 /* Returns 1 if a service of the stack mounts the volume or folder. */
-int sharers_is_mounted(const struct sharers_restore *restore, const char *name);
+int sharers_is_mounted(const struct sharers_restore *x, const char *name);
 #endif
