@@ -61,7 +61,7 @@ knows_names() {
 	check "  cp" copies_both_ways "$@"
 	check "  ps" is "$all" names "$@" ps
 	check "  ps by name" is shop-db names "$@" ps -f 'name=^/?shop-db$'
-	check "  ps by name and image" is "shop-web-1 shop-web-2" names "$@" ps -f 'name=p-web-[12]' -f ancestor=lab/box
+	check "  ps by name and network" is "shop-web-1 shop-web-2" names "$@" ps -f 'name=p-web-[12]' -f network=shop_default
 	check "  ps by label" is "$all" names "$@" ps -a -f label=com.docker.compose.project=shop
 	check "  a network's containers" has '"Name": "shop-db"' "$@" network inspect shop_back
 	check "  a task's own socket" has '"Name":"/shop-db"' asked_by_cron "$@" /containers/shop-db/json
