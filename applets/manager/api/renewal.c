@@ -9,6 +9,7 @@ struct renewal {
 	const struct state *state;
 	struct arena *arena;
 	const struct service *service;
+	enum wish_kind kind;
 	struct strings outdated; /* ids of secrets and configs */
 };
 
@@ -69,7 +70,7 @@ static int can_get_files(const struct renewal *r, const struct task *t)
 	if (n && node_level(n) < RENEWAL_LEVEL)
 		return 0;
 	/* A start leaves a running container alone. */
-	if (r->service->wish->kind == WISH_START)
+	if (r->kind == WISH_START)
 		return in_place_is_at_rest(t);
 	return 1;
 }
@@ -118,20 +119,39 @@ static int read_outdated_ids(struct call *c, struct strings *ids)
 	return 0;
 }
 
-int renewal_put_service(struct call *c, const struct service *service)
+/* A job's next tasks are new ones, so they need nothing but its spec. */
+static int can_renew(const struct renewal *r, const struct txn *txn)
 {
-	struct renewal r = { .state = c->turn->state, .arena = c->turn->arena, .service = service };
-	struct service_spec spec = service->spec;
+	return r->outdated.count && (r->service->job_status || can_renew_all_tasks(r, txn));
+}
+
+static int has_open_update(const struct service *s)
+{
+	const int state = s->update_status ? s->update_status->state : UPDATE_NONE;
+
+	return state != UPDATE_NONE && state != UPDATE_COMPLETED &&
+	       state != UPDATE_ROLLBACK_COMPLETED;
+}
+
+int renewal_put_service(struct call *c, const struct service *service, enum wish_kind kind)
+{
+	struct renewal r = { c->turn->state, c->turn->arena, service, .kind = kind };
+	struct service renewed = *service;
 	struct txn *txn = c->turn->txn;
 
-	if (service->wish->kind != WISH_STOP && read_outdated_ids(c, &r.outdated) < 0)
+	if (kind != WISH_STOP && read_outdated_ids(c, &r.outdated) < 0)
 		return -1;
-	if (!r.outdated.count || !can_renew_all_tasks(&r, txn) ||
-	    !renew_task_spec(&r, &spec.task_template)) {
+	if (!can_renew(&r, txn) || !renew_task_spec(&r, &renewed.spec.task_template)) {
 		txn_put(txn, OBJECT_SERVICE, service);
 		return 0;
 	}
-	put_renewed_tasks(&r, txn);
-	service_change(c, service, &spec, &service->endpoint, 0);
+	if (!service->job_status)
+		put_renewed_tasks(&r, txn);
+	/* A new version would begin a further run, or a further update that ignores the failures so
+	 * far, and so replaces the replicas that still work. */
+	if (service->job_status || has_open_update(service))
+		txn_put(txn, OBJECT_SERVICE, &renewed);
+	else
+		service_change(c, service, &renewed.spec, &service->endpoint, 0);
 	return 0;
 }

@@ -12,6 +12,6 @@
 
 /* Puts a service with its new wish, and applies the request's {"Renew":["ID"]}. Nothing is renewed
  * unless each container can get the content by this wish, so the client reads the result from the
- * service. Returns 0, or -1 after replying with an error. */
-int renewal_put_service(struct call *c, const struct service *service);
+ * service. An open update keeps its state. Returns 0, or -1 after replying with an error. */
+int renewal_put_service(struct call *c, const struct service *service, enum wish_kind kind);
 #endif

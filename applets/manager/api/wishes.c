@@ -105,7 +105,10 @@ static enum api_outcome wish_for_job(struct call *c, const struct service *store
 		if (begins_job_run(c->turn->state, stored, kind))
 			job.job_status = &run;
 	}
-	txn_put(c->turn->txn, OBJECT_SERVICE, &job);
+	if (kind == WISH_START && is_job_running(c->turn->state, stored))
+		txn_put(c->turn->txn, OBJECT_SERVICE, &job);
+	else if (renewal_put_service(c, &job, kind) < 0)
+		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
 
@@ -168,7 +171,7 @@ static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
 			    stored->spec.name);
 	if (slot.len || node.len)
 		return wish_for_replica(c, &service, slot, node);
-	if (renewal_put_service(c, &service) < 0)
+	if (renewal_put_service(c, &service, kind) < 0)
 		return API_REPLIED;
 	return reply_later(c, 200, "{}");
 }
