@@ -89,6 +89,8 @@ static uint64_t count_project_replicas(const struct service *s)
 
 	if (!s->is_confined || !labels_get(&s->spec.labels, PROJECT_NAME_LABEL))
 		return 0;
+	if (s->spec.mode.replicated_job)
+		return *s->spec.mode.replicated_job->total_completions;
 	return mode && mode->replicas ? *mode->replicas : 0;
 }
 

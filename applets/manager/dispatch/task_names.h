@@ -15,8 +15,8 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * `home`. to->address must be set. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
-/* Returns 1 for a project's service with one replica, from its first deploy under NETMAP_SINGLE's
- * rules on. */
+/* Returns 1 for a project's service or job with one replica, from its first deploy under
+ * NETMAP_SINGLE's rules on. */
 int task_names_is_single(const struct service *s);
 /* Returns the alias that only the first of several replicas has, such as "shop-web-1"; NULL if all
  * aliases lead to the service. */
