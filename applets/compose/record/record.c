@@ -121,20 +121,31 @@ static void derive_folders(struct record *r)
 	}
 }
 
+/* Returns this computer's name, or NULL. */
+static const char *read_computer_name(struct cli *cli)
+{
+	struct errmsg ignored = { "" };
+	const char *text = NULL;
+	struct buf name;
+
+	buf_init(&name, ERRMSG_MAX);
+	if (cli->read_file(cli, "/proc/sys/kernel/hostname", ERRMSG_MAX, &name, &ignored) == 0)
+		text = arena_str(cli->arena, slice_trim(buf_slice(&name)));
+	buf_done(&name);
+	return text;
+}
+
 static void describe_checkout(struct record *r)
 {
 	const struct project *p = r->project;
 	const struct yaml *services = yaml_get(p->stack.tree, "services");
 	struct cli *cli = p->cli;
-	struct errmsg ignored = { "" };
+	const char *computer = read_computer_name(cli);
 	struct checkout git;
-	struct buf name;
 
 	checkout_read(cli, p->folder, &git);
-	buf_init(&name, ERRMSG_MAX);
-	if (cli->read_file(cli, "/proc/sys/kernel/hostname", ERRMSG_MAX, &name, &ignored) == 0)
-		r->next.computer = arena_str(cli->arena, slice_trim(buf_slice(&name)));
-	buf_done(&name);
+	if (computer)
+		r->next.computer = computer;
 	r->next.checkout = p->folder;
 	r->next.remote = git.remote ? git.remote : r->stored.remote;
 	r->next.images = (struct strings){ 0 };
@@ -326,6 +337,16 @@ int record_has_other_origin(const struct record *r, const char *name)
 
 	return get_record(&other, &found, &ignored) == 0 &&
 	       !may_be_one_remote(found.remote, r->remote);
+}
+
+int record_has_other_computer(const struct project *p)
+{
+	struct errmsg ignored = { "" };
+	struct project_record found;
+
+	if (get_record(p, &found, &ignored) < 0)
+		return 1;
+	return found.computer && !slice_is(slice_of(read_computer_name(p->cli)), found.computer);
 }
 
 int record_read(struct record *r, struct errmsg *msg)

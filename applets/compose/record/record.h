@@ -91,6 +91,8 @@ struct record {
 int record_read(struct record *r, struct errmsg *msg);
 /* Refuses to delete these volumes from the checkout of another application of that name. */
 int record_check_deletion(struct project *p, const struct strings *volumes, struct errmsg *msg);
+/* Returns 1 if the project's last `up` has run on another computer, or the managers do not tell. */
+int record_has_other_computer(const struct project *p);
 /* Returns 1 if the project of that name has come from another git repository than this checkout. */
 int record_has_other_origin(const struct record *r, const char *name);
 /* Returns the key for an absolute path; or NULL if that lies outside the project. */

@@ -24,6 +24,7 @@ struct stale {
 	struct labels digests[PAYLOAD_KINDS]; /* id of a deployed version -> that of its file */
 	struct strings changed; /* ids among these */
 	struct strings rolled_back; /* those for which a rollback has taken the same file back */
+	int has_other_computer; /* than the last `up`: there, the same path is another checkout */
 	int has_sent; /* the services may have changed since they were read */
 };
 
@@ -235,6 +236,8 @@ static int uses_own_folder(const struct container_spec *c)
 
 static int is_from_checkout(const struct stale *x, const struct service *s)
 {
+	if (x->has_other_computer)
+		return 0;
 	return slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_FOLDER_LABEL)),
 			x->checkout.folder);
 }
@@ -330,6 +333,7 @@ static void compare_with_checkout(struct stale *x)
 	    project_tasks(p, p->cli->arena, TASKS_ALL, &x->tasks, &ignored) < 0)
 		return;
 	x->state = CHECKOUT_COMPARED;
+	x->has_other_computer = record_has_other_computer(p);
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < x->services->count; i++)
 			add_file_digests(x, all[i], kind);
