@@ -169,6 +169,8 @@ const char *volume_bind_device(const struct labels *options)
 
 	if (!slice_has_prefix(slice_of(device), "/"))
 		return NULL;
+	if (slice_is(slice_of(labels_get(options, "type")), "bind")) /* Podman needs no flag then */
+		return device;
 	for (struct slice rest = slice_of(labels_get(options, "o")); rest.len;) {
 		const struct slice flag = slice_cut(&rest, ',');
 

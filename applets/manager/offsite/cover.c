@@ -6,6 +6,7 @@
 #include "applets/manager/pass/current.h"
 #include "applets/manager/state/kept_specs.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/devices.h"
 #include "applets/manager/volumes/facts/swaps.h"
 #include "applets/manager/volumes/facts/vanished.h"
 #include "base/path.h"
@@ -198,6 +199,8 @@ static void add_labelled(struct survey *y, struct covered c, const char *source)
 		c.omission = OMITS_EXCLUDED;
 	else if (is_included && c.is_outside)
 		c.omission = OMITS_NOTHING;
+	else if (!is_included && devices_is_of_host(y->arena, y->state, c.part.name))
+		c.omission = OMITS_HOSTS_PATH;
 	else if (!is_included && !c.omission && is_within_dump(y, &c) &&
 		 (y->omits_all || strings_have(&y->dumped, c.part.name)))
 		c.omission = OMITS_DUMPED;
@@ -452,6 +455,8 @@ static void cover_unused(struct survey *y, const struct repository *r)
 		if (!v || !volume_home(v) ||
 		    map_find(&y->found, key_of_covered(y, p->kind, p->name)))
 			continue;
+		if (devices_is_of_host(y->arena, y->state, p->name))
+			continue;
 		if (records_find_wish(r, p->kind, p->name) ||
 		    (is_still_kept(y, v) && data_writers_claim(v) != CLAIM_EXCLUDED))
 			add_covered(y, (struct covered){ .part.name = p->name,
@@ -491,7 +496,8 @@ static void cover_written(struct survey *y, const struct volume *v)
 	y->repository = project ? arena_printf(y->arena, "stack-%s", project) : "";
 	const struct repository *r = records_find(y->state, y->repository);
 
-	if (c.is_outside && c.omission > OMITS_UNUSED && data_writers_is_hosts_path(v->name))
+	if (c.is_outside ? c.omission > OMITS_UNUSED && data_writers_is_hosts_path(v->name) :
+			   devices_is_of_host(y->arena, y->state, v->name))
 		c.omission = OMITS_HOSTS_PATH;
 	else if (claim == CLAIM_OUTSIDE && is_confined_project(y->arena, y->state, y->repository))
 		c.omission = OMITS_NOTHING;

@@ -6,6 +6,7 @@
 #include "applets/manager/offsite/private.h"
 #include "applets/manager/offsite/retention.h"
 #include "applets/manager/offsite/runs.h"
+#include "applets/manager/volumes/facts/devices.h"
 #include "applets/manager/volumes/set_store.h"
 
 #define LOST_MANAGER  "lostmanager00000000000000" /* that id */
@@ -445,12 +446,24 @@ const char *recovery_awaited_dump(struct arena *a, const struct state *state)
 	return NULL;
 }
 
-/* Returns 1 if the volume is a tie that needs a new home. It has no files to wait for. */
+/* Returns 1 for a tie, and for a volume with a host's own files that no backup brings back. */
+static int has_hosts_files(const struct offsite_pass *k, const struct volume *v)
+{
+	if (kept_is_tie(v->name))
+		return 1;
+	for (struct map_entry *e = state_first(k->state, OBJECT_REPOSITORY); e; e = map_next(e)) {
+		if (records_find_wish(state_entry(e), RESTIC_VOLUME, v->name))
+			return 0;
+	}
+	return devices_is_of_host(k->arena, k->state, v->name);
+}
+
+/* Returns 1 if the volume is of that kind, and needs a new home. It has no files to wait for. */
 static int pass_on_tie(struct offsite_pass *k, const struct volume *stored)
 {
 	const struct volume_holder *home = volume_home(stored);
 
-	if (!home || state_node(k->state, home->node_id) || !kept_is_tie(stored->name))
+	if (!home || state_node(k->state, home->node_id) || !has_hosts_files(k, stored))
 		return 0;
 	const char *heir = recovery_choose_node(k, home->node_id, NULL);
 

@@ -18,6 +18,7 @@ must() {
 	lab_end
 }
 SRV=/run/media/srv # each host has its own
+LOGS=/run/log/journal # a host's own path
 FOLDERS=("$SRV/media" "$SRV/scans" "$SRV/by-hand" "$LAB_TMP/shop/uploads")
 in_app() { sb 1 service exec shop_app sh -c "$1"; }
 sql() { sb 1 service exec shop_db psql -h 127.0.0.1 -U shop -Atq -v ON_ERROR_STOP=1 -c "$1"; }
@@ -38,6 +39,7 @@ texts() { x 1 cat "${FOLDERS[@]/%//text}" | xargs; }
 is_all_back() {
 	is "$described" describe "${FOLDERS[@]}" && is "$seen" seen_by_app && is "$rows" orders
 }
+write_log() { x 1 sh -c "mkdir -p $LOGS && echo $1 >$LOGS/boot"; }
 said() { "$@" 2>&1; }
 recover() {
 	sb 1 offsite recover --credentials "$CREDENTIALS" --key-file "$LAB_TMP/key" --advertise-addr "$(address 1)" "$@" \
@@ -59,16 +61,18 @@ services:
     command: sleep 9999
     stop_signal: KILL
     restart: always
-    volumes: ['$SRV/media:/media', 'scans:/scans', 'hand:/hand', './uploads:/uploads']
+    volumes: ['$SRV/media:/media', 'scans:/scans', 'hand:/hand', './uploads:/uploads', 'logs:/logs']
     labels: {swarmbox.backup.exclude: image}
 volumes:
   db:
   scans: {driver_opts: {type: none, o: bind, device: $SRV/scans}}
+  logs: {driver_opts: {type: none, o: bind, device: $LOGS}}
   hand: {external: true}
 END
 
 must "the images" eval 'restic_image 1 && dumps_postgres_image 1'
 must "a disk" x 1 sh -c "mkdir -p $SRV && mount --bind $LAB_TMP/disk $SRV"
+must "a log of the host" write_log first
 must "a bucket" s3_start 0
 must "a volume that the user creates" d 1 volume create -o type=none -o o=bind -o "device=$SRV/by-hand" hand
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
@@ -125,11 +129,13 @@ must "a last backup" offsite run
 
 cd "$LAB_TMP" && rm -r shop
 must "both hosts are wiped" eval 'host_clean 2 && host_clean 1 && restic_image 1'
+must "  the new host has its own log" write_log second
 check "a recovery asks before it takes the destination over" has 'needs a yes' said recover
 must "  with --yes, it waits for the other host" has 'swarmbox join --token' recover --yes
 must "  which joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 must "the recovery ends" has '^The data is back' sb 1 offsite recover
 check "  each file is back" is_all_back
+check "  but not the lost host's log" is second in_app 'cat /logs/boot'
 check "  the volume binds its device" is "$SRV/scans" d 1 volume inspect -f '{{.Options.device}}' shop_scans
 check "  and so does the user's" is "$SRV/by-hand" d 1 volume inspect -f '{{.Options.device}}' hand
 check "  all is well" eventually 60 has '^All is well' sb 1 health

@@ -2,6 +2,7 @@
 #include "applets/manager/volumes/facts/devices.h"
 #include <string.h>
 #include "applets/manager/state/mounted.h"
+#include "applets/manager/volumes/facts/data_writers.h"
 #include "base/path.h"
 #include "model/offsite.h"
 
@@ -83,6 +84,13 @@ const char *devices_path(struct arena *a, const struct state *state, const struc
 	const char *device = volume_bind_device(&options);
 
 	return device ? path_clean(a, "/", slice_of(device)) : NULL;
+}
+
+bool devices_is_of_host(struct arena *a, const struct state *state, const char *name)
+{
+	const char *path = kept_path(name) ? NULL : devices_path(a, state, NULL, name);
+
+	return path && data_writers_is_hosts_path(path);
 }
 
 bool devices_has_path(struct arena *a, const struct state *state, const struct task *t,

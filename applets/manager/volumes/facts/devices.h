@@ -17,6 +17,8 @@ struct labels devices_options(struct arena *a, const struct state *state,
 /* Returns the path that has the data of such a volume, or of a folder; NULL for other volumes. */
 const char *devices_path(struct arena *a, const struct state *state, const struct repository *saved,
 			 const char *name);
+/* Returns true for a volume that binds one of its host's own paths (data_writers.h). */
+bool devices_is_of_host(struct arena *a, const struct state *state, const char *name);
 /* Returns true if the task has that path or a path below it, as a bind or behind a volume. */
 bool devices_has_path(struct arena *a, const struct state *state, const struct task *t,
 		      const char *path);
