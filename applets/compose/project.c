@@ -67,6 +67,22 @@ static int read_project_file(void *context, const char *path, struct buf *out, s
 	return 0;
 }
 
+/* For the env files of the project, and of those that it includes. */
+static int read_variables_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
+{
+	struct search *s = context;
+	struct cli *cli = s->project->cli;
+	const char *absolute = absolute_source_path(s->project, path);
+	const int err = cli->read_file(cli, path, out->max, out, msg);
+
+	if (err < 0 || strings_have(&s->env_paths, absolute))
+		return err;
+	s->env_paths = strings_with(cli->arena, &s->env_paths, absolute);
+	s->env_texts =
+		strings_with(cli->arena, &s->env_texts, arena_str(cli->arena, buf_slice(out)));
+	return 0;
+}
+
 /* A user's .env may have credentials of other programs, which must not reach the swarm. A file that
  * is also a service's env_file is among the sources already, and stays whole. */
 static void keep_used_variables(struct search *s)
@@ -106,8 +122,7 @@ static int is_plain_file(const struct project *p, const char *path)
 /* Adds the variables that are not set yet. Among these files, the later one wins. */
 static int read_env_files(struct search *s, const struct strings *paths)
 {
-	struct cli *cli = s->project->cli;
-	struct arena *a = cli->arena;
+	struct arena *a = s->project->cli->arena;
 	struct map added;
 	struct buf text;
 	int err = 0;
@@ -124,12 +139,9 @@ static int read_env_files(struct search *s, const struct strings *paths)
 		};
 
 		buf_reset(&text);
-		err = cli->read_file(cli, file.path, text.max, &text, s->msg);
+		err = read_variables_file(s, file.path, &text, s->msg);
 		if (err == 0)
 			err = dotenv_read(&file, buf_slice(&text), s->msg);
-		s->env_paths =
-			strings_with(a, &s->env_paths, absolute_source_path(s->project, file.path));
-		s->env_texts = strings_with(a, &s->env_texts, arena_str(a, buf_slice(&text)));
 		s->warnings = file.warnings;
 	}
 	for (struct map_entry *e = map_first(&added); e; e = map_next(e))
@@ -379,6 +391,7 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->context = s;
 	source->env = find_project_variable;
 	source->read = read_project_file;
+	source->read_variables = read_variables_file;
 	source->look = look_at_project_file;
 	source->typed = s->typed;
 	source->defers_faults = 1;

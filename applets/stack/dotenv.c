@@ -356,6 +356,7 @@ struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strin
 
 	for (uint32_t i = entries.count; i-- > 0;) {
 		all[i].is_used = slice_has_prefix(all[i].name, "COMPOSE_") ||
+				 slice_is(all[i].name, "DOCKER_DEFAULT_PLATFORM") ||
 				 has_word(users, arena_str(a, all[i].name));
 		if (all[i].is_used)
 			*users = strings_with(a, users, arena_str(a, all[i].text));

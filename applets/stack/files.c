@@ -209,6 +209,17 @@ static int has_docker_form(struct slice text)
 	return more == 0;
 }
 
+static int read_pairs_file(struct loader *l, const struct yaml *at, const char *path,
+			   const struct map *m, struct buf *out)
+{
+	if (!is_of_variables(l, m) || !l->source->read_variables)
+		return files_read(l, at, path, out);
+	const int err = l->source->read_variables(
+		l->source->context, files_path(l, l->source->dir, slice_of(path)), out, l->msg);
+
+	return err < 0 ? load_placed(l, err, at) : load_spend(l, at, out->len);
+}
+
 static int add_file_pairs(struct loader *l, const struct yaml *at, const char *path, int is_raw,
 			  struct map *m)
 {
@@ -216,7 +227,7 @@ static int add_file_pairs(struct loader *l, const struct yaml *at, const char *p
 	int err;
 
 	buf_init(&text, YAML_TEXT_MAX);
-	err = files_read(l, at, path, &text);
+	err = read_pairs_file(l, at, path, m, &text);
 	/* Docker's stacks have no files of variables, so these need not have Docker's form. */
 	if (err == 0 && !is_raw &&
 	    (load_is_compose(l) || (is_of_variables(l, m) && !has_docker_form(buf_slice(&text))))) {

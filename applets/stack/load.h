@@ -64,6 +64,8 @@ struct stack_source {
 	const char *(*env)(void *context, const char *name);
 	/* Appends a file's content to out, up to out's limit. 0, or an error with msg. */
 	int (*read)(void *context, const char *path, struct buf *out, struct errmsg *msg);
+	/* Likewise for a file whose variables only serve the compose files. May be NULL. */
+	int (*read_variables)(void *context, const char *path, struct buf *out, struct errmsg *msg);
 	/* Gives a path's kind, mode and owner. 0 or an error. May be NULL. */
 	int (*look)(void *context, const char *path, struct tar_entry *out);
 };
@@ -143,7 +145,6 @@ struct stack_service {
 	struct stack_build *build;	/* or NULL */
 	struct hooks hooks;
 	int restarts_always;	/* `always`, and not `unless-stopped` */
-	int restarts_never;	/* the file says so, and does not just omit the policy */
 	int has_own_image;	/* the file names the image */
 	int is_placed;		/* the file has constraints */
 	int is_stopped;		/* for the caller: a new service is only created */

@@ -28,7 +28,12 @@ CLOUD_TOKEN="s3same
 second line"
 IMAGE=$BASE/box
 END
+mkdir parts && printf 'PART_TOKEN=s3same\nNAME=spare\n' >parts/.env
+# shellcheck disable=SC2016 # the variable is Compose's
+echo 'volumes: {spare: {name: $NAME}}' >parts/spare.yaml
+echo 'volumes: {near: }' >near.yaml
 cat >compose.yaml <<END
+include: [near.yaml, parts/spare.yaml]
 services:
   web:
     image: \$IMAGE
@@ -54,10 +59,11 @@ check "  but not the host's program" not has /usr/bin/tr sb 1 offsite ls
 check "the project's files return" offsite get --stack shop ../fetched
 check "  without the unused variable" not grep -E 's3same|second' ../fetched/.env
 check "  but with the others" is $'BASE=lab\nIMAGE=$BASE/box' grep -v '^#' ../fetched/.env
+check "  as of an included project" is NAME=spare grep -v '^#' ../fetched/parts/.env
 
 sed -i "s,'db:/db',&\, '../library:/library'," compose.yaml
 must "an up adds a folder" said sb 1 compose up -d
-check "  and names only that" is "Backups include $LIBRARY (4.1kB on h1)" grep -o '^Backups include [^,]*' "$SAID"
+check "  and names only that" is "Backups include $LIBRARY (4.0kB on h1)" grep -o '^Backups include [^,]*' "$SAID"
 
 x 1 sh -c "yes | head -c 70000000 >$MEDIA/series"
 must "the first folder outgrows the room" eventually 30 eval "in_web 'ls /library && echo two >/db/rows'"

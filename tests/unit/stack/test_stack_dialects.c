@@ -226,6 +226,8 @@ TEST(an_env_file_keeps_only_the_entries_that_its_project_uses)
 		{ "V2=s\nexport AV=s\nV=1\n", "# V2" UNUSED "# AV" UNUSED "V=1\n" },
 		{ "A=1\nB=$A\nC=2\nV=${B}\nD=$C", "A=1\nB=$A\n# C" UNUSED "V=${B}\n# D" UNUSED },
 		{ "K='s\nV=s'\nV=\"a\nb\"\n", "# K" UNUSED "V=\"a\nb\"\n" },
+		{ "DOCKER_DEFAULT_PLATFORM=p\nDOCKER_TOKEN=s\n",
+		  "DOCKER_DEFAULT_PLATFORM=p\n# DOCKER_TOKEN" UNUSED },
 		{ "K=\"s\" V=1", "# K" UNUSED " V=1" },
 		{ "\xef\xbb\xbfK\nV=1", "\xef\xbb\xbf# K" UNUSED "V=1" },
 		{ "", "" },
