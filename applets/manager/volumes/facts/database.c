@@ -105,11 +105,20 @@ static int overlaps_any_path(const char *target, const struct strings *paths)
 
 /* Where the usual images keep data that two servers would damage. */
 static const char *const server_folders[] = {
+	"/bitnami/cassandra",
+	"/bitnami/clickhouse",
+	"/bitnami/couchdb",
+	"/bitnami/elasticsearch",
+	"/bitnami/influxdb",
 	"/bitnami/mariadb",
 	"/bitnami/mongodb",
 	"/bitnami/mysql",
+	"/bitnami/opensearch",
 	"/bitnami/postgresql",
+	"/bitnami/rabbitmq",
 	"/data/db",
+	"/home/postgres/pgdata",
+	"/opt/bitnami/prometheus/data",
 	"/opt/couchdb/data",
 	"/prometheus",
 	"/usr/share/elasticsearch/data",
@@ -118,7 +127,9 @@ static const char *const server_folders[] = {
 	"/var/lib/clickhouse",
 	"/var/lib/influxdb",
 	"/var/lib/influxdb2",
+	"/var/lib/influxdb3",
 	"/var/lib/mysql",
+	"/var/lib/pgsql",
 	"/var/lib/postgresql",
 	"/var/lib/rabbitmq",
 	"/var/opt/mssql",
@@ -141,6 +152,7 @@ static int is_server_folder(const struct container_spec *c, const char *target)
 const struct mount *database_find_mount(const struct service *s)
 {
 	const struct container_spec *c = s->spec.task_template.container_spec;
+	const struct mount *first = NULL;
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -149,10 +161,11 @@ const struct mount *database_find_mount(const struct service *s)
 			continue;
 		if (*m->source == '/' && kept_is_of_system(m->source))
 			continue;
-		if (is_server_folder(c, m->target) || data_writers_settings(s).backup_dump)
+		if (is_server_folder(c, m->target))
 			return m;
+		first = first ? first : m;
 	}
-	return NULL;
+	return first && data_writers_settings(s).backup_dump ? first : NULL;
 }
 
 /* ---- the mounts ---- */
