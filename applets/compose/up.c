@@ -293,7 +293,7 @@ static int choose_stopped_members(struct up *u)
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
 		if (label_kept_member(p->cli, m, &u->msg) < 0)
 			return ERR_UNSUPPORTED;
-		if (m->is_chosen && checkups_check_periods(m, &u->msg) < 0)
+		if (m->is_chosen && checkups_check_periods(p, m, &u->msg) < 0)
 			return ERR_INVALID;
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
 		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
@@ -434,7 +434,7 @@ static int check_awaited_members(struct up *u)
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen && up_is_awaited(u, m, "") &&
-		    checkups_require(p, m, up_is_only_optional(u, m), &u->msg) < 0)
+		    checkups_require(p, m, !up_must_be_healthy(u, m), &u->msg) < 0)
 			return ERR_INVALID;
 	return 0;
 }

@@ -51,6 +51,6 @@ int up_services(struct cli *cli, const struct up_options *o, const struct string
 int up_is_awaited(const struct up *u, const struct member *m, const char *suffix);
 /* Returns how `up --wait` waits. timeout: in seconds. */
 struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
-/* Returns 1 if the services that depend on the member all have "required: false". */
-int up_is_only_optional(const struct up *u, const struct member *m);
+/* Returns 1 if a service awaits the member with service_healthy, and not as an optional one. */
+int up_must_be_healthy(const struct up *u, const struct member *m);
 #endif

@@ -4,14 +4,31 @@
 #include "applets/compose/up.h"
 #include "applets/routes/labelled.h"
 
+static int awaits_member(const struct up *u, const struct member *o, const struct member *m,
+			 const char *entry)
+{
+	return (o->is_chosen || o == u->one_off) && strings_have(o->after, entry) &&
+	       !strings_have(&o->details->started, m->spec->name);
+}
+
 int up_is_awaited(const struct up *u, const struct member *m, const char *suffix)
 {
 	const struct project *p = &u->project;
 	const char *entry = arena_printf(p->cli->arena, "%s%s", m->spec->name, suffix);
 
 	for (const struct member *o = p->members; o < p->members + p->count; o++)
-		if ((o->is_chosen || o == u->one_off) && strings_have(o->after, entry) &&
-		    !strings_have(&o->details->started, m->spec->name))
+		if (awaits_member(u, o, m, entry))
+			return 1;
+	return 0;
+}
+
+int up_must_be_healthy(const struct up *u, const struct member *m)
+{
+	const struct project *p = &u->project;
+
+	for (const struct member *o = p->members; o < p->members + p->count; o++)
+		if (awaits_member(u, o, m, m->spec->name) &&
+		    !project_labels_is_optional(o->spec, m->spec->name))
 			return 1;
 	return 0;
 }
@@ -139,7 +156,7 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
-int up_is_only_optional(const struct up *u, const struct member *m)
+static int is_only_optional(const struct up *u, const struct member *m)
 {
 	const struct project *p = &u->project;
 	int is_optional = 0;
@@ -224,7 +241,7 @@ int up_wait(struct up *u)
 			goal.kept = strings_with(a, &goal.kept, m->spec->name);
 		if (u->o.wait > 0 && !was_running_well(u, m))
 			goal.fresh = strings_with(a, &goal.fresh, m->spec->name);
-		if (up_is_only_optional(u, m))
+		if (is_only_optional(u, m))
 			goal.optional = strings_with(a, &goal.optional, m->spec->name);
 		if (u->o.wait <= 0 && u->o.rolls_back <= 0 && !is_awaited_fully(u, m) &&
 		    !strings_have(&u->proving, m->spec->name))

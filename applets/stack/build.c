@@ -318,9 +318,11 @@ static const char *find_pull_period(struct loader *l, struct slice policy)
 
 int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 {
-	/* In the order of enum stack_pull. The last two only serve the message. */
+	/* In the order of enum stack_pull. Compose takes a bare "refresh" for "missing". The last
+	 * two only serve the message. */
 	static const char *const names[] = {
-		"missing", "always", "never", "build", "if_not_present", "daily", "weekly", NULL,
+		"missing", "always", "never", "build", "if_not_present",
+		"refresh", "daily",  "weekly", NULL,
 	};
 	const char *period = find_pull_period(l, value->text);
 	struct stack_service *s = to;
@@ -328,7 +330,7 @@ int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to)
 	s->pull = PULL_ALWAYS;
 	if (period && parse_pull_period(period, &s->pull_period_ns) < 0)
 		return load_fail(l, value, "\"%.64s\" is not a period such as 12h or 1w3d", period);
-	if (period || slice_is(value->text, "refresh"))
+	if (period)
 		return 0;
 	const int err = value_choice(l, value, names, &s->pull);
 

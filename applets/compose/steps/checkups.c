@@ -1,11 +1,15 @@
 /* Implements checkups.h. */
 #include "applets/compose/steps/checkups.h"
+#include "codec/yaml.h"
 
-int checkups_check_periods(const struct member *m, struct errmsg *msg)
+/* The spec cannot tell a missing key from 0s, so the file's tree does. */
+int checkups_check_periods(const struct project *p, const struct member *m, struct errmsg *msg)
 {
-	const struct health_config *own = m->container->healthcheck;
+	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
+	const struct yaml *check = yaml_get(service, "healthcheck");
 
-	if (!own || !own->start_interval || own->start_period)
+	if (yaml_is_null(yaml_get(check, "start_interval")) ||
+	    !yaml_is_null(yaml_get(check, "start_period")))
 		return 0;
 	return errmsg_set(msg, ERR_INVALID,
 			  "%s: healthcheck.start_interval requires healthcheck.start_period to be "

@@ -64,6 +64,8 @@ static void describe_details(const struct stack_service *d, struct buf *out)
 	for (uint32_t i = 0; i < d->binds.count; i++)
 		if (LIST_AT(&d->binds, struct stack_bind, i)->may_create)
 			buf_add_str(out, " creates a folder;");
+	if (d->pull == PULL_ALWAYS)
+		buf_add_str(out, " pulls;");
 	if (!d->build)
 		return;
 	buf_printf(out, " context %s;", d->build->context);
@@ -133,6 +135,17 @@ static int count_wrong_results(const struct project_case *c)
 	for (; c->files; c++)
 		wrong += !has_wanted_result(*c);
 	return wrong;
+}
+
+TEST(a_refresh_without_a_period_pulls_only_a_missing_image)
+{
+	static const struct project_case all[] = {
+		{ "|main=" W("pull_policy: refresh"), "! pulls;" },
+		{ "|main=" W("pull_policy: daily"), " pulls;" },
+		{ NULL, NULL },
+	};
+
+	CHECK_INT(count_wrong_results(all), 0);
 }
 
 TEST(an_included_project_has_its_variables_in_all_its_files)
