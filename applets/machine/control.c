@@ -224,7 +224,8 @@ int control_renew(struct cli *cli)
 
 	if (o->force <= 0 && !cli->ask(cli, "Regenerate TLS machine certs?  Warning: this "
 		"is irreversible.", CLI_ANY_INPUT))
-		return cli_fail(cli, "not confirmed, so nothing has changed: answer y, or use --force");
+		return cli_fail(cli,
+			"not confirmed, so nothing has changed: answer y, or use --force");
 	if (o->client_certs > 0 && certificates_renew(commands_world(cli), cli->arena,
 		commands_store(cli), &msg) < 0)
 		return cli_failed(cli, &msg);
