@@ -348,6 +348,41 @@ static int has_word(const struct strings *texts, const char *word)
 	return 0;
 }
 
+/* Returns the name of the entry that a line has commented out, as in "# KEY=old"; or no name. */
+static struct slice find_disabled_name(struct slice line)
+{
+	struct slice name = { line.data, slice_find(line, '=') };
+	size_t start = name.len;
+
+	if (name.len == line.len)
+		return SLICE("");
+	while (start && is_name_byte(name.data[start - 1]))
+		start--;
+	const struct slice before = slice_trim((struct slice){ line.data, start });
+	const struct slice words = slice_trim(slice_skip(before, before.len ? 1 : 0));
+
+	if (!slice_has_prefix(before, "#") || (words.len && !slice_is(words, "export")))
+		return SLICE("");
+	return slice_skip(name, start);
+}
+
+/* Adds the blanks and comments between two entries, without the values of disabled entries. */
+static void add_env_comments(struct buf *out, struct slice rest)
+{
+	while (rest.len) {
+		const struct slice line = { rest.data, slice_find(rest, '\n') };
+		const struct slice name = find_disabled_name(line);
+
+		if (name.len)
+			buf_printf(out, "# %.*s" UNUSED_NOTE, SLICE_ARGS(name));
+		else
+			buf_add_slice(out, line);
+		if (line.len < rest.len)
+			buf_add_char(out, '\n');
+		rest = slice_skip(rest, line.len + (line.len < rest.len));
+	}
+}
+
 struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strings *users)
 {
 	const struct list entries = list_env_entries(a, text);
@@ -361,18 +396,20 @@ struct slice dotenv_omit_unused(struct arena *a, struct slice text, struct strin
 		if (all[i].is_used)
 			*users = strings_with(a, users, arena_str(a, all[i].text));
 	}
-	buf_init(&out, text.len + entries.count * sizeof(UNUSED_NOTE "# \n"));
+	/* Each byte is at worst an entry that gets a note. */
+	buf_init(&out, (text.len + 1) * sizeof(UNUSED_NOTE "# \n"));
 	for (uint32_t i = 0; i < entries.count; i++) {
-		if (all[i].is_used)
-			continue;
 		const size_t before = (size_t)(all[i].text.data - text.data);
 
-		buf_add_slice(&out, (struct slice){ text.data, before });
+		add_env_comments(&out, (struct slice){ text.data, before });
 		text = slice_skip(text, before + all[i].text.len);
-		buf_printf(&out, "# %.*s" UNUSED_NOTE "%s", SLICE_ARGS(all[i].name),
-			   slice_has_prefix(text, "\n") ? "" : "\n");
+		if (all[i].is_used)
+			buf_add_slice(&out, all[i].text);
+		else
+			buf_printf(&out, "# %.*s" UNUSED_NOTE "%s", SLICE_ARGS(all[i].name),
+				   slice_has_prefix(text, "\n") ? "" : "\n");
 	}
-	buf_add_slice(&out, text);
+	add_env_comments(&out, text);
 	text = arena_copy(a, buf_slice(&out));
 	buf_wipe(&out);
 	return text;

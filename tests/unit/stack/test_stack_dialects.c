@@ -230,6 +230,8 @@ TEST(an_env_file_keeps_only_the_entries_that_its_project_uses)
 		  "DOCKER_DEFAULT_PLATFORM=p\n# DOCKER_TOKEN" UNUSED },
 		{ "K=\"s\" V=1", "# K" UNUSED " V=1" },
 		{ "\xef\xbb\xbfK\nV=1", "\xef\xbb\xbf# K" UNUSED "V=1" },
+		{ "#K=s\nV=1\n # export V=s\n# see a?b=c\n# ==\n",
+		  "# K" UNUSED "V=1\n# V" UNUSED "# see a?b=c\n# ==\n" },
 		{ "", "" },
 	};
 	struct arena a;
