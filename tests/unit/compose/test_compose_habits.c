@@ -166,13 +166,14 @@ TEST(compose_build_begins_with_a_base_of_any_profile_and_builds_it_once)
 	cli_fake_done(&fake);
 }
 
-TEST(compose_build_goes_on_without_a_key_that_the_builder_fails_at)
+TEST(compose_build_fails_if_the_builder_fails_at_a_key)
 {
 	run_in_project("services: {web: {build: {sbom: true, ulimits: {nproc: 5}}}}", "[]",
 		       "build --builder docker");
-	CHECK_INT(fake.status, 0);
-	CHECK(strstr(buf_str(&fake.err), "without provenance and sbom"));
-	CHECK(strstr(buf_str(&fake.log), " --tag=p-web:latest --ulimit=nproc=5:5 "));
+	CHECK_INT(fake.status, 1);
+	CHECK(!strstr(buf_str(&fake.err), "p-web Built"));
+	CHECK(strstr(buf_str(&fake.log), " --sbom=true "));
+	CHECK(strstr(buf_str(&fake.log), " --ulimit=nproc=5:5 "));
 	cli_fake_done(&fake);
 }
 

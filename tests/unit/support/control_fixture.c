@@ -190,6 +190,8 @@ static int turn_loops(struct world *w)
 static int agent_next(const struct world *w, const struct task *t)
 {
 	const char *image = t->spec.container_spec ? t->spec.container_spec->image : "";
+	const struct list *secrets =
+		t->spec.container_spec ? &t->spec.container_spec->secrets : &(struct list){ 0 };
 	const struct node *n = state_node(&w->state, t->node_id);
 	int state = t->status.state;
 
@@ -204,6 +206,9 @@ static int agent_next(const struct world *w, const struct task *t)
 	if (t->desired_state < TASK_RUNNING)
 		return state;
 	if (strcmp(image, "crash") == 0)
+		return TASK_FAILED;
+	if (secrets->count &&	/* a secret can be as broken as an image */
+	    strcmp(LIST_AT(secrets, struct payload_reference, 0)->id, "crash") == 0)
 		return TASK_FAILED;
 	if (state == TASK_RUNNING && strcmp(image, "once") == 0)
 		return TASK_COMPLETE;

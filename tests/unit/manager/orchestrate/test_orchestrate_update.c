@@ -383,9 +383,9 @@ TEST(a_service_that_fails_with_new_data_gets_the_old_one_again)
 
 	world_secret(w, "k1", 0);
 	world_secret(w, "k1", 1);
-	world_secret(w, "k2", 0);
+	world_secret(w, "crash", 0);
 	world_trace(w);
-	world_update(w, "web", WITH_KEY("crash", "k2"), NULL);
+	world_update(w, "web", WITH_KEY("a", "crash"), NULL);
 	world_pass(w, 30);
 	CHECK(strstr(world_trace(w), "web rolled back: rollback completed\n") != NULL);
 	CHECK(find_secret(w, "k1") != NULL);
