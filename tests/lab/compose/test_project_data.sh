@@ -120,7 +120,7 @@ check "  a placeholder brings its folder" inside 'test -d /storage/cache/views'
 check "  a link brings the files behind it" is good inside 'cat /conf/a'
 check "  a mode that is not the umask's stays" is "644 600 777" inside 'stat -c %a /conf/a /conf/key /uploads | xargs'
 echo bad >conf/a
-check "restart names a file that has changed" has "./conf/a has changed: run 'swarmbox compose up" far restart
+check "restart names a file that has changed" has "change of ./conf/a: run 'swarmbox compose up" far restart
 check "a bad release, and a rollback" eval 'up && far rollback'
 git checkout -q envs
 check "  the former files then replace the task" eval 'up && is good inside "cat /loaded"'

@@ -74,11 +74,13 @@ must "a bucket" s3_start 0
 returns
 
 first=$(sb 1 offsite ls --format '{{.Time}}' notes_named | sort | head -n 1)
-must "the project returns as of the first run" offsite restore --stack notes --at "$first"
+# Before 0.6, a database's backup had only its dump.
+case $written_by in 04788534 | 5f01a2f4) consent=(--yes) ;; *) consent=() ;; esac
+must "the project returns as of the first run" offsite restore --stack notes --at "$first" "${consent[@]}"
 must "  with that data" has_data first
 check "  and that database" has_rows first
 must "the project is removed" sb 1 stack rm --detach=false notes
-must "  and its services return from that release's state" offsite restore --stack notes --at "$first"
+must "  and its services return from that release's state" offsite restore --stack notes --at "$first" --yes
 must "  with that data" has_data first
 check "  the secret" is sesame in_task app 'cat /run/secrets/word'
 check "  and that database" has_rows first
