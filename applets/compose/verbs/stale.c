@@ -63,17 +63,25 @@ static int load_checkout(struct cli *cli, struct stale *x, int has_own_folder)
 	return err;
 }
 
-/* Returns the checkout's data for a reference, or NULL. */
-static const struct stack_payload *find_own_payload(const struct stale *x, int kind,
-						    const struct payload_reference *r)
+static const struct stack_payload *find_payload(const struct stale *x, int kind,
+						const struct payload_reference *r)
 {
 	const struct list *all = &x->checkout.stack.payloads[kind];
 	const struct stack_payload *files = all->items;
 
 	for (uint32_t i = 0; i < all->count; i++)
 		if (strcmp(files[i].spec.name, r->name) == 0)
-			return files[i].external ? NULL : &files[i];
+			return &files[i];
 	return NULL;
+}
+
+/* Returns the checkout's data for a reference, or NULL. */
+static const struct stack_payload *find_own_payload(const struct stale *x, int kind,
+						    const struct payload_reference *r)
+{
+	const struct stack_payload *p = find_payload(x, kind, r);
+
+	return p && !p->external ? p : NULL;
 }
 
 static void add_file_digests(struct stale *x, const struct service *s, int kind)
@@ -267,6 +275,28 @@ static const char *find_stale_file(const struct stale *x, const struct service *
 	return path ? path : find_stale_release(&x->record, m);
 }
 
+/* Returns 1 if the checkout has data for each secret and config, or declares it external. */
+static int has_read_all_payloads(const struct stale *x, const struct container_spec *c)
+{
+	uint32_t missing = 0;
+
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++)
+		OBJECTS_EACH(payload_reference, r, references_of_kind(c, kind))
+			missing += !sent_path_of(c, r) && !find_payload(x, kind, r);
+	return !missing;
+}
+
+/* A deleted file may stand for a revoked secret. */
+static void warn_of_unread_payload(const struct stale *x, const struct service *s, const char *key)
+{
+	if (has_read_all_payloads(x, s->spec.task_template.container_spec))
+		return;
+	OBJECTS_EACH(stack_fault, f, &x->checkout.stack.faults)
+		if (!f->claim && strcmp(f->key, key) == 0)
+			cli_printf(x->checkout.cli, CLI_ERR,
+				   "warning: %s keeps its copy of the files: %s\n", key, f->text);
+}
+
 /* Returns the exit status. is_started: the command has started the service's containers. */
 static int report_service_copy(const struct stale *x, const struct service *s, int is_started)
 {
@@ -278,6 +308,7 @@ static int report_service_copy(const struct stale *x, const struct service *s, i
 	const char *key = m->details->key, *path = find_stale_file(x, s, m);
 	const int was_due = is_started && is_from_checkout(x, s) && !is_rolled_back(x, s);
 
+	warn_of_unread_payload(x, s, key);
 	if (path && was_due)
 		return cli_fail(cli,
 				"%s runs, but only a new container can get the change of %s: run "
