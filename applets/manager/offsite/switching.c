@@ -33,6 +33,42 @@ static int has_new_content(const struct offsite_pass *k, const struct offsite_wi
 
 /* ---- new content ---- */
 
+/* Returns true if the volume's data has the path of the wish's target, or lies below it. */
+static bool is_carried_by(const struct offsite_pass *k, const struct offsite_wish *w,
+			  const char *around, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!home || strcmp(home->node_id, w->node_id) != 0 || strcmp(v->name, w->part.target) == 0)
+		return false;
+	const char *path = devices_path(k->arena, k->state, NULL, v->name);
+
+	return path && kept_is_within(path, around);
+}
+
+/* The import has also replaced other projects' folders within its target. Their tasks would take
+ * that for a missing disk. Returns false if this must be repeated in a later transaction. */
+static bool accept_inner_folders(struct offsite_pass *k, const struct repository *r,
+				 const struct offsite_wish *w)
+{
+	const char *around = devices_path(k->arena, k->state, r, w->part.target);
+	struct set_store sets = { .turn = k->turn };
+	bool is_done = true;
+
+	for (struct map_entry *e = state_first(k->state, OBJECT_VOLUME); e && around && is_done;
+	     e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+		const struct set_event event = { SET_CARRIED, .volume = v->name, w->node_id };
+
+		if (is_carried_by(k, w, around, v))
+			is_done = txn_has_room(k->turn->txn,
+					       (uint32_t)sets.sets.count + SET_MEMBERS_MAX + 1) &&
+				  set_store_submit(&sets, event).next;
+	}
+	(void)set_store_write(&sets); /* the volumes may be as they were */
+	return is_done;
+}
+
 /* A failed import has changed nothing, so its wish is wanted again. */
 static struct switched follow_imports(struct offsite_pass *k, struct repository *r)
 {
@@ -45,6 +81,8 @@ static struct switched follow_imports(struct offsite_pass *k, struct repository 
 						 NULL;
 
 		if (!is_volume_at(w, OFFSITE_IMPORTING) || (v && v->import))
+			continue;
+		if (has_new_content(k, w) && !accept_inner_folders(k, r, w))
 			continue;
 		r->restore_at = k->turn->wall_ns;
 		w->stage = has_new_content(k, w) ? OFFSITE_RESTORED : OFFSITE_WANTED;
@@ -226,7 +264,10 @@ int switching_revert(struct offsite_pass *k, struct repository *r)
 		if (v && w->is_fallback && w->stage <= OFFSITE_STAGED)
 			w->stage = OFFSITE_RESTORED; /* by its first import */
 		if (is_volume_at(w, OFFSITE_REVERTING) && !(v && v->import)) {
-			w->stage = has_new_content(k, w) ? OFFSITE_REVERTED : OFFSITE_RESTORED;
+			if (!has_new_content(k, w))
+				w->stage = OFFSITE_RESTORED;
+			else if (accept_inner_folders(k, r, w))
+				w->stage = OFFSITE_REVERTED;
 			r->restore_at = k->turn->wall_ns;
 		} else if (must_revert(w) && is_reverted_with_outer(k, r, w)) {
 			w->stage = OFFSITE_REVERTED;

@@ -313,6 +313,15 @@ static void remove_data(struct set_step *x, struct volume *v)
 	v->holders.count = count;
 }
 
+/* The node's next list names the folder that counts. If there is none, the data is missing. */
+static void expect_other_folder(struct volume_holder *h)
+{
+	if (!h || !h->is_seen)
+		return;
+	h->identity = 0;
+	h->err = NULL;
+}
+
 void commands_run(struct set_step *x, struct volume *v)
 {
 	const enum set_event_kind kind = x->event->kind;
@@ -346,6 +355,8 @@ void commands_run(struct set_step *x, struct volume *v)
 		lose_all_hosts(x, v);
 	} else if (kind == SET_INHERIT) {
 		inherit_volume(x, v);
+	} else if (kind == SET_CARRIED) {
+		expect_other_folder(h);
 	} else {
 		SET_ASSERT(x, kind == SET_END_WARNINGS);
 		v->loss = NULL;

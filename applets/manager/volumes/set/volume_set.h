@@ -110,6 +110,7 @@ enum set_event_kind {
 	SET_REMOVE, /* deletes the node's data; without a node, the volume */
 	SET_RECOVER, /* all hosts are gone; the node's id stands for the former home */
 	SET_INHERIT, /* after that, the node is the home without an import */
+	SET_CARRIED, /* an import has replaced a folder around the node's data, and so the data */
 };
 
 struct set_event {
