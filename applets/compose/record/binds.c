@@ -453,6 +453,18 @@ static void note_new_path(struct keeping *t, const struct member *m, const struc
 	}
 }
 
+/* The managers cannot tell a link's target from the folder of an earlier checkout. So the record
+ * also knows such a target by the key of a folder outside the project. */
+static void note_link_target(const struct keeping *t, const char *local, const char *name)
+{
+	const struct project *p = t->project;
+
+	if (!record_key(p, local) || projects_is_own(name) || strcmp(resolve_path(t, local), name))
+		return;
+	if (!kept_is_within(name, resolve_path(t, p->folder)))
+		record_note(t->record, arena_printf(p->cli->arena, "%s:%s", p->name, name), name);
+}
+
 /* Returns 1 if only a constraint can keep the member with this bind, else 0 or an error. */
 static int keep_bind(struct keeping *t, struct member *m, const struct stack_bind *b)
 {
@@ -502,6 +514,7 @@ static int keep_bind(struct keeping *t, struct member *m, const struct stack_bin
 	kept_add_folder(a, m->container, name, key);
 	if (*key)
 		record_note(t->record, key, name);
+	note_link_target(t, local, name);
 	return err;
 }
 

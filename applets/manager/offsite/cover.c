@@ -537,7 +537,7 @@ struct list cover_all(struct arena *a, const struct state *s)
 	}
 	all.items = arena_array(a, y.found.count, sizeof(struct covered));
 	for (struct map_entry *e = map_first(&y.found); e; e = map_next(e))
-		*LIST_AT(&all, struct covered, all.count++) = *(struct covered *)e->value;
+		*LIST_AT(&all, struct covered, all.count++) = cover_place(a, s, e->value);
 	map_done(&y.found);
 	return all;
 }

@@ -31,6 +31,7 @@ enum omission {
 	OMITS_UNTIL_DEPLOY, /* a folder outside the project, as last deployed by 0.7 */
 	OMITS_OTHER_HOST,
 	OMITS_HIDDEN,
+	OMITS_DESTINATION, /* each run would save the last, and a restore displace them all */
 };
 
 /* What an omission means for a run. */
@@ -55,6 +56,8 @@ struct covered {
 
 /* Returns all struct covered, sorted by kind and name. */
 struct list cover_all(struct arena *a, const struct state *s);
+/* For cover_all. Returns the part with what follows from the place of its folder. */
+struct covered cover_place(struct arena *a, const struct state *s, const struct covered *c);
 /* Returns one of them, or NULL. */
 const struct covered *cover_find(const struct list *all, int kind, const char *name);
 /* Returns 1 if the part is among them, and not omitted. */

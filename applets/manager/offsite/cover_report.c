@@ -1,4 +1,5 @@
-/* What users are told of a part. Implements the reasons, titles and standings of cover.h. */
+/* What users are told of a part. Implements the reasons, places, titles and standings of
+ * cover.h. */
 #include "applets/manager/offsite/cover.h"
 #include "model/kept.h"
 
@@ -20,8 +21,26 @@ const char *const cover_reasons[] = {
 	[OMITS_HIDDEN] = ("the image's VOLUME lies outside the mount above it, and ends with its "
 			  "task: copy its data out, and mount a volume at exactly that path"),
 	[OMITS_UNTIL_DEPLOY] = "its next 'up' or deploy adds it, unless a label excludes it",
+	[OMITS_DESTINATION] = ("the backups lie in it, so bind only the folders beside them, "
+			       "or name it in the label " BACKUP_EXCLUDE_LABEL),
 	[OMITS_OTHER_HOST] = "only that path of another host is saved: give each host its own path",
 };
+
+struct covered cover_place(struct arena *a, const struct state *s, const struct covered *c)
+{
+	const struct offsite_plan *plan = records_plan(s);
+	const char *destination = plan ? plan->settings.destination : NULL;
+	struct covered placed = *c;
+
+	if (c->part.kind != RESTIC_VOLUME || *c->part.name != '/')
+		return placed;
+	placed.is_outside |=
+		data_writers_lies_outside(a, s, records_stack(c->repository), c->part.name);
+	if (placed.is_outside && !c->omission && destination &&
+	    kept_is_within(destination, c->part.name))
+		placed.omission = c->service ? OMITS_DESTINATION : OMITS_UNUSED;
+	return placed;
+}
 
 const char *cover_title(struct arena *a, const struct restic_part *part, const struct covered *c)
 {

@@ -53,6 +53,19 @@ int data_writers_is_outside(const char *key)
 	return key && !strstr(key, ":.");
 }
 
+int data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
+			      const char *name)
+{
+	const struct project_record *record =
+		project && *name == '/' ? state_project(state, project) : NULL;
+
+	if (!record || !labels_get(&record->folders, arena_printf(a, "%s:%s", project, name)))
+		return 0;
+	/* The record keeps a key after the compose file has moved up. */
+	return !record->checkout || !record->checkout[0] || !record->checkout[1] ||
+	       !kept_is_within(name, record->checkout);
+}
+
 /* A recovery must not write these over the files of a new host. */
 int data_writers_is_hosts_path(const char *path)
 {

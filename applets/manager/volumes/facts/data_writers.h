@@ -31,6 +31,10 @@ int data_writers_accepts_live(struct arena *a, const struct service *s, const ch
 			      const char *source);
 /* Returns 1 for the key (model/kept.h) of a folder outside its project. key may be NULL. */
 int data_writers_is_outside(const char *key);
+/* Returns 1 for a folder outside the project, also if a link in its checkout leads there. project
+ * may be NULL. */
+int data_writers_lies_outside(struct arena *a, const struct state *state, const char *project,
+			      const char *name);
 /* Returns 1 for a path that belongs to its host, although a service can write to it: a socket, a
  * part of the operating system, or a folder around such a part. */
 int data_writers_is_hosts_path(const char *path);

@@ -45,6 +45,8 @@ static bool is_in_project(const struct sharers_restore *x, const char *name, con
 
 	if (kept_is_within(path, projects_folder(x->arena, x->stack, "")))
 		return true;
+	if (data_writers_lies_outside(x->arena, x->state, x->stack, path))
+		return false;
 	if (*name == '/' && slice_has_prefix(slice_of(find_key(x, name)), own_key))
 		return true;
 	for (uint32_t i = 0; record && i < record->folders.count; i++) {
