@@ -1,6 +1,7 @@
 /* Implements renewal.h. */
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "model/condition.h"
 #include "model/payload.h"
 
 enum { RENEWAL_LEVEL = 7 }; /* an older node writes a task's files only once */
@@ -71,7 +72,7 @@ static int can_get_files(const struct renewal *r, const struct task *t)
 		return 0;
 	/* A start leaves a running container alone. */
 	if (r->kind == WISH_START)
-		return in_place_is_at_rest(t);
+		return in_place_is_at_rest(t) || condition_of_task(t) == SLOT_HALTED;
 	return 1;
 }
 

@@ -79,7 +79,8 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	if (is_start_wished(t) || kept_is_at_rest(t) ||
 	    (k->is_in_place && k->end == END_INTERRUPTED))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
-	if (is_start_wished(t))
+	/* A start that was under way when the wish came lacks the files that the wish brings. */
+	if (is_start_wished(t) && !t->has_outdated_files)
 		note_wish_done(life, t);
 	if (k->is_in_place && !task_has_failed(t))
 		forget_start_error(t);

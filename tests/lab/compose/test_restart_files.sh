@@ -21,6 +21,7 @@ services:
     secrets: [pw]
     configs: [motd]
     deploy: {placement: {constraints: [node.hostname==h2]}}
+  guest: {image: lab/box, stop_signal: SIGKILL, restart: always, network_mode: "service:app", secrets: [pw], profiles: [guest]}
 volumes: {data: {}}
 secrets: {pw: {file: pw}}
 configs: {motd: {file: motd}}
@@ -48,6 +49,13 @@ for side in ours theirs; do
 done
 check "up finds nothing to replace" deploy
 check "  so the container stays" is "three three three kept" read_all ours
+
+# A guest is still starting with its owner when its own restart arrives.
+check "a guest" ours --profile guest up -d --wait
+write four
+check "  restarts" ours --profile guest restart
+check "  with the changed secret" is four ours exec -T guest cat /run/secrets/pw
+check "  and goes" ours down guest
 
 echo rotated >new
 check "a rotation" sb 1 secret rotate -q shop_pw "$LAB_TMP/shop/new"
