@@ -9,6 +9,8 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
+#include "model/condition.h"
+#include "model/in_place.h"
 #include "model/payload.h"
 
 /* The differences between both. */
@@ -230,6 +232,22 @@ static int service_has(const struct service *s, const struct noun *noun, const c
 	return 0;
 }
 
+/* Returns 1 if the managers leave the service as it is, since only a user may repeat it. */
+static int awaits_users_start(struct cli *cli, const struct service *s)
+{
+	struct objects tasks;
+
+	if (!in_place_never_repeats(&s->spec.task_template) ||
+	    objects_list(cli, cli->arena, progress_tasks_path(cli, s->meta.id, 0), &task_table,
+			 &tasks, NULL) < 0)
+		return 0;
+	OBJECTS_EACH(task, t, &tasks)
+		if (task_is_active(t) && !task_is_dead(t) && !in_place_is_at_rest(t) &&
+		    condition_of_task(t) != SLOT_HALTED)
+			return 0;
+	return 1;
+}
+
 static int wait_for_users(struct cli *cli, const struct noun *noun, const char *name, int quiet)
 {
 	struct objects services;
@@ -241,7 +259,7 @@ static int wait_for_users(struct cli *cli, const struct noun *noun, const char *
 		return cli_failed(cli, &msg);
 	names = arena_array(cli->arena, services.count + 1, sizeof(*names));
 	OBJECTS_EACH(service, s, &services)
-		if (service_has(s, noun, name))
+		if (service_has(s, noun, name) && !awaits_users_start(cli, s))
 			names[n++] = s->spec.name;
 	return progress_wait(cli, names, n, quiet);
 }

@@ -13,6 +13,7 @@
  */
 #include <string.h>
 #include "applets/manager/api/payload_versions.h"
+#include "applets/manager/api/renewal.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/audit.h"
 #include "applets/manager/api/unapplied.h"
@@ -281,7 +282,7 @@ static void move_service(struct call *c, const struct service *s, const struct p
 		LIST_AT(payload_references(&spec->task_template, c->kind), struct payload_reference,
 			i)->id = new->meta.id;
 	}
-	if (spec)
+	if (spec && !renewal_put_resting(c, s, new))
 		service_change(c, s, spec, &s->endpoint, 0);
 }
 

@@ -2,7 +2,6 @@
 #include "applets/manager/api/renewal.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "model/condition.h"
-#include "model/payload.h"
 
 enum { RENEWAL_LEVEL = 7 }; /* an older node writes a task's files only once */
 
@@ -12,6 +11,7 @@ struct renewal {
 	const struct service *service;
 	enum wish_kind kind;
 	struct strings outdated; /* ids of secrets and configs */
+	const struct payload *fresh; /* their successor, if the state lacks it yet; or NULL */
 };
 
 /* A rollback has chosen the older content, so only later content replaces it. */
@@ -34,11 +34,12 @@ static int renew_references(const struct renewal *r, const struct list *referenc
 
 		if (!strings_have(&r->outdated, used->id))
 			continue;
-		const struct payload *present = state_find_name(r->state, kind, used->name);
+		const struct payload *present =
+			r->fresh ? r->fresh : state_find_name(r->state, kind, used->name);
 
 		if (!present || slice_is(slice_of(used->id), present->meta.id))
 			continue;
-		if (is_rolled_back_from(r->service, present))
+		if (!r->fresh && is_rolled_back_from(r->service, present))
 			continue;
 		used->id = present->meta.id;
 		has_changed = 1;
@@ -155,4 +156,37 @@ int renewal_put_service(struct call *c, const struct service *service, enum wish
 	else
 		service_change(c, service, &renewed.spec, &service->endpoint, 0);
 	return 0;
+}
+
+static int has_active_job_task(const struct state *state, const struct service *s)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(state, s->meta.id, &it);
+
+	while (t && !(t->job_iteration && task_is_active(t) && !task_is_dead(t)))
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
+int renewal_put_resting(struct call *c, const struct service *service, const struct payload *fresh)
+{
+	struct renewal r = { c->turn->state, c->turn->arena, service, WISH_START, .fresh = fresh };
+	const struct list *used = payload_references(&service->spec.task_template, c->kind);
+	struct service renewed = *service;
+	struct txn *txn = c->turn->txn;
+
+	if (c->before || !in_place_never_repeats(&service->spec.task_template) ||
+	    has_active_job_task(r.state, service) || !can_renew_all_tasks(&r, txn))
+		return 0;
+	for (uint32_t i = 0; i < used->count; i++) {
+		const struct payload_reference *old = LIST_AT(used, struct payload_reference, i);
+
+		if (slice_is(slice_of(old->name), fresh->spec.name))
+			r.outdated = strings_with(r.arena, &r.outdated, old->id);
+	}
+	if (!renew_task_spec(&r, &renewed.spec.task_template))
+		return 0;
+	put_renewed_tasks(&r, txn);
+	txn_put(txn, OBJECT_SERVICE, &renewed);
+	return 1;
 }

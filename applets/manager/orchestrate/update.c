@@ -384,6 +384,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 /* Returns 1 if the previous spec would bring a server back, and not repeat a one-off's work. */
 static int was_running(const struct service_pass *sc)
 {
+	if (in_place_never_repeats(&sc->service->spec.task_template))
+		return 0;
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		if (replaces_running_task(sc, &sc->slots[i]))
 			return 1;
