@@ -28,8 +28,9 @@ echo "{services: {db: {$BOX, command: sleep 999, volumes: ['db:/pg'], labels: [s
 folder_start
 must "images" eval 'restic_image 1 && volume_image'
 must "a swarm" sb 1 init --advertise-addr "$(address 1)"
-must "a stack with a mount above the VOLUME" sb 1 stack deploy --detach=false --resolve-image never -c ../stack.yaml old
-must "  has a row" in_task old_db 'echo row >/pg/data/rows'
+# swarmbox's own deploy would keep the VOLUME's data.
+must "a stack with a mount above the VOLUME" api 1 stack deploy --resolve-image never -c "$LAB_TMP/stack.yaml" old
+must "  has a row" eventually 30 in_task old_db 'echo row >/pg/data/rows'
 (umask 077 && offsite_enable --schedule @yearly --keep last=2 >"$LAB_TMP/key")
 must "the first run ends" eventually 120 offsite_is_idle
 check "health warns of the VOLUME" has '^warning .*old_db:/pg/data .*not in the backups' sb 1 health
