@@ -139,7 +139,7 @@ static void print_removed_holder(struct cli *cli, const struct json *v, const st
 	else if (is_left)
 		then = "that data was left behind";
 	else if (is_home && json_get(json_get(v, "Copy"), "CopiedAt"))
-		then = arena_printf(a, "%s continues from the copy",
+		then = arena_printf(a, "%s continues from the copy, unless that is old",
 				    *users ? users : "its next task");
 	else if (is_home && json_get(v, "FormerCopy"))
 		then = arena_printf(a, "%s may continue from a former copy: see 'swarmbox health'",

@@ -4,6 +4,18 @@
 #include "model/volume.h"
 #include "model_private.h"
 
+static const char *const move_state_names[] = { "moving", "moved", "failed", NULL };
+
+static const struct field move_fields[] = {
+	ROW(project_move, to, "To", FIELD_STRING, OMIT),
+	ROW(project_move, at, "At", FIELD_TIME, 0),
+	ROW_ENUM(project_move, state, "State", move_state_names, 0),
+	ROW(project_move, err, "Err", FIELD_STRING, OMIT),
+	{ 0 },
+};
+const struct table project_move_table = { "ProjectMove", sizeof(struct project_move),
+					  TABLE_NO_EXTRA, move_fields };
+
 static const struct field record_fields[] = {
 	ROW_TABLE(project_record, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(project_record, name, "Name", FIELD_STRING, OMIT),
@@ -20,6 +32,8 @@ static const struct field record_fields[] = {
 	ROW(project_record, sources_digest, "SourcesDigest", FIELD_STRING, OMIT),
 	ROW(project_record, replaced, "Replaced", FIELD_LABELS, OMIT),
 	ROW(project_record, earlier, "Earlier", FIELD_STRINGS, OMIT),
+	ROW_TABLE(project_record, move, "Move", FIELD_POINTER, SINCE(PROJECTS_MOVE_LEVEL),
+		  &project_move_table),
 	{ 0 },
 };
 const struct table project_record_table = { "Project", sizeof(struct project_record),

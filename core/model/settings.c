@@ -70,7 +70,11 @@ const struct setting settings_table[] = {
 	  .help = "The port that Consul's catalog gives for the tasks" },
 	{ SETTING(COPY_LABEL, SERVICE, DURATION, copy_every_ns), .min = SECOND_NS,
 	  .refusal = COPY_LABEL " must be a duration of 1s or more",
-	  .help = "How often the service's volumes are copied to a second node" },
+	  .help = "How often the service's volumes, or all of its project's, are copied to a "
+		  "second node" },
+	{ SETTING(COPY_EXCLUDE_LABEL, SERVICE, TEXT, copy_exclude), .level = 7,
+	  .help = "In a project, the mounts that copies omit, by target or source and with "
+		  "commas" },
 	{ SETTING(COPY_FENCE_LABEL, SERVICE, BOOL, is_fenced), .needs = COPY_LABEL,
 	  .refusal = COPY_FENCE_LABEL ": must be true or false",
 	  .help = "Stops a task whose node has lost the managers, before its copy is used" },

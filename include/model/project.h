@@ -28,6 +28,18 @@
 
 enum { PROJECTS_VERSION_LEN = 16, PROJECTS_SOURCES_MAX = 512 << 10 };
 
+enum { PROJECTS_MOVE_LEVEL = 7 };
+
+enum project_move_state { PROJECT_MOVING, PROJECT_MOVED, PROJECT_NOT_MOVED };
+
+/* An operator's last choice of the project's host (applets/manager/volumes/project_moves.h). */
+struct project_move {
+	const char *to; /* id of a node */
+	int64_t at; /* Unix ns of the choice */
+	int state; /* enum project_move_state */
+	const char *err; /* why it has not moved; else NULL */
+};
+
 struct project_record {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
@@ -52,9 +64,10 @@ struct project_record {
 	/* "DIGEST ./path" of the files that earlier releases have brought to writable folders,
 	 * newest first. Replaced data may have them again. */
 	struct strings earlier;
+	struct project_move *move; /* only the managers write it; NULL: no host was chosen */
 };
 
-extern const struct table project_record_table;
+extern const struct table project_record_table, project_move_table;
 
 /* Returns 1 for a name that can be a folder's. */
 int projects_name_is_valid(const char *name);

@@ -24,6 +24,7 @@
 #define BACKUP_LOAD_LABEL      "swarmbox.backup.load"
 #define CATALOG_PORT_LABEL     "swarmbox.catalog.port"
 #define COPY_LABEL	       "swarmbox.copy"
+#define COPY_EXCLUDE_LABEL     "swarmbox.copy.exclude"
 #define COPY_FENCE_LABEL       "swarmbox.copy.fence"
 #define COPY_AGE_LABEL	       "swarmbox.copy.max-age"
 #define COPY_WAIT_LABEL	       "swarmbox.copy.wait"
@@ -138,6 +139,7 @@ struct settings {
 	int64_t catalog_port; /* -1: not set */
 	int64_t copy_every_ns, copy_age_max_ns, copy_wait_ns;
 	int is_fenced;
+	const char *copy_exclude;
 	int64_t deadline_ns; /* 0: none */
 	int is_unprobed;
 	int64_t moves_per_minute;

@@ -68,6 +68,7 @@ enum api_outcome projects_store(struct call *c)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
 	r.meta = old ? old->meta : (struct meta){ .id = id_of_project(c) };
 	r.name = c->ref;
+	r.move = old ? old->move : NULL;
 	if (old && !r.sources && r.sources_digest &&
 	    slice_is(slice_of(old->sources_digest), r.sources_digest))
 		r.sources = old->sources;

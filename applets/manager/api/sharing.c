@@ -8,6 +8,7 @@
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/facts/nested.h"
 #include "applets/manager/volumes/facts/database.h"
+#include "applets/manager/volumes/facts/project_data.h"
 #include "docker/writable.h"
 #include "model/settings.h"
 
@@ -379,6 +380,14 @@ static const char *warn_of_unkept(struct sharing *sh, const struct service *s,
 			    s->spec.name, m->source);
 }
 
+static int is_project_copied(struct sharing *sh, const struct service *s)
+{
+	struct pass view = { sh->after, .arena = sh->arena };
+	const struct project_data *data = project_data_of_service(&view, s);
+
+	return data && data->is_copied && !project_data_is_placed(&view, s);
+}
+
 static void warn_of_losses(struct sharing *sh, const struct service *s)
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
@@ -392,7 +401,7 @@ static void warn_of_losses(struct sharing *sh, const struct service *s)
 	}
 	if (old && settings_of_service(&old->spec).copy_every_ns &&
 	    !settings_of_service(&s->spec).copy_every_ns &&
-	    labels_get(&s->spec.labels, VOLUME_STACK_LABEL))
+	    labels_get(&s->spec.labels, VOLUME_STACK_LABEL) && !is_project_copied(sh, s))
 		sh->warnings = strings_with(
 			sh->arena, &sh->warnings,
 			arena_printf(sh->arena,

@@ -11,8 +11,10 @@
 #include "codec/netmap.h"
 #include "docker/container.h"
 #include "docker/project_labels.h"
+#include "model/affinity.h"
 #include "model/interface.h"
 #include "model/kept.h"
+#include "model/project.h"
 #include "model/run.h"
 #include "model/settings.h"
 #include "net/device.h"
@@ -393,9 +395,15 @@ static void warn_of_copy_limits(struct call *c, const struct service_spec *spec)
 		if (labels_get(&spec->labels, limits[i]) && !labels_get(&spec->labels, COPY_LABEL))
 			warnings_add(c,
 				     "label %s makes no copies: it counts only if a service "
-				     "of the volume has " COPY_LABEL,
+				     "of the volume or project has " COPY_LABEL,
 				     limits[i]);
 	}
+	if (labels_get(&spec->labels, COPY_LABEL) && affinity_is_set(spec) &&
+	    state_level(c->turn->state) < PROJECTS_MOVE_LEVEL)
+		warnings_add(c,
+			     "label " COPY_LABEL " copies only this service's volumes, until an "
+			     "'up' at level %d",
+			     PROJECTS_MOVE_LEVEL);
 }
 
 void unapplied_service(struct call *c, const struct service_spec *spec)

@@ -1,12 +1,14 @@
 /* POST /swarm/volumes/NAME/move, see volumes.h. The volume's set refuses what would hide data. This
  * file adds the checks that spare the operator a move after which no task could start. */
 #include <string.h>
+#include "applets/manager/api/placement.h"
+#include "applets/manager/api/project_move.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/volumes.h"
 
 /* The functions below return why the move is refused, or NULL. */
 
-static const char *refuse_target(struct arena *a, const struct node *to)
+const char *volumes_refuse_target(struct arena *a, const struct node *to)
 {
 	const char *host = monitor_node_name(to);
 
@@ -58,10 +60,10 @@ static const char *refuse_users(struct arena *a, const struct state *s, const st
 	return NULL;
 }
 
-static const char *refuse_move(struct arena *a, const struct state *s, const struct volume *v,
-			       const struct node *to)
+const char *volumes_refuse_move(struct arena *a, const struct state *s, const struct volume *v,
+				const struct node *to)
 {
-	const char *why = refuse_target(a, to);
+	const char *why = volumes_refuse_target(a, to);
 
 	if (why)
 		return why;
@@ -103,6 +105,20 @@ static enum api_outcome reply_to_move(struct call *c, const struct volume *v, co
 	return is_stored ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }
 
+/* Returns the project that moves with the volume, or NULL. */
+static const struct project_data *find_moving_project(struct call *c, const struct volume *v)
+{
+	const struct project_data *data = project_data_of_volume(placement_view(c), v);
+
+	if (!data || data->is_too_large)
+		return NULL;
+	const struct project_part *part = project_data_part(data, v->name);
+
+	if (data->move && project_data_is_in_set(data, part))
+		return data;
+	return project_data_is_placed(placement_view(c), part->user) ? NULL : data;
+}
+
 enum api_outcome volumes_move(struct call *c)
 {
 	const struct volume *v = volumes_find(c);
@@ -115,14 +131,22 @@ enum api_outcome volumes_move(struct call *c)
 
 	if (!v)
 		return API_REPLIED;
-	if (http_query_bool(c->query, "cancel"))
-		return cancel_move(c);
+	const struct project_data *data = find_moving_project(c, v);
+	struct project_move_request request = { data ? data->names.items[0] : NULL,
+						.is_trial = *trial != '\0',
+						.cancels = http_query_bool(c->query, "cancel") };
+
+	if (request.cancels)
+		return data && data->move ? project_move_answer(c, &request) : cancel_move(c);
 	if (!*ref)
 		return fail(c, 400, "node: the target is missing");
 	to = resolve(c, OBJECT_NODE, ref, &status, &msg);
 	if (!to)
 		return fail_text(c, status, "", &msg);
-	why = *trial ? refuse_move(c->turn->arena, c->turn->state, v, to) : NULL;
+	request.to = to;
+	if (data)
+		return project_move_answer(c, &request);
+	why = *trial ? volumes_refuse_move(c->turn->arena, c->turn->state, v, to) : NULL;
 	if (*trial)
 		return why ? fail(c, 409, "%s", why) : reply_to_move(c, v, to, 0);
 	from = volume_source(v);
@@ -130,7 +154,7 @@ enum api_outcome volumes_move(struct call *c)
 		return reply_to_move(c, v, to, 0);
 	if (from && strcmp(from->node_id, to->meta.id) == 0)
 		return cancel_move(c);
-	why = refuse_move(c->turn->arena, c->turn->state, v, to);
+	why = volumes_refuse_move(c->turn->arena, c->turn->state, v, to);
 	if (why)
 		return fail(c, 409, "%s", why);
 	if (v->move && !v->move->is_automatic)

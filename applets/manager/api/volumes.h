@@ -32,8 +32,13 @@ enum api_outcome volumes_inspect(struct call *c);
 
 /* POST /swarm/volumes/NAME/move?node=NODE -> {NodeID, Host, From, Unchanged}; or ?cancel=1. The
  * move has ended when the volume has neither Move nor Arrival; Err says why it has failed.
- * ?try=NODE gives the same refusals, and begins no move. */
+ * ?try=NODE gives the same refusals, and begins no move. A project's volume takes the project
+ * along, with the answers of project_move.h. */
 enum api_outcome volumes_move(struct call *c);
+/* Return why that node can take nothing, and why v's set cannot move there; or NULL. In a. */
+const char *volumes_refuse_target(struct arena *a, const struct node *to);
+const char *volumes_refuse_move(struct arena *a, const struct state *s, const struct volume *v,
+				const struct node *to);
 /* POST /swarm/volumes/NAME/copy: copies the volume to its peer at once. The copy has ended when the
  * volume has no CopyWantedAt; Copy.Err says why it has failed. */
 enum api_outcome volumes_copy(struct call *c);

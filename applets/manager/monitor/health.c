@@ -399,6 +399,8 @@ static void judge_objects(struct findings *f, struct call *c)
 
 		if (apart)
 			f->volumes.found(f->volumes.context, HEALTH_NOTICE, "neighbours", apart);
+		if (!is_recovering)
+			volume_rules_project(&f->volumes, state_entry(e));
 	}
 	if (!is_recovering)
 		image_rules_judge(&f->volumes, &f->object);
@@ -424,7 +426,7 @@ void health_write(struct call *c, struct json_writer *w)
 	struct findings f = { .turn = c->turn, .w = w, .affected.call = c };
 
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f, c->author.stacks,
-					   &f.also };
+					   &f.also, placement_view(c) };
 	foreign_init(&f.foreign, state, &c->author.stacks);
 	json_open_object(w);
 	json_put_array(w, "problems");

@@ -6,6 +6,8 @@
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/saved.h"
 #include "applets/manager/volumes/facts/origins.h"
 #include "applets/manager/volumes/facts/users.h"
@@ -14,7 +16,6 @@
 #include "base/ascii.h"
 #include "model/affinity.h"
 
-#define GRACE_NS	 (60 * SECOND_NS) /* for a copy that is due */
 #define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
 
 static const char *give_reason(const struct volume_rules *r, const char *text)
@@ -82,26 +83,25 @@ static int may_fail_over_in_part(const struct volume_rules *r, const struct task
 	return 0;
 }
 
-/* A copy may be late by one interval; after an error, only by the grace period. */
-static void judge_task_copy(const struct volume_rules *r, const struct service *s,
-			    const struct task *t, int64_t every_ns)
+/* what: the copied data, as users know it. */
+static void judge_copy(const struct volume_rules *r, const char *what, const struct task *t,
+		       int64_t every_ns)
 {
 	const struct volume_copy *c = bound_copy(r->turn->arena, r->turn->state, t, 0);
-	int64_t late_ns = r->turn->wall_ns - GRACE_NS;
-	int is_late;
 
 	if (!c)
 		return;
-	is_late = c->copied_at ? (late_ns - c->copied_at) / (c->err ? 1 : 2) > every_ns :
-				 t->running_at < late_ns;
+	const int is_late = c->copied_at ? bound_is_copy_old(c, every_ns, r->turn->wall_ns) :
+					   t->running_at < r->turn->wall_ns - COPY_GRACE_NS;
+
 	if (is_late)
 		r->found(r->context, HEALTH_WARNING, "copy",
-			 arena_printf(r->turn->arena, "the volume of %s.%ju has no recent copy%s",
-				      s->spec.name, t->slot, give_copy_error(r, "on", c)));
+			 arena_printf(r->turn->arena, "%s has no recent copy%s", what,
+				      give_copy_error(r, "on", c)));
 	else if (c->err)
 		r->found(r->context, HEALTH_NOTICE, "copy",
-			 arena_printf(r->turn->arena, "the volume of %s.%ju could not be copied%s",
-				      s->spec.name, t->slot, give_copy_error(r, "to", c)));
+			 arena_printf(r->turn->arena, "%s could not be copied%s", what,
+				      give_copy_error(r, "to", c)));
 	else if (c->obstacle && c->peer)
 		r->found(r->context, HEALTH_WARNING, "copy",
 			 arena_printf(r->turn->arena,
@@ -109,9 +109,91 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 				      may_fail_over_in_part(r, t) ?
 					      "a service that shares the volumes of " :
 					      "",
-				      s->spec.name, t->slot,
+				      t->service_name, t->slot,
 				      volume_use_host(r->turn->state, NULL, c->peer),
 				      give_reason(r, c->obstacle)));
+}
+
+/* Returns 1 if volume_rules_project judges the service's copy, once for all. */
+static int is_copied_with_project(const struct volume_rules *r, const struct service *s)
+{
+	const struct project_data *data = project_data_of_service(r->view, s);
+	const struct list all = data ? mounted_by_slot(r->turn->arena, s, 1) : (struct list){ 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *name = LIST_AT(&all, struct mounted, i)->name;
+
+		if (project_data_is_in_set(data, project_data_part(data, name)))
+			return 1;
+	}
+	return 0;
+}
+
+static void judge_task_copy(const struct volume_rules *r, const struct service *s,
+			    const struct task *t, int64_t every_ns)
+{
+	if (!is_copied_with_project(r, s))
+		judge_copy(
+			r,
+			arena_printf(r->turn->arena, "the volume of %s.%ju", s->spec.name, t->slot),
+			t, every_ns);
+}
+
+/* Returns a running task that writes to the part, or NULL. */
+static const struct task *find_running_writer(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
+
+	while (t && !(task_is_active(t) && t->running_at))
+		t = state_tasks_next(&it);
+	return t;
+}
+
+/* Each host with a part has a copy of its own. */
+static void judge_project_copies(const struct volume_rules *r, const struct project_data *data)
+{
+	struct arena *a = r->turn->arena;
+	struct strings hosts = { 0 };
+	int64_t every_ns = INT64_MAX;
+
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		const int64_t own_ns = settings_of_service(&data->services[i]->spec).copy_every_ns;
+
+		if (own_ns && own_ns < every_ns)
+			every_ns = own_ns;
+	}
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct volume *v = data->parts[i].volume;
+		const struct task *t = find_running_writer(r->turn->state, v);
+
+		if (!t || !project_data_is_in_set(data, &data->parts[i]) ||
+		    strings_have(&hosts, volume_home(v)->node_id))
+			continue;
+		hosts = strings_with(a, &hosts, volume_home(v)->node_id);
+		judge_copy(r, arena_printf(a, "the data of project %s", data->names.items[0]), t,
+			   every_ns);
+	}
+}
+
+void volume_rules_project(const struct volume_rules *r, const struct service *s)
+{
+	const struct project_data *data = project_data_of_service(r->view, s);
+	const char *split = affinity_report_split(r->view, s);
+
+	if (split && !affinity_report_apart(r->view, s))
+		r->found(r->context, HEALTH_WARNING, "project-split", split);
+	if (!data || !data->is_copied || s != data->services[0])
+		return;
+	judge_project_copies(r, data);
+	const struct list gaps = departure_list_gaps(r->view, data);
+
+	for (uint32_t i = 0; i < gaps.count; i++) {
+		const struct departure_gap *gap = LIST_AT(&gaps, struct departure_gap, i);
+
+		r->found(r->context, gap->is_unintended ? HEALTH_WARNING : HEALTH_NOTICE,
+			 "project-copy", gap->text);
+	}
 }
 
 /* A stopped service's copies go on while a service without the label uses its volumes. */
@@ -234,7 +316,7 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 {
 	int64_t stopped_ns = find_stop_time(r->turn->state, v);
 
-	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < GRACE_NS))
+	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < COPY_GRACE_NS))
 		return;
 	/* Without a service, the volume gets no other peer. */
 	if (v->is_released && v->copy->peer && !bound_is_up(r->turn->state, v->copy->peer))

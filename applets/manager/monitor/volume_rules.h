@@ -15,6 +15,7 @@ struct volume_rules {
 	struct strings stacks; /* of the reader, see api/scope.h */
 	/* Set by a rule: ids of further objects, whose services its next problem affects. */
 	struct strings *also;
+	struct pass *view; /* see placement_view */
 };
 
 /* Finds the service's tasks that wait for their data, and their late copies. Returns how many such
@@ -22,6 +23,9 @@ struct volume_rules {
  * lacked replicas for too long, whatever the age of the tasks that wait now. */
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running, int is_overdue);
+/* Finds a service that runs apart from its project. For the project's first service, also finds a
+ * late copy, and what a failover would leave behind. */
+void volume_rules_project(const struct volume_rules *r, const struct service *s);
 /* Finds open questions, losses, failed moves, and missing last copies. */
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
 /* Finds the sets that have failed a check. Sets *object to each volume's id, which the state may

@@ -5,6 +5,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/pinning.h"
 
 /* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
@@ -105,7 +106,8 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 		return t;
 	t->wish = in_place_is_set(&t->spec) ? keeping_wish(sc, slot) : NULL;
 	t->may_restart_alone = keeping_may_restart_alone(sc, t);
-	t->is_held = sc->service->start_after.count && follows_outage(sc, slot);
+	t->is_held = sc->service->start_after.count &&
+		     (follows_outage(sc, slot) || departure_of_service(sc->turn, sc->service));
 	return t;
 }
 

@@ -79,6 +79,7 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 	c->payloads_due = 1;
 	c->newcomers_due = 1;
 	volume_control_all(&c->volumes);
+	project_moves_note(&c->moves, NULL);
 }
 
 void orchestrator_refused(struct orchestrator *c, const struct state *s)
@@ -130,6 +131,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	reconcile_note(&c->volumes, change, c->groups.has_groups);
 	group_changes_note(&c->groups, change);
+	project_moves_note(&c->moves, change);
 	c->affinity_due |= affinity_is_affected(change);
 	switch (change->kind) {
 	case OBJECT_SERVICE:
@@ -237,7 +239,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		reap_slot(sc, &sc->slots[i]);
 	}
 	last_good_review(sc);
-	c->queue.placeable |= start_order_is_over(sc);
+	c->queue.placeable |= start_order_is_over(sc) | affinity_has_waited(sc);
 	return tasks;
 }
 
@@ -390,8 +392,11 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	turn->knows_awaited = 0;
 	turn->volume_users = NULL;
 	turn->residents = NULL;
+	turn->projects = NULL;
 	turn->set_faults = &c->volumes.faults;
 	group_changes_flush(&c->groups, &c->queue, turn);
+	const int64_t moves_ns = project_moves_run(&c->moves, &c->volumes, turn);
+
 	if (reconcile_run(&c->volumes, turn)) {
 		turn->next_ns = turn->wall_ns;
 		return;
@@ -420,6 +425,8 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 
 	if (volumes_ns && (!turn->next_ns || volumes_ns < turn->next_ns))
 		turn->next_ns = volumes_ns;
+	if (moves_ns && (!turn->next_ns || moves_ns < turn->next_ns))
+		turn->next_ns = moves_ns;
 	run_networks(c, turn);
 	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
 	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);

@@ -31,6 +31,7 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
 #include "applets/manager/orchestrate/group_changes.h"
 #include "applets/manager/transfers/pushed.h"
+#include "applets/manager/volumes/project_moves.h"
 #include "applets/manager/volumes/volume_control.h"
 
 /* Must not move after orchestrator_init. */
@@ -39,6 +40,7 @@ struct orchestrator {
 	struct volume_control volumes;
 	struct pushed pushed;	/* the images that nodes hold */
 	struct group_changes groups;	/* private */
+	struct project_moves moves;	/* private */
 	char next_service[ID_LEN + 1];	/* private: the service to start with; "" = the first */
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */

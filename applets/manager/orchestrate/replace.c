@@ -8,11 +8,12 @@
 #include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/pass/predecessors.h"
+#include "applets/manager/pass/stop_order.h"
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/database.h"
-#include "model/doing.h"
 #include "model/interface.h"
 #include "model/older.h"
 
@@ -27,17 +28,11 @@ enum replace_need {
 
 /* ---- the old task ---- */
 
-static int is_container_working(const struct task *t)
-{
-	return task_is_active(t) && !task_is_dead(t) && task_has_begun(t) &&
-	       !in_place_is_stopped(t) && (!t->status.run || doing_is_up(t));
-}
-
 /* Returns the slot's oldest task whose container runs and should, healthy or not; or NULL. */
 static const struct task *find_working_task(const struct slot *slot)
 {
 	for (uint32_t i = slot->count; i-- > 0;) {
-		if (is_container_working(slot->tasks[i]))
+		if (task_is_working(slot->tasks[i]))
 			return slot->tasks[i];
 	}
 	return NULL;
@@ -72,6 +67,8 @@ static int must_leave_node(const struct service_pass *sc, const struct task *t)
 
 	if (node_is_refused(n))
 		return 0;
+	if (departure_takes(departure_of_service(sc->turn, sc->service), t))
+		return 1;
 	if (!n || n->spec.availability != AVAILABILITY_ACTIVE)
 		return n && n->spec.availability == AVAILABILITY_DRAIN;
 	return t->slot && t->status.state >= TASK_ASSIGNED &&
@@ -103,16 +100,56 @@ const struct task *replace_find_staged(const struct slot *slot)
 	return t && t->desired_state == TASK_READY && !task_is_dead(t) ? t : NULL;
 }
 
-int replace_is_overdue(const struct service_pass *sc, const struct slot *slot, const struct task *t)
+/* Returns 1 if a leaving task's project or data is not ready to follow it. */
+static int is_too_early_to_stop(struct pass *turn, const struct task *t)
+{
+	const struct departure *d =
+		departure_of_service(turn, state_service(turn->state, t->service_id));
+
+	if (!departure_takes(d, t))
+		return bound_awaits_target(turn->arena, turn->state, t);
+	if (d->phase == DEPARTURE_BLOCKED)
+		return !in_place_is_at_rest(t);
+	return d->phase == DEPARTURE_PREPARING;
+}
+
+/* A stop_order_test. Nothing stops a `compose run`. */
+static int is_about_to_stop(struct pass *turn, const struct task *t)
+{
+	const struct service *s = state_service(turn->state, t->service_id);
+
+	if (settings_of_container(t->spec.container_spec).is_one_off ||
+	    is_too_early_to_stop(turn, t))
+		return 0;
+	return node_fitness(turn, t->node_id) == NODE_DRAINED ||
+	       departure_takes(departure_of_service(turn, s), t) ||
+	       bound_must_stop(turn->arena, turn->state, t);
+}
+
+static int must_run_on(struct service_pass *sc, const struct task *t)
+{
+	return is_too_early_to_stop(sc->turn, t) || stop_order_holds(sc, t, is_about_to_stop);
+}
+
+int replace_delays_move(struct service_pass *sc, const struct task *t)
+{
+	return t->status.state == TASK_RUNNING &&
+	       bound_is_moving(sc->turn->arena, sc->turn->state, t) && must_run_on(sc, t);
+}
+
+int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t)
 {
 	if (!must_leave_node(sc, t))
 		return 0;
-	if (!can_stage_tasks(sc) || !t->slot || !is_container_working(t))
-		return 1;
-	if (in_place_never_repeats(&t->spec)) /* it gets no successor */
-		return 1;
-	return !replace_find_staged(slot) && has_waited_enough(sc, t, slot_active(slot)) &&
-	       !bound_awaits_target(sc->turn->arena, sc->turn->state, t);
+	const int gets_staged_successor = can_stage_tasks(sc) && t->slot && task_is_working(t) &&
+					  !in_place_never_repeats(&t->spec);
+
+	if (gets_staged_successor)
+		return !replace_find_staged(slot) && has_waited_enough(sc, t, slot_active(slot)) &&
+		       !must_run_on(sc, t);
+	if (departure_takes(departure_of_service(sc->turn, sc->service), t))
+		return !must_run_on(sc, t);
+	return !stop_order_holds(sc, t, is_about_to_stop);
 }
 
 /* Returns when the node will have had enough time to start the task; 0 if it has started it, or if
@@ -288,16 +325,50 @@ static int must_pause_attempts(struct service_pass *sc, const struct slot *slot,
 	return 1;
 }
 
-static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
+static int leaves_by_starting_first(const struct service_pass *sc, const struct task *t)
 {
 	const struct update_config *config = sc->service->spec.update_config;
-	const int starts_first = config && config->order == ORDER_START_FIRST && !sc->group &&
-				 replace_may_start_first(sc->service, NULL) &&
-				 !affinity_has_neighbours(sc->turn, sc->service) &&
-				 !bound_volumes(sc->turn->arena, sc->turn->state, t).count;
 
-	if (!must_pause_attempts(sc, slot, t))
-		replace_begin(sc, slot, starts_first ? ORDER_START_FIRST : ORDER_STOP_FIRST);
+	return config && config->order == ORDER_START_FIRST && !sc->group &&
+	       replace_may_start_first(sc->service, NULL) &&
+	       !affinity_has_neighbours(sc->turn, sc->service) &&
+	       !bound_volumes(sc->turn->arena, sc->turn->state, t).count;
+}
+
+/* A project's departure first stages all successors. A task without one only waits for that. */
+static void begin_leaving(struct service_pass *sc, struct slot *slot, const struct task *t)
+{
+	const struct departure *d = departure_of_service(sc->turn, sc->service);
+
+	if (!task_is_working(t) && departure_takes(d, t))
+		return;
+	if (in_place_never_repeats(&t->spec) || !t->slot)
+		return;
+	/* An earlier failure is no reason to let an operator's move wait. */
+	const int is_first_attempt = d && !d->from && !d->failure;
+
+	if (!is_first_attempt && must_pause_attempts(sc, slot, t))
+		return;
+	if (departure_takes(d, t))
+		stage_successor(sc, slot, t, ORDER_STOP_FIRST);
+	else
+		replace_begin(sc, slot,
+			      leaves_by_starting_first(sc, t) ? ORDER_START_FIRST :
+								ORDER_STOP_FIRST);
+}
+
+/* Only a project without data can serve from both hosts. */
+static void switch_leaver(struct service_pass *sc, struct slot *slot, const struct task *old)
+{
+	const struct departure *d = departure_of_service(sc->turn, sc->service);
+
+	if (departure_takes(d, old) && !d->has_data && leaves_by_starting_first(sc, old)) {
+		slot->move_to = d->to;
+		replace_begin(sc, slot, ORDER_START_FIRST);
+		slot->move_to = NULL;
+		return;
+	}
+	switch_tasks(sc, slot, old);
 }
 
 /* Returns the id of the best node for the task besides its own, or NULL. */
@@ -372,6 +443,9 @@ static int is_still_wanted(struct service_pass *sc, const struct slot *slot, enu
 		return 0;
 	if (need != REPLACE_OUTDATED && t->starts_first)
 		return 0;
+	if (need == REPLACE_LEAVER &&
+	    !departure_accepts(departure_of_service(sc->turn, sc->service), t))
+		return 0;
 	if (need == REPLACE_STALLED &&
 	    (has_found_no_node(t) || slice_is(slice_of(t->node_id), slot_active(slot)->node_id)))
 		return 0;
@@ -403,10 +477,10 @@ static void tend_staged_task(struct service_pass *sc, struct slot *slot, enum re
 	} else if (task_is_dead(&t) || !is_still_wanted(sc, slot, need)) {
 		drop_staged_task(sc, slot);
 	} else if (need != REPLACE_OUTDATED &&
-		   !bound_awaits_target(sc->turn->arena, sc->turn->state, old) &&
 		   (has_waited_enough(sc, old, &t) ||
-		    (task_is_prepared(&t) && is_group_prepared(sc, slot)))) {
-		switch_tasks(sc, slot, old);
+		    (task_is_prepared(&t) && is_group_prepared(sc, slot))) &&
+		   !(need == REPLACE_LEAVER && must_run_on(sc, old))) {
+		switch_leaver(sc, slot, old);
 	} else if (t.starts_first && (is_in_the_way(old, &t) || may_be_in_the_way(old, &t))) {
 		t.starts_first = 0;
 		slot_put(sc, slot, &t);

@@ -13,8 +13,9 @@
  * groups ignore it. If it needs what the old task must give up first, it is a trial (task.h).
  *
  * A task that must leave its node is replaced in the same way, but stops at the latest after
- * REPLACE_LEAVE_NS, unless the target of its data is not ready (bound_awaits_target). A task that
- * its node does not start gets a staged rival on another node.
+ * REPLACE_LEAVE_NS, unless the target of its data is not ready (bound_awaits_target), or its
+ * project is not (volumes/affinity/departure.h). Its dependents stop first (pass/stop_order.h). A
+ * task that its node does not start gets a staged rival on another node.
  *
  * If a successor cannot be prepared, UpdateStatus.Unprepared has the cause.
  *
@@ -44,8 +45,10 @@ void replace_switch(struct service_pass *sc, struct slot *slot);
 void replace_run(struct service_pass *sc, struct slot *slot);
 /* Returns 1 if the task must end now, because its node is drained or no longer meets the
  * constraints, and it cannot wait for a successor. */
-int replace_is_overdue(const struct service_pass *sc, const struct slot *slot,
-		       const struct task *t);
+int replace_is_overdue(struct service_pass *sc, const struct slot *slot, const struct task *t);
+/* Returns 1 if a task whose volume is ready to move must run on: the rest of its project is not
+ * ready, or a dependent has yet to end. */
+int replace_delays_move(struct service_pass *sc, const struct task *t);
 /* Returns the slot's staged task, unless that has ended; else NULL. */
 const struct task *replace_find_staged(const struct slot *slot);
 #endif

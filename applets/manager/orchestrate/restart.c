@@ -14,6 +14,7 @@
 #include "applets/manager/orchestrate/replace.h"
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/pass/settled.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "model/older.h"
 #include <assert.h>
@@ -128,12 +129,13 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 
 /* Returns 1 if the task has to end for its volume, its group or a restore. Its successor needs no
  * delay. */
-static int is_made_to_end(const struct service_pass *sc, const struct task *t)
+static int is_made_to_end(struct service_pass *sc, const struct task *t)
 {
 	if (task_is_dead(t))
 		return t->status.state == TASK_SHUTDOWN &&
 		       (t->status.causes & CAUSE_OWNER_ENDED);
-	return bound_must_stop(sc->turn->arena, sc->turn->state, t) ||
+	return (bound_must_stop(sc->turn->arena, sc->turn->state, t) &&
+		!replace_delays_move(sc, t)) ||
 	       group_tasks_must_stop(sc->turn, sc->group, t) ||
 	       (t->status.state >= TASK_ASSIGNED && holds_find(sc->turn, t).must_stop);
 }
@@ -182,7 +184,9 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
-	due = is_moved ? now : start_time(t, fitness, now);
+	due = start_time(t, fitness, now);
+	if (is_moved || (!task_is_dead(t) && departure_of_service(sc->turn, sc->service)))
+		due = now;
 	effects_log(sc->turn->fx, LOG_DEBUG, "restart: task %s of service %s, slot %llu, is %s: "
 		    "its successor starts in %lld ms", t->meta.id, t->service_id,
 		    (unsigned long long)slot->number, task_state_names[t->status.state],
@@ -249,8 +253,7 @@ static int is_crowded_out(const struct state *s, const struct node *n, const str
 /* Returns 1 if the task must leave its node now: the node is down or too small, or has returned to
  * an older version, or the task's volume or group leaves it. replace.c decides about drains and
  * constraints. */
-static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
-			const struct task *t)
+static int is_misplaced(struct service_pass *sc, const struct slot *slot, const struct task *t)
 {
 	const struct node *n = t->node_id ? state_node(sc->turn->state, t->node_id) : NULL;
 

@@ -10,6 +10,7 @@
 #include "applets/manager/pass/predecessors.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/pinning.h"
 #include "model/condition.h"
@@ -30,6 +31,7 @@ struct scheduler {
 	int has_written;
 	/* For the current group: */
 	struct group_needs members;
+	const struct departure *departure;	/* of the service, or NULL */
 	struct map staged;		/* key_of_slot -> the service's staged task */
 	struct map former;		/* likewise -> a project's newest task that has run */
 	const char *too_early;		/* what the service must wait for, or NULL */
@@ -184,7 +186,8 @@ static struct candidate *choose_in_group(struct scheduler *p, struct task *t, co
 		return NULL;
 	}
 	p->hopeless = NULL;
-	if (choice.anchor && !bound_volumes(p->turn->arena, p->turn->state, t).count) {
+	if (choice.anchor && !bound_volumes(p->turn->arena, p->turn->state, t).count &&
+	    !(t->replaces && p->departure)) {
 		c = choice.anchor->filter == FILTER_NONE ? choice.anchor : NULL;
 		*why = c ? NULL : placing_explain(&p->nodes, choice.anchor, 1);
 	} else {
@@ -254,6 +257,8 @@ static const char *find_hindrance(struct scheduler *p, const struct task *t)
 {
 	const char *why = holds_find(p->turn, t).why;
 
+	if (!why)
+		why = departure_explain_wait(p->turn, p->departure, t);
 	if (!why && !in_place_is_stopped(t))
 		why = t->is_held && !p->too_early ? p->not_back : p->too_early;
 	if (!why && !in_place_is_stopped(t))
@@ -266,8 +271,8 @@ static const char *find_hindrance(struct scheduler *p, const struct task *t)
 /* Gives t its addresses and that node. Returns an error text, or NULL. */
 static const char *assign_task(struct scheduler *p, struct task *t, struct candidate *c)
 {
-	t->is_trial = t->replaces &&
-		      (p->members.view || mounted_has_any(t) || interface_is_fixed(&t->spec));
+	t->is_trial = t->replaces && (p->members.view || p->departure || mounted_has_any(t) ||
+				      interface_is_fixed(&t->spec));
 	const char *why = give_addresses(p, t);
 
 	if (why)
@@ -427,6 +432,7 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 	    lost_tasks_are_back(s, list[0]->service_id))
 		return 1;
 	index_slot_tasks(p, list[0]->service_id);
+	p->departure = departure_of_service(p->turn, state_service(s, list[0]->service_id));
 	p->too_early = start_order_first(p->turn, state_service(s, list[0]->service_id));
 	p->handover = predecessors_explain_handover(p->turn, state_service(s, list[0]->service_id));
 	p->not_back = start_order_again(p->turn, state_service(s, list[0]->service_id));

@@ -34,6 +34,7 @@ struct pass {
 	int knows_awaited;
 	struct volume_users *volume_users;	/* likewise: see volumes/facts/users.h */
 	struct residents *residents;	/* likewise: see volumes/affinity/affinity.h */
+	struct project_data *projects;	/* likewise: see volumes/facts/project_data.h */
 	struct set_faults *set_faults;	/* the leader's; NULL outside its loops */
 };
 

@@ -6,6 +6,7 @@
 #include "applets/routes/labelled.h"
 #include "docker/template.h"
 #include "docker/project_labels.h"
+#include "model/doing.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
 
@@ -292,6 +293,12 @@ struct task service_pass_task(const struct service_pass *sc)
 	else
 		t.service_labels = project_labels_passed(&service->spec.labels);
 	return t;
+}
+
+int task_is_working(const struct task *t)
+{
+	return task_is_active(t) && !task_is_dead(t) && task_has_begun(t) &&
+	       !in_place_is_stopped(t) && (!t->status.run || doing_is_up(t));
 }
 
 const struct task *slot_active(const struct slot *slot)

@@ -7,6 +7,7 @@
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/payload_versions.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/project_move.h"
 #include "applets/manager/api/projects.h"
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/api/warnings.h"
@@ -72,6 +73,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/projects/{}", projects_inspect, API_READ, NULL },
 	{ "GET", "/swarm/projects/{}/files", projects_files, API_READ, NULL },
 	{ "POST", "/swarm/projects/{}", projects_store, API_CHANGE, "project update" },
+	{ "POST", "/swarm/projects/{}/move", project_move_post, API_CHANGE, "project move" },
 	{ "POST", "/swarm/projects/{}/files", projects_deliver, API_AGENTS, "project upload" },
 	{ "DELETE", "/swarm/projects/{}", projects_remove, API_CHANGE, "project rm" },
 	{ "GET", "/swarm/offsite", backup_status_read, API_AGENTS, NULL },

@@ -671,6 +671,11 @@ const void *state_find_name(const struct state *s, enum object_kind kind, const 
 	return key.len ? data_of(map_get(&s->names[kind], key)) : NULL;
 }
 
+struct map_entry *state_service_from(const struct state *s, const char *name)
+{
+	return map_from(&s->names[OBJECT_SERVICE], slice_of(name));
+}
+
 enum { SHORT_ID_MIN = 6 };	/* a shorter hostname may begin an id by chance */
 
 /* Several nodes can have the same hostname, so there is no index of them. */

@@ -150,6 +150,9 @@ int state_lookup(const struct state *s, enum object_kind kind, const char *ref,
  */
 struct map_entry *state_first(const struct state *s, enum object_kind kind);
 const void *state_entry(const struct map_entry *e);
+/* Returns the first service whose name is not below this text, which is in lower case. For
+ * map_next and state_entry; each key is a name in lower case. */
+struct map_entry *state_service_from(const struct state *s, const char *name);
 /* Like state_first, for the services of labelled_affects_routes (applets/routes/labelled.h). */
 struct map_entry *state_first_routed(const struct state *s);
 

@@ -2,16 +2,49 @@
  * Implements the copies part of volume_control.h. */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/volumes/facts/data_writers.h"
 #include "applets/manager/volumes/private.h"
+#include "model/affinity.h"
+
+/* Each word of the label must omit something: else the copies would have what the user left out. */
+static int check_exclusions(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
+{
+	const struct service service = { .spec = *spec };
+	struct slice rest = slice_of(settings_of_service(spec).copy_exclude);
+
+	if (rest.len && !affinity_is_set(spec))
+		return errmsg_set(msg, ERR_INVALID, "label " COPY_EXCLUDE_LABEL " needs a project: "
+				  "deploy with 'compose up', or remove the label");
+	while (rest.len) {
+		const char *word = arena_str(a, slice_trim(slice_cut(&rest, ',')));
+		const struct list all = mounted_by_slot(a, &service, 1);
+		int is_known = !*word;
+
+		for (uint32_t i = 0; i < all.count && !is_known; i++) {
+			const struct mounted *m = LIST_AT(&all, struct mounted, i);
+
+			is_known = data_writers_is_listed(a, &service, word, m->name,
+							  m->mount->source);
+		}
+		if (!is_known)
+			return errmsg_set(msg, ERR_INVALID, "label " COPY_EXCLUDE_LABEL
+					  ": \"%.100s\" is no volume or writable folder of the "
+					  "service: give its path in the container", word);
+	}
+	return 0;
+}
 
 int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
 {
 	const struct replicated_mode *mode = spec->mode.replicated;
+	const struct settings set = settings_of_service(spec);
 	int is_single = !mode || !mode->replicas || *mode->replicas <= 1;
 	uint32_t count = 0;
 	struct list all;
 
-	if (!settings_of_service(spec).copy_every_ns)
+	if (check_exclusions(a, spec, msg) < 0)
+		return ERR_INVALID;
+	if (!set.copy_every_ns)
 		return 0;
 	all = mounted_by_slot(a, &(struct service){ .spec = *spec }, 1);
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -20,6 +53,9 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 
 		if (kept_is_tie(m->name) ||
 		    (!m->is_of_slot && !is_single && !kept_stays_together(spec, m->name)))
+			continue;
+		if (data_writers_is_listed(a, &(struct service){ .spec = *spec }, set.copy_exclude,
+					   m->name, m->mount->source))
 			continue;
 		count++;
 		if (!strstr(m->mount->source, ".Node.") &&
@@ -32,6 +68,8 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 					  "its name depends on the node" :
 					  "its option \"device\" puts the data elsewhere");
 	}
+	if (affinity_is_set(spec))	/* the label counts for its project */
+		return 0;
 	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job || !count)
 		return errmsg_set(msg, ERR_INVALID, "copies need a replicated service with a "
 				  "named local volume and one replica, or with a volume for each "

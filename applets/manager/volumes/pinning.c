@@ -343,6 +343,8 @@ static struct candidate *foresee_next_home(struct placing *all, const struct tas
 
 		if (!home)
 			continue;
+		if (v->move && t->move_to && slice_is(slice_of(v->move->to), t->move_to))
+			return placing_find(all, t->move_to); /* its project departs */
 		const char *next = v->move && v->move->is_automatic ? v->move->to :
 				   v->copy			    ? v->copy->peer :
 								      NULL;

@@ -6,9 +6,11 @@
 #include "applets/manager/volumes/set_store.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "applets/manager/volumes/facts/users.h"
 #include "applets/manager/volumes/set_faults.h"
+#include "model/settings.h"
 
 /* ---- the members ---- */
 
@@ -32,6 +34,38 @@ static void add_member(struct set_store *r, struct volume_set *set, const struct
 	*set->members[set->count++] = *v;
 }
 
+/* Returns 1 if a project keeps the volume apart from those that are copied. */
+static int is_kept_apart(struct pass *turn, const struct volume *v)
+{
+	const struct project_data *data = project_data_of_volume(turn, v);
+	const struct project_part *part = data ? project_data_part(data, v->name) : NULL;
+
+	return project_data_is_spared(data, part) && !project_data_is_in_set(data, part);
+}
+
+/* Like add_member, when the set is formed anew. */
+static void join_member(struct set_store *r, struct volume_set *set, const struct volume *v)
+{
+	if (v && is_kept_apart(r->turn, v) == is_kept_apart(r->turn, set->members[0]))
+		add_member(r, set, v);
+}
+
+/* Adds the other parts of a member's project. done: the projects that have been added. */
+static void add_project_parts(struct set_store *r, struct volume_set *set, const struct volume *v,
+			      struct strings *done)
+{
+	const struct project_data *data = project_data_of_volume(r->turn, v);
+
+	if (!data || !project_data_is_in_set(data, project_data_part(data, v->name)) ||
+	    strings_have(done, data->names.items[0]))
+		return;
+	*done = strings_with(r->turn->arena, done, data->names.items[0]);
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (project_data_is_in_set(data, &data->parts[i]))
+			add_member(r, set, data->parts[i].volume);
+	}
+}
+
 /* Returns 0 if the set has that task; for a task that is only planned, any task of its service. */
 static int add_user(struct arena *a, struct volume_set *set, const struct task *t)
 {
@@ -45,22 +79,26 @@ static int add_user(struct arena *a, struct volume_set *set, const struct task *
 	return 1;
 }
 
-/* by_tasks: also adds the tasks' other volumes, and so on. */
+/* by_tasks: also adds the tasks' other volumes, those of the members' projects, and so on. */
 static void add_tasks(struct set_store *r, struct volume_set *set, int by_tasks)
 {
 	struct arena *a = r->turn->arena;
 	const struct state *s = r->turn->state;
+	struct strings projects = { 0 };
 	const struct task *t;
 
 	for (uint32_t i = 0; i < set->count; i++) {
 		struct bound_tasks it = { 0 };
 
+		if (by_tasks)
+			add_project_parts(r, set, set->members[i], &projects);
 		while ((t = bound_next(a, s, set->members[i]->meta.id, &it))) {
 			for (uint32_t n = add_user(a, set, t) && by_tasks ? 0 : it.volumes.count;
 			     n < it.volumes.count; n++)
-				add_member(r, set,
-					   state_find(s, OBJECT_VOLUME,
-						      LIST_AT(&it.volumes, struct mounted, n)->id));
+				join_member(
+					r, set,
+					state_find(s, OBJECT_VOLUME,
+						   LIST_AT(&it.volumes, struct mounted, n)->id));
 		}
 	}
 	set->task_count = set->user_count;
@@ -78,6 +116,20 @@ static int stay_together(const struct volume *a, const struct volume *b, uint64_
 	return strings_have(&a->set, b->name) && strings_have(&b->set, a->name);
 }
 
+/* Returns 1 if a task uses `other`, or if either volume has a project's set to belong to. */
+static int is_claimed(struct pass *turn, const struct volume *v, const struct volume *other)
+{
+	const struct volume *const both[] = { v, other };
+
+	for (size_t i = 0; i < 2; i++) {
+		const struct project_data *data = project_data_of_volume(turn, both[i]);
+
+		if (data && project_data_is_in_set(data, project_data_part(data, both[i]->name)))
+			return 1;
+	}
+	return bound_has_task(turn->arena, turn->state, other);
+}
+
 /* Adds the volumes that were last stored together; by_tasks: only those that no task uses. */
 static void add_companions(struct set_store *r, struct volume_set *set, int by_tasks, uint64_t era)
 {
@@ -91,11 +143,11 @@ static void add_companions(struct set_store *r, struct volume_set *set, int by_t
 
 			if (!other)
 				continue;
-			if (by_tasks ?
-				    stay_together(v, other, era) &&
-					    !bound_has_task(r->turn->arena, r->turn->state, other) :
-				    volume_shares_copy(v, other))
+			if (!by_tasks && volume_shares_copy(v, other))
 				add_member(r, set, other);
+			else if (by_tasks && stay_together(v, other, era) &&
+				 !is_claimed(r->turn, v, other))
+				join_member(r, set, other);
 		}
 	}
 }
@@ -127,6 +179,45 @@ static int compare_members(const void *a, const void *b)
 }
 
 /* ---- what they share ---- */
+
+static void add_labelled(struct arena *a, struct volume_set *set, const struct project_data *data)
+{
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		if (!bound_wait_ns(data->services[i]) &&
+		    !labels_get(&data->services[i]->spec.labels, COPY_AGE_LABEL) &&
+		    !labels_get(&data->services[i]->spec.labels, COPY_FENCE_LABEL))
+			continue;
+		set->labelled.items =
+			arena_grow(a, set->labelled.items, set->labelled.count, sizeof(void *));
+		*LIST_AT(&set->labelled, const struct service *, set->labelled.count++) =
+			data->services[i];
+	}
+}
+
+/* Adds what the members' projects say about the copy and about a drain. */
+static void load_projects(struct pass *turn, struct volume_set *set, enum set_event_kind kind)
+{
+	const struct project_data *last = NULL;
+	uint32_t spared = 0;
+
+	for (uint32_t i = 0; i < set->count; i++) {
+		struct project_data *data = project_data_of_volume(turn, set->members[i]);
+		const struct project_part *part = project_data_part(data, set->members[i]->name);
+
+		spared += project_data_is_spared(data, part) != 0;
+		if (data == last || !project_data_is_in_set(data, part) ||
+		    part->kind != PART_COPIED)
+			continue;
+		last = data;
+		add_labelled(turn->arena, set, data);
+		const struct departure *d =
+			kind == SET_CHECK ? departure_of_project(turn, data) : NULL;
+
+		set->is_held_back |= d && d->from && !d->is_prepared;
+	}
+	if (spared)
+		set->copying = spared == set->count ? COPYING_NEVER : COPYING_LATER;
+}
 
 /* Returns 1 if the volume's copy is no longer needed. v may be NULL. */
 static int is_dropped(struct pass *turn, const struct volume *v)
@@ -234,6 +325,8 @@ static struct volume_set *load_set(struct set_store *r, const struct set_event *
 	qsort(set->members, set->count, sizeof(struct volume *), compare_members);
 	if (!by_tasks && (event->kind != SET_ORDERS || set->members[0]->folder))
 		add_tasks(r, set, 0);
+	if (by_tasks || (event->kind == SET_ORDERS && set->members[0]->copy))
+		load_projects(turn, set, event->kind);
 	set->policy = volume_set_policy(turn->state, set);
 	add_stopped_users(turn, set,
 			  event->kind == SET_CHECK || (event->kind == SET_WAIT && event->task));

@@ -14,6 +14,9 @@
  *	4. its last node	while that is fit
  *	5. its project's home	only a preference, and only for a single replica or a job
  *
+ * Once a project is a whole (../facts/project_data.h), its home comes before the last node. Its
+ * single services then wait for a home with data that is down, and return to it by themselves.
+ *
  * Neighbours need no mechanism of their own where they have data. Each task is also bound to the
  * others' volumes (task.group_volumes), so all are one set, and wait and move together. But a set
  * that fails over must not come to depend on a set that does not: the latter's tasks only follow
@@ -27,6 +30,7 @@
  *	neighbours.c	who runs together, and the volumes that this adds to a task
  *	choice.c	the node for a new task, and where a running task belongs
  *	explain.c	the same in words
+ *	departure.c	a project that leaves its host (departure.h); obstacles.c: why it cannot
  *
  * A service without the label gets NULL, 0 or an empty result from each function. Results are in
  * the turn's arena. This folder calls only ../facts/, placement/, pass/ and state/.
@@ -39,6 +43,7 @@
 #include "applets/manager/pass/work_queue.h"
 
 struct placing;
+struct service_pass;
 
 struct affinity_choice {
 	const struct candidate *node; /* NULL: the scheduler's other rules decide */
@@ -50,6 +55,9 @@ struct affinity_choice {
  * because its slot is there or was sent there; or NULL. */
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
 				       const struct candidate *kept);
+/* Returns 1 if the service's task has waited long enough for a lost home. Else checks the service
+ * again in time. */
+int affinity_has_waited(struct service_pass *sc);
 /* Completes a task that has just got its node. The rest of the pass takes that node into
  * account. */
 void affinity_note_assigned(struct pass *turn, struct task *t);
@@ -97,4 +105,6 @@ const char *affinity_explain_wait(struct pass *turn, const struct task *t, const
 /* Returns a sentence with the command that brings the service to a neighbour from which it runs
  * apart; or NULL. */
 const char *affinity_report_apart(struct pass *turn, const struct service *s);
+/* Likewise for a service that runs apart from its project, and does not return by itself. */
+const char *affinity_report_split(struct pass *turn, const struct service *s);
 #endif

@@ -1,4 +1,5 @@
 /* The node for a new task, and where a running task belongs. Implements a part of affinity.h. */
+#include "applets/manager/pass/service_pass.h"
 #include "applets/manager/volumes/affinity/private.h"
 #include "docker/project_labels.h"
 
@@ -111,6 +112,52 @@ static int would_follow(struct pass *turn, struct resident *r, const char *node_
 	return fits_party(turn, r, node_id);
 }
 
+/* Returns until when the single services wait for a home that is down; 0: they do not. */
+static int64_t find_end_of_wait(struct pass *turn, const struct resident *r)
+{
+	const struct project_home *home = home_find(turn, r);
+	const struct node *n = state_node(turn->state, home->node_id);
+	int64_t wait_ns = 0;
+
+	if (!r->is_single || r->is_one_off || !home->has_data || !home->gathers)
+		return 0;
+	if (!n || n->status.state != NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
+		return 0;
+	const struct project_data *data = project_data_find(turn, r->project);
+
+	for (uint32_t i = 0; i < data->service_count && data->is_copied; i++) {
+		if (bound_wait_ns(data->services[i]) > wait_ns)
+			wait_ns = bound_wait_ns(data->services[i]);
+	}
+	return time_after(n->meta.updated_at, wait_ns ? wait_ns : HOME_WAIT_NS);
+}
+
+int affinity_has_waited(struct service_pass *sc)
+{
+	const struct task *t = sc->settings.needs && sc->slot_count ? slot_active(sc->slots) : NULL;
+	const struct resident *r = t && !t->node_id ? residents_find(sc->turn, sc->service) : NULL;
+	const int64_t end_ns = r ? find_end_of_wait(sc->turn, r) : 0;
+
+	if (sc->turn->wall_ns < end_ns)
+		service_pass_wake(sc, end_ns);
+	return end_ns && sc->turn->wall_ns >= end_ns;
+}
+
+static struct affinity_choice await_home(struct pass *turn, const struct resident *r)
+{
+	const struct node *n = state_node(turn->state, home_find(turn, r)->node_id);
+	char wait[TIME_TEXT_MAX];
+
+	duration_format(find_end_of_wait(turn, r) - n->meta.updated_at, wait);
+	return (struct affinity_choice){
+		.why = arena_printf(turn->arena,
+				    "its project's data is on %s: that node is down, and has %s to "
+				    "return",
+				    bound_node_name(turn->state, n->meta.id), wait),
+		.causes = CAUSE_HOME_AWAITED | CAUSE_HOST_NEEDED,
+	};
+}
+
 /* For a task that nothing holds so far. */
 static struct affinity_choice choose_freely(const struct placing *all, struct resident *r,
 					    const struct task *t, const struct candidate *kept)
@@ -124,8 +171,10 @@ static struct affinity_choice choose_freely(const struct placing *all, struct re
 	if (has_new_need && residents_needs_host(r) && at_home && at_home->unfit == FILTER_NONE &&
 	    !residents_is_lifted(turn->state, home->node_id) && fits_party(turn, r, home->node_id))
 		return require_node(all, r, home->node_id, NULL);
-	if (kept && !(home->is_watched && r->is_single && placing_is_usable(at_home)))
+	if (kept && !(home->gathers && r->is_single && placing_is_usable(at_home)))
 		return (struct affinity_choice){ .node = NULL };
+	if (turn->wall_ns < find_end_of_wait(turn, r))
+		return await_home(turn, r);
 	if (has_new_need && !home->refuge_id) /* a constraint only narrows its nodes */
 		return (struct affinity_choice){
 			.node = choose_best(all, r, settings_of_service(&r->service->spec).origin)
@@ -157,6 +206,17 @@ static int is_sent(struct pass *turn, const struct resident *r, const struct tas
 	return is_same_node(t->move_to, home_id) && !neighbours_is_fixed(turn->state, r);
 }
 
+/* The project's successors are all tried on one node. */
+static struct affinity_choice require_target(const struct placing *all, const struct departure *d)
+{
+	const struct candidate *c = placing_find(all, d->to);
+
+	if (c && c->filter == FILTER_NONE)
+		return (struct affinity_choice){ .node = c };
+	return (struct affinity_choice){ .why = placing_explain(all, c, c ? 1 : 0),
+					 .causes = placing_causes(c, c ? 1 : 0) };
+}
+
 struct affinity_choice affinity_choose(const struct placing *all, const struct task *t,
 				       const struct candidate *kept)
 {
@@ -164,7 +224,10 @@ struct affinity_choice affinity_choose(const struct placing *all, const struct t
 	const struct state *s = turn->state;
 	struct resident *r = resident_of(turn, t);
 	const struct list volumes = r ? bound_volumes(turn->arena, s, t) : (struct list){ 0 };
+	const struct departure *d = r ? departure_of_service(turn, r->service) : NULL;
 
+	if (d && t->replaces && departure_takes(d, state_task(s, t->replaces)))
+		return require_target(all, d);
 	if (!r || residents_locate(s, &volumes, 0))
 		return (struct affinity_choice){ .node = NULL };
 	const char *pin = residents_pin(s, r), *followed = residents_locate(s, &volumes, 1);
@@ -357,9 +420,8 @@ static const char *find_destination(struct pass *turn, struct resident *r, const
 
 	if (!is_same_node(home->node_id, home_of_party(turn, r->party)->node_id))
 		return NULL;
-	return (is_asked || home->is_watched) && would_follow(turn, r, home->node_id) ?
-		       home->node_id :
-		       NULL;
+	return (is_asked || home->gathers) && would_follow(turn, r, home->node_id) ? home->node_id :
+										     NULL;
 }
 
 const char *affinity_destination(struct pass *turn, const struct task *t, int is_asked)
@@ -367,7 +429,7 @@ const char *affinity_destination(struct pass *turn, const struct task *t, int is
 	struct resident *r = t->follows_home || is_asked ? resident_of(turn, t) : NULL;
 
 	if (!r || !t->node_id || !r->service->spec.mode.replicated || r->is_one_off ||
-	    r->group.count || mounted_has_any(t))
+	    r->group.count || mounted_has_any(t) || departure_of_service(turn, r->service))
 		return NULL;
 	const char *to = find_destination(turn, r, t, is_asked);
 

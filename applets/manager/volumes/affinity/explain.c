@@ -132,8 +132,6 @@ static const char *hold_of_data(struct pass *turn, const struct resident *r)
 
 static const char *describe_free(struct pass *turn, const struct resident *r)
 {
-	const struct affinity_need *engine = affinity_find(&r->needs, AFFINITY_ENGINE);
-
 	if (r->service->spec.mode.global || r->service->spec.mode.global_job)
 		return "it runs on each node that fits";
 	if (r->has_replicas && !residents_needs_host(r))
@@ -144,9 +142,6 @@ static const char *describe_free(struct pass *turn, const struct resident *r)
 		return arena_printf(turn->arena,
 				    "it has \"%.200s\", and stays on the next host where it runs",
 				    r->host_need->text);
-	if (engine)
-		return arena_printf(turn->arena, "it follows its project's home for \"%.200s\"",
-				    engine->text);
 	return "it needs nothing of its host, so it goes on elsewhere in a drain or an outage";
 }
 
@@ -239,22 +234,35 @@ static const char *advise_gathering(struct pass *turn, const struct resident *r,
 			    r->service->spec.name);
 }
 
-/* Its data holds a service that would else follow its project's home by itself. */
-static const char *report_blind_watcher(struct pass *turn, const struct resident *r)
+/* A service that returns by itself, or that cannot run on the home, needs no advice. */
+const char *affinity_report_split(struct pass *turn, const struct service *s)
 {
-	const char *home_id = home_find(turn, r)->node_id;
+	struct resident *r = residents_find(turn, s);
 
-	if (!residents_is_watcher(r) || !r->data_id || is_same_node(r->data_id, home_id) ||
-	    !find_running_task(turn->state, r->service) || !residents_fit(turn, r, home_id))
+	if (!departure_is_with_home(turn, r) || departure_of_service(turn, s))
 		return NULL;
-	const char *host = bound_node_name(turn->state, home_id);
+	const struct project_home *home = home_find(turn, r);
+	const struct task *t = find_running_task(turn->state, s);
 
-	return arena_printf(turn->arena,
-			    "%s runs on %s, apart from its project on %s, and \"%.200s\" shows it "
-			    "only its own host: to gather them, %s",
-			    r->service->spec.name, bound_node_name(turn->state, r->data_id), host,
-			    affinity_find(&r->needs, AFFINITY_ENGINE)->text,
-			    way_out_of_data(turn, r, host));
+	if (!t || s->job_status || !home->gathers || is_same_node(t->node_id, home->node_id))
+		return NULL;
+	if (!bound_is_open(state_node(turn->state, home->node_id)) ||
+	    !residents_fit(turn, r, home->node_id))
+		return NULL;
+	if (affinity_destination(turn, t, 0) && !in_place_never_repeats(&t->spec))
+		return NULL;
+	const struct resident *other = neighbours_beside(turn, r);
+
+	if (other && other->first != r->first && neighbours_is_fixed(turn->state, other))
+		return NULL;
+	const char *host = bound_node_name(turn->state, home->node_id);
+
+	return arena_printf(
+		turn->arena,
+		"%s runs on %s, apart from its project on %s, which so fails with either "
+		"host: 'swarmbox compose -p %s move %s' gathers it. To keep it there, give "
+		"it a constraint",
+		s->spec.name, bound_node_name(turn->state, t->node_id), host, r->project, host);
 }
 
 /* Replicas may be apart from each other, too, so each task counts. */
@@ -263,10 +271,8 @@ const char *affinity_report_apart(struct pass *turn, const struct service *s)
 	struct resident *r = residents_find(turn, s);
 	struct state_tasks it;
 
-	if (!r || r->is_one_off)
+	if (!r || r->is_one_off || neighbours_find(turn, r)->count == 1)
 		return NULL;
-	if (report_blind_watcher(turn, r) || neighbours_find(turn, r)->count == 1)
-		return report_blind_watcher(turn, r);
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!task_is_active(t) || !task_occupies_node(t) || t->leaves_at ||

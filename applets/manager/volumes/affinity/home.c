@@ -8,31 +8,41 @@
 /* Each returns the node that one service speaks for, or NULL. */
 typedef const char *home_vote(struct pass *turn, const struct resident *r);
 
-static const struct volume *first_volume(const struct state *s, const struct resident *r)
+static const char *vote_by_move(struct pass *turn, const struct resident *r)
 {
-	return r->volumes.count ?
-		       state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, 0)->id) :
-		       NULL;
+	const struct project_move *move = residents_move(turn->state, r);
+
+	return move && move->state == PROJECT_MOVING ? move->to : NULL;
 }
 
 static const char *vote_by_data(struct pass *turn, const struct resident *r)
 {
-	const struct volume *v = first_volume(turn->state, r);
+	const struct volume *v = residents_first_volume(turn->state, r);
 
 	if (v && v->move && v->move->to)
 		return v->move->to;
 	return state_node(turn->state, r->data_id) ? r->data_id : NULL;
 }
 
-/* Such a service follows its project, also if it has data. */
-static const char *vote_by_main_data(struct pass *turn, const struct resident *r)
-{
-	return residents_is_watcher(r) ? NULL : vote_by_data(turn, r);
-}
-
 static const char *vote_by_need(struct pass *turn, const struct resident *r)
 {
 	return residents_pin(turn->state, r);
+}
+
+/* A project that an outage or a drain has sent elsewhere stays there. */
+static const char *vote_by_choice(struct pass *turn, const struct resident *r)
+{
+	const struct project_move *move = residents_move(turn->state, r);
+	int is_there = 0, is_elsewhere = 0;
+
+	if (!move || move->state != PROJECT_MOVED ||
+	    !bound_is_open(state_node(turn->state, move->to)))
+		return NULL;
+	for (const struct resident *o = r->first; o < r->end; o++) {
+		is_there |= o->is_single && is_same_node(o->site_id, move->to);
+		is_elsewhere |= o->is_single && o->site_id;
+	}
+	return is_there || !is_elsewhere ? move->to : NULL;
 }
 
 static const char *vote_by_origin(struct pass *turn, const struct resident *r)
@@ -86,7 +96,7 @@ static const char *vote_by_source(struct pass *turn, const struct resident *r)
 
 static const char *vote_by_peer(struct pass *turn, const struct resident *r)
 {
-	const struct volume *v = first_volume(turn->state, r);
+	const struct volume *v = residents_first_volume(turn->state, r);
 
 	return v && v->copy ? v->copy->peer : NULL;
 }
@@ -123,16 +133,18 @@ static const char *count_votes(struct pass *turn, const struct resident *r, home
 static const struct {
 	home_vote *vote;
 	const char *reason; /* NULL: it gives only a refuge */
+	int gathers; /* 0: it only chooses a first host */
 } home_rules[] = {
-	{ vote_by_main_data, "it has the project's data" },
-	{ vote_by_data, "it has the project's data" },
-	{ vote_by_peer, NULL },
-	{ vote_by_need, "a service needs that host" },
-	{ vote_by_origin, "a service needs the host that you have deployed to" },
-	{ vote_by_watcher,
-	  "a service with the engine's socket shares the project's network there" },
-	{ vote_by_site, "the project runs there, and needs nothing of a host" },
-	{ vote_by_source, "it has the originals of the project's files" },
+	{ vote_by_move, "the project is moving there", 1 },
+	{ vote_by_data, "it has the project's data", 1 },
+	{ vote_by_peer, NULL, 0 },
+	{ vote_by_need, "a service needs that host", 1 },
+	{ vote_by_choice, "you have chosen it", 1 },
+	{ vote_by_origin, "a service needs the host that you have deployed to", 0 },
+	{ vote_by_watcher, "a service with the engine's socket shares the project's network there",
+	  1 },
+	{ vote_by_site, "the project runs there, and needs nothing of a host", 1 },
+	{ vote_by_source, "it has the originals of the project's files", 0 },
 };
 
 const struct project_home *home_find(struct pass *turn, const struct resident *r)
@@ -142,7 +154,7 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 	struct project_home *home = r->first->home = arena_new(turn->arena, sizeof(*home));
 
 	for (struct resident *one = r->first; one < r->end; one++)
-		home->is_watched |= residents_is_watcher(residents_study(turn, one));
+		(void)residents_study(turn, one); /* the votes read the results */
 	for (size_t i = 0; i < sizeof(home_rules) / sizeof(*home_rules) && !home->refuge_id; i++) {
 		const char *node_id = count_votes(turn, r, home_rules[i].vote);
 
@@ -150,7 +162,9 @@ const struct project_home *home_find(struct pass *turn, const struct resident *r
 			home->node_id = node_id;
 			home->reason = home_rules[i].reason;
 			home->is_firm = home_rules[i].vote != vote_by_site;
-			home->is_watched |= home_rules[i].vote == vote_by_watcher;
+			home->has_data = home_rules[i].vote == vote_by_data;
+			home->gathers =
+				home_rules[i].gathers && project_data_find(turn, r->project);
 		}
 		if (bound_is_open(state_node(turn->state, node_id)))
 			home->refuge_id = node_id;

@@ -238,6 +238,14 @@ static int may_gain_volume(const struct lending *x, const struct volume *v)
 	return is_same_node(volume_home(v)->node_id, x->node_id) && !(x->has_node && v->arrival);
 }
 
+/* A task that is bound to data without a copy could not fail over with the rest. */
+static int is_spared(struct pass *turn, const struct volume *v)
+{
+	const struct project_data *data = project_data_of_volume(turn, v);
+
+	return project_data_is_spared(data, project_data_part(data, v->name));
+}
+
 static void lend_volumes(const struct lending *x, const struct resident *owner, int is_followed)
 {
 	for (uint32_t i = 0; i < owner->volumes.count; i++) {
@@ -246,7 +254,7 @@ static void lend_volumes(const struct lending *x, const struct resident *owner, 
 		const struct volume_holder *home = volume_home(v);
 		struct mount lent = *m->mount;
 
-		if (!home || group_has_volume(x->volumes, m->name) ||
+		if (!home || group_has_volume(x->volumes, m->name) || is_spared(x->turn, v) ||
 		    !may_borrow_at(x, home->node_id) ||
 		    !(may_gain_volume(x, v) || group_has_volume(x->before, m->name)))
 			continue;
@@ -278,6 +286,17 @@ static const char *find_lending_node(struct pass *turn, struct resident *r, cons
 	return lead ? lead->data_id : NULL;
 }
 
+/* One set needs a peer that fits both, and a constraint may leave none. */
+static int keep_own_copies(struct pass *turn, struct resident *a, struct resident *b)
+{
+	if (ranks_of_data(turn, a) != RANK_COPIED_DATA ||
+	    ranks_of_data(turn, b) != RANK_COPIED_DATA)
+		return 0;
+	return (project_data_is_placed(turn, a->service) ||
+		project_data_is_placed(turn, b->service)) &&
+	       !ranks_are_nested(a, b);
+}
+
 void affinity_add_volumes(struct pass *turn, const struct task *t, const struct list *before,
 			  struct list *volumes)
 {
@@ -292,14 +311,14 @@ void affinity_add_volumes(struct pass *turn, const struct task *t, const struct 
 	const int may_stay = residents_needs_host(r) && !r->volumes.count;
 
 	/* Only the highest rank lends: a task must not wait for a neighbour that cannot follow. */
-	for (uint32_t rank = RANK_COPIED_DATA + r->party->count; rank >= own; rank--) {
+	for (uint32_t rank = RANK_COPIED_DATA; rank >= own; rank--) {
 		const uint32_t count = volumes->count;
 
 		for (uint32_t i = 0; i < r->party->count; i++) {
 			struct resident *o = r->party->members[i];
 
 			if (o != r && o->volumes.count && ranks_of_data(turn, o) == rank &&
-			    !share_volume(r, o))
+			    !share_volume(r, o) && !keep_own_copies(turn, r, o))
 				lend_volumes(&x, o, rank > own || may_stay);
 		}
 		if (volumes->count > count)
@@ -339,13 +358,21 @@ int affinity_is_affected(const struct change *change)
 	       (!old || !s || old->spec_version != s->spec_version);
 }
 
+static int is_away_from_home(struct pass *turn, const struct resident *r)
+{
+	const struct project_home *home = home_find(turn, r);
+
+	return r->is_single && r->site_id && home->gathers &&
+	       !is_same_node(r->site_id, home->node_id);
+}
+
 void affinity_wake(struct pass *turn, struct work_queue *queue)
 {
 	const struct residents *x = residents_all(turn);
 
 	for (struct resident *r = x->all; r < x->all + x->count; r++) {
 		if (residents_study(turn, r)->has_group_volumes ||
-		    neighbours_find(turn, r)->count > 1 || home_find(turn, r)->is_watched)
+		    neighbours_find(turn, r)->count > 1 || is_away_from_home(turn, r))
 			work_queue_add(queue, r->service->meta.id);
 	}
 }

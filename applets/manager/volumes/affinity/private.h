@@ -6,6 +6,7 @@
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/state/group.h"
 #include "applets/manager/volumes/affinity/affinity.h"
+#include "applets/manager/volumes/affinity/departure.h"
 #include "applets/manager/volumes/facts/bound.h"
 #include "model/affinity.h"
 #include "model/settings.h"
@@ -15,7 +16,8 @@ struct project_home {
 	const char *reason;
 	const char *refuge_id; /* an open node for its services while that is closed; or NULL */
 	int is_firm; /* it does not depend on where the services happen to run */
-	int is_watched; /* a service with the engine's socket must see all its containers */
+	int has_data; /* it is the host of the project's data */
+	int gathers; /* the single services go there by themselves, whenever it can take them */
 };
 
 /* A service with needs, in one pass. */
@@ -29,7 +31,6 @@ struct resident {
 	struct party *party; /* NULL until neighbours_find */
 	const struct party *found_for; /* private to neighbours.c */
 	uint64_t lead_rating; /* private to neighbours.c; 0: not known */
-	struct failover_terms *terms; /* private to ranks.c; NULL: not known */
 	uint32_t data_rank; /* private to ranks.c; 0: not known */
 	/* The rest is zero until residents_study. */
 	int is_studied;
@@ -80,6 +81,12 @@ struct resident *residents_find(struct pass *turn, const struct service *s);
 int residents_is_watcher(const struct resident *r);
 /* Returns r. */
 struct resident *residents_study(struct pass *turn, struct resident *r);
+/* Returns the first of its volumes, or NULL. */
+const struct volume *residents_first_volume(const struct state *s, const struct resident *r);
+/* Returns 1 if a task of the service should run on that node. */
+int residents_has_task_on(const struct state *s, const struct resident *r, const char *node_id);
+/* Returns the operator's last choice of a host for its project, or NULL. */
+const struct project_move *residents_move(const struct state *s, const struct resident *r);
 /* Returns 1 if the service has a need of its host that no constraint has lifted. */
 int residents_needs_host(const struct resident *r);
 /* Returns the node on which that need holds a service without data, or NULL. */
@@ -102,14 +109,25 @@ const struct project_home *home_of_party(struct pass *turn, const struct party *
 /* Lets home_find judge the project again. */
 void home_forget(struct resident *r);
 
+/* ---- departure.c, obstacles.c ---- */
+
+/* Returns 1 if the service belongs on its project's home. r may be NULL. */
+int departure_is_with_home(struct pass *turn, const struct resident *r);
+/* Returns a task of `compose run` that may write to v, or NULL. */
+const struct task *departure_find_one_off(struct pass *turn, const struct volume *v);
+/* Returns `obstacle` for a departure from a drained node. */
+const char *departure_find_drain_obstacle(struct pass *turn, const struct project_data *data,
+					  const struct departure *d);
+
 /* ---- ranks.c ---- */
 
-/* Of two neighbours, the one of lower rank goes to the other. Copied data gains a rank for each
- * neighbour whose copied data would hinder its failover. */
+/* Of two neighbours, the one of lower rank goes to the other. */
 enum { RANK_MOVABLE, RANK_PINNED, RANK_DATA, RANK_EXPENDABLE_DATA, RANK_COPIED_DATA };
 
 /* Returns at least RANK_DATA. r has its party. */
 uint32_t ranks_of_data(struct pass *turn, struct resident *r);
+/* Returns 1 if a folder of one lies within a folder of the other. */
+int ranks_are_nested(const struct resident *a, const struct resident *b);
 
 /* ---- neighbours.c ---- */
 
@@ -133,6 +151,11 @@ const struct affinity_need *neighbours_reason(const struct resident *r,
 					      const struct resident *other);
 
 /* ---- explain.c ---- */
+
+/* How a service that does not really need its host gets free of it. */
+#define EXPLAIN_ANY_HOST \
+	"if it can run elsewhere, give it a constraint that all nodes meet, such as " \
+	"node.platform.os==linux"
 
 /* Return why a task waits for that host, or for that neighbour's. what: the obstacle there. */
 const char *explain_host(struct pass *turn, const struct resident *r, const char *node_id,

@@ -189,14 +189,47 @@ static int draws_replicas(const struct resident *r, const struct task *t)
 	       model_equal(&task_spec_table, &wanted, &t->spec);
 }
 
+const struct project_move *residents_move(const struct state *s, const struct resident *r)
+{
+	const struct project_record *record = state_project(s, r->project);
+
+	return record ? record->move : NULL;
+}
+
+/* Returns 1 for a successor that was meant for the target of a move that has failed. */
+static int is_of_failed_move(const struct project_move *move, const struct task *t)
+{
+	if (!move || move->state != PROJECT_NOT_MOVED || t->meta.created_at > move->at)
+		return 0;
+	if (!t->replaces && t->node_id)
+		return 0;
+	return is_same_node(t->node_id, move->to) || is_same_node(t->needed_host, move->to);
+}
+
+/* An operator's move takes the need along, also that of a stopped service. told may be NULL. */
+static void follow_move(struct pass *turn, struct resident *r, const struct task *told)
+{
+	const struct project_move *move = residents_move(turn->state, r);
+
+	if (!r->needed_id || !move || move->state == PROJECT_NOT_MOVED)
+		return;
+	if (told && told->meta.created_at >= move->at)
+		return;
+	if (residents_fit(turn, r, move->to) && !project_data_is_placed(turn, r->service))
+		r->needed_id = move->to;
+}
+
 static void study_tasks(struct pass *turn, struct resident *r)
 {
+	const struct project_move *move = residents_move(turn->state, r);
 	const struct task *told = NULL, *placed = NULL;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(turn->state, r->service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		r->has_group_volumes |= t->group_volumes.count > 0;
+		if (is_of_failed_move(move, t))
+			continue;
 		if (t->desired_state != TASK_REMOVE && tells_of_host(t) &&
 		    knows_host_better(t, told))
 			told = t;
@@ -209,6 +242,7 @@ static void study_tasks(struct pass *turn, struct resident *r)
 	if (told && r->host_need && !told->needed_host &&
 	    (!told->follows_home || draws_replicas(r, told)))
 		r->needed_id = told->node_id;
+	follow_move(turn, r, told);
 	r->site_id = placed ? placed->node_id : NULL;
 }
 
@@ -241,6 +275,23 @@ const char *residents_locate(const struct state *s, const struct list *volumes, 
 			return h->node_id;
 	}
 	return NULL;
+}
+
+const struct volume *residents_first_volume(const struct state *s, const struct resident *r)
+{
+	return r->volumes.count ?
+		       state_find(s, OBJECT_VOLUME, LIST_AT(&r->volumes, struct mounted, 0)->id) :
+		       NULL;
+}
+
+int residents_has_task_on(const struct state *s, const struct resident *r, const char *node_id)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(s, r->service->meta.id, &it);
+
+	while (t && !(task_is_active(t) && is_same_node(t->node_id, node_id)))
+		t = state_tasks_next(&it);
+	return t != NULL;
 }
 
 int residents_needs_host(const struct resident *r)

@@ -160,6 +160,20 @@ struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
 			  &(struct volume_former){ folder, volumes, *copy });
 }
 
+/* A copy may be late by one interval; after an error, only by the grace period. */
+int bound_is_copy_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns)
+{
+	return (at_ns - COPY_GRACE_NS - copy->copied_at) / (copy->err ? 1 : 2) > every_ns;
+}
+
+int64_t bound_wait_ns(const struct service *s)
+{
+	if (!labels_get(&s->spec.labels, COPY_LABEL) &&
+	    !labels_get(&s->spec.labels, COPY_WAIT_LABEL))
+		return 0;
+	return settings_of_service(&s->spec).copy_wait_ns;
+}
+
 int bound_removes_only_copy(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_DOOMED && !h->is_seen && !h->generation &&
@@ -490,6 +504,20 @@ int bound_awaits_target(struct arena *a, const struct state *s, const struct tas
 			continue;
 		if (v->move ? !v->move->copy.copied_at :
 			      v->copy && bound_is_open(state_node(s, v->copy->peer)))
+			return 1;
+	}
+	return 0;
+}
+
+int bound_is_moving(struct arena *a, const struct state *s, const struct task *t)
+{
+	const struct list all = bound_volumes(a, s, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+
+		if (v && v->move && volume_home(v) &&
+		    volume_home(v) == volume_holder(v, t->node_id))
 			return 1;
 	}
 	return 0;

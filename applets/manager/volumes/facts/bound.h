@@ -14,6 +14,8 @@
  * list. No era has that number, so the node is awaited as after a restore of the managers. */
 #define ERA_UNLISTED (UINT64_C(1) << 52)
 
+#define COPY_GRACE_NS (60 * SECOND_NS) /* for a copy that is due */
+
 /* Returns the volumes to which the task is bound: struct mounted, in a. */
 struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t);
 /* Returns the copy of the task's volumes, as the API shows it; in a. NULL: they are not copied.
@@ -26,6 +28,8 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 /* Returns 1 if the task's data should follow it from a drained node, and the target is not ready
  * for that. To stop the task now might leave it without a node. */
 int bound_awaits_target(struct arena *a, const struct state *s, const struct task *t);
+/* Returns 1 if one of the task's volumes is being copied to a new home. */
+int bound_is_moving(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if the task is on the home of one of its volumes; without a home, on its data. */
 int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if the task is bound to the volume with that id. a: scratch memory. */
@@ -90,6 +94,11 @@ const struct volume_copy *bound_whole_copy(const struct state *s, const struct v
 struct volume_former *bound_former_copy(struct arena *a, const struct state *s,
 					const struct volume *v, const char *folder,
 					struct strings volumes, const struct volume_copy *copy);
+/* Returns 1 if a whole copy is too late at that time: `health` then warns, and no failover takes
+ * it unasked. every_ns: its interval, above 0. */
+int bound_is_copy_old(const struct volume_copy *copy, int64_t every_ns, int64_t at_ns);
+/* Returns how long the service's labels let a lost home take to return; 0: they do not say. */
+int64_t bound_wait_ns(const struct service *s);
 /* Returns 1 if the holder's node may have only a copy to delete. No list shows when that is gone,
  * so the order gets a level, and the node reports its end. */
 int bound_removes_only_copy(const struct state *s, const struct volume_holder *h);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/state/revisions.h"
 #include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/project_data.h"
 #include "model/affinity.h"
 #include "model/settings.h"
 
@@ -52,6 +53,14 @@ static void add_to_kin(struct pass *turn, struct kin *k, const struct task *t,
 		k->peers = strings_with(turn->arena, &k->peers, v->copy->peer);
 }
 
+static int is_copied_service(struct pass *turn, const struct service *s)
+{
+	const struct project_data *data = project_data_of_service(turn, s);
+
+	return settings_of_service(&s->spec).copy_every_ns ||
+	       (data && data->is_copied && !project_data_is_placed(turn, s));
+}
+
 static struct kin find_kin(struct pass *turn, const struct node *home,
 			   const struct task *const *tasks, uint32_t count)
 {
@@ -66,8 +75,7 @@ static struct kin find_kin(struct pass *turn, const struct node *home,
 	     e = map_next(e)) {
 		const struct service *other = state_entry(e);
 
-		if (!is_of_kin(s, other, tasks, count) ||
-		    !settings_of_service(&other->spec).copy_every_ns)
+		if (!is_of_kin(s, other, tasks, count) || !is_copied_service(turn, other))
 			continue;
 		for (const struct task *t = state_service_tasks(s, other->meta.id, &it); t;
 		     t = state_tasks_next(&it)) {

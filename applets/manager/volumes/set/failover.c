@@ -40,25 +40,40 @@ static const char *find_peer_obstacle(const struct set_step *x, const struct nod
 	return NULL;
 }
 
+/* Returns why the copy lacks too many writes to be taken unasked, or NULL. */
+static const char *judge_age(const struct set_policy *policy, const struct volume_copy *copy,
+			     int64_t lost_at)
+{
+	if (copy->is_final)
+		return NULL;
+	if (policy->age_max_ns)
+		return lost_at - copy->copied_at > policy->age_max_ns ?
+			       "the copy is older than " COPY_AGE_LABEL :
+			       NULL;
+	return policy->every_ns && bound_is_copy_old(copy, policy->every_ns, lost_at) ?
+		       "the copy was already old by then" :
+		       NULL;
+}
+
 static const char *find_obstacle(const struct set_step *x, struct failover *f)
 {
 	const struct set_policy *policy = &x->set->policy;
 	const struct node *home = members_home(x), *peer = state_node(x->state, f->copy->peer);
 	const char *host = bound_node_name(x->state, f->copy->peer);
-	const int64_t lost_at = x->set->lost_at || !home ? x->set->lost_at : home->meta.updated_at;
+	int64_t lost_at = x->set->lost_at;
 	char wait[TIME_TEXT_MAX];
 
+	if (!lost_at)
+		lost_at = home ? home->meta.updated_at : x->wall_ns;
 	if (f->lacking)
 		return arena_printf(x->arena, "the copy on %s lacks volume %s", host,
 				    f->lacking->name);
-	if (home && !f->copy->is_final) {
-		if (policy->age_max_ns && lost_at - f->copy->copied_at > policy->age_max_ns)
-			return "the copy is older than " COPY_AGE_LABEL;
-		if (x->wall_ns < time_after(lost_at, policy->wait_ns)) {
-			f->until_ns = time_after(lost_at, policy->wait_ns);
-			duration_format(f->until_ns - lost_at, wait);
-			return arena_printf(x->arena, "has %s to return", wait);
-		}
+	if (judge_age(policy, f->copy, lost_at))
+		return judge_age(policy, f->copy, lost_at);
+	if (home && !f->copy->is_final && x->wall_ns < time_after(lost_at, policy->wait_ns)) {
+		f->until_ns = time_after(lost_at, policy->wait_ns);
+		duration_format(f->until_ns - lost_at, wait);
+		return arena_printf(x->arena, "has %s to return", wait);
 	}
 	const char *why = find_peer_obstacle(x, peer);
 
@@ -130,8 +145,8 @@ void failover_run(struct set_step *x)
 	const struct node *home = members_home(x);
 	const int is_up = bound_is_up(x->state, members_home_id(set));
 
-	if (home && !set->lost_at)
-		set->lost_at = is_up ? x->wall_ns : home->meta.updated_at;
+	if (!set->lost_at)
+		set->lost_at = is_up || !home ? x->wall_ns : home->meta.updated_at;
 	/* Now the other members are lost, too, and the home has its whole time to return. */
 	if (home && !is_up && set->lost_at < home->meta.updated_at && was_partly_lost(set))
 		set->lost_at = home->meta.updated_at;

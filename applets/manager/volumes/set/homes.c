@@ -460,6 +460,9 @@ void homes_start(struct set_step *x, struct volume *v)
 	SET_ASSERT(x, !volume_is_missing(volume_home(v)) && !v->arrival);
 	for (uint32_t i = 0; i < x->set->count; i++)
 		x->set->members[i]->turn = x->state->applied;
+	/* A final copy has all writes until now, however long the volume has rested. */
+	if (x->set->copy && x->set->copy->is_final)
+		x->set->copy->copied_at = x->wall_ns;
 	copies_outdate(x->set);
 	if (bound_minds_no_data(x->state, x->event->task))
 		note_ignored_data(x, v);

@@ -25,7 +25,7 @@ static const struct node *find_automatic_target(const struct set_step *x, const 
 	const int fits = members_fit(x, home);
 	int fits_one_service = 0;
 
-	if (fits && home->spec.availability != AVAILABILITY_DRAIN)
+	if ((fits && home->spec.availability != AVAILABILITY_DRAIN) || set->is_held_back)
 		return NULL;
 	for (uint32_t i = 0; i < set->count; i++) {
 		if (volume_fixed_kind(set->members[i]))

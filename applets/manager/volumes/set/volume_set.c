@@ -17,30 +17,44 @@ static int is_copied(const struct volume_set *set)
 	return i < set->count;
 }
 
+static void add_limits(struct set_policy *p, const struct service *service)
+{
+	if (bound_wait_ns(service) > p->wait_ns)
+		p->wait_ns = bound_wait_ns(service);
+	p->age_max_ns =
+		shorter_limit(p->age_max_ns, settings_of_service(&service->spec).copy_age_max_ns);
+}
+
+static void add_interval(struct set_policy *p, const struct service *service)
+{
+	const struct settings own = settings_of_service(&service->spec);
+
+	p->every_ns = shorter_limit(p->every_ns, own.copy_every_ns);
+	p->fence_ns = shorter_limit(p->fence_ns, own.is_fenced ? own.copy_wait_ns : 0);
+	p->may_reverse |= service->may_reverse_copies;
+}
+
 /* A stopped service's limits guard its data, too. Its interval counts if no service that runs has
  * one. Beside such a service it only continues a copy: a new copy would bring a failover. */
 struct set_policy volume_set_policy(const struct state *s, const struct volume_set *set)
 {
 	struct set_policy p = { .copier_count = set->task_count };
 
+	for (uint32_t i = 0; i < set->labelled.count; i++) {
+		add_limits(&p, *LIST_AT(&set->labelled, const struct service *, i));
+		add_interval(&p, *LIST_AT(&set->labelled, const struct service *, i));
+	}
 	for (uint32_t i = 0; i < set->user_count; i++) {
 		const struct service *service = state_service(s, set->tasks[i]->service_id);
-		const struct settings own = settings_of_service(&service->spec);
+		const int64_t patience_ns = settings_of_service(&service->spec).volume_wait_ns;
 
-		if ((own.copy_every_ns || labels_get(&service->spec.labels, COPY_WAIT_LABEL)) &&
-		    own.copy_wait_ns > p.wait_ns)
-			p.wait_ns = own.copy_wait_ns;
-		p.age_max_ns = shorter_limit(p.age_max_ns, own.copy_age_max_ns);
-		if (own.volume_wait_ns < 0 ||
-		    (p.patience_ns >= 0 && own.volume_wait_ns > p.patience_ns))
-			p.patience_ns = own.volume_wait_ns;
+		add_limits(&p, service);
+		if (patience_ns < 0 || (p.patience_ns >= 0 && patience_ns > p.patience_ns))
+			p.patience_ns = patience_ns;
 		if (i == set->task_count && !p.every_ns && (!set->task_count || is_copied(set)))
 			p.copier_count = set->user_count;
-		if (i >= p.copier_count)
-			continue;
-		p.every_ns = shorter_limit(p.every_ns, own.copy_every_ns);
-		p.fence_ns = shorter_limit(p.fence_ns, own.is_fenced ? own.copy_wait_ns : 0);
-		p.may_reverse |= service->may_reverse_copies;
+		if (i < p.copier_count && set->copying != COPYING_NEVER)
+			add_interval(&p, service);
 	}
 	p.wait_ns = p.wait_ns ? p.wait_ns : HOME_WAIT_NS;
 	p.fence_ns = p.fence_ns < p.wait_ns ? p.fence_ns : p.wait_ns;
@@ -149,7 +163,8 @@ static void check_set(struct set_step *x)
 		if (members_are_lost(x)) {
 			failover_run(x);
 		} else {
-			copies_keep(x);
+			if (set->copying != COPYING_LATER)
+				copies_keep(x);
 			moves_run(x);
 		}
 		failover_end_waiting(x);

@@ -51,7 +51,7 @@
 struct set_policy {
 	int64_t every_ns; /* between two copies; 0: no service wants copies */
 	int64_t wait_ns; /* for a lost home, before a failover */
-	int64_t age_max_ns; /* of the copy for a failover; 0: any */
+	int64_t age_max_ns; /* of the copy for a failover; 0: `health` must not call it old */
 	int64_t fence_ns; /* the shortest wait of a fenced service; 0: none is fenced */
 	int64_t patience_ns; /* until tasks may start without their data; -1: never */
 	uint32_t copier_count; /* so many of the set's tasks decide about copies */
@@ -69,6 +69,13 @@ struct set_operation {
 	};
 };
 
+/* What a project says about the copy of a set (../facts/project_data.h). */
+enum set_copying {
+	COPYING_BY_LABELS,
+	COPYING_NEVER, /* all members are spared */
+	COPYING_LATER, /* some are, and have joined the others for a move */
+};
+
 struct volume_set {
 	/* Sorted by name, and all with the same home; a volume without a home is alone. Each has
 	 * its holders and its former copy. Their `set`, `folder`, `copy` and `move` are unused. */
@@ -78,6 +85,9 @@ struct volume_set {
 	 * labels may matter, a task for each of the members' other services follows. */
 	const struct task **tasks;
 	uint32_t task_count, user_count;
+	struct list labelled; /* const struct service *: a project's, whose labels all count */
+	enum set_copying copying;
+	int is_held_back; /* its project is not ready to follow a drain */
 	struct set_policy policy;
 	struct strings names; /* of the volumes that are copied together */
 	const char *folder; /* of the copy, in each node's DATA/copies; NULL: none has begun */

@@ -1,0 +1,23 @@
+/* project_move.h - POST /swarm/projects/NAME/move. Pure. Only for the API.
+ *
+ * ?node=NODE begins the move (../volumes/project_moves.h), and answers {Projects, NodeID, Host,
+ * From}. Without a node, the managers choose another than the home. ?try=1 gives the same answer or
+ * refusal, and begins nothing. ?cancel=1 ends a move. The record's member Move has the result.
+ *
+ * A project without services only gets its first host.
+ */
+#ifndef SB_APPLETS_MANAGER_API_PROJECT_MOVE_H
+#define SB_APPLETS_MANAGER_API_PROJECT_MOVE_H
+#include "applets/manager/api/private.h"
+#include "applets/manager/volumes/facts/project_data.h"
+
+struct project_move_request {
+	const char *name;
+	const struct node *to; /* NULL: the managers choose */
+	int is_trial, cancels;
+};
+
+enum api_outcome project_move_post(struct call *c);
+/* The same for a request that has named one of the project's volumes. */
+enum api_outcome project_move_answer(struct call *c, const struct project_move_request *request);
+#endif

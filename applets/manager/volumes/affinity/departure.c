@@ -1,0 +1,252 @@
+/* The phase of a project that leaves its host. Implements the first part of departure.h. */
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/volumes/affinity/private.h"
+
+/* The scheduler may need some passes for a staged task, as for a group's guest. */
+#define PLACING_PATIENCE_NS (2 * SECOND_NS)
+
+/* ---- who goes along ---- */
+
+int departure_is_with_home(struct pass *turn, const struct resident *r)
+{
+	if (!r || r->is_one_off || project_data_is_placed(turn, r->service))
+		return 0;
+	if (r->volumes.count || r->is_single)
+		return 1;
+	return residents_needs_host(r) && !r->has_loose_data;
+}
+
+/* The data of a service with a constraint moves only if the operator's command has included it. */
+static int has_moving_data(const struct state *s, const struct resident *r)
+{
+	const struct volume *v = residents_first_volume(s, r);
+
+	return v && v->move && !v->move->is_automatic;
+}
+
+static int goes_along(struct pass *turn, const struct departure *d, const struct resident *r)
+{
+	if (!departure_is_with_home(turn, r))
+		return r && !r->is_one_off && !d->from && has_moving_data(turn->state, r);
+	/* It stays where it can run, unless it blocks the whole project. */
+	return d->phase == DEPARTURE_BLOCKED || residents_fit(turn, r, d->to);
+}
+
+int departure_takes(const struct departure *d, const struct task *t)
+{
+	if (!d || !t || !t->node_id)
+		return 0;
+	return d->from ? is_same_node(t->node_id, d->from) : !is_same_node(t->node_id, d->to);
+}
+
+int departure_accepts(const struct departure *d, const struct task *staged)
+{
+	if (!d)
+		return 1;
+	if (staged->meta.created_at < d->since_ns)
+		return 0;
+	return !staged->node_id || (staged->is_trial && is_same_node(staged->node_id, d->to));
+}
+
+const char *departure_explain_wait(struct pass *turn, const struct departure *d,
+				   const struct task *t)
+{
+	if (!d)
+		return NULL;
+	if (t->replaces)
+		return d->obstacle;
+	const int starts_first = !d->has_data && t->desired_state == TASK_RUNNING;
+
+	if (d->phase != DEPARTURE_SWITCHING || starts_first)
+		return NULL;
+	return arena_printf(turn->arena, "its project is moving to %s",
+			    bound_node_name(turn->state, d->to));
+}
+
+/* ---- the target ---- */
+
+static int is_drained(const struct node *n)
+{
+	return n && n->spec.availability == AVAILABILITY_DRAIN && n->status.state == NODE_READY;
+}
+
+/* Returns 1, and fills in the nodes, if a drain sends this part to its peer. */
+static int find_drain(const struct state *s, const struct volume *v, struct departure *d)
+{
+	const char *home_id = volume_home(v)->node_id;
+
+	if (v->arrival) {
+		*d = (struct departure){ .to = home_id, .from = v->arrival->from };
+		return is_drained(state_node(s, d->from));
+	}
+	if (!v->copy || (v->move && !v->move->is_automatic))
+		return 0;
+	*d = (struct departure){ .to = v->copy->peer, .from = home_id };
+	return is_drained(state_node(s, d->from)) && bound_is_open(state_node(s, d->to));
+}
+
+static int find_target(const struct state *s, const struct project_data *data, struct departure *d)
+{
+	if (data->move) {
+		*d = (struct departure){ .to = data->move->to, .since_ns = data->move->at };
+		return 1;
+	}
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct project_part *part = &data->parts[i];
+
+		if (project_data_is_in_set(data, part) && find_drain(s, part->volume, d))
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- the tasks ---- */
+
+/* What the tasks and the volumes have reached. */
+struct progress {
+	int lacks_successor, lacks_copy;
+	int has_old_task, has_old_data;
+};
+
+static void note_failure(struct departure *d, const char *text, int64_t from_ns)
+{
+	if (d->failure && d->failure_ns <= from_ns)
+		return;
+	d->failure = text;
+	d->failure_ns = from_ns;
+}
+
+static void note_failed_successor(struct pass *turn, struct departure *d, const struct task *t,
+				  int64_t from_ns)
+{
+	note_failure(d,
+		     arena_printf(turn->arena, "service %s cannot run there: %.400s",
+				  t->service_name,
+				  t->status.err ? t->status.err : "its container has ended"),
+		     from_ns);
+}
+
+/* Returns 1 if t has a successor on the target: a prepared one, or one that starts first. */
+static int judge_successors(struct pass *turn, struct departure *d, const struct task *t)
+{
+	struct state_tasks it;
+	int has_successor = 0;
+
+	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->slot != t->slot || o->meta.created_at <= t->meta.created_at ||
+		    o->meta.created_at < d->since_ns)
+			continue;
+		if (task_ended_badly(o))
+			note_failed_successor(turn, d, o, 0);
+		else if (o->status.state == TASK_PENDING && o->status.err)
+			note_failed_successor(turn, d, o,
+					      time_after(o->status.timestamp, PLACING_PATIENCE_NS));
+		else if (o->replaces)
+			has_successor |= task_is_prepared(o) && is_same_node(o->node_id, d->to);
+		else
+			has_successor |= task_is_active(o);
+	}
+	return has_successor;
+}
+
+static void judge_tasks(struct pass *turn, struct departure *d, const struct service *s,
+			struct progress *p)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!departure_takes(d, t) || task_has_ended(turn, t))
+			continue;
+		/* The node's own rule guards the data against a container that hangs. */
+		p->has_old_task |= !(t->status.causes & CAUSE_STOP_HANGS);
+		if (s->job_status || in_place_never_repeats(&t->spec) || !task_is_working(t))
+			continue;
+		p->lacks_successor |= !judge_successors(turn, d, t);
+	}
+}
+
+/* ---- the data ---- */
+
+const struct task *departure_find_one_off(struct pass *turn, const struct volume *v)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_has_ended(turn, t) &&
+		    settings_of_container(t->spec.container_spec).is_one_off)
+			return t;
+	}
+	return NULL;
+}
+
+static void judge_part(struct pass *turn, struct departure *d, const struct project_data *data,
+		       const struct project_part *part, struct progress *p)
+{
+	const struct volume *v = part->volume;
+	const char *home_id = volume_home(v)->node_id;
+
+	p->has_old_data |= v->arrival != NULL;
+	if (d->from ? !is_same_node(home_id, d->from) : is_same_node(home_id, d->to))
+		return;
+	if (!goes_along(turn, d, residents_find(turn, part->user)))
+		return;
+	if (d->from && !project_data_is_in_set(data, part))
+		return;
+	p->has_old_data = 1;
+	/* Nothing stops a `compose run`, and the last copy would wait for its end. */
+	p->lacks_copy |= !v->move || !v->move->copy.copied_at || departure_find_one_off(turn, v);
+	if (d->from || v->move)
+		return;
+	const char *why = v->err ? v->err : "its move was cancelled";
+
+	/* A new part gets the move of its set with its next check. */
+	note_failure(d, arena_printf(turn->arena, "volume %s: %s", v->name, why),
+		     v->err ? 0 : time_after(v->meta.updated_at, PLACING_PATIENCE_NS));
+}
+
+/* ---- the phase ---- */
+
+static void judge_departure(struct pass *turn, const struct project_data *data, struct departure *d)
+{
+	struct progress p = { 0 };
+
+	d->has_data = data->part_count > 0;
+	d->obstacle = d->from ? departure_find_drain_obstacle(turn, data, d) : NULL;
+	d->phase = d->obstacle ? DEPARTURE_BLOCKED : DEPARTURE_PREPARING;
+	if (d->obstacle)
+		return;
+	for (uint32_t i = 0; i < data->service_count; i++) {
+		if (goes_along(turn, d, residents_find(turn, data->services[i])))
+			judge_tasks(turn, d, data->services[i], &p);
+	}
+	for (uint32_t i = 0; i < data->part_count; i++)
+		judge_part(turn, d, data, &data->parts[i], &p);
+	d->is_prepared = !p.lacks_successor;
+	if (p.lacks_successor || p.lacks_copy)
+		return;
+	d->phase = p.has_old_task || p.has_old_data ? DEPARTURE_SWITCHING : DEPARTURE_ARRIVED;
+}
+
+const struct departure *departure_of_project(struct pass *turn, struct project_data *data)
+{
+	if (!data)
+		return NULL;
+	if (!data->departure) {
+		data->departure = arena_new(turn->arena, sizeof(*data->departure));
+		if (find_target(turn->state, data, data->departure))
+			judge_departure(turn, data, data->departure);
+		else
+			data->departure->to = NULL;
+	}
+	return data->departure->to ? data->departure : NULL;
+}
+
+const struct departure *departure_of_service(struct pass *turn, const struct service *s)
+{
+	const struct departure *d = departure_of_project(turn, project_data_of_service(turn, s));
+
+	return d && goes_along(turn, d, residents_find(turn, s)) ? d : NULL;
+}

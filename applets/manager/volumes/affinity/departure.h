@@ -1,0 +1,75 @@
+/* departure.h - a project that leaves its host whole, or not at all. Pure.
+ *
+ * The problem. A move can fail for any service or volume: an image is missing, a disk or the memory
+ * is full, a device is absent. If some services had stopped by then, the project would be down or
+ * on two hosts.
+ *
+ * The design. A project departs because an operator moves it (../project_moves.h), or because its
+ * host is drained and its data has a copy. Nothing about that is stored: the phase follows from
+ * the tasks and the volumes.
+ *
+ *	BLOCKED		a part cannot follow a drain. All tasks run on
+ *	PREPARING	all tasks run on. Each gets a staged successor on the target, like any task
+ *			that must leave its node (orchestrate/replace.h), and the data is copied
+ *	SWITCHING	all is ready. The tasks stop, dependents first (pass/stop_order.h), and
+ *			the last changes follow. The successors wait for that
+ *	ARRIVED		the successors start, dependencies first
+ *
+ * A task that has stopped needs no successor prepared, so SWITCHING lasts once it has begun.
+ *
+ * The project's single services go along, and those that its data or a need holds. Global services,
+ * replicas that spread, and services with a constraint but without data stay where they are.
+ *
+ * Results are in the turn's arena. docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_DEPARTURE_H
+#define SB_APPLETS_MANAGER_VOLUMES_AFFINITY_DEPARTURE_H
+#include "applets/manager/volumes/facts/project_data.h"
+
+enum departure_phase {
+	DEPARTURE_BLOCKED,
+	DEPARTURE_PREPARING,
+	DEPARTURE_SWITCHING,
+	DEPARTURE_ARRIVED,
+};
+
+struct departure {
+	enum departure_phase phase;
+	const char *to; /* id of a node, which may be gone */
+	const char *from; /* id of the drained node; NULL: an operator moves the project */
+	int64_t since_ns; /* earlier successors were not staged for this departure */
+	int is_prepared; /* no running task lacks its successor */
+	int has_data;
+	const char *obstacle; /* BLOCKED: the part that cannot follow, and the way out */
+	const char *failure; /* why a successor or the data cannot get there; or NULL */
+	int64_t failure_ns; /* from when that counts: a task may find its node a pass later */
+};
+
+/* Returns NULL if the project stays. data may be NULL. */
+const struct departure *departure_of_project(struct pass *turn, struct project_data *data);
+/* Returns that departure if the service goes along; else NULL. */
+const struct departure *departure_of_service(struct pass *turn, const struct service *s);
+/* Returns 1 if a task of such a service has to leave its node. Both may be NULL. */
+int departure_takes(const struct departure *d, const struct task *t);
+/* Returns 0 for a staged task that was meant for another time or node. d may be NULL. */
+int departure_accepts(const struct departure *d, const struct task *staged);
+/* Returns why a task of such a service gets no node yet, or NULL. d may be NULL. */
+const char *departure_explain_wait(struct pass *turn, const struct departure *d,
+				   const struct task *t);
+
+/* For a project that does not move yet: */
+/* Returns why it cannot go to that node, with the way out; or NULL. */
+const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
+				    const char *to);
+/* Returns 1 if a move to that node takes the part along. */
+int departure_takes_part(struct pass *turn, const struct project_part *part, const char *to);
+
+/* What a failover of a copied project would leave on its home. */
+struct departure_gap {
+	const char *text; /* a sentence with the part, and the way out */
+	int is_unintended; /* it is data, and no label has accepted that */
+};
+
+/* Returns struct departure_gap. data may be NULL. */
+struct list departure_list_gaps(struct pass *turn, const struct project_data *data);
+#endif

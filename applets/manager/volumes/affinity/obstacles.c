@@ -1,0 +1,245 @@
+/* What keeps a project from leaving its host whole. Implements the second part of departure.h. */
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/volumes/affinity/private.h"
+#include "model/session.h"
+
+/* Returns the id of the host that the project would leave, or NULL. */
+static const char *find_home_id(struct pass *turn, const struct service *s)
+{
+	const struct resident *r = residents_find(turn, s);
+
+	return r ? home_find(turn, r)->node_id : NULL;
+}
+
+/* ---- a move ---- */
+
+/* Returns 1 if the project would be split if the service stayed on that node. */
+static int must_leave_with_project(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	if (!r || r->is_one_off || !is_same_node(neighbours_place(turn->state, r), node_id))
+		return 0;
+	return r->volumes.count || departure_is_with_home(turn, r);
+}
+
+static const char *explain_unfit(struct pass *turn, const struct resident *r, const char *to)
+{
+	const struct task model =
+		service_pass_task(&(struct service_pass){ .turn = turn, .service = r->service });
+	struct placing all;
+
+	placing_init(&all, turn);
+	placing_group(&all, &model);
+	const struct candidate *c = placing_find(&all, to);
+	const char *why = c->filter == FILTER_NONE ?
+				  "a service that it runs with does not fit there" :
+				  placing_explain(&all, c, 1);
+
+	placing_done(&all);
+	return arena_printf(turn->arena, "service %s cannot run on %s: %s", r->service->spec.name,
+			    bound_node_name(turn->state, to), why);
+}
+
+/* Data of the same rank is one set, and goes along. Any other leading neighbour stays. */
+static const char *find_foreign_lead(struct pass *turn, const struct project_data *data,
+				     struct resident *r, const char *to)
+{
+	struct resident *lead = residents_find(
+		turn, neighbours_lead(turn, r) ? neighbours_lead(turn, r)->service : NULL);
+
+	if (!lead || strings_have(&data->names, lead->project))
+		return NULL;
+	if (!neighbours_is_fixed(turn->state, lead) ||
+	    is_same_node(neighbours_place(turn->state, lead), to))
+		return NULL;
+	if (r->volumes.count && ranks_of_data(turn, lead) == ranks_of_data(turn, r))
+		return NULL;
+	return arena_printf(
+		turn->arena, "service %s shares \"%.200s\" with %s on %s: first move project %s",
+		r->service->spec.name, neighbours_reason(r, lead)->text, lead->service->spec.name,
+		bound_node_name(turn->state, neighbours_place(turn->state, lead)), lead->project);
+}
+
+const char *departure_find_obstacle(struct pass *turn, const struct project_data *data,
+				    const char *to)
+{
+	const char *why = NULL;
+
+	if (data->is_too_large)
+		return arena_printf(turn->arena,
+				    "it has more than %d volumes and folders: move them singly",
+				    SESSION_STORED_VOLUMES_MAX);
+	for (uint32_t i = 0; i < data->service_count && !why; i++) {
+		struct resident *r = residents_find(turn, data->services[i]);
+
+		if (!must_leave_with_project(turn, r, find_home_id(turn, data->services[i])))
+			continue;
+		if (residents_fit(turn, r, to))
+			why = find_foreign_lead(turn, data, r, to);
+		else if (!is_same_node(neighbours_place(turn->state, r), to))
+			why = arena_printf(turn->arena, "%s; change that, or choose another node",
+					   explain_unfit(turn, r, to));
+	}
+	for (uint32_t i = 0; i < data->part_count && !why; i++) {
+		const struct volume *v = data->parts[i].volume;
+		const struct task *t = departure_find_one_off(turn, v);
+
+		if (t && departure_takes_part(turn, &data->parts[i], to))
+			why = arena_printf(
+				turn->arena,
+				"%s of 'compose run' uses volume %s: wait for its end, or "
+				"stop it",
+				t->service_name, v->name);
+	}
+	return why;
+}
+
+int departure_takes_part(struct pass *turn, const struct project_part *part, const char *to)
+{
+	const struct resident *r = residents_find(turn, part->user);
+	const char *node_id = volume_home(part->volume)->node_id;
+
+	if (is_same_node(node_id, to) || !residents_fit(turn, r, to))
+		return 0;
+	return departure_is_with_home(turn, r) ||
+	       is_same_node(node_id, find_home_id(turn, part->user));
+}
+
+/* ---- a failover or a drain, which only a copy follows ---- */
+
+struct gap {
+	const char *text; /* NULL: there is none */
+	const char *way_out; /* NULL: the user has asked for it */
+	int is_data;
+};
+
+static struct gap describe_part(struct arena *a, const struct project_part *part)
+{
+	const char *name = part->volume->name, *user = part->user->spec.name;
+	const char *label_it = arena_printf(a,
+					    "give %s the label " COPY_LABEL
+					    ", or name the mount in its label " COPY_EXCLUDE_LABEL,
+					    user);
+
+	switch (part->kind) {
+	case PART_EXCLUDED:
+		return (struct gap){
+			arena_printf(a, "the label " COPY_EXCLUDE_LABEL " omits %s", name), NULL, 1
+		};
+	case PART_OUTSIDE:
+		return (struct gap){
+			arena_printf(a, "%s of %s lies outside the project, and has no copy", name,
+				     user),
+			label_it, 1
+		};
+	case PART_FIXED:
+		return (struct gap){
+			arena_printf(a, "%s of %s %s, and has no copy", name, user,
+				     volume_fixed_kind(part->volume)),
+			arena_printf(a, "use a plain volume or a folder, or name the mount in the "
+					"label " COPY_EXCLUDE_LABEL),
+			1
+		};
+	case PART_PLACED:
+		if (part->volume->copy)
+			break;
+		return (struct gap){ arena_printf(
+					     a, "%s has a constraint, so its volume %s has no copy",
+					     user, name),
+				     label_it, 1 };
+	case PART_COPIED:
+		break;
+	}
+	return (struct gap){ .text = NULL };
+}
+
+/* node_id: the project's home. */
+static struct gap describe_need(struct pass *turn, const struct resident *r, const char *node_id)
+{
+	if (!r || !is_same_node(residents_pin(turn->state, r), node_id))
+		return (struct gap){ .text = NULL };
+	return (struct gap){
+		.text = arena_printf(turn->arena, "%s needs its host for \"%.200s\"",
+				     r->service->spec.name, r->host_need->text),
+		.way_out = EXPLAIN_ANY_HOST,
+	};
+}
+
+static void add_gap(struct arena *a, const struct project_data *data, struct list *all,
+		    struct gap gap)
+{
+	if (!gap.text)
+		return;
+	const char *text =
+		arena_printf(a, "project %s fails over only in part: %s%s%s", data->names.items[0],
+			     gap.text, gap.way_out ? "; " : "", gap.way_out ? gap.way_out : "");
+
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct departure_gap));
+	*LIST_AT(all, struct departure_gap, all->count++) =
+		(struct departure_gap){ text, gap.is_data && gap.way_out };
+}
+
+struct list departure_list_gaps(struct pass *turn, const struct project_data *data)
+{
+	struct arena *a = turn->arena;
+	struct list all = { 0 };
+
+	if (!data || !data->is_copied || !data->part_count)
+		return all;
+	const char *home_id = find_home_id(turn, data->parts[0].user);
+
+	if (data->is_too_large)
+		add_gap(a, data, &all,
+			(struct gap){ arena_printf(a, "it has more than %d volumes and folders",
+						   SESSION_STORED_VOLUMES_MAX),
+				      "give each service with data the label " COPY_LABEL, 1 });
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (is_same_node(volume_home(data->parts[i].volume)->node_id, home_id))
+			add_gap(a, data, &all, describe_part(a, &data->parts[i]));
+	}
+	for (uint32_t i = 0; i < data->service_count; i++)
+		add_gap(a, data, &all,
+			describe_need(turn, residents_find(turn, data->services[i]), home_id));
+	return all;
+}
+
+/* A service with a constraint drains by its own rules. */
+static const char *find_staying_part(struct pass *turn, const struct project_data *data,
+				     const struct departure *d)
+{
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		const struct project_part *part = &data->parts[i];
+		const struct volume *v = part->volume;
+
+		if (!is_same_node(volume_home(v)->node_id, d->from) ||
+		    project_data_is_placed(turn, part->user))
+			continue;
+		if (project_data_is_spared(data, part))
+			return describe_part(turn->arena, part).text;
+		if (volume_fixed_kind(v))
+			return arena_printf(turn->arena, "%s %s", v->name, volume_fixed_kind(v));
+	}
+	return NULL;
+}
+
+const char *departure_find_drain_obstacle(struct pass *turn, const struct project_data *data,
+					  const struct departure *d)
+{
+	const char *why = find_staying_part(turn, data, d);
+
+	for (uint32_t i = 0; i < data->service_count && !why; i++) {
+		const struct resident *r = residents_find(turn, data->services[i]);
+
+		why = describe_need(turn, r, d->from).text;
+		if (why || !departure_is_with_home(turn, r) || residents_fit(turn, r, d->to))
+			continue;
+		if (residents_has_task_on(turn->state, r, d->from))
+			why = explain_unfit(turn, r, d->to);
+	}
+	if (!why)
+		return NULL;
+	return arena_printf(
+		turn->arena,
+		"project %s runs on, because it cannot follow its copy whole: %s. Drain "
+		"%s with --move-volumes, or stop the project",
+		data->names.items[0], why, bound_node_name(turn->state, d->from));
+}

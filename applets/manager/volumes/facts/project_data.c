@@ -1,0 +1,336 @@
+/* Implements project_data.h.
+ *
+ * Easy to get wrong: each part must lead to the same whole, or the checks of two volumes would
+ * undo each other's sets forever. So a volume is a part only if it knows its project, too. */
+#include "applets/manager/volumes/facts/project_data.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/manager/state/group.h"
+#include "applets/manager/state/revisions.h"
+#include "applets/manager/volumes/facts/bound.h"
+#include "applets/manager/volumes/facts/data_writers.h"
+#include "base/ascii.h"
+#include "model/affinity.h"
+#include "model/session.h"
+
+/* One service's mount of a part. */
+struct use {
+	const struct volume *volume;
+	const struct service *service;
+	const char *source;
+	int is_placed;
+};
+
+/* ---- one project ---- */
+
+static const char *project_of(const struct service *s)
+{
+	return s && affinity_is_set(&s->spec) && s->spec.task_template.container_spec ?
+		       revisions_stack_of(s) :
+		       NULL;
+}
+
+/* Returns const struct service *; none if the project is no whole yet. */
+static struct list list_services(struct pass *turn, const char *project)
+{
+	char *prefix = arena_str(turn->arena, slice_of(arena_printf(turn->arena, "%s_", project)));
+	struct list all = { 0 };
+	int is_whole = 0;
+
+	for (char *c = prefix; *c; c++)
+		*c = ascii_lower(*c);
+	for (struct map_entry *e = state_service_from(turn->state, prefix);
+	     e && slice_has_prefix(e->key, prefix); e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!slice_is(slice_of(project_of(s)), project))
+			continue;
+		all.items = arena_grow(turn->arena, all.items, all.count, sizeof(void *));
+		*LIST_AT(&all, const struct service *, all.count++) = s;
+		is_whole |= s->is_confined;
+	}
+	return is_whole ? all : (struct list){ 0 };
+}
+
+/* Returns the names of the projects that may have v. */
+static struct strings list_projects(struct pass *turn, const struct volume *v)
+{
+	struct strings all = v->stacks;
+	struct state_tasks it;
+
+	if (v->project && !strings_have(&all, v->project))
+		all = strings_with(turn->arena, &all, v->project);
+	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const char *project = project_of(state_service(turn->state, t->service_id));
+
+		if (project && !strings_have(&all, project))
+			all = strings_with(turn->arena, &all, project);
+	}
+	return all;
+}
+
+static int has_constraints(const struct service *s)
+{
+	const struct placement *p = s->spec.task_template.placement;
+
+	return p && p->constraints.count;
+}
+
+int project_data_is_placed(struct pass *turn, const struct service *s)
+{
+	const struct group group = group_find(turn->arena, turn->state, s);
+	int is_placed = has_constraints(s);
+
+	for (uint32_t i = 1; i < group.count; i++)
+		is_placed |= has_constraints(group.members[i].service);
+	return is_placed;
+}
+
+static void add_uses(struct pass *turn, const struct service *s, struct list *uses)
+{
+	const struct list all = mounted_by_slot(turn->arena, s, 1);
+	const int has_replicas =
+		group_replicas(s) > 1 || labels_get(&s->spec.labels, AUTOSCALE_LABEL);
+	const int slots_spread =
+		has_replicas && !kept_has_folders(s->spec.task_template.container_spec);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+		const struct volume *v = state_find(turn->state, OBJECT_VOLUME, m->id);
+
+		if (!volume_home(v) || !mounted_is_bound(turn->state, &s->spec, m))
+			continue;
+		if (m->is_of_slot && slots_spread)
+			continue;
+		const struct strings known = list_projects(turn, v);
+
+		if (!strings_have(&known, project_of(s)))
+			continue;
+		uses->items = arena_grow(turn->arena, uses->items, uses->count, sizeof(struct use));
+		*LIST_AT(uses, struct use, uses->count++) =
+			(struct use){ v, s, m->mount->source, project_data_is_placed(turn, s) };
+	}
+}
+
+/* ---- the projects that share data ---- */
+
+static int has_use_of(const struct list *uses, const struct volume *v)
+{
+	for (uint32_t i = 0; i < uses->count; i++) {
+		if (LIST_AT(uses, struct use, i)->volume == v)
+			return 1;
+	}
+	return 0;
+}
+
+/* shared: the volume that the project must use to be added; NULL for the first project. */
+static void add_project(struct pass *turn, struct project_data *data, const char *name,
+			const struct volume *shared, struct list *uses)
+{
+	const struct list services = list_services(turn, name);
+	const struct project_record *record = state_project(turn->state, name);
+	struct arena *a = turn->arena;
+	struct list own = { 0 };
+
+	for (uint32_t i = 0; i < services.count; i++)
+		add_uses(turn, *LIST_AT(&services, const struct service *, i), &own);
+	if (shared && !has_use_of(&own, shared))
+		return;
+	data->names = strings_with(a, &data->names, name);
+	for (uint32_t i = 0; i < services.count; i++) {
+		const struct service *s = *LIST_AT(&services, const struct service *, i);
+
+		data->services = arena_grow(a, data->services, data->service_count, sizeof(void *));
+		data->services[data->service_count++] = s;
+		data->is_copied |= labels_get(&s->spec.labels, COPY_LABEL) != NULL;
+	}
+	for (uint32_t i = 0; i < own.count; i++) {
+		uses->items = arena_grow(a, uses->items, uses->count, sizeof(struct use));
+		*LIST_AT(uses, struct use, uses->count++) = *LIST_AT(&own, struct use, i);
+	}
+	if (record && record->move && record->move->state == PROJECT_MOVING)
+		data->move = record->move;
+}
+
+/* Returns struct use, of that project and of those that share data with it. */
+static struct list gather_projects(struct pass *turn, struct project_data *data, const char *name)
+{
+	struct list uses = { 0 };
+
+	add_project(turn, data, name, NULL, &uses);
+	for (uint32_t i = 0; i < uses.count; i++) {
+		const struct volume *v = LIST_AT(&uses, struct use, i)->volume;
+		const struct strings others = list_projects(turn, v);
+
+		for (uint32_t n = 0; n < others.count; n++) {
+			if (!strings_have(&data->names, others.items[n]))
+				add_project(turn, data, others.items[n], v, &uses);
+		}
+	}
+	return uses;
+}
+
+/* ---- the parts ---- */
+
+/* Of one volume's uses, those without a constraint come first. */
+static int compare_uses(const void *left, const void *right)
+{
+	const struct use *a = left, *b = right;
+	const int order = strcmp(a->volume->name, b->volume->name);
+
+	if (order || a->is_placed != b->is_placed)
+		return order ? order : a->is_placed - b->is_placed;
+	return strcmp(a->service->spec.name, b->service->spec.name);
+}
+
+static int is_outside_folder(struct arena *a, const struct use *use)
+{
+	const struct labels folders =
+		kept_folders(a, use->service->spec.task_template.container_spec);
+	const char *name = use->volume->name;
+
+	return *name == '/' && !projects_is_own(name) &&
+	       data_writers_is_outside(labels_get(&folders, name));
+}
+
+/* first to end: all uses of one volume. */
+static enum part_kind classify_part(struct arena *a, const struct use *first, const struct use *end)
+{
+	int is_asked_for = 0, is_outside = 1;
+
+	for (const struct use *use = first; use < end; use++) {
+		const struct labels *labels = &use->service->spec.labels;
+
+		if (data_writers_is_listed(a, use->service, labels_get(labels, COPY_EXCLUDE_LABEL),
+					   use->volume->name, use->source))
+			return PART_EXCLUDED;
+		is_asked_for |= labels_get(labels, COPY_LABEL) != NULL;
+		is_outside &= is_outside_folder(a, use);
+	}
+	if (first->is_placed)
+		return PART_PLACED;
+	if (is_asked_for)
+		return PART_COPIED;
+	if (volume_fixed_kind(first->volume))
+		return PART_FIXED;
+	return is_outside ? PART_OUTSIDE : PART_COPIED;
+}
+
+/* A copy of a folder has all that lies within it. */
+static void include_inner_folders(struct project_data *data)
+{
+	const struct project_part *end = data->parts + data->part_count;
+
+	for (struct project_part *inner = data->parts; inner < end; inner++) {
+		if (inner->kind == PART_COPIED || inner->kind == PART_PLACED)
+			continue;
+		for (const struct project_part *outer = data->parts; outer < inner; outer++) {
+			if (outer->kind == PART_COPIED && *outer->volume->name == '/' &&
+			    kept_is_within(inner->volume->name, outer->volume->name))
+				inner->kind = PART_COPIED;
+		}
+	}
+}
+
+static void list_parts(struct arena *a, struct project_data *data, const struct list *uses)
+{
+	struct use *all = uses->items;
+
+	if (!uses->count)
+		return;
+	qsort(all, uses->count, sizeof(*all), compare_uses);
+	data->parts = arena_array(a, uses->count, sizeof(*data->parts));
+	for (uint32_t first = 0, end = 0; first < uses->count; first = end) {
+		while (end < uses->count && all[end].volume == all[first].volume)
+			end++;
+		data->parts[data->part_count++] =
+			(struct project_part){ all[first].volume, all[first].service,
+					       classify_part(a, all + first, all + end) };
+	}
+	include_inner_folders(data);
+	data->is_too_large = data->part_count > SESSION_STORED_VOLUMES_MAX;
+}
+
+struct project_data *project_data_find(struct pass *turn, const char *name)
+{
+	struct project_data *data = turn->projects;
+
+	while (data && !strings_have(&data->names, name))
+		data = data->next;
+	if (!data) {
+		data = arena_new(turn->arena, sizeof(*data));
+		const struct list uses = gather_projects(turn, data, name);
+
+		list_parts(turn->arena, data, &uses);
+		data->next = turn->projects;
+		turn->projects = data;
+	}
+	return data->service_count ? data : NULL;
+}
+
+struct project_data *project_data_of_service(struct pass *turn, const struct service *s)
+{
+	return project_of(s) ? project_data_find(turn, project_of(s)) : NULL;
+}
+
+struct project_data *project_data_of_volume(struct pass *turn, const struct volume *v)
+{
+	const struct strings projects =
+		volume_home(v) ? list_projects(turn, v) : (struct strings){ 0 };
+
+	for (uint32_t i = 0; i < projects.count; i++) {
+		struct project_data *data = project_data_find(turn, projects.items[i]);
+
+		if (project_data_part(data, v->name))
+			return data;
+	}
+	return NULL;
+}
+
+static int compare_to_part(const void *name, const void *part)
+{
+	return strcmp(name, ((const struct project_part *)part)->volume->name);
+}
+
+const struct project_part *project_data_part(const struct project_data *data, const char *name)
+{
+	if (!data || !data->part_count)
+		return NULL;
+	return bsearch(name, data->parts, data->part_count, sizeof(*data->parts), compare_to_part);
+}
+
+/* ---- the set ---- */
+
+int project_data_is_spared(const struct project_data *data, const struct project_part *part)
+{
+	if (!part || part->kind == PART_COPIED || part->kind == PART_PLACED)
+		return 0;
+	return part->kind == PART_EXCLUDED || (data->is_copied && !data->is_too_large);
+}
+
+/* Data that is new during a move goes along with the rest of its host's. */
+static int is_part_moving(const struct project_data *data, const struct project_part *part)
+{
+	const struct volume *v = part->volume;
+
+	if (v->move || v->arrival)
+		return 1;
+	for (uint32_t i = 0; i < data->part_count && part->kind != PART_PLACED; i++) {
+		const struct volume *other = data->parts[i].volume;
+
+		if (other->move &&
+		    strcmp(volume_home(other)->node_id, volume_home(v)->node_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+int project_data_is_in_set(const struct project_data *data, const struct project_part *part)
+{
+	if (!part || data->is_too_large)
+		return 0;
+	if (data->is_copied && part->kind == PART_COPIED)
+		return 1;
+	return data->move && is_part_moving(data, part);
+}

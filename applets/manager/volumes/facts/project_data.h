@@ -1,0 +1,62 @@
+/* project_data.h - a project's data as one whole. Pure.
+ *
+ * The problem. A database and its uploads are of use only together, although no container mounts
+ * both. A copy or a move of one of them alone would split the project.
+ *
+ * The design. While a project is copied or moves, all of its data on one host is one set
+ * (../set/volume_set.h). No task is bound to more than it mounts, so an import or a restore stops
+ * only that volume's users. Projects that mount the same volume count as one. Two kinds of data
+ * stay out of the project's copy:
+ *
+ *	spared	a label excludes it; or it lies outside the project or cannot move, and none of its
+ *		own services asks for copies. It is a set of its own, except during a move
+ *	placed	only services with a constraint mount it. Their own labels decide
+ *
+ * An upgrade alone must move and copy nothing. So a project is a whole only from its first deploy
+ * at level 7; until then, each function here gives NULL or 0. Results are in the turn's arena.
+ *
+ * docs/reference/placement.md has the rules that users see.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
+#define SB_APPLETS_MANAGER_VOLUMES_FACTS_PROJECT_DATA_H
+#include "applets/manager/pass/pass.h"
+#include "model/project.h"
+
+/* Why the project's copy has a part, or lacks it. */
+enum part_kind { PART_COPIED, PART_EXCLUDED, PART_OUTSIDE, PART_FIXED, PART_PLACED };
+
+/* A volume, folder or tie that has a home. */
+struct project_part {
+	const struct volume *volume;
+	const struct service *user; /* one that mounts it; if possible, without a constraint */
+	enum part_kind kind;
+};
+
+struct project_data {
+	struct strings names; /* of the projects */
+	const struct service **services; /* all of theirs, except those of `compose run` */
+	uint32_t service_count;
+	struct project_part *parts; /* sorted by name */
+	uint32_t part_count;
+	int is_copied; /* a service asks for copies */
+	int is_too_large; /* it has more parts than a set can have, so they stay single */
+	const struct project_move *move; /* the one that is under way, or NULL */
+	struct departure *departure; /* private to ../affinity/departure.c */
+	struct project_data *next; /* private */
+};
+
+struct project_data *project_data_find(struct pass *turn, const char *name);
+/* s may be NULL. */
+struct project_data *project_data_of_service(struct pass *turn, const struct service *s);
+/* Returns the data of which v is a part. v may be NULL. */
+struct project_data *project_data_of_volume(struct pass *turn, const struct volume *v);
+/* Returns the part with this name, or NULL. data may be NULL. */
+const struct project_part *project_data_part(const struct project_data *data, const char *name);
+
+/* Returns 1 if the service, or another member of its group, has a constraint. */
+int project_data_is_placed(struct pass *turn, const struct service *s);
+/* Returns 1 if no copy may have the part, which may be NULL. */
+int project_data_is_spared(const struct project_data *data, const struct project_part *part);
+/* Returns 1 if the part, which may be NULL, is in the one set of its host now. */
+int project_data_is_in_set(const struct project_data *data, const struct project_part *part);
+#endif

@@ -1,0 +1,205 @@
+/* Implements project_moves.h. */
+#include "applets/manager/volumes/project_moves.h"
+#include <string.h>
+#include "applets/manager/volumes/affinity/departure.h"
+#include "applets/manager/volumes/private.h"
+
+static void store_move(struct pass *turn, const char *name, struct project_move move)
+{
+	const struct project_record *stored = state_project(turn->state, name);
+	char *id = arena_new(turn->arena, ID_LEN + 1);
+
+	volume_id(name, id);
+	struct project_record r =
+		stored ? *stored : (struct project_record){ .meta.id = id, .name = name };
+
+	r.move = &move;
+	txn_put(turn->txn, OBJECT_PROJECT, &r);
+}
+
+static void store_moves(struct pass *turn, const struct project_data *data,
+			struct project_move move)
+{
+	for (uint32_t i = 0; i < data->names.count; i++)
+		store_move(turn, data->names.items[i], move);
+}
+
+/* The other members of a set get the event with the first, and then ignore their own. */
+static void submit_to_part(struct pass *turn, const struct project_part *part,
+			   struct set_event event)
+{
+	event.volume = part->volume->name;
+	(void)set_store_command(turn, event); /* the loop finds a part that has not followed */
+}
+
+void project_moves_begin(struct pass *turn, const char *name, const struct project_data *data,
+			 const char *to)
+{
+	struct project_move move = { to, turn->wall_ns, PROJECT_MOVED, NULL };
+
+	if (!data) {
+		store_move(turn, name, move);
+		return;
+	}
+	move.state = PROJECT_MOVING;
+	store_moves(turn, data, move);
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (departure_takes_part(turn, &data->parts[i], to))
+			submit_to_part(turn, &data->parts[i],
+				       (struct set_event){ SET_MOVE, .node_id = to });
+	}
+}
+
+void project_moves_undo(struct pass *turn, const struct project_data *data, const char *err)
+{
+	store_moves(turn, data,
+		    (struct project_move){ data->move->to, turn->wall_ns, PROJECT_NOT_MOVED, err });
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (data->parts[i].volume->move)
+			submit_to_part(turn, &data->parts[i],
+				       (struct set_event){ .kind = SET_CANCEL });
+	}
+}
+
+/* ---- the loop ---- */
+
+static int is_volume_travelling(const struct volume *v)
+{
+	return v && (v->move || v->arrival);
+}
+
+static int is_drained(const struct node *n)
+{
+	return n && n->spec.availability == AVAILABILITY_DRAIN;
+}
+
+/* Returns 1 if the change may begin a departure. */
+static int may_begin_departure(const struct change *change)
+{
+	const struct volume *old = change->old, *v = change->object;
+
+	if (change->kind != OBJECT_VOLUME)
+		return change->kind == OBJECT_PROJECT || change->kind == OBJECT_NODE;
+	if (!old || !v || !v->copy)
+		return is_volume_travelling(v);
+	return is_volume_travelling(v) || !old->copy ||
+	       !slice_equal(slice_of(old->copy->peer), slice_of(v->copy->peer));
+}
+
+void project_moves_note(struct project_moves *m, const struct change *change)
+{
+	m->is_due |= !change || m->has_departures || may_begin_departure(change);
+}
+
+static void wake_at(struct project_moves *m, int64_t at_ns)
+{
+	if (!m->due_ns || at_ns < m->due_ns)
+		m->due_ns = at_ns;
+}
+
+/* Returns why the move cannot go on, or NULL. Data that is being unpacked decides by itself. */
+static const char *find_failure(struct project_moves *m, struct pass *turn,
+				const struct project_data *data, const struct departure *d)
+{
+	const struct node *to = state_node(turn->state, d->to);
+
+	for (uint32_t i = 0; i < data->part_count; i++) {
+		if (data->parts[i].volume->arrival)
+			return NULL;
+	}
+	if (!to)
+		return "that node was removed";
+	if (to->status.state == NODE_DOWN)
+		return "that node is down";
+	if (to->spec.availability != AVAILABILITY_ACTIVE)
+		return "that node takes no tasks";
+	if (d->failure && turn->wall_ns < d->failure_ns)
+		wake_at(m, d->failure_ns);
+	return turn->wall_ns >= d->failure_ns ? d->failure : NULL;
+}
+
+static void end_move(struct project_moves *m, struct pass *turn, const struct project_data *data,
+		     const struct departure *d)
+{
+	if (!txn_has_room(turn->txn, data->names.count + data->part_count)) {
+		wake_at(m, turn->wall_ns);
+		return;
+	}
+	const char *failure = d->phase == DEPARTURE_ARRIVED ? NULL : find_failure(m, turn, data, d);
+
+	if (failure) {
+		effects_log(turn->fx, LOG_WARNING, "project %s has not moved to %s: %s",
+			    data->names.items[0], bound_node_name(turn->state, d->to), failure);
+		project_moves_undo(turn, data, failure);
+	} else if (d->phase == DEPARTURE_ARRIVED) {
+		store_moves(turn, data,
+			    (struct project_move){ d->to, data->move->at, PROJECT_MOVED, NULL });
+	}
+}
+
+/* Each step of one task or volume may let any other go on. */
+static void wake_project(struct volume_control *c, const struct project_data *data)
+{
+	for (uint32_t i = 0; i < data->service_count; i++)
+		work_queue_add(c->queue, data->services[i]->meta.id);
+	for (uint32_t i = 0; i < data->part_count; i++)
+		map_set(&c->due, slice_of(data->parts[i].volume->meta.id), NULL);
+	c->queue->placeable = 1;
+}
+
+/* seen: the first names of the projects that this pass has tended. */
+static void tend_project(struct project_moves *m, struct volume_control *c, struct pass *turn,
+			 struct project_data *data, struct strings *seen)
+{
+	const struct departure *d = departure_of_project(turn, data);
+
+	if (!d || strings_have(seen, data->names.items[0]))
+		return;
+	*seen = strings_with(turn->arena, seen, data->names.items[0]);
+	m->has_departures = 1;
+	m->is_due = !c->has_checked_all;
+	wake_project(c, data);
+	if (data->move && c->has_checked_all)
+		end_move(m, turn, data, d);
+}
+
+static void tend_record(struct project_moves *m, struct volume_control *c, struct pass *turn,
+			const struct project_record *r, struct strings *seen)
+{
+	if (!r->move || r->move->state != PROJECT_MOVING)
+		return;
+	struct project_data *data = project_data_find(turn, r->name);
+
+	if (data)
+		tend_project(m, c, turn, data, seen);
+	else if (txn_has_room(turn->txn, 1))
+		store_move(turn, r->name,
+			   (struct project_move){ r->move->to, turn->wall_ns, PROJECT_NOT_MOVED,
+						  "the project was removed" });
+}
+
+/* Returns 1 if a drain may take the volume to its peer. */
+static int is_on_drained_node(const struct state *s, const struct volume *v)
+{
+	if (v->arrival)
+		return is_drained(state_node(s, v->arrival->from));
+	return v->copy && volume_home(v) && is_drained(state_node(s, volume_home(v)->node_id));
+}
+
+int64_t project_moves_run(struct project_moves *m, struct volume_control *c, struct pass *turn)
+{
+	const struct state *s = turn->state;
+	struct strings seen = { 0 };
+
+	if (!m->is_due && !(m->due_ns && turn->wall_ns >= m->due_ns))
+		return m->due_ns;
+	*m = (struct project_moves){ .is_due = 0 };
+	for (struct map_entry *e = state_first(s, OBJECT_PROJECT); e; e = map_next(e))
+		tend_record(m, c, turn, state_entry(e), &seen);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		if (is_on_drained_node(s, state_entry(e)))
+			tend_project(m, c, turn, project_data_of_volume(turn, state_entry(e)),
+				     &seen);
+	}
+	return m->due_ns;
+}

@@ -1,0 +1,33 @@
+/* project_moves.h - an operator's move of a project, from the command to its result. Pure.
+ *
+ * The command stores the target in the project's record, and begins the move of its volumes in the
+ * same transaction. affinity/departure.h then leads the tasks. The loop here ends the move: when
+ * all has arrived, or for all parts at once when one of them has failed.
+ *
+ * The record keeps the target afterwards. A project without data or running tasks begins there.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H
+#define SB_APPLETS_MANAGER_VOLUMES_PROJECT_MOVES_H
+#include "applets/manager/volumes/facts/project_data.h"
+#include "applets/manager/volumes/volume_control.h"
+
+/* For the API, which has checked each step. The turn needs a transaction. */
+/* data NULL: the project has no services, so the choice is all that is stored. */
+void project_moves_begin(struct pass *turn, const char *name, const struct project_data *data,
+			 const char *to);
+/* err: for the record. The tasks that have stopped start again where they were. */
+void project_moves_undo(struct pass *turn, const struct project_data *data, const char *err);
+
+/* Zeroed at first. */
+struct project_moves {
+	int is_due; /* private, as are the next two */
+	int has_departures;
+	int64_t due_ns;
+};
+
+/* Notes a change; with NULL, that anything may have changed. */
+void project_moves_note(struct project_moves *m, const struct change *change);
+/* Ends the moves that are over, and makes the services and volumes of all departures due. Returns
+ * when it must run again although nothing changes; 0: never. */
+int64_t project_moves_run(struct project_moves *m, struct volume_control *c, struct pass *turn);
+#endif
