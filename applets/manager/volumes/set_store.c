@@ -213,7 +213,7 @@ static void load_projects(struct pass *turn, struct volume_set *set, enum set_ev
 		const struct departure *d =
 			kind == SET_CHECK ? departure_of_project(turn, data) : NULL;
 
-		set->is_held_back |= d && d->from && !d->is_prepared;
+		set->is_held_back |= d && d->from && !d->is_return && !d->is_prepared;
 	}
 	if (spared)
 		set->copying = spared == set->count ? COPYING_NEVER : COPYING_LATER;

@@ -24,8 +24,26 @@ static int has_moving_data(const struct state *s, const struct resident *r)
 	return v && v->move && !v->move->is_automatic;
 }
 
+static int is_free_group(struct pass *turn, const struct resident *r, const char *to)
+{
+	if (!departure_is_with_home(turn, r) || !r->group.count || r->volumes.count)
+		return 0;
+	for (uint32_t i = 0; i < r->group.count; i++) {
+		struct resident *member = residents_find(turn, r->group.members[i].service);
+
+		if (!member || residents_needs_host(member) ||
+		    neighbours_find(turn, member)->count > 1)
+			return 0;
+		if (in_place_never_repeats(&member->service->spec.task_template))
+			return 0;
+	}
+	return residents_fit(turn, r, to);
+}
+
 static int goes_along(struct pass *turn, const struct departure *d, const struct resident *r)
 {
+	if (d->is_return)
+		return is_free_group(turn, r, d->to);
 	if (!departure_is_with_home(turn, r))
 		return r && !r->is_one_off && !d->from && has_moving_data(turn->state, r);
 	/* It stays where it can run, unless it blocks the whole project. */
@@ -85,7 +103,27 @@ static int find_drain(const struct state *s, const struct volume *v, struct depa
 	return is_drained(state_node(s, d->from)) && bound_is_open(state_node(s, d->to));
 }
 
-static int find_target(const struct state *s, const struct project_data *data, struct departure *d)
+/* Returns 1, and fills in the nodes, if the service's group runs away from the home. */
+static int find_return(struct pass *turn, const struct service *s, struct departure *d)
+{
+	const struct resident *r = residents_find(turn, s);
+	const struct project_home *home = r && r->group.count ? home_find(turn, r) : NULL;
+	struct state_tasks it;
+
+	if (!home || !home->gathers || !bound_is_open(state_node(turn->state, home->node_id)))
+		return 0;
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_is_working(t) || is_same_node(t->node_id, home->node_id) ||
+		    !bound_is_open(state_node(turn->state, t->node_id)))
+			continue;
+		*d = (struct departure){ .to = home->node_id, .from = t->node_id, .is_return = 1 };
+		return is_free_group(turn, r, d->to);
+	}
+	return 0;
+}
+
+static int find_target(struct pass *turn, const struct project_data *data, struct departure *d)
 {
 	if (data->move) {
 		*d = (struct departure){ .to = data->move->to, .since_ns = data->move->at };
@@ -94,7 +132,11 @@ static int find_target(const struct state *s, const struct project_data *data, s
 	for (uint32_t i = 0; i < data->part_count; i++) {
 		const struct project_part *part = &data->parts[i];
 
-		if (project_data_is_in_set(data, part) && find_drain(s, part->volume, d))
+		if (project_data_is_in_set(data, part) && find_drain(turn->state, part->volume, d))
+			return 1;
+	}
+	for (uint32_t i = 0; i < data->service_count && turn->state->guests.count; i++) {
+		if (find_return(turn, data->services[i], d))
 			return 1;
 	}
 	return 0;
@@ -214,7 +256,8 @@ static void judge_departure(struct pass *turn, const struct project_data *data, 
 	struct progress p = { 0 };
 
 	d->has_data = data->part_count > 0;
-	d->obstacle = d->from ? departure_find_drain_obstacle(turn, data, d) : NULL;
+	d->obstacle =
+		d->from && !d->is_return ? departure_find_drain_obstacle(turn, data, d) : NULL;
 	d->phase = d->obstacle ? DEPARTURE_BLOCKED : DEPARTURE_PREPARING;
 	if (d->obstacle)
 		return;
@@ -222,7 +265,7 @@ static void judge_departure(struct pass *turn, const struct project_data *data, 
 		if (goes_along(turn, d, residents_find(turn, data->services[i])))
 			judge_tasks(turn, d, data->services[i], &p);
 	}
-	for (uint32_t i = 0; i < data->part_count; i++)
+	for (uint32_t i = 0; i < data->part_count && !d->is_return; i++)
 		judge_part(turn, d, data, &data->parts[i], &p);
 	d->is_prepared = !p.lacks_successor;
 	if (p.lacks_successor || p.lacks_copy)
@@ -236,7 +279,7 @@ const struct departure *departure_of_project(struct pass *turn, struct project_d
 		return NULL;
 	if (!data->departure) {
 		data->departure = arena_new(turn->arena, sizeof(*data->departure));
-		if (find_target(turn->state, data, data->departure))
+		if (find_target(turn, data, data->departure))
 			judge_departure(turn, data, data->departure);
 		else
 			data->departure->to = NULL;

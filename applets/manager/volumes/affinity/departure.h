@@ -20,6 +20,9 @@
  * The project's single services go along, and those that its data or a need holds. Global services,
  * replicas that spread, and services with a constraint but without data stay where they are.
  *
+ * A group without data returns to its project's home in the same way, after a drain or an outage.
+ * Rebalancing, which brings the other services back, moves one task at a time.
+ *
  * Results are in the turn's arena. docs/reference/placement.md has the rules that users see.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_AFFINITY_DEPARTURE_H
@@ -40,6 +43,7 @@ struct departure {
 	int64_t since_ns; /* earlier successors were not staged for this departure */
 	int is_prepared; /* no running task lacks its successor */
 	int has_data;
+	int is_return; /* only groups go, from an open node to the home */
 	const char *obstacle; /* BLOCKED: the part that cannot follow, and the way out */
 	const char *failure; /* why a successor or the data cannot get there; or NULL */
 	int64_t failure_ns; /* from when that counts: a task may find its node a pass later */
