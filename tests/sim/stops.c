@@ -92,13 +92,21 @@ void stops_start_forgotten(struct sim *sim)
 	}
 }
 
+/* A project's containers have their image's id, so a service's name chooses them. */
+static int is_of_image_or_service(const struct container *c, const char *word)
+{
+	struct slice name = slice_of(c->name);
+
+	return strcmp(c->image, word) == 0 || slice_is(slice_cut(&name, '.'), word);
+}
+
 static void set_stop_manner(struct scenario *s, const char *image, uint64_t stop_us, int hangs)
 {
 	int count = 0;
 
 	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
 		for (struct container *c = host->engine.containers; c; c = c->next) {
-			if (c->state != RUNNING || strcmp(c->image, image) != 0)
+			if (c->state != RUNNING || !is_of_image_or_service(c, image))
 				continue;
 			c->stop_us = stop_us;
 			c->hangs = hangs;
